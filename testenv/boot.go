@@ -38,7 +38,7 @@ type BootError struct {
 
 // Error returns the cause, followed by the last lines of console output.
 func (e *BootError) Error() string {
-	return fmt.Sprintf("does not boot: %v\nthe end of its console:\n%s", e.Err, e.Console)
+	return fmt.Sprintf("failed to boot: %v\nlast console output:\n%s", e.Err, e.Console)
 }
 
 // Unwrap returns the cause.
@@ -49,7 +49,7 @@ func (e *BootError) Unwrap() error { return e.Err }
 func (e *engine) boot(ctx context.Context, s Spec, netCfg netConfig, c container.InspectResponse, k keys, progress func(string)) error {
 	if c.State.Paused {
 		if _, err := e.api.ContainerUnpause(ctx, c.ID, client.ContainerUnpauseOptions{}); err != nil {
-			return fmt.Errorf("unpause: %w", err)
+			return fmt.Errorf("unpause container: %w", err)
 		}
 	}
 	if c.State.Running && tryLogin(ctx, netCfg, k) == nil {
@@ -81,7 +81,7 @@ func (e *engine) boot(ctx context.Context, s Spec, netCfg netConfig, c container
 
 // waitForLogin polls until a login succeeds. It fails early if the container exits.
 func (e *engine) waitForLogin(ctx context.Context, netCfg netConfig, id string, k keys) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, bootTimeout, fmt.Errorf("no login within %s", bootTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, bootTimeout, fmt.Errorf("SSH login did not succeed within %s", bootTimeout))
 	defer cancel()
 	for {
 		err := tryLogin(ctx, netCfg, k)
@@ -90,10 +90,10 @@ func (e *engine) waitForLogin(ctx context.Context, netCfg netConfig, id string, 
 		}
 		state, inspectErr := e.api.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
 		if inspectErr == nil && !state.Container.State.Running {
-			return fmt.Errorf("the container ended with exit code %d %s", state.Container.State.ExitCode, state.Container.State.Error)
+			return fmt.Errorf("the container exited with code %d %s", state.Container.State.ExitCode, state.Container.State.Error)
 		}
 		if cause := pause(ctx, bootPoll); cause != nil {
-			return fmt.Errorf("%w; the last try: %w", cause, err)
+			return fmt.Errorf("%w; last attempt: %w", cause, err)
 		}
 	}
 }
@@ -148,7 +148,7 @@ func checkBooted(output []byte, err error) error {
 	case "running", "degraded", "starting":
 		return nil
 	default:
-		return errors.Join(fmt.Errorf("systemd is %q", state), err)
+		return errors.Join(fmt.Errorf("unexpected systemd state %q", state), err)
 	}
 }
 
@@ -162,7 +162,7 @@ func (e *engine) console(ctx context.Context, id string) string {
 	defer cancel()
 	logs, err := e.api.ContainerLogs(ctx, id, client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Tail: consoleLines})
 	if err != nil {
-		return "(cannot be read: " + err.Error() + ")"
+		return "(unavailable: " + err.Error() + ")"
 	}
 	defer logs.Close()
 	text, _ := io.ReadAll(io.LimitReader(logs, 64<<10))

@@ -41,7 +41,7 @@ func distributionOf(id string) (distribution, error) {
 	}
 	d, ok := distributions[id]
 	if !ok {
-		return d, fmt.Errorf("distribution %q: want none, for Debian, or %s", id, strings.Join(slices.Sorted(maps.Keys(distributions)), ", "))
+		return d, fmt.Errorf("unsupported distribution %q: expected %s, or an empty value for Debian", id, strings.Join(slices.Sorted(maps.Keys(distributions)), ", "))
 	}
 	return d, nil
 }

@@ -12,13 +12,16 @@ import (
 	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
 	tclog "github.com/testcontainers/testcontainers-go/log"
+
+	"weir/provision/hint"
 )
 
 // ErrNoEngine is returned if the Docker engine is unreachable.
-var ErrNoEngine = errors.New("no Docker engine answers: start it, or install Docker (in a checkout: make setup), and see that `docker info` works for this user")
+var ErrNoEngine = errors.New("cannot connect to the Docker daemon (start or install Docker, and check that `docker info` works for this user; in a source checkout, `make setup` installs it)")
 
 // ErrRootless is returned if the Docker engine runs in rootless mode.
-var ErrRootless = errors.New("the Docker engine runs in rootless mode, in which this computer cannot reach the addresses of containers: use the engine of the system: unset DOCKER_HOST; docker context use default (in a checkout, make setup installs it if it is missing)")
+var ErrRootless = hint.Wrap(errors.New("rootless Docker is not supported, because this host cannot reach the containers' addresses"),
+	"switch to the system daemon (in a source checkout, `make setup` installs it): unset DOCKER_HOST; docker context use default")
 
 // engineTimeout bounds a request to the engine. The engine is local and normally responds in milliseconds; the
 // rest is headroom for a loaded host.
@@ -80,5 +83,5 @@ type ForeignError struct {
 
 // Error returns a message with the container or network, the conflict and the suggested fix.
 func (e *ForeignError) Error() string {
-	return fmt.Sprintf("%s %s exists already and %s: %s", e.Kind, e.Name, e.Reason, e.Fix)
+	return fmt.Sprintf("%s %s already exists and %s; %s", e.Kind, e.Name, e.Reason, e.Fix)
 }

@@ -115,7 +115,7 @@ func (m Machine) Cut(ctx context.Context, peers ...string) error {
 	for _, peer := range peers {
 		if _, err := netip.ParseAddr(peer); err != nil {
 			if _, err := netip.ParsePrefix(peer); err != nil {
-				return fmt.Errorf("cut machine %s off: %q is neither an address nor a prefix", m.Name, peer)
+				return fmt.Errorf("partition machine %s: %q is not an IP address or CIDR prefix", m.Name, peer)
 			}
 		}
 		script = append(script,

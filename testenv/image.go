@@ -20,6 +20,8 @@ import (
 
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/client"
+
+	"weir/provision/hint"
 )
 
 //go:embed image
@@ -66,13 +68,13 @@ func (e *engine) ensureImage(ctx context.Context, d distribution, progress func(
 	if ok, err := e.hasImage(ctx, ref); ok || err != nil {
 		return ref, err // another process built it while we waited for the lock
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, imageTimeout, fmt.Errorf("no image after %s", imageTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, imageTimeout, fmt.Errorf("the image build did not finish within %s", imageTimeout))
 	defer cancel()
-	build, how := e.imageFromPackages, d.name+"'s packages, as no container registry answers"
+	build, how := e.imageFromPackages, d.name+" packages (no container registry is reachable)"
 	if e.registryReachable(ctx, d.base) {
 		build, how = e.imageFromRegistry, d.base
 	}
-	report(progress, "building the machines' image %s from %s (once, a minute or two)", ref, how)
+	report(progress, "building machine image %s from %s; this takes a minute or two and is only done once", ref, how)
 	start := time.Now()
 	if err := build(ctx, d, ref); err != nil {
 		return "", fmt.Errorf("build image %s from %s: %w", ref, how, errors.Join(err, context.Cause(ctx)))
@@ -192,7 +194,8 @@ func (e *engine) importImage(ctx context.Context, tree io.Reader, ref string) er
 func mmdebstrap(ctx context.Context, d distribution) (*exec.Cmd, error) {
 	program, err := exec.LookPath("mmdebstrap")
 	if err != nil {
-		return nil, fmt.Errorf("neither a container registry nor mmdebstrap is there: install Debian's package mmdebstrap: %w", err)
+		return nil, hint.Wrap(fmt.Errorf("no container registry is reachable and mmdebstrap is not installed: %w", err),
+			"install the Debian package mmdebstrap")
 	}
 	cmd := exec.CommandContext(ctx, program, d.arguments()...)
 	cmd.Env = append(os.Environ(), "WEIR_CONFIGURE="+string(recipeFile("configure.sh")), "LC_ALL=C.UTF-8")
@@ -227,7 +230,7 @@ func readMessages(r io.Reader) error {
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:
-			return fmt.Errorf("read the engine's answer: %w", err)
+			return fmt.Errorf("read the Docker daemon's response: %w", err)
 		case m.Error != "":
 			return fmt.Errorf("%s\n%s", m.Error, output.data)
 		}

@@ -56,7 +56,7 @@ func (e *engine) install(ctx context.Context, id string, files []keyFile) error 
 	}
 	_, err := e.api.CopyToContainer(ctx, id, client.CopyToContainerOptions{DestinationPath: "/", Content: &content})
 	if err != nil {
-		return fmt.Errorf("copy keys: %w", err)
+		return fmt.Errorf("copy SSH keys: %w", err)
 	}
 	return nil
 }
@@ -70,7 +70,7 @@ func (e *engine) hasKeys(ctx context.Context, id string, k keys) (bool, error) {
 			return false, nil
 		}
 		if err != nil {
-			return false, fmt.Errorf("look for keys: %w", err)
+			return false, fmt.Errorf("check SSH keys: %w", err)
 		}
 		if !bytes.Contains(data, bytes.TrimSpace(f.data)) {
 			return false, nil

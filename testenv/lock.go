@@ -41,7 +41,7 @@ func lock(ctx context.Context, name string) (release func(), err error) {
 		}
 		if err := pause(ctx, lockPoll); err != nil {
 			_ = f.Close()
-			return nil, fmt.Errorf("waiting for another run that holds %s: %w", f.Name(), err)
+			return nil, fmt.Errorf("waiting for another process to release the lock %s: %w", f.Name(), err)
 		}
 	}
 }

@@ -123,12 +123,12 @@ func (e *engine) adopt(ctx context.Context, s Spec, netCfg netConfig) (*containe
 	name := containerName(s.Stack, s.Name)
 	endpoint := found.NetworkSettings.Networks[networkName(s.Stack)]
 	if endpoint == nil {
-		return nil, &ForeignError{Kind: "container", Name: name, Reason: "is not in network " + networkName(s.Stack),
+		return nil, &ForeignError{Kind: "container", Name: name, Reason: "is not connected to network " + networkName(s.Stack),
 			Fix: fmt.Sprintf("reconnect it: docker network connect --ip %s %s %s", netCfg.address, networkName(s.Stack), name)}
 	}
 	if at := fixedAddress(endpoint); at != netCfg.address {
 		return nil, &ForeignError{Kind: "container", Name: name, Reason: fmt.Sprintf("has address %s, not %s", at, netCfg.address),
-			Fix: "remove the machine first, or give it its old address"}
+			Fix: "restore the machine's previous address, or remove the machine first"}
 	}
 	if status := found.State.Status; status == container.StateDead || status == container.StateRemoving {
 		return nil, e.removeContainer(ctx, found.ID)
@@ -147,7 +147,7 @@ func (e *engine) checkAddressFree(ctx context.Context, s Spec, netCfg netConfig)
 		name := containerName(s.Stack, c.Labels[labelMachine])
 		if at := c.NetworkSettings.Networks[networkName(s.Stack)]; at != nil && fixedAddress(at) == netCfg.address && name != containerName(s.Stack, s.Name) {
 			return &ForeignError{Kind: "container", Name: name, Reason: "has address " + netCfg.address.String(),
-				Fix: fmt.Sprintf("a container cannot be renamed; give %s another address, or leave it out until %s is removed", s.Name, c.Labels[labelMachine])}
+				Fix: fmt.Sprintf("containers cannot be renamed, so give %s a different address, or add it after %s has been removed", s.Name, c.Labels[labelMachine])}
 		}
 	}
 	return nil
@@ -173,7 +173,7 @@ func (e *engine) find(ctx context.Context, stack, name string) (*container.Inspe
 	}
 	labels := res.Container.Config.Labels
 	if labels[labelStack] != stack || labels[labelMachine] != name {
-		return nil, &ForeignError{Kind: "container", Name: full, Reason: "was not made by weir", Fix: "remove or rename it"}
+		return nil, &ForeignError{Kind: "container", Name: full, Reason: "is not managed by weir", Fix: "rename or remove it"}
 	}
 	return &res.Container, nil
 }
@@ -198,7 +198,7 @@ func (e *engine) create(ctx context.Context, s Spec, netCfg netConfig, image str
 	}
 	found, err := e.adopt(ctx, s, netCfg)
 	if err == nil && found == nil {
-		err = fmt.Errorf("container %s was removed while it was being made", containerName(s.Stack, s.Name))
+		err = fmt.Errorf("container %s was removed while it was being created", containerName(s.Stack, s.Name))
 	}
 	return found, err
 }
@@ -220,11 +220,11 @@ func (e *engine) reconnect(ctx context.Context, s Spec, netCfg netConfig, c cont
 	}
 	_, err = e.api.NetworkDisconnect(ctx, name, client.NetworkDisconnectOptions{Container: c.ID, Force: true})
 	if err != nil && !errdefs.IsNotFound(err) {
-		return fmt.Errorf("leave the network that is gone: %w", err)
+		return fmt.Errorf("disconnect from the deleted network: %w", err)
 	}
 	_, err = e.api.NetworkConnect(ctx, current.ID, client.NetworkConnectOptions{Container: c.ID, EndpointConfig: netCfg.endpoint()})
 	if err != nil {
-		return fmt.Errorf("join network %s again: %w", name, err)
+		return fmt.Errorf("reconnect to network %s: %w", name, err)
 	}
 	return nil
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
+
+	"weir/provision/hint"
 )
 
 // ensureNetwork creates the stack's network or reuses the existing one. The caller must hold the stack lock,
@@ -38,18 +40,18 @@ func (e *engine) ensureNetwork(ctx context.Context, s Spec, netCfg netConfig) er
 		return errors.Join(e.checkOwner(ctx, s), checkNetwork(*found, s, netCfg))
 	}
 	if taken := e.overlappingNetwork(ctx, netCfg.subnet); taken != nil {
-		reason := "has the subnet " + netCfg.subnet.String()
+		reason := "overlaps subnet " + netCfg.subnet.String()
 		if dir := taken.Labels[labelProject]; dir != "" {
-			reason += ", for the project in " + dir
+			reason += " (it belongs to the project in " + dir + ")"
 		}
 		return &ForeignError{Kind: "network", Name: taken.Name, Reason: reason,
-			Fix: fmt.Sprintf("choose another subnet for stack %s, under containers in its file, and addresses in it", s.Stack)}
+			Fix: fmt.Sprintf("set a different containers.subnet for stack %s and update the machine addresses to match", s.Stack)}
 	}
 	if errdefs.IsPermissionDenied(err) || errdefs.IsInternal(err) || errdefs.IsInvalidArgument(err) {
-		return fmt.Errorf("network %s: subnet %s: %w: if another network has it, choose another subnet for stack %s, under containers",
-			name, netCfg.subnet, err, s.Stack)
+		return hint.Wrap(fmt.Errorf("create network %s with subnet %s: %w", name, netCfg.subnet, err),
+			"if the subnet is already in use, set a different containers.subnet for stack %s", s.Stack)
 	}
-	return fmt.Errorf("network %s: %w", name, err)
+	return fmt.Errorf("create network %s: %w", name, err)
 }
 
 // overlappingNetwork returns a Docker network that overlaps subnet, or nil if there is none.
@@ -84,8 +86,8 @@ func (e *engine) findNetwork(ctx context.Context, name string) (*network.Network
 
 func checkNetwork(n network.Network, s Spec, netCfg netConfig) error {
 	if n.Labels[labelStack] != s.Stack {
-		return &ForeignError{Kind: "network", Name: n.Name, Reason: "was not made by weir",
-			Fix: "give the stack another name, or remove the network if nothing uses it"}
+		return &ForeignError{Kind: "network", Name: n.Name, Reason: "is not managed by weir",
+			Fix: "use a different stack name, or remove the network if it is unused"}
 	}
 	var subnets []string
 	for _, c := range n.IPAM.Config {
@@ -95,7 +97,7 @@ func checkNetwork(n network.Network, s Spec, netCfg netConfig) error {
 		subnets = append(subnets, c.Subnet.String())
 	}
 	return &ForeignError{Kind: "network", Name: n.Name, Reason: fmt.Sprintf("has subnet %v, not %s", subnets, netCfg.subnet),
-		Fix: fmt.Sprintf("give all machines of stack %s the same subnet, or remove the stack first", s.Stack)}
+		Fix: fmt.Sprintf("use the same subnet for all machines in stack %s, or remove the stack first", s.Stack)}
 }
 
 // removeNetwork removes the stack's networks if the stack has no containers left, and reports whether it

@@ -66,7 +66,7 @@ func (e *engine) checkOwner(ctx context.Context, s Spec) error {
 		switch {
 		case errdefs.IsNotFound(err) && c.Labels[labelProject] == "": // the container has never run or is being removed
 		case err != nil && !errdefs.IsNotFound(err):
-			return fmt.Errorf("see whose container %s is: %w", containerName(s.Stack, c.Labels[labelMachine]), err)
+			return fmt.Errorf("determine the owner of container %s: %w", containerName(s.Stack, c.Labels[labelMachine]), err)
 		case key == nil || !bytes.Contains(accepted, key):
 			return s.foreign("container", containerName(s.Stack, c.Labels[labelMachine]), c.Labels, all)
 		default:
@@ -184,19 +184,20 @@ func (s Spec) foreign(kind, name string, labels map[string]string, all []contain
 	inaccessible := err != nil && !errors.Is(err, fs.ErrNotExist) // probably another user's project, which may still be in use
 	if dir != "" && (inaccessible || inode(dir) == labels[labelInode]) {
 		e.Project = dir
-		e.Fix = fmt.Sprintf("manage it from that directory, or use another stack here (bin/ops init NAME --containers 3), or remove this one there, with its data: bin/ops down --stack %s", s.Stack)
+		e.Fix = fmt.Sprintf("manage it from that directory, or create a different stack here with `ops init NAME --containers 3`; "+
+			"to delete it and its data, go to that directory and run `ops down --stack %s`", s.Stack)
 		return e
 	}
 	if dir == "" {
-		e.Reason = "belongs to another project, which has its keys in .weir/" + s.Stack
+		e.Reason = "belongs to another project, whose keys are in .weir/" + s.Stack
 	} else {
-		e.Reason = "belongs to a project that was in " + dir
+		e.Reason = "belongs to a project that was previously in " + dir
 	}
-	e.Fix = "work on it there, or use another stack here (bin/ops init NAME --containers 3)"
+	e.Fix = "manage it from that project, or create a different stack here with `ops init NAME --containers 3`"
 	if len(all) > 0 {
-		e.Fix += "; if that project is lost, this takes the stack over, with its data: bin/ops up --claim"
+		e.Fix += "; if that project is lost, claim the stack and its data with `ops up --claim`"
 	}
-	e.Fix += "; and this removes it, with its data: " + s.removalCommand(all)
+	e.Fix += "; to delete the stack and its data, run: " + s.removalCommand(all)
 	return e
 }
 

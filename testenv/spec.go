@@ -66,18 +66,18 @@ func (s Spec) parse() (netConfig, error) {
 	var errs []error
 	for what, name := range map[string]string{"stack": s.Stack, "machine": s.Name} {
 		if !namePattern.MatchString(name) {
-			errs = append(errs, fmt.Errorf("%s name %q: want up to 30 lower-case letters, digits and hyphens", what, name))
+			errs = append(errs, fmt.Errorf("invalid %s name %q: must consist of at most 30 lowercase letters, digits and hyphens", what, name))
 		}
 	}
 	if s.KeysDir == "" || !filepath.IsLocal(s.KeysDir) && !filepath.IsAbs(s.KeysDir) {
-		errs = append(errs, fmt.Errorf("keys directory %q: want a directory for keys and known_hosts", s.KeysDir))
+		errs = append(errs, fmt.Errorf("invalid keys directory %q: must be an absolute path or a path within the working directory", s.KeysDir))
 	}
 	if s.MemoryMB < 0 || s.MemoryMB > 0 && s.MemoryMB < minMemoryMB {
-		errs = append(errs, fmt.Errorf("memory %d MB: want 0 (no limit) or at least %d", s.MemoryMB, minMemoryMB))
+		errs = append(errs, fmt.Errorf("invalid memory limit %d MB: must be 0 (unlimited) or at least %d", s.MemoryMB, minMemoryMB))
 	}
 	netCfg, err := parseNetConfig(s.Subnet, s.Address)
 	if err := errors.Join(append(errs, err)...); err != nil {
-		return netConfig{}, fmt.Errorf("machine %q of stack %q: %w", s.Name, s.Stack, err)
+		return netConfig{}, fmt.Errorf("machine %q in stack %q: %w", s.Name, s.Stack, err)
 	}
 	return netCfg, nil
 }
@@ -88,18 +88,18 @@ const minMemoryMB = 64
 func parseNetConfig(subnet, address string) (netConfig, error) {
 	prefix, err := netip.ParsePrefix(subnet)
 	if err != nil || !prefix.Addr().Is4() || prefix.Bits() > 29 {
-		return netConfig{}, fmt.Errorf("subnet %q: want an IPv4 prefix with room for machines, such as 10.89.7.0/24", subnet)
+		return netConfig{}, fmt.Errorf("invalid subnet %q: expected an IPv4 CIDR prefix of /29 or larger, such as 10.89.7.0/24", subnet)
 	}
 	prefix = prefix.Masked()
 	netCfg := netConfig{subnet: prefix, gateway: prefix.Addr().Next()}
 	netCfg.address, err = netip.ParseAddr(address)
 	switch {
 	case err != nil:
-		return netConfig{}, fmt.Errorf("address %q: want an IPv4 address in %s", address, prefix)
+		return netConfig{}, fmt.Errorf("invalid address %q: expected an IPv4 address in %s", address, prefix)
 	case !prefix.Contains(netCfg.address):
 		return netConfig{}, fmt.Errorf("address %s is not in subnet %s", address, prefix)
 	case netCfg.address == prefix.Addr(), netCfg.address == netCfg.gateway, !prefix.Contains(netCfg.address.Next()):
-		return netConfig{}, fmt.Errorf("address %s: the first two addresses of %s and its last are taken (network, computer, broadcast)", address, prefix)
+		return netConfig{}, fmt.Errorf("address %s is reserved as the network, gateway or broadcast address of %s", address, prefix)
 	}
 	return netCfg, nil
 }

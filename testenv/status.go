@@ -190,7 +190,7 @@ func (e *engine) removeContainer(ctx context.Context, id string) error {
 }
 
 func (e *engine) awaitGone(ctx context.Context, id string) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, stopTimeout, fmt.Errorf("container %s is still there after %s", id, stopTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, stopTimeout, fmt.Errorf("container %s was not removed within %s", id, stopTimeout))
 	defer cancel()
 	for {
 		_, err := e.api.ContainerInspect(ctx, id, client.ContainerInspectOptions{})

@@ -38,7 +38,7 @@ func (k KeyMsg) String() string { return string(k.Runes) }
 
 // Run always fails, because the stub cannot display prompts. The functions below are no-ops.
 func (Program) Run() (Model, error) {
-	return nil, errors.New("Pulumi's SDK cannot ask questions in ops")
+	return nil, errors.New("interactive Pulumi prompts are not supported in ops")
 }
 func NewProgram(Model, ...any) Program { return Program{} }
 func WithInput(any) ProgramOption      { return nil }

@@ -59,7 +59,7 @@ func findProjectDir() (dir string, err error) {
 			return dir, nil
 		}
 	}
-	return "", errors.Join(errors.New("no Pulumi.yaml here or above"), err)
+	return "", errors.Join(errors.New("no Pulumi.yaml found in the project directory or any parent directory"), err)
 }
 
 // logFor returns the run log for changes to the stack, or nil if logging is disabled.
@@ -131,7 +131,7 @@ func (r *Runs) open(ctx context.Context, urn resource.URN, changes bool) (contex
 		a.plans, err = r.plansLog()
 	}
 	if err != nil {
-		p.GetLogger(ctx).Warning("this run is not logged: " + err.Error())
+		p.GetLogger(ctx).Warning("cannot open the run log, so this run will not be logged: " + err.Error())
 	}
 	return context.WithValue(ctx, recorderKey{}, a), a
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"weir/provision/certificate"
+	"weir/provision/hint"
 )
 
 // chooseCA sets the CA bundle, the signer's key and the chain. It starts a CA rotation if the declared CA differs from the
@@ -82,7 +83,7 @@ func (k *KafkaArgs) generatedCA(ctx context.Context, e *Env, was *KafkaArgs, now
 			return stored, err
 		}
 		if current != nil && current.PrivateKey == "" {
-			warn(ctx, "the key of the cluster's CA is lost, so weir creates a new CA")
+			warn(ctx, "the private key of the cluster's CA is missing; creating a new CA")
 		}
 	}
 	created, err := certificate.NewCA(k.Cluster, now)
@@ -101,8 +102,8 @@ func (k *KafkaArgs) nextBundle(e *Env, was *KafkaArgs, ca certificate.Bundle) (n
 	case len(was.Certificates) == 0: // no node uses TLS
 		return certificate.Bundle(ca.Signer()), nil
 	case e.CAPhase == certificate.Reissued || e.CAPhase == certificate.Dropped:
-		return "", errors.New("the CA rotation cannot continue: kafka.tls.authority now names another CA, which the cluster does not trust yet\n" +
-			"hint: run ops up first")
+		return "", hint.Wrap(errors.New("cannot continue the CA rotation: kafka.tls.authority now refers to a different CA that the cluster does not trust yet"),
+			"run `ops up` first")
 	default:
 		next, err = current.RotateTo(ca.Signer()), k.checkNoNewNodes(was)
 	}
@@ -119,8 +120,8 @@ func (k *KafkaArgs) checkNoNewNodes(was *KafkaArgs) error {
 	}
 	for _, s := range k.certified() {
 		if !slices.ContainsFunc(was.all(), func(old *Server) bool { return old.Address == s.Address }) {
-			return fmt.Errorf("cannot start a CA rotation while machine %s joins the cluster or changes its address\n"+
-				"hint: apply that change with the current CA first", s.Machine)
+			return hint.Wrap(fmt.Errorf("cannot start a CA rotation while machine %s joins the cluster or changes its address", s.Machine),
+				"apply that change with the current CA first")
 		}
 	}
 	return nil
@@ -130,8 +131,8 @@ func (k *KafkaArgs) checkNoNewNodes(was *KafkaArgs) error {
 func (k *KafkaArgs) checkReachable() error {
 	for _, s := range k.certified() {
 		if why := k.Machines[s.Machine].Unreachable; why != nil && !s.Connection.host(s.Machine).Container {
-			return fmt.Errorf("a CA rotation needs every node, and machine %s is unreachable: %s\n"+
-				"hint: bring it back or replace it (docs/machines.md), then repeat this command", s.Machine, *why)
+			return hint.Wrap(fmt.Errorf("cannot continue the CA rotation: machine %s is unreachable: %s", s.Machine, *why),
+				"restore or replace the machine (docs/machines.md), then run this command again")
 		}
 	}
 	return nil
@@ -164,8 +165,8 @@ func (k *KafkaArgs) entersPhase(phase certificate.Phase, was *KafkaArgs) bool {
 	return was.Authority != nil && was.Authority.bundle().Phase() != phase && k.Authority.bundle().Phase() == phase
 }
 
-var errRenewWhileRotating = errors.New("cannot renew certificates in step 1 of a CA rotation: clients may not trust the new CA yet\n" +
-	"hint: once they have the new bundle, ops certificate --reissue replaces all keys and certificates")
+var errRenewWhileRotating = hint.Wrap(errors.New("cannot renew certificates in step 1 of a CA rotation: clients may not trust the new CA yet"),
+	"once clients have the new CA bundle, replace all keys and certificates with `ops certificate --reissue`")
 
 // ofOldCA returns the machines whose certificates have yet to be reissued, sorted.
 func (k *KafkaArgs) ofOldCA() []string {
@@ -180,7 +181,7 @@ func (k *KafkaArgs) warnOfOldCA(ctx context.Context, now time.Time) {
 	for _, machine := range k.ofOldCA() {
 		leaf, err := certificate.Parse(k.Certificates[machine].Certificate)
 		if err == nil && certificate.ValidityOf(leaf).Reached(certificate.RenewalThreshold(), now) {
-			warn(ctx, fmt.Sprintf("the certificate of %s expires on %s and cannot be renewed until the CA rotation continues; ops status shows the next step",
+			warn(ctx, fmt.Sprintf("the certificate for %s expires on %s and cannot be renewed until the CA rotation continues; to see the next step, run `ops status`",
 				machine, leaf.NotAfter.Format(time.DateOnly)))
 			return
 		}
@@ -195,6 +196,6 @@ func caPhaseFromEnvironment() (certificate.Phase, error) {
 	case "", certificate.Trusted, certificate.Reissued, certificate.Dropped:
 		return phase, nil
 	default:
-		return "", fmt.Errorf("%s is %q; expected trusted, reissued or dropped", caPhaseVariable, phase)
+		return "", fmt.Errorf("invalid %s value %q: expected trusted, reissued or dropped", caPhaseVariable, phase)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"weir/provision/certificate"
+	"weir/provision/hint"
 )
 
 // checkCA rejects a CA that cannot issue working certificates for this cluster, before any node restarts to trust it.
@@ -14,7 +15,7 @@ func (k *KafkaArgs) checkCA(certificates string, now time.Time) error {
 		needs.Addresses = append(needs.Addresses, s.Address)
 	}
 	if err := certificate.CheckCA(certificates, needs, now); err != nil {
-		return fmt.Errorf("%s: %w\nhint: request an issuing CA that meets the requirements in docs/clients.md", value(k.TLS.Authority), err)
+		return hint.Wrap(fmt.Errorf("%s: %w", value(k.TLS.Authority), err), "request an issuing CA that meets the requirements in docs/clients.md")
 	}
 	return nil
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/pulumi/pulumi-go-provider/infer"
+
+	"weir/provision/hint"
 )
 
 // authorityFile holds a cluster's authority beside the other keys of the project. Clients trust it,
@@ -35,7 +37,8 @@ func (e *Env) storedAuthority(cluster string) (*Certificate, error) {
 	}
 	stored := parseCertificateFile(string(text))
 	if err := stored.pair().Check(); err != nil {
-		return nil, fmt.Errorf("%s, by whose authority clients know the brokers: %w; restore it, or remove it to have a new one, which all clients then need", file, err)
+		return nil, hint.Wrap(fmt.Errorf("invalid CA file %s: %w", file, err),
+			"restore it from a backup, or delete it to generate a new CA, which you must then distribute to all clients")
 	}
 	return &stored, nil
 }

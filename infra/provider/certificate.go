@@ -169,7 +169,7 @@ func (k *KafkaArgs) certificateOf(ctx context.Context, e *Env, s *Server, was *K
 		}
 	}
 	if _, known := was.Certificates[s.Machine]; bundle.Phase() == certificate.Trusted && !known {
-		warn(ctx, fmt.Sprintf("%s gets a certificate of the new CA, so clients need the new bundle to reach it", s.Machine))
+		warn(ctx, fmt.Sprintf("the certificate for %s will be signed by the new CA, so clients need the new CA bundle to connect to it", s.Machine))
 	}
 	issued, err := k.Authority.pair().In(e.root()).IssueBroker(value(k.Chain), s.Address, k.Security != nil, now)
 	return Certificate{issued.Certificate, issued.Key}, err

@@ -315,7 +315,7 @@ func (e *Env) apply(ctx context.Context, c component, change fleet.Change) error
 			warn(ctx, l.Error())
 			return
 		}
-		warn(ctx, fmt.Sprintf("machine %s leaves and cannot be reached: once it is back, the next bin/ops up removes %s there, and keeps the data", l.Machine, cmp.Or(strings.Join(l.Services, ", "), "its files")))
+		warn(ctx, fmt.Sprintf("machine %s is being removed but is unreachable; once it is reachable, the next `ops up` will remove %s from it and keep its data", l.Machine, cmp.Or(strings.Join(l.Services, ", "), "weir's files")))
 		left(l)
 	}
 	change.Packs = e.packs(c.software())
@@ -342,7 +342,7 @@ func (e *Env) remove(ctx context.Context, all ...component) error {
 }
 
 // unconfirmed explains why data is kept even though deleteData was applied.
-const unconfirmed = "it goes only where that is confirmed, with --yes-delete-data"
+const unconfirmed = "deletion was not confirmed with --yes-delete-data"
 
 // dataNote returns a note explaining why a removal keeps the data, or "" if no data is kept.
 func (e *Env) dataNote(ts targets, all []component) string {
@@ -353,11 +353,11 @@ func (e *Env) dataNote(ts targets, all []component) string {
 		switch {
 		case slices.ContainsFunc(all, func(c component) bool { return !c.dataGoes() }):
 			if strings.HasPrefix(t.State.Component, "job-") { // jobs have no deleteData key in the stack file
-				return "the data stays on machine " + t.State.Machine
+				return "data is kept on machine " + t.State.Machine
 			}
-			return "the data stays: deleteData was not set"
+			return "data is kept: deleteData was not set"
 		case e.KeepData:
-			return "the data stays: " + unconfirmed
+			return "data is kept: " + unconfirmed
 		}
 	}
 	return ""

@@ -144,7 +144,7 @@ func (m Machine) Create(ctx context.Context, req infer.CreateRequest[MachineArgs
 	if req.DryRun {
 		m.env.containers.setPlan(req.Inputs.Address, planCreate)
 	}
-	err := m.ensure(ctx, req.Inputs, m.step(machine.Create, req.Inputs, "at "+req.Inputs.Address), req.DryRun)
+	err := m.ensure(ctx, req.Inputs, m.step(machine.Create, req.Inputs, "address "+req.Inputs.Address), req.DryRun)
 	return res, m.partialFailure(ctx, &res.Output, err)
 }
 
@@ -154,7 +154,7 @@ func (m Machine) Update(ctx context.Context, req infer.UpdateRequest[MachineArgs
 	if req.DryRun {
 		m.env.containers.setPlan(req.Inputs.Address, planStart)
 	}
-	err := m.ensure(ctx, req.Inputs, m.step(machine.Start, req.Inputs, "is "+value(req.State.Power)), req.DryRun)
+	err := m.ensure(ctx, req.Inputs, m.step(machine.Start, req.Inputs, "currently "+value(req.State.Power)), req.DryRun)
 	return res, m.partialFailure(ctx, &res.Output, err)
 }
 
@@ -257,7 +257,7 @@ func (m Machine) Delete(ctx context.Context, req infer.DeleteRequest[MachineStat
 }
 
 func (m Machine) removal(a MachineArgs) machine.Step {
-	return m.step(machine.Remove, a, "with everything in it")
+	return m.step(machine.Remove, a, "including all its data")
 }
 
 // containers tracks what this run knows about containers, keyed by address.
@@ -301,7 +301,7 @@ func (e *Env) pendingCreation(brokers []BrokerRef) bool {
 // state returns the state of the container with the given address, for use with [remote.Present].
 func (c *containers) state(ctx context.Context, address string) string {
 	if c.plan(address) == planCreate {
-		return "yet to be made"
+		return "not created yet"
 	}
 	return containerAt(ctx, address)
 }
@@ -327,10 +327,10 @@ func checkImmutable[A any, C interface {
 			continue
 		}
 		if wasContainer := old.Host.Container; wasContainer != has[name].Host.Container {
-			problems.Add("connection.container", "was %t for %s: a machine of your own cannot become a container, nor the reverse; set it back, or list the new machine by a name of its own", wasContainer, name)
+			problems.Add("connection.container", "cannot be changed for machine %[2]s (was %[1]t); revert the change, or declare the new machine under a different name", wasContainer, name)
 		}
 		if key := changedWhileMoved(has[name].State, old.State); key != "" {
-			problems.Add("configDir", "is changed together with %s; change one after the other, each in a run of its own", key)
+			problems.Add("configDir", "cannot be changed together with %s; apply the two changes in separate runs", key)
 			break
 		}
 	}
@@ -362,15 +362,15 @@ func changedWhileMoved(now, was machine.State) string {
 
 // checkContainerImmutable rejects changes to settings that are fixed once a container has been created.
 func checkContainerImmutable(now MachineArgs, before property.Map) []p.CheckFailure {
-	const recreateHint = "remove the stack first, with all that is in it: ops down"
-	replaceHint := "replace it: give the machine another name, and add replaces: " + now.Machine
+	const recreateHint = "recreate the stack, which deletes all data in its containers, starting with `ops down`"
+	replaceHint := "replace the container by giving the machine a new name and adding replaces: " + now.Machine
 	var failures []p.CheckFailure
 	for _, f := range []struct {
 		property string
 		now      property.Value
 		or       string
 	}{
-		{"machine", property.New(now.Machine), "declare the other container as a resource of its own"},
+		{"machine", property.New(now.Machine), "declare the new container as a separate resource"},
 		{"stack", property.New(now.Stack), recreateHint}, {"subnet", property.New(now.Subnet), recreateHint}, {"address", property.New(now.Address), replaceHint},
 		{"memory", property.New(float64(value(now.Memory))), replaceHint},
 	} {
@@ -380,7 +380,7 @@ func checkContainerImmutable(now MachineArgs, before property.Map) []p.CheckFail
 		}
 		if before.Len() > 0 && !was.IsComputed() && !was.Equals(f.now) {
 			failures = append(failures, p.CheckFailure{Property: f.property, Reason: fmt.Sprintf(
-				"is fixed once container %s is made: set it back, or %s", before.Get("machine").AsString(), f.or)})
+				"cannot be changed after container %s has been created; revert the change, or %s", before.Get("machine").AsString(), f.or)})
 		}
 	}
 	return failures

@@ -15,6 +15,7 @@ import (
 	"weir/provision/broker/login"
 	"weir/provision/fleet"
 	"weir/provision/health"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/encryption"
@@ -117,7 +118,7 @@ func guardDedicated(gates rolling.Dedicated, listeners encryption.Encryption) fl
 		deferred := deferForMultiStep(ctx, g, plans)
 		for name, p := range plans {
 			if deferred[name] == nil && (p.Interrupts() || p.Starts()) { // a machine may run a broker, a controller or both
-				deferred[name] = errors.New("brokers and controllers need each other")
+				deferred[name] = errors.New("dedicated controllers and brokers can only be restarted while all machines are reachable")
 			}
 		}
 		return guardSkipping(gates.Roll, unreachable, deferred), deferred
@@ -128,7 +129,7 @@ func guardDedicated(gates rolling.Dedicated, listeners encryption.Encryption) fl
 }
 
 // errMultiStep prevents changes to the listeners, CA or metadata mode while a machine is down.
-var errMultiStep = errors.New("they change in several steps, which need all machines")
+var errMultiStep = errors.New("the change has several steps and requires all machines to be reachable")
 
 // deferForMultiStep defers every planned machine if the change takes several steps. It returns the reason for
 // each deferred machine.
@@ -208,7 +209,7 @@ func (k *KafkaArgs) roll(ctx context.Context, env *Env, previous []*KafkaArgs, l
 			}
 		},
 		Formatting: storage.Formatting{Formats: storage.Formats(spec), Random: rand.Reader, Formatted: func(name, dir, cluster string) {
-			report(name, []machine.Step{{Phase: machine.Switch, Action: machine.Create, Kind: "metadata", Target: dir, Detail: "of cluster " + cluster}})
+			report(name, []machine.Step{{Phase: machine.Switch, Action: machine.Create, Kind: "metadata", Target: dir, Detail: "cluster id " + cluster}})
 		}},
 		Settings: rolling.Settings{
 			Dynamic: kafka.Dynamic(spec), Withdrawn: withdrawn, Renewals: kafka.Renewals(spec),
@@ -218,7 +219,7 @@ func (k *KafkaArgs) roll(ctx context.Context, env *Env, previous []*KafkaArgs, l
 		Levels: rolling.Levels{Upgraded: upgraded, Finalise: k.raisesLevels(env), Raised: func(levels []kafka.Level) {
 			report("", levelSteps(levels))
 			for _, l := range levels {
-				warn(ctx, "a feature level was raised, which cannot be undone: "+l.String())
+				warn(ctx, "raised a feature level (irreversible): "+l.String())
 			}
 		}},
 	}, choose, nil
@@ -284,8 +285,8 @@ func finalStepsPlanner(r rolling.Roll) func(context.Context, []string) (map[stri
 
 // errControllerModeChanged prevents a change that would point the brokers at controllers that do not hold the
 // metadata.
-var errControllerModeChanged = errors.New("nothing was changed: who keeps the metadata of a cluster that is there does not change between brokers and controllers of their own; " +
-	"set kafka.controllers back; a cluster with the other is a new one, to which the topics are copied")
+var errControllerModeChanged = hint.Wrap(errors.New("cannot switch an existing cluster between combined mode and dedicated controllers; no changes were made"),
+	"revert kafka.controllers; to switch, create a new cluster and mirror the topics to it")
 
 // checkControllerMode rejects switching between combined mode and dedicated controllers.
 func checkControllerMode(now kafka.Spec, previous []*KafkaArgs) error {
@@ -311,7 +312,8 @@ func departingControllers(now *KafkaArgs, previous []*KafkaArgs) (map[string]rol
 			for _, n := range now.Controllers {
 				same := n.Machine == c.Machine || n.Address == c.Address
 				if n.ID == c.ID && !same {
-					return nil, fmt.Errorf("nothing was changed: %d is the id of the controller on %s, which leaves: give that on %s another, which no node has", c.ID, c.Machine, n.Machine)
+					return nil, hint.Wrap(fmt.Errorf("node id %d still belongs to the controller being removed from %s; no changes were made", c.ID, c.Machine),
+						"give the controller on %s an unused node id", n.Machine)
 				}
 				stays = stays || same
 			}
@@ -333,8 +335,8 @@ func checkControllerOverlap(now, before *KafkaArgs) error {
 		}
 	}
 	if need := min(rolling.KnownControllers, len(before.Controllers), len(now.Controllers)); retained < need {
-		return fmt.Errorf("nothing was changed: of the %d controllers that there are, %d would stay, and running brokers look for them where they were: leave %d of them in the list, run ops up, and change the others after that",
-			len(before.Controllers), retained, need)
+		return hint.Wrap(fmt.Errorf("only %d of the %d current controllers would remain, so running brokers could lose contact with the quorum; no changes were made", retained, len(before.Controllers)),
+			"keep at least %d of them in kafka.controllers, run `ops up`, then change the rest", need)
 	}
 	return nil
 }
@@ -384,7 +386,7 @@ func (e *Env) applyWithProbe(ctx context.Context, c component, change fleet.Chan
 func (g guarded) notes(order fleet.Order, v cluster.View) string {
 	var all []string
 	if len(order.OneByOne) > 0 && len(g.emptied) > 0 {
-		all = append(all, "the brokers on "+strings.Join(g.emptied, ", ")+" begin with other directories, and copy from each other all data that is not there")
+		all = append(all, "the brokers on "+strings.Join(g.emptied, ", ")+" will restart with different log directories and replicate any missing data from the other brokers")
 	}
 	var machines []string
 	for _, t := range order.OneByOne {

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"weir/infra/carry"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/encryption"
@@ -195,15 +196,15 @@ func unsecuredWarning(k *KafkaArgs) string {
 		return ""
 	}
 	if len(k.Listeners) > 0 {
-		return "a listener has no encryption and no authentication: keep its port inside a network that you trust"
+		return "a listener is unencrypted and unauthenticated; expose its port only to a trusted network"
 	}
 	if k.Security != nil {
-		return "everybody may still connect, and do everything: the next ops up closes the cluster, once all clients log in"
+		return "unauthenticated clients still have full access; once all clients authenticate, disable unauthenticated access by running `ops up`"
 	}
 	if k.TLS != nil {
-		return "no listener asks for a login, and one has no encryption: keep the brokers' ports inside a network that you trust"
+		return "no listener requires authentication, and one is unencrypted; expose the broker ports only to a trusted network"
 	}
-	return "the brokers' listener has no encryption and no authentication: keep its port inside a network that you trust"
+	return "the broker listener is unencrypted and unauthenticated; expose its port only to a trusted network"
 }
 
 // versionSince returns the declared Kafka version, with its protocol capped at the oldest of the previous
@@ -219,7 +220,8 @@ func versionSince(now kafka.Spec, previous []*KafkaArgs) (version kafka.Version,
 			continue
 		}
 		if old.Mode != now.Mode || (len(old.ZooKeeper) > 0) != (len(now.ZooKeeper) > 0) {
-			return version, true, fmt.Errorf("%w; write kafka.version: %s, run ops up, and change it then", errVersionAndMode, old.Version)
+			return version, true, hint.Wrap(errVersionAndMode,
+				"set kafka.version back to %s, run `ops up`, then change the version in a separate run", old.Version)
 		}
 		if v, _ := kafka.LookUp(old.Version); version.Protocol.IsAtLeast(v.Protocol) {
 			version.Protocol = v.Protocol
@@ -231,7 +233,7 @@ func versionSince(now kafka.Spec, previous []*KafkaArgs) (version kafka.Version,
 
 // errVersionAndMode rejects changing the Kafka version and the metadata mode together. Each change can be
 // rolled back individually, but the combination cannot.
-var errVersionAndMode = errors.New("nothing was changed: kafka.version changes together with who keeps the metadata")
+var errVersionAndMode = errors.New("cannot change kafka.version and the metadata mode (ZooKeeper or KRaft) in the same run; no changes were made")
 
 // archiveClasses creates a class data sharing archive that speeds up the brokers' next start. It is only an
 // optimization, so failures are warnings.
@@ -262,7 +264,7 @@ func withdrawalSteps(settings []string) []machine.Step {
 	var all []machine.Step
 	for _, k := range settings {
 		all = append(all, machine.Step{
-			Phase: machine.Finish, Action: machine.Remove, Kind: "setting", Target: k, Detail: "as the running broker has it",
+			Phase: machine.Finish, Action: machine.Remove, Kind: "setting", Target: k, Detail: "dynamic config on the running broker",
 		})
 	}
 	return all
@@ -272,7 +274,7 @@ func settingSteps(settings map[string]string) []machine.Step {
 	var all []machine.Step
 	for _, k := range slices.Sorted(maps.Keys(settings)) {
 		all = append(all, machine.Step{
-			Phase: machine.Finish, Action: machine.Change, Kind: "setting", Target: k, Detail: "to " + settings[k] + ", on the running broker",
+			Phase: machine.Finish, Action: machine.Change, Kind: "setting", Target: k, Detail: "to " + settings[k] + ", without a restart",
 		})
 	}
 	return all
@@ -345,7 +347,7 @@ func levelSteps(levels []kafka.Level) []machine.Step {
 	for _, l := range levels {
 		all = append(all, machine.Step{
 			Phase: machine.Finish, Action: machine.Change, Kind: "feature level", Target: l.Feature,
-			Detail: fmt.Sprintf("from %d to %d, for good", l.Is, l.Can),
+			Detail: fmt.Sprintf("from %d to %d, irreversible", l.Is, l.Can),
 		})
 	}
 	return all
@@ -395,7 +397,7 @@ func inspectAnonymousClients(ctx context.Context, env *Env, k *KafkaArgs) {
 		warn(ctx, err.Error())
 		return
 	}
-	ctx, cancel := timeout.LimitTo(ctx, describeTimeout, "no machine answered within")
+	ctx, cancel := timeout.LimitTo(ctx, describeTimeout, "no machine responded within")
 	defer cancel()
 	remaining, err := encryption.Encryption{Spec: k.Spec(), Roll: roll}.UnauthenticatedClients(ctx)
 	if err != nil {
@@ -407,8 +409,7 @@ func inspectAnonymousClients(ctx context.Context, env *Env, k *KafkaArgs) {
 		k.Security.Open = &no
 		return
 	}
-	warn(ctx, "the cluster still serves everybody, as clients without a key may be connected: "+phrase.Few(remaining, maxListedClients)+
-		"; move them to the ports of a closed cluster, and run ops up again, or close it all the same with --yes-close")
+	warn(ctx, "unauthenticated access is still enabled because clients without credentials may be connected: "+phrase.Few(remaining, maxListedClients)+"; move them to the secured listeners and run `ops up` again, or pass --yes-disconnect-clients to disconnect them")
 }
 
 func (k *KafkaArgs) between() []targets {

@@ -105,7 +105,7 @@ type skipped struct {
 
 func (l lifecycle[A, C, S]) preview(ctx context.Context, a *A, previous []*A, x previewContext) error {
 	if hasUnknowns(C(a)) {
-		recorderFrom(ctx).plan(runlog.Plan{Unknown: "what its machines should be is known only once other resources are there"})
+		recorderFrom(ctx).plan(runlog.Plan{Unknown: "the plan for this resource depends on other resources that do not exist yet"})
 		return nil
 	}
 	var err error
@@ -178,11 +178,11 @@ func (l lifecycle[A, C, S]) Read(ctx context.Context, req infer.ReadRequest[A, S
 	switch now, back := reachableDeferred(last, *C(&a).shown()), <-back; {
 	case err != nil:
 	case len(back) > 0:
-		err = unfinishedError(fmt.Sprintf("machine %s left while it could not be reached, and answers again: its part of the cluster is still there", back[0].Machine))
+		err = unfinishedError(fmt.Sprintf("machine %s was removed while unreachable and is now reachable again, with cluster services still installed", back[0].Machine))
 	case last.Unfinished != nil:
 		err = unfinishedError(*last.Unfinished)
 	case len(now) > 0:
-		err = unfinishedError("a part of an earlier change is left for " + strings.Join(now, ", "))
+		err = unfinishedError("an earlier change is still pending on " + strings.Join(now, ", "))
 	}
 	return infer.ReadResponse[A, S]{ID: req.ID, Inputs: a, State: l.state(a, seen)}, err
 }
@@ -199,7 +199,7 @@ func (l lifecycle[A, C, S]) Delete(ctx context.Context, req infer.DeleteRequest[
 	}
 	for _, m := range unreachable {
 		if len(m.Services) > 0 {
-			warn(ctx, fmt.Sprintf("machine %s left while it could not be reached, and still is away: weir forgets it now%s", m.Machine, m.manualStopHint()))
+			warn(ctx, fmt.Sprintf("machine %s was removed while unreachable and is still unreachable, so weir will no longer track it%s", m.Machine, m.manualStopHint()))
 		}
 	}
 	return infer.DeleteResponse{}, l.env.remove(ctx, components[A, C](known)...)
@@ -225,9 +225,9 @@ func unfinishedReason(cause error) string {
 	if !errors.Is(cause, context.Canceled) {
 		return cause.Error()
 	}
-	reason := "it was interrupted"
+	reason := "the change was interrupted"
 	if stopped, ok := errors.AsType[*rollout.Error](cause); ok && len(stopped.Pending) > 0 {
-		reason += " with " + strings.Join(stopped.Pending, ", ") + " still to change"
+		reason += " before it was applied to " + strings.Join(stopped.Pending, ", ")
 	}
 	return reason
 }
@@ -347,7 +347,7 @@ func (l lifecycle[A, C, S]) deferredState(now A, previous []*A, last Seen, later
 	}
 	all, err := encodeArgs[A, C](append([]*A{&now}, previous...))
 	if err != nil {
-		return l.state(now, Seen{Waiting: later}), errors.Join(errors.New("what the machines were before cannot be stored"), err)
+		return l.state(now, Seen{Waiting: later}), errors.Join(errors.New("cannot save the previous configuration of the machines in the state"), err)
 	}
 	return l.state(now, Seen{Before: all[1:], Waiting: later}), nil
 }

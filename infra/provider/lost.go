@@ -90,7 +90,7 @@ func (e *Env) removeLost(ctx context.Context, c component, lost []LostMachine) (
 			pending = without(pending, m.Machine)
 			continue
 		}
-		warn(ctx, fmt.Sprintf("machine %s left while it could not be reached, and what is left there cannot be removed: %v%s", m.Machine, err, m.manualStopHint()))
+		warn(ctx, fmt.Sprintf("cannot clean up machine %s, which was removed while unreachable: %v%s", m.Machine, err, m.manualStopHint()))
 	}
 	return pending, nil
 }
@@ -101,7 +101,7 @@ func (m LostMachine) manualStopHint() string {
 	if len(m.Services) == 0 {
 		return ""
 	}
-	return "; to stop what runs there, as root: systemctl disable --now " + strings.Join(m.Services, " ")
+	return "; to stop its services, run this on the machine as root: systemctl disable --now " + strings.Join(m.Services, " ")
 }
 
 // undeclared returns the lost machines that have not been declared again.

@@ -82,7 +82,7 @@ func retainedDataNote(leaving map[string]fleet.Leaver) string {
 	if kept == nil {
 		return ""
 	}
-	return "this data stays: " + strings.Join(kept, ", ")
+	return "data is kept in " + strings.Join(kept, ", ")
 }
 
 // arrange computes and logs the order of a rolling restart. It returns an error if no safe order exists.
@@ -110,11 +110,11 @@ func orderText(o fleet.Order) string {
 		}
 		turns = append(turns, text)
 	}
-	text := "interrupted one by one: " + strings.Join(turns, ", ")
+	text := "rolling restart order: " + strings.Join(turns, ", ")
 	if o.Unknown != "" {
-		text += "; the order is not known yet: " + o.Unknown
+		text += "; the final order is not known yet: " + o.Unknown
 	}
-	return text + "; before each: " + o.Gates.Before + "; after it: " + o.Gates.After
+	return text + "; check before each restart: " + o.Gates.Before + "; check after each restart: " + o.Gates.After
 }
 
 // missingTimeout limits the wait for a machine that may be missing. It can be short, because local containers
@@ -141,10 +141,10 @@ func (e *Env) absent(ctx context.Context, ts targets, x previewContext) map[stri
 			absent[name] = fleet.Absent{Why: cmp.Or(value(last.Unreachable), err.Error())}
 			switch plan := e.containers.plan(t.Host.Address); {
 			case plan == planStart:
-				absent[name] = fleet.Absent{Why: "its container is stopped: up starts it first, and looks then at what else to change there", Starts: true}
+				absent[name] = fleet.Absent{Why: "the container is stopped; `ops up` will start it and then check for other changes", Starts: true}
 			case t.Host.Container && (!seen || plan == planCreate):
 				absent[name] = fleet.Absent{
-					Why: "the container is yet to be made: these are the steps for a new one", Taken: newContainer(t.State),
+					Why: "the container does not exist yet; the plan assumes a new container", Taken: newContainer(t.State),
 				}
 			}
 		})

@@ -69,7 +69,7 @@ func inferred(env *Env) (p.Provider, error) {
 	return infer.NewProviderBuilder().
 		WithNamespace(Name).
 		WithDisplayName("weir").
-		WithDescription("Kafka stream clusters on machines you own, over SSH.").
+		WithDescription("Manage Kafka clusters on your own Linux machines over SSH.").
 		WithLicense("Apache-2.0").
 		WithGoImportPath("weir/infra/weir").
 		WithLanguageMap(map[string]any{"go": map[string]any{
@@ -179,7 +179,7 @@ func intercept(run context.Context) grpc.UnaryServerInterceptor {
 	return func(ctx context.Context, request any, call *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (resp any, err error) {
 		defer func() {
 			if r := recover(); r != nil {
-				err = fmt.Errorf("the provider panicked: %v\n%s", r, debug.Stack())
+				err = fmt.Errorf("provider panicked: %v\n%s", r, debug.Stack())
 			}
 		}()
 		if call.FullMethod == pulumirpc.ResourceProvider_Cancel_FullMethodName && run.Err() == nil {
@@ -190,7 +190,7 @@ func intercept(run context.Context) grpc.UnaryServerInterceptor {
 }
 
 // errNoEngine stops a provider whose engine was killed, because nothing would record its changes.
-var errNoEngine = errors.New("the engine has ended: what was under way is given up, and the next run finishes it")
+var errNoEngine = errors.New("the Pulumi engine exited, so operations in progress were aborted; the next run will resume them")
 
 // enginePollInterval is how often the provider checks that its engine is still running. Pulumi's health check
 // takes up to five minutes to notice, and machines would be modified in the meantime.

@@ -183,7 +183,7 @@ func (e *Env) pack(ctx context.Context, s *software, want machine.Release) (rele
 		return release.Pack{}, err
 	}
 	if digest != want.Digest {
-		return release.Pack{}, fmt.Errorf("release %s is not what was planned (digest %.12s, planned %.12s): it changed meanwhile, run again", l, digest, want.Digest)
+		return release.Pack{}, fmt.Errorf("release %s changed after the plan was created (digest %.12s, expected %.12s); run the command again", l, digest, want.Digest)
 	}
 	return e.Store.Pack(ctx, l)
 }

@@ -175,11 +175,11 @@ func observedRelease(r machine.Release, o machine.Observed) string {
 	observed, ok := o.Releases[r.Dir()]
 	switch {
 	case link != r.Dir():
-		return "current is " + link
+		return "current symlink points to " + link
 	case !ok:
 		return ""
 	case observed.Altered:
-		return strings.TrimSpace(releaseText(r.Version, observed.Digest) + ", altered by hand " + machine.Several(observed.Changes))
+		return strings.TrimSpace(releaseText(r.Version, observed.Digest) + ", modified manually " + machine.Several(observed.Changes))
 	}
 	return releaseText(r.Version, observed.Digest)
 }

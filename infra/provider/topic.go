@@ -19,6 +19,7 @@ import (
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/registry"
 	"weir/provision/machine"
+	"weir/provision/phrase"
 	"weir/provision/problem"
 	"weir/provision/remote"
 	"weir/provision/rollout"
@@ -91,7 +92,7 @@ const topicTimeout = 2 * time.Minute
 const describeTimeout = 8 * time.Second
 
 // noBroker is the prefix of the error returned when describeTimeout expires.
-const noBroker = "no broker answered within"
+const noBroker = "no broker responded within"
 
 // Annotate sets the type's token in the provider's schema.
 func (t *TopicShape) Annotate(a infer.Annotator) { a.SetToken("index", "TopicShape") }
@@ -135,7 +136,7 @@ func validateTopic(a TopicArgs) problem.List {
 	version := valueOr(a.KafkaVersion, kafka.DefaultVersion)
 	problems := kafka.ValidateTopic(a.topic(), len(a.Brokers), version)
 	if _, ok := kafka.LookUp(version); !ok {
-		problems.Add("kafkaVersion", "%q is not known; write one of %v", value(a.KafkaVersion), kafka.Supported())
+		problems.Add("kafkaVersion", "unsupported Kafka version %q; must be one of %v", value(a.KafkaVersion), kafka.Supported())
 	}
 	return problems
 }
@@ -287,7 +288,8 @@ func observedConfig(declared, current map[string]string) map[string]string {
 func (t Topic) Delete(ctx context.Context, req infer.DeleteRequest[TopicState]) (infer.DeleteResponse, error) {
 	a := req.State.TopicArgs
 	if reason := t.retentionReason(a); reason != "" {
-		warn(ctx, fmt.Sprintf("topic %s is no longer declared and stays with its messages: %s; to manage it again, add it back to the stack file; to delete it: bin/ops topic delete %s", a.Name, reason, a.Name))
+		warn(ctx, fmt.Sprintf("topic %s is no longer declared but was not deleted, because %s; add it back to the stack "+
+			"file to manage it again, or delete it and its records with `ops topic delete %s`", a.Name, reason, a.Name))
 		return infer.DeleteResponse{}, nil
 	}
 	t.redact(ctx, a)
@@ -310,7 +312,7 @@ func topicStep(a machine.Action, name, detail string) machine.Step {
 }
 
 func topicCreateStep(t kafka.Topic) machine.Step {
-	parts := []string{fmt.Sprintf("%d partitions", t.Partitions), fmt.Sprintf("%d replicas", t.ReplicationFactor)}
+	parts := []string{phrase.Count(int(t.Partitions), "partition"), fmt.Sprintf("replication factor %d", t.ReplicationFactor)}
 	for _, k := range slices.Sorted(maps.Keys(t.Config)) {
 		parts = append(parts, k+"="+t.Config[k])
 	}
@@ -327,7 +329,7 @@ func topicChangeSteps(current kafka.Topic, c kafka.TopicChange) []machine.Step {
 }
 
 func topicDeleteStep(name string) machine.Step {
-	return topicStep(machine.Remove, name, "with its messages")
+	return topicStep(machine.Remove, name, "including all its records")
 }
 
 // planCluster records a plan whose steps apply to the cluster rather than to a machine.
@@ -349,7 +351,7 @@ func (t Topic) previewCreation(ctx context.Context, want TopicArgs) error {
 	t.redact(ctx, want)
 	var plan runlog.Plan
 	if !errors.Is(err, kafka.ErrNoTopic) {
-		plan.Note = "an existing topic of that name is adopted"
+		plan.Note = "if the topic already exists, it will be adopted"
 	}
 	planCluster(ctx, plan, nil, topicCreateStep(want.topic()))
 	return ctx.Err()
@@ -359,7 +361,7 @@ func (t Topic) previewCreation(ctx context.Context, want TopicArgs) error {
 // exist yet.
 func (t Topic) describe(ctx context.Context, a TopicArgs) (kafka.Topic, error) {
 	if t.env.pendingCreation(a.Brokers) {
-		return kafka.Topic{}, errors.New("a broker's container is yet to be made")
+		return kafka.Topic{}, errors.New("a broker's container does not exist yet")
 	}
 	admin, err := a.admin(t.env)
 	if err != nil {
@@ -379,7 +381,7 @@ func (t Topic) previewChange(ctx context.Context, want, current TopicArgs) error
 	if declared.ReplicationFactor != found.ReplicationFactor && t.reassignsLater(want.KafkaVersion) {
 		moved = append(moved, machine.Step{
 			Phase: machine.Finish, Action: machine.Change, Kind: machine.Replicas, Target: want.Name,
-			Detail: fmt.Sprintf("from %d to %d a partition, with a throttle, after all other changes", found.ReplicationFactor, declared.ReplicationFactor),
+			Detail: fmt.Sprintf("replication factor %d to %d, by a throttled reassignment after all other changes", found.ReplicationFactor, declared.ReplicationFactor),
 		})
 		declared.ReplicationFactor = found.ReplicationFactor
 	}
@@ -389,7 +391,7 @@ func (t Topic) previewChange(ctx context.Context, want, current TopicArgs) error
 		plan.Note = kafka.KeysMove
 	}
 	if len(c.Refused) > 0 {
-		plan.Unknown = "it cannot be changed to what is declared: the error says why"
+		plan.Unknown = "the declared change cannot be applied to this topic; see the error for details"
 	}
 	planCluster(ctx, plan, current.Unreachable, append(topicChangeSteps(found, c), moved...)...)
 	if len(c.Refused) > 0 {
@@ -421,12 +423,12 @@ func (t Topic) retentionReason(a TopicArgs) string {
 func (t Topic) planRemoval(ctx context.Context, a TopicArgs) {
 	t.redact(ctx, a)
 	if reason := t.retentionReason(a); reason != "" {
-		planCluster(ctx, runlog.Plan{Removal: true, Note: "the topic stays with its messages: " + reason}, a.Unreachable)
+		planCluster(ctx, runlog.Plan{Removal: true, Note: "the topic and its records are kept: " + reason}, a.Unreachable)
 		return
 	}
 	plan := runlog.Plan{Removal: true}
 	if v := kafka.Assume(valueOr(a.KafkaVersion, kafka.DefaultVersion)); !v.Features.Has(kafka.TopicDeletion) {
-		plan.Note = "Kafka " + v.Name + " deletes topics only where delete.topic.enable is true"
+		plan.Note = "Kafka " + v.Name + " deletes topics only if delete.topic.enable is true"
 	}
 	planCluster(ctx, plan, a.Unreachable, topicDeleteStep(a.Name))
 }
@@ -435,7 +437,8 @@ func (t Topic) planRemoval(ctx context.Context, a TopicArgs) {
 // suggested command pipes its input, because the ZooKeeper 3.4.6 shell ignores a command passed as an argument
 // (ZOOKEEPER-1897).
 func (t TopicArgs) pendingDeletionWarning(mark string) string {
-	return fmt.Sprintf("topic %s is marked for deletion, and goes with its messages once delete.topic.enable is true; to keep it, take the mark away first, on a machine: echo %s | %s",
+	return fmt.Sprintf("topic %s is marked for deletion and will be deleted with its records once delete.topic.enable "+
+		"is true; to keep it, first remove the marker by running this on a cluster machine: echo %s | %s",
 		t.Name, remote.Quote("delete "+mark), remote.QuoteAll(registry.ToolDir+"/zookeeper-shell.sh", t.ZooKeeper[0]))
 }
 

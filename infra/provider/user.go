@@ -17,6 +17,7 @@ import (
 	"github.com/pulumi/pulumi-go-provider/infer"
 
 	"weir/provision/broker"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/cluster"
@@ -216,10 +217,10 @@ func (u User) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckRes
 		}
 	}
 	if given, _ := req.NewInputs.GetOk("password"); !given.IsNull() && a.PasswordPort == nil && !req.NewInputs.Get("passwordPort").HasComputed() {
-		failures = append(failures, p.CheckFailure{Property: "passwordPort", Reason: "is needed for a password: write the brokers' port for clients that have one, 9096 by default"})
+		failures = append(failures, p.CheckFailure{Property: "passwordPort", Reason: "is required when password is set; use the brokers' SASL/SCRAM port (9096 by default)"})
 	}
 	if given, _ := req.NewInputs.GetOk("authority"); a.PasswordPort != nil && given.IsNull() {
-		failures = append(failures, p.CheckFailure{Property: "authority", Reason: "is needed for a password: write the certificate of the cluster's authority, the output trust of weir.Kafka"})
+		failures = append(failures, p.CheckFailure{Property: "authority", Reason: "is required for password authentication; use the cluster's CA certificate (the trust output of weir.Kafka)"})
 	}
 	if a.Password != nil && !req.NewInputs.Get("password").HasComputed() {
 		if err := access.ValidatePassword(*a.Password); err != nil {
@@ -264,7 +265,7 @@ func (u User) Read(ctx context.Context, req infer.ReadRequest[UserArgs, UserStat
 func (u UserArgs) drift(applied *UserGrant, current access.User) []machine.Difference {
 	all := access.Missing(u.Name, applied.user(), current)
 	if u.Refused != nil {
-		all = append(all, machine.Difference{Kind: "password", Target: u.Name, Found: *u.Refused, Expected: "that it is accepted"})
+		all = append(all, machine.Difference{Kind: "password", Target: u.Name, Found: *u.Refused, Expected: "a valid password"})
 	}
 	return all
 }
@@ -333,7 +334,7 @@ func userRemoval(name string, current access.User) (steps []machine.Step) {
 // unknown. Before the first ops up, the user is assumed to be new.
 func (u User) preview(ctx context.Context, a UserArgs, previous UserState) error {
 	u.redact(ctx, a, previous.Login)
-	current, note, unless := access.User{}, "an existing user of that name keeps passwords and rights that were given by hand", ""
+	current, note, unless := access.User{}, "if the user already exists, its passwords and manually added ACLs are kept", ""
 	if !u.env.pendingCreation(a.Brokers) {
 		found, err := u.describe(ctx, a)
 		if err != nil && previous.Applied != nil {
@@ -347,9 +348,9 @@ func (u User) preview(ctx context.Context, a UserArgs, previous UserState) error
 				return err
 			}
 		} else if previous.Login != nil || a.Password != nil { // the data kept by ops down still contains the passwords
-			unless = "unless it works already"
+			unless = "unless it is already set"
 		} else {
-			unless = "unless two work already"
+			unless = "unless the user already has two passwords"
 		}
 	}
 	var steps []machine.Step
@@ -382,8 +383,8 @@ func (u User) checkSubnetACLs(ctx context.Context, a UserArgs, current access.Us
 	}
 	levels, err := admin.Finalised(ctx)
 	if current := levels["metadata.version"]; err == nil && current < kafka.HostNetworksLevel {
-		err = fmt.Errorf("user %s: rights from networks, such as %s, need the feature levels of Kafka 4.4 (metadata.version %d, and it is %d): "+
-			"write single addresses under hosts until the upgrade is finished by ops up --yes-finish", a.Name, fresh[0].Host, kafka.HostNetworksLevel, current)
+		err = hint.Wrap(fmt.Errorf("user %s: ACLs with a subnet as the host, such as %s, require metadata.version %d (Kafka 4.4), but the cluster is at %d", a.Name, fresh[0].Host, kafka.HostNetworksLevel, current),
+			"list individual addresses under hosts until you have finalized the upgrade with `ops up --yes-finalize`")
 	}
 	return err
 }
@@ -427,9 +428,9 @@ const userTimeout = time.Minute
 // is in the state.
 func errTwoPasswords(name string, known bool) error {
 	if !known {
-		return fmt.Errorf("no password of user %s is known here, and %w: both stay; to get a new one, %s", name, access.ErrTwoPasswords, access.RevokeUnusedHint(name))
+		return fmt.Errorf("the state has no password for user %s and a new one cannot be added: %w; both remain valid; to get a new password, %s", name, access.ErrTwoPasswords, access.RevokeUnusedHint(name))
 	}
-	return fmt.Errorf("user %s needs a new password, and %w: end the old one, once no client uses it: ops user password %[1]s --end-old", name, access.ErrTwoPasswords)
+	return fmt.Errorf("cannot set a new password for user %s: %w; once no client uses the old password, revoke it with `ops user password %[1]s --revoke-old`", name, access.ErrTwoPasswords)
 }
 
 // password returns the user's next credentials, and whether they must be written to the cluster. A new password
@@ -491,7 +492,7 @@ func (u User) authenticate(ctx context.Context, a UserArgs, l UserLogin) error {
 // passwordProblem returns the reason that the user needs a new password: either the cluster rejects the stored
 // one, or none is stored and a SCRAM mechanism is free. It returns nil if the cluster cannot be queried.
 func (u User) passwordProblem(ctx context.Context, a UserArgs, l *UserLogin, current access.User) *string {
-	reason := "the cluster refuses it"
+	reason := "rejected by the cluster"
 	switch {
 	case a.PasswordPort == nil:
 		return nil
@@ -499,7 +500,7 @@ func (u User) passwordProblem(ctx context.Context, a UserArgs, l *UserLogin, cur
 		if _, err := access.FreeMechanism(current.Passwords); err != nil {
 			return nil
 		}
-		reason = "none is known here"
+		reason = "missing from the state"
 	case !errors.Is(u.authenticate(ctx, a, *l), broker.ErrWrongPassword):
 		return nil
 	}

@@ -25,11 +25,11 @@ type Change struct {
 }
 
 const (
-	stopBoth          = "stop the brokers, then the ensemble, on all machines, and run `ops up`"
-	stopBrokers       = "stop the brokers on all machines, and run `ops up`"
-	recreateContainer = "remove the container first, with all that is in it"
-	jobRestarts       = "the job is restarted"
-	workersRestart    = "the workers restart one by one"
+	stopBoth          = "stop the brokers and then ZooKeeper on all machines, then run `ops up`"
+	stopBrokers       = "stop the brokers on all machines, then run `ops up`"
+	recreateContainer = "the value is fixed while any container exists; to change it, run `ops down`, which deletes the containers and all their data, then `ops up`"
+	jobRestarts       = "the job restarts"
+	workersRestart    = "the workers restart one at a time"
 )
 
 // sectionDefaults returns, for each section, the effect of changing a key that has no explicit entry in
@@ -49,99 +49,104 @@ func sectionDefaults() map[reflect.Type]Change {
 // that they declare as [weir/provision/machine.Fixed].
 func Changes() map[string]Change {
 	rows := map[string]Change{
-		"Config.name":       {Refused, "keep the name, or accept downtime: `ops down` under the old name, then `ops up`, which reuses the data on your own machines"},
-		"Config.machines":   {Steps, "a broker leaves once it has no replicas: `ops topic reassign --remove-broker ID`"},
-		"Config.ssh":        {Live, ""},
-		"Config.containers": {Refused, recreateContainer},
+		"Config.name":     {Refused, "renaming a cluster requires downtime; run `ops down` with the old name, then `ops up` with the new one, which reuses the data on machines other than containers"},
+		"Config.machines": {Steps, "a broker is removed only after it has been drained; to drain it, run `ops topic reassign --remove-broker ID`"},
+		"Config.ssh":      {Live, ""},
+		"Config.containers": {Refused, "you can add, remove and replace containers under `machines`, but `subnet` and `memory` are fixed while any container " +
+			"exists; to change them, run `ops down`, which deletes the containers and all their data, then `ops up`"},
 		"Config.java":       {Live, ""},
 		"Config.os":         {Live, ""},
-		"Config.zookeeper":  {Steps, "its keys are below"},
-		"Config.kafka":      {Steps, "its keys are below; taken out, the brokers are removed, and their data stays"},
-		"Config.hdfs":       {Steps, "its keys are below; taken out, the servers are removed, and their data stays"},
-		"Config.spark":      {Live, "its keys are below; jobs go on while it restarts"},
-		"Config.monitoring": {Live, "brokers show metrics after their next restart; `ops roll` does it at once"},
+		"Config.zookeeper":  {Steps, "see the individual keys below"},
+		"Config.kafka":      {Steps, "see the individual keys below; removing the section uninstalls the brokers but keeps their data unless `deleteData` was already set"},
+		"Config.hdfs":       {Steps, "see the individual keys below; removing the section uninstalls HDFS but keeps its data unless `deleteData` was already set"},
+		"Config.spark":      {Live, "see the individual keys below; jobs keep running while Spark restarts"},
+		"Config.monitoring": {Live, "brokers export metrics after their next restart; run `ops roll` to restart them now"},
 		"Config.topics":     {Live, ""},
-		"Config.users":      {Live, "a user who is taken out loses all rights at once, also on open connections"},
+		"Config.users":      {Live, "removing a user revokes its ACLs immediately, even for existing connections"},
 		"Config.jobs":       {Live, ""},
 
-		"Machine.name":         {Live, "with `replaces`, where the machine has an id"},
-		"Machine.address":      {Rolls, "one machine an `up`; refused for a container: " + recreateContainer},
-		"Machine.container":    {Refused, "list the new machine by a name of its own"},
+		"Machine.name": {Live, "if the machine has a node id or a ZooKeeper id, set `replaces` to its old name"},
+		"Machine.address": {Rolls, "change the address of one machine per `ops up`. A container's address is fixed; to use another address, " +
+			"replace the container by giving the machine a new name and setting `replaces` to the old one"},
+		"Machine.container":    {Refused, "declare the new machine under a different name"},
 		"Machine.replaces":     {Steps, ""},
 		"Machine.sshAddress":   {Live, ""},
 		"Machine.port":         {Live, ""},
 		"Machine.user":         {Live, ""},
 		"Machine.hostKey":      {Live, ""},
 		"Machine.architecture": {Live, ""},
-		"Machine.rack":         {Rolls, "the brokers; `ops topic reassign TOPIC --to` their ids then spreads what is there"},
+		"Machine.rack":         {Rolls, "the brokers restart, but existing replicas do not move; to spread them across the racks, run `ops topic reassign TOPIC --to IDS` with the broker ids"},
 
 		"Containers.subnet": {Refused, recreateContainer},
 		"Containers.memory": {Refused, recreateContainer},
-		"Java.install":      {Live, "a Java that was installed stays"},
+		"Java.install":      {Live, "a Java runtime that is already installed is not removed"},
 
-		"ZooKeeper.members":      {Steps, "ids that are there stay"},
+		"ZooKeeper.members":      {Steps, "you can add and remove members, but existing members must keep their ids"},
 		"ZooKeeper.clientPort":   {Refused, stopBoth},
 		"ZooKeeper.peerPort":     {Refused, stopBoth},
 		"ZooKeeper.electionPort": {Refused, stopBoth},
-		"ZooKeeper.user":         {Refused, stopBoth + ": the new user is given what is there"},
-		"ZooKeeper.configDir":    {Rolls, "in an `up` of its own"},
-		"ZooKeeper.dataDir":      {Rolls, "each member copies from the others; with fewer than three it is refused: mount the other disk at the old path"},
+		"ZooKeeper.user":         {Refused, stopBoth + ", which transfers ownership of the existing files to the new user"},
+		"ZooKeeper.configDir":    {Rolls, "apply this change in a separate `ops up`"},
+		"ZooKeeper.dataDir":      {Rolls, "each member resynchronizes its data from the others. With fewer than three members, the change is refused; mount the new disk at the existing path instead"},
 		"ZooKeeper.adopt":        {Live, ""},
 
-		"Kafka.version":           {Steps, "the brokers, one at a time; then, once agreed to, the feature levels; `ops version --kafka` lists what may follow what, and the rest is refused"},
-		"Kafka.mode":              {Steps, "from `zookeeper` to `kraft`, and back while the section `zookeeper` is there ([how](../upgrades.md#from-zookeeper-to-kraft))"},
-		"Kafka.brokers":           {Steps, "ids that are there stay"},
-		"Kafka.controllers":       {Steps, "one joins or leaves at a time; refused where the brokers are the controllers, and the other way round"},
-		"Kafka.controllerDataDir": {Refused, "mount the other disk at the old path"},
-		"Kafka.controllerHeap":    {Rolls, "the controllers alone"},
+		"Kafka.version":           {Steps, "the brokers are upgraded one at a time, and the feature levels are finalized after you confirm. Only the upgrade paths listed by `ops version --kafka` are allowed"},
+		"Kafka.mode":              {Steps, "you can [migrate](../upgrades.md#from-zookeeper-to-kraft) from `zookeeper` to `kraft`, and roll back as long as the `zookeeper` section is present"},
+		"Kafka.brokers":           {Steps, "you can add and remove brokers, but existing brokers must keep their ids"},
+		"Kafka.controllers":       {Steps, "controllers are added or removed one at a time; switching between combined mode and dedicated controllers is refused"},
+		"Kafka.controllerDataDir": {Refused, "mount the new disk at the existing path instead"},
+		"Kafka.controllerHeap":    {Rolls, "only the controllers restart"},
 		"Kafka.port":              {Refused, stopBrokers},
-		"Kafka.listeners":         {Rolls, "list a new listener after the others first; one by which the servers reach each other goes last. A cluster has listeners of your own from its beginning, or not at all"},
-		"Listener.name":           {Refused, "it is another listener"},
-		"Listener.port":           {Refused, "it is another listener"},
-		"Listener.protocol":       {Refused, "it is another listener"},
-		"Kafka.controllerConfig":  {Rolls, "the controllers alone"},
-		"Kafka.tls":               {Steps, "two rolling restarts: the first opens the listeners, the second has the brokers use them; taking it out takes two as well"},
-		"Kafka.security":          {Steps, "two rolling restarts open the new ports; once no client uses the open ones, the next `up` closes them by a third; taking it out takes three ([how](../clients.md#secure-a-running-cluster))"},
-		"TLS.authority":           {Steps, "starts a [CA rotation](../clients.md#rotate-the-ca): three rolling restarts, of which you confirm the second and the third"},
-		"TLS.sign":                {Live, ""},
-		"Kafka.chroot":            {Refused, "a cluster at another path is one of its own, to which the topics are copied"},
-		"Kafka.user":              {Refused, stopBrokers + ": the new user is given what is there"},
-		"Kafka.configDir":         {Rolls, "in an `up` of its own"},
-		"Kafka.dataDir":           {Rolls, "each broker copies its replicas from the others"},
-		"Kafka.dataDirs":          {Rolls, "new partitions go to a disk that is added; one on which replicas lie is not taken out"},
-		"Kafka.config":            {Rolls, "live, where a running broker takes the setting"},
-		"Kafka.adopt":             {Live, ""},
-		"Kafka.deleteData":        {Live, ""},
-		"Kafka.receipt":           {Live, ""},
-		"Kafka.balance":           {Live, ""},
-		"Kafka.raiseLevels":       {Live, "levels that were raised stay"},
-		"Kafka.release":           {Rolls, "the ensemble too, as it runs from the same archive"},
+		"Kafka.listeners": {Rolls, "you can add and remove listeners. To replace the inter-broker listener, add the new one at the end, run `ops up`, " +
+			"then move it to the top, and remove the old one last. An existing cluster cannot switch to or from custom listeners"},
+		"Listener.name":          {Refused, "add a listener with the new name, then remove the old one once clients have moved"},
+		"Listener.port":          {Refused, "add a listener with a different name and the new port, then remove the old one once clients have moved"},
+		"Listener.protocol":      {Refused, "add a listener with a different name and the new protocol, then remove the old one once clients have moved"},
+		"Kafka.controllerConfig": {Rolls, "only the controllers restart"},
+		"Kafka.tls":              {Steps, "enabling TLS takes two rolling restarts, one to add the TLS listeners and one to move inter-broker traffic to them; disabling it also takes two"},
+		"Kafka.security": {Steps, "two rolling restarts add the secured listeners. Once no client uses the unauthenticated ones, the next `ops up` disables them in " +
+			"a third. Removing the section also takes three restarts. See [Secure a running cluster](../clients.md#secure-a-running-cluster)"},
+		"TLS.authority":     {Steps, "starts a [CA rotation](../clients.md#rotate-the-ca), which takes three rolling restarts; you confirm the second and third"},
+		"TLS.sign":          {Live, ""},
+		"Kafka.chroot":      {Refused, "create a new cluster with the new path and mirror the topics to it"},
+		"Kafka.user":        {Refused, stopBrokers + ", which transfers ownership of the existing files to the new user"},
+		"Kafka.configDir":   {Rolls, "apply this change in a separate `ops up`"},
+		"Kafka.dataDir":     {Rolls, "each broker replicates its partitions from the other brokers into the new directory"},
+		"Kafka.dataDirs":    {Rolls, "an added directory receives new partitions; a directory that still holds replicas cannot be removed"},
+		"Kafka.config":      {Rolls, "settings that Kafka can update dynamically are applied without a restart"},
+		"Kafka.adopt":       {Live, ""},
+		"Kafka.deleteData":  {Live, ""},
+		"Kafka.receipt":     {Live, ""},
+		"Kafka.balance":     {Live, ""},
+		"Kafka.raiseLevels": {Live, "feature levels that have already been raised are not lowered"},
+		"Kafka.release":     {Rolls, "ZooKeeper also restarts, because it runs from the same archive"},
 
-		"HDFS.nameNode":       {Refused, "stop HDFS, and copy the NameNode's files to the other machine first"},
-		"HDFS.dataNodes":      {Steps, "a DataNode leaves once its blocks are copied to the others"},
-		"HDFS.replication":    {Rolls, "files that are there keep theirs: `hdfs dfs -setrep`"},
-		"HDFS.nameNodeHeap":   {Rolls, "the machines of the NameNode and its secondary"},
-		"HDFS.dataNodeHeap":   {Rolls, ""},
-		"HDFS.dataDirs":       {Rolls, "each DataNode uses a disk that is added; of one that is taken out, the blocks are copied from the others. To replace all, list the old ones too for one `ops up`"},
+		"HDFS.nameNode":     {Refused, "stop HDFS and copy the NameNode's files to the new machine first"},
+		"HDFS.dataNodes":    {Steps, "a DataNode is removed only after its blocks have been replicated to the other DataNodes"},
+		"HDFS.replication":  {Rolls, "existing files keep their replication factor; change it with `hdfs dfs -setrep`"},
+		"HDFS.nameNodeHeap": {Rolls, "only the machines that run the NameNode and the secondary NameNode are affected"},
+		"HDFS.dataNodeHeap": {Rolls, ""},
+		"HDFS.dataDirs": {Rolls, "each DataNode starts using an added directory, and the blocks of a removed directory are re-replicated from " +
+			"the other DataNodes. To replace all directories, list both the old and the new ones for one `ops up`"},
 		"HDFS.deleteData":     {Live, ""},
-		"Spark.master":        {Live, "the master moves, and jobs restart"},
-		"Spark.workers":       {Live, "executors move to the workers that stay"},
+		"Spark.master":        {Live, "the master moves to the new machine, and the jobs restart"},
+		"Spark.workers":       {Live, "executors move to the remaining workers"},
 		"Spark.cores":         {Live, workersRestart},
 		"Spark.memory":        {Live, workersRestart},
-		"Spark.checkpointDir": {Live, "copy what is there first, or jobs begin anew"},
-		"Spark.config":        {Live, "the master and the workers restart one by one"},
+		"Spark.checkpointDir": {Live, "copy the existing checkpoints to the new location first; otherwise the jobs start from scratch"},
+		"Spark.config":        {Live, "the master and the workers restart one at a time"},
 
-		"Monitoring.prometheus": {Live, "on another machine it begins anew"},
+		"Monitoring.prometheus": {Live, "Prometheus starts on the new machine without its previous metrics"},
 
-		"Topic.name":              {Live, "another name is another topic; the old one stays with its messages"},
-		"Topic.partitions":        {Live, "fewer are refused"},
-		"Topic.replicationFactor": {Live, "replicas are copied with a throttle, after all other changes"},
+		"Topic.name":              {Live, "a new name creates a new topic; the old topic and its records are kept unless `deleteData` was already set"},
+		"Topic.partitions":        {Live, "the partition count can only be increased"},
+		"Topic.replicationFactor": {Live, "replicas are added or removed by a throttled reassignment after all other changes"},
 		"Topic.config":            {Live, ""},
 		"Topic.deleteData":        {Live, ""},
-		"Topic.needsAllReplicas":  {Live, "nothing in the cluster changes"},
+		"Topic.needsAllReplicas":  {Live, "nothing changes in the cluster"},
 
-		"Job.name":    {Live, "another name is another job, which starts from the beginning"},
-		"Job.machine": {Live, "the job moves, and leaves its directory behind"},
+		"Job.name":    {Live, "a new name creates a new job, which starts from scratch"},
+		"Job.machine": {Live, "the job moves to the new machine; its state directory stays on the old one"},
 	}
 	for section, change := range sectionDefaults() {
 		for _, f := range fieldsOf(section) {

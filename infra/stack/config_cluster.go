@@ -70,7 +70,7 @@ func (c *checker) timing(z *ZooKeeper) {
 			*f.value = f.defaultValue
 		}
 		if *f.value < 0 {
-			c.add(f.path, "is %d; write a number above 0, or leave it out for %d", *f.value, f.defaultValue)
+			c.add(f.path, "must be greater than 0, got %d; omit it to use the default of %d", *f.value, f.defaultValue)
 		}
 	}
 }
@@ -89,15 +89,15 @@ func (c *checker) kafka() {
 		c.port("kafka.tls.port", &k.TLS.Port, kafka.DefaultTLSPort)
 		c.port("kafka.tls.brokersPort", &k.TLS.BrokersPort, kafka.DefaultBrokersPort)
 		if k.TLS.Sign != "" && k.TLS.Authority == "" {
-			c.add("kafka.tls.authority", "is missing: write the file with the certificate of the authority for which kafka.tls.sign signs")
+			c.add("kafka.tls.authority", "is required when kafka.tls.sign is set; specify the certificate file of the signing CA")
 		}
 	}
 	c.security(k)
 	if k.Bind != "" && k.Bind != "0.0.0.0" && k.Bind != "::" {
-		c.add("kafka.bind", "is %q; write 0.0.0.0 or ::, or leave it out to listen on each machine's address alone", k.Bind)
+		c.add("kafka.bind", "must be 0.0.0.0 or ::, got %q; omit it to listen only on each machine's address", k.Bind)
 	}
 	if k.Chroot != "" && !chrootForm.MatchString(k.Chroot) {
-		c.add("kafka.chroot", "is %q; write a path in ZooKeeper such as /kafka, or leave it out", k.Chroot)
+		c.add("kafka.chroot", "must be a ZooKeeper path such as /kafka, got %q", k.Chroot)
 	}
 	service := k.service()
 	service.Layout.DataDir = k.DataDir
@@ -108,7 +108,7 @@ func (c *checker) kafka() {
 	}
 	c.service("kafka", service, kafkaSettings)
 	if k.DataDir != "" && len(k.DataDirs) > 0 {
-		c.add("kafka.dataDir", "is set by kafka.dataDirs too; write one of the two")
+		c.add("kafka.dataDir", "cannot be used together with kafka.dataDirs; remove one of them")
 	}
 	configdef.Of(k.Version).Validate(configdef.Broker, "kafka.config", k.Config, &c.problems)
 	c.settings("kafka.controllerConfig", k.ControllerConfig, kafkaSettings)
@@ -131,13 +131,13 @@ func (c *checker) customListeners(k *Kafka) {
 	for _, l := range k.Listeners {
 		if l.Name != kafka.ControllerListener {
 			if k.Port != 0 && k.Port != l.Port {
-				c.add("kafka.port", "is %d, and kafka.listeners says where brokers listen; leave it out", k.Port)
+				c.add("kafka.port", "port %d conflicts with kafka.listeners, which defines the broker ports; remove kafka.port", k.Port)
 			}
 			k.Port = l.Port
 			return
 		}
 	}
-	c.add("kafka.listeners", "have only that of the controllers; write first the one by which brokers reach each other")
+	c.add("kafka.listeners", "contains only the controller listener; add the inter-broker listener as the first entry")
 }
 
 // secrets checks that each setting in kafka.secrets has a value and does not also appear in kafka.config.
@@ -145,10 +145,10 @@ func (c *checker) secrets(k *Kafka) {
 	for i, name := range k.Secrets {
 		at := fmt.Sprintf("kafka.secrets[%d]", i)
 		if _, duplicate := k.Config[name]; duplicate {
-			c.add(at, "%s is under kafka.config, too; leave it out there", name)
+			c.add(at, "%s is also set in kafka.config; remove it from kafka.config", name)
 		}
 		if c.config.KafkaSecrets != nil && !c.config.KafkaSecrets[name].Set() {
-			c.add(at, "%s is not set; run: ops secret set %s%s", name, keyKafka, name)
+			c.add(at, "secret %s is not set; run `ops secret set %s%s`", name, keyKafka, name)
 		}
 	}
 }
@@ -162,9 +162,9 @@ func (c *checker) security(k *Kafka) {
 	c.port("kafka.security.port", &k.Security.Port, kafka.DefaultPasswordsPort)
 	switch {
 	case c.config.ZooKeeper != nil || slices.Contains([]string{"", string(kafka.ZooKeeper)}, k.Mode): // c.mode rejects invalid modes
-		c.add("kafka.security", "is for clusters without ZooKeeper; leave it out until the cluster has been migrated: docs/upgrades.md")
+		c.add("kafka.security", "is not supported with ZooKeeper; remove it until the cluster has been migrated to KRaft (docs/upgrades.md)")
 	case k.TLS == nil:
-		c.add("kafka.security", "needs TLS; write tls: {} beside it")
+		c.add("kafka.security", "requires TLS; add tls: {} under kafka")
 	}
 }
 
@@ -186,24 +186,24 @@ func (c *checker) portConflicts() {
 		return
 	}
 	if k.Mode == string(kafka.KRaft) && k.Port == kafka.DefaultControllerPort {
-		c.add("kafka.port", "is %d, at which controllers reach each other; write another", k.Port)
+		c.add("kafka.port", "port %d is reserved for the controller listener; choose a different port", k.Port)
 	}
 	if z == nil {
 		return
 	}
 	if k.Mode == string(kafka.KRaft) && k.Port == kafka.MigrationPort {
-		c.add("kafka.port", "is %d, at which controllers reach each other while a cluster is migrated; write another", k.Port)
+		c.add("kafka.port", "port %d is reserved for the controller listener during a KRaft migration; choose a different port", k.Port)
 	}
 	taken := map[int]string{z.PeerPort: "followers", z.ElectionPort: "elections"}
 	if z.PeerPort == z.ElectionPort {
-		c.add("zookeeper.electionPort", "is %d, which is zookeeper.peerPort already; write another", z.ElectionPort)
+		c.add("zookeeper.electionPort", "port %d is already used by zookeeper.peerPort; choose a different port", z.ElectionPort)
 	}
 	if what, ok := taken[z.ClientPort]; ok {
-		c.add("zookeeper.clientPort", "is %d, which ZooKeeper keeps for %s; write another", z.ClientPort, what)
+		c.add("zookeeper.clientPort", "port %d is already used by ZooKeeper for %s; choose a different port", z.ClientPort, what)
 	}
 	taken[z.ClientPort] = "clients"
 	if what, ok := taken[k.Port]; ok {
-		c.add("kafka.port", "is %d, which ZooKeeper has for its %s; write another", k.Port, what)
+		c.add("kafka.port", "port %d is already used by ZooKeeper for %s; choose a different port", k.Port, what)
 	}
 }
 
@@ -214,11 +214,11 @@ func ids[N int | int32](c *checker, path string, of map[string]N, low, high N) {
 		id, at := of[name], join(path, name)
 		c.machineRef(at, name)
 		if id < low || id > high {
-			c.add(at, "is %d; write an id from %d to %d", id, low, high)
+			c.add(at, "id must be between %[2]d and %[3]d, got %[1]d", id, low, high)
 			continue
 		}
 		if other, ok := first[id]; ok {
-			c.add(at, "is %d, as is that of %s; each needs its own", id, other)
+			c.add(at, "duplicate id %d, already used by %s", id, other)
 			continue
 		}
 		first[id] = name
@@ -233,16 +233,16 @@ func (c *checker) machineRef(path, name string) {
 	}
 	switch {
 	case name == "":
-		c.add(path, "is missing; write the name of a machine")
+		c.add(path, "is required; specify a machine name")
 		return
 	case slices.Contains(names, name):
 		return
 	}
 	if near := problem.Nearest(name, names); near != "" {
-		c.add(path, "names machine %q, which is not listed under machines; did you mean %s?", name, near)
+		c.add(path, "machine %q is not listed under machines; did you mean %s?", name, near)
 		return
 	}
-	c.add(path, "names machine %q, which is not listed under machines; those are %s", name, strings.Join(names, ", "))
+	c.add(path, "machine %q is not listed under machines; expected one of %s", name, strings.Join(names, ", "))
 }
 
 var chrootForm = regexp.MustCompile(`^(/[A-Za-z0-9._:,-]+)+$`)
@@ -254,14 +254,15 @@ func (c *checker) mode(k *Kafka) {
 	version, known := kafka.LookUp(k.Version)
 	switch mode := cmp.Or(kafka.Mode(k.Mode), kafka.ZooKeeper); {
 	case mode != kafka.ZooKeeper && mode != kafka.KRaft:
-		c.add("kafka.mode", "is %q; write %s or %s", k.Mode, kafka.ZooKeeper, kafka.KRaft)
+		c.add("kafka.mode", "must be %[2]s or %[3]s, got %[1]q", k.Mode, kafka.ZooKeeper, kafka.KRaft)
 	case known && !version.Runs(mode):
 		other := map[kafka.Mode]kafka.Mode{kafka.ZooKeeper: kafka.KRaft, kafka.KRaft: kafka.ZooKeeper}[mode]
-		c.add("kafka.mode", "is %s, which Kafka %s does not know; write %s", mode, k.Version, other)
+		c.add("kafka.mode", "%s mode is not supported by Kafka %s; use %s", mode, k.Version, other)
 	case mode == kafka.KRaft && c.config.ZooKeeper != nil && known && !version.Runs(kafka.ZooKeeper):
-		c.add("zookeeper", "is not known to Kafka %s; leave it out; if the cluster still uses ZooKeeper, keep kafka.version %s until the migration is finished: docs/upgrades.md", k.Version, kafka.DefaultVersion)
+		c.add("zookeeper", "is not supported by Kafka %s; remove the section, or if the cluster still uses ZooKeeper, "+
+			"stay on kafka.version %s until the migration to KRaft is complete (docs/upgrades.md)", k.Version, kafka.DefaultVersion)
 	case mode == kafka.ZooKeeper && c.config.ZooKeeper == nil:
-		c.add("zookeeper", "is missing: the brokers keep their metadata there; write zookeeper: {}, or kafka.mode: kraft, and they keep it themselves")
+		c.add("zookeeper", "is required in ZooKeeper mode; add zookeeper: {}, or set kafka.mode: kraft to run without ZooKeeper")
 	}
 }
 
@@ -274,7 +275,7 @@ const (
 
 func (c *checker) balance(k *Kafka) {
 	if k.Balance != "" && !slices.Contains([]string{AskToBalance, AlwaysBalance, NeverBalance}, k.Balance) {
-		c.add("kafka.balance", "is %q; write %s, %s or %s", k.Balance, AskToBalance, AlwaysBalance, NeverBalance)
+		c.add("kafka.balance", "must be %[2]s, %[3]s or %[4]s, got %[1]q", k.Balance, AskToBalance, AlwaysBalance, NeverBalance)
 	}
 }
 
@@ -283,21 +284,21 @@ func (c *checker) version(k *Kafka) {
 		k.Version = kafka.DefaultVersion
 	}
 	if _, ok := kafka.LookUp(k.Version); !ok {
-		c.add("kafka.version", "is %q, which weir writes no configuration for; write %s", k.Version, knownVersions(k.Version))
+		c.add("kafka.version", "unsupported Kafka version %q; use %s", k.Version, knownVersions(k.Version))
 	}
 	if k.Release == nil {
 		return
 	}
 	switch r := k.Release; {
 	case r.Archive == "":
-		c.add("kafka.release.archive", "is missing; write an https address or a path of Apache's .tgz")
+		c.add("kafka.release.archive", "is required; specify the HTTPS URL or local path of an Apache Kafka .tgz archive")
 	case strings.HasPrefix(r.Archive, "http://"):
-		c.add("kafka.release.archive", "is %s; write an https address", r.Archive)
+		c.add("kafka.release.archive", "URL must use HTTPS, got %s", r.Archive)
 	case !strings.HasPrefix(r.Archive, "https://"):
 		c.localFile("kafka.release.archive", &r.Archive)
 	}
 	if !sha256Hex.MatchString(k.Release.SHA256) {
-		c.add("kafka.release.sha256", "is %q; write the archive's sha256, 64 hexadecimal digits", k.Release.SHA256)
+		c.add("kafka.release.sha256", "must be the archive's SHA-256 checksum (64 hexadecimal digits), got %q", k.Release.SHA256)
 	}
 	k.Release.SHA256 = strings.ToLower(k.Release.SHA256)
 }
@@ -307,17 +308,17 @@ var (
 	zookeeperSettings = map[string]string{
 		"clientPort": "zookeeper.clientPort", "dataDir": "zookeeper.dataDir",
 		"tickTime": "zookeeper.tickTime", "initLimit": "zookeeper.initLimit", "syncLimit": "zookeeper.syncLimit",
-		"dynamicConfigFile": "zookeeper.members", "4lw.commands.whitelist": "leave it: the health checks need these commands",
+		"dynamicConfigFile": "zookeeper.members", "4lw.commands.whitelist": "leave it unset, because the health checks depend on these commands",
 	}
 	kafkaSettings = map[string]string{
 		"broker.id": "kafka.brokers", "broker.id.generation.enable": "kafka.brokers", "node.id": "kafka.brokers",
 		"host.name": "machines[].address and kafka.bind", "advertised.host.name": "machines[].address",
 		"port": "kafka.port", "advertised.port": "kafka.port", "listeners": "kafka.port or kafka.listeners",
-		"advertised.listeners":           "machines[].address, and kafka.port or kafka.listeners",
+		"advertised.listeners":           "machines[].address with kafka.port or kafka.listeners",
 		"listener.security.protocol.map": "kafka.listeners", "inter.broker.listener.name": "kafka.listeners",
 		"security.inter.broker.protocol": "kafka.listeners",
 		"zookeeper.connect":              "zookeeper.members and kafka.chroot", "zookeeper.contact": "zookeeper.members",
-		"log.dir": "kafka.dataDir", "log.dirs": "kafka.dataDir, or kafka.dataDirs for several disks", "process.roles": "kafka.mode",
+		"log.dir": "kafka.dataDir", "log.dirs": "kafka.dataDir or, for multiple disks, kafka.dataDirs", "process.roles": "kafka.mode",
 	}
 )
 
@@ -332,7 +333,7 @@ func (c *checker) settings(path string, settings Settings, owned map[string]stri
 		if place == "" || strings.HasPrefix(place, "leave") {
 			return place
 		}
-		return "use " + place
+		return "use " + place + " instead"
 	}
 	properties.Check(path, settings, instead, &c.problems)
 }
@@ -340,9 +341,9 @@ func (c *checker) settings(path string, settings Settings, owned map[string]stri
 // evenVotersWarning explains why an even number of voters is probably a mistake.
 func evenVotersWarning(n int, voters string) string {
 	if n == 2 {
-		return "2 " + voters + ": nobody leads the cluster while one of them is away, as at each restart; leave one out or add one"
+		return "with 2 " + voters + ", the quorum is lost whenever one is down, including during every restart; use an odd number"
 	}
-	return fmt.Sprintf("%d %s: the loss of %d stops the cluster, as with %d; leave one out or add one", n, voters, n/2, n-1)
+	return fmt.Sprintf("with %d %s, losing %d breaks the quorum, just as with %d; use an odd number", n, voters, n/2, n-1)
 }
 
 // Warnings returns the settings that are valid but probably a mistake. They do not block a run.
@@ -351,7 +352,7 @@ func (c Config) Warnings() problem.List {
 	if k := c.Kafka; k != nil && len(k.Controllers) > 0 && len(k.Controllers)%2 == 0 {
 		warnings.Add("kafka.controllers", "%s", evenVotersWarning(len(k.Controllers), "controllers"))
 	} else if k != nil && k.Mode == string(kafka.KRaft) && len(k.Brokers)%2 == 0 && len(k.Controllers) == 0 {
-		warnings.Add("kafka.brokers", "%s", evenVotersWarning(len(k.Brokers), "brokers, all controllers too"))
+		warnings.Add("kafka.brokers", "%s", evenVotersWarning(len(k.Brokers), "brokers in combined mode"))
 	}
 	if z := c.ZooKeeper; z != nil && len(z.Members)%2 == 0 {
 		warnings.Add("zookeeper.members", "%s", evenVotersWarning(len(z.Members), "members"))
@@ -360,17 +361,17 @@ func (c Config) Warnings() problem.List {
 		warnings.Add("ssh.config", "%s", note)
 	}
 	if c.SSH.InsecureIgnoreHostKey {
-		warnings.Add("ssh.insecureIgnoreHostKey", "is set: any host that answers at a machine's address is trusted; pin hostKey instead")
+		warnings.Add("ssh.insecureIgnoreHostKey", "host key verification is disabled, so any host at a machine's address is trusted; set hostKey on each machine instead")
 	}
 	if c.Kafka != nil {
 		for _, name := range slices.Sorted(maps.Keys(c.KafkaSecrets)) {
 			if !slices.Contains(c.Kafka.Secrets, name) {
-				warnings.Add("kafka.secrets", "lack %s, for which there is the secret %s%s: it has no effect until it is listed there", name, keyKafka, name)
+				warnings.Add("kafka.secrets", "does not list %s, so the secret %s%s has no effect; add the setting to this list", name, keyKafka, name)
 			}
 		}
 		for _, name := range slices.Sorted(maps.Keys(c.Passwords)) {
 			if len(c.Kafka.Listeners) > 0 {
-				warnings.Add("users", "have the secret %s%s, which has no effect: with kafka.listeners, passwords are not weir's (docs/adopt.md)", keyPassword, name)
+				warnings.Add("users", "the secret %s%s has no effect, because weir does not manage passwords when kafka.listeners is set (docs/adopt.md)", keyPassword, name)
 			}
 		}
 		warnings = append(warnings, plaintextSecrets("kafka", c.Kafka.JVMOptions)...)
@@ -388,7 +389,7 @@ func (c Config) Warnings() problem.List {
 	warnings = append(warnings, c.hdfsAccessWarnings()...)
 	for i, t := range c.Topics {
 		if k := c.Kafka; k != nil && t.ImpliedBy == "" && t.ReplicationFactor == 1 && len(k.Brokers) > 1 {
-			warnings.Add(fmt.Sprintf("topics[%d].replicationFactor", i), "is 1: the loss of one broker loses messages; write 2 or 3")
+			warnings.Add(fmt.Sprintf("topics[%d].replicationFactor", i), "with a replication factor of 1, losing a single broker loses data; use 2 or 3")
 		}
 	}
 	return warnings

@@ -27,7 +27,7 @@ const maxNesting = 16
 
 func (d *decoder) value(path string, n *yaml.Node, into reflect.Value) {
 	if strings.Count(path, ".") > maxNesting {
-		d.problems.Add(path, "is nested too deeply; does an alias contain itself?")
+		d.problems.Add(path, "is nested too deeply; check for a recursive YAML alias")
 		return
 	}
 	n = resolveAlias(n)
@@ -68,7 +68,7 @@ func (d *decoder) structure(path string, n *yaml.Node, into reflect.Value) {
 		f, ok := fields[key.Value]
 		switch {
 		case !ok:
-			d.problems.Add(at, "is not a known key; %s", knownKeys(key.Value, names))
+			d.problems.Add(at, "unknown key; %s", knownKeys(key.Value, names))
 		case f.Tag.Get("number") == "text": // accept numbers as text, because quoting would not fix an invalid value
 			d.setting(at, value, into.FieldByIndex(f.Index))
 		default:
@@ -87,7 +87,7 @@ func (d *decoder) mapping(path string, n *yaml.Node, into reflect.Value) {
 	d.pairs(path, n, func(key, value *yaml.Node) {
 		at := join(path, key.Value)
 		if passed := pulumiKey(key); passed != key.Value {
-			d.problems.Add(at, "is %s, which Pulumi passes on as %s; write it in quotes: %q", key.Value, passed, key.Value)
+			d.problems.Add(at, "Pulumi would convert the key %s to %s; quote it: %q", key.Value, passed, key.Value)
 			return
 		}
 		v := reflect.New(into.Type().Elem()).Elem()
@@ -117,9 +117,9 @@ func pulumiKey(key *yaml.Node) string {
 func (d *decoder) pairs(path string, n *yaml.Node, visit func(key, value *yaml.Node)) {
 	if n.Kind != yaml.MappingNode {
 		if !isNull(n) {
-			want := "a mapping of keys to values"
+			want := "a mapping"
 			if n.ShortTag() == "!!bool" {
-				want = "{} for the defaults, or leave it out"
+				want = "a mapping (use {} for the defaults, or omit the key)"
 			}
 			d.wrongType(path, n, want)
 		}
@@ -130,12 +130,12 @@ func (d *decoder) pairs(path string, n *yaml.Node, visit func(key, value *yaml.N
 	for i := 0; i+1 < len(all); i += 2 {
 		key, value := all[i], all[i+1]
 		if seen[key.Value] {
-			d.problems.Add(join(path, key.Value), "is given twice; keep one")
+			d.problems.Add(join(path, key.Value), "duplicate key")
 			continue
 		}
 		seen[key.Value] = true
 		if name, _, joined := strings.Cut(key.Value, ":"); joined && isNull(value) {
-			d.problems.Add(join(path, name), "needs a space behind its colon")
+			d.problems.Add(join(path, name), "missing space after the colon")
 			continue
 		}
 		visit(key, value)
@@ -196,7 +196,7 @@ func (d *decoder) slice(path string, n *yaml.Node, into reflect.Value) {
 
 func (d *decoder) scalar(path string, n *yaml.Node, into reflect.Value) {
 	if into.Kind() == reflect.String && n.Kind == yaml.ScalarNode && n.ShortTag() != "!!str" && n.Value != "" {
-		d.problems.Add(path, "is %s, not a text; write it in quotes: %q", describe(n), n.Value)
+		d.problems.Add(path, "expected a string, got %s; quote it: %q", describe(n), n.Value)
 		return
 	}
 	if d.octal(path, n) {
@@ -214,7 +214,7 @@ var octal = regexp.MustCompile(`^[+-]?0[0-7_]*[1-7][0-7_]*$`)
 func (d *decoder) octal(path string, n *yaml.Node) bool {
 	found := n.ShortTag() == "!!int" && octal.MatchString(n.Value)
 	if found {
-		d.problems.Add(path, "is %s, which YAML takes for an octal number; write it without the 0 in front", n.Value)
+		d.problems.Add(path, "YAML parses %s as an octal number; remove the leading zero", n.Value)
 	}
 	return found
 }
@@ -235,7 +235,7 @@ func (d *decoder) setting(path string, n *yaml.Node, into reflect.Value) {
 		return
 	}
 	if n.Kind != yaml.ScalarNode || isNull(n) {
-		d.wrongType(path, n, "a text, a number or a boolean")
+		d.wrongType(path, n, "a string, number or boolean")
 		return
 	}
 	text := n.Value
@@ -261,7 +261,7 @@ func (d *decoder) text(path string, n *yaml.Node, into encoding.TextUnmarshaler)
 }
 
 func (d *decoder) wrongType(path string, n *yaml.Node, want string) {
-	d.problems.Add(path, "is %s; write %s", describe(n), want)
+	d.problems.Add(path, "expected %[2]s, got %[1]s", describe(n), want)
 }
 
 func isNull(n *yaml.Node) bool {
@@ -273,7 +273,7 @@ func describe(n *yaml.Node) string {
 	case isNull(n) && n.Value != "":
 		return n.Value
 	case isNull(n):
-		return "empty"
+		return "an empty value"
 	case n.Kind == yaml.MappingNode:
 		return "a mapping"
 	case n.Kind == yaml.SequenceNode:
@@ -285,19 +285,19 @@ func describe(n *yaml.Node) string {
 	case "!!bool":
 		return "the boolean " + n.Value
 	}
-	return fmt.Sprintf("the text %q", n.Value)
+	return fmt.Sprintf("the string %q", n.Value)
 }
 
 func describeKind(k reflect.Kind) string {
 	switch k {
 	case reflect.String:
-		return "a text"
+		return "a string"
 	case reflect.Bool:
 		return "true or false"
 	case reflect.Int16:
-		return "a whole number up to 32767"
+		return "an integer up to 32767"
 	}
-	return "a whole number"
+	return "an integer"
 }
 
 func join(path, key string) string {

@@ -39,7 +39,7 @@ func parseFile(src Source, file []byte) (Config, problem.List) {
 		Config yaml.Node `yaml:"config"`
 	}
 	if err := yaml.Unmarshal(file, &doc); err != nil {
-		problems.Add("", "Pulumi.%s.yaml cannot be read: %s", src.Stack, explainSyntaxError(file, err.Error()))
+		problems.Add("", "cannot parse Pulumi.%s.yaml: %s", src.Stack, explainSyntaxError(file, err.Error()))
 		return Config{}, append(problems, characterProblems(file, true)...)
 	}
 	var cluster *yaml.Node
@@ -66,7 +66,7 @@ func parseFile(src Source, file []byte) (Config, problem.List) {
 		if misspelt := misspeltConfig(file); len(misspelt) > 0 {
 			problems = append(problems, misspelt...)
 		} else {
-			problems.Add(namespace+keyCluster, "is missing; write it, or have `ops init` write it")
+			problems.Add(namespace+keyCluster, "is required; add it manually, or generate it with `ops init`")
 		}
 		return Config{}, append(problems, characterProblems(file, false)...)
 	}
@@ -92,7 +92,7 @@ func misspeltConfig(file []byte) (problems problem.List) {
 	}
 	for i := 0; i+1 < len(doc.Content[0].Content); i += 2 {
 		if key := doc.Content[0].Content[i]; key.Value != "config" && problem.Nearest(key.Value, []string{"config"}) != "" {
-			problems = append(problems, problem.Problem{Path: key.Value, Line: key.Line, Message: "is not a known key; did you mean config?"})
+			problems = append(problems, problem.Problem{Path: key.Value, Line: key.Line, Message: "unknown key; did you mean config?"})
 		}
 	}
 	return problems
@@ -141,11 +141,11 @@ func Located(file []byte, found problem.List) problem.List {
 // syntaxHints maps common yaml.v3 errors to an explanation. The line number in those errors often points to
 // just before the section rather than to the mistake.
 var syntaxHints = map[string]string{
-	"did not find expected key":                      "keys of one section begin in the same column",
-	"did not find expected '-' indicator":            "entries of one list begin in the same column",
+	"did not find expected key":                      "keys in the same section must have the same indentation",
+	"did not find expected '-' indicator":            "items in the same list must have the same indentation",
 	"did not find expected ',' or '}'":               "a comma or a closing brace is missing",
 	"did not find expected ',' or ']'":               "a comma or a closing bracket is missing",
-	"mapping values are not allowed in this context": "a colon, or the space behind it, is missing here or in the line before",
+	"mapping values are not allowed in this context": "a colon, or the space after it, is missing on this line or the previous one",
 }
 
 // explainSyntaxError adds a hint and the actual line number to a yaml.v3 error message.
@@ -256,10 +256,10 @@ func configPairs(config *yaml.Node) func(yield func(string, *yaml.Node) bool) {
 func checkSecret(key string, value *yaml.Node) problem.List {
 	var problems problem.List
 	if value.Kind == yaml.MappingNode && len(value.Content) > 2 && value.Content[0].Value == "secure" {
-		return problem.List{{Path: namespace + key, Line: value.Content[2].Line, Message: "has nothing but its value: move this line, and those that follow, up to the end of " + namespace + keyCluster}}
+		return problem.List{{Path: namespace + key, Line: value.Content[2].Line, Message: "unexpected key under a secret; move this line and the following ones to the end of " + namespace + keyCluster}}
 	}
 	if value.Kind != yaml.MappingNode || len(value.Content) != 2 || value.Content[0].Value != "secure" {
-		problems.Add(namespace+key, "is not encrypted; remove it and run: ops secret set %s", key)
+		problems.Add(namespace+key, "is not encrypted; remove it from the stack file and run `ops secret set %s`", key)
 	}
 	return problems
 }
@@ -271,9 +271,9 @@ func UnknownKeys(keys ...string) problem.List {
 	var problems problem.List
 	for _, key := range keys {
 		if _, below := Changes()["Config."+key]; below {
-			problems.Add(namespace+key, "belongs below %s%s; indent it more than that", namespace, keyCluster)
+			problems.Add(namespace+key, "must be nested under %s%s; increase its indentation", namespace, keyCluster)
 		} else if !slices.Contains(known, key) {
-			problems.Add(namespace+key, "is not a known key; %s", knownKeys(key, known))
+			problems.Add(namespace+key, "unknown key; %s", knownKeys(key, known))
 		}
 	}
 	return problems
@@ -286,7 +286,7 @@ func knownVersions(written string) string {
 	for begins := written; begins != ""; begins = begins[:max(0, strings.LastIndexByte(begins, '.'))] {
 		for i, v := range slices.Backward(known) {
 			if strings.HasPrefix(v+".", begins+".") {
-				return v + ", or another: " + strings.Join(slices.Delete(known, i, i+1), ", ")
+				return v + " or another supported version: " + strings.Join(slices.Delete(known, i, i+1), ", ")
 			}
 		}
 	}
@@ -300,18 +300,18 @@ func knownKeys(key string, known []string) string {
 		return fmt.Sprintf("did you mean %s?", near)
 	}
 	sorted := slices.Sorted(slices.Values(known))
-	return "known are " + strings.Join(sorted, ", ")
+	return "valid keys are " + strings.Join(sorted, ", ")
 }
 
 // lookAlikes are characters that editors, chat tools and web pages substitute for YAML punctuation. YAML treats
 // them as ordinary text.
 var lookAlikes = map[rune]string{
-	'\u00a0': "a no-break space; write a space", '\u2007': "a figure space; write a space",
-	'\u202f': "a narrow no-break space; write a space", '\u3000': "an ideographic space; write a space",
+	'\u00a0': "a non-breaking space; replace it with a regular space", '\u2007': "a figure space (U+2007); replace it with a regular space",
+	'\u202f': "a narrow non-breaking space; replace it with a regular space", '\u3000': "an ideographic space (U+3000); replace it with a regular space",
 	'\u200b': "a zero-width space; remove it", '\ufeff': "a byte-order mark; remove it",
-	'\u201c': `a curly quotation mark; write "`, '\u201d': `a curly quotation mark; write "`, '\u201e': `a low quotation mark; write "`,
-	'\u2018': "a curly quotation mark; write '", '\u2019': "a curly quotation mark; write '",
-	'\u2013': "an en dash; write -", '\u2014': "an em dash; write -",
+	'\u201c': `a curly quote; replace it with a straight quote (")`, '\u201d': `a curly quote; replace it with a straight quote (")`, '\u201e': `a low quotation mark; replace it with a straight quote (")`,
+	'\u2018': "a curly quote; replace it with a straight quote (')", '\u2019': "a curly quote; replace it with a straight quote (')",
+	'\u2013': "an en dash; replace it with a hyphen (-)", '\u2014': "an em dash; replace it with a hyphen (-)",
 }
 
 // Patterns for text that is special or reserved in YAML at the start of a line or value (YAML 1.2.2, sections
@@ -333,7 +333,7 @@ func characterProblems(file []byte, unreadable bool) problem.List {
 	for line := range bytes.Lines(bytes.TrimPrefix(file, []byte("\ufeff"))) { // YAML allows a leading byte order mark
 		number++
 		if what := characterProblem(line, unreadable); what != "" {
-			problems.Add("", "line %d has %s", number, what)
+			problems.Add("", "line %d contains %s", number, what)
 		}
 		if len(problems) == maxCharacters {
 			break
@@ -346,7 +346,7 @@ func characterProblem(line []byte, unreadable bool) string {
 	for i := 0; i < len(line); {
 		r, size := utf8.DecodeRune(line[i:])
 		if r == utf8.RuneError && size == 1 {
-			return fmt.Sprintf("the byte %#x, which is not UTF-8: the file was saved with another code page; save it as UTF-8", line[i])
+			return fmt.Sprintf("an invalid UTF-8 byte (%#x); save the file with UTF-8 encoding", line[i])
 		}
 		i += size
 	}
@@ -360,13 +360,13 @@ func characterProblem(line []byte, unreadable bool) string {
 		return ""
 	}
 	if fence.MatchString(text) {
-		return "the fence of a code block; remove it"
+		return "a Markdown code fence; remove it"
 	}
 	if indent := text[:len(text)-len(strings.TrimLeft(text, " \t"))]; strings.Contains(indent, "\t") {
-		return "a tab in front; indent it with spaces"
+		return "a tab in its indentation; indent with spaces"
 	}
 	if found := reserved.FindStringSubmatch(text); found != nil {
-		return fmt.Sprintf("a value that begins with %s; write it in quotes", found[1])
+		return fmt.Sprintf("a value that starts with the reserved character %s; quote the value", found[1])
 	}
 	return ""
 }
@@ -380,7 +380,7 @@ func conflicts(file []byte) (problems problem.List) {
 		case bytes.HasPrefix(line, []byte("<<<<<<< ")):
 			begins = number
 		case bytes.HasPrefix(line, []byte(">>>>>>> ")) && begins > 0:
-			problems.Add("", "lines %d to %d are a merge conflict: keep what should be declared, and remove the lines that begin with <<<<<<<, ======= and >>>>>>>", begins, number)
+			problems.Add("", "unresolved merge conflict on lines %d to %d; resolve it and remove the <<<<<<<, ======= and >>>>>>> markers", begins, number)
 			begins = 0
 		}
 	}

@@ -44,13 +44,13 @@ const manifestLimit = 1 << 20
 func (j Job) checkJar() (key string, err error) {
 	jar, err := zip.OpenReader(j.Jar)
 	if err != nil {
-		return "jar", fmt.Errorf("%s is no jar: %w", j.Jar, err)
+		return "jar", fmt.Errorf("%s is not a valid JAR file: %w", j.Jar, err)
 	}
 	defer jar.Close() //nolint:errcheck // read-only; a close error is harmless
 	if j.Class != "" {
 		_, err := fs.Stat(jar, strings.ReplaceAll(j.Class, ".", "/")+".class")
 		if errors.Is(err, fs.ErrNotExist) && j.Packages == "" {
-			return "class", fmt.Errorf("%s is not in %s; write the full name, such as forum.Main", j.Class, j.Jar)
+			return "class", fmt.Errorf("class %s not found in %s; use the fully qualified name, such as forum.Main", j.Class, j.Jar)
 		}
 		return "", nil
 	}
@@ -65,7 +65,7 @@ func (j Job) checkJar() (key string, err error) {
 			}
 		}
 	}
-	return "class", errors.Join(fmt.Errorf("is missing, and %s names no main class; write its full name, such as forum.Main", j.Jar), err)
+	return "class", errors.Join(fmt.Errorf("is required because %s has no Main-Class in its manifest; specify the fully qualified name, such as forum.Main", j.Jar), err)
 }
 
 // jobBinary returns the path of the job's binary for its machine's architecture, from either `make build` or
@@ -121,7 +121,7 @@ func (c Config) jobFlags(index int, cluster inventory.Cluster) (flags []string, 
 	managed := c.managedFlags(index, cluster)
 	for _, key := range slices.Sorted(maps.Keys(j.Args)) {
 		if _, ours := managed[key]; ours {
-			reserved.Add(join(fmt.Sprintf("jobs[%d].args", index), key), "is set by weir; leave it out")
+			reserved.Add(join(fmt.Sprintf("jobs[%d].args", index), key), "is managed by weir and cannot be overridden; remove it")
 		}
 	}
 	for _, set := range []map[string]string{managed, j.Args} {
@@ -240,7 +240,7 @@ func (c Config) CheckJobs(ctx context.Context, root string) problem.List {
 			continue
 		}
 		if sent := c.jobBinary(root, j); !Readable(sent) {
-			problems.Add(fmt.Sprintf("jobs[%d]", i), "its program %s is missing: run make build", displayPath(root, sent))
+			problems.Add(fmt.Sprintf("jobs[%d]", i), "job binary %s not found; build it with make build", displayPath(root, sent))
 			continue
 		}
 		program := c.localBinary(root, j)
@@ -438,7 +438,7 @@ func (c *checker) jobHTTP(path string, j *Job) {
 		return
 	}
 	if j.Kind != Popularity {
-		c.add(path, "is only for a job of kind %s, which has a page; take it out", Popularity)
+		c.add(path, "is only supported for jobs of kind %s, which serve a web page; remove it", Popularity)
 		return
 	}
 	c.port(path+".port", &h.Port, defaultHTTPPort)
@@ -447,13 +447,13 @@ func (c *checker) jobHTTP(path string, j *Job) {
 	case h.Access == "" && !others:
 		h.Access = Public
 	case h.Access == "":
-		c.add(path+".access", "is missing; write %s, and everybody who reaches the machine may look, or %s, and those with a link or a token", Public, Token)
+		c.add(path+".access", "is required; use %s to allow anyone who can reach the machine, or %s to require an access link or token", Public, Token)
 	case h.Access != Public && h.Access != Token:
-		c.add(path+".access", "is %q; write %s or %s", h.Access, Public, Token)
+		c.add(path+".access", "must be %[2]s or %[3]s, got %[1]q", h.Access, Public, Token)
 	}
 	if user := c.portUser(j); user != "" {
-		c.add(path+".port", "is %d, which %s has on the same machine; write another", h.Port, user)
+		c.add(path+".port", "port %d is already used by %s on the same machine; choose a different port", h.Port, user)
 	} else if h.Port > 0 && h.Port < address.FirstFreePort {
-		c.add(path+".port", "is %d, which only root may listen on; write one from %d on", h.Port, address.FirstFreePort)
+		c.add(path+".port", "port %d is a privileged port; use %d or higher", h.Port, address.FirstFreePort)
 	}
 }

@@ -12,7 +12,7 @@ func plaintextSecrets(section, jvmOptions string) (warnings problem.List) {
 	for option := range strings.FieldsSeq(jvmOptions) {
 		property, isProperty := strings.CutPrefix(strings.Trim(option, `"'`), "-D")
 		if name, value, _ := strings.Cut(property, "="); isProperty && value != "" && properties.Sensitive(name, value) {
-			warnings.Add(section+".jvmOptions", "appears to have a secret in -D%s, and is not encrypted (docs/adopt.md#system-properties)", name)
+			warnings.Add(section+".jvmOptions", "-D%s appears to contain a secret, which is stored unencrypted (docs/adopt.md#system-properties)", name)
 		}
 	}
 	return warnings

@@ -26,7 +26,7 @@ const (
 
 func (c *checker) machines() {
 	if len(c.config.Machines) == 0 {
-		c.add("machines", "is empty; list at least one machine: - {name: node-1, address: 10.0.0.1}")
+		c.add("machines", "must list at least one machine, such as {name: node-1, address: 10.0.0.1}")
 	}
 	names, addresses, logins := map[string]int{}, map[string]int{}, map[string]int{}
 	for i := range c.config.Machines {
@@ -56,9 +56,9 @@ func (c *checker) machines() {
 func (c *checker) machineName(path, name string) {
 	switch {
 	case name == "":
-		c.add(path+".name", "is missing; write %s", labelRule)
+		c.add(path+".name", "is required; use %s", labelRule)
 	case !isLabel(name):
-		c.add(path+".name", "is %q; write %s", name, labelRule)
+		c.add(path+".name", "invalid name %q; use %s", name, labelRule)
 	}
 }
 
@@ -67,9 +67,9 @@ func (c *checker) replaces(path, name string) {
 	switch {
 	case name == "":
 	case !isLabel(name):
-		c.add(path, "is %q; write the name that the other machine had", name)
+		c.add(path, "invalid machine name %q; specify the name of the machine being replaced", name)
 	case slices.ContainsFunc(c.config.Machines, func(m Machine) bool { return m.Name == name }):
-		c.add(path, "is %s, which is listed too: remove replaces if this machine has taken its place already, else remove %[1]s", name)
+		c.add(path, "machine %s is still listed under machines; remove %[1]s, or remove replaces if the replacement is already complete", name)
 	}
 }
 
@@ -79,7 +79,7 @@ func (c *checker) unique(path, value string, index int, seen map[string]int) {
 		return
 	}
 	if first, ok := seen[value]; ok {
-		c.add(path, "is %s, as is that of machines[%d]; each machine needs its own", value, first)
+		c.add(path, "duplicate value %s, already used by machines[%d]", value, first)
 		return
 	}
 	seen[value] = index
@@ -97,22 +97,22 @@ func sshEndpoint(m Machine) string {
 // one address compare equal.
 func (c *checker) address(path, address string) string {
 	if address == "" {
-		c.add(path, "is missing; write an IP address or a DNS name")
+		c.add(path, "is required; specify an IP address or DNS name")
 		return ""
 	}
 	ip, err := netip.ParseAddr(address)
 	if err != nil {
 		name := strings.ToLower(strings.TrimSuffix(address, "."))
 		if !isDNSName(name) {
-			c.add(path, "is %q; write an IP address or a DNS name, without a port", address)
+			c.add(path, "must be an IP address or DNS name without a port, got %q", address)
 		}
 		return name
 	}
 	switch ip = ip.Unmap(); {
 	case ip.Zone() != "" || ip.IsUnspecified() || ip.IsMulticast():
-		c.add(path, "is %s, which is not the address of one machine; write one that the others can reach", address)
+		c.add(path, "%s is not a valid host address; use an address that the other machines can reach", address)
 	case ip.IsLoopback() && len(c.config.Machines) > 1:
-		c.add(path, "is %s, which on every machine means that machine; write one that the others can reach", address)
+		c.add(path, "%s is a loopback address; use an address that the other machines can reach", address)
 	}
 	return ip.String()
 }
@@ -129,7 +129,7 @@ func isDNSName(s string) bool {
 // container validates a container machine. Its connection settings must be unset, because weir manages them.
 func (c *checker) container(path string, m Machine) {
 	if len(m.Name) > maxContainerName {
-		c.add(path+".name", "has %d letters; a container's name has up to %d", len(m.Name), maxContainerName)
+		c.add(path+".name", "a container name must be at most %[2]d characters long, got %[1]d", len(m.Name), maxContainerName)
 	}
 	for _, set := range []struct {
 		key string
@@ -139,7 +139,7 @@ func (c *checker) container(path string, m Machine) {
 		{"hostKey", m.HostKey != ""}, {"architecture", m.Architecture != ""},
 	} {
 		if set.is {
-			c.add(path+"."+set.key, "is set by weir for a container; remove it, or container: true")
+			c.add(path+"."+set.key, "is managed by weir for containers; remove this key or container: true")
 		}
 	}
 }
@@ -151,12 +151,11 @@ func (c *checker) existingMachine(path string, m *Machine) {
 	c.port(path+".port", &m.Port, c.sshPort(c.config.SSH.Port))
 	c.user(path+".user", m.User)
 	if !slices.Contains([]string{"", "amd64", "arm64"}, m.Architecture) {
-		c.add(path+".architecture", "is %q; write amd64 or arm64, or leave it out where it is this computer's", m.Architecture)
+		c.add(path+".architecture", "must be amd64 or arm64, got %q; omit it to use the architecture of this host", m.Architecture)
 	}
 	c.hostKey(path+".hostKey", m.HostKey)
 	if s := c.config.SSH; m.HostKey == "" && s.KnownHosts == "" && s.Config == "" && !s.InsecureIgnoreHostKey && !c.src.Unpinned {
-		c.add(path+".hostKey", "is missing, and there is no ssh.knownHosts: the machine's identity could not be verified; "+
-			"ops up shows the machine's key, and writes it once you confirm it")
+		c.add(path+".hostKey", "is required to verify the machine's identity unless ssh.knownHosts is set; to review the host key and add it to the stack file, run `ops up`")
 	}
 }
 
@@ -167,7 +166,7 @@ func (c *checker) hostKey(path, lines string) {
 		return
 	}
 	if err := remote.CheckHostKey(lines); err != nil {
-		c.add(path, `is not a public key; write what ssh-keyscan prints after the address: "ssh-ed25519 AAAA..."`)
+		c.add(path, `invalid public key; use the text that ssh-keyscan prints after the address, such as "ssh-ed25519 AAAA..."`)
 	}
 }
 
@@ -176,7 +175,7 @@ var userForm = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9._@-]{0,63}$`)
 
 func (c *checker) user(path, user string) {
 	if user != "" && !userForm.MatchString(user) {
-		c.add(path, "is %q; write the name of a user", user)
+		c.add(path, "invalid username %q", user)
 	}
 }
 

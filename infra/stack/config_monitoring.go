@@ -39,7 +39,7 @@ func (c *checker) monitoring() {
 	}
 	for i, j := range c.config.Jobs {
 		if j.Name == exporterJob {
-			c.add(fmt.Sprintf("jobs[%d].name", i), "is %s, which is monitoring's own job; write another", exporterJob)
+			c.add(fmt.Sprintf("jobs[%d].name", i), "job name %s is reserved when monitoring is enabled; choose a different name", exporterJob)
 		}
 	}
 }

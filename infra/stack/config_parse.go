@@ -55,12 +55,12 @@ func Parse(src Source) (Config, error) {
 func parse(src Source) (Config, problem.List) {
 	var problems problem.List
 	if len(strings.TrimSpace(string(src.Cluster))) == 0 {
-		problems.Add("weir:cluster", "is missing; write it, or have `ops init` write it")
+		problems.Add("weir:cluster", "is required; add it manually, or generate it with `ops init`")
 		return Config{}, problems
 	}
 	var node yaml.Node
 	if err := yaml.Unmarshal(src.Cluster, &node); err != nil {
-		problems.Add("weir:cluster", "cannot be read: %v", err)
+		problems.Add("weir:cluster", "cannot be parsed: %v", err)
 		return Config{}, problems
 	}
 	return parseNode(src, &node)
@@ -128,15 +128,15 @@ func (c *checker) name() {
 	case cfg.Name == "" && isLabel(c.src.Stack):
 		cfg.Name = c.src.Stack
 	case cfg.Name == "":
-		c.add("name", "is missing, and the stack's name %q cannot stand in: write %s", c.src.Stack, labelRule)
+		c.add("name", "is required because the stack name %q is not a valid cluster name; use %s", c.src.Stack, labelRule)
 	case cfg.Name == "state" || cfg.Name == "pulumi":
-		c.add("name", "is %q, where weir keeps what belongs to all stacks; write another", cfg.Name)
+		c.add("name", "%q is a reserved name; choose a different name", cfg.Name)
 	case !isLabel(cfg.Name):
-		c.add("name", "is %q; write %s", cfg.Name, labelRule)
+		c.add("name", "invalid name %q; use %s", cfg.Name, labelRule)
 	}
 }
 
-const labelRule = "up to 63 lower-case letters, digits and inner hyphens"
+const labelRule = "up to 63 lowercase letters, digits and hyphens, with no leading or trailing hyphen"
 
 var label = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
 
@@ -148,7 +148,7 @@ func (c *checker) port(path string, port *int, defaultPort int) {
 		*port = defaultPort
 	}
 	if *port < 0 || *port > 65535 {
-		c.add(path, "is %d; write a port, 1 to 65535", *port)
+		c.add(path, "must be between 1 and 65535, got %d", *port)
 	}
 }
 
@@ -172,7 +172,7 @@ func (c *checker) localFile(path string, file *string) {
 	}
 	if rest, ok := strings.CutPrefix(*file, "~/"); ok {
 		if c.src.Home == "" {
-			c.add(path, "is %q, and there is no home directory to find it in; write an absolute path", *file)
+			c.add(path, "cannot expand %q because the home directory is unknown; use an absolute path", *file)
 			return
 		}
 		*file = filepath.Join(c.src.Home, rest)
@@ -180,14 +180,14 @@ func (c *checker) localFile(path string, file *string) {
 		*file = filepath.Join(c.src.Root, *file)
 	}
 	if c.src.Exists != nil && !c.src.Exists(*file) {
-		c.add(path, "names %s, which cannot be read; write the path of a file of yours", *file)
+		c.add(path, "file %s does not exist or is not readable", *file)
 	}
 }
 
 // UnmarshalText stores the value as written. Package host validates it.
 func (t *Tunable) UnmarshalText(text []byte) error {
 	if len(text) == 0 {
-		return errors.New("is empty; write a value, or keep, or leave the key out")
+		return errors.New(`must not be empty; specify a value or "keep", or omit the key`)
 	}
 	*t = Tunable(text)
 	return nil
@@ -198,7 +198,7 @@ func (c *checker) os() {
 	optional := preflight.Optional()
 	for i, name := range c.config.OS.SkipChecks {
 		if !slices.Contains(optional, name) {
-			c.add(fmt.Sprintf("os.skipChecks[%d]", i), "is %q, which is not a check that can be skipped; write %s", name, strings.Join(optional, ", "))
+			c.add(fmt.Sprintf("os.skipChecks[%d]", i), "%q is not a check that can be skipped; must be one of %s", name, strings.Join(optional, ", "))
 		}
 	}
 }
@@ -212,7 +212,7 @@ func (o OS) host() (settings host.OS) {
 func (d *Duration) UnmarshalText(text []byte) error {
 	v, err := time.ParseDuration(string(text))
 	if err != nil {
-		return fmt.Errorf(`is %q; write a length of time with its unit, "5s" or "250ms"`, text)
+		return fmt.Errorf(`invalid duration %q; use a number with a unit, such as "5s" or "250ms"`, text)
 	}
 	*d = Duration(v)
 	return nil
@@ -232,7 +232,7 @@ func (b *Bytes) UnmarshalText(text []byte) error {
 	}
 	n, err := strconv.ParseInt(digits, 10, 63-shift)
 	if err != nil || n < 0 {
-		return fmt.Errorf(`is %q; write a number of bytes, or "512m", "2g"`, text)
+		return fmt.Errorf(`invalid size %q; use a number of bytes or a value such as "512m" or "2g"`, text)
 	}
 	*b = Bytes(n << shift)
 	return nil

@@ -142,9 +142,9 @@ func belowSalt(file []byte) (problems problem.List) {
 		return nil
 	}
 	if added := indentedLine.FindIndex(file[salt[1]:]); added != nil {
-		message := "this line stands below encryptionsalt, which is no part of config: move the line encryptionsalt to the top of the file"
+		message := "this line is indented under encryptionsalt instead of config; move the encryptionsalt line to the top of the file"
 		if !configLine.Match(file) {
-			message = "this line stands below encryptionsalt, as the line config: is missing above it"
+			message = `this line is indented under encryptionsalt; add the missing "config:" line above it`
 		}
 		problems = append(problems, problem.Problem{
 			Path: "encryptionsalt", Line: 1 + bytes.Count(file[:salt[1]+added[1]], []byte("\n")),

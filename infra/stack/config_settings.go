@@ -26,16 +26,16 @@ func ineffectiveSettingWarnings(k *Kafka) problem.List {
 		own := len(k.Listeners) > 0
 		switch secures := !own && kafka.IsSecuritySetting(name); {
 		case !own && strings.Contains(name, "sasl."):
-			warnings.Add(at, "has no effect: weir sets up no listener with SASL")
+			warnings.Add(at, "has no effect because no listener uses SASL")
 		case secures && k.TLS == nil && k.Mode == string(kafka.KRaft):
-			warnings.Add(at, "has no effect without a listener that has TLS; write kafka.tls: {}")
+			warnings.Add(at, "has no effect because no listener uses TLS; enable TLS with kafka.tls: {}")
 		case secures && k.TLS == nil:
-			warnings.Add(at, "has no effect: with ZooKeeper, no listener has TLS")
+			warnings.Add(at, "has no effect because weir does not configure TLS listeners in ZooKeeper mode")
 		case release.Knows(configdef.Broker, name):
 		case strings.HasSuffix(name, ".replication.throttled.rate"):
-			warnings.Add(at, "has no effect in the file; to limit a reassignment, use: ops topic reassign --throttle")
+			warnings.Add(at, "has no effect in server.properties; to throttle a reassignment, use `ops topic reassign --throttle`")
 		case near != "":
-			warnings.Add(at, "is not a setting of Kafka %s%s", k.Version, near)
+			warnings.Add(at, "unknown broker setting for Kafka %s%s", k.Version, near)
 		}
 	}
 	return warnings
@@ -54,7 +54,7 @@ func sessionTimeoutWarnings(z *ZooKeeper) problem.List {
 		maxTimeout, at = n, `zookeeper.config["maxSessionTimeout"]`
 	}
 	if maxTimeout < minSessionMillis {
-		warnings.Add(at, "ends the sessions of brokers after %d ms: they drop out of the cluster at each pause, and writes are refused; leave it out", maxTimeout)
+		warnings.Add(at, "limits broker sessions to %d ms, so a brief pause drops a broker from the cluster and writes fail; remove it to use the default", maxTimeout)
 	}
 	return warnings
 }
@@ -69,10 +69,10 @@ func replicaCountWarnings(k *Kafka) problem.List {
 	}
 	brokers := len(k.Brokers)
 	if n := number("min.insync.replicas"); n >= brokers && brokers > 1 {
-		warnings.Add(`kafka.config["min.insync.replicas"]`, "is %d, and there are %d brokers: while one restarts, writes with acks=all are refused; write %d", n, brokers, brokers-1)
+		warnings.Add(`kafka.config["min.insync.replicas"]`, "a value of %d with %d brokers makes writes with acks=all fail whenever a broker restarts; use %d", n, brokers, brokers-1)
 	}
 	if n := number("default.replication.factor"); n > brokers {
-		warnings.Add(`kafka.config["default.replication.factor"]`, "is %d, and there are %d brokers: no topic can be made with it; write %d", n, brokers, brokers)
+		warnings.Add(`kafka.config["default.replication.factor"]`, "%d exceeds the number of brokers (%d), so topics cannot be created with the default; use %d", n, brokers, brokers)
 	}
 	return warnings
 }
@@ -87,9 +87,9 @@ func zookeeperSettingWarnings(z *ZooKeeper, version string) problem.List {
 		switch {
 		case configdef.Ensemble.Knows(configdef.ZooKeeper, name):
 		case strings.Contains(name, ".") && !kafka.IsSecuritySetting(name) && release.Knows(configdef.Broker, name):
-			warnings.Add(at, "is a setting of Kafka; write it under kafka.config")
+			warnings.Add(at, "is a Kafka setting; move it to kafka.config")
 		case near != "":
-			warnings.Add(at, "is not a setting of ZooKeeper%s", near)
+			warnings.Add(at, "unknown ZooKeeper setting%s", near)
 		}
 	}
 	return warnings
@@ -104,12 +104,12 @@ func roundTrip(src Source, written Config, file []byte) (Config, problem.List) {
 	project := &workspace.Project{Name: name}
 	read, err := workspace.LoadProjectStackBytes(nil, project, file, src.Stack, encoding.YAML)
 	if err != nil {
-		problems.Add("", "Pulumi.%s.yaml cannot be read by Pulumi: %v", src.Stack, err)
+		problems.Add("", "Pulumi cannot parse Pulumi.%s.yaml: %v", src.Stack, err)
 		return written, problems
 	}
 	text, err := read.Config[pulumi.MustMakeKey(name, keyCluster)].Value(pulumi.NopDecrypter)
 	if err != nil {
-		problems.Add(namespace+keyCluster, "cannot be read by Pulumi: %v", err)
+		problems.Add(namespace+keyCluster, "cannot be parsed by Pulumi: %v", err)
 		return written, problems
 	}
 	src.Cluster = []byte(text)
@@ -119,7 +119,7 @@ func roundTrip(src Source, written Config, file []byte) (Config, problem.List) {
 		for _, name := range slices.Sorted(maps.Keys(settings.values)) {
 			value, now := settings.values[name], arrives[at].values[name]
 			if value != now && !settings.same(name, value, now) {
-				problems.Add(fmt.Sprintf("%s[%q]", at, name), "is %s, which Pulumi passes on as %s; write it in quotes: %q", value, now, value)
+				problems.Add(fmt.Sprintf("%s[%q]", at, name), "Pulumi would convert %s to %s; quote it: %q", value, now, value)
 			}
 		}
 	}
@@ -139,7 +139,7 @@ func (c *checker) grouped(written map[string]string) {
 		for _, name := range slices.Sorted(maps.Keys(settings.values)) {
 			was, ok := written[join(at, name)]
 			if ok && settings.textual != nil && settings.textual(name) {
-				c.add(join(at, name), "is %s, which YAML takes for the number %s; write it in quotes: %q", was, settings.values[name], was)
+				c.add(join(at, name), "YAML parses %s as the number %s; quote it: %q", was, settings.values[name], was)
 			}
 		}
 	}

@@ -36,7 +36,7 @@ func (c *checker) spark() {
 		}
 	}
 	if s.Cores < 0 {
-		c.add("spark.cores", "is %d; write a number above 0, or leave it out for all processors", s.Cores)
+		c.add("spark.cores", "must be greater than 0, got %d; omit it to use all CPU cores", s.Cores)
 	}
 	systemd.CheckHeap("spark.memory", s.Memory, &c.problems)
 	c.settings("spark.config", s.Config, nil)
@@ -117,7 +117,7 @@ func (c *checker) jobOnSpark(path string, j *Job) {
 			{"memory", j.Memory != ""}, {"driverMemory", j.DriverMemory != ""}, {"config", j.Config != nil},
 		} {
 			if f.set {
-				c.add(path+"."+f.key, "is only for a job of kind %s; take it out", OnSpark)
+				c.add(path+"."+f.key, "is only supported for jobs of kind %s; remove it", OnSpark)
 			}
 		}
 		return
@@ -127,15 +127,15 @@ func (c *checker) jobOnSpark(path string, j *Job) {
 	c.settings(path+".config", j.Config, nil)
 	switch {
 	case c.config.Spark == nil:
-		c.add(path+".kind", "is %s, and there is no Spark; write spark: {}", OnSpark)
+		c.add(path+".kind", "jobs of kind %s require a Spark cluster; add spark: {}", OnSpark)
 	case c.config.Spark.Memory != "" && systemd.HeapBytes(j.Memory) > systemd.HeapBytes(c.config.Spark.Memory):
-		c.add(path+".memory", "is %s for each executor, and a worker has %s for all (spark.memory); write less here, or more there", j.Memory, c.config.Spark.Memory)
+		c.add(path+".memory", "executor memory %s exceeds the worker memory of %s; reduce it or increase spark.memory", j.Memory, c.config.Spark.Memory)
 	case j.Jar == "" && (j.Class != "" || j.Arguments != nil):
-		c.add(path+".jar", "is missing; write the path of the program, or leave out class and arguments for weir's own")
+		c.add(path+".jar", "is required when class or arguments is set; specify the path of your JAR file, or remove those keys to run the built-in application")
 	case j.Jar != "" && j.Args != nil:
-		c.add(path+".args", "are flags of weir's own program; write arguments")
+		c.add(path+".args", "only applies to the built-in application; use arguments with your own JAR file")
 	case j.Jar == "" && c.config.checkpoints() == "":
-		c.add("spark.checkpointDir", "is missing: job %s keeps its state there; write hdfs: {}, or here a URL such as s3a://bucket/spark, or a directory that all machines share", j.Name)
+		c.add("spark.checkpointDir", "is required because job %s stores checkpoints; specify a URL such as s3a://bucket/spark or a directory shared by all machines, or add hdfs: {}", j.Name)
 	}
 }
 

@@ -25,7 +25,7 @@ func (c *checker) ssh() {
 	c.localFile("ssh.passphraseFile", &s.PassphraseFile)
 	c.localFile("ssh.knownHosts", &s.KnownHosts)
 	if s.PassphraseFile != "" && c.config.Secrets.SSHPassphrase.Set() {
-		c.add("ssh.passphraseFile", "is set, and so is the secret weir:sshPassphrase; keep one of the two")
+		c.add("ssh.passphraseFile", "cannot be used together with the secret weir:sshPassphrase; remove one of them")
 	}
 	c.jump("ssh.jump", s.Jump)
 	if slices.ContainsFunc(c.config.Machines, func(m Machine) bool { return !m.Container }) {
@@ -91,7 +91,7 @@ func (c *checker) readSSHConfig() {
 	}
 	file, err := remote.ReadSSHConfig(s.Config, c.src.Home)
 	if err != nil {
-		c.add("ssh.config", "cannot be followed: %v", err)
+		c.add("ssh.config", "cannot load the OpenSSH configuration: %v", err)
 		return
 	}
 	s.file = file
@@ -104,8 +104,7 @@ func (c *checker) authentication() {
 	case s.file != nil:
 		c.resolvedHosts()
 	case s.PrivateKeyFile == "" && !s.Agent && !secrets.SSHPrivateKey.Set() && !secrets.SSHPassword.Set():
-		c.add("ssh", "has no way to log in; write privateKeyFile: ~/.ssh/id_ed25519, or agent: true, "+
-			"or set the secret weir:sshPrivateKey or weir:sshPassword")
+		c.add("ssh", "no authentication method is configured; set privateKeyFile (such as ~/.ssh/id_ed25519), agent: true, or the secret weir:sshPrivateKey or weir:sshPassword")
 	}
 }
 
@@ -116,7 +115,7 @@ func (c *checker) resolvedHosts() {
 			continue
 		}
 		if _, _, err := c.config.completed(c.config.declared(m)); err != nil {
-			c.add(fmt.Sprintf("machines[%d]", i), "cannot be reached as ssh.config says: %v", err)
+			c.add(fmt.Sprintf("machines[%d]", i), "cannot use the connection settings from ssh.config: %v", err)
 		}
 	}
 }
@@ -133,7 +132,7 @@ func (c *checker) jump(path string, j *Jump) {
 	c.localFile(path+".privateKeyFile", &j.PrivateKeyFile)
 	c.hostKey(path+".hostKey", j.HostKey)
 	if j.HostKey == "" && s.KnownHosts == "" && s.Config == "" && !s.InsecureIgnoreHostKey {
-		c.add(path+".hostKey", "is missing, and there is no ssh.knownHosts: write one of the two")
+		c.add(path+".hostKey", "is required unless ssh.knownHosts is set")
 	}
 	c.jump(path+".jump", j.Jump)
 }
@@ -154,7 +153,7 @@ func (c *checker) alias(path, name string) string {
 		return c.address(path, name)
 	}
 	if !aliasForm.MatchString(name) {
-		c.add(path, "is %q; write the name that you type after ssh, without user and port", name)
+		c.add(path, "must be a hostname or SSH host alias without a user or port, got %q", name)
 	}
 	return name
 }
@@ -171,10 +170,10 @@ func (c *checker) containers() {
 	subnet, err := netip.ParsePrefix(s.Subnet)
 	switch {
 	case err != nil || !subnet.Addr().Is4() || subnet.Masked() != subnet || !subnet.Addr().IsPrivate():
-		c.add("containers.subnet", "is %q; write a private IPv4 network by its first address, %q", s.Subnet, defaultSubnet)
+		c.add("containers.subnet", "must be a private IPv4 network in CIDR notation with no host bits set, such as %[2]q, got %[1]q", s.Subnet, defaultSubnet)
 		return
 	case subnet.Bits() < 16 || subnet.Bits() > 29:
-		c.add("containers.subnet", "is %s; write a network of /16 to /29", s.Subnet)
+		c.add("containers.subnet", "prefix length must be between /16 and /29, got %s", s.Subnet)
 		return
 	}
 	for i, m := range c.config.Machines {
@@ -189,12 +188,12 @@ func (c *checker) inSubnet(path, address string, subnet netip.Prefix) {
 	gateway := subnet.Addr().Next()
 	switch {
 	case err != nil || !subnet.Contains(ip):
-		c.add(path, "is %s, which is not in containers.subnet %s; write an address of that network, such as %s, or another containers.subnet",
+		c.add(path, "%s is outside containers.subnet %s; use an address in that subnet, such as %s, or change containers.subnet",
 			address, subnet, gateway.Next())
 	case ip == subnet.Addr() || !subnet.Contains(ip.Next()):
-		c.add(path, "is %s, which stands for the whole network %s; write another", address, subnet)
+		c.add(path, "%s is the network or broadcast address of %s; choose a different address", address, subnet)
 	case ip == gateway:
-		c.add(path, "is %s, which is the gateway of %s; write another", address, subnet)
+		c.add(path, "%s is the gateway address of %s; choose a different address", address, subnet)
 	}
 }
 
@@ -208,7 +207,7 @@ func (c *checker) portUser(j *Job) string {
 	case c.config.ZooKeeper != nil && port == c.config.ZooKeeper.ClientPort:
 		return "ZooKeeper"
 	case slices.ContainsFunc(c.config.Jobs, func(j Job) bool { return j.metricsPort == port }):
-		return "a job for its metrics"
+		return "a job's metrics endpoint"
 	}
 	for i := range c.config.Jobs {
 		if other := &c.config.Jobs[i]; other != j && other.Machine == j.Machine && other.HTTP != nil && other.HTTP.Port == port {

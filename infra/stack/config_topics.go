@@ -38,7 +38,7 @@ func Implied(topic string) bool {
 
 func (c *checker) topics() {
 	if c.config.Kafka == nil && len(c.config.Topics) > 0 {
-		c.add("topics", "need Kafka; write kafka: {}")
+		c.add("topics", "requires a kafka section; add kafka: {}")
 		return
 	}
 	seen := map[string]string{}
@@ -73,7 +73,7 @@ func (c *checker) topic(path string, t Topic) {
 		c.add(path+"."+p.Path, "%s", p.Message)
 	}
 	if t.Partitions > maxPartitions {
-		c.add(path+".partitions", "is %d; write 1 to %d", t.Partitions, maxPartitions)
+		c.add(path+".partitions", "must be between 1 and %[2]d, got %[1]d", t.Partitions, maxPartitions)
 	}
 }
 
@@ -83,10 +83,10 @@ func (c *checker) nameCollision(path, name string, seen map[string]string) {
 	folded := strings.ReplaceAll(name, ".", "_")
 	switch other, ok := seen[folded]; {
 	case ok && other == name:
-		c.add(path, "is %q, as is a topic before it; remove one of the two", name)
+		c.add(path, "duplicate topic name %q", name)
 		return
 	case ok:
-		c.add(path, "is %q, which Kafka cannot tell apart from %q before it; write another", name, other)
+		c.add(path, "%q collides with topic %q because Kafka treats '.' and '_' as the same in metric names; choose a different name", name, other)
 		return
 	}
 	seen[folded] = name
@@ -94,7 +94,7 @@ func (c *checker) nameCollision(path, name string, seen map[string]string) {
 
 func (c *checker) jobs() {
 	if c.config.Kafka == nil && len(c.config.Jobs) > 0 {
-		c.add("jobs", "need Kafka; write kafka: {}")
+		c.add("jobs", "requires a kafka section; add kafka: {}")
 		return
 	}
 	c.metricsPorts()
@@ -118,16 +118,16 @@ func (c *checker) jobs() {
 // name.
 var jobForm = regexp.MustCompile(`^[a-z][a-z0-9-]{0,27}$`)
 
-const jobRule = "up to 28 lower-case letters, digits and hyphens, a letter first"
+const jobRule = "up to 28 lowercase letters, digits and hyphens, starting with a letter"
 
 func (c *checker) jobName(path, name string, seen map[string]bool) {
 	switch {
 	case name == "":
-		c.add(path, "is missing; write %s", jobRule)
+		c.add(path, "is required; use %s", jobRule)
 	case !jobForm.MatchString(name):
-		c.add(path, "is %q; write %s", name, jobRule)
+		c.add(path, "invalid name %q; use %s", name, jobRule)
 	case seen[name]:
-		c.add(path, "is %q, as is that of another job; write another", name)
+		c.add(path, "duplicate job name %q", name)
 	}
 	seen[name] = true
 }
@@ -139,12 +139,12 @@ func (c *checker) jobTopic(path, topic string, declared []Topic) {
 	}
 	switch near := problem.Nearest(topic, names); {
 	case topic == "":
-		c.add(path, "is missing; write one of those under topics")
+		c.add(path, "is required; specify a topic that is listed under topics")
 	case slices.Contains(names, topic):
 	case near != "":
-		c.add(path, "names topic %q, which is not listed under topics; did you mean %s?", topic, near)
+		c.add(path, "topic %q is not listed under topics; did you mean %s?", topic, near)
 	default:
-		c.add(path, "names topic %q, which is not listed under topics; list it there", topic)
+		c.add(path, "topic %q is not listed under topics; add it there", topic)
 	}
 }
 
@@ -157,22 +157,22 @@ func (c *checker) jobKind(path string, j *Job, calculators map[string]string) {
 		}
 		results := j.results()
 		if other, ok := calculators[results]; ok {
-			c.add(path+".topic", "is calculated by job %s already: both would publish to %s", other, results+snapshotSuffix)
+			c.add(path+".topic", "job %s already processes this topic, so both jobs would write to %s", other, results+snapshotSuffix)
 			return
 		}
 		calculators[results] = j.Name
 		j.SnapshotTopic, j.DeadLetterTopic = results+snapshotSuffix, results+deadLetterSuffix
 		c.addOutputTopics(path, *j)
 	case "":
-		c.add(path+".kind", "is missing; write %s, %s or %s", Producer, Popularity, OnSpark)
+		c.add(path+".kind", "is required; must be %s, %s or %s", Producer, Popularity, OnSpark)
 	default:
-		c.add(path+".kind", "is %q; write %s, %s or %s", j.Kind, Producer, Popularity, OnSpark)
+		c.add(path+".kind", "must be %[2]s, %[3]s or %[4]s, got %[1]q", j.Kind, Producer, Popularity, OnSpark)
 	}
 	if j.Interval == 0 && !c.broken[path+".interval"] {
 		j.Interval = defaultInterval(j.Kind)
 	}
 	if d := time.Duration(j.Interval); d != 0 && (d < minInterval || d > maxInterval) {
-		c.add(path+".interval", "is %v; write %v to %v", d, minInterval, maxInterval)
+		c.add(path+".interval", "must be between %[2]v and %[3]v, got %[1]v", d, minInterval, maxInterval)
 	}
 }
 
@@ -208,9 +208,9 @@ func (c *checker) addOutputTopics(path string, j Job) {
 		case i < 0:
 			c.config.Topics = append(c.config.Topics, t)
 		case t.Name == j.SnapshotTopic && c.config.Topics[i].Config["cleanup.policy"] != "compact":
-			c.add(fmt.Sprintf("topics[%d].config", i), "lacks cleanup.policy: compact, which the snapshots of job %s need; write it", j.Name)
+			c.add(fmt.Sprintf("topics[%d].config", i), "must include cleanup.policy: compact, because job %s writes its snapshots to this topic", j.Name)
 		case len(j.SnapshotTopic) > 249:
-			c.add(path+".topic", "is too long to add %s to; write a shorter name", snapshotSuffix)
+			c.add(path+".topic", "the topic name is too long to append the suffix %s; use a shorter name", snapshotSuffix)
 		}
 	}
 }
@@ -240,12 +240,12 @@ func (c Config) minISRWarnings() problem.List {
 		if t.NeedsAllReplicas || !declared.NeedsAll(version, defaultMinISR) {
 			continue
 		}
-		path, where := fmt.Sprintf("topics[%d]", i), "there under config"
+		path, where := fmt.Sprintf("topics[%d]", i), "in the topic's config"
 		if t.ImpliedBy != "" {
 			path = fmt.Sprintf("jobs[%d]", slices.IndexFunc(c.Jobs, func(j Job) bool { return j.Name == t.ImpliedBy }))
-			where = "on it, listed under topics"
+			where = "in the topic's config after declaring it under topics"
 		}
-		warnings.Add(path, "topic %s %s %s, or write needsAllReplicas: true if that is intended", t.Name, kafka.NeedsAllWarning(int(t.ReplicationFactor)), where)
+		warnings.Add(path, "topic %s %s %s, or set needsAllReplicas: true if this is intended", t.Name, kafka.NeedsAllWarning(int(t.ReplicationFactor)), where)
 	}
 	return warnings
 }
@@ -256,7 +256,7 @@ func (k Kafka) internalMinISRWarnings(version kafka.Version, defaultMinISR int) 
 	var warnings problem.List
 	for _, t := range []struct{ topic, replicas, minISR, refuses string }{
 		{"__consumer_offsets", "offsets.topic.replication.factor", "min.insync.replicas", "consumers cannot commit offsets"},
-		{"__transaction_state", "transaction.state.log.replication.factor", "transaction.state.log.min.isr", "no transaction can begin or end"},
+		{"__transaction_state", "transaction.state.log.replication.factor", "transaction.state.log.min.isr", "transactions cannot start or complete"},
 	} {
 		number := func(name string, fallback int) int {
 			n, _ := strconv.Atoi(strings.TrimSpace(k.Config[name])) // non-numeric values are rejected elsewhere
@@ -270,7 +270,7 @@ func (k Kafka) internalMinISRWarnings(version kafka.Version, defaultMinISR int) 
 		if _, set := k.Config[at]; !set {
 			at = t.minISR
 		}
-		warnings.Add(fmt.Sprintf("kafka.config[%q]", at), "gives topic %s %d replicas, of which %d must be in sync: %s while one of their brokers is away; have %s above %s",
+		warnings.Add(fmt.Sprintf("kafka.config[%q]", at), "topic %s has replication factor %d and requires %d in-sync replicas, so %s while one of its brokers is down; set %s higher than %s",
 			t.topic, replicas, minISR, t.refuses, t.replicas, t.minISR)
 	}
 	return warnings
@@ -290,7 +290,7 @@ func (c Config) compactedTopicWarnings() problem.List {
 			path, setting = `kafka.config["log.cleanup.policy"]`, c.Kafka.Config["log.cleanup.policy"]
 		}
 		if kafka.Compacts(setting) {
-			warnings.Add(path, "is %s, with which topic %s refuses messages without a key: those of job %s (jobs[%d]) have none, and it stops; write delete", setting, j.Topic, j.Name, i)
+			warnings.Add(path, "with the cleanup policy %s, topic %s rejects records without a key, so job %s (jobs[%d]) will fail because its records have no key; set the policy to delete", setting, j.Topic, j.Name, i)
 		}
 	}
 	return warnings

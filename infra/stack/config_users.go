@@ -20,7 +20,7 @@ import (
 // users validates the users. The rules for names and permissions are in package access.
 func (c *checker) users() {
 	if len(c.config.Users) > 0 && !c.config.secured() {
-		c.add("users", "are for closed clusters: everybody may do everything in this one; %s", c.enableAuthHint())
+		c.add("users", "requires a secured cluster, but this cluster does not enforce ACLs; %s", c.enableAuthHint())
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.config.Users)) {
@@ -35,11 +35,11 @@ func (c *checker) users() {
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.config.Passwords)) {
 		if _, declared := c.config.Users[name]; !declared {
-			advice := "declare the user, or take the lines of weir:" + keyPassword + name + " out of the file"
+			advice := "declare the user, or remove weir:" + keyPassword + name + " from the stack file"
 			if near := problem.Nearest(name, slices.Collect(maps.Keys(c.config.Users))); near != "" {
 				advice = "did you mean " + near + "?"
 			}
-			c.add("users", "lack %s, for whom there is the secret %s%s; %s", name, keyPassword, name, advice)
+			c.add("users", "user %s is not declared, but the secret %s%s is set; %s", name, keyPassword, name, advice)
 		}
 	}
 }
@@ -48,11 +48,11 @@ func (c *checker) users() {
 func (c *checker) enableAuthHint() string {
 	switch {
 	case c.config.ZooKeeper != nil:
-		return "leave users out until it has been migrated from ZooKeeper to KRaft (docs/upgrades.md); then it can be closed"
+		return "remove users until the cluster has been migrated from ZooKeeper to KRaft (docs/upgrades.md) and secured"
 	case c.config.Kafka != nil && len(c.config.Kafka.Listeners) > 0:
 		return "set authorizer.class.name in kafka.config"
 	}
-	return "write kafka.tls: {} and kafka.security: {}"
+	return "add kafka.tls: {} and kafka.security: {}"
 }
 
 // secured reports whether the brokers enforce ACLs.
@@ -86,7 +86,7 @@ func (c Config) topicTypoWarnings() (warnings problem.List) {
 					continue
 				}
 				if near := problem.Nearest(topic, topics); near != "" {
-					warnings.Add(fmt.Sprintf("%s.%s[%d]", join("users", name), key, i), "names topic %q, which is not listed under topics; did you mean %s?", topic, near)
+					warnings.Add(fmt.Sprintf("%s.%s[%d]", join("users", name), key, i), "topic %q is not listed under topics; did you mean %s?", topic, near)
 				}
 			}
 		}

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"weir/provision/hint"
 )
 
 // exclude removes machines from a decoded config before defaults are applied. Any remaining references to them
@@ -33,12 +35,13 @@ func (c *Config) exclude(names []string) {
 func (c Config) Without(src Source, file []byte, machines []string) (Config, error) {
 	for _, name := range machines {
 		if !slices.ContainsFunc(c.Machines, func(m Machine) bool { return m.Name == name }) {
-			return c, fmt.Errorf("there is no machine %s to leave out", name)
+			return c, fmt.Errorf("cannot exclude machine %s: it is not listed under machines", name)
 		}
 	}
-	without := "without " + strings.Join(machines, ", ")
+	without := "cannot exclude " + strings.Join(machines, ", ")
 	if keys := c.emptied(machines); len(keys) > 0 {
-		return c, fmt.Errorf("%s, no machine is left for %s: leave out fewer, or write others there", without, strings.Join(keys, ", "))
+		return c, hint.Wrap(fmt.Errorf("%s: no machines would remain in %s", without, strings.Join(keys, ", ")),
+			"exclude fewer machines, or assign these roles to other machines in the stack file")
 	}
 	src.Without = machines
 	rest, err := ParseFile(src, file)
@@ -52,7 +55,7 @@ func (c Config) Without(src Source, file []byte, machines []string) (Config, err
 		err = sameIDs("zookeeper.members", "member", c.ZooKeeper.Members, rest.ZooKeeper.Members)
 	}
 	if err != nil {
-		return rest, fmt.Errorf("%s, %w", without, err)
+		return rest, fmt.Errorf("%s: %w", without, err)
 	}
 	return rest, nil
 }
@@ -95,7 +98,8 @@ func (c Config) servers() map[string][]string {
 func sameIDs[N int | int32](key, server string, whole, rest map[string]N) error {
 	for _, name := range slices.Sorted(maps.Keys(rest)) {
 		if whole[name] != rest[name] {
-			return fmt.Errorf("%s %d on %s would be %s %d: write the ids, under %s", server, whole[name], name, server, rest[name], key)
+			return hint.Wrap(fmt.Errorf("the id of %s %d on %s would change to %d", server, whole[name], name, rest[name]),
+				"declare the %s ids explicitly under %s", server, key)
 		}
 	}
 	return nil

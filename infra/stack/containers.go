@@ -63,7 +63,7 @@ func ContainerState(ctx context.Context, cluster, machine string) (string, error
 func StartStopped(ctx context.Context, cluster, machine string) error {
 	state, err := ContainerState(ctx, cluster, machine)
 	if err == nil && state != "stopped" {
-		err = fmt.Errorf("machine %s: its container has not stopped: it is %s", machine, state)
+		err = fmt.Errorf("machine %s: expected a stopped container, but it is %s", machine, state)
 	}
 	if err != nil {
 		return err
@@ -89,7 +89,7 @@ func Fault(ctx context.Context, cluster, machine, fault string) error {
 		return err
 	}
 	if !status.Exists {
-		return fmt.Errorf("machine %s is no container of cluster %s: faults are for containers alone", machine, cluster)
+		return fmt.Errorf("machine %s is not a container in cluster %s: faults can only be injected into containers", machine, cluster)
 	}
 	m := testenv.Machine{Stack: cluster, Name: machine, Address: status.Address}
 	switch fault {
@@ -102,7 +102,7 @@ func Fault(ctx context.Context, cluster, machine, fault string) error {
 	case Heal:
 		return heal(ctx, m, status)
 	}
-	return fmt.Errorf("there is no fault %q, only %v", fault, Faults())
+	return fmt.Errorf("unknown fault %q: must be one of %v", fault, Faults())
 }
 
 func heal(ctx context.Context, m testenv.Machine, status testenv.Status) error {

@@ -34,7 +34,7 @@ func (c *checker) hdfs() {
 		at := fmt.Sprintf("hdfs.dataNodes[%d]", i)
 		c.machineRef(at, name)
 		if slices.Contains(h.DataNodes[:i], name) {
-			c.add(at, "is %s once more; write each machine once", name)
+			c.add(at, "duplicate machine %s", name)
 		}
 	}
 	systemd.CheckHeap("hdfs.nameNodeHeap", h.NameNodeHeap, &c.problems)
@@ -78,8 +78,8 @@ func (c Config) HDFSSpec() hdfs.Spec {
 // hdfsAccessWarnings warns if HDFS accepts connections from any host.
 func (c Config) hdfsAccessWarnings() (warnings problem.List) {
 	if c.HDFS != nil && !c.HDFSSpec().Closed() {
-		warnings.Add("hdfs", "takes connections from anywhere, as some machines have names instead of IP addresses: "+
-			"whoever reaches its ports can read and delete all files; write IP addresses, or have a firewall close them (docs/spark.md)")
+		warnings.Add("hdfs", "accepts connections from any host because some machines have DNS names instead of IP addresses, so anyone who can reach "+
+			"its ports can read and delete all files; use IP addresses, or restrict the ports with a firewall (docs/spark.md)")
 	}
 	return warnings
 }

@@ -99,7 +99,7 @@ func (r *recovery) machines(all []Remains) {
 		case cluster == "":
 			continue
 		case known:
-			r.add(m.Address, "is machine %s, as %s is: name each machine once", name, other.Address)
+			r.add(m.Address, "is the same machine (%s) as %s; specify each machine only once", name, other.Address)
 			continue
 		}
 		clusters[cluster] = append(clusters[cluster], name)
@@ -109,13 +109,13 @@ func (r *recovery) machines(all []Remains) {
 	if len(clusters) > 1 {
 		var parts []string
 		for _, cluster := range slices.Sorted(maps.Keys(clusters)) {
-			parts = append(parts, fmt.Sprintf("%s of cluster %q", strings.Join(clusters[cluster], ", "), cluster))
+			parts = append(parts, fmt.Sprintf("%s in cluster %q", strings.Join(clusters[cluster], ", "), cluster))
 		}
-		r.add("", "these are machines of several clusters: %s; name those of one", strings.Join(parts, "; "))
+		r.add("", "the machines belong to different clusters: %s; specify the machines of one cluster only", strings.Join(parts, "; "))
 	}
 	for _, m := range r.lost {
 		if _, known := r.remains[m.Name]; known {
-			r.add(m.Name, "is said to be lost, and answers at %s: leave one of the two out", r.remains[m.Name].Address)
+			r.add(m.Name, "was passed to --lost but is reachable at %s; pass it to either --machine or --lost", r.remains[m.Name].Address)
 		}
 	}
 }
@@ -125,7 +125,7 @@ func (r *recovery) machines(all []Remains) {
 func (r *recovery) identify(m Remains) (name, cluster string) {
 	at := cmp.Or(m.Name, m.Address)
 	for _, component := range slices.Sorted(maps.Keys(m.Damaged)) {
-		r.add(at, "%s cannot be trusted: it %s; put it back as it was, or write the stack file by hand and have ops up write it again",
+		r.add(at, "invalid manifest %s: it %s; restore the file, or write the stack file manually and regenerate the manifest with `ops up`",
 			machine.ManifestPath(component), m.Damaged[component].Reason)
 	}
 	for _, component := range append(slices.Sorted(maps.Keys(m.Manifests)), host.Component) {
@@ -137,12 +137,12 @@ func (r *recovery) identify(m Remains) (name, cluster string) {
 	case len(m.Damaged) > 0:
 		return "", ""
 	case cluster == "":
-		r.add(at, "has no files of weir in %s: is it the right machine?", machine.ManifestDir)
+		r.add(at, "no weir manifests found in %s; check that this is the right machine", machine.ManifestDir)
 	case name == "" && m.Name == "":
-		r.add(at, "does not say what it was called: name it, as NAME=%s", m.Address)
+		r.add(at, "the machine name is not recorded in its manifests; specify it with --machine NAME=%s", m.Address)
 		return "", ""
 	case name != "" && m.Name != "" && name != m.Name:
-		r.add(at, "is called %s by what is on it: leave the other name out", name)
+		r.add(at, "the machine's manifests record its name as %s; use that name or omit the name", name)
 	}
 	return cmp.Or(name, m.Name), cluster
 }
@@ -271,14 +271,14 @@ func (r *recovery) mostCommon(at string, machines []string, values []any) any {
 		for _, text := range shown {
 			parts = append(parts, text+" on "+strings.Join(machinesByValue[text], ", "))
 		}
-		r.note("%s is %s: a change of it was cut off; %s is taken, and ops up gives it to all", at, strings.Join(parts, " and "), show(values[best]))
+		r.note("the machines disagree on %s after an interrupted change: %s; using %s, which the next `ops up` will apply to all machines", at, strings.Join(parts, " and "), show(values[best]))
 	}
 	return values[best]
 }
 
 func show(value any) string {
 	if value == nil || reflect.ValueOf(value).IsZero() {
-		return "not set"
+		return "(unset)"
 	}
 	return fmt.Sprint(value)
 }

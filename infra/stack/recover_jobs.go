@@ -46,7 +46,7 @@ func (r *recovery) jobs() {
 	slices.SortFunc(all, func(a, b listed) int { return cmp.Or(a.port-b.port, strings.Compare(a.Name, b.Name)) })
 	for _, l := range all {
 		if slices.ContainsFunc(r.found.Config.Jobs, func(j Job) bool { return j.Name == l.Name }) {
-			r.note("job %s is on %s too, as its move was cut off: stop it there, and remove %s", l.Name, l.Machine, machine.ManifestPath(jobComponent+l.Name))
+			r.note("job %s is also installed on %s because a move was interrupted; stop it on that machine and remove %s", l.Name, l.Machine, machine.ManifestPath(jobComponent+l.Name))
 			continue
 		}
 		r.found.Config.Jobs = append(r.found.Config.Jobs, l.Job)
@@ -56,7 +56,7 @@ func (r *recovery) jobs() {
 	}
 }
 
-var errNoUnit = errors.New("its unit is missing, or starts nothing")
+var errNoUnit = errors.New("its systemd unit is missing or has no ExecStart command")
 
 // readJob parses a job's systemd unit. Args holds all flags, including the ones that weir sets.
 func readJob(name string, texts map[string]string) (j Job, metricsPort int, err error) {
@@ -138,7 +138,7 @@ func (r *recovery) args(index int) {
 		if _, secret := u.User.Password(); secret {
 			u.User = url.User(u.User.Username())
 			args[key] = u.String()
-			r.note("%s[%q] has a password, which is not written: the job cannot log in without it; write it before ops up", at, key)
+			r.note("the password in %s[%q] was omitted from the stack file, but the job needs it to authenticate; add it before you run `ops up`", at, key)
 		}
 	}
 }

@@ -39,12 +39,12 @@ func (r *recovery) servers() {
 	all := mergeOrders(r.members, r.brokers, r.controllers)
 	for _, address := range all {
 		if !slices.Contains(known, address) {
-			r.add("", "%s belongs to the cluster too (%s), and was not named: name that machine as well; if it is lost for good, say so: --lost NAME=%s", address, r.roles(address), address)
+			r.add("", "%s is also part of the cluster (%s) but was not specified; add it with --machine, or with --lost NAME=%s if it is permanently lost", address, r.roles(address), address)
 		}
 	}
 	for _, m := range r.lost {
 		if !slices.Contains(all, m.Address) {
-			r.add(m.Name, "is said to be lost, and no server of the cluster knows %s: give the address that the others have for it (%s), or leave it out",
+			r.add(m.Name, "was passed to --lost, but no server in the cluster refers to %s; use one of the configured addresses (%s), or omit the machine",
 				m.Address, strings.Join(all, ", "))
 		}
 	}
@@ -53,13 +53,13 @@ func (r *recovery) servers() {
 func (r *recovery) roles(address string) string {
 	var roles []string
 	if id := r.myids[address]; id != 0 {
-		roles = append(roles, fmt.Sprintf("member %d of the ensemble", id))
+		roles = append(roles, fmt.Sprintf("ZooKeeper member %d", id))
 	}
 	if slices.Contains(r.brokers, address) {
-		roles = append(roles, "a broker")
+		roles = append(roles, "broker")
 	}
 	if slices.Contains(r.controllers, address) {
-		roles = append(roles, "a controller")
+		roles = append(roles, "controller")
 	}
 	return strings.Join(roles, ", ")
 }
@@ -93,7 +93,7 @@ func (r *recovery) ensemble() {
 	carry.Over(&defaults, zookeeper.Spec{}.WithDefaults())
 	z := omitDefaults(consensus(r, "zookeeper", names, all), defaults)
 	r.withoutSecrets("zookeeper.config", z.Config)
-	r.members = r.list("the members of the ensemble", names, lists)
+	r.members = r.list("the list of ZooKeeper members", names, lists)
 	r.found.Config.ZooKeeper = &z
 }
 
@@ -165,7 +165,7 @@ func (r *recovery) kafka() {
 		k.Security = &security
 	}
 	r.withoutSecrets("kafka.config", k.Config)
-	r.brokers, r.controllers = r.list("the brokers", names, lists), r.list("the controllers", names, quorums)
+	r.brokers, r.controllers = r.list("the list of brokers", names, lists), r.list("the list of controllers", names, quorums)
 	k.ControllerDataDir, k.ControllerHeap = controllers.ControllerDataDir, controllers.ControllerHeap
 	maps.DeleteFunc(controllers.ControllerConfig, func(key, value string) bool { return k.Config[key] == value })
 	if len(controllers.ControllerConfig) > 0 {
@@ -185,7 +185,8 @@ func (r *recovery) release(inUse map[string]bool, version string) {
 	digest, err := lock.Digest()
 	for _, name := range slices.Sorted(maps.Keys(inUse)) {
 		if err == nil && name != path.Base(machine.Release{Name: kafka.ReleaseName, Version: version, Digest: digest}.Dir()) {
-			r.note("the servers run from %s, which is not the release that this weir brings: ops up would change it, one restart at a time; if it was an archive of Apache's, write kafka.release first", name)
+			r.note("the servers run %s, which differs from the release pinned by this version of weir, so `ops up` would "+
+				"replace it in a rolling restart; if it was installed from an Apache archive, set kafka.release first", name)
 		}
 	}
 }
@@ -219,7 +220,7 @@ func (r *recovery) withoutSecrets(at string, settings Settings) {
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
 		if line := key + "=" + settings[key]; properties.Masked(line) != line {
 			delete(settings, key)
-			r.note("%s[%q] is secret, and is not written: without it, ops up takes it off the machines", at, key)
+			r.note("%s[%q] is a secret and was omitted from the stack file; unless you add it back, `ops up` will remove it from the machines", at, key)
 		}
 	}
 }
@@ -253,7 +254,7 @@ func (r *recovery) ids() {
 func (r *recovery) rackOfLost(m *Machine) {
 	if slices.ContainsFunc(slices.Collect(maps.Values(r.racks)), func(rack string) bool { return rack != "" }) {
 		m.Rack = "unknown"
-		r.note("%s is lost, and its rack is not known: write it in place of %q", m.Name, m.Rack)
+		r.note("the rack of lost machine %s cannot be recovered; replace the placeholder %q in the stack file", m.Name, m.Rack)
 	}
 }
 
@@ -285,7 +286,7 @@ func (r *recovery) fileSystem() {
 	}
 	shared := consensus(r, "hdfs", names, all)
 	h.Replication, h.DataDirs = shared.Replication, shared.DataDirs
-	r.clients = r.list("the machines that may connect to HDFS", names, lists)
+	r.clients = r.list("the list of allowed HDFS clients", names, lists)
 	r.found.Config.HDFS = &h
 }
 
@@ -301,7 +302,7 @@ func (r *recovery) withoutDefaults() {
 	}
 	d := hdfs.Spec{DataNodes: make([]jvm.Node, len(h.DataNodes))}.WithDefaults()
 	if h.NameNode == "" {
-		r.note("the NameNode of HDFS was on none of these machines: name its machine too, or write hdfs.nameNode")
+		r.note("none of these machines runs the HDFS NameNode; add its machine with --machine, or set hdfs.nameNode")
 	}
 	slices.SortFunc(h.DataNodes, func(a, b string) int { return cmp.Compare(slices.Index(machines, a), slices.Index(machines, b)) })
 	*h = omitDefaults(*h, HDFS{NameNode: machines[0], Replication: d.Replication, NameNodeHeap: d.Heap, DataNodeHeap: d.DataNodeHeap})
@@ -338,7 +339,7 @@ func (r *Recovered) Seat(view cluster.View) {
 	}
 	for i, name := range r.Lost {
 		ids[name] = free[i]
-		r.Notes = append(r.Notes, fmt.Sprintf("%s is lost, and was broker %d: ops up waits for a machine in its place (replaces)", name, free[i]))
+		r.Notes = append(r.Notes, fmt.Sprintf("lost machine %s was broker %d; declare a replacement with replaces: %[1]s before you run `ops up`", name, free[i]))
 	}
 	c.Kafka.Brokers = unnumbered(c.Machines, ids, 0)
 }

@@ -14,6 +14,7 @@ import (
 
 	"gopkg.in/yaml.v3"
 
+	"weir/provision/hint"
 	"weir/provision/kafka"
 )
 
@@ -147,7 +148,7 @@ func plain(value string) *yaml.Node {
 }
 
 // errNoMode is returned if the stack file does not set kafka.mode explicitly.
-var errNoMode = errors.New("kafka.mode is not written in the stack file")
+var errNoMode = errors.New("kafka.mode is not set explicitly in the stack file")
 
 // WithMode returns a copy of a Pulumi.<stack>.yaml with kafka.mode changed. The rest of the file, including
 // comments, is preserved.
@@ -197,7 +198,7 @@ func WithHostKeys(file []byte, keys map[string]string) ([]byte, error) {
 	}
 	machines := child(cluster, "machines")
 	if machines == nil {
-		return nil, errors.New("the section machines is missing")
+		return nil, errors.New("the machines section is missing")
 	}
 	lines := strings.SplitAfter(string(file), "\n")
 	for _, m := range slices.Backward(machines.Content) { // iterate backwards, so that earlier positions stay valid
@@ -216,7 +217,8 @@ func WithHostKeys(file []byte, keys map[string]string) ([]byte, error) {
 		delete(keys, name.Value)
 	}
 	for name, key := range keys {
-		return nil, fmt.Errorf("machine %s is not written as a mapping: give it hostKey: %s", name, key)
+		return nil, hint.Wrap(fmt.Errorf("cannot add the host key because the entry for machine %s is not a plain YAML mapping", name),
+			"add this to the entry manually: hostKey: %s", key)
 	}
 	return []byte(strings.Join(lines, "")), nil
 }
@@ -229,7 +231,7 @@ func WithUser(file []byte, name string, u User) ([]byte, error) {
 		return nil, err
 	}
 	if cluster == nil || cluster.Kind != yaml.MappingNode || cluster.Style == yaml.FlowStyle {
-		return nil, errors.New("the section weir:cluster is missing, or written in braces")
+		return nil, errors.New("cannot edit the stack file: the weir:cluster section is missing or uses YAML flow style ({...})")
 	}
 	declared := toNode(reflect.ValueOf(u))
 	declared.Style = yaml.FlowStyle
@@ -247,7 +249,8 @@ func WithUser(file []byte, name string, u User) ([]byte, error) {
 	case users.Kind == yaml.MappingNode && users.Style != yaml.FlowStyle:
 		return insertLines(file, users.Content[0].Line, strings.Repeat(" ", users.Content[0].Column-1)+line), nil
 	}
-	return nil, fmt.Errorf("users is written in braces: add this to it: %s", line)
+	return nil, hint.Wrap(errors.New("cannot edit the users section because it is not a block-style YAML mapping"),
+		"add this entry manually: %s", line)
 }
 
 // usersPosition returns the key before which a new users section is inserted: topics or jobs if present, and

@@ -15,7 +15,7 @@ import (
 func FileOf(config []byte, salt string) ([]byte, error) {
 	var doc yaml.Node
 	if err := yaml.Unmarshal(config, &doc); err != nil || len(doc.Content) == 0 || doc.Content[0].Kind != yaml.MappingNode {
-		return nil, cmp.Or(err, errors.New("the last run has no config"))
+		return nil, cmp.Or(err, errors.New("no configuration was recorded for the last run"))
 	}
 	for key, cluster := range configPairs(doc.Content[0]) {
 		if key == keyCluster && cluster.Kind == yaml.MappingNode {

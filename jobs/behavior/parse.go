@@ -28,15 +28,15 @@ func (r Reason) expected() string {
 	case ReasonPage:
 		return "a page id of 1 to 1024 bytes of UTF-8 without control characters"
 	case ReasonClicks:
-		return "a whole number of clicks"
+		return "an integer click count"
 	case ReasonClicksRange:
-		return "0 to 1000000000 clicks"
+		return "a click count between 0 and 1000000000"
 	case ReasonStay:
-		return "minutes as a decimal number, with or without an exponent"
+		return "a stay in minutes as a decimal number with an optional exponent"
 	case ReasonStayRange:
-		return "0 to 1000000 minutes"
+		return "a stay between 0 and 1000000 minutes"
 	case ReasonLike:
-		return "a like of 1, 0 or -1"
+		return "a like value of 1, 0 or -1"
 	default:
 		return "page|clicks|minutes|like"
 	}
@@ -46,7 +46,7 @@ func (r Reason) expected() string {
 type ParseError struct{ Reason Reason }
 
 func (e *ParseError) Error() string {
-	return fmt.Sprintf("not a behavior message (%s): want %s", e.Reason, e.Reason.expected())
+	return fmt.Sprintf("invalid behavior message (%s): expected %s", e.Reason, e.Reason.expected())
 }
 
 // Parse parses one message. The input must match the text form exactly, with no padding or trailing newline.

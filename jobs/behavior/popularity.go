@@ -38,13 +38,13 @@ func (w Weights) Parts() (clicks, stay, likes Weights) {
 func ParseWeights(s string) (Weights, error) {
 	parts := strings.Split(s, ",")
 	if len(parts) != 3 {
-		return Weights{}, fmt.Errorf("weights %q: want three decimals such as 0.8,0.8,1", s)
+		return Weights{}, fmt.Errorf("invalid weights %q: expected three comma-separated decimals, such as 0.8,0.8,1", s)
 	}
 	var w [3]int64
 	for i, part := range parts {
 		var err error
 		if w[i], err = parseWeight(strings.TrimSpace(part)); err != nil {
-			return Weights{}, fmt.Errorf("weights %q: %w", s, err)
+			return Weights{}, fmt.Errorf("invalid weights %q: %w", s, err)
 		}
 	}
 	return Weights{w[0], w[1], w[2]}, nil
@@ -53,11 +53,11 @@ func ParseWeights(s string) (Weights, error) {
 func parseWeight(s string) (int64, error) {
 	d, ok := scanDecimal([]byte(s))
 	if !ok || d.exponent != 0 || len(d.fraction) > weightDigits {
-		return 0, fmt.Errorf("%q is not a decimal of at most %d fraction digits", s, weightDigits)
+		return 0, fmt.Errorf("%q must be a decimal number with at most %d decimal places", s, weightDigits)
 	}
 	n, ok := d.nano()
 	if !ok || n > maxWeight {
-		return 0, fmt.Errorf("%q is not between -1000000 and 1000000", s)
+		return 0, fmt.Errorf("%q must be between -1000000 and 1000000", s)
 	}
 	if d.negative {
 		n = -n

@@ -9,7 +9,7 @@ import (
 
 // ErrOverflow is returned when a total no longer fits its integer type, which takes billions of maximum-valued
 // messages. Callers must stop, because further counting would give wrong results.
-var ErrOverflow = errors.New("a page's sum is larger than its integer holds")
+var ErrOverflow = errors.New("integer overflow in page totals")
 
 // Sums holds the message count of a page and the totals of the message fields. Values can be compared with ==.
 type Sums struct {
@@ -57,7 +57,7 @@ func (s *Sums) Add(v Sums) error {
 func (s Sums) Sub(v Sums) (Sums, error) {
 	stay, underflow := s.StayNano.Sub(v.StayNano)
 	if underflow || s.N < v.N || s.Clicks < v.Clicks {
-		return Sums{}, fmt.Errorf("sums went down: from %+v to %+v", v, s)
+		return Sums{}, fmt.Errorf("totals decreased from %+v to %+v", v, s)
 	}
 	return Sums{N: s.N - v.N, Clicks: s.Clicks - v.Clicks, StayNano: stay, Like: s.Like - v.Like}, nil
 }

@@ -39,7 +39,7 @@ func (u Uint128) MarshalJSON() ([]byte, error) { return []byte(u.String()), nil 
 func (u *Uint128) UnmarshalJSON(text []byte) error {
 	n, ok := new(big.Int).SetString(string(text), 10)
 	if !ok || n.Sign() < 0 || n.BitLen() > 128 {
-		return fmt.Errorf("%q is not an integer from 0 to 2^128-1", text)
+		return fmt.Errorf("%q is not an unsigned 128-bit integer", text)
 	}
 	u.Lo = new(big.Int).And(n, new(big.Int).SetUint64(^uint64(0))).Uint64()
 	u.Hi = n.Rsh(n, 64).Uint64()

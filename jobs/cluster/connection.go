@@ -54,7 +54,7 @@ func (c *Connection) Frame(maxBytes int, alloc func(size int) []byte) ([]byte, e
 	}
 	n := binary.BigEndian.Uint32(size[:])
 	if int64(n) > int64(maxBytes) {
-		return nil, fmt.Errorf("an answer of %d bytes, want at most %d", n, maxBytes)
+		return nil, fmt.Errorf("response of %d bytes exceeds the limit of %d bytes", n, maxBytes)
 	}
 	frame := alloc(int(n))
 	_, err := io.ReadFull(c, frame)
@@ -68,14 +68,14 @@ func (c *Connection) Close() error { return c.Broker.Close() }
 func (c *Connection) Newest(key, oldest, newest int16) (int16, error) {
 	response, err := c.Broker.ApiVersions(&sarama.ApiVersionsRequest{})
 	if err != nil {
-		return 0, fmt.Errorf("ask %s for its API versions: %w", c.Broker.Addr(), err)
+		return 0, fmt.Errorf("get API versions from %s: %w", c.Broker.Addr(), err)
 	}
 	for _, k := range response.ApiKeys {
 		if k.ApiKey == key && k.MinVersion <= newest && k.MaxVersion >= oldest {
 			return min(k.MaxVersion, newest), nil
 		}
 	}
-	return 0, fmt.Errorf("%s supports none of the versions %d to %d of request %d, which Kafka 0.11 to 4 support", c.Broker.Addr(), oldest, newest, key)
+	return 0, fmt.Errorf("broker %s does not support versions %d to %d of API key %d; Kafka 0.11 to 4.x is required", c.Broker.Addr(), oldest, newest, key)
 }
 
 // capturingDialer dials the way sarama would, and keeps a reference to the connection.

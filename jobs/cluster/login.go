@@ -34,7 +34,7 @@ func ConfigureAuth(c *sarama.Config) error {
 	// systemd sets the variable even if its mount did not propagate. Depending on its version, the
 	// directory is then unreadable or missing, which must not be mistaken for an unauthenticated cluster.
 	if _, err := os.ReadDir(dir); err != nil {
-		return fmt.Errorf("systemd did not pass the job's credentials: %w\nhint: /run must be a shared mount; check it with findmnt -o TARGET,PROPAGATION /run", err)
+		return fmt.Errorf("systemd did not pass the job's credentials: %w; check that /run is a shared mount: findmnt -o TARGET,PROPAGATION /run", err)
 	}
 	file := filepath.Join(dir, credentialFile)
 	text, err := os.ReadFile(file)
@@ -78,7 +78,7 @@ func applyCredentials(c *sarama.Config, text []byte) error {
 		}
 	}
 	if !hasSettings && (key == nil || len(chain) == 0) {
-		return errors.New("it has no key with a certificate")
+		return errors.New("missing private key or certificate")
 	}
 	if !hasSettings && len(trusted) == 0 {
 		chain, trusted = chain[:1], chain[1:]

@@ -10,16 +10,16 @@ import (
 // authErrorMessages replaces cryptic TLS, authentication and authorization errors from libraries with readable
 // messages. If one string is a prefix of another, the longer one must come first.
 var authErrorMessages = strings.NewReplacer(
-	"remote error: tls: unknown certificate authority", "the broker refuses the job's certificate, which is of another authority",
-	"remote error: tls: unknown certificate", "the broker refuses the job's certificate, which has expired or is of another authority",
-	"remote error: tls: bad certificate", "the broker refuses the job's certificate, which has expired or is of another authority",
-	"remote error: tls: certificate required", "the broker asks for a certificate",
-	"x509: certificate signed by unknown authority", "the broker has a certificate of another authority",
-	sarama.ErrSASLAuthenticationFailed.Error(), "wrong user name or password",
-	sarama.ErrTopicAuthorizationFailed.Error(), "not allowed to use this topic",
-	sarama.ErrGroupAuthorizationFailed.Error(), "not allowed to use this consumer group",
-	sarama.ErrTransactionalIDAuthorizationFailed.Error(), "not allowed to use this transactional id",
-	sarama.ErrClusterAuthorizationFailed.Error(), "not allowed to do this in the cluster",
+	"remote error: tls: unknown certificate authority", "the broker rejected the job's certificate because it is signed by an untrusted CA",
+	"remote error: tls: unknown certificate", "the broker rejected the job's certificate because it has expired or is signed by an untrusted CA",
+	"remote error: tls: bad certificate", "the broker rejected the job's certificate because it has expired or is signed by an untrusted CA",
+	"remote error: tls: certificate required", "the broker requires a client certificate",
+	"x509: certificate signed by unknown authority", "the broker's certificate is signed by an untrusted CA",
+	sarama.ErrSASLAuthenticationFailed.Error(), "authentication failed: invalid username or password",
+	sarama.ErrTopicAuthorizationFailed.Error(), "not authorized to access the topic",
+	sarama.ErrGroupAuthorizationFailed.Error(), "not authorized to access the consumer group",
+	sarama.ErrTransactionalIDAuthorizationFailed.Error(), "not authorized to use the transactional id",
+	sarama.ErrClusterAuthorizationFailed.Error(), "not authorized to perform this cluster operation",
 )
 
 // PlainLog is a slog ReplaceAttr function that rewrites authentication and authorization errors into readable

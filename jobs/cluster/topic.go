@@ -43,7 +43,7 @@ type MissingTopicError struct {
 }
 
 func (e *MissingTopicError) Error() string {
-	return fmt.Sprintf("topic %s could not be used after waiting %s: %v; create it with: %s",
+	return fmt.Sprintf("topic %s is still unavailable after %s: %v; if it does not exist, create it with: %s",
 		e.Topic, e.Waited, e.Err, e.Create)
 }
 
@@ -96,7 +96,7 @@ func await(ctx context.Context, log *slog.Logger, c *sarama.Config, brokers []st
 		}
 		if err.Error() != lastLogged {
 			lastLogged = err.Error()
-			log.Warn("waiting for a topic", "topic", need.Topic, "because", lastLogged, "limit", AwaitLimit)
+			log.Warn("waiting for topic to become available", "topic", need.Topic, "reason", lastLogged, "timeout", AwaitLimit)
 		}
 		select {
 		case <-ctx.Done():
@@ -127,7 +127,7 @@ func Describe(client sarama.Client, name string) (Topic, error) {
 	response, err := broker.GetMetadata(request)
 	if err != nil {
 		_ = broker.Close() // do not reuse a broken connection
-		return Topic{}, fmt.Errorf("ask %s about topic %s: %w", broker.Addr(), name, err)
+		return Topic{}, fmt.Errorf("query %s for the metadata of topic %s: %w", broker.Addr(), name, err)
 	}
 	topic := Topic{Name: name}
 	if response.ClusterID != nil {

@@ -23,11 +23,11 @@ func ParseVersion(text string) (Version, error) {
 	number, err := sarama.ParseKafkaVersion(text)
 	switch {
 	case err != nil:
-		return Version{}, fmt.Errorf("%q: want a version of Kafka, such as 0.8.2.1", text)
+		return Version{}, fmt.Errorf("invalid Kafka version %q: expected a version such as 0.8.2.1", text)
 	case number.IsAtLeast(sarama.V0_10_0_0):
 		return Version{}, nil
 	case !number.IsAtLeast(sarama.V0_8_2_0):
-		return Version{}, fmt.Errorf("%s: want 0.8.2.0 or newer: older brokers keep no offsets of groups", text)
+		return Version{}, fmt.Errorf("version %s is not supported: Kafka 0.8.2.0 or later is required to store consumer group offsets", text)
 	}
 	return Version{number}, nil
 }

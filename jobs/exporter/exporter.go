@@ -29,7 +29,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		return code
 	}
 	log := program.Logger(stderr)
-	fmt.Fprintf(stderr, "weir-exporter %s: brokers %v, every %s, metrics on %s\n", program.Version(), s.Brokers, s.Interval, s.MetricsAddress)
+	fmt.Fprintf(stderr, "weir-exporter %s: brokers %v, polling every %s, metrics on %s\n", program.Version(), s.Brokers, s.Interval, s.MetricsAddress)
 	if err := Run(ctx, s, log); err != nil {
 		log.Error("stopped", "error", err)
 		return program.ExitError
@@ -68,9 +68,9 @@ func Run(ctx context.Context, s Settings, log *slog.Logger) error {
 func health(v *View, interval time.Duration) error {
 	switch {
 	case v == nil:
-		return errors.New("nothing was seen yet")
+		return errors.New("the first poll has not completed yet")
 	case time.Since(v.Taken) > 2*interval+maxPollTime:
-		return fmt.Errorf("the last look was %s ago", time.Since(v.Taken).Round(time.Second))
+		return fmt.Errorf("the last poll was %s ago", time.Since(v.Taken).Round(time.Second))
 	}
 	return nil
 }

@@ -94,7 +94,7 @@ func votersOf(r *kmsg.DescribeQuorumResponse) (leader int32, voters map[int32]bo
 		return -1, nil, sarama.KError(r.ErrorCode)
 	}
 	if len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 {
-		return -1, nil, errors.New("no answer for the metadata's log")
+		return -1, nil, errors.New("DescribeQuorum response does not include the metadata partition")
 	}
 	p := r.Topics[0].Partitions[0]
 	if p.ErrorCode != 0 {

@@ -23,14 +23,14 @@ type FileSystem struct {
 type Spark struct{ Workers, Cores, Used int }
 
 var (
-	hdfsNodes           = metric("hdfs_datanodes", "DataNodes of HDFS that send heartbeats.")
-	hdfsMissing         = metric("hdfs_blocks_missing", "Blocks of HDFS without a copy.")
-	hdfsUnderReplicated = metric("hdfs_blocks_under_replicated", "Blocks of HDFS with too few copies.")
-	hdfsSize            = metric("hdfs_size_bytes", "Size of HDFS.")
-	hdfsFree            = metric("hdfs_free_bytes", "What is free of it.")
-	sparkWorkers        = metric("spark_workers", "Workers that Spark's master hears of.")
-	sparkCores          = metric("spark_cores", "Their processors.")
-	sparkUsed           = metric("spark_cores_used", "Those that jobs have.")
+	hdfsNodes           = metric("hdfs_datanodes", "Number of live HDFS DataNodes.")
+	hdfsMissing         = metric("hdfs_blocks_missing", "Number of HDFS blocks with no replica.")
+	hdfsUnderReplicated = metric("hdfs_blocks_under_replicated", "Number of under-replicated HDFS blocks.")
+	hdfsSize            = metric("hdfs_size_bytes", "Total HDFS capacity in bytes.")
+	hdfsFree            = metric("hdfs_free_bytes", "Remaining HDFS capacity in bytes.")
+	sparkWorkers        = metric("spark_workers", "Number of live workers registered with the Spark master.")
+	sparkCores          = metric("spark_cores", "Total number of cores on live Spark workers.")
+	sparkUsed           = metric("spark_cores_used", "Number of Spark worker cores in use.")
 )
 
 func (f *FileSystem) collect(gauge func(*prometheus.Desc, float64, ...string)) {

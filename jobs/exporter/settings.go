@@ -37,28 +37,28 @@ func (s Server) String() string { return s.Machine + "=" + s.Is }
 
 func (s *Settings) flags(f *program.Flags) (check func() error) {
 	var brokers, members, version string
-	f.StringVar(&brokers, "brokers", "", "the declared brokers, `machine=host:port,...`")
-	f.StringVar(&members, "members", "", "who keeps the metadata: ZooKeeper's members, `machine=host:port,...`, or controllers, machine=ID,...")
-	f.StringVar(&version, "kafka-version", "", "the brokers' `version`, where they do not tell it: before 0.10, such as 0.8.2.1")
-	f.IntVar(&s.TLSPort, "tls-port", 0, "the brokers' `port` with TLS, whose certificates are looked at; 0 for none")
-	f.StringVar(&s.NameNode, "hdfs", "", "the page of HDFS's NameNode, `host:port`")
-	f.StringVar(&s.Master, "spark", "", "the page of Spark's master, `host:port`")
-	f.DurationVar(&s.Interval, "interval", 30*time.Second, "how often to look")
+	f.StringVar(&brokers, "brokers", "", "brokers to monitor, as `machine=host:port,...`")
+	f.StringVar(&members, "members", "", "metadata quorum members, as `machine=host:port,...` for ZooKeeper servers or machine=ID,... for controllers")
+	f.StringVar(&version, "kafka-version", "", "Kafka `version` of the brokers, such as 0.8.2.1; only required before 0.10")
+	f.IntVar(&s.TLSPort, "tls-port", 0, "broker TLS `port` on which to check certificates; 0 disables the check")
+	f.StringVar(&s.NameNode, "hdfs", "", "`host:port` of the HDFS NameNode web UI")
+	f.StringVar(&s.Master, "spark", "", "`host:port` of the Spark master web UI")
+	f.DurationVar(&s.Interval, "interval", 30*time.Second, "how often to poll the cluster")
 	f.StringVar(&s.MetricsAddress, "metrics-address", "127.0.0.1:9393", "serve /metrics and /healthy on `host:port`")
 	return func() (err error) {
 		if s.Brokers, err = servers(brokers); err != nil || len(s.Brokers) == 0 {
-			return errors.Join(errors.New("--brokers: want a list of machine=host:port, separated by commas"), err)
+			return errors.Join(errors.New("invalid --brokers: expected a comma-separated list of machine=host:port"), err)
 		}
 		for _, b := range s.Brokers {
 			if _, _, err := net.SplitHostPort(b.Is); err != nil {
-				return fmt.Errorf("--brokers: %w", err)
+				return fmt.Errorf("invalid --brokers: %w", err)
 			}
 		}
 		if s.Members, err = servers(members); err != nil {
-			return fmt.Errorf("--members: %w", err)
+			return fmt.Errorf("invalid --members: %w", err)
 		}
 		if s.Interval < time.Second {
-			return fmt.Errorf("--interval is %s; want 1s or more", s.Interval)
+			return fmt.Errorf("invalid --interval %s: must be at least 1s", s.Interval)
 		}
 		s.Version, err = cluster.ParseVersion(version)
 		return err
@@ -72,7 +72,7 @@ func servers(list string) (all []Server, err error) {
 		}
 		machine, is, ok := strings.Cut(one, "=")
 		if !ok || machine == "" || is == "" {
-			return nil, fmt.Errorf("%q is not machine=host:port", one)
+			return nil, fmt.Errorf("expected machine=host:port, got %q", one)
 		}
 		all = append(all, Server{machine, is})
 	}

@@ -56,19 +56,19 @@ func metric(name, help string, labels ...string) *prometheus.Desc {
 }
 
 var (
-	brokerUp         = metric("broker_up", "1 where the declared broker answers.", "instance")
-	memberUp         = metric("quorum_member_up", "1 where a declared member of ZooKeeper or of the controllers takes part.", "instance")
-	partitions       = metric("partitions", "Partitions of all topics.")
-	offline          = metric("partitions_offline", "Partitions without a leader.")
-	underReplicated  = metric("partitions_under_replicated", "Partitions with replicas that are not in sync.")
-	replicasBehind   = metric("replicas_behind", "Replicas on a broker that are not in sync.", "instance")
-	certificateStart = metric("certificate_start_timestamp_seconds", "Start of the validity period of a broker's certificate.", "instance")
-	certificateEnd   = metric("certificate_end_timestamp_seconds", "When a broker's certificate ends.", "instance")
-	controllerKnown  = metric("controller_known", "1 where the cluster has a controller.")
-	lagRecords       = metric("group_lag_records", "Records that a group has not read.", "group", "topic")
-	lagSeconds       = metric("group_lag_seconds", "Age of the oldest record that a group has not read.", "group", "topic")
-	diskSize         = metric("disk_size_bytes", "Size of the file system with a broker's data.", "instance", "directory")
-	diskFree         = metric("disk_free_bytes", "What is free of it for the broker.", "instance", "directory")
+	brokerUp         = metric("broker_up", "Whether the broker is reachable (1) or not (0).", "instance")
+	memberUp         = metric("quorum_member_up", "Whether the ZooKeeper server or controller is participating in the quorum (1) or not (0).", "instance")
+	partitions       = metric("partitions", "Total number of partitions across all topics.")
+	offline          = metric("partitions_offline", "Number of partitions without a leader.")
+	underReplicated  = metric("partitions_under_replicated", "Number of under-replicated partitions.")
+	replicasBehind   = metric("replicas_behind", "Number of replicas on the broker that are not in the ISR.", "instance")
+	certificateStart = metric("certificate_start_timestamp_seconds", "Start of the validity period of the broker's certificate, as a Unix timestamp.", "instance")
+	certificateEnd   = metric("certificate_end_timestamp_seconds", "Expiry time of the broker's certificate, as a Unix timestamp.", "instance")
+	controllerKnown  = metric("controller_known", "Whether the cluster has an active controller (1) or not (0).")
+	lagRecords       = metric("group_lag_records", "Consumer group lag in records.", "group", "topic")
+	lagSeconds       = metric("group_lag_seconds", "Age in seconds of the oldest record that the consumer group has not consumed.", "group", "topic")
+	diskSize         = metric("disk_size_bytes", "Size in bytes of the file system that holds the log directory.", "instance", "directory")
+	diskFree         = metric("disk_free_bytes", "Usable space in bytes on the file system that holds the log directory.", "instance", "directory")
 )
 
 // Describe sends no descriptors, because the set of series depends on the cluster.

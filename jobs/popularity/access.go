@@ -25,17 +25,17 @@ const minTokenLength = 20
 // checkHTTP validates the HTTP flags. Listening on a non-loopback address requires an explicit --http-access.
 func (s *Settings) checkHTTP() error {
 	if s.HTTPAccess != "" && s.HTTPAccess != accessPublic && s.HTTPAccess != accessToken {
-		return fmt.Errorf("--http-access %q: want public or token", s.HTTPAccess)
+		return fmt.Errorf("invalid --http-access %q: must be public or token", s.HTTPAccess)
 	}
 	if s.HTTPAddress == "" {
 		return nil
 	}
 	host, _, err := net.SplitHostPort(s.HTTPAddress)
 	if err != nil {
-		return fmt.Errorf("--http-address %q: want host:port, or :port for all addresses", s.HTTPAddress)
+		return fmt.Errorf("invalid --http-address %q: expected host:port, or :port to listen on all interfaces", s.HTTPAddress)
 	}
 	if s.HTTPAccess == "" && !net.ParseIP(host).IsLoopback() {
-		return fmt.Errorf("--http-address %s is one that other machines reach: say who may look, with --http-access public or --http-access token", s.HTTPAddress)
+		return fmt.Errorf("--http-address %s is reachable from other hosts; set --http-access to token or public", s.HTTPAddress)
 	}
 	return nil
 }
@@ -50,24 +50,24 @@ func readToken(file string, getenv func(string) string) (string, error) {
 	if errors.Is(err, fs.ErrExist) {
 		text, err := os.ReadFile(file)
 		if err != nil {
-			return "", fmt.Errorf("read the page's token: %w", err)
+			return "", fmt.Errorf("read access token: %w", err)
 		}
 		return checkTokenLength(strings.TrimSpace(string(text)), file)
 	}
 	if err != nil {
-		return "", fmt.Errorf("make the page's token: %w", err)
+		return "", fmt.Errorf("create access token file: %w", err)
 	}
 	token := rand.Text()
 	_, err = fmt.Fprintln(f, token)
 	if err = errors.Join(err, f.Close()); err != nil {
-		return "", fmt.Errorf("make the page's token: %w", err)
+		return "", fmt.Errorf("write access token file: %w", err)
 	}
 	return token, nil
 }
 
 func checkTokenLength(token, source string) (string, error) {
 	if len(token) < minTokenLength {
-		return "", fmt.Errorf("the page's token in %s has %d characters: want at least %d random ones", source, len(token), minTokenLength)
+		return "", fmt.Errorf("access token in %s is too short (%d characters); use at least %d random characters", source, len(token), minTokenLength)
 	}
 	return token, nil
 }

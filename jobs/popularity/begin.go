@@ -24,7 +24,7 @@ type RefusalError struct {
 func (e *RefusalError) Error() string { return e.Reason + "; " + e.Advice }
 
 // rebuildAdvice is the hint that most RefusalErrors end with.
-const rebuildAdvice = "to recount what the topic still holds, run it once with --rebuild, or, for a job of weir, type: bin/ops job rebuild NAME"
+const rebuildAdvice = "recount the records still in the topic with `ops job rebuild NAME` (or run once with --rebuild if the job is not managed by weir)"
 
 // initState prepares the store for counting. It writes the identity and start offsets of a new state, or
 // validates an existing state against the topic.
@@ -52,10 +52,10 @@ func initState(ctx context.Context, s store.Store, topic, snapshots cluster.Topi
 	}
 	identity.SnapshotTopicID = snapshots.ID
 	if err := s.Begin(ctx, identity, positions); err != nil {
-		return identity, fmt.Errorf("write the state's identity: %w", err)
+		return identity, fmt.Errorf("write state identity: %w", err)
 	}
 	if restored(positions, mirrored) {
-		log.Warn("the state is older than what the group was told: restored from a backup, it is published anew under an id of its own",
+		log.Warn("state is behind the group's committed offsets; assuming it was restored from a backup and republishing it under a new id",
 			"group", g.name, "id", identity.Published())
 		next := map[int32]int64{}
 		for partition, position := range positions {
@@ -84,8 +84,8 @@ func restored(positions map[int32]store.Position, mirrored map[int32]int64) bool
 func lastPositions(ctx context.Context, s store.Store, identity *store.Identity, topic, snapshots cluster.Topic, mirrored map[int32]int64) (map[int32]store.Position, error) {
 	if identity.Format != store.Format {
 		return nil, &RefusalError{
-			fmt.Sprintf("the state has format %d, this program reads format %d", identity.Format, store.Format),
-			"use the program that wrote it, or " + rebuildAdvice,
+			fmt.Sprintf("unsupported state format %d (expected %d)", identity.Format, store.Format),
+			"use the version that wrote the state, or " + rebuildAdvice,
 		}
 	}
 	if err := checkSameTopic(*identity, topic); err != nil {
@@ -120,13 +120,13 @@ func checkSameTopic(id store.Identity, topic cluster.Topic) error {
 	case id.Topic != topic.Name:
 		what = fmt.Sprintf("topic %s, not %s", id.Topic, topic.Name)
 	case differ(id.ClusterID, topic.ClusterID):
-		what = fmt.Sprintf("topic %s of cluster %s, not of cluster %s", id.Topic, id.ClusterID, topic.ClusterID)
+		what = fmt.Sprintf("topic %s in cluster %s, but this is cluster %s", id.Topic, id.ClusterID, topic.ClusterID)
 	case differ(id.TopicID, topic.ID):
-		what = fmt.Sprintf("an earlier topic %s (id %s), which was deleted; today's has id %s", id.Topic, id.TopicID, topic.ID)
+		what = fmt.Sprintf("a deleted topic named %s (id %s); the current topic has id %s", id.Topic, id.TopicID, topic.ID)
 	default:
 		return nil
 	}
-	return &RefusalError{"the state counts " + what, "use another --state-dir, or " + rebuildAdvice}
+	return &RefusalError{"the state belongs to " + what, "use a different --state-dir, or " + rebuildAdvice}
 }
 
 // checkPartitions returns a *RefusalError if the state has counted a partition that the topic does not have.
@@ -134,8 +134,8 @@ func checkPartitions(positions map[int32]store.Position, topic cluster.Topic) er
 	for _, partition := range slices.Sorted(maps.Keys(positions)) {
 		if !slices.Contains(topic.Partitions, partition) {
 			return &RefusalError{
-				fmt.Sprintf("the state counts partition %d, which topic %s does not have", partition, topic.Name),
-				"the topic was replaced: use another --state-dir, or " + rebuildAdvice,
+				fmt.Sprintf("the state includes partition %d, which does not exist in topic %s", partition, topic.Name),
+				"the topic was recreated, so use a different --state-dir, or " + rebuildAdvice,
 			}
 		}
 	}
@@ -159,7 +159,7 @@ func firstPositions(ctx context.Context, topic cluster.Topic, g group, rebuild b
 	for _, partition := range topic.Partitions {
 		start, err := logStart(ctx, g.client, topic.Name, partition)
 		if err != nil {
-			return nil, fmt.Errorf("topic %s partition %d: ask for the log's start: %w", topic.Name, partition, err)
+			return nil, fmt.Errorf("topic %s partition %d: get log start offset: %w", topic.Name, partition, err)
 		}
 		positions[partition] = store.Position{First: start, Next: start, Published: start}
 	}
@@ -169,9 +169,9 @@ func firstPositions(ctx context.Context, topic cluster.Topic, g group, rebuild b
 func lostStateError(g group, committed map[int32]int64) error {
 	partition := slices.Min(slices.Collect(maps.Keys(committed)))
 	return &RefusalError{
-		fmt.Sprintf("the state is missing, but group %s has counted topic %s before (partition %d up to offset %d)",
+		fmt.Sprintf("the state is missing, but group %s has committed offsets for topic %s (partition %d, offset %d)",
 			g.name, g.topic, partition, committed[partition]),
-		"find the state directory that was used and name it with --state-dir; " + rebuildAdvice,
+		"set --state-dir to the previous state directory, or " + rebuildAdvice,
 	}
 }
 

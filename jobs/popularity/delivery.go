@@ -72,14 +72,14 @@ func (c *delivery[T]) deliverWithRetry(ctx context.Context, item T) {
 		err := c.deliver(ctx, item)
 		if err == nil {
 			if lastLogged != "" {
-				c.log.Info("delivered again", "what", c.name)
+				c.log.Info("delivery recovered", "what", c.name)
 			}
 			return
 		}
 		c.failures.Inc()
 		if err.Error() != lastLogged {
 			lastLogged = err.Error()
-			c.log.Warn("cannot deliver, retrying", "what", c.name, "error", err)
+			c.log.Warn("delivery failed, retrying", "what", c.name, "error", err)
 		}
 		if cluster.Pause(ctx, attempt) != nil {
 			return

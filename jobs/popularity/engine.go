@@ -189,7 +189,7 @@ func (e *engine) tick(ctx context.Context, now time.Time) error {
 // warnIfSlow logs a warning if a tick took longer than the interval, which delays results.
 func (e *engine) warnIfSlow(took time.Duration) {
 	if took > e.settings.Interval {
-		e.log.Warn("an interval's work took longer than the interval", "took", took, "interval", e.settings.Interval)
+		e.log.Warn("committing and ranking took longer than the interval", "took", took, "interval", e.settings.Interval)
 	}
 }
 
@@ -203,7 +203,7 @@ func (e *engine) commitAndRank(ctx context.Context, now time.Time) (snapshot.Top
 		return snapshot.Top{}, err
 	}
 	if err := printTop(e.stdout, now, top); err != nil {
-		return snapshot.Top{}, fmt.Errorf("print the top: %w", err)
+		return snapshot.Top{}, fmt.Errorf("print ranking: %w", err)
 	}
 	return e.ledger.newTop(now, top, offsets, e.settings), nil
 }
@@ -290,7 +290,7 @@ func (e *engine) finish(ctx context.Context) error {
 	delivered = e.deadLetters.flush(ctx, struct{}{}) && delivered
 	delivered = e.mirror.flush(ctx, e.offsets()) && delivered
 	if !delivered {
-		e.log.Warn("the last commit is stored but not published; the next run does that", "waited", stopTimeout)
+		e.log.Warn("timed out publishing the final commit; it is stored and will be published by the next run", "waited", stopTimeout)
 	}
 	return e.commit(ctx)
 }
@@ -300,7 +300,7 @@ const maxCommitDelay = 15 * time.Second
 
 func (e *engine) health() error {
 	if age := time.Since(time.Unix(0, e.lastTick.Load())); age > e.settings.Interval+maxCommitDelay {
-		return fmt.Errorf("the last commit is %s old", age.Round(time.Second))
+		return fmt.Errorf("the last commit was %s ago", age.Round(time.Second))
 	}
 	return nil
 }

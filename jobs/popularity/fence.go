@@ -97,8 +97,8 @@ func (f *fence) identify(ctx context.Context, partition int32) (*identity, error
 		if !errors.Is(err, sarama.ErrTransactionalIDAuthorizationFailed) && f.now().Sub(f.unavailableSince) < fenceTimeout {
 			return nil, err
 		}
-		f.log.Warn("an instance that is suspended while it publishes may leave old sums of a page in the snapshot topic until the page changes",
-			"topic", f.topic, "because", err)
+		f.log.Warn("publishing without fencing; an instance that is suspended while publishing may leave stale totals in the snapshot topic until the page changes again",
+			"topic", f.topic, "error", err)
 		i = &identity{unfenced: true, expires: f.now().Add(fenceRetry)}
 	} else {
 		f.unavailableSince = time.Time{}
@@ -115,7 +115,7 @@ func (f *fence) initProducerID(partition int32) (*identity, error) {
 	name := fmt.Sprintf("weir-popularity/%s/%d", f.topic, partition)
 	broker, err := f.client.TransactionCoordinator(name)
 	if err != nil {
-		return nil, fmt.Errorf("find the coordinator of %s: %w", name, err)
+		return nil, fmt.Errorf("find transaction coordinator for %s: %w", name, err)
 	}
 	_ = broker.Open(f.client.Config()) // may already be open; a connection error fails the request below
 	r, err := broker.InitProducerID(&sarama.InitProducerIDRequest{Version: 1, TransactionalID: &name, TransactionTimeout: time.Minute})
@@ -124,7 +124,7 @@ func (f *fence) initProducerID(partition int32) (*identity, error) {
 	}
 	if err != nil {
 		_ = f.client.RefreshTransactionCoordinator(name) // the coordinator may have moved; errors surface on the next attempt
-		return nil, fmt.Errorf("get a producer id for %s: %w", name, err)
+		return nil, fmt.Errorf("get producer id for %s: %w", name, err)
 	}
 	return &identity{id: r.ProducerID, epoch: r.ProducerEpoch, expires: f.now().Add(identityTTL)}, nil
 }
@@ -181,7 +181,7 @@ func recordsOf(messages *batch) (records []*sarama.Record, err error) {
 func (f *fence) produce(i *identity, to int32, records []*sarama.Record) error {
 	leader, err := f.client.Leader(f.topic, to)
 	if err != nil {
-		return fmt.Errorf("find the leader: %w", err)
+		return fmt.Errorf("find partition leader: %w", err)
 	}
 	now := f.now()
 	request := &sarama.ProduceRequest{RequiredAcks: sarama.WaitForAll, Timeout: int32(produceTimeout.Milliseconds()), Version: produceVersion}

@@ -55,7 +55,7 @@ func (e *engine) rebalance(ctx context.Context, reading *errgroup.Group, progres
 		return err
 	}
 	for partition, position := range taken {
-		e.log.Info("partition taken", "partition", partition, "epoch", position.Epoch, "offset", position.Next, "pages", position.Pages)
+		e.log.Info("partition acquired", "partition", partition, "epoch", position.Epoch, "offset", position.Next, "pages", position.Pages)
 		e.follow(ctx, reading, partition)
 	}
 	e.updateOthers()
@@ -110,7 +110,7 @@ func (e *engine) awaitDeliveries(ctx context.Context) {
 		select {
 		case <-time.After(pollInterval):
 		case <-ctx.Done():
-			e.log.Warn("a partition is released while news of it is on its way", "waited", closeTimeout)
+			e.log.Warn("releasing partition while snapshots or dead letters are still in flight", "waited", closeTimeout)
 			return
 		}
 	}

@@ -24,7 +24,7 @@ type group struct {
 func (g group) mirror(_ context.Context, next map[int32]int64) error {
 	coordinator, err := g.client.Coordinator(g.name)
 	if err != nil {
-		return fmt.Errorf("find the coordinator of group %s: %w", g.name, err)
+		return fmt.Errorf("find coordinator for group %s: %w", g.name, err)
 	}
 	request := &sarama.OffsetCommitRequest{
 		Version:                 g.requestVersion(2, 1),
@@ -44,7 +44,7 @@ func (g group) mirror(_ context.Context, next map[int32]int64) error {
 		for partition, code := range partitions {
 			if !errors.Is(code, sarama.ErrNoError) {
 				_ = g.client.RefreshCoordinator(g.name) // the coordinator may have moved; errors surface on the next attempt
-				return fmt.Errorf("commit offset of partition %d to group %s: %w", partition, g.name, code)
+				return fmt.Errorf("commit offset for partition %d in group %s: %w", partition, g.name, code)
 			}
 		}
 	}
@@ -71,11 +71,11 @@ func (g group) committed(ctx context.Context, partitions []int32) (map[int32]int
 			return offsets, nil
 		}
 		if errors.Is(err, sarama.ErrGroupAuthorizationFailed) || errors.Is(err, sarama.ErrTopicAuthorizationFailed) {
-			return nil, fmt.Errorf("read the offsets of group %s: %w", g.name, err)
+			return nil, fmt.Errorf("fetch committed offsets for group %s: %w", g.name, err)
 		}
 		_ = g.client.RefreshCoordinator(g.name) // the coordinator may have moved; errors surface on the next attempt
 		if cluster.Pause(ctx, attempt) != nil {
-			return nil, fmt.Errorf("read the offsets of group %s: %w", g.name, err)
+			return nil, fmt.Errorf("fetch committed offsets for group %s: %w", g.name, err)
 		}
 	}
 }

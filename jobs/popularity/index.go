@@ -142,7 +142,7 @@ func (x *index) slots(pages [][]byte, slots []uint32) error {
 func (x *index) insert(page []byte, hash, at uint32) (uint32, error) {
 	slot, start := uint32(x.names.len()), len(x.names.text)
 	if start+entryHeader+len(page) > x.limit { // this also bounds the number of slots
-		return 0, fmt.Errorf("page ids of more than %d bytes in one partition (%d pages) are more than one process can count", x.limit, slot)
+		return 0, fmt.Errorf("page index is full: page ids exceed the limit of %d bytes (%d pages indexed)", x.limit, slot)
 	}
 	x.names.text = binary.LittleEndian.AppendUint64(x.names.text, uint64(len(page))<<32|uint64(slot))
 	x.names.text = append(x.names.text, page...)

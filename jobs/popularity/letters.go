@@ -53,7 +53,7 @@ func (o *publisher) drainOutbox(ctx context.Context, l *Ledger) error {
 		}
 		missing, err := o.missing(ctx, letters)
 		if err != nil {
-			return fmt.Errorf("look for dead letters that arrived on %s: %w", o.deadLetterTopic, err)
+			return fmt.Errorf("scan %s for dead letters that were already delivered: %w", o.deadLetterTopic, err)
 		}
 		messages := make([]*sarama.ProducerMessage, 0, len(missing))
 		for _, letter := range missing {
@@ -61,7 +61,7 @@ func (o *publisher) drainOutbox(ctx context.Context, l *Ledger) error {
 		}
 		if err := firstError(o.producer.SendMessages(messages)); err != nil {
 			o.resetVerified()
-			return fmt.Errorf("send to %s: %w", o.deadLetterTopic, err)
+			return fmt.Errorf("produce to %s: %w", o.deadLetterTopic, err)
 		}
 		if err := l.Delivered(ctx, letters); err != nil {
 			o.resetVerified()

@@ -32,23 +32,23 @@ func newMetrics() *metrics {
 	m := &metrics{
 		registry: prometheus.NewRegistry(),
 		records: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "weir_popularity_records_total", Help: "Records counted and committed, bad ones included."}),
+			Name: "weir_popularity_records_total", Help: "Number of records counted and committed, including invalid records."}),
 		bad: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "weir_popularity_bad_records_total", Help: "Records that are no messages, by reason."}, []string{"reason"}),
+			Name: "weir_popularity_bad_records_total", Help: "Number of invalid records, by reason."}, []string{"reason"}),
 		commit: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "weir_popularity_commit_duration_seconds", Help: "Time to make counted records durable.",
+			Name: "weir_popularity_commit_duration_seconds", Help: "Time taken to commit counted records to the state, in seconds.",
 			Buckets: prometheus.ExponentialBuckets(0.001, 2, 14)}),
-		lag:   byPartition("weir_popularity_lag_records", "Records in the partition that are not committed here."),
-		next:  byPartition("weir_popularity_next_offset", "First offset that is not committed here."),
-		pages: gauge("weir_popularity_pages", "Pages with a sum."),
+		lag:   byPartition("weir_popularity_lag_records", "Number of records in the partition that have not been committed to the state yet."),
+		next:  byPartition("weir_popularity_next_offset", "First offset that has not been committed to the state."),
+		pages: gauge("weir_popularity_pages", "Number of distinct pages counted."),
 		buckets: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "weir_popularity_bucket_sums", Help: "Sums of a page in a bucket of event time, by width."}, []string{"width"}),
+			Name: "weir_popularity_bucket_sums", Help: "Number of per-page totals held in event-time buckets, by bucket width."}, []string{"width"}),
 		future: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "weir_popularity_future_records_total", Help: "Records more than an hour ahead of the clock, counted in the sums of all time only."}),
-		waiting: gauge("weir_popularity_dead_letters_waiting", "Dead letters on their way to their topic."),
+			Name: "weir_popularity_future_records_total", Help: "Number of records with a timestamp more than an hour in the future, which count only toward the all-time totals."}),
+		waiting: gauge("weir_popularity_dead_letters_waiting", "Number of dead letters waiting to be sent to the dead-letter topic."),
 		failures: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "weir_popularity_delivery_failures_total", Help: "Failed attempts to send, by what."}, []string{"what"}),
-		ready: gauge("weir_popularity_ready", "1 once the state is loaded and a commit was made since the start."),
+			Name: "weir_popularity_delivery_failures_total", Help: "Number of failed delivery attempts, by output type."}, []string{"what"}),
+		ready: gauge("weir_popularity_ready", "Whether the state has been loaded and the first commit has completed (1) or not (0)."),
 	}
 	m.registry.MustRegister(m.records, m.bad, m.commit, m.lag, m.next, m.pages, m.buckets, m.future, m.waiting, m.failures, m.ready)
 	return m

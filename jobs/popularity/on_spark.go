@@ -26,7 +26,7 @@ func (c *calculator) followSpark(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		c.log.Warn("the results of the job on Spark cannot be read, trying again", "topic", c.settings.SparkTopic, "error", err)
+		c.log.Warn("failed to read the Spark job's results, retrying", "topic", c.settings.SparkTopic, "error", err)
 		select {
 		case <-ctx.Done():
 			return
@@ -62,7 +62,7 @@ func (c *calculator) readSpark(ctx context.Context) error {
 			return err
 		case m, open := <-partition.Messages():
 			if !open {
-				return errors.New("the broker ended it")
+				return errors.New("partition consumer closed unexpectedly")
 			}
 			if string(m.Key) != snapshot.TopKey || m.Value == nil {
 				continue
@@ -79,7 +79,7 @@ func (c *calculator) readSpark(ctx context.Context) error {
 // sparkStanding converts the Spark job's latest ranking to a Standing, including its freshness.
 func (e *engine) sparkStanding(ctx context.Context, top *snapshot.Top) (web.Standing, error) {
 	if top == nil {
-		return web.Standing{}, fmt.Errorf("the job on Spark has published nothing on topic %s yet", e.settings.SparkTopic)
+		return web.Standing{}, fmt.Errorf("the Spark job has not published any results to topic %s yet", e.settings.SparkTopic)
 	}
 	r := rankResult{ranking: store.Ranking{Offsets: top.Offsets}, committed: time.UnixMilli(top.Time)}
 	for _, p := range top.Pages {

@@ -92,7 +92,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		return code
 	}
 	log := program.Logger(stderr)
-	fmt.Fprintf(stderr, "weir-popularity %s: topic %s at %v, every %s, top %d, weights %s, state %s, snapshots to %s, metrics on %s\n",
+	fmt.Fprintf(stderr, "weir-popularity %s: topic %s at %v, interval %s, top %d, weights %s, state %s, snapshots to %s, metrics on %s\n",
 		program.Version(), s.Topic, s.Brokers, s.Interval, s.Top, s.Weights, s.stateLocation(), s.SnapshotTopic, s.MetricsAddress)
 	if err := Run(ctx, s, stdout, log); err != nil {
 		log.Error("stopped", "error", err)
@@ -140,7 +140,7 @@ func Run(ctx context.Context, s Settings, stdout io.Writer, log *slog.Logger) er
 		if !errors.As(err, &lost) || ctx.Err() != nil {
 			return ignoreCanceled(ctx, err)
 		}
-		log.Warn("starting over from what is stored", "because", err)
+		log.Warn("restarting from the stored state", "error", err)
 		if time.Since(started) > cluster.AwaitLimit {
 			attempt = 1 // reset the backoff after a long healthy run
 		}
@@ -207,7 +207,7 @@ func (c *calculator) count(ctx context.Context) (err error) {
 	defer func() {
 		closed, closeErr := callWithTimeout(closeTimeout, e.close)
 		if !closed {
-			c.log.Warn("sending did not end and is abandoned; what was not delivered is sent again", "waited", closeTimeout)
+			c.log.Warn("timed out closing the producer; undelivered messages will be resent", "waited", closeTimeout)
 		}
 		err = errors.Join(err, closeErr)
 	}()
@@ -228,7 +228,7 @@ func (c *calculator) open(ctx context.Context) (store.Store, error) {
 	if s.Instance == "" {
 		host, err := os.Hostname()
 		if err != nil {
-			return nil, fmt.Errorf("name this instance: %w; use --instance", err)
+			return nil, fmt.Errorf("get hostname for the instance name: %w; set --instance", err)
 		}
 		c.settings.Instance = fmt.Sprintf("%s-%08x", host, rand.Uint32())
 	}
@@ -237,7 +237,7 @@ func (c *calculator) open(ctx context.Context) (store.Store, error) {
 		return nil, err
 	}
 	if err := state.SetWeights(ctx, s.Weights); err != nil {
-		c.log.Warn("who queries the database sees no popularities, or those of other weights", "error", err)
+		c.log.Warn("failed to store the weights; the weir_popularity view may be empty or use outdated weights", "error", err)
 	}
 	return state, nil
 }

@@ -25,9 +25,9 @@ func (p *Progress) String() string {
 	if expected == 0 {
 		return "starting"
 	}
-	text := fmt.Sprintf("restoring: %d of %d pages, %d%%", pages, expected, 100*pages/expected)
+	text := fmt.Sprintf("restoring: %d of %d pages (%d%%)", pages, expected, 100*pages/expected)
 	if buckets > 0 {
-		text += fmt.Sprintf(", and %d sums of minutes and hours", buckets)
+		text += fmt.Sprintf(", %d time bucket entries", buckets)
 	}
 	return text
 }

@@ -52,11 +52,11 @@ func newPublisher(s Settings) (*publisher, error) {
 	}
 	client, err := sarama.NewClient(s.Brokers, config)
 	if err != nil {
-		return nil, fmt.Errorf("connect to %v for sending: %w", s.Brokers, err)
+		return nil, fmt.Errorf("connect producer to %v: %w", s.Brokers, err)
 	}
 	producer, err := sarama.NewSyncProducerFromClient(client)
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("connect to %v for sending: %w", s.Brokers, err), client.Close())
+		return nil, errors.Join(fmt.Errorf("create producer for %v: %w", s.Brokers, err), client.Close())
 	}
 	return &publisher{
 		client: client, producer: producer, legacy: s.Version.Old(), verified: map[int32]bool{},
@@ -223,7 +223,7 @@ func (o *publisher) send(batch []*sarama.ProducerMessage) error {
 func firstError(err error) error {
 	var all sarama.ProducerErrors
 	if errors.As(err, &all) && len(all) > 0 {
-		return fmt.Errorf("%d messages: %w", len(all), all[0].Err)
+		return fmt.Errorf("failed to send %d message(s): %w", len(all), all[0].Err)
 	}
 	return err
 }

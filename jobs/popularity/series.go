@@ -29,11 +29,11 @@ const maxRetention = 17_520 * time.Hour
 func (k Keep) check(window time.Duration) error {
 	switch {
 	case k.Minutes < 0 || k.Minutes > maxRetention || k.Minutes%time.Minute != 0:
-		return fmt.Errorf("--keep-minutes %s: want whole minutes, 0 to %s", k.Minutes, maxRetention)
+		return fmt.Errorf("invalid --keep-minutes %s: must be a whole number of minutes between 0 and %s", k.Minutes, maxRetention)
 	case k.Hours < 0 || k.Hours > maxRetention || k.Hours%time.Hour != 0:
-		return fmt.Errorf("--keep-hours %s: want whole hours, 0 to %s", k.Hours, maxRetention)
+		return fmt.Errorf("invalid --keep-hours %s: must be a whole number of hours between 0 and %s", k.Hours, maxRetention)
 	case window < 0 || window > 0 && k.width(window) == 0:
-		return fmt.Errorf("--window %s: want whole minutes up to --keep-minutes %s, or whole hours up to --keep-hours %s", window, k.Minutes, k.Hours)
+		return fmt.Errorf("invalid --window %s: must be a whole number of minutes up to --keep-minutes (%s), or of hours up to --keep-hours (%s)", window, k.Minutes, k.Hours)
 	}
 	return nil
 }
@@ -109,7 +109,7 @@ func (s *series) add(b int32, slot uint32, sums behavior.Sums) (behavior.Sums, b
 	}
 	all := s.buckets[b][slot]
 	if err := all.Add(sums); err != nil {
-		return all, false, fmt.Errorf("in the %s from %s: %w", s.width, s.width.Start(b).Format(time.RFC3339), err)
+		return all, false, fmt.Errorf("%s bucket starting at %s: %w", s.width, s.width.Start(b).Format(time.RFC3339), err)
 	}
 	s.buckets[b][slot] = all
 	return all, true, nil

@@ -32,14 +32,14 @@ func (c *calculator) serveWeb(metrics *program.HTTPServer) (closePage func() err
 	}
 	open, err := program.Listen(s.HTTPAddress, c.log)
 	if err != nil {
-		return nil, fmt.Errorf("show the popular pages: %w; choose another --http-address", err)
+		return nil, fmt.Errorf("start web server: %w; choose a different --http-address", err)
 	}
 	if s.HTTPAccess == "" {
 		open.Handle("/", pages.Local())
 	} else {
 		open.Handle("/", pages.Remote())
 	}
-	c.log.Info("popular pages are shown", "address", open.Address(), "access", s.HTTPAccess)
+	c.log.Info("serving web page", "address", open.Address(), "access", s.HTTPAccess)
 	return open.Close, nil
 }
 

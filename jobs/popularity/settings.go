@@ -59,32 +59,32 @@ type Settings struct {
 // flags registers the command-line flags. The returned function parses and validates their values and returns
 // the first error.
 func (s *Settings) flags(f *program.Flags) (check func() error) {
-	bootstrap := f.String("bootstrap-server", "127.0.0.1:9092", "brokers to start from, `host:port,...`")
-	version := f.String("kafka-version", "", "the brokers' `version`, where they do not tell it: before 0.10, such as 0.8.2.1")
-	weights := f.String("weights", behavior.Article().String(), "what a click, a minute and a like count")
-	f.StringVar(&s.Topic, "topic", "user-behavior-topic", "topic to count")
-	f.StringVar(&s.StateDir, "state-dir", "popularity-state", "`directory` of the state; keep it between runs")
-	f.StringVar(&s.Store, "store", "", "keep the state in PostgreSQL instead, where several instances share the partitions: `postgres://...`")
-	f.StringVar(&s.Instance, "instance", "", "with --store: this instance's name (default: host name and a random number)")
-	f.DurationVar(&s.Interval, "interval", 2*time.Second, "how often to commit, print and publish")
-	f.DurationVar(&s.SnapshotInterval, "snapshot-interval", 0, "how often at most to publish the pages that changed, first after so long (default: every interval)")
-	f.IntVar(&s.Top, "top", 10, "how many pages to print")
-	f.DurationVar(&s.Window, "window", 0, "print the top of the last so much event time (default: of all time)")
-	f.DurationVar(&s.Keep.Minutes, "keep-minutes", 2*time.Hour, "how long to keep sums by minute of event time; 0 for not at all")
-	f.DurationVar(&s.Keep.Hours, "keep-hours", 48*time.Hour, "how long to keep sums by hour of event time; 0 for not at all")
-	zone := f.String("time-zone", "UTC", "`zone` whose midnight begins a day in the view today, such as Asia/Shanghai")
-	f.DurationVar(&s.Views.HalfLife, "half-life", 6*time.Hour, "after how long a visit counts half in the view half-life: whole hours")
-	f.StringVar(&s.Group, "group", "user-behavior-topic-message-consumer-group", "consumer group in which offsets are mirrored for tools that show lag")
+	bootstrap := f.String("bootstrap-server", "127.0.0.1:9092", "bootstrap brokers, as `host:port,...`")
+	version := f.String("kafka-version", "", "Kafka `version` of the brokers, such as 0.8.2.1; only required before 0.10")
+	weights := f.String("weights", behavior.Article().String(), "comma-separated weights for clicks, minutes and likes")
+	f.StringVar(&s.Topic, "topic", "user-behavior-topic", "input topic")
+	f.StringVar(&s.StateDir, "state-dir", "popularity-state", "state `directory`; must persist between runs")
+	f.StringVar(&s.Store, "store", "", "PostgreSQL `URL` (postgres://...) to store the state in instead of --state-dir; lets multiple instances share the partitions")
+	f.StringVar(&s.Instance, "instance", "", "name of this instance when using --store (default: hostname with a random suffix)")
+	f.DurationVar(&s.Interval, "interval", 2*time.Second, "how often to commit, print and publish results")
+	f.DurationVar(&s.SnapshotInterval, "snapshot-interval", 0, "minimum time between publications of changed pages, and before the first one (default: publish every --interval)")
+	f.IntVar(&s.Top, "top", 10, "number of top pages to print")
+	f.DurationVar(&s.Window, "window", 0, "rank pages over this trailing window of event time (default: all time)")
+	f.DurationVar(&s.Keep.Minutes, "keep-minutes", 2*time.Hour, "retention of per-minute totals, in event time; 0 disables them")
+	f.DurationVar(&s.Keep.Hours, "keep-hours", 48*time.Hour, "retention of per-hour totals, in event time; 0 disables them")
+	zone := f.String("time-zone", "UTC", "time `zone` for the today view, such as Asia/Shanghai")
+	f.DurationVar(&s.Views.HalfLife, "half-life", 6*time.Hour, "age at which a visit's weight is halved in the half-life view; must be a whole number of hours")
+	f.StringVar(&s.Group, "group", "user-behavior-topic-message-consumer-group", "consumer group to commit offsets to for lag monitoring")
 	f.StringVar(&s.SnapshotTopic, "snapshot-topic", "", "compacted topic for snapshots (default <topic>.popularity)")
-	f.StringVar(&s.DeadLetterTopic, "dead-letter-topic", "", "topic for records that are no messages (default <topic>.dead-letter)")
-	f.StringVar(&s.MetricsAddress, "metrics-address", "127.0.0.1:9402", "serve /metrics and /healthy on `host:port`; on this machine's own address, the popular pages as well (/)")
-	f.StringVar(&s.SparkTopic, "spark-topic", "", "the snapshot `topic` of a job on Spark that counts the same topic, whose most popular pages are the view spark")
-	f.StringVar(&s.HTTPAddress, "http-address", "", "show the popular pages on `host:port` too, which other machines may reach")
-	f.StringVar(&s.HTTPAccess, "http-access", "", "who may look there: `public` is everybody, token those with a link or a token")
-	f.StringVar(&s.HTTPTokenFile, "http-token-file", "http-token", "`file` with the token, made where it is missing; $"+TokenVariable+" comes first")
-	link := f.String("page-link", "", "the address of a page, for links to it: `pattern` such as https://forum.example/read?id={page}")
-	frames := f.String("embed-in", "", "which sites may show /embed in a frame: `origins` such as https://forum.example, separated by spaces")
-	f.BoolVar(&s.Rebuild, "rebuild", false, "recount from the start of the log, and set an existing state aside; for one run by hand, not for a unit file")
+	f.StringVar(&s.DeadLetterTopic, "dead-letter-topic", "", "topic for invalid records (default <topic>.dead-letter)")
+	f.StringVar(&s.MetricsAddress, "metrics-address", "127.0.0.1:9402", "serve /metrics and /healthy on `host:port`; on a loopback address, also serve the web page at /")
+	f.StringVar(&s.SparkTopic, "spark-topic", "", "snapshot `topic` of a Spark job that counts the same input topic; its ranking is served as the spark view")
+	f.StringVar(&s.HTTPAddress, "http-address", "", "additional `host:port` on which to serve the web page to other hosts")
+	f.StringVar(&s.HTTPAccess, "http-access", "", "access `mode` for --http-address: public (no authentication) or token (requires a token or a sign-in link)")
+	f.StringVar(&s.HTTPTokenFile, "http-token-file", "http-token", "access token `file`, created if it does not exist; $"+TokenVariable+" takes precedence")
+	link := f.String("page-link", "", "URL `pattern` for links to ranked pages, such as https://forum.example/read?id={page}")
+	frames := f.String("embed-in", "", "space-separated `origins` that may embed /embed in a frame, such as https://forum.example")
+	f.BoolVar(&s.Rebuild, "rebuild", false, "replace the existing state and recount from the start of the log; for one-off runs only, not for unit files")
 	return func() error {
 		if err := s.read(*bootstrap, *version, *weights); err != nil {
 			return err
@@ -96,10 +96,10 @@ func (s *Settings) flags(f *program.Flags) (check func() error) {
 func (s *Settings) read(bootstrap, version, weights string) (err error) {
 	var ok bool
 	if s.Brokers, ok = cluster.Brokers(bootstrap); !ok {
-		return fmt.Errorf("--bootstrap-server %q: want host:port, several separated by commas", bootstrap)
+		return fmt.Errorf("invalid --bootstrap-server %q: expected a comma-separated list of host:port", bootstrap)
 	}
 	if s.Version, err = cluster.ParseVersion(version); err != nil {
-		return fmt.Errorf("--kafka-version %w", err)
+		return fmt.Errorf("--kafka-version: %w", err)
 	}
 	if s.Weights, err = behavior.ParseWeights(weights); err != nil {
 		return fmt.Errorf("--weights: %w", err)
@@ -118,10 +118,10 @@ const maxHalfLife = 240 * time.Hour
 
 func (s *Settings) readViews(zone string) (err error) {
 	if s.Views.Zone, err = time.LoadLocation(zone); err != nil {
-		return fmt.Errorf("--time-zone %q: want one such as Asia/Shanghai or UTC", zone)
+		return fmt.Errorf("invalid --time-zone %q: expected an IANA time zone, such as Asia/Shanghai or UTC", zone)
 	}
 	if l := s.Views.HalfLife; l < time.Hour || l > maxHalfLife || l%time.Hour != 0 {
-		return fmt.Errorf("--half-life %s: want whole hours, 1 to %d", l, maxHalfLife/time.Hour)
+		return fmt.Errorf("invalid --half-life %s: must be a whole number of hours between 1 and %d", l, maxHalfLife/time.Hour)
 	}
 	if s.Keep.Hours > 0 && s.Views.SplitsUTCHour(time.Now()) {
 		s.Keep.Quarters = view.LongestDay
@@ -131,10 +131,10 @@ func (s *Settings) readViews(zone string) (err error) {
 
 func (s *Settings) readLinks(link, frames string) (err error) {
 	if s.PageLink, err = web.ParseLink(link); err != nil {
-		return fmt.Errorf("--page-link %q: %w", link, err)
+		return fmt.Errorf("invalid --page-link %q: %w", link, err)
 	}
 	if s.Frames, err = web.ParseFrames(frames); err != nil {
-		return fmt.Errorf("--embed-in %q: %w", frames, err)
+		return fmt.Errorf("invalid --embed-in %q: %w", frames, err)
 	}
 	return nil
 }
@@ -143,15 +143,15 @@ func (s *Settings) check() error {
 	const minInterval = 10 * time.Millisecond // a synced commit takes a few milliseconds
 	switch {
 	case s.Topic == "" || s.Group == "" || s.StateDir == "":
-		return errors.New("--topic, --group and --state-dir: want a name each")
+		return errors.New("--topic, --group and --state-dir must not be empty")
 	case s.Store != "" && !strings.HasPrefix(s.Store, "postgres://") && !strings.HasPrefix(s.Store, "postgresql://"):
-		return errors.New("--store: want postgres://user@host/database, or nothing and --state-dir")
+		return errors.New("invalid --store: expected postgres://user@host/database; omit it to use --state-dir")
 	case s.SnapshotTopic == s.Topic || s.DeadLetterTopic == s.Topic || s.SnapshotTopic == s.DeadLetterTopic:
-		return errors.New("--topic, --snapshot-topic and --dead-letter-topic: want three different topics")
+		return errors.New("--topic, --snapshot-topic and --dead-letter-topic must all be different")
 	case s.Interval < minInterval:
-		return fmt.Errorf("--interval %s: want at least %s", s.Interval, minInterval)
+		return fmt.Errorf("invalid --interval %s: must be at least %s", s.Interval, minInterval)
 	case s.Top < 1:
-		return fmt.Errorf("--top %d: want at least 1", s.Top)
+		return fmt.Errorf("invalid --top %d: must be at least 1", s.Top)
 	}
 	return errors.Join(s.Keep.check(s.Window), s.checkHTTP())
 }

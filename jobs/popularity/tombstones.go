@@ -48,7 +48,7 @@ func (o *publisher) writeTombstones(ctx context.Context, all []publication) erro
 		return nil
 	}
 	if err := cmp.Or(o.scanStalePages(ctx, stale, state), ctx.Err()); err != nil {
-		return fmt.Errorf("look for pages of earlier states in %s: %w", o.snapshotTopic, err)
+		return fmt.Errorf("scan %s for pages from previous states: %w", o.snapshotTopic, err)
 	}
 	var waiting batch
 	for _, partition := range slices.Sorted(maps.Keys(stale)) {
@@ -95,7 +95,7 @@ func (e *engine) tombstonesOnce(ctx context.Context, all []publication) error {
 	defer e.stopTombstones.Store(nil)
 	err := e.publisher.writeTombstones(bounded, all)
 	if err != nil && bounded.Err() != nil && ctx.Err() == nil {
-		e.log.Warn("pages of earlier states may stay in the snapshot topic; readers pass over them", "because", err)
+		e.log.Warn("tombstone cleanup aborted; pages from previous states may remain in the snapshot topic, but readers ignore them", "error", err)
 		err = nil
 	}
 	for i := range all {

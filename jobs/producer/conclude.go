@@ -25,7 +25,7 @@ func (p *session) writeResults(took time.Duration, stdout io.Writer) error {
 		errs = append(errs, p.writeManifest())
 	}
 	if err := errors.Join(errs...); err != nil {
-		return fmt.Errorf("write down what was acknowledged: %w", err)
+		return fmt.Errorf("write report or manifest: %w", err)
 	}
 	return nil
 }

@@ -32,53 +32,53 @@ type rawFlags struct {
 // the first error.
 func (s *Settings) flags(f *program.Flags) (check func() error) {
 	var w rawFlags
-	f.StringVar(&w.bootstrap, "bootstrap-server", "127.0.0.1:9092", "brokers to start from, `host:port,...`")
-	f.StringVar(&w.version, "kafka-version", "", "the brokers' `version`, where they do not tell it: before 0.10, such as 0.8.2.1")
-	f.StringVar(&s.Topic, "topic", "user-behavior-topic", "topic to send to")
+	f.StringVar(&w.bootstrap, "bootstrap-server", "127.0.0.1:9092", "bootstrap brokers, as `host:port,...`")
+	f.StringVar(&w.version, "kafka-version", "", "Kafka `version` of the brokers, such as 0.8.2.1; only required before 0.10")
+	f.StringVar(&s.Topic, "topic", "user-behavior-topic", "topic to produce to")
 	s.paceFlags(f, &w)
 	s.messageFlags(f)
 	s.deliveryFlags(f, &w)
-	f.StringVar(&s.Manifest, "manifest", "", "write a JSON `file` with the exact sums of each page over all that was acknowledged, at the end")
-	f.StringVar(&s.Report, "report", "", "write a JSON `file` with throughput and latencies, at the end")
+	f.StringVar(&s.Manifest, "manifest", "", "on exit, write the exact per-page totals of all acknowledged messages to this JSON `file`")
+	f.StringVar(&s.Report, "report", "", "on exit, write throughput and latency statistics to this JSON `file`")
 	f.StringVar(&s.MetricsAddress, "metrics-address", "127.0.0.1:9401", "serve /metrics and /healthy on `host:port`")
-	f.BoolVar(&s.Quiet, "quiet", false, "do not print messages, rounds and progress")
+	f.BoolVar(&s.Quiet, "quiet", false, "do not print messages, round summaries or progress")
 	return func() error { return s.read(w) }
 }
 
 func (s *Settings) paceFlags(f *program.Flags, w *rawFlags) {
 	f.StringVar(&w.throughput, "throughput", "", "`rate` in messages per second: "+throughputForms)
 	f.DurationVar(&s.Interval, "interval", 5*time.Second, "pause between rounds; 0 for none")
-	f.Int64Var(&s.Rounds, "rounds", 0, "stop after this many rounds; 0 for never")
-	f.Int64Var(&s.Records, "num-records", 0, "stop after this many messages; 0 for never")
-	f.DurationVar(&s.Duration, "duration", 0, "stop after this time; 0 for never")
+	f.Int64Var(&s.Rounds, "rounds", 0, "stop after this many rounds; 0 for no limit")
+	f.Int64Var(&s.Records, "num-records", 0, "stop after this many messages; 0 for no limit")
+	f.DurationVar(&s.Duration, "duration", 0, "stop after this duration; 0 for no limit")
 }
 
 func (s *Settings) messageFlags(f *program.Flags) {
 	article := Article()
-	f.IntVar(&s.Shape.Pages, "pages", article.Pages, "number of pages")
-	f.Float64Var(&s.Shape.Zipf, "zipf", article.Zipf, "choose page n in proportion to 1/n to this power; 0 chooses all alike")
-	f.IntVar(&s.Shape.MaxMessages, "max-messages", article.MaxMessages, "a round has 2 to this many plus one messages")
-	f.IntVar(&s.Shape.MaxClicks, "max-clicks", article.MaxClicks, "most clicks of a message; the least is 1")
-	f.IntVar(&s.Shape.MaxStay, "max-stay", article.MaxStay, "stays are below this many `minutes`")
-	f.Float64Var(&s.Shape.Bad, "bad", article.Bad, "`share` of messages, from 0 to 1, that are none and must be refused")
-	f.Float64Var(&s.Shape.Late, "late", article.Late, "`share` of messages, from 0 to 1, whose timestamp is in the past")
-	f.DurationVar(&s.Shape.LateBy, "late-by", article.LateBy, "how much in the past it is at most")
-	f.Uint64Var(&s.Seed, "seed", 0, "seed of the messages; 0 draws one and prints it, with --run-id it follows from that")
-	f.StringVar(&s.Run, "run-id", "", "`name` of a run that is resumed where it ended, also after a kill; its messages carry it in the header weir-run")
+	f.IntVar(&s.Shape.Pages, "pages", article.Pages, "number of distinct pages")
+	f.Float64Var(&s.Shape.Zipf, "zipf", article.Zipf, "Zipf exponent s: page n is chosen with probability proportional to 1/n^s; 0 for a uniform distribution")
+	f.IntVar(&s.Shape.MaxMessages, "max-messages", article.MaxMessages, "round size limit N: each round has between 2 and N+1 messages")
+	f.IntVar(&s.Shape.MaxClicks, "max-clicks", article.MaxClicks, "maximum number of clicks per message; the minimum is 1")
+	f.IntVar(&s.Shape.MaxStay, "max-stay", article.MaxStay, "exclusive upper bound on the stay per message, in `minutes`")
+	f.Float64Var(&s.Shape.Bad, "bad", article.Bad, "`fraction` of messages, from 0 to 1, that are deliberately invalid")
+	f.Float64Var(&s.Shape.Late, "late", article.Late, "`fraction` of messages, from 0 to 1, that have a timestamp in the past")
+	f.DurationVar(&s.Shape.LateBy, "late-by", article.LateBy, "maximum age of a late message's timestamp")
+	f.Uint64Var(&s.Seed, "seed", 0, "random seed for generating messages; 0 derives it from --run-id if set, and otherwise picks one and prints it")
+	f.StringVar(&s.Run, "run-id", "", "`name` of a resumable run, which continues where it stopped even after a crash; sent in the weir-run header")
 }
 
 func (s *Settings) deliveryFlags(f *program.Flags, w *rawFlags) {
-	f.StringVar(&w.acks, "acks", "all", "acknowledgements to wait for: all, 1 or 0")
-	f.BoolVar(&w.idempotence, "idempotence", true, "with --acks all: no duplicate and no other order, whatever fails")
-	f.StringVar(&w.codec, "compression-type", "none", "`codec`: none, gzip, snappy, lz4 or zstd")
-	f.DurationVar(&s.Linger, "linger", defaultLinger, "how long a batch waits to be filled")
-	f.IntVar(&s.BatchSize, "batch-size", defaultBatchSize, "most `bytes` of a batch, before compression")
-	f.IntVar(&s.BufferMemory, "buffer-memory", defaultBufferMemory, "most `bytes` of all batches that are filled or on their way")
-	f.DurationVar(&s.Bound, "delivery-timeout", defaultDeliveryTimeout, "a message not acknowledged by then ends the program with exit code 1")
-	f.Func("producer-props", "`settings` as kafka-producer-perf-test.sh takes them, NAME=VALUE ...: "+propNames(), func(text string) error {
+	f.StringVar(&w.acks, "acks", "all", "required acknowledgements: all, 1 or 0")
+	f.BoolVar(&w.idempotence, "idempotence", true, "enable idempotence, which prevents duplicates and reordering after failures; only applies with --acks all")
+	f.StringVar(&w.codec, "compression-type", "none", "compression `codec`: none, gzip, snappy, lz4 or zstd")
+	f.DurationVar(&s.Linger, "linger", defaultLinger, "how long to wait for a batch to fill before sending it")
+	f.IntVar(&s.BatchSize, "batch-size", defaultBatchSize, "maximum batch size in `bytes`, before compression")
+	f.IntVar(&s.BufferMemory, "buffer-memory", defaultBufferMemory, "maximum total size in `bytes` of buffered and in-flight batches")
+	f.DurationVar(&s.Bound, "delivery-timeout", defaultDeliveryTimeout, "exit with code 1 if a message is not acknowledged within this time")
+	f.Func("producer-props", "producer `settings` as NAME=VALUE pairs, as in kafka-producer-perf-test.sh; supported: "+propNames(), func(text string) error {
 		return setProps(f.FlagSet, text)
 	})
-	f.Func("producer.config", "the same settings in a `file`, one a line; if a setting is given twice, the later one on the command line counts", func(path string) error {
+	f.Func("producer.config", "`file` of producer settings, one per line; if a setting is given twice, the later one on the command line takes precedence", func(path string) error {
 		if f.Checking() {
 			return nil // the file may only exist on the host where the job will run
 		}
@@ -139,7 +139,7 @@ next:
 			}
 			continue next
 		}
-		return fmt.Errorf("%s is not known here; known are %s", name, propNames())
+		return fmt.Errorf("unsupported setting %s; supported settings: %s", name, propNames())
 	}
 	return nil
 }

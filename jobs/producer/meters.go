@@ -24,13 +24,13 @@ func newMetrics() *metrics {
 	}
 	m := &metrics{
 		registry: prometheus.NewRegistry(),
-		sent:     counter("weir_producer_messages_sent_total", "Messages handed over for sending."),
-		acked:    counter("weir_producer_messages_acknowledged_total", "Messages that the cluster acknowledged."),
-		bytes:    counter("weir_producer_bytes_acknowledged_total", "Bytes of those messages as records, before compression."),
-		batches:  counter("weir_producer_batches_acknowledged_total", "Batches that the cluster acknowledged."),
+		sent:     counter("weir_producer_messages_sent_total", "Number of messages submitted for sending."),
+		acked:    counter("weir_producer_messages_acknowledged_total", "Number of messages acknowledged by the cluster."),
+		bytes:    counter("weir_producer_bytes_acknowledged_total", "Total size in bytes of acknowledged records, before compression."),
+		batches:  counter("weir_producer_batches_acknowledged_total", "Number of batches acknowledged by the cluster."),
 		lastAck: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "weir_producer_last_acknowledgement_timestamp_seconds",
-			Help: "When the cluster last acknowledged a message; 0 before the first.",
+			Help: "Unix timestamp of the last acknowledgement, or 0 if there has been none.",
 		}),
 	}
 	m.registry.MustRegister(m.sent, m.acked, m.bytes, m.batches, m.lastAck)
@@ -51,14 +51,14 @@ func (m *metrics) watch(writers []*send.Writer, s *stats) {
 	m.registry.MustRegister(
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name: "weir_producer_batches_resent_total",
-			Help: "Batches that were sent again after a failure, under the same sequence number.",
+			Help: "Number of batches resent with the same sequence number after a failure.",
 		}, func() float64 { return float64(resent(writers)) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "weir_producer_oldest_unacknowledged_seconds",
-			Help: "How long the oldest message without an acknowledgement has waited; 0 where there is none.",
+			Help: "Age in seconds of the oldest unacknowledged message, or 0 if there is none.",
 		}, func() float64 { return longestWait(writers, time.Now()).Seconds() }),
 		latencyCollector{s, prometheus.NewDesc("weir_producer_latency_seconds",
-			"From when messages were due to their acknowledgement, since the start.", nil, nil)},
+			"Latency in seconds from a message's scheduled send time to its acknowledgement, since the producer started.", nil, nil)},
 	)
 }
 

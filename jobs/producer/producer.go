@@ -86,11 +86,11 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 func (s *Settings) describeRate() string {
 	switch s.Throughput.Mode {
 	case Rounds:
-		return fmt.Sprintf("a round every %s", s.Interval)
+		return fmt.Sprintf("one round every %s", s.Interval)
 	case Unlimited:
-		return "as fast as possible"
+		return "unlimited rate"
 	}
-	return s.Throughput.String() + " a second"
+	return s.Throughput.String() + " messages/sec"
 }
 
 // Run produces messages until ctx is canceled or a configured limit is reached. A nil error means that every
@@ -118,10 +118,10 @@ const maxAckDelay = 15 * time.Second
 
 func health(p *session) error {
 	if p == nil {
-		return errors.New("waiting for the topic")
+		return errors.New("waiting for the topic to become available")
 	}
 	if wait := longestWait(p.writers, time.Now()); wait > maxAckDelay {
-		return fmt.Errorf("a message has not been acknowledged for %s", wait.Round(time.Second))
+		return fmt.Errorf("a message has been waiting %s for an acknowledgement", wait.Round(time.Second))
 	}
 	return nil
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // errLimitReached signals that a configured limit has been reached.
-var errLimitReached = errors.New("enough")
+var errLimitReached = errors.New("limit reached")
 
 // clockCheckEvery is the number of messages between clock reads at an unlimited rate, which corresponds to
 // about ten microseconds.
@@ -202,7 +202,7 @@ func (p *production) endRound() error {
 	}
 	fmt.Fprintf(p.out, "%d user behavior messages produced.\n", n)
 	if err := p.out.Flush(); err != nil {
-		return fmt.Errorf("print: %w", err)
+		return fmt.Errorf("print messages: %w", err)
 	}
 	return nil
 }

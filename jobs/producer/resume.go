@@ -35,7 +35,7 @@ type MismatchError struct {
 }
 
 func (e *MismatchError) Error() string {
-	return fmt.Sprintf("run %s cannot be resumed: %s; give it the settings it began with, or take another --run-id", e.Run, e.What)
+	return fmt.Sprintf("cannot resume run %s: %s; use the run's original settings or a different --run-id", e.Run, e.What)
 }
 
 // takeOver fences earlier processes of the run and determines how far the run has progressed.
@@ -61,7 +61,7 @@ func takeOver(ctx context.Context, client sarama.Client, run string, writers []*
 		r.maxLast = max(r.maxLast, last)
 	}
 	if r.maxLast >= 0 {
-		log.Info("going on with a run", "run", run, "after", r.maxLast)
+		log.Info("resuming run", "run", run, "after", r.maxLast)
 	}
 	return r, nil
 }
@@ -73,7 +73,7 @@ func searchProgress(log *slog.Logger, partition int) func(int64) {
 	return func(offset int64) {
 		if now := time.Now(); now.After(next) {
 			next = now.Add(logInterval)
-			log.Info("still looking for the run's messages", "partition", partition, "from-offset", offset)
+			log.Info("still searching for the run's last message", "partition", partition, "from-offset", offset)
 		}
 	}
 }
@@ -102,11 +102,11 @@ func (r *resumption) setLast(i int, found *send.Found) error {
 	n, err := strconv.ParseInt(number, 10, 64)
 	switch {
 	case err != nil || n < 0:
-		return &MismatchError{r.run, fmt.Sprintf("the header at offset %d is %q", found.Offset, found.Header)}
+		return &MismatchError{r.run, fmt.Sprintf("the record at offset %d has an invalid run header %q", found.Offset, found.Header)}
 	case partitions != strconv.Itoa(len(r.last)):
-		return &MismatchError{r.run, fmt.Sprintf("the topic had %s partitions when it began, and has %d now", partitions, len(r.last))}
+		return &MismatchError{r.run, fmt.Sprintf("the topic had %s partitions when the run started, but now has %d", partitions, len(r.last))}
 	case n%int64(len(r.last)) != int64(i):
-		return &MismatchError{r.run, fmt.Sprintf("message %d is in partition number %d of %d", n, i, len(r.last))}
+		return &MismatchError{r.run, fmt.Sprintf("message %d is in the wrong partition (%d of %d)", n, i, len(r.last))}
 	}
 	r.last[i], r.values[i] = n, found.Value
 	return nil
@@ -122,7 +122,7 @@ func (r *resumption) has(number int64) bool {
 func (r *resumption) count(number int64, value []byte) error {
 	i := int(number % int64(len(r.last)))
 	if number == r.last[i] && !bytes.Equal(value, r.values[i]) {
-		r.mismatch = &MismatchError{r.run, fmt.Sprintf("message %d is %q, and is %q by these settings", number, r.values[i], value)}
+		r.mismatch = &MismatchError{r.run, fmt.Sprintf("message %d in the topic is %q, but the current settings generate %q", number, r.values[i], value)}
 		return r.mismatch
 	}
 	r.found(i, value)

@@ -41,14 +41,14 @@ type segment struct {
 const maxRate = 1e9
 
 // throughputForms lists the forms that ParseThroughput accepts, in messages per second.
-const throughputForms = "-1 (as fast as possible), 500 (constant), 0..5000/1m (a ramp of a minute, then 5000), " +
-	"100+5000/1s/10s (100, and 5000 for one second of every ten); empty for rounds"
+const throughputForms = "-1 (unlimited), 500 (constant), 0..5000/1m (ramp up over one minute, then 5000), 100+5000/1s/10s " +
+	"(100, with a 1s burst of 5000 every 10s), or empty to send in rounds"
 
 // ParseThroughput parses one of the forms in throughputForms.
 func ParseThroughput(s string) (Throughput, error) {
 	t := Throughput{text: s, Mode: Scheduled}
 	wrong := func(err error) (Throughput, error) {
-		return Throughput{}, fmt.Errorf("%q: %w; want messages per second: %s", s, err, throughputForms)
+		return Throughput{}, fmt.Errorf("%q: %w; expected a rate in messages per second: %s", s, err, throughputForms)
 	}
 	rates, times, _ := strings.Cut(s, "/")
 	low, high, ramp := strings.Cut(rates, "..")
@@ -76,7 +76,7 @@ func ParseThroughput(s string) (Throughput, error) {
 func parseConstant(s string) ([]segment, error) {
 	rate, err := parseRate(s)
 	if err == nil && rate == 0 {
-		err = fmt.Errorf("nothing would ever be sent")
+		err = fmt.Errorf("rate must be greater than 0")
 	}
 	return []segment{{rate, rate, math.Inf(1)}}, err
 }
@@ -88,7 +88,7 @@ func parseRamp(low, high, length string) ([]segment, error) {
 	}
 	to, err := parseRate(high)
 	if err == nil && to == 0 {
-		err = fmt.Errorf("a ramp that ends at 0 never ends")
+		err = fmt.Errorf("the final rate of a ramp must be greater than 0")
 	}
 	if err != nil {
 		return nil, err
@@ -104,7 +104,7 @@ func parseBurst(base, peak, times string) ([]segment, error) {
 	}
 	high, err := parseRate(peak)
 	if err == nil && high == 0 {
-		err = fmt.Errorf("a burst of 0 is none")
+		err = fmt.Errorf("burst rate must be greater than 0")
 	}
 	if err != nil {
 		return nil, err
@@ -116,7 +116,7 @@ func parseBurst(base, peak, times string) ([]segment, error) {
 	}
 	period, err := parseLength(second)
 	if err == nil && period <= length {
-		err = fmt.Errorf("a burst of %s every %s leaves nothing between", first, second)
+		err = fmt.Errorf("burst duration %s must be shorter than the period %s", first, second)
 	}
 	return []segment{{high, high, length}, {low, low, period - length}}, err
 }
@@ -124,7 +124,7 @@ func parseBurst(base, peak, times string) ([]segment, error) {
 func parseRate(s string) (float64, error) {
 	rate, err := strconv.ParseFloat(s, 64)
 	if err != nil || !(rate >= 0 && rate <= maxRate) {
-		return 0, fmt.Errorf("%q is not a rate from 0 to %.0f", s, float64(maxRate))
+		return 0, fmt.Errorf("rate %q must be a number between 0 and %.0f", s, float64(maxRate))
 	}
 	return rate, nil
 }
@@ -132,7 +132,7 @@ func parseRate(s string) (float64, error) {
 func parseLength(s string) (float64, error) {
 	d, err := time.ParseDuration(s)
 	if err != nil || d <= 0 {
-		return 0, fmt.Errorf("%q is not a length of time such as 10s", s)
+		return 0, fmt.Errorf("%q must be a positive duration, such as 10s", s)
 	}
 	return d.Seconds(), nil
 }

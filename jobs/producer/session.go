@@ -24,10 +24,9 @@ import (
 // written.
 const drainTimeout = 45 * time.Second
 
-var errDrain = fmt.Errorf("no answer within %s of stopping", drainTimeout)
+var errDrain = fmt.Errorf("no acknowledgement within the shutdown timeout of %s", drainTimeout)
 
-var errUncounted = fmt.Errorf("the run has more messages than could be counted within %s of stopping: no manifest is written; "+
-	"start it again and let it run for longer", drainTimeout)
+var errUncounted = fmt.Errorf("no manifest was written because the run's messages could not be counted within the shutdown timeout of %s; restart the producer and let it run longer", drainTimeout)
 
 // session is a connected producer.
 type session struct {

@@ -53,10 +53,10 @@ var runForm = regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
 func (s *Settings) read(w rawFlags) (err error) {
 	var ok bool
 	if s.Brokers, ok = cluster.Brokers(w.bootstrap); !ok {
-		return fmt.Errorf("--bootstrap-server %q: want host:port, several separated by commas", w.bootstrap)
+		return fmt.Errorf("invalid --bootstrap-server %q: expected a comma-separated list of host:port", w.bootstrap)
 	}
 	if s.Version, err = cluster.ParseVersion(w.version); err != nil {
-		return fmt.Errorf("--kafka-version %w", err)
+		return fmt.Errorf("--kafka-version: %w", err)
 	}
 	switch w.acks {
 	case "all", "-1":
@@ -66,14 +66,14 @@ func (s *Settings) read(w rawFlags) (err error) {
 	case "0":
 		s.Acks = sarama.NoResponse
 	default:
-		return fmt.Errorf("--acks %q: want all, 1 or 0", w.acks)
+		return fmt.Errorf("invalid --acks %q: must be all, 1 or 0", w.acks)
 	}
 	s.Idempotent = w.idempotence && s.Acks == sarama.WaitForAll && !s.Version.Old()
 	if err := s.Codec.UnmarshalText([]byte(w.codec)); err != nil {
-		return fmt.Errorf("--compression-type %q: want none, gzip, snappy, lz4 or zstd", w.codec)
+		return fmt.Errorf("invalid --compression-type %q: must be none, gzip, snappy, lz4 or zstd", w.codec)
 	}
 	if s.Throughput, err = ParseThroughput(w.throughput); err != nil {
-		return fmt.Errorf("--throughput %w", err)
+		return fmt.Errorf("invalid --throughput %w", err)
 	}
 	s.chooseSeed()
 	return errors.Join(s.checkShape(), s.checkRun(), s.checkDelivery())
@@ -98,21 +98,21 @@ func (s *Settings) checkShape() error {
 	isFraction := func(f float64) bool { return f >= 0 && f <= 1 }
 	switch h := s.Shape; {
 	case h.Pages < 1 || h.Pages > upper:
-		return fmt.Errorf("--pages %d: want 1 to %d", h.Pages, upper)
+		return fmt.Errorf("invalid --pages %d: must be between 1 and %d", h.Pages, upper)
 	case !(h.Zipf >= 0 && h.Zipf <= maxZipf):
-		return fmt.Errorf("--zipf %v: want 0 to %d", h.Zipf, maxZipf)
+		return fmt.Errorf("invalid --zipf %v: must be between 0 and %d", h.Zipf, maxZipf)
 	case h.Zipf > 0 && h.Pages > maxZipfPages:
-		return fmt.Errorf("--pages %d: want at most %d with --zipf", h.Pages, maxZipfPages)
+		return fmt.Errorf("invalid --pages %d: must be at most %d with --zipf", h.Pages, maxZipfPages)
 	case h.MaxMessages < 1 || h.MaxMessages > maxStay:
-		return fmt.Errorf("--max-messages %d: want 1 to %d", h.MaxMessages, maxStay)
+		return fmt.Errorf("invalid --max-messages %d: must be between 1 and %d", h.MaxMessages, maxStay)
 	case h.MaxClicks < 1 || h.MaxClicks > 1_000_000_000:
-		return fmt.Errorf("--max-clicks %d: want 1 to 1000000000", h.MaxClicks)
+		return fmt.Errorf("invalid --max-clicks %d: must be between 1 and 1000000000", h.MaxClicks)
 	case h.MaxStay < 1 || h.MaxStay > maxStay:
-		return fmt.Errorf("--max-stay %d: want 1 to %d", h.MaxStay, maxStay)
+		return fmt.Errorf("invalid --max-stay %d: must be between 1 and %d", h.MaxStay, maxStay)
 	case !isFraction(h.Bad) || !isFraction(h.Late):
-		return fmt.Errorf("--bad %v, --late %v: want shares from 0 to 1", h.Bad, h.Late)
+		return fmt.Errorf("--bad (%v) and --late (%v) must be between 0 and 1", h.Bad, h.Late)
 	case h.LateBy <= 0:
-		return fmt.Errorf("--late-by %s: want more than 0", h.LateBy)
+		return fmt.Errorf("invalid --late-by %s: must be greater than 0", h.LateBy)
 	}
 	return nil
 }
@@ -120,15 +120,15 @@ func (s *Settings) checkShape() error {
 func (s *Settings) checkRun() error {
 	switch {
 	case s.Topic == "":
-		return errors.New("--topic: want a name")
+		return errors.New("--topic must not be empty")
 	case s.Interval < 0 || s.Rounds < 0 || s.Records < 0 || s.Duration < 0:
-		return errors.New("--interval, --rounds, --num-records and --duration: want 0 or more")
+		return errors.New("--interval, --rounds, --num-records and --duration must not be negative")
 	case s.Run != "" && !runForm.MatchString(s.Run):
-		return fmt.Errorf("--run-id %q: want up to 64 letters, digits, dots, hyphens and underscores", s.Run)
+		return fmt.Errorf("invalid --run-id %q: must be at most 64 letters, digits, dots, hyphens or underscores", s.Run)
 	case s.Run != "" && s.Version.Old():
-		return errors.New("--run-id: needs Kafka 0.11: older records have no headers to carry it in, and what is sent again may be there twice")
+		return errors.New("--run-id requires Kafka 0.11 or later, which added record headers and idempotent producers")
 	case s.Run != "" && !s.Idempotent:
-		return errors.New("--run-id: needs --acks all and --idempotence, without which a run cannot be resumed exactly")
+		return errors.New("--run-id requires --acks all and --idempotence to resume without losing or duplicating messages")
 	}
 	return nil
 }
@@ -139,17 +139,17 @@ func (s *Settings) checkDelivery() error {
 	const lower, upper = 1 << 10, 1_000_000
 	switch {
 	case s.Version.Old() && s.Codec != sarama.CompressionNone:
-		return fmt.Errorf("--compression-type %s: want none for a Kafka as old as --kafka-version says", s.Codec)
+		return fmt.Errorf("--compression-type %s is not supported when --kafka-version is older than 0.10; use none", s.Codec)
 	case s.Version.Old() && s.Shape.Late > 0:
-		return errors.New("--late: needs Kafka 0.10: older records have no timestamps")
+		return errors.New("--late requires Kafka 0.10 or later, which added record timestamps")
 	case s.BatchSize < lower || s.BatchSize > upper:
-		return fmt.Errorf("--batch-size %d: want %d to %d", s.BatchSize, lower, upper)
+		return fmt.Errorf("invalid --batch-size %d: must be between %d and %d", s.BatchSize, lower, upper)
 	case s.BufferMemory < s.BatchSize:
-		return fmt.Errorf("--buffer-memory %d: want at least --batch-size, %d", s.BufferMemory, s.BatchSize)
+		return fmt.Errorf("invalid --buffer-memory %d: must be at least --batch-size (%d)", s.BufferMemory, s.BatchSize)
 	case s.Linger < 0 || s.Linger >= s.Bound:
-		return fmt.Errorf("--linger %s: want 0 or more, and less than --delivery-timeout", s.Linger)
+		return fmt.Errorf("invalid --linger %s: must be at least 0 and less than --delivery-timeout", s.Linger)
 	case s.Bound < time.Second:
-		return fmt.Errorf("--delivery-timeout %s: want at least 1s", s.Bound)
+		return fmt.Errorf("invalid --delivery-timeout %s: must be at least 1s", s.Bound)
 	}
 	return nil
 }

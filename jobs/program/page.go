@@ -36,7 +36,7 @@ type HTTPServer struct {
 func Serve(address string, metrics prometheus.Gatherer, healthy func() error, log *slog.Logger) (*HTTPServer, error) {
 	srv, err := Listen(address, log)
 	if err != nil {
-		return nil, fmt.Errorf("serve metrics: %w; choose another --metrics-address", err)
+		return nil, fmt.Errorf("serve metrics: %w; choose a different --metrics-address", err)
 	}
 	srv.Handle("GET /metrics", promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}))
 	srv.Handle("GET /healthy", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -62,7 +62,7 @@ func Listen(address string, log *slog.Logger) (*HTTPServer, error) {
 	}, mux}
 	go func() {
 		if err := srv.server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
-			log.Error("a page stopped", "address", srv.Address(), "error", err)
+			log.Error("HTTP server stopped unexpectedly", "address", srv.Address(), "error", err)
 		}
 	}()
 	return srv, nil

@@ -58,7 +58,7 @@ func NewFlags(name string, stderr io.Writer) *Flags {
 	return &Flags{
 		FlagSet: set,
 		version: set.Bool("version", false, "print the version and exit"),
-		check:   set.Bool("check", false, "check the flags and exit: with 2 where they are refused"),
+		check:   set.Bool("check", false, "validate the flags and exit; the exit code is 2 if they are invalid"),
 	}
 }
 
@@ -81,7 +81,7 @@ func (f *Flags) Read(args []string, stdout io.Writer, check func() error) (code 
 		return ExitOK, true
 	}
 	if f.NArg() > 0 {
-		return f.usage(fmt.Errorf("unexpected argument %q: everything is a flag", f.Arg(0)))
+		return f.usage(fmt.Errorf("unexpected argument %q: positional arguments are not supported", f.Arg(0)))
 	}
 	if err := check(); err != nil {
 		return f.usage(err)
@@ -129,7 +129,7 @@ func isInteger(value any) bool {
 
 // Table writes all flags as a Markdown table for the reference manual.
 func (f *Flags) Table(w io.Writer) {
-	fmt.Fprint(w, "| Flag | Default | |\n|---|---|---|\n")
+	fmt.Fprint(w, "| Flag | Default | Description |\n|---|---|---|\n")
 	f.VisitAll(func(fl *flag.Flag) {
 		kind, usage := flag.UnquoteUsage(fl)
 		name := "`--" + fl.Name + "`"
@@ -156,7 +156,7 @@ func MetricsTable(w io.Writer, metrics prometheus.Collector) {
 		rows = append(rows, fmt.Sprintf("| `%s` | %s | %s |\n", parts[1], parts[3], parts[2]))
 	}
 	slices.Sort(rows)
-	fmt.Fprint(w, "| Metric | Label | |\n|---|---|---|\n"+strings.Join(rows, ""))
+	fmt.Fprint(w, "| Metric | Label | Description |\n|---|---|---|\n"+strings.Join(rows, ""))
 }
 
 func (f *Flags) usage(err error) (int, bool) {

@@ -1,11 +1,12 @@
 #!/bin/sh
-# Builds the Spark job: build.sh JAR. It compiles with the jars of Spark's lock file, and
-# prints their directory.
+# Usage: build.sh JAR
+# Compiles the Spark job against the Spark release pinned in the lock file, writes it to JAR,
+# and prints the directory of that release.
 set -eu
 here=$(dirname "$0")
 jar=$1
 command -v javac >/dev/null || {
-    echo "weir: the Spark job needs a Java compiler: \`testenv/setup.sh --spark\` installs one" >&2
+    echo "weir: javac is required to build the Spark job; install it with \`testenv/setup.sh --spark\`" >&2
     exit 1
 }
 spark=$(go run -C "$here" ../../provision/release/linked spark 4.3.0)
@@ -13,7 +14,7 @@ tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 javac --release 17 -encoding UTF-8 -Xlint:all,-path,-classfile,-processing -Werror -proc:none \
     -d "$tmp/classes" -cp "$spark/jars/*" "$here"/src/weir/popularity/*.java
-# The same sources make the same jar: classes in order, all with one time.
+# Sort the classes and use a fixed timestamp, so that the jar is reproducible.
 (
     cd "$tmp/classes"
     find . -name '*.class' | LC_ALL=C sort >../list

@@ -10,22 +10,24 @@ import (
 	"weir/infra/stack"
 	"weir/ops/app"
 	"weir/ops/exit"
+	"weir/provision/hint"
 )
 
 func (a commands) addUserCommand() *cobra.Command {
 	var u stack.User
 	c := &cobra.Command{
 		Use:   "add NAME",
-		Short: "Write a user into the stack file; ops up creates the user",
-		Long: `add writes a user with rights into the stack file, under users. The next ops up makes
-the user with a password, which ops env --client NAME hands out. A last * stands for the rest
-of a name.`,
+		Short: "Add a user to the stack file",
+		Long: `Add a user and its ACLs to the users section of the stack file. The next ops up creates the user
+and generates a password, which you can get with ops env --client NAME.
+
+A topic or group name that ends in * is a prefix pattern.`,
 		Example: `  ops user add shop --write orders --read 'prices.*' --group 'shop.*'`,
 		Args:    app.One,
 	}
-	c.Flags().StringSliceVar(&u.Write, "write", nil, "`topics` to write")
-	c.Flags().StringSliceVar(&u.Read, "read", nil, "`topics` to read")
-	c.Flags().StringSliceVar(&u.Groups, "group", nil, "consumer `groups` to read in")
+	c.Flags().StringSliceVar(&u.Write, "write", nil, "`topics` that the user may produce to")
+	c.Flags().StringSliceVar(&u.Read, "read", nil, "`topics` that the user may consume from")
+	c.Flags().StringSliceVar(&u.Groups, "group", nil, "consumer `groups` that the user may join")
 	c.RunE = func(_ *cobra.Command, args []string) error { return a.addUser(args[0], u) }
 	return c
 }
@@ -40,7 +42,8 @@ func (a commands) addUser(name string, u stack.User) error {
 		return err
 	}
 	if _, declared := config.Users[name]; declared {
-		return exit.Usage(fmt.Errorf("user %s is declared already; change the rights in %s", name, app.Relative(p.StackFile(a.Stack))))
+		return exit.Usage(hint.Wrap(fmt.Errorf("user %s is already declared", name),
+			"to change the user's ACLs, edit %s", app.Relative(p.StackFile(a.Stack))))
 	}
 	file := p.StackFile(a.Stack)
 	text, err := os.ReadFile(file)
@@ -51,7 +54,7 @@ func (a commands) addUser(name string, u stack.User) error {
 		return err
 	}
 	if _, err := app.ParseConfig(p, a.Stack, text); err != nil {
-		return exit.Usage(fmt.Errorf("nothing was written: %w", err))
+		return exit.Usage(fmt.Errorf("the stack file was not changed: %w", err))
 	}
 	info, err := os.Stat(file)
 	if err != nil {
@@ -60,9 +63,9 @@ func (a commands) addUser(name string, u stack.User) error {
 	if err := renameio.WriteFile(file, text, info.Mode().Perm()); err != nil {
 		return err
 	}
-	a.Console.Note(fmt.Sprintf("user %s was added to %s; bin/ops up creates the user", name, app.Relative(file)))
+	a.Console.Note(fmt.Sprintf("added user %s to %s; to create the user, run `ops up`", name, app.Relative(file)))
 	if len(config.Kafka.Listeners) > 0 {
-		a.Console.Note("ops up gives rights alone: " + app.ErrOwnPasswords.Error())
+		a.Console.Note("`ops up` will create only the ACLs: " + app.ErrOwnPasswords.Error())
 	}
 	return nil
 }

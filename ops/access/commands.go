@@ -14,6 +14,8 @@ import (
 	"weir/ops/connect"
 	"weir/ops/exit"
 	"weir/ops/ui/table"
+	"weir/provision/hint"
+	"weir/provision/phrase"
 )
 
 // commands is the receiver for this package's commands.
@@ -22,8 +24,8 @@ type commands struct{ *app.App }
 // Commands returns the commands that manage users and ACLs.
 func Commands(a *app.App) []*cobra.Command {
 	c := commands{a}
-	user := &cobra.Command{Use: "user", Short: "List users of a closed cluster, add or delete one, give one a new password"}
-	acl := &cobra.Command{Use: "acl", Short: "List who may do what, and delete what nobody declared"}
+	user := &cobra.Command{Use: "user", Short: "Manage the users of a secured cluster and their passwords"}
+	acl := &cobra.Command{Use: "acl", Short: "List ACLs and delete undeclared ones"}
 	return []*cobra.Command{
 		app.Subcommands(user, c.listUsersCommand(), c.addUserCommand(), c.passwordCommand(), c.deleteUserCommand()),
 		app.Subcommands(acl, c.listACLsCommand(), c.deleteACLsCommand()),
@@ -31,7 +33,7 @@ func Commands(a *app.App) []*cobra.Command {
 }
 
 func (a commands) listUsersCommand() *cobra.Command {
-	c := &cobra.Command{Use: "list", Short: "List users: how they log in, how many rights they have", Args: cobra.NoArgs}
+	c := &cobra.Command{Use: "list", Short: "List users with their authentication method and number of ACLs", Args: cobra.NoArgs}
 	format := app.OutputFlag(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connect.Session) error {
@@ -51,9 +53,10 @@ func (a commands) listUsersCommand() *cobra.Command {
 func (a commands) deleteUserCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "delete NAME",
-		Short: "Delete a user whom somebody made by hand",
-		Long: `delete takes the rights and passwords from a user who is not in the stack file. One who is
-there goes with the lines in the file, and ops up.`,
+		Short: "Delete a user that was created manually",
+		Long: `Delete the ACLs and SCRAM credentials of a user that is not declared in the stack file.
+
+To delete a declared user, remove it from the stack file and run ops up.`,
 		Args: app.One, ValidArgsFunction: a.completeUser,
 	}
 	k := app.ConsentFlags(c)
@@ -66,13 +69,15 @@ there goes with the lines in the file, and ops up.`,
 			i := slices.IndexFunc(all, func(u rights.User) bool { return u.Name == args[0] })
 			switch {
 			case i < 0:
-				return exit.Usage(fmt.Errorf("the cluster has no user %s", args[0]))
+				return exit.Usage(fmt.Errorf("user %s does not exist", args[0]))
 			case all[i].Declared:
-				return exit.Usage(fmt.Errorf("the stack declares user %s: take the user out of the stack file, and run ops up", args[0]))
+				return exit.Usage(hint.Wrap(fmt.Errorf("user %s is declared in the stack file", args[0]),
+					"remove the user from the stack file, then run `ops up`"))
 			case all[i].OfBrokers:
-				return exit.Usage(fmt.Errorf("the brokers log in to each other as %s, and so does ops: have them log in as another user first (docs/adopt.md)", args[0]))
+				return exit.Usage(hint.Wrap(fmt.Errorf("cannot delete user %s: the brokers and ops authenticate as this user", args[0]),
+					"switch inter-broker authentication to another user first (docs/adopt.md)"))
 			}
-			action := fmt.Sprintf("delete user %s with %s", args[0], table.Count(all[i].Rights, "right"))
+			action := fmt.Sprintf("delete user %s and %s", args[0], phrase.Count(all[i].Rights, "ACL"))
 			if k.DryRun {
 				_, err := fmt.Fprintln(a.Console.Out, "would", action)
 				return err
@@ -92,7 +97,7 @@ there goes with the lines in the file, and ops up.`,
 func (a commands) listACLsCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list [USER]",
-		Short: "List who may do what, and whether the stack file says so",
+		Short: "List ACLs and whether they are declared in the stack file",
 		Args:  app.AtMostOne, ValidArgsFunction: a.completeUser,
 	}
 	format := app.OutputFlag(c)
@@ -104,7 +109,7 @@ func (a commands) listACLsCommand() *cobra.Command {
 			}
 			return a.Show(*format, all, func(w io.Writer, style table.Style) error {
 				if len(all) == 0 && len(args) > 0 {
-					_, err := fmt.Fprintf(w, "%s has no rights\n", table.Clean(args[0]))
+					_, err := fmt.Fprintf(w, "user %s has no ACLs\n", table.Clean(args[0]))
 					return err
 				}
 				return rights.Write(w, all, style)
@@ -117,7 +122,7 @@ func (a commands) listACLsCommand() *cobra.Command {
 func (a commands) deleteACLsCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "delete [USER]",
-		Short: "Delete rights that the stack file does not declare",
+		Short: "Delete ACLs that are not declared in the stack file",
 		Args:  app.AtMostOne, ValidArgsFunction: a.completeUser,
 	}
 	k := app.ConsentFlags(c)
@@ -128,17 +133,17 @@ func (a commands) deleteACLsCommand() *cobra.Command {
 				return err
 			}
 			if all = rights.Undeclared(all); len(all) == 0 {
-				_, err := fmt.Fprintln(a.Console.Out, "the stack file declares all rights")
+				_, err := fmt.Fprintln(a.Console.Out, "no undeclared ACLs found")
 				return err
 			}
 			if err := a.PrintText(func(w io.Writer, style table.Style) error { return rights.Write(w, all, style) }); err != nil {
 				return err
 			}
-			return a.Change(ctx, k, "delete "+table.Count(len(all), "right"), func() error {
+			return a.Change(ctx, k, "delete "+phrase.Count(len(all), "ACL"), func() error {
 				if err := rights.Delete(ctx, s, all); err != nil {
 					return err
 				}
-				_, err = fmt.Fprintln(a.Console.Out, table.Count(len(all), "right"), "deleted")
+				_, err = fmt.Fprintln(a.Console.Out, phrase.Count(len(all), "ACL"), "deleted")
 				return err
 			})
 		})

@@ -15,6 +15,7 @@ import (
 	"weir/ops/drive"
 	"weir/ops/exit"
 	"weir/ops/up"
+	"weir/provision/hint"
 	"weir/provision/kafka/access"
 )
 
@@ -22,30 +23,30 @@ func (a commands) passwordCommand() *cobra.Command {
 	var endOld string
 	c := &cobra.Command{
 		Use:   "password NAME",
-		Short: "Give a user a new password, and end the old one later",
-		Long: `password is an ops up that also gives a user a new password. The old one goes on working,
-so that clients can change one after the other: they need the new password and its mechanism,
-as ops env --client NAME writes them. When none uses the old one any more, --end-old ends it.
+		Short: "Rotate a user's password, or revoke the old one",
+		Long: `Run ops up and generate a new password for a user. The old password remains valid, so clients can
+be updated one at a time. They need both the new password and its SASL mechanism, which you can get
+with ops env --client NAME. When no client uses the old password, revoke it with --revoke-old.
 
-A user can have one password for SCRAM-SHA-512 and another for SCRAM-SHA-256. The new one is for
-the mechanism that the old one is not for. After the stack's state was lost, it is not known which
-one is old: --end-old=SCRAM-SHA-256 ends that one.`,
+A user can have one password for SCRAM-SHA-512 and one for SCRAM-SHA-256, so each rotation switches
+to the other mechanism. If the stack's state was lost, weir cannot tell which password is the old
+one. In that case, name its mechanism, as in --revoke-old=SCRAM-SHA-256.`,
 		Example: `  ops user password shop
   ops env --client shop
-  ops user password shop --end-old`,
+  ops user password shop --revoke-old`,
 		Args: app.One, ValidArgsFunction: a.completeUser,
 	}
 	k := app.ConsentFlags(c)
-	c.Flags().StringVar(&endOld, "end-old", "", "end the old password, for clients that connect from now on; or that for a `mechanism`")
-	c.Flags().Lookup("end-old").NoOptDefVal = oldPassword
-	app.Selects(c.Flags(), "end-old")
+	c.Flags().StringVar(&endOld, "revoke-old", "", "revoke the old password, or the password for this `mechanism`; applies to new connections")
+	c.Flags().Lookup("revoke-old").NoOptDefVal = oldPassword
+	app.Selects(c.Flags(), "revoke-old")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		s, err := a.Open()
 		if err != nil {
 			return err
 		}
 		if _, declared := s.Config.Users[args[0]]; !declared {
-			return exit.Usage(fmt.Errorf("the stack file has no user %s", args[0]))
+			return exit.Usage(fmt.Errorf("user %s is not declared in the stack file", args[0]))
 		}
 		if s.Config.Kafka != nil && len(s.Config.Kafka.Listeners) > 0 {
 			return exit.Usage(app.ErrOwnPasswords)
@@ -60,7 +61,8 @@ one is old: --end-old=SCRAM-SHA-256 ends that one.`,
 
 func (a commands) newPassword(ctx context.Context, s *app.Opened, k *app.Consent, name string) error {
 	if s.Config.Passwords[name].Set() {
-		return exit.Usage(fmt.Errorf("the password of %s is a secret of the stack: ops secret set password.%[1]s, then ops up; the old one goes on working", name))
+		return exit.Usage(hint.Wrap(fmt.Errorf("cannot generate a password for user %s: the password is set as a stack secret", name),
+			"run `ops secret set password.%s`, then `ops up`; the old password remains valid", name))
 	}
 	err := a.WithSession(ctx, app.ReadTimeout, func(ctx context.Context, s *connect.Session) error {
 		admin, err := s.Admin(ctx)
@@ -70,7 +72,8 @@ func (a commands) newPassword(ctx context.Context, s *app.Opened, k *app.Consent
 		defer admin.Close() //nolint:errcheck // read-only; a close error is harmless
 		mechanisms, err := admin.Passwords(ctx, name)
 		if err == nil && len(mechanisms[name]) > 1 {
-			err = fmt.Errorf("the old password of %s still works: once all clients use the new one (ops env --client %[1]s), end it: ops user password %[1]s --end-old", name)
+			err = hint.Wrap(fmt.Errorf("user %s still has an old password from the previous rotation", name),
+				"once all clients use the new password (`ops env --client %s`), run `ops user password %[1]s --revoke-old`", name)
 		}
 		return err
 	})
@@ -78,7 +81,7 @@ func (a commands) newPassword(ctx context.Context, s *app.Opened, k *app.Consent
 		return err
 	}
 	if k.DryRun {
-		_, err := fmt.Fprintf(a.Console.Out, "%s gets a new password; the old one goes on working\n", name)
+		_, err := fmt.Fprintf(a.Console.Out, "would generate a new password for user %s; the old password would remain valid\n", name)
 		return err
 	}
 	rotate := func(o *drive.Options) { o.Rotate = map[string]string{name: a.Console.Now().UTC().Format(time.RFC3339)} }
@@ -87,7 +90,7 @@ func (a commands) newPassword(ctx context.Context, s *app.Opened, k *app.Consent
 	if err := up.With(ctx, a.App, k.Yes, rotate); err != nil && !errors.Is(err, exit.Unhealthy) {
 		return err
 	}
-	a.Console.Note(fmt.Sprintf("%s has a new password, to hand out by: ops env --client %[1]s; the old one works until: ops user password %[1]s --end-old", name))
+	a.Console.Note(fmt.Sprintf("user %s has a new password, which you can get with `ops env --client %[1]s`; the old password remains valid until you run `ops user password %[1]s --revoke-old`", name))
 	return nil
 }
 
@@ -96,7 +99,7 @@ const oldPassword = "old"
 
 func (a commands) revokeOldPassword(ctx context.Context, s *app.Opened, k *app.Consent, name, which string) error {
 	if which != oldPassword && !slices.Contains(access.Mechanisms(), which) {
-		return exit.Usage(fmt.Errorf("--end-old is %q; write it alone, or with one of %s", which, strings.Join(access.Mechanisms(), ", ")))
+		return exit.Usage(fmt.Errorf("invalid value %q for --revoke-old: omit the value or use one of %s", which, strings.Join(access.Mechanisms(), ", ")))
 	}
 	logins, err := s.Logins(ctx)
 	if err != nil && which == oldPassword {
@@ -105,11 +108,12 @@ func (a commands) revokeOldPassword(ctx context.Context, s *app.Opened, k *app.C
 	current, known := logins[name]
 	switch {
 	case which != oldPassword && known && which == current.Mechanism:
-		return exit.Usage(fmt.Errorf("the password of %s for %s is the new one", name, which))
+		return exit.Usage(fmt.Errorf("cannot revoke the %[2]s password of user %[1]s: it is the current password", name, which))
 	case which != oldPassword:
 		current.Mechanism = access.Other(which)
 	case !known:
-		return fmt.Errorf("it is not known which password of %s is the new one: run ops up; if two work already, %s", name, access.RevokeUnusedHint(name))
+		return hint.Wrap(fmt.Errorf("cannot determine which password of user %s is the current one", name),
+			"run `ops up`; if the user already has two passwords, %s", access.RevokeUnusedHint(name))
 	}
 	return a.WithSession(ctx, app.ChangeTimeout, func(ctx context.Context, s *connect.Session) error {
 		admin, err := s.Admin(ctx)
@@ -122,22 +126,23 @@ func (a commands) revokeOldPassword(ctx context.Context, s *app.Opened, k *app.C
 			return err
 		}
 		if !slices.Contains(mechanisms[name], current.Mechanism) {
-			return fmt.Errorf("%s has no password for %s, which is to stay: run ops up first", name, current.Mechanism)
+			return hint.Wrap(fmt.Errorf("cannot revoke the old password: user %s has no %s password to replace it", name, current.Mechanism),
+				"run `ops up` first")
 		}
 		old := slices.DeleteFunc(mechanisms[name], func(m string) bool { return m == current.Mechanism })
 		if len(old) == 0 {
-			a.Console.Note(name + " has no old password")
+			a.Console.Note("user " + name + " has no old password")
 			return nil
 		}
 		if k.DryRun {
-			_, err := fmt.Fprintf(a.Console.Out, "the password of %s for %s would end\n", name, old[0])
+			_, err := fmt.Fprintf(a.Console.Out, "would revoke the %[2]s password of user %[1]s\n", name, old[0])
 			return err
 		}
-		return a.Change(ctx, k, fmt.Sprintf("end the password of %s for %s", name, old[0]), func() error {
+		return a.Change(ctx, k, fmt.Sprintf("revoke the %[2]s password of user %[1]s", name, old[0]), func() error {
 			if err := admin.RevokePassword(ctx, name, old[0]); err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(a.Console.Out, "the old password of %s is refused from now on; connections that are open log in again within an hour\n", name)
+			_, err = fmt.Fprintf(a.Console.Out, "revoked the old password of user %s; existing connections must reauthenticate within an hour\n", name)
 			return err
 		})
 	})

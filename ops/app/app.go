@@ -75,5 +75,5 @@ func Revision() string {
 
 // ErrOwnPasswords indicates that weir does not manage the cluster's passwords, because the cluster uses custom
 // listeners.
-var ErrOwnPasswords = errors.New("the passwords of this cluster are not weir's, as kafka.listeners are your own: " +
-	"give SCRAM passwords with kafka-configs.sh on a broker's machine, as docs/adopt.md shows, and those of PLAIN in kafka.secrets")
+var ErrOwnPasswords = errors.New("passwords are not managed by weir because the cluster uses custom kafka.listeners; set SCRAM passwords " +
+	"with kafka-configs.sh on a broker, and PLAIN passwords in kafka.secrets (docs/adopt.md)")

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"weir/ops/exit"
+	"weir/provision/hint"
 )
 
 // placeholder matches an argument placeholder in a usage line, such as TOPIC.
@@ -20,13 +21,14 @@ var placeholder = regexp.MustCompile(`\b[A-Z][A-Z-]+\b`)
 func AtLeast(n int) cobra.PositionalArgs {
 	return func(c *cobra.Command, args []string) error {
 		if len(args) > 0 && args[0] == "" {
-			return fmt.Errorf("the word after %s is empty; the command is: %s", c.Name(), c.UseLine())
+			return hint.Wrap(fmt.Errorf("the argument to %s must not be empty", c.Name()), "usage: %s", c.UseLine())
 		}
 		if len(args) >= n {
 			return nil
 		}
 		example, _, _ := strings.Cut(strings.TrimSpace(c.Example), "\n")
-		return fmt.Errorf("something is missing after %s; the command is: %s, for example: %s", strings.Join(append([]string{c.Name()}, args...), " "), c.UseLine(), example)
+		return hint.Wrap(fmt.Errorf("not enough arguments for %q", strings.Join(append([]string{c.Name()}, args...), " ")),
+			"usage: %s; example: `%s`", c.UseLine(), example)
 	}
 }
 
@@ -34,17 +36,18 @@ func AtLeast(n int) cobra.PositionalArgs {
 func One(c *cobra.Command, args []string) error {
 	switch len(args) {
 	case 0:
-		return fmt.Errorf("%s is missing; the command is: %s", placeholder.FindString(c.Use), c.UseLine())
+		return hint.Wrap(fmt.Errorf("missing argument %s", placeholder.FindString(c.Use)), "usage: %s", c.UseLine())
 	case 1:
 		return AtMostOne(c, args)
 	}
-	return fmt.Errorf("there are %d words in place of one %s; the command is: %s", len(args), placeholder.FindString(c.Use), c.UseLine()) // do not echo the arguments, which may be secrets
+	return hint.Wrap(fmt.Errorf("expected one %s argument, got %d", placeholder.FindString(c.Use), len(args)),
+		"usage: %s", c.UseLine()) // do not echo the arguments, which may be secrets
 }
 
 // AtMostOne accepts at most one argument. It rejects an empty argument, which would select everything.
 func AtMostOne(c *cobra.Command, args []string) error {
 	if len(args) == 1 && args[0] == "" {
-		return fmt.Errorf("%s is empty; the command is: %s", placeholder.FindString(c.Use), c.UseLine())
+		return hint.Wrap(fmt.Errorf("%s must not be empty", placeholder.FindString(c.Use)), "usage: %s", c.UseLine())
 	}
 	return cobra.MaximumNArgs(1)(c, args)
 }
@@ -63,7 +66,7 @@ func Selects(flags *pflag.FlagSet, names ...string) {
 
 func (s selector) Set(text string) error {
 	if text == "" {
-		return errors.New("it is empty")
+		return errors.New("must not be empty")
 	}
 	return s.Value.Set(text)
 }
@@ -80,9 +83,10 @@ func Subcommands(c *cobra.Command, verbs ...*cobra.Command) *cobra.Command {
 		slices.Sort(names)
 		text := strings.Join(names, ", ")
 		if len(args) > 0 {
-			return exit.Usage(fmt.Errorf("%s has no %q; it has %s", c.CommandPath(), args[0], text))
+			return exit.Usage(hint.Wrap(fmt.Errorf("unknown command %q for %q", args[0], c.CommandPath()),
+				"the available commands are %s", text))
 		}
-		return exit.Usage(fmt.Errorf("%s needs one of %s", c.CommandPath(), text))
+		return exit.Usage(fmt.Errorf("%q requires a subcommand: %s", c.CommandPath(), text))
 	}
 	return c
 }

@@ -16,6 +16,7 @@ import (
 	"weir/ops/connect"
 	"weir/ops/drive"
 	"weir/ops/exit"
+	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/timeout"
 )
@@ -63,7 +64,7 @@ func (a *App) declared(ctx context.Context, p drive.Project, s *drive.Stack) (in
 	if err != nil {
 		return inventory.Cluster{}, err
 	}
-	a.Console.Note(fmt.Sprintf("stack %s %v: using what its file declares", a.Stack, drive.ErrUnfinished))
+	a.Console.Note(fmt.Sprintf("stack %s %v; using the cluster description from the stack file", a.Stack, drive.ErrUnfinished))
 	return config.Inventory(p.Root), nil
 }
 
@@ -73,7 +74,8 @@ func ReadInventory(file string) (inventory.Cluster, error) {
 	var c inventory.Cluster
 	f, err := os.Open(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return c, fmt.Errorf("there is no file %s; write one where the stack is known: bin/ops inventory > %[1]s", file)
+		return c, hint.Wrap(fmt.Errorf("inventory file %s does not exist", file),
+			"create it in the stack's project directory with `ops inventory > %s`", file)
 	}
 	if err != nil {
 		return c, err
@@ -85,9 +87,11 @@ func ReadInventory(file string) (inventory.Cluster, error) {
 	var noJSON *json.SyntaxError
 	switch {
 	case errors.As(err, &noJSON):
-		return c, fmt.Errorf("%s is not JSON: expected what bin/ops inventory prints; a stack's config is named by --stack (%w)", file, err)
+		return c, hint.Wrap(fmt.Errorf("inventory file %s is not valid JSON: %w", file, err),
+			"--inventory expects the output of `ops inventory`; to use a stack file, pass --stack instead")
 	case err != nil:
-		return c, fmt.Errorf("%s is not an inventory as bin/ops inventory prints it: %w", file, err)
+		return c, hint.Wrap(fmt.Errorf("invalid inventory file %s: %w", file, err),
+			"--inventory expects the output of `ops inventory`")
 	}
 	c.Complete()
 	dir, err := filepath.Abs(filepath.Dir(file))

@@ -90,7 +90,7 @@ func asPlanned(program pulumi.RunFunc, file string) pulumi.RunFunc {
 		if ctx.DryRun() {
 			planned.Store(&config)
 		} else if was := planned.Load(); was != nil && *was != config {
-			return fmt.Errorf("%s was edited since the plan was made: nothing more is changed; run bin/ops up again", file)
+			return fmt.Errorf("%s was edited after the plan was computed, so no further changes were made; rerun `ops up`", file)
 		}
 		return program(ctx)
 	}
@@ -102,7 +102,7 @@ func (a *App) ReadConfig(p drive.Project) (stack.Config, error) {
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		others, _ := p.Declared(a.Stack)
-		return stack.Config{}, exit.Usage(fmt.Errorf("stack %s has no config %s%s; %s", a.Stack, file, others, p.WriteFile(a.Stack)))
+		return stack.Config{}, exit.Usage(fmt.Errorf("stack %s has no stack file (%s)%s; %s", a.Stack, file, others, p.WriteFile(a.Stack)))
 	}
 	if err != nil {
 		return stack.Config{}, err

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/exit"
+	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/remote"
 )
@@ -22,18 +23,18 @@ type Consent struct {
 // ConsentFlags adds the --yes and --dry-run flags to c.
 func ConsentFlags(c *cobra.Command) *Consent {
 	var k Consent
-	c.Flags().BoolVarP(&k.Yes, "yes", "y", false, "do not ask")
-	c.Flags().BoolVar(&k.DryRun, "dry-run", false, "show what would change, and change nothing")
+	c.Flags().BoolVarP(&k.Yes, "yes", "y", false, "skip the confirmation prompt")
+	c.Flags().BoolVar(&k.DryRun, "dry-run", false, "show the changes without applying them")
 	return &k
 }
 
 // DeclaredFlag adds the --although-declared flag to c.
 func (k *Consent) DeclaredFlag(c *cobra.Command) {
-	c.Flags().BoolVar(&k.Declared, "although-declared", false, "change a topic by hand although the stack declares it")
+	c.Flags().BoolVar(&k.Declared, "allow-declared", false, "allow a manual change to a topic that is declared in the stack file")
 }
 
 // ErrNothingChanged is returned when the user declines a confirmation prompt.
-var ErrNothingChanged = errors.New("nothing was changed")
+var ErrNothingChanged = errors.New("no changes were made")
 
 // Confirm prompts the user to confirm a change. In a dry run, it returns false and no error.
 func (a *App) Confirm(k *Consent, what string) (bool, error) {
@@ -43,10 +44,11 @@ func (a *App) Confirm(k *Consent, what string) (bool, error) {
 	case k.Yes:
 		return true, nil
 	case !a.Console.Interactive:
-		return false, exit.Usage(fmt.Errorf("%s: there is no terminal to confirm on; pass --yes", what))
+		return false, exit.Usage(hint.Wrap(fmt.Errorf("%s: confirmation is required, but stdin is not a terminal", what),
+			"pass --yes to confirm"))
 	}
 	if run := a.RunInProgress(); run != "" {
-		a.Console.Warn(run + ": this can be refused until it has ended")
+		a.Console.Warn(run + "; this change may be rejected until it finishes")
 	}
 	yes, err := prompt(a, upperFirst(what)+"?", a.Console.Confirm)
 	if err != nil {
@@ -66,16 +68,16 @@ func (a *App) ConfirmDeclared(k *Consent, c inventory.Cluster, topic, instead st
 	if !slices.ContainsFunc(c.Topics, func(t inventory.Topic) bool { return t.Name == topic }) {
 		return nil
 	}
-	text := fmt.Sprintf("the stack declares topic %s: %s", topic, instead)
+	text := fmt.Sprintf("topic %s is declared in the stack file; %s", topic, instead)
 	if k.Declared || k.DryRun {
 		a.Console.Warn(text)
 		return nil
 	}
 	if k.Yes || !a.Console.Interactive {
-		return exit.Usage(errors.New(text + "; or pass --although-declared too"))
+		return exit.Usage(hint.Wrap(fmt.Errorf("%s", text), "to make the change manually anyway, add --allow-declared"))
 	}
 	a.Console.Warn(text)
-	answer, err := prompt(a, "By hand nevertheless? Type the topic's name:", a.Console.Ask)
+	answer, err := prompt(a, "Type the topic name to make the change manually anyway:", a.Console.Ask)
 	if err != nil {
 		return err
 	}
@@ -107,14 +109,15 @@ func (a *App) Unlock(machines []inventory.Machine) error {
 
 func (a *App) askPassphrase(file string) error {
 	for range passphraseTries {
-		answer, err := a.Console.AskHidden(fmt.Sprintf("Passphrase of %s:", Relative(file)))
+		answer, err := a.Console.AskHidden(fmt.Sprintf("Enter passphrase for %s:", Relative(file)))
 		if err != nil {
 			return err
 		}
 		if remote.Opens(file, answer) {
 			return os.Setenv(remote.PassphraseVariable, answer)
 		}
-		a.Console.Note("that does not open it")
+		a.Console.Note("incorrect passphrase")
 	}
-	return exit.Usage(fmt.Errorf("%s was not opened; load it into an agent (ssh-add) and set ssh.agent, or set the secret weir:sshPassphrase", Relative(file)))
+	return exit.Usage(hint.Wrap(fmt.Errorf("cannot decrypt private key %s", Relative(file)),
+		"add it to an SSH agent with ssh-add and set ssh.agent, or set the secret weir:sshPassphrase"))
 }

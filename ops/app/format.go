@@ -21,7 +21,7 @@ func Incomplete(problems []string) error {
 	if len(problems) == 0 {
 		return nil
 	}
-	return errors.New("incomplete, as some did not answer: " + strings.Join(problems, "; "))
+	return errors.New("the output is incomplete because some requests failed: " + strings.Join(problems, "; "))
 }
 
 // Format is an output format, selected with --output.
@@ -43,7 +43,7 @@ func (f *Format) Type() string { return "format" }
 // Set implements pflag.Value. It rejects unknown formats.
 func (f *Format) Set(s string) error {
 	if s != string(Table) && s != string(JSON) {
-		return fmt.Errorf("want %s or %s", Table, JSON)
+		return fmt.Errorf("must be %s or %s", Table, JSON)
 	}
 	*f = Format(s)
 	return nil
@@ -58,7 +58,7 @@ type choice struct {
 // Set implements pflag.Value. It rejects formats that are not in the set.
 func (f choice) Set(s string) error {
 	if !slices.Contains(f.of, s) {
-		return fmt.Errorf("want %s or %s", strings.Join(f.of[:len(f.of)-1], ", "), f.of[len(f.of)-1])
+		return fmt.Errorf("must be %s or %s", strings.Join(f.of[:len(f.of)-1], ", "), f.of[len(f.of)-1])
 	}
 	*f.Format = Format(s)
 	return nil
@@ -74,7 +74,7 @@ func OutputIn(c *cobra.Command, formats ...Format) *Format {
 		f.of = append(f.of, string(one))
 	}
 	last := len(f.of) - 1
-	c.Flags().VarP(f, "output", "o", strings.Join(f.of[:last], ", ")+" or "+f.of[last])
+	c.Flags().VarP(f, "output", "o", "output format: "+strings.Join(f.of[:last], ", ")+" or "+f.of[last])
 	_ = c.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(f.of, cobra.ShellCompDirectiveNoFileComp))
 	return f.Format
 }

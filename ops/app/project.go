@@ -67,7 +67,7 @@ func (a *App) NewProject() (drive.Project, error) { return a.projectBy(drive.Fin
 
 func (a *App) projectBy(find func(dir string) (drive.Project, error)) (drive.Project, error) {
 	if a.Inventory != "" {
-		return drive.Project{}, exit.Usage(errors.New("this works on a stack, and not on an inventory file: leave --inventory out"))
+		return drive.Project{}, exit.Usage(errors.New("this command requires a stack and does not support --inventory"))
 	}
 	p, err := find(ProjectDir())
 	if err != nil {
@@ -100,7 +100,7 @@ func (a *App) containerState() func(ctx context.Context, cluster, machine string
 	return func(ctx context.Context, cluster, machine string) (string, error) {
 		once.Do(func() { errors.As(a.CheckOwner(ctx, cluster), &foreign) })
 		if foreign != nil {
-			return "missing, as " + foreign.Kind + " " + foreign.Name + " " + foreign.Reason, nil
+			return "missing (" + foreign.Kind + " " + foreign.Name + " " + foreign.Reason + ")", nil
 		}
 		return stack.ContainerState(ctx, cluster, machine)
 	}

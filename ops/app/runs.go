@@ -12,6 +12,7 @@ import (
 	"weir/ops/drive"
 	"weir/ops/exit"
 	"weir/ops/ui"
+	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
@@ -23,11 +24,11 @@ import (
 // NoteLastUp prints a note if a run is in progress or the last ops up did not finish.
 func (a *App) NoteLastUp() {
 	if run := a.RunInProgress(); run != "" {
-		a.Console.Note(run + ": what is found here can change until it has ended")
+		a.Console.Note(run + "; these results may change until it finishes")
 		return
 	}
 	if logs, _, err := a.RunLogs(); err == nil && Unfinished(logs) == "up" && !a.changedSince(logs) {
-		a.Console.Note("the last up did not finish; ops up resumes it")
+		a.Console.Note("the last update did not finish; to resume it, run `ops up`")
 	}
 }
 
@@ -57,7 +58,7 @@ func Unfinished(logs runlog.Dir) (command string) {
 		if command != "up" && command != "down" || r.Outcome != runlog.Done && r.Changed == (runlog.Changed{}) {
 			continue
 		}
-		if slices.Contains(r.Errors, ErrUnverified.Error()) || !slices.Contains([]runlog.Outcome{runlog.Interrupted, runlog.CutOff, runlog.Failed}, r.Outcome) {
+		if slices.ContainsFunc(r.Errors, isUnverified) || !slices.Contains([]runlog.Outcome{runlog.Interrupted, runlog.CutOff, runlog.Failed}, r.Outcome) {
 			return ""
 		}
 		return command
@@ -70,7 +71,7 @@ func Unfinished(logs runlog.Dir) (command string) {
 // hours.
 func (a *App) CheckNoRun() error {
 	if run := a.RunInProgress("reassign", "balance"); run != "" {
-		return errors.New("nothing was changed: " + run + "; run this again once it has ended")
+		return hint.Wrap(fmt.Errorf("no changes were made: %s", run), "try again after it finishes")
 	}
 	return nil
 }
@@ -94,7 +95,7 @@ func (a *App) LogRun(ctx context.Context, logs runlog.Dir, name string, do func(
 		Stack: name, Command: strings.Join(a.Args, " "), Version: Revision(),
 	}.WithCurrentProcess(), a.Console.Now)
 	if err != nil {
-		a.Console.Warn("the log of this run is incomplete: " + err.Error())
+		a.Console.Warn("the run log will be incomplete: " + err.Error())
 	}
 	if log != nil {
 		a.run = strings.TrimSuffix(filepath.Base(log.Path()), filepath.Ext(log.Path()))
@@ -193,11 +194,11 @@ func (a *App) RunInProgress(except ...string) string {
 	for _, r := range runs {
 		ignored := slices.ContainsFunc(strings.Fields(r.Command), func(word string) bool { return slices.Contains(except, word) })
 		if r.Outcome == runlog.Running && r.ID != a.run && !ignored {
-			command := "ops " + r.Command
+			command := "`ops " + r.Command + "`"
 			if r.Command == runlog.PulumiCommand {
 				command = r.Command
 			}
-			return fmt.Sprintf("%s, started by %s at %s (process %d), is still running", command, r.Who, r.Started.Local().Format(time.TimeOnly), r.PID)
+			return fmt.Sprintf("%s is still running (started by %s at %s, pid %d)", command, r.Who, r.Started.Local().Format(time.TimeOnly), r.PID)
 		}
 	}
 	return ""
@@ -221,7 +222,12 @@ func (a *App) RunLogs() (runlog.Dir, string, error) {
 }
 
 // ErrUnverified is returned by a run that was interrupted after its last change but before verification.
-var ErrUnverified = errors.New("interrupted before the cluster was verified; bin/ops verify does that")
+var ErrUnverified = hint.Wrap(errors.New(unverified), "run `ops verify`")
+
+// unverified starts the message of [ErrUnverified]. Run logs store it, so it must not change.
+const unverified = "interrupted before the cluster was verified"
+
+func isUnverified(message string) bool { return strings.HasPrefix(message, unverified) }
 
 // CheckError is returned by a verification that found problems. The problems have been printed but not yet
 // logged.

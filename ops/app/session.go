@@ -73,7 +73,7 @@ func (a *App) WithSession(ctx context.Context, limit time.Duration, do func(cont
 // and restarts from zero afterwards.
 func (a *App) withTimeout(ctx context.Context, limit time.Duration) (bounded context.Context, cancel func()) {
 	late := timeout.Late(ctx, limit)
-	late.What = "not done after"
+	late.What = "timed out after"
 	bounded, end := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(late.After, func() { end(late) })
 	a.pauseTimeout = func() (resume func()) {
@@ -149,9 +149,9 @@ func (a *App) Guard(ctx context.Context, s *connect.Session) error {
 // wrongClusterHint returns advice for a cluster ID mismatch.
 func (a *App) wrongClusterHint() string {
 	if a.Inventory != "" {
-		return "nothing was done; if it was recreated, write a new inventory: bin/ops inventory"
+		return "no changes were made; if the cluster was recreated, export a new inventory with `ops inventory`"
 	}
-	return "nothing was done; if it was recreated on purpose, bin/ops up --stack " + a.Stack + " records its new id"
+	return "no changes were made; if the cluster was recreated intentionally, record its new id with `ops up --stack " + a.Stack + "`"
 }
 
 // KeepClusterID records the cluster ID after ops up, which may have created a new cluster.
@@ -176,7 +176,7 @@ func (a *App) KeepClusterID(ctx context.Context, cluster inventory.Cluster) erro
 		return nil
 	case "":
 	default:
-		a.Console.Note(fmt.Sprintf("this is another cluster than before: its id is %s, and was %s", found, was))
+		a.Console.Note(fmt.Sprintf("the cluster id changed from %[2]s to %[1]s, so this is a different cluster", found, was))
 	}
 	return p.KeepClusterID(a.Stack, found)
 }

@@ -36,7 +36,7 @@ const (
 func (a *App) shareRuns(ctx context.Context, logs runlog.Dir) {
 	lines := sync.OnceValue(func() []byte { return newestRuns(logs) })
 	a.onSharingMachines(ctx, func(ctx context.Context, s *connect.Session, machine string) {
-		_, _ = s.Run(ctx, machine, remote.Script{Step: "keep who did what", Root: true, Stdin: bytes.NewReader(lines()), Text: `set -e
+		_, _ = s.Run(ctx, machine, remote.Script{Step: "upload the run history", Root: true, Stdin: bytes.NewReader(lines()), Text: `set -e
 umask 077
 mkdir -p /var/log/weir
 file=/var/log/weir/` + remote.Quote("runs-"+s.Cluster.Name+".jsonl") + `
@@ -76,7 +76,7 @@ func (a *App) Runs(ctx context.Context) ([]runlog.Run, error) {
 	}
 	results := make(chan []runlog.Run, sharedOn)
 	a.onSharingMachines(ctx, func(ctx context.Context, s *connect.Session, machine string) {
-		r, err := s.Run(ctx, machine, remote.Script{Step: "ask who did what", Root: true, Limit: maxHistoryBytes,
+		r, err := s.Run(ctx, machine, remote.Script{Step: "read the run history", Root: true, Limit: maxHistoryBytes,
 			Text: "cat /var/log/weir/" + remote.Quote("runs-"+s.Cluster.Name+".jsonl") + " 2>/dev/null || true"})
 		if err == nil {
 			results <- readRuns(r.Stdout)

@@ -125,9 +125,9 @@ func (s *Session) RequireFeature(f kafka.Feature) error {
 	version, known := kafka.LookUp(s.Cluster.Kafka.Version)
 	switch {
 	case !known:
-		return fmt.Errorf("there is no Kafka %s; expected one of %v", s.Cluster.Kafka.Version, kafka.Supported())
+		return fmt.Errorf("unsupported Kafka version %s: expected one of %v", s.Cluster.Kafka.Version, kafka.Supported())
 	case !version.Features.Has(f):
-		return fmt.Errorf("kafka %s is too old for this request; use its own tools, in %s/bin on a broker's machine",
+		return fmt.Errorf("this operation is not supported on Kafka %s; use Kafka's own tools in %s/bin on a broker machine",
 			version.Name, strings.TrimRight(s.Cluster.Kafka.Home, "/"))
 	}
 	return nil
@@ -219,7 +219,7 @@ func (s *Session) ControllerAddress(ctx context.Context) (string, error) {
 	}
 	_, address, known := s.ControllerEndpoint(view)
 	if !known {
-		return "", errors.New("the cluster has no controller now")
+		return "", errors.New("the cluster has no active controller")
 	}
 	return address, nil
 }

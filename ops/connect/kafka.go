@@ -35,7 +35,7 @@ const (
 )
 
 // ErrNoKafka is returned when the inventory does not declare a Kafka cluster.
-var ErrNoKafka = errors.New("no Kafka is declared")
+var ErrNoKafka = errors.New("the stack file does not declare a Kafka cluster")
 
 // Config returns the Kafka client config for this session. It uses the session's dialer, short timeouts and
 // acks=all, and disables automatic topic creation.
@@ -102,7 +102,7 @@ func (s *Session) Client(ctx context.Context) (sarama.Client, error) {
 		return client, err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("no broker of %v answers: %w", s.Cluster.Bootstrap(), err)
+		return nil, fmt.Errorf("cannot connect to any of the brokers %v: %w", s.Cluster.Bootstrap(), err)
 	}
 	return client, nil
 }
@@ -200,7 +200,7 @@ func (s *Session) firstMetadata(ctx context.Context, stale func(id int32) bool) 
 		return fallback, nil
 	}
 	slices.Sort(failed)
-	return nil, fmt.Errorf("no broker answered: %s", strings.Join(failed, "; "))
+	return nil, fmt.Errorf("no broker responded: %s", strings.Join(failed, "; "))
 }
 
 // BrokerAddress returns the declared address, host:port, of a machine's broker.

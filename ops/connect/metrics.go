@@ -37,7 +37,7 @@ func (s *Session) Metrics(ctx context.Context, machine, address string) (Metrics
 	page := "http://" + address + "/metrics"
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, page, nil)
 	if err != nil {
-		return nil, fmt.Errorf("machine %s: metrics address %q: %w", machine, address, err)
+		return nil, fmt.Errorf("machine %s: invalid metrics address %q: %w", machine, address, err)
 	}
 	req.Header.Set("Accept", "text/plain;version=0.0.4")
 	client := &http.Client{
@@ -50,7 +50,7 @@ func (s *Session) Metrics(ctx context.Context, machine, address string) (Metrics
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("machine %s: %s answered %d, want 200", machine, page, resp.StatusCode)
+		return nil, fmt.Errorf("machine %s: %s returned HTTP status %d, expected 200", machine, page, resp.StatusCode)
 	}
 	metrics, err := ParseMetrics(resp.Body)
 	if err != nil {
@@ -65,7 +65,7 @@ func ParseMetrics(r io.Reader) (Metrics, error) {
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	families, err := parser.TextToMetricFamilies(limited)
 	if limited.N <= 0 {
-		return nil, fmt.Errorf("the page is longer than %d bytes", metricsLimit)
+		return nil, fmt.Errorf("metrics response exceeds %d bytes", metricsLimit)
 	}
 	if err != nil {
 		return nil, err

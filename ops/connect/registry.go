@@ -103,7 +103,7 @@ func (s *Session) completeMetadata(ctx context.Context, resp *sarama.MetadataRes
 	}
 	result, err, _ := s.ensemble.Do("", func() (any, error) { return r.View(ctx) })
 	if err != nil {
-		return fmt.Errorf("its cluster: %w", err)
+		return fmt.Errorf("read cluster metadata from ZooKeeper: %w", err)
 	}
 	v := result.(cluster.View)
 	resp.ControllerID = v.Controller

@@ -34,7 +34,7 @@ const (
 	failureTTL = 10 * time.Second
 )
 
-var errOnlySSH = errors.New("direct connections are turned off")
+var errOnlySSH = errors.New("direct connections are disabled")
 
 // Connection is a connection to one machine. It runs scripts on the machine and dials from it.
 type Connection interface {
@@ -199,28 +199,28 @@ func (s *Session) Run(ctx context.Context, machine string, script remote.Script)
 // check rejects inconsistent inventories, which would otherwise cause confusing errors later.
 func check(c inventory.Cluster) error {
 	if len(c.Machines) == 0 {
-		return errors.New("the inventory names no machine")
+		return errors.New("the inventory has no machines")
 	}
 	seen := map[string]bool{}
 	for _, m := range c.Machines {
 		if m.Name == "" || seen[m.Name] {
-			return fmt.Errorf("machine names must be unique and not empty: %q", m.Name)
+			return fmt.Errorf("invalid machine name %q: names must be unique and non-empty", m.Name)
 		}
 		seen[m.Name] = true
 	}
 	if c.Kafka != nil {
 		if len(c.Kafka.Brokers) == 0 {
-			return errors.New("the inventory declares Kafka without a broker")
+			return errors.New("the inventory declares Kafka but no brokers")
 		}
 		for name := range c.Kafka.Brokers {
 			if !seen[name] {
-				return fmt.Errorf("a broker is declared on %q, which is not a machine", name)
+				return fmt.Errorf("a broker is declared on unknown machine %q", name)
 			}
 		}
 		if q := c.Kafka.Controllers; q != nil {
 			for name := range q.Members {
 				if !seen[name] {
-					return fmt.Errorf("a controller is declared on %q, which is not a machine", name)
+					return fmt.Errorf("a controller is declared on unknown machine %q", name)
 				}
 			}
 		}
@@ -228,13 +228,13 @@ func check(c inventory.Cluster) error {
 	if c.ZooKeeper != nil {
 		for name := range c.ZooKeeper.Members {
 			if !seen[name] {
-				return fmt.Errorf("a ZooKeeper member is declared on %q, which is not a machine", name)
+				return fmt.Errorf("a ZooKeeper server is declared on unknown machine %q", name)
 			}
 		}
 	}
 	for _, j := range c.Jobs {
 		if !seen[j.Machine] {
-			return fmt.Errorf("job %s is declared on %q, which is not a machine", j.Name, j.Machine)
+			return fmt.Errorf("job %s is declared on unknown machine %q", j.Name, j.Machine)
 		}
 	}
 	return nil
@@ -253,7 +253,7 @@ type WrongClusterError struct {
 }
 
 func (e *WrongClusterError) Error() string {
-	return fmt.Sprintf("the brokers at the addresses of cluster %s are another cluster's: their cluster id is %s, expected %s", e.Cluster, e.Found, e.Want)
+	return fmt.Sprintf("the brokers at the addresses of cluster %s belong to a different cluster: expected cluster id %[3]s, got %[2]s", e.Cluster, e.Found, e.Want)
 }
 
 // Guard fetches and returns the cluster ID. If it differs from the ID in the inventory, the error is

@@ -23,7 +23,7 @@ type ExternalClient struct {
 }
 
 // ErrNotReached means that no connection was established, so the failure is not a rejection by the broker.
-var ErrNotReached = errors.New("not reached")
+var ErrNotReached = errors.New("connection failed")
 
 // ExternalClient returns a client that presents certificate c, which may be nil.
 func (s *Session) ExternalClient(encrypted bool, c *tls.Certificate) ExternalClient {

@@ -76,7 +76,7 @@ func (l *lines) ids(key string, of map[string]int) error {
 
 // settings writes the cluster's existing settings under config.
 func (l *lines) settings(of map[string]string) error {
-	return l.settingsIn("      # As it runs now. Where a line is removed, weir's default applies.\n      config:\n", of)
+	return l.settingsIn("      # Settings of the running cluster. Removing a line restores weir's default.\n      config:\n", of)
 }
 
 func (l *lines) settingsIn(section string, of map[string]string) error {
@@ -98,7 +98,7 @@ func (l *lines) settingsIn(section string, of map[string]string) error {
 // Sections returns the stack file sections that describe the cluster.
 func (a Adopted) Sections() (string, error) {
 	var l lines
-	l.WriteString("    # adopt replaces the server that was started by hand on the same data; the line may stay.\n")
+	l.WriteString("    # adopt: true replaces the existing servers and keeps their data. It can stay after adoption.\n")
 	if a.Kafka.Mode != kafka.KRaft {
 		l.WriteString("    zookeeper:\n      adopt: true\n")
 		if err := a.ensemble(&l); err != nil {
@@ -112,7 +112,7 @@ func (a Adopted) Sections() (string, error) {
 	if err := a.brokers(&l); err != nil {
 		return "", err
 	}
-	l.WriteString("    # Existing topics stay as they are; list those that weir should manage.\n    topics: []\n")
+	l.WriteString("    # List the topics that weir should manage. Other existing topics are left unchanged.\n    topics: []\n")
 	users, err := stack.Config{Users: a.Users}.Sections()
 	return l.String() + string(users), err
 }
@@ -159,13 +159,13 @@ func (a Adopted) brokers(l *lines) error {
 	if own := k.Listened(); len(own) == 0 {
 		l.number("port", k.Listeners[0].Port, 9092)
 	} else {
-		l.WriteString("      # Brokers reach each other by the first.\n      listeners:\n")
+		l.WriteString("      # The first listener is the inter-broker listener.\n      listeners:\n")
 		for _, one := range own {
 			fmt.Fprintf(l, "        - {name: %s, port: %d, protocol: %s}\n", one.Name, one.Port, one.Protocol)
 		}
 	}
 	if len(k.Secrets) > 0 {
-		l.WriteString("      # Settings whose values are encrypted above.\n      secrets:\n")
+		l.WriteString("      # The values of these settings are stored above as encrypted secrets.\n      secrets:\n")
 		for _, name := range slices.Sorted(maps.Keys(k.Secrets)) {
 			fmt.Fprintf(l, "        - %s\n", name)
 		}
@@ -176,5 +176,5 @@ func (a Adopted) brokers(l *lines) error {
 		archive, err = scalar(a.Archive)
 		fmt.Fprintf(l, "      release: {archive: %s, sha256: %q}\n", archive, a.SHA256)
 	}
-	return cmp.Or(err, l.settings(k.Config), l.settingsIn("      # Where dedicated controllers have other settings than the brokers.\n      controllerConfig:\n", k.ControllerConfig))
+	return cmp.Or(err, l.settings(k.Config), l.settingsIn("      # Settings that differ between the dedicated controllers and the brokers.\n      controllerConfig:\n", k.ControllerConfig))
 }

@@ -78,7 +78,7 @@ func chooseSubnet(a *app.App, p drive.Project, name string, d *Draft) error {
 	}
 	r, err := a.Routes()
 	if err != nil {
-		return fmt.Errorf("see which networks this computer has a route to: %w", err)
+		return fmt.Errorf("read the routing table of this host: %w", err)
 	}
 	r.Declared = declaredSubnets(p, name)
 	if !exists(p.StackDir(name)) {
@@ -86,11 +86,11 @@ func chooseSubnet(a *app.App, p drive.Project, name string, d *Draft) error {
 	}
 	first := d.subnet()
 	if d.Subnet, err = r.Free(first); err == nil && d.Subnet != first {
-		why := "this computer has a route to " + first.String()
+		why := "this host already has a route to " + first.String()
 		if slices.ContainsFunc(r.Declared, first.Overlaps) {
-			why = "another stack here has " + first.String()
+			why = "another stack in this project uses " + first.String()
 		}
-		a.Console.Note(fmt.Sprintf("%s: the containers are in %s instead", why, d.Subnet))
+		a.Console.Note(fmt.Sprintf("%s; using subnet %s for the containers instead", why, d.Subnet))
 	}
 	return err
 }

@@ -175,16 +175,16 @@ log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transa
 {{- end -}}
 {{define "quick" -}}
 {{if not .}}
-      # Small, and quick to start. Leave jvmOptions out to measure throughput.
+      # Tuned for low memory use and fast startup. Remove jvmOptions before benchmarking.
       heap: 512m
       config: {{"{"}}{{template "small"}}{{"}"}}
       jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=/var/cache/weir/kafka-4.4.0.jsa"
 {{- end}}
 {{- end -}}
-# What stack {{.Stack}} should be. Edit it, then: bin/ops preview --stack {{.Stack}}
+# Configuration of stack {{.Stack}}. After editing it, run ` + "`ops preview --stack {{.Stack}}`" + `
 {{template "reach" .}}
-{{- if .There}}{{.Sections}}{{else if .Article}}    # The article's cluster, to the letter: its software, user and places, and property
-    # files that hold its lines and no others. docs/demo.md says what that costs.
+{{- if .There}}{{.Sections}}{{else if .Article}}    # An exact reproduction of the article's cluster, with the same software, user, paths and
+    # properties files. See docs/demo.md for the drawbacks.
     zookeeper:
       user: fams
       configDir: /home/fams/kafka_2.10-0.8.2.1/config
@@ -204,27 +204,27 @@ log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transa
       heap: 512m
       jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"
       {{- end}}
-{{else if and .KRaft .Controllers}}    # Controllers of their own keep the cluster's metadata, as there are more than five brokers.
-    # Better still are machines that have no broker: list them here, and the others under brokers.
+{{else if and .KRaft .Controllers}}    # This cluster uses dedicated KRaft controllers because it has more than five brokers.
+    # Ideally, give them separate machines: list those under controllers and the rest under brokers.
     kafka:
       mode: kraft
       version: 4.4.0
       controllers: {{"{"}}{{.Controllers}}{{"}"}}
       tls: {}
       {{- template "quick" .Own}}
-{{else if .KRaft}}    # The brokers keep the cluster's metadata themselves.
+{{else if .KRaft}}    # KRaft in combined mode: the brokers also act as controllers.
     kafka:
       mode: kraft
       version: 4.4.0
       tls: {}
       {{- if and .Own (not .Spark)}}
-      # Clients log in, and may do what users declares: docs/users.md
+      # Clients must authenticate. Declare their ACLs under users (see docs/users.md).
       security: {}
       {{- end}}
       {{- template "quick" .Own}}
 {{else if .Own}}    zookeeper: {}
     kafka: {}
-{{else}}    # Small, and quick to start. Leave jvmOptions out to measure throughput.
+{{else}}    # Tuned for low memory use and fast startup. Remove jvmOptions before benchmarking.
     zookeeper: {heap: 256m, jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa"}
     kafka:
       heap: 512m
@@ -233,7 +233,7 @@ log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transa
 {{end}}
 {{- if not (or .There .Article)}}    monitoring: {}
 {{end}}
-{{- if .Spark}}    # Spark's jobs keep their state in HDFS.
+{{- if .Spark}}    # Spark jobs store their state in HDFS.
     hdfs: {}
     spark: {{if .Own}}{}{{else}}{cores: 2, memory: 1g}{{end}}
 {{end}}

@@ -41,14 +41,14 @@ func ConfirmKeys(console *ui.Console, offers []Offer) (bool, error) {
 	for _, o := range offers {
 		fmt.Fprintln(console.Err, o)
 	}
-	return console.Confirm("Are these the machines' own keys (on each: " + FingerprintCommand + ")?")
+	return console.Confirm("Trust these host keys (to verify, run " + FingerprintCommand + " on each machine)?")
 }
 
 // scanTimeout limits a host key scan. It allows for a lost packet or two.
 const scanTimeout = 10 * time.Second
 
 // errSeen aborts the handshake once the host key has been received.
-var errSeen = errors.New("key seen")
+var errSeen = errors.New("host key received")
 
 // ScanKey fetches a machine's host key. A port of 0 means the default SSH port.
 func ScanKey(ctx context.Context, name, host string, port int) (Offer, error) {

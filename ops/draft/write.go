@@ -16,6 +16,7 @@ import (
 	"weir/ops/drive"
 	"weir/ops/drive/newfile"
 	"weir/ops/exit"
+	"weir/provision/hint"
 )
 
 func exists(path string) bool {
@@ -34,7 +35,8 @@ func Besides(file string) (lines []byte, declared bool, err error) {
 		return nil, false, err
 	}
 	if lines, declared, err = stack.Besides(text); err != nil {
-		return nil, false, exit.Usage(fmt.Errorf("%s cannot be read, and may hold secrets: fix it, or remove it: %w", file, err))
+		return nil, false, exit.Usage(hint.Wrap(fmt.Errorf("cannot parse %s: %w", file, err),
+			"fix the file, or remove it after checking that it contains no secrets you need"))
 	}
 	return lines, declared, nil
 }
@@ -54,11 +56,12 @@ func Restore(ctx context.Context, a *app.App, p drive.Project) (written bool, er
 	}
 	file := p.StackFile(a.Stack)
 	if err := newfile.Write(file, text, 0o644); errors.Is(err, fs.ErrExist) {
-		return false, exit.Usage(fmt.Errorf("%s has no section weir:cluster, and may have secrets: move it away, then run this again", file))
+		return false, exit.Usage(hint.Wrap(fmt.Errorf("%s has no weir:cluster section, but was not overwritten because it may contain secrets", file),
+			"rename the file and try again"))
 	} else if err != nil {
 		return false, err
 	}
-	a.Console.Note(fmt.Sprintf("wrote %s as the last run had it, without its comments; to compare it with the machines: bin/ops preview --stack %s", app.Relative(file), a.Stack))
+	a.Console.Note(fmt.Sprintf("restored %s from the last run, without comments; to compare it with the machines, run `ops preview --stack %s`", app.Relative(file), a.Stack))
 	return true, nil
 }
 
@@ -80,7 +83,7 @@ func Write(a *app.App, p drive.Project, name string, d Draft, force bool) error 
 	text = stack.ClusterLast(append([]byte(a.ExpandCommands(first)+"\n"+rest), others...))
 	config, err := app.ParseConfig(p, name, text)
 	if err != nil {
-		return exit.Usage(fmt.Errorf("this is not a valid stack: %w", err))
+		return exit.Usage(fmt.Errorf("invalid stack configuration: %w", err))
 	}
 	if len(others) == 0 && config.ContainerCount() < len(config.Machines) { // container-only stacks are never shared with other hosts
 		salt, err := p.Salt(context.Background(), name)
@@ -102,7 +105,7 @@ func Write(a *app.App, p drive.Project, name string, d Draft, force bool) error 
 	a.Console.Note("wrote " + app.Relative(file))
 	created, err := p.Create()
 	if created {
-		a.Console.Note("wrote Pulumi.yaml, which makes this directory a project; keep both files under version control (Git ignores .weir, which will hold the state and its secrets)")
+		a.Console.Note("wrote Pulumi.yaml to make this directory a project; commit both files (the state and its secrets go in .weir, which Git ignores)")
 	}
 	return err
 }

@@ -55,7 +55,7 @@ func (s *Stack) pinBackend() error {
 	if at, err := url.Parse(p.Environment.Backend); err != nil || at.User != nil {
 		return nil // never write credentials to a shared file
 	}
-	s.notify(fmt.Sprintf("the state is kept at %s, as PULUMI_BACKEND_URL says; it is written into %s for your colleagues", p.Environment.Backend, projectFile))
+	s.notify(fmt.Sprintf("using state backend %s from PULUMI_BACKEND_URL; saving it in %s so that your team uses the same backend", p.Environment.Backend, projectFile))
 	return p.setBackend(p.Environment.Backend)
 }
 
@@ -71,7 +71,7 @@ func (s *Stack) SharedBackend() string {
 // noteBackend prints a note if the state is still in the project although another backend is configured.
 func (s *Stack) noteBackend() {
 	if shared := s.Project.sharedURL(s.Name); shared != "" && s.Project.BackendURL(s.Name) != shared {
-		s.notify(fmt.Sprintf("the state of stack %s is in %s, and not at %s; to move it there: bin/ops state move %[3]s --stack %[1]s",
+		s.notify(fmt.Sprintf("the state of stack %s is still in %s instead of %s; to move it, run `ops state move %[3]s --stack %[1]s`",
 			s.Name, filepath.Join(workDir, "state"), shared))
 	}
 }
@@ -129,9 +129,9 @@ func (p Project) dirAt(backend string) string {
 func (p Project) LocalFiles(stack string) map[string]string {
 	here := map[string]string{}
 	for what, path := range map[string]string{
-		"the passphrase of its secrets": p.PassphraseFile(),
-		"the logs of its runs":          string(p.Runs(stack)),
-		"the keys of its containers":    filepath.Join(p.StackDir(stack), "known_hosts"),
+		"secrets passphrase":  p.PassphraseFile(),
+		"run logs":            string(p.Runs(stack)),
+		"container host keys": filepath.Join(p.StackDir(stack), "known_hosts"),
 	} {
 		if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
 			here[what] = path

@@ -9,11 +9,11 @@ import (
 )
 
 // ErrElsewhere indicates that the stack's state and keys are on another host.
-var ErrElsewhere = errors.New("this computer lacks the stack's state")
+var ErrElsewhere = errors.New("its state is on another host")
 
 // missingPassphraseHint explains how to recover from a missing passphrase.
-const missingPassphraseHint = "copy .weir/passphrase from the computer that ran ops up last, or from your backup, after git pull; " +
-	"if it is lost for good: ops secret reset, then ops up, which goes on with the cluster as it is"
+const missingPassphraseHint = "run git pull, then copy .weir/passphrase from a backup or from the host that last ran `ops up`; if the passphrase " +
+	"is permanently lost, run `ops secret reset` and then `ops up`, which keeps the existing cluster"
 
 var hasSalt = regexp.MustCompile(`(?m)^encryptionsalt:`)
 
@@ -29,9 +29,9 @@ func (s *Stack) elsewhere() error {
 	}
 	next := missingPassphraseHint
 	if _, err := os.Stat(s.Project.PassphraseFile()); err == nil && s.CheckPassphrase() == nil {
-		next = "bin/ops up --stack " + s.Name + " makes a new one from what the machines have"
+		next = "to rebuild the state from the machines, run `ops up --stack " + s.Name + "`"
 	}
-	return fmt.Errorf("stack %s: %w (%w): %s", s.Name, ErrElsewhere, ErrNoStack, next)
+	return fmt.Errorf("stack %[1]s %[3]w on this host because %[2]w; %[4]s", s.Name, ErrElsewhere, ErrNoStack, next)
 }
 
 // checkKeys is like elsewhere, but only fails if the passphrase file is missing too, because a newly generated
@@ -48,7 +48,7 @@ func (s *Stack) checkKeys() error {
 		err := s.CheckPassphrase()
 		if err != nil {
 			_ = os.Remove(s.Project.PassphraseFile())
-			return fmt.Errorf("PULUMI_CONFIG_PASSPHRASE has another passphrase than the stack's: %w", err)
+			return fmt.Errorf("PULUMI_CONFIG_PASSPHRASE does not match the stack's passphrase: %w", err)
 		}
 		return nil
 	}
@@ -72,7 +72,7 @@ func (s *Stack) CheckPassphrase() error {
 		}
 		what = "state"
 	}
-	return fmt.Errorf("stack %s: this computer lacks the passphrase of the %s: %s", s.Name, what, missingPassphraseHint)
+	return fmt.Errorf("stack %s: this host does not have the passphrase that decrypts the %s; %s", s.Name, what, missingPassphraseHint)
 }
 
 // decrypts reports whether the passphrase matches the salt. It is true for an empty salt, which means that

@@ -13,6 +13,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"weir/ops/drive/place"
+	"weir/provision/hint"
 	"weir/provision/remote"
 )
 
@@ -28,13 +29,14 @@ func (s *Stack) Move(ctx context.Context, to string) error {
 		return err
 	}
 	if at, err := url.Parse(to); err != nil || at.Scheme == "" {
-		return fmt.Errorf("%q is not the URL of a backend; write one such as s3://bucket, gs://bucket, azblob://container, https://api.pulumi.com or file:///srv/states", to)
+		return hint.Wrap(fmt.Errorf("invalid backend URL %q", to),
+			"use a URL such as s3://bucket, gs://bucket, azblob://container, https://api.pulumi.com or file:///srv/states")
 	}
 	if s.Project.BackendURL(s.Name) == to && s.Project.backend() == "" {
 		return s.Project.setBackend(to) // the backend was only set in the environment
 	}
 	if s.Project.BackendURL(s.Name) == to {
-		return fmt.Errorf("the state of stack %s is at %s already", s.Name, to)
+		return fmt.Errorf("the state of stack %s is already in %s", s.Name, to)
 	}
 	together, err := s.stacksToMove(ctx, to)
 	if err != nil {
@@ -58,7 +60,7 @@ func (s *Stack) Move(ctx context.Context, to string) error {
 		}
 		left = append(left, one.Place)
 		if one != s {
-			s.notify(fmt.Sprintf("the state of stack %s moves too, as %s names one place for all", one.Name, projectFile))
+			s.notify(fmt.Sprintf("also moving the state of stack %s, because %s sets one backend for all stacks", one.Name, projectFile))
 		}
 	}
 	if err := s.Project.setBackend(to); err != nil {
@@ -79,7 +81,7 @@ func (s *Stack) checkNotMoved() error {
 	if _, err := os.Stat(file + place.MovedSuffix); err != nil || s.Exists() {
 		return nil
 	}
-	return fmt.Errorf("the state of stack %s was moved, and this %s does not say where to: get its newest version (git pull); to use the old copy again, rename %s to %s",
+	return fmt.Errorf("the state of stack %s was moved to another backend, but %s is out of date; run git pull, or rename %s to %s to use the old copy",
 		s.Name, projectFile, file+place.MovedSuffix, filepath.Base(file))
 }
 
@@ -89,7 +91,7 @@ func (s *Stack) checkNotCompressed() error {
 	for suffix, unpack := range map[string]string{".gz": "gunzip", ".zst": "unzstd --rm"} {
 		file := s.Place.StateFile() + suffix
 		if _, err := os.Stat(file); err == nil && !s.Exists() {
-			return fmt.Errorf("the state of stack %s is compressed, and ops does not read it: unset PULUMI_DIY_BACKEND_GZIP and PULUMI_DIY_BACKEND_ZSTD, then run: %s %s", s.Name, unpack, remote.Quote(file))
+			return fmt.Errorf("the state of stack %s is compressed, which is not supported; unset PULUMI_DIY_BACKEND_GZIP and PULUMI_DIY_BACKEND_ZSTD, then run %s %s", s.Name, unpack, remote.Quote(file))
 		}
 	}
 	return nil
@@ -151,7 +153,7 @@ func replaceBackend(text []byte, to string) ([]byte, error) {
 	line := lines[url.Line-1]
 	before, rest := line[:url.Column-1], line[url.Column-1:]
 	if !strings.Contains(rest, url.Value) {
-		return nil, fmt.Errorf("write backend.url into %s yourself: %s", projectFile, to)
+		return nil, hint.Wrap(fmt.Errorf("cannot update %s automatically", projectFile), "set backend.url to %s manually", to)
 	}
 	lines[url.Line-1] = before + strings.Replace(rest, url.Value, to, 1)
 	return []byte(strings.Join(lines, "")), nil

@@ -21,8 +21,7 @@ type OthersError struct {
 }
 
 func (e *OthersError) Error() string {
-	return fmt.Sprintf("stack %s also has %s of another program, which ops would remove, so nothing was changed: "+
-		"use pulumi preview, up and destroy for it, after: eval \"$(bin/ops env --stack %[1]s)\"", e.Stack, phrase.Few(e.Declared, maxListedOthers))
+	return fmt.Sprintf("no changes were made: stack %s contains items from another Pulumi program that ops would remove (%s); run eval \"$(`ops env --stack %[1]s`)\" and manage this stack with pulumi preview, up and destroy", e.Stack, phrase.Few(e.Declared, maxListedOthers))
 }
 
 // maxListedOthers limits how many resources and outputs the error message lists.
@@ -36,7 +35,7 @@ func (s *Stack) Others() error {
 		switch {
 		case r.Type == state.StackType:
 			if to := r.Outputs[place.MovedOutput]; to != nil {
-				return fmt.Errorf("the state of stack %s was moved to %s: get the newest %s (git pull)", s.Name, to, projectFile)
+				return fmt.Errorf("the state of stack %s was moved to %s; run git pull to update %s", s.Name, to, projectFile)
 			}
 			for _, name := range slices.Sorted(maps.Keys(r.Outputs)) {
 				if name != stack.Output && name != stack.UsersOutput {

@@ -28,6 +28,7 @@ import (
 	"weir/ops/drive/newfile"
 	"weir/ops/drive/place"
 	"weir/ops/drive/state"
+	"weir/provision/hint"
 	"weir/provision/problem"
 	"weir/provision/programs"
 )
@@ -87,7 +88,7 @@ func Find(dir string) (Project, error) {
 			return Project{Root: at, Environment: environment()}, nil
 		}
 		if at == filepath.Dir(at) {
-			return Project{}, fmt.Errorf("no %s in %s or above it; change to the project's directory, set WEIR_ROOT to it, or begin a project here: ops init", projectFile, dir)
+			return Project{}, fmt.Errorf("no %s found in %s or any parent directory; change to the project directory, set WEIR_ROOT, or create a project with `ops init`", projectFile, dir)
 		}
 	}
 }
@@ -109,17 +110,17 @@ func (p Project) Declared(stack string) (others string, declared bool) {
 		return "", false
 	}
 	if near := problem.Nearest(stack, names); near != "" {
-		return "; perhaps " + near + " is meant", false
+		return "; did you mean " + near + "?", false
 	}
-	return "; the stacks here are " + strings.Join(names, ", "), false
+	return "; available stacks: " + strings.Join(names, ", "), false
 }
 
 // WriteFile returns a hint with the command that creates the stack's missing file.
 func (p Project) WriteFile(stack string) string {
 	if known, _ := p.Resources(stack); known > 0 { // the suggested command reports an unreadable state
-		return "its state is here: write the file again as the last run had it: bin/ops recover --stack " + stack
+		return "restore the stack file from the existing state with `ops recover --stack " + stack + "`"
 	}
-	return "write one: bin/ops init " + stack
+	return "create the stack file with `ops init " + stack + "`"
 }
 
 // Stacks returns the names of the stacks that have a file.
@@ -179,7 +180,7 @@ var stackName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,99}$`)
 // CheckName returns an error if stack is not a valid stack name.
 func CheckName(stack string) error {
 	if !stackName.MatchString(stack) {
-		return fmt.Errorf("%q is not a stack's name; write up to 100 letters, digits, and . _ -", stack)
+		return fmt.Errorf("invalid stack name %q: must start with a letter or digit and have at most 100 letters, digits, '.', '_' or '-'", stack)
 	}
 	return nil
 }
@@ -188,14 +189,14 @@ func CheckName(stack string) error {
 func (p Project) Prepare() error {
 	for _, dir := range []string{p.localStateDir(), p.home()} {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
-			return fmt.Errorf("make a place for the state: %w", err)
+			return fmt.Errorf("create the state directory: %w", err)
 		}
 	}
 	if err := newfile.Write(p.ignoreFile(), []byte("*\n"), 0o644); err != nil && !errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("keep the state and its passphrase out of version control: %w", err)
+		return fmt.Errorf("create .weir/.gitignore: %w", err)
 	}
 	if err := newfile.Write(filepath.Join(p.home(), "logs"), []byte(noLogs), 0o600); err != nil && !errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("keep Pulumi from logging: %w", err)
+		return fmt.Errorf("disable Pulumi's debug logs: %w", err)
 	}
 	return p.ensurePassphrase()
 }
@@ -205,8 +206,8 @@ func (p Project) ignoreFile() string { return filepath.Join(p.Root, workDir, ".g
 
 // noLogs is the content of a file that takes the name of Pulumi's log directory. Pulumi has no setting to
 // disable its logs, but skips them if it cannot create the directory.
-const noLogs = `Pulumi keeps logs of itself, for those who search for a fault in it, in a directory of this name.
-They take a tenth of each run's time. To have them, replace this file with a directory.
+const noLogs = `This file prevents Pulumi from writing debug logs, which add about 10% to the duration of a run.
+To enable the logs, replace this file with a directory of the same name.
 `
 
 // ensurePassphrase creates the passphrase file if it is missing, using the passphrase from the environment or a
@@ -222,7 +223,7 @@ func (p Project) ensurePassphrase() error {
 		text = base64.RawURLEncoding.EncodeToString(random)
 	}
 	if err := newfile.Write(p.PassphraseFile(), []byte(text+"\n"), 0o600); err != nil && !errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("make the passphrase file: %w", err)
+		return fmt.Errorf("create the passphrase file: %w", err)
 	}
 	return nil
 }
@@ -269,15 +270,15 @@ func (p Project) Selected(home string) string {
 
 // projectText is the Pulumi.yaml of a new project. Its program is installed with ops; the pulumi CLI finds both
 // the program and the provider on the PATH that ops env prints.
-const projectText = `# Each Pulumi.STACK.yaml beside this file declares a cluster. Keep them all under version control.
+const projectText = `# Each Pulumi.STACK.yaml in this directory declares a cluster. Keep all of them under version control.
 name: %s
-description: Kafka clusters on machines of our own, over SSH
+description: Self-hosted Kafka clusters, managed over SSH
 runtime:
   name: go
   options:
     binary: ` + StackProgram + `
 options:
-  # Every preview and up looks at the machines first: drift is seen and healed.
+  # Inspect the machines before every preview and update, so that drift is detected and corrected.
   refresh: always
 `
 
@@ -305,7 +306,7 @@ func FindOrNew(dir string) (Project, error) {
 	case ourProject.Match(text):
 		return p, nil
 	case p.Root == dir:
-		return p, fmt.Errorf("%s is the file of another Pulumi project: give the cluster a directory of its own", p.file())
+		return p, hint.Wrap(fmt.Errorf("%s belongs to another Pulumi project", p.file()), "use a separate directory for the cluster")
 	}
 	return Project{Root: dir, Environment: environment()}, nil
 }

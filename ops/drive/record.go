@@ -7,6 +7,8 @@ import (
 
 	"github.com/pulumi/pulumi/sdk/v3/go/auto/events"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/apitype"
+
+	"weir/provision/hint"
 )
 
 // Changes counts resources by the operation that was performed on them, such as "create", "update" or "same".
@@ -77,7 +79,7 @@ func paragraphs(message string) []string {
 		case strings.TrimSpace(line) == "":
 		case len(all) > 0 && strings.HasPrefix(line, " "):
 			all[len(all)-1] += "\n  " + line // continuation of the previous paragraph
-		case len(all) > 0 && strings.HasPrefix(line, "hint: "): // sorting must not separate it from its error
+		case len(all) > 0 && hint.IsLine(line): // sorting must not separate it from its error
 			all[len(all)-1] += "\n  " + line
 		default:
 			all = append(all, line)
@@ -98,7 +100,7 @@ func cause(message string) string {
 		return ""
 	}
 	if strings.HasSuffix(text, "incorrect passphrase") {
-		text += ": this computer lacks the key of the stack file, or of the state, which were made with another .weir/passphrase: " + missingPassphraseHint
+		text += ": the stack file or the state was encrypted with a different .weir/passphrase; " + missingPassphraseHint
 	}
 	return text
 }

@@ -18,6 +18,7 @@ import (
 	"weir/ops/drive/cli"
 	"weir/ops/drive/engine"
 	"weir/ops/drive/place"
+	"weir/provision/hint"
 )
 
 // Event is a Pulumi engine event.
@@ -35,9 +36,9 @@ type operation struct {
 
 var (
 	planOperation    = operation{"preview", apitype.UpdateUpdate, true}
-	upOperation      = operation{"up", apitype.UpdateUpdate, false}
-	downOperation    = operation{"down", apitype.DestroyUpdate, false}
-	inspectOperation = operation{"look", apitype.RefreshUpdate, true}
+	upOperation      = operation{"update", apitype.UpdateUpdate, false}
+	downOperation    = operation{"removal", apitype.DestroyUpdate, false}
+	inspectOperation = operation{"inspection", apitype.RefreshUpdate, true}
 	refreshOperation = operation{"refresh", apitype.RefreshUpdate, false}
 )
 
@@ -49,7 +50,7 @@ func (s *Stack) Up(ctx context.Context, watch Observer) (Changes, error) {
 }
 
 // ErrOutdated indicates that another run changed the stack after the plan was made.
-var ErrOutdated = errors.New("another run changed the stack after the plan was made")
+var ErrOutdated = errors.New("another run changed the stack after the plan was computed")
 
 // forUp returns a copy of the stack with the options for Up and Plan.
 func (s *Stack) forUp() *Stack {
@@ -201,10 +202,10 @@ func (e *EngineError) Error() string {
 		return (&place.InterruptedError{Stack: e.Stack}).Error()
 	}
 	if e.Interrupted && !e.Stepped {
-		return fmt.Sprintf("%s of stack %s was interrupted before it had finished a step; the next run continues from there", e.Verb, e.Stack)
+		return fmt.Sprintf("%s of stack %s was interrupted before any step completed; the next run will resume it", e.Verb, e.Stack)
 	}
 	if e.Interrupted {
-		return fmt.Sprintf("%s of stack %s was interrupted; what was done is kept, and the next run continues from there; a server may be down until then", e.Verb, e.Stack)
+		return fmt.Sprintf("%s of stack %s was interrupted; completed steps were saved, but a server may be down until the next run resumes it", e.Verb, e.Stack)
 	}
 	return fmt.Sprintf("%s of stack %s failed:\n  %s", e.Verb, e.Stack, strings.Join(e.Messages, "\n  "))
 }
@@ -237,7 +238,7 @@ func (s *Stack) failure(ctx context.Context, op operation, rec *record, err erro
 func sortMessages(lines []string) []string {
 	var causes, hints []string
 	for _, line := range slices.Sorted(slices.Values(lines)) {
-		if strings.HasPrefix(line, "hint: ") {
+		if hint.IsLine(line) {
 			hints = append(hints, line)
 		} else {
 			causes = append(causes, line)

@@ -22,6 +22,7 @@ import (
 	"weir/ops/drive/engine"
 	"weir/ops/drive/newfile"
 	"weir/ops/drive/state"
+	"weir/provision/hint"
 )
 
 // SetSecret encrypts a value and stores it in the stack's config. key must not include the namespace. The stack
@@ -34,7 +35,7 @@ func (s *Stack) SetSecret(ctx context.Context, key, value string) error {
 	defer release()
 	saved, err := s.copyWithSecret(ctx, salt, key, value)
 	if err != nil {
-		return fmt.Errorf("set %s of stack %s: %s", key, s.Name, cause(err.Error()))
+		return fmt.Errorf("set secret %s in stack %s: %s", key, s.Name, cause(err.Error()))
 	}
 	return s.edit(func(text []byte) []byte { return stack.WithSecret(text, saved, key) })
 }
@@ -99,7 +100,7 @@ func (s *Stack) Secrets(ctx context.Context) (map[string]string, error) {
 	}
 	key, err := s.Project.keys().Of(file.EncryptionSalt)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("the config of stack %s holds secrets, and %s, which opens them, is missing: copy it from the computer on which they were set", s.Name, s.Project.PassphraseFile())
+		return nil, fmt.Errorf("cannot decrypt the secrets of stack %s: %s does not exist; copy it from the host where the secrets were set", s.Name, s.Project.PassphraseFile())
 	}
 	if err != nil {
 		return nil, errors.New(cause(err.Error()))
@@ -124,7 +125,7 @@ func (s *Stack) Secrets(ctx context.Context) (map[string]string, error) {
 // secretsByCLI implements Secrets for stacks that use an external secrets provider.
 func (s *Stack) secretsByCLI(ctx context.Context) (map[string]string, error) {
 	if !s.Exists() {
-		return nil, fmt.Errorf("stack %s: %w, and its config holds secrets; create it: pulumi stack init %s", s.Name, ErrNoStack, s.Name)
+		return nil, fmt.Errorf("cannot decrypt secrets because stack %s %w; create it with pulumi stack init %s", s.Name, ErrNoStack, s.Name)
 	}
 	out, err := s.cli.Output(ctx, "config", "--json", "--show-secrets", "--stack", s.Name)
 	if err != nil {
@@ -135,7 +136,7 @@ func (s *Stack) secretsByCLI(ctx context.Context) (map[string]string, error) {
 		Secret bool
 	}
 	if err := json.Unmarshal([]byte(out), &values); err != nil {
-		return nil, fmt.Errorf("read the config of stack %s: %w", s.Name, err)
+		return nil, fmt.Errorf("read the configuration of stack %s: %w", s.Name, err)
 	}
 	secrets := map[string]string{}
 	for key, v := range values {
@@ -153,12 +154,12 @@ type DecryptError struct {
 }
 
 func (e *DecryptError) Error() string {
-	return fmt.Sprintf("Pulumi.%s.yaml has secrets that cannot be decrypted: %s. They were encrypted under another encryptionsalt, as when two branches were merged", e.Stack, strings.Join(e.Keys, ", "))
+	return fmt.Sprintf("cannot decrypt secrets in Pulumi.%s.yaml (%s): they were encrypted with a different encryptionsalt, possibly on another Git branch", e.Stack, strings.Join(e.Keys, ", "))
 }
 
 // Fix returns a hint with the commands that set the secrets again.
 func (e *DecryptError) Fix() string {
-	return "set each again: bin/ops secret set " + strings.Join(e.Keys, " --stack "+e.Stack+"; bin/ops secret set ") + " --stack " + e.Stack
+	return "set them again with `ops secret set " + strings.Join(e.Keys, " --stack "+e.Stack+"`, `ops secret set ") + " --stack " + e.Stack + "`"
 }
 
 // CheckSecrets returns a DecryptError if a secret in the stack file cannot be decrypted. Other problems with
@@ -185,17 +186,18 @@ func (s *Stack) ResetSecrets(ctx context.Context) (names, kept []string, err err
 	}
 	without, names, left := stack.WithoutSecrets(text)
 	if len(left) > 0 {
-		return nil, nil, fmt.Errorf("take these secrets out of %s yourself, with the line encryptionsalt: %s", file, strings.Join(left, ", "))
+		return nil, nil, hint.Wrap(fmt.Errorf("cannot remove these secrets from %s automatically: %s", file, strings.Join(left, ", ")),
+			"delete them and the encryptionsalt line manually")
 	}
 	if _, err := s.Secrets(ctx); err == nil && s.CheckPassphrase() == nil {
-		return nil, nil, fmt.Errorf("the secrets of stack %s can be read: nothing was changed", s.Name)
+		return nil, nil, fmt.Errorf("no changes were made: the secrets of stack %s can still be decrypted", s.Name)
 	}
 	suffix := time.Now().UTC().Format(".20060102T150405.sealed") // timestamped, so that earlier backups are kept
 	if !s.decrypts(s.stateSalt()) {
 		if s.Place.OnlyCLI() {
-			return nil, nil, fmt.Errorf("the state of stack %s at %s cannot be read without the passphrase\n"+
-				"hint: copy .weir/passphrase from a colleague or a backup; if it is lost, save the state with pulumi stack export, "+
-				"remove it with pulumi stack rm --force --preserve-config, and run this command again", s.Name, s.Project.BackendURL(s.Name))
+			return nil, nil, hint.Wrap(fmt.Errorf("the state of stack %s in %s cannot be read without the passphrase", s.Name, s.Project.BackendURL(s.Name)),
+				"copy .weir/passphrase from a teammate or a backup; if it is lost, save the state with pulumi stack "+
+					"export, remove it with pulumi stack rm --force --preserve-config, and run this command again")
 		}
 		saved := s.Place.StateFile()
 		if err := os.Rename(saved, saved+suffix); err != nil {

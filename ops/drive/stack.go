@@ -60,9 +60,9 @@ type Rest string
 
 // Values of Rest. Read-only commands use NextUp.
 const (
-	NextUp   Rest = "the next up resumes it"
-	ThisUp   Rest = "this up resumes it"
-	ThisDown Rest = "this down removes what it had begun"
+	NextUp   Rest = "to resume it, run `ops up`"
+	ThisUp   Rest = "resuming it now"
+	ThisDown Rest = "removing its partial changes now"
 )
 
 func (r Rest) String() string { return string(cmp.Or(r, NextUp)) }
@@ -91,7 +91,7 @@ func known(p Project, name string, program pulumi.RunFunc, notify func(string)) 
 			if p.backend() == "" {
 				named = "PULUMI_BACKEND_URL"
 			}
-			return nil, fmt.Errorf("%s, in which %s has the project's states kept, does not exist: is it mounted? Make it where no state was kept yet", dir, named)
+			return nil, fmt.Errorf("state directory %s (set in %s) does not exist; check that it is mounted, or create it if this is a new backend", dir, named)
 		}
 	}
 	url := p.BackendURL(name)
@@ -171,7 +171,7 @@ func (s *Stack) clearPending(ctx context.Context) error {
 	}
 	ended, err := s.Place.Edit(ctx, state.EndPending)
 	if ended {
-		s.notify("an earlier run was killed before it had finished; " + s.Rest.String())
+		s.notify("an earlier run was killed before it finished; " + s.Rest.String())
 		err = s.Place.Fetch(ctx) // refresh the local copy, or the plan would appear outdated
 	}
 	return err
@@ -182,4 +182,4 @@ func (s *Stack) clearPending(ctx context.Context) error {
 func (s *Stack) needsCLI() bool { return s.Place.OnlyCLI() || s.Project.usesExternalSecrets(s.Name) }
 
 // ErrNoStack indicates that the stack was never created, or has been removed.
-var ErrNoStack = errors.New("the stack does not exist")
+var ErrNoStack = errors.New("does not exist")

@@ -17,6 +17,7 @@ import (
 
 	"weir/infra/stack"
 	"weir/ops/drive/state"
+	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/remote"
 	"weir/provision/runlog"
@@ -26,7 +27,7 @@ import (
 const clusterOutput = "cluster"
 
 // ErrUnfinished indicates that no update of the stack has completed yet.
-var ErrUnfinished = errors.New("was not brought up completely")
+var ErrUnfinished = errors.New("has not been fully deployed")
 
 // Cluster returns the cluster as of the last successful update, including its SSH secrets. It returns
 // ErrNoStack if the stack does not exist, and ErrUnfinished if no update has completed.
@@ -77,11 +78,11 @@ func (s *Stack) noStackError() error {
 		return err
 	}
 	others, declared := s.Project.Declared(s.Name)
-	what := "; bring it up: bin/ops up --stack " + s.Name
+	what := "; create it with `ops up --stack " + s.Name + "`"
 	if !declared {
-		what = cmp.Or(others, "; write its stack file first: bin/ops init "+s.Name)
+		what = cmp.Or(others, "; create its stack file with `ops init "+s.Name+"`")
 	}
-	return fmt.Errorf("stack %s: %w%s", s.Name, ErrNoStack, what)
+	return fmt.Errorf("stack %s %w%s", s.Name, ErrNoStack, what)
 }
 
 // described returns the cluster from the stack's output.
@@ -97,7 +98,7 @@ func (s *Stack) described(ctx context.Context, saved state.State) (c inventory.C
 	}
 	value, ok := outputs[clusterOutput]
 	if !ok {
-		return c, fmt.Errorf("stack %s %w; run: bin/ops up --stack %s", s.Name, ErrUnfinished, s.Name)
+		return c, fmt.Errorf("stack %s %w; run `ops up --stack %s`", s.Name, ErrUnfinished, s.Name)
 	}
 	return c, decodeCluster(value, &c)
 }
@@ -150,7 +151,7 @@ func decode(output string, value json.RawMessage, into any) error {
 		value = json.RawMessage(text)
 	}
 	if err := json.Unmarshal(value, into); err != nil {
-		return fmt.Errorf("read the stack's output %q: %w", output, err)
+		return fmt.Errorf("decode stack output %q: %w", output, err)
 	}
 	return nil
 }
@@ -227,7 +228,7 @@ func (s *Stack) saved() (state.State, error) {
 		return saved, nil
 	}
 	if err != nil {
-		return saved, fmt.Errorf("the state of stack %s cannot be read: %w", s.Name, err)
+		return saved, fmt.Errorf("cannot read the state of stack %s: %w", s.Name, err)
 	}
 	return saved, nil
 }
@@ -237,9 +238,9 @@ func (s *Stack) RestoreHint() string {
 	file := s.Place.StateFile()
 	restore := "restore " + remote.Quote(file) + " from a backup"
 	if _, err := os.Stat(file + ".bak"); err == nil {
-		restore = fmt.Sprintf("put back the state from before its last change: cp %s %s", remote.Quote(file+".bak"), remote.Quote(file))
+		restore = fmt.Sprintf("restore the previous version of the state with cp %s %s", remote.Quote(file+".bak"), remote.Quote(file))
 	}
-	return restore + "; or discard the state, which touches no machine, and let ops up rebuild it: bin/ops down --forget --stack " + s.Name
+	return restore + "; alternatively, discard the state with `ops down --forget --stack " + s.Name + "`, which leaves the machines unchanged, and rebuild it with `ops up`"
 }
 
 // LastFile rebuilds a lost stack file, without comments, from the config recorded by the last run. It returns
@@ -249,8 +250,8 @@ func (s *Stack) LastFile(ctx context.Context) ([]byte, error) {
 		return nil, nil
 	}
 	if s.Place.OnlyCLI() {
-		return nil, fmt.Errorf("the state at %s has the last config of stack %s; have Pulumi write the file: eval \"$(bin/ops env --stack %[2]s)\"; pulumi config refresh --stack %[2]s",
-			s.Project.BackendURL(s.Name), s.Name)
+		return nil, hint.Wrap(fmt.Errorf("restoring the stack file of %s from %s requires the Pulumi CLI", s.Name, s.Project.BackendURL(s.Name)),
+			"run eval \"$(`ops env --stack %s`)\", then pulumi config refresh --stack %[1]s", s.Name)
 	}
 	last, err := s.Place.History(ctx, 1)
 	if err != nil || len(last) == 0 || last[0].Config == nil {
@@ -282,7 +283,7 @@ func (p Project) KeepClusterID(stack, id string) error {
 		err = renameio.WriteFile(file, []byte(id+"\n"), 0o600, renameio.IgnoreUmask(), renameio.WithTempDir(filepath.Dir(file)))
 	}
 	if err != nil {
-		return fmt.Errorf("keep the cluster's id: %w", err)
+		return fmt.Errorf("save the cluster id: %w", err)
 	}
 	return nil
 }
@@ -301,7 +302,7 @@ func (p Project) Resources(stack string) (int, error) {
 // section.
 func (s *Stack) tidyFile() {
 	if err := s.edit(stack.ClusterLast); err != nil {
-		s.notify("what Pulumi added stays at the end of the stack file: " + err.Error())
+		s.notify("cannot move the lines that Pulumi appended to the stack file above weir:cluster: " + err.Error())
 	}
 }
 

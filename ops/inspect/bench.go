@@ -23,19 +23,22 @@ type benchFlags struct {
 func (a commands) benchCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "bench",
-		Short: "Measure what a producer or a consumer sees of the cluster",
-		Long: `bench sends records to a topic of its own, which it removes at the end, and shows
-throughput and latency percentiles as seen from this computer: of records for a producer
-and end to end, of fetch requests for a consumer. Records are acknowledged by all in-sync
-replicas. The load slows other clients of the cluster: --rate limits it.`,
+		Short: "Benchmark producer and consumer throughput and latency",
+		Long: `Benchmark the cluster with a temporary topic, which is deleted afterwards.
+
+Reports throughput and latency percentiles as measured from this host. Latency is per record in
+producer and end-to-end mode, and per fetch request in consumer mode. Records are produced with
+acks=all.
+
+The load can slow down other clients of the cluster. Use --rate to limit it.`,
 	}
 	for _, b := range []struct {
 		mode, short   string
 		records, rate int
 	}{
-		{bench.Producer, "Measure sending, from a record to its acknowledgement", 100_000, 0},
-		{bench.Consumer, "Measure reading, of records that were sent before: throughput, and what fetch requests take", 100_000, 0},
-		{bench.EndToEnd, "Measure from sending a record to reading it", 10_000, 1000},
+		{bench.Producer, "Measure producer throughput and acknowledgement latency", 100_000, 0},
+		{bench.Consumer, "Measure consumer throughput and fetch latency on previously produced records", 100_000, 0},
+		{bench.EndToEnd, "Measure end-to-end latency from producer to consumer", 10_000, 1000},
 	} {
 		c.AddCommand(a.benchModeCommand(b.mode, b.short, b.records, b.rate))
 	}
@@ -49,14 +52,14 @@ func (a commands) benchModeCommand(mode, short string, records, rate int) *cobra
 		RunE: func(c *cobra.Command, _ []string) error { return a.bench(c.Context(), mode, f) },
 	}
 	flags := c.Flags()
-	flags.IntVar(&f.Records, "records", records, "how many records")
-	flags.IntVar(&f.Size, "size", 100, "bytes of each")
+	flags.IntVar(&f.Records, "records", records, "number of records to produce")
+	flags.IntVar(&f.Size, "size", 100, "record size in bytes")
 	if mode != bench.Consumer {
-		flags.IntVar(&f.Rate, "rate", rate, "records a second; 0 for as fast as possible")
+		flags.IntVar(&f.Rate, "rate", rate, "maximum records per second (0 for unlimited)")
 	}
-	flags.IntVar(&f.Partitions, "partitions", 3, "partitions of the topic")
-	flags.BoolVarP(&f.yes, "yes", "y", false, "do not ask")
-	flags.VarP(&f.format, "output", "o", "table or json")
+	flags.IntVar(&f.Partitions, "partitions", 3, "number of partitions in the benchmark topic")
+	flags.BoolVarP(&f.yes, "yes", "y", false, "skip the confirmation prompt")
+	flags.VarP(&f.format, "output", "o", "output format: table or json")
 	return c
 }
 
@@ -72,7 +75,7 @@ func (a commands) bench(ctx context.Context, mode string, f benchFlags) error {
 	if s.Cluster.Kafka == nil {
 		return exit.Usage(connect.ErrNoKafka)
 	}
-	if _, err := a.Confirm(&app.Consent{Yes: f.yes}, fmt.Sprintf("send %d records of %d bytes to a topic of their own on cluster %s, and remove it",
+	if _, err := a.Confirm(&app.Consent{Yes: f.yes}, fmt.Sprintf("produce %d records of %d bytes to a temporary topic on cluster %s",
 		f.Records, f.Size, s.Cluster.Name)); err != nil {
 		return err
 	}

@@ -15,7 +15,8 @@ import (
 	"weir/ops/app"
 	"weir/ops/exit"
 	"weir/ops/inspect/supportbundle"
-	"weir/ops/ui/table"
+	"weir/provision/hint"
+	"weir/provision/phrase"
 )
 
 func (a commands) bundleCommand() *cobra.Command {
@@ -23,18 +24,20 @@ func (a commands) bundleCommand() *cobra.Command {
 	var noVerify bool
 	c := &cobra.Command{
 		Use:   "support-bundle",
-		Short: "Gather versions, configs, logs, metrics and a verify report into one archive",
-		Long: `support-bundle writes one archive (tar.gz, readable by you alone) for whoever helps you:
-versions, the stack file, units, configuration and facts of each machine, the services'
-newest logs, metrics of jobs, status, a verify report, and the logs of the last runs.
-Secrets of the stack are masked, and so are values whose names say password, secret, token
-or key. What could not be collected is listed in missing.txt. Read the archive before you
-send it to strangers.`,
+		Short: "Collect versions, configs, logs, metrics and a verify report into an archive",
+		Long: `Write diagnostic data to a tar.gz archive that only your user can read.
+
+The archive contains versions, the stack file, each machine's systemd units, configuration and
+system information, recent service logs, job metrics, the cluster status, a verify report and the
+logs of recent runs. Anything that could not be collected is listed in missing.txt.
+
+The stack's secrets are redacted, as are values whose names contain password, secret, token or key.
+Review the archive before you share it.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return a.bundle(c.Context(), file, !noVerify) },
 	}
-	c.Flags().StringVarP(&file, "file", "f", "", "where to write it (weir-support-STACK-TIME.tar.gz)")
-	c.Flags().BoolVar(&noVerify, "no-verify", false, "without a verify report: send the cluster no messages")
+	c.Flags().StringVarP(&file, "file", "f", "", "path of the archive (default weir-support-STACK-TIME.tar.gz)")
+	c.Flags().BoolVar(&noVerify, "no-verify", false, "omit the verify report, which produces test messages to the cluster")
 	return c
 }
 
@@ -58,7 +61,7 @@ func (a commands) bundle(ctx context.Context, file string, verify bool) error {
 	file = cmp.Or(file, fmt.Sprintf("weir-support-%s-%s.tar.gz", name, now.Format("20060102T150405Z")))
 	archive, err := supportbundle.Create(file, now, append(secrets, s.Cluster.Secrets()...))
 	if errors.Is(err, fs.ErrExist) {
-		return exit.Usage(fmt.Errorf("%s is there already; name another: --file", file))
+		return exit.Usage(hint.Wrap(fmt.Errorf("%s already exists", file), "choose a different path with --file"))
 	}
 	if err != nil {
 		return err
@@ -77,7 +80,7 @@ func (a commands) bundle(ctx context.Context, file string, verify bool) error {
 	}
 	fmt.Fprintln(a.Console.Out, file)
 	if len(missing) > 0 {
-		a.Console.Warn(fmt.Sprintf("%s could not be collected: %s", table.Count(len(missing), "thing"), strings.Join(missing, "; ")))
+		a.Console.Warn(fmt.Sprintf("%s could not be collected: %s", phrase.Count(len(missing), "item"), strings.Join(missing, "; ")))
 		return exit.Failed
 	}
 	return nil

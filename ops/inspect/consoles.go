@@ -81,7 +81,7 @@ func (c *consoles) find(ctx context.Context, id string) (endpoint, error) {
 	if at, known := c.pages[id]; known {
 		return at, nil
 	}
-	return endpoint{}, errors.Join(fmt.Errorf("%s is no worker, and no running job of the stack file", id), err)
+	return endpoint{}, errors.Join(fmt.Errorf("%s is not a Spark worker or a running job declared in the stack file", id), err)
 }
 
 // refresh queries the master and all drivers for the current IDs, which change on every restart.

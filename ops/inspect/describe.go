@@ -19,9 +19,9 @@ import (
 )
 
 func (a commands) describeCommand() *cobra.Command {
-	c := &cobra.Command{Use: "describe", Short: "Show one page about a broker, a controller, a topic, a group or a job, and what belongs to it"}
+	c := &cobra.Command{Use: "describe", Short: "Show details of a broker, controller, topic, consumer group or job"}
 	return app.Subcommands(c,
-		a.pageCommand("broker ID|MACHINE", "Show a broker: service, partitions, disks, dynamic settings, groups", topics.BrokerIDs,
+		a.pageCommand("broker ID|MACHINE", "Show a broker's service, partitions, log directories, dynamic configs and groups", topics.BrokerIDs,
 			func(ctx context.Context, s *connect.Session, name string) (page, error) {
 				id, machine, err := describe.FindBroker(s, name)
 				if err != nil {
@@ -30,7 +30,7 @@ func (a commands) describeCommand() *cobra.Command {
 				b, err := describe.InspectBroker(ctx, s, id, machine)
 				return page{b, func(w io.Writer, style table.Style) error { return describe.WriteBroker(w, b, style) }, b.Problems}, err
 			}),
-		a.pageCommand("controller ID|MACHINE", "Show a dedicated controller: whether it leads or follows, service, version", controllerIDs,
+		a.pageCommand("controller ID|MACHINE", "Show a dedicated controller's quorum role, service and version", controllerIDs,
 			func(ctx context.Context, s *connect.Session, name string) (page, error) {
 				machine, err := describe.FindController(s, name)
 				if err != nil {
@@ -39,17 +39,17 @@ func (a commands) describeCommand() *cobra.Command {
 				c := describe.InspectController(ctx, s, machine)
 				return page{c, func(w io.Writer, style table.Style) error { return describe.WriteController(w, c, style) }, c.Problems}, nil
 			}),
-		a.pageCommand("topic TOPIC", "Show a topic, and the jobs and groups that use it", topics.Names,
+		a.pageCommand("topic TOPIC", "Show a topic and the jobs and consumer groups that use it", topics.Names,
 			func(ctx context.Context, s *connect.Session, name string) (page, error) {
 				t, err := describe.InspectTopic(ctx, s, name)
 				return page{t, func(w io.Writer, style table.Style) error { return describe.WriteTopic(w, t, style) }, t.Problems}, err
 			}),
-		a.pageCommand("group GROUP", "Show a group: its members, and how far they have read", topics.GroupNames,
+		a.pageCommand("group GROUP", "Show a consumer group's members, committed offsets and lag", topics.GroupNames,
 			func(ctx context.Context, s *connect.Session, name string) (page, error) {
 				d, err := group.Describe(ctx, s, name)
 				return page{d, func(w io.Writer, style table.Style) error { return group.Write(w, d, style) }, d.Problems}, err
 			}),
-		a.pageCommand("job JOB", "Show a job: service, topics, counters", jobNames,
+		a.pageCommand("job JOB", "Show a job's service, topics and metrics", jobNames,
 			func(ctx context.Context, s *connect.Session, name string) (page, error) {
 				j, err := describe.InspectJob(ctx, s, name)
 				return page{j, func(w io.Writer, style table.Style) error { return describe.WriteJob(w, j, style) }, j.Problems}, err

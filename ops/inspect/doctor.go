@@ -20,6 +20,7 @@ import (
 	"weir/ops/inspect/status"
 	"weir/ops/ui/table"
 	"weir/provision/inventory"
+	"weir/provision/phrase"
 	"weir/provision/remote"
 )
 
@@ -27,11 +28,12 @@ func (a commands) doctorCommand() *cobra.Command {
 	var format *app.Format
 	c := &cobra.Command{
 		Use:   "doctor",
-		Short: "Find what is wrong, from this computer to the brokers",
-		Long: `doctor checks this computer, the stack, and the connection to each machine and to the
-brokers. It lists problems in the order in which to fix them, and says how. It works even
-where no other command does, and changes nothing. It exits 0 where it finds no problem, and
-10 where it finds one.`,
+		Short: "Diagnose problems with this host, the stack, the machines and the brokers",
+		Long: `Check this host, the stack, and the connections to each machine and to the brokers. Problems are
+listed in the order in which to fix them, each with a suggested fix.
+
+This command makes no changes and works even when other commands fail. It exits with 0 if no
+problems are found, and with 10 otherwise.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			r := a.diagnose(c.Context())
@@ -51,28 +53,28 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 	var r doctor.Report
 	cluster, explain, err := a.loadCluster(ctx, &r)
 	if err != nil {
-		r.Skip("machine", "all", "the machines are not known: "+err.Error())
-		r.Skip("cluster", "brokers", "their addresses are not known")
+		r.Skip("machine", "all", "cannot determine the machines: "+err.Error())
+		r.Skip("cluster", "brokers", "cannot determine the broker addresses")
 		return r.Conclude()
 	}
 	made := ""
 	if explain != nil { // the SSH keys are generated along with the containers
-		made = "bin/ops up --stack " + a.Stack + " makes it"
+		made = "to generate it, run `ops up --stack " + a.Stack + "`"
 	}
 	r.Files(cluster, made)
 	run := a.RunInProgress()
 	if run != "" {
-		r.Advise("stack", "run", run, "wait until that run has ended, then look again; bin/ops runs show last shows how far it is")
+		r.Advise("stack", "run", run, "wait for the run to finish, then check again; follow its progress with `ops runs show last`")
 	} else if logs, _, err := a.RunLogs(); err == nil {
 		switch app.Unfinished(logs) {
 		case "up":
-			r.Advise("stack", "run", "the last up did not finish", "bin/ops up resumes it")
+			r.Advise("stack", "run", "the last `ops up` did not finish", "to resume it, run `ops up`")
 		case "down":
-			r.Advise("stack", "run", "the last down did not finish", "bin/ops up brings the cluster back; to finish removing it instead, run bin/ops down")
+			r.Advise("stack", "run", "the last `ops down` did not finish", "run `ops up` to restore the cluster, or `ops down` to finish removing it")
 		}
 	}
 	s, err := connect.Open(ctx, cluster, a.Connection())
-	if !r.Check("cluster", "description", err, fmt.Sprintf("%d machines", len(cluster.Machines)), "fix the stack file or the inventory") {
+	if !r.Check("cluster", "description", err, phrase.Count(len(cluster.Machines), "machine"), "fix the stack file or the inventory") {
 		return r.Conclude()
 	}
 	defer s.Close() //nolint:errcheck // read-only; a close error is harmless
@@ -95,11 +97,11 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 func (a commands) loadCluster(ctx context.Context, r *doctor.Report) (c inventory.Cluster, explain func(context.Context, string) string, err error) {
 	if a.Inventory != "" {
 		c, err = app.ReadInventory(a.Inventory)
-		r.Check("stack", "inventory", err, a.Inventory, "bin/ops inventory prints one, where the stack is known")
+		r.Check("stack", "inventory", err, a.Inventory, "generate an inventory by running `ops inventory` on a host that has the stack")
 		return c, nil, err
 	}
 	p, err := a.Project()
-	if !r.Check("computer", "project", err, p.Root, "change to the directory that holds Pulumi.yaml, or set WEIR_ROOT to it") {
+	if !r.Check("computer", "project", err, p.Root, "change to the directory that contains Pulumi.yaml, or set WEIR_ROOT to that directory") {
 		return c, nil, err
 	}
 	s := a.programs(r, p)
@@ -118,7 +120,7 @@ func (a commands) loadCluster(ctx context.Context, r *doctor.Report) (c inventor
 	c = config.Inventory(p.Root)
 	up, known := a.stateOf(ctx, r, s)
 	for _, m := range returnedMachines(ctx, p.State(a.Stack).Lost()) {
-		r.Check("machines", "left", errors.New(m), "", "bin/ops up --stack "+a.Stack)
+		r.Check("machines", "left", errors.New(m), "", "run `ops up --stack "+a.Stack+"`")
 	}
 	if known {
 		c = up
@@ -132,10 +134,10 @@ func (a commands) loadCluster(ctx context.Context, r *doctor.Report) (c inventor
 // configHint returns the hint for a missing or invalid stack file.
 func (a commands) configHint(p drive.Project) string {
 	if _, err := os.Stat(p.StackFile(a.Stack)); err == nil {
-		return "fix it: docs/reference/config.md explains its keys"
+		return "fix the stack file; see docs/reference/config.md for the available keys"
 	}
 	if known, _ := p.Resources(a.Stack); known == 0 && a.Stack == app.LocalStack {
-		return "make up writes it, and brings the stack up"
+		return "to create the stack file and deploy the stack, run: make up"
 	}
 	return p.WriteFile(a.Stack)
 }
@@ -144,12 +146,12 @@ func (a commands) configHint(p drive.Project) string {
 func (a commands) programs(r *doctor.Report, p drive.Project) *drive.Stack {
 	jobs := filepath.Join(p.BinDir(), "jobs")
 	_, err := os.Stat(jobs)
-	r.Check("computer", "jobs", err, jobs, "make build")
+	r.Check("computer", "jobs", err, jobs, "to build the job binaries, run: make build")
 	s, err := a.Engine(p)
 	if err != nil {
 		r.Check("stack", "state", err, "", "see docs/data.md")
 	} else if err := s.CheckPassphrase(); err != nil {
-		r.Check("stack", "passphrase", err, "", "restore .weir/passphrase from a backup or a colleague; only if it is lost for good, run bin/ops secret reset")
+		r.Check("stack", "passphrase", err, "", "restore .weir/passphrase from a backup or a colleague; only if it is permanently lost, run `ops secret reset`")
 	}
 	return s
 }
@@ -168,7 +170,7 @@ func (a commands) containers(ctx context.Context, r *doctor.Report, config stack
 		return nil
 	}
 	_, err := stack.ContainerState(ctx, config.Name, first)
-	if !r.Check("computer", "docker", err, "an engine answers", "make setup") {
+	if !r.Check("computer", "docker", err, "container engine is running", "to set up the container engine, run: make setup") {
 		return nil
 	}
 	if foreign := (*stack.ForeignError)(nil); errors.As(a.CheckOwner(ctx, config.Name), &foreign) {
@@ -181,33 +183,33 @@ func (a commands) containers(ctx context.Context, r *doctor.Report, config stack
 		case err != nil || !made[machine] || state == "running":
 			return ""
 		case state == "paused":
-			return "its container is paused; " + remote.Unpause(machine)
+			return "the container is paused; " + remote.Unpause(machine)
 		}
-		return "its container is " + state + ": bin/ops up --stack " + a.Stack + " makes it and starts it"
+		return "the container is " + state + "; to create and start it, run `ops up --stack " + a.Stack + "`"
 	}
 }
 
 // stateOf returns the cluster description from the stack's state, if the state is readable.
 func (a commands) stateOf(ctx context.Context, r *doctor.Report, s *drive.Stack) (c inventory.Cluster, known bool) {
-	up := "bin/ops up --stack " + a.Stack
+	up := "run `ops up --stack " + a.Stack + "`"
 	switch {
 	case s == nil:
-		r.Skip("stack", "state", "without the engine it cannot be read; the config is taken")
+		r.Skip("stack", "state", "cannot read the state without the Pulumi engine; using the stack file instead")
 		return c, false
 	case !s.Exists():
 		if _, err := s.Cluster(ctx); errors.Is(err, drive.ErrElsewhere) {
 			r.Check("stack", "state", err, "", "see docs/data.md#lost-workstation")
 			return c, false
 		}
-		r.Advise("stack", "state", "it was never brought up; the config is taken", up)
+		r.Advise("stack", "state", "the stack has never been deployed; using the stack file instead", up)
 		return c, false
 	case s.Damaged() != nil:
-		r.Check("stack", "state", errors.New("it cannot be read; the config is taken"), "", s.RestoreHint())
+		r.Check("stack", "state", errors.New("cannot read the state; using the stack file instead"), "", s.RestoreHint())
 		return c, false
 	}
 	c, err := s.Cluster(ctx)
 	if errors.Is(err, fs.ErrNotExist) {
-		err = fmt.Errorf("read the state: %w", err)
+		err = fmt.Errorf("read state: %w", err)
 	}
-	return c, r.Check("stack", "state", err, "read", up)
+	return c, r.Check("stack", "state", err, "readable", up)
 }

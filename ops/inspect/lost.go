@@ -31,7 +31,7 @@ func returnedMachines(ctx context.Context, lost []state.Lost) []string {
 			return ""
 		}
 		_ = conn.Close()
-		return m.Machine + " left while it could not be reached, and answers again: ops up removes what is left there (" + strings.Join(m.Services, ", ") + "), which disturbs the cluster"
+		return m.Machine + " was removed from the stack while unreachable and is back online; its leftover services (" + strings.Join(m.Services, ", ") + ") interfere with the cluster; remove them with `ops up`"
 	})
 	return slices.DeleteFunc(all, func(text string) bool { return text == "" })
 }

@@ -18,6 +18,7 @@ import (
 	"weir/ops/connect"
 	"weir/ops/exit"
 	"weir/ops/inspect/top"
+	"weir/provision/hint"
 	"weir/provision/remote"
 	"weir/provision/spark"
 )
@@ -28,17 +29,16 @@ func (a commands) openCommand() *cobra.Command {
 	var noBrowser bool
 	c := &cobra.Command{
 		Use:   "open [spark]",
-		Short: "Open the page with the most popular pages, or Spark's console",
-		Long: `open prints the address of a calculator's page, and opens it where this computer has a
-desktop. Where the page wants a token, the address is a link that works once, within ten
-minutes: give it to somebody, or open it yourself.
+		Short: "Open the web UI of the popularity calculator or of Spark",
+		Long: `Print the URL of a calculator's web UI, and open it in a browser if this host has a desktop. If the
+UI requires a token, the URL is a single-use link that expires after ten minutes. You can open the
+link yourself or share it.
 
-A page that only its own machine reaches, or that is out of reach from here, comes
-through SSH: its address is then one of this computer, until Ctrl-C.
+If the UI listens only on its own machine or is unreachable from this host, it is forwarded to a
+local port over SSH until you press Ctrl-C.
 
-ops open spark brings the console of Spark's master here in the same way, from which links
-lead to those of workers and jobs. With --job, it begins with a job: its batches, executors
-and queries.`,
+"ops open spark" forwards the Spark master's web UI in the same way. It links to the UIs of the
+workers and jobs. Use --job to go directly to a job's batches, executors and queries.`,
 		Args:      cobra.MatchAll(cobra.MaximumNArgs(1), cobra.OnlyValidArgs),
 		ValidArgs: []string{sparkConsole},
 		RunE: func(c *cobra.Command, args []string) error {
@@ -47,7 +47,7 @@ and queries.`,
 			}
 			return a.withCalculator(c.Context(), job, func(ctx context.Context, _ *connect.Session, calculator top.Calculator) error {
 				if calculator.Job.MetricsAddress == "" {
-					return fmt.Errorf("job %s has no page; `ops top` shows its most popular pages", calculator.Job.Name)
+					return hint.Wrap(fmt.Errorf("job %s has no web UI", calculator.Job.Name), "show the most popular pages with `ops top`")
 				}
 				page := calculator.Job.Page
 				if page == nil || a.Via != "" || !top.Reachable(ctx, &net.Dialer{}, page.Address) {
@@ -66,9 +66,9 @@ and queries.`,
 			})
 		},
 	}
-	c.Flags().StringVar(&job, "job", "", "the calculator, where there are several, or the job on Spark")
-	c.Flags().IntVar(&port, "port", 0, "the `port` of this computer for a page that comes through SSH (default: a free one)")
-	c.Flags().BoolVar(&noBrowser, "no-browser", false, "only print the address")
+	c.Flags().StringVar(&job, "job", "", "name of the calculator (if there are several) or the Spark job to open")
+	c.Flags().IntVar(&port, "port", 0, "local `port` for a web UI that is forwarded over SSH (default: any free port)")
+	c.Flags().BoolVar(&noBrowser, "no-browser", false, "print the URL without opening a browser")
 	return c
 }
 
@@ -84,7 +84,7 @@ func (a commands) openSpark(ctx context.Context, job string, port int, browser b
 	}
 	defer s.Close() //nolint:errcheck // best-effort cleanup
 	if s.Cluster.Spark == nil {
-		return exit.Usage(fmt.Errorf("cluster %s has no Spark", s.Cluster.Name))
+		return exit.Usage(fmt.Errorf("cluster %s does not include Spark", s.Cluster.Name))
 	}
 	pages, path := &consoles{cluster: s.Cluster, on: func(machine string) remote.Dialer { return s.On(machine) }}, "/"
 	if job != "" {
@@ -105,7 +105,7 @@ func (a commands) openSpark(ctx context.Context, job string, port int, browser b
 	if err != nil {
 		return err
 	}
-	a.Console.Note("the pages come through SSH, until Ctrl-C")
+	a.Console.Note("forwarding the Spark UI over SSH; press Ctrl-C to stop")
 	a.browse("http://"+listener.Addr().String()+path, browser)
 	server := &http.Server{Handler: pages.handler(), ReadHeaderTimeout: readHeaderTimeout}
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
@@ -121,7 +121,7 @@ const readHeaderTimeout = 10 * time.Second
 func (a commands) listen(port int) (net.Listener, error) {
 	listener, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
 	if err != nil {
-		return nil, fmt.Errorf("listen for a browser: %w; choose another --port", err)
+		return nil, hint.Wrap(fmt.Errorf("cannot listen on the local port: %w", err), "choose a different port with --port")
 	}
 	return listener, nil
 }
@@ -132,7 +132,7 @@ func (a commands) forwardPage(ctx context.Context, calculator top.Calculator, po
 	if err != nil {
 		return err
 	}
-	a.Console.Note(fmt.Sprintf("the page comes through SSH from %s, until Ctrl-C", calculator.Job.Machine))
+	a.Console.Note(fmt.Sprintf("forwarding the web UI from %s over SSH; press Ctrl-C to stop", calculator.Job.Machine))
 	a.browse("http://"+listener.Addr().String()+"/", browser)
 	return calculator.Forward(ctx, listener)
 }
@@ -150,6 +150,6 @@ func (a commands) browse(address string, browser bool) {
 		return
 	}
 	if err := exec.Command(opener, address).Run(); err != nil {
-		a.Console.Warn(fmt.Sprintf("%s did not open a browser: %v", opener, err))
+		a.Console.Warn(fmt.Sprintf("cannot open a browser with %s: %v", opener, err))
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"weir/ops/app"
 	"weir/ops/exit"
 	"weir/ops/inspect/runs"
+	"weir/provision/hint"
 	"weir/provision/runlog"
 )
 
@@ -17,14 +18,15 @@ func (a commands) runsCommand() *cobra.Command {
 	format := app.Table
 	c := &cobra.Command{
 		Use:   "runs",
-		Short: "List what was done to the stack: who, when, what, how it ended",
-		Long: `runs lists the runs that changed the stack, or could have: ops up, down, refresh, roll,
-changes of topics, groups, settings, users, secrets and jobs, and changes made by pulumi
-itself. The newest three hundred are kept, also of a stack that was removed. A run that was
-killed is "cut off".
+		Short: "List the stack's run history",
+		Long: `List the runs that changed the stack or could have changed it: ops up, down, refresh and roll;
+changes to topics, groups, configs, users, secrets and jobs; and changes made directly with the
+Pulumi CLI. The last 300 runs are retained, even after the stack is removed. A run that was killed
+is shown as "cut off".
 
-Runs of colleagues are listed too: the cluster's first three machines keep who did what. Each
-computer has the logs of its own runs, which ops runs show prints.`,
+The list includes other users' runs, because the history is also stored on the cluster's first
+three machines. The full log of a run is stored only on the host that started it. To print it, use
+"ops runs show".`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			list, err := a.Runs(c.Context())
@@ -37,7 +39,7 @@ computer has the logs of its own runs, which ops runs show prints.`,
 			return runs.WriteTable(a.Console.Out, list, time.Local, a.Console.OutStyle)
 		},
 	}
-	c.Flags().VarP(&format, "output", "o", "table or json")
+	c.Flags().VarP(&format, "output", "o", "output format: table or json")
 	c.AddCommand(a.showRunCommand())
 	return c
 }
@@ -47,9 +49,9 @@ func (a commands) showRunCommand() *cobra.Command {
 	var lines bool
 	c := &cobra.Command{
 		Use:   "show RUN",
-		Short: "Show one run: each step on each machine, gates waited for, errors",
-		Long: `show prints one run: each step on each machine and how long it took, what the run
-waited for, and why it failed. RUN is the run's name, the beginning of it, or "last".`,
+		Short: "Show the steps, gates and errors of a run",
+		Long: `Show the log of a run: each step on each machine with its duration, the gates that the run waited
+for, and any errors. RUN is a run id, a prefix of a run id, or "last".`,
 		Example: `  ops runs show last
   ops runs show 20261123T0704 --diff`,
 		Args: app.One,
@@ -62,12 +64,12 @@ waited for, and why it failed. RUN is the run's name, the beginning of it, or "l
 			if err != nil {
 				all, _ := a.Runs(c.Context())
 				if args[0] == runlog.Last && len(all) > 0 {
-					return exit.Usage(fmt.Errorf("this computer has made no run of stack %s: the last one was by %s, and its log is on the computer %s", name, all[0].Who, all[0].On))
+					return exit.Usage(fmt.Errorf("stack %s has no runs on this host: the last run was started by %s, and its log is on host %s", name, all[0].Who, all[0].On))
 				}
 				if i := slices.IndexFunc(all, func(r runlog.Run) bool { return r.ID == args[0] }); i >= 0 {
-					return exit.Usage(fmt.Errorf("run %s of %s: the log is on the computer %s", args[0], all[i].Who, all[i].On))
+					return exit.Usage(fmt.Errorf("run %s was started by %s, and its log is on host %s", args[0], all[i].Who, all[i].On))
 				}
-				return exit.Usage(fmt.Errorf("stack %s: %w; bin/ops runs lists them", name, err))
+				return exit.Usage(hint.Wrap(fmt.Errorf("stack %s: %w", name, err), "list the runs with `ops runs`"))
 			}
 			d := runs.Detail{Run: run, Entries: entries}
 			if format == app.JSON {
@@ -84,7 +86,7 @@ waited for, and why it failed. RUN is the run's name, the beginning of it, or "l
 			return runs.Write(a.Console.Out, d, lines, time.Local, a.Console.OutStyle)
 		},
 	}
-	c.Flags().VarP(&format, "output", "o", "table or json")
-	c.Flags().BoolVar(&lines, "diff", false, "show how each file was changed")
+	c.Flags().VarP(&format, "output", "o", "output format: table or json")
+	c.Flags().BoolVar(&lines, "diff", false, "show a diff of each changed file")
 	return c
 }

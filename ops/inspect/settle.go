@@ -57,7 +57,7 @@ func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, w
 			retry = []string{verify.Topics}
 		} else if !slices.Equal(retry, announced) {
 			announced = retry
-			a.Console.Note("not healthy yet, checking again: " + strings.Join(retry, ", "))
+			a.Console.Note("not healthy yet; retrying checks: " + strings.Join(retry, ", "))
 		}
 		if !expired && timeout.Pause(ctx, settlePause) != nil {
 			break
@@ -87,7 +87,7 @@ func electPreferredLeaders(ctx context.Context, session *connect.Session) error 
 	declared := session.Cluster.Kafka
 	version, known := kafka.LookUp(declared.Version)
 	if !known {
-		return fmt.Errorf("kafka %s is not known", declared.Version)
+		return fmt.Errorf("unknown Kafka version %s", declared.Version)
 	}
 	admin, err := session.KafkaAdmin(version)
 	if err != nil {

@@ -28,19 +28,24 @@ func (a commands) statusCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Show machines, services, versions, leaders, topics and jobs",
-		Long: `status shows machines, services, versions, leaders, topics and jobs as they are now.
-It does not check how well they work; verify does. It exits with 0 where all that is declared
-runs, and with 10 where a machine, a member, a broker or a job did not answer, a unit does
-not run, or a topic is missing, or a machine that left is back: a line names each. It also names
-data directories with little space, for which verify exits 10, and machines that were off during an
-up, with what the next one has yet to change there. With --watch it continues whatever it finds, and
-the last look decides the exit code.`,
+		Long: `Show the current state of machines, services, versions, leaders, topics and jobs. To check that they
+work correctly, use "ops verify".
+
+Exits with 0 if everything declared is running. Exits with 10, and names the cause, if a machine,
+ZooKeeper member, broker or job does not respond, a unit is not running, a topic is missing, or a
+removed machine is back online.
+
+The output also lists data directories that are low on space (which makes "ops verify" exit with
+10), and the pending changes for machines that were down during "ops up".
+
+With --watch, the command keeps running regardless of problems, and the last poll determines the
+exit code.`,
 		Args: cobra.NoArgs,
 	}
 	format := app.OutputFlag(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if interval <= 0 {
-			return exit.Usage(errors.New("--interval must be more than 0"))
+			return exit.Usage(errors.New("--interval must be greater than 0"))
 		}
 		s, err := a.Session(c.Context())
 		if err != nil {
@@ -53,8 +58,8 @@ the last look decides the exit code.`,
 		}
 		return a.showStatus(c.Context(), s.Cluster, status.Collect(c.Context(), s), *format)
 	}
-	c.Flags().BoolVarP(&watch, "watch", "w", false, "look again and again, until Ctrl-C")
-	c.Flags().DurationVar(&interval, "interval", statusInterval, "how often --watch looks")
+	c.Flags().BoolVarP(&watch, "watch", "w", false, "refresh the status continuously until interrupted")
+	c.Flags().DurationVar(&interval, "interval", statusInterval, "refresh interval for --watch")
 	return c
 }
 

@@ -33,7 +33,7 @@ func (f topFormats) Set(s string) error {
 		return nil
 	}
 	if f.Format.Set(s) != nil {
-		return fmt.Errorf("want %s, %s or %s", app.Table, app.JSON, asCSV)
+		return fmt.Errorf("must be %s, %s or %s", app.Table, app.JSON, asCSV)
 	}
 	return nil
 }
@@ -46,10 +46,12 @@ func (a commands) topCommand() *cobra.Command {
 	n, f := 10, app.Table
 	c := &cobra.Command{
 		Use:   "top",
-		Short: "Show the most popular pages, live",
-		Long: `top shows the most popular pages as a calculator counts them, and what clicks, stay and
-likes add. On a terminal it goes on until Ctrl-C; elsewhere, and with -o json or csv, it
-shows them once. Numbers in json and csv are exact.`,
+		Short: "Show a live ranking of the most popular pages",
+		Long: `Show the most popular pages as ranked by a calculator job, with the contribution of clicks, stay
+time and likes to each score.
+
+On a terminal, the ranking refreshes until you press Ctrl-C. Otherwise, or with -o json or -o csv,
+it is printed once. Numbers in JSON and CSV output are not rounded.`,
 		Example: `  ops top
   ops top --view today -o csv >today.csv`,
 		Args: cobra.NoArgs,
@@ -74,11 +76,11 @@ shows them once. Numbers in json and csv are exact.`,
 			})
 		},
 	}
-	c.Flags().StringVar(&view, "view", "", "what popular means: "+strings.Join(top.Views(), ", ")+" (default all-time)")
+	c.Flags().StringVar(&view, "view", "", "ranking to show: "+strings.Join(top.Views(), ", ")+" (default all-time)")
 	_ = c.RegisterFlagCompletionFunc("view", cobra.FixedCompletions(top.Views(), cobra.ShellCompDirectiveNoFileComp))
-	c.Flags().IntVarP(&n, "pages", "n", n, "how many pages, up to 100")
-	c.Flags().StringVar(&job, "job", "", "the calculator, where there are several")
-	c.Flags().VarP(topFormats{&f}, "output", "o", "table, json or csv")
+	c.Flags().IntVarP(&n, "pages", "n", n, "number of pages to show (at most 100)")
+	c.Flags().StringVar(&job, "job", "", "name of the calculator job, if there are several")
+	c.Flags().VarP(topFormats{&f}, "output", "o", "output format: table, json or csv")
 	return c
 }
 

@@ -45,7 +45,7 @@ func (f verifyFlags) validate() error {
 		return exit.Usage(err)
 	}
 	if f.interval < minInterval || f.interval > maxInterval {
-		return exit.Usage(fmt.Errorf("interval %s: want %s to %s", f.interval, minInterval, maxInterval))
+		return exit.Usage(fmt.Errorf("invalid --interval %s: must be between %s and %s", f.interval, minInterval, maxInterval))
 	}
 	return nil
 }
@@ -54,14 +54,15 @@ func (a commands) verifyCommand() *cobra.Command {
 	f := verifyFlags{format: "table", options: verify.Options{Archives: true}}
 	c := &cobra.Command{
 		Use:   "verify",
-		Short: "Check the cluster from end to end",
-		Long: `verify compares what runs with what was declared, sends messages through every
-broker and reads them back from every replica, and recounts what the calculator
-published. Each check says what was found, what was expected and what to run next.
-It exits 0 where the cluster is healthy, 10 where it is not, 1 where it could
-not be checked, or not all of it in time.
+		Short: "Run end-to-end health checks on the cluster",
+		Long: `Compare the running cluster with the stack file, produce messages through every broker and read
+them back from every replica, and recount the results that the calculator published. A failed check
+reports what was found, what was expected and what to run next.
 
-The checks: ` + strings.Join(verify.Names(), ", ") + `.`,
+Exits with 0 if the cluster is healthy, 10 if it is unhealthy, and 1 if it could not be checked or
+some checks timed out.
+
+Available checks: ` + strings.Join(verify.Names(), ", ") + `.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := f.validate(); err != nil {
@@ -84,15 +85,15 @@ The checks: ` + strings.Join(verify.Names(), ", ") + `.`,
 			return code.Err()
 		},
 	}
-	c.Flags().VarP(&f.format, "output", "o", strings.Join(reportFormats, ", "))
-	c.Flags().StringSliceVar(&f.options.Only, "only", nil, "only these checks")
-	c.Flags().StringSliceVar(&f.options.Skip, "skip", nil, "not these checks")
+	c.Flags().VarP(&f.format, "output", "o", "output format: "+strings.Join(reportFormats, ", "))
+	c.Flags().StringSliceVar(&f.options.Only, "only", nil, "run only these checks")
+	c.Flags().StringSliceVar(&f.options.Skip, "skip", nil, "skip these checks")
 	c.Flags().DurationVar(&f.options.Timeout, "timeout", 0,
-		fmt.Sprintf("limit of a run (%s; a longer one gives slow machines more time for each answer), or of the wait of --exit-when-healthy (%s)", verify.RunLimit, healthyTimeout))
-	c.Flags().BoolVarP(&f.watch, "watch", "w", false, "check again and again, until interrupted; the last report makes the exit code")
-	c.Flags().DurationVar(&f.interval, "interval", 5*time.Second, "the pause between two runs of --watch or --exit-when-healthy")
-	c.Flags().StringVar((*string)(&f.webhook), "webhook", "", "send the report as JSON to this `URL` where the cluster is not healthy, and with --watch once it is again")
-	c.Flags().BoolVarP(&f.until, "exit-when-healthy", "e", false, "check until the cluster is healthy, then exit 0; 10 where it is not in time")
+		fmt.Sprintf("timeout for one run (default %s; a higher value also extends each request's timeout), or for --exit-when-healthy (default %s)", verify.RunLimit, healthyTimeout))
+	c.Flags().BoolVarP(&f.watch, "watch", "w", false, "repeat the checks until interrupted; the last report determines the exit code")
+	c.Flags().DurationVar(&f.interval, "interval", 5*time.Second, "delay between runs with --watch or --exit-when-healthy")
+	c.Flags().StringVar((*string)(&f.webhook), "webhook", "", "post the report as JSON to this `URL` when the cluster is unhealthy and, with --watch, when it recovers")
+	c.Flags().BoolVarP(&f.until, "exit-when-healthy", "e", false, "repeat the checks until the cluster is healthy, then exit with 0 (10 on timeout)")
 	return c
 }
 
@@ -162,6 +163,9 @@ func (a commands) verifyUntil(ctx context.Context, session *connect.Session, f v
 			last = found // keep only complete runs; an interrupted one is less informative
 		}
 	}
+	if !last.Healthy && ctx.Err() == nil {
+		a.send(ctx, f.webhook, last)
+	}
 	if f.watch {
 		a.BeginDocument(f.format.String())
 	}
@@ -190,7 +194,7 @@ func (f *reportFormat) Set(s string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("want one of %s", strings.Join(reportFormats, ", "))
+	return fmt.Errorf("must be one of %s", strings.Join(reportFormats, ", "))
 }
 
 func (a commands) report(found report.Report, f reportFormat) (exit.Code, error) {

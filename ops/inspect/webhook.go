@@ -23,7 +23,7 @@ func (w webhook) validate() error {
 		return nil
 	}
 	if u, err := url.Parse(string(w)); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return fmt.Errorf("--webhook: want an address such as https://example.org/alerts")
+		return fmt.Errorf("invalid --webhook: must be an HTTP or HTTPS URL, such as https://example.org/alerts")
 	}
 	return nil
 }
@@ -39,7 +39,7 @@ func (a commands) send(ctx context.Context, to webhook, found report.Report) boo
 		err = post(ctx, string(to), body)
 	}
 	if err != nil {
-		a.Console.Note("the report was not sent: " + err.Error())
+		a.Console.Note("cannot send the report to the webhook: " + err.Error())
 	}
 	return err == nil
 }
@@ -63,7 +63,7 @@ func post(ctx context.Context, to string, body []byte) error {
 	defer resp.Body.Close()
 	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, 64<<10))
 	if resp.StatusCode/100 != 2 {
-		return fmt.Errorf("%s answered %s", request.URL.Host, resp.Status)
+		return fmt.Errorf("%s returned %s", request.URL.Host, resp.Status)
 	}
 	return nil
 }

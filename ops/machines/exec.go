@@ -12,6 +12,7 @@ import (
 	"weir/ops/connect"
 	"weir/ops/exit"
 	"weir/ops/machines/exec"
+	"weir/provision/hint"
 )
 
 // execTimeout is the default for --timeout.
@@ -23,28 +24,30 @@ func (a commands) execCommand() *cobra.Command {
 	var format *app.Format
 	c := &cobra.Command{
 		Use:   "exec [MACHINE...] -- COMMAND...",
-		Short: "Run a command on all machines at once",
-		Long: `exec runs a command on all machines at once, or on those named before --, and shows
-its output, machine by machine. A single word is parsed by the machine's shell; several are
-a program and its arguments, passed exactly as they are. Its standard input is empty.
+		Short: "Run a command on all machines in parallel",
+		Long: `Run a command in parallel on all machines, or on the machines named before --, and print the output
+grouped by machine.
 
-It exits 1 where the command failed on a machine, or a machine did not answer.`,
+A single argument is interpreted by the remote shell. Multiple arguments are treated as a program
+and its arguments, and are passed unchanged. Standard input is empty.
+
+Exits with status 1 if the command fails on any machine or a machine is unreachable.`,
 		Example: `  ops exec -- df -h /var/lib/weir
   ops exec weir-1 weir-2 --root -- 'ss -ltnp | grep :9092'`,
 		Args: app.AtLeast(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if o.Timeout <= 0 {
-				return exit.Usage(errors.New("--timeout must be more than 0"))
+				return exit.Usage(errors.New("--timeout must be positive"))
 			}
 			return a.exec(c.Context(), machines, args, c.ArgsLenAtDash(), o, *format)
 		},
 	}
 	flags := c.Flags()
-	flags.StringSliceVar(&machines, "machine", nil, "only on this `machine`")
+	flags.StringSliceVar(&machines, "machine", nil, "run only on this `machine`")
 	app.Selects(flags, "machine")
 	_ = c.RegisterFlagCompletionFunc("machine", a.CompleteMachine)
-	flags.BoolVar(&o.Root, "root", false, "as root, and not as the user who logs in")
-	flags.DurationVar(&o.Timeout, "timeout", execTimeout, "stop it on a machine where it takes longer")
+	flags.BoolVar(&o.Root, "root", false, "run as root instead of the SSH user")
+	flags.DurationVar(&o.Timeout, "timeout", execTimeout, "time limit for the command on each machine")
 	format = app.OutputFlag(c)
 	return c
 }
@@ -75,7 +78,8 @@ func (a commands) exec(ctx context.Context, names, words []string, dash int, o e
 	}
 	defer s.Close() //nolint:errcheck // best-effort cleanup
 	if _, err := chosenMachines(s, words[:1]); err == nil && dash < 0 {
-		return exit.Usage(fmt.Errorf("%s is a machine: write -- between machines and the command, as in: ops exec %[1]s -- uptime", words[0]))
+		return exit.Usage(hint.Wrap(fmt.Errorf("%s is a machine name, not a command", words[0]),
+			"separate the machines from the command with --, as in `ops exec %s -- uptime`", words[0]))
 	}
 	also, line, err := splitArgs(s, words, dash)
 	if err != nil {

@@ -35,13 +35,13 @@ const rebuild = "rebuild"
 // jobVerbs lists the job subcommands. A stopped job stays stopped when its machine reboots.
 var jobVerbs = []jobVerb{
 	{"start", "Start a job", "started", []machine.Action{machine.Enable, machine.Start}, ""},
-	{"stop", "Stop a job, until it is started again, or the next up", "stopped", []machine.Action{machine.Stop}, ""},
+	{"stop", "Stop a job until it is started again or the stack is next applied", "stopped", []machine.Action{machine.Stop}, ""},
 	{"restart", "Restart a job", "restarted", []machine.Action{machine.Restart}, ""},
-	{rebuild, "Have a calculator recount what its topic still holds", "recounting", []machine.Action{machine.Restart}, stack.Popularity},
+	{rebuild, "Rebuild a calculator job's totals from the records retained in its topic", "rebuilding", []machine.Action{machine.Restart}, stack.Popularity},
 }
 
 func (a commands) jobCommand() *cobra.Command {
-	c := &cobra.Command{Use: "job", Short: "Start, stop and restart jobs, and read their logs"}
+	c := &cobra.Command{Use: "job", Short: "Start, stop and restart jobs, and show their logs"}
 	for _, v := range jobVerbs {
 		c.AddCommand(a.jobVerbCommand(v))
 	}
@@ -54,23 +54,23 @@ func (a commands) jobVerbCommand(v jobVerb) *cobra.Command {
 		Use: v.name + " NAME", Short: v.short, Args: app.One,
 		RunE: func(c *cobra.Command, args []string) error { return a.job(c.Context(), v, args[0], yes) },
 	}
-	c.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	c.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
 	return c
 }
 
 func (a commands) jobLogsCommand() *cobra.Command {
 	f := logFlags{format: app.Table}
 	c := &cobra.Command{
-		Use: "logs NAME", Short: "Show a job's log", Args: app.One,
+		Use: "logs NAME", Short: "Show a job's logs", Args: app.One,
 		RunE: func(c *cobra.Command, args []string) error {
 			f.service, f.linesSet = args[0], c.Flags().Changed("lines")
 			return a.logs(c.Context(), f, nil)
 		},
 	}
-	c.Flags().BoolVarP(&f.follow, "follow", "f", false, "follow new lines")
-	c.Flags().StringVar(&f.since, "since", "", "only lines since then")
-	c.Flags().IntVarP(&f.lines, "lines", "n", 0, "at most this many lines, the newest")
-	c.Flags().VarP(&f.format, "output", "o", "table or json, an object a line")
+	c.Flags().BoolVarP(&f.follow, "follow", "f", false, "stream new log lines")
+	c.Flags().StringVar(&f.since, "since", "", "show only lines newer than this time or duration")
+	c.Flags().IntVarP(&f.lines, "lines", "n", 0, "maximum number of recent lines to show")
+	c.Flags().VarP(&f.format, "output", "o", "output format: table or json (one object per line)")
 	return c
 }
 
@@ -89,7 +89,7 @@ func (a commands) job(ctx context.Context, v jobVerb, name string, yes bool) err
 		return exit.Usage(err)
 	}
 	if v.kind != "" && j.Kind != v.kind {
-		return exit.Usage(fmt.Errorf("job %s is of kind %s; %s is only for jobs of kind %s", j.Name, j.Kind, v.name, v.kind))
+		return exit.Usage(fmt.Errorf("job %s is of kind %s, but %s supports only jobs of kind %s", j.Name, j.Kind, v.name, v.kind))
 	}
 	if err := a.CheckNoRun(); err != nil {
 		return err
@@ -140,11 +140,11 @@ func (a commands) changeJob(ctx context.Context, v jobVerb, j inventory.Job, m i
 func requestRebuild(ctx context.Context, m remote.Runner, unit string) error {
 	text := `unit=` + remote.Quote(unit) + `
 dir=$(systemctl show --property=WorkingDirectory --value -- "$unit")
-[ -d "$dir" ] || { echo "its working directory is not there" >&2; exit 1; }
+[ -d "$dir" ] || { echo "the working directory of the job does not exist" >&2; exit 1; }
 program=$(systemctl show --property=ExecStart --value -- "$unit" | sed -n 's/^{ path=\([^ ]*\) .*/\1/p')
-grep -qaF ` + request.Rebuild + ` "$program" || { echo "its program is of an earlier weir, which cannot be asked: run ops up first" >&2; exit 1; }
+grep -qaF ` + request.Rebuild + ` "$program" || { echo "the installed job binary is too old to support rebuilds; run ops up first" >&2; exit 1; }
 : >"$dir/` + request.Rebuild + `"
 `
-	_, err := m.Run(ctx, remote.Script{Step: "ask the job to recount", Text: text, Root: true})
+	_, err := m.Run(ctx, remote.Script{Step: "request a rebuild", Text: text, Root: true})
 	return err
 }

@@ -35,13 +35,13 @@ func (a commands) logsCommand() *cobra.Command {
 	f := logFlags{format: app.Table}
 	c := &cobra.Command{
 		Use:   "logs [machine...]",
-		Short: "Show the services' logs of all machines as one, in the order of time",
-		Long: `logs reads the journals of the cluster's services on all machines, or on those named,
-and merges them by time. If a machine does not answer, it is named, the others are shown,
-and logs exits 1. With --follow, --lines 0 shows new lines only.
+		Short: "Show service logs from all machines, merged by time",
+		Long: `Read the journals of the cluster's services on all machines, or on the named machines, and merge
+them by time. If a machine is unreachable, the command reports it, shows the logs of the other
+machines, and exits with status 1. To show only new lines, use --follow --lines 0.
 
---since takes a duration (15m), a time in the zone of this computer ("2026-01-02 03:04", today), or
-what else journalctl takes (1 hour ago).`,
+--since accepts a duration (15m), a time in this host's time zone ("2026-01-02 03:04", today), or
+any other value that journalctl accepts (1 hour ago).`,
 		Example: `  ops logs -f
   ops logs --since 10m --service kafka weir-1 weir-2`,
 		ValidArgsFunction: a.CompleteMachine,
@@ -51,12 +51,12 @@ what else journalctl takes (1 hour ago).`,
 		},
 	}
 	flags := c.Flags()
-	flags.BoolVarP(&f.follow, "follow", "f", false, "follow new lines")
-	flags.StringVar(&f.since, "since", "", "only lines since then")
-	flags.StringVar(&f.service, "service", "", "only this `service`: zookeeper, kafka, controller, or a job's name")
-	flags.StringSliceVar(&f.units, "unit", nil, "this systemd `unit` instead of the cluster's own")
-	flags.IntVarP(&f.lines, "lines", "n", 0, fmt.Sprintf("at most this many lines of each machine, the newest (%d; with --since %d)", logLines, logs.MaxLines))
-	flags.VarP(&f.format, "output", "o", "table or json, an object a line")
+	flags.BoolVarP(&f.follow, "follow", "f", false, "stream new log lines")
+	flags.StringVar(&f.since, "since", "", "show only lines newer than this time or duration")
+	flags.StringVar(&f.service, "service", "", "show only this `service`: zookeeper, kafka, controller, or a job name")
+	flags.StringSliceVar(&f.units, "unit", nil, "show this systemd `unit` instead of the cluster's services")
+	flags.IntVarP(&f.lines, "lines", "n", 0, fmt.Sprintf("maximum number of recent lines to show per machine (default %d, or %d with --since)", logLines, logs.MaxLines))
+	flags.VarP(&f.format, "output", "o", "output format: table or json (one object per line)")
 	return c
 }
 
@@ -79,7 +79,7 @@ func (a commands) logs(ctx context.Context, f logFlags, machines []string) error
 		show(e)
 	}
 	for _, m := range truncated {
-		a.Console.Note(fmt.Sprintf("machine %s has older lines; --lines or --since shows them", m))
+		a.Console.Note(fmt.Sprintf("older lines from machine %s were omitted; use --lines or --since to show them", m))
 	}
 	for _, lost := range failed {
 		a.Console.Fail(lost.Err.Error())
@@ -98,9 +98,9 @@ func (f logFlags) query(s *connect.Session, machines []string, now time.Time) (l
 	}
 	switch {
 	case f.lines < 0 || f.lines > logs.MaxLines:
-		return q, fmt.Errorf("--lines %d is not within 0 to %d", f.lines, logs.MaxLines)
+		return q, fmt.Errorf("invalid --lines %d: must be between 0 and %d", f.lines, logs.MaxLines)
 	case f.linesSet && f.lines == 0 && !f.follow:
-		return q, errors.New("--lines 0 shows nothing without --follow")
+		return q, errors.New("--lines 0 requires --follow")
 	case f.linesSet:
 	case f.since != "":
 		q.Lines = logs.MaxLines
@@ -117,7 +117,7 @@ func (f logFlags) query(s *connect.Session, machines []string, now time.Time) (l
 		return logs.Declared(s.Cluster, machine, f.service)
 	}
 	if !slices.ContainsFunc(q.Machines, func(m string) bool { return len(q.Units(m)) > 0 }) {
-		return q, fmt.Errorf("no service %q is declared on %s; declared are %s",
+		return q, fmt.Errorf("service %q is not declared on %s; available services: %s",
 			f.service, strings.Join(q.Machines, ", "), strings.Join(logs.Services(s.Cluster, q.Machines), ", "))
 	}
 	return q, nil
@@ -137,7 +137,7 @@ func chosenMachines(s *connect.Session, names []string) ([]string, error) {
 	for _, name := range names {
 		switch {
 		case !slices.Contains(all, name):
-			return nil, fmt.Errorf("there is no machine %q; the machines are %s", name, strings.Join(all, ", "))
+			return nil, fmt.Errorf("unknown machine %q; available machines: %s", name, strings.Join(all, ", "))
 		case !slices.Contains(chosen, name):
 			chosen = append(chosen, name)
 		}

@@ -18,7 +18,9 @@ import (
 	"weir/ops/ui/table"
 	"weir/provision/fleet"
 	"weir/provision/health"
+	"weir/provision/hint"
 	"weir/provision/machine"
+	"weir/provision/phrase"
 	"weir/provision/receipt/probe"
 	"weir/provision/remote"
 	"weir/provision/rollout"
@@ -36,58 +38,61 @@ func (a commands) rollCommand() *cobra.Command {
 	var f rollFlags
 	c := &cobra.Command{
 		Use:   "roll",
-		Short: "Restart the brokers one after the other, without a message lost or refused",
-		Long: `roll restarts the brokers one at a time. Before each restart, all partitions must have all
-replicas in sync, and none may be moving. After it, the broker must be registered, answer,
-and be in sync everywhere. Brokers that are down go first, the controller last. At the end,
-partitions are given back to their preferred leaders.
+		Short: "Restart the brokers one at a time, without losing or rejecting writes",
+		Long: `Perform a rolling restart of the brokers. Before each restart, every partition must be fully
+replicated and no reassignment may be in progress. After each restart, the broker must register,
+respond to requests and rejoin every ISR. Brokers that are down are restarted first, and the active
+controller last. A preferred leader election runs at the end.
 
-A broker that does not come back stops the roll before the next one. To continue, run the
-same command: servers that were restarted since the roll began are left alone (for 24 hours;
---anew restarts all). ops runs show last prints what it did.
+If a broker does not recover, the rolling restart stops. To resume it, run the same command within
+24 hours: servers that were already restarted are skipped, unless you pass --no-resume. To review
+what was done, run ops runs show last.
 
-Dedicated controllers are restarted with --controllers, before the brokers, or alone:
---only takes their ids, and their machines where these have no broker.
+With --controllers, dedicated controllers are also restarted, before the brokers. To restart only
+controllers, pass their node ids to --only, or their machine names if those machines have no broker.
 
-With --hdfs, the servers of HDFS are restarted instead: each DataNode once all others are live
-and no block depends on it alone, the NameNode last. With --spark, those of Spark: the master,
-then each worker once all others are registered and every job has executors.
+With --hdfs, the HDFS servers are restarted instead. Each DataNode is restarted once all others are
+live and it does not hold the only replica of any block. The NameNode is restarted last.
 
-With --reboot, whole machines reboot, in the same order and with the gates of all servers on them.
-The next machine waits until this one answers by SSH, all services of weir run there, and the
-cluster has them back. A machine that rebooted since the roll began does not reboot again.`,
+With --spark, the Spark master is restarted instead, followed by the workers. Each worker is
+restarted once all others are registered and every job has executors.
+
+With --reboot, the machines are rebooted in the same order, using the health checks of every server
+on each machine. Before the next reboot, the machine must be reachable over SSH, and all of its weir
+services must be running and have rejoined the cluster. Machines that have rebooted since the
+rolling reboot began are skipped.`,
 		Example: `  ops roll --dry-run
   ops roll --reason "new kernel" --yes
   ops roll --only weir-2
   ops roll --only 3004,3005,3006   # dedicated controllers
-  ops roll --reboot --if-required  # machines whose updates need it`,
+  ops roll --reboot --if-required  # only machines that need a reboot after updates`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if f.IfRequired && !f.Reboot {
-				return exit.Usage(errors.New("--if-required is for --reboot"))
+				return exit.Usage(errors.New("--if-required requires --reboot"))
 			}
 			return a.roll(c.Context(), f)
 		},
 	}
 	flags := c.Flags()
-	flags.StringSliceVar(&f.Only, "only", nil, "only this `broker`, or dedicated controller: its machine or its id")
+	flags.StringSliceVar(&f.Only, "only", nil, "restart only this `broker` or dedicated controller, given as a machine name or node id")
 	app.Selects(flags, "only")
 	_ = c.RegisterFlagCompletionFunc("only", a.CompleteMachine)
-	flags.BoolVar(&f.ZooKeeper, "zookeeper", false, "restart ZooKeeper's members too, before the brokers, the leader last")
-	flags.BoolVar(&f.Controllers, "controllers", false, "also restart dedicated controllers, before the brokers, the leader last")
-	flags.BoolVar(&f.HDFS, "hdfs", false, "restart the servers of HDFS instead: the DataNodes, then the NameNode")
-	flags.BoolVar(&f.Spark, "spark", false, "restart the servers of Spark instead: the master, then the workers")
-	flags.BoolVar(&f.Reboot, "reboot", false, "reboot the machines instead, with all of their servers")
+	flags.BoolVar(&f.ZooKeeper, "zookeeper", false, "also restart the ZooKeeper ensemble, before the brokers (leader last)")
+	flags.BoolVar(&f.Controllers, "controllers", false, "also restart dedicated controllers, before the brokers (leader last)")
+	flags.BoolVar(&f.HDFS, "hdfs", false, "restart HDFS instead of Kafka: the DataNodes, then the NameNode")
+	flags.BoolVar(&f.Spark, "spark", false, "restart Spark instead of Kafka: the master, then the workers")
+	flags.BoolVar(&f.Reboot, "reboot", false, "reboot the machines instead of restarting services")
 	flags.BoolVar(&f.IfRequired, "if-required", false, "with --reboot: only machines that are not running their newest installed kernel, or for which /run/reboot-required or needs-restarting requests a reboot")
 	for _, other := range []string{"zookeeper", "controllers"} {
 		c.MarkFlagsMutuallyExclusive("hdfs", "spark", "reboot", other)
 	}
-	flags.StringVar(&f.Reason, "reason", "", "why, for the log of runs")
-	flags.BoolVar(&f.Anew, "anew", false, "restart all, also what an unfinished roll has restarted")
-	flags.BoolVar(&f.underReplicated, "allow-under-replicated", false, "do not wait for under-replicated partitions that this restart does not endanger")
-	flags.DurationVar(&f.Timeout, "patience", rollout.DefaultTimeout, "how long to wait for each gate, and for a machine to boot")
-	flags.BoolVar(&f.dry, "dry-run", false, "print the order and the gates, and restart nothing")
-	flags.BoolVarP(&f.yes, "yes", "y", false, "do not ask")
+	flags.StringVar(&f.Reason, "reason", "", "reason for the restart, recorded in the run log")
+	flags.BoolVar(&f.Anew, "no-resume", false, "start over instead of resuming an unfinished rolling restart")
+	flags.BoolVar(&f.underReplicated, "allow-under-replicated", false, "do not wait for under-replicated partitions that this restart does not put at risk")
+	flags.DurationVar(&f.Timeout, "timeout", rollout.DefaultTimeout, "how long to wait for each health check, and for a machine to boot")
+	flags.BoolVar(&f.dry, "dry-run", false, "print the restart order and health checks without restarting anything")
+	flags.BoolVarP(&f.yes, "yes", "y", false, "skip the confirmation prompt")
 	f.format = app.OutputFlag(c)
 	return c
 }
@@ -183,8 +188,8 @@ func (a commands) confirmRoll(plan roll.Plan, yes bool) error {
 	if plan.Reboots() {
 		action, noun = "reboot", "machine"
 	}
-	_, err := a.Confirm(&app.Consent{Yes: yes}, fmt.Sprintf("%s %s of cluster %s, one after the other",
-		action, table.Count(plan.Restarts(), noun), plan.Cluster))
+	_, err := a.Confirm(&app.Consent{Yes: yes}, fmt.Sprintf("%s %s in cluster %s, one at a time",
+		action, phrase.Count(plan.Restarts(), noun), plan.Cluster))
 	return err
 }
 
@@ -194,19 +199,19 @@ func (a commands) runRoll(ctx context.Context, s *connect.Session, plan roll.Pla
 	defer pool.Close() //nolint:errcheck // best-effort cleanup
 	progress := a.Console.NewProgress()
 	defer progress.Beat("checking the servers")()
-	resumeCmd, done := "ops roll", table.Count(plan.Restarts(), "server")+" restarted"
+	resumeCmd, done := "ops roll", phrase.Count(plan.Restarts(), "server")+" restarted"
 	if plan.Reboots() {
-		resumeCmd, done = "ops roll --reboot", table.Count(plan.Restarts(), "machine")+" rebooted"
+		resumeCmd, done = "ops roll --reboot", phrase.Count(plan.Restarts(), "machine")+" rebooted"
 	}
 	err := roll.Run(ctx, &fleet.Fleet{Pool: pool, Holder: runlog.Begin{}.WithCurrentProcess().Holder()}, s, plan, o, observe(progress, w, log))
 	for _, failed := range runlog.Failures(err) {
 		log.Write(runlog.Entry{Failure: &failed})
 	}
 	if ctx.Err() != nil {
-		return fmt.Errorf("the roll was interrupted; %s continues from there", resumeCmd)
+		return hint.Wrap(errors.New("the rolling restart was interrupted"), "to resume, rerun `%s` with the same flags", resumeCmd)
 	}
 	if err != nil {
-		return fmt.Errorf("%w; once that is fixed, %s continues from there", err, resumeCmd)
+		return hint.Wrap(err, "fix the problem, then rerun `%s` with the same flags to resume", resumeCmd)
 	}
 	fmt.Fprintf(a.Console.Out, "cluster %s: %s in %s; %s\n",
 		plan.Cluster, done, table.Seconds(progress.Elapsed().Seconds()), plan.Outcome())

@@ -15,13 +15,13 @@ import (
 func (a commands) sshCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "ssh MACHINE [-- COMMAND...]",
-		Short: "Log in to a machine, with the stack's keys and jump hosts",
-		Long: `ssh opens a shell on a machine, or runs a command there, with the stack's keys,
-known hosts and jump hosts. It exits with the exit code of the shell or the command.
+		Short: "Open a shell on a machine using the stack's SSH settings",
+		Long: `Open a shell or run a command on a machine, using the stack's keys, known hosts and jump hosts.
+The exit status is that of the remote shell or command.
 
-It connects as all other commands do, and does not start an SSH client: keys and passwords
-that are secrets of the stack work, and no key is written to a file. Port forwarding, agent
-forwarding and ~ escapes are not available.`,
+Like all other commands, this one uses the built-in SSH client. Keys and passwords stored as stack
+secrets therefore work, and no key is written to disk. Port forwarding, agent forwarding and ~ escape
+sequences are not supported.`,
 		Example: `  ops ssh weir-1
   ops ssh weir-1 -- df -h /var/lib/weir`,
 		Args:              app.AtLeast(1),

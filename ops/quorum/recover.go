@@ -15,6 +15,7 @@ import (
 	"weir/ops/exit"
 	"weir/ops/topics/group"
 	"weir/ops/ui/table"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/recovery"
 	"weir/provision/kafka/storage"
@@ -38,18 +39,18 @@ func (a commands) recoverCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "recover --lost MACHINE...",
 		Short: "Restore the quorum after a majority of the controllers lost their metadata",
-		Long: `recover restores a KRaft quorum from the most complete surviving copy of the metadata log, which
-can be a broker's. Use it only if the disks are gone for good; see ` + storage.RecoveryManual + `.
+		Long: `Restore a KRaft quorum from the most complete surviving copy of the metadata log, which can be on
+a broker. Use this command only if the disks are permanently lost; see ` + storage.RecoveryManual + `.
 
 Name every lost machine with --lost. A machine that is only unreachable could come back and form a
-second quorum, so weir never decides that by itself.
+second quorum, so weir never assumes that a machine is lost.
 
-recover reports the partitions at risk, backs up the metadata on every survivor, and restarts one
-controller as the only voter. Once the survivors lead every partition that they hold, it formats
-and starts the lost nodes and adds them as voters. Records that no survivor has are lost. If the
-command is interrupted, run it again.
+The command reports the partitions at risk, backs up the metadata on every surviving node, and
+restarts one controller as the only voter. Once the surviving brokers lead every partition that they
+host, it formats and starts the lost nodes and adds them as voters. Records that are not on any
+surviving broker are lost. If the command is interrupted, run it again.
 
-It supports Kafka ` + strings.Join(recovery.SupportedVersions(), " and ") + ` with a dynamic quorum.`,
+Requires Kafka ` + strings.Join(recovery.SupportedVersions(), " or ") + ` with a dynamic quorum.`,
 		Example: `  ops quorum recover --lost db-2 --lost db-3 --dry-run
   ops quorum recover --lost db-2 --lost db-3
   ops quorum recover --lost db-2 --lost db-3 --yes --accept-data-loss`,
@@ -61,10 +62,10 @@ It supports Kafka ` + strings.Join(recovery.SupportedVersions(), " and ") + ` wi
 			return a.recover(c.Context(), f)
 		},
 	}
-	c.Flags().StringSliceVar(&f.lost, "lost", nil, "a `machine` whose disk is lost for good; repeat the flag for each one")
+	c.Flags().StringSliceVar(&f.lost, "lost", nil, "`machine` whose disk is permanently lost (can be repeated)")
 	_ = c.RegisterFlagCompletionFunc("lost", a.CompleteMachine) // the flag exists
 	f.Consent = app.ConsentFlags(c)
-	c.Flags().BoolVar(&f.acceptDataLoss, "accept-data-loss", false, "with --yes: accept that records and metadata which no survivor has are lost")
+	c.Flags().BoolVar(&f.acceptDataLoss, "accept-data-loss", false, "with --yes: accept the loss of records and metadata that are not on any surviving node")
 	c.Flags().DurationVar(&f.timeout, "timeout", rollout.DefaultTimeout, "how long to wait for the cluster at each step")
 	return c
 }
@@ -72,13 +73,14 @@ It supports Kafka ` + strings.Join(recovery.SupportedVersions(), " and ") + ` wi
 func (f recoverFlags) validate(interactive bool) error {
 	switch {
 	case len(f.lost) == 0:
-		return errors.New("--lost is required\nhint: bin/ops doctor names the machines that have no metadata")
+		return hint.Wrap(errors.New("--lost is required"), "to find the machines that have lost their metadata, run `ops doctor`")
 	case f.timeout <= 0:
 		return errors.New("--timeout must be positive")
 	case f.DryRun, f.Yes && f.acceptDataLoss, interactive && !f.Yes:
 		return nil
 	}
-	return errors.New("a recovery can lose records, so it needs a terminal or --yes --accept-data-loss\nhint: --dry-run lists the partitions at risk")
+	return hint.Wrap(errors.New("recovery can lose records, so it requires interactive confirmation or both --yes and --accept-data-loss"),
+		"use --dry-run to list the partitions at risk")
 }
 
 // resumeCommand returns the command that continues this recovery with the same flags.
@@ -108,7 +110,7 @@ func (a commands) recover(ctx context.Context, f recoverFlags) error {
 	}
 	for _, name := range f.lost {
 		if !slices.Contains(cluster.Machines(), name) {
-			return exit.Usage(fmt.Errorf("--lost %s is not a machine with a broker or controller; those are %s", name, strings.Join(cluster.Machines(), ", ")))
+			return exit.Usage(fmt.Errorf("invalid --lost %s: expected a machine with a broker or controller (%s)", name, strings.Join(cluster.Machines(), ", ")))
 		}
 	}
 	var held locks
@@ -149,7 +151,7 @@ func (a commands) confirm(f recoverFlags, cluster string) error {
 	if f.Yes {
 		return nil
 	}
-	typed, err := a.Console.Ask(fmt.Sprintf("Recover cluster %s and accept the loss of records that no survivor has? Type its name:", cluster))
+	typed, err := a.Console.Ask(fmt.Sprintf("Recover cluster %s? Records that are not on a surviving broker will be lost. Type the cluster name to confirm:", cluster))
 	if err == nil && typed != cluster {
 		return app.ErrNothingChanged
 	}
@@ -172,7 +174,7 @@ func (a commands) run(ctx context.Context, s *connect.Session, plan *recovery.Pl
 		},
 	})
 	if _, offline := errors.AsType[*recovery.OfflineError](err); err != nil && !offline {
-		return fmt.Errorf("%w\nhint: the recovery has not finished; to resume it: %s", err, f.resumeCommand())
+		return hint.Wrap(err, "the recovery did not finish; to resume it, run `%s`", f.resumeCommand())
 	}
 	if !plan.NeedsInstall() && plan.Phase != recovery.Abandon {
 		checkCommittedOffsets(ctx, s, warn)
@@ -195,7 +197,7 @@ func checkCommittedOffsets(ctx context.Context, s *connect.Session, warn func(st
 		return err
 	}, nil)
 	if err != nil {
-		warn(fmt.Sprintf("could not check all committed offsets: %v; bin/ops group lag shows them", err))
+		warn(fmt.Sprintf("could not check all committed offsets: %v; check them with `ops group lag`", err))
 	}
 	for _, g := range groups {
 		var partitions []string

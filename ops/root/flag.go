@@ -17,10 +17,10 @@ func flagError(c *cobra.Command, err error) error {
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		f := invalid.GetFlag()
 		if strings.TrimSpace(invalid.GetValue()) == "" {
-			return fmt.Errorf("--%s is empty: give it a value, or leave it out", f.Name)
+			return fmt.Errorf("--%s must not be empty", f.Name)
 		}
 		if want := wanted[f.Value.Type()]; want != "" {
-			return fmt.Errorf("--%s is %q: want %s", f.Name, invalid.GetValue(), want)
+			return fmt.Errorf("invalid value %[2]q for --%[1]s: expected %[3]s", f.Name, invalid.GetValue(), want)
 		}
 		return err
 	}
@@ -36,7 +36,7 @@ func flagError(c *cobra.Command, err error) error {
 	return err
 }
 
-const wholeNumber = "a whole number, without a unit"
+const wholeNumber = "an integer without a unit"
 
 // decimal is an integer flag value that ignores leading zeros, so that 010 means ten rather than octal eight.
 type decimal struct{ pflag.Value }
@@ -73,5 +73,5 @@ func relaxFlagParsing(c *cobra.Command) {
 
 // wanted maps a flag type to a description of its valid values.
 var wanted = map[string]string{
-	"int": wholeNumber, "int32": wholeNumber, "int64": wholeNumber, "duration": "a time with its unit, such as 30s or 5m",
+	"int": wholeNumber, "int32": wholeNumber, "int64": wholeNumber, "duration": "a duration such as 30s or 5m",
 }

@@ -21,7 +21,7 @@ import (
 func init() { cobra.EnableCommandSorting = false }
 
 // aboutOps is the group of commands about ops itself, including the ones that cobra adds.
-const aboutOps = "ops itself"
+const aboutOps = "Other commands"
 
 // addCommands adds all commands to root, in groups.
 func addCommands(root *cobra.Command, a *app.App) {
@@ -29,13 +29,13 @@ func addCommands(root *cobra.Command, a *app.App) {
 		title    string
 		commands []*cobra.Command
 	}{
-		{"Stack files", stacks.Commands(a)},
-		{"Changes to the cluster", append(up.Commands(a), quorum.Commands(a)...)},
-		{"State of the cluster", inspect.Commands(a)},
-		{"Topics, groups, records and settings", topics.Commands(a)},
-		{"Users and their rights", access.Commands(a)},
+		{"Stack configuration", stacks.Commands(a)},
+		{"Cluster changes", append(up.Commands(a), quorum.Commands(a)...)},
+		{"Cluster status and diagnostics", inspect.Commands(a)},
+		{"Topics, consumer groups, records and configs", topics.Commands(a)},
+		{"Users and ACLs", access.Commands(a)},
 		{"Machines and services", machines.Commands(a)},
-		{"Clusters for tests", tests.Commands(a)},
+		{"Test clusters", tests.Commands(a)},
 		{aboutOps, []*cobra.Command{versionCommand(a), manCommand()}},
 	} {
 		root.AddGroup(&cobra.Group{ID: subject.title, Title: subject.title + ":"})

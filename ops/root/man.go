@@ -15,9 +15,9 @@ import (
 func manCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "man DIR",
-		Short: "Write the man pages of all commands into a directory",
-		Long: `man writes a page for each command, ops.1, ops-roll.1 and so on, made from the same
-words as --help. The directory is made where it is missing.`,
+		Short: "Generate man pages for all commands",
+		Long: `Generate a man page for each command (ops.1, ops-roll.1 and so on) in DIR, with the same content as
+--help. The directory is created if it does not exist.`,
 		Example: `  ops man ~/.local/share/man/man1 && man ops-roll`,
 		Args:    app.One,
 		RunE: func(c *cobra.Command, args []string) error {

@@ -17,6 +17,7 @@ import (
 	"weir/ops/exit"
 	"weir/ops/internal/subnet"
 	"weir/provision/broker"
+	"weir/provision/hint"
 	"weir/provision/timeout"
 )
 
@@ -35,7 +36,7 @@ func Execute(ctx context.Context, args []string, routes func() (subnet.Routing, 
 	case errors.As(err, &code):
 		return code
 	}
-	a.Console.Fail(err.Error())
+	a.Console.Fail(hint.Message(err))
 	if !a.Ran || errors.As(err, new(exit.UsageError)) {
 		return exit.Misused
 	}
@@ -47,19 +48,22 @@ func Execute(ctx context.Context, args []string, routes func() (subnet.Routing, 
 func New(a *app.App) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "ops",
-		Short: "Build and run Kafka stream clusters on machines of your own",
-		Long: `ops builds and runs Kafka stream clusters on machines of your own, over SSH.
+		Short: "Deploy and operate Kafka clusters on your own machines",
+		Long: `Deploy and operate Kafka clusters on your own machines, over SSH.
 
-A cluster is a stack, and Pulumi.<stack>.yaml declares it.
+Each cluster is a stack, declared in the stack file Pulumi.<stack>.yaml.
 
-Exit codes: 0 done, or healthy; 1 an error; 2 a mistake in the command line or
-in the stack's config, nothing was done; 10 the cluster is not healthy, not fully
-running, or not as it was last applied.`,
+Exit codes:
+
+  0   the command succeeded, or the cluster is healthy
+  1   the command failed
+  2   the command line or the stack file is invalid; no changes were made
+  10  the cluster is unhealthy, is not fully running, or has drifted`,
 		SilenceErrors: true, SilenceUsage: true,
 		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
 			factor, err := timeout.Parse(a.Slow)
 			if err != nil {
-				return fmt.Errorf("--slow, or %s: %w", timeout.Variable, err)
+				return fmt.Errorf("invalid value for --slow or %s: %w", timeout.Variable, err)
 			}
 			c.SetContext(timeout.With(c.Context(), factor))
 			a.Ran = true
@@ -68,11 +72,11 @@ running, or not as it was last applied.`,
 	}
 	root.SetFlagErrorFunc(flagError)
 	root.PersistentFlags().StringVarP(&a.Stack, "stack", "s", app.DefaultStack(),
-		"the stack; the default is $PULUMI_STACK, or else what pulumi stack select chose, or else the only one that there is, or else local")
+		"name of the stack; defaults to $PULUMI_STACK, then the stack chosen with pulumi stack select, then the project's only stack, then local")
 	root.PersistentFlags().StringVar(&a.Inventory, "inventory", "",
-		"a `file` that ops inventory printed, instead of a stack: for commands that need machines and Kafka alone")
+		"use an inventory `file` exported by ops inventory instead of a stack; supported by commands that only need the machines and Kafka")
 	app.Selects(root.PersistentFlags(), "inventory")
-	root.PersistentFlags().StringVar(&a.Via, "via", "", "reach brokers and ZooKeeper through this machine's SSH connection")
+	root.PersistentFlags().StringVar(&a.Via, "via", "", "tunnel broker and ZooKeeper connections over SSH through this machine")
 	_ = root.RegisterFlagCompletionFunc("via", a.CompleteMachine)
 	_ = root.RegisterFlagCompletionFunc("stack", func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		p, err := drive.Find(app.ProjectDir())
@@ -82,10 +86,11 @@ running, or not as it was last applied.`,
 		return p.Stacks(), cobra.ShellCompDirectiveNoFileComp
 	})
 	root.PersistentFlags().StringVar(&a.Slow, "slow", os.Getenv(timeout.Variable),
-		"wait this many `times` longer for each answer of a machine or broker; the default is $"+timeout.Variable+", or else 1")
+		"multiply the timeouts for machines and brokers by this `factor`; defaults to $"+timeout.Variable+" or 1")
 	addCommands(root, a)
+	acceptFormerFlags(root)
 	relaxFlagParsing(root)
-	a.Console.Typed = func(text string) string { return expandCommands(a, broker.Humanize(text)) }
+	a.Console.Typed = func(text string) string { return renderCommands(a, broker.Humanize(text)) }
 	for _, c := range root.Commands() {
 		hintStack(c)
 	}
@@ -107,7 +112,8 @@ func hintStack(c *cobra.Command) {
 		if _, declared := p.Declared(args[0]); found != nil || !declared {
 			return err
 		}
-		return fmt.Errorf("%s takes no %q; name the stack by a flag: --stack %[2]s", c.Name(), args[0])
+		return hint.Wrap(fmt.Errorf("unexpected argument %q for the %s command", args[0], c.Name()),
+			"to select a stack, use --stack %s", args[0])
 	}
 }
 
@@ -123,7 +129,7 @@ func resolveStack(a *app.App, c *cobra.Command) error {
 	if slices.Contains(known, app.LocalStack) && a.Stack == app.LocalStack {
 		return nil
 	}
-	noPrompt := c.Flags().Changed("yes") || c.Flags().Changed("yes-delete-data") || c.Flags().Changed("yes-finish")
+	noPrompt := c.Flags().Changed("yes") || c.Flags().Changed("yes-delete-data") || c.Flags().Changed("yes-finalize")
 	switch c.CommandPath() {
 	case "ops init", "ops adopt", "ops recover":
 		a.Stack = app.LocalStack
@@ -131,11 +137,12 @@ func resolveStack(a *app.App, c *cobra.Command) error {
 		switch {
 		case noPrompt && p.Checkout():
 			if a.Stack != app.LocalStack {
-				a.Console.Note("no stack is named: this is about " + app.LocalStack + "; for the other: --stack " + a.Stack)
+				a.Console.Note("no stack specified, using " + app.LocalStack + "; to use the project's other stack, pass --stack " + a.Stack)
 			}
 			a.Stack = app.LocalStack
 		case a.Stack == app.LocalStack && len(known) > 0:
-			return exit.Usage(fmt.Errorf("no stack is named, and this project has several: %s; name one with --stack", strings.Join(known, ", ")))
+			return exit.Usage(hint.Wrap(fmt.Errorf("no stack specified, and this project has several: %s", strings.Join(known, ", ")),
+				"select one with --stack"))
 		}
 	}
 	return nil

@@ -20,7 +20,7 @@ func versionCommand(a *app.App) *cobra.Command {
 	var ofKafka, short bool
 	c := &cobra.Command{
 		Use:   "version",
-		Short: "Print the versions of ops and of what it is built on, or those of Kafka",
+		Short: "Print version information, or list the supported Kafka versions",
 		Args:  cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			if ofKafka {
@@ -31,12 +31,12 @@ func versionCommand(a *app.App) *cobra.Command {
 				fmt.Fprintln(a.Console.Out, programs.Version)
 				return nil
 			}
-			fmt.Fprintf(a.Console.Out, "ops %s, commit %s, for Pulumi %s, built with %s\n", programs.Version, app.Revision(), sdk.Version, runtime.Version())
+			fmt.Fprintf(a.Console.Out, "ops %s, commit %s, Pulumi %s, built with %s\n", programs.Version, app.Revision(), sdk.Version, runtime.Version())
 			return nil
 		},
 	}
-	c.Flags().BoolVar(&ofKafka, "kafka", false, "the versions of Kafka, and which a running cluster can go to")
-	c.Flags().BoolVar(&short, "short", false, "only the version of weir")
+	c.Flags().BoolVar(&ofKafka, "kafka", false, "list the supported Kafka versions and upgrade paths")
+	c.Flags().BoolVar(&short, "short", false, "print only the version number")
 	return c
 }
 

@@ -24,6 +24,7 @@ import (
 	"weir/ops/up"
 	"weir/provision/adopt"
 	"weir/provision/broker/login"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/problem"
@@ -44,18 +45,22 @@ func (a commands) adoptCommand() *cobra.Command {
 	var f adoptFlags
 	c := &cobra.Command{
 		Use:   "adopt [NAME]",
-		Short: "Take over a cluster that was set up by hand",
-		Long: `adopt looks at machines on which Kafka was started by hand, or by units of its own,
-with ZooKeeper or without. Looking changes nothing there. It then writes Pulumi.<NAME>.yaml,
-which declares the cluster as it runs: ids, addresses, ports, data directories, version,
-and every setting that differs from weir's own. It shows what it found, what will be
-different, and the plan, and asks. After a yes, up does the work: ZooKeeper first, then
-Kafka, one machine at a time, with the checks of every rolling change. A server is asked
-to stop, never killed; its data stays where it is and is handed to the unit's user.
+		Short: "Bring an existing cluster under weir's management",
+		Long: `Adopt an existing Kafka cluster, in ZooKeeper or KRaft mode, that was started manually or by its own
+systemd units.
 
-What weir cannot keep is listed, with what to do about it, and nothing is written then.
-Secrets that the stack already has, such as weir:sudoPassword, are used to log in. To
-resume an interrupted take-over, run ops up.`,
+The command first inspects the machines without changing them. It then writes Pulumi.<NAME>.yaml,
+which describes the running cluster: node ids, addresses, ports, data directories, version, and
+every setting that differs from weir's defaults. It shows the findings, the differences after
+adoption and the plan, and prompts for confirmation.
+
+Adoption is a rolling restart with the usual health checks: first ZooKeeper, then Kafka, one machine
+at a time. Servers are stopped gracefully and never killed. Data stays in place, and its ownership
+changes to the service user.
+
+If the cluster uses anything that weir cannot preserve, the command lists each problem with a fix
+and writes nothing. Secrets that are already set, such as weir:sudoPassword, are used to access the
+machines. To resume an interrupted adoption, run ops up.`,
 		Example: `  ops adopt prod --machine db-1=fams@192.168.1.1 --machine db-2=fams@192.168.1.2 --machine db-3=fams@192.168.1.3 --key ~/.ssh/id_ed25519`,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -67,11 +72,11 @@ resume an interrupted take-over, run ops up.`,
 	}
 	f.addSSHFlags(c)
 	f.addForceFlag(c)
-	c.Flags().StringVar(&f.archive, "archive", "", "Apache's distribution of the version that is to run, instead of the locked jars: an https address or a file")
-	c.Flags().StringVar(&f.sha256, "sha256", "", "the archive's checksum, 64 hexadecimal digits")
-	c.Flags().BoolVar(&f.users, "users", false, "have the stack file declare the cluster's users, with their rights and quotas; else they stay as they are, and weir leaves them alone")
-	c.Flags().BoolVarP(&f.yes, "yes", "y", false, "do not ask")
-	c.Flags().BoolVar(&f.dry, "dry-run", false, "show what is found and what will be different; write and change nothing")
+	c.Flags().StringVar(&f.archive, "archive", "", "install Kafka from this Apache archive (HTTPS URL or file) instead of the pinned jars")
+	c.Flags().StringVar(&f.sha256, "sha256", "", "SHA-256 checksum of the archive (64 hexadecimal digits)")
+	c.Flags().BoolVar(&f.users, "users", false, "import existing users with their ACLs and quotas into the stack file; by default they are left unchanged and unmanaged")
+	c.Flags().BoolVarP(&f.yes, "yes", "y", false, "skip the confirmation prompt")
+	c.Flags().BoolVar(&f.dry, "dry-run", false, "show the findings and the differences after adoption without writing or changing anything")
 	return c
 }
 
@@ -86,9 +91,11 @@ func (a commands) adopt(ctx context.Context, f adoptFlags) error {
 		return err
 	case f.dry:
 	case declared && !f.force:
-		return exit.Usage(fmt.Errorf("%s exists; to resume an interrupted take-over: bin/ops up --stack %s; to look at the machines again, use --force", p.StackFile(a.Stack), a.Stack))
+		return exit.Usage(hint.Wrap(fmt.Errorf("%s already exists", p.StackFile(a.Stack)),
+			"resume an interrupted adoption with `ops up --stack %s`, or pass --force to inspect the machines again and overwrite the file", a.Stack))
 	case !f.yes && !a.Console.Interactive:
-		return exit.Usage(errors.New("adopt restarts every server of a cluster; there is no terminal to confirm on; pass --yes, or --dry-run to look only"))
+		return exit.Usage(hint.Wrap(errors.New("adoption restarts every server and requires confirmation, but stdin is not a terminal"),
+			"pass --dry-run to inspect the cluster only, or --yes to confirm"))
 	}
 	d, err := a.draft(ctx, p, f.initFlags)
 	if err != nil {
@@ -99,14 +106,16 @@ func (a commands) adopt(ctx context.Context, f adoptFlags) error {
 		return err
 	}
 	if found.Was != "" && strings.Contains(filepath.Base(f.archive), found.Was) {
-		return exit.Usage(fmt.Errorf("%s is the Kafka that runs; give the archive of Kafka %s, which takes over from it", f.archive, found.Kafka.Version))
+		return exit.Usage(hint.Wrap(fmt.Errorf("archive %s contains the Kafka version that is already running", f.archive),
+			"pass the archive of Kafka %s, which replaces it during adoption", found.Kafka.Version))
 	}
 	d.Adopted = &draft.Adopted{Found: found, Archive: fromRoot(p, f.archive), SHA256: f.sha256}
 	if f.users {
 		d.Adopted.Users = usersOf(found)
 	}
 	if f.archive == "" && !adopt.Locked(found.Kafka.Version) {
-		return exit.Usage(fmt.Errorf("weir has no lock file for Kafka %s; give Apache's distribution with --archive and --sha256", found.Kafka.Version))
+		return exit.Usage(hint.Wrap(fmt.Errorf("weir has no pinned release of Kafka %s", found.Kafka.Version),
+			"provide the Apache archive with --archive and --sha256"))
 	}
 	if f.dry {
 		a.showFound(found)
@@ -206,7 +215,7 @@ func (a commands) connectionConfig(ctx context.Context, p drive.Project, d draft
 func (a commands) loadDraftConfig(ctx context.Context, p drive.Project, text []byte, parse func(drive.Project, string, []byte) (stack.Config, error)) (stack.Config, error) {
 	config, err := parse(p, a.Stack, text)
 	if err != nil {
-		return config, exit.Usage(fmt.Errorf("this is not a valid stack: %w", err))
+		return config, exit.Usage(fmt.Errorf("invalid stack configuration: %w", err))
 	}
 	if config.Secrets != (stack.Secrets{}) {
 		s, err := a.Engine(p)
@@ -225,7 +234,7 @@ func (a commands) wantsSecret(err error) error {
 	if sudo, ok := errors.AsType[*remote.SudoError](err); !ok || sudo.Err != remote.ErrSudoNeedsPassword {
 		return err
 	}
-	return fmt.Errorf("%w\nset it with: bin/ops secret set sudoPassword --stack %s; then run adopt again", err, a.Stack)
+	return hint.Wrap(err, "set the password with `ops secret set sudoPassword --stack %s`, then try again", a.Stack)
 }
 
 // refusal returns an error that lists why the cluster cannot be adopted, or nil if there are no problems.
@@ -233,7 +242,7 @@ func refusal(problems problem.List) error {
 	if len(problems) == 0 {
 		return nil
 	}
-	return fmt.Errorf("the cluster cannot be taken over as it is, and nothing was changed: %w", problems.Err())
+	return fmt.Errorf("cannot adopt the cluster (no changes were made): %w", problems.Err())
 }
 
 // readWhenStarted inspects all machines, first waiting for any server that is still starting to listen.
@@ -251,7 +260,7 @@ func (a commands) readWhenStarted(ctx context.Context, pool *remote.Pool, machin
 		return nil
 	}, func(err error) {
 		if !reported {
-			a.Console.Note("waiting: " + err.Error())
+			a.Console.Note("waiting for the servers to start: " + err.Error())
 		}
 		reported = true
 	})

@@ -18,16 +18,16 @@ func (a commands) showFound(f adopt.Found) {
 	}
 	item := func(sign, text string) { fmt.Fprintln(a.Console.Out, "  "+sign+table.Clean(text)) }
 	kraft := f.Kafka.Mode == kafka.KRaft
-	metadataStore, order := fmt.Sprintf("%d ZooKeeper members", len(f.ZooKeeper.Members)), "ZooKeeper first, the leader last; then Kafka, the controller last."
+	metadataStore, order := fmt.Sprintf("%d ZooKeeper servers", len(f.ZooKeeper.Members)), "ZooKeeper first (the leader last), then Kafka (the controller last)."
 	if kraft {
-		metadataStore, order = "which are the controllers", "the controllers' leader last."
+		metadataStore, order = "KRaft in combined mode", "all nodes, with the active controller last."
 	}
 	if n := len(f.Kafka.Controllers); n > 0 {
-		metadataStore, order = fmt.Sprintf("%d controllers", n), "machines with a controller alone first; then those with a broker, that of the controllers' leader last."
+		metadataStore, order = fmt.Sprintf("%d dedicated controllers", n), "controller-only machines first, then broker machines, with the active controller's machine last."
 	}
 	printLine("found Kafka %s, cluster %s: %d brokers, %s", f.Runs(), f.ClusterID, len(f.Kafka.Brokers), metadataStore)
 	t := table.Table{Style: a.Console.OutStyle}
-	t.Head("machine", "address", "what", "id", "process", "user", "data")
+	t.Head("machine", "address", "service", "id", "pid", "user", "data")
 	for _, s := range f.Servers {
 		kind, id := "ZooKeeper", memberID(f, s.Machine)
 		switch s.ReplacementUnit() {
@@ -40,26 +40,26 @@ func (a commands) showFound(f adopt.Found) {
 	}
 	_, _ = t.WriteTo(a.Console.Out)
 	printLine("")
-	printLine("%s, and so do %d settings that are not weir's (under config in the stack file).", f.Stays(), len(f.Kafka.Config)+len(f.ZooKeeper.Config))
+	printLine("After adoption, %s; %d custom settings are preserved under config in the stack file.", f.Stays(), len(f.Kafka.Config)+len(f.ZooKeeper.Config))
 	if n := len(f.Access.Rules); n+len(f.Access.Passwords) > 0 {
-		printLine("Its users, passwords, quotas and %d rules for who may do what stay as they are.", n)
+		printLine("Existing users, passwords, quotas and ACLs (%d) are left unchanged.", n)
 	}
-	printLine("What will be different:")
+	printLine("Changes after adoption:")
 	for _, d := range slices.Concat(commonChanges(kraft), f.Different) {
 		item("- ", d)
 	}
 	printLine("")
-	printLine("The plan: %s One machine at a time,", order)
-	printLine("and the next once the cluster is healthy again. On each:")
+	printLine("Restart order: %s", order)
+	printLine("Machines change one at a time, and the cluster must be healthy before the next one. Steps:")
 	for _, m := range slices.Sorted(maps.Keys(f.Addresses)) {
 		for _, step := range f.Steps(m) {
 			item("", m+": "+step)
 		}
 	}
 	if homes := f.Homes(); len(homes) > 0 {
-		printLine("The programs of the old installation stay where they are, and are not used any more: %s.", strings.Join(homes, ", "))
+		printLine("The old installation is left in place but is no longer used: %s.", strings.Join(homes, ", "))
 		if data := dataWithin(f, homes); len(data) > 0 {
-			printLine("Do not delete those directories: the cluster's data is in %s.", strings.Join(data, ", "))
+			printLine("Do not delete these directories, because they contain the cluster's data: %s.", strings.Join(data, ", "))
 		}
 	}
 	printLine("")
@@ -85,8 +85,8 @@ func commonChanges(kraft bool) []string {
 		users = "user weir-kafka"
 	}
 	return []string{
-		"the servers are systemd units that start with their machine, as " + users,
-		"the servers' logs go to the journal",
+		"the servers run as systemd units under " + users + " and start at boot",
+		"server logs are written to the systemd journal",
 	}
 }
 

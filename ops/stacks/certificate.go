@@ -11,6 +11,7 @@ import (
 	"weir/ops/exit"
 	"weir/ops/up"
 	"weir/provision/certificate"
+	"weir/provision/hint"
 	"weir/provision/inventory"
 )
 
@@ -19,26 +20,26 @@ func (a commands) certificateCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "certificate",
 		Short: "Print the CA bundle for TLS clients, renew certificates, or rotate the CA",
-		Long: `certificate prints the CA bundle that TLS clients trust, in PEM. Clients connect to
-port 9094, or to kafka.tls.port. A Java client needs these properties:
+		Long: `Print the CA bundle that TLS clients must trust, in PEM format. Clients connect to port 9094, or to
+kafka.tls.port if it is set. A Java client needs these properties:
 
   security.protocol=SSL
   ssl.truststore.type=PEM
   ssl.truststore.location=/path/to/ca.pem
 
---renew runs an ops up that gives the brokers new keys and certificates from the same CA.
-Clients need no change. Every ops up also renews certificates that are close to expiry.
+With --renew, the command runs ops up and issues new broker keys and certificates from the same CA.
+Clients need no changes. Every ops up also renews certificates that are about to expire.
 
-Old keys stay valid until their certificates expire. If a key was exposed, rotate the CA.
-The cluster stays secured and available, and each step is one rolling restart:
+Old keys remain valid until their certificates expire, so rotate the CA if a key was exposed. The
+cluster stays secured and available during a rotation, and each step is one rolling restart:
 
-  1. --rotate-ca    creates a new CA, which the cluster trusts in addition to the old one.
-                    To move to a CA of your own, set kafka.tls.authority and run ops up instead.
-  2. --reissue      once every client has the new bundle: nodes and jobs get certificates
-                    of the new CA.
-  3. --drop-old-ca  once all client certificates are replaced: the old CA is no longer trusted.
+  1. --rotate-ca    Create a new CA, which the cluster trusts in addition to the old one. To switch
+                    to your own CA, set kafka.tls.authority and run ops up instead.
+  2. --reissue      Issue node and job certificates from the new CA. Run this after every client has
+                    the new bundle.
+  3. --drop-old-ca  Stop trusting the old CA. Run this after replacing all client certificates.
 
-ops status shows the current step, and ops up resumes one that was interrupted.`,
+Use ops status to see the current step, and ops up to resume an interrupted one.`,
 		Example: `  ops certificate --stack prod > ca.pem
   ops certificate --stack prod --rotate-ca`,
 		Args: cobra.NoArgs,
@@ -64,13 +65,13 @@ ops status shows the current step, and ops up resumes one that was interrupted.`
 			return err
 		},
 	}
-	c.Flags().BoolVar(&renew, "renew", false, "give the brokers new keys and certificates")
-	c.Flags().BoolVar(&rotate, "rotate-ca", false, "start a CA rotation: create a new CA, and trust both")
+	c.Flags().BoolVar(&renew, "renew", false, "issue new broker keys and certificates from the current CA")
+	c.Flags().BoolVar(&rotate, "rotate-ca", false, "start a CA rotation by creating a new CA and trusting it alongside the old one")
 	c.Flags().BoolVar(&reissue, "reissue", false, "continue a CA rotation once every client trusts the new CA")
-	c.Flags().BoolVar(&drop, "drop-old-ca", false, "finish a CA rotation once no client uses a certificate of the old CA")
+	c.Flags().BoolVar(&drop, "drop-old-ca", false, "finish a CA rotation once no client uses a certificate signed by the old CA")
 	c.Flags().BoolVar(&newAuthority, "new-authority", false, "former name of --rotate-ca")
 	c.Flags().Lookup("new-authority").Hidden = true
-	c.Flags().BoolVarP(&yes, "yes", "y", false, "do not prompt; with --reissue and --drop-old-ca, confirm that the clients are ready")
+	c.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt; with --reissue or --drop-old-ca, confirm that the clients are ready")
 	return c
 }
 
@@ -91,11 +92,13 @@ func (a commands) clusterWithCA(ctx context.Context) (inventory.Cluster, error) 
 	}
 	switch k := cluster.Kafka; {
 	case k != nil && len(k.Listeners) > 0:
-		return cluster, errors.New("the certificates of this cluster are not weir's: clients trust the authority that signed those of kafka.listeners (docs/clients.md)")
+		return cluster, hint.Wrap(errors.New("certificates are not managed by weir because the cluster uses custom kafka.listeners"),
+			"clients must trust the CA that signed the listeners' certificates (docs/clients.md)")
 	case k == nil || k.TLS == nil:
-		return cluster, errors.New("no listener of the cluster has TLS yet; with kafka.tls: {} in the stack file, ops up sets it up")
+		return cluster, hint.Wrap(errors.New("TLS is not enabled on this cluster"),
+			"add kafka.tls: {} to the stack file and run `ops up`")
 	case k.TLS.Authority == "":
-		return cluster, errors.New("the certificate is not known here; run ops up")
+		return cluster, hint.Wrap(errors.New("the CA certificate is not in the stack's state"), "run `ops up`")
 	}
 	return cluster, nil
 }

@@ -12,6 +12,7 @@ import (
 	"weir/ops/exit"
 	"weir/ops/up"
 	"weir/provision/certificate"
+	"weir/provision/hint"
 )
 
 // rotateCA runs the up that takes a CA rotation to a phase. Repeating it resumes an interrupted step.
@@ -25,7 +26,7 @@ func (a commands) rotateCA(ctx context.Context, to certificate.Phase, yes bool) 
 		return err
 	}
 	if s.Config.Kafka == nil || s.Config.Kafka.TLS == nil {
-		return exit.Usage(errors.New("the stack file has no kafka.tls, so there is no CA to rotate"))
+		return exit.Usage(errors.New("there is no CA to rotate because kafka.tls is not set in the stack file"))
 	}
 	current := s.State().CARotation(cluster, a.StackOption())
 	if err := checkRotationStep(current, to, *s.Config.Kafka.TLS, a.StackOption()); err != nil {
@@ -40,7 +41,7 @@ func (a commands) rotateCA(ctx context.Context, to certificate.Phase, yes bool) 
 		return err
 	}
 	if to == certificate.Dropped {
-		a.Console.Note("the CA rotation is complete; remove the old CA from the clients too: ops certificate" + a.StackOption() + " > ca.pem")
+		a.Console.Note("the CA rotation is complete; to remove the old CA from the clients too, give them the output of `ops certificate" + a.StackOption() + " > ca.pem`")
 	}
 	return nil
 }
@@ -49,18 +50,19 @@ func (a commands) rotateCA(ctx context.Context, to certificate.Phase, yes bool) 
 func checkRotationStep(current *state.CARotation, to certificate.Phase, tls stack.TLS, option string) error {
 	switch {
 	case current == nil && tls.Authority != "":
-		return fmt.Errorf("no CA rotation is in progress, and the cluster uses your own CA\nhint: to start one, put the next CA into %s and run ops up%s", tls.Authority, option)
+		return hint.Wrap(errors.New("no CA rotation is in progress, and the cluster uses your own CA"),
+			"to start a rotation, put the new CA in %s and run `ops up%s`", tls.Authority, option)
 	case current == nil && to != certificate.Trusted:
-		return fmt.Errorf("no CA rotation is in progress\nhint: to start one, run ops certificate%s --rotate-ca", option)
+		return hint.Wrap(errors.New("no CA rotation is in progress"), "to start one, run `ops certificate%s --rotate-ca`", option)
 	case current == nil,
 		!current.Complete && current.Phase == to,
 		current.Complete && current.Phase == certificate.Trusted && to == certificate.Reissued,
 		current.Complete && current.Phase == certificate.Reissued && to == certificate.Dropped:
 		return nil
 	case to == certificate.Trusted:
-		return fmt.Errorf("cannot create another CA before the rotation in progress is finished: %s\nhint: %s", current, current.Next)
+		return hint.Wrap(fmt.Errorf("cannot create another CA while a rotation is in progress: %s", current), "%s", current.Next)
 	}
-	return fmt.Errorf("this is not the next step of the CA rotation: %s\nhint: %s", current, current.Next)
+	return hint.Wrap(fmt.Errorf("this is not the next step of the CA rotation: %s", current), "%s", current.Next)
 }
 
 // confirmClients has the user confirm that the clients are ready for a phase, which weir cannot check.
@@ -70,12 +72,13 @@ func (a commands) confirmClients(to certificate.Phase) error {
 	case certificate.Reissued:
 		consequence, question = "clients that trust only the old CA can no longer connect", "Does every client have the new CA bundle?"
 	case certificate.Dropped:
-		consequence, question = "client certificates of the old CA are rejected", "Have all client certificates been replaced?"
+		consequence, question = "client certificates signed by the old CA are rejected", "Have all client certificates been replaced?"
 	default:
 		return nil
 	}
 	if !a.Console.Interactive {
-		return exit.Usage(fmt.Errorf("this step needs a confirmation: afterwards, %s\nhint: once the clients are ready, repeat the command with --yes", consequence))
+		return exit.Usage(hint.Wrap(fmt.Errorf("confirmation is required: after this step, %s", consequence),
+			"once the clients are ready, repeat the command with --yes"))
 	}
 	a.Console.Note("after this step, " + consequence)
 	confirmed, err := a.Console.Confirm(question)

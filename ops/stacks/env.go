@@ -17,13 +17,13 @@ func (a commands) envCommand() *cobra.Command {
 	var user, dir string
 	c := &cobra.Command{
 		Use:   "env",
-		Short: "Print environment variables for the pulumi CLI, or write the files of a client",
-		Long: `env prints environment variables with which the pulumi CLI works on the same stacks.
+		Short: "Print environment variables for the Pulumi CLI, or export client configuration",
+		Long: `Print the environment variables that make the Pulumi CLI operate on the same stacks as ops.
 
-With --client USER, it writes what a client needs to log in to a closed cluster as that user:
-its properties, with the password, the authority's certificate, and examples in Java, Go and
-for librdkafka. Only you can read the directory.`,
-		Example: `  eval "$(bin/ops env)"
+With --client USER, write the files that a client needs to authenticate to a secured cluster as that
+user: a properties file that includes the password, the CA certificate, and examples for Java, Go
+and librdkafka. The directory is readable only by you.`,
+		Example: `  eval "$(ops env)"
   pulumi preview
   ops env --client shop`,
 		Args: cobra.NoArgs,
@@ -32,7 +32,7 @@ for librdkafka. Only you can read the directory.`,
 				return a.writeClient(c.Context(), user, cmp.Or(dir, "client-"+user))
 			}
 			if dir != "" {
-				return exit.Usage(errors.New("--dir is for --client"))
+				return exit.Usage(errors.New("--dir requires --client"))
 			}
 			p, err := a.Project()
 			if err != nil {
@@ -51,8 +51,8 @@ for librdkafka. Only you can read the directory.`,
 			return nil
 		},
 	}
-	c.Flags().StringVar(&user, "client", "", "write the files for clients of this `user`")
+	c.Flags().StringVar(&user, "client", "", "write client configuration files for this `user`")
 	app.Selects(c.Flags(), "client")
-	c.Flags().StringVar(&dir, "dir", "", "with --client: the `directory` to write them to; client-USER by default")
+	c.Flags().StringVar(&dir, "dir", "", "output `directory` for --client (default client-USER)")
 	return c
 }

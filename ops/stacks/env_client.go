@@ -10,6 +10,7 @@ import (
 	"weir/ops/app"
 	"weir/ops/exit"
 	"weir/ops/stacks/client"
+	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/kafka/access"
 )
@@ -31,10 +32,11 @@ func (a commands) writeClient(ctx context.Context, name, dir string) error {
 	if at < 0 {
 		if config, err := a.ReadConfig(s.Project); err == nil {
 			if _, declared := config.Users[name]; declared {
-				return exit.Usage(fmt.Errorf("user %s is not made yet; run ops up", name))
+				return exit.Usage(hint.Wrap(fmt.Errorf("user %s is declared but has not been created yet", name), "run `ops up`"))
 			}
 		}
-		return exit.Usage(fmt.Errorf("the cluster has no user %s with a password; declare one, and run ops up: ops user add %[1]s", name))
+		return exit.Usage(hint.Wrap(fmt.Errorf("user %s does not exist or has no password", name),
+			"declare the user with `ops user add %s`, then run `ops up`", name))
 	}
 	logins, err := s.Logins(ctx)
 	if err != nil {
@@ -42,7 +44,8 @@ func (a commands) writeClient(ctx context.Context, name, dir string) error {
 	}
 	l, known := logins[name]
 	if !known || cluster.Kafka.TLS.Authority == "" {
-		return fmt.Errorf("the password of %s is not known here: run ops up, which makes one; if two work already, %s", name, access.RevokeUnusedHint(name))
+		return hint.Wrap(fmt.Errorf("the password of user %s is not in the stack's state", name),
+			"run `ops up` to create one; if the user already has two passwords, %s", access.RevokeUnusedHint(name))
 	}
 	if dir, err = filepath.Abs(dir); err != nil {
 		return err
@@ -62,9 +65,9 @@ func (a commands) writeClient(ctx context.Context, name, dir string) error {
 	if err != nil {
 		return err
 	}
-	a.Console.Note(fmt.Sprintf("%s has %s; it holds the password of %s: give it to nobody else", app.Relative(dir), strings.Join(files, ", "), name))
+	a.Console.Note(fmt.Sprintf("wrote %[2]s to %[1]s; keep the directory private, because it contains the password of user %[3]s", app.Relative(dir), strings.Join(files, ", "), name))
 	if configErr == nil && c.Topic != "" && !slices.Contains(topics, c.Topic) {
-		a.Console.Note(fmt.Sprintf("the example uses topic %s, which the stack file does not declare: clients wait for a topic that is missing; create it with ops topic create %[1]s", c.Topic))
+		a.Console.Note(fmt.Sprintf("the example uses topic %s, which is not declared in the stack file; clients will block until it exists, so create it with `ops topic create %[1]s`", c.Topic))
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"weir/infra/stack"
 	"weir/ops/drive"
+	"weir/provision/hint"
 	"weir/provision/release"
 	"weir/provision/remote"
 )
@@ -21,14 +22,14 @@ func (a commands) fetchCommand() *cobra.Command {
 	to := ""
 	c := &cobra.Command{
 		Use:   "fetch",
-		Short: "Download the software of a stack into a directory, for computers without a network",
-		Long: `fetch downloads everything that the stack's machines run, Kafka with ZooKeeper, HDFS, Spark
-and the programs of the jobs, into one directory, and verifies each file by its checksum. Set
-$WEIR_FETCHED to that directory, here or on another computer, and preview and up download
-no software. SHA256SUMS in it lists all files.
+		Short: "Download a stack's software for offline installation",
+		Long: `Download all software that the stack's machines run (Kafka, ZooKeeper, HDFS, Spark and the job
+binaries) into one directory, and verify the checksum of each file. All files are listed in
+SHA256SUMS. If $WEIR_FETCHED points to that directory, on this host or another one, ops preview and
+ops up do not download any software.
 
-Not included: ops itself, and packages of the machines' distribution, such as Java. It names
-them: machines that lack one install it from a package source.`,
+The directory does not include ops itself or OS packages such as Java. The command lists those
+packages; machines that are missing one need access to a package repository.`,
 		Example: `  ops fetch --stack prod --to /media/usb/weir
   WEIR_FETCHED=/media/usb/weir ops up --stack prod`,
 		Args: cobra.NoArgs,
@@ -44,7 +45,7 @@ them: machines that lack one install it from a package source.`,
 			return a.fetch(c.Context(), p, config, to)
 		},
 	}
-	c.Flags().StringVar(&to, "to", "weir-fetched", "the directory to fill; what is in it already stays")
+	c.Flags().StringVar(&to, "to", "weir-fetched", "destination directory; existing files are kept")
 	return c
 }
 
@@ -74,7 +75,7 @@ func (a commands) fetch(ctx context.Context, p drive.Project, config stack.Confi
 	}
 	files, bytes, err := release.FinishExport(dir, config.JobBinaries(p.Root))
 	if err != nil {
-		return fmt.Errorf("%w; programs of jobs are built by `make build`, and the one on Spark by `make spark`", err)
+		return hint.Wrap(err, "build the job binaries with `make build`, and the Spark job with `make spark`")
 	}
 	fmt.Fprintf(a.Console.Out, "%s: %d files, %.1f MB, listed in %s\n", dir, files, float64(bytes)/1e6, release.SumsFile)
 	subjects, err := config.Subjects(p.Root)
@@ -90,8 +91,8 @@ func (a commands) fetch(ctx context.Context, p drive.Project, config stack.Confi
 		}
 	}
 	if len(packages) > 0 {
-		a.Console.Note("not included are packages of the machines' distribution, which those without them need a source for: " + strings.Join(slices.Sorted(maps.Keys(packages)), ", "))
+		a.Console.Note("these OS packages are not included and must be installed or available from a package repository: " + strings.Join(slices.Sorted(maps.Keys(packages)), ", "))
 	}
-	fmt.Fprintf(a.Console.Out, "to use it: export %s=%s\n", release.SourcesVariable, remote.Quote(dir))
+	fmt.Fprintf(a.Console.Out, "to use these files: export %s=%s\n", release.SourcesVariable, remote.Quote(dir))
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"weir/ops/draft"
 	"weir/ops/drive"
 	"weir/ops/exit"
+	"weir/provision/hint"
 )
 
 // initFlags holds the flags of the init command.
@@ -31,11 +32,13 @@ func (a commands) initCommand() *cobra.Command {
 	var f initFlags
 	c := &cobra.Command{
 		Use:   "init [NAME]",
-		Short: "Write the config of a new stack",
-		Long: `init writes Pulumi.<NAME>.yaml for machines of your own, or for containers on this
-computer. What is not given by a flag is asked for. On machines of your own it declares
-Kafka 4.4 alone, which needs Java 17. Up to five brokers keep the metadata themselves (KRaft);
-with more, three controllers do. With --zookeeper it is ZooKeeper and Kafka 3.9.`,
+		Short: "Create the stack file for a new cluster",
+		Long: `Create Pulumi.<NAME>.yaml for your own machines, or for containers on this host. The command prompts
+for values that are not given as flags.
+
+On your own machines, the default is Kafka 4.4 in KRaft mode, which requires Java 17. Clusters with
+up to five brokers run in combined mode, and larger ones get three dedicated controllers. With
+--zookeeper, the stack uses Kafka 3.9 and ZooKeeper instead.`,
 		Example: `  ops init forum --article --machine 192.168.1.1 --machine 192.168.1.2 --machine 192.168.1.3 --user fams
   ops init lab --machine db-1=10.0.0.1 --user admin --key ~/.ssh/lab --scan
   ops init local --containers 3`,
@@ -53,10 +56,12 @@ with more, three controllers do. With --zookeeper it is ZooKeeper and Kafka 3.9.
 				return err
 			}
 			if declared && !f.force {
-				return exit.Usage(fmt.Errorf("%s exists; edit it, or replace it with --force", p.StackFile(a.Stack)))
+				return exit.Usage(hint.Wrap(fmt.Errorf("%s already exists", p.StackFile(a.Stack)),
+					"edit the file, or pass --force to overwrite it"))
 			}
 			if known, err := p.Resources(a.Stack); !f.force && (known > 0 || err != nil) {
-				return exit.Usage(fmt.Errorf("stack %s is here, and has lost its file: bin/ops recover --stack %[1]s writes it again; --force writes a new one", a.Stack))
+				return exit.Usage(hint.Wrap(fmt.Errorf("stack %s already exists, but its stack file is missing", a.Stack),
+					"restore the file with `ops recover --stack %s`, or pass --force to create a new one", a.Stack))
 			}
 			f.noZooKeeper = c.Flags().Changed("zookeeper") && !f.zookeeper
 			d, err := a.draft(c.Context(), p, f)
@@ -66,11 +71,11 @@ with more, three controllers do. With --zookeeper it is ZooKeeper and Kafka 3.9.
 			return draft.Write(a.App, p, a.Stack, d, f.force)
 		},
 	}
-	c.Flags().BoolVar(&f.article, "article", false, "set up the article's cluster, to the letter: Kafka 0.8.2.1, user fams, its property files")
-	c.Flags().BoolVar(&f.demo, "demo", false, "add a topic, a producer of user behaviour, and a calculator of popular pages; containers and --article have them anyway")
-	c.Flags().BoolVar(&f.zookeeper, "zookeeper", false, "have ZooKeeper keep the metadata, with Kafka 3.9; --article has it anyway, and containers unless --zookeeper=false")
-	c.Flags().IntVar(&f.containers, "containers", 0, "create this many containers on this computer as machines")
-	c.Flags().BoolVar(&f.spark, "spark", false, "add HDFS and Spark, which --demo has count popular pages too")
+	c.Flags().BoolVar(&f.article, "article", false, "reproduce the article's cluster exactly: Kafka 0.8.2.1, user fams and the original properties files")
+	c.Flags().BoolVar(&f.demo, "demo", false, "add a demo topic, a user behavior producer and a page popularity calculator; implied by --containers and --article")
+	c.Flags().BoolVar(&f.zookeeper, "zookeeper", false, "use Kafka 3.9 with ZooKeeper instead of KRaft; implied by --article, and by --containers unless set to false")
+	c.Flags().IntVar(&f.containers, "containers", 0, "number of containers to create on this host and use as machines")
+	c.Flags().BoolVar(&f.spark, "spark", false, "add HDFS and Spark; with --demo, also run the popularity calculator on Spark")
 	f.addSSHFlags(c)
 	f.addForceFlag(c)
 	return c
@@ -78,7 +83,7 @@ with more, three controllers do. With --zookeeper it is ZooKeeper and Kafka 3.9.
 
 // addForceFlag adds the --force flag.
 func (f *initFlags) addForceFlag(c *cobra.Command) {
-	c.Flags().BoolVar(&f.force, "force", false, "replace a config that is there")
+	c.Flags().BoolVar(&f.force, "force", false, "overwrite an existing stack file")
 }
 
 // maxContainers is more containers than one host can run.
@@ -88,13 +93,13 @@ const maxContainers = 50
 func (a commands) draft(ctx context.Context, p drive.Project, f initFlags) (draft.Draft, error) {
 	switch {
 	case f.containers < 0 || f.containers > maxContainers:
-		return draft.Draft{}, exit.Usage(fmt.Errorf("--containers is %d; write 1 to %d", f.containers, maxContainers))
+		return draft.Draft{}, exit.Usage(fmt.Errorf("--containers must be between 1 and %[2]d, got %[1]d", f.containers, maxContainers))
 	case f.spark && f.article:
-		return draft.Draft{}, exit.Usage(errors.New("--spark and --article exclude each other: Spark needs Kafka 0.10 at least, and the article's is 0.8.2.1"))
+		return draft.Draft{}, exit.Usage(errors.New("--spark and --article cannot be combined: Spark requires Kafka 0.10 or later, but the article uses 0.8.2.1"))
 	case f.noZooKeeper && f.article:
-		return draft.Draft{}, exit.Usage(errors.New("--article needs ZooKeeper"))
+		return draft.Draft{}, exit.Usage(errors.New("--article requires ZooKeeper"))
 	case f.containers > 0 && len(f.machines) > 0:
-		return draft.Draft{}, exit.Usage(errors.New("--containers and --machine exclude each other"))
+		return draft.Draft{}, exit.Usage(errors.New("--containers and --machine cannot be combined"))
 	case f.containers > 0:
 		return draft.Draft{Containers: f.containers, Article: f.article, KRaft: f.spark || f.noZooKeeper, Spark: f.spark}, nil
 	}
@@ -104,8 +109,8 @@ func (a commands) draft(ctx context.Context, p drive.Project, f initFlags) (draf
 		}
 	}
 	if !f.scan && f.known == "" && !inSSHDir("known_hosts") {
-		return draft.Draft{}, exit.Usage(errors.New("the machines' host keys are not known: there is no ~/.ssh/known_hosts; " +
-			"add --scan, which asks the machines and shows the fingerprints to compare, or --known-hosts FILE"))
+		return draft.Draft{}, exit.Usage(hint.Wrap(errors.New("cannot verify host keys because ~/.ssh/known_hosts does not exist"),
+			"pass --scan to fetch the keys and review their fingerprints, or pass --known-hosts FILE"))
 	}
 	f.key, f.known = fromRoot(p, f.key), fromRoot(p, f.known)
 	d := draft.Draft{SSH: sshFlags(f, localUser()), Article: f.article, Demo: f.demo, KRaft: !f.zookeeper, Spark: f.spark}
@@ -120,23 +125,23 @@ func (a commands) draft(ctx context.Context, p drive.Project, f initFlags) (draf
 
 func (a commands) promptMachines(f *initFlags) error {
 	if !a.Console.Interactive {
-		return exit.Usage(errors.New("name the machines: --machine name=address, once each"))
+		return exit.Usage(hint.Wrap(errors.New("no machines specified"), "pass --machine name=address for each machine"))
 	}
-	input, err := a.Console.Ask("The machines' addresses, separated by spaces:")
+	input, err := a.Console.Ask("Machine addresses, separated by spaces:")
 	if err != nil {
 		return err
 	}
 	f.machines = strings.Fields(strings.ReplaceAll(input, ",", " "))
 	if len(f.machines) == 0 {
-		return exit.Usage(errors.New("a stack needs at least one machine"))
+		return exit.Usage(errors.New("at least one machine is required"))
 	}
 	if f.user == "" {
-		if f.user, err = a.Console.Ask("Who logs in there (" + localUser() + "):"); err != nil {
+		if f.user, err = a.Console.Ask("SSH user (" + localUser() + "):"); err != nil {
 			return err
 		}
 	}
 	if f.key == "" && !f.agent {
-		f.key, err = a.Console.Ask("The private key to log in with (" + cmp.Or(defaultKey(), "the SSH agent") + "):")
+		f.key, err = a.Console.Ask("SSH private key (" + cmp.Or(defaultKey(), "use the SSH agent") + "):")
 	}
 	return err
 }

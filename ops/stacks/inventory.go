@@ -10,7 +10,7 @@ import (
 	"weir/ops/app"
 	"weir/ops/connect"
 	"weir/ops/internal/indent"
-	"weir/ops/ui/table"
+	"weir/provision/phrase"
 	"weir/provision/timeout"
 )
 
@@ -18,14 +18,13 @@ func (a commands) inventoryCommand() *cobra.Command {
 	var secrets bool
 	c := &cobra.Command{
 		Use:   "inventory",
-		Short: "Print the cluster as a file for people without Pulumi",
-		Long: `inventory prints what the cluster consists of and how to reach it, as one JSON
-object. With --inventory FILE, the commands that need machines and Kafka alone work
-from it: status, verify, roll, logs, exec, ssh, job, topic, group, config, console,
-describe, bench, top, open, support-bundle, doctor.
+		Short: "Export the cluster inventory for use without Pulumi",
+		Long: `Print the cluster's components and connection details as a JSON object. Commands that only need the
+machines and Kafka accept this file with --inventory FILE: status, verify, roll, logs, exec, ssh,
+job, topic, group, config, console, describe, bench, top, open, support-bundle and doctor.
 
-It holds no secret, unless --secrets asks for it: keys are named by their files.
-The cluster's id is in it, so that nobody acts on another cluster at the same
+The inventory contains no secrets unless you pass --secrets; private keys are referenced by path. It
+includes the cluster id, which prevents commands from acting on a different cluster at the same
 addresses.`,
 		Example: `  ops inventory > cluster.json
   ops status --inventory cluster.json`,
@@ -52,15 +51,15 @@ func (a commands) printInventory(ctx context.Context, s *connect.Session, secret
 		if id, err := s.Guard(ctx); err == nil && id != "" {
 			kafka.ClusterID = id
 		} else if kafka.ClusterID == "" {
-			a.Console.Warn("no broker reports the cluster's id: the inventory does not guard against another cluster")
+			a.Console.Warn("no broker reported the cluster id, so this inventory cannot prevent commands from acting on the wrong cluster")
 		}
 		cluster.Kafka = &kafka
 	}
 	if !secrets {
 		public, stripped := cluster.WithoutSecrets()
 		if cluster = public; len(stripped) > 0 {
-			a.Console.Note(fmt.Sprintf("left out the secrets that it takes to log in to %s, %s: whoever has the file needs a key, an agent, or --secrets",
-				table.Count(len(stripped), "machine"), strings.Join(stripped, ", ")))
+			a.Console.Note(fmt.Sprintf("omitted the SSH secrets for %s (%s); users of this inventory need their own key or an SSH agent, unless you export it with --secrets",
+				phrase.Count(len(stripped), "machine"), strings.Join(stripped, ", ")))
 		}
 	}
 	return indent.JSON(a.Console.Out, cluster)

@@ -29,13 +29,13 @@ func machineFlag(index int, name, text string) stack.Machine {
 
 // addSSHFlags adds the flags that specify the machines and how to connect to them.
 func (f *initFlags) addSSHFlags(c *cobra.Command) {
-	c.Flags().StringArrayVarP(&f.machines, "machine", "m", nil, "a machine of yours: name=user@address; name and user may be left out; repeat it")
-	c.Flags().StringVarP(&f.user, "user", "u", "", "who logs in; any but root needs sudo (your own name, as with ssh)")
-	c.Flags().StringVarP(&f.key, "key", "i", "", "the private key to log in with (~/.ssh/id_ed25519, id_ecdsa or id_rsa, else the agent)")
-	c.Flags().BoolVar(&f.agent, "agent", false, "log in with the keys of the SSH agent")
-	c.Flags().StringVar(&f.known, "known-hosts", "", "verify the machines' keys with this file (~/.ssh/known_hosts)")
-	c.Flags().StringVarP(&f.jump, "jump", "J", "", "reach the machines through this one")
-	c.Flags().BoolVar(&f.scan, "scan", false, "ask the machines for their keys, show the fingerprints, and pin them")
+	c.Flags().StringArrayVarP(&f.machines, "machine", "m", nil, "machine in the form [name=][user@]address; can be repeated")
+	c.Flags().StringVarP(&f.user, "user", "u", "", "SSH user, which needs sudo unless it is root; defaults to your local username")
+	c.Flags().StringVarP(&f.key, "key", "i", "", "SSH private key file; defaults to ~/.ssh/id_ed25519, id_ecdsa or id_rsa, then the SSH agent")
+	c.Flags().BoolVar(&f.agent, "agent", false, "authenticate with the SSH agent")
+	c.Flags().StringVar(&f.known, "known-hosts", "", "known_hosts file for verifying host keys (default ~/.ssh/known_hosts)")
+	c.Flags().StringVarP(&f.jump, "jump", "J", "", "connect to the machines through this jump host")
+	c.Flags().BoolVar(&f.scan, "scan", false, "fetch the host keys, show their fingerprints for confirmation, and pin them")
 }
 
 // localUser returns the name of the current user, which is also ssh's default login name.

@@ -19,6 +19,7 @@ import (
 	"weir/ops/exit"
 	"weir/ops/inspect/verify"
 	"weir/ops/topics/topic"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/cluster"
@@ -36,20 +37,20 @@ func (a commands) recoverCommand() *cobra.Command {
 	var f recoverFlags
 	c := &cobra.Command{
 		Use:   "recover [NAME]",
-		Short: "Write a lost stack file again",
-		Long: `recover writes a lost stack file again. Where the stack's state is still here, it needs no
-machine: it writes the file as the last run had it, without comments.
+		Short: "Recreate a lost stack file",
+		Long: `Recreate a lost stack file. If the stack's state still exists, the file is restored from the last
+run, without comments, and no machine is contacted.
 
-Where the state is lost too, and the machines run, it reads what weir put on them, asks the
-brokers for the topics, and writes Pulumi.<NAME>.yaml as a person would: with ids, addresses,
-ports, directories, settings, topics and jobs, and without what is at its default. It changes
-nothing on a machine. After it, ops up finds everything in place, and creates the state.
+If the state is lost too, the command reads the files that weir installed on the running machines
+and queries the brokers for the topics. It then writes Pulumi.<NAME>.yaml with the ids, addresses,
+ports, directories, settings, topics and jobs, omitting default values. The machines are not
+changed. Afterwards, run ops up to rebuild the state.
 
-Name all machines of the cluster; each knows its own name in the stack. For one that is
-lost for good, give --lost, with the address that the others have for it.
+Pass --machine for every machine in the cluster; the names are read from the machines. For a machine
+that is permanently lost, pass --lost with the address that the other machines use for it.
 
-It never replaces an existing stack file or state. Passwords and keys of logins to machines
-are on none of them: set them with ops secret set, before or after.`,
+An existing stack file or state is never overwritten. SSH passwords and keys cannot be recovered
+from the machines; set them with ops secret set before or after the recovery.`,
 		Example: `  ops recover prod --machine 192.168.1.1 --machine 192.168.1.2 --machine 192.168.1.3 --user admin`,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -60,7 +61,7 @@ are on none of them: set them with ops secret set, before or after.`,
 		},
 	}
 	f.addSSHFlags(c)
-	c.Flags().StringArrayVar(&f.lost, "lost", nil, "a machine that is gone for good: name=address; repeat it")
+	c.Flags().StringArrayVar(&f.lost, "lost", nil, "permanently lost machine in the form name=address; can be repeated")
 	return c
 }
 
@@ -93,7 +94,7 @@ func (a commands) recover(ctx context.Context, f recoverFlags) error {
 	}
 	found, problems := stack.Recover(remains, lost)
 	if err := problems.Err(); err != nil {
-		return fmt.Errorf("the stack file cannot be written from these machines: %w", err)
+		return fmt.Errorf("cannot recover the stack file from these machines: %w", err)
 	}
 	d.Found(found)
 	if err := a.storeSecrets(ctx, p, found.Secrets); err != nil {
@@ -127,7 +128,8 @@ func (a commands) fromState(ctx context.Context, p drive.Project) (written bool,
 		return false, err
 	}
 	if declared {
-		return false, exit.Usage(fmt.Errorf("%s exists, and is not overwritten: bin/ops up --stack %s finds what is on the machines; to compare, recover under another name", file, a.Stack))
+		return false, exit.Usage(hint.Wrap(fmt.Errorf("%s already exists and will not be overwritten", file),
+			"to rebuild the state from the machines, run `ops up --stack %s`; to compare stack files, recover under another name", a.Stack))
 	}
 	return draft.Restore(ctx, a.App, p)
 }
@@ -138,7 +140,8 @@ func lostMachines(texts []string) ([]stack.Machine, error) {
 	for _, text := range texts {
 		name, address, ok := strings.Cut(text, "=")
 		if !ok || name == "" || address == "" {
-			return nil, exit.Usage(fmt.Errorf("--lost is %q; write name=address: the name that the machine had, or a new one, as only the machine itself knew it", text))
+			return nil, exit.Usage(hint.Wrap(fmt.Errorf("invalid value %q for --lost: expected name=address", text),
+				"use the machine's former name, or choose a new one if you do not know it"))
 		}
 		all = append(all, stack.Machine{Name: name, Address: address})
 	}
@@ -169,10 +172,11 @@ func (a commands) readMachines(ctx context.Context, p drive.Project, d draft.Dra
 	wg.Wait()
 	err = errors.Join(errs...)
 	if _, unreachable := errors.AsType[*remote.UnreachableError](err); unreachable {
-		err = fmt.Errorf("%w\nnothing was written; a machine that is gone for good is named by --lost NAME=ADDRESS instead", err)
+		err = hint.Wrap(err,
+			"no file was written; if a machine is permanently lost, pass it with --lost NAME=ADDRESS instead of --machine")
 	}
 	if sudo, ok := errors.AsType[*remote.SudoError](err); ok && sudo.Err == remote.ErrSudoNeedsPassword {
-		err = fmt.Errorf("%w\nset it first: bin/ops secret set sudoPassword --stack %s", err, a.Stack)
+		err = hint.Wrap(err, "set the password with `ops secret set sudoPassword --stack %s`", a.Stack)
 	}
 	return all, err
 }
@@ -184,14 +188,14 @@ func (a commands) addLiveState(ctx context.Context, p drive.Project, d draft.Dra
 	}
 	live, err := a.queryLiveState(ctx, p, d)
 	if err != nil {
-		return "", fmt.Errorf("only the brokers know the topics, and they do not answer; are they up?: %w", err)
+		return "", hint.Wrap(fmt.Errorf("cannot read the topics from the brokers: %w", err), "check that the brokers are running")
 	}
 	found.Seat(live.view)
 	var missing []string
 	found.Config, missing = found.Config.WithTopics(live.topics)
 	found.Config = found.Config.WithUsers(live.rules, live.passwords).WithQuotas(live.quotas)
 	for _, name := range missing {
-		found.Notes = append(found.Notes, fmt.Sprintf("topic %s, which a job needs, is not in the cluster: ops up makes it", name))
+		found.Notes = append(found.Notes, fmt.Sprintf("topic %s is required by a job but does not exist; the next `ops up` will create it", name))
 	}
 	return live.view.ClusterID, nil
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // unknownKeys lists the stack file keys that cannot be recovered from the machines.
-const unknownKeys = "java.install, os.skipChecks, kafka.deleteData, kafka.receipt, deleteData of topics"
+const unknownKeys = "java.install, os.skipChecks, kafka.deleteData, kafka.receipt and each topic's deleteData"
 
 // showRecovered prints the recovered cluster, any notes, and the commands to run next.
 func (a commands) showRecovered(p drive.Project, found stack.Recovered) error {
@@ -19,7 +19,7 @@ func (a commands) showRecovered(p drive.Project, found stack.Recovered) error {
 		return err
 	}
 	printLine := func(format string, args ...any) {
-		fmt.Fprintln(a.Console.Out, table.Clean(fmt.Sprintf(format, args...)))
+		a.Println(table.Clean(fmt.Sprintf(format, args...)))
 	}
 	printLine("found cluster %s", found.Config.Name)
 	t := table.Table{Style: a.Console.OutStyle}
@@ -45,9 +45,9 @@ func (a commands) showRecovered(p drive.Project, found stack.Recovered) error {
 	for _, note := range found.Notes {
 		printLine("- %s", note)
 	}
-	printLine("- no machine knows %s: they are at their defaults; write them where yours were different", unknownKeys)
-	printLine("- topics that were created by hand are listed too: remove those that weir should not manage")
-	fmt.Fprint(a.Console.Out, a.ExpandCommands(fmt.Sprintf("\ndifferences         bin/ops preview --stack %s\ncreate the state    bin/ops up --stack %[1]s\n", a.Stack)))
+	printLine("- %s cannot be recovered from the machines; set them again if you did not use the defaults", unknownKeys)
+	printLine("- manually created topics are included too; remove any that weir should not manage from the stack file")
+	fmt.Fprint(a.Console.Out, a.ExpandCommands(fmt.Sprintf("\nreview differences  `ops preview --stack %s`\nrebuild the state   `ops up --stack %[1]s`\n", a.Stack)))
 	return nil
 }
 

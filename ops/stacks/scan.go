@@ -7,22 +7,24 @@ import (
 
 	"weir/ops/draft"
 	"weir/ops/exit"
+	"weir/provision/hint"
 )
 
 // pin fetches each machine's host key, shows the fingerprints, and pins the keys if the user confirms them.
 func (a commands) pin(ctx context.Context, d *draft.Draft) error {
 	if d.SSH.Jump != nil {
-		return exit.Usage(errors.New("--scan does not go through a jump host; use --known-hosts"))
+		return exit.Usage(hint.Wrap(errors.New("--scan is not supported with a jump host"), "use --known-hosts instead"))
 	}
 	if !a.Console.Interactive {
-		return exit.Usage(errors.New("--scan shows fingerprints for a person to compare, and there is no terminal; use --known-hosts with a file of keys that you have compared, in the form that ssh-keyscan prints"))
+		return exit.Usage(hint.Wrap(errors.New("--scan requires a terminal to confirm the fingerprints"),
+			"pass --known-hosts with a file of verified host keys in ssh-keyscan format"))
 	}
 	var offers []draft.Offer
 	for i := range d.Machines {
 		m := &d.Machines[i]
 		offer, err := draft.ScanKey(ctx, m.Name, m.Address, m.Port)
 		if err != nil {
-			return fmt.Errorf("machine %s (%s): ask for its key: %w", m.Name, m.Address, err)
+			return fmt.Errorf("machine %s (%s): fetch host key: %w", m.Name, m.Address, err)
 		}
 		m.HostKey = offer.Line()
 		offers = append(offers, offer)
@@ -32,7 +34,7 @@ func (a commands) pin(ctx context.Context, d *draft.Draft) error {
 		return err
 	}
 	if !yes {
-		return errors.New("the keys were not confirmed; nothing was written")
+		return errors.New("the host keys were not confirmed; no file was written")
 	}
 	return nil
 }

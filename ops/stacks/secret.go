@@ -12,6 +12,7 @@ import (
 	"weir/infra/stack"
 	"weir/ops/app"
 	"weir/ops/exit"
+	"weir/provision/hint"
 )
 
 // privateKey names the only multi-line secret.
@@ -21,20 +22,22 @@ const privateKey = "sshPrivateKey"
 const maxSecret = 64 << 10
 
 func (a commands) secretCommand() *cobra.Command {
-	return app.Subcommands(&cobra.Command{Use: "secret", Short: "Set passwords and keys that the stack file holds encrypted"}, a.setSecretCommand(), a.resetSecretsCommand())
+	return app.Subcommands(&cobra.Command{Use: "secret", Short: "Manage the encrypted passwords and keys in the stack file"}, a.setSecretCommand(), a.resetSecretsCommand())
 }
 
 func (a commands) resetSecretsCommand() *cobra.Command {
 	var yes bool
 	c := &cobra.Command{
 		Use:   "reset",
-		Short: "Remove secrets whose passphrase is lost, so that they can be set again",
-		Long: `reset removes the encrypted secrets from the stack file, and lists them. Use it if
-.weir/passphrase is lost. It renames a state that needs the same passphrase, and keeps a
-copy of the stack file. It changes nothing if the passphrase is right. It asks first where
-colleagues use the same state: they may have the passphrase.
+		Short: "Remove encrypted secrets after their passphrase was lost",
+		Long: `Remove the encrypted secrets from the stack file and list their names. Use this command if
+.weir/passphrase is lost. It keeps a backup of the stack file, and renames the state if it is
+encrypted with the same passphrase. If the passphrase still works, no changes are made.
 
-Then set the secrets again, and run ops up: it reads the cluster from the machines.`,
+If the state is in a shared backend, the command prompts for confirmation, because a teammate may
+still have the passphrase.
+
+Afterwards, set the secrets again and run ops up, which rebuilds the state from the machines.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			s, err := a.projectStack()
@@ -42,7 +45,7 @@ Then set the secrets again, and run ops up: it reads the cluster from the machin
 				return err
 			}
 			if at := s.SharedBackend(); at != "" && s.Exists() && s.CheckPassphrase() != nil {
-				if ok, err := a.Confirm(&app.Consent{Yes: yes}, "rename the state at "+at+", which colleagues use too, because nobody has its passphrase"); !ok {
+				if ok, err := a.Confirm(&app.Consent{Yes: yes}, "rename the shared state in "+at+" (only if no teammate has its passphrase)"); !ok {
 					return err
 				}
 			}
@@ -54,16 +57,16 @@ Then set the secrets again, and run ops up: it reads the cluster from the machin
 				return err
 			}
 			for _, name := range names {
-				a.Console.Note("set again: " + a.ExpandCommands("bin/ops secret set "+name))
+				a.Console.Note("set this secret again: `ops secret set " + name + "`")
 			}
 			for _, file := range kept {
-				a.Console.Note("a copy is in " + app.Relative(file))
+				a.Console.Note("saved a backup to " + app.Relative(file))
 			}
-			a.Console.Note("then run " + a.ExpandCommands("bin/ops up"))
+			a.Console.Note("then run `ops up`")
 			return nil
 		},
 	}
-	c.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	c.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
 	return c
 }
 
@@ -71,14 +74,14 @@ func (a commands) setSecretCommand() *cobra.Command {
 	names := strings.Join(stack.SecretKeys(), ", ")
 	return &cobra.Command{
 		Use:   "set NAME",
-		Short: "Set a secret: it is asked for, or read from standard input",
-		Long: `set encrypts a secret into the stack file, with the passphrase in .weir/passphrase. It
-asks for it at a terminal, which does not show it, and else reads standard input. It
-works before the stack has a config, too: init and adopt keep what is there.
+		Short: "Set a secret from a prompt or from standard input",
+		Long: `Encrypt a secret with the passphrase in .weir/passphrase and store it in the stack file. In a
+terminal, the command prompts for the value without echoing it; otherwise it reads standard input.
+You can set secrets before the stack file exists, because ops init and ops adopt preserve them.
 
-Names: ` + names + `,
-password.USER for that of a user of a closed cluster, and kafka.SETTING for a setting that
-kafka.secrets names.`,
+Valid names: ` + names + `,
+password.USER for a user's password in a secured cluster, and kafka.SETTING for a setting that is
+listed in kafka.secrets.`,
 		Example: `  ops secret set sudoPassword --stack prod
   ops secret set sshPrivateKey --stack prod < key.pem`,
 		Args:      app.One,
@@ -86,7 +89,8 @@ kafka.secrets names.`,
 		RunE: func(c *cobra.Command, args []string) error {
 			name := strings.TrimPrefix(args[0], "weir:")
 			if !slices.Contains(stack.SecretKeys(), name) && stack.PasswordOf(name)+stack.SettingOf(name) == "" {
-				return exit.Usage(fmt.Errorf("%q is not a secret of a stack; there are: %s", name, names))
+				return exit.Usage(hint.Wrap(fmt.Errorf("unknown secret %q", name),
+					"the valid names are %s, password.USER and kafka.SETTING", names))
 			}
 			s, err := a.projectStack()
 			if err != nil {
@@ -102,7 +106,7 @@ kafka.secrets names.`,
 			if err := a.LogDone(c.Context(), "secret "+name); err != nil {
 				return err
 			}
-			a.Console.Note(fmt.Sprintf("%s is set, encrypted in %s", name, app.Relative(s.Project.StackFile(a.Stack))))
+			a.Console.Note(fmt.Sprintf("encrypted secret %s and saved it in %s", name, app.Relative(s.Project.StackFile(a.Stack))))
 			return nil
 		},
 	}
@@ -112,9 +116,10 @@ kafka.secrets names.`,
 func (a commands) readSecret(name string) (value string, err error) {
 	switch {
 	case a.Console.Interactive && name == privateKey:
-		return "", exit.Usage(fmt.Errorf("a private key has several lines; give its file: bin/ops secret set %s < FILE", name))
+		return "", exit.Usage(hint.Wrap(errors.New("a private key cannot be entered at a prompt"),
+			"read it from a file with `ops secret set %s < FILE`", name))
 	case a.Console.Interactive:
-		value, err = a.Console.AskHidden(name + " of stack " + a.Stack + ":")
+		value, err = a.Console.AskHidden("Enter " + name + " for stack " + a.Stack + ":")
 	default:
 		var text []byte
 		text, err = io.ReadAll(io.LimitReader(a.Console.In, maxSecret+1))
@@ -127,9 +132,9 @@ func (a commands) readSecret(name string) (value string, err error) {
 	case err != nil:
 		return "", err
 	case strings.TrimSpace(value) == "":
-		return "", exit.Usage(errors.New("nothing was set: the secret is empty"))
+		return "", exit.Usage(errors.New("the secret must not be empty"))
 	case len(value) > maxSecret:
-		return "", exit.Usage(fmt.Errorf("nothing was set: the secret is longer than %d bytes", maxSecret))
+		return "", exit.Usage(fmt.Errorf("the secret must not be longer than %d bytes", maxSecret))
 	}
 	return value, nil
 }

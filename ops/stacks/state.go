@@ -13,7 +13,7 @@ import (
 )
 
 func (a commands) stateCommand() *cobra.Command {
-	return app.Subcommands(&cobra.Command{Use: "state", Short: "Show where Pulumi keeps a stack's state, or move it to a place for a team"},
+	return app.Subcommands(&cobra.Command{Use: "state", Short: "Show, move or unlock a stack's Pulumi state"},
 		a.showStateCommand(), a.moveStateCommand(), a.unlockStateCommand())
 }
 
@@ -21,10 +21,11 @@ func (a commands) unlockStateCommand() *cobra.Command {
 	var k *app.Consent
 	c := &cobra.Command{
 		Use:   "unlock",
-		Short: "End the lock of a run that died on another computer, as a cancelled job of a pipeline does",
-		Long: `unlock shows who has the stack, since when and on which computer, and asks whether that run is dead.
-Locks of dead runs of this computer need no command: the next run clears them. The next up goes
-on where the dead one ended.`,
+		Short: "Release a stale lock left by a run on another host, such as a canceled CI job",
+		Long: `Display the holder of the stack's lock (user, host and start time), and release the lock after you
+confirm that the run is no longer active. The next ops up resumes the interrupted run.
+
+Stale locks left by runs on this host are removed automatically by the next run.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			s, err := a.projectStack()
@@ -36,19 +37,19 @@ on where the dead one ended.`,
 			case err != nil:
 				return err
 			case held == nil:
-				a.Console.Note("no run has stack " + a.Stack)
+				a.Console.Note("stack " + a.Stack + " is not locked")
 				return nil
 			case held.Lives:
 				return held
 			}
-			return a.Change(c.Context(), k, fmt.Sprintf("end the lock of %s, which is dead (if it lives, two runs change the cluster at once)", held.Holder), func() error {
+			return a.Change(c.Context(), k, fmt.Sprintf("release the lock held by %s (if it is still running, two runs could change the cluster concurrently)", held.Holder), func() error {
 				if now, err := s.Place.Holder(c.Context()); err != nil || now == nil || now.Holder != held.Holder {
-					return errors.Join(err, errors.New("nothing was changed: that run no longer has the lock"))
+					return errors.Join(err, errors.New("no changes were made: that run no longer holds the lock"))
 				}
 				if err := s.Place.Unlock(c.Context()); err != nil {
 					return err
 				}
-				a.Console.Note("its lock is gone; the next up goes on where that run ended")
+				a.Console.Note("released the lock; to resume the interrupted run, use `ops up`")
 				return nil
 			})
 		},
@@ -60,7 +61,7 @@ on where the dead one ended.`,
 func (a commands) showStateCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "show",
-		Short: "Print the URL of the state, and what else of the stack is on this computer alone",
+		Short: "Print the state backend URL and the stack's files that exist only on this host",
 		Args:  cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			p, err := a.Project()
@@ -70,7 +71,7 @@ func (a commands) showStateCommand() *cobra.Command {
 			fmt.Fprintln(a.Console.Out, p.BackendURL(a.Stack))
 			here := p.LocalFiles(a.Stack)
 			for _, item := range slices.Sorted(maps.Keys(here)) {
-				fmt.Fprintf(a.Console.Out, "on this computer alone: %s, %s\n", item, app.Relative(here[item]))
+				fmt.Fprintf(a.Console.Out, "only on this host: %s (%s)\n", item, app.Relative(here[item]))
 			}
 			return nil
 		},
@@ -80,16 +81,16 @@ func (a commands) showStateCommand() *cobra.Command {
 func (a commands) moveStateCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "move URL",
-		Short: "Move the state to a backend that a team shares",
-		Long: `move copies the stack's state to one of Pulumi's backends, and writes its URL into Pulumi.yaml:
+		Short: "Move the state to a shared backend",
+		Long: `Copy the stack's state to a Pulumi backend and write the backend URL to Pulumi.yaml:
 
-  s3://BUCKET, gs://BUCKET, azblob://CONTAINER   with the login of their own tools
+  s3://BUCKET, gs://BUCKET, azblob://CONTAINER   object storage, using your cloud credentials
   https://api.pulumi.com                         Pulumi Cloud, after pulumi login
-  file:///srv/states                             a directory that all computers share
+  file:///srv/states                             a directory shared by all hosts
 
-Colleagues need Pulumi.yaml, the stack file and the passphrase, .weir/passphrase. The copy here
-stays, renamed. Stacks whose state is in .weir stay there until they are moved; those that are
-shared already move together.`,
+Teammates need Pulumi.yaml, the stack file and .weir/passphrase. The local copy of the state is
+renamed, not deleted. Other stacks with a state in .weir stay there until you move them, but stacks
+that already use a shared backend move together.`,
 		Example: `  ops state move s3://our-states --stack prod`,
 		Args:    app.One,
 		RunE: func(c *cobra.Command, args []string) error {
@@ -104,10 +105,10 @@ shared already move together.`,
 				password, _ := to.User.Password()
 				a.Conceal(password)
 			}
-			if err := a.LogDone(c.Context(), "the place of the state"); err != nil {
+			if err := a.LogDone(c.Context(), "state backend"); err != nil {
 				return err
 			}
-			a.Console.Note("the state of stack " + a.Stack + " is at " + args[0] + "; commit Pulumi.yaml, and give colleagues the passphrase in " + app.Relative(s.Project.PassphraseFile()))
+			a.Console.Note("moved the state of stack " + a.Stack + " to " + args[0] + "; commit Pulumi.yaml and share the passphrase in " + app.Relative(s.Project.PassphraseFile()) + " with your team")
 			return nil
 		},
 	}

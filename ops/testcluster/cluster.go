@@ -76,7 +76,7 @@ func (c *Cluster) start(ctx context.Context, o Options) error {
 		return err
 	}
 	if _, err := s.Up(ctx, nil); ctx.Err() != nil {
-		return errors.New("interrupted while the cluster was starting; it is removed")
+		return errors.New("interrupted during startup; removing the test cluster")
 	} else if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"text/template"
 
+	"weir/provision/hint"
 	"weir/provision/kafka"
 )
 
@@ -43,7 +44,7 @@ func (o *Options) complete() error {
 	}
 	o.Brokers, o.Version = cmp.Or(o.Brokers, 1), cmp.Or(o.Version, newest)
 	if o.Brokers < 1 || o.Brokers > maxBrokers {
-		return fmt.Errorf("a test cluster has 1 to %d brokers, not %d", maxBrokers, o.Brokers)
+		return fmt.Errorf("the number of brokers must be between 1 and %d, got %d", maxBrokers, o.Brokers)
 	}
 	if newest := kafka.NewestOf(o.Version); newest != "" {
 		o.Version = newest
@@ -51,11 +52,11 @@ func (o *Options) complete() error {
 	version, known := kafka.LookUp(o.Version)
 	switch {
 	case !known:
-		return fmt.Errorf("there is no Kafka %s here, only %s", o.Version, strings.Join(kafka.Supported(), ", "))
+		return fmt.Errorf("unsupported Kafka version %s; supported versions: %s", o.Version, strings.Join(kafka.Supported(), ", "))
 	case o.ZooKeeper && !version.Runs(kafka.ZooKeeper):
-		return fmt.Errorf("kafka %s runs without ZooKeeper only", o.Version)
+		return fmt.Errorf("ZooKeeper mode is not supported by Kafka %s", o.Version)
 	case !o.ZooKeeper && !version.Runs(kafka.KRaft):
-		return fmt.Errorf("kafka %s needs ZooKeeper (--zookeeper)", o.Version)
+		return hint.Wrap(fmt.Errorf("KRaft mode is not supported for Kafka %s", o.Version), "pass --zookeeper")
 	}
 	return nil
 }

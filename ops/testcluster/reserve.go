@@ -58,7 +58,7 @@ func reserve() (*Cluster, error) {
 		}
 		return c, os.MkdirAll(c.Dir, 0o700)
 	}
-	return nil, fmt.Errorf("there is no free network for a test cluster from 172.30.%d.0/24 to 172.30.%d.0/24", firstNumber, lastNumber)
+	return nil, fmt.Errorf("no free subnet for a test cluster between 172.30.%d.0/24 and 172.30.%d.0/24", firstNumber, lastNumber)
 }
 
 // ownedByOtherUser reports whether another user has containers with the cluster's name. If there is no

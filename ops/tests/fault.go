@@ -14,15 +14,15 @@ import (
 func (a commands) faultCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "fault (kill|pause|cut|heal) MACHINE",
-		Short: "Break a container machine, to see what clients do, or heal it",
-		Long: `fault breaks a machine that is a container on this computer, or heals it:
+		Short: "Inject a fault into a container machine, or heal it",
+		Long: `Inject a fault into a machine that runs as a container on this host, to test how clients react.
 
-  kill   end all its processes at once, as a power cut does
-  pause  stop all its processes; its connections stay open
-  cut    drop every packet to and from it
-  heal   end all of these: the machine and its services start again
+  kill   kill all processes at once, simulating a power failure
+  pause  freeze all processes, leaving their connections open
+  cut    drop all packets to and from the machine
+  heal   clear any fault, and start the machine and its services again
 
-Its data stays. Machines of your own are never broken.`,
+The machine's data is preserved. Faults can be injected only into containers that weir created.`,
 		Example: `  ops fault kill kafka-2
   ops fault heal kafka-2`,
 		Args: cobra.ExactArgs(2),
@@ -34,7 +34,7 @@ Its data stays. Machines of your own are never broken.`,
 		},
 		RunE: func(c *cobra.Command, args []string) error {
 			if !slices.Contains(stack.Faults(), args[0]) {
-				return exit.Usage(fmt.Errorf("there is no fault %q; write %s", args[0], strings.Join(stack.Faults(), ", ")))
+				return exit.Usage(fmt.Errorf("unknown fault %q: expected one of %s", args[0], strings.Join(stack.Faults(), ", ")))
 			}
 			cluster, err := a.Cluster(c.Context())
 			if err != nil {

@@ -31,17 +31,17 @@ func (a commands) testCommand() *cobra.Command {
 	var o testcluster.Options
 	c := &cobra.Command{
 		Use:   "test [flags] -- COMMAND...",
-		Short: "Run a command with a Kafka cluster of its own, on containers",
-		Long: `test starts a Kafka cluster on containers of this computer, runs a command, and removes the
-cluster however the command ends. It exits as the command does.
+		Short: "Run a command against a temporary Kafka cluster in containers",
+		Long: `Start a Kafka cluster in containers on this host, run a command, and remove the cluster whether or
+not the command succeeds. The exit status is that of the command.
 
-The command finds the cluster by environment variables: KAFKA_BOOTSTRAP_SERVERS has the
-brokers' addresses, KAFKA_CLIENT_PROPERTIES names a file of settings for Java clients. With TLS,
-KAFKA_CA_FILE names the certificate of the brokers' authority; with a login there are KAFKA_USER,
-KAFKA_PASSWORD and KAFKA_SASL_MECHANISM too. ops works on this cluster where the command calls it,
-as in: ops fault kill kafka-2
+The command receives the connection details in environment variables. KAFKA_BOOTSTRAP_SERVERS lists
+the broker addresses, and KAFKA_CLIENT_PROPERTIES is the path of a properties file for Java clients.
+With TLS, KAFKA_CA_FILE is the path of the CA certificate. With --user, KAFKA_USER, KAFKA_PASSWORD
+and KAFKA_SASL_MECHANISM are also set. If the command calls ops, for example ops fault kill kafka-2,
+that call operates on the temporary cluster.
 
-Ctrl-C ends the command, and the cluster stays until it has cleaned up.`,
+Ctrl-C interrupts the command. The cluster keeps running until the command has cleaned up.`,
 		Example: `  ops test -- go test ./...
   ops test --brokers 3 -- sh -c 'ops fault kill kafka-1 && npm test'`,
 		Args: app.AtLeast(1),
@@ -51,12 +51,12 @@ Ctrl-C ends the command, and the cluster stays until it has cleaned up.`,
 		},
 	}
 	c.Flags().SetInterspersed(false) // flags after the command belong to the command
-	c.Flags().IntVar(&o.Brokers, "brokers", 1, "the `number` of brokers")
-	c.Flags().StringVar(&o.Version, "kafka", "", "Kafka's `version`; the newest by default")
-	c.Flags().BoolVar(&o.TLS, "tls", false, "have clients connect with encryption")
-	c.Flags().StringVar(&o.User, "user", "", "have clients log in with this `name` and a password (SCRAM), and with encryption")
-	c.Flags().StringToStringVar(&o.Config, "config", nil, "settings of the brokers, `name=value`")
-	c.Flags().BoolVar(&o.ZooKeeper, "zookeeper", false, "with ZooKeeper, as Kafka up to 3.9 has it")
+	c.Flags().IntVar(&o.Brokers, "brokers", 1, "`number` of brokers")
+	c.Flags().StringVar(&o.Version, "kafka", "", "Kafka `version` (default: the latest)")
+	c.Flags().BoolVar(&o.TLS, "tls", false, "use TLS for client connections")
+	c.Flags().StringVar(&o.User, "user", "", "require SASL/SCRAM over TLS, and create a user with this `name`")
+	c.Flags().StringToStringVar(&o.Config, "config", nil, "broker settings as `name=value` pairs")
+	c.Flags().BoolVar(&o.ZooKeeper, "zookeeper", false, "use ZooKeeper instead of KRaft (Kafka 3.9 and earlier)")
 	return c
 }
 

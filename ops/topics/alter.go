@@ -23,22 +23,23 @@ func (a commands) alterTopicCommand() *cobra.Command {
 	var unset []string
 	c := &cobra.Command{
 		Use:   "alter TOPIC",
-		Short: "Raise a topic's partitions, change its settings",
-		Long: `alter shows what would change, asks, and changes the topic. Partitions can only be added;
-afterwards, keys map to other partitions than before. To change the replicas, use
-ops topic reassign.`,
+		Short: "Add partitions to a topic or change its settings",
+		Long: `Show the changes, prompt for confirmation, and alter the topic.
+
+The partition count can only be increased, and increasing it changes which partition a key maps to.
+To change the replicas, use ops topic reassign.`,
 		Example: `  ops topic alter clicks --partitions 12
   ops topic alter clicks --config retention.ms=3600000 --unset cleanup.policy`,
 		Args: app.One, ValidArgsFunction: a.completeTopic,
 	}
 	k := app.ConsentFlags(c)
 	k.DeclaredFlag(c)
-	c.Flags().Int32Var(&partitions, "partitions", 0, "increase to this many partitions")
-	c.Flags().StringToStringVar(&set, "config", nil, "settings to change, `name=value`")
-	c.Flags().StringSliceVar(&unset, "unset", nil, "settings to reset to their default")
+	c.Flags().Int32Var(&partitions, "partitions", 0, "increase the partition count to this number")
+	c.Flags().StringToStringVar(&set, "config", nil, "settings to change, as `name=value` pairs")
+	c.Flags().StringSliceVar(&unset, "unset", nil, "settings to reset to their defaults")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if partitions == 0 && len(set)+len(unset) == 0 {
-			return exit.Usage(errors.New("nothing to change: give --partitions, --config or --unset"))
+			return exit.Usage(errors.New("at least one of --partitions, --config or --unset is required"))
 		}
 		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connect.Session) error {
 			return a.alterTopic(ctx, s, k, args[0], partitions, config.Change{Set: set, Unset: unset})
@@ -80,11 +81,11 @@ func (a commands) alterTopic(ctx context.Context, s *connect.Session, k *app.Con
 	want := current
 	alter(&want, partitions, settings)
 	if want.Partitions < current.Partitions {
-		return exit.Usage(fmt.Errorf("topic %s has %d partitions, and Kafka cannot take any away", name, current.Partitions))
+		return exit.Usage(fmt.Errorf("topic %s has %d partitions, and Kafka does not support reducing the partition count", name, current.Partitions))
 	}
 	change := kafka.Compare(want, current)
 	if change.Empty() {
-		_, err := fmt.Fprintf(a.Console.Out, "topic %s is as it should be: nothing to change\n", name)
+		_, err := fmt.Fprintf(a.Console.Out, "topic %s is already up to date; no changes were made\n", name)
 		return err
 	}
 	for _, line := range topic.Differences(want, current) {
@@ -96,21 +97,21 @@ func (a commands) alterTopic(ctx context.Context, s *connect.Session, k *app.Con
 	a.warnNeedsAll(want, s.Cluster)
 	for _, j := range jobsOf(s.Cluster, name) {
 		if j.Kind == stack.Producer && kafka.Compacts(want.Config["cleanup.policy"]) {
-			a.Console.Warn("job " + j.Name + " will stop: its messages have no key, and a topic with cleanup.policy=compact refuses those")
+			a.Console.Warn("job " + j.Name + " will fail: it produces records without a key, which a topic with cleanup.policy=compact rejects")
 		}
 	}
-	err = a.ConfirmDeclared(k, s.Cluster, name, "make the change there, then run ops up; the next ops up reverts a change by hand, where it can")
+	err = a.ConfirmDeclared(k, s.Cluster, name, "edit the stack file and run `ops up` instead, because the next `ops up` reverts manual changes if it can")
 	if err != nil {
 		return err
 	}
-	return a.Change(ctx, k, "change topic "+name, func() error {
+	return a.Change(ctx, k, "alter topic "+name, func() error {
 		if err := admin.Change(ctx, name, change); err != nil {
 			return err
 		}
 		if change.Partitions == 0 { // a config change does not require waiting for replicas
-			_, err := fmt.Fprintf(a.Console.Out, "topic %s is changed\n", name)
+			_, err := fmt.Fprintf(a.Console.Out, "topic %s altered\n", name)
 			return err
 		}
-		return a.topicReady(ctx, admin, want, "changed")
+		return a.topicReady(ctx, admin, want, "altered")
 	})
 }

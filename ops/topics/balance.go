@@ -11,6 +11,7 @@ import (
 	"weir/ops/app"
 	"weir/ops/topics/reassign"
 	"weir/ops/ui/table"
+	"weir/provision/phrase"
 	"weir/provision/runlog"
 )
 
@@ -19,16 +20,17 @@ func (a commands) balanceDisksCommand() *cobra.Command {
 	var empty []string
 	c := &cobra.Command{
 		Use:   "balance",
-		Short: "Spread replicas over the disks of their brokers",
-		Long: `balance plans moves after which the disks (log directories) of each broker hold about as
-much, shows them, asks, and has the brokers copy the replicas in batches, with a throttle. No
-replica changes its broker: for that, there is ops topic reassign. Clients notice nothing: a
-replica is used where it is until its copy is complete.
+		Short: "Balance replicas across the log directories of each broker",
+		Long: `Plan replica moves that even out disk usage across the log directories of each broker, show the
+plan, prompt for confirmation, and move the replicas in throttled batches. Clients are not affected,
+because each replica is served from its current directory until the copy is complete.
 
---empty takes all replicas from a disk, so that it can be taken out of kafka.dataDirs.
+Replicas stay on the same broker. To move them between brokers, use ops topic reassign.
 
-When it is interrupted, replicas that are being copied stay where they are. To continue, run the
-same command.`,
+--empty drains a log directory, so that you can remove it from kafka.dataDirs.
+
+If the command is interrupted, replicas that are still being copied stay in their current directory.
+To resume, run the same command again.`,
 		Example: `  ops topic balance --dry-run
   ops topic balance --throttle 100
   ops topic balance --empty /disk2/kafka`,
@@ -36,8 +38,8 @@ same command.`,
 	}
 	k := app.ConsentFlags(c)
 	format := app.OutputFlag(c)
-	f.add(c, defaultThrottle, "limit of what a broker copies for it, in `MiB` a second; 0 for none", "how many replicas move at a time")
-	c.Flags().StringSliceVar(&empty, "empty", nil, "take all replicas from this `directory` of each broker that has it")
+	f.add(c, defaultThrottle, "maximum copy rate per broker, in `MiB` per second (0 for unlimited)", "number of replicas to move at a time")
+	c.Flags().StringSliceVar(&empty, "empty", nil, "drain this log `directory` on every broker that has it")
 	app.Selects(c.Flags(), "empty")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return a.withReassignment(c.Context(), f, *format, func(logs runlog.Dir, name string, run reassign.Run) error {
@@ -64,12 +66,12 @@ func (a commands) balance(ctx context.Context, logs runlog.Dir, name string, run
 	reassign.MarkCordoned(view, disks)
 	for machine, id := range run.Session.Cluster.Kafka.Brokers {
 		if _, responded := disks[id]; !responded {
-			a.Console.Warn(fmt.Sprintf("broker %d on %s is not in the cluster now: its disks stay as they are", id, machine))
+			a.Console.Warn(fmt.Sprintf("broker %d on %s is unavailable; skipping its log directories", id, machine))
 		}
 	}
-	moves, none := reassign.Balance(disks), "nothing to move: the disks of each broker hold about as much"
+	moves, none := reassign.Balance(disks), "nothing to move: the log directories of each broker are already balanced"
 	if len(empty) > 0 {
-		none = "nothing to move: no replica is there"
+		none = "nothing to move: the specified log directories contain no replicas"
 		if moves, err = reassign.Empty(disks, empty); err != nil && len(disks) < len(run.Session.Cluster.Kafka.Brokers) {
 			return err // the disk may be on a broker that is down
 		} else if err != nil {
@@ -84,7 +86,7 @@ func (a commands) balance(ctx context.Context, logs runlog.Dir, name string, run
 	if err := a.Show(f, d, func(w io.Writer, style table.Style) error { return reassign.WriteDisks(w, d, style) }); err != nil {
 		return err
 	}
-	if ok, err := a.Confirm(k, "move "+table.Count(len(moves), "replica")); !ok {
+	if ok, err := a.Confirm(k, "move "+phrase.Count(len(moves), "replica")); !ok {
 		return err
 	}
 	return a.LogRun(ctx, logs, name, func(log *runlog.Log) error {

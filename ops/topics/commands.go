@@ -45,9 +45,9 @@ func (a commands) warnNeedsAll(t kafka.Topic, c inventory.Cluster) {
 func (a commands) topicReady(ctx context.Context, admin *cluster.Admin, want kafka.Topic, done string) error {
 	err := rollout.Wait(ctx, timeout.Of(ctx, topicTimeout), func(ctx context.Context) error { return admin.TopicReady(ctx, want) }, nil)
 	if err != nil {
-		return fmt.Errorf("topic %s was %s, and is not ready yet: %w", want.Name, done, err)
+		return fmt.Errorf("topic %s was %s but is not ready yet: %w", want.Name, done, err)
 	}
-	_, err = fmt.Fprintf(a.Console.Out, "topic %s is %s\n", want.Name, done)
+	_, err = fmt.Fprintf(a.Console.Out, "topic %s %s\n", want.Name, done)
 	return err
 }
 

@@ -21,7 +21,7 @@ import (
 )
 
 func (a commands) configCommand() *cobra.Command {
-	c := &cobra.Command{Use: "config", Short: "Show and change settings of running brokers and of topics"}
+	c := &cobra.Command{Use: "config", Short: "Show and change broker and topic settings at runtime"}
 	return app.Subcommands(c, a.getConfigCommand(), a.setConfigCommand())
 }
 
@@ -34,13 +34,13 @@ func subject(kind, name string) (config.Subject, error) {
 	case kind == "topic":
 		return config.Subject{Topic: true, Name: name}, nil
 	case kind != "broker":
-		return config.Subject{}, exit.Usage(fmt.Errorf("settings of a %q: want broker or topic", kind))
+		return config.Subject{}, exit.Usage(fmt.Errorf("invalid resource type %q: expected broker or topic", kind))
 	case name == allBrokers:
 		return config.Subject{}, nil
 	}
 	id, err := strconv.ParseInt(name, 10, 32)
 	if err != nil || id < 0 {
-		return config.Subject{}, exit.Usage(fmt.Errorf("broker %q: want its id, or all", name))
+		return config.Subject{}, exit.Usage(fmt.Errorf("invalid broker %q: expected a broker id or \"all\"", name))
 	}
 	return config.Subject{Name: name, Broker: int32(id)}, nil
 }
@@ -61,15 +61,16 @@ func (a commands) getConfigCommand() *cobra.Command {
 	var all bool
 	c := &cobra.Command{
 		Use:   "get broker ID|topic NAME [SETTING...]",
-		Short: "Show settings: values, where they come from, what a restart takes",
-		Long: `get shows the settings that were changed, in a file or dynamically; with --all, the
-defaults too. "get broker all" shows the dynamic defaults for all brokers.`,
+		Short: "Show settings, their source, and whether changing them requires a restart",
+		Long: `Show the settings that are set in a file or dynamically. With --all, also show the defaults.
+
+To show the cluster-wide dynamic defaults, run ops config get broker all.`,
 		Example: `  ops config get broker 0
   ops config get topic clicks retention.ms`,
 		Args: app.AtLeast(2), ValidArgsFunction: a.completeSubject,
 	}
 	format := app.OutputFlag(c)
-	c.Flags().BoolVar(&all, "all", false, "include settings at their defaults")
+	c.Flags().BoolVar(&all, "all", false, "include settings that have their default value")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		target, err := subject(args[0], args[1])
 		if err != nil {
@@ -93,11 +94,14 @@ func (a commands) setConfigCommand() *cobra.Command {
 	var unset []string
 	c := &cobra.Command{
 		Use:   "set broker ID|topic NAME [SETTING=VALUE...]",
-		Short: "Change settings that a running broker takes",
-		Long: `set shows what changes, has the broker validate it, asks, and applies it. A setting that
-needs a restart is refused: put it in the stack file, under kafka.config, and ops up
-restarts the brokers one at a time. A setting that is in server.properties too is set back
-by the next ops up: to keep the change, write it in the stack file.`,
+		Short: "Change dynamic broker or topic settings",
+		Long: `Show the changes, validate them with the broker, prompt for confirmation, and apply them.
+
+Settings that require a restart are rejected. Add them to kafka.config in the stack file instead,
+and ops up applies them with a rolling restart.
+
+If a setting is also in server.properties, the next ops up reverts it. To keep the change, update
+the stack file.`,
 		Example: `  ops config set broker 1 num.replica.fetchers=2
   ops config set broker all max.connections=1000
   ops config set topic clicks retention.ms=3600000 --unset cleanup.policy`,
@@ -105,7 +109,7 @@ by the next ops up: to keep the change, write it in the stack file.`,
 	}
 	k := app.ConsentFlags(c)
 	k.DeclaredFlag(c)
-	c.Flags().StringSliceVar(&unset, "unset", nil, "settings to remove, so that their defaults apply")
+	c.Flags().StringSliceVar(&unset, "unset", nil, "settings to reset to their defaults")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		target, err := subject(args[0], args[1])
 		if err != nil {
@@ -115,12 +119,12 @@ by the next ops up: to keep the change, write it in the stack file.`,
 		for _, arg := range args[2:] {
 			name, value, found := strings.Cut(arg, "=")
 			if !found || name == "" {
-				return exit.Usage(fmt.Errorf("%q: want SETTING=VALUE", arg))
+				return exit.Usage(fmt.Errorf("invalid argument %q: expected SETTING=VALUE", arg))
 			}
 			change.Set[name] = value
 		}
 		if len(change.Names()) == 0 {
-			return exit.Usage(errors.New("nothing to change: give SETTING=VALUE, or --unset SETTING"))
+			return exit.Usage(errors.New("at least one SETTING=VALUE argument or --unset SETTING is required"))
 		}
 		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connect.Session) error {
 			if target.Topic {
@@ -160,14 +164,14 @@ func (a commands) setBroker(ctx context.Context, s *connect.Session, k *app.Cons
 	if err := config.Alter(ctx, s, target, change, true); err != nil {
 		return err
 	}
-	return a.Change(ctx, k, "change "+target.String(), func() error {
+	return a.Change(ctx, k, "change the settings of "+target.String(), func() error {
 		if err := config.Alter(ctx, s, target, change, false); err != nil {
 			return err
 		}
 		if target.Name != "" {
 			waitForSettings(ctx, s, target, change, now)
 		}
-		_, err = fmt.Fprintf(a.Console.Out, "%s changed\n", target)
+		_, err = fmt.Fprintf(a.Console.Out, "updated the settings of %s\n", target)
 		return err
 	})
 }
@@ -181,7 +185,7 @@ func waitForSettings(ctx context.Context, s *connect.Session, target config.Subj
 	_ = rollout.Wait(ctx, timeout.Of(ctx, settingsTimeout), func(ctx context.Context) error {
 		now, err := config.Get(ctx, s, target, change.Names()...)
 		if err == nil && !change.DynamicSetting(before, now) {
-			err = errors.New("the settings are still reported as before the change")
+			err = errors.New("the broker still reports the old values")
 		}
 		return err
 	}, nil)
@@ -190,10 +194,10 @@ func waitForSettings(ctx context.Context, s *connect.Session, target config.Subj
 func (a commands) showSetting(target config.Subject, now config.Setting, change config.Change) {
 	after, set := change.Set[now.Name]
 	if !set {
-		after = "the value without it"
+		after = "(unset)"
 	}
 	fmt.Fprintf(a.Console.Out, "%s: %s: %s (%s) -> %s\n", target, now.Name, table.Clean(now.Value), now.Source, after)
 	if set && (now.Source == "file" && now.Value != after || now.File != "" && now.File != after) {
-		a.Console.Note(now.Name + " is in server.properties too: the next ops up sets it back, unless kafka.config in the stack file says the same")
+		a.Console.Note(now.Name + " is also set in server.properties; the next `ops up` will revert this change unless you add it to kafka.config in the stack file")
 	}
 }

@@ -19,11 +19,11 @@ import (
 	"weir/ops/connect"
 	"weir/ops/exit"
 	"weir/ops/topics/console"
-	"weir/ops/ui/table"
+	"weir/provision/phrase"
 )
 
 func (a commands) consoleCommand() *cobra.Command {
-	c := &cobra.Command{Use: "console", Short: "Write and read records on the terminal or in a pipe"}
+	c := &cobra.Command{Use: "console", Short: "Produce and consume records from the command line"}
 	return app.Subcommands(c, a.consumerCommand(), a.producerCommand())
 }
 
@@ -31,9 +31,9 @@ func (a commands) consoleCommand() *cobra.Command {
 // into the other.
 func formatFlags(c *cobra.Command, f *console.Format) {
 	format := lineFormat{f}
-	c.Flags().VarP(format, "format", "f", "text, or json: a line with all of a record")
-	c.Flags().BoolVar(&f.Key, "key", false, "text: the key comes before the value")
-	c.Flags().StringVar(&f.Separator, "separator", "\t", "text: the separator between them")
+	c.Flags().VarP(format, "format", "f", "record format: text, or json (one object per line, with all record fields)")
+	c.Flags().BoolVar(&f.Key, "key", false, "with text format, each line has the key before the value")
+	c.Flags().StringVar(&f.Separator, "separator", "\t", "with text format, the separator between key and value")
 	_ = c.RegisterFlagCompletionFunc("format", cobra.FixedCompletions([]string{"text", "json"}, cobra.ShellCompDirectiveNoFileComp))
 }
 
@@ -53,7 +53,7 @@ func (lineFormat) Type() string { return "format" }
 // Set implements pflag.Value and rejects unknown formats.
 func (f lineFormat) Set(s string) error {
 	if s != "text" && s != "json" {
-		return errors.New("want text or json")
+		return errors.New("must be text or json")
 	}
 	f.JSON = s == "json"
 	return nil
@@ -66,11 +66,12 @@ func (a commands) consumerCommand() *cobra.Command {
 	var jvm bool
 	c := &cobra.Command{
 		Use:   "consumer TOPIC",
-		Short: "Read a topic's records",
-		Long: `consumer prints records as lines, from the end of the topic on, until it is interrupted;
-with --count, that many; with --to-end, those that exist now. It exits 1 where it did not
-get all of them. It commits no offsets and joins no group. Records of aborted transactions
-are left out.`,
+		Short: "Consume records from a topic",
+		Long: `Print records from a topic, one per line. By default, the consumer starts at the end of the topic
+and runs until it is interrupted. Use --count to stop after a number of records, or --to-end to stop
+at the current end offsets. Exits with status 1 if not all requested records could be read.
+
+The consumer does not join a group or commit offsets. It skips records from aborted transactions.`,
 		Example: `  ops console consumer clicks --from-beginning --count 10
   ops console consumer clicks --offset=-100 --to-end -f json | jq .value
   ops console consumer clicks --time 15m --to-end -f json | ops console producer copy -f json`,
@@ -78,23 +79,23 @@ are left out.`,
 	}
 	formatFlags(c, &r.Format)
 	f := c.Flags()
-	f.BoolVar(&r.Format.Headers, "headers", false, "text: the headers come before key and value")
-	f.Int32SliceVarP(&r.Partitions, "partition", "p", nil, "these partitions only")
-	f.BoolVar(&r.Start.Beginning, "from-beginning", false, "begin with the oldest record")
-	f.Int64Var(&offset, "offset", 0, "begin at this `offset`; a negative one counts from the end")
-	f.StringVar(&when, "time", "", "begin at the first record of this `time` or later; 90m is 90 minutes ago")
+	f.BoolVar(&r.Format.Headers, "headers", false, "with text format, print headers before the key and value")
+	f.Int32SliceVarP(&r.Partitions, "partition", "p", nil, "consume only these partitions")
+	f.BoolVar(&r.Start.Beginning, "from-beginning", false, "start at the earliest offset")
+	f.Int64Var(&offset, "offset", 0, "start at this `offset`; a negative value is relative to the end")
+	f.StringVar(&when, "time", "", "start at the first record at or after this `time`; 90m means 90 minutes ago")
 	f.IntVarP(&r.Count, "count", "n", 0, "stop after this many records")
 	f.BoolVar(&r.ToEnd, "to-end", false, "stop at the current end of the topic")
-	f.DurationVar(&r.Timeout, "timeout", 0, "stop when no record came for this long, and exit 1")
-	f.BoolVar(&jvm, "jvm", false, "use kafka-console-consumer.sh on a machine")
-	f.StringVar(&machine, "machine", "", "the machine for --jvm; the first one with a broker")
+	f.DurationVar(&r.Timeout, "timeout", 0, "exit with status 1 if no record arrives for this long")
+	f.BoolVar(&jvm, "jvm", false, "run kafka-console-consumer.sh on a broker machine")
+	f.StringVar(&machine, "machine", "", "machine to use with --jvm (default: the first broker machine)")
 	_ = c.RegisterFlagCompletionFunc("machine", a.CompleteMachine)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		r.Topic, r.Warn = args[0], a.Console.Warn
 		// Check this here instead of using cobra's flag groups, which are validated too late to be reported as
 		// a usage error.
 		if r.Start.Beginning && f.Changed("offset") || r.Start.Beginning && when != "" || f.Changed("offset") && when != "" {
-			return exit.Usage(errors.New("give only one of --from-beginning, --offset and --time"))
+			return exit.Usage(errors.New("--from-beginning, --offset and --time are mutually exclusive"))
 		}
 		if f.Changed("offset") {
 			r.Start.Offset = &offset
@@ -107,7 +108,7 @@ are left out.`,
 			r.Start.Time = &at
 		}
 		if r.Count < 0 || r.Timeout < 0 {
-			return exit.Usage(errors.New("--count and --timeout: want positive numbers"))
+			return exit.Usage(errors.New("--count and --timeout must not be negative"))
 		}
 		s, err := a.Session(c.Context())
 		if err != nil {
@@ -167,13 +168,15 @@ func (a commands) producerCommand() *cobra.Command {
 	var jvm bool
 	c := &cobra.Command{
 		Use:   "producer TOPIC",
-		Short: "Write lines as records",
-		Long: `producer writes each line of its input as a record, idempotently, acknowledged by all
-in-sync replicas. Keys choose partitions as in Kafka's Java client. It stops at the first
-line that is not a record or is not acknowledged within 30 s, says how many were, and exits 1.
+		Short: "Produce records from standard input",
+		Long: `Produce each line of standard input as a record, with idempotence and acks=all. Keys are mapped to
+partitions as in Kafka's Java client. If a line is invalid or is not acknowledged within 30 seconds,
+the producer stops, reports how many records were acknowledged, and exits with status 1.
 
-With --key and the separator , or ; keys and values can be in quotes, as in CSV. With -f json,
-a record needs its value: null is a tombstone. What the consumer, kcat -J and rpk print is read.`,
+With --key and a comma or semicolon as the separator, keys and values can be quoted as in CSV.
+
+With -f json, every record must have a value field; use null for a tombstone. The JSON output of
+ops console consumer, kcat -J and rpk is accepted as input.`,
 		Example: `  echo hello | ops console producer clicks
   ops console producer clicks --key --separator , <clicks.csv
   echo '{"key":"a","value":"1","headers":[{"key":"h","value":"x"}]}' | ops console producer clicks -f json`,
@@ -181,11 +184,11 @@ a record needs its value: null is a tombstone. What the consumer, kcat -J and rp
 	}
 	formatFlags(c, &w.Format)
 	f := c.Flags()
-	f.Int32VarP(&partition, "partition", "p", 0, "write all to this partition")
-	f.StringVar(&key, "with-key", "", "the `key` of records without one")
-	f.StringToStringVar(&headers, "header", nil, "headers of all records, `name=value`")
-	f.BoolVar(&jvm, "jvm", false, "use kafka-console-producer.sh on a machine")
-	f.StringVar(&machine, "machine", "", "the machine for --jvm; the first one with a broker")
+	f.Int32VarP(&partition, "partition", "p", 0, "produce all records to this partition")
+	f.StringVar(&key, "with-key", "", "default `key` for records without a key")
+	f.StringToStringVar(&headers, "header", nil, "headers to add to every record, as `name=value` pairs")
+	f.BoolVar(&jvm, "jvm", false, "run kafka-console-producer.sh on a broker machine")
+	f.StringVar(&machine, "machine", "", "machine to use with --jvm (default: the first broker machine)")
 	_ = c.RegisterFlagCompletionFunc("machine", a.CompleteMachine)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		w.Topic = args[0]
@@ -199,7 +202,7 @@ a record needs its value: null is a tombstone. What the consumer, kcat -J and rp
 			w.Headers = append(w.Headers, sarama.RecordHeader{Key: []byte(name), Value: []byte(headers[name])})
 		}
 		if w.Format.Key && w.Format.Separator == "" {
-			return exit.Usage(errors.New("--key needs a --separator that is not empty"))
+			return exit.Usage(errors.New("--key requires a non-empty --separator"))
 		}
 		s, err := a.Session(c.Context())
 		if err != nil {
@@ -223,9 +226,9 @@ func (a commands) produce(ctx context.Context, s *connect.Session, w console.Pro
 		}
 	}
 	done, err := write(ctx, s, w, a.Console.In)
-	text := table.Count(done.Acknowledged, "record") + " acknowledged"
+	text := phrase.Count(done.Acknowledged, "record") + " acknowledged"
 	if done.Failed > 0 {
-		text += fmt.Sprintf(", %d not", done.Failed)
+		text += fmt.Sprintf(", %d unacknowledged", done.Failed)
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", text, err)
@@ -245,7 +248,7 @@ func toolMachine(s *connect.Session, name string) (string, error) {
 		return brokers[0], nil
 	}
 	if !slices.Contains(brokers, name) {
-		return "", exit.Usage(fmt.Errorf("machine %q has no broker, and so no Kafka tools; machines with a broker: %s", name, strings.Join(brokers, ", ")))
+		return "", exit.Usage(fmt.Errorf("Kafka's tools are not available on machine %q because it has no broker; broker machines: %s", name, strings.Join(brokers, ", ")))
 	}
 	return name, nil
 }

@@ -13,10 +13,11 @@ import (
 	"weir/ops/app"
 	"weir/ops/connect"
 	"weir/ops/exit"
-	"weir/ops/ui/table"
+	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/phrase"
 )
 
 func (a commands) createTopicCommand() *cobra.Command {
@@ -24,21 +25,22 @@ func (a commands) createTopicCommand() *cobra.Command {
 	var replicas int
 	c := &cobra.Command{
 		Use:   "create TOPIC",
-		Short: "Create a topic that the stack does not declare",
-		Long: `create makes a topic and waits until all of its replicas are in sync. To have a topic
-again when the cluster is installed anew, declare it in the stack file, under topics: ops up
-creates it and keeps it as declared.
+		Short: "Create a topic without declaring it in the stack file",
+		Long: `Create a topic and wait until all of its replicas are in sync.
 
-A topic takes writes while one of its brokers is away: where the brokers' min.insync.replicas
-is as many as it gets replicas, it gets a lower one of its own. --config min.insync.replicas=N
-decides otherwise.`,
+The topic is not recreated if the cluster is reinstalled. To have weir create and manage a topic,
+declare it under topics in the stack file and run ops up instead.
+
+If the brokers' min.insync.replicas would require all replicas of the topic, a lower topic-level
+value is set, so that the topic accepts writes while one broker is down. To override this, pass
+--config min.insync.replicas=N.`,
 		Example: `  ops topic create clicks --partitions 6 --config retention.ms=86400000`,
 		Args:    app.One,
 	}
 	k := app.ConsentFlags(c)
-	c.Flags().Int32Var(&want.Partitions, "partitions", 3, "how many partitions")
-	c.Flags().IntVar(&replicas, "replication-factor", 0, "how many replicas (default: three, or as many as there are brokers)")
-	c.Flags().StringToStringVar(&want.Config, "config", nil, "settings, `name=value`")
+	c.Flags().Int32Var(&want.Partitions, "partitions", 3, "number of partitions")
+	c.Flags().IntVar(&replicas, "replication-factor", 0, "number of replicas per partition (default: 3, or the number of brokers if lower)")
+	c.Flags().StringToStringVar(&want.Config, "config", nil, "topic settings as `name=value` pairs")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		want.Name = args[0]
 		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connect.Session) error {
@@ -66,14 +68,14 @@ func (a commands) createTopic(ctx context.Context, s *connect.Session, k *app.Co
 	}
 	defer admin.Close()
 	if _, err := admin.Describe(ctx, want.Name); err == nil {
-		return fmt.Errorf("topic %s exists already: ops topic describe %[1]s", want.Name)
+		return hint.Wrap(fmt.Errorf("topic %s already exists", want.Name), "to inspect it, run `ops topic describe %s`", want.Name)
 	} else if !errors.Is(err, kafka.ErrNoTopic) {
 		return err
 	}
-	fmt.Fprintf(a.Console.Out, "create topic %s: %s, %s%s\n", want.Name, table.Count(int(want.Partitions), "partition"),
-		table.Count(int(want.ReplicationFactor), "replica"), settings(want.Config))
+	fmt.Fprintf(a.Console.Out, "create topic %s: %s, %s%s\n", want.Name, phrase.Count(int(want.Partitions), "partition"),
+		phrase.Count(int(want.ReplicationFactor), "replica"), settings(want.Config))
 	a.warnNeedsAll(want, s.Cluster)
-	if err := a.ConfirmDeclared(k, s.Cluster, want.Name, "ops up makes it as it is declared"); err != nil {
+	if err := a.ConfirmDeclared(k, s.Cluster, want.Name, "run `ops up` to create it with the declared settings"); err != nil {
 		return err
 	}
 	return a.Change(ctx, k, "create topic "+want.Name, func() error {

@@ -13,6 +13,7 @@ import (
 	"weir/ops/topics/topic"
 	"weir/ops/ui/table"
 	"weir/provision/inventory"
+	"weir/provision/phrase"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 )
@@ -20,14 +21,14 @@ import (
 func (a commands) deleteTopicCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "delete TOPIC",
-		Short: "Delete a topic with all of its messages",
+		Short: "Delete a topic and all of its records",
 		Args:  app.One, ValidArgsFunction: a.completeTopic,
 	}
 	k := app.ConsentFlags(c)
 	k.DeclaredFlag(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if topic.Internal(args[0]) {
-			return exit.Usage(fmt.Errorf("topic %s is Kafka's own: it is not deleted", args[0]))
+			return exit.Usage(fmt.Errorf("cannot delete internal topic %s", args[0]))
 		}
 		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connect.Session) error {
 			return a.deleteTopic(ctx, s, k, args[0])
@@ -42,16 +43,17 @@ func (a commands) deleteTopic(ctx context.Context, s *connect.Session, k *app.Co
 		return err
 	}
 	records, bytes := d.Total()
-	fmt.Fprintf(a.Console.Out, "delete topic %s: %s, %s, %s on all disks\n", name,
-		table.Count(len(d.Partitions), "partition"), table.Count(int(records), "offset"), table.Bytes(bytes))
+	fmt.Fprintf(a.Console.Out, "delete topic %s: %s, %s, %s across all replicas\n", name,
+		phrase.Count(len(d.Partitions), "partition"), phrase.Count(int(records), "offset"), table.Bytes(bytes))
 	for _, j := range jobsOf(s.Cluster, name) {
-		a.Console.Warn(fmt.Sprintf("job %s on %s uses it", j.Name, j.Machine))
+		a.Console.Warn(fmt.Sprintf("job %s on %s uses this topic", j.Name, j.Machine))
 	}
-	err = a.ConfirmDeclared(k, s.Cluster, name, "apply deleteData: true there, then remove it there, and ops up deletes it; after a deletion by hand, the next ops up creates it again, empty")
+	err = a.ConfirmDeclared(k, s.Cluster, name, "if you delete it manually, the next `ops up` recreates it empty; to delete it permanently, set deleteData: "+
+		"true on the topic and run `ops up`, then remove the topic from the stack file and run `ops up` again")
 	if err != nil {
 		return err
 	}
-	return a.Change(ctx, k, "delete topic "+name+" with all of its messages", func() error {
+	return a.Change(ctx, k, "delete topic "+name+" and all of its records", func() error {
 		admin, err := s.Admin(ctx)
 		if err != nil {
 			return err
@@ -63,14 +65,14 @@ func (a commands) deleteTopic(ctx context.Context, s *connect.Session, k *app.Co
 		gone := func(ctx context.Context) error {
 			view, err := s.View(ctx)
 			if err == nil && len(view.Of(name)) > 0 {
-				err = fmt.Errorf("topic %s is still listed", name)
+				err = fmt.Errorf("topic %s is still in the cluster metadata", name)
 			}
 			return err
 		}
 		if err := rollout.Wait(ctx, timeout.Of(ctx, topicTimeout), gone, nil); err != nil {
 			return err
 		}
-		_, err = fmt.Fprintf(a.Console.Out, "topic %s is deleted\n", name)
+		_, err = fmt.Fprintf(a.Console.Out, "topic %s deleted\n", name)
 		return err
 	})
 }

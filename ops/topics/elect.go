@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cenkalti/backoff/v5"
@@ -13,8 +14,8 @@ import (
 	"weir/ops/app"
 	"weir/ops/connect"
 	"weir/ops/topics/topic"
-	"weir/ops/ui/table"
 	"weir/provision/kafka/cluster"
+	"weir/provision/phrase"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 )
@@ -23,21 +24,20 @@ func (a commands) electLeadersCommand() *cobra.Command {
 	var unclean bool
 	c := &cobra.Command{
 		Use:   "elect [TOPIC...]",
-		Short: "Give partitions back to their preferred leaders",
-		Long: `elect gives partitions back to their preferred leader, the first of their replicas, where
-that is in sync. It lists those whose preferred leader is not in sync, and exits 1 if there
-are any.
+		Short: "Run a preferred leader election",
+		Long: `Move the leadership of each partition to its preferred leader (the first replica) if that replica
+is in the ISR. If any preferred leader is not in the ISR, report it and exit with status 1.
 
---unclean is for partitions without a leader, whose in-sync replicas are lost for good.
-For each it shows the replica with the most records, how many those are and what is lost;
-then it asks, and makes that replica the leader.`,
+Use --unclean for offline partitions whose in-sync replicas are permanently lost. For each
+partition, the command shows the replica with the most records, how many it has, and what would be
+lost. It then prompts for confirmation and elects that replica.`,
 		Example: `  ops topic elect
   ops topic elect --unclean clicks --dry-run`,
 		ValidArgsFunction: a.completeTopics,
 		Args:              app.AtLeast(0),
 	}
 	k := app.ConsentFlags(c)
-	c.Flags().BoolVar(&unclean, "unclean", false, "elect replicas that are not in sync for partitions without a leader: records that these lack are lost")
+	c.Flags().BoolVar(&unclean, "unclean", false, "elect out-of-sync replicas for offline partitions; records missing from those replicas are lost")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connect.Session) error {
 			admin, err := s.Admin(ctx)
@@ -73,15 +73,15 @@ func (a commands) elect(ctx context.Context, admin *cluster.Admin, view cluster.
 	stuck := outOfSync(view)
 	if count == 0 {
 		if len(stuck) == 0 {
-			fmt.Fprintln(a.Console.Out, "every partition has its preferred leader")
+			fmt.Fprintln(a.Console.Out, "every partition is already led by its preferred leader")
 		}
 		return notPreferred(stuck)
 	}
-	return a.Change(ctx, k, "move "+table.Count(count, "leader"), func() error {
+	return a.Change(ctx, k, "elect the preferred leader for "+phrase.Count(count, "partition"), func() error {
 		if err := admin.Elect(ctx, moves); err != nil {
 			return err
 		}
-		fmt.Fprintf(a.Console.Out, "%s moved\n", table.Count(count, "leader"))
+		fmt.Fprintf(a.Console.Out, "elected the preferred leader for %s\n", phrase.Count(count, "partition"))
 		return notPreferred(stuck)
 	})
 }
@@ -114,12 +114,12 @@ func outOfSync(view cluster.View) map[int32]int {
 func notPreferred(stuck map[int32]int) error {
 	var problems []string
 	for _, id := range slices.Sorted(maps.Keys(stuck)) {
-		problems = append(problems, fmt.Sprintf("broker %d is not in sync for %s that it should lead", id, table.Count(stuck[id], "partition")))
+		problems = append(problems, fmt.Sprintf("broker %d is not in the ISR of %s", id, phrase.Count(stuck[id], "partition")))
 	}
 	if len(problems) == 0 {
 		return nil
 	}
-	return fmt.Errorf("not all have their preferred leader: %v", problems)
+	return fmt.Errorf("some preferred leaders could not be elected: %s", strings.Join(problems, "; "))
 }
 
 // electUnclean runs an unclean leader election for leaderless partitions, choosing the replica with the most
@@ -141,14 +141,14 @@ func (a commands) electUnclean(ctx context.Context, s *connect.Session, admin *c
 		fmt.Fprintln(a.Console.Out, l)
 		elect = append(elect, l.Partition)
 	}
-	return a.Change(ctx, k, "have "+table.Count(len(elect), "partition")+" led by copies that are not in sync, and lose what they lack", func() error {
+	return a.Change(ctx, k, "elect out-of-sync leaders for "+phrase.Count(len(elect), "partition")+" and lose the records missing from those replicas", func() error {
 		if err := admin.ElectUnclean(ctx, elect); err != nil {
 			return err
 		}
 		if err := rollout.Wait(ctx, timeout.Of(ctx, topicTimeout), func(ctx context.Context) error { return checkLeaders(ctx, admin, elect) }, nil); err != nil {
 			return err
 		}
-		fmt.Fprintf(a.Console.Out, "%s led again\n", table.Count(len(elect), "partition"))
+		fmt.Fprintf(a.Console.Out, "%s back online\n", phrase.Count(len(elect), "partition"))
 		return unrecoverable
 	})
 }
@@ -169,7 +169,7 @@ func waitForLeaders(ctx context.Context, admin *cluster.Admin, topics []string) 
 		}
 		for id, responds := range admin.ProbeLeaders(ctx, view) {
 			if !responds {
-				return fmt.Errorf("broker %d does not answer, but the cluster still lists it as a leader: if it hangs, stop it, then run this again", id)
+				return fmt.Errorf("broker %d is unresponsive but is still listed as a leader; if it is hung, stop it and rerun this command", id)
 			}
 		}
 		return nil

@@ -17,15 +17,17 @@ import (
 	"weir/ops/internal/date"
 	"weir/ops/topics/group"
 	"weir/ops/ui/table"
+	"weir/provision/hint"
+	"weir/provision/phrase"
 )
 
 func (a commands) groupCommand() *cobra.Command {
-	c := &cobra.Command{Use: "group", Short: "List, describe, reset and delete consumer groups; show their lag"}
+	c := &cobra.Command{Use: "group", Short: "Manage consumer groups and show their lag"}
 	return app.Subcommands(c, a.listGroupsCommand(), a.describeGroupCommand(), a.lagCommand(), a.resetGroupCommand(), a.deleteGroupCommand())
 }
 
 func (a commands) listGroupsCommand() *cobra.Command {
-	c := &cobra.Command{Use: "list", Short: "List consumer groups with their states", Args: cobra.NoArgs}
+	c := &cobra.Command{Use: "list", Short: "List consumer groups and their state", Args: cobra.NoArgs}
 	format := app.OutputFlag(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connect.Session) error {
@@ -46,7 +48,7 @@ func (a commands) listGroupsCommand() *cobra.Command {
 func (a commands) describeGroupCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "describe GROUP",
-		Short: "Show a group's members, and how far they have read",
+		Short: "Show a group's members, committed offsets and lag",
 		Args:  app.One, ValidArgsFunction: a.completeGroup,
 	}
 	format := app.OutputFlag(c)
@@ -69,7 +71,7 @@ func (a commands) describeGroupCommand() *cobra.Command {
 func (a commands) lagCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:               "lag [GROUP...]",
-		Short:             "Show how many records groups are behind, by partition",
+		Short:             "Show consumer lag by group and partition",
 		Args:              app.AtLeast(0),
 		ValidArgsFunction: a.completeGroups,
 	}
@@ -97,10 +99,12 @@ func (a commands) resetGroupCommand() *cobra.Command {
 	var topics []string
 	c := &cobra.Command{
 		Use:   "reset GROUP",
-		Short: "Set where a group continues to read",
-		Long: `reset shows, for each partition, where the group would continue and how many records it
-would read again or skip; then it asks, and sets the offsets. It refuses while the group has
-members: stop them first. Without --topic, it moves all offsets that the group has committed.`,
+		Short: "Reset a group's committed offsets",
+		Long: `Show the new offset of each partition and how many records the group would reprocess or skip,
+prompt for confirmation, and commit the new offsets.
+
+The group must have no active members, so stop its consumers first. Without --topic, all of the
+group's committed offsets are reset.`,
 		Example: `  ops group reset billing --to-earliest
   ops group reset billing --topic clicks --to-time 2026-11-20T08:00:00Z
   ops group reset billing --shift=-100 --dry-run`,
@@ -109,12 +113,12 @@ members: stop them first. Without --topic, it moves all offsets that the group h
 	k := app.ConsentFlags(c)
 	format := app.OutputFlag(c)
 	f := c.Flags()
-	f.BoolVar(&target.Earliest, "to-earliest", false, "the oldest record")
-	f.BoolVar(&target.Latest, "to-latest", false, "the end: only new records")
-	f.Int64Var(&offset, "to-offset", 0, "this `offset` of each partition")
-	f.Int64Var(&shift, "shift", 0, "this many records forward; backward where it is negative")
-	f.StringVar(&when, "to-time", "", "the first record of this `time` (2006-01-02T15:04:05Z) or later; 90m is 90 minutes ago")
-	f.StringSliceVar(&topics, "topic", nil, "these topics only")
+	f.BoolVar(&target.Earliest, "to-earliest", false, "reset to the earliest offset")
+	f.BoolVar(&target.Latest, "to-latest", false, "reset to the latest offset")
+	f.Int64Var(&offset, "to-offset", 0, "reset every partition to this `offset`")
+	f.Int64Var(&shift, "shift", 0, "shift the offsets by this many records; a negative value shifts backward")
+	f.StringVar(&when, "to-time", "", "reset to the first record at or after this `time` (2006-01-02T15:04:05Z, or 90m for 90 minutes ago)")
+	f.StringSliceVar(&topics, "topic", nil, "reset only these topics")
 	app.Selects(f, "topic")
 	_ = c.RegisterFlagCompletionFunc("topic", a.completeTopics)
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -147,10 +151,11 @@ func (a commands) resetGroup(ctx context.Context, s *connect.Session, k *app.Con
 		return err
 	}
 	if err != nil {
-		return fmt.Errorf("%w; a group exists once a consumer has committed", err)
+		return fmt.Errorf("%w; a group is created when a consumer first commits an offset", err)
 	}
 	if d.Type == group.Share {
-		return fmt.Errorf("group %s is a share group, whose offsets the brokers keep: use kafka-share-groups.sh --reset-offsets on a machine of the cluster", name)
+		return hint.Wrap(fmt.Errorf("cannot reset group %s: share groups are not supported", name),
+			"run kafka-share-groups.sh --reset-offsets on a broker machine")
 	}
 	if d.Live() {
 		return errGroupActive(d)
@@ -163,11 +168,11 @@ func (a commands) resetGroup(ctx context.Context, s *connect.Session, k *app.Con
 	if err != nil {
 		return err
 	}
-	return a.Change(ctx, k, fmt.Sprintf("set %s of group %s", table.Count(len(moves), "offset"), name), func() error {
+	return a.Change(ctx, k, fmt.Sprintf("reset %s of group %s", phrase.Count(len(moves), "offset"), name), func() error {
 		if err := d.Reset(ctx, s, moves); err != nil {
 			return err
 		}
-		fmt.Fprintf(a.Console.Err, "group %s continues from there\n", name)
+		fmt.Fprintf(a.Console.Err, "reset the offsets of group %s\n", name)
 		return nil
 	})
 }
@@ -175,9 +180,10 @@ func (a commands) resetGroup(ctx context.Context, s *connect.Session, k *app.Con
 func (a commands) deleteGroupCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "delete GROUP",
-		Short: "Delete a group that nobody uses any more",
-		Long: `delete removes a group with all offsets that it has committed. A consumer that joins a group of
-that name later begins as a new one does. It refuses while the group has members.`,
+		Short: "Delete an inactive consumer group",
+		Long: `Delete a group and all of its committed offsets. The group must have no active members.
+
+A consumer that later joins a group with the same name starts without committed offsets.`,
 		Args: app.One, ValidArgsFunction: a.completeGroup,
 	}
 	k := app.ConsentFlags(c)
@@ -197,19 +203,19 @@ func (a commands) deleteGroup(ctx context.Context, s *connect.Session, k *app.Co
 	if d.Live() {
 		return errGroupActive(d)
 	}
-	return a.Change(ctx, k, fmt.Sprintf("delete group %s with its offsets in %s", name, table.Count(len(d.Partitions), "partition")), func() error {
+	return a.Change(ctx, k, fmt.Sprintf("delete group %s and its committed offsets for %s", name, phrase.Count(len(d.Partitions), "partition")), func() error {
 		if err := d.Delete(ctx, s); err != nil {
 			return err
 		}
-		_, err := fmt.Fprintf(a.Console.Out, "group %s is deleted\n", name)
+		_, err := fmt.Fprintf(a.Console.Out, "group %s deleted\n", name)
 		return err
 	})
 }
 
 // errGroupActive returns the error for an attempt to change a group that has members.
 func errGroupActive(d group.Description) error {
-	return fmt.Errorf("group %s is %s with %s: stop its consumers first; ops group describe %[1]s lists them",
-		d.Name, d.State, table.Count(len(d.Members), "member"))
+	return hint.Wrap(fmt.Errorf("group %s is still active (state %s, %s)", d.Name, d.State, phrase.Count(len(d.Members), "member")),
+		"stop its consumers first; to list them, run `ops group describe %s`", d.Name)
 }
 
 // parseTime parses an absolute time, or a duration that is interpreted as that long before now.
@@ -223,5 +229,5 @@ func parseTime(text string, now time.Time) (time.Time, error) {
 	if at, ok := date.Parse(text, now); ok {
 		return at, nil
 	}
-	return time.Time{}, fmt.Errorf("%q is neither a time (2006-01-02T15:04:05Z) nor how long ago it was (90m, 7d)", text)
+	return time.Time{}, fmt.Errorf("invalid time %q: expected a timestamp (2006-01-02T15:04:05Z) or a duration before now (90m, 7d)", text)
 }

@@ -17,6 +17,7 @@ import (
 	"weir/ops/ui/table"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/phrase"
 	"weir/provision/runlog"
 )
 
@@ -24,17 +25,18 @@ func (a commands) balanceCommand() *cobra.Command {
 	var f moveFlags
 	c := &cobra.Command{
 		Use:   "balance [TOPIC...]",
-		Short: "Have all brokers share the data",
-		Long: `balance plans moves after which the brokers use about the same part of their disks, by the
-fewest bytes. It shows what each has before and after, asks, and moves the replicas in batches,
-with a throttle. A partition never has fewer replicas, nor more of them in one rack; each topic
-stays spread as evenly. Then it evens out which brokers lead. Without topics, all move, Kafka's
-internal ones too.
+		Short: "Rebalance partitions across the brokers",
+		Long: `Plan a reassignment that evens out disk usage across the brokers while copying as little data as
+possible. Show each broker's usage before and after, prompt for confirmation, and move the replicas
+in throttled batches. Finally, balance partition leadership.
 
-Brokers that join get their part by ops up, which asks; kafka.balance in the stack file decides.
-For the disks within each broker there is ops topic balance.
+The plan never reduces a partition's replica count, puts more of its replicas in one rack, or
+spreads a topic less evenly. If no topics are given, all topics may move, including internal ones.
 
-When it is interrupted, what was moved stays. To continue, run the same command.`,
+When brokers are added, ops up offers to rebalance; kafka.balance in the stack file controls this.
+To balance the log directories within each broker, use ops topic balance.
+
+If the command is interrupted, completed moves are kept. To resume, run the same command again.`,
 		Example: `  ops balance --dry-run
   ops balance --throttle 100`,
 		ValidArgsFunction: a.completeTopics,
@@ -42,7 +44,7 @@ When it is interrupted, what was moved stays. To continue, run the same command.
 	}
 	k := app.ConsentFlags(c)
 	format := app.OutputFlag(c)
-	f.add(c, quietThrottle, "limit of what a broker sends or receives for it, in `MiB` a second; 0 for none", "how many partitions move at a time")
+	f.add(c, quietThrottle, "maximum replication rate per broker, in `MiB` per second (0 for unlimited)", "number of partitions to move at a time")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return a.withReassignment(c.Context(), f, *format, func(logs runlog.Dir, name string, run reassign.Run) error {
 			end, err := a.begin(c.Context(), filepath.Dir(string(logs)), &run, k)
@@ -55,7 +57,7 @@ When it is interrupted, what was moved stays. To continue, run the same command.
 				return asUsageError(err)
 			}
 			if len(moves) == 0 {
-				run.Told("nothing to move: the brokers use about the same part of their disks")
+				run.Told("nothing to move: disk usage is already balanced across the brokers")
 				a.showWarnings(d)
 				return a.showStructured(*format, d)
 			}
@@ -64,7 +66,7 @@ When it is interrupted, what was moved stays. To continue, run the same command.
 			}
 			a.showWarnings(d)
 			a.AnnounceReceipt(run.Session.Cluster.Kafka)
-			if ok, err := a.Confirm(k, "move "+table.Count(len(moves), "partition")); !ok {
+			if ok, err := a.Confirm(k, "move "+phrase.Count(len(moves), "partition")); !ok {
 				return err
 			}
 			return a.LogRun(c.Context(), logs, name, func(log *runlog.Log) error {

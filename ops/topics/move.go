@@ -8,9 +8,10 @@ import (
 	"weir/ops/app"
 	"weir/ops/topics/reassign"
 	"weir/ops/topics/topic"
-	"weir/ops/ui/table"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/phrase"
 	"weir/provision/receipt/probe"
 	"weir/provision/rollout"
 	"weir/provision/runlog"
@@ -58,11 +59,11 @@ func movePasses(ctx context.Context, admin *cluster.Admin, run reassign.Run, mov
 		}
 		admin.ReadCordons(ctx, &view)
 		moves, err = remaining(ctx, view)
-		count := table.Count(len(moves), "partition")
+		count := phrase.Count(len(moves), "partition")
 		switch {
 		case len(run.Drain) == 0:
 			if len(moves) > 0 {
-				run.Warn(count + " appeared or changed during the run and did not move\nhint: run the same command again")
+				run.Warn("did not move " + count + " that appeared or changed during the run; run the same command again")
 			}
 			return nil
 		case err != nil:
@@ -70,7 +71,8 @@ func movePasses(ctx context.Context, admin *cluster.Admin, run reassign.Run, mov
 		case len(moves) == 0:
 			return nil
 		case pass == maxDrainPasses:
-			return fmt.Errorf("cannot finish the drain: %s still to move after %d passes\nhint: stop creating partitions, then run the same command", count, pass)
+			return hint.Wrap(fmt.Errorf("cannot finish the drain: %s left to move after %d passes", count, pass),
+				"stop creating partitions, then run the same command again")
 		}
 		if err := run.Resume(ctx, reassign.Record{}, nil); err != nil { // another tool may have started reassigning
 			return err
@@ -92,7 +94,7 @@ func electPreferred(ctx context.Context, admin *cluster.Admin, completed []reass
 		elect, unpreferred := map[string][]int32{}, view.Unpreferred()
 		for _, m := range completed {
 			if m.PendingIn(view) {
-				return fmt.Errorf("partition %s has moved, and the brokers do not report it yet", m)
+				return fmt.Errorf("partition %s was reassigned, but the broker metadata does not reflect this yet", m)
 			}
 			if slices.Contains(unpreferred[m.Topic], m.ID) {
 				elect[m.Topic] = append(elect[m.Topic], m.ID)

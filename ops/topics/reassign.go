@@ -20,6 +20,7 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/phrase"
 	"weir/provision/runlog"
 )
 
@@ -45,14 +46,14 @@ func defaultMoveFlags(throttle int) moveFlags {
 
 func (f *moveFlags) add(c *cobra.Command, rate int, throttle, batch string) {
 	c.Flags().IntVar(&f.throttle, "throttle", rate, throttle)
-	c.Flags().IntVar(&f.batch, "batch", defaultBatch, batch+"; without this option, more where they are small")
+	c.Flags().IntVar(&f.batch, "batch", defaultBatch, batch+"; if unset, a batch may include more when they are small")
 	f.batchSet = func() bool { return c.Flags().Changed("batch") }
 }
 
 // withReassignment opens a session for a reassignment and calls do with it and the run log directory.
 func (a commands) withReassignment(ctx context.Context, f moveFlags, output app.Format, do func(logs runlog.Dir, name string, run reassign.Run) error) error {
 	if f.throttle < 0 || f.batch < 1 {
-		return exit.Usage(errors.New("--throttle wants 0 or more, --batch 1 or more"))
+		return exit.Usage(errors.New("--throttle must not be negative, and --batch must be at least 1"))
 	}
 	logs, name, err := a.RunLogs()
 	if err != nil {
@@ -85,25 +86,26 @@ func (a commands) reassignTopicsCommand() *cobra.Command {
 	var leftover bool
 	c := &cobra.Command{
 		Use:   "reassign [TOPIC...]",
-		Short: "Move replicas: to other brokers, off a broker, to more or fewer copies",
-		Long: `reassign plans the fewest moves that give the requested placement, shows each and what the
-brokers will hold, asks, and moves the replicas in batches, with a throttle. However it ends,
-it removes the throttles that it set, and no others.
+		Short: "Reassign replicas, drain a broker, or change the replication factor",
+		Long: `Plan the fewest moves that achieve the requested placement, show the moves and the resulting broker
+load, prompt for confirmation, and move the replicas in throttled batches. Whether it succeeds or
+fails, the command removes the throttles that it set and leaves other throttles in place.
 
-An interrupt cancels the current batch and keeps earlier ones. After a kill, the next run waits
-for the moves in progress and removes their throttles. To continue, run the same command. It
-does not start while another tool is reassigning partitions.
+Ctrl-C cancels the current batch and keeps the completed ones. If the process is killed, the next
+run waits for the moves in progress and removes their throttles. To resume, run the same command
+again. The command does not start while another tool is reassigning partitions.
 
-It reports the lag of each batch. If the throttle is too low for the write rate, it warns and
-names one that would work. Deleted topics are skipped, moves to a broker that stays down are
-cancelled, and cordoned brokers get no replicas.
+The replication lag of each batch is reported. If the throttle is too low for the write rate, a
+warning suggests a higher value. Deleted topics are skipped, moves to a broker that stays down are
+cancelled, and cordoned brokers receive no replicas.
 
-With --remove-broker and without topics, all topics move, Kafka's internal ones too. From
-Kafka 4.3, the broker is cordoned during the drain. Partitions that land on it anyway move too.
+With --remove-broker and no topics, all topics are moved, including internal ones. On Kafka 4.3 and
+later, the broker is cordoned during the drain. Any partitions that are assigned to the broker during
+the drain are moved too.
 
---remove-throttles moves nothing. Once no reassignment is in progress, it removes throttles that
-others left behind, as kafka-reassign-partitions.sh does without --verify. It keeps cordons, and
-throttles that the stack file declares.`,
+--remove-throttles moves no replicas. If no reassignment is in progress, it removes throttles left
+behind by other tools, such as kafka-reassign-partitions.sh when --verify was not run. It keeps
+cordons and any throttles declared in the stack file.`,
 		Example: `  ops topic reassign clicks --to 0,1,2,3
   ops topic reassign --remove-broker 3 --throttle 20
   ops topic reassign clicks --replication-factor 3 --dry-run`,
@@ -113,11 +115,11 @@ throttles that the stack file declares.`,
 	k := app.ConsentFlags(c)
 	k.DeclaredFlag(c)
 	format := app.OutputFlag(c)
-	c.Flags().Int32SliceVar(&w.To, "to", nil, "the brokers to keep the replicas, spread evenly")
-	c.Flags().Int32SliceVar(&w.Remove, "remove-broker", nil, "empty these brokers")
-	c.Flags().IntVar(&w.Replicas, "replication-factor", 0, "how many replicas each partition gets")
-	f.add(c, defaultThrottle, "limit of what a broker sends or receives for it, in `MiB` a second; 0 for none", "how many partitions move at a time")
-	c.Flags().BoolVar(&leftover, "remove-throttles", false, "remove the throttles of all brokers and topics, where no replica moves")
+	c.Flags().Int32SliceVar(&w.To, "to", nil, "spread the replicas evenly across these brokers")
+	c.Flags().Int32SliceVar(&w.Remove, "remove-broker", nil, "move all replicas off these brokers")
+	c.Flags().IntVar(&w.Replicas, "replication-factor", 0, "new number of replicas per partition")
+	f.add(c, defaultThrottle, "maximum replication rate per broker, in `MiB` per second (0 for unlimited)", "number of partitions to move at a time")
+	c.Flags().BoolVar(&leftover, "remove-throttles", false, "remove leftover throttles from all brokers and topics, if no reassignment is in progress")
 	for _, wish := range []string{"to", "remove-broker", "replication-factor"} {
 		c.MarkFlagsMutuallyExclusive("remove-throttles", wish)
 	}
@@ -125,12 +127,12 @@ throttles that the stack file declares.`,
 		w.Topics = args
 		switch {
 		case leftover && len(args) > 0:
-			return exit.Usage(errors.New("--remove-throttles takes no topics: it applies to all"))
+			return exit.Usage(errors.New("--remove-throttles applies to all topics and does not accept topic arguments"))
 		case leftover:
 		case len(w.To)+len(w.Remove)+w.Replicas == 0:
-			return exit.Usage(errors.New("say where to move them: --to, --remove-broker or --replication-factor"))
+			return exit.Usage(errors.New("at least one of --to, --remove-broker or --replication-factor is required"))
 		case len(args) == 0 && len(w.Remove) == 0:
-			return exit.Usage(errors.New("name the topics to move"))
+			return exit.Usage(errors.New("at least one topic is required unless --remove-broker is set"))
 		}
 		return a.withReassignment(c.Context(), f, *format, func(logs runlog.Dir, name string, run reassign.Run) error {
 			if leftover {
@@ -188,7 +190,7 @@ func (a commands) reassign(ctx context.Context, logs runlog.Dir, name string, ru
 		return asUsageError(err)
 	}
 	if len(moves) == 0 {
-		run.Told("nothing to move: the replicas are already placed like that")
+		run.Told("nothing to move: the replicas already have the requested placement")
 		d := showPlan(view, moves, nil, w.Remove)
 		a.showWarnings(d)
 		return a.showStructured(f, d)
@@ -197,7 +199,7 @@ func (a commands) reassign(ctx context.Context, logs runlog.Dir, name string, ru
 		return err
 	}
 	for _, t := range newReplicationFactor(run.Session.Cluster, moves, w) {
-		if err := a.ConfirmDeclared(k, run.Session.Cluster, t, fmt.Sprintf("write replicationFactor: %d there too, or the next ops up will fail", w.Replicas)); err != nil {
+		if err := a.ConfirmDeclared(k, run.Session.Cluster, t, fmt.Sprintf("also set replicationFactor: %d in the stack file, otherwise the next `ops up` will fail", w.Replicas)); err != nil {
 			return err
 		}
 	}
@@ -205,7 +207,7 @@ func (a commands) reassign(ctx context.Context, logs runlog.Dir, name string, ru
 		return err
 	}
 	a.AnnounceReceipt(run.Session.Cluster.Kafka)
-	if ok, err := a.Confirm(k, "move "+table.Count(len(moves), "partition")); !ok {
+	if ok, err := a.Confirm(k, "move "+phrase.Count(len(moves), "partition")); !ok {
 		return err
 	}
 	return a.LogRun(ctx, logs, name, func(log *runlog.Log) error {
@@ -323,7 +325,7 @@ func toDeclared(view cluster.View, run reassign.Run, names []string) (moves []re
 		wish := reassign.Request{Topics: byNumber[n], Replicas: n, Kafka: kafka.Assume(run.Session.Cluster.Kafka.Version), Declared: slices.Collect(maps.Values(run.Session.Cluster.Kafka.Brokers))}
 		planned, err := reassign.Plan(view, wish)
 		if err != nil {
-			return nil, fmt.Errorf("%d replicas: %w", n, err)
+			return nil, fmt.Errorf("change the replication factor to %d: %w", n, err)
 		}
 		moves = append(moves, planned...)
 	}
@@ -345,13 +347,13 @@ func (a commands) removeThrottles(ctx context.Context, dir string, run reassign.
 		return err
 	}
 	if len(all) == 0 {
-		run.Told("there are no throttles")
+		run.Told("no throttles found")
 		return nil
 	}
 	for _, t := range all {
 		run.Told(fmt.Sprintf("%s: %s", t, table.Clean(t.Value)))
 	}
-	return a.Change(ctx, k, "remove "+table.Count(len(all), "throttle"), func() error {
+	return a.Change(ctx, k, "remove "+phrase.Count(len(all), "throttle"), func() error {
 		return reassign.Remove(ctx, run.Session, all)
 	})
 }

@@ -13,7 +13,7 @@ import (
 )
 
 func (a commands) topicCommand() *cobra.Command {
-	c := &cobra.Command{Use: "topic", Short: "List, describe, create, change, move and delete topics"}
+	c := &cobra.Command{Use: "topic", Short: "List, describe, create, alter, reassign and delete topics"}
 	return app.Subcommands(c,
 		a.listTopicsCommand(), a.describeTopicCommand(), a.createTopicCommand(), a.alterTopicCommand(),
 		a.deleteTopicCommand(), a.reassignTopicsCommand(), a.balanceDisksCommand(), a.electLeadersCommand(),
@@ -24,7 +24,7 @@ func (a commands) listTopicsCommand() *cobra.Command {
 	var internal bool
 	c := &cobra.Command{
 		Use:   "list",
-		Short: "List topics: partitions, replicas, under-replicated partitions, size on all disks",
+		Short: "List topics with their partition count, replication status and total size",
 		Args:  cobra.NoArgs,
 	}
 	format := app.OutputFlag(c)

@@ -79,19 +79,19 @@ func (p *Progress) Warning(e events.EngineEvent) {
 var (
 	doing = map[apitype.OpType]string{
 		apitype.OpCreate: "creating", apitype.OpUpdate: "changing", apitype.OpDelete: "removing",
-		apitype.OpReplace: "replacing", apitype.OpCreateReplacement: "creating anew", apitype.OpDeleteReplaced: "removing the old",
+		apitype.OpReplace: "replacing", apitype.OpCreateReplacement: "creating replacement", apitype.OpDeleteReplaced: "removing original",
 	}
 	done = map[apitype.OpType]string{
 		apitype.OpCreate: "created", apitype.OpUpdate: "changed", apitype.OpDelete: "removed",
-		apitype.OpReplace: "replaced", apitype.OpCreateReplacement: "created anew", apitype.OpDeleteReplaced: "the old removed",
+		apitype.OpReplace: "replaced", apitype.OpCreateReplacement: "created replacement", apitype.OpDeleteReplaced: "removed original",
 	}
 )
 
 // Removing a topic from the stack usually keeps the topic and its records. An actual deletion is printed as a
 // separate step.
 const (
-	forgetting = "taking it out of the stack"
-	forgotten  = "taken out of the stack"
+	forgetting = "removing from the stack"
+	forgotten  = "removed from the stack"
 )
 
 func (p *Progress) begin(m apitype.StepEventMetadata) {
@@ -163,7 +163,7 @@ func (p *Progress) message(d *apitype.DiagnosticEvent) {
 // change, the earlier reason is omitted, because the run will report any problem that remains.
 func (p *Progress) lastChange(urn, reason string) string {
 	if p.Rest != "" && p.Rest != drive.NextUp {
-		return "an earlier change of " + resourceName(apitype.StepEventMetadata{URN: urn, Type: string(resource.URN(urn).Type())}) + " is incomplete; " + p.Rest.String()
+		return "an earlier change to " + resourceName(apitype.StepEventMetadata{URN: urn, Type: string(resource.URN(urn).Type())}) + " is incomplete; " + p.Rest.String()
 	}
 	return "the last change did not finish: " + reason + "; " + p.Rest.String()
 }
@@ -218,7 +218,7 @@ func Summary(changes drive.Changes, took time.Duration) string {
 		}
 	}
 	if len(parts) == 0 {
-		return "nothing to change, checked in " + short(took)
+		return "no changes, checked in " + short(took)
 	}
 	return strings.Join(parts, ", ") + " in " + short(took)
 }
@@ -267,11 +267,11 @@ func (n *lastEvent) get(now time.Time) (who, what string) {
 	case n.at.IsZero() || age < beatEvery:
 		return n.who, what
 	case n.begun && n.queries:
-		return n.who, fmt.Sprintf("%s for %s; no step yet: still checking the machines and the cluster", what, age.Round(time.Second))
+		return n.who, fmt.Sprintf("%s (%s elapsed); still checking the machines and the cluster", what, age.Round(time.Second))
 	case n.begun:
-		return n.who, fmt.Sprintf("%s for %s", what, age.Round(time.Second))
+		return n.who, fmt.Sprintf("%s (%s elapsed)", what, age.Round(time.Second))
 	}
-	return n.who, fmt.Sprintf("still waiting; %s ago: %s", age.Round(time.Second), what)
+	return n.who, fmt.Sprintf("still waiting; last event %s ago: %s", age.Round(time.Second), what)
 }
 
 // Beat starts a heartbeat for a long-running operation and returns a function that stops it. If standard error

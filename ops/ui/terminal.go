@@ -85,14 +85,14 @@ var ErrInterrupted = errors.New("interrupted")
 func (c *Console) AskHidden(prompt string) (string, error) {
 	terminal, ok := c.In.(*os.File)
 	if !ok || !c.Interactive {
-		return "", fmt.Errorf("no answer to %q: there is no terminal", prompt)
+		return "", fmt.Errorf("cannot prompt for %q: not running in a terminal", prompt)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	fd := int(terminal.Fd())
 	saved, err := term.GetState(fd)
 	if err != nil {
-		return "", fmt.Errorf("no answer to %q: %w", prompt, err)
+		return "", fmt.Errorf("read input for prompt %q: %w", prompt, err)
 	}
 	defer fmt.Fprintln(c.Err) // the user's newline was not echoed either
 	text, err := unlessInterrupted(func() { fmt.Fprint(c.Err, prompt+" ") }, func() ([]byte, error) { return term.ReadPassword(fd) })
@@ -100,7 +100,7 @@ func (c *Console) AskHidden(prompt string) (string, error) {
 	case errors.Is(err, ErrInterrupted):
 		return "", errors.Join(err, term.Restore(fd, saved))
 	case err != nil:
-		return "", fmt.Errorf("no answer to %q: %w", prompt, err)
+		return "", fmt.Errorf("read input for prompt %q: %w", prompt, err)
 	}
 	return string(text), nil
 }

@@ -104,16 +104,16 @@ func (c *Console) Ask(prompt string) (string, error) {
 		fmt.Fprintln(c.Err)
 		return "", err
 	case err != nil && line == "":
-		return "", fmt.Errorf("no answer to %q: %w", prompt, err)
+		return "", fmt.Errorf("read input for prompt %q: %w", prompt, err)
 	}
 	return strings.TrimSpace(line), nil
 }
 
 // Confirm prompts for confirmation. It requires the whole word "yes", because users type "y" out of habit.
 func (c *Console) Confirm(prompt string) (bool, error) {
-	reply, err := c.Ask(prompt + " Type yes:")
+	reply, err := c.Ask(prompt + " Type yes to confirm:")
 	if err == nil && strings.EqualFold(reply, "y") {
-		reply, err = c.Ask("Type the whole word, yes, or anything else to change nothing:")
+		reply, err = c.Ask("Type yes in full to confirm, or anything else to cancel:")
 		if errors.Is(err, io.EOF) { // the input ended after "y"
 			return false, nil
 		}

@@ -129,7 +129,7 @@ func (s *machineMessage) merged() string {
 	if same {
 		return margin + s.machine + ", " + others + body
 	}
-	return s.text + "\n" + margin + "the same of " + others
+	return s.text + "\n" + margin + "the same applies to " + others
 }
 
 func indent(line string) int { return len(line) - len(strings.TrimLeft(line, " ")) }

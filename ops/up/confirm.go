@@ -8,6 +8,7 @@ import (
 	"weir/ops/drive"
 	"weir/ops/ui"
 	"weir/ops/up/plan"
+	"weir/provision/hint"
 )
 
 // confirmChanges shows a summary of the plan, and prompts before changing machines that weir did not create.
@@ -23,11 +24,11 @@ func (a commands) confirmChanges(s *app.Opened, confirmed bool, d plan.Document,
 	case confirmed || !s.HasExistingMachines():
 		return nil
 	case !a.Console.Interactive:
-		a.Console.Warn("there is no terminal to confirm on, so the machines are changed without confirmation; --yes does the same without this warning")
+		a.Console.Warn("applying changes without confirmation because stdin is not a terminal; pass --yes to suppress this warning")
 		return nil
 	}
-	a.Console.Note("to see each step and each line of a file: bin/ops preview --stack " + s.Name)
-	yes, err := progress.Confirm(fmt.Sprintf("Change stack %s?", s.Name))
+	a.Console.Note("to see every step and file diff, run `ops preview --stack " + s.Name + "`")
+	yes, err := progress.Confirm(fmt.Sprintf("Apply these changes to stack %s?", s.Name))
 	if err != nil {
 		return err
 	}
@@ -38,7 +39,7 @@ func (a commands) confirmChanges(s *app.Opened, confirmed bool, d plan.Document,
 }
 
 // errNotFinished is returned if an irreversible step was not confirmed.
-var errNotFinished = errors.New("nothing was changed, as one step cannot be undone")
+var errNotFinished = errors.New("no changes were made because an irreversible step requires confirmation")
 
 // refuseFinal returns an error if the plan has an irreversible step and the user cannot be prompted. --yes does
 // not confirm such a step, because scripts that predate irreversible steps pass that flag.
@@ -47,7 +48,8 @@ func (a commands) refuseFinal(s *app.Opened, confirmed bool, d plan.Document) er
 	if final == "" || s.Options.Finish || !confirmed && a.Console.Interactive {
 		return nil
 	}
-	return fmt.Errorf("%w: %s; to take it: bin/ops up --stack %s --yes-finish", errNotFinished, final, s.Name)
+	return hint.Wrap(fmt.Errorf("%w: %s", errNotFinished, final),
+		"review the plan with `ops preview --stack %s`, then confirm with `ops up --stack %[1]s --yes-finalize`", s.Name)
 }
 
 // confirmFinal prompts the user before an irreversible step.
@@ -57,11 +59,11 @@ func (a commands) confirmFinal(s *app.Opened, d plan.Document, progress *ui.Prog
 		return s, nil
 	}
 	a.Console.Note("this step cannot be undone: " + final)
-	answer, err := progress.Ask(fmt.Sprintf("Take it on stack %s? Type finish:", s.Name))
+	answer, err := progress.Ask(fmt.Sprintf("Type \"finalize\" to run this step on stack %s:", s.Name))
 	if err != nil {
 		return s, err
 	}
-	if answer != "finish" {
+	if answer != "finalize" && answer != "finish" {
 		return s, app.ErrNothingChanged
 	}
 	return s.Using(s.With(confirmedFinal)), nil

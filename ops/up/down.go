@@ -19,6 +19,7 @@ import (
 	"weir/ops/drive/place"
 	"weir/ops/exit"
 	"weir/ops/ui"
+	"weir/provision/hint"
 )
 
 func (a commands) downCommand() *cobra.Command {
@@ -26,11 +27,12 @@ func (a commands) downCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "down",
 		Short: "Remove the cluster, its containers and its state",
-		Long: `down removes what up installed, containers that up made with everything in them,
-and the stack's state. It asks first. On machines of your own, data stays unless deleteData
-was applied before: then it asks for the cluster's name, or takes --yes-delete-data, which
-implies --yes. The authority by which clients with TLS know the brokers stays with the data,
-in .weir on this computer. The stack's config stays.`,
+		Long: `Remove everything that ops up installed, the containers that it created (including their data), and
+the stack's state. The command prompts for confirmation. The stack file is kept.
+
+Data on your own machines is kept unless deleteData was applied earlier. In that case, confirm the
+deletion by typing the cluster name or by passing --yes-delete-data, which implies --yes. While the
+data is kept, the CA that TLS clients trust also stays in .weir on this host.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			t, err := a.target()
@@ -52,9 +54,9 @@ in .weir on this computer. The stack's config stays.`,
 			return a.down(c.Context(), t, forget)
 		},
 	}
-	c.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
-	c.Flags().BoolVar(&yesDeleteData, "yes-delete-data", false, "do not ask, and delete the data for which deleteData was applied")
-	c.Flags().BoolVar(&forget, "forget", false, "remove the stack's state alone, and leave machines and containers as they are")
+	c.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
+	c.Flags().BoolVar(&yesDeleteData, "yes-delete-data", false, "skip the confirmation prompt and delete the data of components for which deleteData was applied")
+	c.Flags().BoolVar(&forget, "forget", false, "remove only the stack's state, leaving machines and containers unchanged")
 	return c
 }
 
@@ -86,8 +88,8 @@ func (a commands) checkContainerOwner(ctx context.Context, t *target, forget boo
 	foreign := (*stack.ForeignError)(nil)
 	if !errors.As(a.CheckOwner(ctx, t.cluster), &foreign) { // an unreachable container engine is reported during the removal
 		if shared != "" && t.containersMissing(ctx) {
-			return fmt.Errorf("nothing was removed: the state at %s is shared, and its containers are not on this computer; "+
-				"run bin/ops down on the computer that has them, or, if none has, give up the state alone with --forget", shared)
+			return hint.Wrap(fmt.Errorf("nothing was removed: the state in %s is shared, and the stack's containers are not on this host", shared),
+				"run `ops down` on the host that has the containers; if they no longer exist, pass --forget to remove only the state")
 		}
 		return nil
 	}
@@ -95,11 +97,11 @@ func (a commands) checkContainerOwner(ctx context.Context, t *target, forget boo
 		return fmt.Errorf("nothing was removed: %w", foreign)
 	}
 	if shared != "" {
-		return fmt.Errorf("nothing was removed: the state at %s is shared, and its containers belong to the project in %s; "+
-			"run bin/ops down there, or give up the state alone with --forget", shared, foreign.Project)
+		return hint.Wrap(fmt.Errorf("nothing was removed: the state in %s is shared, and the stack's containers belong to the project in %s", shared, foreign.Project),
+			"run `ops down` in that project, or pass --forget to remove only the state")
 	}
 	t.foreign = true
-	a.Console.Note(fmt.Sprintf("%s %s %s: it stays", foreign.Kind, foreign.Name, foreign.Reason))
+	a.Console.Note(fmt.Sprintf("%s %s %s and will not be removed", foreign.Kind, foreign.Name, foreign.Reason))
 	return nil
 }
 
@@ -168,14 +170,14 @@ func (t *target) description() string {
 	var all []string
 	switch {
 	case t.containers && t.foreign:
-		return "its state, as it has no containers"
+		return "state only, because it has no containers"
 	case t.containers || len(made) > 0:
-		all = append(all, "its containers with all data in them")
+		all = append(all, "its containers and all their data")
 	}
 	if len(existing) > 0 {
-		all = append(all, "what was installed on "+strings.Join(existing, ", "))
+		all = append(all, "the software installed on "+strings.Join(existing, ", "))
 	}
-	return cmp.Or(strings.Join(all, ", and "), "everything that its state lists")
+	return cmp.Or(strings.Join(all, ", and "), "all resources in its state")
 }
 
 func (a commands) confirm(t *target, yes, yesDeleteData, forget bool) error {
@@ -195,14 +197,15 @@ func (a commands) confirm(t *target, yes, yesDeleteData, forget bool) error {
 	}
 	what, option := t.description(), ""
 	if forget {
-		what, option = "its state alone; machines and containers stay as they are", " --forget"
+		what, option = "state only; machines and containers are left unchanged", " --forget"
 	}
 	if !a.Console.Interactive {
-		return exit.Usage(fmt.Errorf("down removes stack %s: %s; there is no terminal to confirm on; pass --yes: ops down --yes%s --stack %[1]s", t.Name, what, option))
+		return exit.Usage(hint.Wrap(fmt.Errorf("removing stack %s (%s) requires confirmation, but stdin is not a terminal", t.Name, what),
+			"repeat the command in a terminal, or confirm with `ops down --yes%s --stack %s`", option, t.Name))
 	}
-	question := fmt.Sprintf("Remove stack %s: %s?", t.Name, what)
+	question := fmt.Sprintf("Remove stack %s (%s)?", t.Name, what)
 	if !forget && len(t.config.Machines) > 0 && t.config.ContainerCount() == 0 {
-		question += " Its servers stop; topics and their records stay on the machines."
+		question += " The servers will be stopped, but topic data is kept on the machines."
 	}
 	yes, err := a.Console.Confirm(question)
 	if err != nil {
@@ -217,10 +220,10 @@ func (a commands) confirm(t *target, yes, yesDeleteData, forget bool) error {
 // confirmData makes the user type the cluster's name before any data is deleted.
 func (a commands) confirmData(t *target, machines string) error {
 	if !a.Console.Interactive {
-		return exit.Usage(fmt.Errorf("deleteData was applied to stack %s: down deletes the data on %s for good, which --yes does not confirm; "+
-			"pass --yes-delete-data: ops down --yes-delete-data --stack %[1]s; or set deleteData to false and run: ops up --stack %[1]s", t.Name, machines))
+		return exit.Usage(hint.Wrap(fmt.Errorf("removing stack %s would permanently delete the data on %s because deleteData was applied; --yes does not confirm this", t.Name, machines),
+			"to keep the data, first set deleteData to false and run `ops up --stack %s`; to delete it, run `ops down --yes-delete-data --stack %[1]s`", t.Name))
 	}
-	answer, err := a.Console.Ask(fmt.Sprintf("Remove stack %s, %s, AND DELETE THE DATA on %s for good? Type the cluster's name, %s:", t.Name, t.description(), machines, t.cluster))
+	answer, err := a.Console.Ask(fmt.Sprintf("Remove stack %s (%s) AND PERMANENTLY DELETE THE DATA on %s? Type the cluster name (%s) to confirm:", t.Name, t.description(), machines, t.cluster))
 	if err != nil {
 		return err
 	}
@@ -273,15 +276,15 @@ func (a commands) remove(ctx context.Context, t *target, forget bool) error {
 	}
 	if !forget && draft.IsGenerated(t.Project, t.Name) {
 		errs = append(errs, os.Remove(t.Project.StackFile(t.Name)))
-		a.Console.Note(app.Relative(t.Project.StackFile(t.Name)) + " is removed too: nobody had edited it, and make up writes it again")
+		a.Console.Note("also removed " + app.Relative(t.Project.StackFile(t.Name)) + " because it was never edited; make up will regenerate it")
 	}
 	if err := errors.Join(append(errs, t.Project.Tidy())...); err != nil {
 		return fmt.Errorf("remove the state of stack %s: %w", t.Name, err)
 	}
 	if !known && len(swept) == 0 {
-		none := fmt.Sprintf("there is no stack %s, and no container of it%s", t.Name, others)
+		none := fmt.Sprintf("stack %s does not exist and has no containers%s", t.Name, others)
 		if t.foreign {
-			none = fmt.Sprintf("there is no stack %s in this project%s", t.Name, others)
+			none = fmt.Sprintf("stack %s does not exist in this project%s", t.Name, others)
 		}
 		if _, ours := draft.Builtin(t.Name); !ours {
 			return exit.Usage(errors.New(none))
@@ -289,16 +292,16 @@ func (a commands) remove(ctx context.Context, t *target, forget bool) error {
 		_, err := fmt.Fprintln(a.Console.Out, none) // not an error: scripts remove built-in stacks whether or not they exist
 		return err
 	}
-	text := "stack " + t.Name + " is gone"
+	text := "removed stack " + t.Name
 	if len(swept) > 0 {
-		text += "; also removed, as no state listed it: " + strings.Join(swept, ", ")
+		text += "; also removed leftovers that were not in the state: " + strings.Join(swept, ", ")
 	}
 	fmt.Fprintln(a.Console.Out, text)
 	a.showRemains(left, forget)
 	if _, err := os.Stat(authority); err == nil {
-		fmt.Fprintf(a.Console.Out, "left in %s: the authority by which clients with TLS know the brokers; the next up uses it again; remove it when the data is gone\n", app.Relative(authority))
+		fmt.Fprintf(a.Console.Out, "kept the cluster's CA in %s for the next deployment; delete it once the data has been deleted\n", app.Relative(authority))
 	} else if k := t.config.Kafka; k != nil && k.TLS != nil {
-		a.Console.Note("the authority by which clients with TLS knew the brokers is gone too: those of another cluster need its own (ops certificate)")
+		a.Console.Note("the cluster's CA was removed too; for a new cluster, TLS clients will need the new CA from `ops certificate`")
 	}
 	return nil
 }
@@ -309,7 +312,7 @@ func (a commands) showRemains(left map[string][]string, forgotten bool) {
 	for _, m := range slices.Sorted(maps.Keys(left)) {
 		what := strings.Join(left[m], ", ")
 		if forgotten {
-			what = "everything, as no machine was touched"
+			what = "everything (no machine was changed)"
 		}
 		machines[what] = append(machines[what], m)
 	}
@@ -317,7 +320,7 @@ func (a commands) showRemains(left map[string][]string, forgotten bool) {
 		fmt.Fprintf(a.Console.Out, "left on %s: %s\n", strings.Join(machines[what], ", "), what)
 	}
 	if len(left) > 0 && !forgotten {
-		fmt.Fprintln(a.Console.Out, "left there too, where there are any: logs in /var/log/weir, and software for the next cluster in /var/cache/weir")
+		fmt.Fprintln(a.Console.Out, "also left on the machines, if present: logs in /var/log/weir and cached software in /var/cache/weir")
 	}
 }
 
@@ -329,12 +332,12 @@ func (a commands) destroy(ctx context.Context, t *target, progress *ui.Progress,
 	}
 	if err := t.Damaged(); err != nil {
 		if t.containers {
-			a.Console.Warn("the state cannot be read; the containers are found by their labels instead")
+			a.Console.Warn("cannot read the state; finding the containers by their labels instead")
 			return nil
 		}
-		return fmt.Errorf("%w; without it, ops does not know what to remove from the machines; %s", err, t.RestoreHint())
+		return hint.Wrap(err, "the state is required to determine what to remove from the machines; %s", t.RestoreHint())
 	}
-	defer progress.Beat("checking what is to be removed")()
+	defer progress.Beat("planning the removal")()
 	_, err := t.Destroy(ctx, progress.Event)
 	if err == nil || !t.containers || drive.IsInterrupted(err) {
 		return err
@@ -345,7 +348,7 @@ func (a commands) destroy(ctx context.Context, t *target, progress *ui.Progress,
 		return err
 	}
 	a.Console.Warn(err.Error())
-	a.Console.Note("removing the containers as they are")
+	a.Console.Note("removing the containers directly instead")
 	return nil
 }
 

@@ -25,10 +25,12 @@ func (a commands) driftCommand() *cobra.Command {
 	var format *app.Format
 	c := &cobra.Command{
 		Use:   "drift",
-		Short: "List what was changed by hand since it was last applied",
-		Long: `drift looks at every machine and lists what is not as it was last applied. It
-changes nothing and saves nothing; ops up corrects what it lists. It exits with 0 where
-nothing differs, and with 10 where something does or a machine could not be looked at.`,
+		Short: "Show differences between the cluster and the last applied configuration",
+		Long: `Inspect every machine and list the differences from the last applied configuration. The command
+changes neither the machines nor the state. Run ops up to correct the drift.
+
+The exit code is 0 if there is no drift, and 10 if there is drift or a machine could not be
+inspected.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			s, err := a.Open()
@@ -64,7 +66,7 @@ func (a commands) printDrift(ctx context.Context, s *drive.Stack, refresh func(c
 // they do not appear as drift.
 func (a commands) noteUnfinished(s *drive.Stack) {
 	if app.Unfinished(s.Project.Runs(s.Name)) == "up" {
-		a.Console.Note("the last up did not finish; what it has yet to change is not listed here: bin/ops preview --stack " + s.Name)
+		a.Console.Note("the last update did not finish, and its pending changes are not listed here; to see them, run `ops preview --stack " + s.Name + "`")
 	}
 }
 
@@ -90,7 +92,7 @@ func (a commands) undeclared(ctx context.Context, s *drive.Stack, resources []dr
 		return err
 	})
 	if err != nil {
-		a.Console.Warn("what nobody declared is not known in full: " + err.Error())
+		a.Console.Warn("the list of undeclared configs, quotas, ACLs and users may be incomplete: " + err.Error())
 	}
 	return all
 }

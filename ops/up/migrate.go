@@ -17,6 +17,7 @@ import (
 	"weir/ops/drive"
 	"weir/ops/exit"
 	"weir/ops/ui/table"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/migration"
 	"weir/provision/kafka/rolling"
@@ -26,15 +27,19 @@ import (
 func (a commands) migrateCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "migrate",
-		Short: "Show the progress of a migration from ZooKeeper to KRaft, or roll it back",
-		Long: `A cluster is migrated by its stack file: with kafka.mode: kraft, and the section zookeeper
-left as it is, ops up migrates it to KRaft while it serves. This can be rolled back. Without the
-section, ops up finishes the migration, which cannot be undone, and asks first.`,
+		Short: "Show or roll back a migration from ZooKeeper to KRaft",
+		Long: `Show the progress of a migration from ZooKeeper to KRaft, or roll it back.
+
+To start a migration, set kafka.mode: kraft in the stack file, keep the zookeeper section, and run
+ops up. The cluster stays available, and the migration can still be rolled back.
+
+To finalize it, remove the zookeeper section and run ops up again. This step is irreversible and
+requires confirmation.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return a.migrationStatus(c.Context()) },
 	}
 	c.AddCommand(&cobra.Command{
-		Use: "status", Short: "Show the phase of each machine, and the next command", Args: cobra.NoArgs,
+		Use: "status", Short: "Show the migration phase of each machine and the next step", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return a.migrationStatus(c.Context()) },
 	}, a.rollbackCommand())
 	return c
@@ -45,12 +50,12 @@ func (a commands) rollbackCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "rollback",
 		Short: "Roll the migration back to ZooKeeper",
-		Long: `rollback writes kafka.mode: zookeeper into the stack file, and runs ops up. The cluster
-serves meanwhile. It works as long as the section zookeeper was not taken out.`,
+		Long: `Set kafka.mode: zookeeper in the stack file and run ops up. The cluster stays available during the
+rollback. A rollback is possible until the migration is finalized by removing the zookeeper section.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return a.rollBack(c.Context(), yes) },
 	}
-	c.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	c.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
 	return c
 }
 
@@ -64,7 +69,7 @@ func (a commands) migrationStatus(ctx context.Context) error {
 		return exit.Usage(errors.New("the stack has no brokers"))
 	}
 	if s.Config.KafkaSpec().HasDedicated() {
-		fmt.Fprintln(a.Console.Out, "dedicated controllers keep the metadata: there is nothing to migrate")
+		fmt.Fprintln(a.Console.Out, "nothing to migrate: the cluster already uses KRaft with dedicated controllers")
 		return nil
 	}
 	phases, unreachableErr := a.phases(ctx, s)
@@ -76,7 +81,7 @@ func (a commands) migrationStatus(ctx context.Context) error {
 	for _, name := range slices.Sorted(maps.Keys(phases)) {
 		text := phases[name].String()
 		if phases[name] == kafka.Migrated && finishing(phases) {
-			text = "in KRaft; other machines cannot go back to ZooKeeper"
+			text = "in KRaft; finalization has started on other machines"
 		}
 		t.Row(name, text)
 	}
@@ -84,7 +89,7 @@ func (a commands) migrationStatus(ctx context.Context) error {
 		return err
 	}
 	if run := a.RunInProgress(); run != "" {
-		fmt.Fprintln(a.Console.Out, a.ExpandCommands(run+"; bin/ops runs show last shows how far it is"))
+		fmt.Fprintln(a.Console.Out, a.ExpandCommands(run+"; to see its progress, run `ops runs show last`"))
 		return unreachableErr
 	}
 	fmt.Fprintln(a.Console.Out, a.ExpandCommands(nextStep(s, phases)))
@@ -109,7 +114,7 @@ func finishing(phases map[string]kafka.Phase) bool {
 
 // howToFinish returns instructions for completing the final phase.
 func howToFinish(s *app.Opened) string {
-	return fmt.Sprintf("it cannot be rolled back to ZooKeeper any more; to continue: take the section zookeeper out of %s where it is there, and run bin/ops up --stack %s --yes-finish",
+	return fmt.Sprintf("a rollback to ZooKeeper is no longer possible; to continue, make sure that %s has no zookeeper section and run `ops up --stack %s --yes-finalize`",
 		app.Relative(s.Project.StackFile(s.Name)), s.Name)
 }
 
@@ -118,32 +123,32 @@ func nextStep(s *app.Opened, phases map[string]kafka.Phase) string {
 	declared := s.Config.KafkaSpec().Phase()
 	if slices.ContainsFunc(slices.Collect(maps.Values(phases)), func(p kafka.Phase) bool { return p != declared }) {
 		if declared == kafka.Migrated && !slices.ContainsFunc(slices.Collect(maps.Values(phases)), func(p kafka.Phase) bool { return p != kafka.InZooKeeper }) {
-			return "the stack file asks for KRaft, and nothing was done yet; to begin: bin/ops up --stack " + s.Name
+			return "the stack file sets KRaft mode, but the migration has not started; to start it, run `ops up --stack " + s.Name + "`"
 		}
 		if finishing(phases) {
-			return "the migration is not finished; " + howToFinish(s)
+			return "the migration is incomplete, and " + howToFinish(s)
 		}
-		return "the migration is not finished; to continue: bin/ops up --stack " + s.Name
+		return "the migration is incomplete; to resume it, run `ops up --stack " + s.Name + "`"
 	}
 	switch file := app.Relative(s.Project.StackFile(s.Name)); declared {
 	case kafka.InZooKeeper:
-		return "to migrate: write kafka.mode: kraft into " + file + ", leave the section zookeeper there, and run bin/ops up --stack " + s.Name
+		return "to migrate, set kafka.mode: kraft in " + file + ", keep the zookeeper section, and run `ops up --stack " + s.Name + "`"
 	case kafka.Migrated:
 		return howToFinishOrRollBack(s)
 	}
-	return "the brokers keep the metadata: there is nothing to migrate"
+	return "nothing to migrate: the cluster already uses KRaft in combined mode"
 }
 
 // howToFinishOrRollBack returns instructions for finalizing or rolling back a migration.
 func howToFinishOrRollBack(s *app.Opened) string {
-	return fmt.Sprintf("to finish, which cannot be undone: take the section zookeeper out of %s, and run bin/ops up --stack %s; to roll back: bin/ops migrate rollback --stack %[2]s",
+	return fmt.Sprintf("to roll back, run `ops migrate rollback --stack %[2]s`; to finalize, which is irreversible, remove the zookeeper section from %[1]s and run `ops up --stack %[2]s`",
 		app.Relative(s.Project.StackFile(s.Name)), s.Name)
 }
 
 // noteMigration reminds the user after ops up that the migration can be finalized or rolled back.
 func (a commands) noteMigration(s *app.Opened) {
 	if s.Config.Kafka != nil && s.Config.KafkaSpec().Phase() == kafka.Migrated {
-		a.Console.Note("the cluster runs " + kafka.Migrated.String() + ", and may stay so; " + howToFinishOrRollBack(s))
+		a.Console.Note("the cluster now uses KRaft and can stay unfinalized indefinitely; " + howToFinishOrRollBack(s))
 	}
 }
 
@@ -155,17 +160,18 @@ func (a commands) rollBack(ctx context.Context, yes bool) error {
 		return err
 	}
 	if s.Config.Kafka == nil || s.Config.ZooKeeper == nil {
-		return exit.Usage(errors.New("the stack has no section zookeeper: a migration cannot be rolled back once ops up has run without it; where it has not run, put the section back"))
+		return exit.Usage(hint.Wrap(errors.New("cannot roll back: the stack file has no zookeeper section"),
+			"restore the section, unless `ops up` has already run without it, which makes the migration irreversible"))
 	}
 	phases, unreachableErr := a.phases(ctx, s)
 	if finishing(phases) { // unreachable machines are checked later by ops up
-		return errors.New("nothing was changed: " + howToFinish(s))
+		return errors.New("no changes were made: " + howToFinish(s))
 	}
 	migrating := func(p kafka.Phase) bool { return p != kafka.InZooKeeper }
 	earlier, _ := s.Project.Runs(s.Name).Runs()
 	lastRunDone := len(earlier) > 0 && earlier[0].Outcome == runlog.Done // otherwise an earlier rollback may be incomplete
 	if unreachableErr == nil && lastRunDone && s.Config.KafkaSpec().Phase() == kafka.InZooKeeper && !slices.ContainsFunc(slices.Collect(maps.Values(phases)), migrating) {
-		fmt.Fprintln(a.Console.Out, "the cluster keeps its metadata in ZooKeeper: there is nothing to roll back")
+		fmt.Fprintln(a.Console.Out, "nothing to roll back: the cluster is in ZooKeeper mode")
 		return nil
 	}
 	file := s.Project.StackFile(s.Name)
@@ -181,14 +187,14 @@ func (a commands) rollBack(ctx context.Context, yes bool) error {
 		if err := rewrite(file, text); err != nil {
 			return err
 		}
-		a.Console.Note(app.Relative(file) + " says kafka.mode: zookeeper now")
+		a.Console.Note("set kafka.mode: zookeeper in " + app.Relative(file))
 		if s, err = a.Open(); err != nil {
 			return err
 		}
 	}
 	err = a.LogEngineRun(ctx, s.Stack, func(recorded *drive.Stack) error { return a.up(ctx, s.Using(recorded), yes, true) })
 	if runs, _ := s.Project.Runs(s.Name).Runs(); err != nil && len(runs) > 0 && runs[0].Changed == (runlog.Changed{}) {
-		a.Console.Note("nothing was changed, and " + app.Relative(file) + " is as it was")
+		a.Console.Note("no changes were made; restored the original " + app.Relative(file))
 		return errors.Join(err, rewrite(file, was))
 	}
 	return err

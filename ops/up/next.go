@@ -27,10 +27,10 @@ func (a commands) printNext(ctx context.Context, s *drive.Stack, c inventory.Clu
 		if err != nil {
 			files = err.Error()
 		}
-		fmt.Fprintf(out, "bootstrap servers   %s (each client logs in as a user)\n", strings.Join(c.BootstrapPasswords(), ","))
-		fmt.Fprintf(out, "files for a client  %s\n", files)
+		fmt.Fprintf(out, "bootstrap servers   %s (authentication required)\n", strings.Join(c.BootstrapPasswords(), ","))
+		fmt.Fprintf(out, "client config       %s\n", files)
 		if c.Kafka.TLS.Open {
-			fmt.Fprintf(out, "still open          to everybody: move the clients to these addresses, and run bin/ops up%s once more\n", option)
+			fmt.Fprintf(out, "anonymous access    still enabled; move all clients to these addresses, then rerun `ops up%s`\n", option)
 		}
 	case len(brokers) > 0 && len(c.Kafka.Listeners) > 0:
 		for _, l := range c.Kafka.Listeners {
@@ -39,10 +39,10 @@ func (a commands) printNext(ctx context.Context, s *drive.Stack, c inventory.Clu
 			}
 		}
 	case len(brokers) > 0:
-		fmt.Fprintf(out, "bootstrap servers   %s (plaintext: whoever reaches a port may read and write)\n", strings.Join(brokers, ","))
+		fmt.Fprintf(out, "bootstrap servers   %s (plaintext, unauthenticated: anyone who can connect can read and write)\n", strings.Join(brokers, ","))
 	}
 	if brokers := c.BootstrapTLS(); len(brokers) > 0 && !c.Kafka.Closed() {
-		fmt.Fprintf(out, "the same with TLS   %s (certificate: bin/ops certificate%s > ca.pem)\n", strings.Join(brokers, ","), option)
+		fmt.Fprintf(out, "bootstrap (TLS)     %s (CA certificate: `ops certificate%s > ca.pem`)\n", strings.Join(brokers, ","), option)
 	}
 	if c.Kafka != nil && c.Kafka.TLS != nil {
 		if r := s.State().CARotation(c, option); r != nil {
@@ -55,18 +55,18 @@ func (a commands) printNext(ctx context.Context, s *drive.Stack, c inventory.Clu
 		}
 	}
 	if c.Spark != nil {
-		fmt.Fprintf(out, "Spark's console     bin/ops open spark%s\n", option)
+		fmt.Fprintf(out, "Spark web UI        `ops open spark%s`\n", option)
 	}
 	if c.Monitoring != nil {
 		fmt.Fprintf(out, "monitoring          %s\n", a.alerts(ctx, c))
 	}
-	fmt.Fprintf(out, "status              bin/ops status%s\n", option)
-	fmt.Fprintf(out, "check it again      bin/ops verify%s\n", option)
+	fmt.Fprintf(out, "status              `ops status%s`\n", option)
+	fmt.Fprintf(out, "health check        `ops verify%s`\n", option)
 	if _, ok := draft.Builtin(s.Name); ok {
-		fmt.Fprintf(out, "remove it           make down%s\n", strings.ReplaceAll(option, " --stack ", " STACK="))
+		fmt.Fprintf(out, "tear down           make down%s\n", strings.ReplaceAll(option, " --stack ", " STACK="))
 		return
 	}
-	fmt.Fprintf(out, "remove it           bin/ops down%s\n", option)
+	fmt.Fprintf(out, "tear down           `ops down%s`\n", option)
 }
 
 // clientFiles returns the command that writes the client configuration for a secured cluster. logins holds the
@@ -82,13 +82,13 @@ func clientFiles(c inventory.Cluster, option string, logins map[string]stack.Log
 	}
 	switch {
 	case len(names) == 1:
-		return "bin/ops env" + option + " --client " + names[0]
+		return "`ops env" + option + " --client " + names[0] + "`"
 	case len(names) > 1:
-		return "bin/ops env" + option + " --client USER (" + strings.Join(names[:min(len(names), 5)], ", ") + ")"
+		return "`ops env" + option + " --client USER` (users: " + strings.Join(names[:min(len(names), 5)], ", ") + ")"
 	case len(unknown) > 0: // two passwords already exist; otherwise ops up would have created one
-		return "no password of " + unknown[0] + " is known here, and two work: " + access.RevokeUnusedHint(unknown[0])
+		return "user " + unknown[0] + " has two passwords, but neither is in the stack's state; " + access.RevokeUnusedHint(unknown[0])
 	}
-	return "first add a user: bin/ops user add" + option + " NAME --write TOPIC"
+	return "add a user first with `ops user add" + option + " NAME --write TOPIC`"
 }
 
 // prometheusStart is an upper bound on the time that Prometheus takes to respond after starting.
@@ -121,5 +121,5 @@ func pageOf(j inventory.Job, option string) string {
 	if j.Page != nil && j.Page.Access == stack.Public {
 		return "http://" + j.Page.Address + "/"
 	}
-	return "bin/ops open" + option + " --job " + j.Name
+	return "`ops open" + option + " --job " + j.Name + "`"
 }

@@ -26,6 +26,7 @@ import (
 	"weir/ops/exit"
 	"weir/ops/ui/table"
 	show "weir/ops/up/preflight"
+	"weir/provision/hint"
 	"weir/provision/preflight"
 	"weir/provision/remote"
 )
@@ -35,16 +36,16 @@ func (a commands) preflightCommand() *cobra.Command {
 	var stackFile string
 	c := &cobra.Command{
 		Use:   "preflight",
-		Short: "Check whether the machines are fit, before anything is changed",
-		Long: `preflight asks all machines at once whether they are fit for what the config
-declares: login and sudo, systemd, architecture, Java, ports, free space, file systems,
-memory, clocks, names, and whether they reach each other. It changes nothing and needs no
-cluster: run it before the first up, which begins with the same checks.
+		Short: "Check that the machines meet the stack's requirements",
+		Long: `Check all machines in parallel against the requirements of the stack file: SSH access and sudo,
+systemd, architecture, Java, ports, free disk space, file systems, memory, clocks, host names, and
+connectivity between the machines. The command makes no changes and does not need a running cluster.
+Run it before the first ops up, which starts with the same checks.
 
-It exits 0 where the machines are fit, and 10 where up would refuse one. Advice
-does not fail.`,
+The exit code is 0 if the machines are ready, and 10 if ops up would reject one of them.
+Recommendations do not affect the exit code.`,
 		Example: `  ops preflight --stack prod
-  ops preflight --stack-file Pulumi.prod.yaml -o json   # without the project`,
+  ops preflight --stack-file Pulumi.prod.yaml -o json   # outside a project`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			report, err := a.preflight(c.Context(), stackFile)
@@ -59,7 +60,7 @@ does not fail.`,
 		},
 	}
 	format = app.OutputFlag(c)
-	c.Flags().StringVar(&stackFile, "stack-file", "", "a stack's config, wherever the `file` is: no project is needed")
+	c.Flags().StringVar(&stackFile, "stack-file", "", "path to a stack `file` to check without a project")
 	app.Selects(c.Flags(), "stack-file")
 	return c
 }
@@ -68,8 +69,8 @@ does not fail.`,
 func (a commands) preflight(ctx context.Context, stackFile string) (preflight.Report, error) {
 	switch {
 	case a.Inventory != "":
-		return preflight.Report{}, exit.Usage(errors.New("preflight checks what a stack file declares, which an inventory does not contain: " +
-			"leave --inventory out, and name the file with --stack-file where there is no project"))
+		return preflight.Report{}, exit.Usage(hint.Wrap(errors.New("preflight checks require a stack file and do not support --inventory"),
+			"outside a project, pass the stack file with --stack-file"))
 	case stackFile != "":
 		config, root, err := readStackFile(stackFile)
 		if err != nil {
@@ -102,7 +103,7 @@ func (a commands) preflight(ctx context.Context, stackFile string) (preflight.Re
 func readStackFile(file string) (config stack.Config, root string, err error) {
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return config, "", exit.Usage(fmt.Errorf("there is no file %s; expected a stack's config, as bin/ops init writes it", file))
+		return config, "", exit.Usage(hint.Wrap(fmt.Errorf("stack file %s does not exist", file), "create one with `ops init`"))
 	}
 	if err != nil {
 		return config, "", err
@@ -111,14 +112,16 @@ func readStackFile(file string) (config stack.Config, root string, err error) {
 		return config, "", err
 	}
 	if json.Valid(text) {
-		return config, "", exit.Usage(fmt.Errorf("%s is JSON, perhaps an inventory: expected a stack's config, as bin/ops init writes it", file))
+		return config, "", exit.Usage(hint.Wrap(fmt.Errorf("%s is a JSON file, possibly an inventory", file),
+			"--stack-file expects a YAML stack file created by `ops init`"))
 	}
 	config, err = app.ParseConfig(drive.Project{Root: root}, stackOf(file), text)
 	switch {
 	case err != nil:
 		err = exit.Usage(fmt.Errorf("%s: %w", file, err))
 	case config.Secrets != (stack.Secrets{}):
-		err = exit.Usage(fmt.Errorf("%s holds secrets, which only its project can decrypt: run there bin/ops preflight --stack %s", file, stackOf(file)))
+		err = exit.Usage(hint.Wrap(fmt.Errorf("%s contains secrets that can only be decrypted in its project", file),
+			"in the project directory, run `ops preflight --stack %s`", stackOf(file)))
 	}
 	return config, root, err
 }
@@ -174,7 +177,7 @@ func (a commands) beginPreflight(ctx context.Context, s *app.Opened, what string
 		case err != nil:
 			return err
 		case !report.Reached():
-			return fmt.Errorf("up of stack %s %s:\n  %s", s.Name, what, strings.ReplaceAll(report.Err().Error(), "\n", "\n  "))
+			return fmt.Errorf("update of stack %s %s:\n  %s", s.Name, what, strings.ReplaceAll(report.Err().Error(), "\n", "\n  "))
 		case changes.Any():
 			a.advise(s.Name, show.Advice(report))
 		}
@@ -188,10 +191,10 @@ const maxAdvice = 3
 func (a commands) advise(stack string, advice []string) {
 	for i, text := range advice {
 		if i == maxAdvice {
-			a.Console.Note(fmt.Sprintf("there is more advice on the machines, %d in all: bin/ops preflight --stack %s", len(advice), stack))
+			a.Console.Note(fmt.Sprintf("to see all %d recommendations for the machines, run `ops preflight --stack %s`", len(advice), stack))
 			return
 		}
-		a.Console.Note("advice on " + text)
+		a.Console.Note("recommendation for " + text)
 	}
 }
 
@@ -223,7 +226,7 @@ func (a commands) confirmHostKeys(ctx context.Context, accepted []string) error 
 		offer, err := draft.ScanKey(ctx, h.Name, h.Address, h.Port)
 		switch {
 		case err != nil:
-			a.Console.Warn(fmt.Sprintf("machine %s (%s) does not tell its host key: %v", h.Name, h.Address, err))
+			a.Console.Warn(fmt.Sprintf("cannot fetch the host key of machine %s (%s): %v", h.Name, h.Address, err))
 		case slices.Contains(accepted, offer.Fingerprint()):
 			keys[h.Name] = offer.Line()
 		default:
@@ -241,7 +244,7 @@ func (a commands) confirmHostKeys(ctx context.Context, accepted []string) error 
 			return err
 		}
 		if !yes {
-			return errors.New("the keys were not confirmed; nothing was changed")
+			return errors.New("the host keys were not confirmed; no changes were made")
 		}
 		for _, o := range pending {
 			keys[o.Name] = o.Line()
@@ -257,12 +260,13 @@ func (a commands) confirmHostKeys(ctx context.Context, accepted []string) error 
 
 // unconfirmedKeysError returns an error that explains how to confirm the keys without a terminal.
 func unconfirmedKeysError(offers []draft.Offer) error {
-	text, command := "these machines offer host keys that nobody has confirmed:", "ops up"
+	text, command := "the host keys of these machines have not been confirmed:", "ops up"
 	for _, o := range offers {
 		text += "\n  " + o.String()
 		command += " --accept-key " + o.Fingerprint()
 	}
-	return fmt.Errorf("%s\ncompare each with the machine's own (on it: %s), then: %s", text, draft.FingerprintCommand, command)
+	return hint.Wrap(fmt.Errorf("%s", text),
+		"verify each fingerprint by running %s on the machine, then run `%s`", draft.FingerprintCommand, command)
 }
 
 func (a commands) writeHostKeys(file string, keys map[string]string) error {
@@ -281,6 +285,6 @@ func (a commands) writeHostKeys(file string, keys map[string]string) error {
 	if err := renameio.WriteFile(file, text, info.Mode().Perm()); err != nil {
 		return err
 	}
-	a.Console.Note("wrote the host keys of " + strings.Join(names, ", ") + " into " + app.Relative(file))
+	a.Console.Note("saved the host keys of " + strings.Join(names, ", ") + " in " + app.Relative(file))
 	return nil
 }

@@ -20,21 +20,20 @@ func (a commands) previewCommand() *cobra.Command {
 	var scripts, lines bool
 	c := &cobra.Command{
 		Use:   "preview",
-		Short: "Show what up would do, down to the lines of each file",
-		Long: `preview looks at every machine and shows what up would do. It begins with a summary:
-how many changes on which machines, and what restarts in which order. Then it lists the
-steps in the order of an up: each file as a diff of its lines, each unit, user, package,
-directory, release, link and kernel setting, topics and jobs; which machine goes first, and
-what each restart waits for. Files of a first installation are listed without their lines:
---diff shows them too. Secrets are masked. It changes nothing.
+		Short: "Show the changes that ops up would make, including file diffs",
+		Long: `Inspect every machine and show the changes that ops up would make, without applying them.
 
-While another run changes the stack, it says so: what it shows can change until then.
+The output starts with a summary of the changes and the restart order. It then lists the steps in
+execution order: file diffs, units, users, packages, directories, releases, links, kernel settings,
+topics and jobs, along with the order of the machines and the health checks for each restart. On a
+first installation, file contents are shown only with --diff. Secrets are masked.
 
-It exits 0 whether or not there is something to change ("changes" in the JSON
-says which), and 1 where up would stop before it changes anything; what is known
-is shown all the same.
+If another run is changing the stack, the command warns that the plan may change.
 
--o markdown is for a comment on a change in GitHub or GitLab: it also says why up would stop.`,
+The exit code is 0 whether or not there are changes (see "changes" in the JSON output). It is 1 if
+ops up would fail before making any change, in which case the known part of the plan is still shown.
+
+Use -o markdown to format the plan, including any error, as a GitHub or GitLab comment.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			shown := false
@@ -51,9 +50,9 @@ is shown all the same.
 				return err
 			}
 			if run := a.RunInProgress(); run != "" {
-				a.Console.Warn(run + ": what is shown here can change until it has ended")
+				a.Console.Warn(run + "; this plan may change until it finishes")
 			}
-			watch, preflight := a.beginPreflight(c.Context(), s, "would not begin")
+			watch, preflight := a.beginPreflight(c.Context(), s, "would not start")
 			d, changes, err := a.previewWithDrain(c.Context(), s, scripts, watch)
 			err = errors.Join(preflight(changes, err), err)
 			shown = d.Stack != ""
@@ -68,15 +67,15 @@ is shown all the same.
 				a.previewRebalance(c.Context(), s)
 			}
 			if final := d.Final(); final != "" {
-				a.Console.Note("this step cannot be undone: " + final + "; ops up asks before it, and scripts pass --yes-finish")
+				a.Console.Note("this step cannot be undone: " + final + "; `ops up` will prompt for confirmation (in scripts, pass --yes-finalize)")
 			}
 			return err
 		},
 	}
 	a.withoutFlag(c)
 	format = app.OutputIn(c, app.Table, app.JSON, app.YAML, app.Markdown)
-	c.Flags().BoolVar(&scripts, "script", false, "show the scripts that the machines would be sent, exactly (releases are fetched: their sizes are part of it)")
-	c.Flags().BoolVar(&lines, "diff", false, "show the lines of every file, those of a first installation too")
+	c.Flags().BoolVar(&scripts, "script", false, "show the exact scripts that would run on the machines; downloads the releases to determine their sizes")
+	c.Flags().BoolVar(&lines, "diff", false, "show the contents of all files, even on a first installation")
 	return c
 }
 

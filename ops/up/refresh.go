@@ -14,9 +14,9 @@ import (
 func (a commands) refreshCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "refresh",
-		Short: "Look at every machine, and save what is found in the state",
-		Long: `refresh looks at every machine, lists how it differs from what was last applied,
-as drift does, and saves that in the stack's state. It changes no machine; the next up does.`,
+		Short: "Inspect every machine and update the state",
+		Long: `Inspect every machine, list the differences from the last applied configuration as ops drift does,
+and save them in the stack's state. The machines are not changed; run ops up to correct the drift.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			s, err := a.Open()

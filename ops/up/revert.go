@@ -8,6 +8,8 @@ import (
 	"weir/ops/drive"
 	"weir/ops/drive/revert"
 	"weir/ops/ui/table"
+	"weir/provision/hint"
+	"weir/provision/phrase"
 )
 
 // maxListedReverts limits the settings that a message lists.
@@ -16,7 +18,7 @@ const maxListedReverts = 10
 // describeReverts lists the applied changes that an outdated stack file would undo.
 func describeReverts(reverts []revert.Revert) string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "this checkout is out of date, and its stack file would undo %s:", table.Count(len(reverts), "applied change"))
+	fmt.Fprintf(&text, "this checkout is out of date, and its stack file would undo %s:", phrase.Count(len(reverts), "applied change"))
 	for _, r := range reverts[:min(len(reverts), maxListedReverts)] {
 		fmt.Fprintf(&text, "\n  %s", table.Clean(fmt.Sprintf("%s (%v)", r.Change, r.Update)))
 	}
@@ -33,7 +35,7 @@ func revertWarning(ctx context.Context, s *drive.Stack) string {
 	case err != nil:
 		return "cannot check whether this checkout is out of date: " + err.Error()
 	case len(reverts) > 0:
-		return describeReverts(reverts) + "\nhint: run git pull; bin/ops up refuses this plan without --allow-revert"
+		return describeReverts(reverts) + "\nrun git pull first; `ops up` rejects this plan without --allow-revert"
 	}
 	return ""
 }
@@ -51,6 +53,6 @@ func (r *run) refuseReverts(ctx context.Context) error {
 	if len(reverts) == 0 {
 		return ctx.Err()
 	}
-	return fmt.Errorf("nothing was changed: %s\nhint: run git pull and try again; if the revert is intended, run bin/ops up --stack %s --allow-revert (docs/teams.md#outdated-checkouts)",
-		describeReverts(reverts), r.stack.Name)
+	return hint.Wrap(fmt.Errorf("no changes were made: %s", describeReverts(reverts)),
+		"run git pull and try again; if the revert is intended, run `ops up --stack %s --allow-revert` (docs/teams.md#outdated-checkouts)", r.stack.Name)
 }

@@ -24,6 +24,7 @@ import (
 	"weir/ops/topics"
 	"weir/ops/ui"
 	"weir/ops/up/plan"
+	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/release"
 )
@@ -77,7 +78,7 @@ func (a commands) up(ctx context.Context, s *app.Opened, confirmed, verified boo
 	} {
 		err := step(ctx)
 		if errors.Is(err, drive.ErrOutdated) {
-			a.Console.Note(drive.ErrOutdated.Error() + ": planning again")
+			a.Console.Note(drive.ErrOutdated.Error() + "; computing a new plan")
 			return a.up(ctx, s, confirmed, verified, r.planned)
 		}
 		if err != nil {
@@ -93,7 +94,7 @@ func (r *run) planChanges(ctx context.Context) error {
 	if r.stack.Config.ContainerCount() > 0 {
 		go stack.PrepareImage(ctx, r.Console.Note) //nolint:errcheck // only a prefetch; creating the first machine reports any error
 	}
-	watch, checked := r.beginPreflight(ctx, r.stack, "was not begun")
+	watch, checked := r.beginPreflight(ctx, r.stack, "was not started")
 	var failed error
 	r.planned, r.changes, failed = r.plan(ctx, r.stack.Stack, r.progress, false, watch)
 	r.awaitPreflight = func() error { return cmp.Or(checked(r.changes, failed), failed) }
@@ -112,7 +113,7 @@ func (r *run) checkMachines(context.Context) error {
 	}
 	for _, lock := range locks {
 		if err := store.Fetchable(lock); err != nil {
-			return fmt.Errorf("nothing was changed: %w", err)
+			return fmt.Errorf("no changes were made: %w", err)
 		}
 	}
 	return nil
@@ -176,7 +177,8 @@ func (r *run) refuseNewRemovals() error {
 				return was.Type == now.Type && was.Name == now.Name && was.Action == plan.Remove
 			}
 			if now.Action == plan.Remove && !slices.ContainsFunc(earlier.Resources, same) {
-				return fmt.Errorf("nothing was changed: %v, and %s %s would be removed now: is the stack file the newest? Then run this again", drive.ErrOutdated, now.Type, now.Name)
+				return hint.Wrap(fmt.Errorf("no changes were made: %v, and the new plan would remove %s %s", drive.ErrOutdated, now.Type, now.Name),
+					"check that the stack file is up to date, then try again")
 			}
 		}
 	}
@@ -256,7 +258,7 @@ func (r *run) moveReplicas(ctx context.Context) error {
 		return nil
 	}
 	if err := topics.ChangeReplicas(ctx, r.App, names); err != nil {
-		return fmt.Errorf("all else is done, but replicas of %s have yet to move: %w; run bin/ops up again", strings.Join(names, ", "), err)
+		return fmt.Errorf("all other changes were applied, but reassigning the replicas of %s failed: %w; to retry, run `ops up`", strings.Join(names, ", "), err)
 	}
 	return nil
 }
@@ -280,7 +282,7 @@ func (r *run) report(context.Context) error {
 func (r *run) noteReplaced() {
 	for _, m := range r.stack.Config.Machines {
 		if m.Replaces != "" {
-			r.Console.Note(fmt.Sprintf("should %s, which %s replaces, come back with what it ran, stop that before it reaches the others: systemctl disable --now weir-kafka.service", m.Replaces, m.Name))
+			r.Console.Note(fmt.Sprintf("%s was replaced by %s; if the old machine comes back, stop Kafka on it before it can reach the cluster: systemctl disable --now weir-kafka.service", m.Replaces, m.Name))
 		}
 	}
 }
@@ -290,7 +292,8 @@ func (a commands) noteBackups(p drive.Project, stack string) {
 	if _, err := os.Stat(p.PassphraseFile()); err != nil {
 		return // the secrets are encrypted with a cloud KMS key
 	}
-	a.Console.Note(fmt.Sprintf("to manage the cluster from another computer, should this one be lost, keep %s under version control, and a copy of %s, which opens its secrets, in a safe place (docs/data.md)",
+	a.Console.Note(fmt.Sprintf("to be able to recover from the loss of this host, keep %s under version control and "+
+		"store a backup of %s, which decrypts its secrets, in a safe place (docs/data.md)",
 		app.Relative(p.StackFile(stack)), app.Relative(p.PassphraseFile())))
 }
 
@@ -302,7 +305,7 @@ func (r *run) warnDeferred(context.Context) error {
 	}
 	for _, name := range r.planned.Away {
 		if !slices.ContainsFunc(r.waiting, func(m state.Waiting) bool { return m.Machine == name }) {
-			r.Console.Warn(name + " did not answer: run bin/ops up again once it does")
+			r.Console.Warn(name + " is unreachable; once it is back, rerun `ops up`")
 		}
 	}
 	return nil
@@ -337,13 +340,13 @@ func (r *run) finish(ctx context.Context) error {
 func (a commands) noteEdited(s *app.Opened) {
 	now, err := a.ReadConfig(s.Project)
 	if err != nil || !now.Equal(s.Config) {
-		a.Console.Warn(filepath.Base(s.Project.StackFile(s.Name)) + " was edited since the plan was made: run bin/ops up again to apply that")
+		a.Console.Warn(filepath.Base(s.Project.StackFile(s.Name)) + " was edited after the plan was computed; to apply the edits, rerun `ops up`")
 	}
 }
 
 // apply runs the engine to apply the changes.
 func (a commands) apply(ctx context.Context, s *app.Opened, progress *ui.Progress) (drive.Changes, error) {
-	defer progress.Beat("starting the changes")()
+	defer progress.Beat("applying changes")()
 	return s.Up(ctx, progress.Event)
 }
 
@@ -365,7 +368,7 @@ func (a commands) checkUp(ctx context.Context, s *app.Opened, cluster inventory.
 	a.noteMigration(s)
 	if found.ExitCode() != exit.OK {
 		if run := a.RunInProgress(); run != "" {
-			a.Console.Note(run + ": check again once it has ended")
+			a.Console.Note(run + "; check again after it finishes")
 		}
 		return app.CheckError{Code: found.ExitCode(), Found: found.Problems()}
 	}

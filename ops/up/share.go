@@ -112,7 +112,7 @@ func (r *run) leaving(ctx context.Context) []int32 {
 		}
 	}
 	if joined := joining(r.stack, r.brokersBefore); len(joined) > 0 {
-		r.Console.Note(fmt.Sprintf("%s to leave while others join: add the new machines first, run bin/ops up, and take the old ones out after that", named(leaving)))
+		r.Console.Note(fmt.Sprintf("cannot drain %s while other brokers are being added; add the new machines and run `ops up` first, then remove the old ones from the stack file", named(leaving)))
 		return nil
 	}
 	return leaving
@@ -131,8 +131,8 @@ func (r *run) drain(ctx context.Context) error {
 		if err := r.showMoves(d, rate); err != nil || !r.canPrompt() {
 			return err == nil, err
 		}
-		return r.progress.Confirm(fmt.Sprintf("%s to leave: move the data to the other brokers first?", named(leaving)))
-	}), "the replicas stay")
+		return r.progress.Confirm(fmt.Sprintf("Drain %s by moving all replicas to the remaining brokers before removal?", named(leaving)))
+	}), "the drain did not complete")
 }
 
 // showMoves prints a plan of moves with its warnings.
@@ -167,7 +167,7 @@ func (a commands) previewDrain(ctx context.Context, s *app.Opened) *plan.Drain {
 	}
 	d, rate, err := topics.PreviewDrain(ctx, a.App, leaving)
 	if err != nil {
-		a.Console.Warn("cannot drain the brokers that leave: " + err.Error())
+		a.Console.Warn("cannot plan the drain of the removed brokers: " + err.Error())
 	}
 	if err != nil || len(d.Moves) == 0 {
 		return nil
@@ -181,11 +181,11 @@ func (r *run) rebalance(ctx context.Context) error {
 		return nil
 	}
 	if len(r.joined) == 0 {
-		return r.warnIfMoveFailed(ctx, topics.CleanUpReassignment(ctx, r.App), "what a move of replicas left stays; bin/ops topic reassign --remove-throttles removes it")
+		return r.warnIfMoveFailed(ctx, topics.CleanUpReassignment(ctx, r.App), "cleanup after an earlier reassignment failed; remove leftover throttles with `ops topic reassign --remove-throttles`")
 	}
 	if !r.mayMove() {
 		if r.balance() == stack.AskToBalance {
-			r.Console.Note(fmt.Sprintf("%s joined; to move a part of the data there: bin/ops balance --stack %s", named(r.joined), r.stack.Name))
+			r.Console.Note(fmt.Sprintf("%s joined the cluster; to rebalance partitions, run `ops balance --stack %s`", named(r.joined), r.stack.Name))
 		}
 		return r.clearJoined()
 	}
@@ -193,12 +193,12 @@ func (r *run) rebalance(ctx context.Context) error {
 		if err := r.showMoves(d, rate); err != nil || r.balance() == stack.AlwaysBalance {
 			return err == nil, err
 		}
-		return r.progress.Confirm(fmt.Sprintf("%s joined: move a part of the data there?", named(r.joined)))
+		return r.progress.Confirm(fmt.Sprintf("Rebalance partitions onto new %s?", named(r.joined)))
 	})
 	if err == nil {
 		return r.clearJoined()
 	}
-	return r.warnIfMoveFailed(ctx, err, "all else is done; the next bin/ops up goes on with it, as does bin/ops balance")
+	return r.warnIfMoveFailed(ctx, err, "all other changes were applied; to resume the rebalance, run `ops up` or `ops balance`")
 }
 
 // clearJoined deletes the record of joined brokers.
@@ -215,9 +215,9 @@ func named(ids []int32) string {
 		names[i] = fmt.Sprint(id)
 	}
 	if len(ids) == 1 {
-		return "broker " + names[0] + " has"
+		return "broker " + names[0]
 	}
-	return "brokers " + phrase.Few(names, 10) + " have"
+	return "brokers " + phrase.Few(names, 10)
 }
 
 func (r *run) balance() string { return cmp.Or(r.stack.Config.Kafka.Balance, stack.AskToBalance) }
@@ -255,9 +255,9 @@ func (a commands) previewRebalance(ctx context.Context, s *app.Opened) {
 	}
 	d, rate, err := topics.PreviewRebalance(ctx, a.App, racks)
 	if err != nil {
-		a.Console.Warn("how the data will be shared is not known: " + err.Error())
+		a.Console.Warn("cannot preview the rebalance: " + err.Error())
 		return
 	}
-	fmt.Fprintf(a.Console.Out, "\nonce %s joined, ops up can move a part of the data there:\n", named(ids))
+	fmt.Fprintf(a.Console.Out, "\nproposed rebalance after adding %s:\n", named(ids))
 	_ = reassign.WriteRebalance(a.Console.Out, d, rate, a.Console.OutStyle) // best effort; a write error would affect later output too
 }

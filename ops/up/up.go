@@ -15,6 +15,7 @@ import (
 	"weir/ops/draft"
 	"weir/ops/drive"
 	"weir/ops/exit"
+	"weir/provision/hint"
 	"weir/provision/preflight"
 )
 
@@ -38,23 +39,25 @@ func (a commands) upCommand() *cobra.Command {
 	var giveUp, acceptKeys []string
 	c := &cobra.Command{
 		Use:   "up",
-		Short: "Make the cluster what its config declares, and verify it",
-		Long: `up looks at every machine, changes what differs from the stack's config, and
-ends by verifying the cluster. It may be interrupted, and run again, at any time.
+		Short: "Create or update the cluster to match the stack file, then verify it",
+		Long: `Inspect every machine, apply the changes needed to match the stack file, and verify the cluster. You
+can interrupt the command and run it again at any time.
 
-It begins with a summary: how many changes on which machines, and what restarts in which
-order. It asks before it changes machines of your own. Without a terminal it continues with
-a warning. Containers on this computer are changed without asking.
+The command first shows a summary of the changes and the restart order, and prompts for confirmation
+before changing your own machines. Without a terminal, it prints a warning and continues. Containers
+on this host are changed without confirmation.
 
-It runs the checks of preflight first: where a machine is not fit, nothing is changed
-on any. It shows the host keys of machines that are new, and asks whether they are theirs.
+Preflight checks run before any change. If one machine fails them, no machine is changed. You are
+also prompted to confirm the host keys of new machines.
 
-While a machine of the cluster is off, up changes the others, and exits 10. It names what has
-to wait: the first up that reaches the machine does it. Brokers restart only if all replicas are
-in sync without the machine. New machines are needed, and all of them where one leaves.
+If a machine is down, the command updates the others, lists the deferred changes and exits with code
+10. The next run that reaches the machine applies them. Brokers are restarted only if all replicas
+on the other machines are in sync. New machines must be reachable, and removing a machine requires
+all machines to be reachable.
 
-After an upgrade of Kafka it asks whether to raise the cluster's feature levels, which cannot
-be undone. It does not without a terminal, or with --yes: run it again then, with --yes-finish.`,
+After a Kafka upgrade, the command offers to finalize it by raising the feature levels, which is
+irreversible. Without a terminal or with --yes, it skips this step; run it again with --yes-finalize
+to finalize the upgrade.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := draft.Ensure(c.Context(), a.App); err != nil {
@@ -82,13 +85,13 @@ be undone. It does not without a terminal, or with --yes: run it again then, wit
 			})
 		},
 	}
-	c.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
-	c.Flags().BoolVar(&yesDeleteData, "yes-delete-data", false, "do not ask, and delete the data of what was removed from the config, where deleteData was applied before")
-	c.Flags().BoolVar(&yesFinish, "yes-finish", false, "do not ask, and take steps that cannot be undone")
-	c.Flags().BoolVar(&yesClose, "yes-close", false, "do not ask, and close the open ports of a cluster with kafka.security although clients without a certificate or password are connected")
-	c.Flags().StringSliceVar(&giveUp, "give-up", nil, "`topics` that may start empty when a broker has lost its data and no other has a copy: their records are lost")
-	c.Flags().StringSliceVar(&acceptKeys, "accept-key", nil, "`fingerprints` of host keys that you have compared with those of the machines that are new")
-	c.Flags().BoolVar(&claim, "claim", false, "take over containers of this stack's name, with their data, whose own project is lost")
+	c.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
+	c.Flags().BoolVar(&yesDeleteData, "yes-delete-data", false, "skip the confirmation prompt and delete the data of resources removed from the stack file, if deleteData was applied earlier")
+	c.Flags().BoolVar(&yesFinish, "yes-finalize", false, "skip the confirmation prompt and run irreversible steps, such as finalizing an upgrade or a migration")
+	c.Flags().BoolVar(&yesClose, "yes-disconnect-clients", false, "skip the confirmation prompt and close the unauthenticated ports for kafka.security even if anonymous clients are connected")
+	c.Flags().StringSliceVar(&giveUp, "accept-data-loss", nil, "`topics` that may start empty if a broker lost its data and no other replica exists; their records are lost")
+	c.Flags().StringSliceVar(&acceptKeys, "accept-key", nil, "verified host key `fingerprints` of new machines")
+	c.Flags().BoolVar(&claim, "claim", false, "take ownership of this stack's containers and their data if their original project is lost")
 	c.Flags().BoolVar(&allowRevert, "allow-revert", false, "apply the stack file even if this checkout is out of date and would undo a later change")
 	a.withoutFlag(c)
 	c.Flags().BoolVar(&skipVerify, "no-verify", false, "do not verify the cluster afterwards")
@@ -124,19 +127,20 @@ func TakeOver(ctx context.Context, shared *app.App, yes bool, found func()) erro
 	}
 	found()
 	if !yes {
-		yes, err := a.Console.Confirm("Take over this cluster?")
+		yes, err := a.Console.Confirm("Adopt this cluster?")
 		if err != nil {
 			return err
 		}
 		if !yes {
-			return fmt.Errorf("nothing was changed on the machines; %s stays; to take over with it: bin/ops up --stack %s", app.Relative(s.Project.StackFile(s.Name)), s.Name)
+			return hint.Wrap(fmt.Errorf("no changes were made to the machines, and %s was kept", app.Relative(s.Project.StackFile(s.Name))),
+				"to adopt the cluster later, run `ops up --stack %s`", s.Name)
 		}
 	}
 	return a.LogEngineRun(ctx, s.Stack, func(stack *drive.Stack) error { return a.up(ctx, s.Using(stack), true, true) })
 }
 
 func (a commands) withoutFlag(c *cobra.Command) {
-	c.Flags().StringSliceVar(&a.Without, "without", nil, "new `machines` to leave out, as if the stack file did not list them yet: the rest does not wait for them")
+	c.Flags().StringSliceVar(&a.Without, "without", nil, "new `machines` to skip, as if they were not in the stack file yet")
 }
 
 // open opens the stack, excluding the machines named by --without. They must be new, because excluding an
@@ -151,7 +155,7 @@ func (a commands) open() (*app.Opened, error) {
 	hosts := s.Hosts()
 	for _, name := range without {
 		if hosts[name] {
-			return nil, exit.Usage(fmt.Errorf("--without %s: it is part of the cluster, which would lose it", name))
+			return nil, exit.Usage(fmt.Errorf("--without only accepts new machines, but %s is already part of the cluster", name))
 		}
 	}
 	a.Without = without
@@ -179,6 +183,6 @@ func (a commands) hintWithout(s *app.Opened, report preflight.Report) {
 		return
 	}
 	if out := slices.Concat(a.Without, failed); a.canExclude(s.Project, out) {
-		a.Console.Note(fmt.Sprintf("%s can join later: to change the rest now, run bin/ops up --without %s", strings.Join(failed, ", "), strings.Join(out, ",")))
+		a.Console.Note(fmt.Sprintf("%s can join later; to update the other machines now, run `ops up --without %s`", strings.Join(failed, ", "), strings.Join(out, ",")))
 	}
 }

@@ -24,7 +24,7 @@ func (a commands) relaxMinISR(ctx context.Context, s *app.Opened, d plan.Documen
 		return
 	}
 	if err := a.lowerMinISR(ctx, s, names); err != nil && ctx.Err() == nil {
-		a.Console.Warn("min.insync.replicas of topics is lowered only after the brokers have restarted: " + err.Error())
+		a.Console.Warn("cannot lower the topics' min.insync.replicas before the brokers restart, so it will be lowered afterwards: " + err.Error())
 	}
 }
 
@@ -104,38 +104,38 @@ func (a commands) finishUpgrade(ctx context.Context, s *app.Opened, cluster inve
 	defer session.Close() //nolint:errcheck // read-only; a close error is harmless
 	behind, err := session.UpgradableFeatures(ctx)
 	if err != nil {
-		a.Console.Warn("the feature levels are not known: " + err.Error())
+		a.Console.Warn("cannot read the feature levels: " + err.Error())
 	}
 	if len(behind) == 0 {
 		return nil
 	}
 	a.Console.Note(levelsText(behind, cluster.Kafka))
 	if s.Config.Kafka.RaiseLevels && !s.Options.Finish {
-		a.Console.Note("the next up raises them, as kafka.raiseLevels says")
+		a.Console.Note("kafka.raiseLevels is set, so the next `ops up` will finalize the upgrade")
 		return nil
 	}
-	command := "bin/ops up --stack " + s.Name + " --yes-finish"
+	command := "`ops up --stack " + s.Name + " --yes-finalize`"
 	if confirmed || !a.Console.Interactive {
-		note := "to raise them: " + command
+		note := "to finalize the upgrade, run " + command
 		if s.Options.Finish {
-			note = "the run that upgrades the software does not raise them; once you do not want to go back: " + command
+			note = "an upgrade is never finalized in the run that installs it; once you no longer need to downgrade, run " + command
 		}
 		a.Console.Note(note)
 		return nil
 	}
-	yes, err := progress.Confirm(fmt.Sprintf("Raise the feature levels of stack %s? This cannot be undone.", s.Name))
+	yes, err := progress.Confirm(fmt.Sprintf("Finalize the upgrade of stack %s by raising its feature levels? This cannot be undone.", s.Name))
 	if err != nil {
 		return err
 	}
 	if !yes {
-		a.Console.Note("they stay; to raise them later: " + command)
+		a.Console.Note("the feature levels are unchanged; to finalize the upgrade later, run " + command)
 		return nil
 	}
 	raising := s.Using(s.With(confirmedFinal))
 	if _, err := a.apply(ctx, raising, progress); err != nil {
 		return err
 	}
-	fmt.Fprintf(a.Console.Out, "stack %s: the feature levels are those of Kafka %s\n", s.Name, cluster.Kafka.Version)
+	fmt.Fprintf(a.Console.Out, "stack %s: finalized the upgrade to Kafka %s\n", s.Name, cluster.Kafka.Version)
 	return nil
 }
 
@@ -148,7 +148,7 @@ func levelsText(behind []kafka.Level, k *inventory.Kafka) string {
 	}
 	text := fmt.Sprintf("the cluster runs Kafka %s with older feature levels: %s. ", k.Version, strings.Join(levels, ", "))
 	if before := kafka.DowngradeTargets(k.Version, kafka.Mode(k.Mode), behind); len(before) > 0 {
-		text += "Until they are raised, kafka.version: " + strings.Join(before, " or ") + " leads back. "
+		text += "Until the upgrade is finalized, you can downgrade by setting kafka.version to " + strings.Join(before, " or ") + ". "
 	}
-	return text + "Raised levels cannot be lowered again"
+	return text + "Finalizing is irreversible"
 }

@@ -21,21 +21,21 @@ func (j *evaluator) withJAAS(machine string, p process.Java, settings map[string
 	if !named || settings[rolesKey] == "" || p.Truncated {
 		return settings // with ZooKeeper, the option itself is refused
 	}
-	const useSettings = "hint: set listener.name.LISTENER.MECHANISM.sasl.jaas.config instead, restart that server, and run again"
+	const useSettings = "set listener.name.LISTENER.MECHANISM.sasl.jaas.config instead, restart the server and retry"
 	all, err := kafka.WithJAAS(settings, p.JAAS, p.Properties())
 	optionFile := slices.IndexFunc(p.Options, func(o string) bool { return strings.HasPrefix(o, "@") || strings.HasPrefix(o, "-XX:VMOptionsFile=") })
 	switch {
 	case p.JAAS == "":
-		j.add(machine, "%s: the JAAS file %q is missing, empty or not a local file\nhint: restore the file and run again", p, path)
+		j.add(machine, "%s: the JAAS file %q is missing, empty or not a local file; restore it and retry", p, path)
 	case err != nil:
-		j.add(machine, "%s: %v\nhint: correct %s, restart that server, and run again", p, err, path)
+		j.add(machine, "%s: %v; correct %s, restart the server and retry", p, err, path)
 	case maps.Equal(all, settings): // the server does not use the file
 	case p.JAASModified:
-		j.add(machine, "%s: %s was modified after the server started, so its users may differ from those in effect\nhint: review the file, restart that server, and run again", p, path)
+		j.add(machine, "%s: %s was modified after the server started, so its users may differ from those in effect; review the file, restart the server and retry", p, path)
 	case p.JAASOverride != "":
-		j.add(machine, "%s: %s in java.security changes how Java reads %s\n%s", p, p.JAASOverride, path, useSettings)
+		j.add(machine, "%s: %s in java.security changes how Java reads %s; %s", p, p.JAASOverride, path, useSettings)
 	case optionFile >= 0:
-		j.add(machine, "%s: %s may set system properties that change how Java reads %s\n%s", p, p.Options[optionFile], path, useSettings)
+		j.add(machine, "%s: %s may set system properties that change how Java reads %s; %s", p, p.Options[optionFile], path, useSettings)
 	}
 	if err != nil {
 		return settings
@@ -56,11 +56,11 @@ func (j *evaluator) checkAuthFiles() {
 		for _, file := range kafka.OAuthFiles(s.written) {
 			switch d := j.machines[s.Machine].Data[file]; {
 			case !strings.HasPrefix(file, "/") || hiddenPath.MatchString(file):
-				j.add(s.Machine, "OAuth needs %s, which is not visible to systemd services\nhint: copy it to a directory such as /etc/kafka, update the setting, restart that server, and run again", file)
+				j.add(s.Machine, "OAuth requires %s, which is not visible to systemd services; copy it to a directory such as /etc/kafka, update the setting, restart the server and retry", file)
 			case d.Kind == "":
-				j.add(s.Machine, "OAuth needs %s, which does not exist\nhint: restore the file and run again", file)
+				j.add(s.Machine, "OAuth requires %s, which does not exist; restore the file and retry", file)
 			case d.Private || d.Closed != "":
-				j.add(s.Machine, "OAuth needs %s, which user %s cannot read\nhint: run chmod o+rX %s, and run again", file, userOf(s.Java), cmp.Or(d.Closed, file))
+				j.add(s.Machine, "OAuth requires %s, which user %s cannot read; run chmod o+rX %s and retry", file, userOf(s.Java), cmp.Or(d.Closed, file))
 			}
 		}
 	}

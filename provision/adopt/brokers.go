@@ -102,7 +102,7 @@ func (j *evaluator) brokers(brokers, members []Server) {
 		j.data(b, "log.dirs", cmp.Or(b.settings["log.dirs"], b.settings["log.dir"]))
 		id, cluster := j.identity(*b)
 		if other := byID[id]; other != "" {
-			j.add(b.Machine, "has broker.id %d, as has %s: these are two clusters", id, other)
+			j.add(b.Machine, "broker.id %d is also used on %s; the machines belong to different clusters", id, other)
 		}
 		byID[id], clusters[b.Machine] = b.Machine, cluster
 		all, address, bind := j.listeners(*b)
@@ -116,19 +116,19 @@ func (j *evaluator) brokers(brokers, members []Server) {
 		k.Brokers = append(k.Brokers, kafka.Broker{Machine: b.Machine, ID: id, Address: address, Bind: bind, Rack: b.settings["broker.rack"]})
 		for _, key := range reporters {
 			if classes := b.settings[key]; classes != "" && !strings.HasSuffix(classes, "JmxReporter") {
-				j.differs("server.properties: %s (%s) is left out, as its classes are not in Kafka's release", key, classes)
+				j.differs("server.properties: %s (%s) is omitted, because its classes are not part of Apache Kafka", key, classes)
 			}
 		}
 		for _, key := range obsoleteKeys {
 			if b.settings[key] != "" {
-				j.differs("server.properties: %s, which this Kafka does not read, is left out", key)
+				j.differs("server.properties: %s is omitted, because this Kafka version ignores it", key)
 			}
 		}
 	}
 	j.found.ClusterID = j.same("kafka cluster.id", clusters)
 	k.Layout = layout.Layout{}.On(strings.Split(j.dataDir("kafka log.dirs", brokers), ",")...)
 	j.same("kafka listeners", listeners)
-	k.Chroot = j.same("kafka path in ZooKeeper", chroots)
+	k.Chroot = j.same("kafka ZooKeeper chroot", chroots)
 	j.sameBind(brokers)
 }
 
@@ -151,7 +151,8 @@ func (j *evaluator) sameBind(brokers []Server) {
 	for _, b := range brokers {
 		shown = append(shown, fmt.Sprintf("%q on %s", b.settings["listeners"], b.Machine))
 	}
-	j.add("kafka listeners", "is %s: some brokers listen on all addresses, and others on one; make them alike, as with listeners=PLAINTEXT://:%d, restart those servers, and run again",
+	j.add("kafka listeners", "some brokers bind to all interfaces and others to a single address (%s); use the same "+
+		"form on all brokers, such as listeners=PLAINTEXT://:%d, restart them and retry",
 		strings.Join(shown, ", "), j.found.Kafka.Listeners[0].Port)
 }
 
@@ -165,18 +166,18 @@ func (j *evaluator) identity(b Server) (id int32, cluster string) {
 	stored := cmp.Or(meta[key], meta["broker.id"]) // a broker migrated from ZooKeeper keeps broker.id
 	n, numErr := strconv.ParseInt(stored, 10, 32)
 	if err != nil || numErr != nil || n < 0 {
-		j.add(b.Machine, "%s/meta.properties has no %s: weir cannot tell which broker's data that is", b.Data, key)
+		j.add(b.Machine, "cannot identify the broker that owns the data: %s/meta.properties has no valid %s", b.Data, key)
 		return -1, ""
 	}
 	if configured := cmp.Or(b.settings[key], b.settings["broker.id"], "-1"); configured != "-1" && configured != stored {
-		j.add(b.Machine, "%s is %s in %s and %d in %s/meta.properties: the file was changed since the broker started; the data is broker %[4]d's, so correct the file",
+		j.add(b.Machine, "%s is %s in %s but %d in %s/meta.properties; the configuration was modified after the broker started, so set it back to %[4]d",
 			key, configured, b.ConfigFile(), n, b.Data)
 	}
 	return int32(n), meta["cluster.id"]
 }
 
 // migrateFirst is the hint for secured ZooKeeper clusters.
-const migrateFirst = "migrate the cluster to KRaft as Kafka's documentation describes, and run again: then listeners, TLS, SASL and ACLs are kept"
+const migrateFirst = "migrate the cluster to KRaft first (see the Kafka documentation), so that adoption can preserve its listeners, TLS, SASL and ACLs"
 
 // listener returns the broker's only listener. address is the advertised host, and bind is empty if the broker
 // listens only on that address.
@@ -186,15 +187,15 @@ func (j *evaluator) listener(b Server) (address string, port int, bind string) {
 	advertised, advertisedOK := parseListener(cmp.Or(b.settings["advertised.listeners"], text))
 	switch protocol := cmp.Or(b.settings["listener.security.protocol.map"], l.name+":"+l.name); {
 	case strings.Contains(text, ","):
-		j.add(b.Machine, "listeners are %s: with ZooKeeper, weir runs brokers with one; %s", text, migrateFirst)
+		j.add(b.Machine, "multiple listeners (%s) are not supported in ZooKeeper mode; %s", text, migrateFirst)
 	case !ok || !advertisedOK:
-		j.add(b.Machine, "listeners %q, advertised as %q, cannot be read as NAME://HOST:PORT", text, b.settings["advertised.listeners"])
+		j.add(b.Machine, "invalid listeners %q or advertised.listeners %q: expected NAME://HOST:PORT", text, b.settings["advertised.listeners"])
 	case l.name != kafka.Plaintext || !slices.Contains(strings.Split(strings.ReplaceAll(protocol, " ", ""), ","), kafka.Plaintext+":"+kafka.Plaintext):
-		j.add(b.Machine, "its listener %s has the protocol %s: with ZooKeeper, weir runs brokers with one listener PLAINTEXT, of that protocol; %s", l.name, protocol, migrateFirst)
+		j.add(b.Machine, "listener %s (protocol %s) is not supported in ZooKeeper mode, which requires a single unencrypted listener named PLAINTEXT; %s", l.name, protocol, migrateFirst)
 	case advertised.port != l.port:
-		j.add(b.Machine, "listens on port %d and tells clients %d: weir has one port for both", l.port, advertised.port)
+		j.add(b.Machine, "the broker listens on port %d but advertises port %d; the two ports must be the same", l.port, advertised.port)
 	case !b.Listens(l.port):
-		j.add(b.Machine, "%s says port %d, and %s does not listen there: the file was changed since; correct it", b.ConfigFile(), l.port, b.Java)
+		j.add(b.Machine, "%s specifies port %d, but %s is not listening on it; correct the file, which was modified after the broker started", b.ConfigFile(), l.port, b.Java)
 	}
 	address = cmp.Or(advertised.host, l.host)
 	if wildcard(address) {
@@ -204,7 +205,7 @@ func (j *evaluator) listener(b Server) (address string, port int, bind string) {
 	case wildcard(l.host):
 		bind = "0.0.0.0"
 	case !j.sameHost(b.Machine, l.host, address):
-		j.add(b.Machine, "listens on %s and tells clients %s, which is another address there: weir listens on the address that it tells, or on all (listeners=PLAINTEXT://:%d)", l.host, address, l.port)
+		j.add(b.Machine, "the broker listens on %s but advertises a different address, %s; it must listen on the advertised address or on all interfaces (listeners=PLAINTEXT://:%d)", l.host, address, l.port)
 	}
 	return address, l.port, bind
 }
@@ -217,7 +218,7 @@ func (j *evaluator) connect(b Server, members []Server) (chroot string) {
 		list, chroot = text[:i], strings.TrimRight(text[i:], "/")
 	}
 	if list == "" {
-		j.add(b.Machine, "%s has no zookeeper.connect: its cluster keeps no metadata in ZooKeeper (KRaft), and cannot be taken over", b.ConfigFile())
+		j.add(b.Machine, "%s does not set zookeeper.connect; a broker that does not use ZooKeeper cannot be adopted as part of a ZooKeeper-based cluster", b.ConfigFile())
 	}
 	for address := range strings.SplitSeq(list, ",") {
 		host, port, err := net.SplitHostPort(strings.TrimSpace(address))
@@ -225,7 +226,7 @@ func (j *evaluator) connect(b Server, members []Server) (chroot string) {
 			host, port = strings.TrimSpace(address), "2181"
 		}
 		if address != "" && !j.memberAt(b.Machine, strings.ToLower(host), port, members) {
-			j.add(b.Machine, "zookeeper.connect names %s, where none of the members that were found serves: name that machine too, or correct it", address)
+			j.add(b.Machine, "zookeeper.connect lists %s, which matches none of the discovered ZooKeeper members; include that machine or correct the setting", address)
 		}
 	}
 	return chroot
@@ -278,7 +279,7 @@ func (j *evaluator) addresses() {
 		case address == "":
 			j.found.Addresses[z.Machine] = z.Address
 		case !j.sameMachine(z.Machine, z.Address, address):
-			j.add(z.Machine, "is %s to the ensemble and %s to the brokers' clients: weir has one address for a machine; use one in both, restart those servers, and run again", z.Address, address)
+			j.add(z.Machine, "ZooKeeper uses the address %s but the broker advertises %s; weir supports one address per machine, so use the same for both, restart the servers and retry", z.Address, address)
 		default:
 			z.Address = address
 		}

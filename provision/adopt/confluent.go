@@ -40,11 +40,11 @@ func (j *evaluator) confluent(servers []Server) {
 		switch {
 		case v == "":
 		case version(s.Jars, confluentServerJar) != "":
-			j.add(s.Machine, "runs Confluent Server %s, whose records and settings Apache's Kafka does not all know: "+
-				"install the package confluent-kafka in place of confluent-server, restart that server, and run again", v)
+			j.add(s.Machine, "Confluent Server %s uses records and settings that Apache Kafka does not support; replace "+
+				"the confluent-server package with confluent-kafka, restart the server and retry", v)
 		default:
-			j.differs("Confluent %s, which is Kafka %s, becomes Apache's Kafka; settings that begin with confluent. are left out", v, apacheVersion(v))
-			j.differs("Confluent's Schema Registry, Connect, REST Proxy and ksqlDB run on as they are, and weir does not look after them")
+			j.differs("Confluent Platform %s (Kafka %s) is replaced by Apache Kafka; all confluent.* settings are omitted", v, apacheVersion(v))
+			j.differs("Confluent Schema Registry, Connect, REST Proxy and ksqlDB keep running and are not managed by weir")
 		}
 	}
 }

@@ -23,19 +23,19 @@ func (j *evaluator) dedicated(controllers []Server) {
 		c := &controllers[i]
 		j.data(c, "log.dirs", cmp.Or(c.settings[metadataKey], c.settings["log.dirs"], c.settings["log.dir"]))
 		if len(c.MoreData) > 0 {
-			j.add(c.Machine, "its controller has several directories (%s), and the metadata is in one: write that one alone, restart it, and run again", strings.Join(c.DataDirs(), ", "))
+			j.add(c.Machine, "the controller has multiple log directories (%s); keep only the one that holds the metadata log, restart the controller and retry", strings.Join(c.DataDirs(), ", "))
 		}
 		id, cluster := j.identity(*c)
 		if cluster != j.found.ClusterID {
-			j.add(c.Machine, "its controller has metadata of cluster %q, and the brokers are those of %q: these are two clusters", cluster, j.found.ClusterID)
+			j.add(c.Machine, "the controller belongs to cluster %q, but the brokers belong to cluster %q", cluster, j.found.ClusterID)
 		}
 		k.Controllers = append(k.Controllers, kafka.Controller{Machine: c.Machine, ID: id, Address: j.controllerAddress(*c, id), Bind: k.Brokers[0].Bind})
 	}
-	k.ControllerDataDir = j.dataDir("the controllers' "+metadataKey, controllers)
+	k.ControllerDataDir = j.dataDir("kafka controllers "+metadataKey, controllers)
 	k.ControllerHeap, j.controllerJVMOptions = j.jvm("kafka controllers", controllers)
 	if k.ControllerHeap == "" {
 		k.ControllerHeap = scriptHeap
-		j.differs("controllers: the heap is %s, where it was sized from the memory", scriptHeap)
+		j.differs("controllers: the heap size is set to %s instead of being derived from the machine's memory", scriptHeap)
 	}
 }
 
@@ -49,7 +49,7 @@ func (j *evaluator) controllerAddress(c Server, id int32) string {
 			host = l.host
 		}
 		if bind := j.found.Kafka.Brokers[0].Bind; ok && key == "listeners" && !wildcard(l.host) && bind != "" {
-			j.differs("%s: its controller listens on all addresses, as the brokers do, where it was %s alone", c.Machine, l.host)
+			j.differs("%s: the controller will listen on all interfaces, like the brokers, instead of only on %s", c.Machine, l.host)
 		}
 	}
 	if wildcard(host) {
@@ -60,7 +60,7 @@ func (j *evaluator) controllerAddress(c Server, id int32) string {
 			continue
 		}
 		if !j.sameMachine(c.Machine, host, b.Address) {
-			j.add(c.Machine, "is %s to the controllers and %s to the brokers' clients: weir has one address for a machine; use one in both, restart those servers, and run again", host, b.Address)
+			j.add(c.Machine, "the controller uses the address %s but the broker advertises %s; weir supports one address per machine, so use the same for both, restart the servers and retry", host, b.Address)
 		}
 		return b.Address
 	}
@@ -74,7 +74,7 @@ func (j *evaluator) controllerSettings(controllers []Server, broker Server) {
 		return
 	}
 	if j.controllerJVMOptions != "" && j.controllerJVMOptions != j.found.Kafka.JVMOptions {
-		j.differs("controllers: their JVM options (%s) become those of the brokers", j.controllerJVMOptions)
+		j.differs("controllers: the JVM options (%s) are replaced by the brokers' options", j.controllerJVMOptions)
 	}
 	own, defaults, unread, differing := j.found.Kafka.Config, defaultsOf(j.found.Runs()), j.found.Kafka.Unread(), map[string]string{}
 	defer func() {
@@ -102,16 +102,16 @@ func (j *evaluator) controllerSettings(controllers []Server, broker Server) {
 			}
 		case set && kafkaUnsupported(key) && !j.effective("kafka controllers", controllers, key, defaults[key]):
 		case set && kafkaUnsupported(key):
-			j.add("kafka controllers "+key, "is set, and weir does not support it: a cluster that needs it cannot be taken over")
+			j.add("kafka controllers "+key, "this setting is not supported; a cluster that requires it cannot be adopted")
 		case set && strings.HasPrefix(key, "metadata."):
 			own[key] = j.agreed("kafka controllers", controllers, key, "")
 		default:
 			for _, c := range controllers {
 				current, becomes := cmp.Or(c.settings[key], defaults[key], "not set"), cmp.Or(broker.settings[key], defaults[key], "not set")
 				if !j.equal("kafka", key, current, becomes) && (j.secret(key, current) || j.secret(key, becomes)) {
-					j.differs("controllers: %s is as on brokers", key)
+					j.differs("controllers: %s changes to match the brokers", key)
 				} else if !j.equal("kafka", key, current, becomes) {
-					j.differs("controllers: %s is %s, as on brokers; it was %s", key, becomes, current)
+					j.differs("controllers: %[1]s changes to match the brokers (old: %[3]s, new: %[2]s)", key, becomes, current)
 				}
 			}
 		}

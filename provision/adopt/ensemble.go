@@ -78,12 +78,13 @@ func (j *evaluator) ensembleSettings(members []Server) {
 	spec.Heap, spec.JVMOptions = j.jvm("zookeeper", members)
 	for _, m := range members {
 		if words := m.settings["4lw.commands.whitelist"]; words != "" {
-			j.differs("ZooKeeper answers the commands conf, mntr, ruok and srvr, instead of %s", words)
+			j.differs("zookeeper: 4lw.commands.whitelist changes from %s to conf, mntr, ruok and srvr", words)
 		}
 		for _, z := range spec.Members {
 			// The health gates compare the server lists of all members that expose them.
 			if host := j.lists[m.Machine][z.ID].host; host != "" && host != z.Address && exposesConf(m) {
-				j.add(m.Machine, "server.%d is %s there and will be %s: members that show their lists must have identical ones; take conf, or *, out of 4lw.commands.whitelist, restart the members, and run again",
+				j.add(m.Machine, "server.%d would change from %s to %s, and health checks would report mismatched server "+
+					"lists; remove conf or * from 4lw.commands.whitelist, restart the members and retry",
 					z.ID, host, z.Address)
 			}
 		}
@@ -109,12 +110,12 @@ func (j *evaluator) peers(m Server) map[int]peer {
 		p, valid := parsePeer(m.settings[key])
 		switch {
 		case err != nil || !valid:
-			j.add(m.Machine, "%s=%s is not in the form HOST:PORT:PORT", key, m.settings[key])
+			j.add(m.Machine, "invalid setting %s=%s: expected HOST:PORT:PORT", key, m.settings[key])
 			continue
 		case strings.Contains(m.settings[key], ";"):
-			j.add(m.Machine, "%s has a client address after the semicolon: write clientPort instead, restart the members, and run again", key)
+			j.add(m.Machine, "%s has a client address after the semicolon, which is not supported; set clientPort instead, restart the members and retry", key)
 		case p.rest == "observer":
-			j.add(m.Machine, "%s is an observer: weir runs participants alone", key)
+			j.add(m.Machine, "%s is an observer; only participants are supported", key)
 		}
 		list[id] = p
 	}
@@ -154,7 +155,7 @@ func (j *evaluator) membership(members []Server, lists map[string]map[int]peer) 
 	for _, m := range members {
 		id, ok := j.myID(m, lists[m.Machine])
 		if other := byID[id]; ok && other != "" {
-			j.add(m.Machine, "has the myid %d, as has %s: an ensemble cannot run like that; fix it first", id, other)
+			j.add(m.Machine, "myid %d is also used on %s; give each member a unique id and retry", id, other)
 			continue
 		} else if !ok {
 			continue
@@ -174,11 +175,11 @@ func (j *evaluator) myID(m Server, list map[int]peer) (int, bool) {
 	id, err := strconv.Atoi(text)
 	switch {
 	case text == "":
-		j.add(m.Machine, "%s has no file myid: a member of an ensemble has one", m.Data)
+		j.add(m.Machine, "%s/myid does not exist; every member of an ensemble requires it", m.Data)
 	case err != nil:
-		j.add(m.Machine, "%s/myid holds %q, which is not an id", m.Data, text)
+		j.add(m.Machine, "%s/myid contains %q, which is not a valid id", m.Data, text)
 	case list[id] == peer{}:
-		j.add(m.Machine, "%s/myid is %d, and %s has no server.%[2]d: it was changed since the member started; correct it", m.Data, id, m.ConfigFile())
+		j.add(m.Machine, "%s/myid is %d, but %s has no server.%[2]d; correct the file that was modified after the member started", m.Data, id, m.ConfigFile())
 	default:
 		return id, true
 	}
@@ -206,13 +207,13 @@ func (j *evaluator) sameLists(members []Server, byID map[int]string, lists map[s
 		for _, id := range slices.Sorted(maps.Keys(lists[m.Machine])) {
 			host := lists[m.Machine][id].host
 			if byID[id] == "" {
-				j.add(m.Machine, "server.%d is %s, and no machine that was named has that myid: name that machine too, or take it out of the ensemble", id, host)
+				j.add(m.Machine, "server.%d is %s, but none of the specified machines has that myid; include that machine or remove it from the ensemble", id, host)
 			} else if !wildcard(host) && !slices.ContainsFunc(j.found.ZooKeeper.Members, func(z zookeeper.Member) bool { return z.ID == id && j.sameMachine(m.Machine, host, z.Address) }) {
-				j.add(m.Machine, "server.%d is %s there, and another host in the list of %s: correct it, restart that member, and run again", id, host, byID[id])
+				j.add(m.Machine, "server.%d is %s on this machine but a different host on %s; correct the server list, restart the member and retry", id, host, byID[id])
 			}
 		}
 		if missing := len(byID) - len(lists[m.Machine]); missing > 0 {
-			j.add(m.Machine, "%s lists %d members, and %d run: this is not one ensemble", m.ConfigFile(), len(lists[m.Machine]), len(byID))
+			j.add(m.Machine, "the server list in %s has size %d, but %d members are running; they do not form a single ensemble", m.ConfigFile(), len(lists[m.Machine]), len(byID))
 		}
 	}
 }
@@ -239,7 +240,7 @@ func (j *evaluator) number(servers []Server, what, key, defaultValue string) int
 	text := j.agreed(what, servers, key, defaultValue)
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 {
-		j.add(what+" "+key, "is %q, which is not a number above 0", text)
+		j.add(what+" "+key, "must be a positive integer, got %q", text)
 	}
 	return n
 }

@@ -103,7 +103,7 @@ func (j *evaluator) cluster() (Found, problem.List) {
 		return j.valid()
 	}
 	for _, c := range controllers {
-		j.add(c.Machine, "runs %s, a controller without ZooKeeper, and the brokers have theirs there: the cluster is on its way to KRaft; finish that first, or end the controllers", c.Java)
+		j.add(c.Machine, "%s is a KRaft controller, but the brokers still use ZooKeeper; complete the migration to KRaft or stop the controllers first", c.Java)
 	}
 	members := j.servers(zookeeper.Unit)
 	if len(members) == 0 || len(brokers) == 0 {
@@ -165,23 +165,23 @@ func (j *evaluator) differs(format string, args ...any) {
 // machine reports the conditions on one machine that prevent adopting any server on it.
 func (j *evaluator) machine(m Machine) {
 	if m.Owner != "" {
-		j.add(m.Name, "belongs to cluster %q already: continue with the stack of that cluster, or take it out of there first", m.Owner)
+		j.add(m.Name, "already belongs to cluster %q; use that cluster's stack, or remove the machine from that cluster first", m.Owner)
 	}
 	units := map[string]bool{}
 	for _, s := range m.Servers {
 		switch {
 		case s.Unit != "" && units[s.Unit]:
-			j.add(m.Name, "%s runs both of its servers, and cannot be stopped for one: start each by hand or by a unit of its own, and run again", s.Unit)
+			j.add(m.Name, "%s runs two servers, which cannot be stopped separately; start each manually or from its own unit and retry", s.Unit)
 		case s.Elsewhere:
-			j.add(m.Name, "%s runs in a container of its own, with paths that are not the machine's: weir runs servers on the machine itself; move it there first", s)
+			j.add(m.Name, "%s runs in a container with a separate file system, which is not supported; run the server directly on the machine first", s)
 		case s.UsersUnit:
-			j.add(m.Name, "%s belongs to the service manager of user %s: start it by hand in its place first, so that nothing else starts it again (systemctl --user disable --now %[3]s)", s, s.User, s.Unit)
+			j.add(m.Name, "%s is managed by the systemd user instance of %s, which could restart it; run systemctl --user disable --now %[3]s, start the server manually and retry", s, s.User, s.Unit)
 		}
 		if found, next := s.StopBlocker(); found != "" {
-			j.add(m.Name, "%s: %s, and run again", found, next)
+			j.add(m.Name, "%s; %s, then retry", found, next)
 		}
 		if len(s.Bound) > 0 {
-			j.add(m.Name, "%s would end with %s, to which it is bound: %s, and run again", strings.Join(s.Bound, ", "), s.Unit, s.UnbindHint())
+			j.add(m.Name, "%s would be stopped along with %s because of BindsTo=; %s, then retry", strings.Join(s.Bound, ", "), s.Unit, s.UnbindHint())
 		}
 		units[s.Unit] = true
 	}
@@ -189,7 +189,7 @@ func (j *evaluator) machine(m Machine) {
 	for _, s := range m.Starters {
 		unit := strings.TrimSuffix(path.Base(s.File), ".service") + ".service"
 		if !slices.ContainsFunc(m.Servers, func(p process.Java) bool { return p.Unit == unit }) {
-			j.add(m.Name, "%s would start a server again (%q): remove that line, or disable what runs it, and run again", s.File, s.Line)
+			j.add(m.Name, "%s would restart the old server (%q); remove that line or disable whatever runs it, then retry", s.File, s.Line)
 		}
 	}
 }
@@ -199,19 +199,19 @@ func (j *evaluator) dependents(m Machine) {
 	for _, s := range m.Servers {
 		for _, unit := range s.Dependents {
 			if !slices.ContainsFunc(m.Servers, func(p process.Java) bool { return p.Unit == unit }) {
-				j.differs("%s: %s depends on %s, and may start it again at the next boot: write %s there instead", m.Name, unit, s.Unit, unitOf(s))
+				j.differs("%s: %s depends on %s and may start it at the next boot; change the dependency to %s", m.Name, unit, s.Unit, unitOf(s))
 			}
 		}
 	}
 }
 
 func (j *evaluator) missing(members, brokers bool) {
-	where := "on none of " + strings.Join(j.names, ", ")
+	where := "on any of " + strings.Join(j.names, ", ")
 	if members {
-		j.add("zookeeper", "runs %s: start it, or name the machines that it runs on", where)
+		j.add("zookeeper", "not running %s; start ZooKeeper, or specify the machines that it runs on", where)
 	}
 	if brokers {
-		j.add("kafka", "runs %s: start the brokers, or name their machines", where)
+		j.add("kafka", "no broker is running %s; start the brokers, or specify the machines that they run on", where)
 	}
 }
 
@@ -225,11 +225,11 @@ func (j *evaluator) servers(unit string) []Server {
 				continue
 			}
 			if p.Config == "" {
-				j.add(name, "%s: its file %q cannot be read", p, p.ConfigFile())
+				j.add(name, "%s: cannot read the configuration file %q", p, p.ConfigFile())
 				continue
 			}
 			if first != "" {
-				j.add(name, "runs %s beside %s: weir runs one of a kind on a machine", p, first)
+				j.add(name, "%s runs alongside %s; only one server of each kind per machine is supported", p, first)
 				continue
 			}
 			first = p.String()
@@ -239,7 +239,7 @@ func (j *evaluator) servers(unit string) []Server {
 				continue
 			}
 			if p.Truncated {
-				j.add(name, "%s: its properties file or JAAS file is larger than 64 KiB\nhint: shorten the file, restart that server, and run again", p)
+				j.add(name, "%s: its properties file or JAAS file is larger than 64 KiB; shorten the file, restart the server and retry", p)
 			}
 			settings = j.withJAAS(name, p, settings)
 			found = append(found, Server{Machine: name, Java: p, written: settings, settings: settings})
@@ -269,18 +269,18 @@ func (j *evaluator) checkDataDir(s *Server, key, value string) string {
 	dataLayout, dir := s.Machine, s.Absolute(value)
 	switch d := j.machines[s.Machine].Data[dir]; {
 	case value == "":
-		j.add(dataLayout, "%s has no %s", s.ConfigFile(), key)
+		j.add(dataLayout, "%s does not set %s", s.ConfigFile(), key)
 	case d.Kind == "":
-		j.add(dataLayout, "%s names %s, which is not there", key, dir)
+		j.add(dataLayout, "%s refers to %s, which does not exist", key, dir)
 	case d.Kind != "directory":
-		j.add(dataLayout, "%s names %s, which is a %s: write the directory itself, restart that server, and run again", key, dir, d.Kind)
+		j.add(dataLayout, "%s refers to %s, which is a %s; set it to the real directory, restart the server and retry", key, dir, d.Kind)
 	case strings.HasPrefix(dir, "/tmp/") || strings.HasPrefix(dir, "/var/tmp/"):
-		j.add(dataLayout, "%s names %s: services do not see what is below /tmp and /var/tmp, and systemd removes it after some days\n"+
-			"hint: stop that server, copy %[2]s with cp -a to a new directory such as /srv/kafka, set %[1]s to it, start the server, and run again", key, dir)
+		j.add(dataLayout, "%s refers to %s, but /tmp and /var/tmp are hidden from services and cleaned periodically by systemd; stop the "+
+			"server, copy %[2]s with cp -a to a new directory such as /srv/kafka, update %[1]s, start the server and retry", key, dir)
 	case d.Home:
-		j.add(dataLayout, "%s names %s, which is a user's home directory: all in it would be handed over; move the data to a directory of its own", key, dir)
+		j.add(dataLayout, "%s refers to the home directory %s, whose entire contents would change owner; move the data to a dedicated directory", key, dir)
 	case d.Closed != "":
-		j.add(dataLayout, "%s names %s, and other users may not enter %s: chmod o+x %[3]s, as the service runs as a user of its own", key, dir, d.Closed)
+		j.add(dataLayout, "%s refers to %s, but the service user would be unable to access %s; run chmod o+x %[3]s", key, dir, d.Closed)
 	}
 	return dir
 }

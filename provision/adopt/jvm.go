@@ -50,7 +50,7 @@ func (j *evaluator) options(what string, s Server) []string {
 		switch {
 		case slices.Contains(stock, word), strings.HasPrefix(word, "-Xm"), strings.HasPrefix(word, "-Xlog"):
 		case isProperty && strings.Contains(name, "jmxremote.port="):
-			j.differs("%s: JMX on port %s is not served", what, value)
+			j.differs("%s: remote JMX on port %s will no longer be available", what, value)
 		case isProperty && slices.ContainsFunc(harmless, func(p string) bool { return strings.HasPrefix(name, p) }):
 		case isProperty && key == jaasProperty && j.found.Kafka.Mode == kafka.KRaft:
 			j.differs("%s: the JAAS file %s is converted to encrypted sasl.jaas.config settings", what, value)
@@ -61,24 +61,24 @@ func (j *evaluator) options(what string, s Server) []string {
 		case isProperty && !hasReader(key):
 			j.differs("%s: -D%s is omitted, because neither Java nor Kafka reads it", what, key)
 		case isProperty && properties.Sensitive(key, value):
-			j.add(s.Machine, "%s has a secret in -D%s, and jvmOptions is not encrypted\nhint: remove the option, restart that server, and run again", s.Java, key)
+			j.add(s.Machine, "%s has a secret in -D%s, but jvmOptions is not encrypted; remove the option, restart the server and retry", s.Java, key)
 		case isProperty && passable(word) && !isSecurityProperty(name):
 			systemProperties = append(systemProperties, word)
 		case isProperty:
-			j.add(s.Machine, "%s is started with -D%s, which weir cannot pass on: take it out, restart it, and run again", s.Java, key)
+			j.add(s.Machine, "%s was started with -D%s, which weir cannot preserve; remove the option, restart the server and retry", s.Java, key)
 		case properties.ContainsSecret(word):
 			j.differs("%s: the option %s=[secret] is omitted", what, key)
 		case removedOption.MatchString(word):
-			j.differs("%s: the option %s, which newer Java does not know, is left out", what, word)
+			j.differs("%s: the option %s is omitted, because newer Java versions reject it", what, word)
 		case strings.HasPrefix(word, "-XX:") && passable(word):
 			keep = append(keep, word)
 		default:
-			j.differs("%s: the option %s is left out", what, word)
+			j.differs("%s: the option %s is omitted", what, word)
 		}
 	}
 	// JVM options are version-specific, and a different JVM might reject them.
 	if m := j.machines[s.Machine]; m.Java != s.Program {
-		j.differs("%s on %s runs %s, the unit %s; JVM options are left out", what, s.Machine, s.Program, cmp.Or(m.Java, "the Java that is installed"))
+		j.differs("%s on %s runs with %s, but the new service will use %s; JVM options are omitted", what, s.Machine, s.Program, cmp.Or(m.Java, "the system's default Java"))
 		return systemProperties
 	}
 	return append(keep, systemProperties...)
@@ -147,7 +147,7 @@ func (j *evaluator) heap(what string, byMachine map[string]string) string {
 	}
 	slices.SortFunc(sizes, func(a, b string) int { return cmp.Or(cmp.Compare(megabytes(a), megabytes(b)), cmp.Compare(a, b)) })
 	if first, last := sizes[0], sizes[len(sizes)-1]; first != last {
-		j.differs("%s: the heap is %s on every machine, where it was up to %s", what, cmp.Or(first, "sized from the memory"), last)
+		j.differs("%s: the heap size will be %s on every machine (currently up to %s)", what, cmp.Or(first, "derived from the available memory"), last)
 	}
 	return sizes[0]
 }

@@ -42,7 +42,7 @@ func (j *evaluator) kraft(brokers, controllers []Server) {
 		j.node(&controllers[i])
 	}
 	if len(brokers) > kafka.MaxControllers && len(controllers) == 0 {
-		j.add("kafka", "%d brokers are controllers, and weir runs %d at most", len(brokers), kafka.MaxControllers)
+		j.add("kafka", "%d brokers also act as controllers, but at most %d controllers are supported", len(brokers), kafka.MaxControllers)
 	}
 	if len(j.problems) > 0 {
 		return // further checks would only repeat the problem
@@ -60,7 +60,7 @@ func (j *evaluator) kraft(brokers, controllers []Server) {
 	j.checkAuthFiles()
 	j.voters()
 	if j.found.Was != "" {
-		j.differs("Kafka %s becomes %s; the feature levels stay until ops up --yes-finish raises them: there is a way back until then", j.found.Was, j.found.Kafka.Version)
+		j.differs("Kafka is upgraded from %s to %s; the upgrade can be rolled back until you finalize it with `ops up --yes-finalize`", j.found.Was, j.found.Kafka.Version)
 	}
 }
 
@@ -68,12 +68,12 @@ func (j *evaluator) kraft(brokers, controllers []Server) {
 func (j *evaluator) sameRoles(brokers, controllers []Server) {
 	both := func(b Server) bool { return len(roles(b.settings)) == 2 }
 	if len(controllers) == 0 && !slices.ContainsFunc(brokers, both) {
-		j.add("kafka", "has dedicated controllers, and they run on none of %s: name their machines too", strings.Join(j.names, ", "))
+		j.add("kafka", "the cluster has dedicated controllers, but none is running on %s; include the controllers' machines", strings.Join(j.names, ", "))
 		return
 	}
 	for _, b := range brokers {
 		if both(b) != (len(controllers) == 0) {
-			j.add(b.Machine, "%s is %s, and other nodes have another: weir runs clusters whose brokers are all controllers, or none of them", rolesKey, b.settings[rolesKey])
+			j.add(b.Machine, "%s is %s, which differs from other nodes; either all brokers or none must run in combined mode", rolesKey, b.settings[rolesKey])
 		}
 	}
 }
@@ -94,9 +94,9 @@ func (j *evaluator) node(b *Server) {
 	name := b.settings[controllersKey]
 	switch {
 	case strings.EqualFold(b.settings[migrationKey], "true"):
-		j.add(b.Machine, "%s has %s: the cluster is on its way from ZooKeeper to KRaft; finish that first", b.ConfigFile(), migrationKey)
+		j.add(b.Machine, "%s sets %s, so a migration from ZooKeeper to KRaft is in progress; complete it first", b.ConfigFile(), migrationKey)
 	case !strings.EqualFold(name, kafka.ControllerListener):
-		j.add(b.Machine, "%s is %s: weir runs controllers with the listener %s alone", controllersKey, name, kafka.ControllerListener)
+		j.add(b.Machine, "%s is %s, but only a single controller listener named %s is supported", controllersKey, name, kafka.ControllerListener)
 	}
 	if b.ReplacementUnit() == kafka.Unit {
 		j.metadata(b)
@@ -109,7 +109,7 @@ func (j *evaluator) node(b *Server) {
 			b.settings[key] = b.Absolute(value)
 		}
 		if strings.HasPrefix(key, "zookeeper.") {
-			j.differs("server.properties: %s, which this Kafka does not read, is left out", key)
+			j.differs("server.properties: %s is omitted, because this Kafka version ignores it", key)
 			delete(b.settings, key)
 		}
 	}
@@ -120,7 +120,7 @@ func (j *evaluator) node(b *Server) {
 func (j *evaluator) metadata(b *Server) {
 	first, _, _ := strings.Cut(cmp.Or(b.settings["log.dirs"], b.settings["log.dir"]), ",")
 	if dir := b.settings[metadataKey]; dir != "" && b.Absolute(dir) != b.Absolute(strings.TrimSpace(first)) {
-		j.add(b.Machine, "%s is %s: weir runs nodes with the metadata in the first directory of data, and does not move it", metadataKey, dir)
+		j.add(b.Machine, "%s is %s, but the metadata log must be in the first log directory; weir does not move it", metadataKey, dir)
 	}
 	delete(b.settings, metadataKey)
 }
@@ -148,11 +148,12 @@ func (j *evaluator) voters() {
 		host, port, err := net.SplitHostPort(list[id])
 		switch {
 		case i < 0:
-			j.add("kafka "+kafka.VotersKey, "names controller %s at %s, which runs on none of the machines: name its machine too", id, list[id])
+			j.add("kafka "+kafka.VotersKey, "lists controller %s at %s, which is not running on any of the specified machines; include its machine", id, list[id])
 		case err != nil || port != strconv.Itoa(j.found.Kafka.ControllerPort):
-			j.add("kafka "+kafka.VotersKey, "has controller %s at %q, and it listens on port %d: correct the list", id, list[id], j.found.Kafka.ControllerPort)
+			j.add("kafka "+kafka.VotersKey, "lists controller %s at %q, but that controller listens on port %d; correct the setting", id, list[id], j.found.Kafka.ControllerPort)
 		case voters[i].Bind == "" && !j.sameMachine(voters[i].Machine, host, voters[i].Address):
-			j.add(voters[i].Machine, "the controllers reach it at %s, and it would listen on %s alone: have it listen on all addresses (listeners=PLAINTEXT://:%d,CONTROLLER://:%d), restart it, and run again",
+			j.add(voters[i].Machine, "the other controllers connect to %s, but this node would listen only on %s; bind it "+
+				"to all interfaces (listeners=PLAINTEXT://:%d,CONTROLLER://:%d), restart it and retry",
 				host, voters[i].Address, j.found.Kafka.Listeners[0].Port, j.found.Kafka.ControllerPort)
 		}
 	}

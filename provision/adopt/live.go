@@ -23,32 +23,32 @@ func (f Found) Confirm(members []zookeeper.ProbeResult, view cluster.View) probl
 	var p problem.List
 	if f.Kafka.Mode != kafka.KRaft {
 		for _, finding := range zookeeper.Check(members) {
-			p.Add("zookeeper", "%s: fix it first", finding)
+			p.Add("zookeeper", "%s; fix this before adopting the cluster", finding)
 		}
 	}
 	if view.ClusterID != f.ClusterID {
-		p.Add("kafka", "the brokers' data is cluster %q's, and they say that they are %q: fix it first", f.ClusterID, view.ClusterID)
+		p.Add("kafka", "the data directories belong to cluster %q, but the brokers report cluster %q; fix this before adopting the cluster", f.ClusterID, view.ClusterID)
 	}
 	byID := map[int32]string{}
 	for i, address := range f.Kafka.Bootstrap() {
 		b := f.Kafka.Brokers[i]
 		byID[b.ID] = b.Machine
 		if actual := view.Brokers[b.ID]; actual != "" && !strings.EqualFold(actual, address) {
-			p.Add(b.Machine, "broker %d tells clients %s, and by its file it would be %s: write advertised.listeners, restart it, and run again", b.ID, actual, address)
+			p.Add(b.Machine, "broker %d advertises %s, but its configuration file implies %s; set advertised.listeners, restart the broker and retry", b.ID, actual, address)
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(view.Brokers)) {
 		if byID[id] == "" {
-			p.Add("kafka", "broker %d at %s belongs to the cluster, and runs on none of the machines: name its machine too", id, view.Brokers[id])
+			p.Add("kafka", "broker %d at %s is part of the cluster but is not running on any of the specified machines; include its machine", id, view.Brokers[id])
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(byID)) {
 		if view.Brokers[id] == "" {
-			p.Add(byID[id], "broker %d is not registered in the cluster: fix it first", id)
+			p.Add(byID[id], "broker %d is not registered with the cluster; fix this before adopting the cluster", id)
 		}
 	}
 	for _, finding := range append(view.CheckQuorum(f.voters()), view.CheckPartitions()...) {
-		p.Add("kafka", "%s: fix it first", finding)
+		p.Add("kafka", "%s; fix this before adopting the cluster", finding)
 	}
 	return p
 }
@@ -80,7 +80,7 @@ func (f *Found) MergeDynamic(live map[int32]map[string]string) problem.List {
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		all := slices.Compact(slices.Sorted(maps.Values(values[key])))
 		if len(all) > 1 || len(values[key]) < len(f.Kafka.Brokers) {
-			p.Add("kafka "+key, "was set to %s on running brokers, and not alike on all: weir has one value for all of them; set one with kafka-configs.sh --entity-default, and run again",
+			p.Add("kafka "+key, "the dynamic value (%s) is not the same on all brokers; set one cluster-wide value with kafka-configs.sh --entity-default and retry",
 				strings.Join(all, ", "))
 			continue
 		}
@@ -96,7 +96,8 @@ func (f *Found) MergeDynamic(live map[int32]map[string]string) problem.List {
 // because it would survive adoption and override the file.
 func ListenerOverrideProblems(b kafka.Broker, overrides []string) (p problem.List) {
 	for _, key := range overrides {
-		p.Add(b.Machine, "%s was changed on running broker %d, and hides what its file says: write the value into the file, run: kafka-configs.sh --alter --entity-type brokers --entity-name %[2]d --delete-config %[1]s, and run again",
+		p.Add(b.Machine, "%s is set dynamically on broker %d and overrides the configuration file; copy the value into the file, "+
+			"run kafka-configs.sh --alter --entity-type brokers --entity-name %[2]d --delete-config %[1]s and retry",
 			key, b.ID)
 	}
 	return p
@@ -144,17 +145,17 @@ func (f Found) Steps(machine string) []string {
 		}
 		process := s.Java
 		process.Unit, process.Keeper.Program = "", ""
-		end := fmt.Sprintf("end %s, which %s started", process, s.User)
+		end := fmt.Sprintf("stop %s, started by %s", process, s.User)
 		if s.Unit != "" {
-			end = fmt.Sprintf("stop and disable %s, and with it %s", s.Unit, strings.Join(append([]string{process.String()}, s.Along...), ", "))
+			end = fmt.Sprintf("stop and disable %s, which also stops %s", s.Unit, strings.Join(append([]string{process.String()}, s.Along...), ", "))
 		}
 		if s.Keeper.Program != "" {
-			end = fmt.Sprintf("end %s, and have %s not start it again (%s)", process, s.Keeper.Program, s.Keeper.File)
+			end = fmt.Sprintf("stop %s and prevent %s from restarting it (%s)", process, s.Keeper.Program, s.Keeper.File)
 		}
 		if len(s.Dependents) > 0 {
-			end += ", while what depends on that unit runs on (" + strings.Join(s.Dependents, ", ") + ")"
+			end += ", leaving dependent units running (" + strings.Join(s.Dependents, ", ") + ")"
 		}
-		steps = append(steps, fmt.Sprintf("%s; hand %s from %s to %s; start %s", end, strings.Join(s.DataDirs(), " and "), cmp.Or(s.User, "its user"), userOf(s.Java), s.ReplacementUnit()))
+		steps = append(steps, fmt.Sprintf("%s; change the owner of %s from %s to %s; start %s", end, strings.Join(s.DataDirs(), " and "), cmp.Or(s.User, "the current user"), userOf(s.Java), s.ReplacementUnit()))
 	}
 	return steps
 }

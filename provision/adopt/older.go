@@ -73,22 +73,22 @@ func (j *evaluator) upgrade(brokers, members []Server) {
 	protocol := cmp.Or(brokers[0].settings[protocolKey], major+"."+minor)
 	if older(protocol, kafka.DefaultVersion[:strings.LastIndexByte(kafka.DefaultVersion, '.')]) {
 		k.Config[protocolKey] = protocol
-		j.differs("Kafka %s becomes %s, and speaks the protocol of %s: until that is raised, there is a way back", was, k.Version, protocol)
-		j.differs("to raise it, take %s out of kafka.config later, and run ops up: that restarts the brokers once more, and there is no way back then", protocolKey)
+		j.differs("Kafka is upgraded from %s to %s but keeps inter-broker protocol %s; the upgrade can be rolled back until the protocol version is raised", was, k.Version, protocol)
+		j.differs("to finalize the upgrade later, remove %s from kafka.config and run `ops up`; this restarts the brokers again and cannot be undone", protocolKey)
 	} else {
-		j.differs("Kafka %s becomes %s", was, k.Version)
+		j.differs("Kafka is upgraded from %s to %s", was, k.Version)
 	}
 	bundled := bundledZooKeeper(k.Version)
 	for _, m := range members {
 		switch v := version(m.Jars, zookeeperJar); {
 		case v == "":
-			j.add(m.Machine, "%s has no ZooKeeper jar open whose name shows the version", m.Java)
+			j.add(m.Machine, "cannot determine the ZooKeeper version: %s has no versioned ZooKeeper jar open", m.Java)
 		case older(bundled, v):
-			j.add(m.Machine, "ZooKeeper is %s, and Kafka %s brings the older %s: weir does not take that ensemble over", v, k.Version, bundled)
+			j.add(m.Machine, "cannot adopt ZooKeeper %s: Kafka %s bundles the older version %s, and downgrades are not supported", v, k.Version, bundled)
 		case older(v, oldestZooKeeper):
-			j.add(m.Machine, "ZooKeeper is %s, and Kafka %s brings %s, which takes over from %s and later: bring the ensemble to one of these first", v, k.Version, bundled, oldestZooKeeper)
+			j.add(m.Machine, "ZooKeeper %s is too old: Kafka %s bundles %s, which can only replace %s or later; upgrade the ensemble first", v, k.Version, bundled, oldestZooKeeper)
 		case v != bundled:
-			j.differs("ZooKeeper %s becomes %s", v, bundled)
+			j.differs("ZooKeeper is upgraded from %s to %s", v, bundled)
 		}
 	}
 }
@@ -99,7 +99,7 @@ func (f Found) Runs() string { return cmp.Or(f.Was, f.Kafka.Version) }
 // Stays describes the properties of the cluster that adoption preserves.
 func (f Found) Stays() string {
 	if f.Was == "" {
-		return "ids, addresses, ports, data, cluster id and version stay"
+		return "Node ids, addresses, ports, data, the cluster id and the version remain unchanged"
 	}
-	return "ids, addresses, ports, data and cluster id stay"
+	return "Node ids, addresses, ports, data and the cluster id remain unchanged"
 }

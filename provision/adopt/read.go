@@ -69,11 +69,11 @@ const maxOutputBytes = 8 << 20
 // used to connect. Read changes nothing, but needs root to see other users' processes.
 func Read(ctx context.Context, r remote.Runner, address string) (Machine, error) {
 	m := Machine{Name: r.Machine(), Address: address, Data: map[string]Data{}, Names: map[string]string{}}
-	if err := runScript(ctx, r, "look for servers", serversScript(), m.readServers); err != nil {
+	if err := runScript(ctx, r, "discover running servers", serversScript(), m.readServers); err != nil {
 		return m, err
 	}
 	dirs, names := m.referenced()
-	return m, runScript(ctx, r, "look at their data", dataScript(dirs, names), m.readData)
+	return m, runScript(ctx, r, "inspect data directories", dataScript(dirs, names), m.readData)
 }
 
 func runScript(ctx context.Context, r remote.Runner, step, script string, read func(rows) error) error {
@@ -177,11 +177,11 @@ func parseRows(out []byte) (rows, error) {
 			continue
 		}
 		if len(f) != 3 {
-			return r, fmt.Errorf("a line has %d fields, want 3: %.80q", len(f), line)
+			return r, fmt.Errorf("expected 3 fields, got %d: %.80q", len(f), line)
 		}
 		value, err := base64.StdEncoding.DecodeString(f[2])
 		if err != nil {
-			return r, fmt.Errorf("%.40q is not base64: %w", f[0], err)
+			return r, fmt.Errorf("invalid base64 in field %.40q: %w", f[0], err)
 		}
 		r.named[f[0]] = append(r.named[f[0]], [2]string{f[1], string(value)})
 	}
@@ -207,7 +207,7 @@ func (m *Machine) readServers(r rows) (err error) {
 	for _, row := range r.named["manifest"] {
 		var manifest machine.Manifest
 		if err := json.Unmarshal([]byte(row[1]), &manifest); err != nil || manifest.Cluster == "" {
-			return fmt.Errorf("%s/%.80s cannot be read: the machine belongs to some cluster of weir's", machine.ManifestDir, row[0])
+			return fmt.Errorf("cannot parse the manifest %s/%.80s; the machine appears to be managed by weir already", machine.ManifestDir, row[0])
 		}
 		m.Owner = manifest.Cluster
 	}

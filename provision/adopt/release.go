@@ -48,12 +48,12 @@ func (j *evaluator) checkVersion(brokers []Server, mode kafka.Mode) {
 	}
 	switch {
 	case v == "":
-		j.add(brokers[0].Machine, "%s has no Kafka jar open whose name shows the version", brokers[0].Java)
+		j.add(brokers[0].Machine, "cannot determine the Kafka version: %s has no versioned Kafka jar open", brokers[0].Java)
 	case !ok || !known.Runs(mode):
-		with := map[kafka.Mode]string{kafka.ZooKeeper: "with ZooKeeper", kafka.KRaft: "without ZooKeeper (KRaft)"}[mode]
-		j.add("kafka version", "is %s, and weir takes over clusters %s from %s: bring the cluster to one of these first", v, with, adoptableVersions(mode))
+		with := map[kafka.Mode]string{kafka.ZooKeeper: "ZooKeeper mode", kafka.KRaft: "KRaft mode"}[mode]
+		j.add("kafka version", "%s cannot be adopted; supported versions in %s are %s, so move the cluster to one of them first", v, with, adoptableVersions(mode))
 	case !known.Features.Has(kafka.AdminProtocol):
-		j.add("kafka version", "is %s, whose brokers cannot report whether it is safe to stop one: bring the cluster to %s first", v, kafka.DefaultVersion)
+		j.add("kafka version", "%s cannot report whether a broker is safe to stop; upgrade the cluster to %s first", v, kafka.DefaultVersion)
 	}
 }
 
@@ -71,7 +71,7 @@ func (j *evaluator) release(members, brokers []Server) {
 	}
 	for _, m := range members {
 		if v := version(m.Jars, zookeeperJar); v != bundled {
-			j.add(m.Machine, "ZooKeeper is %s, and Kafka %s brings %s: a change of version is a step of its own; bring the ensemble to %[3]s first", v, k.Version, bundled)
+			j.add(m.Machine, "ZooKeeper is version %s, but Kafka %s bundles %s; adoption does not change the version, so move the ensemble to %[3]s first", v, k.Version, bundled)
 		}
 	}
 }

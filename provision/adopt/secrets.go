@@ -26,7 +26,7 @@ func (j *evaluator) secrets() {
 				k.Secrets = map[string]string{}
 			}
 			if other, both := k.Secrets[key]; both && other != value {
-				j.add("kafka "+key, "differs between brokers and controllers: weir has one for both; make them alike, restart those servers, and run again")
+				j.add("kafka "+key, "must be the same on brokers and controllers; use one value for both, restart the affected servers and retry")
 			}
 			k.Secrets[key] = value
 			delete(settings, key)
@@ -39,7 +39,7 @@ func (j *evaluator) refuseZooKeeperSecrets() {
 	settings := j.found.ZooKeeper.Config
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
 		if properties.Sensitive(key, settings[key]) {
-			j.add("zookeeper "+key, "is a secret, and zookeeper.config is not encrypted\nhint: remove the setting, restart the members, and run again")
+			j.add("zookeeper "+key, "contains a secret, but zookeeper.config is not encrypted; remove the setting, restart the members and retry")
 		}
 	}
 }

@@ -43,7 +43,7 @@ func (j *evaluator) listeners(b Server) (all []kafka.Listener, address, bind str
 			if l, ok := parseListener(strings.TrimSpace(text)); ok {
 				by[l.name] = l
 			} else if strings.TrimSpace(text) != "" {
-				j.add(b.Machine, "%s: %q cannot be read as NAME://HOST:PORT", j.line(b, key), text)
+				j.add(b.Machine, "%s: invalid listener %q: expected NAME://HOST:PORT", j.line(b, key), text)
 			}
 		}
 		return by
@@ -63,16 +63,16 @@ func (j *evaluator) listeners(b Server) (all []kafka.Listener, address, bind str
 		}
 		switch {
 		case announced.port != l.Port:
-			j.add(b.Machine, "%s: listener %s has port %d, and clients are told %d: weir has one port for both", j.line(b, "advertised.listeners"), l.Name, l.Port, announced.port)
+			j.add(b.Machine, "%s: listener %s uses port %d but advertises port %d; the two ports must be the same", j.line(b, "advertised.listeners"), l.Name, l.Port, announced.port)
 		case !b.Listens(l.Port):
-			j.add(b.Machine, "%s: port %d is named, and %s does not listen there: the file was changed since; correct it", j.line(b, "listeners"), l.Port, b.Java)
+			j.add(b.Machine, "%s: port %d is configured, but %s is not listening on it; correct the file, which was modified after the server started", j.line(b, "listeners"), l.Port, b.Java)
 		case on == "" && !j.sameHost(b.Machine, at.host, host):
-			j.add(b.Machine, "listens on %s and tells clients %s, which is another address there: weir listens on the address that it tells, or on all (listeners=%s://:%d)", at.host, host, l.Name, l.Port)
+			j.add(b.Machine, "the broker listens on %s but advertises a different address, %s; it must listen on the advertised address or on all interfaces (listeners=%s://:%d)", at.host, host, l.Name, l.Port)
 		case i > 0 && !j.sameHost(b.Machine, host, address):
-			j.add(b.Machine, "%s: listener %s is %s to clients, and %s is %s: weir has one address for a machine; use one in both, restart that server, and run again",
+			j.add(b.Machine, "%s: listener %s advertises %s but %s advertises %s; weir supports one address per machine, so use the same for both, restart the server and retry",
 				j.line(b, "advertised.listeners"), l.Name, host, all[0].Name, address)
 		case i > 0 && on != bind:
-			j.add(b.Machine, "%s: some listeners are on all addresses, and others on one; make them alike, restart that server, and run again", j.line(b, "listeners"))
+			j.add(b.Machine, "%s: some listeners bind to all interfaces and others to a single address; bind them all the same way, restart the server and retry", j.line(b, "listeners"))
 		}
 		if i == 0 {
 			address, bind = host, on
@@ -99,13 +99,13 @@ func (j *evaluator) controllerListener(servers []Server) {
 		all := kafka.ReadListeners(s.written)
 		i := slices.IndexFunc(all, func(l kafka.Listener) bool { return l.Name == kafka.ControllerListener })
 		if i < 0 {
-			j.add(s.Machine, "%s has no listener %s", s.ConfigFile(), kafka.ControllerListener)
+			j.add(s.Machine, "%s does not define the listener %s", s.ConfigFile(), kafka.ControllerListener)
 			continue
 		}
 		found[s.Machine] = fmt.Sprintf("%s on port %d", all[i].Protocol, all[i].Port)
 		j.found.Kafka.ControllerPort, j.found.Kafka.ControllerProtocol = all[i].Port, all[i].Protocol
 	}
-	j.same("the controllers' listener", found)
+	j.same("kafka controller listener", found)
 }
 
 // builtinPackages lists the class name prefixes of Apache Kafka and the JDK.
@@ -138,11 +138,11 @@ func (j *evaluator) refuseUnsupported(servers []Server) {
 			switch {
 			case kraftManaged(key) || slices.Contains(reporters, key) || strings.HasPrefix(key, "confluent."):
 			case strings.HasPrefix(key, "config.providers"):
-				j.add(s.Machine, "%s: %s takes values from elsewhere: write them into the file, restart that server, and run again; weir encrypts those that are secret", j.line(s, key), key)
+				j.add(s.Machine, "%s: config providers (%s) are not supported; put the values directly in the file (weir encrypts secrets), restart the server and retry", j.line(s, key), key)
 			case class != "" || key == "security.providers" && value != "":
-				j.add(s.Machine, "%s: %s names %s, which Apache's Kafka does not have: use a class of its own, restart that server, and run again", j.line(s, key), key, cmp.Or(class, value))
+				j.add(s.Machine, "%s: %s refers to %s, which is not part of Apache Kafka; use a built-in class, restart the server and retry", j.line(s, key), key, cmp.Or(class, value))
 			case strings.Contains(key, "sasl.") && strings.Contains(strings.ToUpper(value), "GSSAPI"):
-				j.add(s.Machine, "%s: %s has Kerberos (GSSAPI), which weir does not take over: use another mechanism, such as SCRAM-SHA-512, restart that server, and run again", j.line(s, key), key)
+				j.add(s.Machine, "%s: %s uses Kerberos (GSSAPI), which is not supported; switch to another mechanism such as SCRAM-SHA-512, restart the server and retry", j.line(s, key), key)
 			}
 		}
 	}

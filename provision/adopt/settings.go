@@ -38,7 +38,7 @@ func (j *evaluator) agreed(what string, servers []Server, key, defaultValue stri
 	if slices.ContainsFunc(servers, func(s Server) bool { return j.secret(key, s.settings[key]) }) {
 		for _, s := range servers {
 			if values[s.Machine] != values[servers[0].Machine] {
-				j.add(what+" "+key, "is not the same on %s and %s: weir has one for all of them; make them alike, restart those servers, and run again", servers[0].Machine, s.Machine)
+				j.add(what+" "+key, "differs between %s and %s; use the same value on all servers, restart the affected ones and retry", servers[0].Machine, s.Machine)
 				break
 			}
 		}
@@ -74,7 +74,7 @@ func (j *evaluator) same(what string, values map[string]string) string {
 	}
 	for _, n := range names {
 		if values[n] != values[names[0]] {
-			j.add(what, "is %s: weir has one for all of them; make them alike, restart those servers, and run again", strings.Join(shown, ", "))
+			j.add(what, "differs between machines (%s); use the same value on all servers, restart the affected ones and retry", strings.Join(shown, ", "))
 			break
 		}
 	}
@@ -105,7 +105,7 @@ func (j *evaluator) extraSettings(what string, servers []Server, written, defaul
 				ineffective = append(ineffective, key)
 				continue
 			}
-			j.add(what+" "+key, "is set (%s), and weir does not support it: a cluster that needs it cannot be taken over%s", j.line(servers[0], key), j.securedHint(key))
+			j.add(what+" "+key, "this setting (%s) is not supported, so a cluster that requires it cannot be adopted%s", j.line(servers[0], key), j.securedHint(key))
 			continue
 		}
 		value := j.agreed(what, servers, key, defaults[key])
@@ -118,7 +118,7 @@ func (j *evaluator) extraSettings(what string, servers []Server, written, defaul
 		}
 	}
 	if len(ineffective) > 0 {
-		j.differs("%s: settings that have no effect are left out (%s)", what, strings.Join(ineffective, ", "))
+		j.differs("%s: settings that have no effect are omitted (%s)", what, strings.Join(ineffective, ", "))
 	}
 	return own
 }

@@ -29,7 +29,7 @@ func Starting(machines []Machine) string {
 	for _, m := range machines {
 		for _, j := range m.Servers {
 			if port := portOf(j); port > 0 && !j.Elsewhere && !j.Listens(port) && m.age(j) < maxStartupTime {
-				return fmt.Sprintf("machine %s: %s started %s ago, and does not listen on port %d yet", m.Name, j, m.age(j).Round(time.Second), port)
+				return fmt.Sprintf("machine %s: %s started %s ago and is not listening on port %d yet", m.Name, j, m.age(j).Round(time.Second), port)
 			}
 		}
 	}

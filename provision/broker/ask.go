@@ -140,16 +140,16 @@ func (c *closeOnTimeoutConn) closeIfTimeout(err error) error {
 // friendlyErrors maps library messages for TLS, authentication and authorization failures to clearer ones. If
 // two messages share a prefix, the longer one must come first.
 var friendlyErrors = strings.NewReplacer(
-	"remote error: tls: unknown certificate authority", "the broker refuses this certificate, which is of another authority",
-	"remote error: tls: unknown certificate", "the broker refuses this certificate, which has expired or is of another authority",
-	"remote error: tls: bad certificate", "the broker refuses this certificate, which has expired or is of another authority",
-	"remote error: tls: certificate required", "the broker asks for a certificate",
-	"x509: certificate signed by unknown authority", "the broker has a certificate of another authority",
+	"remote error: tls: unknown certificate authority", "the broker rejected the client certificate because it is signed by an untrusted CA",
+	"remote error: tls: unknown certificate", "the broker rejected the client certificate because it has expired or is signed by an untrusted CA",
+	"remote error: tls: bad certificate", "the broker rejected the client certificate because it has expired or is signed by an untrusted CA",
+	"remote error: tls: certificate required", "the broker requires a client certificate",
+	"x509: certificate signed by unknown authority", "the broker's certificate is signed by an untrusted CA",
 	sarama.ErrSASLAuthenticationFailed.Error(), ErrWrongPassword.Error(),
-	sarama.ErrTopicAuthorizationFailed.Error(), "not allowed to use this topic",
-	sarama.ErrGroupAuthorizationFailed.Error(), "not allowed to use this consumer group",
-	sarama.ErrTransactionalIDAuthorizationFailed.Error(), "not allowed to use this transactional id",
-	sarama.ErrClusterAuthorizationFailed.Error(), "not allowed to do this in the cluster",
+	sarama.ErrTopicAuthorizationFailed.Error(), "not authorized to access this topic",
+	sarama.ErrGroupAuthorizationFailed.Error(), "not authorized to access this consumer group",
+	sarama.ErrTransactionalIDAuthorizationFailed.Error(), "not authorized to use this transactional id",
+	sarama.ErrClusterAuthorizationFailed.Error(), "not authorized to perform this cluster operation",
 )
 
 // Humanize rewrites the library messages for TLS, authentication and authorization failures in message, so that

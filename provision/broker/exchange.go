@@ -53,7 +53,7 @@ func exchange(conn io.ReadWriter, client string, request kmsg.Request) (kmsg.Res
 	}
 	response := request.ResponseKind()
 	if err := response.ReadFrom(body); err != nil {
-		return response, fmt.Errorf("its answer cannot be read: %w", err)
+		return response, fmt.Errorf("decode response: %w", err)
 	}
 	return response, nil
 }
@@ -88,7 +88,7 @@ func readResponse(r io.Reader, header uint32) ([]byte, error) {
 		return nil, err
 	}
 	if size < header || size > maxResponseBytes {
-		return nil, fmt.Errorf("its answer has %d bytes, want %d to %d", size, header, maxResponseBytes)
+		return nil, fmt.Errorf("invalid response size %d: expected %d to %d bytes", size, header, maxResponseBytes)
 	}
 	body := make([]byte, size)
 	if _, err := io.ReadFull(r, body); err != nil {

@@ -24,7 +24,7 @@ type Login struct {
 
 // ErrWrongPassword is returned when the broker rejects the credentials. The broker does not reveal whether the
 // username or the password was wrong.
-var ErrWrongPassword = errors.New("wrong user name or password")
+var ErrWrongPassword = errors.New("invalid username or password")
 
 // LogIn verifies the credentials by authenticating to the SASL listener at address (host:port) and
 // disconnecting.
@@ -49,11 +49,11 @@ func (a Access) LogIn(ctx context.Context, address string, l Login) error {
 func (l Login) Apply(c *sarama.Config) error {
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM([]byte(l.Authority)) {
-		return errors.New("the certificate of the cluster's authority is not known")
+		return errors.New("the cluster's CA certificate is missing or invalid")
 	}
 	hash, known := hashes[l.Mechanism]
 	if !known {
-		return fmt.Errorf("%q is not a mechanism for passwords", l.Mechanism)
+		return fmt.Errorf("unsupported SCRAM mechanism %q", l.Mechanism)
 	}
 	c.Net.TLS.Enable, c.Net.TLS.Config = true, &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
 	s := &c.Net.SASL

@@ -28,7 +28,7 @@ func (d DirectoryID) String() string { return base64.RawURLEncoding.EncodeToStri
 func ParseDirectoryID(text string) (d DirectoryID, err error) {
 	all, err := base64.RawURLEncoding.DecodeString(text)
 	if err == nil && len(all) != len(d) {
-		err = fmt.Errorf("%q has %d bytes, want %d", text, len(all), len(d))
+		err = fmt.Errorf("invalid id %q: decodes to %d bytes, expected %d", text, len(all), len(d))
 	}
 	copy(d[:], all)
 	return d, err

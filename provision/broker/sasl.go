@@ -22,14 +22,14 @@ func Authenticate(conn io.ReadWriter, client string, l Login) error {
 		return err
 	}
 	if offered := raw.(*kmsg.SASLHandshakeResponse); offered.ErrorCode != 0 {
-		return fmt.Errorf("the broker does not take %s, but %v", l.Mechanism, offered.SupportedMechanisms)
+		return fmt.Errorf("the broker does not support SASL mechanism %s; enabled mechanisms: %v", l.Mechanism, offered.SupportedMechanisms)
 	}
 	step := func(string) (string, error) { return "\x00" + l.User + "\x00" + l.Password, nil }
 	steps := 1
 	if l.Mechanism != sarama.SASLTypePlaintext {
 		hash, known := hashes[l.Mechanism]
 		if !known {
-			return fmt.Errorf("weir cannot log in by %s", l.Mechanism)
+			return fmt.Errorf("SASL mechanism %s is not supported by weir", l.Mechanism)
 		}
 		c, err := hash.NewClient(l.User, l.Password, "")
 		if err != nil {

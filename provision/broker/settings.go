@@ -98,7 +98,7 @@ func Settings(b *sarama.Broker, queries ...ConfigQuery) ([]ConfigResult, error) 
 	for i, q := range queries {
 		a, ok := bySubject[q.Subject]
 		if !ok {
-			a = ConfigResult{Subject: q.Subject, Err: fmt.Errorf("settings of %s: %w", q.Subject, sarama.ErrIncompleteResponse)}
+			a = ConfigResult{Subject: q.Subject, Err: fmt.Errorf("read settings of %s: %w", q.Subject, sarama.ErrIncompleteResponse)}
 		}
 		results[i] = a
 	}
@@ -186,7 +186,7 @@ type RefusedError struct {
 }
 
 func (e *RefusedError) Error() string {
-	return fmt.Sprintf("%s refuses: %s", e.Of, cmp.Or(e.Reason, e.Err.Error()))
+	return fmt.Sprintf("config request for %s was rejected: %s", e.Of, cmp.Or(e.Reason, e.Err.Error()))
 }
 
 func (e *RefusedError) Unwrap() error { return e.Err }

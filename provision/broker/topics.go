@@ -156,7 +156,7 @@ func (a Access) EligibleLeaders(ctx context.Context, address string, topics []st
 		}
 		request.Cursor = &kmsg.DescribeTopicPartitionsRequestCursor{Topic: next.Topic, Partition: next.Partition}
 	}
-	return nil, fmt.Errorf("broker at %s: it describes partitions without an end", address)
+	return nil, fmt.Errorf("broker at %s: DescribeTopicPartitions returned too many pages", address)
 }
 
 func addEligible(all map[string]map[int32]Eligible, response *kmsg.DescribeTopicPartitionsResponse) error {

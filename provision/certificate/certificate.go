@@ -116,7 +116,7 @@ func sign(template *x509.Certificate, parent *Pair) (p Pair, err error) {
 		}
 		pair, err := tls.X509KeyPair([]byte(known.Certificate), []byte(known.Key))
 		if err != nil {
-			return p, fmt.Errorf("the cluster's authority: %w", err)
+			return p, fmt.Errorf("loading the cluster CA: %w", err)
 		}
 		issuer, signer = pair.Leaf, pair.PrivateKey
 		if issuer.NotAfter.Before(template.NotAfter) {
@@ -145,7 +145,7 @@ func encode(kind string, der []byte) string {
 func Parse(text string) (*x509.Certificate, error) {
 	block, _ := pem.Decode([]byte(text))
 	if block == nil {
-		return nil, errors.New("no certificate in PEM")
+		return nil, errors.New("no PEM certificate found")
 	}
 	return x509.ParseCertificate(block.Bytes)
 }

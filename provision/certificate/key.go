@@ -24,7 +24,7 @@ import (
 var (
 	ErrNoKey         = errors.New("no private key found")
 	ErrNoPassword    = errors.New("the private key is encrypted")
-	ErrWrongPassword = errors.New("the password of the private key is wrong")
+	ErrWrongPassword = errors.New("incorrect password for the private key")
 )
 
 var (
@@ -86,7 +86,7 @@ func decryptPKCS8(der []byte, password string) (crypto.Signer, error) {
 		Data      []byte
 	}
 	if _, err := asn1.Unmarshal(der, &info); err != nil || len(info.Data) == 0 || len(info.Data)%des.BlockSize != 0 {
-		return nil, errors.New("the encrypted private key is damaged, or uses an unsupported stream cipher")
+		return nil, errors.New("the encrypted private key is corrupt or uses an unsupported stream cipher")
 	}
 	switch algorithm := info.Algorithm.Algorithm; {
 	case algorithm.Equal(oidPBESHA13DES):

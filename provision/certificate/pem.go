@@ -38,7 +38,7 @@ func DecodePEM(text []byte) (blocks []*pem.Block, err error) {
 			block, _ = pem.Decode(fmt.Appendf(nil, "%s\n%s\n%s\n", text[match[0]:match[1]], body, rest[end[0]:end[1]]))
 		}
 		if block == nil {
-			err = cmp.Or(err, fmt.Errorf("PEM block %d (%s) is truncated or damaged", begun, kind))
+			err = cmp.Or(err, fmt.Errorf("PEM block %d (%s) is truncated or corrupt", begun, kind))
 			continue
 		}
 		blocks = append(blocks, block)

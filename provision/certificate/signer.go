@@ -17,6 +17,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"weir/provision/hint"
 )
 
 // The Key of an external CA is not a PEM key, but one of these prefixes followed by the path of a key file or
@@ -45,7 +47,8 @@ func LoadExternalCA(dir, file, command string) (ca Pair, chain string, err error
 		return Pair{}, "", fmt.Errorf("%s: %w", file, err)
 	}
 	if len(all) == 0 {
-		return Pair{}, "", fmt.Errorf("%s has no certificate in PEM format\nhint: convert DER with openssl x509 -inform der, and PKCS #12 with openssl pkcs12", file)
+		return Pair{}, "", hint.Wrap(fmt.Errorf("%s contains no PEM certificate", file),
+			"convert DER with `openssl x509 -inform der`, or PKCS #12 with `openssl pkcs12`")
 	}
 	issuer := 0
 	ca.Key = keyCommand + command
@@ -55,7 +58,8 @@ func LoadExternalCA(dir, file, command string) (ca Pair, chain string, err error
 			return Pair{}, "", err
 		}
 		if ca.Key, issuer = keyFile+file, IndexOfKey(all, key); issuer < 0 {
-			return Pair{}, "", fmt.Errorf("%s: the private key belongs to none of the certificates\nhint: add the certificate of the issuing CA to the file", file)
+			return Pair{}, "", hint.Wrap(fmt.Errorf("%s: the private key does not match any of the certificates", file),
+				"add the certificate of the issuing CA to the file")
 		}
 	}
 	if !all[issuer].IsCA {
@@ -76,9 +80,10 @@ func caKey(file string, text []byte) (crypto.Signer, error) {
 	key, err := ParseKey(text, os.Getenv(PassphraseVariable))
 	switch {
 	case errors.Is(err, ErrNoKey):
-		return nil, fmt.Errorf("%s: %w\nhint: add the key of the issuing CA to the file, or set kafka.tls.sign to a command that signs", file, err)
+		return nil, hint.Wrap(fmt.Errorf("%s: %w", file, err),
+			"add the key of the issuing CA to the file, or set kafka.tls.sign to a signing command")
 	case errors.Is(err, ErrNoPassword), errors.Is(err, ErrWrongPassword):
-		return nil, fmt.Errorf("%s: %w\nhint: set %s to its passphrase", file, err, PassphraseVariable)
+		return nil, hint.Wrap(fmt.Errorf("%s: %w", file, err), "set %s to its passphrase", PassphraseVariable)
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
@@ -155,7 +160,7 @@ func signedBy(line string, template *x509.Certificate, key *ecdsa.PrivateKey) (c
 	c := exec.CommandContext(ctx, "sh", "-c", line)
 	c.Stdin, c.Stdout, c.Stderr, c.WaitDelay = strings.NewReader(encode("CERTIFICATE REQUEST", request)), &stdout, &stderr, time.Second
 	if err := c.Run(); err != nil {
-		return "", fmt.Errorf("kafka.tls.sign, the command that signs certificates, failed: %w: %s", err, strings.TrimSpace(stderr.String()))
+		return "", fmt.Errorf("the signing command (kafka.tls.sign) failed: %w: %s", err, strings.TrimSpace(stderr.String()))
 	}
 	all, err := ParseAll(stdout.String())
 	if err != nil {
@@ -163,11 +168,13 @@ func signedBy(line string, template *x509.Certificate, key *ecdsa.PrivateKey) (c
 	}
 	leaf := IndexOfKey(all, key)
 	if leaf < 0 {
-		return "", errors.New("kafka.tls.sign printed no PEM certificate for the key in the request\nhint: the command must sign the request on its standard input, not generate a new key")
+		return "", hint.Wrap(errors.New("kafka.tls.sign printed no PEM certificate for the key in the request"),
+			"the command must sign the request on its standard input, not generate a new key")
 	}
 	is := all[leaf]
 	if is.Subject.String() != template.Subject.String() {
-		return "", fmt.Errorf("kafka.tls.sign, the command that signs certificates, made one for %q, and was asked for %q: servers and users are known by these names", is.Subject, template.Subject)
+		return "", hint.Wrap(fmt.Errorf("kafka.tls.sign returned a certificate for %q instead of %q", is.Subject, template.Subject),
+			"the command must keep the requested subject, which identifies the node or user")
 	}
 	return encodeAll(Chain(is, all)), nil
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"weir/provision/hint"
 )
 
 // signerSkew is how far in the future a new certificate may become valid: the signer has its own clock, and signs after the
@@ -79,7 +81,7 @@ func checkUsages(c *x509.Certificate, server, client bool) error {
 	case server && !Allows(c, x509.ExtKeyUsageServerAuth):
 		return errors.New("does not have the extended key usage serverAuth, which brokers need to accept connections")
 	case client && !Allows(c, x509.ExtKeyUsageClientAuth):
-		return errors.New("does not have the extended key usage clientAuth, which nodes, jobs and ops need to authenticate to a secured cluster")
+		return errors.New("does not have the extended key usage clientAuth, which nodes, jobs and weir need to authenticate to a secured cluster")
 	}
 	return nil
 }
@@ -125,7 +127,8 @@ func (p Pair) CheckClient(cas string, now time.Time) error { return p.checkLeaf(
 // unusable reports a certificate that the CA has just issued.
 func (p Pair) unusable(name string, cause error) error {
 	if strings.HasPrefix(p.Key, keyCommand) {
-		return fmt.Errorf("kafka.tls.sign: the certificate for %s %w\nhint: correct the signing command or its certificate profile (docs/clients.md)", name, cause)
+		return hint.Wrap(fmt.Errorf("kafka.tls.sign: the certificate for %s %w", name, cause),
+			"correct the signing command or its certificate profile (docs/clients.md)")
 	}
 	return fmt.Errorf("the new certificate for %s %w", name, cause)
 }

@@ -142,7 +142,7 @@ func (r Release) Near(scope Scope, name string) string {
 		}
 		for _, unit := range []string{".hours", ".minutes"} {
 			if what, is := strings.CutSuffix(ofTopic, unit); is && r.Knows(Topic, what+".ms") {
-				return "; a topic has " + what + ".ms, in milliseconds"
+				return "; the topic-level equivalent is " + what + ".ms, in milliseconds"
 			}
 		}
 	}
@@ -199,9 +199,9 @@ func (r Release) Validate(scope Scope, at string, settings map[string]string, pr
 			continue // this key was already reported, so its value is irrelevant
 		}
 		if scope == Topic && len(r.settings) > 0 && !r.Knows(scope, name) {
-			problems.Add(path, "is not a setting of a topic%s", r.Near(scope, name))
+			problems.Add(path, "unknown topic setting%s", r.Near(scope, name))
 		} else if err := r.Check(scope, name, settings[name]); err != nil {
-			problems.Add(path, "is %q, which %s refuses; %v", settings[name], scope.reader(), err)
+			problems.Add(path, "%q is not a valid value for this %s setting: %v", settings[name], scope.reader(), err)
 		}
 	}
 }
@@ -221,22 +221,22 @@ func (d definition) parse(value string) (string, error) {
 	case d.kind == "boolean":
 		lower := strings.ToLower(value)
 		if lower != "true" && lower != "false" || d.accepted != "" && value != lower {
-			return "", errors.New("write true or false")
+			return "", errors.New("must be true or false")
 		}
 		return lower, nil
 	case size > 0:
 		n, err := strconv.ParseInt(value, 10, size)
 		if errors.Is(err, strconv.ErrRange) {
-			return "", fmt.Errorf("write a whole number from %d to %d", -1<<(size-1), math.MaxInt64>>(64-size))
+			return "", fmt.Errorf("must be an integer between %d and %d", -1<<(size-1), math.MaxInt64>>(64-size))
 		}
 		if err != nil {
-			return "", errors.New("write a whole number")
+			return "", errors.New("must be an integer")
 		}
 		return strconv.FormatInt(n, 10), nil
 	case numeric:
 		f, err := strconv.ParseFloat(value, 64)
 		if err != nil {
-			return "", errors.New("write a number")
+			return "", errors.New("must be a number")
 		}
 		return strconv.FormatFloat(f, 'g', -1, 64), nil
 	case d.kind == "list":
@@ -265,7 +265,7 @@ func (d definition) accepts(value string) error {
 	case choice == "" || choice == "version" && versionPattern.MatchString(value):
 		return nil
 	case choice == "version":
-		return errors.New(`write a version of Kafka, in quotes: "3.0"`)
+		return errors.New(`must be a quoted Kafka version, such as "3.0"`)
 	}
 	if _, numeric := d.number(); numeric {
 		low, high, _ := strings.Cut(choice, ",...")
@@ -273,7 +273,7 @@ func (d definition) accepts(value string) error {
 	}
 	for _, v := range d.each(value) {
 		if !slices.Contains(items(choice), v) {
-			return fmt.Errorf("write one of %s", choice)
+			return fmt.Errorf("must be one of %s", choice)
 		}
 	}
 	return nil
@@ -291,10 +291,10 @@ func (d definition) each(value string) []string {
 func within(value, low, high string) error {
 	n, _ := strconv.ParseFloat(value, 64) // value was produced by parse, so it is valid
 	if lower, err := strconv.ParseFloat(low, 64); err == nil && n < lower {
-		return fmt.Errorf("write %s or more", low)
+		return fmt.Errorf("must be at least %s", low)
 	}
 	if upper, err := strconv.ParseFloat(high, 64); err == nil && n > upper {
-		return fmt.Errorf("write %s or less", high)
+		return fmt.Errorf("must be at most %s", high)
 	}
 	return nil
 }

@@ -47,7 +47,7 @@ type Change struct {
 func (f *Fleet) Apply(ctx context.Context, targets map[string]Target, change Change) error {
 	if agreed := change.Guard.Agreed; agreed != nil {
 		if err := agreed(ctx); err != nil {
-			return fmt.Errorf("nothing was changed: %w", err)
+			return fmt.Errorf("no changes were made: %w", err)
 		}
 	}
 	reachable, unreachable := f.splitByReachability(ctx, change.Leaving)
@@ -82,7 +82,7 @@ func (f *Fleet) Apply(ctx context.Context, targets map[string]Target, change Cha
 		}
 	}
 	if _, err := mayStart(ctx, change.Guard, startsOf(plansOf(plans, slices.Sorted(maps.Keys(plans))))); err != nil {
-		return fmt.Errorf("nothing was changed: %w", err)
+		return fmt.Errorf("no changes were made: %w", err)
 	}
 	for _, name := range slices.Sorted(maps.Keys(unreachable)) {
 		if change.Left != nil {

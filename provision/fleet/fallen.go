@@ -77,7 +77,7 @@ func (f *Fleet) watchCluster(targets map[string]Target, gate func(context.Contex
 type crashLoopError struct{ machine, unit, why string }
 
 func (e *crashLoopError) Error() string {
-	return fmt.Sprintf("machine %s: %s does not come back: %s", e.machine, e.unit, e.why)
+	return fmt.Sprintf("machine %s: %s failed to start: %s", e.machine, e.unit, e.why)
 }
 
 // check returns a permanent error if a service is crash-looping, and gateErr otherwise.
@@ -109,7 +109,7 @@ func (w *crashWatcher) check(ctx context.Context, gateErr error) error {
 const crashWatchTimeout = 30 * time.Second
 
 // errStillRunning means that a service has not crashed so far.
-var errStillRunning = errors.New("it has not fallen")
+var errStillRunning = errors.New("service is still running")
 
 // markCrashLoops returns a copy of plans in which crash-looping services are treated as stopped. The change may
 // be what fixes them, and no other machine can change until it is applied, so waiting for a healthy cluster

@@ -82,8 +82,8 @@ func (f *Fleet) lock(ctx context.Context, targets map[string]Target) (unlock fun
 		l, err := machine.Acquire(ctx, f.Pool.On(t.Host), f.Holder)
 		if locked, ok := errors.AsType[*machine.LockedError](err); ok && locked.Holder == f.Holder {
 			return &machine.Refusal{Machine: name, Reasons: []machine.Reason{{
-				Check: machine.CheckName, Found: "this run has already locked it under another name", Expected: "that each machine is declared once",
-				Next: "correct the addresses of " + strings.Join(names, ", "),
+				Check: machine.CheckName, Found: "this run has already locked the same host under another name", Expected: "each host to be declared only once",
+				Next: "check the addresses of " + strings.Join(names, ", "),
 			}}}
 		}
 		if err != nil {
@@ -99,7 +99,7 @@ func (f *Fleet) lock(ctx context.Context, targets map[string]Target) (unlock fun
 	})
 	if err != nil {
 		unlock()
-		return nil, fmt.Errorf("nothing was changed: %w", err)
+		return nil, fmt.Errorf("no changes were made: %w", err)
 	}
 	return unlock, nil
 }

@@ -30,14 +30,14 @@ type LeftError struct {
 }
 
 func (e *LeftError) Error() string {
-	text := fmt.Sprintf("machine %s leaves and cannot be reached, so nothing is removed from it", e.Machine)
+	text := fmt.Sprintf("skipped uninstalling from unreachable machine %s: %v", e.Machine, e.Err)
 	if len(e.Places) > 0 {
-		text += "; what stays there: " + strings.Join(slices.Concat(e.Services, e.Places), ", ")
+		text += "; left on the machine: " + strings.Join(slices.Concat(e.Services, e.Places), ", ")
 	}
 	if len(e.Services) > 0 {
-		text += "; should it come back, run there as root: systemctl disable --now " + strings.Join(e.Services, " ")
+		text += "; if it comes back online, run this on it as root: systemctl disable --now " + strings.Join(e.Services, " ")
 	}
-	return text + ": " + e.Err.Error()
+	return text
 }
 
 func (e *LeftError) Unwrap() error { return e.Err }
@@ -75,14 +75,14 @@ func (f *Fleet) splitByReachability(ctx context.Context, leaving map[string]Leav
 // both names refer to one machine at two addresses, so that removing one would undo the other, or their
 // addresses were swapped, which would also swap their IDs and data.
 func checkIdentity(p machine.Plan, targets, leaving map[string]Target) error {
-	next := "where it got a new name, leave its address as it was, and change that in an up of its own; where its disk is a copy, remove " + machine.ManifestDir + " there"
+	next := "if you renamed the machine, keep its old address and change the address in a separate run; if its disk was cloned, remove " + machine.ManifestDir + " on the clone"
 	if _, declared := targets[p.Was]; declared {
-		next = "correct the addresses; where its disk is a copy, remove " + machine.ManifestDir + " there"
+		next = "correct the addresses in the stack file; if its disk was cloned, remove " + machine.ManifestDir + " on the clone"
 	} else if _, leaves := leaving[p.Was]; !leaves {
 		return nil
 	}
 	return &machine.Refusal{Machine: p.Machine, Reasons: []machine.Reason{{
-		Check: machine.CheckName, Found: "it is machine " + p.Was + " by its manifests", Expected: "another machine than " + p.Was, Next: next,
+		Check: machine.CheckName, Found: "its manifests identify it as machine " + p.Was, Expected: "a host other than " + p.Was, Next: next,
 	}}}
 }
 
@@ -114,7 +114,7 @@ func mayLeave(ctx context.Context, g Guard, unreachable map[string]error, plans 
 		}
 	}
 	if err := g.MayLeave(ctx, slices.Sorted(maps.Keys(unreachable)), interrupted); err != nil {
-		return fmt.Errorf("nothing was changed: %w", err)
+		return fmt.Errorf("no changes were made: %w", err)
 	}
 	return nil
 }

@@ -42,7 +42,7 @@ func (c *crashBypass) order(next func(context.Context, []string) ([]rollout.Turn
 		}
 		for _, name := range pending {
 			if c.isCrashing(ctx, name) {
-				return []rollout.Turn{{Machine: name, Why: "its service falls", First: true}}, nil
+				return []rollout.Turn{{Machine: name, Why: "service is crash-looping", First: true}}, nil
 			}
 		}
 		c.mu.Lock()
@@ -132,7 +132,7 @@ func refuse(r *machine.Refusal, m machine.Move, at []string) {
 	if r.Machine == "" {
 		r.Machine = at[0]
 	}
-	found := fmt.Sprintf("%s is %s on %s", m.Key, displayValue(m.From), strings.Join(at, ", "))
+	found := fmt.Sprintf("%s is currently %s on %s", m.Key, displayValue(m.From), strings.Join(at, ", "))
 	for i, reason := range r.Reasons {
 		if reason.Next == m.Next {
 			r.Reasons[i].Found += "; " + found
@@ -145,7 +145,7 @@ func refuse(r *machine.Refusal, m machine.Move, at []string) {
 
 func displayValue(value string) string {
 	if value == "" {
-		return "not set"
+		return "unset"
 	}
 	return machine.Printable(value)
 }

@@ -115,7 +115,7 @@ func (f *Fleet) Plan(ctx context.Context, targets map[string]Target, absent map[
 		// Tolerate an unreachable ensemble, because a first installation has not created it yet when the
 		// brokers are planned.
 		if _, unanswered := errors.AsType[*rollout.UnansweredError](refused); refused != nil && !unanswered {
-			err = errors.Join(err, fmt.Errorf("nothing was changed: %w", refused))
+			err = errors.Join(err, fmt.Errorf("no changes were made: %w", refused))
 		}
 	} else if mayBeNew := change.Guard.MayBeNew; mayBeNew != nil && len(change.Leaving) == 0 && !slices.ContainsFunc(all, func(m MachinePlan) bool { return m.Assumed == "" }) {
 		err = errors.Join(err, mayBeNew())

@@ -97,13 +97,13 @@ func (f *Fleet) rollBackTakeover(ctx context.Context, targets map[string]Target,
 		return err
 	}
 	if failed := machine.Return(ctx, f.Pool.On(targets[stopped.Machine].Host), plan, servers); failed != nil {
-		return fmt.Errorf("%w; and the server from before could not be started again: %w", err, failed)
+		return fmt.Errorf("%w; restarting the original server also failed: %w", err, failed)
 	}
 	var names []string
 	for _, j := range servers {
 		names = append(names, j.Main+" "+j.ConfigFile())
 	}
-	return fmt.Errorf("%w; the server from before runs again on machine %s: %s", err, stopped.Machine, strings.Join(names, ", "))
+	return fmt.Errorf("%w; the original server was restarted on machine %s: %s", err, stopped.Machine, strings.Join(names, ", "))
 }
 
 // serversToRestore returns the servers that were stopped for a replacement that then failed.
@@ -134,7 +134,7 @@ type Reboots struct {
 	Start func(ctx context.Context, machine string) error
 }
 
-var errShuttingDown = errors.New("it is shutting down")
+var errShuttingDown = errors.New("still shutting down")
 
 // awaitUnreachable waits for the machines in r.Reboots.Away to come back.
 func (f *Fleet) awaitUnreachable(ctx context.Context, hosts map[string]remote.Host, r Restart) error {
@@ -197,9 +197,9 @@ func (r Restart) untilBooted(ctx context.Context, name string, condition func(co
 	case !is:
 		return err
 	case errors.Is(err, errShuttingDown):
-		return fmt.Errorf("machine %s has not rebooted: %w; to see what it waits for, run there: systemctl list-jobs", name, late)
+		return fmt.Errorf("machine %s has not rebooted: %w; to see what is blocking the shutdown, run systemctl list-jobs on it", name, late)
 	}
-	return fmt.Errorf("machine %s did not come back from its reboot: %w; look at its console: its BIOS, or an encrypted disk, may wait for somebody", name, late)
+	return fmt.Errorf("machine %s did not come back after the reboot: %w; check its console for a BIOS or disk encryption prompt", name, late)
 }
 
 // relock reacquires the locks that were lost with their connections: the rebooted machine's lock, and the locks

@@ -67,7 +67,7 @@ func startFirstWave(ctx context.Context, r *rollout.Rollout, g Guard, plans map[
 	r.Ready = func(ctx context.Context) error {
 		waiting, err := mayStart(ctx, g, startsOf(plansOf(plans, later)))
 		if err == nil && len(waiting) > 0 {
-			err = fmt.Errorf("%s waits until the other machines serve; if they run and still do not serve, the stack file lacks machines that the cluster had", strings.Join(waiting, ", "))
+			err = fmt.Errorf("cannot start %s until the other machines are serving; if they are running but not serving, the stack file is missing some of the cluster's machines", strings.Join(waiting, ", "))
 		}
 		if err == nil {
 			err = prepare(ctx, g, startsOf(plansOf(plans, later)))

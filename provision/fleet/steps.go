@@ -46,11 +46,11 @@ func (f *Fleet) runIntermediateSteps(ctx context.Context, targets, reachable map
 	}
 	todo, err := next(ctx)
 	if err != nil {
-		return nil, last, fmt.Errorf("no service was touched: %w", err)
+		return nil, last, fmt.Errorf("no services were changed: %w", err)
 	}
 	for taken := 0; len(todo) > 1 || len(todo) == 1 && todo[0].Do != nil; taken++ {
 		if taken == maxSteps {
-			return nil, last, fmt.Errorf("%d steps were taken, and the next is still: %s", taken, todo[0].Text)
+			return nil, last, fmt.Errorf("change did not converge after %d steps; next step: %s", taken, todo[0].Text)
 		}
 		if err := withEvents(change, todo[0].Text, func() error { return f.advance(ctx, todo[0], targets, reachable, change) }); err != nil {
 			return nil, last, fmt.Errorf("%s: %w", todo[0].Text, err)

@@ -100,7 +100,7 @@ func (f *Fleet) deferUnreachable(ctx context.Context, targets map[string]Target,
 
 // errInterdependent is the reason why servers that depend on each other are not changed while one of them is
 // down.
-var errInterdependent = errors.New("they need each other")
+var errInterdependent = errors.New("the servers depend on each other")
 
 // deferDependents adds to later the machines that must not change while those already in later are unreachable.
 // It returns the guard for the remaining machines.
@@ -123,9 +123,9 @@ func deferDependents(ctx context.Context, g Guard, plans map[string]machine.Plan
 	for name, why := range waits {
 		reason := why.Error()
 		if all, ok := errors.AsType[*health.Error](why); ok && len(all.Findings) > 1 { // abbreviate, because every machine has the same findings
-			reason = fmt.Sprintf("%v, and %d more", all.Findings[0], len(all.Findings)-1)
+			reason = fmt.Sprintf("%v (and %d more)", all.Findings[0], len(all.Findings)-1)
 		}
-		later[name] = fmt.Errorf("its servers change once %s can be reached again: %s", strings.Join(down, ", "), reason)
+		later[name] = fmt.Errorf("changes are deferred until %s can be reached: %s", strings.Join(down, ", "), reason)
 	}
 	return g
 }

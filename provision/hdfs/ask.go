@@ -97,7 +97,7 @@ func (s Spec) Ask(ctx context.Context, d remote.Dialer) (View, error) {
 	}
 	live := map[string]Node{}
 	if err := json.Unmarshal([]byte(resp.LiveNodes), &live); err != nil {
-		return View{}, fmt.Errorf("the NameNode at %s: DataNodes: %w", at, err)
+		return View{}, fmt.Errorf("parse the DataNode list from the NameNode at %s: %w", at, err)
 	}
 	v.DataNodes = map[string]Node{}
 	for name, node := range live {

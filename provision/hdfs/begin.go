@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/provision/hint"
 	"weir/provision/remote"
 	"weir/provision/rollout"
 )
@@ -71,8 +72,8 @@ func (f FileSystem) checkConsistent(dirs []storageDir) error {
 	}
 	for _, d := range dirs {
 		if d.hasBlocks() && f.declares(d) && !slices.Contains(known, d.id) {
-			return fmt.Errorf("machine %s: the blocks in %s are another file system's (%s, and the NameNode on %s has %s): mount the right disk there, or move that directory away",
-				d.machine, d.path, d.id, f.NameNode.Machine, strings.Join(known, ", "))
+			return hint.Wrap(fmt.Errorf("machine %s: the blocks in %s belong to HDFS cluster %s, but the NameNode on %s has cluster id %s", d.machine, d.path, d.id, f.NameNode.Machine, strings.Join(known, ", ")),
+				"mount the correct disk, or move that directory aside")
 		}
 	}
 	return nil
@@ -87,21 +88,20 @@ func (f FileSystem) checkUnformattedNameNode(dirs []storageDir) error {
 		case d.hasBlocks():
 			holders, blocks = append(holders, d.machine), append(blocks, d.path)
 		case d.machine == f.NameNode.Machine:
-			return fmt.Errorf("machine %s: the NameNode's files are in %s, and hdfs.dataDirs no longer has %s: add it again for one `ops up`, with which the NameNode copies them to the other directories",
-				d.machine, d.path, path.Dir(d.path))
+			return hint.Wrap(fmt.Errorf("machine %s: the NameNode metadata is in %s, but %s was removed from hdfs.dataDirs", d.machine, d.path, path.Dir(d.path)),
+				"add it back and run `ops up` once, so that the NameNode copies its metadata to the other directories")
 		default:
-			return fmt.Errorf("machine %s has no file system for its NameNode, and %s has one: set hdfs.nameNode back to %[2]s, or stop HDFS and copy %s from there first",
-				f.NameNode.Machine, d.machine, d.path)
+			return hint.Wrap(fmt.Errorf("machine %s has no NameNode metadata; the existing metadata is on %s", f.NameNode.Machine, d.machine),
+				"set hdfs.nameNode back to %s, or stop HDFS and copy %s from that machine first", d.machine, d.path)
 		}
 	}
 	if len(holders) == 0 {
 		return nil
 	}
 	slices.Sort(blocks)
-	return fmt.Errorf("machine %s: its NameNode has lost its files (%s), and DataNodes on %s still hold blocks, which nobody could read any more: "+
-		"mount its disk again, or use the copy in %s on %s, which is some ten minutes old (docs/spark.md says how); if nothing in it is needed, remove %s on %[3]s, and run this again",
-		f.NameNode.Machine, strings.Join(f.below(nameDir), ","), strings.Join(slices.Compact(holders), ", "),
-		f.Layout.DataDir+checkpointDir, f.secondary().Machine, strings.Join(slices.Compact(blocks), ","))
+	return hint.Wrap(fmt.Errorf("machine %s: the NameNode metadata in %s is missing; formatting it would orphan the blocks on %s", f.NameNode.Machine, strings.Join(f.below(nameDir), ","), strings.Join(slices.Compact(holders), ", ")),
+		"remount the disk, or restore the checkpoint in %s on %s, which is up to about 10 minutes old (docs/spark.md#hdfs-maintenance-and-recovery); "+
+			"only if the data is no longer needed, remove %s on %s and retry", f.Layout.DataDir+checkpointDir, f.secondary().Machine, strings.Join(slices.Compact(blocks), ","), strings.Join(slices.Compact(holders), ", "))
 }
 
 // mayDrop returns an error if the directories being removed may hold all replicas of a block. Running DataNodes
@@ -121,8 +121,8 @@ func (f FileSystem) mayDrop(dirs []storageDir, starts []rollout.Start) error {
 		return nil
 	}
 	d := dropped[0]
-	return fmt.Errorf("machine %s: the last copies of blocks are in %s, and hdfs.dataDirs no longer has %s: add it again, or stop HDFS and move all that is in it to another directory",
-		d.machine, d.path, path.Dir(d.path))
+	return hint.Wrap(fmt.Errorf("machine %s: %s may hold the last replicas of some blocks, but %s was removed from hdfs.dataDirs", d.machine, d.path, path.Dir(d.path)),
+		"add it back, or stop HDFS and move its contents to another data directory")
 }
 
 // Prepare formats the NameNode's directories before its first start. If it already has a file system, Prepare
@@ -154,6 +154,6 @@ done
 // but fails to start if the directory is missing.
 func (f FileSystem) makeNameDirs(ctx context.Context) error {
 	text := fmt.Sprintf(nameDirsScript, remote.QuoteAll(f.below(nameDir)...), remote.Quote(f.Layout.User))
-	_, err := f.On(f.NameNode.Machine).Run(ctx, remote.Script{Step: "make the NameNode's directories", Text: text, Root: true})
+	_, err := f.On(f.NameNode.Machine).Run(ctx, remote.Script{Step: "create the NameNode directories", Text: text, Root: true})
 	return err
 }

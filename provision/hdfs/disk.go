@@ -58,7 +58,7 @@ func (f FileSystem) storageDirs(ctx context.Context, machines []string) ([]stora
 func (f FileSystem) storageDirsOf(ctx context.Context, name string, more ...string) (found []storageDir, err error) {
 	dirs := slices.Sorted(slices.Values(slices.Concat(f.Layout.DataDirs(), f.Former, more)))
 	text := fmt.Sprintf(diskScript, remote.QuoteAll(slices.Compact(dirs)...))
-	res, err := f.On(name).Run(ctx, remote.Script{Step: "look for a file system", Text: text, Root: true, Limit: maxDiskOutput})
+	res, err := f.On(name).Run(ctx, remote.Script{Step: "inspect HDFS storage directories", Text: text, Root: true, Limit: maxDiskOutput})
 	if err != nil {
 		return nil, err
 	}
@@ -69,5 +69,5 @@ func (f FileSystem) storageDirsOf(ctx context.Context, name string, more ...stri
 		}
 		found = append(found, storageDir{machine: name, path: words[0], id: reply.Clip(words[1]), storage: reply.Clip(words[2])})
 	}
-	return nil, fmt.Errorf("machine %s did not tell all that it holds of a file system", name)
+	return nil, fmt.Errorf("machine %s: the list of HDFS storage directories is incomplete", name)
 }

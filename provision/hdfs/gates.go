@@ -10,6 +10,7 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/health"
 	"weir/provision/jvm"
+	"weir/provision/phrase"
 	"weir/provision/remote"
 	"weir/provision/rollout"
 )
@@ -38,9 +39,9 @@ func (f FileSystem) Guard() fleet.Guard {
 		MayStart: f.MayStart, Prepare: f.Prepare,
 		Order: f.Order, Before: f.CanStop, Release: f.release, After: f.CheckRejoined, Healthy: f.Healthy,
 		Conditions: rollout.Conditions{
-			Before:  "all other DataNodes are live, and no block depends on this one alone",
-			After:   "its DataNode has reported its blocks, and the file system can be written",
-			Healthy: "all DataNodes are live, and every block can be read",
+			Before:  "all other DataNodes are live and no block has its only replica on this machine",
+			After:   "the DataNode has sent its block report and HDFS is writable",
+			Healthy: "all DataNodes are live and no blocks are missing",
 		},
 	}
 }
@@ -58,17 +59,17 @@ func (f FileSystem) Order(ctx context.Context, pending []string) ([]rollout.Turn
 	turns := rollout.Arrange(stay, func(machine string) (rollout.Place, string) {
 		switch {
 		case machine == f.NameNode.Machine && viewErr != nil:
-			return rollout.First, "its NameNode does not answer"
+			return rollout.First, "NameNode is unreachable"
 		case machine == f.NameNode.Machine:
-			return rollout.Last, "it has the NameNode"
+			return rollout.Last, "runs the NameNode"
 		case viewErr == nil && !f.live(v, machine):
-			return rollout.First, "its DataNode is not live"
+			return rollout.First, "DataNode is not live"
 		}
 		return rollout.Between, ""
 	})
 	for _, machine := range pending {
 		if f.leaves(machine) {
-			turns = append(turns, rollout.Turn{Machine: machine, Why: "it leaves, once its blocks are copied"})
+			turns = append(turns, rollout.Turn{Machine: machine, Why: "removed after its blocks are re-replicated"})
 		}
 	}
 	return turns, nil
@@ -87,7 +88,7 @@ func (f FileSystem) CanStop(ctx context.Context, machine string) error {
 	case remote.Refused(err) && machine == f.NameNode.Machine:
 		return nil
 	case err != nil && machine == f.NameNode.Machine:
-		return fmt.Errorf("%w; if it hangs, stop it, as root on %s: systemctl stop %s", err, machine, NameNodeUnit)
+		return fmt.Errorf("%w; if the NameNode is hung, stop it as root on %s: systemctl stop %s", err, machine, NameNodeUnit)
 	case err != nil:
 		return err
 	case f.leaves(machine):
@@ -171,7 +172,7 @@ func (s Spec) Judge(v View, except string) health.Findings {
 	var found health.Findings
 	const subject = "file system"
 	if v.SafeMode != "" {
-		found.Add(subject, "a file system that can be written", "%s", v.SafeMode)
+		found.Add(subject, "a writable file system", "%s", v.SafeMode)
 	}
 	for _, d := range s.DataNodes {
 		if node, registered := v.DataNodes[d.Address]; d.Machine != except && !node.Live() {
@@ -179,10 +180,10 @@ func (s Spec) Judge(v View, except string) health.Findings {
 		}
 	}
 	if v.Missing > 0 {
-		found.Add(subject, "a copy of each", "%d of %d blocks are missing", v.Missing, v.Blocks)
+		found.Add(subject, "at least one replica of every block", "%d of %d blocks are missing", v.Missing, v.Blocks)
 	}
 	if v.Last > 0 && len(s.DataNodes) > 1 {
-		found.Add(subject, "at least two", "%d blocks have only one copy yet", v.Last)
+		found.Add(subject, "at least two replicas", "%s with only one replica", phrase.Count(int(v.Last), "block"))
 	}
 	return found
 }
@@ -195,7 +196,7 @@ func describe(d Node, registered bool) string {
 	case d.State != inService:
 		return "state " + d.State
 	}
-	return fmt.Sprintf("silent for %.0f s", d.Silent)
+	return fmt.Sprintf("no heartbeat for %.0f s", d.Silent)
 }
 
 func (f FileSystem) leaves(machine string) bool {
@@ -209,7 +210,7 @@ func (f FileSystem) checkDecommissioned(ctx context.Context, v View, machine str
 	}
 	for _, s := range f.Leaving {
 		if node, registered := v.DataNodes[s.Address]; s.Machine == machine && registered && node.State != decommissioned {
-			return fmt.Errorf("the blocks of the DataNode on %s are being copied to the others (%s)", machine, node.State)
+			return fmt.Errorf("the DataNode on %s is still being decommissioned (state: %s)", machine, node.State)
 		}
 	}
 	return nil
@@ -231,8 +232,8 @@ func (f FileSystem) syncExcludes(ctx context.Context, v View) error {
 		return nil
 	}
 	text := "printf '%s' " + remote.Quote(strings.Join(append(leaving, ""), "\n")) + " >" + remote.Quote(f.leavingFile()) + "\n"
-	if _, err := f.On(f.NameNode.Machine).Run(ctx, remote.Script{Step: "list the DataNodes that leave", Text: text, Root: true}); err != nil {
+	if _, err := f.On(f.NameNode.Machine).Run(ctx, remote.Script{Step: "write the DataNode exclude file", Text: text, Root: true}); err != nil {
 		return err
 	}
-	return f.hdfs(ctx, "have the NameNode read which DataNodes leave", "dfsadmin", "-refreshNodes")
+	return f.hdfs(ctx, "refresh the NameNode's list of DataNodes", "dfsadmin", "-refreshNodes")
 }

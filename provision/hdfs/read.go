@@ -38,7 +38,7 @@ func Read(texts map[string]string) (Installed, error) {
 		} `xml:"property"`
 	}
 	if err := xml.Unmarshal([]byte(texts[file]), &site); err != nil {
-		return Installed{}, fmt.Errorf("%s is not as weir writes it: %w", file, err)
+		return Installed{}, fmt.Errorf("cannot parse %s: %w", file, err)
 	}
 	settings := map[string]string{}
 	for _, p := range site.Properties {

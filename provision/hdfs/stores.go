@@ -18,6 +18,7 @@ import (
 	"weir/provision/address"
 	"weir/provision/jvm"
 	"weir/provision/parallel"
+	"weir/provision/phrase"
 	"weir/provision/remote"
 )
 
@@ -171,13 +172,13 @@ func (f FileSystem) checkReplicated(ctx context.Context, machine string) error {
 	case err != nil:
 		return err
 	case !complete:
-		return fmt.Errorf("the NameNode at %s did not list all blocks", at)
+		return fmt.Errorf("the NameNode at %s returned an incomplete block list", at)
 	case len(singles) > 0:
-		return backoff.Permanent(fmt.Errorf("files have their only copy in a directory on %s that hdfs.dataDirs no longer has: make another copy, and run `ops up` again: "+
-			"ops exec --machine %s -- env HADOOP_USER_NAME=%s %s/bin/hdfs dfs -setrep -w 2 %s",
+		return backoff.Permanent(fmt.Errorf("some files have their only replica in a directory on %s that was removed from hdfs.dataDirs; add a second replica "+
+			"with `ops exec --machine %s -- env HADOOP_USER_NAME=%s %s/bin/hdfs dfs -setrep -w 2 %s`, then rerun `ops up`",
 			machine, f.NameNode.Machine, f.Layout.User, f.Release.Link(), remote.Plain(remote.QuoteAll(singles...))))
 	case underReplicated > 0:
-		return fmt.Errorf("%d blocks have copies yet to be made in the directories that stay; if that takes longer than this waits, run `ops up` again", underReplicated)
+		return fmt.Errorf("%s still to be re-replicated to the remaining data directories; if this times out, rerun `ops up`", phrase.Count(underReplicated, "block"))
 	}
 	return nil
 }
@@ -194,7 +195,7 @@ func (f FileSystem) explainMissing(ctx context.Context, v View, err error) error
 	if unknown != nil || i < 0 {
 		return err
 	}
-	return fmt.Errorf("%w; if that lasts, blocks are missing that machine %s has in %s: add %s to hdfs.dataDirs again, and run `ops up`",
+	return fmt.Errorf("%w; if this persists, the missing blocks are on machine %s in %s, so add %s back to hdfs.dataDirs and run `ops up`",
 		err, all[i].machine, all[i].path, path.Dir(all[i].path))
 }
 

@@ -79,11 +79,11 @@ func (o OS) Validate(at string, problems *problem.List) {
 	} {
 		// Reject "+1" and "01": the kernel reads them back as "1", which would show up as permanent drift.
 		if n, err := strconv.Atoi(f.value); f.value != Keep && (err != nil || strconv.Itoa(n) != f.value || n < f.low || n > f.high) {
-			problems.Add(at+"."+f.key, "is %q; write a number from %d to %d, or keep to leave the machine's own", f.value, f.low, f.high)
+			problems.Add(at+"."+f.key, "invalid value %q; must be an integer between %d and %d, or \"keep\" to leave the machine's setting unchanged", f.value, f.low, f.high)
 		}
 	}
 	if pages := []string{"always", "madvise", "never", Keep}; !slices.Contains(pages, o.TransparentHugePages) {
-		problems.Add(at+".transparentHugePages", "is %q; write one of %s", o.TransparentHugePages, strings.Join(pages, ", "))
+		problems.Add(at+".transparentHugePages", "invalid value %q; must be one of %s", o.TransparentHugePages, strings.Join(pages, ", "))
 	}
 }
 

@@ -281,7 +281,7 @@ func (c Cluster) Machine(name string) (Machine, error) {
 	for _, m := range c.Machines {
 		names = append(names, m.Name)
 	}
-	return Machine{}, fmt.Errorf("cluster %s has no machine %q; its machines are %s", c.Name, name, strings.Join(names, ", "))
+	return Machine{}, fmt.Errorf("cluster %s has no machine %q; available machines: %s", c.Name, name, strings.Join(names, ", "))
 }
 
 // Job returns the job with the given name.
@@ -294,7 +294,7 @@ func (c Cluster) Job(name string) (Job, error) {
 		names = append(names, j.Name)
 	}
 	slices.Sort(names)
-	return Job{}, fmt.Errorf("there is no job %q; the jobs are: %s", name, strings.Join(names, ", "))
+	return Job{}, fmt.Errorf("job %q does not exist; available jobs: %s", name, strings.Join(names, ", "))
 }
 
 // ZooKeeperConnect returns the client addresses (host:port) of the ZooKeeper servers, in the order of Machines.

@@ -95,30 +95,30 @@ func Validate(s Spec) problem.List {
 	s = s.WithDefaults()
 	var p problem.List
 	if s.Cluster == "" {
-		p.Add("cluster", "is empty; write the cluster's name")
+		p.Add("cluster", "is required")
 	}
 	if !namePattern.MatchString(s.Name) {
-		p.Add("name", "%q is not a job's name; write up to 28 lower-case letters, digits and -, a letter first", s.Name)
+		p.Add("name", "invalid job name %q: must start with a letter and consist of at most 28 lowercase letters, digits and hyphens", s.Name)
 	}
 	if s.Machine == "" {
-		p.Add("machine", "is empty; write the name of a machine")
+		p.Add("machine", "is required")
 	}
 	layout.CheckPath("release.root", s.Release.Root, &p)
 	if len(s.Command) == 0 && !binaryPattern.MatchString(s.Binary) {
-		p.Add("binary", "%q is not a path inside the release; write one such as bin/producer", s.Binary)
+		p.Add("binary", "invalid path %q: must be relative to the release, such as bin/producer", s.Binary)
 	}
 	for i, arg := range s.Args {
 		if !systemd.Representable(arg) {
-			p.Add(fmt.Sprintf("args[%d]", i), "%q holds a NUL byte or is not UTF-8; systemd cannot pass it on", arg)
+			p.Add(fmt.Sprintf("args[%d]", i), "invalid argument %q: systemd requires valid UTF-8 without NUL bytes", arg)
 		}
 	}
 	for i, v := range s.Environment {
 		if !envPattern.MatchString(v.Name) || !systemd.Representable(v.Value) {
-			p.Add(fmt.Sprintf("environment[%d]", i), "%q=%q cannot be a variable; write letters, digits and _ for the name, text for the value", v.Name, v.Value)
+			p.Add(fmt.Sprintf("environment[%d]", i), "invalid environment variable %q=%q: the name must consist of letters, digits and underscores, and the value must be UTF-8 without NUL bytes", v.Name, v.Value)
 		}
 	}
 	if !userPattern.MatchString(s.User) {
-		p.Add("user", "%q is not a user name; write up to 32 lower-case letters, digits, _ or -", s.User)
+		p.Add("user", "invalid user name %q: must consist of at most 32 lowercase letters, digits, underscores and hyphens", s.User)
 	}
 	if s.Name != "" {
 		layout.CheckPath("stateDir", s.StateDir, &p)

@@ -18,10 +18,10 @@ type Node struct {
 // Validate adds the node's problems to p. at is the node's path in the spec.
 func (n Node) Validate(at string, p *problem.List) {
 	if n.Machine == "" {
-		p.Add(at+".machine", "is empty; write the name of a machine")
+		p.Add(at+".machine", "a machine name is required")
 	}
 	if !address.Valid(n.Address) {
-		p.Add(at+".address", "%q is not an address; write a DNS name or an IP address without a port", n.Address)
+		p.Add(at+".address", "invalid address %q; must be a DNS name or an IP address without a port", n.Address)
 	}
 }
 
@@ -31,7 +31,7 @@ func ValidateNodes(at string, nodes []Node, p *problem.List) {
 		here := fmt.Sprintf("%s[%d]", at, i)
 		n.Validate(here, p)
 		if first := slices.IndexFunc(nodes, func(other Node) bool { return other.Machine == n.Machine }); first < i && n.Machine != "" {
-			p.Add(here+".machine", "%s is %s[%d] already; write each machine once", n.Machine, at, first)
+			p.Add(here+".machine", "duplicate machine %s, already listed at %s[%d]", n.Machine, at, first)
 		}
 	}
 }

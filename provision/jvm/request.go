@@ -90,7 +90,7 @@ type UnreachableError struct {
 }
 
 func (e *UnreachableError) Error() string {
-	return fmt.Sprintf("%s does not answer: %s", e.Asked, cmp.Or(remote.Reason(e.Err), e.Err.Error()))
+	return fmt.Sprintf("%s is unreachable: %s", e.Asked, cmp.Or(remote.Reason(e.Err), e.Err.Error()))
 }
 
 func (e *UnreachableError) Unwrap() error { return e.Err }

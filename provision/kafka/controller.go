@@ -114,7 +114,7 @@ func (s Spec) addController(state *machine.State, c Controller, port int) {
 		config.Live = slices.DeleteFunc(slices.Clone(s.live()), func(key string) bool { return key == uncleanKey })
 		config.Unread = append(config.Unread, s.Unread()...)
 		config.Fixed = []machine.Fixed{{Key: "kafka.controllerDataDir", Setting: "log.dirs", Part: "^(.+?)/*$", Running: true, Stopped: true,
-			Next: "set it back; to give controllers another disk, mount it at the path that they have"}}
+			Next: "revert the change; to move the controllers to another disk, mount it at the current path"}}
 	}
 	unit := s.controllerUnit(c, config.Path, logging.Path).File(ControllerUnit)
 	config.Once, unit.Once = s.Phase() == Doubled, s.Phase() == Doubled
@@ -128,7 +128,7 @@ func (s Spec) addController(state *machine.State, c Controller, port int) {
 	service.Layout, service.Adopt = l, s.Adopt && s.HasDedicated() // migration controllers are never adopted
 	state.Services = append(state.Services, machine.Service{
 		Unit: ControllerUnit, Watches: watches,
-		Ports: []int{port}, First: l.DataDir + " is formatted first, where it is empty",
+		Ports: []int{port}, First: l.DataDir + " will be formatted first if it is empty",
 		Needs: []string{l.DataDir + "/" + formattedFile}, Takeover: service.Takeover(controllerTakeover),
 		Trial: s.trial(config), Votes: true,
 	})
@@ -255,7 +255,7 @@ func validateStaticQuorum(s Spec, p *problem.List) {
 	}
 	at := fmt.Sprintf("config[%q]", VotersKey)
 	if s.Phase() != InKRaft && !s.HasDedicated() {
-		p.Add(at, "is for clusters that never had ZooKeeper; leave it out")
+		p.Add(at, "is not supported in a cluster that is migrating from ZooKeeper; remove it")
 		return
 	}
 	var declared, listed []string
@@ -264,7 +264,7 @@ func validateStaticQuorum(s Spec, p *problem.List) {
 		id := strconv.Itoa(int(c.ID))
 		declared = append(declared, id)
 		if host := hostOf(list[id]); c.Bind == "" && net.ParseIP(host) != nil && net.ParseIP(c.Address) != nil && !net.ParseIP(host).Equal(net.ParseIP(c.Address)) {
-			p.Add(at, "has node %s at %s, and it listens on %s; correct the list", id, host, c.Address)
+			p.Add(at, "lists node %s at %s, but the node listens on %s; correct the address", id, host, c.Address)
 		}
 	}
 	for id := range list {
@@ -273,7 +273,7 @@ func validateStaticQuorum(s Spec, p *problem.List) {
 	slices.Sort(declared)
 	slices.Sort(listed)
 	if !slices.Equal(declared, listed) {
-		p.Add(at, "names nodes %s, and the controllers are %s: while the list is there, none can be added or removed; docs/adopt.md says how to do without it",
+		p.Add(at, "lists nodes %s, but the controllers are %s; a static quorum cannot add or remove controllers (see docs/adopt.md#static-quorums)",
 			strings.Join(listed, ", "), strings.Join(declared, ", "))
 	}
 }

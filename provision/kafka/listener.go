@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"weir/provision/configdef"
+	"weir/provision/hint"
 	"weir/provision/problem"
 )
 
@@ -100,11 +101,11 @@ func validateCustomListeners(s Spec, p *problem.List) {
 		return
 	}
 	if s.TLS != nil || s.Security != nil {
-		p.Add("listeners", "take the place of tls and security; write one or the other")
+		p.Add("listeners", "cannot be combined with tls or security; use one or the other")
 	}
 	for i, l := range s.Listeners {
 		if l.Protocol != Plaintext && (s.Mode != KRaft || s.Phase() == Migrated) {
-			p.Add(fmt.Sprintf("listeners[%d].protocol", i), "is %s, which is for clusters without ZooKeeper; write %s", l.Protocol, Plaintext)
+			p.Add(fmt.Sprintf("listeners[%d].protocol", i), "%s is not supported in a cluster that uses ZooKeeper; use %s", l.Protocol, Plaintext)
 			return
 		}
 	}
@@ -114,7 +115,7 @@ func validateCustomListeners(s Spec, p *problem.List) {
 	}{{"config", s.Config}, {"controllerConfig", s.ControllerConfig}} {
 		for _, key := range slices.Sorted(maps.Keys(settings.all)) {
 			if value := settings.all[key]; NamesStore(key) && value != "" && !strings.HasPrefix(value, "/") {
-				p.Add(fmt.Sprintf("%s[%q]", settings.at, key), "is %s; write the whole path of the file on the machines", value)
+				p.Add(fmt.Sprintf("%s[%q]", settings.at, key), "must be an absolute path on the machines, got %s", value)
 			}
 		}
 	}
@@ -124,12 +125,12 @@ func validateCustomListeners(s Spec, p *problem.List) {
 		for _, mechanism := range enabledMechanisms(all, l) {
 			at := "listener.name." + strings.ToLower(l.Name) + "." + strings.ToLower(mechanism) + "." + jaasKey
 			if _, set := all[at]; l.sasl() && !set {
-				p.Add("listeners", "has %s, where clients log in by %s, and %s is missing: servers do not start without it; write it under config, or its name under secrets", l.Name, mechanism, at)
+				p.Add("listeners", "listener %s enables %s, so the nodes cannot start without %s; set it under config, or list its name under secrets", l.Name, mechanism, at)
 			}
 		}
 	}
 	if mechanism := cmp.Or(s.Config[brokersMechanism], "GSSAPI"); s.Listeners[0].sasl() && !slices.Contains(loginMechanisms, mechanism) {
-		p.Add(fmt.Sprintf("config[%q]", brokersMechanism), "is %s, by which weir cannot log in; brokers may use %s among themselves, and clients what they like", mechanism, strings.Join(loginMechanisms, ", "))
+		p.Add(fmt.Sprintf("config[%q]", brokersMechanism), "weir cannot authenticate with %s; the inter-broker mechanism must be one of %s (clients can use any mechanism)", mechanism, strings.Join(loginMechanisms, ", "))
 	}
 }
 
@@ -142,24 +143,26 @@ func (s Spec) Moved(was Spec) error {
 	}
 	now, before := s.Listened(), was.Listened()
 	if !s.OwnListeners() || !was.OwnListeners() {
-		return fmt.Errorf("kafka.listeners cannot be added to a running cluster, or taken out; set it back")
+		return hint.Wrap(errors.New("cannot add or remove kafka.listeners on a running cluster"),
+			"revert the change in the stack file")
 	}
 	for _, l := range now {
 		i := slices.IndexFunc(before, func(old Listener) bool { return old.Name == l.Name })
 		if i >= 0 && before[i] != l {
-			return fmt.Errorf("kafka.listeners: %s was at port %d with %s, and clients use it: add a listener of another name instead, and take this one out once they have moved",
-				l.Name, before[i].Port, before[i].Protocol)
+			return hint.Wrap(fmt.Errorf("kafka.listeners: cannot change listener %s (port %d, %s) because clients may be using it", l.Name, before[i].Port, before[i].Protocol),
+				"add a listener with a different name, and remove this one after the clients have moved")
 		}
 	}
 	for _, used := range []Listener{s.Listeners[0], was.Listeners[0], s.ControllerListener()} {
 		if !slices.Contains(now, used) || !slices.Contains(before, used) {
-			return fmt.Errorf("kafka.listeners: the servers reach each other by %s (port %d, %s), which must be there before and after a change: "+
-				"list the new listener after the old one, run ops up, and put it first then", used.Name, used.Port, used.Protocol)
+			return hint.Wrap(fmt.Errorf("kafka.listeners: listener %s (port %d, %s) is used between nodes, so it must exist both before and after the change", used.Name, used.Port, used.Protocol),
+				"add the new listener after the old one, run `ops up`, then move it to the top of the list")
 		}
 	}
 	if c := s.ControllerListener(); !was.admits(s, s.Listeners[0]) || !s.admits(was, was.Listeners[0]) || !was.admits(s, c) || !s.admits(was, c) {
-		return errors.New("the servers' own user, password or mechanism changes, and those that have not restarted yet would refuse the others: " +
-			"let both in first (sasl.enabled.mechanisms; with PLAIN, an option user_NAME; with SCRAM, a second user with a password), run ops up, and change the login then")
+		return hint.Wrap(errors.New("cannot change the user, password or SASL mechanism used between nodes in one step: nodes that have not restarted yet would reject the others"),
+			"first accept both the old and new credentials (sasl.enabled.mechanisms; a user_NAME "+
+				"option for PLAIN; a second user for SCRAM), run `ops up`, then switch to the new ones")
 	}
 	return nil
 }

@@ -159,17 +159,17 @@ func validateOAuth(s Spec, p *problem.List) {
 			switch {
 			case !s.DerivesAllowedURLs() || slices.Contains(allowed, u) || strings.HasPrefix(u, "${") && explicit:
 			case explicit:
-				p.Add("jvmOptions", "-D%s is missing an OAuth URL of listener %s, so Kafka %s would not start\nhint: remove the option; weir derives it from the settings", AllowedURLsProperty, l.Name, s.Version)
+				p.Add("jvmOptions", "-D%s is missing an OAuth URL of listener %s, so Kafka %s would not start; remove the option, and weir will derive it from the settings", AllowedURLsProperty, l.Name, s.Version)
 			case u == secret:
-				p.Add("secrets", "an OAuth URL of listener %s is secret, but Kafka %s needs it unencrypted in -D%s\nhint: use a URL without credentials, and set it under config", l.Name, s.Version, AllowedURLsProperty)
+				p.Add("secrets", "an OAuth URL of listener %s is a secret, but Kafka %s needs it unencrypted in -D%s; use a URL without credentials, and set it under config", l.Name, s.Version, AllowedURLsProperty)
 			case !listableURL.MatchString(u) || strings.HasPrefix(u, "${"):
-				p.Add("config", "the OAuth URL %q of listener %s cannot be listed in -D%s\nhint: use a literal URL without commas and spaces", u, l.Name, AllowedURLsProperty)
+				p.Add("config", "the OAuth URL %q of listener %s cannot be listed in -D%s; use a literal URL without commas or spaces", u, l.Name, AllowedURLsProperty)
 			}
 		}
 		for _, claim := range []string{"issuer", "audience"} {
 			expected, optOut := "sasl.oauthbearer.expected."+claim, "sasl.oauthbearer.allow.unverified."+claim
 			if s.version().Features.Has(OAuthClaims) && l.jwksURL() != "" && l.get(expected) == "" && !strings.EqualFold(l.get(optOut), "true") {
-				p.Add("config", "Kafka %s does not start unless OAuth listener %s has an expected %s\nhint: set %s to the %[3]s of your tokens (docs/adopt.md#oauth)", s.Version, l.Name, claim, listenerPrefix(l.Listener)+expected)
+				p.Add("config", "Kafka %s will not start unless OAuth listener %s has an expected %s; set %s to the %[3]s of your tokens (docs/adopt.md#oauth)", s.Version, l.Name, claim, listenerPrefix(l.Listener)+expected)
 			}
 		}
 	}

@@ -46,8 +46,8 @@ const (
 
 func (p Phase) String() string {
 	return [...]string{
-		"in ZooKeeper", "in ZooKeeper, before controllers copy it", "in ZooKeeper, with controllers that copy it",
-		"in KRaft, with a way back to ZooKeeper", "in KRaft, without ZooKeeper", "in KRaft, between controllers", "in KRaft",
+		"ZooKeeper", "ZooKeeper, waiting for the KRaft controllers", "ZooKeeper, being copied to KRaft",
+		"KRaft, dual-write mode (rollback possible)", "KRaft, no longer writing to ZooKeeper", "KRaft, finalizing (switching to combined mode)", "KRaft",
 	}[p]
 }
 

@@ -161,6 +161,6 @@ func (s Spec) KeepClasses(ctx context.Context, m remote.Runner) error {
 		return nil
 	}
 	text := fmt.Sprintf(archiveScript, remote.Quote(named[1]), remote.Quote(s.Release.Link()))
-	_, err = m.Run(ctx, remote.Script{Step: "make an archive of Java classes", Text: text, Root: true, Stdin: bytes.NewReader(list)})
+	_, err = m.Run(ctx, remote.Script{Step: "build the Java class data sharing archive", Text: text, Root: true, Stdin: bytes.NewReader(list)})
 	return err
 }

@@ -289,25 +289,26 @@ func validateSecurity(s Spec, p *problem.List) {
 	case s.Security == nil:
 		return
 	case s.Mode != KRaft || s.Phase() == Migrated:
-		p.Add("security", "is for clusters without ZooKeeper, and this one has it; leave security out until the cluster has gone to KRaft: docs/upgrades.md")
+		p.Add("security", "is not supported in a cluster that uses ZooKeeper; migrate to KRaft first (docs/upgrades.md)")
 	case s.TLS == nil:
-		p.Add("security", "needs the listeners with TLS; write tls: {} beside it")
+		p.Add("security", "requires TLS; also set tls: {}")
 	case s.StaticQuorum():
-		p.Add(fmt.Sprintf("config[%q]", VotersKey), "names the controllers at a port that a closed cluster does not have; take it out first, as docs/adopt.md says")
+		p.Add(fmt.Sprintf("config[%q]", VotersKey), "a static quorum cannot be used in a secured cluster, whose controllers listen on a "+
+			"different port; convert it to a dynamic quorum first (docs/adopt.md#static-quorums)")
 	}
 	taken := map[int]string{DefaultControllerPort: "controllers", DefaultControllersPort: "controllers"}
 	for _, l := range slices.Concat(s.Listeners, s.TLS.Listeners()) {
-		taken[l.Port] = "the listener " + l.Name
+		taken[l.Port] = "listener " + l.Name
 	}
 	switch owner, inUse := taken[s.Security.Port]; {
 	case s.Security.Port < address.FirstFreePort || s.Security.Port > 65535:
-		p.Add("security.port", "%d is not a port that brokers can listen on; write a number from %d to 65535", s.Security.Port, address.FirstFreePort)
+		p.Add("security.port", "invalid port %d: must be between %d and 65535", s.Security.Port, address.FirstFreePort)
 	case inUse:
-		p.Add("security.port", "%d is the port of %s already; write another", s.Security.Port, owner)
+		p.Add("security.port", "port %d is already used by %s; choose a different port", s.Security.Port, owner)
 	}
 	for _, key := range slices.Sorted(maps.Keys(s.Config)) {
 		if slices.Contains(ownedBySecurity, key) {
-			p.Add("config", "%s is set by security; leave it out", key)
+			p.Add("config", "%s is managed by weir in a secured cluster; remove it", key)
 		}
 	}
 }

@@ -368,7 +368,7 @@ const uncleanKey = "unclean.leader.election.enable"
 func Read(texts map[string]string, version, address string) (s Spec, err error) {
 	s = Spec{Version: version, Mode: ZooKeeper}
 	if _, ok := LookUp(version); !ok {
-		return s, fmt.Errorf("kafka %q is not a version that weir knows; it knows %s", version, strings.Join(Supported(), " and "))
+		return s, fmt.Errorf("Kafka version %q is not supported; supported versions are %s", version, strings.Join(Supported(), ", "))
 	}
 	unit, err := systemd.Read(texts[machine.UnitDir+"/"+Unit])
 	if err != nil || len(unit.Command) < 2 {
@@ -479,10 +479,10 @@ func (s Spec) readZooKeeperConnect(broker map[string]string, controller string) 
 
 // errorIn returns an error stating that a generated file is missing or malformed. err may be nil.
 func errorIn(file string, err error) error {
-	return fmt.Errorf("%s is not as weir writes it: %w", file, cmp.Or(err, errIncomplete))
+	return fmt.Errorf("%s is not in the format that weir generates: %w", file, cmp.Or(err, errIncomplete))
 }
 
-var errIncomplete = errors.New("it is missing or incomplete")
+var errIncomplete = errors.New("the file is missing or incomplete")
 
 // parseBroker returns the broker described by the settings, and its port. Address is empty if the settings give
 // only a wildcard address.

@@ -133,7 +133,7 @@ func (s Spec) prepareNote() string {
 	if s.Phase() < Doubled && !s.HasDedicated() {
 		return ""
 	}
-	return s.Layout.DataDir + " is formatted first, where it is empty"
+	return s.Layout.DataDir + " will be formatted first if it is empty"
 }
 
 // takeover describes how to adopt a manually started broker. It stops with a controlled shutdown like a managed
@@ -236,13 +236,13 @@ func (s Spec) logging() machine.File {
 }
 
 const (
-	hintStopAll      = "set it back; or stop the brokers on all machines (systemctl stop " + Unit + "), and run this again: they start together, as declared"
-	NoRollback       = "there is no way back to ZooKeeper, as its metadata is out of date: write kafka.mode: kraft, and take the section zookeeper out"
-	hintNoRoleChange = "set it back: brokers that are controllers too are not made to follow others, nor the other way round; a cluster with controllers of its own is a new one, to which the topics are copied"
+	hintStopAll      = "revert the change, or stop the brokers on all machines (systemctl stop " + Unit + ") and try again, so that they all start with the new configuration"
+	NoRollback       = "cannot roll back to ZooKeeper because its metadata is out of date; set kafka.mode: kraft and remove the zookeeper section from the stack file"
+	hintNoRoleChange = "revert the change; switching between combined mode and dedicated controllers is not supported, so create a new cluster and mirror the topics to it"
 	// hintStartFirst applies to a stopped broker: controllers keep addressing each other by their previous
 	// listener, and learn a new one only from an active leader.
-	hintStartFirst    = "start the broker first, as it is (systemctl start " + Unit + "), and run this again: who may connect changes in several steps, while all brokers run"
-	hintKeepZooKeeper = "put the section zookeeper back into the config, with kafka.mode: kraft: the cluster is migrated with a way back then, and goes on without ZooKeeper once you take the section out"
+	hintStartFirst    = "start the broker with its current configuration (systemctl start " + Unit + ") and try again; enabling or disabling authentication takes several rolling restarts and requires all brokers to be running"
+	hintKeepZooKeeper = "restore the zookeeper section in the stack file and keep kafka.mode: kraft to start a reversible migration; then remove the section to finalize it"
 )
 
 // fixed returns the settings that cannot be changed in a rolling restart. For example, a broker restarted
@@ -265,8 +265,8 @@ func (s Spec) fixed() []machine.Fixed {
 	case p < Migrated:
 		all = append([]machine.Fixed{
 			{Key: "kafka.chroot", Setting: "zookeeper.connect", Part: `(/.*)$`, Running: true, Stopped: true,
-				Next: "set it back: there are no topics at another path; a cluster there is one of its own, to which the topics are copied"},
-			{Key: "the ensemble's addresses", Setting: "zookeeper.connect", Part: `([^,/]+:\d+)`, Common: true, Running: true, Next: hintStopAll},
+				Next: "revert the change; a different chroot is a separate cluster without your topics, so you would have to mirror them to it"},
+			{Key: "the ZooKeeper ensemble's addresses", Setting: "zookeeper.connect", Part: `([^,/]+:\d+)`, Common: true, Running: true, Next: hintStopAll},
 		}, all...)
 	case p > Migrated:
 		return append([]machine.Fixed{{Key: "zookeeper.connect", Setting: "zookeeper.connect", Part: `^(.+)$`, Running: true, Stopped: true, Next: hintKeepZooKeeper}}, all...)
@@ -345,10 +345,10 @@ func validateHeap(s Spec, p *problem.List) {
 		return
 	}
 	if size := systemd.HeapBytes(s.ControllerHeap) >> 20; size > 0 && size < minControllerHeap(v) {
-		p.Add("controllerHeap", "is %s, and a controller of Kafka %s does not run with less than %dm; write %s or more", s.ControllerHeap, v.Name, minControllerHeap(v), defaultControllerHeap)
+		p.Add("controllerHeap", "%s is too small: a Kafka %s controller needs at least %dm; use %s or more", s.ControllerHeap, v.Name, minControllerHeap(v), defaultControllerHeap)
 	}
 	if size, minimum := systemd.HeapBytes(s.Heap)>>20, s.minHeap(); v.Features.Has(Compaction) && size > 0 && size < minimum {
-		p.Add("heap", "is %s, and a broker does not run with less than %dm, of which its log cleaner takes %dm; write %dm or more", s.Heap, minimum, s.cleanerHeap(), max(256, minimum))
+		p.Add("heap", "%s is too small: a broker needs at least %dm, including %dm for the log cleaner; use %dm or more", s.Heap, minimum, s.cleanerHeap(), max(256, minimum))
 	}
 }
 

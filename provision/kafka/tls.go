@@ -141,11 +141,11 @@ func validateTLS(s Spec, p *problem.List) {
 		return
 	}
 	if s.Mode != KRaft || s.Phase() == Migrated {
-		p.Add("tls", "is for clusters without ZooKeeper, and this one has it; leave tls out until the cluster has gone to KRaft")
+		p.Add("tls", "is not supported in a cluster that uses ZooKeeper; migrate to KRaft first")
 	}
 	taken := map[int]string{s.ControllerPort: "the controllers"}
 	for _, l := range s.Listeners {
-		taken[l.Port] = "clients without TLS"
+		taken[l.Port] = "the plaintext listener"
 	}
 	for _, f := range []struct {
 		key  string
@@ -153,15 +153,15 @@ func validateTLS(s Spec, p *problem.List) {
 	}{{"tls.brokersPort", s.TLS.BrokersPort}, {"tls.port", s.TLS.Port}} {
 		switch owner, inUse := taken[f.port]; {
 		case f.port < address.FirstFreePort || f.port > 65535:
-			p.Add(f.key, "%d is not a port that brokers can listen on; write a number from %d to 65535", f.port, address.FirstFreePort)
+			p.Add(f.key, "invalid port %d: must be between %d and 65535", f.port, address.FirstFreePort)
 		case inUse:
-			p.Add(f.key, "%d is the port of %s already; write another", f.port, owner)
+			p.Add(f.key, "port %d is already used by %s; choose a different port", f.port, owner)
 		}
-		taken[f.port] = "the brokers"
+		taken[f.port] = "the inter-broker listener"
 	}
 	for _, key := range slices.Sorted(maps.Keys(s.Config)) {
 		if ownedByTLS.MatchString(key) {
-			p.Add("config", "%s would hold for the brokers' listener, too; write listener.name.clients.%[1]s, which is for clients alone", key)
+			p.Add("config", "%s would also apply to the inter-broker listener; use listener.name.clients.%[1]s, which applies only to the client listener", key)
 		}
 	}
 }

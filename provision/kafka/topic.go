@@ -23,7 +23,7 @@ func Compacts(policy string) bool {
 }
 
 // ErrNoTopic is returned when a topic does not exist.
-var ErrNoTopic = errors.New("there is no such topic")
+var ErrNoTopic = errors.New("no such topic")
 
 // Topic describes the desired or actual state of a topic.
 type Topic struct {
@@ -61,12 +61,14 @@ func Compare(want, actual Topic) TopicChange {
 		c.Partitions = want.Partitions
 	case want.Partitions < actual.Partitions:
 		c.Refused = append(c.Refused, fmt.Sprintf(
-			"topic %s has %d partitions, declared are %d: Kafka cannot take partitions away; declare %d, or delete the topic with its data and create it anew",
+			"topic %s has %d partitions, but the stack file specifies %d, and Kafka cannot remove partitions; "+
+				"set partitions to %d, or delete the topic, which loses its data, and recreate it",
 			want.Name, actual.Partitions, want.Partitions, actual.Partitions))
 	}
 	if want.ReplicationFactor != actual.ReplicationFactor {
 		c.Refused = append(c.Refused, fmt.Sprintf(
-			"topic %s has replication factor %d, declared is %d: changing it moves data between brokers and is not done here; declare %d, or move its replicas: ops topic reassign %s --replication-factor %d",
+			"topic %s has replication factor %d, but the stack file specifies %d, and changing it requires a "+
+				"reassignment; set replicationFactor to %d, or run `ops topic reassign %s --replication-factor %d`",
 			want.Name, actual.ReplicationFactor, want.ReplicationFactor, actual.ReplicationFactor, want.Name, want.ReplicationFactor))
 	}
 	for k, v := range want.Config {
@@ -87,7 +89,7 @@ func Compare(want, actual Topic) TopicChange {
 
 // KeysMove is the warning shown before partitions are added. A key's partition is its hash modulo the partition
 // count, and existing records are not moved.
-const KeysMove = "with more partitions, keys map to other partitions: new records of a key are no longer in order with its earlier ones, and a compacted topic keeps both"
+const KeysMove = "adding partitions changes which partition a key maps to: new records are not ordered with earlier records of the same key, and a compacted topic keeps both"
 
 // Parts describes each operation, in the order in which Change applies them. Settings that have a value in previous
 // are shown with it.
@@ -106,7 +108,7 @@ func (c TopicChange) Parts(previous map[string]string) []string {
 		parts = append(parts, "unset "+k+was(k))
 	}
 	if c.Partitions > 0 {
-		parts = append(parts, fmt.Sprintf("raise to %d partitions", c.Partitions))
+		parts = append(parts, fmt.Sprintf("increase to %d partitions", c.Partitions))
 	}
 	return parts
 }
@@ -174,19 +176,19 @@ func ValidateTopic(t Topic, brokers int, version string) problem.List {
 	var p problem.List
 	switch {
 	case !topicPattern.MatchString(t.Name) || t.Name == "." || t.Name == "..":
-		p.Add("name", "%q is not a topic's name; write up to 249 letters, digits and . _ -", t.Name)
+		p.Add("name", "invalid topic name %q: must be 1 to 249 letters, digits, '.', '_' or '-', and cannot be \".\" or \"..\"", t.Name)
 	case strings.HasPrefix(t.Name, "__"):
-		p.Add("name", "%s is among Kafka's own topics; write a name that does not begin with __", t.Name)
+		p.Add("name", "invalid topic name %s: the prefix __ is reserved for internal topics", t.Name)
 	}
 	if t.Partitions < 1 {
-		p.Add("partitions", "%d is too few; write 1 or more", t.Partitions)
+		p.Add("partitions", "must be at least 1, got %d", t.Partitions)
 	}
 	if t.ReplicationFactor < 1 || int(t.ReplicationFactor) > brokers {
-		p.Add("replicationFactor", "%d copies cannot be kept by %d brokers; write a number from 1 to %d", t.ReplicationFactor, brokers, brokers)
+		p.Add("replicationFactor", "invalid replication factor %d with a broker count of %d: must be between 1 and %d", t.ReplicationFactor, brokers, brokers)
 	}
 	if v, ok := t.Config[MinISRKey]; ok {
 		if n, err := strconv.Atoi(v); err != nil || n < 1 || n > int(t.ReplicationFactor) {
-			p.Add("config["+strconv.Quote(MinISRKey)+"]", "%q cannot be met with %d replicas; write a number from 1 to %d", v, t.ReplicationFactor, t.ReplicationFactor)
+			p.Add("config["+strconv.Quote(MinISRKey)+"]", "invalid value %q for replication factor %d: must be an integer between 1 and %d", v, t.ReplicationFactor, t.ReplicationFactor)
 		}
 	}
 	properties.Check("config", t.Config, func(string) string { return "" }, &p)
@@ -241,7 +243,7 @@ func (t Topic) Spared(v Version, brokerDefault int) Topic {
 
 // NeedsAllWarning returns the warning, with a suggested fix, for a topic for which NeedsAll is true.
 func NeedsAllWarning(replicas int) string {
-	return fmt.Sprintf("needs all of its %s in sync for a write with acks=all: it refuses such writes while one of their brokers is away, as in each restart; set %s=%d",
+	return fmt.Sprintf("requires every replica to be in sync for acks=all writes (it has %s), so those writes fail whenever one of its brokers is down or restarting; set %s=%d",
 		Count(int64(replicas), "replica"), MinISRKey, max(1, replicas-1))
 }
 

@@ -25,10 +25,10 @@ func Validate(s Spec) problem.List {
 	s = s.WithDefaults()
 	var p problem.List
 	if s.Cluster == "" {
-		p.Add("cluster", "is empty; write the cluster's name")
+		p.Add("cluster", "the cluster name is required")
 	}
 	if _, ok := LookUp(s.Version); !ok {
-		p.Add("version", "%q is not supported; write one of %s", s.Version, strings.Join(Supported(), ", "))
+		p.Add("version", "%q is not supported; supported versions are %s", s.Version, strings.Join(Supported(), ", "))
 	}
 	validateMode(s, &p)
 	validateBrokers(s.Brokers, &p)
@@ -56,12 +56,12 @@ const MaxControllers = 5
 
 func validateMode(s Spec, p *problem.List) {
 	if _, known := modes[s.Mode]; !known {
-		p.Add("mode", "%q is not one; write %s or %s", s.Mode, ZooKeeper, KRaft)
+		p.Add("mode", "invalid mode %q: must be %s or %s", s.Mode, ZooKeeper, KRaft)
 		return
 	}
 	if v, ok := LookUp(s.Version); ok && !v.Runs(s.Mode) {
 		other := map[Mode]Mode{ZooKeeper: KRaft, KRaft: ZooKeeper}[s.Mode]
-		p.Add("mode", "is %s, which Kafka %s does not know; write %s", s.Mode, s.Version, other)
+		p.Add("mode", "%s mode is not supported by Kafka %s; use %s", s.Mode, s.Version, other)
 	}
 	if s.Mode != KRaft {
 		return
@@ -69,17 +69,17 @@ func validateMode(s Spec, p *problem.List) {
 	if s.Phase() == Migrated {
 		validateMigration(s, p)
 	} else if s.Chroot != "" {
-		p.Add("chroot", "is a path in ZooKeeper, and the cluster's mode is %s; leave it out", KRaft)
+		p.Add("chroot", "applies only to ZooKeeper, but the mode is %s; remove it", KRaft)
 	}
 	if _, set := s.Config["metadata.log.dir"]; set {
-		p.Add("config", "metadata.log.dir is the first directory of data; leave it out")
+		p.Add("config", "metadata.log.dir is not supported because the metadata log is always in the first data directory; remove it")
 	}
 	switch {
 	case len(s.Brokers) <= MaxControllers || s.HasDedicated():
 	case s.Phase() == Migrated:
-		p.Add("brokers", "are %d, and each would be a controller too; a cluster with more than %d brokers cannot be migrated", len(s.Brokers), MaxControllers)
+		p.Add("brokers", "cannot migrate %d brokers: each would also become a controller, and the maximum in combined mode is %d", len(s.Brokers), MaxControllers)
 	default:
-		p.Add("brokers", "are %d, and each is a controller too; name up to %d machines under controllers, which are the controllers then, or write %d brokers at most",
+		p.Add("brokers", "%d brokers are too many for combined mode; list up to %d dedicated controllers under controllers, or use at most %d brokers",
 			len(s.Brokers), MaxControllers, MaxControllers)
 	}
 }
@@ -88,7 +88,7 @@ func validateMode(s Spec, p *problem.List) {
 func validateControllerService(s Spec, p *problem.List) {
 	for _, f := range []struct{ key, value string }{{"controllerDataDir", s.ControllerDataDir}, {"controllerHeap", s.ControllerHeap}} {
 		if f.value != "" && !s.HasDedicated() {
-			p.Add(f.key, "is for dedicated controllers, and there are none; leave it out, or name their machines under controllers")
+			p.Add(f.key, "applies only to dedicated controllers; remove it, or list their machines under controllers")
 		}
 	}
 	systemd.CheckHeap("controllerHeap", s.ControllerHeap, p)
@@ -99,7 +99,7 @@ func validateControllerService(s Spec, p *problem.List) {
 	l := s.ControllerLayout()
 	for _, dir := range append(s.Layout.DataDirs(), l.ConfigDir, l.LogDir, l.TempDir) {
 		if layout.Overlap(dir, s.ControllerDataDir) {
-			p.Add("controllerDataDir", "%s and %s are in each other; give controllers a directory of their own", s.ControllerDataDir, dir)
+			p.Add("controllerDataDir", "%s overlaps with %s; use a separate directory for the controllers", s.ControllerDataDir, dir)
 		}
 	}
 }
@@ -110,38 +110,38 @@ func validateControllers(s Spec, p *problem.List) {
 	case !s.HasDedicated():
 		return
 	case s.Mode != KRaft:
-		p.Add("controllers", "keep the metadata in place of ZooKeeper, and the cluster's mode is %s; leave them out", s.Mode)
+		p.Add("controllers", "dedicated controllers require KRaft, but the mode is %s; remove them", s.Mode)
 	case len(s.ZooKeeper) > 0:
-		p.Add("controllers", "are those beside the brokers while the cluster is led from ZooKeeper to KRaft; leave them out")
+		p.Add("controllers", "dedicated controllers are not supported during a migration from ZooKeeper, which runs a controller on each broker's machine; remove them")
 	case len(s.Controllers) > MaxControllers:
-		p.Add("controllers", "are %d; write three or five, as each more makes every change of the metadata slower", len(s.Controllers))
+		p.Add("controllers", "%d controllers are too many; use three or five, because each additional voter slows down metadata changes", len(s.Controllers))
 	}
 	machines, ids := map[string]bool{}, map[int32]string{}
 	for _, b := range s.Brokers {
-		ids[b.ID] = "broker on " + b.Machine
+		ids[b.ID] = "already used by the broker on " + b.Machine
 	}
 	for i, c := range s.Controllers {
 		at := fmt.Sprintf("controllers[%d]", i)
 		if c.Machine == "" || machines[c.Machine] {
-			p.Add(at+".machine", "%q; write the name of a machine, each once", c.Machine)
+			p.Add(at+".machine", "must be a non-empty, unique machine name, got %q", c.Machine)
 		}
 		if other, taken := ids[c.ID]; taken || c.ID < 0 {
-			p.Add(at+".id", "%d is not free (%s); give each node an id of its own, such as %d", c.ID, cmp.Or(other, "ids begin with 0"), ControllerID(int32(i)))
+			p.Add(at+".id", "invalid node id %d: %s; choose a unique id such as %d", c.ID, cmp.Or(other, "must not be negative"), ControllerID(int32(i)))
 		}
 		if !address.Valid(c.Address) || unspecified(c.Address) {
-			p.Add(at+".address", "%q is not an address; write a DNS name or an IP address without a port", c.Address)
+			p.Add(at+".address", "invalid address %q: must be a DNS name or an IP address, without a port", c.Address)
 		}
-		machines[c.Machine], ids[c.ID] = true, "controller on "+c.Machine
+		machines[c.Machine], ids[c.ID] = true, "already used by the controller on "+c.Machine
 	}
 }
 
 // validateMigration checks the prerequisites for migrating from ZooKeeper.
 func validateMigration(s Spec, p *problem.List) {
 	if v, ok := LookUp(s.Version); ok && !v.Runs(ZooKeeper) {
-		p.Add("zooKeeper", "is not known to Kafka %s; leave it out", s.Version)
+		p.Add("zooKeeper", "is not supported by Kafka %s; remove it", s.Version)
 	}
 	if is := s.Config[protocolVersionKey]; is != "" && !strings.HasPrefix(is, migrationProtocolVersion) {
-		p.Add("config", "%s is %s, and brokers migrate with %s; leave it out, and run ops up with mode %s first", protocolVersionKey, is, migrationProtocolVersion, ZooKeeper)
+		p.Add("config", "%s is %s, but the migration requires %s; remove it, and run `ops up` in %s mode before migrating", protocolVersionKey, is, migrationProtocolVersion, ZooKeeper)
 	}
 	ids := map[int32]bool{}
 	for _, b := range s.Brokers {
@@ -149,49 +149,49 @@ func validateMigration(s Spec, p *problem.List) {
 	}
 	for i, b := range s.Brokers {
 		if ids[ControllerID(b.ID)] {
-			p.Add(fmt.Sprintf("brokers[%d].id", i), "%d leaves no id for its controller, as %d is a broker's, too; clusters with such ids cannot be migrated", b.ID, ControllerID(b.ID))
+			p.Add(fmt.Sprintf("brokers[%d].id", i), "cannot migrate broker %d: its temporary controller needs node id %d, which another broker uses", b.ID, ControllerID(b.ID))
 		}
 	}
 	for i, l := range s.Listeners {
 		if l.Port == MigrationPort {
-			p.Add(fmt.Sprintf("listeners[%d].port", i), "%d is the port of the controllers while a cluster is migrated; write another", l.Port)
+			p.Add(fmt.Sprintf("listeners[%d].port", i), "port %d is reserved for the controllers during the migration; choose a different port", l.Port)
 		}
 	}
 }
 
 func validateBrokers(brokers []Broker, p *problem.List) {
 	if len(brokers) == 0 {
-		p.Add("brokers", "is empty; write at least one machine, and three to survive the loss of one")
+		p.Add("brokers", "at least one broker is required; use three to tolerate the loss of one")
 	}
 	machines, ids, addresses := map[string]int{}, map[int32]int{}, map[string]int{}
 	for i, b := range brokers {
 		at := fmt.Sprintf("brokers[%d]", i)
 		if b.Machine == "" {
-			p.Add(at+".machine", "is empty; write the name of a machine")
+			p.Add(at+".machine", "a machine name is required")
 		} else if first, taken := machines[b.Machine]; taken {
-			p.Add(at+".machine", "%s is brokers[%d] already; a machine holds one broker", b.Machine, first)
+			p.Add(at+".machine", "machine %s is already used by brokers[%d]; a machine can run only one broker", b.Machine, first)
 		} else {
 			machines[b.Machine] = i
 		}
 		if b.ID < 0 {
-			p.Add(at+".id", "%d is not a broker id; write 0 or more", b.ID)
+			p.Add(at+".id", "must not be negative, got %d", b.ID)
 		} else if first, taken := ids[b.ID]; taken {
-			p.Add(at+".id", "%d is the id of brokers[%d] already; give each broker its own", b.ID, first)
+			p.Add(at+".id", "id %d is already used by brokers[%d]; broker ids must be unique", b.ID, first)
 		} else {
 			ids[b.ID] = i
 		}
 		switch first, taken := addresses[b.Address]; {
 		case !address.Valid(b.Address):
-			p.Add(at+".address", "%q is not an address; write a DNS name or an IP address without a port", b.Address)
+			p.Add(at+".address", "invalid address %q: must be a DNS name or an IP address, without a port", b.Address)
 		case unspecified(b.Address):
-			p.Add(at+".address", "%s cannot be advertised to clients; write the address at which they reach the machine, and %s as bind", b.Address, b.Address)
+			p.Add(at+".address", "%s cannot be advertised to clients; use an address that clients can reach, and set bind to %s", b.Address, b.Address)
 		case taken:
-			p.Add(at+".address", "%s is the address of brokers[%d] already; give each machine its own", b.Address, first)
+			p.Add(at+".address", "address %s is already used by brokers[%d]; addresses must be unique", b.Address, first)
 		default:
 			addresses[b.Address] = i
 		}
 		if b.Bind != "" && !unspecified(b.Bind) && !address.Valid(b.Bind) {
-			p.Add(at+".bind", "%q is not an address; write an address of the machine, or 0.0.0.0", b.Bind)
+			p.Add(at+".bind", "invalid address %q: must be one of the machine's addresses, or 0.0.0.0", b.Bind)
 		}
 	}
 }
@@ -206,17 +206,17 @@ func validateRacks(s Spec, p *problem.List) {
 		return
 	}
 	if v, ok := LookUp(s.Version); ok && !v.Features.Has(Racks) {
-		p.Add("brokers", "have racks, which Kafka %s does not know; leave them out", s.Version)
+		p.Add("brokers", "rack awareness is not supported by Kafka %s; remove the racks", s.Version)
 	}
 	if _, twice := s.Config["broker.rack"]; twice {
-		p.Add("config", "broker.rack is set for each broker; leave it out here")
+		p.Add("config", "broker.rack is already set from each machine's rack; remove it")
 	}
 	for i, b := range s.Brokers {
 		switch at := fmt.Sprintf("brokers[%d].rack", i); {
 		case b.Rack == "":
-			p.Add(at, "is missing, and other brokers have one; write it for each broker or for none")
+			p.Add(at, "is required because other brokers have a rack; set it on all brokers or on none")
 		case !rackPattern.MatchString(b.Rack):
-			p.Add(at, "is %q; write up to 100 letters, digits and . _ : / -", b.Rack)
+			p.Add(at, "invalid rack %q: must be 1 to 100 letters, digits, '.', '_', ':', '/' or '-'", b.Rack)
 		}
 	}
 }
@@ -228,45 +228,45 @@ func unspecified(address string) bool {
 
 func validateZooKeeper(s Spec, p *problem.List) {
 	if len(s.ZooKeeper) == 0 {
-		p.Add("zooKeeper", "is empty; write the ensemble's client addresses, host:port")
+		p.Add("zooKeeper", "at least one ZooKeeper client address (host:port) is required")
 	}
 	for i, addr := range s.ZooKeeper {
 		if !address.ValidWithPort(addr) {
-			p.Add(fmt.Sprintf("zooKeeper[%d]", i), "%q is not host:port; write an address such as 192.168.1.1:2181", addr)
+			p.Add(fmt.Sprintf("zooKeeper[%d]", i), "invalid address %q: expected host:port, such as 192.168.1.1:2181", addr)
 		}
 	}
 	if s.Chroot != "" && !chrootPattern.MatchString(s.Chroot) {
-		p.Add("chroot", "%q is not a path in ZooKeeper; write one such as /kafka, or nothing", s.Chroot)
+		p.Add("chroot", "invalid ZooKeeper path %q; use a path such as /kafka, or omit it", s.Chroot)
 	}
 }
 
 func validateListeners(s Spec, p *problem.List) {
 	names, ports := map[string]int{}, map[int]int{}
 	if s.Mode == KRaft && (s.ControllerPort < 1 || s.ControllerPort > 65535) {
-		p.Add("controllerPort", "%d is not a port; write a number from 1 to 65535", s.ControllerPort)
+		p.Add("controllerPort", "invalid port %d: must be between 1 and 65535", s.ControllerPort)
 	}
 	for i, l := range s.Listeners {
 		at := fmt.Sprintf("listeners[%d]", i)
 		if first, taken := names[l.Name]; taken {
-			p.Add(at+".name", "%s is listeners[%d] already; give each its own", l.Name, first)
+			p.Add(at+".name", "name %s is already used by listeners[%d]; listener names must be unique", l.Name, first)
 		} else if !listenerPattern.MatchString(l.Name) {
-			p.Add(at+".name", "%q is not a listener's name; write capital letters, digits and _", l.Name)
+			p.Add(at+".name", "invalid listener name %q: must start with an uppercase letter and contain only uppercase letters, digits and '_'", l.Name)
 		}
 		names[l.Name] = i
 		if !slices.Contains(protocols, l.Protocol) {
-			p.Add(at+".protocol", "%q is not one; write one of %s", l.Protocol, strings.Join(protocols, ", "))
+			p.Add(at+".protocol", "invalid protocol %q: must be one of %s", l.Protocol, strings.Join(protocols, ", "))
 		}
 		if first, taken := ports[l.Port]; taken {
-			p.Add(at+".port", "%d is the port of listeners[%d] already; give each its own", l.Port, first)
+			p.Add(at+".port", "port %d is already used by listeners[%d]; listener ports must be unique", l.Port, first)
 		} else if l.Port < 1 || l.Port > 65535 {
-			p.Add(at+".port", "%d is not a port; write a number from 1 to 65535", l.Port)
+			p.Add(at+".port", "invalid port %d: must be between 1 and 65535", l.Port)
 		} else if l.Port == s.ControllerPort {
-			p.Add(at+".port", "%d is the port of the controllers; write another", l.Port)
+			p.Add(at+".port", "port %d is already used by the controllers; choose a different port", l.Port)
 		}
 		ports[l.Port] = i
 	}
 	if v, ok := LookUp(s.Version); ok && !v.Features.Has(Listeners) && len(s.Listeners) > 1 {
-		p.Add("listeners", "Kafka %s has one listener; write one", s.Version)
+		p.Add("listeners", "Kafka %s supports only one listener", s.Version)
 	}
 }
 
@@ -284,7 +284,7 @@ var managed = map[string]string{
 	"inter.broker.listener.name":     "put that listener first in listeners",
 	"security.inter.broker.protocol": "put that listener first in listeners",
 	"zookeeper.connect":              "use zooKeeper and chroot",
-	"zookeeper.contact":              "use zooKeeper: Kafka's key is zookeeper.connect, the article's is a slip of the pen",
+	"zookeeper.contact":              "use zooKeeper (zookeeper.contact is a misspelling of zookeeper.connect)",
 	"log.dir":                        "use layout.dataDir",
 	"log.dirs":                       "use layout.dataDir",
 	"process.roles":                  "use mode",

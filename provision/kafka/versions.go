@@ -13,6 +13,7 @@ import (
 
 	"weir/provision/broker"
 	"weir/provision/configdef"
+	"weir/provision/hint"
 	"weir/provision/problem"
 )
 
@@ -295,9 +296,11 @@ const maxListedProblems = 10
 func (v Version) Unfit(levels, topics problem.List) error {
 	switch {
 	case len(levels) > 0:
-		return backoff.Permanent(fmt.Errorf("the cluster cannot go to Kafka %s: %s; set kafka.version back: feature levels can be raised, with ops up --yes-finish, and not lowered", v.Name, joinProblems(levels)))
+		return backoff.Permanent(hint.Wrap(fmt.Errorf("cannot switch the cluster to Kafka %s: %s", v.Name, joinProblems(levels)),
+			"revert kafka.version; feature levels cannot be lowered, only raised with `ops up --yes-finalize`"))
 	case len(topics) > 0:
-		return backoff.Permanent(fmt.Errorf("brokers of Kafka %s do not start with the settings of these topics: %s; change them first, in the stack file or with ops topic alter", v.Name, joinProblems(topics)))
+		return backoff.Permanent(hint.Wrap(fmt.Errorf("Kafka %s brokers would not start with these topic settings: %s", v.Name, joinProblems(topics)),
+			"change them first, in the stack file or with `ops topic alter`"))
 	}
 	return nil
 }
@@ -320,11 +323,11 @@ func (v Version) RefusedLevels(finalised map[string]int16) (refused problem.List
 		switch {
 		case can.Has(level):
 		case can.Max == 0:
-			refused.Add(name, "is %d, and Kafka %s does not know it", level, v.Name)
+			refused.Add(name, "level %d is finalized, but Kafka %s does not support this feature", level, v.Name)
 		case level > can.Max:
-			refused.Add(name, "is %d, and Kafka %s knows none above %d", level, v.Name, can.Max)
+			refused.Add(name, "level %d is finalized, but Kafka %s supports at most %d", level, v.Name, can.Max)
 		default:
-			refused.Add(name, "is %d, and Kafka %s knows none below %d", level, v.Name, can.Min)
+			refused.Add(name, "level %d is finalized, but Kafka %s requires at least %d", level, v.Name, can.Min)
 		}
 	}
 	return refused

@@ -81,7 +81,7 @@ func (l Layout) Validate(at string, problems *problem.List) {
 	}
 	for _, dir := range l.DataDirs() {
 		if top := volatileDir.FindStringSubmatch(dir); top != nil {
-			problems.Add(at+".dataDir", "%s is below %s, which systemd hides from services, and empties; write another directory, such as /srv/weir", dir, top[1])
+			problems.Add(at+".dataDir", "%s is under %s, which systemd hides from services and cleans up periodically; use another directory, such as /srv/weir", dir, top[1])
 		}
 	}
 	for i, dir := range l.MoreDataDirs {
@@ -89,12 +89,12 @@ func (l Layout) Validate(at string, problems *problem.List) {
 		CheckPath(path, dir, problems)
 		for _, other := range append([]string{l.ConfigDir, l.LogDir, l.TempDir}, l.DataDirs()[:i+1]...) {
 			if Overlap(dir, other) {
-				problems.Add(path, "%s and %s are in each other; give each disk a directory of its own", dir, other)
+				problems.Add(path, "%s overlaps with %s; use a separate directory for each disk", dir, other)
 			}
 		}
 	}
 	if l.DataDir == l.ConfigDir || l.DataDir == l.LogDir || l.DataDir == l.TempDir {
-		problems.Add(at+".dataDir", "%s also holds configuration, logs or temporary files; give data a directory of its own", l.DataDir)
+		problems.Add(at+".dataDir", "%s is also used for configuration, logs or temporary files; use a dedicated data directory", l.DataDir)
 	}
 }
 
@@ -120,7 +120,7 @@ func within(dir, other string) bool { return strings.HasPrefix(dir+"/", other+"/
 // CheckUser adds a problem if useradd would reject the user name.
 func CheckUser(at, user string, problems *problem.List) {
 	if !userPattern.MatchString(user) {
-		problems.Add(at, "%q is not a user name; write up to 32 lower-case letters, digits, _ or -", user)
+		problems.Add(at, "invalid user name %q; must be at most 32 lowercase letters, digits, _ or -", user)
 	}
 }
 
@@ -128,7 +128,7 @@ func CheckUser(at, user string, problems *problem.List) {
 // top-level system directory.
 func CheckPath(at, dir string, problems *problem.List) {
 	if !pathPattern.MatchString(dir) || path.Clean(dir) != dir || machine.OfSystem(dir) {
-		problems.Add(at, "%q cannot be used; write an absolute path below a top directory, such as /srv/weir, of letters, digits and . _ + -", dir)
+		problems.Add(at, "invalid path %q; must be an absolute path such as /srv/weir, not a top-level system directory, and contain only letters, digits and . _ + -", dir)
 	}
 }
 

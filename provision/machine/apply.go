@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/provision/phrase"
 	"weir/provision/remote"
 	"weir/provision/reply"
 )
@@ -43,15 +44,15 @@ type Full struct {
 
 func (f *Full) String() string {
 	if f.What == "inodes" {
-		return "the file system at " + f.Mount + " has no inodes left: remove files there, then run again"
+		return "no free inodes on " + f.Mount + "; delete some files and retry"
 	}
-	return fmt.Sprintf("the disk is full: %s has %d KiB free; free some there, then run again", f.Mount, f.Left>>10)
+	return fmt.Sprintf("disk full: %s has %d KiB free; free up space and retry", f.Mount, f.Left>>10)
 }
 
 func (e *StepError) Error() string {
-	s := fmt.Sprintf("machine %s: could not %s: %s", e.Machine, e.Step, e.why())
+	s := fmt.Sprintf("machine %s: failed to %s: %s", e.Machine, e.Step, e.why())
 	if len(e.Done) > 0 {
-		s += fmt.Sprintf("; %d steps before it are done, the next run continues from here", len(e.Done))
+		s += fmt.Sprintf("; %s completed, and the next run resumes from the failed step", phrase.Count(len(e.Done), "earlier step"))
 	}
 	return s
 }
@@ -152,19 +153,19 @@ func (s Step) hint() string {
 	switch s.Kind {
 	case "service":
 		if s.Action == Start || s.Action == Restart {
-			return "look there: journalctl -u " + target + " -n 50 --no-pager"
+			return "check the log on the machine: journalctl -u " + target + " -n 50 --no-pager"
 		}
-		return "look there: systemctl status " + target
+		return "check the service on the machine: systemctl status " + target
 	case "package":
-		return "install it there by hand, or give the machine a package source that has it"
+		return "install the package manually, or configure a repository that provides it"
 	case "file", "manifest", "directory", "link", "stranger":
-		return "is the disk full, or mounted read-only? Look there: df -h " + remote.Quote(path.Dir(s.Target))
+		return "check whether the disk is full or mounted read-only: df -h " + remote.Quote(path.Dir(s.Target))
 	case "release":
-		return "is the disk full? Look there: df -h " + ReleaseDir
+		return "check whether the disk is full: df -h " + ReleaseDir
 	case "sysctl":
-		return "look there: sysctl " + target
+		return "check the setting on the machine: sysctl " + target
 	case "user":
-		return "look there: getent passwd " + target
+		return "check the user on the machine: getent passwd " + target
 	}
 	return ""
 }

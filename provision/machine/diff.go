@@ -102,7 +102,7 @@ func (d *differ) obsolete() {
 	dirs := missing(d.old.Directories, now.Directories)
 	slices.Reverse(dirs) // remove children before their parents
 	for _, p := range dirs {
-		d.add(Step{Phase: Switch, Action: Remove, Kind: "directory", Target: p, Detail: "no longer declared, if empty"})
+		d.add(Step{Phase: Switch, Action: Remove, Kind: "directory", Target: p, Detail: "no longer declared; removed only if empty"})
 	}
 }
 
@@ -148,7 +148,7 @@ func (d *differ) claim() {
 	case damaged || claimed.encode() != d.old.encode():
 		step.Action = Change
 		if d.old.hasOtherName(d.want.Machine) {
-			step.Detail = "the machine was " + reply.Clip(d.old.Machine)
+			step.Detail = "machine renamed from " + reply.Clip(d.old.Machine)
 		}
 		d.add(step)
 	}
@@ -187,7 +187,7 @@ func ownership(owner, group string, mode fs.FileMode) string {
 // ownerDiff describes a difference in owner, group or mode. It returns "" if there is none.
 func ownerDiff(is Entry, owner, group string, mode fs.FileMode) string {
 	if was, now := ownership(is.Owner, is.Group, is.Mode), ownership(owner, group, mode); was != now {
-		return was + " to " + now
+		return was + " -> " + now
 	}
 	return ""
 }

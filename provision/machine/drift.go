@@ -35,11 +35,11 @@ func Drift(want State, is Observed) []Difference {
 		}
 	}
 	if fault := ManifestFault(want, is); fault != "" {
-		d.add("manifest", ManifestPath(want.Component), fault, "the list of what weir owns there")
+		d.add("manifest", ManifestPath(want.Component), fault, "an up-to-date list of managed files and services")
 	}
 	for _, u := range want.Users {
 		if !is.Users[u.Name] {
-			d.add("user", u.Name, "missing", "home "+u.Home)
+			d.add("user", u.Name, "missing", "a user with home directory "+u.Home)
 		}
 	}
 	for _, dir := range want.Directories {
@@ -102,7 +102,7 @@ func textDiff(expected, found string) string {
 		_, text, _ = strings.Cut(text, "\n")
 	}
 	if len(text) > diffLimit {
-		text = strings.ToValidUTF8(text[:diffLimit], "") + "\n(and more)\n"
+		text = strings.ToValidUTF8(text[:diffLimit], "") + "\n(diff truncated)\n"
 	}
 	return text
 }

@@ -25,7 +25,7 @@ func (p Phase) MarshalText() ([]byte, error) { return []byte(p.String()), nil }
 func (p *Phase) UnmarshalText(text []byte) error {
 	at := slices.Index(phases, string(text))
 	if at < 0 {
-		return fmt.Errorf("phase %q is none of %s", text, strings.Join(phases, ", "))
+		return fmt.Errorf("invalid phase %q: must be one of %s", text, strings.Join(phases, ", "))
 	}
 	*p = Phase(at)
 	return nil
@@ -66,7 +66,7 @@ func fileText(f File, is Observed) string {
 	case !exists, !regular:
 		return unified(f.Path, "", f.Content)
 	case !old.Known:
-		return fmt.Sprintf("%d bytes, sha256 %s, are replaced by %d bytes, sha256 %s\n", old.Size, old.SHA256, len(f.Content), Digest(f.Content))
+		return fmt.Sprintf("content changes from %d bytes (sha256 %s) to %d bytes (sha256 %s)\n", old.Size, old.SHA256, len(f.Content), Digest(f.Content))
 	}
 	return unified(f.Path, old.Content, f.Content)
 }
@@ -74,7 +74,7 @@ func fileText(f File, is Observed) string {
 // unified returns a unified diff of two texts, with secrets masked.
 func unified(path, was, now string) string {
 	if !printable(was) || !printable(now) {
-		return fmt.Sprintf("%d bytes, sha256 %s, are replaced by %d bytes, sha256 %s\n", len(was), Digest(was), len(now), Digest(now))
+		return fmt.Sprintf("content changes from %d bytes (sha256 %s) to %d bytes (sha256 %s)\n", len(was), Digest(was), len(now), Digest(now))
 	}
 	from, to := path, path
 	if was == "" {

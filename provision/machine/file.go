@@ -120,11 +120,11 @@ func readPaths(s State, a scriptOutput, o *Observed) error {
 	for _, f := range a.rows("stat", 6) {
 		mode, err := strconv.ParseUint(f[2], 8, 12)
 		if err != nil {
-			return fmt.Errorf("mode %q of %q is not octal", f[2], f[0])
+			return fmt.Errorf("invalid mode %q for %q: not an octal number", f[2], f[0])
 		}
 		size, err := strconv.ParseInt(f[5], 10, 64)
 		if err != nil {
-			return fmt.Errorf("size %q of %q is not a number", f[5], f[0])
+			return fmt.Errorf("invalid size %q for %q: not a number", f[5], f[0])
 		}
 		entries[f[0]] = Entry{Kind: reply.Clip(f[1]), Owner: reply.Clip(f[3]), Group: reply.Clip(f[4]), Mode: fs.FileMode(mode), Size: size}
 	}
@@ -152,7 +152,7 @@ func readContents(s State, a scriptOutput, o *Observed) error {
 		got, ok := o.Files[f[0]]
 		data, err := base64.StdEncoding.DecodeString(f[1])
 		if err != nil {
-			return fmt.Errorf("content of %q: %w", f[0], err)
+			return fmt.Errorf("decode content of %q: %w", f[0], err)
 		}
 		if ok && !got.Known && len(data) <= ContentLimit && Digest(string(data)) == got.SHA256 {
 			got.Content, got.Known = string(data), true
@@ -174,13 +174,13 @@ func (d *differ) directories() {
 			step.Action, step.Detail = Create, ownership(dir.Owner, dir.Group, dir.Mode)
 			d.add(step)
 		case e.Kind != "directory":
-			step.Action, step.Detail = Change, "is a "+e.Kind
+			step.Action, step.Detail = Change, "currently a "+e.Kind
 			d.add(step)
 		default:
 			if diff := ownerDiff(e, dir.Owner, dir.Group, dir.Mode); diff != "" {
 				step.Action, step.Detail = Change, diff
 				if d.inherits(dir, e) {
-					step.Kind, step.Detail = "data", diff+", with all it holds"
+					step.Kind, step.Detail = "data", diff+", recursively"
 				}
 				d.add(step)
 			}
@@ -209,7 +209,7 @@ func (d *differ) files() {
 				step.Phase = Stage
 			}
 		} else if rewrite && live(f, d.is.Files[f.Path]) {
-			step.Detail, step.time = diff+", taken without a restart", d.started(f)
+			step.Detail, step.time = diff+", applied without a restart", d.started(f)
 		}
 		d.add(step)
 	}
@@ -223,7 +223,7 @@ func (d *differ) fileDiff(f File) (diff string, rewrite bool) {
 	case !ok:
 		return ownership(f.Owner, f.Group, f.Mode), true
 	case !is.regular():
-		return "is a " + is.Kind, true
+		return "currently a " + is.Kind, true
 	}
 	diff = ownerDiff(is.Entry, f.Owner, f.Group, f.Mode)
 	if !f.Once && is.SHA256 != Digest(f.Content) {
@@ -238,9 +238,9 @@ func (d *differ) links() {
 		if is == r.Dir() {
 			continue
 		}
-		step := Step{Phase: Switch, Action: Create, Kind: "link", Target: r.Link(), Detail: "to " + r.Dir(), release: &r}
+		step := Step{Phase: Switch, Action: Create, Kind: "link", Target: r.Link(), Detail: "points to " + r.Dir(), release: &r}
 		if is != "" {
-			step.Action, step.Detail = Change, "from "+is+" to "+r.Dir()
+			step.Action, step.Detail = Change, is+" -> "+r.Dir()
 		}
 		d.add(step)
 	}
@@ -254,11 +254,11 @@ func (d *drift) file(f File) {
 	}
 	switch {
 	case f.Secret:
-		d.add("file", f.Path, "another secret", "the secret")
+		d.add("file", f.Path, "secret content differs", "the last applied secret")
 	case !is.Known || !printable(is.Content):
-		d.add("file", f.Path, fmt.Sprintf("%d bytes that are not shown", is.Size), fmt.Sprintf("%d bytes", len(f.Content)))
+		d.add("file", f.Path, fmt.Sprintf("%d bytes (content not shown)", is.Size), fmt.Sprintf("%d bytes", len(f.Content)))
 	default:
-		d.add("file", f.Path, "other content", "as applied")
+		d.add("file", f.Path, "content differs", "the last applied content")
 		d.all[len(d.all)-1].Diff = textDiff(f.Content, is.Content)
 	}
 }

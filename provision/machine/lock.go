@@ -35,8 +35,8 @@ type LockedError struct {
 
 // Error describes the holder and explains when the lock expires if the holder has died.
 func (e *LockedError) Error() string {
-	return fmt.Sprintf("machine %s is being changed by %s, for %v, last heard of %v ago: wait for it to end, or press Ctrl-C where it runs; "+
-		"if it is dead, the machine is free %v after it was last heard of, run again then",
+	return fmt.Sprintf("machine %s is locked by %s (held for %v, last heartbeat %v ago); wait for that run to finish "+
+		"or stop it with Ctrl-C; if it has died, the lock expires %v after the last heartbeat",
 		e.Machine, e.Holder, e.Held, e.Silent, lockTimeout)
 }
 
@@ -48,7 +48,7 @@ type LockLostError struct {
 }
 
 func (e *LockLostError) Error() string {
-	return fmt.Sprintf("machine %s: its lock was lost: %v; run again", e.Machine, e.Err)
+	return fmt.Sprintf("machine %s: lost the lock: %v; rerun the command", e.Machine, e.Err)
 }
 
 func (e *LockLostError) Unwrap() error { return e.Err }
@@ -95,9 +95,9 @@ func Acquire(ctx context.Context, r remote.Runner, holder string) (*Lock, error)
 	case <-l.ended:
 		cancel()
 		if l.err == nil {
-			l.err = errors.New("the lock's session ended at once")
+			l.err = errors.New("SSH session closed unexpectedly")
 		}
-		return nil, fmt.Errorf("machine %s: lock: %w", r.Machine(), l.err)
+		return nil, fmt.Errorf("machine %s: acquire lock: %w", r.Machine(), l.err)
 	}
 }
 
@@ -123,7 +123,7 @@ func (l *Lock) beat() {
 func (l *Lock) Lost() error {
 	select {
 	case <-l.ended:
-		return &LockLostError{Machine: l.machine, Err: cmp.Or(l.err, errors.New("its session ended"))}
+		return &LockLostError{Machine: l.machine, Err: cmp.Or(l.err, errors.New("SSH session closed"))}
 	default:
 		return nil
 	}

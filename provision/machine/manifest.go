@@ -133,10 +133,10 @@ func parseManifest(component string, data []byte) (Manifest, *Damage) {
 		return Manifest{}, &Damage{Cluster: reply.Clip(m.Cluster), Reason: reply.Clip(fmt.Sprintf(format, args...))}
 	}
 	if err := json.Unmarshal(data, &m); err != nil {
-		return damaged("cannot be read: %v", err)
+		return damaged("cannot be parsed: %v", err)
 	}
 	if m.Component != component || m.Cluster == "" {
-		return damaged("names component %q of cluster %q", m.Component, m.Cluster)
+		return damaged("refers to component %q of cluster %q", m.Component, m.Cluster)
 	}
 	for _, p := range slices.Concat(m.Files, m.Directories, m.Data, m.Links, m.Releases) {
 		if err := checkPath(p); err != nil {
@@ -154,7 +154,7 @@ func parseManifest(component string, data []byte) (Manifest, *Damage) {
 		}
 	}
 	if m.Sum != m.sum() {
-		return damaged("was changed by hand")
+		return damaged("was edited manually")
 	}
 	m.Sum = ""
 	return m, nil
@@ -162,7 +162,7 @@ func parseManifest(component string, data []byte) (Manifest, *Damage) {
 
 // OtherThings is the ManifestFault result for a manifest that does not match the declared state, as happens in
 // the middle of a change.
-const OtherThings = "lists other things than are declared"
+const OtherThings = "does not match the declared state"
 
 // ManifestFault briefly describes what is wrong with the component's manifest on the machine. It returns "" if
 // the manifest is correct.
@@ -171,15 +171,15 @@ func ManifestFault(want State, is Observed) string {
 	damage, damaged := is.Damaged[want.Component]
 	switch {
 	case damaged:
-		return "damaged: it " + damage.Reason
+		return "corrupt (" + damage.Reason + ")"
 	case want.empty():
 		return ""
 	case !valid:
 		return "missing"
 	case old.Cluster != want.Cluster:
-		return fmt.Sprintf("of cluster %q", reply.Clip(old.Cluster))
+		return fmt.Sprintf("belongs to cluster %q", reply.Clip(old.Cluster))
 	case old.hasOtherName(want.Machine):
-		return fmt.Sprintf("of machine %q", reply.Clip(old.Machine))
+		return fmt.Sprintf("belongs to machine %q", reply.Clip(old.Machine))
 	case old.encode() != want.manifest(old).encode():
 		return OtherThings
 	}
@@ -200,16 +200,16 @@ func OfSystem(p string) bool { return systemPattern.MatchString(p) }
 func checkPath(p string) error {
 	switch {
 	case !strings.HasPrefix(p, "/"), path.Clean(p) != p, p == "/", OfSystem(p):
-		return fmt.Errorf("path %q is not absolute, clean and below a top directory", p)
+		return fmt.Errorf("invalid path %q: must be absolute, normalized and not a top-level system directory", p)
 	case strings.ContainsFunc(p, isControl):
-		return fmt.Errorf("path %q holds a control character", p)
+		return fmt.Errorf("invalid path %q: contains a control character", p)
 	}
 	return nil
 }
 
 func checkUnit(u string) error {
 	if u == "" || strings.ContainsAny(u, "/ \t\n'\"\\") || !strings.Contains(u, ".") {
-		return fmt.Errorf("unit name %q is not a systemd unit's", u)
+		return fmt.Errorf("invalid systemd unit name %q", u)
 	}
 	return nil
 }
@@ -227,8 +227,8 @@ func Removal(name string, was State, is Observed, deleteData bool) (Plan, error)
 	owned, valid := is.Manifests[was.Component]
 	if cluster := owner(was.Component, is); cluster != "" && cluster != was.Cluster {
 		return Plan{}, &Refusal{Machine: name, Reasons: []Reason{{
-			Check: CheckCluster, Found: fmt.Sprintf("its %s belongs to cluster %q", was.Component, cluster),
-			Expected: fmt.Sprintf("cluster %q", was.Cluster), Next: "leave it to that cluster",
+			Check: CheckCluster, Found: fmt.Sprintf("component %s belongs to cluster %q", was.Component, cluster),
+			Expected: fmt.Sprintf("cluster %q", was.Cluster), Next: "manage it from that cluster's stack",
 		}}}
 	}
 	if owned.hasOtherName(was.Machine) {
@@ -243,7 +243,7 @@ func Removal(name string, was State, is Observed, deleteData bool) (Plan, error)
 		d.giveBack()
 	} else {
 		for _, path := range owned.Data {
-			d.add(Step{Phase: Switch, Action: Remove, Kind: "data", Target: path, Detail: "with all it holds"})
+			d.add(Step{Phase: Switch, Action: Remove, Kind: "data", Target: path, Detail: "including all contents"})
 		}
 	}
 	if _, damaged := is.Damaged[was.Component]; valid || damaged {

@@ -213,7 +213,7 @@ func (p Package) command(by string) string {
 func (p Package) install(by string) string {
 	i := slices.IndexFunc(managers, func(m manager) bool { return m.name == by })
 	if i < 0 {
-		return "echo " + remote.Quote("there is no package manager that weir knows ("+strings.Join(managerCommands(), ", ")+"): "+p.Advice()) + " >&2; false"
+		return "echo " + remote.Quote("no supported package manager found ("+strings.Join(managerCommands(), ", ")+"); "+p.Advice()) + " >&2; false"
 	}
 	names := p.names(by)
 	soon := ""
@@ -223,7 +223,7 @@ func (p Package) install(by string) string {
 	return managers[i].functions() + soon +
 		"repair() {\n" + cmp.Or(managers[i].repair, "  :") + "\n}\nattempt() { pick " + remote.QuoteAll(names...) + ` && get "$name"; }
 if ! { attempt || { repair; refresh; attempt; }; } >&2; then
-  echo ` + remote.Quote(managers[i].command+" could not install "+strings.Join(names, " or ")+": "+p.Advice()) + ` >&2
+  echo ` + remote.Quote(managers[i].command+" could not install "+strings.Join(names, " or ")+"; "+p.Advice()) + ` >&2
   false
 fi`
 }
@@ -231,9 +231,9 @@ fi`
 // Advice returns a hint for when the package cannot be installed.
 func (p Package) Advice() string {
 	if p.Provides == "" {
-		return "give the machine a package source that has it"
+		return "configure a package repository that provides it"
 	}
-	return "give the machine a package source that has it, or install the command " + p.Provides + " yourself"
+	return "configure a package repository that provides it, or install " + p.Provides + " manually"
 }
 
 func observePackages(b *strings.Builder, s State) {
@@ -296,14 +296,14 @@ const maxManagerLines = 40
 func Installable(ctx context.Context, r remote.Runner, p Package, by string) (why string, err error) {
 	i := slices.IndexFunc(managers, func(m manager) bool { return m.name == by })
 	if i < 0 {
-		return "none of the package managers that weir supports was found: " + strings.Join(managerCommands(), ", "), nil
+		return "no supported package manager found; tried " + strings.Join(managerCommands(), ", "), nil
 	}
-	res, err := r.Run(ctx, remote.Script{Step: "look for packages", Text: p.checkScript(managers[i]), Root: true})
+	res, err := r.Run(ctx, remote.Script{Step: "package lookup", Text: p.checkScript(managers[i]), Root: true})
 	details, cannot := strings.CutPrefix(string(res.Stdout), "cannot\n")
 	if err != nil || !cannot {
 		return "", err
 	}
-	why = managers[i].command + " knows none of " + strings.Join(p.names(by), ", ")
+	why = managers[i].command + " cannot find " + strings.Join(p.names(by), " or ")
 	lines := strings.Split(strings.TrimSpace(details), "\n")
 	for i, line := range lines[:min(len(lines), maxManagerLines)] {
 		lines[i] = remote.Plain(line)
@@ -340,7 +340,7 @@ const skippedDir = "/run/weir/without"
 const versionSkipped = "without"
 
 // leftOut is the step detail for an optional package that could not be installed.
-const leftOut = "left out"
+const leftOut = "skipped"
 
 // orSkip wraps install so that a failure marks the package as skipped instead of failing the script.
 func (p Package) orSkip(install string) string {
@@ -383,7 +383,7 @@ type Java struct {
 }
 
 // NewerJava is the advice for a Java version that is too old.
-const NewerJava = "install a newer one, and have the PATH lead to it"
+const NewerJava = "install a newer Java version and put it first on the PATH"
 
 // JavaFunction is a shell function that sets $java and $version for the runtime on the PATH. It reads the
 // release file that most runtimes include, to avoid starting a JVM.

@@ -93,19 +93,19 @@ func readFacts(_ State, a scriptOutput, o *Observed) error {
 		case "memory":
 			kb, err := strconv.ParseInt(v, 10, 40)
 			if err != nil {
-				return fmt.Errorf("memory %q is not a number of kB", v)
+				return fmt.Errorf("invalid memory size %q: expected a number of kB", v)
 			}
 			o.Facts.MemoryBytes = kb << 10
 		case "clock":
 			sec, err := strconv.ParseInt(v, 10, 64)
 			if err != nil {
-				return fmt.Errorf("clock %q is not a number of seconds", v)
+				return fmt.Errorf("invalid clock value %q: expected a number of seconds", v)
 			}
 			o.Facts.Clock = time.Unix(sec, 0)
 		case "uptime":
 			sec, err := strconv.ParseInt(v, 10, 32)
 			if err != nil {
-				return fmt.Errorf("uptime %q is not a number of seconds", v)
+				return fmt.Errorf("invalid uptime %q: expected a number of seconds", v)
 			}
 			o.Facts.Uptime = time.Duration(sec) * time.Second
 		}
@@ -190,7 +190,7 @@ func readSpace(_ State, a scriptOutput, o *Observed) error {
 		blocks, err := strconv.ParseInt(f[1], 10, 50)
 		size, sizeErr := strconv.ParseInt(f[2], 10, 32)
 		if err := errors.Join(err, sizeErr); err != nil || blocks < 0 || size < 1 || blocks > math.MaxInt64/size {
-			return fmt.Errorf("free space %q blocks of %q bytes at %q is not a number of bytes", f[1], f[2], f[0])
+			return fmt.Errorf("invalid free space (%q blocks of %q bytes) reported for %q", f[1], f[2], f[0])
 		}
 		free[f[0]] = blocks * size
 	}

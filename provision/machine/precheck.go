@@ -51,7 +51,7 @@ func precheckScript(p Plan) (remote.Script, error) {
 	if len(p.desired.Releases) > 0 {
 		release = p.desired.Releases[0].Dir()
 	}
-	return remote.Script{Step: "check the new files", Text: stageFiles + "release=" + remote.Quote(release) + "\n(\n" + check.Script + ")\n", Root: true, Stdin: &files}, w.Close()
+	return remote.Script{Step: "validating the new files", Text: stageFiles + "release=" + remote.Quote(release) + "\n(\n" + check.Script + ")\n", Root: true, Stdin: &files}, w.Close()
 }
 
 func (c *Precheck) guards(s Step) bool {

@@ -73,13 +73,13 @@ echo "$boot $required"
 func ReadBoot(ctx context.Context, r remote.Runner) (Boot, error) {
 	ctx, cancel := timeout.Limit(ctx, bootQueryTimeout)
 	defer cancel()
-	out, err := r.Run(ctx, remote.Script{Step: "look at its last start", Root: true, Text: bootText + requiredText})
+	out, err := r.Run(ctx, remote.Script{Step: "reading the boot id", Root: true, Text: bootText + requiredText})
 	if err != nil {
 		return Boot{}, err
 	}
 	id, required, found := strings.Cut(strings.TrimSpace(string(out.Stdout)), " ")
 	if !found || !bootID.MatchString(id) {
-		return Boot{}, fmt.Errorf("machine %s: its last start is not known: got %q", r.Machine(), remote.Plain(string(out.Stdout)))
+		return Boot{}, fmt.Errorf("machine %s: cannot read the boot id: unexpected output %q", r.Machine(), remote.Plain(string(out.Stdout)))
 	}
 	return Boot{ID: id, Required: required}, nil
 }

@@ -43,7 +43,7 @@ const (
 
 // String formats the reason as a sentence.
 func (r Reason) String() string {
-	return fmt.Sprintf("%s, expected %s: %s", r.Found, r.Expected, r.Next)
+	return fmt.Sprintf("%s (expected %s); %s", r.Found, r.Expected, r.Next)
 }
 
 func (r *Refusal) Error() string {
@@ -51,7 +51,7 @@ func (r *Refusal) Error() string {
 	for i, reason := range r.Reasons {
 		reasons[i] = reason.String()
 	}
-	return fmt.Sprintf("machine %s: nothing was changed: %s", r.Machine, strings.Join(reasons, "; "))
+	return fmt.Sprintf("machine %s: no changes were made: %s", r.Machine, strings.Join(reasons, "; "))
 }
 
 // Refuse checks the requirements of want against the observed machine. It returns a *Refusal if any are not
@@ -62,24 +62,24 @@ func Refuse(name string, want State, is Observed) error {
 		r.Reasons = append(r.Reasons, Reason{Check: check, Expected: expected, Next: next, Found: fmt.Sprintf(found, args...)})
 	}
 	if !is.Facts.Systemd {
-		reject(CheckSystemd, "a machine that was booted with it", "use such a machine, as weir's services are systemd units",
-			"systemd does not run there")
+		reject(CheckSystemd, "systemd as the init system", "use a machine that boots with systemd, because weir runs its services as systemd units",
+			"systemd is not running")
 	}
 	for _, component := range slices.Sorted(maps.Keys(is.Manifests)) {
 		if m := is.Manifests[component]; m.Cluster != want.Cluster {
-			reject(CheckCluster, fmt.Sprintf("none, or cluster %q", want.Cluster), "take it out of that cluster first, or correct the address",
-				"it belongs to cluster %q (%s)", m.Cluster, ManifestPath(component))
+			reject(CheckCluster, fmt.Sprintf("an unused machine or a member of cluster %q", want.Cluster), "check the address, or remove the machine from that cluster first",
+				"the machine belongs to cluster %q, according to %s", m.Cluster, ManifestPath(component))
 			break
 		}
 	}
 	for _, component := range slices.Sorted(maps.Keys(is.Damaged)) {
 		if c := is.Damaged[component].Cluster; c != "" && c != want.Cluster {
-			reject(CheckCluster, fmt.Sprintf("none, or cluster %q", want.Cluster), "take it out of that cluster first, or remove that file if it is wrong",
-				"%s says that it belongs to cluster %q", ManifestPath(component), c)
+			reject(CheckCluster, fmt.Sprintf("an unused machine or a member of cluster %q", want.Cluster), "remove the machine from that cluster first, or delete the manifest if it is wrong",
+				"the machine belongs to cluster %[2]q, according to %[1]s", ManifestPath(component), c)
 		}
 	}
 	if a := want.Requires.Architecture; a != "" && a != is.Facts.Architecture {
-		reject(CheckArchitecture, a, "set the machine's architecture to "+is.Facts.Architecture, "its architecture is %s", is.Facts.Architecture)
+		reject(CheckArchitecture, a, "set the machine's architecture to "+is.Facts.Architecture+" in the stack file", "the CPU architecture is %s", is.Facts.Architecture)
 	}
 	if need := want.Requires.Java; is.Java.Release() > 0 && is.Java.Release() < need {
 		reject(CheckJava, fmt.Sprintf("Java %d or newer", need), NewerJava, "%s is Java %s", is.Java.Path, is.Java.Version)
@@ -88,19 +88,19 @@ func Refuse(name string, want State, is Observed) error {
 		frees := is.refuseTakeover(v, reject)
 		for _, port := range slices.Concat(v.Ports, want.Requires.Ports[v.Unit]) {
 			if holder, taken := is.PortHolders[port]; taken && !frees(port) {
-				reject(CheckPorts, "a free port", "stop that process, or give it another port",
-					"port %d, which %s needs, is taken by %s", port, v.Unit, is.holderOf(v, port, holder))
+				reject(CheckPorts, "a free port", "stop that process or move it to another port",
+					"port %d, required by %s, is in use by %s", port, v.Unit, is.holderOf(v, port, holder))
 			}
 		}
 	}
 	for _, s := range want.Requires.Space {
 		if free, ok := is.Free[s.Path]; ok && free < s.Bytes && !alreadyInstalled(want, is, s.Path) {
-			reject(CheckSpace, "at least "+Size(s.Bytes), "free some, or mount a larger disk there", "%s has %s free", s.Path, Size(free))
+			reject(CheckSpace, "at least "+Size(s.Bytes), "free up space or mount a larger disk", "%s has only %s free", s.Path, Size(free))
 		}
 	}
 	for _, path := range want.Requires.Files {
 		if slices.Contains(is.Absent, path) {
-			reject(CheckFiles, "a file that you have put there", "put it there, or correct its name", "%s is missing, or empty", path)
+			reject(CheckFiles, "an existing, non-empty file", "copy the file to the machine, or correct the path in the stack file", "%s is missing or empty", path)
 		}
 	}
 	if len(r.Reasons) == 0 {
@@ -113,17 +113,17 @@ func Refuse(name string, want State, is Observed) error {
 func Missing(p Package, why string) Reason {
 	first, _, _ := strings.Cut(why, "\n")
 	return Reason{
-		Check: CheckJava, Found: p.Name + " cannot be installed (" + first + ")",
-		Expected: "that it is installed, or can be", Next: p.Advice(),
+		Check: CheckJava, Found: "cannot install " + p.Name + ": " + first,
+		Expected: "the package to be installed or available", Next: p.Advice(),
 	}
 }
 
 // UnreachableReason returns the Reason for addresses that the machine cannot reach.
 func UnreachableReason(addresses []string) Reason {
 	return Reason{
-		Check: CheckReach, Found: "it gets no answer from " + strings.Join(addresses, ", "),
-		Expected: "an answer, or a refusal",
-		Next:     "allow the connection between the machines (firewall, routes), then run again",
+		Check: CheckReach, Found: "no response from " + strings.Join(addresses, ", "),
+		Expected: "the connection to be accepted or refused",
+		Next:     "check the firewall rules and routes between the machines, then retry",
 	}
 }
 

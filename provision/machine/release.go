@@ -133,7 +133,7 @@ func treeChanges(lines string) []string {
 		case !was[name]:
 			all = append(all, name+" was added")
 		case changed[name] != "d":
-			all = append(all, name+" was changed")
+			all = append(all, name+" was modified")
 		}
 	}
 	return all
@@ -148,7 +148,7 @@ func (d *differ) releases() {
 			step.Action = Create
 			d.add(step)
 		case is.differs(r):
-			step.Action, step.Detail = Change, "altered by hand: "+r.Dir()
+			step.Action, step.Detail = Change, "modified manually: "+r.Dir()
 			d.add(step)
 		}
 	}
@@ -164,14 +164,14 @@ func (d *drift) releases() {
 		case !ok:
 			d.add("release", r.Dir(), "missing", r.Name+" "+r.Version)
 		case tree.differs(r):
-			d.add("release", r.Dir(), strings.TrimSpace("altered by hand "+Several(tree.Changes)), r.Name+" "+r.Version)
+			d.add("release", r.Dir(), strings.TrimSpace("modified manually "+Several(tree.Changes)), r.Name+" "+r.Version)
 		}
 		switch link := d.is.Links[r.Link()]; link {
 		case r.Dir():
 		case "":
-			d.add("link", r.Link(), "missing", "to "+r.Dir())
+			d.add("link", r.Link(), "missing", "a link to "+r.Dir())
 		default:
-			d.add("link", r.Link(), "to "+link, "to "+r.Dir())
+			d.add("link", r.Link(), "points to "+link, "a link to "+r.Dir())
 		}
 	}
 }

@@ -46,7 +46,7 @@ again() { # CLASS CONFIG PID UNIT KEEPER NAME FILE
   tries=0
   until tr '\0' ' ' <"/proc/$(pgrep -n -f -- " $1 $2" || echo none)/cmdline" 2>/dev/null | grep -q java; do
     tries=$((tries + 1))
-    if [ "$tries" -gt 100 ]; then echo "$1 $2 does not start" >&2; return 1; fi
+    if [ "$tries" -gt 100 ]; then echo "$1 $2 failed to start" >&2; return 1; fi
     sleep 0.1
   done
 }
@@ -55,7 +55,7 @@ again() { # CLASS CONFIG PID UNIT KEEPER NAME FILE
 // Return rolls back a failed adoption. It stops the services that replaced servers and restarts those servers
 // on their data.
 func Return(ctx context.Context, r remote.Runner, p Plan, servers []process.Java) error {
-	_, err := r.Run(ctx, remote.Script{Step: "start the old server again", Text: returnScript(p, servers), Root: true})
+	_, err := r.Run(ctx, remote.Script{Step: "restarting the original server", Text: returnScript(p, servers), Root: true})
 	return err
 }
 

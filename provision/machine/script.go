@@ -20,7 +20,7 @@ const AsideDir = "/var/lib/weir/aside"
 const newPrefix = ".weir-new."
 
 // leftBehind is the description of a leftover temporary file.
-const leftBehind = "left by a run that was cut off"
+const leftBehind = "left over from an interrupted run"
 
 // leftover reports whether p is a temporary file from an interrupted run. Such a file can be deleted.
 func leftover(p string) bool { return strings.HasPrefix(path.Base(p), newPrefix) }
@@ -37,7 +37,7 @@ const DeleteFunction = `delete() { # DIRECTORY... with all that they hold; one a
 // oneAtATime is shell code that waits for any step still running from another script.
 const oneAtATime = `mkdir -p /run/weir # a run that died may have left a step at work, which goes on without its lock
 exec 8>>/run/weir/applying
-flock --timeout 300 8 || { echo "a step of an earlier run is still at work after 5 minutes: fuser -v /run/weir/applying names it" >&2; exit 1; }
+flock --timeout 300 8 || { echo "a step from an earlier run is still running after 5 minutes; to find it, run: fuser -v /run/weir/applying" >&2; exit 1; }
 `
 
 // applyPrelude defines one idempotent shell function per kind of step. File contents are sent on stdin with
@@ -83,7 +83,7 @@ put() { # PATH OWNER GROUP MODE SIZE SHA256 [TIME]: whole and on disk before it 
   (umask 077; take "$5" >"$new")
   sum=$(sha256sum <"$new")
   if [ "${sum%% *}" != "$6" ]; then
-    echo "the content arrived damaged" >&2; return 1
+    echo "checksum mismatch in the uploaded file" >&2; return 1
   fi
   chown "$2:$3" "$new"
   chmod "$4" "$new"
@@ -108,7 +108,7 @@ directory() { # PATH OWNER GROUP MODE
       "$(grep '^[0-9a-f]\{64\}  ' SHA256SUMS)" ] ||
     sha256sum --check --strict --quiet SHA256SUMS >&2
 }
-damaged() { rm -f "$1"; echo "$1 was damaged, and is removed: run again" >&2; } # PACK: the next run sends it
+damaged() { rm -f "$1"; echo "$1 was corrupt and has been removed; rerun the command" >&2; } # PACK: the next run sends it
 unpack() { # DIR SHA256 SIZE TARFLAGS fresh|resumed [PACK]: verified against its own SHA256SUMS before it gets its name
   at=$1 new=${1%/*}/.new-${1##*/}
   rm -rf "$1.old"
@@ -120,12 +120,12 @@ unpack() { # DIR SHA256 SIZE TARFLAGS fresh|resumed [PACK]: verified against its
       rm -rf "$new"
       if ! full; then damaged "$6"; return 1; fi
     elif [ "$4" != -xf ] || [ "$(take 1 | wc -c)" -gt 0 ] || full; then rm -rf "$new"; fi
-    echo "the release did not arrive whole" >&2; return 1
+    echo "the release upload is incomplete" >&2; return 1
   fi
   if [ "$(sha256sum <"$new/SHA256SUMS" | cut -c1-64)" != "$2" ] || ! (cd "$new" && intact); then
     rm -rf "$new"
     if [ -n "${6-}" ]; then damaged "$6"; return 1; fi
-    echo "the release did not arrive as the lock file says" >&2; return 1
+    echo "the uploaded release does not match the checksums in the lock file" >&2; return 1
   fi
   find "$new" -type d -exec chmod 0755 {} + # tar sets modes at its end, which it did not reach where it was cut off
   if [ -d "$1" ]; then mv -T "$1" "$1.old"; fi

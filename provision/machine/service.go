@@ -60,7 +60,7 @@ func StopUnit(ctx context.Context, r remote.Runner, unit string, kill bool) erro
 	if kill { // request a stop first, or systemd would restart the killed unit
 		text = fmt.Sprintf("systemctl stop --no-block %[1]s\nsystemctl kill --signal=KILL %[1]s || true\n%[2]ssystemctl reset-failed %[1]s || true\n", remote.Quote(unit), text)
 	}
-	_, err := r.Run(ctx, remote.Script{Step: "stop " + unit, Text: text, Root: true})
+	_, err := r.Run(ctx, remote.Script{Step: "stopping " + unit, Text: text, Root: true})
 	return err
 }
 
@@ -206,7 +206,7 @@ func serviceFrom(block map[string]string, o *Observed) (ObservedService, error) 
 		}
 		got, err := strconv.Atoi(block[key])
 		if err != nil || got < 0 {
-			return v, fmt.Errorf("%s %q is not a number", key, block[key])
+			return v, fmt.Errorf("invalid %s %q: not a number", key, block[key])
 		}
 		*n = got
 	}
@@ -368,11 +368,11 @@ func (d *differ) services() {
 			d.add(Step{Phase: Switch, Action: a, Kind: "service", Target: v.Unit, Detail: detail, service: &v, mayCrashLoop: a == Restart && is.Falls})
 		}
 		for _, p := range is.DropIns {
-			d.add(Step{Phase: Switch, Action: Remove, Kind: "stranger", Target: p, Detail: "drop-in, moved aside, below " + AsideDir})
+			d.add(Step{Phase: Switch, Action: Remove, Kind: "stranger", Target: p, Detail: "drop-in, moved to " + AsideDir})
 		}
 		switch {
 		case v.Stopped && (is.Enabled || is.Up()):
-			add(Stop, "declared stopped")
+			add(Stop, "declared as stopped")
 			continue
 		case v.Stopped:
 			continue
@@ -381,26 +381,26 @@ func (d *differ) services() {
 		case !is.Enabled:
 			add(Enable, "")
 		case is.NeedReload: // systemd has loaded an older version of the unit file
-			add(Enable, "unit changed on disk")
+			add(Enable, "unit file changed on disk")
 		}
 		if v.AtBoot {
 			continue
 		}
 		switch {
 		case !is.Running() && v.First != "" && (is.Load == "" || is.Load == "not-found"):
-			add(Start, "is "+stateWord(is)+"; "+v.First)
+			add(Start, "currently "+stateWord(is)+"; "+v.First)
 		case !is.Running():
-			add(Start, "is "+stateWord(is))
+			add(Start, "currently "+stateWord(is))
 		case is.RestartPending:
-			add(Restart, "runs with the files from before a change")
+			add(Restart, "restart pending from an earlier change")
 		case d.watchChanged(v):
-			add(Restart, "watches "+strings.Join(d.touched(v), ", "))
+			add(Restart, "to pick up changes to "+strings.Join(d.touched(v), ", "))
 		case len(is.Lacks) > 0:
-			add(Restart, strings.TrimSuffix("runs without "+strings.Join(is.Lacks, ", ")+"; "+v.First, "; "))
+			add(Restart, strings.TrimSuffix("missing "+strings.Join(is.Lacks, ", ")+"; "+v.First, "; "))
 		case len(is.Outdated) > 0:
-			add(Restart, "started before "+strings.Join(is.Outdated, ", ")+" was last written")
+			add(Restart, strings.Join(is.Outdated, ", ")+" changed after the service started")
 		case is.DropInRead:
-			add(Restart, "had drop-ins")
+			add(Restart, "to unload removed drop-ins")
 		case d.raftRestartReason(v) != "":
 			add(Restart, d.raftRestartReason(v))
 			d.steps[len(d.steps)-1].Scheduled = true
@@ -475,16 +475,16 @@ func stateWord(is ObservedService) string {
 func (d *drift) service(v Service) {
 	is := d.is.Services[v.Unit]
 	for _, p := range is.DropIns {
-		d.add("stranger", p, "a drop-in of "+v.Unit, "nothing; up moves it aside, below "+AsideDir)
+		d.add("stranger", p, "drop-in for "+v.Unit, "no such file (`ops up` moves it to "+AsideDir+")")
 	}
 	if len(is.DropIns) > 0 { // already reported above, so exclude them from the service's status
 		is.DropIns, is.DropInRead = nil, false
 	}
 	for _, j := range d.is.Displaced(v) {
-		d.add("process", fmt.Sprint(j.PID), describe(j), "nothing; up ends it, and "+v.Unit+" takes its place")
+		d.add("process", fmt.Sprint(j.PID), describe(j), "no such process (`ops up` stops it and starts "+v.Unit+" instead)")
 	}
 	for _, j := range d.is.starters(v) {
-		d.add("service", j.Unit, describeStarter(j), "stopped and disabled; "+v.Unit+" takes its place")
+		d.add("service", j.Unit, describeStarter(j), "stopped and disabled (replaced by "+v.Unit+")")
 	}
 	if found := is.Words(v); found != v.Words() {
 		d.add("service", v.Unit, found, v.Words())
@@ -527,7 +527,7 @@ func (s ObservedService) Words(want Service) string {
 		words = append(words, s.Active+" ("+s.Sub+")")
 	}
 	for _, p := range s.Lacks {
-		words = append(words, "without "+p)
+		words = append(words, "missing "+p)
 	}
 	if s.RestartPending || len(s.Outdated) > 0 {
 		words = append(words, "restart pending")
@@ -536,13 +536,13 @@ func (s ObservedService) Words(want Service) string {
 		words = append(words, "restart due: "+reason)
 	}
 	if s.NeedReload {
-		words = append(words, "unit changed on disk")
+		words = append(words, "unit file changed on disk")
 	}
 	for _, p := range s.DropIns {
 		words = append(words, "drop-in "+Printable(p))
 	}
 	if s.DropInRead && len(s.DropIns) == 0 {
-		words = append(words, "runs with a drop-in that is gone")
+		words = append(words, "deleted drop-in still loaded")
 	}
 	return strings.Join(words, ", ")
 }

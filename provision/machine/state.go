@@ -85,12 +85,12 @@ func (s State) Validate() error {
 	}
 	name := func(what, v string) {
 		if !namePattern.MatchString(v) {
-			report(what, fmt.Errorf("%q is not a plain lower-case name", v))
+			report(what, fmt.Errorf("invalid name %q: must consist of lowercase letters, digits, _ or -", v))
 		}
 	}
 	name("component", s.Component)
 	if s.Cluster == "" {
-		report("cluster", errors.New("is empty"))
+		report("cluster", errors.New("name is required"))
 	}
 	for _, u := range s.Users {
 		name("user", u.Name)
@@ -108,7 +108,7 @@ func (s State) Validate() error {
 	for _, r := range s.Releases {
 		report("release", checkPath(r.Root))
 		if !digestPattern.MatchString(r.Digest) {
-			report("release "+r.Name, fmt.Errorf("digest %q is not a sha256 in hex", r.Digest))
+			report("release "+r.Name, fmt.Errorf("invalid digest %q: must be a hex SHA-256", r.Digest))
 		}
 	}
 	for _, v := range s.Services {
@@ -119,7 +119,7 @@ func (s State) Validate() error {
 	}
 	for _, c := range s.Sysctls {
 		if !sysctlPattern.MatchString(c.Key) && !(belowSys(c.Key) && checkPath(c.Key) == nil) {
-			report("sysctl", fmt.Errorf("%q is not a key", c.Key))
+			report("sysctl", fmt.Errorf("invalid key %q", c.Key))
 		}
 	}
 	return errors.Join(errs...)

@@ -74,7 +74,7 @@ func (d *differ) sysctls() {
 	}
 	for _, c := range d.want.Sysctls {
 		if is, ok := d.is.Sysctls[c.Key]; ok && is != strings.Join(strings.Fields(c.Value), " ") {
-			d.add(Step{Phase: Stage, Action: Change, Kind: "sysctl", Target: c.Key, Detail: is + " to " + c.Value, sysctl: &c})
+			d.add(Step{Phase: Stage, Action: Change, Kind: "sysctl", Target: c.Key, Detail: is + " -> " + c.Value, sysctl: &c})
 		}
 	}
 }

@@ -117,11 +117,11 @@ func readStarters(a scriptOutput, o *Observed) error {
 	for _, line := range a["starters"] {
 		f := strings.Split(line, "\t")
 		if len(f) != 5 || checkUnit(f[0]) != nil {
-			return fmt.Errorf("a line about units that start servers is none: %.80q", line)
+			return fmt.Errorf("malformed line in the list of server units: %.80q", line)
 		}
 		text, err := base64.StdEncoding.DecodeString(f[4])
 		if err != nil {
-			return fmt.Errorf("the properties of %.80q are not base64: %w", f[0], err)
+			return fmt.Errorf("decode properties file of %.80q: %w", f[0], err)
 		}
 		o.Starters = append(o.Starters, process.Java{Unit: f[0], Main: f[1], Dir: f[2], Args: []string{f[3]}, Config: string(text)})
 	}
@@ -179,34 +179,34 @@ func (d *differ) displace() {
 			d.add(Step{Phase: Switch, Action: Stop, Kind: "process", Target: fmt.Sprint(j.PID), Detail: describe(j), service: &v, process: &j})
 		}
 		for _, j := range d.is.starters(v) { // these units have no running server, so nothing is interrupted
-			d.add(Step{Phase: Switch, Action: Change, Kind: "service", Target: j.Unit, Detail: describeStarter(j) + ": stopped and disabled", service: &v, process: &j})
+			d.add(Step{Phase: Switch, Action: Change, Kind: "service", Target: j.Unit, Detail: describeStarter(j) + "; will be stopped and disabled", service: &v, process: &j})
 		}
 	}
 	for _, dir := range d.want.Directories {
 		if e, ok := d.is.Directories[dir.Path]; ok && d.handsOver(dir, e) {
 			d.add(Step{Phase: Switch, Action: Change, Kind: "data", Target: dir.Path, dir: &dir,
-				Detail: ownership(e.Owner, e.Group, e.Mode) + " to " + ownership(dir.Owner, dir.Group, dir.Mode) + ", with all it holds"})
+				Detail: ownership(e.Owner, e.Group, e.Mode) + " -> " + ownership(dir.Owner, dir.Group, dir.Mode) + ", recursively"})
 		}
 	}
 }
 
 func describeStarter(j process.Java) string {
-	return "starts " + j.Main + " " + j.ConfigFile() + " again"
+	return "would restart " + j.Main + " " + j.ConfigFile()
 }
 
 func describe(j process.Java) string {
-	text := j.Main + " " + j.ConfigFile() + ", started by " + j.User
+	text := j.Main + " " + j.ConfigFile() + ", running as " + j.User
 	if j.Unit != "" {
-		text += ", in " + j.Unit + ", which is disabled"
+		text += "; its unit " + j.Unit + " will be disabled"
 		if len(j.Along) > 0 {
-			text += " and ends with " + strings.Join(j.Along, ", ")
+			text += ", which also stops " + strings.Join(j.Along, ", ")
 		}
 	}
 	if j.Keeper.Program != "" {
-		text += ", which " + j.Keeper.Program + " does not start again (" + j.Keeper.File + ")"
+		text += "; " + j.Keeper.Program + " will no longer start it (" + j.Keeper.File + ")"
 	}
 	if len(j.Dependents) > 0 {
-		text += "; what depends on that runs on: " + strings.Join(j.Dependents, ", ")
+		text += "; dependent units keep running: " + strings.Join(j.Dependents, ", ")
 	}
 	return text
 }
@@ -229,22 +229,22 @@ func (o Observed) refuseTakeover(v Service, reject func(check, expected, next, f
 	displaced := o.Displaced(v)
 	for _, home := range o.Homes {
 		if v.Takeover != nil && slices.Contains(v.Takeover.dirs(), home) {
-			reject(CheckServers, "a directory with nothing but a server's data", "move the data to one", "%s is a user's home directory, all of which would be handed over", home)
+			reject(CheckServers, "a dedicated data directory", "move the data to a dedicated directory", "%s is a user's home directory, and adoption would change the owner of everything in it", home)
 		}
 	}
 	for _, j := range displaced {
 		found, next := j.StopBlocker()
 		switch {
 		case j.Elsewhere:
-			reject(CheckServers, "one on the machine itself", "stop it there, move its data to "+strings.Join(v.Takeover.dirs(), ", ")+", then run again", "%s runs in a container of its own", j)
+			reject(CheckServers, "a server that runs directly on the machine", "stop the container, move its data to "+strings.Join(v.Takeover.dirs(), ", ")+", then retry", "%s is running in a separate container", j)
 		case j.UsersUnit:
-			reject(CheckServers, "one that nothing starts again", "as that user, systemctl --user disable --now "+j.Unit+", then run again",
-				"%s belongs to the service manager of user %s", j, j.User)
+			reject(CheckServers, "a server that weir can keep from restarting", "run systemctl --user disable --now "+j.Unit+" as that user, then retry",
+				"%s is managed by the systemd user instance of %s", j, j.User)
 		case found != "":
-			reject(CheckServers, "a server that can be ended alone", next+", then run again", "%s", found)
+			reject(CheckServers, "a server that can be stopped independently", next+", then retry", "%s", found)
 		case len(j.Bound) > 0:
-			reject(CheckServers, "units that run on without it", j.UnbindHint()+", then run again",
-				"%s would end with %s, to which it is bound", strings.Join(j.Bound, ", "), j.Unit)
+			reject(CheckServers, "no units bound to the server", j.UnbindHint()+", then retry",
+				"stopping %[2]s would also stop %[1]s because of BindsTo=", strings.Join(j.Bound, ", "), j.Unit)
 		}
 	}
 	return func(port int) bool {
@@ -260,7 +260,7 @@ func (o Observed) holderOf(v Service, port int, holder string) string {
 	}
 	for _, j := range o.Servers {
 		if dirs := dataDirs(j, v.Takeover.Keys); len(dirs) > 0 && j.Main == v.Takeover.Main && j.Listens(port) {
-			return fmt.Sprintf("%s, which keeps its data in %s and not in %s", j, strings.Join(dirs, ", "), strings.Join(v.Takeover.dirs(), ", "))
+			return fmt.Sprintf("%s, which stores its data in %s instead of %s", j, strings.Join(dirs, ", "), strings.Join(v.Takeover.dirs(), ", "))
 		}
 	}
 	return holder
@@ -359,7 +359,7 @@ await_end() { # PID STARTED SECONDS UNIT: waits until it has
     if [ "$(date +%s)" -ge "$deadline" ]; then
       who="process $1"
       if [ "$1" = 0 ]; then who=$4; fi
-      echo "$who was asked to end $3 s ago and runs on; it was not killed: look into its log, end it, and run again" >&2
+      echo "$who did not shut down within ${3}s and was not killed; check its log, stop it manually and retry" >&2
       return 1
     fi
     sleep 0.1

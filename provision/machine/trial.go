@@ -56,7 +56,7 @@ func (e *TrialError) Error() string {
 	if failed, ok := errors.AsType[*remote.CommandError](e.Err); ok && strings.TrimSpace(failed.Stderr) != "" {
 		why = strings.TrimSpace(failed.Stderr)
 	}
-	return fmt.Sprintf("machine %s: no service was touched, as the new one would not start: %s", e.Machine, why)
+	return fmt.Sprintf("machine %s: no services were changed because the new configuration failed a startup check: %s", e.Machine, why)
 }
 
 func (e *TrialError) Unwrap() error { return e.Err }

@@ -211,27 +211,27 @@ func readDropIns(s State, a scriptOutput, o *Observed) error {
 
 func (d *differ) unmanaged() {
 	for _, p := range d.is.Unmanaged {
-		detail := "moved aside, below " + AsideDir
+		detail := "moved to " + AsideDir
 		if leftover(p) {
 			detail = leftBehind
 		}
 		d.add(Step{Phase: Switch, Action: Remove, Kind: "stranger", Target: p, Detail: detail})
 	}
 	for _, p := range d.is.Unused {
-		d.add(Step{Phase: Switch, Action: Remove, Kind: "release", Target: p, Detail: "nobody's any more"})
+		d.add(Step{Phase: Switch, Action: Remove, Kind: "release", Target: p, Detail: "no longer in use"})
 	}
 }
 
 func (d *drift) unmanaged() {
 	for _, p := range d.is.Unmanaged {
 		if leftover(p) {
-			d.add("stranger", p, leftBehind, "nothing; up removes it")
+			d.add("stranger", p, leftBehind, "no such file (`ops up` deletes it)")
 			continue
 		}
-		d.add("stranger", p, "put there by somebody", "nothing; up moves it aside, below "+AsideDir)
+		d.add("stranger", p, "not created by weir", "no such file (`ops up` moves it to "+AsideDir+")")
 	}
 	for _, p := range d.is.Unused {
-		d.add("release", p, "nobody's any more", "nothing; up removes it")
+		d.add("release", p, "no longer in use", "no such release (`ops up` deletes it)")
 	}
 }
 

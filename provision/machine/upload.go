@@ -191,7 +191,7 @@ func resumeOffset(pack io.Reader, have map[string]string) (offset int64, err err
 			return offset, nil
 		}
 		if err != nil {
-			return 0, fmt.Errorf("read the packed release: %w", err)
+			return 0, fmt.Errorf("read release archive: %w", err)
 		}
 		if header.Typeflag == tar.TypeReg {
 			digest, has := have[header.Name]
@@ -200,7 +200,7 @@ func resumeOffset(pack io.Reader, have map[string]string) (offset int64, err err
 			}
 			h := sha256.New()
 			if _, err := io.Copy(h, archive); err != nil {
-				return 0, fmt.Errorf("read the packed release: %w", err)
+				return 0, fmt.Errorf("read release archive: %w", err)
 			}
 			if hex.EncodeToString(h.Sum(nil)) != digest {
 				return offset, nil

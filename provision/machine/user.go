@@ -40,7 +40,7 @@ func readUsers(s State, a scriptOutput, o *Observed) error {
 func (d *differ) users() {
 	for _, u := range d.want.Users {
 		if !d.is.Users[u.Name] {
-			d.add(Step{Phase: Stage, Action: Create, Kind: "user", Target: u.Name, Detail: "home " + u.Home, user: &u})
+			d.add(Step{Phase: Stage, Action: Create, Kind: "user", Target: u.Name, Detail: "home directory " + u.Home, user: &u})
 		}
 	}
 }
@@ -63,7 +63,7 @@ const unknownOwner = "UNKNOWN"
 // check returns an error if f is not a value that weir could have written.
 func (f Former) check() error {
 	if f.Owner == "" || f.Group == "" || f.Mode > allBits {
-		return errors.New("names no former owner of " + f.Path)
+		return errors.New("has no valid previous owner for " + f.Path)
 	}
 	return checkPath(f.Path)
 }
@@ -98,7 +98,7 @@ func (d *differ) giveBack() {
 	for _, f := range d.old.Formers {
 		is, ok := d.is.Directories[f.Path]
 		if diff := ownerDiff(is, f.Owner, f.Group, f.Mode); ok && is.Kind == "directory" && diff != "" {
-			d.add(Step{Phase: Switch, Action: Change, Kind: "data", Target: f.Path, former: &f, Detail: "back from " + diff + ", with all it holds"})
+			d.add(Step{Phase: Switch, Action: Change, Kind: "data", Target: f.Path, former: &f, Detail: "restore previous owner: " + diff + ", recursively"})
 		}
 	}
 }

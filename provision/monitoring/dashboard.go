@@ -33,35 +33,35 @@ type lines struct {
 
 // dashboard shows whether a cluster is healthy, how fast it is, and when it will run out of space.
 var dashboard = []row{
-	{"Is it healthy?", []panel{
-		{"Brokers that answer", "short", []lines{{Expr: `sum(weir_broker_up)`, Name: "answer"}, {Expr: `count(weir_broker_up)`, Name: "declared"}}},
-		{"Partitions in trouble", "short", []lines{
-			{Expr: `sum(weir_partitions_offline)`, Name: "without a leader"}, {Expr: `sum(weir_partitions_under_replicated)`, Name: "with replicas behind"},
-			{Expr: `sum(kafka_server_replicamanager_underminisrpartitioncount)`, Name: "refuse writes"},
+	{"Health", []panel{
+		{"Brokers online", "short", []lines{{Expr: `sum(weir_broker_up)`, Name: "online"}, {Expr: `count(weir_broker_up)`, Name: "declared"}}},
+		{"Unhealthy partitions", "short", []lines{
+			{Expr: `sum(weir_partitions_offline)`, Name: "offline"}, {Expr: `sum(weir_partitions_under_replicated)`, Name: "under-replicated"},
+			{Expr: `sum(kafka_server_replicamanager_underminisrpartitioncount)`, Name: "under min ISR"},
 		}},
-		{"Errors, a second", "short", []lines{
-			{Expr: `sum(rate(kafka_server_brokertopicmetrics_failedproducerequests_total[5m]))`, Name: "failed writes"},
-			{Expr: `sum(rate(kafka_server_brokertopicmetrics_failedfetchrequests_total[5m]))`, Name: "failed reads"},
-			{Expr: `sum(rate(kafka_server_socket_failed_authentication_total[5m]))`, Name: "failed logins"},
+		{"Errors per second", "short", []lines{
+			{Expr: `sum(rate(kafka_server_brokertopicmetrics_failedproducerequests_total[5m]))`, Name: "failed produce requests"},
+			{Expr: `sum(rate(kafka_server_brokertopicmetrics_failedfetchrequests_total[5m]))`, Name: "failed fetch requests"},
+			{Expr: `sum(rate(kafka_server_socket_failed_authentication_total[5m]))`, Name: "failed authentications"},
 		}},
-		{"Time in garbage collection", "percentunit", []lines{{Expr: `sum by (instance) (rate(jvm_gc_collection_seconds_sum{job="kafka"}[5m]))`, By: "instance"}}},
+		{"GC time", "percentunit", []lines{{Expr: `sum by (instance) (rate(jvm_gc_collection_seconds_sum{job="kafka"}[5m]))`, By: "instance"}}},
 	}},
-	{"Is it fast?", []panel{
-		{"Time of a write, 99 of 100", "ms", []lines{{Expr: `kafka_network_requestmetrics_totaltimems{request="Produce",quantile="0.99"}`, By: "instance"}}},
-		{"Behind by group", "s", []lines{{Expr: `topk(10, max by (group) (weir_group_lag_seconds))`, By: "group"}}},
-		{"Bytes a second", "Bps", []lines{
+	{"Performance", []panel{
+		{"Produce latency (p99)", "ms", []lines{{Expr: `kafka_network_requestmetrics_totaltimems{request="Produce",quantile="0.99"}`, By: "instance"}}},
+		{"Consumer lag by group", "s", []lines{{Expr: `topk(10, max by (group) (weir_group_lag_seconds))`, By: "group"}}},
+		{"Throughput", "Bps", []lines{
 			{Expr: `sum(rate(kafka_server_brokertopicmetrics_bytesin_total[5m]))`, Name: "in"}, {Expr: `sum(rate(kafka_server_brokertopicmetrics_bytesout_total[5m]))`, Name: "out"},
 		}},
-		{"Idle threads for requests", "percentunit", []lines{{Expr: idleThreads, By: "instance"}}},
+		{"Request handler idle ratio", "percentunit", []lines{{Expr: idleThreads, By: "instance"}}},
 	}},
-	{"Will it fill up?", []panel{
-		{"Free space for data", "percentunit", []lines{{Expr: `min by (instance) (weir_disk_free_bytes / weir_disk_size_bytes)`, By: "instance"}}},
-		{"Days until full, up to 365", "short", []lines{{Expr: untilFull, By: "instance"}}},
-		{"Data written, a day", "bytes", []lines{{Expr: `sum by (instance) (rate(kafka_server_brokertopicmetrics_bytesin_total[1h]) + rate(kafka_server_brokertopicmetrics_replicationbytesin_total[1h])) * 86400`, By: "instance"}}},
+	{"Capacity", []panel{
+		{"Free disk space", "percentunit", []lines{{Expr: `min by (instance) (weir_disk_free_bytes / weir_disk_size_bytes)`, By: "instance"}}},
+		{"Days until disk full (max 365)", "short", []lines{{Expr: untilFull, By: "instance"}}},
+		{"Data written per day", "bytes", []lines{{Expr: `sum by (instance) (rate(kafka_server_brokertopicmetrics_bytesin_total[1h]) + rate(kafka_server_brokertopicmetrics_replicationbytesin_total[1h])) * 86400`, By: "instance"}}},
 	}},
-	{"Are the machines busy?", []panel{
-		{"Free memory", "percentunit", []lines{{Expr: `node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes`, By: "instance"}}},
-		{"Busy processors", "percentunit", []lines{{Expr: `1 - avg by (instance) (rate(node_cpu_seconds_total{mode="idle"}[5m]))`, By: "instance"}}},
+	{"Machines", []panel{
+		{"Available memory", "percentunit", []lines{{Expr: `node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes`, By: "instance"}}},
+		{"CPU usage", "percentunit", []lines{{Expr: `1 - avg by (instance) (rate(node_cpu_seconds_total{mode="idle"}[5m]))`, By: "instance"}}},
 	}},
 }
 

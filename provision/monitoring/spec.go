@@ -176,22 +176,22 @@ var retention = regexp.MustCompile(`^[1-9][0-9]*[hdwy]$`)
 // Validate returns all problems with the user-configurable fields of a spec.
 func Validate(s Spec) (p problem.List) {
 	if s.Retention != "" && !retention.MatchString(s.Retention) {
-		p.Add("retention", `is %q; write a number of hours, days, weeks or years, "48h" or "15d"`, s.Retention)
+		p.Add("retention", `invalid value %q: expected a number of hours, days, weeks or years, such as "48h" or "15d"`, s.Retention)
 	}
 	if s.Interval != 0 && (s.Interval < time.Second || s.Interval > 2*time.Minute) {
-		p.Add("interval", "is %s; write 1s to 2m: what was seen longer ago counts as missing after 5m", s.Interval)
+		p.Add("interval", "must be between 1s and 2m, got %s; Prometheus treats samples older than 5m as stale", s.Interval)
 	}
 	if s.Alertmanager != "" && !address.ValidWithPort(s.Alertmanager) {
-		p.Add("alertmanager", `is %q; write the address and port of an Alertmanager, "10.0.0.9:9093"`, s.Alertmanager)
+		p.Add("alertmanager", `invalid address %q: expected HOST:PORT, such as "10.0.0.9:9093"`, s.Alertmanager)
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Alerts)) {
 		if !slices.ContainsFunc(Alerts, func(a Alert) bool { return a.Name == name }) {
-			p.Add("alerts."+name, "is no alert; there are %s", strings.Join(names(), ", "))
+			p.Add("alerts."+name, "unknown alert; valid names are %s", strings.Join(names(), ", "))
 			continue
 		}
 		after, err := time.ParseDuration(s.Alerts[name])
 		if s.Alerts[name] != Off && (err != nil || after < 0 || after > 24*time.Hour) {
-			p.Add("alerts."+name, `is %q; write how long its condition must hold, "10m", or off`, s.Alerts[name])
+			p.Add("alerts."+name, `invalid value %q: expected off, or how long the condition must hold (up to 24h), such as "10m"`, s.Alerts[name])
 		}
 	}
 	return p

@@ -41,13 +41,13 @@ func (c Change) Check() problem.List {
 	for i, s := range c.Now {
 		at := fmt.Sprintf("%s[%d].id", c.At, i)
 		if id, ok := had[s.Machine]; ok && id != s.ID {
-			problems.Add(at, "is %d, and %s has id %d: its data is bound to that id; write the ids out: %s", s.ID, s.Machine, id, c.formatRemaining())
+			problems.Add(at, "cannot change the id of %[2]s from %[3]d to %[1]d because its data is tied to the id; set the ids explicitly: %[4]s", s.ID, s.Machine, id, c.formatRemaining())
 			continue
 		}
 		if owners := c.owners(s); len(owners) > 0 && !slices.Contains(owners, s.Machine) && !slices.Contains(owners, s.Replaces) {
 			last := owners[len(owners)-1]
-			problems.Add(at, "is %d, which was that of %s: a machine with an old id is taken for the old one, and begins without its data; "+
-				"where it takes the place of that one, write replaces: %s at the machine %s, else write the ids out and give it one that no machine had, such as %d",
+			problems.Add(at, "id %d previously belonged to %s, so the new machine would be treated as that node with its data missing; if it is a "+
+				"replacement, set replaces: %s on machine %s; otherwise set the ids explicitly and give it an unused id, such as %d",
 				s.ID, last, last, s.Machine, c.nextUnusedID())
 		}
 	}

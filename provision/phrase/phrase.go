@@ -1,4 +1,4 @@
-// Package phrase formats long lists for use in messages.
+// Package phrase formats lists and counts for use in messages.
 package phrase
 
 import (
@@ -12,4 +12,12 @@ func Few(items []string, limit int) string {
 		return strings.Join(items, ", ")
 	}
 	return fmt.Sprintf("%s and %d more", strings.Join(items[:limit], ", "), len(items)-limit)
+}
+
+// Count returns n followed by noun, which is plural unless n is 1. The default plural is noun with an "s".
+func Count[N ~int | ~int16 | ~int32 | ~int64](n N, noun string, plural ...string) string {
+	if n != 1 {
+		noun = append(plural, noun+"s")[0]
+	}
+	return fmt.Sprintf("%d %s", n, noun)
 }

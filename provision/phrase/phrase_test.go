@@ -15,3 +15,11 @@ func TestFew_TruncatesLongLists(t *testing.T) {
 		}
 	}
 }
+
+func TestCount_UsesSingularForOne(t *testing.T) {
+	for n, want := range []string{"0 partitions", "1 partition", "2 partitions"} {
+		if got := phrase.Count(n, "partition"); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -113,7 +113,7 @@ func (a probeResult) offset() (offset, uncertain time.Duration) {
 func (a *probeResult) readMemory(key, text string) error {
 	kb, err := strconv.ParseInt(text, 10, 50)
 	if err != nil || kb < 0 {
-		return fmt.Errorf("%s %q is not a number of kB", key, text)
+		return fmt.Errorf("invalid %s value %q: expected a number of kB", key, text)
 	}
 	switch key {
 	case "MemTotal:":

@@ -22,21 +22,21 @@ type check struct {
 
 // checks lists all checks in report order, with root causes before their consequences.
 var checks = []check{
-	{"ssh", "reached over SSH, and root", false, each(checkLogin)},
-	{machine.CheckSystemd, "booted with systemd", false, reasons(machine.CheckSystemd, describeSystem)},
-	{machine.CheckCluster, "no other cluster's", false, reasons(machine.CheckCluster, nil)},
-	{machine.CheckArchitecture, "of the architecture declared", false, reasons(machine.CheckArchitecture, describeArchitecture)},
-	{"tools", "the programs that the scripts use", false, eachReachable(checkTools)},
-	{machine.CheckJava, "a Java runtime, or a package source that has one", false, eachReachable(checkJava)},
-	{machine.CheckPorts, "ports free, or held by their services", false, reasons(machine.CheckPorts, nil)},
-	{machine.CheckSpace, "enough free space to start", false, reasons(machine.CheckSpace, describeSpace)},
-	{"storage", "file systems that data can live on", true, eachReachable(checkStorage)},
-	{"memory", "heaps that fit, and no swapping", true, checkMemory},
-	{"kernel", "settings of the kernel", true, eachReachable(checkKernel)},
-	{"limits", "open files for the services", true, eachReachable(checkLimits)},
-	{"clock", "clocks that agree and are synchronised", true, checkClocks},
-	{"names", "addresses that are the machines' own", true, checkNames},
-	{machine.CheckReach, "ports of the others answer", false, checkReach},
+	{"ssh", "SSH access and root privileges", false, each(checkLogin)},
+	{machine.CheckSystemd, "systemd is the init system", false, reasons(machine.CheckSystemd, describeSystem)},
+	{machine.CheckCluster, "not part of another cluster", false, reasons(machine.CheckCluster, nil)},
+	{machine.CheckArchitecture, "CPU architecture matches the stack file", false, reasons(machine.CheckArchitecture, describeArchitecture)},
+	{"tools", "required tools are installed", false, eachReachable(checkTools)},
+	{machine.CheckJava, "Java is installed or available as a package", false, eachReachable(checkJava)},
+	{machine.CheckPorts, "required ports are available", false, reasons(machine.CheckPorts, nil)},
+	{machine.CheckSpace, "enough free disk space", false, reasons(machine.CheckSpace, describeSpace)},
+	{"storage", "file systems are suitable for data", true, eachReachable(checkStorage)},
+	{"memory", "heaps fit in memory without swapping", true, checkMemory},
+	{"kernel", "kernel settings", true, eachReachable(checkKernel)},
+	{"limits", "open file limit is high enough", true, eachReachable(checkLimits)},
+	{"clock", "clocks are synchronized", true, checkClocks},
+	{"names", "addresses resolve to the right machines", true, checkNames},
+	{machine.CheckReach, "machines can reach each other", false, checkReach},
 }
 
 // Optional returns the names of the checks that can be disabled in the stack file, in report order.
@@ -110,28 +110,28 @@ func checkLogin(s observation, r *Result) {
 	case s.err == nil:
 		r.note(s, "%s@%s", orRoot(s.Host.User), s.Host.Address)
 		if greeting := strings.TrimSpace(s.greeting); greeting != "" {
-			r.advise(s, fmt.Sprintf("the login shell of %s prints %q before each command", orRoot(s.Host.User), reply.Clip(greeting)), "nothing without a terminal, as it breaks scp and rsync",
-				"in ~/.bashrc, or what that reads, have it print only where there is one: if [ -t 1 ]; then ...; fi")
+			r.advise(s, fmt.Sprintf("the login shell of %s prints %q before each command", orRoot(s.Host.User), reply.Clip(greeting)), "no output in non-interactive sessions, because it breaks scp and rsync",
+				"guard the output in ~/.bashrc, or in the files it sources, with: if [ -t 1 ]; then ...; fi")
 		}
 		return
 	case s.absent:
-		r.note(s, "a container that is not there, or stopped: up makes and starts it")
+		r.note(s, "container is missing or stopped; `ops up` will create and start it")
 		return
 	case errors.As(s.err, &connect):
 		r.add(Finding{
-			Machine: s.name(), Severity: Refuse, Found: connect.Err.Error(), Expected: "a login over SSH",
+			Machine: s.name(), Severity: Refuse, Found: connect.Err.Error(), Expected: "a successful SSH login",
 			Evidence: connect.Address, Next: or(connect.Hint, "ssh "+orRoot(s.Host.User)+"@"+s.Host.Address), err: s.err,
 		})
 	case errors.As(s.err, &command):
 		found, next := causeOf(command)
 		r.add(Finding{
-			Machine: s.name(), Severity: Refuse, Found: found, Expected: "a user who may run everything as root",
+			Machine: s.name(), Severity: Refuse, Found: found, Expected: "a user who can run any command as root",
 			Evidence: reply.Clip(strings.TrimSpace(command.Stderr)), Next: next, err: s.err,
 		})
 	default:
 		r.add(Finding{
-			Machine: s.name(), Severity: Refuse, Found: s.err.Error(), Expected: "an answer in a form that is understood",
-			Next: "look at what the shell of " + orRoot(s.Host.User) + " prints when it starts", err: s.err,
+			Machine: s.name(), Severity: Refuse, Found: s.err.Error(), Expected: "valid output from the check script",
+			Next: "check what the login shell of " + orRoot(s.Host.User) + " prints at startup", err: s.err,
 		})
 	}
 }
@@ -141,7 +141,7 @@ func causeOf(e *remote.CommandError) (found, next string) {
 	if errors.As(e, &sudo) {
 		return sudo.Cause(), sudo.Advice()
 	}
-	return strings.TrimPrefix(e.Error(), "machine "+e.Machine+": "), "log in, and run a command as root"
+	return strings.TrimPrefix(e.Error(), "machine "+e.Machine+": "), "log in manually and check that you can run a command as root"
 }
 
 func orRoot(user string) string { return or(user, "root") }
@@ -155,7 +155,7 @@ func or(text, otherwise string) string {
 
 func describeSystem(s observation, r *Result) {
 	f := s.observed.Facts
-	r.note(s, "%s %s, packages by %s", or(reply.Clip(f.OS), "unknown"), reply.Clip(f.OSVersion), or(f.PackageManager, "hand"))
+	r.note(s, "%s %s, package manager: %s", or(reply.Clip(f.OS), "unknown"), reply.Clip(f.OSVersion), or(f.PackageManager, "none"))
 }
 
 func describeArchitecture(s observation, r *Result) { r.note(s, "%s", s.observed.Facts.Architecture) }
@@ -168,8 +168,8 @@ func describeSpace(s observation, r *Result) {
 
 func checkTools(s observation, r *Result) {
 	if len(s.probe.missingTools) > 0 {
-		r.refuse(s, "it has no "+join(s.probe.missingTools), "GNU coreutils, findutils and tar, bash, util-linux, procps and systemd's programs",
-			"install the packages that hold them")
+		r.refuse(s, "missing commands: "+join(s.probe.missingTools), "GNU coreutils, findutils, tar, bash, util-linux, procps and the systemd tools",
+			"install the packages that provide them")
 	}
 }
 
@@ -179,11 +179,11 @@ func checkLimits(s observation, r *Result) {
 	want := s.maxRequired(func(q machine.Requirements) int { return q.OpenFiles })
 	switch is := s.probe.files; {
 	case is > 0 && is < want && s.observed.Facts.Container:
-		r.note(s, "a container whose services get %d open files, and should have %d", is, want)
+		r.note(s, "the container limits services to %d open files; %d are recommended", is, want)
 	case is > 0 && is < want:
-		r.advise(s, fmt.Sprintf("services get at most %d open files", is), fmt.Sprintf("%d", want), "raise fs.nr_open: sysctl -w fs.nr_open=1048576")
+		r.advise(s, fmt.Sprintf("services are limited to %d open files", is), fmt.Sprintf("%d", want), "raise fs.nr_open: sysctl -w fs.nr_open=1048576")
 	case want > 0:
-		r.note(s, "%d of at most %d", want, is)
+		r.note(s, "%d open files required, %d allowed", want, is)
 	}
 }
 
@@ -193,19 +193,19 @@ func checkKernel(s observation, r *Result) {
 	var differ []string
 	for _, c := range s.combinedState().Sysctls {
 		if other, ok := s.overriddenAtBoot(c); ok && !s.observed.Facts.Container {
-			r.advise(s, fmt.Sprintf("the next boot sets %s to %s: line %d of %s is read after weir's file", c.Key, other.value, other.line, other.file),
-				c.Key+" "+c.Value+", as declared", "take that line out, or declare its value in the stack file, under os")
+			r.advise(s, fmt.Sprintf("%s will be reset to %s at the next boot, because line %d of %s overrides weir's setting", c.Key, other.value, other.line, other.file),
+				"the declared "+c.Key+" = "+c.Value, "remove that line, or set the same value under os in the stack file")
 		}
 		if is, ok := s.observed.Sysctls[c.Key]; ok && is != c.Value {
-			differ = append(differ, fmt.Sprintf("%s is %s, to be %s", c.Key, reply.Clip(is), c.Value))
+			differ = append(differ, fmt.Sprintf("%s is %s instead of %s", c.Key, reply.Clip(is), c.Value))
 		}
 	}
 	switch {
 	case len(differ) == 0:
 	case s.observed.Facts.Container:
-		r.note(s, "a container: the computer's kernel is left as it is (%s)", join(differ))
+		r.note(s, "containers share the host's kernel, which weir does not change (%s)", join(differ))
 	default:
-		r.note(s, "up sets it: %s", join(differ))
+		r.note(s, "%s (will be set by `ops up`)", join(differ))
 	}
 }
 

@@ -29,20 +29,20 @@ func checkClocks(seen []observation, r *Result) {
 		skew := offset - right
 		uncertain += doubt
 		certain := max(skew.Abs()-uncertain, 0)
-		found := fmt.Sprintf("its clock is %s %s (within %s)", round(skew), direction(skew), round(uncertain))
-		switch next := "synchronise it with chrony or systemd-timesyncd: " + timeSyncCommand(s); {
+		found := fmt.Sprintf("clock is %s %s (+/- %s)", round(skew), direction(skew), round(uncertain))
+		switch next := "enable time synchronization with chrony or systemd-timesyncd: " + timeSyncCommand(s); {
 		case certain > maxSkew:
-			r.refuse(s, found, "at most "+maxSkew.String(), next)
+			r.refuse(s, found, "a clock skew of at most "+maxSkew.String(), next)
 		case certain > skewWarning:
-			r.advise(s, found, "at most "+skewWarning.String(), next)
+			r.advise(s, found, "a clock skew of at most "+skewWarning.String(), next)
 		case s.probe.synchronised == "no" && !s.observed.Facts.Container:
-			r.advise(s, "its clock is not synchronised ("+or(join(s.probe.timekeepers), "no service for it runs")+")", "a clock that is synchronised", next)
+			r.advise(s, "clock is not synchronized ("+or(join(s.probe.timekeepers), "no time synchronization service is running")+")", "a synchronized clock", next)
 		default:
-			r.note(s, "within %s of the others%s", round(skew.Abs()+uncertain), describeSync(s))
+			r.note(s, "within %s of the other machines%s", round(skew.Abs()+uncertain), describeSync(s))
 		}
 	}
 	if right.Abs()-doubt > skewWarning {
-		r.Evidence = append(r.Evidence, Note{Text: fmt.Sprintf("this computer's clock is %s %s: the machines agree with each other", round(right), direction(-right))})
+		r.Evidence = append(r.Evidence, Note{Text: fmt.Sprintf("this host's clock is %s %s; the machines' clocks agree with each other", round(right), direction(-right))})
 	}
 }
 
@@ -90,11 +90,11 @@ func timeSyncCommand(s observation) string {
 func describeSync(s observation) string {
 	switch {
 	case s.probe.synchronised == "yes" && len(s.probe.timekeepers) > 0:
-		return ", synchronised by " + strings.Join(s.probe.timekeepers, " ")
+		return ", synchronized by " + strings.Join(s.probe.timekeepers, " ")
 	case s.probe.synchronised == "yes":
-		return ", synchronised"
+		return ", synchronized"
 	case s.observed.Facts.Container:
-		return ", the computer's own"
+		return ", uses the container host's clock"
 	}
 	return ""
 }

@@ -17,9 +17,9 @@ func checkMemory(seen []observation, r *Result) {
 		}
 	}
 	for _, s := range reachable(seen) {
-		heap, whose := s.heap(), "its heaps"
+		heap, whose := s.heap(), "JVM heaps"
 		if s.Made {
-			heap, whose = together, "the heaps of all containers together"
+			heap, whose = together, "the combined JVM heaps of all containers"
 		}
 		checkHeap(s, heap, whose, r)
 		checkSwap(s, r)
@@ -29,15 +29,15 @@ func checkMemory(seen []observation, r *Result) {
 // checkHeap recommends leaving half of the memory to the page cache, from which Kafka serves recent records to
 // consumers. See "Don't fear the filesystem!" in the Kafka documentation.
 func checkHeap(s observation, heap int64, whose string, r *Result) {
-	found := fmt.Sprintf("%s take %s of %s", whose, machine.Size(heap), machine.Size(s.probe.memory))
+	found := fmt.Sprintf("%s use %s of %s memory", whose, machine.Size(heap), machine.Size(s.probe.memory))
 	switch {
 	case s.probe.memory == 0:
 	case heap > s.probe.memory:
-		r.refuse(s, found, "less than it has", "give it more memory, or lower zookeeper.heap and kafka.heap, which all machines share")
+		r.refuse(s, found, "heaps that fit in memory", "add memory, or lower zookeeper.heap and kafka.heap (these apply to all machines)")
 	case heap > s.probe.memory/2:
-		r.advise(s, found, "half at most, as the rest is the page cache that Kafka reads from", "give it more memory, or lower kafka.heap, which all brokers share")
+		r.advise(s, found, "at most half of the memory, leaving the rest for the page cache", "add memory, or lower kafka.heap (this applies to all brokers)")
 	case heap == 0:
-		r.note(s, "%s, heaps are sized from it", machine.Size(s.probe.memory))
+		r.note(s, "%s memory; heaps are sized automatically", machine.Size(s.probe.memory))
 	default:
 		r.note(s, "%s", found)
 	}
@@ -61,8 +61,8 @@ func checkSwap(s observation, r *Result) {
 	}
 	swap := machine.Size(s.probe.swap)
 	if n, err := strconv.Atoi(value); err == nil && n > maxSwappiness {
-		r.advise(s, fmt.Sprintf("it has %s of swap, and vm.swappiness is not set to less than %d", swap, maxSwappiness),
-			"that brokers and members are not swapped out", "swapoff -a on this machine, or leave os.swappiness, which all machines share, at its default")
+		r.advise(s, fmt.Sprintf("%s of swap is enabled and vm.swappiness is not set to %d or lower", swap, maxSwappiness),
+			"no swapping of Kafka or ZooKeeper processes", "run swapoff -a on the machine, or use the default os.swappiness (this applies to all machines)")
 		return
 	}
 	r.note(s, "%s of swap, vm.swappiness %s", swap, value)
@@ -79,14 +79,14 @@ func checkJava(s observation, r *Result) {
 		r.refuse(s, fmt.Sprintf("%s is Java %s", s.probe.java, s.probe.javaVersion), fmt.Sprintf("Java %d or newer", need),
 			machine.NewerJava)
 	case s.probe.java != "":
-		r.note(s, "Java %s at %s", or(s.probe.javaVersion, "of an unknown version"), s.probe.java)
+		r.note(s, "Java %s at %s", or(s.probe.javaVersion, "(unknown version)"), s.probe.java)
 	case len(s.missing) > 0:
 		for _, reason := range s.missing {
 			r.refuse(s, reason.Found, reason.Expected, reason.Next)
 		}
 	case len(s.installs) > 0:
-		r.note(s, "none yet: up installs one with %s", s.observed.Facts.PackageManager)
+		r.note(s, "not installed yet; `ops up` will install it with %s", s.observed.Facts.PackageManager)
 	default:
-		r.refuse(s, "no java is on its PATH", fmt.Sprintf("Java %d or newer", need), "install one, or leave out java: {install: false}")
+		r.refuse(s, "java was not found on the PATH", fmt.Sprintf("Java %d or newer", need), "install Java, or remove java: {install: false} from the stack file")
 	}
 }

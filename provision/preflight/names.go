@@ -14,8 +14,8 @@ func checkNames(seen []observation, r *Result) {
 		s.checkAddresses(r)
 		for _, other := range seen[:i] {
 			if s.isAt(other.Address) || other.isAt(s.Address) {
-				r.refuse(s, "it is the machine that is called "+other.name()+" too: "+s.Address+" and "+other.Address+" are both its addresses",
-					"a machine for each name", "correct the address of one of the two in the config")
+				r.refuse(s, "same host as machine "+other.name()+": it has both "+s.Address+" and "+other.Address,
+					"a separate host for each machine", "correct the address of one of the two machines in the stack file")
 			}
 		}
 	}
@@ -31,7 +31,7 @@ func (s observation) isAt(address string) bool {
 func (s observation) checkAddresses(r *Result) {
 	for _, name := range s.names() {
 		if len(s.probe.names[name]) == 0 {
-			r.refuse(s, "it knows no address of "+name, "the address of a machine", "add it to the name server, or to /etc/hosts of every machine")
+			r.refuse(s, "cannot resolve "+name, "a resolvable host name", "add the name to DNS, or to /etc/hosts on every machine")
 		}
 	}
 	for _, address := range s.listen() {
@@ -49,14 +49,14 @@ func (s observation) checkListenAddress(address string, r *Result) {
 	}
 	switch {
 	case len(ips) > 0 && ips[0].Is6() && len(s.probe.addresses) > 0 && !slices.ContainsFunc(s.probe.addresses, netip.Addr.Is6):
-		r.refuse(s, "it has no IPv6, and services are to listen on "+address, "an address that it has", "switch IPv6 on there (sysctl net.ipv6.conf.all.disable_ipv6=0), or write an IPv4 address in the stack file: 0.0.0.0 is all of them")
+		r.refuse(s, "IPv6 is disabled, but services are configured to listen on "+address, "an address assigned to the machine", "enable IPv6 (sysctl net.ipv6.conf.all.disable_ipv6=0), or use an IPv4 address in the stack file (0.0.0.0 for all interfaces)")
 	case len(ips) == 0 || ips[0].IsUnspecified():
 	case ips[0].IsLoopback() && !s.isLocalOnly():
-		r.refuse(s, address+" is "+ips[0].String()+" on the machine itself", "the address that others use for it", "correct /etc/hosts there: services would listen on that address alone")
+		r.refuse(s, address+" resolves to the loopback address "+ips[0].String()+" on the machine", "an address that other machines can reach", "correct /etc/hosts on the machine; otherwise services would listen only on loopback")
 	case len(s.probe.addresses) > 0 && !slices.ContainsFunc(ips, s.owns):
-		r.refuse(s, address+" is none of its addresses ("+s.ownAddresses()+")", "one of them, as services listen on it", "correct the machine's address in the config")
+		r.refuse(s, address+" is not one of the machine's addresses ("+s.ownAddresses()+")", "a local address that services can listen on", "correct the machine's address in the stack file")
 	default:
-		r.note(s, "%s is its own", address)
+		r.note(s, "%s is a local address", address)
 	}
 }
 

@@ -53,9 +53,9 @@ func Run(ctx context.Context, connect func(remote.Host) remote.Runner, cluster s
 		result := Result{Name: c.name, Title: c.title, Outcome: OK, Findings: []Finding{}, Evidence: []Note{}}
 		switch skip := func(why string) { result.Outcome, result.Evidence = Skipped, []Note{{Text: why}} }; {
 		case slices.Contains(o.Skip, c.name):
-			skip("given up in the config: os.skipChecks")
+			skip("disabled by os.skipChecks in the stack file")
 		case c.name != checks[0].name && len(reachable(seen)) == 0:
-			skip("no machine answered")
+			skip("no machine is reachable")
 		default:
 			c.evaluate(seen, &result)
 		}
@@ -122,7 +122,7 @@ func login(ctx context.Context, r remote.Runner, made bool) (greeting string, er
 	}
 	ctx, cancel := timeout.Limit(ctx, limit)
 	defer cancel()
-	result, err := r.Run(ctx, remote.Script{Step: "log in", Text: ":\n", Root: true})
+	result, err := r.Run(ctx, remote.Script{Step: "login", Text: ":\n", Root: true})
 	return result.Greeting, err
 }
 

@@ -27,13 +27,13 @@ func checkStorage(s observation, r *Result) {
 	for _, path := range s.written() {
 		if m, ok := s.probe.mountOf(path); ok && m.has("ro") && !refused[m.at] {
 			refused[m.at] = true
-			r.refuse(s, path+" is on "+m.describe()+", which is mounted read-only", "that it can be written to", "mount -o remount,rw "+m.at+", or mount a disk there that can be written to")
+			r.refuse(s, path+" is on "+m.describe()+", which is mounted read-only", "a writable file system", "mount a writable disk there, or run: mount -o remount,rw "+m.at)
 		}
 	}
 	for _, path := range s.programs() {
 		if m, ok := s.probe.mountOf(path); ok && m.has("noexec") && !refused[m.at] {
 			refused[m.at] = true
-			r.refuse(s, path+" is on "+m.describe()+", which is mounted noexec", "that programs and libraries can be run from there", "mount -o remount,exec "+m.at)
+			r.refuse(s, path+" is on "+m.describe()+", which is mounted noexec", "a file system that allows execution", "mount -o remount,exec "+m.at)
 		}
 	}
 	for _, path := range s.data() {
@@ -43,7 +43,7 @@ func checkStorage(s observation, r *Result) {
 	}
 	for _, path := range s.logs() {
 		if found := s.probe.nonPartitionDirs[path]; len(found) > 0 {
-			r.refuse(s, path+" holds "+strings.Join(found, ", ")+", on which a broker does not start", "directories of partitions alone", removeDirsHint(path, found))
+			r.refuse(s, path+" contains directories that prevent the broker from starting: "+strings.Join(found, ", "), "only partition directories", removeDirsHint(path, found))
 		}
 	}
 }
@@ -53,29 +53,29 @@ func checkStorage(s observation, r *Result) {
 // ones to replicate all of their data again.
 func removeDirsHint(path string, found []string) string {
 	if slices.Equal(found, []string{"lost+found"}) {
-		return "on this machine: rmdir " + remote.Quote(path+"/lost+found") + " (a full check of an ext4 file system makes it again; xfs has none)"
+		return "run rmdir " + remote.Quote(path+"/lost+found") + " on the machine (a full fsck recreates it on ext4; XFS does not have one)"
 	}
-	return "move them to another directory on this machine"
+	return "move them out of the log directory on the machine"
 }
 
 // checkDataDir checks the file system of a data directory. The Kafka documentation ("Filesystem Selection")
 // recommends noatime, because otherwise reads cause writes for access times that Kafka never uses.
 func (s observation) checkDataDir(path string, m mount, r *Result) {
 	refuse := func(why string) {
-		r.refuse(s, path+" is on "+m.describe()+", "+why, "a file system on a disk of the machine, such as xfs or ext4", "mount one there")
+		r.refuse(s, path+" is on "+m.describe()+", "+why, "a file system on a local disk, such as XFS or ext4", "mount a local disk at that path")
 	}
 	switch {
 	case slices.Contains(volatile, m.kind):
-		refuse("which is empty after a boot")
+		refuse("which does not persist across reboots")
 	case slices.Contains(remoteKinds, m.kind):
-		refuse("which is served over a network")
+		refuse("which is a network file system")
 	case slices.Contains(layered, m.kind) && !s.observed.Facts.Container:
-		refuse("which is a layer over another")
+		refuse("which is a layered file system")
 	case slices.Contains(layered, m.kind), m.has("noatime"):
 		r.note(s, "%s on %s", path, m.describe())
 	default:
-		r.advise(s, path+" is on "+m.describe()+", which records the time of each read", "the mount option noatime",
-			"add noatime to "+m.at+" in /etc/fstab, and: mount -o remount,noatime "+m.at)
+		r.advise(s, path+" is on "+m.describe()+", which is mounted without noatime", "the noatime mount option",
+			"add noatime to the entry for "+m.at+" in /etc/fstab, then run: mount -o remount,noatime "+m.at)
 	}
 }
 

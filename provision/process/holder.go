@@ -33,7 +33,7 @@ func parseSupervisor(line string) (Supervisor, error) {
 	}
 	f := strings.Split(line, "\t")
 	if len(f) != 3 || !supervisorName.MatchString(f[0]) || f[2] != "" && (!supervisorName.MatchString(f[1]) || !path.IsAbs(f[2])) {
-		return Supervisor{}, fmt.Errorf("%.80q does not say what keeps it running", line)
+		return Supervisor{}, fmt.Errorf("malformed supervisor information %.80q", line)
 	}
 	return Supervisor{Program: f[0], Name: f[1], File: f[2]}, nil
 }
@@ -61,14 +61,14 @@ func owningUnit(pid int, facts map[string]string) (unit string, userUnit bool, e
 		return "", false, nil
 	}
 	if !unitName.MatchString(unit) {
-		return "", false, fmt.Errorf("%.80q is not the name of a service", unit)
+		return "", false, fmt.Errorf("invalid service name %.80q", unit)
 	}
 	if userUnit {
 		return unit, true, nil // the system manager does not know the main PID of a user unit
 	}
 	main, err := strconv.Atoi(cmp.Or(line("mainpid"), "0"))
 	if err != nil || main < 0 {
-		return "", false, fmt.Errorf("the main process of %s is %.20q, which is not a number", unit, line("mainpid"))
+		return "", false, fmt.Errorf("invalid main PID for %s: %.20q is not a number", unit, line("mainpid"))
 	}
 	// A unit with a launcher's name is still the owner if its ExecStart starts a server.
 	if base, _, _ := strings.Cut(strings.TrimSuffix(unit, ".service"), "@"); slices.Contains(launcherUnits, base) && line("starts") != "yes" {
@@ -91,7 +91,7 @@ func classifyMembers(pid int, ancestors []string, members string) (along, others
 	for line := range strings.Lines(members) {
 		f := strings.Fields(line)
 		if len(f) != 3 {
-			return nil, nil, fmt.Errorf("%.80q is not a process of its unit", line)
+			return nil, nil, fmt.Errorf("malformed line in the unit's process list: %.80q", line)
 		}
 		parents[f[0]] = f[1]
 		lines = append(lines, f)

@@ -22,15 +22,15 @@ func Parse(lines []string, classes ...string) ([]Java, error) {
 	for _, line := range lines {
 		f := reply.Fields(line)
 		if len(f) != 3 {
-			return nil, fmt.Errorf("a line about processes has %d fields, want 3: %.80q", len(f), line)
+			return nil, fmt.Errorf("malformed process list: expected 3 fields, got %d in %.80q", len(f), line)
 		}
 		pid, err := strconv.Atoi(f[0])
 		if err != nil || pid < 2 {
-			return nil, fmt.Errorf("%.20q is not a process number", f[0])
+			return nil, fmt.Errorf("invalid PID %.20q", f[0])
 		}
 		value, err := base64.StdEncoding.DecodeString(f[2])
 		if err != nil {
-			return nil, fmt.Errorf("process %d: %.20q is not base64: %w", pid, f[1], err)
+			return nil, fmt.Errorf("process %d: decode field %.20q: %w", pid, f[1], err)
 		}
 		if facts[pid] == nil {
 			facts[pid] = map[string]string{}
@@ -38,7 +38,7 @@ func Parse(lines []string, classes ...string) ([]Java, error) {
 		facts[pid][f[1]] = string(value)
 	}
 	if len(facts) > maxProcesses {
-		return nil, fmt.Errorf("%d processes were listed, at most %d are asked for", len(facts), maxProcesses)
+		return nil, fmt.Errorf("too many processes listed: got %d, expected at most %d", len(facts), maxProcesses)
 	}
 	var servers []Java
 	for _, pid := range slices.Sorted(maps.Keys(facts)) {
@@ -67,7 +67,7 @@ func read(pid int, facts map[string]string) (Java, error) {
 		return j, err
 	}
 	if !path.IsAbs(j.Dir) {
-		return j, fmt.Errorf("its working directory is %.80q, which is not an absolute path", j.Dir)
+		return j, fmt.Errorf("working directory %.80q is not an absolute path", j.Dir)
 	}
 	var classPath string
 	j.Options, classPath, j.Main, j.Args = parseCommandLine(strings.Split(strings.TrimSuffix(facts["command"], "\x00"), "\x00"))
@@ -103,7 +103,7 @@ func parseServices(lines string) ([]string, error) {
 	var names []string
 	for name := range strings.FieldsSeq(lines) {
 		if !unitName.MatchString(name) {
-			return nil, fmt.Errorf("%.80q is not the name of a service", name)
+			return nil, fmt.Errorf("invalid service name %.80q", name)
 		}
 		names = append(names, name)
 	}
@@ -115,11 +115,11 @@ func parseServices(lines string) ([]string, error) {
 func startTime(stat string) (uint64, error) {
 	rest := strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:])
 	if len(rest) < 20 {
-		return 0, fmt.Errorf("its stat has %d fields behind the name, want at least 20", len(rest))
+		return 0, fmt.Errorf("malformed stat file: expected at least 20 fields after the name, got %d", len(rest))
 	}
 	n, err := strconv.ParseUint(rest[19], 10, 64)
 	if err != nil {
-		return 0, fmt.Errorf("its start time %.40q is not a number", rest[19])
+		return 0, fmt.Errorf("invalid start time %.40q: not a number", rest[19])
 	}
 	return n, nil
 }
@@ -190,7 +190,7 @@ func ports(hexadecimal []string) ([]int, error) {
 	for _, h := range hexadecimal {
 		n, err := strconv.ParseUint(h, 16, 16)
 		if err != nil {
-			return nil, fmt.Errorf("port %.20q is not a hexadecimal number of 16 bits", h)
+			return nil, fmt.Errorf("invalid port %.20q: not a 16-bit hexadecimal number", h)
 		}
 		found = append(found, int(n))
 	}

@@ -113,14 +113,14 @@ func (j Java) Listens(port int) bool { return slices.Contains(j.Ports, port) }
 func (j Java) String() string {
 	s := fmt.Sprintf("process %d (%s)", j.PID, strings.TrimSpace(j.Main+" "+j.ConfigFile()))
 	if holder := cmp.Or(j.Unit, j.Keeper.Program); holder != "" {
-		s += " of " + holder
+		s += " under " + holder
 	}
 	return s
 }
 
 // UnbindHint returns instructions for letting the units in Bound keep running without Unit.
 func (j Java) UnbindHint() string {
-	return "write Requires=" + j.Unit + " instead of BindsTo=" + j.Unit + " in " + strings.Join(j.Bound, ", ") + ", run systemctl daemon-reload"
+	return "replace BindsTo=" + j.Unit + " with Requires=" + j.Unit + " in " + strings.Join(j.Bound, ", ") + " and run systemctl daemon-reload"
 }
 
 // StopBlocker explains why the server cannot be stopped without affecting other programs, or cannot be kept
@@ -128,13 +128,13 @@ func (j Java) UnbindHint() string {
 func (j Java) StopBlocker() (found, next string) {
 	switch {
 	case len(j.Others) > 0:
-		return fmt.Sprintf("%s also runs %s, which would end with it", j.Unit, strings.Join(j.Others, ", ")),
-			"start the server from a unit of its own"
+		return fmt.Sprintf("stopping %s would also stop %s, running in the same unit", j.Unit, strings.Join(j.Others, ", ")),
+			"run the server in a dedicated systemd unit"
 	case j.Keeper.Program == "supervisord" && !j.Keeper.Controllable():
-		return fmt.Sprintf("%s runs below supervisord, and its section is in no file of its own, or supervisorctl does not know it", j),
-			"move its section [program:...] to a file in the directory that [include] names, and run supervisorctl reread"
+		return fmt.Sprintf("%s is not defined in a separate supervisord config file, or is unknown to supervisorctl", j),
+			"move its [program:...] section to a file in the [include] directory and run supervisorctl reread"
 	case j.Keeper.Program != "" && !j.Keeper.Controllable():
-		return fmt.Sprintf("%s would be started again by %s", j, j.Keeper.Program), "take it out of the files of " + j.Keeper.Program + ", and start it by hand"
+		return fmt.Sprintf("%s would be restarted by %s", j, j.Keeper.Program), "remove the server from the " + j.Keeper.Program + " configuration and start it manually"
 	}
 	return "", ""
 }

@@ -137,11 +137,11 @@ func unescape(s string) (string, error) {
 			continue
 		}
 		if i+5 > len(s) {
-			return "", fmt.Errorf("%q does not end in four hexadecimal digits", s[i-1:])
+			return "", fmt.Errorf("incomplete Unicode escape %q: expected four hexadecimal digits", s[i-1:])
 		}
 		n, err := strconv.ParseUint(s[i+1:i+5], 16, 16)
 		if err != nil {
-			return "", fmt.Errorf("%q is not a character", s[i-1:i+5])
+			return "", fmt.Errorf("invalid Unicode escape %q", s[i-1:i+5])
 		}
 		units = append(units, uint16(n))
 		i += 4

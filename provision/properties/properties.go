@@ -128,9 +128,9 @@ func Check(at string, overrides map[string]string, instead func(key string) stri
 		path := fmt.Sprintf("%s[%q]", at, key)
 		switch use := instead(key); {
 		case !keyPattern.MatchString(key):
-			problems.Add(path, "is not a settings key; write letters, digits and . _ -")
+			problems.Add(path, "invalid setting name; must contain only letters, digits and . _ -")
 		case use != "":
-			problems.Add(path, "is set by weir; %s", use)
+			problems.Add(path, "is managed by weir; %s", use)
 		}
 	}
 }

@@ -110,13 +110,13 @@ func (r Report) Renewed() bool {
 func (r Report) RestartReason() string {
 	switch {
 	case r.TrustChanged:
-		return "the trust store changed, and its Raft client loads it only at startup"
+		return "the trust store changed, and the node's Raft client loads it only at startup"
 	case !r.Renewed():
 		return ""
 	case r.Reached(certificate.RenewalThreshold()):
 		return r.Expiry()
 	case !slices.EqualFunc(issuer(r.loaded), issuer(r.onDisk), bytes.Equal):
-		return "the certificate has a new issuer, and its Raft client loads it only at startup"
+		return "the certificate has a new issuer, and the node's Raft client loads it only at startup"
 	}
 	return ""
 }
@@ -134,7 +134,7 @@ func (r Report) Expiry() string {
 	case expired:
 		verb = "expired"
 	}
-	return fmt.Sprintf("the certificate that its Raft client loaded at startup %s %s", verb, r.Deadline())
+	return fmt.Sprintf("the certificate that the node's Raft client loaded at startup %s %s", verb, r.Deadline())
 }
 
 // Deadline formats the restart deadline.

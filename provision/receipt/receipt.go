@@ -54,12 +54,12 @@ func (r Receipt) String() string {
 	case r.Unread != "":
 		parts = append(parts, fmt.Sprintf("%d read back (%s)", r.There, r.Unread))
 	case r.Ordered:
-		parts = append(parts, fmt.Sprintf("%d there", r.There), "in order")
+		parts = append(parts, fmt.Sprintf("%d read back", r.There), "in order")
 	default:
-		parts = append(parts, fmt.Sprintf("%d there", r.There), "not in order")
+		parts = append(parts, fmt.Sprintf("%d read back", r.There), "out of order")
 	}
 	if r.Doubled > 0 {
-		parts = append(parts, fmt.Sprintf("%d doubled by a repeated send", r.Doubled))
+		parts = append(parts, fmt.Sprintf("%d duplicated by retries", r.Doubled))
 	}
 	return strings.Join(append(parts, r.Pause.String()), ", ")
 }
@@ -70,9 +70,9 @@ func (p Pause) String() string {
 		return text
 	}
 	if p.Machine != "" {
-		return text + " at " + p.Machine + ": " + p.Step
+		return text + " (" + p.Machine + ": " + p.Step + ")"
 	}
-	return text + " at " + p.Step
+	return text + " (" + p.Step + ")"
 }
 
 // length formats the pause in tenths of a second, or in hundredths if it is under a second.

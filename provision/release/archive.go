@@ -87,7 +87,7 @@ func (s *Store) unpack(ctx context.Context, tmp string, i Item) (err error) {
 		return fmt.Errorf("%s: %w", i, err)
 	}
 	if len(files) == 0 {
-		return fmt.Errorf("%s: holds no files once %d leading directories are stripped", i, i.Unpack.Strip)
+		return fmt.Errorf("%s: archive contains no files after stripping %d leading directories", i, i.Unpack.Strip)
 	}
 	data, err := yaml.Marshal(files)
 	if err != nil {
@@ -120,10 +120,10 @@ func (s *Store) unpackTar(ctx context.Context, tmp string, archive *tar.Reader, 
 			continue
 		}
 		if places[place] {
-			return nil, fmt.Errorf("holds %s twice", place)
+			return nil, fmt.Errorf("archive contains %s twice", place)
 		}
 		if places[place] = true; len(places) > unpackFiles {
-			return nil, fmt.Errorf("holds more than %d files", unpackFiles)
+			return nil, fmt.Errorf("archive contains more than %d files", unpackFiles)
 		}
 		file, err := s.admitStream(tmp, archive)
 		if err != nil {
@@ -143,7 +143,7 @@ func archivePlace(h *tar.Header, strip int) (string, error) {
 	case tar.TypeDir, tar.TypeXGlobalHeader:
 		return "", nil
 	default:
-		return "", fmt.Errorf("holds %s, which is not a regular file (tar type %q); releases hold regular files only", h.Name, h.Typeflag)
+		return "", fmt.Errorf("archive entry %s has unsupported tar type %q: a release can contain only regular files", h.Name, h.Typeflag)
 	}
 	name := strings.TrimPrefix(h.Name, "./")
 	if err := checkPlace(name); err != nil {
@@ -180,7 +180,7 @@ func decompress(r io.Reader) (io.ReadCloser, error) {
 	b := bufio.NewReader(r)
 	magic, err := b.Peek(4)
 	if err != nil {
-		return nil, errors.New("is too short to be an archive")
+		return nil, errors.New("file is too short to be an archive")
 	}
 	switch {
 	case bytes.HasPrefix(magic, []byte{0x1f, 0x8b}):
@@ -192,7 +192,7 @@ func decompress(r io.Reader) (io.ReadCloser, error) {
 		}
 		return d.IOReadCloser(), nil
 	case bytes.HasPrefix(magic, []byte("PK")):
-		return nil, errors.New("is a zip file; expected tar, tar.gz or tar.zst")
+		return nil, errors.New("zip archives are not supported: expected tar, tar.gz or tar.zst")
 	}
 	return io.NopCloser(b), nil
 }
@@ -206,7 +206,7 @@ type limited struct {
 func (l *limited) Read(p []byte) (int, error) {
 	n, err := l.r.Read(p)
 	if l.left -= int64(n); l.left < 0 {
-		return 0, fmt.Errorf("unpacks to more than %d bytes", int64(unpackLimit))
+		return 0, fmt.Errorf("unpacked archive exceeds %d bytes", int64(unpackLimit))
 	}
 	return n, err
 }

@@ -68,7 +68,7 @@ func (s *Store) resolve(ctx context.Context, tmp string, l Lock) (Lock, error) {
 		}
 	}
 	if resolved, ok = s.expandCached(l); !ok {
-		return Lock{}, fmt.Errorf("the list of an archive's files disappeared from %s while it was used", s.Dir)
+		return Lock{}, fmt.Errorf("an archive's file list was deleted from %s while in use", s.Dir)
 	}
 	return resolved, resolved.validateResolved()
 }
@@ -77,7 +77,7 @@ func (s *Store) resolve(ctx context.Context, tmp string, l Lock) (Lock, error) {
 func (l Lock) validateResolved() error {
 	for n := range l.Items {
 		if n > 0 && l.Items[n].Place == l.Items[n-1].Place {
-			return fmt.Errorf("two archives bring %s", l.Items[n].Place)
+			return fmt.Errorf("%s is present in more than one archive", l.Items[n].Place)
 		}
 	}
 	return nil
@@ -265,7 +265,7 @@ func (s *Store) download(ctx context.Context, tmp string, i Item) (err error) {
 	}
 	defer func() { err = errors.Join(err, response.Body.Close()) }()
 	if response.StatusCode != http.StatusOK {
-		return &FetchError{Tool: "HTTP", Items: []string{i.String()}, Err: fmt.Errorf("the server answered %s", response.Status)}
+		return &FetchError{Tool: "HTTP", Items: []string{i.String()}, Err: fmt.Errorf("server returned %s", response.Status)}
 	}
 	file := filepath.Join(tmp, i.checksum())
 	if err := save(file, response.Body, i.Size); err != nil {
@@ -290,7 +290,7 @@ func save(file string, r io.Reader, size int64) (err error) {
 		return err
 	}
 	if n > limit {
-		return fmt.Errorf("it is larger than %d bytes", limit)
+		return fmt.Errorf("download exceeds %d bytes", limit)
 	}
 	return nil
 }

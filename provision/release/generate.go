@@ -74,7 +74,7 @@ func (s *Store) lockList(list []byte, from, dir string) ([]Item, error) {
 		items = append(items, item)
 	}
 	if len(items) == 0 {
-		return nil, errors.New("the Maven client listed no dependencies")
+		return nil, errors.New("no dependencies found in the Maven output")
 	}
 	slices.SortFunc(items, func(a, b Item) int { return strings.Compare(a.Place, b.Place) })
 	return items, lines.Err()

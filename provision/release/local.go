@@ -93,7 +93,7 @@ func hashFile(path string) (hash string, size int64, err error) {
 		return "", 0, err
 	}
 	if !info.Mode().IsRegular() {
-		return "", 0, fmt.Errorf("%s is a %s; expected a regular file", path, info.Mode().Type())
+		return "", 0, fmt.Errorf("%s is not a regular file (mode %s)", path, info.Mode().Type())
 	}
 	h := sha256.New()
 	size, err = io.Copy(h, f)

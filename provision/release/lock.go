@@ -69,7 +69,7 @@ func Parse(file string, data []byte) (Lock, error) {
 		return Lock{}, fmt.Errorf("lock file %s: %w", file, err)
 	}
 	if err := decoder.Decode(new(any)); !errors.Is(err, io.EOF) {
-		return Lock{}, fmt.Errorf("lock file %s: expected one YAML document, found more", file)
+		return Lock{}, fmt.Errorf("lock file %s: must contain exactly one YAML document", file)
 	}
 	if err := l.Validate(); err != nil {
 		return Lock{}, fmt.Errorf("lock file %s: %w", file, err)
@@ -86,7 +86,7 @@ func (l Lock) Encode() ([]byte, error) {
 	encoder := yaml.NewEncoder(&b)
 	encoder.SetIndent(2)
 	if err := encoder.Encode(l); err != nil {
-		return nil, fmt.Errorf("lock %s: %w", l, err)
+		return nil, fmt.Errorf("encode lock file for %s: %w", l, err)
 	}
 	return b.Bytes(), nil
 }
@@ -135,7 +135,7 @@ func (i Item) checksum() string {
 
 // ErrPacked is returned for a lock that contains an archive whose files are not known yet. [Store.Resolve]
 // replaces archives with their files.
-var ErrPacked = errors.New("the files of an archive are not known until it is fetched")
+var ErrPacked = errors.New("archive contents are unknown until it is fetched")
 
 // Sums returns the content of the tree's SHA256SUMS file in `sha256sum --check` format, sorted by path. Leading
 // comments record the release's name and its executable files, so the content fully identifies the tree. Sums
@@ -188,7 +188,7 @@ func Named(name, version string) (Lock, error) {
 	file := "locks/" + name + "-" + version + ".yaml"
 	data, err := locks.ReadFile(file)
 	if err != nil {
-		return Lock{}, fmt.Errorf("no lock file for %s %s; there are: %s", name, version, strings.Join(Available(), ", "))
+		return Lock{}, fmt.Errorf("no lock file for %s %s (available: %s)", name, version, strings.Join(Available(), ", "))
 	}
 	return Parse(file, data)
 }

@@ -81,7 +81,7 @@ type coordinate struct {
 func parseCoordinate(s string) (coordinate, error) {
 	m := mavenPattern.FindStringSubmatch(s)
 	if m == nil {
-		return coordinate{}, fmt.Errorf("maven coordinate %q; expected group:artifact:version[:classifier][@type]", s)
+		return coordinate{}, fmt.Errorf("invalid Maven coordinate %q: expected group:artifact:version[:classifier][@type]", s)
 	}
 	c := coordinate{Group: m[1], Artifact: m[2], Version: m[3], Classifier: m[4], Type: m[5]}
 	if c.Type == "" {
@@ -206,7 +206,7 @@ func (s *Store) collect(items []Item, client string, path func(Item) string, fai
 		}
 	}
 	if failed == nil && len(absent) > 0 {
-		failed = &FetchError{Tool: client, Items: names(absent), Err: errors.New("it reported success all the same")}
+		failed = &FetchError{Tool: client, Items: names(absent), Err: errors.New("the command succeeded, but the files are missing")}
 	}
 	return errors.Join(append(errs, failed)...)
 }

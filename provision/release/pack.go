@@ -80,7 +80,7 @@ func (s *Store) Pack(ctx context.Context, l Lock) (Pack, error) {
 			return err
 		}
 		if pack, ok = s.packed(resolved, digest); !ok {
-			return fmt.Errorf("the pack disappeared from %s while it was made", s.Dir)
+			return fmt.Errorf("the release archive was deleted from %s while it was being built", s.Dir)
 		}
 		return s.prunePacks(time.Now())
 	})

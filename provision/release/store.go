@@ -76,7 +76,7 @@ func DefaultDir() (string, error) {
 	}
 	dir, err := os.UserCacheDir()
 	if err != nil {
-		return "", fmt.Errorf("no cache directory: %w; set WEIR_CACHE to a directory", err)
+		return "", fmt.Errorf("cannot determine the cache directory: %w; set WEIR_CACHE", err)
 	}
 	return filepath.Join(dir, "weir"), nil
 }
@@ -130,7 +130,7 @@ func (s *Store) exclusive(ctx context.Context, work func(ctx context.Context, tm
 	defer cancel()
 	for _, dir := range []string{"blobs", "packs", "trees"} {
 		if err := os.MkdirAll(filepath.Join(s.Dir, dir), 0o755); err != nil {
-			return fmt.Errorf("cache directory: %w; set WEIR_CACHE to a directory that can be written", err)
+			return fmt.Errorf("create cache directory: %w; set WEIR_CACHE to a writable directory", err)
 		}
 	}
 	unlock, err := s.lock(ctx)
@@ -140,7 +140,7 @@ func (s *Store) exclusive(ctx context.Context, work func(ctx context.Context, tm
 	defer unlock()
 	tmp := filepath.Join(s.Dir, "tmp")
 	if err := errors.Join(os.RemoveAll(tmp), os.Mkdir(tmp, 0o700)); err != nil {
-		return fmt.Errorf("cache directory: %w", err)
+		return fmt.Errorf("prepare cache directory: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(tmp)) }()
 	return work(ctx, tmp)
@@ -151,7 +151,7 @@ func (s *Store) exclusive(ctx context.Context, work func(ctx context.Context, tm
 func (s *Store) lock(ctx context.Context) (unlock func(), err error) {
 	f, err := os.OpenFile(filepath.Join(s.Dir, "lock"), os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
-		return nil, fmt.Errorf("cache directory: %w", err)
+		return nil, fmt.Errorf("open cache lock file: %w", err)
 	}
 	ticker := time.NewTicker(lockPoll)
 	defer ticker.Stop()
@@ -164,11 +164,11 @@ func (s *Store) lock(ctx context.Context) (unlock func(), err error) {
 			return nil, errors.Join(fmt.Errorf("lock %s: %w", f.Name(), err), f.Close())
 		}
 		if !waited {
-			s.report("waiting", "for another process that fills "+s.Dir, 0)
+			s.report("waiting", "for another process to release the lock on "+s.Dir, 0)
 		}
 		select {
 		case <-ctx.Done():
-			return nil, errors.Join(fmt.Errorf("waiting for another process that fills %s: %w", s.Dir, ctx.Err()), f.Close())
+			return nil, errors.Join(fmt.Errorf("waiting for another process to release the lock on %s: %w", s.Dir, ctx.Err()), f.Close())
 		case <-ticker.C:
 		}
 	}
@@ -220,7 +220,8 @@ type MismatchError struct {
 }
 
 func (e *MismatchError) Error() string {
-	return fmt.Sprintf("%s from %s is not what the lock file names: expected checksum %s, got %s; nothing was kept (a mirror, or Maven's copy in ~/.m2/repository, may be damaged, or the lock may be out of date)",
+	return fmt.Sprintf("checksum mismatch for %s from %s: expected %s, got %s; the file was discarded (the mirror "+
+		"or the copy in ~/.m2/repository may be corrupt, or the lock file may be out of date)",
 		e.Item, e.From, e.Want, e.Got)
 }
 
@@ -235,7 +236,7 @@ type MissingToolError struct {
 }
 
 func (e *MissingToolError) Error() string {
-	return fmt.Sprintf("%s is not installed and %s must be fetched with it: %s; %s, or name a directory of fetched files (see the command fetch)",
+	return fmt.Sprintf("%s is not installed but is required to download %s: %s; %s, or set WEIR_FETCHED to a directory created by `ops fetch`",
 		e.Tool, count(len(e.Items), "file"), phrase.Few(e.Items, shownItems), e.Install)
 }
 
@@ -250,13 +251,13 @@ type FetchError struct {
 }
 
 func (e *FetchError) Error() string {
-	s := fmt.Sprintf("%s did not fetch %s: %s", e.Tool, count(len(e.Items), "file"), phrase.Few(e.Items, shownItems))
+	s := fmt.Sprintf("%s failed to download %s: %s", e.Tool, count(len(e.Items), "file"), phrase.Few(e.Items, shownItems))
 	if e.Err != nil {
 		s += ": " + e.Err.Error()
 	}
-	s += "; see whether it reaches its source, or name a directory of fetched files (see the command fetch)"
+	s += "; check network access to the source, or set WEIR_FETCHED to a directory created by `ops fetch`"
 	if e.Output != "" {
-		s += "; its output ends:\n" + e.Output
+		s += "; last output:\n" + e.Output
 	}
 	return s
 }

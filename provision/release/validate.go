@@ -28,13 +28,13 @@ var (
 func (l Lock) Validate() error {
 	var p problem.List
 	if !namePattern.MatchString(l.Name) {
-		p.Add("name", "is %q; expected letters, digits and . _ + - (\"kafka\")", l.Name)
+		p.Add("name", "invalid name %q; must contain only letters, digits and . _ + -, such as \"kafka\"", l.Name)
 	}
 	if !namePattern.MatchString(l.Version) {
-		p.Add("version", "is %q; expected letters, digits and . _ + - (\"3.9.2\")", l.Version)
+		p.Add("version", "invalid version %q; must contain only letters, digits and . _ + -, such as \"3.9.2\"", l.Version)
 	}
 	if len(l.Items) == 0 {
-		p.Add("items", "is empty; a release holds at least one file")
+		p.Add("items", "a release must contain at least one file")
 	}
 	for n, i := range l.Items {
 		i.validate(fmt.Sprintf("items[%d] %s", n, i.Place), &p)
@@ -51,7 +51,7 @@ func (l Lock) validatePlaces(p *problem.List) {
 			continue
 		}
 		if first, ok := files[i.Place]; ok {
-			p.Add(fmt.Sprintf("items[%d] %s", n, i.Place), "has the same place as items[%d]", first)
+			p.Add(fmt.Sprintf("items[%d] %s", n, i.Place), "has the same path as items[%d]", first)
 			continue
 		}
 		files[i.Place] = n
@@ -59,7 +59,7 @@ func (l Lock) validatePlaces(p *problem.List) {
 	for n, i := range l.Items {
 		for dir := path.Dir(i.Place); dir != "." && dir != "/"; dir = path.Dir(dir) {
 			if other, ok := files[dir]; ok {
-				p.Add(fmt.Sprintf("items[%d] %s", n, i.Place), "is below %s, which items[%d] makes a file", dir, other)
+				p.Add(fmt.Sprintf("items[%d] %s", n, i.Place), "parent directory %s is declared as a file by items[%d]", dir, other)
 			}
 		}
 	}
@@ -72,13 +72,13 @@ func (i Item) validate(where string, p *problem.List) {
 	i.validateSource(where, p)
 	i.validateChecksum(where, p)
 	if i.Size < 0 {
-		p.Add(where, "has size %d; expected bytes, or none", i.Size)
+		p.Add(where, "invalid size %d; must not be negative", i.Size)
 	}
 	if i.Unpack != nil && (i.Unpack.Strip < 0 || i.Unpack.Strip > 8) {
-		p.Add(where, "strips %d directories; expected 0 to 8", i.Unpack.Strip)
+		p.Add(where, "invalid strip count %d; must be between 0 and 8", i.Unpack.Strip)
 	}
 	if i.Unpack != nil && i.Executable {
-		p.Add(where, "is unpacked and executable; the archive says which of its files are executable")
+		p.Add(where, "unpack and executable cannot both be set; file modes come from the archive")
 	}
 }
 
@@ -90,42 +90,42 @@ func (i Item) validateSource(where string, p *problem.List) {
 		expected    string
 	}{
 		{"maven", i.Maven, mavenPattern.MatchString, "group:artifact:version[:classifier][@type]"},
-		{"url", i.URL, isWebAddress, "http:// or https:// and a host"},
+		{"url", i.URL, isWebAddress, "an http:// or https:// URL with a host and no credentials"},
 		{"file", i.File, filepath.IsAbs, "an absolute path"},
-		{"text", i.Text, func(string) bool { return i.Unpack == nil }, "nothing to unpack"},
+		{"text", i.Text, func(string) bool { return i.Unpack == nil }, "an item without unpack"},
 	} {
 		if s.value == "" {
 			continue
 		}
 		sources = append(sources, s.kind)
 		if !s.ok(s.value) {
-			p.Add(where, "has %s %q; expected %s", s.kind, s.value, s.expected)
+			p.Add(where, "invalid %s %q; expected %s", s.kind, s.value, s.expected)
 		}
 	}
 	switch {
 	case len(sources) == 0:
-		p.Add(where, "has no source; expected one of maven, url, file, text")
+		p.Add(where, "a source is required; set one of maven, url, file or text")
 	case len(sources) > 1:
-		p.Add(where, "has %d sources (%s); expected one", len(sources), strings.Join(sources, ", "))
+		p.Add(where, "has %d sources (%s); only one is allowed", len(sources), strings.Join(sources, ", "))
 	}
 }
 
 func (i Item) validateChecksum(where string, p *problem.List) {
 	if i.SHA256 != "" && !sha256Pattern.MatchString(i.SHA256) {
-		p.Add(where, "has sha256 %q; expected 64 hex digits in lower case", i.SHA256)
+		p.Add(where, "invalid sha256 %q; must be 64 lowercase hex digits", i.SHA256)
 	}
 	if i.SHA512 != "" && !sha512Pattern.MatchString(i.SHA512) {
-		p.Add(where, "has sha512 %q; expected 128 hex digits in lower case", i.SHA512)
+		p.Add(where, "invalid sha512 %q; must be 128 lowercase hex digits", i.SHA512)
 	}
 	switch {
 	case i.Text != "" && i.SHA256 != "" && i.SHA256 != sum([]byte(i.Text)):
-		p.Add(where, "has sha256 %s, but its text has %s", i.SHA256, sum([]byte(i.Text)))
+		p.Add(where, "sha256 %s does not match the checksum of the text, %s", i.SHA256, sum([]byte(i.Text)))
 	case i.SHA512 != "" && i.Unpack == nil:
-		p.Add(where, "has a sha512; a file of the tree needs sha256")
+		p.Add(where, "sha512 is supported only for archives; use sha256")
 	case i.SHA256 != "" && i.SHA512 != "":
-		p.Add(where, "has sha256 and sha512; expected one")
+		p.Add(where, "sha256 and sha512 cannot both be set")
 	case i.Text == "" && i.SHA256 == "" && i.SHA512 == "":
-		p.Add(where, "has no sha256; nothing is fetched without a checksum")
+		p.Add(where, "a sha256 checksum is required")
 	}
 }
 
@@ -133,11 +133,11 @@ func (i Item) validateChecksum(where string, p *problem.List) {
 func checkPlace(place string) error {
 	switch {
 	case !fs.ValidPath(place) || place == ".":
-		return fmt.Errorf("place %q is not a clean path inside the tree (no leading /, no .., no empty part)", place)
+		return fmt.Errorf("invalid path %q: must be relative, with no .. or empty elements", place)
 	case strings.ContainsFunc(place, func(r rune) bool { return r == '\\' || !unicode.IsPrint(r) }):
-		return fmt.Errorf("place %q holds a backslash or an unprintable character", place)
+		return fmt.Errorf("invalid path %q: contains a backslash or an unprintable character", place)
 	case place == SumsFile:
-		return fmt.Errorf("place %s is where the tree's own checksums go", SumsFile)
+		return fmt.Errorf("path %s is reserved for the release's checksum file", SumsFile)
 	}
 	return nil
 }

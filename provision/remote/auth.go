@@ -172,18 +172,18 @@ func (c *credentials) close() {
 
 func (c *credentials) openAgent(ctx context.Context, socket string) ([]ssh.Signer, error) {
 	if socket == "" {
-		return nil, errors.New("agent is set, but SSH_AUTH_SOCK is not: start one with `eval $(ssh-agent)` and `ssh-add`")
+		return nil, errors.New("agent is enabled but SSH_AUTH_SOCK is not set; start an SSH agent with `eval $(ssh-agent)` and `ssh-add`")
 	}
 	conn, err := new(net.Dialer).DialContext(ctx, "unix", socket)
 	if err != nil {
-		return nil, fmt.Errorf("SSH agent: %w; start one with `eval $(ssh-agent)` and `ssh-add`", err)
+		return nil, fmt.Errorf("connect to SSH agent: %w; start an agent with `eval $(ssh-agent)` and `ssh-add`", err)
 	}
 	// Allow as much time as for a handshake, because the agent may prompt the user for confirmation.
 	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout))
 	signers, err := agent.NewClient(conn).Signers()
 	if err != nil {
 		_ = conn.Close()
-		return nil, fmt.Errorf("SSH agent: %w", err)
+		return nil, fmt.Errorf("list SSH agent keys: %w", err)
 	}
 	c.agent = conn
 	return signers, nil
@@ -196,7 +196,7 @@ func answerWith(password string) ssh.KeyboardInteractiveChallenge {
 		answers := make([]string, len(questions))
 		for i := range questions {
 			if echos[i] {
-				return nil, errors.New("the machine asks for more than a password")
+				return nil, errors.New("the server prompted for something other than a password")
 			}
 			answers[i] = password
 		}

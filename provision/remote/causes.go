@@ -11,28 +11,28 @@ import (
 // Errors that a ConnectError can wrap. Test for them with errors.Is rather than by matching the message.
 var (
 	// ErrNoHostKey means that a Host has neither a pinned key nor a known_hosts file.
-	ErrNoHostKey = errors.New("no host key is pinned and no known_hosts file is named")
+	ErrNoHostKey = errors.New("no pinned host key or known_hosts file is configured")
 	// ErrNoCredentials means that a Host has no authentication method configured.
-	ErrNoCredentials = errors.New("no private key, agent or password is set")
+	ErrNoCredentials = errors.New("no private key, agent or password is configured")
 	// ErrPassphraseMissing means that a private key is encrypted and no passphrase is set.
 	ErrPassphraseMissing = errors.New("the private key is encrypted and no passphrase is set")
 	// ErrAgentOnly means that a key can only be used through an agent, because the file contains just the
 	// public key or the key is on a hardware token.
-	ErrAgentOnly = errors.New("an SSH agent must hold this key, and none does")
+	ErrAgentOnly = errors.New("this key can only be used through an SSH agent, but no agent has it loaded")
 	// ErrPassphraseWrong means that the passphrase does not decrypt the private key.
-	ErrPassphraseWrong = errors.New("the passphrase does not open the private key")
+	ErrPassphraseWrong = errors.New("wrong passphrase for the private key")
 	// ErrClosed means that the connection was closed locally.
-	ErrClosed = errors.New("the connection is closed")
+	ErrClosed = errors.New("connection closed")
 )
 
 // Reasons why sudo can fail. A SudoError wraps one of them.
 var (
 	ErrSudoMissing       = errors.New("sudo is not installed")
-	ErrSudoNeedsPassword = errors.New("sudo asks for a password")
-	ErrSudoNeedsTerminal = errors.New("sudo asks for a terminal")
-	ErrSudoWrongPassword = errors.New("sudo does not accept the password")
-	ErrNotInSudoers      = errors.New("the user may not use sudo")
-	ErrSudoRefused       = errors.New("sudo refused")
+	ErrSudoNeedsPassword = errors.New("sudo requires a password")
+	ErrSudoNeedsTerminal = errors.New("sudo requires a terminal")
+	ErrSudoWrongPassword = errors.New("sudo rejected the password")
+	ErrNotInSudoers      = errors.New("the user is not allowed to use sudo")
+	ErrSudoRefused       = errors.New("sudo failed")
 )
 
 // UnreachableError means that an SSH connection could not be established or was lost, for example because the
@@ -80,7 +80,7 @@ func (e *HostKeyError) Error() string {
 	if e.Revoked {
 		return "host key is revoked: " + e.Offered
 	}
-	return fmt.Sprintf("host key mismatch: offered %s, expected %s", e.Offered, strings.Join(e.Expected, " or "))
+	return fmt.Sprintf("host key mismatch: got %s, expected %s", e.Offered, strings.Join(e.Expected, " or "))
 }
 
 // UnknownHostError means that the known_hosts file has no key for a machine.
@@ -92,7 +92,7 @@ type UnknownHostError struct {
 }
 
 func (e *UnknownHostError) Error() string {
-	return fmt.Sprintf("unknown host: %s has no key for %s; it offered %s", e.File, e.Name, e.Offered)
+	return fmt.Sprintf("unknown host key: %s has no entry for %s; the server offered %s", e.File, e.Name, e.Offered)
 }
 
 // AuthError means that SSH authentication failed.
@@ -109,10 +109,10 @@ type AuthError struct {
 }
 
 func (e *AuthError) Error() string {
-	s := fmt.Sprintf("authentication failed for user %s: tried %s; the machine accepts %s",
+	s := fmt.Sprintf("authentication failed for user %s: tried %s; the server accepts %s",
 		e.User, list(e.Tried), Plain(list(e.Allowed)))
 	if len(e.Unusable) > 0 {
-		s += "; not offered: " + strings.Join(e.Unusable, ", ")
+		s += "; skipped keys: " + strings.Join(e.Unusable, ", ")
 	}
 	return s
 }
@@ -149,7 +149,7 @@ type SessionLimitError struct {
 }
 
 func (e *SessionLimitError) Error() string {
-	return fmt.Sprintf("too few sessions: sshd there allows a connection %d at a time, and weir needs %d", e.Allowed, neededSessions)
+	return fmt.Sprintf("sshd limits concurrent sessions per connection to %d, but weir needs %d", e.Allowed, neededSessions)
 }
 
 func (e *SessionLimitError) Unwrap() error { return e.Err }
@@ -163,7 +163,7 @@ type LimitError struct {
 }
 
 func (e *LimitError) Error() string {
-	return fmt.Sprintf("%s is longer than %d bytes", e.What, e.Limit)
+	return fmt.Sprintf("%s exceeds %d bytes", e.What, e.Limit)
 }
 
 func list(words []string) string {
@@ -177,17 +177,17 @@ func list(words []string) string {
 func (e *SudoError) Advice() string {
 	switch e.Err {
 	case ErrSudoMissing:
-		return "install sudo there or log in as root"
+		return "install sudo on the machine, or connect as root"
 	case ErrSudoNeedsPassword:
-		return "set sudoPassword: bin/ops secret set sudoPassword"
+		return "set the password with `ops secret set sudoPassword`"
 	case ErrSudoNeedsTerminal:
-		return "run visudo there as root, and add the line Defaults:" + sudoersName(e.User) + " !requiretty"
+		return "run visudo as root on the machine and add this line: Defaults:" + sudoersName(e.User) + " !requiretty"
 	case ErrSudoWrongPassword:
-		return "it is that user's own, or root's where sudoers has targetpw or rootpw, as on openSUSE; set sudoPassword: bin/ops secret set sudoPassword"
+		return "sudo expects the user's password, or root's if sudoers sets targetpw or rootpw (as on openSUSE); update it with `ops secret set sudoPassword`"
 	case ErrNotInSudoers:
-		return "add the user to the group sudo there (wheel on Red Hat) or log in as root"
+		return "add the user to the sudo group (wheel on Red Hat), or connect as root"
 	}
-	return "run sudo -v there as that user to see why"
+	return "for details, run sudo -v as that user on the machine"
 }
 
 // sudoersName formats a user name for sudoers, quoting it if it contains special characters.

@@ -108,7 +108,7 @@ func (c *Client) keepalive(interval, lost time.Duration) {
 			continue
 		}
 		if idle += interval; idle > lost {
-			c.end(&LostError{Err: fmt.Errorf("the machine was silent for %v", lost)})
+			c.end(&LostError{Err: fmt.Errorf("the machine did not respond within %v", lost)})
 			return
 		}
 		if inFlight.CompareAndSwap(false, true) {

@@ -10,7 +10,7 @@ import (
 
 // ErrNoNetwork means that a container's network does not exist on this host, so anything that responds at the
 // container's address is a different machine.
-var ErrNoNetwork = errors.New("the network of the containers is not on this computer, so their addresses may be other machines'")
+var ErrNoNetwork = errors.New("the container network does not exist on this host, so its addresses may belong to other machines")
 
 // NoContainerError means that a machine's container is not running.
 type NoContainerError struct {
@@ -19,11 +19,11 @@ type NoContainerError struct {
 	State string
 }
 
-func (e *NoContainerError) Error() string { return "its container is " + e.State }
+func (e *NoContainerError) Error() string { return "container is " + e.State }
 
 // Unpause returns a hint on how to resume a machine's paused container. The command works for any cluster name.
 func Unpause(machine string) string {
-	return "to resume it: docker unpause $(docker ps -q -f " + Quote("name=-"+machine+"$") + ")"
+	return "resume it with: docker unpause $(docker ps -q -f " + Quote("name=-"+machine+"$") + ")"
 }
 
 // hint returns the suggested next step.
@@ -32,9 +32,9 @@ func (e *NoContainerError) hint(machine string) string {
 		return Unpause(machine)
 	}
 	if e.State == "stopped" {
-		return "start it: bin/ops up"
+		return "to start it, run `ops up`"
 	}
-	return "make it and start it: bin/ops up"
+	return "to create and start it, run `ops up`"
 }
 
 // Present wraps d so that [Direct] checks whether a container is running before dialing it. state returns a

@@ -58,7 +58,7 @@ func connect(ctx context.Context, h Host, o *options) (*watchedConn, func(), err
 	if h.Jump != nil {
 		var err error
 		if via, release, err = o.jump(ctx, *h.Jump); err != nil {
-			return nil, nil, fmt.Errorf("machine %s, jump host: %w", h.label(), err)
+			return nil, nil, fmt.Errorf("connect to machine %s through jump host: %w", h.label(), err)
 		}
 	}
 	bounded, cancel := timeout.Limit(ctx, o.connect)
@@ -181,7 +181,7 @@ func (g *greeting) pass(p []byte) ([]byte, error) {
 	g.output = append(g.output, p...)
 	before, after, ended := bytes.Cut(g.output, []byte(g.marker+"\n"))
 	if len(before) > greetingLimit {
-		return nil, &LimitError{What: "what the login shell prints", Limit: greetingLimit}
+		return nil, &LimitError{What: "login shell output", Limit: greetingLimit}
 	}
 	if !ended {
 		return nil, nil
@@ -196,7 +196,7 @@ func (g *greeting) checkEnded() error {
 	if g.marker == "" || g.ended {
 		return nil
 	}
-	return fmt.Errorf("the login shell did not run the script; it said %.200q", g.output)
+	return fmt.Errorf("the login shell did not run the script; output: %.200q", g.output)
 }
 
 // text returns the shell's output for use in messages.

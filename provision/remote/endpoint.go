@@ -57,16 +57,16 @@ func (h Host) check() error {
 	depth := 0
 	for jump := h.Jump; jump != nil; jump = jump.Jump {
 		if depth++; depth > maxJumps {
-			return fmt.Errorf("more than %d jump hosts in a row: is there a loop?", maxJumps)
+			return fmt.Errorf("more than %d chained jump hosts; check for a loop", maxJumps)
 		}
 	}
 	switch {
 	case h.Address == "":
-		return errors.New("the address is empty: set a DNS name or an IP address")
+		return errors.New("address is required; set a DNS name or an IP address")
 	case strings.Count(h.Address, ":") == 1:
-		return fmt.Errorf("address %q holds a port: set it as port", h.Address)
+		return fmt.Errorf("address %q must not include a port; set port separately", h.Address)
 	case h.Port < 0 || h.Port > 65535:
-		return fmt.Errorf("port %d is not between 1 and 65535", h.Port)
+		return fmt.Errorf("invalid port %d: must be between 1 and 65535", h.Port)
 	}
 	return nil
 }
@@ -86,27 +86,27 @@ func (h Host) hint(err error) string {
 	var gone *NoContainerError
 	switch {
 	case errors.Is(err, ErrNoHostKey):
-		return "pin the machine's key: set hostKey to what `" + h.keyscan() + "` prints, after comparing it with the machine's own"
+		return "set hostKey to the output of `" + h.keyscan() + "` after verifying it against the key on the machine"
 	case errors.Is(err, ErrNoCredentials):
 		return "set privateKeyFile, agent or password"
 	case errors.Is(err, ErrPassphraseMissing):
-		return "set passphrase or passphraseFile, or load the key into an agent with `ssh-add` and set agent"
+		return "set passphrase or passphraseFile, or load the key with `ssh-add` and set agent: true"
 	case errors.Is(err, ErrAgentOnly):
 		return "load the private key into an agent with `ssh-add`"
 	case errors.As(err, &mismatch):
 		return h.mismatchHint(mismatch)
 	case errors.As(err, &unknown):
-		return "compare the fingerprint with the machine's own, then: " + h.keyscanFor(unknown.Name) + " >> " + Quote(unknown.File)
+		return "verify the fingerprint on the machine, then run: " + h.keyscanFor(unknown.Name) + " >> " + Quote(unknown.File)
 	case errors.As(err, &auth):
 		return h.authHint(auth)
 	case errors.As(err, &sessions):
-		return fmt.Sprintf("set MaxSessions to %d or more in /etc/ssh/sshd_config there, and reload sshd", neededSessions)
+		return fmt.Sprintf("set MaxSessions to at least %d in /etc/ssh/sshd_config on the machine and reload sshd", neededSessions)
 	case errors.Is(err, ErrNoNetwork):
-		return "make it, and start them: bin/ops up"
+		return "to create the network and start the containers, run `ops up`"
 	case errors.As(err, &gone):
 		return gone.hint(h.Name)
 	case errors.As(err, &unreachable):
-		return "is the machine on, and does sshd listen there? Try: " + h.SSHCommand("")
+		return "check that the machine is up and sshd is listening: " + h.SSHCommand("")
 	}
 	return ""
 }
@@ -114,10 +114,10 @@ func (h Host) hint(err error) string {
 func (h Host) authHint(e *AuthError) string {
 	for _, method := range e.Tried {
 		if method == "publickey" {
-			return "is the public key in ~" + e.User + "/.ssh/authorized_keys there? An agent with many keys can use up sshd's tries: set privateKeyFile instead"
+			return "check that the public key is in ~" + e.User + "/.ssh/authorized_keys on the machine; if your agent has many keys, set privateKeyFile to avoid exceeding MaxAuthTries"
 		}
 	}
-	return "check user and password, and that sshd there accepts the method"
+	return "check the user name and password, and that sshd allows this authentication method"
 }
 
 func (h Host) port() string {
@@ -129,15 +129,15 @@ func (h Host) port() string {
 // the old key has to be replaced with the new one.
 func (h Host) mismatchHint(e *HostKeyError) string {
 	if e.Revoked {
-		return "others may have the key, and can pose as the machine: give it new host keys"
+		return "the key may be compromised and could be used to impersonate the machine; generate new host keys on it"
 	}
-	hint := "compare it with `ssh-keygen -lf` on the machine's console; if it is the machine's new key, "
+	hint := "verify the fingerprint with `ssh-keygen -lf` on the machine's console; if the machine has a new key, "
 	if e.File == "" {
-		hint += "set " + h.label() + "'s hostKey to what `" + h.keyscan() + "` prints, or to both keys in two lines while they are exchanged"
+		hint += "set hostKey for " + h.label() + " to the output of `" + h.keyscan() + "` (during a rotation, list both keys, one per line)"
 	} else {
-		hint += QuoteAll("ssh-keygen", "-R", e.Name, "-f", e.File) + " && " + h.keyscanFor(e.Name) + " >> " + Quote(e.File)
+		hint += "run " + QuoteAll("ssh-keygen", "-R", e.Name, "-f", e.File) + " && " + h.keyscanFor(e.Name) + " >> " + Quote(e.File)
 	}
-	return hint + "; if not, something else answers at this address"
+	return hint + "; otherwise a different host is responding at this address"
 }
 
 // keyscan returns the command that prints the machine's host keys. The command runs on the jump host, if there

@@ -158,7 +158,7 @@ func rootText(err error) string {
 		}
 	case net.Error:
 		if e.Timeout() {
-			return "no answer in time"
+			return "timed out"
 		}
 	}
 	return Plain(err.Error())
@@ -172,5 +172,5 @@ type NoWayError struct {
 	Err error
 }
 
-func (e *NoWayError) Error() string { return "no way to " + e.Address + ": " + Reason(e.Err) }
+func (e *NoWayError) Error() string { return "cannot reach " + e.Address + ": " + Reason(e.Err) }
 func (e *NoWayError) Unwrap() error { return e.Err }

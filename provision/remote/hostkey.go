@@ -48,7 +48,7 @@ func expectedVerifier(h Host, o *options) (verifier, error) {
 	case h.KnownHosts != "":
 		return knownHostsVerifier(h, o)
 	case h.InsecureIgnoreHostKey:
-		o.log.Warn("host key is NOT verified: anyone on the way can read and change everything",
+		o.log.Warn("host key is NOT verified: the connection is vulnerable to man-in-the-middle attacks",
 			"machine", h.label(), "address", h.hostport())
 		//nolint:gosec // explicit opt-in that is documented and logs a warning
 		return verifier{callback: ssh.InsecureIgnoreHostKey(), algorithms: plainAlgorithms}, nil
@@ -110,11 +110,11 @@ func CheckHostKey(text string) error {
 // authorized_keys ("type key comment") and ssh-keyscan ("host type key").
 func parsePinned(text string) ([]ssh.PublicKey, error) {
 	if len(text) > maxPinned {
-		return nil, &LimitError{What: "the text of pinned keys", Limit: maxPinned}
+		return nil, &LimitError{What: "list of pinned keys", Limit: maxPinned}
 	}
 	keys, err := parseKeys(text)
 	if err == nil && len(keys) == 0 {
-		return nil, errors.New("no key in it; expected lines like \"ssh-ed25519 AAAA...\"")
+		return nil, errors.New("no keys found; expected lines such as \"ssh-ed25519 AAAA...\"")
 	}
 	return keys, err
 }
@@ -138,7 +138,7 @@ func parseKeys(text string) (keys []ssh.PublicKey, err error) {
 
 func parsePinnedLine(fields []string) (ssh.PublicKey, error) {
 	if strings.HasPrefix(fields[0], "@") {
-		return nil, fmt.Errorf("marker %q is not for pinned keys: use a known_hosts file", fields[0])
+		return nil, fmt.Errorf("marker %q is not supported for pinned keys; use a known_hosts file", fields[0])
 	}
 	for start := range min(2, len(fields)-1) {
 		blob, err := base64.StdEncoding.DecodeString(fields[start+1])
@@ -150,9 +150,9 @@ func parsePinnedLine(fields []string) (ssh.PublicKey, error) {
 			continue
 		}
 		if _, isCertificate := key.(*ssh.Certificate); isCertificate {
-			return nil, errors.New("a certificate cannot be pinned: use a known_hosts file with @cert-authority")
+			return nil, errors.New("a certificate cannot be pinned; use a known_hosts file with @cert-authority")
 		}
 		return key, nil
 	}
-	return nil, errors.New("not a public key; expected \"ssh-ed25519 AAAA...\"")
+	return nil, errors.New("invalid public key; expected a line such as \"ssh-ed25519 AAAA...\"")
 }

@@ -113,7 +113,7 @@ func open(pem []byte, h Host) identity {
 	case err == nil:
 		return identity{public: signer.PublicKey(), signer: signer}
 	case !errors.As(err, &encrypted):
-		return identity{err: errors.New("not a private key in PEM or OpenSSH form")}
+		return identity{err: errors.New("not a private key in PEM or OpenSSH format")}
 	}
 	id := identity{public: encrypted.PublicKey}
 	passphrase, err := h.passphrase()
@@ -163,7 +163,7 @@ func readSmall(path string) ([]byte, error) {
 	defer f.Close()
 	text, err := io.ReadAll(io.LimitReader(f, maxKeyFile+1))
 	if err == nil && len(text) > maxKeyFile {
-		err = fmt.Errorf("%s: %w", path, &LimitError{What: "the file", Limit: maxKeyFile})
+		err = fmt.Errorf("%s: %w", path, &LimitError{What: "file size", Limit: maxKeyFile})
 	}
 	return text, err
 }

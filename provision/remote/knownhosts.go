@@ -230,7 +230,7 @@ func readKnownHosts(files []string, o *options) (*knownHosts, error) {
 			return nil, err
 		}
 		if _, warned := o.warned.LoadOrStore(file, true); !warned && len(bad) > 0 {
-			o.log.Warn("known_hosts has lines that cannot be read; they are ignored", "file", file, "lines", strings.Join(bad, ","))
+			o.log.Warn("ignoring invalid lines in known_hosts", "file", file, "lines", strings.Join(bad, ","))
 		}
 		k.originals[readable], copies = file, append(copies, readable)
 	}
@@ -311,7 +311,7 @@ func refuseRevoked(file string, next ssh.HostKeyCallback) (ssh.HostKeyCallback, 
 		return nil, fmt.Errorf("RevokedHostKeys: %w", err)
 	}
 	if strings.HasPrefix(string(text), krlMagic) {
-		return nil, fmt.Errorf("RevokedHostKeys %s is a binary list, which weir does not read: name a file with one public key a line", file)
+		return nil, fmt.Errorf("RevokedHostKeys %s: binary key revocation lists are not supported; use a text file with one public key per line", file)
 	}
 	revoked, err := parseKeys(string(text))
 	if err != nil {

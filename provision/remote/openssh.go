@@ -122,7 +122,7 @@ func configError(err error, names *strings.Replacer) error {
 		return fmt.Errorf("ssh -G: %w", err)
 	}
 	first, _, _ := strings.Cut(strings.TrimSpace(string(exit.Stderr)), "\n")
-	return fmt.Errorf("ssh does not take it: %s", Plain(names.Replace(strings.TrimSpace(first))))
+	return fmt.Errorf("ssh rejected the configuration: %s", Plain(names.Replace(strings.TrimSpace(first))))
 }
 
 func parseSettings(text []byte) settings {

@@ -28,7 +28,7 @@ import (
 // not buffered. A blocked read may still complete shortly after Run has returned.
 func (c *Client) Run(ctx context.Context, s Script) (Result, error) {
 	if strings.ContainsRune(s.Text, 0) {
-		return Result{}, c.commandError(s.Step, "", errors.New("the script holds a NUL byte"))
+		return Result{}, c.commandError(s.Step, "", errors.New("script contains a NUL byte"))
 	}
 	how, err := c.asUser(ctx, s.Root)
 	var failed *CommandError

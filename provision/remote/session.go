@@ -65,7 +65,7 @@ func (s *session) start(ctx context.Context) error {
 func (s *session) open(ctx context.Context) opened {
 	session, err := s.client.newSession(ctx)
 	if err != nil {
-		return opened{err: fmt.Errorf("open a session: %w", err)}
+		return opened{err: fmt.Errorf("open SSH session: %w", err)}
 	}
 	session.Stdout, session.Stderr = s.stdout, &s.stderr
 	input, err := session.StdinPipe()
@@ -119,7 +119,7 @@ func (s *session) feed(to io.WriteCloser) {
 	if from.err != nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.readErr = fmt.Errorf("read standard input for the script: %w", from.err)
+		s.readErr = fmt.Errorf("read script input: %w", from.err)
 	}
 }
 
@@ -164,7 +164,7 @@ func (c *Client) endOf(ctx context.Context, err error) error {
 
 // stopped returns the error for a script that was stopped because ctx ended.
 func stopped(ctx context.Context) error {
-	return fmt.Errorf("stopped: %w", context.Cause(ctx))
+	return fmt.Errorf("aborted: %w", context.Cause(ctx))
 }
 
 // watchedReader records read errors other than io.EOF.
@@ -291,7 +291,7 @@ func (c *Client) Shell(ctx context.Context, command string, t Terminal) (exitCod
 	session.Stdin, session.Stdout, session.Stderr = t.Stdin, t.Stdout, t.Stderr
 	if t.Kind != "" {
 		if err := session.RequestPty(t.Kind, t.Rows, t.Columns, ssh.TerminalModes{}); err != nil {
-			return -1, c.commandError("ask for a terminal", "", c.cause(err))
+			return -1, c.commandError("terminal allocation", "", c.cause(err))
 		}
 	}
 	start := session.Shell
@@ -299,7 +299,7 @@ func (c *Client) Shell(ctx context.Context, command string, t Terminal) (exitCod
 		start = func() error { return session.Start(command) }
 	}
 	if err := start(); err != nil {
-		return -1, c.commandError("start a shell", command, c.cause(err))
+		return -1, c.commandError("starting the shell", command, c.cause(err))
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- session.Wait() }()

@@ -39,7 +39,7 @@ func ReadSSHConfig(file, home string) (*SSHConfig, error) {
 		return nil, err
 	}
 	if len(text) > maxSSHConfig {
-		return nil, fmt.Errorf("%s: %w", file, &LimitError{What: "an SSH client's configuration", Limit: maxSSHConfig})
+		return nil, fmt.Errorf("%s: %w", file, &LimitError{What: "SSH config file", Limit: maxSSHConfig})
 	}
 	c := &SSHConfig{file: file, home: home}
 	if u, err := user.Current(); err == nil {
@@ -124,7 +124,7 @@ func (r *resolver) complete(h Host, jumps bool) (Host, error) {
 	}
 	for _, keyword := range unsupportedKeywords {
 		if value := r.get(keyword); value != "" && !(r.client != nil && slices.Contains(followedFiles, keyword)) {
-			r.note("%s %s is not followed", keyword, value)
+			r.note("ignoring unsupported option %s %s", keyword, value)
 		}
 	}
 	return h, nil
@@ -141,7 +141,7 @@ func (r *resolver) address(h *Host) (err error) {
 	}
 	if port := r.get("Port"); port != "" && h.Port == 0 {
 		if h.Port, err = strconv.Atoi(port); err != nil || h.Port < 1 || h.Port > 65535 {
-			return fmt.Errorf("the port %s is not between 1 and 65535", port)
+			return fmt.Errorf("invalid port %s: must be between 1 and 65535", port)
 		}
 	}
 	h.User = cmp.Or(h.User, r.get("User"))
@@ -154,7 +154,7 @@ func (r *resolver) hostKeys(h *Host) (err error) {
 	strict := strings.ToLower(r.get("StrictHostKeyChecking"))
 	strict = cmp.Or(map[string]string{"true": "yes", "false": "no"}[strict], strict) // ssh -G prints true and false
 	if strict != "" && strict != "yes" && strict != "ask" {
-		r.note("StrictHostKeyChecking %s is not followed: host keys are always verified", strict)
+		r.note("ignoring StrictHostKeyChecking %s: host keys are always verified", strict)
 	}
 	if h.RevokedHostKeys, err = r.expand(r.get("RevokedHostKeys"), *h); err != nil {
 		return err
@@ -218,7 +218,7 @@ func (r *resolver) first(keyword string, files []string, h Host) (string, error)
 		if found == "" {
 			found = path
 		} else if r.get(keyword) != "" {
-			r.note("%s %s is not followed: one file is used, %s", keyword, path, found)
+			r.note("ignoring %s %s: only the first existing file, %s, is used", keyword, path, found)
 		}
 	}
 	if found == "" && len(all) > 0 {
@@ -237,7 +237,7 @@ func exists(path string) bool {
 func (r *resolver) jump(h *Host, login Host) error {
 	list := r.get("ProxyJump")
 	if command := r.get("ProxyCommand"); command != "" && list == "" {
-		return fmt.Errorf("ProxyCommand %s is not supported: use ProxyJump, or set the jump host in the stack", command)
+		return fmt.Errorf("ProxyCommand %s is not supported; use ProxyJump, or set the jump host in the stack file", command)
 	}
 	if list == "" {
 		return nil
@@ -247,7 +247,7 @@ func (r *resolver) jump(h *Host, login Host) error {
 		return err
 	}
 	if r.depth++; r.depth > maxJumps {
-		return fmt.Errorf("more than %d jump hosts in a row: is there a loop in ProxyJump?", maxJumps)
+		return fmt.Errorf("more than %d chained jump hosts; check ProxyJump for a loop", maxJumps)
 	}
 	for i, hop := range strings.Split(list, ",") {
 		next, alias, err := parseHop(strings.TrimSpace(hop))
@@ -269,7 +269,7 @@ func (r *resolver) jump(h *Host, login Host) error {
 // completeJump completes a jump host that is set explicitly in h.
 func (r *resolver) completeJump(h *Host) error {
 	if r.depth++; r.depth > maxJumps {
-		return fmt.Errorf("more than %d jump hosts in a row: is there a loop?", maxJumps)
+		return fmt.Errorf("more than %d chained jump hosts; check for a loop", maxJumps)
 	}
 	on := resolver{SSHConfig: r.SSHConfig, alias: h.Jump.Address, depth: r.depth}
 	next, err := on.complete(*h.Jump, true)
@@ -298,13 +298,13 @@ func parseHop(hop string) (h Host, alias string, err error) {
 	if colon := strings.LastIndex(rest, ":"); colon >= 0 && (strings.Count(rest, ":") == 1 || strings.HasPrefix(rest, "[") && rest[colon-1] == ']') {
 		alias = rest[:colon]
 		if h.Port, err = strconv.Atoi(rest[colon+1:]); err != nil {
-			return Host{}, "", fmt.Errorf("ProxyJump %s: %q is not a port", hop, rest[colon+1:])
+			return Host{}, "", fmt.Errorf("ProxyJump %s: invalid port %q", hop, rest[colon+1:])
 		}
 	}
 	alias = strings.TrimSuffix(strings.TrimPrefix(alias, "["), "]")
 	h.Name, h.Address = "jump host "+alias, alias
 	if alias == "" {
-		return Host{}, "", errors.New("ProxyJump names no host")
+		return Host{}, "", errors.New("ProxyJump is missing a host name")
 	}
 	return h, alias, nil
 }
@@ -322,7 +322,7 @@ func (r *resolver) expand(value string, h Host) (string, error) {
 			name, _, closed := strings.Cut(value[i+2:], "}")
 			set, ok := os.LookupEnv(name)
 			if !closed || !ok {
-				return "", fmt.Errorf("%s names a variable of the environment that is not set", value)
+				return "", fmt.Errorf("%s refers to an environment variable that is not set", value)
 			}
 			b.WriteString(set)
 			i += len("${}") + len(name) - 1
@@ -333,7 +333,7 @@ func (r *resolver) expand(value string, h Host) (string, error) {
 				'h': h.Address, 'p': h.port(), 'r': h.user(),
 			}[value[i]]
 			if !ok {
-				return "", fmt.Errorf("%s holds %%%c, which weir does not know; write what it stands for", value, value[i])
+				return "", fmt.Errorf("%s contains the unsupported token %%%c; replace it with its value", value, value[i])
 			}
 			b.WriteString(token)
 		default:

@@ -147,10 +147,10 @@ func loader(n int, marked bool) string {
 	b.WriteString(`echo "$1"; shift; PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin; export PATH; `)
 	if marked {
 		fmt.Fprintf(&b, `IFS= read -r weir; [ "$weir" = %s ] || IFS= read -r weir; `, startMark)
-		fmt.Fprintf(&b, `[ "$weir" = %s ] || { echo "the script did not arrive" >&2; exit %d; }; `, startMark, loaderFailed)
+		fmt.Fprintf(&b, `[ "$weir" = %s ] || { echo "script was not received" >&2; exit %d; }; `, startMark, loaderFailed)
 	}
 	fmt.Fprintf(&b, `weir=$(dd bs=%d count=1 iflag=fullblock 2>/dev/null; echo "#"); `, n)
-	fmt.Fprintf(&b, `[ "${#weir}" -eq %d ] || { echo "the script arrived cut: ${#weir} of %d bytes" >&2; exit %d; }; `, n+1, n+1, loaderFailed)
+	fmt.Fprintf(&b, `[ "${#weir}" -eq %d ] || { echo "script was truncated: received ${#weir} of %d bytes" >&2; exit %d; }; `, n+1, n+1, loaderFailed)
 	b.WriteString(`eval "$weir"`)
 	return b.String()
 }

@@ -153,11 +153,11 @@ func (c *Client) DialContext(ctx context.Context, network, address string) (net.
 	}
 	var refused *ssh.OpenChannelError
 	if errors.As(err, &refused) && refused.Reason == ssh.Prohibited {
-		err = fmt.Errorf("%w; sshd there forbids forwarding: set AllowTcpForwarding local", err)
+		err = fmt.Errorf("%w; TCP forwarding is disabled, set AllowTcpForwarding local in the machine's sshd_config", err)
 	}
 	return nil, &net.OpError{
 		Op: "dial", Net: network, Addr: forwardAddr(address),
-		Err: fmt.Errorf("from machine %s: %w", c.Machine(), err),
+		Err: fmt.Errorf("via machine %s: %w", c.Machine(), err),
 	}
 }
 

@@ -17,7 +17,7 @@ import (
 )
 
 // ErrCutOff means that the output does not end with its marker.
-var ErrCutOff = errors.New("the answer was cut off: the script did not reach its end")
+var ErrCutOff = errors.New("truncated output: the script did not run to completion")
 
 // Lines returns the lines of out before mark, which must be the last line.
 func Lines(out []byte, mark string) ([]string, error) {
@@ -83,7 +83,7 @@ func (h *Recorder) Offset(clock string) (lower, upper time.Duration, err error) 
 	sec, err := strconv.ParseInt(seconds, 10, 40)
 	nano, err2 := strconv.ParseUint((fraction + "000000000")[:9], 10, 30)
 	if err != nil || err2 != nil {
-		return 0, 0, fmt.Errorf("clock %.40q is not a time in seconds", clock)
+		return 0, 0, fmt.Errorf("invalid clock value %.40q: expected a Unix timestamp", clock)
 	}
 	at := time.Unix(sec, int64(nano))
 	return at.Sub(h.clock), at.Sub(h.Sent), nil

@@ -80,6 +80,7 @@ func OneByOne(replaced []Replaced) error {
 	if len(running) == len(left) {
 		running = running[1:]
 	}
-	return fmt.Errorf("machines that run are replaced one after the other, as each stops only while no other is missing: list %s again, run ops up, and replace the next one after that",
+	return fmt.Errorf("running machines must be replaced one at a time, because each can only stop while all other "+
+		"servers are up; add %s back to the stack file, run `ops up`, then replace the next machine",
 		strings.Join(running, ", "))
 }

@@ -91,7 +91,7 @@ const (
 // Doing returns the progress message for a step that is in progress.
 func (s Step) Doing() string {
 	if s == Switch {
-		return "change it and restart its servers; a stop can take 3 minutes"
+		return "applying changes and restarting services (shutdown can take 3 minutes)"
 	}
 	return string(s)
 }
@@ -119,7 +119,7 @@ func (e Event) Reason() string {
 	case e.Err == nil:
 		return ""
 	case e.Phase == Waiting && (e.Step == After || e.Step == Healthy) && errors.As(e.Err, &cause) && cause.Starting():
-		return "the servers are starting"
+		return "the servers are still starting"
 	}
 	return e.Err.Error()
 }
@@ -156,7 +156,7 @@ func (e *Error) Error() string {
 	}
 	s := fmt.Sprintf("%s%v", where, e.Err)
 	if len(e.Pending) > 0 {
-		s += "; stopped with " + strings.Join(e.Pending, ", ") + " still to change"
+		s += "; stopped with changes still pending on " + strings.Join(e.Pending, ", ")
 	}
 	return s
 }
@@ -283,7 +283,7 @@ func (r *run) next(ctx context.Context, pending []string) (Turn, error) {
 	case err != nil:
 		return Turn{}, err
 	case len(turns) == 0 || !slices.Contains(pending, turns[0].Machine):
-		return Turn{}, r.fail("", Ordering, fmt.Errorf("the order %v begins with none of %s", turns, strings.Join(pending, ", ")))
+		return Turn{}, r.fail("", Ordering, fmt.Errorf("restart order %v does not start with a pending machine (%s)", turns, strings.Join(pending, ", ")))
 	}
 	return turns[0], nil
 }

@@ -27,7 +27,7 @@ type WaitError struct {
 }
 
 func (e *WaitError) Error() string {
-	return fmt.Sprintf("waited %s: %v", e.Waited.Round(time.Second), e.Err)
+	return fmt.Sprintf("timed out after %s: %v", e.Waited.Round(time.Second), e.Err)
 }
 
 func (e *WaitError) Unwrap() error { return e.Err }

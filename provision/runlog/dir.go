@@ -126,9 +126,9 @@ func (d Dir) Find(prefix string) (Run, []Entry, error) {
 	switch len(found) {
 	case 1:
 	case 0:
-		return Run{}, nil, fmt.Errorf("there is no run %s", prefix)
+		return Run{}, nil, fmt.Errorf("run %s does not exist", prefix)
 	default:
-		return Run{}, nil, fmt.Errorf("%d runs begin with %s: %s", len(found), prefix, strings.Join(found, ", "))
+		return Run{}, nil, fmt.Errorf("ambiguous run id: %d runs start with %s: %s", len(found), prefix, strings.Join(found, ", "))
 	}
 	entries, running, err := Read(d.file(found[0]))
 	return runOf(found[0], entries, running), entries, err

@@ -94,7 +94,7 @@ func held(f *os.File) bool {
 
 // WithCurrentProcess returns b with the current user, host name and PID filled in.
 func (b Begin) WithCurrentProcess() Begin {
-	b.Who, b.On, b.PID = "somebody", "an unknown computer", os.Getpid()
+	b.Who, b.On, b.PID = "an unknown user", "an unknown host", os.Getpid()
 	if u, err := user.Current(); err == nil {
 		b.Who = u.Username
 	}

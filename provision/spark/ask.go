@@ -72,7 +72,7 @@ func (s Spec) Lost(v View, machine string) bool {
 func FetchView(ctx context.Context, d remote.Dialer, console string) (View, error) {
 	var v View
 	if err := Get(ctx, d, "http://"+console+"/json/", &v); err != nil {
-		return v, fmt.Errorf("ask Spark's master: %w", err)
+		return v, fmt.Errorf("query the Spark master: %w", err)
 	}
 	return v, nil
 }
@@ -82,10 +82,10 @@ func AppOf(ctx context.Context, d remote.Dialer, console string) (string, error)
 	var apps []struct{ ID string }
 	err := Get(ctx, d, "http://"+console+"/api/v1/applications", &apps)
 	if err == nil && len(apps) != 1 {
-		err = fmt.Errorf("%s tells of %d applications, want 1", console, len(apps))
+		err = fmt.Errorf("expected 1 application at %s, got %d", console, len(apps))
 	}
 	if err != nil {
-		return "", fmt.Errorf("ask a driver of Spark: %w", err)
+		return "", fmt.Errorf("query the Spark driver: %w", err)
 	}
 	return apps[0].ID, nil
 }
@@ -98,7 +98,7 @@ const timeLayout = "2006-01-02T15:04:05.000GMT"
 func Running(ctx context.Context, d remote.Dialer, console, app string) (oldest time.Time, err error) {
 	var jobs []struct{ SubmissionTime string }
 	if err := Get(ctx, d, "http://"+console+"/api/v1/applications/"+url.PathEscape(app)+"/jobs?status=running", &jobs); err != nil {
-		return oldest, fmt.Errorf("ask a driver of Spark: %w", err)
+		return oldest, fmt.Errorf("query the Spark driver: %w", err)
 	}
 	for _, j := range jobs {
 		if since, err := time.Parse(timeLayout, j.SubmissionTime); err == nil && (oldest.IsZero() || since.Before(oldest)) {

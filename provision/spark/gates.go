@@ -22,7 +22,7 @@ type Workers struct {
 // Guard returns the checks for a change to the workers.
 func (w Workers) Guard() fleet.Guard {
 	return fleet.Guard{Order: w.Order, Before: w.CanStop, After: w.CheckRejoined, Healthy: w.Healthy, Conditions: rollout.Conditions{
-		Before: "all other workers are registered", After: "its worker is registered", Healthy: "all workers are registered",
+		Before: "all other workers are registered", After: "the worker is registered", Healthy: "all workers are registered",
 	}}
 }
 
@@ -36,9 +36,9 @@ func (w Workers) Order(ctx context.Context, pending []string) ([]rollout.Turn, e
 	return rollout.Arrange(pending, func(machine string) (rollout.Place, string) {
 		switch {
 		case machine == w.Master:
-			return rollout.First, "it has the master"
+			return rollout.First, "runs the Spark master"
 		case viewErr == nil && w.Lost(v, machine):
-			return rollout.First, "its worker is not registered"
+			return rollout.First, "worker is not registered"
 		}
 		return rollout.Between, ""
 	}), nil
@@ -84,11 +84,11 @@ func (w Workers) view(ctx context.Context) (View, error) {
 func (w Workers) evaluate(v View, selected func(worker string) bool) health.Findings {
 	var found health.Findings
 	if v.Status != Alive {
-		found.Add("Spark's master on "+w.Master, Alive, "%s", v.Status)
+		found.Add("Spark master on "+w.Master, Alive, "%s", v.Status)
 	}
 	for _, n := range w.Nodes {
 		if selected(n.Machine) && w.Lost(v, n.Machine) {
-			found.Add("Spark's worker on "+n.Machine, "registered", "not registered")
+			found.Add("Spark worker on "+n.Machine, "registered", "not registered")
 		}
 	}
 	return found

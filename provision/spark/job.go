@@ -94,13 +94,13 @@ func ValidateJob(j Job) problem.List {
 	j = j.WithDefaults()
 	p := job.Validate(j.spec())
 	if j.Cores < 1 {
-		p.Add("cores", "is %d; write a number above 0", j.Cores)
+		p.Add("cores", "must be at least 1, got %d", j.Cores)
 	}
 	for _, f := range []struct{ at, heap string }{{"memory", j.Memory}, {"driverMemory", j.DriverMemory}} {
 		before := len(p)
 		systemd.CheckHeap(f.at, f.heap, &p)
 		if len(p) == before && systemd.HeapBytes(f.heap) < systemd.HeapBytes(minHeap) {
-			p.Add(f.at, "is %s; Spark needs %s at least", f.heap, minHeap)
+			p.Add(f.at, "must be at least %[2]s, got %[1]s", f.heap, minHeap)
 		}
 	}
 	properties.Check("config", j.Config, managedKeyHint, &p)

@@ -21,13 +21,13 @@ import (
 func Read(texts map[string]string) (s Spec, master, worker bool, err error) {
 	file := s.WithDefaults().Layout.ConfigDir + "/" + defaultsFile
 	if s.Config, err = properties.Overrides(texts[file]); err != nil {
-		return s, false, false, fmt.Errorf("%s is not as weir writes it: %w", file, err)
+		return s, false, false, fmt.Errorf("cannot parse %s: %w", file, err)
 	}
 	_, master = texts[machine.UnitDir+"/"+MasterUnit]
 	text, worker := texts[machine.UnitDir+"/"+WorkerUnit]
 	unit, err := systemd.Read(text)
 	if err != nil {
-		return s, master, worker, fmt.Errorf("%s is not as weir writes it: %w", WorkerUnit, err)
+		return s, master, worker, fmt.Errorf("cannot parse %s: %w", WorkerUnit, err)
 	}
 	s.Memory = option(unit.Command, memoryOption)
 	s.Cores, _ = strconv.Atoi(option(unit.Command, coresOption)) // 0 if the option is absent
@@ -57,7 +57,7 @@ func ReadJob(unit systemd.Service, texts map[string]string) (j Job, err error) {
 	}
 	jar := slices.IndexFunc(unit.Command, func(word string) bool { return path.Base(word) == JarPlace })
 	if err != nil || jar < 0 || len(lines) == 0 {
-		return j, fmt.Errorf("%s is not as weir writes it: %w", file, cmp.Or(err, errIncomplete))
+		return j, fmt.Errorf("cannot parse %s: %w", file, cmp.Or(err, errIncomplete))
 	}
 	j.Class, j.Args = option(unit.Command[:jar], classOption), unit.Command[jar+1:]
 	j.Cores, _ = strconv.Atoi(lines[coresKey]) // 0 if the value was manually changed to a non-number
@@ -67,7 +67,7 @@ func ReadJob(unit systemd.Service, texts map[string]string) (j Job, err error) {
 	return j, nil
 }
 
-var errIncomplete = errors.New("it is missing or incomplete")
+var errIncomplete = errors.New("file is missing or incomplete")
 
 // CheckpointDir returns the parent of the per-job checkpoint directories, according to the jobs' properties
 // files on a machine. It returns "" if no job has one.

@@ -21,9 +21,9 @@ type Restarts struct {
 
 // Guard returns the checks for a rolling restart.
 func (r Restarts) Guard() fleet.Guard {
-	const healthy = "all workers are registered, and every job has executors"
+	const healthy = "all workers are registered and every job has executors"
 	g := fleet.Guard{Order: r.Order, Before: r.CanStop, After: r.CheckRejoined, Healthy: r.Healthy}
-	g.Conditions = rollout.Conditions{Before: "all other workers are registered, and every job has executors", After: "its worker is registered", Healthy: healthy}
+	g.Conditions = rollout.Conditions{Before: "all other workers are registered and every job has executors", After: "the worker is registered", Healthy: healthy}
 	if r.OfMaster {
 		g.Conditions = rollout.Conditions{Before: healthy, After: healthy, Healthy: healthy}
 	}
@@ -38,7 +38,7 @@ func (r Restarts) Order(ctx context.Context, pending []string) ([]rollout.Turn, 
 	}
 	return rollout.Arrange(pending, func(machine string) (rollout.Place, string) {
 		if !r.OfMaster && r.Lost(v, machine) {
-			return rollout.First, "its worker is not registered"
+			return rollout.First, "worker is not registered"
 		}
 		return rollout.Between, ""
 	}), nil
@@ -85,7 +85,7 @@ func (r Restarts) evaluateAll(v View) health.Findings {
 func evaluateJobs(v View) (found health.Findings) {
 	for _, app := range v.Apps {
 		if app.Cores == 0 {
-			found.Add("job "+app.Name, "executors on the workers", "it has none")
+			found.Add("job "+app.Name, "at least one executor", "no executors")
 		}
 	}
 	return found

@@ -83,7 +83,7 @@ func Validate(s Spec) problem.List {
 	s = s.WithDefaults()
 	var p problem.List
 	if s.Cluster == "" {
-		p.Add("cluster", "is empty; write the cluster's name")
+		p.Add("cluster", "is required")
 	}
 	jvm.ValidateNodes("nodes", s.Nodes, &p)
 	var machines []string
@@ -91,18 +91,18 @@ func Validate(s Spec) problem.List {
 		machines = append(machines, n.Machine)
 	}
 	if !slices.Contains(machines, s.Master) {
-		p.Add("master", "%q is not among the machines with Spark", s.Master)
+		p.Add("master", "%q is not one of the Spark machines", s.Master)
 	}
 	if len(s.Workers) == 0 {
-		p.Add("workers", "is empty; write at least one machine")
+		p.Add("workers", "must list at least one machine")
 	}
 	for i, w := range s.Workers {
 		if !slices.Contains(machines, w) || slices.Contains(s.Workers[:i], w) {
-			p.Add(fmt.Sprintf("workers[%d]", i), "%q is not among the machines with Spark, or there already", w)
+			p.Add(fmt.Sprintf("workers[%d]", i), "%q is listed twice or is not one of the Spark machines", w)
 		}
 	}
 	if s.Cores < 0 {
-		p.Add("cores", "is %d; write a number above 0, or leave it out for all processors", s.Cores)
+		p.Add("cores", "must be at least 1, got %d; omit it to use all cores", s.Cores)
 	}
 	systemd.CheckHeap("memory", s.Memory, &p)
 	s.Service.Validate(managedKeyHint, &p)
@@ -111,22 +111,22 @@ func Validate(s Spec) problem.List {
 
 // managed maps each key that weir sets to a hint about what to use instead.
 var managed = map[string]string{
-	"spark.authenticate":             "leave it out: it is always on",
-	"spark.authenticate.secret":      "leave it out: weir makes the secret",
-	"spark.network.crypto.enabled":   "leave it out: it is always on",
-	"spark.master.rest.enabled":      "leave it out: whoever reaches that port could run programs",
-	"spark.deploy.recoveryMode":      "leave it out",
-	"spark.deploy.recoveryDirectory": "leave it out",
-	"spark.submit.deployMode":        "leave it out: a driver runs on the job's machine",
-	"spark.master":                   "leave it out",
-	"spark.app.name":                 "use the job's name",
-	"spark.driver.host":              "use the job's machine",
-	"spark.driver.port":              "leave it out",
-	"spark.ui.port":                  "leave it out",
-	"spark.jars":                     "use the job's packages",
-	"spark.cores.max":                "use the job's cores",
-	"spark.executor.memory":          "use the job's memory",
-	"spark.driver.memory":            "use the job's driverMemory",
+	"spark.authenticate":             "remove it, because authentication is always enabled",
+	"spark.authenticate.secret":      "remove it, because the secret is generated automatically",
+	"spark.network.crypto.enabled":   "remove it, because encryption is always enabled",
+	"spark.master.rest.enabled":      "remove it, because the REST API would let anyone who can reach its port run code",
+	"spark.deploy.recoveryMode":      "remove it",
+	"spark.deploy.recoveryDirectory": "remove it",
+	"spark.submit.deployMode":        "remove it, because the driver always runs on the job's machine",
+	"spark.master":                   "remove it",
+	"spark.app.name":                 "use the job's name field instead",
+	"spark.driver.host":              "use the job's machine field instead",
+	"spark.driver.port":              "remove it",
+	"spark.ui.port":                  "remove it",
+	"spark.jars":                     "use the job's packages field instead",
+	"spark.cores.max":                "use the job's cores field instead",
+	"spark.executor.memory":          "use the job's memory field instead",
+	"spark.driver.memory":            "use the job's driverMemory field instead",
 }
 
 func managedKeyHint(key string) string { return managed[key] }

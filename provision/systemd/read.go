@@ -18,7 +18,7 @@ func Read(text string) (Service, error) {
 		case "ExecStart":
 			words, err := split(value)
 			if err != nil {
-				return s, fmt.Errorf("read ExecStart: %w", err)
+				return s, fmt.Errorf("parse ExecStart: %w", err)
 			}
 			for i := 1; i < len(words); i++ {
 				words[i] = strings.ReplaceAll(words[i], "$$", "$")
@@ -30,7 +30,7 @@ func Read(text string) (Service, error) {
 		case "Environment":
 			words, err := split(value)
 			if err != nil {
-				return s, fmt.Errorf("read Environment: %w", err)
+				return s, fmt.Errorf("parse Environment: %w", err)
 			}
 			for _, w := range words {
 				name, value, _ := strings.Cut(w, "=")
@@ -87,12 +87,12 @@ func unquote(text string) (word, rest string, err error) {
 		case c == '%' || c == '\\':
 			i++
 			if i == len(text) {
-				return "", "", fmt.Errorf("%q ends within a word", text)
+				return "", "", fmt.Errorf("incomplete escape sequence at the end of %q", text)
 			}
 			if c == '\\' && text[i] == 'x' {
 				code, err := strconv.ParseUint(text[i+1:min(i+3, len(text))], 16, 8)
 				if err != nil {
-					return "", "", fmt.Errorf("%q holds no code of a character: %w", text, err)
+					return "", "", fmt.Errorf("invalid hex escape in %q: %w", text, err)
 				}
 				b.WriteByte(byte(code))
 				i += 2
@@ -103,5 +103,5 @@ func unquote(text string) (word, rest string, err error) {
 			b.WriteByte(c)
 		}
 	}
-	return "", "", fmt.Errorf("%q has no quote at its end", text)
+	return "", "", fmt.Errorf("missing closing quote in %q", text)
 }

@@ -266,7 +266,7 @@ var jvmOption = regexp.MustCompile(`^(-XX:[A-Za-z0-9+=._:/-]+|-D[A-Za-z0-9._-]+(
 func CheckJVMOptions(at, options string, problems *problem.List) {
 	for word := range strings.FieldsSeq(options) {
 		if !jvmOption.MatchString(word) {
-			problems.Add(at, "%q is not an option; write words such as -XX:+UseSerialGC or -Dname=value, apart by spaces", word)
+			problems.Add(at, "invalid JVM option %q; expected space-separated options such as -XX:+UseSerialGC or -Dname=value", word)
 		}
 	}
 }
@@ -277,6 +277,6 @@ var jvmHeap = regexp.MustCompile(`^[1-9][0-9]*[mMgG]$`)
 // CheckHeap adds a problem if heap is set but is not a valid size. at is the path of the setting.
 func CheckHeap(at, heap string, problems *problem.List) {
 	if heap != "" && !jvmHeap.MatchString(heap) {
-		problems.Add(at, `is %q; write a size as the JVM takes it, "512m" or "2g"`, heap)
+		problems.Add(at, `invalid heap size %q; expected a value such as "512m" or "2g"`, heap)
 	}
 }

@@ -32,7 +32,7 @@ func Parse(text string) (float64, error) {
 	}
 	factor, err := strconv.ParseFloat(strings.TrimSuffix(text, "x"), 64)
 	if err != nil || math.IsNaN(factor) || factor < 1 || factor > maxFactor {
-		return 1, fmt.Errorf("%q is not how many times longer to wait: want 1 to %d, such as 3", text, maxFactor)
+		return 1, fmt.Errorf("expected a timeout factor between 1 and %[2]d, got %[1]q", text, maxFactor)
 	}
 	return factor, nil
 }
@@ -65,7 +65,7 @@ func Of(ctx context.Context, limit time.Duration) time.Duration {
 
 // Limit returns a context that expires after limit, scaled by the factor of ctx. Its cause is an *Error.
 func Limit(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
-	return LimitTo(ctx, limit, "no answer within")
+	return LimitTo(ctx, limit, "no response within")
 }
 
 // LimitTo is like Limit with a custom message. what precedes the duration in the error, for example "not done
@@ -76,7 +76,7 @@ func LimitTo(ctx context.Context, limit time.Duration, what string) (context.Con
 
 // Late returns the error for a response that did not arrive within limit.
 func Late(ctx context.Context, limit time.Duration) *Error {
-	return &Error{What: "no answer within", After: Of(ctx, limit), factor: Factor(ctx)}
+	return &Error{What: "no response within", After: Of(ctx, limit), factor: Factor(ctx)}
 }
 
 // Why returns the cause of ctx if err is a library's generic timeout error and ctx has expired. Otherwise it
@@ -119,7 +119,7 @@ func (e *Error) Error() string {
 	if e.factor*more > maxFactor {
 		return text
 	}
-	return text + fmt.Sprintf("; to wait longer: --slow %g, or %s=%[1]g", math.Ceil(max(1, e.factor)*more), Variable)
+	return text + fmt.Sprintf("; to wait longer, pass --slow %g or set %s=%[1]g", math.Ceil(max(1, e.factor)*more), Variable)
 }
 
 // Timeout and Temporary implement net.Error.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/provision/phrase"
 	"weir/provision/remote"
 	"weir/provision/timeout"
 )
@@ -57,11 +58,11 @@ func DescribeRestarts(restarts int, running time.Duration) string {
 	times := fmt.Sprintf("%d times", restarts)
 	switch restarts {
 	case 0:
-		return "has ended, and will be restarted"
+		return "exited and is waiting to be restarted"
 	case 1:
 		times = "once"
 	}
-	return fmt.Sprintf("ended and was restarted %s, last %.0f s ago", times, running.Seconds())
+	return fmt.Sprintf("exited and was restarted %s, most recently %.0fs ago", times, running.Seconds())
 }
 
 // Process is the runtime state of a unit on a machine.
@@ -96,7 +97,7 @@ func (p Process) FailureReason() string {
 // Why describes the unit's state and quotes its last journal lines. If those lines do not explain the exit, it
 // quotes the most recent errors instead.
 func (p Process) Why() string {
-	why := fmt.Sprintf("its service is %s (%s), started again %d times by systemd", p.Active, p.Sub, p.Restarts)
+	why := fmt.Sprintf("service is %s (%s) after %s", p.Active, p.Sub, phrase.Count(p.Restarts, "automatic restart"))
 	words := slices.DeleteFunc(slices.Clone(p.Words), routine.MatchString)
 	if len(p.Errors) > 0 && !slices.ContainsFunc(words, func(line string) bool { return !ordinaryLogLine.MatchString(line) }) {
 		words = p.Errors // the last lines already belong to the next start
@@ -105,7 +106,7 @@ func (p Process) Why() string {
 		words = p.Words
 	}
 	if last := words[max(0, len(words)-linesShown):]; len(last) > 0 {
-		why += "; its last words: " + strings.Join(last, " | ")
+		why += "; last log lines: " + strings.Join(last, " | ")
 	}
 	return why
 }
@@ -156,7 +157,7 @@ func Inspect(ctx context.Context, machine remote.Runner, unit string) (Process, 
 	ctx, cancel := timeout.Limit(ctx, inspectTimeout)
 	defer cancel()
 	u := remote.Quote(unit)
-	out, err := machine.Run(ctx, remote.Script{Step: "look at " + unit, Root: true, Limit: maxOutputBytes, Text: "export LC_ALL=C\n" +
+	out, err := machine.Run(ctx, remote.Script{Step: "inspecting " + unit, Root: true, Limit: maxOutputBytes, Text: "export LC_ALL=C\n" +
 		"state=$(systemctl show --property=InvocationID,ActiveState,SubState,NRestarts " + u + ")\nprintf '%s\\n' \"$state\"\n" +
 		"case $state in *ActiveState=failed*|*NRestarts=[1-9]*) # else nobody asks why it fell\n" +
 		"  journalctl --unit " + u + " --since=-15min --no-pager --output cat 2>/dev/null | grep -E -A 1 " + remote.Quote(errorLine) + " | tail -n " + strconv.Itoa(3*linesShown) + " | cut -c1-300 | sed 's/^/Error=/' ;;\nesac\necho\n" +
@@ -172,7 +173,7 @@ func Inspect(ctx context.Context, machine remote.Runner, unit string) (Process, 
 func Down(ctx context.Context, machine remote.Runner) ([]string, error) {
 	ctx, cancel := timeout.Limit(ctx, inspectTimeout)
 	defer cancel()
-	out, err := machine.Run(ctx, remote.Script{Step: "look at its services", Root: true, Limit: maxOutputBytes, Text: `set -eu
+	out, err := machine.Run(ctx, remote.Script{Step: "listing services", Root: true, Limit: maxOutputBytes, Text: `set -eu
 export LC_ALL=C
 for unit in $(systemctl list-unit-files --no-legend --no-pager --state=enabled 'weir-*.service' | cut -d' ' -f1 | sort); do
   case $(systemctl show --property=Type,ActiveState "$unit" | sort | xargs) in

@@ -64,10 +64,10 @@ func (e Ensemble) ProbeAll(ctx context.Context) []ProbeResult {
 
 // Guard returns the checks for a change to the ensemble's members.
 func (e Ensemble) Guard() fleet.Guard {
-	const healthy = "every member serves, and one leads"
+	const healthy = "all members are serving requests and one is the leader"
 	return fleet.Guard{
 		MayLeave: e.MayLeave, Steps: e.Steps, Order: e.Order, Before: e.CanStop, After: e.CheckRejoined, Joined: e.Joined, Healthy: e.Healthy,
-		Conditions: rollout.Conditions{Before: healthy, After: healthy, Healthy: healthy + ", all with the same list of members"},
+		Conditions: rollout.Conditions{Before: healthy, After: healthy, Healthy: healthy + ", and their server lists match"},
 	}
 }
 
@@ -85,7 +85,7 @@ func (e Ensemble) CanStop(ctx context.Context, machine string) error {
 	}
 	if f := checkRoles(results); len(f) > 0 && !e.awaitsStandalone(results) {
 		if unresponsive(results, machine) {
-			return fmt.Errorf("%w; if it hangs, stop it, as root on %s: systemctl stop %s", f.Err(), machine, Unit)
+			return fmt.Errorf("%w; if the member is hung, stop it as root on %s: systemctl stop %s", f.Err(), machine, Unit)
 		}
 		return f.Err()
 	}
@@ -159,9 +159,9 @@ func Order(results []ProbeResult, pending []string) ([]rollout.Turn, error) {
 	return rollout.Arrange(members, func(machine string) (rollout.Place, string) {
 		switch a := by[machine]; {
 		case !a.Serves():
-			return rollout.First, "its member does not serve"
+			return rollout.First, "ZooKeeper member is not serving requests"
 		case a.Status.Mode == Leader:
-			return rollout.Last, "its member leads"
+			return rollout.Last, "ZooKeeper leader"
 		}
 		return rollout.Between, ""
 	}), nil
@@ -182,7 +182,7 @@ func checkRoles(results []ProbeResult) health.Findings {
 	for _, a := range results {
 		subject := "zookeeper on " + a.Member.Machine
 		if !a.Serves() {
-			f.Add(subject, "a member that serves", "%v", a.Err)
+			f.Add(subject, "the member to be serving requests", "%v", a.Err)
 			continue
 		}
 		switch mode := a.Status.Mode; {
@@ -215,8 +215,8 @@ func checkMembership(results []ProbeResult, f *health.Findings) {
 			first = &a
 		} else if !slices.Equal(first.Status.Membership, a.Status.Membership) {
 			f.Add("zookeeper on "+a.Member.Machine,
-				fmt.Sprintf("the membership of %s: %s", first.Member.Machine, strings.Join(first.Status.Membership, " ")),
-				"membership %s", strings.Join(a.Status.Membership, " "))
+				fmt.Sprintf("the same server list as %s: %s", first.Member.Machine, strings.Join(first.Status.Membership, " ")),
+				"server list %s", strings.Join(a.Status.Membership, " "))
 		}
 	}
 }

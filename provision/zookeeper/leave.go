@@ -8,6 +8,7 @@ import (
 
 	"weir/provision/address"
 	"weir/provision/health"
+	"weir/provision/hint"
 	"weir/provision/remote"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
@@ -81,12 +82,12 @@ func (e Ensemble) MayLeave(ctx context.Context, unreachable, interrupted []strin
 	}
 	was, stay := len(e.Members)+len(parting), len(e.Members)
 	if stay < minMembers {
-		return fmt.Errorf("an ensemble of %d cannot become one of %d while it serves: it would lose its quorum on the way, and each of two members stops the other; "+
-			"keep %d members: declare %s, or another machine with replaces: %s", was, stay, minMembers, names(parting), parting[0].Machine)
+		return hint.Wrap(fmt.Errorf("cannot shrink a running ZooKeeper ensemble from %d members to %d without losing the quorum", was, stay),
+			"keep at least %d members: add %s back to the stack file, or add another machine with replaces: %s", minMembers, names(parting), parting[0].Machine)
 	}
 	if stay < quorum(was) {
-		return fmt.Errorf("%d of %d members leave at once, and the %d that stay are not a quorum of %d; take away at most %d at a time",
-			len(parting), was, stay, was, was-max(quorum(was), minMembers))
+		return hint.Wrap(fmt.Errorf("cannot remove %d of %d ZooKeeper members in one change: the remaining %d are not a majority of %[2]d", len(parting), was, stay),
+			"remove at most %d at a time", was-max(quorum(was), minMembers))
 	}
 	all := e
 	all.Members = slices.Concat(e.Members, parting)
@@ -106,8 +107,8 @@ func (e Ensemble) checkReplacementCount() error {
 	if len(replaced) <= limit {
 		return nil
 	}
-	return fmt.Errorf("%d of %d members would be replaced at once: the new ones start without data, and could form a quorum without it; replace at most %d at a time",
-		len(replaced), len(e.Members), limit)
+	return hint.Wrap(fmt.Errorf("cannot replace %d of %d ZooKeeper members in one change: the new, empty members could form a quorum without the data", len(replaced), len(e.Members)),
+		"replace at most %d at a time", limit)
 }
 
 // oneByOne returns an error if a running member would be replaced together with another member.
@@ -142,8 +143,8 @@ func checkRestartQuorum(results []ProbeResult, parting []Member, interrupted []s
 		serving++
 	}
 	if was := len(results); followers > 0 && serving-1 < quorum(was) {
-		return fmt.Errorf("%d of %d members serve, and not %s: with one more away for its restart there would be no quorum of %d; start them first, "+
-			"or put another machine in the place of one that is lost, with replaces", serving, was, strings.Join(notServing, ", "), quorum(was))
+		return hint.Wrap(fmt.Errorf("only %d of %d ZooKeeper members are serving requests (not serving: %s); restarting another would lose the quorum of %d", serving, was, strings.Join(notServing, ", "), quorum(was)),
+			"start the missing members first, or replace a lost machine using the replaces key")
 	}
 	return nil
 }
@@ -162,8 +163,8 @@ func (e Ensemble) checkReplacedStopped(ctx context.Context, unreachable []string
 		// Its own machine is unreachable, so dial from the remaining members' machines.
 		for _, m := range e.Members {
 			if listens(ctx, e.Dialer(m.Machine), address.WithPort(l.Address, e.ClientPort)) {
-				return fmt.Errorf("member %d at %s runs, and its machine %s cannot be reached; another machine takes its id, and two members with one id damage the ensemble: stop it first",
-					l.ID, l.Address, l.Machine)
+				return hint.Wrap(fmt.Errorf("ZooKeeper member %d is still running at %s, but its machine %s is unreachable", l.ID, l.Address, l.Machine),
+					"stop that member first; its replacement reuses the id, and duplicate ids can corrupt the ensemble")
 			}
 		}
 	}
@@ -192,7 +193,7 @@ func (e Ensemble) checkListsUpdated(_ context.Context, results []ProbeResult, ma
 			continue
 		}
 		if n := len(a.Status.Membership); n != len(e.Members) {
-			f.Add("zookeeper on "+a.Member.Machine, fmt.Sprintf("a list of %d members before %s leaves", len(e.Members), machine), "%d", n)
+			f.Add("zookeeper on "+a.Member.Machine, fmt.Sprintf("%d members in the server list before %s is removed", len(e.Members), machine), "%d members", n)
 		}
 	}
 	return f.Err()
@@ -203,7 +204,7 @@ func (e Ensemble) withLeavers(results []ProbeResult, pending []string) ([]rollou
 	var leavers []rollout.Turn
 	for _, m := range pending {
 		if _, ok := e.leaver(m); ok {
-			leavers = append(leavers, rollout.Turn{Machine: m, Why: "it leaves"})
+			leavers = append(leavers, rollout.Turn{Machine: m, Why: "being removed"})
 		}
 	}
 	if len(leavers) == len(pending) && len(pending) > 0 {

@@ -51,7 +51,7 @@ type Status struct {
 // NotServingError is returned when a member is running but has no quorum, or rejects the command.
 type NotServingError struct{ Answer string }
 
-func (e *NotServingError) Error() string { return "does not serve: " + e.Answer }
+func (e *NotServingError) Error() string { return "not serving requests: " + e.Answer }
 
 // Probe returns the status of the member at address (host:port), using two connections. If the member responds
 // but is not serving, the error is a *NotServingError.
@@ -88,7 +88,7 @@ func sendCommand(ctx context.Context, dial remote.Dialer, address, word string) 
 		var resp []byte
 		if resp, err = io.ReadAll(io.LimitReader(conn, maxResponseBytes+1)); err == nil {
 			if len(resp) > maxResponseBytes {
-				return nil, fmt.Errorf("zookeeper %s: the answer to %s is longer than %d bytes", address, word, maxResponseBytes)
+				return nil, fmt.Errorf("zookeeper %s: the response to %s exceeds %d bytes", address, word, maxResponseBytes)
 			}
 			return resp, nil
 		}
@@ -96,7 +96,7 @@ func sendCommand(ctx context.Context, dial remote.Dialer, address, word string) 
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
-	return nil, fmt.Errorf("zookeeper %s: %s was not answered: %w", address, word, err)
+	return nil, fmt.Errorf("zookeeper %s: no response to %s: %w", address, word, err)
 }
 
 // parseServer parses the "Name: value" lines of a srvr response.
@@ -113,7 +113,7 @@ func parseServer(resp []byte) (Status, error) {
 	s.Version, _, _ = strings.Cut(version, "-")
 	var err error
 	if s.ZxID, err = strconv.ParseUint(fields["Zxid"], 0, 64); err != nil {
-		return Status{}, fmt.Errorf("zookeeper answered srvr with the zxid %q: %w", fields["Zxid"], err)
+		return Status{}, fmt.Errorf("invalid zxid %q in the ZooKeeper srvr response: %w", fields["Zxid"], err)
 	}
 	// Missing counts become 0. ZooKeeper 3.3 does not report them, and nothing depends on them.
 	s.Connections, _ = strconv.Atoi(fields["Connections"])
@@ -156,7 +156,7 @@ const quotedLimit = 120
 func firstLine(resp []byte) string {
 	line, _, _ := strings.Cut(strings.TrimSpace(string(resp)), "\n")
 	if line == "" {
-		return "empty answer"
+		return "empty response"
 	}
 	return strings.Trim(strconv.QuoteToGraphic(line[:min(len(line), quotedLimit)]), `"`)
 }
@@ -190,7 +190,7 @@ done
 // ReadDisk inspects the data directory and configuration of the member on a machine.
 func (s Spec) ReadDisk(ctx context.Context, r remote.Runner) (Disk, error) {
 	script := fmt.Sprintf(diskScript, remote.Quote(s.ConfigFile()), remote.QuoteAll(s.dataDirs()...))
-	res, err := r.Run(ctx, remote.Script{Step: "look at the ensemble's data", Text: script, Root: true, Limit: maxDiskOutput})
+	res, err := r.Run(ctx, remote.Script{Step: "inspect the ZooKeeper data directory", Text: script, Root: true, Limit: maxDiskOutput})
 	if err != nil {
 		return Disk{}, err
 	}
@@ -205,7 +205,7 @@ func (s Spec) ReadDisk(ctx context.Context, r remote.Runner) (Disk, error) {
 			d.Holds = true
 		case what == "epoch":
 			if d.Epoch, err = strconv.ParseUint(strings.TrimSpace(value), 10, 64); err != nil {
-				return Disk{}, fmt.Errorf("machine %s: %s/currentEpoch holds no epoch: %w", r.Machine(), s.dataDirs()[0], err)
+				return Disk{}, fmt.Errorf("machine %s: invalid epoch in %s/currentEpoch: %w", r.Machine(), s.dataDirs()[0], err)
 			}
 			d.Holds = d.Holds || d.Epoch > 0
 		}

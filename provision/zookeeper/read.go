@@ -18,7 +18,7 @@ import (
 // serverLine matches a server.N line as States writes it, and captures the ID, the address and both ports.
 var serverLine = regexp.MustCompile(`(?m)^server\.(\d+)=\[?(.+?)\]?:(\d+):(\d+)$`)
 
-var errIncomplete = errors.New("it is missing or incomplete")
+var errIncomplete = errors.New("file is missing or incomplete")
 
 // Read reconstructs the spec and the member's ID from a member's files; it is the inverse of [States] for one
 // machine. texts holds the machine's files by path.
@@ -54,7 +54,7 @@ func Read(texts map[string]string) (s Spec, id int, err error) {
 }
 
 func errorIn(file string, err error) error {
-	return fmt.Errorf("%s is not as weir writes it: %w", file, cmp.Or(err, errIncomplete))
+	return fmt.Errorf("cannot parse %s: %w", file, cmp.Or(err, errIncomplete))
 }
 
 // number parses an integer. It returns 0 for invalid input, which selects the default for a port or limit.

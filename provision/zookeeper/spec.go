@@ -141,11 +141,10 @@ log4j.appender.stdout.layout.ConversionPattern=[%d] %p %m (%c)%n
 `
 
 const (
-	hintStartTogether = "stop the brokers and then the ensemble on all machines " +
-		"(systemctl stop weir-kafka.service, then systemctl stop " + Unit + "), and run this again: they start together, as declared"
-	hintStopAll     = "set it back; or " + hintStartTogether
-	hintStartAll    = "set it back; or start the ensemble first, and run this again: members copy from each other, one at a time"
-	hintKeepDataDir = "set it back, and mount the other disk there: a member has its data from others, and there are too few"
+	hintStartTogether = "stop Kafka and then ZooKeeper on all machines (systemctl stop weir-kafka.service, then systemctl stop " + Unit + ") and retry, so that they all start with the new configuration"
+	hintStopAll       = "revert the change, or " + hintStartTogether
+	hintStartAll      = "revert the change, or start the ensemble first and retry, so that each member can resync from the others"
+	hintKeepDataDir   = "revert the change and mount the new disk at the existing path, because the ensemble has too few members to resync the data"
 )
 
 // fixed returns the settings that cannot be changed in a rolling restart, such as the ports that members and

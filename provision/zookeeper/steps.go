@@ -15,6 +15,7 @@ import (
 
 	"weir/provision/address"
 	"weir/provision/fleet"
+	"weir/provision/hint"
 	"weir/provision/machine"
 	"weir/provision/remote"
 )
@@ -135,10 +136,9 @@ func (e Ensemble) checkSingleEnsemble(serving []ProbeResult) error {
 			others = append(others, a.Member)
 		}
 	}
-	return backoff.Permanent(fmt.Errorf("%s serves alone, and %s as another ensemble: joined, one would lose its data\n"+
-		"hint: check which of the two ensembles has Kafka's data (/brokers/topics), and back up both data directories; "+
-		"only if %s started empty, run on each of them: systemctl stop %s && mv %s %[5]s.aside; then run this again",
-		serving[i].Member.Machine, names(others), names(others), Unit, remote.Quote(e.Spec.dataDirs()[0])))
+	return backoff.Permanent(hint.Wrap(fmt.Errorf("ZooKeeper is running standalone on %s and as a separate ensemble on %s; merging them would lose the data of one", serving[i].Member.Machine, names(others)),
+		"check which of the two has Kafka's data (/brokers/topics) and back up both data directories; only "+
+			"if %s started empty, run systemctl stop %s && mv %s %[3]s.aside on each of those machines and retry", names(others), Unit, remote.Quote(e.Spec.dataDirs()[0])))
 }
 
 // mayMove returns an error if a replacement member could not be found at its new address. Before ZooKeeper 3.5,
@@ -153,8 +153,8 @@ func (e Ensemble) mayMove(serving []ProbeResult) error {
 		for _, m := range e.Members {
 			serves := slices.ContainsFunc(serving, func(a ProbeResult) bool { return a.Member == m })
 			if m.ID == l.ID && m.Address != l.Address && !serves && e.listsOldAddress(serving, l) {
-				return backoff.Permanent(fmt.Errorf("%s takes the place of %s, and members of ZooKeeper %s with higher ids than %d would look for it at the old address: give it that address, %s, or %s",
-					m.Machine, l.Machine, v, m.ID, l.Address, hintStartTogether))
+				return backoff.Permanent(hint.Wrap(fmt.Errorf("%s cannot replace %s at a new address: ZooKeeper %s members with an id above %d would keep using the old one", m.Machine, l.Machine, v, m.ID),
+					"give the new machine the address %s, or %s", l.Address, hintStartTogether))
 			}
 		}
 	}
@@ -179,7 +179,8 @@ func (e Ensemble) mayJoin(ctx context.Context, serving []ProbeResult, p path) er
 	if v := serving[0].Status.Version; strings.HasPrefix(v, "3.4.") && len(p.counted) > 1 {
 		for _, m := range p.counted {
 			if m.ID > next.ID {
-				return backoff.Permanent(fmt.Errorf("%s is to join with id %d, and ZooKeeper %s accepts a new member only where its id is the highest: give it one above %d", next.Machine, next.ID, v, m.ID))
+				return backoff.Permanent(hint.Wrap(fmt.Errorf("%s cannot join with id %d: ZooKeeper %s requires a new member to have the highest id", next.Machine, next.ID, v),
+					"use an id above %d", m.ID))
 			}
 		}
 	}
@@ -195,8 +196,8 @@ func (e Ensemble) mayJoin(ctx context.Context, serving []ProbeResult, p path) er
 	if err != nil || !(d.Holds && standalone || d.Epoch > epoch) {
 		return err
 	}
-	return backoff.Permanent(fmt.Errorf("%s is to join %s and has data of another ensemble, which would take the place of theirs: move %s on %s away, and run this again",
-		next.Machine, names(p.counted), e.Spec.dataDirs()[0], next.Machine))
+	return backoff.Permanent(hint.Wrap(fmt.Errorf("%s cannot join %s: it has data from another ZooKeeper ensemble, which would overwrite the current data", next.Machine, names(p.counted)),
+		"move %s aside on %s and retry", e.Spec.dataDirs()[0], next.Machine))
 }
 
 // coldStartSteps starts the members that have data, and waits until they serve before starting any empty
@@ -211,12 +212,12 @@ func (e Ensemble) coldStartSteps(ctx context.Context) ([]fleet.Step, error) {
 	case len(empty) == 0:
 		return nil, nil
 	case len(holding) < quorum(len(e.Members)):
-		return nil, fmt.Errorf("%s of %d members has the ensemble's data and does not serve, and %s would begin without it: have it serve first (systemctl start %s); "+
-			"or, where what the others had is lost for good, copy %s, owner and all, from there to %d of them, and run this again",
-			names(holding), len(e.Members), names(empty), Unit, e.Spec.dataDirs()[0], quorum(len(e.Members))-len(holding))
+		return nil, hint.Wrap(fmt.Errorf("ZooKeeper is down and only %s (of %d members) still has data; %s would start empty and overwrite it", names(holding), len(e.Members), names(empty)),
+			"start the members that have data first (systemctl start %s); if the other members' data is permanently lost, "+
+				"copy %s to %d of them, preserving ownership, and retry (docs/machines.md#restore-a-zookeeper-ensemble)", Unit, e.Spec.dataDirs()[0], quorum(len(e.Members))-len(holding))
 	}
 	return e.steps([]move{
-		{text: "start " + names(holding) + ", with the data", members: e.Members, only: holding},
+		{text: "start the members that have data: " + names(holding), members: e.Members, only: holding},
 		{text: "start " + names(empty), members: e.Members},
 	})
 }
@@ -233,7 +234,8 @@ func (e Ensemble) mayBegin(ctx context.Context) error {
 			return err
 		}
 		if d.Holds {
-			return fmt.Errorf("%s leaves with the ensemble's data, and no member that stays has it: list %[1]s again, run ops up, and take it out once others serve with it", l.Machine)
+			return hint.Wrap(fmt.Errorf("cannot remove %s: it has the ZooKeeper data and none of the remaining members does", l.Machine),
+				"add %s back to the stack file, run `ops up`, and remove it after the other members have joined", l.Machine)
 		}
 	}
 	return nil
@@ -339,10 +341,10 @@ func (p path) moves() []move {
 	var all []move
 	list := slices.Clone(p.counted)
 	if p.unsettled && len(p.joining)+len(p.parting) > 0 {
-		all = append(all, move{text: "all get the list " + names(list), members: slices.Clone(list)})
+		all = append(all, move{text: "set the server list to " + names(list) + " on all members", members: slices.Clone(list)})
 	}
 	for _, m := range p.joining {
-		all = append(all, move{text: m.Machine + " joins", members: append(slices.Clone(list), m), counted: len(list)})
+		all = append(all, move{text: "add " + m.Machine + " to the ensemble", members: append(slices.Clone(list), m), counted: len(list)})
 		list = append(list, m)
 	}
 	// Remove the leader last, because a follower cannot follow a leader that is not in its list. By then it has
@@ -350,11 +352,11 @@ func (p path) moves() []move {
 	parting := slices.Clone(p.parting)
 	slices.SortStableFunc(parting, func(a, b Member) int { return cmp.Compare(p.rank(a), p.rank(b)) })
 	if len(parting) > 0 && len(all) == 0 && parting[0].Machine == p.leads {
-		all = append(all, move{text: p.leads + " leaves and leads: it is restarted, so that another one leads", members: list, resigns: p.leads})
+		all = append(all, move{text: "restart " + p.leads + " to elect a new leader before it is removed", members: list, resigns: p.leads})
 	}
 	for _, m := range parting {
 		list = slices.DeleteFunc(slices.Clone(list), func(o Member) bool { return o.ID == m.ID })
-		all = append(all, move{text: m.Machine + " leaves", members: list, off: m.Machine})
+		all = append(all, move{text: "remove " + m.Machine + " from the ensemble", members: list, off: m.Machine})
 	}
 	return all
 }

@@ -22,7 +22,7 @@ func Validate(s Spec) problem.List {
 	s = s.WithDefaults()
 	var p problem.List
 	if s.Cluster == "" {
-		p.Add("cluster", "is empty; write the cluster's name")
+		p.Add("cluster", "is required")
 	}
 	validateMembers(s.Members, &p)
 	validatePorts(s, &p)
@@ -31,12 +31,12 @@ func Validate(s Spec) problem.List {
 		value int
 	}{{"tickTime", s.TickTime}, {"initLimit", s.InitLimit}, {"syncLimit", s.SyncLimit}} {
 		if f.value < 1 {
-			p.Add(f.path, "%d is not a positive number", f.value)
+			p.Add(f.path, "must be positive, got %d", f.value)
 		}
 	}
 	s.Service.Validate(managedKeyHint, &p)
 	if size := systemd.HeapBytes(s.Heap) >> 20; size > 0 && size < minHeap {
-		p.Add("heap", "is %s, and a member does not run with less than %dm; write 128m or more", s.Heap, minHeap)
+		p.Add("heap", "must be at least %[2]dm, got %[1]s; 128m or more is recommended", s.Heap, minHeap)
 	}
 	configdef.Ensemble.Validate(configdef.ZooKeeper, "config", s.Config, &p)
 	return p
@@ -44,29 +44,29 @@ func Validate(s Spec) problem.List {
 
 func validateMembers(members []Member, p *problem.List) {
 	if len(members) == 0 {
-		p.Add("members", "is empty; write at least one machine, and three to survive the loss of one")
+		p.Add("members", "must list at least one machine; use three to tolerate a machine failure")
 	}
 	machines, ids, addresses := map[string]int{}, map[int]int{}, map[string]int{}
 	for i, m := range members {
 		at := fmt.Sprintf("members[%d]", i)
 		if m.Machine == "" {
-			p.Add(at+".machine", "is empty; write the name of a machine")
+			p.Add(at+".machine", "is required")
 		} else if first, taken := machines[m.Machine]; taken {
-			p.Add(at+".machine", "%s is members[%d] already; a machine holds one member", m.Machine, first)
+			p.Add(at+".machine", "%s is already used by members[%d]; a machine can run only one member", m.Machine, first)
 		} else {
 			machines[m.Machine] = i
 		}
 		if m.ID < 1 || m.ID > maxID {
-			p.Add(at+".id", "%d is not a myid; write a number from 1 to %d", m.ID, maxID)
+			p.Add(at+".id", "must be between 1 and %[2]d, got %[1]d", m.ID, maxID)
 		} else if first, taken := ids[m.ID]; taken {
-			p.Add(at+".id", "%d is the id of members[%d] already; give each member its own", m.ID, first)
+			p.Add(at+".id", "id %d is already used by members[%d]; ids must be unique", m.ID, first)
 		} else {
 			ids[m.ID] = i
 		}
 		if !address.Valid(m.Address) {
-			p.Add(at+".address", "%q is not an address; write a DNS name or an IP address without a port", m.Address)
+			p.Add(at+".address", "invalid address %q: expected a hostname or IP address without a port", m.Address)
 		} else if first, taken := addresses[m.Address]; taken {
-			p.Add(at+".address", "%s is the address of members[%d] already; give each machine its own", m.Address, first)
+			p.Add(at+".address", "%s is already used by members[%d]; addresses must be unique", m.Address, first)
 		} else {
 			addresses[m.Address] = i
 		}
@@ -81,9 +81,9 @@ func validatePorts(s Spec, p *problem.List) {
 	}{{"clientPort", s.ClientPort}, {"peerPort", s.PeerPort}, {"electionPort", s.ElectionPort}} {
 		switch first, twice := taken[f.port]; {
 		case f.port < 1 || f.port > 65535:
-			p.Add(f.path, "%d is not a port; write a number from 1 to 65535", f.port)
+			p.Add(f.path, "invalid port %d: must be between 1 and 65535", f.port)
 		case twice:
-			p.Add(f.path, "%d is %s already; give each its own", f.port, first)
+			p.Add(f.path, "port %d is already used as %s; the ports must differ", f.port, first)
 		}
 		taken[f.port] = f.path
 	}
@@ -91,19 +91,19 @@ func validatePorts(s Spec, p *problem.List) {
 
 // managed maps each key that weir sets to a hint about what to use instead.
 var managed = map[string]string{
-	"tickTime":               "use tickTime",
-	"initLimit":              "use initLimit",
-	"syncLimit":              "use syncLimit",
-	"dataDir":                "use layout.dataDir",
-	"clientPort":             "use clientPort",
-	"dynamicConfigFile":      "use members; dynamic membership is not supported",
-	"4lw.commands.whitelist": "leave it: the health checks need these commands",
+	"tickTime":               "use the tickTime field instead",
+	"initLimit":              "use the initLimit field instead",
+	"syncLimit":              "use the syncLimit field instead",
+	"dataDir":                "use the layout.dataDir field instead",
+	"clientPort":             "use the clientPort field instead",
+	"dynamicConfigFile":      "dynamic reconfiguration is not supported, so use the members field instead",
+	"4lw.commands.whitelist": "remove it, because the health checks depend on these commands",
 }
 
 // managedKeyHint returns the hint for a managed key, or "" if the key is allowed.
 func managedKeyHint(key string) string {
 	if strings.HasPrefix(key, "server.") {
-		return "use members"
+		return "use the members field instead"
 	}
 	return managed[key]
 }

@@ -66,7 +66,7 @@ func wipe(ctx context.Context, all []testenv.Machine) error {
 	}
 	for i, m := range all {
 		if left[i] != "" {
-			return fmt.Errorf("machine %s is not bare:\n%s", m.Name, left[i])
+			return fmt.Errorf("machine %s is not clean after the wipe:\n%s", m.Name, left[i])
 		}
 	}
 	return nil

@@ -60,7 +60,7 @@ transaction.state.log.min.isr=1
 	classes := software + "/libs/*"
 	format := exec.CommandContext(ctx, "java", "-cp", classes, "kafka.tools.StorageTool", "format", "-t", "AAAAAAAAAAAAAAAAAAAAAQ", "-c", settings)
 	if out, err := format.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("format a broker's directory: %w\n%s", err, out)
+		return nil, fmt.Errorf("format the broker's log directory: %w\n%s", err, out)
 	}
 	broker := exec.CommandContext(ctx, "java", "-Xmx1g", "-cp", classes, "kafka.Kafka", settings)
 	if err := broker.Start(); err != nil {
@@ -80,7 +80,7 @@ transaction.state.log.min.isr=1
 		}
 		if time.Now().After(deadline) || ctx.Err() != nil {
 			stop()
-			return nil, fmt.Errorf("the broker does not answer after %s: %w", brokerTimeout, err)
+			return nil, fmt.Errorf("the broker did not accept connections within %s: %w", brokerTimeout, err)
 		}
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"regexp"
 	"strings"
@@ -14,6 +13,7 @@ import (
 
 	"weir/jobs/behavior"
 	"weir/jobs/popularity/store/disk"
+	"weir/testenv/child"
 )
 
 // tenMillion is the message count to which counting times are normalized.
@@ -26,10 +26,10 @@ func (l *lab) compareEngines(ctx context.Context, other engine, what string, min
 	if err != nil {
 		return findings{}, err
 	}
-	ours := timing("count ten million messages on one core, durable every 2 s: `weir-popularity`", 0)
+	ours := timing("Aggregate 10M messages (1 core, 2 s commits): `weir-popularity`", 0)
 	theirs := slower("… "+what, ours, 0)
-	oursCPU := timing("… processors' time of `weir-popularity`", 0)
-	theirsCPU := slower("… processors' time of "+what, oursCPU, minCPURatio)
+	oursCPU := timing("… CPU time, `weir-popularity`", 0)
+	theirsCPU := slower("… CPU time, "+what, oursCPU, minCPURatio)
 	calculator, err := newCalculator()
 	if err != nil {
 		return findings{}, err
@@ -43,8 +43,8 @@ func (l *lab) compareEngines(ctx context.Context, other engine, what string, min
 			return findings{}, err
 		}
 	}
-	note := fmt.Sprintf("Counted are %d messages of %d pages in three partitions. The sums of both equal those of the producer, in every run.", in.messages, articlePages)
-	note += fmt.Sprintf(" The first %d%% of them are the JVM's warm-up, and count for nothing.", other.warm)
+	note := fmt.Sprintf("Input: %d messages for %d pages in three partitions. Both engines' totals matched the producer's in every run.", in.messages, articlePages)
+	note += fmt.Sprintf(" The first %d%% of the messages are excluded as JVM warm-up.", other.warm)
 	return findings{rows: []*measurement{ours, theirs, oursCPU, theirsCPU}, notes: []string{note}}, nil
 }
 
@@ -94,11 +94,11 @@ func calculatorAt(metrics string, args ...string) engine {
 
 // freeAddress returns a loopback address with a currently unused port.
 func freeAddress() (string, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	port, reservation, err := child.ReservePort()
 	if err != nil {
 		return "", err
 	}
-	return l.Addr().String(), l.Close()
+	return fmt.Sprintf("127.0.0.1:%d", port), reservation.Close()
 }
 
 var recordsTotal = regexp.MustCompile(`(?m)^weir_popularity_records_total (\S+)$`)
@@ -114,7 +114,7 @@ func records(metrics string) (int64, error) {
 	page, err := io.ReadAll(io.LimitReader(response.Body, maxResponseBytes))
 	found := recordsTotal.FindStringSubmatch(string(page))
 	if err != nil || found == nil {
-		return 0, errors.Join(err, errors.New("the metrics tell no weir_popularity_records_total"))
+		return 0, errors.Join(err, errors.New("metric weir_popularity_records_total not found"))
 	}
 	return int64(number(found[1])), nil // formatted as a float, which is exact up to 2^53
 }

@@ -30,7 +30,7 @@ const loadSampleTime = 3 * time.Second
 func inspectHost(ctx context.Context) (hostInfo, error) {
 	before, err := os.ReadFile("/proc/stat")
 	if err != nil {
-		return hostInfo{}, fmt.Errorf("this measures on Linux only: %w", err)
+		return hostInfo{}, fmt.Errorf("the benchmark requires Linux: %w", err)
 	}
 	select {
 	case <-time.After(loadSampleTime):
@@ -107,7 +107,7 @@ func (c hostInfo) String() string {
 	if cpuModel == "" { // /proc/cpuinfo has no model name on arm64
 		cpuModel = runtime.GOARCH
 	}
-	return fmt.Sprintf("%d cores (%s), %d GiB of memory, Linux %s, load average %.2f at the start",
+	return fmt.Sprintf("%d cores (%s), %d GiB RAM, Linux %s, initial load average %.2f",
 		c.cores, cpuModel, (c.memory+1<<29)>>30, c.kernel, c.load)
 }
 
@@ -119,5 +119,5 @@ func (c hostInfo) warning() string {
 	if c.busy <= maxBackgroundLoad {
 		return ""
 	}
-	return fmt.Sprintf("This computer was busy: others used %.0f%% of its processors before the start. The figures are too high.", 100*c.busy)
+	return fmt.Sprintf("The host was not idle: other processes used %.0f%% of the CPU before the run, so the timings are inflated.", 100*c.busy)
 }

@@ -55,7 +55,7 @@ func replaceBetweenMarkers(whole, text string) (string, error) {
 	before, rest, opened := strings.Cut(whole, opening+"\n")
 	_, after, closed := strings.Cut(rest, closing+"\n")
 	if !opened || !closed {
-		return "", fmt.Errorf("there is no place for the figures; add these two lines:\n%s\n%s", opening, closing)
+		return "", fmt.Errorf("result markers not found; add these two lines:\n%s\n%s", opening, closing)
 	}
 	return before + opening + "\n" + strings.TrimRight(text, "\n") + "\n" + closing + "\n" + after, nil
 }

@@ -129,7 +129,7 @@ func (c *engineProcess) follow(e engine) (map[string]string, error) {
 			return e.finish(c)
 		}
 	}
-	return nil, fmt.Errorf("it ended before it had counted %d messages: %v", c.in.messages, c.Wait())
+	return nil, fmt.Errorf("exited before counting %d messages: %v", c.in.messages, c.Wait())
 }
 
 // cpuTime returns the CPU time used by all threads of a process; see proc(5).
@@ -173,11 +173,11 @@ func window(reports []report, warm, messages int64) (counted int64, wall, cpu ti
 // compareTotals returns an error if two sets of totals differ.
 func compareTotals(got, want map[string]string) error {
 	if len(got) != len(want) {
-		return fmt.Errorf("it has sums of %d pages, the producer of %d", len(got), len(want))
+		return fmt.Errorf("got totals for %d pages, but the producer reported %d", len(got), len(want))
 	}
 	for page, sums := range want {
 		if got[page] != sums {
-			return fmt.Errorf("%s: it has the sums %q, the producer %q", page, got[page], sums)
+			return fmt.Errorf("%s: got totals %q, but the producer reported %q", page, got[page], sums)
 		}
 	}
 	return nil

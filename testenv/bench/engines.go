@@ -22,14 +22,14 @@ import (
 var engineFiles embed.FS
 
 // errNoEngine means that a baseline engine is unavailable.
-var errNoEngine = errors.New("no such engine to compare with")
+var errNoEngine = errors.New("baseline engine is unavailable")
 
 // mavenTimeout allows for downloading Spark, which is 300 MB, over a slow connection.
 const mavenTimeout = 20 * time.Minute
 
 // measureStreams compares the calculator with a Kafka Streams program.
 func measureStreams(ctx context.Context, l *lab) (findings, error) {
-	return l.compareJava(ctx, "streams", "Kafka Streams 3.9.2, a store for each partition, exactly_once_v2", 7, 25, func(java []string, in *input, dir string) []string {
+	return l.compareJava(ctx, "streams", "Kafka Streams 3.9.2 (one store per partition, exactly_once_v2)", 7, 25, func(java []string, in *input, dir string) []string {
 		return append(java, "-Xmx2g", "StreamsSums", in.brokers, in.topic, fmt.Sprint(in.messages), dir)
 	})
 }
@@ -39,7 +39,7 @@ func (l *lab) compareJava(ctx context.Context, name, what string, minCPURatio fl
 	dir, err := buildJava(ctx, name)
 	if errors.Is(err, errNoEngine) && ctx.Err() == nil {
 		why, _, _ := strings.Cut(err.Error(), "\n")
-		return findings{notes: []string{fmt.Sprintf("**Not measured:** the calculator against %s: %s.", what, why)}}, nil
+		return findings{notes: []string{fmt.Sprintf("**Not measured:** comparison with %s: %s.", what, why)}}, nil
 	}
 	if err != nil {
 		return findings{}, err

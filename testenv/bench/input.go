@@ -63,7 +63,7 @@ func (l *lab) input(ctx context.Context, pages int, messages int64) (*input, err
 	if l.inputs[key] != nil {
 		return l.inputs[key], nil
 	}
-	fmt.Fprintf(l.progress, "  fill %s with %d messages, which does not count\n", in.topic, messages)
+	fmt.Fprintf(l.progress, "  filling %s with %d messages (not measured)\n", in.topic, messages)
 	if err := in.makeTopics(1); err != nil {
 		return nil, err
 	}
@@ -129,7 +129,7 @@ func (in *input) readManifest(path string) error {
 		return err
 	}
 	if m.Acknowledged != in.messages || m.Unknown != 0 {
-		return fmt.Errorf("the producer of %s has %d messages acknowledged, and %d unknown; want %d", in.topic, m.Acknowledged, m.Unknown, in.messages)
+		return fmt.Errorf("topic %s: the producer reported %d acknowledged and %d unconfirmed messages, expected %d acknowledged", in.topic, m.Acknowledged, m.Unknown, in.messages)
 	}
 	for page, sums := range m.Pages {
 		in.sums[page] = formatTotals(sums)

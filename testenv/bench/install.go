@@ -18,8 +18,8 @@ func measureInstall(ctx context.Context, l *lab) (findings, error) {
 	if err != nil {
 		return findings{}, err
 	}
-	ours := timing("install ZooKeeper, Kafka and a topic on three bare machines: `ops up`", 0)
-	theirs := slower("… an Ansible playbook", ours, 3)
+	ours := timing("Install ZooKeeper, Kafka and a topic on 3 machines: `ops up`", 0)
+	theirs := slower("… Ansible", ours, 3)
 	i := installs{lab: l, site: s}
 	turns := []turn{{ours, i.weir}, {theirs, i.ansible}, {theirs, i.ansible}, {ours, i.weir}}
 	if s.rival == nil {
@@ -65,7 +65,7 @@ func (i *installs) run(ctx context.Context, t turn) error {
 	}
 	for n := range left {
 		if left[n] != i.reference[n] {
-			return fmt.Errorf("%s: it did not come to the same as the first installation:\n%s", t.m.work, difference(i.reference[n], left[n]))
+			return fmt.Errorf("%s: the result differs from the first installation:\n%s", t.m.work, difference(i.reference[n], left[n]))
 		}
 	}
 	i.lab.record(t.m, took)
@@ -94,7 +94,7 @@ func (i *installs) ansible(ctx context.Context) (time.Duration, error) {
 	}
 	changed, took, err := s.rival.play(ctx, installPlaybook, linear)
 	if err == nil && changed == 0 {
-		err = errors.New("the playbook changed nothing on bare machines")
+		err = errors.New("the playbook made no changes on clean machines")
 	}
 	return took, err
 }

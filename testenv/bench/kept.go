@@ -64,7 +64,7 @@ func (k savedSection) findings() findings {
 			f.rows[i].ratio = &ratio{of: f.rows[i], to: f.rows[row.To], minRatio: row.Least}
 		}
 	}
-	note := fmt.Sprintf("The rows of %s were measured by a run before this one, of the same programs, at %s.", k.Section, k.At.UTC().Format("2006-01-02 15:04 MST"))
+	note := fmt.Sprintf("The %s results are from an earlier run of the same build, at %s.", k.Section, k.At.UTC().Format("2006-01-02 15:04 MST"))
 	if k.Warning != "" {
 		note += " " + k.Warning
 	}
@@ -98,7 +98,7 @@ func load(dir, section, build string, now time.Time) (savedSection, bool, error)
 		err = json.Unmarshal(text, &k)
 	}
 	if err != nil {
-		return k, false, fmt.Errorf("figures of a run before: %w; remove the file %s", err, savedPath(dir, section))
+		return k, false, fmt.Errorf("read saved results: %w; delete %s and retry", err, savedPath(dir, section))
 	}
 	return k, k.Section == section && k.Build == build && now.Sub(k.At) < resumeMaxAge, nil
 }

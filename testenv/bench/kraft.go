@@ -27,13 +27,13 @@ func measureKRaft(ctx context.Context, l *lab) (findings, error) {
 		return findings{}, err
 	}
 	k := kraftBench{lab: l, site: s}
-	installs := timing("install Kafka without ZooKeeper, and a topic, on three bare machines", 0)
-	installsMore := slower("… with ZooKeeper", installs, 0)
-	rolls := timing("one changed line of server.properties rolled over three brokers without ZooKeeper", 0)
-	rollsMore := slower("… with ZooKeeper", rolls, 0)
-	migration := timing("lead a cluster from ZooKeeper to KRaft, with a way back, and on without ZooKeeper", migrationTarget)
-	waits := timing("… the longest that a write waited meanwhile", 0)
-	waitsLess := slower("… and in these rolls, which restart as many brokers", waits, minPauseRatio)
+	installs := timing("Install Kafka and a topic on 3 machines: KRaft", 0)
+	installsMore := slower("… ZooKeeper", installs, 0)
+	rolls := timing("Rolling restart of 3 brokers for a config change: KRaft", 0)
+	rollsMore := slower("… ZooKeeper", rolls, 0)
+	migration := timing("Migrate from ZooKeeper to KRaft and finalize", migrationTarget)
+	waits := timing("… longest write pause during the migration", 0)
+	waitsLess := slower("… longest write pause during a rolling restart", waits, minPauseRatio)
 	var longest time.Duration
 	for _, turn := range []struct {
 		of              metadataMode
@@ -99,7 +99,7 @@ func (k kraftBench) migrate(ctx context.Context, migration, waits *measurement) 
 	if err != nil {
 		return err
 	}
-	last, err := k.up(ctx, modeKRaft, end, "--yes-finish")
+	last, err := k.up(ctx, modeKRaft, end, "--yes-finalize")
 	if err != nil {
 		return err
 	}
@@ -112,7 +112,7 @@ func (k kraftBench) migrate(ctx context.Context, migration, waits *measurement) 
 }
 
 // errNoPause is returned if ops up printed no receipt, which is the only source for the longest write stall.
-var errNoPause = errors.New("ops up had no receipt, or one without a pause in seconds")
+var errNoPause = errors.New("`ops up` did not print a receipt with the longest pause in seconds")
 
 var longestPause = regexp.MustCompile(`receipt: .* longest pause ([0-9.]+) s`)
 
@@ -127,7 +127,7 @@ func (k kraftBench) up(ctx context.Context, mode metadataMode, m *measurement, f
 		return 0, err
 	}
 	if strings.Contains(output, nothingToChange) {
-		return 0, fmt.Errorf("%s: there was nothing to change:\n%s", m.work, output)
+		return 0, fmt.Errorf("%s: expected changes, but none were made:\n%s", m.work, output)
 	}
 	if m.work == "" {
 		m.add(took)

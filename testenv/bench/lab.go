@@ -95,7 +95,7 @@ func (l *lab) prepareAnsible(ctx context.Context, s *site) error {
 		return err
 	}
 	if s.rivalErr != nil {
-		fmt.Fprintf(l.progress, "WITHOUT RIVALS: %v\n", s.rivalErr)
+		fmt.Fprintf(l.progress, "skipping the Ansible baseline: %v\n", s.rivalErr)
 	}
 	return nil
 }
@@ -130,7 +130,7 @@ func (s *site) prepareAnsible(ctx context.Context, dir string) error {
 		python, cancel := context.WithTimeout(ctx, pythonTimeout)
 		defer cancel()
 		if _, err = runOnAll(python, s.machines, pythonScript); err != nil {
-			err = fmt.Errorf("%w: no Python on the machines: %w", errNoRival, err)
+			err = fmt.Errorf("%w: cannot install Python on the machines: %w", errNoRival, err)
 		}
 	}
 	switch {
@@ -155,7 +155,7 @@ func (s *site) up(ctx context.Context, changes bool) (time.Duration, error) {
 		return 0, err
 	}
 	if strings.Contains(output, nothingToChange) == changes {
-		return 0, fmt.Errorf("want an ops up that changes something to be %t, it said:\n%s", changes, output)
+		return 0, fmt.Errorf("unexpected result from `ops up` (changes expected: %t):\n%s", changes, output)
 	}
 	s.installed = true
 	return took, nil
@@ -193,7 +193,7 @@ func (l *lab) ensure(ctx context.Context, jvmOptions string) (*site, error) {
 	if err != nil || s.installed && s.jvmOptions == jvmOptions {
 		return s, err
 	}
-	fmt.Fprintln(l.progress, "  install a cluster, which does not count")
+	fmt.Fprintln(l.progress, "  installing a cluster (not measured)")
 	s.jvmOptions = jvmOptions
 	_, err = s.up(ctx, true)
 	return s, err
@@ -209,12 +209,12 @@ func (l *lab) versions(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	notes := []string{fmt.Sprintf("On the machines: Kafka and its ZooKeeper %s, %s.", kafka.DefaultVersion, strings.Join(lines(java), ", "))}
+	notes := []string{fmt.Sprintf("Software on the machines: Kafka %s with its bundled ZooKeeper, %s.", kafka.DefaultVersion, strings.Join(lines(java), ", "))}
 	if s.rival == nil {
 		return notes, nil
 	}
 	rivals, err := s.rival.versions(ctx)
-	return append(notes, "The rivals: "+rivals+"; pipelining, ControlPersist, no facts gathered."), err
+	return append(notes, "Baseline: "+rivals+", with pipelining and ControlPersist enabled and fact gathering disabled."), err
 }
 
 func lines(text string) []string { return strings.Split(strings.TrimSpace(text), "\n") }

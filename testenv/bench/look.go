@@ -65,7 +65,7 @@ func runCheck(ctx context.Context, q checkRequest) (checkCost, error) {
 	err = cmd.Run()
 	g := checkCost{took: time.Since(start)}
 	if err != nil {
-		return g, fmt.Errorf("look at %d components: %w\n%s", len(q.Components), err, output.String())
+		return g, fmt.Errorf("check %d components: %w\n%s", len(q.Components), err, output.String())
 	}
 	usage := cmd.ProcessState.SysUsage().(*syscall.Rusage)
 	g.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
@@ -77,7 +77,7 @@ func runCheck(ctx context.Context, q checkRequest) (checkCost, error) {
 func serveCheck(ctx context.Context, stdin io.Reader) error {
 	var q checkRequest
 	if err := json.NewDecoder(stdin).Decode(&q); err != nil {
-		return fmt.Errorf("read the question: %w", err)
+		return fmt.Errorf("read the check request: %w", err)
 	}
 	pool := remote.NewPool()
 	defer pool.Close()
@@ -103,7 +103,7 @@ func unchanged(ctx context.Context, f *fleet.Fleet, targets component) error {
 			continue
 		}
 		for _, step := range machine.Diff(name, targets[name].State, s.Observed).Steps {
-			errs = append(errs, fmt.Errorf("machine %s differs, though nothing was changed: %s", name, step))
+			errs = append(errs, fmt.Errorf("unexpected drift on machine %s: %s", name, step))
 		}
 	}
 	return errors.Join(errs...)
@@ -120,7 +120,7 @@ func topicUnchanged(ctx context.Context, q checkRequest) error {
 		return err
 	}
 	if change := kafka.Compare(q.Topic, actual); !change.Empty() {
-		return fmt.Errorf("topic %s differs, though nothing was changed: %s", q.Topic.Name, change)
+		return fmt.Errorf("unexpected drift in topic %s: %s", q.Topic.Name, change)
 	}
 	return nil
 }

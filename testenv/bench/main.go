@@ -43,17 +43,17 @@ const document = "docs/reference/performance.md"
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	flags := flag.NewFlagSet("bench", flag.ContinueOnError)
 	flags.SetOutput(stderr)
-	rounds := flags.Int("rounds", 2, "how often the cluster of the rows ops is made anew and measured")
-	rows := flags.String("rows", "all", "which rows to measure, of "+names(sections)+", with commas between them")
-	write := flags.Bool("write", false, "write the figures into "+document)
-	resume := flags.Bool("resume", false, "take the rows that a run of the same programs has measured within the last "+resumeMaxAge.String()+", and measure the others")
+	rounds := flags.Int("rounds", 2, "number of times to create and measure the cluster in the ops section")
+	rows := flags.String("rows", "all", "comma-separated list of sections to run: "+names(sections))
+	write := flags.Bool("write", false, "write the results to "+document)
+	resume := flags.Bool("resume", false, "reuse results measured with the same build in the last "+resumeMaxAge.String()+" and run only the remaining sections")
 	switch err := flags.Parse(args); {
 	case errors.Is(err, flag.ErrHelp):
 		return nil
 	case err != nil:
 		return err
 	case *rounds < 1 || flags.NArg() > 0:
-		return errors.New("want -rounds of at least 1, and no arguments")
+		return errors.New("-rounds must be at least 1, and positional arguments are not accepted")
 	}
 	chosen, err := choose(sections, *rows)
 	if err != nil {
@@ -69,7 +69,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	l := &lab{rounds: *rounds, progress: stderr, warning: here.warning()}
 	found, err := measure(ctx, chosen, l, *resume)
 	if err != nil {
-		return fmt.Errorf("%w\nwhat was measured is kept: `-resume` (make bench RESUME=1) goes on from there", err)
+		return fmt.Errorf("%w\ncompleted sections were saved; continue with -resume (make bench RESUME=1)", err)
 	}
 	text := formatResults(here, found, commandLine(*rows, *resume), time.Now())
 	fmt.Fprint(stdout, text)
@@ -150,7 +150,7 @@ func choose(all []section, list string) ([]section, error) {
 		}
 	}
 	for name := range wanted {
-		return nil, fmt.Errorf("no rows are called %q; there are %s", name, names(all))
+		return nil, fmt.Errorf("unknown section %q; valid sections are %s", name, names(all))
 	}
 	return chosen, nil
 }
@@ -177,7 +177,7 @@ func measure(ctx context.Context, chosen []section, l *lab, resume bool) (found 
 		}
 		more := k.findings()
 		if ok && resume {
-			fmt.Fprintf(l.progress, "%s was measured by a run before, at %s\n", s.name, k.At.Format(time.TimeOnly))
+			fmt.Fprintf(l.progress, "%s: reusing the results from %s\n", s.name, k.At.Format(time.TimeOnly))
 		} else if more, k, err = l.measure(ctx, s); err != nil {
 			return found, fmt.Errorf("%s: %w", s.name, err)
 		}
@@ -197,7 +197,7 @@ func (l *lab) measure(ctx context.Context, s section) (findings, savedSection, e
 	if err != nil {
 		return found, savedSection{}, err
 	}
-	fmt.Fprintf(l.progress, "%s took %s in all\n", s.name, time.Since(start).Round(time.Second))
+	fmt.Fprintf(l.progress, "%s finished in %s\n", s.name, time.Since(start).Round(time.Second))
 	k := savedSection{Section: s.name, At: time.Now(), Build: l.build, Warning: l.warning}
 	k.put(found)
 	if k.Versions, err = l.versions(ctx); err != nil {

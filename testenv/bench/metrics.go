@@ -38,7 +38,7 @@ func measureMetrics(ctx context.Context, l *lab) (findings, error) {
 			return findings{}, err
 		}
 	}
-	row := timing(fmt.Sprintf("processors' time of a broker with %d partitions for each request of Prometheus, one in %s", widePartitions, monitoring.DefaultInterval), scrapeTarget)
+	row := timing(fmt.Sprintf("Broker CPU time per Prometheus scrape (%d partitions, every %s)", widePartitions, monitoring.DefaultInterval), scrapeTarget)
 	for range numRuns {
 		took, err := s.scrapeCost(ctx)
 		if err != nil {
@@ -74,7 +74,7 @@ func (s *site) scrapeCost(ctx context.Context) (time.Duration, error) {
 	}
 	var idle, idleFor, busy, busyFor float64
 	if _, err := fmt.Sscan(output, &idle, &idleFor, &busy, &busyFor); err != nil || idleFor == 0 {
-		return 0, fmt.Errorf("processors' time: %q: %w", output, err)
+		return 0, fmt.Errorf("parse CPU time %q: %w", output, err)
 	}
 	return time.Duration((busy - idle/idleFor*busyFor) / metricsRequests * float64(10*time.Millisecond)), nil
 }

@@ -19,9 +19,9 @@ func measureNoop(ctx context.Context, l *lab) (findings, error) {
 	if err != nil {
 		return findings{}, err
 	}
-	ours := timing("nothing to change on them: the provisioner looks at all, and compares", 0)
-	theirs := slower("… the Ansible playbook", ours, 60)
-	faster := slower("… the Ansible playbook with Mitogen", ours, 25)
+	ours := timing("No-op check of 3 machines: weir provisioner", 0)
+	theirs := slower("… Ansible", ours, 60)
+	faster := slower("… Ansible with Mitogen", ours, 25)
 	n := noop{lab: l, site: s}
 	check := n.check(ours)
 	ansible, withMitogen := n.play(theirs, linear), n.play(faster, mitogen)
@@ -69,7 +69,7 @@ func (n noop) play(m *measurement, strategy string) step {
 	return func(ctx context.Context) error {
 		changed, took, err := n.site.rival.play(ctx, installPlaybook, strategy)
 		if err == nil && changed != 0 {
-			err = fmt.Errorf("the playbook changed %d things where there was nothing to change", changed)
+			err = fmt.Errorf("expected no changes, but the playbook reported %d", changed)
 		}
 		if err != nil {
 			return err

@@ -17,9 +17,9 @@ type opsRows struct {
 
 func newOpsRows() opsRows {
 	return opsRows{
-		firstUp:  timing("first `ops up` on three ready machines, caches warm", 20*time.Second),
-		healthy:  timing("from its end until `ops verify` finds the cluster healthy", 0),
-		secondUp: timing("`ops up` with nothing to change, which looks at every machine", 4*time.Second),
+		firstUp:  timing("First `ops up` (3 running machines, warm caches)", 20*time.Second),
+		healthy:  timing("… time until `ops verify` passes", 0),
+		secondUp: timing("`ops up` with no changes", 4*time.Second),
 		status:   timing("`ops status`", time.Second),
 		verify:   timing("`ops verify`", 10*time.Second),
 	}
@@ -38,7 +38,7 @@ func measureOps(ctx context.Context, l *lab) (findings, error) {
 	if err := p.configure(ctx); err != nil {
 		return findings{}, err
 	}
-	fmt.Fprintln(l.progress, "  warm up: a round that does not count")
+	fmt.Fprintln(l.progress, "  warm-up round (not measured)")
 	if err := (round{lab: &lab{progress: io.Discard}, project: p, rows: newOpsRows()}).run(ctx, once); err != nil {
 		return findings{}, err
 	}
@@ -81,7 +81,7 @@ func (r round) run(ctx context.Context, n repeats) error {
 		return err
 	}
 	if strings.Contains(output, nothingToChange) {
-		return fmt.Errorf("the first ops up on new machines changed nothing:\n%s", output)
+		return fmt.Errorf("the first `ops up` on new machines made no changes:\n%s", output)
 	}
 	r.lab.record(r.rows.firstUp, took)
 	if took, err = r.untilHealthy(ctx); err != nil {
@@ -120,7 +120,7 @@ func (r round) repeatUp(ctx context.Context, n repeats) error {
 			return err
 		}
 		if !strings.Contains(output, nothingToChange) {
-			return fmt.Errorf("an ops up that should have changed nothing said:\n%s", output)
+			return fmt.Errorf("expected `ops up` to make no changes, got:\n%s", output)
 		}
 		r.lab.record(r.rows.secondUp, took)
 	}

@@ -24,8 +24,8 @@ func measurePages(ctx context.Context, l *lab) (findings, error) {
 	if err != nil {
 		return findings{}, err
 	}
-	took := timing("count ten million messages of 1,000,000 pages, all-time sums, durable every 2 s, on one core: `weir-popularity`", pagesTarget)
-	cpu := timing("… processors' time", 0)
+	took := timing("Aggregate 10M messages for 1M pages (all-time totals, 1 core, 2 s commits): `weir-popularity`", pagesTarget)
+	cpu := timing("… CPU time", 0)
 	// Publish once a minute, as recommended for this many pages.
 	calculator, err := newCalculator("--keep-minutes", "0", "--keep-hours", "0", "--snapshot-interval", "1m")
 	if err != nil {
@@ -42,8 +42,8 @@ func measurePages(ctx context.Context, l *lab) (findings, error) {
 	if err != nil {
 		return findings{}, err
 	}
-	note := fmt.Sprintf("With 1,000,000 pages: %d messages in three partitions, --keep-minutes 0 --keep-hours 0 --snapshot-interval 1m; "+
-		"the sums of all pages equal those of the producer in every run.", in.messages)
+	note := fmt.Sprintf("Input for 1M pages: %d messages in three partitions, with `--keep-minutes 0 --keep-hours 0 --snapshot-interval 1m`. "+
+		"The totals matched the producer's in every run.", in.messages)
 	return findings{rows: []*measurement{took, cpu, restart, memory}, notes: []string{note}}, nil
 }
 
@@ -64,8 +64,8 @@ func withStateCopy(finish func(*engineProcess) (map[string]string, error), kept 
 func (l *lab) measureRestarts(ctx context.Context, in *input, state string) (restart, memory *measurement, err error) {
 	ctx, cancel := context.WithTimeout(ctx, countTimeout)
 	defer cancel()
-	restart = timing("from kill -9 and a start to the first result, with 1,000,000 pages", restartTarget)
-	memory = &measurement{work: "… memory of its process by then", unit: mebibytes}
+	restart = timing("Time to first result after `kill -9` (1M pages)", restartTarget)
+	memory = &measurement{work: "… peak RSS", unit: mebibytes}
 	for range numRuns {
 		command := []string{job("popularity"), "--bootstrap-server", in.brokers, "--topic", in.topic, "--state-dir", state,
 			"--keep-minutes", "0", "--keep-hours", "0", "--snapshot-interval", "1m", "--metrics-address", "127.0.0.1:0"}
@@ -82,7 +82,7 @@ func (l *lab) measureRestarts(ctx context.Context, in *input, state string) (res
 			return nil, nil, fmt.Errorf("%w\n%s", err, c.errOutput.String())
 		}
 		if signal := c.ProcessState.Sys().(syscall.WaitStatus).Signal(); signal != syscall.SIGKILL {
-			return nil, nil, fmt.Errorf("the calculator ended by itself:\n%s", c.errOutput.String())
+			return nil, nil, fmt.Errorf("the calculator exited unexpectedly:\n%s", c.errOutput.String())
 		}
 		l.record(restart, took)
 		memory.values = append(memory.values, float64(resident)/(1<<20))

@@ -58,7 +58,7 @@ func (r rival) environ(strategy string) ([]string, error) {
 	const pattern = "lib/python3*/site-packages/ansible_mitogen/plugins/strategy"
 	plugins, err := filepath.Glob(filepath.Join(filepath.Dir(r.bin), pattern))
 	if err != nil || len(plugins) != 1 {
-		return nil, fmt.Errorf("want one %s in %s, found %d: remove the directory, it is made anew", pattern, filepath.Dir(r.bin), len(plugins))
+		return nil, fmt.Errorf("expected one %s in %s, found %d; delete the directory so that it is recreated", pattern, filepath.Dir(r.bin), len(plugins))
 	}
 	return append(env, "ANSIBLE_STRATEGY_PLUGINS="+plugins[0]), nil
 }
@@ -70,7 +70,7 @@ var recapLine = regexp.MustCompile(`(?m)^\S+\s+: ok=\d+\s+changed=(\d+)\s+unreac
 func recap(output string) (changed int, err error) {
 	lines := recapLine.FindAllStringSubmatch(output, -1)
 	if len(lines) == 0 {
-		return 0, fmt.Errorf("it ended without a recap")
+		return 0, fmt.Errorf("the output has no PLAY RECAP")
 	}
 	for _, line := range lines {
 		n, err := strconv.Atoi(line[1])

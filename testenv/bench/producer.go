@@ -42,19 +42,19 @@ func measureProducer(ctx context.Context, l *lab) (findings, error) {
 	if err := p.prepare(ctx); err != nil {
 		return findings{}, err
 	}
-	ours := timing("send a million messages, unlimited, idempotent, acks=all: `weir-producer`", 0)
+	ours := timing("Produce 1M messages (unthrottled, idempotent, acks=all): `weir-producer`", 0)
 	theirs := slower("… kafka-producer-perf-test.sh", ours, 2)
-	oursCPU := timing("… processors' time of `weir-producer`", 0)
-	theirsCPU := slower("… processors' time of kafka-producer-perf-test.sh", oursCPU, 0)
+	oursCPU := timing("… CPU time, `weir-producer`", 0)
+	theirsCPU := slower("… CPU time, kafka-producer-perf-test.sh", oursCPU, 0)
 	a, b := p.ours(ours, oursCPU), p.theirs(theirs, theirsCPU)
-	warmUp := timing("warm-up of the brokers", 0)
+	warmUp := timing("broker warm-up", 0)
 	c, d := p.ours(warmUp, warmUp), p.theirs(warmUp, warmUp)
 	for _, do := range []step{c, d, c, c, a, b, b, a, a, b, b, a, a, b} {
 		if err := do(ctx); err != nil {
 			return findings{}, err
 		}
 	}
-	note := fmt.Sprintf("Both producers: on one of the machines, %s; %d and %d messages of %.1f bytes on average, without those of the first five seconds.",
+	note := fmt.Sprintf("Both producers ran on a cluster machine with `%s`. They sent %d and %d messages averaging %.1f bytes; the first five seconds are excluded.",
 		producerProps, oursSent, theirsSent, p.messageBytes)
 	return findings{rows: []*measurement{ours, theirs, oursCPU, theirsCPU}, notes: []string{note}}, nil
 }
@@ -147,7 +147,7 @@ func (p *producers) run(wall, cpuRow *measurement, messages int, command string)
 		}
 		took, used, err := perMillion(out, messages)
 		if err != nil {
-			return fmt.Errorf("%w in:\n%s", err, out)
+			return fmt.Errorf("%w; output:\n%s", err, out)
 		}
 		p.lab.record(wall, took)
 		p.lab.record(cpuRow, used)
@@ -168,10 +168,10 @@ func perMillion(out string, messages int) (took, used time.Duration, err error) 
 	last := lastLine.FindStringSubmatch(out)
 	cpu := processorLine.FindStringSubmatch(out)
 	if len(lines) < 2 || last == nil || cpu == nil {
-		return 0, 0, fmt.Errorf("want two lines of progress and two at the end")
+		return 0, 0, fmt.Errorf("expected at least two progress lines, a summary line and a CPU time line")
 	}
 	if last[1] != strconv.Itoa(messages) {
-		return 0, 0, fmt.Errorf("%s messages were sent, want %d", last[1], messages)
+		return 0, 0, fmt.Errorf("sent %s messages, expected %d", last[1], messages)
 	}
 	sent, seconds := 0.0, 0.0
 	for _, line := range lines[1:] {

@@ -49,11 +49,11 @@ func newProject(dir string) (project, error) {
 	}
 	file, err := os.ReadFile("Pulumi.yaml")
 	if err != nil {
-		return project{}, fmt.Errorf("%w: run this in the checkout's own directory", err)
+		return project{}, fmt.Errorf("%w; run the benchmark from the repository root", err)
 	}
 	for _, name := range []string{"bin/ops", "bin/pulumi-resource-weir", "bin/jobs"} {
 		if _, err := os.Stat(name); err != nil {
-			return project{}, fmt.Errorf("%w: run `make build` first, or `make bench`, which does", err)
+			return project{}, fmt.Errorf("%w; run `make build` first, or use `make bench`", err)
 		}
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -91,7 +91,7 @@ func move(local string) (string, error) {
 	moved := strings.ReplaceAll(local, localPrefix, prefix)
 	for name, address := range machines {
 		if !strings.Contains(moved, "{name: "+name+", address: "+address+", container: true}") {
-			return "", fmt.Errorf("want a config with machine %s at %s%s; ops init wrote\n%s",
+			return "", fmt.Errorf("expected a stack file with machine %s at %s%s, but `ops init` wrote:\n%s",
 				name, localPrefix, strings.TrimPrefix(address, prefix), local)
 		}
 	}

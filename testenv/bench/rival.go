@@ -32,7 +32,7 @@ type rival struct {
 }
 
 // errNoRival means that Ansible is unavailable, so the comparison is skipped.
-var errNoRival = errors.New("no Ansible to compare with")
+var errNoRival = errors.New("the Ansible baseline is unavailable")
 
 // venvTimeout limits downloading and installing Ansible.
 const venvTimeout = 10 * time.Minute

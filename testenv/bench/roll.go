@@ -21,8 +21,8 @@ func measureRoll(ctx context.Context, l *lab) (findings, error) {
 	if err != nil {
 		return findings{}, err
 	}
-	ours := timing("one changed line of server.properties rolled over three brokers: `ops up`", 0)
-	theirs := slower("… an Ansible playbook, `serial: 1`, that waits for the replicas", ours, 1)
+	ours := timing("Rolling restart of 3 brokers for a config change: `ops up`", 0)
+	theirs := slower("… Ansible (`serial: 1`, waiting for the ISR)", ours, 1)
 	r := roll{lab: l, site: s}
 	turns := []turn{{ours, r.weir}, {theirs, r.ansible}, {theirs, r.ansible}, {ours, r.weir}, {ours, r.weir}, {theirs, r.ansible}}
 	if s.rival == nil {
@@ -59,7 +59,7 @@ func (r roll) run(ctx context.Context, t turn) error {
 	}
 	for n, m := range r.site.machines {
 		if before[n] == after[n] {
-			return fmt.Errorf("%s: the broker of machine %s was not restarted", t.m.work, m.Name)
+			return fmt.Errorf("%s: the broker on machine %s was not restarted", t.m.work, m.Name)
 		}
 	}
 	if err := r.verifyRolled(ctx); err != nil {
@@ -109,7 +109,7 @@ func (r roll) ansible(ctx context.Context) (time.Duration, error) {
 	}
 	changed, took, err := s.rival.play(ctx, rollPlaybook, linear)
 	if err == nil && changed == 0 {
-		err = errors.New("the playbook changed nothing")
+		err = errors.New("the playbook made no changes")
 	}
 	return took, err
 }

@@ -37,14 +37,14 @@ func measureSecurity(ctx context.Context, l *lab) (findings, error) {
 		return append([]string{"env", l.credentialsEnv()}, plainCalculator.command(in, dir)...)
 	}
 
-	sends := timing("send a million messages: `weir-producer` in plain text", 0)
-	sendsMore := slower("… with TLS and a login", sends, 0)
-	sendsCPU := timing("… processors' time in plain text", 0)
-	sendsMoreCPU := slower("… processors' time with TLS and a login", sendsCPU, 0)
-	counts := timing("count ten million messages on one core: `weir-popularity` in plain text", 0)
-	countsMore := slower("… with TLS and a login", counts, 0)
-	countsCPU := timing("… processors' time in plain text", 0)
-	countsMoreCPU := slower("… processors' time with TLS and a login", countsCPU, 0)
+	sends := timing("Produce 1M messages: `weir-producer`, plaintext", 0)
+	sendsMore := slower("… mTLS", sends, 0)
+	sendsCPU := timing("… CPU time, plaintext", 0)
+	sendsMoreCPU := slower("… CPU time, mTLS", sendsCPU, 0)
+	counts := timing("Aggregate 10M messages (1 core): `weir-popularity`, plaintext", 0)
+	countsMore := slower("… mTLS", counts, 0)
+	countsCPU := timing("… CPU time, plaintext", 0)
+	countsMoreCPU := slower("… CPU time, mTLS", countsCPU, 0)
 	for i := range 2 * int(numRuns) {
 		if i%4 == 1 || i%4 == 2 {
 			err = errors.Join(l.send(ctx, i, l.secured, sendsMore, sendsMoreCPU), l.measureCount(ctx, tlsCalculator, &secured, countsMore, countsMoreCPU))

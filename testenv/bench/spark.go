@@ -71,7 +71,7 @@ func sparkJob(ctx context.Context, l *lab) (engine, error) {
 	}
 	var counted atomic.Int64
 	return engine{
-		name: "the Spark job", warm: 30, results: sparkResults,
+		name: "Spark job", warm: 30, results: sparkResults,
 		command: func(in *input, dir string) []string {
 			counted.Store(0)
 			tops, _, err := in.tops(sparkResults)
@@ -143,7 +143,7 @@ func (in *input) published() (map[string]string, error) {
 	for p := range int32(3) {
 		s, ok := view.Snapshot(p)
 		if !ok {
-			return nil, fmt.Errorf("the sums of partition %d on topic %s are incomplete", p, topic)
+			return nil, fmt.Errorf("the snapshot of partition %d in topic %s is incomplete", p, topic)
 		}
 		for page, more := range s.Pages {
 			total := totals[page]
@@ -184,9 +184,9 @@ func (l *lab) live(ctx context.Context, e engine) (findings, error) {
 		}
 		return c, time.Since(began), err
 	}
-	latency := timing(fmt.Sprintf("from sending a message to the published top ten that has it, with nothing else to do: %s", e.name), 0)
-	memory := &measurement{work: "… memory", unit: mebibytes}
-	recovery := timing("… from a kill to results again", 0)
+	latency := timing(fmt.Sprintf("End-to-end latency from produce to published top 10 (idle): %s", e.name), 0)
+	memory := &measurement{work: "… RSS", unit: mebibytes}
+	recovery := timing("… recovery time after `kill -9`", 0)
 	c, _, err := start()
 	for range numRuns {
 		if err != nil {
@@ -240,7 +240,7 @@ func (in *input) awaitRanked(ctx context.Context, results string) error {
 				return nil
 			}
 		case <-ctx.Done():
-			return fmt.Errorf("no published top ten has a message that was sent %s ago", resultTimeout)
+			return fmt.Errorf("the message did not appear in a published ranking within %s", resultTimeout)
 		}
 	}
 }

@@ -107,7 +107,7 @@ func (m *measurement) met() string {
 	if agree == len(m.values) {
 		return yesNo(ok)
 	}
-	return fmt.Sprintf("%s (%d of %d within)", yesNo(ok), within, len(m.values))
+	return fmt.Sprintf("%s (%d of %d runs on target)", yesNo(ok), within, len(m.values))
 }
 
 func (m *measurement) ratioMet() string {
@@ -138,7 +138,7 @@ func (m *measurement) row() []string {
 
 // table formats measurements as an aligned Markdown table. Measurements without values are omitted.
 func table(all []*measurement) string {
-	rows := [][]string{{"work", "runs", "median", "min", "max", "ratio", "target", "met"}}
+	rows := [][]string{{"benchmark", "runs", "median", "min", "max", "ratio", "target", "met"}}
 	for _, m := range all {
 		if len(m.values) > 0 {
 			rows = append(rows, m.row())

@@ -54,10 +54,10 @@ func (l *lab) measureListeners(ctx context.Context) (findings, error) {
 		return findings{}, err
 	}
 	shortest := time.Duration(math.MaxInt64)
-	with := timing(fmt.Sprintf("count ten million messages while %d clients listen to the page's events", listeners), 0)
-	without := slower("… while nobody does", with, minListenedSpeed)
-	cpu := timing("… processors' time with them", 0)
-	idle := timing("… processors' time without them", 0)
+	with := timing(fmt.Sprintf("Aggregate 10M messages with %d event stream clients", listeners), 0)
+	without := slower("… without clients", with, minListenedSpeed)
+	cpu := timing("… CPU time, with clients", 0)
+	idle := timing("… CPU time, without clients", 0)
 	for i := range 2 * listenedRuns {
 		address, err := freeAddress()
 		if err != nil {
@@ -71,7 +71,7 @@ func (l *lab) measureListeners(ctx context.Context) (findings, error) {
 			return findings{}, err
 		}
 	}
-	note := fmt.Sprintf("%d clients listened to events for at least %.0f s in each of %d runs.", listeners, shortest.Seconds(), listenedRuns)
+	note := fmt.Sprintf("%d event stream clients stayed connected for at least %.0f s in each of %d runs.", listeners, shortest.Seconds(), listenedRuns)
 	return findings{rows: []*measurement{with, without, cpu, idle}, notes: []string{note}}, nil
 }
 
@@ -131,7 +131,7 @@ func (a *audience) leave() error {
 	a.stop()
 	a.all.Wait()
 	if n := a.served.Load(); n != listeners {
-		return fmt.Errorf("%d of %d clients heard events", n, listeners)
+		return fmt.Errorf("only %d of %d clients received events", n, listeners)
 	}
 	return nil
 }
@@ -146,8 +146,8 @@ func (l *lab) measureWeb(ctx context.Context) (findings, error) {
 	if err != nil {
 		return findings{}, err
 	}
-	latency := &measurement{work: "answer of the API with 1,000,000 pages: `GET /v1/top`, 99th percentile", unit: milliseconds, limit: apiTarget.Seconds() * 1000}
-	usable := timing("from opening the page in a browser until it shows the top ten", pageLoadTarget)
+	latency := &measurement{work: "`GET /v1/top` p99 latency (1M pages)", unit: milliseconds, limit: apiTarget.Seconds() * 1000}
+	usable := timing("Page load time until the top 10 is shown", pageLoadTarget)
 	found := findings{rows: []*measurement{latency}}
 	calculator := calculatorAt(address, "--keep-minutes", "0", "--keep-hours", "0", "--snapshot-interval", "1m")
 	calculator.unpinned = true // unpinned, like in production
@@ -162,7 +162,7 @@ func (l *lab) measureWeb(ctx context.Context) (findings, error) {
 		}
 		switch err := l.open(ctx, "http://"+address+"/", usable); {
 		case errors.Is(err, exec.ErrNotFound):
-			found.notes = append(found.notes, fmt.Sprintf("**Not measured:** %s: there is no Chromium.", usable.work))
+			found.notes = append(found.notes, fmt.Sprintf("**Not measured:** %s: Chromium is not installed.", usable.work))
 		case err != nil:
 			return nil, err
 		default:

@@ -33,6 +33,6 @@ func PackageDoc(t *testing.T, dir string) string {
 		printer := comment.Printer{HeadingLevel: 3, HeadingID: func(*comment.Heading) string { return "" }}
 		return string(printer.Markdown(new(comment.Parser).Parse(tree.Doc.Text())))
 	}
-	t.Fatalf("the package in %s has no comment", dir)
+	t.Fatalf("the package in %s has no doc comment", dir)
 	return ""
 }

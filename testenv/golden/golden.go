@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "rewrite the files that generated text is compared with")
+var update = flag.Bool("update", false, "update the golden files")
 
 // Compare fails the test if got differs from the contents of testdata/name.golden. With -update, it writes the
 // file instead.
@@ -31,9 +31,9 @@ func File(t *testing.T, path, got string) {
 	}
 	want, err := os.ReadFile(path)
 	if err != nil {
-		t.Fatalf("%v (go test -update writes it)", err)
+		t.Fatalf("%v (run go test -update to create it)", err)
 	}
 	if got != string(want) {
-		t.Errorf("%s differs (go test -update rewrites it)\ngot:\n%s\nwant:\n%s", path, got, want)
+		t.Errorf("%s differs (run go test -update to regenerate it)\ngot:\n%s\nwant:\n%s", path, got, want)
 	}
 }

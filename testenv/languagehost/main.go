@@ -48,13 +48,13 @@ func main() {
 // followed by the program's output.
 func serve(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if len(args) == 0 {
-		return errors.New("the address of Pulumi's engine is missing; Pulumi's CLI starts this program itself")
+		return errors.New("missing Pulumi engine address; this program must be started by the Pulumi CLI")
 	}
 	engine := args[len(args)-1] // any preceding arguments are logging and tracing flags
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if err := rpcutil.Healthcheck(ctx, engine, engineCheck, cancel); err != nil {
-		return fmt.Errorf("watch the engine at %s: %w", engine, err)
+		return fmt.Errorf("start health checks for the engine at %s: %w", engine, err)
 	}
 	self, err := os.Executable()
 	if err != nil {

@@ -27,7 +27,7 @@ func (h *host) program(ctx context.Context, info *pulumirpc.ProgramInfo) (string
 	if binary := info.GetOptions().GetFields()["binary"].GetStringValue(); binary != "" {
 		path, err := exec.LookPath(binary)
 		if err != nil {
-			return "", fmt.Errorf("the runtime's option binary in Pulumi.yaml: %w", err)
+			return "", fmt.Errorf("resolve runtime.options.binary in Pulumi.yaml: %w", err)
 		}
 		return path, nil
 	}
@@ -63,18 +63,18 @@ func (h *host) run(ctx context.Context, path string, req *pulumirpc.RunRequest) 
 	case exit.ExitCode() == constant.ExitStatusLoggedError:
 		return &pulumirpc.RunResponse{Bail: true}, nil
 	}
-	return &pulumirpc.RunResponse{Error: fmt.Sprintf("the program ended with %v", exit)}, nil
+	return &pulumirpc.RunResponse{Error: fmt.Sprintf("the program failed: %v", exit)}, nil
 }
 
 // environment returns base plus the variables that the SDK's pulumi.Run reads.
 func environment(base []string, engine string, req *pulumirpc.RunRequest) ([]string, error) {
 	config, err := json.Marshal(req.GetConfig())
 	if err != nil {
-		return nil, fmt.Errorf("hand on the config: %w", err)
+		return nil, fmt.Errorf("encode the configuration: %w", err)
 	}
 	secret, err := json.Marshal(req.GetConfigSecretKeys())
 	if err != nil {
-		return nil, fmt.Errorf("hand on the names of secrets: %w", err)
+		return nil, fmt.Errorf("encode the secret configuration keys: %w", err)
 	}
 	environ := base[:len(base):len(base)]
 	for _, v := range [][2]string{

@@ -67,7 +67,7 @@ func (r *Reader) interpretEmpty(until int64) (found Ahead, known bool, err error
 	case r.stable == unknownStable: // the request was throttled before the log was read
 		return Ahead{}, false, nil
 	case r.HighWater() < until:
-		return Ahead{}, false, fmt.Errorf("the leader knows of records up to offset %d, and not yet of those up to %d", r.HighWater(), until)
+		return Ahead{}, false, fmt.Errorf("the leader's high watermark %d has not reached offset %d yet", r.HighWater(), until)
 	case r.stable < until:
 		return Ahead{Next: max(r.pos.Next, r.stable), Open: true}, true, nil
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // ErrOldFormat is returned if the log contains records in a message format older than Kafka 0.11.
-var ErrOldFormat = errors.New("the log holds records in a format older than Kafka 0.11's, which is not supported")
+var ErrOldFormat = errors.New("the log contains records in a message format older than Kafka 0.11, which is not supported")
 
 // batch is a v2 record batch (see "Record Batch" in the Kafka documentation).
 type batch struct {
@@ -47,17 +47,17 @@ func nextBatch(data []byte) (b batch, rest []byte, complete bool, err error) {
 	if magic := data[16]; magic < 2 {
 		return batch{}, nil, false, ErrOldFormat
 	} else if magic > 2 {
-		return batch{}, nil, false, fmt.Errorf("batch at offset %d has the unknown format %d", b.base, magic)
+		return batch{}, nil, false, fmt.Errorf("batch at offset %d has unknown magic byte %d", b.base, magic)
 	}
 	if size < batchHeader {
-		return batch{}, nil, false, fmt.Errorf("batch at offset %d has %d bytes, want at least %d", b.base, size, batchHeader)
+		return batch{}, nil, false, fmt.Errorf("batch at offset %d is too short: got %d bytes, expected at least %d", b.base, size, batchHeader)
 	}
 	if int64(len(data)) < size {
 		return batch{}, nil, false, nil
 	}
 	data, rest = data[:size], data[size:]
 	if sum := binary.BigEndian.Uint32(data[crcStart:]); sum != crc32.Checksum(data[crcData:], castagnoli) {
-		return batch{}, nil, false, fmt.Errorf("batch at offset %d does not have its checksum", b.base)
+		return batch{}, nil, false, fmt.Errorf("batch at offset %d is corrupt: CRC mismatch", b.base)
 	}
 	b.leaderEpoch = int32(binary.BigEndian.Uint32(data[12:]))
 	b.attributes = int16(binary.BigEndian.Uint16(data[21:]))
@@ -68,7 +68,7 @@ func nextBatch(data []byte) (b batch, rest []byte, complete bool, err error) {
 	b.count = int32(binary.BigEndian.Uint32(data[57:]))
 	b.records = data[batchHeader:]
 	if b.last < b.base || b.count < 0 {
-		return batch{}, nil, false, fmt.Errorf("batch at offset %d ends at %d and has %d records", b.base, b.last, b.count)
+		return batch{}, nil, false, fmt.Errorf("batch at offset %d is invalid: last offset %d, record count %d", b.base, b.last, b.count)
 	}
 	return b, rest, true, nil
 }
@@ -90,7 +90,7 @@ type Record struct {
 // NoTime is the time of a record without a timestamp.
 const NoTime = -1
 
-var errRecord = errors.New("a record that is longer than its batch")
+var errRecord = errors.New("record extends past the end of its batch")
 
 // next decodes the batch's next record into r.
 func (b *batch) next(r *Record) error {

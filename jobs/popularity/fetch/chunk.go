@@ -163,7 +163,7 @@ func (t *transactions) visible(b batch) (bool, error) {
 func isAbort(key []byte) (bool, error) {
 	const size = 4
 	if len(key) < size {
-		return false, fmt.Errorf("key has %d bytes, want %d", len(key), size)
+		return false, fmt.Errorf("key is too short: got %d bytes, expected %d", len(key), size)
 	}
 	return binary.BigEndian.Uint16(key[2:]) == 0, nil
 }

@@ -16,7 +16,7 @@ import (
 // maxDecompressed limits the decompressed size of a response, so that a malicious batch cannot exhaust memory.
 const maxDecompressed = 1 << 30
 
-var errTooLarge = fmt.Errorf("records that are larger than %d bytes when decompressed", maxDecompressed)
+var errTooLarge = fmt.Errorf("decompressed records exceed the limit of %d bytes", maxDecompressed)
 
 // Compression codecs, as encoded in the batch attributes.
 const (
@@ -63,7 +63,7 @@ func (u *decompressor) decompress(dst []byte, codec int16, records []byte) (out 
 		}
 		return u.zstd.DecodeAll(records, dst)
 	default:
-		return dst, fmt.Errorf("records with the unknown compression type %d", codec)
+		return dst, fmt.Errorf("unknown compression type %d", codec)
 	}
 }
 

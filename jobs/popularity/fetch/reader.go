@@ -40,12 +40,12 @@ type OffsetError struct {
 }
 
 func (e *OffsetError) Error() string {
-	what := fmt.Sprintf("is above the end of its log, %d: the log was cut or the topic replaced", e.LogEnd)
+	what := fmt.Sprintf("is beyond the log end offset %d: the log was truncated or the topic was recreated", e.LogEnd)
 	switch {
 	case e.Diverged:
-		what = fmt.Sprintf("is behind records that its log does not hold any more: it was cut at %d or before (an unclean election) and other records may stand there now", e.LogEnd)
+		what = fmt.Sprintf("is no longer valid: the log was truncated at or before offset %d (unclean leader election) and may have been rewritten", e.LogEnd)
 	case e.Offset < e.LogStart:
-		what = fmt.Sprintf("is below the start of its log, %d: %d records were deleted before they were counted",
+		what = fmt.Sprintf("is below the log start offset %d: %d records were deleted before they were counted",
 			e.LogStart, e.LogStart-e.Offset)
 	}
 	return fmt.Sprintf("topic %s partition %d: next offset %d %s", e.Topic, e.Partition, e.Offset, what)
@@ -214,7 +214,7 @@ func (r *Reader) connect(ctx context.Context) error {
 	}
 	leader, epoch, err := r.client.LeaderAndEpoch(r.pos.Topic, r.pos.Partition)
 	if err != nil {
-		return fmt.Errorf("find the leader: %w", err)
+		return fmt.Errorf("find partition leader: %w", err)
 	}
 	conn, err := dial(ctx, leader.Addr(), r.client.Config())
 	if err != nil {
@@ -249,20 +249,20 @@ func (r *Reader) recover(ctx context.Context, err error) error {
 	r.failures++
 	if err.Error() != r.lastLogged {
 		r.lastLogged = err.Error()
-		r.log.Warn("cannot read, retrying", "offset", r.pos.Next, "error", err)
+		r.log.Warn("fetch failed, retrying", "offset", r.pos.Next, "error", err)
 	}
 	if cluster.Pause(ctx, r.failures) != nil {
 		return ctx.Err()
 	}
 	if err := r.client.RefreshMetadata(r.pos.Topic); err != nil {
-		r.log.Debug("no metadata", "error", err)
+		r.log.Debug("metadata refresh failed", "error", err)
 	}
 	return nil
 }
 
 func (r *Reader) recovered() {
 	if r.lastLogged != "" {
-		r.log.Info("reading again", "offset", r.pos.Next)
+		r.log.Info("fetching resumed", "offset", r.pos.Next)
 	}
 	r.failures, r.lastLogged, r.outOfRangeSince = 0, "", time.Time{}
 }

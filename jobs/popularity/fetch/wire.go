@@ -72,10 +72,10 @@ func parse(frame []byte, version int16, correlation, partition int32) (response,
 		header++ // the tagged field count, assumed to be zero
 	}
 	if len(frame) < header {
-		return response{}, fmt.Errorf("a response of %d bytes", len(frame))
+		return response{}, fmt.Errorf("fetch response is too short (%d bytes)", len(frame))
 	}
 	if got := int32(binary.BigEndian.Uint32(frame)); got != correlation {
-		return response{}, fmt.Errorf("the answer to request %d, want that to %d", got, correlation)
+		return response{}, fmt.Errorf("correlation id mismatch: got %d, expected %d", got, correlation)
 	}
 	all := kmsg.FetchResponse{Version: version}
 	if err := all.ReadFrom(frame[header:]); err != nil {

@@ -23,7 +23,7 @@ func Pending(dir, name string) bool {
 // Done removes a request, so that it is not applied again at the next start.
 func Done(dir, name string) error {
 	if err := os.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("take the request %s away: %w; remove the file, and start again", name, err)
+		return fmt.Errorf("remove request file %s: %w; remove it manually and restart the job", name, err)
 	}
 	return nil
 }

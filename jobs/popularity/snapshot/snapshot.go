@@ -182,7 +182,7 @@ func decode(key string, value []byte) (m Message, err error) {
 	number, page, ofPage := strings.Cut(key, "/")
 	partition, err := strconv.ParseInt(number, 10, 32)
 	if err != nil || partition < 0 || ofPage && page == "" {
-		return m, fmt.Errorf("want <partition>, <partition>/<page> or %s", TopKey)
+		return m, fmt.Errorf("invalid key: expected <partition>, <partition>/<page> or %s", TopKey)
 	}
 	m.Partition, m.PageID = int32(partition), page
 	if m.Deleted {
@@ -204,14 +204,14 @@ func decode(key string, value []byte) (m Message, err error) {
 
 func (p *Page) check() error {
 	if p.State == "" || p.From > p.Next || (p.From < 0) != (p.Added == nil) {
-		return fmt.Errorf("sums of state %q from %d to %d make no sense", p.State, p.From, p.Next)
+		return fmt.Errorf("invalid page totals: state %q, offsets %d to %d", p.State, p.From, p.Next)
 	}
 	return nil
 }
 
 func (m *Marker) check(partition int32) error {
 	if m.State == "" || m.Partition != partition || m.FirstOffset > m.NextOffset || m.From > m.NextOffset || m.Changes < 0 || m.Changes > m.Pages {
-		return fmt.Errorf("a marker of state %q, partition %d, from %d to %d with %d changes of %d pages makes no sense",
+		return fmt.Errorf("invalid marker: state %q, partition %d, offsets %d to %d, %d of %d pages changed",
 			m.State, m.Partition, m.From, m.NextOffset, m.Changes, m.Pages)
 	}
 	return nil

@@ -120,4 +120,4 @@ func (e *LostError) Error() string {
 func (e *LostError) Unwrap() error { return e.Err }
 
 // ErrClosed is returned by operations on a closed store.
-var ErrClosed = errors.New("the state is closed")
+var ErrClosed = errors.New("the state store is closed")

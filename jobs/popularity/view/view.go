@@ -122,7 +122,7 @@ type MissingError struct {
 }
 
 func (e *MissingError) Error() string {
-	return fmt.Sprintf("the view %s needs the sums by %s from %s on, which are not kept: see %s",
+	return fmt.Sprintf("the %s view requires per-%s totals since %s, which are not retained; see %s",
 		e.View, e.Width, e.Width.Start(e.From).Format("2006-01-02 15:04 UTC"), e.Flag)
 }
 

@@ -36,7 +36,7 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 		defer func() { <-s.feeds.sem }()
 	default:
 		w.Header().Set("Retry-After", "10")
-		writeError(w, http.StatusServiceUnavailable, fmt.Errorf("%d clients are listening, as many as there may be", maxListeners))
+		writeError(w, http.StatusServiceUnavailable, fmt.Errorf("too many event stream clients (limit %d)", maxListeners))
 		return
 	}
 	w.Header().Set("Content-Type", "text/event-stream")

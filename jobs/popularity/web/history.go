@@ -21,9 +21,9 @@ type historyResponse struct {
 func (s *Server) history(w http.ResponseWriter, r *http.Request) {
 	q, err := parameters(r, "page")
 	if len(q["page"]) > behavior.MaxPageBytes {
-		err = fmt.Errorf("page has %d bytes: want at most %d", len(q["page"]), behavior.MaxPageBytes)
+		err = fmt.Errorf("parameter page is too long: %d bytes, limit %d", len(q["page"]), behavior.MaxPageBytes)
 	} else if err == nil && q["page"] == "" {
-		err = errors.New("page is missing: want the id of one")
+		err = errors.New("parameter page is required")
 	}
 	if err != nil {
 		writeError(w, http.StatusBadRequest, err)

@@ -22,7 +22,7 @@ func ParseLink(pattern string) (Link, error) {
 	before, after, found := strings.Cut(pattern, placeholder)
 	u, err := url.Parse(before)
 	if err != nil || !found || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.Path == "" {
-		return Link{}, errors.New("want one such as https://forum.example/read?id={page}")
+		return Link{}, errors.New("expected a URL pattern such as https://forum.example/read?id={page}")
 	}
 	return Link{before, after}, nil
 }
@@ -43,7 +43,7 @@ func ParseFrames(origins string) (string, error) {
 	for _, origin := range all {
 		u, err := url.Parse(origin)
 		if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || origin != u.Scheme+"://"+u.Host || strings.ContainsAny(origin, ";,'\"") {
-			return "", errors.New("want origins such as https://forum.example, separated by spaces")
+			return "", errors.New("expected space-separated origins such as https://forum.example")
 		}
 	}
 	if len(all) == 0 {

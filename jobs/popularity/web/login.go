@@ -24,7 +24,7 @@ const (
 )
 
 // errNoLogin is returned for a request without a valid token or cookie.
-var errNoLogin = errors.New("this needs a link, which bin/ops open makes, or the header Authorization: Bearer TOKEN")
+var errNoLogin = errors.New("authentication required; get a sign-in link with `ops open`, or send the header Authorization: Bearer TOKEN")
 
 // Login authenticates clients with a shared token. Programs send it as a bearer token. Browsers send a cookie
 // that is signed with it and set by a single-use link. Every calculator with the same token accepts the cookie,
@@ -97,7 +97,7 @@ func (l *Login) invite(w http.ResponseWriter, _ *http.Request) {
 		}
 	}
 	if len(l.codes) >= maxCodes {
-		writeError(w, http.StatusServiceUnavailable, errors.New("too many links wait to be opened: try again in ten minutes"))
+		writeError(w, http.StatusServiceUnavailable, errors.New("too many unused sign-in links; try again in ten minutes"))
 		return
 	}
 	l.codes[code] = expiry
@@ -112,7 +112,7 @@ func (l *Login) enter(w http.ResponseWriter, r *http.Request) {
 	delete(l.codes, code)
 	l.mu.Unlock()
 	if !known || l.now().After(expiry) {
-		writeError(w, http.StatusUnauthorized, errors.New("this link was opened before, or is older than ten minutes: bin/ops open makes another"))
+		writeError(w, http.StatusUnauthorized, errors.New("this sign-in link has already been used or is more than ten minutes old; get a new one with `ops open`"))
 		return
 	}
 	until := strconv.FormatInt(l.now().Add(cookieTTL).Unix(), 10)

@@ -13,9 +13,9 @@ func parameters(r *http.Request, known ...string) (map[string]string, error) {
 	for key, values := range r.URL.Query() {
 		switch {
 		case !slices.Contains(known, key):
-			return nil, fmt.Errorf("there is no parameter %q; there are %s", key, strings.Join(known, " and "))
+			return nil, fmt.Errorf("unknown parameter %q; supported parameters: %s", key, strings.Join(known, ", "))
 		case len(values) != 1:
-			return nil, fmt.Errorf("%s is there %d times", key, len(values))
+			return nil, fmt.Errorf("parameter %s must be specified only once, got %d values", key, len(values))
 		}
 		q[key] = values[0]
 	}

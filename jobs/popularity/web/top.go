@@ -93,7 +93,7 @@ func (s *Server) parseTopQuery(r *http.Request) (v view.View, n int, err error) 
 	n = defaultPages
 	if text, present := q["n"]; present {
 		if n, err = strconv.Atoi(text); err != nil || n < 1 || n > MaxPages {
-			return v, 0, fmt.Errorf("n is %q: want 1 to %d", text, MaxPages)
+			return v, 0, fmt.Errorf("invalid parameter n=%q: must be between 1 and %d", text, MaxPages)
 		}
 	}
 	v, err = s.view(q)
@@ -110,5 +110,5 @@ func (s *Server) view(q map[string]string) (view.View, error) {
 		}
 		names = append(names, v.Name)
 	}
-	return view.View{}, fmt.Errorf("there is no view %q; there are %q", wanted, names)
+	return view.View{}, fmt.Errorf("unknown view %q; available views: %q", wanted, names)
 }

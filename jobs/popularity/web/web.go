@@ -122,7 +122,7 @@ func (s *Server) pages() http.Handler {
 		mux.Handle("POST /v1/links", s.links())
 	} else {
 		mux.HandleFunc("/v1/links", func(w http.ResponseWriter, _ *http.Request) {
-			writeError(w, http.StatusNotFound, errors.New("the page is open to all, and needs no link"))
+			writeError(w, http.StatusNotFound, errors.New("no sign-in link is needed because the web page does not require authentication"))
 		})
 	}
 	mux.HandleFunc("GET /{$}", content("page.html", s.page(), pageCSP+"'none'"))
@@ -140,7 +140,7 @@ func (s *Server) pages() http.Handler {
 func (s *Server) links() http.Handler {
 	protection := http.NewCrossOriginProtection()
 	protection.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		writeError(w, http.StatusForbidden, errors.New("asked by another site's page"))
+		writeError(w, http.StatusForbidden, errors.New("cross-origin requests are not allowed"))
 	}))
 	return protection.Handler(http.HandlerFunc(s.Login.invite))
 }
@@ -149,7 +149,7 @@ func (s *Server) links() http.Handler {
 func onlyLocal(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !local(r.Host) {
-			writeError(w, http.StatusForbidden, fmt.Errorf("asked as %q: want localhost, or the address 127.0.0.1 or [::1]", r.Host))
+			writeError(w, http.StatusForbidden, fmt.Errorf("invalid Host header %q: must be localhost, 127.0.0.1 or [::1]", r.Host))
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -174,7 +174,7 @@ func (s *Server) limited(next http.HandlerFunc) http.Handler {
 			next(w, r)
 		default:
 			w.Header().Set("Retry-After", "1")
-			writeError(w, http.StatusServiceUnavailable, fmt.Errorf("%d requests are under way, as many as there may be", maxConcurrent))
+			writeError(w, http.StatusServiceUnavailable, fmt.Errorf("too many concurrent requests (limit %d)", maxConcurrent))
 		}
 	})
 }

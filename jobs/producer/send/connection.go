@@ -85,7 +85,7 @@ func (p partition) connect(failed bool) (connection, error) {
 func (p partition) findLeader() (*sarama.Broker, error) {
 	leader, err := p.client.Leader(p.topic, p.id)
 	if err != nil {
-		return nil, fmt.Errorf("find the leader: %w", err)
+		return nil, fmt.Errorf("find partition leader: %w", err)
 	}
 	return leader, nil
 }

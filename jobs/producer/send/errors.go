@@ -21,10 +21,9 @@ type UndeliveredError struct {
 
 func (e *UndeliveredError) Error() string {
 	if errors.Is(e.Err, sarama.ErrTopicAuthorizationFailed) {
-		return fmt.Sprintf("not allowed to write to topic %s: message %q was refused", e.Topic, e.Value)
+		return fmt.Sprintf("not authorized to write to topic %s: message %q was rejected", e.Topic, e.Value)
 	}
-	return fmt.Sprintf("message %q was not acknowledged, with %d in all of topic %s partition %d: %v; "+
-		"check that the partition has a leader and enough in-sync replicas",
+	return fmt.Sprintf("message %q was not acknowledged (%d unacknowledged in topic %s partition %d): %v; check that the partition has a leader and enough in-sync replicas",
 		e.Value, e.Open, e.Topic, e.Partition, e.Err)
 }
 
@@ -40,8 +39,8 @@ type LostError struct {
 }
 
 func (e *LostError) Error() string {
-	return fmt.Sprintf("topic %s partition %d lost records that it had acknowledged, the last at offset %d (%v); "+
-		"look for an unclean election: kafka-configs.sh --describe shows unclean.leader.election.enable and min.insync.replicas",
+	return fmt.Sprintf("topic %s partition %d lost acknowledged records (last acknowledged offset %d): %v; an unclean leader election may "+
+		"have occurred, so check unclean.leader.election.enable and min.insync.replicas with kafka-configs.sh --describe",
 		e.Topic, e.Partition, e.LastOffset, e.Err)
 }
 
@@ -54,7 +53,7 @@ type FencedError struct {
 }
 
 func (e *FencedError) Error() string {
-	return fmt.Sprintf("another producer has taken over the run %q (%v); only one may have it: stop one of them, or give it another run", e.Run, e.Err)
+	return fmt.Sprintf("another producer has taken over run %q (%v); stop one of the producers or give it a different --run-id", e.Run, e.Err)
 }
 
 func (e *FencedError) Unwrap() error { return e.Err }
@@ -64,8 +63,8 @@ func (e *FencedError) Unwrap() error { return e.Err }
 type ExpiredError struct{ Run string }
 
 func (e *ExpiredError) Error() string {
-	return fmt.Sprintf("the cluster has forgotten who had the run %q: this producer had not reached it for longer than transactional.id.expiration.ms; "+
-		"start it again: it continues after what the topic holds", e.Run)
+	return fmt.Sprintf("the transactional id of run %q expired because the producer was disconnected for longer than transactional.id.expiration.ms; "+
+		"restart the producer to resume after the last message in the topic", e.Run)
 }
 
 // nonRetriableErrors lists the error codes that a retry cannot fix. All other codes, including unknown ones,

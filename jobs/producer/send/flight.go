@@ -77,7 +77,7 @@ func (w *Writer) send(b *Batch) error {
 	if err != nil {
 		b.state = waiting
 		w.numInFlight--
-		return fmt.Errorf("send: %w", err)
+		return fmt.Errorf("send batch: %w", err)
 	}
 	return nil
 }

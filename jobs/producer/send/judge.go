@@ -66,7 +66,7 @@ func (w *Writer) backOff() {
 	w.failures++
 	if text := w.sendErr.Error(); text != w.lastLogged {
 		w.lastLogged = text
-		w.log.Warn("cannot send, retrying", "after-offset", w.lastOffset, "error", text)
+		w.log.Warn("send failed, retrying", "after-offset", w.lastOffset, "error", text)
 	}
 	w.pause = time.After(cluster.Backoff(w.failures, 0))
 }
@@ -99,7 +99,7 @@ func (w *Writer) release(final bool) {
 
 func (w *Writer) recovered() {
 	if w.lastLogged != "" {
-		w.log.Info("sending again", "offset", w.lastOffset)
+		w.log.Info("sending resumed", "offset", w.lastOffset)
 	}
 	w.failures, w.lastLogged = 0, ""
 }

@@ -44,7 +44,7 @@ func (w *Writer) Last(ctx context.Context, client sarama.Client, match func(head
 		progress(end)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("look for run %s in topic %s partition %d: %w", w.options.Run, w.options.Topic, w.partition, err)
+		return nil, fmt.Errorf("search for run %s in topic %s partition %d: %w", w.options.Run, w.options.Topic, w.partition, err)
 	}
 	return r.found, nil
 }
@@ -134,7 +134,7 @@ func (r *reverseScanner) fetch(from, to int64) (next int64, err error) {
 		}
 	}
 	if next == from {
-		return from, fmt.Errorf("offset %d brings nothing, and the log ends at %d", from, to)
+		return from, fmt.Errorf("fetch at offset %d returned no records, expected records up to offset %d", from, to)
 	}
 	return next, nil
 }

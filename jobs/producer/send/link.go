@@ -105,7 +105,7 @@ func (l *produceConn) readResponses() {
 		err := broken
 		if err == nil {
 			if buf, err = l.read(buf); err != nil {
-				broken = fmt.Errorf("answer of %s: %w", l.conn.Broker.Addr(), err)
+				broken = fmt.Errorf("read response from %s: %w", l.conn.Broker.Addr(), err)
 				err = broken
 			} else {
 				offset, err = l.outcome(buf, u.correlation)
@@ -135,7 +135,7 @@ func (l *produceConn) outcome(answer []byte, correlation int32) (int64, error) {
 	}
 	be := binary.BigEndian
 	if got := int32(be.Uint32(answer)); got != correlation {
-		return -1, fmt.Errorf("answer of %s: to request %d, want one to %d", l.conn.Broker.Addr(), got, correlation)
+		return -1, fmt.Errorf("correlation id mismatch in response from %s: got %d, expected %d", l.conn.Broker.Addr(), got, correlation)
 	}
 	if string(answer[10:before-4]) != l.topic || int32(be.Uint32(answer[before:])) != l.id {
 		return -1, sarama.ErrIncompleteResponse
@@ -165,7 +165,7 @@ func initProducerID(broker *sarama.Broker) (Identity, error) {
 		err = r.Err
 	}
 	if err != nil {
-		return noIdentity, fmt.Errorf("get a producer id of %s: %w", broker.Addr(), err)
+		return noIdentity, fmt.Errorf("get producer id from %s: %w", broker.Addr(), err)
 	}
 	return Identity{r.ProducerID, r.ProducerEpoch}, nil
 }

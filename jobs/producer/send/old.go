@@ -30,7 +30,7 @@ func (l *legacyConn) produce(b *Batch, callback func(offset int64, err error)) e
 
 func (l *legacyConn) outcome(r *sarama.ProduceResponse, err error) (int64, error) {
 	if err != nil {
-		return -1, fmt.Errorf("answer of %s: %w", l.broker.Addr(), err)
+		return -1, fmt.Errorf("read response from %s: %w", l.broker.Addr(), err)
 	}
 	block := r.GetBlock(l.topic, l.id)
 	switch {

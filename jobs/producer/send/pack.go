@@ -49,7 +49,7 @@ func (p *compressor) compress(dst []byte, codec sarama.CompressionCodec, records
 		}
 		return p.zstd.EncodeAll(records, dst), nil
 	default:
-		return dst, fmt.Errorf("there is no compression type %d", codec)
+		return dst, fmt.Errorf("unknown compression type %d", codec)
 	}
 	return out.Bytes(), err
 }

@@ -56,7 +56,7 @@ func (o owner) validatesEpoch() (bool, error) {
 	}
 	version, err := (&cluster.Connection{Broker: broker}).Newest(initProducerIDKey, 0, epochCheckVersion)
 	if err != nil {
-		return false, fmt.Errorf("ask the transaction coordinator: %w", err)
+		return false, fmt.Errorf("query transaction coordinator: %w", err)
 	}
 	return version >= epochCheckVersion, nil
 }

@@ -39,7 +39,7 @@ func (o owner) transactionalID() string {
 // to consumers, but each occupies an offset.
 func (w *Writer) TakeOver(ctx context.Context, client sarama.Client) error {
 	o := owner{client, w.options.Topic, w.partition, w.options.Run}
-	ctx, cancel := context.WithTimeoutCause(ctx, takeOverTimeout, fmt.Errorf("not done within %s", takeOverTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, takeOverTimeout, fmt.Errorf("timed out after %s", takeOverTimeout))
 	defer cancel()
 	id, err := o.writeMarker(ctx)
 	var checked bool
@@ -98,7 +98,7 @@ func (o owner) retry(ctx context.Context, step func() error) error {
 func (o owner) coordinator() (*sarama.Broker, error) {
 	broker, err := o.client.TransactionCoordinator(o.transactionalID())
 	if err != nil {
-		return nil, fmt.Errorf("find the transaction coordinator: %w", err)
+		return nil, fmt.Errorf("find transaction coordinator: %w", err)
 	}
 	_ = broker.Open(o.client.Config()) // may already be open; a connection error fails the next request
 	return broker, nil
@@ -119,7 +119,7 @@ func (o owner) initialize(prev Identity) (Identity, error) {
 		err = r.Err
 	}
 	if err != nil {
-		return prev, fmt.Errorf("get a producer id: %w", err)
+		return prev, fmt.Errorf("get producer id: %w", err)
 	}
 	return Identity{r.ProducerID, r.ProducerEpoch}, nil
 }
@@ -135,11 +135,11 @@ func (o owner) addPartition(id Identity) error {
 		TopicPartitions: map[string][]int32{o.topic: {o.partition}},
 	})
 	if err != nil {
-		return fmt.Errorf("begin a transaction: %w", err)
+		return fmt.Errorf("add partition to transaction: %w", err)
 	}
 	for _, e := range r.Errors[o.topic] {
 		if !errors.Is(e.Err, sarama.ErrNoError) {
-			return fmt.Errorf("begin a transaction: %w", e.Err)
+			return fmt.Errorf("add partition to transaction: %w", e.Err)
 		}
 	}
 	return nil
@@ -156,7 +156,7 @@ func (o owner) abort(id Identity) error {
 		err = r.Err
 	}
 	if err != nil {
-		return fmt.Errorf("end a transaction: %w", err)
+		return fmt.Errorf("abort transaction: %w", err)
 	}
 	return nil
 }

@@ -205,9 +205,9 @@ func (w *Writer) checkTimeout(now time.Time) error {
 	} else if now.Sub(oldest.begun) <= limit {
 		return nil
 	}
-	err := fmt.Errorf("no answer within %s", limit)
+	err := fmt.Errorf("delivery timed out after %s", limit)
 	if w.lastLogged != "" {
-		err = fmt.Errorf("%w; the last problem was: %s", err, w.lastLogged)
+		err = fmt.Errorf("%w (last error: %s)", err, w.lastLogged)
 	}
 	return w.undelivered(err)
 }

@@ -16,11 +16,11 @@ import (
 // Write writes ACLs as a table.
 func Write(w io.Writer, all []Binding, style table.Style) error {
 	if len(all) == 0 {
-		_, err := fmt.Fprintln(w, "no rights: only the cluster's own brokers and ops may do anything")
+		_, err := fmt.Fprintln(w, "no ACLs found; only the cluster's brokers and ops have access")
 		return err
 	}
 	t := table.Table{Style: style}
-	t.Head("USER", "MAY", "DECLARED")
+	t.Head("USER", "PERMISSION", "DECLARED")
 	for _, r := range all {
 		if r.Declared {
 			t.Row(r.User, r.String(), "yes")
@@ -35,11 +35,11 @@ func Write(w io.Writer, all []Binding, style table.Style) error {
 // WriteUsers writes users as a table.
 func WriteUsers(w io.Writer, all []User, style table.Style) error {
 	if len(all) == 0 {
-		_, err := fmt.Fprintln(w, "no user; declare one in the stack file, under users, or: ops user add NAME")
+		_, err := fmt.Fprintln(w, "no users found; declare one under users in the stack file, or run `ops user add NAME`")
 		return err
 	}
 	t := table.Table{Style: style}
-	t.Head("USER", "LOGS IN BY", "RIGHTS", "QUOTAS", "DECLARED")
+	t.Head("USER", "AUTHENTICATION", "ACLS", "QUOTAS", "DECLARED")
 	for _, u := range all {
 		t.Row(u.Name, u.login(), strconv.Itoa(u.Rights), u.quotas(), map[bool]string{true: "yes", false: "no"}[u.Declared])
 	}
@@ -50,8 +50,8 @@ func WriteUsers(w io.Writer, all []User, style table.Style) error {
 		applies func(User) bool
 		text    string
 	}{
-		{func(u User) bool { return len(u.Passwords) > 1 }, "an old password works until it is ended: ops user password NAME --end-old"},
-		{func(u User) bool { return !u.Declared && !u.OfBrokers }, "a user whom nobody declared stays until: ops user delete NAME"},
+		{func(u User) bool { return len(u.Passwords) > 1 }, "an old password remains valid until you revoke it with `ops user password NAME --revoke-old`"},
+		{func(u User) bool { return !u.Declared && !u.OfBrokers }, "undeclared users are not deleted automatically; to delete one, run `ops user delete NAME`"},
 	} {
 		if !slices.ContainsFunc(all, hint.applies) {
 			continue
@@ -73,7 +73,7 @@ func (u User) quotas() string {
 
 func (u User) login() string {
 	if len(u.RefusedBy) > 0 {
-		return "password, refused by " + strings.Join(u.RefusedBy, ", ") + ": ops up mends it"
+		return "password, rejected by " + strings.Join(u.RefusedBy, ", ") + "; run `ops up` to fix it"
 	}
 	switch len(u.Passwords) {
 	case 0:
@@ -84,5 +84,5 @@ func (u User) login() string {
 	case 1:
 		return "password"
 	}
-	return "new and old password"
+	return "passwords (old and new)"
 }

@@ -43,7 +43,7 @@ type CLI struct {
 }
 
 // ErrKilled indicates that the CLI was terminated by a signal. On Linux, the usual cause is the OOM killer.
-var ErrKilled = errors.New("the engine, process pulumi, was killed, perhaps as this computer ran out of memory (dmesg tells); what was done is kept, and the next run continues from there")
+var ErrKilled = errors.New("the pulumi process was killed, possibly because this host ran out of memory (check dmesg); completed changes were saved, and the next run will resume the rest")
 
 // With returns a copy of the CLI with additional environment variables.
 func (c *CLI) With(more ...Variable) *CLI {

@@ -24,12 +24,12 @@ func installDir() (string, error) {
 // install downloads the CLI from Pulumi's website using the SDK's installer, and returns its path.
 func install(ctx context.Context, dir string, notify func(string)) (string, error) {
 	path := filepath.Join(dir, "bin", "pulumi")
-	notify(fmt.Sprintf("this stack needs the Pulumi CLI, which is not on PATH: installing version %s in %s, once", sdk.Version, dir))
+	notify(fmt.Sprintf("this stack requires the Pulumi CLI, which is not on PATH; installing version %s in %s", sdk.Version, dir))
 	ctx, cancel := context.WithTimeout(ctx, installTimeout)
 	defer cancel()
 	_, err := auto.InstallPulumiCommand(ctx, &auto.PulumiCommandOptions{Version: sdk.Version, Root: dir})
 	if err != nil && build(ctx, path, notify) != nil {
-		return "", fmt.Errorf("the Pulumi CLI is not on PATH and could not be installed: %w; install it as pulumi.com/docs/install says, and run this again", err)
+		return "", fmt.Errorf("the Pulumi CLI is not on PATH and could not be installed: %w; install it manually (https://www.pulumi.com/docs/install) and try again", err)
 	}
 	return path, nil
 }
@@ -39,7 +39,7 @@ func build(ctx context.Context, path string, notify func(string)) error {
 	if _, err := exec.LookPath("go"); err != nil {
 		return err
 	}
-	notify("Pulumi's site does not answer: building the CLI from its Go module, which takes minutes")
+	notify("cannot download the Pulumi CLI; building it from source, which takes several minutes")
 	dir, err := os.MkdirTemp("", "pulumi-")
 	if err != nil {
 		return err

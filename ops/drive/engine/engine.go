@@ -218,7 +218,7 @@ func (k Keys) New() (salt string, err error) {
 func (k Keys) OfType(_ context.Context, kind string, state json.RawMessage) (secrets.Manager, error) {
 	var s struct{ Salt string }
 	if kind != passphrase.Type {
-		return nil, fmt.Errorf("the state's secrets are opened by %s, and not by a passphrase", kind)
+		return nil, fmt.Errorf("the state is encrypted with secrets provider %s, not with a passphrase", kind)
 	}
 	if err := json.Unmarshal(state, &s); err != nil {
 		return nil, err
@@ -261,7 +261,7 @@ func (language) GetRequiredPackages(context.Context, plugin.ProgramInfo) ([]work
 func (l language) Run(ctx context.Context, info plugin.RunInfo) (failure string, bail bool, err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			failure = fmt.Sprintf("the program panicked: %v\n%s", r, debug.Stack())
+			failure = fmt.Sprintf("the Pulumi program panicked: %v\n%s", r, debug.Stack())
 		}
 	}()
 	values, secret := map[string]string{}, []string(nil)

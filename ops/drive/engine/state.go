@@ -87,7 +87,7 @@ func (n siblingStacks) GetStackOutputs(ctx context.Context, name string, _ func(
 
 // GetStackResourceOutputs always fails. Current Pulumi SDKs no longer call it.
 func (siblingStacks) GetStackResourceOutputs(context.Context, string) (property.Map, error) {
-	return property.Map{}, errors.New("only Pulumi's CLI tells the resources of another stack")
+	return property.Map{}, errors.New("reading the resources of another stack requires the Pulumi CLI")
 }
 
 // unwrapSecret returns the plaintext of a secret property value.

@@ -33,10 +33,10 @@ func (c cloud) Fetch(ctx context.Context) error {
 	case errors.Is(err, errNoState):
 		return os.RemoveAll(file)
 	case err != nil && statErr == nil:
-		c.Say(fmt.Sprintf("%s did not answer: using what was known of the stack at %s", c.URL, is.ModTime().Format(time.DateTime)))
+		c.Say(fmt.Sprintf("state backend %s is unreachable; using the cached state from %s", c.URL, is.ModTime().Format(time.DateTime)))
 		return nil
 	case err != nil:
-		return fmt.Errorf("read the state of stack %s at %s: %w", c.Name, c.URL, err)
+		return fmt.Errorf("read the state of stack %s from %s: %w", c.Name, c.URL, err)
 	}
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return err
@@ -151,7 +151,7 @@ func (c cloud) Busy() bool {
 	if err != nil || len(known.Pending) == 0 {
 		return false
 	}
-	c.Say("another run changes the stack, or was interrupted: what is found here can change")
+	c.Say("another run is in progress or was interrupted, so these results may change")
 	return true
 }
 
@@ -161,7 +161,7 @@ func (c cloud) Holder(ctx context.Context) (*LockedError, error) {
 	case held != nil:
 		return held.asError(c.Name, held.PID, ""), nil
 	case refused:
-		return &LockedError{Stack: c.Name, Holder: "a run that has ended, or that Pulumi Cloud does not name"}, nil
+		return &LockedError{Stack: c.Name, Holder: "an unidentified run (it has exited, or Pulumi Cloud does not report it)"}, nil
 	}
 	return nil, nil
 }

@@ -19,6 +19,7 @@ import (
 	"weir/ops/drive/cli"
 	"weir/ops/drive/newfile"
 	"weir/ops/drive/state"
+	"weir/provision/hint"
 	"weir/provision/runlog"
 	"weir/provision/timeout"
 )
@@ -38,7 +39,7 @@ func (d directory) Saved(context.Context) error {
 func (d directory) Begin(context.Context) error {
 	text := fmt.Sprintf(`{"version":3,"checkpoint":{"stack":"organization/%s/%s"}}`, d.Project, d.Name)
 	if err := d.write([]byte(text + "\n")); err != nil && !errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("begin stack %s: %w", d.Name, err)
+		return fmt.Errorf("initialize stack %s: %w", d.Name, err)
 	}
 	d.shareUp(d.StateFile())
 	return nil
@@ -49,7 +50,8 @@ func (d directory) write(text []byte) error {
 	file, layout := d.StateFile(), filepath.Join(d.Dir, ".pulumi", "meta.yaml")
 	if _, err := os.Stat(layout); errors.Is(err, fs.ErrNotExist) {
 		if older, _ := filepath.Glob(filepath.Join(d.Dir, ".pulumi", "stacks", "*.json*")); len(older) > 0 {
-			return fmt.Errorf("%s has stacks in a layout of earlier versions of Pulumi, which would not be found any more: run there first: pulumi state upgrade", d.Dir)
+			return hint.Wrap(fmt.Errorf("%s contains stacks in Pulumi's legacy layout, which would become inaccessible", d.Dir),
+				"run pulumi state upgrade on that backend first")
 		}
 	}
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
@@ -202,15 +204,15 @@ func (d directory) liveLock(own string) (*lock, error) {
 		case errors.Is(err, os.ErrNotExist):
 			continue
 		case errors.Is(err, os.ErrPermission):
-			return nil, fmt.Errorf("another account has, or had, a lock on the stack, which this one cannot read: %w", err)
+			return nil, fmt.Errorf("cannot read a stack lock that belongs to another user: %w", err)
 		case err == nil && (!l.here || l.alive || d.Shared && !l.sure && !d.diedHere(l.Lock)):
 			return l, nil
 		}
 		if err := os.Remove(file); err != nil && !errors.Is(err, os.ErrNotExist) {
-			return nil, fmt.Errorf("clear the lock of a dead run: %w", err)
+			return nil, fmt.Errorf("remove stale lock: %w", err)
 		}
 		_ = os.Remove(file + ".attrs") // the backend's sidecar metadata file
-		d.Say("cleared the lock of a run that was killed" + l.when())
+		d.Say("removed a stale lock left by a killed run" + l.when())
 	}
 	return nil, nil
 }
@@ -237,7 +239,7 @@ func (l *lock) when() string {
 	if l == nil || l.Since.IsZero() {
 		return ""
 	}
-	return fmt.Sprintf(" (process %d, started %s)", l.PID, l.Since.Local().Format("Jan 2 15:04:05"))
+	return fmt.Sprintf(" (pid %d, started %s)", l.PID, l.Since.Local().Format("Jan 2 15:04:05"))
 }
 
 // share gives a shared directory's group the same access to this user's files as it has to the directory
@@ -292,5 +294,6 @@ func (s Stack) explainAccess(err error) error {
 	if !errors.Is(err, fs.ErrPermission) || !s.Shared {
 		return err
 	}
-	return fmt.Errorf("%w; for several accounts, the directory needs a group that all of them are in: install -d -g GROUP -m 2770 %s; then the next ops up of whoever owns the file opens it", err, s.Dir)
+	return fmt.Errorf("%w; to share the directory, give it a group that all users belong to (install -d -g "+
+		"GROUP -m 2770 %s), then have the file's owner run `ops up` to fix its permissions", err, s.Dir)
 }

@@ -64,7 +64,7 @@ type LockedError struct {
 }
 
 func (e *LockedError) Error() string {
-	return fmt.Sprintf("stack %s is being changed by %s; %s", e.Stack, e.Holder, e.Next)
+	return fmt.Sprintf("stack %s is locked by %s; %s", e.Stack, e.Holder, e.Next)
 }
 
 // alive reports whether the process that took a lock is still running. The PID may have been reused, so if
@@ -91,7 +91,7 @@ func (s Stack) driver(l *lock) (pid int, command string) {
 	for _, r := range all {
 		runs := r.Outcome == runlog.Running && r.Command != runlog.PulumiCommand && r.On == l.On
 		if runs && r.PID != os.Getpid() && r.Started.Before(l.Since) { // runs that started later are waiting, like this one
-			return r.PID, " (ops " + r.Command + ")"
+			return r.PID, " (`ops " + r.Command + "`)"
 		}
 	}
 	return l.PID, ""
@@ -99,23 +99,23 @@ func (s Stack) driver(l *lock) (pid int, command string) {
 
 // asError returns a LockedError that names the process to stop.
 func (l *lock) asError(stack string, pid int, command string) *LockedError {
-	e := &LockedError{Stack: stack, Holder: fmt.Sprintf("process %d%s of %s on %s", pid, command, l.Who, l.On)}
+	e := &LockedError{Stack: stack, Holder: fmt.Sprintf("process %d%s of user %s on %s", pid, command, l.Who, l.On)}
 	if !l.Since.IsZero() {
-		e.Holder += ", since " + l.Since.Local().Format("Jan 2 15:04:05")
+		e.Holder += ", running since " + l.Since.Local().Format("Jan 2 15:04:05")
 	}
 	switch e.Lives = l.alive; {
 	case !e.Lives:
-		e.Next = unlockHint + stack
+		e.Next = unlockHint + stack + "`"
 	case errors.Is(syscall.Kill(pid, 0), syscall.EPERM):
-		e.Next = fmt.Sprintf("wait for it to end, or ask %s to stop it", l.Who)
+		e.Next = fmt.Sprintf("wait for it to finish, or ask %s to stop it", l.Who)
 	default:
-		e.Next = fmt.Sprintf("wait for it to end, or stop it: kill -INT %d", pid)
+		e.Next = fmt.Sprintf("wait for it to finish, or stop it with kill -INT %d", pid)
 	}
 	return e
 }
 
 // unlockHint is the advice for a lock whose holder may or may not be alive.
-const unlockHint = "wait for it to end; if it is dead: bin/ops state unlock --stack "
+const unlockHint = "wait for it to finish; if it is no longer running, release the lock with `ops state unlock --stack "
 
 // InterruptedError indicates that a run was interrupted while waiting for a lock.
 type InterruptedError struct {
@@ -124,7 +124,7 @@ type InterruptedError struct {
 }
 
 func (e *InterruptedError) Error() string {
-	return fmt.Sprintf("stack %s: interrupted before anything was changed", e.Stack)
+	return fmt.Sprintf("stack %s: interrupted before any changes were made", e.Stack)
 }
 
 func (e *InterruptedError) Unwrap() error { return e.Err }
@@ -145,7 +145,7 @@ func (s Stack) wait(ctx context.Context, holder func() (*lock, error)) error {
 			if over {
 				return locked
 			}
-			s.Say(fmt.Sprintf("waiting up to %v for %s", lockWait, locked.Holder))
+			s.Say(fmt.Sprintf("waiting up to %v for the stack lock held by %s", lockWait, locked.Holder))
 		}
 		if timeout.Pause(ctx, lockPoll) != nil {
 			return &InterruptedError{s.Name, ctx.Err()}
@@ -165,12 +165,12 @@ func (s Stack) WhenFree(ctx context.Context, do func() error) error {
 				return held, nil
 			}
 			if len(locks) == 0 { // Pulumi Cloud does not identify the holder
-				return nil, &LockedError{Stack: s.Name, Holder: "another run", Next: unlockHint + s.Name}
+				return nil, &LockedError{Stack: s.Name, Holder: "another run", Next: unlockHint + s.Name + "`"}
 			}
 			if err := s.runCLI(ctx, "cancel", "--yes"); err != nil {
 				return nil, err
 			}
-			s.Say("cleared the lock of a run that was killed")
+			s.Say("removed a stale lock left by a killed run")
 		}
 	})
 }

@@ -180,7 +180,7 @@ func Copy(ctx context.Context, from, to Place) error {
 	case begun && err != nil:
 		return err
 	case begun && !src.interrupted(left):
-		return fmt.Errorf("there is a stack %s at %s already", dst.Name, dst.URL)
+		return fmt.Errorf("stack %s already exists in %s", dst.Name, dst.URL)
 	case !src.Copied && !dst.Copied:
 		return src.copyFile(directory{dst})
 	case !begun:
@@ -200,7 +200,7 @@ func Copy(ctx context.Context, from, to Place) error {
 		return err
 	}
 	if countResources(is) != countResources(was) {
-		return fmt.Errorf("%s has %d resources of stack %s, and %d were sent: nothing was changed here", dst.URL, countResources(is), dst.Name, countResources(was))
+		return fmt.Errorf("the copy of stack %[3]s in %[1]s has %[2]d resources, expected %[4]d; the original state is unchanged", dst.URL, countResources(is), dst.Name, countResources(was))
 	}
 	return nil
 }

@@ -66,7 +66,7 @@ func Find(ctx context.Context, file string, history func() ([]Update, error)) ([
 	for _, u := range updates {
 		applied, err := parseJSON(u.Config)
 		if err != nil {
-			return nil, fmt.Errorf("read the configuration %v: %w", u, err)
+			return nil, fmt.Errorf("parse the configuration %v: %w", u, err)
 		}
 		c.applied = append(c.applied, applied)
 	}

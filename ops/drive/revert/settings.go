@@ -107,13 +107,13 @@ func describe(path string, from, to settings) string {
 	case !has && (was == present || strings.HasPrefix(was, secretPrefix)):
 		return path + " would be removed"
 	case !has:
-		return fmt.Sprintf("%s would change from %s to unset", path, was)
+		return fmt.Sprintf("%s would be unset (currently %s)", path, was)
 	case !had && (now == present || strings.HasPrefix(now, secretPrefix)):
 		return path + " would be added back"
 	case !had:
-		return fmt.Sprintf("%s would change from unset to %s", path, now)
+		return fmt.Sprintf("%s would be set to %s (currently unset)", path, now)
 	case strings.HasPrefix(was, secretPrefix), strings.HasPrefix(now, secretPrefix):
-		return path + " would change to its previous value"
+		return path + " would revert to its previous value"
 	}
 	return fmt.Sprintf("%s would change from %s to %s", path, was, now)
 }

@@ -97,7 +97,7 @@ func (s State) MachinesLosingData() []string {
 		}
 		in, err := r.inputs()
 		if err != nil {
-			machines[r.Type+" (its state cannot be read)"] = true // an unnecessary prompt is better than deleting data silently
+			machines[r.Type+" (unreadable state)"] = true // an unnecessary prompt is better than deleting data silently
 		}
 		if !in.DeleteData || r.Kind() == "Topic" {
 			continue

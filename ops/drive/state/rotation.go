@@ -21,14 +21,14 @@ type CARotation struct {
 // String describes the phase.
 func (r CARotation) String() string {
 	step := map[certificate.Phase]string{
-		certificate.Trusted:  "step 1 of 3 (trust the old and the new CA)",
+		certificate.Trusted:  "step 1 of 3 (trust both the old and the new CA)",
 		certificate.Reissued: "step 2 of 3 (reissue the certificates)",
 		certificate.Dropped:  "step 3 of 3 (drop the old CA)",
 	}[r.Phase]
 	if r.Complete {
 		return step + " is complete"
 	}
-	return step + " is not complete"
+	return step + " is incomplete"
 }
 
 // CARotation returns the rotation that is in progress, or nil if there is none. The cluster is the stack's
@@ -44,11 +44,11 @@ func (s State) CARotation(c inventory.Cluster, option string) *CARotation {
 	case r.Phase == certificate.Dropped && bundle.AppliedIn(clients):
 		return nil
 	case !r.Complete:
-		r.Next = "run ops up" + option
+		r.Next = "run `ops up" + option + "`"
 	case r.Phase == certificate.Trusted:
-		r.Next = "give every client the new bundle (ops certificate" + option + " > ca.pem), then run ops certificate" + option + " --reissue"
+		r.Next = "distribute the new CA bundle (`ops certificate" + option + " > ca.pem`) to all clients, then run `ops certificate" + option + " --reissue`"
 	default:
-		r.Next = "replace all client certificates that the old CA signed, then run ops certificate" + option + " --drop-old-ca"
+		r.Next = "replace all client certificates signed by the old CA, then run `ops certificate" + option + " --drop-old-ca`"
 	}
 	return &r
 }

@@ -118,7 +118,7 @@ type Waiting struct {
 }
 
 func (w Waiting) String() string {
-	return fmt.Sprintf("%s lacks its part of a change of %s, and gets it from the first ops up that can make it: %s", w.Machine, strings.Join(w.Resources, ", "), w.Why)
+	return fmt.Sprintf("changes to %[2]s on %[1]s are deferred until a later `ops up`: %[3]s", w.Machine, strings.Join(w.Resources, ", "), w.Why)
 }
 
 // Waiting returns the machines with deferred changes, sorted by name.

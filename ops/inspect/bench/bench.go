@@ -21,6 +21,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/ops/connect"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/rollout"
@@ -75,11 +76,12 @@ func (o Options) Validate() error {
 		{"rate", o.Rate, 0, MaxRate}, {"partitions", o.Partitions, 1, 100},
 	} {
 		if b.value < b.low || b.value > b.high {
-			return fmt.Errorf("--%s %d is not within %d to %d", b.name, b.value, b.low, b.high)
+			return fmt.Errorf("invalid --%s %d: must be between %d and %d", b.name, b.value, b.low, b.high)
 		}
 	}
 	if total := o.Records * o.Size; total > MaxBytes {
-		return fmt.Errorf("%d records of %d bytes are %d bytes, more than %d", o.Records, o.Size, total, MaxBytes)
+		return hint.Wrap(fmt.Errorf("%d records of %d bytes total %d bytes, which exceeds the limit of %d bytes", o.Records, o.Size, total, MaxBytes),
+			"reduce --records or --size")
 	}
 	return nil
 }
@@ -197,7 +199,7 @@ func (r *run) warm(ctx context.Context) error {
 	first := *r
 	first.Records = r.Partitions // the round-robin partitioner sends one record to each partition
 	if _, err := first.send(ctx, time.Now(), 0); err != nil {
-		return fmt.Errorf("topic %s takes no records: %w", r.topic, err)
+		return fmt.Errorf("cannot produce to topic %s: %w", r.topic, err)
 	}
 	r.begins = slices.Clone(r.ends)
 	return nil
@@ -237,7 +239,8 @@ func (r *run) remove(ctx context.Context, admin *cluster.Admin) error {
 		return err
 	}, nil)
 	if err != nil {
-		return fmt.Errorf("topic %s was not removed: %w; to remove it: ops topic delete %[1]s", r.topic, err)
+		return hint.Wrap(fmt.Errorf("cannot delete benchmark topic %s: %w", r.topic, err),
+			"delete it with `ops topic delete %s`", r.topic)
 	}
 	return nil
 }

@@ -76,7 +76,7 @@ func (r *run) fetchAll(ctx context.Context, p int32) fetched {
 		case err == nil:
 			return f
 		case time.Since(last) > idleTimeout:
-			f.err = fmt.Errorf("partition %d was read up to offset %d of %d, then nothing came for %v: %w", p, f.next, r.ends[p], idleTimeout, err)
+			f.err = fmt.Errorf("partition %d stalled at offset %d of %d: no records received for %v: %w", p, f.next, r.ends[p], idleTimeout, err)
 			return f
 		}
 		_ = timeout.Pause(ctx, fetchPause)    // the next iteration checks ctx
@@ -107,7 +107,7 @@ func (r *run) fetchFrom(ctx context.Context, p int32, f *fetched) error {
 		}
 		block := resp.GetBlock(r.topic, p)
 		if block == nil {
-			return errors.New("the answer does not mention the partition")
+			return errors.New("partition is missing from the fetch response")
 		}
 		if block.Err != sarama.ErrNoError {
 			return block.Err

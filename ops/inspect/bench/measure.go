@@ -56,7 +56,7 @@ func (r *run) send(ctx context.Context, began time.Time, rate int) (Result, erro
 	}
 	result.Seconds, result.Latency = time.Since(began).Seconds(), latencyOf(histogram)
 	if failed != nil {
-		failed = fmt.Errorf("%d of %d records were not acknowledged, the last: %w", result.Failed, r.Records, failed)
+		failed = fmt.Errorf("%d of %d records were not acknowledged; last error: %w", result.Failed, r.Records, failed)
 	}
 	return result, errors.Join(failed, ctx.Err())
 }
@@ -119,7 +119,7 @@ func (r *run) subscribe(ctx context.Context) (_ <-chan *sarama.ConsumerMessage, 
 		})
 		if err != nil {
 			stop()
-			return nil, nil, fmt.Errorf("read partition %d: %w", p, err)
+			return nil, nil, fmt.Errorf("consume partition %d: %w", p, err)
 		}
 		partitions = append(partitions, partition)
 		go func() {
@@ -149,7 +149,7 @@ func take(ctx context.Context, messages <-chan *sarama.ConsumerMessage, count in
 			do(m.Value)
 			idle.Reset(idleTimeout)
 		case <-idle.C:
-			return n, fmt.Errorf("%d of %d records were read, then none came for %v", n, count, idleTimeout)
+			return n, fmt.Errorf("consumed only %d of %d records: no records received for %v", n, count, idleTimeout)
 		case <-ctx.Done():
 			return n, context.Cause(ctx)
 		}

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"weir/ops/internal/indent"
-	"weir/ops/ui/table"
+	"weir/provision/phrase"
 )
 
 // WriteJSON writes a result as one indented JSON object.
@@ -15,14 +15,14 @@ func WriteJSON(w io.Writer, r Result) error { return indent.JSON(w, r) }
 // Write writes a result as human-readable text.
 func Write(w io.Writer, r Result) error {
 	var out strings.Builder
-	fmt.Fprintf(&out, "%s: %d records of %d bytes in %.2f s, %d partitions, %d replicas, acknowledged by all in sync\n",
+	fmt.Fprintf(&out, "%s: %d records of %d bytes in %.2f s, %d partitions, replication factor %d, acks=all\n",
 		r.What, r.Records, r.RecordSize, r.Seconds, r.Partitions, r.Replicas)
 	fmt.Fprintf(&out, "throughput  %.0f records/s, %.2f MB/s\n", r.PerSecond, r.MBytes)
 	if r.Latency != nil {
 		fmt.Fprintf(&out, "latency     %s\n", r.Latency)
 	}
 	if r.FetchLatency != nil {
-		fmt.Fprintf(&out, "fetch       %s, of %s\n", r.FetchLatency, table.Count(r.Fetches, "request"))
+		fmt.Fprintf(&out, "fetch       %s (%s)\n", r.FetchLatency, phrase.Count(r.Fetches, "request"))
 	}
 	fmt.Fprintf(&out, "failed %d, lost %d\n", r.Failed, r.Lost)
 	_, err := io.WriteString(w, out.String())

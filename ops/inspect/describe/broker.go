@@ -19,6 +19,7 @@ import (
 	"weir/ops/topics/group"
 	"weir/ops/topics/topic"
 	"weir/ops/ui/table"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/phrase"
@@ -64,11 +65,12 @@ func FindBroker(s *connect.Session, name string) (id int32, machine string, err 
 	if q := s.Cluster.Kafka.Controllers; q != nil {
 		for machine, id := range q.Members {
 			if name == machine || name == strconv.Itoa(int(id)) {
-				return 0, "", fmt.Errorf("%s is controller %d on %s, and no broker; ops describe controller %[2]d shows it", name, id, machine)
+				return 0, "", hint.Wrap(fmt.Errorf("%s is not a broker: it is controller %d on %s", name, id, machine),
+					"use `ops describe controller %d`", id)
 			}
 		}
 	}
-	return 0, "", fmt.Errorf("the stack has no broker %q; it has %s", name, strings.Join(known, ", "))
+	return 0, "", fmt.Errorf("unknown broker %q (available: %s)", name, strings.Join(known, ", "))
 }
 
 // InspectBroker collects a broker's details concurrently. Failed queries are recorded in Problems.
@@ -91,7 +93,7 @@ func InspectBroker(ctx context.Context, s *connect.Session, id int32, machine st
 	if b.Registered {
 		b.query(ctx, s)
 	} else {
-		b.Problems = append(b.Problems, fmt.Sprintf("broker %d is not in the cluster", id))
+		b.Problems = append(b.Problems, fmt.Sprintf("broker %d is not registered with the cluster", id))
 	}
 	wg.Wait()
 	b.service(machines)
@@ -129,7 +131,7 @@ func (b *Broker) count(view cluster.View) {
 func (b *Broker) query(ctx context.Context, s *connect.Session) {
 	disks, failed := topic.Sizes(ctx, s, map[int32]string{b.ID: b.Address})
 	if err := failed[b.ID]; err != nil {
-		b.Problems = append(b.Problems, fmt.Sprintf("broker %d does not answer (%v)", b.ID, err))
+		b.Problems = append(b.Problems, fmt.Sprintf("broker %d did not respond: %v", b.ID, err))
 		return
 	}
 	b.Dirs = disks[b.ID].Dirs
@@ -154,7 +156,7 @@ func (b *Broker) service(machines []status.Machine) {
 			continue
 		}
 		if !m.Reachable {
-			b.Problems = append(b.Problems, fmt.Sprintf("machine %s cannot be reached: %s", m.Name, m.Error))
+			b.Problems = append(b.Problems, fmt.Sprintf("machine %s is unreachable: %s", m.Name, m.Error))
 		}
 		for _, one := range m.Services {
 			if one.Component == kafka.Component {
@@ -170,16 +172,16 @@ func WriteBroker(w io.Writer, b Broker, style table.Style) error {
 	role := "serving"
 	switch {
 	case !b.Registered:
-		role = "not in the cluster"
+		role = "not registered"
 	case b.Controller:
 		role = "controller"
 	}
 	t.Row("broker", fmt.Sprintf("%d on %s: %s", b.ID, b.Machine, role))
 	t.Row("address", cmp.Or(b.Address, "-"))
 	t.Row("service", service(b.Service))
-	t.Row("partitions", fmt.Sprintf("leads %d, follows %d, %s", b.Leads, b.Follows, table.Bytes(b.Bytes)))
-	t.Row("behind", listed(b.Behind))
-	t.Row("should lead too", listed(b.Unpreferred))
+	t.Row("partitions", fmt.Sprintf("leader for %d, follower for %d, %s", b.Leads, b.Follows, table.Bytes(b.Bytes)))
+	t.Row("not in ISR", listed(b.Behind))
+	t.Row("preferred but not leader", listed(b.Unpreferred))
 	for _, d := range b.Dirs {
 		text := fmt.Sprintf("%s: %s free of %s", d.Path, table.Bytes(d.UsableBytes), table.Bytes(d.TotalBytes))
 		if d.Error != "" {
@@ -188,9 +190,9 @@ func WriteBroker(w io.Writer, b Broker, style table.Style) error {
 		t.Row("log directory", text)
 	}
 	for _, one := range b.Settings {
-		t.Row("dynamic setting", fmt.Sprintf("%s=%s (%s)", one.Name, one.Value, one.Source))
+		t.Row("dynamic config", fmt.Sprintf("%s=%s (%s)", one.Name, one.Value, one.Source))
 	}
-	t.Row("coordinates", listed(b.Groups))
+	t.Row("coordinator for", listed(b.Groups))
 	_, err := t.WriteTo(w)
 	return err
 }
@@ -204,7 +206,7 @@ func listed(names []string) string { return cmp.Or(phrase.Few(names, 8), "none")
 func service(s status.Service) string {
 	text := fmt.Sprintf("%s %s", s.Unit, s.State())
 	if s.Running() {
-		text += fmt.Sprintf(" for %s, process %d, %s", table.Seconds(s.SinceSeconds), s.PID, table.Count(s.Restarts, "restart"))
+		text += fmt.Sprintf(" for %s, pid %d, %s", table.Seconds(s.SinceSeconds), s.PID, phrase.Count(s.Restarts, "restart"))
 	}
 	return text
 }

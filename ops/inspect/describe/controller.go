@@ -15,6 +15,7 @@ import (
 	"weir/ops/inspect/status"
 	"weir/ops/ui/table"
 	"weir/provision/address"
+	"weir/provision/hint"
 )
 
 // Controller describes one dedicated controller. Its JSON form is stable: fields are only ever added.
@@ -39,9 +40,10 @@ func FindController(s *connect.Session, name string) (machine string, err error)
 	declared := s.Cluster.Kafka.Controllers
 	switch {
 	case declared == nil && s.IsKRaft():
-		return "", errors.New("the brokers are the controllers; ops describe broker shows one")
+		return "", hint.Wrap(errors.New("the cluster runs in combined mode and has no dedicated controllers"),
+			"use `ops describe broker ID`")
 	case declared == nil:
-		return "", errors.New("the stack has no controllers besides its brokers")
+		return "", errors.New("the stack has no dedicated controllers")
 	}
 	var known []string
 	for _, machine := range slices.Sorted(maps.Keys(declared.Members)) {
@@ -51,7 +53,7 @@ func FindController(s *connect.Session, name string) (machine string, err error)
 		}
 		known = append(known, fmt.Sprintf("%s (%s)", id, machine))
 	}
-	return "", fmt.Errorf("the stack has no controller %q; it has %s", name, strings.Join(known, ", "))
+	return "", fmt.Errorf("unknown controller %q (available: %s)", name, strings.Join(known, ", "))
 }
 
 // InspectController describes the dedicated controller on machine, which must have one.
@@ -85,7 +87,7 @@ func controllerOf(found status.Status, machine string, port int, dir string) Con
 			}
 		}
 		if !m.Reachable {
-			c.Problems = append(c.Problems, fmt.Sprintf("machine %s cannot be reached: %s", m.Name, m.Error))
+			c.Problems = append(c.Problems, fmt.Sprintf("machine %s is unreachable: %s", m.Name, m.Error))
 		}
 	}
 	if !c.Works && len(c.Problems) == 0 {
@@ -97,12 +99,12 @@ func controllerOf(found status.Status, machine string, port int, dir string) Con
 // WriteController writes c as human-readable text.
 func WriteController(w io.Writer, c Controller, style table.Style) error {
 	t := fields(style)
-	role, behind := c.State, "not known"
+	role, behind := c.State, "unknown"
 	switch {
 	case c.State == "leader":
-		role = "leads"
+		role = "leader"
 	case c.Works && c.Leader >= 0:
-		role = fmt.Sprintf("follows %d", c.Leader)
+		role = fmt.Sprintf("follower (leader is %d)", c.Leader)
 	}
 	if c.BehindSeconds != nil {
 		behind = table.Seconds(*c.BehindSeconds)
@@ -110,8 +112,8 @@ func WriteController(w io.Writer, c Controller, style table.Style) error {
 	t.Row("controller", fmt.Sprintf("%d on %s: %s", c.ID, c.Machine, role))
 	t.Row("address", c.Address)
 	t.Row("service", service(c.Service))
-	t.Row("behind", behind)
-	t.Row("version", cmp.Or(c.KafkaVersion, "not known"))
+	t.Row("lag", behind)
+	t.Row("version", cmp.Or(c.KafkaVersion, "unknown"))
 	for _, d := range c.Disks {
 		t.Row("directory", fmt.Sprintf("%s: %s free of %s", d.Path, table.Bytes(d.FreeBytes), table.Bytes(d.TotalBytes)))
 	}

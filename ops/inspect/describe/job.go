@@ -13,6 +13,7 @@ import (
 	"weir/ops/topics/topic"
 	"weir/ops/ui/table"
 	"weir/provision/inventory"
+	"weir/provision/phrase"
 )
 
 // Job describes one job. Its JSON form is stable: fields are only ever added.
@@ -72,10 +73,10 @@ func InspectJob(ctx context.Context, s *connect.Session, name string) (Job, erro
 // WriteJob writes j as human-readable text.
 func WriteJob(w io.Writer, j Job, style table.Style) error {
 	t := fields(style)
-	t.Row("job", fmt.Sprintf("%s, of kind %s, on %s", j.Name, j.Kind, j.Machine))
+	t.Row("job", fmt.Sprintf("%s (kind %s) on %s", j.Name, j.Kind, j.Machine))
 	t.Row("service", service(j.Service))
 	for _, one := range j.Topics {
-		t.Row(one.As, fmt.Sprintf("%s: %s, %s kept", one.Topic, table.Count(one.Partitions, "partition"), table.Count(int(one.Offsets), "offset")))
+		t.Row(one.As, fmt.Sprintf("%s: %s, %s retained", one.Topic, phrase.Count(one.Partitions, "partition"), phrase.Count(int(one.Offsets), "offset")))
 	}
 	for _, name := range slices.Sorted(maps.Keys(j.Metrics)) {
 		t.Row(name, strconv.FormatFloat(j.Metrics[name], 'f', -1, 64))

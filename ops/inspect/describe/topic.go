@@ -101,13 +101,13 @@ func WriteTopic(w io.Writer, t Topic, style table.Style) error {
 	}
 	page := fields(style)
 	for _, j := range t.Jobs {
-		page.Row("job", fmt.Sprintf("%s on %s %s it", j.Job, j.Machine, j.As))
+		page.Row("job", fmt.Sprintf("%s on %s %s this topic", j.Job, j.Machine, j.As))
 	}
 	for _, g := range t.Groups {
 		page.Row("group", fmt.Sprintf("%s, %s, lag %d", g.Group, g.State, g.Lag))
 	}
 	if len(t.Jobs)+len(t.Groups) == 0 {
-		page.Row("no job and no group uses it")
+		page.Row("not used by any job or consumer group")
 	}
 	fmt.Fprintln(w)
 	_, err := page.WriteTo(w)
@@ -124,5 +124,5 @@ func errNoJob(name string, jobs []inventory.Job) error {
 		return errors.New("the stack has no jobs")
 	}
 	slices.Sort(names)
-	return fmt.Errorf("the stack has no job %q; it has %s", name, strings.Join(names, ", "))
+	return fmt.Errorf("unknown job %q (available: %s)", name, strings.Join(names, ", "))
 }

@@ -34,12 +34,12 @@ func (r *Report) Files(c inventory.Cluster, generatedHint string) {
 	seen := map[string]bool{}
 	for _, m := range c.Machines {
 		for h := &m.Host; h != nil; h = h.Jump {
-			r.file(seen, "key", h.PrivateKeyFile, cmp.Or(generatedHint, "put the key there, or name the right one: ssh.privateKeyFile"))
-			r.file(seen, "known hosts", h.KnownHosts, cmp.Or(generatedHint, "log in to each machine once with ssh, which shows its key and keeps it; or name the file that has them: ssh.knownHosts"))
-			r.file(seen, "passphrase", h.PassphraseFile, "write the key's passphrase there, readable by you alone")
+			r.file(seen, "key", h.PrivateKeyFile, cmp.Or(generatedHint, "put the private key at this path, or correct ssh.privateKeyFile in the stack file"))
+			r.file(seen, "known hosts", h.KnownHosts, cmp.Or(generatedHint, "connect to each machine once with ssh to verify and save its host key, or set ssh.knownHosts to a file that has the host keys"))
+			r.file(seen, "passphrase", h.PassphraseFile, "write the key's passphrase to this file and make it readable only by your user")
 			if h.Agent && h.AgentSocket == "" && os.Getenv("SSH_AUTH_SOCK") == "" && !seen["agent"] {
 				seen["agent"] = true
-				r.add("computer", "ssh agent", Bad, "the stack wants one, and $SSH_AUTH_SOCK is not set", `start one: eval "$(ssh-agent)"; ssh-add`)
+				r.add("computer", "ssh agent", Bad, "the stack uses an SSH agent, but $SSH_AUTH_SOCK is not set", `start an agent and add your key: eval "$(ssh-agent)"; ssh-add`)
 			}
 		}
 	}
@@ -92,31 +92,31 @@ func (r *Report) machine(ctx context.Context, s *connect.Session, name string, e
 			}
 		}
 		if fix == "" {
-			fix = "check that it is on, that sshd runs there, and that no firewall is in between"
+			fix = "check that the machine is up, sshd is running and no firewall blocks the connection"
 		}
 		r.add("machine", name, Bad, why, fix)
 		return
 	}
 	out, err := s.Run(ctx, name, remote.Script{Step: "become root", Text: rootText, Root: true, Limit: 1 << 10})
 	if err != nil {
-		r.add("machine", name, Bad, remote.Reason(err), "if sudo asks for a password, set it: bin/ops secret set sudoPassword")
+		r.add("machine", name, Bad, remote.Reason(err), "if sudo requires a password, set it with `ops secret set sudoPassword`")
 		return
 	}
 	id, boot, _ := strings.Cut(strings.TrimSpace(string(out.Stdout)), "\n")
 	switch {
 	case id != "0":
-		r.add("machine", name, Bad, fmt.Sprintf("scripts that are to run as root run as user %.20q", id), "look at sudo's configuration there")
+		r.add("machine", name, Bad, fmt.Sprintf("privileged scripts run as uid %.20q instead of root", id), "check the sudo configuration on the machine")
 	case boot != "systemd":
-		r.add("machine", name, Bad, fmt.Sprintf("it was booted with %.20q, and not with systemd", boot), "take a machine with systemd")
+		r.add("machine", name, Bad, fmt.Sprintf("the init process is %.20q, but systemd is required", boot), "use a machine that runs systemd")
 	default:
-		r.add("machine", name, OK, "reached, root, systemd", "")
+		r.add("machine", name, OK, "reachable, root access, systemd", "")
 	}
 }
 
 // Cluster checks that the brokers respond, have the expected cluster ID and have an active controller.
 func (r *Report) Cluster(ctx context.Context, s *connect.Session) {
 	if s.Cluster.Kafka == nil {
-		r.add("cluster", "brokers", Skipped, "none are declared", "")
+		r.add("cluster", "brokers", Skipped, "no brokers are declared", "")
 		return
 	}
 	ctx, cancel := timeout.Limit(ctx, clusterTimeout)
@@ -125,11 +125,11 @@ func (r *Report) Cluster(ctx context.Context, s *connect.Session) {
 	var wrong *connect.WrongClusterError
 	switch {
 	case errors.As(err, &wrong):
-		r.add("cluster", "id", Bad, err.Error(), "check whose addresses these are; if the cluster was recreated on purpose, bin/ops up records its new id")
+		r.add("cluster", "id", Bad, err.Error(), "check that the addresses belong to this cluster; if it was recreated on purpose, record its new id with `ops up`")
 	case err != nil:
-		r.add("cluster", "brokers", Bad, err.Error(), "bin/ops status shows which services run, bin/ops logs why they do not")
+		r.add("cluster", "brokers", Bad, err.Error(), "check which services are running with `ops status`, then look for errors with `ops logs`")
 	default:
-		found := "answer"
+		found := "responding"
 		if id != "" { // brokers before 0.10.1 have no cluster ID
 			found += "; cluster id " + id
 		}
@@ -149,12 +149,12 @@ func (r *Report) controllers(ctx context.Context, s *connect.Session) {
 		r.add("cluster", "controllers", OK, fmt.Sprintf("node %d is the active controller", q.Leader()), "")
 		return
 	}
-	fix := "check that the controllers can reach each other: bin/ops verify --only listeners"
+	fix := "check that the controllers can reach each other with `ops verify --only listeners`"
 	switch {
 	case q.Leaderless && len(q.Down) > 0:
-		fix = "find out why the controller is down: bin/ops logs " + strings.Join(q.Down, " ")
+		fix = "find out why the controller is down with `ops logs " + strings.Join(q.Down, " ") + "`"
 	case !q.Leaderless:
-		fix = "check the network path to " + strings.Join(q.Unresponsive, ", ") + ", then run bin/ops doctor again"
+		fix = "check the network path to " + strings.Join(q.Unresponsive, ", ") + ", then rerun `ops doctor`"
 	}
 	r.add("cluster", "controllers", Bad, q.Problem(), q.Details()+"; "+fix)
 }
@@ -164,13 +164,13 @@ func (r *Report) controllers(ctx context.Context, s *connect.Session) {
 func (r *Report) Disks(full, tight map[string][]status.Disk) {
 	for _, name := range slices.Sorted(maps.Keys(tight)) {
 		for _, d := range tight[name] {
-			r.Advise("machine", name, fmt.Sprintf("%s has only %s free of %s", d.Path, table.Bytes(d.FreeBytes), table.Bytes(d.TotalBytes)), "make it larger, or keep less: retention.ms, retention.bytes")
+			r.Advise("machine", name, fmt.Sprintf("%s has only %s free of %s", d.Path, table.Bytes(d.FreeBytes), table.Bytes(d.TotalBytes)), "enlarge the disk, or lower retention.ms or retention.bytes")
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(full)) {
 		for _, d := range full[name] {
-			r.add("machine", name, Bad, fmt.Sprintf("its disk is full: %s has %s free of %s", d.Path, table.Bytes(d.FreeBytes), table.Bytes(d.TotalBytes)),
-				"make it larger, or make room: docs/data.md (A full disk) says how")
+			r.add("machine", name, Bad, fmt.Sprintf("disk is full: %s has %s free of %s", d.Path, table.Bytes(d.FreeBytes), table.Bytes(d.TotalBytes)),
+				"enlarge the disk or free up space; see docs/data.md#a-full-disk")
 		}
 	}
 }
@@ -182,12 +182,12 @@ func (r *Report) CrashLoops(ctx context.Context, s *connect.Session, machines []
 			if !m.Reachable || !v.CrashLooping() {
 				continue
 			}
-			why := fmt.Sprintf("systemd has started it again %d times", v.Restarts)
+			why := fmt.Sprintf("restarted %d times by systemd", v.Restarts)
 			if is, err := unit.Inspect(ctx, s.On(m.Name), v.Unit); err == nil {
 				why = is.Why()
 			}
-			r.add("machine", m.Name, Bad, v.Unit+" ends again and again: "+table.Clean(why),
-				"bin/ops up repairs its files and its data directory; if it goes on then, see more of its log: bin/ops logs --service "+v.Component+" "+m.Name)
+			r.add("machine", m.Name, Bad, v.Unit+" is crash-looping: "+table.Clean(why),
+				"run `ops up` to repair the service's files and data directory; if it still crashes, check `ops logs --service "+v.Component+" "+m.Name+"`")
 		}
 	}
 }
@@ -197,21 +197,21 @@ func (r *Report) CrashLoops(ctx context.Context, s *connect.Session, machines []
 // [status.Status.Repairable].
 func (r *Report) Services(down, starting []string, changing, repairable bool) {
 	if len(down) == 0 {
-		r.add("cluster", "services", OK, "all that is declared runs", "")
+		r.add("cluster", "services", OK, "all declared services are running", "")
 		return
 	}
-	fix := "bin/ops up starts what was stopped"
+	fix := "run `ops up` to start the stopped services"
 	switch {
 	case r.quorumLost():
 		fix = "restore the quorum first, as described above"
 	case len(starting) > 0:
-		fix = strings.Join(starting, ", ") + ": wait until they have started, and look again"
+		fix = strings.Join(starting, ", ") + "; wait for startup to finish, then check again"
 	case !repairable:
 		r.add("cluster", "services", Bad, "unavailable although no service is stopped: "+strings.Join(down, ", "),
-			"bin/ops verify checks the connections between the machines; bin/ops logs shows their errors")
+			"check the connections between the machines with `ops verify`, then look for errors with `ops logs`")
 		return
 	case changing:
-		fix = "if somebody stopped them, start them on their machines with systemctl: the current run may wait for them"
+		fix = "if the services were stopped manually, start them with systemctl, because the current run may be waiting for them"
 	}
-	r.add("cluster", "services", Bad, "missing or not running: "+strings.Join(down, ", "), fix+"; bin/ops logs shows why something ended")
+	r.add("cluster", "services", Bad, "missing or not running: "+strings.Join(down, ", "), fix+"; to find out why a service exited, run `ops logs`")
 }

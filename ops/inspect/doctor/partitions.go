@@ -25,14 +25,14 @@ func (r *Report) Partitions(found status.Status) {
 	if len(offline) == 0 || found.Kafka == nil {
 		return
 	}
-	fix := "bin/ops topic describe " + topic + " shows which brokers have the replicas; if their data is lost for good, "
+	fix := "find the brokers that hold the replicas with `ops topic describe " + topic + "`; if their data is permanently lost, "
 	switch {
 	case r.quorumLost():
 		fix = "restore the quorum first, as described above"
 	case len(found.Away) > 0:
-		fix = "bring back the services above first; bin/ops topic describe " + topic + " shows which brokers have the replicas"
+		fix = "restore the services listed above first; find the brokers that hold the replicas with `ops topic describe " + topic + "`"
 	case kafka.Assume(found.Kafka.Version).Features.Has(kafka.ElectLeaders):
-		fix += "review an election: bin/ops topic elect --unclean " + topic + " --dry-run"
+		fix += "preview an unclean leader election with `ops topic elect --unclean " + topic + " --dry-run`"
 	default:
 		fix += "see docs/data.md#when-the-lost-data-was-the-only-copy"
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"weir/ops/ui/table"
+	"weir/provision/phrase"
 )
 
 // State is the result of a check.
@@ -101,7 +102,7 @@ func Write(w io.Writer, r Report, style table.Style) error {
 	if bad == 0 {
 		out.WriteString("no problems found\n")
 	} else {
-		fmt.Fprintf(&out, "%s, in the order in which to fix them\n", table.Count(bad, "problem"))
+		fmt.Fprintf(&out, "%s found; apply the fixes in the order listed\n", phrase.Count(bad, "problem"))
 	}
 	_, err := io.WriteString(w, out.String())
 	return err

@@ -17,7 +17,7 @@ import (
 func Write(to io.Writer, d Detail, lines bool, zone *time.Location, style table.Style) error {
 	var out strings.Builder
 	fmt.Fprintf(&out, "run %s of stack %s: %s\n", d.ID, table.Clean(d.Stack), table.Clean(d.Command))
-	fmt.Fprintf(&out, "by %s on %s (process %d), weir %s, begun %s\n", table.Clean(d.Who), table.Clean(d.On), d.PID, table.Clean(d.Version), d.Started.In(zone).Format(timeLayout))
+	fmt.Fprintf(&out, "by %s on %s (pid %d), weir %s, started %s\n", table.Clean(d.Who), table.Clean(d.On), d.PID, table.Clean(d.Version), d.Started.In(zone).Format(timeLayout))
 	end := string(d.Outcome)
 	if Unsuccessful(d.Outcome) {
 		end = style.Bad(end)
@@ -99,7 +99,7 @@ func (s printer) failure(e runlog.Entry) {
 	}
 	switch {
 	case f.Step == trial && f.Interrupted:
-		text += " while the new files were tried, before a service changed"
+		text += " while validating the new files, before any service was changed"
 	case f.Step != "":
 		text += ": " + table.Clean(f.Step)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"weir/ops/internal/indent"
 	"weir/ops/ui/table"
+	"weir/provision/phrase"
 	"weir/provision/runlog"
 )
 
@@ -18,11 +19,11 @@ const timeLayout = "2006-01-02 15:04:05"
 // WriteTable writes a list of runs, one per line.
 func WriteTable(w io.Writer, list []runlog.Run, zone *time.Location, style table.Style) error {
 	if len(list) == 0 {
-		_, err := fmt.Fprintln(w, "no run is kept")
+		_, err := fmt.Fprintln(w, "no runs found")
 		return err
 	}
 	t := table.Table{Style: style}
-	t.Head("RUN", "STARTED", "WHO", "COMMAND", "CHANGED", "ENDED", "TOOK")
+	t.Head("RUN", "STARTED", "USER", "COMMAND", "CHANGES", "RESULT", "DURATION")
 	for _, r := range list {
 		add := t.Row
 		if Unsuccessful(r.Outcome) {
@@ -60,13 +61,13 @@ func Changed(c runlog.Changed) string {
 	}
 	text := strings.Join(parts, ", ")
 	if c.Steps > 0 {
-		text += "; " + table.Count(c.Steps, "step")
+		text += "; " + phrase.Count(c.Steps, "step")
 	}
 	if c.Machines > 0 {
-		text += " on " + table.Count(c.Machines, "machine")
+		text += " on " + phrase.Count(c.Machines, "machine")
 	}
 	if text == "" {
-		return "nothing"
+		return "no changes"
 	}
 	return strings.TrimPrefix(text, "; ")
 }

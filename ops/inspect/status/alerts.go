@@ -8,6 +8,7 @@ import (
 	"weir/ops/ui/table"
 	"weir/provision/inventory"
 	"weir/provision/monitoring"
+	"weir/provision/phrase"
 )
 
 // Monitoring describes the firing alerts.
@@ -59,19 +60,19 @@ func queryAlerts(ctx context.Context, s *connect.Session) *Monitoring {
 // String summarizes the alerts in one line.
 func (m Monitoring) String() string {
 	if m.Error != "" {
-		return "alerts are not known: " + table.Clean(m.Error)
+		return "cannot query alerts: " + table.Clean(m.Error)
 	}
 	if m.ExporterDown {
 		return fmt.Sprintf("most alerts cannot fire because the exporter is stopped or crash-looping: http://%s%s", m.Prometheus, monitoring.ConsolePath)
 	}
-	return fmt.Sprintf("%s, %d firing: http://%s%s", table.Count(m.Alerts, "alert"), len(m.Firing), m.Prometheus, monitoring.ConsolePath)
+	return fmt.Sprintf("%s, %d firing: http://%s%s", phrase.Count(m.Alerts, "alert"), len(m.Firing), m.Prometheus, monitoring.ConsolePath)
 }
 
 func alertBlock(m Monitoring, style table.Style) *table.Table {
 	t := &table.Table{Style: style}
-	t.Head("ALERT", "SEVERITY", "MEANS", "NEXT")
+	t.Head("ALERT", "SEVERITY", "DESCRIPTION", "NEXT STEP")
 	for _, f := range m.Firing {
-		t.BadRow(f.Name, f.Severity, f.Means, f.Next)
+		t.BadRow(f.Name, f.Severity, f.Means, "`"+f.Next+"`")
 	}
 	return t
 }

@@ -59,7 +59,7 @@ func (q probe) parse(out []byte, m *Machine) error {
 	m.Services, m.UptimeSeconds = services, max(0, m.UptimeSeconds-booted)
 	for _, s := range services {
 		if !s.Known {
-			return fmt.Errorf("systemd said nothing of unit %s", s.Unit)
+			return fmt.Errorf("systemd did not report the state of unit %s", s.Unit)
 		}
 	}
 	return nil

@@ -43,7 +43,7 @@ func (s Status) unavailable() []string {
 			}
 		}
 		if s.Kafka.Leaderless {
-			add("the controllers' leader")
+			add("the active controller")
 		}
 		if s.Kafka.LeaderUnknown {
 			add("the active controller (unknown)")
@@ -63,7 +63,7 @@ func (s Status) unavailable() []string {
 	}
 	if s.Spark != nil {
 		for _, machine := range s.Spark.Unregistered {
-			add("Spark's worker on %s", machine)
+			add("Spark worker on %s", machine)
 		}
 	}
 	for _, t := range s.Topics {

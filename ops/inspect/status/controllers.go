@@ -54,11 +54,11 @@ func roleOf(quorum *broker.Quorum, id int32) (state string, works bool) {
 	isVoter := slices.ContainsFunc(quorum.Voters, func(r broker.QuorumReplica) bool { return r.ID == id })
 	switch {
 	case !isVoter:
-		return "no vote", false
+		return "not a voter", false
 	case id == quorum.Leader:
 		return "leader", true
 	case !cluster.View{Quorum: quorum}.Follows(id):
-		return "does not follow", false
+		return "not following the leader", false
 	}
 	return "follower", true
 }
@@ -90,7 +90,7 @@ func (s *Status) markStoppedControllers() {
 				continue
 			}
 			if !m.Reachable {
-				c.State, c.Works = "not known: its machine does not answer", false
+				c.State, c.Works = "unknown: machine is unreachable", false
 			}
 			for _, service := range m.Services {
 				if service.Component == "controller" && service.Known && !service.Running() {

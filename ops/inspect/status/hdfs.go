@@ -62,7 +62,7 @@ func (h HDFS) text() string {
 		text += fmt.Sprintf(", %d blocks missing", n)
 	}
 	if n := h.UnderReplicated; n > 0 {
-		text += fmt.Sprintf(", %d blocks with too few copies", n)
+		text += fmt.Sprintf(", %d blocks under-replicated", n)
 	}
 	return text
 }
@@ -73,7 +73,7 @@ func fileSystemBlock(h HDFS, style table.Style) *table.Table {
 	for _, d := range h.DataNodes {
 		switch {
 		case h.Error != "":
-			t.BadRow(d.Machine, "not known: the NameNode does not answer", "-", "-")
+			t.BadRow(d.Machine, "unknown: NameNode did not respond", "-", "-")
 		case !d.Live:
 			t.BadRow(d.Machine, "not live", "-", "-")
 		default:

@@ -60,7 +60,7 @@ func (j *Job) findPage(ctx context.Context, s *connect.Session, declared *invent
 	}
 	j.Page = "http://" + declared.Address + "/"
 	if conn, err := s.Machine(ctx, j.Machine); err != nil || !top.Reachable(ctx, conn, declared.Address) {
-		j.Error = "its page does not answer: " + j.Page
+		j.Error = "web UI is not responding at " + j.Page
 	}
 }
 

@@ -290,5 +290,5 @@ func (k *Kafka) Err() error {
 		}
 		why = append(why, b.Error)
 	}
-	return errors.New("no broker answered: " + strings.Join(why, "; "))
+	return errors.New("no broker responded: " + strings.Join(why, "; "))
 }

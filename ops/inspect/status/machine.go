@@ -102,7 +102,7 @@ func probeMachine(ctx context.Context, s *connect.Session, m inventory.Machine) 
 	q := probeFor(s.Cluster, m.Name)
 	found := Machine{Name: m.Name, Address: m.Address, Services: q.services}
 	result, err := s.Run(ctx, m.Name, remote.Script{
-		Step: "look at services", Text: q.script(), Root: true, Limit: maxOutputBytes,
+		Step: "inspect services", Text: q.script(), Root: true, Limit: maxOutputBytes,
 	})
 	if err == nil {
 		err = q.parse(result.Stdout, &found)

@@ -118,11 +118,11 @@ func raftBlock(all []RaftCertificate, style table.Style) *table.Table {
 		}
 		switch {
 		case c.report.TrustChanged:
-			state = "trust store changed: run ops up"
+			state = "trust store changed: run `ops up`"
 		case c.RestartReason != "":
-			state = "restart due: run ops up"
+			state = "restart due: run `ops up`"
 		case c.report.TrustUnknown:
-			state = "trust store may have changed: run ops roll"
+			state = "trust store may have changed: run `ops roll`"
 		case c.report.Unreadable():
 			state = "unknown: cannot read the key store"
 		case c.report.Reached(certificate.RenewalThreshold()):

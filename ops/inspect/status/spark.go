@@ -54,7 +54,7 @@ func (s Spark) text() string {
 	case s.Error != "":
 		return "Spark " + s.URL + ": " + table.Clean(s.Error)
 	case len(s.Unregistered) > 0:
-		return fmt.Sprintf("Spark %s, without the workers on %s", s.URL, table.Clean(strings.Join(s.Unregistered, ", ")))
+		return fmt.Sprintf("Spark %s, workers not registered: %s", s.URL, table.Clean(strings.Join(s.Unregistered, ", ")))
 	}
-	return fmt.Sprintf("Spark %s, jobs use %d of %d processors", s.URL, s.Used, s.Processors)
+	return fmt.Sprintf("Spark %s, %d of %d cores in use", s.URL, s.Used, s.Processors)
 }

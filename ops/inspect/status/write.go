@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"weir/ops/ui/table"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/phrase"
 )
@@ -17,7 +18,7 @@ import (
 // unavailable. Rows that need attention are colored, and also state the problem in words.
 func WriteTable(w io.Writer, s Status, style table.Style) error {
 	var out strings.Builder
-	fmt.Fprintf(&out, "cluster %s, looked at in %s\n", table.Clean(s.Cluster), table.Seconds(s.Seconds))
+	fmt.Fprintf(&out, "cluster %s (status collected in %s)\n", table.Clean(s.Cluster), table.Seconds(s.Seconds))
 	blocks := []*table.Table{machineBlock(s, style), serviceBlock(s, style)}
 	if s.ZooKeeper != nil {
 		blocks = append(blocks, memberBlock(*s.ZooKeeper, style))
@@ -29,7 +30,7 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 			fmt.Fprintln(&out, "controllers on", table.Clean(s.Kafka.quorum.Details()))
 		}
 		if len(s.Kafka.Behind) > 0 {
-			fmt.Fprintf(&out, "feature levels older than the software: %s; to raise them, for good: ops up --yes-finish, or raiseLevels: true\n", levels(s.Kafka.Behind))
+			fmt.Fprintf(&out, "feature levels not finalized: %s; to finalize them (irreversible), set raiseLevels: true or run `ops up --yes-finalize`\n", levels(s.Kafka.Behind))
 		}
 		if len(s.Kafka.Controllers) > 0 {
 			blocks = append(blocks, controllerBlock(s.Kafka.Controllers, style))
@@ -66,19 +67,19 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 	}
 	if len(s.Away) > 0 {
 		fmt.Fprintf(&out, "\nmissing or not running: %s\n", style.Bad(table.Clean(strings.Join(s.Away, ", "))))
-		out.WriteString("hint: bin/ops doctor looks for the cause\n")
+		fmt.Fprintln(&out, hint.Line("to find the cause, run `ops doctor`"))
 	}
 	if len(s.Away) == 0 && len(s.LittleSpace) > 0 {
 		out.WriteString("\n")
 	}
 	for _, d := range s.LittleSpace {
-		fmt.Fprintf(&out, "little space: %s\n", style.Bad(table.Clean(d)))
+		fmt.Fprintf(&out, "low disk space: %s\n", style.Bad(table.Clean(d)))
 	}
 	for _, m := range s.Back {
-		fmt.Fprintf(&out, "back again: %s\n", style.Bad(table.Clean(m)))
+		fmt.Fprintf(&out, "back online: %s\n", style.Bad(table.Clean(m)))
 	}
 	for _, m := range s.Waiting {
-		fmt.Fprintf(&out, "waiting: %s\n", table.Clean(m.String()))
+		fmt.Fprintf(&out, "pending: %s\n", table.Clean(m.String()))
 	}
 	if r := s.CARotation; r != nil {
 		fmt.Fprintf(&out, "\nCA rotation: %s\nnext: %s\n", r, table.Clean(r.Next))
@@ -134,7 +135,7 @@ func machineBlock(s Status, style table.Style) *table.Table {
 
 func serviceBlock(s Status, style table.Style) *table.Table {
 	t := &table.Table{Style: style}
-	t.Head("SERVICE", "MACHINE", "STATE", "SINCE", "PID", "RESTARTS")
+	t.Head("SERVICE", "MACHINE", "STATE", "UPTIME", "PID", "RESTARTS")
 	for _, m := range s.Machines {
 		for _, v := range m.Services {
 			cells := []string{v.Unit, m.Name, v.State(), "-", "-", strconv.Itoa(v.Restarts)}
@@ -166,13 +167,13 @@ func memberBlock(z ZooKeeper, style table.Style) *table.Table {
 
 func brokerBlock(k Kafka, style table.Style) *table.Table {
 	t := &table.Table{Style: style}
-	t.Head("BROKER", "MACHINE", "ADDRESS", "STATE", "LEADS", "FOLLOWS", "IN SYNC", "DATA", "DISKS FULL IN")
+	t.Head("BROKER", "MACHINE", "ADDRESS", "STATE", "LEADERS", "FOLLOWERS", "IN SYNC", "DATA", "DISKS FULL IN")
 	for _, b := range k.Brokers {
 		cells := []string{strconv.Itoa(int(b.ID)), b.Machine, b.Address, "serving",
 			strconv.Itoa(b.Leads), strconv.Itoa(b.Follows), fmt.Sprintf("%d of %d", b.InSync, b.Leads+b.Follows), b.data(), b.fullIn()}
 		switch {
 		case !b.Answers:
-			cells[3] = "no answer: " + b.Error
+			cells[3] = "no response: " + b.Error
 			t.BadRow(cells[:4]...)
 		case !b.Registered:
 			cells[3] = "not registered"
@@ -224,7 +225,7 @@ func (s Status) lineOf(topic Topic) topicLine {
 	if !topic.Exists {
 		state := "declared, missing"
 		if s.noBrokerResponded() {
-			state = "not known: no broker answers"
+			state = "unknown: no broker responded"
 		}
 		return topicLine{topic.Name, "-", "-", "-", state, true}
 	}
@@ -236,7 +237,7 @@ func (s Status) lineOf(topic Topic) topicLine {
 		}
 	}
 	if topic.NeedsAllReplicas {
-		bad, state = true, state+", refuses writes while a broker is away"
+		bad, state = true, state+", rejects acks=all writes if a broker is down"
 	}
 	return topicLine{topic.Name, strconv.Itoa(len(topic.Partitions)), strconv.Itoa(topic.ReplicationFactor), topic.leaders(), state, bad}
 }
@@ -256,7 +257,7 @@ func collapse(lines []topicLine) (all []topicLine) {
 			n, _ := strconv.Atoi(l.partitions) // a missing topic has "-", which counts as 0
 			names, partitions = append(names, l.name), partitions+n
 		}
-		one := topicLine{table.Count(len(same), "topic"), strconv.Itoa(partitions), "-", "-", same[0].state, same[0].bad}
+		one := topicLine{phrase.Count(len(same), "topic"), strconv.Itoa(partitions), "-", "-", same[0].state, same[0].bad}
 		if one.bad {
 			one.name = phrase.Few(names, named)
 		}
@@ -286,7 +287,7 @@ func (s Status) unresponsiveLeaders(t Topic) string {
 	if n == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%d led by a broker that does not answer", n)
+	return fmt.Sprintf("%d with an unresponsive leader", n)
 }
 
 func joined(parts ...string) string {
@@ -325,7 +326,7 @@ func (t Topic) leaders() string {
 
 func jobBlock(s Status, style table.Style) *table.Table {
 	t := &table.Table{Style: style}
-	t.Head("JOB", "KIND", "MACHINE", "STATE", "SINCE", "COUNTERS")
+	t.Head("JOB", "KIND", "MACHINE", "STATE", "UPTIME", "COUNTERS")
 	for _, j := range s.Jobs {
 		var counters []string
 		for _, name := range slices.Sorted(maps.Keys(j.Metrics)) {

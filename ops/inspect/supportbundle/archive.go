@@ -105,7 +105,7 @@ const hidden = "[secret]"
 func (a *Archive) Add(name, text string) error {
 	text = a.Masked(text)
 	if cut := len(text) - fileLimit; cut > 0 {
-		text = fmt.Sprintf("[%d bytes before this were left out]\n%s", cut, text[cut:])
+		text = fmt.Sprintf("[truncated: first %d bytes omitted]\n%s", cut, text[cut:])
 	}
 	text = strings.ToValidUTF8(text, "?")
 	err := a.tar.WriteHeader(&tar.Header{

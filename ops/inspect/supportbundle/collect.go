@@ -91,7 +91,7 @@ func Collect(ctx context.Context, a *Archive, s Source) error {
 	}
 	for i, m := range c.Machines {
 		if failed[i] != nil {
-			a.RecordMissing("files of machine "+m.Name, failed[i])
+			a.RecordMissing("files from machine "+m.Name, failed[i])
 			continue
 		}
 		errs = append(errs, a.Add("machines/"+m.Name+".txt", machines[i]))
@@ -113,7 +113,7 @@ func (s Source) stackFile(a *Archive) error {
 	}
 	text, err := os.ReadFile(s.StackFile)
 	if err != nil {
-		a.RecordMissing("the stack's config", err)
+		a.RecordMissing("stack file", err)
 		return nil
 	}
 	return a.Add("stack.yaml", withoutSecure(string(text)))
@@ -134,14 +134,14 @@ func withoutSecure(text string) string {
 func (s Source) runs(a *Archive) error {
 	list, err := s.Runs.Runs()
 	if err != nil {
-		a.RecordMissing("the logs of runs", err)
+		a.RecordMissing("run logs", err)
 		return nil
 	}
 	errs := []error{a.AddJSON("runs.json", list)}
 	for _, r := range list[:min(runsKept, len(list))] {
 		run, entries, err := s.Runs.Find(r.ID)
 		if err != nil {
-			a.RecordMissing("the log of run "+r.ID, err)
+			a.RecordMissing("log of run "+r.ID, err)
 			continue
 		}
 		errs = append(errs, a.AddJSON("runs/"+r.ID+".json", runs.Detail{Run: run, Entries: entries}))
@@ -169,7 +169,7 @@ func (a *Archive) journals(c inventory.Cluster, entries []logs.Entry, failures [
 		errs = append(errs, a.Add(name, texts[name].String()))
 	}
 	for _, f := range failures {
-		a.RecordMissing("logs of machine "+f.Machine, f.Err)
+		a.RecordMissing("logs from machine "+f.Machine, f.Err)
 	}
 	return errors.Join(errs...)
 }
@@ -204,7 +204,7 @@ func collectMachine(ctx context.Context, s *connect.Session, c inventory.Cluster
 		b.WriteString("show systemctl --no-pager status " + remote.Quote(unit) + "\nshow systemctl --no-pager cat " + remote.Quote(unit) + "\n")
 	}
 	b.WriteString("for f in $(find " + remote.QuoteAll(configDirs(c)...) + " -type f -size -256k 2>/dev/null | sort | head -n 100); do show cat \"$f\"; done\necho\n")
-	out, err := s.Run(ctx, name, remote.Script{Step: "gather", Root: true, Limit: machineLimit, Text: b.String()})
+	out, err := s.Run(ctx, name, remote.Script{Step: "collect diagnostics", Root: true, Limit: machineLimit, Text: b.String()})
 	return string(out.Stdout), err
 }
 

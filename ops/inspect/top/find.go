@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"weir/jobs/popularity/view"
+	"weir/provision/hint"
 	"weir/provision/inventory"
 )
 
@@ -31,7 +32,8 @@ func Find(c inventory.Cluster, kind, name string) (inventory.Job, error) {
 		names = append(names, j.Name)
 	}
 	if len(names) == 0 {
-		return inventory.Job{}, fmt.Errorf("cluster %s has no calculator of popular pages: a job of kind %s in its stack file is one", c.Name, kind)
+		return inventory.Job{}, hint.Wrap(fmt.Errorf("cluster %s has no popularity calculator", c.Name),
+			"add a job of kind %s to the stack file", kind)
 	}
-	return inventory.Job{}, fmt.Errorf("there is no calculator %q; there are: %s", name, strings.Join(names, ", "))
+	return inventory.Job{}, fmt.Errorf("unknown calculator %q (available: %s)", name, strings.Join(names, ", "))
 }

@@ -43,7 +43,7 @@ func (c Calculator) Forward(ctx context.Context, listener net.Listener) error {
 			return nil
 		}
 		if err != nil {
-			return fmt.Errorf("forward the page: %w", err)
+			return fmt.Errorf("forward web UI: %w", err)
 		}
 		go c.proxyConn(ctx, conn)
 	}

@@ -28,7 +28,7 @@ type Published struct {
 // published.
 func (p Published) Query(ctx context.Context, view string, n int) (web.Top, error) {
 	if all := Views()[0]; view != "" && view != all {
-		return web.Top{}, fmt.Errorf("job %s publishes the view %s alone", p.Job.Name, all)
+		return web.Top{}, fmt.Errorf("job %s publishes only the %s view", p.Job.Name, all)
 	}
 	ctx, cancel := timeout.Limit(ctx, requestTimeout)
 	defer cancel()
@@ -37,10 +37,10 @@ func (p Published) Query(ctx context.Context, view string, n int) (web.Top, erro
 		last, err = p.last(ctx, sarama.OffsetOldest)
 	}
 	if err != nil {
-		return web.Top{}, fmt.Errorf("read what job %s publishes: %w", p.Job.Name, err)
+		return web.Top{}, fmt.Errorf("read the ranking published by job %s: %w", p.Job.Name, err)
 	}
 	if last == nil {
-		return web.Top{}, fmt.Errorf("job %s has published nothing yet on topic %s", p.Job.Name, p.Job.SnapshotTopic)
+		return web.Top{}, fmt.Errorf("job %s has not published a ranking to topic %s yet", p.Job.Name, p.Job.SnapshotTopic)
 	}
 	made := time.UnixMilli(last.Time)
 	top := web.Top{View: Views()[0], Topic: last.Topic, Weights: last.Weights, AsOf: &made, Offsets: last.Offsets, Pages: []web.Page{}}

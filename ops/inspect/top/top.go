@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"weir/jobs/popularity/web"
+	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/remote"
 	"weir/provision/timeout"
@@ -33,7 +34,8 @@ type Calculator struct {
 }
 
 // ErrOld is returned when the calculator has no ranking API because it is older than this program.
-var ErrOld = errors.New("the calculator does not tell which pages are popular: it is older than this program; ops up brings it up to date")
+var ErrOld = hint.Wrap(errors.New("the calculator is older than this version of ops and does not serve rankings"),
+	"upgrade it with `ops up`")
 
 // Query returns the n most popular pages in a view. An empty view selects the default one from the article.
 func (c Calculator) Query(ctx context.Context, view string, n int) (top web.Top, err error) {
@@ -61,12 +63,12 @@ func (c Calculator) do(ctx context.Context, method, path string, out any) error 
 	client := &http.Client{Transport: &http.Transport{DialContext: c.Machine.DialContext, DisableKeepAlives: true}}
 	response, err := client.Do(r)
 	if err != nil {
-		return fmt.Errorf("ask job %s on %s: %w", c.Job.Name, c.Job.Machine, err)
+		return fmt.Errorf("query job %s on %s: %w", c.Job.Name, c.Job.Machine, err)
 	}
 	defer response.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(response.Body, maxResponseBytes))
 	if err != nil {
-		return fmt.Errorf("ask job %s on %s: %w", c.Job.Name, c.Job.Machine, err)
+		return fmt.Errorf("read response from job %s on %s: %w", c.Job.Name, c.Job.Machine, err)
 	}
 	if response.StatusCode == http.StatusOK {
 		return json.Unmarshal(text, out)

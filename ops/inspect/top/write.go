@@ -10,6 +10,7 @@ import (
 
 	"weir/jobs/popularity/web"
 	"weir/ops/ui/table"
+	"weir/provision/phrase"
 )
 
 // Write writes a ranking as a table.
@@ -22,12 +23,12 @@ func Write(w io.Writer, top web.Top, style table.Style) error {
 	if _, err := t.WriteTo(w); err != nil {
 		return err
 	}
-	state := fmt.Sprintf("%s of topic %s", top.View, top.Topic)
+	state := fmt.Sprintf("%s ranking for topic %s", top.View, top.Topic)
 	if top.AsOf != nil {
-		state += fmt.Sprintf(", as of %s; %s not counted yet", top.AsOf.Local().Format("15:04:05"), table.Count(int(top.Lag), "record"))
+		state += fmt.Sprintf(", as of %s; %s not counted yet", top.AsOf.Local().Format("15:04:05"), phrase.Count(int(top.Lag), "record"))
 	}
 	if top.Stale {
-		state += "; " + style.Bad("Kafka does not answer")
+		state += "; " + style.Bad("Kafka is not responding")
 	}
 	_, err := fmt.Fprintln(w, "\n"+state)
 	return err

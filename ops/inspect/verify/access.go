@@ -14,8 +14,8 @@ import (
 
 	"weir/ops/connect"
 	"weir/ops/inspect/verify/report"
-	"weir/ops/ui/table"
 	"weir/provision/certificate"
+	"weir/provision/phrase"
 )
 
 // accessLimit allows for several concurrent connections to each broker, tunneled through SSH if needed.
@@ -33,22 +33,22 @@ type attempt struct {
 func checkAccess(ctx context.Context, c *checker, r *recorder) {
 	t := c.cluster.Kafka.TLS
 	if t.Open {
-		r.summarize("everybody is still served: the next ops up closes the cluster, once its clients log in")
+		r.summarize("unauthenticated clients are still accepted; once all clients authenticate, enforce authentication with `ops up`")
 		return
 	}
 	untrusted, err := untrustedCertificate()
 	if err != nil {
-		r.note("no certificate of another authority could be made: %v", err)
+		r.note("cannot generate an untrusted certificate for the test: %v", err)
 		return
 	}
 	attempts := []attempt{
-		{"without a certificate, as a broker", t.BrokersPort, c.ExternalClient(true, nil)},
+		{"without a certificate on the inter-broker listener", t.BrokersPort, c.ExternalClient(true, nil)},
 		{"without a certificate", t.Port, c.ExternalClient(true, nil)},
-		{"with a certificate of another authority", t.Port, c.ExternalClient(true, untrusted)},
+		{"with a certificate from an untrusted CA", t.Port, c.ExternalClient(true, untrusted)},
 		{"without encryption", t.Port, c.ExternalClient(false, nil)},
 		{"without a password", t.PasswordsPort, c.ExternalClient(true, nil)},
 	}
-	r.setActivity("waiting for brokers to refuse strangers")
+	r.setActivity("waiting for brokers to reject unauthenticated connections")
 	var wg sync.WaitGroup
 	var refused, unreached atomic.Int32
 	names := brokerMachines(c.cluster)
@@ -60,7 +60,7 @@ func checkAccess(ctx context.Context, c *checker, r *recorder) {
 				switch err := a.as.Probe(ctx, address); {
 				case err == nil:
 					r.fail(report.Finding{
-						Machine: name, Found: fmt.Sprintf("its broker answers at %s %s", address, a.who), Expected: "it refuses", Next: "ops preview",
+						Machine: name, Found: fmt.Sprintf("the broker at %s accepts connections %s", address, a.who), Expected: "the connection to be rejected", Next: "`ops preview`",
 					})
 				case inconclusive(ctx, err):
 					unreached.Add(1)
@@ -74,30 +74,30 @@ func checkAccess(ctx context.Context, c *checker, r *recorder) {
 	wg.Wait()
 	switch n := unreached.Load(); {
 	case n == int32(len(names)*len(attempts)):
-		r.fail(report.Finding{Machine: strings.Join(names, ", "), Found: "no broker was reached", Expected: "each refuses who has no key", Next: "ops status", Late: report.AllBrokers})
+		r.fail(report.Finding{Machine: strings.Join(names, ", "), Found: "no broker is reachable", Expected: "every broker to reject unauthenticated clients", Next: "`ops status`", Late: report.AllBrokers})
 		return
 	case n > 0:
-		r.note("%d attempts reached no broker: other checks say why", n)
+		r.note("%d connection attempts did not reach a broker; see the other checks for the cause", n)
 	}
-	r.summarize("%d attempts without a key refused%s", refused.Load(), c.checkPasswords(ctx, r))
+	r.summarize("%d unauthenticated connections rejected%s", refused.Load(), c.checkPasswords(ctx, r))
 }
 
 // checkPasswords authenticates with each known user password. It returns a suffix for the summary with the
 // number tried.
 func (c *checker) checkPasswords(ctx context.Context, r *recorder) string {
-	r.setActivity("waiting for brokers to let users in")
+	r.setActivity("waiting for brokers to authenticate users")
 	refused, tried, err := c.TryPasswords(ctx)
 	if err != nil {
-		r.note("no password of a user was tried: %v", err)
+		r.note("cannot test user passwords: %v", err)
 		return ""
 	}
 	for _, x := range refused {
-		r.fail(report.Finding{Machine: x.Machine, Found: "its broker refuses the password of user " + x.User, Expected: "the password that ops env --client hands out", Next: "ops up"})
+		r.fail(report.Finding{Machine: x.Machine, Found: "the broker rejects the password of user " + x.User, Expected: "the broker to accept the password provided by `ops env --client`", Next: "`ops up`"})
 	}
 	if tried == 0 {
 		return ""
 	}
-	return ", " + table.Count(tried, "password") + " tried"
+	return ", " + phrase.Count(tried, "password") + " tested"
 }
 
 // inconclusive reports whether an attempt failed for a reason other than rejection by a broker.

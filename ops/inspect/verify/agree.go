@@ -30,13 +30,13 @@ func (c *checker) compareEngines(ctx context.Context, watches []*recount.Watch, 
 // compareTotals compares the totals of two calculators at equal offsets. If one is ahead, the records in
 // between are added to the totals of the other.
 func (c *checker) compareTotals(ctx context.Context, client sarama.Client, a, b *recount.Watch, r *recorder) {
-	pages, partitions, failed, why := 0, 0, false, "one of them has published no sums yet"
+	pages, partitions, failed, why := 0, 0, false, "one of the jobs has not published totals yet"
 	for _, p := range slices.Sorted(maps.Keys(a.Spans.Of)) {
 		behind, ahead := a, b
 		if one := b.Spans.Of[p]; one == nil {
 			continue
 		} else if one.First != a.Spans.Of[p].First {
-			why = "they began to count at different records"
+			why = "they started counting at different offsets"
 			continue
 		} else if one.Until < a.Spans.Of[p].Until {
 			behind, ahead = b, a
@@ -50,13 +50,13 @@ func (c *checker) compareTotals(ctx context.Context, client sarama.Client, a, b 
 		between := recount.NewRecount()
 		err := records.Range{Topic: a.Job.Topic, Partition: p, From: from.Until, To: to.Until}.Read(ctx, client, func(m *sarama.ConsumerMessage) { between.Add(string(m.Value)) })
 		if err != nil {
-			r.fail(c.jobFinding(ahead.Job, "a topic that can be read", "%v", err))
+			r.fail(c.jobFinding(ahead.Job, "a readable topic", "%v", err))
 			failed = true
 			continue
 		}
 		compared, diff := from.Compare(to, between)
 		if diff != "" {
-			r.fail(c.jobFinding(ahead.Job, "the sums of job "+behind.Job.Name, "partition %d at offset %d: %s", p, to.Until, diff))
+			r.fail(c.jobFinding(ahead.Job, "the same totals as job "+behind.Job.Name, "partition %d at offset %d: %s", p, to.Until, diff))
 			failed = true
 			continue
 		}
@@ -64,8 +64,8 @@ func (c *checker) compareTotals(ctx context.Context, client sarama.Client, a, b 
 	}
 	switch {
 	case partitions == 0 && !failed:
-		r.note("jobs %s and %s are not compared: %s", a.Job.Name, b.Job.Name, why)
+		r.note("jobs %s and %s were not compared: %s", a.Job.Name, b.Job.Name, why)
 	case partitions > 0:
-		r.note("jobs %s and %s: equal sums at equal offsets of %d partitions: %d of pages, and those of all together", a.Job.Name, b.Job.Name, partitions, pages)
+		r.note("jobs %s and %s agree at the same offsets in %d partitions: %d page totals and the grand totals match", a.Job.Name, b.Job.Name, partitions, pages)
 	}
 }

@@ -16,7 +16,7 @@ import (
 // Root causes to which other findings can be attributed. The machines check reports the details.
 const (
 	causeUnreachableMachines = "unreachable machines"
-	causeBrokersDown         = "brokers that do not serve"
+	causeBrokersDown         = "unavailable brokers"
 )
 
 // attributeCauses marks findings that are consequences of a root cause: a machine that is unreachable and on

@@ -58,7 +58,7 @@ func (c *checker) requireMetadata(ctx context.Context, from time.Time) (clusterM
 // as determined from the jar that the process has open. In KRaft mode, every declared controller must be a
 // voter that follows the leader, and there must be no other voters.
 func checkBrokers(ctx context.Context, c *checker, r *recorder) {
-	r.setActivity("waiting for every broker to answer")
+	r.setActivity("waiting for all brokers to respond")
 	var k *status.Kafka
 	var states []observe.State
 	r.fail(settle(ctx, brokersSettle, func(from time.Time) []report.Finding {
@@ -84,11 +84,11 @@ func checkBrokers(ctx context.Context, c *checker, r *recorder) {
 	for _, b := range k.Brokers {
 		if b.Answers && b.Registered {
 			responding++
-			r.note("%s: broker %d at %s leads %d partitions and follows %d", b.Machine, b.ID, b.Advertised, b.Leads, b.Follows)
+			r.note("%s: broker %d at %s is leader for %d partitions and follower for %d", b.Machine, b.ID, b.Advertised, b.Leads, b.Follows)
 		}
 	}
-	r.note("cluster %s", cmp.Or(k.ClusterID, "unknown"))
-	r.summarize("%d of %d, controller %d, Kafka %s", responding, len(k.Brokers), k.Controller, cmp.Or(runningVersions(states), "of an unknown version"))
+	r.note("cluster id %s", cmp.Or(k.ClusterID, "unknown"))
+	r.summarize("%d of %d brokers up, controller %d, Kafka %s", responding, len(k.Brokers), k.Controller, cmp.Or(runningVersions(states), "version unknown"))
 }
 
 // runningVersions returns the Kafka versions that the brokers are running, based on the jars they have open.
@@ -112,8 +112,8 @@ func evalBrokers(c inventory.Cluster, k status.Kafka) []report.Finding {
 	}
 	for _, s := range k.Undeclared {
 		f = append(f, report.Finding{
-			Machine: s.Address, Found: fmt.Sprintf("broker %d is registered and not declared", s.ID),
-			Expected: "only the declared brokers", Next: "ops preview",
+			Machine: s.Address, Found: fmt.Sprintf("broker %d is registered but not declared in the stack file", s.ID),
+			Expected: "only the declared brokers", Next: "`ops preview`",
 		})
 	}
 	if k.Leaderless || k.LeaderUnknown { // reported by evalControllers
@@ -124,21 +124,21 @@ func evalBrokers(c inventory.Cluster, k status.Kafka) []report.Finding {
 	}
 	return append(f, report.Finding{
 		Machine: strings.Join(brokerMachines(c), ", "), Found: fmt.Sprintf("the controller is broker %d, which is not registered", k.Controller),
-		Expected: "one controller among the brokers", Next: "ops status",
+		Expected: "a registered broker as the controller", Next: "`ops status`",
 	})
 }
 
 func evalBroker(c inventory.Cluster, k status.Kafka, b status.Broker) (found, expected string) {
 	switch {
 	case !b.Answers:
-		return fmt.Sprintf("broker %d does not answer at %s: %s", b.ID, b.Address, b.Error), "an answer to a client"
+		return fmt.Sprintf("broker %d did not respond at %s: %s", b.ID, b.Address, b.Error), "a response to client requests"
 	case !b.Registered:
-		return fmt.Sprintf("broker %d answers but is not registered in the cluster", b.ID), "registered"
+		return fmt.Sprintf("broker %d responds but is not registered with the cluster", b.ID), "a registered broker"
 	case b.ClusterID != k.ClusterID:
-		return fmt.Sprintf("broker %d belongs to cluster %q", b.ID, b.ClusterID), fmt.Sprintf("cluster %q, as the other brokers", k.ClusterID)
+		return fmt.Sprintf("broker %d belongs to cluster %q", b.ID, b.ClusterID), fmt.Sprintf("cluster %q, as reported by the other brokers", k.ClusterID)
 	// If the inventory specifies neither ZooKeeper nor a mode, brokers may report any broker as the controller.
 	case (c.ZooKeeper != nil || c.Kafka.Mode != "") && b.Controller != k.Controller:
-		return fmt.Sprintf("broker %d takes broker %d for the controller", b.ID, b.Controller), fmt.Sprintf("broker %d, as the other brokers", k.Controller)
+		return fmt.Sprintf("broker %d reports broker %d as the controller", b.ID, b.Controller), fmt.Sprintf("broker %d, as reported by the other brokers", k.Controller)
 	}
 	return "", ""
 }
@@ -153,15 +153,15 @@ func evalIdentity(c inventory.Cluster, k status.Kafka, states []observe.State) (
 		}
 		add := func(found, expected string) {
 			f = append(f, report.Finding{
-				Machine: s.Machine, Found: strings.TrimRight(c.Kafka.DataDir, "/") + "/meta.properties says that the data is " + found,
+				Machine: s.Machine, Found: strings.TrimRight(c.Kafka.DataDir, "/") + "/meta.properties belongs to " + found,
 				Expected: expected, Next: kafkaLog(c, id), Cause: true,
 			})
 		}
 		if s.ClusterID != "" && k.ClusterID != "" && s.ClusterID != k.ClusterID {
-			add(fmt.Sprintf("cluster %q's", s.ClusterID), fmt.Sprintf("cluster %q", k.ClusterID))
+			add(fmt.Sprintf("cluster %q", s.ClusterID), fmt.Sprintf("cluster %q", k.ClusterID))
 		}
 		if s.BrokerID != "" && s.BrokerID != fmt.Sprint(id) {
-			add("broker "+s.BrokerID+"'s", fmt.Sprintf("broker %d", id))
+			add("broker "+s.BrokerID, fmt.Sprintf("broker %d", id))
 		}
 	}
 	return f
@@ -177,7 +177,7 @@ func evalVersions(c inventory.Cluster, states []observe.State) (f []report.Findi
 				continue
 			}
 			f = append(f, report.Finding{
-				Machine: s.Machine, Found: u.Unit + " runs Kafka " + u.Process.Version, Expected: "Kafka " + c.Kafka.Version, Next: "ops preview", Cause: true,
+				Machine: s.Machine, Found: u.Unit + " is running Kafka " + u.Process.Version, Expected: "Kafka " + c.Kafka.Version, Next: "`ops preview`", Cause: true,
 			})
 		}
 	}
@@ -219,6 +219,6 @@ func brokerMachines(c inventory.Cluster) []string {
 func noBroker(c inventory.Cluster, err error) report.Finding {
 	return report.Finding{
 		Machine: strings.Join(brokerMachines(c), ", "), Found: err.Error(),
-		Expected: "at least one broker that answers", Next: "ops status",
+		Expected: "a response from at least one broker", Next: "`ops status`",
 	}.WithCause(err, report.AllBrokers)
 }

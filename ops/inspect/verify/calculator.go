@@ -34,10 +34,10 @@ const (
 // read any.
 func checkCalculator(ctx context.Context, c *checker, job inventory.Job, r *recorder) *recount.Watch {
 	if job.SnapshotTopic == "" {
-		r.note("job %s publishes no snapshots: only its unit was looked at", job.Name)
+		r.note("job %s does not publish snapshots; only its systemd unit was checked", job.Name)
 		return nil
 	}
-	expected := fmt.Sprintf("snapshots of topic %s on %s that equal a recount", job.Topic, job.SnapshotTopic)
+	expected := fmt.Sprintf("snapshots of topic %s in topic %s that match a recount", job.Topic, job.SnapshotTopic)
 	client, err := c.Client(ctx)
 	if err != nil {
 		r.fail(c.jobFinding(job, expected, "%v", err).WithCause(err, report.AllBrokers))
@@ -74,7 +74,7 @@ func (c *checker) hasProducer(topic string) bool {
 // evalWatch returns a finding for each reason why the snapshots are inconclusive.
 func (c *checker) evalWatch(w recount.Watch, limit time.Duration) (f []report.Finding) {
 	for _, reason := range w.Unproven(limit) {
-		f = append(f, c.jobFinding(w.Job, fmt.Sprintf("snapshots that follow topic %s", w.Job.Topic), "%s", reason))
+		f = append(f, c.jobFinding(w.Job, fmt.Sprintf("snapshots that keep up with topic %s", w.Job.Topic), "%s", reason))
 	}
 	return f
 }
@@ -90,7 +90,7 @@ func (c *checker) recountAll(ctx context.Context, client sarama.Client, w recoun
 		if isWhole {
 			from = one.First
 		} else if one.Records() == 0 {
-			r.note("job %s: partition %d has no message between two snapshots", w.Job.Name, p)
+			r.note("job %s: partition %d received no messages between two snapshots", w.Job.Name, p)
 			continue
 		}
 		r.setActivity("recounting %s-%d from offset %d to %d", w.Job.Topic, p, from, one.Until)
@@ -102,11 +102,11 @@ func (c *checker) recountAll(ctx context.Context, client sarama.Client, w recoun
 			}
 		})
 		if records.Gone(err) {
-			r.note("job %s: retention has taken offset %d of partition %d before it could be recounted", w.Job.Name, from, p)
+			r.note("job %s: offset %d of partition %d was deleted by retention before it could be recounted", w.Job.Name, from, p)
 			continue
 		}
 		if err != nil {
-			r.fail(c.jobFinding(w.Job, "a topic that can be read", "%v", err))
+			r.fail(c.jobFinding(w.Job, "a readable topic", "%v", err))
 			continue
 		}
 		diff := cmp.Or(recount.Disagreement(one.Claimed, counted.Pages), one.Jump)
@@ -115,14 +115,14 @@ func (c *checker) recountAll(ctx context.Context, client sarama.Client, w recoun
 			whole++
 		}
 		if diff != "" {
-			r.fail(c.jobFinding(w.Job, "the sums of an independent recount", "partition %d, offsets %d to %d: %s",
+			r.fail(c.jobFinding(w.Job, "totals that match an independent recount", "partition %d, offsets %d to %d: %s",
 				p, from, one.Until, diff))
 		}
 		good, bad, pages = good+all.Good, bad+all.Bad, pages+len(all.Pages)
 	}
 	if w.Fed && w.Spans.Records() > 0 && good+bad == 0 {
-		r.fail(c.jobFinding(w.Job, "messages between two snapshots that can be recounted", "none of %d could be", w.Spans.Records()))
+		r.fail(c.jobFinding(w.Job, "recountable messages between two snapshots", "none of the %d messages could be recounted", w.Spans.Records()))
 	}
-	r.note("job %s on %s: %d messages of %d partitions recounted (%d sums of pages, %d bad records), %d partitions from where counting began",
+	r.note("job %s on %s: recounted %d messages in %d partitions (%d page totals, %d invalid records); %d partitions recounted in full",
 		w.Job.Name, w.Job.Machine, good, len(w.Spans.Of), pages, bad, whole)
 }

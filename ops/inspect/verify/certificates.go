@@ -34,12 +34,12 @@ func (c *checker) certificates(ctx context.Context, registered map[string]status
 	for _, b := range registered {
 		wg.Go(func() {
 			address := c.cluster.Kafka.WithTLS(b.Address)
-			f := report.Finding{Machine: b.Machine, Expected: "a certificate that clients can trust", Next: "ops up"}
+			f := report.Finding{Machine: b.Machine, Expected: "a valid certificate that clients trust", Next: "`ops up`"}
 			switch cert, err := c.VerifiedCertificate(ctx, address); {
 			case err != nil:
-				f.Found = fmt.Sprintf("its broker cannot be reached with TLS at %s: %v", address, err)
+				f.Found = fmt.Sprintf("TLS connection to the broker at %s failed: %v", address, err)
 			case overdue(cert):
-				f.Found = fmt.Sprintf("the certificate of its broker ends on %s", cert.NotAfter.Format(time.DateOnly))
+				f.Found = fmt.Sprintf("the broker certificate expires on %s", cert.NotAfter.Format(time.DateOnly))
 			default:
 				return
 			}
@@ -69,12 +69,12 @@ func (c *checker) customCertificates(ctx context.Context, r *recorder) {
 				continue
 			}
 			wg.Go(func() {
-				f := report.Finding{Machine: m.Name, Expected: "a certificate for some time yet", Next: "renew the file that kafka.config names: the machine takes a new one within five minutes"}
+				f := report.Finding{Machine: m.Name, Expected: "a certificate that is not about to expire", Next: "renew the file configured in kafka.config; the machine reloads it within five minutes"}
 				switch cert, err := c.PeerCertificate(ctx, address.WithPort(m.Address, l.Port)); {
 				case err != nil:
-					f.Found = fmt.Sprintf("its listener %s shows no certificate: %v", l.Name, err)
+					f.Found = fmt.Sprintf("listener %s did not present a certificate: %v", l.Name, err)
 				case overdue(cert):
-					f.Found = fmt.Sprintf("the certificate of its listener %s ends in %d days, on %s", l.Name, int(time.Until(cert.NotAfter)/(24*time.Hour)), cert.NotAfter.Format(time.DateOnly))
+					f.Found = fmt.Sprintf("the certificate of listener %s expires in %d days, on %s", l.Name, int(time.Until(cert.NotAfter)/(24*time.Hour)), cert.NotAfter.Format(time.DateOnly))
 				default:
 					return
 				}

@@ -33,7 +33,7 @@ type clockSample struct {
 // read from the timestamps of the probe messages. The median is the reference, so that a single wrong clock is
 // reported instead of all the others.
 func checkClock(ctx context.Context, c *checker, r *recorder) {
-	r.setActivity("asking the machines for their time")
+	r.setActivity("reading the machines' clocks")
 	states, err := c.states(ctx, time.Time{})
 	if err != nil {
 		return
@@ -43,7 +43,7 @@ func checkClock(ctx context.Context, c *checker, r *recorder) {
 	for _, s := range states {
 		if s.Err == nil && s.Clock.Known {
 			r.addMachines(s.Machine)
-			all = append(all, clockSample{s.Machine, "its clock", s.Clock})
+			all = append(all, clockSample{s.Machine, "the system clock", s.Clock})
 		}
 	}
 	if c.cluster.Kafka != nil {
@@ -51,7 +51,7 @@ func checkClock(ctx context.Context, c *checker, r *recorder) {
 		defer cancel()
 		stamps := c.stamps(bounded)
 		if len(stamps) == 0 {
-			r.note("no broker stamped a record: the machines' clocks alone were compared")
+			r.note("no broker timestamps are available; only the system clocks were compared")
 		}
 		all = append(all, stamps...)
 	}
@@ -59,7 +59,7 @@ func checkClock(ctx context.Context, c *checker, r *recorder) {
 	r.fail(findings...)
 	r.summarize("%d clocks within %s", len(all), roundSkew(widest))
 	for _, t := range all {
-		r.note("%s: %s is %s of this computer's (within %s)", t.machine, t.name, skewOf(t.offset.Middle()), roundSkew(t.offset.Uncertainty()))
+		r.note("%s: %s is %s this host's clock (+/- %s)", t.machine, t.name, skewOf(t.offset.Middle()), roundSkew(t.offset.Uncertainty()))
 	}
 }
 
@@ -88,8 +88,8 @@ func (c *checker) evalClocks(all []clockSample) (f []report.Finding, widest time
 		widest = max(widest, skew.Abs())
 		if max(skew.Abs()-uncertainty, 0) > skewLimit {
 			f = append(f, report.Finding{
-				Machine: t.machine, Found: fmt.Sprintf("%s is %s of the others (within %s)", t.name, skewOf(skew), roundSkew(uncertainty)),
-				Expected: "at most " + skewLimit.String(), Next: sshTo(c.machine(t.machine), "timedatectl"),
+				Machine: t.machine, Found: fmt.Sprintf("%s is %s the other clocks (+/- %s)", t.name, skewOf(skew), roundSkew(uncertainty)),
+				Expected: "a clock skew of at most " + skewLimit.String(), Next: sshTo(c.machine(t.machine), "timedatectl"),
 			})
 		}
 	}
@@ -109,7 +109,7 @@ func skewOf(d time.Duration) string {
 	if d < 0 {
 		return roundSkew(d) + " behind"
 	}
-	return roundSkew(d) + " ahead"
+	return roundSkew(d) + " ahead of"
 }
 
 // roundSkew formats the absolute value of d, rounded for display.

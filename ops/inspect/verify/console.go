@@ -40,7 +40,7 @@ func checkConsole(ctx context.Context, c *checker, r *recorder) {
 	if !ok {
 		return
 	}
-	r.setActivity("waiting for two machines to answer over SSH")
+	r.setActivity("waiting for SSH connections to two machines")
 	producer, consumer, failed := c.pair(ctx)
 	if producer == "" {
 		r.fail(c.noConsole(failed)...)
@@ -56,7 +56,7 @@ func checkConsole(ctx context.Context, c *checker, r *recorder) {
 	trip.run(ctx, c)
 	r.fail(c.evalTrip(trip)...)
 	r.summarize("%d of %d messages from %s to %s", trip.received.received(), consoleMessages, producer, consumer)
-	r.note("console producer on %s, console consumer on %s, %s-%d from offset %d: %d of %d messages back, %d on the topic",
+	r.note("console producer on %s, console consumer on %s, %s-%d from offset %d: %d of %d messages consumed, %d in the topic",
 		producer, consumer, ProbeTopic, trip.partition, trip.from, trip.received.received(), consoleMessages, trip.stored)
 }
 
@@ -99,7 +99,7 @@ func (c *checker) pair(ctx context.Context) (producer, consumer string, failed [
 func (c *checker) noConsole(failed []error) (f []report.Finding) {
 	for i, name := range brokerMachines(c.cluster) {
 		f = append(f, report.Finding{
-			Machine: name, Found: "not reached over SSH", Expected: "an answer, to run Kafka's console tools there",
+			Machine: name, Found: "unreachable over SSH", Expected: "an SSH connection to run Kafka's console tools",
 			Next: sshTo(c.machine(name), ""),
 		}.WithCause(failed[i], report.SomeMachine))
 	}
@@ -212,7 +212,7 @@ exit 0
 
 // count reads the partition directly and counts this run's messages, regardless of what the consumer printed.
 func (t *trip) count(ctx context.Context, c *checker) (int, error) {
-	ctx, cancel := c.bounded(ctx, countLimit, "not done after")
+	ctx, cancel := c.bounded(ctx, countLimit, "timed out after")
 	defer cancel()
 	client, err := c.Client(ctx)
 	if err != nil {
@@ -232,7 +232,7 @@ func (t *trip) count(ctx context.Context, c *checker) (int, error) {
 }
 
 func (c *checker) evalTrip(t *trip) []report.Finding {
-	expected := fmt.Sprintf("%d messages produced on %s and consumed on %s, each once", consoleMessages, t.producer, t.consumer)
+	expected := fmt.Sprintf("%d messages produced on %s and consumed exactly once on %s", consoleMessages, t.producer, t.consumer)
 	finding := func(machine, found string, err error) []report.Finding {
 		f := report.Finding{
 			Machine: machine, Found: found, Expected: expected,
@@ -247,9 +247,9 @@ func (c *checker) evalTrip(t *trip) []report.Finding {
 	case t.produceErr != nil:
 		return finding(t.producer, "the console producer failed: "+c.describeToolError(t.produceErr), t.produceErr)
 	case t.storedErr != nil:
-		return finding(t.producer, "the topic could not be read back: "+t.storedErr.Error(), t.storedErr)
+		return finding(t.producer, "cannot read the messages back from the topic: "+t.storedErr.Error(), t.storedErr)
 	case t.stored != consoleMessages:
-		return finding(t.producer, fmt.Sprintf("%d of %d messages of the console producer are on the topic", t.stored, consoleMessages), nil)
+		return finding(t.producer, fmt.Sprintf("the topic contains %d of the %d messages sent by the console producer", t.stored, consoleMessages), nil)
 	case t.received.mismatch() == "":
 		return nil
 	case t.consumeErr != nil:
@@ -267,7 +267,7 @@ func timedOut(err error) bool {
 // describeToolError describes a tool's failure without the command line that started it.
 func (c *checker) describeToolError(err error) string {
 	if timedOut(err) {
-		return fmt.Sprintf("not done after %.0f s", c.scaled(toolLimit).Seconds())
+		return fmt.Sprintf("timed out after %.0f s", c.scaled(toolLimit).Seconds())
 	}
 	return err.Error()
 }

@@ -29,10 +29,10 @@ func (c *checker) evalControllers(k status.Kafka) []report.Finding {
 	if q.Quorum == nil {
 		f := report.Finding{
 			Machine: strings.Join(machines, ", "), Found: q.Problem() + " (" + q.Details() + ")",
-			Expected: "one leader that a majority follows", Next: "ops logs --service " + service,
+			Expected: "an active controller with a majority of the voters", Next: "`ops logs --service " + service + "`",
 		}
 		if !q.Leaderless {
-			f.Machine, f.Next = strings.Join(q.Unresponsive, ", "), "ops doctor"
+			f.Machine, f.Next = strings.Join(q.Unresponsive, ", "), "`ops doctor`"
 			if report.IsTimeout(q.Err) {
 				f.Late = report.AllBrokers
 			}
@@ -42,10 +42,10 @@ func (c *checker) evalControllers(k status.Kafka) []report.Finding {
 	var all []report.Finding
 	view := cluster.View{Quorum: q.Quorum}
 	for _, found := range view.CheckQuorum(declared) {
-		f := report.Finding{Machine: strings.Join(machines, ", "), Found: found.Subject + ": " + found.Found, Expected: found.Expected, Next: "ops up"}
+		f := report.Finding{Machine: strings.Join(machines, ", "), Found: found.Subject + ": " + found.Found, Expected: found.Expected, Next: "`ops up`"}
 		_, machine, _ := strings.Cut(found.Subject, " on ")
 		if id, ok := voters[machine]; ok && view.Votes(id) { // it lags, and may be running but cut off
-			f.Next = "ops doctor"
+			f.Next = "`ops doctor`"
 		}
 		if c.cluster.Kafka.Controllers == nil { // in combined mode, a controller goes down with its broker
 			f.To = machine

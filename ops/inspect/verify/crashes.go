@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"weir/ops/inspect/verify/observe"
-	"weir/ops/ui/table"
+	"weir/provision/phrase"
 )
 
 // CrashHistory remembers crashes across observations, so that a retry that finds a service running
@@ -62,8 +62,8 @@ func (h *CrashHistory) recovered(s observe.State) (warnings []string) {
 	defer h.mu.Unlock()
 	for _, u := range s.Units {
 		if h.units[unitKey{s.Machine, u.Unit}].crashed && u.Running() && !u.Restarting() {
-			warnings = append(warnings, fmt.Sprintf("%s on %s crashed (%s) and has now been running for %.0f s; its log has the cause: ops logs --unit %[1]s %[2]s",
-				u.Unit, s.Machine, table.Count(int(u.Restarts), "restart"), u.Since.Seconds()))
+			warnings = append(warnings, fmt.Sprintf("%s on %s crashed (%s) and has now been running for %.0f s; find the cause with `ops logs --unit %[1]s %[2]s`",
+				u.Unit, s.Machine, phrase.Count(int(u.Restarts), "restart"), u.Since.Seconds()))
 		}
 	}
 	return warnings

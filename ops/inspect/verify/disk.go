@@ -26,7 +26,7 @@ const freeInodes = 5
 // (512 MiB for ZooKeeper), and 5% of its inodes free. The directories must be writable and owned by the
 // service's user, and every broker must report its log directories as online.
 func checkDisk(ctx context.Context, c *checker, r *recorder) {
-	r.setActivity("asking the machines for their disks, and the brokers for their log directories")
+	r.setActivity("querying disks and log directories")
 	var wg sync.WaitGroup
 	wg.Go(func() { r.fail(c.logDirs(ctx)...) })
 	states, err := c.states(ctx, time.Time{})
@@ -51,12 +51,12 @@ func (c *checker) evalDisks(states []observe.State, r *recorder) {
 		}
 		if s.Err == nil && len(s.Disks) < len(observe.NewProbe(c.cluster, s.Machine).Disks) {
 			r.fail(report.Finding{
-				Machine: s.Machine, Found: "a data directory is not there, or cannot be looked at", Expected: "the directories of ZooKeeper and Kafka",
+				Machine: s.Machine, Found: "a data directory does not exist or is inaccessible", Expected: "accessible ZooKeeper and Kafka data directories",
 				Next: sshTo(c.machine(s.Machine), "ls -ld "+remote.QuoteAll(dataDirs(observe.NewProbe(c.cluster, s.Machine))...)),
 			})
 		}
 	}
-	r.summarize("%d data directories, writable, at least %d %% free", disks, tightest)
+	r.summarize("%d data directories writable, at least %d%% free", disks, tightest)
 }
 
 func dataDirs(q observe.Probe) (all []string) {
@@ -75,18 +75,18 @@ func (c *checker) evalDisk(machine string, d observe.Disk) (f []report.Finding) 
 	}
 	want := status.MinFree(d.Component, d.Total)
 	if d.Free < want {
-		add(fmt.Sprintf("at least %s", table.Bytes(want)), "%s has %s free of %s", d.Path, table.Bytes(d.Free), table.Bytes(d.Total))
+		add(fmt.Sprintf("at least %s free", table.Bytes(want)), "%s has %s free of %s", d.Path, table.Bytes(d.Free), table.Bytes(d.Total))
 	}
 	if d.Inodes > 0 && d.FreeInodes < d.Inodes/100*freeInodes {
-		add(fmt.Sprintf("at least %d %%", freeInodes), "%s has %d of %d inodes free", d.Path, d.FreeInodes, d.Inodes)
+		add(fmt.Sprintf("at least %d%% of inodes free", freeInodes), "%s has %d of %d inodes free", d.Path, d.FreeInodes, d.Inodes)
 	}
 	switch {
 	case !d.Writable:
-		add("a file system that is writable", "%s is read-only", d.Path)
+		add("a writable file system", "%s is read-only", d.Path)
 	case d.User > 0 && d.Owner != d.User:
-		add(fmt.Sprintf("owned by user %d, which runs the service", d.User), "%s belongs to user %d", d.Path, d.Owner)
+		add(fmt.Sprintf("a directory owned by the service user (uid %d)", d.User), "%s is owned by uid %d", d.Path, d.Owner)
 	case d.User > 0 && d.Mode&0o300 != 0o300:
-		add("writable by its owner", "%s has mode %04o", d.Path, d.Mode)
+		add("a directory that is writable by its owner", "%s has mode %04o", d.Path, d.Mode)
 	}
 	return f
 }
@@ -107,12 +107,12 @@ func (c *checker) logDirsOf(ctx context.Context, name string) (f []report.Findin
 	})
 	add := func(found string, args ...any) {
 		f = append(f, report.Finding{
-			Machine: name, Found: fmt.Sprintf(found, args...), Expected: "log directories that are online",
+			Machine: name, Found: fmt.Sprintf(found, args...), Expected: "all log directories online",
 			Next: logOf(c.machine(name), c.cluster.Kafka.Unit),
 		})
 	}
 	if err != nil {
-		add("broker %d does not report its log directories: %v", c.cluster.Kafka.Brokers[name], err)
+		add("cannot describe the log directories of broker %d: %v", c.cluster.Kafka.Brokers[name], err)
 		f[0].Asked = true
 		return []report.Finding{f[0].WithCause(err, report.AllBrokers)}
 	}

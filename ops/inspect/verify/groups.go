@@ -17,8 +17,8 @@ import (
 	"weir/ops/inspect/status"
 	"weir/ops/inspect/verify/report"
 	"weir/ops/topics/records"
-	"weir/ops/ui/table"
 	"weir/provision/parallel"
+	"weir/provision/phrase"
 	"weir/provision/timeout"
 )
 
@@ -52,18 +52,18 @@ func checkGroups(ctx context.Context, c *checker, r *recorder) {
 		return
 	}
 	names := c.groupNames(a.topics)
-	r.setActivity("committing offsets with %d coordinators", len(names))
+	r.setActivity("committing offsets to %d group coordinators", len(names))
 	results := parallel.Map(names, func(name string) commitResult { return c.commitWithRetry(ctx, name) })
 	var commits latencies
 	for _, t := range results {
 		r.fail(c.evalCommit(t)...)
 		if t.err == nil {
 			commits = append(commits, t.took)
-			r.note("broker %d on %s: offset %d committed and fetched again in %s, lag 0, group removed",
+			r.note("broker %d on %s: offset %d committed and fetched in %s, lag 0, group deleted",
 				t.coordinator, brokerMachine(c.cluster, t.coordinator), t.committed, t.took.Round(time.Millisecond))
 		}
 	}
-	r.summarize("%s, offset committed and fetched again by each within %s", table.Count(len(names), "coordinator"), commits.percentile(100).Round(time.Millisecond))
+	r.summarize("offsets committed and fetched on %s within %s", phrase.Count(len(names), "coordinator"), commits.percentile(100).Round(time.Millisecond))
 }
 
 // groupNames returns one group name for each broker that can coordinate groups, or a single name if the offsets
@@ -116,7 +116,7 @@ type commitResult struct {
 }
 
 func (c *checker) commitWithRetry(ctx context.Context, group string) commitResult {
-	ctx, cancel := c.bounded(ctx, groupTimeout, "not done after")
+	ctx, cancel := c.bounded(ctx, groupTimeout, "timed out after")
 	defer cancel()
 	t := commitResult{group: group, coordinator: -1}
 	for {
@@ -165,12 +165,12 @@ func (c *checker) commitOnce(ctx context.Context, t *commitResult) error {
 		return b.ID(), nil
 	})
 	if err != nil {
-		return fmt.Errorf("its coordinator: %w", err)
+		return fmt.Errorf("find coordinator: %w", err)
 	}
 	t.coordinator = found
 	machine := brokerMachine(c.cluster, found)
 	if machine == "" {
-		return fmt.Errorf("its coordinator is broker %d, which is not declared", found)
+		return fmt.Errorf("the coordinator is broker %d, which is not declared in the stack file", found)
 	}
 	_, err = connect.WithBroker(ctx, c.Session, machine, func(b *sarama.Broker) (struct{}, error) {
 		if c.Registry() != nil { // old brokers cannot delete groups, but expire them automatically
@@ -190,23 +190,23 @@ func (t *commitResult) commit(b *sarama.Broker, version int16) error {
 	request.AddBlock(ProbeTopic, 0, t.committed, sarama.ReceiveTime, "")
 	committed, err := b.CommitOffset(request)
 	if err != nil {
-		return fmt.Errorf("commit: %w", err)
+		return fmt.Errorf("commit offset: %w", err)
 	}
 	if code := committed.Errors[ProbeTopic][0]; code != sarama.ErrNoError {
-		return fmt.Errorf("commit: %w", code)
+		return fmt.Errorf("commit offset: %w", code)
 	}
 	fetchReq := &sarama.OffsetFetchRequest{Version: 1, ConsumerGroup: t.group}
 	fetchReq.AddPartition(ProbeTopic, 0)
 	resp, err := b.FetchOffset(fetchReq)
 	if err != nil {
-		return fmt.Errorf("fetch the offset: %w", err)
+		return fmt.Errorf("fetch offset: %w", err)
 	}
 	block := resp.GetBlock(ProbeTopic, 0)
 	switch {
 	case block == nil:
-		return errors.New("fetch the offset: the answer does not mention the partition")
+		return errors.New("fetch offset: partition is missing from the response")
 	case block.Err != sarama.ErrNoError:
-		return fmt.Errorf("fetch the offset: %w", block.Err)
+		return fmt.Errorf("fetch offset: %w", block.Err)
 	}
 	t.fetched, t.took = block.Offset, time.Since(started)
 	return nil
@@ -218,7 +218,7 @@ func (t *commitResult) remove(b *sarama.Broker) error {
 	groups := []string{t.group}
 	listed, err := b.ListGroups(&sarama.ListGroupsRequest{})
 	if err != nil {
-		return fmt.Errorf("list the groups: %w", err)
+		return fmt.Errorf("list groups: %w", err)
 	}
 	for name := range listed.Groups {
 		if leftover(name, time.Now()) {
@@ -227,10 +227,10 @@ func (t *commitResult) remove(b *sarama.Broker) error {
 	}
 	resp, err := b.DeleteGroups(&sarama.DeleteGroupsRequest{Groups: groups})
 	if err != nil {
-		return fmt.Errorf("remove the group: %w", err)
+		return fmt.Errorf("delete group: %w", err)
 	}
 	if code := resp.GroupErrorCodes[t.group]; code != sarama.ErrNoError && code != sarama.ErrGroupIDNotFound {
-		return fmt.Errorf("remove the group: %w", code)
+		return fmt.Errorf("delete group: %w", code)
 	}
 	return nil
 }
@@ -248,12 +248,12 @@ func (c *checker) evalCommit(t commitResult) []report.Finding {
 	if name := brokerMachine(c.cluster, t.coordinator); name != "" {
 		machine, next = name, kafkaLog(c.cluster, t.coordinator)
 	}
-	f := report.Finding{Machine: machine, Expected: "a coordinator that commits an offset and gives it back", Next: next}
+	f := report.Finding{Machine: machine, Expected: "a coordinator that stores and returns committed offsets", Next: next}
 	switch {
 	case t.err != nil:
 		f.Found = fmt.Sprintf("group %s: %v", t.group, t.err)
 	case t.fetched != t.committed:
-		f.Found = fmt.Sprintf("group %s: offset %d was committed, and %d came back", t.group, t.committed, t.fetched)
+		f.Found = fmt.Sprintf("group %s: committed offset %d but fetched offset %d", t.group, t.committed, t.fetched)
 	default:
 		return nil
 	}

@@ -41,7 +41,7 @@ func rebalanceHint(c inventory.Cluster, topics []status.Topic) string {
 	slices.Sort(idle)
 	slices.Sort(affected)
 	affected = slices.Compact(affected)
-	return fmt.Sprintf("; %s yet to carry a part of %s: %s", brokersHave(slices.Compact(idle)), strings.Join(affected, ", "), reassignCommand(c, affected...))
+	return fmt.Sprintf("; %s no replicas of %s yet; next: %s", brokersHave(slices.Compact(idle)), strings.Join(affected, ", "), reassignCommand(c, affected...))
 }
 
 func brokersHave(ids []int32) string {
@@ -61,5 +61,5 @@ func reassignCommand(c inventory.Cluster, topics ...string) string {
 	if !kafka.Assume(c.Kafka.Version).Features.Has(kafka.AdminProtocol) {
 		return describe(c, topics[0])
 	}
-	return "ops topic reassign " + remote.QuoteAll(topics...) + " --to " + commas(slices.Sorted(maps.Values(c.Kafka.Brokers)))
+	return "`ops topic reassign " + remote.QuoteAll(topics...) + " --to " + commas(slices.Sorted(maps.Values(c.Kafka.Brokers))) + "`"
 }

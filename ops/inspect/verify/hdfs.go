@@ -23,7 +23,7 @@ const (
 // checkHDFS passes if the file system is writable, all DataNodes are live, and every block has as many replicas
 // as its file requires, or one on each DataNode.
 func checkHDFS(ctx context.Context, c *checker, r *recorder) {
-	r.setActivity("waiting for the NameNode to answer")
+	r.setActivity("waiting for the NameNode to respond")
 	spec := hdfs.Of(c.cluster)
 	var view hdfs.View
 	r.fail(settle(ctx, hdfsSettle, func(time.Time) []report.Finding {
@@ -36,7 +36,7 @@ func checkHDFS(ctx context.Context, c *checker, r *recorder) {
 		if err != nil {
 			m := c.machine(spec.NameNode.Machine)
 			return []report.Finding{report.Finding{
-				Machine: m.Name, Found: "HDFS: " + err.Error(), Expected: "a NameNode that answers", Next: logOf(m, hdfs.NameNodeUnit),
+				Machine: m.Name, Found: "HDFS: " + err.Error(), Expected: "a response from the NameNode", Next: logOf(m, hdfs.NameNodeUnit),
 			}.WithCause(err, report.SomeMachine)}
 		}
 		view = v
@@ -63,14 +63,14 @@ func evalHDFS(c inventory.Cluster, spec hdfs.Spec, v hdfs.View) (f []report.Find
 		finding := report.Finding{Machine: nameNode.Name, Found: "HDFS: " + h.Found, Expected: h.Expected, Next: logOf(nameNode, hdfs.NameNodeUnit)}
 		if name, one := strings.CutPrefix(h.Subject, "DataNode on "); one {
 			m, _ := c.Machine(name)
-			finding.Machine, finding.Found, finding.Next = name, "HDFS: its DataNode is "+h.Found, logOf(m, hdfs.DataNodeUnit)
+			finding.Machine, finding.Found, finding.Next = name, "HDFS DataNode: "+h.Found, logOf(m, hdfs.DataNodeUnit)
 		}
 		f = append(f, finding)
 	}
 	if v.UnderReplicated > 0 && len(spec.DataNodes) >= clientsReplication {
 		f = append(f, report.Finding{
-			Machine: nameNode.Name, Found: fmt.Sprintf("HDFS: %d of %d blocks have fewer copies than their files ask for", v.UnderReplicated, v.Blocks),
-			Expected: fmt.Sprintf("all copies, of which there can be %d", len(spec.DataNodes)), Next: sshTo(nameNode, c.HDFS.Home+"/bin/hdfs fsck / | grep -i replica"),
+			Machine: nameNode.Name, Found: fmt.Sprintf("HDFS: %d of %d blocks are under-replicated", v.UnderReplicated, v.Blocks),
+			Expected: fmt.Sprintf("fully replicated blocks (up to %d replicas each)", len(spec.DataNodes)), Next: sshTo(nameNode, c.HDFS.Home+"/bin/hdfs fsck / | grep -i replica"),
 		})
 	}
 	return f
@@ -84,6 +84,6 @@ func replicationWarning(c inventory.Cluster, spec hdfs.Spec, v hdfs.View) string
 		return ""
 	}
 	nameNode, _ := c.Machine(spec.NameNode.Machine)
-	return fmt.Sprintf("HDFS: the files of %d blocks ask for more copies than there are DataNodes (%d); to ask for %d: %s",
+	return fmt.Sprintf("HDFS: %d blocks belong to files whose replication factor exceeds the number of DataNodes (%d); to lower it to %d, run %s",
 		v.UnderReplicated, n, n, sshTo(nameNode, fmt.Sprintf("HADOOP_USER_NAME=%s %s/bin/hdfs dfs -setrep %d /", c.HDFS.User, c.HDFS.Home, n)))
 }

@@ -10,8 +10,8 @@ import (
 	"weir/ops/inspect/verify/observe"
 	"weir/ops/inspect/verify/recount"
 	"weir/ops/inspect/verify/report"
-	"weir/ops/ui/table"
 	"weir/provision/inventory"
+	"weir/provision/phrase"
 )
 
 // jobsLimit allows for probing the machines, then checking a job and recounting its results.
@@ -29,7 +29,7 @@ const (
 // are at most 100,000 per partition. Spark and Go jobs that count the same topic must have equal totals at
 // equal offsets.
 func checkJobs(ctx context.Context, c *checker, r *recorder) {
-	r.setActivity("waiting for the jobs to be seen at work")
+	r.setActivity("waiting for jobs to make progress")
 	states, err := c.states(ctx, time.Time{})
 	var wg sync.WaitGroup
 	watches := make([]*recount.Watch, len(c.cluster.Jobs))
@@ -55,7 +55,7 @@ func checkJobs(ctx context.Context, c *checker, r *recorder) {
 	}
 	wg.Wait()
 	c.compareEngines(ctx, watches, r)
-	r.summarize("%s at work", table.Count(len(c.cluster.Jobs), "job"))
+	r.summarize("%s running", phrase.Count(len(c.cluster.Jobs), "job"))
 }
 
 // evalJob checks the job's systemd unit.
@@ -67,16 +67,16 @@ func evalJob(c inventory.Cluster, job inventory.Job, states []observe.State) []r
 		}
 		if s.Err != nil {
 			return []report.Finding{report.Finding{
-				Machine: s.Machine, Found: fmt.Sprintf("job %s cannot be asked: %v", job.Name, s.Err),
-				Expected: "an answer over SSH", Next: sshTo(declared, ""),
+				Machine: s.Machine, Found: fmt.Sprintf("cannot inspect job %s: %v", job.Name, s.Err),
+				Expected: "a response over SSH", Next: sshTo(declared, ""),
 			}.WithCause(s.Err, report.SomeMachine)}
 		}
 		if u, ok := s.Unit(job.Name); ok && stopped(u) {
 			found := fmt.Sprintf("job %s is stopped", job.Name)
 			if job.Kind == kindSpark { // a user's Spark program may exit on its own
-				found += ", or has ended by itself"
+				found += " or has exited on its own"
 			}
-			return []report.Finding{{Machine: s.Machine, Found: found, Expected: "a job at work", Next: "ops job start " + job.Name}}
+			return []report.Finding{{Machine: s.Machine, Found: found, Expected: "a running job", Next: "`ops job start " + job.Name + "`"}}
 		} else if ok {
 			f := evalUnit(declared, u)
 			for i := range f {

@@ -39,11 +39,11 @@ func (c *checker) keyStoresOf(ctx context.Context, machine string, r *recorder) 
 	defer cancel()
 	found, err := kafka.StoreChecker(c.cluster.Kafka.Home).Verify(bounded, c.On(machine))
 	if err != nil && bounded.Err() != nil && ctx.Err() == nil && c.responders.responded(machine) { // a busy machine is not a fault
-		r.warn("key stores on " + machine + " were not checked in time; run ops verify --only keystores")
+		r.warn("key store validation on " + machine + " timed out; retry with `ops verify --only keystores`")
 		return
 	}
 	if failed, is := errors.AsType[*remote.CommandError](err); is && failed.ExitCode > 0 {
-		r.fail(report.Finding{Machine: machine, Found: "its key stores could not be checked: " + failed.Why(), Expected: "a working Java and Kafka installation", Next: "ops drift"})
+		r.fail(report.Finding{Machine: machine, Found: "cannot validate the key stores: " + failed.Why(), Expected: "a working Java and Kafka installation", Next: "`ops drift`"})
 		return
 	}
 	if err != nil {
@@ -52,17 +52,17 @@ func (c *checker) keyStoresOf(ctx context.Context, machine string, r *recorder) 
 	}
 	c.anyResponded.Store(true)
 	if found.Unsupported {
-		r.warn("key stores on " + machine + " are not validated, because its Java runtime does not have the module jdk.compiler")
+		r.warn("key stores on " + machine + " were not validated because its Java runtime lacks the jdk.compiler module")
 	}
 	const correct = "correct the file; the machine validates and loads it within five minutes"
-	next := "ops up"
+	next := "`ops up`"
 	if c.cluster.Kafka.TLS == nil {
 		next = correct
 	}
 	for _, cause := range found.Installed {
-		r.fail(report.Finding{Machine: machine, Found: "it would not rejoin after a restart: " + cause, Expected: "stores that Kafka can use", Next: next})
+		r.fail(report.Finding{Machine: machine, Found: "the node would fail to rejoin the cluster after a restart: " + cause, Expected: "key stores and trust stores that Kafka can use", Next: next})
 	}
 	for _, cause := range found.Rejected {
-		r.fail(report.Finding{Machine: machine, Found: "a renewed file was rejected, and the previous copy is lost at the next reboot: " + cause, Expected: "stores that Kafka can use", Next: correct})
+		r.fail(report.Finding{Machine: machine, Found: "a renewed file was rejected, and the previous copy will be lost at the next reboot: " + cause, Expected: "key stores and trust stores that Kafka can use", Next: correct})
 	}
 }

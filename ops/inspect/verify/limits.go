@@ -28,7 +28,7 @@ var openFiles = map[string]int64{inventory.ZooKeeperService: zookeeper.OpenFiles
 // ZooKeeper, or less if the container engine enforces a lower limit) and uses at most 80% of that limit and of
 // vm.max_map_count.
 func checkLimits(ctx context.Context, c *checker, r *recorder) {
-	r.setActivity("asking the machines for the limits of their processes")
+	r.setActivity("querying process resource limits")
 	states, err := c.states(ctx, time.Time{})
 	if err != nil {
 		return
@@ -43,11 +43,11 @@ func checkLimits(ctx context.Context, c *checker, r *recorder) {
 			processes++
 			r.addMachines(s.Machine)
 			r.fail(c.evalLimits(s, u)...)
-			r.note("%s: %s has %d of %d files open, and %d of %d memory maps", s.Machine, u.Unit,
+			r.note("%s: %s uses %d of %d file descriptors and %d of %d memory maps", s.Machine, u.Unit,
 				u.Process.Files, u.Process.Limit, u.Process.Maps, s.Maps)
 		}
 	}
-	r.summarize("%d processes, each with a sufficient limit of open files", processes)
+	r.summarize("open file limit is sufficient for %d processes", processes)
 }
 
 func (c *checker) evalLimits(s observe.State, u observe.Unit) (f []report.Finding) {
@@ -60,14 +60,14 @@ func (c *checker) evalLimits(s observe.State, u observe.Unit) (f []report.Findin
 	switch {
 	case p.Limit == 0:
 	case p.Limit < want:
-		add(fmt.Sprintf(" may open %d files", p.Limit), fmt.Sprintf("at least %d", want),
+		add(fmt.Sprintf(" has an open file limit of %d", p.Limit), fmt.Sprintf("at least %d", want),
 			sshTo(c.machine(s.Machine), "systemctl cat "+u.Unit))
 	case p.Files*100 > p.Limit*maxUsagePercent:
-		add(fmt.Sprintf(" has %d files open of at most %d", p.Files, p.Limit), fmt.Sprintf("at most %d %% of its limit", maxUsagePercent),
+		add(fmt.Sprintf(" uses %d of %d file descriptors", p.Files, p.Limit), fmt.Sprintf("at most %d%% of the open file limit", maxUsagePercent),
 			logOf(c.machine(s.Machine), u.Unit))
 	}
 	if s.Maps > 0 && p.Maps*100 > s.Maps*maxUsagePercent {
-		add(fmt.Sprintf(" has %d memory maps of at most %d", p.Maps, s.Maps), fmt.Sprintf("at most %d %% of vm.max_map_count", maxUsagePercent),
+		add(fmt.Sprintf(" uses %d of %d memory maps", p.Maps, s.Maps), fmt.Sprintf("at most %d%% of vm.max_map_count", maxUsagePercent),
 			sshTo(c.machine(s.Machine), "sysctl vm.max_map_count"))
 	}
 	return f
@@ -79,8 +79,8 @@ func (c *checker) unprobedMachines(states []observe.State) (f []report.Finding) 
 	for _, s := range states {
 		if s.Err != nil {
 			f = append(f, report.Finding{
-				Machine: s.Machine, Found: "it could not be looked at: " + strings.TrimPrefix(s.Err.Error(), "machine "+s.Machine+" "),
-				Expected: "an answer over SSH", Next: sshTo(c.machine(s.Machine), ""),
+				Machine: s.Machine, Found: "cannot inspect the machine: " + strings.TrimPrefix(s.Err.Error(), "machine "+s.Machine+" "),
+				Expected: "a response over SSH", Next: sshTo(c.machine(s.Machine), ""),
 			}.WithCause(s.Err, report.SomeMachine))
 		}
 	}

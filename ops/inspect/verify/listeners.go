@@ -31,7 +31,7 @@ const (
 // this computer and from every broker's machine. No certificate is overdue for renewal, including
 // the certificates that the Raft clients loaded at startup.
 func checkListeners(ctx context.Context, c *checker, r *recorder) {
-	r.setActivity("asking a broker for the listeners")
+	r.setActivity("querying the advertised listeners")
 	a, err := c.requireMetadata(ctx, time.Time{})
 	if err != nil {
 		r.fail(noBroker(c.cluster, err))
@@ -63,14 +63,14 @@ func checkListeners(ctx context.Context, c *checker, r *recorder) {
 	for _, n := range reachable {
 		total += n
 	}
-	r.summarize("%d advertised, %d connections between machines open", len(advertised), total)
+	r.summarize("%d advertised listeners, %d connections between machines succeeded", len(advertised), total)
 }
 
 func (c *checker) evalAdvertised(k status.Kafka) (f []report.Finding) {
 	for _, b := range k.Brokers {
 		if b.Registered && b.Advertised != b.Address {
 			f = append(f, report.Finding{
-				Machine: b.Machine, Found: fmt.Sprintf("broker %d advertises %s", b.ID, b.Advertised), Expected: b.Address, Next: "ops preview",
+				Machine: b.Machine, Found: fmt.Sprintf("broker %d advertises %s", b.ID, b.Advertised), Expected: b.Address, Next: "`ops preview`",
 			})
 		}
 	}
@@ -91,15 +91,15 @@ func (c *checker) dialFromHere(ctx context.Context, advertised map[string]status
 		return err
 	})
 	if !slices.Contains(failed, nil) {
-		r.note("no listener is reached from this computer without SSH: it is outside of the cluster's network")
+		r.note("no listener is reachable without SSH; this host appears to be outside the cluster's network")
 		return
 	}
 	for i, err := range failed {
 		if err != nil {
 			b := advertised[addresses[i]]
 			r.fail(report.Finding{
-				Machine: b.Machine, Found: fmt.Sprintf("broker %d at %s is not reached from this computer, as others are: %v", b.ID, addresses[i], err),
-				Expected: "a connection", Next: sshTo(c.machine(b.Machine), "iptables-save; nft list ruleset"),
+				Machine: b.Machine, Found: fmt.Sprintf("broker %d at %s is unreachable from this host although other brokers are reachable: %v", b.ID, addresses[i], err),
+				Expected: "a successful connection", Next: sshTo(c.machine(b.Machine), "iptables-save; nft list ruleset"),
 			})
 		}
 	}
@@ -107,7 +107,7 @@ func (c *checker) dialFromHere(ctx context.Context, advertised map[string]status
 
 // dialFrom connects from the named machine to each listener and returns how many were reachable.
 func (c *checker) dialFrom(ctx context.Context, name string, advertised map[string]status.Broker, r *recorder) int {
-	ctx, cancel := c.bounded(ctx, remoteConnectLimit, "no answer within")
+	ctx, cancel := c.bounded(ctx, remoteConnectLimit, "no response within")
 	defer cancel()
 	addresses := slices.Sorted(maps.Keys(advertised))
 	result, err := c.Run(ctx, name, remote.Script{Step: "connect", Text: connectScript(addresses, c.scaled(connectLimit)), Limit: observe.MaxOutputBytes})
@@ -117,7 +117,7 @@ func (c *checker) dialFrom(ctx context.Context, name string, advertised map[stri
 	}
 	lines := strings.Split(strings.TrimSpace(string(result.Stdout)), "\n")
 	if lines[0] != "tried" {
-		r.note("%s has no bash, which this check needs: its connections to the others were not tried", name)
+		r.note("skipped the connection tests from %s because bash is not installed there", name)
 		return 0
 	}
 	open := 0
@@ -128,7 +128,7 @@ func (c *checker) dialFrom(ctx context.Context, name string, advertised map[stri
 		}
 		b := advertised[address]
 		r.fail(report.Finding{
-			Machine: name, Found: fmt.Sprintf("%s does not reach broker %d on %s at %s", name, b.ID, b.Machine, address),
+			Machine: name, Found: fmt.Sprintf("%s cannot reach broker %d on %s at %s", name, b.ID, b.Machine, address),
 			Expected: fmt.Sprintf("a connection within %.0f s", c.scaled(connectLimit).Seconds()), Next: sshTo(c.machine(name), "iptables-save; nft list ruleset"),
 			To: b.Machine,
 		})

@@ -26,7 +26,7 @@ const stoppedState = "T"
 // checkMachines passes if every machine is reachable over SSH, all server units are running, enabled and
 // listening on their ports, no process has been stopped by a signal, and no service is in a crash loop.
 func checkMachines(ctx context.Context, c *checker, r *recorder) {
-	r.setActivity("waiting for machines to answer")
+	r.setActivity("waiting for machines to respond")
 	var states []observe.State
 	poll := func(eval func(inventory.Cluster, observe.State) []report.Finding, keep bool) func(time.Time) []report.Finding {
 		return func(from time.Time) (f []report.Finding) {
@@ -43,7 +43,7 @@ func checkMachines(ctx context.Context, c *checker, r *recorder) {
 	}
 	failures := settle(ctx, machinesSettle, poll(evalMachine, false))
 	r.fail(failures...)
-	r.setActivity("waiting for services that have just started to go on")
+	r.setActivity("waiting for recently started services to stabilize")
 	wait := unit.SteadyAfter
 	if len(failures) > 0 {
 		wait = 0 // don't wait, because the check has already failed
@@ -91,7 +91,7 @@ func evalMachine(c inventory.Cluster, s observe.State) (f []report.Finding) {
 	declared, _ := c.Machine(s.Machine)
 	if s.Err != nil {
 		return []report.Finding{report.Finding{
-			Machine: s.Machine, Found: s.Err.Error(), Expected: "an answer over SSH", Next: sshTo(declared, ""),
+			Machine: s.Machine, Found: s.Err.Error(), Expected: "a response over SSH", Next: sshTo(declared, ""),
 		}.WithCause(s.Err, report.SomeMachine)}
 	}
 	for _, u := range s.Units {
@@ -103,8 +103,8 @@ func evalMachine(c inventory.Cluster, s observe.State) (f []report.Finding) {
 	for _, job := range s.Jobs {
 		if !slices.ContainsFunc(c.Services(s.Machine), func(known inventory.Service) bool { return known.Unit == job }) {
 			f = append(f, report.Finding{
-				Machine: s.Machine, Found: job + " is there, and the stack file does not have this job", Expected: "the jobs of the stack file alone, of which this may be an old copy",
-				Next: "write the job into the stack file, and run ops up; or end it: " + sshTo(declared, "systemctl disable --now "+job),
+				Machine: s.Machine, Found: job + " is installed but not declared in the stack file", Expected: "only declared jobs; this unit may be a stale copy of one",
+				Next: "add the job to the stack file and run `ops up`, or stop it with " + sshTo(declared, "systemctl disable --now "+job),
 			})
 		}
 	}
@@ -119,7 +119,7 @@ func evalRestarts(c inventory.Cluster, s observe.State) (f []report.Finding) {
 		switch {
 		case u.Restarting():
 			f = append(f, report.Finding{
-				Machine: s.Machine, Found: u.Unit + " " + unit.DescribeRestarts(int(u.Restarts), u.Since), Expected: "a service that goes on", Next: logOf(m, u.Unit),
+				Machine: s.Machine, Found: u.Unit + " " + unit.DescribeRestarts(int(u.Restarts), u.Since), Expected: "a service that keeps running", Next: logOf(m, u.Unit),
 			})
 		case u.Running() && u.Since > 0 && u.Since < unit.SteadyAfter:
 			f = append(f, report.Finding{Machine: s.Machine})
@@ -135,18 +135,18 @@ func evalUnit(m inventory.Machine, u observe.Unit) (f []report.Finding) {
 	case !u.Running():
 		next := logOf(m, u.Unit)
 		if stopped(u) || u.Load == "not-found" {
-			next = "ops up"
+			next = "`ops up`"
 		}
 		f = append(f, report.Finding{Machine: m.Name, Found: u.Unit + " is " + u.State(), Expected: "active (running)", Next: next})
 	case u.Process != nil && u.Process.State == stoppedState:
 		f = append(f, report.Finding{
-			Machine: m.Name, Found: fmt.Sprintf("%s: its process %d was stopped by a signal", u.Unit, u.PID), Expected: "a process that runs",
+			Machine: m.Name, Found: fmt.Sprintf("%s: process %d was stopped by a signal", u.Unit, u.PID), Expected: "a running process",
 			Next: sshTo(m, "systemctl kill --kill-who=main --signal=CONT "+u.Unit),
 		})
 	}
 	if u.Load == "loaded" && u.Enabled != "" && u.Enabled != "enabled" {
 		f = append(f, report.Finding{
-			Machine: m.Name, Found: fmt.Sprintf("%s is %s: it does not start with the machine", u.Unit, u.Enabled), Expected: "enabled", Next: "ops up",
+			Machine: m.Name, Found: fmt.Sprintf("%s is %s and will not start at boot", u.Unit, u.Enabled), Expected: "enabled", Next: "`ops up`",
 		})
 	}
 	return f
@@ -165,7 +165,7 @@ func evalPort(c inventory.Cluster, s observe.State, u observe.Unit, port int) []
 	}
 	m, _ := c.Machine(s.Machine)
 	return []report.Finding{{
-		Machine: s.Machine, Found: fmt.Sprintf("%s runs, and nothing listens on port %d", u.Unit, port),
+		Machine: s.Machine, Found: fmt.Sprintf("%s is running but not listening on port %d", u.Unit, port),
 		Expected: fmt.Sprintf("a listener on port %d", port), Next: logOf(m, u.Unit),
 	}}
 }

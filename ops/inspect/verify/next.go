@@ -11,7 +11,7 @@ func sshTo(m inventory.Machine, command string) string {
 	if command == "" {
 		return m.Host.SSHCommand("")
 	}
-	return "ops exec --machine " + remote.Quote(m.Name) + " --root -- " + remote.Quote(command)
+	return "`ops exec --machine " + remote.Quote(m.Name) + " --root -- " + remote.Quote(command) + "`"
 }
 
 // logOf returns a command that shows the relevant part of a unit's log. It filters out the hundreds of INFO and
@@ -47,5 +47,5 @@ func kafkaLog(c inventory.Cluster, id int32) string {
 	if m, err := c.Machine(brokerMachine(c, id)); err == nil {
 		return logOf(m, c.Kafka.Unit)
 	}
-	return "ops status"
+	return "`ops status`"
 }

@@ -18,8 +18,8 @@ func checkPage(ctx context.Context, c *checker, job inventory.Job, r *recorder) 
 		return // the unreachable machine is reported elsewhere
 	}
 	if !top.Reachable(ctx, conn, job.Page.Address) {
-		r.fail(c.jobFinding(job, "a page with the most popular pages", "http://%s/healthz does not answer", job.Page.Address))
+		r.fail(c.jobFinding(job, "a web UI that serves the page ranking", "health check at http://%s/healthz failed", job.Page.Address))
 		return
 	}
-	r.note("job %s shows its page on http://%s/", job.Name, job.Page.Address)
+	r.note("job %s serves its web UI at http://%s/", job.Name, job.Page.Address)
 }

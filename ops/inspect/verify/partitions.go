@@ -59,7 +59,7 @@ func checkPartitions(ctx context.Context, c *checker, r *recorder) {
 		}
 	}
 	r.addMachines(brokerMachines(c.cluster)...)
-	r.summarize("%d partitions of %d topics, %d internal, led and in sync", partitions, len(topics), internal)
+	r.summarize("%d partitions in %d topics (%d internal), all with a leader and in sync", partitions, len(topics), internal)
 }
 
 // names returns the names of the topics that exist.
@@ -85,8 +85,8 @@ func evalUnresponsiveLeaders(c inventory.Cluster, k status.Kafka, topics []statu
 	}
 	for _, id := range slices.Sorted(maps.Keys(led)) {
 		f = append(f, report.Finding{
-			Machine: machinesOf(c, []int32{id}), Found: fmt.Sprintf("broker %d leads %s, and does not answer: clients can neither write nor read there", id, summarizePartitions(led[id])),
-			Expected: "leaders that answer", Next: kafkaLog(c, id),
+			Machine: machinesOf(c, []int32{id}), Found: fmt.Sprintf("broker %d is not responding but is the leader for %s; clients cannot produce or consume there", id, summarizePartitions(led[id])),
+			Expected: "a responsive leader for every partition", Next: kafkaLog(c, id),
 		})
 	}
 	return f
@@ -115,10 +115,10 @@ func evalReplicas(c inventory.Cluster, topics []status.Topic, moving map[string]
 			if p.Leader < 0 {
 				who, expected := p.Replicas, fmt.Sprintf("a leader among brokers %v", p.Replicas)
 				if len(p.Electable) > 0 {
-					who, expected = p.Electable, fmt.Sprintf("a leader: one of the brokers %v, running with its data", p.Electable)
+					who, expected = p.Electable, fmt.Sprintf("a leader among brokers %v, running with its data intact", p.Electable)
 				}
 				f = append(f, report.Finding{
-					Topic: t.Name, Machine: machinesOf(c, who), Found: "partition " + name + " has no leader: nobody can write or read it",
+					Topic: t.Name, Machine: machinesOf(c, who), Found: "partition " + name + " has no leader; clients cannot produce to it or consume from it",
 					Expected: expected, Next: describe(c, t.Name),
 				})
 			}
@@ -126,14 +126,14 @@ func evalReplicas(c inventory.Cluster, topics []status.Topic, moving map[string]
 	}
 	if len(reassigning) > 0 {
 		f = append(f, report.Finding{
-			Found: "replicas of " + summarizePartitions(reassigning) + " are being moved, and not in sync yet", Expected: "all replicas in sync",
-			Next: "ops balance", // ops balance waits for a killed run's reassignment from this host and removes its throttles
+			Found: "reassignment in progress for " + summarizePartitions(reassigning) + "; the new replicas are not in sync yet", Expected: "all replicas in sync",
+			Next: "`ops balance`", // ops balance waits for a killed run's reassignment from this host and removes its throttles
 		})
 	}
 	for _, of := range []struct {
 		is    string
 		where map[int32][]string
-	}{{"offline", offline}, {"not in sync", missing}} {
+	}{{"offline", offline}, {"not in the ISR", missing}} {
 		for _, id := range slices.Sorted(maps.Keys(of.where)) {
 			f = append(f, report.Finding{
 				Machine: machinesOf(c, []int32{id}), Found: fmt.Sprintf("broker %d is %s for %s", id, of.is, summarizePartitions(of.where[id])),
@@ -167,8 +167,8 @@ func evalMinISR(c inventory.Cluster, topics []status.Topic, s settings) (f []rep
 			where = machinesOf(c, slices.Compact(missing))
 		}
 		f = append(f, report.Finding{
-			Topic: t.Name, Machine: where, Found: summarizePartitions(under) + " refuse writes that all replicas must acknowledge: too few are in sync",
-			Expected: fmt.Sprintf("at least %d in sync (%s)", want, minISRSetting), Next: describe(c, t.Name),
+			Topic: t.Name, Machine: where, Found: "acks=all writes to " + summarizePartitions(under) + " are rejected: not enough in-sync replicas",
+			Expected: fmt.Sprintf("at least %d in-sync replicas (%s)", want, minISRSetting), Next: describe(c, t.Name),
 		})
 	}
 	return f
@@ -195,7 +195,7 @@ func evalInternal(c inventory.Cluster, topics []status.Topic) (f []report.Findin
 	for _, t := range topics {
 		if t.Internal && len(t.Partitions) > 0 && t.ReplicationFactor < want {
 			f = append(f, report.Finding{
-				Topic: t.Name, Machine: strings.Join(brokerMachines(c), ", "), Found: fmt.Sprintf("topic %s has partitions with %d replicas", t.Name, t.ReplicationFactor),
+				Topic: t.Name, Machine: strings.Join(brokerMachines(c), ", "), Found: fmt.Sprintf("internal topic %s has replication factor %d", t.Name, t.ReplicationFactor),
 				Expected: fmt.Sprintf("replication factor %d", want), Next: describe(c, t.Name),
 			})
 		}
@@ -223,8 +223,8 @@ func evalRacks(c inventory.Cluster, k status.Kafka, topics []status.Topic) (f []
 		}
 		if len(singleRack) > 0 {
 			f = append(f, report.Finding{
-				Topic: t.Name, Machine: strings.Join(brokerMachines(c), ", "), Found: summarizePartitions(singleRack) + " would be lost with one rack, which has all replicas",
-				Expected: "replicas in several racks", Next: "ops topic reassign " + t.Name + " --to " + strings.Join(ids, ","),
+				Topic: t.Name, Machine: strings.Join(brokerMachines(c), ", "), Found: "all replicas of " + summarizePartitions(singleRack) + " are in a single rack and would be lost with it",
+				Expected: "replicas spread across racks", Next: "`ops topic reassign " + t.Name + " --to " + strings.Join(ids, ",") + "`",
 			})
 		}
 	}
@@ -265,7 +265,7 @@ func describe(c inventory.Cluster, topic string) string {
 func onBroker(c inventory.Cluster, command string) string {
 	m, err := c.Machine(brokerMachines(c)[0])
 	if err != nil {
-		return "ops status"
+		return "`ops status`"
 	}
 	return sshTo(m, command)
 }

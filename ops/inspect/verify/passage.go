@@ -57,7 +57,7 @@ func (c *checker) probePartitions(ctx context.Context) ([]partitionProbe, error)
 		return nil, topic.err
 	}
 	p, err := c.probeResults.since(ctx, time.Time{}, func() (p probeResult) {
-		ctx, cancel := c.bounded(c.ctx, probeIOLimit, "not done after")
+		ctx, cancel := c.bounded(c.ctx, probeIOLimit, "timed out after")
 		defer cancel()
 		p.err = c.repairProbeTopic(ctx, topic)
 		if p.err == nil {
@@ -161,7 +161,7 @@ func (p *partitionProbe) send(ctx context.Context, prefix string, producer saram
 		ackedAt := time.Now()
 		p.acked = append(p.acked, ackedAt.Sub(started))
 		if offset < p.to {
-			return fmt.Errorf("message %d was acknowledged at offset %d, and others follow it already", seq+1, offset)
+			return fmt.Errorf("message %d was acknowledged at offset %d, which is below the known end offset", seq+1, offset)
 		}
 		p.to = offset + 1
 		p.sampleClock(message.Timestamp, started, ackedAt)

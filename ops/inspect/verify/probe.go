@@ -22,7 +22,7 @@ func checkProbe(ctx context.Context, c *checker, r *recorder) {
 	}
 	r.addMachines(brokerMachines(c.cluster)...)
 	r.fail(c.idleBrokers(topic.leaders)...)
-	r.setActivity("writing and reading through the leaders of %s", ProbeTopic)
+	r.setActivity("producing and consuming through the leaders of %s", ProbeTopic)
 	results, err := c.probePartitions(ctx)
 	if err != nil {
 		r.fail(c.noProbeTopic(err))
@@ -39,7 +39,7 @@ func checkProbe(ctx context.Context, c *checker, r *recorder) {
 		r.note("broker %d on %s, %s-%d from offset %d: %d acknowledged, %s", p.leader, brokerMachine(c.cluster, p.leader),
 			ProbeTopic, p.partition, p.from, len(p.acked), p.acked)
 	}
-	r.note("%d lost, %d duplicated, %d out of order, counted by reading them back", lost, twice, disordered)
+	r.note("messages read back: %d lost, %d duplicated, %d out of order", lost, twice, disordered)
 	r.summarize("%d messages through %d leaders, %s", len(all), leading(results), all)
 }
 
@@ -62,8 +62,8 @@ func (c *checker) idleBrokers(leaders map[int32]int32) []report.Finding {
 			continue
 		}
 		f = append(f, report.Finding{
-			Machine: brokerMachine(c.cluster, id), Found: fmt.Sprintf("broker %d leads no partition of %s", id, ProbeTopic),
-			Expected: "every broker in sync and leading at least one", Next: "ops topic elect " + ProbeTopic,
+			Machine: brokerMachine(c.cluster, id), Found: fmt.Sprintf("broker %d is not the leader for any partition of %s", id, ProbeTopic),
+			Expected: "every broker in sync and leading at least one partition", Next: "`ops topic elect " + ProbeTopic + "`",
 		})
 	}
 	return f
@@ -72,7 +72,7 @@ func (c *checker) idleBrokers(leaders map[int32]int32) []report.Finding {
 func (c *checker) evalProbe(p partitionProbe) []report.Finding {
 	f := report.Finding{
 		Machine:  brokerMachine(c.cluster, p.leader),
-		Expected: fmt.Sprintf("up to %d messages acknowledged by all in-sync replicas and read back once, in order", probeMessages),
+		Expected: fmt.Sprintf("up to %d messages produced with acks=all and read back exactly once, in order", probeMessages),
 		Next:     kafkaLog(c.cluster, p.leader),
 	}
 	mismatch := ""

@@ -32,12 +32,12 @@ const (
 // producer's last round is fully acknowledged and the next one is not yet due.
 func checkProducer(ctx context.Context, c *checker, job inventory.Job, r *recorder) {
 	if job.MetricsAddress == "" {
-		r.note("job %s serves no metrics: only its unit was looked at", job.Name)
+		r.note("job %s does not expose metrics; only its systemd unit was checked", job.Name)
 		return
 	}
 	interval := seconds(job.IntervalSeconds, producerRound)
 	limit := interval + c.scaled(producerMargin)
-	expected := fmt.Sprintf("acknowledged messages rise within %s", limit)
+	expected := fmt.Sprintf("newly acknowledged messages within %s", limit)
 	read := func() (float64, error) {
 		metrics, err := c.Metrics(ctx, job.Machine, job.MetricsAddress)
 		if err != nil {
@@ -45,13 +45,13 @@ func checkProducer(ctx context.Context, c *checker, job inventory.Job, r *record
 		}
 		value, ok := metrics[acknowledgedMetric]
 		if !ok {
-			return 0, errors.New("its page does not have " + acknowledgedMetric)
+			return 0, errors.New("the metrics endpoint does not report " + acknowledgedMetric)
 		}
 		return value, nil
 	}
 	if metrics, err := c.Metrics(ctx, job.Machine, job.MetricsAddress); err == nil {
 		if ago := betweenRounds(metrics, interval, time.Now()); ago > 0 {
-			r.note("job %s on %s: all of its %.0f messages are acknowledged, the last %.1f s ago",
+			r.note("job %s on %s: all %.0f messages acknowledged, most recently %.1f s ago",
 				job.Name, job.Machine, metrics[acknowledgedMetric], ago.Seconds())
 			return
 		}
@@ -61,7 +61,7 @@ func checkProducer(ctx context.Context, c *checker, job inventory.Job, r *record
 	case err != nil:
 		r.fail(c.jobFinding(job, expected, "%v", err).WithCause(err, report.SomeMachine))
 	case after <= before:
-		r.fail(c.jobFinding(job, expected, "%.0f acknowledged messages, and no more after %.1f s", before, waited.Seconds()))
+		r.fail(c.jobFinding(job, expected, "the count of acknowledged messages stayed at %.0f for %.1f s", before, waited.Seconds()))
 	default:
 		r.note("job %s on %s: acknowledged messages rose from %.0f to %.0f in %.1f s", job.Name, job.Machine, before, after, waited.Seconds())
 	}

@@ -22,9 +22,9 @@ func (c *checker) raftCertificates(ctx context.Context, r *recorder) {
 
 func checkRaftCertificate(k inventory.Kafka, node status.RaftCertificate, r *recorder) {
 	raft := node.Report()
-	f := report.Finding{Machine: node.Machine, Expected: "a node that can reconnect after a controller failover", Next: "ops up"}
+	f := report.Finding{Machine: node.Machine, Expected: "a node that can reconnect after a controller failover", Next: "`ops up`"}
 	if raft.TrustUnknown && node.RestartReason == "" {
-		r.warn(fmt.Sprintf("%s on %s started before its trust store was replaced, so its Raft client may trust other CAs: run ops roll", node.Unit, node.Machine))
+		r.warn(fmt.Sprintf("%s on %s started before its trust store was replaced, so its Raft client may trust outdated CAs; restart it with `ops roll`", node.Unit, node.Machine))
 	}
 	switch {
 	case raft.TrustChanged:
@@ -33,13 +33,13 @@ func checkRaftCertificate(k inventory.Kafka, node status.RaftCertificate, r *rec
 	case node.Overdue:
 		f.Found = node.Unit + ": " + raft.Expiry()
 		if !raft.Renewed() && k.TLS == nil {
-			f.Next = "renew the key store that kafka.config names, then run ops up"
+			f.Next = "renew the key store configured in kafka.config, then run `ops up`"
 		}
 		r.fail(f)
 	case node.RestartReason != "":
-		r.warn(fmt.Sprintf("%s on %s is due for a restart by ops up: %s", node.Unit, node.Machine, node.RestartReason))
+		r.warn(fmt.Sprintf("%s on %s will be restarted by the next `ops up`: %s", node.Unit, node.Machine, node.RestartReason))
 	case raft.Unreadable():
-		r.warn(fmt.Sprintf("%s on %s has no restart deadline because its key store is unreadable: run ops roll after each renewal", node.Unit, node.Machine))
+		r.warn(fmt.Sprintf("%s on %s has no restart deadline because its key store is unreadable; after each renewal, run `ops roll`", node.Unit, node.Machine))
 	case node.RestartBy != nil:
 		r.note("%s: %s: %s", node.Machine, node.Unit, raft.Expiry())
 	}

@@ -33,7 +33,7 @@ const (
 // checkReplicas passes if every offset that the probe wrote to weir-verify holds exactly one record, and all
 // replicas hold the same records. With Kafka 2.4 and later, the followers are read directly.
 func checkReplicas(ctx context.Context, c *checker, r *recorder) {
-	r.setActivity("waiting for the probe's messages")
+	r.setActivity("waiting for the probe messages")
 	topic := c.probeTopicReady(ctx)
 	results, err := c.probePartitions(ctx)
 	if err != nil {
@@ -61,9 +61,9 @@ func checkReplicas(ctx context.Context, c *checker, r *recorder) {
 	}
 	wg.Wait()
 	if !compares {
-		r.note("Kafka %s lets only leaders answer: replicas were not read", c.cluster.Kafka.Version)
+		r.note("followers were not read because Kafka %s does not support fetching from followers", c.cluster.Kafka.Version)
 	}
-	r.summarize("%d records between end offsets as sent, %d replicas equal to their leaders", records, followers)
+	r.summarize("%d records at the expected offsets, %d followers match their leaders", records, followers)
 }
 
 // canFetchFromFollowers reports whether this Kafka version supports fetching from followers.
@@ -77,13 +77,13 @@ func (c *checker) evalOffsets(p partitionProbe) []report.Finding {
 	found := ""
 	switch {
 	case p.err != nil:
-		found = fmt.Sprintf("%s-%d was not written and read: %v", ProbeTopic, p.partition, p.err)
+		found = fmt.Sprintf("cannot produce to and consume from %s-%d: %v", ProbeTopic, p.partition, p.err)
 	case int64(len(p.records)) != p.to-p.from:
-		found = fmt.Sprintf("%s-%d advanced from offset %d to %d and holds %d records there", ProbeTopic, p.partition, p.from, p.to, len(p.records))
+		found = fmt.Sprintf("%s-%d advanced from offset %d to %d but has %d records in that range", ProbeTopic, p.partition, p.from, p.to, len(p.records))
 	default:
 		for i, r := range p.records {
 			if r.offset != p.from+int64(i) {
-				found = fmt.Sprintf("%s-%d holds offset %d where %d should be", ProbeTopic, p.partition, r.offset, p.from+int64(i))
+				found = fmt.Sprintf("%s-%d returned offset %d instead of %d", ProbeTopic, p.partition, r.offset, p.from+int64(i))
 				break
 			}
 		}
@@ -92,7 +92,7 @@ func (c *checker) evalOffsets(p partitionProbe) []report.Finding {
 		return nil
 	}
 	return []report.Finding{report.Finding{
-		Machine: brokerMachine(c.cluster, p.leader), Found: found, Expected: "one record for each offset, as many as were sent",
+		Machine: brokerMachine(c.cluster, p.leader), Found: found, Expected: "exactly one record at each produced offset",
 		Next: kafkaLog(c.cluster, p.leader),
 	}.WithCause(p.err, report.AllBrokers)}
 }
@@ -101,19 +101,19 @@ func (c *checker) evalOffsets(p partitionProbe) []report.Finding {
 func (c *checker) compare(ctx context.Context, p partitionProbe, id int32) []report.Finding {
 	machine := brokerMachine(c.cluster, id)
 	f := report.Finding{
-		Machine: machine, Expected: fmt.Sprintf("the %d records that its leader, broker %d, holds", len(p.records), p.leader),
+		Machine: machine, Expected: fmt.Sprintf("the same %d records as the leader (broker %d)", len(p.records), p.leader),
 		Next: kafkaLog(c.cluster, id),
 	}
 	if machine == "" {
-		f.Found = fmt.Sprintf("broker %d keeps %s-%d and is not declared", id, ProbeTopic, p.partition)
+		f.Found = fmt.Sprintf("broker %d has a replica of %s-%d but is not declared in the stack file", id, ProbeTopic, p.partition)
 		return []report.Finding{f}
 	}
 	records, err := c.readReplica(ctx, machine, p)
 	switch {
 	case err != nil:
-		f.Found = fmt.Sprintf("broker %d: its replica of %s-%d could not be read: %v", id, ProbeTopic, p.partition, err)
+		f.Found = fmt.Sprintf("broker %d: cannot read the replica of %s-%d: %v", id, ProbeTopic, p.partition, err)
 	case !slices.Equal(records, p.records):
-		f.Found = fmt.Sprintf("broker %d: its replica of %s-%d differs, offsets %d to %d: %s", id, ProbeTopic, p.partition, p.from, p.to, difference(records, p.records))
+		f.Found = fmt.Sprintf("broker %d: the replica of %s-%d differs from the leader in offsets %d to %d: %s", id, ProbeTopic, p.partition, p.from, p.to, difference(records, p.records))
 	default:
 		return nil
 	}
@@ -123,15 +123,15 @@ func (c *checker) compare(ctx context.Context, p partitionProbe, id int32) []rep
 func difference(got, want []storedRecord) string {
 	for i := range min(len(got), len(want)) {
 		if got[i] != want[i] {
-			return fmt.Sprintf("at offset %d it holds offset %d, %q, and not %q", want[i].offset, got[i].offset, got[i].value, want[i].value)
+			return fmt.Sprintf("expected %[4]q at offset %[1]d, got %[3]q at offset %[2]d", want[i].offset, got[i].offset, got[i].value, want[i].value)
 		}
 	}
-	return fmt.Sprintf("%d records of %d", len(got), len(want))
+	return fmt.Sprintf("got %d records, expected %d", len(got), len(want))
 }
 
 // readReplica reads the probed offsets from the replica on machine, polling until it has all of them.
 func (c *checker) readReplica(ctx context.Context, machine string, p partitionProbe) ([]storedRecord, error) {
-	ctx, cancel := c.bounded(ctx, replicaTimeout, "not all there after")
+	ctx, cancel := c.bounded(ctx, replicaTimeout, "timed out after")
 	defer cancel()
 	return connect.WithBroker(ctx, c.Session, machine, func(b *sarama.Broker) (all []storedRecord, err error) {
 		for next := p.from; next < p.to; {
@@ -148,7 +148,7 @@ func (c *checker) readReplica(ctx context.Context, machine string, p partitionPr
 				continue
 			}
 			if timeout.Pause(ctx, replicaPoll) != nil {
-				return all, fmt.Errorf("it has %d of %d records: %w", len(all), len(p.records), context.Cause(ctx))
+				return all, fmt.Errorf("received only %d of %d records: %w", len(all), len(p.records), context.Cause(ctx))
 			}
 		}
 		return all, nil
@@ -165,7 +165,7 @@ func fetchStored(b *sarama.Broker, partition int32, from int64) ([]storedRecord,
 	block := resp.GetBlock(ProbeTopic, partition)
 	switch {
 	case block == nil:
-		return nil, errors.New("the answer does not mention the partition")
+		return nil, errors.New("partition is missing from the fetch response")
 	case block.Err != sarama.ErrNoError:
 		return nil, block.Err
 	}

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"weir/ops/inspect/verify/report"
-	"weir/ops/ui/table"
 	"weir/provision/inventory"
+	"weir/provision/phrase"
 	"weir/provision/spark"
 )
 
@@ -27,7 +27,7 @@ const (
 // executors. The jobs check recounts the results that Spark jobs publish.
 func checkSpark(ctx context.Context, c *checker, r *recorder) {
 	s := c.cluster.Spark
-	r.setActivity("waiting for Spark's master")
+	r.setActivity("waiting for the Spark master")
 	r.addMachines(s.Master)
 	master, err := c.Machine(ctx, s.Master)
 	var view spark.View
@@ -36,7 +36,7 @@ func checkSpark(ctx context.Context, c *checker, r *recorder) {
 		view, err = spark.FetchView(ctx, master, s.Console)
 	}
 	if err != nil {
-		r.fail(c.sparkFinding(s.Master, s.MasterUnit, "a master that answers", "%v", err).WithCause(err, report.SomeMachine))
+		r.fail(c.sparkFinding(s.Master, s.MasterUnit, "a response from the Spark master", "%v", err).WithCause(err, report.SomeMachine))
 		return
 	}
 	r.fail(c.evalWorkers(view)...)
@@ -58,7 +58,7 @@ func checkSpark(ctx context.Context, c *checker, r *recorder) {
 			cores, used = cores+w.Cores, used+w.CoresUsed
 		}
 	}
-	r.summarize("%s, %d of %d processors used by %s", table.Count(len(s.Workers), "worker"), used, cores, table.Count(jobs, "job"))
+	r.summarize("%s, %d of %d cores used by %s", phrase.Count(len(s.Workers), "worker"), used, cores, phrase.Count(jobs, "job"))
 }
 
 func (c *checker) sparkFinding(machine, unit, expected, found string, args ...any) report.Finding {
@@ -68,11 +68,11 @@ func (c *checker) sparkFinding(machine, unit, expected, found string, args ...an
 func (c *checker) evalWorkers(v spark.View) (f []report.Finding) {
 	s := c.cluster.Spark
 	if v.Status != spark.Alive {
-		f = append(f, c.sparkFinding(s.Master, s.MasterUnit, "a master that is "+spark.Alive, "Spark's master is %s", v.Status))
+		f = append(f, c.sparkFinding(s.Master, s.MasterUnit, "master status "+spark.Alive, "the Spark master has status %s", v.Status))
 	}
 	for _, name := range s.Workers {
 		if !v.Live(c.machine(name).Address) {
-			f = append(f, c.sparkFinding(name, s.WorkerUnit, "a worker that is registered with the master on "+s.Master, "its worker is not registered"))
+			f = append(f, c.sparkFinding(name, s.WorkerUnit, "a worker registered with the master on "+s.Master, "the Spark worker is not registered"))
 		}
 	}
 	return f
@@ -89,14 +89,14 @@ func (c *checker) checkDriver(ctx context.Context, v spark.View, job inventory.J
 		id, err = spark.AppOf(ctx, conn, job.Console)
 	}
 	if err != nil {
-		r.fail(c.jobFinding(job, "a driver that answers", "%v", err).WithCause(err, report.SomeMachine))
+		r.fail(c.jobFinding(job, "a response from the driver", "%v", err).WithCause(err, report.SomeMachine))
 		return
 	}
 	switch i := slices.IndexFunc(v.Apps, func(a spark.App) bool { return a.ID == id }); {
 	case i < 0:
-		r.fail(c.jobFinding(job, "a driver that is registered with the master", "its driver is not registered"))
+		r.fail(c.jobFinding(job, "a driver registered with the master", "the driver is not registered"))
 	case v.Apps[i].Cores == 0:
-		r.fail(c.jobFinding(job, "executors on the workers", "it has no executor, which needs a processor and %d MiB; free are %s", v.Apps[i].Memory, free(v)))
+		r.fail(c.jobFinding(job, "at least one executor", "no executor is allocated; an executor needs 1 core and %d MiB (available: %s)", v.Apps[i].Memory, free(v)))
 	}
 	var metrics struct {
 		Gauges map[string]struct{ Value any }
@@ -138,18 +138,18 @@ func (c *checker) evalQueries(job inventory.Job, last map[string]time.Duration, 
 		took := last[query]
 		longest = max(longest, took)
 		if took > 0 {
-			r.note("job %s on %s: its last batch took %.1f s", job.Name, job.Machine, took.Seconds())
+			r.note("job %s on %s: the last batch took %.1f s", job.Name, job.Machine, took.Seconds())
 		}
 		if unnamedQuery.MatchString(query) && job.SnapshotTopic == "" { // weir's own program sets its checkpoint location explicitly
 			unnamed++
 		}
 	}
 	if since := now.Sub(running); !running.IsZero() && since > max(batchTimeout, batchGrowth*longest) {
-		r.fail(c.jobFinding(job, "results", "it has records, and no result of them for %s", since.Round(time.Minute)))
+		r.fail(c.jobFinding(job, "batches that complete", "the current batch has been running for %s without completing", since.Round(time.Minute)))
 	}
 	if unnamed > 0 {
-		r.warn(fmt.Sprintf("job %s: %s without a name: unless the program sets its checkpointLocation, it begins anew whenever the job restarts; "+
-			"call queryName in the program (docs/spark.md says how to keep what was counted)", job.Name, table.Count(unnamed, "query", "queries")))
+		r.warn(fmt.Sprintf("job %s has %s; unless checkpointLocation is set, an unnamed query starts over whenever the job "+
+			"restarts; call queryName in the program (see docs/spark.md for how to keep existing state)", job.Name, phrase.Count(unnamed, "unnamed query", "unnamed queries")))
 	}
 }
 
@@ -158,7 +158,7 @@ func free(v spark.View) string {
 	var all []string
 	for _, w := range v.Workers {
 		if v.Live(w.Host) {
-			all = append(all, fmt.Sprintf("%s and %d MiB on %s", table.Count(w.Cores-w.CoresUsed, "processor"), w.Memory-w.MemoryUsed, w.Host))
+			all = append(all, fmt.Sprintf("%s and %d MiB on %s", phrase.Count(w.Cores-w.CoresUsed, "core"), w.Memory-w.MemoryUsed, w.Host))
 		}
 	}
 	return cmp.Or(strings.Join(all, ", "), "no workers")

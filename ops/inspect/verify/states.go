@@ -24,7 +24,7 @@ func (c *checker) states(ctx context.Context, from time.Time) ([]observe.State, 
 }
 
 func (c *checker) state(name string) observe.State {
-	ctx, cancel := c.bounded(c.ctx, stateTimeout, "no answer within")
+	ctx, cancel := c.bounded(c.ctx, stateTimeout, "no response within")
 	defer cancel()
 	conn, err := c.Machine(ctx, name) // connect first, so that the handshake does not distort the clock measurement
 	if err != nil {
@@ -32,7 +32,7 @@ func (c *checker) state(name string) observe.State {
 	}
 	q := observe.NewProbe(c.cluster, name)
 	h := reply.Recorder{Sent: time.Now()}
-	_, err = conn.Run(ctx, remote.Script{Step: "look", Text: q.Script(), Root: true, Limit: observe.MaxOutputBytes, Line: func(line string) {
+	_, err = conn.Run(ctx, remote.Script{Step: "inspect state", Text: q.Script(), Root: true, Limit: observe.MaxOutputBytes, Line: func(line string) {
 		c.anyResponded.Store(true)
 		c.responders.machine(name)
 		h.Line(line)

@@ -75,7 +75,7 @@ func (t *tally) mismatch() string {
 	if lost == 0 && duplicates == 0 && unexpected == 0 && t.reordered == 0 {
 		return ""
 	}
-	return fmt.Sprintf("of %d messages %d lost, %d duplicated, %d out of order, %d never sent",
+	return fmt.Sprintf("%d messages sent: %d lost, %d duplicated, %d out of order, %d unexpected",
 		t.sent, lost, duplicates, t.reordered, unexpected)
 }
 

@@ -66,7 +66,7 @@ func (c *checker) probeTopicReady(ctx context.Context) probeTopic {
 		return t
 	})
 	if err != nil {
-		return probeTopic{err: fmt.Errorf("topic %s was not there in time: %w", ProbeTopic, err)}
+		return probeTopic{err: fmt.Errorf("topic %s did not become ready in time: %w", ProbeTopic, err)}
 	}
 	return topic
 }
@@ -107,7 +107,7 @@ func (c *checker) prepareTopic(ctx context.Context) (leaders map[int32]int32, re
 			return nil, nil, err
 		}
 		if timeout.Pause(ctx, topicPoll) != nil {
-			return nil, nil, fmt.Errorf("%d of %d partitions of topic %s have a leader after %s",
+			return nil, nil, fmt.Errorf("only %d of %d partitions of topic %s have a leader after %s",
 				len(leaders), max(want, len(found.Partitions)), ProbeTopic, topicReady)
 		}
 	}

@@ -12,10 +12,10 @@ import (
 	"weir/ops/inspect/status"
 	"weir/ops/inspect/verify/observe"
 	"weir/ops/inspect/verify/report"
-	"weir/ops/ui/table"
 	"weir/provision/broker"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
+	"weir/provision/phrase"
 )
 
 const (
@@ -55,15 +55,15 @@ func checkTopics(ctx context.Context, c *checker, r *recorder) {
 		}
 	}
 	if elsewhere > 0 {
-		r.note("%s not led by the preferred broker, of topics that are not declared", table.Count(elsewhere, "partition is", "partitions are"))
+		r.note("undeclared topics: %s not led by the preferred replica", phrase.Count(elsewhere, "partition is", "partitions are"))
 	}
 	for _, topic := range slices.Sorted(maps.Keys(s.moving)) {
-		r.note("replicas of %s move: partitions %v", topic, s.moving[topic])
+		r.note("topic %s: reassignment in progress for partitions %v", topic, s.moving[topic])
 	}
 	if len(s.topics) > 0 && s.moving == nil {
-		r.note("throttles were not checked, as the controller did not tell whether replicas move")
+		r.note("throttles were not checked because the controller did not report ongoing reassignments")
 	}
-	r.summarize("%d of %d as declared, led as preferred%s", declared, len(c.cluster.Topics), rebalanceHint(c.cluster, topics))
+	r.summarize("%d of %d topics match the stack file and have their preferred leaders%s", declared, len(c.cluster.Topics), rebalanceHint(c.cluster, topics))
 }
 
 func evalTopics(c inventory.Cluster, topics []status.Topic, s settings) []report.Finding {
@@ -84,7 +84,7 @@ func evalTopics(c inventory.Cluster, topics []status.Topic, s settings) []report
 		if t.Error != "" {
 			f = append(f, report.Finding{
 				Topic: t.Name, Machine: everywhere, Found: fmt.Sprintf("topic %s: %s", t.Name, t.Error),
-				Expected: "a topic that can be used", Next: describe(c, t.Name),
+				Expected: "a usable topic", Next: describe(c, t.Name),
 			})
 		}
 	}
@@ -96,12 +96,12 @@ func evalDeclared(t status.Topic, want inventory.Topic, machines string) (f []re
 	case !t.Exists:
 		return []report.Finding{{
 			Topic: t.Name, Machine: machines, Found: "topic " + t.Name + " does not exist",
-			Expected: fmt.Sprintf("%d partitions, replication factor %d", want.Partitions, want.ReplicationFactor), Next: "ops up",
+			Expected: fmt.Sprintf("%d partitions, replication factor %d", want.Partitions, want.ReplicationFactor), Next: "`ops up`",
 		}}
 	case len(t.Partitions) != int(want.Partitions):
-		next := "ops up"
+		next := "`ops up`"
 		if n := len(t.Partitions); n > int(want.Partitions) {
-			next = fmt.Sprintf("declare %d partitions: Kafka cannot take any away", n)
+			next = fmt.Sprintf("declare %d partitions in the stack file, because Kafka cannot reduce the partition count", n)
 		}
 		return []report.Finding{{
 			Topic: t.Name, Machine: machines, Found: fmt.Sprintf("topic %s has %d partitions", t.Name, len(t.Partitions)),
@@ -112,7 +112,7 @@ func evalDeclared(t status.Topic, want inventory.Topic, machines string) (f []re
 		if len(p.Replicas) != int(want.ReplicationFactor) {
 			f = append(f, report.Finding{
 				Topic: t.Name, Machine: machines, Found: fmt.Sprintf("partition %s-%d has %d replicas", t.Name, p.ID, len(p.Replicas)),
-				Expected: fmt.Sprintf("replication factor %d", want.ReplicationFactor), Next: "ops preview",
+				Expected: fmt.Sprintf("replication factor %d", want.ReplicationFactor), Next: "`ops preview`",
 			})
 		}
 	}
@@ -127,7 +127,7 @@ func evalConfig(c inventory.Cluster, want inventory.Topic, actual topicSettings)
 	}
 	everywhere := strings.Join(brokerMachines(c), ", ")
 	add := func(expected, found string) {
-		f = append(f, report.Finding{Topic: want.Name, Machine: everywhere, Found: "topic " + want.Name + ": " + observe.Word(found), Expected: expected, Next: "ops up"})
+		f = append(f, report.Finding{Topic: want.Name, Machine: everywhere, Found: "topic " + want.Name + ": " + observe.Word(found), Expected: expected, Next: "`ops up`"})
 	}
 	change := kafka.Compare(
 		kafka.Topic{Name: want.Name, Config: want.Config}, kafka.Topic{Name: want.Name, Config: actual.overrides},
@@ -136,13 +136,13 @@ func evalConfig(c inventory.Cluster, want inventory.Topic, actual topicSettings)
 		add(k+"="+change.Set[k], k+"="+actual.effective[k])
 	}
 	for _, k := range change.Unset {
-		add(k+" at the brokers' default", k+"="+actual.overrides[k])
+		add("no topic-level override of "+k, k+"="+actual.overrides[k])
 	}
 	if _, declared := want.Config[uncleanSetting]; !declared && actual.overrides[uncleanSetting] == "" && actual.effective[uncleanSetting] == "true" {
-		add(uncleanSetting+"=false, as a replica that lags would lose messages", uncleanSetting+"=true")
+		add(uncleanSetting+"=false, because electing an out-of-sync replica loses messages", uncleanSetting+"=true")
 	}
 	if _, declared := want.Config[minISRSetting]; !declared && actual.overrides[minISRSetting] == "" && c.Kafka.MinInsyncReplicas > 0 && actual.minISR() != c.Kafka.MinInsyncReplicas {
-		add(fmt.Sprintf("%s=%d, the brokers' default as declared", minISRSetting, c.Kafka.MinInsyncReplicas), minISRSetting+"="+actual.effective[minISRSetting])
+		add(fmt.Sprintf("%s=%d (the declared broker default)", minISRSetting, c.Kafka.MinInsyncReplicas), minISRSetting+"="+actual.effective[minISRSetting])
 	}
 	return f
 }
@@ -156,9 +156,9 @@ func evalLeaders(c inventory.Cluster, t status.Topic) (f []report.Finding) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(displaced)) {
 		f = append(f, report.Finding{
-			Topic: t.Name, Machine: machinesOf(c, []int32{id}), Found: fmt.Sprintf("broker %d does not lead %s, as it should", id, summarizePartitions(displaced[id])),
-			Expected: "the first of the replicas leads",
-			Next:     "ops topic elect " + t.Name,
+			Topic: t.Name, Machine: machinesOf(c, []int32{id}), Found: fmt.Sprintf("broker %d is the preferred leader but not the current leader for %s", id, summarizePartitions(displaced[id])),
+			Expected: "every partition led by its preferred replica",
+			Next:     "`ops topic elect " + t.Name + "`",
 		})
 	}
 	if len(t.Partitions) < len(c.Kafka.Brokers) {
@@ -174,8 +174,8 @@ func evalLeaders(c inventory.Cluster, t status.Topic) (f []report.Finding) {
 	for _, id := range slices.Sorted(maps.Values(c.Kafka.Brokers)) {
 		if hasReplica[id] && !first[id] {
 			f = append(f, report.Finding{
-				Topic: t.Name, Machine: brokerMachine(c, id), Found: fmt.Sprintf("broker %d is meant to lead no partition of %s", id, t.Name),
-				Expected: fmt.Sprintf("every one of %d brokers leads at least one of %d partitions", len(c.Kafka.Brokers), len(t.Partitions)),
+				Topic: t.Name, Machine: brokerMachine(c, id), Found: fmt.Sprintf("broker %d is not the preferred leader for any partition of %s", id, t.Name),
+				Expected: fmt.Sprintf("each of the %d brokers to lead at least one of the %d partitions", len(c.Kafka.Brokers), len(t.Partitions)),
 				Next:     reassignCommand(c, t.Name),
 			})
 		}
@@ -200,13 +200,13 @@ func evalThrottles(c inventory.Cluster, s settings) (f []report.Finding) {
 		return nil // the throttles may belong to a running reassignment
 	}
 	add := func(machines, of, setting string) {
-		expected := "none, as no replica moves"
+		expected := "no throttle, because no reassignment is in progress"
 		if strings.HasPrefix(setting, broker.DiskRate) {
-			expected = "none, unless it is copying replicas to another of its disks"
+			expected = "no throttle, unless the broker is moving replicas between its log directories"
 		}
 		f = append(f, report.Finding{
-			Machine: machines, Found: fmt.Sprintf("%s: a throttle was left, %s", of, setting),
-			Expected: expected, Next: "ops topic reassign --remove-throttles",
+			Machine: machines, Found: fmt.Sprintf("%s has a leftover throttle: %s", of, setting),
+			Expected: expected, Next: "`ops topic reassign --remove-throttles`",
 		})
 	}
 	for _, topic := range slices.Sorted(maps.Keys(s.topics)) {

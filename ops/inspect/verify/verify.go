@@ -45,18 +45,18 @@ func (e *UsageError) Error() string { return e.Problem }
 func (o Options) Validate() error {
 	for _, name := range slices.Concat(o.Only, o.Skip) {
 		if !slices.Contains(Names(), name) {
-			return &UsageError{fmt.Sprintf("there is no check %q; there are: %s", name, strings.Join(Names(), ", "))}
+			return &UsageError{fmt.Sprintf("unknown check %q (available: %s)", name, strings.Join(Names(), ", "))}
 		}
 	}
 	if o.Timeout < 0 {
-		return &UsageError{fmt.Sprintf("timeout %s: want a positive duration", o.Timeout)}
+		return &UsageError{fmt.Sprintf("invalid --timeout %s: must be positive", o.Timeout)}
 	}
 	for _, name := range Names() {
 		if o.chosen(name) {
 			return nil
 		}
 	}
-	return &UsageError{"the options leave no check to run"}
+	return &UsageError{"--only and --skip exclude all checks"}
 }
 
 func (o Options) chosen(name string) bool {
@@ -79,7 +79,7 @@ const (
 	ofMachines  declared = "machine"
 	ofZooKeeper declared = "ZooKeeper"
 	ofKafka     declared = "Kafka"
-	ofSecurity  declared = "closed Kafka"
+	ofSecurity  declared = "secured Kafka cluster"
 	ofTLS       declared = "TLS listener"
 	ofHDFS      declared = "HDFS"
 	ofSpark     declared = "Spark"
@@ -116,24 +116,24 @@ const Machines = "machines"
 // checks returns all checks in report order, which puts causes before their consequences.
 func checks() []check {
 	return []check{
-		{Machines, "machines answer, units run and listen", machinesLimit, ofMachines, checkMachines},
-		{"zookeeper", "one leader, distinct ids, one ensemble", zookeeperLimit, ofZooKeeper, checkZooKeeper},
-		{"brokers", "the declared brokers, one cluster, one controller, one version", brokersLimit, ofKafka, checkBrokers},
-		{"listeners", "advertised listeners, reached from here and from each other", listenersLimit, ofKafka, checkListeners},
-		{"access", "who has no key is refused, users are let in", accessLimit, ofSecurity, checkAccess},
-		{"keystores", "every node could restart with its key stores", keyStoresLimit, ofTLS, checkKeyStores},
-		{"partitions", "leaders and replicas, internal topics too", partitionsLimit, ofKafka, checkPartitions},
-		{Topics, "topics as declared, preferred leaders", topicsLimit, ofKafka, checkTopics},
-		{"console", "console round trip between two machines", consoleLimit, ofKafka, checkConsole},
-		{"probe", "write and read through every leader", probeLimit, ofKafka, checkProbe},
-		{"replicas", "end offsets, and every replica the same", replicasLimit, ofKafka, checkReplicas},
-		{"groups", "offsets committed and fetched again", groupsLimit, ofKafka, checkGroups},
-		{"hdfs", "file system open, DataNodes live, every block copied", hdfsLimit, ofHDFS, checkHDFS},
-		{"disk", "room, file systems, log directories", singleProbeLimit, ofMachines, checkDisk},
-		{"clock", "clocks of machines and brokers", clockLimit, ofMachines, checkClock},
-		{"limits", "limits of the running processes", singleProbeLimit, ofMachines, checkLimits},
-		{"spark", "workers registered, jobs with executors", sparkLimit, ofSpark, checkSpark},
-		{"jobs", "jobs at work, results recounted", jobsLimit, ofJobs, checkJobs},
+		{Machines, "machines are reachable, services are running and listening", machinesLimit, ofMachines, checkMachines},
+		{"zookeeper", "the ensemble has one leader and consistent members with unique ids", zookeeperLimit, ofZooKeeper, checkZooKeeper},
+		{"brokers", "declared brokers are registered and agree on cluster id, controller and version", brokersLimit, ofKafka, checkBrokers},
+		{"listeners", "advertised listeners are reachable from this host and between brokers", listenersLimit, ofKafka, checkListeners},
+		{"access", "unauthenticated clients are rejected, users can authenticate", accessLimit, ofSecurity, checkAccess},
+		{"keystores", "every node can restart with its current key stores", keyStoresLimit, ofTLS, checkKeyStores},
+		{"partitions", "all partitions, including internal ones, have a leader and in-sync replicas", partitionsLimit, ofKafka, checkPartitions},
+		{Topics, "topics match the stack file and have their preferred leaders", topicsLimit, ofKafka, checkTopics},
+		{"console", "console producer and consumer work between two machines", consoleLimit, ofKafka, checkConsole},
+		{"probe", "messages can be produced and consumed through every leader", probeLimit, ofKafka, checkProbe},
+		{"replicas", "end offsets are correct and all replicas match", replicasLimit, ofKafka, checkReplicas},
+		{"groups", "group coordinators commit and return offsets", groupsLimit, ofKafka, checkGroups},
+		{"hdfs", "HDFS is writable, DataNodes are live, blocks are fully replicated", hdfsLimit, ofHDFS, checkHDFS},
+		{"disk", "disks are writable with enough free space, log directories are online", singleProbeLimit, ofMachines, checkDisk},
+		{"clock", "machine and broker clocks are synchronized", clockLimit, ofMachines, checkClock},
+		{"limits", "running processes have sufficient resource limits", singleProbeLimit, ofMachines, checkLimits},
+		{"spark", "workers are registered and jobs have executors", sparkLimit, ofSpark, checkSpark},
+		{"jobs", "jobs are running and their results match a recount", jobsLimit, ofJobs, checkJobs},
 	}
 }
 
@@ -196,7 +196,7 @@ func Run(ctx context.Context, s *connect.Session, o Options) report.Report {
 	found.Seconds = time.Since(started).Seconds()
 	switch {
 	case ctx.Err() != nil:
-		found.Error = "stopped before the end: " + context.Cause(ctx).Error()
+		found.Error = "interrupted: " + context.Cause(ctx).Error()
 	case !c.anyResponded.Load():
 		found.Error = report.NothingResponded
 	}
@@ -225,7 +225,7 @@ func runAll(ctx context.Context, c *checker, all []check, chosen func(string) bo
 	for i, one := range all {
 		switch {
 		case !chosen(one.name):
-			results[i] = one.skipped("not asked for")
+			results[i] = one.skipped("not selected")
 		case !one.of.in(c.cluster):
 			results[i] = one.skipped("no " + string(one.of) + " is declared")
 		default:
@@ -283,9 +283,9 @@ func (one check) timeoutFinding(c *checker, limit time.Duration, waiting string,
 	}
 	f := report.Finding{
 		Machine:  strings.Join(machines, ", "),
-		Found:    fmt.Sprintf("not done after %.0f s, %s", after.Seconds(), cmp.Or(waiting, "waiting for an answer")),
-		Expected: fmt.Sprintf("an end within %.0f s", limit.Seconds()),
-		Next:     "ops status",
+		Found:    fmt.Sprintf("timed out after %.0f s while %s", after.Seconds(), cmp.Or(waiting, "waiting for a response")),
+		Expected: fmt.Sprintf("the check to finish within %.0f s", limit.Seconds()),
+		Next:     "`ops status`",
 		Late:     report.SomeMachine,
 	}
 	switch {

@@ -29,7 +29,7 @@ const (
 // checkZooKeeper passes if one member is the leader and all others are followers, each member has its own ID
 // both in memory and in its myid file, and each runs with the declared ensemble.
 func checkZooKeeper(ctx context.Context, c *checker, r *recorder) {
-	r.setActivity("waiting for ZooKeeper's members to answer")
+	r.setActivity("waiting for the ZooKeeper ensemble to respond")
 	var z *status.ZooKeeper
 	r.fail(settle(ctx, zookeeperSettle, func(from time.Time) []report.Finding {
 		var states []observe.State
@@ -51,10 +51,10 @@ func checkZooKeeper(ctx context.Context, c *checker, r *recorder) {
 		}
 	}
 	if len(z.Members) == 1 {
-		r.summarize("one member, %s", cmp.Or(z.Members[0].Mode, "not at work"))
+		r.summarize("one member, %s", cmp.Or(z.Members[0].Mode, "not serving"))
 		return
 	}
-	r.summarize("leader %s, %d of %d follow", cmp.Or(z.Leader, "none"), modes[zookeeper.Follower], len(z.Members)-1)
+	r.summarize("leader %s, %d of %d followers", cmp.Or(z.Leader, "none"), modes[zookeeper.Follower], len(z.Members)-1)
 }
 
 // evalEnsemble checks roles and IDs with the same logic that package zookeeper uses to gate changes. It
@@ -72,7 +72,7 @@ func evalEnsemble(c inventory.Cluster, z status.ZooKeeper) (f []report.Finding) 
 	}
 	for _, h := range zookeeper.Check(responses) {
 		machine, found := strings.TrimPrefix(h.Subject, "zookeeper on "), "ZooKeeper: "+h.Found
-		next := "ops status"
+		next := "`ops status`"
 		if m, err := c.Machine(machine); err == nil {
 			next = logOf(m, c.ZooKeeper.Unit)
 		} else {
@@ -103,8 +103,8 @@ func evalMembership(c inventory.Cluster, a zookeeper.ProbeResult) []report.Findi
 		return nil
 	}
 	return []report.Finding{{
-		Machine: a.Member.Machine, Found: "ZooKeeper: it runs with the ensemble " + ensembleText(runs),
-		Expected: "the declared one, " + ensembleText(declared), Next: "ops up",
+		Machine: a.Member.Machine, Found: "ZooKeeper is running with ensemble " + ensembleText(runs),
+		Expected: "the declared ensemble " + ensembleText(declared), Next: "`ops up`",
 	}}
 }
 
@@ -135,8 +135,8 @@ func evalMyIDs(c inventory.Cluster, states []observe.State) (f []report.Finding)
 		id, ok := c.ZooKeeper.Members[s.Machine]
 		if ok && s.Err == nil && s.MyID != fmt.Sprint(id) {
 			f = append(f, report.Finding{
-				Machine: s.Machine, Found: fmt.Sprintf("%s/myid holds %q", strings.TrimRight(c.ZooKeeper.DataDir, "/"), s.MyID),
-				Expected: fmt.Sprint(id), Next: "ops up",
+				Machine: s.Machine, Found: fmt.Sprintf("%s/myid contains %q", strings.TrimRight(c.ZooKeeper.DataDir, "/"), s.MyID),
+				Expected: fmt.Sprint(id), Next: "`ops up`",
 			})
 		}
 	}

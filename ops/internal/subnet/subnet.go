@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"weir/ops/exit"
+	"weir/provision/hint"
 	"weir/provision/remote"
 )
 
@@ -47,8 +48,8 @@ func (r Routing) Free(first netip.Prefix) (netip.Prefix, error) {
 	if i := slices.IndexFunc(all, func(p netip.Prefix) bool { return !r.covers(p) }); i >= 0 {
 		return all[i], nil
 	}
-	return netip.Prefix{}, exit.Usage(fmt.Errorf("each network that containers would be given, %s to %s, belongs to another stack, or this computer has a route to it: "+
-		"write containers.subnet and the machines' addresses yourself", all[0], all[len(all)-1]))
+	return netip.Prefix{}, exit.Usage(hint.Wrap(fmt.Errorf("no free subnet for containers: every candidate from %s to %s is used by another stack or overlaps a route on this host", all[0], all[len(all)-1]),
+		"set containers.subnet and the machine addresses in the stack file"))
 }
 
 // covers reports whether p overlaps another stack's subnet or an existing route. A local container network is

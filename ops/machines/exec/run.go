@@ -12,6 +12,7 @@ import (
 	"weir/ops/connect"
 	"weir/ops/ui/table"
 	"weir/provision/parallel"
+	"weir/provision/phrase"
 	"weir/provision/remote"
 )
 
@@ -54,7 +55,7 @@ func Run(ctx context.Context, s *connect.Session, machines []string, o Options) 
 
 func runOne(ctx context.Context, s *connect.Session, machine string, o Options) Outcome {
 	began := time.Now()
-	ctx, cancel := context.WithTimeoutCause(ctx, o.Timeout, fmt.Errorf("it did not end within %v", o.Timeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, o.Timeout, fmt.Errorf("timed out after %v", o.Timeout))
 	defer cancel()
 	out := Outcome{Machine: machine}
 	var text strings.Builder
@@ -108,7 +109,7 @@ func Write(w io.Writer, outcomes []Outcome, style table.Style) error {
 			out.WriteString(table.Printable(line) + "\n")
 		}
 		if o.Dropped > 0 {
-			fmt.Fprintf(&out, "%s\n", style.Faint(fmt.Sprintf("(%s more)", table.Count(o.Dropped, "line"))))
+			fmt.Fprintf(&out, "%s\n", style.Faint(fmt.Sprintf("(%s omitted)", phrase.Count(o.Dropped, "line"))))
 		}
 	}
 	_, err := io.WriteString(w, out.String())

@@ -13,7 +13,7 @@ import (
 const window = 400 * time.Millisecond
 
 // ErrNoMachinesLeft is returned by Follow when the journals of all machines have ended.
-var ErrNoMachinesLeft = errors.New("no machine is left to follow")
+var ErrNoMachinesLeft = errors.New("no machines left to follow")
 
 // Follow calls show for each new entry until ctx is done. Entries that arrive within the same short window are
 // sorted by time. If a machine's journal ends, Follow calls lost and continues with the others. If none remain,
@@ -35,7 +35,7 @@ func Follow(ctx context.Context, s *connect.Session, q Query, show func(Entry), 
 				}
 			})
 			if err == nil {
-				err = errors.New("its journal ended")
+				err = errors.New("the journal stream ended unexpectedly")
 			}
 			select {
 			case ends <- Failure{m, err}:

@@ -156,12 +156,12 @@ var timeSpan = regexp.MustCompile(`^[0-9]+ ?[a-zA-Z]+$`)
 func Since(text string, now time.Time) (string, error) {
 	if d, err := time.ParseDuration(text); err == nil {
 		if d <= 0 {
-			return "", fmt.Errorf("%s is not in the past", text)
+			return "", fmt.Errorf("invalid duration %s: must be positive", text)
 		}
 		return fmt.Sprintf("-%ds", int64(d.Seconds())), nil
 	}
 	if _, err := strconv.ParseUint(text, 10, 64); err == nil {
-		return "", fmt.Errorf("%s has no unit: write %[1]sm for minutes", text)
+		return "", fmt.Errorf("missing unit in duration %s; for minutes, use %[1]sm", text)
 	}
 	if timeSpan.MatchString(text) {
 		return "-" + text, nil
@@ -176,7 +176,7 @@ func Since(text string, now time.Time) (string, error) {
 		return fmt.Sprintf("@%d", at.Unix()), nil
 	}
 	if strings.HasPrefix(text, "--") || strings.ContainsAny(text, "\n\x00") {
-		return "", fmt.Errorf("%q is not a time", text)
+		return "", fmt.Errorf("invalid time %q", text)
 	}
 	return text, nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"weir/ops/connect"
 	"weir/provision/hdfs"
+	"weir/provision/hint"
 	"weir/provision/inventory"
 )
 
@@ -43,10 +44,11 @@ func choose(s *connect.Session, o Options) (map[string][]string, error) {
 		return nil, connect.ErrNoKafka
 	}
 	if o.ZooKeeper && s.Cluster.ZooKeeper == nil {
-		return nil, errors.New("the cluster has no ZooKeeper")
+		return nil, errors.New("cannot use --zookeeper: the cluster has no ZooKeeper ensemble")
 	}
 	if o.Controllers && s.Cluster.Kafka.Controllers == nil {
-		return nil, errors.New("the cluster has no controllers of their own: a broker is restarted with its controller")
+		return nil, hint.Wrap(errors.New("cannot use --controllers: the cluster has no dedicated controllers"),
+			"in combined mode, restarting a broker also restarts its controller")
 	}
 	all := map[string][]string{Kafka: members(s, Kafka)}
 	if o.Controllers {
@@ -95,7 +97,7 @@ func resolveTarget(s *connect.Session, all map[string][]string, word string) (ma
 		return machine, []string{Controllers}, nil
 	}
 	return "", nil, fmt.Errorf("machine %s has no broker%s%s", machine,
-		map[bool]string{true: " and no member of the ensemble"}[all[ZooKeeper] != nil], map[bool]string{true: " and no controller"}[controllers != nil])
+		map[bool]string{true: " and no ZooKeeper server"}[all[ZooKeeper] != nil], map[bool]string{true: " and no controller"}[controllers != nil])
 }
 
 // find resolves a machine name or node ID to a machine. controller is true if word is a dedicated controller's
@@ -114,7 +116,7 @@ func find(s *connect.Session, word string) (machine string, controller bool, err
 		}
 		orController = " or controller"
 	}
-	return "", false, fmt.Errorf("%q is neither a machine nor the id of a broker%s; the machines are %s", word, orController, strings.Join(names, ", "))
+	return "", false, fmt.Errorf("%q is not a machine name or a broker%s id; available machines: %s", word, orController, strings.Join(names, ", "))
 }
 
 // withID returns the machine of the server with the given ID.

@@ -30,7 +30,7 @@ func NewBrokers(s *connect.Session, allowUnderReplicated bool, warn func(machine
 	k := s.Cluster.Kafka
 	version, ok := kafka.LookUp(k.Version)
 	if !ok {
-		return nil, fmt.Errorf("kafka %s is not a version that weir knows", k.Version)
+		return nil, fmt.Errorf("unsupported Kafka version %s", k.Version)
 	}
 	admin, err := s.KafkaAdmin(version)
 	if err != nil {
@@ -66,7 +66,7 @@ func (b *Brokers) Before(ctx context.Context, machine string) error {
 	if _, registered := v.Brokers[b.Brokers[machine]]; !registered {
 		p, err := Inspect(ctx, b.session, machine, b.session.Cluster.Kafka.Unit)
 		if err == nil && p.Runs() && p.Recovering() != "" {
-			return fmt.Errorf("its broker is still loading its logs: %s", p.Recovering())
+			return fmt.Errorf("the broker is still loading its logs: %s", p.Recovering())
 		}
 	}
 	return b.Roll.CanStop(ctx, machine)
@@ -76,7 +76,7 @@ func (b *Brokers) Before(ctx context.Context, machine string) error {
 func (b *Brokers) Settled(ctx context.Context) error {
 	moving, err := b.Admin.Reassigning(ctx)
 	if err == nil && len(moving) > 0 {
-		err = fmt.Errorf("replicas are being moved: %s", strings.Join(moving, ", "))
+		err = fmt.Errorf("a partition reassignment is in progress: %s", strings.Join(moving, ", "))
 	}
 	if err != nil {
 		return err
@@ -95,7 +95,7 @@ func (b *Brokers) Healthy(ctx context.Context) error {
 	}
 	var f health.Findings
 	for topic, partitions := range v.Unpreferred() {
-		f.Add("topic "+topic, "preferred leaders", "partitions %v are not led by them", partitions)
+		f.Add("topic "+topic, "preferred leaders", "partitions %v have a non-preferred leader", partitions)
 	}
 	return f.Err()
 }
@@ -124,7 +124,7 @@ func failFast(g fleet.Guard, s *connect.Session, unit string) fleet.Guard {
 		}
 		if p, inspectErr := Inspect(ctx, s, machine, unit); inspectErr == nil {
 			if why := p.FailureReason(); why != "" {
-				return backoff.Permanent(fmt.Errorf("it does not come back: %s", why))
+				return backoff.Permanent(fmt.Errorf("the server failed to start: %s", why))
 			}
 		}
 		return err
@@ -141,7 +141,7 @@ func order(ctx context.Context, g fleet.Guard, pending []string) ([]rollout.Turn
 		for _, m := range pending {
 			turns = append(turns, rollout.Turn{Machine: m})
 		}
-		return turns, errors.Join(errors.New("the order is not known"), err)
+		return turns, errors.Join(errors.New("cannot determine the restart order"), err)
 	}
 	return turns, nil
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"weir/ops/connect"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/parallel"
 )
@@ -38,10 +39,11 @@ func checkKeyStores(ctx context.Context, s *connect.Session, p Plan) error {
 		if len(causes) == 0 {
 			return nil
 		}
-		return fmt.Errorf("machine %s would not rejoin: %s", name, strings.Join(causes, "; "))
+		return fmt.Errorf("machine %s would fail to rejoin the cluster: %s", name, strings.Join(causes, "; "))
 	})
 	if err != nil {
-		return fmt.Errorf("nothing was restarted: %w\nhint: correct the store that ops verify --only keystores reports", err)
+		return hint.Wrap(fmt.Errorf("nothing was restarted: %w", err),
+			"fix the keystore or truststore reported by `ops verify --only keystores`")
 	}
 	return nil
 }

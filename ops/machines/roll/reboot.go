@@ -38,7 +38,7 @@ func chooseMachines(s *connect.Session, only []string) (map[string][]string, err
 			name, _, _ = find(s, word)
 		}
 		if !slices.Contains(all, name) {
-			return nil, fmt.Errorf("%q is neither a machine nor the id of a broker; the machines are %s", word, strings.Join(all, ", "))
+			return nil, fmt.Errorf("%q is not a machine name or a broker id; available machines: %s", word, strings.Join(all, ", "))
 		}
 		chosen = append(chosen, name)
 	}
@@ -136,8 +136,8 @@ func (r reboots) conditions() rollout.Conditions {
 	join := func(all []string) string { return strings.Join(slices.Compact(all), "; ") }
 	return rollout.Conditions{
 		Before:  join(before),
-		After:   join(append([]string{"it has booted, and all services of weir run there"}, after...)),
-		Healthy: join(append(healthy, "all services of weir run")),
+		After:   join(append([]string{"the machine has booted and all of its weir services are running"}, after...)),
+		Healthy: join(append(healthy, "all weir services are running")),
 	}
 }
 
@@ -206,11 +206,11 @@ func (r reboots) servicesRunning(ctx context.Context, machine string) error {
 	}
 	for _, name := range down {
 		if p, err := unit.Inspect(ctx, on, name); err == nil && p.FailureReason() != "" {
-			return backoff.Permanent(fmt.Errorf("%s does not come back: %s", name, p.FailureReason()))
+			return backoff.Permanent(fmt.Errorf("%s failed to start: %s", name, p.FailureReason()))
 		}
 	}
 	var found health.Findings
-	found.Add("machine "+machine, "that all of its services run", "%s not", strings.Join(down, ", "))
+	found.Add("machine "+machine, "all services to be running", "%s not running", strings.Join(down, ", "))
 	return found.Err()
 }
 
@@ -231,7 +231,7 @@ func (p *Part) skipUnneeded(pending []string, seen map[string]observation) (left
 		case seen[m].err == nil && seen[m].required == "no":
 			p.Spared = append(p.Spared, m)
 		case seen[m].err == nil && seen[m].required != "yes":
-			err = errors.Join(err, fmt.Errorf("machine %s does not tell whether its updates need a reboot: install needs-restarting there, or leave out --if-required", m))
+			err = errors.Join(err, fmt.Errorf("cannot determine whether machine %s needs a reboot; install needs-restarting on it, or omit --if-required", m))
 		default:
 			left = append(left, m)
 		}

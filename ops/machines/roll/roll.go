@@ -115,17 +115,17 @@ func (p Plan) Outcome() string {
 	}
 	switch {
 	case p.Reboots():
-		return "all services of weir run, and the cluster is whole"
+		return "all weir services are running and the cluster is healthy"
 	case has(Kafka):
 		return "every partition is in sync and led by its preferred leader"
 	case has(Controllers):
-		return "all controllers vote, and follow their leader"
+		return "all controllers are voters and have caught up with the leader"
 	case has(hdfs.NameNode), has(hdfs.DataNode):
-		return "every DataNode is live, and every block can be read"
+		return "every DataNode is live and every block is readable"
 	case has(inventory.SparkMaster), has(inventory.SparkWorker):
-		return "every worker is registered, and every job has executors"
+		return "every worker is registered and every job has executors"
 	}
-	return "every member serves"
+	return "every ZooKeeper server is serving requests"
 }
 
 // Hindrance explains why the rolling restart cannot start now, or returns "" if it can.
@@ -206,13 +206,13 @@ func (p *Plan) inspect(ctx context.Context, s *connect.Session, part *Part, all 
 		case chosen:
 			inspectErrs, part.unreachable = append(inspectErrs, err), append(part.unreachable, m)
 		default:
-			p.Warnings = append(p.Warnings, fmt.Sprintf("%v: its lock is not held meanwhile", err))
+			p.Warnings = append(p.Warnings, fmt.Sprintf("%v; continuing without locking this machine", err))
 		}
 		if chosen {
 			begun[m] = seen[m]
 		}
 		if chosen && here != "" && seen[m].Invocation == here {
-			p.Warnings = append(p.Warnings, fmt.Sprintf("machine %s is this computer: its reboot ends this command; run it again then", m))
+			p.Warnings = append(p.Warnings, fmt.Sprintf("machine %s is this host, so rebooting it will interrupt this command; rerun the command afterwards to resume", m))
 		}
 	}
 	run, roll, superseded := unfinished(earlier, part.began, now)
@@ -305,7 +305,7 @@ func Run(ctx context.Context, f *fleet.Fleet, s *connect.Session, p Plan, o Opti
 		}
 		err := f.Restart(ctx, hosts, r)
 		if err != nil {
-			return fmt.Errorf("roll of %s: %w", part.Component, err)
+			return fmt.Errorf("rolling restart of %s: %w", part.Component, err)
 		}
 	}
 	return nil

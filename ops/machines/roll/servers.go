@@ -21,12 +21,12 @@ func chooseServers(s *connect.Session, only []string, system string, components 
 		all[component] = slices.DeleteFunc(machines, func(name string) bool { return len(only) > 0 && !slices.Contains(only, name) })
 	}
 	if len(known) == 0 {
-		return nil, fmt.Errorf("the cluster has no %s", system)
+		return nil, fmt.Errorf("the stack file does not declare %s", system)
 	}
 	for _, name := range only {
 		if !slices.Contains(known, name) {
 			slices.Sort(known)
-			return nil, fmt.Errorf("%q is no machine with a server of %s; those are %s", name, system, strings.Join(slices.Compact(known), ", "))
+			return nil, fmt.Errorf("no %[2]s server is declared on %[1]q; available machines: %[3]s", name, system, strings.Join(slices.Compact(known), ", "))
 		}
 	}
 	return all, nil

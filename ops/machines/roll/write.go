@@ -13,7 +13,7 @@ func Write(w io.Writer, p Plan, style table.Style) error {
 	var out strings.Builder
 	fmt.Fprintf(&out, "rolling restart of cluster %s\n", table.Clean(p.Cluster))
 	if p.Resumes != "" {
-		fmt.Fprintf(&out, "resumes run %s, which did not finish\n", p.Resumes)
+		fmt.Fprintf(&out, "resuming unfinished run %s\n", p.Resumes)
 	}
 	for _, part := range p.Parts {
 		part.write(&out, style)
@@ -29,15 +29,15 @@ func (p Part) write(out *strings.Builder, style table.Style) {
 	done, left := "restarted", "restart"
 	if p.Component == Machines {
 		done, left = "rebooted", "reboot"
-		fmt.Fprintf(out, "\n%s, to reboot\n", p.Component)
+		fmt.Fprintf(out, "\n%s to reboot\n", p.Component)
 	} else {
 		fmt.Fprintf(out, "\n%s (%s)\n", p.Component, table.Clean(p.Unit))
 	}
 	for _, m := range p.Done {
-		fmt.Fprintf(out, "  -  %s  %s\n", m, style.Faint("("+done+" since the roll began)"))
+		fmt.Fprintf(out, "  -  %s  %s\n", m, style.Faint("(already "+done+")"))
 	}
 	for _, m := range p.Spared {
-		fmt.Fprintf(out, "  -  %s  %s\n", m, style.Faint("(its updates need no reboot)"))
+		fmt.Fprintf(out, "  -  %s  %s\n", m, style.Faint("(no reboot required)"))
 	}
 	for i, t := range p.Order {
 		fmt.Fprintf(out, "  %d. %s", i+1, t.Machine)
@@ -49,12 +49,12 @@ func (p Part) write(out *strings.Builder, style table.Style) {
 	if len(p.Order) == 0 && len(p.Done) == 0 {
 		fmt.Fprintf(out, "  nothing to %s\n", left)
 	} else if len(p.Order) == 0 {
-		fmt.Fprintf(out, "  nothing is left to %s; --anew %ss all\n", left, left)
+		fmt.Fprintf(out, "  nothing left to %s; use --no-resume to %s all of them again\n", left, left)
 	} else {
 		fmt.Fprintf(out, "  before each  wait until %s\n  after each   wait until %s\n", p.Gates.Before, p.Gates.After)
 	}
-	fmt.Fprintf(out, "  at the end   wait until %s%s\n", p.Gates.Healthy, map[bool]string{true: "; give leaders back"}[p.Component == Kafka])
+	fmt.Fprintf(out, "  at the end   wait until %s%s\n", p.Gates.Healthy, map[bool]string{true: "; elect preferred leaders"}[p.Component == Kafka])
 	if p.Hindrance != "" {
-		fmt.Fprintf(out, "  %s%s\n", style.Bad("not now: "), table.Clean(p.Hindrance))
+		fmt.Fprintf(out, "  %s%s\n", style.Bad("blocked: "), table.Clean(p.Hindrance))
 	}
 }

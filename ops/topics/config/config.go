@@ -65,7 +65,7 @@ func query[T any](ctx context.Context, s *connect.Session, view cluster.View, su
 	address, registered := view.Brokers[subject.Broker]
 	if !registered {
 		var none T
-		return none, fmt.Errorf("broker %d is not in the cluster; there are %v", subject.Broker, slices.Sorted(maps.Keys(view.Brokers)))
+		return none, fmt.Errorf("broker %d is not registered; registered brokers: %v", subject.Broker, slices.Sorted(maps.Keys(view.Brokers)))
 	}
 	return connect.Query(ctx, s, address, f)
 }
@@ -87,7 +87,7 @@ func Get(ctx context.Context, s *connect.Session, subject Subject, names ...stri
 		return broker.SettingsOf(b, subject.resource(), names...)
 	})
 	if err != nil {
-		return nil, fmt.Errorf("settings of %s: %w", subject, err)
+		return nil, fmt.Errorf("read settings of %s: %w", subject, err)
 	}
 	all := []Setting{}
 	for _, e := range entries {
@@ -176,7 +176,7 @@ func undeclaredOf(id int32, settings []*sarama.ConfigEntry, declared map[string]
 			one.Of = Subject{}
 		}
 		if one.Secret {
-			one.Value = "a secret"
+			one.Value = "(secret)"
 		}
 		all = append(all, one)
 	}
@@ -204,7 +204,7 @@ func (c Change) CheckReadOnly(now []Setting) error {
 	var errs []error
 	for _, s := range now {
 		if s.ReadOnly && slices.Contains(c.Names(), s.Name) {
-			errs = append(errs, fmt.Errorf("%s is read only while a broker runs: write it under kafka.config in the stack file, and ops up restarts the brokers one after the other", s.Name))
+			errs = append(errs, fmt.Errorf("%s is read-only and requires a broker restart; set it under kafka.config in the stack file and run `ops up`", s.Name))
 		}
 	}
 	return errors.Join(errs...)
@@ -234,7 +234,7 @@ func Alter(ctx context.Context, s *connect.Session, subject Subject, c Change, v
 		_, address, registered = s.ControllerEndpoint(view)
 	}
 	if !registered {
-		return fmt.Errorf("%s: the cluster has no such broker", subject)
+		return fmt.Errorf("%s: broker is not registered", subject)
 	}
 	_, err = connect.Query(ctx, s, address, func(b *sarama.Broker) (struct{}, error) {
 		return struct{}{}, broker.Alter(b, subject.resource(), broker.Change(c), validateOnly)
@@ -249,24 +249,24 @@ func Alter(ctx context.Context, s *connect.Session, subject Subject, c Change, v
 // Write writes configs as a table.
 func Write(w io.Writer, all []Setting, style table.Style) error {
 	if len(all) == 0 {
-		_, err := fmt.Fprintln(w, "every setting has its default")
+		_, err := fmt.Fprintln(w, "all settings have their default values")
 		return err
 	}
 	t := table.Table{Style: style}
-	t.Head("SETTING", "VALUE", "FROM", "TAKEN")
+	t.Head("SETTING", "VALUE", "SOURCE", "UPDATE MODE")
 	for _, s := range all {
-		value, taken := s.Value, "while it runs"
+		value, taken := s.Value, "dynamic"
 		if s.Secret {
 			value = "(secret)"
 		} else if value == "" {
 			value = "-"
 		}
 		if s.ReadOnly {
-			taken = "after a restart"
+			taken = "requires restart"
 		}
 		source := s.Source
 		if s.File != "" {
-			source += ", file " + strconv.Quote(s.File)
+			source += ", overrides file value " + strconv.Quote(s.File)
 		}
 		t.Row(s.Name, value, source, taken)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"weir/ops/connect"
 	"weir/ops/topics/records"
+	"weir/provision/phrase"
 	"weir/provision/timeout"
 )
 
@@ -92,7 +93,7 @@ func (r *reader) open(ctx context.Context, client sarama.Client, consumer sarama
 	}
 	for _, p := range r.Partitions {
 		if !slices.Contains(partitions, p) {
-			return nil, fmt.Errorf("topic %s has no partition %d; it has %v", r.Topic, p, partitions)
+			return nil, fmt.Errorf("topic %s has no partition %d; available partitions: %v", r.Topic, p, partitions)
 		}
 	}
 	if len(r.Partitions) > 0 {
@@ -146,7 +147,7 @@ func (s Start) offset(first, end, at int64) (int64, error) {
 	case s.Offset != nil && *s.Offset < 0:
 		return max(first, end+*s.Offset), nil
 	case s.Offset != nil && (*s.Offset < first || *s.Offset > end):
-		return 0, fmt.Errorf("there is no offset %d; the partition has %d to %d", *s.Offset, first, end)
+		return 0, fmt.Errorf("offset %d is out of range (earliest %d, latest %d)", *s.Offset, first, end)
 	case s.Offset != nil:
 		return *s.Offset, nil
 	case s.Time != nil && at >= 0:
@@ -207,7 +208,7 @@ func (r *reader) done(now time.Time) (bool, error) {
 		return true, nil
 	}
 	if r.Timeout > 0 && now.Sub(r.lastAny) > r.Timeout {
-		return true, r.incomplete(fmt.Sprintf("no record came for %s", r.Timeout))
+		return true, r.incomplete(fmt.Sprintf("no records received for %s", r.Timeout))
 	}
 	if !r.ToEnd {
 		return false, nil
@@ -217,12 +218,12 @@ func (r *reader) done(now time.Time) (bool, error) {
 		if !one.ended() {
 			ended = false
 			if now.Sub(one.last) > endTimeout || one.stopped && r.readablePartitionsEnded() {
-				return true, r.incomplete("not all partitions could be read to their end")
+				return true, r.incomplete("some partitions could not be read to the end")
 			}
 		}
 	}
 	if ended && r.Count > 0 {
-		return true, r.incomplete("the partitions end there")
+		return true, r.incomplete("reached the end of all partitions")
 	}
 	return ended, nil
 }
@@ -258,12 +259,12 @@ func (r *reader) missing() string {
 
 // incomplete returns the error for a run that did not read all requested records.
 func (r *reader) incomplete(why string) error {
-	text := fmt.Sprintf("%s: %d records read", why, r.read)
+	text := fmt.Sprintf("%s: %s read", why, phrase.Count(r.read, "record"))
 	if r.Count > 0 {
-		text = fmt.Sprintf("%s: %d of %d records read", why, r.read, r.Count)
+		text = fmt.Sprintf("%s: %d of %s read", why, r.read, phrase.Count(r.Count, "record"))
 	}
 	if missing := r.missing(); missing != "" {
-		text += "; not read: " + missing
+		text += "; incomplete partitions: " + missing
 	}
 	return errors.New(text)
 }

@@ -87,7 +87,7 @@ func (m *timestamp) UnmarshalJSON(text []byte) error {
 	_ = json.Unmarshal(text, &quoted) // other JSON leaves it empty, which is not a time
 	var ok bool
 	if m.Time, ok = date.ParseWithOffset(quoted); !ok {
-		return fmt.Errorf(`%s is not a time; write "2026-01-02T15:04:05Z", or milliseconds since 1970`, short(text))
+		return fmt.Errorf(`invalid timestamp %s: expected a time such as "2026-01-02T15:04:05Z" or milliseconds since the Unix epoch`, short(text))
 	}
 	return nil
 }
@@ -117,7 +117,7 @@ func (h *headers) UnmarshalJSON(text []byte) error {
 		ValBytes []byte  `json:"valueBase64"`
 	}
 	if decodeStrict(text, &all) != nil {
-		return fmt.Errorf(`%s are no headers; write [{"key": "name", "value": "text"}]`, short(text))
+		return fmt.Errorf(`invalid headers %s: expected a list such as [{"key": "name", "value": "text"}]`, short(text))
 	}
 	for _, one := range all {
 		*h = append(*h, sarama.RecordHeader{Key: []byte(one.Key), Value: one.Value.or(one.ValBytes)})
@@ -138,21 +138,21 @@ func decodeStrict(text []byte, into any) error {
 	return nil
 }
 
-var errSeveral = errors.New("there is more than one value on the line")
+var errSeveral = errors.New("expected one JSON value per line, got several")
 
 // latest is the latest timestamp that sarama can write, because it converts times to int64 nanoseconds.
 var latest = time.Unix(0, math.MaxInt64)
 
 func parseJSON(text []byte, m *sarama.ProducerMessage) error {
 	if !utf8.Valid(text) { // the decoder would silently replace invalid bytes
-		return fmt.Errorf("%q is not JSON, which is in UTF-8; keyBase64 and valueBase64 take any bytes", short(text))
+		return fmt.Errorf("%q is not valid UTF-8; use keyBase64 or valueBase64 for binary data", short(text))
 	}
 	var l inputRecord
 	if err := decodeStrict(text, &l); err != nil {
 		return invalidRecord(text, err)
 	}
 	if !l.Value.present && !l.Payload.present && l.ValBytes == nil {
-		return fmt.Errorf(`%q has no value; write "value": null for a tombstone, which deletes the key`, short(text))
+		return fmt.Errorf(`record %q has no value field; to write a tombstone that deletes the key, use "value": null`, short(text))
 	}
 	if key := l.Key.or(l.KeyBytes); key != nil {
 		m.Key = sarama.ByteEncoder(key)
@@ -169,7 +169,7 @@ func parseJSON(text []byte, m *sarama.ProducerMessage) error {
 		}
 	}
 	if m.Timestamp.After(latest) {
-		return fmt.Errorf("the record's time is later than %s, which cannot be written: leave it out, and the record gets the present time", latest.UTC().Format(time.DateOnly))
+		return fmt.Errorf("timestamps after %s are not supported; omit the timestamp to use the current time", latest.UTC().Format(time.DateOnly))
 	}
 	m.Headers = l.Headers
 	return nil
@@ -186,20 +186,20 @@ func invalidRecord(text []byte, err error) error {
 	case errors.Is(err, errSeveral):
 		return err
 	case json.Unmarshal(text, &object) != nil:
-		return fmt.Errorf(`%q is not a record in JSON; write {"key": "42", "value": "paid"}`, short(text))
+		return fmt.Errorf(`invalid JSON record %q: expected an object such as {"key": "42", "value": "paid"}`, short(text))
 	case errors.As(err, &base):
-		return fmt.Errorf("%q has a text in keyBase64 or valueBase64 that is not base64", short(text))
+		return fmt.Errorf("record %q has invalid base64 in keyBase64 or valueBase64", short(text))
 	case errors.As(err, &kind):
-		return fmt.Errorf("the field %s cannot be a %s", kind.Field, kind.Value)
+		return fmt.Errorf("invalid type for field %s: got JSON %s", kind.Field, kind.Value)
 	}
 	for _, name := range slices.Sorted(maps.Keys(object)) {
 		if decodeStrict(fmt.Appendf(nil, "{%q: null}", name), new(inputRecord)) == nil {
 			continue
 		}
 		if near := problem.Nearest(name, fields); near != "" {
-			return fmt.Errorf("a record has no field %q; did you mean %s?", name, near)
+			return fmt.Errorf("unknown record field %q; did you mean %s?", name, near)
 		}
-		return fmt.Errorf("a record has no field %q, only %s; to write whole lines as values, leave out -f json", name, strings.Join(fields, ", "))
+		return fmt.Errorf("unknown record field %q (valid fields: %s); to produce each line as a value, omit -f json", name, strings.Join(fields, ", "))
 	}
 	return err
 }

@@ -3,6 +3,7 @@ package console
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strconv"
@@ -12,7 +13,9 @@ import (
 
 	"weir/ops/connect"
 	"weir/ops/topics/topic"
+	"weir/provision/hint"
 	"weir/provision/kafka"
+	"weir/provision/phrase"
 	"weir/provision/remote"
 	"weir/provision/timeout"
 )
@@ -41,17 +44,20 @@ func (r ConsumeOptions) consumerArgs(version kafka.Version) ([]string, error) {
 	}
 	switch {
 	case !version.Features.Has(kafka.BrokerClients) && (len(r.Partitions) > 0 || r.Start.Offset != nil || r.Timeout > 0 || r.Format.Headers):
-		return nil, fmt.Errorf("kafka-console-consumer.sh of Kafka %s has no options for partition, offset, timeout or headers; leave out --jvm", version.Name)
+		return nil, hint.Wrap(fmt.Errorf("kafka-console-consumer.sh in Kafka %s does not support --partition, --offset, --timeout or --headers", version.Name),
+			"omit --jvm")
 	case r.Format.JSON:
-		return nil, fmt.Errorf("kafka-console-consumer.sh writes no JSON; leave out --jvm")
+		return nil, hint.Wrap(errors.New("kafka-console-consumer.sh does not support JSON output"), "omit --jvm")
 	case len(r.Partitions) > 1:
-		return nil, fmt.Errorf("kafka-console-consumer.sh reads one partition or all; leave out --jvm")
+		return nil, hint.Wrap(errors.New("kafka-console-consumer.sh does not support more than one --partition"), "omit --jvm")
 	case r.Start.Time != nil:
-		return nil, fmt.Errorf("kafka-console-consumer.sh cannot start at a time; leave out --jvm")
+		return nil, hint.Wrap(errors.New("kafka-console-consumer.sh does not support --time"), "omit --jvm")
 	case r.ToEnd:
-		return nil, fmt.Errorf("kafka-console-consumer.sh does not stop at the end; leave out --jvm, or give a --timeout")
+		return nil, hint.Wrap(errors.New("kafka-console-consumer.sh does not support --to-end"),
+			"omit --jvm, or use --timeout instead")
 	case r.Start.Offset != nil && (len(r.Partitions) == 0 || *r.Start.Offset < 0):
-		return nil, fmt.Errorf("kafka-console-consumer.sh takes an offset of 0 or more, of one --partition; leave out --jvm")
+		return nil, hint.Wrap(errors.New("kafka-console-consumer.sh supports --offset only with a non-negative value and a single --partition"),
+			"omit --jvm")
 	}
 	if len(r.Partitions) == 1 {
 		args = append(args, "--partition", strconv.Itoa(int(r.Partitions[0])))
@@ -103,9 +109,9 @@ func ConsumeJVM(ctx context.Context, s *connect.Session, machine string, r Consu
 	case err != nil:
 		return read, err
 	case read < r.Count:
-		return read, fmt.Errorf("the console consumer ended after %d of %d records", read, r.Count)
+		return read, fmt.Errorf("the console consumer exited after %d of %d records", read, r.Count)
 	case r.Count == 0 && r.Timeout > 0: // a timeout does not prove that all records were read
-		return read, fmt.Errorf("no record came for %s: %d records read", r.Timeout, read)
+		return read, fmt.Errorf("no records received for %s: %s read", r.Timeout, phrase.Count(read, "record"))
 	}
 	return read, nil
 }
@@ -116,9 +122,10 @@ func ConsumeJVM(ctx context.Context, s *connect.Session, machine string, r Consu
 func ProduceJVM(ctx context.Context, s *connect.Session, machine string, w ProduceOptions, in io.Reader) (Written, error) {
 	switch {
 	case w.Format.JSON:
-		return Written{}, fmt.Errorf("kafka-console-producer.sh reads no JSON; leave out --jvm")
+		return Written{}, hint.Wrap(errors.New("kafka-console-producer.sh does not support JSON input"), "omit --jvm")
 	case w.Partition != nil || w.Key != nil || len(w.Headers) > 0:
-		return Written{}, fmt.Errorf("kafka-console-producer.sh has no partition, key or headers for all records; leave out --jvm")
+		return Written{}, hint.Wrap(errors.New("kafka-console-producer.sh does not support --partition, --with-key or --header"),
+			"omit --jvm")
 	}
 	var args []string
 	if w.Format.Key {
@@ -141,13 +148,13 @@ func ProduceJVM(ctx context.Context, s *connect.Session, machine string, w Produ
 	}
 	after, endErr := sumEndOffsets(afterwards, s, w.Topic)
 	if endErr != nil {
-		return Written{}, fmt.Errorf("how many records were written is not known: %w", endErr)
+		return Written{}, fmt.Errorf("cannot determine how many records were written: %w", endErr)
 	}
 	lines := counted.count()
 	done := Written{Acknowledged: min(lines, int(after-before))}
 	done.Failed = lines - done.Acknowledged
 	if err == nil && done.Failed > 0 {
-		err = fmt.Errorf("the topic grew by %d records only", after-before)
+		err = fmt.Errorf("the topic's end offsets advanced by only %d", after-before)
 	}
 	return done, err
 }
@@ -166,7 +173,7 @@ func sumEndOffsets(ctx context.Context, s *connect.Session, name string) (int64,
 	}
 	offsets, failed := topic.Offsets(ctx, s, view, partitions, sarama.OffsetNewest)
 	for at, err := range failed {
-		return 0, fmt.Errorf("the end offset of %s-%d is not known: %w", at.Topic, at.ID, err)
+		return 0, fmt.Errorf("fetch the end offset of %s-%d: %w", at.Topic, at.ID, err)
 	}
 	var sum int64
 	for _, n := range offsets {

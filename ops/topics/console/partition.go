@@ -91,12 +91,12 @@ func (r *reader) fail(p int32, trouble error) {
 	var open *records.OpenError
 	switch {
 	case one.stopped:
-		r.Warn(fmt.Sprintf("%s-%d cannot be read: %v", r.Topic, p, trouble))
+		r.Warn(fmt.Sprintf("cannot read partition %s-%d: %v", r.Topic, p, trouble))
 	case one.failing != nil:
 	case errors.As(trouble, &open):
-		r.Warn(fmt.Sprintf("%s-%d: %v; waiting for that", r.Topic, p, trouble))
+		r.Warn(fmt.Sprintf("%s-%d: %v; waiting for the transaction to complete", r.Topic, p, trouble))
 	default:
-		r.Warn(fmt.Sprintf("%s-%d: %v; trying again", r.Topic, p, trouble))
+		r.Warn(fmt.Sprintf("%s-%d: %v; retrying", r.Topic, p, trouble))
 	}
 	one.failing = trouble
 }

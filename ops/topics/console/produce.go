@@ -15,6 +15,7 @@ import (
 	"weir/ops/connect"
 	"weir/ops/internal/murmur"
 	"weir/ops/topics/config"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/problem"
 	"weir/provision/timeout"
@@ -75,9 +76,9 @@ type writer struct {
 func noTopic(client sarama.Client, name string) error {
 	topics, _ := client.Topics() // the metadata was just fetched, so an error is unlikely
 	if near := problem.Nearest(name, topics); near != "" {
-		return fmt.Errorf("there is no topic %s; did you mean %s?", name, near)
+		return fmt.Errorf("topic %s does not exist; did you mean %s?", name, near)
 	}
-	return fmt.Errorf("there is no topic %s; to make it: ops topic create %[1]s", name)
+	return hint.Wrap(fmt.Errorf("topic %s does not exist", name), "to create it, run `ops topic create %s`", name)
 }
 
 // Produce writes each line of in as a record with acks=all. At the first record that fails or cannot be parsed,
@@ -101,7 +102,7 @@ func Produce(ctx context.Context, s *connect.Session, w ProduceOptions, in io.Re
 		return Written{}, fmt.Errorf("topic %s: %w", w.Topic, err)
 	}
 	if w.Partition != nil && (*w.Partition < 0 || int(*w.Partition) >= len(partitions)) {
-		return Written{}, fmt.Errorf("topic %s has no partition %d; it has %d", w.Topic, *w.Partition, len(partitions))
+		return Written{}, fmt.Errorf("topic %s has no partition %d (partition count: %d)", w.Topic, *w.Partition, len(partitions))
 	}
 	producer, err := timeout.Bounded(ctx, func() (sarama.AsyncProducer, error) {
 		return sarama.NewAsyncProducer(s.Cluster.Bootstrap(), config)
@@ -225,7 +226,7 @@ func (w *writer) next(one input, open bool, n int) *sarama.ProducerMessage {
 		return nil
 	}
 	if errors.Is(one.err, bufio.ErrTooLong) {
-		one.err = fmt.Errorf("it has more than %d bytes, the limit for a line", lineLimit)
+		one.err = fmt.Errorf("exceeds the maximum line length of %d bytes", lineLimit)
 	}
 	if one.err != nil {
 		w.stop(fmt.Errorf("line %d: %w", n, one.err))
@@ -263,7 +264,7 @@ type partitioner struct{ roundRobin sarama.Partitioner }
 func (p *partitioner) Partition(m *sarama.ProducerMessage, count int32) (int32, error) {
 	switch {
 	case m.Partition >= count:
-		return 0, fmt.Errorf("there is no partition %d", m.Partition)
+		return 0, fmt.Errorf("partition %d does not exist", m.Partition)
 	case m.Partition >= 0:
 		return m.Partition, nil
 	case m.Key == nil:

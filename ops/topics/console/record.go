@@ -135,7 +135,7 @@ func (f Format) Parse(text []byte) (*sarama.ProducerMessage, error) {
 	if f.Key {
 		key, value, found := f.cut(text)
 		if !found {
-			return nil, fmt.Errorf("there is no key: %q does not contain the separator %q", short(text), f.Separator)
+			return nil, fmt.Errorf("missing key: %q does not contain the separator %q", short(text), f.Separator)
 		}
 		m.Key, text = sarama.ByteEncoder(bytes.Clone(key)), value
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/ops/connect"
+	"weir/provision/hint"
 	"weir/provision/inventory"
 )
 
@@ -33,9 +34,10 @@ func (w *writer) refused(failed *sarama.ProducerError) error {
 func (w *writer) tooLarge(line, size int) error {
 	const step = 1 << 20
 	need := (size/step + 1) * step
-	help := fmt.Sprintf("ops topic alter %s --config max.message.bytes=%d", w.Topic, need)
+	help := fmt.Sprintf("run `ops topic alter %s --config max.message.bytes=%d`", w.Topic, need)
 	if w.declared {
-		help = fmt.Sprintf("set max.message.bytes to %d in the topic's config in the stack file, and run ops up", need)
+		help = fmt.Sprintf("set max.message.bytes to %d in the topic's config in the stack file, then run `ops up`", need)
 	}
-	return fmt.Errorf("line %d: the record has %d bytes, and topic %s takes at most %d; to raise that: %s", line, size, w.Topic, w.limit, help)
+	return hint.Wrap(fmt.Errorf("line %d: the record is %d bytes, but topic %s accepts at most %d bytes", line, size, w.Topic, w.limit),
+		"to raise the limit, %s", help)
 }

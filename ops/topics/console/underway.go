@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"weir/ops/connect"
-	"weir/ops/ui/table"
 	"weir/provision/phrase"
 	"weir/provision/timeout"
 )
@@ -53,7 +52,7 @@ func (f *flight) restart(now time.Time) {
 }
 
 // unknownOutcome is appended to errors if records were still in flight at the end.
-const unknownOutcome = "records that were not acknowledged may or may not have been written"
+const unknownOutcome = "unacknowledged records may or may not have been written"
 
 // lateError is returned when a record is not acknowledged in time.
 type lateError struct {
@@ -91,5 +90,5 @@ func diagnoseTopic(ctx context.Context, s *connect.Session, topic string) string
 	if len(leaderless) == 0 {
 		return ""
 	}
-	return table.Count(len(leaderless), "partition") + " without a leader: " + phrase.Few(leaderless, 3)
+	return phrase.Count(len(leaderless), "partition") + " without a leader: " + phrase.Few(leaderless, 3)
 }

@@ -16,13 +16,13 @@ func (d Description) Delete(ctx context.Context, s *connect.Session) error {
 		return b.DeleteGroups(&sarama.DeleteGroupsRequest{Groups: []string{d.Name}})
 	})
 	if err != nil {
-		return fmt.Errorf("group %s: it cannot be deleted: %w", d.Name, err)
+		return fmt.Errorf("delete group %s: %w", d.Name, err)
 	}
 	switch code, found := resp.GroupErrorCodes[d.Name]; {
 	case !found:
-		return fmt.Errorf("group %s: the coordinator's answer does not mention it", d.Name)
+		return fmt.Errorf("delete group %s: the coordinator's response does not include the group", d.Name)
 	case code == sarama.ErrNonEmptyGroup:
-		return fmt.Errorf("group %s: a consumer joined it meanwhile: %w", d.Name, code)
+		return fmt.Errorf("cannot delete group %s: a consumer has just joined it: %w", d.Name, code)
 	case code != sarama.ErrNoError:
 		return fmt.Errorf("group %s: %w", d.Name, code)
 	}

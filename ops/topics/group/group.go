@@ -22,7 +22,7 @@ import (
 )
 
 // ErrNoGroup is returned when the group does not exist.
-var ErrNoGroup = errors.New("there is no such group")
+var ErrNoGroup = errors.New("no such group")
 
 // List holds a cluster's groups. Its JSON form is stable: fields are only ever added.
 type List struct {
@@ -64,7 +64,7 @@ func ListAll(ctx context.Context, s *connect.Session) (List, error) {
 	}
 	slices.SortFunc(list.Groups, func(a, b Summary) int { return cmp.Compare(a.Name, b.Name) })
 	for _, id := range slices.Sorted(maps.Keys(failed)) {
-		list.Problems = append(list.Problems, fmt.Sprintf("broker %d does not list its groups (%v)", id, failed[id]))
+		list.Problems = append(list.Problems, fmt.Sprintf("cannot list the groups on broker %d: %v", id, failed[id]))
 	}
 	return list, nil
 }
@@ -122,14 +122,14 @@ func Describe(ctx context.Context, s *connect.Session, name string) (Description
 		return findCoordinator(b, name)
 	})
 	if err != nil {
-		return Description{}, fmt.Errorf("group %s: no coordinator is known: %w", name, err)
+		return Description{}, fmt.Errorf("find the coordinator of group %s: %w", name, err)
 	}
 	a, err := queryCoordinator(ctx, s, coordinator.Addr(), name)
 	if err != nil {
-		return Description{}, fmt.Errorf("group %s: its coordinator, broker %d, does not answer: %w", name, coordinator.ID(), err)
+		return Description{}, fmt.Errorf("group %s: request to the coordinator (broker %d) failed: %w", name, coordinator.ID(), err)
 	}
 	if a.state == "Dead" && len(a.offsets) == 0 {
-		return Description{}, fmt.Errorf("group %s: %w; ops group list shows which there are", name, ErrNoGroup)
+		return Description{}, fmt.Errorf("group %s: %w; list the existing groups with `ops group list`", name, ErrNoGroup)
 	}
 	d := Description{
 		Name: name, State: a.state, Type: a.kind, Protocol: a.protocol, Coordinator: coordinator.ID(),
@@ -231,7 +231,7 @@ func lag(of position, earliest, end int64) (n int64, problem string) {
 	case of.start < 0:
 		return -1, ""
 	case of.start > end:
-		return -1, "the committed offset is beyond the end: consumers begin where auto.offset.reset says"
+		return -1, "the committed offset is beyond the log end offset; consumers will fall back to auto.offset.reset"
 	case of.lag >= 0:
 		return of.lag, ""
 	}
@@ -261,9 +261,9 @@ func (d *Description) addPartitions(ctx context.Context, s *connect.Session, off
 			d.Lag += max(0, p.Lag)
 		case failed[at] != nil:
 			p.Error = failed[at].Error()
-			d.Problems = append(d.Problems, fmt.Sprintf("the end offset of %s-%d is not known: %s", at.Topic, at.ID, p.Error))
+			d.Problems = append(d.Problems, fmt.Sprintf("cannot fetch the end offset of %s-%d: %s", at.Topic, at.ID, p.Error))
 		default:
-			p.Error = "it is no longer there"
+			p.Error = "partition no longer exists"
 		}
 		d.Partitions = append(d.Partitions, p)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"weir/ops/connect"
 	"weir/ops/topics/topic"
+	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
 )
 
@@ -33,10 +34,10 @@ func (t Target) Validate() error {
 		}
 	}
 	if n != 1 {
-		return errors.New("give one of --to-earliest, --to-latest, --to-offset, --to-time and --shift")
+		return errors.New("exactly one of --to-earliest, --to-latest, --to-offset, --to-time or --shift is required")
 	}
 	if t.Offset != nil && *t.Offset < 0 {
-		return fmt.Errorf("offset %d: want 0 or more", *t.Offset)
+		return fmt.Errorf("invalid offset %d: must not be negative", *t.Offset)
 	}
 	return nil
 }
@@ -63,7 +64,7 @@ func (t Target) to(old int64, b bounds) (offset int64, note string, err error) {
 	case t.Latest:
 		return b.latest, "", nil
 	case t.Time != nil && b.at < 0:
-		return b.latest, "no record that late: the end", nil
+		return b.latest, "no records at or after that time; using the latest offset", nil
 	case t.Time != nil:
 		return b.at, "", nil
 	case t.Offset != nil:
@@ -74,7 +75,7 @@ func (t Target) to(old int64, b bounds) (offset int64, note string, err error) {
 		offset = old + *t.Shift
 	}
 	if clamped := min(max(offset, b.earliest), b.latest); clamped != offset {
-		return clamped, fmt.Sprintf("there is no offset %d; the partition has %d to %d", offset, b.earliest, b.latest), nil
+		return clamped, fmt.Sprintf("offset %d is out of range (earliest %d, latest %d)", offset, b.earliest, b.latest), nil
 	}
 	return offset, "", nil
 }
@@ -96,7 +97,7 @@ func (d Description) Plan(ctx context.Context, s *connect.Session, t Target, top
 		return slices.Contains(topics, p.Topic) || len(topics) == 0 && committed
 	})
 	if len(chosen) == 0 {
-		return nil, errors.New("the group has committed nothing; name what it is to read with --topic")
+		return nil, hint.Wrap(errors.New("the group has no committed offsets"), "use --topic to select the topics to reset")
 	}
 	earliest, failed := topic.Offsets(ctx, s, d.view, chosen, topic.Earliest)
 	latest, failedToo := topic.Offsets(ctx, s, d.view, chosen, topic.Latest)
@@ -110,7 +111,7 @@ func (d Description) Plan(ctx context.Context, s *connect.Session, t Target, top
 		key := topic.Partition{Topic: p.Topic, ID: p.ID}
 		for _, f := range []map[topic.Partition]error{failed, failedToo, failedTime} {
 			if f[key] != nil {
-				return nil, fmt.Errorf("the offsets of %s are not known: %w", p, f[key])
+				return nil, fmt.Errorf("fetch the offsets of %s: %w", p, f[key])
 			}
 		}
 		before, committed := old[key]
@@ -136,16 +137,16 @@ func (d Description) Reset(ctx context.Context, s *connect.Session, moves []Move
 		return b.CommitOffset(request)
 	})
 	if err != nil {
-		return fmt.Errorf("group %s: the offsets cannot be set: %w", d.Name, err)
+		return fmt.Errorf("commit offsets for group %s: %w", d.Name, err)
 	}
 	var errs []error
 	for _, m := range moves {
 		code, found := resp.Errors[m.Topic][m.ID]
 		switch {
 		case !found:
-			errs = append(errs, fmt.Errorf("%s-%d: the coordinator's answer does not mention it", m.Topic, m.ID))
+			errs = append(errs, fmt.Errorf("%s-%d: the coordinator's response does not include this partition", m.Topic, m.ID))
 		case code == sarama.ErrUnknownMemberId || code == sarama.ErrRebalanceInProgress:
-			errs = append(errs, fmt.Errorf("%s-%d: a consumer joined the group meanwhile: %w", m.Topic, m.ID, code))
+			errs = append(errs, fmt.Errorf("%s-%d: a consumer joined the group during the reset: %w", m.Topic, m.ID, code))
 		case code != sarama.ErrNoError:
 			errs = append(errs, fmt.Errorf("%s-%d: %w", m.Topic, m.ID, code))
 		}

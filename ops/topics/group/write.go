@@ -9,12 +9,13 @@ import (
 	"strings"
 
 	"weir/ops/ui/table"
+	"weir/provision/phrase"
 )
 
 // WriteList writes groups as a table.
 func WriteList(w io.Writer, list List, style table.Style) error {
 	if len(list.Groups) == 0 {
-		_, err := fmt.Fprintln(w, "no group")
+		_, err := fmt.Fprintln(w, "no groups found")
 		return err
 	}
 	t := table.Table{Style: style}
@@ -29,7 +30,7 @@ func WriteList(w io.Writer, list List, style table.Style) error {
 // Write writes a group's members, followed by its offsets and lag, as human-readable text.
 func Write(w io.Writer, d Description, style table.Style) error {
 	fmt.Fprintf(w, "%s %s: %s, %s, coordinator broker %d, lag %d\n", strings.TrimSpace(d.Type+" group"), table.Clean(d.Name), table.Clean(d.State),
-		table.Count(len(d.Members), "member"), d.Coordinator, d.Lag)
+		phrase.Count(len(d.Members), "member"), d.Coordinator, d.Lag)
 	if len(d.Members) > 0 {
 		t := table.Table{Style: style}
 		t.Head("MEMBER", "CLIENT", "HOST", "PARTITIONS")
@@ -52,12 +53,12 @@ func Write(w io.Writer, d Description, style table.Style) error {
 // also gets a row with its total.
 func WriteLag(w io.Writer, all []Description, style table.Style) error {
 	t := table.Table{Style: style}
-	t.Head("GROUP", "PARTITION", "COMMITTED", "END", "LAG", "READ BY")
+	t.Head("GROUP", "PARTITION", "COMMITTED", "END", "LAG", "CONSUMER")
 	rows := 0
 	for _, d := range slices.SortedStableFunc(slices.Values(all), func(a, b Description) int { return cmp.Compare(b.Lag, a.Lag) }) {
 		rows += len(d.Partitions)
 		if len(d.Partitions) > 1 {
-			t.Row(d.Name, fmt.Sprintf("all %d", len(d.Partitions)), "-", "-", number(d.Lag), "-")
+			t.Row(d.Name, fmt.Sprintf("total (%d)", len(d.Partitions)), "-", "-", number(d.Lag), "-")
 		}
 		for _, p := range slices.SortedStableFunc(slices.Values(d.Partitions), byLag) {
 			name := p.Topic + "-" + strconv.Itoa(int(p.ID))
@@ -69,7 +70,7 @@ func WriteLag(w io.Writer, all []Description, style table.Style) error {
 		}
 	}
 	if rows == 0 {
-		_, err := fmt.Fprintln(w, "no group has read anything")
+		_, err := fmt.Fprintln(w, "no committed offsets found")
 		return err
 	}
 	_, err := t.WriteTo(w)
@@ -87,7 +88,7 @@ func byLag(a, b Partition) int {
 // WriteMoves writes the offset changes of a reset as a table.
 func WriteMoves(w io.Writer, moves []Move, style table.Style) error {
 	t := table.Table{Style: style}
-	t.Head("PARTITION", "OLD", "NEW", "READS AGAIN", "SKIPS")
+	t.Head("PARTITION", "OLD", "NEW", "REPROCESSED", "SKIPPED")
 	for _, m := range moves {
 		again, skips := "-", "-"
 		switch {

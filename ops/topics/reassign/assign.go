@@ -9,7 +9,6 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/cenkalti/backoff/v5"
 
-	"weir/ops/ui/table"
 	"weir/provision/broker"
 	"weir/provision/kafka"
 	"weir/provision/phrase"
@@ -58,7 +57,7 @@ func (r Run) start(ctx context.Context, moves []Move) (started []Move, rejected,
 		return err
 	}, nil)
 	if n := len(rejections); n > 0 {
-		rejected = fmt.Errorf("the controller rejected %s: %w", table.Count(n, "move"), errors.Join(rejections[:min(n, maxNamed)]...))
+		rejected = fmt.Errorf("the controller rejected %s: %w", phrase.Count(n, "move"), errors.Join(rejections[:min(n, maxNamed)]...))
 	}
 	return started, rejected, err
 }
@@ -110,8 +109,8 @@ func (r Run) cancel(ctx context.Context, moves []Move) error {
 		results, err := r.Session.Reassign(ctx, assignments(safe, func(Move) []int32 { return nil }))
 		// An error for a move that has completed meanwhile disappears with the next attempt.
 		if err := errors.Join(err, results.Err()); err != nil {
-			return fmt.Errorf("cannot cancel %s: %w", table.Count(len(safe), "move"), err)
+			return fmt.Errorf("cannot cancel %s: %w", phrase.Count(len(safe), "move"), err)
 		}
-		return fmt.Errorf("%s still in progress after the cancellation", table.Count(len(safe), "move"))
+		return fmt.Errorf("%s still in progress after the cancellation", phrase.Count(len(safe), "move"))
 	}, nil)
 }

@@ -10,6 +10,7 @@ import (
 
 	"weir/ops/topics/topic"
 	"weir/ops/ui/table"
+	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
 )
 
@@ -23,7 +24,7 @@ type DiskMove struct {
 	Bytes  int64  `json:"bytes"`
 }
 
-func (m DiskMove) String() string { return fmt.Sprintf("%s-%d of broker %d", m.Topic, m.ID, m.Broker) }
+func (m DiskMove) String() string { return fmt.Sprintf("%s-%d on broker %d", m.Topic, m.ID, m.Broker) }
 
 func (m DiskMove) partition() topic.Partition { return topic.Partition{Topic: m.Topic, ID: m.ID} }
 
@@ -60,7 +61,8 @@ func Empty(disks map[int32]topic.Disk, paths []string) ([]DiskMove, error) {
 	}
 	for _, typed := range paths {
 		if !known[path.Clean(typed)] {
-			return nil, fmt.Errorf("no broker keeps data in %s: ops describe broker shows where it does", typed)
+			return nil, hint.Wrap(fmt.Errorf("%s is not a log directory of any broker", typed),
+				"to list a broker's log directories, run `ops describe broker ID`")
 		}
 	}
 	return all, nil
@@ -74,7 +76,7 @@ func empty(id int32, d topic.Disk, draining []string) (moves []DiskMove, err err
 	for _, p := range from {
 		fitting := slices.DeleteFunc(slices.Clone(s.dirs), func(dir string) bool { return !s.fits(d.Partitions[p].Bytes, dir) })
 		if len(fitting) == 0 {
-			return nil, Unready{fmt.Errorf("broker %d has no other disk with room for %s-%d (%s)", id, p.Topic, p.ID, table.Bytes(d.Partitions[p].Bytes))}
+			return nil, Unready{fmt.Errorf("broker %d has no other log directory with enough free space for %s-%d (%s)", id, p.Topic, p.ID, table.Bytes(d.Partitions[p].Bytes))}
 		}
 		s.move(p, d.Partitions[p].Bytes, slices.MinFunc(fitting, s.byBytes))
 	}

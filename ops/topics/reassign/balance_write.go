@@ -60,12 +60,12 @@ func ShowDisks(disks map[int32]topic.Disk, moves []DiskMove) DiskDocument {
 // WriteDisks writes a disk balancing plan as tables.
 func WriteDisks(w io.Writer, d DiskDocument, style table.Style) error {
 	t := table.Table{Style: style}
-	t.Head("BROKER", "PARTITION", "SIZE", "DISK", "WILL BE")
+	t.Head("BROKER", "PARTITION", "SIZE", "FROM", "TO")
 	for _, m := range d.Moves {
 		t.Row(strconv.Itoa(int(m.Broker)), fmt.Sprintf("%s-%d", m.Topic, m.ID), table.Bytes(m.Bytes), m.From, m.To)
 	}
 	b := table.Table{Style: style}
-	b.Head("BROKER", "DISK", "HOLDS", "AFTER")
+	b.Head("BROKER", "LOG DIR", "BEFORE", "AFTER")
 	for _, l := range d.Disks {
 		b.Row(strconv.Itoa(int(l.Broker)), l.Path, table.Bytes(l.Before), table.Bytes(l.After))
 	}

@@ -52,7 +52,7 @@ func pinned(v cluster.View, p cluster.Partition, mustChange bool) bool {
 func CordonWarnings(v cluster.View, drained []int32) (warnings []string) {
 	for _, id := range slices.Sorted(maps.Keys(v.Cordons)) {
 		if v.Cordoned(id) && !slices.Contains(drained, id) {
-			warnings = append(warnings, fmt.Sprintf("broker %d is cordoned (%s): it gets no new replicas, and Kafka moves its partitions only if they leave it", id, broker.Cordoned))
+			warnings = append(warnings, fmt.Sprintf("broker %d is cordoned (%s): it receives no new replicas, and its partitions can be reassigned only by moving them off this broker", id, broker.Cordoned))
 		}
 	}
 	return warnings

@@ -14,6 +14,7 @@ import (
 	"weir/ops/ui/table"
 	"weir/provision/broker"
 	"weir/provision/machine"
+	"weir/provision/phrase"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 )
@@ -31,9 +32,9 @@ func (r Run) DoDisks(ctx context.Context, moves []DiskMove) error {
 		}
 		r.Step(machine.Event{Step: stepOf(batch), Took: time.Since(started)})
 		done += len(batch)
-		r.Told(fmt.Sprintf("%s moved, %s of %d", name, table.Count(done, "replica"), len(moves)))
+		r.Told(fmt.Sprintf("%s complete: moved %d of %s", name, done, phrase.Count(len(moves), "replica")))
 	}
-	r.Live(fmt.Sprintf("all moved in %s", table.Seconds(time.Since(began).Seconds())))
+	r.Live(fmt.Sprintf("all moves completed in %s", table.Seconds(time.Since(began).Seconds())))
 	return nil
 }
 
@@ -71,7 +72,7 @@ func (r Run) stopCopying(ctx context.Context, moves []DiskMove) error {
 	return rollout.Wait(context.WithoutCancel(ctx), timeout.Of(ctx, settleTimeout), func(ctx context.Context) error {
 		disks, err := Disks(ctx, r.Session)
 		if err != nil {
-			return fmt.Errorf("it is not known whether replicas are still being copied: %w", err)
+			return fmt.Errorf("cannot determine whether replicas are still being copied: %w", err)
 		}
 		inProgress := slices.DeleteFunc(slices.Clone(moves), func(m DiskMove) bool {
 			_, copying := disks[m.Broker].Copies[m.partition()]
@@ -83,7 +84,7 @@ func (r Run) stopCopying(ctx context.Context, moves []DiskMove) error {
 		if err := r.send(ctx, inProgress, func(m DiskMove) string { return m.From }); err != nil {
 			return err
 		}
-		return fmt.Errorf("%s still being copied", table.Count(len(inProgress), "replica"))
+		return fmt.Errorf("%s still being copied", phrase.Count(len(inProgress), "replica"))
 	}, nil)
 }
 
@@ -113,7 +114,7 @@ func (r Run) send(ctx context.Context, moves []DiskMove, dir func(DiskMove) stri
 		for id, to := range places {
 			address, registered := view.Brokers[id]
 			if !registered {
-				errs = append(errs, fmt.Errorf("broker %d is not in the cluster", id))
+				errs = append(errs, fmt.Errorf("broker %d is not registered", id))
 				continue
 			}
 			err := r.Session.MoveLogs(ctx, address, to...)

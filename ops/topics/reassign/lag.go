@@ -11,8 +11,10 @@ import (
 	"weir/ops/topics/topic"
 	"weir/ops/ui/table"
 	"weir/provision/broker"
+	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/kafka/cluster"
+	"weir/provision/phrase"
 	"weir/provision/timeout"
 )
 
@@ -164,13 +166,13 @@ func (m *lagMonitor) diagnose(blocker string, rate int64) (cause string, throttl
 	case blocker != "":
 		return blocker, 0
 	case rate > 0 && needed > float64(rate):
-		return fmt.Sprintf("replicating new writes takes %.1f MiB/s on the busiest broker, and the throttle is %d MiB/s", m.load/mebibyte, rate/mebibyte),
+		return fmt.Sprintf("replicating new writes requires %.1f MiB/s on the busiest broker, but the throttle is %d MiB/s", m.load/mebibyte, rate/mebibyte),
 			int(math.Ceil(needed / mebibyte))
 	}
-	return "no throttle limits the new replicas, but they do not catch up", 0
+	return "the new replicas are not catching up, and the throttle is not the cause", 0
 }
 
-const stallHint = "ops doctor checks the brokers and their disks"
+const stallHint = "to check the brokers and their disks, run `ops doctor`"
 
 // await polls a batch until no move is pending. It warns when the batch stalls and fails after stallTimeout. rate is the
 // batch's throttle, or 0.
@@ -188,26 +190,26 @@ func (r Run) await(ctx context.Context, name string, rate int64, check func(cont
 		default:
 			monitor.add(time.Now(), status)
 			lag, size := monitor.lag(status.copies)
-			r.Live(fmt.Sprintf("%s: %d of %s done, lag %s of %s, %s elapsed", name, status.total-status.pending, table.Count(status.total, "partition"),
+			r.Live(fmt.Sprintf("%s: %d of %s done, lag %s of %s, %s elapsed", name, status.total-status.pending, phrase.Count(status.total, "partition"),
 				table.Bytes(lag), table.Bytes(size), table.Seconds(time.Since(began).Seconds())))
 		}
 		cause, throttle := monitor.diagnose(status.blocker, rate)
-		idle, hint := time.Since(monitor.lastProgress), stallHint
+		idle, next := time.Since(monitor.lastProgress), stallHint
 		stall := fmt.Errorf("the lag has not decreased for %s: %s", idle.Round(time.Second), cause)
 		switch {
 		case idle > timeout.Of(ctx, stallTimeout):
 			if throttle > 0 {
-				hint = fmt.Sprintf("continue with --throttle %d", throttle)
+				next = fmt.Sprintf("rerun the command with --throttle %d", throttle)
 			}
-			return hintedError{fmt.Errorf("%w; the current moves continue without a throttle", stall), hint}
+			return hint.Wrap(fmt.Errorf("%w; the current moves continue without a throttle", stall), "%s", next)
 		case !monitor.stalled:
 			warned = false
 		case !warned:
 			if throttle > 0 {
-				hint = fmt.Sprintf("interrupt this run and continue with --throttle %d", throttle)
+				next = fmt.Sprintf("interrupt this command and rerun it with --throttle %d", throttle)
 			}
 			warned = true
-			r.Warn(name + ": " + hintedError{stall, hint}.Error())
+			r.Warn(name + ": " + hint.Wrap(stall, "%s", next).Error())
 		}
 		if err := timeout.Pause(ctx, poll); err != nil {
 			return err

@@ -14,10 +14,11 @@ import (
 	"slices"
 
 	"weir/ops/topics/topic"
-	"weir/ops/ui/table"
 	"weir/provision/broker"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/phrase"
 )
 
 // Request describes the requested replica placement.
@@ -150,16 +151,16 @@ func (w Request) check(v cluster.View, chosen []cluster.Partition) ([]int32, err
 	lost := slices.DeleteFunc(slices.Clone(w.Declared), func(id int32) bool { _, registered := v.Brokers[id]; return registered })
 	for _, id := range targets {
 		if slices.Contains(lost, id) {
-			return nil, Unready{fmt.Errorf("broker %d is not in the cluster now: ops status shows whether it runs, and ops up starts it", id)}
+			return nil, Unready{fmt.Errorf("broker %d is unavailable; check it with `ops status`, or start it with `ops up`", id)}
 		}
 		if _, registered := v.Brokers[id]; !registered {
-			return nil, fmt.Errorf("broker %d is not in the cluster; there are %v", id, slices.Sorted(maps.Keys(v.Brokers)))
+			return nil, fmt.Errorf("broker %d is not registered; registered brokers: %v", id, slices.Sorted(maps.Keys(v.Brokers)))
 		}
 	}
 	for _, id := range w.Remove { // a lost broker may still have replicas assigned to it
 		_, registered := v.Brokers[id]
 		if !registered && !slices.ContainsFunc(v.Partitions, func(p cluster.Partition) bool { return slices.Contains(p.Replicas, id) }) {
-			err := fmt.Errorf("broker %d is not in the cluster, and no replica is assigned to it; there are %v", id, slices.Sorted(maps.Keys(v.Brokers)))
+			err := fmt.Errorf("broker %d is not registered and has no replicas assigned; registered brokers: %v", id, slices.Sorted(maps.Keys(v.Brokers)))
 			if slices.Contains(lost, id) {
 				err = Unready{err}
 			}
@@ -172,30 +173,31 @@ func (w Request) check(v cluster.View, chosen []cluster.Partition) ([]int32, err
 		}
 	}
 	if w.Replicas < 0 {
-		return nil, fmt.Errorf("replication factor %d: want 1 or more", w.Replicas)
+		return nil, fmt.Errorf("invalid replication factor %d: must be at least 1", w.Replicas)
 	}
 	cordoned := slices.DeleteFunc(slices.Clone(targets), func(id int32) bool { return !v.Cordoned(id) })
 	targets = slices.DeleteFunc(targets, v.Cordoned)
 	for _, p := range chosen {
 		if need := cmp.Or(w.Replicas, len(p.Replicas)); need > len(targets) {
 			if need <= len(targets)+len(cordoned) {
-				return nil, Unready{hintedError{fmt.Errorf("partition %s needs %s, and broker %d is cordoned", p, table.Count(need, "broker"), cordoned[0]),
-					fmt.Sprintf("if the cordon is no longer needed: ops config set broker %d --unset %s", cordoned[0], broker.Cordoned)}}
+				return nil, Unready{hint.Wrap(fmt.Errorf("partition %s needs %s, but broker %d is cordoned", p, phrase.Count(need, "broker"), cordoned[0]),
+					"if the cordon is no longer needed, run `ops config set broker %d --unset %s`", cordoned[0], broker.Cordoned)}
 			}
-			err := fmt.Errorf("partition %s needs %d brokers, and %d are left: %v", p, need, len(targets), targets)
+			err := fmt.Errorf("not enough brokers for partition %s: need %d, have %d %v", p, need, len(targets), targets)
 			if len(targets) > 0 {
-				err = fmt.Errorf("%w; to keep fewer copies: --replication-factor %d", err, len(targets))
+				err = fmt.Errorf("%w; to keep fewer replicas, pass --replication-factor %d", err, len(targets))
 			}
 			if len(lost) > 0 {
-				err = Unready{fmt.Errorf("%w; not in the cluster now: %v", err, lost)}
+				err = Unready{fmt.Errorf("%w; unavailable brokers: %v", err, lost)}
 			}
 			return nil, err
 		}
 		if w.Replicas > 0 && w.Replicas < w.Kafka.InSync(p.MinISR, w.Replicas) {
-			return nil, fmt.Errorf("partition %s needs %d replicas in sync for a write, and would have %d: lower min.insync.replicas first (ops topic alter %s --config min.insync.replicas=%d)", p, p.MinISR, w.Replicas, p.Topic, w.Replicas)
+			return nil, hint.Wrap(fmt.Errorf("partition %s has min.insync.replicas=%d, so it would reject writes with replication factor %d", p, p.MinISR, w.Replicas),
+				"first run `ops topic alter %s --config min.insync.replicas=%d`", p.Topic, w.Replicas)
 		}
 		if p.Offline() {
-			return nil, Unready{fmt.Errorf("partition %s has no leader: nothing can be copied from it; bring its brokers back first", p)}
+			return nil, Unready{fmt.Errorf("cannot reassign partition %s: it has no leader to copy from; bring its brokers back online first", p)}
 		}
 	}
 	return targets, nil

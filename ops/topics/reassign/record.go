@@ -11,6 +11,8 @@ import (
 	"syscall"
 
 	"github.com/google/renameio/v2"
+
+	"weir/provision/hint"
 )
 
 // Record lists a run's moves and throttles. It is written to disk before they are applied to the cluster, so
@@ -37,7 +39,7 @@ type Log struct {
 type BusyError struct{ Path string }
 
 func (e *BusyError) Error() string {
-	return fmt.Sprintf("another reassignment of this stack is under way on this computer (it holds %s); wait for it to end", e.Path)
+	return fmt.Sprintf("another reassignment for this stack is running on this host and has locked %s; wait for it to finish", e.Path)
 }
 
 const recordName = "reassign.json"
@@ -74,7 +76,8 @@ func OpenLog(dir string) (*Log, Record, error) {
 	}
 	if err != nil {
 		l.Close()
-		return nil, Record{}, fmt.Errorf("read what the last reassignment left, %s: %w; check the throttles that it names, then remove it", path, err)
+		return nil, Record{}, hint.Wrap(fmt.Errorf("read the record of the previous reassignment from %s: %w", path, err),
+			"check the throttles listed in the file, then delete the file")
 	}
 	l.batch = r
 	return l, r, nil

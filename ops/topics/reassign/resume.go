@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"weir/ops/ui/table"
 	"weir/provision/broker"
+	"weir/provision/hint"
 	"weir/provision/phrase"
 )
 
@@ -45,9 +45,9 @@ func (r Run) Resume(ctx context.Context, record Record, confirm func(action stri
 	if len(active) == 0 {
 		return r.settle(ctx, record, func() error { return nil }, func() error { return nil })
 	}
-	r.Told(fmt.Sprintf("resuming a run that was cut off: %s under way", table.Count(len(active), "partition")))
+	r.Told(fmt.Sprintf("resuming an interrupted reassignment: %s in progress", phrase.Count(len(active), "partition")))
 	return r.settle(ctx, record, func() error {
-		_, err := r.waitMoves(ctx, "earlier run", active, record.rate())
+		_, err := r.waitMoves(ctx, "previous run", active, record.rate())
 		return err
 	}, func() error { return r.cancel(ctx, active) })
 }
@@ -80,12 +80,12 @@ func (r Run) clearOthers(ctx context.Context, o observation, record Record, conf
 		}
 	}
 	if len(running) > 0 {
-		return hintedError{fmt.Errorf("another tool, or ops on another host, is reassigning %s", phrase.Few(names(running), maxNamed)), "wait until that has finished; ops status shows the progress"}
+		return hint.Wrap(fmt.Errorf("another tool, or ops on another host, is reassigning %s", phrase.Few(names(running), maxNamed)), "wait for that reassignment to finish; to see its progress, run `ops status`")
 	}
 	for i, id := range down {
 		if confirm == nil || !r.drains(id) {
-			return hintedError{fmt.Errorf("another tool is reassigning %s to broker %d, which is down", stuck[i], id),
-				fmt.Sprintf("start the broker; if it is lost for good, ops topic reassign --remove-broker %d cancels the move", id)}
+			return hint.Wrap(fmt.Errorf("another tool is reassigning %s to broker %d, which is down", stuck[i], id),
+				"start the broker; if it is permanently lost, cancel the move with `ops topic reassign --remove-broker %d`", id)
 		}
 	}
 	if len(stuck) == 0 {

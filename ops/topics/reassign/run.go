@@ -13,8 +13,10 @@ import (
 	"weir/ops/connect"
 	"weir/ops/ui/table"
 	"weir/provision/fleet"
+	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
 	"weir/provision/machine"
+	"weir/provision/phrase"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 )
@@ -76,29 +78,20 @@ func (r Run) Do(ctx context.Context, moves []Move) (completed []Move, err error)
 			return completed, batchError(name, err)
 		}
 		if len(moved) > 0 {
-			r.Told(fmt.Sprintf("%s moved, %s of %d", name, table.Count(len(completed), "partition"), len(moves)))
+			r.Told(fmt.Sprintf("%s complete: moved %d of %s", name, len(completed), phrase.Count(len(moves), "partition")))
 		}
 	}
-	r.Live(fmt.Sprintf("all moved in %s", table.Seconds(time.Since(began).Seconds())))
+	r.Live(fmt.Sprintf("all moves completed in %s", table.Seconds(time.Since(began).Seconds())))
 	return completed, nil
 }
-
-// hintedError is an error that comes with its own next step.
-type hintedError struct {
-	err  error
-	hint string
-}
-
-func (e hintedError) Error() string { return e.err.Error() + "\nhint: " + e.hint }
-func (e hintedError) Unwrap() error { return e.err }
 
 // batchError names the batch that failed, and adds the default next step unless err has one.
 func batchError(name string, err error) error {
 	err = fmt.Errorf("%s: %w", name, err)
-	if errors.As(err, new(hintedError)) {
+	if len(hint.All(err)) > 0 {
 		return err
 	}
-	return hintedError{err, "completed moves are kept; run the same command to continue"}
+	return hint.Wrap(err, "completed moves are kept; run the same command again to resume")
 }
 
 // stepOf describes a batch as a step in the run log.
@@ -150,7 +143,7 @@ func (r Run) prepare(ctx context.Context, planned []Move) (view cluster.View, mo
 		moves = slices.DeleteFunc(slices.Clone(planned), func(m Move) bool { return m.obsolete(view) != "" })
 		for _, m := range moves {
 			if down := downBrokers(view, m.To); len(down) > 0 {
-				return hintedError{fmt.Errorf("cannot move %s: broker %d is down", m, down[0]), brokerDownHint}
+				return hint.Wrap(fmt.Errorf("cannot move %s: broker %d is down", m, down[0]), brokerDownHint)
 			}
 		}
 		return nil
@@ -166,7 +159,7 @@ func (r Run) prepare(ctx context.Context, planned []Move) (view cluster.View, mo
 	return view, moves, nil
 }
 
-const brokerDownHint = "ops status shows why the broker is down; run the same command once it is back"
+const brokerDownHint = "check the broker with `ops status`, and run the same command again once it is back online"
 
 func (r Run) skip(m Move, reason string) { r.Told(fmt.Sprintf("skipped %s: %s", m, reason)) }
 
@@ -175,7 +168,7 @@ func downBrokers(v cluster.View, ids []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(ids), func(id int32) bool { _, live := v.Brokers[id]; return live })
 }
 
-var errInterrupted = errors.New("interrupted: cancelling the moves under way")
+var errInterrupted = errors.New("interrupted: cancelling the moves in progress")
 
 // settle runs wait, calls cancel after an interrupt, and removes the throttles in every case. Moves stay on record
 // only while they may be in progress, so that a later reassignment by another tool is not mistaken for ours.

@@ -12,6 +12,7 @@ import (
 	"weir/ops/topics/config"
 	"weir/ops/ui/table"
 	"weir/provision/broker"
+	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
@@ -34,7 +35,7 @@ func (t Throttle) subject() config.Subject {
 	return config.Subject{Name: strconv.Itoa(int(t.Broker)), Broker: t.Broker}
 }
 
-func (t Throttle) String() string { return fmt.Sprintf("%s of %s", t.Name, t.subject()) }
+func (t Throttle) String() string { return fmt.Sprintf("%s on %s", t.Name, t.subject()) }
 
 // throttles returns the throttles for a set of moves. All current replicas are throttled as leaders, because
 // any of them may lead, and the new replicas are throttled as followers. Unregistered brokers are skipped.
@@ -107,7 +108,7 @@ const allReplicas = "*"
 // the moves and stays in place. Any other existing value belongs to someone else and is an error.
 func (r Run) claim(ctx context.Context, wanted []Throttle) (ours []Throttle, err error) {
 	var conflicts []string
-	hint := "if they are left over, ops topic reassign --remove-throttles removes them; --throttle 0 moves under the existing ones"
+	next := "to keep the existing throttles, pass --throttle 0; if they are left over from an earlier reassignment, run `ops topic reassign --remove-throttles`"
 	for _, group := range bySubject(wanted) {
 		existing, err := current(ctx, r.Session, group)
 		if err != nil {
@@ -123,13 +124,13 @@ func (r Run) claim(ctx context.Context, wanted []Throttle) (ours []Throttle, err
 			default:
 				conflicts = append(conflicts, fmt.Sprintf("%s is %s", t, table.Clean(found.Value)))
 				if declared(r.Session.Cluster, t) {
-					hint = `declare "*" as the throttled replicas in the stack file, or move under the existing throttles with --throttle 0`
+					next = `set the throttled replicas to "*" in the stack file, or pass --throttle 0 to use the existing throttles`
 				}
 			}
 		}
 	}
 	if len(conflicts) > 0 {
-		return nil, hintedError{fmt.Errorf("throttles are set that are not this run's: %s", strings.Join(conflicts, ", ")), hint}
+		return nil, hint.Wrap(fmt.Errorf("conflicting throttles are already set: %s", strings.Join(conflicts, ", ")), "%s", next)
 	}
 	return ours, nil
 }

@@ -64,7 +64,7 @@ func set(ctx context.Context, s *connect.Session, all []Throttle) error {
 			err = setGroup(ctx, s, group) // the topic may have been recreated without them
 		}
 		if err != nil && !topicDeleted(err) {
-			return fmt.Errorf("set the throttles of %s: %w", group[0].subject(), err)
+			return fmt.Errorf("set throttles on %s: %w", group[0].subject(), err)
 		}
 		return nil
 	})
@@ -106,7 +106,7 @@ func (r Run) release(ctx context.Context, all []Throttle) error {
 		} // otherwise the broker has left the cluster
 	}
 	for _, group := range bySubject(deferred) {
-		r.Told(fmt.Sprintf("broker %d is down and keeps its throttle or cordon; the next ops up removes that once the broker is back", group[0].Broker))
+		r.Told(fmt.Sprintf("broker %d is down, so its throttle or cordon cannot be removed; once the broker is back online, run `ops up`", group[0].Broker))
 	}
 	left, err := remove(ctx, r.Session, reachable)
 	return errors.Join(err, r.Log.hold(all, append(left, deferred...)))
@@ -126,7 +126,7 @@ func remove(ctx context.Context, s *connect.Session, all []Throttle) (left []Thr
 			return nil
 		}
 		if err != nil {
-			return fmt.Errorf("the throttles of %s could not be removed: %w", group[0].subject(), err)
+			return fmt.Errorf("remove throttles from %s: %w", group[0].subject(), err)
 		}
 		return nil
 	})

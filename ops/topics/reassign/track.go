@@ -9,6 +9,7 @@ import (
 
 	"weir/ops/topics/topic"
 	"weir/provision/broker"
+	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
 	"weir/provision/phrase"
 	"weir/provision/timeout"
@@ -155,6 +156,6 @@ func (t *tracker) update(ctx context.Context, o observation) {
 		if failed := t.run.cancel(ctx, stuck); failed != nil {
 			err = fmt.Errorf("broker %d is down: %w", id, failed)
 		}
-		t.failures = append(t.failures, hintedError{err, brokerDownHint})
+		t.failures = append(t.failures, hint.Wrap(err, brokerDownHint))
 	}
 }

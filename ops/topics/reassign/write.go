@@ -10,6 +10,7 @@ import (
 	"weir/ops/topics/topic"
 	"weir/ops/ui/table"
 	"weir/provision/kafka/cluster"
+	"weir/provision/phrase"
 )
 
 // Document is the structured output of a reassignment plan. Its JSON form is stable: fields are only ever
@@ -107,7 +108,7 @@ func WriteMoves(w io.Writer, d Document, style table.Style) error {
 
 func movesTable(d Document, style table.Style) table.Table {
 	t := table.Table{Style: style}
-	t.Head("PARTITION", "REPLICAS", "WILL BE")
+	t.Head("PARTITION", "REPLICAS", "NEW REPLICAS")
 	for _, m := range d.Moves {
 		t.Row(m.String(), topic.IDs(m.From), topic.IDs(m.To))
 	}
@@ -117,7 +118,7 @@ func movesTable(d Document, style table.Style) table.Table {
 // Write writes a plan as tables.
 func Write(w io.Writer, d Document, style table.Style) error {
 	b := table.Table{Style: style}
-	b.Head("BROKER", "REPLICAS", "WHILE", "AFTER", "SHOULD LEAD", "AFTER")
+	b.Head("BROKER", "REPLICAS", "DURING", "AFTER", "PREFERRED LEADERS", "AFTER")
 	for _, l := range d.Brokers {
 		b.Row(strconv.Itoa(int(l.Broker)), strconv.Itoa(l.Before), strconv.Itoa(l.During), strconv.Itoa(l.After),
 			strconv.Itoa(l.LeadsBefore), strconv.Itoa(l.LeadsAfter))
@@ -142,7 +143,7 @@ func writeBoth(w io.Writer, moves, loads table.Table, bytes int64) error {
 // per second.
 func WriteRebalance(w io.Writer, d Document, rate int64, style table.Style) error {
 	t := table.Table{Style: style}
-	t.Head("BROKER", "DATA", "AFTER", "DISK", "USED", "AFTER", "REPLICAS", "AFTER", "SHOULD LEAD", "AFTER")
+	t.Head("BROKER", "DATA", "AFTER", "DISK", "USED", "AFTER", "REPLICAS", "AFTER", "PREFERRED LEADERS", "AFTER")
 	for _, l := range d.Brokers {
 		t.Row(strconv.Itoa(int(l.Broker)), table.Bytes(l.BytesBefore), table.Bytes(l.BytesAfter), table.Bytes(l.DiskBytes), percent(l.BytesBefore, l.DiskBytes), percent(l.BytesAfter, l.DiskBytes),
 			strconv.Itoa(l.Before), strconv.Itoa(l.After), strconv.Itoa(l.LeadsBefore), strconv.Itoa(l.LeadsAfter))
@@ -158,7 +159,7 @@ func percent(part, of int64) string {
 	if of == 0 {
 		return "-"
 	}
-	return fmt.Sprintf("%.0f %%", 100*float64(part)/float64(of))
+	return fmt.Sprintf("%.0f%%", 100*float64(part)/float64(of))
 }
 
 // Summary describes how much data is copied and how long that takes at rate bytes per second. A rate of 0 means
@@ -170,9 +171,9 @@ func (d Document) Summary(rate int64) string {
 			copied++
 		}
 	}
-	text := fmt.Sprintf("%s to copy, of %s", table.Bytes(d.Bytes), table.Count(copied, "partition"))
+	text := fmt.Sprintf("%s to copy for %s", table.Bytes(d.Bytes), phrase.Count(copied, "partition"))
 	if rate > 0 && d.Bytes > 0 {
-		text += fmt.Sprintf("; at least %s at %s a second and broker", table.Seconds(float64(d.busiest)/float64(rate)), table.Bytes(rate))
+		text += fmt.Sprintf("; this will take at least %s at %s/s per broker", table.Seconds(float64(d.busiest)/float64(rate)), table.Bytes(rate))
 	}
 	return text
 }

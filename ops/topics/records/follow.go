@@ -36,7 +36,7 @@ type OpenError struct {
 }
 
 func (e *OpenError) Error() string {
-	return fmt.Sprintf("a transaction is open at offset %d: the %d offsets from there on cannot be read before it ends", e.Offset, e.Hidden)
+	return fmt.Sprintf("an open transaction at offset %d blocks reading the remaining %d offsets", e.Offset, e.Hidden)
 }
 
 // Follower consumes a partition from the start of a range and continues past its end. Its callbacks are all
@@ -114,7 +114,7 @@ func (f *followerRun) loop(ctx context.Context, pc sarama.PartitionConsumer) err
 
 // finalError returns the error that stopped a partition consumer.
 func finalError(pc sarama.PartitionConsumer) error {
-	last := errors.New("the reader stopped")
+	last := errors.New("the partition consumer stopped")
 	for err := range pc.Errors() {
 		last = err.Err
 	}

@@ -39,7 +39,7 @@ func (s Range) Read(ctx context.Context, client sarama.Client, each func(*sarama
 	if errors.Is(context.Cause(ctx), errComplete) {
 		return nil
 	}
-	err = fmt.Errorf("%s-%d was read up to offset %d of %d: %w", s.Topic, s.Partition, next, s.To, err)
+	err = fmt.Errorf("reading %s-%d stopped at offset %d of %d: %w", s.Topic, s.Partition, next, s.To, err)
 	if lastErr != nil {
 		err = fmt.Errorf("%w: %w", err, lastErr)
 	}

@@ -18,6 +18,7 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/phrase"
 )
 
 // Description describes one topic in detail. Its JSON form is stable: fields are only ever added.
@@ -80,7 +81,7 @@ func Describe(ctx context.Context, s *connect.Session, name string) (Description
 		}
 		d.Partitions = append(d.Partitions, state)
 		if failed[at] != nil {
-			d.Problems = append(d.Problems, fmt.Sprintf("the offsets of %s are not known: %v", p, failed[at]))
+			d.Problems = append(d.Problems, fmt.Sprintf("cannot fetch the offsets of %s: %v", p, failed[at]))
 		}
 	}
 	d.compare(s.Cluster.Topics)
@@ -129,16 +130,16 @@ func Config(ctx context.Context, s *connect.Session, view cluster.View, name str
 // Write writes a topic as human-readable text.
 func Write(w io.Writer, d Description, style table.Style) error {
 	var out strings.Builder
-	fmt.Fprintf(&out, "topic %s: %s, %s", d.Name, table.Count(len(d.Partitions), "partition"), table.Count(d.ReplicationFactor, "replica"))
+	fmt.Fprintf(&out, "topic %s: %s, %s", d.Name, phrase.Count(len(d.Partitions), "partition"), phrase.Count(d.ReplicationFactor, "replica"))
 	switch {
 	case d.Internal:
-		out.WriteString(", Kafka's own\n")
+		out.WriteString(", internal\n")
 	case d.Declared && len(d.Drift) == 0:
-		out.WriteString(", as the stack declares it\n")
+		out.WriteString(", matches the stack file\n")
 	case d.Declared:
-		out.WriteString(", declared by the stack, and different from that\n")
+		out.WriteString(", differs from the stack file\n")
 	default:
-		out.WriteString(", not declared by the stack\n")
+		out.WriteString(", not declared in the stack file\n")
 	}
 	for _, line := range d.Drift {
 		out.WriteString(style.Bad("  "+table.Clean(line)) + "\n")
@@ -152,7 +153,7 @@ func Write(w io.Writer, d Description, style table.Style) error {
 	}
 	for _, p := range d.Partitions {
 		if len(p.Electable) > 0 {
-			fmt.Fprintf(&out, "\npartition %d has a leader again once broker %s runs with its data\n", p.ID, strings.Join(strings.Fields(IDs(p.Electable)), " or "))
+			fmt.Fprintf(&out, "\npartition %d is offline until broker %s comes back with its data intact\n", p.ID, strings.Join(strings.Fields(IDs(p.Electable)), " or "))
 		}
 	}
 	_, err := io.WriteString(w, out.String())
@@ -161,7 +162,7 @@ func Write(w io.Writer, d Description, style table.Style) error {
 
 func states(partitions []State, style table.Style) *table.Table {
 	t := &table.Table{Style: style}
-	t.Head("PARTITION", "LEADER", "REPLICAS", "IN SYNC", "OFFSETS", "SIZE")
+	t.Head("PARTITION", "LEADER", "REPLICAS", "ISR", "OFFSETS", "SIZE")
 	for _, p := range partitions {
 		add, leader, offsets := t.Row, strconv.Itoa(int(p.Leader)), fmt.Sprintf("%d to %d", p.Earliest, p.Latest)
 		if len(p.ISR) < len(p.Replicas) {

@@ -24,9 +24,9 @@ func Differences(want, current kafka.Topic) []string {
 		after, has := want.Config[k]
 		switch {
 		case had && !has:
-			lines = append(lines, fmt.Sprintf("%s: %s -> its default", k, before))
+			lines = append(lines, fmt.Sprintf("%s: %s -> (default)", k, before))
 		case has && !had:
-			lines = append(lines, fmt.Sprintf("%s: its default -> %s", k, after))
+			lines = append(lines, fmt.Sprintf("%s: (default) -> %s", k, after))
 		case before != after:
 			lines = append(lines, fmt.Sprintf("%s: %s -> %s", k, before, after))
 		}

@@ -94,12 +94,12 @@ func summaries(view cluster.View, sizes map[int32]Disk, declared []inventory.Top
 func problems(c inventory.Cluster, view cluster.View, failed map[int32]error) []string {
 	var all []string
 	for _, id := range slices.Sorted(maps.Keys(failed)) {
-		all = append(all, fmt.Sprintf("broker %d does not answer (%v)", id, failed[id]))
+		all = append(all, fmt.Sprintf("cannot query broker %d: %v", id, failed[id]))
 	}
 	for _, machine := range slices.Sorted(maps.Keys(c.Kafka.Brokers)) {
 		id := c.Kafka.Brokers[machine]
 		if _, registered := view.Brokers[id]; !registered {
-			all = append(all, fmt.Sprintf("broker %d on %s is not in the cluster", id, machine))
+			all = append(all, fmt.Sprintf("broker %d on %s is not registered", id, machine))
 		}
 	}
 	return all
@@ -172,7 +172,7 @@ func diskOf(dirs []sarama.DescribeLogDirsResponseDirMetadata) Disk {
 // WriteList writes topics as a table.
 func WriteList(w io.Writer, list List, style table.Style) error {
 	if len(list.Topics) == 0 {
-		_, err := fmt.Fprintln(w, "no topic")
+		_, err := fmt.Fprintln(w, "no topics found")
 		return err
 	}
 	t := table.Table{Style: style}

@@ -42,7 +42,7 @@ func Offsets(ctx context.Context, s *connect.Session, view cluster.View, partiti
 		for _, p := range all {
 			at := Partition{p.Topic, p.ID}
 			if errs[id] != nil {
-				failed[at] = fmt.Errorf("its leader, broker %d, does not answer", id)
+				failed[at] = fmt.Errorf("the leader (broker %d) did not respond", id)
 				continue
 			}
 			switch block := responses[id].GetBlock(p.Topic, p.ID); {

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"weir/ops/connect"
-	"weir/ops/ui/table"
 	"weir/provision/kafka/cluster"
+	"weir/provision/phrase"
 )
 
 // UncleanLeader is the candidate for an unclean election: the replica of a leaderless partition that has the
@@ -23,7 +23,7 @@ type UncleanLeader struct {
 }
 
 func (l UncleanLeader) String() string {
-	return fmt.Sprintf("%s: broker %d would lead, with %s; %s", l.Partition, l.Leader, table.Count(int(l.Copy.Records()), "record"), l.Lost)
+	return fmt.Sprintf("%s: broker %d would become the leader, with %s; %s", l.Partition, l.Leader, phrase.Count(int(l.Copy.Records()), "record"), l.Lost)
 }
 
 // UncleanLeaders finds a candidate for each leaderless partition. The error lists the partitions that have no
@@ -40,7 +40,7 @@ func UncleanLeaders(ctx context.Context, s *connect.Session, admin *cluster.Admi
 	for _, p := range offline {
 		copies := held[p.String()]
 		if len(copies) == 0 {
-			errs = append(errs, fmt.Errorf("partition %s: no broker that runs has a copy; its replicas belong on %v", p, p.Replicas))
+			errs = append(errs, fmt.Errorf("partition %s has no replica on a running broker; it is assigned to brokers %v", p, p.Replicas))
 			continue
 		}
 		p.Leader = p.Fullest(copies)
@@ -78,14 +78,14 @@ func lost(p cluster.Partition, copies map[int32]cluster.Copy, marks map[int32]ma
 		}
 		mark, known := marks[id][p.String()]
 		if !known {
-			all = append(all, fmt.Sprintf("what only broker %d had is lost, and how much that is cannot be known", id))
+			all = append(all, fmt.Sprintf("any records that existed only on broker %d would be lost, and their number is unknown", id))
 			continue
 		}
-		all = append(all, fmt.Sprintf("broker %d still has its data, and %s more that were acknowledged: start it instead, and nothing is lost",
-			id, table.Count(int(max(0, mark-copies[p.Leader].End)), "record")))
+		all = append(all, fmt.Sprintf("broker %d still has its data, including %s missing from the new leader; start that broker instead to avoid data loss",
+			id, phrase.Count(int(max(0, mark-copies[p.Leader].End)), "acknowledged record")))
 	}
 	if len(all) == 0 {
-		return "no other replica that runs has more"
+		return "no other running replica has more records"
 	}
 	return strings.Join(all, "; ")
 }

@@ -90,14 +90,6 @@ func Printable(line string) string {
 	}, line)
 }
 
-// Count formats a number with its noun, such as "1 step" or "3 steps". Pass many if the plural is irregular.
-func Count(n int, noun string, many ...string) string {
-	if n != 1 {
-		noun = strings.Join(append(many, noun+"s")[:1], "")
-	}
-	return fmt.Sprintf("%d %s", n, noun)
-}
-
 // Table holds rows of cells that are aligned in columns when written.
 type Table struct {
 	Style  Style

@@ -68,10 +68,10 @@ const (
 	User         = "user"
 	Quota        = "quota"
 	Setting      = "setting"
-	Undeclared   = "no such right, as nobody declared it"
-	Unknown      = "no such user, as nobody declared one"
-	Unlimited    = "no such quota, as nobody declared it"
-	NotInTheFile = "no such setting, as nobody declared it"
+	Undeclared   = "no such ACL (undeclared)"
+	Unknown      = "no such user (undeclared)"
+	Unlimited    = "no such quota (undeclared)"
+	NotInTheFile = "no such setting (undeclared)"
 )
 
 // Quotas returns the last applied quotas, keyed by username.
@@ -136,7 +136,7 @@ func (b *builder) add(r drive.Resource) error {
 	}
 	var out outputs
 	if err := json.Unmarshal(text, &out); err != nil {
-		return fmt.Errorf("the provider's answer cannot be read: %w", err)
+		return fmt.Errorf("decode the provider's response: %w", err)
 	}
 	switch r.Type {
 	case "Machine":
@@ -168,9 +168,9 @@ func (b *builder) addClusterResource(r drive.Resource, out outputs) {
 	}
 	switch {
 	case r.Gone:
-		add("gone", "a "+kind+" of that name")
+		add("gone", "the "+kind+" to exist")
 	case out.Unreachable != "":
-		add("could not be looked at: "+out.Unreachable, "an answer of a broker")
+		add("could not be inspected: "+out.Unreachable, "a response from a broker")
 	}
 	for _, list := range out.Drift {
 		for _, d := range list {

@@ -9,6 +9,7 @@ import (
 
 	"weir/ops/ui/table"
 	"weir/provision/machine"
+	"weir/provision/phrase"
 )
 
 // WriteText writes the report in human-readable form: one line per difference, followed by its diff if there is
@@ -17,7 +18,7 @@ func WriteText(w io.Writer, r Report, style table.Style) error {
 	var out strings.Builder
 	for _, m := range r.Machines {
 		if m.Unreachable != "" {
-			fmt.Fprintf(&out, "%s  %s\n", table.Clean(m.Name), style.Bad("could not be looked at: "+table.Clean(m.Unreachable)))
+			fmt.Fprintf(&out, "%s  %s\n", table.Clean(m.Name), style.Bad("could not be inspected: "+table.Clean(m.Unreachable)))
 		}
 		for _, d := range m.Differences {
 			write(&out, m.Name, d, style)
@@ -69,18 +70,18 @@ func summaryLine(r Report, style table.Style) string {
 		}
 	}
 	name := "stack " + table.Clean(r.Stack)
-	hint := "bin/ops up --stack " + table.Clean(r.Stack) + " corrects what differs"
+	hint := "to correct the drift, run `ops up --stack " + table.Clean(r.Stack) + "`"
 	for _, d := range r.Cluster {
 		if text, ok := strings.CutSuffix(d.Found, " partitions"); ok && d.Kind == "topic" && greater(text, d.Expected) {
-			hint += fmt.Sprintf(", once the stack file declares %s partitions of topic %s: Kafka cannot take any away", text, table.Clean(d.Target))
+			hint += fmt.Sprintf("; first declare %s partitions for topic %s in the stack file, because Kafka cannot remove partitions", text, table.Clean(d.Target))
 		}
 	}
 	undeclared, stay := 0, []string{}
 	for _, one := range []struct{ expected, text string }{
-		{Undeclared, "rights that nobody declared stay until: bin/ops acl delete --stack " + table.Clean(r.Stack)},
-		{Unknown, "users whom nobody declared stay until: bin/ops user delete NAME --stack " + table.Clean(r.Stack)},
-		{Unlimited, "quotas that nobody declared stay until kafka-configs.sh removes them (docs/users.md)"},
-		{NotInTheFile, "settings that nobody declared stay until: bin/ops config set broker ID --unset SETTING --stack " + table.Clean(r.Stack)},
+		{Undeclared, "remove undeclared ACLs with `ops acl delete --stack " + table.Clean(r.Stack) + "`"},
+		{Unknown, "remove undeclared users with `ops user delete NAME --stack " + table.Clean(r.Stack) + "`"},
+		{Unlimited, "remove undeclared quotas with kafka-configs.sh (docs/users.md)"},
+		{NotInTheFile, "remove undeclared settings with `ops config set broker ID --unset SETTING --stack " + table.Clean(r.Stack) + "`"},
 	} {
 		n := len(slices.DeleteFunc(slices.Clone(r.Cluster), func(d Difference) bool { return d.Expected != one.expected }))
 		if undeclared += n; n > 0 {
@@ -94,13 +95,13 @@ func summaryLine(r Report, style table.Style) string {
 	}
 	switch n := r.Count(); {
 	case !r.Drifted:
-		return fmt.Sprintf("%s is %s on %s", name, style.Good("as it was last applied"), table.Count(len(r.Machines), "machine"))
+		return fmt.Sprintf("%s: %s on %s", name, style.Good("no drift"), phrase.Count(len(r.Machines), "machine"))
 	case n == 0:
-		return fmt.Sprintf("%s: %s", name, style.Bad(table.Count(unreachable, "machine")+" could not be looked at"))
+		return fmt.Sprintf("%s: %s", name, style.Bad(phrase.Count(unreachable, "machine")+" could not be inspected"))
 	case unreachable > 0:
-		return fmt.Sprintf("%s: %s, and %s could not be looked at; %s", name, style.Bad(table.Count(n, "difference")), table.Count(unreachable, "machine"), hint)
+		return fmt.Sprintf("%s: %s, and %s could not be inspected; %s", name, style.Bad(phrase.Count(n, "difference")), phrase.Count(unreachable, "machine"), hint)
 	default:
-		return fmt.Sprintf("%s: %s; %s", name, style.Bad(table.Count(n, "difference")), hint)
+		return fmt.Sprintf("%s: %s; %s", name, style.Bad(phrase.Count(n, "difference")), hint)
 	}
 }
 

@@ -105,7 +105,7 @@ func Compose(stack string, operations []Operation, entries []runlog.Entry) Docum
 	for _, o := range operations {
 		plan, ok := plans[planKey(o.String(), o.Action == Remove)]
 		if !ok {
-			plan.Unknown = "the preview ended before its machines were looked at"
+			plan.Unknown = "the preview stopped before this resource's machines were inspected"
 		}
 		if plan.Machines == nil {
 			plan.Machines = []fleet.MachinePlan{}
@@ -176,7 +176,7 @@ func (d *Document) dropGone() {
 			continue
 		}
 		if len(r.Machines) > 0 && !slices.ContainsFunc(r.Machines, func(m fleet.MachinePlan) bool { return !gone[m.Machine] }) {
-			d.Resources[i].Note, d.Resources[i].Machines = "it goes with its container", []fleet.MachinePlan{}
+			d.Resources[i].Note, d.Resources[i].Machines = "removed together with its container", []fleet.MachinePlan{}
 			d.Resources[i].Order = fleet.Order{}
 		}
 	}
@@ -196,7 +196,7 @@ func (d *Document) dropRenamed() {
 	}
 	for i, r := range d.Resources {
 		if now, ok := renamed[r.Name]; ok && r.Type == "Host" && r.Action == Remove && r.Note == "" { // a note means that dropGone has already handled it
-			d.Resources[i].Note, d.Resources[i].Machines = "nothing is removed: the machine is "+now+" now", []fleet.MachinePlan{}
+			d.Resources[i].Note, d.Resources[i].Machines = "nothing is removed, because the machine was renamed to "+now, []fleet.MachinePlan{}
 			d.Resources[i].Order = fleet.Order{}
 		}
 	}

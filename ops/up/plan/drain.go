@@ -25,7 +25,7 @@ func (d *Drain) text(style table.Style) string {
 		return ""
 	}
 	var out strings.Builder
-	fmt.Fprintf(&out, "ops up first drains broker %s:\n", strings.ReplaceAll(topic.IDs(d.Brokers), " ", ", "))
+	fmt.Fprintf(&out, "brokers to drain before any other change: %s\n", strings.ReplaceAll(topic.IDs(d.Brokers), " ", ", "))
 	_ = reassign.WriteRebalance(&out, d.Plan, d.Throttle, style) // a Builder never fails
 	return out.String() + "\n"
 }

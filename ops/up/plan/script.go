@@ -21,7 +21,7 @@ func WriteScripts(to io.Writer, d Document) error {
 					if digest == "" {
 						digest = "[secret]"
 					}
-					fmt.Fprintf(&out, "#### on standard input: %s, %d bytes, sha256 %s\n", table.Clean(p.Name), p.Bytes, digest)
+					fmt.Fprintf(&out, "#### stdin: %s, %d bytes, sha256 %s\n", table.Clean(p.Name), p.Bytes, digest)
 				}
 				for line := range strings.Lines(s.Text) {
 					out.WriteString(table.Printable(line) + "\n")
@@ -29,7 +29,7 @@ func WriteScripts(to io.Writer, d Document) error {
 				out.WriteString("\n")
 			}
 			if m.Unreachable != "" {
-				fmt.Fprintf(&out, "#### %s %s: %s: not looked at: %s\n\n", r.Type, table.Clean(r.Name), table.Clean(m.Machine), table.Clean(m.Unreachable))
+				fmt.Fprintf(&out, "#### %s %s: %s: not inspected: %s\n\n", r.Type, table.Clean(r.Name), table.Clean(m.Machine), table.Clean(m.Unreachable))
 			}
 		}
 	}

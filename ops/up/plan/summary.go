@@ -9,6 +9,7 @@ import (
 	"weir/ops/ui/table"
 	"weir/provision/fleet"
 	"weir/provision/machine"
+	"weir/provision/phrase"
 )
 
 // WriteSummary writes a short form of the document: the change counts, the service interruptions in order, and
@@ -19,9 +20,9 @@ func WriteSummary(to io.Writer, d Document, style table.Style) error {
 	for _, r := range d.Resources {
 		text := fmt.Sprintf("%s %s %s", w.action(string(r.Action)), r.Type, table.Clean(r.Name))
 		if t := (Document{Resources: []Resource{r}}).Tally(); t.Steps > 0 && len(t.Machines) > 0 {
-			text += fmt.Sprintf(" (%s on %s)", table.Count(t.Steps, "step"), table.Count(len(t.Machines), "machine"))
+			text += fmt.Sprintf(" (%s on %s)", phrase.Count(t.Steps, "step"), phrase.Count(len(t.Machines), "machine"))
 		} else if t.Steps == 0 && r.Action == Change && r.Unknown+r.Note == "" && !stepsUnknown(r.Machines) {
-			text += " (only the state changes)"
+			text += " (state update only)"
 		}
 		w.line(1, text)
 		for _, note := range []string{r.Unknown, r.Note} {
@@ -31,7 +32,7 @@ func WriteSummary(to io.Writer, d Document, style table.Style) error {
 		}
 		if r.Action == Change && slices.Contains([]string{"Kafka", "ZooKeeper", "Hdfs"}, r.Type) && len(r.Machines) > 0 &&
 			!slices.ContainsFunc(r.Machines, func(m fleet.MachinePlan) bool { return !installs(m) }) {
-			w.line(2, "note: nothing of it is left on its machines: it is installed again, and starts empty unless its data is still there")
+			w.line(2, "note: this component is missing from all its machines and will be reinstalled; it starts empty unless its data still exists")
 		}
 		for _, m := range r.Machines {
 			for _, s := range m.Steps {
@@ -40,11 +41,11 @@ func WriteSummary(to io.Writer, d Document, style table.Style) error {
 				}
 			}
 			if m.Later != "" {
-				w.line(2, table.Clean(m.Machine)+" waits: "+table.Clean(m.Later))
+				w.line(2, table.Clean(m.Machine)+" is deferred: "+table.Clean(m.Later))
 			}
 			if m.Machine == "" && m.Unreachable != "" && w.seen[m.Unreachable] == "" {
 				w.seen[m.Unreachable] = r.Name
-				w.line(2, w.style.Bad("not looked at: ")+table.Clean(m.Unreachable))
+				w.line(2, w.style.Bad("not inspected: ")+table.Clean(m.Unreachable))
 			}
 		}
 		w.sensitiveChanges(2, r)
@@ -76,14 +77,14 @@ func (w *writer) summary(d Document) {
 	}
 	t, on := d.Tally(), "the cluster"
 	if len(t.Machines) > 0 {
-		on = table.Count(len(t.Machines), "machine") + " (" + table.Clean(strings.Join(t.Machines, ", ")) + ")"
+		on = phrase.Count(len(t.Machines), "machine") + " (" + table.Clean(strings.Join(t.Machines, ", ")) + ")"
 	}
 	text := ""
 	if len(parts) > 0 {
-		text = fmt.Sprintf("%s; %s on %s", strings.Join(parts, ", "), table.Count(t.Steps, "step"), on)
+		text = fmt.Sprintf("%s; %s on %s", strings.Join(parts, ", "), phrase.Count(t.Steps, "step"), on)
 	}
 	if unknown {
-		text = strings.TrimPrefix(text+"; what is to change on the cluster is not known, as it does not tell", "; ")
+		text = strings.TrimPrefix(text+"; cluster-level changes are unknown because the cluster did not respond", "; ")
 	}
 	w.line(0, "stack "+d.Stack+": "+text)
 	for _, r := range d.Resources {
@@ -109,7 +110,7 @@ func (w *writer) steps(depth int, r Resource) {
 	if len(r.Order.Steps) == 0 {
 		return
 	}
-	w.line(depth, fmt.Sprintf("%s %s changes in %s:", r.Type, table.Clean(r.Name), table.Count(len(r.Order.Steps), "step")))
+	w.line(depth, fmt.Sprintf("%s %s changes in %s:", r.Type, table.Clean(r.Name), phrase.Count(len(r.Order.Steps), "step")))
 	for i, text := range r.Order.Steps {
 		w.line(depth+1, fmt.Sprintf("%d. %s", i+1, table.Clean(text)))
 	}
@@ -180,7 +181,7 @@ func touched(r Resource, actions ...machine.Action) (all []Interruption) {
 			}
 			what := s.Target
 			if s.Kind == "process" { // a PID means nothing to the user, and a machine may have two such processes
-				what, unmanaged = "what was started by hand", true
+				what, unmanaged = "manually started processes", true
 			}
 			i := slices.IndexFunc(all, func(i Interruption) bool { return i.Action == s.Action && i.Service == what })
 			if i < 0 {

@@ -25,7 +25,7 @@ func Write(to io.Writer, d Document, style table.Style, all bool) error {
 		w.resource(r)
 	}
 	if w.short {
-		w.out.WriteString("\n" + style.Faint("the lines of new files are shown with --diff") + "\n")
+		w.out.WriteString("\n" + style.Faint("use --diff to show the contents of new files") + "\n")
 	}
 	_, err := io.WriteString(to, w.out.String())
 	return err
@@ -44,7 +44,7 @@ func WriteMarkdown(to io.Writer, d Document, all bool) error {
 	var out strings.Builder
 	fmt.Fprintf(&out, "### Stack %s\n\n", d.Stack)
 	if d.Error != "" {
-		out.WriteString("`ops up` would change nothing, and stop:\n\n" + fenced(d.Error))
+		out.WriteString("`ops up` would fail without making any changes:\n\n" + fenced(d.Error))
 	}
 	if d.Error == "" || len(d.Resources) > 0 {
 		out.WriteString(fenced(d.Drain.text(table.Style{}) + short.String()))
@@ -55,9 +55,9 @@ func WriteMarkdown(to io.Writer, d Document, all bool) error {
 	if len(d.Resources) > 0 {
 		text := long.String()
 		if runes := []rune(text); len(runes) > markdownLimit-out.Len() {
-			text = string(runes[:max(0, markdownLimit-out.Len())]) + "\n... the rest is left out here: ops preview shows it\n"
+			text = string(runes[:max(0, markdownLimit-out.Len())]) + "\n... truncated; run `ops preview` to see the full plan\n"
 		}
-		out.WriteString("<details><summary>Each step</summary>\n\n" + fenced(text) + "</details>\n")
+		out.WriteString("<details><summary>Full plan</summary>\n\n" + fenced(text) + "</details>\n")
 	}
 	_, err := io.WriteString(to, out.String())
 	return err
@@ -104,7 +104,7 @@ func (w *writer) resource(r Resource) {
 		}
 	}
 	if r.Unknown+r.Note == "" && len(r.Machines) > 0 && r.Plan.Empty() && !stepsUnknown(r.Machines) {
-		w.line(1, w.style.Faint("nothing to do on the machines: only the state changes"))
+		w.line(1, w.style.Faint("state update only; no changes on the machines"))
 	}
 	for _, m := range r.Machines {
 		w.machine(m)
@@ -133,12 +133,12 @@ func (w *writer) machine(m fleet.MachinePlan) {
 	}
 	switch {
 	case m.Unreachable != "" && w.seen[m.Unreachable] != "":
-		w.line(depth, w.style.Bad("not looked at")+", as above")
+		w.line(depth, w.style.Bad("not inspected")+" (see above)")
 	case m.Unreachable != "":
 		w.seen[m.Unreachable] = m.Machine
-		w.line(depth, w.style.Bad("not looked at: ")+table.Clean(m.Unreachable))
+		w.line(depth, w.style.Bad("not inspected: ")+table.Clean(m.Unreachable))
 	case m.Later != "":
-		w.line(depth, "waits: "+table.Clean(m.Later))
+		w.line(depth, "deferred: "+table.Clean(m.Later))
 	case m.Refused != "":
 		w.line(depth, w.style.Bad("refused: ")+table.Clean(m.Refused))
 	case m.Assumed != "":
@@ -165,7 +165,7 @@ func (w *writer) step(depth int, on string, s machine.Step) {
 		text += " (" + table.Clean(s.Detail) + ")"
 	}
 	if s.Secret {
-		text += ", a secret: its content is not shown"
+		text += " (secret, contents hidden)"
 	}
 	if s.Kind == "mark" || s.Kind == "manifest" { // bookkeeping for later runs
 		w.line(depth, w.style.Faint(table.Clean(s.String())))
@@ -182,7 +182,7 @@ func (w *writer) difference(depth int, on string, s machine.Step) {
 		return
 	}
 	if before, ok := w.seen[s.Diff]; ok {
-		w.line(depth, w.style.Faint("as on "+before))
+		w.line(depth, w.style.Faint("same diff as on "+before))
 		return
 	}
 	w.seen[s.Diff] = on
@@ -205,13 +205,13 @@ func (w *writer) order(o fleet.Order) {
 	}
 	w.line(1, "order")
 	if len(o.Steps) > 0 {
-		w.line(2, "in the last step")
+		w.line(2, "applies to the last step")
 	}
 	if len(o.Replaced) > 0 {
-		w.line(2, "before all       "+table.Clean(strings.Join(o.Replaced, ", "))+", which leaves")
+		w.line(2, "stop first: "+table.Clean(strings.Join(o.Replaced, ", "))+" (being replaced)")
 	}
 	if len(o.AtOnce) > 0 {
-		w.line(2, "first, at once  "+table.Clean(strings.Join(o.AtOnce, ", ")))
+		w.line(2, "first, in parallel: "+table.Clean(strings.Join(o.AtOnce, ", ")))
 	}
 	for i, t := range o.OneByOne {
 		text := fmt.Sprintf("%d. %s", i+1, table.Clean(t.Machine))
@@ -221,7 +221,7 @@ func (w *writer) order(o fleet.Order) {
 		w.line(2, text)
 	}
 	if o.Unknown != "" {
-		w.line(2, w.style.Bad("the order is not known yet:  ")+table.Clean(o.Unknown))
+		w.line(2, w.style.Bad("cannot determine the order yet: ")+table.Clean(o.Unknown))
 	}
 	for _, gate := range [][2]string{{"before each", o.Gates.Before}, {"after each", o.Gates.After}, {"at the end", o.Gates.Healthy}} {
 		if gate[1] != "" {

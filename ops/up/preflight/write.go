@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"weir/ops/ui/table"
+	"weir/provision/phrase"
 	"weir/provision/preflight"
 )
 
@@ -86,7 +87,7 @@ func writeFinding(out *strings.Builder, f preflight.Finding, style table.Style) 
 
 func sign(o preflight.Outcome, style table.Style) string {
 	plain := map[preflight.Outcome]string{
-		preflight.OK: "ok     ", preflight.Advised: "advice ", preflight.Refused: "REFUSED", preflight.Skipped: "skipped",
+		preflight.OK: "ok     ", preflight.Advised: "advice ", preflight.Refused: "FAILED ", preflight.Skipped: "skipped",
 	}[o]
 	if style.Unicode {
 		plain = map[preflight.Outcome]string{
@@ -105,10 +106,10 @@ func sign(o preflight.Outcome, style table.Style) string {
 // summaryLine returns the last line of the report.
 func summaryLine(r preflight.Report, style table.Style) string {
 	refused, advised := len(mergeFindings(r.Findings(preflight.Refuse))), len(mergeFindings(r.Findings(preflight.Advise)))
-	counts := fmt.Sprintf("%s, %s, %d checks in %s", table.Count(refused, "refusal"), table.Count(advised, "piece of advice", "pieces of advice"), len(r.Checks), table.Seconds(r.Seconds))
-	word := style.Good("fit")
+	counts := fmt.Sprintf("%s, %s, %d checks in %s", phrase.Count(refused, "error"), phrase.Count(advised, "recommendation", "recommendations"), len(r.Checks), table.Seconds(r.Seconds))
+	word := style.Good("ready")
 	if !r.Fit {
-		word = style.Bad("NOT fit")
+		word = style.Bad("NOT ready")
 	}
 	return fmt.Sprintf("the machines of cluster %s are %s: %s", table.Clean(r.Cluster), word, counts)
 }

@@ -85,7 +85,7 @@ func (id Identity) LogIn(ctx context.Context, conn net.Conn, host string) (_ net
 	}
 	if err = errors.Join(err, conn.SetDeadline(time.Time{})); err != nil {
 		_ = conn.Close()
-		return nil, &net.OpError{Op: "dial", Net: conn.RemoteAddr().Network(), Addr: conn.RemoteAddr(), Err: fmt.Errorf("log in as %s: %w", id.Password.User, err)}
+		return nil, &net.OpError{Op: "dial", Net: conn.RemoteAddr().Network(), Addr: conn.RemoteAddr(), Err: fmt.Errorf("authenticate as %s: %w", id.Password.User, err)}
 	}
 	return conn, nil
 }

@@ -31,7 +31,7 @@ func (e *StoreError) Unwrap() error { return e.Err }
 
 var (
 	errEmpty         = errors.New("the file is missing or empty")
-	errStorePassword = errors.New("the store password is wrong")
+	errStorePassword = errors.New("incorrect store password")
 )
 
 // Stores are recognized by their content, because Java also loads JKS and PKCS #12 under either type.
@@ -73,7 +73,7 @@ func readKeyStore(text []byte, password, keyPassword string) (entries []tls.Cert
 		entries = append(entries, entry)
 	}
 	if len(entries) == 0 {
-		return nil, errors.New("it has no private key with a valid X.509 certificate")
+		return nil, errors.New("the keystore contains no private key with a valid X.509 certificate")
 	}
 	return entries, nil
 }
@@ -105,7 +105,7 @@ func chooseKey(entries []tls.Certificate, trusted *x509.CertPool) tls.Certificat
 func readTrustStore(text []byte, password string) ([]*x509.Certificate, error) {
 	s, err := readStore(text, password, nil)
 	if err == nil && len(s.certificates) == 0 {
-		err = errors.New("it has no certificate")
+		err = errors.New("the truststore contains no certificates")
 	}
 	return s.certificates, err
 }

@@ -37,7 +37,7 @@ func newIdentity(settings, files map[string]string) (id Identity, err error) {
 		if reference := kafka.SecretReference.FindStringSubmatch(value); reference != nil {
 			secrets, err := properties.Parse(files[reference[1]])
 			if err != nil {
-				return id, fmt.Errorf("%s cannot be read", reference[1])
+				return id, fmt.Errorf("cannot parse secrets file %s", reference[1])
 			}
 			settings[key] = secrets[reference[2]]
 		}
@@ -78,7 +78,7 @@ func newIdentity(settings, files map[string]string) (id Identity, err error) {
 		}
 		id.Own = chooseKey(entries, id.Authority)
 	} else if protocol == "" {
-		return id, errors.New("the broker's file names no certificate")
+		return id, errors.New("the broker configuration does not specify a certificate")
 	}
 	return id, nil
 }

@@ -69,7 +69,7 @@ func (o *Operator) Identity(ctx context.Context) (Identity, error) {
 		}
 		errs = append(errs, res.err)
 	}
-	return Identity{}, fmt.Errorf("the brokers ask for a certificate or a password, which no machine gave: %w", errors.Join(errs...))
+	return Identity{}, fmt.Errorf("the brokers require authentication, but the credentials could not be read from any machine: %w", errors.Join(errs...))
 }
 
 // forget clears the cached identity, for example after the cluster's CA has changed.
@@ -178,7 +178,7 @@ func (m Machine) identity(ctx context.Context) (id Identity, err error) {
 // running derives the client settings from the configuration of the broker that is running on the machine.
 func (m Machine) running(ctx context.Context) (map[string]string, error) {
 	result, err := m.Run(ctx, remote.Script{
-		Step: "look for the broker", Text: "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n" + process.Script(kafka.Main) + "echo end\n", Root: true, Limit: maxOutputBytes,
+		Step: "find the running broker", Text: "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n" + process.Script(kafka.Main) + "echo end\n", Root: true, Limit: maxOutputBytes,
 	})
 	if err != nil {
 		return nil, err
@@ -211,5 +211,5 @@ func (m Machine) running(ctx context.Context) (map[string]string, error) {
 		}
 		return client, nil
 	}
-	return nil, fmt.Errorf("%s is missing, and no broker runs there", m.Config)
+	return nil, fmt.Errorf("%s does not exist, and no broker is running on this machine", m.Config)
 }

@@ -49,7 +49,7 @@ func CheckStores(ctx context.Context, r remote.Runner, settings map[string]strin
 			continue
 		}
 		if _, err := newIdentity(client, files); errors.Is(err, errStorePassword) {
-			return fmt.Errorf("machine %s: listener %s: %w; nothing was changed: correct the password", r.Machine(), l.Name, err)
+			return fmt.Errorf("machine %s: listener %s: %w; no changes were made; correct the password and try again", r.Machine(), l.Name, err)
 		}
 	}
 	return nil
@@ -80,7 +80,7 @@ func (d Dialer) StoreProblems(ctx context.Context) (problems problem.List) {
 			if unreadable, is := errors.AsType[*StoreError](r.err); is && !readable {
 				add(r.machine, unreadable.Error()+"; "+convertStore)
 			} else if c := r.id.sha1Certificate(); c != nil {
-				add(r.machine, fmt.Sprintf("the certificate %q in %s is signed with SHA-1, which weir does not accept; reissue it with SHA-256, restart the node, and run again", c.Subject, r.id.keyFile))
+				add(r.machine, fmt.Sprintf("certificate %q in %s is signed with SHA-1, which is not supported; reissue it with SHA-256, restart the node, and try again", c.Subject, r.id.keyFile))
 			}
 		}
 	}
@@ -88,7 +88,7 @@ func (d Dialer) StoreProblems(ctx context.Context) (problems problem.List) {
 }
 
 // convertStore is the remedy for a store that only Java can read.
-const convertStore = "convert it with keytool -importkeystore -deststoretype PKCS12 (a PEM key: openssl pkcs8 -topk8 -v1 PBE-SHA1-3DES), restart the node, and run again"
+const convertStore = "convert it with keytool -importkeystore -deststoretype PKCS12 (for a PEM key, use openssl pkcs8 -topk8 -v1 PBE-SHA1-3DES), restart the node, and try again"
 
 // sha1Certificate returns the first certificate of the identity's chain whose SHA-1 signature would have to be verified, or nil.
 func (id Identity) sha1Certificate() *x509.Certificate {

@@ -96,11 +96,11 @@ func (a ACL) Pattern() string {
 	return a.Name
 }
 
-// String describes the ACL, for example "Write on topic orders" or "no Read on topic prices.*".
+// String describes the ACL, for example "Write on topic orders" or "deny Read on topic prices.*".
 func (a ACL) String() string {
 	var text strings.Builder
 	if a.Deny {
-		text.WriteString("no ")
+		text.WriteString("deny ")
 	}
 	text.WriteString(a.Operation + " on " + a.Resource)
 	if a.Resource != Cluster {
@@ -176,9 +176,9 @@ func ValidateHost(host string, networks bool) error {
 	_, err := netip.ParsePrefix(host)
 	switch {
 	case err != nil:
-		return fmt.Errorf("%q is not an IP address, nor a network such as 10.0.0.0/24; Kafka compares no names", host)
+		return fmt.Errorf("%q is not an IP address or a CIDR range such as 10.0.0.0/24; Kafka ACLs do not support host names", host)
 	case !networks:
-		return fmt.Errorf("%q is a network, which Kafka compares since 4.4; write single addresses, or upgrade Kafka first", host)
+		return fmt.Errorf("%q is a CIDR range, which requires Kafka 4.4 or later; list individual addresses, or upgrade Kafka first", host)
 	}
 	return nil
 }

@@ -114,12 +114,12 @@ func Other(mechanism string) string {
 type Password struct{ Mechanism, Text string }
 
 // ErrTwoPasswords is returned when a user has no free mechanism for a new password.
-var ErrTwoPasswords = errors.New("two passwords work already")
+var ErrTwoPasswords = errors.New("two passwords are already active")
 
 // RevokeUnusedHint returns instructions for issuing a new password to a user who already has two unknown ones.
 // Brokers do not report which password clients use, so the operator must check the client configuration.
 func RevokeUnusedHint(name string) string {
-	return fmt.Sprintf("end the one that no client uses (sasl.mechanism in their settings says which they use): ops user password %s --end-old=%s, or =%s; then run ops up",
+	return fmt.Sprintf("revoke the one that no client uses (check sasl.mechanism in the client configuration) with `ops user password %s --revoke-old=%s` (or =%s), then run `ops up`",
 		name, SCRAM256, SCRAM512)
 }
 
@@ -137,7 +137,7 @@ func FreeMechanism(taken []string) (string, error) {
 // because clients encode other characters inconsistently.
 func ValidatePassword(text string) error {
 	if text == "" || strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' }) {
-		return errors.New("a password has letters, digits and other signs of ASCII, without line breaks")
+		return errors.New("the password must be non-empty and contain only printable ASCII characters")
 	}
 	return nil
 }

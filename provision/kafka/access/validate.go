@@ -23,11 +23,11 @@ const jobPrefix = "job-"
 func ValidateName(name string) error {
 	switch {
 	case !userPattern.MatchString(name):
-		return fmt.Errorf("%q is not a user's name; write up to 64 letters, digits and . _ -", name)
+		return fmt.Errorf("invalid user name %q: must be 1 to 64 letters, digits, '.', '_' or '-'", name)
 	case slices.Contains(reserved, strings.ToLower(name)):
-		return fmt.Errorf("%s looks like one of the cluster's own; write another name", name)
+		return fmt.Errorf("the user name %s is reserved; choose another name", name)
 	case strings.HasPrefix(name, jobPrefix):
-		return fmt.Errorf("names that begin with %[2]s belong to jobs; write another than %[1]s", name, jobPrefix)
+		return fmt.Errorf("invalid user name %[1]s: the prefix %[2]s is reserved for jobs", name, jobPrefix)
 	}
 	return nil
 }
@@ -45,9 +45,9 @@ func Validate(r Rights, quotas map[string]float64, networks bool) problem.List {
 	for name, limit := range quotas {
 		switch {
 		case !slices.Contains(Quotas(), name):
-			p.Add("quotas."+name, "is not a quota of users; %s", nearest(name, Quotas()))
+			p.Add("quotas."+name, "unknown user quota; %s", nearest(name, Quotas()))
 		case limit <= 0:
-			p.Add("quotas."+name, "is %v; write a number above 0, or leave it out for no limit", limit)
+			p.Add("quotas."+name, "must be greater than 0, got %v; omit it for no limit", limit)
 		}
 	}
 	slices.SortFunc(p, func(a, b problem.Problem) int { return strings.Compare(a.Path, b.Path) })
@@ -56,15 +56,15 @@ func Validate(r Rights, quotas map[string]float64, networks bool) problem.List {
 
 func (r Rules) validate(path string, networks bool, p *problem.List) {
 	if len(r.Allow)+len(r.Deny) == 0 {
-		p.Add(path, "allows and denies nothing; write allow or deny, such as allow: [Create]")
+		p.Add(path, "allow or deny is required, for example allow: [Create]")
 	}
 	if len(r.Topics)+len(r.Groups)+len(r.TransactionalIDs) == 0 && !r.Cluster {
-		p.Add(path, "is about nothing; write topics, groups, transactionalIds or cluster: true")
+		p.Add(path, "no resource specified; set topics, groups, transactionalIds or cluster: true")
 	}
 	for key, list := range map[string][]string{"allow": r.Allow, "deny": r.Deny} {
 		for i, operation := range list {
 			if !slices.Contains(Operations(), operation) {
-				p.Add(fmt.Sprintf("%s.%s[%d]", path, key, i), "%q is not an operation of Kafka; %s", operation, nearest(operation, Operations()))
+				p.Add(fmt.Sprintf("%s.%s[%d]", path, key, i), "unknown ACL operation %q; %s", operation, nearest(operation, Operations()))
 			}
 		}
 	}
@@ -86,7 +86,7 @@ func validateTopicPatterns(path string, names []string, p *problem.List) {
 	validatePatterns(path, names, p)
 	for i, name := range names {
 		if !topicChars.MatchString(strings.ReplaceAll(name, "*", "")) {
-			p.Add(fmt.Sprintf("%s[%d]", path, i), "is %q; names of topics have letters, digits and . _ - alone", name)
+			p.Add(fmt.Sprintf("%s[%d]", path, i), "invalid topic name %q: must contain only letters, digits, '.', '_' and '-'", name)
 		}
 	}
 }
@@ -97,9 +97,9 @@ func validatePatterns(path string, names []string, p *problem.List) {
 		at := fmt.Sprintf("%s[%d]", path, i)
 		switch {
 		case name == "":
-			p.Add(at, "is empty; write a name, or \"*\" for all")
+			p.Add(at, "must not be empty; specify a name, or \"*\" to match all")
 		case strings.Contains(strings.TrimSuffix(name, "*"), "*"):
-			p.Add(at, "is %q; * stands for the rest of a name, at its end alone", name)
+			p.Add(at, "invalid pattern %q: * is allowed only at the end of a name", name)
 		}
 	}
 }
@@ -108,5 +108,5 @@ func nearest(word string, known []string) string {
 	if near := problem.Nearest(word, known); near != "" {
 		return "did you mean " + near + "?"
 	}
-	return "known are " + strings.Join(known, ", ")
+	return "valid values are " + strings.Join(known, ", ")
 }

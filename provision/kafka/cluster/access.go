@@ -16,11 +16,11 @@ import (
 
 // ErrOpenCluster is returned when the cluster has no authorizer, so that it has no ACLs and allows every
 // request.
-var ErrOpenCluster = errors.New("the cluster is open: everybody may do everything; write kafka.security in the stack file to close it")
+var ErrOpenCluster = errors.New("the cluster is unauthenticated and has no ACLs; set kafka.security in the stack file to secure it")
 
 // Rules returns the ACLs of a principal, or of all principals if principal is "".
 func (a *Admin) Rules(ctx context.Context, principal string) (rules []access.Rule, err error) {
-	err = a.do(ctx, "asking for the rights of users", func(client sarama.Client, _ sarama.ClusterAdmin) error {
+	err = a.do(ctx, "describing ACLs", func(client sarama.Client, _ sarama.ClusterAdmin) error {
 		b, err := client.Controller()
 		if err != nil {
 			return err
@@ -80,7 +80,7 @@ func responseError(code sarama.KError, message *string) error {
 
 // ChangeRules creates or deletes ACLs of a principal. It is idempotent.
 func (a *Admin) ChangeRules(ctx context.Context, principal string, batch access.Batch) error {
-	return a.change(ctx, "changing the rights of "+principal, func(client sarama.Client, _ sarama.ClusterAdmin) error {
+	return a.change(ctx, "updating the ACLs of "+principal, func(client sarama.Client, _ sarama.ClusterAdmin) error {
 		b, err := client.Controller()
 		if err != nil {
 			return err
@@ -166,7 +166,7 @@ func (a *Admin) CheckACLsPropagated(ctx context.Context, principal string, want 
 		}
 		for _, acl := range want {
 			if !slices.Contains(rules, access.Rule{Principal: principal, ACL: acl}) {
-				return fmt.Errorf("broker %d does not know yet that %s has %s", id, principal, acl)
+				return fmt.Errorf("broker %d has not yet applied the ACL for %s (%s)", id, principal, acl)
 			}
 		}
 	}

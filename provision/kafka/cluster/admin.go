@@ -59,7 +59,7 @@ func NewAdmin(bootstrap []string, version kafka.Version, dialer remote.Dialer, r
 	a := &Admin{bootstrap: bootstrap, version: version, ensemble: registry}
 	if !version.Features.Has(kafka.AdminProtocol) {
 		if registry == nil || !registry.ChangesTopics() {
-			return nil, fmt.Errorf("kafka %s has no admin protocol: its ensemble and a machine with its tools must be known", version.Name)
+			return nil, fmt.Errorf("kafka %s has no admin API, so a ZooKeeper ensemble and a machine with the Kafka tools are required", version.Name)
 		}
 		a.registry = registry
 	}
@@ -306,7 +306,7 @@ func (a *Admin) pingLegacy(ctx context.Context, id int32) error {
 		return b.GetMetadata(sarama.NewMetadataRequest(a.access.Version, nil))
 	})
 	if err != nil {
-		return fmt.Errorf("kafka: asking broker %d itself: %w", id, err)
+		return fmt.Errorf("kafka: contacting broker %d: %w", id, err)
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ func (a *Admin) View(ctx context.Context) (View, error) {
 // view fetches a View without coalescing concurrent calls.
 func (a *Admin) view(ctx context.Context) (View, error) {
 	var v View
-	err := a.do(ctx, "asking for the cluster's state", func(client sarama.Client, admin sarama.ClusterAdmin) error {
+	err := a.do(ctx, "fetching cluster metadata", func(client sarama.Client, admin sarama.ClusterAdmin) error {
 		broker, resp, err := a.metadata(client, admin)
 		if err != nil {
 			return err
@@ -90,11 +90,11 @@ func (a *Admin) metadata(client sarama.Client, admin sarama.ClusterAdmin) (*sara
 }
 
 // errNoBrokersKnown is returned for a starting broker that has no broker list yet (KAFKA-7924).
-var errNoBrokersKnown = errors.New("it knows no brokers yet")
+var errNoBrokersKnown = errors.New("the broker has not received the list of brokers yet")
 
 // errNoTopicsKnown is returned for a starting broker that has the broker list but no topics yet. A new
 // controller sends the brokers before the topics (KafkaController.onControllerFailover).
-var errNoTopicsKnown = errors.New("it knows no topics yet")
+var errNoTopicsKnown = errors.New("the broker has not received topic metadata yet")
 
 // conclusiveCreateErrors lists the CreateTopics errors which imply that the topic does not exist or that the
 // caller lacks permission. Other errors can occur before Kafka checks for the topic. For example, a controller
@@ -123,7 +123,7 @@ func checkMetadataLoaded(b *sarama.Broker, admin sarama.ClusterAdmin, resp *sara
 			case errors.Is(err, sarama.ErrTopicAlreadyExists):
 				return errNoTopicsKnown
 			case err != nil && !slices.ContainsFunc(conclusiveCreateErrors, func(e error) bool { return errors.Is(err, e) }):
-				return fmt.Errorf("%w, and the controller does not say whether there are any: %w", errNoTopicsKnown, err)
+				return fmt.Errorf("%w, and the controller could not confirm whether any topics exist: %w", errNoTopicsKnown, err)
 			}
 		}
 	}
@@ -192,7 +192,7 @@ func (v *View) readMinISR(b *sarama.Broker, version kafka.Version) error {
 	for i, p := range v.Partitions {
 		n, ok := minISR[p.Topic]
 		if !ok {
-			return fmt.Errorf("topic %s: the cluster does not report its %s", p.Topic, kafka.MinISRKey)
+			return fmt.Errorf("topic %s: the cluster did not report %s", p.Topic, kafka.MinISRKey)
 		}
 		v.Partitions[i].MinISR = version.InSync(n, len(p.Replicas))
 	}
@@ -205,7 +205,7 @@ func (a *Admin) Answers(ctx context.Context, id int32) error {
 	if a.registry != nil {
 		return a.pingLegacy(ctx, id)
 	}
-	return a.do(ctx, fmt.Sprintf("asking broker %d itself", id), func(client sarama.Client, admin sarama.ClusterAdmin) error {
+	return a.do(ctx, fmt.Sprintf("contacting broker %d", id), func(client sarama.Client, admin sarama.ClusterAdmin) error {
 		// Discard connections that may predate a restart.
 		if err := client.RefreshBrokers(a.bootstrap); err != nil {
 			return err
@@ -307,7 +307,7 @@ func (a *Admin) Reassigning(ctx context.Context) ([]string, error) {
 		return nil, nil
 	}
 	var moving []string
-	err := a.do(ctx, "asking what is being moved", func(_ sarama.Client, admin sarama.ClusterAdmin) error {
+	err := a.do(ctx, "listing partition reassignments", func(_ sarama.Client, admin sarama.ClusterAdmin) error {
 		controller, err := admin.Controller()
 		if err != nil {
 			return err

@@ -55,7 +55,7 @@ func (a *Admin) ReplicaLogs(ctx context.Context, partitions []Partition) (held m
 			if address, registered := v.Brokers[id]; registered {
 				copies, failed = a.brokerLogs(ctx, address, byBroker[id])
 			} else if failed == nil {
-				failed = errors.New("it does not run")
+				failed = errors.New("the broker is not running")
 			}
 			mu.Lock()
 			defer mu.Unlock()
@@ -152,7 +152,7 @@ func (v *View) AskEligible(ctx context.Context, access broker.Access, address st
 	}
 	all, err := access.EligibleLeaders(ctx, address, slices.Compact(topics))
 	if err != nil {
-		return fmt.Errorf("asking for the eligible leader replicas: %w", err)
+		return fmt.Errorf("fetching eligible leader replicas: %w", err)
 	}
 	for i, p := range v.Partitions {
 		is := all[p.Topic][p.ID]
@@ -180,7 +180,7 @@ func (a *Admin) ElectUnclean(ctx context.Context, partitions []Partition) error 
 	if err := a.reorderReplicas(ctx, first); err != nil {
 		return err
 	}
-	err := a.do(ctx, "electing leaders that are not in sync", func(client sarama.Client, _ sarama.ClusterAdmin) error {
+	err := a.do(ctx, "running an unclean leader election", func(client sarama.Client, _ sarama.ClusterAdmin) error {
 		return broker.Elect(client, sarama.UncleanElection, elect)
 	})
 	return errors.Join(err, a.reorderReplicas(ctx, restore))
@@ -192,7 +192,7 @@ func (a *Admin) reorderReplicas(ctx context.Context, partitions []Partition) err
 	if len(partitions) == 0 {
 		return nil
 	}
-	return a.do(ctx, "ordering replicas", func(_ sarama.Client, admin sarama.ClusterAdmin) error {
+	return a.do(ctx, "reordering replicas", func(_ sarama.Client, admin sarama.ClusterAdmin) error {
 		controller, err := admin.Controller()
 		if err != nil {
 			return err

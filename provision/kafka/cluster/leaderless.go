@@ -10,7 +10,7 @@ import (
 )
 
 // NoLeader is the message that every command prints when the controller quorum has no leader.
-const NoLeader = "the controllers have no leader: until a majority of them runs, nothing in the cluster can be changed"
+const NoLeader = "the controller quorum has no leader: the cluster cannot be changed until a majority of the controllers are running"
 
 // LeaderlessError is returned when a change fails because the controller quorum has no leader.
 type LeaderlessError struct {
@@ -19,7 +19,8 @@ type LeaderlessError struct {
 }
 
 func (e *LeaderlessError) Error() string {
-	return "no controller answers as the leader, and without one nothing in the cluster can be changed; a majority of the controllers must run and reach each other: ops status shows which do"
+	return "the controller quorum has no leader, so the cluster cannot be changed; a majority of the " +
+		"controllers must be running and able to reach each other, check them with `ops status`"
 }
 
 func (e *LeaderlessError) Unwrap() error { return e.Err }

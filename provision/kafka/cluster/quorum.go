@@ -30,7 +30,7 @@ func (a *Admin) fetchQuorum(ctx context.Context, address string, v *View) error 
 	}
 	q, err := a.access.DescribeQuorum(ctx, address)
 	if err != nil {
-		return fmt.Errorf("asking for the controllers' leader: %w", err)
+		return fmt.Errorf("describing the controller quorum: %w", err)
 	}
 	v.Controller, v.Quorum = q.Leader, &q
 	return nil
@@ -59,9 +59,9 @@ func (v View) CanStopController(id int32) (warn, block health.Findings) {
 	}
 	switch {
 	case all < 3:
-		warn.Add("controllers", "", "are %d: nobody leads the cluster while node %d is away", all, id)
+		warn.Add("controllers", "", "quorum size is %d, so there will be no active controller while node %d is down", all, id)
 	case others < majority:
-		block.Add("controllers", fmt.Sprintf("%d of %d that follow while node %d is away", majority, all, id), "%d follow", others)
+		block.Add("controllers", fmt.Sprintf("at least %d of %d while node %d is down", majority, all, id), "only %d of the other voters caught up", others)
 	}
 	return warn, block
 }
@@ -78,18 +78,18 @@ func (v View) CheckQuorum(want map[int32]string) health.Findings {
 	for _, voter := range v.Quorum.Voters {
 		votes[voter.ID] = voter
 		if _, declared := want[voter.ID]; !declared {
-			f.Add(fmt.Sprintf("controller %d", voter.ID), "only declared controllers vote", "votes, not declared")
+			f.Add(fmt.Sprintf("controller %d", voter.ID), "only declared controllers as voters", "a voter, but not in the stack file")
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(want)) {
 		subject := fmt.Sprintf("controller %d on %s", id, want[id])
 		switch voter, votes := votes[id]; {
 		case !votes:
-			f.Add(subject, "a vote", "none")
+			f.Add(subject, "a voter", "not a voter")
 		case voter.Behind < 0:
-			f.Add(subject, "follows the leader, "+strconv.Itoa(int(v.Quorum.Leader)), "does not follow")
+			f.Add(subject, "caught up with leader "+strconv.Itoa(int(v.Quorum.Leader)), "not fetching from the leader")
 		case !CaughtUp(voter):
-			f.Add(subject, "follows the leader, "+strconv.Itoa(int(v.Quorum.Leader)), "%s behind", voter.Behind.Round(time.Second))
+			f.Add(subject, "caught up with leader "+strconv.Itoa(int(v.Quorum.Leader)), "lagging by %s", voter.Behind.Round(time.Second))
 		}
 	}
 	return f
@@ -122,7 +122,7 @@ func ExpectedVoters(q broker.Quorum, brokers map[int32]string) map[int32]string 
 func (a *Admin) RemoveVoter(ctx context.Context, v View, voter broker.QuorumReplica) error {
 	err := a.access.RemoveVoter(ctx, v.AnyBroker(voter.ID), broker.Voter{Cluster: v.ClusterID, ID: voter.ID, Directory: voter.Directory})
 	if err != nil {
-		return fmt.Errorf("taking the vote of controller %d: %w", voter.ID, err)
+		return fmt.Errorf("removing voter %d from the quorum: %w", voter.ID, err)
 	}
 	return nil
 }
@@ -133,7 +133,7 @@ func (a *Admin) AddVoter(ctx context.Context, v View, observer broker.QuorumRepl
 		Cluster: v.ClusterID, ID: observer.ID, Directory: observer.Directory, Listener: listener, Host: host, Port: port,
 	})
 	if err != nil {
-		return fmt.Errorf("giving controller %d its vote: %w", observer.ID, err)
+		return fmt.Errorf("adding controller %d as a voter: %w", observer.ID, err)
 	}
 	return nil
 }
@@ -189,7 +189,7 @@ func (a *Admin) viewControllers(ctx context.Context) (View, error) {
 		}
 		errs[res.at] = res.err
 	}
-	return View{}, fmt.Errorf("none of the controllers at %s leads: %w", strings.Join(a.controllers, ", "), errors.Join(errs...))
+	return View{}, fmt.Errorf("no quorum leader found among the controllers at %s: %w", strings.Join(a.controllers, ", "), errors.Join(errs...))
 }
 
 // UpgradableLevels returns the features whose level can be raised. It returns nil for a ZooKeeper cluster,
@@ -198,7 +198,7 @@ func (a *Admin) UpgradableLevels(ctx context.Context) (behind []kafka.Level, err
 	if !a.version.UsesKRaft() {
 		return nil, nil
 	}
-	err = a.do(ctx, "asking for the feature levels", func(client sarama.Client, _ sarama.ClusterAdmin) error {
+	err = a.do(ctx, "describing feature levels", func(client sarama.Client, _ sarama.ClusterAdmin) error {
 		if err := refresh(client); err != nil {
 			return err
 		}
@@ -226,7 +226,7 @@ func (a *Admin) Finalised(ctx context.Context) (levels map[string]int16, err err
 		f, err := a.access.Features(ctx, v.Brokers[v.Controller])
 		return f.Finalised, err
 	}
-	err = a.do(ctx, "asking for the feature levels", func(client sarama.Client, admin sarama.ClusterAdmin) error {
+	err = a.do(ctx, "describing feature levels", func(client sarama.Client, admin sarama.ClusterAdmin) error {
 		b, _, err := a.metadata(client, admin)
 		if err != nil {
 			return err
@@ -243,7 +243,7 @@ func (a *Admin) Finalised(ctx context.Context) (levels map[string]int16, err err
 // anything if it does not support the levels.
 func (a *Admin) CheckUpgrade(ctx context.Context) error {
 	var levels, topics problem.List
-	err := a.do(ctx, "asking what the cluster needs of its brokers", func(client sarama.Client, admin sarama.ClusterAdmin) error {
+	err := a.do(ctx, "checking upgrade compatibility", func(client sarama.Client, admin sarama.ClusterAdmin) error {
 		b, response, err := a.metadata(client, admin)
 		if err != nil {
 			return err

@@ -25,7 +25,7 @@ type RefusedSettingError struct {
 }
 
 func (e *RefusedSettingError) Error() string {
-	return fmt.Sprintf("broker %d refuses %s while it runs: %v; choose a value that it takes, or restart it: its server.properties holds the value",
+	return fmt.Sprintf("broker %d rejected the dynamic update of %s: %v; choose a value that it accepts, or restart the broker to apply the value from server.properties",
 		e.Broker, assignments(e.Settings), e.Err)
 }
 
@@ -43,7 +43,7 @@ func assignments(settings map[string]string) string {
 // value, it returns a *RefusedSettingError, which is permanent.
 func (a *Admin) Reconfigure(ctx context.Context, id int32, want map[string]string) (map[string]string, error) {
 	changed := map[string]string{}
-	err := a.do(ctx, fmt.Sprintf("changing the settings of broker %d", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
+	err := a.do(ctx, fmt.Sprintf("updating the configuration of broker %d", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
 		current, err := brokerSettings(client, id, slices.Sorted(maps.Keys(want)))
 		if err != nil {
 			return err
@@ -70,7 +70,7 @@ func (a *Admin) Reconfigure(ctx context.Context, id int32, want map[string]strin
 // Reread makes a running broker reload the files named by the given settings, even though their paths are
 // unchanged. It leaves no dynamic settings behind.
 func (a *Admin) Reread(ctx context.Context, id int32, files map[string]string) error {
-	return a.change(ctx, fmt.Sprintf("having broker %d read its certificate again", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
+	return a.change(ctx, fmt.Sprintf("reloading the certificate of broker %d", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
 		b, err := find(client, id)
 		if err != nil {
 			return err
@@ -102,7 +102,7 @@ func (a *Admin) alter(client sarama.Client, id int32, settings map[string]string
 // DynamicOverrides returns the sorted subset of names that are set dynamically for a running broker. Such
 // values survive restarts and override server.properties.
 func (a *Admin) DynamicOverrides(ctx context.Context, id int32, names []string) (found []string, err error) {
-	err = a.do(ctx, fmt.Sprintf("asking broker %d for its dynamic settings", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
+	err = a.do(ctx, fmt.Sprintf("describing the dynamic configuration of broker %d", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
 		current, err := brokerSettings(client, id, names)
 		found = nil
 		for _, name := range slices.Sorted(maps.Keys(current)) {
@@ -122,7 +122,7 @@ func (a *Admin) DeleteOverrides(ctx context.Context, id int32, names []string) (
 	if err != nil || len(found) == 0 {
 		return nil, err
 	}
-	return found, a.do(ctx, fmt.Sprintf("taking settings of broker %d back", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
+	return found, a.do(ctx, fmt.Sprintf("deleting dynamic configuration from broker %d", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
 		current, err := brokerSettings(client, id, found)
 		if err != nil {
 			return err
@@ -153,7 +153,7 @@ func (a *Admin) DeleteOverrides(ctx context.Context, id int32, names []string) (
 // Names that the broker does not recognize are omitted.
 func (a *Admin) Settings(ctx context.Context, id int32, names ...string) (map[string]string, error) {
 	values := map[string]string{}
-	err := a.do(ctx, fmt.Sprintf("asking broker %d for its settings", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
+	err := a.do(ctx, fmt.Sprintf("describing the configuration of broker %d", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
 		current, err := brokerSettings(client, id, names)
 		for k, setting := range current {
 			values[k] = setting.value
@@ -167,7 +167,7 @@ func (a *Admin) Settings(ctx context.Context, id int32, names ...string) (map[st
 // broker will be restarted first, and so reread server.properties.
 func (a *Admin) Outdated(ctx context.Context, id int32, want map[string]string, restarts bool) (map[string]string, error) {
 	var changed map[string]string
-	err := a.do(ctx, fmt.Sprintf("asking for the settings of broker %d", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
+	err := a.do(ctx, fmt.Sprintf("describing the configuration of broker %d", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
 		current, err := brokerSettings(client, id, slices.Sorted(maps.Keys(want)))
 		changed = outdated(want, current, restarts)
 		return err
@@ -219,7 +219,7 @@ func find(client sarama.Client, id int32) (*sarama.Broker, error) {
 // unregistered wraps sarama.ErrBrokerNotFound with a clearer message.
 type unregistered struct{}
 
-func (unregistered) Error() string { return "it is not registered in the cluster" }
+func (unregistered) Error() string { return "the broker is not registered in the cluster" }
 
 func (unregistered) Unwrap() error { return sarama.ErrBrokerNotFound }
 
@@ -266,7 +266,7 @@ func (a *Admin) stepThreadCounts(client sarama.Client, id int32, current map[str
 			return err
 		}
 		if len(steps) > 1 {
-			return fmt.Errorf("%s=%s of broker %d is on its way to %s: it changes by half or double at a time", name, next, id, want[name])
+			return fmt.Errorf("%s is now %s on broker %d, with a target of %s: each update can at most halve or double it", name, next, id, want[name])
 		}
 	}
 	return nil

@@ -44,7 +44,7 @@ func (a *Admin) ExcludeUnreachable(ctx context.Context, v View, id int32) (View,
 				return b.GetMetadata(sarama.NewMetadataRequest(a.access.Version, []string{}))
 			})
 			if err != nil {
-				errs[i] = fmt.Errorf("broker %d does not answer: %w", other, timeout.Why(ctx, err))
+				errs[i] = fmt.Errorf("broker %d is unreachable: %w", other, timeout.Why(ctx, err))
 			}
 		})
 	}
@@ -76,7 +76,7 @@ type UnreachableError struct {
 // broker.
 func (e *UnreachableError) Error() string {
 	sample := slices.Compact(slices.Sorted(slices.Values(e.Asked)))
-	s := "no broker answers at " + strings.Join(sample, ", ")
+	s := "no broker is reachable at " + strings.Join(sample, ", ")
 	if why := remote.Reason(e.without(sarama.ErrOutOfBrokers)); why != "" {
 		s += ": " + why
 	}
@@ -164,7 +164,7 @@ func (a *Admin) waitForISR(ctx context.Context, was View, sample []Partition, wi
 		}
 		for _, p := range sample {
 			if slices.ContainsFunc(was.Lagging(p), func(id int32) bool { return now.stillLagging(p, id) }) {
-				return errors.New("partition " + p.String() + " lacks a replica")
+				return errors.New("partition " + p.String() + " is under-replicated")
 			}
 		}
 		return nil

@@ -30,7 +30,7 @@ func (a *Admin) Describe(ctx context.Context, name string) (kafka.Topic, error) 
 // one lookup per topic before Kafka 0.10.1. A missing topic results in ErrNoTopic.
 func (a *Admin) Topics(ctx context.Context, names ...string) ([]kafka.Topic, error) {
 	if a.registry == nil {
-		all, errs := a.describe(ctx, "describing the topics", names...)
+		all, errs := a.describe(ctx, "describing topics", names...)
 		return all, errors.Join(errs...)
 	}
 	var all []kafka.Topic
@@ -145,7 +145,7 @@ func (a *Admin) Change(ctx context.Context, name string, c kafka.TopicChange) er
 		}
 		a.ReadCordons(ctx, &v)
 		added := v.assignNewPartitions(name, int(c.Partitions)-len(v.Of(name)))
-		return a.change(ctx, fmt.Sprintf("raising topic %s to %d partitions", name, c.Partitions), func(_ sarama.Client, admin sarama.ClusterAdmin) error {
+		return a.change(ctx, fmt.Sprintf("increasing the partition count of topic %s to %d", name, c.Partitions), func(_ sarama.Client, admin sarama.ClusterAdmin) error {
 			return admin.CreatePartitions(name, c.Partitions, added, validateOnly)
 		})
 	}
@@ -155,7 +155,7 @@ func (a *Admin) Change(ctx context.Context, name string, c kafka.TopicChange) er
 		}
 	}
 	if len(c.Set)+len(c.Unset) > 0 {
-		err := a.change(ctx, "changing the settings of topic "+name, func(client sarama.Client, _ sarama.ClusterAdmin) error {
+		err := a.change(ctx, "updating the configuration of topic "+name, func(client sarama.Client, _ sarama.ClusterAdmin) error {
 			return broker.AlterByAny(client, broker.Topic(name), broker.Change{Set: c.Set, Unset: c.Unset})
 		})
 		if err != nil {
@@ -241,7 +241,7 @@ func (v View) Unled(topic string) (changed []Partition) {
 // TopicIDs returns the IDs of the cluster's topics, by name.
 func (a *Admin) TopicIDs(ctx context.Context) (map[string]string, error) {
 	ids := map[string]string{}
-	err := a.do(ctx, "asking for the topics' ids", func(client sarama.Client, admin sarama.ClusterAdmin) error {
+	err := a.do(ctx, "fetching topic ids", func(client sarama.Client, admin sarama.ClusterAdmin) error {
 		_, resp, err := a.metadata(client, admin)
 		if err != nil {
 			return err
@@ -314,7 +314,7 @@ func (v View) sameRackCount(of int32, brokers []int32) (n int) {
 // HoldMinISR lowers a running broker's min.insync.replicas to want, or pins its current value if want is
 // higher.
 func (a *Admin) HoldMinISR(ctx context.Context, id int32, want int) (lowered bool, err error) {
-	err = a.do(ctx, fmt.Sprintf("changing %s of broker %d", kafka.MinISRKey, id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
+	err = a.do(ctx, fmt.Sprintf("updating %s on broker %d", kafka.MinISRKey, id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
 		current, err := brokerSettings(client, id, []string{kafka.MinISRKey})
 		if err != nil {
 			return err

@@ -30,7 +30,7 @@ const (
 // are given, it covers all users.
 func (a *Admin) Passwords(ctx context.Context, names ...string) (map[string][]string, error) {
 	found := map[string][]string{}
-	err := a.do(ctx, "asking which users have passwords", func(_ sarama.Client, admin sarama.ClusterAdmin) error {
+	err := a.do(ctx, "describing SCRAM credentials", func(_ sarama.Client, admin sarama.ClusterAdmin) error {
 		results, err := admin.DescribeUserScramCredentials(names)
 		if err != nil {
 			return err
@@ -86,7 +86,7 @@ func (a *Admin) changePassword(ctx context.Context, user string, p access.Passwo
 
 // UserQuotas returns the quotas that are set for a user, excluding defaults.
 func (a *Admin) UserQuotas(ctx context.Context, user string) (quotas map[string]float64, err error) {
-	err = a.do(ctx, "asking for the quotas of user "+user, func(_ sarama.Client, admin sarama.ClusterAdmin) error {
+	err = a.do(ctx, "describing the quotas of user "+user, func(_ sarama.Client, admin sarama.ClusterAdmin) error {
 		entries, err := admin.DescribeClientQuotas([]sarama.QuotaFilterComponent{{EntityType: sarama.QuotaEntityUser, MatchType: sarama.QuotaMatchExact, Match: user}}, true)
 		for _, e := range entries {
 			quotas = e.Values
@@ -98,7 +98,7 @@ func (a *Admin) UserQuotas(ctx context.Context, user string) (quotas map[string]
 
 // Quotas returns all quotas that are set in the cluster, sorted by entity.
 func (a *Admin) Quotas(ctx context.Context) (all []access.Limits, err error) {
-	err = a.do(ctx, "asking for quotas", func(_ sarama.Client, admin sarama.ClusterAdmin) error {
+	err = a.do(ctx, "describing quotas", func(_ sarama.Client, admin sarama.ClusterAdmin) error {
 		entries, err := admin.DescribeClientQuotas(nil, false)
 		all = nil
 		for _, e := range entries {
@@ -133,7 +133,7 @@ func limitsOf(e sarama.DescribeClientQuotasEntry) access.Limits {
 // ChangeQuotas sets and removes a user's quotas.
 func (a *Admin) ChangeQuotas(ctx context.Context, user string, c access.QuotaChange) error {
 	entity := []sarama.QuotaEntityComponent{{EntityType: sarama.QuotaEntityUser, MatchType: sarama.QuotaMatchExact, Name: user}}
-	return a.change(ctx, "changing the quotas of user "+user, func(_ sarama.Client, admin sarama.ClusterAdmin) error {
+	return a.change(ctx, "updating the quotas of user "+user, func(_ sarama.Client, admin sarama.ClusterAdmin) error {
 		for _, name := range slices.Sorted(maps.Keys(c.Set)) {
 			if err := admin.AlterClientQuotas(entity, sarama.ClientQuotasOp{Key: name, Value: c.Set[name]}, false); err != nil {
 				return fmt.Errorf("%s: %w", name, err)

@@ -58,7 +58,7 @@ func (v View) CheckBrokers(want map[int32]string) health.Findings {
 	}
 	for _, id := range slices.Sorted(maps.Keys(v.Brokers)) {
 		if _, ok := want[id]; !ok {
-			f.Add(fmt.Sprintf("broker %d at %s", id, v.Brokers[id]), "only declared brokers", "registered, not declared")
+			f.Add(fmt.Sprintf("broker %d at %s", id, v.Brokers[id]), "only declared brokers", "registered, but not in the stack file")
 		}
 	}
 	if _, ok := v.Brokers[v.Controller]; !ok && !v.Votes(v.Controller) {
@@ -74,11 +74,11 @@ func (v View) CheckPartitions() health.Findings {
 	for _, p := range v.Partitions {
 		switch {
 		case p.Offline():
-			f.Add("partition "+p.String(), "a leader", "none until one of %s serves with its data; replicas %s", IDs(p.Electable()), IDs(p.Replicas))
+			f.Add("partition "+p.String(), "a leader", "offline until one of brokers %s is back with its data; replicas %s", IDs(p.Electable()), IDs(p.Replicas))
 		case p.UnderMinISR():
-			f.Add("partition "+p.String(), fmt.Sprintf("at least %d in sync", p.MinISR), "in sync %s of %s", IDs(p.ISR), IDs(p.Replicas))
+			f.Add("partition "+p.String(), fmt.Sprintf("at least %d in-sync replicas", p.MinISR), "ISR %s, replicas %s", IDs(p.ISR), IDs(p.Replicas))
 		case p.UnderReplicated():
-			f.Add("partition "+p.String(), "all replicas in sync", "in sync %s of %s", IDs(p.ISR), IDs(p.Replicas))
+			f.Add("partition "+p.String(), "all replicas in sync", "ISR %s, replicas %s", IDs(p.ISR), IDs(p.Replicas))
 		}
 	}
 	return f
@@ -97,7 +97,7 @@ func (v View) CheckReplicas(broker int32, subject string) health.Findings {
 	}
 	var f health.Findings
 	if len(behind) > 0 {
-		f.Add(subject, "in sync in all", "behind in %d of %s, such as %s", len(behind), kafka.Count(int64(all), "partition"), behind[0])
+		f.Add(subject, "in the ISR of all its partitions", "not in the ISR for %d of %s, such as %s", len(behind), kafka.Count(int64(all), "partition"), behind[0])
 	}
 	return f
 }
@@ -113,14 +113,14 @@ func (v View) CanStop(broker int32) (warn, block health.Findings) {
 		subject := "partition " + p.String()
 		switch {
 		case len(p.Replicas) > 1 && slices.Equal(p.ISR, []int32{broker}):
-			block.Add(subject, fmt.Sprintf("more than %d in sync before broker %d stops", max(1, p.MinISR), broker), "in sync %s", IDs(p.ISR))
+			block.Add(subject, fmt.Sprintf("an ISR larger than %d before broker %d stops", max(1, p.MinISR), broker), "ISR %s", IDs(p.ISR))
 		case p.Expendable():
 		case len(p.Replicas) <= p.MinISR || len(p.Replicas) == 1:
-			warn.Add(subject, "", "has %s and needs %d in sync: it refuses writes while broker %d is away", kafka.Count(int64(len(p.Replicas)), "replica"), p.MinISR, broker)
+			warn.Add(subject, "", "has %s and requires %d in sync, so it will reject writes while broker %d is down", kafka.Count(int64(len(p.Replicas)), "replica"), p.MinISR, broker)
 		case p.UnderMinISR():
-			block.Add(subject, fmt.Sprintf("at least %d in sync", p.MinISR), "in sync %s", IDs(p.ISR))
+			block.Add(subject, fmt.Sprintf("at least %d in-sync replicas", p.MinISR), "ISR %s", IDs(p.ISR))
 		case slices.Contains(p.ISR, broker) && (len(p.ISR) == p.MinISR || len(p.ISR) == 1):
-			block.Add(subject, fmt.Sprintf("more than %d in sync before broker %d stops", max(1, p.MinISR), broker), "in sync %s", IDs(p.ISR))
+			block.Add(subject, fmt.Sprintf("an ISR larger than %d before broker %d stops", max(1, p.MinISR), broker), "ISR %s", IDs(p.ISR))
 		}
 	}
 	return warn, block
@@ -136,7 +136,7 @@ func (v View) NoTopic(name string) error {
 	if near := problem.Nearest(name, slices.Compact(names)); near != "" {
 		return fmt.Errorf("topic %s: %w; did you mean %s?", name, kafka.ErrNoTopic, near)
 	}
-	return fmt.Errorf("topic %s: %w; ops topic list shows which there are", name, kafka.ErrNoTopic)
+	return fmt.Errorf("topic %s: %w; list the existing topics with `ops topic list`", name, kafka.ErrNoTopic)
 }
 
 // Unpreferred returns the partitions whose preferred replica is in sync but is not the leader. These are the
@@ -288,8 +288,8 @@ type IncompleteLeaderError struct {
 }
 
 func (e *IncompleteLeaderError) Error() string {
-	return fmt.Sprintf("partition %s: Kafka will elect broker %d, its last leader, which has %s, although broker %d has %s\n"+
-		"hint: stop broker %[2]d now to keep those records (%[6]s), then review the election of the other replica: bin/ops topic elect --unclean %[7]s%[8]s --dry-run",
+	return fmt.Sprintf("partition %s: Kafka will elect its last leader, broker %d, which has %s, although broker %d has %s; stop broker %[2]d now to keep "+
+		"those records (%[6]s), then preview the election of the other replica with `ops topic elect --unclean %[7]s%[8]s --dry-run`",
 		e.Partition, e.Elected, kafka.Count(e.Copies[e.Elected].Records(), "record"), e.Fullest, kafka.Count(e.Copies[e.Fullest].Records(), "record"), e.Stop, e.Partition.Topic, e.Option)
 }
 
@@ -305,7 +305,7 @@ func (p Partition) CheckLastLeader(copies map[int32]Copy, brokers map[string]int
 	stop := "systemctl stop " + kafka.Unit
 	for _, machine := range slices.Sorted(maps.Keys(brokers)) {
 		if brokers[machine] == last {
-			stop = "bin/ops exec" + option + " --machine " + machine + " --root -- " + stop
+			stop = "`ops exec" + option + " --machine " + machine + " --root -- " + stop + "`"
 		}
 	}
 	return &IncompleteLeaderError{Partition: p, Elected: last, Fullest: fullest, Copies: copies, Stop: stop, Option: option}

@@ -21,7 +21,7 @@ type Client struct {
 	Port    int
 }
 
-func (c Client) String() string { return fmt.Sprintf("%s at port %d", c.Address, c.Port) }
+func (c Client) String() string { return fmt.Sprintf("%s on port %d", c.Address, c.Port) }
 
 // connectedScript prints the local and remote address of every TCP connection in state 01 (ESTABLISHED).
 const connectedScript = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
@@ -34,7 +34,7 @@ func Connected(ctx context.Context, disks map[string]storage.Disk, ports ...int)
 	names := slices.Sorted(maps.Keys(disks))
 	found := make([][]Client, len(names))
 	err := parallel.Each(names, func(name string) error {
-		result, err := disks[name].Machine.Run(ctx, remote.Script{Step: "look for clients", Text: connectedScript})
+		result, err := disks[name].Machine.Run(ctx, remote.Script{Step: "list client connections", Text: connectedScript})
 		if err == nil {
 			found[slices.Index(names, name)] = parseClients(string(result.Stdout), ports)
 		}
@@ -73,14 +73,14 @@ func endpoint(text string) (netip.Addr, int, error) {
 	}
 	bytes, err := hex.DecodeString(address)
 	if err != nil || len(bytes)%4 != 0 {
-		return netip.Addr{}, 0, fmt.Errorf("%q is not an address", address)
+		return netip.Addr{}, 0, fmt.Errorf("invalid address %q", address)
 	}
 	for word := range slices.Chunk(bytes, 4) {
 		slices.Reverse(word)
 	}
 	ip, ok := netip.AddrFromSlice(bytes)
 	if !ok {
-		return ip, 0, fmt.Errorf("%q is not an address", address)
+		return ip, 0, fmt.Errorf("invalid address %q", address)
 	}
 	return ip.Unmap(), int(n), nil
 }

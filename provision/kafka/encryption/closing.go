@@ -11,6 +11,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 
 	"weir/provision/fleet"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
@@ -21,18 +22,18 @@ import (
 var (
 	order     = []kafka.Stage{kafka.Opened, kafka.Moved, kafka.Closed}
 	toSecured = []string{
-		"", "restart the brokers one by one: they open the listeners for certificates and passwords, and still serve everybody",
-		"restart the brokers one by one: they reach the controllers with certificates",
-		"restart the brokers one by one: they close the ports without TLS, and refuse who has no certificate or password",
+		"", "rolling restart: add the mTLS and SCRAM listeners; unauthenticated clients can still connect",
+		"rolling restart: switch controller connections to mTLS",
+		"rolling restart: close the plaintext ports and reject unauthenticated clients",
 	}
 	toUnsecured = []string{
-		"restart the brokers one by one: they close the listeners for certificates and passwords",
-		"restart the brokers one by one: they reach the controllers without TLS",
-		"restart the brokers one by one: they serve everybody again, and open the ports without TLS",
+		"rolling restart: remove the mTLS and SCRAM listeners",
+		"rolling restart: switch controller connections to plaintext",
+		"rolling restart: reopen the plaintext ports and allow unauthenticated clients",
 	}
 )
 
-const textAwaitVoterListeners = "wait until the controllers know each other's new addresses"
+const textAwaitVoterListeners = "wait for the controllers to register their new listeners with the quorum"
 
 // securityLevel returns a broker's position in order, from 0 (unauthenticated) to 3 (fully secured).
 func securityLevel(s *kafka.Security) int {
@@ -50,7 +51,7 @@ func (e Encryption) securitySteps(ctx context.Context, now map[string]kafka.Logi
 		return nil, err
 	}
 	if unreachable != nil {
-		return nil, fmt.Errorf("who may connect changes, and some brokers did not answer; start them, or wait until they answer: %w", unreachable)
+		return nil, fmt.Errorf("cannot change authentication while some brokers are unreachable; start them, or wait until they respond: %w", unreachable)
 	}
 	if at := e.completedLevel(now); at > 0 && e.checkVoterListeners(ctx, order[at-1]) != nil {
 		return append([]fleet.Step{{Text: textAwaitVoterListeners, Do: func(ctx context.Context) error {
@@ -96,13 +97,14 @@ func (e Encryption) planStages(now map[string]kafka.Login) ([]fleet.Step, error)
 		return nil, nil
 	}
 	if v, _ := kafka.LookUp(e.Spec.Version); !v.Features.Has(kafka.MovableControllers) {
-		return nil, backoff.Permanent(fmt.Errorf("a running cluster of Kafka %s can be neither closed nor opened, as its controllers do not learn each other's new ports: "+
-			"set kafka.security back, go to Kafka %s (docs/upgrades.md), and change it then", e.Spec.Version, kafka.Newest))
+		return nil, backoff.Permanent(hint.Wrap(fmt.Errorf("cannot enable or disable authentication on a running Kafka %s cluster: its controllers cannot change ports", e.Spec.Version),
+			"revert kafka.security, upgrade to Kafka %s (docs/upgrades.md), then change it again", kafka.Newest))
 	}
 	// A broker that is down starts during the first rolling restart, as if it had been restarted.
 	joins := slices.ContainsFunc(e.Spec.Brokers, func(b kafka.Broker) bool { _, runs := now[b.Machine]; return !runs && !e.mayHaveBroker(b.Machine) })
 	if joins || len(e.Roll.Leaving) > 0 {
-		return nil, backoff.Permanent(errors.New("machines join or leave the cluster while kafka.security changes: set it back, run ops up, and change it then"))
+		return nil, backoff.Permanent(hint.Wrap(errors.New("cannot add or remove machines while kafka.security is changing"),
+			"revert kafka.security, run `ops up`, then change it again"))
 	}
 	from, direction, texts := low, 1, toSecured
 	if high > goal {
@@ -128,8 +130,8 @@ func (e Encryption) planStages(now map[string]kafka.Login) ([]fleet.Step, error)
 
 // errUnknownCA prevents a switch to an unrelated CA, during which brokers that require client certificates
 // would reject each other.
-var errUnknownCA = errors.New("the brokers have certificates that the stack's state does not know, as when it was restored from an old copy\n" +
-	"hint: restore the latest state; if there is none, run ops down --forget, which touches no machine, and ops up rebuilds it")
+var errUnknownCA = hint.Wrap(errors.New("the brokers use certificates that are not in the stack's state; the state may have been restored from an old copy"),
+	"restore the latest state; if there is none, run `ops down --forget`, which changes no machine, then rebuild the state with `ops up`")
 
 // usesOtherCA reports whether any running broker uses a CA that the declared one does not trust.
 func (e Encryption) usesOtherCA(now map[string]kafka.Login) bool {
@@ -156,7 +158,7 @@ func (e Encryption) checkVoterListeners(ctx context.Context, stage kafka.Stage) 
 	for _, voter := range v.Quorum.Voters {
 		for _, name := range want {
 			if !slices.Contains(strings.Split(voter.Listeners, ","), name) {
-				return fmt.Errorf("controller %d is known by %s, and not yet by %s", voter.ID, voter.Listeners, name)
+				return fmt.Errorf("controller %d is registered with listeners %s, but not yet with %s", voter.ID, voter.Listeners, name)
 			}
 		}
 	}
@@ -211,7 +213,7 @@ func (e Encryption) UnauthenticatedClients(ctx context.Context) ([]string, error
 		case c.Port == s.Listeners[0].Port:
 			left = append(left, c.String())
 		case !own[c.Address.String()]: // the cluster's own jobs have client certificates
-			left = append(left, c.String()+" (perhaps with a certificate)")
+			left = append(left, c.String()+" (may be using a client certificate)")
 		}
 	}
 	return left, err
@@ -221,6 +223,5 @@ func (e Encryption) UnauthenticatedClients(ctx context.Context) ([]string, error
 type InUseError struct{ Clients []string }
 
 func (e *InUseError) Error() string {
-	return "clients without a certificate or password are connected: " + strings.Join(e.Clients, ", ") +
-		"; move them to another port (docs/clients.md) and run ops up again, or close it all the same: ops up --yes-close"
+	return "unauthenticated clients are still connected: " + strings.Join(e.Clients, ", ") + "; move them to an authenticated listener (docs/clients.md) and run `ops up` again, or disconnect them with `ops up --yes-disconnect-clients`"
 }

@@ -16,6 +16,7 @@ import (
 	"weir/provision/broker/login"
 	"weir/provision/certificate"
 	"weir/provision/fleet"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/rolling"
@@ -42,11 +43,11 @@ type Encryption struct {
 
 // Step descriptions shown to the user.
 const (
-	textPlaintext = "restart the brokers one by one: they reach each other without TLS"
-	textOpen      = "restart the brokers one by one: they open the listeners with TLS"
-	textRenew     = "restart the brokers one by one, with certificates from a new authority: clients with TLS need its certificate (ops certificate)"
-	textTLS       = "restart the brokers one by one: they reach each other with TLS"
-	textClose     = "restart the brokers one by one: they close the listeners with TLS"
+	textPlaintext = "rolling restart: switch inter-broker traffic to plaintext"
+	textOpen      = "rolling restart: add the TLS listeners"
+	textRenew     = "rolling restart: install certificates from a new CA; TLS clients will need the new CA certificate from `ops certificate`"
+	textTLS       = "rolling restart: switch inter-broker traffic to TLS"
+	textClose     = "rolling restart: remove the TLS listeners"
 )
 
 // Steps returns the remaining rolling restarts, or nil if one ordinary rolling restart is enough.
@@ -74,13 +75,13 @@ func (e Encryption) Steps(ctx context.Context) ([]fleet.Step, error) {
 		return steps, err
 	}
 	if unreachable != nil { // an unreachable broker may depend on the listener that is being removed
-		return nil, fmt.Errorf("the inter-broker listener changes, and some brokers did not answer; stop them, or wait until they answer: %w", unreachable)
+		return nil, fmt.Errorf("cannot change the inter-broker listener while some brokers are unresponsive; stop them, or wait until they respond: %w", unreachable)
 	}
 	if e.Spec.TLS == nil {
 		return steps, nil
 	}
 	s := e.Spec.WithDefaults()
-	return steps, e.Roll.CheckReach(ctx, s.InterBrokerAddresses(), "by which brokers are to reach each other")
+	return steps, e.Roll.CheckReach(ctx, s.InterBrokerAddresses(), "the inter-broker TLS listener")
 }
 
 // checkPortsFree returns an error if another program is listening on a port that a running broker is about to
@@ -102,7 +103,7 @@ func (e Encryption) checkPortsFree(ctx context.Context, now map[string]kafka.Log
 			wg.Go(func() {
 				if conn, err := dialer.DialContext(ctx, "tcp", address.WithPort(b.Address, l.Port)); err == nil {
 					_ = conn.Close()
-					errs[i*len(listeners)+j] = fmt.Errorf("machine %s: port %d is in use by another program; write another under kafka.tls", b.Machine, l.Port)
+					errs[i*len(listeners)+j] = fmt.Errorf("machine %s: port %d is in use by another program; choose a different port under kafka.tls", b.Machine, l.Port)
 				}
 			})
 		}
@@ -131,7 +132,8 @@ func (e Encryption) tlsSteps(now map[string]*kafka.TLS) ([]fleet.Step, error) {
 	for _, b := range s.Brokers {
 		current, runs := now[b.Machine]
 		if !runs && !e.mayHaveBroker(b.Machine) || len(e.Roll.Leaving) > 0 {
-			return nil, backoff.Permanent(errors.New("machines join or leave the cluster while its inter-broker listener changes: set kafka.tls back, run ops up, and change it then"))
+			return nil, backoff.Permanent(hint.Wrap(errors.New("cannot add or remove machines while the inter-broker listener is changing"),
+				"revert kafka.tls, run `ops up`, then change it again"))
 		}
 		switch {
 		case current != nil:

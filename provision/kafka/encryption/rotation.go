@@ -5,11 +5,12 @@ import (
 	"slices"
 
 	"weir/provision/certificate"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 )
 
-var errPhaseUnfinished = errors.New("the CA rotation cannot continue: some brokers have not restarted for its previous step\n" +
-	"hint: run ops up to finish that step")
+var errPhaseUnfinished = hint.Wrap(errors.New("cannot continue the CA rotation: some brokers have not been restarted for the previous step"),
+	"finish that step with `ops up`")
 
 // skipsRotationPhase reports whether a running broker is more than one phase behind the declared CA rotation. It would
 // reject the brokers that restart before it, or be rejected by them.

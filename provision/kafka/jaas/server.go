@@ -44,7 +44,7 @@ func (f File) ServerModule(listener, mechanism string, properties map[string]str
 func merge(section []Module, mechanism string, properties map[string]string) (Module, error) {
 	merged := Module{Class: Class(mechanism), Flag: "required", Options: map[string]string{}}
 	if mechanism == "OAUTHBEARER" && len(section) > 1 {
-		return Module{}, fmt.Errorf("has %d login modules, but OAUTHBEARER requires exactly one", len(section))
+		return Module{}, fmt.Errorf("found %d login modules, but OAUTHBEARER requires exactly one", len(section))
 	}
 	credentials := map[string][]string{}
 	loaded, loading := false, true
@@ -72,7 +72,7 @@ func merge(section []Module, mechanism string, properties map[string]string) (Mo
 		loading = loading && m.Flag != "sufficient" // LoginContext stops after such a module
 	}
 	if !loaded {
-		return Module{}, fmt.Errorf("loads no login module for %s", mechanism)
+		return Module{}, fmt.Errorf("no login module is loaded for %s", mechanism)
 	}
 	for _, name := range credentialOptions {
 		if values := credentials[name]; len(values) > 0 {

@@ -15,6 +15,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/storage"
+	"weir/provision/phrase"
 	"weir/provision/remote"
 	"weir/provision/rollout"
 )
@@ -66,8 +67,8 @@ func (c Check) warnEmptyDirs(ctx context.Context, starts []rollout.Start, missin
 		if len(empty) > 0 {
 			c.Warn(s.Machine, health.Findings{{
 				Subject: fmt.Sprintf("broker %d", id),
-				Found: fmt.Sprintf("%s is empty: up formats it, and copies %d partitions from other brokers; if a disk belongs there, mount it first",
-					strings.Join(empty, ", "), missing[id]),
+				Found: fmt.Sprintf("%s is empty, so `ops up` will format it and replicate %s from other brokers; if a disk should be mounted there, mount it first",
+					strings.Join(empty, ", "), phrase.Count(missing[id], "partition")),
 			}})
 		}
 	}
@@ -78,7 +79,7 @@ func (c Check) warnEmptyDirs(ctx context.Context, starts []rollout.Start, missin
 func (c Check) warnDiscarded(given []loss) {
 	for _, l := range given {
 		if c.Warn != nil {
-			c.Warn(l.start.Machine, health.Findings{{Subject: "partition " + l.String(), Found: "starts empty: its records are given up, as --give-up says"}})
+			c.Warn(l.start.Machine, health.Findings{{Subject: "partition " + l.String(), Found: "will start empty; the loss of its records was accepted with --accept-data-loss"}})
 		}
 	}
 }
@@ -90,7 +91,7 @@ func (c Check) MayRestart(ctx context.Context, machine string) error {
 		return errors.Join(err, c.refuse(ctx, f.lost))
 	}
 	if len(f.later) > 0 {
-		f.lag.Add("broker on "+machine, "others that serve, as it starts without its data", "those in sync do not serve yet")
+		f.lag.Add("broker on "+machine, "another in-sync broker to be serving, because this one will start without its data", "the other in-sync brokers are not serving yet")
 	}
 	return f.lag.Err()
 }
@@ -176,10 +177,11 @@ func (c Check) checkRemovedDirs(v cluster.View, partly map[int32]rollout.Start, 
 			}
 			others := ""
 			if !slices.ContainsFunc(v.Partitions, func(p cluster.Partition) bool { return len(p.Replicas) >= len(v.Brokers) }) {
-				others = fmt.Sprintf(" or to other brokers (bin/ops topic reassign --remove-broker %d%s)", id, c.Option())
+				others = fmt.Sprintf(" or to other brokers (`ops topic reassign --remove-broker %d%s`)", id, c.Option())
 			}
-			errs = append(errs, fmt.Errorf("broker %d on %s still has %s on %.200s, which would be taken from it; put that back into the list and run bin/ops up%[5]s, "+
-				"move them to its other disks (bin/ops topic balance --empty %.200[4]s%[5]s)%[6]s, and take it out then",
+			errs = append(errs, fmt.Errorf("broker %d on %s still has %s in log directory %.200s, which is being removed; add the directory "+
+				"back to the stack file, run `ops up%[5]s`, move the replicas to the broker's other log directories "+
+				"(`ops topic balance --empty %.200[4]s%[5]s`)%[6]s, then remove it again",
 				id, partly[id].Machine, listPartitions(on), dir, c.Option(), others))
 		}
 	}

@@ -55,7 +55,7 @@ func (c Check) assess(ctx context.Context, starts []rollout.Start) (assessment, 
 		without := maps.Clone(partly)
 		maps.Copy(without, dataless)
 		first := slices.Min(slices.Collect(maps.Keys(without)))
-		return assessment{}, &rollout.UnansweredError{Err: fmt.Errorf("broker %d would start on %s without its data, and whether others have it is not known: %w",
+		return assessment{}, &rollout.UnansweredError{Err: fmt.Errorf("broker %d would start on %s without its data, and the other replicas could not be checked: %w",
 			first, without[first].Machine, err)}
 	}
 	if err := c.checkRemovedDirs(v, partly, held); err != nil {
@@ -145,7 +145,7 @@ func (c Check) assessView(v cluster.View, leading map[int32]bool, starts []rollo
 			case synced != unavailable: // another replica must become leader before this broker starts
 				waits = true
 			case avail[id] == serves && best(avail, id, p.Replicas) == serves:
-				f.lag.Add("partition "+p.String(), fmt.Sprintf("another in sync than broker %d, which starts without its data", id), "in sync %s of %s", cluster.IDs(electable), cluster.IDs(p.Replicas))
+				f.lag.Add("partition "+p.String(), fmt.Sprintf("an in-sync replica other than broker %d, which will start without its data", id), "ISR %s, replicas %s", cluster.IDs(electable), cluster.IDs(p.Replicas))
 			default:
 				f.lost = append(f.lost, loss{p, id, start, avail[id] == serves, onlyReplica})
 			}

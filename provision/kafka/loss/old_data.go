@@ -86,12 +86,13 @@ func (c Check) staleLeaderError(id int32, machine string, soleCandidate []cluste
 			continue
 		}
 		topics = append(topics, p.Topic)
-		more = append(more, fmt.Sprintf("%s (up to offset %d; broker %d has it up to %d)", p, marks[p.String()], fullest, copies[fullest].End))
+		more = append(more, fmt.Sprintf("%s (high watermark %d, but broker %d is at offset %d)", p, marks[p.String()], fullest, copies[fullest].End))
 	}
 	if len(more) == 0 {
 		return nil
 	}
-	return fmt.Errorf("broker %d would start on %s with old data, and lead %s; mount the disk that it had last, or let the others lead: bin/ops topic elect --unclean %s%s; then run this again",
+	return fmt.Errorf("broker %d would start on %s with stale data and become the leader of %s; mount its most recent "+
+		"disk, or elect another replica with `ops topic elect --unclean %s%s`, then try again",
 		id, machine, kafka.List(more), strings.Join(unique(topics), " "), c.Option())
 }
 
@@ -215,6 +216,7 @@ func recreatedTopicsError(machine string, id int32, held, now map[string]string)
 		return nil
 	}
 	slices.Sort(dirs)
-	return fmt.Errorf("broker %d on %s has old copies of topics that were deleted since and made anew, and would never get in sync with those: %s; move them out of its data directory while the broker is stopped or uses another one, and run this again",
+	return fmt.Errorf("broker %d on %s has stale replicas of deleted and recreated topics, which would never rejoin the ISR: "+
+		"%s; move them out of the data directory while the broker is stopped or not using it, then try again",
 		id, machine, kafka.List(dirs))
 }

@@ -36,7 +36,7 @@ func (c Check) refuse(ctx context.Context, lost []loss) error {
 	if len(steps) == 0 {
 		return nil
 	}
-	return backoff.Permanent(errors.New(strings.Join(steps, ". After that: ")))
+	return backoff.Permanent(errors.New(strings.Join(steps, "; after that: ")))
 }
 
 // refusal returns the error for one broker and a group of partitions that share the same remedy.
@@ -56,9 +56,9 @@ func (c Check) refusal(ctx context.Context, lost []loss) error {
 		names = append(names, name)
 	}
 	text := kafka.List(names)
-	why := "no other broker in sync has"
+	why := "there is no other in-sync replica of"
 	if first.onlyReplica {
-		why = "no other broker has a copy of"
+		why = "there is no other replica of"
 	}
 	return fmt.Errorf("broker %d would start on %s without its data, and %s %s; %s", first.broker, first.start.Machine, why, text, start+c.remedy(lost))
 }
@@ -68,7 +68,7 @@ func (c Check) startFirst(unreachable []int32) string {
 	text := ""
 	for _, id := range unreachable {
 		if machine, declared := c.machineOf(id); declared {
-			text += fmt.Sprintf("start broker %d first, which may hold more: bin/ops exec%s --machine %s --root -- systemctl start %s; then ", id, c.Option(), machine, kafka.Unit)
+			text += fmt.Sprintf("first start broker %d, which may have more records, with `ops exec%s --machine %s --root -- systemctl start %s`; then ", id, c.Option(), machine, kafka.Unit)
 		}
 	}
 	return text
@@ -99,9 +99,9 @@ func (c Check) describeReplicas(ctx context.Context, lost []loss) (texts map[str
 			switch copy, known := held[l.String()][id]; {
 			case id == l.broker:
 			case known:
-				all = append(all, fmt.Sprintf("broker %d holds %s", id, kafka.Count(copy.Records(), "record")))
+				all = append(all, fmt.Sprintf("broker %d has %s", id, kafka.Count(copy.Records(), "record")))
 			default:
-				all = append(all, fmt.Sprintf("what broker %d holds is not known: %v", id, failed[id]))
+				all = append(all, fmt.Sprintf("broker %d could not be checked: %v", id, failed[id]))
 				unreachable = append(unreachable, id)
 			}
 		}
@@ -126,25 +126,26 @@ func (c Check) remedy(lost []loss) string {
 		names = append(names, l.Topic)
 	}
 	first, topics := lost[0], strings.Join(unique(names), " ")
-	stack, put := c.Option(), "put its data back"
+	stack, put := c.Option(), "restore the broker's data"
 	if d := c.Disks[first.start.Machine]; len(d.Was) > 0 && !slices.Equal(d.Was, d.Dirs()) {
-		put += ", all that was in " + strings.Join(d.Was, " and ")
+		put += " (everything that was in " + strings.Join(d.Was, " and ") + ")"
 	}
 	switch {
 	case first.onlyReplica && first.serves:
 		text := c.manualMoveHint(first.start.Machine)
 		if len(c.Brokers) > 1 {
-			text = fmt.Sprintf("give them a second copy first (bin/ops topic reassign %s --replication-factor 2%s), or %s", topics, stack, text)
+			text = fmt.Sprintf("add a second replica first with `ops topic reassign %s --replication-factor 2%s`, or %s", topics, stack, text)
 		}
 		return text
 	case first.onlyReplica:
-		return fmt.Sprintf("%s, or give up what it held: bin/ops up --give-up %s%s", put, strings.Join(unique(c.GivenUp), ","), stack)
+		return fmt.Sprintf("%s, or accept the loss of these records with `ops up --accept-data-loss %s%s`", put, strings.Join(unique(c.GivenUp), ","), stack)
 	case first.serves:
-		return "have the others serve first, until they are in sync; then run this again"
+		return "start the other replicas and wait for them to rejoin the ISR, then try again"
 	case !c.Admin.Version().Features.Has(kafka.ElectLeaders):
-		return fmt.Sprintf("%s, or let another copy lead, and lose the records that it does not have: set unclean.leader.election.enable=true for %s with kafka-topics.sh --alter, restart a broker that has a copy, and take the setting back", put, topics)
+		return fmt.Sprintf("%s, or elect an out-of-sync replica and lose the records it is missing: set unclean.leader.election.enable=true "+
+			"for %s with `kafka-topics.sh --alter`, restart a broker that has a replica, then revert the setting", put, topics)
 	}
-	return fmt.Sprintf("%s, or let another copy lead, and lose the records that it does not have: bin/ops topic elect --unclean %s%s; then run this again", put, topics, stack)
+	return fmt.Sprintf("%s, or elect an out-of-sync replica and lose the records it is missing with `ops topic elect --unclean %s%s`, then try again", put, topics, stack)
 }
 
 // manualMoveHint returns instructions for manually moving data that has no second replica.
@@ -152,12 +153,12 @@ func (c Check) manualMoveHint(machine string) string {
 	d := c.Disks[machine]
 	switch {
 	case len(d.Was) == 0 || d.Was[0] == d.Dir:
-		return "copy its data to " + d.Dir + " on " + machine + " while the broker is stopped"
+		return "copy the broker's data to " + d.Dir + " on " + machine + " while it is stopped"
 	case len(d.Was) > 1:
-		return fmt.Sprintf("list %s in kafka.dataDirs behind %s, and run bin/ops up%s; then empty those (bin/ops topic balance --empty %s%[3]s), and take them out of the list",
+		return fmt.Sprintf("add %s to kafka.dataDirs after %s, run `ops up%s`, drain the old directories with `ops topic balance --empty %s%[3]s`, then remove them from the list",
 			d.Dir, strings.Join(d.Was, " and "), c.Option(), strings.Join(d.Was, ","))
 	}
-	return fmt.Sprintf("take the data along by hand, into %s, which has to be empty, as root on %s: systemctl stop %s && mkdir -p %s && cp -a %s/. %s/",
+	return fmt.Sprintf("copy the data manually to %s, which must be empty, by running this as root on %s: systemctl stop %s && mkdir -p %s && cp -a %s/. %s/",
 		d.Dir, machine, kafka.Unit, d.Dir, d.Was[0], d.Dir)
 }
 

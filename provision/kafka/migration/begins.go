@@ -95,7 +95,7 @@ func (b startGates) Order(ctx context.Context, pending []string) ([]rollout.Turn
 	if err != nil {
 		return nil, err
 	}
-	return b.OrderBy(v, pending, "its broker is the controller", b.caughtUp(q))
+	return b.OrderBy(v, pending, "its broker is the active controller", b.caughtUp(q))
 }
 
 // Healthy returns nil once all controllers are voters and the done check passes.

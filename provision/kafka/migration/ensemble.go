@@ -55,7 +55,7 @@ func Successor(ctx context.Context, r registry.Registry) (id int32, known bool) 
 
 // errNotTakenOver means that the KRaft controllers have not started the migration, because they wait for all
 // brokers to register first.
-var errNotTakenOver = errors.New("the metadata is not copied yet")
+var errNotTakenOver = errors.New("the metadata has not been migrated yet")
 
 // checkCopied returns an error until the KRaft controllers are active and have copied all metadata.
 func (e ensemble) checkCopied(ctx context.Context) error {
@@ -65,14 +65,14 @@ func (e ensemble) checkCopied(ctx context.Context) error {
 			return err
 		}
 		if !h.kraft() {
-			return fmt.Errorf("%w: broker %d is still the controller, until all brokers have registered with the new ones", errNotTakenOver, h.Broker)
+			return fmt.Errorf("%w: broker %d remains the active controller until all brokers have registered with the KRaft controllers", errNotTakenOver, h.Broker)
 		}
 		p := progress{Offset: -1}
 		if err := e.Read(conn, &p, "migration"); err != nil {
 			return err
 		}
 		if p.Offset < 0 {
-			return errors.New("the controllers copy the metadata from ZooKeeper")
+			return errors.New("the KRaft controllers are still copying the metadata from ZooKeeper")
 		}
 		return nil
 	})
@@ -85,7 +85,7 @@ func (e ensemble) clusterID(ctx context.Context) (string, error) {
 	}
 	err := e.WithSession(ctx, func(conn *zk.Conn) error { return e.Read(conn, &is, "cluster", "id") })
 	if err == nil && is.ID == "" {
-		err = errors.New("the ensemble knows no id of the cluster")
+		err = errors.New("no cluster id found in ZooKeeper")
 	}
 	return is.ID, err
 }
@@ -152,7 +152,7 @@ func (e ensemble) bumpEpoch(conn *zk.Conn, epoch int64) error {
 	}
 	is, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 32)
 	if err != nil {
-		return fmt.Errorf("%s holds %.40q, want a number", at, text)
+		return fmt.Errorf("%s: expected a number, got %.40q", at, text)
 	}
 	if is > epoch {
 		return nil

@@ -12,6 +12,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 
 	"weir/provision/fleet"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/rolling"
@@ -62,7 +63,7 @@ func (c combinedGates) Order(ctx context.Context, pending []string) ([]rollout.T
 		return nil, err
 	}
 	v.Controller = c.colocatedBroker(q.Controller)
-	return c.OrderBy(v, pending, "its controller leads", c.caughtUp(q))
+	return c.OrderBy(v, pending, "its controller is the quorum leader", c.caughtUp(q))
 }
 
 // caughtUp returns a function that reports whether a machine's controller is caught up. While one is lagging,
@@ -290,7 +291,7 @@ func (m Migration) allInKRaft(ctx context.Context) error {
 		switch {
 		case err == nil:
 		case brokerReached(err):
-			return fmt.Errorf("whether broker %d has its metadata from the controllers: %w", b.ID, err)
+			return fmt.Errorf("cannot confirm that broker %d is in KRaft mode: %w", b.ID, err)
 		default:
 			return &brokerDownError{b, err}
 		}
@@ -312,7 +313,7 @@ type brokerDownError struct {
 }
 
 func (e *brokerDownError) Error() string {
-	return fmt.Sprintf("broker %d on %s does not answer, and all have to; if it was stopped, start %s there: %v", e.broker.ID, e.broker.Machine, kafka.Unit, e.err)
+	return fmt.Sprintf("broker %d on %s is unreachable, but this step requires all brokers; if it is stopped, start %s on that machine: %v", e.broker.ID, e.broker.Machine, kafka.Unit, e.err)
 }
 
 func (e *brokerDownError) Unwrap() error { return e.err }
@@ -366,7 +367,8 @@ func (m Migration) CheckConfirmed(ctx context.Context) error {
 	case err != nil && (len(all) == 0 || !onlyUnreachable(err)):
 		return err
 	case !m.Spec.CanMigrate() && all.any(func(p machineStatus) bool { return p.controller }):
-		return fmt.Errorf("the cluster is still migrated from ZooKeeper: set kafka.version back, finish that, and go to Kafka %s then", m.Spec.Version)
+		return hint.Wrap(errors.New("the migration from ZooKeeper has not been finalized"),
+			"revert kafka.version, finalize the migration, then upgrade to Kafka %s", m.Spec.Version)
 	case !m.Finish && all.any(machineStatus.canRollBack):
 		return ErrNotConfirmed
 	}

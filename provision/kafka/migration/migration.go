@@ -11,6 +11,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 
 	"weir/provision/fleet"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/registry"
 	"weir/provision/kafka/rolling"
@@ -55,19 +56,20 @@ func (m Migration) ensemble() ensemble {
 
 // Step descriptions shown to the user.
 const (
-	textAwait    = "restart the brokers one by one, so that they know where controllers are to be"
-	textCopy     = "start a controller beside each broker: they copy the metadata, and take over; a broker is restarted only where they wait for it in vain"
-	textMigrated = "restart the brokers one by one, with KRaft; the controllers still write to ZooKeeper, so that there is a way back: ops migrate rollback"
-	textAgain    = "start the controllers"
-	textReturn   = "restart the brokers one by one, with ZooKeeper, beside the controllers"
-	textRelease  = "stop the controllers: a broker becomes the controller again"
-	textReturned = "restart the brokers one by one, without the controllers"
-	textDouble   = "restart the brokers one by one, as controllers too: from here there is no way back to ZooKeeper"
-	textKRaft    = "take off the controllers beside the brokers: each loses its vote before they stop"
+	textAwait    = "rolling restart: configure the brokers with the addresses of the KRaft controllers"
+	textCopy     = "start a KRaft controller on each broker's machine to migrate the metadata and take over; brokers restart only if they fail to register"
+	textMigrated = "rolling restart: switch the brokers to KRaft mode; the controllers still write to ZooKeeper, so you can roll back with `ops migrate rollback`"
+	textAgain    = "start the KRaft controllers"
+	textReturn   = "rolling restart: switch the brokers back to ZooKeeper mode while the KRaft controllers are still running"
+	textRelease  = "stop the KRaft controllers so that a broker becomes the active controller again"
+	textReturned = "rolling restart: remove the KRaft controllers from the broker configuration"
+	textDouble   = "rolling restart: switch the brokers to combined mode; after this you cannot roll back to ZooKeeper"
+	textKRaft    = "remove the temporary controllers from the quorum, then stop them"
 )
 
 // ErrNotConfirmed is returned when an irreversible step has not been confirmed.
-var ErrNotConfirmed = errors.New("from here there is no way back to ZooKeeper, and nobody agreed to that: ops up asks, and ops up --yes-finish does not")
+var ErrNotConfirmed = hint.Wrap(errors.New("finalizing the migration from ZooKeeper is irreversible and was not confirmed"),
+	"run `ops up` and confirm at the prompt, or skip the prompt with `ops up --yes-finalize`")
 
 // Steps returns the remaining steps. It returns nil if the cluster is in the declared phase and has no
 // leftovers from other phases.
@@ -81,7 +83,8 @@ func (m Migration) Steps(ctx context.Context) ([]fleet.Step, error) {
 	}
 	steps, err := m.stepsFrom(ctx, all)
 	if err == nil && len(steps) > 1 && len(m.Roll.Leaving) > 0 {
-		err = backoff.Permanent(errors.New("machines leave the cluster while it changes between ZooKeeper and KRaft: do one after the other"))
+		err = backoff.Permanent(hint.Wrap(errors.New("cannot remove machines while migrating between ZooKeeper and KRaft"),
+			"apply the two changes separately"))
 	}
 	return steps, err
 }
@@ -162,7 +165,7 @@ func (m Migration) mayFinish(ctx context.Context, all machineStatuses) error {
 	case !all.any(machineStatus.canRollBack):
 		return nil
 	case len(all) < len(m.Spec.Brokers) || all.any(func(p machineStatus) bool { return !p.installed }):
-		err = errors.New("some machines have no broker yet")
+		err = errors.New("some machines do not have a broker installed yet")
 	default:
 		err = m.allInKRaft(ctx)
 	}
@@ -170,7 +173,8 @@ func (m Migration) mayFinish(ctx context.Context, all machineStatuses) error {
 		return err
 	}
 	if err != nil {
-		return fmt.Errorf("the cluster has not gone over to KRaft yet: put the section zookeeper back into the config, run ops up, and finish then: %w", err)
+		return hint.Wrap(fmt.Errorf("cannot finalize the migration before all brokers are in KRaft mode: %w", err),
+			"restore the zookeeper section in the stack file, run `ops up`, then finalize")
 	}
 	return m.Roll.CheckReach(ctx, m.Spec.ControllerAddresses(), controllerPortsPurpose)
 }
@@ -183,7 +187,7 @@ func (m Migration) MayBeNew() error {
 	return nil
 }
 
-const controllerPortsPurpose = "where controllers are to listen"
+const controllerPortsPurpose = "the KRaft controller listener"
 
 // states returns the desired state of each machine, in the phase that the phase function selects for it.
 func (m Migration) states(phase func(machineStatus) kafka.Phase, all machineStatuses) map[string]machine.State {
@@ -211,7 +215,7 @@ func (m Migration) forwardSteps(obs observation) ([]fleet.Step, error) {
 	case obs.any(func(p machineStatus) bool { return p.phase() > kafka.Migrated }):
 		return nil, backoff.Permanent(errors.New(kafka.NoRollback))
 	case obs.copyErr != nil && obs.any(func(p machineStatus) bool { return p.phase() == kafka.Migrated }):
-		return nil, fmt.Errorf("brokers have their metadata from the controllers already, and ZooKeeper does not tell that it was copied: %w", obs.copyErr)
+		return nil, fmt.Errorf("some brokers are already in KRaft mode, but ZooKeeper does not confirm that the metadata was migrated: %w", obs.copyErr)
 	}
 	last := fleet.Step{Text: textMigrated, Guard: m.kraftGuard()}
 	// A previous run may have been interrupted before it started all controllers.
@@ -229,7 +233,8 @@ func (m Migration) forwardSteps(obs observation) ([]fleet.Step, error) {
 	return append(steps, fleet.Step{Text: textCopy, States: m.states(fixedPhase(kafka.Copying), obs.machineStatuses), Guard: m.newStartGates(m.awaitTakeover()).Guard()}, last), nil
 }
 
-var errNothingToMigrate = errors.New("there is no cluster that could be migrated: take the section zookeeper out, and the brokers keep the metadata from the beginning")
+var errNothingToMigrate = hint.Wrap(errors.New("there is no existing cluster to migrate"),
+	"remove the zookeeper section from the stack file to create a KRaft cluster")
 
 func (m Migration) rollbackSteps(obs observation) ([]fleet.Step, error) {
 	last := fleet.Step{Text: textReturned, Guard: m.rollbackGuard()}
@@ -271,7 +276,7 @@ func (m Migration) allRegistered(ctx context.Context) error {
 	}
 	for _, b := range m.Spec.Brokers {
 		if !known[b.ID] {
-			return fmt.Errorf("broker %d on %s is not registered in ZooKeeper; if it was stopped, start %s there", b.ID, b.Machine, kafka.Unit)
+			return fmt.Errorf("broker %d on %s is not registered in ZooKeeper; if it is stopped, start %s on that machine", b.ID, b.Machine, kafka.Unit)
 		}
 	}
 	return nil
@@ -283,7 +288,8 @@ func (m Migration) finalizeSteps(all machineStatuses) ([]fleet.Step, error) {
 		return nil, nil
 	}
 	if m.Spec.TLS != nil {
-		return nil, backoff.Permanent(errors.New("the migration from ZooKeeper is not finished: take kafka.tls out, run ops up, and add it then"))
+		return nil, backoff.Permanent(hint.Wrap(errors.New("cannot enable TLS before the migration from ZooKeeper is finalized"),
+			"remove kafka.tls from the stack file, run `ops up`, then add it again"))
 	}
 	var steps []fleet.Step
 	if all.any(func(p machineStatus) bool { return p.phase() < kafka.Doubled }) {

@@ -76,7 +76,7 @@ func (m Migration) status(ctx context.Context, name string) (machineStatus, erro
 	s := m.Spec
 	text := fmt.Sprintf(statusScript, remote.Quote(d.Config), remote.Quote(s.ControllerFile()), remote.Quote(s.ControllerLayout().DataDir),
 		remote.QuoteAll(d.Dirs()...), kafka.ControllerUnit, remote.Quote(machine.PendingPath(kafka.Unit)))
-	res, err := d.Machine.Run(ctx, remote.Script{Step: "look how far its migration is", Text: text, Root: true, Limit: maxStatusBytes})
+	res, err := d.Machine.Run(ctx, remote.Script{Step: "read the migration status", Text: text, Root: true, Limit: maxStatusBytes})
 	if err != nil {
 		return p, err
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"weir/provision/broker"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/rolling"
 	"weir/provision/machine"
@@ -27,7 +28,7 @@ systemctl disable --now ` + kafka.ControllerUnit + ` 2>&1 || [ ! -e ` + machine.
 // controller.
 const clearScript = `set -eu
 export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
-if systemctl is-active --quiet ` + kafka.ControllerUnit + `; then echo "the controller runs" >&2; exit 1; fi
+if systemctl is-active --quiet ` + kafka.ControllerUnit + `; then echo "the controller is still running" >&2; exit 1; fi
 ` + machine.DeleteFunction + `delete %s
 rm -f -- %s
 `
@@ -123,7 +124,7 @@ func (m Migration) brokersAgreeOn(controller int32) func(context.Context) error 
 					return err
 				}
 				if is != controller {
-					return fmt.Errorf("the broker at %s takes broker %d for the controller, and broker %d is it", address, is, controller)
+					return fmt.Errorf("the broker at %s reports broker %d as the active controller, expected broker %d", address, is, controller)
 				}
 			}
 			select {
@@ -164,7 +165,7 @@ func (m Migration) Tidy(ctx context.Context) error {
 
 // forget deletes the brokers' copies of the abandoned KRaft metadata log.
 func (m Migration) forget(ctx context.Context) error {
-	return m.onAll(ctx, "remove the copy of the controllers' metadata", func(name string) string {
+	return m.onAll(ctx, "remove the broker's copy of the KRaft metadata log", func(name string) string {
 		d := m.Roll.Disks[name]
 		return fmt.Sprintf(forgetScript, remote.Quote(d.Config), remote.QuoteAll(d.Dirs()...))
 	})
@@ -201,7 +202,8 @@ func (m Migration) prepareClusterID(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if all.any(func(p machineStatus) bool { return p.phase() >= kafka.Migrated }) {
-		return "", errors.New("the controllers have lost the metadata, and brokers have none but theirs: mount the controllers' disks again")
+		return "", hint.Wrap(errors.New("the controllers have lost their metadata, and the brokers are already in KRaft mode and depend on it"),
+			"remount the controllers' disks")
 	}
 	if _, err := m.ensemble().release(ctx); err != nil {
 		return "", err
@@ -260,7 +262,7 @@ func (m Migration) restart(ctx context.Context, name string) error {
 	if err := m.run(ctx, name, "restart the broker", "systemctl restart "+remote.Quote(kafka.Unit)); err != nil {
 		return err
 	}
-	m.emit(name, machine.Step{Phase: machine.Switch, Action: machine.Restart, Kind: "service", Target: kafka.Unit, Detail: "the controllers wait for a broker that does not find them"})
+	m.emit(name, machine.Step{Phase: machine.Switch, Action: machine.Restart, Kind: "service", Target: kafka.Unit, Detail: "a broker has not registered with the KRaft controllers"})
 	return gate(func(ctx context.Context, name string) error {
 		if m.checkCopied(ctx) == nil { // the ISR check could hang on a stalled leader; see [cluster.Admin.StalledLeaders]
 			return nil

@@ -19,6 +19,7 @@ import (
 
 	"weir/provision/address"
 	"weir/provision/broker"
+	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
@@ -69,7 +70,8 @@ const backupDir = "/var/lib/weir/metadata-backup"
 func New(c inventory.Cluster, on func(machine string) remote.Runner, dialer remote.Dialer) (Cluster, error) {
 	k := c.Kafka
 	if k == nil || kafka.Mode(k.Mode) != kafka.KRaft || c.ZooKeeper != nil {
-		return Cluster{}, errors.New("quorum recovery supports only KRaft clusters that have no ZooKeeper\nhint: see " + storage.RecoveryManual)
+		return Cluster{}, hint.Wrap(errors.New("quorum recovery is supported only for KRaft clusters without ZooKeeper"),
+			"see %s", storage.RecoveryManual)
 	}
 	version := kafka.Assume(k.Version)
 	version.Name = k.Version
@@ -98,7 +100,8 @@ func SupportedVersions() []string {
 
 func checkVersion(version string) error {
 	if supported := SupportedVersions(); !slices.Contains(supported, version) {
-		return fmt.Errorf("quorum recovery supports Kafka %s, not %s\nhint: see %s", strings.Join(supported, " and "), remote.Plain(version), storage.RecoveryManual)
+		return hint.Wrap(fmt.Errorf("quorum recovery supports Kafka %s, not %s", strings.Join(supported, " and "), remote.Plain(version)),
+			"see %s", storage.RecoveryManual)
 	}
 	return nil
 }

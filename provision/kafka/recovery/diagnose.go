@@ -18,7 +18,7 @@ func (c Cluster) Diagnose(ctx context.Context) (problem, fix string) {
 	}
 	for _, n := range nodes {
 		if n.dir.Recovering != "" {
-			return "a quorum recovery has not finished", storage.RecoverCommand(strings.Fields(n.dir.Recovering)) + " resumes it"
+			return "a quorum recovery has not finished", "resume it with `" + storage.RecoverCommand(strings.Fields(n.dir.Recovering)) + "`"
 		}
 	}
 	missing := filter(nodes, func(n *NodeState) bool { return !n.HasMetadata() })
@@ -27,7 +27,7 @@ func (c Cluster) Diagnose(ctx context.Context) (problem, fix string) {
 		return "", ""
 	}
 	if slices.ContainsFunc(nodes, func(n *NodeState) bool { return n.dir.Restored }) {
-		return "the metadata was restored to a controller that is not installed yet", "bin/ops up installs and starts it"
+		return "the metadata was restored to a controller where Kafka is not installed yet", "install and start it with `ops up`"
 	}
 	return fmt.Sprintf("the quorum is lost: %d of %d controllers are unreachable or have no metadata (%s)", len(lost), len(controllers), strings.Join(machinesOf(lost), ", ")),
 		storage.LostQuorumHint(machinesOf(missing))

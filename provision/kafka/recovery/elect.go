@@ -14,7 +14,7 @@ import (
 // because a broker that was killed drops out of the ISR and the ELR.
 func (r *run) electSurvivors(ctx context.Context) error {
 	survivors := idsOf(filter(r.survivors(), isBroker))
-	err := r.wait(ctx, "the survivors to lead their partitions", nil, func(ctx context.Context) error {
+	err := r.wait(ctx, "the surviving brokers to become partition leaders", nil, func(ctx context.Context) error {
 		v, err := r.admin.View(ctx)
 		if err != nil {
 			return err
@@ -34,7 +34,7 @@ func (r *run) electSurvivors(ctx context.Context) error {
 		return fmt.Errorf("no leader yet for %s", kafka.Count(int64(len(pending)), "partition"))
 	})
 	if err == nil {
-		r.Step("cluster", "the survivors lead every partition that they hold")
+		r.Step("cluster", "elected a leader for every partition that has a surviving replica")
 	}
 	return err
 }

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
 	"weir/provision/remote"
 )
@@ -68,8 +69,8 @@ func (c Cluster) readLog(ctx context.Context, n *NodeState) (MetadataLog, error)
 		return MetadataLog{}, err
 	}
 	if decodeErr != nil {
-		return MetadataLog{}, fmt.Errorf("cannot read the metadata log of %s: %w\nhint: copy %s, then restart %s there; Kafka truncates a damaged log when it starts",
-			n, decodeErr, n.logDir(), n.disk.Unit)
+		return MetadataLog{}, hint.Wrap(fmt.Errorf("cannot read the metadata log of %s: %w", n, decodeErr),
+			"back up %s, then restart %s on that machine; Kafka truncates a corrupt log at startup", n.logDir(), n.disk.Unit)
 	}
 	return d.result(), nil
 }

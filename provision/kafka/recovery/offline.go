@@ -15,8 +15,8 @@ import (
 type OfflineError struct{ Partitions []cluster.Partition }
 
 func (e *OfflineError) Error() string {
-	return fmt.Sprintf("the quorum works, but there is no leader for %s, such as %s\n"+
-		"hint: start any stopped broker with bin/ops up; if all are running, review an election: bin/ops topic elect --unclean %s --dry-run",
+	return fmt.Sprintf("the quorum is healthy, but there is no leader for %s, such as %s; start any stopped brokers with "+
+		"`ops up`, or if all are running, preview an election with `ops topic elect --unclean %s --dry-run`",
 		kafka.Count(int64(len(e.Partitions)), "partition"), e.Partitions[0], remote.Quote(remote.Plain(e.Partitions[0].Topic)))
 }
 
@@ -78,7 +78,7 @@ func (p *Plan) planElections(ctx context.Context, admin *cluster.Admin) error {
 // broker is unfenced. It also rejects an election until the broker has reported the replica's new log directory, so
 // the request is repeated.
 func (r *run) electGivenUp(ctx context.Context) error {
-	return r.wait(ctx, "the rebuilt brokers to lead their partitions", filter(r.rejoining(), isLost), func(ctx context.Context) error {
+	return r.wait(ctx, "the rebuilt brokers to become partition leaders", filter(r.rejoining(), isLost), func(ctx context.Context) error {
 		v, err := r.admin.View(ctx)
 		if err != nil {
 			return err
@@ -115,6 +115,6 @@ func (r *run) checkLeaders(ctx context.Context) error {
 	if !slices.ContainsFunc(r.Remaining(), isBroker) {
 		return &OfflineError{left}
 	}
-	r.Warn(fmt.Sprintf("no leader for %s, such as %s; bin/ops verify lists them", kafka.Count(int64(len(left)), "partition"), left[0]))
+	r.Warn(fmt.Sprintf("no leader for %s, such as %s; list them with `ops verify`", kafka.Count(int64(len(left)), "partition"), left[0]))
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"weir/provision/broker"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/storage"
 	"weir/provision/parallel"
@@ -117,9 +118,11 @@ func (p *Plan) classify() error {
 		switch {
 		case !n.Lost || p.isNamed(n):
 		case n.Unreachable != nil:
-			errs = append(errs, fmt.Errorf("%s is unreachable and may have newer metadata: %w\nhint: bring it back, or add --lost %s if it is gone for good", n, n.Unreachable, n.Machine))
+			errs = append(errs, hint.Wrap(fmt.Errorf("%s is unreachable and may have newer metadata: %w", n, n.Unreachable),
+				"bring the machine back online, or add --lost %s if it is permanently lost", n.Machine))
 		default:
-			errs = append(errs, fmt.Errorf("%s has no metadata in %s\nhint: mount its disk, or add --lost %s if the disk is gone for good", n, n.disk.Dir, n.Machine))
+			errs = append(errs, hint.Wrap(fmt.Errorf("%s has no metadata in %s", n, n.disk.Dir),
+				"mount its disk, or add --lost %s if the disk is permanently lost", n.Machine))
 		}
 	}
 	if len(errs) > 0 {
@@ -127,7 +130,8 @@ func (p *Plan) classify() error {
 	}
 	brokers := filter(p.survivors(), isBroker)
 	if len(brokers) == 0 {
-		return errors.New("no broker has its data, so there are no records to recover\nhint: mount the disks, or see " + storage.RecoveryManual)
+		return hint.Wrap(errors.New("no broker has its data, so there are no records to recover"),
+			"mount the disks, or see %s", storage.RecoveryManual)
 	}
 	for _, n := range p.Nodes {
 		errs = append(errs, n.checkUsable(brokers[0]))
@@ -141,16 +145,18 @@ func (n *NodeState) checkUsable(reference *NodeState) error {
 	case !n.dir.Formatted:
 		return nil
 	case n.dir.Cluster != reference.dir.Cluster:
-		return fmt.Errorf("%s has data of cluster %s, but %s has data of cluster %s\nhint: check which disks are mounted",
-			n, remote.Plain(n.dir.Cluster), reference, remote.Plain(reference.dir.Cluster))
+		return hint.Wrap(fmt.Errorf("%s has data from cluster %s, but %s has data from cluster %s", n, remote.Plain(n.dir.Cluster), reference, remote.Plain(reference.dir.Cluster)),
+			"check that the correct disks are mounted")
 	case n.Lost || n.dir.Check() != nil:
 		return n.dir.Check()
 	case !n.Installed() && n.dir.Restored:
-		return fmt.Errorf("the metadata is already restored to %s, where Kafka is not installed yet\nhint: bin/ops up installs and starts it", n)
+		return hint.Wrap(fmt.Errorf("the metadata has already been restored to %s, but Kafka is not installed there yet", n),
+			"install and start it with `ops up`")
 	case !n.Installed():
-		return fmt.Errorf("%s has metadata, but Kafka is not installed there\nhint: see %s", n, storage.RecoveryManual)
+		return hint.Wrap(fmt.Errorf("%s has metadata, but Kafka is not installed there", n), "see %s", storage.RecoveryManual)
 	case len(storage.Unformatted([]storage.MetadataDir{n.dir})) > 0:
-		return fmt.Errorf("%s could not restart, because one of %s is not formatted\nhint: mount the missing disk", n, strings.Join(n.disk.More, ", "))
+		return hint.Wrap(fmt.Errorf("%s would fail to restart because at least one of these log directories is not formatted: %s", n, strings.Join(n.disk.More, ", ")),
+			"mount the missing disk")
 	}
 	return checkVersion(n.release)
 }
@@ -177,7 +183,8 @@ func (p *Plan) readControllerListener() error {
 		return fmt.Errorf("%s: %s: %w", p.Source, p.Source.disk.Config, err)
 	}
 	if config[kafka.VotersKey] != "" || len(p.Source.Log.voters) == 0 {
-		return fmt.Errorf("quorum recovery needs a dynamic quorum (%s=1), but this cluster has a static one\nhint: see %s", kafka.KRaftVersion, storage.RecoveryManual)
+		return hint.Wrap(fmt.Errorf("quorum recovery requires a dynamic quorum (%s=1), but this cluster has a static quorum", kafka.KRaftVersion),
+			"see %s", storage.RecoveryManual)
 	}
 	first := func(key string) string {
 		value, _, _ := strings.Cut(config[key], ",")
@@ -207,7 +214,8 @@ func (p *Plan) resume(ctx context.Context) (bool, error) {
 		// No lost node is formatted while the checkpoint exists, so any metadata on one belongs to the old quorum.
 		for _, n := range p.survivors() {
 			if n != seed && slices.Contains(saved.Lost, n.ID) {
-				return false, fmt.Errorf("%s is back with its metadata and may have newer records, but an interrupted recovery made %s the only voter\nhint: see %s", n, seed, returnedManual)
+				return false, hint.Wrap(fmt.Errorf("%s is back with its metadata and may have newer records, but an interrupted recovery made %s the only voter", n, seed),
+					"see %s", returnedManual)
 			}
 		}
 		return true, p.checkLostAreDown(ctx)
@@ -225,7 +233,8 @@ func (p *Plan) choosePhase(ctx context.Context, live *broker.Quorum) error {
 	if live == nil {
 		for _, n := range filter(controllers, p.isNamed) {
 			if !n.Lost {
-				return fmt.Errorf("%s still has its metadata in %s, so it is not lost\nhint: omit --lost %s; if the metadata is corrupt, see %s", n, n.disk.Dir, n.Machine, storage.RecoveryManual)
+				return hint.Wrap(fmt.Errorf("%s still has its metadata in %s, so it is not lost", n, n.disk.Dir),
+					"omit --lost %s; if the metadata is corrupt, see %s", n.Machine, storage.RecoveryManual)
 			}
 		}
 		if !p.survivorsHaveMajority() {
@@ -233,7 +242,8 @@ func (p *Plan) choosePhase(ctx context.Context, live *broker.Quorum) error {
 		}
 	}
 	if 2*len(filter(controllers, p.isNamed)) < len(controllers) {
-		return errors.New("the quorum is not lost: a majority of the controllers still has the metadata\nhint: bin/ops up starts stopped nodes and rebuilds empty ones")
+		return hint.Wrap(errors.New("the quorum is not lost: a majority of the controllers still have the metadata"),
+			"to start stopped nodes and rebuild empty ones, run `ops up`")
 	}
 	p.Phase = Rejoin
 	if live != nil && len(live.Voters) == len(controllers) && !slices.ContainsFunc(p.Nodes, isLost) && !slices.ContainsFunc(p.Nodes, hasCheckpoint) {
@@ -256,8 +266,8 @@ func (p *Plan) chooseSeed() error {
 		return n.Controller && n.Unreachable == nil && (n.Installed() || !sharesMachine)
 	})
 	if len(candidates) == 0 {
-		return errors.New("no controller's machine can take the metadata: each is unreachable, or shares a reinstalled machine with a broker\n" +
-			"hint: bring back one controller's machine at its old address, with an empty disk if necessary")
+		return hint.Wrap(errors.New("cannot restore the metadata: every controller is either unreachable or shares a reinstalled machine with a broker"),
+			"bring one controller's machine back at its old address, with an empty disk if necessary")
 	}
 	p.Seed = slices.MaxFunc(candidates, func(a, b *NodeState) int {
 		return cmp.Or(compareBool(!a.Lost, !b.Lost), a.Log.compare(b.Log), compareBool(a.Installed(), b.Installed()))
@@ -275,7 +285,7 @@ func (n *NodeState) CanRejoin() error {
 	case n.Unreachable != nil:
 		return errors.New("the machine is unreachable")
 	case !n.Installed():
-		return errors.New("the machine has no Kafka installation")
+		return errors.New("Kafka is not installed on the machine")
 	case n.dir.Check() != nil:
 		return fmt.Errorf("%s contains unexpected files", n.disk.Dir)
 	}

@@ -34,7 +34,7 @@ func (r *run) forgetOldVoters(ctx context.Context) error {
 			return nil
 		}
 		text := fmt.Sprintf(setAsideScript, remote.Quote(r.cluster.backupDir), remote.Quote(n.logDir()), n.ID)
-		if _, err := n.disk.Machine.Run(ctx, remote.Script{Step: "set the old metadata aside", Text: text, Root: true}); err != nil {
+		if _, err := n.disk.Machine.Run(ctx, remote.Script{Step: "move the old metadata log to the backup directory", Text: text, Root: true}); err != nil {
 			return err
 		}
 		r.Step(n.Machine, fmt.Sprintf("moved %s to %s", n.logDir(), r.cluster.backupDir))
@@ -73,7 +73,7 @@ func (r *run) startLost(ctx context.Context) error {
 			return err
 		}
 		if pending = filter(pending, waits); len(pending) > 0 {
-			return fmt.Errorf("other brokers must first lead the partitions of %s", strings.Join(later, ", "))
+			return fmt.Errorf("the partitions on %s must first get leaders on other brokers", strings.Join(later, ", "))
 		}
 		return nil
 	})
@@ -183,7 +183,7 @@ func (r *run) awaitReplicas(ctx context.Context) error {
 		return r.admin.Elect(ctx, expected.Unpreferred())
 	})
 	if _, timedOut := errors.AsType[*rollout.WaitError](err); timedOut {
-		r.Warn(err.Error() + "; replication continues, and bin/ops status shows its progress")
+		r.Warn(err.Error() + "; replication continues in the background; check its progress with `ops status`")
 		return nil
 	}
 	if err != nil {

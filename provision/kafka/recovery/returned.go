@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"weir/provision/address"
+	"weir/provision/hint"
 	"weir/provision/kafka/storage"
 	"weir/provision/parallel"
 	"weir/provision/remote"
@@ -37,13 +38,13 @@ func (p *Plan) checkLostAreDown(ctx context.Context) error {
 		text := fmt.Sprintf(probeScript, timeout.Of(ctx, dialTimeout).Seconds(), remote.Quote(n.host), p.port)
 		res, err := p.Source.disk.Machine.Run(ctx, remote.Script{Step: "probe a lost controller", Text: text})
 		if err != nil {
-			return fmt.Errorf("cannot check that %s is down: %w", n, err)
+			return fmt.Errorf("cannot confirm that %s is down: %w", n, err)
 		}
 		if strings.TrimSpace(string(res.Stdout)) == "down" {
 			return nil
 		}
-		return fmt.Errorf("%s is unreachable over SSH but still listens on %s, and could form a second quorum\nhint: restore SSH access, or power the machine off",
-			n, address.WithPort(n.host, int(p.port)))
+		return hint.Wrap(fmt.Errorf("%s is unreachable over SSH but still listens on %s, and could form a second quorum", n, address.WithPort(n.host, int(p.port))),
+			"restore SSH access, or power the machine off")
 	})
 }
 

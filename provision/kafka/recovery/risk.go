@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/storage"
@@ -76,8 +77,8 @@ func (p *Plan) checkCopies() error {
 	if len(copies) == 0 || p.Phase != RestoreQuorum && p.Phase != ElectLeaders {
 		return nil
 	}
-	return fmt.Errorf("electing an out-of-sync survivor would truncate copies that may have newer records: %s\nhint: see %s#a-lost-broker-still-has-partitions",
-		kafka.List(copies), storage.RecoveryManual)
+	return hint.Wrap(fmt.Errorf("electing an out-of-sync surviving replica would truncate replicas that may have newer records: %s", kafka.List(copies)),
+		"see %s#a-lost-broker-still-has-partitions", storage.RecoveryManual)
 }
 
 // givenUpTopics returns the topics with a partition that has to start empty. It omits topics for which a lost

@@ -162,7 +162,7 @@ func (r *run) wait(ctx context.Context, what string, watched []*NodeState, condi
 		}
 		for _, n := range watched {
 			if process, lookErr := unit.Inspect(ctx, n.disk.Machine, n.disk.Unit); lookErr == nil && process.FailureReason() != "" {
-				return backoff.Permanent(fmt.Errorf("%s keeps crashing: %s", n, process.FailureReason()))
+				return backoff.Permanent(fmt.Errorf("%s is crash-looping: %s", n, process.FailureReason()))
 			}
 		}
 		return err

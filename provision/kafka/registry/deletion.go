@@ -31,7 +31,8 @@ const (
 type KeptError struct{ Topic string }
 
 func (e *KeptError) Error() string {
-	return fmt.Sprintf("topic %s is still there with its messages: these brokers delete topics only where delete.topic.enable is true, which it is not before Kafka 1.0 unless it is set; write delete.topic.enable: true under kafka.config in the stack file, and run ops up again", e.Topic)
+	return fmt.Sprintf("topic %s was not deleted because delete.topic.enable is false, the default before Kafka 1.0; "+
+		"set delete.topic.enable: true under kafka.config in the stack file, then run `ops up`", e.Topic)
 }
 
 // mark returns the path of the znode that marks a topic for deletion.
@@ -77,11 +78,11 @@ func (r Registry) held(conn *zk.Conn, name string) (held, err error) {
 		return held, nil
 	}
 	if id, err := r.controller(conn); err != nil || id < 0 {
-		return errors.New("the cluster has no controller now"), err
+		return errors.New("the cluster has no active controller"), err
 	}
 	for _, work := range []string{"reassign_partitions", "preferred_replica_election"} {
 		if inProgress, _, err := conn.Exists(r.Path("admin", work)); err != nil || inProgress {
-			return fmt.Errorf("%s is under way", r.Path("admin", work)), err
+			return fmt.Errorf("the operation in %s is still in progress", r.Path("admin", work)), err
 		}
 	}
 	return nil, nil
@@ -135,7 +136,7 @@ func (r Registry) waitUnmarked(ctx context.Context, name string) error {
 			return err
 		case state.held != nil:
 			since = time.Time{}
-			return fmt.Errorf("topic %s is being deleted, and still there: %w", name, state.held)
+			return fmt.Errorf("deletion of topic %s has not finished: %w", name, state.held)
 		case since.IsZero():
 			since = time.Now()
 		case time.Since(since) >= markIgnoredAfter:

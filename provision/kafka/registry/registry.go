@@ -42,7 +42,7 @@ func (r Registry) ChangesTopics() bool { return len(r.ZooKeeper) > 0 && r.Tool !
 
 // WithSession runs op in a new ZooKeeper session.
 func (r Registry) WithSession(ctx context.Context, op func(*zk.Conn) error) error {
-	ctx, cancel := timeout.LimitTo(ctx, registryTimeout, "no member of the ensemble answered within")
+	ctx, cancel := timeout.LimitTo(ctx, registryTimeout, "the ensemble did not respond within")
 	defer cancel()
 	conn, _, err := zk.Connect(r.ZooKeeper, registrySession, zk.WithLogger(silentLog{}), zk.WithLogInfo(false),
 		zk.WithDialer(func(network, address string, limit time.Duration) (net.Conn, error) {
@@ -85,7 +85,7 @@ func (r Registry) Read(conn *zk.Conn, into any, path ...string) error {
 		return fmt.Errorf("%s: %w", r.Path(path...), err)
 	}
 	if err := json.Unmarshal(text, into); err != nil {
-		return fmt.Errorf("%s holds %.120q: %w", r.Path(path...), text, err)
+		return fmt.Errorf("%s: invalid content %.120q: %w", r.Path(path...), text, err)
 	}
 	return nil
 }

@@ -64,7 +64,7 @@ func (r Registry) Brokers(conn *zk.Conn, v *cluster.View) error {
 	for _, name := range names {
 		id, err := strconv.ParseInt(name, 10, 32)
 		if err != nil {
-			return fmt.Errorf("%s holds %q, which is not a broker's id", r.Path("brokers", "ids"), name)
+			return fmt.Errorf("%s: invalid broker id %q", r.Path("brokers", "ids"), name)
 		}
 		var data struct {
 			Host string `json:"host"`
@@ -104,7 +104,7 @@ func (r Registry) partitions(conn *zk.Conn, topic string, v *cluster.View) error
 	for name, replicas := range assigned.Partitions {
 		id, err := strconv.ParseInt(name, 10, 32)
 		if err != nil {
-			return fmt.Errorf("topic %s: %q is not a partition", topic, name)
+			return fmt.Errorf("topic %s: invalid partition number %q", topic, name)
 		}
 		state := struct {
 			Leader int32   `json:"leader"`

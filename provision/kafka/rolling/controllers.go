@@ -43,9 +43,9 @@ func (c Controllers) Guard() fleet.Guard {
 	return fleet.Guard{
 		Order: c.Order, Mend: c.RepairQuorum, Before: c.CanStop, Release: c.Release, Admit: c.Admit, Prepare: c.Prepare, Healthy: c.Healthy,
 		Conditions: rollout.Conditions{
-			Before:  "a majority of the controllers follows without it",
-			After:   "it votes, and follows the controllers' leader",
-			Healthy: "the declared controllers and no other vote, and follow their leader",
+			Before:  "the other caught-up voters form a majority",
+			After:   "the controller is a voter and has caught up with the quorum leader",
+			Healthy: "the voters match the declared controllers and have caught up with the quorum leader",
 		},
 	}
 }
@@ -63,11 +63,11 @@ func (c Controllers) arrange(v cluster.View, pending []string) []rollout.Turn {
 	return rollout.Arrange(slices.Sorted(slices.Values(pending)), func(machine string) (rollout.Place, string) {
 		switch id, _ := c.ID(machine); {
 		case id == v.Controller:
-			return rollout.Last, "its controller leads"
+			return rollout.Last, "its controller is the quorum leader"
 		case !c.Declares(machine):
-			return rollout.First, "its controller leaves"
+			return rollout.First, "its controller is being removed"
 		case !v.Follows(id):
-			return rollout.First, "its controller does not follow"
+			return rollout.First, "its controller is not caught up"
 		}
 		return rollout.Between, ""
 	})

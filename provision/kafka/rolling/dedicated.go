@@ -12,6 +12,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 
 	"weir/provision/fleet"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/storage"
 	"weir/provision/rollout"
@@ -101,7 +102,7 @@ func (s Dedicated) Order(ctx context.Context, pending []string) ([]rollout.Turn,
 			brokers.Controller = broker
 		}
 	}
-	more, err := s.OrderBy(brokers, slices.DeleteFunc(slices.Clone(pending), func(m string) bool { return !hasBroker(m) }), "its controller leads", nil)
+	more, err := s.OrderBy(brokers, slices.DeleteFunc(slices.Clone(pending), func(m string) bool { return !hasBroker(m) }), "its controller is the quorum leader", nil)
 	return append(turns, more...), err
 }
 
@@ -270,10 +271,11 @@ func (s Dedicated) canRemoveController(ctx context.Context) error {
 	for _, id := range slices.Sorted(maps.Keys(declared)) {
 		is, err := s.Admin.Settings(ctx, id, kafka.BootstrapControllersKey)
 		if err != nil {
-			return fmt.Errorf("which controllers broker %d knows: %w", id, err)
+			return fmt.Errorf("reading the bootstrap controllers of broker %d: %w", id, err)
 		}
 		if knows := common(is[kafka.BootstrapControllersKey], s.stay); knows < min(KnownControllers, len(s.stay)) {
-			return backoff.Permanent(fmt.Errorf("broker %d on %s knows %d of the controllers that stay, as it has not been restarted since the others came: run ops roll, and then ops up", id, declared[id], knows))
+			return backoff.Permanent(hint.Wrap(fmt.Errorf("broker %d on %s is configured with only %d of the remaining controllers because it has not restarted since new ones were added", id, declared[id], knows),
+				"run `ops roll`, then `ops up`"))
 		}
 	}
 	return nil

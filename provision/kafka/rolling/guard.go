@@ -26,9 +26,9 @@ func (r Roll) Guard() fleet.Guard {
 		Order: r.Order, Mend: r.RepairQuorum, Before: r.CanStop, Release: r.Release, After: r.CheckRejoined, Admit: r.Admit,
 		Prepare: r.Prepare, Joined: r.Joined, Healthy: r.Healthy,
 		Conditions: rollout.Conditions{
-			Before:  "every partition has all replicas in sync",
-			After:   "its broker is registered, answers, and is in sync everywhere",
-			Healthy: "the declared brokers and no other are registered, and every partition has all replicas in sync",
+			Before:  "no partition is under-replicated",
+			After:   "the broker is registered, responsive and back in the ISR of all its partitions",
+			Healthy: "the registered brokers match the declared ones and no partition is under-replicated",
 		},
 	}
 	if r.partial {
@@ -54,7 +54,7 @@ func (r Roll) HoldMinISR(ctx context.Context) error {
 		}
 		if err != nil && ctx.Err() == nil && r.Warn != nil {
 			var f health.Findings
-			f.Add(kafka.MinISRKey, "", "is changed only after the restarts: %v", err)
+			f.Add(kafka.MinISRKey, "", "will not be updated until after the rolling restart: %v", err)
 			r.Warn(machine, f)
 		}
 		if lowered && r.Reconfigured != nil {

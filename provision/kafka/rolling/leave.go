@@ -12,6 +12,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 
 	"weir/provision/health"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/rollout"
@@ -81,11 +82,12 @@ func (r Roll) checkDrained(v cluster.View, unreachable []string) error {
 		for _, p := range held {
 			names = append(names, p.String())
 		}
-		next := fmt.Sprintf("move them first (bin/ops topic reassign --remove-broker %d, or kafka-reassign-partitions.sh on a machine), with the machine in the config until that is done", l.ID)
+		next := fmt.Sprintf("keep the machine in the stack file until you have drained the broker with kafka-reassign-partitions.sh or `ops topic reassign --remove-broker %d`", l.ID)
 		if slices.Contains(unreachable, machine) {
-			next = fmt.Sprintf("it does not answer: if it is lost, add a machine with replaces: %s, or move its replicas with bin/ops topic reassign --remove-broker %d", machine, l.ID)
+			next = fmt.Sprintf("the machine is unreachable; if it is lost, add a machine with replaces: %s, or reassign its replicas with `ops topic reassign --remove-broker %d`", machine, l.ID)
 		}
-		return fmt.Errorf("broker %d on %s still holds replicas, of %s; %s", l.ID, machine, kafka.List(names), next)
+		return hint.Wrap(fmt.Errorf("cannot remove broker %d on %s: it still has replicas of %s", l.ID, machine, kafka.List(names)),
+			"%s", next)
 	}
 	return nil
 }
@@ -97,8 +99,8 @@ func (r Roll) checkReplacedStopped(v cluster.View, unreachable []string) error {
 	for _, machine := range unreachable {
 		l, leaves := r.Leaving[machine]
 		if leaves && l.Replaced && v.Brokers[l.ID] == l.Address {
-			f.Add(fmt.Sprintf("broker %d at %s", l.ID, l.Address), "stopped: another machine takes its id, and two brokers with one id damage each other",
-				"registered, and its machine %s cannot be reached; stop it, then run this again", machine)
+			f.Add(fmt.Sprintf("broker %d at %s", l.ID, l.Address), "it to be stopped, because its replacement uses the same node id and the two would conflict",
+				"still registered, but its machine %s is unreachable; stop the broker, then try again", machine)
 		}
 	}
 	return f.Err()
@@ -109,7 +111,7 @@ func (r Roll) checkGone(v cluster.View, machine string) error {
 	l := r.Leaving[machine]
 	var f health.Findings
 	if at, registered := v.Brokers[l.ID]; registered && at == l.Address {
-		f.Add(fmt.Sprintf("broker %d on %s", l.ID, machine), "no longer registered", "registered at %s", at)
+		f.Add(fmt.Sprintf("broker %d on %s", l.ID, machine), "no longer registered", "still registered at %s", at)
 	}
 	return f.Err()
 }
@@ -141,7 +143,7 @@ func (r Roll) unregisterFenced(ctx context.Context, v cluster.View) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("asking for brokers that are not at work: %w", err)
+		return fmt.Errorf("listing fenced brokers: %w", err)
 	}
 	return r.unregister(ctx, v, fenced)
 }
@@ -157,7 +159,7 @@ func (r Roll) unregister(ctx context.Context, v cluster.View, ids []int32) error
 			continue
 		}
 		if err := r.Admin.Access().Unregister(ctx, v.AnyBroker(id), id); err != nil {
-			return fmt.Errorf("unregistering broker %d, which has left: %w", id, err)
+			return fmt.Errorf("unregistering removed broker %d: %w", id, err)
 		}
 	}
 	return nil

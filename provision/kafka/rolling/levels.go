@@ -38,7 +38,7 @@ func (r Roll) updateStaleControllers(ctx context.Context, v cluster.View) error 
 		return nil // below the 3.7 metadata version, controllers do not register (KIP-919)
 	}
 	if err != nil {
-		return fmt.Errorf("asking controller %d for the others: %w", v.Quorum.Leader, err)
+		return fmt.Errorf("fetching the registered controllers from controller %d: %w", v.Quorum.Leader, err)
 	}
 	for _, c := range all {
 		if v.Quorum.Has(c.ID) {
@@ -46,7 +46,7 @@ func (r Roll) updateStaleControllers(ctx context.Context, v cluster.View) error 
 		}
 		c.Listener = listener
 		if err := r.Admin.Access().Register(ctx, leader, c, r.Admin.Version().Levels); err != nil {
-			return fmt.Errorf("controller %d is no more, and in the way of the feature levels: %w", c.ID, err)
+			return fmt.Errorf("cannot finalize the feature levels: removed controller %d is still registered and could not be updated: %w", c.ID, err)
 		}
 	}
 	return nil
@@ -61,7 +61,7 @@ func (r Roll) leaderEndpoint(v cluster.View) (at, listener string, err error) {
 	leader := formats[r.voters()[v.Quorum.Leader]]
 	host, port, err := leader.Endpoint()
 	if err != nil {
-		return "", "", fmt.Errorf("where controller %d listens: %w", v.Quorum.Leader, err)
+		return "", "", fmt.Errorf("determining the endpoint of controller %d: %w", v.Quorum.Leader, err)
 	}
 	return net.JoinHostPort(host, strconv.Itoa(int(port))), leader.Listener, nil
 }
@@ -110,7 +110,7 @@ func (r Roll) raise(ctx context.Context) error {
 	}
 	const noBroker = -1
 	if err := r.Admin.Access().Raise(ctx, v.AnyBroker(noBroker), levels); err != nil {
-		return fmt.Errorf("raising the feature levels: %w", err)
+		return fmt.Errorf("finalizing the feature levels: %w", err)
 	}
 	if r.Raised != nil {
 		r.Raised(behind)

@@ -95,14 +95,14 @@ func (r Roll) CheckVoterSet(ctx context.Context) error {
 	}
 	for _, voter := range v.Quorum.Voters {
 		if _, declared := want[voter.ID]; !declared {
-			return fmt.Errorf("controller %d votes, and is not declared: run ops up, which takes its vote away", voter.ID)
+			return fmt.Errorf("controller %d is a voter but is not in the stack file; remove it from the quorum with `ops up`", voter.ID)
 		}
 	}
 	return nil
 }
 
 func errNoVote(id int32, machine string) error {
-	return fmt.Errorf("node %d on %s has no vote: run ops up, which gives it one", id, machine)
+	return fmt.Errorf("node %d on %s is not a voter; add it to the quorum with `ops up`", id, machine)
 }
 
 // EnsureVoter makes a machine's controller a voter if it is not one with its current directory ID, which
@@ -151,7 +151,7 @@ func voterChanges(q broker.Quorum, n storage.MetadataDir, within time.Duration) 
 		case voter.Directory != (broker.DirectoryID{}) && voter.Directory.String() != n.Directory: // voters in a static quorum have no directory ID
 			stale = append(stale, voter)
 		case voter.Behind < 0 || voter.Behind > within:
-			return nil, nil, fmt.Errorf("node %d on %s does not follow the controllers' leader yet", n.ID, n.Machine)
+			return nil, nil, fmt.Errorf("node %d on %s has not caught up with the quorum leader yet", n.ID, n.Machine)
 		default:
 			votes = true
 		}
@@ -164,7 +164,7 @@ func voterChanges(q broker.Quorum, n storage.MetadataDir, within time.Duration) 
 			return stale, &o, nil
 		}
 	}
-	return nil, nil, fmt.Errorf("node %d on %s does not follow the controllers' leader yet", n.ID, n.Machine)
+	return nil, nil, fmt.Errorf("node %d on %s has not caught up with the quorum leader yet", n.ID, n.Machine)
 }
 
 // resign removes a departing controller from the quorum just before it is stopped, because it would otherwise

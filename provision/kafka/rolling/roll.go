@@ -149,7 +149,7 @@ func (r Roll) CheckReach(ctx context.Context, addresses []string, what string) e
 			blocked, err := machine.Unreachable(ctx, r.Disks[name].Machine, addresses)
 			if errs[i] = err; err == nil && len(blocked) > 0 {
 				_, port, _ := net.SplitHostPort(blocked[0])
-				errs[i] = fmt.Errorf("machine %s gets no answer from %s, %s: open port %s between the machines", name, strings.Join(blocked, ", "), what, port)
+				errs[i] = fmt.Errorf("machine %s cannot reach %[3]s at %[2]s; open port %[4]s between the machines", name, strings.Join(blocked, ", "), what, port)
 			}
 		})
 	}
@@ -176,7 +176,7 @@ func (r Roll) Order(ctx context.Context, pending []string) ([]rollout.Turn, erro
 	if err != nil {
 		return nil, err
 	}
-	return r.OrderBy(v, pending, "its broker is the controller", nil)
+	return r.OrderBy(v, pending, "its broker is the active controller", nil)
 }
 
 // OrderBy is like Order, but works on a given view. The machine of the view's controller goes last, with last
@@ -213,11 +213,11 @@ func (r Roll) OrderBy(v cluster.View, pending []string, last string, follows fun
 		id, _ := r.ID(machine)
 		switch _, registered := v.Brokers[id]; {
 		case !r.Declares(machine):
-			return rollout.First, "it leaves"
+			return rollout.First, "it is being removed"
 		case !registered:
 			return rollout.First, "its broker is not registered"
 		case follows != nil && !follows(machine):
-			return rollout.First, "its controller does not follow"
+			return rollout.First, "its controller is not caught up"
 		case id == v.Controller:
 			return rollout.Last, last
 		}
@@ -229,7 +229,7 @@ func (r Roll) OrderBy(v cluster.View, pending []string, last string, follows fun
 func (r Roll) StalledFirst(turns []rollout.Turn) []rollout.Turn {
 	for i, t := range turns {
 		if id, ok := r.Brokers[t.Machine]; ok && r.stalled[id] {
-			t.Why, t.First = "it keeps replicas out of sync until it restarts", true
+			t.Why, t.First = "its broker is keeping followers out of the ISR and needs a restart", true
 			return slices.Insert(slices.Delete(turns, i, i+1), 0, t)
 		}
 	}

@@ -69,7 +69,7 @@ func (r Roll) applyDynamic(ctx context.Context) error {
 func (r Roll) warnDeferred(machine string) {
 	if r.Warn != nil {
 		var f health.Findings
-		f.Add("settings of the log cleaner", "", "the running broker takes them once all brokers run")
+		f.Add("log cleaner settings", "", "will not be applied to this broker until all brokers are running")
 		r.Warn(machine, f)
 	}
 }
@@ -208,7 +208,7 @@ func (r Roll) Drift(ctx context.Context, s kafka.Spec) (map[string][]machine.Dif
 		for _, name := range names {
 			all[b.Machine] = append(all[b.Machine], machine.Difference{
 				Kind: "setting", Target: name, Found: machine.Printable(is[name]) + " on the running broker",
-				Expected: s.Setting(b, name) + ", as server.properties says",
+				Expected: s.Setting(b, name) + ", as in server.properties",
 			})
 		}
 	}
@@ -248,7 +248,7 @@ func (r Roll) renew(ctx context.Context, machine string) error {
 	err := rollout.Wait(ctx, timeout.Of(ctx, rereadTimeout), func(ctx context.Context) error {
 		for range networkThreads {
 			if old = r.staleCertAddresses(ctx, want); len(old) > 0 {
-				return errors.New("it shows its old certificate")
+				return errors.New("the broker still presents its old certificate")
 			}
 		}
 		return nil
@@ -257,7 +257,7 @@ func (r Roll) renew(ctx context.Context, machine string) error {
 		return ctx.Err()
 	}
 	var f health.Findings // only warn, because the old certificate stays valid for months and any restart replaces it
-	f.Add(fmt.Sprintf("broker %d", id), "the new one, which it shows once it has restarted: bin/ops roll", "it still shows its old certificate at %s", strings.Join(old, ", "))
+	f.Add(fmt.Sprintf("broker %d", id), "the new certificate; load it by restarting the broker with `ops roll`", "still presents its old certificate at %s", strings.Join(old, ", "))
 	r.Warn(machine, f)
 	return nil
 }

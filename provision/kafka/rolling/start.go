@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"weir/provision/health"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/loss"
@@ -63,8 +64,8 @@ func (r Roll) mayBegin(ctx context.Context) error {
 			continue
 		}
 		if n, err := disk.Metadata(ctx, r.Leaving[machine].ID); err != nil || n.Records {
-			return fmt.Errorf("machine %s leaves, and no machine that stays has the cluster's metadata: list it beside the new ones, without replaces, and run ops up; "+
-				"take it out after that, once its replicas have moved to them", machine)
+			return hint.Wrap(fmt.Errorf("cannot remove machine %s: none of the remaining machines has the cluster metadata", machine),
+				"keep it in the stack file with the new machines (without replaces), run `ops up`, reassign its replicas, then remove it")
 		}
 	}
 	return nil
@@ -112,7 +113,8 @@ func postponed(noResponse error, starts []rollout.Start, unformatted []string, o
 	case len(later) < len(starts) || unreachable && othersRun():
 		return later, nil
 	case !unreachable:
-		noResponse = fmt.Errorf("%w; a majority of the cluster's controllers must have their data\nhint: start any machine that is off, or %s", noResponse, storage.LostQuorumHint(later))
+		noResponse = hint.Wrap(fmt.Errorf("%w; a majority of the controllers must have their metadata", noResponse),
+			"start any machines that are down, or %s", storage.LostQuorumHint(later))
 	}
 	return nil, noResponse
 }
@@ -158,7 +160,8 @@ func (r Roll) Excluding(machines []string) Roll {
 // whose data may be older than that of the skipped machines.
 func (r Roll) MayStop(ctx context.Context, machine string, runs bool) error {
 	if !runs {
-		return fmt.Errorf("its broker does not run, and the others tell whether its data is the latest; unless its disk was lost, this starts it: bin/ops exec %s --root -- systemctl start %s", machine, kafka.Unit)
+		return fmt.Errorf("its broker is not running, and its data cannot be confirmed as current without the other "+
+			"machines; if its disk is intact, start it with `ops exec %s --root -- systemctl start %s`", machine, kafka.Unit)
 	}
 	v, err := r.Admin.View(ctx)
 	if err != nil {
@@ -173,7 +176,8 @@ func (r Roll) MayStop(ctx context.Context, machine string, runs bool) error {
 }
 
 // errNoMetadata prevents forming a new cluster while the machines that have the metadata may be down.
-var errNoMetadata = errors.New("no reachable machine has the cluster's metadata: nothing was formatted\nhint: start the machines that are off; if they are lost for good, see " + storage.RecoveryManual)
+var errNoMetadata = hint.Wrap(errors.New("no reachable machine has the cluster metadata; nothing was formatted"),
+	"start the machines that are down; if they are permanently lost, see %s", storage.RecoveryManual)
 
 // mayStartPartial is like MayStart, but also fails if the skipped machines may be the only ones with the
 // metadata.

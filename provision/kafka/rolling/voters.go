@@ -8,6 +8,7 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/storage"
@@ -22,7 +23,7 @@ func (r Roll) clusterIsStatic(ctx context.Context, v cluster.View) (bool, error)
 	const noBroker = -1
 	f, err := r.Admin.Access().Features(ctx, v.AnyBroker(noBroker))
 	if err != nil {
-		return false, fmt.Errorf("asking how the controllers know each other: %w", err)
+		return false, fmt.Errorf("checking whether the quorum is static: %w", err)
 	}
 	return f.Finalised[kafka.KRaftVersion] == 0, nil
 }
@@ -47,9 +48,9 @@ func (r Roll) checkConversion(ctx context.Context, v cluster.View) (moves bool, 
 	}
 	switch may := r.Admin.Version().Features.Has(kafka.StaticQuorumUpgrade) && !r.Upgraded; {
 	case !may:
-		return true, backoff.Permanent(fmt.Errorf("%w; once all brokers run Kafka %s, the list can move to the metadata", errStaticQuorum, kafka.Newest))
+		return true, backoff.Permanent(fmt.Errorf("%w; you can switch to a dynamic quorum once all brokers run Kafka %s", errStaticQuorum, kafka.Newest))
 	case !r.Finalise:
-		return true, backoff.Permanent(fmt.Errorf("%w, or run ops up --yes-finish, which moves the list to the metadata for good", errStaticQuorum))
+		return true, backoff.Permanent(fmt.Errorf("%w, or switch to a dynamic quorum, which is irreversible, with `ops up --yes-finalize`", errStaticQuorum))
 	}
 	return true, nil
 }
@@ -78,7 +79,8 @@ func (r Roll) checkStaticAllowed(ctx context.Context, v cluster.View, machine st
 	if n, err := disk.Metadata(ctx, id); err != nil || n.StaticQuorum || !n.Installed {
 		return err
 	}
-	return backoff.Permanent(fmt.Errorf("the controllers are a list in the cluster's metadata, for good: take %s out of kafka.config", kafka.VotersKey))
+	return backoff.Permanent(hint.Wrap(errors.New("the cluster has a dynamic quorum, which cannot be made static"),
+		"remove %s from kafka.config", kafka.VotersKey))
 }
 
 // convertQuorum makes the quorum dynamic before a broker restarts without the static voter list, so that the
@@ -90,7 +92,7 @@ func (r Roll) convertQuorum(ctx context.Context, v cluster.View) error {
 	}
 	const noBroker = -1
 	if err := r.Admin.Access().Raise(ctx, v.AnyBroker(noBroker), map[string]int16{dynamicQuorumLevel.Feature: dynamicQuorumLevel.Can}); err != nil {
-		return fmt.Errorf("moving the list of controllers to the metadata: %w", err)
+		return fmt.Errorf("converting the static quorum to a dynamic quorum: %w", err)
 	}
 	if r.Raised != nil {
 		r.Raised([]kafka.Level{dynamicQuorumLevel})
@@ -98,7 +100,7 @@ func (r Roll) convertQuorum(ctx context.Context, v cluster.View) error {
 	return nil
 }
 
-var errStaticQuorum = fmt.Errorf("the controllers are a list in the brokers' files: put %s back under kafka.config", kafka.VotersKey)
+var errStaticQuorum = fmt.Errorf("the nodes are configured with a static quorum; add %s back to kafka.config", kafka.VotersKey)
 
 // checkStaticRemoval returns an error if stopped brokers would start without their static voter list, unless
 // the cluster reports a dynamic quorum. They would find no controller. Running brokers are checked right before
@@ -112,7 +114,7 @@ func (r Roll) checkStaticRemoval(ctx context.Context, nodes []storage.MetadataDi
 	}
 	v, err := r.Admin.View(ctx)
 	if err != nil {
-		return fmt.Errorf("%w; whether the metadata has it too is not known: %w", errStaticQuorum, err)
+		return fmt.Errorf("%w (could not check whether the quorum has already been converted: %w)", errStaticQuorum, err)
 	}
 	if in, err := r.clusterIsStatic(ctx, v); err != nil || in {
 		return errors.Join(err, errStaticQuorum)

@@ -77,13 +77,13 @@ echo "$partly"
 // and whether some data may be missing.
 func (d Disk) LastUsed(ctx context.Context) (desired, current Used, partly bool, err error) {
 	text := fmt.Sprintf(lastUsedScript, remote.QuoteAll(d.Dirs()...), remote.Quote(d.Config))
-	res, err := d.Machine.Run(ctx, remote.Script{Step: "look for the broker's data", Text: text, Root: true, Limit: 256})
+	res, err := d.Machine.Run(ctx, remote.Script{Step: "inspect the broker's data directories", Text: text, Root: true, Limit: 256})
 	if err != nil {
 		return 0, 0, false, err
 	}
 	fields := strings.Fields(string(res.Stdout))
 	if len(fields) != 3 {
-		return 0, 0, false, fmt.Errorf("machine %s: look for the broker's data: got %.80q, want two times and 0 or 1", d.Machine.Machine(), res.Stdout)
+		return 0, 0, false, fmt.Errorf("machine %s: inspect the broker's data directories: expected two timestamps and 0 or 1, got %.80q", d.Machine.Machine(), res.Stdout)
 	}
 	a, err := strconv.ParseInt(fields[0], 10, 64)
 	b, parseErr := strconv.ParseInt(fields[1], 10, 64)
@@ -102,7 +102,7 @@ done
 // or is not mounted.
 func (d Disk) Empty(ctx context.Context) ([]string, error) {
 	text := fmt.Sprintf(emptyScript, remote.QuoteAll(d.Dirs()...), remote.Quote(d.Config))
-	res, err := d.Machine.Run(ctx, remote.Script{Step: "look for empty data directories", Text: text, Root: true, Limit: maxListingBytes})
+	res, err := d.Machine.Run(ctx, remote.Script{Step: "check for empty data directories", Text: text, Root: true, Limit: maxListingBytes})
 	if err != nil {
 		return nil, err
 	}

@@ -121,7 +121,7 @@ said=$(setpriv --reuid="$user" --regid="$user" --init-groups -- %[5]s format --i
 func (d Disk) Format(ctx context.Context, f Format, cluster string, options ...string) error {
 	text := fmt.Sprintf(formatScript, remote.Quote(f.User), remote.Quote(f.TempDir), remote.QuoteAll(d.Dirs()...), remote.Quote(f.Properties),
 		remote.Quote(f.Tool), remote.QuoteAll(append([]string{"--cluster-id=" + cluster}, options...)...), remote.Quote(f.Java))
-	_, err := d.Machine.Run(ctx, remote.Script{Step: "format the broker's directory", Text: text, Root: true})
+	_, err := d.Machine.Run(ctx, remote.Script{Step: "format the data directories", Text: text, Root: true})
 	return err
 }
 

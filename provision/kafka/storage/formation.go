@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"weir/provision/broker"
+	"weir/provision/hint"
 )
 
 // Formation describes how the nodes get their metadata. The nodes of a new cluster are formatted with the same
@@ -56,9 +57,11 @@ func formWith(nodes []MetadataDir, began func(cluster string) bool) (Formation, 
 	case len(holders) > 1:
 		errs = append(errs, clusterMismatchError(holders))
 	case !f.Begun && len(lost) > 0:
-		errs = append(errs, fmt.Errorf("no machine has the cluster's metadata, and %s had it: nothing was formatted\nhint: mount the disks again; if they are lost for good, see %s", strings.Join(lost, ", "), RecoveryManual))
+		errs = append(errs, hint.Wrap(fmt.Errorf("no machine has the cluster metadata, which was previously on %s; nothing was formatted", strings.Join(lost, ", ")),
+			"remount the disks; if they are permanently lost, see %s", RecoveryManual))
 	case !f.Begun && len(f.Unformatted) > 0 && f.Cluster != "" && !began(f.Cluster):
-		errs = append(errs, fmt.Errorf("cluster %s was begun with other machines, or addresses, and not finished: set them back, and change them once it runs", f.Cluster))
+		errs = append(errs, hint.Wrap(fmt.Errorf("cluster %s was partially formatted with different machines or addresses", f.Cluster),
+			"revert them in the stack file, and change them after the cluster is running"))
 	}
 	return f, errors.Join(errs...)
 }
@@ -75,7 +78,8 @@ func clusterMismatchError(holders map[string][]MetadataDir) error {
 		all = append(all, id+" in "+strings.Join(places, " and "))
 	}
 	slices.Sort(all)
-	return fmt.Errorf("the machines hold data of different clusters (%s); nothing was formatted\nhint: check the addresses and the mounted disks; %s", strings.Join(all, ", "), foreignDataHint)
+	return hint.Wrap(fmt.Errorf("the machines have data from different clusters (%s); nothing was formatted", strings.Join(all, ", ")),
+		"check the addresses and the mounted disks; %s", foreignDataHint)
 }
 
 // newCluster generates the ID of a cluster with the given initial voters. Its last bytes are a hash of the
@@ -143,7 +147,8 @@ func (f Formation) CheckBrokers(brokers []MetadataDir) error {
 	for _, b := range brokers {
 		err := b.Check()
 		if is := cmp.Or(b.Cluster, b.removedDirCluster); err == nil && is != "" && is != f.Cluster {
-			err = fmt.Errorf("machine %s: its broker has data of cluster %s, and %s: nothing was formatted; mount the controllers' disks again, or name the machines that have them", b.Machine, is, f.describeControllers())
+			err = fmt.Errorf("machine %s: the broker has data from cluster %s, but %s; nothing was formatted; remount "+
+				"the controllers' disks, or list the machines that have them under kafka.controllers", b.Machine, is, f.describeControllers())
 		}
 		errs = append(errs, err)
 	}
@@ -152,7 +157,7 @@ func (f Formation) CheckBrokers(brokers []MetadataDir) error {
 
 func (f Formation) describeControllers() string {
 	if f.Cluster == "" {
-		return "no controller has its metadata"
+		return "no controller has that cluster's metadata"
 	}
-	return "the controllers are those of " + f.Cluster
+	return "the controllers belong to cluster " + f.Cluster
 }

@@ -35,7 +35,7 @@ func (n Nodes) CheckMajority(dirs []MetadataDir) (certain bool, err error) {
 	if len(has) == 0 || len(has) > len(lack) || beganWith(cluster, strings.Join(voters, ",")) { // these machines were all of the initial voters
 		return false, nil
 	}
-	return beganWith(cluster, strings.Join(n.voters(), ",")), fmt.Errorf("the controllers have no majority: the metadata of cluster %s is only on %s, in %s\nhint: %s",
+	return beganWith(cluster, strings.Join(n.voters(), ",")), fmt.Errorf("the controllers cannot form a majority: the metadata of cluster %s is only on %s, in %s; %s",
 		cluster, phrase.Few(has, maxNamedMachines), strings.Join(unique(places), " or "), LostQuorumHint(lack))
 }
 

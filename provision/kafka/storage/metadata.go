@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"weir/provision/hint"
 	"weir/provision/remote"
 )
 
@@ -91,7 +92,7 @@ done
 func (d Disk) Metadata(ctx context.Context, id int32) (MetadataDir, error) {
 	n := MetadataDir{Machine: d.Machine.Machine(), ID: id}
 	text := fmt.Sprintf(metadataScript, remote.QuoteAll(d.Dirs()...), remote.Quote(d.Config))
-	res, err := d.Machine.Run(ctx, remote.Script{Step: "look for the cluster's metadata", Text: text, Root: true, Limit: maxMetadataOutput})
+	res, err := d.Machine.Run(ctx, remote.Script{Step: "inspect the metadata directory", Text: text, Root: true, Limit: maxMetadataOutput})
 	if err != nil {
 		return n, err
 	}
@@ -109,7 +110,7 @@ func (d Disk) Metadata(ctx context.Context, id int32) (MetadataDir, error) {
 		case f[0] == "leaves" && len(f) == 3:
 			n.removedDirCluster, held = f[1], f[2]
 		case f[0] == "strange" && len(f) == 3 && f[1] == d.Dir:
-			n.unexpected = fmt.Sprintf("%s holds %s", d.Dir, strings.Join(strings.Fields(f[2]), ", "))
+			n.unexpected = fmt.Sprintf("%s contains %s", d.Dir, strings.Join(strings.Fields(f[2]), ", "))
 			held = f[1]
 		case f[0] == "bootstrap" && len(f) == 3 && f[1] == d.Dir:
 			n.bootstrap = max(n.bootstrap, bootstrapLevel(f[2]))
@@ -142,17 +143,22 @@ const maxMetadataOutput = 64 << 10
 func (n MetadataDir) Check() error {
 	switch {
 	case n.misplaced != "":
-		return fmt.Errorf("machine %s: its cluster metadata is in %s, which has to be the first of kafka.dataDirs: mount its disks in the order of the other machines', or, where all have it there, write it first", n.Machine, n.misplaced)
+		return hint.Wrap(fmt.Errorf("machine %s: the cluster metadata is in %s, which must be the first entry of kafka.dataDirs", n.Machine, n.misplaced),
+			"mount the disks in the same order as on the other machines, or list this directory first if all machines have their metadata there")
 	case !n.Formatted && n.Records && n.removedDirCluster == "": // topic data may be next to the metadata log
-		return fmt.Errorf("machine %s: it has cluster metadata, but no meta.properties that says which cluster it belongs to: nothing was formatted; put that file back", n.Machine)
+		return hint.Wrap(fmt.Errorf("machine %s has cluster metadata but no meta.properties to identify the cluster; nothing was formatted", n.Machine),
+			"restore meta.properties")
 	case n.unexpected != "":
-		return fmt.Errorf("machine %s: %s, and no cluster's data: nothing was formatted\nhint: check that the right disk is mounted; %s", n.Machine, n.unexpected, foreignDataHint)
+		return hint.Wrap(fmt.Errorf("machine %s: %s but no Kafka data; nothing was formatted", n.Machine, n.unexpected),
+			"check that the correct disk is mounted; %s", foreignDataHint)
 	case !n.Formatted:
 		return nil
 	case n.nodeID == "":
-		return fmt.Errorf("machine %s: its data is of a cluster with ZooKeeper; to migrate that, keep the section zookeeper beside kafka.mode: kraft: docs/upgrades.md", n.Machine)
+		return hint.Wrap(fmt.Errorf("machine %s has data from a ZooKeeper-mode cluster", n.Machine),
+			"to migrate it, keep the zookeeper section in the stack file and set kafka.mode: kraft (docs/upgrades.md)")
 	case n.nodeID != strconv.Itoa(int(n.ID)):
-		return fmt.Errorf("machine %s: its data belongs to node %s, but it is declared as node %d\nhint: correct the id or the address in the stack file; %s", n.Machine, n.nodeID, n.ID, foreignDataHint)
+		return hint.Wrap(fmt.Errorf("machine %s: its data belongs to node %s, but it is declared as node %d", n.Machine, n.nodeID, n.ID),
+			"correct the id or the address in the stack file; %s", foreignDataHint)
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/rollout"
@@ -143,7 +144,8 @@ func (n Nodes) Form(dirs []MetadataDir) (Formation, error) {
 		return form(dirs, voters)
 	}
 	if lost := slices.IndexFunc(dirs, MetadataDir.lost); lost >= 0 && !slices.ContainsFunc(dirs, func(d MetadataDir) bool { return d.Records }) {
-		return Formation{}, fmt.Errorf("machine %s: its controller has lost the metadata, and no other has it: nothing was formatted; mount the disks again", dirs[lost].Machine)
+		return Formation{}, hint.Wrap(fmt.Errorf("machine %s: the controller has lost its metadata, and no other controller has a copy; nothing was formatted", dirs[lost].Machine),
+			"remount the disks")
 	}
 	return formWith(dirs, func(cluster string) bool {
 		return !slices.ContainsFunc(dirs, func(d MetadataDir) bool {
@@ -229,11 +231,11 @@ func (n Nodes) Join(ctx context.Context, dirs []MetadataDir, options ...string) 
 		switch {
 		case !n.Unreadable(d):
 		case len(levels) == 0: // the file may be the only record of the finalized level
-			return nil, backoff.Permanent(fmt.Errorf("machine %s was formatted with metadata.version %d, which Kafka %s does not know, and no broker says whether that is in force: "+
-				"set kafka.version back, run ops up, and change it while the cluster runs", d.Machine, d.bootstrap, n.Admin.Version().Name))
+			return nil, backoff.Permanent(hint.Wrap(fmt.Errorf("machine %s was formatted with metadata.version %d, which Kafka %s does not support, and no broker reported the finalized level", d.Machine, d.bootstrap, n.Admin.Version().Name),
+				"revert kafka.version, run `ops up`, then change the version while the cluster is running"))
 		default:
 			if err := n.Disks[d.Machine].replaceBootstrap(ctx, n.Formats[d.Machine], d.Cluster, options...); err != nil {
-				return nil, backoff.Permanent(fmt.Errorf("machine %s: Kafka %s cannot read its bootstrap metadata, and that was not replaced: %w", d.Machine, n.Admin.Version().Name, err))
+				return nil, backoff.Permanent(fmt.Errorf("machine %s: Kafka %s cannot read the bootstrap metadata, and replacing it failed: %w", d.Machine, n.Admin.Version().Name, err))
 			}
 		}
 	}

@@ -64,7 +64,7 @@ var partitionDir = regexp.MustCompile(`^.+-[0-9]+$`)
 func (d Disk) Partitions(ctx context.Context) (Partitions, error) {
 	h := Partitions{Stays: map[string]bool{}, Left: map[string][]string{}}
 	text := fmt.Sprintf(listPartitionsScript, remote.QuoteAll(d.Dirs()...), remote.Quote(d.Config))
-	res, err := d.Machine.Run(ctx, remote.Script{Step: "list what the broker's disks hold", Text: text, Root: true, Limit: maxListingBytes})
+	res, err := d.Machine.Run(ctx, remote.Script{Step: "list the partitions on the broker's disks", Text: text, Root: true, Limit: maxListingBytes})
 	if err != nil {
 		return h, err
 	}
@@ -99,7 +99,7 @@ find -H %s -mindepth 2 -maxdepth 2 -name partition.metadata -exec grep -H '^topi
 // TopicIDs returns the topic ID of each partition on disk, by partition directory.
 func (d Disk) TopicIDs(ctx context.Context) (map[string]string, error) {
 	text := fmt.Sprintf(topicIDScript, remote.QuoteAll(d.Dirs()...))
-	res, err := d.Machine.Run(ctx, remote.Script{Step: "read the ids of topics", Text: text, Root: true, Limit: maxListingBytes})
+	res, err := d.Machine.Run(ctx, remote.Script{Step: "read the topic ids", Text: text, Root: true, Limit: maxListingBytes})
 	if err != nil {
 		return nil, err
 	}

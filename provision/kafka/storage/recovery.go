@@ -1,10 +1,12 @@
 package storage
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"weir/provision/hint"
 	"weir/provision/remote"
 )
 
@@ -17,7 +19,7 @@ const RecoveryManual = "docs/disaster-recovery.md"
 
 // RecoverCommand returns the command that recovers the quorum after these machines were lost.
 func RecoverCommand(lost []string) string {
-	command := "bin/ops quorum recover"
+	command := "ops quorum recover"
 	for _, machine := range lost {
 		command += " --lost " + remote.Quote(remote.Plain(machine))
 	}
@@ -26,7 +28,7 @@ func RecoverCommand(lost []string) string {
 
 // LostQuorumHint returns the next step when these machines have no metadata and the quorum cannot do without them.
 func LostQuorumHint(lost []string) string {
-	return fmt.Sprintf("bring back the disks of %s; if they are lost for good, see %s and run %s --dry-run", strings.Join(lost, ", "), RecoveryManual, RecoverCommand(lost))
+	return fmt.Sprintf("restore the disks of %s; if they are permanently lost, see %s and run `%s --dry-run`", strings.Join(lost, ", "), RecoveryManual, RecoverCommand(lost))
 }
 
 // checkNoRecovery returns an error while a quorum recovery is unfinished, because an empty broker could become a leader.
@@ -34,7 +36,8 @@ func (n MetadataDir) checkNoRecovery() error {
 	if n.Recovering == "" {
 		return nil
 	}
-	return fmt.Errorf("the quorum recovery on %s has not finished, so no node was started\nhint: resume it with %s", n.Machine, RecoverCommand(strings.Fields(n.Recovering)))
+	return hint.Wrap(fmt.Errorf("the quorum recovery on %s has not finished, so no node was started", n.Machine),
+		"resume it with `%s`", RecoverCommand(strings.Fields(n.Recovering)))
 }
 
 // CheckControllersLost returns an error if no dedicated controller has the metadata log but a broker has a copy.
@@ -49,5 +52,6 @@ func CheckControllersLost(controllers, brokers []MetadataDir) error {
 			lost = append(lost, d.Machine)
 		}
 	}
-	return fmt.Errorf("no controller has the cluster's metadata, but brokers have a copy; nothing was formatted\nhint: %s", LostQuorumHint(unique(lost)))
+	return hint.Wrap(errors.New("no controller has the cluster metadata, but some brokers have a copy; nothing was formatted"),
+		"%s", LostQuorumHint(unique(lost)))
 }

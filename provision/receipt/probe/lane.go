@@ -130,9 +130,9 @@ func (l *lane) stalledError() error {
 	why, since := l.failed, l.since
 	l.mu.Unlock()
 	if why == nil {
-		why = errors.New("the broker does not answer")
+		why = errors.New("the broker is not responding")
 	}
-	return fmt.Errorf("%s has taken no record for %s: %w%s", l, time.Since(since).Round(time.Second), why, l.outOfSyncHint(why))
+	return fmt.Errorf("%s has not accepted a write for %s: %w%s", l, time.Since(since).Round(time.Second), why, l.outOfSyncHint(why))
 }
 
 // outOfSyncHint names the out-of-sync brokers if the send failed because the partition has too few in-sync
@@ -150,7 +150,7 @@ func (l *lane) outOfSyncHint(why error) string {
 	if len(outOfSync) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("; brokers %v are not in sync: start them if they were stopped", outOfSync)
+	return fmt.Sprintf("; brokers %v are not in the ISR, so start them if they are stopped", outOfSync)
 }
 
 func (l *lane) String() string { return fmt.Sprintf("partition %s-%d", l.topic, l.id) }
@@ -166,10 +166,10 @@ func (l *lane) verify(ctx context.Context) error {
 		}
 		l.mu.Unlock()
 		if err := ctx.Err(); err != nil {
-			return fmt.Errorf("%s was not read to its end: %w", l, context.Cause(ctx))
+			return fmt.Errorf("did not finish reading %s: %w", l, context.Cause(ctx))
 		}
 		if err := l.read(ctx, first, end); err != nil {
-			return fmt.Errorf("%s cannot be read from offset %d: %w", l, first, err)
+			return fmt.Errorf("cannot read %s from offset %d: %w", l, first, err)
 		}
 	}
 }
@@ -194,14 +194,14 @@ const maxGapsShown = 5
 
 func (e *LostError) Error() string {
 	if len(e.Lost) == 0 {
-		return fmt.Sprintf("partition %s-%d does not hold its records in the order in which they were sent; %s", e.Topic, e.Partition, next)
+		return fmt.Sprintf("canary records in partition %s-%d are out of order; %s", e.Topic, e.Partition, next)
 	}
 	var gaps []string
 	for _, gap := range e.Lost {
 		gaps = append(gaps, fmt.Sprintf("%d to %d", gap.First, gap.Last))
 	}
-	return fmt.Sprintf("acknowledged records are missing: %d of %d in partition %s-%d, offsets %s; %s",
+	return fmt.Sprintf("%d of %d acknowledged canary records are missing from partition %s-%d (offsets %s); %s",
 		e.Sent-e.There, e.Sent, e.Topic, e.Partition, phrase.Few(gaps, maxGapsShown), next)
 }
 
-const next = "topics of the cluster may have lost some too: compare their copies (bin/ops verify), and look at the brokers' logs (bin/ops logs), before you go on"
+const next = "other topics may have lost records too, so before continuing, compare their replicas with `ops verify` and check the broker logs with `ops logs`"

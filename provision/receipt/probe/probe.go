@@ -70,16 +70,16 @@ func (p *Probe) Begin(ctx context.Context, machine string) bool {
 	if p.begun || !p.Admin.CanBeWatched() {
 		return true
 	}
-	bounded, cancel := timeout.LimitTo(ctx, beginTimeout, "not begun after")
+	bounded, cancel := timeout.LimitTo(ctx, beginTimeout, "canary did not start within")
 	defer cancel()
 	err := p.begin(bounded, machine)
 	if p.begun = !errors.Is(err, errBrokerDown); p.begun && err != nil && p.Warn != nil {
-		p.Warn("there will be no receipt of this change: " + err.Error())
+		p.Warn("this change will have no receipt because the canary failed: " + err.Error())
 	}
 	return p.begun
 }
 
-var errBrokerDown = errors.New("its broker is away")
+var errBrokerDown = errors.New("the machine's broker is down")
 
 func (p *Probe) begin(ctx context.Context, machine string) error {
 	v, err := p.Clear(ctx)
@@ -137,7 +137,7 @@ func rate(partitions int) int { return min(ratePerPartition*partitions, maxRate)
 // Describe returns the plan line that tells the user about the canary traffic for a cluster with the given
 // number of brokers.
 func Describe(brokers int) string {
-	return fmt.Sprintf("meanwhile, %d numbered records a second are written to a topic made for that, and read back (kafka.receipt)", rate(brokers))
+	return fmt.Sprintf("during the change, a canary writes %d records per second to a temporary topic and reads them back (kafka.receipt)", rate(brokers))
 }
 
 // pace returns the interval between the records of one partition.
@@ -185,14 +185,14 @@ func (p *Probe) End(ctx context.Context) (*receipt.Receipt, error) {
 	if p.client == nil {
 		return nil, nil
 	}
-	ctx, cancel := timeout.LimitTo(ctx, endTimeout, "not read after")
+	ctx, cancel := timeout.LimitTo(ctx, endTimeout, "canary records could not be read within")
 	defer cancel()
 	r, err := p.finish(ctx)
 	if err != nil { // keep the topic for investigation
 		return r, err
 	}
 	if err := p.remove(ctx, p.topic); err != nil && p.Warn != nil {
-		p.Warn(fmt.Sprintf("topic %s stays until the next change: %v", p.topic, err))
+		p.Warn(fmt.Sprintf("cannot delete canary topic %s, so it remains until the next change: %v", p.topic, err))
 	}
 	return r, nil
 }

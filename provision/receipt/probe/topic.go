@@ -81,7 +81,7 @@ func (p *Probe) create(ctx context.Context, v cluster.View) error {
 		brokers = without(brokers, p.Bare)
 	}
 	if len(brokers) == 0 {
-		return errors.New("no broker keeps what would be written")
+		return errors.New("no broker is eligible to host the canary topic")
 	}
 	assignment := assign(brokers, like.replicas)
 	if err := p.Admin.CreateAssigned(ctx, p.topic, assignment, settings(min(like.minISR, len(assignment[0])))); err != nil {
@@ -115,7 +115,7 @@ func (p *Probe) remove(ctx context.Context, names ...string) error {
 		}
 		for _, name := range names {
 			if len(v.Of(name)) > 0 {
-				return fmt.Errorf("topic %s was deleted, and is still there", name)
+				return fmt.Errorf("topic %s is still being deleted", name)
 			}
 		}
 		return nil

@@ -50,7 +50,7 @@ func (l *lane) produce(number int64) (int64, error) {
 }
 
 // errNotYet is returned while a new leader's high watermark has not reached the last acknowledged record.
-var errNotYet = errors.New("its leader does not give the last records out yet")
+var errNotYet = errors.New("the leader's high watermark has not reached the last acknowledged record yet")
 
 // read fetches records in the range [first, end) with one request and registers them in the ledger.
 func (l *lane) read(ctx context.Context, first, end int64) error {

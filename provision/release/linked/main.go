@@ -26,7 +26,7 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) != 2 {
-		return errors.New("expected the name and the version of a release, such as spark 4.3.0")
+		return errors.New("expected a release name and version, such as spark 4.3.0")
 	}
 	lock, err := release.Named(args[0], args[1])
 	if err != nil {

@@ -31,10 +31,10 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("lockgen", flag.ContinueOnError)
-	name := flags.String("name", "", "the release's `name`")
-	version := flags.String("version", "", "the release's `version`")
-	dir := flags.String("dir", "libs", "the `directory` of the tree that the jars go to")
-	output := flags.String("o", "", "the lock `file` to write")
+	name := flags.String("name", "", "release `name`")
+	version := flags.String("version", "", "release `version`")
+	dir := flags.String("dir", "libs", "`directory` for the JARs within the release")
+	output := flags.String("o", "", "lock `file` to write")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}

@@ -67,7 +67,7 @@ func (r *Runner) Run(ctx context.Context, s remote.Script) (remote.Result, error
 	case err != nil:
 		return remote.Result{}, r.failed(s, fmt.Errorf("standard input: %w", err))
 	case answer == nil:
-		return remote.Result{}, r.failed(s, fmt.Errorf("the fake machine was not told of this script:\n%s", s.Text))
+		return remote.Result{}, r.failed(s, fmt.Errorf("no rule of the fake machine matches this script:\n%s", s.Text))
 	}
 	result, err := answer(s, stdin)
 	if err != nil {

@@ -59,20 +59,20 @@ func (c Config) complete() (Config, string, error) {
 	}
 	client, key, err := NewKey("")
 	if err != nil {
-		return c, "", fmt.Errorf("client key: %w", err)
+		return c, "", fmt.Errorf("generate client key: %w", err)
 	}
 	c.AuthorizedKeys = append(slices.Clone(c.AuthorizedKeys), client.PublicKey())
 	if len(c.HostKeys) == 0 {
 		hostKey, _, err := NewKey("")
 		if err != nil {
-			return c, "", fmt.Errorf("host key: %w", err)
+			return c, "", fmt.Errorf("generate host key: %w", err)
 		}
 		c.HostKeys = []ssh.Signer{hostKey}
 	}
 	return c, key, nil
 }
 
-var errRejected = errors.New("not accepted")
+var errRejected = errors.New("authentication rejected")
 
 // server converts c to an ssh.ServerConfig.
 func (c Config) server() *ssh.ServerConfig {

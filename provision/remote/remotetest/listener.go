@@ -15,7 +15,7 @@ type LoopbackDialer struct{}
 // DialContext connects to address if it is a loopback address, and fails otherwise.
 func (LoopbackDialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	if to, err := netip.ParseAddrPort(address); err != nil || !to.Addr().IsLoopback() {
-		return nil, fmt.Errorf("%s is not on this computer", address)
+		return nil, fmt.Errorf("%s is not a loopback address", address)
 	}
 	return (&net.Dialer{}).DialContext(ctx, network, address)
 }

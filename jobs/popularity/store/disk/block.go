@@ -46,7 +46,7 @@ const (
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // errBlock is returned for a corrupt block.
-var errBlock = errors.New("the stored block is damaged")
+var errBlock = errors.New("corrupt block")
 
 // encoder holds scratch space for one block, so that encoding does not allocate.
 type encoder struct {
@@ -124,11 +124,11 @@ type decoder struct {
 func unseal(key, value []byte) (count int, rest []byte, err error) {
 	end := len(value) - checksumSize
 	if end < countSize || checksum(key, value[:end]) != binary.BigEndian.Uint32(value[end:]) {
-		return 0, nil, fmt.Errorf("%w: a checksum differs", errBlock)
+		return 0, nil, fmt.Errorf("%w: checksum mismatch", errBlock)
 	}
 	count = int(value[0])
 	if count < 1 || count > store.BlockPages {
-		return 0, nil, fmt.Errorf("%w: it has %d pages, want 1 to %d", errBlock, count, store.BlockPages)
+		return 0, nil, fmt.Errorf("%w: page count is %d, expected 1 to %d", errBlock, count, store.BlockPages)
 	}
 	return count, value[countSize:end], nil
 }
@@ -137,17 +137,17 @@ func unseal(key, value []byte) (count int, rest []byte, err error) {
 // and names must be positioned at the block's page IDs.
 func (d *decoder) read(partition int32, first uint32, key, value []byte, names *pebble.Iterator) (int, error) {
 	if !bytes.Equal(key, appendBlockKey(nil, sumsTag, partition, first)) {
-		return 0, fmt.Errorf("%w: the next one is %x", errBlock, key)
+		return 0, fmt.Errorf("%w: unexpected key %x", errBlock, key)
 	}
 	if !names.Valid() || !bytes.Equal(names.Key(), appendBlockKey(nil, namesTag, partition, first)) {
-		return 0, fmt.Errorf("%w: its page ids are missing", errBlock)
+		return 0, fmt.Errorf("%w: missing page ids", errBlock)
 	}
 	count, err := d.readSums(key, value)
 	if err != nil {
 		return 0, err
 	}
 	if named, err := d.readNames(names.Key(), names.Value()); err != nil || named != count {
-		return 0, cmp.Or(err, fmt.Errorf("%w: it has %d sums and %d page ids", errBlock, count, named))
+		return 0, cmp.Or(err, fmt.Errorf("%w: found %d totals but %d page ids", errBlock, count, named))
 	}
 	return count, nil
 }
@@ -159,7 +159,7 @@ func (d *decoder) readSums(key, value []byte) (int, error) {
 		return 0, err
 	}
 	if len(rest) < changedSize {
-		return 0, fmt.Errorf("%w: it ends early", errBlock)
+		return 0, fmt.Errorf("%w: truncated header", errBlock)
 	}
 	lowest := int64(binary.BigEndian.Uint64(rest))
 	rest = rest[changedSize:]
@@ -169,7 +169,7 @@ func (d *decoder) readSums(key, value []byte) (int, error) {
 		}
 	}
 	if len(rest) > 0 {
-		return 0, fmt.Errorf("%w: %d bytes follow it", errBlock, len(rest))
+		return 0, fmt.Errorf("%w: %d trailing bytes", errBlock, len(rest))
 	}
 	for i := range count {
 		d.sums[i] = behavior.Sums{
@@ -183,7 +183,7 @@ func (d *decoder) readSums(key, value []byte) (int, error) {
 
 func readColumn(numbers []uint64, data []byte) (rest []byte, err error) {
 	if len(data) == 0 || int(data[0]) > wordSize || len(data)-1 < int(data[0])*len(numbers) {
-		return nil, fmt.Errorf("%w: a column ends early", errBlock)
+		return nil, fmt.Errorf("%w: truncated column", errBlock)
 	}
 	width, data := int(data[0]), data[1:]
 	for i := range numbers {
@@ -203,12 +203,12 @@ func (d *decoder) readNames(key, value []byte) (int, error) {
 	for i := range count {
 		length, size := binary.Uvarint(rest)
 		if size <= 0 || length > uint64(len(rest)-size) {
-			return 0, fmt.Errorf("%w: a page id ends early", errBlock)
+			return 0, fmt.Errorf("%w: truncated page id", errBlock)
 		}
 		d.names[i], rest = rest[size:size+int(length)], rest[size+int(length):]
 	}
 	if len(rest) > 0 {
-		return 0, fmt.Errorf("%w: %d bytes follow its page ids", errBlock, len(rest))
+		return 0, fmt.Errorf("%w: %d trailing bytes after the page ids", errBlock, len(rest))
 	}
 	return count, nil
 }

@@ -61,7 +61,7 @@ func (c *Commit) DropBuckets(w store.Width, partition, until int32) error {
 func (c *Commit) Apply(context.Context) error {
 	defer c.Discard()
 	if err := c.batch.Commit(pebble.Sync); err != nil {
-		return fmt.Errorf("commit the state: %w", err)
+		return fmt.Errorf("commit state: %w", err)
 	}
 	return nil
 }
@@ -91,7 +91,7 @@ func (s *Store) Outbox(_ context.Context, limit int) (letters []store.DeadLetter
 	for it.First(); it.Valid() && len(letters) < limit; it.Next() {
 		var d store.DeadLetter
 		if err := json.Unmarshal(it.Value(), &d); err != nil {
-			return nil, fmt.Errorf("dead letter %x in the state: %w", it.Key(), err)
+			return nil, fmt.Errorf("decode stored dead letter %x: %w", it.Key(), err)
 		}
 		letters = append(letters, d)
 	}
@@ -108,7 +108,7 @@ func (s *Store) Waiting(context.Context) (letters, bytes int64, err error) {
 	err = s.scan([]byte{letterTag}, []byte{letterTag + 1}, func(key, value []byte) error {
 		var d struct{ Size int64 }
 		if err := json.Unmarshal(value, &d); err != nil {
-			return fmt.Errorf("dead letter %x in the state: %w", key, err)
+			return fmt.Errorf("decode stored dead letter %x: %w", key, err)
 		}
 		letters, bytes = letters+1, bytes+min(d.Size, store.MaxLetterBytes)
 		return nil

@@ -72,12 +72,12 @@ func readSums(value []byte) (behavior.Sums, error) {
 	for i := range numbers {
 		number, size := binary.Uvarint(rest)
 		if size <= 0 {
-			return behavior.Sums{}, fmt.Errorf("stored sums %x end early", value)
+			return behavior.Sums{}, fmt.Errorf("stored totals %x are truncated", value)
 		}
 		numbers[i], rest = number, rest[size:]
 	}
 	if len(rest) > 0 {
-		return behavior.Sums{}, fmt.Errorf("stored sums %x are too long", value)
+		return behavior.Sums{}, fmt.Errorf("stored totals %x have trailing bytes", value)
 	}
 	return behavior.Sums{
 		N: int64(numbers[0]), Clicks: int64(numbers[1]), Like: unzigzag(numbers[2]),

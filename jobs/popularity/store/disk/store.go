@@ -31,7 +31,7 @@ import (
 )
 
 // ErrLocked is returned if another process has locked the state directory.
-var ErrLocked = errors.New("another process uses this state directory")
+var ErrLocked = errors.New("the state directory is locked by another process")
 
 // Pebble's memtable and cache sizes. They are enough for millions of pages, and small compared with the totals
 // that the calculator keeps in memory.
@@ -56,15 +56,15 @@ type Store struct {
 // the state open. If replace is true, an existing state is moved aside and a new one is created.
 func Open(dir string, replace bool, log *slog.Logger) (*Store, error) {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
-		return nil, fmt.Errorf("create the state directory: %w", err)
+		return nil, fmt.Errorf("create state directory: %w", err)
 	}
 	lock, err := vfs.Default.Lock(filepath.Join(dir, "LOCK"))
 	if err != nil {
-		return nil, fmt.Errorf("state %s: %w (%v)", dir, ErrLocked, err)
+		return nil, fmt.Errorf("open state %s: %w (%v)", dir, ErrLocked, err)
 	}
 	s := &Store{dir: dir, lock: lock, owned: map[int32]bool{}}
 	if err := s.open(replace, log); err != nil {
-		return nil, errors.Join(fmt.Errorf("state %s: %w", dir, err), lock.Close())
+		return nil, errors.Join(fmt.Errorf("open state %s: %w", dir, err), lock.Close())
 	}
 	return s, nil
 }
@@ -118,7 +118,7 @@ func moveAside(path string) error {
 		return nil
 	}
 	if err := os.RemoveAll(aside); err != nil {
-		return fmt.Errorf("remove the state put aside before: %w", err)
+		return fmt.Errorf("remove previous state backup: %w", err)
 	}
 	return os.Rename(path, aside)
 }
@@ -126,8 +126,10 @@ func moveAside(path string) error {
 // logger forwards Pebble's errors to slog and drops its informational messages.
 type logger struct{ *slog.Logger }
 
-func (l logger) Infof(string, ...any)              {}
-func (l logger) Errorf(format string, args ...any) { l.Error("state: " + fmt.Sprintf(format, args...)) }
+func (l logger) Infof(string, ...any) {}
+func (l logger) Errorf(format string, args ...any) {
+	l.Error("state store: " + fmt.Sprintf(format, args...))
+}
 func (l logger) Fatalf(format string, args ...any) {
 	// Pebble calls Fatalf when it cannot continue, for example because the disk is full, and expects it not to
 	// return.
@@ -138,7 +140,7 @@ func (l logger) Fatalf(format string, args ...any) {
 // write forever without backoff, logging every attempt, and commits would block on it.
 func (l logger) fail(err error) {
 	// Log the error as a string; as a value it would be printed with its stack trace.
-	l.Error("state failed, stopping", "error", err.Error(), "next", "make room, or fix the disk, and start again")
+	l.Error("state store failed, exiting", "error", err.Error(), "next", "free up disk space or repair the disk, then restart the job")
 	os.Exit(1)
 }
 
@@ -164,7 +166,7 @@ func (s *Store) Identity(context.Context) (id store.Identity, found bool, err er
 	}
 	defer closer.Close()
 	if err := json.Unmarshal(value, &id); err != nil {
-		return store.Identity{}, false, fmt.Errorf("state's identity %q: %w", value, err)
+		return store.Identity{}, false, fmt.Errorf("decode state identity %q: %w", value, err)
 	}
 	return id, true, nil
 }
@@ -229,7 +231,7 @@ func (s *Store) Positions(context.Context) (map[int32]store.Position, error) {
 		}
 		var p store.Position
 		if err := json.Unmarshal(value, &p); err != nil {
-			return fmt.Errorf("state's position of partition %d: %w", partition, err)
+			return fmt.Errorf("decode stored position of partition %d: %w", partition, err)
 		}
 		positions[partition] = p
 		return nil
@@ -252,9 +254,9 @@ func (s *Store) Pages(_ context.Context, partition int32, visit func(page []byte
 		count, err := d.read(partition, first, key, value, names)
 		switch {
 		case err != nil:
-			return fmt.Errorf("partition %d, pages from %d on: %w", partition, first, err)
+			return fmt.Errorf("partition %d, block starting at page %d: %w", partition, first, err)
 		case last:
-			return fmt.Errorf("partition %d, pages before %d: %w: some are missing", partition, first, errBlock)
+			return fmt.Errorf("partition %d, block before page %d: %w: missing pages", partition, first, errBlock)
 		}
 		for i := range count {
 			if err := visit(d.names[i], d.sums[i], d.changed[i]); err != nil {
@@ -266,7 +268,7 @@ func (s *Store) Pages(_ context.Context, partition int32, visit func(page []byte
 		return nil
 	})
 	if err == nil && names.Valid() {
-		err = fmt.Errorf("partition %d, pages from %d on: %w: it has no sums", partition, first, errBlock)
+		err = fmt.Errorf("partition %d, block starting at page %d: %w: missing totals", partition, first, errBlock)
 	}
 	return errors.Join(err, names.Error())
 }

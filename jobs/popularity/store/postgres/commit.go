@@ -149,7 +149,7 @@ func (c *Commit) putPages(ctx context.Context, tx pgx.Tx) error {
 				stay_nano = excluded.stay_nano, likes = excluded.likes, changed = excluded.changed`,
 			append(c.pages.part(from, until), c.changed[from:until])...)
 		if err != nil {
-			return fmt.Errorf("pages: %w", err)
+			return fmt.Errorf("write pages: %w", err)
 		}
 	}
 	return nil
@@ -159,7 +159,7 @@ func (c *Commit) putBuckets(ctx context.Context, tx pgx.Tx) error {
 	for _, d := range c.drops {
 		if _, err := tx.Exec(ctx, `DELETE FROM weir_bucket WHERE width = $1 AND partition = $2 AND bucket < $3`,
 			d.width.String(), d.partition, d.until); err != nil {
-			return fmt.Errorf("old buckets: %w", err)
+			return fmt.Errorf("delete expired buckets: %w", err)
 		}
 	}
 	for from := 0; from < len(c.widths); from += batchRows {
@@ -175,7 +175,7 @@ func (c *Commit) putBuckets(ctx context.Context, tx pgx.Tx) error {
 				stay_nano = excluded.stay_nano, likes = excluded.likes`,
 			append(c.buckets.part(from, until), c.widths[from:until], c.numbers[from:until])...)
 		if err != nil {
-			return fmt.Errorf("buckets: %w", err)
+			return fmt.Errorf("write buckets: %w", err)
 		}
 	}
 	return nil
@@ -188,7 +188,7 @@ func (c *Commit) putLetters(ctx context.Context, tx pgx.Tx) error {
 			_, err = tx.Exec(ctx, `INSERT INTO weir_letter (partition, record_offset, letter) VALUES ($1, $2, $3)`, d.Partition, d.Offset, text)
 		}
 		if err != nil {
-			return fmt.Errorf("dead letters: %w", err)
+			return fmt.Errorf("write dead letters: %w", err)
 		}
 	}
 	return nil
@@ -199,7 +199,7 @@ func (s *Store) Outbox(ctx context.Context, limit int) (letters []store.DeadLett
 	rows, err := s.pool.Query(ctx, `SELECT letter FROM weir_letter WHERE partition = ANY($1::int[])
 		ORDER BY partition, record_offset LIMIT $2`, s.partitions(), limit)
 	if err != nil {
-		return nil, s.wrapErr("read the outbox", err)
+		return nil, s.wrapErr("read pending dead letters", err)
 	}
 	var text []byte
 	_, err = pgx.ForEachRow(rows, []any{&text}, func() error {
@@ -208,14 +208,14 @@ func (s *Store) Outbox(ctx context.Context, limit int) (letters []store.DeadLett
 		letters = append(letters, d)
 		return err
 	})
-	return letters, s.wrapErr("read the outbox", err)
+	return letters, s.wrapErr("read pending dead letters", err)
 }
 
 // Waiting implements store.Store.
 func (s *Store) Waiting(ctx context.Context) (letters, bytes int64, err error) {
 	err = s.pool.QueryRow(ctx, `SELECT count(*), coalesce(sum(least((letter->>'size')::bigint, $2)), 0)::bigint
 		FROM weir_letter WHERE partition = ANY($1::int[])`, s.partitions(), store.MaxLetterBytes).Scan(&letters, &bytes)
-	return letters, bytes, s.wrapErr("count the outbox", err)
+	return letters, bytes, s.wrapErr("count pending dead letters", err)
 }
 
 // Delivered implements store.Store.
@@ -226,5 +226,5 @@ func (s *Store) Delivered(ctx context.Context, letters []store.DeadLetter) error
 	}
 	_, err := s.pool.Exec(ctx, `DELETE FROM weir_letter USING unnest($1::int[], $2::bigint[]) AS d(partition, record_offset)
 		WHERE weir_letter.partition = d.partition AND weir_letter.record_offset = d.record_offset`, partitions, offsets)
-	return s.wrapErr("empty the outbox", err)
+	return s.wrapErr("delete delivered dead letters", err)
 }

@@ -19,7 +19,7 @@ type DeniedError struct {
 }
 
 func (e *DeniedError) Error() string {
-	return fmt.Sprintf("%s in PostgreSQL: %v; %s", e.What, e.Err, e.Advice)
+	return fmt.Sprintf("PostgreSQL: %s: %v; %s", e.What, e.Err, e.Advice)
 }
 
 func (e *DeniedError) Unwrap() error { return e.Err }
@@ -57,17 +57,17 @@ func (s *Store) denied(what string, err error) error {
 	p, advice := s.location, ""
 	switch code := pgErr.Code; {
 	case code == codeInvalidCatalogName:
-		advice = fmt.Sprintf("create it, as an administrator: CREATE DATABASE %s OWNER %s", p.database, p.role)
+		advice = fmt.Sprintf("as an administrator, run: CREATE DATABASE %s OWNER %s", p.database, p.role)
 	case code == codeInvalidSchemaName: // also reported if the role lacks USAGE on the schema
-		advice = fmt.Sprintf("create or grant it, as an administrator in database %s: CREATE SCHEMA IF NOT EXISTS %s; GRANT USAGE, CREATE ON SCHEMA %s TO %s",
+		advice = fmt.Sprintf("as an administrator of database %s, run: CREATE SCHEMA IF NOT EXISTS %s; GRANT USAGE, CREATE ON SCHEMA %s TO %s",
 			p.database, p.schema, p.schema, p.role)
 	case code == codeInsufficientPrivilege && s.tablesExist:
-		advice = fmt.Sprintf("grant it, as the tables' owner: GRANT ALL ON %s TO %s", tables(p.schema), p.role)
+		advice = fmt.Sprintf("as the owner of the tables, run: GRANT ALL ON %s TO %s", tables(p.schema), p.role)
 	case code == codeInsufficientPrivilege:
-		advice = fmt.Sprintf("grant it, as an administrator in database %s: GRANT CONNECT ON DATABASE %s TO %s; GRANT USAGE, CREATE ON SCHEMA %s TO %s",
+		advice = fmt.Sprintf("as an administrator of database %s, run: GRANT CONNECT ON DATABASE %s TO %s; GRANT USAGE, CREATE ON SCHEMA %s TO %s",
 			p.database, p.database, p.role, p.schema, p.role)
 	case strings.HasPrefix(code, classInvalidAuthorization):
-		advice = "check the user and the password of --store, and the server's pg_hba.conf"
+		advice = "check the username and password in --store, and the server's pg_hba.conf"
 	default:
 		return nil
 	}

@@ -28,7 +28,7 @@ func (s *Store) History(ctx context.Context, page string, weights behavior.Weigh
 	if planErr != nil {
 		return h, planErr
 	}
-	return h, s.wrapErr("read a page's history", err)
+	return h, s.wrapErr("read page history", err)
 }
 
 // historyQuery sums one page's buckets per span, in units of 1e-18. It uses numeric because a busy minute's

@@ -32,7 +32,7 @@ END $$`
 // SetWeights sets the weights used by the weir_popularity view. It does not affect the stored totals.
 func (s *Store) SetWeights(ctx context.Context, weights behavior.Weights) error {
 	click, minute, like := weights.Nano()
-	return s.wrapErr("make the view weir_popularity", s.transaction(ctx, func(tx pgx.Tx) error {
+	return s.wrapErr("create view weir_popularity", s.transaction(ctx, func(tx pgx.Tx) error {
 		if err := lock(ctx, tx); err != nil {
 			return err
 		}

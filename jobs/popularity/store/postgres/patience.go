@@ -36,7 +36,7 @@ func (c timeoutConn) Read(b []byte) (int, error) {
 	timer := time.AfterFunc(c.limit, func() { _ = c.Close() })
 	n, err := c.Conn.Read(b)
 	if !timer.Stop() {
-		err = fmt.Errorf("no answer for %s", c.limit)
+		err = fmt.Errorf("the database did not respond within %s", c.limit)
 	}
 	return n, err
 }

@@ -74,7 +74,7 @@ func (s *Store) Share(ctx context.Context, partitions []int32) (taken map[int32]
 		return s.disown(ctx, tx, taken)
 	})
 	if err != nil {
-		return nil, nil, s.wrapErr("share the partitions", err)
+		return nil, nil, s.wrapErr("rebalance partitions", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -88,7 +88,7 @@ func (s *Store) Share(ctx context.Context, partitions []int32) (taken map[int32]
 func (s *Store) join(ctx context.Context, tx pgx.Tx, partitions []int32) (int, error) {
 	var state string
 	if err := tx.QueryRow(ctx, `SELECT identity->>'state' FROM weir_state`).Scan(&state); err != nil {
-		return 0, fmt.Errorf("the state is gone: %w", err)
+		return 0, fmt.Errorf("read state identity: %w", err)
 	}
 	first, err := json.Marshal(store.Position{})
 	if err == nil {
@@ -135,7 +135,7 @@ func (s *Store) stillOwned(ctx context.Context, tx pgx.Tx) error {
 }
 
 func fenced(partition int32) error {
-	return &store.LostError{Reason: fmt.Sprintf("another instance has taken partition %d, as nothing was heard of this one for %s", partition, lease)}
+	return &store.LostError{Reason: fmt.Sprintf("another instance took over partition %d because this instance did not renew its lease within %s", partition, lease)}
 }
 
 // Owns implements store.Owner.
@@ -147,7 +147,7 @@ func (s *Store) Owns(ctx context.Context, partition int32) error {
 	if err == nil && !owned {
 		err = fenced(partition)
 	}
-	return s.wrapErr("ask whose a partition is", err)
+	return s.wrapErr("check partition ownership", err)
 }
 
 // take acquires up to limit free partitions. These include partitions whose owner's lease has expired and
@@ -208,7 +208,7 @@ func (s *Store) Release(ctx context.Context, partition int32) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.owned, partition)
-	return s.wrapErr("release a partition", err)
+	return s.wrapErr("release partition", err)
 }
 
 // leave releases all partitions and removes this instance from the members.
@@ -219,5 +219,5 @@ func (s *Store) leave(ctx context.Context) error {
 		}
 	}
 	_, err := s.pool.Exec(ctx, `DELETE FROM weir_member WHERE name = $1`, s.instance)
-	return s.wrapErr("leave", err)
+	return s.wrapErr("deregister instance", err)
 }

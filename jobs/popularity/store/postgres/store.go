@@ -71,7 +71,7 @@ func Open(ctx context.Context, url, instance string, replace bool) (*Store, erro
 func open(ctx context.Context, url, instance string, replace bool, limit time.Duration) (*Store, error) {
 	config, err := pgxpool.ParseConfig(url)
 	if err != nil {
-		return nil, fmt.Errorf("--store: %w", err)
+		return nil, fmt.Errorf("invalid --store: %w", err)
 	}
 	config.AfterConnect = setIdleTimeout
 	config.ConnConfig.DialFunc = withReadTimeout(config.ConnConfig.DialFunc, limit)
@@ -98,7 +98,7 @@ func open(ctx context.Context, url, instance string, replace bool, limit time.Du
 	})
 	if err != nil {
 		s.disconnect()
-		return nil, s.wrapErr("open the state", err)
+		return nil, s.wrapErr("open state", err)
 	}
 	s.heartbeat.start(s.beat)
 	return s, nil
@@ -150,7 +150,7 @@ func (s *Store) wrapErr(what string, err error) error {
 	if denied := s.denied(what, err); denied != nil {
 		return denied
 	}
-	return &store.LostError{Reason: what + " in PostgreSQL", Err: err}
+	return &store.LostError{Reason: "PostgreSQL: " + what, Err: err}
 }
 
 // Identity implements store.Store.
@@ -159,7 +159,7 @@ func (s *Store) Identity(ctx context.Context) (id store.Identity, found bool, er
 	if errors.Is(err, pgx.ErrNoRows) {
 		return store.Identity{}, false, nil
 	}
-	return id, err == nil, s.wrapErr("read the identity", err)
+	return id, err == nil, s.wrapErr("read state identity", err)
 }
 
 // Begin implements store.Store. If several instances create a state concurrently, the first one wins; the
@@ -169,7 +169,7 @@ func (s *Store) Identity(ctx context.Context) (id store.Identity, found bool, er
 // they hold the old values in memory. The counted offsets are not modified, because only a partition's owner
 // may change them.
 func (s *Store) Begin(ctx context.Context, id store.Identity, positions map[int32]store.Position) error {
-	return s.wrapErr("begin the state", s.transaction(ctx, func(tx pgx.Tx) error {
+	return s.wrapErr("initialize state", s.transaction(ctx, func(tx pgx.Tx) error {
 		if err := lock(ctx, tx); err != nil {
 			return err
 		}
@@ -178,7 +178,7 @@ func (s *Store) Begin(ctx context.Context, id store.Identity, positions map[int3
 			ON CONFLICT (one) DO UPDATE SET identity = $1 WHERE weir_state.identity->>'state' = $2
 			RETURNING identity->>'state'`, id, id.State).Scan(&state)
 		if errors.Is(err, pgx.ErrNoRows) {
-			return &store.LostError{Reason: "another instance began the state at the same time"}
+			return &store.LostError{Reason: "another instance initialized the state concurrently"}
 		}
 		for partition, position := range positions {
 			if err == nil {
@@ -197,7 +197,7 @@ func (s *Store) Positions(ctx context.Context) (map[int32]store.Position, error)
 	positions := map[int32]store.Position{}
 	rows, err := s.pool.Query(ctx, `SELECT partition, position FROM weir_partition`)
 	if err != nil {
-		return nil, s.wrapErr("read the positions", err)
+		return nil, s.wrapErr("read positions", err)
 	}
 	var partition int32
 	var text []byte
@@ -207,7 +207,7 @@ func (s *Store) Positions(ctx context.Context) (map[int32]store.Position, error)
 		positions[partition] = p
 		return err
 	})
-	return positions, s.wrapErr("read the positions", err)
+	return positions, s.wrapErr("read positions", err)
 }
 
 // sums is the scan target for the totals in a row.
@@ -224,7 +224,7 @@ func (s *sums) finish() error { return s.StayNano.UnmarshalJSON([]byte(s.stay)) 
 func (s *Store) Pages(ctx context.Context, partition int32, visit func(page []byte, sums behavior.Sums, changed int64) error) error {
 	rows, err := s.pool.Query(ctx, `SELECT page, changed, n, clicks, stay_nano::text, likes FROM weir_page WHERE partition = $1`, partition)
 	if err != nil {
-		return s.wrapErr("read the pages", err)
+		return s.wrapErr("read pages", err)
 	}
 	var page string
 	var changed int64
@@ -236,7 +236,7 @@ func (s *Store) Pages(ctx context.Context, partition int32, visit func(page []by
 		}
 		return visitErr
 	})
-	return cmp.Or(visitErr, s.wrapErr("read the pages", err))
+	return cmp.Or(visitErr, s.wrapErr("read pages", err))
 }
 
 // Buckets implements store.Store.
@@ -244,7 +244,7 @@ func (s *Store) Buckets(ctx context.Context, w store.Width, partition int32, vis
 	rows, err := s.pool.Query(ctx, `SELECT bucket, page, n, clicks, stay_nano::text, likes FROM weir_bucket
 		WHERE width = $1 AND partition = $2`, w.String(), partition)
 	if err != nil {
-		return s.wrapErr("read the buckets", err)
+		return s.wrapErr("read buckets", err)
 	}
 	var bucket int32
 	var page string
@@ -256,5 +256,5 @@ func (s *Store) Buckets(ctx context.Context, w store.Width, partition int32, vis
 		}
 		return visitErr
 	})
-	return cmp.Or(visitErr, s.wrapErr("read the buckets", err))
+	return cmp.Or(visitErr, s.wrapErr("read buckets", err))
 }

@@ -46,7 +46,7 @@ func (s *Store) Top(ctx context.Context, k int, weights behavior.Weights, w stor
 		pages, err = collect(ctx, tx, query, arguments)
 		return err
 	})
-	return pages, offsets, s.wrapErr("rank the pages", err)
+	return pages, offsets, s.wrapErr("rank pages", err)
 }
 
 func collect(ctx context.Context, tx pgx.Tx, query string, arguments []any) (pages []store.PageSums, err error) {
@@ -120,7 +120,7 @@ func (s *Store) Rank(ctx context.Context, k int, weights behavior.Weights, plan 
 	if planErr != nil {
 		return r, planErr
 	}
-	return r, s.wrapErr("rank the pages", err)
+	return r, s.wrapErr("rank pages", err)
 }
 
 // kept returns the next offset of each partition and the time buckets that are available in all of them.

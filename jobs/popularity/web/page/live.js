@@ -1,20 +1,20 @@
-// How long nothing may come before the connection counts as lost: the calculator says
-// something at least every five seconds.
+// The connection is considered lost after this long without an event. The calculator sends
+// one at least every five seconds.
 const silence = 15_000;
 
-// How long to wait before another attempt.
+// Delay before reconnecting.
 const pause = 2_000;
 
-// Live listens to what is popular by a view, and connects again by itself for ever.
+// Live subscribes to the ranking of a view and reconnects automatically.
 // tell is called with ('top', ranking), ('problem', {code, error}) or ('lost').
 export class Live {
   constructor(tell) {
     this.tell = tell;
-    // A browser has six connections to a host: tabs that nobody looks at must not hold them.
+    // Browsers allow only six connections per host, so hidden tabs must release theirs.
     document.addEventListener('visibilitychange', () => document.hidden ? this.end() : this.connect());
   }
 
-  // show begins to listen to a view, in the place of the one before.
+  // show switches the subscription to the given view.
   show(view) {
     this.view = view;
     this.connect();
@@ -34,7 +34,7 @@ export class Live {
         this.tell(kind, JSON.parse(event.data));
       });
     }
-    // The browser would try again too, but not after every kind of failure.
+    // EventSource reconnects on its own, but not after every kind of failure.
     source.onerror = () => {
       source.close();
       this.tell('lost');

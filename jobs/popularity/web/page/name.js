@@ -1,5 +1,5 @@
-// named is a page's id as users wrote it, and a link where the calculator knows where the
-// page is. Ids are text and never markup; the addresses are the operator's.
+// named returns an element that shows a page ID, wrapped in a link if the page has a URL. IDs are
+// untrusted and never rendered as markup. URLs come from the operator's --page-link pattern.
 export function named(page, target) {
   const name = document.createElement('bdi');
   name.textContent = page.page;

@@ -11,7 +11,7 @@ const live = new Live(hear);
 
 let speech, view, top, state = 'connecting';
 
-// keep puts a choice into the page's address, so that a link leads to the same.
+// keep stores a selection in the URL, so that a shared link opens with the same selection.
 function keep(key, value) {
   address.searchParams.set(key, value);
   history.replaceState(null, '', address);
@@ -51,7 +51,7 @@ function hear(kind, what) {
   render();
 }
 
-// say changes the notice only where it differs: a screen reader reads every change.
+// say updates the notice only if it has changed, because screen readers announce every update.
 function say(text) {
   if (by('notice').textContent !== text) by('notice').textContent = text;
 }

@@ -4,10 +4,10 @@ import {draw} from './spark.js';
 const svg = 'http://www.w3.org/2000/svg';
 const parts = ['clicks', 'stay', 'likes'];
 
-// How far back a change of rank is looked for.
+// The period over which rank changes are shown.
 const minute = 60_000;
 
-// put sets an element's text where it differs: what is selected or being read stays.
+// put sets an element's text only if it has changed, to preserve selections and screen reader position.
 function put(element, text) {
   if (element.textContent !== text) element.textContent = text;
 }
@@ -26,7 +26,7 @@ function draft(name, className, attributes) {
   return element;
 }
 
-// Row is one page. What users wrote is only ever set as text.
+// Row displays one page. User input is always set as text, never as markup.
 class Row {
   constructor() {
     this.rank = make('b');
@@ -48,7 +48,7 @@ class Row {
     if (this.id.textContent !== page.page) this.id.replaceChildren(named(page));
     put(this.popularity, speech.number(page.popularity));
     put(this.parts, parts.map((part) => `${speech.words[part]} ${speech.number(page[part])}`).join(' · '));
-    // What is below zero takes from the bar's length, and has no colour of its own.
+    // A negative contribution shortens the bar and gets no segment.
     const length = 100 * Math.max(0, Number(page.popularity)) / most;
     const shares = parts.map((part) => Math.max(0, Number(page[part])));
     const all = shares.reduce((a, b) => a + b, 0) || 1;
@@ -61,7 +61,7 @@ class Row {
     });
   }
 
-  // moved says by how many places the page rose; null for a new one.
+  // moved shows the rank change. by is the number of places gained, or null for a new page.
   moved(by, {words}) {
     const kind = by === null ? 'new' : by > 0 ? 'up' : by < 0 ? 'down' : '';
     this.move.className = 'move ' + kind;
@@ -77,7 +77,7 @@ class Row {
   }
 }
 
-// Table shows a ranking, and who rose or fell since a minute ago.
+// Table displays a ranking and the rank changes over the last minute.
 export class Table {
   constructor(body) {
     this.body = body;
@@ -85,10 +85,10 @@ export class Table {
     this.forget();
   }
 
-  // forget is for another view, whose ranks are not comparable.
+  // forget clears the rank history when the view changes, because ranks are not comparable across views.
   forget() { this.before = []; }
 
-  // note remembers a ranking that has just come.
+  // note adds a newly received ranking to the rank history.
   note(pages) {
     const now = Date.now();
     while (this.before.length > 1 && now - this.before[1].at >= minute) this.before.shift();

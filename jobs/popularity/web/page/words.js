@@ -1,26 +1,26 @@
-// What the page says, in each language that it speaks.
+// UI strings for each supported language.
 const words = {
   en: {
-    title: 'Popular pages', views: 'What popular means', caption: 'The ten most popular pages, the most popular first',
+    title: 'Popular pages', views: 'Ranking method', caption: 'The ten most popular pages, the most popular first',
     rank: 'Rank', page: 'Page', popularity: 'Popularity',
     clicks: 'Clicks', stay: 'Stay', likes: 'Likes', line: 'Line: visits of the last 30 minutes',
     'all-time': 'All time', today: 'Today', hour: 'Last hour', 'half-life': 'Lately', rising: 'Rising', spark: 'By Spark',
     'about all-time': 'All visits since counting began.',
     'about today': 'Visits since midnight.',
     'about hour': 'Visits of the last 60 minutes.',
-    'about half-life': 'All visits; the older one is, the less it counts.',
-    'about rising': 'Pages with more visits in the last hour than in the day before, by how much a day.',
-    'about spark': 'All visits, as the job on Spark has counted them.',
+    'about half-life': 'All visits, with older visits weighted less.',
+    'about rising': 'Pages that were more popular in the last hour than over the previous day, ranked by the increase per day.',
+    'about spark': 'All visits, as counted by the Spark job.',
     connecting: 'Connecting…',
-    lost: 'The connection is lost. Trying again; until then the figures stay as they are.',
-    stale: 'Kafka does not answer. The figures stay as they are until it does.',
+    lost: 'The connection is lost. Reconnecting; the ranking may be out of date.',
+    stale: 'Kafka is not responding. The ranking may be out of date.',
     starting: 'The calculator is starting.',
-    missing: 'The calculator does not keep the sums that this view needs.',
-    none: 'No page yet.',
+    missing: 'The calculator does not retain the totals that this view requires.',
+    none: 'No pages yet.',
     up: (n) => `up ${n} in the last minute`, down: (n) => `down ${n} in the last minute`, new: 'new in the last minute',
     past: (low, high) => `Last 30 minutes: from ${low} to ${high} a minute`,
     asOf: (time, lag) => `As of ${time}; ${lag} records not counted yet`,
-    source: (topic, weights) => `Topic ${topic}; a click, a minute and a like count ${weights}`,
+    source: (topic, weights) => `Topic ${topic}; weights for clicks, minutes and likes: ${weights}`,
   },
   'zh-CN': {
     title: '热门页面', views: '热度的计算方式', caption: '最热门的十个页面，按热度从高到低排列',
@@ -48,7 +48,7 @@ const words = {
 
 export const languages = Object.keys(words);
 
-// preferred is the language of an address, or else the browser's first that is known here.
+// preferred returns the language set in the URL, or otherwise the browser's first supported language.
 export function preferred(address) {
   const wanted = [address.searchParams.get('lang') ?? '', ...navigator.languages];
   for (const tag of wanted) {
@@ -58,7 +58,7 @@ export function preferred(address) {
   return 'en';
 }
 
-// Speech is how to say things in a language.
+// Speech holds the strings and the number and time formats for a language.
 export class Speech {
   constructor(language) {
     this.language = language;
@@ -70,7 +70,7 @@ export class Speech {
     this.clock = new Intl.DateTimeFormat(language, {timeStyle: 'medium'});
   }
 
-  // number rounds an exact decimal for the eye.
+  // number rounds an exact decimal for display.
   number(text) {
     const n = Number(text), size = Math.abs(n);
     const form = size < 1 ? this.small : size < 1e4 ? this.usual : size < 1e7 ? this.large : this.huge;

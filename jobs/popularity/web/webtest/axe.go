@@ -22,7 +22,7 @@ const findings = `axe.run(document, {resultTypes: ['violations']}).then((r) => r
 func (b *Browser) CheckAccessibility() {
 	b.t.Helper()
 	if found := b.Violations(); found != "" {
-		b.t.Errorf("people who cannot see or point well are kept from the page:\n%s", found)
+		b.t.Errorf("the page has accessibility violations:\n%s", found)
 	}
 }
 
@@ -50,7 +50,7 @@ func read(t testing.TB, name string) string {
 	}
 	text, err := os.ReadFile(filepath.Join(dir, name))
 	if errors.Is(err, os.ErrNotExist) {
-		t.Fatalf("%v: `make test` fetches it, as does npm ci in %s", err, strings.SplitN(name, "/node_modules", 2)[0])
+		t.Fatalf("%v; run `make test`, or run npm ci in %s", err, strings.SplitN(name, "/node_modules", 2)[0])
 	} else if err != nil {
 		t.Fatal(err)
 	}

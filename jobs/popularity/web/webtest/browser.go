@@ -38,7 +38,7 @@ func Open(t testing.TB, width int, host string) *Browser {
 	t.Helper()
 	path, err := exec.LookPath("chromium")
 	if err != nil {
-		t.Fatalf("%v: `make test` installs it, as does apt-get install chromium", err)
+		t.Fatalf("%v; install it with `make test` or apt-get install chromium", err)
 	}
 	scratch, err := os.MkdirTemp("", "weir-browser-")
 	if err != nil {
@@ -63,7 +63,7 @@ func Open(t testing.TB, width int, host string) *Browser {
 	}
 	b.call(chromedp.EmulateViewport(int64(width), 900))
 	_, err = chromedp.Call(ctx, network.Enable, network.EnableParams{})
-	b.must("watch requests", err)
+	b.must("enable network events", err)
 	return b
 }
 
@@ -99,7 +99,7 @@ func (b *Browser) call(steps ...chromedp.Action[chromedp.Void]) {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.ctx, stepTimeout)
 	defer cancel()
-	b.must("ask the browser", chromedp.Do(ctx, steps...))
+	b.must("run browser action", chromedp.Do(ctx, steps...))
 }
 
 // Go navigates to a URL.
@@ -121,14 +121,14 @@ func (b *Browser) Dark(dark bool) {
 	_, err := chromedp.Call(b.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
 		Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: value}},
 	})
-	b.must("choose colours", err)
+	b.must("set color scheme", err)
 }
 
 // Screenshot returns a PNG screenshot of the viewport.
 func (b *Browser) Screenshot() []byte {
 	b.t.Helper()
 	picture, err := chromedp.Run(b.ctx, chromedp.CaptureScreenshot())
-	b.must("take a picture", err)
+	b.must("take screenshot", err)
 	return picture
 }
 
@@ -147,7 +147,7 @@ func (b *Browser) Await(limit time.Duration, expression string) {
 	b.t.Helper()
 	for deadline := time.Now().Add(limit); b.Value("Boolean("+expression+")") != "true"; time.Sleep(pollInterval) {
 		if time.Now().After(deadline) {
-			b.t.Fatalf("not so after %s: %s\nthe page shows:\n%s", limit, expression, b.Value("document.body.innerText"))
+			b.t.Fatalf("condition not met within %s: %s\npage text:\n%s", limit, expression, b.Value("document.body.innerText"))
 		}
 	}
 }

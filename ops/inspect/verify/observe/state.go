@@ -210,7 +210,7 @@ func (s *State) complete(q Probe, processes map[int64]*Process) error {
 	for i := range s.Units {
 		u := &s.Units[i]
 		if u.Active == "" {
-			return fmt.Errorf("systemd said nothing of unit %s", u.Unit)
+			return fmt.Errorf("systemd did not report the state of unit %s", u.Unit)
 		}
 		if u.PID > 0 {
 			u.Process = processes[u.PID]

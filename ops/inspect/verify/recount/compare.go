@@ -27,9 +27,9 @@ func (s *span) Compare(ahead *span, between *recount) (pages int, diff string) {
 	switch diff = Disagreement(published, expected); {
 	case diff != "":
 	case !all.equal(TotalsOf(ahead.marker.Total)):
-		diff = fmt.Sprintf("all pages together: %s and %s", TotalsOf(ahead.marker.Total), all)
+		diff = fmt.Sprintf("grand totals differ: %s vs. %s", TotalsOf(ahead.marker.Total), all)
 	case s.Until == ahead.Until && s.marker.Pages != ahead.marker.Pages:
-		diff = fmt.Sprintf("%d and %d pages", ahead.marker.Pages, s.marker.Pages)
+		diff = fmt.Sprintf("page counts differ: %d vs. %d", ahead.marker.Pages, s.marker.Pages)
 	}
 	return len(published), diff
 }
@@ -120,7 +120,7 @@ func (s *span) Contradiction(all *recount) string {
 	case diff != "":
 		return diff
 	case !total.equal(TotalsOf(s.marker.Total)):
-		return fmt.Sprintf("all pages together: published %s, recounted %s", TotalsOf(s.marker.Total), total)
+		return fmt.Sprintf("grand total: published %s, recounted %s", TotalsOf(s.marker.Total), total)
 	case s.marker.Pages != len(all.Pages):
 		return fmt.Sprintf("%d pages published, %d recounted", s.marker.Pages, len(all.Pages))
 	}
@@ -175,7 +175,7 @@ func (s *span) applyUpdate(page string, update snapshot.Page) {
 	if update.Added != nil {
 		before, seen := s.sums[page]
 		if err := before.Add(*update.Added); seen && s.Jump == "" && (err != nil || before != update.Sums) {
-			s.Jump = fmt.Sprintf("page %q: published %s, but it had %s with what was added", clip(page), TotalsOf(update.Sums), TotalsOf(before))
+			s.Jump = fmt.Sprintf("page %q: published %s, but the previous totals plus the increment are %s", clip(page), TotalsOf(update.Sums), TotalsOf(before))
 		}
 		if s.Claimed[page] == nil {
 			s.Claimed[page] = newTotals()

@@ -36,7 +36,7 @@ func ReadBounds(ctx context.Context, client sarama.Client, topic string) (bounds
 			b.End[p], err = records.End(ctx, client, topic, p)
 		}
 		if err != nil {
-			return b, fmt.Errorf("offsets of %s-%d: %w", topic, p, err)
+			return b, fmt.Errorf("list offsets of %s-%d: %w", topic, p, err)
 		}
 	}
 	return b, nil
@@ -106,7 +106,7 @@ func (w *Watch) fold(ctx context.Context, behind int, messages <-chan *sarama.Co
 			return err
 		case <-ctx.Done():
 			if behind > 0 {
-				return fmt.Errorf("the end of topic %s was not read in time: %w", w.Job.SnapshotTopic, context.Cause(ctx))
+				return fmt.Errorf("did not reach the end of topic %s in time: %w", w.Job.SnapshotTopic, context.Cause(ctx))
 			}
 			w.markFirst()
 			return nil
@@ -188,14 +188,14 @@ func (w *Watch) Unproven(limit time.Duration) (reasons []string) {
 		switch one := w.Spans.Of[p]; {
 		case !w.stalled(p):
 		case one == nil:
-			reasons = append(reasons, fmt.Sprintf("no complete snapshot of partition %d on %s within %s", p, w.Job.SnapshotTopic, limit))
+			reasons = append(reasons, fmt.Sprintf("no complete snapshot of partition %d appeared in topic %s within %s", p, w.Job.SnapshotTopic, limit))
 		default:
-			reasons = append(reasons, fmt.Sprintf("the snapshots of partition %d stand at offset %d of %d and did not move within %s",
+			reasons = append(reasons, fmt.Sprintf("snapshots of partition %d are stuck at offset %d of %d and did not advance within %s",
 				p, one.Until, w.Input.End[p], limit))
 		}
 	}
 	if len(reasons) == 0 && w.Fed && w.Spans.Records() == 0 {
-		reasons = append(reasons, fmt.Sprintf("no message of topic %s came between two snapshots within %s although a producer is declared", w.Job.Topic, limit))
+		reasons = append(reasons, fmt.Sprintf("topic %s received no messages between two snapshots within %s although a producer is declared", w.Job.Topic, limit))
 	}
 	return reasons
 }

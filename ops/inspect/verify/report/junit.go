@@ -84,7 +84,7 @@ func WriteJUnit(w io.Writer, r Report) error {
 func failureText(findings []Finding) string {
 	var lines []string
 	for _, f := range findings {
-		lines = append(lines, f.Machine+": "+f.Found, "expected "+f.Expected, "next "+f.Next)
+		lines = append(lines, f.Machine+": "+f.Found, "expected: "+f.Expected, "next: "+f.Next)
 	}
 	return cleanLines(lines)
 }

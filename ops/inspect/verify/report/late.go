@@ -43,9 +43,9 @@ func (f Finding) WithCause(err error, waiting Party) Finding {
 	gone, ok := errors.AsType[*remote.NoContainerError](err)
 	switch {
 	case ok && gone.State == "paused":
-		f.Next = "ops doctor"
+		f.Next = "`ops doctor`"
 	case ok, errors.Is(err, remote.ErrNoNetwork):
-		f.Next = "ops up"
+		f.Next = "`ops up`"
 	}
 	if IsTimeout(err) {
 		f.Late = waiting
@@ -55,5 +55,5 @@ func (f Finding) WithCause(err error, waiting Party) Finding {
 
 // tooSlow returns the error message for a report whose checks timed out.
 func tooSlow(checks []string) string {
-	return fmt.Sprintf("time ran out for %s, although the machines answer; ops verify --slow 3 waits longer", strings.Join(checks, ", "))
+	return fmt.Sprintf("some checks timed out (%s) although the machines are responding; to wait longer, run `ops verify --slow 3`", strings.Join(checks, ", "))
 }

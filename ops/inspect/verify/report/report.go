@@ -202,4 +202,4 @@ func (r *Report) Conclude() {
 }
 
 // NothingResponded is the Error of a report on a cluster in which no machine or broker responded.
-const NothingResponded = "no machine and no broker answered, so nothing could be checked"
+const NothingResponded = "no machine or broker responded"

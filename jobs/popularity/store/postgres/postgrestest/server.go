@@ -149,7 +149,7 @@ func unprivileged(dir string) (*syscall.Credential, error) {
 	}
 	u, err := user.Lookup("postgres")
 	if err != nil {
-		return nil, fmt.Errorf("the user that PostgreSQL runs as: %w", err)
+		return nil, fmt.Errorf("look up user postgres: %w", err)
 	}
 	uid, err1 := strconv.ParseUint(u.Uid, 10, 32)
 	gid, err2 := strconv.ParseUint(u.Gid, 10, 32)

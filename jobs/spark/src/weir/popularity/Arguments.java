@@ -8,7 +8,7 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The command line: {@code --name value} or {@code --name=value}, with the names of the Go calculator. */
+/** Command-line flags, given as {@code --name value} or {@code --name=value}. The names match the Go calculator's. */
 record Arguments(
         String brokers,
         String topic,
@@ -25,7 +25,7 @@ record Arguments(
     private static final Pattern DURATION_PART = Pattern.compile("([0-9]+[.]?[0-9]*|[.][0-9]+)(ms|s|m|h)");
     private static final Map<String, Integer> MILLIS = Map.of("ms", 1, "s", 1000, "m", 60_000, "h", 3_600_000);
 
-    /** Throws an IllegalArgumentException that says what is wrong. */
+    /** Parses and validates the flags. Throws an IllegalArgumentException if one is invalid. */
     static Arguments parse(String[] args) {
         Map<String, String> values = new TreeMap<>(Map.ofEntries(
                 Map.entry("bootstrap-server", "127.0.0.1:9092"),
@@ -50,7 +50,7 @@ record Arguments(
                 values.get("store"),
                 convert(values, "interval", Arguments::duration),
                 convert(values, "results-interval", Arguments::duration),
-                convert(values, "top", text -> number(text, 1, 400)), // a message of the snapshot topic holds them
+                convert(values, "top", text -> number(text, 1, 400)), // the ranking must fit in one snapshot message
                 convert(values, "max-offsets-per-trigger", text -> number(text, 1, Integer.MAX_VALUE)),
                 convert(values, "weights", Weights::parse));
         arguments.check();
@@ -61,10 +61,10 @@ record Arguments(
         for (int i = 0; i < args.length; i++) {
             String[] pair = args[i].replaceFirst("^--?", "").split("=", 2);
             if (!args[i].startsWith("-") || !values.containsKey(pair[0])) {
-                throw new IllegalArgumentException("unexpected argument \"" + args[i] + "\"; there are: --" + String.join(", --", values.keySet()));
+                throw new IllegalArgumentException("unexpected argument \"" + args[i] + "\"; supported flags: --" + String.join(", --", values.keySet()));
             }
             if (pair.length == 1 && ++i == args.length) {
-                throw new IllegalArgumentException("--" + pair[0] + ": want a value");
+                throw new IllegalArgumentException("--" + pair[0] + " requires a value");
             }
             values.put(pair[0], pair.length == 2 ? pair[1] : args[i]);
         }
@@ -74,7 +74,7 @@ record Arguments(
         try {
             return conversion.apply(values.get(name));
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("--" + name + " " + values.get(name) + ": " + e.getMessage(), e);
+            throw new IllegalArgumentException("invalid --" + name + " " + values.get(name) + ": " + e.getMessage(), e);
         }
     }
 
@@ -85,10 +85,10 @@ record Arguments(
                 return (int) number;
             }
         }
-        throw new IllegalArgumentException("want a whole number from " + least + " to " + most);
+        throw new IllegalArgumentException("must be an integer between " + least + " and " + most);
     }
 
-    /** Parses what Go prints and reads, such as 2s, 500ms and 1m30s. */
+    /** Parses a duration in Go syntax, such as 2s, 500ms or 1m30s. */
     private static Duration duration(String text) {
         Matcher part = DURATION_PART.matcher(text);
         double millis = 0;
@@ -98,23 +98,23 @@ record Arguments(
             end = part.end();
         }
         if (end != text.length() || millis < 10) {
-            throw new IllegalArgumentException("want at least 10ms, such as 2s or 1m");
+            throw new IllegalArgumentException("must be a duration of at least 10ms, such as 2s or 1m");
         }
         return Duration.ofMillis((long) millis);
     }
 
     private void check() {
         if (!brokers.matches("[^,]+:[0-9]+(,[^,]+:[0-9]+)*")) {
-            throw new IllegalArgumentException("--bootstrap-server " + brokers + ": want host:port, several separated by commas");
+            throw new IllegalArgumentException("invalid --bootstrap-server " + brokers + ": expected a comma-separated list of host:port");
         }
         if (topic.isEmpty() || stateDirectory.isEmpty()) {
-            throw new IllegalArgumentException("--topic and --state-dir: want a name each");
+            throw new IllegalArgumentException("--topic and --state-dir must not be empty");
         }
         if (topic.equals(snapshotTopic) || topic.equals(deadLetterTopic) || snapshotTopic.equals(deadLetterTopic)) {
-            throw new IllegalArgumentException("--topic, --snapshot-topic and --dead-letter-topic: want three different topics");
+            throw new IllegalArgumentException("--topic, --snapshot-topic and --dead-letter-topic must all be different");
         }
         if (!store.isEmpty() && !store.matches("postgres(ql)?://.*")) {
-            throw new IllegalArgumentException("--store: want postgres://user@host/database");
+            throw new IllegalArgumentException("invalid --store: expected postgres://user@host/database");
         }
     }
 }

@@ -8,14 +8,14 @@ import java.util.stream.Collectors;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 
-/** Publishes what each batch of the query changed. An error ends the query, and the next start repeats the batch. */
+/** Publishes the changes from each micro-batch. An error terminates the query, and the batch is replayed on restart. */
 final class BatchResults {
     private final Checkpoint checkpoint;
     private final Identity identity;
     private final PageSums pages;
     private final DeadLetters deadLetters;
     private final SnapshotTopic snapshots;
-    private final PostgresStore store; // null where there is none
+    private final PostgresStore store; // null if --store is not set
 
     BatchResults(Checkpoint checkpoint, Identity identity, PageSums pages, DeadLetters deadLetters, SnapshotTopic snapshots, PostgresStore store) {
         this.checkpoint = checkpoint;
@@ -31,7 +31,7 @@ final class BatchResults {
         SortedMap<Integer, Long> from = new TreeMap<>();
         next.keySet().forEach(partition -> from.put(partition, pages.offsets().getOrDefault(partition, identity.first(partition))));
 
-        List<PageSum> changed = batch.collectAsList().stream().map(PageSum::of).toList(); // once: each use computes the batch anew
+        List<PageSum> changed = batch.collectAsList().stream().map(PageSum::of).toList(); // collect once, because every action recomputes the batch
         Set<Integer> withBadRecords = changed.stream().filter(PageSum::isBad).map(PageSum::partition).collect(Collectors.toSet());
         if (!withBadRecords.isEmpty()) {
             deadLetters.send(withBadRecords, from, next);

@@ -10,17 +10,17 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.stream.Collectors;
 
-/** How Kafka's clients reach the brokers and log in: their settings. */
+/** The Kafka client settings for connecting and authenticating to the brokers. */
 record Brokers(Map<String, String> settings) {
-    /** systemd's variable for the directory with a service's secrets. */
+    /** The environment variable in which systemd passes a service's credentials directory. */
     private static final String CREDENTIALS = "CREDENTIALS_DIRECTORY";
 
-    /** Returns the settings for the brokers at these addresses. A service in a closed cluster has a file to log in by. */
+    /** Returns the settings for the given bootstrap servers. In a secured cluster, they include the job's credentials. */
     static Brokers at(String addresses) throws IOException {
         Properties settings = new Properties();
         String secrets = System.getenv(CREDENTIALS);
         if (secrets != null && !Files.isReadable(Path.of(secrets))) {
-            throw new IOException("systemd did not pass the job's credentials in " + secrets + ": /run must be a shared mount");
+            throw new IOException("systemd did not pass the job's credentials in " + secrets + "; check that /run is a shared mount");
         }
         Path login = secrets == null ? null : Path.of(secrets, "kafka.properties");
         if (login != null && Files.exists(login)) {
@@ -34,7 +34,7 @@ record Brokers(Map<String, String> settings) {
         return new Brokers(Map.copyOf(all));
     }
 
-    /** Returns the settings in the form in which Spark hands them to the clients of its executors. */
+    /** Returns the settings as Spark options, which Spark passes to the Kafka clients on its executors. */
     Map<String, String> options() {
         return settings.entrySet().stream().collect(Collectors.toMap(setting -> "kafka." + setting.getKey(), Map.Entry::getValue));
     }

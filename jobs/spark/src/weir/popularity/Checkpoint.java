@@ -14,7 +14,7 @@ import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
 import org.apache.spark.sql.SparkSession;
 
-/** What the query's checkpoint says: Spark writes it, and this class only reads. */
+/** Read-only access to the checkpoint that Spark writes for the streaming query. */
 final class Checkpoint {
     private final Path directory;
     private final FileSystem files;
@@ -30,7 +30,7 @@ final class Checkpoint {
         return directory.toString();
     }
 
-    /** Returns the last batch whose sums and results are complete. */
+    /** Returns the ID of the last committed batch, whose totals and results are complete. */
     OptionalLong lastBatch() throws IOException {
         try {
             FileStatus[] commits = files.listStatus(new Path(directory, "commits"));
@@ -44,15 +44,15 @@ final class Checkpoint {
         }
     }
 
-    /** Returns, by partition, the first offset that is not in a batch. Spark writes them before the batch begins. */
+    /** Returns a batch's exclusive end offset for each partition. Spark writes them before it runs the batch. */
     SortedMap<Integer, Long> offsets(long batch) throws IOException {
         try (FSDataInputStream in = files.open(new Path(directory, "offsets/" + batch))) {
             List<String> lines = new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList();
-            return Offsets.parse(topic, lines.get(lines.size() - 1)); // after the format's version and the query's settings
+            return Offsets.parse(topic, lines.get(lines.size() - 1)); // the preceding lines hold the format version and the query settings
         }
     }
 
-    /** Returns the sums after the last batch, from the state that Spark keeps for the query. */
+    /** Reads the totals as of the last batch from the query's state store. */
     List<PageSum> sums(SparkSession spark) {
         return spark.read()
                 .format("statestore")

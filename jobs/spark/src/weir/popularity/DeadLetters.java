@@ -9,12 +9,13 @@ import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
 
 /**
- * Sends records that are no visits to the dead-letter topic, in the form of the Go calculator's.
+ * Sends invalid records to the dead-letter topic, in the same format as the Go calculator.
  *
- * <p>A batch that has some is read once more for them. They are few, and the sums need not carry them.
+ * <p>A batch with invalid records is read a second time to extract them. They are rare, and this
+ * keeps them out of the aggregation state.
  */
 final class DeadLetters {
-    /** What is kept of a value, so that the letter fits a message (1 MB by default) with its headers. */
+    /** Values are truncated to this size, so that a dead letter and its headers fit in one message (1 MB by default). */
     private static final int MOST_BYTES = 512 << 10;
 
     private final SparkSession spark;
@@ -27,7 +28,7 @@ final class DeadLetters {
         this.arguments = arguments;
     }
 
-    /** Sends those that some partitions have between two offsets. A repeated batch sends them again, under the same keys. */
+    /** Sends the invalid records in the given partitions and offset range. A replayed batch resends them with the same keys. */
     void send(Set<Integer> partitions, Map<Integer, Long> from, Map<Integer, Long> next) {
         Dataset<Row> records = spark.read()
                 .format("kafka")

@@ -24,16 +24,16 @@ import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * What the sums in a state directory are of. It is written once, before counting begins.
+ * Identifies the topic that a state directory belongs to. It is written once, before counting begins.
  *
- * @param state the id under which the sums are published; later ones are larger as strings
- * @param first where counting began, by partition; a partition that was added since is counted from 0
+ * @param state the ID under which the totals are published; IDs of later states sort later as strings
+ * @param first the first counted offset of each partition; partitions added later are counted from 0
  */
 record Identity(String state, String clusterId, String topic, String topicId, SortedMap<Integer, Long> first) {
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss.SSS'Z'").withZone(ZoneOffset.UTC);
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** Reads the identity from a file, or writes it there where counting begins. */
+    /** Reads and validates the identity in a file, or creates the file if it does not exist. */
     static Identity open(Path file, Configuration hadoop, Admin admin, String topic)
             throws IOException, ExecutionException, InterruptedException {
         FileSystem files = file.getFileSystem(hadoop);
@@ -43,7 +43,7 @@ record Identity(String state, String clusterId, String topic, String topicId, So
             before.check(now, file);
             return before;
         } catch (FileNotFoundException e) {
-            // Under another name first: a file that was written in part must not count.
+            // Write to a temporary file and rename it, so that a partial write is never read.
             Path part = file.suffix(".part");
             try (OutputStream out = files.create(part, true)) {
                 JSON.writeValue(out, now);
@@ -70,12 +70,12 @@ record Identity(String state, String clusterId, String topic, String topicId, So
     private void check(Identity now, Path file) {
         if (!topic.equals(now.topic) || !clusterId.equals(now.clusterId) || !topicId.equals(now.topicId)) {
             throw new IllegalStateException(String.format(
-                    "the state in %s counts topic %s (id %s, cluster %s), not topic %s (id %s, cluster %s): use another --state-dir",
+                    "the state in %s belongs to topic %s (id %s, cluster %s), not topic %s (id %s, cluster %s); use a different --state-dir",
                     file.getParent(), topic, topicId, clusterId, now.topic, now.topicId, now.clusterId));
         }
     }
 
-    /** Returns where counting a partition began. One that was added since is counted from its beginning. */
+    /** Returns the first counted offset of a partition, which is 0 if the partition was added later. */
     long first(int partition) {
         return first.getOrDefault(partition, 0L);
     }

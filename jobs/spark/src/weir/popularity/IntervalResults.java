@@ -11,7 +11,7 @@ import java.util.SortedMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Prints and publishes the most popular pages every interval, also while no visits come; and writes Parquet now and then. */
+/** Prints and publishes the ranking every interval, even if no visits arrive, and periodically writes Parquet files. */
 final class IntervalResults {
     private static final Logger LOG = LoggerFactory.getLogger(IntervalResults.class);
     private static final String RULE = "-".repeat(43);
@@ -42,13 +42,13 @@ final class IntervalResults {
             try {
                 parquet.write(pages, now);
                 written = top.offsets();
-            } catch (Exception e) { // the sums are safe, and the next write has all of them
-                LOG.warn("cannot write Parquet files, trying again in {}: {}", arguments.resultsInterval(), e.toString());
+            } catch (Exception e) { // nothing is lost, because the next write includes all totals
+                LOG.warn("failed to write Parquet files, retrying in {}: {}", arguments.resultsInterval(), e.toString());
             }
         }
     }
 
-    /** Prints what Spark's DStream.print made of the article's tuples. */
+    /** Prints the ranking in the format that Spark's DStream.print uses for the article's tuples. */
     private void print(List<PageSums.Ranked> top, Instant now) {
         out.println(RULE + "\nTime: " + now.toEpochMilli() + " ms\n" + RULE);
         top.forEach(page -> out.println("(" + page.page() + "," + Weights.format(page.popularity()) + ")"));

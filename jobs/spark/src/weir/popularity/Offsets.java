@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Offsets by partition, in the form in which Spark's Kafka source takes and keeps them: {@code {"TOPIC":{"0":1819}}}. */
+/** Converts partition offsets to and from the JSON format of Spark's Kafka source: {@code {"TOPIC":{"0":1819}}}. */
 final class Offsets {
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -17,7 +17,7 @@ final class Offsets {
         try {
             return JSON.writeValueAsString(Map.of(topic, offsets));
         } catch (JsonProcessingException e) {
-            throw new IllegalStateException(e); // numbers and text can always be written
+            throw new IllegalStateException(e); // unreachable: numbers and strings always serialize
         }
     }
 

@@ -4,17 +4,17 @@ import java.math.BigDecimal;
 import org.apache.spark.sql.Row;
 
 /**
- * A page's sums over the records of one partition.
+ * The totals of a page in one partition.
  *
- * @param page null for the partition's records that are no visits, of which only the number is kept
+ * @param page the page ID, or null for the partition's invalid records, which are only counted
  */
 record PageSum(int partition, String page, Sums sums) {
-    /** Returns a row of the query's result. */
+    /** Converts a row of the query's output. */
     static PageSum of(Row row) {
         return new PageSum(row.getInt(0), row.getString(1), sums(row.getLong(2), row.getLong(3), row.getDecimal(4), row.getLong(5)));
     }
 
-    /** Returns the same from a row of the query's state, whose columns have names of Spark's and are known by their places. */
+    /** Converts a row of the query's state store. Columns are accessed by position, because Spark generates their names. */
     static PageSum ofState(Row row) {
         Row key = row.getStruct(0);
         Row value = row.getStruct(1);

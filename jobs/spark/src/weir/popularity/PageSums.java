@@ -14,22 +14,22 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The sums of all pages as of the last batch. The thread of the batches updates them; others read.
+ * The totals of all pages as of the last batch. The batch thread updates them, and other threads read them.
  *
- * <p>Spark's state store has the same sums. They are kept here too because the most popular pages
- * are chosen from all pages, while a batch brings only those that changed.
+ * <p>Spark's state store has the same totals. They are duplicated here because the ranking needs
+ * all pages, whereas a batch contains only the pages that changed.
  */
 final class PageSums {
-    /** A page's new sums, and what the batch added to them. */
+    /** A page's updated totals and the amount that the batch added. */
     record Change(int partition, String page, Sums sums, Sums added) {}
 
-    /** A page, and its popularity and sums over all partitions. */
+    /** A page with its popularity and its totals across all partitions. */
     record Ranked(String page, BigDecimal popularity, Sums sums) {}
 
-    /** The most popular pages in their order, and by partition the first offset that is not counted in them. */
+    /** The most popular pages in descending order, and the first offset of each partition that the ranking does not include. */
     record Top(List<Ranked> pages, SortedMap<Integer, Long> offsets) {}
 
-    /** Most popular first; of equally popular pages the one whose UTF-8 bytes are smaller, as in the Go calculator. */
+    /** Descending popularity, with ties broken by the UTF-8 bytes of the page ID, as in the Go calculator. */
     private static final Comparator<Ranked> ORDER = Comparator.comparing(Ranked::popularity)
             .reversed()
             .thenComparing(ranked -> ranked.page().getBytes(StandardCharsets.UTF_8), Arrays::compareUnsigned);
@@ -38,7 +38,7 @@ final class PageSums {
     private final Map<String, Sums> totals = new HashMap<>();
     private SortedMap<Integer, Long> offsets = new TreeMap<>();
 
-    /** Takes in the pages that a batch changed and, by partition, the first offset that is not in it. */
+    /** Applies the pages that a batch changed and records the batch's exclusive end offsets. */
     synchronized List<Change> update(Collection<PageSum> pages, SortedMap<Integer, Long> offsets) {
         List<Change> changes = new ArrayList<>(pages.size());
         for (PageSum page : pages) {
@@ -53,29 +53,29 @@ final class PageSums {
         return changes;
     }
 
-    /** Returns, by partition, the first offset that is not counted. */
+    /** Returns the first offset of each partition that has not been counted. */
     synchronized SortedMap<Integer, Long> offsets() {
         return offsets;
     }
 
-    /** Returns how many pages a partition has. */
+    /** Returns the number of pages in a partition. */
     synchronized int size(int partition) {
         return partitions.getOrDefault(partition, new Partition()).pages.size();
     }
 
-    /** Returns the sums of all pages of a partition, added up. */
+    /** Returns the combined totals of all pages in a partition. */
     synchronized Sums total(int partition) {
         return partitions.getOrDefault(partition, new Partition()).total;
     }
 
-    /** Returns the sums of all pages by partition. */
+    /** Returns the totals of every page in every partition. */
     synchronized List<PageSum> all() {
         List<PageSum> all = new ArrayList<>();
         partitions.forEach((partition, one) -> one.pages.forEach((page, sums) -> all.add(new PageSum(partition, page, sums))));
         return all;
     }
 
-    /** Returns the sums of all pages over all partitions. */
+    /** Returns the totals of each page across all partitions. */
     synchronized Map<String, Sums> totals() {
         return Map.copyOf(totals);
     }
@@ -85,7 +85,7 @@ final class PageSums {
         totals.forEach((page, sums) -> {
             top.add(new Ranked(page, weights.popularity(sums), sums));
             if (top.size() > count) {
-                top.remove(); // the least popular
+                top.remove(); // evicts the least popular page
             }
         });
         return new Top(top.stream().sorted(ORDER).toList(), offsets);
@@ -95,7 +95,7 @@ final class PageSums {
         private final Map<String, Sums> pages = new HashMap<>();
         private Sums total = Sums.NONE;
 
-        /** Returns what is added. */
+        /** Stores a page's new totals and returns the increase. */
         Sums put(PageSum page) {
             Sums before = pages.put(page.page(), page.sums());
             Sums added = before == null ? page.sums() : page.sums().minus(before);

@@ -16,11 +16,11 @@ import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.types.StructType;
 
 /**
- * Writes the sums of all pages as Parquet, each time into a directory {@code time=MILLISECONDS}, and
- * deletes old ones: {@code spark.read().parquet(directory)} has the time as a column.
+ * Writes the totals of all pages as Parquet into a new {@code time=MILLISECONDS} directory, and deletes
+ * old directories. {@code spark.read().parquet(directory)} exposes the time as a partition column.
  */
 final class ParquetResults {
-    /** How many there are at most: whoever begins to read one has this many intervals for it. */
+    /** The number of result directories to retain. A reader has this many intervals to finish reading one. */
     private static final int KEPT = 10;
 
     private static final StructType SCHEMA = StructType.fromDDL(

@@ -16,10 +16,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Writes the sums to PostgreSQL, each batch in one transaction.
+ * Writes the totals to PostgreSQL, in one transaction per batch.
  *
- * <p>The tables are those of the Go calculator, so that the same queries work. They are results only:
- * neither calculator counts on from what the other wrote.
+ * <p>The tables match the Go calculator's, so that the same queries work. They only hold results:
+ * neither calculator can resume from data that the other wrote.
  */
 final class PostgresStore implements AutoCloseable {
     private static final String TABLES = """
@@ -39,7 +39,7 @@ final class PostgresStore implements AutoCloseable {
     private final Connection connection;
     private final Identity identity;
 
-    /** Connects to {@code postgres://user@host/database}, makes the tables, and refuses those of another calculator. */
+    /** Connects to {@code postgres://user@host/database} and creates the tables. Fails if they belong to another calculator. */
     PostgresStore(String url, Identity identity, Weights weights) throws Exception {
         this.identity = identity;
         connection = connect(URI.create(url));
@@ -52,8 +52,8 @@ final class PostgresStore implements AutoCloseable {
                 ResultSet rows = statement.executeQuery("SELECT identity->>'state' FROM weir_state")) {
             rows.next();
             if (!identity.state().equals(rows.getString(1))) {
-                throw new IllegalStateException("--store: the schema has the sums of another calculator (state " + rows.getString(1)
-                        + "); name an empty one with ?search_path=SCHEMA");
+                throw new IllegalStateException("--store: the schema belongs to another calculator (state " + rows.getString(1)
+                        + "); select an empty schema with ?search_path=SCHEMA");
             }
         }
         execute("INSERT INTO weir_weight (click, minute, liked) VALUES (?, ?, ?)"
@@ -73,7 +73,7 @@ final class PostgresStore implements AutoCloseable {
             properties.setProperty("password", password);
         }
         properties.setProperty("reWriteBatchedInserts", "true");
-        properties.setProperty("socketTimeout", "120"); // seconds: a machine that loses power closes no connection
+        properties.setProperty("socketTimeout", "120"); // in seconds; a host that loses power does not close its connections
         String options = url.getRawQuery() == null ? "" : "?" + url.getRawQuery().replace("search_path=", "currentSchema=");
         return DriverManager.getConnection("jdbc:postgresql://" + url.getHost() + (url.getPort() < 0 ? "" : ":" + url.getPort()) + url.getRawPath() + options, properties);
     }
@@ -92,14 +92,14 @@ final class PostgresStore implements AutoCloseable {
     }
 
     /**
-     * Writes the pages that a batch changed; all pages where the database does not have what came before.
+     * Writes the pages that a batch changed, or all pages if the database is missing earlier batches.
      *
-     * @param from by partition, the first offset in the batch
+     * @param from the batch's start offset for each partition
      */
     void write(PageSums pages, List<PageSum> changed, SortedMap<Integer, Long> from) throws SQLException {
         SortedMap<Integer, Long> next = pages.offsets();
         SortedMap<Integer, Long> written = written();
-        boolean follows = written.equals(from) || written.equals(next); // the latter where the batch is repeated
+        boolean follows = written.equals(from) || written.equals(next); // equals next if the batch is being replayed
         try (PreparedStatement page = connection.prepareStatement("""
                 INSERT INTO weir_page (partition, page, n, clicks, stay_nano, likes, changed) VALUES (?, ?, ?, ?, ?, ?, ?)
                 ON CONFLICT (partition, page) DO UPDATE SET n = excluded.n, clicks = excluded.clicks,

@@ -20,7 +20,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Publishes results to the compacted topic, as {@link Snapshot} says. */
+/** Publishes results to the compacted snapshot topic, in the format defined by {@link Snapshot}. */
 final class SnapshotTopic implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotTopic.class);
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -42,10 +42,10 @@ final class SnapshotTopic implements AutoCloseable {
     }
 
     /**
-     * Publishes what a batch changed, and returns when the brokers have it. A batch that is repeated
-     * after a crash publishes the same once more, which readers pass over.
+     * Publishes a batch's changes and waits for the brokers to acknowledge them. A batch that is
+     * replayed after a crash publishes duplicates, which readers ignore.
      *
-     * @param from by partition, the first offset in the batch
+     * @param from the batch's start offset for each partition
      */
     void publish(PageSums pages, List<PageSums.Change> changes, SortedMap<Integer, Long> from) throws Exception {
         SortedMap<Integer, Long> next = pages.offsets();
@@ -63,7 +63,7 @@ final class SnapshotTopic implements AutoCloseable {
         }
     }
 
-    /** Publishes all pages, to a topic that has none of them. What was added to them before is not known. */
+    /** Publishes all pages to a new snapshot topic. The added amounts are unknown and therefore omitted. */
     void publishAll(PageSums pages) throws Exception {
         SortedMap<Integer, Long> unknown = new TreeMap<>();
         pages.offsets().keySet().forEach(partition -> unknown.put(partition, -1L));
@@ -82,7 +82,7 @@ final class SnapshotTopic implements AutoCloseable {
                 next, from, changes.size(), pages.size(partition), pages.total(partition)))));
     }
 
-    /** Publishes the most popular pages. The next ones follow soon, so that nobody waits for these. */
+    /** Publishes the ranking without waiting for an acknowledgement, because the next ranking soon replaces it. */
     void publish(PageSums.Top top, Weights weights, Instant now) throws JsonProcessingException {
         List<Snapshot.Ranked> ranked = top.pages().stream()
                 .map(page -> new Snapshot.Ranked(page.page(), Weights.format(page.popularity()), Weights.format(weights.clicks(page.sums())),
@@ -92,12 +92,12 @@ final class SnapshotTopic implements AutoCloseable {
                 identity.topic(), identity.state(), now.toEpochMilli(), top.offsets(), weights.toString(), 0, ranked);
         producer.send(message(0, Snapshot.TOP_KEY, message), (metadata, error) -> {
             if (error != null) {
-                LOG.warn("cannot publish the most popular pages to topic {}", topic, error);
+                LOG.warn("failed to publish the ranking to topic {}", topic, error);
             }
         });
     }
 
-    /** All messages about an input partition go to one partition, so that readers get them in order. */
+    /** Builds a record. All messages for an input partition go to the same partition, which keeps them in order. */
     private ProducerRecord<String, String> message(int about, String key, Object value) throws JsonProcessingException {
         return new ProducerRecord<>(topic, about % partitions, key, JSON.writeValueAsString(value));
     }

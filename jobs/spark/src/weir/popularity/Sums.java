@@ -3,7 +3,7 @@ package weir.popularity;
 import java.math.BigInteger;
 
 /**
- * What is known of a page: how many visits, and the sums of their parts. The names are those of the
+ * The visit count of a page and the totals of the visits' fields. The field names match the
  * snapshot topic's JSON.
  *
  * @param stayNano minutes in units of 1e-9

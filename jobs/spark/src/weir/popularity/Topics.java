@@ -10,13 +10,13 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 final class Topics {
     private Topics() {}
 
-    /** Returns a topic's description; a missing topic is an error that names it. */
+    /** Returns a topic's description. Throws an IllegalStateException if the topic does not exist. */
     static TopicDescription describe(Admin admin, String topic) throws ExecutionException, InterruptedException {
         try {
             return admin.describeTopics(List.of(topic)).topicNameValues().get(topic).get();
         } catch (ExecutionException e) {
             if (e.getCause() instanceof UnknownTopicOrPartitionException) {
-                throw new IllegalStateException("topic " + topic + " does not exist: create it, and start the job again", e);
+                throw new IllegalStateException("topic " + topic + " does not exist; create it and restart the job", e);
             }
             throw e;
         }

@@ -4,11 +4,11 @@ import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 
 /**
- * Reads records of the input topic as visits: {@code page|clicks|minutes|like}.
+ * Parses records from the input topic as visits: {@code page|clicks|minutes|like}.
  *
- * <p>What is a visit, and why a record is none, is decided as in the Go package
- * {@code jobs/behavior}, with whose parser the tests compare this. No expression may fail: with
- * Spark's ANSI mode one bad record would end the query.
+ * <p>The validation rules and rejection reasons match the Go package {@code jobs/behavior}, and the
+ * tests compare the two parsers. No expression may throw, because in Spark's ANSI mode a single
+ * invalid record would terminate the query.
  */
 final class Visits {
     private static final String NUMBER = "^[+-]?([0-9]+[.]?[0-9]*|[.][0-9]+)([eE][+-]?[0-9]+)?\\z";
@@ -17,7 +17,7 @@ final class Visits {
 
     /**
      * Returns the records with the columns page, clicks, stay (in 1e-9 minutes), likes and reason.
-     * The reason is null for a visit. Records without a value delete a key, and are left out.
+     * The reason is null for a valid record. Tombstones are skipped.
      */
     static Dataset<Row> of(Dataset<Row> records) {
         return records.where("value is not null")
@@ -25,13 +25,13 @@ final class Visits {
                         "topic", "partition", "offset", "timestamp", "value",
                         "cast(value as string) as text",
                         "split(text, r'\\|') as fields",
-                        "substring_index(text, '|', 1) as page", // split would repair what is not UTF-8
+                        "substring_index(text, '|', 1) as page", // split would replace invalid UTF-8
                         "get(fields, 1) as clicksText",
                         "get(fields, 2) as stayText",
-                        // What follows is null, and costs nothing, for minutes as most are written.
+                        // Fast path: for a plain decimal, the remaining columns are null and cost nothing.
                         "if(stayText rlike r'^[0-9]{1,7}([.][0-9]{0,9})?\\z', null, stayText) as unusual",
-                        // The digits without leading zeros, and how many of them are before the point
-                        // when the stay is written in 1e-9 minutes.
+                        // The significant digits, and the number of them before the decimal point
+                        // when the stay is expressed in units of 1e-9 minutes.
                         "regexp_replace(unusual, '^[+-]|[.]|[eE].*', '') as digits",
                         "trim(leading '0' from digits) as significant",
                         "coalesce(try_cast(regexp_replace(unusual, '^[^eE]*[eE]?([+-]?)0*([0-9]{0,9}).*', '$1$2') as int), 0) as exponent",
@@ -45,7 +45,7 @@ final class Visits {
                 .selectExpr("topic", "partition", "offset", "timestamp", "value", "page", "clicks", "stay", "likes", REASON);
     }
 
-    /** Rounds half to even. Of the digits after the first that is cut off, it matters only whether all are 0. */
+    /** Rounds half to even. Digits after the first dropped digit are collapsed into one sticky digit. */
     private static final String ROUNDED = """
             cast(bround(try_cast(concat('0', rpad(left(significant, size), size, '0'), '.',
                 substr(significant, size + 1, 1), if(substr(significant, size + 2) rlike '[1-9]', '1', '0'))

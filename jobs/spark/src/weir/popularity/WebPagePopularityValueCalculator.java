@@ -18,11 +18,11 @@ import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.streaming.Trigger;
 
 /**
- * The article's calculator: the popularity of each page by all visits, and every interval the most
- * popular pages.
+ * The article's calculator. It computes the popularity of each page over all visits and reports
+ * the most popular pages at a fixed interval.
  *
- * <p>A visit counts once, whatever is killed when: Spark's checkpoint has the offsets and the sums of
- * each batch, and a batch that was cut off is repeated with the same records.
+ * <p>Each visit is counted exactly once, even if a process is killed. Spark's checkpoint holds the
+ * offsets and totals of each batch, and an interrupted batch is replayed with the same records.
  */
 public final class WebPagePopularityValueCalculator {
     private WebPagePopularityValueCalculator() {}
@@ -36,12 +36,12 @@ public final class WebPagePopularityValueCalculator {
             System.exit(2);
             return;
         }
-        // Each partition of the state is a task in every batch. Their number cannot change later.
+        // Each state partition adds a task to every batch. The partition count cannot be changed later.
         SparkConf settings = new SparkConf().setIfMissing("spark.sql.shuffle.partitions", "3");
         run(SparkSession.builder().config(settings).getOrCreate(), arguments);
     }
 
-    /** Counts until the query fails. */
+    /** Runs the streaming query until it fails. */
     private static void run(SparkSession spark, Arguments arguments) throws Exception {
         Path directory = new Path(arguments.stateDirectory());
         Configuration hadoop = spark.sparkContext().hadoopConfiguration();
@@ -49,7 +49,7 @@ public final class WebPagePopularityValueCalculator {
         Uuid snapshotTopicId;
         Brokers brokers = Brokers.at(arguments.brokers());
         try (Admin admin = Admin.create(Map.<String, Object>copyOf(brokers.settings()))) {
-            // A missing one would be made by the first message, with the wrong settings.
+            // Check that the output topics exist; otherwise they would be auto-created with the wrong settings.
             snapshotTopicId = Topics.describe(admin, arguments.snapshotTopic()).topicId();
             Topics.describe(admin, arguments.deadLetterTopic());
             identity = Identity.open(new Path(directory, "identity.json"), hadoop, admin, arguments.topic());
@@ -62,7 +62,7 @@ public final class WebPagePopularityValueCalculator {
         }
         try (SnapshotTopic snapshots = new SnapshotTopic(brokers, arguments.snapshotTopic(), identity);
                 PostgresStore store = arguments.store().isEmpty() ? null : new PostgresStore(arguments.store(), identity, arguments.weights())) {
-            // A topic that was deleted and made anew lacks what was published before.
+            // Republish all pages if the snapshot topic was deleted and recreated.
             Path published = new Path(directory, "published-to-" + snapshotTopicId);
             FileSystem files = published.getFileSystem(hadoop);
             if (!files.exists(published)) {
@@ -95,7 +95,7 @@ public final class WebPagePopularityValueCalculator {
                 .load());
     }
 
-    /** Returns the running sums in the form of {@link PageSum}: those of a page, and without one the number of bad records. */
+    /** Returns the running totals as {@link PageSum} rows. A row with a null page counts a partition's invalid records. */
     private static Dataset<Row> sums(Dataset<Row> visits) {
         return visits.selectExpr(
                         "partition",
