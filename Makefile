@@ -73,7 +73,7 @@ static:
 	@files=$$(gofmt -l .); test -z "$$files" || { echo "not formatted, run gofmt -w on:" $$files >&2; exit 1; }
 	go vet ./...
 	$(LINT) staticcheck $$(go list ./... | grep -v '^weir/infra/weir') # which is generated
-	go build -C .ci/tools/lint -o ../../../bin/arrows ./arrows && bin/arrows ./...
+	go build -C .ci/tools/lint -o ../../../bin/imports ./imports && bin/imports ./...
 	cd .ci/tools/lint && go test ./...
 
 test: SETUP := --tests
@@ -118,7 +118,7 @@ soak: setup build spark ## run for long under faults (WEIR_SOAK_ROUNDS=20), and 
 	  go test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) "$$dir" || exit 1; done
 
 clean: ## remove what was built; not stacks, not their state
-	rm -rf bin/ops bin/pulumi-resource-weir bin/jobs bin/bench bin/arrows bin/times coverage.out
+	rm -rf bin/ops bin/pulumi-resource-weir bin/jobs bin/bench bin/imports bin/times coverage.out
 
 .PHONY: setup
 setup:

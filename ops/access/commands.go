@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/ops/access/rights"
+	"weir/ops/access/acl"
 	"weir/ops/app"
 	"weir/ops/connect"
 	"weir/ops/exit"
@@ -25,10 +25,10 @@ type commands struct{ *app.App }
 func Commands(a *app.App) []*cobra.Command {
 	c := commands{a}
 	user := &cobra.Command{Use: "user", Short: "Manage the users of a secured cluster and their passwords"}
-	acl := &cobra.Command{Use: "acl", Short: "List ACLs and delete undeclared ones"}
+	acls := &cobra.Command{Use: "acl", Short: "List ACLs and delete undeclared ones"}
 	return []*cobra.Command{
 		app.Subcommands(user, c.listUsersCommand(), c.addUserCommand(), c.passwordCommand(), c.deleteUserCommand()),
-		app.Subcommands(acl, c.listACLsCommand(), c.deleteACLsCommand()),
+		app.Subcommands(acls, c.listACLsCommand(), c.deleteACLsCommand()),
 	}
 }
 
@@ -37,14 +37,14 @@ func (a commands) listUsersCommand() *cobra.Command {
 	format := app.OutputFlag(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connect.Session) error {
-			all, err := rights.Users(ctx, s)
+			all, err := acl.Users(ctx, s)
 			if err == nil {
-				all, err = rights.CheckPasswords(ctx, s, all)
+				all, err = acl.CheckPasswords(ctx, s, all)
 			}
 			if err != nil {
 				return err
 			}
-			return a.Show(*format, all, func(w io.Writer, style table.Style) error { return rights.WriteUsers(w, all, style) })
+			return a.Show(*format, all, func(w io.Writer, style table.Style) error { return acl.WriteUsers(w, all, style) })
 		})
 	}
 	return c
@@ -62,11 +62,11 @@ To delete a declared user, remove it from the stack file and run ops up.`,
 	k := app.ConsentFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connect.Session) error {
-			all, err := rights.Users(ctx, s)
+			all, err := acl.Users(ctx, s)
 			if err != nil {
 				return err
 			}
-			i := slices.IndexFunc(all, func(u rights.User) bool { return u.Name == args[0] })
+			i := slices.IndexFunc(all, func(u acl.User) bool { return u.Name == args[0] })
 			switch {
 			case i < 0:
 				return exit.Usage(fmt.Errorf("user %s does not exist", args[0]))
@@ -83,7 +83,7 @@ To delete a declared user, remove it from the stack file and run ops up.`,
 				return err
 			}
 			return a.Change(ctx, k, action, func() error {
-				if err := rights.Remove(ctx, s, all[i]); err != nil {
+				if err := acl.Remove(ctx, s, all[i]); err != nil {
 					return err
 				}
 				_, err = fmt.Fprintln(a.Console.Out, "user", args[0], "deleted")
@@ -103,7 +103,7 @@ func (a commands) listACLsCommand() *cobra.Command {
 	format := app.OutputFlag(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connect.Session) error {
-			all, err := rights.List(ctx, s, first(args))
+			all, err := acl.List(ctx, s, first(args))
 			if err != nil {
 				return err
 			}
@@ -112,7 +112,7 @@ func (a commands) listACLsCommand() *cobra.Command {
 					_, err := fmt.Fprintf(w, "user %s has no ACLs\n", table.Clean(args[0]))
 					return err
 				}
-				return rights.Write(w, all, style)
+				return acl.Write(w, all, style)
 			})
 		})
 	}
@@ -128,19 +128,19 @@ func (a commands) deleteACLsCommand() *cobra.Command {
 	k := app.ConsentFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connect.Session) error {
-			all, err := rights.List(ctx, s, first(args))
+			all, err := acl.List(ctx, s, first(args))
 			if err != nil {
 				return err
 			}
-			if all = rights.Undeclared(all); len(all) == 0 {
+			if all = acl.Undeclared(all); len(all) == 0 {
 				_, err := fmt.Fprintln(a.Console.Out, "no undeclared ACLs found")
 				return err
 			}
-			if err := a.PrintText(func(w io.Writer, style table.Style) error { return rights.Write(w, all, style) }); err != nil {
+			if err := a.PrintText(func(w io.Writer, style table.Style) error { return acl.Write(w, all, style) }); err != nil {
 				return err
 			}
 			return a.Change(ctx, k, "delete "+phrase.Count(len(all), "ACL"), func() error {
-				if err := rights.Delete(ctx, s, all); err != nil {
+				if err := acl.Delete(ctx, s, all); err != nil {
 					return err
 				}
 				_, err = fmt.Fprintln(a.Console.Out, phrase.Count(len(all), "ACL"), "deleted")
@@ -164,7 +164,7 @@ func (a commands) completeUser(c *cobra.Command, args []string, _ string) ([]str
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
 	return a.Complete(c.Context(), func(ctx context.Context, s *connect.Session) (names []string, err error) {
-		all, err := rights.Users(ctx, s)
+		all, err := acl.Users(ctx, s)
 		for _, u := range all {
 			names = append(names, u.Name)
 		}

@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"weir/ops/drive/cli"
-	"weir/ops/drive/place"
 	"weir/ops/drive/state"
+	"weir/ops/drive/statestore"
 )
 
 // fileScheme is the URL scheme of directory backends.
@@ -79,7 +79,7 @@ func (s *Stack) noteBackend() {
 // hasLocalState reports whether the stack has a state in the project with resources, outputs or pending
 // operations. A run that failed before its first change leaves a state without any of these.
 func (p Project) hasLocalState(stack string) bool {
-	file := place.StateFile(p.localStateDir(), p.name(), stack)
+	file := statestore.StateFile(p.localStateDir(), p.name(), stack)
 	is, err := os.Stat(file)
 	if err != nil || is.Size() > emptyState {
 		return err == nil
@@ -100,9 +100,9 @@ func (p Project) localStateDir() string { return filepath.Join(p.Root, workDir, 
 func (p Project) mirrorDir() string     { return filepath.Join(p.Root, workDir, "mirror") }
 
 // placeAt returns the stack's state storage in the given backend.
-func (p Project) placeAt(backend, stack string, notify func(string)) place.Place {
+func (p Project) placeAt(backend, stack string, notify func(string)) statestore.Store {
 	dir := p.dirAt(backend)
-	return place.At(place.Stack{
+	return statestore.At(statestore.Stack{
 		Name: stack, Project: p.name(), URL: backend, Dir: cmp.Or(dir, p.mirrorDir()), Copied: dir == "", Shared: dir != "" && dir != p.localStateDir(),
 		CLI: p.cli(backend, notify), Runs: p.Runs(stack), Say: notify,
 	})

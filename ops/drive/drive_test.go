@@ -18,7 +18,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
 	"weir/ops/drive"
-	"weir/ops/drive/place"
+	"weir/ops/drive/statestore"
 )
 
 // newProject creates a project in a directory whose name needs quoting.
@@ -300,7 +300,7 @@ func TestLock_RespectsOtherHost(t *testing.T) {
 	s, _ := newStack(t, p, declare)
 	write(t, lockFile(p), lockText(t, 1, "elsewhere"))
 	_, err := s.Up(t.Context(), nil)
-	var locked *place.LockedError
+	var locked *statestore.LockedError
 	if !errors.As(err, &locked) || !strings.Contains(err.Error(), "elsewhere") {
 		t.Errorf("got %v, want a LockedError that names the computer", err)
 	}

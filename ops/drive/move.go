@@ -12,7 +12,7 @@ import (
 	"github.com/google/renameio/v2"
 	"gopkg.in/yaml.v3"
 
-	"weir/ops/drive/place"
+	"weir/ops/drive/statestore"
 	"weir/provision/hint"
 	"weir/provision/remote"
 )
@@ -42,7 +42,7 @@ func (s *Stack) Move(ctx context.Context, to string) error {
 	if err != nil {
 		return err
 	}
-	var left []place.Place
+	var left []statestore.Store
 	for _, one := range together {
 		release, err := one.Place.Lock(ctx)
 		if err != nil {
@@ -55,7 +55,7 @@ func (s *Stack) Move(ctx context.Context, to string) error {
 		if _, err := one.ensureSalt(ctx, false); err != nil {
 			return err
 		}
-		if err := place.Copy(ctx, one.Place, s.Project.placeAt(to, one.Name, s.notify)); err != nil {
+		if err := statestore.Copy(ctx, one.Place, s.Project.placeAt(to, one.Name, s.notify)); err != nil {
 			return err
 		}
 		left = append(left, one.Place)
@@ -78,11 +78,11 @@ func (s *Stack) Move(ctx context.Context, to string) error {
 // example on an older branch. Otherwise, ops up would start from an empty state.
 func (s *Stack) checkNotMoved() error {
 	file := s.Place.StateFile()
-	if _, err := os.Stat(file + place.MovedSuffix); err != nil || s.Exists() {
+	if _, err := os.Stat(file + statestore.MovedSuffix); err != nil || s.Exists() {
 		return nil
 	}
 	return fmt.Errorf("the state of stack %s was moved to another backend, but %s is out of date; run git pull, or rename %s to %s to use the old copy",
-		s.Name, projectFile, file+place.MovedSuffix, filepath.Base(file))
+		s.Name, projectFile, file+statestore.MovedSuffix, filepath.Base(file))
 }
 
 // checkNotCompressed returns an error if the Pulumi CLI has compressed the state file. Otherwise, ops up would

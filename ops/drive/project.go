@@ -26,8 +26,8 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"weir/ops/drive/newfile"
-	"weir/ops/drive/place"
 	"weir/ops/drive/state"
+	"weir/ops/drive/statestore"
 	"weir/provision/hint"
 	"weir/provision/problem"
 	"weir/provision/programs"
@@ -144,7 +144,7 @@ func (p Project) Only() string {
 // Known returns the sorted names of the stacks that have a file or a state.
 func (p Project) Known() []string {
 	names := p.Stacks()
-	names = append(names, place.Names(p.localStateDir(), p.name())...)
+	names = append(names, statestore.Names(p.localStateDir(), p.name())...)
 	slices.Sort(names)
 	return slices.Compact(names)
 }

@@ -17,7 +17,7 @@ import (
 	"weir/infra/provider"
 	"weir/ops/drive/cli"
 	"weir/ops/drive/engine"
-	"weir/ops/drive/place"
+	"weir/ops/drive/statestore"
 	"weir/provision/hint"
 )
 
@@ -105,7 +105,7 @@ func (s *Stack) run(ctx context.Context, op operation, watch Observer) (Changes,
 			}
 		})
 	})
-	if locked := (*place.LockedError)(nil); errors.Is(err, ErrOutdated) || errors.As(err, &locked) {
+	if locked := (*statestore.LockedError)(nil); errors.Is(err, ErrOutdated) || errors.As(err, &locked) {
 		return nil, err
 	}
 	if !op.dry {
@@ -199,7 +199,7 @@ type EngineError struct {
 
 func (e *EngineError) Error() string {
 	if e.Interrupted && !e.Begun {
-		return (&place.InterruptedError{Stack: e.Stack}).Error()
+		return (&statestore.InterruptedError{Stack: e.Stack}).Error()
 	}
 	if e.Interrupted && !e.Stepped {
 		return fmt.Sprintf("%s of stack %s was interrupted before any step completed; the next run will resume it", e.Verb, e.Stack)

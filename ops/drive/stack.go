@@ -12,8 +12,8 @@ import (
 
 	"weir/infra/provider"
 	"weir/ops/drive/cli"
-	"weir/ops/drive/place"
 	"weir/ops/drive/state"
+	"weir/ops/drive/statestore"
 )
 
 // Options holds the provider's settings for a run.
@@ -36,7 +36,7 @@ type Stack struct {
 	Options Options
 
 	// Place is the backend that stores the stack's state.
-	Place place.Place
+	Place statestore.Store
 
 	program pulumi.RunFunc
 	notify  func(string)

@@ -16,7 +16,7 @@ import (
 	"weir/ops/app"
 	"weir/ops/draft"
 	"weir/ops/drive"
-	"weir/ops/drive/place"
+	"weir/ops/drive/statestore"
 	"weir/ops/exit"
 	"weir/ops/ui"
 	"weir/provision/hint"
@@ -342,7 +342,7 @@ func (a commands) destroy(ctx context.Context, t *target, progress *ui.Progress,
 	if err == nil || !t.containers || drive.IsInterrupted(err) {
 		return err
 	}
-	var locked *place.LockedError
+	var locked *statestore.LockedError
 	var others *drive.OthersError
 	if errors.As(err, &locked) || errors.As(err, &others) {
 		return err

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/ops/access/rights"
+	"weir/ops/access/acl"
 	"weir/ops/app"
 	"weir/ops/connect"
 	"weir/ops/drive"
@@ -115,14 +115,14 @@ func limits(ctx context.Context, s *connect.Session, declared map[string]map[str
 }
 
 func granted(ctx context.Context, s *connect.Session) (all []drift.Difference, err error) {
-	found, err := rights.List(ctx, s, "")
-	for _, r := range rights.Undeclared(found) {
+	found, err := acl.List(ctx, s, "")
+	for _, r := range acl.Undeclared(found) {
 		all = append(all, drift.Difference{Component: "users", Kind: drift.Right, Target: r.User, Found: r.String(), Expected: drift.Undeclared})
 	}
 	if err != nil {
 		return all, err
 	}
-	users, err := rights.Users(ctx, s)
+	users, err := acl.Users(ctx, s)
 	for _, u := range users {
 		if !u.Declared && len(u.Passwords) > 0 {
 			all = append(all, drift.Difference{Component: "users", Kind: drift.User, Target: u.Name, Found: "has a password", Expected: drift.Unknown})

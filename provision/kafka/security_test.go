@@ -27,7 +27,7 @@ func TestSecuredCluster_RoundTrip(t *testing.T) {
 		texts[f.Path] = f.Content
 	}
 	for _, name := range []string{"server.properties", "login.properties"} {
-		golden.Compare(t, "closed/"+name, kafkatest.File(t, state, name).Content)
+		golden.Compare(t, "secured/"+name, kafkatest.File(t, state, name).Content)
 	}
 	if ports := state.Services[0].Ports; !slices.Equal(ports, []int{9091, 9094, 9096, 9097}) || s.Open() {
 		t.Errorf("got ports %v, want no listener without TLS", ports)
@@ -43,7 +43,7 @@ func TestSecuredCluster_ControllersHaveCertificates(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	golden.Compare(t, "closed/controller.properties", kafkatest.File(t, states["m4"], "controller.properties").Content)
+	golden.Compare(t, "secured/controller.properties", kafkatest.File(t, states["m4"], "controller.properties").Content)
 	for _, name := range []string{"m1", "m4"} {
 		key := kafkatest.File(t, states[name], "broker-"+certificate.Mark("the authority")+".pem")
 		services := states[name].Services

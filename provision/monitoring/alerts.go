@@ -121,7 +121,7 @@ var Alerts = []Alert{
 	{
 		Name: "CertificateExpires", When: expiresSoon("weir_certificate"), For: 0, Severity: Warning,
 		Means: `The broker certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. After that, TLS clients cannot connect.`,
-		Next:  "`ops up`, or renew the certificate with its issuer",
+		Next:  "ops up",
 	},
 	{
 		Name: "RaftTrustStoreChanged", When: `weir_raft_truststore_changed > 0`, For: time.Hour, Severity: Warning,

@@ -11,10 +11,10 @@ import (
 )
 
 func TestTheImportRuleHoldsTheArrows(t *testing.T) {
-	tool := filepath.Join(t.TempDir(), "arrows")
-	build := exec.Command("go", "build", "-o", tool, "./arrows")
+	tool := filepath.Join(t.TempDir(), "imports")
+	build := exec.Command("go", "build", "-o", tool, "./imports")
 	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build arrows: %v\n%s", err, out)
+		t.Fatalf("build imports: %v\n%s", err, out)
 	}
 	for _, c := range []struct {
 		name, file, imports string

@@ -19,7 +19,7 @@ import (
 	"weir/jobs/popularity/snapshot"
 	"weir/jobs/popularity/web"
 	"weir/jobs/producer"
-	"weir/ops/access/rights"
+	"weir/ops/access/acl"
 	"weir/ops/app"
 	"weir/ops/inspect/bench"
 	"weir/ops/inspect/describe"
@@ -63,7 +63,7 @@ func TestJSONReferenceIsUpToDate(t *testing.T) {
 		{"ops group list -o json", group.List{}}, {"ops group describe GROUP -o json", group.Description{}},
 		{"ops group lag -o json, an array of", group.Description{}}, {"ops group reset GROUP -o json, an array of", group.Move{}},
 		{"ops config get -o json, an array of", config.Setting{}},
-		{"ops user list -o json, an array of", rights.User{}}, {"ops acl list -o json, an array of", rights.Binding{}},
+		{"ops user list -o json, an array of", acl.User{}}, {"ops acl list -o json, an array of", acl.Binding{}},
 		{"ops describe broker ID -o json", describe.Broker{}}, {"ops describe controller MACHINE -o json", describe.Controller{}},
 		{"ops describe topic TOPIC -o json", describe.Topic{}}, {"ops describe group GROUP -o json", group.Description{}}, {"ops describe job NAME -o json", describe.Job{}},
 		{"ops top -o json", web.Top{}},

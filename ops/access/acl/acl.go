@@ -1,6 +1,6 @@
-// Package rights lists the users and ACLs of a secured cluster and reports whether each is declared in the
+// Package acl lists the users and ACLs of a secured cluster and reports whether each is declared in the
 // stack file.
-package rights
+package acl
 
 import (
 	"cmp"

@@ -1,6 +1,6 @@
-// Package place stores a stack's state in the project's backend: either a directory in the layout of Pulumi's
+// Package statestore stores a stack's state in the project's backend: either a directory in the layout of Pulumi's
 // file backend, or a remote backend that is accessed through the Pulumi CLI.
-package place
+package statestore
 
 import (
 	"context"
@@ -16,8 +16,8 @@ import (
 	"weir/provision/runlog"
 )
 
-// Place is a backend that stores one stack's state.
-type Place interface {
+// Store is a backend that stores one stack's state.
+type Store interface {
 	// StateFile returns the path of the state or its local copy. HistoryDir returns the directory in which a
 	// file backend stores the stack's history.
 	StateFile() string
@@ -88,7 +88,7 @@ type Stack struct {
 }
 
 // At returns the backend that stores the stack's state.
-func At(s Stack) Place {
+func At(s Stack) Store {
 	if s.Copied {
 		return cloud{s}
 	}
@@ -171,7 +171,7 @@ func (s Stack) runCLI(ctx context.Context, args ...string) error {
 
 // Copy copies a state to another backend and verifies the copy. It overwrites the leftovers of an interrupted
 // copy.
-func Copy(ctx context.Context, from, to Place) error {
+func Copy(ctx context.Context, from, to Store) error {
 	src, dst := from.stack(), to.stack()
 	defer dst.share()
 	left, err := to.export(ctx)

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"weir/infra/stack"
-	"weir/ops/drive/place"
 	"weir/ops/drive/state"
+	"weir/ops/drive/statestore"
 	"weir/provision/phrase"
 )
 
@@ -34,7 +34,7 @@ func (s *Stack) Others() error {
 	for _, r := range s.State().Resources {
 		switch {
 		case r.Type == state.StackType:
-			if to := r.Outputs[place.MovedOutput]; to != nil {
+			if to := r.Outputs[statestore.MovedOutput]; to != nil {
 				return fmt.Errorf("the state of stack %s was moved to %s; run git pull to update %s", s.Name, to, projectFile)
 			}
 			for _, name := range slices.Sorted(maps.Keys(r.Outputs)) {
