@@ -120,7 +120,7 @@ var Alerts = []Alert{
 	},
 	{
 		Name: "CertificateExpires", When: expiresSoon("weir_certificate"), For: 0, Severity: Warning,
-		Means: `The broker certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. After that, TLS clients cannot connect.`,
+		Means: `The broker certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. After that, TLS clients cannot connect. If weir did not issue it, renew it with its issuer.`,
 		Next:  "ops up",
 	},
 	{
