@@ -56,7 +56,7 @@ func TestDocs_LinksResolve(t *testing.T) {
 				target = filepath.Join(filepath.Dir(page), to)
 			}
 			if _, err := os.Stat(target); err != nil {
-				t.Errorf("%s links to %s, which is not there", page, found[1])
+				t.Errorf("%s links to %s, which does not exist", page, found[1])
 			} else if anchor != "" && !slices.Contains(anchors(read(t, target)), anchor) {
 				t.Errorf("%s links to %s, and %s has no such heading", page, found[1], target)
 			}
@@ -75,12 +75,12 @@ func TestDocs_MentionedIdentifiersExist(t *testing.T) {
 			name, file := to[1][strings.LastIndex(to[1], ".")+1:], to[2]
 			declared := regexp.MustCompile(`(?m)^(func|type|var|const) (\([^)]*\) )?` + name + `\b`)
 			if !declared.MatchString(read(t, filepath.Join("..", file))) {
-				t.Errorf("%s points at %s in %s, which does not declare it", page, to[1], file)
+				t.Errorf("%s refers to %s in %s, which does not declare it", page, to[1], file)
 			}
 		}
 	}
 	if found == 0 {
-		t.Error("no page points at code: this test looks for another form")
+		t.Error("no page matches codeRef; the pattern may be out of date")
 	}
 }
 
@@ -106,7 +106,7 @@ func TestDocs_ExampleStackFilesAreValid(t *testing.T) {
 			if err != nil {
 				t.Errorf("%s:\n%s\n%v", page, block[2], err)
 			} else if warnings := c.Warnings(); len(warnings) > 0 {
-				t.Errorf("%s: the example is warned of: %v", page, warnings)
+				t.Errorf("%s: the example has warnings: %v", page, warnings)
 			}
 		}
 	}
@@ -133,11 +133,11 @@ func TestMakeDown_DoesNotBuildJobs(t *testing.T) {
 	c.Env = append(os.Environ(), "MAKEFLAGS=") // do not inherit flags from a parent make
 	out, err := c.CombinedOutput()
 	if text := string(out); err != nil || !strings.Contains(text, "-o bin/ ./ops\n") || strings.Contains(text, "jobs") {
-		t.Errorf("make down does this, %v:\n%s", err, out)
+		t.Errorf("unexpected commands for make down (error %v):\n%s", err, out)
 	}
 }
 
-// TestDocs_MakeTargetsAndCommandsExist checks the commands that pages tell people to type.
+// TestDocs_MakeTargetsAndCommandsExist checks that the make targets and ops commands in the pages exist.
 func TestDocs_MakeTargetsAndCommandsExist(t *testing.T) {
 	makefile, reference := read(t, "../Makefile"), read(t, "reference/ops.md")
 	typed := regexp.MustCompile(`(?m)(?:^ *|&& |\$\()(?:bin/)?(make|ops) ([a-z]+(?:-[a-z]+)*)`)
@@ -145,15 +145,15 @@ func TestDocs_MakeTargetsAndCommandsExist(t *testing.T) {
 		for _, found := range typed.FindAllStringSubmatch(code(text), -1) {
 			switch program, word := found[1], found[2]; {
 			case program == "make" && !regexp.MustCompile(`(?m)^([a-z]+ )*`+word+`( [a-z]+)*:`).MatchString(makefile):
-				t.Errorf("%s says make %s; the Makefile has no such target", page, word)
+				t.Errorf("%s mentions make %s, but the Makefile has no such target", page, word)
 			case program == "ops" && !strings.Contains(reference, "\n## ops "+word+"\n"):
-				t.Errorf("%s says ops %s; there is no such verb", page, word)
+				t.Errorf("%s mentions ops %s, but there is no such command", page, word)
 			}
 		}
 	}
 }
 
-// TestContributing_ListsEveryPackage compares the map with the directories that hold code of the product.
+// TestContributing_ListsEveryPackage checks that the package tables list every top-level package.
 func TestContributing_ListsEveryPackage(t *testing.T) {
 	text := read(t, "../CONTRIBUTING.md")
 	for _, part := range []string{"infra", "provision", "jobs", "ops"} {
@@ -161,11 +161,11 @@ func TestContributing_ListsEveryPackage(t *testing.T) {
 		table, _, _ = strings.Cut(table, "\n\n")
 		files, err := filepath.Glob("../" + part + "/*/*.go")
 		if !found || err != nil || len(files) == 0 {
-			t.Fatalf("no map or no packages of %s: %v", part, err)
+			t.Fatalf("no package table or no packages for %s: %v", part, err)
 		}
 		for _, file := range files {
 			if name := filepath.Base(filepath.Dir(file)); !strings.Contains(table, "`"+name+"`") {
-				t.Errorf("%s/%s is not in the map", part, name)
+				t.Errorf("%s/%s is missing from the package table", part, name)
 			}
 		}
 	}
@@ -180,10 +180,10 @@ func TestMakeDown_DeleteDataRequiresStackName(t *testing.T) {
 		refuses bool
 	}{
 		{"by default", nil, "bin/ops down --stack prod", false},
-		{"without a question", []string{"YES=1"}, "bin/ops down --stack prod --yes", false},
-		{"with the stack named", []string{"DELETE_DATA=prod"}, "bin/ops down --stack prod  --yes-delete-data", false},
-		{"with another stack named", []string{"DELETE_DATA=test"}, "write DELETE_DATA=prod", true},
-		{"with a yes", []string{"YES=1", "DELETE_DATA=1"}, "write DELETE_DATA=prod", true},
+		{"with YES", []string{"YES=1"}, "bin/ops down --stack prod --yes", false},
+		{"with the selected stack", []string{"DELETE_DATA=prod"}, "bin/ops down --stack prod  --yes-delete-data", false},
+		{"with a different stack", []string{"DELETE_DATA=test"}, "set DELETE_DATA=prod", true},
+		{"with a boolean instead of a stack name", []string{"YES=1", "DELETE_DATA=1"}, "set DELETE_DATA=prod", true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			args := append([]string{"--dry-run", "--directory", "..", "--assume-old", "build", "down", "STACK=prod"}, c.args...)

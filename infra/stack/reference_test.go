@@ -1,10 +1,12 @@
 package stack_test
 
 import (
+	"cmp"
 	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"reflect"
 	"regexp"
 	"slices"
@@ -16,118 +18,135 @@ import (
 	"weir/testenv/golden"
 )
 
-// The stack file reference is generated from the comments on the Go types. The test fails if a key has no
-// comment or if the page is out of date.
+// The stack file reference is generated from the comments on the Go types, whose conventions are described in
+// the package comment. The test fails if a comment does not follow them or if the page is out of date.
 func TestConfigReferenceIsUpToDate(t *testing.T) {
-	s := schema{structs: map[string]*ast.StructType{}, docs: map[string]string{}, words: map[string]string{}, notes: notes()}
-	for _, file := range []string{"config.go", "config_secret.go"} {
-		s.read(t, file)
-	}
-	inputs := schema{structs: map[string]*ast.StructType{}, docs: map[string]string{}, words: map[string]string{}}
-	inputs.read(t, "../../provision/kafka/spec.go")
-	s.inline("Kafka", inputs.structs["Inputs"])
+	s := readSchema(t)
 	var b strings.Builder
-	b.WriteString("<!-- Generated from infra/stack; go test ./infra/stack -run Reference -update rewrites it. -->\n\n" + head)
-	for _, name := range s.order {
-		if name != "Secrets" && s.structs[name] != nil {
-			b.WriteString(s.section(t, name))
-		}
+	b.WriteString("<!-- Generated from infra/stack. To update it, run: go test ./infra/stack -run Reference -update -->\n\n" + head)
+	for _, name := range s.sections() {
+		b.WriteString(s.section(t, name))
 	}
 	b.WriteString(s.forms("Settings", "Tunable", "Duration", "Bytes"))
 	b.WriteString(s.secrets(t))
-	for name := range s.notes {
-		t.Errorf("the note on %s is of no use: there is no such key", name)
-	}
 	golden.File(t, "../../docs/reference/config.md", b.String())
 }
 
-const head = `# The stack file
+// defaultsTemplates are clusters in which <Section.key> or <Section> marks the position for a key. The first
+// cluster that has a position for the key is used.
+var defaultsTemplates = []string{
+	`{machines: [{name: a, address: 10.0.0.1}], ssh: {agent: true, insecureIgnoreHostKey: true},
+  kafka: {<Kafka.controllerDataDir> <Kafka.controllerHeap> version: 4.4.0, mode: kraft, controllers: {a: 3001},
+    tls: {<TLS>}, security: {<Security>}}}`,
+	`{machines: [{name: a, address: 10.0.0.1}], containers: {<Containers>}, java: {<Java>}, os: {<OS>},
+  ssh: {<SSH> agent: true, insecureIgnoreHostKey: true, jump: {<Jump> address: 10.0.0.9}},
+  zookeeper: {<ZooKeeper>}, kafka: {<Kafka>}, hdfs: {<HDFS>}, spark: {<Spark>}, monitoring: {<Monitoring>},
+  topics: [{<Topic> name: t}],
+  jobs: [{<Job> name: s, kind: spark, machine: a, topic: t},
+    {name: p, kind: popularity, machine: a, topic: t, http: {<HTTP> access: public}}]}`,
+}
 
-The keys under ` + "`weir:cluster`" + ` in ` + "`Pulumi.STACK.yaml`" + `. [Examples](../stack-file.md) are in the
-manual. An unknown key, a wrong type and a contradiction are
-errors, all of them in one list and each with its path, before anything is
-touched. Paths on this computer are taken from the project's directory; ` + "`~/`" + `
-is your home directory.
-
-The last column says what ` + "`ops up`" + ` does when a value changes on a running cluster:
-
-| | |
-|---|---|
-| live | neither a broker nor a member of the ensemble is interrupted |
-| rolls | the servers that read it are restarted one at a time, [with checks before and after each](../changes.md#when-a-broker-may-restart) |
-| steps | machines come and go in an order that keeps the data |
-| refused | ` + "`ops preview` and `ops up`" + ` end before anything is changed, and say why; the rest of the cell says how to do it by hand |
-`
-
-// notes returns extra text for the reference, which is appended to the source comments.
-func notes() map[string]string {
-	return map[string]string{
-		"Config.Kafka":              "The brokers. They need `zookeeper`, or `mode: kraft`.",
-		"Config.Jobs":               "The programs that run on the machines.",
-		"Machine.User":              "See `port`.",
-		"SSH.User":                  "Any other user needs sudo.",
-		"SSH.InsecureIgnoreHostKey": "Any host that answers at a machine's address is trusted; every run warns of it.",
-		"Jump.Address":              "An IP address or a DNS name; this computer is allowed, as a tunnel may end there.",
-		"Jump.Port":                 "22 by default.",
-		"Jump.User":                 "Who logs in there.",
-		"Jump.PrivateKeyFile":       "The key to log in there with.",
-		"Jump.HostKey":              "Its public keys, one authorized_keys line each.",
-		"ZooKeeper.DataDir":         "That is /var/lib/weir/zookeeper.",
-		"ZooKeeper.Config":          "Merged into zookeeper.properties. What has a key of its own here is refused.",
-		"Kafka.Version":             "`ops version --kafka` lists the others; 0.8.2.1 is the article's.",
-		"Kafka.DataDir":             "That is /var/lib/weir/kafka.",
-		"Kafka.Config":              "Merged into server.properties. What has a key of its own here is refused.",
-		"Kafka.DeleteData":          "It applies to the ensemble too.",
-		"Kafka.Receipt":             "[What it costs](../changes.md#receipts).",
-		"Topic.Name":                "Up to 249 letters, digits, and . _ -; two names that differ only by . and _ are refused.",
-		"Topic.Partitions":          "It can be raised, never lowered.",
-		"Topic.ReplicationFactor":   "`ops up` changes that of an existing topic.",
-		"Topic.Config":              "The topic's own settings, retention.ms for example; what is not listed goes back to the brokers' default.",
-		"Topic.DeleteData":          "It must be applied by an up before the topic is taken out.",
-		"Job.Name":                  "Up to 28 lower-case letters, digits and hyphens, a letter first.",
-		"Job.Machine":               "The name of the machine that it runs on.",
-		"Job.Topic":                 "It must be one of `topics`.",
-		"Job.Args":                  "`bin/jobs/linux-amd64/weir-producer --help` lists them. What the program refuses, `ops up` refuses before it changes a machine.",
+// Setting a key to its documented default must have the same effect as omitting it. Some defaults are applied
+// after parsing, so the test compares the desired machine states and the inventory instead of the config.
+func TestConfigReference_LiteralDefaultsMatchBehavior(t *testing.T) {
+	literal, marker := regexp.MustCompile("^`([^`]+)`$"), regexp.MustCompile(`<[\w.]+>`)
+	effect := func(t *testing.T, cluster string) []any {
+		t.Helper()
+		src := source("test")
+		src.Cluster = []byte(marker.ReplaceAllString(cluster, ""))
+		c, err := stack.Parse(src)
+		if err != nil {
+			t.Fatalf("%v\n%s", err, src.Cluster)
+		}
+		subjects, err := c.Subjects(src.Root)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return []any{subjects, c.Inventory(src.Root), c.Containers, cmp.Or(c.Kafka.Balance, stack.AskToBalance)}
+	}
+	s := readSchema(t)
+	for _, section := range s.sections() {
+		for _, f := range s.keys(section) {
+			_, stated := splitDefault(commentOf(f))
+			value := literal.FindStringSubmatch(stated)
+			if value == nil {
+				continue
+			}
+			name := section + "." + key(f)
+			t.Run(name, func(t *testing.T) {
+				entry := key(f) + ": " + value[1] + ","
+				insert := strings.NewReplacer("<"+name+">", entry, "<"+section+">", entry)
+				i := slices.IndexFunc(defaultsTemplates, func(cluster string) bool { return insert.Replace(cluster) != cluster })
+				if i < 0 {
+					t.Fatal("no cluster in defaultsTemplates has a position for this key")
+				}
+				if cluster := defaultsTemplates[i]; !reflect.DeepEqual(effect(t, insert.Replace(cluster)), effect(t, cluster)) {
+					t.Errorf("setting the key to its documented default, %s, differs from omitting it", value[1])
+				}
+			})
+		}
 	}
 }
+
+const head = `# Stack file reference
+
+This page lists the keys under ` + "`weir:cluster`" + ` in ` + "`Pulumi.STACK.yaml`" + `. For examples, see
+[The stack file](../stack-file.md).
+
+Unknown keys, wrong types and conflicting values are errors. weir reports them together, each with its path, before it
+changes anything. Relative paths on your workstation are resolved against the project directory, and ` + "`~/`" + ` is your home
+directory. A required key is required only if its section is present.
+
+The last column of each table describes what ` + "`ops up`" + ` does when you change the value on a running cluster:
+
+| Effect | Meaning |
+|---|---|
+| live | The change is applied without restarting any broker or ZooKeeper server. |
+| rolls | The affected servers are restarted one at a time, with [health checks before and after each restart](../changes.md#when-a-broker-may-restart). |
+| steps | The change is applied in several steps, in an order that preserves the data. |
+| refused | ` + "`ops preview` and `ops up`" + ` report an error and change nothing. The rest of the cell describes how to make the change manually. |
+`
 
 // schema holds the config types as parsed from the source.
 type schema struct {
 	order   []string
 	structs map[string]*ast.StructType
 	docs    map[string]string
-	// words maps the names of constants to their values in a stack file.
-	words map[string]string
-	// notes holds the entries from notes() that have not been used yet.
-	notes map[string]string
 }
 
-func (s *schema) read(t *testing.T, file string) {
+// readSchema parses the config types, with the fields of kafka.Inputs inlined into the Kafka section.
+func readSchema(t *testing.T) *schema {
 	t.Helper()
-	tree, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.ParseComments)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, d := range tree.Decls {
-		group, ok := d.(*ast.GenDecl)
-		if !ok {
-			continue
+	s := parseSchema(t, "config.go", "config_secret.go")
+	s.inline("Kafka", parseSchema(t, "../../provision/kafka/spec.go").structs["Inputs"])
+	return s
+}
+
+// parseSchema returns the types that the given Go files declare.
+func parseSchema(t *testing.T, files ...string) *schema {
+	t.Helper()
+	s := &schema{structs: map[string]*ast.StructType{}, docs: map[string]string{}}
+	for _, file := range files {
+		tree, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.ParseComments)
+		if err != nil {
+			t.Fatal(err)
 		}
-		for _, spec := range group.Specs {
-			switch spec := spec.(type) {
-			case *ast.TypeSpec:
-				name := spec.Name.Name
+		for _, d := range tree.Decls {
+			group, ok := d.(*ast.GenDecl)
+			if !ok || group.Tok != token.TYPE {
+				continue
+			}
+			for _, spec := range group.Specs {
+				declared := spec.(*ast.TypeSpec)
+				name := declared.Name.Name
 				s.order, s.docs[name] = append(s.order, name), oneLine(group.Doc)
-				if st, ok := spec.Type.(*ast.StructType); ok && name != "Secret" {
+				if st, ok := declared.Type.(*ast.StructType); ok && name != "Secret" {
 					s.structs[name] = st
-				}
-			case *ast.ValueSpec:
-				if lit, ok := spec.Values[0].(*ast.BasicLit); ok && spec.Names[0].IsExported() {
-					s.words[spec.Names[0].Name], _ = strconv.Unquote(lit.Value)
 				}
 			}
 		}
 	}
+	return s
 }
 
 // inline replaces a section's embedded struct with its fields, skipping any that the section shadows.
@@ -140,20 +159,34 @@ func (s *schema) inline(section string, embedded *ast.StructType) {
 	list.List = slices.Replace(list.List, at, at+1, slices.DeleteFunc(slices.Clone(embedded.Fields.List), own)...)
 }
 
+// sections returns the names of the types that are sections of weir:cluster, in source order.
+func (s *schema) sections() []string {
+	return slices.DeleteFunc(slices.Clone(s.order), func(name string) bool { return name == "Secrets" || s.structs[name] == nil })
+}
+
+// keys returns the fields of a section that can be set in a stack file.
+func (s *schema) keys(section string) []*ast.Field {
+	return slices.DeleteFunc(slices.Clone(s.structs[section].Fields.List), func(f *ast.Field) bool { return key(f) == "-" })
+}
+
 // section returns the table of keys for one type.
 func (s *schema) section(t *testing.T, name string) string {
 	t.Helper()
 	var b strings.Builder
-	fmt.Fprintf(&b, "\n## %s\n\n%s\n\n| Key | Type | | Changed later |\n|---|---|---|---|\n", name, s.docs[name])
-	keys := map[string]string{}
-	for _, f := range s.structs[name].Fields.List {
-		keys[f.Names[0].Name] = key(f)
-	}
-	for _, f := range s.structs[name].Fields.List {
-		if key(f) == "-" {
+	fmt.Fprintf(&b, "\n## %s\n\n%s\n\n| Key | Type | Default | Description | Effect of a change |\n|---|---|---|---|---|\n", name, s.docs[name])
+	for _, f := range s.keys(name) {
+		field := f.Names[0].Name
+		doc, stated := splitDefault(commentOf(f))
+		predicate, ok := strings.CutPrefix(doc, field+" ")
+		if !ok {
+			t.Errorf("%s.%s needs a comment that starts with the field's name", name, field)
 			continue
 		}
-		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", key(f), s.kind(f.Type), s.yamlNames(s.text(t, name, f), keys), changeEffect(name+"."+key(f)))
+		value := cmp.Or(stated, s.impliedDefault(f.Type))
+		if value == "" {
+			t.Errorf(`the comment on %s.%s must end with "Defaults to X.", "Required." or "Optional."`, name, field)
+		}
+		fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", key(f), s.kind(f.Type), value, description(predicate), changeEffect(name+"."+key(f)))
 	}
 	return b.String()
 }
@@ -164,53 +197,45 @@ func changeEffect(key string) string {
 	return strings.TrimSuffix(string(row.How)+": "+row.Note, ": ")
 }
 
-// text returns a field's description: its comments followed by its note. A field with neither inherits the
-// description of its type.
-func (s *schema) text(t *testing.T, of string, f *ast.Field) string {
-	t.Helper()
-	name := of + "." + f.Names[0].Name
-	doc := strings.TrimSpace(oneLine(f.Doc) + " " + oneLine(f.Comment))
-	if note, ok := s.notes[name]; ok {
-		delete(s.notes, name)
-		if doc == "" {
-			return note
-		}
-		return strings.TrimSuffix(doc, ".") + ". " + note
+// commentOf returns the comments above and beside a field as one line.
+func commentOf(f *ast.Field) string {
+	return strings.TrimSpace(oneLine(f.Doc) + " " + oneLine(f.Comment))
+}
+
+// defaultSentence matches the sentence that states a key's default, which is the last one in its comment.
+var defaultSentence = regexp.MustCompile(` (Defaults to (.+)|Required|Optional)\.$`)
+
+// splitDefault splits a comment into the description and the text for the Default column, which is empty if the
+// comment states no default.
+func splitDefault(comment string) (doc, value string) {
+	found := defaultSentence.FindStringSubmatch(comment)
+	if found == nil {
+		return comment, ""
 	}
-	if typed, ok := f.Type.(*ast.Ident); ok && doc == "" {
-		doc = s.docs[typed.Name]
+	return strings.TrimSuffix(comment, found[0]), cmp.Or(found[2], map[string]string{"Required": "required", "Optional": "none"}[found[1]])
+}
+
+// impliedDefault returns the default of a key whose comment states none, or "" if its type requires one.
+func (s *schema) impliedDefault(e ast.Expr) string {
+	switch name := types.ExprString(e); {
+	case name == "bool" || name == "Flag":
+		return "`false`"
+	case name == "Settings" || strings.HasPrefix(name, "[]") || strings.HasPrefix(name, "map[") || s.structs[strings.TrimPrefix(name, "*")] != nil:
+		return "none"
 	}
-	if doc == "" {
-		t.Errorf("%s has no comment: it is the reference's text", name)
-	}
-	return doc
+	return ""
+}
+
+// description turns the text that follows a field's name into a table cell: "is the port" becomes "The port",
+// and "lists the topics" becomes "Lists the topics".
+func description(predicate string) string {
+	text := strings.TrimPrefix(predicate, "is ")
+	return strings.ToUpper(text[:1]) + text[1:]
 }
 
 func key(f *ast.Field) string {
 	tag, _ := strconv.Unquote(f.Tag.Value)
 	return reflect.StructTag(tag).Get("yaml")
-}
-
-var (
-	word = regexp.MustCompile(`\b([A-Z][A-Za-z0-9]*|nil)\b`)
-	// products are field names that refer to the product, not the key, when they appear in a sentence.
-	products = map[string]bool{"ZooKeeper": true, "Kafka": true, "SSH": true, "Java": true}
-)
-
-// yamlNames replaces the Go field and constant names in a comment with their YAML spelling.
-func (s *schema) yamlNames(doc string, keys map[string]string) string {
-	return word.ReplaceAllStringFunc(doc, func(w string) string {
-		if to, ok := keys[w]; ok && !products[w] && to != "-" {
-			return "`" + to + "`"
-		}
-		if to, ok := s.words[w]; ok {
-			return "`" + to + "`"
-		}
-		if w == "nil" {
-			return "left out"
-		}
-		return w
-	})
 }
 
 // kind returns the user-facing name of a type.
@@ -221,14 +246,14 @@ func (s *schema) kind(e ast.Expr) string {
 	case *ast.ArrayType:
 		return "list of " + s.kind(e.Elt)
 	case *ast.MapType:
-		return s.kind(e.Key) + ": " + s.kind(e.Value)
+		return "map of " + s.kind(e.Value)
 	case *ast.Ident:
 		if s.docs[e.Name] != "" {
 			return fmt.Sprintf("[%s](#%s)", e.Name, strings.ToLower(e.Name))
 		}
 		return map[string]string{
-			"string": "text", "bool": "true or false", "int": "number", "int16": "number", "int32": "number", "float64": "number",
-			"Text": "text", "Flag": "true or false", "Number": "number", // type parameters of kafka.Inputs
+			"string": "string", "bool": "boolean", "int": "integer", "int16": "integer", "int32": "integer", "float64": "number",
+			"Text": "string", "Flag": "boolean", "Number": "integer", // type parameters of kafka.Inputs
 		}[e.Name]
 	}
 	return ""
@@ -249,15 +274,16 @@ var inBrackets = regexp.MustCompile(`^\w+ \((weir:\w+)\) (.*)$`)
 func (s *schema) secrets(t *testing.T) string {
 	t.Helper()
 	var b strings.Builder
-	fmt.Fprintf(&b, "\n## Secrets\n\nBeside `weir:cluster`, never in it. Each is set by `ops secret set`, without the\n"+
-		"`weir:`, or by `pulumi config set --secret` ([SSH access](../ssh.md#secrets)); one that is not encrypted is refused.\n\n| Key | |\n|---|---|\n")
+	b.WriteString("\n## Secrets\n\nSecrets are stored next to `weir:cluster`, not under it, and must be encrypted. Set one with `ops secret set`,\n" +
+		"omitting the `weir:` prefix, or with `pulumi config set --secret`. See [SSH access](../ssh.md#secrets).\n\n" +
+		"| Key | Type | Default | Description |\n|---|---|---|---|\n")
 	for _, f := range s.structs["Secrets"].Fields.List {
 		parts := inBrackets.FindStringSubmatch(oneLine(f.Doc))
 		if parts == nil {
 			t.Errorf("the comment of Secrets.%s does not begin with its name and (weir:key)", f.Names[0].Name)
 			continue
 		}
-		fmt.Fprintf(&b, "| `%s` | %s |\n", parts[1], parts[2])
+		fmt.Fprintf(&b, "| `%s` | string | none | %s |\n", parts[1], description(parts[2]))
 	}
 	return b.String()
 }
