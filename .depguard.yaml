@@ -1,51 +1,51 @@
-# Which part may know which: the arrows of the house (CONTRIBUTING.md). testenv/golden and
-# testenv/child, which compare files and start programs in tests, make no machines and are for all.
+# Import rules for the top-level directories (see CONTRIBUTING.md). Any package may import the test
+# helpers testenv/golden and testenv/child, because they do not create machines.
 provision:
   files: ["**/provision/**"]
   listMode: lax
   allow: [weir/testenv/golden, weir/testenv/child]
   deny:
-    weir/infra: provision says how, and does not know who asks
-    weir/ops: provision says how, and does not know who asks
-    weir/jobs: provision deploys programs as files, whatever they are
-    weir/testenv: provision knows machines only by SSH
-    github.com/pulumi: provision works without an engine
+    weir/infra: provision must not depend on its callers
+    weir/ops: provision must not depend on its callers
+    weir/jobs: provision deploys jobs as opaque executables
+    weir/testenv: provision accesses machines only through SSH
+    github.com/pulumi: provision must work without the Pulumi engine
 jobs:
   files: ["**/jobs/**"]
   listMode: lax
   allow: [weir/testenv/golden, weir/testenv/child]
   deny:
-    weir/infra: jobs run on the cluster and know only Kafka
-    weir/ops: jobs run on the cluster and know only Kafka
-    weir/provision: jobs run on the cluster and know only Kafka
-    weir/testenv: jobs run on the cluster and know only Kafka
-    github.com/pulumi: jobs run on the cluster and know only Kafka
+    weir/infra: jobs run on the cluster and must not depend on the deployment code
+    weir/ops: jobs run on the cluster and must not depend on the deployment code
+    weir/provision: jobs run on the cluster and must not depend on the deployment code
+    weir/testenv: jobs run on the cluster and must not depend on the deployment code
+    github.com/pulumi: jobs run on the cluster and must not depend on the deployment code
 testenv:
   files: ["**/testenv/*.go", "!$test"]
   listMode: lax
   deny:
-    weir/: testenv makes machines and knows nobody; only its end-to-end tests know all
+    weir/: testenv only creates machines; only its tests may import other weir packages
 infra:
   files: ["**/infra/**"]
   listMode: lax
   deny:
-    weir/ops: infra says what should exist, not how it is looked after
-    weir/jobs: infra deploys programs as files, whatever they are
+    weir/ops: infra declares resources and must not depend on the CLI
+    weir/jobs: infra deploys jobs as opaque executables
 machines:
   files: ["**/infra/**", "!**/infra/provider/container.go", "!**/infra/stack/containers.go"]
   listMode: lax
   allow: [weir/testenv/golden, weir/testenv/child]
   deny:
-    weir/testenv: only the resource Machine, and what removes, starts and breaks containers, know them
+    weir/testenv: only the Machine resource and infra/stack/containers.go may manage containers
 ops:
   files: ["**/ops/**"]
   listMode: lax
   allow: [weir/testenv/golden, weir/testenv/child]
   deny:
-    weir/testenv: ops works on machines of any kind; containers are infra's
-    weir/infra/weir: ops drives the program, which has the resources
+    weir/testenv: ops works with any kind of machine, and manages containers through infra
+    weir/infra/weir: ops runs the Pulumi program, and only the program declares resources
 provider:
   files: ["**/ops/**", "!**/ops/main.go", "!**/ops/drive/*.go"]
   listMode: lax
   deny:
-    weir/infra/provider: only drive has the engine, and with it the provider
+    weir/infra/provider: only ops/drive and ops/main.go may embed the provider

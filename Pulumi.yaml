@@ -1,9 +1,9 @@
 name: weir
-description: Kafka stream clusters on machines of your own, over SSH
+description: Kafka clusters on your own machines, managed over SSH
 runtime: go
 main: ./infra
 options:
-  # Every preview and up looks at the machines first: drift is seen and healed.
+  # Inspect the machines before every preview and update, so that drift is detected and corrected.
   refresh: always
 plugins:
   providers:

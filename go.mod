@@ -224,5 +224,5 @@ require (
 	lukechampine.com/frand v1.5.1 // indirect
 )
 
-// It would ask the terminal for its colour whenever ops starts.
+// Use a stub, because the real library queries the terminal's color every time ops starts.
 replace github.com/charmbracelet/bubbletea => ./infra/bubbletea

@@ -46,24 +46,25 @@ import (
 // The JSON reference is generated from the comments on the types, so that it stays up to date.
 func TestJSONReferenceIsUpToDate(t *testing.T) {
 	w := documentWriter{t: t, comments: map[string]map[string]string{}, seen: map[reflect.Type]bool{}}
-	fmt.Fprint(&w.page, "<!-- Generated from the types; go test ./ops -run Reference -update rewrites it. -->\n\n"+
-		"# JSON documents\n\nWhat `-o json` and `ops inventory` print, and what the demo's jobs write. Fields are only ever added; one that is empty may be missing.\n")
+	fmt.Fprint(&w.page, "<!-- Generated from the Go types. To regenerate it, run: go test ./ops -run Reference -update -->\n\n"+
+		"# JSON documents\n\nThis page describes the output of `-o json` and `ops inventory`, and the records and files that the demo jobs write.\n"+
+		"Later releases may add fields, but never remove or rename them. Empty fields may be omitted.\n")
 	for _, d := range []struct {
 		command string
 		shape   any
 	}{
-		{"ops preview -o json", plan.Document{}}, {"ops inventory", inventory.Cluster{}}, {"ops runs -o json, an array of", runs.Detail{}.Run}, {"ops runs show RUN -o json", runs.Detail{}},
+		{"ops preview -o json", plan.Document{}}, {"ops inventory", inventory.Cluster{}}, {"ops runs -o json (array)", runs.Detail{}.Run}, {"ops runs show RUN -o json", runs.Detail{}},
 		{"ops status -o json", status.Status{}}, {"ops verify -o json", report.Report{}},
-		{"ops roll --dry-run -o json", roll.Plan{}}, {"ops exec -o json, an array of", exec.Outcome{}}, {"ops logs -o json, a line each", logs.Entry{}},
-		{"ops job logs NAME -o json, a line each", logs.Entry{}},
+		{"ops roll --dry-run -o json", roll.Plan{}}, {"ops exec -o json (array)", exec.Outcome{}}, {"ops logs -o json (one object per line)", logs.Entry{}},
+		{"ops job logs NAME -o json (one object per line)", logs.Entry{}},
 		{"ops doctor -o json", doctor.Report{}}, {"ops bench -o json", bench.Result{}},
 		{"ops preflight -o json", preflight.Report{}}, {"ops drift -o json", drift.Report{}},
-		{"ops topic list -o json", topic.List{}}, {"ops topic describe TOPIC -o json", topic.Description{}}, {"ops topic reassign -o json", reassign.Document{}}, {"ops topic reassign --remove-throttles -o json, an array of", reassign.Throttle{}},
+		{"ops topic list -o json", topic.List{}}, {"ops topic describe TOPIC -o json", topic.Description{}}, {"ops topic reassign -o json", reassign.Document{}}, {"ops topic reassign --remove-throttles -o json (array)", reassign.Throttle{}},
 		{"ops balance -o json", reassign.Document{}}, {"ops topic balance -o json", reassign.DiskDocument{}},
 		{"ops group list -o json", group.List{}}, {"ops group describe GROUP -o json", group.Description{}},
-		{"ops group lag -o json, an array of", group.Description{}}, {"ops group reset GROUP -o json, an array of", group.Move{}},
-		{"ops config get -o json, an array of", config.Setting{}},
-		{"ops user list -o json, an array of", acl.User{}}, {"ops acl list -o json, an array of", acl.Binding{}},
+		{"ops group lag -o json (array)", group.Description{}}, {"ops group reset GROUP -o json (array)", group.Move{}},
+		{"ops config get -o json (array)", config.Setting{}},
+		{"ops user list -o json (array)", acl.User{}}, {"ops acl list -o json (array)", acl.Binding{}},
 		{"ops describe broker ID -o json", describe.Broker{}}, {"ops describe controller MACHINE -o json", describe.Controller{}},
 		{"ops describe topic TOPIC -o json", describe.Topic{}}, {"ops describe group GROUP -o json", group.Description{}}, {"ops describe job NAME -o json", describe.Job{}},
 		{"ops top -o json", web.Top{}},
@@ -73,7 +74,7 @@ func TestJSONReferenceIsUpToDate(t *testing.T) {
 		fmt.Fprintf(&w.page, "\n## %s\n", d.command)
 		w.types = []reflect.Type{reflect.TypeOf(d.shape)}
 		if w.seen[w.types[0]] {
-			fmt.Fprintf(&w.page, "\n%s, as above.\n", w.kind(w.types[0]))
+			fmt.Fprintf(&w.page, "\nSee %s above.\n", w.kind(w.types[0]))
 		}
 		for len(w.types) > 0 {
 			next := w.types[0]
@@ -115,7 +116,7 @@ func (w *documentWriter) write(t reflect.Type) {
 		return
 	}
 	w.seen[t] = true
-	fmt.Fprintf(&w.page, "\n### %s\n\n%s\n\n| Field | Is | |\n|---|---|---|\n", title(t), markdownEscaper.Replace(w.comment(t, t.Name())))
+	fmt.Fprintf(&w.page, "\n### %s\n\n%s\n\n| Field | Type | Description |\n|---|---|---|\n", title(t), markdownEscaper.Replace(w.comment(t, t.Name())))
 	w.fields(t)
 }
 
@@ -140,11 +141,11 @@ func (w *documentWriter) kind(t reflect.Type) string {
 	case t == reflect.TypeFor[time.Time]():
 		return "time"
 	case t == reflect.TypeFor[behavior.Uint128]():
-		return "number of up to 128 bits"
+		return "number (up to 128 bits)"
 	case t.Kind() == reflect.Pointer:
 		return w.kind(t.Elem())
 	case t.Kind() == reflect.Map:
-		return "object with " + w.kind(t.Elem()) + "s"
+		return "map of " + w.kind(t.Elem())
 	case t.Kind() == reflect.Slice:
 		return "array of " + w.kind(t.Elem())
 	case t.Kind() == reflect.Struct:
@@ -166,7 +167,7 @@ func (w *documentWriter) comment(t reflect.Type, name string) string {
 	}
 	text, ok := w.comments[dir][name]
 	if !ok {
-		w.t.Errorf("%s: the source of %s says nothing of it", dir, name)
+		w.t.Errorf("%s: cannot find the declaration of %s", dir, name)
 	}
 	return text
 }

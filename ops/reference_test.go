@@ -31,11 +31,24 @@ func TestCommandReferenceIsUpToDate(t *testing.T) {
 // markdownEscaper escapes characters that Markdown would interpret.
 var markdownEscaper = strings.NewReplacer("<", `\<`, "|", `\|`)
 
+// helpMarkdown converts help text to Markdown. Indented paragraphs become code blocks, which keeps their columns aligned.
+func helpMarkdown(text string) string {
+	paragraphs := strings.Split(text, "\n\n")
+	for i, p := range paragraphs {
+		if strings.HasPrefix(p, "  ") {
+			paragraphs[i] = "```\n" + p + "\n```"
+		} else {
+			paragraphs[i] = markdownEscaper.Replace(p)
+		}
+	}
+	return strings.Join(paragraphs, "\n\n")
+}
+
 func writeReference(to io.Writer, root *cobra.Command) {
-	fmt.Fprintf(to, "<!-- Generated from the commands; go test ./ops -run Reference -update rewrites it. -->\n\n")
-	fmt.Fprintf(to, "# ops\n\n%s\n\n", markdownEscaper.Replace(root.Long))
+	fmt.Fprintf(to, "<!-- Generated from the commands' help text. To regenerate it, run: go test ./ops -run Reference -update -->\n\n")
+	fmt.Fprintf(to, "# ops\n\n%s\n\n", helpMarkdown(root.Long))
 	for _, g := range root.Groups() {
-		fmt.Fprintf(to, "| %s | |\n|---|---|\n", g.ID)
+		fmt.Fprintf(to, "| %s | Description |\n|---|---|\n", g.ID)
 		for _, c := range descendants(root) {
 			if groupOf(c) == g.ID {
 				fmt.Fprintf(to, "| [%s](#%s) | %s |\n", c.CommandPath(), strings.ReplaceAll(c.CommandPath(), " ", "-"), c.Short)
@@ -43,7 +56,7 @@ func writeReference(to io.Writer, root *cobra.Command) {
 		}
 		fmt.Fprintln(to)
 	}
-	fmt.Fprint(to, "Options of every command:\n\n")
+	fmt.Fprint(to, "All commands accept these flags:\n\n")
 	writeFlags(to, root.PersistentFlags())
 	for _, c := range descendants(root) {
 		writeCommand(to, c)
@@ -72,7 +85,7 @@ func writeCommand(to io.Writer, c *cobra.Command) {
 	if text == "" {
 		text = c.Short + "."
 	}
-	fmt.Fprintf(to, "\n## %s\n\n%s\n\n```\n%s\n```\n", c.CommandPath(), markdownEscaper.Replace(text), c.UseLine())
+	fmt.Fprintf(to, "\n## %s\n\n%s\n\n```\n%s\n```\n", c.CommandPath(), helpMarkdown(text), c.UseLine())
 	if c.Example != "" {
 		fmt.Fprintf(to, "\nExamples:\n\n```\n%s\n```\n", c.Example)
 	}
@@ -83,7 +96,7 @@ func writeCommand(to io.Writer, c *cobra.Command) {
 }
 
 func writeFlags(to io.Writer, flags *pflag.FlagSet) {
-	fmt.Fprint(to, "| Option | Default | |\n|---|---|---|\n")
+	fmt.Fprint(to, "| Flag | Default | Description |\n|---|---|---|\n")
 	flags.VisitAll(func(f *pflag.Flag) {
 		if f.Hidden || f.Name == "help" {
 			return

@@ -6,6 +6,7 @@ import (
 	"go/token"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -19,64 +20,98 @@ import (
 	"weir/ops/root"
 )
 
-// advised matches an ops command in a message, up to the end of its clause.
-var advised = regexp.MustCompile("(?m)(\\bbin/|^|[ ({])ops ([a-z][^;:,()`\"'\n#%]*)")
+// quoted matches an ops command between backticks, the form that messages use. The match also ends at a formatting
+// verb or at the end of the string, because the rest of the command is only known at run time.
+var quoted = regexp.MustCompile("`ops ([^`%\n]*)")
+
+// unquoted matches an ops command in help text, examples and scripts, up to the end of its clause.
+var unquoted = regexp.MustCompile("(?m)(\\bbin/|^|[ ({])ops ([a-z][^;:,()`\"'\n#%]*)")
 
 // comment matches a comment in a line of shell script.
 var comment = regexp.MustCompile(`(?m)(^|\s)#.*$`)
 
-// TestSuggestedCommandsExist reads every text of the product's code, and what pages
-// show as code, and looks each command up in the program itself, with its options.
+// hintLine matches a line that starts like a hint. A shell script prints its hints with echo, so it does not match.
+var hintLine = regexp.MustCompile(`(?m)^[ \t]*hint: `)
+
+// Every command in a string literal or in the manual's code must exist, along with its flags.
 func TestSuggestedCommandsExist(t *testing.T) {
 	root := root.New(&app.App{Console: app.NewConsole(nil, io.Discard, io.Discard)})
-	root.InitDefaultHelpFlag()
-	count := 0
-	for place, text := range userFacingText(t) {
-		for _, found := range advised.FindAllStringSubmatch(text, -1) {
-			words := strings.Fields(found[2])
-			if _, _, err := root.Find(words[:1]); err != nil && found[1] != "bin/" {
-				continue // prose about ops, not a command
-			}
-			count++
-			if wrong := checkCommandLine(root, words); wrong != "" {
-				t.Errorf("%s advises %q: %s", place, "ops "+found[2], wrong)
+	texts := stringLiterals(t)
+	maps.Copy(texts, manualCode(t))
+	var quotedCount, unquotedCount int
+	for place, text := range texts {
+		check := func(line string, exact bool) {
+			if wrong := checkCommandLine(root, strings.Fields(line), exact); wrong != "" {
+				t.Errorf("%s suggests %q: %s", place, "ops "+line, wrong)
 			}
 		}
+		for _, found := range quoted.FindAllStringSubmatch(text, -1) {
+			quotedCount++
+			check(found[1], true)
+		}
+		for _, found := range unquoted.FindAllStringSubmatch(text, -1) {
+			if _, _, err := root.Find(strings.Fields(found[2])[:1]); err != nil && found[1] != "bin/" {
+				continue // prose about ops, not a command
+			}
+			unquotedCount++
+			check(found[2], false)
+		}
 	}
-	if count < 300 {
-		t.Errorf("found %d commands, and there were 300 and more: they are looked for wrongly", count)
+	const minCount = 300
+	if quotedCount < minCount || unquotedCount < minCount {
+		t.Errorf("found %d quoted and %d unquoted commands, want at least %d of each; the patterns may be out of date", quotedCount, unquotedCount, minCount)
 	}
 }
 
-// checkCommandLine returns a description of the first unknown subcommand or flag in words, or "".
-func checkCommandLine(c *cobra.Command, words []string) string {
+// Only render.go knows the path of ops, and only package hint formats hints. testenv is exempt because it runs
+// bin/ops itself.
+func TestMessages_DoNotHardcodePathOrHintPrefix(t *testing.T) {
+	for place, text := range stringLiterals(t) {
+		if strings.HasPrefix(place, "../testenv/") {
+			continue
+		}
+		if strings.Contains(text, "bin/ops") && !strings.HasPrefix(place, "../ops/root/render.go:") {
+			t.Errorf("%s: %q contains bin/ops; write the command as `ops ...`", place, text)
+		}
+		if hintLine.MatchString(text) && !strings.HasPrefix(place, "../provision/hint/") {
+			t.Errorf("%s: %q contains a hint line; use hint.Wrap or hint.Line", place, text)
+		}
+	}
+}
+
+// checkCommandLine returns a description of the first unknown subcommand or flag in words, or "". Unless exact is
+// true, the name of a command group may be followed by prose.
+func checkCommandLine(c *cobra.Command, words []string, exact bool) string {
+	afterFlag := false
 	for _, word := range words {
 		name, _, _ := strings.Cut(strings.TrimLeft(word, "-"), "=")
 		name = strings.TrimRight(name, "].|")
+		afterFlag = afterFlag || strings.HasPrefix(word, "-")
 		switch {
 		case word == "--" || word == "|" || word == "&&":
 			return ""
 		case strings.HasPrefix(word, "--"):
+			c.InitDefaultHelpFlag()
 			if c.Flags().Lookup(name) == nil && c.InheritedFlags().Lookup(name) == nil {
-				return c.CommandPath() + " has no option --" + name
+				return c.CommandPath() + " has no flag --" + name
 			}
 		case c.HasSubCommands():
 			next, _, err := c.Find([]string{name})
 			switch {
 			case err == nil && next != c:
 				c = next
-			case c.HasParent() && c.Runnable():
-				return "" // the remaining words are prose
+			case c.HasParent() && c.Runnable() && (!exact || afterFlag):
+				return "" // the remaining words are prose or flag values
 			default:
-				return c.CommandPath() + " has no " + strconv.Quote(name)
+				return c.CommandPath() + " has no subcommand " + strconv.Quote(name)
 			}
 		}
 	}
 	return ""
 }
 
-// userFacingText returns all text that may be shown to users, keyed by source position.
-func userFacingText(t *testing.T) map[string]string {
+// stringLiterals returns the string literals in all non-test code, keyed by source position.
+func stringLiterals(t *testing.T) map[string]string {
 	t.Helper()
 	texts := map[string]string{}
 	for _, dir := range []string{"../ops", "../infra", "../provision", "../jobs", "../testenv"} {
@@ -103,6 +138,13 @@ func userFacingText(t *testing.T) map[string]string {
 			t.Fatal(err)
 		}
 	}
+	return texts
+}
+
+// manualCode returns the code blocks and code spans in the manual, keyed by page.
+func manualCode(t *testing.T) map[string]string {
+	t.Helper()
+	texts := map[string]string{}
 	pages, err := filepath.Glob("../docs/*.md")
 	if err != nil {
 		t.Fatal(err)

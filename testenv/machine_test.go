@@ -147,11 +147,11 @@ func TestMachine_BehavesLikeServer(t *testing.T) {
 		{"the locale is UTF-8", "root", ". /etc/default/locale; echo $LANG", "C.UTF-8"},
 		{"java runs", "root", "java -version 2>&1 | grep -c 'version \"17'", "1"},
 		{"programs may be run from /tmp", "root", "findmnt -no OPTIONS /tmp | grep -c noexec || true", "0"},
-		{"sshd knows the method password", "root", "sshd -T | grep ^passwordauthentication", "passwordauthentication yes"},
+		{"sshd allows password authentication", "root", "sshd -T | grep ^passwordauthentication", "passwordauthentication yes"},
 		{"it has the address it was given", "root", "hostname -I", m.Address},
-		{"no apt timer is on", "root", "systemctl list-timers --no-legend 'apt-*' | wc -l", "0"},
+		{"apt timers are disabled", "root", "systemctl list-timers --no-legend 'apt-*' | wc -l", "0"},
 		{"packages may start their services", "root", "ls /usr/sbin/policy-rc.d 2>&1 | grep -c 'No such file'", "1"},
-		{"a unit gets a cgroup of its own", "root", "systemd-run -qP --slice=probe.slice cat /proc/self/cgroup | grep -c probe.slice >/dev/null; echo $?", "0"},
+		{"a unit gets its own cgroup", "root", "systemd-run -qP --slice=probe.slice cat /proc/self/cgroup | grep -c probe.slice >/dev/null; echo $?", "0"},
 	} {
 		t.Run(check.name, func(t *testing.T) {
 			if got := run(t, m, check.user, check.command); got != check.want {
@@ -172,7 +172,7 @@ func TestEnsure_ConcurrentAndIdempotent(t *testing.T) {
 	t.Run("they reach each other", func(t *testing.T) {
 		run(t, first[0], "root", "ping -c1 -W2 "+first[2].Address)
 	})
-	t.Run("each has an identity of its own", func(t *testing.T) {
+	t.Run("each has a unique identity", func(t *testing.T) {
 		a, b := run(t, first[0], "root", "cat /etc/machine-id"), run(t, first[1], "root", "cat /etc/machine-id")
 		if a == b || first[0].HostKey == first[1].HostKey {
 			t.Errorf("machine-ids %q and %q, host keys %q and %q", a, b, first[0].HostKey, first[1].HostKey)
@@ -183,7 +183,7 @@ func TestEnsure_ConcurrentAndIdempotent(t *testing.T) {
 			t.Errorf("got %+v, want %+v", again, first)
 		}
 	})
-	t.Run("a cut is silent, spares the others and heals", func(t *testing.T) { cutAndHeal(t, ctx, first) })
+	t.Run("a network partition drops only the selected traffic and heals", func(t *testing.T) { cutAndHeal(t, ctx, first) })
 	t.Run("a sweep leaves nothing, and a second one finds nothing", func(t *testing.T) {
 		removed, err := Sweep(ctx, testStack)
 		if err != nil {
@@ -264,7 +264,7 @@ func TestEnsure_ReusesMachineInAnyState(t *testing.T) {
 	}{
 		{"running", func() error { return nil }},
 		{"paused", func() error { return first.Pause(ctx) }},
-		{"stopped in order, as by a reboot", func() error { return first.Stop(ctx) }},
+		{"stopped cleanly", func() error { return first.Stop(ctx) }},
 		{"killed", func() error { return first.Kill(ctx) }},
 		{"stopped, its network removed", func() error { return errors.Join(first.Stop(ctx), removeTestNetwork(ctx)) }},
 	} {
@@ -283,7 +283,7 @@ func TestEnsure_ReusesMachineInAnyState(t *testing.T) {
 			}
 		})
 	}
-	t.Run("running, its keys lost here", func(t *testing.T) {
+	t.Run("running, with the local keys lost", func(t *testing.T) {
 		if err := os.RemoveAll(keysDir); err != nil {
 			t.Fatal(err)
 		}
@@ -292,7 +292,7 @@ func TestEnsure_ReusesMachineInAnyState(t *testing.T) {
 			t.Errorf("got data %q in container %s, want the first one's", got, again.ContainerID)
 		}
 	})
-	t.Run("removed and made anew, it keeps its host key and nothing else", func(t *testing.T) {
+	t.Run("recreated, keeps only its host key", func(t *testing.T) {
 		before := ensure(t, ctx, spec)
 		if err := Remove(ctx, testStack, spec.Name); err != nil {
 			t.Fatal(err)
@@ -402,7 +402,7 @@ func TestEnsure_BootErrorIncludesConsole(t *testing.T) {
 	if !errors.As(err, &boot) {
 		t.Fatalf("got %v, want a BootError", err)
 	}
-	if !strings.Contains(err.Error(), "exit code 1") || !strings.Contains(boot.Console, "Multi-User System") {
+	if !strings.Contains(err.Error(), "exited with code 1") || !strings.Contains(boot.Console, "Multi-User System") {
 		t.Errorf("got %q, want the exit code and the console of the last boot", err)
 	}
 	if strings.ContainsAny(boot.Console, "\x1b\r") {
@@ -432,19 +432,19 @@ func TestEnsure_RejectsForeignContainersAndNetworks(t *testing.T) {
 			t.Errorf("got %v, want a ForeignError of a %s that %s", err, kind, reason)
 		}
 	}
-	t.Run("a network of our name", func(t *testing.T) {
+	t.Run("unmanaged network with the same name", func(t *testing.T) {
 		docker(func() error {
 			_, err := e.api.NetworkCreate(ctx, networkName(testStack), client.NetworkCreateOptions{})
 			return err
 		})
 		defer docker(func() error { return removeTestNetwork(ctx) })
 		_, err := Ensure(ctx, spec, nil)
-		refused(t, err, "network", "was not made by weir")
+		refused(t, err, "network", "is not managed by weir")
 		if removed, err := Sweep(ctx, testStack); len(removed) > 0 || err != nil {
 			t.Errorf("sweep: got %q, %v, want nothing", removed, err)
 		}
 	})
-	t.Run("a container of our name", func(t *testing.T) {
+	t.Run("unmanaged container with the same name", func(t *testing.T) {
 		var id string
 		docker(func() error {
 			c, err := e.api.ContainerCreate(ctx, client.ContainerCreateOptions{Image: debian.imageRef(), Name: containerName(testStack, "m1")})
@@ -453,12 +453,12 @@ func TestEnsure_RejectsForeignContainersAndNetworks(t *testing.T) {
 		})
 		defer docker(func() error { return e.removeContainer(ctx, id) })
 		_, err := Ensure(ctx, spec, nil)
-		refused(t, err, "container", "was not made by weir")
-		refused(t, Remove(ctx, testStack, "m1"), "container", "was not made by weir")
+		refused(t, err, "container", "is not managed by weir")
+		refused(t, Remove(ctx, testStack, "m1"), "container", "is not managed by weir")
 		_, err = Inspect(ctx, testStack, "m1")
-		refused(t, err, "container", "was not made by weir")
+		refused(t, err, "container", "is not managed by weir")
 	})
-	t.Run("our own at another address or in another subnet", func(t *testing.T) {
+	t.Run("changed address or subnet", func(t *testing.T) {
 		if _, _, err := e.ensureContainer(ctx, spec, netCfg, debian.imageRef()); err != nil {
 			t.Fatal(err)
 		}
@@ -479,7 +479,7 @@ func TestEnsure_RejectsForeignContainersAndNetworks(t *testing.T) {
 		other := testSpec(t.TempDir(), 2)
 		other.Stack = testStack + "-2"
 		_, err := Ensure(ctx, other, nil)
-		if err == nil || !strings.Contains(err.Error(), "choose another subnet for stack testenv-2") {
+		if err == nil || !strings.Contains(err.Error(), "set a different containers.subnet for stack testenv-2") {
 			t.Errorf("got %v, want advice to choose another subnet", err)
 		}
 	})

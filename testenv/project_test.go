@@ -67,13 +67,13 @@ func TestCheckOwner_MachineBelongsToCreatingProject(t *testing.T) {
 		if !errors.As(err, &foreign) || foreign.Project != project || !strings.Contains(err.Error(), wantMsg) {
 			t.Fatalf("%s: got %v, want a ForeignError of project %q that says %q", what, err, project, wantMsg)
 		}
-		_, removal, _ := strings.Cut(foreign.Fix, "removes it, with its data: ")
+		_, removal, _ := strings.Cut(foreign.Fix, "to delete the stack and its data, run: ")
 		return removal
 	}
 
 	createWithKeys(t, ctx, specIn(first))
 	wantOwn("the project that made it", specIn(first))
-	wantForeign("another project", specIn(second), first, "weir-testenv-m1 exists already and belongs to the project in "+first)
+	wantForeign("another project", specIn(second), first, "weir-testenv-m1 already exists and belongs to the project in "+first)
 	if err := os.RemoveAll(specIn(first).KeysDir); err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +86,7 @@ func TestCheckOwner_MachineBelongsToCreatingProject(t *testing.T) {
 	rename(t, first, moved)
 	wantOwn("a project that was moved", specIn(moved))
 	rename(t, second, first)
-	removal := wantForeign("another project, in its old place", specIn(first), "", "belongs to a project that was in "+first)
+	removal := wantForeign("another project, in its old place", specIn(first), "", "belongs to a project that was previously in "+first)
 	if out, err := exec.Command("sh", "-c", removal).CombinedOutput(); err != nil {
 		t.Errorf("%s: %v\n%s", removal, err, out)
 	}

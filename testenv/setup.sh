@@ -1,17 +1,17 @@
 #!/bin/sh
-# Prepares this computer for `make up` and `make test`: a Docker engine, Maven,
-# and mmdebstrap where no container registry answers.
+# Prepares this host for `make up` and `make test`. It installs a Docker engine and
+# Maven, and also mmdebstrap if no container registry is reachable.
 #
-#   setup.sh           says what is missing, and installs it
-#   setup.sh --tests   and what only tests need: PostgreSQL, in which a calculator keeps
-#                      its state, Chromium and axe-core, which look at its page, promtool,
-#                      which tests alerts, a JDK, and the Pulumi CLI, which is used in turn with ops
-#   setup.sh --spark   what builds the Spark job: Maven and a JDK
-#   setup.sh --own     what stacks on machines of your own need: Maven; on macOS too
-#   setup.sh --check   only says what is missing for the first
+#   setup.sh           lists and installs the missing prerequisites
+#   setup.sh --tests   also installs the test dependencies: PostgreSQL for the calculator's
+#                      state, Chromium and axe-core for its web page, promtool for the
+#                      alert rules, a JDK, and the Pulumi CLI for interoperability tests
+#   setup.sh --spark   installs only the build tools for the Spark job: Maven and a JDK
+#   setup.sh --own     installs only Maven, for stacks on your own machines; also runs on macOS
+#   setup.sh --check   lists the missing prerequisites without installing them
 #
-# What it cannot install it names in one message, and then changes nothing.
-# It may be interrupted and run again at any time.
+# If it cannot install something, it prints a single error and makes no changes.
+# It is safe to interrupt the script and run it again.
 set -eu
 
 go_needed=26 # Go 1.26, as in go.mod
@@ -24,44 +24,49 @@ dockerd_pid=/run/weir-dockerd.pid
 
 has() { command -v "$1" >/dev/null 2>&1; }
 
-# Users of Debian have no /usr/sbin in their PATH.
+# On Debian, /usr/sbin is not on the PATH of regular users.
 has_server() { has "$1" || [ -x "/usr/sbin/$1" ]; }
 
+# fail CAUSE [HINT] prints an error and exits.
 fail() {
-    printf 'weir: %s\n' "$*" >&2
+    printf 'weir: %s\n' "$1" >&2
+    [ -z "${2-}" ] || printf 'hint: %s\n' "$2" >&2
     exit 1
 }
 
 check_computer() {
     how="install Go 1.$go_needed or newer (go.dev/doc/install) and put its bin directory first in PATH"
-    has go || fail "Go is missing: $how."
-    # Outside any module, or an old Go would fetch a new one on its own.
+    has go || fail "Go is not installed" "$how"
+    # Run outside any module; otherwise an old Go would download a newer toolchain.
     version=$(cd / && GOTOOLCHAIN=local go env GOVERSION 2>/dev/null) || version=unknown
     minor=$(expr "$version" : 'go1\.\([0-9]*\)') || minor=0
     case $version in
     devel*) ;;
-    *) [ "$minor" -ge "$go_needed" ] || fail "Go is too old: this is $version. Please $how." ;;
+    *) [ "$minor" -ge "$go_needed" ] || fail "Go is too old: found $version" "$how" ;;
     esac
     case $own$(uname -s) in
     yes* | Linux) ;;
-    Darwin) fail "the local stack and the tests need Linux, as their machines are containers with addresses of their own, which macOS cannot reach. Run them in a Debian or Ubuntu virtual machine. Stacks on machines of your own need less: make setup SETUP=--own." ;;
-    *) fail "the local stack and the tests need Linux (Debian or Ubuntu); this is $(uname -s)." ;;
+    Darwin) fail "the local stack and the tests require Linux, because macOS cannot reach the containers' IP addresses" \
+        "use a Debian or Ubuntu virtual machine; to manage only your own machines, run \`make setup SETUP=--own\`" ;;
+    *) fail "the local stack and the tests require Linux (Debian or Ubuntu), but this host runs $(uname -s)" ;;
     esac
-    has git || fail "Git is missing: install it (on Debian and Ubuntu: apt-get install git)."
+    has git || fail "Git is not installed" "on Debian or Ubuntu, run \`apt-get install git\`"
     [ -z "$own" ] || return 0
     case $(docker --version 2>/dev/null) in
-    *odman*) fail "docker is Podman here, in which machines do not boot: install the package docker.io in place of podman-docker. Podman itself may stay." ;;
+    *odman*) fail "the docker command on this host is Podman, which cannot boot weir's containers" \
+        "replace the package podman-docker with docker.io; Podman itself can stay installed" ;;
     esac
 }
 
 engine_answers() { has docker && docker info >/dev/null 2>&1; }
 
-# The same digest as in testenv/image.go.
+# image prints the name of the machine image. The digest must match the one in testenv/image.go.
 image() {
     printf 'weir-machine:%.12s' "$(cd "$root/testenv/image" && cat Dockerfile configure.sh packages | sha256sum)"
 }
 
-# The docker command may have a proxy that the engine lacks: then Debian's packages are there to go on with.
+# The Docker CLI may use a proxy that the engine does not. If a proxy is set, treat the registry as
+# unreachable, so that mmdebstrap is installed as a fallback.
 registry_answers() {
     docker image inspect debian:bookworm-slim >/dev/null 2>&1 ||
         { [ -z "${HTTPS_PROXY-}${https_proxy-}" ] && timeout 10 docker manifest inspect debian:bookworm-slim >/dev/null 2>&1; }
@@ -71,35 +76,35 @@ pulumi_version() { sed -n 's|^.*github.com/pulumi/pulumi/pkg/v3 \(v[0-9.]*\).*$|
 
 axe_version() { sed -n 's|.*"axe-core": "\([0-9.]*\)".*|\1|p' "$axe_module/package.json"; }
 
-# Sets packages, engine_missing, pulumi_missing, axe_missing and promtool_missing to what is missing,
-# and plan to how a person is told.
+# survey records the missing prerequisites in packages, engine_missing, pulumi_missing, axe_missing and
+# promtool_missing, and sets plan to a description for the user.
 survey() {
     packages= engine_missing= pulumi_missing= axe_missing= promtool_missing= plan=
     mmdebstrap="mmdebstrap debian-archive-keyring"
     [ "$(id -u)" = 0 ] || mmdebstrap="$mmdebstrap uidmap"
 
     if [ -n "$own" ]; then
-        : # no machines are made here
+        : # no containers are needed
     elif ! engine_answers; then
         engine_missing=yes
-        has docker && has_server dockerd && has_server iptables || need "docker.io iptables" "the Docker engine, from the distribution"
-        [ "$(id -u)" = 0 ] && add "start the Docker engine" || add "start the Docker engine, and let $(id -un) use it, which is as good as being root"
-        # Whether it is needed is known when the engine runs; see install_all.
-        has mmdebstrap || add "$mmdebstrap: to build the machines' image from Debian's packages, if no container registry answers"
+        has docker && has_server dockerd && has_server iptables || need "docker.io iptables" "the distribution's Docker engine"
+        [ "$(id -u)" = 0 ] && add "start the Docker engine" || add "start the Docker engine and give $(id -un) access to it, which is equivalent to root access"
+        # install_all checks whether mmdebstrap is needed after it has started the engine.
+        has mmdebstrap || add "$mmdebstrap: to build the machine image from Debian packages, if no container registry is reachable"
     elif ! docker image inspect "$(image)" >/dev/null 2>&1 && ! has mmdebstrap && ! registry_answers; then
-        need "$mmdebstrap" "to build the machines' image from Debian's packages, as no container registry answers"
+        need "$mmdebstrap" "to build the machine image from Debian packages, because no container registry is reachable"
     fi
-    has mvn || need maven "to fetch the software of clusters"
-    if [ -n "$tests$spark" ] && ! new_javac; then need "$(jdk)" "which compiles the Spark job"; fi
+    has mvn || need maven "to download the cluster software"
+    if [ -n "$tests$spark" ] && ! new_javac; then need "$(jdk)" "to compile the Spark job"; fi
     if [ -n "$spark" ]; then return; fi
     if [ -n "$tests" ] && ! has initdb && ! ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1; then
-        need postgresql "whose server tests of the calculator start"
+        need postgresql "to test the calculator's PostgreSQL store"
     fi
-    if [ -n "$tests" ] && ! has python3; then need python3 "in which an example is written"; fi
+    if [ -n "$tests" ] && ! has python3; then need python3 "to test the Python examples"; fi
     [ -z "$tests" ] || survey_browser
     if [ -n "$tests" ] && ! has promtool && [ ! -x "$root/bin/promtool" ]; then
         promtool_missing=yes
-        add "bin/promtool: to test alerts, from the package prometheus"
+        add "bin/promtool: to test the alert rules; extracted from the prometheus package"
     fi
     if [ -n "$tests" ] && ! has pulumi && [ "$(cat "$root/bin/pulumi.version" 2>/dev/null)" != "$(pulumi_version)" ]; then
         pulumi_missing=yes
@@ -107,20 +112,21 @@ survey() {
     fi
 }
 
-# Spark needs Java 17 or newer; the default is older on Ubuntu 22.04.
+# Spark requires Java 17 or newer, but the default JDK on Ubuntu 22.04 is older.
 jdk() { grep -qs '^VERSION_CODENAME=jammy' /etc/os-release && echo openjdk-17-jdk-headless || echo default-jdk-headless; }
 
 new_javac() { has javac && [ "$(javac -version 2>&1 | sed -n 's/^javac \([0-9]*\).*/\1/p')" -ge 17 ] 2>/dev/null; }
 
 survey_browser() {
     if ! has chromium && grep -qs '^ID=ubuntu' /etc/os-release && ! apt-cache show chromium >/dev/null 2>&1; then
-        fail "Ubuntu has Chromium, in which tests look at the calculator's page, only as a snap: run \`sudo snap install chromium\`, and repeat."
+        fail "the tests of the calculator's web page require Chromium, which Ubuntu provides only as a snap" \
+            "run \`sudo snap install chromium\` and try again"
     fi
-    has chromium || need "chromium fonts-droid-fallback" "in which tests look at the calculator's page"
+    has chromium || need "chromium fonts-droid-fallback" "to test the calculator's web page"
     if ! grep -qs "\"version\": \"$(axe_version)\"" "$axe_module/node_modules/axe-core/package.json"; then
-        has npm || need npm "to fetch axe-core"
+        has npm || need npm "to download axe-core"
         axe_missing=yes
-        add "axe-core $(axe_version): to test whether everybody can use that page"
+        add "axe-core $(axe_version): to test the accessibility of the calculator's web page"
     fi
 }
 
@@ -134,60 +140,62 @@ add() {
   $1"
 }
 
-# Ends with one message where the plan needs what is not there. Sets as_root.
+# check_rights fails if the plan requires privileges or tools that are unavailable. It sets as_root.
 check_rights() {
     as_root=
     [ -n "$packages$engine_missing" ] || return 0
     if [ -z "$own" ] && [ -S /var/run/docker.sock ] && [ ! -w /var/run/docker.sock ]; then
-        fail "the Docker engine refuses this user: run \`sudo usermod -aG docker $(id -un)\`, log in again, and repeat."
+        fail "this user has no access to the Docker engine" \
+            "run \`sudo usermod -aG docker $(id -un)\`, then start a new login session and try again"
     fi
     if [ -n "$packages" ] && ! has apt-get; then
-        fail "these are missing, and there is no apt-get to install them with:$plan
-Please install them and repeat."
+        fail "cannot install the following prerequisites because apt-get is not available:$plan" \
+            "install them manually and try again"
     fi
     [ "$(id -u)" != 0 ] || return 0
     if ! has sudo; then
-        fail "these are missing, and to install them takes root or sudo:$plan
-Please have root run this, log in again, and repeat:
+        fail "installing the following prerequisites requires root or sudo:$plan" \
+            "run this command as root, then start a new login session and try again:
   $(for_root)"
     fi
-    sudo -n true 2>/dev/null || [ -t 0 ] || fail "these are missing, and sudo asks for a password, which needs a terminal:$plan
-Please run \`$0${arguments:+ $arguments}\` in a terminal once, and repeat."
+    sudo -n true 2>/dev/null || [ -t 0 ] || fail "cannot install the following prerequisites because sudo requires a password and there is no terminal:$plan" \
+        "run \`$0${arguments:+ $arguments}\` once in a terminal, then try again"
     as_root=sudo
 }
 
-# for_root prints what root has to type: as root, the rest would leave files here that the user cannot change.
+# for_root prints only the commands that require root. Running the whole script as root would leave
+# root-owned files in the checkout.
 for_root() {
     [ -z "$packages" ] || printf 'apt-get update && apt-get install -y%s' "$packages${engine_missing:+ $mmdebstrap}"
     [ -z "$packages" ] || [ -z "$engine_missing" ] || printf ' && '
     [ -z "$engine_missing" ] || printf 'usermod -aG docker %s && systemctl enable --now docker' "$(id -un)"
 }
 
-# Runs a command with its output in the log, and shows the log's end if it fails.
+# logged runs a command with its output appended to the log. If the command fails, it prints the end of the log and exits.
 logged() {
     "$@" >>"$log" 2>&1 </dev/null && return
     tail -n 20 "$log" >&2
-    fail "\`$*\` failed; all of its output is in $log."
+    fail "\`$*\` failed" "see $log for the full output"
 }
 
 install_packages() {
     echo "installing$packages"
-    # Sources that do not answer matter only when a package is not found then.
+    # Ignore unreachable repositories. If a required package is unavailable, the installation fails below.
     $as_root apt-get -o DPkg::Lock::Timeout=300 update >>"$log" 2>&1 </dev/null || true
-    # shellcheck disable=SC2086 # words are wanted
+    # shellcheck disable=SC2086 # word splitting is intended
     logged $as_root env DEBIAN_FRONTEND=noninteractive \
         apt-get -o DPkg::Lock::Timeout=300 install -y --no-install-recommends --no-remove $packages
 }
 
 run_engine() {
-    ! engine_answers || return 0 # its package's scripts may have started it
+    ! engine_answers || return 0 # the package's install scripts may have started it
     echo "starting the Docker engine"
     if [ -d /run/systemd/system ]; then
         logged $as_root systemctl enable --now docker
         where="journalctl -u docker"
     else
-        # In a session of its own, so that it outlives this terminal; descriptor
-        # 9 is our lock, which it must not keep.
+        # Start dockerd in a new session so that it outlives this terminal. Close
+        # file descriptor 9 so that it does not inherit this script's lock.
         # shellcheck disable=SC2016 # expanded by the inner shell
         $as_root sh -c 'rm -f "$2"; setsid nohup dockerd --group "$3" --pidfile "$2" >>"$1" 2>&1 </dev/null 9>&- &' \
             sh "$dockerd_log" "$dockerd_pid" "$(id -gn)"
@@ -205,16 +213,17 @@ run_engine() {
 engine_is_down() {
     if [ -S /var/run/docker.sock ] && [ ! -w /var/run/docker.sock ]; then
         logged $as_root usermod -aG docker "$(id -un)"
-        fail "the Docker engine runs, and $(id -un) is in its group from the next login on: log in again, or run \`newgrp docker\`, and repeat."
+        fail "the Docker engine is running and $(id -un) was added to the docker group, but this session does not have that group yet" \
+            "start a new login session or run \`newgrp docker\`, then try again"
     fi
-    fail "the Docker engine does not answer after 60 s; see $where."
+    fail "the Docker engine did not respond within 60 s" "see $where"
 }
 
-# Has a log of its own: packages are installed meanwhile.
+# install_pulumi runs concurrently with the package installation, so its caller selects a separate log.
 install_pulumi() {
     version=$(pulumi_version)
     echo "building the Pulumi CLI $version"
-    # Without the version linked in, nothing can tell which one it is.
+    # Set the version at link time; otherwise the binary cannot report it.
     (cd "$pulumi_module" && GOWORK=off logged go build -o "$root/bin/pulumi.new" \
         -ldflags "-s -w -X github.com/pulumi/pulumi/sdk/v3/go/common/version.Version=$version" \
         github.com/pulumi/pulumi/pkg/v3/cmd/pulumi)
@@ -222,13 +231,13 @@ install_pulumi() {
     echo "$version" >"$root/bin/pulumi.version"
 }
 
-# Compiling keeps the processors busy, and packages the network: at once they take hardly longer than the
-# compiler. What ends this script early ends it too.
+# begin_compiling builds weir in the background. Compiling is CPU-bound and installing packages is
+# network-bound, so together they take little longer than the build. The build is killed if this script exits early.
 begin_compiling() {
     mkdir -p "$root/bin"
     (
         log=$root/.weir/setup-go.log
-        echo "compiling weir meanwhile"
+        echo "compiling weir in the background"
         cd "$root" && logged make --no-print-directory build ARCHS="$(go env GOHOSTARCH)"
         [ -z "$pulumi_missing" ] || install_pulumi
     ) 9>&- &
@@ -242,13 +251,13 @@ end_compiling() {
     trap - EXIT HUP INT TERM
 }
 
-# The package itself would start a server.
+# fetch_promtool extracts promtool from the prometheus package, because installing the package would start a server.
 fetch_promtool() {
     fetched=$root/.weir/prometheus
     rm -rf "$fetched"
     mkdir -p "$fetched" "$root/bin"
     cd "$fetched"
-    # A new computer has no lists of packages yet.
+    # A fresh host has no package lists yet.
     apt-get download prometheus >>"$log" 2>&1 </dev/null || { logged $as_root apt-get update && logged apt-get download prometheus; }
     logged dpkg-deb --extract ./prometheus_*.deb .
     cd "$root"
@@ -260,7 +269,7 @@ install_all() {
     if [ -n "$pulumi_missing$packages" ] && [ -z "$own" ]; then begin_compiling; fi
     if [ -n "$packages" ]; then install_packages; fi
     if [ -n "$engine_missing" ]; then
-        if ! has docker; then # Debian 13 has the command in a package of its own
+        if ! has docker; then # Debian 13 ships the Docker CLI in a separate package
             packages=" docker-cli"
             install_packages
         fi
@@ -286,19 +295,19 @@ survey
 if [ -n "$plan" ]; then
     check_rights
     if [ "${1-}" = --check ]; then
-        echo "weir needs, and would install:$plan"
+        echo "weir would install these missing prerequisites:$plan"
         exit 0
     fi
     mkdir -p "$root/.weir"
     exec 9>"$root/.weir/setup.lock"
-    if has flock && ! flock -n 9; then # macOS has none
-        echo "another run is installing: waiting for it"
-        flock -w 1800 9 || fail "another run has been installing for 30 minutes: end it, and repeat."
+    if has flock && ! flock -n 9; then # macOS has no flock
+        echo "waiting for another setup run to finish"
+        flock -w 1800 9 || fail "timed out after 30 minutes waiting for another setup run" "stop that run and try again"
     fi
     survey
 fi
 if [ -n "$plan" ]; then
-    echo "weir needs, and will now install:$plan"
+    echo "installing weir's missing prerequisites:$plan"
     install_all
 fi
-echo "weir has all it needs on this computer."
+echo "all prerequisites for weir are installed"

@@ -78,16 +78,16 @@ func TestSetup_FailsBeforeChangingHost(t *testing.T) {
 		make  func(c fakeHost)
 		wants []string
 	}{
-		{"no Go", func(c fakeHost) { _ = os.Remove(filepath.Join(c.bin, "go")) }, []string{"Go is missing"}},
-		{"an old Go", func(c fakeHost) { c.stub("go", "echo go1.19.8") }, []string{"Go is too old: this is go1.19.8"}},
+		{"no Go", func(c fakeHost) { _ = os.Remove(filepath.Join(c.bin, "go")) }, []string{"Go is not installed"}},
+		{"an old Go", func(c fakeHost) { c.stub("go", "echo go1.19.8") }, []string{"Go is too old: found go1.19.8"}},
 		{"a Go one version too old", func(c fakeHost) { c.stub("go", "echo go1.25.9") }, []string{"Go is too old"}},
-		{"an old Go on macOS is told of Go first", func(c fakeHost) { c.stub("go", "echo go1.19"); c.stub("uname", "echo Darwin") }, []string{"Go is too old"}},
-		{"macOS", func(c fakeHost) { c.stub("uname", "echo Darwin") }, []string{"need Linux", "virtual machine"}},
-		{"another system", func(c fakeHost) { c.stub("uname", "echo FreeBSD") }, []string{"this is FreeBSD"}},
-		{"no Git", func(c fakeHost) { _ = os.Remove(filepath.Join(c.bin, "git")) }, []string{"Git is missing", "apt-get install git"}},
-		{"no apt-get", func(fakeHost) {}, []string{"no apt-get", "docker.io iptables", "maven"}},
+		{"an old Go on macOS is reported first", func(c fakeHost) { c.stub("go", "echo go1.19"); c.stub("uname", "echo Darwin") }, []string{"Go is too old"}},
+		{"macOS", func(c fakeHost) { c.stub("uname", "echo Darwin") }, []string{"require Linux", "virtual machine"}},
+		{"unsupported operating system", func(c fakeHost) { c.stub("uname", "echo FreeBSD") }, []string{"this host runs FreeBSD"}},
+		{"no Git", func(c fakeHost) { _ = os.Remove(filepath.Join(c.bin, "git")) }, []string{"Git is not installed", "apt-get install git"}},
+		{"no apt-get", func(fakeHost) {}, []string{"apt-get is not available", "docker.io iptables", "maven"}},
 		{"neither root nor sudo", func(c fakeHost) { c.stub("apt-get", "") }, []string{"root or sudo", "docker.io iptables", "maven", "apt-get install -y docker.io iptables", "usermod -aG docker somebody"}},
-		{"sudo that asks, and no terminal", func(c fakeHost) { c.stub("apt-get", ""); c.stub("sudo", "exit 1") }, []string{"sudo asks for a password"}},
+		{"sudo requires a password without a terminal", func(c fakeHost) { c.stub("apt-get", ""); c.stub("sudo", "exit 1") }, []string{"sudo requires a password"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			c := newFakeHost(t)
@@ -117,11 +117,11 @@ func TestSetup_CheckListsMissingPackages(t *testing.T) {
 	c.stub("apt-get", "")
 	c.stub("sudo", "")
 	output, ok, calls := c.setup("--check")
-	want := `weir needs, and would install:
-  docker.io iptables: the Docker engine, from the distribution
-  start the Docker engine, and let somebody use it, which is as good as being root
-  mmdebstrap debian-archive-keyring uidmap: to build the machines' image from Debian's packages, if no container registry answers
-  maven: to fetch the software of clusters
+	want := `weir would install these missing prerequisites:
+  docker.io iptables: the distribution's Docker engine
+  start the Docker engine and give somebody access to it, which is equivalent to root access
+  mmdebstrap debian-archive-keyring uidmap: to build the machine image from Debian packages, if no container registry is reachable
+  maven: to download the cluster software
 `
 	if !ok || output != want {
 		t.Errorf("got %t, %q, want %q", ok, output, want)
@@ -136,7 +136,7 @@ func TestSetup_OwnFlagDoesNotRequireDocker(t *testing.T) {
 		c := newFakeHost(t)
 		c.stub("uname", "echo "+system)
 		c.stub("mvn", "")
-		if output, ok, calls := c.setup("--own"); !ok || !strings.Contains(output, "has all it needs") || strings.Contains(calls, "docker") {
+		if output, ok, calls := c.setup("--own"); !ok || !strings.Contains(output, "all prerequisites for weir are installed") || strings.Contains(calls, "docker") {
 			t.Errorf("%s: succeeded %v, said %q and called\n%s", system, ok, output, calls)
 		}
 	}
@@ -163,7 +163,7 @@ done;; esac`)
 			t.Errorf("calls %q, want %q among them", calls, want)
 		}
 	}
-	if output, ok, _ := c.setup(); !ok || output != "weir has all it needs on this computer.\n" {
+	if output, ok, _ := c.setup(); !ok || output != "all prerequisites for weir are installed\n" {
 		t.Errorf("second run: got %t, %q, want one line", ok, output)
 	}
 }
@@ -179,8 +179,8 @@ func TestSetup_BuildsWhileInstallingPackages(t *testing.T) {
 		ok          bool
 		wants       string
 	}{
-		{"that succeeds", "", true, "weir has all it needs"},
-		{"that fails", "echo no such package >&2; exit 1", false, "no such package"},
+		{"build succeeds", "", true, "all prerequisites for weir are installed"},
+		{"build fails", "echo no such package >&2; exit 1", false, "no such package"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			c := newFakeHost(t)

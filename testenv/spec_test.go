@@ -23,20 +23,20 @@ func TestSpec_Validation(t *testing.T) {
 		edit  func(s *Spec)
 		wants []string
 	}{
-		{"as it should be", func(*Spec) {}, nil},
-		{"a subnet given by one of its addresses", func(s *Spec) { s.Subnet = "10.89.7.5/24" }, nil},
+		{"valid", func(*Spec) {}, nil},
+		{"subnet with host bits set", func(s *Spec) { s.Subnet = "10.89.7.5/24" }, nil},
 		{"no names", func(s *Spec) { s.Stack, s.Name = "", "" }, []string{`stack name ""`, `machine name ""`}},
-		{"a name that is no host name", func(s *Spec) { s.Name = "weir_1" }, []string{`machine name "weir_1"`}},
-		{"no subnet", func(s *Spec) { s.Subnet = "10.89.7.0" }, []string{`subnet "10.89.7.0"`}},
-		{"an IPv6 subnet", func(s *Spec) { s.Subnet = "fd00::/64" }, []string{"want an IPv4 prefix"}},
-		{"a subnet without room", func(s *Spec) { s.Subnet = "10.89.7.0/30" }, []string{"room for machines"}},
-		{"no address", func(s *Spec) { s.Address = "weir-1" }, []string{`address "weir-1"`}},
-		{"an address elsewhere", func(s *Spec) { s.Address = "10.89.8.11" }, []string{"10.89.8.11 is not in subnet 10.89.7.0/24"}},
-		{"the network's address", func(s *Spec) { s.Address = "10.89.7.0" }, []string{"taken"}},
-		{"the computer's address", func(s *Spec) { s.Address = "10.89.7.1" }, []string{"taken"}},
-		{"the broadcast address", func(s *Spec) { s.Address = "10.89.7.255" }, []string{"taken"}},
-		{"memory that boots nothing", func(s *Spec) { s.MemoryMB = 1 }, []string{"memory 1 MB"}},
-		{"several at once", func(s *Spec) { s.Name, s.KeysDir, s.Subnet = "A", "", "x" }, []string{"machine name", "keys directory", "subnet"}},
+		{"invalid host name", func(s *Spec) { s.Name = "weir_1" }, []string{`machine name "weir_1"`}},
+		{"subnet without a prefix length", func(s *Spec) { s.Subnet = "10.89.7.0" }, []string{`subnet "10.89.7.0"`}},
+		{"an IPv6 subnet", func(s *Spec) { s.Subnet = "fd00::/64" }, []string{"expected an IPv4 CIDR prefix"}},
+		{"subnet too small", func(s *Spec) { s.Subnet = "10.89.7.0/30" }, []string{"/29 or larger"}},
+		{"invalid address", func(s *Spec) { s.Address = "weir-1" }, []string{`address "weir-1"`}},
+		{"address outside the subnet", func(s *Spec) { s.Address = "10.89.8.11" }, []string{"10.89.8.11 is not in subnet 10.89.7.0/24"}},
+		{"network address", func(s *Spec) { s.Address = "10.89.7.0" }, []string{"is reserved"}},
+		{"gateway address", func(s *Spec) { s.Address = "10.89.7.1" }, []string{"is reserved"}},
+		{"broadcast address", func(s *Spec) { s.Address = "10.89.7.255" }, []string{"is reserved"}},
+		{"memory limit too low", func(s *Spec) { s.MemoryMB = 1 }, []string{"memory limit 1 MB"}},
+		{"multiple errors", func(s *Spec) { s.Name, s.KeysDir, s.Subnet = "A", "", "x" }, []string{"machine name", "keys directory", "subnet"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := good
@@ -114,7 +114,7 @@ func TestPrepareKeys_GeneratesKeysOnceAndWritesSSHConfig(t *testing.T) {
 	if _, _, _, _, err := ssh.ParseAuthorizedKey(one.client.authorized); err != nil {
 		t.Errorf("client key %q: %v", one.client.authorized, err)
 	}
-	t.Run("ssh understands its configuration", func(t *testing.T) {
+	t.Run("ssh accepts the configuration", func(t *testing.T) {
 		out, err := exec.Command("ssh", "-G", "-F", filepath.Join(dir, sshConfigFile), "m2").CombinedOutput()
 		if errors.Is(err, exec.ErrNotFound) {
 			t.Skip("no ssh client here")
@@ -125,7 +125,7 @@ func TestPrepareKeys_GeneratesKeysOnceAndWritesSSHConfig(t *testing.T) {
 			}
 		}
 	})
-	t.Run("a machine that was removed is listed no more, until it is made anew", func(t *testing.T) {
+	t.Run("a removed machine is unlisted until it is recreated", func(t *testing.T) {
 		t.Setenv("XDG_CACHE_HOME", t.TempDir())
 		listed := func() (in []bool) {
 			for _, file := range []string{knownHostsFile, sshConfigFile} {
@@ -155,12 +155,12 @@ func TestPrepareKeys_GeneratesKeysOnceAndWritesSSHConfig(t *testing.T) {
 			t.Error("made anew, it has another key, or is not listed")
 		}
 	})
-	t.Run("a damaged key is said, not replaced", func(t *testing.T) {
+	t.Run("a corrupt key is reported, not replaced", func(t *testing.T) {
 		path := filepath.Join(dir, clientKeyFile)
 		if err := os.WriteFile(path, []byte("x"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := ensureKey(path, ""); err == nil || !strings.Contains(err.Error(), "remove the file") {
+		if _, err := ensureKey(path, ""); err == nil || !strings.Contains(err.Error(), "delete the file") {
 			t.Errorf("got %v, want advice to remove the file", err)
 		}
 	})

@@ -69,9 +69,9 @@ func TestCertify_RecoversCertificatesFromMachines(t *testing.T) {
 		name, cluster, key string
 		taken, same        bool // whether the broker's certificate and the CA, respectively, are reused
 	}{
-		{"a cluster of this version", "test", old.Key, true, true},
-		{"a cluster of an earlier version, whose machines lack the authority's key", "test", "", true, false},
-		{"another cluster", "other", old.Key, false, false},
+		{"current version", "test", old.Key, true, true},
+		{"earlier version without the CA key on the machines", "test", "", true, false},
+		{"different cluster", "other", old.Key, false, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()

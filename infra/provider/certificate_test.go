@@ -90,7 +90,7 @@ func TestCertify_SignsWithUserSuppliedCA(t *testing.T) {
 		return is.Issuer.CommonName
 	}
 	for name, tls := range map[string]object{
-		"a key in the file": {"authority": text("kept.pem")}, "a command": {"authority": text("both.pem"), "sign": text("./sign 2>/dev/null")},
+		"key in the file": {"authority": text("kept.pem")}, "signing command": {"authority": text("both.pem"), "sign": text("./sign 2>/dev/null")},
 	} {
 		first := mustCheckWith(t, runs, "Kafka", inputs(tls), property.Map{})
 		if issuer := issuerOf(first); issuer != "Company Issuer" || strings.Count(certificateOf(first), "BEGIN") != 2 {

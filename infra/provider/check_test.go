@@ -153,19 +153,19 @@ func TestCheck_ReportsInvalidProperty(t *testing.T) {
 		value                property.Value
 		property, wantReason string
 	}{
-		{"a host whose machine is no text", "Host", "machine", property.New(7.0), "machine", "string"},
-		{"a kernel setting that cannot be", "Host", "os", property.New(object{"swappiness": text("much")}), "os.swappiness", "0 to 100"},
-		{"an id that is taken", "ZooKeeper", "members", list(server("m1", 1, "10.0.0.1"), server("m2", 1, "10.0.0.2")), "members[1].id", "members[0]"},
-		{"no members", "ZooKeeper", "members", list(), "members", "required"},
-		{"an ensemble's heap that is no size", "ZooKeeper", "heap", text("much"), "heap", "512m"},
-		{"an ensemble's port out of range", "ZooKeeper", "clientPort", property.New(70000.0), "clientPort", "65535"},
-		{"an address that is none", "Kafka", "brokers", list(server("m1", 0, "a b")), "brokers[0].address", "not an address"},
-		{"a broker's port out of range", "Kafka", "port", property.New(70000.0), "port", "65535"},
-		{"a data directory that is no path", "Kafka", "dataDir", text("data"), "dataDir", "absolute"},
-		{"a key that weir sets", "Kafka", "config", property.New(object{"broker.id": text("7")}), "config", "broker.id"},
-		{"an unknown version", "Kafka", "release", property.New(object{"version": text("0.0.1")}), "release.version", "0.0.1"},
-		{"a job's name that is none", "Job", "name", text("Not A Name"), "name", "lower-case"},
-		{"a job's binary that is not there", "Job", "binary", text("/nowhere/program"), "binary", "/nowhere/program"},
+		{"machine name is not a string", "Host", "machine", property.New(7.0), "machine", "string"},
+		{"invalid kernel setting", "Host", "os", property.New(object{"swappiness": text("much")}), "os.swappiness", "between 0 and 100"},
+		{"duplicate member id", "ZooKeeper", "members", list(server("m1", 1, "10.0.0.1"), server("m2", 1, "10.0.0.2")), "members[1].id", "members[0]"},
+		{"no members", "ZooKeeper", "members", list(), "members", "must list at least one machine"},
+		{"invalid ZooKeeper heap size", "ZooKeeper", "heap", text("much"), "heap", "512m"},
+		{"ZooKeeper port out of range", "ZooKeeper", "clientPort", property.New(70000.0), "clientPort", "65535"},
+		{"invalid broker address", "Kafka", "brokers", list(server("m1", 0, "a b")), "brokers[0].address", "invalid address"},
+		{"broker port out of range", "Kafka", "port", property.New(70000.0), "port", "65535"},
+		{"relative data directory", "Kafka", "dataDir", text("data"), "dataDir", "absolute"},
+		{"setting managed by weir", "Kafka", "config", property.New(object{"broker.id": text("7")}), "config", "broker.id"},
+		{"unknown version", "Kafka", "release", property.New(object{"version": text("0.0.1")}), "release.version", "0.0.1"},
+		{"invalid job name", "Job", "name", text("Not A Name"), "name", "lowercase"},
+		{"missing job binary", "Job", "binary", text("/nowhere/program"), "binary", "/nowhere/program"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inputs := validInputs(t, c.kind)

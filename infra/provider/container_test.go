@@ -13,7 +13,7 @@ func TestDialer_SkipsContainerPendingCreation(t *testing.T) {
 	env := &Env{}
 	env.containers.setPlan(h.Address, planCreate)
 	_, err := remote.Direct(env.dialer(), nil, h).DialContext(t.Context(), "tcp", h.Address+":22")
-	if _, gone := errors.AsType[*remote.NoContainerError](err); !gone || !strings.Contains(err.Error(), "yet to be made") {
-		t.Errorf("got %v, want it said that it is yet to be made", err)
+	if _, gone := errors.AsType[*remote.NoContainerError](err); !gone || !strings.Contains(err.Error(), "container is not created yet") {
+		t.Errorf("got %v, want an error that the container is not created yet", err)
 	}
 }

@@ -27,12 +27,12 @@ func TestDepartingControllers(t *testing.T) {
 		leave   []string
 		refused string
 	}{
-		{"none", three, nil, ""},
-		{"one is taken out", map[string]int{"a": 11, "b": 12}, []string{"c"}, ""},
-		{"another takes its place", map[string]int{"a": 11, "b": 12, "d": 14}, []string{"c"}, ""},
-		{"a machine has another name", map[string]int{"a": 11, "b": 12, "c-renamed": 13}, nil, ""},
-		{"another takes its id", map[string]int{"a": 11, "b": 12, "d": 13}, nil, "13 is the id of the controller on c, which leaves"},
-		{"all are taken out", nil, nil, "does not change between brokers and controllers"},
+		{"no change", three, nil, ""},
+		{"one removed", map[string]int{"a": 11, "b": 12}, []string{"c"}, ""},
+		{"one replaced", map[string]int{"a": 11, "b": 12, "d": 14}, []string{"c"}, ""},
+		{"machine renamed", map[string]int{"a": 11, "b": 12, "c-renamed": 13}, nil, ""},
+		{"node id reused", map[string]int{"a": 11, "b": 12, "d": 13}, nil, "node id 13 still belongs to the controller being removed from c"},
+		{"all removed", nil, nil, "cannot switch an existing cluster between combined mode and dedicated controllers"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			now, was := withControllers(c.now), []*KafkaArgs{withControllers(three)}

@@ -131,7 +131,7 @@ func TestEngine_UpdatesDependentsOfUnreachableMachine(t *testing.T) {
 // A job is moved while its old machine is down. Unless it is cleaned up, the old instance would start again at
 // boot.
 func TestEngine_CleansUpLostMachineOnceReachable(t *testing.T) {
-	for what, another := range map[string]bool{"it is back": false, "another machine has its address": true} {
+	for what, another := range map[string]bool{"machine returns": false, "address reused by another machine": true} {
 		t.Run(what, func(t *testing.T) {
 			t.Parallel()
 			first, second, third := startJobHost(t, "m1"), startJobHost(t, "m2"), startJobHost(t, "m3")

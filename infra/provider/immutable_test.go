@@ -25,20 +25,20 @@ func TestCheck_RejectsImmutableChanges(t *testing.T) {
 		change     object
 		refused    string
 	}{
-		{"a container's subnet", "Machine", container, object{"subnet": text("10.0.0.0/16")}, "subnet: is fixed once container m1 is made"},
-		{"a container's name", "Machine", container, object{"machine": text("m2")}, "machine: is fixed once container m1 is made"},
-		{"a container's address", "Machine", container, object{"address": text("10.0.0.2")}, "address: is fixed"},
-		{"a container's stack", "Machine", container, object{"stack": text("t")}, "stack: is fixed"},
-		{"a container's memory", "Machine", container, object{"memory": property.New(512.0)}, "memory: is fixed"},
-		{"where a container's keys are", "Machine", container, object{"keysDir": text("/other")}, ""},
-		{"a container that is no longer called one", "Host", host, object{"connection": connectionAt("10.0.0.1")}, "connection.container: was true for m1"},
-		{"a port, along with its file's directory", "ZooKeeper", validInputs(t, "ZooKeeper"), object{
+		{"container subnet", "Machine", container, object{"subnet": text("10.0.0.0/16")}, "subnet: cannot be changed after container m1 has been created"},
+		{"container name", "Machine", container, object{"machine": text("m2")}, "machine: cannot be changed after container m1 has been created"},
+		{"container address", "Machine", container, object{"address": text("10.0.0.2")}, "address: cannot be changed after"},
+		{"container stack", "Machine", container, object{"stack": text("t")}, "stack: cannot be changed after"},
+		{"container memory", "Machine", container, object{"memory": property.New(512.0)}, "memory: cannot be changed after"},
+		{"container key directory", "Machine", container, object{"keysDir": text("/other")}, ""},
+		{"container flag removed", "Host", host, object{"connection": connectionAt("10.0.0.1")}, "connection.container: cannot be changed for machine m1 (was true)"},
+		{"port together with configDir", "ZooKeeper", validInputs(t, "ZooKeeper"), object{
 			"clientPort": property.New(2182.0), "configDir": text("/srv/zookeeper/conf"),
-		}, "configDir: is changed together with zookeeper.clientPort"},
-		{"a file's directory alone", "ZooKeeper", validInputs(t, "ZooKeeper"), object{"configDir": text("/srv/zookeeper/conf")}, ""},
-		{"a path in ZooKeeper, along with its file's directory", "Kafka", validInputs(t, "Kafka"), object{
+		}, "configDir: cannot be changed together with zookeeper.clientPort"},
+		{"only configDir", "ZooKeeper", validInputs(t, "ZooKeeper"), object{"configDir": text("/srv/zookeeper/conf")}, ""},
+		{"chroot together with configDir", "Kafka", validInputs(t, "Kafka"), object{
 			"chroot": text("/kafka"), "configDir": text("/srv/kafka/conf"),
-		}, "configDir: is changed together with kafka.chroot"},
+		}, "configDir: cannot be changed together with kafka.chroot"},
 	} {
 		before := mustCheck(t, c.kind, c.was, property.Map{})
 		now := maps.Clone(c.was)

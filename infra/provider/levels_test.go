@@ -23,13 +23,13 @@ func TestVersionSince_UsesOldestProtocol(t *testing.T) {
 		upgraded bool
 		err      error
 	}{
-		{"an upgrade", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("3.9.2", "kraft")}, sarama.V3_9_2_0, true, nil},
-		{"on the way back", kafkaArgs("3.9.2", "kraft"), []*KafkaArgs{kafkaArgs("4.4.0", "kraft")}, sarama.V3_9_2_0, true, nil},
-		{"one that was interrupted", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("4.4.0", "kraft"), kafkaArgs("3.9.2", "kraft")}, sarama.V3_9_2_0, true, nil},
-		{"the same version", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("4.4.0", "kraft")}, sarama.V4_3_1_0, false, nil},
-		{"nobody knows what runs", kafkaArgs("4.4.0", "kraft"), nil, sarama.V4_3_1_0, true, nil},
-		{"the metadata moves too", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("3.9.2", "zookeeper", "a:2181")}, sarama.V4_3_1_0, true, errVersionAndMode},
-		{"the ensemble goes too", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("3.9.2", "kraft", "a:2181")}, sarama.V4_3_1_0, true, errVersionAndMode},
+		{"upgrade", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("3.9.2", "kraft")}, sarama.V3_9_2_0, true, nil},
+		{"downgrade", kafkaArgs("3.9.2", "kraft"), []*KafkaArgs{kafkaArgs("4.4.0", "kraft")}, sarama.V3_9_2_0, true, nil},
+		{"interrupted upgrade", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("4.4.0", "kraft"), kafkaArgs("3.9.2", "kraft")}, sarama.V3_9_2_0, true, nil},
+		{"same version", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("4.4.0", "kraft")}, sarama.V4_3_1_0, false, nil},
+		{"previous version unknown", kafkaArgs("4.4.0", "kraft"), nil, sarama.V4_3_1_0, true, nil},
+		{"mode changes too", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("3.9.2", "zookeeper", "a:2181")}, sarama.V4_3_1_0, true, errVersionAndMode},
+		{"ZooKeeper removed too", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("3.9.2", "kraft", "a:2181")}, sarama.V4_3_1_0, true, errVersionAndMode},
 	} {
 		version, upgraded, err := versionSince(c.now.Spec(), c.was)
 		if version.Protocol != c.protocol || upgraded != c.upgraded || !errors.Is(err, c.err) {
@@ -40,7 +40,7 @@ func TestVersionSince_UsesOldestProtocol(t *testing.T) {
 
 func TestLevelSteps_MarkedIrreversible(t *testing.T) {
 	steps := levelSteps([]kafka.Level{{Feature: "metadata.version", Is: 21, Can: 33}})
-	if len(steps) != 1 || steps[0].String() != "change feature level metadata.version (from 21 to 33, for good)" {
+	if len(steps) != 1 || steps[0].String() != "change feature level metadata.version (from 21 to 33, irreversible)" {
 		t.Errorf("got %v", steps)
 	}
 }

@@ -135,98 +135,98 @@ func TestShowObserved_DiffersOnlyInDriftedField(t *testing.T) {
 		drift func(observed *machine.Observed)
 		want  map[string]string
 	}{
-		{"nothing", func(*machine.Observed) {}, map[string]string{}},
-		{"a file's content", func(observed *machine.Observed) {
+		{"no drift", func(*machine.Observed) {}, map[string]string{}},
+		{"file content", func(observed *machine.Observed) {
 			edit(observed.Files, brokerFile, func(f *machine.ObservedFile) {
 				f.Content, f.SHA256 = "broker.id=9\n", machine.Digest("broker.id=9\n")
 			})
 		}, map[string]string{"files " + brokerFile + " content": "broker.id=9\n"}},
-		{"a content too large to show", func(observed *machine.Observed) {
+		{"content too large to show", func(observed *machine.Observed) {
 			edit(observed.Files, brokerFile, func(f *machine.ObservedFile) {
 				f.Content, f.Known, f.Size, f.SHA256 = "", false, 1<<20, machine.Digest("large")
 			})
 		}, map[string]string{"files " + brokerFile + " content": "1048576 bytes, sha256:" + machine.Digest("large")}},
-		{"a secret's content, as its digest", func(observed *machine.Observed) {
+		{"secret content shown as digest", func(observed *machine.Observed) {
 			edit(observed.Files, secretFile, func(f *machine.ObservedFile) { f.SHA256 = machine.Digest("loud") })
 		}, map[string]string{"files " + secretFile + " content": "secret, sha256:" + machine.Digest("loud")}},
-		{"a file's mode", func(observed *machine.Observed) {
+		{"file mode", func(observed *machine.Observed) {
 			edit(observed.Files, brokerFile, func(f *machine.ObservedFile) { f.Mode = 0o666 })
 		}, map[string]string{"files " + brokerFile + " mode": "0666 root:root"}},
-		{"a file's owner", func(observed *machine.Observed) {
+		{"file owner", func(observed *machine.Observed) {
 			edit(observed.Files, brokerFile, func(f *machine.ObservedFile) { f.Owner = "fams" })
 		}, map[string]string{"files " + brokerFile + " mode": "0644 fams:root"}},
-		{"a link in a file's place", func(observed *machine.Observed) {
+		{"symlink instead of file", func(observed *machine.Observed) {
 			edit(observed.Files, brokerFile, func(f *machine.ObservedFile) { f.Kind, f.Mode = "symbolic link", 0o777 })
 		}, map[string]string{"files " + brokerFile + " mode": "symbolic link 0777 root:root"}},
-		{"a missing file", func(observed *machine.Observed) { delete(observed.Files, brokerFile) },
+		{"missing file", func(observed *machine.Observed) { delete(observed.Files, brokerFile) },
 			map[string]string{"files " + brokerFile + " content": "(nothing)", "files " + brokerFile + " mode": "(nothing)"}},
-		{"a directory's mode", func(observed *machine.Observed) {
+		{"directory mode", func(observed *machine.Observed) {
 			edit(observed.Directories, brokerDir, func(e *machine.Entry) { e.Mode = 0o777 })
 		}, map[string]string{"directories " + brokerDir: "0777 root:root"}},
-		{"a missing directory", func(observed *machine.Observed) { delete(observed.Directories, brokerDir) },
+		{"missing directory", func(observed *machine.Observed) { delete(observed.Directories, brokerDir) },
 			map[string]string{"directories " + brokerDir: "(nothing)"}},
-		{"a stranger", func(observed *machine.Observed) { observed.Unmanaged = []string{brokerDir + "/notes"} },
+		{"unmanaged file", func(observed *machine.Observed) { observed.Unmanaged = []string{brokerDir + "/notes"} },
 			map[string]string{"strangers": brokerDir + "/notes"}},
-		{"a stopped service", served(func(v *machine.ObservedService) { v.Active, v.Sub = "inactive", "dead" }),
+		{"stopped service", served(func(v *machine.ObservedService) { v.Active, v.Sub = "inactive", "dead" }),
 			map[string]string{"services " + brokerUnit: "enabled, inactive (dead)"}},
-		{"a service that failed", served(func(v *machine.ObservedService) { v.Active, v.Sub = "failed", "failed" }),
+		{"failed service", served(func(v *machine.ObservedService) { v.Active, v.Sub = "failed", "failed" }),
 			map[string]string{"services " + brokerUnit: "enabled, failed (failed)"}},
-		{"a disabled service", served(func(v *machine.ObservedService) { v.Enabled = false }),
+		{"disabled service", served(func(v *machine.ObservedService) { v.Enabled = false }),
 			map[string]string{"services " + brokerUnit: "not enabled, running"}},
-		{"a service stopped and disabled", served(func(v *machine.ObservedService) { v.Active, v.Sub, v.Enabled = "inactive", "dead", false }),
+		{"stopped and disabled service", served(func(v *machine.ObservedService) { v.Active, v.Sub, v.Enabled = "inactive", "dead", false }),
 			map[string]string{"services " + brokerUnit: "stopped"}},
-		{"a service that is not there", func(observed *machine.Observed) { delete(observed.Services, brokerUnit) },
+		{"service not installed", func(observed *machine.Observed) { delete(observed.Services, brokerUnit) },
 			map[string]string{"services " + brokerUnit: "not enabled, not installed"}},
-		{"a masked service", served(func(v *machine.ObservedService) { v.Load, v.Enabled = "masked", false }),
+		{"masked service", served(func(v *machine.ObservedService) { v.Load, v.Enabled = "masked", false }),
 			map[string]string{"services " + brokerUnit: "masked, running"}},
-		{"a service that should be stopped and failed", func(observed *machine.Observed) {
+		{"failed service that should be stopped", func(observed *machine.Observed) {
 			edit(observed.Services, stoppedUnit, func(v *machine.ObservedService) { v.Active, v.Sub = "failed", "failed" })
 		}, map[string]string{}},
-		{"a process that is older than what it reads", served(func(v *machine.ObservedService) { v.Outdated = []string{brokerFile} }),
+		{"process older than its config", served(func(v *machine.ObservedService) { v.Outdated = []string{brokerFile} }),
 			map[string]string{"services " + brokerUnit: "enabled, running, restart pending"}},
-		{"a missing manifest", func(observed *machine.Observed) { delete(observed.Manifests, "kafka") }, map[string]string{"manifest": "missing"}},
-		{"a damaged manifest", func(observed *machine.Observed) {
+		{"missing manifest", func(observed *machine.Observed) { delete(observed.Manifests, "kafka") }, map[string]string{"manifest": "missing"}},
+		{"corrupt manifest", func(observed *machine.Observed) {
 			delete(observed.Manifests, "kafka")
-			observed.Damaged = map[string]machine.Damage{"kafka": {Reason: "was changed by hand"}}
-		}, map[string]string{"manifest": "damaged: it was changed by hand"}},
-		{"a manifest that lists more", func(observed *machine.Observed) {
+			observed.Damaged = map[string]machine.Damage{"kafka": {Reason: "was edited manually"}}
+		}, map[string]string{"manifest": "corrupt (was edited manually)"}},
+		{"manifest with an extra file", func(observed *machine.Observed) {
 			edit(observed.Manifests, "kafka", func(m *machine.Manifest) { m.Files = append(m.Files, "/etc/weir/kafka/old") })
-		}, map[string]string{"manifest": "lists other things than are declared"}},
-		{"a tree of a release that is nobody's", func(observed *machine.Observed) { observed.Unused = []string{"/opt/weir/releases/old"} },
+		}, map[string]string{"manifest": "does not match the declared state"}},
+		{"unused release", func(observed *machine.Observed) { observed.Unused = []string{"/opt/weir/releases/old"} },
 			map[string]string{"strangers": "/opt/weir/releases/old"}},
-		{"a stranger whose name a terminal would obey", func(observed *machine.Observed) { observed.Unmanaged = []string{brokerDir + "/\x1b[2J\xff"} },
+		{"unmanaged file with escape sequences in its name", func(observed *machine.Observed) { observed.Unmanaged = []string{brokerDir + "/\x1b[2J\xff"} },
 			map[string]string{"strangers": `"` + brokerDir + `/\x1b[2J\xff"`}},
-		{"a content that is no text", func(observed *machine.Observed) {
+		{"binary content", func(observed *machine.Observed) {
 			edit(observed.Files, brokerFile, func(f *machine.ObservedFile) { f.Content, f.Size, f.SHA256 = "\xff", 1, machine.Digest("\xff") })
 		}, map[string]string{"files " + brokerFile + " content": "1 bytes, sha256:" + machine.Digest("\xff")}},
-		{"a service that should be stopped and runs", func(observed *machine.Observed) {
+		{"running service that should be stopped", func(observed *machine.Observed) {
 			observed.Services[stoppedUnit] = observed.Services[brokerUnit]
 		}, map[string]string{"services " + stoppedUnit: "enabled, running"}},
-		{"a unit for the boot that is not enabled", func(observed *machine.Observed) {
+		{"boot unit not enabled", func(observed *machine.Observed) {
 			edit(observed.Services, bootUnit, func(v *machine.ObservedService) { v.Enabled = false })
 		}, map[string]string{"services " + bootUnit: "not enabled"}},
-		{"a unit for the boot that just did its work", func(observed *machine.Observed) {
+		{"boot unit activating", func(observed *machine.Observed) {
 			edit(observed.Services, bootUnit, func(v *machine.ObservedService) { v.Active, v.Sub = "activating", "start" })
 		}, map[string]string{}},
-		{"a drop-in", served(func(v *machine.ObservedService) { v.DropIns = []string{"/etc/systemd/system/x.conf"} }),
+		{"drop-in", served(func(v *machine.ObservedService) { v.DropIns = []string{"/etc/systemd/system/x.conf"} }),
 			map[string]string{"services " + brokerUnit: "enabled, running, drop-in /etc/systemd/system/x.conf"}},
-		{"a drop-in that is gone and still in force", served(func(v *machine.ObservedService) { v.DropInRead = true }),
-			map[string]string{"services " + brokerUnit: "enabled, running, runs with a drop-in that is gone"}},
-		{"a restart that is owed", served(func(v *machine.ObservedService) { v.RestartPending = true }),
+		{"deleted drop-in", served(func(v *machine.ObservedService) { v.DropInRead = true }),
+			map[string]string{"services " + brokerUnit: "enabled, running, deleted drop-in still loaded"}},
+		{"pending restart", served(func(v *machine.ObservedService) { v.RestartPending = true }),
 			map[string]string{"services " + brokerUnit: "enabled, running, restart pending"}},
-		{"an altered release", func(observed *machine.Observed) {
+		{"modified release", func(observed *machine.Observed) {
 			edit(observed.Releases, release.Dir(), func(r *machine.ObservedRelease) { r.Altered, r.Changes = true, []string{"a was changed"} })
-		}, map[string]string{"releases kafka": releaseText("3.9.2", release.Digest) + ", altered by hand (a was changed)"}},
-		{"a release that is gone", func(observed *machine.Observed) { delete(observed.Releases, release.Dir()) },
+		}, map[string]string{"releases kafka": releaseText("3.9.2", release.Digest) + ", modified manually (a was changed)"}},
+		{"missing release", func(observed *machine.Observed) { delete(observed.Releases, release.Dir()) },
 			map[string]string{"releases kafka": "(nothing)"}},
-		{"another release in use", func(observed *machine.Observed) { observed.Links[release.Link()] = "/opt/weir/releases/kafka-old" },
-			map[string]string{"releases kafka": "current is /opt/weir/releases/kafka-old"}},
-		{"a missing user", func(observed *machine.Observed) { delete(observed.Users, "weir-kafka") }, map[string]string{"users": ""}},
-		{"a missing package", func(observed *machine.Observed) { delete(observed.Packages, "openjdk") }, map[string]string{"packages": ""}},
-		{"a kernel setting", func(observed *machine.Observed) { observed.Sysctls["vm.swappiness"] = "60" },
+		{"different release in use", func(observed *machine.Observed) { observed.Links[release.Link()] = "/opt/weir/releases/kafka-old" },
+			map[string]string{"releases kafka": "current symlink points to /opt/weir/releases/kafka-old"}},
+		{"missing user", func(observed *machine.Observed) { delete(observed.Users, "weir-kafka") }, map[string]string{"users": ""}},
+		{"missing package", func(observed *machine.Observed) { delete(observed.Packages, "openjdk") }, map[string]string{"packages": ""}},
+		{"kernel setting", func(observed *machine.Observed) { observed.Sysctls["vm.swappiness"] = "60" },
 			map[string]string{"sysctls vm.swappiness": "60"}},
-		{"a kernel setting that the kernel does not have", func(observed *machine.Observed) { delete(observed.Sysctls, "vm.swappiness") }, map[string]string{}},
-		{"a kernel setting in a container, which is not its own", func(observed *machine.Observed) {
+		{"unsupported kernel setting", func(observed *machine.Observed) { delete(observed.Sysctls, "vm.swappiness") }, map[string]string{}},
+		{"kernel setting in a container", func(observed *machine.Observed) {
 			observed.Sysctls["vm.swappiness"], observed.Facts.Container = "60", true
 		}, map[string]string{}},
 	} {

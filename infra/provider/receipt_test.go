@@ -41,13 +41,13 @@ func TestNotes_AnnouncesCanaryWrites(t *testing.T) {
 		brokers map[int32]string
 		want    string
 	}{
-		{"brokers restart", probed("3.9.2", nil), restarts, serving, "10 numbered records a second"},
-		{"the only broker that restarts is away", probed("3.9.2", nil), restarts, map[int32]string{2: "b:9092"}, ""},
-		{"none does", probed("3.9.2", nil), fleet.Order{AtOnce: []string{"a"}}, serving, ""},
-		{"no broker answers", probed("3.9.2", nil), fleet.Order{OneByOne: restarts.OneByOne, Unknown: "no broker answers"}, nil, ""},
-		{"it is turned off", probed("3.9.2", &off), restarts, serving, ""},
-		{"the version cannot make topics by request", probed("0.8.2.1", nil), restarts, serving, ""},
-		{"there is no guard", guarded{}, restarts, serving, ""},
+		{"brokers restart", probed("3.9.2", nil), restarts, serving, "a canary writes 10 records per second"},
+		{"the only restarting broker is down", probed("3.9.2", nil), restarts, map[int32]string{2: "b:9092"}, ""},
+		{"no restarts", probed("3.9.2", nil), fleet.Order{AtOnce: []string{"a"}}, serving, ""},
+		{"brokers unreachable", probed("3.9.2", nil), fleet.Order{OneByOne: restarts.OneByOne, Unknown: "no broker answers"}, nil, ""},
+		{"receipt disabled", probed("3.9.2", &off), restarts, serving, ""},
+		{"version without CreateTopics", probed("0.8.2.1", nil), restarts, serving, ""},
+		{"no guard", guarded{}, restarts, serving, ""},
 	} {
 		if got := c.guard.notes(c.order, cluster.View{Brokers: c.brokers}); (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %q, want %q in it", c.name, got, c.want)
@@ -59,7 +59,7 @@ func TestNotes_ListsBrokersThatLoseLogDirs(t *testing.T) {
 	g := guarded{probe: new(KafkaArgs).probe(t.Context(), rollOf(t, "3.9.2")), emptied: emptied(map[string]storage.Disk{
 		"a": {Dir: "/new", Was: []string{"/old", "/older"}}, "b": {Dir: "/old", More: []string{"/new"}, Was: []string{"/old"}}, "c": {Dir: "/new"},
 	})}
-	if got := g.notes(fleet.Order{OneByOne: []rollout.Turn{{Machine: "a"}}}, cluster.View{Brokers: map[int32]string{1: "a:9092"}}); !strings.HasPrefix(got, "the brokers on a begin with other directories") || !strings.Contains(got, "; meanwhile, 10 numbered") {
+	if got := g.notes(fleet.Order{OneByOne: []rollout.Turn{{Machine: "a"}}}, cluster.View{Brokers: map[int32]string{1: "a:9092"}}); !strings.HasPrefix(got, "the brokers on a will restart with different log directories") || !strings.Contains(got, "; during the change, a canary writes 10 records") {
 		t.Errorf("got %q, want the broker on a, and what is written", got)
 	}
 	if got := g.notes(fleet.Order{}, cluster.View{}); got != "" {

@@ -62,7 +62,7 @@ func bareHost(t *testing.T, way property.Value) object {
 // not affect the plan.
 func ignoreMissingSystemd(t *testing.T, err error) {
 	t.Helper()
-	if err != nil && !strings.Contains(err.Error(), "systemd does not run there") {
+	if err != nil && !strings.Contains(err.Error(), "systemd is not running") {
 		t.Fatal(err)
 	}
 }
@@ -155,7 +155,7 @@ func TestRead_WritesRemovalPlan(t *testing.T) {
 		t.Fatal(err)
 	}
 	plan, ok := readPlans(t, file)["-Job it"]
-	if !ok || len(plan.Machines) != 1 || !strings.Contains(plan.Note, "stays on machine") {
+	if !ok || len(plan.Machines) != 1 || !strings.Contains(plan.Note, "data is kept on machine") {
 		t.Errorf("got %+v, want a removal that keeps the data", plan)
 	}
 }
@@ -181,14 +181,14 @@ func TestTopicPreview_ListsClusterSteps(t *testing.T) {
 	if _, err := s.Create(p.CreateRequest{Urn: urn("Topic"), Properties: is, DryRun: true}); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := steps(), []string{"create topic t (3 partitions, 3 replicas, retention.ms=1)"}; !slices.Equal(got, want) {
+	if got, want := steps(), []string{"create topic t (3 partitions, replication factor 3, retention.ms=1)"}; !slices.Equal(got, want) {
 		t.Errorf("create: got %q, want %q", got, want)
 	}
 	unknown := topic(2, 3, object{}).Set("name", text("other")) // not in the state, but exists in the cluster with one partition
-	if _, err := s.Create(p.CreateRequest{Urn: urn("Topic"), Properties: unknown, DryRun: true}); err == nil || !strings.Contains(err.Error(), "replication factor 1, declared is 3") {
+	if _, err := s.Create(p.CreateRequest{Urn: urn("Topic"), Properties: unknown, DryRun: true}); err == nil || !strings.Contains(err.Error(), "replication factor 1, but the stack file specifies 3") {
 		t.Errorf("a topic that is there: got %v, want what an up would refuse", err)
 	}
-	if got, want := steps(), []string{"change topic other (raise to 2 partitions)"}; !slices.Equal(got, want) {
+	if got, want := steps(), []string{"change topic other (increase to 2 partitions)"}; !slices.Equal(got, want) {
 		t.Errorf("a topic that is there: got %q, want %q", got, want)
 	}
 	update := func(want property.Map) error {
@@ -198,16 +198,16 @@ func TestTopicPreview_ListsClusterSteps(t *testing.T) {
 	if err := update(topic(4, 3, object{"cleanup.policy": text("compact")})); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := steps(), []string{"change topic t (set cleanup.policy=compact)", "change topic t (unset retention.ms, was 1)", "change topic t (raise to 4 partitions)"}; !slices.Equal(got, want) {
+	if got, want := steps(), []string{"change topic t (set cleanup.policy=compact)", "change topic t (unset retention.ms, was 1)", "change topic t (increase to 4 partitions)"}; !slices.Equal(got, want) {
 		t.Errorf("change: got %q, want %q", got, want)
 	}
-	if note := readPlans(t, file)["Topic it"].Note; !strings.Contains(note, "keys map to other partitions") {
+	if note := readPlans(t, file)["Topic it"].Note; !strings.Contains(note, "changes which partition a key maps to") {
 		t.Errorf("more partitions: got the note %q, want what becomes of keys", note)
 	}
 	if err := update(topic(3, 3, object{"cleanup.policy": text("compact")})); err != nil || readPlans(t, file)["Topic it"].Note != "" {
 		t.Errorf("as many partitions: error %v, and the note %q, want none", err, readPlans(t, file)["Topic it"].Note)
 	}
-	if err := update(topic(3, 2, object{})); err == nil || !strings.Contains(err.Error(), "replication factor 3, declared is 2") {
+	if err := update(topic(3, 2, object{})); err == nil || !strings.Contains(err.Error(), "replication factor 3, but the stack file specifies 2") {
 		t.Errorf("what is refused: got %v, want the refusal before anything is touched", err)
 	}
 	if readPlans(t, file)["Topic it"].Unknown == "" {
@@ -231,7 +231,7 @@ func TestUserPreview_DoesNotPlanExistingACLsWhenClusterIsUnreachable(t *testing.
 	for name, c := range map[string]struct {
 		state property.Map
 		steps int
-	}{"a user who was made": {made, 0}, "one of whom nothing is known": {inputs, 1}} {
+	}{"previously applied user": {made, 0}, "user without applied state": {inputs, 1}} {
 		if _, err := s.Update(p.UpdateRequest{ID: "shop", Urn: urn("User"), State: c.state, OldInputs: inputs, Inputs: inputs, DryRun: true}); err != nil {
 			t.Fatal(err)
 		}
@@ -263,8 +263,8 @@ func TestRuns_LogsFailedOperation(t *testing.T) {
 		dir     runlog.Dir
 		command string
 	}{
-		"to the log of ops":            {&Runs{Log: given.Path(), Root: root}, runlog.In(root, "given"), "up"},
-		"to one of its own when typed": {&Runs{Root: root}, runlog.In(root, "test"), runlog.PulumiCommand},
+		"run by ops":            {&Runs{Log: given.Path(), Root: root}, runlog.In(root, "given"), "up"},
+		"run by the Pulumi CLI": {&Runs{Root: root}, runlog.In(root, "test"), runlog.PulumiCommand},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := serveTo(t, c.runs)
@@ -356,7 +356,7 @@ func TestGates_LogsEachWaitReasonOnce(t *testing.T) {
 
 func TestPendingDeletionWarning_IncludesShellCommand(t *testing.T) {
 	warning := TopicArgs{Name: "t", ZooKeeper: []string{"10.0.0.1:2181"}}.pendingDeletionWarning("/admin/delete_topics/t")
-	want := "on a machine: echo 'delete /admin/delete_topics/t' | /opt/weir/kafka/current/bin/zookeeper-shell.sh 10.0.0.1:2181"
+	want := "on a cluster machine: echo 'delete /admin/delete_topics/t' | /opt/weir/kafka/current/bin/zookeeper-shell.sh 10.0.0.1:2181"
 	if !strings.HasSuffix(warning, want) {
 		t.Errorf("got %q, want it to end with %q", warning, want)
 	}

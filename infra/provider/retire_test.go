@@ -36,7 +36,7 @@ func TestCheck_RetiresIDOfRemovedMachine(t *testing.T) {
 				t.Errorf("a change later: got %v, want %v", again, retired)
 			}
 			res := checked(t, kind, with(m1, m2, server("m4", 3, "10.0.0.4")), third)
-			if len(res.Failures) != 1 || !strings.Contains(res.Failures[0].Reason, "was that of m3") {
+			if len(res.Failures) != 1 || !strings.Contains(res.Failures[0].Reason, "previously belonged to m3") {
 				t.Errorf("another machine with that id: got %+v, want it refused", res.Failures)
 			}
 			mustCheck(t, kind, with(m1, m2, replacement("m4", 3, "10.0.0.4", "m3")), third)

@@ -40,17 +40,17 @@ func TestSecrets_NeverStoredInPlaintext(t *testing.T) {
 		name string
 		do   func()
 	}{
-		{"it is made", up},
-		{"a change fails half way", func() {
+		{"create", up},
+		{"partially failed update", func() {
 			args, m.broken = append([]string{"--topic=clicks"}, strings.Replace(args[0], "hunter1", "hunter2", 1)), jobUnit
 			up()
 		}},
-		{"it is refreshed", func() {
+		{"refresh", func() {
 			if _, err := s.Refresh(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 		}},
-		{"the change is finished", func() { m.broken = ""; up() }},
+		{"completed update", func() { m.broken = ""; up() }},
 	} {
 		step.do()
 		files := 0

@@ -16,11 +16,11 @@ func TestKafkaSecurity_EnforcedAfterClientsMigrate(t *testing.T) {
 		was  KafkaArgs
 		want kafka.Stage
 	}{
-		{"a new cluster", KafkaArgs{}, kafka.Closed},
-		{"it was open", with(nil), kafka.Moved},
-		{"clients are connected", with(&KafkaSecurity{Open: &yes}), kafka.Moved},
-		{"none is any more", with(&KafkaSecurity{Open: &no}), kafka.Closed},
-		{"it is closed", with(&KafkaSecurity{}), kafka.Closed},
+		{"new cluster", KafkaArgs{}, kafka.Closed},
+		{"previously unauthenticated", with(nil), kafka.Moved},
+		{"anonymous clients connected", with(&KafkaSecurity{Open: &yes}), kafka.Moved},
+		{"no anonymous clients left", with(&KafkaSecurity{Open: &no}), kafka.Closed},
+		{"already secured", with(&KafkaSecurity{}), kafka.Closed},
 	} {
 		now := KafkaSecurity{}
 		now.keepOpen(&c.was)

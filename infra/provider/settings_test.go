@@ -54,8 +54,8 @@ func TestRead_ReportsDynamicConfigDrift(t *testing.T) {
 		}
 	}
 	want := map[string]string{
-		"min.insync.replicas": "7 on the running broker; 1, as server.properties says",
-		"log.retention.ms":    "60000 on the running broker; log.retention.hours=168, as server.properties says",
+		"min.insync.replicas": "7 on the running broker; 1, as in server.properties",
+		"log.retention.ms":    "60000 on the running broker; log.retention.hours=168, as in server.properties",
 	}
 	if !maps.Equal(got, want) {
 		t.Errorf("drift: got  %v\nwant %v", got, want)

@@ -22,8 +22,8 @@ func TestTopicCreate_KeepsUnreadyTopicInState(t *testing.T) {
 		code sarama.KError
 		kept bool
 	}{
-		"it was made":            {sarama.ErrNoError, true},
-		"the cluster refused it": {sarama.ErrInvalidConfig, false},
+		"created":  {sarama.ErrNoError, true},
+		"rejected": {sarama.ErrInvalidConfig, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -110,9 +110,9 @@ func TestTopicDelete_RequiresDeleteDataAndConfirmation(t *testing.T) {
 		applied, keep, own, stays bool
 	}{
 		{name: "not applied", own: true, stays: true},
-		{name: "applied, nobody confirmed it", applied: true, keep: true, own: true, stays: true},
+		{name: "applied but not confirmed", applied: true, keep: true, own: true, stays: true},
 		{name: "applied and confirmed", applied: true, own: true},
-		{name: "applied, on containers of this computer", applied: true, keep: true},
+		{name: "applied, on local containers", applied: true, keep: true},
 	} {
 		a := TopicArgs{Brokers: []BrokerRef{{}}}
 		if c.applied {

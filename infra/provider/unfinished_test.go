@@ -144,7 +144,7 @@ func (e *engine) refresh(s interface {
 }
 
 func TestUpdate_StopsServiceStartedByFailedChange(t *testing.T) {
-	for name, refreshed := range map[string]bool{"a refresh before each change": true, "no refresh": false} {
+	for name, refreshed := range map[string]bool{"with refresh": true, "no refresh": false} {
 		t.Run(name, func(t *testing.T) {
 			first, second := startJobHost(t, "m1"), startJobHost(t, "m2")
 			s := serve(t)
@@ -229,7 +229,7 @@ func TestCheck_RetiresIDsOfFailedChange(t *testing.T) {
 		t.Fatalf("with the old declaration: got retired ids %v, want that of m2", retired)
 	}
 	taken := checked(t, "Kafka", brokersOf(t, map[string]float64{"m1": 0, "m3": 1}), back)
-	if len(taken.Failures) != 1 || !strings.Contains(taken.Failures[0].Reason, "was that of m2") {
+	if len(taken.Failures) != 1 || !strings.Contains(taken.Failures[0].Reason, "previously belonged to m2") {
 		t.Errorf("another machine with that id: got %+v, want it refused", taken.Failures)
 	}
 }
@@ -257,8 +257,8 @@ func TestUnfinishedReason_ListsPendingMachines(t *testing.T) {
 		cause error
 		want  string
 	}{
-		{stopped, "it was interrupted with b, c still to change"},
-		{context.Canceled, "it was interrupted"},
+		{stopped, "the change was interrupted before it was applied to b, c"},
+		{context.Canceled, "the change was interrupted"},
 		{errors.New("the disk is full"), "the disk is full"},
 	} {
 		if got := unfinishedReason(c.cause); got != c.want {

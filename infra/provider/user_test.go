@@ -168,11 +168,11 @@ func TestUserCheck_RejectsMissingInputs(t *testing.T) {
 		inputs object
 		want   []string
 	}{
-		"no broker":            {object{"name": text("shop"), "brokers": list()}, []string{"brokers"}},
-		"a password, no port":  {object{"name": text("shop"), "brokers": property.New(property.Computed), "password": text("a long password")}, []string{"passwordPort"}},
-		"no authority":         {object{"name": text("shop"), "brokers": property.New(property.Computed), "password": text("a long password"), "passwordPort": property.New(9096.0)}, []string{"authority"}},
-		"known after the up":   {object{"name": text("shop"), "brokers": property.New(property.Computed), "password": text("a long password"), "passwordPort": property.New(property.Computed), "authority": property.New(property.Computed)}, nil},
-		"a certificate's user": {object{"name": text("shop"), "brokers": property.New(property.Computed)}, nil},
+		"no broker":              {object{"name": text("shop"), "brokers": list()}, []string{"brokers"}},
+		"a password, no port":    {object{"name": text("shop"), "brokers": property.New(property.Computed), "password": text("a long password")}, []string{"passwordPort"}},
+		"no authority":           {object{"name": text("shop"), "brokers": property.New(property.Computed), "password": text("a long password"), "passwordPort": property.New(9096.0)}, []string{"authority"}},
+		"unknown during preview": {object{"name": text("shop"), "brokers": property.New(property.Computed), "password": text("a long password"), "passwordPort": property.New(property.Computed), "authority": property.New(property.Computed)}, nil},
+		"mTLS user":              {object{"name": text("shop"), "brokers": property.New(property.Computed)}, nil},
 	} {
 		checked, err := (User{&Env{}}).Check(t.Context(), infer.CheckRequest{NewInputs: property.NewMap(c.inputs)})
 		if err != nil {
@@ -238,7 +238,7 @@ func TestUserCheck_NormalizesACLHosts(t *testing.T) {
 }
 
 func TestErrTwoPasswords_SuggestsRevokeCommand(t *testing.T) {
-	const want = "ops user password shop --end-old=SCRAM-SHA-256, or =SCRAM-SHA-512; then run ops up"
+	const want = "`ops user password shop --revoke-old=SCRAM-SHA-256` (or =SCRAM-SHA-512), then run `ops up`"
 	if got := errTwoPasswords("shop", false).Error(); !strings.HasSuffix(got, want) {
 		t.Errorf("got %q, want the command %q", got, want)
 	}
@@ -252,9 +252,9 @@ func TestUserPreview_MarksConditionalPasswordCreation(t *testing.T) {
 		login *UserLogin
 		want  string
 	}{
-		"no broker can be asked":                            {true, nil, "unless two work already"},
-		"no broker can be asked, and the password is known": {true, &UserLogin{Mechanism: access.SCRAM512}, "unless it works already"},
-		"the containers are not there yet":                  {false, nil, access.SCRAM512},
+		"brokers unreachable":                        {true, nil, "unless the user already has two passwords"},
+		"brokers unreachable, password in the state": {true, &UserLogin{Mechanism: access.SCRAM512}, "unless it is already set"},
+		"containers not created yet":                 {false, nil, access.SCRAM512},
 	} {
 		t.Run(name, func(t *testing.T) {
 			env := &Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}}

@@ -140,7 +140,7 @@ func TestModeChange_IsRefused(t *testing.T) {
 		was, now machine.State
 		key      string
 	}{
-		{"from ZooKeeper to KRaft, with no way back", with["a kafka"], without["a kafka"], "zookeeper.connect"},
+		{"from ZooKeeper to KRaft without a migration", with["a kafka"], without["a kafka"], "zookeeper.connect"},
 		{"from KRaft to ZooKeeper", without["a kafka"], with["a kafka"], "kafka.mode"},
 	} {
 		for _, running := range []bool{true, false} {

@@ -22,9 +22,9 @@ func TestClusterLast_MovesSecretsAboveCluster(t *testing.T) {
 	)
 	want := strings.Replace(withTopic, "# our cluster\nconfig:\n", tidy, 1)
 	for name, c := range map[string]struct{ file, want string }{
-		"nothing was added":          {withTopic, withTopic},
+		"nothing appended":           {withTopic, withTopic},
 		"a secret and the salt":      {withTopic + secret + salt, want},
-		"without a line end":         {withTopic + secret + strings.TrimSuffix(salt, "\n"), want},
+		"no trailing newline":        {withTopic + secret + strings.TrimSuffix(salt, "\n"), want},
 		"nothing to change":          {want, want},
 		"no cluster yet":             {"config:\n" + secret + salt, "config:\n" + secret + salt},
 		"another program's settings": {withTopic + "  aws:region: here\n" + salt, strings.Replace(withTopic, "config:", salt+"config:", 1) + "  aws:region: here\n"},
@@ -42,10 +42,10 @@ func TestClusterLast_MovesSecretsAboveCluster(t *testing.T) {
 
 func TestParseFile_ReportsLinesAppendedAfterSecrets(t *testing.T) {
 	for _, c := range []struct{ file, want string }{
-		{withTopic + "encryptionsalt: v1:abc\n      - name: clicks\n", "line 8: encryptionsalt: this line stands below encryptionsalt, which is no part of config: move the line encryptionsalt to the top"},
-		{"encryptionsalt: v1:abc\n  weir:cluster:\n    machines: []\n", "line 2: encryptionsalt: this line stands below encryptionsalt, as the line config: is missing above it"},
-		{withTopic + "encryptionsalt: v1:abc\n\n# mine\n      - clicks\n", "line 10: encryptionsalt: this line stands below"},
-		{withTopic + "  weir:sudoPassword:\n    secure: v1:def\n    kafka: {port: 9093}\nencryptionsalt: v1:abc\n", "line 9: weir:sudoPassword: has nothing but its value: move this line"},
+		{withTopic + "encryptionsalt: v1:abc\n      - name: clicks\n", "line 8: encryptionsalt: this line is indented under encryptionsalt instead of config; move the encryptionsalt line to the top"},
+		{"encryptionsalt: v1:abc\n  weir:cluster:\n    machines: []\n", `line 2: encryptionsalt: this line is indented under encryptionsalt; add the missing "config:" line above it`},
+		{withTopic + "encryptionsalt: v1:abc\n\n# mine\n      - clicks\n", "line 10: encryptionsalt: this line is indented under"},
+		{withTopic + "  weir:sudoPassword:\n    secure: v1:def\n    kafka: {port: 9093}\nencryptionsalt: v1:abc\n", "line 9: weir:sudoPassword: unexpected key under a secret; move this line"},
 	} {
 		if _, err := ParseFile(Source{Stack: "prod"}, []byte(c.file)); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s\ngot %v, want %q", c.file, err, c.want)

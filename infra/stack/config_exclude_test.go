@@ -22,10 +22,10 @@ func TestWithout_ExcludesMachine(t *testing.T) {
 	for _, c := range []struct {
 		name, more, without, want string
 	}{
-		{"the last one", "", "c", ""},
-		{"an earlier one, whose id others would take", "", "a", "broker 1 on b would be broker 0"},
-		{"an earlier one, with ids that are written", ", brokers: {a: 0, b: 1, c: 2}", "a", ""},
-		{"one that is not there", "", "d", "there is no machine d"},
+		{"last machine", "", "c", ""},
+		{"earlier machine with implicit ids", "", "a", "the id of broker 1 on b would change to 0"},
+		{"earlier machine with explicit ids", ", brokers: {a: 0, b: 1, c: 2}", "a", ""},
+		{"unknown machine", "", "d", "cannot exclude machine d: it is not listed under machines"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			text := file(c.more)
@@ -67,11 +67,11 @@ func TestWithout_DoesNotRelocateServers(t *testing.T) {
 		{"controllers", "    kafka: {mode: kraft, version: 4.4.0, brokers: {a: 1, b: 2, c: 3}, controllers: {k: 3001, l: 3002}}\n", "k,l", "kafka.controllers"},
 		{"brokers", "    kafka: {mode: kraft, version: 4.4.0, brokers: {k: 1, l: 2}}\n", "k,l", "kafka.brokers"},
 		{"members", "    zookeeper: {members: {k: 1}}\n    kafka: {brokers: {a: 1, b: 2, c: 3}}\n", "k", "zookeeper.members"},
-		{"the ids of members", "    zookeeper: {}\n    kafka: {brokers: {a: 1, b: 2, c: 3}}\n", "a", "member 2 on b would be member 1"},
+		{"member ids", "    zookeeper: {}\n    kafka: {brokers: {a: 1, b: 2, c: 3}}\n", "a", "the id of member 2 on b would change to 1"},
 		{"DataNodes and workers", all + "    hdfs: {nameNode: a, dataNodes: [k, l]}\n    spark: {workers: [k, l]}\n", "k,l", "hdfs.dataNodes, spark.workers"},
-		{"the NameNode, which is on the first machine", all + "    hdfs: {}\n", "a", "hdfs.nameNode"},
-		{"Prometheus, which is on the first machine", all + "    monitoring: {}\n", "a", "monitoring.prometheus"},
-		{"nothing, as one of each is left", all + "    hdfs: {dataNodes: [k, l]}\n    spark: {workers: [k, l]}\n", "l", ""},
+		{"NameNode on the first machine", all + "    hdfs: {}\n", "a", "hdfs.nameNode"},
+		{"Prometheus on the first machine", all + "    monitoring: {}\n", "a", "monitoring.prometheus"},
+		{"one DataNode and one worker remain", all + "    hdfs: {dataNodes: [k, l]}\n    spark: {workers: [k, l]}\n", "l", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			src, text := Source{Stack: "shop"}, []byte(machines+c.more)

@@ -27,17 +27,17 @@ func TestParseFile_NeverCoercesNames(t *testing.T) {
 		old, with string
 		got       func(stack.Config) string
 	}{
-		"a user":              {"users: {u:", "users: {NAME:", func(c stack.Config) string { return slices.Collect(maps.Keys(c.Users))[0] }},
-		"a topic":             {"topics: [{name: t}]", "topics: [{name: NAME}]", func(c stack.Config) string { return c.Topics[0].Name }},
-		"a topic of a user":   {"read: [t]", "read: [NAME]", func(c stack.Config) string { return c.Users["u"].Read[0] }},
-		"a group":             {"read: [t]", "groups: [NAME]", func(c stack.Config) string { return c.Users["u"].Groups[0] }},
-		"a transactional id":  {"read: [t]", "acls: [{allow: [Write], transactionalIds: [NAME]}]", func(c stack.Config) string { return c.Users["u"].ACLs[0].TransactionalIDs[0] }},
-		"a rack":              {"rack: r", "rack: NAME", func(c stack.Config) string { return c.Machines[0].Rack }},
-		"a machine":           {"name: a", "name: NAME", func(c stack.Config) string { return c.Machines[0].Name }},
-		"a broker's machine":  {"kafka: {", "kafka: {brokers: {NAME: 1}, ", func(c stack.Config) string { return slices.Collect(maps.Keys(c.Kafka.Brokers))[0] }},
-		"a setting":           {"x: 1", "NAME: 1", func(c stack.Config) string { return slices.Collect(maps.Keys(c.Kafka.Config))[0] }},
-		"a quota":             {"read: [t]", "quotas: {NAME: 1}", func(c stack.Config) string { return slices.Collect(maps.Keys(c.Users["u"].Quotas))[0] }},
-		"the name of cluster": {"machines:", "name: NAME\n    machines:", func(c stack.Config) string { return c.Name }},
+		"a user":             {"users: {u:", "users: {NAME:", func(c stack.Config) string { return slices.Collect(maps.Keys(c.Users))[0] }},
+		"a topic":            {"topics: [{name: t}]", "topics: [{name: NAME}]", func(c stack.Config) string { return c.Topics[0].Name }},
+		"a topic of a user":  {"read: [t]", "read: [NAME]", func(c stack.Config) string { return c.Users["u"].Read[0] }},
+		"a group":            {"read: [t]", "groups: [NAME]", func(c stack.Config) string { return c.Users["u"].Groups[0] }},
+		"a transactional id": {"read: [t]", "acls: [{allow: [Write], transactionalIds: [NAME]}]", func(c stack.Config) string { return c.Users["u"].ACLs[0].TransactionalIDs[0] }},
+		"a rack":             {"rack: r", "rack: NAME", func(c stack.Config) string { return c.Machines[0].Rack }},
+		"a machine":          {"name: a", "name: NAME", func(c stack.Config) string { return c.Machines[0].Name }},
+		"a broker's machine": {"kafka: {", "kafka: {brokers: {NAME: 1}, ", func(c stack.Config) string { return slices.Collect(maps.Keys(c.Kafka.Brokers))[0] }},
+		"a setting":          {"x: 1", "NAME: 1", func(c stack.Config) string { return slices.Collect(maps.Keys(c.Kafka.Config))[0] }},
+		"a quota":            {"read: [t]", "quotas: {NAME: 1}", func(c stack.Config) string { return slices.Collect(maps.Keys(c.Users["u"].Quotas))[0] }},
+		"the cluster name":   {"machines:", "name: NAME\n    machines:", func(c stack.Config) string { return c.Name }},
 	} {
 		for _, name := range names {
 			read := func(written string) (string, error) {
@@ -54,13 +54,13 @@ func TestParseFile_NeverCoercesNames(t *testing.T) {
 				t.Errorf("%s, %q: became %s", place, name, quoted)
 			case plainErr == nil && plain != name:
 				t.Errorf("%s, %s: became %s without a word", place, name, plain)
-			case plainErr != nil && quotedErr == nil && !strings.Contains(plainErr.Error(), fmt.Sprintf("write it in quotes: %q", name)):
+			case plainErr != nil && quotedErr == nil && !strings.Contains(plainErr.Error(), fmt.Sprintf("quote it: %q", name)):
 				t.Errorf("%s, %s: got %v, want that it needs quotes", place, name, plainErr)
 			}
 		}
 	}
 	_, err := stack.ParseFile(source("demo"), []byte(strings.Replace(securedStack, "{u:", "{007:", 1)))
-	if want := `line 6: users.007: is 007, which Pulumi passes on as 7; write it in quotes: "007"`; err == nil || err.Error() != want {
+	if want := `line 6: users.007: Pulumi would convert the key 007 to 7; quote it: "007"`; err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}
 }
@@ -96,7 +96,7 @@ config:
 		t.Errorf("got %+v and %+v, want %+v, and root with an agent", config.Topics, config.SSH, want)
 	}
 	for wrong, wantErr := range map[string]string{
-		strings.Replace(file, "partitions: 12", "partition: 12", 1): "line 9: topics[1].partition: is not a known key; did you mean partitions?",
+		strings.Replace(file, "partitions: 12", "partition: 12", 1): "line 9: topics[1].partition: unknown key; did you mean partitions?",
 		strings.Replace(file, "<<: *t, name", "<<: 5, name", 1):     "map merge requires map or sequence of maps as the value",
 	} {
 		if _, err := stack.ParseFile(source("demo"), []byte(wrong)); err == nil || !strings.Contains(err.Error(), wantErr) {
@@ -116,7 +116,7 @@ func TestParseFile_ReportsMergeConflictLines(t *testing.T) {
       - {name: db-3, address: 172.30.63.13}
 >>>>>>> shop
 `
-	const want = "lines 5 to 9 are a merge conflict: keep what should be declared, and remove the lines that begin with <<<<<<<, ======= and >>>>>>>"
+	const want = "unresolved merge conflict on lines 5 to 9; resolve it and remove the <<<<<<<, ======= and >>>>>>> markers"
 	for _, file := range []string{file, strings.ReplaceAll(file, "\n", "\r\n")} {
 		if _, err := stack.ParseFile(source("demo"), []byte(file)); err == nil || err.Error() != want {
 			t.Errorf("got %v, want %s", err, want)

@@ -10,15 +10,15 @@ import (
 func TestWarnings_TopicNeedsAllReplicas(t *testing.T) {
 	for _, c := range []struct{ name, config, topic, jobs, line, want string }{
 		{"three replicas", "{}", "{name: clicks}", "", "", ""},
-		{"two replicas, which both are needed", "{}", "{name: clicks, replicationFactor: 2}", "", "line 6: topics[0]: ",
-			"needs all of its 2 replicas in sync for a write with acks=all: it refuses such writes while one of their brokers is away, as in each restart; set min.insync.replicas=1 there under config, or write needsAllReplicas: true"},
-		{"two replicas, of which one is needed", "{}", `{name: clicks, replicationFactor: 2, config: {min.insync.replicas: 1}}`, "", "", ""},
-		{"three are needed", "{}", `{name: clicks, config: {min.insync.replicas: 3}}`, "", "line 6: topics[0]: ", "set min.insync.replicas=2"},
-		{"three are needed, and that is meant", "{}", `{name: clicks, config: {min.insync.replicas: 3}, needsAllReplicas: true}`, "", "", ""},
-		{"what a job writes has as many as it reads", "{}", `{name: clicks, replicationFactor: 2, config: {min.insync.replicas: 1}}`,
-			"{name: popular, kind: popularity, topic: clicks, machine: a}", "line 7: jobs[0]: ", "topic clicks.popularity needs all of its 2 replicas"},
+		{"two replicas, both required", "{}", "{name: clicks, replicationFactor: 2}", "", "line 6: topics[0]: ",
+			"requires every replica to be in sync for acks=all writes (it has 2 replicas), so those writes fail whenever one of its brokers is down or restarting; set min.insync.replicas=1 in the topic's config, or set needsAllReplicas: true"},
+		{"two replicas, one required", "{}", `{name: clicks, replicationFactor: 2, config: {min.insync.replicas: 1}}`, "", "", ""},
+		{"three required", "{}", `{name: clicks, config: {min.insync.replicas: 3}}`, "", "line 6: topics[0]: ", "set min.insync.replicas=2"},
+		{"three required on purpose", "{}", `{name: clicks, config: {min.insync.replicas: 3}, needsAllReplicas: true}`, "", "", ""},
+		{"job output inherits the replication factor", "{}", `{name: clicks, replicationFactor: 2, config: {min.insync.replicas: 1}}`,
+			"{name: popular, kind: popularity, topic: clicks, machine: a}", "line 7: jobs[0]: ", "topic clicks.popularity requires every replica to be in sync for acks=all writes (it has 2 replicas)"},
 		{"offsets", "{offsets.topic.replication.factor: 2}", "{name: clicks}", "", `line 5: kafka.config["offsets.topic.replication.factor"]: `, "consumers cannot commit offsets"},
-		{"transactions", "{transaction.state.log.min.isr: 3}", "{name: clicks}", "", `line 5: kafka.config["transaction.state.log.min.isr"]: `, "no transaction can begin or end"},
+		{"transactions", "{transaction.state.log.min.isr: 3}", "{name: clicks}", "", `line 5: kafka.config["transaction.state.log.min.isr"]: `, "transactions cannot start or complete"},
 	} {
 		file := []byte(`config:
   weir:cluster:
@@ -46,8 +46,8 @@ func TestWarnings_ProducerOnCompactedTopic(t *testing.T) {
 	for _, c := range []struct{ brokers, topic, want string }{
 		{"", "", ""},
 		{"", "{cleanup.policy: delete}", ""},
-		{"", `{cleanup.policy: "delete, compact"}`, `line 5: topics[0].config["cleanup.policy"]: is delete, compact, with which topic clicks refuses messages without a key: those of job writer (jobs[0]) have none, and it stops; write delete`},
-		{"{log.cleanup.policy: compact}", "", `line 4: kafka.config["log.cleanup.policy"]: is compact`},
+		{"", `{cleanup.policy: "delete, compact"}`, `line 5: topics[0].config["cleanup.policy"]: with the cleanup policy delete, compact, topic clicks rejects records without a key, so job writer (jobs[0]) will fail because its records have no key; set the policy to delete`},
+		{"{log.cleanup.policy: compact}", "", `line 4: kafka.config["log.cleanup.policy"]: with the cleanup policy compact`},
 		{"{log.cleanup.policy: compact}", "{cleanup.policy: delete}", ""},
 	} {
 		file := []byte(`config:

@@ -22,24 +22,24 @@ const settingsTemplate = `config:
 func TestParseFile_RejectsSettingsThatPulumiAlters(t *testing.T) {
 	for _, c := range []struct{ name, place, setting, want string }{
 		{"a version that Pulumi shortens", "KAFKA", "inter.broker.protocol.version: 3.0",
-			`kafka.config["inter.broker.protocol.version"]: is 3.0, which Pulumi passes on as 3; write it in quotes: "3.0"`},
+			`kafka.config["inter.broker.protocol.version"]: Pulumi would convert 3.0 to 3; quote it: "3.0"`},
 		{"the same in quotes", "KAFKA", `inter.broker.protocol.version: "3.0"`, ""},
-		{"a version that is a number as it stands", "KAFKA", "inter.broker.protocol.version: 3.9", ""},
-		{"a rack that YAML takes for an octal number", "KAFKA", "broker.rack: 010",
-			`is 010, which Pulumi passes on as 8; write it in quotes: "010"`},
-		{"a rack with groups of digits", "KAFKA", "broker.rack: 1_0",
-			`kafka.config["broker.rack"]: is 1_0, which YAML takes for the number 10; write it in quotes: "1_0"`},
+		{"a version that Pulumi preserves", "KAFKA", "inter.broker.protocol.version: 3.9", ""},
+		{"a rack that YAML parses as octal", "KAFKA", "broker.rack: 010",
+			`Pulumi would convert 010 to 8; quote it: "010"`},
+		{"a rack with digit separators", "KAFKA", "broker.rack: 1_0",
+			`kafka.config["broker.rack"]: YAML parses 1_0 as the number 10; quote it: "1_0"`},
 		{"the same in quotes", "KAFKA", `broker.rack: "1_0"`, ""},
-		{"a date", "ARGS", "from: 2026-01-02", `jobs[0].args["from"]: is 2026-01-02, which Pulumi passes on as 2026-01-02 00:00:00 +0000 UTC; write it in quotes`},
-		{"a number in another spelling", "KAFKA", "log.cleaner.min.cleanable.ratio: 0.50", ""},
-		{"a boolean in another spelling", "TOPIC", "preallocate: True", ""},
-		{"a number with groups of digits", "TOPIC", "retention.ms: 604_800_000", ""},
-		{"a setting of ZooKeeper", "ZOOKEEPER", "snapCount: 100000", ""},
-		{"a value that ZooKeeper refuses", "ZOOKEEPER", "maxClientCnxns: many", `zookeeper.config["maxClientCnxns"]: is "many", which ZooKeeper refuses; write a whole number`},
-		{"a boolean that YAML reads for the article's Kafka", "KAFKA", "delete.topic.enable: TRUE}, version: 0.8.2.1, brokers: {a: 0", ""},
+		{"a date", "ARGS", "from: 2026-01-02", `jobs[0].args["from"]: Pulumi would convert 2026-01-02 to 2026-01-02 00:00:00 +0000 UTC; quote it`},
+		{"a number in non-canonical form", "KAFKA", "log.cleaner.min.cleanable.ratio: 0.50", ""},
+		{"a boolean in non-canonical form", "TOPIC", "preallocate: True", ""},
+		{"a number with digit separators", "TOPIC", "retention.ms: 604_800_000", ""},
+		{"a ZooKeeper setting", "ZOOKEEPER", "snapCount: 100000", ""},
+		{"an invalid ZooKeeper value", "ZOOKEEPER", "maxClientCnxns: many", `zookeeper.config["maxClientCnxns"]: "many" is not a valid value for this ZooKeeper setting: must be an integer`},
+		{"an uppercase boolean for Kafka 0.8", "KAFKA", "delete.topic.enable: TRUE}, version: 0.8.2.1, brokers: {a: 0", ""},
 		{"the same in quotes", "KAFKA", `delete.topic.enable: "TRUE"}, version: 0.8.2.1, brokers: {a: 0`,
-			`is "TRUE", which Kafka refuses; write true or false`},
-		{"a date for ZooKeeper", "ZOOKEEPER", "x: 2026-01-02", `zookeeper.config["x"]: is 2026-01-02`},
+			`"TRUE" is not a valid value for this Kafka setting: must be true or false`},
+		{"a date for ZooKeeper", "ZOOKEEPER", "x: 2026-01-02", `zookeeper.config["x"]: Pulumi would convert 2026-01-02`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			file := strings.NewReplacer(c.place, c.setting, "ZOOKEEPER", "", "KAFKA", "", "TOPIC", "", "ARGS", "").Replace(settingsTemplate)
@@ -67,9 +67,9 @@ func TestParseFile_NormalizesSettingsLikePulumi(t *testing.T) {
 
 func TestWarnings_IneffectiveBrokerSetting(t *testing.T) {
 	for setting, want := range map[string]string{
-		"log.retention.huors: 48":                    `kafka.config["log.retention.huors"]: is not a setting of Kafka 3.9.2; did you mean log.retention.hours?`,
-		"leader.replication.throttled.rate: 1000000": "has no effect in the file; to limit a reassignment, use: ops topic reassign --throttle",
-		"ssl.keystore.location: /etc/keys.p12":       "has no effect: with ZooKeeper, no listener has TLS",
+		"log.retention.huors: 48":                    `kafka.config["log.retention.huors"]: unknown broker setting for Kafka 3.9.2; did you mean log.retention.hours?`,
+		"leader.replication.throttled.rate: 1000000": "has no effect in server.properties; to throttle a reassignment, use `ops topic reassign --throttle`",
+		"ssl.keystore.location: /etc/keys.p12":       "has no effect because weir does not configure TLS listeners in ZooKeeper mode",
 		"my.own.metrics.reporter.address: here":      "",
 	} {
 		file := strings.NewReplacer("ZOOKEEPER", "", "KAFKA", setting, "TOPIC", "", "ARGS", "").Replace(settingsTemplate)
@@ -91,9 +91,9 @@ func TestWarnings_IneffectiveBrokerSetting(t *testing.T) {
 
 func TestWarnings_TooManyReplicasForBrokerCount(t *testing.T) {
 	for setting, want := range map[string]string{
-		"min.insync.replicas: 3":        `kafka.config["min.insync.replicas"]: is 3, and there are 3 brokers: while one restarts, writes with acks=all are refused; write 2`,
+		"min.insync.replicas: 3":        `kafka.config["min.insync.replicas"]: a value of 3 with 3 brokers makes writes with acks=all fail whenever a broker restarts; use 2`,
 		"min.insync.replicas: 2":        "",
-		"default.replication.factor: 5": `kafka.config["default.replication.factor"]: is 5, and there are 3 brokers: no topic can be made with it; write 3`,
+		"default.replication.factor: 5": `kafka.config["default.replication.factor"]: 5 exceeds the number of brokers (3), so topics cannot be created with the default; use 3`,
 		"default.replication.factor: 3": "",
 	} {
 		c, err := stack.ParseFile(source("demo"), []byte(`config:
@@ -116,9 +116,9 @@ func TestWarnings_TooManyReplicasForBrokerCount(t *testing.T) {
 
 func TestWarnings_UnknownZooKeeperSetting(t *testing.T) {
 	for setting, want := range map[string]string{
-		"log.retention.hours: 48":      `zookeeper.config["log.retention.hours"]: is a setting of Kafka; write it under kafka.config`,
-		"maxSessionTimeout: 5000":      `zookeeper.config["maxSessionTimeout"]: ends the sessions of brokers after 5000 ms`,
-		"autopurge.purgeIntervall: 24": `zookeeper.config["autopurge.purgeIntervall"]: is not a setting of ZooKeeper; did you mean autopurge.purgeInterval?`,
+		"log.retention.hours: 48":      `zookeeper.config["log.retention.hours"]: is a Kafka setting; move it to kafka.config`,
+		"maxSessionTimeout: 5000":      `zookeeper.config["maxSessionTimeout"]: limits broker sessions to 5000 ms`,
+		"autopurge.purgeIntervall: 24": `zookeeper.config["autopurge.purgeIntervall"]: unknown ZooKeeper setting; did you mean autopurge.purgeInterval?`,
 	} {
 		file := strings.NewReplacer("ZOOKEEPER", setting+", maxClientCnxns: 90", "KAFKA", "", "TOPIC", "", "ARGS", "").Replace(settingsTemplate)
 		c, err := stack.ParseFile(source("demo"), []byte(file))
@@ -137,7 +137,7 @@ func TestWarnings_TwoNodeKRaftQuorum(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := config.Warnings().Err(); got == nil || !strings.Contains(got.Error(), "nobody leads the cluster while one of them is away") {
-		t.Errorf("got %v, want that nobody leads while one is away", got)
+	if got := config.Warnings().Err(); got == nil || !strings.Contains(got.Error(), "the quorum is lost whenever one is down") {
+		t.Errorf("got %v, want a warning about losing the quorum", got)
 	}
 }

@@ -15,9 +15,9 @@ func TestParseFile_ReportsPathOfDuplicateNodeID(t *testing.T) {
     kafka: {mode: kraft, version: 4.4.0, BROKERS}
 `
 	for _, c := range []struct{ name, brokers, want string }{
-		{"free ids", "brokers: {a: 1, b: 2}, controllers: {b: 3002}", ""},
-		{"a controller with the id of a broker", "brokers: {a: 1, b: 2}, controllers: {b: 1}", "kafka.controllers.b: 1 is not free (broker on a)"},
-		{"one behind others", "brokers: {a: 1}, controllers: {b: 3002, c: 1}", "kafka.controllers.c: 1 is not free (broker on a)"},
+		{"unique ids", "brokers: {a: 1, b: 2}, controllers: {b: 3002}", ""},
+		{"a controller with the id of a broker", "brokers: {a: 1, b: 2}, controllers: {b: 1}", "kafka.controllers.b: invalid node id 1: already used by the broker on a"},
+		{"duplicate id on a later controller", "brokers: {a: 1}, controllers: {b: 3002, c: 1}", "kafka.controllers.c: invalid node id 1: already used by the broker on a"},
 	} {
 		_, err := stack.ParseFile(source("demo"), []byte(strings.Replace(file, "BROKERS", c.brokers, 1)))
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {

@@ -36,13 +36,13 @@ func TestSSHConfig_FillsInMissingSettings(t *testing.T) {
 		port         int
 		user, jumps  string
 	}{
-		"everything":                 {"{name: a, address: 10.0.0.1, sshAddress: db-1}", "", "db-1.example.org", 2200, "fams", "guest@gate:22"},
-		"but a machine's own values": {"{name: a, address: 10.0.0.1, sshAddress: db-1, port: 22, user: own}", "", "db-1.example.org", 22, "own", "guest@gate:22"},
-		"but the stack's own values": {
+		"all settings":                     {"{name: a, address: 10.0.0.1, sshAddress: db-1}", "", "db-1.example.org", 2200, "fams", "guest@gate:22"},
+		"machine settings take precedence": {"{name: a, address: 10.0.0.1, sshAddress: db-1, port: 22, user: own}", "", "db-1.example.org", 22, "own", "guest@gate:22"},
+		"stack settings take precedence": {
 			"{name: a, address: 10.0.0.1, sshAddress: db-1}", ", user: anna, port: 23, jump: {address: gate, port: 24}",
 			"db-1.example.org", 23, "anna", "anna@gate:24",
 		},
-		"nothing of a machine that it does not name": {"{name: a, address: 10.0.0.1}", "", "10.0.0.1", 22, "root", ""},
+		"no matching Host block": {"{name: a, address: 10.0.0.1}", "", "10.0.0.1", 22, "root", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, err := withSSHConfig(t, text, test.machine, test.ssh)
@@ -66,14 +66,14 @@ func TestSSHConfig_FillsInMissingSettings(t *testing.T) {
 func TestSSHConfig_ReportsUnsupportedDirectives(t *testing.T) {
 	const machines = "{name: a, address: 10.0.0.1}, {name: b, address: 10.0.0.2}"
 	_, err := withSSHConfig(t, "Host 10.0.0.2\n  ProxyCommand nc %h %p\n", machines, "")
-	if err == nil || !strings.Contains(err.Error(), "machines[1]: cannot be reached as ssh.config says") || !strings.Contains(err.Error(), "use ProxyJump") {
+	if err == nil || !strings.Contains(err.Error(), "machines[1]: cannot use the connection settings from ssh.config") || !strings.Contains(err.Error(), "use ProxyJump") {
 		t.Errorf("got %v, want a problem of machines[1] that names ProxyCommand", err)
 	}
 	path := os.Getenv("PATH")
 	t.Setenv("PATH", "") // otherwise the ssh client would evaluate the Match block
 	_, err = withSSHConfig(t, "Match exec true\n", machines, "")
 	t.Setenv("PATH", path)
-	if err == nil || !strings.Contains(err.Error(), "ssh.config: cannot be followed") {
+	if err == nil || !strings.Contains(err.Error(), "ssh.config: cannot load the OpenSSH configuration") {
 		t.Errorf("got %v, want a problem of ssh.config", err)
 	}
 	c, err := withSSHConfig(t, "Host *\n  StrictHostKeyChecking no\n", machines, "")
@@ -86,16 +86,16 @@ func TestSSHConfig_ReportsUnsupportedDirectives(t *testing.T) {
 	}
 }
 
-// TestSSHConfig_PreservesHostAliases holds for machines and jump hosts; what is no
-// name of an ssh_config stays a DNS name, in small letters.
+// Host aliases of machines and jump hosts are passed to the OpenSSH configuration unchanged, because its Host
+// patterns are case-sensitive.
 func TestSSHConfig_PreservesHostAliases(t *testing.T) {
 	const text = "Host RepOne rep_two\n  HostName 10.0.0.2\nHost Gate_1\n  HostName 10.0.0.9\nHost *\n  HostName 10.0.0.3\n"
 	for name, test := range map[string]struct{ machine, ssh, address, jumps string }{
-		"with capitals":                {"{name: a, address: 10.0.0.1, sshAddress: RepOne}", "", "10.0.0.2", ""},
-		"with an underscore":           {"{name: a, address: 10.0.0.1, sshAddress: rep_two}", "", "10.0.0.2", ""},
-		"with the capitals of address": {"{name: a, address: RepOne}", "", "10.0.0.2", ""},
-		"but for another name":         {"{name: a, address: 10.0.0.1, sshAddress: repone}", "", "10.0.0.3", ""},
-		"of a jump host":               {"{name: a, address: 10.0.0.1, sshAddress: RepOne}", ", jump: {address: Gate_1}", "10.0.0.2", "root@10.0.0.9:22"},
+		"uppercase letters":             {"{name: a, address: 10.0.0.1, sshAddress: RepOne}", "", "10.0.0.2", ""},
+		"underscore":                    {"{name: a, address: 10.0.0.1, sshAddress: rep_two}", "", "10.0.0.2", ""},
+		"uppercase letters in address":  {"{name: a, address: RepOne}", "", "10.0.0.2", ""},
+		"different case does not match": {"{name: a, address: 10.0.0.1, sshAddress: repone}", "", "10.0.0.3", ""},
+		"jump host":                     {"{name: a, address: 10.0.0.1, sshAddress: RepOne}", ", jump: {address: Gate_1}", "10.0.0.2", "root@10.0.0.9:22"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, err := withSSHConfig(t, text, test.machine, test.ssh)
@@ -110,7 +110,7 @@ func TestSSHConfig_PreservesHostAliases(t *testing.T) {
 	}
 	for _, name := range []string{"-oProxyCommand=x", "ops@db-1", "db-1:22", "db 1", "$(x)"} {
 		_, err := withSSHConfig(t, text, "{name: a, address: 10.0.0.1, sshAddress: '"+name+"'}", "")
-		if err == nil || !strings.Contains(err.Error(), "the name that you type after ssh") {
+		if err == nil || !strings.Contains(err.Error(), "must be a hostname or SSH host alias") {
 			t.Errorf("%s: got %v, want it refused", name, err)
 		}
 	}
@@ -156,7 +156,7 @@ func TestParse_TreatsMissingKnownHostsAsEmpty(t *testing.T) {
 	src := source("demo")
 	src.Home, src.Exists = t.TempDir(), func(path string) bool { return strings.HasSuffix(path, "id_ed25519") }
 	src.Cluster = []byte("machines: [{name: a, address: 10.0.0.1}]\nssh: {privateKeyFile: ~/.ssh/id_ed25519, knownHosts: ~/.ssh/known_hosts}\n")
-	if _, err := stack.Parse(src); err == nil || !strings.Contains(err.Error(), "ops up shows the machine's key") {
+	if _, err := stack.Parse(src); err == nil || !strings.Contains(err.Error(), "to review the host key and add it to the stack file, run `ops up`") {
 		t.Errorf("got %v, want that ops up shows the machine's key", err)
 	}
 	src.Unpinned = true

@@ -67,7 +67,7 @@ func TestParse_RejectsMissingFile(t *testing.T) {
 	src.Cluster = []byte(`{"machines": [{"name": "a", "address": "10.0.0.1"}],
 		"ssh": {"privateKeyFile": "keys/id", "knownHosts": "~/.ssh/known_hosts"}}`)
 	_, err := stack.Parse(src)
-	want := "ssh.privateKeyFile: names /project/keys/id, which cannot be read; write the path of a file of yours"
+	want := "ssh.privateKeyFile: file /project/keys/id does not exist or is not readable"
 	if err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}
@@ -84,8 +84,8 @@ func TestParse_FallsBackWhenKeyFileIsMissing(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []struct{ name, ssh, has, key, user string }{
-		{"his own configuration", `"privateKeyFile": "~/.ssh/id_ed25519"`, "config work", home + "/.ssh/work", "root"},
-		{"his usual key", `"privateKeyFile": "~/.ssh/id_ed25519", "user": "ann"`, "id_rsa", home + "/.ssh/id_rsa", "ann"},
+		{"personal OpenSSH configuration", `"privateKeyFile": "~/.ssh/id_ed25519"`, "config work", home + "/.ssh/work", "root"},
+		{"default OpenSSH key", `"privateKeyFile": "~/.ssh/id_ed25519", "user": "ann"`, "id_rsa", home + "/.ssh/id_rsa", "ann"},
 		{"no configuration", `"config": "~/.ssh/config"`, "id_ecdsa", home + "/.ssh/id_ecdsa", "root"},
 		{"no configuration, and a key", `"config": "~/.ssh/config", "privateKeyFile": "~/.ssh/id_rsa"`, "id_rsa", home + "/.ssh/id_rsa", "root"},
 		{"none of these", `"privateKeyFile": "~/.ssh/id_ed25519"`, "", "", ""},
@@ -98,7 +98,7 @@ func TestParse_FallsBackWhenKeyFileIsMissing(t *testing.T) {
 		src.Cluster = []byte(`{"machines": [{"name": "a", "address": "10.0.0.1", "hostKey": "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIJ4nUs6ZgHXlvdOAtmVyRvUO3cMEKS0YMIj1Mo1hjwGx"}], "kafka": {"mode": "kraft", "version": "4.4.0"}, "ssh": {` + c.ssh + `}}`)
 		got, err := stack.Parse(src)
 		if c.key == "" {
-			if err == nil || !strings.Contains(err.Error(), "id_ed25519, which cannot be read") {
+			if err == nil || !strings.Contains(err.Error(), "id_ed25519 does not exist or is not readable") {
 				t.Errorf("%s: got %v", c.name, err)
 			}
 			continue
@@ -139,15 +139,15 @@ func TestParse_TildePathRequiresHome(t *testing.T) {
 	src.Home = ""
 	src.Cluster = []byte(`{machines: [{name: a, address: 10.0.0.1}], ssh: {agent: true, knownHosts: ~/.ssh/known_hosts}}`)
 	_, err := stack.Parse(src)
-	if err == nil || !strings.Contains(err.Error(), "no home directory") {
+	if err == nil || !strings.Contains(err.Error(), "the home directory is unknown") {
 		t.Errorf("got %v, want a problem with the home directory", err)
 	}
 }
 
 func TestParse_RejectsMalformedInput(t *testing.T) {
 	for name, text := range map[string]string{
-		"nothing":        " \n",
-		"a broken text":  "{",
+		"empty":          " \n",
+		"invalid YAML":   "{",
 		"a bare word":    "cluster",
 		"a list":         "[]",
 		"only a comment": "# nothing",
@@ -164,8 +164,8 @@ func TestParse_RejectsMalformedInput(t *testing.T) {
 
 func TestParse_RejectsCollidingTopicNames(t *testing.T) {
 	for other, want := range map[string]string{
-		"my.topic": `topics[1].name: is "my.topic", as is a topic before it; remove one of the two`,
-		"my_topic": `topics[1].name: is "my_topic", which Kafka cannot tell apart from "my.topic" before it; write another`,
+		"my.topic": `topics[1].name: duplicate topic name "my.topic"`,
+		"my_topic": `topics[1].name: "my_topic" collides with topic "my.topic" because Kafka treats '.' and '_' as the same in metric names; choose a different name`,
 	} {
 		src := source("demo")
 		src.Cluster = []byte("{machines: [{name: a, address: 10.0.0.1}], ssh: {agent: true, insecureIgnoreHostKey: true}, kafka: {mode: kraft}, topics: [{name: my.topic, replicationFactor: 1}, {name: " + other + ", replicationFactor: 1}]}")
@@ -178,8 +178,8 @@ func TestParse_RejectsCollidingTopicNames(t *testing.T) {
 func TestParse_RejectsOctalNumbers(t *testing.T) {
 	for text, want := range map[string]string{
 		"partitions: 10": "", "partitions: 0x10": "", `config: {retention.ms: "010"}`: "",
-		"partitions: 010": "topics[0].partitions: is 010, which YAML takes for an octal number; write it without the 0 in front",
-		"partitions: 08":  "topics[0].partitions: is the number 08; write a whole number",
+		"partitions: 010": "topics[0].partitions: YAML parses 010 as an octal number; remove the leading zero",
+		"partitions: 08":  "topics[0].partitions: expected an integer, got the number 08",
 	} {
 		src := source("demo")
 		src.Cluster = []byte("{machines: [{name: a, address: 10.0.0.1}], ssh: {agent: true, insecureIgnoreHostKey: true}, kafka: {mode: kraft}, topics: [{name: t, replicationFactor: 1, " + text + "}]}")
@@ -190,7 +190,7 @@ func TestParse_RejectsOctalNumbers(t *testing.T) {
 }
 
 func TestParse_ClusterNameDefaultsToStackName(t *testing.T) {
-	for name, want := range map[string]string{"demo": "", "My_Stack": "name: is missing"} {
+	for name, want := range map[string]string{"demo": "", "My_Stack": "name: is required"} {
 		src := source(name)
 		src.Cluster = []byte(`machines: [{name: a, address: 172.30.77.11, container: true}]`)
 		c, err := stack.Parse(src)

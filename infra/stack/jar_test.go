@@ -46,12 +46,12 @@ func TestCheckJar_ValidatesMainClass(t *testing.T) {
 		key, wantErr string
 	}{
 		{"a class in the jar", Job{Jar: plain, Class: "forum.Main"}, "", ""},
-		{"a class that the jar names", Job{Jar: named}, "", ""},
-		{"a class of another jar", Job{Jar: plain, Class: "shop.Main", Packages: "shop.yaml"}, "", ""},
-		{"a class that is nowhere", Job{Jar: plain, Class: "Main"}, "class", "Main is not in"},
-		{"no class", Job{Jar: plain}, "class", "names no main class"},
-		{"no manifest", Job{Jar: jar(nil)}, "class", "names no main class"},
-		{"no jar", Job{Jar: text}, "jar", "is no jar"},
+		{"a class in the manifest", Job{Jar: named}, "", ""},
+		{"a class in a dependency", Job{Jar: plain, Class: "shop.Main", Packages: "shop.yaml"}, "", ""},
+		{"a missing class", Job{Jar: plain, Class: "Main"}, "class", "class Main not found in"},
+		{"no class", Job{Jar: plain}, "class", "has no Main-Class in its manifest"},
+		{"no manifest", Job{Jar: jar(nil)}, "class", "has no Main-Class in its manifest"},
+		{"not a jar", Job{Jar: text}, "jar", "is not a valid JAR file"},
 	} {
 		key, err := c.job.checkJar()
 		if key != c.key || (err == nil) != (c.wantErr == "") || err != nil && !strings.Contains(err.Error(), c.wantErr) {

@@ -20,11 +20,11 @@ case "$*" in *--pages=none*) echo usage >&2; echo "weir-producer: --pages none: 
 	const old = `#!/bin/sh
 echo "flag provided but not defined: -check" >&2; exit 2`
 	for _, c := range []struct{ name, program, pages, want string }{
-		{"refused", picky, "none", "jobs[0].args.pages: weir-producer: --pages none: want a number; see bin/jobs/linux-" + runtime.GOARCH + "/weir-producer --help"},
-		{"taken", picky, "5", ""},
-		{"a program that cannot check", old, "none", ""},
-		{"one that does not run here", "\x7fELF", "none", ""},
-		{"missing", "", "5", "jobs[0]: its program bin/jobs/linux-" + runtime.GOARCH + "/weir-producer is missing: run make build"},
+		{"rejected", picky, "none", "jobs[0].args.pages: weir-producer: --pages none: want a number; see bin/jobs/linux-" + runtime.GOARCH + "/weir-producer --help"},
+		{"accepted", picky, "5", ""},
+		{"program without --check", old, "none", ""},
+		{"program for another platform", "\x7fELF", "none", ""},
+		{"missing", "", "5", "jobs[0]: job binary bin/jobs/linux-" + runtime.GOARCH + "/weir-producer not found; build it with make build"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			root := t.TempDir()

@@ -37,7 +37,7 @@ func TestProgram_KeepsJobPortsForAnyStateLocation(t *testing.T) {
 		run         pulumi.RunFunc
 	}{
 		{"in a shared directory", shared, stack.ProgramWithState(root, shared, nil)},
-		{"in the project, as the pulumi CLI has it", filepath.Join(root, ".weir", "state", ".pulumi", "stacks", "weir", "test.json"), stack.ProgramIn(root)},
+		{"in the project directory", filepath.Join(root, ".weir", "state", ".pulumi", "stacks", "weir", "test.json"), stack.ProgramIn(root)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			writeState(t, c.state)
@@ -64,9 +64,9 @@ func TestJobPorts_StableWhenAnotherJobIsRemoved(t *testing.T) {
 		want              map[string]string
 	}{
 		{"a new stack", "another", "first second", map[string]string{"first": "127.0.0.1:9401", "second": "127.0.0.1:9402"}},
-		{"as it is", "demo", "first second", map[string]string{"first": "127.0.0.1:9401", "second": "127.0.0.1:9402"}},
+		{"unchanged", "demo", "first second", map[string]string{"first": "127.0.0.1:9401", "second": "127.0.0.1:9402"}},
 		{"the first is removed", "demo", "second", map[string]string{"second": "127.0.0.1:9402"}},
-		{"the first is replaced, and runs until the end", "demo", "third second", map[string]string{"third": "127.0.0.1:9403", "second": "127.0.0.1:9402"}},
+		{"the first is replaced and its port stays reserved", "demo", "third second", map[string]string{"third": "127.0.0.1:9403", "second": "127.0.0.1:9402"}},
 	} {
 		jobs := ""
 		for _, name := range strings.Fields(c.jobs) {

@@ -9,10 +9,10 @@ import (
 
 func TestWithMode_EditsInPlace(t *testing.T) {
 	for _, c := range []struct{ name, file, want string }{
-		{"in a line of its own", "config:\n  weir:cluster:\n    kafka:\n      mode: kraft # since May\n      port: 9092\n", "config:\n  weir:cluster:\n    kafka:\n      mode: zookeeper # since May\n      port: 9092\n"},
-		{"among others", "config:\n  weir:cluster:\n    kafka: {mode: kraft, heap: 1g}\n", "config:\n  weir:cluster:\n    kafka: {mode: zookeeper, heap: 1g}\n"},
+		{"block style", "config:\n  weir:cluster:\n    kafka:\n      mode: kraft # since May\n      port: 9092\n", "config:\n  weir:cluster:\n    kafka:\n      mode: zookeeper # since May\n      port: 9092\n"},
+		{"flow style", "config:\n  weir:cluster:\n    kafka: {mode: kraft, heap: 1g}\n", "config:\n  weir:cluster:\n    kafka: {mode: zookeeper, heap: 1g}\n"},
 		{"in quotes", "config:\n  cluster:\n    kafka: {heap: 1g, mode: \"kraft\"}\n", "config:\n  cluster:\n    kafka: {heap: 1g, mode: zookeeper}\n"},
-		{"nowhere", "config:\n  weir:cluster:\n    kafka: {heap: 1g}\n", ""},
+		{"not set", "config:\n  weir:cluster:\n    kafka: {heap: 1g}\n", ""},
 		{"in another section", "config:\n  weir:cluster:\n    zookeeper: {mode: kraft}\n", ""},
 	} {
 		got, err := stack.WithMode([]byte(c.file), kafka.ZooKeeper)

@@ -125,7 +125,7 @@ func (r *recovery) machines(all []Remains) {
 func (r *recovery) identify(m Remains) (name, cluster string) {
 	at := cmp.Or(m.Name, m.Address)
 	for _, component := range slices.Sorted(maps.Keys(m.Damaged)) {
-		r.add(at, "invalid manifest %s: it %s; restore the file, or write the stack file manually and regenerate the manifest with `ops up`",
+		r.add(at, "manifest %s is corrupt (%s); restore the file, or write the stack file manually and regenerate the manifest with `ops up`",
 			machine.ManifestPath(component), m.Damaged[component].Reason)
 	}
 	for _, component := range append(slices.Sorted(maps.Keys(m.Manifests)), host.Component) {

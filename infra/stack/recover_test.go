@@ -172,7 +172,7 @@ func inventoryJSON(t *testing.T, c stack.Config) string {
 }
 
 func TestRecover_RoundTrip(t *testing.T) {
-	files := map[string]string{"a preflight's": `{"config": {"weir:cluster": ` + declaredCluster + `}}`}
+	files := map[string]string{"preflight cluster": `{"config": {"weir:cluster": ` + declaredCluster + `}}`}
 	read := func(name, pattern string) {
 		paths, err := filepath.Glob(pattern)
 		if err != nil || len(paths) == 0 {
@@ -197,17 +197,17 @@ func TestRecover_RoundTrip(t *testing.T) {
 		t.Fatal("docs/stack-file.md has no example")
 	}
 	for i, whole := range examples {
-		files[fmt.Sprintf("the manual's %d", i+1)] = string(whole[1])
+		files[fmt.Sprintf("manual example %d", i+1)] = string(whole[1])
 	}
 	for key, value := range stacktest.Others() {
 		files["other "+key] = stacktest.Change(t, threeMachines, map[string]string{key: value})
 	}
 
-	files["listeners of somebody's own"] = securedMachines
+	files["custom listeners"] = securedMachines
 
 	root, tried := projectWithJobs(t), 0
 	for name, file := range files {
-		if _, err := stack.ParseFile(source("test"), []byte(file)); err != nil && !strings.HasPrefix(name, "a preflight's") {
+		if _, err := stack.ParseFile(source("test"), []byte(file)); err != nil && !strings.HasPrefix(name, "preflight cluster") {
 			if !strings.HasPrefix(name, "test ") {
 				t.Errorf("%s: %v", name, err)
 			}
@@ -330,42 +330,42 @@ func TestRecover_ReportsProblemsByMachine(t *testing.T) {
 		name, want string
 		change     func(all []stack.Remains) ([]stack.Remains, []stack.Machine)
 	}{
-		{"a machine was not named", "10.0.0.3 belongs to the cluster too (member 3 of the ensemble, a broker), and was not named", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
+		{"machine not specified", "10.0.0.3 is also part of the cluster (ZooKeeper member 3, broker) but was not specified", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
 			return all[1:], nil
 		}},
-		{"machines of two clusters", `c of cluster "other"; a, b of cluster "test"; name those of one`, func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
+		{"machines of two clusters", `c in cluster "other"; a, b in cluster "test"; specify the machines of one cluster only`, func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
 			rename(all[0], "other", "c")
 			return all, nil
 		}},
-		{"a machine without anything", "10.0.0.3: has no files of weir in /var/lib/weir/manifest", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
+		{"machine without manifests", "10.0.0.3: no weir manifests found in /var/lib/weir/manifest", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
 			all[0].Manifests = nil
 			return all, nil
 		}},
-		{"one machine under two addresses", "10.0.0.9: is machine c, as 10.0.0.3 is", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
+		{"one machine under two addresses", "10.0.0.9: is the same machine (c) as 10.0.0.3", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
 			again := all[0]
 			again.Address = "10.0.0.9"
 			return append(all, again), nil
 		}},
-		{"another name than it has", "d: is called c by what is on it", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
+		{"wrong machine name", "d: the machine's manifests record its name as c", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
 			all[0].Name = "d"
 			return all, nil
 		}},
-		{"no name at all", "does not say what it was called: name it, as NAME=10.0.0.3", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
+		{"machine name not recorded", "the machine name is not recorded in its manifests; specify it with --machine NAME=10.0.0.3", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
 			rename(all[0], "test", "")
 			return all, nil
 		}},
-		{"a damaged manifest", "/var/lib/weir/manifest/kafka.json cannot be trusted: it was changed by hand", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
-			all[0].Damaged = map[string]machine.Damage{"kafka": {Reason: "was changed by hand"}}
+		{"corrupt manifest", "manifest /var/lib/weir/manifest/kafka.json is corrupt (was edited manually)", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
+			all[0].Damaged = map[string]machine.Damage{"kafka": {Reason: "was edited manually"}}
 			return all, nil
 		}},
-		{"a file that is gone", "c: /etc/weir/kafka/server.properties is not as weir writes it", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
+		{"missing file", "c: /etc/weir/kafka/server.properties is not in the format that weir generates", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
 			delete(all[0].Texts, "/etc/weir/kafka/server.properties")
 			return all, nil
 		}},
-		{"a lost machine that answers", "c: is said to be lost, and answers at 10.0.0.3", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
+		{"lost machine is reachable", "c: was passed to --lost but is reachable at 10.0.0.3", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
 			return all, []stack.Machine{{Name: "c", Address: "10.0.0.3"}}
 		}},
-		{"a lost machine that nobody knows", "d: is said to be lost, and no server of the cluster knows 10.0.0.4", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
+		{"lost machine is not in the cluster", "d: was passed to --lost, but no server in the cluster refers to 10.0.0.4", func(all []stack.Remains) ([]stack.Remains, []stack.Machine) {
 			return all, []stack.Machine{{Name: "d", Address: "10.0.0.4"}}
 		}},
 	} {
@@ -393,7 +393,7 @@ func TestRecover_LostMachineKeepsPositionAndIDs(t *testing.T) {
 	if after.ZooKeeper.Members["new"] != 3 || after.Kafka.Brokers["new"] != 2 || strings.Contains(text, "members") || strings.Contains(text, "brokers") {
 		t.Errorf("want the ids of before, by default, got\n%s", text)
 	}
-	if len(found.Notes) != 1 || !strings.Contains(found.Notes[0], "new is lost, and was broker 2") {
+	if len(found.Notes) != 1 || !strings.Contains(found.Notes[0], "lost machine new was broker 2") {
 		t.Errorf("the notes are %q", found.Notes)
 	}
 }
@@ -418,7 +418,7 @@ func TestRecover_UsesMajorityValueAndNotesConflict(t *testing.T) {
 	if after, text := recovered(t, found, before.Topics); len(after.Kafka.Config) > 0 {
 		t.Errorf("want what two of three have, got\n%s", text)
 	}
-	if len(found.Notes) != 1 || !strings.Contains(found.Notes[0], `kafka.config["log.retention.hours"] is not set on c, a and 9 on b`) {
+	if len(found.Notes) != 1 || !strings.Contains(found.Notes[0], `kafka.config["log.retention.hours"] after an interrupted change: (unset) on c, a and 9 on b`) {
 		t.Errorf("the notes are %q", found.Notes)
 	}
 }

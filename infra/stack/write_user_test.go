@@ -12,10 +12,10 @@ func TestWithUser_PreservesRestOfFile(t *testing.T) {
 	const head = "config:\n  weir:cluster:\n    machines: # three\n      - {name: a, address: 10.0.0.1}\n"
 	const line = "shop: {write: [orders], read: [prices.*, '*'], groups: [shop.*]}\n"
 	for name, c := range map[string]struct{ file, want string }{
-		"the first": {head + "    # all\n    topics:\n      - {name: orders}\n", head + "    users:\n      " + line + "    # all\n    topics:\n      - {name: orders}\n"},
-		"one more":  {head + "    users:\n        a: {}\n    kafka: {}\n", head + "    users:\n        " + line + "        a: {}\n    kafka: {}\n"},
-		"CRLF":      {strings.ReplaceAll(head, "\n", "\r\n") + "    topics: []\r\n", strings.ReplaceAll(head+"    users:\n      "+line+"    topics: []\n", "\n", "\r\n")},
-		"no topics": {head + "    kafka: {}\n  weir:sudoPassword: {secure: x}\n", head + "    users:\n      " + line + "    kafka: {}\n  weir:sudoPassword: {secure: x}\n"},
+		"first user":      {head + "    # all\n    topics:\n      - {name: orders}\n", head + "    users:\n      " + line + "    # all\n    topics:\n      - {name: orders}\n"},
+		"additional user": {head + "    users:\n        a: {}\n    kafka: {}\n", head + "    users:\n        " + line + "        a: {}\n    kafka: {}\n"},
+		"CRLF":            {strings.ReplaceAll(head, "\n", "\r\n") + "    topics: []\r\n", strings.ReplaceAll(head+"    users:\n      "+line+"    topics: []\n", "\n", "\r\n")},
+		"no topics":       {head + "    kafka: {}\n  weir:sudoPassword: {secure: x}\n", head + "    users:\n      " + line + "    kafka: {}\n  weir:sudoPassword: {secure: x}\n"},
 	} {
 		got, err := WithUser([]byte(c.file), "shop", shop)
 		if err != nil || string(got) != c.want {

@@ -13,7 +13,7 @@ func TestAppendVisit_MatchesJavaFormat(t *testing.T) {
 	}{
 		{"the article's example", 1.5119122, "page37|5|1.5119122|-1"},
 		{"a whole number keeps a fraction", 3, "page37|5|3.0|-1"},
-		{"nothing keeps a fraction", 0, "page37|5|0.0|-1"},
+		{"zero keeps a fraction", 0, "page37|5|0.0|-1"},
 		{"a thousandth is plain", 0.001, "page37|5|0.001|-1"},
 		{"below a thousandth has an exponent", 4.5e-4, "page37|5|4.5E-4|-1"},
 		{"an exponent keeps a fraction", 1e-4, "page37|5|1.0E-4|-1"},

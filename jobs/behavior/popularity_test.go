@@ -89,7 +89,7 @@ func TestPopularity_StringIsExact(t *testing.T) {
 		sums Sums
 		want string
 	}{
-		{"nothing keeps a digit", Sums{}, "0.0"},
+		{"zero keeps a digit", Sums{}, "0.0"},
 		{"a whole number keeps a digit", Sums{Like: 3}, "3.0"},
 		{"a negative fraction", Sums{Like: -1, Clicks: 1}, "-0.2"},
 		{"the smallest stay", Sums{StayNano: Uint128{Lo: 1}}, "0.0000000008"},
@@ -120,7 +120,7 @@ func TestParseWeights(t *testing.T) {
 	}
 	for name, text := range map[string]string{
 		"two weights": "1,2", "a word": "1,2,x", "ten decimals": "1,2,0.0000000001",
-		"too large": "1000001,1,1", "an exponent": "1e1,1,1", "nothing": "",
+		"too large": "1000001,1,1", "an exponent": "1e1,1,1", "empty": "",
 	} {
 		if w, err := ParseWeights(text); err == nil || !strings.Contains(err.Error(), "weights") {
 			t.Errorf("%s: ParseWeights(%q) = %s, %v; want an error", name, text, w, err)

@@ -22,8 +22,8 @@ func TestConfigureAuth_UsesSystemdCredentials(t *testing.T) {
 		name, dir, text, want string
 		secured               bool
 	}{
-		{"an open cluster", "", "", "", false},
-		{"credentials of another kind", t.TempDir(), "", "", false},
+		{"an unauthenticated cluster", "", "", "", false},
+		{"unrelated credentials", t.TempDir(), "", "", false},
 		{"credentials that systemd failed to mount", filepath.Join(t.TempDir(), "missing"), "", "shared mount", false},
 		{"a file without a key", t.TempDir(), "garbage", "kafka.pem", false},
 		{"a key and certificates", t.TempDir(), credentialsPEM(t), "", true},

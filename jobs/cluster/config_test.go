@@ -70,7 +70,7 @@ func TestAwait_HonorsContext(t *testing.T) {
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want that it was cancelled", err)
 	}
-	if !strings.Contains(log.String(), "waiting for a topic") || !strings.Contains(log.String(), address) {
+	if !strings.Contains(log.String(), "waiting for topic to become available") || !strings.Contains(log.String(), address) {
 		t.Errorf("log %q does not say what is waited for", log.String())
 	}
 }

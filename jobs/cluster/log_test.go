@@ -14,7 +14,7 @@ func TestPlainLog_RewritesAuthErrors(t *testing.T) {
 	log := slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{ReplaceAttr: PlainLog}))
 	log.Error("stopped", "error", fmt.Errorf("ask b:1 about topic t: %w", sarama.ErrTopicAuthorizationFailed))
 	log.Warn("waiting", "because", "remote error: tls: unknown certificate authority", "for", 3)
-	for _, want := range []string{`error="ask b:1 about topic t: not allowed to use this topic"`, "the broker refuses the job's certificate, which is of another authority", "for=3"} {
+	for _, want := range []string{`error="ask b:1 about topic t: not authorized to access the topic"`, "the broker rejected the job's certificate because it is signed by an untrusted CA", "for=3"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%s\nlacks %s", out.String(), want)
 		}

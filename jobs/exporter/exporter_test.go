@@ -24,11 +24,11 @@ func TestOffsetHistory_EstimatesRecordAge(t *testing.T) {
 		offset int64
 		want   time.Duration
 	}{
-		{"all is read", 300, 0},
-		{"half of what came in the last minute is not", 250, 30 * time.Second},
-		{"it stands since the third minute", 200, time.Minute},
-		{"it stands since the first", 100, 3 * time.Minute},
-		{"it stands for longer than was looked", 50, 4 * time.Minute},
+		{"no lag", 300, 0},
+		{"half of the last minute is unconsumed", 250, 30 * time.Second},
+		{"stalled since the third minute", 200, time.Minute},
+		{"stalled since the first minute", 100, 3 * time.Minute},
+		{"stalled since before the first sample", 50, 4 * time.Minute},
 	} {
 		if got := e.age(at(4), c.offset); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)

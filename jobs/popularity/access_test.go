@@ -31,10 +31,10 @@ func TestReadToken_CreatesPrivateFileOnce(t *testing.T) {
 	if token, err := readToken(file, func(string) string { return "that of the environment" }); err != nil || token != "that of the environment" {
 		t.Errorf("got %q, %v", token, err)
 	}
-	if err := os.WriteFile(file, []byte("short\n"), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte("hunter2\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := readToken(file, none); err == nil || !strings.Contains(err.Error(), "at least 20") || strings.Contains(err.Error(), "short") {
+	if _, err := readToken(file, none); err == nil || !strings.Contains(err.Error(), "at least 20") || strings.Contains(err.Error(), "hunter2") {
 		t.Errorf("got %v, want a refusal that does not say the token", err)
 	}
 }

@@ -135,8 +135,8 @@ func TestFence_FallsBackToUnfencedWithoutProducerID(t *testing.T) {
 		why  sarama.KError
 		wait time.Duration
 	}{
-		{"the right to one is missing", sarama.ErrTransactionalIDAuthorizationFailed, 0},
-		{"there is no coordinator for long", sarama.ErrConsumerCoordinatorNotAvailable, fenceTimeout},
+		{"not authorized", sarama.ErrTransactionalIDAuthorizationFailed, 0},
+		{"coordinator stays unavailable", sarama.ErrConsumerCoordinatorNotAvailable, fenceTimeout},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			b, f, logs := mockFence(t, c.why, sarama.ErrNoError)
@@ -151,7 +151,7 @@ func TestFence_FallsBackToUnfencedWithoutProducerID(t *testing.T) {
 			if fenced, err := f.send(t.Context(), 0, 0, batchWithKeys("a")); fenced || err != nil {
 				t.Errorf("fenced: %t, %v; want neither", fenced, err)
 			}
-			if slices.Contains(requestLog(b), "produce") || strings.Count(logs.String(), "may leave old sums") != 1 {
+			if slices.Contains(requestLog(b), "produce") || strings.Count(logs.String(), "may leave stale totals") != 1 {
 				t.Errorf("asked for %v, said %q", requestLog(b), logs)
 			}
 		})

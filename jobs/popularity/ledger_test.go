@@ -183,7 +183,7 @@ func TestLedger_EpochIncreasesWithEachRun(t *testing.T) {
 
 // eachKeep runs test twice: with all-time totals only, and with time buckets as well.
 func eachKeep(t *testing.T, test func(t *testing.T, l *Ledger)) {
-	for name, keep := range map[string]Keep{"of all time": {}, "by minute and hour": testKeep} {
+	for name, keep := range map[string]Keep{"all-time only": {}, "by minute and hour": testKeep} {
 		t.Run(name, func(t *testing.T) {
 			l, err := openKeeping(t.TempDir(), keep, testNow, 0)
 			if err != nil {
@@ -241,9 +241,9 @@ func TestLoad_RejectsDuplicateOrMiscountedPages(t *testing.T) {
 		declared int64
 		want     string
 	}{
-		{"one twice", []string{"a", "b", "a"}, 3, `has page "a" twice`},
-		{"too few", []string{"a", "b"}, 3, "has 2 pages, and says that it has 3"},
-		{"too many", []string{"a", "b", "c"}, 2, "has more pages than the 2 that it says"},
+		{"duplicate", []string{"a", "b", "a"}, 3, `duplicate page "a"`},
+		{"too few", []string{"a", "b"}, 3, "found 2 pages, expected 3"},
+		{"too many", []string{"a", "b", "c"}, 2, "found more than the expected 2 pages"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()

@@ -19,22 +19,22 @@ import (
 func TestCommandLine_InvalidUsageExitsWithCode2(t *testing.T) {
 	for _, c := range []struct{ name, args, want string }{
 		{"a server without a port", "--bootstrap-server here", "host:port"},
-		{"two weights", "--weights 1,2", "three decimals"},
-		{"half a minute", "--keep-minutes 30s", "whole minutes"},
-		{"half an hour of hours", "--keep-hours 90m", "whole hours"},
-		{"more than a life", "--keep-hours 30000h", "whole hours"},
-		{"a window that is not kept", "--window 3h --keep-hours 0", "--window 3h0m0s"},
-		{"a window of half minutes", "--window 90s", "whole minutes"},
+		{"two weights", "--weights 1,2", "three comma-separated decimals"},
+		{"half a minute", "--keep-minutes 30s", "must be a whole number of minutes"},
+		{"fractional hours", "--keep-hours 90m", "must be a whole number of hours"},
+		{"retention above the maximum", "--keep-hours 30000h", "must be a whole number of hours"},
+		{"a window beyond the retention", "--window 3h --keep-hours 0", "--window 3h0m0s"},
+		{"a window with fractional minutes", "--window 90s", "must be a whole number of minutes"},
 		{"no interval", "--interval 0s", "at least 10ms"},
-		{"a top of none", "--top 0", "at least 1"},
-		{"an input that is the output", "--topic a --snapshot-topic a", "three different topics"},
+		{"a top of zero", "--top 0", "at least 1"},
+		{"the same input and output topic", "--topic a --snapshot-topic a", "must all be different"},
 		{"no state directory", "--state-dir=", "--state-dir"},
-		{"another database", "--store mysql://here/db", "postgres://"},
+		{"an unsupported database", "--store mysql://here/db", "postgres://"},
 		{"an unknown time zone", "--time-zone Nowhere", "Asia/Shanghai"},
-		{"a half-life of half an hour", "--half-life 30m", "whole hours"},
-		{"a page for whoever comes by", "--http-address :9480", "say who may look"},
-		{"a page for whom nobody knows", "--http-address :9480 --http-access all", "want public or token"},
-		{"a page without a port", "--http-address here --http-access public", "want host:port"},
+		{"a half-life of half an hour", "--half-life 30m", "must be a whole number of hours"},
+		{"an external address without an access mode", "--http-address :9480", "set --http-access to token or public"},
+		{"an invalid access mode", "--http-address :9480 --http-access all", "must be public or token"},
+		{"an HTTP address without a port", "--http-address here --http-access public", "expected host:port"},
 		{"an argument", "here", "unexpected argument"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -75,10 +75,10 @@ func TestCheckSameTopic_RejectsStateOfAnotherTopic(t *testing.T) {
 		want  string
 	}{
 		{"the same topic", cluster.Topic{ClusterID: "c", Name: "t", ID: "i"}, ""},
-		{"brokers that tell no ids", cluster.Topic{Name: "t"}, ""},
-		{"another name", cluster.Topic{ClusterID: "c", Name: "u", ID: "i"}, "counts topic t, not u"},
-		{"another cluster", cluster.Topic{ClusterID: "d", Name: "t", ID: "i"}, "not of cluster d"},
-		{"a later topic of the same name", cluster.Topic{ClusterID: "c", Name: "t", ID: "j"}, "which was deleted"},
+		{"brokers that report no ids", cluster.Topic{Name: "t"}, ""},
+		{"another name", cluster.Topic{ClusterID: "c", Name: "u", ID: "i"}, "belongs to topic t, not u"},
+		{"another cluster", cluster.Topic{ClusterID: "d", Name: "t", ID: "i"}, "but this is cluster d"},
+		{"a recreated topic", cluster.Topic{ClusterID: "c", Name: "t", ID: "j"}, "a deleted topic named t"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			err := checkSameTopic(id, c.topic)
@@ -105,7 +105,7 @@ func TestCheckPartitions_RejectsMissingPartition(t *testing.T) {
 
 func TestLostStateError_IncludesCommittedOffset(t *testing.T) {
 	err := lostStateError(group{name: "g", topic: "t"}, map[int32]int64{2: 7, 1: 5})
-	if text := err.Error(); !strings.Contains(text, "group g") || !strings.Contains(text, "partition 1 up to offset 5") {
+	if text := err.Error(); !strings.Contains(text, "group g") || !strings.Contains(text, "(partition 1, offset 5)") {
 		t.Error(text)
 	}
 }
@@ -218,9 +218,9 @@ func TestProgress_String(t *testing.T) {
 	want("starting")
 	p.expect(4)
 	p.page()
-	want("restoring: 1 of 4 pages, 25%")
+	want("restoring: 1 of 4 pages (25%)")
 	p.bucket()
-	want("restoring: 1 of 4 pages, 25%, and 1 sums of minutes and hours")
+	want("restoring: 1 of 4 pages (25%), 1 time bucket entries")
 }
 
 func TestLatestDelivery_LeavesOutSupersededItems(t *testing.T) {
@@ -255,8 +255,8 @@ func TestDelivery_FailuresDoNotBlockShutdown(t *testing.T) {
 
 func TestAwaitRoom_BlocksUntilCommit(t *testing.T) {
 	for name, bad := range map[string][]string{
-		"many bad records":  make([]string, maxLetters),
-		"large bad records": oversizedRecords(100),
+		"many invalid records":  make([]string, maxLetters),
+		"large invalid records": oversizedRecords(100),
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLedger(t, t.TempDir(), 0)

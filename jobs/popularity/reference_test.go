@@ -21,18 +21,18 @@ func TestReferenceIsUpToDate(t *testing.T) {
 	flags := program.NewFlags("weir-popularity", &page)
 	s.flags(flags)
 	fmt.Fprint(&page, "<!-- Generated from the program; go test ./jobs/popularity -run Reference -update rewrites it. -->\n\n# weir-popularity\n\n"+
-		"The calculator of popular pages; [the demo](../demo.md) shows it at work. In a stack file, flags are a\njob's `args`, without their dashes. [JSON](json.md#records-in-topicpopularity-partitionpage) has the fields of what it publishes.\n\n")
+		"Ranks pages by popularity. See [the demo](../demo.md) for an example. In a stack file, set these flags in the\njob's `args`, without the leading dashes. The [JSON reference](json.md#records-in-topicpopularity-partitionpage) describes the published records.\n\n")
 	flags.Table(&page)
 	for _, section := range []struct{ title, dir string }{
-		{"What it guarantees", "."}, {"State in a directory", "store/disk"}, {"State in PostgreSQL", "store/postgres"},
+		{"Guarantees", "."}, {"State on disk", "store/disk"}, {"State in PostgreSQL", "store/postgres"},
 		{"What it publishes", "snapshot"}, {"Views", "view"}, {"Page and API", "web"},
 	} {
 		fmt.Fprintf(&page, "\n## %s\n\n%s", section.title, golden.PackageDoc(t, section.dir))
 	}
-	fmt.Fprint(&page, "\n### Requests\n\n`/v1/openapi.json` describes them for programs.\n\n| Request | |\n|---|---|\n")
+	fmt.Fprint(&page, "\n### Endpoints\n\nThe OpenAPI specification is served at `/v1/openapi.json`.\n\n| Endpoint | Description |\n|---|---|\n")
 	requests(t, &page)
-	fmt.Fprint(&page, "\n## Metrics\n\n`--metrics-address` has them at `/metrics`, and at `/healthy` whether the calculator works: 503 while the\n"+
-		"state is loaded, and if a commit is 15 s late.\n\n")
+	fmt.Fprint(&page, "\n## Metrics\n\nThe calculator serves `/metrics` and `/healthy` on `--metrics-address`. The health check returns 503 while the\n"+
+		"state is loading, or if a commit is more than 15 seconds overdue.\n\n")
 	program.MetricsTable(&page, newMetrics().registry)
 	golden.File(t, "../../docs/reference/weir-popularity.md", page.String())
 }

@@ -114,12 +114,12 @@ func TestBuckets_RetentionCanChangeBetweenRuns(t *testing.T) {
 		time           int64 // timestamp of the single visit
 		minutes, hours string
 	}{
-		{"hours alone", Keep{Hours: 2 * time.Hour}, 5 * hour, "map[]", "map[p@5:1]"},
-		{"minutes too, from the next one on", Keep{Minutes: 3 * time.Minute, Hours: 2 * time.Hour}, 5*hour + minute, "map[p@301:1]", "map[p@5:2]"},
+		{"hours only", Keep{Hours: 2 * time.Hour}, 5 * hour, "map[]", "map[p@5:1]"},
+		{"minutes too, starting with the next minute", Keep{Minutes: 3 * time.Minute, Hours: 2 * time.Hour}, 5*hour + minute, "map[p@301:1]", "map[p@5:2]"},
 		{"fewer minutes", Keep{Minutes: time.Minute, Hours: 2 * time.Hour}, 5*hour + 2*minute, "map[p@302:1]", "map[p@5:3]"},
-		{"nothing", Keep{}, 6 * hour, "map[]", "map[]"},
-		{"hours again, but not the one that nobody looked at", Keep{Hours: 2 * time.Hour}, 6*hour + 1, "map[]", "map[]"},
-		{"the next one", Keep{Hours: 2 * time.Hour}, 7 * hour, "map[]", "map[p@7:1]"},
+		{"no buckets", Keep{}, 6 * hour, "map[]", "map[]"},
+		{"hours again, except the partially counted hour", Keep{Hours: 2 * time.Hour}, 6*hour + 1, "map[]", "map[]"},
+		{"the next hour", Keep{Hours: 2 * time.Hour}, 7 * hour, "map[]", "map[p@7:1]"},
 	} {
 		l := ledgerAt(t, dir, c.keep, c.time)
 		apply(t, l, 0, visits(t, next, visit{c.time, "p"}))

@@ -42,7 +42,7 @@ func TestInitState_RestoredStateIsPublishedUnderNewID(t *testing.T) {
 		name     string
 		mirrored int64
 		restored bool
-	}{{"the group was told as much", 9, false}, {"the group is behind", 7, false}, {"the group was told more", 12, true}} {
+	}{{"the group matches the state", 9, false}, {"the group is behind", 7, false}, {"the group is ahead", 12, true}} {
 		t.Run(c.name, func(t *testing.T) {
 			s, err := disk.Open(t.TempDir(), false, discardLogger())
 			if err != nil {

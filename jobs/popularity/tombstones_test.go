@@ -161,7 +161,7 @@ func TestTombstones_CanceledWhenPartitionIsReleased(t *testing.T) {
 		name    string
 		more    int64
 		deleted int
-	}{{"it stays", 0, 1}, {"it is released while the topic is read", 9, 0}} {
+	}{{"still owned", 0, 1}, {"released during the scan", 9, 0}} {
 		t.Run(c.name, func(t *testing.T) {
 			b := brokerWithMessages(t, c.more, [2]string{"0/old", `{"state":"1","from":0,"next":1,"sums":{},"added":{}}`})
 			o, err := newPublisher(Settings{Brokers: []string{b.Addr()}, SnapshotTopic: "s", DeadLetterTopic: "d", Topic: "t"})

@@ -19,25 +19,25 @@ func TestCommandLine_InvalidUsageExitsWithCode2(t *testing.T) {
 	}{
 		{"an unknown flag", "--nope", "-nope"},
 		{"a server without a port", "--bootstrap-server here", "host:port"},
-		{"acknowledgements that do not exist", "--acks 2", "all, 1 or 0"},
-		{"a codec that does not exist", "--compression-type rar", "gzip, snappy, lz4 or zstd"},
-		{"a throughput that cannot be", "--throughput fast", `--throughput "fast": "fast" is not a rate`},
-		{"no pages", "--pages 0", "--pages 0: want 1 to"},
+		{"invalid acks", "--acks 2", "all, 1 or 0"},
+		{"an unknown codec", "--compression-type rar", "gzip, snappy, lz4 or zstd"},
+		{"an invalid throughput", "--throughput fast", `--throughput "fast": rate "fast" must be a number`},
+		{"no pages", "--pages 0", "--pages 0: must be between 1 and"},
 		{"too many pages for Zipf's law", "--pages 20000000 --zipf 1", "at most 10000000 with --zipf"},
-		{"no clicks", "--max-clicks 0", "--max-clicks 0: want 1 to"},
-		{"no messages", "--max-messages 0", "--max-messages 0: want 1 to"},
-		{"a stay too long for its digits", "--max-stay 2000000", "--max-stay 2000000: want 1 to"},
-		{"a share above 1", "--bad 2", "shares from 0 to 1"},
-		{"a negative interval", "--interval -1s", "want 0 or more"},
-		{"a bound below a second", "--delivery-timeout 1ms", "--delivery-timeout"},
-		{"a run that is not idempotent", "--run-id a --acks 1", "--run-id: needs --acks all"},
-		{"a run whose name is no word", "--run-id a/b", "letters, digits"},
-		{"a batch above what brokers take", "--batch-size 2000000", "want 1024 to 1000000"},
-		{"buffers below a batch", "--buffer-memory 1000", "at least --batch-size"},
+		{"no clicks", "--max-clicks 0", "--max-clicks 0: must be between 1 and"},
+		{"no messages", "--max-messages 0", "--max-messages 0: must be between 1 and"},
+		{"a stay above the maximum", "--max-stay 2000000", "--max-stay 2000000: must be between 1 and"},
+		{"a fraction above 1", "--bad 2", "must be between 0 and 1"},
+		{"a negative interval", "--interval -1s", "must not be negative"},
+		{"a delivery timeout below a second", "--delivery-timeout 1ms", "--delivery-timeout"},
+		{"a run that is not idempotent", "--run-id a --acks 1", "--run-id requires --acks all"},
+		{"an invalid run id", "--run-id a/b", "letters, digits"},
+		{"a batch size above the broker limit", "--batch-size 2000000", "must be between 1024 and 1000000"},
+		{"buffer memory below the batch size", "--buffer-memory 1000", "at least --batch-size"},
 		{"no topic", "--topic=", "--topic"},
 		{"an argument", "topic", "unexpected argument"},
-		{"a setting that is not known", "--producer-props retries=3", "retries is not known here; known are acks,"},
-		{"a setting that is wrong", "--producer-props linger.ms=soon", "linger.ms:"},
+		{"an unsupported setting", "--producer-props retries=3", "unsupported setting retries; supported settings: acks,"},
+		{"an invalid setting value", "--producer-props linger.ms=soon", "linger.ms:"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var out, stderr bytes.Buffer
@@ -95,7 +95,7 @@ func TestFlags_ProducerConfigFile(t *testing.T) {
 	}
 	var out, stderr bytes.Buffer
 	code := Main(t.Context(), []string{"--producer.config", path}, &out, &stderr)
-	if code != 2 || !strings.Contains(stderr.String(), "security.protocol is not known here") || !strings.Contains(stderr.String(), path) {
+	if code != 2 || !strings.Contains(stderr.String(), "unsupported setting security.protocol") || !strings.Contains(stderr.String(), path) {
 		t.Errorf("a setting that is not known: exit %d, %q; want 2, its name and that of the file", code, &stderr)
 	}
 }

@@ -16,11 +16,11 @@ func TestReferenceIsUpToDate(t *testing.T) {
 	flags := program.NewFlags("weir-producer", &page)
 	s.flags(flags)
 	fmt.Fprint(&page, "<!-- Generated from the program; go test ./jobs/producer -run Reference -update rewrites it. -->\n\n# weir-producer\n\n"+
-		"The producer of visits; [the demo](../demo.md) shows it at work. In a stack file, flags are a\njob's `args`, without their dashes. [JSON](json.md#weir-producer---manifest-file) has the fields of a manifest.\n\n")
+		"Produces simulated page visits. See [the demo](../demo.md) for an example. In a stack file, set these flags in the\njob's `args`, without the leading dashes. The [JSON reference](json.md#weir-producer---manifest-file) describes the manifest.\n\n")
 	flags.Table(&page)
-	fmt.Fprintf(&page, "\n## What it does\n\n%s", golden.PackageDoc(t, "."))
-	fmt.Fprint(&page, "\n## Metrics\n\n`--metrics-address` has them at `/metrics`, and at `/healthy` whether the producer works: 503 if a\n"+
-		"message has waited 15 s.\n\n")
+	fmt.Fprintf(&page, "\n## Behavior\n\n%s", golden.PackageDoc(t, "."))
+	fmt.Fprint(&page, "\n## Metrics\n\nThe producer serves `/metrics` and `/healthy` on `--metrics-address`. The health check returns 503 if a\n"+
+		"message has been unacknowledged for more than 15 seconds.\n\n")
 	m := newMetrics()
 	m.watch(nil, newStats(nil, false, m))
 	program.MetricsTable(&page, m.registry)

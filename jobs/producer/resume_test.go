@@ -63,13 +63,13 @@ func TestResume_RejectsDifferentSettings(t *testing.T) {
 	r, _ := partialRun(t, all, 9, 9, 9)
 	s.Seed++
 	var mismatch *MismatchError
-	if _, _, err := runProduction(t, s, r); !errors.As(err, &mismatch) || !strings.Contains(err.Error(), "message 24 is") {
+	if _, _, err := runProduction(t, s, r); !errors.As(err, &mismatch) || !strings.Contains(err.Error(), "message 24 in the topic is") {
 		t.Errorf("got %v, want that message 24 is another by another seed", err)
 	}
 	for _, c := range []struct{ name, header, want string }{
-		{"another number of partitions", "r/6/12", "had 6 partitions when it began, and has 3 now"},
-		{"a message of another partition", "r/3/13", "message 13 is in partition number 0"},
-		{"a header of somebody else", "r/3/x", `the header at offset 5 is "r/3/x"`},
+		{"a different partition count", "r/6/12", "had 6 partitions when the run started, but now has 3"},
+		{"a message in the wrong partition", "r/3/13", "message 13 is in the wrong partition (0 of 3)"},
+		{"an invalid header", "r/3/x", `the record at offset 5 has an invalid run header "r/3/x"`},
 	} {
 		if err := r.setLast(0, &send.Found{Offset: 5, Header: []byte(c.header)}); !errors.As(err, &mismatch) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want that %s", c.name, err, c.want)
@@ -102,11 +102,11 @@ func TestResume_CountsAllExistingMessagesAfterEarlyStop(t *testing.T) {
 		change func(*Settings)
 		held   []int
 	}{
-		{"at fewer messages", t.Context(), func(s *Settings) { s.Records = 100 }, []int{200, 200, 200}},
-		{"at fewer messages than one partition has", t.Context(), func(s *Settings) { s.Records = 100 }, []int{20, 200, 0}},
-		{"at fewer rounds", t.Context(), func(s *Settings) { s.Rounds = 3 }, []int{200, 200, 200}},
-		{"by a stop", stopped, func(*Settings) {}, []int{200, 200, 200}},
-		{"by a stop before a message that is drawn", soon, func(s *Settings) { s.Throughput = throughput(t, "1") }, []int{0, 200, 200}},
+		{"lower message limit", t.Context(), func(s *Settings) { s.Records = 100 }, []int{200, 200, 200}},
+		{"message limit below one partition's count", t.Context(), func(s *Settings) { s.Records = 100 }, []int{20, 200, 0}},
+		{"lower round limit", t.Context(), func(s *Settings) { s.Rounds = 3 }, []int{200, 200, 200}},
+		{"canceled", stopped, func(*Settings) {}, []int{200, 200, 200}},
+		{"canceled while a generated message is pending", soon, func(s *Settings) { s.Throughput = throughput(t, "1") }, []int{0, 200, 200}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r, counted := partialRun(t, all, c.held...)

@@ -110,7 +110,7 @@ func TestRun_AuthorizationFailureIsFatalAndRecordedInManifest(t *testing.T) {
 		t.Fatal(err)
 	}
 	err := Run(t.Context(), s, &bytes.Buffer{}, slog.New(slog.DiscardHandler))
-	if err == nil || !strings.Contains(err.Error(), "not allowed to write to topic t") {
+	if err == nil || !strings.Contains(err.Error(), "not authorized to write to topic t") {
 		t.Fatalf("ended with %v, want the right that is missing", err)
 	}
 	var m Manifest

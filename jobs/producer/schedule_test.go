@@ -18,13 +18,13 @@ func TestSchedule_DueTimes(t *testing.T) {
 		{"a constant rate begins at once", "100", 0, 0},
 		{"a constant rate", "100", 250, 2500 * ms},
 		{"a rate below one a second", "0.5", 3, 6 * time.Second},
-		{"a ramp from nothing", "0..100/10s", 125, 5 * time.Second},
+		{"a ramp from zero", "0..100/10s", 125, 5 * time.Second},
 		{"a ramp ends", "0..100/10s", 500, 10 * time.Second},
-		{"and its last rate stays", "0..100/10s", 600, 11 * time.Second},
+		{"the final rate persists after a ramp", "0..100/10s", 600, 11 * time.Second},
 		{"a ramp downwards", "100..50/10s", 750, 10 * time.Second},
 		{"a burst comes first", "10+1000/1s/10s", 500, 500 * ms},
-		{"then little", "10+1000/1s/10s", 1010, 2 * time.Second},
-		{"then the next burst", "10+1000/1s/10s", 1090, 10 * time.Second},
+		{"the base rate follows a burst", "10+1000/1s/10s", 1010, 2 * time.Second},
+		{"bursts repeat", "10+1000/1s/10s", 1090, 10 * time.Second},
 		{"nothing between bursts", "0+1000/1s/10s", 3500, 30*time.Second + 500*ms},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -64,16 +64,16 @@ func TestSchedule_DoesNotDrift(t *testing.T) {
 
 func TestParseThroughput_RejectsInvalidInput(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
-		{"fast", `"fast" is not a rate`},
-		{"-2", `"-2" is not a rate`},
-		{"0", "nothing would ever be sent"},
-		{"2000000000", "not a rate from 0 to 1000000000"},
-		{"1..2", "not a length of time"},
-		{"5..0/10s", "never ends"},
-		{"1+2/3s", "not a length of time"},
-		{"1+2/3s/3s", "leaves nothing between"},
-		{"1+0/1s/3s", "burst of 0"},
-		{"NaN", "not a rate"},
+		{"fast", `rate "fast" must be a number`},
+		{"-2", `rate "-2" must be a number`},
+		{"0", ": rate must be greater than 0"},
+		{"2000000000", "must be a number between 0 and 1000000000"},
+		{"1..2", "must be a positive duration"},
+		{"5..0/10s", "the final rate of a ramp must be greater than 0"},
+		{"1+2/3s", "must be a positive duration"},
+		{"1+2/3s/3s", "must be shorter than the period"},
+		{"1+0/1s/3s", "burst rate must be greater than 0"},
+		{"NaN", `rate "NaN" must be a number`},
 	} {
 		if _, err := ParseThroughput(c.text); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%q: got %v, want an error that says %q", c.text, err, c.want)

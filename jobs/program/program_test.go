@@ -20,13 +20,13 @@ func TestRead_ExitCodes(t *testing.T) {
 		done           bool
 		stdout, stderr string
 	}{
-		{"good flags go on", "--n 1", nil, ExitOK, false, "", ""},
-		{"help is no error", "--help", nil, ExitOK, true, "", "-n"},
+		{"valid flags", "--n 1", nil, ExitOK, false, "", ""},
+		{"help is not an error", "--help", nil, ExitOK, true, "", "-n"},
 		{"a version is printed", "--version", nil, ExitOK, true, "prog ", ""},
 		{"an unknown flag", "--m", nil, ExitUsage, true, "", "-m"},
 		{"an argument", "x", nil, ExitUsage, true, "", `"x"`},
-		{"a check alone ends", "--check --n 1", nil, ExitOK, true, "", ""},
-		{"a check alone that fails", "--check", errors.New("n is odd"), ExitUsage, true, "", "prog: n is odd; see prog --help"},
+		{"check flag with valid flags", "--check --n 1", nil, ExitOK, true, "", ""},
+		{"check flag with invalid flags", "--check", errors.New("n is odd"), ExitUsage, true, "", "prog: n is odd; see prog --help"},
 		{"a failed check", "", errors.New("n is odd"), ExitUsage, true, "", "prog: n is odd; see prog --help"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

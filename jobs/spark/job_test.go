@@ -76,13 +76,13 @@ spark.blockManager.port %d
 func (j job) checkUsageErrors(t *testing.T) {
 	t.Helper()
 	for _, c := range []struct{ name, args, want string }{
-		{"a server without a port", "--bootstrap-server here", "want host:port"},
-		{"two weights", "--weights 1,2", "--weights 1,2: want three decimals"},
-		{"an interval without a unit", "--interval 2", "--interval 2: want at least 10ms"},
-		{"a top of none", "--top=0", "--top 0: want a whole number from 1"},
-		{"an output that is the input", "--topic a --snapshot-topic a", "want three different topics"},
-		{"a flag of the other calculator", "--keep-hours 1h", `unexpected argument "--keep-hours"`},
-		{"no value", "--topic", "--topic: want a value"},
+		{"a server without a port", "--bootstrap-server here", "expected a comma-separated list of host:port"},
+		{"two weights", "--weights 1,2", "invalid --weights 1,2: expected three comma-separated decimals"},
+		{"an interval without a unit", "--interval 2", "invalid --interval 2: must be a duration of at least 10ms"},
+		{"a top of zero", "--top=0", "invalid --top 0: must be an integer between 1 and"},
+		{"the same input and output topic", "--topic a --snapshot-topic a", "must all be different"},
+		{"a flag that only the Go calculator supports", "--keep-hours 1h", `unexpected argument "--keep-hours"`},
+		{"no value", "--topic", "--topic requires a value"},
 	} {
 		command := exec.CommandContext(t.Context(), "java", append([]string{"-Xshare:auto", "-XX:TieredStopAtLevel=1", "-cp", j.jar + ":" + j.home + "/jars/*",
 			"weir.popularity.WebPagePopularityValueCalculator"}, strings.Fields(c.args)...)...)

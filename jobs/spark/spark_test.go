@@ -108,7 +108,7 @@ func (tr fixture) compare(t *testing.T, run string) {
 	want := compareTopics(t, tr.client)
 	wantEqual(t, "the sums in PostgreSQL", stored(t, tr.results), want)
 	var stderr bytes.Buffer
-	if code := calculate(t.Context(), t, tr.brokers, io.Discard, &stderr, "--store", tr.results); code != 1 || !strings.Contains(stderr.String(), "the state has format 0") {
+	if code := calculate(t.Context(), t, tr.brokers, io.Discard, &stderr, "--store", tr.results); code != 1 || !strings.Contains(stderr.String(), "unsupported state format 0") {
 		t.Errorf("the calculator in Go ended with %d on the job's tables, want that it refuses them: %s", code, &stderr)
 	}
 	wantEqual(t, "the sums in Parquet", written(t, tr.job, totals(t, want)), totals(t, want))

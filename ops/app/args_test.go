@@ -9,7 +9,7 @@ import (
 
 func TestOne_NamesMissingArgument(t *testing.T) {
 	c := &cobra.Command{Use: "set NAME"}
-	if err := One(c, nil); err == nil || !strings.HasPrefix(err.Error(), "NAME is missing") {
+	if err := One(c, nil); err == nil || !strings.HasPrefix(err.Error(), "missing argument NAME") {
 		t.Errorf("got %v, want what is missing", err)
 	}
 	if err := One(c, []string{"sudoPassword", "hunter2"}); err == nil || strings.Contains(err.Error(), "hunter2") {

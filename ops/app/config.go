@@ -16,6 +16,7 @@ import (
 	"weir/infra/stack"
 	"weir/ops/drive"
 	"weir/ops/exit"
+	"weir/provision/hint"
 	"weir/provision/remote"
 	"weir/provision/timeout"
 )
@@ -102,7 +103,7 @@ func (a *App) ReadConfig(p drive.Project) (stack.Config, error) {
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		others, _ := p.Declared(a.Stack)
-		return stack.Config{}, exit.Usage(fmt.Errorf("stack %s has no stack file (%s)%s; %s", a.Stack, file, others, p.WriteFile(a.Stack)))
+		return stack.Config{}, exit.Usage(hint.Wrap(fmt.Errorf("stack %s has no stack file (%s)%s", a.Stack, file, others), "%s", p.WriteFile(a.Stack)))
 	}
 	if err != nil {
 		return stack.Config{}, err

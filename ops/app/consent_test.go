@@ -20,10 +20,10 @@ func TestConfirm_RequiresConsent(t *testing.T) {
 		err     string
 	}{
 		{"--yes", app.Consent{Yes: true}, "", true, ""},
-		{"a yes", app.Consent{}, "yes\n", true, ""},
-		{"another word", app.Consent{}, "y\n", false, "nothing was changed"},
-		{"nobody there", app.Consent{}, "", false, "pass --yes"},
-		{"a dry run, --yes or not", app.Consent{Yes: true, DryRun: true}, "", false, ""},
+		{"confirmed at the prompt", app.Consent{}, "yes\n", true, ""},
+		{"abbreviated response", app.Consent{}, "y\n", false, "no changes were made"},
+		{"no terminal", app.Consent{}, "", false, "pass --yes"},
+		{"dry run overrides --yes", app.Consent{Yes: true, DryRun: true}, "", false, ""},
 	} {
 		a, _ := apptest.WithInput(c.input)
 		got, err := a.Confirm(&c.consent, "change it")
@@ -46,12 +46,12 @@ func TestConfirmDeclared_RequiresSecondConfirmation(t *testing.T) {
 		input   string
 		err     string
 	}{
-		{"a topic that it does not declare", "other", app.Consent{Yes: true}, "", ""},
-		{"--yes alone is not enough", "clicks", app.Consent{Yes: true}, "", "--although-declared"},
-		{"--although-declared", "clicks", app.Consent{Yes: true, Declared: true}, "", ""},
-		{"its name, typed", "clicks", app.Consent{}, "clicks\n", ""},
-		{"a yes is not its name", "clicks", app.Consent{}, "yes\n", "nothing was changed"},
-		{"a dry run only warns", "clicks", app.Consent{DryRun: true}, "", ""},
+		{"undeclared topic", "other", app.Consent{Yes: true}, "", ""},
+		{"--yes alone is not enough", "clicks", app.Consent{Yes: true}, "", "--allow-declared"},
+		{"--allow-declared", "clicks", app.Consent{Yes: true, Declared: true}, "", ""},
+		{"topic name typed at the prompt", "clicks", app.Consent{}, "clicks\n", ""},
+		{"yes typed instead of the topic name", "clicks", app.Consent{}, "yes\n", "no changes were made"},
+		{"dry run only warns", "clicks", app.Consent{DryRun: true}, "", ""},
 	} {
 		a, stderr := apptest.WithInput(c.input)
 		err := a.ConfirmDeclared(&c.consent, cluster, c.topic, "do it there")

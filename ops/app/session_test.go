@@ -37,7 +37,7 @@ func TestTimeout_PausedDuringPrompt(t *testing.T) {
 			t.Errorf("got %t, %v, and %v for the change", yes, err, context.Cause(ctx))
 		}
 		time.Sleep(ChangeTimeout + time.Second)
-		if err := context.Cause(ctx); err == nil || !strings.Contains(err.Error(), "not done after 1m30s") {
+		if err := context.Cause(ctx); err == nil || !strings.Contains(err.Error(), "timed out after 1m30s") {
 			t.Errorf("the change is not limited: %v", err)
 		}
 	})

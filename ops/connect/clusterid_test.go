@@ -34,7 +34,7 @@ func TestVerifyClusterID_MismatchReportsBothIDs(t *testing.T) {
 }
 
 func TestVerifyClusterID_AcceptsMatchingOrUnknownID(t *testing.T) {
-	for name, known := range map[string]string{"its id is known": "same", "none is known": ""} {
+	for name, known := range map[string]string{"matching id": "same", "unknown id": ""} {
 		if id, err := sessionWithClusterID(t, known, "same").Guard(t.Context()); id != "same" || err != nil {
 			t.Errorf("%s: got %q, %v", name, id, err)
 		}

@@ -67,7 +67,7 @@ func (c *countingDialer) waitAllClosed(t *testing.T) {
 
 func TestClient_ClosedIfCreatedAfterDeadline(t *testing.T) {
 	const late = 200 * time.Millisecond
-	t.Run("which a caller asked for", func(t *testing.T) {
+	t.Run("caller's client", func(t *testing.T) {
 		s, dials := slowBrokerSession(t, late)
 		ctx, cancel := context.WithTimeout(t.Context(), late/4)
 		defer cancel()
@@ -82,7 +82,7 @@ func TestClient_ClosedIfCreatedAfterDeadline(t *testing.T) {
 		<-made
 		dials.waitAllClosed(t)
 	})
-	t.Run("which is the session's, and that was closed", func(t *testing.T) {
+	t.Run("client of a closed session", func(t *testing.T) {
 		s, dials := slowBrokerSession(t, late)
 		ctx, cancel := context.WithTimeout(t.Context(), late/4)
 		defer cancel()

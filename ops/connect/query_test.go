@@ -72,7 +72,7 @@ func TestRequireFeature_RejectsOldVersion(t *testing.T) {
 	c := twoMachines()
 	c.Kafka.Version, c.Kafka.Home = "0.8.2.1", "/opt/kafka"
 	err := open(t, c, Options{}).RequireFeature(kafka.AdminProtocol)
-	if err == nil || !strings.Contains(err.Error(), "0.8.2.1 is too old") || !strings.Contains(err.Error(), "/opt/kafka/bin") {
+	if err == nil || !strings.Contains(err.Error(), "not supported on Kafka 0.8.2.1") || !strings.Contains(err.Error(), "/opt/kafka/bin") {
 		t.Errorf("got %v, want that 0.8.2.1 is too old, and where its tools are", err)
 	}
 	if err := open(t, twoMachines(), Options{}).RequireFeature(kafka.AdminProtocol | kafka.ElectLeaders); err != nil {

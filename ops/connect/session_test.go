@@ -57,14 +57,14 @@ func TestOpen_RejectsInconsistentInventory(t *testing.T) {
 		change func(c *inventory.Cluster)
 		want   string
 	}{
-		{"no machine", func(c *inventory.Cluster) { c.Machines = nil }, "no machine"},
-		{"two machines of one name", func(c *inventory.Cluster) { c.Machines[1].Name = "node1" }, `unique`},
-		{"a broker on a machine that is not there", func(c *inventory.Cluster) { c.Kafka.Brokers["node9"] = 9 }, `"node9"`},
-		{"Kafka without a broker", func(c *inventory.Cluster) { c.Kafka.Brokers = nil }, "without a broker"},
-		{"a member on a machine that is not there", func(c *inventory.Cluster) {
+		{"no machine", func(c *inventory.Cluster) { c.Machines = nil }, "has no machines"},
+		{"duplicate machine name", func(c *inventory.Cluster) { c.Machines[1].Name = "node1" }, `unique`},
+		{"a broker on an unknown machine", func(c *inventory.Cluster) { c.Kafka.Brokers["node9"] = 9 }, `"node9"`},
+		{"Kafka without a broker", func(c *inventory.Cluster) { c.Kafka.Brokers = nil }, "declares Kafka but no brokers"},
+		{"a ZooKeeper server on an unknown machine", func(c *inventory.Cluster) {
 			c.ZooKeeper = &inventory.ZooKeeper{Members: map[string]int{"node9": 1}}
 		}, `"node9"`},
-		{"a job on a machine that is not there", func(c *inventory.Cluster) {
+		{"a job on an unknown machine", func(c *inventory.Cluster) {
 			c.Jobs = []inventory.Job{{Name: "producer", Machine: "node9"}}
 		}, `"node9"`},
 	}
@@ -142,13 +142,13 @@ func TestDialContext_PicksWorkingRoute(t *testing.T) {
 		onlySSH bool
 		want    string
 	}{
-		{"directly where that works", func(log chan<- string) remote.Dialer { return pipeTo("here", log) },
+		{"directly if possible", func(log chan<- string) remote.Dialer { return pipeTo("here", log) },
 			"192.0.2.2:9092", false, "here dials 192.0.2.2:9092"},
 		{"through the machine that has the address", func(chan<- string) remote.Dialer { return refuse },
 			"192.0.2.2:9092", false, "node2 dials 192.0.2.2:9092"},
-		{"through any machine where nobody is known to have it", func(chan<- string) remote.Dialer { return refuse },
+		{"through any machine for an unknown address", func(chan<- string) remote.Dialer { return refuse },
 			"broker.internal:9092", false, " dials broker.internal:9092"},
-		{"through SSH alone where that is asked for", func(log chan<- string) remote.Dialer { return pipeTo("here", log) },
+		{"only through SSH if requested", func(log chan<- string) remote.Dialer { return pipeTo("here", log) },
 			"192.0.2.1:9092", true, "node1 dials 192.0.2.1:9092"},
 	}
 	for _, tt := range tests {
@@ -204,7 +204,7 @@ func TestSession_DoesNotDialMissingContainer(t *testing.T) {
 	_, login := s.Machine(t.Context(), "node1")
 	_, broker := s.DialContext(t.Context(), "tcp", "127.0.0.5:9092")
 	for _, err := range []error{login, broker} {
-		if err == nil || !strings.Contains(err.Error(), "its container is missing") {
+		if err == nil || !strings.Contains(err.Error(), "container is missing") {
 			t.Errorf("got %v, want the container named", err)
 		}
 	}

@@ -40,11 +40,11 @@ func TestDialContext_UsesTLSWhenAvailable(t *testing.T) {
 		port, dialPort int
 		want           string
 	}{
-		{"by the address of clients", ca.Certificate, secured, plain, "secured"},
-		{"by the address of brokers", ca.Certificate, secured, secured, "secured"},
-		{"with the listener closed, as while it is taken off", ca.Certificate, closedPort(t), plain, "plain"},
-		{"without certificates, as before the first up has ended", "", secured, plain, "plain"},
-		{"a server that another authority has signed", otherCA.Certificate, secured, plain, "unknown authority"},
+		{"client address", ca.Certificate, secured, plain, "secured"},
+		{"inter-broker address", ca.Certificate, secured, secured, "secured"},
+		{"TLS listener closed, as during its removal", ca.Certificate, closedPort(t), plain, "plain"},
+		{"no certificates, as during the first deployment", "", secured, plain, "plain"},
+		{"server certificate from an untrusted CA", otherCA.Certificate, secured, plain, "unknown authority"},
 	} {
 		cluster := inventory.Cluster{
 			Name: "test", Machines: []inventory.Machine{{Name: "m1", Address: "127.0.0.1"}},

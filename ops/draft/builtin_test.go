@@ -37,11 +37,11 @@ func TestIsGenerated_RecognizesFilesOfEarlierVersions(t *testing.T) {
 			what, text string
 			want       bool
 		}{
-			{"as it was released", string(released), true},
-			{"in another network", string(moved), true},
-			{"as it was before brokers had smaller buffers", buffers.ReplaceAllString(string(moved), ""), true},
-			{"as it was before groups had fewer partitions", partitions.ReplaceAllString(string(moved), ""), true},
-			{"as it was when brokers without ZooKeeper had shorter sessions", strings.Replace(string(moved), "config: {log", "config: {"+shorter+"log", 1), name != app.LocalStack}, // the replacement is a no-op for the article stack
+			{"first release", string(released), true},
+			{"different subnet", string(moved), true},
+			{"without the log cleaner buffer size", buffers.ReplaceAllString(string(moved), ""), true},
+			{"without the internal topic partition counts", partitions.ReplaceAllString(string(moved), ""), true},
+			{"with the former KRaft session timeouts", strings.Replace(string(moved), "config: {log", "config: {"+shorter+"log", 1), name != app.LocalStack}, // the replacement is a no-op for the article stack
 			{"edited", strings.Replace(string(released), "partitions: 3", "partitions: 4", 1), false},
 		} {
 			p := drive.Project{Root: t.TempDir()}

@@ -38,7 +38,7 @@ func testMoveTo(t *testing.T, to string) {
 	if err := s.Move(t.Context(), to); err != nil {
 		t.Fatal(err)
 	}
-	for who, project := range map[string]drive.Project{"who moved it": p, "a colleague": clone(t, p)} {
+	for who, project := range map[string]drive.Project{"original user": p, "teammate": clone(t, p)} {
 		s, _ := newStack(t, project, declare)
 		if got := project.BackendURL("demo"); got != to {
 			t.Errorf("%s: the state is at %s, want %s", who, got, to)
@@ -115,8 +115,8 @@ func TestSharedDirectory_InheritsGroupPermissions(t *testing.T) {
 		name           string
 		root, dir, own os.FileMode
 	}{
-		{"with a group", 0o2770, 0o770, 0o660},
-		{"with nobody", 0o755, 0o700, 0o600},
+		{"group-writable", 0o2770, 0o770, 0o660},
+		{"not group-writable", 0o755, 0o700, 0o600},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -183,7 +183,7 @@ func TestEnvironment_AppliesUnlessProjectOverrides(t *testing.T) {
 		t.Fatal(err)
 	}
 	s, _ = newStack(t, stranger, declare)
-	if _, err := s.Plan(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "lacks the passphrase") {
+	if _, err := s.Plan(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "does not have the passphrase") {
 		t.Errorf("where it opens nothing: got %v", err)
 	}
 	if _, err := os.Stat(stranger.PassphraseFile()); err == nil {
@@ -205,7 +205,7 @@ func TestEnvironment_AppliesUnlessProjectOverrides(t *testing.T) {
 	}
 	s, notes := newStack(t, own, declare)
 	_, err = s.Plan(t.Context(), nil)
-	if text := strings.Join(*notes, "\n"); err != nil || !strings.Contains(text, "is in .weir/state, and not at s3://ours") {
+	if text := strings.Join(*notes, "\n"); err != nil || !strings.Contains(text, "is still in .weir/state instead of s3://ours") {
 		t.Errorf("said %q, %v, want which of two places has the state", text, err)
 	}
 }
@@ -217,7 +217,7 @@ func TestUnlock_RemovesLockFromAnotherHost(t *testing.T) {
 		t.Errorf("nobody has the stack: got %v, %v", held, err)
 	}
 	write(t, filepath.Join(p.Root, ".weir/state/.pulumi/locks/organization/weir/demo/it.json"), `{"pid":7,"username":"ci","hostname":"runner-7","timestamp":"2026-01-02T03:04:05Z"}`)
-	if _, err := s.Up(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "process 7 of ci on runner-7") || !strings.Contains(err.Error(), "ops state unlock --stack demo") {
+	if _, err := s.Up(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "process 7 of user ci on runner-7") || !strings.Contains(err.Error(), "ops state unlock --stack demo") {
 		t.Errorf("got %v, want who has the stack, and what ends a dead lock", err)
 	}
 	if held, err := s.Place.Holder(t.Context()); held == nil || held.Lives || err != nil {
@@ -291,7 +291,7 @@ func TestMove_CanBeRetriedWhenInterrupted(t *testing.T) {
 		t.Fatal(err)
 	}
 	back()
-	if err := s.Move(t.Context(), "file://"+to); err == nil || !strings.Contains(err.Error(), "there is a stack demo at") {
+	if err := s.Move(t.Context(), "file://"+to); err == nil || !strings.Contains(err.Error(), "stack demo already exists in") {
 		t.Errorf("got %v, want that a stack that a colleague changed is not replaced", err)
 	}
 }

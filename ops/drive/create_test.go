@@ -49,7 +49,7 @@ func TestFindOrNew_IgnoresForeignPulumiProject(t *testing.T) {
 	if err := os.WriteFile(theirs, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := FindOrNew(root); err == nil || !strings.Contains(err.Error(), "directory of its own") {
+	if _, err := FindOrNew(root); err == nil || !strings.Contains(err.Error(), "use a separate directory") {
 		t.Errorf("beside its file: %v, want advice to take a directory of its own", err)
 	}
 	own := filepath.Join(root, "kafka")

@@ -86,10 +86,10 @@ func TestOthers_DetectsCustomProgramResources(t *testing.T) {
 		name, state string
 		want        []string
 	}{
-		{"weir's own program", declaredBy(t, ours, "cluster", "users"), nil},
-		{"a user beside it", declaredBy(t, teams, "cluster", "users"), []string{"User reports"}},
-		{"an output beside it", declaredBy(t, ours, "cluster", "team"), []string{"output team"}},
-		{"a CLI that stores no stack traces", `{"checkpoint": {"latest": {"resources": [{"type": "weir:index:Host", "urn": "urn:pulumi:demo::weir::weir:index:Host::a"}]}}}`, nil},
+		{"built-in program", declaredBy(t, ours, "cluster", "users"), nil},
+		{"additional user", declaredBy(t, teams, "cluster", "users"), []string{"User reports"}},
+		{"additional output", declaredBy(t, ours, "cluster", "team"), []string{"output team"}},
+		{"state without stack traces", `{"checkpoint": {"latest": {"resources": [{"type": "weir:index:Host", "urn": "urn:pulumi:demo::weir::weir:index:Host::a"}]}}}`, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			write(t, stateFile(p), c.state)

@@ -189,13 +189,13 @@ func TestPlan_CopiesSaltFromState(t *testing.T) {
 
 func TestStack_OperationsWorkOnEmptyState(t *testing.T) {
 	for name, op := range map[string]func(*drive.Stack) error{
-		"look":    func(s *drive.Stack) error { _, err := s.Inspect(t.Context(), nil); return err },
+		"inspect": func(s *drive.Stack) error { _, err := s.Inspect(t.Context(), nil); return err },
 		"refresh": func(s *drive.Stack) error { _, err := s.Refresh(t.Context(), nil); return err },
 		"destroy": func(s *drive.Stack) error { _, err := s.Destroy(t.Context(), nil); return err },
 		"up":      func(s *drive.Stack) error { _, err := s.Up(t.Context(), nil); return err },
 		"cluster": func(s *drive.Stack) error {
-			if _, err := s.Cluster(t.Context()); err == nil || !strings.Contains(err.Error(), "was not brought up completely") {
-				return fmt.Errorf("got %v, want that it was not brought up completely", err)
+			if _, err := s.Cluster(t.Context()); !errors.Is(err, drive.ErrUnfinished) {
+				return fmt.Errorf("got %v, want ErrUnfinished", err)
 			}
 			return nil
 		},
@@ -267,7 +267,7 @@ func TestLock_ClearedIfHolderIsDead(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = zombie.Wait() })
-	for name, pid := range map[string]int{"dead": dead.Process.Pid, "without an init": zombie.Process.Pid} {
+	for name, pid := range map[string]int{"dead": dead.Process.Pid, "zombie": zombie.Process.Pid} {
 		t.Run(name, func(t *testing.T) {
 			p := newProject(t)
 			s, notes := newStack(t, p, declare)
@@ -275,7 +275,7 @@ func TestLock_ClearedIfHolderIsDead(t *testing.T) {
 			if _, err := s.Up(t.Context(), nil); err != nil {
 				t.Fatal(err)
 			}
-			if !strings.Contains(strings.Join(*notes, "\n"), "cleared the lock") {
+			if !strings.Contains(strings.Join(*notes, "\n"), "removed a stale lock") {
 				t.Errorf("said %q, want that the lock was cleared", *notes)
 			}
 		})
@@ -287,7 +287,7 @@ func TestLock_FailsIfStaleLockCannotBeRemoved(t *testing.T) {
 	s, _ := newStack(t, p, declare)
 	write(t, filepath.Join(lockFile(p), "a directory"), "")
 	before, _ := os.ReadFile("/proc/self/comm") // does not exist on macOS
-	if _, err := s.Up(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "clear the lock of a dead run") {
+	if _, err := s.Up(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "remove stale lock: ") {
 		t.Errorf("got %v, want the reason", err)
 	}
 	if after, _ := os.ReadFile("/proc/self/comm"); !bytes.Equal(after, before) {
@@ -391,7 +391,7 @@ func TestUp_RetriesPendingCreations(t *testing.T) {
 	if _, err := s.Up(t.Context(), nil); err != nil {
 		t.Fatal(err)
 	}
-	if len(*notes) != 1 || !strings.Contains((*notes)[0], "killed before it had finished; this up resumes it") {
+	if len(*notes) != 1 || !strings.Contains((*notes)[0], "killed before it finished; resuming it now") {
 		t.Errorf("said %q, want one line about the killed run, and that this one resumes it", *notes)
 	}
 	if text, _ := os.ReadFile(stateFile(p)); bytes.Contains(text, []byte("pending_operations")) {
@@ -407,7 +407,7 @@ func TestUp_ReportsInterruptedRun(t *testing.T) {
 		return p.Context().Err()
 	})
 	_, err := s.Up(ctx, nil)
-	if !drive.IsInterrupted(err) || !strings.Contains(err.Error(), "interrupted before anything was changed") {
+	if !drive.IsInterrupted(err) || !strings.Contains(err.Error(), "interrupted before any changes were made") {
 		t.Errorf("got %v, want an interruption that changed nothing", err)
 	}
 }
@@ -424,7 +424,7 @@ func TestUp_ReportsKilledEngine(t *testing.T) {
 	s, _ := newStack(t, p, declare)
 	_, err := s.Up(t.Context(), nil)
 	killed, ok := errors.AsType[*drive.EngineError](err)
-	if !ok || !killed.Killed || !strings.Contains(err.Error(), "the next run continues") || strings.Contains(err.Error(), "code:") {
+	if !ok || !killed.Killed || !strings.Contains(err.Error(), "the next run will resume") || strings.Contains(err.Error(), "code:") {
 		t.Errorf("got %v, want that the engine was killed, and what to do", err)
 	}
 }
@@ -465,7 +465,7 @@ func TestPlan_RefusesToRemoveForeignResources(t *testing.T) {
 		t.Fatal(err)
 	}
 	s, _ = newStack(t, p, declare)
-	if _, err := s.Plan(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "invoices") || !strings.Contains(err.Error(), "use pulumi") {
+	if _, err := s.Plan(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "invoices") || !strings.Contains(err.Error(), "manage this stack with pulumi") {
 		t.Errorf("got %v, want the resource, and what to use", err)
 	}
 }

@@ -34,7 +34,7 @@ func TestCause_ShortensInputErrors(t *testing.T) {
 
 func TestCause_ExplainsWrongPassphrase(t *testing.T) {
 	got := cause("error: getting stack configuration: get stack secrets manager: incorrect passphrase")
-	if !strings.Contains(got, "another .weir/passphrase: copy .weir") || strings.Contains(got, "encryptionsalt") {
+	if !strings.Contains(got, "a different .weir/passphrase; run git pull, then copy .weir") || strings.Contains(got, "encryptionsalt") {
 		t.Errorf("got %q", got)
 	}
 }
@@ -50,10 +50,10 @@ func TestEngineError_ReportsProgressWhenInterrupted(t *testing.T) {
 		event events.EngineEvent
 		want  string
 	}{
-		{info(false), "interrupted before anything was changed"},
-		{change, "interrupted before it had finished a step"},
-		{info(true), "interrupted before it had finished a step"},
-		{info(false), "a server may be down until then"},
+		{info(false), "interrupted before any changes were made"},
+		{change, "interrupted before any step completed"},
+		{info(true), "interrupted before any step completed"},
+		{info(false), "a server may be down until the next run"},
 	} {
 		r.add(c.event)
 		if got := (&EngineError{Stack: "demo", Verb: "up", Interrupted: true, Begun: r.begun, Stepped: r.stepped}).Error(); !strings.Contains(got, c.want) {

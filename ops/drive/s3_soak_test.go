@@ -97,7 +97,7 @@ func TestSharedStateInS3_Soak(t *testing.T) {
 	if _, err := s.Plan(t.Context(), nil); err != nil {
 		t.Errorf("a plan beside a colleague's run: %v", err)
 	}
-	if _, err := s.Up(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "process 7 of anna on runner-7") || !strings.Contains(err.Error(), "ops state unlock") {
+	if _, err := s.Up(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "process 7 of user anna on runner-7") || !strings.Contains(err.Error(), "ops state unlock") {
 		t.Errorf("got %v, want who has the stack", err)
 	}
 	if held, err := s.Place.Holder(t.Context()); err != nil || held == nil || held.Lives {
@@ -124,7 +124,7 @@ func TestSharedStateInS3_Soak(t *testing.T) {
 	}
 	log.Close()
 	s, notes = newStack(t, p, declare)
-	if _, err := s.Up(t.Context(), nil); err != nil || !strings.Contains(strings.Join(*notes, "\n"), "cleared the lock of a run that was killed") {
+	if _, err := s.Up(t.Context(), nil); err != nil || !strings.Contains(strings.Join(*notes, "\n"), "removed a stale lock left by a killed run") {
 		t.Errorf("after a run that died here: %v, said %q", err, *notes)
 	}
 

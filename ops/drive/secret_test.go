@@ -118,11 +118,11 @@ func TestSecrets_ReportsThoseWithDifferentSalt(t *testing.T) {
 		t.Fatalf("%v, %v, and a clone's file\n%s", err1, err2, other)
 	}
 	write(t, p.StackFile("demo"), strings.Replace(string(ours), "config:\n", "config:\n"+secret, 1))
-	const want = "Pulumi.demo.yaml has secrets that cannot be decrypted: sshPassword. They were encrypted under another encryptionsalt, as when two branches were merged; set each again: bin/ops secret set sshPassword --stack demo"
+	const want = "cannot decrypt secrets in Pulumi.demo.yaml (sshPassword): they were encrypted with a different encryptionsalt, possibly on another Git branch; set them again with `ops secret set sshPassword --stack demo`"
 	if _, err := s.Plan(t.Context(), nil); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %s", err, want)
 	}
-	if _, err := s.Secrets(t.Context()); err == nil || !strings.Contains(err.Error(), "cannot be decrypted: sshPassword") {
+	if _, err := s.Secrets(t.Context()); err == nil || !strings.Contains(err.Error(), "cannot decrypt secrets in Pulumi.demo.yaml (sshPassword)") {
 		t.Errorf("got %v, want the secret's name", err)
 	}
 	if err := s.SetSecret(t.Context(), "sshPassword", "b"); err != nil {
@@ -169,7 +169,7 @@ func TestResetSecrets_RecoversFromLostPassphrase(t *testing.T) {
 	if c, err := s.Cluster(t.Context()); err != nil || c.Name != "demo" {
 		t.Errorf("Cluster() = %+v, %v", c, err)
 	}
-	if _, _, err := s.ResetSecrets(t.Context()); err == nil || !strings.Contains(err.Error(), "can be read") {
+	if _, _, err := s.ResetSecrets(t.Context()); err == nil || !strings.Contains(err.Error(), "can still be decrypted") {
 		t.Errorf("with the right passphrase: got %v, want that nothing is changed", err)
 	}
 }

@@ -52,11 +52,11 @@ func TestSelected_IgnoresUnrelatedSelections(t *testing.T) {
 	p, home := drive.Project{Root: "/project"}, t.TempDir()
 	file := filepath.Join(home, "workspaces", fmt.Sprintf("weir-%x-workspace.json", sha1.Sum([]byte("/project/Pulumi.yaml"))))
 	for _, c := range []struct{ name, text, want string }{
-		{"of an older CLI", `{"stack": "organization/weir/prod"}`, "prod"},
-		{"of another state", `{"stacks": {"https://api.example": "organization/weir/prod"}}`, ""},
-		{"of another project", `{"stacks": {"file:///project/.weir/state": "organization/other/prod"}}`, ""},
-		{"a name that leads elsewhere", `{"stacks": {"file:///project/.weir/state": "organization/weir/../prod"}}`, ""},
-		{"cut off", `{"stacks": {"file:///pro`, ""},
+		{"older CLI", `{"stack": "organization/weir/prod"}`, "prod"},
+		{"another backend", `{"stacks": {"https://api.example": "organization/weir/prod"}}`, ""},
+		{"another project", `{"stacks": {"file:///project/.weir/state": "organization/other/prod"}}`, ""},
+		{"path traversal", `{"stacks": {"file:///project/.weir/state": "organization/weir/../prod"}}`, ""},
+		{"truncated file", `{"stacks": {"file:///pro`, ""},
 	} {
 		write(t, file, c.text)
 		if got := p.Selected(home); got != c.want {

@@ -14,10 +14,10 @@ func TestTidy_KeepsSharedFilesWhileStateRemains(t *testing.T) {
 		name, state string
 		stays       bool
 	}{
-		{"of this project", "weir/prod.json", true},
-		{"of the project by its former name", "lab/prod.json", true},
-		{"that was moved", "weir/prod.json.moved", true},
-		{"of the stack that is forgotten", "weir/test.json", false},
+		{"another stack", "weir/prod.json", true},
+		{"former project name", "lab/prod.json", true},
+		{"moved state", "weir/prod.json.moved", true},
+		{"only the removed stack", "weir/test.json", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p := Project{Root: t.TempDir()}

@@ -22,11 +22,11 @@ func TestDoctor_ReportsUndecryptableSecrets(t *testing.T) {
 		salt string
 		want []doctor.Finding
 	}{
-		"under the same salt": {theirs, nil},
-		"of another branch": {ours, []doctor.Finding{{
+		"same salt": {theirs, nil},
+		"salt from another branch": {ours, []doctor.Finding{{
 			Part: "stack", Subject: "secrets", State: doctor.Bad,
-			Found: "Pulumi.demo.yaml has secrets that cannot be decrypted: sshPassword. They were encrypted under another encryptionsalt, as when two branches were merged",
-			Fix:   "set each again: bin/ops secret set sshPassword --stack demo",
+			Found: "cannot decrypt secrets in Pulumi.demo.yaml (sshPassword): they were encrypted with a different encryptionsalt, possibly on another Git branch",
+			Fix:   "set them again with `ops secret set sshPassword --stack demo`",
 		}}},
 	} {
 		ciphertext := strings.SplitN(theirs, ":", 3)[2] // a salt ends with a ciphertext that was encrypted with it

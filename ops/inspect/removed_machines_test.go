@@ -23,7 +23,7 @@ func TestReturnedMachines_ReportedOnlyWhenReachable(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := returnedMachines(t.Context(), s.Lost())
-	if len(got) != 1 || !strings.HasPrefix(got[0], "m3 left while it could not be reached") || !strings.Contains(got[0], "weir-kafka.service, weir-node.service") {
+	if len(got) != 1 || !strings.HasPrefix(got[0], "m3 was removed from the stack while unreachable") || !strings.Contains(got[0], "weir-kafka.service, weir-node.service") {
 		t.Errorf("it answers: got %q, want it named once, with all that is left there", got)
 	}
 	if err := sshd.Close(); err != nil {

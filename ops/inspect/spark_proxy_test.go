@@ -53,7 +53,7 @@ func TestConsoles_ProxiesWorkersAndDrivers(t *testing.T) {
 	defer server.Close()
 	for path, want := range map[string]string{
 		"/": "master /", "/app/?appId=app-1": "master /app/?appId=app-1", "/proxy/worker-1/logPage/?a=b": "worker /logPage/?a=b",
-		"/proxy/app-1/": "driver /jobs/?all", "/proxy/app-1/static/x.css": "driver /static/x.css", "/proxy/app-2/": "app-2 is no worker, and no running job of the stack file\n",
+		"/proxy/app-1/": "driver /jobs/?all", "/proxy/app-1/static/x.css": "driver /static/x.css", "/proxy/app-2/": "app-2 is not a Spark worker or a running job declared in the stack file\n",
 	} {
 		resp, err := http.Get(server.URL + path)
 		if err != nil {

@@ -16,12 +16,12 @@ func TestSplitArgs(t *testing.T) {
 		dash           int
 		machines, line []string
 	}{
-		"a machine":                    {[]string{"m2", "df", "-h"}, 1, []string{"m2"}, []string{"df", "-h"}},
-		"two machines":                 {[]string{"m1", "m2", "df"}, 2, []string{"m1", "m2"}, []string{"df"}},
-		"a program before the dashes":  {[]string{"df", "-h"}, 1, nil, []string{"df", "-h"}},
-		"nothing before the dashes":    {[]string{"m1", "df"}, 0, nil, []string{"m1", "df"}},
-		"no dashes":                    {[]string{"m1", "df"}, -1, nil, []string{"m1", "df"}},
-		"nothing to run behind dashes": {[]string{"m1"}, 1, nil, []string{"m1"}},
+		"a machine":                   {[]string{"m2", "df", "-h"}, 1, []string{"m2"}, []string{"df", "-h"}},
+		"two machines":                {[]string{"m1", "m2", "df"}, 2, []string{"m1", "m2"}, []string{"df"}},
+		"a program before the dashes": {[]string{"df", "-h"}, 1, nil, []string{"df", "-h"}},
+		"nothing before the dashes":   {[]string{"m1", "df"}, 0, nil, []string{"m1", "df"}},
+		"no dashes":                   {[]string{"m1", "df"}, -1, nil, []string{"m1", "df"}},
+		"no command after the dashes": {[]string{"m1"}, 1, nil, []string{"m1"}},
 	} {
 		machines, line, err := splitArgs(s, c.words, c.dash)
 		if err != nil || !slices.Equal(machines, c.machines) || !slices.Equal(line, c.line) {

@@ -115,7 +115,7 @@ func TestResolveStack_RejectsAmbiguousStack(t *testing.T) {
 			t.Fatal(err)
 		}
 		err = resolveStack(a, found)
-		if c.want == "" && (err == nil || !strings.Contains(err.Error(), "prod, test; name one with --stack")) || c.want != "" && (err != nil || a.Stack != c.want) {
+		if c.want == "" && (err == nil || !strings.Contains(err.Error(), "prod, test\nhint: select one with --stack")) || c.want != "" && (err != nil || a.Stack != c.want) {
 			t.Errorf("project %s with %q: ops %s is about %s, %v; want %q", c.project, c.stacks, c.cmdline, a.Stack, err, c.want)
 		}
 	}

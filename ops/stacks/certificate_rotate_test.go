@@ -22,14 +22,14 @@ func TestCheckRotationStep(t *testing.T) {
 		want      string
 	}{
 		{"start", nil, trusted, "", ""},
-		{"start with a company CA", nil, trusted, "issuer.pem", "put the next CA into issuer.pem"},
+		{"start with your own CA", nil, trusted, "issuer.pem", "put the new CA in issuer.pem"},
 		{"nothing to continue", nil, dropped, "", "--rotate-ca"},
 		{"resume", at(trusted, false), trusted, "", ""},
 		{"start twice", at(trusted, true), trusted, "", "cannot create another CA"},
 		{"reissue", at(trusted, true), reissued, "issuer.pem", ""},
-		{"reissue too early", at(trusted, false), reissued, "", "is not complete"},
+		{"reissue too early", at(trusted, false), reissued, "", "is incomplete"},
 		{"skip reissuing", at(trusted, true), dropped, "", "not the next step"},
-		{"drop too early", at(reissued, false), dropped, "", "is not complete"},
+		{"drop too early", at(reissued, false), dropped, "", "is incomplete"},
 		{"drop", at(reissued, true), dropped, "", ""},
 	} {
 		err := checkRotationStep(c.current, c.to, stack.TLS{Authority: c.authority}, "")

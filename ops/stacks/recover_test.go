@@ -34,8 +34,7 @@ func TestRecover_WritesMinimalStackFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const want = `# What stack prod should be. Edit it, then: bin/ops preview --stack prod
-config:
+	const want = "# Configuration of stack prod. After editing it, run `ops preview --stack prod`\n" + `config:
   weir:cluster:
     name: forum
     machines:

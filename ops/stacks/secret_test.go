@@ -10,7 +10,7 @@ import (
 
 func TestReadSecret_StripsNewlineAndBOM(t *testing.T) {
 	for name, in := range map[string]string{
-		"from Windows": "Secret-123\r\n", "from Linux": "Secret-123\n", "without a line's end": "Secret-123", "with Windows' mark": "\ufeffSecret-123\r\n",
+		"CRLF": "Secret-123\r\n", "LF": "Secret-123\n", "no line ending": "Secret-123", "byte order mark": "\ufeffSecret-123\r\n",
 	} {
 		a := commands{App: &app.App{Console: &ui.Console{In: strings.NewReader(in)}}}
 		for _, secret := range []string{"sshPassword", "password.shop"} {

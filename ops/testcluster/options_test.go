@@ -52,12 +52,12 @@ func TestStackFile_AppliesUserAndConfig(t *testing.T) {
 
 func TestOptions_RejectsInvalid(t *testing.T) {
 	for want, o := range map[string]Options{
-		"1 to 9 brokers":            {Brokers: 10},
-		"there is no Kafka 9.9":     {Version: "9.9"},
-		"runs without ZooKeeper":    {Version: kafka.Newest, ZooKeeper: true},
-		"needs ZooKeeper":           {Version: "0.8.2.1"},
-		"1 to 9 brokers, not -1":    {Brokers: -1},
-		"there is no Kafka 4.4.0.0": {Version: "4.4.0.0"},
+		"between 1 and 9, got 10":           {Brokers: 10},
+		"unsupported Kafka version 9.9":     {Version: "9.9"},
+		"ZooKeeper mode is not supported":   {Version: kafka.Newest, ZooKeeper: true},
+		"KRaft mode is not supported":       {Version: "0.8.2.1"},
+		"between 1 and 9, got -1":           {Brokers: -1},
+		"unsupported Kafka version 4.4.0.0": {Version: "4.4.0.0"},
 	} {
 		if err := o.complete(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: got %v, want %q", o, err, want)

@@ -63,7 +63,7 @@ func TestAlterTopic_WarnsWhenAddingPartitions(t *testing.T) {
 	for partitions, warns := range map[int32]bool{0: false, 1: false, 4: true} {
 		a, output := apptest.WithInput("")
 		err := commands{a}.alterTopic(t.Context(), oneTopic(t, sarama.NewMockDescribeConfigsResponse(t)), &app.Consent{DryRun: true}, "t", partitions, config.Change{})
-		if got := strings.Contains(output.String(), "keys map to other partitions"); err != nil || got != warns {
+		if got := strings.Contains(output.String(), "changes which partition a key maps to"); err != nil || got != warns {
 			t.Errorf("%d partitions: warned %v, error %v, said %q; want %v", partitions, got, err, output, warns)
 		}
 	}

@@ -16,7 +16,7 @@ func TestWarnNeedsAll(t *testing.T) {
 		want  string
 	}{
 		{kafka.Topic{Name: "clicks", ReplicationFactor: 3}, ""},
-		{kafka.Topic{Name: "clicks", ReplicationFactor: 2}, "topic clicks needs all of its 2 replicas in sync for a write with acks=all: it refuses such writes while one of their brokers is away, as in each restart; set min.insync.replicas=1"},
+		{kafka.Topic{Name: "clicks", ReplicationFactor: 2}, "topic clicks requires every replica to be in sync for acks=all writes (it has 2 replicas), so those writes fail whenever one of its brokers is down or restarting; set min.insync.replicas=1"},
 		{kafka.Topic{Name: "strict", ReplicationFactor: 2}, ""},
 	} {
 		a, output := apptest.WithInput("")

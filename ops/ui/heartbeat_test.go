@@ -47,7 +47,7 @@ func TestBeat_ShowsChangeWithoutSteps(t *testing.T) {
 		p.Step("weir-1", strings.Repeat("x", 2000))
 		time.Sleep(5 * time.Second)
 		end()
-		want := "   5.0s Kafka kafka          changing for 5s; no step yet: still checking the machines and the cluster\n" +
+		want := "   5.0s Kafka kafka          changing (5s elapsed); still checking the machines and the cluster\n" +
 			"  10.0s weir-1               " + strings.Repeat("x", 300) + " ...\n"
 		if stderr.String() != want {
 			t.Errorf("got:\n%s\nwant:\n%s", stderr.String(), want)
@@ -61,8 +61,8 @@ func TestBeat_PrintsOnlyWithoutTerminal(t *testing.T) {
 		live bool
 		want string
 	}{
-		{"in a log", false, "   5.0s                      looks\n  10.0s                      looks\n  15.0s weir-1               restart\n  20.0s weir-1               still waiting; 8s ago: restart\n"},
-		{"at a terminal, which has each step", true, "  12.0s weir-1               restart\n"},
+		{"in a log", false, "   5.0s                      looks\n  10.0s                      looks\n  15.0s weir-1               restart\n  20.0s weir-1               still waiting; last event 8s ago: restart\n"},
+		{"on a terminal, which shows every step", true, "  12.0s weir-1               restart\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -55,20 +55,20 @@ func TestProgress(t *testing.T) {
 		events []apitype.EngineEvent
 		want   string
 	}{
-		{"a change shows its beginning, its steps and its end",
+		{"a change shows its start, steps and end",
 			[]apitype.EngineEvent{begin(apitype.OpCreate), diagnostic("info", "<{%reset%}>weir-1: start weir-kafka.service [2.1s]<{%reset%}>\n"), end(apitype.OpCreate)},
 			"   1.0s Kafka kafka          creating\n   2.0s weir-1               start weir-kafka.service [2.1s]\n   3.0s Kafka kafka          created [2.0s]\n"},
-		{"what stays as it is is no news", []apitype.EngineEvent{begin(apitype.OpSame), end(apitype.OpSame), begin(apitype.OpRefresh), end(apitype.OpRefresh)}, ""},
-		{"the engine's own resources are no news", []apitype.EngineEvent{provider}, ""},
-		{"a failure is said where it happens", []apitype.EngineEvent{begin(apitype.OpUpdate), failed},
+		{"unchanged resources are not shown", []apitype.EngineEvent{begin(apitype.OpSame), end(apitype.OpSame), begin(apitype.OpRefresh), end(apitype.OpRefresh)}, ""},
+		{"the engine's internal resources are not shown", []apitype.EngineEvent{provider}, ""},
+		{"a failure is shown immediately", []apitype.EngineEvent{begin(apitype.OpUpdate), failed},
 			"   1.0s Kafka kafka          changing\n   2.0s Kafka kafka          changing failed [1.0s]\n"},
-		{"a message about no machine stands alone", []apitype.EngineEvent{diagnostic("info", "packing Kafka: 105 jars")},
+		{"a message without a machine has no name", []apitype.EngineEvent{diagnostic("info", "packing Kafka: 105 jars")},
 			"   1.0s                      packing Kafka: 105 jars\n"},
-		{"a warning is said once", []apitype.EngineEvent{diagnostic("warning", "weir-2 is slow"), diagnostic("warning", "weir-2 is slow")}, "warning: weir-2 is slow\n"},
-		{"what holds for several machines is one warning", []apitype.EngineEvent{
+		{"duplicate warnings are shown once", []apitype.EngineEvent{diagnostic("warning", "weir-2 is slow"), diagnostic("warning", "weir-2 is slow")}, "warning: weir-2 is slow\n"},
+		{"the same warning for several machines is merged", []apitype.EngineEvent{
 			diagnostic("warning", "machine a (10.0.0.1:22): no route"), diagnostic("warning", "weir-2 is slow"), diagnostic("warning", "machine b (10.0.0.2:22): no route"),
 		}, "warning: machine a (10.0.0.1:22), machine b (10.0.0.2:22): no route\nwarning: weir-2 is slow\n"},
-		{"errors are told at the end, not here", []apitype.EngineEvent{diagnostic("error", "no")}, ""},
+		{"errors are deferred to the end", []apitype.EngineEvent{diagnostic("error", "no")}, ""},
 		{"a machine cannot move the cursor", []apitype.EngineEvent{diagnostic("info", "weir-1: \x1b[2Jgone\a")}, "   1.0s weir-1               [2Jgone\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -91,8 +91,8 @@ func TestSummary(t *testing.T) {
 		changes drive.Changes
 		want    string
 	}{
-		{drive.Changes{apitype.OpSame: 9}, "nothing to change, checked in 1.5s"},
-		{nil, "nothing to change, checked in 1.5s"},
+		{drive.Changes{apitype.OpSame: 9}, "no changes, checked in 1.5s"},
+		{nil, "no changes, checked in 1.5s"},
 		{drive.Changes{apitype.OpCreate: 12, apitype.OpUpdate: 1, apitype.OpSame: 2}, "12 created, 1 changed in 1.5s"},
 	} {
 		if got := ui.Summary(c.changes, 1500*time.Millisecond); got != c.want {
@@ -116,7 +116,7 @@ func TestAsk_ReadsOneLine(t *testing.T) {
 
 func TestProgress_RewritesUnfinishedChangeWarning(t *testing.T) {
 	got := shown(false, diagnostic("warning", "Refreshed resource is in an unhealthy state:\n* it was interrupted with weir-2 still to change"))
-	if want := "the last change did not finish: it was interrupted with weir-2 still to change; the next up resumes it"; !strings.Contains(got, want) {
+	if want := "the last change did not finish: it was interrupted with weir-2 still to change; to resume it, run `ops up`"; !strings.Contains(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	var stderr bytes.Buffer
@@ -127,7 +127,7 @@ func TestProgress_RewritesUnfinishedChangeWarning(t *testing.T) {
 	e.DiagnosticEvent.URN = "urn:pulumi:local::weir::weir:index:Kafka::kafka"
 	p.Event(events.EngineEvent{EngineEvent: e})
 	end()
-	if want := "warning: an earlier change of Kafka kafka is incomplete; this up resumes it\n"; stderr.String() != want {
+	if want := "warning: an earlier change to Kafka kafka is incomplete; resuming it now\n"; stderr.String() != want {
 		t.Errorf("in an up: got %q, want %q", stderr.String(), want)
 	}
 }
@@ -135,7 +135,7 @@ func TestProgress_RewritesUnfinishedChangeWarning(t *testing.T) {
 func TestProgress_RetainedTopicIsNotReportedAsDeleted(t *testing.T) {
 	m := apitype.StepEventMetadata{Op: apitype.OpDelete, URN: "urn:pulumi:local::weir::weir:index:Topic::orders", Type: "weir:index:Topic"}
 	got := shown(true, apitype.EngineEvent{ResourcePreEvent: &apitype.ResourcePreEvent{Metadata: m}}, apitype.EngineEvent{ResOutputsEvent: &apitype.ResOutputsEvent{Metadata: m}})
-	want := "   1.0s Topic orders         taking it out of the stack\n   2.0s Topic orders         taken out of the stack [1.0s]\n"
+	want := "   1.0s Topic orders         removing from the stack\n   2.0s Topic orders         removed from the stack [1.0s]\n"
 	if got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}

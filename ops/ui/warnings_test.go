@@ -9,15 +9,15 @@ import (
 
 func TestFail_MergesIdenticalMachineErrors(t *testing.T) {
 	for _, c := range []struct{ name, text, want string }{
-		{"the same of three",
+		{"the same error on three machines",
 			"up of stack prod failed:\n" +
 				"  machine db-1 (10.0.0.1:22): unreachable: connection refused; try ssh admin@10.0.0.1\n" +
 				"  machine db-10 (10.0.0.10:22): unreachable: connection refused; try ssh admin@10.0.0.10\n" +
 				"  machine db-2 (10.0.0.2:22): unreachable: connection refused; try ssh admin@10.0.0.2",
 			"error: up of stack prod failed:\n" +
 				"  machine db-1 (10.0.0.1:22): unreachable: connection refused; try ssh admin@10.0.0.1\n" +
-				"  the same of machine db-10 (10.0.0.10:22), machine db-2 (10.0.0.2:22)\n"},
-		{"lines that belong to a message",
+				"  the same applies to machine db-10 (10.0.0.10:22), machine db-2 (10.0.0.2:22)\n"},
+		{"continuation lines",
 			"it was not begun:\n  machine a: not fit\n    no Java\n  machine b: not fit\n    no Java\n  machine c: not fit\n    no room",
 			"error: it was not begun:\n  machine a, machine b: not fit\n    no Java\n  machine c: not fit\n    no room\n"},
 		{"two reasons", "machine a: off\nmachine b: on fire", "error: machine a: off\nmachine b: on fire\n"},

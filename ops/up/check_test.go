@@ -48,7 +48,7 @@ func TestCheckUp_LogsWhyClusterIsUnhealthy(t *testing.T) {
 func TestCheckUp_LogsInterruptedVerification(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	run, err := runFinalCheck(t, ctx, hangUpPortWithHook(t, cancel))
-	if run.Outcome != runlog.Interrupted || err == nil || !strings.Contains(err.Error(), "bin/ops verify") {
+	if run.Outcome != runlog.Interrupted || err == nil || !strings.Contains(err.Error(), "`ops verify`") {
 		t.Errorf("got %s, %q, %v; want it interrupted, and what verifies the cluster", run.Outcome, run.Errors, err)
 	}
 	if !slices.Contains(run.Errors, app.ErrUnverified.Error()) {

@@ -95,11 +95,11 @@ func TestConfirmChanges_PromptsOnlyWhenNeeded(t *testing.T) {
 		agreed               bool
 		want                 string
 	}{
-		{"a person with machines of one's own", own, "yes\n", false, "Type yes:"},
-		{"nobody who said --yes", own, "no\n", true, ""},
-		{"nobody without a terminal, which is a warning", own, "", false, "--yes does the same"},
-		{"nobody who said --yes without a terminal", own, "", true, ""},
-		{"nobody with containers", container, "no\n", false, ""},
+		{"prompts for existing machines", own, "yes\n", false, "Type yes to confirm:"},
+		{"no prompt with --yes", own, "no\n", true, ""},
+		{"warns without a terminal", own, "", false, "pass --yes to suppress this warning"},
+		{"no warning with --yes without a terminal", own, "", true, ""},
+		{"no prompt for containers", container, "no\n", false, ""},
 	} {
 		a, stderr := apptest.WithInput(c.input)
 		s := stackWithMachine(t, apptest.EngineProject(t), c.machine, new(bool))
@@ -112,17 +112,18 @@ func TestConfirmChanges_PromptsOnlyWhenNeeded(t *testing.T) {
 }
 
 // An irreversible step needs a separate confirmation. Typing yes or passing --yes is not enough.
-func TestConfirmFinal_RequiresTypingFinish(t *testing.T) {
+func TestConfirmFinal_RequiresTypingFinalize(t *testing.T) {
 	d := plan.Document{Stack: "demo", Changes: true, Resources: []plan.Resource{{Plan: fleet.Plan{Order: fleet.Order{Final: "give up ZooKeeper"}}}}}
 	for _, c := range []struct {
 		name, input string
 		agreed      bool
 		refused     error
 	}{
-		{"a person who types finish", "finish\n", false, nil},
-		{"a person who types yes", "yes\n", false, app.ErrNothingChanged},
-		{"--yes", "finish\n", true, errNotFinished},
-		{"nobody without a terminal", "", false, errNotFinished},
+		{"finalize", "finalize\n", false, nil},
+		{"finish, as in earlier releases", "finish\n", false, nil},
+		{"yes", "yes\n", false, app.ErrNothingChanged},
+		{"--yes", "finalize\n", true, errNotFinished},
+		{"no terminal", "", false, errNotFinished},
 	} {
 		a, _ := apptest.WithInput(c.input)
 		s := stackWithMachine(t, apptest.EngineProject(t), "{name: a, address: 10.0.0.1}", new(bool))

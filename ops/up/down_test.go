@@ -18,7 +18,7 @@ func TestShowRemains_GroupsMachines(t *testing.T) {
 	same := []string{"/var/lib/weir/kafka", "user weir-kafka"}
 	commands{a}.showRemains(map[string][]string{"db-2": same, "db-1": same, "db-3": {"user weir-job"}}, false)
 	const want = "left on db-1, db-2: /var/lib/weir/kafka, user weir-kafka\nleft on db-3: user weir-job\n" +
-		"left there too, where there are any: logs in /var/log/weir, and software for the next cluster in /var/cache/weir\n"
+		"also left on the machines, if present: logs in /var/log/weir and cached software in /var/cache/weir\n"
 	if out.String() != want {
 		t.Errorf("got:\n%s\nwant:\n%s", out.String(), want)
 	}
@@ -33,7 +33,7 @@ func TestDown_PromptMentionsKeptRecordsOnlyIfTrue(t *testing.T) {
 		config stack.Config
 		forget bool
 		want   bool
-	}{{"own machines", own, false, true}, {"own machines, left as they are", own, true, false}, {"containers", container, false, false}, {"no stack file", stack.Config{}, false, false}} {
+	}{{"existing machines", own, false, true}, {"existing machines with --forget", own, true, false}, {"containers", container, false, false}, {"no stack file", stack.Config{}, false, false}} {
 		a, stderr := apptest.WithInput("yes\n")
 		s, err := drive.New(projectWithCLI(t), "demo", nil, func(string) {})
 		if err != nil {
@@ -42,7 +42,7 @@ func TestDown_PromptMentionsKeptRecordsOnlyIfTrue(t *testing.T) {
 		if err := (commands{a}).confirm(&target{Stack: s, config: c.config}, false, false, c.forget); err != nil {
 			t.Errorf("%s: %v", c.name, err)
 		}
-		if got := strings.Contains(stderr.String(), "records stay"); got != c.want {
+		if got := strings.Contains(stderr.String(), "topic data is kept"); got != c.want {
 			t.Errorf("%s: got %q, want that records stay: %t", c.name, stderr, c.want)
 		}
 	}

@@ -18,12 +18,12 @@ func TestDrift_NotesUnfinishedUp(t *testing.T) {
 		outcome        runlog.Outcome
 		changed, noted bool
 	}{
-		{"it was interrupted", "up --yes", runlog.Interrupted, true, true},
-		{"the way back was cut off", "migrate rollback --yes", runlog.CutOff, true, true},
-		{"it was refused before it changed anything", "up", runlog.Failed, false, false},
-		{"it ended well", "up", runlog.Done, true, false},
-		{"something else failed", "roll", runlog.Failed, true, false},
-		{"a down was interrupted", "down --yes", runlog.Interrupted, true, false},
+		{"interrupted up", "up --yes", runlog.Interrupted, true, true},
+		{"killed rollback", "migrate rollback --yes", runlog.CutOff, true, true},
+		{"up failed before any change", "up", runlog.Failed, false, false},
+		{"successful up", "up", runlog.Done, true, false},
+		{"another command failed", "roll", runlog.Failed, true, false},
+		{"interrupted down", "down --yes", runlog.Interrupted, true, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p := drive.Project{Root: t.TempDir()}
@@ -40,7 +40,7 @@ func TestDrift_NotesUnfinishedUp(t *testing.T) {
 			}
 			var stderr bytes.Buffer
 			commands{&app.App{Console: &ui.Console{Err: &stderr}}}.noteUnfinished(&drive.Stack{Project: p, Name: "prod"})
-			if noted := strings.Contains(stderr.String(), "bin/ops preview --stack prod"); noted != c.noted {
+			if noted := strings.Contains(stderr.String(), "`ops preview --stack prod`"); noted != c.noted {
 				t.Errorf("said %q, want a note: %v", stderr.String(), c.noted)
 			}
 		})

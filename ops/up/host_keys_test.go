@@ -35,7 +35,7 @@ func TestConfirmHostKeys_RequiresConfirmationForNewMachines(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "db-1 ("+h.Address+")  ssh-ed25519 SHA256:") || written != config {
 		t.Fatalf("without a terminal: got %v and\n%s", err, written)
 	}
-	_, fingerprint, found := strings.Cut(err.Error(), "then: ops up --accept-key ")
+	_, fingerprint, found := strings.Cut(strings.TrimSuffix(err.Error(), "`"), "then run `ops up --accept-key ")
 	if !found {
 		t.Fatalf("got %v, want the command that accepts the key", err)
 	}

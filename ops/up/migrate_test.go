@@ -16,8 +16,8 @@ func TestNextStep_NoRollbackOnceFinalizing(t *testing.T) {
 		phases map[string]kafka.Phase
 		want   string
 	}{
-		{map[string]kafka.Phase{"a": kafka.Copying, "b": kafka.Migrated}, "to continue: bin/ops up --stack prod"},
-		{map[string]kafka.Phase{"a": kafka.Doubled, "b": kafka.Migrated}, "it cannot be rolled back to ZooKeeper any more; to continue: take the section zookeeper out of Pulumi.prod.yaml where it is there, and run bin/ops up --stack prod --yes-finish"},
+		{map[string]kafka.Phase{"a": kafka.Copying, "b": kafka.Migrated}, "to resume it, run `ops up --stack prod`"},
+		{map[string]kafka.Phase{"a": kafka.Doubled, "b": kafka.Migrated}, "a rollback to ZooKeeper is no longer possible; to continue, make sure that Pulumi.prod.yaml has no zookeeper section and run `ops up --stack prod --yes-finalize`"},
 	} {
 		if got := nextStep(s, c.phases); !strings.HasSuffix(got, c.want) {
 			t.Errorf("%v: got %q, want it to end in %q", c.phases, got, c.want)

@@ -15,10 +15,10 @@ func TestClientFiles_ListsOnlyUsersWithKnownPasswords(t *testing.T) {
 		known []string
 		want  string
 	}{
-		"one is known":  {users, []string{"shop"}, "bin/ops env --stack prod --client shop"},
-		"all are known": {users, []string{"audit", "shop"}, "bin/ops env --stack prod --client USER (audit, shop)"},
-		"none is known": {users, nil, "no password of audit is known here, and two work: end the one that no client uses"},
-		"no user":       {users[:1], nil, "first add a user: bin/ops user add --stack prod NAME"},
+		"one known password":  {users, []string{"shop"}, "`ops env --stack prod --client shop`"},
+		"all passwords known": {users, []string{"audit", "shop"}, "`ops env --stack prod --client USER` (users: audit, shop)"},
+		"no known password":   {users, nil, "user audit has two passwords, but neither is in the stack's state; revoke the one that no client uses"},
+		"no users":            {users[:1], nil, "add a user first with `ops user add --stack prod NAME"},
 	} {
 		logins := map[string]stack.Login{}
 		for _, user := range c.known {

@@ -22,10 +22,10 @@ func TestRefuseNewRemovals_ProtectsConcurrentAdditions(t *testing.T) {
 		interactive bool
 		refused     bool
 	}{
-		{"the first plan removes it", nil, false, false},
-		{"both plans do", []plan.Document{user(plan.Remove)}, false, false},
-		{"only the second one does", []plan.Document{{}}, false, true},
-		{"only the second one does, and somebody is asked", []plan.Document{{}}, true, false},
+		{"removed by the first plan", nil, false, false},
+		{"removed by both plans", []plan.Document{user(plan.Remove)}, false, false},
+		{"removed only by the second plan", []plan.Document{{}}, false, true},
+		{"removed only by the second plan, with a prompt", []plan.Document{{}}, true, false},
 	} {
 		r := &run{commands: commands{&app.App{Console: &ui.Console{Out: io.Discard, Err: io.Discard, Interactive: c.interactive}}}, planned: user(plan.Remove), outdated: c.earlier}
 		if err := r.refuseNewRemovals(); (err != nil) != c.refused || errors.Is(err, drive.ErrOutdated) {

@@ -35,14 +35,14 @@ func TestPreview_WarnsAboutRunInProgress(t *testing.T) {
 	}
 	restart, _ := apptest.WithInput("")
 	restart.Stack = "demo"
-	if err := restart.CheckNoRun(); err == nil || !strings.Contains(err.Error(), "up --yes, started by anna at ") {
+	if err := restart.CheckNoRun(); err == nil || !strings.Contains(err.Error(), "`ops up --yes` is still running (started by anna at ") {
 		t.Errorf("a restart beside it: got %v, want a refusal that names it", err)
 	}
 	if run := restart.RunInProgress("up"); run != "" {
 		t.Errorf("got %q, which is passed over", run)
 	}
-	const want = "can change until it has ended"
-	if got := runPreview(); !strings.Contains(got, want) || !strings.Contains(got, "up --stack demo --yes, started by anna at ") {
+	const want = "this plan may change until it finishes"
+	if got := runPreview(); !strings.Contains(got, want) || !strings.Contains(got, "up --stack demo --yes` is still running (started by anna at ") {
 		t.Errorf("while it runs: got %q, want which run, and %q", got, want)
 	}
 	if err := log.Close(); err != nil {

@@ -40,9 +40,9 @@ func TestJoiningAndLeavingBrokers_ComparedByID(t *testing.T) {
 		joined, leave []int32
 	}{
 		{"nothing changed", map[string]int32{"a": 0, "b": 1, "c": 2}, nil, nil},
-		{"another machine took one's place", map[string]int32{"a": 0, "d": 1, "c": 2}, nil, nil},
-		{"two more", map[string]int32{"a": 0, "b": 1, "c": 2, "d": 3, "e": 4}, []int32{3, 4}, nil},
-		{"one fewer", map[string]int32{"a": 0, "b": 1}, nil, []int32{2}},
+		{"machine replaced", map[string]int32{"a": 0, "d": 1, "c": 2}, nil, nil},
+		{"two brokers added", map[string]int32{"a": 0, "b": 1, "c": 2, "d": 3, "e": 4}, []int32{3, 4}, nil},
+		{"one broker removed", map[string]int32{"a": 0, "b": 1}, nil, []int32{2}},
 	} {
 		if joined, leave := idsOnlyIn(c.now, existing), idsOnlyIn(existing, c.now); !slices.Equal(joined, c.joined) || !slices.Equal(leave, c.leave) {
 			t.Errorf("%s: %v joined and %v left, want %v and %v", c.name, joined, leave, c.joined, c.leave)

@@ -52,8 +52,8 @@ func TestHintWithout_OnlyIfRemainingConfigIsValid(t *testing.T) {
 		without    []string
 		want       string
 	}{
-		{"it is", "    kafka: {mode: kraft}\n", nil, "--without d\n"},
-		{"with a machine that is left out already", "    kafka: {mode: kraft}\n", []string{"c"}, "--without c,d\n"},
+		{"valid config", "    kafka: {mode: kraft}\n", nil, "--without d`\n"},
+		{"another machine is already excluded", "    kafka: {mode: kraft}\n", []string{"c"}, "--without c,d`\n"},
 		{"workers would move", "    kafka: {mode: kraft}\n    spark: {workers: [d]}\n", nil, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -74,9 +74,9 @@ func TestHintWithout_OnlyIfRemainingConfigIsValid(t *testing.T) {
 func TestOpen_WithoutRejectsProvisionedMachines(t *testing.T) {
 	const begun = `{"version": 3, "checkpoint": {"stack": "organization/weir/lab", "latest": {"resources": [{"type": "pulumi:pulumi:Stack"}%s]}}}`
 	for _, c := range []struct{ name, state, want string }{
-		{"after a first secret", fmt.Sprintf(begun, ""), ""},
-		{"after an up that did not get to d", fmt.Sprintf(begun, `, {"type": "weir:index:Host", "inputs": {"machine": "a"}}`), ""},
-		{"after an up that got to d", fmt.Sprintf(begun, `, {"type": "weir:index:Host", "inputs": {"machine": "d"}}`), "part of the cluster"},
+		{"after setting a secret", fmt.Sprintf(begun, ""), ""},
+		{"d is not provisioned", fmt.Sprintf(begun, `, {"type": "weir:index:Host", "inputs": {"machine": "a"}}`), ""},
+		{"d is provisioned", fmt.Sprintf(begun, `, {"type": "weir:index:Host", "inputs": {"machine": "d"}}`), "part of the cluster"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			a, _ := lab(t, c.state, "    kafka: {mode: kraft}\n")

@@ -61,11 +61,11 @@ func TestEvaluate_DedicatedControllers(t *testing.T) {
 		if f.Addresses["db-4"] != "192.168.1.4" {
 			t.Errorf("addresses: got %v, want that of db-4 too", f.Addresses)
 		}
-		if differences := strings.Join(f.Different, "\n"); !strings.Contains(differences, "controllers: num.io.threads is 8, as on brokers; it was 4") || strings.Contains(differences, "log.retention.hours") {
+		if differences := strings.Join(f.Different, "\n"); !strings.Contains(differences, "controllers: num.io.threads changes to match the brokers (old: 4, new: 8)") || strings.Contains(differences, "log.retention.hours") {
 			t.Errorf("different: got\n%s", differences)
 		}
 		steps := strings.Join(f.Steps("db-2"), "\n")
-		for _, want := range []string{"hand /srv/kraft from fams to weir-kafka; start weir-kafka-controller.service", "hand " + logs + " from fams to weir-kafka; start weir-kafka.service"} {
+		for _, want := range []string{"change the owner of /srv/kraft from fams to weir-kafka; start weir-kafka-controller.service", "change the owner of " + logs + " from fams to weir-kafka; start weir-kafka.service"} {
 			if !strings.Contains(steps, want) {
 				t.Errorf("steps: got\n%s\nwant %q", steps, want)
 			}
@@ -95,8 +95,8 @@ func TestEvaluate_ReportsControllerSettingDifferences(t *testing.T) {
 	}
 	differences := strings.Join(f.Different, "\n")
 	for _, want := range []string{
-		"controllers: unclean.leader.election.enable is true, as on brokers; it was false", "db-4: its controller listens on all addresses",
-		"controllers: the heap is 1g, where it was sized from the memory",
+		"controllers: unclean.leader.election.enable changes to match the brokers (old: false, new: true)", "db-4: the controller will listen on all interfaces",
+		"controllers: the heap size is set to 1g instead of being derived from the machine's memory",
 	} {
 		if !strings.Contains(differences, want) {
 			t.Errorf("different: got\n%s\nwant %q", differences, want)
@@ -110,39 +110,39 @@ func TestEvaluate_UnsupportedControllersAreNotTakenOver(t *testing.T) {
 		change  func(m []Machine) []Machine
 		wantErr string
 	}{
-		{"one was not named", func(m []Machine) []Machine { return m[:3] }, "names controller 3004 at 192.168.1.4:9093, which runs on none of the machines"},
-		{"a broker that is one, too", func(m []Machine) []Machine {
+		{"controller machine not specified", func(m []Machine) []Machine { return m[:3] }, "lists controller 3004 at 192.168.1.4:9093, which is not running on any of the specified machines"},
+		{"one broker in combined mode", func(m []Machine) []Machine {
 			replaceInConfig(m, 1, kafka.Main, "process.roles=broker", "process.roles=broker,controller")
 			return m
-		}, "db-1: process.roles is broker,controller, and other nodes have another"},
-		{"another cluster's", func(m []Machine) []Machine {
+		}, "db-1: process.roles is broker,controller, which differs from other nodes"},
+		{"controller of another cluster", func(m []Machine) []Machine {
 			editData(m, 4, "/srv/kraft", func(d *Data) { d.Meta = "cluster.id=other\nnode.id=3004\n" })
 			return m
-		}, `db-4: its controller has metadata of cluster "other"`},
-		{"another port", func(m []Machine) []Machine {
+		}, `db-4: the controller belongs to cluster "other"`},
+		{"different controller port", func(m []Machine) []Machine {
 			replaceInConfig(m, 4, kafka.Main, "CONTROLLER://:9093", "CONTROLLER://:9193")
 			return m
-		}, `the controllers' listener: is "PLAINTEXT on port 9093" on db-2, "PLAINTEXT on port 9093" on db-3, "PLAINTEXT on port 9193" on db-4`},
-		{"of another version than the brokers", func(m []Machine) []Machine {
+		}, `kafka controller listener: differs between machines ("PLAINTEXT on port 9093" on db-2, "PLAINTEXT on port 9093" on db-3, "PLAINTEXT on port 9193" on db-4)`},
+		{"version differs from the brokers", func(m []Machine) []Machine {
 			m[1].Servers[1].Jars = []string{"/k/libs/kafka_2.13-4.1.1.jar"}
 			return m
 		}, `"4.1.1" on db-2 (controller)`},
-		{"with several directories", func(m []Machine) []Machine {
+		{"multiple log directories", func(m []Machine) []Machine {
 			replaceInConfig(m, 4, kafka.Main, "log.dirs=/srv/kraft", "log.dirs=/srv/kraft,/srv/more")
 			return m
-		}, "db-4: its controller has several directories (/srv/kraft, /srv/more)"},
-		{"brokers that still have ZooKeeper", func(m []Machine) []Machine {
+		}, "db-4: the controller has multiple log directories (/srv/kraft, /srv/more)"},
+		{"brokers still use ZooKeeper", func(m []Machine) []Machine {
 			for i := range 3 {
 				replaceInConfig(m, i+1, kafka.Main, "process.roles=broker\n", "")
 			}
 			return m
-		}, "the cluster is on its way to KRaft"},
+		}, "is a KRaft controller, but the brokers still use ZooKeeper"},
 		{"only controllers", func(m []Machine) []Machine {
 			for i := range m {
 				m[i].Servers = slices.DeleteFunc(m[i].Servers, func(p process.Java) bool { return strings.Contains(p.Config, "=broker") })
 			}
 			return m
-		}, "kafka: runs on none of db-1, db-2, db-3, db-4"},
+		}, "kafka: no broker is running on any of db-1, db-2, db-3, db-4"},
 	} {
 		if _, problems := Evaluate(c.change(withControllers(dedicatedList))); problems.Err() == nil || !strings.Contains(problems.Err().Error(), c.wantErr) {
 			t.Errorf("%s: got %v, want a problem that says %q", c.name, problems.Err(), c.wantErr)

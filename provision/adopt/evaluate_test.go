@@ -99,7 +99,7 @@ func TestEvaluate_ArticleCluster(t *testing.T) {
 	if want := (map[string]string{"autopurge.purgeInterval": "0", "admin.enableServer": "true"}); !maps.Equal(z.Config, want) {
 		t.Errorf("ZooKeeper's settings: got %v, want %v", z.Config, want)
 	}
-	if want := []string{"server.properties: port, which this Kafka does not read, is left out"}; !slices.Equal(f.Different, want) {
+	if want := []string{"server.properties: port is omitted, because this Kafka version ignores it"}; !slices.Equal(f.Different, want) {
 		t.Errorf("different: got %q, want %q", f.Different, want)
 	}
 }
@@ -176,7 +176,7 @@ func TestEvaluate_PreservesConfigurationVariants(t *testing.T) {
 		change func(m []Machine)
 		wrong  func(f Found) any
 	}{
-		{"other ports and times", func(m []Machine) {
+		{"custom ports and timeouts", func(m []Machine) {
 			replaceInConfig(m, 0, zookeeper.Main, "clientPort=2181", "clientPort=2182")
 			replaceInConfig(m, 0, zookeeper.Main, "tickTime=2000\n", "")
 			replaceInConfig(m, 0, zookeeper.Main, "initLimit=5", "initLimit=10")
@@ -188,13 +188,13 @@ func TestEvaluate_PreservesConfigurationVariants(t *testing.T) {
 			z := f.ZooKeeper
 			return []any{z.ClientPort != 2182, z.TickTime != 3000, z.InitLimit != 10, z.PeerPort != 2890, z.ElectionPort != 3890}
 		}},
-		{"a path in ZooKeeper, and one member named", func(m []Machine) {
+		{"chroot with a single member listed", func(m []Machine) {
 			replaceInConfig(m, 0, kafka.Main, "192.168.1.1:2181,192.168.1.2:2181,192.168.1.3:2181", "192.168.1.2:2181/kafka/")
 		}, func(f Found) any { return []any{f.Kafka.Chroot != "/kafka"} }},
-		{"each broker asks its own machine's member", func(m []Machine) {
+		{"each broker connects to its local member", func(m []Machine) {
 			replaceInConfig(m, 0, kafka.Main, "192.168.1.1:2181,192.168.1.2:2181,192.168.1.3:2181", "localhost")
 		}, func(f Found) any { return []any{len(f.Kafka.ZooKeeper) != 3} }},
-		{"brokers that listen on all addresses, and tell the host's name", func(m []Machine) {
+		{"brokers bind to all interfaces and advertise the hostname", func(m []Machine) {
 			for i := range m {
 				replaceInConfig(m, i+1, kafka.Main, fmt.Sprintf("PLAINTEXT://192.168.1.%d", i+1), "PLAINTEXT://")
 			}
@@ -206,18 +206,18 @@ func TestEvaluate_PreservesConfigurationVariants(t *testing.T) {
 		}, func(f Found) any {
 			return []any{f.Kafka.Brokers[0].Bind != "0.0.0.0", f.Addresses["db-2"] != "db-2.example", f.ZooKeeper.Members[2].Address != "db-3.example"}
 		}},
-		{"members that listen on all addresses", func(m []Machine) {
+		{"members bind to all interfaces", func(m []Machine) {
 			for n := range 3 {
 				replaceInConfig(m, n+1, zookeeper.Main, fmt.Sprintf("192.168.1.%d:2888", n+1), "0.0.0.0:2888")
 			}
 		}, func(f Found) any { return []any{f.ZooKeeper.Members[1].Address != "192.168.1.2"} }},
-		{"settings of their own", func(m []Machine) {
+		{"custom settings", func(m []Machine) {
 			replaceInConfig(m, 0, kafka.Main, "broker.id", "log.retention.hours=48\nmin.insync.replicas=2\nsocket.send.buffer.bytes=102400\nbroker.id")
 		}, func(f Found) any {
 			_, standard := f.Kafka.Config["min.insync.replicas"]
 			return []any{f.Kafka.Config["log.retention.hours"] != "48", f.Kafka.Config["socket.send.buffer.bytes"] != "102400", standard}
 		}},
-		{"an id that was given by the cluster", func(m []Machine) {
+		{"generated broker id", func(m []Machine) {
 			replaceInConfig(m, 2, kafka.Main, "broker.id=1\n", "")
 			editData(m, 2, logs, func(d *Data) { d.Meta = strings.Replace(d.Meta, "broker.id=1", "broker.id=1001", 1) })
 		}, func(f Found) any { return []any{f.Kafka.Brokers[1].ID != 1001} }},
@@ -232,7 +232,7 @@ func TestEvaluate_PreservesConfigurationVariants(t *testing.T) {
 			z := f.ZooKeeper.Members
 			return []any{len(z) != 1 || z[0] != zookeeper.Member{Machine: "db-1", ID: 1, Address: "192.168.1.1"}}
 		}},
-		{"the same values in other words, and lines without effect", func(m []Machine) {
+		{"equivalent values and ineffective settings", func(m []Machine) {
 			replaceInConfig(m, 1, kafka.Main, "broker.id", "num.io.threads=8\nauto.create.topics.enable=True\nlog.cleanup.policy=delete, compact\nbroker.id")
 			for n := 2; n <= 3; n++ {
 				replaceInConfig(m, n, kafka.Main, "broker.id", "auto.create.topics.enable=true\nlog.cleanup.policy=delete,compact\nbroker.id")
@@ -241,15 +241,15 @@ func TestEvaluate_PreservesConfigurationVariants(t *testing.T) {
 		}, func(f Found) any {
 			return []any{
 				f.Kafka.Config["log.cleanup.policy"] != "delete, compact", len(f.Kafka.Layout.MoreDataDirs) != 0, f.Kafka.Config["ssl.client.auth"] != "",
-				!slices.Contains(f.Different, "kafka: settings that have no effect are left out (sasl.enabled.mechanisms, ssl.client.auth, ssl.endpoint.identification.algorithm, super.users)"),
+				!slices.Contains(f.Different, "kafka: settings that have no effect are omitted (sasl.enabled.mechanisms, ssl.client.auth, ssl.endpoint.identification.algorithm, super.users)"),
 			}
 		}},
-		{"a path in ZooKeeper after each host, which is one path", func(m []Machine) {
+		{"chroot repeated after each host is a single path", func(m []Machine) {
 			replaceInConfig(m, 0, kafka.Main, "192.168.1.1:2181,192.168.1.2:2181,192.168.1.3:2181", "192.168.1.1:2181/kafka,192.168.1.2:2181/kafka,192.168.1.3:2181/kafka")
 		}, func(f Found) any {
 			return []any{f.Kafka.Chroot != "/kafka,192.168.1.2:2181/kafka,192.168.1.3:2181/kafka", len(f.Kafka.ZooKeeper) != 3}
 		}},
-		{"names that are a loopback address on their own machine, as Debian has them", func(m []Machine) {
+		{"hostnames resolve to loopback locally, as on Debian", func(m []Machine) {
 			for i := range m {
 				replaceInConfig(m, i+1, kafka.Main, fmt.Sprintf("PLAINTEXT://192.168.1.%d:9092", i+1), fmt.Sprintf("PLAINTEXT://0.0.0.0:9092\nadvertised.listeners=PLAINTEXT://db-%d:9092", i+1))
 				replaceInConfig(m, i+1, kafka.Main, "192.168.1.1:2181,192.168.1.2:2181,192.168.1.3:2181", "db-1:2181,db-2:2181,db-3:2181")
@@ -262,29 +262,29 @@ func TestEvaluate_PreservesConfigurationVariants(t *testing.T) {
 		}, func(f Found) any {
 			return []any{f.Addresses["db-1"] != "db-1", f.ZooKeeper.Config["quorumListenOnAllIPs"] != "true", f.ZooKeeper.Members[0].Address != "db-1"}
 		}},
-		{"Confluent's packages", func(m []Machine) {
+		{"Confluent packages", func(m []Machine) {
 			each(m, kafka.Main, func(j *process.Java) { j.Jars = []string{"/usr/share/java/kafka/kafka_2.13-7.6.0-ccs.jar"} })
 			replaceInConfig(m, 0, kafka.Main, "broker.id", "confluent.support.metrics.enable=true\nmetric.reporters=io.confluent.metrics.reporter.ConfluentMetricsReporter\nbroker.id")
 		}, func(f Found) any {
 			return []any{
 				f.Was != "3.6", f.Kafka.Version != kafka.DefaultVersion, f.Kafka.Config["metric.reporters"] != "", f.Kafka.Config["confluent.support.metrics.enable"] != "",
-				!slices.Contains(f.Different, "Confluent 7.6.0, which is Kafka 3.6, becomes Apache's Kafka; settings that begin with confluent. are left out"),
+				!slices.Contains(f.Different, "Confluent Platform 7.6.0 (Kafka 3.6) is replaced by Apache Kafka; all confluent.* settings are omitted"),
 			}
 		}},
-		{"a unit that runs a server", func(m []Machine) {
+		{"server run by a systemd unit", func(m []Machine) {
 			m[0].Servers[1].Unit = "kafka.service"
 			m[0].Starters = []Starter{{"/etc/systemd/system/kafka.service", "ExecStart=/k/bin/kafka-server-start.sh"}}
 		}, func(f Found) any {
-			return []any{!slices.Contains(f.Steps("db-1"), "stop and disable kafka.service, and with it process 400 (kafka.Kafka /home/fams/kafka/config/server.properties); hand /home/fams/kafka-logs from fams to weir-kafka; start weir-kafka.service")}
+			return []any{!slices.Contains(f.Steps("db-1"), "stop and disable kafka.service, which also stops process 400 (kafka.Kafka /home/fams/kafka/config/server.properties); change the owner of /home/fams/kafka-logs from fams to weir-kafka; start weir-kafka.service")}
 		}},
-		{"units that depend on another", func(m []Machine) {
+		{"dependent units", func(m []Machine) {
 			m[0].Servers[0].Unit, m[0].Servers[0].Dependents = "zookeeper.service", []string{"kafka.service"}
 			m[0].Servers[1].Unit, m[0].Servers[1].Dependents = "kafka.service", []string{"registry.service"}
 		}, func(f Found) any {
 			steps := f.Steps("db-1")
 			return []any{
-				!strings.Contains(steps[0], "stop and disable zookeeper.service, and with it process") || !strings.Contains(steps[0], ", while what depends on that unit runs on (kafka.service); hand "),
-				!slices.Contains(f.Different, "db-1: registry.service depends on kafka.service, and may start it again at the next boot: write weir-kafka.service there instead"),
+				!strings.Contains(steps[0], "stop and disable zookeeper.service, which also stops process") || !strings.Contains(steps[0], ", leaving dependent units running (kafka.service); change the owner of "),
+				!slices.Contains(f.Different, "db-1: registry.service depends on kafka.service and may start it at the next boot; change the dependency to weir-kafka.service"),
 				strings.Contains(strings.Join(f.Different, "\n"), "kafka.service depends on zookeeper.service"),
 			}
 		}},
@@ -311,16 +311,16 @@ func TestEvaluate_PreservesSupportedJVMOptions(t *testing.T) {
 		heap, jvm      string
 		wantDifference string
 	}{
-		{"Kafka's own choice", nil, "", "1g", "", ""},
-		{"a collector of one's own", []string{"-XX:+UseZGC", "-XX:+AlwaysPreTouch"}, "", "1g", "-XX:+UseZGC -XX:+AlwaysPreTouch", ""},
-		{"the last heap holds", []string{"-Xmx1536m"}, "", "1536m", "", ""},
+		{"Kafka's defaults", nil, "", "1g", "", ""},
+		{"custom garbage collector", []string{"-XX:+UseZGC", "-XX:+AlwaysPreTouch"}, "", "1g", "-XX:+UseZGC -XX:+AlwaysPreTouch", ""},
+		{"last heap option wins", []string{"-Xmx1536m"}, "", "1536m", "", ""},
 		{"a heap in bytes", []string{"-Xmx2147483648"}, "", "2048m", "", ""},
 		{"a heap in kilobytes", []string{"-Xmx524288k"}, "", "512m", "", ""},
-		{"system properties of one's own", []string{"-Duser.timezone=Europe/Berlin", "-XX:+UseZGC", "-Djute.maxbuffer=8000000"}, "", "1g", "-XX:+UseZGC -Duser.timezone=Europe/Berlin -Djute.maxbuffer=8000000", ""},
-		{"an agent", []string{"-javaagent:/opt/jmx.jar=7071"}, "", "1g", "", "kafka: the option -javaagent:/opt/jmx.jar=7071 is left out"},
-		{"an option that a unit cannot hold", []string{`-XX:OnOutOfMemoryError=kill -9 %p`}, "", "1g", "", "kafka: the option -XX:OnOutOfMemoryError=kill -9 %p is left out"},
-		{"JMX", []string{"-Dcom.sun.management.jmxremote.port=9999"}, "", "1g", "", "kafka: JMX on port 9999 is not served"},
-		{"another Java", []string{"-XX:+UseZGC"}, "/opt/jdk8/bin/java", "1g", "", "kafka on db-1 runs /usr/lib/jvm/java-17/bin/java, the unit /opt/jdk8/bin/java; JVM options are left out"},
+		{"custom system properties", []string{"-Duser.timezone=Europe/Berlin", "-XX:+UseZGC", "-Djute.maxbuffer=8000000"}, "", "1g", "-XX:+UseZGC -Duser.timezone=Europe/Berlin -Djute.maxbuffer=8000000", ""},
+		{"Java agent", []string{"-javaagent:/opt/jmx.jar=7071"}, "", "1g", "", "kafka: the option -javaagent:/opt/jmx.jar=7071 is omitted"},
+		{"option that is invalid in a unit file", []string{`-XX:OnOutOfMemoryError=kill -9 %p`}, "", "1g", "", "kafka: the option -XX:OnOutOfMemoryError=kill -9 %p is omitted"},
+		{"JMX", []string{"-Dcom.sun.management.jmxremote.port=9999"}, "", "1g", "", "kafka: remote JMX on port 9999 will no longer be available"},
+		{"different Java installation", []string{"-XX:+UseZGC"}, "/opt/jdk8/bin/java", "1g", "", "kafka on db-1 runs with /usr/lib/jvm/java-17/bin/java, but the new service will use /opt/jdk8/bin/java; JVM options are omitted"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			machines := article()
@@ -344,7 +344,7 @@ func TestEvaluate_PreservesSupportedJVMOptions(t *testing.T) {
 	}
 	machines := article()
 	machines[1].Servers[1].Options = []string{"-Xmx512m"}
-	if f, problems := Evaluate(machines); len(problems) > 0 || f.Kafka.Heap != "512m" || !slices.Contains(f.Different, "kafka: the heap is 512m on every machine, where it was up to 1g") {
+	if f, problems := Evaluate(machines); len(problems) > 0 || f.Kafka.Heap != "512m" || !slices.Contains(f.Different, "kafka: the heap size will be 512m on every machine (currently up to 1g)") {
 		t.Errorf("heaps that differ: got %q, %v, %q", f.Kafka.Heap, problems, f.Different)
 	}
 }

@@ -75,7 +75,7 @@ func TestEvaluate_ToleratesHandwrittenFormatting(t *testing.T) {
 	if err := problems.Err(); err != nil {
 		t.Fatal(err)
 	}
-	if differences := strings.Join(f.Different, "\n"); !strings.Contains(differences, "zookeeper.connect, which this Kafka does not read") {
+	if differences := strings.Join(f.Different, "\n"); !strings.Contains(differences, "zookeeper.connect is omitted, because this Kafka version ignores it") {
 		t.Errorf("got %q, want to be told of the line that is left out", differences)
 	}
 }
@@ -86,20 +86,20 @@ func TestEvaluate_RejectsMismatchedControllerAddress(t *testing.T) {
 		replaceInConfig(m, i+1, kafka.Main, "PLAINTEXT://:9092,", "PLAINTEXT://"+address+":9092,")
 		replaceInConfig(m, i+1, kafka.Main, "PLAINTEXT://"+m[i].Address+":9092,", "PLAINTEXT://"+address+":9092,")
 	}
-	if _, problems := Evaluate(m); problems.Err() == nil || !strings.Contains(problems.Err().Error(), "db-1: the controllers reach it at 192.168.1.1, and it would listen on 10.0.0.1 alone") {
+	if _, problems := Evaluate(m); problems.Err() == nil || !strings.Contains(problems.Err().Error(), "db-1: the other controllers connect to 192.168.1.1, but this node would listen only on 10.0.0.1") {
 		t.Errorf("got %v, want it refused", problems.Err())
 	}
 }
 
 func TestEvaluate_UnsupportedNodesAreNotTakenOver(t *testing.T) {
 	for _, c := range []struct{ name, version, from, to, wantErr string }{
-		{"controllers elsewhere", "3.9.2", "broker,controller", "broker", "kafka: has dedicated controllers, and they run on none of db-1, db-2, db-3: name their machines too"},
-		{"another port", "3.9.2", "CONTROLLER://:9093", "CONTROLLER://:9193", "has controller 1 at \"192.168.1.1:9093\", and it listens on port 9193: correct the list"},
-		{"another name", "3.9.2", "names=CONTROLLER", "names=QUORUM", "db-2: controller.listener.names is QUORUM"},
-		{"a controller that was not named", "3.9.2", "3@192.168.1.3", "4@192.168.1.4", "names controller 4 at 192.168.1.4:9093, which runs on none of the machines"},
-		{"metadata on a disk of its own", "3.9.2", "node.id", "metadata.log.dir=/disk2/metadata\nnode.id", "db-1: metadata.log.dir is /disk2/metadata"},
-		{"an old version", "3.2.3", "", "", "kafka version: is 3.2.3, and weir takes over clusters without ZooKeeper (KRaft) from 3.3 to 3.9.2 and 4.0 to 4.4.0"},
-		{"another id than the data's", "3.9.2", "node.id=2", "node.id=7", "db-2: node.id is 7 in /home/fams/kafka/config/server.properties and 2 in"},
+		{"dedicated controllers not found", "3.9.2", "broker,controller", "broker", "kafka: the cluster has dedicated controllers, but none is running on db-1, db-2, db-3; include the controllers' machines"},
+		{"different controller port", "3.9.2", "CONTROLLER://:9093", "CONTROLLER://:9193", "lists controller 1 at \"192.168.1.1:9093\", but that controller listens on port 9193; correct the setting"},
+		{"different controller listener name", "3.9.2", "names=CONTROLLER", "names=QUORUM", "db-2: controller.listener.names is QUORUM"},
+		{"controller machine not specified", "3.9.2", "3@192.168.1.3", "4@192.168.1.4", "lists controller 4 at 192.168.1.4:9093, which is not running on any of the specified machines"},
+		{"separate metadata directory", "3.9.2", "node.id", "metadata.log.dir=/disk2/metadata\nnode.id", "db-1: metadata.log.dir is /disk2/metadata"},
+		{"an old version", "3.2.3", "", "", "kafka version: 3.2.3 cannot be adopted; supported versions in KRaft mode are 3.3 to 3.9.2 and 4.0 to 4.4.0"},
+		{"node id does not match the data", "3.9.2", "node.id=2", "node.id=7", "db-2: node.id is 7 in /home/fams/kafka/config/server.properties but 2 in"},
 	} {
 		m := withoutEnsemble(c.version, fixedList)
 		replaceInConfig(m, 0, kafka.Main, c.from, c.to)

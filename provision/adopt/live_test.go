@@ -35,14 +35,14 @@ func TestConfirm_ComparesFilesWithRunningCluster(t *testing.T) {
 		change  func(responses []zookeeper.ProbeResult, v *cluster.View)
 		wantErr string
 	}{
-		{"all as in the files", func([]zookeeper.ProbeResult, *cluster.View) {}, ""},
-		{"a name in other letters", func(_ []zookeeper.ProbeResult, v *cluster.View) { v.Brokers[0] = strings.ToUpper(v.Brokers[0]) }, ""},
+		{"cluster matches the files", func([]zookeeper.ProbeResult, *cluster.View) {}, ""},
+		{"hostname differs only in case", func(_ []zookeeper.ProbeResult, v *cluster.View) { v.Brokers[0] = strings.ToUpper(v.Brokers[0]) }, ""},
 		{"a member is down", func(a []zookeeper.ProbeResult, _ *cluster.View) { a[2].Err = errors.New("refused") }, "zookeeper: zookeeper on db-3: refused"},
-		{"another cluster", func(_ []zookeeper.ProbeResult, v *cluster.View) { v.ClusterID = "other" }, `they say that they are "other"`},
-		{"a broker on another machine", func(_ []zookeeper.ProbeResult, v *cluster.View) { v.Brokers[7] = "192.168.1.7:9092" }, "broker 7 at 192.168.1.7:9092 belongs to the cluster"},
-		{"a broker that is not registered", func(_ []zookeeper.ProbeResult, v *cluster.View) { delete(v.Brokers, 1) }, "db-2: broker 1 is not registered"},
-		{"another address than the file's", func(_ []zookeeper.ProbeResult, v *cluster.View) { v.Brokers[1] = "db-2:9092" }, "db-2: broker 1 tells clients db-2:9092"},
-		{"a replica that lags", func(_ []zookeeper.ProbeResult, v *cluster.View) { v.Partitions[0].ISR = []int32{0, 1} }, "kafka: partition t-0: in sync [0 1] of [0 1 2]"},
+		{"different cluster id", func(_ []zookeeper.ProbeResult, v *cluster.View) { v.ClusterID = "other" }, `the brokers report cluster "other"`},
+		{"broker on an unspecified machine", func(_ []zookeeper.ProbeResult, v *cluster.View) { v.Brokers[7] = "192.168.1.7:9092" }, "broker 7 at 192.168.1.7:9092 is part of the cluster but is not running on any of the specified machines"},
+		{"unregistered broker", func(_ []zookeeper.ProbeResult, v *cluster.View) { delete(v.Brokers, 1) }, "db-2: broker 1 is not registered"},
+		{"advertised address differs from the file", func(_ []zookeeper.ProbeResult, v *cluster.View) { v.Brokers[1] = "db-2:9092" }, "db-2: broker 1 advertises db-2:9092"},
+		{"lagging replica", func(_ []zookeeper.ProbeResult, v *cluster.View) { v.Partitions[0].ISR = []int32{0, 1} }, "kafka: partition t-0: ISR [0 1], replicas [0 1 2]"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			f, _ := Evaluate(article())
@@ -73,7 +73,7 @@ func TestMergeDynamic_OverridesAreTakenOver(t *testing.T) {
 		t.Errorf("got %v and settings %v, want the brokers' log.retention.bytes", problems, f.Kafka.Config)
 	}
 	live[1]["log.retention.bytes"] = "2000000"
-	if err := f.MergeDynamic(live).Err(); err == nil || !strings.Contains(err.Error(), "kafka log.retention.bytes: was set to") {
+	if err := f.MergeDynamic(live).Err(); err == nil || !strings.Contains(err.Error(), "kafka log.retention.bytes: the dynamic value (") {
 		t.Errorf("brokers that were told differently: got %v, want a problem", err)
 	}
 }

@@ -110,7 +110,7 @@ func TestRead_ParsesBothScripts(t *testing.T) {
 		{"kind", "/srv/kafka", "directory\n"}, {"meta.properties", "/srv/kafka", "broker.id=1\n"}, {"closed", "/srv/kafka", "/srv/inner\n"}, {"closed", "/srv/kafka", "/srv\n"},
 		{"name", "zk-1", "10.0.0.1\n"}, {"name", "zk-2", "nonsense\n"},
 	}
-	r := remotetest.New("db-1").On(remotetest.Step("look for servers"), remotetest.Stdout(scriptOutput(first...))).
+	r := remotetest.New("db-1").On(remotetest.Step("discover running servers"), remotetest.Stdout(scriptOutput(first...))).
 		On(remotetest.Contains("data /srv/kafka", "name zk-1\nname zk-2\n"), remotetest.Stdout(scriptOutput(second...)))
 	m, err := Read(t.Context(), r, "10.0.0.1")
 	if err != nil {
@@ -137,11 +137,11 @@ func TestRead_ParsesBothScripts(t *testing.T) {
 
 func TestRead_RejectsMalformedOutput(t *testing.T) {
 	for _, c := range []struct{ name, output, wantErr string }{
-		{"cut off", "hostname\tname\tZGI=\n", "cut off"},
-		{"too few fields", "hostname\nend\n", "1 fields"},
-		{"not base64", "hostname\tname\t?\nend\n", "not base64"},
-		{"a process that is none", "812x\tstat\t\n812\tstat\nend\n", "812"},
-		{"a manifest that names no cluster", scriptOutput([3]string{"manifest", "kafka.json", "{}"}), "kafka.json cannot be read"},
+		{"truncated", "hostname\tname\tZGI=\n", "truncated output"},
+		{"too few fields", "hostname\nend\n", "expected 3 fields, got 1"},
+		{"not base64", "hostname\tname\t?\nend\n", "invalid base64"},
+		{"invalid process record", "812x\tstat\t\n812\tstat\nend\n", "812"},
+		{"manifest without a cluster", scriptOutput([3]string{"manifest", "kafka.json", "{}"}), "kafka.json; the machine appears to be managed by weir already"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := remotetest.New("db-1").On(remotetest.Any(), remotetest.Stdout(c.output))

@@ -86,13 +86,13 @@ func TestEvaluate_SecuredCluster(t *testing.T) {
 
 func TestEvaluate_ReportsUnsupportedSecuritySettings(t *testing.T) {
 	for _, c := range []struct{ name, from, to, wantErr string }{
-		{"Kerberos", "listener.name.oauth.sasl.enabled.mechanisms=OAUTHBEARER", "listener.name.oauth.sasl.enabled.mechanisms=GSSAPI", "has Kerberos (GSSAPI)"},
-		{"a class of Confluent's", "super.users=User:admin", "principal.builder.class=io.confluent.kafka.security.authenticator.OAuthKafkaPrincipalBuilder", "which Apache's Kafka does not have"},
-		{"values from elsewhere", "super.users=User:admin", "config.providers=file", "config.providers takes values from elsewhere"},
-		{"brokers that log in by OAuth", "inter.broker.protocol=SCRAM-SHA-512", "inter.broker.protocol=OAUTHBEARER\nlistener.name.broker.oauthbearer.sasl.jaas.config=kafka.Module required;", "by which weir cannot log in"},
-		{"another password on one machine", "ssl.keystore.password=keep this", "ssl.keystore.password=another", "kafka ssl.keystore.password: is not the same on db-1 and db-2"},
-		{"another port for clients", "BROKER://192.168.1.1:9091", "BROKER://192.168.1.1:19091", "listener BROKER has port 9091, and clients are told 19091"},
-		{"another address for clients", "INTERNAL://192.168.1.1:9092", "INTERNAL://10.0.0.1:9092", "listener INTERNAL is 10.0.0.1 to clients, and BROKER is 192.168.1.1"},
+		{"Kerberos", "listener.name.oauth.sasl.enabled.mechanisms=OAUTHBEARER", "listener.name.oauth.sasl.enabled.mechanisms=GSSAPI", "uses Kerberos (GSSAPI)"},
+		{"Confluent class", "super.users=User:admin", "principal.builder.class=io.confluent.kafka.security.authenticator.OAuthKafkaPrincipalBuilder", "which is not part of Apache Kafka"},
+		{"config providers", "super.users=User:admin", "config.providers=file", "config providers (config.providers) are not supported"},
+		{"inter-broker OAuth", "inter.broker.protocol=SCRAM-SHA-512", "inter.broker.protocol=OAUTHBEARER\nlistener.name.broker.oauthbearer.sasl.jaas.config=kafka.Module required;", "weir cannot authenticate with OAUTHBEARER"},
+		{"different password on one machine", "ssl.keystore.password=keep this", "ssl.keystore.password=another", "kafka ssl.keystore.password: differs between db-1 and db-2"},
+		{"different advertised port", "BROKER://192.168.1.1:9091", "BROKER://192.168.1.1:19091", "listener BROKER uses port 9091 but advertises port 19091"},
+		{"different advertised address", "INTERNAL://192.168.1.1:9092", "INTERNAL://10.0.0.1:9092", "listener INTERNAL advertises 10.0.0.1 but BROKER advertises 192.168.1.1"},
 	} {
 		m := withPasswords()
 		for i := range m {

@@ -18,7 +18,7 @@ func TestStarting_DetectsRecentlyStartedBroker(t *testing.T) {
 		t.Errorf("servers that run for an hour: got %q, settling %t", starting, Settling(m))
 	}
 	each(m[1:2], kafka.Main, func(j *process.Java) { j.Ports, j.Started = nil, uint64((time.Hour-7*time.Second)/tick) })
-	if got := Starting(m); !strings.HasPrefix(got, "machine db-2: process 401 ") || !strings.HasSuffix(got, " started 7s ago, and does not listen on port 9092 yet") || !Settling(m) {
+	if got := Starting(m); !strings.HasPrefix(got, "machine db-2: process 401 ") || !strings.HasSuffix(got, " started 7s ago and is not listening on port 9092 yet") || !Settling(m) {
 		t.Errorf("got %q, settling %t", got, Settling(m))
 	}
 	each(m[1:2], kafka.Main, func(j *process.Java) { j.Started = 1 })

@@ -22,9 +22,9 @@ func running(version, ensemble, protocol string) []Machine {
 
 func TestEvaluate_OlderClusterIsTakenOverWithPinnedProtocol(t *testing.T) {
 	for _, c := range []struct{ name, version, ensemble, line, protocol string }{
-		{"the oldest", "2.8.2", "3.5.9", "", "2.8"},
-		{"one in between", "3.10.1", "3.8.4", "", ""},
-		{"one that was not raised before", "3.6.1", "3.8.3", "inter.broker.protocol.version=3.4\n", "3.4"},
+		{"oldest supported version", "2.8.2", "3.5.9", "", "2.8"},
+		{"version between supported ranges", "3.10.1", "3.8.4", "", ""},
+		{"protocol already pinned", "3.6.1", "3.8.3", "inter.broker.protocol.version=3.4\n", "3.4"},
 	} {
 		f, problems := Evaluate(running(c.version, c.ensemble, c.line))
 		if c.protocol == "" {
@@ -41,7 +41,7 @@ func TestEvaluate_OlderClusterIsTakenOverWithPinnedProtocol(t *testing.T) {
 			t.Errorf("%s: got Kafka %s for %s with the protocol of %s, want %s for %s with %s",
 				c.name, f.Kafka.Version, f.Runs(), f.Kafka.Config[protocolKey], kafka.DefaultVersion, c.version, c.protocol)
 		}
-		if differences := strings.Join(f.Different, "\n"); !strings.Contains(differences, "Kafka "+c.version+" becomes") || !strings.Contains(differences, "ZooKeeper "+c.ensemble+" becomes") {
+		if differences := strings.Join(f.Different, "\n"); !strings.Contains(differences, "Kafka is upgraded from "+c.version+" to ") || !strings.Contains(differences, "ZooKeeper is upgraded from "+c.ensemble+" to ") {
 			t.Errorf("%s: people are not told what is upgraded:\n%s", c.name, differences)
 		}
 	}
@@ -49,7 +49,7 @@ func TestEvaluate_OlderClusterIsTakenOverWithPinnedProtocol(t *testing.T) {
 
 func TestEvaluate_RejectsIncompatibleZooKeeperVersion(t *testing.T) {
 	for _, ensemble := range []string{"3.4.14", "3.9.1"} {
-		if _, problems := Evaluate(running("2.8.2", ensemble, "")); len(problems) != 3 || !strings.Contains(problems[0].Message, "ZooKeeper is "+ensemble) {
+		if _, problems := Evaluate(running("2.8.2", ensemble, "")); len(problems) != 3 || !strings.Contains(problems[0].Message, "ZooKeeper "+ensemble) {
 			t.Errorf("ZooKeeper %s: got %v, want it refused on each machine", ensemble, problems)
 		}
 	}

@@ -44,7 +44,7 @@ func TestAccess_TimeoutErrorNamesBrokerAndHint(t *testing.T) {
 	if late, ok := errors.AsType[*TimeoutError](err); !ok || late.Address != slow.Addr() {
 		t.Errorf("got %#v, want that %s is late", err, slow.Addr())
 	}
-	if want := "broker at " + slow.Addr() + ": no answer within 100ms; to wait longer: --slow 3, or WEIR_SLOW=3"; err == nil || !strings.Contains(err.Error(), want) {
+	if want := "broker at " + slow.Addr() + ": no response within 100ms; to wait longer, pass --slow 3 or set WEIR_SLOW=3"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %q", err, want)
 	}
 	if err := request(50); err != nil {

@@ -43,10 +43,10 @@ func TestElect_RetriesUntilComplete(t *testing.T) {
 		want      error
 		requests  int
 	}{
-		{"at once", []any{result(sarama.ErrNoError, sarama.ErrNoError)}, nil, 1},
-		{"the brokers do not follow yet", []any{result(sarama.ErrNoError, sarama.ErrRequestTimedOut), over}, nil, 2},
+		{"immediate success", []any{result(sarama.ErrNoError, sarama.ErrNoError)}, nil, 1},
+		{"brokers have not caught up yet", []any{result(sarama.ErrNoError, sarama.ErrRequestTimedOut), over}, nil, 2},
 		{"the controller changes", []any{result(sarama.ErrNotController, sarama.ErrNoError), over}, nil, 2},
-		{"its replica is away", []any{result(sarama.ErrNoError, sarama.ErrPreferredLeaderNotAvailable)}, sarama.ErrPreferredLeaderNotAvailable, 1},
+		{"preferred replica is down", []any{result(sarama.ErrNoError, sarama.ErrPreferredLeaderNotAvailable)}, sarama.ErrPreferredLeaderNotAvailable, 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			server := sarama.NewMockBroker(t, 1)

@@ -83,7 +83,7 @@ func TestReadResponse_RejectsMalformedResponse(t *testing.T) {
 	for name, resp := range map[string][]byte{
 		"too long":  {0x7f, 0, 0, 0},
 		"too short": {0, 0, 0, 1, 0},
-		"cut off":   {0, 0, 0, 9, 0, 0},
+		"truncated": {0, 0, 0, 9, 0, 0},
 	} {
 		if _, err := readResponse(strings.NewReader(string(resp)), responseHeaderSize(&kmsg.DescribeQuorumRequest{})); err == nil {
 			t.Errorf("%s: it was taken for an answer", name)

@@ -59,7 +59,7 @@ func TestAlter_ReturnsBrokerErrorMessage(t *testing.T) {
 		Resources: []*sarama.AlterConfigsResourceResponse{{Type: sarama.TopicResource, Name: "t", ErrorCode: int16(sarama.ErrInvalidConfig), ErrorMsg: "-5 is too small"}},
 	})})
 	err := Alter(b, Topic("t"), Change{Set: map[string]string{"retention.ms": "-5"}}, true)
-	if err == nil || err.Error() != "topic t refuses: -5 is too small" || !errors.Is(err, sarama.ErrInvalidConfig) {
+	if err == nil || err.Error() != "config request for topic t was rejected: -5 is too small" || !errors.Is(err, sarama.ErrInvalidConfig) {
 		t.Errorf("got %v", err)
 	}
 }

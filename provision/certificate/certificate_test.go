@@ -30,8 +30,8 @@ func TestIssue_ValidForHostUntilRenewal(t *testing.T) {
 			{"four years later", ca.Certificate, address, now.Add(validity - year - day), true},
 			{"in its last year", ca.Certificate, address, now.Add(validity - year + day), false},
 			{"another address", ca.Certificate, "10.0.0.9", now, false},
-			{"another authority", other.Certificate, address, now, false},
-			{"no authority", "", address, now, false},
+			{"another CA", other.Certificate, address, now, false},
+			{"no CA", "", address, now, false},
 		} {
 			if got := c.Serves(test.ca, test.address, test.now); got != test.want {
 				t.Errorf("%s, %s: serves %t, want %t", address, test.name, got, test.want)

@@ -100,9 +100,9 @@ func TestCheckCA(t *testing.T) {
 		{"constrained root", "root -addext 'nameConstraints=permitted;DNS:ample.org'; issuer issuer 90", name, true, `"CN=Root" has name constraints`},
 		{"root without intermediates", "root -config /dev/null -addext basicConstraints=CA:TRUE,pathlen:0; issuer issuer 90", ip, true, "(pathlen)"},
 		{"not a CA", "issuer issuer 90 basicConstraints=CA:FALSE", ip, true, "is not a CA certificate"},
-		{"key of another CA", "issuer issuer 90; cat issuer.crt root.key >issuer.pem", ip, true, "belongs to none of the certificates"},
+		{"key of another CA", "issuer issuer 90; cat issuer.crt root.key >issuer.pem", ip, true, "does not match any of the certificates"},
 		{"no key", "issuer issuer 90; cp issuer.crt issuer.pem", ip, true, "no private key found"},
-		{"DER", "issuer issuer 90; openssl x509 -in issuer.crt -outform der -out issuer.pem", ip, true, "no certificate in PEM format"},
+		{"DER", "issuer issuer 90; openssl x509 -in issuer.crt -outform der -out issuer.pem", ip, true, "contains no PEM certificate"},
 		{"truncated", "issuer issuer 90; { head -n 3 issuer.crt; cat issuer.key root.crt; } >issuer.pem", ip, true, "block 1 (CERTIFICATE) is truncated"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -40,17 +40,17 @@ func TestCheck_RejectsInvalidValues(t *testing.T) {
 		scope                Scope
 		name, value, message string
 	}{
-		{Broker, "log.preallocate", "no", "write true or false"},
+		{Broker, "log.preallocate", "no", "must be true or false"},
 		{Broker, "log.preallocate", " TRUE ", ""},
-		{Broker, "num.io.threads", "0", "write 1 or more"},
-		{Broker, "num.io.threads", "eight", "write a whole number"},
-		{Broker, "num.io.threads", "2147483648", "write a whole number from -2147483648 to 2147483647"},
-		{Broker, "log.cleaner.min.cleanable.ratio", "1.5", "write 1 or less"},
-		{Broker, "compression.type", "zip", "write one of uncompressed, zstd"},
-		{Broker, "inter.broker.protocol.version", "3", `write a version of Kafka, in quotes: "3.0"`},
+		{Broker, "num.io.threads", "0", "must be at least 1"},
+		{Broker, "num.io.threads", "eight", "must be an integer"},
+		{Broker, "num.io.threads", "2147483648", "must be an integer between -2147483648 and 2147483647"},
+		{Broker, "log.cleaner.min.cleanable.ratio", "1.5", "must be at most 1"},
+		{Broker, "compression.type", "zip", "must be one of uncompressed, zstd"},
+		{Broker, "inter.broker.protocol.version", "3", `must be a quoted Kafka version, such as "3.0"`},
 		{Broker, "inter.broker.protocol.version", "3.9-IV0", ""},
 		{Topic, "cleanup.policy", "compact, delete", ""},
-		{Topic, "cleanup.policy", "compact, keep", "write one of compact, delete"},
+		{Topic, "cleanup.policy", "compact, keep", "must be one of compact, delete"},
 		{Broker, "a.plugin's", "anything", ""},
 	} {
 		message := ""
@@ -67,12 +67,12 @@ func TestValidate_RejectsUnknownTopicSetting(t *testing.T) {
 	for name, near := range map[string]string{
 		"retention.sm":        "did you mean retention.ms?",
 		"log.retention.bytes": "did you mean retention.bytes?",
-		"retention.hours":     "a topic has retention.ms, in milliseconds",
-		"log.retention.hours": "a topic has retention.ms, in milliseconds",
+		"retention.hours":     "the topic-level equivalent is retention.ms, in milliseconds",
+		"log.retention.hours": "the topic-level equivalent is retention.ms, in milliseconds",
 	} {
 		var problems problem.List
 		release.Validate(Topic, "config", map[string]string{name: "1", "retention.ms": "1"}, &problems)
-		if want := `config["` + name + `"]: is not a setting of a topic; ` + near; len(problems) != 1 || problems[0].String() != want {
+		if want := `config["` + name + `"]: unknown topic setting; ` + near; len(problems) != 1 || problems[0].String() != want {
 			t.Errorf("got %v, want %s", problems, want)
 		}
 	}

@@ -13,14 +13,14 @@ func TestCheck_Kafka08AndZooKeeper(t *testing.T) {
 		scope                         Scope
 	}{
 		{"0.8.2.1", "log.cleaner.enable", "true", "", Broker},
-		{"0.8.2.1", "log.cleaner.enable", "TRUE", "write true or false", Broker}, // case-sensitive in VerifiableProperties.getBoolean
-		{"0.8.2.1", "num.io.threads", "0", "write 1 or more", Broker},
-		{"0.8.2.1", "num.io.threads", "4294967296", "write a whole number from", Broker},
+		{"0.8.2.1", "log.cleaner.enable", "TRUE", "must be true or false", Broker}, // case-sensitive in VerifiableProperties.getBoolean
+		{"0.8.2.1", "num.io.threads", "0", "must be at least 1", Broker},
+		{"0.8.2.1", "num.io.threads", "4294967296", "must be an integer between", Broker},
 		{"0.8.2.1", "unclean.leader.election.enable", "False", "", Topic},
-		{"0.8.2.1", "retention.ms", "a week", "write a whole number", Topic},
-		{"zookeeper", "maxClientCnxns", "many", "write a whole number", ZooKeeper},
+		{"0.8.2.1", "retention.ms", "a week", "must be an integer", Topic},
+		{"zookeeper", "maxClientCnxns", "many", "must be an integer", ZooKeeper},
 		{"zookeeper", "syncEnabled", "TRUE", "", ZooKeeper},
-		{"zookeeper", "syncEnabled", "on", "write true or false", ZooKeeper},
+		{"zookeeper", "syncEnabled", "on", "must be true or false", ZooKeeper},
 		{"zookeeper", "snapCount", "100000", "", ZooKeeper},
 	} {
 		message := ""

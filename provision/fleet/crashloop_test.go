@@ -38,7 +38,7 @@ func TestCrashWatcher_AbortsWait(t *testing.T) {
 	}
 	setRestarts(10)
 	err := check()
-	if _, ended := errors.AsType[*backoff.PermanentError](err); !ended || !strings.Contains(err.Error(), "weir-test.service does not come back") || !strings.Contains(err.Error(), "no such path") {
+	if _, ended := errors.AsType[*backoff.PermanentError](err); !ended || !strings.Contains(err.Error(), "weir-test.service failed to start") || !strings.Contains(err.Error(), "no such path") {
 		t.Errorf("three falls since: got %v, want the wait ended with its last words", err)
 	}
 	if err := watch.check(t.Context(), nil); err != nil {
@@ -64,7 +64,7 @@ func TestApply_FailsIfServerDoesNotRecover(t *testing.T) {
 		ended <- rollout.Wait(ctx, time.Minute, func(ctx context.Context) error { return gate(ctx, "m") }, nil)
 	}()
 	for range 2 {
-		if err := <-ended; err == nil || !strings.Contains(err.Error(), "does not come back") || !strings.Contains(err.Error(), "no such option") {
+		if err := <-ended; err == nil || !strings.Contains(err.Error(), "failed to start") || !strings.Contains(err.Error(), "no such option") {
 			t.Errorf("got %v, want the wait ended with the server's last words", err)
 		}
 	}

@@ -57,16 +57,16 @@ func TestDeferDependents_FollowsGuard(t *testing.T) {
 		guard Guard
 		want  string // machines that are expected to be deferred
 	}{
-		{"machines that are independent", Guard{}, "off"},
-		{"a guard that knows nothing of it", new(needsAll).guard(), "a b off stopped"},
-		{"one that lets a change", deferring("b"), "b off"},
+		{"independent machines", Guard{}, "off"},
+		{"guard without support for deferral", new(needsAll).guard(), "a b off stopped"},
+		{"guard allows a to change", deferring("b"), "b off"},
 	} {
 		later := map[string]error{"off": errors.New("it is off")}
 		deferDependents(t.Context(), c.guard, plans(), later)
 		if got := strings.Join(slices.Sorted(maps.Keys(later)), " "); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}
-		if why := later["b"]; why != nil && !strings.Contains(why.Error(), "once off can be reached again") {
+		if why := later["b"]; why != nil && !strings.Contains(why.Error(), "deferred until off can be reached") {
 			t.Errorf("%s: got %v, want that it says what is waited for", c.name, why)
 		}
 	}

@@ -45,12 +45,12 @@ func TestCheckFixed_AllowsOnlyRepairsWhileRunning(t *testing.T) {
 		observations map[string]Observation
 		refused      string
 	}{
-		{"others run that do not have the setting", map[string]Observation{"a": at("1", "active"), "else-1": at("1", "active"), "else-2": at("1", "active")}, "test.port is 1 on a, expected 2"},
-		{"all run elsewhere", map[string]Observation{"a": at("1", "active"), "b": at("1", "active"), "c": at("1", "active")}, "test.port is 1 on a, b, c, expected 2: stop them"},
-		{"most run elsewhere", map[string]Observation{"a": at("2", "active"), "b": at("1", "active"), "c": at("1", "active")}, "test.port is 1 on b, c"},
-		{"one is brought back to the others", map[string]Observation{"a": at("1", "active"), "b": at("2", "active"), "c": at("2", "active")}, ""},
+		{"other running machines lack the setting", map[string]Observation{"a": at("1", "active"), "else-1": at("1", "active"), "else-2": at("1", "active")}, "test.port is currently 1 on a (expected 2)"},
+		{"all run with the old value", map[string]Observation{"a": at("1", "active"), "b": at("1", "active"), "c": at("1", "active")}, "test.port is currently 1 on a, b, c (expected 2); stop them"},
+		{"most run with the old value", map[string]Observation{"a": at("2", "active"), "b": at("1", "active"), "c": at("1", "active")}, "test.port is currently 1 on b, c"},
+		{"one is repaired to match the others", map[string]Observation{"a": at("1", "active"), "b": at("2", "active"), "c": at("2", "active")}, ""},
 		{"all are stopped", map[string]Observation{"a": at("1", "inactive"), "b": at("1", "inactive"), "c": at("1", "failed")}, ""},
-		{"one runs elsewhere and the others are stopped", map[string]Observation{"a": at("1", "active"), "b": at("1", "inactive"), "c": at("2", "inactive")}, "test.port is 1 on a,"},
+		{"one runs with the old value and the others are stopped", map[string]Observation{"a": at("1", "active"), "b": at("1", "inactive"), "c": at("2", "inactive")}, "test.port is currently 1 on a (expected 2)"},
 	} {
 		targets := map[string]Target{}
 		for name := range c.observations {

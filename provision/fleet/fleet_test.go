@@ -20,11 +20,11 @@ func TestFleet_OneUnsuitableMachineBlocksAll(t *testing.T) {
 		do    func(*testing.T, *Fleet, map[string]Target) error
 		asked string
 	}{
-		{"a plan only looks", func(t *testing.T, f *Fleet, targets map[string]Target) error {
+		{"plan is read-only", func(t *testing.T, f *Fleet, targets map[string]Target) error {
 			_, err := f.Plan(t.Context(), targets, nil, Change{})
 			return err
 		}, "observe"},
-		{"a change stops before its first step", func(t *testing.T, f *Fleet, targets map[string]Target) error {
+		{"apply stops before the first step", func(t *testing.T, f *Fleet, targets map[string]Target) error {
 			return f.Apply(t.Context(), targets, Change{})
 		}, "lock observe"},
 	} {

@@ -52,7 +52,7 @@ func TestMayLeave_RefusalPreventsChange(t *testing.T) {
 		"plan":  func() error { _, err := f.Plan(t.Context(), all, nil, change); return err },
 		"apply": func() error { return f.Apply(t.Context(), all, change) },
 	} {
-		if err := do(); err == nil || !strings.Contains(err.Error(), "nothing was changed: it holds replicas") {
+		if err := do(); err == nil || !strings.Contains(err.Error(), "no changes were made: it holds replicas") {
 			t.Errorf("%s: got %v, want the guard's refusal", name, err)
 		}
 	}
@@ -81,12 +81,12 @@ func TestCheckIdentity_RejectsOneMachineUnderTwoNames(t *testing.T) {
 		targets, leaving map[string]Target
 		refused          bool
 	}{
-		{"the old name leaves by another address", map[string]Target{"new": {}}, there, true},
-		{"the old name is another machine's now", map[string]Target{"new": {}, "old": {}}, nil, true},
-		{"nobody has the old name any more", map[string]Target{"new": {}}, nil, false},
+		{"old name is removed under a different address", map[string]Target{"new": {}}, there, true},
+		{"old name is reused by another machine", map[string]Target{"new": {}, "old": {}}, nil, true},
+		{"old name is no longer declared", map[string]Target{"new": {}}, nil, false},
 	} {
 		err := checkIdentity(renamed("new", "old"), c.targets, c.leaving)
-		if refusal, ok := errors.AsType[*machine.Refusal](err); ok != c.refused || ok && !strings.Contains(refusal.Error(), "machine new: nothing was changed: it is machine old by its manifests") {
+		if refusal, ok := errors.AsType[*machine.Refusal](err); ok != c.refused || ok && !strings.Contains(refusal.Error(), "machine new: no changes were made: its manifests identify it as machine old") {
 			t.Errorf("%s: got %v, want it refused: %t", c.name, err, c.refused)
 		}
 	}
@@ -98,7 +98,7 @@ func TestCheckIdentity_RejectsOneMachineUnderTwoNames(t *testing.T) {
 	f, targets := fleetOf(t, m)
 	m.set(func(m *fakeMachine) { m.holder = f.Holder })
 	err := f.Apply(t.Context(), targets, Change{})
-	if _, ok := errors.AsType[*machine.Refusal](err); !ok || !strings.Contains(err.Error(), "correct the addresses of m1") {
+	if _, ok := errors.AsType[*machine.Refusal](err); !ok || !strings.Contains(err.Error(), "check the addresses of m1") {
 		t.Errorf("where this run has the lock already: got %v, want the addresses refused", err)
 	}
 }
@@ -112,7 +112,7 @@ func TestApply_ReportsAndSkipsUnreachableLeaver(t *testing.T) {
 		Guard: k.guard(), Leaving: map[string]Leaver{"lost": {Target: lost(t, stays)}}, Left: func(l *LeftError) { reported = append(reported, l) },
 	}
 	p, err := f.Plan(t.Context(), targets, nil, change)
-	if err != nil || len(p.Machines) != 2 || !strings.Contains(p.Machines[0].Unreachable, "what stays there: weir-test.service, /etc/weir") {
+	if err != nil || len(p.Machines) != 2 || !strings.Contains(p.Machines[0].Unreachable, "left on the machine: weir-test.service, /etc/weir") {
 		t.Errorf("plan: got %+v, %v; want lost, and what stays there", p.Machines, err)
 	}
 	if err := f.Apply(t.Context(), targets, change); err != nil {

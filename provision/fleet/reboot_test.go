@@ -21,12 +21,12 @@ func TestRestart_RebootsSequentially(t *testing.T) {
 		a, b            string // scripts that each machine is expected to receive
 		wantErr         string
 	}{
-		{"each is locked again before the next", "", "", "before b, after b, before a, after a, healthy", "b a",
+		{"relocks each machine before the next", "", "", "before b, after b, before a, after a, healthy", "b a",
 			"lock reboot boot lock", "lock reboot boot lock", ""},
-		{"one that has rebooted since the roll began does not again", "b", "", "before b, after b, before a, after a, healthy", "a",
+		{"skips a machine that has already rebooted", "b", "", "before b, after b, before a, after a, healthy", "a",
 			"lock reboot boot lock", "lock left boot", ""},
-		{"one that does not come back ends it", "", "b", "before b", "",
-			"lock", "lock reboot", "machine b did not come back from its reboot: waited 1s: "},
+		{"stops if a machine does not come back", "", "b", "before b", "",
+			"lock", "lock reboot", "machine b did not come back after the reboot: timed out after 1s: "},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			a, b := startFake(t, "a"), startFake(t, "b")

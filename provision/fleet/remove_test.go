@@ -21,11 +21,11 @@ func TestRemove_StopsServersInQuorumOrder(t *testing.T) {
 		stopped  int // number of machines whose service is already down
 		want     string
 	}{
-		{"brokers that are controllers", []machine.Service{both, both, both}, 0, "stop m0, stop m1, kill m2"},
-		{"one of them", []machine.Service{both}, 0, "stop m0"},
-		{"some that are down", []machine.Service{both, both, both}, 1, "stop m1, kill m2"},
-		{"the last of them", []machine.Service{both, both, both}, 2, "kill m2"},
-		{"controllers of their own, which end by themselves", []machine.Service{controller, broker, broker}, 0, "stop m1, stop m2"},
+		{"combined mode", []machine.Service{both, both, both}, 0, "stop m0, stop m1, kill m2"},
+		{"single combined node", []machine.Service{both}, 0, "stop m0"},
+		{"some nodes are down", []machine.Service{both, both, both}, 1, "stop m1, kill m2"},
+		{"last running node", []machine.Service{both, both, both}, 2, "kill m2"},
+		{"dedicated controllers stop unaided", []machine.Service{controller, broker, broker}, 0, "stop m1, stop m2"},
 		{"servers without controllers", []machine.Service{{Unit: "weir-kafka.service", NeedsVoters: true}}, 0, ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -87,11 +87,11 @@ func TestRestart(t *testing.T) {
 		steps        string
 		fails        bool
 	}{
-		{"goes in the guard's order, behind its gates", []string{"a", "b"}, "", "", "before b, begin, before b, after b, use, before a, after a, use, healthy, use", "b a", false},
-		{"leaves the others alone, and locks them", []string{"a"}, "", "", "before a, begin, before a, after a, use, healthy, use", "a", false},
-		{"stops before the next where one does not come back", []string{"a", "b"}, "b", "", "before b, begin, before b, after b", "b", true},
-		{"stops before the next where clients miss something", []string{"a", "b"}, "", "b", "before b, begin, before b, after b, use", "b", true},
-		{"waits for the whole where nothing is left", nil, "", "", "healthy", "", false},
+		{"follows the guard's order and gates", []string{"a", "b"}, "", "", "before b, begin, before b, after b, use, before a, after a, use, healthy, use", "b a", false},
+		{"locks other machines without restarting them", []string{"a"}, "", "", "before a, begin, before a, after a, use, healthy, use", "a", false},
+		{"stops if a server does not recover", []string{"a", "b"}, "b", "", "before b, begin, before b, after b", "b", true},
+		{"stops if the canary loses a record", []string{"a", "b"}, "", "b", "before b, begin, before b, after b, use", "b", true},
+		{"waits for cluster health if nothing is pending", nil, "", "", "healthy", "", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			a, b := startFake(t, "a"), startFake(t, "b")

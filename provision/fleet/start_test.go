@@ -48,7 +48,7 @@ func TestMayStart_RefusalPreventsChange(t *testing.T) {
 	guard := &startGuard{decide: func([]rollout.Start) ([]string, error) { return nil, errors.New("it is empty") }}
 	_, planned := f.Plan(t.Context(), targets, nil, Change{Guard: guard.guard()})
 	for name, err := range map[string]error{"plan": planned, "apply": f.Apply(t.Context(), targets, Change{Guard: guard.guard()})} {
-		if err == nil || !strings.Contains(err.Error(), "nothing was changed: it is empty") {
+		if err == nil || !strings.Contains(err.Error(), "no changes were made: it is empty") {
 			t.Errorf("%s: got %v, want the guard's refusal", name, err)
 		}
 	}

@@ -74,7 +74,7 @@ func TestApply_StepsErrorLeavesServicesUntouched(t *testing.T) {
 	f, targets := fleetOf(t, m)
 	var calls []string
 	err := f.Apply(t.Context(), targets, Change{Guard: (&pacer{backwards: backwards{calls: &calls}, err: errors.New("one has data")}).guard()})
-	if err == nil || err.Error() != "no service was touched: one has data" || m.requests() != "lock observe stage" {
+	if err == nil || err.Error() != "no services were changed: one has data" || m.requests() != "lock observe stage" {
 		t.Errorf("got %v, and the machine was asked to %s", err, m.requests())
 	}
 }
@@ -94,7 +94,7 @@ func TestApply_AbortsNonConvergingSteps(t *testing.T) {
 	var calls []string
 	still := []Step{{Text: "it turns", Guard: backwards{calls: new([]string)}.guard()}, {}}
 	err := f.Apply(t.Context(), targets, Change{Guard: (&pacer{backwards: backwards{calls: &calls}, steps: [][]Step{still}}).guard()})
-	if err == nil || !strings.Contains(err.Error(), "64 steps were taken, and the next is still: it turns") {
+	if err == nil || !strings.Contains(err.Error(), "change did not converge after 64 steps; next step: it turns") {
 		t.Errorf("got %v, want an end", err)
 	}
 }

@@ -87,8 +87,8 @@ func (n *nameNode) serve(w http.ResponseWriter, r *http.Request) {
 // running returns a healthy three-machine file system and its fake NameNode.
 func running(t *testing.T) (*nameNode, FileSystem) {
 	t.Helper()
-	n := &nameNode{Runner: remotetest.New("m1").On(remotetest.Step("make the NameNode's directories"), remotetest.Stdout("")).
-		On(remotetest.Step("look for a file system"), remotetest.Stdout("end\n")), reports: 1, nodes: map[string]Node{}}
+	n := &nameNode{Runner: remotetest.New("m1").On(remotetest.Step("create the NameNode directories"), remotetest.Stdout("")).
+		On(remotetest.Step("inspect HDFS storage directories"), remotetest.Stdout("end\n")), reports: 1, nodes: map[string]Node{}}
 	n.server = httptest.NewServer(http.HandlerFunc(n.serve))
 	t.Cleanup(n.server.Close)
 	f := FileSystem{Spec: three().WithDefaults(), On: func(string) Machine { return n }}
@@ -105,17 +105,17 @@ func TestGuard_RestartGates(t *testing.T) {
 		machine       string
 		before, after string // substring of each gate's expected error; empty if it passes
 	}{
-		{"all is well", func(*nameNode) {}, "m2", "", ""},
-		{"another DataNode is away", func(n *nameNode) { delete(n.nodes, "192.168.1.3") }, "m2", "DataNode on m3: not registered", "DataNode on m3"},
-		{"another one was not heard of", func(n *nameNode) { n.nodes["192.168.1.3"] = Node{State: inService, Silent: 31} }, "m2", "silent for 31 s", "silent"},
-		{"it is away itself", func(n *nameNode) { delete(n.nodes, "192.168.1.2") }, "m2", "", "DataNode on m2"},
-		{"blocks depend on one DataNode", func(n *nameNode) { n.last = 2 }, "m2", "2 blocks have only one copy", "2 blocks"},
+		{"healthy", func(*nameNode) {}, "m2", "", ""},
+		{"another DataNode is down", func(n *nameNode) { delete(n.nodes, "192.168.1.3") }, "m2", "DataNode on m3: not registered", "DataNode on m3"},
+		{"another DataNode missed heartbeats", func(n *nameNode) { n.nodes["192.168.1.3"] = Node{State: inService, Silent: 31} }, "m2", "no heartbeat for 31 s", "no heartbeat"},
+		{"this DataNode is down", func(n *nameNode) { delete(n.nodes, "192.168.1.2") }, "m2", "", "DataNode on m2"},
+		{"blocks have a single replica", func(n *nameNode) { n.last = 2 }, "m2", "2 blocks with only one replica", "2 blocks"},
 		{"blocks are missing", func(n *nameNode) { n.missing = 1 }, "m1", "1 of 7 blocks are missing", "missing"},
-		{"nothing can be written", func(n *nameNode) { n.safe = "Safe mode is ON." }, "m1", "Safe mode is ON", "Safe mode"},
-		{"it has not told its blocks", func(n *nameNode) { n.reports = 0 }, "m2", "", "not reported its blocks"},
-		{"the NameNode is away, and not on the machine", func(n *nameNode) { n.server.Close() }, "m2", "refused", "refused"},
+		{"safe mode", func(n *nameNode) { n.safe = "Safe mode is ON." }, "m1", "Safe mode is ON", "Safe mode"},
+		{"no block report yet", func(n *nameNode) { n.reports = 0 }, "m2", "", "not reported its blocks"},
+		{"NameNode on another machine is down", func(n *nameNode) { n.server.Close() }, "m2", "refused", "refused"},
 		{"the NameNode has just started", func(n *nameNode) { n.starts = true }, "m1", "still starting", "still starting"},
-		{"the NameNode is away, and on the machine", func(n *nameNode) { n.server.Close() }, "m1", "", "refused"},
+		{"NameNode on this machine is down", func(n *nameNode) { n.server.Close() }, "m1", "", "refused"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			n, f := running(t)
@@ -149,18 +149,18 @@ func TestGuard_RemovingDirectoryLosesNoBlocks(t *testing.T) {
 		before, after string // substring of each gate's expected error for m2; empty if it passes
 		last          int
 	}{
-		{"each block has three copies", newOne, [3][]string{both, both, both}, all, "", "", "", 0},
-		{"a copy was in a directory that is gone", newOne, [3][]string{both, both, newOne}, all, "", "1 blocks have copies yet to be made", "", 0},
+		{"each block has three replicas", newOne, [3][]string{both, both, both}, all, "", "", "", 0},
+		{"a replica was in a removed directory", newOne, [3][]string{both, both, newOne}, all, "", "1 block still to be re-replicated", "", 0},
 		{"a block is being written", newOne, [3][]string{both, both, both}, all + "Under Construction Block:\n1. BP-1:blk_3_1 len=0 Expected_repl=3  []\n", "", "", "", 0},
-		{"a file has its only copy in the directory that goes", newOne, [3][]string{both, both, both}, single("disk1"), "", "dfs -setrep -w 2 /spark/one", "", 0},
-		{"a file has its only copy in the directory that stays", newOne, [3][]string{both, both, both}, single("disk2"), "", "", "", 0},
-		{"its directory is a link", newOne, [3][]string{newOne, {"/mnt/disk2"}, newOne}, all, "", "", "", 0},
-		{"no directory goes", both, [3][]string{both, both, both}, single("disk1"), "", "", "", 0},
-		{"blocks are missing, and their directory is not declared", newOne, [3][]string{newOne, newOne, newOne}, "", "Safe mode is ON.", "m1 has in /disk1/data: add /disk1 to hdfs.dataDirs again", "add /disk1", 0},
-		{"it is declared again", both, [3][]string{newOne, newOne, newOne}, "", "Safe mode is ON.", "", "", 0},
-		{"it is, and the first machine has brought back what is now copied", both, [3][]string{both, newOne, newOne}, "", "", "", "", 9},
-		{"no machine brings back what is copied", both, [3][]string{both, both, both}, "", "", "9 blocks have only one copy", "9 blocks have only one copy", 9},
-		{"all have brought back what they had", both, [3][]string{both, both, both}, "", "Safe mode is ON.", "Safe mode is ON", "Safe mode is ON", 0},
+		{"only replica is in the removed directory", newOne, [3][]string{both, both, both}, single("disk1"), "", "dfs -setrep -w 2 /spark/one", "", 0},
+		{"only replica is in the remaining directory", newOne, [3][]string{both, both, both}, single("disk2"), "", "", "", 0},
+		{"directory is a symlink", newOne, [3][]string{newOne, {"/mnt/disk2"}, newOne}, all, "", "", "", 0},
+		{"no directory is removed", both, [3][]string{both, both, both}, single("disk1"), "", "", "", 0},
+		{"blocks are missing, and their directory is not declared", newOne, [3][]string{newOne, newOne, newOne}, "", "Safe mode is ON.", "on machine m1 in /disk1/data, so add /disk1 back to hdfs.dataDirs", "add /disk1", 0},
+		{"directory is declared again", both, [3][]string{newOne, newOne, newOne}, "", "Safe mode is ON.", "", "", 0},
+		{"first machine has restored blocks that are being replicated", both, [3][]string{both, newOne, newOne}, "", "", "", "", 9},
+		{"no machine can restore the under-replicated blocks", both, [3][]string{both, both, both}, "", "", "9 blocks with only one replica", "9 blocks with only one replica", 9},
+		{"all directories are restored", both, [3][]string{both, both, both}, "", "Safe mode is ON.", "Safe mode is ON", "Safe mode is ON", 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			n, f := running(t)
@@ -169,7 +169,7 @@ func TestGuard_RemovingDirectoryLosesNoBlocks(t *testing.T) {
 			for i, d := range f.DataNodes {
 				n.uses[d.Address], n.nodes[d.Address] = c.uses[i], Node{State: inService, Blocks: 7}
 				on := strings.ReplaceAll("/disk1/data CID-1 DS-M-disk1\n/disk2/data CID-1 DS-M-disk2\n/mnt/disk2/data CID-1 DS-M-disk2\nend\n", "M", d.Machine)
-				machines[d.Machine] = &nameNode{server: n.server, Runner: remotetest.New(d.Machine).On(remotetest.Step("look for a file system"), remotetest.Stdout(on))}
+				machines[d.Machine] = &nameNode{server: n.server, Runner: remotetest.New(d.Machine).On(remotetest.Step("inspect HDFS storage directories"), remotetest.Stdout(on))}
 			}
 			f.On, f.Former, f.Layout = func(m string) Machine { return machines[m] }, []string{"/disk1"}, f.Layout.On(c.declared...)
 			for gate, query := range map[string]struct {
@@ -246,7 +246,7 @@ func TestMayStart_ChecksStorageDirectories(t *testing.T) {
 	const (
 		name, data       = "/disk2/name CID-1\n", "/disk2/data CID-1\n"
 		oldName, oldData = "/disk1/name CID-1\n", "/disk1/data CID-1\n"
-		format, makeDirs = "format the file system", "make the NameNode's directories"
+		format, makeDirs = "format the file system", "create the NameNode directories"
 	)
 	stopped := []rollout.Start{{Machine: "m1"}, {Machine: "m2"}, {Machine: "m3"}}
 	running := []rollout.Start{{Machine: "m1", Runs: true}, {Machine: "m2", Runs: true}, {Machine: "m3", Runs: true}}
@@ -257,25 +257,25 @@ func TestMayStart_ChecksStorageDirectories(t *testing.T) {
 		// first is the expected last step before the NameNode starts. why is a substring of the expected error.
 		first, why string
 	}{
-		{"nothing is there", nil, stopped, format, ""},
-		{"the file system is there", map[string]string{"m1": name + data, "m2": data, "m3": data}, stopped, makeDirs, ""},
+		{"empty directories", nil, stopped, format, ""},
+		{"existing file system", map[string]string{"m1": name + data, "m2": data, "m3": data}, stopped, makeDirs, ""},
 		{"a DataNode is new", map[string]string{"m1": name + data, "m2": data}, stopped, makeDirs, ""},
-		{"it was formatted and never started", map[string]string{"m1": name}, stopped, makeDirs, ""},
-		{"the NameNode has lost its files", map[string]string{"m1": data, "m2": data}, stopped, "", "DataNodes on m1, m2 still hold blocks"},
-		{"the NameNode was another machine", map[string]string{"m1": data, "m2": name + data}, stopped, "", "set hdfs.nameNode back to m2"},
-		{"the NameNode was a machine that leaves", map[string]string{"old": name + data}, stopped, "", "set hdfs.nameNode back to old"},
-		{"a disk is another file system's", map[string]string{"m1": name + data, "m3": "/disk2/data CID-2\n"}, stopped, "", "machine m3: the blocks in /disk2/data are another file system's"},
+		{"formatted but never started", map[string]string{"m1": name}, stopped, makeDirs, ""},
+		{"NameNode metadata is lost", map[string]string{"m1": data, "m2": data}, stopped, "", "formatting it would orphan the blocks on m1, m2"},
+		{"NameNode was on another machine", map[string]string{"m1": data, "m2": name + data}, stopped, "", "set hdfs.nameNode back to m2"},
+		{"NameNode was on a removed machine", map[string]string{"old": name + data}, stopped, "", "set hdfs.nameNode back to old"},
+		{"disk belongs to another cluster", map[string]string{"m1": name + data, "m3": "/disk2/data CID-2\n"}, stopped, "", "machine m3: the blocks in /disk2/data belong to HDFS cluster CID-2"},
 
-		{"all directories are replaced", map[string]string{"m1": oldName}, stopped, "", "machine m1: the NameNode's files are in /disk1/name, and hdfs.dataDirs no longer has /disk1"},
-		{"they are, and the file system runs", map[string]string{"m1": oldName + oldData, "m2": oldData, "m3": oldData}, running, "", "the NameNode's files are in /disk1/name"},
-		{"one stays", map[string]string{"m1": oldName + name + oldData + data, "m2": oldData + data, "m3": oldData + data}, running, makeDirs, ""},
-		{"one stays, and all DataNodes would lose blocks at once", map[string]string{"m1": oldName + name + oldData, "m2": oldData, "m3": oldData}, stopped, "", "the last copies of blocks are in /disk1/data"},
-		{"one has another file system", map[string]string{"m1": name + "/disk1/data CID-2\n", "m2": "/disk1/data CID-2\n", "m3": "/disk1/data CID-2\n"}, stopped, makeDirs, ""},
+		{"all directories are replaced", map[string]string{"m1": oldName}, stopped, "", "machine m1: the NameNode metadata is in /disk1/name, but /disk1 was removed from hdfs.dataDirs"},
+		{"all directories are replaced while HDFS is running", map[string]string{"m1": oldName + oldData, "m2": oldData, "m3": oldData}, running, "", "the NameNode metadata is in /disk1/name"},
+		{"one directory remains", map[string]string{"m1": oldName + name + oldData + data, "m2": oldData + data, "m3": oldData + data}, running, makeDirs, ""},
+		{"one directory remains, but all DataNodes would lose blocks at once", map[string]string{"m1": oldName + name + oldData, "m2": oldData, "m3": oldData}, stopped, "", "/disk1/data may hold the last replicas of some blocks"},
+		{"removed directory belongs to another cluster", map[string]string{"m1": name + "/disk1/data CID-2\n", "m2": "/disk1/data CID-2\n", "m3": "/disk1/data CID-2\n"}, stopped, makeDirs, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			machines := map[string]*nameNode{}
 			for _, m := range []string{"m1", "m2", "m3", "old"} {
-				machines[m] = &nameNode{Runner: remotetest.New(m).On(remotetest.Step("look for a file system"), remotetest.Stdout(c.holds[m]+"end\n")).
+				machines[m] = &nameNode{Runner: remotetest.New(m).On(remotetest.Step("inspect HDFS storage directories"), remotetest.Stdout(c.holds[m]+"end\n")).
 					On(remotetest.Any(), remotetest.Stdout(""))}
 			}
 			f := FileSystem{Spec: three().WithDefaults(), On: func(m string) Machine { return machines[m] }, Leaving: []jvm.Node{{Machine: "old"}}, Former: []string{"/disk1"}}

@@ -48,7 +48,7 @@ func TestState_KeepSkipsSetting(t *testing.T) {
 		{"memory maps", OS{MaxMapCount: Keep}, without("max_map_count")},
 		{"swapping", OS{Swappiness: Keep}, without("swappiness")},
 		{"huge pages, with the unit that sets them at boot", OS{TransparentHugePages: Keep}, without("hugepage")},
-		{"both sysctls, and then no file is left empty", OS{MaxMapCount: Keep, Swappiness: Keep}, without("max_map_count", "swappiness", "sysctl.d")},
+		{"both sysctls, leaving no empty file", OS{MaxMapCount: Keep, Swappiness: Keep}, without("max_map_count", "swappiness", "sysctl.d")},
 		{"everything", keepAll, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -86,18 +86,18 @@ func TestValidate_ReportsAllInvalidSettings(t *testing.T) {
 		{"the defaults", OS{}, nil},
 		{"keep everywhere", keepAll, nil},
 		{"the bounds", OS{OpenFiles: "1024", MaxMapCount: "65530", Swappiness: "0", TransparentHugePages: "always"}, nil},
-		{"a number in another form than the kernel's", OS{Swappiness: "01"}, []string{
-			`os.swappiness: is "01"; write a number from 0 to 100, or keep to leave the machine's own`,
+		{"non-canonical number", OS{Swappiness: "01"}, []string{
+			`os.swappiness: invalid value "01"; must be an integer between 0 and 100, or "keep" to leave the machine's setting unchanged`,
 		}},
-		{"words, and numbers out of range", OS{OpenFiles: "many", MaxMapCount: "65529", Swappiness: "101", TransparentHugePages: "on"}, []string{
-			`os.openFiles: is "many"; write a number from 1024 to 1048576, or keep to leave the machine's own`,
-			`os.maxMapCount: is "65529"; write a number from 65530 to 2147483647, or keep to leave the machine's own`,
-			`os.swappiness: is "101"; write a number from 0 to 100, or keep to leave the machine's own`,
-			`os.transparentHugePages: is "on"; write one of always, madvise, never, keep`,
+		{"non-numeric and out-of-range values", OS{OpenFiles: "many", MaxMapCount: "65529", Swappiness: "101", TransparentHugePages: "on"}, []string{
+			`os.openFiles: invalid value "many"; must be an integer between 1024 and 1048576, or "keep" to leave the machine's setting unchanged`,
+			`os.maxMapCount: invalid value "65529"; must be an integer between 65530 and 2147483647, or "keep" to leave the machine's setting unchanged`,
+			`os.swappiness: invalid value "101"; must be an integer between 0 and 100, or "keep" to leave the machine's setting unchanged`,
+			`os.transparentHugePages: invalid value "on"; must be one of always, madvise, never, keep`,
 		}},
-		{"what a shell or a kernel would read as more", OS{Swappiness: "1\nkernel.panic = 1", TransparentHugePages: "never'; reboot"}, []string{
-			`os.swappiness: is "1\nkernel.panic = 1"; write a number from 0 to 100, or keep to leave the machine's own`,
-			`os.transparentHugePages: is "never'; reboot"; write one of always, madvise, never, keep`,
+		{"shell and sysctl injection", OS{Swappiness: "1\nkernel.panic = 1", TransparentHugePages: "never'; reboot"}, []string{
+			`os.swappiness: invalid value "1\nkernel.panic = 1"; must be an integer between 0 and 100, or "keep" to leave the machine's setting unchanged`,
+			`os.transparentHugePages: invalid value "never'; reboot"; must be one of always, madvise, never, keep`,
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

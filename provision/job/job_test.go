@@ -71,15 +71,15 @@ func TestValidate_ReportsProblemPaths(t *testing.T) {
 		change func(*Spec)
 		paths  []string
 	}{
-		{"a sound job", func(*Spec) {}, nil},
-		{"a name that climbs", func(s *Spec) { s.Name = "../x" }, []string{"name", "stateDir"}},
+		{"valid job", func(*Spec) {}, nil},
+		{"path traversal in the name", func(s *Spec) { s.Name = "../x" }, []string{"name", "stateDir"}},
 		{"a name that is too long", func(s *Spec) { s.Name = strings.Repeat("x", 29) }, []string{"name"}},
 		{"no machine", func(s *Spec) { s.Machine = "" }, []string{"machine"}},
 		{"a binary outside the release", func(s *Spec) { s.Binary = "../../bin/sh" }, []string{"binary"}},
-		{"an argument that cannot be passed", func(s *Spec) { s.Args[1] = "a\x00b" }, []string{"args[1]"}},
-		{"a variable's name with a blank", func(s *Spec) { s.Environment = []systemd.Variable{{Name: "A B"}} }, []string{"environment[0]"}},
-		{"a user that is none", func(s *Spec) { s.User = "Root Me" }, []string{"user"}},
-		{"no release and a top directory", func(s *Spec) { s.Release.Root, s.StateDir = "", "/srv" }, []string{"release.root", "stateDir"}},
+		{"NUL byte in an argument", func(s *Spec) { s.Args[1] = "a\x00b" }, []string{"args[1]"}},
+		{"space in a variable name", func(s *Spec) { s.Environment = []systemd.Variable{{Name: "A B"}} }, []string{"environment[0]"}},
+		{"invalid user name", func(s *Spec) { s.User = "Root Me" }, []string{"user"}},
+		{"no release and a top-level directory", func(s *Spec) { s.Release.Root, s.StateDir = "", "/srv" }, []string{"release.root", "stateDir"}},
 	} {
 		s := producer()
 		test.change(&s)

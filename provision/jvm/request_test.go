@@ -20,10 +20,10 @@ func TestRequest_ConnectionRefusedMeansStarting(t *testing.T) {
 	}
 	err = Request(t.Context(), &net.Dialer{}, time.Minute, "GET", "http://"+address+"/jmx?qry=a", nil)
 	unreachable, ok := errors.AsType[*UnreachableError](err)
-	if want := address + " does not answer: connection refused"; !ok || err.Error() != want || !unreachable.Starting() {
+	if want := address + " is unreachable: connection refused"; !ok || err.Error() != want || !unreachable.Starting() {
 		t.Errorf("got %v, want %s", err, want)
 	}
-	if got := (rollout.Event{Step: rollout.Healthy, Phase: rollout.Waiting, Err: err}).Reason(); got != "the servers are starting" {
+	if got := (rollout.Event{Step: rollout.Healthy, Phase: rollout.Waiting, Err: err}).Reason(); got != "the servers are still starting" {
 		t.Errorf("who waits reads %q", got)
 	}
 }

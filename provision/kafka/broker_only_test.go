@@ -15,13 +15,13 @@ func TestStates_BrokerOnlySettingDoesNotRestartController(t *testing.T) {
 		want     []string
 	}{
 		{"nothing changes", nil, nil, nil},
-		{"another value", map[string]string{"replica.lag.time.max.ms": "10000"}, map[string]string{"replica.lag.time.max.ms": "20000"}, []string{kafka.Unit}},
-		{"one more", nil, map[string]string{"replica.fetch.min.bytes": "2", "offsets.retention.minutes": "60"}, []string{kafka.Unit}},
-		{"one less", map[string]string{"group.initial.rebalance.delay.ms": "0"}, nil, []string{kafka.Unit}},
-		{"one that controllers read", nil, map[string]string{"broker.session.timeout.ms": "12000"}, []string{kafka.Unit, kafka.ControllerUnit}},
-		{"by which they check those of groups", nil, map[string]string{"group.consumer.max.session.timeout.ms": "90000"}, []string{kafka.Unit, kafka.ControllerUnit}},
-		{"and those of topics", nil, map[string]string{"log.retention.hours": "24"}, []string{kafka.Unit, kafka.ControllerUnit}},
-		{"that of a plugin", nil, map[string]string{"my.policy": "strict"}, []string{kafka.Unit, kafka.ControllerUnit}},
+		{"changed value", map[string]string{"replica.lag.time.max.ms": "10000"}, map[string]string{"replica.lag.time.max.ms": "20000"}, []string{kafka.Unit}},
+		{"added settings", nil, map[string]string{"replica.fetch.min.bytes": "2", "offsets.retention.minutes": "60"}, []string{kafka.Unit}},
+		{"removed setting", map[string]string{"group.initial.rebalance.delay.ms": "0"}, nil, []string{kafka.Unit}},
+		{"setting that controllers read", nil, map[string]string{"broker.session.timeout.ms": "12000"}, []string{kafka.Unit, kafka.ControllerUnit}},
+		{"limit that controllers apply to group settings", nil, map[string]string{"group.consumer.max.session.timeout.ms": "90000"}, []string{kafka.Unit, kafka.ControllerUnit}},
+		{"default for topic settings", nil, map[string]string{"log.retention.hours": "24"}, []string{kafka.Unit, kafka.ControllerUnit}},
+		{"plugin setting", nil, map[string]string{"my.policy": "strict"}, []string{kafka.Unit, kafka.ControllerUnit}},
 	} {
 		was, now := kafkatest.Dedicated(), kafkatest.Dedicated()
 		was.Config, now.Config = c.was, c.now

@@ -255,7 +255,7 @@ func validateStaticQuorum(s Spec, p *problem.List) {
 	}
 	at := fmt.Sprintf("config[%q]", VotersKey)
 	if s.Phase() != InKRaft && !s.HasDedicated() {
-		p.Add(at, "is not supported in a cluster that is migrating from ZooKeeper; remove it")
+		p.Add(at, "is not supported in a cluster that uses or is migrating from ZooKeeper; remove it")
 		return
 	}
 	var declared, listed []string

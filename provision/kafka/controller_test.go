@@ -67,27 +67,27 @@ func TestValidate_DedicatedControllers(t *testing.T) {
 		change func(*kafka.Spec)
 		wants  string // substring of the expected problem; "" if the spec is valid
 	}{
-		{"as declared", func(*kafka.Spec) {}, ""},
-		{"for seven brokers", func(s *kafka.Spec) {
+		{"valid", func(*kafka.Spec) {}, ""},
+		{"seven brokers", func(s *kafka.Spec) {
 			for i := int32(10); i < 14; i++ {
 				s.Brokers = append(s.Brokers, kafka.Broker{Machine: fmt.Sprint("b", i), ID: i, Address: fmt.Sprint("192.168.2.", i)})
 			}
 		}, ""},
-		{"with the id of a broker", func(s *kafka.Spec) { s.Controllers[1].ID = 7 }, "controllers[1].id: 7 is not free (broker on m3)"},
-		{"with the id of another", func(s *kafka.Spec) { s.Controllers[1].ID = 3001 }, "controllers[1].id: 3001 is not free (controller on m1)"},
-		{"twice on a machine", func(s *kafka.Spec) { s.Controllers[1].Machine = "m1" }, "controllers[1].machine"},
+		{"id used by a broker", func(s *kafka.Spec) { s.Controllers[1].ID = 7 }, "controllers[1].id: invalid node id 7: already used by the broker on m3"},
+		{"id used by another controller", func(s *kafka.Spec) { s.Controllers[1].ID = 3001 }, "controllers[1].id: invalid node id 3001: already used by the controller on m1"},
+		{"duplicate machine", func(s *kafka.Spec) { s.Controllers[1].Machine = "m1" }, "controllers[1].machine"},
 		{"with ZooKeeper", func(s *kafka.Spec) {
 			s.Version, s.Mode, s.ZooKeeper = "3.9.2", kafka.ZooKeeper, kafkatest.Spec().ZooKeeper
-		}, "controllers: keep the metadata in place of ZooKeeper"},
-		{"with a directory in a broker's", func(s *kafka.Spec) { s.ControllerDataDir = "/var/lib/weir/kafka/metadata" }, "are in each other"},
-		{"with a directory of files", func(s *kafka.Spec) { s.ControllerDataDir = "/etc/weir/kafka" }, "are in each other"},
-		{"with a heap that is none", func(s *kafka.Spec) { s.ControllerHeap = "lots" }, "controllerHeap"},
-		{"with a heap in which none runs", func(s *kafka.Spec) { s.ControllerHeap = "36m" }, "controllerHeap: is 36m, and a controller of Kafka 4.4.0 does not run with less than 37m; write 192m or more"},
-		{"whose list has others", func(s *kafka.Spec) {
+		}, "controllers: dedicated controllers require KRaft"},
+		{"directory inside a log directory", func(s *kafka.Spec) { s.ControllerDataDir = "/var/lib/weir/kafka/metadata" }, "overlaps with"},
+		{"configuration directory", func(s *kafka.Spec) { s.ControllerDataDir = "/etc/weir/kafka" }, "overlaps with"},
+		{"invalid heap", func(s *kafka.Spec) { s.ControllerHeap = "lots" }, "controllerHeap"},
+		{"heap too small", func(s *kafka.Spec) { s.ControllerHeap = "36m" }, "controllerHeap: 36m is too small: a Kafka 4.4.0 controller needs at least 37m; use 192m or more"},
+		{"static quorum lists different nodes", func(s *kafka.Spec) {
 			s.Config = map[string]string{kafka.VotersKey: "3001@192.168.1.1:9093,3002@192.168.1.4:9093"}
-		}, "names nodes 3001, 3002, and the controllers are 3001, 3002, 3003"},
-		{"of which there are none", func(s *kafka.Spec) { s.Controllers, s.ControllerHeap = nil, "1g" }, "controllerHeap: is for dedicated controllers"},
-		{"on the way from ZooKeeper", func(s *kafka.Spec) { s.Version, s.ZooKeeper = "3.9.2", kafkatest.Spec().ZooKeeper }, "controllers: are those beside the brokers"},
+		}, "lists nodes 3001, 3002, but the controllers are 3001, 3002, 3003"},
+		{"heap set without dedicated controllers", func(s *kafka.Spec) { s.Controllers, s.ControllerHeap = nil, "1g" }, "controllerHeap: applies only to dedicated controllers"},
+		{"during a migration from ZooKeeper", func(s *kafka.Spec) { s.Version, s.ZooKeeper = "3.9.2", kafkatest.Spec().ZooKeeper }, "controllers: dedicated controllers are not supported during a migration from ZooKeeper"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := kafkatest.Dedicated()
@@ -142,8 +142,8 @@ func TestStates_RejectsSwitchBetweenCombinedAndDedicated(t *testing.T) {
 		is, want kafka.Spec
 		refused  bool
 	}{
-		{"controllers of their own for brokers that are some", kafkatest.Combined("4.4.0"), kafkatest.Dedicated(), true},
-		{"brokers for controllers of their own", kafkatest.Dedicated(), kafkatest.Combined("4.4.0"), true},
+		{"combined to dedicated", kafkatest.Combined("4.4.0"), kafkatest.Dedicated(), true},
+		{"dedicated to combined", kafkatest.Dedicated(), kafkatest.Combined("4.4.0"), true},
 		{"nothing changes", kafkatest.Dedicated(), kafkatest.Dedicated(), false},
 	} {
 		is, want := c.is.WithDefaults(), c.want.WithDefaults()

@@ -96,46 +96,46 @@ func TestValidate_ReportsProblemPaths(t *testing.T) {
 		change func(*kafka.Spec)
 		paths  []string
 	}{
-		{"the article's cluster is sound", func(*kafka.Spec) {}, nil},
+		{"the article's cluster is valid", func(*kafka.Spec) {}, nil},
 		{"no brokers", func(s *kafka.Spec) { s.Brokers = nil }, []string{"brokers"}},
 		{"an unknown version", func(s *kafka.Spec) { s.Version = "3.9" }, []string{"version"}},
-		{"two ids alike", func(s *kafka.Spec) { s.Brokers[2].ID = 0 }, []string{"brokers[2].id"}},
+		{"duplicate id", func(s *kafka.Spec) { s.Brokers[2].ID = 0 }, []string{"brokers[2].id"}},
 		{"a negative id", func(s *kafka.Spec) { s.Brokers[2].ID = -1 }, []string{"brokers[2].id"}},
-		{"two addresses alike", func(s *kafka.Spec) { s.Brokers[1].Address = "192.168.1.1" }, []string{"brokers[1].address"}},
-		{"an address that is no address", func(s *kafka.Spec) { s.Brokers[1].Address = "0.0.0.0" }, []string{"brokers[1].address"}},
+		{"duplicate address", func(s *kafka.Spec) { s.Brokers[1].Address = "192.168.1.1" }, []string{"brokers[1].address"}},
+		{"wildcard address", func(s *kafka.Spec) { s.Brokers[1].Address = "0.0.0.0" }, []string{"brokers[1].address"}},
 		{"two brokers on a machine", func(s *kafka.Spec) { s.Brokers[1].Machine = "m1" }, []string{"brokers[1].machine"}},
-		{"a bind that writes a line", func(s *kafka.Spec) { s.Brokers[1].Bind = "x\ny" }, []string{"brokers[1].bind"}},
-		{"a rack for one broker alone", func(s *kafka.Spec) { s.Brokers[1].Rack = "a" }, []string{"brokers[0].rack", "brokers[2].rack"}},
-		{"a rack that writes a line", func(s *kafka.Spec) { s.Brokers[0].Rack, s.Brokers[1].Rack, s.Brokers[2].Rack = "a", "a\nb", "b" }, []string{"brokers[1].rack"}},
-		{"racks that the version does not know", func(s *kafka.Spec) {
+		{"newline in bind", func(s *kafka.Spec) { s.Brokers[1].Bind = "x\ny" }, []string{"brokers[1].bind"}},
+		{"rack on only one broker", func(s *kafka.Spec) { s.Brokers[1].Rack = "a" }, []string{"brokers[0].rack", "brokers[2].rack"}},
+		{"newline in a rack", func(s *kafka.Spec) { s.Brokers[0].Rack, s.Brokers[1].Rack, s.Brokers[2].Rack = "a", "a\nb", "b" }, []string{"brokers[1].rack"}},
+		{"racks unsupported by the version", func(s *kafka.Spec) {
 			s.Version, s.Brokers = "0.8.2.1", s.Brokers[:1]
 			s.Brokers[0].Rack = "a"
 		}, []string{"brokers"}},
-		{"a rack that is said twice", func(s *kafka.Spec) {
+		{"rack also set in config", func(s *kafka.Spec) {
 			s.Brokers, s.Config = s.Brokers[:1], map[string]string{"broker.rack": "b"}
 			s.Brokers[0].Rack = "a"
 		}, []string{"config"}},
-		{"a disk within another", func(s *kafka.Spec) { s.Layout = s.Layout.On("/disk1/kafka", "/disk1/kafka/more") }, []string{"layout.moreDataDirs[0]"}},
+		{"nested log directories", func(s *kafka.Spec) { s.Layout = s.Layout.On("/disk1/kafka", "/disk1/kafka/more") }, []string{"layout.moreDataDirs[0]"}},
 		{"no ZooKeeper", func(s *kafka.Spec) { s.ZooKeeper = nil }, []string{"zooKeeper"}},
 		{"a ZooKeeper without port", func(s *kafka.Spec) { s.ZooKeeper[1] = "192.168.1.2" }, []string{"zooKeeper[1]"}},
 		{"a chroot without slash", func(s *kafka.Spec) { s.Chroot = "kafka" }, []string{"chroot"}},
-		{"a listener that encrypts", func(s *kafka.Spec) { s.Listeners = []kafka.Listener{{"TLS", "SSL", 9093}} }, []string{"listeners[0].protocol"}},
-		{"two listeners alike", func(s *kafka.Spec) {
+		{"TLS listener", func(s *kafka.Spec) { s.Listeners = []kafka.Listener{{"TLS", "SSL", 9093}} }, []string{"listeners[0].protocol"}},
+		{"duplicate listeners", func(s *kafka.Spec) {
 			s.Listeners = []kafka.Listener{{"A", kafka.Plaintext, 9092}, {"A", kafka.Plaintext, 9092}}
 		}, []string{"listeners[1].name", "listeners[1].port"}},
-		{"two listeners where one is all there is", func(s *kafka.Spec) {
+		{"two listeners on Kafka 0.8", func(s *kafka.Spec) {
 			s.Version, s.Listeners = "0.8.2.1", []kafka.Listener{{"A", kafka.Plaintext, 9092}, {"B", kafka.Plaintext, 9093}}
 		}, []string{"listeners"}},
 		{"a heap without unit", func(s *kafka.Spec) { s.Heap = "1" }, []string{"heap"}},
-		{"a heap that the log cleaner fills", func(s *kafka.Spec) { s.Heap = "128m" }, []string{"heap"}},
-		{"a heap with room for little else", func(s *kafka.Spec) { s.Heap = "145m" }, []string{"heap"}},
+		{"heap no larger than the log cleaner's buffer", func(s *kafka.Spec) { s.Heap = "128m" }, []string{"heap"}},
+		{"heap just below the minimum", func(s *kafka.Spec) { s.Heap = "145m" }, []string{"heap"}},
 		{"the smallest heap", func(s *kafka.Spec) { s.Heap = "150m" }, nil},
-		{"a heap of which the old generation is too small", func(s *kafka.Spec) { s.Heap, s.JVMOptions = "180m", "-XX:+UseSerialGC" }, []string{"heap"}},
+		{"old generation too small", func(s *kafka.Spec) { s.Heap, s.JVMOptions = "180m", "-XX:+UseSerialGC" }, []string{"heap"}},
 		{"a small heap with smaller buffers", func(s *kafka.Spec) {
 			s.Heap, s.Config = "128m", map[string]string{"log.cleaner.dedupe.buffer.size": "4194304"}
 		}, nil},
 		{"a small heap without a log cleaner", func(s *kafka.Spec) { s.Heap, s.Version = "64m", "0.8.2.1" }, nil},
-		{"keys that have a field", func(s *kafka.Spec) {
+		{"settings that have a dedicated field", func(s *kafka.Spec) {
 			s.Config = map[string]string{"zookeeper.contact": "x", "controller.quorum.voters": "x", "message.max.bytes": "1"}
 		}, []string{`config["controller.quorum.voters"]`, `config["zookeeper.contact"]`}},
 	} {

@@ -70,16 +70,16 @@ func TestValidate_Mode(t *testing.T) {
 		change func(*kafka.Spec)
 		path   string
 	}{
-		{"three brokers without ZooKeeper are sound", func(*kafka.Spec) {}, ""},
-		{"a mode that is none", func(s *kafka.Spec) { s.Mode = "raft" }, "mode"},
-		{"ZooKeeper, which Kafka 4 does not know", func(s *kafka.Spec) { s.Mode, s.ZooKeeper = kafka.ZooKeeper, []string{"192.168.1.1:2181"} }, "mode"},
-		{"KRaft, which Kafka 0.8 does not know", func(s *kafka.Spec) { s.Version = "0.8.2.1" }, "mode"},
-		{"an ensemble beside", func(s *kafka.Spec) { s.ZooKeeper = []string{"192.168.1.1:2181"} }, "zooKeeper"},
-		{"a path in ZooKeeper", func(s *kafka.Spec) { s.Chroot = "/kafka" }, "chroot"},
-		{"clients at the controllers' port", func(s *kafka.Spec) {
+		{"valid KRaft cluster", func(*kafka.Spec) {}, ""},
+		{"invalid mode", func(s *kafka.Spec) { s.Mode = "raft" }, "mode"},
+		{"ZooKeeper on Kafka 4", func(s *kafka.Spec) { s.Mode, s.ZooKeeper = kafka.ZooKeeper, []string{"192.168.1.1:2181"} }, "mode"},
+		{"KRaft on Kafka 0.8", func(s *kafka.Spec) { s.Version = "0.8.2.1" }, "mode"},
+		{"ZooKeeper ensemble on Kafka 4", func(s *kafka.Spec) { s.ZooKeeper = []string{"192.168.1.1:2181"} }, "zooKeeper"},
+		{"ZooKeeper chroot", func(s *kafka.Spec) { s.Chroot = "/kafka" }, "chroot"},
+		{"client listener on the controller port", func(s *kafka.Spec) {
 			s.Listeners = []kafka.Listener{{Name: kafka.Plaintext, Protocol: kafka.Plaintext, Port: 9093}}
 		}, "listeners[0].port"},
-		{"the metadata elsewhere", func(s *kafka.Spec) { s.Config = map[string]string{"metadata.log.dir": "/srv/metadata"} }, "config"},
+		{"separate metadata directory", func(s *kafka.Spec) { s.Config = map[string]string{"metadata.log.dir": "/srv/metadata"} }, "config"},
 		{"six controllers", func(s *kafka.Spec) {
 			for _, n := range []string{"4", "5", "6"} {
 				s.Brokers = append(s.Brokers, kafka.Broker{Machine: "m" + n, ID: int32(n[0]), Address: "192.168.1." + n})

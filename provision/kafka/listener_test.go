@@ -106,19 +106,19 @@ func TestCheckListenerChange_KeepsNodesFromBeingCutOff(t *testing.T) {
 		to     kafka.Spec
 		refuse bool
 	}{
-		{"as it was", was, false},
-		{"one more for clients", with(broker, internal, controller, kafka.Listener{"NEW", "SSL", 9099}), false},
-		{"one for clients goes", with(broker, controller), false},
-		{"brokers use another that all have", with(internal, broker, controller), false},
-		{"brokers use a new one", with(kafka.Listener{"NEW", "SSL", 9099}, broker, internal, controller), true},
-		{"the brokers' one goes", with(internal, controller), true},
-		{"the controllers have another protocol", with(broker, internal, kafka.Listener{"CONTROLLER", "SSL", 9093}), true},
-		{"weir's own in their place", kafkatest.Combined("4.4.0").WithDefaults(), true},
-		{"clients have another port", with(broker, kafka.Listener{"INTERNAL", "SSL", 9099}, controller), true},
-		{"a new user among brokers", withCredentials("second", "new", "PLAIN"), false},
-		{"another password among brokers", withCredentials("admin", "new", "PLAIN"), true},
-		{"a user of controllers whom they do not know", withCredentials("admin", "secret", "PLAIN", "second"), true},
-		{"a mechanism that they do not have", withCredentials("admin", "secret", "SCRAM-SHA-256"), true},
+		{"unchanged", was, false},
+		{"client listener added", with(broker, internal, controller, kafka.Listener{"NEW", "SSL", 9099}), false},
+		{"client listener removed", with(broker, controller), false},
+		{"existing listener becomes the inter-broker listener", with(internal, broker, controller), false},
+		{"new listener becomes the inter-broker listener", with(kafka.Listener{"NEW", "SSL", 9099}, broker, internal, controller), true},
+		{"inter-broker listener removed", with(internal, controller), true},
+		{"controller protocol changed", with(broker, internal, kafka.Listener{"CONTROLLER", "SSL", 9093}), true},
+		{"replaced by the default listeners", kafkatest.Combined("4.4.0").WithDefaults(), true},
+		{"client port changed", with(broker, kafka.Listener{"INTERNAL", "SSL", 9099}, controller), true},
+		{"new inter-broker user", withCredentials("second", "new", "PLAIN"), false},
+		{"inter-broker password changed", withCredentials("admin", "new", "PLAIN"), true},
+		{"controller user that is not yet accepted", withCredentials("admin", "secret", "PLAIN", "second"), true},
+		{"mechanism that is not yet enabled", withCredentials("admin", "secret", "SCRAM-SHA-256"), true},
 	} {
 		if err := c.to.Moved(was); (err != nil) != c.refuse {
 			t.Errorf("%s: got %v, want a refusal: %t", c.name, err, c.refuse)
@@ -160,7 +160,7 @@ func TestReadListeners(t *testing.T) {
 		{"nothing", nil, []kafka.Listener{{"PLAINTEXT", "PLAINTEXT", 9092}}},
 		{"a protocol as the name", map[string]string{"listeners": "PLAINTEXT://:9092, SSL://h:9093", "security.inter.broker.protocol": "ssl"},
 			[]kafka.Listener{{"SSL", "SSL", 9093}, {"PLAINTEXT", "PLAINTEXT", 9092}}},
-		{"names of their own", map[string]string{
+		{"custom names", map[string]string{
 			"listeners": "internal://:9092,CONTROLLER://:9093,Broker://[fd00::1]:9091", "controller.listener.names": "CONTROLLER", "inter.broker.listener.name": "BROKER",
 			"listener.security.protocol.map": "BROKER:SASL_SSL, internal:ssl,CONTROLLER:PLAINTEXT",
 		}, []kafka.Listener{{"BROKER", "SASL_SSL", 9091}, {"INTERNAL", "SSL", 9092}, {"CONTROLLER", "PLAINTEXT", 9093}}},

@@ -15,13 +15,13 @@ func TestTopic_NeedsAllAndWithSpareReplica(t *testing.T) {
 		needsAll      bool
 		gets          string // min.insync.replicas given to a new topic
 	}{
-		{"three replicas, two in sync", kafka.Newest, kafka.Topic{ReplicationFactor: 3}, 2, false, ""},
-		{"two replicas, two in sync", kafka.DefaultVersion, kafka.Topic{ReplicationFactor: 2}, 2, true, "1"},
-		{"two replicas, and one of its own", kafka.DefaultVersion, kafka.Topic{ReplicationFactor: 2, Config: map[string]string{kafka.MinISRKey: "1"}}, 2, false, "1"},
-		{"three replicas, three of its own", kafka.DefaultVersion, kafka.Topic{ReplicationFactor: 3, Config: map[string]string{kafka.MinISRKey: "3"}}, 2, true, "3"},
-		{"more than it has", kafka.Newest, kafka.Topic{ReplicationFactor: 3}, 4, true, "2"},
-		{"one replica goes with its broker", kafka.Newest, kafka.Topic{ReplicationFactor: 1}, 2, false, ""},
-		{"one replica, where old Kafka wants two", "0.8.2.1", kafka.Topic{ReplicationFactor: 1}, 2, true, "1"},
+		{"three replicas, min ISR 2", kafka.Newest, kafka.Topic{ReplicationFactor: 3}, 2, false, ""},
+		{"two replicas, min ISR 2", kafka.DefaultVersion, kafka.Topic{ReplicationFactor: 2}, 2, true, "1"},
+		{"two replicas, topic override of 1", kafka.DefaultVersion, kafka.Topic{ReplicationFactor: 2, Config: map[string]string{kafka.MinISRKey: "1"}}, 2, false, "1"},
+		{"three replicas, topic override of 3", kafka.DefaultVersion, kafka.Topic{ReplicationFactor: 3, Config: map[string]string{kafka.MinISRKey: "3"}}, 2, true, "3"},
+		{"min ISR above the replication factor", kafka.Newest, kafka.Topic{ReplicationFactor: 3}, 4, true, "2"},
+		{"single replica", kafka.Newest, kafka.Topic{ReplicationFactor: 1}, 2, false, ""},
+		{"single replica on Kafka 0.8 with min ISR 2", "0.8.2.1", kafka.Topic{ReplicationFactor: 1}, 2, true, "1"},
 	} {
 		v, _ := kafka.LookUp(c.version)
 		if got := c.topic.NeedsAll(v, c.brokerDefault); got != c.needsAll {

@@ -92,7 +92,7 @@ func TestOAuth_Validate(t *testing.T) {
 			s.Secrets[jwksKey], s.Secrets["sasl.oauthbearer.expected.audience"] = "[secret]", ""
 		}, "<nil>"},
 		{"comma", "4.4.0", func(s *kafka.Spec) { s.Config[jwksKey] = "https://idp.example/a,b" }, "cannot be listed"},
-		{"secret URL", "4.4.0", func(s *kafka.Spec) { delete(s.Config, jwksKey); s.Secrets[jwksKey] = "https://a:hunter2@idp.example" }, "is secret"},
+		{"secret URL", "4.4.0", func(s *kafka.Spec) { delete(s.Config, jwksKey); s.Secrets[jwksKey] = "https://a:hunter2@idp.example" }, "is a secret"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := withOAuth(c.version)

@@ -65,12 +65,12 @@ func TestMigration_OnlyUserSessionSettingsTriggerRestart(t *testing.T) {
 		was, want machine.State
 		restarts  int
 	}{
-		{"from a version without them", old, state(nil), 0},
-		{"somebody sets one", state(nil), state(slower), 2},
-		{"somebody takes it back", state(slower), state(nil), 2},
-		{"brokers become controllers, and those beside them go on", state(nil), end.StateIn(kafka.Doubled, end.Brokers[0]), 1},
-		{"it ends", end.StateIn(kafka.Doubled, end.Brokers[0]), end.StateIn(kafka.InKRaft, end.Brokers[0]), 0},
-		{"somebody sets what it had", end.StateIn(kafka.InKRaft, end.Brokers[0]), set.StateIn(kafka.InKRaft, set.Brokers[0]), 1},
+		{"upgrade from a release without these settings", old, state(nil), 0},
+		{"user sets an override", state(nil), state(slower), 2},
+		{"user removes the override", state(slower), state(nil), 2},
+		{"switch to combined mode keeps the temporary controllers running", state(nil), end.StateIn(kafka.Doubled, end.Brokers[0]), 1},
+		{"last phase", end.StateIn(kafka.Doubled, end.Brokers[0]), end.StateIn(kafka.InKRaft, end.Brokers[0]), 0},
+		{"user sets the value used during the migration", end.StateIn(kafka.InKRaft, end.Brokers[0]), set.StateIn(kafka.InKRaft, set.Brokers[0]), 1},
 	} {
 		if got := restarted(c.was, c.want); len(got) != c.restarts {
 			t.Errorf("%s: restarts %v, want %d services", c.name, got, c.restarts)

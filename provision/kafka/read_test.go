@@ -34,7 +34,7 @@ func textsOf(s machine.State) map[string]string {
 func TestRead_RoundTrip(t *testing.T) {
 	for name, change := range map[string]func(*kafka.Spec){
 		"with all defaults": nil,
-		"with everything else": func(s *kafka.Spec) {
+		"with custom values": func(s *kafka.Spec) {
 			s.Chroot, s.Heap, s.JVMOptions = "/a/b", "700m", "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"
 			s.Listeners = []kafka.Listener{{Name: kafka.Plaintext, Protocol: kafka.Plaintext, Port: 9192}}
 			s.Layout = layout.Layout{User: "broker", ConfigDir: "/srv/conf/kafka", DataDir: "/srv/kafka"}
@@ -42,18 +42,18 @@ func TestRead_RoundTrip(t *testing.T) {
 				s.Brokers[i].Bind = "0.0.0.0"
 			}
 		},
-		"with settings of its own, a default among them": func(s *kafka.Spec) {
+		"with custom settings, including a default value": func(s *kafka.Spec) {
 			s.Config = map[string]string{"log.retention.hours": "168", "num.partitions": "7", "num.io.threads": "16", "odd": " a=b\\\n#"}
 		},
 		"in plain files":    func(s *kafka.Spec) { s.Plain, s.Config = true, map[string]string{"num.partitions": "7"} },
 		"without ZooKeeper": func(s *kafka.Spec) { s.Mode, s.Version, s.ZooKeeper = kafka.KRaft, "4.4.0", nil },
-		"without ZooKeeper, in plain files, anywhere": func(s *kafka.Spec) {
+		"KRaft, plain files, bound to all interfaces": func(s *kafka.Spec) {
 			s.Mode, s.ZooKeeper, s.Plain, s.Brokers = kafka.KRaft, nil, true, bound(s.Brokers)
 		},
-		"from ZooKeeper, with a way back": func(s *kafka.Spec) { s.Mode, s.Chroot = kafka.KRaft, "/kafka" },
-		"of 0.8":                          func(s *kafka.Spec) { s.Version, s.Chroot = "0.8.2.1", "/kafka" },
-		"of 0.8 in plain files":           func(s *kafka.Spec) { s.Version, s.Plain = "0.8.2.1", true },
-		"of 0.8 in plain files, anywhere": func(s *kafka.Spec) { s.Version, s.Plain, s.Brokers = "0.8.2.1", true, bound(s.Brokers) },
+		"reversible migration from ZooKeeper":             func(s *kafka.Spec) { s.Mode, s.Chroot = kafka.KRaft, "/kafka" },
+		"Kafka 0.8":                                       func(s *kafka.Spec) { s.Version, s.Chroot = "0.8.2.1", "/kafka" },
+		"Kafka 0.8, plain files":                          func(s *kafka.Spec) { s.Version, s.Plain = "0.8.2.1", true },
+		"Kafka 0.8, plain files, bound to all interfaces": func(s *kafka.Spec) { s.Version, s.Plain, s.Brokers = "0.8.2.1", true, bound(s.Brokers) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			want := readable(change)

@@ -102,10 +102,10 @@ func TestScripts_TranslateLegacyFlags(t *testing.T) {
 			"<--list> <--bootstrap-server> <10.0.0.1:9092,10.0.0.2:9092> <--partitions> <4>", "using --partitions 4"},
 		{"both the old and the new flag", "kafka-topics.sh", []string{"--zookeeper", "z:2181", "--list", "--bootstrap-server=b:1"},
 			"<--list> <--bootstrap-server=b:1>", "--zookeeper z:2181 is left out"},
-		{"a consumer's own --partition stays", "kafka-console-consumer.sh", []string{"--bootstrap-server", "b:1", "--topic", "t", "--partition", "0"},
+		{"the consumer's --partition is unchanged", "kafka-console-consumer.sh", []string{"--bootstrap-server", "b:1", "--topic", "t", "--partition", "0"},
 			"<--bootstrap-server> <b:1> <--topic> <t> <--partition> <0>", ""},
-		{"the verification's own --broker-list stays", "kafka-replica-verification.sh", []string{"--broker-list", "b:1"}, "<--broker-list> <b:1>", ""},
-		{"the settings' own --zookeeper stays", "kafka-configs.sh", []string{"--zookeeper", "z:2181"}, "<--zookeeper> <z:2181>", ""},
+		{"replica verification's --broker-list is unchanged", "kafka-replica-verification.sh", []string{"--broker-list", "b:1"}, "<--broker-list> <b:1>", ""},
+		{"kafka-configs' --zookeeper is unchanged", "kafka-configs.sh", []string{"--zookeeper", "z:2181"}, "<--zookeeper> <z:2181>", ""},
 	}
 	tr := newTree(t)
 	for _, tt := range tests {
@@ -149,12 +149,12 @@ func TestScripts_ErrorsIncludeHint(t *testing.T) {
 	}{
 		{"no java", []string{"PATH=/nowhere"}, "kafka-topics.sh", nil, "no java on PATH: install one (Debian and Ubuntu: apt-get install openjdk-17-jre-headless)"},
 		{"a JAVA_HOME without java", []string{"JAVA_HOME=/nowhere"}, "kafka-topics.sh", nil, "there is no /nowhere/bin/java"},
-		{"no configuration to take brokers from", []string{"WEIR_KAFKA_CONFIG_DIR=/nowhere"}, "kafka-topics.sh", []string{"--zookeeper", "z:2181"},
+		{"no client configuration", []string{"WEIR_KAFKA_CONFIG_DIR=/nowhere"}, "kafka-topics.sh", []string{"--zookeeper", "z:2181"},
 			"/nowhere/producer.properties names no bootstrap.servers: give --bootstrap-server HOST:PORT instead"},
 		{"an old flag without its value", nil, "kafka-topics.sh", []string{"--zookeeper"}, "--zookeeper needs a value"},
 		{"no configuration file", nil, "kafka-server-start.sh", nil, "expected a configuration file: kafka-server-start.sh FILE"},
-		{"a configuration file that is not there", nil, "zookeeper-server-start.sh", []string{"none"}, "cannot read none"},
-		{"a daemon beside systemd", nil, "kafka-server-start.sh", []string{"-daemon", "f"}, "systemctl start weir-kafka.service"},
+		{"missing configuration file", nil, "zookeeper-server-start.sh", []string{"none"}, "cannot read none"},
+		{"daemon mode", nil, "kafka-server-start.sh", []string{"-daemon", "f"}, "systemctl start weir-kafka.service"},
 		{"no class", nil, "kafka-run-class.sh", nil, "expected a class"},
 		{"no ZooKeeper", nil, "zookeeper-shell.sh", nil, "expected ZooKeeper's address"},
 	}
@@ -231,16 +231,16 @@ func TestScripts_HeapScalesWithMemory(t *testing.T) {
 	}{
 		{"a quarter and an eighth", 4 * gb, "0::/\n", nil, "1024", "512"},
 		{"caps on a large machine", 64 * gb, "0::/\n", nil, "6144", "1024"},
-		{"least on a small machine", gb / 2, "0::/\n", nil, "256", "128"},
+		{"minimum on a small machine", gb / 2, "0::/\n", nil, "256", "128"},
 		{"no control group at all", 4 * gb, "", nil, "1024", "512"},
-		{"a limit of its own group", 16 * gb, "0::/system.slice/weir-kafka.service\n",
+		{"limit on the service's cgroup", 16 * gb, "0::/system.slice/weir-kafka.service\n",
 			map[string]string{"system.slice/weir-kafka.service/memory.max": "2147483648\n"}, "512", "256"},
-		{"a limit of a group above", 16 * gb, "0::/system.slice/weir-kafka.service\n",
+		{"limit on a parent cgroup", 16 * gb, "0::/system.slice/weir-kafka.service\n",
 			map[string]string{"system.slice/weir-kafka.service/memory.max": "max\n", "system.slice/memory.max": "2147483648\n"}, "512", "256"},
 		{"a limit above the machine's memory", 4 * gb, "0::/\n", map[string]string{"memory.max": "99999999999999\n"}, "1024", "512"},
-		{"a limit in version 1", 16 * gb, "12:cpu,cpuacct:/a\n3:memory:/docker/x\n1:name=systemd:/a\n",
+		{"cgroup v1 limit", 16 * gb, "12:cpu,cpuacct:/a\n3:memory:/docker/x\n1:name=systemd:/a\n",
 			map[string]string{"memory/docker/x/memory.limit_in_bytes": "2147483648\n"}, "512", "256"},
-		{"no limit in version 1", 4 * gb, "3:memory:/\n", map[string]string{"memory/memory.limit_in_bytes": "9223372036854771712\n"}, "1024", "512"},
+		{"cgroup v1 without a limit", 4 * gb, "3:memory:/\n", map[string]string{"memory/memory.limit_in_bytes": "9223372036854771712\n"}, "1024", "512"},
 	}
 	size := regexp.MustCompile(`heap (\d+) MB, from (\d+) MB of memory`)
 	for _, tt := range tests {

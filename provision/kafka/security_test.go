@@ -105,17 +105,17 @@ func TestValidate_Security(t *testing.T) {
 		name, path string
 		change     func(*kafka.Spec)
 	}{
-		{"as it should be", "", func(*kafka.Spec) {}},
+		{"valid", "", func(*kafka.Spec) {}},
 		{"without TLS", "security", func(s *kafka.Spec) { s.TLS = nil }},
-		{"a fixed list of controllers", `config["controller.quorum.voters"]`, func(s *kafka.Spec) {
+		{"static quorum", `config["controller.quorum.voters"]`, func(s *kafka.Spec) {
 			s.Config = map[string]string{kafka.VotersKey: "0@192.168.1.1:9093,1@192.168.1.2:9093,7@192.168.1.3:9093"}
 		}},
 		{"with ZooKeeper", "tls security", func(s *kafka.Spec) {
 			s.Mode, s.Version, s.ZooKeeper = kafka.ZooKeeper, "3.9.2", []string{"192.168.1.1:2181"}
 		}},
-		{"the port of clients with certificates", "security.port", func(s *kafka.Spec) { s.Security.Port = 9094 }},
-		{"the port of controllers", "security.port", func(s *kafka.Spec) { s.Security.Port = 9097 }},
-		{"a right for everybody", "config", func(s *kafka.Spec) { s.Config = map[string]string{"allow.everyone.if.no.acl.found": "true"} }},
+		{"conflict with the mTLS port", "security.port", func(s *kafka.Spec) { s.Security.Port = 9094 }},
+		{"conflict with the controller port", "security.port", func(s *kafka.Spec) { s.Security.Port = 9097 }},
+		{"access for everyone", "config", func(s *kafka.Spec) { s.Config = map[string]string{"allow.everyone.if.no.acl.found": "true"} }},
 		{"other super users", "config", func(s *kafka.Spec) { s.Config = map[string]string{"super.users": "User:me"} }},
 	} {
 		s := kafkatest.Secured("the authority")

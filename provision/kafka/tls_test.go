@@ -41,19 +41,19 @@ func TestValidate_TLS(t *testing.T) {
 		name, path string
 		change     func(*kafka.Spec)
 	}{
-		{"as it should be", "", func(*kafka.Spec) {}},
+		{"valid", "", func(*kafka.Spec) {}},
 		{"with ZooKeeper", "tls", func(s *kafka.Spec) {
 			s.Mode, s.Version, s.ZooKeeper = kafka.ZooKeeper, "3.9.2", []string{"192.168.1.1:2181"}
 		}},
-		{"the controllers' port", "tls.port", func(s *kafka.Spec) { s.TLS.Port = 9093 }},
-		{"the port without TLS", "tls.brokersPort", func(s *kafka.Spec) { s.TLS.BrokersPort = 9092 }},
+		{"conflict with the controller port", "tls.port", func(s *kafka.Spec) { s.TLS.Port = 9093 }},
+		{"conflict with the plaintext port", "tls.brokersPort", func(s *kafka.Spec) { s.TLS.BrokersPort = 9092 }},
 		{"one port for both", "tls.port", func(s *kafka.Spec) { s.TLS.Port = 9091 }},
-		{"no port", "tls.port", func(s *kafka.Spec) { s.TLS.Port = 70000 }},
-		{"clients' certificates from the brokers too", "config", func(s *kafka.Spec) { s.Config = map[string]string{"ssl.client.auth": "required"} }},
-		{"a key of another place", "config", func(s *kafka.Spec) { s.Config = map[string]string{"ssl.keystore.password": "x"} }},
-		{"a port that is root's", "tls.port", func(s *kafka.Spec) { s.TLS.Port = 22 }},
-		{"neither yes nor no from the clients", `config["listener.name.clients.ssl.client.auth"]`, func(s *kafka.Spec) { s.Config = map[string]string{"listener.name.clients.ssl.client.auth": "maybe"} }},
-		{"from the clients alone", "", func(s *kafka.Spec) { s.Config = map[string]string{"listener.name.clients.ssl.client.auth": "required"} }},
+		{"port out of range", "tls.port", func(s *kafka.Spec) { s.TLS.Port = 70000 }},
+		{"client authentication on all listeners", "config", func(s *kafka.Spec) { s.Config = map[string]string{"ssl.client.auth": "required"} }},
+		{"custom keystore setting", "config", func(s *kafka.Spec) { s.Config = map[string]string{"ssl.keystore.password": "x"} }},
+		{"privileged port", "tls.port", func(s *kafka.Spec) { s.TLS.Port = 22 }},
+		{"invalid client authentication value", `config["listener.name.clients.ssl.client.auth"]`, func(s *kafka.Spec) { s.Config = map[string]string{"listener.name.clients.ssl.client.auth": "maybe"} }},
+		{"client authentication on the client listener only", "", func(s *kafka.Spec) { s.Config = map[string]string{"listener.name.clients.ssl.client.auth": "required"} }},
 	} {
 		s := kafkatest.Encrypted("the authority")
 		c.change(&s)

@@ -19,9 +19,9 @@ func TestStates_KeepsGeneratedBrokerID(t *testing.T) {
 		want     bool
 	}{
 		{"a reserved id", 1000, kafka.ZooKeeper, "", false},
-		{"an id that was given", 1001, kafka.ZooKeeper, "", true},
-		{"one that the person reserved", 1001, kafka.ZooKeeper, "2000", false},
-		{"without ZooKeeper nobody gives ids", 1001, kafka.KRaft, "", false},
+		{"a generated id", 1001, kafka.ZooKeeper, "", true},
+		{"an id within a custom reserved range", 1001, kafka.ZooKeeper, "2000", false},
+		{"KRaft does not generate ids", 1001, kafka.KRaft, "", false},
 	} {
 		s := kafkatest.Spec()
 		s.Brokers = []kafka.Broker{{Machine: "m1", ID: c.id, Address: "192.168.1.1"}}

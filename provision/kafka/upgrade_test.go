@@ -20,9 +20,9 @@ func TestCanUpgrade(t *testing.T) {
 		{"Kafka 4 without ZooKeeper", "3.9.2", "4.4.0", kafka.KRaft, true},
 		{"the next Kafka 4", "4.3.2", "4.4.0", kafka.KRaft, true},
 		{"Kafka 4 has no ZooKeeper", "3.9.2", "4.4.0", kafka.ZooKeeper, false},
-		{"back is no upgrade", "4.4.0", "3.9.2", kafka.KRaft, false},
+		{"downgrade", "4.4.0", "3.9.2", kafka.KRaft, false},
 		{"too old", "0.8.2.1", "3.9.2", kafka.ZooKeeper, false},
-		{"not known", "3.9.2", "9.9.9", kafka.KRaft, false},
+		{"unknown version", "3.9.2", "9.9.9", kafka.KRaft, false},
 	} {
 		if got := kafka.CanUpgrade(c.from, c.to, c.mode); got != c.may {
 			t.Errorf("%s: from %s to %s: got %t, want %t", c.name, c.from, c.to, got, c.may)
@@ -67,10 +67,10 @@ func TestUpgradableLevels(t *testing.T) {
 	}{
 		{"new software", []broker.Features{featuresOf("4.4.0", old), featuresOf("4.4.0", old)},
 			"eligible.leader.replicas.version 0 of 1, group.version 0 of 1, metadata.version 21 of 33, share.version 0 of 2, streams.version 0 of 1, transaction.version 0 of 2"},
-		{"one broker is not changed yet", []broker.Features{featuresOf("4.4.0", old), featuresOf("3.9.2", old)}, ""},
+		{"one broker is not upgraded yet", []broker.Features{featuresOf("4.4.0", old), featuresOf("3.9.2", old)}, ""},
 		{"raised", []broker.Features{featuresOf("4.4.0", all)}, ""},
-		{"one broker has not heard of it yet", []broker.Features{featuresOf("4.4.0", old), featuresOf("4.4.0", all)}, ""},
-		{"none is there", nil, ""},
+		{"one broker has stale feature levels", []broker.Features{featuresOf("4.4.0", old), featuresOf("4.4.0", all)}, ""},
+		{"no brokers", nil, ""},
 	} {
 		var got []string
 		for _, l := range kafka.UpgradableLevels(c.brokers) {

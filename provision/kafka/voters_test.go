@@ -26,13 +26,13 @@ func TestStaticQuorum_ReplacesBootstrapServers(t *testing.T) {
 
 func TestStaticQuorum_RejectsVoterChanges(t *testing.T) {
 	for _, voters := range []string{"0@a:9093,1@b:9093", "0@a:9093,1@b:9093,7@c:9093,3@d:9093", "0@a:9093,1@b:9093,2@c:9093"} {
-		if err := kafka.Validate(kafkatest.StaticQuorum(voters)).Err(); err == nil || !strings.Contains(err.Error(), "none can be added or removed") {
+		if err := kafka.Validate(kafkatest.StaticQuorum(voters)).Err(); err == nil || !strings.Contains(err.Error(), "a static quorum cannot add or remove controllers") {
 			t.Errorf("%s: got %v, want it refused", voters, err)
 		}
 	}
 	ensemble := kafkatest.StaticQuorum("0@a:9093")
 	ensemble.Mode, ensemble.ZooKeeper = kafka.ZooKeeper, []string{"a:2181"}
-	if err := kafka.Validate(ensemble).Err(); err == nil || !strings.Contains(err.Error(), "leave it out") {
+	if err := kafka.Validate(ensemble).Err(); err == nil || !strings.Contains(err.Error(), "uses or is migrating from ZooKeeper; remove it") {
 		t.Errorf("with ZooKeeper: got %v, want it refused", err)
 	}
 }

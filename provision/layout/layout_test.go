@@ -33,17 +33,17 @@ func TestValidate_ReportsProblemPaths(t *testing.T) {
 		name, path string
 		layout     Layout
 	}{
-		{"a user with a capital", "layout.user", Layout{User: "Fams"}},
-		{"a user that is an option", "layout.user", Layout{User: "-rf"}},
+		{"uppercase user name", "layout.user", Layout{User: "Fams"}},
+		{"user name that looks like an option", "layout.user", Layout{User: "-rf"}},
 		{"a relative directory", "layout.dataDir", Layout{DataDir: "var/lib"}},
-		{"a top directory", "layout.dataDir", Layout{DataDir: "/srv"}},
-		{"data in a directory that is emptied", "layout.dataDir", Layout{DataDir: "/tmp/kafka-logs"}},
-		{"data in one that is emptied less often", "layout.dataDir", Layout{DataDir: "/var/tmp/kafka-logs"}},
-		{"a path that climbs", "layout.configDir", Layout{ConfigDir: "/etc/weir/../passwd"}},
-		{"a path with a blank", "layout.logDir", Layout{LogDir: "/var/log/my logs"}},
+		{"a top-level directory", "layout.dataDir", Layout{DataDir: "/srv"}},
+		{"data in /tmp", "layout.dataDir", Layout{DataDir: "/tmp/kafka-logs"}},
+		{"data in /var/tmp", "layout.dataDir", Layout{DataDir: "/var/tmp/kafka-logs"}},
+		{"path traversal", "layout.configDir", Layout{ConfigDir: "/etc/weir/../passwd"}},
+		{"a path with a space", "layout.logDir", Layout{LogDir: "/var/log/my logs"}},
 		{"a path with a specifier", "layout.tempDir", Layout{TempDir: "/var/lib/%n"}},
 		{"a path with a new line", "layout.home", Layout{Home: "/var/lib/x\nUser=root"}},
-		{"data among the logs", "layout.dataDir", Layout{DataDir: "/srv/one", LogDir: "/srv/one"}},
+		{"data in the log directory", "layout.dataDir", Layout{DataDir: "/srv/one", LogDir: "/srv/one"}},
 	} {
 		var p problem.List
 		test.layout.Or(Default("kafka")).Validate("layout", &p)

@@ -42,16 +42,16 @@ func TestExplain_AddsFileDiff(t *testing.T) {
 		change   func(*File, *ObservedFile)
 		want     string
 	}{
-		{"a changed line, with what is around it", "a=1\nb=1\nc=1\n", "a=1\nb=2\nc=1\n", nil,
+		{"changed line with context", "a=1\nb=1\nc=1\n", "a=1\nb=2\nc=1\n", nil,
 			"--- " + serverProperties + "\n+++ " + serverProperties + "\n@@ -1,3 +1,3 @@\n a=1\n-b=1\n+b=2\n c=1\n"},
-		{"an owner alone changes no line", "a=1\n", "a=1\n", func(_ *File, is *ObservedFile) { is.Owner = "nobody" }, ""},
-		{"a secret shows nothing", "a=1\n", "hush\n", func(f *File, _ *ObservedFile) { f.Secret = true }, ""},
-		{"what is too large to bring back is told by its digest", "", "b\n",
+		{"ownership change has no diff", "a=1\n", "a=1\n", func(_ *File, is *ObservedFile) { is.Owner = "nobody" }, ""},
+		{"secret has no diff", "a=1\n", "hush\n", func(f *File, _ *ObservedFile) { f.Secret = true }, ""},
+		{"large file is shown by digest", "", "b\n",
 			func(_ *File, is *ObservedFile) { is.Known, is.Size, is.SHA256 = false, 70000, Digest("x") },
-			"70000 bytes, sha256 " + Digest("x") + ", are replaced by 2 bytes, sha256 " + Digest("b\n") + "\n"},
-		{"what a terminal would obey is told by its digest", "\x1b[2J", "b\n", nil,
-			"4 bytes, sha256 " + Digest("\x1b[2J") + ", are replaced by 2 bytes, sha256 " + Digest("b\n") + "\n"},
-		{"a directory in the file's place gives way to all of it", "", "b\n", func(_ *File, is *ObservedFile) { is.Kind = "directory" },
+			"content changes from 70000 bytes (sha256 " + Digest("x") + ") to 2 bytes (sha256 " + Digest("b\n") + ")\n"},
+		{"control characters are shown by digest", "\x1b[2J", "b\n", nil,
+			"content changes from 4 bytes (sha256 " + Digest("\x1b[2J") + ") to 2 bytes (sha256 " + Digest("b\n") + ")\n"},
+		{"file replaces a directory", "", "b\n", func(_ *File, is *ObservedFile) { is.Kind = "directory" },
 			"--- /dev/null\n+++ " + serverProperties + "\n@@ -0,0 +1,1 @@\n+b\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -149,8 +149,8 @@ func TestDrift_DistinguishesPresentAndDeletedDropIn(t *testing.T) {
 		there bool
 		found string
 	}{
-		{"it is there", true, "a drop-in of weir-kafka.service"},
-		{"it was removed since the service started", false, "enabled, running, runs with a drop-in that is gone"},
+		{"present", true, "drop-in for weir-kafka.service"},
+		{"deleted since the service started", false, "enabled, running, deleted drop-in still loaded"},
 	} {
 		if !c.there {
 			is.DropIns = nil

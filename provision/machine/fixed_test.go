@@ -35,28 +35,28 @@ func TestMoves_DetectsChangedFixedSettings(t *testing.T) {
 		arrange       func(*State, *Observed)
 		want          string
 	}{
-		{"nothing but a comment differs", "# by hand\n" + as, nil, ""},
+		{"only a comment differs", "# by hand\n" + as, nil, ""},
 		{"another port", "port=1\n", nil, "port 1 to 2; "},
-		{"another port for the others", as + "server.2=b:7:6\n", nil, "peers 7 to 5; "},
-		{"another address for one of them", as + "server.2=c:5:6\n", nil, ""},
-		{"one more of them", "port=2\nserver.1=a:5:6\nregistry=x:1,y:1/in\n", nil, ""},
-		{"one address of the registry stays", as + "registry=z:1,y:1/in\n", nil, ""},
-		{"none of them stays", as + "registry=z:1/in\n", nil, "registry z:1 to x:1,y:1; "},
+		{"another peer port", as + "server.2=b:7:6\n", nil, "peers 7 to 5; "},
+		{"another address for one peer", as + "server.2=c:5:6\n", nil, ""},
+		{"peer added", "port=2\nserver.1=a:5:6\nregistry=x:1,y:1/in\n", nil, ""},
+		{"one registry address remains", as + "registry=z:1,y:1/in\n", nil, ""},
+		{"no registry address remains", as + "registry=z:1/in\n", nil, "registry z:1 to x:1,y:1; "},
 		{"another path in the registry", as + "registry=x:1/out\n", nil, "path /out to /in; "},
-		{"it is stopped, and may be moved to another port", "port=1\nregistry=x:1/in\n", func(_ *State, o *Observed) { o.Services = nil }, ""},
-		{"it is stopped, and has its topics elsewhere", as + "registry=x:1/out\n", func(_ *State, o *Observed) { o.Services = nil }, "path /out to /in; "},
-		{"the file was written since it started", "port=1\n", func(want *State, o *Observed) {
+		{"port may change while stopped", "port=1\nregistry=x:1/in\n", func(_ *State, o *Observed) { o.Services = nil }, ""},
+		{"path may not change while stopped", as + "registry=x:1/out\n", func(_ *State, o *Observed) { o.Services = nil }, "path /out to /in; "},
+		{"file was modified after startup", "port=1\n", func(want *State, o *Observed) {
 			v := o.Services[want.Services[0].Unit]
 			v.Outdated = []string{want.Files[0].Path}
 			o.Services[want.Services[0].Unit] = v
 		}, ""},
-		{"the file was there before weir", "port=1\n", func(_ *State, o *Observed) { o.Manifests, o.Services = nil, nil }, ""},
-		{"a server that is taken over listens elsewhere", as, func(want *State, o *Observed) {
+		{"file predates weir", "port=1\n", func(_ *State, o *Observed) { o.Manifests, o.Services = nil, nil }, ""},
+		{"adopted server listens on another port", as, func(want *State, o *Observed) {
 			want.Services[0].Takeover = &Takeover{Main: "Main", Keys: []string{"data"}, Data: "/data/it"}
 			o.Services = nil
 			o.Servers = []process.Java{{Main: "Main", Args: []string{"/x"}, Config: as + "port=1\nregistry=localhost:1/in\ndata=/data/it\n"}}
 		}, "port 1 to 2; "},
-		{"a server that is taken over has a key that is not written any more", as, func(want *State, o *Observed) {
+		{"adopted server uses a legacy key", as, func(want *State, o *Observed) {
 			want.Services[0].Takeover = &Takeover{Main: "Main", Keys: []string{"data"}, Data: "/data/it"}
 			want.Files[0].Fixed = append(want.Files[0].Fixed, Fixed{Key: "port", Setting: "oldport", Part: `^(\d+)$`, Running: true})
 			o.Services = nil
@@ -82,8 +82,8 @@ func TestDiff_ChownsDataOnlyWhileStopped(t *testing.T) {
 	for _, c := range []struct {
 		active, want string
 	}{
-		{"inactive", "data 0750 old:old to 0750 weir-kafka:weir-kafka, with all it holds"},
-		{"active", "directory 0750 old:old to 0750 weir-kafka:weir-kafka"},
+		{"inactive", "data 0750 old:old -> 0750 weir-kafka:weir-kafka, recursively"},
+		{"active", "directory 0750 old:old -> 0750 weir-kafka:weir-kafka"},
 	} {
 		want := broker()
 		is := settled(want)

@@ -7,18 +7,18 @@ import (
 )
 
 func TestInstallable(t *testing.T) {
-	const names = "openjdk-17-jre-headless, openjdk-21-jre-headless, default-jre-headless"
+	const names = "openjdk-17-jre-headless or openjdk-21-jre-headless or default-jre-headless"
 	for _, c := range []struct{ name, by, answer, why string }{
-		{"silence means that it can be had", "apt", "", ""},
-		{"what the manager says is the reason", "apt", "cannot\nE: Unable to locate package\nW: Failed to fetch\n",
-			"apt-get knows none of " + names + ": E: Unable to locate package\nW: Failed to fetch"},
-		{"a manager may say nothing", "apt", "cannot\n", "apt-get knows none of " + names},
-		{"without a manager nobody is asked", "", "", "none of the package managers that weir supports was found: apt-get, dnf, yum, zypper, pacman"},
+		{"no output means available", "apt", "", ""},
+		{"package manager output is the reason", "apt", "cannot\nE: Unable to locate package\nW: Failed to fetch\n",
+			"apt-get cannot find " + names + ": E: Unable to locate package\nW: Failed to fetch"},
+		{"unavailable without output", "apt", "cannot\n", "apt-get cannot find " + names},
+		{"no package manager", "", "", "no supported package manager found; tried apt-get, dnf, yum, zypper, pacman"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := remotetest.New("weir-1")
 			if c.by != "" {
-				r.On(remotetest.Step("look for packages"), remotetest.Stdout(c.answer))
+				r.On(remotetest.Step("package lookup"), remotetest.Stdout(c.answer))
 			}
 			why, err := Installable(t.Context(), r, jre, c.by)
 			if err != nil || why != c.why {

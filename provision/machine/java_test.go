@@ -17,10 +17,10 @@ func TestJavaRelease(t *testing.T) {
 
 func TestRefuse_RejectsOldJava(t *testing.T) {
 	for _, c := range []struct{ name, output, wants string }{
-		{"one that does", "java\t/usr/bin/java\t17.0.13", ""},
-		{"an older one", "java\t/usr/bin/java\t11.0.2", "/usr/bin/java is Java 11.0.2, expected Java 17 or newer: install a newer one"},
-		{"one that does not say its version", "java\t/opt/java\t", ""},
-		{"none yet", "java\t\t", ""},
+		{"recent enough", "java\t/usr/bin/java\t17.0.13", ""},
+		{"too old", "java\t/usr/bin/java\t11.0.2", "/usr/bin/java is Java 11.0.2 (expected Java 17 or newer); install a newer Java version"},
+		{"unknown version", "java\t/opt/java\t", ""},
+		{"not installed", "java\t\t", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			want := broker()

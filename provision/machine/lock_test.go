@@ -17,14 +17,14 @@ func TestParseLocked(t *testing.T) {
 		line string
 		want LockedError
 	}{
-		"as the machine says it": {
+		"well-formed": {
 			"held 130 3 anna on desk (process 4711)",
 			LockedError{Holder: "anna on desk (process 4711)", Held: 130 * time.Second, Silent: 3 * time.Second},
 		},
-		"without a holder":                  {"held 1 0 ", LockedError{Holder: "another run", Held: time.Second}},
-		"by a clock that was turned back":   {"held -5 -5 anna", LockedError{Holder: "anna"}},
-		"by a machine that talks nonsense":  {"\x00\xff %s held", LockedError{Holder: "another run"}},
-		"with a number that is none at all": {"held 99999999999999999999 x anna", LockedError{Holder: "another run"}},
+		"without a holder":      {"held 1 0 ", LockedError{Holder: "another run", Held: time.Second}},
+		"clock moved backwards": {"held -5 -5 anna", LockedError{Holder: "anna"}},
+		"garbage":               {"\x00\xff %s held", LockedError{Holder: "another run"}},
+		"invalid numbers":       {"held 99999999999999999999 x anna", LockedError{Holder: "another run"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := parseLocked("weir-1", test.line)
@@ -38,7 +38,7 @@ func TestParseLocked(t *testing.T) {
 
 func TestLockedError_ExplainsExpiry(t *testing.T) {
 	got := parseLocked("weir-1", "held 130 20 anna on desk (process 4711)").Error()
-	for _, part := range []string{"machine weir-1", "anna on desk (process 4711)", "for 2m10s", "last heard of 20s ago", "free 45s after"} {
+	for _, part := range []string{"machine weir-1", "anna on desk (process 4711)", "held for 2m10s", "last heartbeat 20s ago", "expires 45s after"} {
 		if !strings.Contains(got, part) {
 			t.Errorf("the message lacks %q: %s", part, got)
 		}

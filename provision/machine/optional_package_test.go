@@ -18,8 +18,8 @@ func TestOptionalPackage_SkippedIfUnavailable(t *testing.T) {
 	for _, c := range []struct {
 		name, known, wantOut, starts, version string
 	}{
-		{"it is installed", exporter.Name, "", "start", ""},
-		{"nobody has it", "", "without 0 apt-get could not install " + exporter.Name + ": " + exporter.Advice() + "\n", "", versionSkipped},
+		{"available", exporter.Name, "", "start", ""},
+		{"unavailable", "", "without 0 apt-get could not install " + exporter.Name + "; " + exporter.Advice() + "\n", "", versionSkipped},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -63,8 +63,8 @@ func TestOptionalPackage_SkippedIfUnavailable(t *testing.T) {
 // The package's own unit must not start during the installation, even after a power failure.
 func TestInstall_MasksPackageUnit(t *testing.T) {
 	for _, c := range []struct{ name, mask, does string }{
-		{"it is the package's", "0", "mask install unmask disable"},
-		{"a person has written one", "1", "mask install"},
+		{"unit belongs to the package", "0", "mask install unmask disable"},
+		{"user-defined unit", "1", "mask install"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -95,7 +95,7 @@ func TestTracker_ReportsWhyPackageWasSkipped(t *testing.T) {
 	for _, line := range []string{"begin 0", "without 0 apt-get could not install it", "without 7 nothing", "done 0"} {
 		follow.line(line)
 	}
-	if want := "create package prometheus-node-exporter (left out: apt-get could not install it)"; got != want {
+	if want := "create package prometheus-node-exporter (skipped: apt-get could not install it)"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -49,18 +49,18 @@ func TestRemoval_RestoresOwnerOfAdoptedData(t *testing.T) {
 		deleteData bool
 		back       bool
 	}{
-		{"its owner gets it back", func(*Observed) {}, false, true},
-		{"it is deleted", func(*Observed) {}, true, false},
-		{"the manifest names no owner, as earlier ones do", func(is *Observed) {
+		{"owner is restored", func(*Observed) {}, false, true},
+		{"data is deleted", func(*Observed) {}, true, false},
+		{"older manifest without a previous owner", func(is *Observed) {
 			m := is.Manifests["kafka"]
 			m.Formers = nil
 			is.Manifests["kafka"] = m
 		}, false, false},
 		{"there is no manifest", func(is *Observed) { delete(is.Manifests, "kafka") }, false, false},
-		{"somebody gave it back already", func(is *Observed) {
+		{"owner already restored", func(is *Observed) {
 			is.Directories["/var/lib/weir/kafka"] = Entry{Kind: "directory", Owner: "fams", Group: "fams", Mode: 0o755}
 		}, false, false},
-		{"it is gone", func(is *Observed) { delete(is.Directories, "/var/lib/weir/kafka") }, false, false},
+		{"directory is missing", func(is *Observed) { delete(is.Directories, "/var/lib/weir/kafka") }, false, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			is := adopted(t)

@@ -32,12 +32,12 @@ func TestPackageManager_MatchesDistribution(t *testing.T) {
 		{"SLES", `ID="sles"` + "\n" + `ID_LIKE="suse"`, "zypper", "zypper"},
 		{"Arch", "ID=arch", "pacman", "pacman"},
 		{"Manjaro", "ID=manjaro\nID_LIKE=arch", "pacman", "pacman"},
-		{"Debian with a Fedora's program on it", "ID=debian", "dnf apt-get", "apt"},
-		{"Fedora with Debian's program on it", "ID=fedora", "apt-get dnf yum", "dnf"},
-		{"openSUSE with dnf instead of its own", "ID=opensuse-tumbleweed\nID_LIKE=\"opensuse suse\"", "dnf", "dnf"},
-		{"a distribution that nobody heard of", "ID=novel", "zypper", "zypper"},
+		{"Debian with dnf installed", "ID=debian", "dnf apt-get", "apt"},
+		{"Fedora with apt-get installed", "ID=fedora", "apt-get dnf yum", "dnf"},
+		{"openSUSE with dnf instead of zypper", "ID=opensuse-tumbleweed\nID_LIKE=\"opensuse suse\"", "dnf", "dnf"},
+		{"unknown distribution", "ID=novel", "zypper", "zypper"},
 		{"no os-release at all", "", "pacman", "pacman"},
-		{"none that we know", "ID=nixos", "", ""},
+		{"no supported package manager", "ID=nixos", "", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var answer strings.Builder
@@ -154,12 +154,12 @@ func TestInstall_PicksFirstAvailableName(t *testing.T) {
 			calls string
 			fails bool
 		}{
-			{"the lists that are there do", map[string]string{"known": first + "\n" + second}, "get " + first, false},
+			{"existing package lists suffice", map[string]string{"known": first + "\n" + second}, "get " + first, false},
 			{"only the second name is known", map[string]string{"known": second}, "get " + second, false},
-			{"new lists know it", map[string]string{"later": first}, "refresh get " + first, false},
-			{"what the lists name is gone, until they are new", map[string]string{"known": first, "later": first, "failures": "1\n"}, "get " + first + " refresh get " + first, false},
-			{"nobody has it", map[string]string{}, "refresh", true},
-			{"it cannot be fetched", map[string]string{"known": first, "later": first, "failures": "1\n1\n"}, "get " + first + " refresh get " + first, true},
+			{"available after a refresh", map[string]string{"later": first}, "refresh get " + first, false},
+			{"stale package lists", map[string]string{"known": first, "later": first, "failures": "1\n"}, "get " + first + " refresh get " + first, false},
+			{"unavailable", map[string]string{}, "refresh", true},
+			{"download fails", map[string]string{"known": first, "later": first, "failures": "1\n1\n"}, "get " + first + " refresh get " + first, true},
 		} {
 			t.Run(m.name+": "+c.name, func(t *testing.T) {
 				calls, stderr, err := runInstall(t, m, c.files)

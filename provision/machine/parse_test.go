@@ -20,17 +20,17 @@ func TestParseObserved_ValidatesOutput(t *testing.T) {
 		wrong        func(Observed) bool
 		fails        string
 	}{
-		{name: "an answer without its end was cut off", output: "@facts\nID\tdebian\n", fails: "cut off"},
-		{name: "a path that was not asked for is not taken", output: "@stat\n/etc/shadow\tregular file\t600\troot\troot\t3\n@end",
+		{name: "truncated output", output: "@facts\nID\tdebian\n", fails: "truncated output"},
+		{name: "ignores an unrequested path", output: "@stat\n/etc/shadow\tregular file\t600\troot\troot\t3\n@end",
 			wrong: func(o Observed) bool { return len(o.Files) > 0 }},
-		{name: "a content that does not fit its digest is not taken",
+		{name: "ignores content that does not match its digest",
 			output: "@stat\n" + file + "\tregular file\t644\troot\troot\t3\n@sums\n" + Digest("x") + "  " + file + "\n@contents\n" + file + "\t" + b64("y") + "\n@end",
 			wrong:  func(o Observed) bool { return o.Files[file].Known }},
-		{name: "a mode that is not octal is an error", output: "@stat\n" + file + "\tregular file\t99z\troot\troot\t3\n@end", fails: "not octal"},
-		{name: "a stranger outside of our directories is not taken",
+		{name: "a mode that is not octal is an error", output: "@stat\n" + file + "\tregular file\t99z\troot\troot\t3\n@end", fails: "not an octal number"},
+		{name: "ignores unmanaged files outside managed directories",
 			output: pathSection("strangers", "/etc/passwd", "/etc/weir/kafka/../x") + "\n@end",
 			wrong:  func(o Observed) bool { return len(o.Unmanaged) > 0 }},
-		{name: "a unit that was not asked for is not taken", output: "@services\nId=ssh.service\nActiveState=active\n@end",
+		{name: "ignores an unrequested unit", output: "@services\nId=ssh.service\nActiveState=active\n@end",
 			wrong: func(o Observed) bool { return len(o.Services) > 0 }},
 		{name: "a process id that is not a number is an error", output: "@services\nId=weir-kafka.service\nMainPID=-4\n@end", fails: "not a number"},
 	}
@@ -56,16 +56,16 @@ func TestParseManifest_RejectsModifiedManifest(t *testing.T) {
 		name, text      string
 		reason, cluster string
 	}{
-		{"cut off in the middle", valid.encode()[:40], "cannot be read: unexpected end of JSON input", ""},
-		{"empty", "", "cannot be read", ""},
-		{"with a file that somebody added", edited, "changed by hand", "test"},
-		{"without its sum", `{"cluster":"test","component":"kafka"}`, "changed by hand", "test"},
-		{"with a path outside", Manifest{Cluster: "test", Component: "kafka", Files: []string{"/etc/../etc/passwd"}}.encode(), "not absolute, clean", "test"},
-		{"that owns a top directory", Manifest{Cluster: "test", Component: "kafka", Data: []string{"/etc"}}.encode(), "below a top directory", "test"},
-		{"with a unit that is none", Manifest{Cluster: "test", Component: "kafka", Services: []string{"-.mount /"}}.encode(), "not a systemd unit's", "test"},
-		{"of another component", Manifest{Cluster: "test", Component: "other"}.encode(), `names component "other"`, "test"},
-		{"of nobody", Manifest{Component: "kafka"}.encode(), `of cluster ""`, ""},
-		{"that says more than a person reads", `{"cluster":"` + strings.Repeat("x", 1<<16) + `","component":"kafka"}`, "changed by hand", strings.Repeat("x", reply.TextLimit) + "..."},
+		{"truncated", valid.encode()[:40], "cannot be parsed: unexpected end of JSON input", ""},
+		{"empty", "", "cannot be parsed", ""},
+		{"file added manually", edited, "edited manually", "test"},
+		{"without a checksum", `{"cluster":"test","component":"kafka"}`, "edited manually", "test"},
+		{"path traversal", Manifest{Cluster: "test", Component: "kafka", Files: []string{"/etc/../etc/passwd"}}.encode(), "must be absolute, normalized", "test"},
+		{"top-level directory", Manifest{Cluster: "test", Component: "kafka", Data: []string{"/etc"}}.encode(), "not a top-level system directory", "test"},
+		{"invalid unit name", Manifest{Cluster: "test", Component: "kafka", Services: []string{"-.mount /"}}.encode(), "invalid systemd unit name", "test"},
+		{"another component", Manifest{Cluster: "test", Component: "other"}.encode(), `refers to component "other"`, "test"},
+		{"no cluster", Manifest{Component: "kafka"}.encode(), `of cluster ""`, ""},
+		{"overlong value", `{"cluster":"` + strings.Repeat("x", 1<<16) + `","component":"kafka"}`, "edited manually", strings.Repeat("x", reply.TextLimit) + "..."},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			o := observed(t, broker(), manifestOf("kafka", c.text))
@@ -124,8 +124,8 @@ func TestReadListeners_IdentifiesPortHolder(t *testing.T) {
 		{"from ss without a process", "inactive", unknown, "another process"},
 		{"from /proc/net/tcp", "inactive", "00000000:2384", "another process"},
 		{"another port", "inactive", "LISTEN 0 50 *:9093 *:*", ""},
-		{"the service's own, which exits", "deactivating", unknown, ""},
-		{"another's, while the service exits", "deactivating", nginx, "nginx (pid 71)"},
+		{"held by the stopping service", "deactivating", unknown, ""},
+		{"held by another process while the service stops", "deactivating", nginx, "nginx (pid 71)"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			o, err := parseObserved(s, []byte("@services\nId=weir-kafka.service\nActiveState="+c.state+"\n@listeners\n"+c.line+"\n@end"))
@@ -144,10 +144,10 @@ func TestRefuse_ChecksPortsNeededAfterRestart(t *testing.T) {
 	s := broker()
 	s.Requires.Ports = map[string][]int{"weir-kafka.service": {9391}}
 	for _, c := range []struct{ name, state, line, refused string }{
-		{"another's, before the first start", "inactive", `LISTEN 0 5 *:9391 *:* users:(("perl",pid=71,fd=3))`, "port 9391, which weir-kafka.service needs, is taken by perl (pid 71)"},
-		{"another's, while the broker runs", "active\nSubState=running\nMainPID=7", `LISTEN 0 5 *:9391 *:* users:(("perl",pid=71,fd=3))`, "is taken by perl (pid 71)"},
-		{"the broker's own", "active\nSubState=running\nMainPID=7", `LISTEN 0 5 *:9391 *:* users:(("java",pid=7,fd=3))`, ""},
-		{"nobody's", "active\nSubState=running\nMainPID=7", `LISTEN 0 5 *:9092 *:* users:(("java",pid=8,fd=3))`, ""},
+		{"held by another process before the first start", "inactive", `LISTEN 0 5 *:9391 *:* users:(("perl",pid=71,fd=3))`, "port 9391, required by weir-kafka.service, is in use by perl (pid 71)"},
+		{"held by another process while the broker runs", "active\nSubState=running\nMainPID=7", `LISTEN 0 5 *:9391 *:* users:(("perl",pid=71,fd=3))`, "is in use by perl (pid 71)"},
+		{"held by the broker", "active\nSubState=running\nMainPID=7", `LISTEN 0 5 *:9391 *:* users:(("java",pid=7,fd=3))`, ""},
+		{"free", "active\nSubState=running\nMainPID=7", `LISTEN 0 5 *:9092 *:* users:(("java",pid=8,fd=3))`, ""},
 	} {
 		o := observed(t, s, "@facts\nsystemd\tyes", "@services\nId=weir-kafka.service\nActiveState="+c.state, "@listeners\n"+c.line)
 		if err := Refuse("weir-1", s, o); c.refused == "" && err != nil || c.refused != "" && (err == nil || !strings.Contains(err.Error(), c.refused)) {

@@ -89,52 +89,52 @@ func TestDiff(t *testing.T) {
 		change func(want *State, is *Observed)
 		steps  []string
 	}{
-		{"a machine that is as it should be needs nothing", func(*State, *Observed) {}, nil},
+		{"an up-to-date machine needs no steps", func(*State, *Observed) {}, nil},
 		{"a changed line marks the service, writes the file and restarts",
 			func(w *State, _ *Observed) { w.Files[0].Content = "broker.id=1\n" },
 			[]string{"create mark " + unit, "change file " + properties, "restart service " + unit}},
-		{"a file edited by hand is put back and the service restarted",
+		{"a manually edited file is restored and the service restarted",
 			func(_ *State, is *Observed) {
 				f := is.Files[properties]
 				f.SHA256, f.Content = Digest("broker.id=9\n"), "broker.id=9\n"
 				is.Files[properties] = f
 			},
 			[]string{"create mark " + unit, "change file " + properties, "restart service " + unit}},
-		{"a value that a service takes while it runs needs no restart", func(w *State, is *Observed) {
+		{"a dynamic setting needs no restart", func(w *State, is *Observed) {
 			changeLiveFile(w, is, "broker.id=0\nnum.io.threads=8\n", "broker.id=0\n# more\nnum.io.threads=16\nlog.roll.ms=7\n")
 		}, []string{"change file " + properties}},
-		{"another value beside it needs one", func(w *State, is *Observed) {
+		{"a static setting changed with it needs a restart", func(w *State, is *Observed) {
 			changeLiveFile(w, is, "broker.id=0\nnum.io.threads=8\n", "broker.id=1\nnum.io.threads=16\n")
 		}, []string{"create mark " + unit, "change file " + properties, "restart service " + unit}},
-		{"a value that goes needs one, as its default is not known", func(w *State, is *Observed) {
+		{"a removed setting needs a restart because its default is unknown", func(w *State, is *Observed) {
 			changeLiveFile(w, is, "broker.id=0\nnum.io.threads=8\n", "broker.id=0\n")
 		}, []string{"create mark " + unit, "change file " + properties, "restart service " + unit}},
-		{"what no service works by may come and go", func(w *State, is *Observed) {
+		{"ignored settings can be added and removed without a restart", func(w *State, is *Observed) {
 			changeLiveFile(w, is, "broker.id=0\nlog.retention.hours=24\n", "broker.id=0\ngroup.max.size=9\n")
 			w.Files[0].Unread = []string{"group.max.size", "log.retention.hours"}
 		}, []string{"change file " + properties}},
-		{"a line that no service works by may go, and another value of its key not", func(w *State, is *Observed) {
+		{"an ignored line does not cover other values of its key", func(w *State, is *Observed) {
 			changeLiveFile(w, is, "broker.id=0\ngroup.max.size=7\n", "broker.id=0\ngroup.max.size=8\n")
 			w.Files[0].Unread = []string{"group.max.size=7"}
 		}, []string{"create mark " + unit, "change file " + properties, "restart service " + unit}},
 		{"a missing file is created", func(_ *State, is *Observed) { delete(is.Files, properties) },
 			[]string{"create mark " + unit, "create file " + properties, "restart service " + unit}},
-		{"a changed mode is put right without a restart", func(_ *State, is *Observed) {
+		{"a changed mode is restored without a restart", func(_ *State, is *Observed) {
 			f := is.Files[properties]
 			f.Mode = 0o600
 			is.Files[properties] = f
 		}, []string{"change file " + properties}},
-		{"a link in a file's place is replaced", func(_ *State, is *Observed) {
+		{"a symlink in place of a file is replaced", func(_ *State, is *Observed) {
 			f := is.Files[properties]
 			f.Kind = "symbolic link"
 			is.Files[properties] = f
 		}, []string{"create mark " + unit, "change file " + properties, "restart service " + unit}},
-		{"an altered release is sent again, and what runs from it restarts", func(w *State, is *Observed) {
+		{"a modified release is uploaded again and its service restarted", func(w *State, is *Observed) {
 			is.Releases[w.Releases[0].Dir()] = ObservedRelease{Digest: w.Releases[0].Digest, Altered: true}
 		}, []string{"change release kafka 3.9.2", "create mark " + unit, "restart service " + unit}},
-		{"a release that is gone is sent again", func(w *State, is *Observed) { delete(is.Releases, w.Releases[0].Dir()) },
+		{"a missing release is uploaded again", func(w *State, is *Observed) { delete(is.Releases, w.Releases[0].Dir()) },
 			[]string{"create release kafka 3.9.2", "create mark " + unit, "restart service " + unit}},
-		{"a process that is older than what it reads is restarted", func(_ *State, is *Observed) {
+		{"a process older than its watched files is restarted", func(_ *State, is *Observed) {
 			v := is.Services[unit]
 			v.Outdated = []string{properties}
 			is.Services[unit] = v
@@ -147,23 +147,23 @@ func TestDiff(t *testing.T) {
 			w.Services[0].Stopped = true
 			is.Services[unit] = ObservedService{Load: "loaded", Active: "activating", Sub: "auto-restart"}
 		}, []string{"stop service " + unit}},
-		{"a service that was declared stopped is not restarted for what it watches", func(w *State, is *Observed) {
+		{"a service that was declared stopped is not restarted for watched files", func(w *State, is *Observed) {
 			w.Services[0].Stopped, w.Files[0].Content = true, "broker.id=1\n"
 			is.Services[unit] = ObservedService{Load: "loaded", Active: "inactive", Sub: "dead"}
 		}, []string{"change file " + properties}},
-		{"a masked unit is put back and enabled", func(_ *State, is *Observed) {
+		{"a masked unit is restored and enabled", func(_ *State, is *Observed) {
 			f := is.Files["/etc/systemd/system/"+unit]
 			f.Kind = "symbolic link"
 			is.Files["/etc/systemd/system/"+unit] = f
 			is.Services[unit] = ObservedService{Load: "masked", Active: "inactive", Sub: "dead"}
 		}, []string{"change file /etc/systemd/system/" + unit, "enable service " + unit, "start service " + unit}},
-		{"a missing manifest is written from what is declared", func(_ *State, is *Observed) { delete(is.Manifests, "kafka") },
+		{"a missing manifest is written from the declared state", func(_ *State, is *Observed) { delete(is.Manifests, "kafka") },
 			[]string{"create manifest /var/lib/weir/manifest/kafka.json"}},
-		{"a damaged manifest is written anew, and nothing is removed on its word", func(_ *State, is *Observed) {
+		{"a corrupt manifest is rewritten and causes no removals", func(_ *State, is *Observed) {
 			delete(is.Manifests, "kafka")
-			is.Damaged = map[string]Damage{"kafka": {Reason: "was changed by hand"}}
+			is.Damaged = map[string]Damage{"kafka": {Reason: "was edited manually"}}
 		}, []string{"change manifest /var/lib/weir/manifest/kafka.json"}},
-		{"a tree of a release that is nobody's is removed", func(_ *State, is *Observed) {
+		{"an unused release is removed", func(_ *State, is *Observed) {
 			is.Unused = []string{"/opt/weir/releases/kafka-3.8.0-000000000000"}
 		}, []string{"remove release /opt/weir/releases/kafka-3.8.0-000000000000"}},
 		{"a stopped service is started and nothing else", func(_ *State, is *Observed) {
@@ -174,17 +174,17 @@ func TestDiff(t *testing.T) {
 			v.Enabled = false
 			is.Services[unit] = v
 		}, []string{"enable service " + unit}},
-		{"a unit that systemd has not read again is read", func(_ *State, is *Observed) {
+		{"a changed unit file triggers a reload", func(_ *State, is *Observed) {
 			v := is.Services[unit]
 			v.NeedReload = true
 			is.Services[unit] = v
 		}, []string{"enable service " + unit}},
-		{"a service that happens to run without its data is restarted", func(_ *State, is *Observed) {
+		{"a service running without its data is restarted", func(_ *State, is *Observed) {
 			v := is.Services[unit]
 			v.Lacks = []string{"/var/lib/weir/kafka/meta.properties"}
 			is.Services[unit] = v
 		}, []string{"restart service " + unit}},
-		{"a restart that a killed run owes is done", func(_ *State, is *Observed) {
+		{"a restart left pending by a killed run is completed", func(_ *State, is *Observed) {
 			v := is.Services[unit]
 			v.RestartPending = true
 			is.Services[unit] = v
@@ -192,7 +192,7 @@ func TestDiff(t *testing.T) {
 		{"a new release is staged first, then switched", func(w *State, _ *Observed) {
 			w.Releases[0].Digest = Digest("other tree")
 		}, []string{"change manifest /var/lib/weir/manifest/kafka.json", "create release kafka 3.9.2", "create mark " + unit, "change link /opt/weir/kafka/current", "restart service " + unit}},
-		{"of three releases the oldest goes", func(w *State, is *Observed) {
+		{"the oldest of three releases is removed", func(w *State, is *Observed) {
 			w.Releases[0].Digest = Digest("other tree")
 			is.Manifests["kafka"] = with(is.Manifests["kafka"], "/opt/weir/releases/kafka-3.9.1-000000000000")
 		}, []string{"change manifest /var/lib/weir/manifest/kafka.json", "create release kafka 3.9.2", "create mark " + unit, "change link /opt/weir/kafka/current",
@@ -212,20 +212,20 @@ func TestDiff(t *testing.T) {
 			v.DropIns, v.NeedReload = []string{"/run/systemd/system/weir-kafka.service.d/x.conf"}, true
 			is.Services[unit] = v
 		}, []string{"remove stranger /run/systemd/system/weir-kafka.service.d/x.conf", "enable service " + unit}},
-		{"what a run left that was cut off is removed", func(_ *State, is *Observed) {
+		{"leftovers of an interrupted run are removed", func(_ *State, is *Observed) {
 			is.Unmanaged = []string{"/etc/weir/kafka/.weir-new.server.properties"}
 		}, []string{"remove stranger /etc/weir/kafka/.weir-new.server.properties"}},
-		{"a stranger in a directory of ours is moved aside", func(_ *State, is *Observed) {
+		{"an unmanaged file in a managed directory is moved aside", func(_ *State, is *Observed) {
 			is.Unmanaged = []string{"/etc/weir/kafka/notes"}
 		}, []string{"remove stranger /etc/weir/kafka/notes"}},
-		{"a kernel setting is put back", func(_ *State, is *Observed) { is.Sysctls["vm.swappiness"] = "60" },
+		{"a kernel setting is restored", func(_ *State, is *Observed) { is.Sysctls["vm.swappiness"] = "60" },
 			[]string{"change sysctl vm.swappiness"}},
 		{"a kernel setting that the kernel does not have is left alone", func(_ *State, is *Observed) { delete(is.Sysctls, "vm.swappiness") }, nil},
-		{"a unit for the boot is enabled, and need not run", func(w *State, is *Observed) {
+		{"a boot-time unit is enabled but not started", func(w *State, is *Observed) {
 			w.Services[0].AtBoot = true
 			is.Services[unit] = ObservedService{Load: "loaded", Active: "inactive", Sub: "dead"}
 		}, []string{"enable service " + unit}},
-		{"a unit for the boot that is enabled has done its work", func(w *State, is *Observed) {
+		{"an enabled boot-time unit needs no steps", func(w *State, is *Observed) {
 			w.Services[0].AtBoot = true
 			is.Services[unit] = ObservedService{Load: "loaded", Active: "inactive", Sub: "dead", Enabled: true}
 		}, nil},
@@ -315,11 +315,11 @@ func TestRemoval_IgnoresPreviousMachineName(t *testing.T) {
 	was, now := broker(), broker()
 	was.Machine, now.Machine = "old", "new"
 	is := settled(was)
-	if fault := ManifestFault(now, is); fault != `of machine "old"` {
+	if fault := ManifestFault(now, is); fault != `belongs to machine "old"` {
 		t.Errorf("before: the manifest's fault is %q, want the old name", fault)
 	}
 	p := Diff("new", now, is)
-	const claim = "change manifest /var/lib/weir/manifest/kafka.json (the machine was old)"
+	const claim = "change manifest /var/lib/weir/manifest/kafka.json (machine renamed from old)"
 	if len(p.Steps) != 1 || p.Steps[0].String() != claim || p.Was != "old" {
 		t.Errorf("got %v, was %q; want %q alone", p.Steps, p.Was, claim)
 	}
@@ -347,13 +347,13 @@ func TestRemoval_KeepsSharedReleases(t *testing.T) {
 		uses  func(is *Observed)
 		stays bool
 	}{
-		{"another's manifest lists it", func(is *Observed) {
+		{"listed in another manifest", func(is *Observed) {
 			is.Manifests["zookeeper"] = Manifest{Cluster: "test", Component: "zookeeper", Releases: []string{tree}}
 		}, true},
-		{"another's link points to it, and its manifest is lost", func(is *Observed) {
+		{"linked by a component whose manifest is lost", func(is *Observed) {
 			is.InUse = map[string]string{"/opt/weir/kafka/current": tree, "/opt/weir/zookeeper/current": tree}
 		}, true},
-		{"nobody else's", func(is *Observed) { is.InUse = own }, false},
+		{"not shared", func(is *Observed) { is.InUse = own }, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			is := settled(broker())

@@ -44,7 +44,7 @@ func TestRefuse_RequiresSpaceOnlyForMissingRelease(t *testing.T) {
 		t.Errorf("with its release there: %v", err)
 	}
 	is.Releases = nil
-	const wantErr = "machine weir-1: nothing was changed: /opt/weir/releases has 255 MiB free, expected at least 256 MiB: free some, or mount a larger disk there"
+	const wantErr = "machine weir-1: no changes were made: /opt/weir/releases has only 255 MiB free (expected at least 256 MiB); free up space or mount a larger disk"
 	if err := Refuse("weir-1", want, is); err == nil || err.Error() != wantErr {
 		t.Errorf("without its release:\n got %v\nwant %s", err, wantErr)
 	}

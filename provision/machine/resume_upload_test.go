@@ -58,13 +58,13 @@ func TestResumeOffset_StartsAtFirstMissingFile(t *testing.T) {
 		has  []string
 		want []string // entries expected in the remainder of the pack
 	}{
-		"nothing is there":                   {nil, []string{"A", "empty0", "libs/", "libs/a", "libs/b", long, "z"}},
-		"the first file is there":            {[]string{"A"}, []string{"empty0", "libs/", "libs/a", "libs/b", long, "z"}},
-		"an empty file is there":             {[]string{"A", "empty0"}, []string{"libs/a", "libs/b", long, "z"}},
-		"a file in the middle is missing":    {[]string{"A", "empty0", "libs/a", long, "z"}, []string{"libs/b", long, "z"}},
-		"all is there but the last":          {[]string{"A", "empty0", "libs/a", "libs/b", long}, []string{"z"}},
-		"all is there but the end of stream": {[]string{"A", "empty0", "libs/a", "libs/b", long, "z"}, nil},
-		"only a later file is there":         {[]string{"z"}, []string{"A", "empty0", "libs/", "libs/a", "libs/b", long, "z"}},
+		"nothing uploaded":                      {nil, []string{"A", "empty0", "libs/", "libs/a", "libs/b", long, "z"}},
+		"first file uploaded":                   {[]string{"A"}, []string{"empty0", "libs/", "libs/a", "libs/b", long, "z"}},
+		"empty file uploaded":                   {[]string{"A", "empty0"}, []string{"libs/a", "libs/b", long, "z"}},
+		"a file in the middle is missing":       {[]string{"A", "empty0", "libs/a", long, "z"}, []string{"libs/b", long, "z"}},
+		"only the last file is missing":         {[]string{"A", "empty0", "libs/a", "libs/b", long}, []string{"z"}},
+		"only the end of the stream is missing": {[]string{"A", "empty0", "libs/a", "libs/b", long, "z"}, nil},
+		"only a later file uploaded":            {[]string{"z"}, []string{"A", "empty0", "libs/", "libs/a", "libs/b", long, "z"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			have := map[string]string{}
@@ -94,13 +94,13 @@ func TestResumeOffset_StartsAtFirstMissingFile(t *testing.T) {
 			}
 		})
 	}
-	t.Run("a file is there with other content", func(t *testing.T) {
+	t.Run("uploaded file has different content", func(t *testing.T) {
 		offset, err := resumeOffset(bytes.NewReader(pack), map[string]string{"A": digestOf("cut off")})
 		if offset != 0 || err != nil {
 			t.Errorf("got %d, %v, want the beginning", offset, err)
 		}
 	})
-	t.Run("the pack is damaged", func(t *testing.T) {
+	t.Run("corrupt archive", func(t *testing.T) {
 		if _, err := resumeOffset(bytes.NewReader(pack[:600]), map[string]string{"A": digestOf(content("A"))}); err == nil {
 			t.Error("want an error: a pack that cannot be read must not be sent")
 		}
@@ -125,7 +125,7 @@ func TestResumeScript_ListsFilesInRealShell(t *testing.T) {
 	pack := filepath.Join(t.TempDir(), "it's a pack.tar")
 	asIs := resumeScript(pack, 4, dir)
 	withoutOpenssl := strings.Replace(asIs, "command -v openssl", "false", 1)
-	for name, script := range map[string]string{"as it is": asIs, "without openssl": withoutOpenssl} {
+	for name, script := range map[string]string{"unmodified": asIs, "without openssl": withoutOpenssl} {
 		t.Run(name, func(t *testing.T) {
 			out, err := exec.Command("sh", "-c", script).CombinedOutput()
 			if err != nil {

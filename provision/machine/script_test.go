@@ -188,13 +188,13 @@ func TestApplyScript_ReloadsSystemdOnUnitChange(t *testing.T) {
 		steps []Step
 		want  string
 	}{
-		{"nothing of systemd's", []Step{file("/etc/weir/a"), unit(Restart, "a")}, "0 1"},
+		{"no unit changes", []Step{file("/etc/weir/a"), unit(Restart, "a")}, "0 1"},
 		{"before the first start, once", []Step{file("/etc/systemd/system/a.service"), unit(Enable, "a"), unit(Start, "a"), unit(Restart, "b")}, "0 1 reload 2 3"},
-		{"at the end, where nothing is started", []Step{unit(Enable, "a")}, "0 reload"},
-		{"again, where a later step changes more", []Step{unit(Enable, "a"), unit(Start, "a"), unit(Enable, "b"), unit(Start, "b")}, "0 reload 1 2 reload 3"},
-		{"before a new unit is started, only where systemd does not have it", []Step{made("a.service"), unit(Enable, "a.service"), unit(Start, "a.service")}, "0 1 enabled a.service 2"},
-		{"new units that are not started, only where systemd does not have them", []Step{made("a.service"), made("b.service"), unit(Enable, "a.service"), unit(Enable, "b.service")}, "0 1 2 3 enabled a.service b.service"},
-		{"a new unit beside one that was there", []Step{made("a.service"), unit(Enable, "a.service"), unit(Enable, "b.service")}, "0 1 2 reload"},
+		{"at the end if nothing is started", []Step{unit(Enable, "a")}, "0 reload"},
+		{"again after further changes", []Step{unit(Enable, "a"), unit(Start, "a"), unit(Enable, "b"), unit(Start, "b")}, "0 reload 1 2 reload 3"},
+		{"before a new unit starts, only if systemd has not loaded it", []Step{made("a.service"), unit(Enable, "a.service"), unit(Start, "a.service")}, "0 1 enabled a.service 2"},
+		{"for new units that are not started, only if systemd has not loaded them", []Step{made("a.service"), made("b.service"), unit(Enable, "a.service"), unit(Enable, "b.service")}, "0 1 2 3 enabled a.service b.service"},
+		{"a new unit and an existing one", []Step{made("a.service"), unit(Enable, "a.service"), unit(Enable, "b.service")}, "0 1 2 reload"},
 		{"a new unit with a drop-in", []Step{made("a.service"), made("a.service.d/b.conf")}, "0 1 reload"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -63,71 +63,71 @@ func TestTakeover(t *testing.T) {
 		interrupts bool
 		refused    string
 	}{
-		{"the server is ended, its data handed over, then the unit starts", func(*State, *Observed) {},
+		{"stops the server, changes the data owner and starts the unit", func(*State, *Observed) {},
 			slices.Concat([]string{"stop process 812", "change data /var/lib/weir/kafka", put}, start), true, ""},
-		{"the server has ended, its data is not handed over", func(_ *State, is *Observed) { is.Servers, is.PortHolders = nil, nil },
+		{"server stopped, owner not yet changed", func(_ *State, is *Observed) { is.Servers, is.PortHolders = nil, nil },
 			slices.Concat([]string{"change data /var/lib/weir/kafka", put}, start), false, ""},
-		{"the server has ended, and a unit starts it again and again", func(_ *State, is *Observed) {
+		{"server stopped, but a unit keeps restarting it", func(_ *State, is *Observed) {
 			is.Servers, is.PortHolders, is.Starters = nil, nil, starting("kafka.service", "log.dirs=/var/lib/weir/kafka")
 		}, slices.Concat([]string{"change service kafka.service", "change data /var/lib/weir/kafka", put}, start), false, ""},
-		{"the server that runs is the unit's", func(_ *State, is *Observed) {
+		{"running server belongs to the unit", func(_ *State, is *Observed) {
 			is.Servers[0].Unit, is.Starters = "kafka.service", starting("kafka.service", "log.dirs=/var/lib/weir/kafka")
 		}, slices.Concat([]string{"stop process 812", "change data /var/lib/weir/kafka", put}, start), true, ""},
 		{"a unit starts a server with other data", func(_ *State, is *Observed) {
 			is.Servers, is.PortHolders, is.Starters = nil, nil, starting("kafka.service", "log.dirs=/srv/other")
 		}, slices.Concat([]string{"change data /var/lib/weir/kafka", put}, start), false, ""},
-		{"our own unit runs, whatever else starts with the machine", func(want *State, is *Observed) {
+		{"weir's unit is running despite another enabled unit", func(want *State, is *Observed) {
 			*is = settled(*want)
 			is.Starters = starting("kafka.service", "log.dirs=/var/lib/weir/kafka")
 		}, nil, false, ""},
-		{"the data is handed over, the unit was not started", func(want *State, is *Observed) {
+		{"owner changed, unit not started", func(want *State, is *Observed) {
 			is.Servers, is.PortHolders, is.Directories = nil, nil, settled(*want).Directories
 		}, slices.Concat([]string{put}, start), false, ""},
-		{"somebody started it by hand again as the unit's user", func(want *State, is *Observed) {
+		{"server restarted manually as the service user", func(want *State, is *Observed) {
 			*is = settled(*want)
 			is.Services[unit] = ObservedService{Load: "loaded", Active: "inactive", Sub: "dead", Enabled: true}
 			is.Servers = []process.Java{manualBroker()}
 		}, []string{"stop process 812", "change data /var/lib/weir/kafka", "start service " + unit}, true, ""},
-		{"the unit fails and is started again and again", func(want *State, is *Observed) {
+		{"the unit is crash-looping", func(want *State, is *Observed) {
 			*is = settled(*want)
 			is.Services[unit] = ObservedService{Load: "loaded", Active: "activating", Sub: "auto-restart", Enabled: true}
 			is.Servers = []process.Java{manualBroker()}
 		}, []string{"stop process 812", "change data /var/lib/weir/kafka", "start service " + unit}, true, ""},
-		{"the unit runs, and the data is its own", func(want *State, is *Observed) {
+		{"the unit is running and owns the data", func(want *State, is *Observed) {
 			*is = settled(*want)
 			is.Servers = []process.Java{manualBroker()}
 		}, nil, false, ""},
 		{"the unit's own process is not displaced", func(_ *State, is *Observed) {
 			is.Servers[0].Unit = unit
 		}, slices.Concat([]string{"change data /var/lib/weir/kafka", put}, start), false, "port 9092"},
-		{"it is not declared", func(want *State, _ *Observed) { want.Services[0].Takeover = nil },
-			slices.Concat([]string{"change directory /var/lib/weir/kafka", put}, start), false, "is taken by java (pid 812)"},
+		{"adoption is not declared", func(want *State, _ *Observed) { want.Services[0].Takeover = nil },
+			slices.Concat([]string{"change directory /var/lib/weir/kafka", put}, start), false, "is in use by java (pid 812)"},
 		{"the server keeps its data elsewhere", func(_ *State, is *Observed) { is.Servers[0].Config = "log.dirs=/srv/other\n" },
-			slices.Concat([]string{"change data /var/lib/weir/kafka", put}, start), false, "process 812 (kafka.Kafka /home/fams/kafka/config/server.properties), which keeps its data in /srv/other and not in /var/lib/weir/kafka"},
-		{"the server has one disk more", func(_ *State, is *Observed) { is.Servers[0].Config = "log.dirs=/var/lib/weir/kafka,/disk2\n" },
-			slices.Concat([]string{"change data /var/lib/weir/kafka", put}, start), false, "which keeps its data in /disk2, /var/lib/weir/kafka and not in /var/lib/weir/kafka"},
+			slices.Concat([]string{"change data /var/lib/weir/kafka", put}, start), false, "process 812 (kafka.Kafka /home/fams/kafka/config/server.properties), which stores its data in /srv/other instead of /var/lib/weir/kafka"},
+		{"the server has an undeclared disk", func(_ *State, is *Observed) { is.Servers[0].Config = "log.dirs=/var/lib/weir/kafka,/disk2\n" },
+			slices.Concat([]string{"change data /var/lib/weir/kafka", put}, start), false, "which stores its data in /disk2, /var/lib/weir/kafka instead of /var/lib/weir/kafka"},
 		{"all disks of the server are declared", func(want *State, is *Observed) {
 			want.Services[0].Takeover.MoreData = []string{"/disk2"}
 			is.Servers[0].Config = "log.dirs=/disk2, /var/lib/weir/kafka/\n"
 		}, slices.Concat([]string{"stop process 812", "change data /var/lib/weir/kafka", put}, start), true, ""},
 		{"the server is of another kind", func(_ *State, is *Observed) { is.Servers[0].Main = "org.example.Main" },
-			slices.Concat([]string{"change data /var/lib/weir/kafka", put}, start), false, "is taken by java (pid 812)"},
+			slices.Concat([]string{"change data /var/lib/weir/kafka", put}, start), false, "is in use by java (pid 812)"},
 		{"another program has the port", func(_ *State, is *Observed) { is.Servers[0].Ports = nil },
-			slices.Concat([]string{"stop process 812", "change data /var/lib/weir/kafka", put}, start), true, "is taken by java (pid 812)"},
-		{"the server was told its data directory on the command line", func(_ *State, is *Observed) {
+			slices.Concat([]string{"stop process 812", "change data /var/lib/weir/kafka", put}, start), true, "is in use by java (pid 812)"},
+		{"data directory overridden on the command line", func(_ *State, is *Observed) {
 			is.Servers[0].Config, is.Servers[0].Args = "log.dirs=/srv/other\n", []string{"server.properties", "--override", "log.dirs=/var/lib/weir/kafka"}
 		}, slices.Concat([]string{"stop process 812", "change data /var/lib/weir/kafka", put}, start), true, ""},
-		{"a unit started it", func(_ *State, is *Observed) { is.Servers[0].Unit = "kafka.service" },
+		{"started by a unit", func(_ *State, is *Observed) { is.Servers[0].Unit = "kafka.service" },
 			slices.Concat([]string{"stop process 812", "change data /var/lib/weir/kafka", put}, start), true, ""},
-		{"a user's own manager started it", func(_ *State, is *Observed) { is.Servers[0].Unit, is.Servers[0].UsersUnit = "kafka.service", true },
-			slices.Concat([]string{"stop process 812", "change data /var/lib/weir/kafka", put}, start), true, "as that user, systemctl --user disable --now kafka.service"},
-		{"a unit started it that others are bound to", func(_ *State, is *Observed) {
+		{"started by a systemd user instance", func(_ *State, is *Observed) { is.Servers[0].Unit, is.Servers[0].UsersUnit = "kafka.service", true },
+			slices.Concat([]string{"stop process 812", "change data /var/lib/weir/kafka", put}, start), true, "run systemctl --user disable --now kafka.service as that user"},
+		{"other units are bound to its unit", func(_ *State, is *Observed) {
 			is.Servers[0].Unit, is.Servers[0].Bound = "kafka.service", []string{"registry.service"}
-		}, slices.Concat([]string{"stop process 812", "change data /var/lib/weir/kafka", put}, start), true, "registry.service would end with kafka.service, to which it is bound"},
-		{"the data directory is a home", func(_ *State, is *Observed) { is.Homes = []string{"/var/lib/weir/kafka"} },
+		}, slices.Concat([]string{"stop process 812", "change data /var/lib/weir/kafka", put}, start), true, "stopping kafka.service would also stop registry.service because of BindsTo="},
+		{"the data directory is a home directory", func(_ *State, is *Observed) { is.Homes = []string{"/var/lib/weir/kafka"} },
 			slices.Concat([]string{"stop process 812", "change data /var/lib/weir/kafka", put}, start), true, "is a user's home directory"},
 		{"it runs in a container", func(_ *State, is *Observed) { is.Servers[0].Elsewhere = true },
-			slices.Concat([]string{"stop process 812", "change data /var/lib/weir/kafka", put}, start), true, "in a container of its own"},
+			slices.Concat([]string{"stop process 812", "change data /var/lib/weir/kafka", put}, start), true, "is running in a separate container"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			want := adopting()
@@ -154,8 +154,8 @@ func TestTakeover_PlanDescribesStoppedServer(t *testing.T) {
 	is.Servers[0].Unit, is.Servers[0].Dependents = "kafka.service", []string{"registry.service"}
 	p := Diff("weir-1", want, is)
 	for i, wantStep := range []string{
-		"stop process 812 (kafka.Kafka /home/fams/kafka/config/server.properties, started by fams, in kafka.service, which is disabled; what depends on that runs on: registry.service)",
-		"change data /var/lib/weir/kafka (0755 fams:fams to 0750 weir-kafka:weir-kafka, with all it holds)",
+		"stop process 812 (kafka.Kafka /home/fams/kafka/config/server.properties, running as fams; its unit kafka.service will be disabled; dependent units keep running: registry.service)",
+		"change data /var/lib/weir/kafka (0755 fams:fams -> 0750 weir-kafka:weir-kafka, recursively)",
 	} {
 		if got := p.Steps[i].String(); got != wantStep {
 			t.Errorf("step %d is\n%s, want\n%s", i, got, wantStep)
@@ -169,7 +169,7 @@ func TestDrift_ReportsManuallyStartedServer(t *testing.T) {
 	is.Services["weir-kafka.service"] = ObservedService{Load: "loaded", Active: "inactive", Sub: "dead", Enabled: true}
 	is.Servers = []process.Java{manualBroker()}
 	all := Drift(want, is)
-	want1 := Difference{Kind: "process", Target: "812", Found: "kafka.Kafka /home/fams/kafka/config/server.properties, started by fams", Expected: "nothing; up ends it, and weir-kafka.service takes its place"}
+	want1 := Difference{Kind: "process", Target: "812", Found: "kafka.Kafka /home/fams/kafka/config/server.properties, running as fams", Expected: "no such process (`ops up` stops it and starts weir-kafka.service instead)"}
 	if len(all) != 2 || all[0] != want1 || all[1].Kind != "service" {
 		t.Errorf("got %+v, want the process and the service that is down", all)
 	}
@@ -181,7 +181,7 @@ func TestDrift_ReportsCompetingUnit(t *testing.T) {
 	is.Services["weir-kafka.service"] = ObservedService{Load: "loaded", Active: "inactive", Sub: "dead", Enabled: true}
 	is.Starters = starting("kafka.service", "log.dirs=/var/lib/weir/kafka")
 	all := Drift(want, is)
-	first := Difference{Kind: "service", Target: "kafka.service", Found: "starts kafka.Kafka /home/fams/kafka/config/server.properties again", Expected: "stopped and disabled; weir-kafka.service takes its place"}
+	first := Difference{Kind: "service", Target: "kafka.service", Found: "would restart kafka.Kafka /home/fams/kafka/config/server.properties", Expected: "stopped and disabled (replaced by weir-kafka.service)"}
 	if len(all) != 2 || all[0] != first {
 		t.Errorf("got %+v, want the unit and ours, which is down", all)
 	}
@@ -264,7 +264,7 @@ func TestFinish_SendsSIGTERMButNeverSIGKILL(t *testing.T) {
 	}
 	_, pid, started = victim(t, "trap '' TERM; echo; while :; do sleep 1; done")
 	err := call(t, "finish "+pid+" "+started+" 1 ''")
-	if err == nil || !strings.Contains(err.Error(), "process "+pid+" was asked to end 1 s ago and runs on; it was not killed") {
+	if err == nil || !strings.Contains(err.Error(), "process "+pid+" did not shut down within 1s and was not killed") {
 		t.Errorf("a server that does not end: got %v", err)
 	}
 }

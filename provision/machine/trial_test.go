@@ -111,7 +111,7 @@ func TestTry_CutOffIsNotTrialError(t *testing.T) {
 		{"the connection broke", func(remote.Script, []byte) (remote.Result, error) {
 			return remote.Result{}, &remote.CommandError{Machine: "weir-1", Step: "try", ExitCode: -1, Err: &remote.LostError{Err: io.EOF}}
 		}, false},
-		{"somebody interrupted it", func(remote.Script, []byte) (remote.Result, error) {
+		{"interrupted by the user", func(remote.Script, []byte) (remote.Result, error) {
 			interrupt()
 			return remote.Result{}, &remote.CommandError{Machine: "weir-1", Step: "try", ExitCode: 143, Err: context.Canceled}
 		}, false},

@@ -43,14 +43,14 @@ func TestReadUnmanaged_ReportsOnlyUnownedPaths(t *testing.T) {
 		sections          []string
 		unmanaged, unused []string
 	}{
-		{"what another component's manifest lists is not", []string{manifest, etc}, []string{"/etc/weir/notes"}, nil},
-		{"where that manifest is lost, what a unit of weir's names is not", []string{"@named\n/etc/weir/kafka", etc}, []string{"/etc/weir/notes"}, nil},
-		{"what nobody names is", []string{etc}, []string{"/etc/weir/kafka", "/etc/weir/notes"}, nil},
-		{"a release in a manifest stays, one in none goes, and what is no release is left", []string{manifest, releases}, nil, []string{ReleaseDir + "/old-1"}},
-		{"a release that a link points to stays without a manifest", []string{"@links\n/opt/weir/kafka/current\t" + tree, releases}, nil, []string{ReleaseDir + "/old-1"}},
-		{"in places that are not weir's alone there are none", []string{pathSection("strangers", "/var/lib/weir/x", "/etc/passwd")}, nil, nil},
+		{"paths in another component's manifest are managed", []string{manifest, etc}, []string{"/etc/weir/notes"}, nil},
+		{"paths used by a weir unit are managed if the manifest is lost", []string{"@named\n/etc/weir/kafka", etc}, []string{"/etc/weir/notes"}, nil},
+		{"unreferenced paths are unmanaged", []string{etc}, []string{"/etc/weir/kafka", "/etc/weir/notes"}, nil},
+		{"only releases in no manifest are unused", []string{manifest, releases}, nil, []string{ReleaseDir + "/old-1"}},
+		{"a linked release is in use without a manifest", []string{"@links\n/opt/weir/kafka/current\t" + tree, releases}, nil, []string{ReleaseDir + "/old-1"}},
+		{"shared directories are not checked", []string{pathSection("strangers", "/var/lib/weir/x", "/etc/passwd")}, nil, nil},
 		{
-			"a name may hold any character, a path leads nowhere else",
+			"any file name is accepted, but path traversal is not",
 			[]string{pathSection("strangers", "/etc/weir/it's $(x)\n`y` \xff", "/etc/weir/../passwd", "/etc/weir/..", "/etc/weir/a/b", "/etc/passwd", "/etc/weir/")},
 			[]string{"/etc/weir/it's $(x)\n`y` \xff"}, nil,
 		},
@@ -91,8 +91,8 @@ func TestReadDropIns_IgnoresManagedDropIns(t *testing.T) {
 		sections []string
 		own      bool
 	}{
-		{"one in a manifest", []string{manifestOf("metrics", metrics.Manifest().encode())}, true},
-		{"one in none", nil, false},
+		{"listed in a manifest", []string{manifestOf("metrics", metrics.Manifest().encode())}, true},
+		{"not in any manifest", nil, false},
 	} {
 		o := observed(t, broker(), append(c.sections, "@services\nId=weir-kafka.service\nDropInPaths="+path, pathSection("dropins", path))...)
 		is := o.Services["weir-kafka.service"]
@@ -120,11 +120,11 @@ func TestReadOutdated_DetectsFilesModifiedAfterStart(t *testing.T) {
 		{"written in the second of its start", []string{running, process, stat(properties, "10502")}, nil},
 		{"written after its start", []string{running, process, stat(properties, "10600")}, []string{properties}},
 		{"a release that was unpacked after its start", []string{running, process, stat(fingerprint(s.Releases[0].Dir()), "10600")}, []string{fingerprint(s.Releases[0].Dir())}},
-		{"a time in the future proves nothing", []string{running, process, stat(properties, "30000")}, nil},
-		{"a process that is not known", []string{running, stat(properties, "10600")}, nil},
-		{"an answer that makes no sense", []string{running, "@processes\n7\tS x", stat(properties, "10600")}, nil},
+		{"a future timestamp is ignored", []string{running, process, stat(properties, "30000")}, nil},
+		{"unknown process", []string{running, stat(properties, "10600")}, nil},
+		{"malformed output", []string{running, "@processes\n7\tS x", stat(properties, "10600")}, nil},
 		{"a service that does not run", []string{strings.Replace(running, "=running", "=dead", 1), process, stat(properties, "10600")}, nil},
-		{"a file that it does not read", []string{running, process, stat("/etc/weir/kafka/producer.properties", "10600")}, nil},
+		{"an unwatched file", []string{running, process, stat("/etc/weir/kafka/producer.properties", "10600")}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			o := observed(t, s, append([]string{"@facts\nclock\t20000\nuptime\t10000"}, c.sections...)...)
@@ -174,10 +174,10 @@ func TestReadRecentStarts_DetectsMissingFiles(t *testing.T) {
 		want      string
 	}{
 		{"it has its data", "running", 3, "499900", there, "enabled, running"},
-		{"between two falls", "running", 3, "499900", "@stat", "enabled, running, without " + needs},
-		{"before its first fall", "running", 0, "499900", "@stat", "enabled, running, without " + needs},
-		{"it works on", "running", 0, "400000", "@stat", "enabled, running"},
-		{"it fell long ago, and works on", "running", 1, "400000", "@stat", "enabled, running"},
+		{"between two crashes", "running", 3, "499900", "@stat", "enabled, running, missing " + needs},
+		{"before the first crash", "running", 0, "499900", "@stat", "enabled, running, missing " + needs},
+		{"long-running", "running", 0, "400000", "@stat", "enabled, running"},
+		{"long-running after an old crash", "running", 1, "400000", "@stat", "enabled, running"},
 		{"systemd is about to start it again", "auto-restart", 3, "499900", "@stat", "enabled, active (auto-restart)"},
 	} {
 		o := observed(t, s, "@facts\nclock\t1700000000\nuptime\t5000",
@@ -203,7 +203,7 @@ func TestTreeChanges(t *testing.T) {
 	}
 	got := treeChanges(line("libs", "d", "1") + "\t" + line("libs", "d", "2") + line("libs/a.jar", "f", "1") +
 		line("libs/b.jar", "f", "1") + "\t" + line("libs/b.jar", "f", "2") + "\t" + line("libs/c.jar", "f", "1") + "cut off in the mid")
-	if want := []string{"libs/a.jar is missing", "libs/b.jar was changed", "libs/c.jar was added"}; !slices.Equal(got, want) {
+	if want := []string{"libs/a.jar is missing", "libs/b.jar was modified", "libs/c.jar was added"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

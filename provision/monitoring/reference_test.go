@@ -10,7 +10,7 @@ import (
 
 func TestAlertsReference_IsUpToDate(t *testing.T) {
 	var b strings.Builder
-	b.WriteString("<!-- Generated from the alerts; go test ./provision/monitoring -run Reference -update rewrites it. -->\n\n" +
+	b.WriteString("<!-- Generated from the alert definitions. Do not edit. To regenerate, run: go test ./provision/monitoring -run Reference -update -->\n\n" +
 		"# Alerts\n\n[Monitoring](../monitoring.md) describes how to receive them. A critical alert requires immediate action.\n\n" +
 		"| Alert | Meaning | Next step | Condition and duration |\n|---|---|---|---|\n")
 	labels := strings.NewReplacer("{{ $value }}", "N", "{{ $value | humanizeDuration }}", "TIME", "{{ $labels.instance }}", "MACHINE", "{{ $labels.unit }}", "UNIT",

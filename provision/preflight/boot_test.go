@@ -47,22 +47,22 @@ func TestCheckKernel_ReportsOverridingFile(t *testing.T) {
 		files map[string]string
 		want  string
 	}{
-		{"nothing but ours", map[string]string{"etc/sysctl.d/60-weir-host.conf": ours}, ""},
+		{"only weir's file", map[string]string{"etc/sysctl.d/60-weir-host.conf": ours}, ""},
 		{"Debian's link to sysctl.conf", map[string]string{
 			"etc/sysctl.d/60-weir-host.conf": ours, "etc/sysctl.d/99-sysctl.conf": "-> ../sysctl.conf",
 			"etc/sysctl.conf": "# /etc/sysctl.conf\n#vm.swappiness=7\nvm.swappiness = 60\n",
-		}, "the next boot sets vm.swappiness to 60: line 3 of /etc/sysctl.conf"},
+		}, "vm.swappiness will be reset to 60 at the next boot, because line 3 of /etc/sysctl.conf"},
 		{"before the first up, too", map[string]string{"run/sysctl.d/70-x.conf": "\t-vm/swappiness\t=\t60\n"}, "line 1 of /run/sysctl.d/70-x.conf"},
-		{"a sysctl.conf that no boot reads", map[string]string{"etc/sysctl.conf": "vm.swappiness=60\n"}, ""},
+		{"a sysctl.conf that is not read at boot", map[string]string{"etc/sysctl.conf": "vm.swappiness=60\n"}, ""},
 		{"a file that is read before ours", map[string]string{"usr/lib/sysctl.d/50-x.conf": "vm.swappiness=60\n"}, ""},
 		{"the same value", map[string]string{"etc/sysctl.d/99-x.conf": "vm.swappiness=1\n"}, ""},
-		{"the last value of all holds", map[string]string{
+		{"the last value wins", map[string]string{
 			"etc/sysctl.d/70-x.conf": "vm.swappiness=60\n", "usr/lib/sysctl.d/80-x.conf": "vm.swappiness=60\nvm.swappiness=1\n",
 		}, ""},
-		{"a file that one of the same name hides", map[string]string{
+		{"a file masked by one with the same name", map[string]string{
 			"usr/lib/sysctl.d/99-x.conf": "vm.swappiness=60\n", "etc/sysctl.d/99-x.conf": "-> /dev/null",
 		}, ""},
-		{"keys that only look alike", map[string]string{"etc/sysctl.d/99-x.conf": "vm.swappiness_x=60\nvmxswappiness=60\nnet.vm.swappiness=60\n"}, ""},
+		{"similar keys", map[string]string{"etc/sysctl.d/99-x.conf": "vm.swappiness_x=60\nvmxswappiness=60\nnet.vm.swappiness=60\n"}, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := booted(t, c.files)

@@ -99,77 +99,77 @@ func TestChecks_AttributeEachFault(t *testing.T) {
 		want     string
 	}{
 		{"no fault at all", func(*observation) {}, "", "", ""},
-		{"the machine is off", func(s *observation) {
+		{"the machine is down", func(s *observation) {
 			s.err = &remote.ConnectError{Machine: "db-2", Address: "10.0.0.2:22", Hint: "is it on?", Err: &remote.UnreachableError{Err: remote.ErrClosed}}
 		}, "ssh", Refuse, "unreachable"},
 		{"sudo refuses", func(s *observation) {
-			s.err = &remote.CommandError{Machine: "db-2", Step: "log in", Err: &remote.SudoError{User: "anna", Err: remote.ErrNotInSudoers}}
-		}, "ssh", Refuse, "user anna cannot become root: the user may not use sudo"},
-		{"the login shell says too much", func(s *observation) { s.err = &remote.LimitError{What: "standard output", Limit: 7} }, "ssh", Refuse, "longer than 7 bytes"},
+			s.err = &remote.CommandError{Machine: "db-2", Step: "login", Err: &remote.SudoError{User: "anna", Err: remote.ErrNotInSudoers}}
+		}, "ssh", Refuse, "user anna cannot become root: the user is not allowed to use sudo"},
+		{"the login shell prints too much", func(s *observation) { s.err = &remote.LimitError{What: "standard output", Limit: 7} }, "ssh", Refuse, "standard output exceeds 7 bytes"},
 		{"a port is taken", func(s *observation) {
 			s.reasons = []machine.Reason{{Check: machine.CheckPorts, Found: "port 9092 is taken", Expected: "free", Next: "stop it"}}
 		}, "ports", Refuse, "port 9092 is taken"},
-		{"tools are missing", func(s *observation) { s.probe.missingTools = []string{"bash", "flock"} }, "tools", Refuse, "it has no bash, flock"},
+		{"tools are missing", func(s *observation) { s.probe.missingTools = []string{"bash", "flock"} }, "tools", Refuse, "missing commands: bash, flock"},
 		{"Java is too old", func(s *observation) { s.probe.javaVersion = "1.8.0_402" }, "java", Refuse, "/usr/bin/java is Java 1.8.0_402"},
-		{"there is no Java, and no way to one", func(s *observation) {
+		{"Java is missing and cannot be installed", func(s *observation) {
 			s.probe.java, s.installs = "", s.combinedState().Packages
 			s.missing = []machine.Reason{machine.Missing(s.installs[0], "apt-get knows none\nE: more")}
-		}, "java", Refuse, "openjdk-17-jre-headless cannot be installed (apt-get knows none)"},
-		{"there is no Java, and a package has it", func(s *observation) { s.probe.java, s.installs = "", s.combinedState().Packages }, "", "", ""},
-		{"there is no Java, and none is to be installed", func(s *observation) {
+		}, "java", Refuse, "cannot install openjdk-17-jre-headless: apt-get knows none"},
+		{"Java is missing but can be installed", func(s *observation) { s.probe.java, s.installs = "", s.combinedState().Packages }, "", "", ""},
+		{"Java is missing and installation is disabled", func(s *observation) {
 			s.probe.java, s.States[0].Packages = "", nil
-		}, "java", Refuse, "no java is on its PATH"},
-		{"data would be in memory", mounted("/srv/kafka", "tmpfs", "rw", "noatime"), "storage", Refuse, "/srv/kafka is on /srv/kafka (tmpfs), which is empty after a boot"},
-		{"data would be in memory, of a container too", func(s *observation) {
+		}, "java", Refuse, "java was not found on the PATH"},
+		{"data on tmpfs", mounted("/srv/kafka", "tmpfs", "rw", "noatime"), "storage", Refuse, "/srv/kafka is on /srv/kafka (tmpfs), which does not persist across reboots"},
+		{"data on tmpfs in a container", func(s *observation) {
 			s.observed.Facts.Container = true
 			mounted("/srv", "tmpfs", "rw")(s)
-		}, "storage", Refuse, "empty after a boot"},
-		{"data would go over a network", mounted("/srv", "nfs4", "rw"), "storage", Refuse, "served over a network"},
-		{"data would be in a layer", mounted("/srv", "overlay", "rw"), "storage", Refuse, "a layer over another"},
-		{"a container's data is in a layer", func(s *observation) {
+		}, "storage", Refuse, "does not persist across reboots"},
+		{"data on NFS", mounted("/srv", "nfs4", "rw"), "storage", Refuse, "which is a network file system"},
+		{"data on overlayfs", mounted("/srv", "overlay", "rw"), "storage", Refuse, "which is a layered file system"},
+		{"data on overlayfs in a container", func(s *observation) {
 			s.observed.Facts.Container = true
 			mounted("/srv", "overlay", "rw")(s)
 		}, "", "", ""},
 		{"a disk is read-only", mounted("/srv", "xfs", "ro", "noatime"), "storage", Refuse, "mounted read-only"},
-		{"libraries cannot be run from where they are unpacked", mounted("/var", "ext4", "rw", "noexec"), "storage", Refuse, tempDir + " is on /var (ext4), which is mounted noexec"},
-		{"a broker would find a directory that is no partition's", func(s *observation) {
+		{"temporary directory mounted noexec", mounted("/var", "ext4", "rw", "noexec"), "storage", Refuse, tempDir + " is on /var (ext4), which is mounted noexec"},
+		{"log directory contains a non-partition directory", func(s *observation) {
 			s.States[1].Requires.Logs = []string{"/srv/kafka"}
 			s.probe.nonPartitionDirs = map[string][]string{"/srv/kafka": {"lost+found"}}
-		}, "storage", Refuse, "/srv/kafka holds lost+found, on which a broker does not start"},
-		{"reading writes", mounted("/srv", "xfs", "rw", "relatime"), "storage", Advise, "records the time of each read"},
-		{"the heap is larger than the memory", func(s *observation) { s.probe.memory = 1 << 30 }, "memory", Refuse, "its heaps take 2.0 GiB of 1.0 GiB"},
-		{"the heap leaves no cache", func(s *observation) { s.probe.memory = 3 << 30 }, "memory", Advise, "its heaps take 2.0 GiB of 3.0 GiB"},
-		{"it may swap, and hardly will", func(s *observation) { s.probe.swap = 1 << 30 }, "", "", ""},
-		{"it swaps as kernels do by default", func(s *observation) {
+		}, "storage", Refuse, "/srv/kafka contains directories that prevent the broker from starting: lost+found"},
+		{"mounted without noatime", mounted("/srv", "xfs", "rw", "relatime"), "storage", Advise, "which is mounted without noatime"},
+		{"the heap is larger than the memory", func(s *observation) { s.probe.memory = 1 << 30 }, "memory", Refuse, "JVM heaps use 2.0 GiB of 1.0 GiB"},
+		{"the heap leaves too little page cache", func(s *observation) { s.probe.memory = 3 << 30 }, "memory", Advise, "JVM heaps use 2.0 GiB of 3.0 GiB"},
+		{"swap with low swappiness", func(s *observation) { s.probe.swap = 1 << 30 }, "", "", ""},
+		{"swap with default swappiness", func(s *observation) {
 			s.probe.swap, s.States[0].Sysctls = 1<<30, nil
 		}, "memory", Advise, "1.0 GiB of swap"},
 		{"a kernel setting is to be set", func(s *observation) { s.observed.Sysctls["vm.swappiness"] = "60" }, "", "", ""},
-		{"services get too few files", func(s *observation) { s.probe.files = 4096 }, "limits", Advise, "at most 4096 open files"},
-		{"a container's services get too few files", func(s *observation) { s.probe.files, s.observed.Facts.Container = 4096, true }, "", "", ""},
-		{"nobody keeps the time", func(s *observation) { s.probe.synchronised, s.probe.timekeepers = "no", nil }, "clock", Advise, "no service for it runs"},
-		{"nobody keeps a container's time, as the computer does", func(s *observation) {
+		{"low open file limit", func(s *observation) { s.probe.files = 4096 }, "limits", Advise, "limited to 4096 open files"},
+		{"low open file limit in a container", func(s *observation) { s.probe.files, s.observed.Facts.Container = 4096, true }, "", "", ""},
+		{"no time synchronization", func(s *observation) { s.probe.synchronised, s.probe.timekeepers = "no", nil }, "clock", Advise, "no time synchronization service is running"},
+		{"a container uses the host's clock", func(s *observation) {
 			s.probe.synchronised, s.observed.Facts.Container = "no", true
 		}, "", "", ""},
-		{"nobody can say who keeps the time", func(s *observation) { s.probe.synchronised = "" }, "", "", ""},
+		{"unknown synchronization status", func(s *observation) { s.probe.synchronised = "" }, "", "", ""},
 		{"the clock is a second ahead", func(s *observation) {
 			s.probe.minOffset, s.probe.maxOffset = 990*time.Millisecond, 1010*time.Millisecond
-		}, "clock", Advise, "its clock is 1s ahead (within 10ms)"},
-		{"the clock is an hour behind", func(s *observation) { s.probe.minOffset, s.probe.maxOffset = -time.Hour, -time.Hour }, "clock", Refuse, "its clock is 1h0m0s behind"},
-		{"a slow answer is no skew", func(s *observation) { s.probe.minOffset, s.probe.maxOffset = -20*time.Minute, time.Millisecond }, "", "", ""},
-		{"its name leads to itself alone", func(s *observation) {
+		}, "clock", Advise, "clock is 1s ahead (+/- 10ms)"},
+		{"the clock is an hour behind", func(s *observation) { s.probe.minOffset, s.probe.maxOffset = -time.Hour, -time.Hour }, "clock", Refuse, "clock is 1h0m0s behind"},
+		{"a slow response is not clock skew", func(s *observation) { s.probe.minOffset, s.probe.maxOffset = -20*time.Minute, time.Millisecond }, "", "", ""},
+		{"hostname resolves to loopback", func(s *observation) {
 			s.States[1].Requires.Listen = []string{"db-2"}
 			s.probe.names["db-2"] = addresses([]string{"127.0.1.1"})
-		}, "names", Refuse, "db-2 is 127.0.1.1 on the machine itself"},
-		{"a name is unknown", func(s *observation) { s.States[1].Requires.Reach = []string{"db-1:9092"} }, "names", Refuse, "it knows no address of db-1"},
-		{"it is another's machine by a second name", func(s *observation) { s.probe.addresses = append(s.probe.addresses, netip.MustParseAddr("10.0.0.1")) }, "names", Refuse, "it is the machine that is called db-1 too: 10.0.0.2 and 10.0.0.1"},
-		{"its services are to listen on IPv6, which it lacks", func(s *observation) { s.States[1].Requires.Listen = []string{"::"} }, "names", Refuse, "it has no IPv6, and services are to listen on ::"},
-		{"its address is another's", func(s *observation) { s.States[1].Requires.Listen = []string{"10.0.0.9"} }, "names", Refuse, "10.0.0.9 is none of its addresses (10.0.0.2)"},
-		{"it listens everywhere", func(s *observation) { s.States[1].Requires.Listen = []string{"0.0.0.0"} }, "", "", ""},
-		{"a neighbour does not answer", func(s *observation) { s.unreachable = []string{"10.0.0.1:9092"} }, "reach", Refuse, "no answer from 10.0.0.1:9092"},
-		{"a neighbour of what is installed does not answer", func(s *observation) {
+		}, "names", Refuse, "db-2 resolves to the loopback address 127.0.1.1 on the machine"},
+		{"a name is unknown", func(s *observation) { s.States[1].Requires.Reach = []string{"db-1:9092"} }, "names", Refuse, "cannot resolve db-1"},
+		{"same host under two names", func(s *observation) { s.probe.addresses = append(s.probe.addresses, netip.MustParseAddr("10.0.0.1")) }, "names", Refuse, "same host as machine db-1: it has both 10.0.0.2 and 10.0.0.1"},
+		{"IPv6 listener without IPv6", func(s *observation) { s.States[1].Requires.Listen = []string{"::"} }, "names", Refuse, "IPv6 is disabled, but services are configured to listen on ::"},
+		{"listen address is not local", func(s *observation) { s.States[1].Requires.Listen = []string{"10.0.0.9"} }, "names", Refuse, "10.0.0.9 is not one of the machine's addresses (10.0.0.2)"},
+		{"listens on all interfaces", func(s *observation) { s.States[1].Requires.Listen = []string{"0.0.0.0"} }, "", "", ""},
+		{"a peer is unreachable", func(s *observation) { s.unreachable = []string{"10.0.0.1:9092"} }, "reach", Refuse, "no response from 10.0.0.1:9092"},
+		{"a peer of an installed machine is unreachable", func(s *observation) {
 			s.unreachable = []string{"10.0.0.1:9092"}
 			s.observed.Manifests = map[string]machine.Manifest{"kafka": {Cluster: "test"}}
-		}, "reach", Advise, "no answer from 10.0.0.1:9092"},
+		}, "reach", Advise, "no response from 10.0.0.1:9092"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			report := evaluateAll(pair(c.change))
@@ -189,7 +189,7 @@ func TestChecks_AttributeEachFault(t *testing.T) {
 				return
 			}
 			want := c.check + " db-2 " + string(c.severity) + ": "
-			if len(found) != 1 || !strings.HasPrefix(found[0], want) || !strings.Contains(found[0], c.want) {
+			if len(found) != 1 || !strings.HasPrefix(found[0], want) || !strings.Contains(found[0], c.want) || strings.Contains(found[0], "\n") {
 				t.Errorf("got %q, want one of %s... that says %q", found, want, c.want)
 			}
 			if report.Fit != (c.severity == Advise) || (report.Err() == nil) != report.Fit {
@@ -210,8 +210,8 @@ func TestCheckClocks_ReportsOnlyOutlier(t *testing.T) {
 		{"one of three", []time.Duration{0, time.Hour, 0}, []string{"b"}, ""},
 		{"one of two", []time.Duration{0, -time.Hour}, []string{"b"}, ""},
 		{"the only machine", []time.Duration{time.Hour}, []string{"a"}, ""},
-		{"this computer's", []time.Duration{time.Hour, time.Hour + time.Second/4, time.Hour}, nil, "this computer's clock is 1h0m0s behind"},
-		{"this computer's, ahead of two", []time.Duration{-time.Hour, -time.Hour}, nil, "this computer's clock is 1h0m0s ahead"},
+		{"this host is behind", []time.Duration{time.Hour, time.Hour + time.Second/4, time.Hour}, nil, "this host's clock is 1h0m0s behind"},
+		{"this host is ahead of two machines", []time.Duration{-time.Hour, -time.Hour}, nil, "this host's clock is 1h0m0s ahead"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var seen []observation
@@ -249,7 +249,7 @@ func TestCheckMemory_SumsContainerHeaps(t *testing.T) {
 	}
 	var r Result
 	checkMemory(seen, &r)
-	if len(r.Findings) != 2 || r.Findings[0].Severity != Refuse || !strings.Contains(r.Findings[0].Found, "all containers together take 4.0 GiB of 3.0 GiB") {
+	if len(r.Findings) != 2 || r.Findings[0].Severity != Refuse || !strings.Contains(r.Findings[0].Found, "all containers use 4.0 GiB of 3.0 GiB") {
 		t.Errorf("got %+v, want both refused, as 4 GiB do not fit into 3", r.Findings)
 	}
 }
@@ -268,13 +268,13 @@ func TestChecks_SuggestMachineLocalFixFirst(t *testing.T) {
 		change func(*observation)
 		first  string
 	}{
-		{"lost+found", extraDirs("lost+found"), "on this machine: rmdir /srv/kafka/lost+found ("},
-		{"somebody's directories", extraDirs("lost+found", "thesis"), "move them to another directory on this machine"},
-		{"a network file system", mounted("/srv", "nfs4", "rw"), "mount one there"},
-		{"a disk is read-only", mounted("/srv", "xfs", "ro", "noatime"), "mount -o remount,rw /srv, or mount a disk there"},
-		{"too little memory", func(s *observation) { s.probe.memory = 1 << 30 }, "give it more memory, or"},
-		{"hardly enough memory", func(s *observation) { s.probe.memory = 3 << 30 }, "give it more memory, or"},
-		{"it swaps", func(s *observation) { s.probe.swap, s.States[0].Sysctls = 1<<30, nil }, "swapoff -a on this machine, or"},
+		{"lost+found", extraDirs("lost+found"), "run rmdir /srv/kafka/lost+found on the machine ("},
+		{"unrelated directories", extraDirs("lost+found", "thesis"), "move them out of the log directory on the machine"},
+		{"a network file system", mounted("/srv", "nfs4", "rw"), "mount a local disk at that path"},
+		{"a disk is read-only", mounted("/srv", "xfs", "ro", "noatime"), "mount a writable disk there, or run: mount -o remount,rw /srv"},
+		{"too little memory", func(s *observation) { s.probe.memory = 1 << 30 }, "add memory, or"},
+		{"barely enough memory", func(s *observation) { s.probe.memory = 3 << 30 }, "add memory, or"},
+		{"swap is enabled", func(s *observation) { s.probe.swap, s.States[0].Sysctls = 1<<30, nil }, "run swapoff -a on the machine, or"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			for _, result := range evaluateAll(pair(c.change)).Checks {

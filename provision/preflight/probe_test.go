@@ -93,28 +93,28 @@ func TestParseProbe_ValidatesOutput(t *testing.T) {
 		wrong       func(probeResult) bool
 		fails       string
 	}{
-		{name: "an answer without its end was cut off", lines: clock + "memory\tMemTotal:\t7\n", fails: "cut off"},
-		{name: "nothing at all", fails: "cut off"},
-		{name: "a clock is needed", lines: "end\n", fails: "its time"},
-		{name: "a clock that is no number", lines: "clock\tnoon\nend\n", fails: "not a time"},
-		{name: "a clock of the year 40,000", lines: "clock\t1200000000000.0\nend\n", fails: "not a time"},
-		{name: "a clock with a fraction that is none", lines: "clock\t1700000000.-5\nend\n", fails: "not a time"},
+		{name: "truncated output", lines: clock + "memory\tMemTotal:\t7\n", fails: "truncated output"},
+		{name: "no output", fails: "truncated output"},
+		{name: "missing clock", lines: "end\n", fails: "its time"},
+		{name: "non-numeric clock", lines: "clock\tnoon\nend\n", fails: "expected a Unix timestamp"},
+		{name: "clock in the year 40,000", lines: "clock\t1200000000000.0\nend\n", fails: "expected a Unix timestamp"},
+		{name: "invalid clock fraction", lines: "clock\t1700000000.-5\nend\n", fails: "expected a Unix timestamp"},
 		{name: "only the first clock's arrival counts", lines: clock + "end\n",
 			wrong: func(a probeResult) bool {
 				return a.minOffset != -500*time.Millisecond || a.maxOffset != 500*time.Millisecond
 			}},
-		{name: "memory that is no number", lines: clock + "memory\tMemTotal:\tmuch\nend\n", fails: "not a number of kB"},
-		{name: "negative memory", lines: clock + "memory\tSwapTotal:\t-1\nend\n", fails: "not a number of kB"},
-		{name: "the lowest limit of files holds, and unlimited is none", lines: clock + "files\t1048576\nfiles\tunlimited\nfiles\t4096\nfiles\t-7\nend\n",
+		{name: "non-numeric memory", lines: clock + "memory\tMemTotal:\tmuch\nend\n", fails: "expected a number of kB"},
+		{name: "negative memory", lines: clock + "memory\tSwapTotal:\t-1\nend\n", fails: "expected a number of kB"},
+		{name: "the lowest valid open file limit applies", lines: clock + "files\t1048576\nfiles\tunlimited\nfiles\t4096\nfiles\t-7\nend\n",
 			wrong: func(a probeResult) bool { return a.files != 4096 }},
-		{name: "a tool that nobody asked for", lines: clock + "lacks\tgcc\nend\n", wrong: func(a probeResult) bool { return len(a.missingTools) > 0 }},
-		{name: "a path that nobody asked for", lines: clock + "path\t/etc/shadow\t/etc\nend\n", wrong: func(a probeResult) bool { return len(a.paths) > 0 }},
+		{name: "unrequested tool", lines: clock + "lacks\tgcc\nend\n", wrong: func(a probeResult) bool { return len(a.missingTools) > 0 }},
+		{name: "unrequested path", lines: clock + "path\t/etc/shadow\t/etc\nend\n", wrong: func(a probeResult) bool { return len(a.paths) > 0 }},
 		{name: "a path that is relative", lines: clock + "path\t" + dataDir + "\tetc\nend\n", wrong: func(a probeResult) bool { return len(a.paths) > 0 }},
-		{name: "a name that nobody asked for", lines: clock + "name\tevil\t10.0.0.1\nend\n", wrong: func(a probeResult) bool { return len(a.names) > 0 }},
-		{name: "addresses that are none", lines: clock + "address\t10.0.0.300\naddress\t\nend\n", wrong: func(a probeResult) bool { return len(a.addresses) > 0 }},
-		{name: "a word for synchronised that is none", lines: clock + "synchronised\tperhaps\nend\n", wrong: func(a probeResult) bool { return a.synchronised != "" }},
-		{name: "mounts that are none", lines: clock + "mount\t1 2 3\nmount\ta - b\nend\n", wrong: func(a probeResult) bool { return len(a.mounts) > 0 }},
-		{name: "a long text is cut", lines: clock + "java\t/" + strings.Repeat("x", 1<<20) + "\t17\nend\n", wrong: func(a probeResult) bool { return len(a.java) > 2*reply.TextLimit }},
+		{name: "unrequested name", lines: clock + "name\tevil\t10.0.0.1\nend\n", wrong: func(a probeResult) bool { return len(a.names) > 0 }},
+		{name: "invalid addresses", lines: clock + "address\t10.0.0.300\naddress\t\nend\n", wrong: func(a probeResult) bool { return len(a.addresses) > 0 }},
+		{name: "invalid synchronization status", lines: clock + "synchronised\tperhaps\nend\n", wrong: func(a probeResult) bool { return a.synchronised != "" }},
+		{name: "malformed mounts", lines: clock + "mount\t1 2 3\nmount\ta - b\nend\n", wrong: func(a probeResult) bool { return len(a.mounts) > 0 }},
+		{name: "long text is truncated", lines: clock + "java\t/" + strings.Repeat("x", 1<<20) + "\t17\nend\n", wrong: func(a probeResult) bool { return len(a.java) > 2*reply.TextLimit }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			a, err := parseLines(c.lines)

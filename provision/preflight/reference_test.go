@@ -15,6 +15,6 @@ func TestTheReferenceOfChecksIsUpToDate(t *testing.T) {
 			t.Errorf("the comment of the package says nothing of the check %s", c.name)
 		}
 	}
-	golden.File(t, "../../docs/reference/preflight.md", "<!-- Generated from the package; go test ./provision/preflight -run Reference -update rewrites it. -->\n\n"+
-		"# The checks of ops preflight\n\n[Machines](../machines.md) says how to use them.\n\n"+text)
+	golden.File(t, "../../docs/reference/preflight.md", "<!-- Generated from the package documentation. Do not edit. To regenerate, run: go test ./provision/preflight -run Reference -update -->\n\n"+
+		"# Preflight checks\n\n[Machines](../machines.md) describes how to run these checks with `ops preflight`.\n\n"+text)
 }

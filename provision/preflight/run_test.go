@@ -17,7 +17,7 @@ import (
 // healthy returns a fake machine that passes all checks.
 func healthy(name, address string) *remotetest.Runner {
 	return remotetest.New(name).
-		On(remotetest.Step("log in"), remotetest.Stdout("")).
+		On(remotetest.Step("login"), remotetest.Stdout("")).
 		On(remotetest.Step("observe"), remotetest.Stdout("@facts\nID\tdebian\narch\tx86_64\nsystemd\tyes\npackages\tapt-get\n@packages\nopenjdk-17-jre-headless\tprovided\n@end\n")).
 		On(remotetest.Step("reach"), remotetest.Stdout("tried\n10.0.0.1:9092\n10.0.0.2:9092\n")).
 		On(remotetest.Step("preflight"), func(remote.Script, []byte) (remote.Result, error) {
@@ -57,7 +57,7 @@ func TestRun_HealthyMachinesPass(t *testing.T) {
 	}
 	for _, m := range []*remotetest.Runner{a, b} {
 		for _, s := range m.Scripts() {
-			if s.Step == "look for packages" {
+			if s.Step == "package lookup" {
 				t.Errorf("%s was asked for packages, and has a java", m.Machine())
 			}
 		}
@@ -137,10 +137,10 @@ func TestRun_ReusesMachineRefusalMessages(t *testing.T) {
 	m := remotetest.New("db-1").On(remotetest.Step("observe"), remotetest.Stdout(
 		"@facts\nID\tdebian\narch\taarch64\npackages\tapt-get\n@services\nId=weir-kafka.service\nActiveState=inactive\n@listeners\n"+
 			`LISTEN 0 50 *:9092 *:* users:(("nginx",pid=71,fd=5))`+"\n@places\n"+dataDir+"\t/var\n@space\n/var\t256\t4096\n@end\n")).
-		On(remotetest.Step("look for packages"), remotetest.Stdout("cannot\nE: Unable to locate package\n"))
+		On(remotetest.Step("package lookup"), remotetest.Stdout("cannot\nE: Unable to locate package\n"))
 	rest := healthy("db-1", "10.0.0.1")
 	subject := broker("db-1", "10.0.0.1")
-	connect := func(remote.Host) remote.Runner { return stepOverride{m, "observe, look for packages", rest} }
+	connect := func(remote.Host) remote.Runner { return stepOverride{m, "observe, package lookup", rest} }
 	r := Run(t.Context(), connect, "test", []Subject{subject}, Options{})
 	var refusal *machine.Refusal
 	if !errors.As(r.Err(), &refusal) || r.Reached() {
@@ -168,7 +168,7 @@ func TestRun_LimitsOutputSize(t *testing.T) {
 	rest := healthy("db-1", "10.0.0.1")
 	connect := func(remote.Host) remote.Runner { return stepOverride{loud, "preflight", rest} }
 	r := Run(t.Context(), connect, "test", []Subject{broker("db-1", "10.0.0.1")}, Options{})
-	if refusals := r.Findings(Refuse); len(refusals) != 1 || !strings.Contains(refusals[0].Found, "longer than") {
+	if refusals := r.Findings(Refuse); len(refusals) != 1 || !strings.Contains(refusals[0].Found, fmt.Sprintf("exceeds %d bytes", maxProbeBytes)) {
 		t.Errorf("got %+v, want that the answer is too long", refusals)
 	}
 }

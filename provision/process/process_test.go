@@ -215,18 +215,18 @@ func TestParse_FindsOwningUnit(t *testing.T) {
 		name, group, mainPID, ancestors, want string
 		users                                 bool
 	}{
-		{"a login session has none", "1:name=systemd:/user.slice/user-1000.slice/session-3.scope", "", "", "", false},
+		{"a login session has no unit", "1:name=systemd:/user.slice/user-1000.slice/session-3.scope", "", "", "", false},
 		{"the main process of a unit", "0::/system.slice/kafka.service", "812", "812", "kafka.service", false},
 		{"a unit whose script starts it", "0::/system.slice/kafka.service", "700", "812 700", "kafka.service", false},
-		{"a unit that has no process of its own", "1:name=systemd:/docker/0a/system.slice/start-all.service", "0", "812", "start-all.service", false},
+		{"a unit without a main process", "1:name=systemd:/docker/0a/system.slice/start-all.service", "0", "812", "start-all.service", false},
 		{"rc.local", "1:name=systemd:/docker/0a/system.slice/rc-local.service", "0", "812", "", false},
 		{"cloud-init", "0::/system.slice/cloud-final.service", "0", "812", "", false},
-		{"a unit that only happened to be around", "0::/system.slice/agent.service", "700", "812 1", "", false},
-		{"sshd where logins have no group of their own", "0::/system.slice/ssh.service", "700", "812 700", "", false},
-		{"sshd by the connection", "0::/system.slice/sshd@3-10.0.0.1.service", "0", "812", "", false},
+		{"an unrelated unit", "0::/system.slice/agent.service", "700", "812 1", "", false},
+		{"sshd without per-session cgroups", "0::/system.slice/ssh.service", "700", "812 700", "", false},
+		{"per-connection sshd", "0::/system.slice/sshd@3-10.0.0.1.service", "0", "812", "", false},
 		{"cron", "0::/system.slice/cron.service", "700", "812 700", "", false},
-		{"a user's own manager", "0::/user.slice/user-1000.slice/user@1000.service/app.slice/kafka.service", "0", "812", "kafka.service", true},
-		{"a terminal below a user's manager", "0::/user.slice/user-1000.slice/user@1000.service/tmux.scope", "0", "812", "", false},
+		{"a systemd user instance", "0::/user.slice/user-1000.slice/user@1000.service/app.slice/kafka.service", "0", "812", "kafka.service", true},
+		{"a terminal under a systemd user instance", "0::/user.slice/user-1000.slice/user@1000.service/tmux.scope", "0", "812", "", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			servers, err := process.Parse(scriptOutput(map[string]string{"group": c.group + "\n", "mainpid": c.mainPID + "\n", "ancestors": strings.ReplaceAll(c.ancestors, " ", "\n")}), class)
@@ -249,10 +249,10 @@ func TestParse_ExecStartOverridesLauncherName(t *testing.T) {
 
 func TestParse_ClassifiesUnitProcesses(t *testing.T) {
 	for _, c := range []struct{ name, members, along, others string }{
-		{"the server alone", "812 1 java", "", ""},
-		{"a shell around it, and what reads its output", "700 1 sh\n812 700 java\n813 700 tee\n814 812 helper\n815 814 child", "sh (700) tee (813) helper (814) child (815)", ""},
+		{"only the server", "812 1 java", "", ""},
+		{"wrapper shell and output pipeline", "700 1 sh\n812 700 java\n813 700 tee\n814 812 helper\n815 814 child", "sh (700) tee (813) helper (814) child (815)", ""},
 		{"another program of the same script", "700 1 start-all.sh\n812 700 java\n900 700 shop\n901 900 worker", "start-all.sh (700)", "shop (900) worker (901)"},
-		{"parents in a circle", "812 1 java\n900 901 a\n901 900 b", "", "a (900) b (901)"},
+		{"parent cycle", "812 1 java\n900 901 a\n901 900 b", "", "a (900) b (901)"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			servers, err := process.Parse(scriptOutput(map[string]string{"group": "0::/system.slice/kafka.service", "mainpid": "700", "ancestors": "812\n700", "members": c.members}), class)
@@ -305,19 +305,19 @@ func TestParse_RejectsMalformedOutput(t *testing.T) {
 		name, wantErr string
 		lines         []string
 	}{
-		{"a line that is none", "1 fields", []string{"nonsense"}},
-		{"init", "is not a process number", []string{"1\tstat\t"}},
-		{"a number that is none", "is not a process number", []string{"812x\tstat\t"}},
-		{"what is not base64", "not base64", []string{"812\tstat\t?"}},
-		{"a stat that was cut off", "want at least 20", scriptOutput(map[string]string{"stat": "812 (java) S 1"})},
-		{"a start time that is none", "is not a number", scriptOutput(map[string]string{"stat": strings.Repeat("-1 ", 30)})},
-		{"a directory that is none", "not an absolute path", scriptOutput(map[string]string{"dir": "kafka"})},
-		{"a port that is none", "16 bits", scriptOutput(map[string]string{"ports": "12345"})},
-		{"a unit whose name is none", "not the name", scriptOutput(map[string]string{"group": "0::/a;reboot.service", "mainpid": "812"})},
-		{"a dependent whose name is none", "not the name", scriptOutput(map[string]string{"group": "0::/a.service", "mainpid": "812", "dependents": "kafka.service\na;reboot.service\n"})},
-		{"a supervisor that is none", "what keeps it running", scriptOutput(map[string]string{"keeper": "supervisord\tkafka;reboot\t/etc/x"})},
-		{"a member of a unit that is none", "not a process of its unit", scriptOutput(map[string]string{"group": "0::/a.service", "mainpid": "812", "members": "812 java"})},
-		{"a main process that is none", "not a number", scriptOutput(map[string]string{"group": "0::/a.service", "mainpid": "x"})},
+		{"malformed line", "expected 3 fields, got 1", []string{"nonsense"}},
+		{"init", "invalid PID", []string{"1\tstat\t"}},
+		{"non-numeric PID", "invalid PID", []string{"812x\tstat\t"}},
+		{"invalid base64", "decode field", []string{"812\tstat\t?"}},
+		{"truncated stat", "expected at least 20 fields", scriptOutput(map[string]string{"stat": "812 (java) S 1"})},
+		{"invalid start time", "invalid start time", scriptOutput(map[string]string{"stat": strings.Repeat("-1 ", 30)})},
+		{"relative working directory", "not an absolute path", scriptOutput(map[string]string{"dir": "kafka"})},
+		{"invalid port", "not a 16-bit hexadecimal number", scriptOutput(map[string]string{"ports": "12345"})},
+		{"invalid unit name", "invalid service name", scriptOutput(map[string]string{"group": "0::/a;reboot.service", "mainpid": "812"})},
+		{"invalid dependent name", "invalid service name", scriptOutput(map[string]string{"group": "0::/a.service", "mainpid": "812", "dependents": "kafka.service\na;reboot.service\n"})},
+		{"malformed supervisor", "malformed supervisor information", scriptOutput(map[string]string{"keeper": "supervisord\tkafka;reboot\t/etc/x"})},
+		{"malformed unit member", "malformed line in the unit's process list", scriptOutput(map[string]string{"group": "0::/a.service", "mainpid": "812", "members": "812 java"})},
+		{"invalid main PID", "not a number", scriptOutput(map[string]string{"group": "0::/a.service", "mainpid": "x"})},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if servers, err := process.Parse(c.lines, class); err == nil || !strings.Contains(err.Error(), c.wantErr) {

@@ -13,10 +13,10 @@ func TestString_EscapesSpecialCharacters(t *testing.T) {
 		{"plain text stays", "log.dirs", "/var/lib/weir/kafka", "log.dirs=/var/lib/weir/kafka\n"},
 		{"separators in a value stay", "map", "A:B=C", "map=A:B=C\n"},
 		{"separators in a key are escaped", "a b:c=d", "1", `a\ b\:c\=d=1` + "\n"},
-		{"a leading blank is kept", "k", "  v", `k=\  v` + "\n"},
+		{"a leading space is kept", "k", "  v", `k=\  v` + "\n"},
 		{"a backslash is doubled", "k", `a\b`, `k=a\\b` + "\n"},
-		{"a new line makes no second setting", "k", "v\nacks=0", `k=v\nacks=0` + "\n"},
-		{"other letters become codes", "k", "ö页😀", `k=\u00f6\u9875\ud83d\ude00` + "\n"},
+		{"a newline cannot inject a setting", "k", "v\nacks=0", `k=v\nacks=0` + "\n"},
+		{"non-ASCII characters are escaped", "k", "ö页😀", `k=\u00f6\u9875\ud83d\ude00` + "\n"},
 		{"an empty value is allowed", "k", "", "k=\n"},
 	} {
 		file := File{{Title: "t", Settings: []Setting{{Key: test.key, Value: test.value}}}}
@@ -70,9 +70,9 @@ func TestCheck_RejectsReservedAndMalformedKeys(t *testing.T) {
 		got = append(got, one.String())
 	}
 	want := []string{
-		`config[""]: is not a settings key; write letters, digits and . _ -`,
-		`config["bad key"]: is not a settings key; write letters, digits and . _ -`,
-		`config["broker.id"]: is set by weir; use brokers[].id`,
+		`config[""]: invalid setting name; must contain only letters, digits and . _ -`,
+		`config["bad key"]: invalid setting name; must contain only letters, digits and . _ -`,
+		`config["broker.id"]: is managed by weir; use brokers[].id`,
 	}
 	if strings.Join(got, "\n") != strings.Join(want, "\n") {
 		t.Errorf("got:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))

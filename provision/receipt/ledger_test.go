@@ -35,30 +35,30 @@ func TestLedger_Tally(t *testing.T) {
 		happens func(g *log, l *Ledger)
 		want    Tally
 	}{
-		"nothing was sent": {func(*log, *Ledger) {}, Tally{Ordered: true}},
-		"all are there":    {func(g *log, l *Ledger) { send(g, l, 5) }, Tally{Sent: 5, There: 5, Ordered: true}},
-		"an answer was lost, and the record sent again": {func(g *log, l *Ledger) {
+		"nothing was sent":        {func(*log, *Ledger) {}, Tally{Ordered: true}},
+		"all records are present": {func(g *log, l *Ledger) { send(g, l, 5) }, Tally{Sent: 5, There: 5, Ordered: true}},
+		"a record is resent after a lost response": {func(g *log, l *Ledger) {
 			send(g, l, 2)
 			g.append(3)
 			send(g, l, 2)
 		}, Tally{Sent: 4, There: 4, Doubled: 1, Ordered: true}},
-		"a repeated send arrives late": {func(g *log, l *Ledger) {
+		"a retry arrives late": {func(g *log, l *Ledger) {
 			send(g, l, 3)
 			g.append(2)
 			send(g, l, 1)
 		}, Tally{Sent: 4, There: 4, Doubled: 1, Ordered: true}},
-		"one without an answer is not counted": {func(g *log, l *Ledger) {
+		"an unacknowledged record is not counted": {func(g *log, l *Ledger) {
 			send(g, l, 2)
 			g.append(3)
 		}, Tally{Sent: 2, There: 2, Ordered: true}},
-		"a new leader cut its log after it was read": {func(g *log, l *Ledger) {
+		"a new leader truncated the log after it was read": {func(g *log, l *Ledger) {
 			send(g, l, 5)
 			g.readInto(l)
 			g.numbers = g.numbers[:3]
 			l.Failed()
 			send(g, l, 4)
 		}, Tally{Sent: 9, There: 7, Ordered: true, Lost: []Loss{{Number: 4, Records: 2, First: 3, Last: 4}}}},
-		"a new leader cut its log, and took fewer since": {func(g *log, l *Ledger) {
+		"a new leader truncated the log below the last read offset": {func(g *log, l *Ledger) {
 			send(g, l, 5)
 			g.readInto(l)
 			g.numbers = g.numbers[:1]
@@ -69,7 +69,7 @@ func TestLedger_Tally(t *testing.T) {
 			g.readInto(l)
 			g.start = 2
 		}, Tally{Sent: 5, There: 3, Ordered: true, Lost: []Loss{{Number: 1, Records: 2, First: 0, Last: 1}}}},
-		"the log is a new one": {func(g *log, l *Ledger) {
+		"the log was recreated": {func(g *log, l *Ledger) {
 			send(g, l, 3)
 			g.start = 1
 			g.readInto(l)
@@ -81,7 +81,7 @@ func TestLedger_Tally(t *testing.T) {
 			l.Acknowledged(1)
 			l.Acknowledged(0)
 		}, Tally{Sent: 2, There: 2}},
-		"somebody else wrote to it": {func(g *log, l *Ledger) {
+		"another producer wrote to the log": {func(g *log, l *Ledger) {
 			send(g, l, 1)
 			g.append(0)
 			g.append(900)

@@ -9,13 +9,13 @@ func TestReceipt_String(t *testing.T) {
 	}{
 		"nothing was lost": {
 			Receipt{Sent: 310, There: 310, Ordered: true, Pause: Pause{Seconds: 1.84, Machine: "weir-2", Step: "restart"}},
-			"310 sent, 310 there, in order, longest pause 1.8 s at weir-2: restart",
+			"310 sent, 310 read back, in order, longest pause 1.8 s (weir-2: restart)",
 		},
-		"a send was repeated": {
+		"a send was retried": {
 			Receipt{Sent: 2, There: 2, Ordered: true, Doubled: 1, Pause: Pause{Seconds: 0.012, Step: "wait until the cluster is healthy"}},
-			"2 sent, 2 there, in order, 1 doubled by a repeated send, longest pause 0.01 s at wait until the cluster is healthy",
+			"2 sent, 2 read back, in order, 1 duplicated by retries, longest pause 0.01 s (wait until the cluster is healthy)",
 		},
-		"some are missing": {Receipt{Sent: 9, There: 7, Ordered: true, Pause: Pause{Seconds: 75}}, "9 sent, 7 there, in order, longest pause 1m15s"},
+		"some are missing": {Receipt{Sent: 9, There: 7, Ordered: true, Pause: Pause{Seconds: 75}}, "9 sent, 7 read back, in order, longest pause 1m15s"},
 		"not all could be read": {
 			Receipt{Sent: 9, There: 4, Ordered: true, Unread: "broker at a:9092: connection refused"},
 			"9 sent, 4 read back (broker at a:9092: connection refused), longest pause 0.00 s",

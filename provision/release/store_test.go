@@ -64,10 +64,10 @@ func TestFetch_VerifiesDownload(t *testing.T) {
 		want string
 	}{
 		{"the locked bytes are kept", data, 0, ""},
-		{"other bytes are refused", []byte("the wrong bytes"), 0, "expected checksum " + sha(data) + ", got " + sha([]byte("the wrong bytes"))},
-		{"a cut-off answer is refused", data[:5], 0, "got " + sha(data[:5])},
-		{"more than the locked size is not read", append(data, '!'), int64(len(data)), "larger than 15 bytes"},
-		{"a missing file is told with the server's words", nil, 0, "404 Not Found"},
+		{"other bytes are refused", []byte("the wrong bytes"), 0, "expected " + sha(data) + ", got " + sha([]byte("the wrong bytes"))},
+		{"a truncated response is refused", data[:5], 0, "got " + sha(data[:5])},
+		{"more than the locked size is not read", append(data, '!'), int64(len(data)), "download exceeds 15 bytes"},
+		{"a missing file reports the HTTP status", nil, 0, "404 Not Found"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -292,7 +292,7 @@ func TestPack_RejectsModifiedLocalFile(t *testing.T) {
 }
 
 func TestFromFiles_RequiresRegularFile(t *testing.T) {
-	if _, err := release.FromFiles("job", "1", release.File{Place: "bin", Path: t.TempDir()}); err == nil || !strings.Contains(err.Error(), "expected a regular file") {
+	if _, err := release.FromFiles("job", "1", release.File{Place: "bin", Path: t.TempDir()}); err == nil || !strings.Contains(err.Error(), "is not a regular file") {
 		t.Errorf("a directory: got %v", err)
 	}
 	if _, err := release.FromFiles("job", "1", release.File{Place: "bin", Path: filepath.Join(t.TempDir(), "none")}); !errors.Is(err, os.ErrNotExist) {
@@ -382,16 +382,16 @@ func TestPack_RejectsUnsafeArchives(t *testing.T) {
 		data []byte
 		want string
 	}{
-		{"a path that leads out", tgz(t, file("k/../../etc/passwd")), "not a clean path"},
-		{"an absolute path", tgz(t, file("/etc/passwd")), "not a clean path"},
-		{"a symbolic link", tgz(t, entry{"k/a", "/etc/passwd", tar.TypeSymlink, 0o777}), "not a regular file"},
-		{"a device", tgz(t, entry{"k/a", "", tar.TypeChar, 0o666}), "not a regular file"},
-		{"a path given twice", tgz(t, file("k/a"), file("k/a")), "holds a twice"},
-		{"a file where the checksums go", tgz(t, file("k/SHA256SUMS")), "own checksums"},
-		{"nothing below the stripped directory", tgz(t, file("a")), "holds no files"},
-		{"a zip file", []byte("PK\x03\x04 and so on"), "is a zip file"},
+		{"path traversal", tgz(t, file("k/../../etc/passwd")), "must be relative, with no .. or empty elements"},
+		{"an absolute path", tgz(t, file("/etc/passwd")), "must be relative, with no .. or empty elements"},
+		{"a symbolic link", tgz(t, entry{"k/a", "/etc/passwd", tar.TypeSymlink, 0o777}), "a release can contain only regular files"},
+		{"a device", tgz(t, entry{"k/a", "", tar.TypeChar, 0o666}), "a release can contain only regular files"},
+		{"a path given twice", tgz(t, file("k/a"), file("k/a")), "archive contains a twice"},
+		{"a file at the checksum file's path", tgz(t, file("k/SHA256SUMS")), "reserved for the release's checksum file"},
+		{"nothing below the stripped directory", tgz(t, file("a")), "archive contains no files"},
+		{"a zip file", []byte("PK\x03\x04 and so on"), "zip archives are not supported"},
 		{"no archive at all", bytes.Repeat([]byte("text"), 1000), "invalid tar header"},
-		{"an archive that is cut off", tgz(t, file("k/a"))[:60], "unexpected EOF"},
+		{"a truncated archive", tgz(t, file("k/a"))[:60], "unexpected EOF"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

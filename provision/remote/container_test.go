@@ -42,11 +42,11 @@ func TestDirect_RequiresLocalContainerNetwork(t *testing.T) {
 		container bool
 		want      bool
 	}{
-		{"its network is here", networks("127.0.0.1/8", "192.168.1.20/24", "172.30.77.1/24"), true, true},
-		{"no network has it", networks("127.0.0.1/8", "192.168.1.20/24"), true, false},
-		{"somebody else's network has it", networks("172.30.77.20/24"), true, false},
-		{"a greater one has it", networks("172.30.4.9/16"), true, false},
-		{"a machine of one's own is always dialled", networks("192.168.1.20/24"), false, true},
+		{"container network exists", networks("127.0.0.1/8", "192.168.1.20/24", "172.30.77.1/24"), true, true},
+		{"no network contains the address", networks("127.0.0.1/8", "192.168.1.20/24"), true, false},
+		{"an unrelated network contains the address", networks("172.30.77.20/24"), true, false},
+		{"a larger network contains the address", networks("172.30.4.9/16"), true, false},
+		{"a real machine is always dialed", networks("192.168.1.20/24"), false, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var direct, ssh dialled
@@ -62,7 +62,7 @@ func TestDirect_RequiresLocalContainerNetwork(t *testing.T) {
 					t.Errorf("dialled %v, %v; want %s dialled: %t", got.dialled, got.err, got.address, c.want)
 				}
 			}
-			if advised := strings.Contains(sshErr.Error(), "Try: ssh"); advised != c.want {
+			if advised := strings.Contains(sshErr.Error(), "sshd is listening: ssh"); advised != c.want {
 				t.Errorf("says to try ssh: %t, want %t: %v", advised, c.want, sshErr)
 			}
 		})
@@ -71,7 +71,7 @@ func TestDirect_RequiresLocalContainerNetwork(t *testing.T) {
 
 func TestPresent_FailsFastForMissingContainer(t *testing.T) {
 	h := remote.Host{Name: "weir-1", Address: "172.30.77.11", Container: true, Password: "p", InsecureIgnoreHostKey: true}
-	for state, advice := range map[string]string{"missing": "bin/ops up", "stopped": "bin/ops up", "paused": "docker unpause", "": ""} {
+	for state, advice := range map[string]string{"missing": "`ops up`", "stopped": "`ops up`", "paused": "docker unpause", "": ""} {
 		var there, others dialled
 		d := remote.Present(&there, func(_ context.Context, address string) string {
 			if address != h.Address {
@@ -84,7 +84,7 @@ func TestPresent_FailsFastForMissingContainer(t *testing.T) {
 			pool := remote.NewPool(remote.WithDialer(d), remote.WithNetworks(own))
 			defer pool.Close() //nolint:errcheck // no connection was opened
 			_, err := pool.Get(t.Context(), h)
-			if err == nil || !strings.Contains(err.Error(), "its container is "+state) || !strings.Contains(err.Error(), advice) {
+			if err == nil || !strings.Contains(err.Error(), "container is "+state) || !strings.Contains(err.Error(), advice) {
 				t.Errorf("%q: got %v, want it said, and %q", state, err, advice)
 			}
 		}

@@ -104,11 +104,11 @@ func TestDial_Succeeds(t *testing.T) {
 			h.PrivateKey = lockedText
 			t.Setenv(remote.PassphraseVariable, secret)
 		}},
-		"by an encrypted key that the agent holds open": {base, func(t *testing.T, h *remote.Host) {
+		"by an encrypted key loaded in the agent": {base, func(t *testing.T, h *remote.Host) {
 			h.PrivateKey, h.PrivateKeyFile, h.Agent = "", writeFile(t, lockedText), true
 			startAgent(t, lockedText)
 		}},
-		"by the agent's key of which only the public half is on the disk": {base, func(t *testing.T, h *remote.Host) {
+		"by an agent key with only the public key on disk": {base, func(t *testing.T, h *remote.Host) {
 			path := writeFile(t, lockedText)
 			if err := errors.Join(os.Remove(path), os.WriteFile(path+".pub", ssh.MarshalAuthorizedKey(locked.PublicKey()), 0o600)); err != nil {
 				t.Fatal(err)
@@ -116,28 +116,28 @@ func TestDial_Succeeds(t *testing.T) {
 			h.PrivateKey, h.PrivateKeyFile, h.Agent = "", path, true
 			startAgent(t, lockedText)
 		}},
-		"by the named one of more keys than the machine lets try": {base, func(t *testing.T, h *remote.Host) {
+		"by the specified key when the agent has more than MaxAuthTries": {base, func(t *testing.T, h *remote.Host) {
 			h.PrivateKey, h.PrivateKeyFile, h.Agent = "", writeFile(t, lockedText), true
 			startAgent(t, append(unauthorizedKeys(t, 8), lockedText)...)
 		}},
-		"by no other key of the agent": {base, func(t *testing.T, h *remote.Host) {
+		"with IdentitiesOnly": {base, func(t *testing.T, h *remote.Host) {
 			h.PrivateKey, h.PrivateKeyFile, h.Agent, h.IdentitiesOnly = "", writeFile(t, extraText), true, true
 			startAgent(t, unauthorizedKeys(t, 8)...)
 		}},
-		"by the agent at a socket of its own": {base, func(t *testing.T, h *remote.Host) {
+		"by the agent at a custom socket": {base, func(t *testing.T, h *remote.Host) {
 			startAgent(t, extraText)
 			h.PrivateKey, h.Agent, h.AgentSocket = "", true, os.Getenv("SSH_AUTH_SOCK")
 			t.Setenv("SSH_AUTH_SOCK", "/nonexistent")
 		}},
-		"by password":                    {password, func(*testing.T, *remote.Host) {}},
-		"by a question for the password": {interactive, func(*testing.T, *remote.Host) {}},
+		"by password":             {password, func(*testing.T, *remote.Host) {}},
+		"by keyboard-interactive": {interactive, func(*testing.T, *remote.Host) {}},
 		"with known_hosts": {base, func(t *testing.T, h *remote.Host) {
 			h.HostKey, h.KnownHosts = "", knownHostsFile(t, *h, hostKeys...)
 		}},
 		"with known_hosts that has one of the machine's two keys": {base, func(t *testing.T, h *remote.Host) {
 			h.HostKey, h.KnownHosts = "", knownHostsFile(t, *h, hostKeys[1])
 		}},
-		"with known_hosts that has it by another name": {base, func(t *testing.T, h *remote.Host) {
+		"with a host key alias in known_hosts": {base, func(t *testing.T, h *remote.Host) {
 			h.HostKey, h.HostKeyAlias = "", "kafka-1"
 			h.KnownHosts = writeFile(t, "kafka-1 "+remotetest.AuthorizedKeys(hostKeys[0]))
 		}},
@@ -147,7 +147,7 @@ func TestDial_Succeeds(t *testing.T) {
 		"with a line of ssh-keyscan pinned": {base, func(_ *testing.T, h *remote.Host) {
 			h.HostKey = "# a comment\n\n[" + h.Address + "]:2222 " + remotetest.AuthorizedKeys(hostKeys[1])
 		}},
-		"with files named from the home directory": {base, func(t *testing.T, h *remote.Host) {
+		"with paths relative to the home directory": {base, func(t *testing.T, h *remote.Host) {
 			key, known := writeFile(t, extraText), knownHostsFile(t, *h, hostKeys...)
 			t.Setenv("HOME", filepath.Dir(filepath.Dir(key)))
 			h.PrivateKey, h.HostKey = "", ""
@@ -182,39 +182,39 @@ func TestDial_Errors(t *testing.T) {
 			change: func(_ *testing.T, h *remote.Host) { h.HostKey = "" },
 			check:  is(remote.ErrNoHostKey), wantErr: "ssh-keyscan -p ",
 		},
-		"another host key than the pinned one": {
+		"a host key that differs from the pinned one": {
 			change: func(_ *testing.T, h *remote.Host) { h.HostKey = remotetest.AuthorizedKeys(other) },
 			check:  as[*remote.HostKeyError], wantErr: "expected ssh-ed25519 " + ssh.FingerprintSHA256(other.PublicKey()),
 		},
-		"another host key than the known one": {
+		"a host key that differs from known_hosts": {
 			change: func(t *testing.T, h *remote.Host) { h.HostKey, h.KnownHosts = "", knownHostsFile(t, *h, other) },
-			check:  as[*remote.HostKeyError], wantErr: "offered ssh-ed25519 SHA256:",
+			check:  as[*remote.HostKeyError], wantErr: "got ssh-ed25519 SHA256:",
 		},
 		"a reinstalled machine whose key is pinned": {
 			change: func(_ *testing.T, h *remote.Host) { h.HostKey = remotetest.AuthorizedKeys(other) },
-			check:  as[*remote.HostKeyError], wantErr: "set kafka-1's hostKey to what `ssh-keyscan -p ",
+			check:  as[*remote.HostKeyError], wantErr: "set hostKey for kafka-1 to the output of `ssh-keyscan -p ",
 		},
 		"a host key of another type than the pinned one": {
 			config: remotetest.Config{HostKeys: []ssh.Signer{ecdsaKey(t)}},
 			change: func(_ *testing.T, h *remote.Host) { h.HostKey = remotetest.AuthorizedKeys(other) },
-			check:  as[*remote.HostKeyError], wantErr: "offered ecdsa-sha2-nistp256 SHA256:",
+			check:  as[*remote.HostKeyError], wantErr: "got ecdsa-sha2-nistp256 SHA256:",
 		},
-		"a machine that known_hosts does not know": {
+		"a machine missing from known_hosts": {
 			change: func(t *testing.T, h *remote.Host) { h.HostKey, h.KnownHosts = "", writeFile(t, "") },
 			check:  as[*remote.UnknownHostError], wantErr: ">> ",
 		},
-		"a known_hosts file that is not there": {
+		"a missing known_hosts file": {
 			change: func(_ *testing.T, h *remote.Host) { h.HostKey, h.KnownHosts = "", "/nonexistent" },
 			check:  is(os.ErrNotExist), wantErr: "knownHosts",
 		},
-		"another host key than the one known by its alias": {
+		"a host key that differs from the alias's entry": {
 			change: func(t *testing.T, h *remote.Host) {
 				h.HostKey, h.HostKeyAlias = "", "kafka-1"
 				h.KnownHosts = writeFile(t, "kafka-1 "+remotetest.AuthorizedKeys(other))
 			},
 			check: as[*remote.HostKeyError], wantErr: "ssh-keygen -R kafka-1 -f ",
 		},
-		"a machine that known_hosts does not know by its alias": {
+		"an alias missing from known_hosts": {
 			change: func(t *testing.T, h *remote.Host) {
 				h.HostKey, h.HostKeyAlias, h.KnownHosts = "", "it's/kafka", writeFile(t, "")
 			},
@@ -234,9 +234,9 @@ func TestDial_Errors(t *testing.T) {
 		"a wrong password": {
 			config: remotetest.Config{Password: "another"},
 			change: func(_ *testing.T, h *remote.Host) { h.Password = secret },
-			check:  as[*remote.AuthError], wantErr: "check user and password",
+			check:  as[*remote.AuthError], wantErr: "check the user name and password",
 		},
-		"a user that is not there": {
+		"an unknown user": {
 			change: func(_ *testing.T, h *remote.Host) { h.User = "nobody" },
 			check:  as[*remote.AuthError], wantErr: "user nobody",
 		},
@@ -246,21 +246,21 @@ func TestDial_Errors(t *testing.T) {
 		},
 		"an encrypted key with a wrong passphrase": {
 			change: func(_ *testing.T, h *remote.Host) { h.PrivateKey, h.Passphrase = locked, secret+"!" },
-			check:  is(remote.ErrPassphraseWrong), wantErr: "does not open",
+			check:  is(remote.ErrPassphraseWrong), wantErr: "wrong passphrase for the private key",
 		},
 		"an encrypted key that the agent does not hold": {
 			change: func(t *testing.T, h *remote.Host) { h.PrivateKey, h.Agent = locked, true; startAgent(t, unauthorized) },
 			check:  is(remote.ErrPassphraseMissing), wantErr: "ssh-add",
 		},
-		"an encrypted key whose passphrase file is not there": {
+		"a missing passphrase file": {
 			change: func(_ *testing.T, h *remote.Host) { h.PrivateKey, h.PassphraseFile = locked, "/nonexistent" },
 			check:  is(os.ErrNotExist), wantErr: "passphraseFile",
 		},
-		"an agent that is not there": {
+		"a missing agent": {
 			change: func(_ *testing.T, h *remote.Host) { h.Agent, h.AgentSocket = true, "/nonexistent" },
 			check:  is(os.ErrNotExist), wantErr: "ssh-agent",
 		},
-		"a private key that is none": {
+		"an invalid private key": {
 			change: func(_ *testing.T, h *remote.Host) { h.PrivateKey = secret },
 			check:  func(error) bool { return true }, wantErr: "not a private key",
 		},
@@ -270,11 +270,11 @@ func TestDial_Errors(t *testing.T) {
 		},
 		"a port where nothing listens": {
 			change: func(t *testing.T, h *remote.Host) { h.Port = child.Port(t) },
-			check:  as[*remote.UnreachableError], wantErr: "does sshd listen there",
+			check:  as[*remote.UnreachableError], wantErr: "check that the machine is up and sshd is listening",
 		},
 		"an address with a port in it": {
 			change: func(_ *testing.T, h *remote.Host) { h.Address = "127.0.0.1:22" },
-			check:  func(error) bool { return true }, wantErr: "set it as port",
+			check:  func(error) bool { return true }, wantErr: "set port separately",
 		},
 		"a loop of jump hosts": {
 			change: func(_ *testing.T, h *remote.Host) { h.Jump = h },
@@ -308,13 +308,13 @@ func TestDial_Errors(t *testing.T) {
 
 func TestDial_Timeouts(t *testing.T) {
 	mute := remotetest.Start(t, remotetest.Config{Mute: true}).Host()
-	t.Run("by its own bound on the handshake", func(t *testing.T) {
+	t.Run("handshake timeout", func(t *testing.T) {
 		_, err := remote.Dial(t.Context(), mute, remote.WithTimeouts(time.Second, 50*time.Millisecond))
 		if !as[*remote.UnreachableError](err) || !errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("got %v, want an UnreachableError with a deadline", err)
 		}
 	})
-	t.Run("by the context", func(t *testing.T) {
+	t.Run("context deadline", func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
 		_, err := remote.Dial(ctx, mute)
@@ -328,7 +328,7 @@ func TestDial_TimeoutSuggestsSlowFlag(t *testing.T) {
 	const limit = 100 * time.Millisecond
 	slow := remotetest.Start(t, remotetest.Config{Name: "kafka-1", Silence: 3 * limit}).Host()
 	_, err := remote.Dial(t.Context(), slow, remote.WithTimeouts(time.Second, limit))
-	want := fmt.Sprintf("machine kafka-1 (%s:%d): unreachable: no answer within 100ms; to wait longer: --slow 3, or WEIR_SLOW=3; ", slow.Address, slow.Port)
+	want := fmt.Sprintf("machine kafka-1 (%s:%d): unreachable: no response within 100ms; to wait longer, pass --slow 3 or set WEIR_SLOW=3; ", slow.Address, slow.Port)
 	if err == nil || !strings.HasPrefix(err.Error(), want) {
 		t.Errorf("got  %v\nwant %s", err, want)
 	}
@@ -381,15 +381,15 @@ func TestJump(t *testing.T) {
 		broken := h
 		broken.Jump = &bad
 		_, err := remote.Dial(t.Context(), broken)
-		if !as[*remote.AuthError](err) || !strings.Contains(err.Error(), "machine inner, jump host: machine bastion") {
+		if !as[*remote.AuthError](err) || !strings.Contains(err.Error(), "connect to machine inner through jump host: machine bastion") {
 			t.Errorf("got %v", err)
 		}
 	})
-	t.Run("says that the machine is not reachable from the jump host", func(t *testing.T) {
+	t.Run("reports that the machine is unreachable from the jump host", func(t *testing.T) {
 		broken := h
 		broken.Port = child.Port(t)
 		_, err := remote.Dial(t.Context(), broken)
-		if !as[*remote.UnreachableError](err) || !strings.Contains(err.Error(), "from machine middle") {
+		if !as[*remote.UnreachableError](err) || !strings.Contains(err.Error(), "via machine middle") {
 			t.Errorf("got %v", err)
 		}
 	})

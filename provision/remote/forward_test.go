@@ -46,7 +46,7 @@ func TestForward(t *testing.T) {
 		t.Cleanup(func() { _ = conn.Close() })
 		return conn
 	}
-	t.Run("carries a request and its answer under deadlines", func(t *testing.T) {
+	t.Run("carries requests and responses with deadlines", func(t *testing.T) {
 		address := remotetest.Serve(t, echo)
 		conn := open(t, address)
 		if got := conn.RemoteAddr().String(); got != address {
@@ -63,14 +63,14 @@ func TestForward(t *testing.T) {
 			}
 		}
 	})
-	t.Run("gives all that was sent before the other side hung up", func(t *testing.T) {
+	t.Run("delivers all data sent before the peer closed", func(t *testing.T) {
 		conn := open(t, remotetest.Serve(t, srvr))
 		_, _ = io.WriteString(conn, "srvr")
 		if got, err := io.ReadAll(conn); err != nil || string(got) != "Mode: leader\n" {
 			t.Errorf("got %q, %v", got, err)
 		}
 	})
-	t.Run("ends a read at its deadline, and goes on after it", func(t *testing.T) {
+	t.Run("recovers after a read deadline", func(t *testing.T) {
 		conn := open(t, remotetest.Serve(t, echo))
 		_ = conn.SetReadDeadline(time.Now().Add(10 * time.Millisecond))
 		_, err := conn.Read(make([]byte, 1))
@@ -84,7 +84,7 @@ func TestForward(t *testing.T) {
 			t.Errorf("after the deadline: %v", err)
 		}
 	})
-	t.Run("ends a write at its deadline when nobody reads", func(t *testing.T) {
+	t.Run("times out a write if the peer does not read", func(t *testing.T) {
 		conn := open(t, remotetest.Serve(t, quiet(t)))
 		_ = conn.SetWriteDeadline(time.Now().Add(100 * time.Millisecond))
 		_, err := io.Copy(conn, endless{})
@@ -92,21 +92,21 @@ func TestForward(t *testing.T) {
 			t.Errorf("got %v, want a timeout", err)
 		}
 	})
-	t.Run("says which machine was refused by which address", func(t *testing.T) {
+	t.Run("names the machine and the address that refused", func(t *testing.T) {
 		address := net.JoinHostPort("127.0.0.1", port(child.Port(t)))
 		_, err := client.DialContext(t.Context(), "tcp", address)
-		if !as[*ssh.OpenChannelError](err) || !strings.Contains(err.Error(), "from machine kafka-1") || !strings.Contains(err.Error(), address) {
+		if !as[*ssh.OpenChannelError](err) || !strings.Contains(err.Error(), "via machine kafka-1") || !strings.Contains(err.Error(), address) {
 			t.Errorf("got %v", err)
 		}
 	})
-	t.Run("says that sshd forbids it", func(t *testing.T) {
+	t.Run("reports that forwarding is disabled", func(t *testing.T) {
 		strict := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{NoForwarding: true}))
 		_, err := strict.DialContext(t.Context(), "tcp", "127.0.0.1:1")
 		if err == nil || !strings.Contains(err.Error(), "AllowTcpForwarding") {
 			t.Errorf("got %v", err)
 		}
 	})
-	t.Run("ends with the connection that carries it", func(t *testing.T) {
+	t.Run("closes with the SSH connection", func(t *testing.T) {
 		server := remotetest.Start(t, remotetest.Config{})
 		conn, err := remotetest.Dial(t, server).DialContext(t.Context(), "tcp", remotetest.Serve(t, quiet(t)))
 		if err != nil {
@@ -156,14 +156,14 @@ func TestVia(t *testing.T) {
 		}
 		_ = conn.Close()
 	}
-	t.Run("goes directly where it can", func(t *testing.T) {
+	t.Run("dials directly if possible", func(t *testing.T) {
 		direct, through := &recorder{open: true}, &recorder{open: true}
 		dial(t, remote.Via(direct, through))
 		if direct.calls.Load() != 1 || through.calls.Load() != 0 {
 			t.Errorf("asked %d and %d times, want 1 and 0", direct.calls.Load(), through.calls.Load())
 		}
 	})
-	t.Run("remembers the way that worked", func(t *testing.T) {
+	t.Run("remembers the route that worked", func(t *testing.T) {
 		direct, through := &recorder{}, &recorder{open: true}
 		reach := remote.Via(direct, through)
 		dial(t, reach)
@@ -172,29 +172,29 @@ func TestVia(t *testing.T) {
 			t.Errorf("asked %d and %d times, want 1 and 2", direct.calls.Load(), through.calls.Load())
 		}
 	})
-	t.Run("fails where there is no other way", func(t *testing.T) {
+	t.Run("fails if there is no other route", func(t *testing.T) {
 		if conn, err := remote.Via(&recorder{}).DialContext(t.Context(), "tcp", address); err == nil {
 			t.Errorf("got the connection %v, want an error", conn)
 		}
 	})
-	t.Run("does not wait for a machine that never answers", func(t *testing.T) {
+	t.Run("does not wait for an unresponsive machine", func(t *testing.T) {
 		dial(t, remote.Via(&recorder{}, never{}, &recorder{open: true}))
 	})
-	t.Run("tries the others when that way closes", func(t *testing.T) {
+	t.Run("falls back when the remembered route fails", func(t *testing.T) {
 		direct, through := &recorder{}, &recorder{open: true}
 		reach := remote.Via(direct, through)
 		dial(t, reach)
 		direct.open, through.open = true, false
 		dial(t, reach)
 	})
-	t.Run("says why each way failed", func(t *testing.T) {
+	t.Run("reports why each route failed", func(t *testing.T) {
 		client := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Name: "kafka-1"}))
 		_, err := remote.Via(&recorder{}, client).DialContext(t.Context(), "tcp", net.JoinHostPort("127.0.0.1", port(child.Port(t))))
 		if err == nil || !strings.Contains(err.Error(), "closed way") || !strings.Contains(err.Error(), "connection refused") {
 			t.Errorf("got %v", err)
 		}
 	})
-	t.Run("is bounded where direct never answers", func(t *testing.T) {
+	t.Run("times out an unresponsive direct dial", func(t *testing.T) {
 		client := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{}))
 		dial(t, remote.Via(never{}, client))
 	})

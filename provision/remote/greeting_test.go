@@ -33,8 +33,8 @@ func TestRun_SeparatesLoginShellOutput(t *testing.T) {
 func TestRun_FailsIfLoginShellSkipsScript(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ name, startup, wantErr string }{
-		{"it says so and ends well", "echo This account is not available.; exit 0", `the login shell did not run the script; it said "This account is not available.\n"`},
-		{"it says too much", "head -c 70000 /dev/zero", "what the login shell prints is longer than 65536 bytes"},
+		{"prints a message and exits 0", "echo This account is not available.; exit 0", `the login shell did not run the script; output: "This account is not available.\n"`},
+		{"prints too much", "head -c 70000 /dev/zero", "login shell output exceeds 65536 bytes"},
 	} {
 		_, err := greeter(t, c.startup).Run(t.Context(), remote.Script{Text: "echo one"})
 		if err == nil || !strings.Contains(err.Error(), c.wantErr) {

@@ -26,9 +26,9 @@ func TestPlain_ReplacesControlCharacters(t *testing.T) {
 		{"a plain line", "no space left on device", "no space left on device"},
 		{"letters of other scripts", "Kein Speicher übrig 日本", "Kein Speicher übrig 日本"},
 		{"colours, a bell and a cleared screen", "\x1b[31mred\x1b[0m\a\x1b[2J", "?[31mred?[0m??[2J"},
-		{"a line that is written over", "failed\rall is well", "failed all is well"},
-		{"text that runs the other way", "\u202egnorw", "?gnorw"},
-		{"bytes that are no text", "caf\xe9", "caf?"},
+		{"a carriage return", "failed\rall is well", "failed all is well"},
+		{"a right-to-left override", "\u202egnorw", "?gnorw"},
+		{"invalid UTF-8", "caf\xe9", "caf?"},
 	} {
 		if got := Plain(c.input); got != c.want {
 			t.Errorf("%s: %q gave %q, want %q", c.name, c.input, got, c.want)

@@ -16,16 +16,16 @@ func TestParsePinned(t *testing.T) {
 		keys  int
 		fails string
 	}{
-		"takes a line of authorized_keys":         {pinnedKey + " root@kafka-1", 1, ""},
-		"takes a line of ssh-keyscan":             {"192.168.1.1 " + pinnedKey, 1, ""},
-		"takes several, comments and empty lines": {"# a\n\n" + pinnedKey + "\r\n" + pinnedKey + "\n", 2, ""},
-		"refuses nothing":                         {"\n#\n", 0, "no key in it"},
-		"refuses half a key":                      {pinnedKey[:40], 0, "line 1: not a public key"},
-		"refuses a key under another type's name": {"ssh-rsa " + strings.Fields(pinnedKey)[1], 0, "not a public key"},
-		"refuses a lone word":                     {"ssh-ed25519", 0, "not a public key"},
-		"refuses a marker":                        {"@cert-authority * " + pinnedKey, 0, "@cert-authority"},
-		"refuses one bad line among good ones":    {pinnedKey + "\nnonsense here\n", 0, "line 2"},
-		"refuses more than 64 KiB":                {strings.Repeat(pinnedKey+"\n", 1000), 0, "longer than 65536"},
+		"accepts a line of authorized_keys":              {pinnedKey + " root@kafka-1", 1, ""},
+		"accepts a line of ssh-keyscan":                  {"192.168.1.1 " + pinnedKey, 1, ""},
+		"accepts several keys, comments and empty lines": {"# a\n\n" + pinnedKey + "\r\n" + pinnedKey + "\n", 2, ""},
+		"refuses an empty list":                          {"\n#\n", 0, "no keys found"},
+		"refuses half a key":                             {pinnedKey[:40], 0, "line 1: invalid public key"},
+		"refuses a mismatched key type":                  {"ssh-rsa " + strings.Fields(pinnedKey)[1], 0, "invalid public key"},
+		"refuses a lone word":                            {"ssh-ed25519", 0, "invalid public key"},
+		"refuses a marker":                               {"@cert-authority * " + pinnedKey, 0, "@cert-authority"},
+		"refuses one bad line among good ones":           {pinnedKey + "\nnonsense here\n", 0, "line 2"},
+		"refuses more than 64 KiB":                       {strings.Repeat(pinnedKey+"\n", 1000), 0, "exceeds 65536 bytes"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			keys, err := parsePinned(test.text)

@@ -41,23 +41,23 @@ func TestDial_TriesSameKeysAsOpenSSH(t *testing.T) {
 		accept ssh.PublicKey
 		fails  string
 	}{
-		"another usual key than the named one":  {files: map[string]string{"id_ed25519": strangeText, "id_rsa": rightText}, key: "id_ed25519", accept: right.PublicKey()},
-		"the agent's key, behind a usual one":   {files: map[string]string{"id_ed25519": strangeText}, agent: []string{rightText}, key: "id_ed25519", accept: right.PublicKey()},
-		"the agent's key, behind any file's":    {files: map[string]string{"own": strangeText}, agent: []string{rightText}, key: "own", accept: right.PublicKey()},
-		"the named key, before a full agent's":  {files: map[string]string{"id_ed25519": rightText}, agent: unauthorizedKeys(t, 8), key: "id_ed25519", accept: right.PublicKey()},
-		"the named key, which the agent opened": {files: map[string]string{"id_ed25519": lockedText}, agent: []string{lockedText}, key: "id_ed25519", accept: locked.PublicKey()},
+		"another default key":                   {files: map[string]string{"id_ed25519": strangeText, "id_rsa": rightText}, key: "id_ed25519", accept: right.PublicKey()},
+		"agent key after a default key":         {files: map[string]string{"id_ed25519": strangeText}, agent: []string{rightText}, key: "id_ed25519", accept: right.PublicKey()},
+		"agent key after a custom key":          {files: map[string]string{"own": strangeText}, agent: []string{rightText}, key: "own", accept: right.PublicKey()},
+		"specified key before the agent's keys": {files: map[string]string{"id_ed25519": rightText}, agent: unauthorizedKeys(t, 8), key: "id_ed25519", accept: right.PublicKey()},
+		"specified key loaded in the agent":     {files: map[string]string{"id_ed25519": lockedText}, agent: []string{lockedText}, key: "id_ed25519", accept: locked.PublicKey()},
 		"the second of several files":           {files: map[string]string{"a": strangeText, "b": lockedText, "c": rightText}, key: "a\n~/.ssh/none\n~/.ssh/b\n~/.ssh/c", accept: right.PublicKey()},
 		"a certificate beside the key":          {files: map[string]string{"own": rightText, "own-cert.pub": public(certificate)}, key: "own", accept: certificate},
 		"a certificate for the agent's key":     {files: map[string]string{"own-cert.pub": public(lockedCertificate)}, agent: []string{lockedText}, key: "own-cert.pub", accept: lockedCertificate},
-		"the agent's key, by its public half":   {files: map[string]string{"own.pub": public(locked.PublicKey())}, agent: append(unauthorizedKeys(t, 8), lockedText), key: "own.pub", accept: locked.PublicKey()},
+		"agent key selected by its public key":  {files: map[string]string{"own.pub": public(locked.PublicKey())}, agent: append(unauthorizedKeys(t, 8), lockedText), key: "own.pub", accept: locked.PublicKey()},
 
-		"no more keys than the machine lets try": {files: map[string]string{"own": strangeText}, agent: unauthorizedKeys(t, 8), key: "own", accept: right.PublicKey(), fails: "authentication failed"},
-		"no usual key behind another one":        {files: map[string]string{"own": strangeText, "id_rsa": rightText}, key: "own", accept: right.PublicKey(), fails: "authentication failed"},
-		"no other usual key where that is so":    {files: map[string]string{"id_rsa": strangeText, "id_ecdsa": rightText}, key: "id_rsa", accept: right.PublicKey(), fails: "authentication failed", change: func(h *remote.Host) { h.IdentitiesOnly = true }},
-		"no agent where there is to be none":     {files: map[string]string{"id_rsa": strangeText}, agent: []string{rightText}, key: "id_rsa", accept: right.PublicKey(), fails: "authentication failed", change: func(h *remote.Host) { h.AgentSocket = "none" }},
-		"no encrypted key, which is said":        {files: map[string]string{"id_ed25519": strangeText, "id_rsa": lockedText}, key: "id_ed25519", accept: locked.PublicKey(), fails: ".ssh/id_rsa: the private key is encrypted"},
-		"no public half that no agent holds":     {files: map[string]string{"own.pub": public(locked.PublicKey())}, agent: unauthorizedKeys(t, 1), key: "own.pub", accept: locked.PublicKey(), fails: "own.pub: an SSH agent must hold this key, and none does; load the private key into an agent with `ssh-add`"},
-		"no key of a hardware token by its file": {files: map[string]string{"id_ed25519_sk": hardwareKey(t)}, key: "id_ed25519_sk", accept: right.PublicKey(), fails: "id_ed25519_sk: an SSH agent must hold this key"},
+		"stops at MaxAuthTries":                     {files: map[string]string{"own": strangeText}, agent: unauthorizedKeys(t, 8), key: "own", accept: right.PublicKey(), fails: "authentication failed"},
+		"no default keys after a custom key":        {files: map[string]string{"own": strangeText, "id_rsa": rightText}, key: "own", accept: right.PublicKey(), fails: "authentication failed"},
+		"no other default keys with IdentitiesOnly": {files: map[string]string{"id_rsa": strangeText, "id_ecdsa": rightText}, key: "id_rsa", accept: right.PublicKey(), fails: "authentication failed", change: func(h *remote.Host) { h.IdentitiesOnly = true }},
+		"agent disabled":                            {files: map[string]string{"id_rsa": strangeText}, agent: []string{rightText}, key: "id_rsa", accept: right.PublicKey(), fails: "authentication failed", change: func(h *remote.Host) { h.AgentSocket = "none" }},
+		"reports a skipped encrypted key":           {files: map[string]string{"id_ed25519": strangeText, "id_rsa": lockedText}, key: "id_ed25519", accept: locked.PublicKey(), fails: ".ssh/id_rsa: the private key is encrypted"},
+		"public key that is not in the agent":       {files: map[string]string{"own.pub": public(locked.PublicKey())}, agent: unauthorizedKeys(t, 1), key: "own.pub", accept: locked.PublicKey(), fails: "own.pub: this key can only be used through an SSH agent, but no agent has it loaded; load the private key into an agent with `ssh-add`"},
+		"hardware token key without an agent":       {files: map[string]string{"id_ed25519_sk": hardwareKey(t)}, key: "id_ed25519_sk", accept: right.PublicKey(), fails: "id_ed25519_sk: this key can only be used through an SSH agent"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv("HOME", t.TempDir())

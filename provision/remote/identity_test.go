@@ -14,14 +14,14 @@ func TestNeedsPassphrase(t *testing.T) {
 		host remote.Host
 		want string
 	}{
-		"an encrypted key":                          {remote.Host{PrivateKeyFile: locked}, locked},
-		"a key that is not encrypted":               {remote.Host{PrivateKeyFile: unlocked}, ""},
-		"an encrypted key with its passphrase":      {remote.Host{PrivateKeyFile: locked, Passphrase: secret}, ""},
-		"an encrypted key with a wrong passphrase":  {remote.Host{PrivateKeyFile: locked, Passphrase: "x"}, ""},
-		"an encrypted key that an agent may hold":   {remote.Host{PrivateKeyFile: locked, Agent: true}, ""},
-		"the encrypted key of a jump host":          {remote.Host{PrivateKeyFile: unlocked, Jump: &remote.Host{PrivateKeyFile: locked}}, locked},
-		"no key at all":                             {remote.Host{Password: "x"}, ""},
-		"a key that is not there, as dialling says": {remote.Host{PrivateKeyFile: "/nonexistent"}, ""},
+		"an encrypted key":                         {remote.Host{PrivateKeyFile: locked}, locked},
+		"a key that is not encrypted":              {remote.Host{PrivateKeyFile: unlocked}, ""},
+		"an encrypted key with its passphrase":     {remote.Host{PrivateKeyFile: locked, Passphrase: secret}, ""},
+		"an encrypted key with a wrong passphrase": {remote.Host{PrivateKeyFile: locked, Passphrase: "x"}, ""},
+		"an encrypted key that an agent may hold":  {remote.Host{PrivateKeyFile: locked, Agent: true}, ""},
+		"the encrypted key of a jump host":         {remote.Host{PrivateKeyFile: unlocked, Jump: &remote.Host{PrivateKeyFile: locked}}, locked},
+		"no key at all":                            {remote.Host{Password: "x"}, ""},
+		"a missing key file":                       {remote.Host{PrivateKeyFile: "/nonexistent"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := test.host.NeedsPassphrase(); got != test.want {

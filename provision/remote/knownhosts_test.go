@@ -39,20 +39,20 @@ func TestKnownHosts_LookupMatchesOpenSSH(t *testing.T) {
 		refused             func(error) bool
 		warns               string
 	}{
-		"behind lines that cannot be read":       {own: invalidLines + "# the right one\n" + exact + " " + key, warns: "lines=1,2,3,4,5"},
-		"by its address without the port":        {own: "127.0.0.1 " + key},
-		"by its address with another port first": {own: exact + " " + otherKey + "127.0.0.1 " + key, refused: as[*remote.HostKeyError]},
-		"by a hashed line without the port":      {own: knownhosts.HashHostname("127.0.0.1") + " " + key},
-		"by another key without the port":        {own: "127.0.0.1 " + otherKey, refused: as[*remote.UnknownHostError]},
-		"in the second of its files":             {own: "other " + otherKey, second: exact + " " + key},
-		"in the second, where the first is not":  {second: exact + " " + key},
-		"in the system's file":                   {own: "other " + otherKey, system: exact + " " + key},
-		"in the system's file alone":             {system: invalidLines + exact + " " + key, warns: "system"},
-		"by a name with capitals":                {own: "db-1.example " + key, alias: "DB-1.Example"},
-		"by a name with capitals, of another":    {own: "db-1.example " + otherKey, alias: "DB-1.Example", refused: as[*remote.HostKeyError]},
-		"nowhere":                                {own: invalidLines, refused: as[*remote.UnknownHostError]},
-		"nowhere, as its key is revoked":         {own: invalidLines + exact + " " + key, system: "@revoked * " + key, refused: as[*remote.HostKeyError]},
-		"nowhere, as there is no file":           {refused: is(os.ErrNotExist)},
+		"after invalid lines":                        {own: invalidLines + "# the right one\n" + exact + " " + key, warns: "lines=1,2,3,4,5"},
+		"by its address without the port":            {own: "127.0.0.1 " + key},
+		"the entry with the port takes precedence":   {own: exact + " " + otherKey + "127.0.0.1 " + key, refused: as[*remote.HostKeyError]},
+		"by a hashed line without the port":          {own: knownhosts.HashHostname("127.0.0.1") + " " + key},
+		"by another key without the port":            {own: "127.0.0.1 " + otherKey, refused: as[*remote.UnknownHostError]},
+		"in the second of its files":                 {own: "other " + otherKey, second: exact + " " + key},
+		"in the second file if the first is missing": {second: exact + " " + key},
+		"in the system's file":                       {own: "other " + otherKey, system: exact + " " + key},
+		"only in the system's file":                  {system: invalidLines + exact + " " + key, warns: "system"},
+		"by a mixed-case name":                       {own: "db-1.example " + key, alias: "DB-1.Example"},
+		"by a mixed-case name with a different key":  {own: "db-1.example " + otherKey, alias: "DB-1.Example", refused: as[*remote.HostKeyError]},
+		"nowhere":     {own: invalidLines, refused: as[*remote.UnknownHostError]},
+		"revoked key": {own: invalidLines + exact + " " + key, system: "@revoked * " + key, refused: as[*remote.HostKeyError]},
+		"no file":     {refused: is(os.ErrNotExist)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -73,7 +73,7 @@ func TestKnownHosts_LookupMatchesOpenSSH(t *testing.T) {
 			if (err != nil) != (test.refused != nil) || err != nil && !test.refused(err) {
 				t.Errorf("got %v, want it refused: %v", err, test.refused != nil)
 			}
-			if !strings.Contains(log.String(), test.warns) || test.warns == "" && strings.Contains(log.String(), "cannot be read") && test.refused == nil {
+			if !strings.Contains(log.String(), test.warns) || test.warns == "" && strings.Contains(log.String(), "ignoring invalid lines") && test.refused == nil {
 				t.Errorf("got the warnings %q, want %q", log.String(), test.warns)
 			}
 		})
@@ -90,11 +90,11 @@ func TestKnownHosts_HostCertificates(t *testing.T) {
 		ends    uint64
 		refused string
 	}{
-		"of another type than its authority's":               {known: by("@cert-authority", ca)},
-		"of another authority, whose key is known by itself": {known: by("@cert-authority", otherCA) + "127.0.0.1 " + remotetest.AuthorizedKeys(key)},
-		"of another authority":                               {known: by("@cert-authority", otherCA), refused: "host key mismatch"},
-		"that has expired":                                   {known: by("@cert-authority", ca), ends: 1, refused: "expired"},
-		"of a revoked authority": {
+		"key type differs from the CA's":  {known: by("@cert-authority", ca)},
+		"untrusted CA but known host key": {known: by("@cert-authority", otherCA) + "127.0.0.1 " + remotetest.AuthorizedKeys(key)},
+		"untrusted CA":                    {known: by("@cert-authority", otherCA), refused: "host key mismatch"},
+		"expired":                         {known: by("@cert-authority", ca), ends: 1, refused: "expired"},
+		"revoked CA": {
 			known: by("@cert-authority", ca) + by("@revoked", ca) + "127.0.0.1 " + remotetest.AuthorizedKeys(key), refused: "revoked",
 		},
 	} {
@@ -130,7 +130,7 @@ func TestKnownHosts_WarnsOnceAboutInvalidLines(t *testing.T) {
 		h.HostKey, h.KnownHosts = "", file
 		mustRun(t, pool.On(h))
 	}
-	if warnings := strings.Count(log.String(), "cannot be read"); warnings != 1 {
+	if warnings := strings.Count(log.String(), "ignoring invalid lines"); warnings != 1 {
 		t.Errorf("got %d warnings, want 1:\n%s", warnings, log.String())
 	}
 }

@@ -129,11 +129,11 @@ func TestComplete_ReportsUnsupportedOpenSSHSettings(t *testing.T) {
 		config, want string
 		fails        bool
 	}{
-		"a line that ssh refuses":      {"Port 70000", "line 3: Bad port '70000'", true},
-		"a proxy command":              {"ProxyCommand nc %h %p", "ProxyCommand nc %h %p is not supported: use ProxyJump", true},
-		"ciphers":                      {"Ciphers aes128-ctr", "Ciphers aes128-ctr is not followed", false},
-		"host keys that are not asked": {"StrictHostKeyChecking no", "StrictHostKeyChecking no is not followed: host keys are always verified", false},
-		"nothing, of what is followed": {"StrictHostKeyChecking yes\n  CertificateFile HOME/.ssh/two-cert.pub\n  GlobalKnownHostsFile HOME/known/system", "", false},
+		"a line that ssh rejects":    {"Port 70000", "line 3: Bad port '70000'", true},
+		"a proxy command":            {"ProxyCommand nc %h %p", "ProxyCommand nc %h %p is not supported; use ProxyJump", true},
+		"ciphers":                    {"Ciphers aes128-ctr", "ignoring unsupported option Ciphers aes128-ctr", false},
+		"host key checking disabled": {"StrictHostKeyChecking no", "ignoring StrictHostKeyChecking no: host keys are always verified", false},
+		"only supported options":     {"StrictHostKeyChecking yes\n  CertificateFile HOME/.ssh/two-cert.pub\n  GlobalKnownHostsFile HOME/known/system", "", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, _ := readWithOpenSSH(t, "# mine\nHost db\n  "+test.config+"\n")

@@ -61,9 +61,9 @@ func TestLogins_RemovedMachineKeepsReadableKey(t *testing.T) {
 		want       string
 	}{
 		{"a key that can be read", here, false, "root"},
-		{"several, of which ssh tries the first first", here + "\n/home/anna/.ssh/other", false, "root"},
-		{"a colleague's", "/home/anna/.ssh/id", false, "me"},
-		{"that of a container", "/home/anna/.weir/id", true, "root"},
+		{"several keys with the first readable", here + "\n/home/anna/.ssh/other", false, "root"},
+		{"a colleague's key", "/home/anna/.ssh/id", false, "me"},
+		{"a container's key", "/home/anna/.weir/id", true, "root"},
 		{"none", "", false, "root"},
 	} {
 		got := logins.Of(remote.Host{Address: "10.0.0.2", User: "root", PrivateKeyFile: c.file, Container: c.container, HostKey: "b"})

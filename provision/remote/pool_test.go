@@ -64,7 +64,7 @@ func TestPoolSharesTheJumpHost(t *testing.T) {
 }
 
 func TestPool_Redials(t *testing.T) {
-	t.Run("where the connection broke", func(t *testing.T) {
+	t.Run("after the connection broke", func(t *testing.T) {
 		server := remotetest.Start(t, remotetest.Config{})
 		pool := newPool(t)
 		machine := pool.On(server.Host())
@@ -77,19 +77,19 @@ func TestPool_Redials(t *testing.T) {
 			t.Errorf("got %d connections, want 2", got)
 		}
 	})
-	t.Run("where sshd refuses at first", func(t *testing.T) {
+	t.Run("after sshd refused", func(t *testing.T) {
 		server := remotetest.Start(t, remotetest.Config{})
 		flaky := &failing{left: 2, err: &net.OpError{Op: "dial", Err: errors.New("refused")}}
 		mustRun(t, newPool(t, remote.WithDialer(flaky)).On(server.Host()))
 	})
-	t.Run("but not where the name does not exist", func(t *testing.T) {
+	t.Run("not if the name does not resolve", func(t *testing.T) {
 		missing := &failing{left: 100, err: &net.DNSError{Err: "no such host", IsNotFound: true}}
 		_, err := newPool(t, remote.WithDialer(missing)).Get(t.Context(), remotetest.Start(t, remotetest.Config{}).Host())
 		if !as[*remote.UnreachableError](err) || missing.left != 99 {
 			t.Errorf("got %v after %d tries, want 1", err, 100-missing.left)
 		}
 	})
-	t.Run("but not where the host key is wrong", func(t *testing.T) {
+	t.Run("not if the host key is wrong", func(t *testing.T) {
 		server := remotetest.Start(t, remotetest.Config{})
 		h := server.Host()
 		h.HostKey = remotetest.AuthorizedKeys(first(newKey(t, "")))

@@ -33,17 +33,17 @@ func TestReason_DeduplicatesCauses(t *testing.T) {
 		want string
 	}{
 		{"nothing", nil, ""},
-		{"three machines that are off", errors.Join(machineDown("a"), machineDown("b"), fmt.Errorf("reach c: %w", machineDown("c"))), "no route to host"},
+		{"three unreachable machines", errors.Join(machineDown("a"), machineDown("b"), fmt.Errorf("reach c: %w", machineDown("c"))), "no route to host"},
 		{"two reasons", errors.Join(machineDown("a"), syscall.ECONNREFUSED, machineDown("b")), "no route to host, connection refused"},
-		{"a time that is over, however it is told", errors.Join(context.DeadlineExceeded, os.ErrDeadlineExceeded, syscall.ETIMEDOUT), "no answer in time"},
-		{"two ways that took too long", errors.Join(timeout.Late(context.Background(), time.Second), timeout.Late(context.Background(), 3*time.Second)),
-			"no answer within 3s; to wait longer: --slow 3, or WEIR_SLOW=3"},
+		{"different timeout errors", errors.Join(context.DeadlineExceeded, os.ErrDeadlineExceeded, syscall.ETIMEDOUT), "timed out"},
+		{"two routes that timed out", errors.Join(timeout.Late(context.Background(), time.Second), timeout.Late(context.Background(), 3*time.Second)),
+			"no response within 3s; to wait longer, pass --slow 3 or set WEIR_SLOW=3"},
 		{"a direct dial and an SSH connection that timed out", errors.Join(timeout.Late(context.Background(), time.Second), &UnreachableError{Err: timeout.Late(context.Background(), 3*time.Second)}),
-			"no answer within 3s; to wait longer: --slow 3, or WEIR_SLOW=3"},
+			"no response within 3s; to wait longer, pass --slow 3 or set WEIR_SLOW=3"},
 		{"the others were only cancelled", errors.Join(context.Canceled, machineDown("a")), "no route to host"},
 		{"all were cancelled", context.Canceled, "context canceled"},
-		{"a refusal of the machine's in its own words", &ConnectError{Err: &AuthError{User: "anna", Err: errors.New("ssh: no")}},
-			"authentication failed for user anna: tried nothing; the machine accepts nothing"},
+		{"an authentication error is kept", &ConnectError{Err: &AuthError{User: "anna", Err: errors.New("ssh: no")}},
+			"authentication failed for user anna: tried nothing; the server accepts nothing"},
 		{"a handshake that broke", &UnreachableError{Err: fmt.Errorf("ssh: handshake failed: %w", syscall.ECONNRESET)}, "ssh: handshake failed: connection reset by peer"},
 	} {
 		if got := Reason(c.err); got != c.want {
@@ -58,7 +58,7 @@ func TestUnreachableError_HasShortMessage(t *testing.T) {
 	}
 	down := failingDialer(noRoute("10.0.0.1"))
 	_, err := Via(down, failingDialer(machineDown("a")), failingDialer(machineDown("b"))).DialContext(t.Context(), "tcp", "b:9092")
-	if got, want := err.Error(), "no way to b:9092: no route to host"; got != want || !errors.Is(err, syscall.EHOSTUNREACH) {
+	if got, want := err.Error(), "cannot reach b:9092: no route to host"; got != want || !errors.Is(err, syscall.EHOSTUNREACH) {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
@@ -74,12 +74,12 @@ func TestSummarizeStderr(t *testing.T) {
 	for _, c := range []struct{ name, stderr, want string }{
 		{"nothing", " \n\n", ""},
 		{"the last lines", "1\n2\n3\n4\n5\n6\n", "2; 3; 4; 5; 6"},
-		{"no stack trace of Java's", "ERROR Exiting Kafka. (kafka.Kafka$)\njava.lang.IllegalArgumentException: bad port\n\tat kafka.Kafka$.main(Kafka.scala:99)\n\tat java.base/x.Y.z(Native Method)\nCaused by: too large\n\t... 12 more\n",
+		{"drops Java stack traces", "ERROR Exiting Kafka. (kafka.Kafka$)\njava.lang.IllegalArgumentException: bad port\n\tat kafka.Kafka$.main(Kafka.scala:99)\n\tat java.base/x.Y.z(Native Method)\nCaused by: too large\n\t... 12 more\n",
 			"ERROR Exiting Kafka. (kafka.Kafka$); java.lang.IllegalArgumentException: bad port; Caused by: too large"},
-		{"no stack trace of Go's", "panic: no\n\ngoroutine 1 [running]:\nmain.main()\n\t/x/main.go:5 +0x1d\ncreated by x in goroutine 7\n\t/x/y.go:9\nexit status 2\n", "panic: no; exit status 2"},
-		{"not what the service manager makes of it", "no space left\nweir-kafka.service: Main process exited, code=exited, status=1/FAILURE\nweir-kafka.service: Failed with result 'exit-code'.\nStopped weir-kafka.service - Kafka.\n", "no space left"},
-		{"which is said where nothing else is", "weir-kafka.service: Failed with result 'timeout'.\n", "weir-kafka.service: Failed with result 'timeout'."},
-		{"a line in a call's form that is none", "Exception(port)\n", "Exception(port)"},
+		{"drops Go stack traces", "panic: no\n\ngoroutine 1 [running]:\nmain.main()\n\t/x/main.go:5 +0x1d\ncreated by x in goroutine 7\n\t/x/y.go:9\nexit status 2\n", "panic: no; exit status 2"},
+		{"drops systemd messages", "no space left\nweir-kafka.service: Main process exited, code=exited, status=1/FAILURE\nweir-kafka.service: Failed with result 'exit-code'.\nStopped weir-kafka.service - Kafka.\n", "no space left"},
+		{"keeps systemd messages if there are no others", "weir-kafka.service: Failed with result 'timeout'.\n", "weir-kafka.service: Failed with result 'timeout'."},
+		{"keeps a line that resembles a call", "Exception(port)\n", "Exception(port)"},
 	} {
 		if got := SummarizeStderr(c.stderr); got != c.want {
 			t.Errorf("%s:\n got %q\nwant %q", c.name, got, c.want)

@@ -13,12 +13,12 @@ func TestSSHConfig_RejectsRevokedHostKeys(t *testing.T) {
 	h := remotetest.Start(t, remotetest.Config{}).Host()
 	other := remotetest.AuthorizedKeys(first(newKey(t, "")))
 	for name, test := range map[string]struct{ list, refused string }{
-		"the machine's":    {"# stolen\n" + other + h.HostKey, "host key is revoked"},
-		"another's":        {other, ""},
-		"none":             {"#\n", ""},
-		"a binary list":    {"SSHKRL\n\x00\x00\x00\x00\x01", "is a binary list"},
-		"what is no key":   {"nonsense\n", "line 1: not a public key"},
-		"a missing file's": {"", "no such file"},
+		"the machine's key":     {"# stolen\n" + other + h.HostKey, "host key is revoked"},
+		"another machine's key": {other, ""},
+		"none":                  {"#\n", ""},
+		"a binary list":         {"SSHKRL\n\x00\x00\x00\x00\x01", "binary key revocation lists are not supported"},
+		"an invalid key":        {"nonsense\n", "line 1: invalid public key"},
+		"a missing file":        {"", "no such file"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, dir := readWithOpenSSH(t, "Host *\n  RevokedHostKeys HOME/revoked\n")

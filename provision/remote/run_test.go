@@ -43,9 +43,9 @@ func TestRunScripts(t *testing.T) {
 		"one that reads its input":           {"read a; echo \"<$a>\"; cat", "one\ntwo\n", "<one>\ntwo\n"},
 		"one that has no input":              {"cat; echo end", "", "end\n"},
 		"in the C locale":                    {"echo $LC_ALL", "", "C\n"},
-		"with the system's tools in reach":   {`case :$PATH: in *:/usr/sbin:*) echo yes;; esac`, "", "yes\n"},
+		"with sbin on the PATH":              {`case :$PATH: in *:/usr/sbin:*) echo yes;; esac`, "", "yes\n"},
 		"one that has no arguments":          {"echo $#", "", "0\n"},
-		"one that leaves output without end": {"printf end", "", "end"},
+		"one without a final newline":        {"printf end", "", "end"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := remote.Script{Step: "test", Text: test.text}
@@ -71,15 +71,15 @@ func TestRunFails(t *testing.T) {
 		wantErr string
 	}{
 		"with an exit code":                  {text: "echo cause >&2; exit 7", exit: 7, wantErr: "machine kafka-1: test failed: exit code 7: cause"},
-		"with a command that is not there":   {text: "nonexistent-command", exit: 127, wantErr: "not found"},
+		"with a missing command":             {text: "nonexistent-command", exit: 127, wantErr: "not found"},
 		"with a syntax error":                {text: "if true; then", exit: 2, wantErr: "yntax error"},
 		"by a signal":                        {text: "kill -KILL $$", exit: -1, wantErr: "killed by signal KILL"},
 		"with a NUL byte":                    {text: "echo \x00", exit: -1, wantErr: "NUL byte"},
 		"without an exit status":             {trick: remotetest.NoStatus, exit: -1, wantErr: "exit status"},
-		"with an exit status that is none":   {trick: remotetest.GarbageStatus, exit: -1, wantErr: "exit"},
+		"with an invalid exit status":        {trick: remotetest.GarbageStatus, exit: -1, wantErr: "exit"},
 		"with an exit status beyond 255":     {trick: remotetest.ExitStatus(1 << 20), exit: 1 << 20, wantErr: "exit code"},
 		"with more standard error than kept": {trick: remotetest.HugeStderr(10 << 20), exit: 1, wantErr: "the end"},
-		"with endless output":                {trick: remotetest.EndlessStdout, exit: -1, wantErr: "longer than 16777216 bytes"},
+		"with endless output":                {trick: remotetest.EndlessStdout, exit: -1, wantErr: "exceeds 16777216 bytes"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			server.Play(test.trick)
@@ -99,7 +99,7 @@ func TestRunFails(t *testing.T) {
 			}
 		})
 	}
-	t.Run("and the connection goes on", func(t *testing.T) { mustRun(t, client) })
+	t.Run("the connection remains usable", func(t *testing.T) { mustRun(t, client) })
 }
 
 func TestRunStreamsLines(t *testing.T) {
@@ -192,7 +192,7 @@ func TestRun_StdinEdgeCases(t *testing.T) {
 	t.Parallel()
 	client := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{}))
 	broken := errors.New("the disk is broken")
-	t.Run("fails when its reader fails, with what the script said", func(t *testing.T) {
+	t.Run("fails with the script's stderr when the reader fails", func(t *testing.T) {
 		input := io.MultiReader(strings.NewReader("part"), iotestErr{broken})
 		_, err := client.Run(t.Context(), remote.Script{Text: "wc -c >&2; exit 3", Stdin: input})
 		failed, ok := errors.AsType[*remote.CommandError](err)
@@ -206,13 +206,13 @@ func TestRun_StdinEdgeCases(t *testing.T) {
 			t.Errorf("got %v", err)
 		}
 	})
-	t.Run("succeeds when the script wants no more", func(t *testing.T) {
+	t.Run("succeeds when the script stops reading", func(t *testing.T) {
 		result, err := client.Run(t.Context(), remote.Script{Text: "head -c 3", Stdin: endless{}})
 		if err != nil || string(result.Stdout) != "yyy" {
 			t.Errorf("got %q, %v", result.Stdout, err)
 		}
 	})
-	t.Run("does not wait for a reader that waits", func(t *testing.T) {
+	t.Run("does not wait for a blocked reader", func(t *testing.T) {
 		reader, _ := io.Pipe()
 		defer reader.Close() //nolint:errcheck // Close never fails
 		mustEnd(t, func() {
@@ -227,7 +227,7 @@ func TestRun_Cancellation(t *testing.T) {
 	t.Parallel()
 	server := remotetest.Start(t, remotetest.Config{})
 	client := remotetest.Dial(t, server)
-	t.Run("while the script runs, and the script ends", func(t *testing.T) {
+	t.Run("terminates a running script", func(t *testing.T) {
 		left := filepath.Join(t.TempDir(), "left")
 		ctx, cancel := context.WithCancel(t.Context())
 		_, err := client.Run(ctx, remote.Script{
@@ -278,7 +278,7 @@ func TestRun_Cancellation(t *testing.T) {
 		})
 		resume()
 	})
-	t.Run("and the connection goes on", func(t *testing.T) { mustRun(t, client) })
+	t.Run("the connection remains usable", func(t *testing.T) { mustRun(t, client) })
 	t.Run("before it starts", func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
@@ -310,7 +310,7 @@ func (c *cuttingConn) Write(p []byte) (int, error) {
 
 func TestRun_DetectsLostConnection(t *testing.T) {
 	t.Parallel()
-	t.Run("that breaks the connection", func(t *testing.T) {
+	t.Run("connection reset", func(t *testing.T) {
 		server := remotetest.Start(t, remotetest.Config{})
 		client := remotetest.Dial(t, server)
 		_, err := client.Run(t.Context(), remote.Script{Text: "echo started; sleep 60", Line: func(string) { server.Cut() }})
@@ -322,7 +322,7 @@ func TestRun_DetectsLostConnection(t *testing.T) {
 			t.Errorf("the next script: got %v, want a ConnectError", err)
 		}
 	})
-	t.Run("that breaks it while a session is opened", func(t *testing.T) {
+	t.Run("connection reset while opening a session", func(t *testing.T) {
 		cut := &cuttingConn{}
 		client := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{}), remote.WithDialer(cut))
 		cut.armed.Store(true)
@@ -331,7 +331,7 @@ func TestRun_DetectsLostConnection(t *testing.T) {
 			t.Errorf("got %v, want that the connection was lost", err)
 		}
 	})
-	t.Run("that is silent", func(t *testing.T) {
+	t.Run("unresponsive machine", func(t *testing.T) {
 		server := remotetest.Start(t, remotetest.Config{})
 		client := remotetest.Dial(t, server, remote.WithKeepalive(10*time.Millisecond, 100*time.Millisecond))
 		mustEnd(t, func() {
@@ -341,7 +341,7 @@ func TestRun_DetectsLostConnection(t *testing.T) {
 			}
 		})
 	})
-	t.Run("but not one that only runs long", func(t *testing.T) {
+	t.Run("a long-running script is not a lost connection", func(t *testing.T) {
 		client := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{}), remote.WithKeepalive(20*time.Millisecond, 200*time.Millisecond))
 		if _, err := client.Run(t.Context(), remote.Script{Text: "sleep 1"}); err != nil {
 			t.Error(err)

@@ -76,7 +76,7 @@ func TestRun_ReportsSessionLimitOfOne(t *testing.T) {
 	defer holdSession(t, client)()
 	_, err := client.Run(t.Context(), remote.Script{Text: "true"})
 	limitErr, ok := errors.AsType[*remote.SessionLimitError](err)
-	if !ok || limitErr.Allowed != 1 || !strings.Contains(err.Error(), "set MaxSessions to 2 or more in /etc/ssh/sshd_config") {
+	if !ok || limitErr.Allowed != 1 || !strings.Contains(err.Error(), "set MaxSessions to at least 2 in /etc/ssh/sshd_config") {
 		t.Errorf("got %v, want a SessionLimitError that says what to set", err)
 	}
 }

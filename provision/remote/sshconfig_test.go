@@ -114,9 +114,9 @@ func TestComplete_FillsHostFromConfig(t *testing.T) {
 		has   remote.Host
 		want  remote.Host
 	}{
-		"that no entry but the last is for": {"unknown", remote.Host{}, remote.Host{Address: "unknown", User: "everybody"}},
-		"by the first of two values":        {"db-2", remote.Host{}, remote.Host{Address: "db-2.example.org", Port: 2202, User: "fams"}},
-		"that says something itself": {
+		"matched only by the wildcard": {"unknown", remote.Host{}, remote.Host{Address: "unknown", User: "everybody"}},
+		"by the first of two values":   {"db-2", remote.Host{}, remote.Host{Address: "db-2.example.org", Port: 2202, User: "fams"}},
+		"with explicit settings": {
 			"db-2", remote.Host{User: "own", Port: 1, KnownHosts: "/k", PrivateKeyFile: "/p"},
 			remote.Host{Address: "db-2.example.org", Port: 1, User: "own", KnownHosts: "/k", PrivateKeyFile: "/p"},
 		},
@@ -129,7 +129,7 @@ func TestComplete_FillsHostFromConfig(t *testing.T) {
 		"with a key that is pinned": {
 			"10.0.0.9", remote.Host{HostKey: "ssh-ed25519 AAAA"}, remote.Host{Address: "10.0.0.9", User: "everybody", HostKey: "ssh-ed25519 AAAA", KnownHosts: "none"},
 		},
-		"without a jump host, as it says": {"direct", remote.Host{}, remote.Host{Address: "direct", User: "everybody"}},
+		"with ProxyJump none": {"direct", remote.Host{}, remote.Host{Address: "direct", User: "everybody"}},
 		"by the socket of an agent": {
 			"by-agent", remote.Host{}, remote.Host{Address: "by-agent", User: "everybody", Agent: true, AgentSocket: dir + "/agent.socket", PrivateKeyFile: "none"},
 		},
@@ -240,19 +240,19 @@ func TestComplete_ReportsUnsupportedSettings(t *testing.T) {
 		want   string
 		fails  bool
 	}{
-		"a proxy command":                      {"ProxyCommand nc %h %p", "ProxyCommand nc %h %p is not supported: use ProxyJump", true},
-		"a loop of jump hosts":                 {"ProxyJump db", "is there a loop", true},
-		"a jump host without a name":           {"ProxyJump me@", "names no host", true},
-		"a jump host's port that is none":      {"ProxyJump gate:ssh", `"ssh" is not a port`, true},
-		"a port that is none":                  {"Port 70000", "port 70000 is not between", true},
-		"a token":                              {"IdentityFile ~/%C", "%C, which weir does not know", true},
-		"a variable that is not set":           {"UserKnownHostsFile ${WEIR_NOT_SET}/known", "not set", true},
-		"host keys that are not to be asked":   {"StrictHostKeyChecking no", "host keys are always verified", false},
-		"a certificate":                        {"CertificateFile ~/cert", "CertificateFile ~/cert is not followed", false},
-		"ciphers":                              {"Ciphers aes128-ctr", "Ciphers aes128-ctr is not followed", false},
-		"two keys that are both there":         {"IdentityFile HOME/.ssh/gate\nIdentityFile HOME/.ssh/id_ecdsa", "one file is used", false},
-		"what a jump host's entry says":        {"ProxyJump other\nHost other\nCiphers aes128-ctr", "host other: Ciphers aes128-ctr is not followed", false},
-		"nothing, where all of it is followed": {"User fams\nServerAliveInterval 3\nLogLevel DEBUG", "", false},
+		"a proxy command":            {"ProxyCommand nc %h %p", "ProxyCommand nc %h %p is not supported; use ProxyJump", true},
+		"a loop of jump hosts":       {"ProxyJump db", "for a loop", true},
+		"a jump host without a name": {"ProxyJump me@", "ProxyJump is missing a host name", true},
+		"an invalid jump host port":  {"ProxyJump gate:ssh", `invalid port "ssh"`, true},
+		"an invalid port":            {"Port 70000", "invalid port 70000: must be between", true},
+		"a token":                    {"IdentityFile ~/%C", "unsupported token %C", true},
+		"a variable that is not set": {"UserKnownHostsFile ${WEIR_NOT_SET}/known", "not set", true},
+		"host key checking disabled": {"StrictHostKeyChecking no", "host keys are always verified", false},
+		"a certificate":              {"CertificateFile ~/cert", "ignoring unsupported option CertificateFile ~/cert", false},
+		"ciphers":                    {"Ciphers aes128-ctr", "ignoring unsupported option Ciphers aes128-ctr", false},
+		"two existing keys":          {"IdentityFile HOME/.ssh/gate\nIdentityFile HOME/.ssh/id_ecdsa", "only the first existing file", false},
+		"an option of a jump host":   {"ProxyJump other\nHost other\nCiphers aes128-ctr", "host other: ignoring unsupported option Ciphers aes128-ctr", false},
+		"only supported options":     {"User fams\nServerAliveInterval 3\nLogLevel DEBUG", "", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, _ := read(t, "Host db\n"+test.config+"\n")
@@ -271,9 +271,9 @@ func TestComplete_ReportsUnsupportedSettings(t *testing.T) {
 func TestReadSSHConfig_RejectsUnsupportedFiles(t *testing.T) {
 	withoutSSH(t)
 	for name, config := range map[string]string{
-		"by a command":    "Match exec true\n User x\n",
-		"by a user":       "Match user anna\n User x\n",
-		"of a whole film": strings.Repeat("# frames\n", 200_000),
+		"Match exec":     "Match exec true\n User x\n",
+		"Match user":     "Match user anna\n User x\n",
+		"oversized file": strings.Repeat("# frames\n", 200_000),
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir, file := home(t, config)

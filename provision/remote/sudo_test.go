@@ -60,10 +60,10 @@ func TestRunAsRoot(t *testing.T) {
 		root     bool
 		want     string
 	}{
-		"without sudo where the script does not ask":             {want: " input\n"},
-		"with sudo that does not ask":                            {root: true, want: "yes input\n"},
-		"with sudo that does not ask though there is a password": {root: true, password: secret, want: "yes input\n"},
-		"with sudo that asks":                                    {env: []string{"FAKE_SUDO_PASSWORD=" + secret}, root: true, password: secret, want: "yes input\n"},
+		"without sudo if the script does not need root": {want: " input\n"},
+		"with passwordless sudo":                        {root: true, want: "yes input\n"},
+		"with passwordless sudo and an unused password": {root: true, password: secret, want: "yes input\n"},
+		"with a sudo password":                          {env: []string{"FAKE_SUDO_PASSWORD=" + secret}, root: true, password: secret, want: "yes input\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			server := remotetest.Start(t, remotetest.Config{User: "fams", Env: append(test.env, sudoPath(t))})
@@ -94,12 +94,12 @@ func TestRun_SudoErrors(t *testing.T) {
 		cause    error
 		wantErr  string
 	}{
-		"where sudo needs a password":           {"FAKE_SUDO_PASSWORD=" + secret, "", remote.ErrSudoNeedsPassword, "set sudoPassword"},
-		"where sudo wants a terminal":           {"FAKE_SUDO_TTY=1", secret, remote.ErrSudoNeedsTerminal, "add the line Defaults:fams !requiretty"},
-		"where sudo may ask for root's":         {"FAKE_SUDO_PASSWORD=" + secret, "wrong", remote.ErrSudoWrongPassword, "root's where sudoers has targetpw"},
-		"where sudo does not take the password": {"FAKE_SUDO_PASSWORD=" + secret, "wrong", remote.ErrSudoWrongPassword, "does not accept the password (Sorry, try again.; sudo: 1 incorrect"},
-		"where the user is not in sudoers":      {"FAKE_SUDO_PASSWORD=x FAKE_SUDO_STRANGER=1", "x", remote.ErrNotInSudoers, "group sudo"},
-		"where there is no sudo":                {"PATH=/nonexistent", "", remote.ErrSudoMissing, "install sudo"},
+		"sudo requires a password":        {"FAKE_SUDO_PASSWORD=" + secret, "", remote.ErrSudoNeedsPassword, "`ops secret set sudoPassword`"},
+		"sudo requires a terminal":        {"FAKE_SUDO_TTY=1", secret, remote.ErrSudoNeedsTerminal, "add this line: Defaults:fams !requiretty"},
+		"sudo may expect root's password": {"FAKE_SUDO_PASSWORD=" + secret, "wrong", remote.ErrSudoWrongPassword, "root's if sudoers sets targetpw"},
+		"sudo rejects the password":       {"FAKE_SUDO_PASSWORD=" + secret, "wrong", remote.ErrSudoWrongPassword, "sudo rejected the password (Sorry, try again.; sudo: 1 incorrect"},
+		"the user is not in sudoers":      {"FAKE_SUDO_PASSWORD=x FAKE_SUDO_STRANGER=1", "x", remote.ErrNotInSudoers, "add the user to the sudo group"},
+		"sudo is not installed":           {"PATH=/nonexistent", "", remote.ErrSudoMissing, "install sudo"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			env := strings.Fields(strings.ReplaceAll(test.env, secret, "secret"))

@@ -17,12 +17,12 @@ func TestLines_RequiresEndMarker(t *testing.T) {
 	}{
 		{"whole", "a\tb\n\nc\nend\n", []string{"a\tb", "", "c"}, false},
 		{"without a last newline", "a\nend", []string{"a"}, false},
-		{"of nothing else", "end\n", []string{}, false},
-		{"bytes that are no text", "a\xffb\nend\n", []string{"a?b"}, false},
+		{"only the marker", "end\n", []string{}, false},
+		{"invalid UTF-8", "a\xffb\nend\n", []string{"a?b"}, false},
 		{"nothing", "", nil, true},
-		{"cut off within a line", "a\nen", nil, true},
-		{"the mark is not the last line", "end\na\n", nil, true},
-		{"a line that only ends with the mark", "the end\n", nil, true},
+		{"truncated within a line", "a\nen", nil, true},
+		{"the marker is not the last line", "end\na\n", nil, true},
+		{"a line that only ends with the marker", "the end\n", nil, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			recorder := Recorder{}

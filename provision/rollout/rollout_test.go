@@ -160,15 +160,15 @@ func TestRun_StopsAtFirstFailure(t *testing.T) {
 		step   Step
 		lines  []string
 	}{
-		"of the gate before": {
+		"before gate": {
 			func(r *Rollout) { r.Before = func(context.Context, string) error { return errGateClosed } },
 			Before, []string{"order a,b"},
 		},
-		"of the switch": {
+		"switch": {
 			func(r *Rollout) { r.Switch = func(context.Context, string) error { return errGateClosed } },
 			Switch, []string{"order a,b", "before b"},
 		},
-		"of the gate after": {
+		"after gate": {
 			func(r *Rollout) { r.After = func(context.Context, string) error { return errGateClosed } },
 			After, []string{"order a,b", "before b", "switch b"},
 		},
@@ -196,7 +196,7 @@ func TestRun_StopsAtFirstFailure(t *testing.T) {
 
 func TestError_Message(t *testing.T) {
 	err := &Error{Machine: "m2", Step: After, Pending: []string{"m2", "m3"}, Err: &WaitError{Waited: 61 * time.Second, Err: errGateClosed}}
-	want := "machine m2: wait until it is back: waited 1m1s: replica missing; stopped with m2, m3 still to change"
+	want := "machine m2: wait until it is back: timed out after 1m1s: replica missing; stopped with changes still pending on m2, m3"
 	if err.Error() != want {
 		t.Errorf("got  %s\nwant %s", err, want)
 	}

@@ -100,16 +100,16 @@ func TestRuns_Outcome(t *testing.T) {
 		changed Changed
 		errors  []string
 	}{
-		{"one that is going on", anna, nil, true, Running, Changed{}, nil},
-		{"one without an end", anna, []Entry{began("Kafka kafka", machine.Change), step("m1")}, false, CutOff, Changed{Steps: 1, Machines: 1}, nil},
-		{"one that was cut off between two resources", anna, []Entry{ended("Host a", machine.Create, "")}, false, CutOff, Changed{Created: 1}, nil},
-		{"one that did its work", anna, []Entry{ended("Host a", machine.Create, ""), ended("Job x", machine.Remove, ""), step("m1"), step("m2"), step("m2"), {End: &End{Outcome: Done}}},
+		{"in progress", anna, nil, true, Running, Changed{}, nil},
+		{"no end entry", anna, []Entry{began("Kafka kafka", machine.Change), step("m1")}, false, CutOff, Changed{Steps: 1, Machines: 1}, nil},
+		{"interrupted between two resources", anna, []Entry{ended("Host a", machine.Create, "")}, false, CutOff, Changed{Created: 1}, nil},
+		{"succeeded", anna, []Entry{ended("Host a", machine.Create, ""), ended("Job x", machine.Remove, ""), step("m1"), step("m2"), step("m2"), {End: &End{Outcome: Done}}},
 			false, Done, Changed{Created: 1, Removed: 1, Steps: 3, Machines: 2}, nil},
-		{"one that failed tells what its end says", anna, []Entry{ended("Kafka kafka", machine.Change, "no space"), {End: &End{Outcome: Failed, Errors: []string{"up failed: no space"}}}},
+		{"failed run reports the errors of its end entry", anna, []Entry{ended("Kafka kafka", machine.Change, "no space"), {End: &End{Outcome: Failed, Errors: []string{"up failed: no space"}}}},
 			false, Failed, Changed{}, []string{"up failed: no space"}},
-		{"a typed one whose work has ended", typed, []Entry{began("Host a", machine.Change), ended("Host a", machine.Change, "")}, false, Done, Changed{Changed: 1}, nil},
-		{"a typed one whose work failed", typed, []Entry{ended("Host a", machine.Change, "no space")}, false, Failed, Changed{}, []string{"no space"}},
-		{"a typed one that was killed", typed, []Entry{began("Host a", machine.Change), step("m1")}, false, CutOff, Changed{Steps: 1, Machines: 1}, nil},
+		{"direct pulumi run that finished", typed, []Entry{began("Host a", machine.Change), ended("Host a", machine.Change, "")}, false, Done, Changed{Changed: 1}, nil},
+		{"direct pulumi run that failed", typed, []Entry{ended("Host a", machine.Change, "no space")}, false, Failed, Changed{}, []string{"no space"}},
+		{"direct pulumi run that was killed", typed, []Entry{began("Host a", machine.Change), step("m1")}, false, CutOff, Changed{Steps: 1, Machines: 1}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			d := Dir(t.TempDir())
@@ -277,7 +277,7 @@ func TestSecretsAreMasked(t *testing.T) {
 		{"one with quotes, a backslash and a letter beyond ASCII", `p"a\ß<x`, `is p"a\ß<x here`, `is [secret] here`},
 		{"a line of a key", key, "read Zm9vYmFy", "read [secret]"},
 		{"one that could begin within an escape", "n1234", "a\n1234 n1234", "a\n1234 [secret]"},
-		{"one too short to be one", "abc", "abc", "abc"},
+		{"too short to mask", "abc", "abc", "abc"},
 		{"the longer of two", "step", "stepmother", "[secret]mother"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -309,8 +309,8 @@ func TestFailures_SplitsErrorByMachine(t *testing.T) {
 		{"a step", &rollout.Error{Machine: "m1", Step: rollout.Switch, Err: atStep},
 			[]Failure{{Machine: "m1", Step: "start service x.service", Command: "sh", ExitCode: &one, Stderr: "no\nspace"}}},
 		{"a gate", &rollout.Error{Machine: "m1", Step: rollout.After, Err: errors.New("replica missing")}, []Failure{{Machine: "m1", Step: string(rollout.After)}}},
-		{"several machines", fmt.Errorf("nothing was changed: %w", errors.Join(refused, gone)), []Failure{{Machine: "m2"}, {Machine: "m3"}}},
-		{"a script that somebody stopped", errors.Join(command, &remote.CommandError{Machine: "m2", Step: "try", Command: "sh", ExitCode: -1, Err: context.Canceled}),
+		{"several machines", fmt.Errorf("no changes were made: %w", errors.Join(refused, gone)), []Failure{{Machine: "m2"}, {Machine: "m3"}}},
+		{"an interrupted script", errors.Join(command, &remote.CommandError{Machine: "m2", Step: "try", Command: "sh", ExitCode: -1, Err: context.Canceled}),
 			[]Failure{{Machine: "m1", Step: "apply", Command: "sh", ExitCode: &one, Stderr: "no\nspace"}, {Machine: "m2", Step: "try", Command: "sh", Interrupted: true}}},
 		{"a script without a step", command, []Failure{{Machine: "m1", Step: "apply", Command: "sh", ExitCode: &one, Stderr: "no\nspace"}}},
 	} {

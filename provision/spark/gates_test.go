@@ -44,7 +44,7 @@ func TestGates(t *testing.T) {
 		{"all workers registered", both, true, true, true, true, true},
 		{"the second was lost", first, true, true, true, false, false},
 		{"a master that still recovers", recovering, true, false, false, false, false},
-		{"no answer", "", true, false, false, false, false},
+		{"no response", "", true, false, false, false, false},
 	} {
 		w := Workers{Spec: three(), On: fakeMaster(t, test.body)}
 		for what, is := range map[string]struct {
@@ -69,7 +69,7 @@ func TestOrder(t *testing.T) {
 	four.Nodes, four.Workers = append(four.Nodes, jvm.Node{Machine: "m4", Address: "10.0.0.4"}), append(four.Workers, "m4")
 	for _, test := range []struct{ name, body, change, restart string }{
 		{"the fourth was lost", lost, "m1 m4 m2", "m4 m2 m1"},
-		{"no answer", "", "m1 m2 m4", ""},
+		{"no response", "", "m1 m2 m4", ""},
 	} {
 		w := Workers{Spec: four, On: fakeMaster(t, test.body)}
 		for _, is := range []struct {
@@ -98,7 +98,7 @@ func TestRestarts_WaitForExecutors(t *testing.T) {
 	}{
 		{"a job with executors", workers + `[{"id": "app-1", "name": "popular", "cores": 2}]}`, true, true, true, true},
 		{"a job without any", workers + `[{"id": "app-1", "name": "popular", "cores": 0}]}`, false, false, true, false},
-		{"no answer", "", false, true, false, false},
+		{"no response", "", false, true, false, false},
 	} {
 		w := Workers{Spec: three(), On: fakeMaster(t, test.body)}
 		for what, is := range map[string]struct {

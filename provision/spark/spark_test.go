@@ -65,12 +65,12 @@ func TestValidate_ReportsProblemPaths(t *testing.T) {
 		change func(*Spec)
 		paths  []string
 	}{
-		{"a sound cluster", func(*Spec) {}, nil},
-		{"a master elsewhere", func(s *Spec) { s.Master = "m9" }, []string{"master"}},
+		{"a valid cluster", func(*Spec) {}, nil},
+		{"an unknown master", func(s *Spec) { s.Master = "m9" }, []string{"master"}},
 		{"no worker", func(s *Spec) { s.Workers = nil }, []string{"workers"}},
-		{"a worker twice, and one elsewhere", func(s *Spec) { s.Workers = []string{"m1", "m1", "m9"} }, []string{"workers[1]", "workers[2]"}},
+		{"a duplicate and an unknown worker", func(s *Spec) { s.Workers = []string{"m1", "m1", "m9"} }, []string{"workers[1]", "workers[2]"}},
 		{"an address with a port", func(s *Spec) { s.Nodes[1].Address = "10.0.0.2:22" }, []string{"nodes[1].address"}},
-		{"less than no processor", func(s *Spec) { s.Cores = -1 }, []string{"cores"}},
+		{"negative cores", func(s *Spec) { s.Cores = -1 }, []string{"cores"}},
 		{"memory without a unit", func(s *Spec) { s.Memory = "1024" }, []string{"memory"}},
 		{"authentication off", func(s *Spec) { s.Config = map[string]string{"spark.authenticate": "false"} }, []string{`config["spark.authenticate"]`}},
 	} {

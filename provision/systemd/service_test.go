@@ -47,7 +47,7 @@ func TestProtectHome_BindsOnlyUsedPaths(t *testing.T) {
 		{"a release in root's home, and data in another", "ProtectHome=tmpfs\nBindReadOnlyPaths=/root/kafka\nBindPaths=/home/a /home/b", func(s *Service) {
 			s.Reads, s.Writes = []string{"/root/kafka", "/home/a"}, []string{"/home/b", "/home/a"}
 		}},
-		{"a name that only begins like one", "ProtectHome=yes", func(s *Service) { s.Writes = []string{"/homestead/data"} }},
+		{"a path that only starts with /home", "ProtectHome=yes", func(s *Service) { s.Writes = []string{"/homestead/data"} }},
 	} {
 		s := example()
 		test.change(&s)

@@ -17,7 +17,7 @@ func TestParse_AcceptsOneToHundred(t *testing.T) {
 		}
 	}
 	for _, text := range []string{"0", "0.5", "-3", "101", "NaN", "Inf", "x", "3 x", "30s", "many"} {
-		if got, err := Parse(text); err == nil || !strings.Contains(err.Error(), "want 1 to 100") {
+		if got, err := Parse(text); err == nil || !strings.Contains(err.Error(), "between 1 and 100") {
 			t.Errorf("%q: got %v, %v; want a refusal that says what is right", text, got, err)
 		}
 	}
@@ -33,11 +33,11 @@ func TestLimit_ScalesByFactor(t *testing.T) {
 	ctx, cancel := Limit(context.WithoutCancel(With(t.Context(), 3)), 10*time.Millisecond)
 	defer cancel()
 	<-ctx.Done()
-	want := "no answer within 30ms; to wait longer: --slow 9, or WEIR_SLOW=9"
+	want := "no response within 30ms; to wait longer, pass --slow 9 or set WEIR_SLOW=9"
 	if got := context.Cause(ctx); got.Error() != want || !errors.Is(got, context.DeadlineExceeded) || !errors.Is(got, os.ErrDeadlineExceeded) {
 		t.Errorf("got %q, want %q, which is a deadline's", got, want)
 	}
-	if got := Late(With(t.Context(), 50), time.Second).Error(); got != "no answer within 50s" {
+	if got := Late(With(t.Context(), 50), time.Second).Error(); got != "no response within 50s" {
 		t.Errorf("nothing longer than a hundred times is to be had, and yet: %q", got)
 	}
 }
@@ -54,7 +54,7 @@ func TestWhy_ReplacesGenericTimeoutError(t *testing.T) {
 		t.Errorf("a deadline's error became %v, want %v", got, context.Cause(ctx))
 	}
 	dial := Why(ctx, &net.OpError{Op: "dial", Net: "tcp", Err: os.ErrDeadlineExceeded})
-	if op, ok := errors.AsType[*net.OpError](dial); !ok || !op.Timeout() || !strings.Contains(dial.Error(), "no answer within 1ms") {
+	if op, ok := errors.AsType[*net.OpError](dial); !ok || !op.Timeout() || !strings.Contains(dial.Error(), "no response within 1ms") {
 		t.Errorf("got %v, want that the connection was not made within 1ms", dial)
 	}
 	if got := Why(t.Context(), os.ErrDeadlineExceeded); got != os.ErrDeadlineExceeded {

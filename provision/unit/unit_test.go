@@ -37,7 +37,7 @@ func TestFailureReason_QuotesRootCause(t *testing.T) {
 		"Error: A fatal exception has occurred. Program will exit.", "weir-kafka.service: Main process exited, code=exited, status=1/FAILURE",
 		"weir-kafka.service: Failed with result 'exit-code'.",
 	}}
-	if why := p.FailureReason(); !strings.HasSuffix(why, "its last words: Unrecognized VM option 'UseSerialGCC' | Did you mean '(+/-)UseSerialGC'?") {
+	if why := p.FailureReason(); !strings.HasSuffix(why, "last log lines: Unrecognized VM option 'UseSerialGCC' | Did you mean '(+/-)UseSerialGC'?") {
 		t.Errorf("got %q, want the reason alone", why)
 	}
 	p.Errors = []string{"[2026-12-20 11:30:00] ERROR Shutdown broker because all log dirs have failed"}
@@ -46,11 +46,11 @@ func TestFailureReason_QuotesRootCause(t *testing.T) {
 	}
 	next := p
 	next.Words = []string{"java.io.IOException: No space left on device", "	at x.y(Z.java:1)", "Started weir-kafka.service - Kafka broker 2.", "[2026-12-20 11:30:07] INFO starting"}
-	if why := next.FailureReason(); !strings.HasSuffix(why, "its last words: "+p.Errors[0]) {
+	if why := next.FailureReason(); !strings.HasSuffix(why, "last log lines: "+p.Errors[0]) {
 		t.Errorf("got %q, want the error, and not what the next start says", why)
 	}
 	next.Words = []string{"[2026-12-20 11:30:07] INFO KafkaConfig values:", "advertised.listeners = PLAINTEXT://a:9092", "authorizer.class.name ="}
-	if why := next.FailureReason(); !strings.HasSuffix(why, "its last words: "+p.Errors[0]) {
+	if why := next.FailureReason(); !strings.HasSuffix(why, "last log lines: "+p.Errors[0]) {
 		t.Errorf("got %q, want the error, and not the settings of the next start", why)
 	}
 	p.Errors, p.Words = nil, p.Words[4:]

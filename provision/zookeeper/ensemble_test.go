@@ -51,11 +51,11 @@ func TestCanStop(t *testing.T) {
 		{"another one is down", map[int]fakeMember{1: follows, 2: {}, 3: leads}, false},
 		{"it is down itself", map[int]fakeMember{1: {}, 2: {}, 3: leads}, true},
 		{"it has no quorum", map[int]fakeMember{1: {mode: "waits"}, 2: {}, 3: {}}, true},
-		{"it is silent, and may serve while another one is down", map[int]fakeMember{1: {mode: "silent"}, 2: {}, 3: leads}, false},
-		{"it refuses the question, and may serve, too", map[int]fakeMember{1: {mode: "refuses"}, 2: {}, 3: leads}, false},
-		{"it is silent, and the others serve without it", map[int]fakeMember{1: {mode: "silent"}, 2: follows, 3: leads}, true},
-		{"it is silent, and no other one can serve with it", map[int]fakeMember{1: {mode: "silent"}, 2: {mode: "waits"}, 3: {}}, true},
-		{"it is silent, and may be the leader", map[int]fakeMember{1: {mode: "silent"}, 2: follows, 3: follows}, false},
+		{"unresponsive, and may be serving while another is down", map[int]fakeMember{1: {mode: "silent"}, 2: {}, 3: leads}, false},
+		{"rejects the probe, and may be serving", map[int]fakeMember{1: {mode: "refuses"}, 2: {}, 3: leads}, false},
+		{"unresponsive, and the others have a quorum", map[int]fakeMember{1: {mode: "silent"}, 2: follows, 3: leads}, true},
+		{"unresponsive, and cannot be part of a quorum", map[int]fakeMember{1: {mode: "silent"}, 2: {mode: "waits"}, 3: {}}, true},
+		{"unresponsive, and may be the leader", map[int]fakeMember{1: {mode: "silent"}, 2: follows, 3: follows}, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -74,13 +74,13 @@ func TestCheck(t *testing.T) {
 		resultsOf []ProbeResult
 		want      []string
 	}{
-		{"a leader and two followers are sound", resultsOf(Follower, Leader, Follower), nil},
-		{"five members are sound", resultsOf(Follower, Follower, Follower, Leader, Follower), nil},
-		{"one member stands alone", resultsOf(Standalone), nil},
-		{"one member is down", resultsOf(Follower, Leader, ""), []string{"zookeeper on m3: connection refused (expected a member that serves)"}},
-		{"nobody leads", resultsOf(Follower, Follower, Follower), []string{"zookeeper: 0 leaders (expected exactly one leader)"}},
-		{"two lead", resultsOf(Leader, Follower, Leader), []string{"zookeeper: 2 leaders (m1, m3) (expected exactly one leader)"}},
-		{"one stands alone among three", resultsOf(Leader, Follower, Standalone), []string{"zookeeper on m3: standalone (expected leader or follower)"}},
+		{"a leader and two followers are healthy", resultsOf(Follower, Leader, Follower), nil},
+		{"five members are healthy", resultsOf(Follower, Follower, Follower, Leader, Follower), nil},
+		{"a standalone member", resultsOf(Standalone), nil},
+		{"one member is down", resultsOf(Follower, Leader, ""), []string{"zookeeper on m3: connection refused (expected the member to be serving requests)"}},
+		{"no leader", resultsOf(Follower, Follower, Follower), []string{"zookeeper: 0 leaders (expected exactly one leader)"}},
+		{"two leaders", resultsOf(Leader, Follower, Leader), []string{"zookeeper: 2 leaders (m1, m3) (expected exactly one leader)"}},
+		{"one of three is standalone", resultsOf(Leader, Follower, Standalone), []string{"zookeeper on m3: standalone (expected leader or follower)"}},
 		{"a single member that follows", resultsOf(Follower), []string{"zookeeper on m1: follower (expected standalone)"}},
 		{
 			"a machine with another's id",
@@ -90,10 +90,10 @@ func TestCheck(t *testing.T) {
 		{
 			"a member of another ensemble",
 			change(resultsOf(Leader, Follower), func(a []ProbeResult) { a[1].Status.Membership = []string{"server.1=a", "server.2=c"} }),
-			[]string{"zookeeper on m2: membership server.1=a server.2=c (expected the membership of m1: server.1=a server.2=b)"},
+			[]string{"zookeeper on m2: server list server.1=a server.2=c (expected the same server list as m1: server.1=a server.2=b)"},
 		},
 		{
-			"an old member tells neither id nor membership",
+			"an old member reports neither id nor server list",
 			change(resultsOf(Leader, Follower), func(a []ProbeResult) { a[1].Status.ID, a[1].Status.Membership = 0, nil }),
 			nil,
 		},
@@ -115,12 +115,12 @@ func TestOrder_DownMembersFirstAndLeaderLast(t *testing.T) {
 		pending   []string
 		want      []rollout.Turn
 	}{
-		{"followers go before the leader", resultsOf(Leader, Follower, Follower), []string{"m1", "m2", "m3"}, []rollout.Turn{{Machine: "m2"}, {Machine: "m3"}, {Machine: "m1", Why: "its member leads"}}},
-		{"a member that is down goes first", resultsOf(Leader, Follower, ""), []string{"m2", "m3"}, []rollout.Turn{{Machine: "m3", Why: "its member does not serve", First: true}, {Machine: "m2"}}},
-		{"before one that has only not answered", timedOut(resultsOf(Leader, Follower, ""), 1), []string{"m2", "m3"},
-			[]rollout.Turn{{Machine: "m3", Why: "its member does not serve", First: true}, {Machine: "m2", Why: "its member does not serve", First: true}}},
-		{"the leader goes when it alone is left", resultsOf(Leader, Follower, Follower), []string{"m1"}, []rollout.Turn{{Machine: "m1", Why: "its member leads"}}},
-		{"what is not pending stays", resultsOf("", Leader, Follower), []string{"m3", "z"}, []rollout.Turn{{Machine: "m3"}}},
+		{"followers go before the leader", resultsOf(Leader, Follower, Follower), []string{"m1", "m2", "m3"}, []rollout.Turn{{Machine: "m2"}, {Machine: "m3"}, {Machine: "m1", Why: "ZooKeeper leader"}}},
+		{"a member that is down goes first", resultsOf(Leader, Follower, ""), []string{"m2", "m3"}, []rollout.Turn{{Machine: "m3", Why: "ZooKeeper member is not serving requests", First: true}, {Machine: "m2"}}},
+		{"a member that is down goes before one that timed out", timedOut(resultsOf(Leader, Follower, ""), 1), []string{"m2", "m3"},
+			[]rollout.Turn{{Machine: "m3", Why: "ZooKeeper member is not serving requests", First: true}, {Machine: "m2", Why: "ZooKeeper member is not serving requests", First: true}}},
+		{"only the leader is pending", resultsOf(Leader, Follower, Follower), []string{"m1"}, []rollout.Turn{{Machine: "m1", Why: "ZooKeeper leader"}}},
+		{"members that are not pending are skipped", resultsOf("", Leader, Follower), []string{"m3", "z"}, []rollout.Turn{{Machine: "m3"}}},
 	} {
 		got, err := Order(test.resultsOf, test.pending)
 		if err != nil || !slices.Equal(got, test.want) {

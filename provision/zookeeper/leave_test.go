@@ -33,10 +33,10 @@ func TestMayLeave_RejectsShrinkingBelowQuorum(t *testing.T) {
 		was, stay int
 		wantErr   string
 	}{
-		{"three become two", 3, 2, "an ensemble of 3 cannot become one of 2"},
-		{"three become one", 3, 1, "an ensemble of 3 cannot become one of 1"},
-		{"two become one", 2, 1, "an ensemble of 2 cannot become one of 1"},
-		{"seven become three at once", 7, 3, "take away at most 3 at a time"},
+		{"three become two", 3, 2, "cannot shrink a running ZooKeeper ensemble from 3 members to 2"},
+		{"three become one", 3, 1, "cannot shrink a running ZooKeeper ensemble from 3 members to 1"},
+		{"two become one", 2, 1, "cannot shrink a running ZooKeeper ensemble from 2 members to 1"},
+		{"seven become three at once", 7, 3, "remove at most 3 at a time"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			all := members(c.was)
@@ -80,7 +80,7 @@ func TestMayLeave_RejectsUnreachableRunningMember(t *testing.T) {
 			e := Ensemble{Members: members(3), Leaving: []Leaver{{Member: Member{Machine: "lost", ID: 3}, Replaced: true}},
 				Dialer: func(string) remote.Dialer { return dialer{mode: mode} }}
 			err := e.MayLeave(t.Context(), []string{"lost"}, nil)
-			if (err != nil) != runs || runs && !strings.Contains(err.Error(), "stop it first") {
+			if (err != nil) != runs || runs && !strings.Contains(err.Error(), "stop that member first") {
 				t.Errorf("mode %q: got %v, want it refused: %t", mode, err, runs)
 			}
 		})
@@ -94,7 +94,7 @@ func TestMayLeave_ReplacesRunningMembersOneAtATime(t *testing.T) {
 		e.Leaving[i].Replaced = true
 		e.Members = append(e.Members, Member{Machine: "heir", ID: e.Leaving[i].ID}) // the replacement is not running
 	}
-	if err := e.MayLeave(t.Context(), nil, []string{"m4", "m5"}); err == nil || !strings.Contains(err.Error(), "list m5 again") {
+	if err := e.MayLeave(t.Context(), nil, []string{"m4", "m5"}); err == nil || !strings.Contains(err.Error(), "add m5 back to the stack file") {
 		t.Errorf("both run: got %v, want one after the other", err)
 	}
 	if err := e.MayLeave(t.Context(), nil, nil); err != nil {
@@ -111,10 +111,10 @@ func TestCheckRestartQuorum_MemberLeavesOnlyWithQuorum(t *testing.T) {
 		wantErr     string // substring of the expected error; empty if the members may leave
 	}{
 		{"all serve", []string{Follower, Leader, Follower, Follower, Follower}, []string{"m1", "m2", "m3", "m4", "m5"}, ""},
-		{"one that leaves is down", []string{Follower, Leader, Follower, "", Follower}, []string{"m1", "m2", "m3", "m5"}, ""},
-		{"both that leave are down", []string{Follower, Leader, Follower, "", ""}, []string{"m1", "m2", "m3"}, "3 of 5 members serve, and not m4, m5"},
-		{"both have left, and only the leader is to follow", []string{Follower, Leader, Follower, "", ""}, []string{"m2"}, ""},
-		{"one that leaves leads, and will resign first", []string{Follower, Follower, Follower, Follower, Leader}, []string{"m1", "m5"}, ""},
+		{"one removed member is down", []string{Follower, Leader, Follower, "", Follower}, []string{"m1", "m2", "m3", "m5"}, ""},
+		{"both removed members are down", []string{Follower, Leader, Follower, "", ""}, []string{"m1", "m2", "m3"}, "only 3 of 5 ZooKeeper members are serving requests (not serving: m4, m5)"},
+		{"both are removed, and only the leader is pending", []string{Follower, Leader, Follower, "", ""}, []string{"m2"}, ""},
+		{"a removed member is the leader and resigns first", []string{Follower, Follower, Follower, Follower, Leader}, []string{"m1", "m5"}, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			err := checkRestartQuorum(resultsOf(c.modes...), parting, c.interrupted)

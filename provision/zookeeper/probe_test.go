@@ -62,11 +62,11 @@ func TestParse_SrvrAndConfResponses(t *testing.T) {
 
 func TestParseServer_ReturnsNotServingError(t *testing.T) {
 	for resp, want := range map[string]string{
-		notServingResponse:      "does not serve: This ZooKeeper instance is not currently serving requests",
-		notWhitelistedResponse:  "does not serve: srvr is not executed because it is not in the whitelist.",
-		"":                      "does not serve: empty answer",
-		"SSH-2.0-OpenSSH_9.2\n": "does not serve: SSH-2.0-OpenSSH_9.2",
-		"Mode: \x1b[31mking\n":  `does not serve: Mode: \x1b[31mking`,
+		notServingResponse:      "not serving requests: This ZooKeeper instance is not currently serving requests",
+		notWhitelistedResponse:  "not serving requests: srvr is not executed because it is not in the whitelist.",
+		"":                      "not serving requests: empty response",
+		"SSH-2.0-OpenSSH_9.2\n": "not serving requests: SSH-2.0-OpenSSH_9.2",
+		"Mode: \x1b[31mking\n":  `not serving requests: Mode: \x1b[31mking`,
 	} {
 		_, err := parseServer([]byte(resp))
 		if _, ok := errors.AsType[*NotServingError](err); !ok || err.Error() != want {
@@ -84,7 +84,7 @@ func FuzzAnswers(f *testing.F) {
 		if err == nil && !strings.Contains("leader follower observer standalone", s.Mode) {
 			t.Errorf("accepted the mode %q", s.Mode)
 		}
-		if silent, ok := errors.AsType[*NotServingError](err); ok && len(silent.Answer) > 4*quotedLimit+len("empty answer") {
+		if silent, ok := errors.AsType[*NotServingError](err); ok && len(silent.Answer) > 4*quotedLimit+len("empty response") {
 			t.Errorf("an answer of %d bytes makes a message of %d", len(resp), len(silent.Answer))
 		}
 		if _, membership := parseConf(resp); !reflect.DeepEqual(membership, sortedCopy(membership)) {
@@ -138,7 +138,7 @@ func TestProbe_OversizedResponseIsCutOff(t *testing.T) {
 			}
 		}
 	})
-	if _, err := Probe(t.Context(), &net.Dialer{}, address); err == nil || !strings.Contains(err.Error(), "longer than 65536 bytes") {
+	if _, err := Probe(t.Context(), &net.Dialer{}, address); err == nil || !strings.Contains(err.Error(), "exceeds 65536 bytes") {
 		t.Errorf("got %v, want an error about the length", err)
 	}
 }

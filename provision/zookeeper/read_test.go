@@ -31,12 +31,12 @@ func textsOf(s machine.State) map[string]string {
 func TestRead_RoundTrip(t *testing.T) {
 	for name, change := range map[string]func(*Spec){
 		"with all defaults": nil,
-		"with everything else": func(s *Spec) {
+		"with custom values": func(s *Spec) {
 			s.ClientPort, s.PeerPort, s.ElectionPort, s.TickTime, s.InitLimit, s.SyncLimit = 2182, 2889, 3889, 2500, 6, 3
 			s.Heap, s.JVMOptions = "200m", "-XX:+UseSerialGC"
 			s.Layout = layout.Layout{User: "keeper", ConfigDir: "/srv/conf/zookeeper", DataDir: "/srv/data/zookeeper"}
 		},
-		"with settings of its own, a default among them": func(s *Spec) {
+		"with custom settings, including a default value": func(s *Spec) {
 			s.Config = map[string]string{"maxClientCnxns": "60", "autopurge.purgeInterval": "1", "snapCount": "5000"}
 		},
 		"in plain files": func(s *Spec) { s.Plain, s.Config = true, map[string]string{"maxClientCnxns": "9"} },

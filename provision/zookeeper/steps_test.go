@@ -109,29 +109,29 @@ func TestSteps_ChangeOneMemberAtATime(t *testing.T) {
 		is   map[int]fakeMember
 		want string // the expected steps, or a substring of the expected error
 	}{
-		{"a first install is made at once", []int{1, 2, 3}, map[int]fakeMember{1: {}, 2: {}, 3: {}}, ""},
-		{"so is one that was cut off when one member had started", []int{1, 2, 3}, map[int]fakeMember{1: {mode: "waits", disk: "epoch 0\n"}, 2: {}, 3: {}}, ""},
-		{"or two, which serve", []int{1, 2, 3}, map[int]fakeMember{1: on(Follower, 1, 2, 3), 2: on(Leader, 1, 2, 3), 3: {}}, ""},
-		{"one becomes three by way of two", []int{1, 2, 3}, map[int]fakeMember{1: on(Standalone), 2: {}, 3: {}}, "m2 joins; m3 joins"},
-		{"and goes on from two", []int{1, 2, 3}, map[int]fakeMember{1: on(Leader, 1, 2), 2: on(Follower, 1, 2), 3: {}}, "m3 joins"},
-		{"or from one that waits for the second", []int{1, 2, 3}, map[int]fakeMember{1: on(Standalone), 2: {mode: "waits", disk: "epoch 0\n"}, 3: {}}, "m2 joins; m3 joins"},
-		{"three become five by way of four", []int{1, 2, 3, 4, 5}, map[int]fakeMember{1: on(Leader, 1, 2, 3), 2: on(Follower, 1, 2, 3), 3: on(Follower, 1, 2, 3), 4: {}, 5: {}}, "m4 joins; m5 joins"},
-		{"and all have four on their lists before the fifth joins", []int{1, 2, 3, 4, 5},
-			map[int]fakeMember{1: on(Leader, 1, 2, 3), 2: on(Follower, 1, 2, 3, 4), 3: on(Follower, 1, 2, 3), 4: on(Follower, 1, 2, 3, 4), 5: {}}, "all get the list m1, m2, m3, m4; m5 joins"},
-		{"members before 3.5 have their lists in a file", []int{1, 2, 3, 4, 5}, map[int]fakeMember{1: old(Leader, 1, 2, 3), 2: old(Follower, 1, 2, 3), 3: old(Follower, 1, 2, 3), 4: {}, 5: {}}, "m4 joins; m5 joins"},
-		{"and hear only those with a higher id", []int{1, 2, 3, 4}, map[int]fakeMember{1: old(Leader, 1, 2, 4), 2: old(Follower, 1, 2, 4), 3: {}, 4: old(Follower, 1, 2, 4)}, "give it one above 4"},
-		{"a member that lost its disk comes back to those that serve", []int{1, 2, 3}, map[int]fakeMember{1: on(Leader, 1, 2, 3), 2: on(Follower, 1, 2, 3), 3: {}}, ""},
-		{"those that have data serve before one that has none", []int{1, 2, 3}, map[int]fakeMember{1: {disk: holds}, 2: {disk: holds}, 3: {}}, "start m1, m2, with the data; start m3"},
-		{"two that lost their disks do not begin anew", []int{1, 2, 3}, map[int]fakeMember{1: {mode: "waits", disk: holds}, 2: {}, 3: {}}, "m1 of 3 members has the ensemble's data and does not serve, and m2, m3 would begin without it"},
-		{"nor do new members while the one with the data leaves", []int{2, 3, 4}, map[int]fakeMember{1: {disk: holds}, 2: {}, 3: {}, 4: {}}, "m1 leaves with the ensemble's data"},
-		{"a cluster that comes up by itself is waited for", []int{1, 2, 3}, map[int]fakeMember{1: {mode: "waits", disk: holds}, 2: {mode: "waits", disk: holds}, 3: {mode: "waits", disk: holds}}, ""},
-		{"two ensembles are not joined", []int{1, 2, 3}, map[int]fakeMember{1: on(Standalone), 2: on(Follower, 1, 2, 3), 3: on(Leader, 1, 2, 3)}, "m1 serves alone, and m2, m3 as another ensemble"},
-		{"a new member with other data does not join one that serves alone", []int{1, 2}, map[int]fakeMember{1: on(Standalone), 2: {disk: holds}}, "m2 is to join m1 and has data of another ensemble"},
-		{"nor one with a later epoch a larger ensemble", []int{1, 2, 3}, map[int]fakeMember{1: on(Leader, 1, 2), 2: on(Follower, 1, 2), 3: {disk: "epoch 9\n"}}, "m3 is to join m1, m2 and has data of another ensemble"},
-		{"one that was a member before may", []int{1, 2, 3}, map[int]fakeMember{1: on(Leader, 1, 2), 2: on(Follower, 1, 2), 3: {disk: holds}}, "m3 joins"},
-		{"five become three by way of four, the leader last", []int{1, 2, 3}, map[int]fakeMember{1: on(Follower, 1, 2, 3, 4, 5), 2: on(Follower, 1, 2, 3, 4, 5), 3: on(Follower, 1, 2, 3, 4, 5), 4: on(Leader, 1, 2, 3, 4, 5), 5: on(Follower, 1, 2, 3, 4, 5)}, "m5 leaves; m4 leaves"},
-		{"a leader that leaves has another one lead first", []int{1, 2, 3}, map[int]fakeMember{1: on(Follower, 1, 2, 3, 4), 2: on(Follower, 1, 2, 3, 4), 3: on(Follower, 1, 2, 3, 4), 4: on(Leader, 1, 2, 3, 4)}, "m4 leaves and leads: it is restarted, so that another one leads; m4 leaves"},
-		{"new members join before old ones leave", []int{1, 2, 4}, map[int]fakeMember{1: on(Leader, 1, 2, 3), 2: on(Follower, 1, 2, 3), 3: on(Follower, 1, 2, 3), 4: {}}, "m4 joins; m3 leaves"},
+		{"a first install needs no steps", []int{1, 2, 3}, map[int]fakeMember{1: {}, 2: {}, 3: {}}, ""},
+		{"a first install interrupted after one member started", []int{1, 2, 3}, map[int]fakeMember{1: {mode: "waits", disk: "epoch 0\n"}, 2: {}, 3: {}}, ""},
+		{"a first install interrupted after two members started", []int{1, 2, 3}, map[int]fakeMember{1: on(Follower, 1, 2, 3), 2: on(Leader, 1, 2, 3), 3: {}}, ""},
+		{"one grows to three in two steps", []int{1, 2, 3}, map[int]fakeMember{1: on(Standalone), 2: {}, 3: {}}, "add m2 to the ensemble; add m3 to the ensemble"},
+		{"growth resumes from two members", []int{1, 2, 3}, map[int]fakeMember{1: on(Leader, 1, 2), 2: on(Follower, 1, 2), 3: {}}, "add m3 to the ensemble"},
+		{"growth resumes while the second member waits", []int{1, 2, 3}, map[int]fakeMember{1: on(Standalone), 2: {mode: "waits", disk: "epoch 0\n"}, 3: {}}, "add m2 to the ensemble; add m3 to the ensemble"},
+		{"three grow to five in two steps", []int{1, 2, 3, 4, 5}, map[int]fakeMember{1: on(Leader, 1, 2, 3), 2: on(Follower, 1, 2, 3), 3: on(Follower, 1, 2, 3), 4: {}, 5: {}}, "add m4 to the ensemble; add m5 to the ensemble"},
+		{"all list four members before the fifth joins", []int{1, 2, 3, 4, 5},
+			map[int]fakeMember{1: on(Leader, 1, 2, 3), 2: on(Follower, 1, 2, 3, 4), 3: on(Follower, 1, 2, 3), 4: on(Follower, 1, 2, 3, 4), 5: {}}, "set the server list to m1, m2, m3, m4 on all members; add m5 to the ensemble"},
+		{"before 3.5 the server list is read from the file", []int{1, 2, 3, 4, 5}, map[int]fakeMember{1: old(Leader, 1, 2, 3), 2: old(Follower, 1, 2, 3), 3: old(Follower, 1, 2, 3), 4: {}, 5: {}}, "add m4 to the ensemble; add m5 to the ensemble"},
+		{"before 3.5 a new member needs the highest id", []int{1, 2, 3, 4}, map[int]fakeMember{1: old(Leader, 1, 2, 4), 2: old(Follower, 1, 2, 4), 3: {}, 4: old(Follower, 1, 2, 4)}, "use an id above 4"},
+		{"a member that lost its disk rejoins a running ensemble", []int{1, 2, 3}, map[int]fakeMember{1: on(Leader, 1, 2, 3), 2: on(Follower, 1, 2, 3), 3: {}}, ""},
+		{"members with data start before an empty one", []int{1, 2, 3}, map[int]fakeMember{1: {disk: holds}, 2: {disk: holds}, 3: {}}, "start the members that have data: m1, m2; start m3"},
+		{"two members that lost their disks do not start empty", []int{1, 2, 3}, map[int]fakeMember{1: {mode: "waits", disk: holds}, 2: {}, 3: {}}, "ZooKeeper is down and only m1 (of 3 members) still has data; m2, m3 would start empty"},
+		{"the only member with data cannot be removed", []int{2, 3, 4}, map[int]fakeMember{1: {disk: holds}, 2: {}, 3: {}, 4: {}}, "cannot remove m1: it has the ZooKeeper data"},
+		{"a starting ensemble needs no steps", []int{1, 2, 3}, map[int]fakeMember{1: {mode: "waits", disk: holds}, 2: {mode: "waits", disk: holds}, 3: {mode: "waits", disk: holds}}, ""},
+		{"two ensembles are not merged", []int{1, 2, 3}, map[int]fakeMember{1: on(Standalone), 2: on(Follower, 1, 2, 3), 3: on(Leader, 1, 2, 3)}, "ZooKeeper is running standalone on m1 and as a separate ensemble on m2, m3"},
+		{"a member with other data cannot join a standalone server", []int{1, 2}, map[int]fakeMember{1: on(Standalone), 2: {disk: holds}}, "m2 cannot join m1: it has data from another ZooKeeper ensemble"},
+		{"a member with a later epoch cannot join", []int{1, 2, 3}, map[int]fakeMember{1: on(Leader, 1, 2), 2: on(Follower, 1, 2), 3: {disk: "epoch 9\n"}}, "m3 cannot join m1, m2: it has data from another ZooKeeper ensemble"},
+		{"a former member can rejoin", []int{1, 2, 3}, map[int]fakeMember{1: on(Leader, 1, 2), 2: on(Follower, 1, 2), 3: {disk: holds}}, "add m3 to the ensemble"},
+		{"five shrink to three in two steps, the leader last", []int{1, 2, 3}, map[int]fakeMember{1: on(Follower, 1, 2, 3, 4, 5), 2: on(Follower, 1, 2, 3, 4, 5), 3: on(Follower, 1, 2, 3, 4, 5), 4: on(Leader, 1, 2, 3, 4, 5), 5: on(Follower, 1, 2, 3, 4, 5)}, "remove m5 from the ensemble; remove m4 from the ensemble"},
+		{"the leader resigns before it is removed", []int{1, 2, 3}, map[int]fakeMember{1: on(Follower, 1, 2, 3, 4), 2: on(Follower, 1, 2, 3, 4), 3: on(Follower, 1, 2, 3, 4), 4: on(Leader, 1, 2, 3, 4)}, "restart m4 to elect a new leader before it is removed; remove m4 from the ensemble"},
+		{"new members join before old ones leave", []int{1, 2, 4}, map[int]fakeMember{1: on(Leader, 1, 2, 3), 2: on(Follower, 1, 2, 3), 3: on(Follower, 1, 2, 3), 4: {}}, "add m4 to the ensemble; remove m3 from the ensemble"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			steps, err := ensembleOf(c.stay, c.is).Steps(t.Context())
@@ -157,7 +157,7 @@ func TestSteps_ReplaceBeforeJoin(t *testing.T) {
 	e := ensembleOf([]int{1, 2, 3, 4}, map[int]fakeMember{1: {}, 2: follows, 3: {mode: Leader, list: []int{1, 2, 3}}, 4: {}})
 	e.Leaving = []Leaver{{Member: Member{Machine: "old", ID: 1}, Replaced: true}}
 	steps, err := e.Steps(t.Context())
-	if err != nil || len(steps) != 2 || steps[0].Text != "all get the list m1, m2, m3" || !slices.Contains(steps[0].Leaving, "old") {
+	if err != nil || len(steps) != 2 || steps[0].Text != "set the server list to m1, m2, m3 on all members" || !slices.Contains(steps[0].Leaving, "old") {
 		t.Errorf("got %+v, %v; want the replacement first", steps, err)
 	}
 }
@@ -173,12 +173,12 @@ func TestSteps_RejectUnreachableReplacementOnZooKeeper34(t *testing.T) {
 		refused                bool
 	}{
 		{"others have higher ids", "3.4.6", "old", 1, fakeMember{}, "old", true},
-		{"and an earlier run has started it", "3.4.6", "old", 1, fakeMember{mode: "waits"}, "old", true},
+		{"others have higher ids, and an earlier run started it", "3.4.6", "old", 1, fakeMember{mode: "waits"}, "old", true},
 		{"its id is the highest", "3.4.6", "old", 3, fakeMember{}, "old", false},
 		{"it has the old address", "3.4.6", "m1", 1, fakeMember{}, "m1", false},
 		{"the others were started with its address", "3.4.6", "old", 1, fakeMember{}, "m1", false},
-		{"they have found it", "3.4.6", "old", 1, fakeMember{mode: Follower, version: "3.4.6"}, "old", false},
-		{"members tell their addresses", "3.5.5", "old", 1, fakeMember{}, "old", false},
+		{"it has already joined", "3.4.6", "old", 1, fakeMember{mode: Follower, version: "3.4.6"}, "old", false},
+		{"3.5 members announce their addresses", "3.5.5", "old", 1, fakeMember{}, "old", false},
 	} {
 		is := map[int]fakeMember{}
 		for id := range 3 {
@@ -194,7 +194,7 @@ func TestSteps_RejectUnreachableReplacementOnZooKeeper34(t *testing.T) {
 		e := ensembleOf([]int{1, 2, 3}, is)
 		e.Leaving = []Leaver{{Member: Member{Machine: "lost", ID: c.id, Address: c.address}, Replaced: true}}
 		_, err := e.Steps(t.Context())
-		if (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "give it that address, old, or stop the brokers") {
+		if (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "give the new machine the address old, or stop Kafka and then ZooKeeper") {
 			t.Errorf("%s: got %v, want it refused: %t", c.name, err, c.refused)
 		}
 	}
@@ -271,14 +271,14 @@ func TestGates_TolerateQuorumLossWhileGrowingSmallEnsemble(t *testing.T) {
 		opens bool
 	}{
 		{"the second waits for the first", []string{Standalone, waits}, 1, func(e Ensemble) error { return e.Joined(t.Context()) }, true},
-		{"so that this may be restarted", []string{Standalone, waits}, 1, func(e Ensemble) error { return e.CanStop(t.Context(), "m1") }, true},
-		{"which then has to serve", []string{waits, waits}, 1, func(e Ensemble) error { return e.CheckRejoined(t.Context(), "m1") }, false},
-		{"but not before the second runs", []string{Standalone, ""}, 1, func(e Ensemble) error { return e.CanStop(t.Context(), "m1") }, false},
-		{"nor where nobody joins", []string{Standalone, waits}, 0, func(e Ensemble) error { return e.CanStop(t.Context(), "m1") }, false},
-		{"two of three leave the other one behind", []string{Follower, waits, Leader}, 2, func(e Ensemble) error { return e.CheckRejoined(t.Context(), "m1") }, true},
-		{"not the one that was just restarted", []string{Follower, waits, Leader}, 2, func(e Ensemble) error { return e.CheckRejoined(t.Context(), "m2") }, false},
-		{"nor at the end", []string{Follower, waits, Leader}, 2, func(e Ensemble) error { return e.Healthy(t.Context()) }, false},
-		{"nor among others", []string{Follower, waits, Leader}, 0, func(e Ensemble) error { return e.CheckRejoined(t.Context(), "m1") }, false},
+		{"the first may restart while the second waits", []string{Standalone, waits}, 1, func(e Ensemble) error { return e.CanStop(t.Context(), "m1") }, true},
+		{"the first must serve after its restart", []string{waits, waits}, 1, func(e Ensemble) error { return e.CheckRejoined(t.Context(), "m1") }, false},
+		{"the first may not restart before the second runs", []string{Standalone, ""}, 1, func(e Ensemble) error { return e.CanStop(t.Context(), "m1") }, false},
+		{"the first may not restart if no member joins", []string{Standalone, waits}, 0, func(e Ensemble) error { return e.CanStop(t.Context(), "m1") }, false},
+		{"another member may lag while growing to three", []string{Follower, waits, Leader}, 2, func(e Ensemble) error { return e.CheckRejoined(t.Context(), "m1") }, true},
+		{"the restarted member may not lag", []string{Follower, waits, Leader}, 2, func(e Ensemble) error { return e.CheckRejoined(t.Context(), "m2") }, false},
+		{"no member may lag at the end", []string{Follower, waits, Leader}, 2, func(e Ensemble) error { return e.Healthy(t.Context()) }, false},
+		{"no member may lag if none joins", []string{Follower, waits, Leader}, 0, func(e Ensemble) error { return e.CheckRejoined(t.Context(), "m1") }, false},
 	} {
 		all := map[int]fakeMember{}
 		var stay []int
@@ -306,7 +306,7 @@ func TestReadDisk(t *testing.T) {
 		{"transactions", map[string]string{"data/version-2/log.1": "x"}, Disk{Holds: true}},
 		{"a snapshot", map[string]string{"data/version-2/snapshot.100000004": "x"}, Disk{Holds: true}},
 		{"transactions elsewhere", map[string]string{"it's log/version-2/log.1": "x"}, Disk{Holds: true}},
-		{"a list", map[string]string{"conf/zookeeper.properties": "a=b\nserver.2=b\nserver.1=a\n"}, Disk{Listed: []string{"server.1=a", "server.2=b"}}},
+		{"a server list", map[string]string{"conf/zookeeper.properties": "a=b\nserver.2=b\nserver.1=a\n"}, Disk{Listed: []string{"server.1=a", "server.2=b"}}},
 	} {
 		dir := t.TempDir()
 		for name, content := range c.files {

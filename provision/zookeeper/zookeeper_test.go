@@ -129,22 +129,22 @@ func TestValidate_ReportsProblemPaths(t *testing.T) {
 		change func(*Spec)
 		paths  []string
 	}{
-		{"the article's ensemble is sound", func(*Spec) {}, nil},
+		{"the article's ensemble is valid", func(*Spec) {}, nil},
 		{"no members", func(s *Spec) { s.Members = nil }, []string{"members"}},
 		{"no cluster", func(s *Spec) { s.Cluster = "" }, []string{"cluster"}},
-		{"two ids alike", func(s *Spec) { s.Members[2].ID = 1 }, []string{"members[2].id"}},
+		{"duplicate id", func(s *Spec) { s.Members[2].ID = 1 }, []string{"members[2].id"}},
 		{"id 0 and id 256", func(s *Spec) { s.Members[0].ID, s.Members[1].ID = 0, 256 }, []string{"members[0].id", "members[1].id"}},
-		{"two addresses alike", func(s *Spec) { s.Members[1].Address = "192.168.1.1" }, []string{"members[1].address"}},
-		{"an address with a port", func(s *Spec) { s.Members[1].Address = "a b" }, []string{"members[1].address"}},
-		{"an address that writes a line", func(s *Spec) { s.Members[1].Address = "x\ny" }, []string{"members[1].address"}},
+		{"duplicate address", func(s *Spec) { s.Members[1].Address = "192.168.1.1" }, []string{"members[1].address"}},
+		{"an address with a space", func(s *Spec) { s.Members[1].Address = "a b" }, []string{"members[1].address"}},
+		{"newline in an address", func(s *Spec) { s.Members[1].Address = "x\ny" }, []string{"members[1].address"}},
 		{"two members on a machine", func(s *Spec) { s.Members[1].Machine = "m1" }, []string{"members[1].machine"}},
 		{"a port out of range", func(s *Spec) { s.ClientPort = 70000 }, []string{"clientPort"}},
-		{"two ports alike", func(s *Spec) { s.ElectionPort = 2181 }, []string{"electionPort"}},
+		{"duplicate port", func(s *Spec) { s.ElectionPort = 2181 }, []string{"electionPort"}},
 		{"a negative limit", func(s *Spec) { s.InitLimit = -1 }, []string{"initLimit"}},
 		{"a heap without unit", func(s *Spec) { s.Heap = "256" }, []string{"heap"}},
-		{"a heap in which none runs", func(s *Spec) { s.Heap = "8m" }, []string{"heap"}},
+		{"heap too small", func(s *Spec) { s.Heap = "8m" }, []string{"heap"}},
 		{"the smallest heap", func(s *Spec) { s.Heap = "12m" }, nil},
-		{"keys that have a field", func(s *Spec) {
+		{"settings that have a dedicated field", func(s *Spec) {
 			s.Config = map[string]string{"server.4": "x", "dataDir": "/x", "snapCount": "1"}
 		}, []string{`config["dataDir"]`, `config["server.4"]`}},
 		{"no release", func(s *Spec) { s.Release = machine.Release{} }, []string{"release.root"}},

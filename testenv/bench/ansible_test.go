@@ -20,8 +20,8 @@ func TestRecap_SumsChangesAcrossHosts(t *testing.T) {
 			"weir-2                     : ok=18   changed=1    unreachable=0    failed=0    skipped=3    rescued=0    ignored=0   \n", 3, ""},
 		{"nothing was changed", recapOf + "weir-1 : ok=19   changed=0    unreachable=0    failed=0\n", 0, ""},
 		{"a task failed", recapOf + "weir-1 : ok=19   changed=4    unreachable=0    failed=1\n", 0, "weir-1"},
-		{"a machine was not reached", recapOf + "weir-1 : ok=0   changed=0    unreachable=1    failed=0\n", 0, "weir-1"},
-		{"there is none", "ERROR! no such playbook\n", 0, "without a recap"},
+		{"a machine is unreachable", recapOf + "weir-1 : ok=0   changed=0    unreachable=1    failed=0\n", 0, "weir-1"},
+		{"no recap", "ERROR! no such playbook\n", 0, "no PLAY RECAP"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, err := recap(c.output)

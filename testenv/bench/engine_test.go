@@ -28,10 +28,10 @@ func TestWindow_ExcludesWarmUpAndTail(t *testing.T) {
 		want    int64
 		took    time.Duration
 	}{
-		{"between the first report that counts and the last before the end", []int64{0, 0, 10, 40, 90, 100}, 0, 80, 2 * time.Second},
-		{"behind a warm-up", []int64{0, 10, 30, 70, 90, 100}, 25, 60, 2 * time.Second},
-		{"a run too short for that counts whole", []int64{0, 90, 100}, 25, 100, 2 * time.Second},
-		{"a run with one report counts whole", []int64{0, 100}, 0, 100, time.Second},
+		{"from the first nonzero report to the last but one", []int64{0, 0, 10, 40, 90, 100}, 0, 80, 2 * time.Second},
+		{"after a warm-up", []int64{0, 10, 30, 70, 90, 100}, 25, 60, 2 * time.Second},
+		{"a short run is measured in full", []int64{0, 90, 100}, 25, 100, 2 * time.Second},
+		{"a run with one report is measured in full", []int64{0, 100}, 0, 100, time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			counted, wall, cpu := window(reportsOf(c.counted...), c.warm, 100)

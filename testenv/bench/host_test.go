@@ -12,11 +12,11 @@ func TestBusy_ComputesCPUUsageBetweenReadings(t *testing.T) {
 		name, after string
 		want        float64
 	}{
-		{"nothing happened", "cpu  100 0 100 1300 200 0 0 0 50 0\n", 0},
-		{"half of it", "cpu  150 0 150 780 120 0 0 0 90 0\n", 0.5},
-		{"all of it, some by interrupts and other computers", "cpu  150 0 110 700 100 10 10 20 50 0\n", 1},
+		{"idle", "cpu  100 0 100 1300 200 0 0 0 50 0\n", 0},
+		{"half busy", "cpu  150 0 150 780 120 0 0 0 90 0\n", 0.5},
+		{"fully busy, including interrupts and steal time", "cpu  150 0 110 700 100 10 10 20 50 0\n", 1},
 		{"no time has passed", before, 0},
-		{"a file of another form", "", 0},
+		{"unexpected format", "", 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := busy(before, c.after); math.Abs(got-c.want) > 1e-9 {

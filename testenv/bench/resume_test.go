@@ -22,8 +22,8 @@ func TestResume_ReusesRecentResultsOfSameBuild(t *testing.T) {
 		at                   time.Time
 		want                 bool
 	}{
-		{"the same programs, an hour later", "install", "b", now.Add(time.Hour), true},
-		{"other programs", "install", "c", now.Add(time.Hour), false},
+		{"same build, an hour later", "install", "b", now.Add(time.Hour), true},
+		{"different build", "install", "c", now.Add(time.Hour), false},
 		{"the next day", "install", "b", now.Add(resumeMaxAge), false},
 		{"another section", "roll", "b", now, false},
 	} {
@@ -39,7 +39,7 @@ func TestResume_ReusesRecentResultsOfSameBuild(t *testing.T) {
 			if len(f.rows) != 2 || table(f.rows) != table([]*measurement{ours, theirs}) {
 				t.Errorf("got\n%s\nwant\n%s", table(f.rows), table([]*measurement{ours, theirs}))
 			}
-			const aged = "The rows of install were measured by a run before this one, of the same programs, at 2026-11-20 12:00 UTC."
+			const aged = "The install results are from an earlier run of the same build, at 2026-11-20 12:00 UTC."
 			if len(f.notes) != 2 || f.notes[0] != "a note" || f.notes[1] != aged {
 				t.Errorf("notes %q, want the one that was there, and %q", f.notes, aged)
 			}

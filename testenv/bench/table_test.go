@@ -15,12 +15,12 @@ func TestMet_UsesMedianAndReportsDisagreeingRuns(t *testing.T) {
 		median float64
 		met    string
 	}{
-		{"all are within", time.Second, []float64{0.3, 0.1, 0.2}, 0.2, "yes"},
-		{"exactly the target is within", time.Second, []float64{1}, 1, "yes"},
-		{"one is not within", time.Second, []float64{3, 0.5, 0.6}, 0.6, "yes (2 of 3 within)"},
-		{"most are not within", time.Second, []float64{3, 0.5, 2}, 2, "**no** (1 of 3 within)"},
-		{"none is within", time.Second, []float64{2, 4}, 3, "**no**"},
-		{"nothing is promised", 0, []float64{9}, 9, "–"},
+		{"all runs on target", time.Second, []float64{0.3, 0.1, 0.2}, 0.2, "yes"},
+		{"exactly on target", time.Second, []float64{1}, 1, "yes"},
+		{"one run off target", time.Second, []float64{3, 0.5, 0.6}, 0.6, "yes (2 of 3 runs on target)"},
+		{"most runs off target", time.Second, []float64{3, 0.5, 2}, 2, "**no** (1 of 3 runs on target)"},
+		{"no run on target", time.Second, []float64{2, 4}, 3, "**no**"},
+		{"no target", 0, []float64{9}, 9, "–"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m := timing("work", c.target)
@@ -45,7 +45,7 @@ func TestRatio_ComparesMedians(t *testing.T) {
 	}{
 		{"slow enough", []float64{1, 2, 9}, []float64{7, 5, 6}, 3, 3, "≥ 3 ×", "yes"},
 		{"not slow enough", []float64{2}, []float64{5}, 3, 2.5, "≥ 3 ×", "**no**"},
-		{"nothing is promised", []float64{2}, []float64{1}, 0, 0.5, "–", "–"},
+		{"no target", []float64{2}, []float64{1}, 0, 0.5, "–", "–"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			ours := timing("ours", 0)

@@ -190,7 +190,7 @@ func (b authBroker) adopt(t *testing.T) {
 	secrets := []string{"filled-example", "late-example", "plain-word_1"}
 	wantNone(t, r.all()+on(t, m, "cat /etc/systemd/system/weir-* /etc/weir/kafka/server.properties; ps -C java -o args= -ww"), secrets...)
 	wantNoFileWith(t, b.dir, secrets)
-	wantAll(t, b.mustOps(t, 0, "up", "--stack", b.stack, "--no-verify").stdout, "nothing to change")
+	wantAll(t, b.mustOps(t, 0, "up", "--stack", b.stack, "--no-verify").stdout, "no changes, checked in")
 }
 
 func TestSoakAdoptKeepsAuthentication(t *testing.T) {

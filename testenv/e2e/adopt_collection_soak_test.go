@@ -401,9 +401,9 @@ func (s *confluentCluster) wantAdopted(t *testing.T, then func(p project, stack 
 	p, stack := newTestProject(t), adoptStack+"-"+s.machines[0].Name
 	r := p.mustOps(t, 0, slices.Concat([]string{"adopt", stack, "--yes"}, s.flags(t), flags)...)
 	t.Logf("ops adopt said:\n%s", r.stdout)
-	wantAll(t, r.stdout, "3 brokers, 3 controllers", "is healthy", s.brokers[0])
+	wantAll(t, r.stdout, "3 brokers, 3 dedicated controllers", "is healthy", s.brokers[0])
 	wantNone(t, r.all(), adminPassword, shopPassword, storePassword)
-	wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--no-verify").stdout, "nothing to change")
+	wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--no-verify").stdout, "no changes, checked in")
 	wantNoFileWith(t, p.dir, []string{adminPassword, shopPassword, storePassword})
 	if s.mechanism != "" {
 		wantAll(t, on(t, s.machines[0], "cat /etc/weir/kafka/secrets.properties; stat -c '%U %a' /etc/weir/kafka/secrets.properties"), adminPassword, "weir-kafka 400")
@@ -415,7 +415,7 @@ func (s *confluentCluster) wantAdopted(t *testing.T, then func(p project, stack 
 	}
 
 	if s.mechanism == "SCRAM-SHA-512" {
-		wantAll(t, p.mustOps(t, 2, "user", "delete", "admin", "--stack", stack, "--yes").stderr, "the brokers log in to each other as admin")
+		wantAll(t, p.mustOps(t, 2, "user", "delete", "admin", "--stack", stack, "--yes").stderr, "cannot delete user admin: the brokers and ops authenticate as this user")
 	}
 	if then != nil {
 		then(p, stack)

@@ -110,17 +110,17 @@ nohup bin/kafka-server-start.sh config/node-%[2]d.properties >kafka-%[2]d.log 2>
 }
 
 func TestAdopt_KRaftCluster_Soak(t *testing.T) {
-	newCombinedNodes(t, kafkaTree(t), 21, 22, 23).wantNodesAdopted(t, kafka.DefaultVersion, "3 brokers, which are the controllers")
+	newCombinedNodes(t, kafkaTree(t), 21, 22, 23).wantNodesAdopted(t, kafka.DefaultVersion, "3 brokers, KRaft in combined mode")
 }
 
 // Kafka 3.3 is the first release in which KRaft is production-ready.
 func TestAdopt_OlderKRaftCluster_Soak(t *testing.T) {
-	newCombinedNodes(t, olderTree(t, "3.3.2"), 21, 22, 23).wantNodesAdopted(t, "3.3.2", "3 brokers, which are the controllers")
+	newCombinedNodes(t, olderTree(t, "3.3.2"), 21, 22, 23).wantNodesAdopted(t, "3.3.2", "3 brokers, KRaft in combined mode")
 }
 
 func TestAdopt_DedicatedControllers_Soak(t *testing.T) {
 	h := newDedicatedNodes(t, 21, 22, 23, 24)
-	p := h.wantNodesAdopted(t, kafka.DefaultVersion, "3 brokers, 3 controllers")
+	p := h.wantNodesAdopted(t, kafka.DefaultVersion, "3 brokers, 3 dedicated controllers")
 	wantAll(t, p.mustOps(t, 0, "describe", "controller", "103", "--stack", adoptStack).stdout, famsHome+"/metadata")
 }
 
@@ -135,21 +135,22 @@ func (h existingCluster) wantNodesAdopted(t *testing.T, version, found string) p
 	r := p.mustOps(t, 0, slices.Concat([]string{"adopt", adoptStack, "--yes"}, h.flags(t))...)
 	t.Logf("ops adopt said:\n%s", r.stdout)
 	wantAll(t, r.stdout, "found Kafka "+version+", cluster "+kraftID+": "+found, "is healthy")
-	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--no-verify").stdout, "nothing to change")
+	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--no-verify").stdout, "no changes, checked in")
 
 	editStackFile(t, p, adoptStack, func(_, k map[string]any) { k["version"] = kafka.Newest })
-	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--yes-finish").all(), "is healthy")
+	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--yes-finalize").all(), "is healthy")
 
 	// Without the static voter list, a broker could not find the controllers, so its removal must be rejected.
 	before := on(t, h.machines[0], "cat /etc/weir/kafka/server.properties")
 	editStackFile(t, p, adoptStack, func(_, k map[string]any) { delete(k["config"].(map[string]any), kafka.VotersKey) })
-	wantAll(t, p.mustOps(t, 1, "preview", "--stack", adoptStack).all(), "put "+kafka.VotersKey+" back under kafka.config")
-	wantAll(t, p.mustOps(t, 1, "up", "--stack", adoptStack, "--yes").all(), "put "+kafka.VotersKey+" back under kafka.config, or run bin/ops up --stack "+adoptStack+" --yes-finish")
+	wantAll(t, p.mustOps(t, 1, "preview", "--stack", adoptStack).all(), "add "+kafka.VotersKey+" back to kafka.config")
+	wantAll(t, p.mustOps(t, 1, "up", "--stack", adoptStack, "--yes").all(), "add "+kafka.VotersKey+" back to kafka.config, or switch to a dynamic quorum",
+		"bin/ops up --stack "+adoptStack+" --yes-finalize")
 	if after := on(t, h.machines[0], "cat /etc/weir/kafka/server.properties"); after != before {
 		t.Errorf("the file was changed all the same:\n%s", difference(before, after))
 	}
-	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--yes-finish").all(), "is healthy")
-	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--no-verify").stdout, "nothing to change")
+	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--yes-finalize").all(), "is healthy")
+	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--no-verify").stdout, "no changes, checked in")
 
 	l.finish(t)
 	h.wantMessages(t, "kept", keptMessages)

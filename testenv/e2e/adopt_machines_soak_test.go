@@ -30,7 +30,7 @@ END
 
 func init() {
 	adoptCases = append(adoptCases, adoptCase{
-		name:     "units of a tutorial, and an id that ZooKeeper gave",
+		name:     "tutorial units and a generated broker ID",
 		settings: "log.dirs=/srv/kafka/logs\n",
 		script: tutorialUnit + `unit zookeeper zookeeper network.target
 unit kafka server zookeeper.service
@@ -56,11 +56,11 @@ by_hand zookeeper zookeeper
 ln -s /etc/sv/kafka /etc/sv/shop /etc/service/
 systemctl restart runit
 `,
-		wantOutput: []string{"have runit not start it again"},
+		wantOutput: []string{"prevent runit from restarting it"},
 		after:      "sv status /etc/sv/kafka /etc/sv/shop | cut -d: -f1; ls /etc/sv/kafka/down",
 		wantAfter:  "down\nrun\n/etc/sv/kafka/down\n",
 	}, adoptCase{
-		name: "lines without effect, a path after each host, and Debian's names", hosts: "kafka1",
+		name: "ineffective settings, a chroot after each host, and Debian hostnames", hosts: "kafka1",
 		settings: `broker.id=1
 log.dirs=/kafka-logs
 listeners=PLAINTEXT://0.0.0.0:9092
@@ -80,7 +80,7 @@ export KAFKA_OPTS='-Djava.net.preferIPv4Stack=true -Duser.timezone=Europe/Berlin
 by_hand zookeeper zookeeper
 by_hand kafka server
 `,
-		wantOutput: []string{"settings that have no effect are left out (sasl.enabled.mechanisms, ssl.client.auth, ssl.endpoint.identification.algorithm, super.users)"},
+		wantOutput: []string{"settings that have no effect are omitted (sasl.enabled.mechanisms, ssl.client.auth, ssl.endpoint.identification.algorithm, super.users)"},
 		after:      "ps -C java -o args= | grep -c -- -Duser.timezone=Europe/Berlin; grep zookeeper.connect= /etc/weir/kafka/server.properties",
 		wantAfter:  "2\nzookeeper.connect=ADDRESS:2181/kafka,ADDRESS:2181/kafka\n",
 	}, adoptCase{
@@ -90,10 +90,10 @@ by_hand kafka server
 by_hand zookeeper zookeeper
 by_hand kafka server
 `,
-		wantOutput: []string{"Confluent 7.9.2, which is Kafka 3.9"},
+		wantOutput: []string{"Confluent Platform 7.9.2 (Kafka 3.9)"},
 		then:       repairsCrashLoopingBroker,
 	}, adoptCase{
-		name: "a script that starts a shop too", kraft: true,
+		name: "unit that also runs another process", kraft: true,
 		settings: "log.dirs=/srv/kafka/logs\n",
 		script: format + `cat >/opt/start-all.sh <<'END'
 setpriv --reuid=kafka --regid=kafka --clear-groups /opt/kafka/bin/kafka-server-start.sh /opt/kafka/config/server.properties >/opt/kafka/kafka.log 2>&1 &
@@ -107,7 +107,7 @@ END
 systemctl daemon-reload
 systemctl start all
 `,
-		refused: []string{"all.service also runs sleep (", "start the server from a unit of its own"},
+		refused: []string{"stopping all.service would also stop sleep (", "run the server in a dedicated systemd unit"},
 	})
 }
 
@@ -117,7 +117,7 @@ systemctl start all
 func repairsCrashLoopingBroker(t *testing.T, p project, stack string, h existingCluster) {
 	const key = "authorizer.class.name"
 	editStackFile(t, p, stack, func(_, k map[string]any) { k["config"].(map[string]any)[key] = "no.such.Authorizer" })
-	wantAll(t, p.mustOps(t, 1, "up", "--stack", stack, "--yes", "--no-verify").all(), "does not come back")
+	wantAll(t, p.mustOps(t, 1, "up", "--stack", stack, "--yes", "--no-verify").all(), "weir-kafka.service failed to start")
 	editStackFile(t, p, stack, func(_, k map[string]any) { delete(k["config"].(map[string]any), key) })
 	eventually(t, "the broker runs, until it falls again", func() bool {
 		return on(t, h.machines[0], "systemctl is-active weir-kafka || true") == "active\n"

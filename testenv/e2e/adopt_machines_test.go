@@ -77,7 +77,7 @@ const kraftID = "iInmDtGlRV287r7LFor6mg"
 // adoptCases lists the installations that `make test` covers. `make soak` adds more.
 var adoptCases = []adoptCase{
 	{
-		name:     "supervisord, which has a shop too",
+		name:     "supervisord with another program",
 		settings: "broker.id=3\nlog.dirs=/srv/kafka/logs\n",
 		script: `apt-get install -qq -y supervisor >/dev/null 2>&1 || { apt-get update -qq && apt-get install -qq -y supervisor >/dev/null; }
 cat >/etc/supervisor/conf.d/kafka.conf <<END
@@ -92,12 +92,12 @@ END
 by_hand zookeeper zookeeper
 systemctl restart supervisor
 `,
-		wantOutput: []string{"have supervisord not start it again"},
+		wantOutput: []string{"prevent supervisord from restarting it"},
 		after:      "supervisorctl status | awk '{ print $1, $2 }'; systemctl restart supervisor; timeout 60 sh -c 'until supervisorctl status shop | grep -q RUNNING; do sleep 1; done'; supervisorctl status | awk '{ print $1, $2 }'",
 		wantAfter:  "kafka STOPPED\nshop RUNNING\nkafka STOPPED\nshop RUNNING\n",
 	},
 	{
-		name: "a script of cloud-init that leaves it in the background", kraft: true,
+		name: "background process started by cloud-init", kraft: true,
 		settings: "log.dirs=/data\n",
 		script: `install -d -o kafka /data
 ` + format + `cat >/etc/systemd/system/cloud-final.service <<END
@@ -118,13 +118,13 @@ systemctl enable --quiet --now cloud-final
 		then:      testKafka4Features,
 	},
 	{
-		name: "data where systemd hides it", kraft: true,
+		name: "data under /tmp", kraft: true,
 		settings: "log.dirs=/tmp/kraft-combined-logs\n",
 		script:   format + "by_hand kafka server\n",
-		refused:  []string{"services do not see what is below /tmp", "copy /tmp/kraft-combined-logs with cp -a to a new directory"},
+		refused:  []string{"/tmp and /var/tmp are hidden from services", "copy /tmp/kraft-combined-logs with cp -a to a new directory"},
 	},
 	{
-		name: "a new server that does not come up", kraft: true,
+		name: "new server fails to start", kraft: true,
 		settings: "log.dirs=/srv/kafka/logs\n",
 		script: format + `by_hand kafka server
 cat >/usr/local/bin/java <<'END'
@@ -223,10 +223,10 @@ func (s adoptCase) run(t *testing.T, tree release.Pack, number int) {
 			t.Errorf("the server that was refused does not run on: it was process %s, now %s", before, after)
 		}
 	case s.fails:
-		wantAll(t, p.mustOps(t, 1, adopt...).all(), "does not come back", "the server from before runs again")
+		wantAll(t, p.mustOps(t, 1, adopt...).all(), "weir-kafka.service failed to start", "the original server was restarted")
 	default:
 		wantAll(t, p.mustOps(t, 0, adopt...).stdout, append(s.wantOutput, "is healthy")...)
-		wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--no-verify").stdout, "nothing to change")
+		wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--no-verify").stdout, "no changes, checked in")
 	}
 	finish(t)
 	h.wantMessages(t, "kept", 1000)

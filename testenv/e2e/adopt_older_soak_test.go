@@ -47,7 +47,7 @@ func TestAdopt_UpgradesOlderCluster_Soak(t *testing.T) {
 
 	p := newTestProject(t)
 	r := p.mustOps(t, 0, slices.Concat([]string{"adopt", adoptStack, "--yes"}, h.flags(t))...)
-	wantAll(t, r.stdout, "found Kafka 2.8.2", "Kafka 2.8.2 becomes 3.9.2, and speaks the protocol of 2.8", "ZooKeeper 3.5.9 becomes 3.8.4", "is healthy")
+	wantAll(t, r.stdout, "found Kafka 2.8.2", "Kafka is upgraded from 2.8.2 to 3.9.2 but keeps inter-broker protocol 2.8", "ZooKeeper is upgraded from 3.5.9 to 3.8.4", "is healthy")
 
 	file := filepath.Join(p.dir, "Pulumi."+adoptStack+".yaml")
 	text, err := os.ReadFile(file)
@@ -62,7 +62,7 @@ func TestAdopt_UpgradesOlderCluster_Soak(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--yes").stdout, "is healthy")
-	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--no-verify").stdout, "nothing to change")
+	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--no-verify").stdout, "no changes, checked in")
 
 	l.finish(t)
 	h.wantMessages(t, "kept", keptMessages)

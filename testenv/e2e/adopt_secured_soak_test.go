@@ -42,7 +42,7 @@ func (s *confluentCluster) postAdoptionChecks(t *testing.T) func(p project, stac
 			c["users"] = users
 		})
 		wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--yes").stdout, "is healthy")
-		wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--no-verify").stdout, "nothing to change")
+		wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--no-verify").stdout, "no changes, checked in")
 		eventually(t, "metrics of the brokers and their certificates", func() bool {
 			output := on(t, s.machines[0], curl(s.machines[0].Address+":9393"))
 			return strings.Contains(output, `weir_broker_up{instance="`+s.machines[1].Name+`"} 1`) && strings.Contains(output, "weir_certificate_end_timestamp_seconds{")
@@ -121,7 +121,7 @@ func TestCertificateFiles_ReloadedAfterRenewal_Soak(t *testing.T) {
 	if output, err := set.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, output)
 	}
-	wantAll(t, p.mustOps(t, 1, "up", "--stack", stack, "--yes").all(), "/etc/ssl/company.pem is missing, or empty")
+	wantAll(t, p.mustOps(t, 1, "up", "--stack", stack, "--yes").all(), "/etc/ssl/company.pem is missing or empty")
 	issue := func(end time.Time) {
 		for _, m := range s.machines {
 			c, key := s.issue(t, m.Name, m.Address, end)
@@ -135,7 +135,7 @@ func TestCertificateFiles_ReloadedAfterRenewal_Soak(t *testing.T) {
 		}
 	}
 	issue(time.Now().Add(10 * 24 * time.Hour))
-	wantAll(t, p.mustOps(t, 10, "up", "--stack", stack, "--yes").stdout, "the certificate of its listener BROKERS ends in 9 days")
+	wantAll(t, p.mustOps(t, 10, "up", "--stack", stack, "--yes").stdout, "the certificate of listener BROKERS expires in 9 days")
 	const brokers = "pgrep -f ' [k]afka[.]Kafka '"
 	pids := on(t, s.machines[0], brokers)
 	end := time.Now().Add(90 * 24 * time.Hour)
@@ -155,7 +155,7 @@ func TestCertificateFiles_ReloadedAfterRenewal_Soak(t *testing.T) {
 		t.Errorf("the broker was restarted for it: it was process %s, and is %s", pids, after)
 	}
 	p.mustOps(t, 0, "verify", "--stack", stack)
-	wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--no-verify").stdout, "nothing to change")
+	wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--no-verify").stdout, "no changes, checked in")
 }
 
 // A secured cluster switches from weir's CA to an external CA in two steps: it first trusts the new CA, then
@@ -187,6 +187,6 @@ func TestSecuredCluster_SwitchesToExternalCA_Soak(t *testing.T) {
 	wantAll(t, issuer(), "Example Root")
 	p.mustOps(t, 0, "certificate", "--drop-old-ca", "--stack", stack, "--yes")
 	p.mustOps(t, 0, "verify", "--stack", stack)
-	wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--no-verify").stdout, "nothing to change")
+	wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--no-verify").stdout, "no changes, checked in")
 	wantNoFileWith(t, p.dir+"/.weir", []string{string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})[30:80])})
 }

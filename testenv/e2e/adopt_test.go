@@ -281,7 +281,7 @@ func TestAdopt_PreservesDataAndIDs_Soak(t *testing.T) {
 	p := newTestProject(t)
 	adopt := slices.Concat([]string{"adopt", adoptStack}, h.flags(t))
 	refused := p.mustOps(t, 2, adopt...)
-	wantAll(t, refused.stderr, "there is no terminal to confirm on", "--yes")
+	wantAll(t, refused.stderr, "requires confirmation, but stdin is not a terminal", "--yes")
 	adopt = append(adopt, "--yes")
 	h.requireSudoPassword(t)
 	refused = p.mustOps(t, 1, adopt...)
@@ -292,14 +292,14 @@ func TestAdopt_PreservesDataAndIDs_Soak(t *testing.T) {
 	wantCleanOutput(t, r, nil)
 	t.Logf("ops adopt said:\n%s", r.stdout)
 	wantAll(t, r.stdout, "found Kafka 3.9.2", "kafka.Kafka "+famsHome+"/kafka/config/server.properties", "stop and disable kafka.service",
-		"while what depends on that unit runs on (kafka.service)",
-		famsHome+"/zk_data", "The programs of the old installation stay where they are", "is healthy")
+		"leaving dependent units running (kafka.service)",
+		famsHome+"/zk_data", "The old installation is left in place", "is healthy")
 
 	if after := h.identity(t); after != before {
 		t.Errorf("ids were changed:\n%s", difference(before, after))
 	}
 	r = p.mustOps(t, 0, "up", "--stack", adoptStack, "--no-verify")
-	wantAll(t, r.stdout, "nothing to change")
+	wantAll(t, r.stdout, "no changes, checked in")
 	wantNoFileWith(t, p.dir, []string{usersPassword})
 	h.wantAdopted(t)
 	h.wantOneServerAtATime(t)
@@ -474,8 +474,8 @@ func TestAdopt_LeavesDependentUnitsRunning(t *testing.T) {
 		return strings.TrimSpace(on(t, p.at, "ls /home/fams/taken/ready 2>/dev/null || true")) != ""
 	})
 	err := provision.Refuse(p.at.Name, want, p.observe(t, want))
-	if err == nil || !strings.Contains(err.Error(), "by-hand-BindsTo.service would end with by-hand.service") ||
-		!strings.Contains(err.Error(), "write Requires=by-hand.service instead of BindsTo=by-hand.service in by-hand-BindsTo.service, run systemctl daemon-reload, then run again") {
+	if err == nil || !strings.Contains(err.Error(), "stopping by-hand.service would also stop by-hand-BindsTo.service") ||
+		!strings.Contains(err.Error(), "replace BindsTo=by-hand.service with Requires=by-hand.service in by-hand-BindsTo.service and run systemctl daemon-reload, then retry") {
 		t.Fatalf("where a unit is bound to it: got %v, want a refusal that says what to write", err)
 	}
 	on(t, p.at, "sed -i s/BindsTo=/Requires=/ /etc/systemd/system/by-hand-BindsTo.service; systemctl daemon-reload")
@@ -483,7 +483,7 @@ func TestAdopt_LeavesDependentUnitsRunning(t *testing.T) {
 		t.Fatalf("once that is written: %v", err)
 	}
 	plan := p.install(t, want)
-	if wantMsg := "what depends on that runs on: by-hand-BindsTo.service, by-hand-PartOf.service, by-hand-Requires.service"; !strings.Contains(steps(plan), wantMsg) {
+	if wantMsg := "dependent units keep running: by-hand-BindsTo.service, by-hand-PartOf.service, by-hand-Requires.service"; !strings.Contains(steps(plan), wantMsg) {
 		t.Errorf("the plan does not say that %s:\n%s", wantMsg, steps(plan))
 	}
 	if states := on(t, p.at, "systemctl is-active by-hand by-hand-Requires by-hand-PartOf by-hand-BindsTo weir-taken || true"); states != "inactive\nactive\nactive\nactive\nactive\n" {

@@ -69,7 +69,7 @@ func TestArticle_ClusterMatchesToTheLetter(t *testing.T) {
 	f := newArticleCluster(t)
 	r := f.mustOps(t, 0, "up", "--stack", articleStack)
 	wantAll(t, r.stdout, "cluster "+articleStack+" is healthy")
-	wantAll(t, f.mustOps(t, 0, "up", "--stack", articleStack, "--no-verify").stdout, "nothing to change")
+	wantAll(t, f.mustOps(t, 0, "up", "--stack", articleStack, "--no-verify").stdout, "no changes, checked in")
 	f.wantConfigFiles(t)
 	f.wantUserAndDataDir(t)
 	t.Run("the errata", f.errata)
@@ -88,7 +88,7 @@ func TestArticle_ClusterMatchesToTheLetter(t *testing.T) {
 	wantAll(t, status.stdout, "0.8.2.1", "3.4.6", "leader", "controller", "user-behavior-topic")
 
 	f.wantConsole(t)
-	wantAll(t, f.mustOps(t, 1, "topic", "list", "--stack", articleStack).stderr, "kafka 0.8.2.1 is too old for this request", "/opt/weir/kafka/current/bin")
+	wantAll(t, f.mustOps(t, 1, "topic", "list", "--stack", articleStack).stderr, "this operation is not supported on Kafka 0.8.2.1", "/opt/weir/kafka/current/bin")
 	if !thorough {
 		return // the remaining steps restart every broker twice
 	}
@@ -122,7 +122,7 @@ func (f articleCluster) wantReplacement(t *testing.T) {
 	if err := f.write(articleStack, elsewhere); err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, f.mustOps(t, 1, "up", "--stack", articleStack, "--no-verify").all(), "give it that address, "+lost.Address)
+	wantAll(t, f.mustOps(t, 1, "up", "--stack", articleStack, "--no-verify").all(), "give the new machine the address "+lost.Address)
 
 	addFams(t, bareMachine(t, 31))
 	if err := f.write(articleStack, string(was)); err != nil {
@@ -154,14 +154,14 @@ func (f articleCluster) wantDeletion(t *testing.T) {
 	marks := func() string { return shell("ls /admin/delete_topics") }
 
 	up(0, with)
-	wantAll(t, up(1, without).all(), "topic scratch.1 is still there with its messages", "delete.topic.enable: true")
+	wantAll(t, up(1, without).all(), "topic scratch.1 was not deleted", "delete.topic.enable: true")
 	if output := marks(); strings.Contains(output, "scratch") {
 		t.Errorf("a deletion mark was left: %s", output)
 	}
 	// Simulate a deletion marker left over from a time when the topic was undeclared.
 	shell("create /admin/delete_topics/user-behavior-topic x")
 	output := f.mustOps(t, 0, "preview", "--stack", articleStack).all()
-	_, advice, found := strings.Cut(output, "take the mark away first, on a machine: ")
+	_, advice, found := strings.Cut(output, "first remove the marker by running this on a cluster machine: ")
 	if !found {
 		t.Fatalf("the preview does not tell of the mark:\n%s", output)
 	}

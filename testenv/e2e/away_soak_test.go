@@ -95,10 +95,10 @@ func TestUp_AppliesChangesWhileMachineIsDown_Soak(t *testing.T) {
 	const then = first + "      - {name: returns, partitions: 3}\n" +
 		"    users:\n      shop: {write: [orders, returns], quotas: {producer_byte_rate: 1000000}}\n      newcomer: {write: [returns]}\n"
 	declare("log.retention.ms: 86400000, ", then)
-	wantAll(t, ops(10, "up", "--yes"), name+" lacks its part of a change of Kafka kafka")
+	wantAll(t, ops(10, "up", "--yes"), "changes to Kafka kafka", " on "+name+" are deferred")
 	for _, command := range []string{
 		"user password shop --yes", "topic create tried --yes", "topic alter tried --config retention.ms=3600000 --yes", "config set topic tried max.message.bytes=2000000 --yes",
-		"topic delete tried --yes", "acl list", "group list", "user password shop --end-old --yes",
+		"topic delete tried --yes", "acl list", "group list", "user password shop --revoke-old --yes",
 	} {
 		ops(0, strings.Fields(command)...)
 	}
@@ -111,19 +111,19 @@ func TestUp_AppliesChangesWhileMachineIsDown_Soak(t *testing.T) {
 			t.Errorf("%s: %v", user, err)
 		}
 	}
-	t.Run("a restart waits", func(t *testing.T) {
+	t.Run("restart is deferred", func(t *testing.T) {
 		declare("queued.max.requests: 400, log.retention.ms: 86400000, ", then)
-		wantAll(t, ops(10, "up", "--yes"), "change once "+name+" can be reached again")
+		wantAll(t, ops(10, "up", "--yes"), "changes are deferred until "+name+" can be reached")
 	})
-	wantAll(t, ops(10, "status"), "waiting: "+name)
-	t.Run("a lost disk waits", func(t *testing.T) { // the controllers have lost their quorum
+	wantAll(t, ops(10, "status"), "pending: changes to ", " on "+name+" are deferred")
+	t.Run("broker with a lost disk is not started", func(t *testing.T) { // the controllers have lost their quorum
 		on(t, a.machines[1], "systemctl stop weir-kafka.service && rm -r /var/lib/weir/kafka/*")
 		began := time.Now()
 		r, err := a.project.ops(t.Context(), "up", "--yes", "--stack", outageStack)
 		if err != nil {
 			t.Fatal(err)
 		}
-		wantAll(t, r.all(), "unless its disk was lost")
+		wantAll(t, r.all(), "if its disk is intact, start it with")
 		if took := time.Since(began); r.code == 0 || took > 5*time.Minute {
 			t.Errorf("up ended with %d after %s, want that it says soon what is missing\n%s", r.code, took, r.all())
 		}
@@ -136,8 +136,8 @@ func TestUp_AppliesChangesWhileMachineIsDown_Soak(t *testing.T) {
 	for _, m := range a.machines {
 		on(t, m, "grep -q '^queued.max.requests=400' /etc/weir/kafka/server.properties")
 	}
-	wantAll(t, ops(0, "up", "--yes"), "nothing to change")
-	wantNone(t, ops(0, "status"), "waiting:")
+	wantAll(t, ops(0, "up", "--yes"), "no changes, checked in")
+	wantNone(t, ops(0, "status"), "pending:")
 }
 
 // When the replaced machine boots again, its broker has the same ID as the replacement's.
@@ -155,20 +155,20 @@ func TestUp_CleansUpReplacedMachineThatReturns_Soak(t *testing.T) {
 		t.Fatal(err)
 	}
 	writeText(t, a.file, strings.Replace(string(text), "{name: "+name+", address: "+off.Address, "{name: heir, replaces: "+name+", address: "+replacement.Address, 1))
-	wantAll(t, a.ops(t, 0, "up", "--yes"), "machine "+name+" leaves and cannot be reached")
-	wantNone(t, a.ops(t, 0, "status"), "back again:")
+	wantAll(t, a.ops(t, 0, "up", "--yes"), "machine "+name+" is being removed but is unreachable")
+	wantNone(t, a.ops(t, 0, "status"), "back online:")
 	if err := off.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "status names it", func() bool {
 		r, err := a.project.ops(t.Context(), "status", "--stack", outageStack)
-		return err == nil && strings.Contains(r.all(), "back again: "+name+" left while it could not be reached")
+		return err == nil && strings.Contains(r.all(), "back online: "+name+" was removed from the stack while unreachable")
 	})
-	wantAll(t, a.ops(t, 10, "doctor"), name+" left while it could not be reached")
+	wantAll(t, a.ops(t, 10, "doctor"), name+" was removed from the stack while unreachable")
 	a.ops(t, 0, "up", "--yes")
 	if left := on(t, off, "ls /etc/systemd/system | grep weir-kafka || true; systemctl is-active weir-kafka || true"); left != "inactive\n" {
 		t.Errorf("what is left on %s: %s", name, left)
 	}
-	wantNone(t, a.ops(t, 0, "status"), "back again:")
-	wantAll(t, a.ops(t, 0, "up", "--yes", "--no-verify"), "nothing to change")
+	wantNone(t, a.ops(t, 0, "status"), "back online:")
+	wantAll(t, a.ops(t, 0, "up", "--yes", "--no-verify"), "no changes, checked in")
 }

@@ -148,12 +148,12 @@ func TestSoakCARotation_UnderLoad(t *testing.T) {
 	wantAll(t, r.run(t, 0, "certificate", "--rotate-ca", "--yes").stdout, "step 1 of 3", "--reissue")
 	r.wantConnects(t, "a client with only the old CA", client.config(), true)
 	wantAll(t, r.run(t, 2, "certificate", "--drop-old-ca", "--yes").stderr, "not the next step")
-	wantAll(t, r.run(t, 2, "certificate", "--reissue").stderr, "needs a confirmation")
+	wantAll(t, r.run(t, 2, "certificate", "--reissue").stderr, "confirmation is required: after this step")
 	bundle := r.run(t, 0, "certificate").stdout
 	client.use(t, bundle, oldCertificate)
 
 	r.killAfterFirstRestart(t, "certificate", "--reissue", "--yes")
-	wantAll(t, r.run(t, 2, "certificate", "--drop-old-ca", "--yes").stderr, "step 2 of 3", "is not complete")
+	wantAll(t, r.run(t, 2, "certificate", "--drop-old-ca", "--yes").stderr, "step 2 of 3", "is incomplete")
 	r.run(t, 0, "up", "--no-verify")
 	wantAll(t, r.run(t, 0, "status").stdout, "step 2 of 3", "is complete", "--drop-old-ca")
 	r.wantConnects(t, "a client with the old certificate", client.config(), true)
@@ -176,5 +176,5 @@ func TestSoakCARotation_UnderLoad(t *testing.T) {
 		}
 	}
 	r.run(t, 0, "verify")
-	wantAll(t, r.run(t, 0, "up", "--no-verify").stdout, "nothing to change")
+	wantAll(t, r.run(t, 0, "up", "--no-verify").stdout, "no changes, checked in")
 }

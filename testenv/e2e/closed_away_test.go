@@ -39,7 +39,7 @@ func (c securedCluster) testMachineDown(t *testing.T) {
 	c.edit(t, "config: {", "config: {log.retention.ms: 86400000, ")
 	c.edit(t, "    users:\n", "    users:\n      newcomer: {write: [meanwhile], quotas: {producer_byte_rate: 1000000}}\n")
 	output := c.mustOps(t, 10, "up", "--stack", securedStack, "--no-verify").all()
-	wantAll(t, output, "closed-3 lacks its part of a change of Kafka kafka")
+	wantAll(t, output, "changes to Kafka kafka", " on closed-3 are deferred")
 
 	c.mustOps(t, 0, "user", "password", "newcomer", "--yes", "--stack", securedStack)
 	newcomer, err := kafkatest.Connect(t, &net.Dialer{}, c.login(t, "newcomer"), c.at(9096)[:2]...)
@@ -53,18 +53,18 @@ func (c securedCluster) testMachineDown(t *testing.T) {
 	if here, there := strings.TrimSpace(on(t, c.machines[0], value)), strings.TrimSpace(on(t, down, value)); here != "1" || there != "0" {
 		t.Errorf("the new setting is in %s files of closed-1 and in %s of closed-3; want it in that of closed-1 alone", here, there)
 	}
-	wantAll(t, c.mustOps(t, 10, "status", "--stack", securedStack).stdout, "waiting: closed-3 lacks its part of a change of Kafka kafka")
+	wantAll(t, c.mustOps(t, 10, "status", "--stack", securedStack).stdout, "pending: changes to Kafka kafka", " on closed-3 are deferred")
 
 	on(t, down, "systemctl start ssh.service weir-kafka.service")
 	password := c.login(t, "newcomer")
 	if err := rollout.Wait(t.Context(), settleTimeout, func(ctx context.Context) error { return c.authenticateAll(ctx, password) }, nil); err != nil {
 		t.Fatal(err)
 	}
-	c.mustOps(t, 0, "user", "password", "newcomer", "--end-old", "--yes", "--stack", securedStack)
+	c.mustOps(t, 0, "user", "password", "newcomer", "--revoke-old", "--yes", "--stack", securedStack)
 	c.up(t, "--no-verify")
 	if there := strings.TrimSpace(on(t, down, value)); there != "1" {
 		t.Errorf("the machine is back, and lacks the setting after an up")
 	}
-	wantAll(t, c.up(t, "--no-verify"), "nothing to change")
-	wantNone(t, c.mustOps(t, 0, "status", "--stack", securedStack).stdout, "waiting:")
+	wantAll(t, c.up(t, "--no-verify"), "no changes, checked in")
+	wantNone(t, c.mustOps(t, 0, "status", "--stack", securedStack).stdout, "pending:")
 }

@@ -158,19 +158,19 @@ func (c securedCluster) wantAccessControl(t *testing.T, when string) {
 		want string
 	}{
 		{"a broker's own certificate", 9091, clientTLSConfig(t, own, broker), ""},
-		{"no certificate, as a client", 9094, anonymous, "certificate required"},
-		{"no certificate, as a broker", 9091, anonymous, "certificate required"},
-		{"no certificate, as a controller", 9097, anonymous, "certificate required"},
-		{"a certificate of another authority", 9094, clientTLSConfig(t, own, foreign), "unknown certificate authority|unknown certificate|bad certificate"},
+		{"no certificate on the client listener", 9094, anonymous, "certificate required"},
+		{"no certificate on the inter-broker listener", 9091, anonymous, "certificate required"},
+		{"no certificate on the controller listener", 9097, anonymous, "certificate required"},
+		{"a certificate from an untrusted CA", 9094, clientTLSConfig(t, own, foreign), "unknown certificate authority|unknown certificate|bad certificate"},
 		{"an expired certificate", 9094, userTLSConfig(t, own, "shop", now.Add(-6*years)), "expired certificate|unknown certificate|bad certificate"},
-		{"a certificate for servers alone", 9094, clientTLSConfig(t, own, serverOnlyCert(t, own)), "unsupported certificate|unknown certificate|bad certificate"},
-		{"a server of another authority", 9094, clientTLSConfig(t, otherCA, certificate.Pair{}), "signed by unknown authority"},
-		{"a user without rights", 9094, userTLSConfig(t, own, "shop", now), errNotAllowed.Error()},
-		{"a user without rights, as a broker", 9091, userTLSConfig(t, own, "broker", now), errNotAllowed.Error()},
+		{"a server-only certificate", 9094, clientTLSConfig(t, own, serverOnlyCert(t, own)), "unsupported certificate|unknown certificate|bad certificate"},
+		{"a client that trusts another CA", 9094, clientTLSConfig(t, otherCA, certificate.Pair{}), "signed by unknown authority"},
+		{"a user without ACLs", 9094, userTLSConfig(t, own, "shop", now), errNotAllowed.Error()},
+		{"a user without ACLs on the inter-broker listener", 9091, userTLSConfig(t, own, "broker", now), errNotAllowed.Error()},
 		{"no password", 9096, anonymous, "EOF|closed|reset"},
-		{"no TLS, where it is needed", 9094, nil, "EOF|closed|reset|invalid|timeout"},
-		{"the port without TLS", 9092, nil, "refused"},
-		{"the controllers' port without TLS", 9093, nil, "refused"},
+		{"plaintext on a TLS listener", 9094, nil, "EOF|closed|reset|invalid|timeout"},
+		{"the plaintext client port", 9092, nil, "refused"},
+		{"the plaintext controller port", 9093, nil, "refused"},
 	}
 	for _, row := range rows {
 		got := "let in"

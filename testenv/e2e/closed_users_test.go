@@ -132,8 +132,8 @@ func (c securedCluster) testRotation(t *testing.T, old broker.Login) broker.Logi
 	if err := errors.Join(c.authenticateAll(t.Context(), old), c.authenticateAll(t.Context(), next)); err != nil || old.Password == next.Password {
 		t.Errorf("during a rotation: %v", err)
 	}
-	c.mustOps(t, 2, "user", "password", old.User, "--end-old="+next.Mechanism, "--yes", "--stack", securedStack)
-	output += c.mustOps(t, 0, "user", "password", old.User, "--end-old", "--yes", "--stack", securedStack).all()
+	c.mustOps(t, 2, "user", "password", old.User, "--revoke-old="+next.Mechanism, "--yes", "--stack", securedStack)
+	output += c.mustOps(t, 0, "user", "password", old.User, "--revoke-old", "--yes", "--stack", securedStack).all()
 	revoked := func(ctx context.Context) error {
 		if err := c.authenticateAll(ctx, old); !errors.Is(err, broker.ErrWrongPassword) {
 			return errors.New("the old password still works")

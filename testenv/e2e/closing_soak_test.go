@@ -12,12 +12,15 @@ import (
 	"github.com/IBM/sarama"
 )
 
+// anonymousAccessNotice is printed by ops up while the unauthenticated listeners are open.
+const anonymousAccessNotice = "still enabled; move all clients"
+
 // Authentication is enabled on a running cluster while clients produce 600 messages per second, first over
 // plaintext and then with mTLS. A listener must stay open as long as a client uses it. The first run is killed
 // partway through.
 func TestSecurity_EnabledUnderLoad_Soak(t *testing.T) {
 	for _, kind := range []struct{ name, was, is string }{
-		{"brokers that are controllers", "", ""},
+		{"combined mode", "", ""},
 		{"dedicated controllers", "version: 4.4.0, ", "version: 4.4.0, brokers: {closed-1: 1, closed-2: 2, closed-3: 3}, controllers: {closed-1: 3001, closed-2: 3002, closed-3: 3003}, "},
 	} {
 		t.Run(kind.name, func(t *testing.T) {
@@ -37,7 +40,7 @@ func TestSecurity_CannotBeDisabledOnOldestVersion_Soak(t *testing.T) {
 	c.up(t, "--no-verify")
 	c.wantAccessControl(t, "Kafka 3.9.2")
 	c.declare(t, false)
-	wantAll(t, c.mustOps(t, 1, "up", "--stack", securedStack, "--no-verify").stderr, "can be neither closed nor opened")
+	wantAll(t, c.mustOps(t, 1, "up", "--stack", securedStack, "--no-verify").stderr, "cannot enable or disable authentication")
 	c.wantAccessControl(t, "Kafka 3.9.2, after an attempt to open it")
 }
 
@@ -51,8 +54,8 @@ func (c securedCluster) testEnableAuth(t *testing.T) {
 	}
 	c.declare(t, true)
 	c.killUpAfter(t, securedStack, 40*time.Second)
-	wantAll(t, c.up(t, "--no-verify"), "still open")
-	wantAll(t, c.up(t, "--no-verify"), "still open", "172.30.130.1 at port 9092")
+	wantAll(t, c.up(t, "--no-verify"), anonymousAccessNotice)
+	wantAll(t, c.up(t, "--no-verify"), anonymousAccessNotice, "172.30.130.1 on port 9092")
 	c.permit(t, "mover")
 
 	config := loadConfig()
@@ -63,7 +66,7 @@ func (c securedCluster) testEnableAuth(t *testing.T) {
 	for _, l := range before {
 		l.finish(t)
 	}
-	wantNone(t, c.up(t, "--yes-close"), "still open")
+	wantNone(t, c.up(t, "--yes-disconnect-clients"), anonymousAccessNotice)
 	for _, l := range after {
 		l.finish(t)
 	}
@@ -96,7 +99,7 @@ func TestSecurity_DisabledUnderLoad_Soak(t *testing.T) {
 	config.Net.TLS.Enable, config.Net.TLS.Config = true, c.operator(t)
 	l := startLoadAs(t, "opened", c.at(9094), config)
 	c.declare(t, false)
-	wantNone(t, c.up(t, "--no-verify"), "certificate)", "still open")
+	wantNone(t, c.up(t, "--no-verify"), "may be using a client certificate", anonymousAccessNotice)
 	if err := fetchMetadata(c.at(9092)[0], nil); err != nil {
 		t.Errorf("a client without a key is not served: %v", err)
 	}

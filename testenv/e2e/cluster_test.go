@@ -13,7 +13,7 @@ func TestUp_SecondRunChangesNothing(t *testing.T) {
 	p := cluster(t)
 	p.mustOps(t, 0, "verify", "--stack", stackName)
 	r := p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
-	wantAll(t, r.stdout, "nothing to change", "popular pages       "+pageAddress+"\n")
+	wantAll(t, r.stdout, "no changes, checked in", "popular pages       "+pageAddress+"\n")
 	// With -Xshare:on, Java fails if the class data sharing archive does not match. The machines share the
 	// cache directory, so only one of them builds the archive, after up returns.
 	const classes = `java -Xshare:on -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa -cp "$(readlink -f /opt/weir/kafka/current)/libs/*" -version`
@@ -60,7 +60,7 @@ func TestStoppedBroker_ReportedByVerifyAndStartedByUp(t *testing.T) {
 		t.Errorf("want the check machines to name weir-2 and weir-kafka.service, what is expected and what to type; got\n%s", r.stdout)
 	}
 	r = p.mustOps(t, 0, "up", "--stack", stackName)
-	if strings.Contains(r.stdout, "nothing to change") {
+	if strings.Contains(r.stdout, "no changes, checked in") {
 		t.Errorf("up healed nothing:\n%s", r.all())
 	}
 }

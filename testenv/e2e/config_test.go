@@ -16,20 +16,20 @@ func TestUp_ReportsAllConfigErrorsBeforeConnecting(t *testing.T) {
 		want         []string
 	}{
 		{
-			"two machines with one address or one name, and unknown keys", `
+			"duplicate machine name and address, and unknown keys", `
     machines:
       - {name: a, address: 192.0.2.1}
       - {name: a, address: 192.0.2.1, colour: green}
     ssh: {agent: true, usr: root, insecureIgnoreHostKey: true}
     tropics: []`,
 			[]string{
-				"machines[1].name: is a, as is that of machines[0]; each machine needs its own",
-				"machines[1].address: is 192.0.2.1, as is that of machines[0]; each machine needs its own",
+				"machines[1].name: duplicate value a, already used by machines[0]",
+				"machines[1].address: duplicate value 192.0.2.1, already used by machines[0]",
 				"machines[1].colour: ", "ssh.usr: ", "did you mean user?", "tropics: ", "did you mean topics?",
 			},
 		},
 		{
-			"ids that two machines share, a port that is none, and a machine that is not there", `
+			"duplicate IDs, invalid port and unknown machine", `
     machines:
       - {name: a, address: 192.0.2.1}
       - {name: b, address: 192.0.2.2}
@@ -37,16 +37,16 @@ func TestUp_ReportsAllConfigErrorsBeforeConnecting(t *testing.T) {
     zookeeper: {members: {a: 7, b: 7, c: 8}}
     kafka: {brokers: {a: 3, b: 3}, port: 70000}`,
 			[]string{
-				"zookeeper.members.b: is 7, as is that of a; each needs its own", "zookeeper.members.c: names machine \"c\"",
-				"kafka.brokers.b: is 3, as is that of a; each needs its own", "kafka.port: is 70000",
+				"zookeeper.members.b: duplicate id 7, already used by a", "zookeeper.members.c: machine \"c\" is not listed under machines",
+				"kafka.brokers.b: duplicate id 3, already used by a", "kafka.port: must be between 1 and 65535, got 70000",
 			},
 		},
 		{
-			"no way to log in or to verify, and a secret that anyone can read", `
+			"no SSH credentials, no host key and an unencrypted secret", `
     machines: [{name: a, address: 192.0.2.1}]
   weir:sudoPassword: in-plain-sight`,
 			[]string{
-				"machines[0].hostKey: is missing", "ssh.knownHosts", "ssh: has no way to log in",
+				"machines[0].hostKey: is required", "ssh.knownHosts", "ssh: no authentication method is configured",
 				"weir:sudoPassword: is not encrypted", "bin/ops secret set --stack refused sudoPassword",
 			},
 		},

@@ -46,5 +46,5 @@ setsid nohup timeout 100 ./kafka-console-consumer.sh --bootstrap-server 172.30.1
 	ops("topic", "reassign", "moved", "--to", "2,3", "--yes")
 	wantAll(t, ops("topic", "reassign", "moved", "--to", "2,3", "--yes"), "nothing")
 	wantAll(t, ops("verify"), "is healthy")
-	wantAll(t, ops("up", "--yes", "--no-verify"), "nothing to change")
+	wantAll(t, ops("up", "--yes", "--no-verify"), "no changes, checked in")
 }

@@ -112,7 +112,7 @@ func (a dedicatedCluster) processes(t *testing.T, unit string, machines ...strin
 // restart until they would know too few of the remaining controllers.
 func TestDedicatedControllers_AddRemoveAndReplace_Soak(t *testing.T) {
 	a := newDedicatedCluster(t)
-	wantAll(t, a.up(t, threeControllers, "--no-verify"), "nothing to change")
+	wantAll(t, a.up(t, threeControllers, "--no-verify"), "no changes, checked in")
 	l := startLoad(t, "apart", []string{"172.30.102.11:9092", "172.30.102.12:9092", "172.30.102.13:9092"})
 	before := a.brokers(t)
 
@@ -124,7 +124,7 @@ func TestDedicatedControllers_AddRemoveAndReplace_Soak(t *testing.T) {
 	if err := a.write(dedicatedStack, strings.Replace(dedicatedConfig, "CONTROLLERS", remaining, 1)); err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, a.mustOps(t, 1, "up", "--stack", dedicatedStack, "--yes", "--no-verify").all(), "knows 1 of the controllers that stay", "run bin/ops roll --stack "+dedicatedStack)
+	wantAll(t, a.mustOps(t, 1, "up", "--stack", dedicatedStack, "--yes", "--no-verify").all(), "is configured with only 1 of the remaining controllers", "run `bin/ops roll --stack "+dedicatedStack)
 	if after := a.brokers(t); !maps.Equal(after, before) {
 		t.Errorf("the brokers' processes are %v, were %v; want the same", after, before)
 	}
@@ -134,7 +134,7 @@ func TestDedicatedControllers_AddRemoveAndReplace_Soak(t *testing.T) {
 	if err := a.write(dedicatedStack, strings.Replace(dedicatedConfig, "CONTROLLERS", "apart-1: 3011, apart-4: 3014", 1)); err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, a.mustOps(t, 1, "up", "--stack", dedicatedStack, "--yes").all(), "nothing was changed", "leave 2 of them in the list")
+	wantAll(t, a.mustOps(t, 1, "up", "--stack", dedicatedStack, "--yes").all(), "no changes were made", "keep at least 2 of them in kafka.controllers")
 	a.up(t, remaining, "--no-verify")
 
 	wantAll(t, a.mustOps(t, 0, "verify", "--stack", dedicatedStack).stdout, "is healthy")
@@ -146,9 +146,9 @@ func TestDedicatedControllers_RollingRestart_Soak(t *testing.T) {
 	a := newDedicatedCluster(t)
 	wantAll(t, a.mustOps(t, 0, "describe", "controller", "apart-4", "--stack", dedicatedStack).stdout, "3004 on apart-4", "172.30.102.14:9093", "version", "4.4.0")
 	l := startLoad(t, "rolled", []string{"172.30.102.11:9092", "172.30.102.12:9092", "172.30.102.13:9092"})
-	wantAll(t, a.mustOps(t, 0, "roll", "--stack", dedicatedStack, "--controllers", "--yes").all(), "its controller leads", "6 servers restarted")
+	wantAll(t, a.mustOps(t, 0, "roll", "--stack", dedicatedStack, "--controllers", "--yes").all(), "its controller is the quorum leader", "6 servers restarted")
 	before := a.brokers(t)
-	wantAll(t, a.mustOps(t, 0, "roll", "--stack", dedicatedStack, "--only", "3001,apart-4", "--yes").all(), "2 servers restarted", "all controllers vote")
+	wantAll(t, a.mustOps(t, 0, "roll", "--stack", dedicatedStack, "--only", "3001,apart-4", "--yes").all(), "2 servers restarted", "all controllers are voters")
 	if after := a.brokers(t); !maps.Equal(after, before) {
 		t.Errorf("the brokers' processes are %v, were %v; want the same", after, before)
 	}
@@ -189,5 +189,5 @@ func TestDedicatedControllers_NotRestartedForBrokerSetting_Soak(t *testing.T) {
 	if maps.Equal(a.brokers(t), brokers) {
 		t.Error("no broker was restarted, and each reads the setting when it starts")
 	}
-	wantAll(t, a.mustOps(t, 0, "up", "--stack", dedicatedStack, "--yes", "--no-verify").all(), "nothing to change")
+	wantAll(t, a.mustOps(t, 0, "up", "--stack", dedicatedStack, "--yes", "--no-verify").all(), "no changes, checked in")
 }

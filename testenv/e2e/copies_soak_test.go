@@ -42,7 +42,7 @@ func TestUncleanElection_PicksReplicaWithMostRecords_Soak(t *testing.T) {
 	var r result
 	eventually(t, "both copies are counted", func() bool {
 		r, _ = p.ops(t.Context(), "topic", "elect", "--unclean", topic, "--dry-run", "--stack", stackName) // may fail while the brokers are starting
-		return strings.Contains(r.stdout, "broker 1 would lead, with 2000 records")
+		return strings.Contains(r.stdout, "broker 1 would become the leader, with 2000 records")
 	})
 	wantAll(t, r.stdout, "broker 2 still has its data")
 	p.mustOps(t, 0, "topic", "elect", "--unclean", topic, "--yes", "--stack", stackName)
@@ -66,7 +66,7 @@ func TestDataDir_ChangedUnderLoad_Soak(t *testing.T) {
 
 var (
 	copyHint    = regexp.MustCompile(`as root on \S+: (.*/)`)
-	discardHint = regexp.MustCompile(`bin/ops (up --give-up \S+ --stack \S+)`)
+	discardHint = regexp.MustCompile(`bin/ops (up --accept-data-loss \S+ --stack [\w-]+)`)
 )
 
 // With a single broker, changing dataDir is rejected until the data has been copied with the suggested command.

@@ -52,7 +52,7 @@ func newLaggingTopic(t *testing.T, ahead, lagging int32) laggingTopic {
 	return b
 }
 
-var electHint = regexp.MustCompile(`bin/ops (topic elect --unclean [^;]*);`)
+var electHint = regexp.MustCompile("`bin/ops (topic elect --unclean [^`]*)`")
 
 // lead starts the out-of-sync broker and makes it the leader, using the command that ops up suggests when it
 // refuses to continue.
@@ -62,10 +62,10 @@ func (b laggingTopic) lead(t *testing.T, p project) {
 	var r result
 	eventually(t, "the copy that was left behind is counted", func() bool {
 		r = p.mustOps(t, 1, "up", "--stack", stackName, "--no-verify")
-		return strings.Contains(r.all(), fmt.Sprintf("%s-0 (broker %d holds %d records)", b.topic, b.lagging, countedMessages))
+		return strings.Contains(r.all(), fmt.Sprintf("%s-0 (broker %d has %d records)", b.topic, b.lagging, countedMessages))
 	})
 	t.Logf("ops up said:\n%s", r.all())
-	wantAll(t, r.all(), "nothing was changed", "would start on weir-3 without its data")
+	wantAll(t, r.all(), "no changes were made", "would start on weir-3 without its data")
 	command := electHint.FindStringSubmatch(r.all())
 	if command == nil {
 		t.Fatal("it advises no election")

@@ -94,7 +94,7 @@ func (d diagnosed) failover(t *testing.T, peers ...string) int {
 	})
 	doctor := d.run(t, 10, "doctor")
 	wantAll(t, doctor, fmt.Sprintf("node %d is the active controller", leader))
-	wantNone(t, doctor+d.run(t, 10, "verify", "--only", "machines,brokers"), kafkacluster.NoLeader, "is unknown", "broker -1", "ops up", "start their")
+	wantNone(t, doctor+d.run(t, 10, "verify", "--only", "machines,brokers"), kafkacluster.NoLeader, "is unknown", "broker -1", "ops up", "the controller is down")
 	return leader
 }
 
@@ -129,8 +129,8 @@ func TestSoakDiagnosis(t *testing.T) {
 	t.Run("new kernel", func(t *testing.T) {
 		on(t, d.machines[1], "mkdir -p /boot && touch /boot/vmlinuz-99.1.0-1-amd64")
 		plan := d.run(t, 0, "roll", "--reboot", "--if-required", "--dry-run")
-		wantAll(t, plan, d.machines[0].Name+"  (its updates need no reboot)")
-		wantNone(t, plan, d.machines[1].Name+"  (its updates need no reboot)")
+		wantAll(t, plan, d.machines[0].Name+"  (no reboot required)")
+		wantNone(t, plan, d.machines[1].Name+"  (no reboot required)")
 	})
 	t.Run("active controller cut off from its peers", func(t *testing.T) { d.failover(t, addresses...) })
 	t.Run("active controller cut off from everything", func(t *testing.T) {

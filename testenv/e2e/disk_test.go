@@ -52,7 +52,7 @@ func TestApply_FullDiskFailsWithoutPartialChanges(t *testing.T) {
 			if !errors.As(err, &failed) || failed.Full == nil || failed.Full.Mount != c.dir || failed.Step.Phase != c.phase {
 				t.Fatalf("got %v (%+v), want a StepError for the full disk at %s", err, failed, c.dir)
 			}
-			wantAll(t, err.Error(), "machine bare-4", c.step, "the disk is full: "+c.dir+" has ", "KiB free", "free some there, then run again")
+			wantAll(t, err.Error(), "machine bare-4", c.step, "disk full: "+c.dir+" has ", "KiB free", "free up space and retry")
 			t.Log(err)
 			if free := strings.TrimSpace(on(t, p.at, "stat -f -c %a "+c.dir)); free == "0" {
 				t.Error("what did not fit was left, and keeps the disk full")

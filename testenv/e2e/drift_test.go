@@ -87,20 +87,20 @@ func TestDrift_ReportedAndRepairedWithMinimalRestarts(t *testing.T) {
 		"--alter", "--topic", "user-behavior-topic", "--add-config", "retention.ms=86400000")
 
 	tree := strings.TrimSpace(inside(t, "weir-2", "readlink", "/opt/weir/kafka/current"))
-	altered := " release " + tree + ": altered by hand ("
+	altered := " release " + tree + ": modified manually ("
 	want := []string{
 		"cluster topics topic user-behavior-topic: retention.ms=86400000",
-		"weir-1 host release /opt/weir/releases/kafka-0.0.1-000000000000: nobody's any more",
-		"weir-1 host stranger /etc/weir/it's a $(note): put there by somebody",
+		"weir-1 host release /opt/weir/releases/kafka-0.0.1-000000000000: no longer in use",
+		"weir-1 host stranger /etc/weir/it's a $(note): not created by weir",
 		"weir-1 job-producer service weir-job-producer.service: stopped",
 		"weir-1 kafka file /etc/weir/kafka/producer.properties: 0600 root:root",
 		"weir-1 zookeeper manifest /var/lib/weir/manifest/zookeeper.json: missing",
 		"weir-2 kafka" + altered, "weir-2 zookeeper" + altered,
 		"weir-3 kafka file /etc/weir/kafka/consumer.properties: missing",
-		"weir-3 kafka file /etc/weir/kafka/server.properties: other content",
-		"weir-3 kafka manifest /var/lib/weir/manifest/kafka.json: damaged: it was changed by hand",
+		"weir-3 kafka file /etc/weir/kafka/server.properties: content differs",
+		"weir-3 kafka manifest /var/lib/weir/manifest/kafka.json: corrupt (was edited manually)",
 		"weir-3 kafka service weir-kafka.service: enabled, running, ",
-		"weir-3 kafka stranger /etc/systemd/system/weir-kafka.service.d/nice.conf: a drop-in of weir-kafka.service",
+		"weir-3 kafka stranger /etc/systemd/system/weir-kafka.service.d/nice.conf: drop-in for weir-kafka.service",
 		"weir-3 zookeeper directory /var/log/weir/zookeeper: 0750 nobody:weir-zookeeper",
 	}
 	listed := p.drift(t, 10).listed()
@@ -109,7 +109,7 @@ func TestDrift_ReportedAndRepairedWithMinimalRestarts(t *testing.T) {
 	}
 	// ops drift saves nothing, so a second run reports the same differences, this time as text.
 	text := p.mustOps(t, 10, "drift", "--stack", stackName).stdout
-	wantAll(t, text, "    +log.roll.jitter.hours=1\n", "libs/stray.jar was added", "bin/kafka-topics.sh was changed", "14 differences;")
+	wantAll(t, text, "    +log.roll.jitter.hours=1\n", "libs/stray.jar was added", "bin/kafka-topics.sh was modified", "14 differences;")
 
 	p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
 	p.drift(t, 0)

@@ -18,7 +18,7 @@ func (f articleCluster) errata(t *testing.T) {
 	bin := tools
 	java := "export KAFKA_HEAP_OPTS=-Xmx128m KAFKA_JVM_PERFORMANCE_OPTS='" + quickJVM + "'\n"
 
-	t.Run("zookeeper.contact alone: the broker dies", func(t *testing.T) {
+	t.Run("zookeeper.contact without zookeeper.connect: the broker exits", func(t *testing.T) {
 		printed := strings.ReplaceAll(on(t, m, "cat "+articleConfig+"/server.properties"), "zookeeper.connect", "zookeeper.contact")
 		out := on(t, m, java+"cat >/tmp/printed.properties <<'END'\n"+printed+"END\n"+
 			"timeout 60 "+bin+"kafka-server-start.sh /tmp/printed.properties 2>&1 || true; rm -f /tmp/printed.properties")
@@ -26,7 +26,7 @@ func (f articleCluster) errata(t *testing.T) {
 		wantNone(t, out, "started (kafka.server.KafkaServer)")
 	})
 
-	t.Run("zookeeper.contact in the shipped file: it warns, and knows its own machine's ZooKeeper alone", func(t *testing.T) {
+	t.Run("zookeeper.contact in the shipped file: the broker warns and uses only the local ZooKeeper", func(t *testing.T) {
 		// Kafka's sample file connects to localhost. Use a different port, ID and log directory to avoid
 		// clashing with the running broker.
 		out := on(t, m, java+`cat >/tmp/shipped.properties <<'END'
@@ -56,7 +56,7 @@ kill "$pid"; wait; rm -rf /tmp/shipped*`)
 		t.Run("server.2 with the address of server.3: member 2 never leads", f.testDuplicateAddress)
 	}
 
-	t.Run("--partition is taken by 0.8.2.1", func(t *testing.T) {
+	t.Run("--partition is accepted by 0.8.2.1", func(t *testing.T) {
 		out := on(t, m, java+bin+"kafka-topics.sh --create --zookeeper "+m.Address+":2181 --replication-factor 3 --partition 3 --topic abbreviated 2>&1")
 		wantAll(t, out, `Created topic "abbreviated"`)
 	})
@@ -73,7 +73,7 @@ kill "$pid"; wait; rm -rf /tmp/shipped*`)
 		}
 	})
 
-	t.Run("myid beside dataDir: the member ends", func(t *testing.T) {
+	t.Run("myid outside dataDir: the member exits", func(t *testing.T) {
 		out := on(t, m, java+"mkdir -p /tmp/beside/zk_data; echo 1 >/tmp/beside/myid\ncat >/tmp/beside.properties <<'END'\n"+
 			f.addresses("dataDir=/tmp/beside/zk_data\nclientPort=2193\ninitLimit=5\nsyncLimit=2\nserver.1=192.168.1.1:2899:3899\nserver.2=192.168.1.2:2899:3899\n")+
 			"END\ntimeout 30 "+bin+"zookeeper-server-start.sh /tmp/beside.properties 2>&1 && exit 1 || true; rm -rf /tmp/beside*")

@@ -13,7 +13,7 @@ func TestCalculator_CountsNewPartition(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "state")
 	x := newTrial(t, "exact-growth", faultSeed(t), "--state-dir", dir)
 	x.startCalculator(0)
-	x.awaitLog(0, "partition taken", 3)
+	x.awaitLog(0, "partition acquired", 3)
 	if err := x.admin.CreatePartitions(x.topic, 4, nil, false); err != nil {
 		t.Fatal(err)
 	}

@@ -17,9 +17,9 @@ func TestCalculator_InstancesOnPostgreSQLCountExactlyOnce(t *testing.T) {
 	x := newTrial(t, "exact-shared", faultSeed(t), "--store", url)
 	x.produce()
 	x.startCalculator(0)
-	x.awaitLog(0, "partition taken", 3)
+	x.awaitLog(0, "partition acquired", 3)
 	x.startCalculator(1)
-	x.awaitLog(1, "partition taken", 1) // takes over some partitions from the running instance
+	x.awaitLog(1, "partition acquired", 1) // takes over some partitions from the running instance
 	x.suspendPastLease(0, 1)
 	x.killBroker("weir-2", func() {
 		x.killAndRestart(1)
@@ -27,10 +27,10 @@ func TestCalculator_InstancesOnPostgreSQLCountExactlyOnce(t *testing.T) {
 		x.stop(0, syscall.SIGKILL, -1)
 		x.startCalculator(0)
 	})
-	x.awaitLog(0, "partition taken", 1)
+	x.awaitLog(0, "partition acquired", 1)
 	x.awaitRecords(5_000)
 	x.stop(1, syscall.SIGTERM, 0) // instance 0 takes over its partitions
-	x.awaitLog(0, "partition taken", 3)
+	x.awaitLog(0, "partition acquired", 3)
 	x.startCalculator(1)
 	x.finish()
 	if err := x.checkTotals(func() (store.Store, error) { return postgres.Open(t.Context(), url, "reader", false) }); err != nil {
@@ -45,14 +45,14 @@ func (x *trial) suspendPastLease(suspended, other int) {
 	if err := x.calculators[suspended].Process.Signal(syscall.SIGSTOP); err != nil {
 		x.t.Fatal(err)
 	}
-	taken := strings.Count(x.calculators[other].text(), "partition taken")
+	taken := strings.Count(x.calculators[other].text(), "partition acquired")
 	released := strings.Count(x.calculators[other].text(), "partition released")
-	x.awaitLog(other, "partition taken", 3+released)
+	x.awaitLog(other, "partition acquired", 3+released)
 	x.awaitRecords(5_000)
 	if err := x.calculators[suspended].Process.Signal(syscall.SIGCONT); err != nil {
 		x.t.Fatal(err)
 	}
-	x.awaitLog(suspended, "starting over from what is stored", 1)
+	x.awaitLog(suspended, "restarting from the stored state", 1)
 	if taken == 3+released {
 		x.t.Fatal("the other instance had all partitions before: nothing was fenced")
 	}

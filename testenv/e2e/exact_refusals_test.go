@@ -13,7 +13,7 @@ import (
 // counted the whole topic, before is an earlier copy of it, and beyond is the result of [trial.startBeyondEnd].
 // The last subtest deletes records from the topic, so nothing can be recounted afterwards.
 func (x *trial) testInvalidStates(state, before string, beyond *trial) {
-	x.t.Run("a state that is missing is refused, and made anew with --rebuild", func(t *testing.T) {
+	x.t.Run("missing state is rejected, and recreated with --rebuild", func(t *testing.T) {
 		x := x.in(t)
 		dir := filepath.Join(t.TempDir(), "state")
 		x.wantStartFailure(dir, "the state is missing", "--rebuild")
@@ -26,25 +26,25 @@ func (x *trial) testInvalidStates(state, before string, beyond *trial) {
 			t.Fatal(err)
 		}
 	})
-	x.t.Run("a state that another process uses is refused", func(t *testing.T) {
+	x.t.Run("state locked by another process is rejected", func(t *testing.T) {
 		x := x.in(t)
 		x.storeFlags = []string{"--state-dir", state}
 		x.startCalculator(0)
-		x.awaitLog(0, "partition taken", 3)
-		x.wantStartFailureOf(1, state, "another process uses this state directory")
+		x.awaitLog(0, "partition acquired", 3)
+		x.wantStartFailureOf(1, state, "the state directory is locked by another process")
 		x.stop(0, syscall.SIGTERM, 0)
 	})
-	x.t.Run("an offset above the log's end is refused", func(t *testing.T) {
+	x.t.Run("offset beyond the log end is rejected", func(t *testing.T) {
 		x := beyond.in(t)
 		x.await(beyond.calculators[0], 1)
-		wantAll(t, beyond.calculators[0].text(), "partition 0", "is above the end of its log", "--rebuild")
+		wantAll(t, beyond.calculators[0].text(), "partition 0", "is beyond the log end offset", "--rebuild")
 	})
-	x.t.Run("an offset below the log's start is refused", func(t *testing.T) {
+	x.t.Run("offset below the log start is rejected", func(t *testing.T) {
 		ends := x.ends()
 		if err := x.admin.DeleteRecords(x.topic, map[int32]int64{0: ends[0]}); err != nil {
 			t.Fatal(err)
 		}
-		x.in(t).wantStartFailure(copyState(t, before), "partition 0", "is below the start of its log", "were deleted before they were counted", "--rebuild")
+		x.in(t).wantStartFailure(copyState(t, before), "partition 0", "is below the log start offset", "were deleted before they were counted", "--rebuild")
 	})
 }
 

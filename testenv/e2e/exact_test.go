@@ -54,8 +54,8 @@ func TestCalculator_NothingIsLostOrCountedTwiceUnderFaults(t *testing.T) {
 	if err := x.checkTotals(onDisk(state)); err != nil {
 		t.Fatal(err)
 	}
-	t.Run("a batch that is counted twice is noticed", func(t *testing.T) { x.in(t).wantShiftDetected(before, -1000) })
-	t.Run("a batch that is lost is noticed", func(t *testing.T) { x.in(t).wantShiftDetected(before, 1000) })
+	t.Run("double-counted batch is detected", func(t *testing.T) { x.in(t).wantShiftDetected(before, -1000) })
+	t.Run("lost batch is detected", func(t *testing.T) { x.in(t).wantShiftDetected(before, 1000) })
 	x.testInvalidStates(state, before, beyond)
 }
 

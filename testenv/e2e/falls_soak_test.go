@@ -23,7 +23,7 @@ func TestUp_RepairsCrashLoopingBroker_Soak(t *testing.T) {
 	}
 	declare("{authorizer.class.name: no.such.Authorizer}")
 	r := p.mustOps(t, 1, "up", "--stack", stackName, "--no-verify")
-	wantAll(t, r.all(), "weir-kafka.service does not come back", "no.such.Authorizer", "still to change")
+	wantAll(t, r.all(), "weir-kafka.service failed to start", "no.such.Authorizer", "changes still pending on")
 
 	declare("{queued.max.requests: 400}")
 	p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")

@@ -10,7 +10,7 @@ import (
 )
 
 // reassignHint matches the command that verify suggests for a broker with no replicas.
-var reassignHint = regexp.MustCompile(`broker 3 has yet to carry a part of .*: ops (topic reassign .*)`)
+var reassignHint = regexp.MustCompile(`broker 3 has no replicas of .* yet; next: bin/ops (topic reassign .*)`)
 
 func TestAddBroker_VerifySuggestsReassignment_Soak(t *testing.T) {
 	p := cluster(t)
@@ -20,7 +20,7 @@ func TestAddBroker_VerifySuggestsReassignment_Soak(t *testing.T) {
 	}
 	r := p.mustOps(t, 0, "up", "--stack", stackName)
 	hint := reassignHint.FindStringSubmatch(r.stdout)
-	if hint == nil || strings.Contains(r.all(), "checking again: topics") {
+	if hint == nil || strings.Contains(r.all(), "retrying checks: topics") {
 		t.Fatalf("want a healthy cluster, at once, and what gives broker 3 its share; got\n%s", r.all())
 	}
 	t.Cleanup(func() { // runs before the original config is restored
@@ -29,9 +29,9 @@ func TestAddBroker_VerifySuggestsReassignment_Soak(t *testing.T) {
 			t.Errorf("broker 3 is not empty: %v\n%s", err, r.all())
 		}
 	})
-	p.mustOps(t, 0, append(strings.Fields(hint[1]), "--stack", stackName, "--yes")...)
+	p.mustOps(t, 0, append(strings.Fields(hint[1]), "--yes")...)
 	r = p.mustOps(t, 0, "verify", "--stack", stackName)
-	if strings.Contains(r.stdout, "yet to carry") {
+	if strings.Contains(r.stdout, "no replicas of") {
 		t.Errorf("after %q, verify says\n%s", hint[0], r.stdout)
 	}
 }

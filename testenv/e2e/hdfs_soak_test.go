@@ -84,7 +84,7 @@ func TestHDFS_MovesToAnotherDisk_Soak(t *testing.T) {
 	const old, added = "/var/lib/weir/hdfs", "/var/lib/weir/hdfs-2"
 	put()
 	declare(added)
-	wantAll(t, p.mustOps(t, 1, "preview", "--stack", hdfsStack).all(), "the NameNode's files are in /var/lib/weir/hdfs/name")
+	wantAll(t, p.mustOps(t, 1, "preview", "--stack", hdfsStack).all(), "the NameNode metadata is in /var/lib/weir/hdfs/name")
 	declare(old + ", " + added)
 	p.mustOps(t, 0, "up", "--stack", hdfsStack, "--yes")
 	put()
@@ -104,7 +104,7 @@ func TestHDFS_MovesToAnotherDisk_Soak(t *testing.T) {
 	on(t, machines[1], "for i in 1 2 3 4; do "+dfs+"-D dfs.replication=1 -put /etc/services /spark/single-$i; done")
 	declare(added)
 	refused := p.mustOps(t, 1, "up", "--stack", hdfsStack, "--yes").all()
-	wantAll(t, refused, "files have their only copy in a directory", "-setrep -w 2 /spark/single-")
+	wantAll(t, refused, "files have their only replica in a directory", "-setrep -w 2 /spark/single-")
 	on(t, machines[1], dfs+"-setrep -w 2 /spark/single-1 /spark/single-2 /spark/single-3 /spark/single-4")
 	p.mustOps(t, 0, "up", "--stack", hdfsStack, "--yes")
 	for _, m := range machines {

@@ -71,7 +71,7 @@ func TestHDFS_PreservesData(t *testing.T) {
 
 	// Simulate losing the NameNode's disk. The DataNodes' blocks must remain recoverable.
 	on(t, machines[0], "systemctl stop weir-hdfs-namenode && mv /var/lib/weir/hdfs/name /root/lost")
-	wantAll(t, p.mustOps(t, 1, "up", "--stack", hdfsStack, "--yes").all(), "its NameNode has lost its files", "/var/lib/weir/hdfs/checkpoint on hdfs-2")
+	wantAll(t, p.mustOps(t, 1, "up", "--stack", hdfsStack, "--yes").all(), "the NameNode metadata in /var/lib/weir/hdfs/name is missing", "/var/lib/weir/hdfs/checkpoint on hdfs-2")
 	if listing := strings.TrimSpace(on(t, machines[0], "ls /var/lib/weir/hdfs")); strings.Contains(listing, "name") {
 		t.Errorf("a file system was made where blocks of another one are: %s", listing)
 	}

@@ -60,7 +60,7 @@ func TestPackage_WorksWithoutCheckout(t *testing.T) {
 
 	d.install(t, buildPackages(t, "0.2.0", "deb"))
 	wantAll(t, d.run(t, "ops version --short"), "0.2.0")
-	wantAll(t, d.run(t, in+"ops up --yes --no-verify"), "nothing to change")
+	wantAll(t, d.run(t, in+"ops up --yes --no-verify"), "no changes, checked in")
 
 	d.run(t, "dpkg --purge weir && ! command -v ops")
 	wantAll(t, on(t, brokers[0], "systemctl is-active weir-kafka"), "active")
@@ -160,10 +160,10 @@ func wantUpWithoutMachine(t *testing.T, d workstation, in string) {
 	d.run(t, "mv /usr/bin/flock /usr/bin/flock.away; cd /root/our/kafka; cp Pulumi.shop.yaml /root/shop.yaml\n"+
 		"sed -i 's/^    ssh:/      - {name: new, address: "+d.Address+"}\\n    topics: [{name: orders, replicationFactor: 3}]\\n&/' Pulumi.shop.yaml")
 	output := d.run(t, in+"! ops up --yes --no-verify")
-	wantAll(t, output, "it has no flock", "new can join later", "ops up --stack shop --without new")
+	wantAll(t, output, "missing commands: flock", "new can join later", "ops up --stack shop --without new")
 	d.run(t, in+"ops up --yes --without new")
 	wantAll(t, d.run(t, in+"ops topic list"), "orders")
-	wantAll(t, d.run(t, in+"! ops up --yes --without new,shop-3"), "shop-3", "part of the cluster")
+	wantAll(t, d.run(t, in+"! ops up --yes --without new,shop-3"), "shop-3 is already part of the cluster")
 	d.run(t, "mv /usr/bin/flock.away /usr/bin/flock; mv /root/shop.yaml /root/our/kafka/Pulumi.shop.yaml; "+in+"ops up --yes --no-verify")
 }
 
@@ -217,9 +217,9 @@ func wantPipeline(t *testing.T, d workstation) {
 	d.run(t, "install -d /srv/states; cd /root/our/kafka && ops state move file:///srv/states")
 	comment := d.run(t, checkout+steps[0][1]+"shop"+steps[0][2]+" && cat plan.md")
 	wantAll(t, comment, "### Stack shop", "nothing to change")
-	wantAll(t, d.run(t, checkout+"WEIR_FETCHED=/srv/fetched "+steps[1][1]+"shop"+steps[1][2]), "nothing to change")
+	wantAll(t, d.run(t, checkout+"WEIR_FETCHED=/srv/fetched "+steps[1][1]+"shop"+steps[1][2]), "no changes, checked in")
 	refused := d.run(t, checkout+"sed -i 's/^    ssh:/    unheard: of\\n&/' Pulumi.shop.yaml; ! "+steps[0][1]+"shop"+steps[0][2]+"; cat plan.md; rm -r /root/runner")
-	wantAll(t, refused, "would change nothing, and stop", "unheard")
+	wantAll(t, refused, "would fail without making any changes", "unheard")
 }
 
 // wantTracked checks which files Git would track in a directory on the workstation.

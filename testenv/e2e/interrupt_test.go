@@ -195,7 +195,7 @@ func (g target) wantResumed(t *testing.T) {
 	t.Helper()
 	first := g.mustOps(t, 0, "up", "--stack", g.stack, "--no-verify")
 	r := g.mustOps(t, 0, "up", "--stack", g.stack, "--no-verify")
-	wantAll(t, r.stdout, "nothing to change")
+	wantAll(t, r.stdout, "no changes, checked in")
 	if t.Failed() {
 		t.Logf("the up before that said:\n%s", first.all())
 	}
@@ -319,5 +319,5 @@ func (g target) dropOutputs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, g.mustOps(t, 0, "status", "--stack", g.stack).all(), "was not brought up completely")
+	wantAll(t, g.mustOps(t, 0, "status", "--stack", g.stack).all(), "has not been fully deployed")
 }

@@ -91,7 +91,7 @@ func TestUp_RejectsInvalidJVMOptionBeforeRestart_Soak(t *testing.T) {
 	}
 	began := time.Now()
 	r := p.mustOps(t, 1, "up", "--stack", stackName, "--no-verify")
-	wantAll(t, r.all(), "no service was touched", "NoSuchOption")
+	wantAll(t, r.all(), "no services were changed", "NoSuchOption")
 	if took := time.Since(began); took > 3*time.Minute {
 		t.Errorf("up ended after %s: that is no better than waiting", took)
 	}

@@ -47,7 +47,7 @@ func TestUp_RejectsSettingsThatWouldSplitCluster(t *testing.T) {
 		output := p.mustOps(t, 1, c.verb, "--stack", stackName).all()
 		for _, key := range slices.Sorted(maps.Keys(refused)) {
 			section, name, _ := strings.Cut(key, ".")
-			wantAll(t, output, strings.ToLower(section)+"."+name+" is ")
+			wantAll(t, output, strings.ToLower(section)+"."+name+" is currently ")
 		}
 	}
 	if now := serverPIDs(t); now != before {

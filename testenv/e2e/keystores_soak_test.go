@@ -62,7 +62,7 @@ func TestSoakRenewedFilesAreValidatedBeforeTheyReplaceAKeyStore(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	editStackFile(t, p, stack, func(_, k map[string]any) { k["secrets"] = []any{"ssl.key.password"} })
-	wantAll(t, ops(1, "up", "--yes", "--no-verify"), "no service was touched", mismatch)
+	wantAll(t, ops(1, "up", "--yes", "--no-verify"), "no services were changed", mismatch)
 	if now := on(t, m, brokerPID); now != pid {
 		t.Errorf("the broker was restarted: it was process %s, and is %s", pid, now)
 	}
@@ -74,7 +74,7 @@ func TestSoakRenewedFilesAreValidatedBeforeTheyReplaceAKeyStore(t *testing.T) {
 		t.Error("the broker did not restart with the encrypted key")
 	}
 	ops(0, "verify", "--only", "keystores,brokers,probe")
-	wantAll(t, ops(0, "up", "--no-verify"), "nothing to change")
+	wantAll(t, ops(0, "up", "--no-verify"), "no changes, checked in")
 }
 
 func TestSoakANodeThatCouldNotRestartIsReported(t *testing.T) {
@@ -104,7 +104,7 @@ echo extendedKeyUsage=serverAuth >leaf.ext`)
 
 	const order = "the chain is out of order"
 	on(t, m, "cd /etc/weir/kafka; cat authority-*.pem authority-*.pem >>$(echo broker-*.pem)")
-	wantAll(t, ops(10, "verify", "--only", "keystores"), "would not rejoin after a restart", order)
+	wantAll(t, ops(10, "verify", "--only", "keystores"), "would fail to rejoin the cluster after a restart", order)
 	wantAll(t, ops(1, "roll", "--yes"), "nothing was restarted", order)
 	if now := on(t, m, brokerPID); now != pid {
 		t.Errorf("the broker was restarted: it was process %s, and is %s", pid, now)

@@ -13,7 +13,7 @@ import (
 func TestKRaft_Kafka3_Soak(t *testing.T) {
 	k := newKraft(t, "3.9.2, tls: {}")
 	wantAll(t, k.up(t), "cluster "+kraftStack+" is healthy")
-	wantAll(t, k.up(t, "--no-verify"), "nothing to change")
+	wantAll(t, k.up(t, "--no-verify"), "no changes, checked in")
 	leader := k.leader(t)
 	k.mustOps(t, 0, "roll", "--stack", kraftStack, "--yes")
 	if order := k.startOrder(t); order[2] != leader {
@@ -41,7 +41,7 @@ func TestTLS_EnabledAndDisabledUnderLoad_Soak(t *testing.T) {
 	}
 	wantAll(t, k.up(t, "--yes"), "cluster "+kraftStack+" is healthy")
 	k.wantTLSWrites(t)
-	wantAll(t, k.up(t, "--no-verify"), "nothing to change")
+	wantAll(t, k.up(t, "--no-verify"), "no changes, checked in")
 
 	k.declare(t, "4.4.0")
 	if err := killUpWhen(t, k.project, kraftStack, changed("listener.name=PLAINTEXT"), "--yes"); err != nil {

@@ -46,15 +46,15 @@ func TestRemoveBroker_StopsBrokerStartedByInterruptedUp(t *testing.T) {
 	if err := p.write(stackName, three); err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, p.mustOps(t, 0, "preview", "--stack", stackName).stdout, "weir-4", "stop service weir-kafka.service", "it leaves")
+	wantAll(t, p.mustOps(t, 0, "preview", "--stack", stackName).stdout, "weir-4", "stop service weir-kafka.service", "it is being removed")
 	p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
 	if pid := mainPID(t, "weir-4", "weir-kafka.service"); pid != "0" {
 		t.Errorf("the broker of weir-4 runs on (pid %s)", pid)
 	}
-	wantAll(t, p.mustOps(t, 0, "up", "--stack", stackName).stdout, "nothing to change")
+	wantAll(t, p.mustOps(t, 0, "up", "--stack", stackName).stdout, "no changes, checked in")
 
 	if err := p.write(stackName, strings.ReplaceAll(fourBrokers, "weir-4", "weir-5")); err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, p.mustOps(t, 1, "up", "--stack", stackName, "--no-verify").all(), "is 3, which was that of weir-4")
+	wantAll(t, p.mustOps(t, 1, "up", "--stack", stackName, "--no-verify").all(), "id 3 previously belonged to weir-4")
 }

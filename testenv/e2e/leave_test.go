@@ -48,7 +48,7 @@ func TestBroker_LeavesClusterOnlyAfterDrain(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := p.mustOps(t, 1, "up", "--stack", stackName, "--no-verify")
-	wantAll(t, r.all(), "broker 3 on weir-4 still holds replicas, of moved-away-0", "ops topic reassign --remove-broker 3")
+	wantAll(t, r.all(), "cannot remove broker 3 on weir-4: it still has replicas of moved-away-0", "ops topic reassign --stack "+stackName+" --remove-broker 3")
 	if pid := mainPID(t, "weir-4", "weir-kafka.service"); pid == "0" {
 		t.Error("the broker that was refused to leave does not run any more")
 	}
@@ -56,7 +56,7 @@ func TestBroker_LeavesClusterOnlyAfterDrain(t *testing.T) {
 	reassign(t, map[string][]int32{"moved-away": {0, 1, 2}})
 	p.mustOps(t, 0, "topic", "reassign", "--remove-broker", "3", "--stack", stackName, "--yes")
 	r = p.mustOps(t, 0, "preview", "--stack", stackName)
-	wantAll(t, r.stdout, "weir-4", "stop service weir-kafka.service", "it leaves")
+	wantAll(t, r.stdout, "weir-4", "stop service weir-kafka.service", "it is being removed")
 	p.mustOps(t, 0, "up", "--stack", stackName)
 	l.finish(t)
 
@@ -65,7 +65,7 @@ func TestBroker_LeavesClusterOnlyAfterDrain(t *testing.T) {
 		t.Fatal(err)
 	}
 	r = p.mustOps(t, 1, "up", "--stack", stackName, "--no-verify")
-	wantAll(t, r.all(), "is 3, which was that of weir-4", "replaces: weir-4")
+	wantAll(t, r.all(), "id 3 previously belonged to weir-4", "replaces: weir-4")
 }
 
 // reassign moves every partition of each topic to the given brokers and waits for the reassignment to finish.

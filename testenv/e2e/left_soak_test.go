@@ -17,6 +17,6 @@ func TestUpgrade_FinalizesAfterBrokerRemoval_Soak(t *testing.T) {
 	if err := k.write(kraftStack, strings.NewReplacer("VERSION", "4.4.0", "RELEASE", "4.4.0", "SETTINGS", "").Replace(empty)); err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes-finish", "--no-verify").stderr, "metadata.version 30 of 33", "the run that upgrades the software does not raise them")
-	k.wantFinalized(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes-finish", "--no-verify"))
+	wantAll(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes-finalize", "--no-verify").stderr, "metadata.version 30 of 33", "an upgrade is never finalized in the run that installs it")
+	k.wantFinalized(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes-finalize", "--no-verify"))
 }

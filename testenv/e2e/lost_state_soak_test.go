@@ -138,17 +138,17 @@ func TestSecuredCluster_SurvivesStateLoss_Soak(t *testing.T) {
 
 			l.loseState(t)
 			l.each(t, "rm /etc/weir/kafka/authority-*.key") // earlier versions did not store the CA key on the machines
-			wantAll(t, l.mustOps(t, 0, "up", "--stack", lostStack, "--yes").all(), "shop --end-old="+access.SCRAM256)
-			l.mustOps(t, 0, "user", "password", "shop", "--end-old="+access.SCRAM256, "--yes", "--stack", lostStack)
+			wantAll(t, l.mustOps(t, 0, "up", "--stack", lostStack, "--yes").all(), "shop --revoke-old="+access.SCRAM256)
+			l.mustOps(t, 0, "user", "password", "shop", "--revoke-old="+access.SCRAM256, "--yes", "--stack", lostStack)
 			up()
 			load.finish(t)
 
 			l.loseState(t)
 			l.each(t, "rm /etc/weir/kafka/authority-*.key; systemctl stop weir-kafka.service")
-			wantAll(t, l.mustOps(t, 0, "up", "--stack", lostStack, "--yes").all(), "shop --end-old="+access.SCRAM256)
-			l.mustOps(t, 0, "user", "password", "shop", "--end-old="+access.SCRAM256, "--yes", "--stack", lostStack)
+			wantAll(t, l.mustOps(t, 0, "up", "--stack", lostStack, "--yes").all(), "shop --revoke-old="+access.SCRAM256)
+			l.mustOps(t, 0, "user", "password", "shop", "--revoke-old="+access.SCRAM256, "--yes", "--stack", lostStack)
 			up()
-			wantAll(t, l.mustOps(t, 0, "up", "--stack", lostStack, "--yes").stdout, "nothing to change")
+			wantAll(t, l.mustOps(t, 0, "up", "--stack", lostStack, "--yes").stdout, "no changes, checked in")
 		})
 	}
 }

@@ -29,12 +29,12 @@ func (f corruptingRunner) Run(ctx context.Context, s remote.Script) (remote.Resu
 
 // corruptions lists the ways in which a network or a full disk can corrupt a stream.
 var corruptions = map[string]func(io.Reader) io.Reader{
-	"with one bit changed": func(r io.Reader) io.Reader {
+	"with a flipped bit": func(r io.Reader) io.Reader {
 		content, _ := io.ReadAll(r)
 		content[len(content)/2] ^= 1
 		return strings.NewReader(string(content))
 	},
-	"without its end": func(r io.Reader) io.Reader {
+	"without its last byte": func(r io.Reader) io.Reader {
 		content, _ := io.ReadAll(r)
 		return strings.NewReader(string(content[:len(content)-1]))
 	},
@@ -49,8 +49,8 @@ func TestApply_RejectsCorruptedFile(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			err := provision.Apply(t.Context(), corruptingRunner{p, corrupt}, p.diff(t, want), provision.Switch, nil, nil)
 			var step *provision.StepError
-			if !errors.As(err, &step) || step.Step.Target != want.Files[1].Path || !strings.Contains(err.Error(), "damaged") {
-				t.Errorf("got %v, want a StepError at %s that says damaged", err, want.Files[1].Path)
+			if !errors.As(err, &step) || step.Step.Target != want.Files[1].Path || !strings.Contains(err.Error(), "checksum mismatch") {
+				t.Errorf("got %v, want a StepError at %s that reports a checksum mismatch", err, want.Files[1].Path)
 			}
 			if got := p.read(t, want.Files[1].Path); got != "1\n" {
 				t.Errorf("the file holds %.20q, want what it held before", got)

@@ -261,7 +261,7 @@ type driftCase struct {
 }
 
 var driftCases = []driftCase{
-	{"a line was added", "echo 2 >>/etc/weir/drift/watched", "file", "/etc/weir/drift/watched", "other content", provision.Change, true},
+	{"a line was added", "echo 2 >>/etc/weir/drift/watched", "file", "/etc/weir/drift/watched", "content differs", provision.Change, true},
 	{"the mode was changed", "chmod 0666 /etc/weir/drift/watched", "file", "/etc/weir/drift/watched", "0666 root:root", provision.Change, false},
 	{"the owner was changed", "chown nobody /var/lib/weir/drift", "directory", "/var/lib/weir/drift", "0750 nobody:weir-drift", provision.Change, false},
 	{
@@ -272,46 +272,46 @@ var driftCases = []driftCase{
 		"the file is a directory", "cd /etc/weir/drift; rm ignored; mkdir ignored; echo precious >ignored/kept",
 		"file", "/etc/weir/drift/ignored", "directory 0755 root:root", provision.Change, false,
 	},
-	{"the file is gone", "rm /etc/weir/drift/watched", "file", "/etc/weir/drift/watched", "missing", provision.Create, true},
-	{"the directory is gone", "rm -r /var/lib/weir/drift", "directory", "/var/lib/weir/drift", "missing", provision.Create, false},
+	{"the file was deleted", "rm /etc/weir/drift/watched", "file", "/etc/weir/drift/watched", "missing", provision.Create, true},
+	{"the directory was deleted", "rm -r /var/lib/weir/drift", "directory", "/var/lib/weir/drift", "missing", provision.Create, false},
 	{"the service was stopped", "systemctl stop weir-drift", "service", "weir-drift.service", "enabled, inactive (dead)", provision.Start, true},
-	{"the service was killed for good", "systemctl kill --signal KILL weir-drift; sleep 0.2", "service", "weir-drift.service", "enabled, failed (failed)", provision.Start, true},
+	{"the service was killed", "systemctl kill --signal KILL weir-drift; sleep 0.2", "service", "weir-drift.service", "enabled, failed (failed)", provision.Start, true},
 	{"the service was disabled", "systemctl disable --quiet weir-drift", "service", "weir-drift.service", "not enabled, running", provision.Enable, false},
 	{
 		"the unit was masked", "ln -sf /dev/null /etc/systemd/system/weir-drift.service; systemctl daemon-reload",
 		"service", "weir-drift.service", "masked, running", provision.Enable, true,
 	},
 	{
-		"the unit was edited, and systemd told", "sed -i '/ExecStart/i Nice=5' /etc/systemd/system/weir-drift.service; systemctl daemon-reload; systemctl restart weir-drift",
-		"file", "/etc/systemd/system/weir-drift.service", "other content", provision.Change, true,
+		"the unit was edited and reloaded", "sed -i '/ExecStart/i Nice=5' /etc/systemd/system/weir-drift.service; systemctl daemon-reload; systemctl restart weir-drift",
+		"file", "/etc/systemd/system/weir-drift.service", "content differs", provision.Change, true,
 	},
 	{
-		"a file was changed, read, and put back as it was", "cd /etc/weir/drift; cp watched /tmp/was; echo 2 >watched; systemctl restart weir-drift; sleep 4; cat /tmp/was >watched",
+		"a file was modified, loaded by the service, and restored", "cd /etc/weir/drift; cp watched /tmp/was; echo 2 >watched; systemctl restart weir-drift; sleep 4; cat /tmp/was >watched",
 		"service", "weir-drift.service", "enabled, running, restart pending", provision.Restart, true,
 	},
 	{
-		"a stranger is in a directory of weir's own", `echo precious >"/etc/weir/drift/it's a \$(stranger)"`,
-		"stranger", "/etc/weir/drift/it's a $(stranger)", "put there by somebody", provision.Remove, false,
+		"a managed directory contains an unmanaged file", `echo precious >"/etc/weir/drift/it's a \$(stranger)"`,
+		"stranger", "/etc/weir/drift/it's a $(stranger)", "not created by weir", provision.Remove, false,
 	},
 	{
-		"a stranger's name is not one line of text", `printf precious >"/etc/weir/drift/$(printf 'two\nlines \033[2J\377')"`,
-		"stranger", `"/etc/weir/drift/two\nlines \x1b[2J\xff"`, "put there by somebody", provision.Remove, false,
+		"an unmanaged file has control characters in its name", `printf precious >"/etc/weir/drift/$(printf 'two\nlines \033[2J\377')"`,
+		"stranger", `"/etc/weir/drift/two\nlines \x1b[2J\xff"`, "not created by weir", provision.Remove, false,
 	},
 	{
 		"a drop-in changes the unit", "d=/etc/systemd/system/weir-drift.service.d; mkdir -p $d; printf '[Service]\\nNice=5\\n' >$d/nice.conf; systemctl daemon-reload; systemctl restart weir-drift",
-		"stranger", "/etc/systemd/system/weir-drift.service.d/nice.conf", "a drop-in of weir-drift.service", provision.Remove, true,
+		"stranger", "/etc/systemd/system/weir-drift.service.d/nice.conf", "drop-in for weir-drift.service", provision.Remove, true,
 	},
 	{
-		"a drop-in for all of weir's units was not read yet", "d=/run/systemd/system/weir-.service.d; mkdir -p $d; printf '[Service]\\nNice=5\\n' >$d/'more nice.conf'",
-		"stranger", "/run/systemd/system/weir-.service.d/more nice.conf", "a drop-in of weir-drift.service", provision.Remove, false,
+		"a drop-in for all weir units has not been loaded", "d=/run/systemd/system/weir-.service.d; mkdir -p $d; printf '[Service]\\nNice=5\\n' >$d/'more nice.conf'",
+		"stranger", "/run/systemd/system/weir-.service.d/more nice.conf", "drop-in for weir-drift.service", provision.Remove, false,
 	},
-	{"the manifest is gone", "rm /var/lib/weir/manifest/drift.json", "manifest", "/var/lib/weir/manifest/drift.json", "missing", provision.Create, false},
+	{"the manifest was deleted", "rm /var/lib/weir/manifest/drift.json", "manifest", "/var/lib/weir/manifest/drift.json", "missing", provision.Create, false},
 	{
-		"the manifest says that more is weir's", `sed -i 's|/etc/weir/drift/ignored|/etc/hostname|' /var/lib/weir/manifest/drift.json`,
-		"manifest", "/var/lib/weir/manifest/drift.json", "damaged: it was changed by hand", provision.Change, false,
+		"the manifest lists an unmanaged file", `sed -i 's|/etc/weir/drift/ignored|/etc/hostname|' /var/lib/weir/manifest/drift.json`,
+		"manifest", "/var/lib/weir/manifest/drift.json", "corrupt (was edited manually)", provision.Change, false,
 	},
-	{"the manifest is cut off", "truncate -s 20 /var/lib/weir/manifest/drift.json", "manifest", "/var/lib/weir/manifest/drift.json", "damaged: it cannot be read: unexpected end of JSON input", provision.Change, false},
-	{"the user is gone", "systemctl stop weir-drift; userdel weir-drift", "user", "weir-drift", "missing", provision.Create, true},
+	{"the manifest is truncated", "truncate -s 20 /var/lib/weir/manifest/drift.json", "manifest", "/var/lib/weir/manifest/drift.json", "corrupt (cannot be parsed: unexpected end of JSON input)", provision.Change, false},
+	{"the user was deleted", "systemctl stop weir-drift; userdel weir-drift", "user", "weir-drift", "missing", provision.Create, true},
 }
 
 func TestDrift_DetectsAndRepairsManualChanges(t *testing.T) {

@@ -67,7 +67,7 @@ func TestManual_GoExampleRuns_Soak(t *testing.T) {
 	wantAll(t, s.p.mustOps(t, 0, "status", "--stack", stack).stdout, "typed-1")
 	for _, command := range []string{"preview", "up", "down"} {
 		refused := s.p.mustOps(t, 1, command, "--stack", stack)
-		wantAll(t, refused.stderr, "output team of another program", "nothing was changed")
+		wantAll(t, refused.stderr, "items from another Pulumi program", "output team", "no changes were made")
 	}
 	s.must(t, 0, "pulumi up --yes --expect-no-changes")
 	s.must(t, 0, "pulumi destroy --yes")

@@ -31,7 +31,7 @@ func TestMigration_RollbackThenFinalize_Soak(t *testing.T) {
 	m.migrate(t)
 	m.testDynamicSetting(t, "kraft")
 	m.mustOps(t, 0, "migrate", "rollback", "--stack", migrateStack, "--yes")
-	wantAll(t, m.mustOps(t, 0, "migrate", "--stack", migrateStack).stdout, "in ZooKeeper\n")
+	wantAll(t, m.mustOps(t, 0, "migrate", "--stack", migrateStack).stdout, "  ZooKeeper\n")
 	m.wantNoChanges(t)
 	m.migrate(t)
 	m.finish(t)
@@ -65,9 +65,9 @@ type phase struct {
 
 func phasesToKRaft() []phase {
 	return []phase{
-		{"brokers are told of controllers", configHasLine("server.properties", "^zookeeper.metadata.migration.enable=true$")},
-		{"these start", configHasLine("controller.properties", "^process.roles=controller$")},
-		{"brokers change to KRaft", configHasLine("server.properties", "^process.roles=broker$")},
+		{"brokers are configured with the controllers", configHasLine("server.properties", "^zookeeper.metadata.migration.enable=true$")},
+		{"controllers start", configHasLine("controller.properties", "^process.roles=controller$")},
+		{"brokers switch to KRaft", configHasLine("server.properties", "^process.roles=broker$")},
 	}
 }
 
@@ -87,7 +87,7 @@ func TestMigration_RollsBackFromAnyPhase_Soak(t *testing.T) {
 	for _, p := range phasesToKRaft() {
 		m.killInPhase(t, p)
 		m.mustOps(t, 0, "migrate", "rollback", "--stack", migrateStack, "--yes")
-		wantAll(t, m.up(t, "--no-verify"), "nothing to change")
+		wantAll(t, m.up(t, "--no-verify"), "no changes, checked in")
 	}
 	l.finish(t)
 }
@@ -100,17 +100,17 @@ func TestMigration_ResumesFromAnyPhase_Soak(t *testing.T) {
 		m.killInPhase(t, p)
 	}
 	m.wantSameController(t)
-	wantAll(t, m.up(t), "may stay so")
+	wantAll(t, m.up(t), "can stay unfinalized indefinitely")
 	m.declare(t, "finished")
 	for _, when := range []func(context.Context) bool{
 		configHasLine("server.properties", "^process.roles=broker,controller$"),
 		func(ctx context.Context) bool { return !configHasLine("controller.properties", "^process.roles=")(ctx) },
 	} {
-		if err := killUpWhen(t, m.project, migrateStack, when, "--yes-finish"); err != nil {
+		if err := killUpWhen(t, m.project, migrateStack, when, "--yes-finalize"); err != nil {
 			t.Fatal(err)
 		}
 	}
-	wantAll(t, m.up(t, "--yes-finish"), "cluster "+migrateStack+" is healthy")
+	wantAll(t, m.up(t, "--yes-finalize"), "cluster "+migrateStack+" is healthy")
 	m.wantNoChanges(t)
 	m.testUpgrade(t)
 	l.finish(t)
@@ -145,7 +145,7 @@ func (m migratingCluster) testUpgrade(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantAll(t, m.up(t, "--yes", "--no-verify"), "metadata.version 21 of 33")
-	wantNone(t, m.up(t, "--yes-finish"), "older feature levels")
+	wantNone(t, m.up(t, "--yes-finalize"), "older feature levels")
 	m.wantNoChanges(t)
 }
 
@@ -165,13 +165,13 @@ func TestMigration_StartsMissingControllerFirst_Soak(t *testing.T) {
 		return running == 2
 	}})
 	eventually(t, "the controllers that run have copied the metadata", func() bool {
-		return strings.Contains(m.mustOps(t, 0, "preview", "--stack", migrateStack).stdout, "start the controllers")
+		return strings.Contains(m.mustOps(t, 0, "preview", "--stack", migrateStack).stdout, "start the KRaft controllers")
 	})
 	config := strings.Replace(m.config("kraft"), "heap: 320m", "config: {queued.max.requests: 400}, heap: 320m", 1)
 	if err := m.write(migrateStack, config); err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, m.up(t, "--yes"), "cluster "+migrateStack+" is healthy", "may stay so")
+	wantAll(t, m.up(t, "--yes"), "cluster "+migrateStack+" is healthy", "can stay unfinalized indefinitely")
 	l.finish(t)
 }
 
@@ -200,8 +200,8 @@ timeout 60 sh -c 'until ss -Hltn sport = :9092 | grep -q .; do sleep 0.2; done' 
 mv told server.properties
 rm -f /run/weir/restart/weir-kafka.service`)
 	output := m.up(t, "--yes")
-	wantAll(t, output, "cluster "+migrateStack+" is healthy", "may stay so")
-	wantAll(t, m.mustOps(t, 0, "runs", "show", "last", "--stack", migrateStack).stdout, "the controllers wait for a broker that does not find them")
+	wantAll(t, output, "cluster "+migrateStack+" is healthy", "can stay unfinalized indefinitely")
+	wantAll(t, m.mustOps(t, 0, "runs", "show", "last", "--stack", migrateStack).stdout, "a broker has not registered with the KRaft controllers")
 	m.wantNoChanges(t)
 	l.finish(t)
 }

@@ -78,22 +78,22 @@ func (m migratingCluster) up(t *testing.T, args ...string) string {
 func (m migratingCluster) migrate(t *testing.T) {
 	t.Helper()
 	m.declare(t, "kraft")
-	wantAll(t, m.mustOps(t, 0, "preview", "--stack", migrateStack).stdout, "start a controller beside each broker", "they copy the metadata", "there is a way back")
-	wantAll(t, m.up(t, "--yes"), "cluster "+migrateStack+" is healthy", "may stay so")
+	wantAll(t, m.mustOps(t, 0, "preview", "--stack", migrateStack).stdout, "start a KRaft controller on each broker's machine", "to migrate the metadata", "you can roll back")
+	wantAll(t, m.up(t, "--yes"), "cluster "+migrateStack+" is healthy", "can stay unfinalized indefinitely")
 	m.wantReceipt(t, migrateStack)
 	m.wantNoChanges(t)
-	wantAll(t, m.mustOps(t, 0, "migrate", "--stack", migrateStack).stdout, "in KRaft, with a way back to ZooKeeper")
+	wantAll(t, m.mustOps(t, 0, "migrate", "--stack", migrateStack).stdout, "KRaft, dual-write mode (rollback possible)")
 }
 
 // finish completes the migration, which cannot be undone.
 func (m migratingCluster) finish(t *testing.T) {
 	t.Helper()
 	m.declare(t, "finished")
-	wantAll(t, m.mustOps(t, 1, "up", "--stack", migrateStack, "--yes").all(), "nothing was changed", "--yes-finish")
-	wantAll(t, m.up(t, "--yes-finish"), "cluster "+migrateStack+" is healthy")
+	wantAll(t, m.mustOps(t, 1, "up", "--stack", migrateStack, "--yes").all(), "no changes were made", "--yes-finalize")
+	wantAll(t, m.up(t, "--yes-finalize"), "cluster "+migrateStack+" is healthy")
 	m.wantReceipt(t, migrateStack)
 	m.wantNoChanges(t)
-	wantAll(t, m.mustOps(t, 0, "migrate", "--stack", migrateStack).stdout, "in KRaft\n", "nothing to migrate")
+	wantAll(t, m.mustOps(t, 0, "migrate", "--stack", migrateStack).stdout, "  KRaft\n", "nothing to migrate")
 	for _, name := range []string{"migrate-1", "migrate-2", "migrate-3"} {
 		on(t, testenv.Machine{Stack: migrateStack, Name: name}, "for unit in weir-zookeeper weir-kafka-controller; do ! systemctl cat $unit.service 2>/dev/null || exit 1; done; ! test -e /var/lib/weir/kafka-controller")
 	}
@@ -102,6 +102,6 @@ func (m migratingCluster) finish(t *testing.T) {
 // wantNoChanges checks that the cluster matches the stack file.
 func (m migratingCluster) wantNoChanges(t *testing.T) {
 	t.Helper()
-	wantAll(t, m.up(t, "--no-verify"), "nothing to change")
+	wantAll(t, m.up(t, "--no-verify"), "no changes, checked in")
 	m.mustOps(t, 0, "drift", "--stack", migrateStack)
 }

@@ -101,7 +101,7 @@ func TestMonitoring_AlertsFireAndResolve(t *testing.T) {
 	if after := w.processes(t); !slices.Equal(after, before) {
 		t.Errorf("monitoring has restarted brokers: processes %v, were %v", after, before)
 	}
-	wantAll(t, w.up(t, monitoring), "nothing to change")
+	wantAll(t, w.up(t, monitoring), "no changes, checked in")
 
 	on(t, w.machines[1], "systemctl stop weir-job-popularity.service") // stop the consumer so that its lag grows
 	wantNone(t, on(t, w.machines[0], curl("172.30.137.13:9391")), "kafka_server")

@@ -63,13 +63,13 @@ func TestCommands_DoNotHangOnPausedMachine(t *testing.T) {
 	dir := t.TempDir()
 	runBounded(t, p, []boundedCommand{
 		{[]string{"status"}, 10, 8*time.Second + slack, []string{"172.30.78.11  reachable", "172.30.78.13  unreachable: machine weir-3", "missing or not running: machine weir-3, "}},
-		{[]string{"verify"}, 10, 30*time.Second + slack, []string{"machine weir-3 (172.30.78.13:22)", "its container is paused", "caused by unreachable machines: weir-3"}},
+		{[]string{"verify"}, 10, 30*time.Second + slack, []string{"machine weir-3 (172.30.78.13:22)", "container is paused", "caused by unreachable machines: weir-3"}},
 		{[]string{"logs", "-n", "2"}, 1, 10*time.Second + slack, []string{"weir-1 weir-", "weir-2 weir-", "machine weir-3 (172.30.78.13:22)"}},
 		{[]string{"exec", "--", "hostname"}, 1, 10*time.Second + slack, []string{"== weir-1\nweir-1\n", "== weir-2\nweir-2\n", "== weir-3: machine weir-3 (172.30.78.13:22)"}},
 		{[]string{"ssh", "weir-3", "--", "hostname"}, 1, 10*time.Second + slack, []string{"machine weir-3 (172.30.78.13:22)"}},
-		{[]string{"doctor"}, 10, 15*time.Second + slack, []string{"weir-1 ", "its container is paused"}},
+		{[]string{"doctor"}, 10, 15*time.Second + slack, []string{"weir-1 ", "the container is paused"}},
 		{[]string{"roll", "--yes"}, 1, 15*time.Second + slack, []string{"nothing was restarted", "machine weir-3"}},
-		{[]string{"support-bundle", "--no-verify", "--file", dir + "/b.tar.gz"}, 1, 25*time.Second + slack, []string{dir + "/b.tar.gz\n", "files of machine weir-3"}},
+		{[]string{"support-bundle", "--no-verify", "--file", dir + "/b.tar.gz"}, 1, 25*time.Second + slack, []string{dir + "/b.tar.gz\n", "files from machine weir-3"}},
 		{[]string{"inventory"}, 0, 5*time.Second + slack, []string{`"clusterId"`}},
 	})
 }

@@ -25,7 +25,7 @@ func TestInstall_OfflineWithNetworkRefused(t *testing.T) {
 	door := refuseNetwork(t)
 	t.Setenv("WEIR_CACHE", t.TempDir())
 	r = p.mustOps(t, 1, "up", "--stack", "sources", "--no-verify")
-	wantAll(t, r.stderr, "release kafka 3.9.2", "mvn did not fetch 105 files: ", "name a directory of fetched files", "refused (http://127.0.0.1:")
+	wantAll(t, r.stderr, "release kafka 3.9.2", "mvn failed to download 105 files: ", "set WEIR_FETCHED to a directory created by", "refused (http://127.0.0.1:")
 	wantCleanOutput(t, r, nil)
 	if door.Load() == 0 {
 		t.Error("nobody asked the network, though the software had to come from there: the refusal is not in its way")

@@ -54,14 +54,14 @@ func TestRollingRestart_StopsAtFailedBrokerAndResumes(t *testing.T) {
 	repair := breakBroker(t, broken)
 
 	r := p.mustOps(t, 1, "roll", "--stack", stackName, "--yes", "--reason", "a test")
-	wantAll(t, r.stderr, broken, "could not restart service weir-kafka.service", "bin/ops roll --stack "+stackName+" continues from there")
+	wantAll(t, r.stderr, broken, "failed to restart service weir-kafka.service", "rerun `bin/ops roll --stack "+stackName+"` with the same flags to resume")
 	stopped := pids(t, "weir-kafka.service")
 	if forMachine(stopped, first) == forMachine(began, first) || forMachine(stopped, last) != forMachine(began, last) {
 		t.Errorf("processes %v, were %v: want %s restarted, and %s not", stopped, began, first, last)
 	}
 	repair()
 	wantAll(t, p.mustOps(t, 0, "roll", "--stack", stackName, "--dry-run").stdout,
-		"resumes run ", "-  "+first+"  (restarted since the roll began)", "1. "+broken+"  (its broker is not registered)")
+		"resuming unfinished run ", "-  "+first+"  (already restarted)", "1. "+broken+"  (its broker is not registered)")
 	r = p.mustOps(t, 0, "roll", "--stack", stackName, "--yes")
 	wantAll(t, r.stdout, "2 servers restarted in")
 	ended := pids(t, "weir-kafka.service")
@@ -75,7 +75,7 @@ func TestRollingRestart_StopsAtFailedBrokerAndResumes(t *testing.T) {
 	}
 	shown := p.mustOps(t, 0, "runs", "show", "last", "--stack", stackName).stdout
 	wantAll(t, shown, "roll --stack "+stackName+" --yes", "restart service weir-kafka.service", "2 steps on 2 machines")
-	wantNone(t, p.mustOps(t, 0, "roll", "--stack", stackName, "--dry-run").stdout, "resumes run")
+	wantNone(t, p.mustOps(t, 0, "roll", "--stack", stackName, "--dry-run").stdout, "resuming unfinished run")
 }
 
 // dryRoll returns the order in which a rolling restart would restart the machines.

@@ -66,7 +66,7 @@ func TestOwnership_ProtectsOtherProjectsStack(t *testing.T) {
 	}
 	// A third project has neither state nor a stack file, like a fresh clone.
 	third := newTestProject(t)
-	wantAll(t, third.mustOps(t, 2, "down", "--stack", ownedStack, "--yes").all(), "there is no stack "+ownedStack+" in this project", first.dir)
+	wantAll(t, third.mustOps(t, 2, "down", "--stack", ownedStack, "--yes").all(), "stack "+ownedStack+" does not exist in this project", first.dir)
 	if got := on(t, m, "cat /root/data /run/data"); got != "kept\nkept\n" {
 		t.Errorf("the first project's machine has %q, want its data", got)
 	}
@@ -109,6 +109,6 @@ func TestOwnership_ProtectsOtherProjectsStack(t *testing.T) {
 	// Simulate containers that are on another host or were removed manually.
 	first.mustOps(t, 0, "state", "move", "file://"+t.TempDir(), "--stack", ownedStack)
 	sweepOwned(t)
-	wantAll(t, first.mustOps(t, 1, "down", "--stack", ownedStack, "--yes").all(), "is shared", "not on this computer")
+	wantAll(t, first.mustOps(t, 1, "down", "--stack", ownedStack, "--yes").all(), "is shared", "not on this host")
 	first.mustOps(t, 0, "down", "--stack", ownedStack, "--yes", "--forget")
 }

@@ -81,10 +81,10 @@ func TestPreview_MatchesUp(t *testing.T) {
 		manualChange func()
 		want         []string
 	}{
-		{"a config line, a heap, a topic's setting, a job that is gone, and a file changed by hand", changedConfig(t),
+		{"change a broker setting, the heap and a topic setting, remove a job, and repair drift", changedConfig(t),
 			func() { inside(t, "weir-3", "sh", "-c", "echo acks=0 >>/etc/weir/kafka/producer.properties") },
 			[]string{"+log.retention.hours=72", "-acks=0", "set retention.ms=86400000", "remove Job producer", "stop service weir-job-producer.service", "controller"}},
-		{"and all of that back", stackConfig, func() {},
+		{"revert the changes", stackConfig, func() {},
 			[]string{"-log.retention.hours=72", "unset retention.ms", "create Job producer", "start service weir-job-producer.service"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

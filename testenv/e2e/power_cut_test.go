@@ -26,11 +26,12 @@ type powerCut struct {
 // brokerDisks lists every log directory that a newKraft broker may use.
 const brokerDisks = "/var/lib/weir/kafka /var/lib/weir/second"
 
-// These patterns match the commands that error messages suggest when records could be lost.
+// These patterns match the commands that error messages suggest when records could be lost. A command ends at
+// a backtick or at the end of its line.
 var (
-	uncleanAdvice = regexp.MustCompile(`bin/ops (topic elect --unclean [^;:)\n]*)`)
-	giveUpAdvice  = regexp.MustCompile(`bin/ops up --give-up (\S+)`)
-	serviceAdvice = regexp.MustCompile(`bin/ops (exec [^;)]* systemctl (?:start|stop) [^;)]+)`)
+	uncleanAdvice = regexp.MustCompile("bin/ops (topic elect (?:--stack \\S+ )?--unclean [^`\n]*)")
+	giveUpAdvice  = regexp.MustCompile("bin/ops up (?:--stack \\S+ )?--accept-data-loss ([^`\\s]+)")
+	serviceAdvice = regexp.MustCompile("bin/ops (exec [^`\n]* systemctl (?:start|stop) [^`\n]+)")
 )
 
 // survive simulates the outage and recovers the cluster by following the hints from ops up. It uses topics with
@@ -112,7 +113,7 @@ func (k kraft) recover(t *testing.T) (lostTopics []string) {
 		}
 		if topics := giveUpAdvice.FindStringSubmatch(advice); topics != nil {
 			lostTopics = strings.Split(topics[1], ",")
-			args = append(args, "--give-up", topics[1])
+			args = append(args, "--accept-data-loss", topics[1])
 			advised = true
 		}
 		if !advised {

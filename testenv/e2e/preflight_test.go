@@ -103,43 +103,43 @@ func TestPreflight_ReportsMachineAndCheck(t *testing.T) {
 		check, severity    string
 		wantFound          string
 	}{
-		{name: "machines that are in order"},
-		{name: "a clock that is two hours ahead", arrange: wrongClock("2 hours"), check: "clock", severity: "refuse", wantFound: "ahead"},
-		{name: "a clock that is some seconds behind", arrange: wrongClock("10 seconds ago"), check: "clock", severity: "advise", wantFound: "behind"},
-		{name: "a wrong clock that its owner knows of", arrange: wrongClock("2 hours"), rest: "\n    os: {skipChecks: [clock]}"},
+		{name: "healthy machines"},
+		{name: "clock two hours ahead", arrange: wrongClock("2 hours"), check: "clock", severity: "refuse", wantFound: "ahead"},
+		{name: "clock ten seconds behind", arrange: wrongClock("10 seconds ago"), check: "clock", severity: "advise", wantFound: "behind"},
+		{name: "clock skew with the check disabled", arrange: wrongClock("2 hours"), rest: "\n    os: {skipChecks: [clock]}"},
 		{
-			name: "data on a disk in memory", arrange: mounted("size=2g", "/srv/fast"), check: "storage", severity: "refuse", wantFound: "empty after a boot",
+			name: "data directory on tmpfs", arrange: mounted("size=2g", "/srv/fast"), check: "storage", severity: "refuse", wantFound: "does not persist across reboots",
 			rest: "\n    kafka: {dataDir: /srv/fast/kafka}\n    zookeeper: {}",
 		},
 		{
-			name: "data on a disk that is read-only", arrange: mounted("size=2g,ro", "/srv/fixed"), check: "storage", severity: "refuse", wantFound: "read-only",
+			name: "data directory on a read-only mount", arrange: mounted("size=2g,ro", "/srv/fixed"), check: "storage", severity: "refuse", wantFound: "read-only",
 			rest: "\n    kafka: {dataDir: /srv/fixed/kafka}\n    zookeeper: {}",
 		},
-		{name: "programs on a disk that forbids them", arrange: mounted("size=1g,noexec", "/opt/weir"), check: "storage", severity: "refuse", wantFound: "noexec"},
-		{name: "heaps that are larger than the memory", rest: "\n    kafka: {heap: 4000g}\n    zookeeper: {}", check: "memory", severity: "refuse", wantFound: "heaps take"},
+		{name: "software on a noexec mount", arrange: mounted("size=1g,noexec", "/opt/weir"), check: "storage", severity: "refuse", wantFound: "noexec"},
+		{name: "heaps larger than memory", rest: "\n    kafka: {heap: 4000g}\n    zookeeper: {}", check: "memory", severity: "refuse", wantFound: "JVM heaps use"},
 		{
-			name: "an address that is not the machine's", check: "names", severity: "refuse", wantFound: "none of its addresses",
+			name: "address not assigned to the machine", check: "names", severity: "refuse", wantFound: "is not one of the machine's addresses",
 			second: fmt.Sprintf("{name: bare-2, address: %s, sshAddress: %s, hostKey: %s}", bareAddress(t, 200), second.Address, second.HostKey),
 		},
 		{
-			name: "one machine by two names", check: "names", severity: "refuse", wantFound: "it is the machine that is called bare-1 too",
+			name: "same host declared twice", check: "names", severity: "refuse", wantFound: "same host as machine bare-1",
 			second: fmt.Sprintf("{name: bare-2, address: %q, hostKey: {{.first.HostKey}}}", ipv6(t, first)),
 		},
 		{
-			name: "a port for metrics that another program has", rest: "\n    zookeeper: {heap: 256m}\n    kafka: {heap: 256m}\n    monitoring: {prometheus: none}",
+			name: "metrics port in use", rest: "\n    zookeeper: {heap: 256m}\n    kafka: {heap: 256m}\n    monitoring: {prometheus: none}",
 			arrange: func(t *testing.T, m testenv.Machine) {
 				undo(t, m, "systemctl stop taken")
 				on(t, m, `systemd-run --unit=taken perl -MIO::Socket::INET -e 'my $taken = IO::Socket::INET->new(LocalPort => 9391, Listen => 5) or die; sleep'
 timeout 60 sh -c 'until ss -ltn | grep -q :9391; do sleep 0.1; done'`)
 			},
-			check: "ports", severity: "refuse", wantFound: "port 9391, which weir-kafka.service needs, is taken by perl (pid ",
+			check: "ports", severity: "refuse", wantFound: "port 9391, required by weir-kafka.service, is in use by perl (pid ",
 		},
 		{
-			name: "services that listen on IPv6, which the machine lacks", rest: "\n    zookeeper: {heap: 256m}\n    kafka: {heap: 256m, bind: \"::\"}", arrange: withoutIPv6,
-			check: "names", severity: "refuse", wantFound: "it has no IPv6",
+			name: "IPv6 bind address without IPv6", rest: "\n    zookeeper: {heap: 256m}\n    kafka: {heap: 256m, bind: \"::\"}", arrange: withoutIPv6,
+			check: "names", severity: "refuse", wantFound: "IPv6 is disabled",
 		},
 		{
-			name: "a tool that is missing", check: "tools", severity: "refuse", wantFound: "it has no flock",
+			name: "missing command", check: "tools", severity: "refuse", wantFound: "missing commands: flock",
 			arrange: func(t *testing.T, m testenv.Machine) {
 				undo(t, m, "mv /usr/bin/flock.away /usr/bin/flock")
 				on(t, m, "mv /usr/bin/flock /usr/bin/flock.away")
@@ -176,7 +176,7 @@ func TestPreflight_DoesNotModifyMachines(t *testing.T) {
 	withoutJava(t, first, second) // makes preflight query the package manager too
 	before := []string{fingerprint(t, first), fingerprint(t, second)}
 	r := p.mustOps(t, 10, "preflight", "--stack", "refused")
-	wantAll(t, r.stdout, "REFUSED  java ", "bare-2: openjdk-17-jre-headless cannot be installed", "are NOT fit: 1 refusal,")
+	wantAll(t, r.stdout, "FAILED   java ", "bare-2: cannot install openjdk-17-jre-headless", "are NOT ready: 1 error,")
 	wantUnchanged(t, first, before[0])
 	wantUnchanged(t, second, before[1])
 }
@@ -193,7 +193,7 @@ func TestPreflight_WorksWithoutProjectOrContainers(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := p.mustOps(t, 0, "preflight", "--stack", "unmade")
-	wantAll(t, r.stdout, "weir-1, weir-2, weir-3: a container that is not there, or stopped: up makes and starts it", "no machine answered", "are fit")
+	wantAll(t, r.stdout, "weir-1, weir-2, weir-3: container is missing or stopped; `bin/ops up --stack unmade` will create and start it", "no machine is reachable", "are ready")
 }
 
 func TestPreflight_UsesSudoPasswordSecret(t *testing.T) {

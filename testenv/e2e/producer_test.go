@@ -267,7 +267,7 @@ func TestProducer_ResumesKilledRunExactlyOnce(t *testing.T) {
 	last := l.start(args...)
 	l.awaitRecords(20_000)
 	l.end(frozen, syscall.SIGCONT, 1)
-	wantAll(t, frozen.output.String(), "another producer has taken over the run")
+	wantAll(t, frozen.output.String(), "another producer has taken over run ")
 	l.awaitRecords(20_000)
 	l.end(last, syscall.SIGTERM, 0)
 	if err := l.compare(last, 12, "nightly"); err != nil {

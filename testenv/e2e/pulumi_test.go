@@ -54,7 +54,7 @@ func TestPulumiCLI_StackLifecycle(t *testing.T) {
 		t.Fatal("pulumi up made no machine")
 	}
 	wantPulumiRun(t, p, func(r runJSON) bool { return r.Changed.Created == 2 && r.Changed.Steps > 2 })
-	wantAll(t, p.mustOps(t, 0, "up", "--stack", pulumiCLIStack, "--no-verify").stdout, "nothing to change")
+	wantAll(t, p.mustOps(t, 0, "up", "--stack", pulumiCLIStack, "--no-verify").stdout, "no changes, checked in")
 	shell.must(t, 0, "pulumi up --yes --expect-no-changes")
 
 	typed := testenv.Machine{Stack: pulumiCLIStack, Name: "typed-1"}
@@ -124,7 +124,7 @@ func TestPulumiCLI_SharesStackWithOps(t *testing.T) {
 		t.Errorf("the broker of weir-1 was restarted (pid %s, now %s), though only weir-3 differed", others, now)
 	}
 	shell.must(t, 0, "pulumi refresh --yes --expect-no-changes")
-	wantAll(t, p.mustOps(t, 0, "up", "--stack", stackName).stdout, "nothing to change")
+	wantAll(t, p.mustOps(t, 0, "up", "--stack", stackName).stdout, "no changes, checked in")
 
 	wantAll(t, shell.must(t, 0, "pulumi destroy --preview-only").stdout, "to delete")
 	if now := mainPID(t, "weir-1", unit); now != others {

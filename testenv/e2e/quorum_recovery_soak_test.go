@@ -249,7 +249,7 @@ func TestSoakQuorumRecovery_Combined(t *testing.T) {
 		wantAll(t, refusal, "ops quorum recover", command)
 		wantNone(t, refusal, "mv -T", "rm -f")
 		wantAll(t, d.expect(t, 10, "doctor").all(), "the quorum is lost", command)
-		wantAll(t, d.expect(t, 0, "quorum", "recover", "--lost", "q2,q3", "--dry-run").all(), "6 of 15 partitions at risk", "no replica survives")
+		wantAll(t, d.expect(t, 0, "quorum", "recover", "--lost", "q2,q3", "--dry-run").all(), "6 of 15 partitions at risk", "no surviving replica")
 
 		d.killRecovery(t, "q1: started", "q2", "q3")
 		wantAll(t, d.expect(t, 1, "up", "--yes").all(), "has not finished", command)
@@ -274,7 +274,7 @@ func TestSoakQuorumRecovery_Combined(t *testing.T) {
 		if _, err := kafkatest.Connect(t, &net.Dialer{}, login, "172.30.146.12:9096"); err != nil {
 			t.Errorf("SCRAM authentication: %v", err)
 		}
-		wantAll(t, d.expect(t, 0, "up", "--yes", "--no-verify").all(), "nothing to change")
+		wantAll(t, d.expect(t, 0, "up", "--yes", "--no-verify").all(), "no changes, checked in")
 		d.must(t, "topic", "delete", "unreplicated", "--yes")
 		d.expect(t, 0, "verify")
 		d.must(t, "roll", "--yes")
@@ -289,7 +289,7 @@ func TestSoakQuorumRecovery_Combined(t *testing.T) {
 		orders.mustWrite(t)
 		orders.acked = orders.acked[:survivorHad]
 		d.loseDisks(t, kafka.Unit, "q1", "q3")
-		wantAll(t, d.must(t, recoverArgs("q1", "q3")...), "were out of sync", "the quorum has 3 voters")
+		wantAll(t, d.must(t, recoverArgs("q1", "q3")...), "were not in the ISR", "the quorum has 3 voters")
 		orders.check(t)
 	})
 }
@@ -331,7 +331,7 @@ func TestSoakQuorumRecovery_Dedicated(t *testing.T) {
 		d.killRecovery(t, "formatted", all...)
 		wantAll(t, d.must(t, recoverArgs(all...)...), "the quorum has 4 voters")
 		late.check(t)
-		wantAll(t, d.expect(t, 0, "up", "--yes", "--no-verify").all(), "nothing to change")
+		wantAll(t, d.expect(t, 0, "up", "--yes", "--no-verify").all(), "no changes, checked in")
 	})
 
 	run("two_machines_gone_and_two_survivors", func(t *testing.T) {
@@ -344,7 +344,7 @@ func TestSoakQuorumRecovery_Dedicated(t *testing.T) {
 			r, _ := d.ops(t.Context(), "doctor", "--stack", d.stack)
 			return strings.Contains(r.all(), "--lost q3 --lost q4")
 		})
-		wantAll(t, d.must(t, recoverArgs("q3", "q4")...), "the machine is unreachable", "the quorum has 2 voters")
+		wantAll(t, d.must(t, recoverArgs("q3", "q4")...), "unknown (unreachable; ", "the quorum has 2 voters")
 		late.check(t)
 		d.must(t, "up", "--yes", "--no-verify")
 	})
@@ -356,7 +356,7 @@ func TestSoakQuorumRecovery_Dedicated(t *testing.T) {
 		}
 		on(t, d.machine("q3"), `rm -rf /etc/systemd/system/weir-kafka* /etc/weir/kafka /opt/weir/kafka /var/lib/weir/kafka* /var/lib/weir/manifest/kafka*
 rm -rf /var/lib/weir/tmp /var/log/weir; systemctl daemon-reload; userdel weir-kafka`)
-		wantAll(t, d.must(t, recoverArgs(all...)...), "the metadata is restored to controller 3003")
+		wantAll(t, d.must(t, recoverArgs(all...)...), "restored the metadata to controller 3003")
 		d.must(t, "up", "--yes", "--no-verify")
 		late.check(t)
 	})

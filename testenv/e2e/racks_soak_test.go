@@ -57,7 +57,7 @@ func TestUp_AppliesRacksAndRejectsRemovingUsedDisk_Soak(t *testing.T) {
 	}
 	before := serverPIDs(t)
 	output := p.mustOps(t, 1, "up", "--stack", stackName, "--no-verify").all()
-	wantAll(t, output, "broker 0 on weir-1 still has racked-", fmt.Sprintf(" on %s, which would be taken from it", secondDisk))
+	wantAll(t, output, "broker 0 on weir-1 still has racked-", fmt.Sprintf(" in log directory %s, which is being removed", secondDisk))
 	if now := serverPIDs(t); now != before {
 		t.Errorf("servers were restarted: %v, were %v", now, before)
 	}

@@ -142,7 +142,7 @@ func (c *raftCluster) wantDeadline(t *testing.T, want time.Time) {
 func (c *raftCluster) restartsInTime(t *testing.T, renewed certificate.Validity) {
 	t.Helper()
 	before := c.pids(t)
-	wantAll(t, c.run(t, 0, "up", "--yes", "--no-verify").all(), "restarts because the certificate that its Raft client loaded at startup")
+	wantAll(t, c.run(t, 0, "up", "--yes", "--no-verify").all(), "restarts because the certificate that the node's Raft client loaded at startup")
 	for i, pid := range c.pids(t) {
 		if pid == before[i] {
 			t.Errorf("node %d was not restarted", c.nodes[i].id)
@@ -286,7 +286,7 @@ func TestSoakRaftCertificates_FilesRenewedUnattended(t *testing.T) {
 	status, _ := c.ops(t.Context(), "status", "--slow", "3", "--stack", c.stack)
 	t.Log(status.all())
 	wantAll(t, status.all(), "restart due", "RaftCertificateExpires")
-	const finding = ": the certificate that its Raft client loaded at startup expires"
+	const finding = ": the certificate that the node's Raft client loaded at startup expires"
 	wantAll(t, c.run(t, 10, "verify", "--slow", "3", "--only", "listeners").all(), kafka.Unit+finding, kafka.ControllerUnit+finding)
 	c.restartsInTime(t, renewed)
 	c.survivesFailovers(t, original)

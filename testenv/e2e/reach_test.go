@@ -56,14 +56,14 @@ const reachedConfig = `config:
 
 var sshCases = []sshCase{
 	{
-		name:    "a jump host, the only one whom the machine lets in",
+		name:    "jump host",
 		machine: "hostKey: {{.inner.HostKey}}",
 		ssh:     "privateKeyFile: {{.key}}, jump: {address: {{.gate.Address}}, hostKey: {{.gate.HostKey}}}",
 		arrange: func(t *testing.T, n sshTopology) { allowOnly(t, n.inner, "22", n.gate.Address) },
 	},
 	{
 		up:      true,
-		name:    "a chain of two jump hosts, with a user and a port of their own",
+		name:    "two jump hosts with a custom user and port",
 		machine: "hostKey: {{.inner.HostKey}}",
 		ssh: "privateKeyFile: {{.key}}, jump: {address: {{.second.Address}}, hostKey: {{.second.HostKey}}, user: ops, port: " + otherPort + ", " +
 			"jump: {address: {{.gate.Address}}, hostKey: {{.gate.HostKey}}}}",
@@ -74,13 +74,13 @@ var sshCases = []sshCase{
 		},
 	},
 	{
-		name:    "an agent that holds the key, which is in no file",
+		name:    "agent without a key file",
 		machine: "hostKey: {{.inner.HostKey}}",
 		ssh:     "agent: true",
 		arrange: func(t *testing.T, n sshTopology) { startAgent(t, n.key) },
 	},
 	{
-		name:    "an encrypted key that the agent holds, through a jump host",
+		name:    "encrypted key in the agent, through a jump host",
 		machine: "hostKey: {{.inner.HostKey}}",
 		ssh:     "agent: true, privateKeyFile: {{.encrypted}}, jump: {address: {{.gate.Address}}, hostKey: {{.gate.HostKey}}}",
 		arrange: func(t *testing.T, n sshTopology) {
@@ -89,19 +89,19 @@ var sshCases = []sshCase{
 		},
 	},
 	{
-		name:    "an encrypted key, with its passphrase among the stack's secrets",
+		name:    "encrypted key with the passphrase in a stack secret",
 		machine: "hostKey: {{.inner.HostKey}}",
 		ssh:     "privateKeyFile: {{.encrypted}}",
 		secrets: map[string]string{"sshPassphrase": passphrase},
 	},
 	{
-		name:    "an IPv6 address, from a known_hosts file",
+		name:    "IPv6 address with known_hosts",
 		machine: `sshAddress: "{{.six}}"`,
 		ssh:     "privateKeyFile: {{.key}}, knownHosts: {{.known}}",
 		arrange: func(t *testing.T, n sshTopology) { allowOnly(t, n.inner, "22", "127.0.0.1") },
 	},
 	{
-		name:    "another port, and a user of the machine's own whose sudo asks for nothing",
+		name:    "per-machine port and user with passwordless sudo",
 		machine: "hostKey: {{.inner.HostKey}}, port: " + otherPort + ", user: ops",
 		ssh:     "privateKeyFile: {{.key}}, user: nobody-there",
 		arrange: func(t *testing.T, n sshTopology) {
@@ -111,7 +111,7 @@ var sshCases = []sshCase{
 	},
 	{
 		up:      true,
-		name:    "a password, which sudo takes too, a shell that prints a line, and a hardened server's two sessions",
+		name:    "SSH and sudo password, shell banner and MaxSessions 2",
 		machine: "hostKey: {{.inner.HostKey}}, user: anna, port: " + otherPort,
 		ssh:     "",
 		secrets: map[string]string{"sshPassword": usersPassword, "sudoPassword": usersPassword},
@@ -123,7 +123,7 @@ var sshCases = []sshCase{
 		},
 	},
 	{
-		name:    "the OpenSSH client's own configuration: names, users, ports, keys, known hosts and a chain of jump hosts",
+		name:    "OpenSSH client configuration",
 		machine: "sshAddress: the-inner-one",
 		ssh:     "config: ~/.ssh/config",
 		arrange: func(t *testing.T, n sshTopology) {

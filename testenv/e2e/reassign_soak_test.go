@@ -274,7 +274,7 @@ func cordon(t *testing.T, admin sarama.ClusterAdmin, id int32, dirs string) {
 }
 
 func (c reassignCluster) warnsAboutRackSpread(t *testing.T) {
-	wantAll(t, c.run(t, 0, "topic reassign --remove-broker 4 --dry-run"), "warning: rack spread gets worse: orders-0, orders-1", "all replicas in rack north")
+	wantAll(t, c.run(t, 0, "topic reassign --remove-broker 4 --dry-run"), "warning: reduced rack fault tolerance: orders-0, orders-1", "all replicas in rack north")
 }
 
 func (c reassignCluster) readsForeignTimestamps(t *testing.T) {
@@ -290,9 +290,9 @@ func (c reassignCluster) readsForeignTimestamps(t *testing.T) {
 }
 
 func (c reassignCluster) keepsDeclaredThrottles(t *testing.T) {
-	wantAll(t, c.run(t, 0, "topic reassign slow --to 1,2 --yes"), "batch 1 of 1 moved")
-	wantAll(t, c.run(t, 0, "topic reassign --remove-throttles --yes"), "there are no throttles")
-	wantAll(t, c.run(t, 0, "topic describe slow"), "as the stack declares it", broker.LeaderReplicas+"=*", broker.FollowerReplicas+"=*")
+	wantAll(t, c.run(t, 0, "topic reassign slow --to 1,2 --yes"), "batch 1 of 1 complete: moved")
+	wantAll(t, c.run(t, 0, "topic reassign --remove-throttles --yes"), "no throttles found")
+	wantAll(t, c.run(t, 0, "topic describe slow"), "matches the stack file", broker.LeaderReplicas+"=*", broker.FollowerReplicas+"=*")
 }
 
 func (c reassignCluster) respectsCordons(t *testing.T) {
@@ -308,7 +308,7 @@ func (c reassignCluster) respectsCordons(t *testing.T) {
 	wantAll(t, c.run(t, 0, "topic reassign shared --remove-broker 4 --yes"), "warning: broker 3 is cordoned", "receipt: ")
 	c.run(t, 0, "topic alter shared --partitions 6 --yes")
 	wantNoReplicaOn(t, admin, 3, "shared")
-	wantAll(t, c.run(t, 0, "topic reassign --remove-throttles --yes"), "there are no throttles")
+	wantAll(t, c.run(t, 0, "topic reassign --remove-throttles --yes"), "no throttles found")
 	if got := cordonOf(t, admin, 3); got != "*" {
 		t.Errorf("the operator's cordon is %q, want it unchanged", got)
 	}
@@ -381,7 +381,7 @@ func (c reassignCluster) suggestsThrottle(t *testing.T) {
 	})
 	defer writer.Wait()
 	defer stop()
-	suggestion := regexp.MustCompile(`continue with (--throttle \d+)`)
+	suggestion := regexp.MustCompile(`rerun it with (--throttle \d+)`)
 	move := c.start(t, "topic reassign hot --to 1,2,4 --throttle 1 --yes")
 	move.until(t, "it suggests a throttle", func() bool { return suggestion.MatchString(move.output()) })
 	if err := move.cmd.Process.Signal(os.Interrupt); err != nil {
@@ -401,7 +401,7 @@ func (c reassignCluster) cancelsMovesToDeadBroker(t *testing.T) {
 	defer func() {
 		on(t, machine, "systemctl start weir-kafka.service")
 		eventually(t, "broker 4 is back", func() bool { live, _, _ := admin.DescribeCluster(); return len(live) == 4 })
-		wantAll(t, c.run(t, 0, "topic reassign --remove-throttles"), "there are no throttles")
+		wantAll(t, c.run(t, 0, "topic reassign --remove-throttles"), "no throttles found")
 	}()
 	wantAll(t, move.wait(t, 1), "broker 4 is down: cancelled the move of big-0")
 	wantNoReplicaOn(t, admin, 4, "big")
@@ -422,7 +422,7 @@ func (c reassignCluster) previewsDrain(t *testing.T) {
 	if err := c.write(c.stack, strings.Replace(config, ", k-4: 4}", "}\n      balance: always", 1)); err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, c.run(t, 0, "preview -o markdown"), "ops up first drains broker 4", "leaving-0", "rack spread gets worse", "k-4")
-	wantAll(t, c.run(t, 0, "up --yes --no-verify"), "rack spread gets worse")
+	wantAll(t, c.run(t, 0, "preview -o markdown"), "brokers to drain before any other change: 4", "leaving-0", "reduced rack fault tolerance", "k-4")
+	wantAll(t, c.run(t, 0, "up --yes --no-verify"), "reduced rack fault tolerance")
 	wantNoReplicaOn(t, c.admin(t), 4, "leaving")
 }

@@ -54,7 +54,7 @@ func TestRollingReboot_RebootsOnlyMachinesThatRequireIt(t *testing.T) {
 	if moved := unpreferred(t, brokers); len(moved) > 0 {
 		t.Errorf("not led by their preferred leaders: %v", moved)
 	}
-	wantAll(t, p.mustOps(t, 0, append(roll, "--dry-run")...).stdout, "weir-2  (its updates need no reboot)", "nothing to reboot")
+	wantAll(t, p.mustOps(t, 0, append(roll, "--dry-run")...).stdout, "weir-2  (no reboot required)", "nothing to reboot")
 }
 
 // bootTimes returns the start time of PID 1 on each machine, in host clock ticks.

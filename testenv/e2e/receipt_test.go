@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"context"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -57,7 +58,11 @@ func TestRollingRestart_StopsWhenCanaryRecordsAreLost(t *testing.T) {
 	deleted := deleteRecords(t, brokers)
 	r := p.mustOps(t, 1, "roll", "--stack", stackName, "--yes")
 	<-deleted
-	wantAll(t, r.all(), "acknowledged records are missing: 3 of ", "partition "+kafkacluster.ReceiptPrefix, "-0, offsets 0 to 2; ", "still to change")
+	lost := regexp.MustCompile(`\b3 of \d+ acknowledged canary records are missing from partition ` + kafkacluster.ReceiptPrefix + `\S*-0 \(offsets 0 to 2\); `)
+	if !lost.MatchString(r.all()) {
+		t.Errorf("want output that matches %s, got:\n%s", lost, r.all())
+	}
+	wantAll(t, r.all(), "stopped with changes still pending on ")
 	stopped := pids(t, "weir-kafka.service")
 	if forMachine(stopped, order[1]) != forMachine(began, order[1]) || forMachine(stopped, order[2]) != forMachine(began, order[2]) {
 		t.Errorf("processes %v, were %v: want only %s restarted", stopped, began, order[0])

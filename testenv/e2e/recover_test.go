@@ -51,13 +51,13 @@ func TestRecover_RebuildsStackFileWithoutRestart(t *testing.T) {
 		t.Errorf("the machines are not in their order:\n%s", text)
 	}
 	refused := p.mustOps(t, 2, slices.Concat([]string{"recover", "anew"}, flags)...)
-	wantAll(t, refused.stderr, "is not overwritten")
+	wantAll(t, refused.stderr, "will not be overwritten")
 
 	r = p.mustOps(t, 0, "preview", "--stack", "anew")
 	if step := regexp.MustCompile(`(?m)^ +(create|change|remove|start|stop|restart|enable) .*`).FindString(r.stdout); step != "" {
 		t.Errorf("the preview has the step %q:\n%s", step, r.stdout)
 	}
-	const copies = "keep Pulumi.anew.yaml under version control, and a copy of .weir/passphrase"
+	const copies = "keep Pulumi.anew.yaml under version control and store a backup of .weir/passphrase"
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", "anew", "--yes").all(), copies)
 	r = p.mustOps(t, 0, "up", "--stack", "anew", "--no-verify")
 	wantAll(t, r.stdout, "nothing to change")

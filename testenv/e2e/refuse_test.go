@@ -59,50 +59,50 @@ const setPasswords = "chpasswd --crypt-method SHA512 --sha-rounds 1000"
 
 var refusals = []refusal{
 	{
-		name: "a machine that nobody answers for", long: true,
+		name: "unreachable machine", long: true,
 		second:  "{name: bare-2, address: {{.nobody}}, hostKey: {{.second.HostKey}}}",
-		wantErr: []string{"machine bare-2 ({{.nobody}}:22)", "unreachable", "is the machine on"},
+		wantErr: []string{"machine bare-2 ({{.nobody}}:22)", "unreachable", "check that the machine is up"},
 	},
 	{
-		name:    "a machine with another host key than the pinned one",
+		name:    "host key mismatch",
 		second:  "{name: bare-2, address: {{.second.Address}}, hostKey: {{.first.HostKey}}}",
-		wantErr: []string{"machine bare-2 ({{.second.Address}}:22)", "host key mismatch: offered ", "expected ", "ssh-keyscan"},
+		wantErr: []string{"machine bare-2 ({{.second.Address}}:22)", "host key mismatch: got ", "expected ", "ssh-keyscan"},
 	},
 	{
-		name: "a machine that is not in known_hosts", long: true,
+		name: "host missing from known_hosts", long: true,
 		ssh: "{privateKeyFile: {{.second.PrivateKeyFile}}, knownHosts: {{.empty}}}", second: "{name: bare-2, address: {{.second.Address}}}",
-		wantErr: []string{"machine bare-2", "unknown host", "{{.empty}}", "ssh-keyscan"},
+		wantErr: []string{"machine bare-2", "unknown host key", "{{.empty}}", "ssh-keyscan"},
 	},
 	{
-		name:    "a private key that the machines do not know",
+		name:    "unauthorized private key",
 		ssh:     "{privateKeyFile: {{.stranger}}}",
 		wantErr: []string{"machine bare-1", "machine bare-2", "authentication failed for user root", "tried publickey", "authorized_keys"},
 	},
 	{
-		name: "a wrong password", long: true, ssh: "{}",
+		name: "wrong SSH password", long: true, ssh: "{}",
 		second:  "{name: bare-2, address: {{.second.Address}}, hostKey: {{.second.HostKey}}, user: anna}",
 		secrets: map[string]string{"sshPassword": "wrong-password-of-anna"},
-		wantErr: []string{"machine bare-2", "authentication failed for user anna", "password", "check user and password"},
+		wantErr: []string{"machine bare-2", "authentication failed for user anna", "password", "check the user name and password"},
 	},
 	{
-		name: "a user who may not use sudo", long: true,
+		name: "user not in sudoers", long: true,
 		second:  "{name: bare-2, address: {{.second.Address}}, hostKey: {{.second.HostKey}}, user: bert}",
 		secrets: map[string]string{"sudoPassword": usersPassword},
-		wantErr: []string{"machine bare-2", "user bert cannot become root", "the user may not use sudo", "group sudo"},
+		wantErr: []string{"machine bare-2", "user bert cannot become root", "the user is not allowed to use sudo", "sudo group"},
 	},
 	{
-		name:    "a user whose sudo asks for a password that is not set",
+		name:    "missing sudo password",
 		second:  "{name: bare-2, address: {{.second.Address}}, hostKey: {{.second.HostKey}}, user: anna}",
-		wantErr: []string{"machine bare-2", "user anna cannot become root", "sudo asks for a password", "set sudoPassword"},
+		wantErr: []string{"machine bare-2", "user anna cannot become root", "sudo requires a password", "ops secret set --stack refused sudoPassword"},
 	},
 	{
-		name: "a wrong password for sudo", long: true,
+		name: "wrong sudo password", long: true,
 		second:  "{name: bare-2, address: {{.second.Address}}, hostKey: {{.second.HostKey}}, user: anna}",
 		secrets: map[string]string{"sudoPassword": "wrong-password-of-anna"},
-		wantErr: []string{"machine bare-2", "user anna cannot become root", "sudo does not accept the password", "set sudoPassword"},
+		wantErr: []string{"machine bare-2", "user anna cannot become root", "sudo rejected the password", "ops secret set --stack refused sudoPassword"},
 	},
 	{
-		name: "a machine without sudo", long: true,
+		name: "sudo not installed", long: true,
 		second: "{name: bare-2, address: {{.second.Address}}, hostKey: {{.second.HostKey}}, user: anna}",
 		arrange: func(t *testing.T, _, second testenv.Machine) {
 			undo(t, second, "mv /usr/bin/sudo.away /usr/bin/sudo")
@@ -111,40 +111,40 @@ var refusals = []refusal{
 		wantErr: []string{"machine bare-2", "user anna cannot become root", "sudo is not installed", "install sudo"},
 	},
 	{
-		name:    "a machine without Java, and no source to install it from",
+		name:    "no Java and no package repository",
 		arrange: withoutJava,
-		wantErr: []string{"machine bare-2", "openjdk-17-jre-headless cannot be installed", "E: ", "give the machine a package source"},
+		wantErr: []string{"machine bare-2", "cannot install openjdk-17-jre-headless", "E: ", "configure a package repository"},
 		check:   "java",
 	},
 	{
-		name: "a port that another program listens on",
+		name: "port in use",
 		arrange: func(t *testing.T, _, second testenv.Machine) {
 			undo(t, second, "systemctl stop squatter")
 			on(t, second, "systemd-run --quiet --unit squatter /usr/sbin/sshd -D -p 2181\n"+
 				"for i in $(seq 100); do ss -Hltn | grep -q ':2181 ' && exit; sleep 0.05; done; exit 1")
 		},
-		wantErr: []string{"machine bare-2", "port 2181", "weir-zookeeper.service", "taken by sshd (pid ", "give it another port"},
+		wantErr: []string{"machine bare-2", "port 2181", "weir-zookeeper.service", "in use by sshd (pid ", "move it to another port"},
 		check:   "ports",
 	},
 	{
-		name: "a disk that is too small",
+		name: "disk too small",
 		rest: "\n    zookeeper: {heap: 256m}\n    kafka: {heap: 256m, dataDir: /srv/small/kafka}",
 		arrange: func(t *testing.T, _, second testenv.Machine) {
 			undo(t, second, "umount /srv/small; rmdir /srv/small")
 			on(t, second, "mkdir -p /srv/small; mount -t tmpfs -o size=64m small /srv/small")
 		},
-		wantErr: []string{"machine bare-2", "/srv/small/kafka has 64 MiB free", "expected at least 1.0 GiB", "mount a larger disk there"},
+		wantErr: []string{"machine bare-2", "/srv/small/kafka has only 64 MiB free", "expected at least 1.0 GiB", "mount a larger disk"},
 		check:   "space",
 	},
 	{
-		name: "machines that do not reach each other's ports",
+		name: "ports blocked between machines",
 		arrange: func(t *testing.T, first, second testenv.Machine) {
 			t.Cleanup(func() { heal(t, second) })
 			if err := second.Cut(t.Context(), first.Address); err != nil {
 				t.Fatal(err)
 			}
 		},
-		wantErr: []string{"machine bare-2", "no answer from {{.first.Address}}:2181, {{.first.Address}}:2888, {{.first.Address}}:3888", "firewall"},
+		wantErr: []string{"machine bare-2", "no response from {{.first.Address}}:2181, {{.first.Address}}:2888, {{.first.Address}}:3888", "firewall"},
 		check:   "reach",
 	},
 }

@@ -37,7 +37,7 @@ func TestRenameMachine_KeepsFiles(t *testing.T) {
 
 	named("new")
 	r := p.mustOps(t, 0, "preview", "--stack", "named")
-	wantAll(t, r.stdout, "change manifest "+manifest+" (the machine was old)", "remove Host old", "nothing is removed: the machine is new now")
+	wantAll(t, r.stdout, "change manifest "+manifest+" (machine renamed from old)", "remove Host old", "nothing is removed, because the machine was renamed to new")
 	wantNone(t, r.stdout, "remove file", "remove directory")
 	p.mustOps(t, 0, "up", "--stack", "named", "--no-verify")
 	after := state()

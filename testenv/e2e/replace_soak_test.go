@@ -24,7 +24,7 @@ func TestReplaceMachine_UnderLoad_Soak(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := p.mustOps(t, 1, "up", "--stack", stackName, "--no-verify")
-	wantAll(t, r.all(), "which was that of weir-3", "replaces: weir-3")
+	wantAll(t, r.all(), "previously belonged to weir-3", "replaces: weir-3")
 
 	if err := p.write(stackName, strings.Replace(replaced, "name: weir-5,", "name: weir-5, replaces: weir-3,", 1)); err != nil {
 		t.Fatal(err)
@@ -63,13 +63,13 @@ func TestRenameMachine_KeepsServicesRunning_Soak(t *testing.T) {
 	renamed := strings.NewReplacer(name, strings.Replace(name, m.Name+",", "db-1, replaces: "+m.Name+",", 1), "machine: "+m.Name, "machine: db-1").Replace(config)
 	declare(strings.Replace(renamed, ", replaces: "+m.Name, "", 1))
 	r := g.mustOps(t, 1, "up", "--stack", smallName, "--no-verify")
-	wantAll(t, r.all(), "which was that of "+m.Name, "write replaces: "+m.Name+" at the machine db-1")
+	wantAll(t, r.all(), "previously belonged to "+m.Name, "set replaces: "+m.Name+" on machine db-1")
 
 	// Changing the SSH address as well is rejected, because the same machine would be removed through one
 	// address and added through the other.
 	declare(strings.Replace(renamed, "address: "+m.Address, `sshAddress: "`+ipv6(t, m)+`", address: `+m.Address, 1))
 	r = g.mustOps(t, 1, "up", "--stack", smallName, "--no-verify")
-	wantAll(t, r.all(), "machine db-1: nothing was changed: it is machine "+m.Name+" by its manifests", "leave its address as it was")
+	wantAll(t, r.all(), "machine db-1: no changes were made: its manifests identify it as machine "+m.Name, "keep its old address")
 
 	declare(renamed)
 	r = g.mustOps(t, 0, "preview", "--stack", smallName)

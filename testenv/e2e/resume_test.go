@@ -131,7 +131,7 @@ func TestUpload_SkippedWhenArchiveIsCached(t *testing.T) {
 	for _, at := range []int{0, len(content) / 2} { // tar fails on the first corruption but does not notice the second
 		damaged := bytes.Clone(content)
 		damaged[at] ^= 1
-		if _, err := run(damaged); err == nil || !strings.Contains(err.Error(), packed.Digest+".tar was damaged, and is removed: run again") {
+		if _, err := run(damaged); err == nil || !strings.Contains(err.Error(), packed.Digest+".tar was corrupt and has been removed; rerun the command") {
 			t.Errorf("a pack damaged at %d: got %v, want that it was removed", at, err)
 		}
 		if _, err := os.Stat(cached); !errors.Is(err, os.ErrNotExist) {

@@ -71,7 +71,7 @@ func TestUp_RejectsMachineOfAnotherCluster(t *testing.T) {
 	p.mustOps(t, 0, "up", "--stack", "first", "--no-verify")
 	before := []string{fingerprint(t, free), fingerprint(t, taken)}
 	r := p.mustOps(t, 1, "up", "--stack", "second")
-	wantAll(t, r.stderr, "machine bare-3", `belongs to cluster "first"`, `expected none, or cluster "second"`, "/var/lib/weir/manifest/host.json", "take it out of that cluster first")
+	wantAll(t, r.stderr, "machine bare-3", `belongs to cluster "first"`, `expected an unused machine or a member of cluster "second"`, "/var/lib/weir/manifest/host.json", "remove the machine from that cluster first")
 	wantCleanOutput(t, r, nil)
 	wantUnchanged(t, free, before[0])
 	wantUnchanged(t, taken, before[1])

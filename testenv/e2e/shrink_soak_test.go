@@ -24,16 +24,16 @@ func TestEnsemble_ShrinksFromFiveToThreeUnderLoad_Soak(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := p.mustOps(t, 0, "up", "--stack", stackName)
-	wantAll(t, r.all(), "4 of 4 follow", "cluster "+stackName+" is healthy")
+	wantAll(t, r.all(), "4 of 4 followers", "cluster "+stackName+" is healthy")
 
 	if err := p.write(stackName, stackConfig); err != nil {
 		t.Fatal(err)
 	}
 	r = p.mustOps(t, 0, "preview", "--stack", stackName)
-	wantAll(t, r.stdout, "stop service weir-zookeeper.service", "it leaves", "changes in", "weir-4 leaves")
+	wantAll(t, r.stdout, "stop service weir-zookeeper.service", "(being removed)", "changes in", "remove weir-4 from the ensemble")
 	// The new member with the highest ID is usually the leader, so removing it forces an election.
 	r = p.mustOps(t, 0, "up", "--stack", stackName)
-	wantAll(t, r.all(), "2 of 2 follow", "cluster "+stackName+" is healthy")
+	wantAll(t, r.all(), "2 of 2 followers", "cluster "+stackName+" is healthy")
 	l.finish(t)
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify").stdout, "nothing to change")
 }

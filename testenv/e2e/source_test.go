@@ -61,11 +61,11 @@ func TestRelease_InstalledFromAnArchiveOnlyIfValid(t *testing.T) {
 		name, release string
 		want          []string
 	}{
-		{"an archive with another checksum", web.named("good", bad), []string{"/good", "expected checksum " + bad, "got " + sum, "nothing was kept"}},
-		{"a file with another checksum", fmt.Sprintf("release: {archive: %s, sha256: %s}", local, bad), []string{local, "expected checksum " + bad, "nothing was kept"}},
-		{"a download that ends early", web.named("cut", cut), []string{"/cut", "unexpected EOF"}},
-		{"an archive that is not there", web.named("absent", bad), []string{"/absent", "404 Not Found"}},
-		{"an archive with a path that leads out of it", web.named("escaping", escaping), []string{"/escaping", "/etc/cron.d/pwned", "is not a clean path inside the tree"}},
+		{"download with a wrong checksum", web.named("good", bad), []string{"/good", "checksum mismatch", "expected " + bad, "got " + sum, "the file was discarded"}},
+		{"local file with a wrong checksum", fmt.Sprintf("release: {archive: %s, sha256: %s}", local, bad), []string{local, "checksum mismatch", "expected " + bad, "the file was discarded"}},
+		{"truncated download", web.named("cut", cut), []string{"/cut", "unexpected EOF"}},
+		{"missing archive", web.named("absent", bad), []string{"/absent", "404 Not Found"}},
+		{"path traversal in the archive", web.named("escaping", escaping), []string{"/escaping", "/etc/cron.d/pwned", "must be relative, with no .. or empty elements"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p.writeRelease(t, m, c.release)

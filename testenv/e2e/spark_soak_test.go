@@ -28,7 +28,7 @@ func TestSparkCountsExactlyOnceUnderFaults_Soak(t *testing.T) {
 		{"the driver is killed", 3, "systemctl kill --signal=KILL weir-job-popular.service"},
 		{"a worker is killed", 2, "systemctl kill --signal=KILL weir-spark-worker.service"},
 		{"the master is killed", 1, "systemctl kill --signal=KILL weir-spark-master.service"},
-		{"the master is away for a minute", 1, "systemctl stop weir-spark-master.service; systemd-run --on-active=60 systemctl start weir-spark-master.service"},
+		{"the master is down for a minute", 1, "systemctl stop weir-spark-master.service; systemd-run --on-active=60 systemctl start weir-spark-master.service"},
 		{"the NameNode is killed", 1, "systemctl kill --signal=KILL weir-hdfs-namenode.service"},
 		{"the NameNode restarts", 1, "systemctl restart weir-hdfs-namenode.service"},
 		{"a DataNode is lost", 2, "systemctl stop weir-hdfs-datanode.service"},

@@ -30,19 +30,19 @@ func TestCalculator_ResumedInstanceCannotPublishStalePages(t *testing.T) {
 	}
 	quickCleaner(t)
 	x.startCalculator(0)
-	x.awaitLog(0, "partition taken", 3)
+	x.awaitLog(0, "partition acquired", 3)
 	visits := x.suspendWhilePublishing(0)
 
 	x.startCalculator(1)
-	x.awaitLog(1, "partition taken", 3)
+	x.awaitLog(1, "partition acquired", 3)
 	visits += x.visitAll()
 	x.awaitCounted()
 	x.stop(1, syscall.SIGTERM, 0) // a clean shutdown publishes everything
 	if err := x.calculators[0].Process.Signal(syscall.SIGCONT); err != nil {
 		t.Fatal(err)
 	}
-	x.awaitLog(0, "starting over from what is stored", 1)
-	x.awaitLog(0, "partition taken", 6)
+	x.awaitLog(0, "restarting from the stored state", 1)
+	x.awaitLog(0, "partition acquired", 6)
 	x.stop(0, syscall.SIGTERM, 0)
 
 	var view snapshot.View

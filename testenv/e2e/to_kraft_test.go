@@ -13,11 +13,11 @@ import (
 // migrateToKRaft migrates the adopted cluster to KRaft and removes ZooKeeper.
 func migrateToKRaft(t *testing.T, p project) {
 	t.Helper()
-	editAndUp(t, p, "may stay so", func(_, kafka map[string]any) {
+	editAndUp(t, p, "can stay unfinalized indefinitely", func(_, kafka map[string]any) {
 		settings, _ := kafka["config"].(map[string]any)
 		kafka["mode"], kafka["config"] = "kraft", merged(settings, map[string]any{"broker.heartbeat.interval.ms": 500, "broker.session.timeout.ms": 5000})
 	}, "--yes", "--no-verify")
-	editAndUp(t, p, "", func(cluster, _ map[string]any) { delete(cluster, "zookeeper") }, "--yes-finish", "--no-verify")
+	editAndUp(t, p, "", func(cluster, _ map[string]any) { delete(cluster, "zookeeper") }, "--yes-finalize", "--no-verify")
 }
 
 // editAndUp edits the adopted stack's file, runs ops up, and checks that the output contains want.

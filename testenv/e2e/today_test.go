@@ -47,7 +47,7 @@ func testKafka4Features(t *testing.T, p project, stack string, h existingCluster
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantMatch(t, ops("group", "lag"), fmt.Sprintf(`(?m)^behind +kept-0 +10 +%d +%d `, end, end-100), `(?m)^ahead +kept-1 +5000 .*beyond the end`)
+	wantMatch(t, ops("group", "lag"), fmt.Sprintf(`(?m)^behind +kept-0 +10 +%d +%d `, end, end-100), `(?m)^ahead +kept-1 +5000 .*beyond the log end offset`)
 
 	editStackFile(t, p, stack, func(cluster, _ map[string]any) {
 		cluster["topics"] = []any{map[string]any{"name": "orders", "partitions": 1, "replicationFactor": 1, "config": map[string]any{"cleanup.policy": "delete,delete"}}}

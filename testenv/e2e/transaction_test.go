@@ -50,7 +50,7 @@ func TestConsoleConsumer_ReportsOpenTransaction(t *testing.T) {
 	end(producer.CommitTxn)
 	write(20)
 	r := p.mustOps(t, 1, append(read, "--timeout", "2s")...)
-	wantAll(t, r.stderr, "70 records read", "a transaction is open at offset 71: the 20 offsets from there on cannot be read before it ends")
+	wantAll(t, r.stderr, "70 records read", "an open transaction at offset 71 blocks reading the remaining 20 offsets")
 	if lines := strings.Count(r.stdout, "\n"); lines != 70 {
 		t.Errorf("got %d records behind which a transaction is open, want 70", lines)
 	}

@@ -31,11 +31,11 @@ func TestUpgrade_BetweenKafka4Releases_Soak(t *testing.T) {
 	k.wantFeatureTable(t, "4.3.2")
 	l := startLoad(t, "next", k.brokers)
 	k.declare(t, "4.4.0")
-	wantAll(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes").stderr, "metadata.version 30 of 33", "kafka.version: 4.3.2 leads back")
+	wantAll(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes").stderr, "metadata.version 30 of 33", "downgrade by setting kafka.version to 4.3.2.")
 	k.declare(t, "4.3.2")
 	wantNone(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes", "--no-verify").all(), "feature levels")
 	k.declare(t, "4.4.0")
-	wantAll(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes-finish", "--no-verify").stderr, "metadata.version 30 of 33", "the run that upgrades the software does not raise them")
+	wantAll(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes-finalize", "--no-verify").stderr, "metadata.version 30 of 33", "an upgrade is never finalized in the run that installs it")
 	k.declare(t, "4.4.0, raiseLevels: true") // the non-interactive way to finalize, as used by Pulumi programs
 	k.wantFinalized(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes"))
 	l.finish(t)
@@ -82,7 +82,7 @@ func (k kraft) upgrade(t *testing.T) {
 	k.declare(t, "4.4.0")
 	leader := k.leader(t)
 	r := k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes", "--no-verify")
-	wantAll(t, r.stderr, "metadata.version 21 of 33", "kafka.version: 3.9.2 or 4.3.2 leads back", "bin/ops up --stack "+kraftStack+" --yes-finish")
+	wantAll(t, r.stderr, "metadata.version 21 of 33", "downgrade by setting kafka.version to 3.9.2 or 4.3.2.", "bin/ops up --stack "+kraftStack+" --yes-finalize")
 	if order := k.startOrder(t); order[2] != leader {
 		t.Errorf("the brokers were changed in the order %v, want the controllers' leader, %s, last", order, leader)
 	}
@@ -90,9 +90,9 @@ func (k kraft) upgrade(t *testing.T) {
 	wantAll(t, k.mustOps(t, 0, "status", "--stack", kraftStack).stdout, "metadata.version 21 of 33")
 
 	before := k.processes(t)
-	k.wantFinalized(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes-finish", "--no-verify"))
+	k.wantFinalized(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes-finalize", "--no-verify"))
 	k.declare(t, "3.9.2")
-	wantAll(t, k.mustOps(t, 1, "up", "--stack", kraftStack, "--yes").stderr, "metadata.version: is 33, and Kafka 3.9.2 knows none above 21")
+	wantAll(t, k.mustOps(t, 1, "up", "--stack", kraftStack, "--yes").stderr, "metadata.version: level 33 is finalized, but Kafka 3.9.2 supports at most 21")
 	if after := k.processes(t); !slices.Equal(after, before) {
 		t.Errorf("raising levels, or a refusal, restarted brokers: processes %v, were %v", after, before)
 	}

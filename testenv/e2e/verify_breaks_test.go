@@ -43,16 +43,16 @@ func breakages() []breakage {
 func brokenProcesses() []breakage {
 	return []breakage{
 		{
-			name:   "a broker that was stopped",
+			name:   "stopped broker",
 			breaks: func(t *testing.T, _ project) { stopUnit(t, "weir-2", kafkaUnit) },
 			wants: []want{
 				{check: "machines", machine: "weir-2", found: "weir-kafka.service is inactive"},
-				{check: "brokers", machine: "weir-2", found: "broker 1 does not answer"},
+				{check: "brokers", machine: "weir-2", found: "broker 1 did not respond"},
 				{check: "partitions", machine: "weir-2", found: "(__consumer_offsets-0"},
 			},
 		},
 		{
-			name: "a broker that was killed and does not come back", only: []string{"machines"},
+			name: "killed broker that is not restarted", only: []string{"machines"},
 			breaks: func(t *testing.T, _ project) {
 				dropIn(t, "weir-3", kafkaUnit, "Restart=no")
 				undo(t, machine("weir-3"), "systemctl start "+kafkaUnit)
@@ -61,24 +61,24 @@ func brokenProcesses() []breakage {
 			wants: []want{{check: "machines", machine: "weir-3", found: "weir-kafka.service is failed (failed, signal)"}},
 		},
 		{
-			name:   "a broker that was stopped by a signal",
+			name:   "suspended broker",
 			breaks: func(t *testing.T, _ project) { freeze(t, "weir-1", kafkaUnit) },
 			wants: []want{
-				{check: "machines", machine: "weir-1", found: "weir-kafka.service: its process"},
-				{check: "brokers", machine: "weir-1", found: "broker 0 does not answer"},
+				{check: "machines", machine: "weir-1", found: "weir-kafka.service: process "},
+				{check: "brokers", machine: "weir-1", found: "broker 0 did not respond"},
 			},
 		},
 		{
-			name: "a service that ends again and again, and runs between", quick: true, only: []string{"machines"},
+			name: "service in a crash loop", quick: true, only: []string{"machines"},
 			breaks: func(t *testing.T, _ project) {
 				undo(t, machine("weir-1"), "systemctl restart "+producerUnit)
 				dropIn(t, "weir-1", producerUnit, "RuntimeMaxSec=3")
 				on(t, machine("weir-1"), "systemctl restart "+producerUnit)
 			},
-			wants: []want{{check: "machines", machine: "weir-1", found: "weir-job-producer.service ended and was restarted"}},
+			wants: []want{{check: "machines", machine: "weir-1", found: "weir-job-producer.service exited and was restarted"}},
 		},
 		{
-			name: "a member of ZooKeeper that was stopped", quick: true, only: []string{"machines", "zookeeper"},
+			name: "stopped ZooKeeper member", quick: true, only: []string{"machines", "zookeeper"},
 			breaks: func(t *testing.T, _ project) { stopUnit(t, "weir-1", zookeeperUnit) },
 			wants: []want{
 				{check: "machines", machine: "weir-1", found: "weir-zookeeper.service is inactive"},
@@ -86,15 +86,15 @@ func brokenProcesses() []breakage {
 			},
 		},
 		{
-			name: "a member of ZooKeeper that was stopped by a signal", only: []string{"machines", "zookeeper"},
+			name: "suspended ZooKeeper member", only: []string{"machines", "zookeeper"},
 			breaks: func(t *testing.T, _ project) { freeze(t, "weir-2", zookeeperUnit) },
 			wants: []want{
-				{check: "machines", machine: "weir-2", found: "weir-zookeeper.service: its process"},
+				{check: "machines", machine: "weir-2", found: "weir-zookeeper.service: process "},
 				{check: "zookeeper", machine: "weir-2", found: "ZooKeeper: "},
 			},
 		},
 		{
-			name: "a unit that would not start with its machine", only: []string{"machines"},
+			name: "disabled unit", only: []string{"machines"},
 			breaks: func(t *testing.T, _ project) {
 				undo(t, machine("weir-3"), "systemctl enable "+kafkaUnit)
 				on(t, machine("weir-3"), "systemctl disable "+kafkaUnit)
@@ -102,16 +102,16 @@ func brokenProcesses() []breakage {
 			wants: []want{{check: "machines", machine: "weir-3", found: "weir-kafka.service is disabled"}},
 		},
 		{
-			name: "a limit that a drop-in lowers", only: []string{"limits"},
+			name: "open file limit lowered by a drop-in", only: []string{"limits"},
 			breaks: func(t *testing.T, _ project) {
 				undo(t, machine("weir-2"), "systemctl restart "+zookeeperUnit)
 				dropIn(t, "weir-2", zookeeperUnit, "LimitNOFILE=1024")
 				on(t, machine("weir-2"), "systemctl restart "+zookeeperUnit)
 			},
-			wants: []want{{check: "limits", machine: "weir-2", found: "weir-zookeeper.service may open 1024 files"}},
+			wants: []want{{check: "limits", machine: "weir-2", found: "weir-zookeeper.service has an open file limit of 1024"}},
 		},
 		{
-			name: "a console tool that cannot be run", only: []string{"console"},
+			name: "console tool not executable", only: []string{"console"},
 			breaks: func(t *testing.T, _ project) {
 				undo(t, machine("weir-1"), "chmod 0755 "+tools+"kafka-console-producer.sh")
 				on(t, machine("weir-1"), "chmod 0644 "+tools+"kafka-console-producer.sh")
@@ -124,7 +124,7 @@ func brokenProcesses() []breakage {
 func brokenNetworks() []breakage {
 	return []breakage{
 		{
-			name: "a machine that is frozen",
+			name: "frozen machine",
 			breaks: func(t *testing.T, _ project) {
 				t.Cleanup(func() {
 					if err := machine("weir-3").Unpause(cleanupContext(t)); err != nil {
@@ -138,12 +138,12 @@ func brokenNetworks() []breakage {
 			wants: []want{
 				{check: "machines", machine: "weir-3", found: "weir-3"},
 				{check: "zookeeper", machine: "weir-3", found: "ZooKeeper: "},
-				{check: "brokers", machine: "weir-3", found: "broker 2 does not answer"},
-				{check: "disk", machine: "weir-3", found: "could not be looked at"},
+				{check: "brokers", machine: "weir-3", found: "broker 2 did not respond"},
+				{check: "disk", machine: "weir-3", found: "cannot inspect the machine"},
 			},
 		},
 		{
-			name: "a machine whose packets all vanish",
+			name: "machine that drops all packets",
 			breaks: func(t *testing.T, _ project) {
 				t.Cleanup(func() { heal(t, machine("weir-2")) })
 				at := machine("weir-2")
@@ -154,22 +154,22 @@ func brokenNetworks() []breakage {
 			},
 			wants: []want{
 				{check: "machines", machine: "weir-2", found: "weir-2"},
-				{check: "brokers", machine: "weir-2", found: "broker 1 does not answer"},
+				{check: "brokers", machine: "weir-2", found: "broker 1 did not respond"},
 			},
 		},
 		{
-			name: "a way between two machines that is closed", quick: true, only: []string{"listeners"},
+			name: "port blocked between two machines", quick: true, only: []string{"listeners"},
 			breaks: func(t *testing.T, _ project) {
 				drop(t, "weir-2", "OUTPUT -d 172.30.78.13 -p tcp --dport 9092")
 			},
-			wants: []want{{check: "listeners", machine: "weir-2", found: "weir-2 does not reach broker 2 on weir-3 at 172.30.78.13:9092"}},
+			wants: []want{{check: "listeners", machine: "weir-2", found: "weir-2 cannot reach broker 2 on weir-3 at 172.30.78.13:9092"}},
 		},
 		{
-			name: "a listener that is closed to this computer alone", only: []string{"listeners"},
+			name: "listener blocked for this host only", only: []string{"listeners"},
 			breaks: func(t *testing.T, _ project) {
 				drop(t, "weir-3", "INPUT -s 172.30.78.1 -p tcp --dport 9092")
 			},
-			wants: []want{{check: "listeners", machine: "weir-3", found: "broker 2 at 172.30.78.13:9092 is not reached from this computer, as others are"}},
+			wants: []want{{check: "listeners", machine: "weir-3", found: "broker 2 at 172.30.78.13:9092 is unreachable from this host although other brokers are reachable"}},
 		},
 	}
 }
@@ -177,8 +177,9 @@ func brokenNetworks() []breakage {
 func brokenDisks() []breakage {
 	return []breakage{
 		{
-			name: "a data directory on a file system that is full", only: []string{"disk", "machines"},
-			breaks: func(t *testing.T, _ project) {
+			name: "full disk", only: []string{"disk", "machines"},
+			breaks: func(t *testing.T, p project) {
+				upOnCleanup(t, p) // completes the run that fails in wantUpReportsFullDisk
 				const data = "/var/lib/weir/kafka"
 				undo(t, machine("weir-3"), "systemctl stop "+kafkaUnit+"; umount "+data+"; umount /mnt; systemctl start "+kafkaUnit)
 				on(t, machine("weir-3"), "systemctl stop "+kafkaUnit+"\nmount --bind "+data+" /mnt\n"+
@@ -188,22 +189,44 @@ func brokenDisks() []breakage {
 				on(t, machine("weir-3"), "head -c 64M /dev/zero >"+data+"/filler || true")
 			},
 			wants: []want{{check: "disk", machine: "weir-3", found: "/var/lib/weir/kafka has 0 B free of 64 MiB"}},
+			then:  wantUpReportsFullDisk,
 		},
 		{
-			name: "a log directory that its broker may not write to", only: []string{"disk"},
+			name: "log directory with the wrong owner", only: []string{"disk"},
 			breaks: func(t *testing.T, _ project) {
 				undo(t, machine("weir-1"), "chown weir-kafka /var/lib/weir/kafka")
 				on(t, machine("weir-1"), "chown root /var/lib/weir/kafka")
 			},
-			wants: []want{{check: "disk", machine: "weir-1", found: "/var/lib/weir/kafka belongs to user 0"}},
+			wants: []want{{check: "disk", machine: "weir-1", found: "/var/lib/weir/kafka is owned by uid 0"}},
 		},
 	}
+}
+
+// wantUpReportsFullDisk checks that a failed ops up names the full data directory on weir-3. The run fails on an
+// unwritable limits file, because waiting for the broker to crash would be slow and unreliable.
+func wantUpReportsFullDisk(t *testing.T, p project) {
+	t.Helper()
+	const limits = "/etc/security/limits.d"
+	undo(t, machine("weir-3"), "umount "+limits)
+	on(t, machine("weir-3"), "mount -t tmpfs -o ro,mode=0755 empty "+limits)
+	t.Cleanup(func() {
+		if err := p.write(stackName, stackConfig); err != nil {
+			t.Error(err)
+		}
+	})
+	// The storage check would reject both tmpfs mounts before the run applies anything.
+	if err := p.write(stackName, stackConfig+"    os: {skipChecks: [storage]}\n"); err != nil {
+		t.Fatal(err)
+	}
+	r := p.mustOps(t, 1, "up", "--stack", stackName, "--yes", "--no-verify")
+	wantAll(t, r.stderr, "machine weir-3: disk is full: /var/lib/weir/kafka has ")
+	wantNone(t, r.stderr, "machine weir-1: disk is full", "machine weir-2: disk is full")
 }
 
 func brokenSettings() []breakage {
 	return []breakage{
 		{
-			name: "a listener that is advertised wrong", only: []string{"listeners"},
+			name: "wrong advertised listener", only: []string{"listeners"},
 			breaks: func(t *testing.T, _ project) {
 				edit(t, "weir-3", kafkaUnit, "/etc/weir/kafka/server.properties",
 					"s|^advertised.listeners=.*|advertised.listeners=PLAINTEXT://172.30.78.99:9092|")
@@ -211,37 +234,37 @@ func brokenSettings() []breakage {
 			wants: []want{{check: "listeners", machine: "weir-3", found: "broker 2 advertises 172.30.78.99:9092", others: true}},
 		},
 		{
-			name: "data that says it is another cluster's", only: []string{"brokers"},
+			name: "wrong cluster id in meta.properties", only: []string{"brokers"},
 			breaks: func(t *testing.T, _ project) {
 				edit(t, "weir-2", kafkaUnit, "/var/lib/weir/kafka/meta.properties", "s|^cluster.id=.*|cluster.id=AAAAAAAAAAAAAAAAAAAAAA|")
 			},
-			wants: []want{{check: "brokers", machine: "weir-2", found: `meta.properties says that the data is cluster "AAAAAAAAAAAAAAAAAAAAAA"'s`}},
+			wants: []want{{check: "brokers", machine: "weir-2", found: `meta.properties belongs to cluster "AAAAAAAAAAAAAAAAAAAAAA"`}},
 		},
 		{
-			name: "another id in ZooKeeper's file", quick: true, only: []string{"zookeeper"},
+			name: "wrong id in myid", quick: true, only: []string{"zookeeper"},
 			breaks: func(t *testing.T, _ project) {
 				edit(t, "weir-1", "", "/var/lib/weir/zookeeper/myid", "s|.*|7|")
 			},
-			wants: []want{{check: "zookeeper", machine: "weir-1", found: `myid holds "7"`}},
+			wants: []want{{check: "zookeeper", machine: "weir-1", found: `myid contains "7"`}},
 		},
 		{
-			name: "a member that runs with another ensemble", quick: true, only: []string{"zookeeper"},
+			name: "ZooKeeper member with a different server list", quick: true, only: []string{"zookeeper"},
 			breaks: func(t *testing.T, _ project) {
 				edit(t, "weir-1", zookeeperUnit, "/etc/weir/zookeeper/zookeeper.properties", "s|^server.3=[^:]*|server.3=172.30.78.99|")
 			},
 			wants: []want{{check: "zookeeper", machine: "weir-1", found: "", others: true}},
 		},
 		{
-			name: "a machine whose clock is a minute ahead", quick: true, only: []string{"clock"},
+			name: "system clock a minute ahead", quick: true, only: []string{"clock"},
 			breaks: func(t *testing.T, _ project) {
 				// Containers share the host's clock, so simulate skew with a wrapper around the date program.
 				undo(t, machine("weir-2"), "rm /usr/local/bin/date")
 				on(t, machine("weir-2"), `printf '#!/bin/sh\nexec /bin/date -d "+60 seconds" "$@"\n' >/usr/local/bin/date; chmod 0755 /usr/local/bin/date`)
 			},
-			wants: []want{{check: "clock", machine: "weir-2", found: "its clock is 1m0"}},
+			wants: []want{{check: "clock", machine: "weir-2", found: "the system clock is 1m0"}},
 		},
 		{
-			name: "a broker whose own clock is a minute ahead", only: []string{"clock"},
+			name: "broker clock a minute ahead", only: []string{"clock"},
 			breaks: func(t *testing.T, _ project) {
 				on(t, machine("weir-3"), "ls /usr/lib/*/faketime/libfaketime.so.1 2>/dev/null || { apt-get update && apt-get install -y --no-install-recommends libfaketime; } >/dev/null 2>&1")
 				library := strings.TrimSpace(on(t, machine("weir-3"), "ls /usr/lib/*/faketime/libfaketime.so.1"))
@@ -260,25 +283,25 @@ func brokenSettings() []breakage {
 func brokenTopics() []breakage {
 	return []breakage{
 		{
-			name: "a setting of a topic that somebody changed", quick: true, only: []string{"topics"},
+			name: "topic config changed manually", quick: true, only: []string{"topics"},
 			breaks: func(t *testing.T, _ project) { alter(t, behaviorTopic, "max.message.bytes", "1000000") },
 			wants:  []want{{check: "topics", machine: all, found: "max.message.bytes=1000000"}},
 		},
 		{
-			name: "more replicas wanted in sync than there are", only: []string{"topics"},
+			name: "min ISR above the replication factor", only: []string{"topics"},
 			breaks: func(t *testing.T, _ project) { alter(t, behaviorTopic, "min.insync.replicas", "4") },
 			wants:  []want{{check: "topics", machine: all, found: "min.insync.replicas=4"}},
 		},
 		{
-			name: "all replicas wanted in sync, and one broker away", only: []string{"partitions"},
+			name: "partitions under min ISR", only: []string{"partitions"},
 			breaks: func(t *testing.T, _ project) {
 				alter(t, behaviorTopic, "min.insync.replicas", "3")
 				stopUnit(t, "weir-3", kafkaUnit)
 			},
-			wants: []want{{check: "partitions", machine: "weir-3", found: "refuse writes"}},
+			wants: []want{{check: "partitions", machine: "weir-3", found: "are rejected: not enough in-sync replicas"}},
 		},
 		{
-			name: "a topic that was deleted", only: []string{"topics"},
+			name: "deleted topic", only: []string{"topics"},
 			breaks: func(t *testing.T, p project) {
 				upOnCleanup(t, p)
 				deleteTopic(t, behaviorDeadLetterTopic)
@@ -286,7 +309,7 @@ func brokenTopics() []breakage {
 			wants: []want{{check: "topics", machine: all, found: "topic user-behavior-topic.dead-letter does not exist"}},
 		},
 		{
-			name: "a partition too many", only: []string{"topics"},
+			name: "extra partition", only: []string{"topics"},
 			breaks: func(t *testing.T, p project) {
 				upOnCleanup(t, p)
 				t.Cleanup(func() { deleteTopic(t, behaviorDeadLetterTopic) })
@@ -297,7 +320,7 @@ func brokenTopics() []breakage {
 			wants: []want{{check: "topics", machine: all, found: "topic user-behavior-topic.dead-letter has 2 partitions", others: true}},
 		},
 		{
-			name: "a leader that is not the preferred one", quick: true, only: []string{"topics"},
+			name: "non-preferred leader", quick: true, only: []string{"topics"},
 			breaks: func(t *testing.T, _ project) {
 				partition, replicas := ledBy(t, behaviorTopic, 1)
 				assign(t, behaviorTopic, partition, rotate(replicas))
@@ -305,10 +328,10 @@ func brokenTopics() []breakage {
 				assign(t, behaviorTopic, partition, replicas)
 				t.Cleanup(func() { elect(t, brokers) })
 			},
-			wants: []want{{check: "topics", machine: "weir-2", found: "broker 1 does not lead partition user-behavior-topic-"}},
+			wants: []want{{check: "topics", machine: "weir-2", found: "broker 1 is the preferred leader but not the current leader for partition user-behavior-topic-"}},
 		},
 		{
-			name: "a broker that is to lead nothing", only: []string{"topics"},
+			name: "broker that is never the preferred leader", only: []string{"topics"},
 			breaks: func(t *testing.T, _ project) {
 				partition, replicas := ledBy(t, behaviorTopic, 1)
 				t.Cleanup(func() {
@@ -317,10 +340,10 @@ func brokenTopics() []breakage {
 				})
 				assign(t, behaviorTopic, partition, rotate(replicas))
 			},
-			wants: []want{{check: "topics", machine: "weir-2", found: "broker 1 is meant to lead no partition of user-behavior-topic", others: true}},
+			wants: []want{{check: "topics", machine: "weir-2", found: "broker 1 is not the preferred leader for any partition of user-behavior-topic", others: true}},
 		},
 		{
-			name: "a partition with a replica too few", only: []string{"topics"},
+			name: "partition with too few replicas", only: []string{"topics"},
 			breaks: func(t *testing.T, _ project) {
 				partition, replicas := ledBy(t, behaviorTopic, 1)
 				t.Cleanup(func() { assign(t, behaviorTopic, partition, replicas) })
@@ -329,11 +352,11 @@ func brokenTopics() []breakage {
 			wants: []want{{check: "topics", machine: all, found: " has 2 replicas", others: true}},
 		},
 		{
-			name: "a throttle that was left over", quick: true, only: []string{"topics"},
+			name: "leftover throttle", quick: true, only: []string{"topics"},
 			breaks: func(t *testing.T, _ project) {
 				alterBroker(t, "1", "leader.replication.throttled.rate", "1000000")
 			},
-			wants: []want{{check: "topics", machine: "weir-2", found: "a throttle was left, leader.replication.throttled.rate=1000000"}},
+			wants: []want{{check: "topics", machine: "weir-2", found: "broker 1 has a leftover throttle: leader.replication.throttled.rate=1000000"}},
 		},
 	}
 }
@@ -341,17 +364,17 @@ func brokenTopics() []breakage {
 func brokenJobs() []breakage {
 	return []breakage{
 		{
-			name: "a job that was stopped", quick: true, only: []string{"jobs"},
+			name: "stopped job", quick: true, only: []string{"jobs"},
 			breaks: func(t *testing.T, _ project) { stopUnit(t, "weir-1", producerUnit) },
 			wants:  []want{{check: "jobs", machine: "weir-1", found: "job producer is stopped", others: true}},
 		},
 		{
-			name: "a job that was stopped by a signal", only: []string{"jobs"},
+			name: "suspended job", only: []string{"jobs"},
 			breaks: func(t *testing.T, _ project) { freeze(t, "weir-2", popularityUnit) },
-			wants:  []want{{check: "jobs", machine: "weir-2", found: "weir-job-popularity.service: its process"}},
+			wants:  []want{{check: "jobs", machine: "weir-2", found: "weir-job-popularity.service: process "}},
 		},
 		{
-			name: "a state in which messages were counted twice", only: []string{"jobs"},
+			name: "messages counted twice", only: []string{"jobs"},
 			breaks: func(t *testing.T, _ project) { countTwice(t) },
 			wants:  []want{{check: "jobs", machine: "weir-2", found: "published n="}},
 		},

@@ -4,8 +4,8 @@ package e2e
 
 import "testing"
 
-// TestVerify_ReportsAllFaults_Soak breaks the cluster in every way there is, those that the tests try
-// each time included. One of them wants to reach Debian's packages.
+// TestVerify_ReportsAllFaults_Soak injects every fault, including the quick ones. One of them needs access to a
+// Debian package repository.
 func TestVerify_ReportsAllFaults_Soak(t *testing.T) {
 	runBreakages(t, func(breakage) bool { return true })
 }

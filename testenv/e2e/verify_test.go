@@ -29,6 +29,8 @@ type breakage struct {
 	// quick faults are part of every test run. The rest need a restart or overlap with another test, and run
 	// only in the soak tests.
 	quick bool
+	// then, if set, makes further assertions after verify has reported the fault and before it is repaired.
+	then func(t *testing.T, p project)
 }
 
 // want is an expected finding.
@@ -60,6 +62,9 @@ func runBreakages(t *testing.T, chosen func(breakage) bool) {
 			t.Cleanup(func() { p.wantHealthy(t, b.only) })
 			b.breaks(t, p)
 			b.wantReported(t, p)
+			if b.then != nil {
+				b.then(t, p)
+			}
 		})
 	}
 }
@@ -161,7 +166,7 @@ func (p project) staysHealthy(t *testing.T, runs int) {
 		t.Logf("run %d of %d: healthy in %s", i+1, runs, time.Since(began).Round(time.Millisecond))
 		if i == 0 {
 			// Each run must clean up everything except its topic.
-			wantAll(t, r.stdout, "3 coordinators", "6 replicas equal to their leaders", "9 connections between machines open", "partitions from where counting began")
+			wantAll(t, r.stdout, "3 coordinators", "6 followers match their leaders", "9 connections between machines succeeded", "partitions recounted in full")
 		}
 	}
 	groups := inside(t, "weir-1", tools+"kafka-consumer-groups.sh", "--bootstrap-server", brokers[0], "--list")

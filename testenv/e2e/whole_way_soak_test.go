@@ -33,7 +33,7 @@ func (h *existingCluster) modernize(t *testing.T, p project, replacement testenv
 	up("metadata.version 21 of 33", func(_, kafka map[string]any) {
 		kafka["version"], kafka["jvmOptions"] = "4.4.0", strings.Replace(quickJVMWithCDS, "3.9.2", "4.4.0", 1)
 	}, "--yes", "--no-verify")
-	up("is healthy", func(_, _ map[string]any) {}, "--yes-finish")
+	up("is healthy", func(_, _ map[string]any) {}, "--yes-finalize")
 
 	addFams(t, replacement)
 	up("is healthy", func(cluster, kafka map[string]any) {

@@ -54,7 +54,7 @@ func TestMinISR_TopicsStayWritableDuringChange_Soak(t *testing.T) {
 		}
 		return p.mustOps(t, 0, "up", "--stack", strictStack, "--no-verify").all()
 	}
-	wantAll(t, up("384m", "3"), "topic own needs all of its 3 replicas")
+	wantAll(t, up("384m", "3"), "topic own requires every replica to be in sync for acks=all writes (it has 3 replicas)")
 	for _, change := range []struct{ heap, minISR string }{{"385m", "2"}, {"386m", "3"}} {
 		refused := startWriting(t, []string{"172.30.112.11:9092", "172.30.112.12:9092", "172.30.112.13:9092"}, "default", "own")
 		up(change.heap, change.minISR)

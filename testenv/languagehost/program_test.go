@@ -71,10 +71,10 @@ func TestRun_ReportsExitStatus(t *testing.T) {
 		name, text, failure string
 		bail                bool
 	}{
-		{name: "well", text: "exit 0"},
-		{name: "with an error that the engine knows", text: "exit 32", bail: true},
-		{name: "with an error of its own", text: "exit 3", failure: "exit status 3"},
-		{name: "by a signal", text: "kill -9 $$", failure: "signal: killed"},
+		{name: "success", text: "exit 0"},
+		{name: "error already reported to the engine", text: "exit 32", bail: true},
+		{name: "other error", text: "exit 3", failure: "exit status 3"},
+		{name: "killed by a signal", text: "kill -9 $$", failure: "signal: killed"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, err := newHost(t, io.Discard).Run(t.Context(), script(t, c.text))

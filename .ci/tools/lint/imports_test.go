@@ -1,5 +1,5 @@
-// Package lint pins the linter versions and tests that the import rules reject violations. Without that test, a
-// rule that matches nothing would look the same as a rule that is never broken.
+// Package lint pins the linter versions, and tests that the import rules and the negative assertions of other tests
+// can still fail. A rule that matches nothing looks the same as a rule that is never broken.
 package lint
 
 import (
@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-func TestTheImportRuleHoldsTheArrows(t *testing.T) {
+func TestImportRules_RejectViolations(t *testing.T) {
 	tool := filepath.Join(t.TempDir(), "imports")
 	build := exec.Command("go", "build", "-o", tool, "./imports")
 	if out, err := build.CombinedOutput(); err != nil {
@@ -20,19 +20,19 @@ func TestTheImportRuleHoldsTheArrows(t *testing.T) {
 		name, file, imports string
 		allowed             bool
 	}{
-		{"provision does not know infra", "provision/a/a.go", "weir/infra/b", false},
-		{"provision does not know Pulumi", "provision/a/a.go", "github.com/pulumi/b", false},
-		{"provision does not know testenv, not even in tests", "provision/a/a_test.go", "weir/testenv", false},
-		{"jobs do not know provision", "jobs/a/a.go", "weir/provision/b", false},
-		{"testenv knows nobody", "testenv/a.go", "weir/provision/b", false},
-		{"end-to-end tests know all", "testenv/a_test.go", "weir/provision/b", true},
-		{"the resource Machine knows testenv", "infra/provider/container.go", "weir/testenv", true},
-		{"other resources do not", "infra/provider/kafka.go", "weir/testenv", false},
-		{"infra does not know ops", "infra/a/a.go", "weir/ops/b", false},
-		{"infra knows provision", "infra/a/a.go", "weir/provision/b", true},
-		{"ops knows provision", "ops/a.go", "weir/provision/b", true},
-		{"ops does not know the provider", "ops/a.go", "weir/infra/provider", false},
-		{"ops does not know testenv", "ops/a/a.go", "weir/testenv", false},
+		{"provision may not import infra", "provision/a/a.go", "weir/infra/b", false},
+		{"provision may not import Pulumi", "provision/a/a.go", "github.com/pulumi/b", false},
+		{"provision may not import testenv, not even in tests", "provision/a/a_test.go", "weir/testenv", false},
+		{"jobs may not import provision", "jobs/a/a.go", "weir/provision/b", false},
+		{"testenv imports no other part", "testenv/a.go", "weir/provision/b", false},
+		{"end-to-end tests may import anything", "testenv/a_test.go", "weir/provision/b", true},
+		{"the resource Machine may import testenv", "infra/provider/container.go", "weir/testenv", true},
+		{"other resources may not", "infra/provider/kafka.go", "weir/testenv", false},
+		{"infra may not import ops", "infra/a/a.go", "weir/ops/b", false},
+		{"infra may import provision", "infra/a/a.go", "weir/provision/b", true},
+		{"ops may import provision", "ops/a.go", "weir/provision/b", true},
+		{"ops may not import the provider", "ops/a.go", "weir/infra/provider", false},
+		{"ops may not import testenv", "ops/a/a.go", "weir/testenv", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			out, err := depguard(t, tool, c.file, c.imports)

@@ -1,12 +1,12 @@
-# The .deb and the .rpm. package.sh sets the variables.
+# nfpm configuration for the .deb and .rpm packages. package.sh sets the variables.
 name: weir
 arch: ${ARCH}
 version: ${VERSION}
 section: admin
 maintainer: The weir authors
 description: |
-  Kafka clusters on machines you own, over SSH.
-  It installs, changes, checks and repairs Kafka without Kubernetes.
+  Kafka clusters on your own machines, managed over SSH.
+  weir installs, reconfigures, verifies and repairs Kafka without Kubernetes.
 license: Apache-2.0
 contents:
   - expand: true
@@ -15,5 +15,5 @@ contents:
     type: tree
 overrides:
   deb:
-    recommends: [maven] # fetches the software of clusters, where no directory has it
+    recommends: [maven] # downloads the cluster software, unless it is available in a local directory
     suggests: [docker.io]

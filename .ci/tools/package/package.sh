@@ -1,7 +1,9 @@
 #!/bin/sh
-# package.sh DIR [SYSTEM...]: makes weir's packages in DIR: archives for Linux and macOS, .deb and .rpm for
-# Linux, and the checksums of all. SYSTEM is one of linux-amd64, linux-arm64, darwin-amd64, darwin-arm64;
-# without any, all. Run it after `make build`. WEIR_FORMATS leaves some out.
+# Usage: package.sh DIR [SYSTEM...]
+#
+# Builds weir's packages in DIR: archives for Linux and macOS, .deb and .rpm packages for Linux, and a
+# checksum file. SYSTEM is linux-amd64, linux-arm64, darwin-amd64 or darwin-arm64; the default is all four.
+# WEIR_FORMATS selects the formats. Run `make build` first.
 set -eu
 
 mkdir -p "$1"
@@ -11,7 +13,7 @@ shift
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../../.." && pwd)
 formats=${WEIR_FORMATS:-tar.gz deb rpm}
-# With the commit's time, a package takes the place of an older one.
+# The version includes the commit time, so that package managers treat a later build as an upgrade.
 version=${WEIR_VERSION:-$("$root/bin/ops" version --short)+$(TZ=UTC git -C "$root" log -1 --date=format-local:%Y%m%d%H%M --format=%cd)}
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -22,7 +24,7 @@ for system; do
     "$here/stage.sh" "$os" "$arch" "$work/$name"
     for format in $formats; do
         case $format-$os in
-        tar.gz-*) # one and the same source makes one and the same archive
+        tar.gz-*) # fix the order, owners and timestamps to make the archive reproducible
             tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner --mtime="$(git -C "$root" log -1 --format=%cI)" \
                 -czf "$out/$name.tar.gz" "$name"
             echo "$out/$name.tar.gz"

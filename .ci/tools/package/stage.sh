@@ -1,9 +1,11 @@
 #!/bin/sh
-# stage.sh OS ARCH DIR: lays out an installation below DIR, as it is below /usr: bin/ops, lib/weir with
-# the programs that ops runs and sends to machines, completions, man pages. Run it after `make build`.
-# WEIR_VERSION is the version, if not that of the source.
+# Usage: stage.sh OS ARCH DIR
+#
+# Stages an installation in DIR, with the same layout as /usr: bin/ops, shell completions, man pages, and
+# lib/weir, which contains the programs that ops runs or uploads to machines. WEIR_VERSION overrides the
+# version in the source. Run `make build` first.
 set -eu
-umask 022 # all users run it
+umask 022 # the installation must be readable by all users
 
 os=$1 arch=$2 dir=$3
 root=$(cd "$(dirname "$0")/../../.." && pwd)
@@ -13,15 +15,15 @@ mkdir -p "$dir/bin" "$dir/lib/weir/jobs" "$dir/share/doc/weir"
 version=${WEIR_VERSION:+-X weir/provision/programs.Version=$WEIR_VERSION}
 build() { GOOS=$os GOARCH=$arch go build -ldflags "-s -w $version" -o "$1" "$2"; }
 build "$dir/bin/ops" ./ops
-ln -sf ops "$dir/bin/weir" # another ops exists
-# By these names, it is the provider and the program that the pulumi CLI runs.
+ln -sf ops "$dir/bin/weir" # an alias, because an unrelated program is also called ops
+# Under these names, ops acts as the provider and as the program that the Pulumi CLI runs.
 ln -sf ../../bin/ops "$dir/lib/weir/pulumi-resource-weir"
 ln -sf ../../bin/ops "$dir/lib/weir/weir-stack"
 cp -R bin/jobs/. "$dir/lib/weir/jobs/"
 cp -R README.md LICENSE docs "$dir/share/doc/weir/"
 rm "$dir/share/doc/weir/docs/"*_test.go
 
-# What this computer's ops says of itself holds for all.
+# Man pages and completions are the same on every platform, so this host's ops generates them.
 bin/ops man "$dir/share/man/man1" >/dev/null
 complete() {
     mkdir -p "$dir/share/$2"

@@ -9,11 +9,11 @@ func TestPeek_InterpretsEmptyResponse(t *testing.T) {
 		found        Ahead
 		known, fails bool
 	}{
-		{"all behind was deleted", 20, 20, Ahead{Next: 20}, true, false},
+		{"all remaining records were deleted", 20, 20, Ahead{Next: 20}, true, false},
 		{"a transaction is open", 20, 10, Ahead{Next: 10, Open: true}, true, false},
-		{"a transaction is open behind what was deleted", 20, 15, Ahead{Next: 15, Open: true}, true, false},
-		{"a new leader does not know yet what all replicas have", 12, 12, Ahead{}, false, true},
-		{"a quota was exceeded, and nothing read", 20, unknownStable, Ahead{}, false, false},
+		{"a transaction is open after deleted records", 20, 15, Ahead{Next: 15, Open: true}, true, false},
+		{"a new leader's high watermark is lagging", 12, 12, Ahead{}, false, true},
+		{"a throttled, empty response", 20, unknownStable, Ahead{}, false, false},
 	} {
 		r := newTestReader(10)
 		r.highWater.Store(c.high)

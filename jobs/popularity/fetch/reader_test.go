@@ -58,9 +58,9 @@ func TestOffsetError_Message(t *testing.T) {
 		err  OffsetError
 		want []string
 	}{
-		{"deleted", OffsetError{Topic: "t", Partition: 3, Offset: 5, LogStart: 9, LogEnd: 20}, []string{"4 records were deleted", "below the start"}},
-		{"cut", OffsetError{Topic: "t", Partition: 3, Offset: 25, LogStart: 9, LogEnd: 20}, []string{"above the end of its log, 20"}},
-		{"cut and written anew", OffsetError{Topic: "t", Partition: 3, Offset: 15, LogEnd: 12, Diverged: true}, []string{"cut at 12", "offset 15"}},
+		{"deleted", OffsetError{Topic: "t", Partition: 3, Offset: 5, LogStart: 9, LogEnd: 20}, []string{"4 records were deleted", "below the log start offset"}},
+		{"truncated", OffsetError{Topic: "t", Partition: 3, Offset: 25, LogStart: 9, LogEnd: 20}, []string{"beyond the log end offset 20"}},
+		{"truncated and rewritten", OffsetError{Topic: "t", Partition: 3, Offset: 15, LogEnd: 12, Diverged: true}, []string{"truncated at or before offset 12", "offset 15"}},
 	} {
 		for _, want := range c.want {
 			if text := c.err.Error(); !strings.Contains(text, want) || !strings.Contains(text, "topic t partition 3") {

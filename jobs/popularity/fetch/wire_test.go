@@ -78,7 +78,7 @@ func TestParseResponse_AllVersions(t *testing.T) {
 				t.Fatalf("version %d, %d bytes of %d are read as a response", version, cut, len(frame))
 			}
 		}
-		if _, err := parse(frame, version, 8, 3); err == nil || !strings.Contains(err.Error(), "answer to request 7") {
+		if _, err := parse(frame, version, 8, 3); err == nil || !strings.Contains(err.Error(), "correlation id mismatch: got 7, expected 8") {
 			t.Errorf("version %d: the answer to another request gave %v", version, err)
 		}
 	}

@@ -70,7 +70,7 @@ func TestDecode_RejectsInvalidMessages(t *testing.T) {
 		{"a key without a partition", "x", "{}"},
 		{"a negative partition", "-1", "{}"},
 		{"a key without a page", "1/", page},
-		{"no JSON", "1", "x"},
+		{"invalid JSON", "1", "x"},
 		{"no state", "1/p", `{"from":1,"next":2,"sums":{},"added":{}}`},
 		{"offsets backwards", "1/p", `{"state":"s","from":3,"next":2,"sums":{},"added":{}}`},
 		{"nothing added from a known offset", "1/p", `{"state":"s","from":1,"next":2,"sums":{}}`},
@@ -78,7 +78,7 @@ func TestDecode_RejectsInvalidMessages(t *testing.T) {
 		{"a negative stay", "1/p", strings.Replace(page, `"sums":{}`, `"sums":{"stayNano":-1}`, 1)},
 		{"a marker of another partition", "1", `{"state":"s","partition":2}`},
 		{"more changes than pages", "1", `{"state":"s","partition":1,"changes":2,"pages":1}`},
-		{"a top that is none", TopKey, "x"},
+		{"an invalid ranking", TopKey, "x"},
 	} {
 		if m, err := Decode([]byte(c.key), []byte(c.value)); err == nil {
 			t.Errorf("%s: read as %+v", c.name, m)
@@ -109,14 +109,14 @@ func TestAssembler_YieldsOnlyCompletePublications(t *testing.T) {
 		messages [][]Message
 		want     []int64 // end offsets of the complete publications
 	}{
-		{"one behind the other", [][]Message{first, second}, []int64{8, 10}},
+		{"consecutive publications", [][]Message{first, second}, []int64{8, 10}},
 		{"the beginning was not read", [][]Message{first[1:], second}, []int64{10}},
-		{"compaction took a page", [][]Message{slices.Delete(slices.Clone(first), 1, 2), second}, []int64{10}},
-		{"one was cut off by a crash and is published again", [][]Message{first, second[:1], second}, []int64{8, 10}},
+		{"compaction removed a page", [][]Message{slices.Delete(slices.Clone(first), 1, 2), second}, []int64{10}},
+		{"republished after a crash", [][]Message{first, second[:1], second}, []int64{8, 10}},
 		{"one was sent twice", [][]Message{first, first, second}, []int64{8, 10}},
-		{"an old owner is late", [][]Message{second, first}, []int64{10}},
+		{"late messages from a previous owner", [][]Message{second, first}, []int64{10}},
 		{"nothing changed but the offset", [][]Message{published(5, 8, 0)}, []int64{8}},
-		{"a start that does not know what was added", [][]Message{published(-1, 8, 0, "a")}, []int64{8}},
+		{"a restart with unknown increments", [][]Message{published(-1, 8, 0, "a")}, []int64{8}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var a Assembler
@@ -147,15 +147,15 @@ func TestView_CompleteWhenTotalsMatch(t *testing.T) {
 		messages [][]Message
 		want     map[string]behavior.Sums // nil if the snapshot is incomplete
 	}{
-		{"nothing", nil, nil},
+		{"no messages", nil, nil},
 		{"one publication", [][]Message{first}, map[string]behavior.Sums{"a": {N: 1}, "b": {N: 1}}},
 		{"two", [][]Message{first, second}, both},
-		{"what compaction leaves", [][]Message{second}, both},
-		{"compaction took a page for a publication that was cut off", [][]Message{first[1:], second[:1]}, nil},
+		{"after compaction", [][]Message{second}, both},
+		{"compaction replaced a page with one from an incomplete publication", [][]Message{first[1:], second[:1]}, nil},
 		{"until the next marker", [][]Message{first[1:], second[:1], second}, both},
 		{"a page was lost", [][]Message{first[1:]}, nil},
-		{"what an owner before had on its way comes late", [][]Message{first, second, first}, both},
-		{"or was cut off", [][]Message{first, second, first[:1]}, both},
+		{"a late publication from a previous owner", [][]Message{first, second, first}, both},
+		{"a late, incomplete publication from a previous owner", [][]Message{first, second, first[:1]}, both},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var v View

@@ -104,8 +104,8 @@ func TestViews_MatchPerVisitCount(t *testing.T) {
 		{"half an hour", "Asia/Kolkata", "2026-05-05"},
 		{"three quarters of an hour", "Asia/Kathmandu", "2026-05-05"},
 		{"clocks that are set back by half an hour", "Australia/Lord_Howe", "2026-04-05"},
-		{"a day behind one that never was", "Pacific/Apia", "2011-12-31"},
-		{"clocks behind UTC by an odd time", "America/St_Johns", "2026-03-08"},
+		{"the day after a skipped day", "Pacific/Apia", "2011-12-31"},
+		{"a fractional negative UTC offset", "America/St_Johns", "2026-03-08"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := Settings{Zone: zone(t, c.zone), HalfLife: time.Duration(1+rng.IntN(9)) * time.Hour}

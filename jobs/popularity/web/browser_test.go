@@ -100,7 +100,7 @@ func TestPage_UpdatesLiveAndReportsOutages(t *testing.T) {
 	stale := standingOf("new")
 	stale.Stale = true
 	s.standing.Store(stale)
-	b.Await(waitTimeout, "document.getElementById('notice').textContent.includes('Kafka does not answer')")
+	b.Await(waitTimeout, "document.getElementById('notice').textContent.includes('Kafka is not responding')")
 	b.CheckAccessibility()
 	s.standing.Store(standingOf("again"))
 	b.Await(waitTimeout, "document.getElementById('notice').textContent === '' && "+first+" === 'again'")
@@ -172,7 +172,7 @@ func TestPage_SupportsKeyboardAndBothLanguages(t *testing.T) {
 		t.Errorf("nobody sees where the keyboard is: its outline is %s", style)
 	}
 	b.Press(kb.ArrowLeft + kb.ArrowLeft)
-	b.Await(waitTimeout, "document.getElementById('notice').textContent.includes('does not keep the sums')")
+	b.Await(waitTimeout, "document.getElementById('notice').textContent.includes('does not retain the totals')")
 	b.Go("http://" + s.address + "/")
 	b.Await(waitTimeout, "document.body.dataset.state === 'live'")
 	b.Press(kb.Tab)

@@ -86,7 +86,7 @@ func TestRenewal_LongRunningProcessIsStillFenced(t *testing.T) {
 		name  string
 		every time.Duration // interval between the older process's records
 		runs  time.Duration
-	}{{"that sends all the time", 10 * time.Minute, 8 * time.Hour}, {"that had nothing to send", 9 * time.Hour, 8 * time.Hour}} {
+	}{{"active", 10 * time.Minute, 8 * time.Hour}, {"idle", 9 * time.Hour, 8 * time.Hour}} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				k, r := &coordinator{ttl: 3 * time.Hour}, &replica{}
@@ -127,9 +127,9 @@ func TestRenewal_SuspendedProcessRenewsBeforeSending(t *testing.T) {
 		later    time.Duration // time elapsed since the takeover
 		want     any
 	}{
-		{"another has the run", true, time.Minute, new(*FencedError)},
-		{"another had it, and is forgotten too", true, 4 * time.Hour, new(*ExpiredError)},
-		{"nobody can tell whether another had it", false, 0, new(*ExpiredError)},
+		{"taken over", true, time.Minute, new(*FencedError)},
+		{"taken over, then expired", true, 4 * time.Hour, new(*ExpiredError)},
+		{"expired without a takeover", false, 0, new(*ExpiredError)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

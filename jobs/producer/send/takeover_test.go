@@ -26,11 +26,11 @@ func TestTakeOver_RetriesOnlyRetriableErrors(t *testing.T) {
 		refreshes int
 		want      error
 	}{
-		{"it succeeds", nil, 1, 0, nil},
-		{"the coordinator is elsewhere", []error{sarama.ErrNotCoordinatorForConsumer, sarama.ErrConsumerCoordinatorNotAvailable}, 3, 2, nil},
+		{"success", nil, 1, 0, nil},
+		{"the coordinator moved", []error{sarama.ErrNotCoordinatorForConsumer, sarama.ErrConsumerCoordinatorNotAvailable}, 3, 2, nil},
 		{"a marker is not written yet", []error{sarama.ErrConcurrentTransactions}, 2, 0, nil},
-		{"another has the run", []error{sarama.ErrProducerFenced}, 1, 0, sarama.ErrProducerFenced},
-		{"it is not allowed", []error{sarama.ErrTransactionalIDAuthorizationFailed}, 1, 0, sarama.ErrTransactionalIDAuthorizationFailed},
+		{"fenced", []error{sarama.ErrProducerFenced}, 1, 0, sarama.ErrProducerFenced},
+		{"not authorized", []error{sarama.ErrTransactionalIDAuthorizationFailed}, 1, 0, sarama.ErrTransactionalIDAuthorizationFailed},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

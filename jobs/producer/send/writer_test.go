@@ -157,20 +157,20 @@ func TestWriter_FatalErrors(t *testing.T) {
 	}{
 		{"a batch that is too large", func(batchID) error { return sarama.ErrMessageSizeTooLarge }, "",
 			new(*UndeliveredError), `message "0" was not acknowledged`},
-		{"no answer within the bound", func(batchID) error { return sarama.ErrNotEnoughReplicas }, "",
-			new(*UndeliveredError), "no answer within 1h0m0s; the last problem was:"},
-		{"a gap where nothing is missing", func(b batchID) error {
+		{"delivery timeout", func(batchID) error { return sarama.ErrNotEnoughReplicas }, "",
+			new(*UndeliveredError), "delivery timed out after 1h0m0s (last error:"},
+		{"an unexpected sequence gap", func(b batchID) error {
 			if b.sequence > 0 {
 				return sarama.ErrOutOfOrderSequenceNumber
 			}
 			return nil
-		}, "", new(*LostError), "lost records that it had acknowledged"},
+		}, "", new(*LostError), "lost acknowledged records"},
 		{"another producer with the same run", func(b batchID) error {
 			if b.sequence > 0 {
 				return sarama.ErrInvalidProducerEpoch
 			}
 			return nil
-		}, "nightly", new(*FencedError), `taken over the run "nightly"`},
+		}, "nightly", new(*FencedError), `taken over run "nightly"`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -21,16 +21,16 @@ func TestWrite_ListsDeclaredAndUndeclared(t *testing.T) {
 	if err := Write(&text, Undeclared(rules), table.Style{}); err != nil {
 		t.Fatal(err)
 	}
-	const want = `USER          LOGS IN BY            RIGHTS  QUOTAS                   DECLARED
-idle          password              0       -                        no
-job-producer  certificate           0       -                        yes
-mallory       certificate           1       -                        no
-shop          new and old password  1       producer_byte_rate=1000  yes
+	const want = `USER          AUTHENTICATION           ACLS  QUOTAS                   DECLARED
+idle          password                 0     -                        no
+job-producer  certificate              0     -                        yes
+mallory       certificate              1     -                        no
+shop          passwords (old and new)  1     producer_byte_rate=1000  yes
 
-an old password works until it is ended: ops user password NAME --end-old
+an old password remains valid until you revoke it with ` + "`ops user password NAME --revoke-old`" + `
 
-a user whom nobody declared stays until: ops user delete NAME
-USER     MAY                    DECLARED
+undeclared users are not deleted automatically; to delete one, run ` + "`ops user delete NAME`" + `
+USER     PERMISSION             DECLARED
 mallory  Write on topic orders  no
 `
 	if text.String() != want {

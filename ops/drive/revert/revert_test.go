@@ -157,7 +157,7 @@ func TestFind(t *testing.T) {
 			old := "{}\n  weir:sshPassword: {secure: 'v1:old'}"
 			c.apply(c.commit(old), old)
 			c.apply(unfetched, "{}\n  weir:sshPassword: {secure: 'v1:new'}")
-		}, []string{"weir:sshPassword would change to its previous value"}},
+		}, []string{"weir:sshPassword would revert to its previous value"}},
 		{"shallow clone", func(c *checkout) {
 			c.commit(retention(7))
 			c.apply(unfetched, retention(30))

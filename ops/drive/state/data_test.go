@@ -16,13 +16,13 @@ func TestMachinesLosingData(t *testing.T) {
 		name, resources string
 		want            []string
 	}{
-		{"nothing was applied", `{"type": "weir:index:Kafka", "inputs": {"brokers": [{"machine": "a"}]}}`, nil},
-		{"machines of people's own, no containers", kafka, []string{"a", "b"}},
-		{"a file system's machines", `{"type": "weir:index:Hdfs", "inputs": {"deleteData": true, "nameNode": {"machine": "a"}, "dataNodes": [{"machine": "a"}, {"machine": "b"}]}}`, []string{"a", "b"}},
-		{"a job's machine", `{"type": "weir:index:Job", "inputs": {"deleteData": true, "machine": "d"}}`, []string{"d"}},
-		{"a topic goes with its cluster", `{"type": "weir:index:Topic", "inputs": {"deleteData": true, "brokers": [{"machine": "a"}]}}`, nil},
-		{"what cannot be read is asked about", `{"type": "weir:index:Kafka", "inputs": {"deleteData": true, "brokers": "?"}}`,
-			[]string{"weir:index:Kafka (its state cannot be read)"}},
+		{"deleteData not applied", `{"type": "weir:index:Kafka", "inputs": {"brokers": [{"machine": "a"}]}}`, nil},
+		{"excludes containers", kafka, []string{"a", "b"}},
+		{"HDFS", `{"type": "weir:index:Hdfs", "inputs": {"deleteData": true, "nameNode": {"machine": "a"}, "dataNodes": [{"machine": "a"}, {"machine": "b"}]}}`, []string{"a", "b"}},
+		{"job", `{"type": "weir:index:Job", "inputs": {"deleteData": true, "machine": "d"}}`, []string{"d"}},
+		{"ignores topics", `{"type": "weir:index:Topic", "inputs": {"deleteData": true, "brokers": [{"machine": "a"}]}}`, nil},
+		{"unreadable inputs require confirmation", `{"type": "weir:index:Kafka", "inputs": {"deleteData": true, "brokers": "?"}}`,
+			[]string{"weir:index:Kafka (unreadable state)"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			state := `{"checkpoint": {"latest": {"resources": [{"type": "pulumi:pulumi:Stack"}, ` + c.resources + `]}}}`
@@ -50,8 +50,8 @@ func TestRemains_ListsDataAndUsers(t *testing.T) {
 		name, applied string
 		a, d          []string
 	}{
-		{"data stays", "", []string{"/srv/kafka", "user weir-kafka"}, []string{"/var/lib/weir/kafka-controller"}},
-		{"data goes", `"deleteData": true,`, []string{"user weir-kafka"}, nil},
+		{"data is kept", "", []string{"/srv/kafka", "user weir-kafka"}, []string{"/var/lib/weir/kafka-controller"}},
+		{"data is deleted", `"deleteData": true,`, []string{"user weir-kafka"}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s, err := Parse([]byte(`{"checkpoint": {"latest": {"resources": [` + rest + strings.Replace(kafka, "DELETE", c.applied, 1) + `]}}}`))

@@ -23,7 +23,7 @@ func TestCARotation(t *testing.T) {
 	trusted := old.RotateTo(cas[1])
 	reissued, _ := trusted.Advance(certificate.Reissued)
 	dropped, _ := reissued.Advance(certificate.Dropped)
-	const resume = "is not complete; run ops up --stack lab"
+	const resume = "is incomplete; run `ops up --stack lab`"
 	for _, c := range []struct {
 		name                     string
 		saved, pending, finished certificate.Bundle
@@ -32,10 +32,10 @@ func TestCARotation(t *testing.T) {
 		{name: "no rotation", saved: old, finished: old},
 		{name: "an unrelated change failed", saved: old, finished: old, outputs: `, "unfinished": "x"`},
 		{name: "step 1 killed", saved: old, pending: trusted, finished: old, step: "step 1", want: resume},
-		{name: "step 1", saved: trusted, finished: trusted, step: "step 1", want: "ops certificate --stack lab --reissue"},
-		{name: "a machine waits", saved: trusted, finished: trusted, outputs: `, "waiting": {"m1": "off"}`, step: "step 1", want: resume},
-		{name: "jobs lack step 2", saved: reissued, finished: trusted, step: "step 2", want: resume},
-		{name: "step 2", saved: reissued, finished: reissued, step: "step 2", want: "ops certificate --stack lab --drop-old-ca"},
+		{name: "step 1", saved: trusted, finished: trusted, step: "step 1", want: "`ops certificate --stack lab --reissue`"},
+		{name: "deferred machine", saved: trusted, finished: trusted, outputs: `, "waiting": {"m1": "off"}`, step: "step 1", want: resume},
+		{name: "step 2 not applied to jobs", saved: reissued, finished: trusted, step: "step 2", want: resume},
+		{name: "step 2", saved: reissued, finished: reissued, step: "step 2", want: "`ops certificate --stack lab --drop-old-ca`"},
 		{name: "step 3 failed", saved: dropped, finished: reissued, outputs: `, "unfinished": "x"`, step: "step 3", want: resume},
 		{name: "step 3", saved: dropped, finished: dropped},
 	} {

@@ -27,10 +27,10 @@ func TestDriver_ReturnsProcessToStop(t *testing.T) {
 		want int
 	}{
 		{"ops drives the engine", runlog.Begin{Command: "up", On: "here", PID: 4711}, false, 4711},
-		{"the engine was typed", runlog.Begin{Command: runlog.PulumiCommand, On: "here", PID: 4711}, false, engine},
-		{"ops is on another computer", runlog.Begin{Command: "up", On: "there", PID: 4711}, false, engine},
-		{"ops waits for the engine to end", runlog.Begin{Command: "up", On: "here", PID: 4711}, true, engine},
-		{"it is this process that waits", runlog.Begin{Command: "up", On: "here", PID: os.Getpid()}, false, engine},
+		{"pulumi was run directly", runlog.Begin{Command: runlog.PulumiCommand, On: "here", PID: 4711}, false, engine},
+		{"ops runs on another host", runlog.Begin{Command: "up", On: "there", PID: 4711}, false, engine},
+		{"ops is waiting for the lock", runlog.Begin{Command: "up", On: "here", PID: 4711}, true, engine},
+		{"this process is waiting for the lock", runlog.Begin{Command: "up", On: "here", PID: os.Getpid()}, false, engine},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s, began := Stack{Runs: runlog.In(t.TempDir(), "prod")}, time.Now()
@@ -45,7 +45,7 @@ func TestDriver_ReturnsProcessToStop(t *testing.T) {
 			defer log.Close()
 			typed := ""
 			if c.want != engine {
-				typed = " (ops up)"
+				typed = " (`ops up`)"
 			}
 			if got, command := s.driver(held); got != c.want || command != typed {
 				t.Errorf("got process %d%s, want %d%s", got, command, c.want, typed)
@@ -70,7 +70,7 @@ func TestWait_CancellationReportsNoChanges(t *testing.T) {
 		t.Fatal(err)
 	}
 	err = At(s).Wait(ctx)
-	if !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "interrupted before anything was changed") {
+	if !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "interrupted before any changes were made") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -103,19 +103,19 @@ func TestLock_ClearedOnlyIfHolderIsCertainlyDead(t *testing.T) {
 	}
 	boot, _, _ := strings.Cut(pidSpace(), " ")
 	if boot == "" {
-		t.Skip("this system does not tell processes of computers apart: it has no /proc")
+		t.Skip("identifying a process's host requires /proc")
 	}
 	for name, c := range map[string]struct {
 		space  string
 		shared bool
 		clears bool
 	}{
-		"one of this computer":                                 {pidSpace(), true, true},
-		"one that Pulumi's CLI wrote":                          {"", false, true},
-		"one that Pulumi's CLI wrote into a shared directory":  {"", true, false},
-		"a computer's of the same name, in a shared directory": {"another pid:[1]", true, false},
-		"one from before this computer started":                {"another pid:[1]", false, true},
-		"a container's on this computer":                       {boot + " pid:[1]", false, false},
+		"this host":                           {pidSpace(), true, true},
+		"Pulumi CLI":                          {"", false, true},
+		"Pulumi CLI in a shared directory":    {"", true, false},
+		"same hostname in a shared directory": {"another pid:[1]", true, false},
+		"before the last reboot":              {"another pid:[1]", false, true},
+		"container on this host":              {boot + " pid:[1]", false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := Stack{Name: "prod", Project: "weir", Dir: t.TempDir(), Shared: c.shared, Runs: runlog.In(t.TempDir(), "prod"), Say: func(string) {}}

@@ -18,7 +18,7 @@ func TestOptions_Validate(t *testing.T) {
 		"--size 7":          func(o *Options) { o.Size = 7 },
 		"--rate -1":         func(o *Options) { o.Rate = -1 },
 		"--partitions 1000": func(o *Options) { o.Partitions = 1000 },
-		"more than":         func(o *Options) { o.Records, o.Size = MaxRecords, 1000 },
+		"exceeds the limit": func(o *Options) { o.Records, o.Size = MaxRecords, 1000 },
 	} {
 		o := valid
 		change(&o)

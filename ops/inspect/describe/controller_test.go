@@ -54,11 +54,11 @@ func TestFindController_ByIDOrMachine(t *testing.T) {
 		name, arg, want, wantErr string
 		kafka                    *inventory.Kafka
 	}{
-		{"by its id", "3002", "b", "", dedicated},
-		{"by its machine", "a", "a", "", dedicated},
-		{"a broker", "1", "", `no controller "1"; it has 3001 (a), 3002 (b)`, dedicated},
-		{"where brokers are the controllers", "1", "", "ops describe broker", &inventory.Kafka{Mode: "kraft", Version: "4.4.0", Brokers: map[string]int32{"a": 1}}},
-		{"with ZooKeeper", "1", "", "no controllers", &inventory.Kafka{Version: "3.9.2", Brokers: map[string]int32{"a": 1}}},
+		{"by id", "3002", "b", "", dedicated},
+		{"by machine", "a", "a", "", dedicated},
+		{"a broker", "1", "", `unknown controller "1" (available: 3001 (a), 3002 (b))`, dedicated},
+		{"combined mode", "1", "", "ops describe broker", &inventory.Kafka{Mode: "kraft", Version: "4.4.0", Brokers: map[string]int32{"a": 1}}},
+		{"with ZooKeeper", "1", "", "the stack has no dedicated controllers", &inventory.Kafka{Version: "3.9.2", Brokers: map[string]int32{"a": 1}}},
 	} {
 		s, err := connect.Open(t.Context(), inventory.Cluster{Name: "test", Machines: []inventory.Machine{{Name: "a"}, {Name: "b"}}, Kafka: c.kafka}, connect.Options{})
 		if err != nil {

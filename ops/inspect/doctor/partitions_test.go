@@ -18,7 +18,7 @@ func TestPartitions(t *testing.T) {
 		{"broker 0 leads", "4.4.0", "single", 0, nil, ""},
 		{"canary topic", "4.4.0", cluster.ReceiptPrefix + "1", -1, nil, ""},
 		{"all brokers run", "4.4.0", "single", -1, nil, "elect --unclean single --dry-run"},
-		{"a broker is down", "4.4.0", "single", -1, []string{"broker 0 on a"}, "bring back the services"},
+		{"a broker is down", "4.4.0", "single", -1, []string{"broker 0 on a"}, "restore the services listed above"},
 		{"no election API", "0.8.2.1", "single", -1, nil, "see docs/data.md"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -84,12 +84,12 @@ func TestCrashLoops_IncludesLastError(t *testing.T) {
 		t.Fatalf("got %+v, want one problem", r.Findings)
 	}
 	got := r.Findings[0]
-	for _, want := range []string{"weir-kafka.service ends again and again", "started again 2 times", "No readable meta.properties files found"} {
+	for _, want := range []string{"weir-kafka.service is crash-looping", "after 2 automatic restarts", "No readable meta.properties files found"} {
 		if !strings.Contains(got.Found, want) {
 			t.Errorf("got %q, want %q", got.Found, want)
 		}
 	}
-	if !strings.Contains(got.Fix, "ops up repairs") || !strings.Contains(got.Fix, "ops logs --service kafka a") {
+	if !strings.Contains(got.Fix, "run `ops up` to repair") || !strings.Contains(got.Fix, "ops logs --service kafka a") {
 		t.Errorf("got %q, want what repairs it", got.Fix)
 	}
 }
@@ -97,14 +97,14 @@ func TestCrashLoops_IncludesLastError(t *testing.T) {
 func TestServices_AdvisesWaitingDuringStartup(t *testing.T) {
 	var r Report
 	r.Services([]string{"broker 1 on a"}, []string{"weir-kafka.service on a started 9 s ago"}, false, true)
-	if fix := r.Findings[0].Fix; !strings.Contains(fix, "started 9 s ago: wait") || strings.Contains(fix, "ops up") {
+	if fix := r.Findings[0].Fix; !strings.Contains(fix, "started 9 s ago; wait") || strings.Contains(fix, "ops up") {
 		t.Errorf("got %q, want to wait for what starts", fix)
 	}
 }
 
 // A broker still serves metadata after the controllers have lost their quorum.
 func TestCluster_ReportsLeaderlessQuorum(t *testing.T) {
-	for name, leader := range map[string]int32{"one leads": 0, "none leads": -1} {
+	for name, leader := range map[string]int32{"with a leader": 0, "without a leader": -1} {
 		host, port := kafkatest.BrokerWithQuorumLeader(t, leader)
 		s, err := connect.Open(t.Context(), inventory.Cluster{
 			Machines: []inventory.Machine{{Name: "a", Address: host}},

@@ -21,7 +21,7 @@ func TestLowSpace_ReportedButNotAsOutage(t *testing.T) {
 	if err := WriteTable(&out, s, table.Style{}); err != nil {
 		t.Fatal(err)
 	}
-	if want := "\n\nlittle space: /k on a has 8 MiB free of 200 MiB\nlittle space: /k on b has 9.0 GiB free of 100.0 GiB\n"; !strings.HasSuffix(out.String(), want) {
+	if want := "\n\nlow disk space: /k on a has 8 MiB free of 200 MiB\nlow disk space: /k on b has 9.0 GiB free of 100.0 GiB\n"; !strings.HasSuffix(out.String(), want) {
 		t.Errorf("got\n%s\nwant at its end\n%s", out.String(), want)
 	}
 	if len(s.Away) > 0 { // Away determines the exit code

@@ -38,7 +38,7 @@ func TestCollectJob_ProbesWebPage(t *testing.T) {
 		t.Errorf("got %+v", j)
 	}
 	healthy = http.StatusBadGateway
-	if j := collectJob(t.Context(), s, declared); !strings.Contains(j.Error, "its page does not answer: http://"+address) {
+	if j := collectJob(t.Context(), s, declared); !strings.Contains(j.Error, "web UI is not responding at http://"+address) {
 		t.Errorf("got %+v, want that the page does not answer", j)
 	}
 }

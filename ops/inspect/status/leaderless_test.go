@@ -20,9 +20,9 @@ func TestBrokers_ReportsLeaderlessQuorum(t *testing.T) {
 		mode       kafka.Mode
 		leaderless bool
 	}{
-		{"one leads", 0, kafka.KRaft, false},
-		{"none leads", -1, kafka.KRaft, true},
-		{"ZooKeeper has the metadata", -1, kafka.ZooKeeper, false},
+		{"with a leader", 0, kafka.KRaft, false},
+		{"without a leader", -1, kafka.KRaft, true},
+		{"ZooKeeper mode", -1, kafka.ZooKeeper, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			host, port := kafkatest.BrokerWithQuorumLeader(t, c.leader)
@@ -43,7 +43,7 @@ func TestBrokers_ReportsLeaderlessQuorum(t *testing.T) {
 			if err := WriteTable(&out, found, table.Style{}); err != nil {
 				t.Fatal(err)
 			}
-			if reported := strings.Contains(out.String(), cluster.NoLeader); reported != c.leaderless || slices.Contains(found.unavailable(), "the controllers' leader") != c.leaderless {
+			if reported := strings.Contains(out.String(), cluster.NoLeader); reported != c.leaderless || slices.Contains(found.unavailable(), "the active controller") != c.leaderless {
 				t.Errorf("got %q and away %q, want it said: %t", out.String(), found.unavailable(), c.leaderless)
 			}
 		})

@@ -7,8 +7,8 @@ func TestSpark_Summary(t *testing.T) {
 		is   Spark
 		want string
 	}{
-		{Spark{Processors: 6, Used: 2}, "Spark spark://a:7077, jobs use 2 of 6 processors"},
-		{Spark{Unregistered: []string{"b", "c"}}, "Spark spark://a:7077, without the workers on b, c"},
+		{Spark{Processors: 6, Used: 2}, "Spark spark://a:7077, 2 of 6 cores in use"},
+		{Spark{Unregistered: []string{"b", "c"}}, "Spark spark://a:7077, workers not registered: b, c"},
 		{Spark{Error: "127.0.0.1:8080 does not answer"}, "Spark spark://a:7077: 127.0.0.1:8080 does not answer"},
 	} {
 		c.is.URL = "spark://a:7077"
@@ -17,7 +17,7 @@ func TestSpark_Summary(t *testing.T) {
 		}
 	}
 	s := Status{Spark: &Spark{Unregistered: []string{"b"}}}
-	if unavailable := s.unavailable(); len(unavailable) != 1 || unavailable[0] != "Spark's worker on b" {
+	if unavailable := s.unavailable(); len(unavailable) != 1 || unavailable[0] != "Spark worker on b" {
 		t.Errorf("missing are %q, want the worker", unavailable)
 	}
 }

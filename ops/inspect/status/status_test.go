@@ -241,25 +241,25 @@ func TestUnavailable_ListsFailedComponents(t *testing.T) {
 		lose func(*Status)
 		want []string
 	}{
-		{"nothing", func(*Status) {}, []string{}},
-		{"a machine, of whose units nothing is known", func(s *Status) {
+		{"healthy", func(*Status) {}, []string{}},
+		{"unreachable machine", func(s *Status) {
 			s.Machines[0] = Machine{Name: "node1", Error: "no route", Services: []Service{{Unit: "weir-kafka.service"}}}
 		}, []string{"machine node1"}},
-		{"a unit that is not there", func(s *Status) {
+		{"missing unit", func(s *Status) {
 			s.Machines[0].Services[0] = Service{Unit: "weir-kafka.service", Known: true, Load: "not-found"}
 		},
 			[]string{"weir-kafka.service on node1"}},
-		{"a unit that ends again and again, and runs just now", func(s *Status) {
+		{"crash-looping unit that is currently running", func(s *Status) {
 			s.Machines[0].Services[0].Restarts, s.Machines[0].Services[0].SinceSeconds = 53, 6
-		}, []string{"weir-kafka.service on node1 (ended and was restarted 53 times, last 6 s ago)"}},
-		{"a unit that its machine may lack", func(s *Status) {
+		}, []string{"weir-kafka.service on node1 (exited and was restarted 53 times, most recently 6s ago)"}},
+		{"optional unit", func(s *Status) {
 			s.Machines[0].Services[0] = Service{Unit: "weir-node-exporter.service", Known: true, Load: "loaded", Active: "inactive", optional: true}
 		}, []string{}},
-		{"a member", func(s *Status) { s.ZooKeeper.Members[0].Error = "refused" }, []string{"ZooKeeper member 1 on node1"}},
-		{"a broker that does not answer", func(s *Status) { s.Kafka.Brokers[0].Answers = false }, []string{"broker 0 on node1"}},
-		{"a broker that the others do not know", func(s *Status) { s.Kafka.Brokers[0].Registered = false }, []string{"broker 0 on node1"}},
-		{"a topic", func(s *Status) { s.Topics[0].Exists = false }, []string{"topic t"}},
-		{"a job's page", func(s *Status) { s.Jobs[0].Error = "refused" }, []string{"job producer on node1"}},
+		{"unreachable ZooKeeper server", func(s *Status) { s.ZooKeeper.Members[0].Error = "refused" }, []string{"ZooKeeper member 1 on node1"}},
+		{"unresponsive broker", func(s *Status) { s.Kafka.Brokers[0].Answers = false }, []string{"broker 0 on node1"}},
+		{"unregistered broker", func(s *Status) { s.Kafka.Brokers[0].Registered = false }, []string{"broker 0 on node1"}},
+		{"missing topic", func(s *Status) { s.Topics[0].Exists = false }, []string{"topic t"}},
+		{"unresponsive job", func(s *Status) { s.Jobs[0].Error = "refused" }, []string{"job producer on node1"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := healthy()
@@ -273,7 +273,7 @@ func TestUnavailable_ListsFailedComponents(t *testing.T) {
 
 func TestTopicBlock_StateUnknownWhenBrokersAreDown(t *testing.T) {
 	s := Status{Kafka: &Kafka{Brokers: []Broker{{ID: 0, Machine: "a"}}}, Topics: []Topic{{Name: "clicks", Declared: true}}}
-	for answers, want := range map[bool]string{false: "not known: no broker answers", true: "declared, missing"} {
+	for answers, want := range map[bool]string{false: "unknown: no broker responded", true: "declared, missing"} {
 		s.Kafka.Brokers[0].Answers = answers
 		var out strings.Builder
 		if _, err := topicBlock(s, table.Style{}).WriteTo(&out); err != nil {
@@ -294,7 +294,7 @@ func TestTopicBlock_FlagsUnresponsiveLeader(t *testing.T) {
 	if _, err := topicBlock(s, table.Style{}).WriteTo(&out); err != nil {
 		t.Fatal(err)
 	}
-	if text := out.String(); !strings.Contains(text, "1 led by a broker that does not answer") || strings.Contains(text, "in sync") {
+	if text := out.String(); !strings.Contains(text, "1 with an unresponsive leader") || strings.Contains(text, "in sync") {
 		t.Errorf("got\n%s", text)
 	}
 }
@@ -318,7 +318,7 @@ func TestMarkNeedsAllReplicas(t *testing.T) {
 		t.Errorf("got %q, want the topic that needs all three", got)
 	}
 	shown := &strings.Builder{}
-	if err := WriteTable(shown, Status{Kafka: &Kafka{}, Topics: markNeedsAllReplicas(c, topicsOf(c.Topics, metadata()))}, table.Style{}); err != nil || !strings.Contains(shown.String(), "refuses writes while a broker is away") {
+	if err := WriteTable(shown, Status{Kafka: &Kafka{}, Topics: markNeedsAllReplicas(c, topicsOf(c.Topics, metadata()))}, table.Style{}); err != nil || !strings.Contains(shown.String(), "rejects acks=all writes if a broker is down") {
 		t.Errorf("got %s, %v", shown, err)
 	}
 }
@@ -337,7 +337,7 @@ func TestTopicBlock_CollapsesManyTopics(t *testing.T) {
 		t.Fatal(err)
 	}
 	lines := strings.Split(strings.TrimSpace(out.String()), "\n")
-	for i, want := range [][]string{{"TOPIC"}, {"t500", "1 without a leader"}, {"t990, t991, t992 and 7 more", "20", "refuses writes while a broker is away"}, {"989 topics", "1978", "in sync"}} {
+	for i, want := range [][]string{{"TOPIC"}, {"t500", "1 without a leader"}, {"t990, t991, t992 and 7 more", "20", "rejects acks=all writes if a broker is down"}, {"989 topics", "1978", "in sync"}} {
 		if len(lines) != 4 || slices.ContainsFunc(want, func(w string) bool { return !strings.Contains(lines[i], w) }) {
 			t.Fatalf("got\n%s\nwant 4 lines, line %d with %q", out.String(), i, want)
 		}

@@ -15,10 +15,10 @@ func TestVersions_ShowsBothDuringUpgrade(t *testing.T) {
 		s    Status
 		want string
 	}{
-		{"all run what was applied", on("3.9.2", "3.9.2"), "3.9.2"},
-		{"nobody tells", on("", ""), "3.9.2"},
-		{"half way", on("4.4.0", "3.9.2", "4.4.0"), "4.4.0 on a, c; 3.9.2 on b"},
-		{"all were changed, and the run was cut off behind that", on("4.4.0", "4.4.0"), "4.4.0 on a, b"},
+		{"all run the applied version", on("3.9.2", "3.9.2"), "3.9.2"},
+		{"no version reported", on("", ""), "3.9.2"},
+		{"partially upgraded", on("4.4.0", "3.9.2", "4.4.0"), "4.4.0 on a, c; 3.9.2 on b"},
+		{"interrupted after all were upgraded", on("4.4.0", "4.4.0"), "4.4.0 on a, b"},
 	} {
 		if got := c.s.versions(); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)

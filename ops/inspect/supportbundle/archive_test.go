@@ -60,7 +60,7 @@ func leaky(t *testing.T) *connect.Session {
 			return nil, &remote.ConnectError{Machine: "b", Err: errors.New("no route, and " + secrets[1])}
 		}
 		return fakeMachine{remotetest.New(h.Name).
-			On(remotetest.Step("gather"), remotetest.Stdout(files.String())).
+			On(remotetest.Step("collect diagnostics"), remotetest.Stdout(files.String())).
 			On(remotetest.Step("read the journal"), remotetest.Stdout(journal.String())).
 			On(remotetest.Any(), remotetest.Exit(1, "no: "+secrets[0]))}, nil
 	}})
@@ -185,7 +185,7 @@ func TestAdd_KeepsTailOfLongFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := unpack(t, file)["b/long"]
-	if !strings.HasPrefix(text, "[7 bytes before this were left out]") || !strings.HasSuffix(text, "the end") {
+	if !strings.HasPrefix(text, "[truncated: first 7 bytes omitted]") || !strings.HasSuffix(text, "the end") {
 		t.Errorf("got %.60q ... %q", text, text[len(text)-10:])
 	}
 }

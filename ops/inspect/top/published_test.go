@@ -45,13 +45,13 @@ func TestPublished_ReturnsLatestRanking(t *testing.T) {
 	if len(top.Pages) != 1 || top.Pages[0] != (web.Page{Page: "a", Popularity: "2.2", Clicks: "0.8", Stay: "0.4", Likes: "1.0"}) || top.Lag != 1 || top.AsOf.UnixMilli() != 1795408203148 {
 		t.Errorf("got %+v, want page a with 2.2, and one record that is not counted", top)
 	}
-	if _, err := p.Query(t.Context(), "today", 1); err == nil || !strings.Contains(err.Error(), "all-time alone") {
+	if _, err := p.Query(t.Context(), "today", 1); err == nil || !strings.Contains(err.Error(), "publishes only the all-time view") {
 		t.Errorf("another view: got %v, want that it is not published", err)
 	}
 }
 
 func TestPublished_ErrorsOnEmptyTopic(t *testing.T) {
-	if _, err := published(t).Query(t.Context(), "", 1); err == nil || !strings.Contains(err.Error(), "job counts has published nothing yet") {
+	if _, err := published(t).Query(t.Context(), "", 1); err == nil || !strings.Contains(err.Error(), "job counts has not published a ranking") {
 		t.Errorf("got %v", err)
 	}
 }

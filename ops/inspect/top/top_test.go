@@ -56,7 +56,7 @@ func TestWrite_TableAndCSV(t *testing.T) {
 	if err := errors.Join(Write(&tableOut, found, table.Style{}), WriteCSV(&csvOut, found)); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"RANK  PAGE", `1     a[2J,"b"`, "5.00        ####################  5.00", "xxx...", "today of topic clicks, as of ", "; 1 record not counted yet"} {
+	for _, want := range []string{"RANK  PAGE", `1     a[2J,"b"`, "5.00        ####################  5.00", "xxx...", "today ranking for topic clicks, as of ", "; 1 record not counted yet"} {
 		if !strings.Contains(tableOut.String(), want) {
 			t.Errorf("people see\n%s\nwant %q", &tableOut, want)
 		}
@@ -130,11 +130,11 @@ func TestFindChoosesACalculator(t *testing.T) {
 			t.Errorf("%q: got %s, %v", name, j.Name, err)
 		}
 	}
-	if _, err := Find(c, "popularity", "p"); err == nil || !strings.Contains(err.Error(), "there are: a, b, c") {
+	if _, err := Find(c, "popularity", "p"); err == nil || !strings.Contains(err.Error(), "(available: a, b, c)") {
 		t.Errorf("got %v", err)
 	}
 	c.Jobs = c.Jobs[:1]
-	if _, err := Find(c, "popularity", ""); err == nil || !strings.Contains(err.Error(), "has no calculator") {
+	if _, err := Find(c, "popularity", ""); err == nil || !strings.Contains(err.Error(), "has no popularity calculator") {
 		t.Errorf("got %v", err)
 	}
 }

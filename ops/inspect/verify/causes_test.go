@@ -15,7 +15,7 @@ func TestMarkConsequences_BrokerDown(t *testing.T) {
 	findings := []report.Finding{{Machine: "node1, node2", Found: "no probe topic", All: true}, {Machine: "node2", Found: "not in sync"}}
 	markConsequences(findings, causeBrokersDown, map[string]bool{"node2": true}, []string{"node1", "node2"})
 	rest, why := report.WithoutConsequences(append(findings, report.Finding{Machine: "node2", Found: "its disk is full"}))
-	if len(rest) != 1 || rest[0].Found != "its disk is full" || why != "caused by brokers that do not serve: node2" {
+	if len(rest) != 1 || rest[0].Found != "its disk is full" || why != "caused by unavailable brokers: node2" {
 		t.Errorf("got %+v and %q, want the disk alone, and the cause of the others", rest, why)
 	}
 }

@@ -88,7 +88,7 @@ func TestConsumerScript_TimeoutIsNotMessageLoss(t *testing.T) {
 	some := newTally(consoleMessages)
 	some.add(0)
 	late := trip{producer: "node1", consumer: "node2", received: some, stored: consoleMessages, consumeErr: &remote.CommandError{ExitCode: 124}}
-	if got := c.evalTrip(&late); len(got) != 1 || got[0].Late != report.AllBrokers || !strings.Contains(got[0].Found, "not done after 22 s") {
+	if got := c.evalTrip(&late); len(got) != 1 || got[0].Late != report.AllBrokers || !strings.Contains(got[0].Found, "timed out after 22 s") {
 		t.Errorf("got %+v, want that time ran out", got)
 	}
 }
@@ -154,15 +154,15 @@ esac; done`, "")
 		}
 	}
 	busy("10000.25")
-	want("none is there, and the machine is busy", "", true, 0)
+	want("no archive, busy machine", "", true, 0)
 	busy("0.25")
-	want("none is there, and none is to be made", "", false, 0)
-	want("none is there", "-XX:ArchiveClassesAtExit=", true, 1)
-	want("one is there", "-XX:SharedArchiveFile=", false, 1)
+	want("no archive, creation disabled", "", false, 0)
+	want("no archive", "-XX:ArchiveClassesAtExit=", true, 1)
+	want("existing archive", "-XX:SharedArchiveFile=", false, 1)
 	if err := os.WriteFile(filepath.Join(home, "lib/server/libjvm.so"), []byte("another build"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	want("Java is another one", "-XX:ArchiveClassesAtExit=", true, 2)
+	want("different JVM", "-XX:ArchiveClassesAtExit=", true, 2)
 	for _, archive := range archives() {
 		if err := os.WriteFile(archive, []byte("wh"), 0o600); err != nil {
 			t.Fatal(err)
@@ -171,7 +171,7 @@ esac; done`, "")
 	if stderrText, err := run(true); err == nil || len(archives()) != 1 {
 		t.Errorf("Java crashed with an archive: got %q, %v, and there are %q; want it gone", stderrText, err, archives())
 	}
-	want("Java had crashed with it", "-XX:ArchiveClassesAtExit=", true, 2)
+	want("after a JVM crash", "-XX:ArchiveClassesAtExit=", true, 2)
 }
 
 func TestEvalTrip_BlamesCorrectMachine(t *testing.T) {
@@ -187,11 +187,11 @@ func TestEvalTrip_BlamesCorrectMachine(t *testing.T) {
 		machine string
 		found   string
 	}{
-		{"all is well", trip{received: all, stored: consoleMessages}, "", ""},
+		{"success", trip{received: all, stored: consoleMessages}, "", ""},
 		{"the producer failed", trip{received: some, produceErr: &remote.CommandError{Machine: "node1", ExitCode: 1, Stderr: "no java"}}, "node1", "no java"},
-		{"the producer was not done in time", trip{received: some, produceErr: &remote.CommandError{Machine: "node1", ExitCode: 124}}, "node1", "not done after 22 s"},
-		{"the producer exited 0 and sent too few", trip{received: some, stored: 3}, "node1", "3 of 30 messages of the console producer are on the topic"},
-		{"the topic holds too many", trip{received: all, stored: consoleMessages + 1}, "node1", "31 of 30"},
+		{"the producer timed out", trip{received: some, produceErr: &remote.CommandError{Machine: "node1", ExitCode: 124}}, "node1", "timed out after 22 s"},
+		{"the producer exited 0 and sent too few", trip{received: some, stored: 3}, "node1", "the topic contains 3 of the 30 messages sent by the console producer"},
+		{"the topic has too many messages", trip{received: all, stored: consoleMessages + 1}, "node1", "contains 31 of the 30"},
 		{"the consumer failed", trip{received: some, stored: consoleMessages, consumeErr: errors.New("lost connection")}, "node2", "lost connection"},
 		{"the consumer exited 0 and showed too few", trip{received: some, stored: consoleMessages}, "node2", "29 lost"},
 	}

@@ -111,97 +111,97 @@ func TestEval_BlamesCorrectMachine(t *testing.T) {
 		found   string
 		next    string
 	}{
-		{"a machine that cannot be reached", func(o *observed) {
+		{"unreachable machine", func(o *observed) {
 			o.states[1] = observe.State{Machine: "node2", Err: errors.New("no route to host")}
 		}, "node2", "no route to host", "ssh fams@192.168.1.2"},
-		{"a unit that failed", func(o *observed) {
+		{"failed unit", func(o *observed) {
 			u := &o.states[0].Units[1]
 			u.Active, u.Sub, u.Result, u.PID, u.Process = "failed", "failed", "oom-kill", 0, nil
 		}, "node1", "weir-kafka.service is failed (failed, oom-kill)", "journalctl -u weir-kafka.service"},
-		{"a unit that is not there", func(o *observed) {
+		{"missing unit", func(o *observed) {
 			u := &o.states[0].Units[0]
 			u.Load, u.Active, u.Sub, u.Enabled, u.PID, u.Process = "not-found", "inactive", "dead", "", 0, nil
 		}, "node1", "weir-zookeeper.service is not-found", "ops up"},
-		{"a job that an old copy of the stack file lacks", func(o *observed) { o.states[1].Jobs = []string{"weir-job-clicks.service"} },
-			"node2", "weir-job-clicks.service is there, and the stack file does not have this job", "systemctl disable --now weir-job-clicks.service"},
-		{"a unit that does not start with its machine", func(o *observed) { o.states[2].Units[1].Enabled = "disabled" },
+		{"undeclared job", func(o *observed) { o.states[1].Jobs = []string{"weir-job-clicks.service"} },
+			"node2", "weir-job-clicks.service is installed but not declared in the stack file", "systemctl disable --now weir-job-clicks.service"},
+		{"disabled unit", func(o *observed) { o.states[2].Units[1].Enabled = "disabled" },
 			"node3", "weir-kafka.service is disabled", "ops up"},
-		{"a process that was stopped by a signal", func(o *observed) { o.states[1].Units[0].Process.State = "T" },
-			"node2", "its process 7 was stopped by a signal", "systemctl kill"},
-		{"a server that does not listen", func(o *observed) { delete(o.states[1].Ports, 9092) },
-			"node2", "nothing listens on port 9092", "weir-kafka.service"},
-		{"a myid changed by hand", func(o *observed) { o.states[2].MyID = "1" },
-			"node3", `/home/fams/zk_data/myid holds "1"`, "ops up"},
-		{"a myid that vanished", func(o *observed) { o.states[2].MyID = "" },
-			"node3", `myid holds ""`, "ops up"},
-		{"a member that does not serve", func(o *observed) {
+		{"process stopped by a signal", func(o *observed) { o.states[1].Units[0].Process.State = "T" },
+			"node2", "process 7 was stopped by a signal", "systemctl kill"},
+		{"server not listening", func(o *observed) { delete(o.states[1].Ports, 9092) },
+			"node2", "is running but not listening on port 9092", "weir-kafka.service"},
+		{"manually changed myid", func(o *observed) { o.states[2].MyID = "1" },
+			"node3", `/home/fams/zk_data/myid contains "1"`, "ops up"},
+		{"missing myid", func(o *observed) { o.states[2].MyID = "" },
+			"node3", `myid contains ""`, "ops up"},
+		{"ZooKeeper server not serving requests", func(o *observed) {
 			a := o.zk.Responses()
 			a[0].Err = &zookeeper.NotServingError{Answer: "This ZooKeeper instance is not currently serving requests"}
 			o.zk = ensemble(a)
-		}, "node1", "does not serve", "weir-zookeeper.service"},
-		{"an ensemble without a leader", func(o *observed) {
+		}, "node1", "not serving requests", "weir-zookeeper.service"},
+		{"ensemble without a leader", func(o *observed) {
 			a := o.zk.Responses()
 			a[2].Status.Mode = zookeeper.Follower
 			o.zk = ensemble(a)
 		}, "node1, node2, node3", "0 leaders", "ops status"},
-		{"a member that runs under another's id", func(o *observed) {
+		{"ZooKeeper server with the wrong id", func(o *observed) {
 			a := o.zk.Responses()
 			a[1].Status.ID = 3
 			o.zk = ensemble(a)
 		}, "node2", "id 3", "weir-zookeeper.service"},
-		{"the first member with another ensemble, and not its neighbours", func(o *observed) {
+		{"only the first server has a different ensemble", func(o *observed) {
 			a := o.zk.Responses()
 			a[0].Status.Membership = []string{"server.1=192.168.1.1:2888:3888:participant", "server.3=192.168.1.3:2888:3888"}
 			o.zk = ensemble(a)
 		}, "node1", "1=192.168.1.1 3=192.168.1.3", "ops up"},
-		{"a broker that is gone", func(o *observed) {
+		{"broker down", func(o *observed) {
 			o.kafka.Brokers[2].Answers, o.kafka.Brokers[2].Registered, o.kafka.Brokers[2].Error = false, false, "connection refused"
-		}, "node3", "broker 2 does not answer at 192.168.1.3:9092: connection refused", "journalctl -u weir-kafka.service"},
-		{"a broker that lost its registration", func(o *observed) { o.kafka.Brokers[0].Registered = false },
-			"node1", "broker 0 answers but is not registered", "weir-kafka.service"},
-		{"a broker of another cluster", func(o *observed) { o.kafka.Brokers[0].ClusterID = "other" },
+		}, "node3", "broker 2 did not respond at 192.168.1.3:9092: connection refused", "journalctl -u weir-kafka.service"},
+		{"unregistered broker", func(o *observed) { o.kafka.Brokers[0].Registered = false },
+			"node1", "broker 0 responds but is not registered", "weir-kafka.service"},
+		{"broker from another cluster", func(o *observed) { o.kafka.Brokers[0].ClusterID = "other" },
 			"node1", `broker 0 belongs to cluster "other"`, "weir-kafka.service"},
-		{"a broker that follows another controller", func(o *observed) { o.kafka.Brokers[2].Controller = 0 },
-			"node3", "broker 2 takes broker 0 for the controller", "weir-kafka.service"},
-		{"a broker that nobody declared", func(o *observed) {
+		{"broker reports a different controller", func(o *observed) { o.kafka.Brokers[2].Controller = 0 },
+			"node3", "broker 2 reports broker 0 as the controller", "weir-kafka.service"},
+		{"undeclared broker", func(o *observed) {
 			o.kafka.Undeclared = []status.Registered{{ID: 9, Address: "192.168.1.9:9092"}}
-		}, "192.168.1.9:9092", "broker 9 is registered and not declared", "ops preview"},
-		{"a cluster without a controller", func(o *observed) {
+		}, "192.168.1.9:9092", "broker 9 is registered but not declared", "ops preview"},
+		{"no controller", func(o *observed) {
 			o.kafka.Controller = -1
 			for i := range o.kafka.Brokers {
 				o.kafka.Brokers[i].Controller = -1
 			}
 		}, "node1, node2, node3", "the controller is broker -1", "ops status"},
-		{"data of another cluster", func(o *observed) { o.states[1].ClusterID = "theirs" },
-			"node2", `meta.properties says that the data is cluster "theirs"'s`, "weir-kafka.service"},
-		{"data of another broker", func(o *observed) { o.states[1].BrokerID = "2" },
-			"node2", "the data is broker 2's", "weir-kafka.service"},
-		{"a broker of another version than its neighbours", func(o *observed) { o.states[0].Units[1].Process.Version = "3.8.0" },
-			"node1", "runs Kafka 3.8.0", "ops preview"},
-		{"an address that nobody declared", func(o *observed) { o.kafka.Brokers[1].Advertised = "10.9.9.9:9092" },
+		{"data from another cluster", func(o *observed) { o.states[1].ClusterID = "theirs" },
+			"node2", `meta.properties belongs to cluster "theirs"`, "weir-kafka.service"},
+		{"data from another broker", func(o *observed) { o.states[1].BrokerID = "2" },
+			"node2", "meta.properties belongs to broker 2", "weir-kafka.service"},
+		{"broker with a different version", func(o *observed) { o.states[0].Units[1].Process.Version = "3.8.0" },
+			"node1", "is running Kafka 3.8.0", "ops preview"},
+		{"undeclared advertised address", func(o *observed) { o.kafka.Brokers[1].Advertised = "10.9.9.9:9092" },
 			"node2", "broker 1 advertises 10.9.9.9:9092", "ops preview"},
-		{"a limit that was lowered", func(o *observed) { o.states[0].Units[1].Process.Limit = 1024 },
-			"node1", "weir-kafka.service may open 1024 files", "systemctl cat"},
-		{"a process close to its limit", func(o *observed) { o.states[0].Units[0].Process.Files = 16000 },
-			"node1", "has 16000 files open of at most 16384", "weir-zookeeper.service"},
-		{"a process close to the kernel's limit of maps", func(o *observed) { o.states[2].Units[1].Process.Maps = 60000 },
-			"node3", "60000 memory maps of at most 65530", "max_map_count"},
-		{"a disk that is too small", func(o *observed) { setDisk(o, observe.Disk{Total: 200 << 20, Free: 150 << 20}) },
+		{"lowered open file limit", func(o *observed) { o.states[0].Units[1].Process.Limit = 1024 },
+			"node1", "weir-kafka.service has an open file limit of 1024", "systemctl cat"},
+		{"process near its open file limit", func(o *observed) { o.states[0].Units[0].Process.Files = 16000 },
+			"node1", "uses 16000 of 16384 file descriptors", "weir-zookeeper.service"},
+		{"process near vm.max_map_count", func(o *observed) { o.states[2].Units[1].Process.Maps = 60000 },
+			"node3", "uses 60000 of 65530 memory maps", "max_map_count"},
+		{"disk too small", func(o *observed) { setDisk(o, observe.Disk{Total: 200 << 20, Free: 150 << 20}) },
 			"node3", "/home/fams/kafka-logs has 150 MiB free of 200 MiB", "df -h"},
-		{"a disk that is nearly full", func(o *observed) { setDisk(o, observe.Disk{Total: 100 << 30, Free: 9 << 30}) },
+		{"disk nearly full", func(o *observed) { setDisk(o, observe.Disk{Total: 100 << 30, Free: 9 << 30}) },
 			"node3", "9.0 GiB free of 100.0 GiB", "df -h"},
-		{"a disk without inodes", func(o *observed) {
+		{"disk low on inodes", func(o *observed) {
 			setDisk(o, observe.Disk{Total: 100 << 30, Free: 50 << 30, Inodes: 1000, FreeInodes: 10})
 		},
 			"node3", "10 of 1000 inodes free", "df -h"},
-		{"a disk that is read-only", func(o *observed) {
+		{"read-only disk", func(o *observed) {
 			setDisk(o, observe.Disk{Total: 100 << 30, Free: 50 << 30})
 			o.states[2].Disks[0].Writable = false
 		}, "node3", "/home/fams/kafka-logs is read-only", "df -h"},
-		{"a directory that belongs to somebody else", func(o *observed) {
+		{"directory with the wrong owner", func(o *observed) {
 			setDisk(o, observe.Disk{Total: 100 << 30, Free: 50 << 30})
 			o.states[2].Disks[0].Owner = 0
-		}, "node3", "/home/fams/kafka-logs belongs to user 0", "df -h"},
+		}, "node3", "/home/fams/kafka-logs is owned by uid 0", "df -h"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -227,10 +227,10 @@ func TestEval_NoFalsePositives(t *testing.T) {
 		{"a container whose engine allows fewer open files", func(o *observed) {
 			o.states[0].Files, o.states[0].Units[0].Process.Limit, o.states[0].Units[1].Process.Limit = 4096, 4096, 4096
 		}},
-		{"a tenth of a large disk", func(o *observed) {
+		{"large disk with less than 10% free", func(o *observed) {
 			o.states[0].Disks = []observe.Disk{{Total: 10 << 40, Free: 60 << 30, Writable: true, User: -1}}
 		}},
-		{"a member that does not tell its ensemble", func(o *observed) {
+		{"a ZooKeeper server that does not report its ensemble", func(o *observed) {
 			a := o.zk.Responses()
 			a[1].Status.Membership = nil
 			o.zk = ensemble(a)
@@ -275,18 +275,18 @@ func TestEvalPartitions(t *testing.T) {
 		machine string
 		found   string
 	}{
-		{"nothing is wrong", func([]status.Topic) {}, "", ""},
+		{"healthy", func([]status.Topic) {}, "", ""},
 		{"a broker out of sync, in internal topics too", func(ts []status.Topic) {
 			for i := range ts {
 				for p := range ts[i].Partitions {
 					ts[i].Partitions[p].ISR = []int32{0, 1}
 				}
 			}
-		}, "node3", "broker 2 is not in sync for 6 partitions (user-behavior-topic-0, user-behavior-topic-1, user-behavior-topic-2, __consumer_offsets-0, __consumer_offsets-1, ...)"},
+		}, "node3", "broker 2 is not in the ISR for 6 partitions (user-behavior-topic-0, user-behavior-topic-1, user-behavior-topic-2, __consumer_offsets-0, __consumer_offsets-1, ...)"},
 		{"a broker that is offline", func(ts []status.Topic) {
 			ts[0].Partitions[0].ISR, ts[0].Partitions[0].Offline = []int32{0, 1}, []int32{2}
 		}, "node3", "broker 2 is offline for partition user-behavior-topic-0"},
-		{"a partition that nobody leads", func(ts []status.Topic) { ts[1].Partitions[2].Leader = -1 },
+		{"a partition without a leader", func(ts []status.Topic) { ts[1].Partitions[2].Leader = -1 },
 			"node3, node1, node2", "partition __consumer_offsets-2 has no leader"},
 		{"an internal topic with too few replicas", func(ts []status.Topic) {
 			ts[1].ReplicationFactor = 1
@@ -294,7 +294,7 @@ func TestEvalPartitions(t *testing.T) {
 				ts[1].Partitions[p].Replicas, ts[1].Partitions[p].ISR = []int32{0}, []int32{0}
 			}
 			ts[1].Name = "__transaction_state"
-		}, "node1, node2, node3", "topic __transaction_state has partitions with 1 replicas"},
+		}, "node1, node2, node3", "internal topic __transaction_state has replication factor 1"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -310,7 +310,7 @@ func TestEvalPartitions(t *testing.T) {
 // If the controllers have lost their quorum, brokers keep reporting leaders that are down.
 func TestEvalUnresponsiveLeaders(t *testing.T) {
 	k := status.Kafka{Brokers: []status.Broker{{ID: 0, Machine: "node1", Answers: true}, {ID: 2, Machine: "node3"}}}
-	wantFinding(t, evalUnresponsiveLeaders(article(), k, []status.Topic{topicOf("clicks")}), "node3", "broker 2 leads partition clicks-2, and does not answer")
+	wantFinding(t, evalUnresponsiveLeaders(article(), k, []status.Topic{topicOf("clicks")}), "node3", "broker 2 is not responding but is the leader for partition clicks-2")
 	k.Brokers[1].Answers = true
 	wantFinding(t, evalUnresponsiveLeaders(article(), k, []status.Topic{topicOf("clicks")}), "", "")
 }
@@ -320,7 +320,7 @@ func TestEvalRacks_ReportsSingleRackPartition(t *testing.T) {
 		{"no racks", "---", "", ""},
 		{"one rack", "aaa", "", ""},
 		{"each partition is in two racks", "aba", "", ""},
-		{"two brokers in a rack have all of one", "aab", "node1, node2, node3", "partition t-0 would be lost with one rack"},
+		{"one partition is in a single rack", "aab", "node1, node2, node3", "all replicas of partition t-0 are in a single rack"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			k := healthy().kafka
@@ -337,7 +337,7 @@ func TestEvalMinISR_BlamesMissingReplicas(t *testing.T) {
 	topics := []status.Topic{topicOf("user-behavior-topic")}
 	topics[0].Partitions[1].ISR = []int32{1}
 	s := settings{topics: map[string]topicSettings{"user-behavior-topic": {effective: map[string]string{minISRSetting: "2"}}}}
-	wantFinding(t, evalMinISR(article(), topics, s), "node1, node3", "partition user-behavior-topic-1 refuse writes")
+	wantFinding(t, evalMinISR(article(), topics, s), "node1, node3", "acks=all writes to partition user-behavior-topic-1 are rejected")
 }
 
 // If min.insync.replicas exceeds the replication factor, old Kafka versions reject writes, while current
@@ -348,7 +348,7 @@ func TestEvalMinISR_AboveReplicationFactor(t *testing.T) {
 	c := article()
 	wantFinding(t, evalMinISR(c, topics, s), "", "")
 	c.Kafka.Version = "0.8.2.1"
-	wantFinding(t, evalMinISR(c, topics, s), "node1, node2, node3", "user-behavior-topic-2) refuse writes")
+	wantFinding(t, evalMinISR(c, topics, s), "node1, node2, node3", "user-behavior-topic-2) are rejected")
 }
 
 func TestNeedsAllWarnings(t *testing.T) {
@@ -366,12 +366,12 @@ func TestNeedsAllWarnings(t *testing.T) {
 	}
 	c.Topics = append(c.Topics, inventory.Topic{Name: "meant", NeedsAllReplicas: true})
 	_, got := needsAllWarnings(c, topics, s)
-	if len(got) != 2 || !strings.HasPrefix(got[0], "topic user-behavior-topic needs all of its 3 replicas") || !strings.HasPrefix(got[1], "topic __consumer_offsets") {
+	if len(got) != 2 || !strings.HasPrefix(got[0], "topic user-behavior-topic requires every replica to be in sync for acks=all writes (it has 3 replicas)") || !strings.HasPrefix(got[1], "topic __consumer_offsets") {
 		t.Errorf("got %q, want the declared topic and that of offsets", got)
 	}
 	found := report.Report{Cluster: "test", Healthy: true, Checks: []report.Result{{Name: "partitions", Outcome: report.OK, Warnings: got}}}
 	var shown strings.Builder
-	if err := report.WriteTable(&shown, found, table.Style{}); err != nil || !strings.Contains(shown.String(), "warning: topic user-behavior-topic needs all") || found.ExitCode() != exit.OK {
+	if err := report.WriteTable(&shown, found, table.Style{}); err != nil || !strings.Contains(shown.String(), "warning: topic user-behavior-topic requires every replica") || found.ExitCode() != exit.OK {
 		t.Errorf("got %s, %v, exit code %d; want the warnings, and a healthy cluster", &shown, err, found.ExitCode())
 	}
 }
@@ -394,41 +394,41 @@ func TestEvalTopics(t *testing.T) {
 		machine string
 		found   string
 	}{
-		{"nothing is wrong", func([]status.Topic, *settings) {}, "", ""},
+		{"healthy", func([]status.Topic, *settings) {}, "", ""},
 		{"a declared topic is missing", func(ts []status.Topic, _ *settings) {
 			ts[0] = status.Topic{Name: "user-behavior-topic", Declared: true}
 		}, "node1, node2, node3", "topic user-behavior-topic does not exist"},
-		{"a partition too many", func(ts []status.Topic, _ *settings) {
+		{"too many partitions", func(ts []status.Topic, _ *settings) {
 			ts[0].Partitions = append(ts[0].Partitions, status.Partition{ID: 3, Replicas: []int32{0, 1, 2}, ISR: []int32{0, 1, 2}})
 		}, "node1, node2, node3", "user-behavior-topic has 4 partitions"},
-		{"a replica too few", func(ts []status.Topic, _ *settings) {
+		{"too few replicas", func(ts []status.Topic, _ *settings) {
 			ts[0].Partitions[1].Replicas, ts[0].Partitions[1].ISR = []int32{1, 2}, []int32{1, 2}
 		}, "node1, node2, node3", "partition user-behavior-topic-1 has 2 replicas"},
-		{"a setting that nobody declared", func(_ []status.Topic, s *settings) {
+		{"undeclared config", func(_ []status.Topic, s *settings) {
 			s.topics["user-behavior-topic"].overrides["retention.ms"] = "1000"
 		}, "node1, node2, node3", "retention.ms=1000"},
 		{"unclean elections allowed on the brokers", func(_ []status.Topic, s *settings) {
 			s.topics["user-behavior-topic"].effective[uncleanSetting] = "true"
 		}, "node1, node2, node3", "unclean.leader.election.enable=true"},
-		{"the brokers' default of what must be in sync changed", func(_ []status.Topic, s *settings) {
+		{"changed broker default for min.insync.replicas", func(_ []status.Topic, s *settings) {
 			s.topics["user-behavior-topic"].effective[minISRSetting] = "1"
 		}, "node1, node2, node3", "min.insync.replicas=1"},
-		{"a leader moved off the preferred one", func(ts []status.Topic, _ *settings) { ts[0].Partitions[1].Leader = 0 },
-			"node2", "broker 1 does not lead partition user-behavior-topic-1, as it should"},
-		{"a broker that is meant to lead nothing", func(ts []status.Topic, _ *settings) {
+		{"non-preferred leader", func(ts []status.Topic, _ *settings) { ts[0].Partitions[1].Leader = 0 },
+			"node2", "broker 1 is the preferred leader but not the current leader for partition user-behavior-topic-1"},
+		{"broker is never the preferred leader", func(ts []status.Topic, _ *settings) {
 			ts[0].Partitions[1].Leader, ts[0].Partitions[1].Replicas = 0, []int32{0, 1, 2}
-		}, "node2", "broker 1 is meant to lead no partition of user-behavior-topic"},
-		{"a throttle of a topic left over", func(_ []status.Topic, s *settings) {
+		}, "node2", "broker 1 is not the preferred leader for any partition of user-behavior-topic"},
+		{"leftover topic throttle", func(_ []status.Topic, s *settings) {
 			s.topics["other"] = topicSettings{effective: map[string]string{broker.TopicThrottles[0]: "0:1"}}
-		}, "node1, node2, node3", "topic other: a throttle was left, leader.replication.throttled.replicas=0:1"},
-		{"a throttle of a broker left over", func(_ []status.Topic, s *settings) {
+		}, "node1, node2, node3", "topic other has a leftover throttle: leader.replication.throttled.replicas=0:1"},
+		{"leftover broker throttle", func(_ []status.Topic, s *settings) {
 			s.throttled["node3"] = []string{"leader.replication.throttled.rate=1000"}
-		}, "node3", "broker 2: a throttle was left, leader.replication.throttled.rate=1000"},
-		{"a throttle of a move that is under way", func(_ []status.Topic, s *settings) {
+		}, "node3", "broker 2 has a leftover throttle: leader.replication.throttled.rate=1000"},
+		{"throttle during a reassignment", func(_ []status.Topic, s *settings) {
 			s.throttled["node3"] = []string{"leader.replication.throttled.rate=1000"}
 			s.moving["user-behavior-topic"] = []int32{1}
 		}, "", ""},
-		{"a throttle where the controller does not tell of moves", func(_ []status.Topic, s *settings) {
+		{"throttle when reassignments are unknown", func(_ []status.Topic, s *settings) {
 			s.throttled["node3"] = []string{"leader.replication.throttled.rate=1000"}
 			s.moving = nil
 		}, "", ""},
@@ -459,9 +459,9 @@ func TestEvalClocks_ComparesWithMedian(t *testing.T) {
 	}{
 		{"all agree", []clockSample{at("node1", "its clock", 0, ms), at("node2", "its clock", 20*ms, ms), at("node3", "its clock", -30*ms, ms)}, "", ""},
 		{"one is ahead", []clockSample{at("node1", "its clock", 0, ms), at("node2", "the clock of broker 1", time.Minute, ms), at("node3", "its clock", 0, ms)},
-			"node2", "the clock of broker 1 is 1m0s ahead of the others"},
-		{"this computer's is wrong", []clockSample{at("node1", "its clock", time.Hour, ms), at("node2", "its clock", time.Hour, ms), at("node3", "its clock", time.Hour, ms)}, "", ""},
-		{"one answers slowly", []clockSample{at("node1", "its clock", 0, ms), at("node2", "its clock", 2*time.Second, 2*time.Second), at("node3", "its clock", 0, ms)}, "", ""},
+			"node2", "the clock of broker 1 is 1m0s ahead of the other clocks"},
+		{"this host's clock is wrong", []clockSample{at("node1", "its clock", time.Hour, ms), at("node2", "its clock", time.Hour, ms), at("node3", "its clock", time.Hour, ms)}, "", ""},
+		{"one responds slowly", []clockSample{at("node1", "its clock", 0, ms), at("node2", "its clock", 2*time.Second, 2*time.Second), at("node3", "its clock", 0, ms)}, "", ""},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -479,18 +479,18 @@ func TestEvalOffsets(t *testing.T) {
 		found string
 	}{
 		{"as sent", partitionProbe{from: 5, to: 7, records: records}, ""},
-		{"a record missing", partitionProbe{from: 5, to: 8, records: records}, "advanced from offset 5 to 8 and holds 2 records"},
-		{"a gap", partitionProbe{from: 5, to: 7, records: []storedRecord{{5, "a"}, {9, "b"}}}, "holds offset 9 where 6 should be"},
+		{"a record missing", partitionProbe{from: 5, to: 8, records: records}, "advanced from offset 5 to 8 but has 2 records"},
+		{"a gap", partitionProbe{from: 5, to: 7, records: []storedRecord{{5, "a"}, {9, "b"}}}, "returned offset 9 instead of 6"},
 		{"not written", partitionProbe{err: errors.New("no leader")}, "no leader"},
 	}
 	for _, tt := range tests {
 		tt.p.leader = 1
 		wantFinding(t, (&checker{cluster: article()}).evalOffsets(tt.p), "node2", tt.found)
 	}
-	if got := difference([]storedRecord{{5, "a"}, {6, "x"}}, records); !strings.Contains(got, `at offset 6 it holds offset 6, "x", and not "b"`) {
+	if got := difference([]storedRecord{{5, "a"}, {6, "x"}}, records); !strings.Contains(got, `expected "b" at offset 6, got "x" at offset 6`) {
 		t.Errorf("got %q", got)
 	}
-	if got := difference(records[:1], records); got != "1 records of 2" {
+	if got := difference(records[:1], records); got != "got 1 records, expected 2" {
 		t.Errorf("got %q", got)
 	}
 }
@@ -498,7 +498,7 @@ func TestEvalOffsets(t *testing.T) {
 func TestEvalCommit_BlamesCoordinator(t *testing.T) {
 	c := &checker{cluster: article()}
 	wantFinding(t, c.evalCommit(commitResult{group: "g", coordinator: 2, committed: 7, fetched: 7}), "", "")
-	wantFinding(t, c.evalCommit(commitResult{group: "g", coordinator: 2, committed: 7, fetched: 6}), "node3", "offset 7 was committed, and 6 came back")
+	wantFinding(t, c.evalCommit(commitResult{group: "g", coordinator: 2, committed: 7, fetched: 6}), "node3", "committed offset 7 but fetched offset 6")
 	wantFinding(t, c.evalCommit(commitResult{group: "g", coordinator: -1, err: errors.New("no coordinator")}), "node1, node2, node3", "no coordinator")
 }
 
@@ -539,7 +539,7 @@ func TestEvalJob(t *testing.T) {
 	states[0].Units[0] = running("producer", "weir-producer.service")
 	wantFinding(t, evalJob(c, c.Jobs[0], states), "", "")
 	states[0] = observe.State{Machine: "node1", Err: errors.New("no route to host")}
-	wantFinding(t, evalJob(c, c.Jobs[0], states), "node1", "job producer cannot be asked: no route to host")
+	wantFinding(t, evalJob(c, c.Jobs[0], states), "node1", "cannot inspect job producer: no route to host")
 }
 
 func TestEvalProbe_BlamesLeader(t *testing.T) {
@@ -572,7 +572,7 @@ func TestAssign_OnePartitionPerBroker(t *testing.T) {
 	}{
 		{"one broker", []int32{7}, [][]int32{{7}}},
 		{"three brokers", []int32{0, 1, 2}, [][]int32{{0, 1, 2}, {1, 2, 0}, {2, 0, 1}}},
-		{"four brokers with ids of their own", []int32{1, 5, 8, 9}, [][]int32{{1, 5, 8}, {5, 8, 9}, {8, 9, 1}, {9, 1, 5}}},
+		{"four brokers with custom ids", []int32{1, 5, 8, 9}, [][]int32{{1, 5, 8}, {5, 8, 9}, {8, 9, 1}, {9, 1, 5}}},
 	}
 	for _, tt := range tests {
 		got := assign(tt.brokers)
@@ -585,7 +585,7 @@ func TestAssign_OnePartitionPerBroker(t *testing.T) {
 func TestIdleBrokers(t *testing.T) {
 	c := &checker{cluster: article()}
 	got := c.idleBrokers(map[int32]int32{0: 0, 1: 1, 2: 0})
-	if len(got) != 1 || got[0].Machine != "node3" || !strings.Contains(got[0].Found, "broker 2 leads no partition") {
+	if len(got) != 1 || got[0].Machine != "node3" || !strings.Contains(got[0].Found, "broker 2 is not the leader for any partition") {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -597,13 +597,13 @@ func TestEvalRestarts_DetectsCrashLoop(t *testing.T) {
 		u.Restarts, u.Since = restarts, since
 		return evalRestarts(c, observe.State{Machine: "node1", Units: []observe.Unit{u}})
 	}
-	wantFinding(t, eval(53, 6*time.Second), "node1", "weir-job-exporter.service ended and was restarted 53 times, last 6 s ago")
+	wantFinding(t, eval(53, 6*time.Second), "node1", "weir-job-exporter.service exited and was restarted 53 times, most recently 6s ago")
 	wantFinding(t, eval(53, time.Hour), "", "")
 	if f := eval(0, 3*time.Second); len(f) != 1 || f[0].Found != "" {
 		t.Errorf("just started: got %+v, want that it is looked at again", f)
 	}
 	u.Active, u.Sub = "activating", "auto-restart"
-	wantFinding(t, eval(0, 0), "node1", "weir-job-exporter.service has ended, and will be restarted")
+	wantFinding(t, eval(0, 0), "node1", "weir-job-exporter.service exited and is waiting to be restarted")
 }
 
 func TestRunningVersions(t *testing.T) {

@@ -28,9 +28,9 @@ func TestEvalHDFS_BlamesCorrectMachine(t *testing.T) {
 		name, machine, found string
 		is                   func(v *hdfs.View)
 	}{
-		{"a DataNode that is away", "node2", "its DataNode is not registered", func(v *hdfs.View) { delete(v.DataNodes, spec.DataNodes[1].Address) }},
-		{"blocks without a copy", "node1", "2 of 9 blocks are missing", func(v *hdfs.View) { v.Missing = 2 }},
-		{"blocks with too few copies", "node1", "3 of 9 blocks have fewer copies", func(v *hdfs.View) { v.UnderReplicated = 3 }},
+		{"unregistered DataNode", "node2", "HDFS DataNode: not registered", func(v *hdfs.View) { delete(v.DataNodes, spec.DataNodes[1].Address) }},
+		{"missing blocks", "node1", "2 of 9 blocks are missing", func(v *hdfs.View) { v.Missing = 2 }},
+		{"under-replicated blocks", "node1", "3 of 9 blocks are under-replicated", func(v *hdfs.View) { v.UnderReplicated = 3 }},
 		{"safe mode", "node1", "Safe mode is ON", func(v *hdfs.View) { v.SafeMode = "Safe mode is ON." }},
 	} {
 		t.Run(w.name, func(t *testing.T) {
@@ -57,7 +57,7 @@ func TestReplicationWarning_TooFewDataNodes(t *testing.T) {
 	if got := evalHDFS(c, spec, v); len(got) != 0 {
 		t.Errorf("each DataNode has a copy, and there are findings: %+v", got)
 	}
-	if got := replicationWarning(c, spec, v); !strings.Contains(got, "the files of 3 blocks") || !strings.Contains(got, "-setrep 2 /") {
+	if got := replicationWarning(c, spec, v); !strings.Contains(got, "3 blocks belong to files") || !strings.Contains(got, "-setrep 2 /") {
 		t.Errorf("got %q, want the blocks, and the command that helps", got)
 	}
 }

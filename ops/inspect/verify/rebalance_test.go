@@ -25,7 +25,7 @@ func TestRebalanceHint_ListsNewBroker(t *testing.T) {
 	c, topics := grown()
 	none := settings{topics: map[string]topicSettings{}}
 	wantFinding(t, evalTopics(c, topics, none), "", "")
-	want := "; broker 3 has yet to carry a part of user-behavior-topic: ops topic reassign user-behavior-topic --to 0,1,2,3"
+	want := "; broker 3 has no replicas of user-behavior-topic yet; next: `ops topic reassign user-behavior-topic --to 0,1,2,3`"
 	if got := rebalanceHint(c, topics); got != want {
 		t.Errorf("got %q\nwant %q", got, want)
 	}
@@ -33,7 +33,7 @@ func TestRebalanceHint_ListsNewBroker(t *testing.T) {
 	if got := rebalanceHint(c, topics); got != "" {
 		t.Errorf("of a broker that has its share: %q", got)
 	}
-	wantFinding(t, evalTopics(c, topics, none), "node4", "broker 3 is meant to lead no partition")
+	wantFinding(t, evalTopics(c, topics, none), "node4", "broker 3 is not the preferred leader for any partition")
 }
 
 // A drained broker loses its probe partition to another broker. When it returns, it gets a new partition

@@ -18,9 +18,9 @@ import (
 func TestChecksReference_IsUpToDate(t *testing.T) {
 	comments := comments(t)
 	var page strings.Builder
-	fmt.Fprint(&page, "<!-- Generated from the checks; go test ./ops/inspect/verify -run Reference -update rewrites it. -->\n\n# The checks of ops verify\n\n"+
-		"[Monitoring](../monitoring.md) says how to use them. A change that is being made gets a few seconds: an election,\n"+
-		"a replica that catches up, a server that starts.\n\n| Check | It passes if |\n|---|---|\n")
+	fmt.Fprint(&page, "<!-- Generated from the checks; go test ./ops/inspect/verify -run Reference -update rewrites it. -->\n\n# ops verify checks\n\n"+
+		"See [Monitoring](../monitoring.md) for how to run these checks. They allow a few seconds for transient conditions,\n"+
+		"such as a leader election, a replica that is catching up, or a server that is starting.\n\n| Check | Passes if |\n|---|---|\n")
 	for _, c := range checks() {
 		path := runtime.FuncForPC(reflect.ValueOf(c.run).Pointer()).Name()
 		name := path[strings.LastIndex(path, ".")+1:]

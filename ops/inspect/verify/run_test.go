@@ -23,10 +23,10 @@ func TestOptions_InvalidReturnUsageError(t *testing.T) {
 		o    Options
 		want string
 	}{
-		{"an unknown check", Options{Only: []string{"everything"}}, `no check "everything"; there are: machines, zookeeper, brokers, listeners, access, keystores, partitions, topics, console, probe, replicas, groups, hdfs, disk, clock, limits, spark, jobs`},
-		{"an unknown check to skip", Options{Skip: []string{"x"}}, `no check "x"`},
-		{"nothing left", Options{Only: []string{"jobs"}, Skip: []string{"jobs"}}, "leave no check"},
-		{"a timeout in the past", Options{Timeout: -time.Second}, "-1s"},
+		{"an unknown check", Options{Only: []string{"everything"}}, `unknown check "everything" (available: machines, zookeeper, brokers, listeners, access, keystores, partitions, topics, console, probe, replicas, groups, hdfs, disk, clock, limits, spark, jobs)`},
+		{"an unknown check to skip", Options{Skip: []string{"x"}}, `unknown check "x"`},
+		{"all checks excluded", Options{Only: []string{"jobs"}, Skip: []string{"jobs"}}, "exclude all checks"},
+		{"a negative timeout", Options{Timeout: -time.Second}, "-1s"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -203,9 +203,9 @@ func TestWaitForRise(t *testing.T) {
 		limit  time.Duration
 		rises  bool
 	}{
-		{"it rises", []float64{5, 5, 6}, 5 * time.Second, true},
-		{"it stands still", []float64{5}, 300 * time.Millisecond, false},
-		{"it begins anew with its program", []float64{5, 0, 1}, 5 * time.Second, true},
+		{"increasing", []float64{5, 5, 6}, 5 * time.Second, true},
+		{"constant", []float64{5}, 300 * time.Millisecond, false},
+		{"reset by a restart", []float64{5, 0, 1}, 5 * time.Second, true},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -231,9 +231,9 @@ func TestBetweenRounds(t *testing.T) {
 	}{
 		{"just now", 1_700_000_003.5, 0, 2 * time.Second},
 		{"before the last round was due", 1_700_000_000, 0, 0},
-		{"with a message that waits", 1_700_000_003.5, 0.3, 0},
+		{"with an unacknowledged message", 1_700_000_003.5, 0.3, 0},
 		{"never", 0, 0, 0},
-		{"by a clock that is ahead", 1_700_000_009, 0, 0},
+		{"with a clock that is ahead", 1_700_000_009, 0, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			if got := betweenRounds(connect.Metrics{lastMetric: tt.last, waitingMetric: tt.waiting}, 5*time.Second, now); got != tt.want {

@@ -19,13 +19,13 @@ func TestEvalQueries_StuckBatchesAndUnnamedQueries(t *testing.T) {
 		own              bool
 		finding, warning string // empty if none is expected
 	}{
-		{name: "batches end", last: map[string]time.Duration{"visits": time.Second}, since: time.Second},
-		{name: "nothing has come yet", last: map[string]time.Duration{"visits": 0}},
-		{name: "the first batch does not end", last: map[string]time.Duration{"visits": 0}, since: 18 * time.Minute, finding: "no result of them for 18m"},
-		{name: "a later batch does not end", last: map[string]time.Duration{"visits": 3 * time.Second}, since: 6 * time.Minute, finding: "no result of them for 6m"},
+		{name: "batches complete", last: map[string]time.Duration{"visits": time.Second}, since: time.Second},
+		{name: "no records yet", last: map[string]time.Duration{"visits": 0}},
+		{name: "the first batch is stuck", last: map[string]time.Duration{"visits": 0}, since: 18 * time.Minute, finding: "running for 18m0s without completing"},
+		{name: "a later batch is stuck", last: map[string]time.Duration{"visits": 3 * time.Second}, since: 6 * time.Minute, finding: "running for 6m0s without completing"},
 		{name: "batches are long", last: map[string]time.Duration{"visits": 4 * time.Minute}, since: 6 * time.Minute},
-		{name: "a query has no name", last: map[string]time.Duration{unnamed: time.Second, "visits": time.Second}, warning: "job own: 1 query without a name"},
-		{name: "it is weir's own", last: map[string]time.Duration{unnamed: time.Second}, own: true},
+		{name: "a query has no name", last: map[string]time.Duration{unnamed: time.Second, "visits": time.Second}, warning: "job own has 1 unnamed query"},
+		{name: "built-in job", last: map[string]time.Duration{unnamed: time.Second}, own: true},
 	} {
 		t.Run(w.name, func(t *testing.T) {
 			job, running := inventory.Job{Name: "own", Kind: kindSpark, Machine: "node1", Unit: "weir-job-own.service"}, time.Time{}

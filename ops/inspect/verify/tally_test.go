@@ -12,12 +12,12 @@ func TestTally_DetectsLossDuplicatesAndReordering(t *testing.T) {
 		want    string
 	}{
 		{"all, once, in order", []int{0, 1, 2, 3}, ""},
-		{"one lost", []int{0, 1, 3}, "of 4 messages 1 lost, 0 duplicated, 0 out of order, 0 never sent"},
-		{"none came", nil, "of 4 messages 4 lost, 0 duplicated, 0 out of order, 0 never sent"},
-		{"one came twice", []int{0, 1, 1, 2, 3}, "of 4 messages 0 lost, 1 duplicated, 0 out of order, 0 never sent"},
-		{"a duplicate does not make up for a loss", []int{0, 1, 1, 3}, "of 4 messages 1 lost, 1 duplicated, 0 out of order, 0 never sent"},
-		{"two exchanged", []int{0, 2, 1, 3}, "of 4 messages 0 lost, 0 duplicated, 1 out of order, 0 never sent"},
-		{"one that was never sent", []int{0, 1, 2, 3, 99}, "of 4 messages 0 lost, 0 duplicated, 0 out of order, 1 never sent"},
+		{"one lost", []int{0, 1, 3}, "4 messages sent: 1 lost, 0 duplicated, 0 out of order, 0 unexpected"},
+		{"all lost", nil, "4 messages sent: 4 lost, 0 duplicated, 0 out of order, 0 unexpected"},
+		{"one duplicated", []int{0, 1, 1, 2, 3}, "4 messages sent: 0 lost, 1 duplicated, 0 out of order, 0 unexpected"},
+		{"a duplicate does not make up for a loss", []int{0, 1, 1, 3}, "4 messages sent: 1 lost, 1 duplicated, 0 out of order, 0 unexpected"},
+		{"two swapped", []int{0, 2, 1, 3}, "4 messages sent: 0 lost, 0 duplicated, 1 out of order, 0 unexpected"},
+		{"one that was never sent", []int{0, 1, 2, 3, 99}, "4 messages sent: 0 lost, 0 duplicated, 0 out of order, 1 unexpected"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -43,8 +43,8 @@ func TestPercentile_NearestRank(t *testing.T) {
 		p    int
 		want time.Duration
 	}{
-		{"of nothing", nil, 50, 0},
-		{"of one", latencies{7}, 99, 7},
+		{"no samples", nil, 50, 0},
+		{"one sample", latencies{7}, 99, 7},
 		{"the median of a hundred", hundred, 50, 50 * time.Millisecond},
 		{"the 99th of a hundred", hundred, 99, 99 * time.Millisecond},
 		{"the largest", hundred, 100, 100 * time.Millisecond},

@@ -59,9 +59,9 @@ func TestRun_SlowMachineIsUnknownNotFailed(t *testing.T) {
 		code    exit.Code
 		text    string
 	}{
-		{"all answer, and none is done in time", "", 0, true, exit.Failed, "unknown  machines"},
-		{"one answers nothing", "node3", 0, false, exit.Unhealthy, "FAILED   machines"},
-		{"the run is stopped", "node3", 100 * time.Millisecond, true, exit.Failed, "could not be checked: stopped before the end"},
+		{"all respond but time out", "", 0, true, exit.Failed, "unknown  machines"},
+		{"one is unresponsive", "node3", 0, false, exit.Unhealthy, "FAILED   machines"},
+		{"the run is interrupted", "node3", 100 * time.Millisecond, true, exit.Failed, "could not be checked: interrupted: "},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -103,9 +103,9 @@ func TestMarkUnknown_DependsOnResponders(t *testing.T) {
 		respond func()
 		unknown string
 	}{
-		{"nobody", func() {}, ""},
+		{"none", func() {}, ""},
 		{"the machine", func() { c.responders.machine("node2") }, "disk"},
-		{"its broker, whose records others must have", func() { c.responders.broker("node2") }, "disk"},
+		{"only the machine's broker", func() { c.responders.broker("node2") }, "disk"},
 		{"all brokers", func() { c.responders.broker("node1"); c.responders.broker("node3") }, "disk probe"},
 	} {
 		step.respond()
@@ -170,9 +170,9 @@ func TestEvalMachine_NoSSHHintForMissingContainer(t *testing.T) {
 	c := inventory.Cluster{Machines: []inventory.Machine{{Name: "weir-1", Host: remote.Host{Name: "weir-1", Address: "172.30.77.11"}}}}
 	for err, want := range map[error]string{
 		errors.New("no route to host"):                        "ssh root@172.30.77.11",
-		fmt.Errorf("machine weir-1: %w", remote.ErrNoNetwork): "ops up",
-		&remote.NoContainerError{State: "missing"}:            "ops up",
-		&remote.NoContainerError{State: "paused"}:             "ops doctor",
+		fmt.Errorf("machine weir-1: %w", remote.ErrNoNetwork): "`ops up`",
+		&remote.NoContainerError{State: "missing"}:            "`ops up`",
+		&remote.NoContainerError{State: "paused"}:             "`ops doctor`",
 	} {
 		if f := evalMachine(c, observe.State{Machine: "weir-1", Err: err}); len(f) != 1 || f[0].Next != want {
 			t.Errorf("%v: got %+v, want next %q", err, f, want)

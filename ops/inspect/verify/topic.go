@@ -108,7 +108,7 @@ func (c *checker) prepareTopic(ctx context.Context) (leaders map[int32]int32, re
 		}
 		if timeout.Pause(ctx, topicPoll) != nil {
 			return nil, nil, fmt.Errorf("only %d of %d partitions of topic %s have a leader after %s",
-				len(leaders), max(want, len(found.Partitions)), ProbeTopic, topicReady)
+				len(leaders), max(want, len(found.Partitions)), ProbeTopic, c.scaled(topicReady))
 		}
 	}
 }

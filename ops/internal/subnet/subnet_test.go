@@ -17,12 +17,12 @@ func TestFree_AvoidsRoutedNetworks(t *testing.T) {
 		want      string
 	}{
 		{"the first choice", "192.168.1.20/24", []string{"192.168.1.0/24", "10.0.0.0/8"}, "172.30.77.0/24"},
-		{"a route leads there", "192.168.1.20/24", []string{"172.30.77.0/24"}, "172.22.77.0/24"},
+		{"a route matches it", "192.168.1.20/24", []string{"172.30.77.0/24"}, "172.22.77.0/24"},
 		{"a route covers it", "192.168.1.20/24", []string{"172.16.0.0/12"}, "10.230.77.0/24"},
-		{"a route leads to a part of it", "192.168.1.20/24", []string{"172.30.77.128/25"}, "172.22.77.0/24"},
-		{"this computer is in it", "172.30.77.20/24", []string{"172.30.77.0/24"}, "172.22.77.0/24"},
-		{"it was made here for containers before", "172.30.77.1/24", []string{"172.30.77.0/24"}, "172.30.77.0/24"},
-		{"nothing is left", "192.168.1.20/24", []string{"172.16.0.0/12", "10.0.0.0/8", "192.168.0.0/16"}, ""},
+		{"a route overlaps it", "192.168.1.20/24", []string{"172.30.77.128/25"}, "172.22.77.0/24"},
+		{"this host is in it", "172.30.77.20/24", []string{"172.30.77.0/24"}, "172.22.77.0/24"},
+		{"an existing container network", "172.30.77.1/24", []string{"172.30.77.0/24"}, "172.30.77.0/24"},
+		{"no free subnet", "192.168.1.20/24", []string{"172.16.0.0/12", "10.0.0.0/8", "192.168.0.0/16"}, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			ip, network, err := net.ParseCIDR(c.own)

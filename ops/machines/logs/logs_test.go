@@ -24,14 +24,14 @@ func TestParse(t *testing.T) {
 		want       Entry
 		is         bool
 	}{
-		{"of a service", `{"__REALTIME_TIMESTAMP":"1000000","_SYSTEMD_UNIT":"weir-kafka.service","MESSAGE":"hello"}`,
+		{"service message", `{"__REALTIME_TIMESTAMP":"1000000","_SYSTEMD_UNIT":"weir-kafka.service","MESSAGE":"hello"}`,
 			Entry{time.Unix(1, 0).UTC(), "m", "weir-kafka", "hello"}, true},
-		{"of systemd about a service", `{"__REALTIME_TIMESTAMP":"1000001","_SYSTEMD_UNIT":"init.scope","UNIT":"weir-kafka.service","MESSAGE":"Started"}`,
+		{"systemd message about a service", `{"__REALTIME_TIMESTAMP":"1000001","_SYSTEMD_UNIT":"init.scope","UNIT":"weir-kafka.service","MESSAGE":"Started"}`,
 			Entry{time.UnixMicro(1000001).UTC(), "m", "weir-kafka", "Started"}, true},
-		{"that is no plain text", `{"__REALTIME_TIMESTAMP":"0","MESSAGE":[104,105,255]}`, Entry{time.Unix(0, 0).UTC(), "m", "", "hi?"}, true},
-		{"that is too long to show", `{"__REALTIME_TIMESTAMP":"0","MESSAGE":null}`, Entry{time.Unix(0, 0).UTC(), "m", "", ""}, true},
-		{"without a time", `{"MESSAGE":"x"}`, Entry{}, false},
-		{"that is none", `-- No entries --`, Entry{}, false},
+		{"binary message", `{"__REALTIME_TIMESTAMP":"0","MESSAGE":[104,105,255]}`, Entry{time.Unix(0, 0).UTC(), "m", "", "hi?"}, true},
+		{"oversized message", `{"__REALTIME_TIMESTAMP":"0","MESSAGE":null}`, Entry{time.Unix(0, 0).UTC(), "m", "", ""}, true},
+		{"missing timestamp", `{"MESSAGE":"x"}`, Entry{}, false},
+		{"not an entry", `-- No entries --`, Entry{}, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, is := parse("m", c.line)
@@ -182,12 +182,12 @@ func TestScript_JournalctlArguments(t *testing.T) {
 		follow bool
 		want   []string
 	}{
-		{"the newest lines, and one that tells of more", Query{Lines: 5}, false, []string{"--lines 6"}},
-		{"lines before now, then all from now on", Query{Lines: 5}, true,
+		{"the newest lines, plus one to detect truncation", Query{Lines: 5}, false, []string{"--lines 6"}},
+		{"recent lines, then follow", Query{Lines: 5}, true,
 			[]string{"--until @1700000000123456us --lines 5", "--follow --since @1700000000123457us"}},
-		{"lines since a time, then all from now on", Query{Since: "-60s", Lines: 5}, true,
+		{"lines since a time, then follow", Query{Since: "-60s", Lines: 5}, true,
 			[]string{"--since -60s --until @1700000000123456us --lines 5", "--follow --since @1700000000123457us"}},
-		{"nothing from before", Query{}, true, []string{"--follow --since @1700000000123457us"}},
+		{"follow only", Query{}, true, []string{"--follow --since @1700000000123457us"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			bin := t.TempDir()

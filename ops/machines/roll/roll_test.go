@@ -28,11 +28,11 @@ func TestProcess_DetectsFailedRestart(t *testing.T) {
 		is     Process
 		failed bool
 	}{
-		{"one that runs", Process{Active: "active", Sub: "running"}, false},
-		{"one that systemd has started once more", Process{Active: "active", Sub: "running", Restarts: 1}, false},
-		{"one that falls again and again", Process{Active: "activating", Sub: "auto-restart", Restarts: 3}, true},
-		{"one that runs for the moment", Process{Active: "active", Sub: "running", Restarts: 3}, true},
-		{"one that systemd has given up", Process{Active: "failed", Sub: "failed"}, true},
+		{"running", Process{Active: "active", Sub: "running"}, false},
+		{"restarted once by systemd", Process{Active: "active", Sub: "running", Restarts: 1}, false},
+		{"crash-looping", Process{Active: "activating", Sub: "auto-restart", Restarts: 3}, true},
+		{"running between crashes", Process{Active: "active", Sub: "running", Restarts: 3}, true},
+		{"failed permanently", Process{Active: "failed", Sub: "failed"}, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := c.is.FailureReason(); (got != "") != c.failed {
@@ -48,10 +48,10 @@ func TestProcess_DetectsLogRecovery(t *testing.T) {
 		words []string
 		want  string
 	}{
-		{"one that serves", []string{"Loading logs from log dirs ArrayBuffer(/d)", "Loaded 3 logs in 20ms", "started"}, ""},
-		{"one that begins to", []string{"Loaded 3 logs in 20ms", "stopped", "Loading logs from log dirs ArrayBuffer(/d)"}, "Loading logs from log dirs ArrayBuffer(/d)"},
-		{"one that recovers", []string{"Loading logs from log dirs A", "Recovering 12 logs from /d since no clean shutdown file was found"}, "Recovering 12 logs from /d since no clean shutdown file was found"},
-		{"one that says something else", []string{"x"}, ""},
+		{"serving", []string{"Loading logs from log dirs ArrayBuffer(/d)", "Loaded 3 logs in 20ms", "started"}, ""},
+		{"loading logs", []string{"Loaded 3 logs in 20ms", "stopped", "Loading logs from log dirs ArrayBuffer(/d)"}, "Loading logs from log dirs ArrayBuffer(/d)"},
+		{"recovering logs", []string{"Loading logs from log dirs A", "Recovering 12 logs from /d since no clean shutdown file was found"}, "Recovering 12 logs from /d since no clean shutdown file was found"},
+		{"unrelated output", []string{"x"}, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := (Process{Words: c.words}).Recovering(); got != c.want {
@@ -90,15 +90,15 @@ func TestUnfinished_SelectsRunToResume(t *testing.T) {
 		want       string
 		superseded bool
 	}{
-		{"none, where there is none", []runlog.Run{{ID: "up", Outcome: runlog.Failed}}, "", false},
-		{"the one that failed", []runlog.Run{run("r", runlog.Failed, time.Hour, all...)}, "r", false},
-		{"the one that was killed, whatever was done since", []runlog.Run{{ID: "up"}, run("r", runlog.CutOff, time.Hour, all...)}, "r", false},
-		{"the one that was interrupted", []runlog.Run{run("r", runlog.Interrupted, time.Hour, all...)}, "r", false},
-		{"the one that failed before an up, if that left anything", []runlog.Run{{ID: "up", Begin: runlog.Begin{Command: "up --yes"}, Outcome: runlog.Done}, run("r", runlog.Failed, time.Hour, all...)}, "r", true},
-		{"none, where it came to its end later", []runlog.Run{run("s", runlog.Done, time.Hour, all...), run("r", runlog.Failed, time.Hour, all...)}, "", false},
-		{"none of other machines", []runlog.Run{run("r", runlog.Failed, time.Hour, "a")}, "", false},
-		{"none of the day before", []runlog.Run{run("r", runlog.Failed, 25*time.Hour, all...)}, "", false},
-		{"none that still runs", []runlog.Run{run("r", runlog.Running, time.Hour, all...)}, "", false},
+		{"no rolling restart", []runlog.Run{{ID: "up", Outcome: runlog.Failed}}, "", false},
+		{"failed", []runlog.Run{run("r", runlog.Failed, time.Hour, all...)}, "r", false},
+		{"killed, with a later run", []runlog.Run{{ID: "up"}, run("r", runlog.CutOff, time.Hour, all...)}, "r", false},
+		{"interrupted", []runlog.Run{run("r", runlog.Interrupted, time.Hour, all...)}, "r", false},
+		{"failed, then superseded by ops up", []runlog.Run{{ID: "up", Begin: runlog.Begin{Command: "up --yes"}, Outcome: runlog.Done}, run("r", runlog.Failed, time.Hour, all...)}, "r", true},
+		{"completed later", []runlog.Run{run("s", runlog.Done, time.Hour, all...), run("r", runlog.Failed, time.Hour, all...)}, "", false},
+		{"different machines", []runlog.Run{run("r", runlog.Failed, time.Hour, "a")}, "", false},
+		{"older than a day", []runlog.Run{run("r", runlog.Failed, 25*time.Hour, all...)}, "", false},
+		{"still running", []runlog.Run{run("r", runlog.Running, time.Hour, all...)}, "", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got, _, superseded := unfinished(c.runs, runlog.Roll{Component: Kafka, Wanted: all}, now); got != c.want || superseded != c.superseded {
@@ -133,9 +133,9 @@ func TestChoose_BrokersAndZooKeeper(t *testing.T) {
 		{"all brokers", Options{}, []string{"a", "b"}, nil, ""},
 		{"the ensemble too", Options{ZooKeeper: true}, []string{"a", "b"}, []string{"b", "c"}, ""},
 		{"a broker by its id", Options{Only: []string{"7"}}, []string{"b"}, nil, ""},
-		{"a machine, with its member", Options{Only: []string{"b"}, ZooKeeper: true}, []string{"b"}, []string{"b"}, ""},
+		{"a machine and its ZooKeeper server", Options{Only: []string{"b"}, ZooKeeper: true}, []string{"b"}, []string{"b"}, ""},
 		{"a machine without a broker", Options{Only: []string{"c"}}, nil, nil, "machine c has no broker"},
-		{"what is nothing", Options{Only: []string{"9"}}, nil, nil, `"9" is neither`},
+		{"an unknown id", Options{Only: []string{"9"}}, nil, nil, `"9" is not a machine name or a broker id`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, err := choose(clusterOf(t), c.o)
@@ -171,14 +171,14 @@ func TestChoose_Controllers(t *testing.T) {
 	}{
 		{"all brokers", Options{}, []string{"a", "b"}, nil, ""},
 		{"the controllers too", Options{Controllers: true}, []string{"a", "b"}, []string{"b", "c"}, ""},
-		{"the controllers alone, by their ids", Options{Only: []string{"3003", "3002"}}, nil, []string{"b", "c"}, ""},
-		{"by an id, and once more", Options{Only: []string{"3002", "3002"}, Controllers: true}, nil, []string{"b"}, ""},
-		{"by its machine", Options{Only: []string{"c"}}, nil, []string{"c"}, ""},
-		{"a machine with both is its broker", Options{Only: []string{"b"}}, []string{"b"}, nil, ""},
-		{"or both", Options{Only: []string{"b"}, Controllers: true}, []string{"b"}, []string{"b"}, ""},
+		{"only controllers, by id", Options{Only: []string{"3003", "3002"}}, nil, []string{"b", "c"}, ""},
+		{"a duplicate id", Options{Only: []string{"3002", "3002"}, Controllers: true}, nil, []string{"b"}, ""},
+		{"by machine", Options{Only: []string{"c"}}, nil, []string{"c"}, ""},
+		{"a machine with both selects the broker", Options{Only: []string{"b"}}, []string{"b"}, nil, ""},
+		{"a machine with both, with --controllers", Options{Only: []string{"b"}, Controllers: true}, []string{"b"}, []string{"b"}, ""},
 		{"a broker and a controller", Options{Only: []string{"1", "c"}}, []string{"a"}, []string{"c"}, ""},
 		{"a machine with neither", Options{Only: []string{"d"}}, nil, nil, "machine d has no broker and no controller"},
-		{"an id of nobody", Options{Only: []string{"9"}}, nil, nil, `"9" is neither a machine nor the id of a broker or controller`},
+		{"an unknown id", Options{Only: []string{"9"}}, nil, nil, `"9" is not a machine name or a broker or controller id`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, err := choose(s, c.o)
@@ -233,7 +233,7 @@ func TestChoose_HDFS(t *testing.T) {
 
 func TestChoose_Spark(t *testing.T) {
 	s := clusterOf(t)
-	if _, err := choose(s, Options{Spark: true}); err == nil || err.Error() != "the cluster has no Spark" {
+	if _, err := choose(s, Options{Spark: true}); err == nil || err.Error() != "the stack file does not declare Spark" {
 		t.Errorf("got %v for a cluster without Spark", err)
 	}
 	s.Cluster.Spark = &inventory.Spark{Master: "b", Workers: []string{"c", "a"}}
@@ -251,10 +251,10 @@ func TestChoose_Reboot(t *testing.T) {
 		want    []string
 		wantErr string
 	}{
-		{"all, also those without a broker", nil, []string{"a", "b", "c"}, ""},
+		{"all machines, including those without a broker", nil, []string{"a", "b", "c"}, ""},
 		{"one without a broker", []string{"c"}, []string{"c"}, ""},
-		{"one by its broker's id, and once more", []string{"7", "b"}, []string{"b"}, ""},
-		{"what is nothing", []string{"9"}, nil, `"9" is neither a machine nor the id of a broker`},
+		{"the same machine by broker id and by name", []string{"7", "b"}, []string{"b"}, ""},
+		{"an unknown id", []string{"9"}, nil, `"9" is not a machine name or a broker id`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, err := choose(clusterOf(t), Options{Reboot: true, Only: c.only})
@@ -309,7 +309,7 @@ func TestSkipUnneeded(t *testing.T) {
 	if err := Write(&out, Plan{Cluster: "demo", Parts: []Part{p}}, table.Style{}); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"machines, to reboot\n", "-  d  (rebooted since the roll began)", "-  b  (its updates need no reboot)", "nothing is left to reboot; --anew reboots all"} {
+	for _, want := range []string{"machines to reboot\n", "-  d  (already rebooted)", "-  b  (no reboot required)", "nothing left to reboot; use --no-resume to reboot all of them again"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("the plan lacks %q:\n%s", want, out.String())
 		}

@@ -19,15 +19,15 @@ func TestSettingOf_ReportsSource(t *testing.T) {
 			sarama.ConfigEntry{Name: "k", Value: "1", ReadOnly: true, Source: sarama.SourceStaticBroker, Synonyms: synonym("1")},
 			Setting{Name: "k", Value: "1", Source: "file", ReadOnly: true},
 		},
-		"made while it ran, against the file": {
+		"dynamic override of the file": {
 			sarama.ConfigEntry{Name: "k", Value: "2", Source: sarama.SourceDynamicBroker, Synonyms: synonym("1")},
 			Setting{Name: "k", Value: "2", Source: "broker", File: "1"},
 		},
-		"a topic's own: the brokers' file is no matter": {
+		"topic override ignores the broker's file": {
 			sarama.ConfigEntry{Name: "k", Value: "2", Source: sarama.SourceTopic, Synonyms: synonym("1")},
 			Setting{Name: "k", Value: "2", Source: "topic"},
 		},
-		"a throttle, which Kafka calls read only": {
+		"a throttle, which Kafka reports as read-only": {
 			sarama.ConfigEntry{Name: "leader.replication.throttled.rate", Value: "5", ReadOnly: true, Source: sarama.SourceDynamicBroker},
 			Setting{Name: "leader.replication.throttled.rate", Value: "5", Source: "broker"},
 		},
@@ -46,7 +46,7 @@ func TestCheckReadOnly(t *testing.T) {
 	now := []Setting{{Name: "broker.id", ReadOnly: true}, {Name: "log.cleaner.threads"}, {Name: "log.dirs", ReadOnly: true}}
 	change := Change{Set: map[string]string{"broker.id": "9", "log.cleaner.threads": "2"}, Unset: []string{"log.dirs"}}
 	err := change.CheckReadOnly(now)
-	if err == nil || !strings.Contains(err.Error(), "broker.id is read only") || !strings.Contains(err.Error(), "log.dirs is read only") ||
+	if err == nil || !strings.Contains(err.Error(), "broker.id is read-only") || !strings.Contains(err.Error(), "log.dirs is read-only") ||
 		strings.Contains(err.Error(), "log.cleaner.threads") {
 		t.Errorf("of %+v: got %v, want broker.id and log.dirs refused", change, err)
 	}
@@ -63,13 +63,13 @@ func TestChange_Applied(t *testing.T) {
 		before, now Setting
 		applied     bool
 	}{
-		"not yet set":                  {set, file, file, false},
-		"still the value before":       {set, live, live, false},
-		"set":                          {set, live, Setting{Name: "k", Value: "3", Source: "broker"}, true},
-		"set, as the broker writes it": {set, live, Setting{Name: "k", Value: "3.0", Source: "broker"}, true},
-		"set to what it was":           {Change{Set: map[string]string{"k": "2"}}, live, live, true},
-		"not yet given back":           {unset, live, live, false},
-		"given back":                   {unset, live, file, true},
+		"not yet set":                      {set, file, file, false},
+		"still the old value":              {set, live, live, false},
+		"set":                              {set, live, Setting{Name: "k", Value: "3", Source: "broker"}, true},
+		"set and normalized by the broker": {set, live, Setting{Name: "k", Value: "3.0", Source: "broker"}, true},
+		"set to the same value":            {Change{Set: map[string]string{"k": "2"}}, live, live, true},
+		"not yet unset":                    {unset, live, live, false},
+		"unset":                            {unset, live, file, true},
 	} {
 		if got := c.change.DynamicSetting([]Setting{c.before}, []Setting{c.now}); got != c.applied {
 			t.Errorf("%s: told %t, want %t", name, got, c.applied)
@@ -84,12 +84,12 @@ func TestUndeclaredOf(t *testing.T) {
 		entry      sarama.ConfigEntry
 		undeclared bool
 	}{
-		"set by hand":                       {sarama.ConfigEntry{Name: "num.io.threads", Source: sarama.SourceDynamicBroker}, true},
-		"set by hand for all brokers":       {sarama.ConfigEntry{Name: "num.io.threads", Source: sarama.SourceDynamicDefaultBroker}, true},
+		"set manually":                      {sarama.ConfigEntry{Name: "num.io.threads", Source: sarama.SourceDynamicBroker}, true},
+		"set manually for all brokers":      {sarama.ConfigEntry{Name: "num.io.threads", Source: sarama.SourceDynamicDefaultBroker}, true},
 		"declared since the broker started": {sarama.ConfigEntry{Name: "background.threads", Source: sarama.SourceDynamicBroker}, false},
 		"declared before":                   {sarama.ConfigEntry{Name: "num.io.threads", Source: sarama.SourceDynamicBroker, Synonyms: file}, false},
 		"a default":                         {sarama.ConfigEntry{Name: "num.io.threads", Source: sarama.SourceDefault}, false},
-		"a throttle of a move":              {sarama.ConfigEntry{Name: "leader.replication.throttled.rate", Source: sarama.SourceDynamicBroker}, false},
+		"a reassignment throttle":           {sarama.ConfigEntry{Name: "leader.replication.throttled.rate", Source: sarama.SourceDynamicBroker}, false},
 	} {
 		if got := undeclaredOf(1, []*sarama.ConfigEntry{&c.entry}, declared); len(got) > 0 != c.undeclared {
 			t.Errorf("%s: got %+v, want it listed: %t", name, got, c.undeclared)

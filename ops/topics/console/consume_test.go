@@ -19,14 +19,14 @@ func TestStart_Offset(t *testing.T) {
 		want  int64
 		err   string
 	}{
-		{"the end, where nothing is said", Start{}, -1, 90, ""},
+		{"the end by default", Start{}, -1, 90, ""},
 		{"the beginning", Start{Beginning: true}, -1, 10, ""},
 		{"an offset", Start{Offset: n(40)}, -1, 40, ""},
-		{"so many before the end", Start{Offset: n(-5)}, -1, 85, ""},
-		{"more than there are", Start{Offset: n(-500)}, -1, 10, ""},
-		{"one that is gone", Start{Offset: n(3)}, -1, 0, "there is no offset 3; the partition has 10 to 90"},
+		{"relative to the end", Start{Offset: n(-5)}, -1, 85, ""},
+		{"relative offset before the beginning", Start{Offset: n(-500)}, -1, 10, ""},
+		{"a deleted offset", Start{Offset: n(3)}, -1, 0, "offset 3 is out of range (earliest 10, latest 90)"},
 		{"a time", Start{Time: &day}, 33, 33, ""},
-		{"a time that is yet to come", Start{Time: &day}, -1, 90, ""},
+		{"a future time", Start{Time: &day}, -1, 90, ""},
 	} {
 		got, err := c.start.offset(10, 90, c.at)
 		if got != c.want || (err == nil) != (c.err == "") || err != nil && err.Error() != c.err {
@@ -46,16 +46,16 @@ func TestReader_Done(t *testing.T) {
 		done    bool
 		err     string
 	}{
-		{"so many as were asked for", ConsumeOptions{Count: 3}, partitionState{last: fresh}, 3, true, ""},
-		{"not yet", ConsumeOptions{Count: 3}, partitionState{last: fresh}, 2, false, ""},
+		{"count reached", ConsumeOptions{Count: 3}, partitionState{last: fresh}, 3, true, ""},
+		{"count not reached", ConsumeOptions{Count: 3}, partitionState{last: fresh}, 2, false, ""},
 		{"the end", ConsumeOptions{ToEnd: true}, partitionState{next: 5, end: 5, last: fresh}, 5, true, ""},
 		{"a gap before the end, once the leader sends no more", ConsumeOptions{ToEnd: true}, partitionState{next: 4, end: 5, last: old, complete: true}, 4, true, ""},
-		{"a gap that may be filled yet", ConsumeOptions{ToEnd: true}, partitionState{next: 4, end: 5, last: fresh}, 4, false, ""},
-		{"a leader that has not answered is not at its end", ConsumeOptions{ToEnd: true}, partitionState{next: 4, end: 5, last: old}, 4, false, ""},
-		{"a partition that says nothing for too long", ConsumeOptions{ToEnd: true}, partitionState{next: 4, end: 5, last: now.Add(-time.Hour), failing: errors.New("no leader")}, 4, true, "no leader"},
-		{"a partition that could not be begun", ConsumeOptions{ToEnd: true}, partitionState{end: 1, last: fresh, stopped: true, failing: errors.New("no leader")}, 4, true, "no leader"},
-		{"fewer than were asked for", ConsumeOptions{ToEnd: true, Count: 9}, partitionState{next: 5, end: 5, last: fresh}, 5, true, "5 of 9 records read"},
-		{"nothing came for too long", ConsumeOptions{Timeout: time.Second}, partitionState{last: old}, 0, true, "no record came for 1s"},
+		{"a gap that may still be filled", ConsumeOptions{ToEnd: true}, partitionState{next: 4, end: 5, last: fresh}, 4, false, ""},
+		{"an unresponsive leader does not imply the end", ConsumeOptions{ToEnd: true}, partitionState{next: 4, end: 5, last: old}, 4, false, ""},
+		{"a stalled partition", ConsumeOptions{ToEnd: true}, partitionState{next: 4, end: 5, last: now.Add(-time.Hour), failing: errors.New("no leader")}, 4, true, "no leader"},
+		{"a partition consumer that failed to start", ConsumeOptions{ToEnd: true}, partitionState{end: 1, last: fresh, stopped: true, failing: errors.New("no leader")}, 4, true, "no leader"},
+		{"fewer records than requested", ConsumeOptions{ToEnd: true, Count: 9}, partitionState{next: 5, end: 5, last: fresh}, 5, true, "5 of 9 records read"},
+		{"idle timeout", ConsumeOptions{Timeout: time.Second}, partitionState{last: old}, 0, true, "no records received for 1s"},
 	} {
 		r := &reader{ConsumeOptions: c.reading, partitions: map[int32]*partitionState{0: &c.of}, read: c.read, lastAny: old}
 		done, err := r.done(now)
@@ -71,8 +71,8 @@ func TestPartitioner_MatchesJavaClient(t *testing.T) {
 		message sarama.ProducerMessage
 		want    int32
 	}{
-		"by its key":           {sarama.ProducerMessage{Partition: anyPartition, Key: sarama.StringEncoder("21")}, int32((-973932308 & 0x7fffffff) % 3)},
-		"where it was told to": {sarama.ProducerMessage{Partition: 2, Key: sarama.StringEncoder("21")}, 2},
+		"by key":             {sarama.ProducerMessage{Partition: anyPartition, Key: sarama.StringEncoder("21")}, int32((-973932308 & 0x7fffffff) % 3)},
+		"explicit partition": {sarama.ProducerMessage{Partition: 2, Key: sarama.StringEncoder("21")}, 2},
 	} {
 		got, err := p.Partition(&c.message, 3)
 		if got != c.want || err != nil {

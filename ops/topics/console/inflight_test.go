@@ -48,7 +48,7 @@ func TestWriter_TimesOutOnDeadLeader(t *testing.T) {
 		want        string
 	}{
 		{"interrupted", 15 * time.Second, 18 * time.Second, "interrupted; " + unknownOutcome},
-		{"left alone", time.Hour, 32 * time.Second, "line 2 was not acknowledged within 30s; " + unknownOutcome},
+		{"not interrupted", time.Hour, 32 * time.Second, "line 2 was not acknowledged within 30s; " + unknownOutcome},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			over, end := context.WithCancel(t.Context())

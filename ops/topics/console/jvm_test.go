@@ -43,9 +43,9 @@ func TestConsumeJVM_ReportsIncompleteRead(t *testing.T) {
 		reading ConsumeOptions
 		err     string
 	}{
-		{ConsumeOptions{Topic: "t", Timeout: time.Second}, "no record came for 1s: 2 records read"},
+		{ConsumeOptions{Topic: "t", Timeout: time.Second}, "no records received for 1s: 2 records read"},
 		{ConsumeOptions{Topic: "t", Timeout: time.Second, Count: 2}, ""},
-		{ConsumeOptions{Topic: "t", Timeout: time.Second, Count: 3}, "the console consumer ended after 2 of 3 records"},
+		{ConsumeOptions{Topic: "t", Timeout: time.Second, Count: 3}, "the console consumer exited after 2 of 3 records"},
 	} {
 		var out bytes.Buffer
 		read, err := ConsumeJVM(t.Context(), s, "m", c.reading, &out)

@@ -33,10 +33,10 @@ func TestLines_StripsByteOrderMark(t *testing.T) {
 		name, in string
 		format   Format
 	}{
-		{"without a mark", text, csv},
+		{"no byte order mark", text, csv},
 		{"UTF-8", "\ufeff" + text, csv},
-		{"UTF-16, the low byte first", wide(text, false), csv},
-		{"UTF-16, the high byte first", wide(text, true), csv},
+		{"UTF-16LE", wide(text, false), csv},
+		{"UTF-16BE", wide(text, true), csv},
 		{"JSON in UTF-8", "\ufeff" + object, json},
 		{"JSON in UTF-16", wide(object, false), json},
 	} {
@@ -124,10 +124,10 @@ func TestWriter_ReportsLineOfOversizedRecord(t *testing.T) {
 		in       input
 		want     string
 	}{
-		{"a topic that was made by hand", false, input{text: []byte(large)},
-			"line 3: the record has 1048624 bytes, and topic t takes at most 1048588; to raise that: ops topic alter t --config max.message.bytes=2097152"},
-		{"one of the stack", true, input{text: []byte(large)},
-			"line 3: the record has 1048624 bytes, and topic t takes at most 1048588; to raise that: set max.message.bytes to 2097152 in the topic's config in the stack file, and run ops up"},
+		{"an undeclared topic", false, input{text: []byte(large)},
+			"line 3: the record is 1048624 bytes, but topic t accepts at most 1048588 bytes\nhint: to raise the limit, run `ops topic alter t --config max.message.bytes=2097152`"},
+		{"a declared topic", true, input{text: []byte(large)},
+			"line 3: the record is 1048624 bytes, but topic t accepts at most 1048588 bytes\nhint: to raise the limit, set max.message.bytes to 2097152 in the topic's config in the stack file, then run `ops up`"},
 	} {
 		w := writer{ProduceOptions: ProduceOptions{Topic: "t"}, limit: limit, declared: c.declared}
 		if m := w.next(c.in, true, 3); m != nil || w.err == nil || w.err.Error() != c.want {
@@ -142,7 +142,7 @@ func TestWriter_ReportsLineOfOversizedRecord(t *testing.T) {
 	for one := range (Format{}).lines(t.Context(), strings.NewReader(strings.Repeat("x", lineLimit+1))) {
 		w.next(one, true, 1)
 	}
-	if w.err == nil || w.err.Error() != "line 1: it has more than 16777216 bytes, the limit for a line" {
+	if w.err == nil || w.err.Error() != "line 1: exceeds the maximum line length of 16777216 bytes" {
 		t.Errorf("got %v", w.err)
 	}
 }

@@ -34,10 +34,10 @@ func TestConsume_ToEndReadsAllOrFails(t *testing.T) {
 		lines   int
 		err     string
 	}{
-		{"a broker that says nothing for 2.6 s", recordstest.Log{Batches: all, End: 900, Pause: 2600 * time.Millisecond, PauseAt: 300}, 0, 0, 900, ""},
+		{"a broker that pauses for 2.6 s", recordstest.Log{Batches: all, End: 900, Pause: 2600 * time.Millisecond, PauseAt: 300}, 0, 0, 900, ""},
 		{"an output that is read slowly", recordstest.Log{Batches: all, End: 900}, 600 * time.Millisecond, 500 * time.Millisecond, 900, ""},
 		{"an open transaction", recordstest.Log{Batches: append(recordstest.Values(7, 100), hidden), End: 900, Stable: 700}, 0, time.Second, 700,
-			"no record came for 1s: 700 records read; not read: t-0 from offset 700 to 900 (a transaction is open at offset 700: the 200 offsets from there on cannot be read before it ends)"},
+			"no records received for 1s: 700 records read; incomplete partitions: t-0 from offset 700 to 900 (an open transaction at offset 700 blocks reading the remaining 200 offsets)"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

@@ -24,12 +24,12 @@ func TestFormat_Line(t *testing.T) {
 		record *sarama.ConsumerMessage
 		want   string
 	}{
-		"the value alone":            {Format{}, sample, "<v>\n"},
-		"with its key":               {Format{Key: true, Separator: "|"}, sample, "k|<v>\n"},
-		"with headers and key":       {Format{Key: true, Headers: true, Separator: "\t"}, sample, "a:1,b:null\tk\t<v>\n"},
-		"no key, no value":           {Format{Key: true, Separator: " "}, &sarama.ConsumerMessage{}, "null null\n"},
-		"all of it as JSON":          {Format{JSON: true}, sample, `{"topic":"t","partition":2,"offset":7,"time":"2026-11-24T05:30:46.123Z","key":"k","value":"<v>","headers":[{"key":"a","value":"1"},{"key":"b","value":null}]}` + "\n"},
-		"what is no text, as base64": {Format{JSON: true}, binary, `{"topic":"t","partition":0,"offset":0,"time":"1970-01-01T00:00:00Z","key":null,"value":null,"valueBase64":"/wA="}` + "\n"},
+		"value only":            {Format{}, sample, "<v>\n"},
+		"with its key":          {Format{Key: true, Separator: "|"}, sample, "k|<v>\n"},
+		"with headers and key":  {Format{Key: true, Headers: true, Separator: "\t"}, sample, "a:1,b:null\tk\t<v>\n"},
+		"no key, no value":      {Format{Key: true, Separator: " "}, &sarama.ConsumerMessage{}, "null null\n"},
+		"all fields as JSON":    {Format{JSON: true}, sample, `{"topic":"t","partition":2,"offset":7,"time":"2026-11-24T05:30:46.123Z","key":"k","value":"<v>","headers":[{"key":"a","value":"1"},{"key":"b","value":null}]}` + "\n"},
+		"binary data as base64": {Format{JSON: true}, binary, `{"topic":"t","partition":0,"offset":0,"time":"1970-01-01T00:00:00Z","key":null,"value":null,"valueBase64":"/wA="}` + "\n"},
 	} {
 		got, err := c.format.Line(c.record)
 		if err != nil || string(got) != c.want {
@@ -45,7 +45,7 @@ func TestFormat_OutOfRangeTimestamp(t *testing.T) {
 	if want := `{"topic":"t","partition":0,"offset":0,"timestamp":1795498246123000,"key":null,"value":null}` + "\n"; err != nil || string(text) != want {
 		t.Fatalf("got %q, %v; want %q", text, err, want)
 	}
-	if m, err := f.Parse(text); err == nil || !strings.Contains(err.Error(), "later than 2262-04-11, which cannot be written") {
+	if m, err := f.Parse(text); err == nil || !strings.Contains(err.Error(), "timestamps after 2262-04-11 are not supported") {
 		t.Errorf("the producer takes it as %+v, %v; want a refusal", m, err)
 	}
 }
@@ -75,17 +75,17 @@ func TestParse_RejectsInvalidRecords(t *testing.T) {
 		want   string
 	}{
 		"a key without separator": {Format{Key: true, Separator: ":"}, "no key", `does not contain the separator ":"`},
-		"no JSON":                 {Format{JSON: true}, "plain", `"plain" is not a record in JSON; write {"key": "42", "value": "paid"}`},
-		"an unknown field":        {Format{JSON: true}, `{"valeu":"x"}`, `a record has no field "valeu"; did you mean value?`},
-		"a value by itself":       {Format{JSON: true}, `{"status":"paid"}`, `no field "status", only key, value, headers, partition, time, keyBase64, valueBase64; to write whole lines as values, leave out -f json`},
-		"a list":                  {Format{JSON: true}, `[{"value":"x"}]`, "is not a record in JSON; write {"},
-		"no value":                {Format{JSON: true}, `{"key":"42"}`, `has no value; write "value": null for a tombstone, which deletes the key`},
-		"a time in words":         {Format{JSON: true}, `{"value":"x","time":"noon"}`, `"noon" is not a time; write "2026-01-02T15:04:05Z", or milliseconds since 1970`},
-		"a partition in words":    {Format{JSON: true}, `{"value":"x","partition":"1"}`, "the field partition cannot be a string"},
-		"no base64":               {Format{JSON: true}, `{"valueBase64":"?"}`, "is not base64"},
-		"a header of its own":     {Format{JSON: true}, `{"value":"x","headers":[{"name":"a"}]}`, `write [{"key": "name", "value": "text"}]`},
-		"another encoding":        {Format{JSON: true}, "{\"value\":\"p\xe4ge\"}", "is not JSON, which is in UTF-8"},
-		"two on a line":           {Format{JSON: true}, `{"value":"x"}{"value":"y"}`, "more than one value"},
+		"invalid JSON":            {Format{JSON: true}, "plain", `invalid JSON record "plain": expected an object such as {"key": "42", "value": "paid"}`},
+		"an unknown field":        {Format{JSON: true}, `{"valeu":"x"}`, `unknown record field "valeu"; did you mean value?`},
+		"a bare value":            {Format{JSON: true}, `{"status":"paid"}`, `unknown record field "status" (valid fields: key, value, headers, partition, time, keyBase64, valueBase64); to produce each line as a value, omit -f json`},
+		"a list":                  {Format{JSON: true}, `[{"value":"x"}]`, "expected an object such as {"},
+		"no value":                {Format{JSON: true}, `{"key":"42"}`, `has no value field; to write a tombstone that deletes the key, use "value": null`},
+		"an invalid time":         {Format{JSON: true}, `{"value":"x","time":"noon"}`, `invalid timestamp "noon": expected a time such as "2026-01-02T15:04:05Z" or milliseconds since the Unix epoch`},
+		"a string partition":      {Format{JSON: true}, `{"value":"x","partition":"1"}`, "invalid type for field partition: got JSON string"},
+		"invalid base64":          {Format{JSON: true}, `{"valueBase64":"?"}`, "has invalid base64"},
+		"an invalid header":       {Format{JSON: true}, `{"value":"x","headers":[{"name":"a"}]}`, `expected a list such as [{"key": "name", "value": "text"}]`},
+		"invalid UTF-8":           {Format{JSON: true}, "{\"value\":\"p\xe4ge\"}", "is not valid UTF-8"},
+		"two on a line":           {Format{JSON: true}, `{"value":"x"}{"value":"y"}`, "expected one JSON value per line"},
 	} {
 		_, err := c.format.Parse([]byte(c.line))
 		if err == nil || !strings.Contains(err.Error(), c.want) {
@@ -129,11 +129,11 @@ func TestParse_AcceptsKcatAndRpkOutput(t *testing.T) {
 		{"a time with a space", `{"key":"a","value":"1","time":"2026-03-04 10:00:00Z"}`, "a=1 at 1772618400000"},
 		{"an offset without a colon", `{"key":"b","value":"2","time":"2026-03-04T10:00:00+0000"}`, "b=2 at 1772618400000"},
 		{"kcat -J", `{"topic":"t","partition":0,"offset":3,"tstype":"create","ts":1603987358147,"broker":1,"headers":["h","x","n",null],"key":"1","payload":"a"}`, "1=a at 1603987358147 h:x n:null"},
-		{"a tombstone of kcat", `{"topic":"t","key":"1","payload":null}`, "1=(null)"},
+		{"a kcat tombstone", `{"topic":"t","key":"1","payload":null}`, "1=(null)"},
 		{"rpk topic consume", "{\n  \"topic\": \"t\",\n  \"key\": \"1\",\n  \"value\": \"a}\",\n  \"headers\": [\n    {\n      \"key\": \"h\",\n      \"value\": \"x\"\n    }\n  ],\n  \"timestamp\": 1603987358147,\n  \"partition\": 0,\n  \"offset\": 1\n}",
 			"1=a} at 1603987358147 h:x"},
 		{"a tombstone", `{"key":"42","value":null}`, "42=(null)"},
-		{"nothing", `{"key":"","value":""}`, "="},
+		{"empty key and value", `{"key":"","value":""}`, "="},
 	} {
 		if got := read(t, Format{JSON: true}, c.in+"\n"+c.in+"\r\n"); len(got) != 2 || got[0] != c.want || got[1] != c.want {
 			t.Errorf("%s: got %q, want %q twice", c.name, got, c.want)
@@ -158,10 +158,10 @@ func TestParse_CSVQuoting(t *testing.T) {
 		// The remaining cases are not valid CSV and are taken literally.
 		{"JSON", comma, `42,{"a":"b","c":"d"}`, []string{`42={"a":"b","c":"d"}`}},
 		{"quotes in the middle", comma, `7,5" pipe, 3"`, []string{`7=5" pipe, 3"`}},
-		{"a quote without its end", comma, "7,\"a\n8,b\n", []string{`7="a`, "8=b"}},
-		{"two quotes without their end", comma, "7,\"a\n8,\"b\n", []string{`7="a`, `8="b`}},
+		{"an unterminated quote", comma, "7,\"a\n8,b\n", []string{`7="a`, "8=b"}},
+		{"two unterminated quotes", comma, "7,\"a\n8,\"b\n", []string{`7="a`, `8="b`}},
 		{"another separator", tab, "\"42\"\t\"paid\"", []string{`"42"="paid"`}},
-		{"values alone", Format{Separator: ","}, `"42","paid"`, []string{`(null)="42","paid"`}},
+		{"values only", Format{Separator: ","}, `"42","paid"`, []string{`(null)="42","paid"`}},
 	} {
 		if got := read(t, c.format, c.in); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)

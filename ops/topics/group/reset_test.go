@@ -17,14 +17,14 @@ func TestTarget_To(t *testing.T) {
 		want   int64
 		note   string
 	}{
-		{"the first that is kept", Target{Earliest: true}, 50, b, 10, ""},
-		{"the end", Target{Latest: true}, 50, b, 100, ""},
+		{"earliest", Target{Earliest: true}, 50, b, 10, ""},
+		{"latest", Target{Latest: true}, 50, b, 100, ""},
 		{"an offset", Target{Offset: at(int64(60))}, -1, b, 60, ""},
-		{"an offset that is gone", Target{Offset: at(int64(3))}, 50, b, 10, "there is no offset 3; the partition has 10 to 100"},
-		{"back", Target{Shift: at(int64(-20))}, 50, b, 30, ""},
-		{"on, past the end", Target{Shift: at(int64(70))}, 50, b, 100, "there is no offset 120; the partition has 10 to 100"},
+		{"a deleted offset", Target{Offset: at(int64(3))}, 50, b, 10, "offset 3 is out of range (earliest 10, latest 100)"},
+		{"shift backward", Target{Shift: at(int64(-20))}, 50, b, 30, ""},
+		{"shift past the end", Target{Shift: at(int64(70))}, 50, b, 100, "offset 120 is out of range (earliest 10, latest 100)"},
 		{"a time", Target{Time: at(time.UnixMilli(1))}, 50, b, 40, ""},
-		{"a time that nothing is as late as", Target{Time: at(time.UnixMilli(1))}, 50, bounds{10, 100, -1}, 100, "no record that late: the end"},
+		{"a time after the last record", Target{Time: at(time.UnixMilli(1))}, 50, bounds{10, 100, -1}, 100, "no records at or after that time; using the latest offset"},
 	} {
 		got, note, err := c.target.to(c.old, c.bounds)
 		if got != c.want || note != c.note || err != nil {
@@ -44,8 +44,8 @@ func TestTarget_Validate(t *testing.T) {
 		"none":            {Target{}, false},
 		"one":             {Target{Latest: true}, true},
 		"two":             {Target{Latest: true, Earliest: true}, false},
-		"offset 0 is one": {Target{Offset: at(int64(0))}, true},
-		"below 0":         {Target{Offset: at(int64(-1))}, false},
+		"offset 0":        {Target{Offset: at(int64(0))}, true},
+		"negative offset": {Target{Offset: at(int64(-1))}, false},
 	} {
 		if err := c.target.Validate(); (err == nil) != c.valid {
 			t.Errorf("%s: %+v: got %v, want valid %t", name, c.target, err, c.valid)

@@ -19,8 +19,8 @@ func TestWriteLag_SortsByLag(t *testing.T) {
 	if err := WriteLag(&out, all, table.Style{}); err != nil {
 		t.Fatal(err)
 	}
-	want := `GROUP  PARTITION  COMMITTED  END  LAG  READ BY
-slow   all 3      -          -    7    -
+	want := `GROUP  PARTITION  COMMITTED  END  LAG  CONSUMER
+slow   total (3)  -          -    7    -
 slow   t-2        4          -    -    no leader
 slow   t-1        3          9    6    -
 slow   t-0        8          9    1    -
@@ -43,8 +43,8 @@ func TestLag_CountsOnlyRetainedRecords(t *testing.T) {
 		{"the rest was deleted", position{10, -1}, 1000, 1000, 0, ""},
 		{"some of the rest was deleted", position{10, -1}, 900, 1000, 100, ""},
 		{"nothing is committed", position{-1, -1}, 0, 1000, -1, ""},
-		{"the topic was made anew", position{10, -1}, 0, 2, -1, "beyond the end"},
-		{"a share group, of whose records some later ones are done", position{10, 3}, 0, 1000, 3, ""},
+		{"the topic was recreated", position{10, -1}, 0, 2, -1, "beyond the log end offset"},
+		{"a share group with records acknowledged out of order", position{10, 3}, 0, 1000, 3, ""},
 	} {
 		if got, problem := lag(c.of, c.earliest, c.end); got != c.want || (problem == "") != (c.problem == "") || !strings.Contains(problem, c.problem) {
 			t.Errorf("%s: got %d, %q; want %d, %q", c.name, got, problem, c.want, c.problem)

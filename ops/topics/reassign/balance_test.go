@@ -33,13 +33,13 @@ func TestBalance_UsesFewMoves(t *testing.T) {
 		disk topic.Disk
 		want string
 	}{
-		{"a new disk gets its half", brokerWithDisks([]int64{100, 100, 100, 100}, nil), "t-0 /disk0 /disk1, t-1 /disk0 /disk1"},
-		{"one replica does what several would", brokerWithDisks([]int64{10, 10, 200, 10, 170}, nil), "t-2 /disk0 /disk1"},
-		{"what is even enough stays", brokerWithDisks([]int64{100, 4}, []int64{100}), ""},
-		{"one replica alone stays", brokerWithDisks([]int64{100}, nil), ""},
+		{"a new disk gets half of the data", brokerWithDisks([]int64{100, 100, 100, 100}, nil), "t-0 /disk0 /disk1, t-1 /disk0 /disk1"},
+		{"one large move instead of several small ones", brokerWithDisks([]int64{10, 10, 200, 10, 170}, nil), "t-2 /disk0 /disk1"},
+		{"nearly balanced disks are unchanged", brokerWithDisks([]int64{100, 4}, []int64{100}), ""},
+		{"a single replica stays", brokerWithDisks([]int64{100}, nil), ""},
 		{"empty replicas stay", brokerWithDisks([]int64{0, 0, 0}, nil), ""},
-		{"one disk has nobody to share with", brokerWithDisks([]int64{100, 100}), ""},
-		{"a disk without room gets nothing", full, ""},
+		{"a single disk", brokerWithDisks([]int64{100, 100}), ""},
+		{"a full disk gets nothing", full, ""},
 		{"a broken disk gets nothing", broken, ""},
 		{"three disks", brokerWithDisks([]int64{90, 90, 90}, nil, nil), "t-0 /disk0 /disk1, t-1 /disk0 /disk2"},
 	} {
@@ -62,12 +62,12 @@ func TestEmpty_DrainsDisk(t *testing.T) {
 		paths []string
 		want  string
 	}{
-		{"each replica goes where there is the least", brokerWithDisks([]int64{5}, []int64{70, 30, 0}, []int64{20}), []string{"/disk1"}, "t-1 /disk0, t-2 /disk2, t-3 /disk2"},
+		{"each replica moves to the least used disk", brokerWithDisks([]int64{5}, []int64{70, 30, 0}, []int64{20}), []string{"/disk1"}, "t-1 /disk0, t-2 /disk2, t-3 /disk2"},
 		{"two disks", brokerWithDisks([]int64{5}, []int64{70}, []int64{20}), []string{"/disk0/", "/disk2"}, "t-0 /disk1, t-2 /disk1"},
-		{"nothing is on it", brokerWithDisks([]int64{5}, nil), []string{"/disk1"}, ""},
-		{"no disk is left", brokerWithDisks([]int64{5}), []string{"/disk0"}, "broker 1 has no other disk with room for t-0 (5 B)"},
-		{"no other disk has room", small, []string{"/disk1"}, "broker 1 has no other disk with room for t-1 (70 B)"},
-		{"no broker has such a disk", brokerWithDisks([]int64{5}), []string{"/disk7"}, "no broker keeps data in /disk7: ops describe broker shows where it does"},
+		{"already empty", brokerWithDisks([]int64{5}, nil), []string{"/disk1"}, ""},
+		{"no disk is left", brokerWithDisks([]int64{5}), []string{"/disk0"}, "broker 1 has no other log directory with enough free space for t-0 (5 B)"},
+		{"not enough free space", small, []string{"/disk1"}, "broker 1 has no other log directory with enough free space for t-1 (70 B)"},
+		{"no broker has such a disk", brokerWithDisks([]int64{5}), []string{"/disk7"}, "/disk7 is not a log directory of any broker\nhint: to list a broker's log directories, run `ops describe broker ID`"},
 	} {
 		moves, err := Empty(map[int32]topic.Disk{1: c.disk}, c.paths)
 		var got []string

@@ -22,7 +22,7 @@ func TestBatches_GroupsSmallPartitions(t *testing.T) {
 		{"large ones", same(12, 1000), 1000, []int{5, 5, 2}},
 		{"a large one after small ones", append(same(9, 1), 1000, 1), 1000, []int{9, 2}},
 		{"hundreds of empty ones", same(250, 0), 1000, []int{100, 100, 50}},
-		{"as many as were asked for", same(12, 0), 0, []int{5, 5, 2}},
+		{"explicit batch size", same(12, 0), 0, []int{5, 5, 2}},
 		{"none", nil, 1000, nil},
 	} {
 		var got []int

@@ -30,7 +30,7 @@ func TestRackWarnings(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got := strings.Join(rackWarnings(racks, []Move{{Topic: "t", From: c.from, To: c.to}}), "\n")
-			if strings.TrimPrefix(got, "rack spread gets worse: ") != c.want {
+			if strings.TrimPrefix(got, "reduced rack fault tolerance: ") != c.want {
 				t.Errorf("%v to %v: got %q, want %q", c.from, c.to, got, c.want)
 			}
 		})

@@ -43,9 +43,9 @@ func TestPlan_MinimizesMoves(t *testing.T) {
 		want string
 	}{
 		{"nothing to do", view(3, three...), Request{To: []int32{0, 1, 2}}, ""},
-		{"a broker is emptied: only its replicas move", view(4, []int32{0, 1, 2}, []int32{3, 1, 2}, []int32{1, 2, 0}), Request{Remove: []int32{0}},
+		{"a drain moves only that broker's replicas", view(4, []int32{0, 1, 2}, []int32{3, 1, 2}, []int32{1, 2, 0}), Request{Remove: []int32{0}},
 			"t-0 [0 1 2] -> [2 1 3]; t-2 [1 2 0] -> [1 2 3]"},
-		{"what a broker led is led by all that stay", view(4, []int32{1, 2, 0}, []int32{2, 0, 1}, []int32{3, 1, 2}), Request{Remove: []int32{3}},
+		{"a drain spreads leadership over the remaining brokers", view(4, []int32{1, 2, 0}, []int32{2, 0, 1}, []int32{3, 1, 2}), Request{Remove: []int32{3}},
 			"t-0 [1 2 0] -> [0 1 2]; t-2 [3 1 2] -> [1 2 0]"},
 		{"a new broker gets its share", view(4, three...), Request{To: []int32{0, 1, 2, 3}},
 			"t-0 [0 1 2] -> [1 3 2]; t-1 [1 2 0] -> [3 2 0]"},
@@ -53,10 +53,10 @@ func TestPlan_MinimizesMoves(t *testing.T) {
 		{"fewer replicas: the preferred leader stays", view(3, three...), Request{Replicas: 2},
 			"t-0 [0 1 2] -> [0 1]; t-1 [1 2 0] -> [1 2]; t-2 [2 0 1] -> [2 0]"},
 		{"to other brokers altogether", view(4, []int32{0, 1}), Request{To: []int32{2, 3}}, "t-0 [0 1] -> [2 3]"},
-		{"a broker is emptied: its replica goes to a rack that has none", racked("aabb", []int32{0, 2}), Request{Remove: []int32{2}}, "t-0 [0 2] -> [0 3]"},
+		{"a drain prefers a rack without a replica", racked("aabb", []int32{0, 2}), Request{Remove: []int32{2}}, "t-0 [0 2] -> [0 3]"},
 		{"more replicas go to other racks", racked("aabb", []int32{0}), Request{Replicas: 2}, "t-0 [0] -> [0 2]"},
-		{"of two in a rack one goes", racked("aab", []int32{0, 1, 2}), Request{Replicas: 2}, "t-0 [0 1 2] -> [0 2]"},
-		{"what was made before there were racks is spread", racked("aabb", []int32{0, 1}, []int32{2, 3}), Request{To: []int32{0, 1, 2, 3}},
+		{"one of two replicas in a rack is removed", racked("aab", []int32{0, 1, 2}), Request{Replicas: 2}, "t-0 [0 1 2] -> [0 2]"},
+		{"replicas are spread across newly added racks", racked("aabb", []int32{0, 1}, []int32{2, 3}), Request{To: []int32{0, 1, 2, 3}},
 			"t-0 [0 1] -> [0 3]; t-1 [2 3] -> [2 1]"},
 		{"an even load does not crowd a rack", racked("aab", []int32{0, 2}, []int32{1, 2}, []int32{0, 2}, []int32{1, 2}), Request{To: []int32{0, 1, 2}},
 			"t-0 [0 2] -> [2 0]"},
@@ -86,15 +86,15 @@ func TestPlan_RejectsImpossibleRequests(t *testing.T) {
 		// unready is true if the error is caused by the cluster's state rather than by the request.
 		unready bool
 	}{
-		{"no broker has that number", view(3, []int32{0, 1, 2}), Request{Remove: []int32{7}}, "broker 7 is not in the cluster, and no replica is assigned to it; there are [0 1 2]", false},
-		{"too few brokers are left", view(3, []int32{0, 1, 2}), Request{Remove: []int32{2}}, "needs 3 brokers, and 2 are left", false},
-		{"a broker that is not there", view(3, []int32{0}), Request{To: []int32{7}}, "broker 7 is not in the cluster", false},
-		{"a topic that is not there", view(3, []int32{0}), Request{Topics: []string{"x"}, Replicas: 1}, "no such topic", false},
-		{"fewer replicas than a write takes", strict, Request{Replicas: 1}, "needs 2 replicas in sync for a write, and would have 1", false},
+		{"removing an unknown broker", view(3, []int32{0, 1, 2}), Request{Remove: []int32{7}}, "broker 7 is not registered and has no replicas assigned; registered brokers: [0 1 2]", false},
+		{"too few brokers are left", view(3, []int32{0, 1, 2}), Request{Remove: []int32{2}}, "not enough brokers for partition t-0: need 3, have 2", false},
+		{"an unknown target broker", view(3, []int32{0}), Request{To: []int32{7}}, "broker 7 is not registered", false},
+		{"an unknown topic", view(3, []int32{0}), Request{Topics: []string{"x"}, Replicas: 1}, "no such topic", false},
+		{"fewer replicas than min.insync.replicas", strict, Request{Replicas: 1}, "has min.insync.replicas=2, so it would reject writes with replication factor 1", false},
 		{"a partition without a leader", offline, Request{Remove: []int32{0}}, "has no leader", true},
-		{"a broker that has lost its session", view(2, []int32{0, 1}), Request{To: []int32{0, 2}, Declared: []int32{0, 1, 2}}, "broker 2 is not in the cluster now: ops status", true},
-		{"an empty broker that is away", view(2, []int32{0, 1}), Request{Remove: []int32{2}, Declared: []int32{0, 1, 2}}, "broker 2 is not in the cluster, and no replica", true},
-		{"too few brokers, as one is away", view(2, []int32{0, 1, 2}), Request{Replicas: 3, Declared: []int32{0, 1, 2}}, "not in the cluster now: [2]", true},
+		{"a broker that has lost its session", view(2, []int32{0, 1}), Request{To: []int32{0, 2}, Declared: []int32{0, 1, 2}}, "broker 2 is unavailable; check it with `ops status`", true},
+		{"an empty broker that is down", view(2, []int32{0, 1}), Request{Remove: []int32{2}, Declared: []int32{0, 1, 2}}, "broker 2 is not registered and has no replicas", true},
+		{"too few brokers because one is down", view(2, []int32{0, 1, 2}), Request{Replicas: 3, Declared: []int32{0, 1, 2}}, "unavailable brokers: [2]", true},
 	} {
 		if _, err := Plan(c.view, c.req); err == nil || !strings.Contains(err.Error(), c.want) || errors.As(err, new(Unready)) != c.unready {
 			t.Errorf("%s: got %v, want %q, unready %t", c.name, err, c.want, c.unready)

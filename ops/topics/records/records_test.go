@@ -47,17 +47,17 @@ func TestRead_CompletesOrReportsRemainder(t *testing.T) {
 		read int
 		err  string
 	}{
-		{"all that there is", recordstest.Log{Batches: all, End: 40}, 40, 40, ""},
-		{"a part of it", recordstest.Log{Batches: all, End: 40}, 25, 25, ""},
+		{"all records", recordstest.Log{Batches: all, End: 40}, 40, 40, ""},
+		{"a partial range", recordstest.Log{Batches: all, End: 40}, 25, 25, ""},
 		{"a broker that is paused for longer than any reader would wait for a gap",
 			recordstest.Log{Batches: all, End: 40, Pause: 2500 * time.Millisecond, PauseAt: 20}, 40, 40, ""},
 		{"a marker at the end", recordstest.Log{Batches: append(recordstest.Values(4, 10), marker(40, 1)), End: 41}, 41, 40, ""},
-		{"a transaction that was given up",
+		{"an aborted transaction",
 			recordstest.Log{Batches: append(recordstest.Values(3, 10), transactional(fetchtest.Values(30, 1, "a", "b")), marker(32, 0)), End: 33, Aborted: map[int64]int64{5: 30}},
 			33, 30, ""},
-		{"an end that compaction left without records", recordstest.Log{Batches: all[:2], End: 40}, 40, 20, ""},
+		{"a compacted tail", recordstest.Log{Batches: all[:2], End: 40}, 40, 20, ""},
 		{"an open transaction", recordstest.Log{Batches: append(recordstest.Values(3, 10), transactional(fetchtest.Values(30, 1, "a"))), End: 40, Stable: 30}, 40, 30,
-			"t-0 was read up to offset 30 of 40: context deadline exceeded: a transaction is open at offset 30: the 10 offsets from there on cannot be read before it ends"},
+			"reading t-0 stopped at offset 30 of 40: context deadline exceeded: an open transaction at offset 30 blocks reading the remaining 10 offsets"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

@@ -50,7 +50,7 @@ func TestSummaries_CountsUnderReplicatedAndLeaderless(t *testing.T) {
 func TestProblems_ListsUnresponsiveAndUnregisteredBrokers(t *testing.T) {
 	view, cluster := degradedCluster()
 	got := problems(cluster, view, map[int32]error{2: errors.New("i/o timeout")})
-	want := []string{"broker 2 does not answer (i/o timeout)", "broker 3 on m-3 is not in the cluster"}
+	want := []string{"cannot query broker 2: i/o timeout", "broker 3 on m-3 is not registered"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -60,7 +60,7 @@ func TestDifferences_ShowsOldAndNewValues(t *testing.T) {
 	is := kafka.Topic{Partitions: 3, Config: map[string]string{"retention.ms": "1", "cleanup.policy": "compact", "same": "x"}}
 	want := kafka.Topic{Partitions: 6, Config: map[string]string{"retention.ms": "2", "segment.ms": "5", "same": "x"}}
 	got := Differences(want, is)
-	shown := []string{"partitions: 3 -> 6", "cleanup.policy: compact -> its default", "retention.ms: 1 -> 2", "segment.ms: its default -> 5"}
+	shown := []string{"partitions: 3 -> 6", "cleanup.policy: compact -> (default)", "retention.ms: 1 -> 2", "segment.ms: (default) -> 5"}
 	if !slices.Equal(got, shown) {
 		t.Errorf("got %q, want %q", got, shown)
 	}

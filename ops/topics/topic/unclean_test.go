@@ -17,8 +17,8 @@ func TestLost_ReportsRecordsOnStoppedBroker(t *testing.T) {
 		marks map[int32]map[string]int64
 		want  string
 	}{
-		{"its disk is there", map[int32]map[string]int64{1: {"clicks-0": 1500}}, "broker 1 still has its data, and 500 records more that were acknowledged: start it instead"},
-		{"its disk is gone", nil, "what only broker 1 had is lost"},
+		{"disk intact", map[int32]map[string]int64{1: {"clicks-0": 1500}}, "broker 1 still has its data, including 500 acknowledged records missing from the new leader; start that broker instead"},
+		{"disk lost", nil, "any records that existed only on broker 1 would be lost"},
 	} {
 		if got := lost(p, copies, c.marks); !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %q, want %q in it", c.name, got, c.want)

@@ -90,10 +90,10 @@ func TestReport_UnreachableMachineCountsAsDrift(t *testing.T) {
 
 func TestWriteText_ExplainsDriftThatUpCannotFix(t *testing.T) {
 	for _, c := range []struct{ found, expected, want string }{
-		{"2 replicas", "3", "corrects what differs\n"},
-		{"5 partitions", "2", "corrects what differs, once the stack file declares 5 partitions of topic clicks"},
-		{"2 partitions", "5", "corrects what differs\n"},
-		{"7200000", "3600000", "corrects what differs\n"},
+		{"2 replicas", "3", "to correct the drift, run `ops up --stack prod`\n"},
+		{"5 partitions", "2", "run `ops up --stack prod`; first declare 5 partitions for topic clicks in the stack file"},
+		{"2 partitions", "5", "to correct the drift, run `ops up --stack prod`\n"},
+		{"7200000", "3600000", "to correct the drift, run `ops up --stack prod`\n"},
 	} {
 		r, err := New("prod", []drive.Resource{resource(t, "Topic", "clicks", fmt.Sprintf(`{"drift": {"cluster": [{"kind": "topic", "target": "clicks", "found": %q, "expected": %q}]}}`, c.found, c.expected))})
 		if err != nil {

@@ -16,7 +16,7 @@ func TestWriteMarkdown_ShowsDrain(t *testing.T) {
 		t.Fatal(err)
 	}
 	summary, details, _ := strings.Cut(out.String(), "<details>")
-	if !strings.Contains(summary, "ops up first drains broker 4") || !strings.Contains(details, "orders-0") {
+	if !strings.Contains(summary, "brokers to drain before any other change: 4\n") || !strings.Contains(details, "orders-0") {
 		t.Errorf("got\n%s\nwant the drain in the summary and its moves in the details", &out)
 	}
 }

@@ -147,7 +147,7 @@ func TestCompose_RenamedMachineIsNotShownAsRemoved(t *testing.T) {
 	d := Compose("demo", []Operation{{"Host", "new", Create}, {"Host", "old", Remove}, {"Host", "gone", Remove}, {"Job", "x", Remove}}, []runlog.Entry{
 		entry("Host new", false, claimed), entry("Host old", true, changed("old")), entry("Host gone", true, changed("gone")), entry("Job x", true, other),
 	})
-	notes := map[string]string{"Host old": "nothing is removed: the machine is new now", "Host new": "", "Host gone": "", "Job x": ""}
+	notes := map[string]string{"Host old": "nothing is removed, because the machine was renamed to new", "Host new": "", "Host gone": "", "Job x": ""}
 	for _, r := range d.Resources {
 		if note := notes[r.Type+" "+r.Name]; r.Note != note || (len(r.Machines) == 0) != (note != "") {
 			t.Errorf("%s %s %s: got the note %q and %d machines, want %q", r.Action, r.Type, r.Name, r.Note, len(r.Machines), note)
@@ -227,7 +227,7 @@ func TestWriteSummary_NotesFullReinstall(t *testing.T) {
 		if err := WriteSummary(&text, d, table.Style{}); err != nil {
 			t.Fatal(err)
 		}
-		if got := strings.Contains(text.String(), "starts empty unless its data is still there"); got != want {
+		if got := strings.Contains(text.String(), "starts empty unless its data still exists"); got != want {
 			t.Errorf("%d machines have it: named %t, want %t\n%s", installed, got, want, text.String())
 		}
 	}
@@ -255,7 +255,7 @@ func TestWriteSummary_DescribesUnmanagedProcesses(t *testing.T) {
 	if err := WriteSummary(&text, Compose("demo", []Operation{{"Kafka", "kafka", Change}}, []runlog.Entry{entry("Kafka kafka", false, stops("1", "2"), stops("3"))}), table.Style{}); err != nil {
 		t.Fatal(err)
 	}
-	if want := "  stops what was started by hand on m1, m3\n"; !strings.Contains(text.String(), want) {
+	if want := "  stops manually started processes on m1, m3\n"; !strings.Contains(text.String(), want) {
 		t.Errorf("got\n%s\nwant\n%s", text.String(), want)
 	}
 }
@@ -288,14 +288,14 @@ func TestWriteSummary_ListsACLChanges(t *testing.T) {
 	if err := WriteSummary(&text, d, table.Style{}); err != nil {
 		t.Fatal(err)
 	}
-	const want = "stack demo: 1 to change; 1 step on the cluster; what is to change on the cluster is not known, as it does not tell\n" +
-		"  change User later\n    not looked at: no broker answers\n  change User shop\n    create right shop (Write on topic orders)\n"
+	const want = "stack demo: 1 to change; 1 step on the cluster; cluster-level changes are unknown because the cluster did not respond\n" +
+		"  change User later\n    not inspected: no broker answers\n  change User shop\n    create right shop (Write on topic orders)\n"
 	if text.String() != want {
 		t.Errorf("got\n%s\nwant\n%s", text.String(), want)
 	}
 	text.Reset()
 	d = Compose("demo", []Operation{{"User", "later", Change}}, []runlog.Entry{entry("User later", false, unreachable)})
-	if err := WriteSummary(&text, d, table.Style{}); err != nil || !strings.HasPrefix(text.String(), "stack demo: what is to change on the cluster is not known") {
+	if err := WriteSummary(&text, d, table.Style{}); err != nil || !strings.HasPrefix(text.String(), "stack demo: cluster-level changes are unknown") {
 		t.Errorf("of a cluster that does not tell: got %q, %v", text.String(), err)
 	}
 }
@@ -310,8 +310,8 @@ func TestWriteMarkdown_EscapesAndTruncates(t *testing.T) {
 	if err := WriteMarkdown(&text, d, false); err != nil {
 		t.Fatal(err)
 	}
-	const want = "### Stack demo\n\n`ops up` would change nothing, and stop:\n\n```text\nm1 has no flock\n```\n\n````text\nstack demo: 1 to create"
-	if got := text.String(); !strings.HasPrefix(got, want) || !strings.HasSuffix(got, "the rest is left out here: ops preview shows it\n````\n\n</details>\n") || len(got) > 65_536 {
+	const want = "### Stack demo\n\n`ops up` would fail without making any changes:\n\n```text\nm1 has no flock\n```\n\n````text\nstack demo: 1 to create"
+	if got := text.String(); !strings.HasPrefix(got, want) || !strings.HasSuffix(got, "truncated; run `ops preview` to see the full plan\n````\n\n</details>\n") || len(got) > 65_536 {
 		t.Errorf("got %d characters:\n%.400s ... %s\nwant them to begin with\n%s", len(got), got, got[max(0, len(got)-200):], want)
 	}
 }

@@ -62,7 +62,7 @@ func TestWriteTable_MergesIdenticalFindings(t *testing.T) {
 	if err := show.WriteTable(&out, r, table.Style{}); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"db-1, db-2: /srv is on xfs", "db-3: /srv is on ext4", "2 pieces of advice"} {
+	for _, want := range []string{"db-1, db-2: /srv is on xfs", "db-3: /srv is on ext4", "2 recommendations"} {
 		if strings.Count(out.String(), want) != 1 {
 			t.Errorf("want %q once in:\n%s", want, out.String())
 		}

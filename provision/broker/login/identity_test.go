@@ -56,11 +56,11 @@ func TestNewIdentity_ReadsAllKeystoreFormats(t *testing.T) {
 	modern, _ := pkcs12.Modern.WithRand(rand.Reader).Encode(pair.PrivateKey, pair.Leaf, []*x509.Certificate{root}, password)
 	known, _ := pkcs12.Modern.EncodeTrustStore([]*x509.Certificate{root}, password)
 	for name, files := range map[string][2]string{
-		"PEM":                     {issued.Key + issued.Certificate, ca.Certificate},
-		"PEM with a password":     {string(pem.EncodeToMemory(&pem.Block{Type: "ENCRYPTED PRIVATE KEY", Bytes: encrypted})) + issued.Certificate, ca.Certificate},
-		"JKS":                     {jks.String(), trusted.String()},
-		"PKCS #12":                {string(modern), string(known)},
-		"one store for both ends": {string(modern), string(modern)},
+		"PEM":                                  {issued.Key + issued.Certificate, ca.Certificate},
+		"PEM with a password":                  {string(pem.EncodeToMemory(&pem.Block{Type: "ENCRYPTED PRIVATE KEY", Bytes: encrypted})) + issued.Certificate, ca.Certificate},
+		"JKS":                                  {jks.String(), trusted.String()},
+		"PKCS #12":                             {string(modern), string(known)},
+		"same file as keystore and truststore": {string(modern), string(modern)},
 	} {
 		settings := map[string]string{
 			"security.protocol": "SASL_SSL", "sasl.mechanism": "PLAIN", "sasl.jaas.config": `a.PlainLoginModule required username="shop" password="p\"w";`,

@@ -61,7 +61,7 @@ func securedServer(t *testing.T) (address, properties string) {
 // shell returns a machine that runs scripts on this host. It reports no broker, even if one is running here.
 func shell(name string) *remotetest.Runner {
 	return remotetest.New(name).On(remotetest.Any(), func(s remote.Script, _ []byte) (remote.Result, error) {
-		if s.Step == "look for the broker" {
+		if s.Step == "find the running broker" {
 			return remote.Result{Stdout: []byte("end\n")}, nil
 		}
 		out, err := exec.Command("sh", "-c", s.Text).Output()
@@ -81,8 +81,8 @@ func TestDialer_UsesCertificateFromAnyReachableMachine(t *testing.T) {
 		machines []login.Machine
 		want     string
 	}{
-		{"one is away", []login.Machine{{Runner: down, Config: properties}, {Runner: shell("m2"), Config: properties}}, "welcome"},
-		{"all are away", []login.Machine{{Runner: down, Config: properties}}, "which no machine gave"},
+		{"one machine is unreachable", []login.Machine{{Runner: down, Config: properties}, {Runner: shell("m2"), Config: properties}}, "welcome"},
+		{"all machines are unreachable", []login.Machine{{Runner: down, Config: properties}}, "the credentials could not be read from any machine"},
 		{"a file is missing", []login.Machine{{Runner: shell("m2"), Config: "/nowhere/server.properties"}}, "machine m2"},
 		{"another cluster's machine", []login.Machine{{Runner: shell("m2"), Config: others}}, "unknown authority"},
 	} {

@@ -39,7 +39,7 @@ func TestStoreProblems(t *testing.T) {
 	for file, want := range map[string]string{
 		"3des.pem":    "",
 		"two.p12":     "",
-		"sha1.pem":    dir + "/sha1.pem is signed with SHA-1, which weir does not accept; reissue it with SHA-256",
+		"sha1.pem":    dir + "/sha1.pem is signed with SHA-1, which is not supported; reissue it with SHA-256",
 		"2des.pem":    "cannot read " + dir + "/2des.pem: the private key is encrypted with an unsupported algorithm",
 		"store.jceks": "cannot read " + dir + "/store.jceks: the JCEKS format is not supported; convert it with keytool",
 	} {

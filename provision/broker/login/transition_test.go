@@ -19,9 +19,9 @@ func TestTransitionDialer_UsesListenerCommonToAllBrokers(t *testing.T) {
 	_, openPort, _ := net.SplitHostPort(open)
 	unusedPort := strconv.Itoa(child.Port(t))
 	for _, c := range []struct{ name, open, secured, want string }{
-		{"all have both", openPort, securedPort, "welcome"},
-		{"they are closed", unusedPort, securedPort, "welcome"},
-		{"one has no listener for certificates yet", openPort, unusedPort, "open"},
+		{"all brokers have both listeners", openPort, securedPort, "welcome"},
+		{"secured cluster", unusedPort, securedPort, "welcome"},
+		{"one broker has no mTLS listener yet", openPort, unusedPort, "open"},
 	} {
 		operator := login.NewOperator(login.Machine{Runner: shell("m1"), Config: properties})
 		d := &login.TransitionDialer{

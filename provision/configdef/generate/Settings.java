@@ -2,7 +2,7 @@ import java.util.TreeMap;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.storage.internals.log.LogConfig;
 
-/** Prints a release's settings as its own ConfigDef has them: scope, name, type, what is accepted, and the default. */
+/** Prints the settings in a Kafka release's ConfigDef as tab-separated values: scope, name, type, valid values and default. */
 public class Settings {
     public static void main(String[] args) {
         print("broker", kafka.server.KafkaConfig.configDef());
@@ -20,7 +20,7 @@ public class Settings {
         return text == null ? "" : text;
     }
 
-    /** Other validators than these describe themselves in prose. */
+    /** Returns the valid values, or an empty string if the validator has no machine-readable description. */
     static String accepted(ConfigDef.Validator validator) {
         if (validator != null && validator.getClass().getSimpleName().equals("MetadataVersionValidator")) {
             return "version";

@@ -23,7 +23,7 @@ func TestRights_ACLs(t *testing.T) {
 	}
 	want := []string{
 		"Describe on cluster", "Read on group shop.*", "Read on topic *", "Write on topic orders", "Read on topic prices.*",
-		"no Read on topic prices.secret from 10.0.0.7", "Write on transactionalId shop",
+		"deny Read on topic prices.secret from 10.0.0.7", "Write on transactionalId shop",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q\nwant %q", got, want)

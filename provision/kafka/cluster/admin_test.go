@@ -49,7 +49,7 @@ func TestView_FailsWhenCanceledOrUnreachable(t *testing.T) {
 	}
 
 	admin = newAdmin(t, dialFunc(func(context.Context) (net.Conn, error) { return nil, syscall.ECONNREFUSED }))
-	if _, err := admin.View(t.Context()); !errors.Is(err, syscall.ECONNREFUSED) || !strings.Contains(err.Error(), "cluster's state") {
+	if _, err := admin.View(t.Context()); !errors.Is(err, syscall.ECONNREFUSED) || !strings.Contains(err.Error(), "fetching cluster metadata") {
 		t.Errorf("got %v, want what was asked and the refusal", err)
 	}
 }

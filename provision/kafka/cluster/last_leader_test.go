@@ -19,11 +19,11 @@ func TestCheckLastLeader_DetectsMissingRecords(t *testing.T) {
 		copies    map[int32]cluster.Copy
 		want      bool
 	}{
-		{"it runs, and is empty", kafkatest.Offline(all, nil, []int32{1}), map[int32]cluster.Copy{1: empty, 2: full}, true},
-		{"it has as much as the others", kafkatest.Offline(all, nil, []int32{1}), map[int32]cluster.Copy{1: full, 2: full}, false},
-		{"it does not run", kafkatest.Offline(all, nil, []int32{1}), map[int32]cluster.Copy{2: full}, false},
-		{"another one is eligible", kafkatest.Offline(all, []int32{2}, []int32{1}), map[int32]cluster.Copy{1: empty, 2: full}, false},
-		{"two led last, of which the controller elects none", kafkatest.Offline(all, nil, []int32{1, 3}), map[int32]cluster.Copy{1: empty, 2: full}, false},
+		{"last leader is running and empty", kafkatest.Offline(all, nil, []int32{1}), map[int32]cluster.Copy{1: empty, 2: full}, true},
+		{"last leader has all records", kafkatest.Offline(all, nil, []int32{1}), map[int32]cluster.Copy{1: full, 2: full}, false},
+		{"last leader is down", kafkatest.Offline(all, nil, []int32{1}), map[int32]cluster.Copy{2: full}, false},
+		{"another replica is eligible", kafkatest.Offline(all, []int32{2}, []int32{1}), map[int32]cluster.Copy{1: empty, 2: full}, false},
+		{"two last known leaders, so neither is elected", kafkatest.Offline(all, nil, []int32{1, 3}), map[int32]cluster.Copy{1: empty, 2: full}, false},
 		{"the partition has a leader", kafkatest.Replicated(all, []int32{2}), map[int32]cluster.Copy{1: empty, 2: full}, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -35,7 +35,7 @@ func TestCheckLastLeader_DetectsMissingRecords(t *testing.T) {
 			if !got {
 				return
 			}
-			for _, command := range []string{"bin/ops exec --stack s --machine m1 --root -- systemctl stop weir-kafka.service", "bin/ops topic elect --unclean t --stack s --dry-run"} {
+			for _, command := range []string{"`ops exec --stack s --machine m1 --root -- systemctl stop weir-kafka.service`", "`ops topic elect --unclean t --stack s --dry-run`"} {
 				if !strings.Contains(incomplete.Error(), command) {
 					t.Errorf("got %q, want the command %q in it", incomplete, command)
 				}

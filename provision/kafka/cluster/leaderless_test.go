@@ -51,9 +51,9 @@ func TestChange_ReportsLeaderlessQuorum(t *testing.T) {
 		answer     sarama.KError
 		leaderless bool
 	}{
-		{"not done in time, and nobody leads", kafka.KRaft, sarama.ErrRequestTimedOut, true},
-		{"refused, which only a leader does", kafka.KRaft, sarama.ErrInvalidConfig, false},
-		{"not done in time, by brokers whose metadata is in ZooKeeper", kafka.ZooKeeper, sarama.ErrRequestTimedOut, false},
+		{"timeout without a quorum leader", kafka.KRaft, sarama.ErrRequestTimedOut, true},
+		{"rejection implies a leader", kafka.KRaft, sarama.ErrInvalidConfig, false},
+		{"timeout in ZooKeeper mode", kafka.ZooKeeper, sarama.ErrRequestTimedOut, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			broker := sarama.NewMockBroker(t, 1)
@@ -76,7 +76,7 @@ func TestChange_ReportsLeaderlessQuorum(t *testing.T) {
 			if errors.As(err, &none) != c.leaderless || !errors.Is(err, c.answer) {
 				t.Errorf("got %v, want %v, and that no controller leads: %t", err, c.answer, c.leaderless)
 			}
-			if c.leaderless && (!strings.Contains(err.Error(), "ops status") || strings.Contains(err.Error(), c.answer.Error())) {
+			if c.leaderless && (!strings.Contains(err.Error(), "`ops status`") || strings.Contains(err.Error(), c.answer.Error())) {
 				t.Errorf("got %q, want what to look at, and not the client's words", err)
 			}
 		})

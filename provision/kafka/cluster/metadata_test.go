@@ -16,11 +16,11 @@ func TestDescribe_ConfirmsMissingTopicWithController(t *testing.T) {
 		answer sarama.KError
 		gone   bool
 	}{
-		{"it could be made", sarama.ErrNoError, true},
-		{"it could be made, by others", sarama.ErrPolicyViolation, true},
-		{"it is there", sarama.ErrTopicAlreadyExists, false},
-		{"the controller knows of no brokers yet", sarama.ErrInvalidReplicationFactor, false},
-		{"the controller is late", sarama.ErrRequestTimedOut, false},
+		{"topic could be created", sarama.ErrNoError, true},
+		{"creation is blocked only by a policy", sarama.ErrPolicyViolation, true},
+		{"topic exists", sarama.ErrTopicAlreadyExists, false},
+		{"the controller has no registered brokers yet", sarama.ErrInvalidReplicationFactor, false},
+		{"the controller times out", sarama.ErrRequestTimedOut, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			broker := sarama.NewMockBroker(t, 1)

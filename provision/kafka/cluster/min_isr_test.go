@@ -18,9 +18,9 @@ func TestMinISRToHold(t *testing.T) {
 		lower bool
 	}{
 		{"lower", effectiveSetting{value: "2"}, 1, 1, true},
-		{"lower than it was told", effectiveSetting{value: "3", persistent: true}, 2, 2, true},
-		{"higher: it keeps its own through the restart", effectiveSetting{value: "1"}, 2, 1, false},
-		{"higher than it was told, which it keeps", effectiveSetting{value: "1", persistent: true}, 2, 0, false},
+		{"lower than the dynamic value", effectiveSetting{value: "3", persistent: true}, 2, 2, true},
+		{"higher: the current value is held during the restart", effectiveSetting{value: "1"}, 2, 1, false},
+		{"higher than the dynamic value, which persists", effectiveSetting{value: "1", persistent: true}, 2, 0, false},
 		{"the same", effectiveSetting{value: "2"}, 2, 0, false},
 	} {
 		if value, lower := minISRToHold(c.is, c.want); value != c.value || lower != c.lower {

@@ -17,14 +17,14 @@ func TestCanStopController_RequiresMajority(t *testing.T) {
 		may    bool
 		warned bool
 	}{
-		{"all three follow", kafkatest.QuorumView(nil, 1, 2, 3), 3, true, false},
-		{"another one is late", kafkatest.QuorumView(map[int32]time.Duration{2: late}, 1, 2, 3), 3, false, false},
-		{"it is late itself", kafkatest.QuorumView(map[int32]time.Duration{3: late}, 1, 2, 3), 3, true, false},
-		{"another one was never heard of", kafkatest.QuorumView(map[int32]time.Duration{2: never}, 1, 2, 3), 3, false, false},
-		{"one of five is late", kafkatest.QuorumView(map[int32]time.Duration{2: late}, 1, 2, 3, 4, 5), 3, true, false},
-		{"there are two", kafkatest.QuorumView(nil, 1, 2), 2, true, true},
-		{"it does not vote", kafkatest.QuorumView(nil, 1, 2), 3, true, false},
-		{"the cluster has ZooKeeper", kafkatest.View(), 3, true, false},
+		{"all three are caught up", kafkatest.QuorumView(nil, 1, 2, 3), 3, true, false},
+		{"another voter lags", kafkatest.QuorumView(map[int32]time.Duration{2: late}, 1, 2, 3), 3, false, false},
+		{"this voter lags", kafkatest.QuorumView(map[int32]time.Duration{3: late}, 1, 2, 3), 3, true, false},
+		{"another voter has never fetched", kafkatest.QuorumView(map[int32]time.Duration{2: never}, 1, 2, 3), 3, false, false},
+		{"one of five lags", kafkatest.QuorumView(map[int32]time.Duration{2: late}, 1, 2, 3, 4, 5), 3, true, false},
+		{"two voters", kafkatest.QuorumView(nil, 1, 2), 2, true, true},
+		{"not a voter", kafkatest.QuorumView(nil, 1, 2), 3, true, false},
+		{"ZooKeeper mode", kafkatest.View(), 3, true, false},
 	} {
 		warn, block := c.view.CanStopController(c.stops)
 		if (len(block) == 0) != c.may || (len(warn) > 0) != c.warned {
@@ -40,13 +40,13 @@ func TestCheckQuorum(t *testing.T) {
 		view  cluster.View
 		found int
 	}{
-		{"all do", kafkatest.QuorumView(nil, 1, 2, 3), 0},
-		{"one does not", kafkatest.QuorumView(nil, 1, 2), 1},
-		{"one is late", kafkatest.QuorumView(map[int32]time.Duration{3: time.Minute}, 1, 2, 3), 1},
-		{"a stranger does", kafkatest.QuorumView(nil, 1, 2, 3, 4), 1},
-		{"those beside the brokers do", kafkatest.QuorumView(nil, 3001, 3002, 3003), 0},
-		{"one of those beside the brokers does not", kafkatest.QuorumView(nil, 3001, 3002), 1},
-		{"the cluster has ZooKeeper", kafkatest.View(), 0},
+		{"all are voters", kafkatest.QuorumView(nil, 1, 2, 3), 0},
+		{"one is not a voter", kafkatest.QuorumView(nil, 1, 2), 1},
+		{"one lags", kafkatest.QuorumView(map[int32]time.Duration{3: time.Minute}, 1, 2, 3), 1},
+		{"undeclared voter", kafkatest.QuorumView(nil, 1, 2, 3, 4), 1},
+		{"temporary controllers are the voters", kafkatest.QuorumView(nil, 3001, 3002, 3003), 0},
+		{"one temporary controller is not a voter", kafkatest.QuorumView(nil, 3001, 3002), 1},
+		{"ZooKeeper mode", kafkatest.View(), 0},
 	} {
 		if got := c.view.CheckQuorum(want); len(got) != c.found {
 			t.Errorf("%s: got %v, want %d findings", c.name, got, c.found)

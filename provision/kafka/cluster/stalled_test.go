@@ -13,8 +13,8 @@ func TestStalledLeaders_DetectsCaughtUpReplicaOutsideISR(t *testing.T) {
 		brokers, in, all []int32
 		want             map[int32]bool
 	}{
-		{"the other replica has all records, and stays out", []int32{1, 2}, []int32{1}, []int32{1, 2}, map[int32]bool{1: true}},
-		{"the other one does not run", []int32{1}, []int32{1}, []int32{1, 2}, nil},
+		{"follower has all records but is outside the ISR", []int32{1, 2}, []int32{1}, []int32{1, 2}, map[int32]bool{1: true}},
+		{"follower is down", []int32{1}, []int32{1}, []int32{1, 2}, nil},
 		{"all are in sync", []int32{1, 2}, []int32{1, 2}, []int32{1, 2}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {

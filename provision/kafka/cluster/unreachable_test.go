@@ -27,16 +27,16 @@ func TestUnreachableError_ReportsStartingBrokers(t *testing.T) {
 		causes []error
 		starts bool
 	}{
-		{"nobody listens", rollout.Healthy, rollout.Waiting, []error{sarama.ErrOutOfBrokers, here, there}, true},
-		{"one that comes back", rollout.After, rollout.Waiting, []error{here}, true},
-		{"a machine is away", rollout.Healthy, rollout.Waiting, []error{here, syscall.EHOSTUNREACH}, false},
+		{"connection refused", rollout.Healthy, rollout.Waiting, []error{sarama.ErrOutOfBrokers, here, there}, true},
+		{"broker is restarting", rollout.After, rollout.Waiting, []error{here}, true},
+		{"machine is unreachable", rollout.Healthy, rollout.Waiting, []error{here, syscall.EHOSTUNREACH}, false},
 		{"before a change", rollout.Before, rollout.Waiting, []error{here}, false},
-		{"it was waited for in vain", rollout.Healthy, rollout.Failed, []error{here}, false},
+		{"wait timed out", rollout.Healthy, rollout.Failed, []error{here}, false},
 	} {
-		err := fmt.Errorf("asking for the cluster's state: %w", &UnreachableError{Asked: []string{"a:9092"}, Err: errors.Join(c.causes...)})
+		err := fmt.Errorf("fetching cluster metadata: %w", &UnreachableError{Asked: []string{"a:9092"}, Err: errors.Join(c.causes...)})
 		want := err.Error()
 		if c.starts {
-			want = "the servers are starting"
+			want = "the servers are still starting"
 		}
 		if got := (rollout.Event{Step: c.step, Phase: c.phase, Err: err}).Reason(); got != want {
 			t.Errorf("%s: got %q, want %q", c.name, got, want)

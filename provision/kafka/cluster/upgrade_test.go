@@ -23,10 +23,10 @@ func TestCheckUpgrade_DetectsIncompatibilities(t *testing.T) {
 		wantErr       string
 	}{
 		{"nothing", "4.4.0", 21, map[string]string{"retention.ms": "1000"}, ""},
-		{"back, before levels were raised", "3.9.2", 21, small, ""},
-		{"back, afterwards", "3.9.2", 33, nil, "metadata.version: is 33, and Kafka 3.9.2 knows none above 21; set kafka.version back"},
-		{"levels of long ago", "4.4.0", 5, nil, "metadata.version: is 5, and Kafka 4.4.0 knows none below 7"},
-		{"a topic's small segments", "4.4.0", 21, small, "topic t: segment.bytes=100000: write 1048576 or more"},
+		{"downgrade before finalization", "3.9.2", 21, small, ""},
+		{"downgrade after finalization", "3.9.2", 33, nil, "metadata.version: level 33 is finalized, but Kafka 3.9.2 supports at most 21\nhint: revert kafka.version"},
+		{"feature level too old", "4.4.0", 5, nil, "metadata.version: level 5 is finalized, but Kafka 4.4.0 requires at least 7"},
+		{"topic segment size too small", "4.4.0", 21, small, "topic t: segment.bytes=100000: must be at least 1048576"},
 	} {
 		err := checkUpgrade(t, c.version, c.metadata, c.topic)
 		if (err == nil) != (c.wantErr == "") || err != nil && !strings.Contains(err.Error(), c.wantErr) {

@@ -65,12 +65,12 @@ func TestSecuredCluster_Users(t *testing.T) {
 	for _, name := range kafkatest.ShopTopics {
 		c.must(c.Admin.Create(t.Context(), kafka.Topic{Name: name, Partitions: 1, ReplicationFactor: 1}))
 	}
-	t.Run("may do what is declared and nothing else", c.refusals)
-	t.Run("are judged by their address", c.hosts)
+	t.Run("have only the declared permissions", c.refusals)
+	t.Run("are authorized by host", c.hosts)
 	t.Run("have two passwords during a rotation", c.rotation)
-	t.Run("lose their rights on an open connection", c.removal)
+	t.Run("lose their permissions on an open connection", c.removal)
 	t.Run("have quotas", c.quotas)
-	t.Run("keep their passwords when the broker starts again", c.restart)
+	t.Run("keep their passwords across a broker restart", c.restart)
 }
 
 func (c securedFixture) refusals(t *testing.T) {

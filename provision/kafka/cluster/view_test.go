@@ -21,16 +21,16 @@ func TestCanStop(t *testing.T) {
 		partition   cluster.Partition
 		warn, block string
 	}{
-		{"all three in sync, two needed", 1, kafkatest.Partition(nil), "", ""},
-		{"it has no replica", 9, kafkatest.Partition(func(p *cluster.Partition) { p.ISR = nil }), "", ""},
-		{"just enough in sync, it among them", 1, kafkatest.Partition(func(p *cluster.Partition) { p.ISR = []int32{1, 2} }), "", "partition t-0: in sync [1 2] (expected more than 2 in sync before broker 1 stops)"},
-		{"just enough in sync without it", 3, kafkatest.Partition(func(p *cluster.Partition) { p.ISR = []int32{2, 1} }), "", ""},
-		{"too few in sync already", 3, kafkatest.Partition(func(p *cluster.Partition) { p.ISR = []int32{1} }), "", "partition t-0: in sync [1] (expected at least 2 in sync)"},
-		{"every replica needed", 1, kafkatest.Partition(func(p *cluster.Partition) { p.MinISR = 3 }), "partition t-0: has 3 replicas and needs 3 in sync: it refuses writes while broker 1 is away", ""},
-		{"a single copy", 1, kafkatest.Partition(func(p *cluster.Partition) { p.Replicas, p.ISR, p.MinISR = []int32{1}, []int32{1}, 1 }), "partition t-0: has 1 replica and needs 1 in sync: it refuses writes while broker 1 is away", ""},
-		{"a single copy of what a killed run left", 1, kafkatest.CanaryPartition(1), "", ""},
-		{"the last of two in sync", 1, kafkatest.Partition(func(p *cluster.Partition) { p.Replicas, p.ISR, p.MinISR = []int32{1, 2}, []int32{1}, 1 }), "", "partition t-0: in sync [1] (expected more than 1 in sync before broker 1 stops)"},
-		{"the last in sync where every replica is needed", 1, kafkatest.Partition(func(p *cluster.Partition) { p.Replicas, p.ISR, p.MinISR = []int32{1, 2}, []int32{1}, 2 }), "", "partition t-0: in sync [1] (expected more than 2 in sync before broker 1 stops)"},
+		{"full ISR, min ISR 2", 1, kafkatest.Partition(nil), "", ""},
+		{"broker has no replica", 9, kafkatest.Partition(func(p *cluster.Partition) { p.ISR = nil }), "", ""},
+		{"at min ISR, broker in the ISR", 1, kafkatest.Partition(func(p *cluster.Partition) { p.ISR = []int32{1, 2} }), "", "partition t-0: ISR [1 2] (expected an ISR larger than 2 before broker 1 stops)"},
+		{"at min ISR, broker outside the ISR", 3, kafkatest.Partition(func(p *cluster.Partition) { p.ISR = []int32{2, 1} }), "", ""},
+		{"already below min ISR", 3, kafkatest.Partition(func(p *cluster.Partition) { p.ISR = []int32{1} }), "", "partition t-0: ISR [1] (expected at least 2 in-sync replicas)"},
+		{"every replica needed", 1, kafkatest.Partition(func(p *cluster.Partition) { p.MinISR = 3 }), "partition t-0: has 3 replicas and requires 3 in sync, so it will reject writes while broker 1 is down", ""},
+		{"a single replica", 1, kafkatest.Partition(func(p *cluster.Partition) { p.Replicas, p.ISR, p.MinISR = []int32{1}, []int32{1}, 1 }), "partition t-0: has 1 replica and requires 1 in sync, so it will reject writes while broker 1 is down", ""},
+		{"a single replica of a leftover canary topic", 1, kafkatest.CanaryPartition(1), "", ""},
+		{"the last of two in sync", 1, kafkatest.Partition(func(p *cluster.Partition) { p.Replicas, p.ISR, p.MinISR = []int32{1, 2}, []int32{1}, 1 }), "", "partition t-0: ISR [1] (expected an ISR larger than 1 before broker 1 stops)"},
+		{"last in-sync replica when all are required", 1, kafkatest.Partition(func(p *cluster.Partition) { p.Replicas, p.ISR, p.MinISR = []int32{1, 2}, []int32{1}, 2 }), "", "partition t-0: ISR [1] (expected an ISR larger than 2 before broker 1 stops)"},
 		{"one of two in sync", 1, kafkatest.Partition(func(p *cluster.Partition) { p.Replicas, p.ISR, p.MinISR = []int32{1, 2}, []int32{1, 2}, 1 }), "", ""},
 	} {
 		warn, block := kafkatest.View(test.partition).CanStop(test.broker)
@@ -61,9 +61,9 @@ func TestCheckPartitions_ReportsMostSevereCondition(t *testing.T) {
 		got = append(got, f.String())
 	}
 	want := []string{
-		"partition t-1: in sync [1 3] of [1 2 3] (expected all replicas in sync)",
-		"partition t-2: in sync [2] of [1 2 3] (expected at least 2 in sync)",
-		"partition t-3: none until one of [1 2 3] serves with its data; replicas [1 2 3] (expected a leader)",
+		"partition t-1: ISR [1 3], replicas [1 2 3] (expected all replicas in sync)",
+		"partition t-2: ISR [2], replicas [1 2 3] (expected at least 2 in-sync replicas)",
+		"partition t-3: offline until one of brokers [1 2 3] is back with its data; replicas [1 2 3] (expected a leader)",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
@@ -79,7 +79,7 @@ func TestCheckBrokers_ReportsMissingAndUndeclared(t *testing.T) {
 	delete(v.Brokers, 3)
 	err := v.CheckBrokers(map[int32]string{1: "m1", 2: "m2", 3: "m3"}).Err()
 	want := "broker 3 on m3: missing (expected registered in the cluster); " +
-		"broker 9 at d:9092: registered, not declared (expected only declared brokers); " +
+		"broker 9 at d:9092: registered, but not in the stack file (expected only declared brokers); " +
 		"controller: broker -1 (expected a registered broker)"
 	if errText(err) != want {
 		t.Errorf("got  %v\nwant %s", err, want)
@@ -127,7 +127,7 @@ func TestCheckReplicas_ReportsLaggingBrokerOnce(t *testing.T) {
 		v.Partitions = append(v.Partitions, cluster.Partition{Topic: "t", ID: id, Replicas: []int32{1, 2}, ISR: []int32{1}})
 	}
 	v.Partitions[0].ISR, v.Partitions[59].Replicas = []int32{1, 2}, []int32{1}
-	if got, want := fmt.Sprint(v.CheckReplicas(2, "broker 2 on m2")), "[broker 2 on m2: behind in 58 of 59 partitions, such as t-1 (expected in sync in all)]"; got != want {
+	if got, want := fmt.Sprint(v.CheckReplicas(2, "broker 2 on m2")), "[broker 2 on m2: not in the ISR for 58 of 59 partitions, such as t-1 (expected in the ISR of all its partitions)]"; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 	if found := v.CheckReplicas(1, "broker 1 on m1"); len(found) > 0 {
@@ -146,9 +146,9 @@ func TestLeaderReorderings_IncludesOfflineBroker(t *testing.T) {
 		want       map[int32][]int32
 	}{
 		{"one of three", []cluster.Partition{of(0, 1, 2, 3), of(1, 2, 1, 3), of(2, 1, 2, 3)}, map[int32][]int32{0: {3, 1, 2}}},
-		{"it leads one already", []cluster.Partition{of(0, 1, 2, 3), of(1, 3, 1, 2), of(2, 1, 2, 3)}, map[int32][]int32{}},
+		{"broker is already a preferred leader", []cluster.Partition{of(0, 1, 2, 3), of(1, 3, 1, 2), of(2, 1, 2, 3)}, map[int32][]int32{}},
 		{"fewer partitions than brokers", []cluster.Partition{of(0, 1, 2, 3), of(1, 2, 1, 3)}, map[int32][]int32{}},
-		{"it has no replica", []cluster.Partition{of(0, 1, 2), of(1, 2, 1), of(2, 1, 2)}, map[int32][]int32{}},
+		{"broker has no replica", []cluster.Partition{of(0, 1, 2), of(1, 2, 1), of(2, 1, 2)}, map[int32][]int32{}},
 	} {
 		v := kafkatest.View(c.partitions...)
 		delete(v.Brokers, 3)

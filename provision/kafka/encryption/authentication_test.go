@@ -47,21 +47,21 @@ func TestPlanStages_EnablesAndDisablesAuthentication(t *testing.T) {
 		want []string
 	}{
 		{"a new cluster", secured, nil, nil},
-		{"a closed cluster", secured, at(3, 3, 3), nil},
-		{"a closed cluster, with an authority that succeeds the old one", next, at(3, 3, 3), nil},
-		{"an open one", open, at(0, 0, 0), nil},
-		{"an open one, whose clients have to move", moved, at(0, 0, 0), []string{toSecured[1], toSecured[2]}},
-		{"the same, cut off in the first roll", moved, at(1, 0, 0), []string{toSecured[1], toSecured[2]}},
-		{"the same, cut off in the second", moved, at(2, 1, 1), []string{toSecured[2]}},
-		{"the same, cut off while a broker was stopped", moved, at(1, 0), []string{toSecured[1], toSecured[2]}},
+		{"a secured cluster", secured, at(3, 3, 3), nil},
+		{"a secured cluster with a successor CA", next, at(3, 3, 3), nil},
+		{"an unauthenticated cluster", open, at(0, 0, 0), nil},
+		{"enabling, clients not migrated yet", moved, at(0, 0, 0), []string{toSecured[1], toSecured[2]}},
+		{"enabling, interrupted in the first rolling restart", moved, at(1, 0, 0), []string{toSecured[1], toSecured[2]}},
+		{"enabling, interrupted in the second rolling restart", moved, at(2, 1, 1), []string{toSecured[2]}},
+		{"enabling, interrupted while a broker was stopped", moved, at(1, 0), []string{toSecured[1], toSecured[2]}},
 		{"all clients have moved", secured, at(2, 2, 2), []string{toSecured[3]}},
-		{"the same, cut off", secured, at(3, 2, 2), []string{toSecured[3]}},
-		{"state lost, and open", secured, at(0, 0, 0), []string{toSecured[1], toSecured[2], toSecured[3]}},
-		{"opened again", open, at(3, 3, 3), []string{toUnsecured[2], toUnsecured[1], toUnsecured[0]}},
-		{"the same, cut off", open, at(1, 2, 2), []string{toUnsecured[1], toUnsecured[0]}},
-		{"given up half way", open, at(2, 2, 2), []string{toUnsecured[1], toUnsecured[0]}},
-		{"opened, with another authority", kafkatest.Encrypted("second"), at(3, 3, 3), []string{toUnsecured[2], toUnsecured[1], toUnsecured[0], textPlaintext, textRenew, textTLS}},
-		{"opened, without TLS", kafkatest.Combined("4.4.0"), at(3, 3, 3), []string{toUnsecured[2], toUnsecured[1], toUnsecured[0], textPlaintext, textClose}},
+		{"all clients have moved, interrupted", secured, at(3, 2, 2), []string{toSecured[3]}},
+		{"state lost, unauthenticated", secured, at(0, 0, 0), []string{toSecured[1], toSecured[2], toSecured[3]}},
+		{"disabling", open, at(3, 3, 3), []string{toUnsecured[2], toUnsecured[1], toUnsecured[0]}},
+		{"disabling, interrupted", open, at(1, 2, 2), []string{toUnsecured[1], toUnsecured[0]}},
+		{"enabling abandoned halfway", open, at(2, 2, 2), []string{toUnsecured[1], toUnsecured[0]}},
+		{"disabling with a new CA", kafkatest.Encrypted("second"), at(3, 3, 3), []string{toUnsecured[2], toUnsecured[1], toUnsecured[0], textPlaintext, textRenew, textTLS}},
+		{"disabling together with TLS", kafkatest.Combined("4.4.0"), at(3, 3, 3), []string{toUnsecured[2], toUnsecured[1], toUnsecured[0], textPlaintext, textClose}},
 	} {
 		e := Encryption{Spec: c.to.WithDefaults()}
 		e.Roll.Admin = kafkatest.RefusingAdmin(t, "4.4.0")
@@ -89,7 +89,7 @@ func TestPlanStages_RejectsUntrustedCA(t *testing.T) {
 	old, other := newCA(t), newCA(t)
 	is := kafkatest.Secured(old.Certificate)
 	now := map[string]kafka.Login{"m1": {TLS: is.TLS, Security: is.Security}}
-	if steps, err := (Encryption{Spec: kafkatest.Secured(other.Certificate)}).planStages(now); len(steps) > 0 || err == nil || !strings.Contains(err.Error(), "ops down --forget") {
+	if steps, err := (Encryption{Spec: kafkatest.Secured(other.Certificate)}).planStages(now); len(steps) > 0 || err == nil || !strings.Contains(err.Error(), "`ops down --forget`") {
 		t.Errorf("got %v, %v; want a refusal that says what to do", steps, err)
 	}
 }
@@ -103,7 +103,7 @@ func TestPlanStages_RejectsStageChangeOnKafka3(t *testing.T) {
 		t.Errorf("a closed cluster stays: got %v, %v", steps, err)
 	}
 	now["m1"] = kafka.Login{TLS: secured.TLS}
-	if _, err := (Encryption{Spec: secured}).planStages(now); err == nil || !strings.Contains(err.Error(), "Kafka 3.9.2 can be neither closed nor opened") {
+	if _, err := (Encryption{Spec: secured}).planStages(now); err == nil || !strings.Contains(err.Error(), "cannot enable or disable authentication on a running Kafka 3.9.2 cluster") {
 		t.Errorf("got %v, want a refusal", err)
 	}
 }

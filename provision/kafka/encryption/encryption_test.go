@@ -32,17 +32,17 @@ func TestTLSSteps(t *testing.T) {
 		want []string
 	}{
 		{"a new cluster", first, nil, nil},
-		{"a cluster that has it", first, all(has(first, false)), nil},
-		{"a cluster without it", plain, all(nil), nil},
+		{"TLS already enabled", first, all(has(first, false)), nil},
+		{"TLS already disabled", plain, all(nil), nil},
 		{"on", first, all(nil), []string{textOpen, textTLS}},
-		{"on, cut off while the listeners were opened", first, map[string]*kafka.TLS{"m1": has(first, true), "m2": nil, "m3": nil}, []string{textOpen, textTLS}},
-		{"on, cut off behind that", first, map[string]*kafka.TLS{"m1": has(first, false), "m2": has(first, true), "m3": has(first, true)}, nil},
+		{"on, interrupted while adding the listeners", first, map[string]*kafka.TLS{"m1": has(first, true), "m2": nil, "m3": nil}, []string{textOpen, textTLS}},
+		{"on, interrupted after adding the listeners", first, map[string]*kafka.TLS{"m1": has(first, false), "m2": has(first, true), "m3": has(first, true)}, nil},
 		{"off", plain, all(has(first, false)), []string{textPlaintext, textClose}},
-		{"off, cut off half way", plain, map[string]*kafka.TLS{"m1": has(first, true), "m2": has(first, false)}, []string{textPlaintext, textClose}},
-		{"off, cut off behind that", plain, map[string]*kafka.TLS{"m1": nil, "m2": has(first, true), "m3": has(first, true)}, nil},
-		{"another authority", second, all(has(first, false)), []string{textPlaintext, textRenew, textTLS}},
-		{"an authority that succeeds the old one", kafkatest.Encrypted(successor), all(has(kafkatest.Encrypted(old.Certificate), false)), nil},
-		{"another authority, without TLS meanwhile", second, all(has(first, true)), []string{textOpen, textTLS}},
+		{"off, interrupted halfway", plain, map[string]*kafka.TLS{"m1": has(first, true), "m2": has(first, false)}, []string{textPlaintext, textClose}},
+		{"off, interrupted after switching to plaintext", plain, map[string]*kafka.TLS{"m1": nil, "m2": has(first, true), "m3": has(first, true)}, nil},
+		{"another CA", second, all(has(first, false)), []string{textPlaintext, textRenew, textTLS}},
+		{"a successor CA", kafkatest.Encrypted(successor), all(has(kafkatest.Encrypted(old.Certificate), false)), nil},
+		{"another CA while inter-broker traffic is plaintext", second, all(has(first, true)), []string{textOpen, textTLS}},
 	} {
 		steps, err := Encryption{Spec: c.to, Was: []kafka.Spec{first}}.tlsSteps(c.now)
 		if err != nil {
@@ -76,13 +76,13 @@ func TestInterBrokerChanges(t *testing.T) {
 		now   map[string]*kafka.TLS
 		moves bool
 	}{
-		{"as it was", first, []kafka.Spec{first}, map[string]*kafka.TLS{"m1": {AuthorityMark: first.TLS.AuthorityMark, BrokersPort: 9091}}, false},
+		{"unchanged", first, []kafka.Spec{first}, map[string]*kafka.TLS{"m1": {AuthorityMark: first.TLS.AuthorityMark, BrokersPort: 9091}}, false},
 		{"another port", first, []kafka.Spec{first}, map[string]*kafka.TLS{"m1": {AuthorityMark: first.TLS.AuthorityMark, BrokersPort: 9191}}, true},
-		{"without TLS as ever", plain, []kafka.Spec{plain}, map[string]*kafka.TLS{"m1": nil}, false},
-		{"the listeners are open, and not used", first, []kafka.Spec{plain}, map[string]*kafka.TLS{"m1": {AuthorityMark: first.TLS.AuthorityMark, PlainInterBroker: true}}, true},
-		{"the last roll of the way back", plain, []kafka.Spec{first}, map[string]*kafka.TLS{"m1": {PlainInterBroker: true}}, true},
-		{"nobody answers", first, []kafka.Spec{plain}, nil, true},
-		{"nobody answers, and nothing changes", first, []kafka.Spec{first}, nil, false},
+		{"plaintext, unchanged", plain, []kafka.Spec{plain}, map[string]*kafka.TLS{"m1": nil}, false},
+		{"TLS listeners added but unused", first, []kafka.Spec{plain}, map[string]*kafka.TLS{"m1": {AuthorityMark: first.TLS.AuthorityMark, PlainInterBroker: true}}, true},
+		{"last rolling restart when disabling TLS", plain, []kafka.Spec{first}, map[string]*kafka.TLS{"m1": {PlainInterBroker: true}}, true},
+		{"no broker responds", first, []kafka.Spec{plain}, nil, true},
+		{"no broker responds, and nothing changes", first, []kafka.Spec{first}, nil, false},
 	} {
 		if got := (Encryption{Spec: c.to, Was: c.was}).interBrokerChanges(c.now); got != c.moves {
 			t.Errorf("%s: got %t, want %t", c.name, got, c.moves)

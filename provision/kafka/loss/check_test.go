@@ -26,13 +26,13 @@ func TestFindEmpty_ComparesLastUsedTimes(t *testing.T) {
 		next, current, before time.Time
 		dataless              bool
 	}{
-		{"nothing is there", time.Time{}, time.Time{}, time.Time{}, true},
-		{"it has been there all the time", now, time.Time{}, time.Time{}, false},
-		{"another directory has its data", time.Time{}, now, time.Time{}, true},
-		{"it has come back to what it left long ago", now.Add(-time.Hour), now, time.Time{}, true},
-		{"its data was copied there", now, now, time.Time{}, false},
-		{"the machine before has newer data", now.Add(-time.Hour), time.Time{}, now, true},
-		{"the data of the machine before was copied there", now, time.Time{}, now, false},
+		{"no data anywhere", time.Time{}, time.Time{}, time.Time{}, true},
+		{"directory has been in use all along", now, time.Time{}, time.Time{}, false},
+		{"data is in another directory", time.Time{}, now, time.Time{}, true},
+		{"return to a stale directory", now.Add(-time.Hour), now, time.Time{}, true},
+		{"data was copied to the new directory", now, now, time.Time{}, false},
+		{"replaced machine has newer data", now.Add(-time.Hour), time.Time{}, now, true},
+		{"data was copied from the replaced machine", now, time.Time{}, now, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -91,14 +91,14 @@ func TestCheck_JBODChanges(t *testing.T) {
 		refused          string
 		lacks            bool
 	}{
-		{"they stay", assigned, "a b", "a b", "", "", false},
+		{"unchanged", assigned, "a b", "a b", "", "", false},
 		{"one is added", assigned, "a b", "a b c", "", "", false},
-		{"one is taken out with what the cluster counts on", assigned, "a b", "a", "", "/b --stack s), and take it out then", true},
-		{"one is taken out whose replicas were moved", moved, "a b", "a", "", "", false},
-		{"one is taken out with what a receipt has written", written, "a b", "a", "", "", true},
-		{"all was copied to another", assigned, "a b", "c", "", "", false},
-		{"a part was copied to another", assigned, "a b", "d", "", "", true},
-		{"one was replaced by an empty one", assigned, "a b", "a b", "b", "", true},
+		{"removed directory has assigned replicas", assigned, "a b", "a", "", "/b --stack s`), then remove it again", true},
+		{"removed directory was drained", moved, "a b", "a", "", "", false},
+		{"removed directory has only canary data", written, "a b", "a", "", "", true},
+		{"all data was copied to another directory", assigned, "a b", "c", "", "", false},
+		{"some data was copied to another directory", assigned, "a b", "d", "", "", true},
+		{"disk replaced by an empty one", assigned, "a b", "a b", "b", "", true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			root := t.TempDir()
@@ -163,9 +163,9 @@ func TestWarnEmptyDirs(t *testing.T) {
 		now, then                 string
 		wantWarning, notMentioned string
 	}{
-		{"its only disk", "", "a", "a", "/a is empty", ""},
+		{"the only disk", "", "a", "a", "/a is empty", ""},
 		{"one of two disks", "a", "a,b", "a b", "/b is empty", "/a"},
-		{"data that is there", "a", "a", "a", "", ""},
+		{"data is present", "a", "a", "a", "", ""},
 		{"another directory, as declared", "a", "a", "c", "", ""},
 		{"a new broker", "", "", "a", "", ""},
 	} {

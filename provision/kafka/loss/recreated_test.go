@@ -50,7 +50,7 @@ func TestFindEmpty_RejectsReplicasOfRecreatedTopic(t *testing.T) {
 		name    string
 		is      broker.DirectoryID
 		refused bool
-	}{{"the same topic", same, false}, {"another one by its name", broker.DirectoryID{7}, true}} {
+	}{{"the same topic", same, false}, {"a recreated topic", broker.DirectoryID{7}, true}} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
 			kafkatest.Write(t, dir, "it's/t-0/partition.metadata version: 0\ntopic_id: "+held, "new/t-0/partition.metadata version: 0\ntopic_id: "+c.is.String(), "server.properties log.dirs="+dir+"/new\n")
@@ -64,7 +64,7 @@ func TestFindEmpty_RejectsReplicasOfRecreatedTopic(t *testing.T) {
 				}
 				return
 			}
-			if _, ends := errors.AsType[*backoff.PermanentError](err); !ends || !strings.Contains(err.Error(), "broker 1 on m1 has old copies of topics that were deleted since and made anew") || !strings.Contains(err.Error(), dir+"/it's/t-0;") {
+			if _, ends := errors.AsType[*backoff.PermanentError](err); !ends || !strings.Contains(err.Error(), "broker 1 on m1 has stale replicas of deleted and recreated topics") || !strings.Contains(err.Error(), dir+"/it's/t-0;") {
 				t.Errorf("got %v, want the copy named, and no wait for it", err)
 			}
 		})

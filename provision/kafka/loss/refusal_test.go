@@ -51,31 +51,31 @@ func TestAssessView_DetectsDataLoss(t *testing.T) {
 		later            []string
 	}{
 		{name: "others are in sync", view: ledBy(2, without(kafkatest.View(kafkatest.Replicated(all, []int32{2, 3})), 1)), dataless: []rollout.Start{m("m1")}},
-		{name: "it leads still by the cluster's word", view: kafkatest.View(kafkatest.Replicated(all, all)), dataless: []rollout.Start{m("m1")}, later: []string{"m1"}},
-		{name: "nobody leads yet of those that came up", view: ledBy(-1, kafkatest.View(kafkatest.Replicated(all, all))), dataless: []rollout.Start{m("m1")}, later: []string{"m1"}},
-		{name: "all have died a moment ago, and are registered still", view: ledBy(2, kafkatest.View(kafkatest.Replicated(all, all))), dead: all, dataless: []rollout.Start{m("m1")}, later: []string{"m1"}},
-		{name: "it alone is in sync", view: without(kafkatest.View(kafkatest.Replicated(all, []int32{1})), 1), dataless: []rollout.Start{m("m1")}, lost: true},
-		{name: "it alone is in sync, and its session lasts still", view: kafkatest.View(kafkatest.Replicated(all, []int32{1})), dataless: []rollout.Start{m("m1")}, lost: true},
-		{name: "another one alone is in sync, and away", view: without(kafkatest.View(kafkatest.Replicated(all, []int32{2})), 1, 2), dataless: []rollout.Start{m("m1")}},
-		{name: "it has the only copy", view: without(kafkatest.View(kafkatest.Replicated([]int32{1}, []int32{1})), 1), dataless: []rollout.Start{m("m1")}, lost: true},
-		{name: "the only copy has no replica in sync", view: without(kafkatest.View(kafkatest.Offline([]int32{1}, []int32{1}, []int32{1})), 1), dataless: []rollout.Start{m("m1")}, lost: true},
-		{name: "it is the only eligible leader", view: without(kafkatest.View(kafkatest.Offline(all, []int32{1}, []int32{1})), 1), dataless: []rollout.Start{m("m1")}, lost: true},
-		{name: "it led last, and came back empty before", view: kafkatest.View(kafkatest.Offline(all, nil, []int32{1})), dataless: []rollout.Start{m("m1")}, lost: true},
-		{name: "another one led last", view: without(kafkatest.View(kafkatest.Offline(all, nil, []int32{2})), 1, 2), dataless: []rollout.Start{m("m1")}},
-		{name: "another eligible leader comes too", view: without(kafkatest.View(kafkatest.Offline(all, []int32{1, 2}, nil)), 1, 2), dataless: []rollout.Start{m("m1")}, later: []string{"m1"}},
-		{name: "the cluster names nobody, and it has the only copy", view: without(kafkatest.View(kafkatest.Offline([]int32{1}, nil, nil)), 1), dataless: []rollout.Start{m("m1")}, lost: true},
-		{name: "it has the only copy of what a killed run left", view: without(kafkatest.View(kafkatest.CanaryPartition(1)), 1), dataless: []rollout.Start{m("m1")}},
-		{name: "it has the only copy, which was given up", roll: given, view: without(kafkatest.View(kafkatest.Replicated([]int32{1}, []int32{1})), 1), dataless: []rollout.Start{m("m1")}},
-		{name: "others have copies, which are not given up with it", roll: given, view: without(kafkatest.View(kafkatest.Replicated(all, []int32{1})), 1), dataless: []rollout.Start{m("m1")}, lost: true},
-		{name: "both that had it come back empty, and it was given up", roll: given, view: kafkatest.View(kafkatest.Replicated([]int32{1, 2}, []int32{1, 2})), dataless: []rollout.Start{m("m1"), m("m2")}},
-		{name: "two come back empty, who were in sync", view: kafkatest.View(kafkatest.Replicated(all, []int32{1, 2})), dataless: []rollout.Start{m("m1"), m("m2")}, lost: true},
+		{name: "still listed as the leader", view: kafkatest.View(kafkatest.Replicated(all, all)), dataless: []rollout.Start{m("m1")}, later: []string{"m1"}},
+		{name: "no leader elected yet", view: ledBy(-1, kafkatest.View(kafkatest.Replicated(all, all))), dataless: []rollout.Start{m("m1")}, later: []string{"m1"}},
+		{name: "all just crashed and are still registered", view: ledBy(2, kafkatest.View(kafkatest.Replicated(all, all))), dead: all, dataless: []rollout.Start{m("m1")}, later: []string{"m1"}},
+		{name: "only in-sync replica", view: without(kafkatest.View(kafkatest.Replicated(all, []int32{1})), 1), dataless: []rollout.Start{m("m1")}, lost: true},
+		{name: "only in-sync replica, session not yet expired", view: kafkatest.View(kafkatest.Replicated(all, []int32{1})), dataless: []rollout.Start{m("m1")}, lost: true},
+		{name: "the only in-sync replica is another broker that is down", view: without(kafkatest.View(kafkatest.Replicated(all, []int32{2})), 1, 2), dataless: []rollout.Start{m("m1")}},
+		{name: "only replica", view: without(kafkatest.View(kafkatest.Replicated([]int32{1}, []int32{1})), 1), dataless: []rollout.Start{m("m1")}, lost: true},
+		{name: "only replica, empty ISR", view: without(kafkatest.View(kafkatest.Offline([]int32{1}, []int32{1}, []int32{1})), 1), dataless: []rollout.Start{m("m1")}, lost: true},
+		{name: "only eligible leader", view: without(kafkatest.View(kafkatest.Offline(all, []int32{1}, []int32{1})), 1), dataless: []rollout.Start{m("m1")}, lost: true},
+		{name: "last leader that already restarted empty", view: kafkatest.View(kafkatest.Offline(all, nil, []int32{1})), dataless: []rollout.Start{m("m1")}, lost: true},
+		{name: "another broker was the last leader", view: without(kafkatest.View(kafkatest.Offline(all, nil, []int32{2})), 1, 2), dataless: []rollout.Start{m("m1")}},
+		{name: "another eligible leader exists", view: without(kafkatest.View(kafkatest.Offline(all, []int32{1, 2}, nil)), 1, 2), dataless: []rollout.Start{m("m1")}, later: []string{"m1"}},
+		{name: "only replica, no eligible or last known leader", view: without(kafkatest.View(kafkatest.Offline([]int32{1}, nil, nil)), 1), dataless: []rollout.Start{m("m1")}, lost: true},
+		{name: "only replica of a leftover canary topic", view: without(kafkatest.View(kafkatest.CanaryPartition(1)), 1), dataless: []rollout.Start{m("m1")}},
+		{name: "only replica, data loss accepted", roll: given, view: without(kafkatest.View(kafkatest.Replicated([]int32{1}, []int32{1})), 1), dataless: []rollout.Start{m("m1")}},
+		{name: "accepted data loss does not cover other replicas", roll: given, view: without(kafkatest.View(kafkatest.Replicated(all, []int32{1})), 1), dataless: []rollout.Start{m("m1")}, lost: true},
+		{name: "both replicas are empty, data loss accepted", roll: given, view: kafkatest.View(kafkatest.Replicated([]int32{1, 2}, []int32{1, 2})), dataless: []rollout.Start{m("m1"), m("m2")}},
+		{name: "both in-sync replicas are empty", view: kafkatest.View(kafkatest.Replicated(all, []int32{1, 2})), dataless: []rollout.Start{m("m1"), m("m2")}, lost: true},
 		{name: "all are down, and one is empty", view: without(kafkatest.View(kafkatest.Replicated(all, all)), 1, 2, 3), starts: []rollout.Start{m("m2"), m("m3")}, dataless: []rollout.Start{m("m1")}, later: []string{"m1"}},
 		{name: "one is empty, and the others are coming up", view: without(kafkatest.View(kafkatest.Replicated(all, all)), 1, 2, 3), dataless: []rollout.Start{m("m1")}, later: []string{"m1"}},
-		{name: "all are to have another directory, one after the other", view: kafkatest.View(kafkatest.Replicated(all, all)), dataless: []rollout.Start{runs("m1"), runs("m2"), runs("m3")}},
-		{name: "another directory for an only copy", view: kafkatest.View(kafkatest.Replicated([]int32{1}, []int32{1})), dataless: []rollout.Start{runs("m1")}, lost: true},
-		{name: "another directory while the others lag", view: kafkatest.View(kafkatest.Replicated(all, []int32{1})), dataless: []rollout.Start{runs("m1")}, lags: true},
-		{name: "another machine takes an only copy's place", roll: replacement, view: kafkatest.View(kafkatest.Replicated([]int32{1}, []int32{1})), dataless: []rollout.Start{m("m1")}, lost: true},
-		{name: "another machine takes its place while the others lag", roll: replacement, view: kafkatest.View(kafkatest.Replicated(all, []int32{1})), dataless: []rollout.Start{m("m1")}, lags: true},
+		{name: "all change directories in turn", view: kafkatest.View(kafkatest.Replicated(all, all)), dataless: []rollout.Start{runs("m1"), runs("m2"), runs("m3")}},
+		{name: "new directory for the only replica", view: kafkatest.View(kafkatest.Replicated([]int32{1}, []int32{1})), dataless: []rollout.Start{runs("m1")}, lost: true},
+		{name: "new directory while the others lag", view: kafkatest.View(kafkatest.Replicated(all, []int32{1})), dataless: []rollout.Start{runs("m1")}, lags: true},
+		{name: "machine with the only replica is replaced", roll: replacement, view: kafkatest.View(kafkatest.Replicated([]int32{1}, []int32{1})), dataless: []rollout.Start{m("m1")}, lost: true},
+		{name: "machine is replaced while the others lag", roll: replacement, view: kafkatest.View(kafkatest.Replicated(all, []int32{1})), dataless: []rollout.Start{m("m1")}, lags: true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := c.roll
@@ -115,7 +115,7 @@ func TestRefuse_SuggestsElectionBeforeDiscardingTopics(t *testing.T) {
 		t.Errorf("got %v, which is waited for; no waiting changes it", err)
 	}
 	at := -1
-	for _, advice := range []string{"start broker 2 first, which may hold more: bin/ops exec --stack s --machine m2 --root -- systemctl start weir-kafka.service", "topic elect --unclean t", "--give-up t"} {
+	for _, advice := range []string{"first start broker 2, which may have more records, with `ops exec --stack s --machine m2 --root -- systemctl start weir-kafka.service`", "topic elect --unclean t", "--accept-data-loss t"} {
 		i := strings.Index(err.Error(), advice)
 		if i <= at {
 			t.Errorf("got %v, want %q after the other advice", err, advice)
@@ -133,12 +133,12 @@ func TestRefuse_IncludesRemedy(t *testing.T) {
 		loss    loss
 		want    string
 	}{
-		{"a copy is left", now, loss{Partition: some}, "bin/ops topic elect --unclean t --stack s"},
-		{"a copy is left, and the brokers are old", old, loss{Partition: some}, "kafka-topics.sh --alter"},
-		{"no copy is left", now, loss{Partition: only, onlyReplica: true}, "bin/ops up --give-up before,t --stack s"},
-		{"the only copy is still there", now, loss{Partition: only, onlyReplica: true, serves: true}, "bin/ops topic reassign t --replication-factor 2 --stack s"},
-		{"and may be taken along", now, loss{Partition: only, onlyReplica: true, serves: true}, "cp -a /was/. /will/"},
-		{"and is on two disks", now, loss{Partition: only, onlyReplica: true, serves: true, start: rollout.Start{Machine: "m2"}}, "list /will in kafka.dataDirs behind /was and /too, and run bin/ops up --stack s; then empty those (bin/ops topic balance --empty /was,/too --stack s)"},
+		{"another replica exists", now, loss{Partition: some}, "`ops topic elect --unclean t --stack s`"},
+		{"another replica exists on Kafka 0.8", old, loss{Partition: some}, "kafka-topics.sh --alter"},
+		{"no replica is left", now, loss{Partition: only, onlyReplica: true}, "`ops up --accept-data-loss before,t --stack s`"},
+		{"only replica is still online", now, loss{Partition: only, onlyReplica: true, serves: true}, "`ops topic reassign t --replication-factor 2 --stack s`"},
+		{"only replica can be copied manually", now, loss{Partition: only, onlyReplica: true, serves: true}, "cp -a /was/. /will/"},
+		{"data is on two disks", now, loss{Partition: only, onlyReplica: true, serves: true, start: rollout.Start{Machine: "m2"}}, "add /will to kafka.dataDirs after /was and /too, run `ops up --stack s`, drain the old directories with `ops topic balance --empty /was,/too --stack s`"},
 	} {
 		r := Check{Admin: kafkatest.Unreachable(t, c.version), Brokers: roll.Brokers, Stack: "s", GivenUp: []string{"before"}, Disks: map[string]storage.Disk{
 			"m1": {Dir: "/will", Was: []string{"/was"}}, "m2": {Dir: "/will", Was: []string{"/was", "/too"}},

@@ -40,11 +40,11 @@ func TestMustWaitForLeader(t *testing.T) {
 		waits bool
 	}{
 		{"the others are coming up", without(kafkatest.View(kafkatest.Replicated(all, all)), 1, 2, 3), true},
-		{"another one leads", ledBy(2, without(kafkatest.View(kafkatest.Replicated(all, all)), 1)), false},
-		{"the others run, and the cluster still lists it as the leader", ledBy(1, kafkatest.View(kafkatest.Replicated(all, all))), true},
-		{"it is the only one in sync", without(kafkatest.View(kafkatest.Replicated(all, []int32{1})), 1), false},
-		{"it is not in sync", ledBy(2, without(kafkatest.View(kafkatest.Replicated(all, []int32{2, 3})), 1)), false},
-		{"it has the only copy", without(kafkatest.View(kafkatest.Replicated([]int32{1}, []int32{1})), 1), false},
+		{"another broker is the leader", ledBy(2, without(kafkatest.View(kafkatest.Replicated(all, all)), 1)), false},
+		{"still listed as the leader while the others run", ledBy(1, kafkatest.View(kafkatest.Replicated(all, all))), true},
+		{"only in-sync replica", without(kafkatest.View(kafkatest.Replicated(all, []int32{1})), 1), false},
+		{"outside the ISR", ledBy(2, without(kafkatest.View(kafkatest.Replicated(all, []int32{2, 3})), 1)), false},
+		{"only replica", without(kafkatest.View(kafkatest.Replicated([]int32{1}, []int32{1})), 1), false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			leading := map[int32]bool{2: true, 3: true}
@@ -63,13 +63,13 @@ func TestStaleLeaderError_WhenOtherReplicaHasMoreRecords(t *testing.T) {
 		held map[int32]cluster.Copy
 		want string
 	}{
-		{"another one has more", 10, map[int32]cluster.Copy{2: {End: 1000}, 3: {End: 900}}, "t-0 (up to offset 10; broker 2 has it up to 1000)"},
-		{"the others have less", 1000, map[int32]cluster.Copy{2: {End: 900}}, ""},
-		{"no other one runs", 10, nil, ""},
+		{"another replica has more records", 10, map[int32]cluster.Copy{2: {End: 1000}, 3: {End: 900}}, "t-0 (high watermark 10, but broker 2 is at offset 1000)"},
+		{"the other replicas have fewer records", 1000, map[int32]cluster.Copy{2: {End: 900}}, ""},
+		{"no other replica is running", 10, nil, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			err := Check{Stack: "s"}.staleLeaderError(1, "m1", []cluster.Partition{p}, map[string]int64{"t-0": c.mark}, map[string]map[int32]cluster.Copy{"t-0": c.held})
-			if (err != nil) != (c.want != "") || err != nil && (!strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "bin/ops topic elect --unclean t --stack s;")) {
+			if (err != nil) != (c.want != "") || err != nil && (!strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "`ops topic elect --unclean t --stack s`")) {
 				t.Errorf("got %v, want an error with %q", err, c.want)
 			}
 		})

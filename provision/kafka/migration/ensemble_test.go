@@ -36,8 +36,8 @@ func TestEnsemble_ReportsMigrationProgress(t *testing.T) {
 		t.Errorf("got the brokers %v, %v; want broker 1", all, err)
 	}
 	for _, c := range []struct{ controller, migration, wants string }{
-		{`{"brokerid":1}`, `{"kraft_metadata_offset":-1}`, "broker 1 is still the controller"},
-		{`{"brokerid":3001,"kraftControllerEpoch":4}`, `{"kraft_metadata_offset":-1}`, "the controllers copy the metadata"},
+		{`{"brokerid":1}`, `{"kraft_metadata_offset":-1}`, "broker 1 remains the active controller"},
+		{`{"brokerid":3001,"kraftControllerEpoch":4}`, `{"kraft_metadata_offset":-1}`, "the KRaft controllers are still copying the metadata"},
 		{`{"brokerid":3001,"kraftControllerEpoch":4}`, `{"kraft_metadata_offset":12}`, ""},
 	} {
 		e.Put("/kafka/controller", c.controller)

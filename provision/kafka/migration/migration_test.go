@@ -96,31 +96,31 @@ func TestSteps_ResumeFromCurrentPhase(t *testing.T) {
 		steps []string
 		fails string
 	}{
-		{"nothing is there", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": {}}, copyErr: uncopied}, nil, "no cluster that could be migrated"},
-		{"nothing was begun", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": registered}, copyErr: uncopied}, []string{textAwait, textCopy, textMigrated}, ""},
-		{"a broker does not know of the controllers yet", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": registered, "m2": awaiting}, copyErr: uncopied}, []string{textAwait, textCopy, textMigrated}, ""},
+		{"no cluster", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": {}}, copyErr: uncopied}, nil, "no existing cluster to migrate"},
+		{"not started", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": registered}, copyErr: uncopied}, []string{textAwait, textCopy, textMigrated}, ""},
+		{"a broker is not configured for the controllers yet", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": registered, "m2": awaiting}, copyErr: uncopied}, []string{textAwait, textCopy, textMigrated}, ""},
 		{"a broker was not restarted yet", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": awaiting, "m2": pending}, copyErr: uncopied}, []string{textAwait, textCopy, textMigrated}, ""},
-		{"all know of them", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": awaiting}, copyErr: uncopied}, []string{textCopy, textMigrated}, ""},
+		{"all brokers are configured for the controllers", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": awaiting}, copyErr: uncopied}, []string{textCopy, textMigrated}, ""},
 		{"some controllers run", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": copying, "m2": awaiting}, hasLeader: true, copyErr: uncopied}, []string{textCopy, textMigrated}, ""},
-		{"all is copied", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": copying}, hasLeader: true}, []string{textMigrated}, ""},
-		{"all is copied, and a controller was not started", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": copying, "m2": awaiting}, hasLeader: true}, []string{textAgain, textMigrated}, ""},
-		{"all is copied, and the controllers are down", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": copying, "m2": migrated}}, []string{textAgain, textMigrated}, ""},
-		{"it is there, with a controller that is away", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": migrated}, hasLeader: true}, []string{textMigrated}, ""},
-		{"ZooKeeper does not answer", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": migrated, "m2": copying}, hasLeader: true, copyErr: uncopied}, nil, "not yet"},
-		{"the way back was given up", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": severed, "m2": migrated}, hasLeader: true}, nil, "no way back"},
+		{"metadata copied", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": copying}, hasLeader: true}, []string{textMigrated}, ""},
+		{"metadata copied, a controller not started", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": copying, "m2": awaiting}, hasLeader: true}, []string{textAgain, textMigrated}, ""},
+		{"metadata copied, controllers down", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": copying, "m2": migrated}}, []string{textAgain, textMigrated}, ""},
+		{"migrated, a controller down", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": migrated}, hasLeader: true}, []string{textMigrated}, ""},
+		{"ZooKeeper unreachable", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": migrated, "m2": copying}, hasLeader: true, copyErr: uncopied}, nil, "not yet"},
+		{"dual-write mode already ended", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": severed, "m2": migrated}, hasLeader: true}, nil, "cannot roll back to ZooKeeper"},
 
-		{"back before there are controllers", kafka.InZooKeeper, observation{machineStatuses: machineStatuses{"m1": awaiting, "m2": registered}}, []string{textReturned}, ""},
-		{"back from the copy", kafka.InZooKeeper, observation{machineStatuses: machineStatuses{"m1": copying, "m2": awaiting}, hasLeader: true}, []string{textRelease, textReturned}, ""},
-		{"back from KRaft", kafka.InZooKeeper, observation{machineStatuses: machineStatuses{"m1": migrated}, hasLeader: true, inKRaft: true}, []string{textReturn, textRelease, textReturned}, ""},
-		{"back from KRaft, and the controllers are down", kafka.InZooKeeper, observation{machineStatuses: machineStatuses{"m1": migrated}, inKRaft: true}, []string{textAgain, textReturn, textRelease, textReturned}, ""},
-		{"back, and the controllers are gone", kafka.InZooKeeper, observation{machineStatuses: machineStatuses{"m1": {installed: true, copying: "true"}, "m2": registered}}, []string{textReturned}, ""},
-		{"back from where there is no way", kafka.InZooKeeper, observation{machineStatuses: machineStatuses{"m1": severed}, hasLeader: true, inKRaft: true}, nil, "no way back"},
+		{"rollback before the controllers start", kafka.InZooKeeper, observation{machineStatuses: machineStatuses{"m1": awaiting, "m2": registered}}, []string{textReturned}, ""},
+		{"rollback during the copy", kafka.InZooKeeper, observation{machineStatuses: machineStatuses{"m1": copying, "m2": awaiting}, hasLeader: true}, []string{textRelease, textReturned}, ""},
+		{"rollback from KRaft", kafka.InZooKeeper, observation{machineStatuses: machineStatuses{"m1": migrated}, hasLeader: true, inKRaft: true}, []string{textReturn, textRelease, textReturned}, ""},
+		{"rollback from KRaft, controllers down", kafka.InZooKeeper, observation{machineStatuses: machineStatuses{"m1": migrated}, inKRaft: true}, []string{textAgain, textReturn, textRelease, textReturned}, ""},
+		{"rollback, controllers already removed", kafka.InZooKeeper, observation{machineStatuses: machineStatuses{"m1": {installed: true, copying: "true"}, "m2": registered}}, []string{textReturned}, ""},
+		{"rollback after dual-write mode ended", kafka.InZooKeeper, observation{machineStatuses: machineStatuses{"m1": severed}, hasLeader: true, inKRaft: true}, nil, "cannot roll back to ZooKeeper"},
 
-		{"on from there", kafka.InKRaft, observation{machineStatuses: machineStatuses{"m1": migrated}}, []string{textDouble, textKRaft}, ""},
-		{"some controllers have given up ZooKeeper", kafka.InKRaft, observation{machineStatuses: machineStatuses{"m1": migrated, "m2": severed}}, []string{textDouble, textKRaft}, ""},
-		{"some brokers are controllers", kafka.InKRaft, observation{machineStatuses: machineStatuses{"m1": doubled, "m2": severed}}, []string{textDouble, textKRaft}, ""},
-		{"some controllers have gone", kafka.InKRaft, observation{machineStatuses: machineStatuses{"m1": doubled, "m2": combined}}, []string{textKRaft}, ""},
-		{"a cluster of KRaft", kafka.InKRaft, observation{machineStatuses: machineStatuses{"m1": combined}}, nil, ""},
+		{"finalize from dual-write mode", kafka.InKRaft, observation{machineStatuses: machineStatuses{"m1": migrated}}, []string{textDouble, textKRaft}, ""},
+		{"some controllers no longer write to ZooKeeper", kafka.InKRaft, observation{machineStatuses: machineStatuses{"m1": migrated, "m2": severed}}, []string{textDouble, textKRaft}, ""},
+		{"some brokers are in combined mode", kafka.InKRaft, observation{machineStatuses: machineStatuses{"m1": doubled, "m2": severed}}, []string{textDouble, textKRaft}, ""},
+		{"some temporary controllers are removed", kafka.InKRaft, observation{machineStatuses: machineStatuses{"m1": doubled, "m2": combined}}, []string{textKRaft}, ""},
+		{"a KRaft cluster", kafka.InKRaft, observation{machineStatuses: machineStatuses{"m1": combined}}, nil, ""},
 	} {
 		m := migrationTo(t, c.to)
 		lead := map[kafka.Phase]func() (all []string, err error){
@@ -139,7 +139,7 @@ func TestSteps_ResumeFromCurrentPhase(t *testing.T) {
 func TestFinalize_RejectsTLSDuringMigration(t *testing.T) {
 	m := migrationTo(t, kafka.InKRaft)
 	m.Spec.TLS = &kafka.TLS{}
-	if _, err := m.finalizeSteps(machineStatuses{"m1": {installed: true, controller: true, writes: true, holds: true, roles: "broker"}}); err == nil || !strings.Contains(err.Error(), "take kafka.tls out") {
+	if _, err := m.finalizeSteps(machineStatuses{"m1": {installed: true, controller: true, writes: true, holds: true, roles: "broker"}}); err == nil || !strings.Contains(err.Error(), "remove kafka.tls from the stack file") {
 		t.Errorf("got %v, want it refused until then", err)
 	}
 	if steps, err := m.finalizeSteps(machineStatuses{"m1": {installed: true, roles: "broker,controller"}}); err != nil || len(steps) > 0 {
@@ -157,9 +157,9 @@ func TestFinalize_RequiresAllBrokersInstalled(t *testing.T) {
 		is    machineStatuses
 		fails string
 	}{
-		{"a machine is new", machineStatuses{"m1": migrated, "m2": migrated}, "some machines have no broker yet"},
-		{"a machine is empty", machineStatuses{"m1": migrated, "m2": migrated, "m3": {}}, "some machines have no broker yet"},
-		{"a cluster of KRaft grows", machineStatuses{"m1": combined}, ""},
+		{"a machine is new", machineStatuses{"m1": migrated, "m2": migrated}, "some machines do not have a broker installed yet"},
+		{"a machine is empty", machineStatuses{"m1": migrated, "m2": migrated, "m3": {}}, "some machines do not have a broker installed yet"},
+		{"a KRaft cluster grows", machineStatuses{"m1": combined}, ""},
 	} {
 		if err := m.mayFinish(t.Context(), c.is); (err != nil) != (c.fails != "") || err != nil && !strings.Contains(err.Error(), c.fails) {
 			t.Errorf("%s: got %v, want %q", c.name, err, c.fails)
@@ -185,7 +185,7 @@ func TestFinalize_FailsWhileBrokerIsDown(t *testing.T) {
 		Roll: rolling.Roll{Admin: admin},
 	}
 	err = m.mayFinish(t.Context(), machineStatuses{"m1": {installed: true, controller: true, writes: true, holds: true, roles: "broker"}})
-	if err == nil || !strings.HasPrefix(err.Error(), "broker 4 on m1 does not answer") || !strings.Contains(err.Error(), "start "+kafka.Unit+" there") {
+	if err == nil || !strings.HasPrefix(err.Error(), "broker 4 on m1 is unreachable") || !strings.Contains(err.Error(), "start "+kafka.Unit+" on that machine") {
 		t.Errorf("got %v, want the broker that is away, and what to start", err)
 	}
 }

@@ -132,7 +132,7 @@ func TestPlan(t *testing.T) {
 		{"lost voters are back on resume", nodes{{end: 51, epoch: 1001, checkpoint: checkpoint}, ok, ok}, "m2 m3", "node 2 on m2 is back with its metadata"},
 		{"lost controller listens", nodes{{end: 50, probe: listening}, empty, gone}, "m2 m3", "could form a second quorum"},
 		{"lost controller listens on resume", nodes{{end: 51, epoch: 1001, checkpoint: checkpoint, probe: listening}, empty, gone}, "m2 m3", "could form a second quorum"},
-		{"probe fails", nodes{{end: 50, probe: remotetest.Unreachable(errors.New("reset"))}, empty, gone}, "m2 m3", "cannot check that node 3 on m3 is down"},
+		{"probe fails", nodes{{end: 50, probe: remotetest.Unreachable(errors.New("reset"))}, empty, gone}, "m2 m3", "cannot confirm that node 3 on m3 is down"},
 		{"copy would be truncated", nodes{ok, {partitionDir: "t-1"}, empty}, "m2 m3", "newer records: t-1 on m2"},
 		{"copy would be truncated on resume", nodes{{end: 51, epoch: 1001, checkpoint: degraded}, {partitionDir: "t-1"}, empty}, "m2 m3", "newer records: t-1 on m2"},
 		{"unreachable machine not named", nodes{ok, empty, gone}, "m2", "node 3 on m3 is unreachable and may have newer metadata"},
@@ -140,10 +140,10 @@ func TestPlan(t *testing.T) {
 		{"named machine has metadata", nodes{ok, ok, empty}, "m2 m3", "node 2 on m2 still has its metadata"},
 		{"minority lost", nodes{ok, ok, empty}, "m3", "the quorum is not lost"},
 		{"everything lost", nodes{empty, empty, empty}, "m1 m2 m3", "no broker has its data"},
-		{"no controller reachable", nodes{ok, ok, ok, gone, gone, gone}, "m4 m5 m6", "no controller's machine can take the metadata"},
+		{"no controller reachable", nodes{ok, ok, ok, gone, gone, gone}, "m4 m5 m6", "cannot restore the metadata: every controller is either unreachable"},
 		{"survivor runs an old release", nodes{{end: 50, release: "3.9.2"}, empty, empty}, "m2 m3", "supports Kafka 4.3.2 and 4.4.0, not 3.9.2"},
-		{"static quorum in the file", nodes{{end: 50, config: "controller.quorum.voters=1@h:9093"}, empty, empty}, "m2 m3", "needs a dynamic quorum"},
-		{"no voter set in the log", nodes{{end: 50, voters: []int32{}}, empty, empty}, "m2 m3", "needs a dynamic quorum"},
+		{"static quorum in the file", nodes{{end: 50, config: "controller.quorum.voters=1@h:9093"}, empty, empty}, "m2 m3", "requires a dynamic quorum"},
+		{"no voter set in the log", nodes{{end: 50, voters: []int32{}}, empty, empty}, "m2 m3", "requires a dynamic quorum"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p, err := fakeCluster(t, "4.4.0", c.nodes...).Plan(t.Context(), strings.Fields(c.lost))
@@ -179,7 +179,7 @@ func TestDiagnose(t *testing.T) {
 		{"one disk lost", []fakeNode{ok, ok, empty}, ""},
 		{"never installed", []fakeNode{empty, empty, empty}, ""},
 		{"majority lost", []fakeNode{ok, empty, {unreachable: true}}, "ops quorum recover --lost m2 --lost m3 --dry-run"},
-		{"unfinished recovery", []fakeNode{{end: 50, checkpoint: "{}"}, empty, empty}, "ops quorum recover --lost m2 --lost m3 resumes it"},
+		{"unfinished recovery", []fakeNode{{end: 50, checkpoint: "{}"}, empty, empty}, "resume it with `ops quorum recover --lost m2 --lost m3`"},
 	} {
 		if _, fix := fakeCluster(t, "4.4.0", c.nodes...).Diagnose(t.Context()); !strings.Contains(fix, c.want) || (fix == "") != (c.want == "") {
 			t.Errorf("%s: got %q, want %q", c.name, fix, c.want)

@@ -79,9 +79,9 @@ func TestCreate_ClearsStaleDeletionMarker(t *testing.T) {
 		exists           bool // whether the topic exists
 		simulateDeletion bool
 	}{
-		"brokers that delete none": {exists: true},
-		"no topic, and a mark":     {},
-		"a deletion under way":     {exists: true, simulateDeletion: true},
+		"topic deletion disabled": {exists: true},
+		"marker without a topic":  {},
+		"deletion in progress":    {exists: true, simulateDeletion: true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			e := withClicks()
@@ -129,7 +129,7 @@ func TestDelete_KeepsMarkerWhileBrokerIsDown(t *testing.T) {
 		e := withClicks()
 		e.Put(stateNode, `{"leader":-1,"isr":[0]}`)
 		err := registryOf(t, e, nil).Delete(t.Context(), "clicks")
-		if err == nil || !strings.Contains(err.Error(), "still there") || !e.Has(markNode) {
+		if err == nil || !strings.Contains(err.Error(), "deletion of topic clicks has not finished") || !e.Has(markNode) {
 			t.Errorf("got %v, marked: %t; want that it is still there, and its mark", err, e.Has(markNode))
 		}
 	})

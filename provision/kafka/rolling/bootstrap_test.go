@@ -47,10 +47,10 @@ func TestPrepare_ReplacesBootstrapMetadataOnDowngrade(t *testing.T) {
 	}{
 		{"from 4.3.2", "4.3.2", "3.9.2", true, []string{"m3"}, ""},
 		{"from 4.4.0", "4.4.0", "3.9.2", true, []string{"m3"}, ""},
-		{"from 4.4.0 to the one before", "4.4.0", "4.3.2", true, []string{"m3"}, ""},
-		{"it stays", "4.3.2", "4.3.2", true, nil, ""},
-		{"on to the next", "4.3.2", "4.4.0", true, nil, ""},
-		{"no broker answers", "4.4.0", "3.9.2", false, nil, "machine m3 was formatted with metadata.version 33, which Kafka 3.9.2 does not know"},
+		{"from 4.4.0 to 4.3.2", "4.4.0", "4.3.2", true, []string{"m3"}, ""},
+		{"same version", "4.3.2", "4.3.2", true, nil, ""},
+		{"upgrade", "4.3.2", "4.4.0", true, nil, ""},
+		{"no broker responds", "4.4.0", "3.9.2", false, nil, "machine m3 was formatted with metadata.version 33, which Kafka 3.9.2 does not support"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r, machines := newFakeRoll(t, holdsMetadata, holdsMetadata, holdsMetadata+bootstrapOf(t, c.was))

@@ -33,7 +33,7 @@ func TestCanStop_RejectsDirectoryChangeThatLosesOnlyReplica(t *testing.T) {
 	}{{"the same directory", was, false}, {"an empty one", next, true}} {
 		r.Disks = map[string]storage.Disk{"m1": diskOf(t, c.dir, was)}
 		err := r.CanStop(t.Context(), "m1")
-		if (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "no other broker has a copy of t-0") {
+		if (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "there is no other replica of t-0") {
 			t.Errorf("%s: got %v, want it refused: %t", c.name, err, c.refused)
 		}
 	}
@@ -46,9 +46,9 @@ func TestMayStart_ErrorDescribesOtherReplicas(t *testing.T) {
 		Disks: map[string]storage.Disk{"m0": diskOf(t, empty, empty)},
 	}
 	_, err := r.MayStart(t.Context(), []rollout.Start{{Machine: "m0"}})
-	want := "broker 0 would start on m0 without its data, and no other broker in sync has t-0 (broker 1 holds 1000 records, what broker 2 holds is not known: it does not run); " +
-		"start broker 2 first, which may hold more: bin/ops exec --stack s --machine m2 --root -- systemctl start weir-kafka.service; " +
-		"then put its data back, or let another copy lead, and lose the records that it does not have: bin/ops topic elect --unclean t --stack s; then run this again"
+	want := "broker 0 would start on m0 without its data, and there is no other in-sync replica of t-0 (broker 1 has 1000 records, broker 2 could not be checked: the broker is not running); " +
+		"first start broker 2, which may have more records, with `ops exec --stack s --machine m2 --root -- systemctl start weir-kafka.service`; " +
+		"then restore the broker's data, or elect an out-of-sync replica and lose the records it is missing with `ops topic elect --unclean t --stack s`, then try again"
 	if err == nil || err.Error() != want {
 		t.Errorf("got  %v\nwant %s", err, want)
 	}

@@ -26,12 +26,12 @@ func TestCheckDrained_RejectsBrokerWithReplicas(t *testing.T) {
 		unreachable []string
 		wantErr     []string // substrings of the expected error; empty if the broker may leave
 	}{
-		{"it holds none", leaver, kafkatest.View(kafkatest.Partition(func(p *cluster.Partition) { p.Replicas = []int32{1, 2} })), nil, nil},
-		{"it holds one", leaver, kafkatest.View(kafkatest.Partition(nil)), nil, []string{"broker 3 on m3", "t-0;", "ops topic reassign --remove-broker 3"}},
-		{"it holds many, of which some are named", leaver, kafkatest.View(many...), nil, []string{"t-0, t-1,", "t-9 and 4 more"}},
-		{"it holds what a killed run left", leaver, kafkatest.View(kafkatest.Partition(func(p *cluster.Partition) { p.Topic = cluster.ReceiptPrefix + "x" })), nil, nil},
-		{"it is lost", leaver, kafkatest.View(kafkatest.Partition(nil)), []string{"m3"}, []string{"does not answer", "replaces: m3"}},
-		{"another machine takes its place", Leaver{ID: 3, Replaced: true}, kafkatest.View(kafkatest.Partition(nil)), nil, nil},
+		{"no replicas", leaver, kafkatest.View(kafkatest.Partition(func(p *cluster.Partition) { p.Replicas = []int32{1, 2} })), nil, nil},
+		{"one replica", leaver, kafkatest.View(kafkatest.Partition(nil)), nil, []string{"broker 3 on m3", "t-0\nhint: ", "`ops topic reassign --remove-broker 3`"}},
+		{"long list of replicas is truncated", leaver, kafkatest.View(many...), nil, []string{"t-0, t-1,", "t-9 and 4 more"}},
+		{"only a leftover canary topic", leaver, kafkatest.View(kafkatest.Partition(func(p *cluster.Partition) { p.Topic = cluster.ReceiptPrefix + "x" })), nil, nil},
+		{"machine is lost", leaver, kafkatest.View(kafkatest.Partition(nil)), []string{"m3"}, []string{"the machine is unreachable", "replaces: m3"}},
+		{"machine is replaced", Leaver{ID: 3, Replaced: true}, kafkatest.View(kafkatest.Partition(nil)), nil, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			err := shrunk(c.leaver).checkDrained(c.view, c.unreachable)
@@ -49,7 +49,7 @@ func TestCheckDrained_RejectsBrokerWithReplicas(t *testing.T) {
 
 func TestCheckReplacedStopped_RejectsUnreachableRunningBroker(t *testing.T) {
 	replaced := shrunk(Leaver{ID: 3, Address: "c:9092", Replaced: true})
-	if err := replaced.checkReplacedStopped(kafkatest.View(), []string{"m3"}); err == nil || !strings.Contains(err.Error(), "m3 cannot be reached; stop it") {
+	if err := replaced.checkReplacedStopped(kafkatest.View(), []string{"m3"}); err == nil || !strings.Contains(err.Error(), "m3 is unreachable; stop the broker") {
 		t.Errorf("it is registered: got %v, want it refused", err)
 	}
 	if err := replaced.checkReplacedStopped(kafkatest.View(), nil); err != nil {
@@ -70,7 +70,7 @@ func TestCheckReplacedStopped_RejectsUnreachableRunningBroker(t *testing.T) {
 func TestRoll_BrokerThatLeavesStopsFirst(t *testing.T) {
 	r := shrunk(Leaver{ID: 3, Address: "c:9092"})
 	turns, err := r.OrderBy(kafkatest.View(), []string{"m1", "m2", "m3"}, "", nil)
-	if err != nil || len(turns) != 3 || turns[0].Machine != "m3" || turns[0].Why != "it leaves" {
+	if err != nil || len(turns) != 3 || turns[0].Machine != "m3" || turns[0].Why != "it is being removed" {
 		t.Errorf("got %v, %v; want m3 first, as it leaves", turns, err)
 	}
 	if err := r.checkGone(kafkatest.View(), "m3"); err == nil {
@@ -99,7 +99,7 @@ func TestMayLeave_ReplacesRunningBrokersOneAtATime(t *testing.T) {
 			r := Roll{Admin: kafkatest.Brokers(t, c.runs, all, c.runs, 7), Brokers: map[string]int32{"m1": 1, "m4": 2, "m5": 3},
 				Leaving: map[string]Leaver{"m2": {ID: 2, Replaced: true}, "m3": {ID: 3, Replaced: true}}}
 			err := r.MayLeave(t.Context(), nil, c.interrupted)
-			if (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "list m3 again") {
+			if (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "add m3 back to the stack file") {
 				t.Errorf("got %v, want it refused: %t", err, c.refused)
 			}
 		})

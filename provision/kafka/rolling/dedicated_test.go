@@ -22,10 +22,10 @@ func TestControllers_LeaderRestartsLast(t *testing.T) {
 		view cluster.View
 		want string
 	}{
-		{"all follow", kafkatest.QuorumView(nil, 2, 1, 3), "m1 m3 m2"},
-		{"one does not follow", kafkatest.QuorumView(map[int32]time.Duration{3: -1}, 2, 1, 3), "m3 m1 m2"},
-		{"one leaves", kafkatest.QuorumView(nil, 1, 2, 3, 4), "m4 m2 m3 m1"},
-		{"the leader leaves", kafkatest.QuorumView(nil, 4, 1, 2, 3), "m1 m2 m3 m4"},
+		{"all are caught up", kafkatest.QuorumView(nil, 2, 1, 3), "m1 m3 m2"},
+		{"one is not caught up", kafkatest.QuorumView(map[int32]time.Duration{3: -1}, 2, 1, 3), "m3 m1 m2"},
+		{"one is being removed", kafkatest.QuorumView(nil, 1, 2, 3, 4), "m4 m2 m3 m1"},
+		{"the leader is being removed", kafkatest.QuorumView(nil, 4, 1, 2, 3), "m1 m2 m3 m4"},
 	} {
 		pending := []string{"m1", "m2", "m3"}
 		if len(c.view.Quorum.Voters) > 3 {
@@ -58,25 +58,25 @@ func TestDedicated_PrepareFormatsControllersFirst(t *testing.T) {
 		formatted            string // the formatted machine and, for a controller, its flag
 		refused              string
 	}{
-		{"a cluster that is there, with a new controller",
+		{"existing cluster with a new controller",
 			map[string]string{"m1": formattedOutput(own, cluster, 3001, records), "m4": formattedOutput(own, cluster, 3002, records)},
 			map[string]string{"m1": formattedOutput(dir, cluster, 0, records), "m2": formattedOutput(dir, cluster, 1, records), "m3": formattedOutput(dir, cluster, 7, records)},
 			"m5 --no-initial-controllers", ""},
-		{"a cluster that is there, with a new broker",
+		{"existing cluster with a new broker",
 			map[string]string{"m1": formattedOutput(own, cluster, 3001, records), "m4": formattedOutput(own, cluster, 3002, records), "m5": formattedOutput(own, cluster, 3003, records)},
 			map[string]string{"m1": formattedOutput(dir, cluster, 0, records), "m2": formattedOutput(dir, cluster, 1, records)},
 			"m3", ""},
 		{"all controllers have lost the metadata",
 			map[string]string{"m1": "installed\n", "m4": "installed\n", "m5": "installed\n"},
 			map[string]string{"m1": formattedOutput(dir, cluster, 0, records)},
-			"", "no controller has the cluster's metadata, but brokers have a copy"},
+			"", "no controller has the cluster metadata, but some brokers have a copy"},
 		{"all controllers are new, and the brokers are not", nil,
 			map[string]string{"m1": formattedOutput(dir, cluster, 0, records)},
-			"", "bin/ops quorum recover --lost m1 --lost m2 --lost m3 --lost m4 --lost m5 --dry-run"},
+			"", "`ops quorum recover --lost m1 --lost m2 --lost m3 --lost m4 --lost m5 --dry-run`"},
 		{"a broker has another cluster's data",
 			map[string]string{"m1": formattedOutput(own, cluster, 3001, records), "m4": formattedOutput(own, cluster, 3002, records), "m5": formattedOutput(own, cluster, 3003, records)},
 			map[string]string{"m2": formattedOutput(dir, another, 1, records)},
-			"", "m2: its broker has data of cluster " + another},
+			"", "m2: the broker has data from cluster " + another},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			roll := Roll{Admin: kafkatest.RefusingAdmin(t, kafka.DefaultVersion), Brokers: map[string]int32{}, Disks: map[string]storage.Disk{},
@@ -84,9 +84,9 @@ func TestDedicated_PrepareFormatsControllersFirst(t *testing.T) {
 			machines := map[string]*remotetest.Runner{}
 			for _, name := range []string{"m1", "m2", "m3", "m4", "m5"} {
 				m := remotetest.New(name)
-				m.On(remotetest.Step("format the broker's directory"), remotetest.Stdout(""))
+				m.On(remotetest.Step("format the data directories"), remotetest.Stdout(""))
 				m.On(remotetest.Contains("set -f -- "+own), remotetest.Stdout(c.controllers[name]))
-				m.On(remotetest.Step("look for the cluster's metadata"), remotetest.Stdout(c.brokers[name]))
+				m.On(remotetest.Step("inspect the metadata directory"), remotetest.Stdout(c.brokers[name]))
 				machines[name], roll.Disks[name] = m, storage.Disk{Machine: m, Dir: dir, Config: s.ConfigFile()}
 			}
 			for _, b := range s.Brokers {

@@ -36,13 +36,13 @@ func newFakeRoll(t *testing.T, holds ...string) (Roll, map[string]*remotetest.Ru
 			output = fmt.Sprintf(output, b.ID)
 		}
 		m := remotetest.New(b.Machine)
-		m.On(remotetest.Step("look for the cluster's metadata"), remotetest.Stdout(output))
-		m.On(remotetest.Step("format the broker's directory"), remotetest.Stdout(""))
+		m.On(remotetest.Step("inspect the metadata directory"), remotetest.Stdout(output))
+		m.On(remotetest.Step("format the data directories"), remotetest.Stdout(""))
 		used := "0"
 		if strings.Contains(output, "records") {
 			used = "1700000000"
 		}
-		m.On(remotetest.Step("look for the broker's data"), remotetest.Stdout(used+"\n0\n0\n"))
+		m.On(remotetest.Step("inspect the broker's data directories"), remotetest.Stdout(used+"\n0\n0\n"))
 		r.Brokers[b.Machine], machines[b.Machine] = b.ID, m
 		r.Disks[b.Machine] = storage.Disk{Machine: m, Dir: spec.Layout.DataDir, Config: spec.ConfigFile()}
 	}
@@ -54,7 +54,7 @@ func formats(machines map[string]*remotetest.Runner) map[string]string {
 	all := map[string]string{}
 	for name, m := range machines {
 		for _, s := range m.Scripts() {
-			if s.Step == "format the broker's directory" {
+			if s.Step == "format the data directories" {
 				all[name] += s.Text
 			}
 		}
@@ -71,7 +71,7 @@ func TestPrepare_FormatsOnlyEmptyDirectories(t *testing.T) {
 		with      string // substring expected in each script
 	}{
 		{"a new cluster", []string{holdsNothing, holdsNothing, holdsNothing}, all, "--initial-controllers"},
-		{"a cluster that is there", []string{holdsMetadata, holdsMetadata, holdsMetadata}, nil, ""},
+		{"an existing cluster", []string{holdsMetadata, holdsMetadata, holdsMetadata}, nil, ""},
 		{"one new machine", []string{holdsMetadata, holdsMetadata, holdsNothing}, []string{"m3"}, "IXGgHbwnR6K2_FnNpOhgJA --no-initial-controllers"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

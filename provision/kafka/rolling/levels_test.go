@@ -82,8 +82,8 @@ func TestRaises_NotInSameRunAsSoftwareUpgrade(t *testing.T) {
 	}{
 		{"the software was upgraded before", kafka.Assume("4.4.0").In(kafka.KRaft), true, false, true},
 		{"no confirmation", kafka.Assume("4.4.0").In(kafka.KRaft), false, false, false},
-		{"it upgrades the software", kafka.Assume("4.4.0").In(kafka.KRaft), true, true, false},
-		{"ZooKeeper has the metadata", kafka.Assume("3.9.2").In(kafka.ZooKeeper), true, false, false},
+		{"this run upgrades the software", kafka.Assume("4.4.0").In(kafka.KRaft), true, true, false},
+		{"ZooKeeper mode", kafka.Assume("3.9.2").In(kafka.ZooKeeper), true, false, false},
 	} {
 		admin, err := cluster.NewAdmin(nil, c.version, nil, nil)
 		if err != nil {

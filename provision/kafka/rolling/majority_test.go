@@ -56,7 +56,7 @@ func TestMayStart_ReportsDataFromDeletedCluster(t *testing.T) {
 		{"one of three has data, and runs", []string{holdsNothing, holdsNothing, holds(began)}, all[:2], true, false, nil},
 		{"two of three have data", []string{holdsNothing, holds(began), holds(began)}, all, false, false, []string{"m1"}},
 		{"one has data of a cluster that had other machines", []string{holdsNothing, holdsNothing, holds(other)}, all, false, true, []string{"m1", "m2"}},
-		{"a cluster of one gets two more", []string{holdsNothing, holdsNothing, holds(single)}, all, false, false, []string{"m1", "m2"}},
+		{"a single-node cluster grows to three", []string{holdsNothing, holdsNothing, holds(single)}, all, false, false, []string{"m1", "m2"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r, machines := newFakeRoll(t, c.holds...)
@@ -68,8 +68,8 @@ func TestMayStart_ReportsDataFromDeletedCluster(t *testing.T) {
 			}
 			if text := fmt.Sprint(err) + warnings; c.refused || c.warned {
 				for _, part := range []string{
-					"is only on m3, in /var/lib/weir/kafka\nhint: bring back the disks of m1, m2",
-					"bin/ops quorum recover --lost m1 --lost m2 --dry-run",
+					"is only on m3, in /var/lib/weir/kafka; restore the disks of m1, m2",
+					"`ops quorum recover --lost m1 --lost m2 --dry-run`",
 				} {
 					if !strings.Contains(text, part) {
 						t.Errorf("got %q, want %q in it", text, part)
@@ -90,7 +90,7 @@ func TestDedicatedMayStart_PointsToQuorumRecovery(t *testing.T) {
 	const id = "IXGgHbwnR6K2_FnNpOhgJA"
 	for _, c := range []struct{ name, survivor, want string }{
 		{"one controller survives", "installed\n", "ops quorum recover --lost m4 --lost m5"},
-		{"a recovery is unfinished", "installed\nrecovering\tm4 m5\n", "resume it with bin/ops quorum recover --lost m4 --lost m5"},
+		{"a recovery is unfinished", "installed\nrecovering\tm4 m5\n", "resume it with `ops quorum recover --lost m4 --lost m5`"},
 		{"the metadata was restored to a reinstalled machine", "restored\n", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -21,12 +21,12 @@ func TestVoterChanges_UsesCurrentDirectoryID(t *testing.T) {
 		voter, observer      broker.QuorumReplica
 		stale, promote, wait bool
 	}{
-		{"it votes", replica(3, 9, 0), replica(4, 4, 0), false, false, false},
-		{"it votes, and is late", replica(3, 9, time.Minute), replica(4, 4, 0), false, false, true},
-		{"it has a new disk, and the old one was heard of a moment ago", replica(3, 3, time.Second), replica(3, 9, 0), true, true, false},
-		{"it has a new disk, and copies still", replica(3, 3, time.Minute), replica(3, 9, time.Minute), false, false, true},
-		{"it is new", replica(5, 5, 0), replica(3, 9, 0), false, true, false},
-		{"nobody has heard of it", replica(5, 5, 0), replica(4, 4, 0), false, false, true},
+		{"voter", replica(3, 9, 0), replica(4, 4, 0), false, false, false},
+		{"lagging voter", replica(3, 9, time.Minute), replica(4, 4, 0), false, false, true},
+		{"new disk, old directory fetched recently", replica(3, 3, time.Second), replica(3, 9, 0), true, true, false},
+		{"new disk, still catching up", replica(3, 3, time.Minute), replica(3, 9, time.Minute), false, false, true},
+		{"new node", replica(5, 5, 0), replica(3, 9, 0), false, true, false},
+		{"unknown to the quorum", replica(5, 5, 0), replica(4, 4, 0), false, false, true},
 	} {
 		stale, promote, err := voterChanges(broker.Quorum{Voters: append(others[:2:2], c.voter), Observers: []broker.QuorumReplica{c.observer}}, now, maxRejoinLag)
 		if (len(stale) > 0) != c.stale || (promote != nil) != c.promote || (err != nil) != c.wait {
@@ -80,8 +80,8 @@ func TestCanStop_BlockedWhileDeclaredControllerIsNotVoter(t *testing.T) {
 		brokers map[string]int32
 		open    bool
 	}{
-		"two of three vote":  {map[string]int32{"m1": 1, "m2": 2, "m3": 3}, false},
-		"there are only two": {map[string]int32{"m1": 1, "m2": 2}, true},
+		"two of three are voters": {map[string]int32{"m1": 1, "m2": 2, "m3": 3}, false},
+		"only two are declared":   {map[string]int32{"m1": 1, "m2": 2}, true},
 	} {
 		a, _ := kafkatest.Quorum(t, none, 1, 2)
 		if err := (Roll{Admin: a, Brokers: c.brokers}).CanStop(t.Context(), "m1"); (err == nil) != c.open {

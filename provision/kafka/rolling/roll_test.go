@@ -24,22 +24,22 @@ func TestOrderBy_UnregisteredFirstAndControllerLast(t *testing.T) {
 		}
 		return v
 	}
-	controller := rollout.Turn{Machine: "m2", Why: "its broker is the controller"}
+	controller := rollout.Turn{Machine: "m2", Why: "its broker is the active controller"}
 	for _, test := range []struct {
 		name    string
 		view    cluster.View
 		pending []string
 		want    []rollout.Turn
 	}{
-		{"by name among equals", kafkatest.View(), []string{"m3", "m1"}, []rollout.Turn{{Machine: "m1"}, {Machine: "m3"}}},
-		{"the controller waits", kafkatest.View(), []string{"m2", "m3"}, []rollout.Turn{{Machine: "m3"}, controller}},
-		{"the controller goes when it alone is left", kafkatest.View(), []string{"m2"}, []rollout.Turn{controller}},
+		{"ties are ordered by name", kafkatest.View(), []string{"m3", "m1"}, []rollout.Turn{{Machine: "m1"}, {Machine: "m3"}}},
+		{"the controller goes last", kafkatest.View(), []string{"m2", "m3"}, []rollout.Turn{{Machine: "m3"}, controller}},
+		{"only the controller is pending", kafkatest.View(), []string{"m2"}, []rollout.Turn{controller}},
 		{"a missing broker goes first", without(3), []string{"m1", "m2", "m3"}, []rollout.Turn{{Machine: "m3", Why: "its broker is not registered", First: true}, {Machine: "m1"}, controller}},
 		{"one rack follows another", inRacks("b", "a", "b"), []string{"m1", "m2", "m3"}, []rollout.Turn{{Machine: "m1"}, {Machine: "m3"}, controller}},
 		{"the rack of the controller is the last", inRacks("a", "a", "b"), []string{"m1", "m2", "m3"}, []rollout.Turn{{Machine: "m3"}, {Machine: "m1"}, controller}},
-		{"a missing broker that is not pending stays", without(3), []string{"m1", "m2"}, []rollout.Turn{{Machine: "m1"}, controller}},
+		{"a missing broker that is not pending is skipped", without(3), []string{"m1", "m2"}, []rollout.Turn{{Machine: "m1"}, controller}},
 	} {
-		got, err := roll.OrderBy(test.view, test.pending, "its broker is the controller", nil)
+		got, err := roll.OrderBy(test.view, test.pending, "its broker is the active controller", nil)
 		if err != nil || !slices.Equal(got, test.want) {
 			t.Errorf("%s: got %v, %v; want %v", test.name, got, err, test.want)
 		}
@@ -55,8 +55,8 @@ func TestOrderBy_UnregisteredBrokerBeforeLaggingController(t *testing.T) {
 	follows := func(machine string) bool { return machine != "m1" }
 	v := kafkatest.View()
 	delete(v.Brokers, 3)
-	got, err := r.OrderBy(v, []string{"m1", "m2", "m3"}, "its controller leads", follows)
-	if err != nil || len(got) != 3 || got[0].Machine != "m3" || got[1] != (rollout.Turn{Machine: "m1", Why: "its controller does not follow", First: true}) {
+	got, err := r.OrderBy(v, []string{"m1", "m2", "m3"}, "its controller is the quorum leader", follows)
+	if err != nil || len(got) != 3 || got[0].Machine != "m3" || got[1] != (rollout.Turn{Machine: "m1", Why: "its controller is not caught up", First: true}) {
 		t.Errorf("got %v, %v; want m3, and m1 behind it", got, err)
 	}
 }
@@ -75,11 +75,11 @@ func TestEvaluateStop(t *testing.T) {
 		machine string
 		open    bool
 	}{
-		{"a sound cluster lets each broker go", roll, kafkatest.View(kafkatest.Partition(nil)), "m1", true},
-		{"a lagging replica keeps the others", roll, lagging, "m1", false},
-		{"a lagging replica of others keeps all", roll, unrelated, "m1", false},
-		{"unless that is allowed", allow, unrelated, "m1", true},
-		{"which never allows refusing writes", allow, lagging, "m1", false},
+		{"any broker can stop in a healthy cluster", roll, kafkatest.View(kafkatest.Partition(nil)), "m1", true},
+		{"a lagging replica blocks the other replicas", roll, lagging, "m1", false},
+		{"an unrelated lagging replica blocks all brokers", roll, unrelated, "m1", false},
+		{"AllowUnderReplicated ignores unrelated partitions", allow, unrelated, "m1", true},
+		{"AllowUnderReplicated still enforces min ISR", allow, lagging, "m1", false},
 		{"a missing broker may always be changed", roll, missing, "m3", true},
 	} {
 		_, err := test.roll.evaluateStop(test.view, test.machine)

@@ -29,7 +29,7 @@ func TestEvaluateStop_AllowsOnlyStalledLeaderWhileUnderReplicated(t *testing.T) 
 
 func TestStalledFirst(t *testing.T) {
 	r := Roll{Brokers: map[string]int32{"m0": 0, "m1": 1, "m2": 2}}
-	turns := []rollout.Turn{{Machine: "gone"}, {Machine: "m0"}, {Machine: "m2", Why: "its broker is the controller"}}
+	turns := []rollout.Turn{{Machine: "gone"}, {Machine: "m0"}, {Machine: "m2", Why: "its broker is the active controller"}}
 	if got := r.StalledFirst(slices.Clone(turns)); !slices.Equal(got, turns) {
 		t.Errorf("none is stalled: got %v", got)
 	}

@@ -19,14 +19,14 @@ func TestMayStart_RejectsRemovingLastMachineWithMetadata(t *testing.T) {
 	}{
 		{"the only machine is replaced", holdsNothing, holdsMetadata, true},
 		{"another one has the metadata", holdsMetadata, holdsMetadata, false},
-		{"nobody has any yet", holdsNothing, holdsNothing, false},
+		{"no machine has metadata yet", holdsNothing, holdsNothing, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r, machines := newFakeRoll(t, c.leaves, holdsNothing, c.stays)
 			r.Leaving = map[string]Leaver{"m1": {ID: r.Brokers["m1"], Replaced: true}}
 			delete(r.Brokers, "m1")
 			_, err := r.MayStart(t.Context(), []rollout.Start{{Machine: "m2"}})
-			if strings.Contains(fmt.Sprint(err), "machine m1 leaves, and no machine that stays has the cluster's metadata") != c.refused {
+			if strings.Contains(fmt.Sprint(err), "cannot remove machine m1: none of the remaining machines has the cluster metadata") != c.refused {
 				t.Errorf("got %v, want it refused: %t", err, c.refused)
 			}
 			if got := formats(machines); len(got) > 0 {
@@ -49,10 +49,10 @@ func TestPostponed_BrokersWithDataStartFirst(t *testing.T) {
 		later       []string
 		want        string
 	}{
-		{"one has its data, and gives the majority back", leaderless, starts, nil, true, []string{"m4"}, ""},
-		{"none has", leaderless, starts, []string{"m2"}, true, nil, "bring back the disks of m2, m4"},
-		{"none has, and another broker is about to answer", unreachable, starts, []string{"m2"}, true, []string{"m2", "m4"}, ""},
-		{"none has, and no other runs", unreachable, starts, []string{"m2"}, false, nil, "refused"},
+		{"one has its data and restores the majority", leaderless, starts, nil, true, []string{"m4"}, ""},
+		{"none has data", leaderless, starts, []string{"m2"}, true, nil, "restore the disks of m2, m4"},
+		{"none has data, and another broker is starting", unreachable, starts, []string{"m2"}, true, []string{"m2", "m4"}, ""},
+		{"none has data, and no other broker is running", unreachable, starts, []string{"m2"}, false, nil, "refused"},
 	} {
 		later, err := postponed(c.err, c.starts, c.unformatted, func() bool { return c.runs })
 		if !slices.Equal(later, c.later) || (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {

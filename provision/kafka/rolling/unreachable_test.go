@@ -33,7 +33,7 @@ func TestCanStop_BlockedWhileAnotherBrokerIsUnreachable(t *testing.T) {
 	if err := closed.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if unreachable, refused := check("m1"); refused == nil || unreachable == nil || !strings.Contains(unreachable.Error(), "broker 3 does not answer") {
+	if unreachable, refused := check("m1"); refused == nil || unreachable == nil || !strings.Contains(unreachable.Error(), "broker 3 is unreachable") {
 		t.Errorf("broker 3 was killed, and broker 1 may stop: %v, %v", unreachable, refused)
 	}
 	if unreachable, refused := check("m3"); unreachable != nil || refused != nil {

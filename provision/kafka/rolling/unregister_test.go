@@ -44,11 +44,11 @@ func TestUnregisterFenced_OnlyRemovedBrokers(t *testing.T) {
 		fenced []int32
 		want   []int32
 	}{
-		{"none is left behind", nil, nil},
-		{"one that left long ago", []int32{4}, []int32{4}},
-		{"a declared one that is away", []int32{3}, nil},
-		{"one that holds replicas", []int32{5}, nil},
-		{"one that has just come back", []int32{6}, nil},
+		{"no fenced brokers", nil, nil},
+		{"removed broker", []int32{4}, []int32{4}},
+		{"declared broker that is down", []int32{3}, nil},
+		{"broker with replicas", []int32{5}, nil},
+		{"broker that has just rejoined", []int32{6}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			address, unregistered := registrations(t, c.fenced...)

@@ -14,7 +14,7 @@ func TestMayStart_RejectsDroppingStaticVoterList(t *testing.T) {
 	r, machines := newFakeRoll(t, holdsMetadata+"listed\n", holdsMetadata+"listed\n", holdsMetadata+"listed\n")
 	r.Admin = kafkatest.RefusingAdmin(t, kafka.DefaultVersion)
 	starts := []rollout.Start{{Machine: "m1"}, {Machine: "m2"}, {Machine: "m3"}}
-	if _, err := r.MayStart(t.Context(), starts); err == nil || !strings.Contains(err.Error(), "put "+kafka.VotersKey+" back") {
+	if _, err := r.MayStart(t.Context(), starts); err == nil || !strings.Contains(err.Error(), "add "+kafka.VotersKey+" back to kafka.config") {
 		t.Errorf("got %v, want it refused", err)
 	}
 	for name, f := range r.Formats {

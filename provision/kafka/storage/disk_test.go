@@ -32,10 +32,10 @@ func TestLastUsed_NewDirectoryIsNotMissingData(t *testing.T) {
 		name, file string
 		missing    bool
 	}{
-		{"it is new", "log.dirs=ROOT/a\n", false},
-		{"it was there, and is empty", "log.dirs=ROOT/a,ROOT/b\n", true},
-		{"it was there, in a file made by hand", "log.dirs=ROOT/a , ROOT/b \n", true},
-		{"nobody knows", "", true},
+		{"new directory", "log.dirs=ROOT/a\n", false},
+		{"existing directory is empty", "log.dirs=ROOT/a,ROOT/b\n", true},
+		{"existing directory in a handwritten file", "log.dirs=ROOT/a , ROOT/b \n", true},
+		{"previous directories unknown", "", true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			root := t.TempDir()

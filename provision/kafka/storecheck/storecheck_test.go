@@ -335,7 +335,7 @@ func precheckOfOwnStores(h *host) {
 	h.shell("openssl pkcs12 -export -in peer.crt -inkey peer.key -passout pass:example -out peer.p12; issue stranger '' -CA other.crt -CAkey other.key")
 	h.install()
 	h.spec.Config["ssl.keystore.location"] = h.pair("stranger")
-	h.want(h.precheck(), "no service was touched", h.pair("stranger")+" is not accepted by trust store", "\nhint: ")
+	h.want(h.precheck(), "no services were changed", h.pair("stranger")+" is not accepted by trust store", "\nhint: ")
 	h.spec.Config["ssl.keystore.location"], h.spec.Secrets["ssl.keystore.password"] = h.dir+"/peer.p12", "wrong"
 	h.want(h.precheck(), "Kafka cannot load key store "+h.dir+"/peer.p12: the password is wrong")
 	h.spec.Secrets["ssl.keystore.password"] = "example"

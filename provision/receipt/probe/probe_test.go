@@ -43,11 +43,11 @@ func TestHolds_DetectsLostRecords(t *testing.T) {
 		happens func(*fakeBroker)
 		lost    string // substring of the expected error; empty if the gate passes
 	}{
-		{"nothing is", func(*fakeBroker) {}, ""},
-		{"an answer is lost", func(k *fakeBroker) { k.dropResponses = 2 }, ""},
-		{"the last records are cut", func(k *fakeBroker) { k.log = k.log[:10]; k.dropResponses = 1 }, "partition kept-0, offsets 10 to "},
+		{"nothing is lost", func(*fakeBroker) {}, ""},
+		{"a response is lost", func(k *fakeBroker) { k.dropResponses = 2 }, ""},
+		{"the last records are truncated", func(k *fakeBroker) { k.log = k.log[:10]; k.dropResponses = 1 }, "partition kept-0 (offsets 10 to "},
 		{"the first records are deleted", func(k *fakeBroker) { k.start = 5 }, "5 of "},
-		{"all records are", func(k *fakeBroker) { k.start = int64(len(k.log)) }, "partition kept-0, offsets 0 to "},
+		{"all records are deleted", func(k *fakeBroker) { k.start = int64(len(k.log)) }, "partition kept-0 (offsets 0 to "},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			k := startFakeBroker(t)
@@ -106,10 +106,10 @@ func TestCommonShape(t *testing.T) {
 		has  []cluster.Partition
 		want shape
 	}{
-		{"there are none", nil, shape{3, 2}},
-		{"there are only Kafka's own", []cluster.Partition{topic("__consumer_offsets", 1, 1)}, shape{3, 2}},
-		{"most can spare a broker", []cluster.Partition{topic("a", 1, 1), topic("b", 3, 2), topic("c", 3, 2)}, shape{3, 2}},
-		{"most cannot", []cluster.Partition{topic("a", 1, 1), topic("b", 1, 1), topic("c", 3, 2)}, shape{1, 1}},
+		{"no topics", nil, shape{3, 2}},
+		{"only internal topics", []cluster.Partition{topic("__consumer_offsets", 1, 1)}, shape{3, 2}},
+		{"most tolerate a broker failure", []cluster.Partition{topic("a", 1, 1), topic("b", 3, 2), topic("c", 3, 2)}, shape{3, 2}},
+		{"most have a single replica", []cluster.Partition{topic("a", 1, 1), topic("b", 1, 1), topic("c", 3, 2)}, shape{1, 1}},
 		{"one has many partitions", []cluster.Partition{topic("a", 1, 1), topic("a", 1, 1), topic("b", 3, 2)}, shape{3, 2}},
 	} {
 		if got := commonShape(cluster.View{Partitions: c.has}); got != c.want {

@@ -1,6 +1,6 @@
-# One component on one machine. Its handler starts it where it was installed
-# just now, so that nothing starts twice.
-- name: user
+# Installs one component on one machine. After a fresh installation, the restart
+# handler starts the service, so that it is not started twice.
+- name: create the user
   ansible.builtin.user:
     name: "{{ component.user.name }}"
     home: "{{ component.user.home }}"
@@ -8,7 +8,7 @@
     system: true
     shell: /usr/sbin/nologin
 
-- name: directories
+- name: create the directories
   ansible.builtin.file:
     path: "{{ item.path }}"
     state: directory
@@ -18,7 +18,7 @@
   loop: "{{ component.directories }}"
   loop_control: {label: "{{ item.path }}"}
 
-- name: files
+- name: copy the files
   ansible.builtin.copy:
     src: "files/{{ inventory_hostname }}{{ item.path }}"
     dest: "{{ item.path }}"
@@ -29,7 +29,7 @@
   loop_control: {label: "{{ item.path }}"}
   notify: "restart {{ component.name }}"
 
-- name: the link's directory
+- name: create the parent directory of the link
   ansible.builtin.file:
     path: "{{ component.root }}"
     state: directory
@@ -44,16 +44,16 @@
     state: link
   notify: "restart {{ component.name }}"
 
-- name: restart what changed
+- name: restart changed services
   ansible.builtin.meta: flush_handlers
 
-- name: service
+- name: enable and start the service
   ansible.builtin.systemd_service:
     name: "{{ component.unit }}"
     enabled: true
     state: started
 
-- name: wait for its port
+- name: wait for the port
   ansible.builtin.wait_for:
     host: "{{ address }}"
     port: "{{ component.port }}"

@@ -1,19 +1,19 @@
-# A changed server.properties, one broker after the other: the next only when
-# no partition lacks a replica.
-- name: roll the brokers
+# Applies a changed server.properties with a rolling restart. The next broker
+# restarts only when no partition is under-replicated.
+- name: rolling restart of the brokers
   hosts: cluster
   gather_facts: false
   serial: 1
   any_errors_fatal: true
   tasks:
-    - name: server.properties
+    - name: copy server.properties
       ansible.builtin.copy:
         src: "files/{{ inventory_hostname }}{{ kafka.server }}"
         dest: "{{ kafka.server }}"
         owner: root
         group: root
         mode: "0644"
-      notify: [restart the broker, wait for its port, wait for the replicas]
+      notify: [restart the broker, wait for the port, wait for the replicas]
 
   handlers:
     - name: restart the broker
@@ -21,7 +21,7 @@
         name: "{{ kafka.unit }}"
         state: restarted
 
-    - name: wait for its port
+    - name: wait for the port
       ansible.builtin.wait_for:
         host: "{{ address }}"
         port: "{{ kafka.port }}"

@@ -1,10 +1,10 @@
-# ZooKeeper, Kafka and a topic on three machines: what `ops up` makes of the same
-# machines, file for file. Facts are not gathered, as nothing here needs any.
-- name: the cluster
+# Installs ZooKeeper, Kafka and a topic on three machines, with exactly the same
+# files as `ops up`. Fact gathering is disabled because no task uses facts.
+- name: install the cluster
   hosts: cluster
   gather_facts: false
   tasks:
-    - name: look for java
+    - name: check for java
       ansible.builtin.command: which java
       register: java
       changed_when: false
@@ -17,7 +17,7 @@
         install_recommends: false
       when: java.rc != 0
 
-    - name: directories of the host
+    - name: create the host directories
       ansible.builtin.file:
         path: "{{ item.path }}"
         state: directory
@@ -27,7 +27,7 @@
       loop: "{{ host.directories }}"
       loop_control: {label: "{{ item.path }}"}
 
-    - name: settings of the operating system
+    - name: copy the operating system settings
       ansible.builtin.copy:
         src: "files/{{ inventory_hostname }}{{ item.path }}"
         dest: "{{ item.path }}"
@@ -38,13 +38,13 @@
       loop_control: {label: "{{ item.path }}"}
       notify: set kernel settings
 
-    - name: services at boot
+    - name: enable the host services
       ansible.builtin.systemd_service:
         name: "{{ item }}"
         enabled: true
       loop: "{{ host.services }}"
 
-    - name: the release's directory
+    - name: create the release directory
       ansible.builtin.file:
         path: "{{ release.directory }}"
         state: directory
@@ -52,7 +52,7 @@
         group: root
         mode: "0755"
 
-    - name: the release
+    - name: unpack the release
       ansible.builtin.unarchive:
         src: "{{ release.pack }}"
         dest: "{{ release.directory }}"
@@ -67,18 +67,18 @@
         chdir: "{{ release.directory }}"
       when: unpacked is changed
 
-    - name: ZooKeeper
+    - name: install ZooKeeper
       ansible.builtin.import_tasks: component.yml
       vars:
         component: "{{ zookeeper }}"
 
-    - name: Kafka
+    - name: install Kafka
       ansible.builtin.import_tasks: component.yml
       vars:
         component: "{{ kafka }}"
 
-    # The brokers answer before all of them are registered.
-    - name: the topic
+    # Retry, because brokers accept connections before all of them are registered.
+    - name: create the topic
       ansible.builtin.command:
         argv:
           - "{{ kafka.home }}/bin/kafka-topics.sh"
@@ -102,7 +102,7 @@
   handlers:
     - name: set kernel settings
       ansible.builtin.command: sysctl --quiet --system
-      failed_when: false # in a container the kernel is not ours
+      failed_when: false # a container cannot change the host's kernel settings
 
     - name: restart zookeeper
       ansible.builtin.systemd_service:

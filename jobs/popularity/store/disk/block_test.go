@@ -248,12 +248,12 @@ func TestPages_FailsOnMissingBlock(t *testing.T) {
 		tag        byte
 		block      uint32
 	}{
-		{"the first one's sums", "pages from 0 on", sumsTag, 0},
-		{"one's sums", "pages from 64 on", sumsTag, 1},
-		{"the last one's sums", "it has no sums", sumsTag, 2},
-		{"the first one's page ids", "its page ids are missing", namesTag, 0},
-		{"one's page ids", "its page ids are missing", namesTag, 1},
-		{"the last one's page ids", "its page ids are missing", namesTag, 2},
+		{"totals of the first block", "block starting at page 0", sumsTag, 0},
+		{"totals of a middle block", "block starting at page 64", sumsTag, 1},
+		{"totals of the last block", "missing totals", sumsTag, 2},
+		{"page ids of the first block", "missing page ids", namesTag, 0},
+		{"page ids of a middle block", "missing page ids", namesTag, 1},
+		{"page ids of the last block", "missing page ids", namesTag, 2},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := open(t, t.TempDir(), false)
@@ -270,7 +270,7 @@ func TestPages_FailsOnMissingBlock(t *testing.T) {
 			}
 		})
 	}
-	t.Run("a part of one in the middle", func(t *testing.T) {
+	t.Run("a partial block before other blocks", func(t *testing.T) {
 		s := open(t, t.TempDir(), false)
 		commit := s.NewCommit()
 		first := store.Blocks(pages[:10]...)[0]
@@ -278,7 +278,7 @@ func TestPages_FailsOnMissingBlock(t *testing.T) {
 			t.Fatal(err)
 		}
 		err := s.Pages(t.Context(), 0, func([]byte, behavior.Sums, int64) error { return nil })
-		if !errors.Is(err, errBlock) || !strings.Contains(err.Error(), "some are missing") {
+		if !errors.Is(err, errBlock) || !strings.Contains(err.Error(), "missing pages") {
 			t.Errorf("got %v, want that some are missing", err)
 		}
 	})

@@ -51,10 +51,10 @@ func TestDeniedError_AdviceFixesConfiguration(t *testing.T) {
 	}
 	admin(t, address, `CREATE ROLE "poor role" LOGIN`)
 	for _, c := range []struct{ name, user, database, schema string }{
-		{"a database that is missing", "", "no such", "public"},
-		{"a schema that is missing", "", "", "nowhere"},
-		{"a role that must not use the schema", "poor role", "", ""},
-		{"a role that must not make tables", "poor role", "", "public"},
+		{"a missing database", "", "no such", "public"},
+		{"a missing schema", "", "", "nowhere"},
+		{"a role without USAGE on the schema", "poor role", "", ""},
+		{"a role without CREATE on the schema", "poor role", "", "public"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			where := overrideURL(t, address, c.user, c.database, c.schema)
@@ -69,7 +69,7 @@ func TestDeniedError_AdviceFixesConfiguration(t *testing.T) {
 			join(t, where, "a")
 		})
 	}
-	t.Run("tables of another role", func(t *testing.T) {
+	t.Run("tables owned by another role", func(t *testing.T) {
 		address := server.URL(t)
 		join(t, address, "a")
 		poor := overrideURL(t, address, "poor role", "", "")
@@ -90,7 +90,7 @@ func TestDeniedError_AdviceFixesConfiguration(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	t.Run("a user that is none", func(t *testing.T) {
+	t.Run("an unknown user", func(t *testing.T) {
 		var denied *DeniedError
 		if _, err := Open(t.Context(), overrideURL(t, address, "nobody", "", ""), "a", false); !errors.As(err, &denied) || !strings.Contains(err.Error(), "--store") {
 			t.Errorf("got %v, want a refusal that names --store", err)

@@ -197,7 +197,7 @@ func TestCommit_FencesZombie(t *testing.T) {
 		t.Fatal(err)
 	}
 	var fence *store.LostError
-	if err := late.Apply(t.Context()); !errors.As(err, &fence) || !strings.Contains(err.Error(), "another instance has taken partition 0") {
+	if err := late.Apply(t.Context()); !errors.As(err, &fence) || !strings.Contains(err.Error(), "another instance took over partition 0") {
 		t.Errorf("the zombie's commit: %v", err)
 	}
 	if _, _, err := zombie.Share(t.Context(), []int32{0, 1}); !errors.As(err, &fence) {
@@ -410,7 +410,7 @@ func TestTop_IsExactAcrossPartitions(t *testing.T) {
 func TestShare_NotBlockedBySuspendedTransaction(t *testing.T) {
 	for _, c := range []struct{ name, holds string }{
 		{"in a commit", `SELECT FROM weir_partition FOR UPDATE`},
-		{"while it shares partitions", fmt.Sprintf(`SELECT pg_advisory_xact_lock(%d)`, lockKey)},
+		{"in a rebalance", fmt.Sprintf(`SELECT pg_advisory_xact_lock(%d)`, lockKey)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

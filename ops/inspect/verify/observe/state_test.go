@@ -140,9 +140,9 @@ func TestParse_FillsState(t *testing.T) {
 
 func TestParse_HandlesMalformedOutput(t *testing.T) {
 	for name, text := range map[string]string{
-		"cut off":                       strings.TrimSuffix(sampleOutput, "end\n"),
-		"empty":                         "",
-		"without a unit that was asked": strings.ReplaceAll(sampleOutput, "weir-kafka.service", "other.service"),
+		"truncated":                 strings.TrimSuffix(sampleOutput, "end\n"),
+		"empty":                     "",
+		"requested unit is missing": strings.ReplaceAll(sampleOutput, "weir-kafka.service", "other.service"),
 	} {
 		if s, err := parseOutput(text); err == nil {
 			t.Errorf("%s: got %+v, want an error", name, s)

@@ -60,8 +60,8 @@ func TestDisagreement_DetectsWrongTotals(t *testing.T) {
 		{"a lost message", nil, `page "a": published n=0 clicks=0 stay=0e-9 like=0, recounted n=1 clicks=2 stay=15e-9 like=1`},
 		{"a message counted twice", map[string]behavior.Sums{"a": sums(2, 4, 30, 2)}, "published n=2"},
 		{"one billionth of a minute", map[string]behavior.Sums{"a": sums(1, 2, 16, 1)}, "stay=16e-9"},
-		{"a page that nobody visited", map[string]behavior.Sums{"a": sums(1, 2, 15, 1), "ghost": sums(1, 0, 0, 0)}, `"ghost"`},
-		{"the like alone", map[string]behavior.Sums{"a": sums(1, 2, 15, -1)}, "like=-1"},
+		{"a page without visits", map[string]behavior.Sums{"a": sums(1, 2, 15, 1), "ghost": sums(1, 0, 0, 0)}, `"ghost"`},
+		{"only the like differs", map[string]behavior.Sums{"a": sums(1, 2, 15, -1)}, "like=-1"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			claimed := map[string]*totals{}
@@ -105,15 +105,15 @@ func TestSpans_KeepsLatestRecountableRange(t *testing.T) {
 		publications []snapshot.Publication
 		from, until  int64
 	}{
-		{"from where counting began", 0, []snapshot.Publication{at("s1", 100, 150), at("s1", 150, 180)}, 100, 180},
-		{"of a calculator that was watched late", 0, []snapshot.Publication{at("s1", 5000, 5500)}, 5000, 5500},
+		{"from the first counted offset", 0, []snapshot.Publication{at("s1", 100, 150), at("s1", 150, 180)}, 100, 180},
+		{"watch started late", 0, []snapshot.Publication{at("s1", 5000, 5500)}, 5000, 5500},
 		{"not longer than the limit", 0, []snapshot.Publication{at("s1", 100, 150), at("s1", 150, 1100), at("s1", 1100, 1200)}, 1100, 1200},
-		{"nothing of a publication that is too long", 0, []snapshot.Publication{at("s1", 100, 5000)}, 5000, 5000},
-		{"not before what retention has left", 150, []snapshot.Publication{at("s1", 100, 150), at("s1", 150, 180), at("s1", 180, 190)}, 150, 190},
-		{"not across a new beginning", 0, []snapshot.Publication{at("s1", 100, 150), at("s2", 100, 120)}, 100, 120},
+		{"skips a publication that is too long", 0, []snapshot.Publication{at("s1", 100, 5000)}, 5000, 5000},
+		{"not before the log start offset", 150, []snapshot.Publication{at("s1", 100, 150), at("s1", 150, 180), at("s1", 180, 190)}, 150, 190},
+		{"not across a new state", 0, []snapshot.Publication{at("s1", 100, 150), at("s2", 100, 120)}, 100, 120},
 		{"not across a gap", 0, []snapshot.Publication{at("s1", 100, 150), at("s1", 160, 180)}, 160, 180},
-		{"not across a start that does not know what was added", 0, []snapshot.Publication{at("s1", 100, 150), at("s1", -1, 160), at("s1", 160, 170)}, 160, 170},
-		{"one publication beyond reach proves nothing", 400, []snapshot.Publication{at("s1", 100, 300)}, 300, 300},
+		{"not across a restart with unknown increments", 0, []snapshot.Publication{at("s1", 100, 150), at("s1", -1, 160), at("s1", 160, 170)}, 160, 170},
+		{"skips a publication below the log start offset", 400, []snapshot.Publication{at("s1", 100, 300)}, 300, 300},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -152,8 +152,8 @@ func TestContradiction_ComparesWithFullRecount(t *testing.T) {
 		}, `page "a": published n=100`},
 		{"a page that was counted twice and not published again", func(p *snapshot.Publication) {
 			p.Total = sums(52, 6, 0, 2)
-		}, "all pages together: published n=52 clicks=6"},
-		{"a page that is no more", func(p *snapshot.Publication) { p.Pages = 1 }, "1 pages published, 2 recounted"},
+		}, "grand total: published n=52 clicks=6"},
+		{"a missing page", func(p *snapshot.Publication) { p.Pages = 1 }, "1 pages published, 2 recounted"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -194,10 +194,10 @@ func TestCompare_TwoCalculators(t *testing.T) {
 		between *recount
 		want    string
 	}{
-		{"what was added later", counted(sums(30, 30, 5_000_000_000, 10), 130, 1), between, ""},
+		{"records added later", counted(sums(30, 30, 5_000_000_000, 10), 130, 1), between, ""},
 		{"one billionth of a minute", counted(sums(30, 30, 5_000_000_001, 10), 130, 1), between, `page "a"`},
 		{"the same offset", counted(sums(20, 20, 0, 0), 120, 1), NewRecount(), ""},
-		{"one page more", counted(sums(20, 20, 0, 0), 120, 2), NewRecount(), "2 and 1 pages"},
+		{"an extra page", counted(sums(20, 20, 0, 0), 120, 2), NewRecount(), "page counts differ: 2 vs. 1"},
 	} {
 		if pages, got := first.Compare(tt.ahead, tt.between); pages != 1 || (got == "") != (tt.want == "") || !strings.Contains(got, tt.want) {
 			t.Errorf("%s: got %q of %d pages, want %q of 1", tt.name, got, pages, tt.want)

@@ -74,12 +74,12 @@ func TestWatch_WaitsForConclusiveSnapshots(t *testing.T) {
 	}{
 		{"caught up at once", true, 150, publications{at("s1", 100, 120), at("s1", 120, 150)}, nil, ""},
 		{"caught up while it was watched", true, 150, publications{at("s1", 100, 120)}, publications{at("s1", 120, 150)}, ""},
-		{"moving, if not yet at the end", true, 900, publications{at("s1", 100, 120)}, publications{at("s1", 120, 150)}, ""},
-		{"standing still", true, 150, publications{at("s1", 100, 120)}, nil, "stand at offset 120 of 150"},
+		{"advancing but not caught up", true, 900, publications{at("s1", 100, 120)}, publications{at("s1", 120, 150)}, ""},
+		{"stuck", true, 150, publications{at("s1", 100, 120)}, nil, "are stuck at offset 120 of 150"},
 		{"publishing nothing", true, 150, nil, nil, "no complete snapshot of partition 0"},
 		{"publishing only for another topic", true, 150, publications{foreign}, nil, "no complete snapshot"},
-		{"an empty topic that is fed is no proof", true, 0, nil, nil, "although a producer is declared"},
-		{"an empty topic that nobody feeds is no fault", false, 0, nil, nil, ""},
+		{"an empty topic with a producer", true, 0, nil, nil, "although a producer is declared"},
+		{"an empty topic without a producer", false, 0, nil, nil, ""},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -24,11 +24,11 @@ func TestIsTimeout(t *testing.T) {
 		want bool
 	}{
 		{"none", nil, false},
-		{"a limit of ours", late, true},
-		{"a request that was not answered", &net.OpError{Op: "read", Err: os.ErrDeadlineExceeded}, true},
-		{"a connection that was never made", &net.OpError{Op: "dial", Err: os.ErrDeadlineExceeded}, false},
-		{"a broker that says why it does not serve", errors.Join(sarama.ErrNotEnoughReplicas, late), false},
-		{"a refusal", errors.New("connection refused"), false},
+		{"an ops timeout", late, true},
+		{"a read timeout", &net.OpError{Op: "read", Err: os.ErrDeadlineExceeded}, true},
+		{"a dial timeout", &net.OpError{Op: "dial", Err: os.ErrDeadlineExceeded}, false},
+		{"a timeout with a broker error", errors.Join(sarama.ErrNotEnoughReplicas, late), false},
+		{"a refused connection", errors.New("connection refused"), false},
 	} {
 		if got := IsTimeout(c.err); got != c.want {
 			t.Errorf("%s: got %t, want %t", c.name, got, c.want)

@@ -24,7 +24,7 @@ func TestExitCode(t *testing.T) {
 		{"all skipped proves nothing", Report{Checks: []Result{{Outcome: Skipped}}}, exit.Unhealthy},
 		{"nothing could be checked", Report{Error: "unreachable", Checks: []Result{{Outcome: Failed}}}, exit.Failed},
 		{"interrupted after a good check", Report{Error: "interrupted", Checks: []Result{{Outcome: OK}}}, exit.Failed},
-		{"wrong options", Report{Error: "no such check", Usage: true}, exit.Misused},
+		{"invalid options", Report{Error: "no such check", Usage: true}, exit.Misused},
 	}
 	for _, tt := range tests {
 		tt.report.Conclude()
@@ -101,8 +101,8 @@ func TestWriteTable_MergesFindingsAcrossTopics(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
-		"db-1: topic clicks: min.insync.replicas=1 (the same holds for orders, views, carts and 2 more)\n",
-		"warning: topic clicks needs all of its replicas (the same holds for orders, views, carts and 2 more)\n", "warning: and 980 more topics\n",
+		"db-1: topic clicks: min.insync.replicas=1 (also applies to orders, views, carts and 2 more)\n",
+		"warning: topic clicks needs all of its replicas (also applies to orders, views, carts and 2 more)\n", "warning: and 980 more topics\n",
 	} {
 		if strings.Count(out.String(), want) != 1 {
 			t.Errorf("want once %q, got\n%s", want, out.String())

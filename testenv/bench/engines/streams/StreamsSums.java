@@ -20,13 +20,14 @@ import org.apache.kafka.streams.state.QueryableStoreTypes;
 import org.apache.kafka.streams.state.Stores;
 
 /**
- * The calculator's sums as a Kafka Streams program: a store for each input
- * partition, so that nothing is shuffled; RocksDB, a changelog and
- * exactly_once_v2; the store's cache is on, and a message is parsed by hand.
+ * Computes the calculator's totals with Kafka Streams. Each input partition has
+ * a separate store, which avoids repartitioning. The program uses RocksDB with
+ * caching, a changelog topic, exactly_once_v2 and a custom message parser.
  *
- * <p>Arguments: brokers, topic, messages in it, state directory. It prints
- * "counted N" as it goes, and in the end "sum PAGE N CLICKS STAY LIKE" for every
- * page, STAY in units of 1e-9.
+ * <p>The arguments are the bootstrap servers, the topic, the number of messages
+ * in the topic and the state directory. The program prints "counted N" as it
+ * progresses, and finally "sum PAGE N CLICKS STAY LIKE" for each page, with STAY
+ * in units of 1e-9.
  */
 public final class StreamsSums {
   static final AtomicLong counted = new AtomicLong();
@@ -69,7 +70,7 @@ public final class StreamsSums {
     streams.close();
   }
 
-  /** Adds up the partitions' stores. */
+  /** Merges the stores of all partitions and prints the totals. */
   static void print(KafkaStreams streams) {
     Map<String, long[]> pages = new HashMap<>();
     try (var all = streams.store(StoreQueryParameters.fromNameAndType("sums", QueryableStoreTypes.<Bytes, byte[]>keyValueStore())).all()) {
@@ -97,14 +98,14 @@ public final class StreamsSums {
       int first = next(text, 0), second = next(text, first + 1), third = next(text, second + 1);
       Bytes page = Bytes.wrap(java.util.Arrays.copyOf(text, first));
       byte[] old = store.get(page);
-      ByteBuffer sums = ByteBuffer.allocate(32); // a new one: the cache holds the old
+      ByteBuffer sums = ByteBuffer.allocate(32); // allocate a new buffer, because the cache still references the old one
       if (old != null) sums.put(old).rewind();
       add(sums, 0, 1);
       add(sums, 8, whole(text, first + 1, second));
       add(sums, 16, nano(text, second + 1, third));
       add(sums, 24, whole(text, third + 1, text.length));
       store.put(page, sums.array());
-      counted.lazySet(counted.getPlain() + 1); // one thread counts
+      counted.lazySet(counted.getPlain() + 1); // safe because there is a single stream thread
     }
   }
 
@@ -124,10 +125,10 @@ public final class StreamsSums {
     return negative ? -n : n;
   }
 
-  /** A decimal in units of 1e-9, half to even. */
+  /** Parses a decimal number into units of 1e-9, rounding half to even. */
   static long nano(byte[] text, int from, int to) {
     long n = 0;
-    int digits = -1; // behind the point
+    int digits = -1; // digits after the decimal point, or -1 before it
     for (int i = from; i < to; i++) {
       byte c = text[i];
       if (c == '.') {
