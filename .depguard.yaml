@@ -45,7 +45,7 @@ ops:
     weir/testenv: ops works with any kind of machine, and manages containers through infra
     weir/infra/weir: ops runs the Pulumi program, and only the program declares resources
 provider:
-  files: ["**/ops/**", "!**/ops/main.go", "!**/ops/drive/*.go"]
+  files: ["**/ops/**", "!**/ops/main.go", "!**/ops/internal/drive/*.go"]
   listMode: lax
   deny:
-    weir/infra/provider: only ops/drive and ops/main.go may embed the provider
+    weir/infra/provider: only ops/internal/drive and ops/main.go may embed the provider

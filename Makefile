@@ -114,7 +114,7 @@ bench: setup build ## run the benchmarks (ROWS=install,noop selects rows; RESUME
 
 soak: SETUP := --tests
 soak: setup build spark ## run the long fault-injection tests (WEIR_SOAK_ROUNDS=20) and fuzz the parsers (FUZZTIME=1m each)
-	go test -timeout 26h -count 1 -v -tags soak -run 'Soak|CutOff|DiesWithin|Interrupted|Leaves|Instances|NotFit|ToTheLetter|FromAnArchive|TakenOver|NothingIsLost' ./testenv/e2e ./ops/drive ./jobs/popularity ./jobs/behavior ./jobs/spark
+	go test -timeout 26h -count 1 -v -tags soak -run 'Soak|CutOff|DiesWithin|Interrupted|Leaves|Instances|NotFit|ToTheLetter|FromAnArchive|TakenOver|NothingIsLost' ./testenv/e2e ./ops/internal/drive ./jobs/popularity ./jobs/behavior ./jobs/spark
 	@grep -roE '^func Fuzz[A-Za-z0-9]+' --include='*_test.go' . | sed -E 's|/[^/]*:func| |' | while read -r dir target; do \
 	  go test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) "$$dir" || exit 1; done
 

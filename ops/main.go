@@ -15,9 +15,9 @@ import (
 
 	"weir/infra/provider"
 	"weir/infra/stack"
-	"weir/ops/drive"
+	"weir/ops/internal/drive"
+	"weir/ops/internal/root"
 	"weir/ops/internal/subnet"
-	"weir/ops/root"
 	"weir/provision/programs"
 )
 

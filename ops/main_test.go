@@ -11,8 +11,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"weir/ops/internal/root"
 	"weir/ops/internal/subnet"
-	"weir/ops/root"
 	"weir/provision/programs"
 )
 

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"weir/ops/app"
-	"weir/ops/root"
+	"weir/ops/internal/app"
+	"weir/ops/internal/root"
 	"weir/testenv/golden"
 )
 

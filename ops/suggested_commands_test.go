@@ -16,8 +16,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/ops/app"
-	"weir/ops/root"
+	"weir/ops/internal/app"
+	"weir/ops/internal/root"
 )
 
 // quoted matches an ops command between backticks, the form that messages use. The match also ends at a formatting
@@ -70,7 +70,7 @@ func TestMessages_DoNotHardcodePathOrHintPrefix(t *testing.T) {
 		if strings.HasPrefix(place, "../testenv/") {
 			continue
 		}
-		if strings.Contains(text, "bin/ops") && !strings.HasPrefix(place, "../ops/root/render.go:") {
+		if strings.Contains(text, "bin/ops") && !strings.HasPrefix(place, "../ops/internal/root/render.go:") {
 			t.Errorf("%s: %q contains bin/ops; write the command as `ops ...`", place, text)
 		}
 		if hintLine.MatchString(text) && !strings.HasPrefix(place, "../provision/hint/") {

@@ -1,7 +1,7 @@
 package provider
 
 import (
-	"weir/infra/carry"
+	"weir/infra/internal/carry"
 	"weir/provision/host"
 	"weir/provision/problem"
 	"weir/provision/remote"

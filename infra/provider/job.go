@@ -9,7 +9,7 @@ import (
 
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
-	"weir/infra/carry"
+	"weir/infra/internal/carry"
 	"weir/provision/broker/login"
 	"weir/provision/job"
 	"weir/provision/properties"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"weir/infra/carry"
+	"weir/infra/internal/carry"
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"

@@ -3,7 +3,7 @@ package provider
 import (
 	"time"
 
-	"weir/infra/carry"
+	"weir/infra/internal/carry"
 	"weir/provision/monitoring"
 )
 

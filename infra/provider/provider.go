@@ -2,6 +2,8 @@
 // Kafka, Hdfs, Topic, User, Job, Spark, SparkJob, Metrics and Monitoring resources. It decodes the engine's
 // requests, calls the provision packages and encodes the results; the logic for changing machines lives in
 // provision.
+//
+// This package is not part of weir's public API.
 package provider
 
 import (

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"weir/infra/carry"
+	"weir/infra/internal/carry"
 	"weir/provision/jvm"
 	"weir/provision/kafka"
 	"weir/provision/layout"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
-	"weir/infra/carry"
+	"weir/infra/internal/carry"
 	"weir/provision/fleet"
 	"weir/provision/job"
 	"weir/provision/jvm"

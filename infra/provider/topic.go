@@ -13,7 +13,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 	"github.com/pulumi/pulumi-go-provider/infer"
 
-	"weir/infra/carry"
+	"weir/infra/internal/carry"
 	"weir/provision/fleet"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"

@@ -3,7 +3,7 @@ package provider
 import (
 	"context"
 
-	"weir/infra/carry"
+	"weir/infra/internal/carry"
 	"weir/provision/fleet"
 	"weir/provision/remote"
 	"weir/provision/zookeeper"

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/infra/carry"
+	"weir/infra/internal/carry"
 	"weir/provision/hdfs"
 	"weir/provision/host"
 	"weir/provision/inventory"

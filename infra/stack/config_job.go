@@ -22,7 +22,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/infra/carry"
+	"weir/infra/internal/carry"
 	"weir/provision/address"
 	"weir/provision/inventory"
 	"weir/provision/job"

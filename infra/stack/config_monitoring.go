@@ -9,7 +9,7 @@ import (
 
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
-	"weir/infra/carry"
+	"weir/infra/internal/carry"
 	"weir/infra/weir"
 	"weir/provision/address"
 	"weir/provision/hdfs"

@@ -13,7 +13,7 @@ import (
 
 	"gopkg.in/yaml.v3"
 
-	"weir/infra/carry"
+	"weir/infra/internal/carry"
 	"weir/provision/host"
 	"weir/provision/layout"
 	"weir/provision/preflight"

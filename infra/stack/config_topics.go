@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/infra/carry"
+	"weir/infra/internal/carry"
 	"weir/provision/kafka"
 	"weir/provision/problem"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"weir/infra/carry"
+	"weir/infra/internal/carry"
 	"weir/infra/weir"
 	"weir/provision/hdfs"
 	"weir/provision/jvm"

@@ -13,7 +13,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi/config"
 
-	"weir/infra/carry"
+	"weir/infra/internal/carry"
 	"weir/infra/weir"
 	"weir/provision/host"
 	"weir/provision/inventory"

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/infra/carry"
+	"weir/infra/internal/carry"
 	"weir/provision/host"
 	"weir/provision/machine"
 	"weir/provision/problem"

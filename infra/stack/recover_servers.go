@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/infra/carry"
+	"weir/infra/internal/carry"
 	"weir/provision/hdfs"
 	"weir/provision/jvm"
 	"weir/provision/kafka"

@@ -3,7 +3,7 @@ package stack
 import (
 	"cmp"
 
-	"weir/infra/carry"
+	"weir/infra/internal/carry"
 	"weir/provision/hdfs"
 	"weir/provision/jvm"
 	"weir/provision/kafka"

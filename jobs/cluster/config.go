@@ -1,5 +1,7 @@
 // Package cluster provides the Kafka client configuration that the jobs share, and helpers to wait for topics
 // that are created elsewhere.
+//
+// This package is not part of weir's public API.
 package cluster
 
 import (

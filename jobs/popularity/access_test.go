@@ -10,8 +10,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"weir/jobs/internal/program"
 	"weir/jobs/popularity/view"
-	"weir/jobs/program"
 )
 
 func TestReadToken_CreatesPrivateFileOnce(t *testing.T) {

@@ -56,6 +56,8 @@
 // partition can hold up to 120 MB of totals and 32 MiB of invalid records awaiting a commit, plus three fetch
 // buffers of 4 MiB. The on-disk store uses another 48 MiB of memory. Instances that share a database divide the
 // partitions, and therefore the memory, between them.
+//
+// This package is not part of weir's public API.
 package popularity
 
 import (
@@ -74,12 +76,12 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/jobs/cluster"
+	"weir/jobs/internal/program"
 	"weir/jobs/popularity/request"
 	"weir/jobs/popularity/snapshot"
 	"weir/jobs/popularity/store"
 	"weir/jobs/popularity/store/disk"
 	"weir/jobs/popularity/store/postgres"
-	"weir/jobs/program"
 )
 
 // Main runs the program and returns its exit code. Canceling ctx triggers a graceful shutdown, in which all

@@ -13,9 +13,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"weir/jobs/behavior"
+	"weir/jobs/internal/program"
 	"weir/jobs/popularity/store"
 	"weir/jobs/popularity/view"
-	"weir/jobs/program"
 )
 
 func TestServeWeb_ServesRankingOnLoopbackOnly(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"testing"
 
-	"weir/jobs/program"
+	"weir/jobs/internal/program"
 	"weir/testenv/golden"
 )
 

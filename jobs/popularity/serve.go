@@ -7,10 +7,10 @@ import (
 	"os"
 	"time"
 
+	"weir/jobs/internal/program"
 	"weir/jobs/popularity/store"
 	"weir/jobs/popularity/view"
 	"weir/jobs/popularity/web"
-	"weir/jobs/program"
 )
 
 // serveWeb mounts the web page on the metrics server and, if --http-address is set, starts a second server for

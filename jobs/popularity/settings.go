@@ -9,9 +9,9 @@ import (
 
 	"weir/jobs/behavior"
 	"weir/jobs/cluster"
+	"weir/jobs/internal/program"
 	"weir/jobs/popularity/view"
 	"weir/jobs/popularity/web"
-	"weir/jobs/program"
 )
 
 const clientID = "weir-popularity"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"weir/jobs/producer/send"
+	"weir/jobs/producer/internal/send"
 )
 
 // partitionWriter accepts the batches for one partition. It is implemented by send.Writer.

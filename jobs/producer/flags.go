@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/jobs/program"
+	"weir/jobs/internal/program"
 )
 
 const (

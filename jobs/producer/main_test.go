@@ -10,7 +10,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/program"
+	"weir/jobs/internal/program"
 )
 
 func TestCommandLine_InvalidUsageExitsWithCode2(t *testing.T) {

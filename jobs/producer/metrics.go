@@ -5,7 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"weir/jobs/producer/send"
+	"weir/jobs/producer/internal/send"
 )
 
 // metrics holds the producer's Prometheus metrics.

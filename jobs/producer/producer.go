@@ -49,6 +49,8 @@
 // --manifest FILE records exactly what was sent: message counts and totals of clicks, minutes and likes, by
 // page and partition. The file is written atomically on exit, including after SIGTERM or an error, and an
 // existing file is removed at startup. It needs about 120 bytes of memory per page and partition.
+//
+// This package is not part of weir's public API.
 package producer
 
 import (
@@ -60,7 +62,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"weir/jobs/program"
+	"weir/jobs/internal/program"
 )
 
 // Main runs the program and returns its exit code. Canceling ctx triggers a graceful shutdown, which stops

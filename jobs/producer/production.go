@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"weir/jobs/producer/send"
+	"weir/jobs/producer/internal/send"
 )
 
 // errLimitReached signals that a configured limit has been reached.

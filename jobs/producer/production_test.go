@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"weir/jobs/producer/send"
+	"weir/jobs/producer/internal/send"
 )
 
 // fakeWriter is a partitionWriter that records each message and the time at which it was sent.

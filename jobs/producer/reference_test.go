@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"weir/jobs/program"
+	"weir/jobs/internal/program"
 	"weir/testenv/golden"
 )
 

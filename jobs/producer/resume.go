@@ -12,7 +12,7 @@ import (
 	"github.com/IBM/sarama"
 	"golang.org/x/sync/errgroup"
 
-	"weir/jobs/producer/send"
+	"weir/jobs/producer/internal/send"
 )
 
 // resumption holds the progress of a run, recovered from the topic itself. A message's number determines its

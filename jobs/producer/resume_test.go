@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/jobs/producer/send"
+	"weir/jobs/producer/internal/send"
 )
 
 // partialRun returns the resumption for three partitions that already hold the given numbers of messages.

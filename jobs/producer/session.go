@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"weir/jobs/cluster"
-	"weir/jobs/producer/send"
+	"weir/jobs/producer/internal/send"
 )
 
 // drainTimeout is how long the producer waits for acknowledgements during shutdown. It is longer than a leader

@@ -7,7 +7,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"weir/jobs/behavior"
-	"weir/jobs/producer/send"
+	"weir/jobs/producer/internal/send"
 )
 
 // Latencies are recorded in microseconds with three significant digits, and are capped at one hour.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"weir/jobs/behavior"
-	"weir/jobs/producer/send"
+	"weir/jobs/producer/internal/send"
 )
 
 // batchOf returns a batch of the given values, with due times in milliseconds.

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"weir/infra/stack"
-	"weir/ops/drive"
+	"weir/ops/internal/drive"
 	"weir/provision/inventory"
 )
 

@@ -1,5 +1,7 @@
 // Package address validates and formats machine addresses in the forms that Kafka and ZooKeeper accept in their
 // configuration.
+//
+// This package is not part of weir's public API.
 package address
 
 import (

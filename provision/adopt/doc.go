@@ -10,4 +10,6 @@
 //
 // Limits: with ZooKeeper, one plaintext listener; one server of each kind a machine. Servers must run:
 // what is stopped is not found.
+//
+// This package is not part of weir's public API.
 package adopt

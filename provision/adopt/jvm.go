@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"weir/provision/internal/jaas"
 	"weir/provision/kafka"
-	"weir/provision/kafka/jaas"
 	"weir/provision/problem"
 	"weir/provision/properties"
 	"weir/provision/systemd"

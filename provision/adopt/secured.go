@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"weir/provision/internal/jaas"
 	"weir/provision/kafka"
-	"weir/provision/kafka/jaas"
 	"weir/provision/properties"
 )
 

@@ -1,5 +1,7 @@
 // Package broker provides the connections and requests that weir uses to talk to Kafka brokers. If a broker
 // times out, the error names the broker and explains how to extend the timeout.
+//
+// This package is not part of weir's public API.
 package broker
 
 import (

@@ -1,5 +1,7 @@
 // Package certificate creates a cluster's certificate authority (CA) and issues broker and user certificates
 // from it.
+//
+// This package is not part of weir's public API.
 package certificate
 
 import (

@@ -9,6 +9,8 @@
 // Two tables are maintained manually, because the software has no such definitions. 0.8.2.1.tsv follows
 // KafkaConfig and LogConfig in that release. zookeeper.tsv follows QuorumPeerConfig in ZooKeeper 3.8.4, plus
 // the system properties that a server reads; it is also used for 3.4.6, which supports a subset.
+//
+// This package is not part of weir's public API.
 package configdef
 
 import (

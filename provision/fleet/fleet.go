@@ -1,5 +1,7 @@
 // Package fleet inspects and changes a group of machines together. Non-disruptive work runs in parallel, and
 // work that interrupts a running service runs on one machine at a time.
+//
+// This package is not part of weir's public API.
 package fleet
 
 import (

@@ -5,6 +5,8 @@
 // NameNode and DataNodes over HTTP.
 //
 // It supports a single NameNode and no Kerberos.
+//
+// This package is not part of weir's public API.
 package hdfs
 
 import (

@@ -1,4 +1,6 @@
 // Package health describes the differences between a cluster's actual and expected state.
+//
+// This package is not part of weir's public API.
 package health
 
 import (

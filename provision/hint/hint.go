@@ -5,6 +5,8 @@
 // backticks, as in "run `ops up` to start it", and needs to know neither the path of ops nor the selected stack.
 // The mark is part of the text because messages pass through the Pulumi engine and the run log, which carry only
 // strings.
+//
+// This package is not part of weir's public API.
 package hint
 
 import (

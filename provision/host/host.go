@@ -1,5 +1,7 @@
 // Package host defines the desired state that all machines of a cluster share, regardless of role: a Java
 // runtime, weir's directories, and the operating system settings recommended for Kafka and ZooKeeper.
+//
+// This package is not part of weir's public API.
 package host
 
 import (

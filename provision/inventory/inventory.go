@@ -1,5 +1,7 @@
 // Package inventory describes the components of a cluster and how to reach them. It is the only description
 // that the ops CLI works from, and is read either from a Pulumi stack's outputs or from a file.
+//
+// This package is not part of weir's public API.
 package inventory
 
 import (

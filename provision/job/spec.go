@@ -1,5 +1,7 @@
 // Package job builds the desired machine state for a job that runs on the cluster: a static binary, a system
 // user, a state directory and a systemd service that always restarts it.
+//
+// This package is not part of weir's public API.
 package job
 
 import (

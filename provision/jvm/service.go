@@ -1,5 +1,7 @@
 // Package jvm holds the code shared by Kafka brokers and ZooKeeper servers. Both are Java programs that systemd
 // runs from a release, each with its own user, directories and properties file.
+//
+// This package is not part of weir's public API.
 package jvm
 
 import (

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/kafka/jaas"
+	"weir/provision/internal/jaas"
 )
 
 // LoginSetting returns the sasl.jaas.config value for a client with the given credentials.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"weir/provision/address"
-	"weir/provision/kafka/storecheck"
+	"weir/provision/kafka/internal/storecheck"
 	"weir/provision/machine"
 	"weir/provision/remote"
 	"weir/provision/systemd"

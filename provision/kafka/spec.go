@@ -6,6 +6,8 @@
 // Authentication is supported only in KRaft mode; see [Security]. A KRaft cluster runs either in combined mode
 // or with separate controller processes. The latter are either declared, or run temporarily on each broker's
 // machine during a migration from ZooKeeper; see [Phase].
+//
+// This package is not part of weir's public API.
 package kafka
 
 import (

@@ -1,4 +1,6 @@
 // Package layout defines the directories that a service uses on a machine and the user that it runs as.
+//
+// This package is not part of weir's public API.
 package layout
 
 import (

@@ -13,4 +13,6 @@
 //
 // The machine must run Linux with systemd, a POSIX sh, GNU coreutils, findutils and tar. Paths must be
 // absolute, clean and free of control characters.
+//
+// This package is not part of weir's public API.
 package machine

@@ -3,4 +3,6 @@
 //
 // [Agents] and [Spec] produce machine states, like other components. [Alerts] and the dashboard are data, from
 // which the Prometheus and Grafana files, the reference documentation and the tests are generated.
+//
+// This package is not part of weir's public API.
 package monitoring

@@ -2,6 +2,8 @@
 //
 // An ID outlives its machine: replicas are assigned to the ID, so a new machine that reuses it is treated as
 // the old machine with its data missing.
+//
+// This package is not part of weir's public API.
 package nodeid
 
 import (

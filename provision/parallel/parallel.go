@@ -1,4 +1,6 @@
 // Package parallel runs a function concurrently for each item of a slice, such as the machines of a cluster.
+//
+// This package is not part of weir's public API.
 package parallel
 
 import (

@@ -1,4 +1,6 @@
 // Package phrase formats lists and counts for use in messages.
+//
+// This package is not part of weir's public API.
 package phrase
 
 import (

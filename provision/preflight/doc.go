@@ -38,4 +38,6 @@
 //
 // Preflight does not measure disk performance, and it tests each port only from the machines that will connect
 // to it. Time zones do not matter, because clocks are compared in Unix time.
+//
+// This package is not part of weir's public API.
 package preflight

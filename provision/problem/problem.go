@@ -1,5 +1,7 @@
 // Package problem collects validation errors in user input, so that they can all be reported at once instead of
 // one per run.
+//
+// This package is not part of weir's public API.
 package problem
 
 import (

@@ -6,6 +6,8 @@
 // The script requires Linux with GNU grep, GNU findutils and setpriv from util-linux. It must run as root to
 // see the open files of other users' processes. Servers in containers are found but flagged, because their
 // paths are not valid on the host.
+//
+// This package is not part of weir's public API.
 package process
 
 import (

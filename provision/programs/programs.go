@@ -1,4 +1,6 @@
 // Package programs locates weir's executables in a source checkout or an installation.
+//
+// This package is not part of weir's public API.
 package programs
 
 import (

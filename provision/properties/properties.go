@@ -1,5 +1,7 @@
 // Package properties reads and writes the Java properties files that configure Kafka and ZooKeeper. Generated
 // files are organized into commented sections for readability.
+//
+// This package is not part of weir's public API.
 package properties
 
 import (

@@ -4,6 +4,8 @@
 // Listeners reload their key store and trust store, but the Raft client of every broker and controller keeps the ones
 // that the process started with (KAFKA-20025). Established connections hide an expired certificate until a controller
 // failover, which then breaks the quorum.
+//
+// This package is not part of weir's public API.
 package raftcert
 
 import (

@@ -1,6 +1,8 @@
 // Package receipt reports how a change affected a cluster's clients: whether every record acknowledged during
 // the change is still present and in order, and how long writes stalled. It only does the bookkeeping; package
 // probe produces and consumes the records.
+//
+// This package is not part of weir's public API.
 package receipt
 
 import (
@@ -46,7 +48,7 @@ func (r *Receipt) Add(t Tally) {
 	r.Sent, r.There, r.Doubled, r.Partitions = r.Sent+t.Sent, r.There+t.There, r.Doubled+t.Doubled, r.Partitions+1
 }
 
-// String formats the receipt on one line, such as "310 sent, 310 there, in order, longest pause 1.8 s at
+// String formats the receipt on one line, such as "310 sent, 310 read back, in order, longest pause 1.8 s at
 // weir-2: restart".
 func (r Receipt) String() string {
 	parts := []string{fmt.Sprintf("%d sent", r.Sent)}

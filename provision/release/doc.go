@@ -17,4 +17,6 @@
 //
 // Releases can contain only regular files, which may be executable. Archives must be tar files, optionally
 // compressed with gzip or zstd.
+//
+// This package is not part of weir's public API.
 package release

@@ -11,4 +11,6 @@
 //
 // All scripts and forwarded connections for a machine share one SSH connection, which Pool caches. The package
 // does not interpret the scripts that it runs.
+//
+// This package is not part of weir's public API.
 package remote

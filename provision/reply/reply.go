@@ -4,6 +4,8 @@
 // All output is untrusted. A missing end marker means that the output was truncated, which is an error. Invalid
 // UTF-8 is replaced, and [Clip] limits how much text ends up in a message. The total size is limited by the
 // [remote.Script].
+//
+// This package is not part of weir's public API.
 package reply
 
 import (

@@ -6,6 +6,8 @@
 //
 // The package knows nothing about the kind of cluster, and it never rolls back. The next run finds the changes
 // that are still pending and resumes from there.
+//
+// This package is not part of weir's public API.
 package rollout
 
 import (

@@ -7,6 +7,8 @@
 //
 // Logs are local to one workstation and one user. They are not tamper-proof: anyone with write access to the
 // project directory can modify them.
+//
+// This package is not part of weir's public API.
 package runlog
 
 import (

@@ -5,6 +5,8 @@
 // the running master over HTTP.
 //
 // It supports a single master, which recovers its applications after a restart.
+//
+// This package is not part of weir's public API.
 package spark
 
 import (

@@ -4,6 +4,8 @@
 // Older versions of systemd ignore unknown directives with a warning. ProtectClock and ProtectProc are omitted
 // because they need the devices cgroup controller and a fresh mount of /proc, respectively, and containers have
 // neither.
+//
+// This package is not part of weir's public API.
 package systemd
 
 import (

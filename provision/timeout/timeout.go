@@ -1,6 +1,8 @@
 // Package timeout limits how long weir waits for machines and brokers. Each timeout is sized for a healthy
 // system, and a single factor scales all of them for slow environments. Like a deadline, the factor is carried
 // in the context so that it reaches every wait.
+//
+// This package is not part of weir's public API.
 package timeout
 
 import (

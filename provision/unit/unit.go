@@ -1,4 +1,6 @@
 // Package unit inspects the state of a systemd unit on a machine and detects crash loops.
+//
+// This package is not part of weir's public API.
 package unit
 
 import (

@@ -5,6 +5,8 @@
 // four-letter commands, which need neither a session nor a client library.
 //
 // Dynamic reconfiguration and authentication are not supported.
+//
+// This package is not part of weir's public API.
 package zookeeper
 
 import (

@@ -11,7 +11,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	moves "weir/ops/topics/reassign"
+	"weir/ops/opstest"
 	"weir/provision/broker"
 	work "weir/provision/machine"
 	"weir/provision/runlog"
@@ -28,7 +28,7 @@ func (k kraft) fillTopic(t *testing.T, topic string, records int) {
 // brokerBytes returns the number of bytes on each broker, as reported by ops balance.
 func (k kraft) brokerBytes(t *testing.T) (all []int64) {
 	t.Helper()
-	var d moves.Document
+	var d opstest.Reassignment
 	k.decode(t, &d, "balance", "--dry-run", "--stack", kraftStack)
 	for _, b := range d.Brokers {
 		all = append(all, b.BytesBefore)

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/ops/inspect/status"
+	"weir/ops/opstest"
 	"weir/testenv"
 )
 
@@ -121,7 +121,7 @@ func TestMigration_ResumesFromAnyPhase_Soak(t *testing.T) {
 func (m migratingCluster) wantSameController(t *testing.T) {
 	t.Helper()
 	for range 5 {
-		var current status.Status
+		var current opstest.Status
 		r, err := m.ops(t.Context(), "status", "--stack", migrateStack, "-o", "json") // ignore the exit code, because a broker may be down
 		if err == nil {
 			err = json.Unmarshal([]byte(r.stdout), &current)

@@ -14,7 +14,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/machines/roll"
+	"weir/ops/opstest"
 )
 
 // brokenStart is the path of a systemd drop-in that prevents the broker from starting.
@@ -81,7 +81,7 @@ func TestRollingRestart_StopsAtFailedBrokerAndResumes(t *testing.T) {
 // dryRoll returns the order in which a rolling restart would restart the machines.
 func dryRoll(t *testing.T, p project) []string {
 	t.Helper()
-	var plan roll.Plan
+	var plan opstest.RollPlan
 	r := p.mustOps(t, 0, "roll", "--stack", stackName, "--dry-run", "-o", "json")
 	if err := json.Unmarshal([]byte(r.stdout), &plan); err != nil {
 		t.Fatalf("%v:\n%s", err, r.stdout)

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"testing"
 	"time"
-	"weir/ops/inspect/runs"
+	"weir/ops/opstest"
 )
 
 // repository returns the root of the checkout. It fails unless `make build` has populated bin.
@@ -260,7 +260,7 @@ const usersPassword = "correct-horse-battery"
 func (p project) wantReceipt(t *testing.T, stack string) {
 	t.Helper()
 	r := p.mustOps(t, 0, "runs", "show", "last", "--stack", stack, "-o", "json")
-	var run runs.Detail
+	var run opstest.Run
 	if err := json.Unmarshal([]byte(r.stdout), &run); err != nil {
 		t.Fatal(err)
 	}

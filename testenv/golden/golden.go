@@ -1,4 +1,6 @@
 // Package golden compares generated text with checked-in golden files.
+//
+// This package is not part of weir's public API.
 package golden
 
 import (

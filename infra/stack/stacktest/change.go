@@ -1,4 +1,6 @@
 // Package stacktest edits stack files one key at a time, for tests of how a cluster reacts to changes.
+//
+// This package is not part of weir's public API.
 package stacktest
 
 import (

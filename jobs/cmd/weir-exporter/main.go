@@ -7,7 +7,7 @@ import (
 	"os/signal"
 	"syscall"
 
-	"weir/jobs/exporter"
+	"weir/jobs/internal/exporter"
 )
 
 func main() {

@@ -9,6 +9,8 @@
 //
 // The package supports v2 record batches, which require Kafka 0.11 or later. Detecting a rewritten log requires
 // Kafka 2.7 or later.
+//
+// This package is not part of weir's public API.
 package fetch
 
 import (

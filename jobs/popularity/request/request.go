@@ -1,5 +1,7 @@
 // Package request passes operator requests to a calculator that runs as a service, whose command line is fixed
 // by its systemd unit. A request is a marker file in the calculator's working directory.
+//
+// This package is not part of weir's public API.
 package request
 
 import (

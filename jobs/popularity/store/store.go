@@ -1,6 +1,8 @@
 // Package store defines the interface to the calculator's state, which consists of the next offset and page
 // totals of each input partition, plus an outbox of dead letters. Package disk implements it in a local
 // directory, and package postgres in a database that several instances can share.
+//
+// This package is not part of weir's public API.
 package store
 
 import (

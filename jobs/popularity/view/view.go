@@ -16,6 +16,8 @@
 // --keep-minutes and --keep-hours are sufficient for all views. In a time zone whose midnight falls inside a
 // UTC hour, quarter-hour totals are also kept for 26 hours, and the today view is available from the first
 // midnight after --time-zone was set.
+//
+// This package is not part of weir's public API.
 package view
 
 import (

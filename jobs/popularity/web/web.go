@@ -19,6 +19,8 @@
 // /embed is a minimal list of pages that the sites listed in --embed-in can show in a frame. The main page can
 // never be framed. With token access, only same-site frames work, because browsers do not send the cookie from
 // cross-site frames.
+//
+// This package is not part of weir's public API.
 package web
 
 import (

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/ops/exit"
+	"weir/ops/internal/exit"
 	"weir/provision/hint"
 	"weir/provision/remote"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"weir/ops/exit"
+	"weir/ops/internal/exit"
 )
 
 func TestFree_AvoidsRoutedNetworks(t *testing.T) {

@@ -1,4 +1,6 @@
 // Package brokertest provides fake brokers with scripted responses for tests.
+//
+// This package is not part of weir's public API.
 package brokertest
 
 import (

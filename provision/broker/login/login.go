@@ -1,6 +1,8 @@
 // Package login connects to the brokers of a cluster that requires authentication. It reuses the inter-broker
 // credentials, which it reads from a broker's machine. Anyone with root access there can therefore operate the
 // cluster.
+//
+// This package is not part of weir's public API.
 package login
 
 import (

@@ -1,4 +1,6 @@
 // Package access plans changes to the ACLs, quotas and SCRAM passwords of Kafka users.
+//
+// This package is not part of weir's public API.
 package access
 
 import (

@@ -2,6 +2,8 @@
 //
 // [Admin] speaks the Kafka protocol over any dialer. It returns the cluster's state as a [View], a plain value
 // on which all checks operate.
+//
+// This package is not part of weir's public API.
 package cluster
 
 import (

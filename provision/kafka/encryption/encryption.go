@@ -1,4 +1,6 @@
 // Package encryption enables and disables TLS and authentication on a running cluster.
+//
+// This package is not part of weir's public API.
 package encryption
 
 import (

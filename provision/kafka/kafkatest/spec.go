@@ -1,4 +1,6 @@
 // Package kafkatest provides specs, views and brokers for testing the Kafka packages.
+//
+// This package is not part of weir's public API.
 package kafkatest
 
 import (

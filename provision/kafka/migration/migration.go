@@ -1,5 +1,7 @@
 // Package migration migrates a cluster from ZooKeeper to KRaft, and rolls the migration back until it is
 // finalized.
+//
+// This package is not part of weir's public API.
 package migration
 
 import (

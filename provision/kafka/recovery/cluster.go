@@ -7,6 +7,8 @@
 // their logs to match it.
 //
 // [Cluster.Plan] inspects the machines without changing them, and [Plan.Run] carries out the result.
+//
+// This package is not part of weir's public API.
 package recovery
 
 import (

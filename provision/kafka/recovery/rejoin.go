@@ -10,7 +10,7 @@ import (
 	"weir/provision/address"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/loss"
+	"weir/provision/kafka/internal/loss"
 	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
 	"weir/provision/layout"

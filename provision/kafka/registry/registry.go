@@ -1,5 +1,7 @@
 // Package registry uses ZooKeeper and Kafka's command-line tools for the admin operations that brokers before
 // Kafka 0.10.1 have no API for.
+//
+// This package is not part of weir's public API.
 package registry
 
 import (

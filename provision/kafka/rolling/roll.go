@@ -1,5 +1,7 @@
 // Package rolling provides the health gates and the restart order for rolling restarts of brokers and
 // controllers.
+//
+// This package is not part of weir's public API.
 package rolling
 
 import (

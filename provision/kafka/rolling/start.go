@@ -11,7 +11,7 @@ import (
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/loss"
+	"weir/provision/kafka/internal/loss"
 	"weir/provision/kafka/storage"
 	"weir/provision/rollout"
 	"weir/provision/unit"

@@ -1,4 +1,6 @@
 // Package storage inspects and formats the data directories of brokers and controllers.
+//
+// This package is not part of weir's public API.
 package storage
 
 import (

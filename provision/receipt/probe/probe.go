@@ -1,5 +1,7 @@
 // Package probe runs a canary client during a change. It produces numbered records through every broker, reads
 // them back, and reports the result as a receipt.
+//
+// This package is not part of weir's public API.
 package probe
 
 import (

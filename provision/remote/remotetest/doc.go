@@ -4,4 +4,6 @@
 // that runs commands with /bin/sh as the current user, forwards connections and can inject faults. It is meant
 // for local tests and benchmarks and must never be exposed to other hosts, so it listens on the loopback
 // address by default.
+//
+// This package is not part of weir's public API.
 package remotetest

@@ -1,5 +1,7 @@
 // Package fetchtest encodes record batches for tests, following "Record Batch" in the Kafka documentation byte
 // for byte.
+//
+// This package is not part of weir's public API.
 package fetchtest
 
 import (

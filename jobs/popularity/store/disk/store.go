@@ -8,6 +8,8 @@
 //
 // The directory contains the LOCK file, the Pebble database in db and, after a rebuild, the previous database
 // in db.replaced.
+//
+// This package is not part of weir's public API.
 package disk
 
 import (

@@ -25,6 +25,8 @@
 // For example:
 //
 //	SELECT page, popularity FROM weir_popularity ORDER BY popularity DESC, page LIMIT 10;
+//
+// This package is not part of weir's public API.
 package postgres
 
 import (

@@ -1,5 +1,7 @@
 // Package webtest tests the calculator's web page in a headless Chromium. Each test gets its own browser, which
 // can reach only one host.
+//
+// This package is not part of weir's public API.
 package webtest
 
 import (

@@ -1,4 +1,6 @@
 // Package registrytest provides an in-memory ZooKeeper server for tests.
+//
+// This package is not part of weir's public API.
 package registrytest
 
 import (

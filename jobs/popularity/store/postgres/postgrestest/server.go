@@ -1,5 +1,7 @@
 // Package postgrestest runs a private PostgreSQL server for tests. The server lives in a temporary directory
 // and listens on a Unix socket there, so it does not affect other servers on the host.
+//
+// This package is not part of weir's public API.
 package postgrestest
 
 import (

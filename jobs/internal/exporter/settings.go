@@ -1,0 +1,80 @@
+package exporter
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"time"
+
+	"weir/jobs/cluster"
+	"weir/jobs/internal/program"
+)
+
+// Settings holds the exporter's command-line settings.
+type Settings struct {
+	// Brokers lists the declared brokers.
+	Brokers []Server
+	// Members lists the metadata quorum: ZooKeeper servers by address, or controllers by node ID.
+	Members []Server
+	// TLSPort is the brokers' TLS port, on which their certificates are checked. It is 0 if they have no TLS
+	// listener.
+	TLSPort  int
+	Interval time.Duration
+	// NameNode and Master are the optional host:port addresses of the HDFS and Spark web UIs.
+	NameNode, Master string
+	MetricsAddress   string
+	Version          cluster.Version
+}
+
+// Server is a declared broker or quorum member.
+type Server struct {
+	// Machine is the name of the server's machine. Is holds its host:port address or its node ID.
+	Machine, Is string
+}
+
+func (s Server) String() string { return s.Machine + "=" + s.Is }
+
+func (s *Settings) flags(f *program.Flags) (check func() error) {
+	var brokers, members, version string
+	f.StringVar(&brokers, "brokers", "", "brokers to monitor, as `machine=host:port,...`")
+	f.StringVar(&members, "members", "", "metadata quorum members, as `machine=host:port,...` for ZooKeeper servers or machine=ID,... for controllers")
+	f.StringVar(&version, "kafka-version", "", "Kafka `version` of the brokers, such as 0.8.2.1; only required before 0.10")
+	f.IntVar(&s.TLSPort, "tls-port", 0, "broker TLS `port` on which to check certificates; 0 disables the check")
+	f.StringVar(&s.NameNode, "hdfs", "", "`host:port` of the HDFS NameNode web UI")
+	f.StringVar(&s.Master, "spark", "", "`host:port` of the Spark master web UI")
+	f.DurationVar(&s.Interval, "interval", 30*time.Second, "how often to poll the cluster")
+	f.StringVar(&s.MetricsAddress, "metrics-address", "127.0.0.1:9393", "serve /metrics and /healthy on `host:port`")
+	return func() (err error) {
+		if s.Brokers, err = servers(brokers); err != nil || len(s.Brokers) == 0 {
+			return errors.Join(errors.New("invalid --brokers: expected a comma-separated list of machine=host:port"), err)
+		}
+		for _, b := range s.Brokers {
+			if _, _, err := net.SplitHostPort(b.Is); err != nil {
+				return fmt.Errorf("invalid --brokers: %w", err)
+			}
+		}
+		if s.Members, err = servers(members); err != nil {
+			return fmt.Errorf("invalid --members: %w", err)
+		}
+		if s.Interval < time.Second {
+			return fmt.Errorf("invalid --interval %s: must be at least 1s", s.Interval)
+		}
+		s.Version, err = cluster.ParseVersion(version)
+		return err
+	}
+}
+
+func servers(list string) (all []Server, err error) {
+	for one := range strings.SplitSeq(list, ",") {
+		if one == "" {
+			continue
+		}
+		machine, is, ok := strings.Cut(one, "=")
+		if !ok || machine == "" || is == "" {
+			return nil, fmt.Errorf("expected machine=host:port, got %q", one)
+		}
+		all = append(all, Server{machine, is})
+	}
+	return all, nil
+}

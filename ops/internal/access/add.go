@@ -1,0 +1,71 @@
+package access
+
+import (
+	"fmt"
+	"os"
+
+	"github.com/google/renameio/v2"
+	"github.com/spf13/cobra"
+
+	"weir/infra/stack"
+	"weir/ops/internal/app"
+	"weir/ops/internal/exit"
+	"weir/provision/hint"
+)
+
+func (a commands) addUserCommand() *cobra.Command {
+	var u stack.User
+	c := &cobra.Command{
+		Use:   "add NAME",
+		Short: "Add a user to the stack file",
+		Long: `Add a user and its ACLs to the users section of the stack file. The next ops up creates the user
+and generates a password, which you can get with ops env --client NAME.
+
+A topic or group name that ends in * is a prefix pattern.`,
+		Example: `  ops user add shop --write orders --read 'prices.*' --group 'shop.*'`,
+		Args:    app.One,
+	}
+	c.Flags().StringSliceVar(&u.Write, "write", nil, "`topics` that the user may produce to")
+	c.Flags().StringSliceVar(&u.Read, "read", nil, "`topics` that the user may consume from")
+	c.Flags().StringSliceVar(&u.Groups, "group", nil, "consumer `groups` that the user may join")
+	c.RunE = func(_ *cobra.Command, args []string) error { return a.addUser(args[0], u) }
+	return c
+}
+
+func (a commands) addUser(name string, u stack.User) error {
+	p, err := a.Project()
+	if err != nil {
+		return err
+	}
+	config, err := a.ReadConfig(p)
+	if err != nil {
+		return err
+	}
+	if _, declared := config.Users[name]; declared {
+		return exit.Usage(hint.Wrap(fmt.Errorf("user %s is already declared", name),
+			"to change the user's ACLs, edit %s", app.Relative(p.StackFile(a.Stack))))
+	}
+	file := p.StackFile(a.Stack)
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	if text, err = stack.WithUser(text, name, u); err != nil {
+		return err
+	}
+	if _, err := app.ParseConfig(p, a.Stack, text); err != nil {
+		return exit.Usage(fmt.Errorf("the stack file was not changed: %w", err))
+	}
+	info, err := os.Stat(file)
+	if err != nil {
+		return err
+	}
+	if err := renameio.WriteFile(file, text, info.Mode().Perm()); err != nil {
+		return err
+	}
+	a.Console.Note(fmt.Sprintf("added user %s to %s; to create the user, run `ops up`", name, app.Relative(file)))
+	if len(config.Kafka.Listeners) > 0 {
+		a.Console.Note("`ops up` will create only the ACLs: " + app.ErrOwnPasswords.Error())
+	}
+	return nil
+}

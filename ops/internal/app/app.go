@@ -1,0 +1,79 @@
+// Package app contains the code shared by all ops commands: cluster selection, connections, prompts, output
+// formatting and run logs.
+package app
+
+import (
+	"errors"
+	"io"
+	"os"
+	"runtime/debug"
+	"time"
+
+	"golang.org/x/term"
+
+	"weir/ops/internal/subnet"
+	"weir/ops/internal/ui"
+	"weir/ops/internal/ui/table"
+	"weir/provision/runlog"
+)
+
+// App holds the state shared by all commands.
+type App struct {
+	Console *ui.Console
+	Stack   string
+	// Inventory is the path of a file that describes the cluster. If set, it is used instead of the stack.
+	Inventory string
+	// Without lists machines to exclude, as if they were not in the stack file.
+	Without []string
+	// Via is the machine to tunnel all connections through, or "" to connect directly.
+	Via string
+	// Slow is the value of --slow, the factor by which timeouts are multiplied.
+	Slow string
+	// Args holds the command-line arguments after "ops".
+	Args []string
+	// Routes returns the networks that the local host has routes to.
+	Routes func() (subnet.Routing, error)
+	// run is the ID of the run being logged, or "" if there is no such run.
+	run string
+	// log is the current run's log, or nil.
+	log *runlog.Log
+	// pauseTimeout suspends the command's timeout until the returned function is called. It is nil if no
+	// timeout is active.
+	pauseTimeout func() (resume func())
+	// Ran is set once a command starts running. Any earlier error is a usage error.
+	Ran bool
+}
+
+// NewConsole returns a console on the given streams. It uses color on terminals.
+func NewConsole(in io.Reader, out, errOut io.Writer) *ui.Console {
+	return &ui.Console{
+		In: in, Interactive: IsTerminal(in), Out: out, Err: errOut,
+		OutStyle: table.StyleOf(out, os.Getenv), ErrStyle: table.StyleOf(errOut, os.Getenv),
+		Live: IsTerminal(errOut), Now: time.Now,
+	}
+}
+
+// IsTerminal reports whether a stream is a terminal.
+func IsTerminal(stream any) bool {
+	f, ok := stream.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
+}
+
+// Revision returns the commit that ops was built from.
+func Revision() string {
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return "unknown"
+	}
+	for _, s := range info.Settings {
+		if s.Key == "vcs.revision" {
+			return s.Value[:min(12, len(s.Value))]
+		}
+	}
+	return info.Main.Version
+}
+
+// ErrOwnPasswords indicates that weir does not manage the cluster's passwords, because the cluster uses custom
+// listeners.
+var ErrOwnPasswords = errors.New("passwords are not managed by weir because the cluster uses custom kafka.listeners; set SCRAM passwords " +
+	"with kafka-configs.sh on a broker, and PLAIN passwords in kafka.secrets (docs/adopt.md)")

@@ -1,0 +1,205 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
+
+	"weir/infra/stack"
+	"weir/ops/internal/drive"
+	"weir/ops/internal/exit"
+	"weir/provision/hint"
+	"weir/provision/remote"
+	"weir/provision/timeout"
+)
+
+// Opened is a stack together with its validated config.
+type Opened struct {
+	*drive.Stack
+	Config stack.Config
+}
+
+// Using returns a copy of s with the same config and a different stack handle.
+func (s *Opened) Using(stack *drive.Stack) *Opened { return &Opened{stack, s.Config} }
+
+// Open reads and validates the stack's config, and prompts for any key passphrases.
+func (a *App) Open() (*Opened, error) {
+	p, err := a.Project()
+	if err != nil {
+		return nil, err
+	}
+	s, err := a.Engine(p) // fetches a remote state first, so that jobs keep the ports recorded in it
+	if err != nil {
+		return nil, err
+	}
+	config, err := a.ReadConfig(p)
+	if err != nil {
+		return nil, err
+	}
+	if err := a.Unlock(config.Inventory(p.Root).Machines); err != nil {
+		return nil, err
+	}
+	return &Opened{WithHostKeys(s, config), config}, nil
+}
+
+// WithHostKeys returns a copy of the stack that uses the current SSH settings from the stack file.
+func WithHostKeys(s *drive.Stack, config stack.Config) *drive.Stack {
+	if config.Secrets.SSHPrivateKey.Set() && config.SSH.PrivateKeyFile == "" {
+		ctx, cancel := context.WithTimeout(context.Background(), secretTimeout)
+		defer cancel()
+		if opened, err := WithSecrets(ctx, s, config); err == nil { // on failure, the error is reported when the key is needed
+			config = opened
+		}
+	}
+	var hosts []remote.Host
+	for _, m := range config.Inventory(s.Project.Root).Machines {
+		if !m.Host.Container {
+			hosts = append(hosts, m.Host)
+		}
+	}
+	return s.With(func(o *drive.Options) { o.Pinned = hosts })
+}
+
+// secretTimeout limits the decryption of the SSH key secret. Deriving a key from the passphrase takes a second,
+// and a cloud KMS takes a little longer.
+const secretTimeout = 20 * time.Second
+
+// Engine returns a handle for running Pulumi operations on the stack.
+func (a *App) Engine(p drive.Project) (*drive.Stack, error) {
+	s, err := drive.New(p, a.Stack, asPlanned(stack.ProgramWithState(p.Root, p.StateFile(a.Stack), a.Without), filepath.Base(p.StackFile(a.Stack))), a.Console.Note)
+	if err != nil {
+		return nil, err
+	}
+	slow, err := timeout.Parse(a.Slow)
+	return s.With(func(o *drive.Options) { o.Slow = slow }), err
+}
+
+// asPlanned wraps program so that it fails if the stack file was edited between the plan and the update. The
+// engine rereads the file for each operation.
+func asPlanned(program pulumi.RunFunc, file string) pulumi.RunFunc {
+	var planned atomic.Pointer[string]
+	return func(ctx *pulumi.Context) error {
+		config, _ := ctx.GetConfig("weir:cluster")
+		if ctx.DryRun() {
+			planned.Store(&config)
+		} else if was := planned.Load(); was != nil && *was != config {
+			return fmt.Errorf("%s was edited after the plan was computed, so no further changes were made; rerun `ops up`", file)
+		}
+		return program(ctx)
+	}
+}
+
+// ReadConfig reads and validates the stack's config.
+func (a *App) ReadConfig(p drive.Project) (stack.Config, error) {
+	file := p.StackFile(a.Stack)
+	text, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		others, _ := p.Declared(a.Stack)
+		return stack.Config{}, exit.Usage(hint.Wrap(fmt.Errorf("stack %s has no stack file (%s)%s", a.Stack, file, others), "%s", p.WriteFile(a.Stack)))
+	}
+	if err != nil {
+		return stack.Config{}, err
+	}
+	config, err := ParseConfig(p, a.Stack, text)
+	if err == nil && len(a.Without) > 0 {
+		config, err = config.Without(source(p, a.Stack), text, a.Without)
+	}
+	if err != nil {
+		return config, exit.Usage(fmt.Errorf("%s: %w", file, err))
+	}
+	return config, nil
+}
+
+// ParseConfig parses the contents of a stack file.
+func ParseConfig(p drive.Project, name string, text []byte) (stack.Config, error) {
+	return stack.ParseFile(source(p, name), text)
+}
+
+// ParseUnpinned is like ParseConfig, but allows missing host keys.
+func ParseUnpinned(p drive.Project, name string, text []byte) (stack.Config, error) {
+	src := source(p, name)
+	src.Unpinned = true
+	return stack.ParseFile(src, text)
+}
+
+// readUnpinned is like ReadConfig, but allows missing host keys.
+func (a *App) readUnpinned(p drive.Project) (config stack.Config, err error) {
+	text, err := os.ReadFile(p.StackFile(a.Stack))
+	if err != nil {
+		return config, err
+	}
+	return ParseUnpinned(p, a.Stack, text)
+}
+
+// Unconfirmed returns the machines whose host keys have not been confirmed yet. It returns nil if the config is
+// invalid; [App.ReadConfig] reports the error.
+func (a *App) Unconfirmed(p drive.Project) (all []remote.Host) {
+	config, err := a.readUnpinned(p)
+	if err != nil {
+		return nil
+	}
+	for _, m := range config.Machines {
+		if h := config.Host(p.Root, m); !m.Container && !slices.Contains(a.Without, m.Name) && !h.KeyKnown() {
+			all = append(all, h)
+		}
+	}
+	return all
+}
+
+func source(p drive.Project, name string) stack.Source {
+	home, _ := os.UserHomeDir() // if there is no home directory, parsing reports any path that uses ~
+	return stack.Source{Stack: name, Root: p.Root, Home: home, Exists: stack.Readable, JobPorts: stack.PortsIn(p.StateFile(name))}
+}
+
+// Review prints the warnings for a stack's config. It fails if a job rejects its flags or if the containers
+// belong to another project.
+func (a *App) Review(ctx context.Context, s *Opened) error {
+	if s.Config.ContainerCount() > 0 {
+		if foreign := (*stack.ForeignError)(nil); errors.As(a.CheckOwner(ctx, s.Config.Name), &foreign) {
+			return exit.Usage(foreign) // ops up reports an unreachable container engine later
+		}
+	}
+	file := s.Project.StackFile(s.Name)
+	a.WarnOfConfig(s.Config, file)
+	text, _ := os.ReadFile(file) // best effort; only needed for line numbers
+	if err := stack.Located(text, s.Config.CheckJobs(ctx, s.Project.Root)).Err(); err != nil {
+		return exit.Usage(fmt.Errorf("%s: %w", file, err))
+	}
+	return nil
+}
+
+// WarnOfConfig prints a config's warnings with their line numbers in the stack file.
+func (a *App) WarnOfConfig(config stack.Config, file string) {
+	text, _ := os.ReadFile(file) // best effort; only needed for line numbers
+	for _, w := range stack.Located(text, config.Warnings()) {
+		a.Console.Warn(w.String())
+	}
+}
+
+// WithSecrets returns the config with its secrets decrypted. The result must not be logged.
+func WithSecrets(ctx context.Context, s *drive.Stack, config stack.Config) (stack.Config, error) {
+	if config.Secrets == (stack.Secrets{}) {
+		return config, nil
+	}
+	values, err := s.Secrets(ctx)
+	if err != nil {
+		return config, err
+	}
+	for key, value := range values {
+		config.Secrets.Put(key, stack.NewSecret(value))
+	}
+	return config, nil
+}
+
+// HasExistingMachines reports whether the stack has machines that weir did not create.
+func (s *Opened) HasExistingMachines() bool {
+	return s.Config.ContainerCount() < len(s.Config.Machines)
+}

@@ -1,0 +1,107 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"weir/infra/stack"
+	"weir/ops/internal/drive"
+	"weir/ops/internal/exit"
+	"weir/provision/remote"
+)
+
+// StackOption returns the flag that makes another ops command act on the same cluster, or "" if no flag is
+// needed.
+func (a *App) StackOption() string {
+	switch {
+	case a.Inventory != "":
+		return " --inventory " + remote.Quote(a.Inventory)
+	case a.Stack == LocalStack && DefaultStack() == LocalStack:
+		return ""
+	}
+	return " --stack " + a.Stack
+}
+
+// Relative returns path relative to the current directory, if that is shorter.
+func Relative(path string) string {
+	here, err := filepath.Abs(".")
+	if err != nil {
+		return path
+	}
+	if rel, err := filepath.Rel(here, path); err == nil && len(rel) < len(path) {
+		return rel
+	}
+	return path
+}
+
+// LocalStack is the name of the built-in container stack, which needs no config.
+const LocalStack = "local"
+
+// DefaultStack returns the stack selected in Pulumi, falling back to the project's only stack and then to the
+// local stack.
+func DefaultStack() string {
+	p, err := drive.Find(ProjectDir())
+	if err != nil { // commands that need a project report the error
+		return cmp.Or(os.Getenv("PULUMI_STACK"), LocalStack)
+	}
+	return cmp.Or(SelectedStack(p), p.Only(), LocalStack)
+}
+
+// SelectedStack returns the stack selected in Pulumi, or "".
+func SelectedStack(p drive.Project) string {
+	return cmp.Or(os.Getenv("PULUMI_STACK"), p.Selected(os.Getenv("PULUMI_HOME")))
+}
+
+// ProjectDir returns the directory in which the upward search for the project starts.
+func ProjectDir() string { return cmp.Or(os.Getenv("WEIR_ROOT"), ".") }
+
+// Project returns the project that contains WEIR_ROOT or the current directory.
+func (a *App) Project() (drive.Project, error) { return a.projectBy(drive.Find) }
+
+// NewProject is like Project, but for commands that create a stack file, which can run in any directory.
+func (a *App) NewProject() (drive.Project, error) { return a.projectBy(drive.FindOrNew) }
+
+func (a *App) projectBy(find func(dir string) (drive.Project, error)) (drive.Project, error) {
+	if a.Inventory != "" {
+		return drive.Project{}, exit.Usage(errors.New("this command requires a stack and does not support --inventory"))
+	}
+	p, err := find(ProjectDir())
+	if err != nil {
+		return p, exit.Usage(err)
+	}
+	if err := drive.CheckName(a.Stack); err != nil {
+		return p, exit.Usage(err)
+	}
+	return p, nil
+}
+
+// CheckOwner returns a [stack.ForeignError] if the named cluster's containers belong to another project. It
+// does nothing when an inventory file is used, because there is no project.
+func (a *App) CheckOwner(ctx context.Context, cluster string) error {
+	if a.Inventory != "" {
+		return nil
+	}
+	p, err := a.Project()
+	if err != nil {
+		return err
+	}
+	return stack.CheckOwner(ctx, p.Root, cluster)
+}
+
+// containerState returns a function like [stack.ContainerState] that reports another project's containers as
+// missing. It checks ownership only once.
+func (a *App) containerState() func(ctx context.Context, cluster, machine string) (string, error) {
+	var once sync.Once
+	var foreign *stack.ForeignError
+	return func(ctx context.Context, cluster, machine string) (string, error) {
+		once.Do(func() { errors.As(a.CheckOwner(ctx, cluster), &foreign) })
+		if foreign != nil {
+			return "missing (" + foreign.Kind + " " + foreign.Name + " " + foreign.Reason + ")", nil
+		}
+		return stack.ContainerState(ctx, cluster, machine)
+	}
+}

@@ -1,0 +1,80 @@
+package app
+
+import (
+	"errors"
+	"io"
+	"testing"
+	"time"
+
+	"weir/ops/internal/drive"
+	"weir/ops/internal/drive/newfile"
+	"weir/ops/internal/ui"
+	"weir/provision/runlog"
+)
+
+func TestEndOf_KilledEngineIsCutOff(t *testing.T) {
+	killed := &drive.EngineError{Stack: "demo", Verb: "up", Messages: []string{"it was killed"}, Killed: true}
+	if end := endOf(killed, false, 0); end.Outcome != runlog.CutOff || len(end.Errors) != 1 {
+		t.Errorf("got %+v, want it %s, and why", end, runlog.CutOff)
+	}
+}
+
+func TestChange_LogsRunWithoutSecrets(t *testing.T) {
+	p := drive.Project{Root: t.TempDir()}
+	t.Setenv("WEIR_ROOT", p.Root)
+	if err := newfile.Write(p.Root+"/Pulumi.yaml", []byte("name: weir\nruntime: go\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	now := time.Now()
+	clock := func() time.Time { now = now.Add(time.Second); return now } // runs are sorted by start time
+	a := &App{Console: &ui.Console{Out: io.Discard, Err: io.Discard, Now: clock}, Stack: "prod", Args: []string{"config", "set", "broker", "1", "ssl.key.password=pw7"}}
+	a.Conceal("pw7")
+	for _, made := range []struct {
+		k   Consent
+		err error
+	}{{Consent{DryRun: true}, nil}, {Consent{Yes: true}, nil}, {Consent{Yes: true}, errors.New("refused")}} {
+		if err := a.Change(t.Context(), &made.k, "change broker 1", func() error { return made.err }); !errors.Is(err, made.err) {
+			t.Errorf("got %v, want %v", err, made.err)
+		}
+	}
+	runs, err := p.Runs("prod").Runs()
+	if err != nil || len(runs) != 2 || runs[0].Outcome != runlog.Failed || runs[1].Outcome != runlog.Done || runs[1].Changed.Changed != 1 {
+		t.Fatalf("got %+v, %v; want one that failed after one that was done", runs, err)
+	}
+	if want := "config set broker 1 ssl.key.password=(secret)"; runs[0].Command != want {
+		t.Errorf("got %q, want %q", runs[0].Command, want)
+	}
+}
+
+func TestUnfinished_UsesLastRunThatChangedStack(t *testing.T) {
+	logs, now := runlog.In(t.TempDir(), "prod"), time.Now()
+	for _, then := range []struct {
+		command string
+		outcome runlog.Outcome
+		changes bool
+		want    string
+	}{
+		{"up", runlog.Done, true, ""},
+		{"up --yes", runlog.Interrupted, true, "up"},
+		{"down", runlog.Failed, false, "up"}, // not confirmed, so it changed nothing
+		{"topic create t", runlog.Done, true, "up"},
+		{"down --yes", runlog.Interrupted, true, "down"},
+		{"down --yes", runlog.Done, true, ""},
+	} {
+		now = now.Add(time.Second) // runs are sorted by start time
+		log, err := logs.Begin(runlog.Begin{Command: then.command}, func() time.Time { return now })
+		if err != nil {
+			t.Fatal(err)
+		}
+		if then.changes {
+			log.Write(runlog.Entry{Step: &runlog.Step{Machine: "a"}})
+		}
+		log.Write(runlog.Entry{End: &runlog.End{Outcome: then.outcome}})
+		if err := log.Close(); err != nil {
+			t.Fatal(err)
+		}
+		if got := Unfinished(logs); got != then.want {
+			t.Errorf("after %s, %s: got %q, want %q", then.command, then.outcome, got, then.want)
+		}
+	}
+}

@@ -1,0 +1,182 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"weir/ops/internal/connection"
+	"weir/ops/internal/exit"
+	"weir/provision/broker"
+	"weir/provision/inventory"
+	"weir/provision/kafka"
+	"weir/provision/timeout"
+)
+
+const (
+	// ReadTimeout limits a read-only command. It allows for up to three rounds of requests, with a few seconds
+	// per broker.
+	ReadTimeout = 20 * time.Second
+	// ChangeTimeout limits a command that makes a single change. The controller may take 20 s to create a topic
+	// with many partitions, and all replicas must then be created.
+	ChangeTimeout = 90 * time.Second
+)
+
+// Connection returns the options for connecting to the cluster.
+func (a *App) Connection() connection.Options {
+	o := connection.Options{Via: a.Via, Container: a.containerState()}
+	if a.Inventory == "" { // an inventory file contains no user passwords
+		o.Logins = a.logins
+	}
+	return o
+}
+
+// logins reads the users' passwords from the stack's state.
+func (a *App) logins(ctx context.Context) (map[string]broker.Login, error) {
+	p, err := a.Project()
+	if err != nil {
+		return nil, err
+	}
+	s, err := a.Engine(p)
+	if err != nil {
+		return nil, err
+	}
+	known, err := s.Logins(ctx)
+	logins := map[string]broker.Login{}
+	for name, l := range known {
+		logins[name] = broker.Login{User: name, Password: l.Password, Mechanism: l.Mechanism}
+	}
+	return logins, err
+}
+
+// AdminFeatures are the Kafka features required by the topic, group and config commands.
+const AdminFeatures = kafka.ReplicaMoves
+
+// WithSession opens a session and calls do with a context that times out after limit. The timeout restarts
+// after each prompt.
+func (a *App) WithSession(ctx context.Context, limit time.Duration, do func(context.Context, *connection.Session) error) error {
+	s, err := a.Session(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	if err := s.RequireFeature(AdminFeatures); err != nil {
+		return err
+	}
+	bounded, cancel := a.withTimeout(ctx, limit)
+	defer cancel()
+	return do(bounded, s)
+}
+
+// withTimeout returns a context that is canceled after limit. The timer stops while the user is being prompted,
+// and restarts from zero afterwards.
+func (a *App) withTimeout(ctx context.Context, limit time.Duration) (bounded context.Context, cancel func()) {
+	late := timeout.Late(ctx, limit)
+	late.What = "timed out after"
+	bounded, end := context.WithCancelCause(ctx)
+	timer := time.AfterFunc(late.After, func() { end(late) })
+	a.pauseTimeout = func() (resume func()) {
+		timer.Stop()
+		return func() { timer.Reset(late.After) }
+	}
+	return bounded, func() {
+		timer.Stop()
+		a.pauseTimeout = nil
+		end(nil)
+	}
+}
+
+// prompt prompts the user with the command's timeout suspended.
+func prompt[T any](a *App, question string, put func(question string) (T, error)) (T, error) {
+	if a.pauseTimeout != nil {
+		defer a.pauseTimeout()()
+	}
+	return put(question)
+}
+
+// GuardTimeout limits the request for the cluster ID. It is short because the command itself reports
+// unreachable brokers.
+const GuardTimeout = 3 * time.Second
+
+// Session connects to the cluster. It fails if the brokers' cluster ID differs from the recorded one. The
+// caller must close the session.
+func (a *App) Session(ctx context.Context) (*connection.Session, error) {
+	s, err := a.Unguarded(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := a.Guard(ctx, s); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
+}
+
+// Unguarded is like Session, but does not check the cluster ID. It is for commands that must work while the
+// brokers are down.
+func (a *App) Unguarded(ctx context.Context) (*connection.Session, error) {
+	cluster, err := a.Cluster(ctx)
+	if err != nil {
+		return nil, err
+	}
+	s, err := connection.Open(ctx, cluster, a.Connection())
+	if err != nil {
+		return nil, exit.Usage(err)
+	}
+	return s, nil
+}
+
+// Guard compares the cluster ID with the recorded one, and records it if none is stored yet. It succeeds if the
+// brokers are unreachable.
+func (a *App) Guard(ctx context.Context, s *connection.Session) error {
+	ctx, cancel := timeout.Limit(ctx, GuardTimeout)
+	defer cancel()
+	found, err := s.Guard(ctx)
+	var wrong *connection.WrongClusterError
+	switch {
+	case errors.As(err, &wrong):
+		return fmt.Errorf("%w; %s", err, a.wrongClusterHint())
+	case err != nil || found == "" || s.Cluster.Kafka.ClusterID != "" || a.Inventory != "":
+		return nil
+	}
+	p, err := a.Project()
+	if err != nil {
+		return err
+	}
+	return p.KeepClusterID(a.Stack, found)
+}
+
+// wrongClusterHint returns advice for a cluster ID mismatch.
+func (a *App) wrongClusterHint() string {
+	if a.Inventory != "" {
+		return "no changes were made; if the cluster was recreated, export a new inventory with `ops inventory`"
+	}
+	return "no changes were made; if the cluster was recreated intentionally, record its new id with `ops up --stack " + a.Stack + "`"
+}
+
+// KeepClusterID records the cluster ID after ops up, which may have created a new cluster.
+func (a *App) KeepClusterID(ctx context.Context, cluster inventory.Cluster) error {
+	if cluster.Kafka == nil {
+		return nil
+	}
+	s, err := connection.Open(ctx, cluster, a.Connection())
+	if err != nil {
+		return err
+	}
+	defer s.Close() //nolint:errcheck // read-only; a close error is harmless
+	ctx, cancel := timeout.Limit(ctx, GuardTimeout)
+	defer cancel()
+	found, err := s.Guard(ctx)
+	p, projectErr := a.Project()
+	if err != nil || projectErr != nil || found == "" {
+		return nil // the verification step reports any problem
+	}
+	switch was := p.ClusterID(a.Stack); was {
+	case found:
+		return nil
+	case "":
+	default:
+		a.Console.Note(fmt.Sprintf("the cluster id changed from %[2]s to %[1]s, so this is a different cluster", found, was))
+	}
+	return p.KeepClusterID(a.Stack, found)
+}

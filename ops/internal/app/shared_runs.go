@@ -1,0 +1,155 @@
+package app
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"weir/ops/internal/connection"
+	"weir/ops/internal/drive"
+	"weir/provision/inventory"
+	"weir/provision/parallel"
+	"weir/provision/remote"
+	"weir/provision/runlog"
+	"weir/provision/timeout"
+)
+
+const (
+	// shareTimeout limits uploading or downloading the run history, because machines may be down.
+	shareTimeout = 2 * time.Second
+	// sharedOn is the number of machines that store the run history. Three allow for one being down and another
+	// being replaced.
+	sharedOn = 3
+	// sharedRuns is the number of recent local runs that are uploaded each time, in case earlier uploads
+	// failed.
+	sharedRuns = 20
+	// maxHistoryBytes limits the size of the run history read from a machine.
+	maxHistoryBytes = 4 << 20
+)
+
+// shareRuns uploads the run history to the cluster's machines, so that all operators can see who did what.
+// Local containers are skipped, because they have only one operator.
+func (a *App) shareRuns(ctx context.Context, logs runlog.Dir) {
+	lines := sync.OnceValue(func() []byte { return newestRuns(logs) })
+	a.onSharingMachines(ctx, func(ctx context.Context, s *connection.Session, machine string) {
+		_, _ = s.Run(ctx, machine, remote.Script{Step: "upload the run history", Root: true, Stdin: bytes.NewReader(lines()), Text: `set -e
+umask 077
+mkdir -p /var/log/weir
+file=/var/log/weir/` + remote.Quote("runs-"+s.Cluster.Name+".jsonl") + `
+exec 9>>"$file.lock"
+flock -w 3 9
+touch "$file"
+sort -u - "$file" | tail -n 300 >"$file.new"
+mv "$file.new" "$file"
+`}) // best effort; the next run uploads it again
+	})
+}
+
+// newestRuns returns the most recent finished runs as JSON lines.
+func newestRuns(logs runlog.Dir) []byte {
+	all, _ := logs.Runs() // ops runs reports problems with the logs
+	var lines bytes.Buffer
+	encoder := json.NewEncoder(&lines)
+	for _, r := range all[:min(len(all), sharedRuns)] {
+		if r.Outcome != runlog.Running {
+			r.Rolls, r.Receipts = nil, nil // these details stay in the local log
+			_ = encoder.Encode(r)          // encoding a Run cannot fail
+		}
+	}
+	return lines.Bytes()
+}
+
+// Runs returns the runs of all operators, newest first. It merges the local logs with the history stored on the
+// machines.
+func (a *App) Runs(ctx context.Context) ([]runlog.Run, error) {
+	logs, _, err := a.RunLogs()
+	if err != nil {
+		return nil, err
+	}
+	all, err := logs.Runs()
+	if err != nil {
+		return nil, err
+	}
+	results := make(chan []runlog.Run, sharedOn)
+	a.onSharingMachines(ctx, func(ctx context.Context, s *connection.Session, machine string) {
+		r, err := s.Run(ctx, machine, remote.Script{Step: "read the run history", Root: true, Limit: maxHistoryBytes,
+			Text: "cat /var/log/weir/" + remote.Quote("runs-"+s.Cluster.Name+".jsonl") + " 2>/dev/null || true"})
+		if err == nil {
+			results <- readRuns(r.Stdout)
+		}
+	})
+	close(results)
+	known := map[string]bool{}
+	for _, r := range all {
+		known[r.ID] = true
+	}
+	for found := range results {
+		for _, r := range found {
+			if !known[r.ID] {
+				known[r.ID] = true
+				all = append(all, r)
+			}
+		}
+	}
+	slices.SortStableFunc(all, func(a, b runlog.Run) int { return strings.Compare(b.ID, a.ID) }) // IDs start with a timestamp
+	return all, nil
+}
+
+// readRuns parses the run history from a machine, skipping invalid lines.
+func readRuns(text []byte) (all []runlog.Run) {
+	for line := range bytes.Lines(text) {
+		var r runlog.Run
+		if json.Unmarshal(line, &r) == nil && r.ID != "" && !r.Started.IsZero() {
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
+// onSharingMachines calls do for each machine that stores the run history. It does nothing if the cluster is
+// unknown.
+func (a *App) onSharingMachines(ctx context.Context, do func(ctx context.Context, s *connection.Session, machine string)) {
+	ctx, cancel := timeout.Limit(ctx, shareTimeout)
+	defer cancel()
+	cluster, err := a.knownCluster(ctx)
+	if err != nil {
+		return
+	}
+	own := slices.DeleteFunc(slices.Clone(cluster.Machines), func(m inventory.Machine) bool { return m.Host.Container })
+	if len(own) == 0 {
+		return
+	}
+	s, err := connection.Open(ctx, cluster, a.Connection())
+	if err != nil {
+		return
+	}
+	defer s.Close() //nolint:errcheck // best effort; anything missed is uploaded by the next run
+	parallel.Map(own[:min(len(own), sharedOn)], func(m inventory.Machine) struct{} {
+		do(ctx, s, m.Name)
+		return struct{}{}
+	})
+}
+
+// knownCluster returns the cluster from the inventory file or the stack's state, without prompting or printing
+// anything.
+func (a *App) knownCluster(ctx context.Context) (inventory.Cluster, error) {
+	if a.Inventory != "" {
+		return ReadInventory(a.Inventory)
+	}
+	p, err := a.Project()
+	if err != nil {
+		return inventory.Cluster{}, err
+	}
+	s, err := drive.Known(p, a.Stack)
+	if err != nil {
+		return inventory.Cluster{}, err
+	}
+	if config, err := a.ReadConfig(p); err == nil {
+		s = WithHostKeys(s, config)
+	}
+	return s.Cluster(ctx)
+}

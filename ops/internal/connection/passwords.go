@@ -1,0 +1,66 @@
+package connection
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net"
+	"slices"
+	"strconv"
+
+	"weir/provision/broker"
+	"weir/provision/inventory"
+	"weir/provision/parallel"
+)
+
+// maxLogins and loginConcurrency limit the authentication attempts per broker. Each attempt takes the broker a
+// few milliseconds.
+const (
+	maxLogins        = 200
+	loginConcurrency = 8
+)
+
+// Refusal identifies a broker that rejected the password of a user it should know.
+type Refusal struct{ Machine, User string }
+
+// TryPasswords authenticates to each broker of a secured cluster as each user whose password is known. It
+// returns the rejected attempts and the number of users tried. A broker can lose credentials that other brokers
+// still have; see [cluster.Admin.RevokePassword].
+func (s *Session) TryPasswords(ctx context.Context) (refused []Refusal, tried int, err error) {
+	k := s.Cluster.Kafka
+	if s.opts.Logins == nil || len(s.Cluster.BootstrapPasswords()) == 0 {
+		return nil, 0, nil
+	}
+	known, err := s.opts.Logins(ctx)
+	if err != nil {
+		return nil, 0, err
+	}
+	names := slices.Sorted(maps.Keys(known))
+	names = names[:min(len(names), maxLogins)]
+	found := parallel.Map(s.Cluster.Machines, func(m inventory.Machine) (refused []Refusal) {
+		if _, is := k.Brokers[m.Name]; !is {
+			return nil
+		}
+		address := net.JoinHostPort(m.Address, strconv.Itoa(k.TLS.PasswordsPort))
+		for batch := range slices.Chunk(names, loginConcurrency) {
+			errs := parallel.Map(batch, func(name string) error {
+				l := known[name]
+				l.Authority = k.TLS.Authority
+				return s.logIn(ctx, address, l)
+			})
+			for i, err := range errs {
+				if errors.Is(err, broker.ErrWrongPassword) {
+					refused = append(refused, Refusal{m.Name, batch[i]})
+				}
+			}
+		}
+		return refused
+	})
+	return slices.Concat(found...), len(names), ctx.Err()
+}
+
+func (s *Session) logIn(ctx context.Context, address string, l broker.Login) error {
+	access := s.access()
+	access.Dialer = s.ExternalClient(false, nil) // LogIn sets up TLS itself
+	return access.LogIn(ctx, address, l)
+}

@@ -1,0 +1,125 @@
+package connection
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/IBM/sarama"
+
+	"weir/provision/address"
+	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/registry"
+	"weir/provision/kafka/rolling"
+	"weir/provision/kafka/storage"
+	"weir/provision/remote"
+)
+
+// KafkaAdmin returns the admin client that gates and changes use to query the brokers. It dials through the
+// session, so close it before the session.
+func (s *Session) KafkaAdmin(version kafka.Version) (*cluster.Admin, error) {
+	var old cluster.Registry // avoid storing a typed nil pointer in the interface
+	if r := s.Registry(); r != nil {
+		old = r
+	}
+	return cluster.NewAdmin(s.Cluster.Bootstrap(), version.In(kafka.Mode(s.Cluster.Kafka.Mode)), s, old)
+}
+
+// Registry returns a ZooKeeper-based client for clusters whose brokers predate the admin protocol, or nil if
+// the brokers support that protocol.
+func (s *Session) Registry() *registry.Registry {
+	k, z := s.Cluster.Kafka, s.Cluster.ZooKeeper
+	if k == nil || z == nil {
+		return nil
+	}
+	if kafka.Assume(k.Version).Features.Has(kafka.AdminProtocol) {
+		return nil
+	}
+	return &registry.Registry{ZooKeeper: s.Cluster.ZooKeeperConnect(), Chroot: k.Chroot, Dialer: s, Tool: registry.ToolOn(s.brokerMachines()...)}
+}
+
+// brokerMachines returns the machines that run a broker. Each is connected on first use.
+func (s *Session) brokerMachines() (all []remote.Runner) {
+	for _, m := range s.Cluster.Machines {
+		if _, ok := s.Cluster.Kafka.Brokers[m.Name]; ok {
+			all = append(all, sessionMachine{s, m.Name})
+		}
+	}
+	return all
+}
+
+// BrokerDisks returns the brokers' data directories by machine. The map is empty if the inventory does not list
+// them.
+func (s *Session) BrokerDisks() map[string]storage.Disk {
+	k, all := s.Cluster.Kafka, map[string]storage.Disk{}
+	if k == nil || k.DataDir == "" {
+		return all
+	}
+	for _, m := range s.brokerMachines() {
+		all[m.Machine()] = storage.Disk{Machine: m, Dir: k.DataDir, More: k.MoreDataDirs, Config: k.ConfigFile}
+	}
+	return all
+}
+
+// Controllers returns the gates for dedicated controllers, which use admin's connections. If the cluster has no
+// dedicated controllers, ok is false.
+func (s *Session) Controllers(admin *cluster.Admin) (c rolling.Controllers, ok bool) {
+	k := s.Cluster.Kafka
+	if k == nil || k.Controllers == nil {
+		return c, false
+	}
+	var addresses []string
+	c = rolling.NewControllers(rolling.Roll{Brokers: k.Controllers.Members, Disks: map[string]storage.Disk{}})
+	for _, m := range s.Cluster.Machines {
+		if k.Controllers.Has(m.Name) {
+			addresses = append(addresses, address.WithPort(m.Address, k.Controllers.Port))
+			c.Disks[m.Name] = storage.Disk{Machine: sessionMachine{s, m.Name}, Dir: k.Controllers.DataDir, Config: k.Controllers.ConfigFile}
+		}
+	}
+	c.Admin = admin.OfControllers(addresses)
+	return c, true
+}
+
+// sessionMachine is a [remote.Runner] that connects through the session on first use.
+type sessionMachine struct {
+	session *Session
+	name    string
+}
+
+func (m sessionMachine) Machine() string { return m.name }
+
+func (m sessionMachine) Run(ctx context.Context, script remote.Script) (remote.Result, error) {
+	return m.session.Run(ctx, m.name, script)
+}
+
+// completeMetadata fills in what old brokers omit or report incorrectly: the controller, the broker list while
+// no topic exists, and the ISR. After a replica rejoins, only its leader and ZooKeeper know that it is in sync
+// (KAFKA-1367, fixed in 0.9). Concurrent calls share one ZooKeeper query.
+func (s *Session) completeMetadata(ctx context.Context, resp *sarama.MetadataResponse) error {
+	r := s.Registry()
+	if r == nil {
+		return nil
+	}
+	result, err, _ := s.ensemble.Do("", func() (any, error) { return r.View(ctx) })
+	if err != nil {
+		return fmt.Errorf("read cluster metadata from ZooKeeper: %w", err)
+	}
+	v := result.(cluster.View)
+	resp.ControllerID = v.Controller
+	for _, t := range resp.Topics {
+		known := v.Of(t.Name)
+		for _, p := range t.Partitions {
+			if i := slices.IndexFunc(known, func(k cluster.Partition) bool { return k.ID == p.ID }); i >= 0 {
+				p.Leader, p.Isr = known[i].Leader, known[i].ISR
+			}
+		}
+	}
+	if len(resp.Brokers) > 0 {
+		return nil
+	}
+	for id, address := range v.Brokers {
+		resp.AddBroker(address, id)
+	}
+	return nil
+}

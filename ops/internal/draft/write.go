@@ -1,0 +1,111 @@
+package draft
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/google/renameio/v2"
+
+	"weir/infra/stack"
+	"weir/ops/internal/app"
+	"weir/ops/internal/drive"
+	"weir/ops/internal/drive/newfile"
+	"weir/ops/internal/exit"
+	"weir/provision/hint"
+)
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil || !errors.Is(err, fs.ErrNotExist)
+}
+
+// Besides returns the lines of a stack file other than weir:cluster, such as secrets, and reports whether the
+// file declares a cluster.
+func Besides(file string) (lines []byte, declared bool, err error) {
+	text, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, false, nil
+	}
+	if err != nil {
+		return nil, false, err
+	}
+	if lines, declared, err = stack.Besides(text); err != nil {
+		return nil, false, exit.Usage(hint.Wrap(fmt.Errorf("cannot parse %s: %w", file, err),
+			"fix the file, or remove it after checking that it contains no secrets you need"))
+	}
+	return lines, declared, nil
+}
+
+// Restore rebuilds a missing stack file from the config that the last run recorded in the state.
+func Restore(ctx context.Context, a *app.App, p drive.Project) (written bool, err error) {
+	s, err := a.Engine(p)
+	if err != nil {
+		return false, err
+	}
+	if err := s.Damaged(); err != nil {
+		return false, exit.Usage(fmt.Errorf("%w; %s", err, s.RestoreHint()))
+	}
+	text, err := s.LastFile(ctx)
+	if text == nil || err != nil {
+		return false, err
+	}
+	file := p.StackFile(a.Stack)
+	if err := newfile.Write(file, text, 0o644); errors.Is(err, fs.ErrExist) {
+		return false, exit.Usage(hint.Wrap(fmt.Errorf("%s has no weir:cluster section, but was not overwritten because it may contain secrets", file),
+			"rename the file and try again"))
+	} else if err != nil {
+		return false, err
+	}
+	a.Console.Note(fmt.Sprintf("restored %s from the last run, without comments; to compare it with the machines, run `ops preview --stack %s`", app.Relative(file), a.Stack))
+	return true, nil
+}
+
+// Write validates a new stack and writes its file atomically. Other lines in an existing file are preserved.
+func Write(a *app.App, p drive.Project, name string, d Draft, force bool) error {
+	if err := chooseSubnet(a, p, name, &d); err != nil {
+		return err
+	}
+	text, err := d.YAML(name)
+	if err != nil {
+		return err
+	}
+	file := p.StackFile(name)
+	others, declared, err := Besides(file)
+	if err != nil {
+		return err
+	}
+	first, rest, _ := strings.Cut(string(text), "\n") // the first line contains the next command to run
+	text = stack.ClusterLast(append([]byte(a.ExpandCommands(first)+"\n"+rest), others...))
+	config, err := app.ParseConfig(p, name, text)
+	if err != nil {
+		return exit.Usage(fmt.Errorf("invalid stack configuration: %w", err))
+	}
+	if len(others) == 0 && config.ContainerCount() < len(config.Machines) { // container-only stacks are never shared with other hosts
+		salt, err := p.Salt(context.Background(), name)
+		if err != nil {
+			return err
+		}
+		if salt != "" {
+			text = stack.WithSalt(text, salt)
+		}
+	}
+	if force || !declared && exists(file) {
+		err = renameio.WriteFile(file, text, 0o644, renameio.IgnoreUmask(), renameio.WithTempDir(filepath.Dir(file)))
+	} else {
+		err = newfile.Write(file, text, 0o644)
+	}
+	if err != nil {
+		return err
+	}
+	a.Console.Note("wrote " + app.Relative(file))
+	created, err := p.Create()
+	if created {
+		a.Console.Note("wrote Pulumi.yaml to make this directory a project; commit both files (the state and its secrets go in .weir, which Git ignores)")
+	}
+	return err
+}

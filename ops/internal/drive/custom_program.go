@@ -1,0 +1,79 @@
+package drive
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"weir/infra/stack"
+	"weir/ops/internal/drive/state"
+	"weir/ops/internal/drive/statestore"
+	"weir/provision/phrase"
+)
+
+// OthersError indicates that the stack has resources or outputs from a custom Pulumi program, which ops would
+// remove.
+type OthersError struct {
+	Stack string
+	// Declared lists those resources and outputs, such as "User shop" and "output team".
+	Declared []string
+}
+
+func (e *OthersError) Error() string {
+	return fmt.Sprintf("no changes were made: stack %s contains items from another Pulumi program that ops would remove (%s); run eval \"$(`ops env --stack %[1]s`)\" and manage this stack with pulumi preview, up and destroy", e.Stack, phrase.Few(e.Declared, maxListedOthers))
+}
+
+// maxListedOthers limits how many resources and outputs the error message lists.
+const maxListedOthers = 5
+
+// Others returns an OthersError if the stack's state has resources or outputs that were not declared by weir's
+// program.
+func (s *Stack) Others() error {
+	var others []string
+	for _, r := range s.State().Resources {
+		switch {
+		case r.Type == state.StackType:
+			if to := r.Outputs[statestore.MovedOutput]; to != nil {
+				return fmt.Errorf("the state of stack %s was moved to %s; run git pull to update %s", s.Name, to, projectFile)
+			}
+			for _, name := range slices.Sorted(maps.Keys(r.Outputs)) {
+				if name != stack.Output && name != stack.UsersOutput {
+					others = append(others, "output "+name)
+				}
+			}
+		case !strings.HasPrefix(r.Type, "pulumi:providers:") && !s.Project.ours(r):
+			others = append(others, r.String())
+		}
+	}
+	if others == nil {
+		return nil
+	}
+	return &OthersError{s.Name, others}
+}
+
+// ours reports whether weir's program declared the resource. Go programs record a stack trace for each
+// resource, unless the CLI is too old to store it. YAML programs never record one.
+func (p Project) ours(r state.Resource) bool {
+	if !strings.HasPrefix(r.Type, "weir:") {
+		return false
+	}
+	if len(r.StackTrace) == 0 {
+		return p.inGo()
+	}
+	var trace []string
+	for _, frame := range r.StackTrace {
+		trace = append(trace, frame.SourcePosition)
+	}
+	return stack.Declared(trace)
+}
+
+// inGo reports whether the project uses the Go runtime, as weir's program does.
+func (p Project) inGo() bool {
+	runtime := p.settings().Runtime
+	var options struct{ Name string }
+	if runtime.Decode(&options) != nil {
+		options.Name = runtime.Value
+	}
+	return options.Name == "go" || options.Name == ""
+}

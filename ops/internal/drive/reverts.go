@@ -1,0 +1,62 @@
+package drive
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/pulumi/pulumi/sdk/v3/go/common/apitype"
+
+	"weir/ops/internal/drive/revert"
+	"weir/provision/runlog"
+	"weir/provision/timeout"
+)
+
+const (
+	// revertsTimeout limits reading the stack's history and Git's. A cloud backend needs a few seconds.
+	revertsTimeout = time.Minute
+	// maxHistory is the number of history entries that are searched for the update that changed a setting.
+	maxHistory = 100
+)
+
+// Reverts returns the applied changes that the stack file would undo because the checkout is out of date.
+func (s *Stack) Reverts(ctx context.Context) ([]revert.Revert, error) {
+	ctx, cancel := timeout.Limit(ctx, revertsTimeout)
+	defer cancel()
+	return revert.Find(ctx, s.file(), func() ([]revert.Update, error) { return s.updates(ctx) })
+}
+
+// updates returns the updates since the stack was last destroyed, newest first. Failed updates count, because they
+// may have been applied in part. Refreshes do not, because they apply nothing.
+func (s *Stack) updates(ctx context.Context) (updates []revert.Update, err error) {
+	if !s.Exists() {
+		return nil, nil
+	}
+	history, err := s.Place.History(ctx, maxHistory)
+	if err != nil {
+		return nil, err
+	}
+	runs, err := s.Project.Runs(s.Name).Runs()
+	if err != nil {
+		return nil, err
+	}
+	shared := s.SharedBackend() != ""
+	for _, c := range history {
+		if c.Kind == apitype.DestroyUpdate {
+			break
+		}
+		if c.Kind == apitype.UpdateUpdate && c.Config != nil {
+			updates = append(updates, revert.Update{
+				Started: c.Started, Commit: c.Environment.Head, Author: c.Environment.Author, Config: c.Config,
+				Local: !shared || slices.ContainsFunc(runs, func(r runlog.Run) bool { return covers(r, c.Started) }),
+			})
+		}
+	}
+	return updates, nil
+}
+
+// covers reports whether a run was in progress at a time that is only known to the second.
+func covers(r runlog.Run, t time.Time) bool {
+	end := r.Started.Add(time.Duration(r.Seconds * float64(time.Second)))
+	return !t.Before(r.Started.Truncate(time.Second)) && !t.After(end)
+}

@@ -1,0 +1,254 @@
+package drive
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/pulumi/pulumi/sdk/v3/go/auto/events"
+	"github.com/pulumi/pulumi/sdk/v3/go/common/apitype"
+
+	"weir/infra/provider"
+	"weir/ops/internal/drive/cli"
+	"weir/ops/internal/drive/engine"
+	"weir/ops/internal/drive/statestore"
+	"weir/provision/hint"
+)
+
+// Event is a Pulumi engine event.
+type Event = events.EngineEvent
+
+// Observer receives the engine's events as they happen. It is called from a single goroutine.
+type Observer func(Event)
+
+// operation is an engine operation and its name in messages. A dry operation changes nothing.
+type operation struct {
+	verb string
+	kind apitype.UpdateKind
+	dry  bool
+}
+
+var (
+	planOperation    = operation{"preview", apitype.UpdateUpdate, true}
+	upOperation      = operation{"update", apitype.UpdateUpdate, false}
+	downOperation    = operation{"removal", apitype.DestroyUpdate, false}
+	inspectOperation = operation{"inspection", apitype.RefreshUpdate, true}
+	refreshOperation = operation{"refresh", apitype.RefreshUpdate, false}
+)
+
+// Up updates the stack to match its config and returns the changes. It returns ErrOutdated if another run has
+// changed the stack since the last Plan.
+func (s *Stack) Up(ctx context.Context, watch Observer) (Changes, error) {
+	defer func() { *s.planned = nil }() // a plan is valid for a single Up
+	return s.forUp().run(ctx, upOperation, watch)
+}
+
+// ErrOutdated indicates that another run changed the stack after the plan was made.
+var ErrOutdated = errors.New("another run changed the stack after the plan was computed")
+
+// forUp returns a copy of the stack with the options for Up and Plan.
+func (s *Stack) forUp() *Stack {
+	return s.keepingData().With(func(o *Options) { o.PassOver, o.MovesLater = true, true })
+}
+
+// Plan previews the changes that Up would make. It returns an error for any machine that Up would refuse to
+// change, so that this is known before other machines are modified.
+func (s *Stack) Plan(ctx context.Context, watch Observer) (Changes, error) {
+	return s.forUp().run(ctx, planOperation, watch)
+}
+
+// Destroy removes the stack's resources from the machines.
+func (s *Stack) Destroy(ctx context.Context, watch Observer) (Changes, error) {
+	return s.keepingData().run(ctx, downOperation, watch)
+}
+
+// keepingData returns a copy of the stack that preserves data unless the user confirmed its deletion.
+func (s *Stack) keepingData() *Stack {
+	return s.With(func(o *Options) { o.KeepData = o.KeepData || !s.DeleteData })
+}
+
+// interruptGrace is how long an interrupted engine gets to finish its current step and save the state.
+// Restarting a service takes tens of seconds, and killing the engine earlier would leave the step's outcome
+// unknown.
+const interruptGrace = 90 * time.Second
+
+// run executes an operation.
+func (s *Stack) run(ctx context.Context, op operation, watch Observer) (Changes, error) {
+	if err := s.Others(); err != nil && op.kind != apitype.RefreshUpdate {
+		return nil, err
+	}
+	defer s.tidyFile()
+	salt, release, err := s.open(ctx, !op.dry)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	if op == planOperation {
+		s.noteBackend()
+		*s.planned = s.state()
+	}
+	rec := &record{changes: Changes{}}
+	err = s.Place.WhenFree(ctx, func() error {
+		if err := s.outdated(ctx, op); err != nil {
+			return err
+		}
+		return s.operate(ctx, salt, op, func(e Event) {
+			rec.add(e)
+			if watch != nil {
+				watch(e)
+			}
+		})
+	})
+	if locked := (*statestore.LockedError)(nil); errors.Is(err, ErrOutdated) || errors.As(err, &locked) {
+		return nil, err
+	}
+	if !op.dry {
+		if saveErr := s.Place.Saved(context.WithoutCancel(ctx)); saveErr != nil {
+			s.notify(saveErr.Error())
+		}
+	}
+	if err != nil {
+		err = s.failure(ctx, op, rec, err)
+	}
+	return rec.changes, err
+}
+
+// outdated returns ErrOutdated if op is an update and the state has changed since it was planned.
+func (s *Stack) outdated(ctx context.Context, op operation) error {
+	if op != upOperation {
+		return nil
+	}
+	if err := s.Place.Fetch(ctx); err != nil {
+		return err
+	}
+	if was := *s.planned; was != nil && !bytes.Equal(was, s.state()) {
+		return ErrOutdated
+	}
+	return nil
+}
+
+// engineMutex serializes engine runs, because the engine locates the provider through a process-wide
+// environment variable.
+var engineMutex sync.Mutex
+
+// operate runs an operation on the engine, with the provider served from this process.
+func (s *Stack) operate(ctx context.Context, salt string, op operation, watch Observer) error {
+	port, end, err := provider.Serve(ctx, s.Options)
+	if err != nil {
+		return err
+	}
+	defer end() //nolint:errcheck // the operation's result has already been reported
+	// This variable makes the engine attach to a running provider instead of starting one.
+	attached := cli.Variable{Name: "PULUMI_DEBUG_PROVIDERS", Value: fmt.Sprintf("%s:%d", provider.Name, port)}
+	if s.needsCLI() {
+		return s.cli.With(attached).Operate(ctx, s.Name, s.program, op.kind, op.dry, watch)
+	}
+	engineMutex.Lock()
+	defer engineMutex.Unlock()
+	defer isolateEnvironment(attached)()
+	return s.engine(salt).Run(ctx, op.kind, op.dry, watch)
+}
+
+// isolateEnvironment sets one Pulumi environment variable and unsets all others, which may be meant for other
+// projects. restore undoes both.
+func isolateEnvironment(set Variable) (restore func()) {
+	saved := map[string]string{}
+	for _, v := range os.Environ() {
+		if name, value, _ := strings.Cut(v, "="); strings.HasPrefix(name, "PULUMI_") {
+			saved[name] = value
+			_ = os.Unsetenv(name)
+		}
+	}
+	_ = os.Setenv(set.Name, set.Value) // fails only for an invalid name
+	return func() {
+		_ = os.Unsetenv(set.Name)
+		for name, value := range saved {
+			_ = os.Setenv(name, value)
+		}
+	}
+}
+
+// engine returns the stack's configuration for the in-process engine.
+func (s *Stack) engine(salt string) engine.Stack {
+	p := s.Project
+	return engine.Stack{
+		Name: s.Name, Project: p.file(), File: p.StackFile(s.Name), State: s.Place.StateFile(), History: s.Place.HistoryDir(), Backups: s.Place.BackupDir(),
+		Keys: p.keys(), Salt: salt, Program: s.program, Grace: interruptGrace,
+	}
+}
+
+// EngineError describes a failed engine operation.
+type EngineError struct {
+	Stack, Verb string
+	// Messages lists the errors from the engine and the provider. If they reported none, it holds the CLI's
+	// output.
+	Messages []string
+	// Interrupted is true if the user stopped the run, and Begun if it had started to change a resource.
+	// Stepped is true if it had also completed a step, or may have stopped a server.
+	Interrupted, Begun, Stepped bool
+	// Killed is true if the engine was killed by something other than ops.
+	Killed bool
+	Err    error
+}
+
+func (e *EngineError) Error() string {
+	if e.Interrupted && !e.Begun {
+		return (&statestore.InterruptedError{Stack: e.Stack}).Error()
+	}
+	if e.Interrupted && !e.Stepped {
+		return fmt.Sprintf("%s of stack %s was interrupted before any step completed; the next run will resume it", e.Verb, e.Stack)
+	}
+	if e.Interrupted {
+		return fmt.Sprintf("%s of stack %s was interrupted; completed steps were saved, but a server may be down until the next run resumes it", e.Verb, e.Stack)
+	}
+	return fmt.Sprintf("%s of stack %s failed:\n  %s", e.Verb, e.Stack, strings.Join(e.Messages, "\n  "))
+}
+
+func (e *EngineError) Unwrap() error { return e.Err }
+
+func (s *Stack) failure(ctx context.Context, op operation, rec *record, err error) error {
+	e := &EngineError{
+		Stack: s.Name, Verb: op.verb, Messages: rec.errors, Interrupted: ctx.Err() != nil, Begun: rec.begun && !op.dry, Stepped: rec.stepped || op == downOperation,
+		Killed: errors.Is(err, cli.ErrKilled), Err: err,
+	}
+	var sealed *DecryptError
+	cliErr, byCLI := errors.AsType[*cli.Error](err)
+	switch {
+	case e.Killed:
+		e.Messages = []string{err.Error()}
+	case !rec.begun && errors.As(s.CheckSecrets(ctx), &sealed): // the engine's error does not name the secret
+		e.Messages = []string{sealed.Error() + "; " + sealed.Fix()}
+	case len(rec.errors) > 0:
+		e.Messages = sortMessages(e.Messages)
+	case byCLI && cliErr.Said != "":
+		e.Messages = []string{cause(cliErr.Said)}
+	default:
+		e.Messages = []string{cause(err.Error())}
+	}
+	return e
+}
+
+// sortMessages sorts error lines, because concurrent failures arrive in any order. Hints follow all causes.
+func sortMessages(lines []string) []string {
+	var causes, hints []string
+	for _, line := range slices.Sorted(slices.Values(lines)) {
+		if hint.IsLine(line) {
+			hints = append(hints, line)
+		} else {
+			causes = append(causes, line)
+		}
+	}
+	return append(causes, hints...)
+}
+
+// IsInterrupted reports whether err comes from a run that the user stopped.
+func IsInterrupted(err error) bool {
+	var engine *EngineError
+	return errors.As(err, &engine) && engine.Interrupted || errors.Is(err, context.Canceled)
+}

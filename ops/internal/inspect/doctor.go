@@ -1,0 +1,215 @@
+package inspect
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"weir/infra/stack"
+	"weir/ops/internal/app"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/drive"
+	"weir/ops/internal/exit"
+	"weir/ops/internal/inspect/doctor"
+	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/ui/table"
+	"weir/provision/inventory"
+	"weir/provision/phrase"
+	"weir/provision/remote"
+)
+
+func (a commands) doctorCommand() *cobra.Command {
+	var format *app.Format
+	c := &cobra.Command{
+		Use:   "doctor",
+		Short: "Diagnose problems with this host, the stack, the machines and the brokers",
+		Long: `Check this host, the stack, and the connections to each machine and to the brokers. Problems are
+listed in the order in which to fix them, each with a suggested fix.
+
+This command makes no changes and works even when other commands fail. It exits with 0 if no
+problems are found, and with 10 otherwise.`,
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			r := a.diagnose(c.Context())
+			err := a.Show(*format, r, func(w io.Writer, style table.Style) error { return doctor.Write(w, r, style) })
+			if err == nil && !r.Well {
+				err = exit.Unhealthy
+			}
+			return err
+		},
+	}
+	format = app.OutputFlag(c)
+	return c
+}
+
+// diagnose runs the checks in order and records those that have to be skipped.
+func (a commands) diagnose(ctx context.Context) doctor.Report {
+	var r doctor.Report
+	cluster, explain, err := a.loadCluster(ctx, &r)
+	if err != nil {
+		r.Skip("machine", "all", "cannot determine the machines: "+err.Error())
+		r.Skip("cluster", "brokers", "cannot determine the broker addresses")
+		return r.Conclude()
+	}
+	made := ""
+	if explain != nil { // the SSH keys are generated along with the containers
+		made = "to generate it, run `ops up --stack " + a.Stack + "`"
+	}
+	r.Files(cluster, made)
+	run := a.RunInProgress()
+	if run != "" {
+		r.Advise("stack", "run", run, "wait for the run to finish, then check again; follow its progress with `ops runs show last`")
+	} else if logs, _, err := a.RunLogs(); err == nil {
+		switch app.Unfinished(logs) {
+		case "up":
+			r.Advise("stack", "run", "the last `ops up` did not finish", "to resume it, run `ops up`")
+		case "down":
+			r.Advise("stack", "run", "the last `ops down` did not finish", "run `ops up` to restore the cluster, or `ops down` to finish removing it")
+		}
+	}
+	s, err := connection.Open(ctx, cluster, a.Connection())
+	if !r.Check("cluster", "description", err, phrase.Count(len(cluster.Machines), "machine"), "fix the stack file or the inventory") {
+		return r.Conclude()
+	}
+	defer s.Close() //nolint:errcheck // read-only; a close error is harmless
+	r.Machines(ctx, s, explain)
+	reached := r.Conclude().Well
+	r.LostQuorum(ctx, s)
+	r.Cluster(ctx, s)
+	if reached { // otherwise these checks would repeat the same failures
+		found := status.Collect(ctx, s)
+		r.Disks(found.Full(), found.Tight())
+		r.CrashLoops(ctx, s, found.Machines)
+		r.Services(found.Away, found.Starting(), run != "", found.Repairable())
+		r.Partitions(found)
+	}
+	return r.Conclude()
+}
+
+// loadCluster returns the cluster description from the inventory file, the stack's state or the stack file, in
+// that order of preference.
+func (a commands) loadCluster(ctx context.Context, r *doctor.Report) (c inventory.Cluster, explain func(context.Context, string) string, err error) {
+	if a.Inventory != "" {
+		c, err = app.ReadInventory(a.Inventory)
+		r.Check("stack", "inventory", err, a.Inventory, "generate an inventory by running `ops inventory` on a host that has the stack")
+		return c, nil, err
+	}
+	p, err := a.Project()
+	if !r.Check("computer", "project", err, p.Root, "change to the directory that contains Pulumi.yaml, or set WEIR_ROOT to that directory") {
+		return c, nil, err
+	}
+	s := a.programs(r, p)
+	config, err := a.ReadConfig(p)
+	if !r.Check("stack", "config", err, p.StackFile(a.Stack), a.configHint(p)) {
+		return c, nil, err
+	}
+	if s != nil {
+		s = app.WithHostKeys(s, config)
+	}
+	var sealed *drive.DecryptError
+	if s != nil && errors.As(s.CheckSecrets(ctx), &sealed) {
+		r.Check("stack", "secrets", sealed, "", sealed.Fix())
+	}
+	explain = a.containers(ctx, r, config)
+	c = config.Inventory(p.Root)
+	up, known := a.stateOf(ctx, r, s)
+	for _, m := range returnedMachines(ctx, p.State(a.Stack).Lost()) {
+		r.Check("machines", "left", errors.New(m), "", "run `ops up --stack "+a.Stack+"`")
+	}
+	if known {
+		c = up
+		if c.Kafka != nil {
+			c.Kafka.ClusterID = p.ClusterID(a.Stack)
+		}
+	}
+	return c, explain, nil
+}
+
+// configHint returns the hint for a missing or invalid stack file.
+func (a commands) configHint(p drive.Project) string {
+	if _, err := os.Stat(p.StackFile(a.Stack)); err == nil {
+		return "fix the stack file; see docs/reference/config.md for the available keys"
+	}
+	if known, _ := p.Resources(a.Stack); known == 0 && a.Stack == app.LocalStack {
+		return "to create the stack file and deploy the stack, run: make up"
+	}
+	return p.WriteFile(a.Stack)
+}
+
+// programs checks the binaries that ops uploads to machines.
+func (a commands) programs(r *doctor.Report, p drive.Project) *drive.Stack {
+	jobs := filepath.Join(p.BinDir(), "jobs")
+	_, err := os.Stat(jobs)
+	r.Check("computer", "jobs", err, jobs, "to build the job binaries, run: make build")
+	s, err := a.Engine(p)
+	if err != nil {
+		r.Check("stack", "state", err, "", "see docs/data.md")
+	} else if err := s.CheckPassphrase(); err != nil {
+		r.Check("stack", "passphrase", err, "", "restore .weir/passphrase from a backup or a colleague; only if it is permanently lost, run `ops secret reset`")
+	}
+	return s
+}
+
+// containers checks the container engine if the stack has containers. It returns a function that explains why a
+// machine is unreachable.
+func (a commands) containers(ctx context.Context, r *doctor.Report, config stack.Config) func(context.Context, string) string {
+	made := map[string]bool{}
+	first := ""
+	for _, m := range config.Machines {
+		if m.Container {
+			made[m.Name], first = true, m.Name
+		}
+	}
+	if first == "" {
+		return nil
+	}
+	_, err := stack.ContainerState(ctx, config.Name, first)
+	if !r.Check("computer", "docker", err, "container engine is running", "to set up the container engine, run: make setup") {
+		return nil
+	}
+	if foreign := (*stack.ForeignError)(nil); errors.As(a.CheckOwner(ctx, config.Name), &foreign) {
+		r.Check("stack", "containers", fmt.Errorf("%s %s %s", foreign.Kind, foreign.Name, foreign.Reason), "", foreign.Fix)
+		return nil
+	}
+	return func(ctx context.Context, machine string) string {
+		state, err := stack.ContainerState(ctx, config.Name, machine)
+		switch {
+		case err != nil || !made[machine] || state == "running":
+			return ""
+		case state == "paused":
+			return "the container is paused; " + remote.Unpause(machine)
+		}
+		return "the container is " + state + "; to create and start it, run `ops up --stack " + a.Stack + "`"
+	}
+}
+
+// stateOf returns the cluster description from the stack's state, if the state is readable.
+func (a commands) stateOf(ctx context.Context, r *doctor.Report, s *drive.Stack) (c inventory.Cluster, known bool) {
+	up := "run `ops up --stack " + a.Stack + "`"
+	switch {
+	case s == nil:
+		r.Skip("stack", "state", "cannot read the state without the Pulumi engine; using the stack file instead")
+		return c, false
+	case !s.Exists():
+		if _, err := s.Cluster(ctx); errors.Is(err, drive.ErrElsewhere) {
+			r.Check("stack", "state", err, "", "see docs/data.md#lost-workstation")
+			return c, false
+		}
+		r.Advise("stack", "state", "the stack has never been deployed; using the stack file instead", up)
+		return c, false
+	case s.Damaged() != nil:
+		r.Check("stack", "state", errors.New("cannot read the state; using the stack file instead"), "", s.RestoreHint())
+		return c, false
+	}
+	c, err := s.Cluster(ctx)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = fmt.Errorf("read state: %w", err)
+	}
+	return c, r.Check("stack", "state", err, "readable", up)
+}

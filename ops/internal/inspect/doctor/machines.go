@@ -1,0 +1,217 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/ops/internal/connection"
+	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/ui/table"
+	"weir/provision/inventory"
+	"weir/provision/parallel"
+	"weir/provision/remote"
+	"weir/provision/timeout"
+	"weir/provision/unit"
+)
+
+const (
+	// machineTimeout bounds connecting to one machine and running a script as root.
+	machineTimeout = 12 * time.Second
+	// clusterTimeout bounds the concurrent metadata requests to all brokers.
+	clusterTimeout = 8 * time.Second
+)
+
+// Files checks the local files that are needed to connect to the machines over SSH. If the files are generated
+// along with the machines, generatedHint is the fix to suggest; otherwise it is empty.
+func (r *Report) Files(c inventory.Cluster, generatedHint string) {
+	seen := map[string]bool{}
+	for _, m := range c.Machines {
+		for h := &m.Host; h != nil; h = h.Jump {
+			r.file(seen, "key", h.PrivateKeyFile, cmp.Or(generatedHint, "put the private key at this path, or correct ssh.privateKeyFile in the stack file"))
+			r.file(seen, "known hosts", h.KnownHosts, cmp.Or(generatedHint, "connect to each machine once with ssh to verify and save its host key, or set ssh.knownHosts to a file that has the host keys"))
+			r.file(seen, "passphrase", h.PassphraseFile, "write the key's passphrase to this file and make it readable only by your user")
+			if h.Agent && h.AgentSocket == "" && os.Getenv("SSH_AUTH_SOCK") == "" && !seen["agent"] {
+				seen["agent"] = true
+				r.add("computer", "ssh agent", Bad, "the stack uses an SSH agent, but $SSH_AUTH_SOCK is not set", `start an agent and add your key: eval "$(ssh-agent)"; ssh-add`)
+			}
+		}
+	}
+}
+
+func (r *Report) file(seen map[string]bool, what, paths, fix string) {
+	for _, path := range remote.Paths(paths) {
+		if !seen[path] {
+			seen[path] = true
+			r.readable(what, path, fix)
+		}
+	}
+}
+
+func (r *Report) readable(what, path, fix string) {
+	f, err := os.Open(path)
+	if err == nil {
+		_ = f.Close()
+	}
+	r.Check("computer", what, err, path, fix)
+}
+
+// Machines checks all machines concurrently and records the findings in inventory order. If explain is not nil,
+// it supplies the hint for an unreachable machine.
+func (r *Report) Machines(ctx context.Context, s *connection.Session, explain func(ctx context.Context, machine string) string) {
+	found := parallel.Map(s.Cluster.Machines, func(m inventory.Machine) (found Report) {
+		ctx, cancel := timeout.Limit(ctx, machineTimeout)
+		defer cancel()
+		found.machine(ctx, s, m.Name, explain)
+		return found
+	})
+	for _, f := range found {
+		r.Findings = append(r.Findings, f.Findings...)
+	}
+}
+
+// rootText prints the effective user ID and the name of the init process.
+const rootText = "id -u\ncat /proc/1/comm\n"
+
+func (r *Report) machine(ctx context.Context, s *connection.Session, name string, explain func(context.Context, string) string) {
+	if _, err := s.Machine(ctx, name); err != nil {
+		fix, why := "", err.Error()
+		var failed *remote.ConnectError
+		if errors.As(err, &failed) {
+			fix, why = failed.Hint, failed.Address+": "+failed.Err.Error()
+		}
+		if explain != nil {
+			if more := explain(ctx, name); more != "" {
+				fix = more
+			}
+		}
+		if fix == "" {
+			fix = "check that the machine is up, sshd is running and no firewall blocks the connection"
+		}
+		r.add("machine", name, Bad, why, fix)
+		return
+	}
+	out, err := s.Run(ctx, name, remote.Script{Step: "become root", Text: rootText, Root: true, Limit: 1 << 10})
+	if err != nil {
+		r.add("machine", name, Bad, remote.Reason(err), "if sudo requires a password, set it with `ops secret set sudoPassword`")
+		return
+	}
+	id, boot, _ := strings.Cut(strings.TrimSpace(string(out.Stdout)), "\n")
+	switch {
+	case id != "0":
+		r.add("machine", name, Bad, fmt.Sprintf("privileged scripts run as uid %.20q instead of root", id), "check the sudo configuration on the machine")
+	case boot != "systemd":
+		r.add("machine", name, Bad, fmt.Sprintf("the init process is %.20q, but systemd is required", boot), "use a machine that runs systemd")
+	default:
+		r.add("machine", name, OK, "reachable, root access, systemd", "")
+	}
+}
+
+// Cluster checks that the brokers respond, have the expected cluster ID and have an active controller.
+func (r *Report) Cluster(ctx context.Context, s *connection.Session) {
+	if s.Cluster.Kafka == nil {
+		r.add("cluster", "brokers", Skipped, "no brokers are declared", "")
+		return
+	}
+	ctx, cancel := timeout.Limit(ctx, clusterTimeout)
+	defer cancel()
+	id, err := s.Guard(ctx)
+	var wrong *connection.WrongClusterError
+	switch {
+	case errors.As(err, &wrong):
+		r.add("cluster", "id", Bad, err.Error(), "check that the addresses belong to this cluster; if it was recreated on purpose, record its new id with `ops up`")
+	case err != nil:
+		r.add("cluster", "brokers", Bad, err.Error(), "check which services are running with `ops status`, then look for errors with `ops logs`")
+	default:
+		found := "responding"
+		if id != "" { // brokers before 0.10.1 have no cluster ID
+			found += "; cluster id " + id
+		}
+		r.add("cluster", "brokers", OK, found, "")
+		r.controllers(ctx, s)
+	}
+}
+
+// controllers reports the active controller, or why none was found. It never suggests starting a
+// controller that is running or whose state is unknown.
+func (r *Report) controllers(ctx context.Context, s *connection.Session) {
+	if !s.ExpectsLeader() || r.quorumLost() { // a leader without a majority takes a few seconds to resign
+		return
+	}
+	q := s.Quorum(ctx)
+	if q.Quorum != nil {
+		r.add("cluster", "controllers", OK, fmt.Sprintf("node %d is the active controller", q.Leader()), "")
+		return
+	}
+	fix := "check that the controllers can reach each other with `ops verify --only listeners`"
+	switch {
+	case q.Leaderless && len(q.Down) > 0:
+		fix = "find out why the controller is down with `ops logs " + strings.Join(q.Down, " ") + "`"
+	case !q.Leaderless:
+		fix = "check the network path to " + strings.Join(q.Unresponsive, ", ") + ", then rerun `ops doctor`"
+	}
+	r.add("cluster", "controllers", Bad, q.Problem(), q.Details()+"; "+fix)
+}
+
+// Disks records a problem for each full data directory and advice for each nearly full one. Both maps are keyed
+// by machine.
+func (r *Report) Disks(full, tight map[string][]status.Disk) {
+	for _, name := range slices.Sorted(maps.Keys(tight)) {
+		for _, d := range tight[name] {
+			r.Advise("machine", name, fmt.Sprintf("%s has only %s free of %s", d.Path, table.Bytes(d.FreeBytes), table.Bytes(d.TotalBytes)), "enlarge the disk, or lower retention.ms or retention.bytes")
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(full)) {
+		for _, d := range full[name] {
+			r.add("machine", name, Bad, fmt.Sprintf("disk is full: %s has %s free of %s", d.Path, table.Bytes(d.FreeBytes), table.Bytes(d.TotalBytes)),
+				"enlarge the disk or free up space; see docs/data.md#a-full-disk")
+		}
+	}
+}
+
+// CrashLoops records a problem, with its cause, for each service that is in a crash loop.
+func (r *Report) CrashLoops(ctx context.Context, s *connection.Session, machines []status.Machine) {
+	for _, m := range machines {
+		for _, v := range m.Services {
+			if !m.Reachable || !v.CrashLooping() {
+				continue
+			}
+			why := fmt.Sprintf("restarted %d times by systemd", v.Restarts)
+			if is, err := unit.Inspect(ctx, s.On(m.Name), v.Unit); err == nil {
+				why = is.Why()
+			}
+			r.add("machine", m.Name, Bad, v.Unit+" is crash-looping: "+table.Clean(why),
+				"run `ops up` to repair the service's files and data directory; if it still crashes, check `ops logs --service "+v.Component+" "+m.Name+"`")
+		}
+	}
+}
+
+// Services reports the unavailable services that ops status found. starting names the services that
+// started a moment ago, changing is true if a run is in progress, and repairable is
+// [status.Status.Repairable].
+func (r *Report) Services(down, starting []string, changing, repairable bool) {
+	if len(down) == 0 {
+		r.add("cluster", "services", OK, "all declared services are running", "")
+		return
+	}
+	fix := "run `ops up` to start the stopped services"
+	switch {
+	case r.quorumLost():
+		fix = "restore the quorum first, as described above"
+	case len(starting) > 0:
+		fix = strings.Join(starting, ", ") + "; wait for startup to finish, then check again"
+	case !repairable:
+		r.add("cluster", "services", Bad, "unavailable although no service is stopped: "+strings.Join(down, ", "),
+			"check the connections between the machines with `ops verify`, then look for errors with `ops logs`")
+		return
+	case changing:
+		fix = "if the services were stopped manually, start them with systemctl, because the current run may be waiting for them"
+	}
+	r.add("cluster", "services", Bad, "missing or not running: "+strings.Join(down, ", "), fix+"; to find out why a service exited, run `ops logs`")
+}

@@ -1,0 +1,40 @@
+package doctor
+
+import (
+	"fmt"
+
+	"weir/ops/internal/inspect/status"
+	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/remote"
+)
+
+// Partitions records a problem if any partition has no leader. It ignores leftover canary topics.
+func (r *Report) Partitions(found status.Status) {
+	var offline []string
+	var topic string
+	for _, t := range found.Topics {
+		for _, p := range t.Partitions {
+			if c := (cluster.Partition{Topic: t.Name, ID: p.ID, Leader: p.Leader}); c.Offline() && !c.OfReceipt() {
+				if offline = append(offline, c.String()); topic == "" {
+					topic = remote.Quote(remote.Plain(t.Name))
+				}
+			}
+		}
+	}
+	if len(offline) == 0 || found.Kafka == nil {
+		return
+	}
+	fix := "find the brokers that hold the replicas with `ops topic describe " + topic + "`; if their data is permanently lost, "
+	switch {
+	case r.quorumLost():
+		fix = "restore the quorum first, as described above"
+	case len(found.Away) > 0:
+		fix = "restore the services listed above first; find the brokers that hold the replicas with `ops topic describe " + topic + "`"
+	case kafka.Assume(found.Kafka.Version).Features.Has(kafka.ElectLeaders):
+		fix += "preview an unclean leader election with `ops topic elect --unclean " + topic + " --dry-run`"
+	default:
+		fix += "see docs/data.md#when-the-lost-data-was-the-only-copy"
+	}
+	r.add("cluster", "partitions", Bad, fmt.Sprintf("%s without a leader: %s", kafka.Count(int64(len(offline)), "partition"), kafka.List(offline)), fix)
+}

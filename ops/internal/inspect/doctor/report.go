@@ -1,0 +1,109 @@
+// Package doctor diagnoses problems that prevent an operator from managing a cluster. It checks everything from
+// the workstation to the brokers and lists the problems in the order in which they should be fixed.
+//
+// It has no prerequisites. If something is missing, the checks that depend on it are skipped with a reason and
+// the remaining checks still run.
+package doctor
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"weir/ops/internal/ui/table"
+	"weir/provision/phrase"
+)
+
+// State is the result of a check.
+type State string
+
+// Check states. Advice recommends a change but is not a failure. Skipped means that the check could not run
+// because an earlier one failed.
+const (
+	OK      State = "ok"
+	Bad     State = "bad"
+	Advice  State = "advice"
+	Skipped State = "skipped"
+)
+
+// Finding is the result of one check.
+type Finding struct {
+	// Part is "computer", "stack", "machine" or "cluster". Subject names what was checked within that part.
+	Part    string `json:"part"`
+	Subject string `json:"subject"`
+	State   State  `json:"state"`
+	Found   string `json:"found"`
+	// Fix is the suggested next step. It is empty if no action is needed.
+	Fix string `json:"fix,omitempty"`
+}
+
+// Report holds all findings, in the order in which to fix them. Its JSON form is stable: fields
+// are only ever added.
+type Report struct {
+	// Well is true if no finding has the state "bad".
+	Well     bool      `json:"well"`
+	Findings []Finding `json:"findings"`
+}
+
+func (r *Report) add(part, subject string, state State, found, fix string) {
+	r.Findings = append(r.Findings, Finding{part, subject, state, found, fix})
+}
+
+// Check adds a Bad finding if err is not nil and an OK finding otherwise. It reports whether the check passed.
+func (r *Report) Check(part, subject string, err error, okText, fix string) bool {
+	if err != nil {
+		r.add(part, subject, Bad, err.Error(), fix)
+		return false
+	}
+	r.add(part, subject, OK, okText, "")
+	return true
+}
+
+// Skip records that a check was skipped, and why.
+func (r *Report) Skip(part, subject, why string) { r.add(part, subject, Skipped, why, "") }
+
+// Advise records a recommendation.
+func (r *Report) Advise(part, subject, found, fix string) { r.add(part, subject, Advice, found, fix) }
+
+// Conclude sets Well from the findings and returns the report.
+func (r *Report) Conclude() Report {
+	r.Well = true
+	for _, f := range r.Findings {
+		if f.State == Bad {
+			r.Well = false
+		}
+	}
+	return *r
+}
+
+// Write writes a report as human-readable text. Findings keep their order, because later failures may be caused
+// by earlier ones.
+func Write(w io.Writer, r Report, style table.Style) error {
+	var out strings.Builder
+	t := table.Table{Style: style}
+	bad := 0
+	for _, f := range r.Findings {
+		add := t.Row
+		if f.State == Bad {
+			add = t.BadRow
+			bad++
+		}
+		add(string(f.State), f.Part, f.Subject, table.Clean(f.Found))
+	}
+	if _, err := t.WriteTo(&out); err != nil {
+		return err
+	}
+	out.WriteString("\n")
+	for _, f := range r.Findings {
+		if f.Fix != "" && f.State != OK {
+			fmt.Fprintf(&out, "%s %s: %s\n", f.Part, f.Subject, table.Clean(f.Fix))
+		}
+	}
+	if bad == 0 {
+		out.WriteString("no problems found\n")
+	} else {
+		fmt.Fprintf(&out, "%s found; apply the fixes in the order listed\n", phrase.Count(bad, "problem"))
+	}
+	_, err := io.WriteString(w, out.String())
+	return err
+}

@@ -1,0 +1,124 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"weir/ops/internal/connection"
+	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/ui/table"
+	"weir/provision/inventory"
+	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/kafkatest"
+	"weir/provision/remote"
+	"weir/provision/remote/remotetest"
+	"weir/testenv/golden"
+)
+
+func TestWrite_Golden(t *testing.T) {
+	var r Report
+	r.Check("computer", "project", nil, "/p", "")
+	r.Advise("stack", "state", "it was never brought up", "bin/ops up")
+	r.Files(inventory.Cluster{Machines: []inventory.Machine{
+		{Name: "a", Host: remote.Host{PrivateKeyFile: "/nowhere/key"}},
+		{Name: "b", Host: remote.Host{PrivateKeyFile: "/nowhere/key", Jump: &remote.Host{KnownHosts: "/nowhere/hosts"}}},
+	}}, "")
+	r.Check("machine", "a", errors.New("a:22: no route"), "", "switch it on")
+	r.Skip("cluster", "brokers", "their addresses are not known")
+	if done := r.Conclude(); done.Well {
+		t.Error("a report with something bad says that all is well")
+	}
+	var out strings.Builder
+	if err := Write(&out, r, table.Style{}); err != nil {
+		t.Fatal(err)
+	}
+	golden.Compare(t, "report.txt", out.String())
+}
+
+func TestConclude_AdviceIsNotFailure(t *testing.T) {
+	var r Report
+	r.Advise("stack", "state", "it was never brought up", "bin/ops up")
+	r.Skip("cluster", "brokers", "none are declared")
+	if !r.Conclude().Well {
+		t.Errorf("got %+v, want that all is well", r)
+	}
+}
+
+func TestServices_ReportsStoppedService(t *testing.T) {
+	for _, c := range []struct {
+		down    []string
+		healthy bool
+	}{{nil, true}, {[]string{"weir-kafka.service on weir-3"}, false}} {
+		var r Report
+		if r.Services(c.down, nil, false, true); r.Conclude().Well != c.healthy {
+			t.Errorf("away %q: got %+v, want well %v", c.down, r, c.healthy)
+		}
+	}
+}
+
+func TestCrashLoops_IncludesLastError(t *testing.T) {
+	journal := "InvocationID=\nActiveState=active\nSubState=running\nNRestarts=2\n" +
+		"Error=[now] ERROR Exiting Kafka due to fatal exception (kafka.Kafka$)\nError=java.lang.RuntimeException: No readable meta.properties files found.\n\n" +
+		"Started weir-kafka.service - Kafka broker 1.\n[now] INFO starting\n"
+	s, err := connection.Open(t.Context(), inventory.Cluster{Machines: []inventory.Machine{{Name: "a", Address: "a"}}}, connection.Options{
+		Connect: func(_ context.Context, h remote.Host) (connection.Connection, error) {
+			return struct {
+				*remotetest.Runner
+				remote.Dialer
+			}{remotetest.New("a").On(remotetest.Any(), remotetest.Stdout(journal)), nil}, nil
+		},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	healthy := status.Service{Component: "zookeeper", Unit: "weir-zookeeper.service", Active: "active", Sub: "running", PID: 1, SinceSeconds: 1}
+	crashing := status.Service{Component: "kafka", Unit: "weir-kafka.service", Active: "active", Sub: "running", PID: 2, SinceSeconds: 1, Restarts: 2}
+	var r Report
+	r.CrashLoops(t.Context(), s, []status.Machine{{Name: "a", Reachable: true, Services: []status.Service{healthy, crashing}}})
+	if len(r.Findings) != 1 || r.Conclude().Well {
+		t.Fatalf("got %+v, want one problem", r.Findings)
+	}
+	got := r.Findings[0]
+	for _, want := range []string{"weir-kafka.service is crash-looping", "after 2 automatic restarts", "No readable meta.properties files found"} {
+		if !strings.Contains(got.Found, want) {
+			t.Errorf("got %q, want %q", got.Found, want)
+		}
+	}
+	if !strings.Contains(got.Fix, "run `ops up` to repair") || !strings.Contains(got.Fix, "ops logs --service kafka a") {
+		t.Errorf("got %q, want what repairs it", got.Fix)
+	}
+}
+
+func TestServices_AdvisesWaitingDuringStartup(t *testing.T) {
+	var r Report
+	r.Services([]string{"broker 1 on a"}, []string{"weir-kafka.service on a started 9 s ago"}, false, true)
+	if fix := r.Findings[0].Fix; !strings.Contains(fix, "started 9 s ago; wait") || strings.Contains(fix, "ops up") {
+		t.Errorf("got %q, want to wait for what starts", fix)
+	}
+}
+
+// A broker still serves metadata after the controllers have lost their quorum.
+func TestCluster_ReportsLeaderlessQuorum(t *testing.T) {
+	for name, leader := range map[string]int32{"with a leader": 0, "without a leader": -1} {
+		host, port := kafkatest.BrokerWithQuorumLeader(t, leader)
+		s, err := connection.Open(t.Context(), inventory.Cluster{
+			Machines: []inventory.Machine{{Name: "a", Address: host}},
+			Kafka:    &inventory.Kafka{Version: "4.4.0", Mode: string(kafka.KRaft), Brokers: map[string]int32{"a": 0}, Port: port, Listeners: []inventory.Listener{{Name: kafka.ControllerListener, Port: port}}},
+		}, connection.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close()
+		var r Report
+		r.Cluster(t.Context(), s)
+		reported := slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.State == Bad && f.Found == cluster.NoLeader })
+		if bad := leader < 0; reported != bad || r.Conclude().Well == bad {
+			t.Errorf("%s: got %+v, want a problem: %t", name, r.Findings, bad)
+		}
+	}
+}

@@ -1,0 +1,155 @@
+package inspect
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"runtime"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"weir/infra/stack"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/exit"
+	"weir/ops/internal/inspect/top"
+	"weir/provision/hint"
+	"weir/provision/remote"
+	"weir/provision/spark"
+)
+
+func (a commands) openCommand() *cobra.Command {
+	var job string
+	var port int
+	var noBrowser bool
+	c := &cobra.Command{
+		Use:   "open [spark]",
+		Short: "Open the web UI of the popularity calculator or of Spark",
+		Long: `Print the URL of a calculator's web UI, and open it in a browser if this host has a desktop. If the
+UI requires a token, the URL is a single-use link that expires after ten minutes. You can open the
+link yourself or share it.
+
+If the UI listens only on its own machine or is unreachable from this host, it is forwarded to a
+local port over SSH until you press Ctrl-C.
+
+"ops open spark" forwards the Spark master's web UI in the same way. It links to the UIs of the
+workers and jobs. Use --job to go directly to a job's batches, executors and queries.`,
+		Args:      cobra.MatchAll(cobra.MaximumNArgs(1), cobra.OnlyValidArgs),
+		ValidArgs: []string{sparkConsole},
+		RunE: func(c *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				return a.openSpark(c.Context(), job, port, !noBrowser)
+			}
+			return a.withCalculator(c.Context(), job, func(ctx context.Context, _ *connection.Session, calculator top.Calculator) error {
+				if calculator.Job.MetricsAddress == "" {
+					return hint.Wrap(fmt.Errorf("job %s has no web UI", calculator.Job.Name), "show the most popular pages with `ops top`")
+				}
+				page := calculator.Job.Page
+				if page == nil || a.Via != "" || !top.Reachable(ctx, &net.Dialer{}, page.Address) {
+					return a.forwardPage(ctx, calculator, port, !noBrowser)
+				}
+				if page.Access == stack.Public {
+					a.browse("http://"+page.Address+"/", !noBrowser)
+					return nil
+				}
+				link, err := calculator.Invite(ctx)
+				if err != nil {
+					return err
+				}
+				a.browse("http://"+page.Address+link.Path, false) // don't start a browser: other users could read the link from its arguments
+				return nil
+			})
+		},
+	}
+	c.Flags().StringVar(&job, "job", "", "name of the calculator (if there are several) or the Spark job to open")
+	c.Flags().IntVar(&port, "port", 0, "local `port` for a web UI that is forwarded over SSH (default: any free port)")
+	c.Flags().BoolVar(&noBrowser, "no-browser", false, "print the URL without opening a browser")
+	return c
+}
+
+// sparkConsole is the argument to ops open that selects the Spark UI.
+const sparkConsole = "spark"
+
+// openSpark forwards the web UI of Spark's master or of a job's driver. These UIs have no authentication, so
+// they listen only on their machine's loopback interface.
+func (a commands) openSpark(ctx context.Context, job string, port int, browser bool) error {
+	s, err := a.Unguarded(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.Close() //nolint:errcheck // best-effort cleanup
+	if s.Cluster.Spark == nil {
+		return exit.Usage(fmt.Errorf("cluster %s does not include Spark", s.Cluster.Name))
+	}
+	pages, path := &consoles{cluster: s.Cluster, on: func(machine string) remote.Dialer { return s.On(machine) }}, "/"
+	if job != "" {
+		found, err := s.Cluster.Job(job)
+		if err != nil {
+			return exit.Usage(err)
+		}
+		if found.Console == "" {
+			return exit.Usage(fmt.Errorf("job %s does not run on Spark", job))
+		}
+		id, err := spark.AppOf(ctx, s.On(found.Machine), found.Console)
+		if err != nil {
+			return err
+		}
+		path = pathOf(id)
+	}
+	listener, err := a.listen(port)
+	if err != nil {
+		return err
+	}
+	a.Console.Note("forwarding the Spark UI over SSH; press Ctrl-C to stop")
+	a.browse("http://"+listener.Addr().String()+path, browser)
+	server := &http.Server{Handler: pages.handler(), ReadHeaderTimeout: readHeaderTimeout}
+	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
+	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+		return err
+	}
+	return nil
+}
+
+// readHeaderTimeout bounds how long a browser may take to send its request headers.
+const readHeaderTimeout = 10 * time.Second
+
+func (a commands) listen(port int) (net.Listener, error) {
+	listener, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
+	if err != nil {
+		return nil, hint.Wrap(fmt.Errorf("cannot listen on the local port: %w", err), "choose a different port with --port")
+	}
+	return listener, nil
+}
+
+// forwardPage forwards a local port to the calculator's web page until ctx is done.
+func (a commands) forwardPage(ctx context.Context, calculator top.Calculator, port int, browser bool) error {
+	listener, err := a.listen(port)
+	if err != nil {
+		return err
+	}
+	a.Console.Note(fmt.Sprintf("forwarding the web UI from %s over SSH; press Ctrl-C to stop", calculator.Job.Machine))
+	a.browse("http://"+listener.Addr().String()+"/", browser)
+	return calculator.Forward(ctx, listener)
+}
+
+// browse prints address and opens it in a browser if a desktop is available.
+func (a commands) browse(address string, browser bool) {
+	fmt.Fprintln(a.Console.Out, address)
+	opener := "xdg-open"
+	if runtime.GOOS == "darwin" {
+		opener = "open"
+	} else if os.Getenv("DISPLAY") == "" && os.Getenv("WAYLAND_DISPLAY") == "" {
+		return
+	}
+	if _, err := exec.LookPath(opener); err != nil || !browser || !a.Console.Interactive {
+		return
+	}
+	if err := exec.Command(opener, address).Run(); err != nil {
+		a.Console.Warn(fmt.Sprintf("cannot open a browser with %s: %v", opener, err))
+	}
+}

@@ -1,0 +1,37 @@
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"weir/ops/internal/drive/state"
+	"weir/provision/parallel"
+	"weir/provision/remote"
+)
+
+// lostDialTimeout is short because a lost machine may never respond again.
+const lostDialTimeout = time.Second
+
+// returnedMachines returns a warning for each machine that was removed from the stack while it was down and is
+// now reachable again. Its leftover servers interfere with the cluster until the next up. Machines behind a
+// jump host are not checked.
+func returnedMachines(ctx context.Context, lost []state.Lost) []string {
+	all := parallel.Map(lost, func(m state.Lost) string {
+		if len(m.Connection.Jump) > 0 {
+			return ""
+		}
+		dialer := net.Dialer{Timeout: lostDialTimeout}
+		conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(m.Connection.Address, strconv.Itoa(cmp.Or(m.Connection.Port, remote.DefaultPort))))
+		if err != nil {
+			return ""
+		}
+		_ = conn.Close()
+		return m.Machine + " was removed from the stack while unreachable and is back online; its leftover services (" + strings.Join(m.Services, ", ") + ") interfere with the cluster; remove them with `ops up`"
+	})
+	return slices.DeleteFunc(all, func(text string) bool { return text == "" })
+}

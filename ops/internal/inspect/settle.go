@@ -1,0 +1,103 @@
+package inspect
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/infra/stack"
+	"weir/ops/internal/app"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/exit"
+	"weir/ops/internal/inspect/verify"
+	"weir/ops/internal/inspect/verify/report"
+	"weir/provision/inventory"
+	"weir/provision/kafka"
+	"weir/provision/timeout"
+)
+
+// settleTimeout bounds the wait for a cluster to become healthy after a change. Jobs must restore their state
+// first, and a Java tool can take 20 s just to start on a busy host.
+const settleTimeout = 90 * time.Second
+
+// sparkTimeout replaces settleTimeout if a job runs on Spark, because the driver and each executor load
+// thousands of classes before the first batch.
+const sparkTimeout = 4 * time.Minute
+
+// Settling returns how long c may take to become healthy after a change.
+func Settling(c inventory.Cluster) time.Duration {
+	if slices.ContainsFunc(c.Jobs, func(j inventory.Job) bool { return j.Kind == stack.OnSpark }) {
+		return sparkTimeout
+	}
+	return settleTimeout
+}
+
+// VerifySettled verifies a cluster after an up and prints the report. It elects preferred leaders and retries
+// failed checks until they pass or wait has elapsed.
+func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, wait time.Duration) (report.Report, error) {
+	session, err := connection.Open(ctx, cluster, a.Connection())
+	if err != nil {
+		return report.Report{}, err
+	}
+	defer session.Close()
+	end := time.Now().Add(timeout.Of(ctx, wait))
+	crashes := &verify.CrashHistory{}
+	found := verify.Run(ctx, session, verify.Options{Crashes: crashes})
+	var announced []string
+	for (found.ExitCode() == exit.Unhealthy && found.MayRecover() || found.TimedOut()) && ctx.Err() == nil {
+		moved := slices.Contains(found.Unhealthy(), verify.Topics) && electPreferredLeaders(ctx, session) == nil
+		expired := time.Now().After(end)
+		if expired && !moved {
+			break
+		}
+		retry := found.Unhealthy()
+		if expired {
+			retry = []string{verify.Topics}
+		} else if !slices.Equal(retry, announced) {
+			announced = retry
+			a.Console.Note("not healthy yet; retrying checks: " + strings.Join(retry, ", "))
+		}
+		if !expired && timeout.Pause(ctx, settlePause) != nil {
+			break
+		}
+		// A check that timed out may just be slow, so give it the rest of the timeout.
+		left := max(timeout.Of(ctx, verify.RunLimit), time.Until(end))
+		// The machines are always checked again, because a service may start crashing during the retries.
+		only := append(slices.Clone(retry), verify.Machines)
+		found = found.With(verify.Run(ctx, session, verify.Options{Only: only, Timeout: left, Crashes: crashes}))
+		if expired {
+			break
+		}
+	}
+	if ctx.Err() != nil {
+		return found, app.ErrUnverified
+	}
+	_, err = commands{a}.report(found, "table")
+	return found, err
+}
+
+// settlePause is the delay between retries, needed because a check may fail immediately.
+const settlePause = 2 * time.Second
+
+// electPreferredLeaders runs a preferred leader election. Kafka does this automatically only minutes after a
+// broker returns, and never for a small imbalance.
+func electPreferredLeaders(ctx context.Context, session *connection.Session) error {
+	declared := session.Cluster.Kafka
+	version, known := kafka.LookUp(declared.Version)
+	if !known {
+		return fmt.Errorf("unknown Kafka version %s", declared.Version)
+	}
+	admin, err := session.KafkaAdmin(version)
+	if err != nil {
+		return err
+	}
+	defer admin.Close()
+	ctx, cancel := timeout.Limit(ctx, electionTimeout)
+	defer cancel()
+	return admin.ElectPreferred(ctx)
+}
+
+// electionTimeout bounds a leader election, which takes the controller tens of milliseconds.
+const electionTimeout = 10 * time.Second

@@ -1,0 +1,104 @@
+package inspect
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"weir/ops/internal/app"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/exit"
+	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/ui/table"
+	"weir/provision/inventory"
+	"weir/provision/timeout"
+)
+
+// statusInterval is the default for --interval. It is short enough to see a leader move, and polling at this
+// rate takes less than 1% of three machines' time.
+const statusInterval = 2 * time.Second
+
+func (a commands) statusCommand() *cobra.Command {
+	var watch bool
+	var interval time.Duration
+	c := &cobra.Command{
+		Use:   "status",
+		Short: "Show machines, services, versions, leaders, topics and jobs",
+		Long: `Show the current state of machines, services, versions, leaders, topics and jobs. To check that they
+work correctly, use "ops verify".
+
+Exits with 0 if everything declared is running. Exits with 10, and names the cause, if a machine,
+ZooKeeper member, broker or job does not respond, a unit is not running, a topic is missing, or a
+removed machine is back online.
+
+The output also lists data directories that are low on space (which makes "ops verify" exit with
+10), and the pending changes for machines that were down during "ops up".
+
+With --watch, the command keeps running regardless of problems, and the last poll determines the
+exit code.`,
+		Args: cobra.NoArgs,
+	}
+	format := app.OutputFlag(c)
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if interval <= 0 {
+			return exit.Usage(errors.New("--interval must be greater than 0"))
+		}
+		s, err := a.Session(c.Context())
+		if err != nil {
+			return err
+		}
+		defer s.Close() //nolint:errcheck // best-effort cleanup
+		a.NoteLastUp()
+		if watch {
+			return a.watchStatus(c.Context(), s, interval, *format)
+		}
+		return a.showStatus(c.Context(), s.Cluster, status.Collect(c.Context(), s), *format)
+	}
+	c.Flags().BoolVarP(&watch, "watch", "w", false, "refresh the status continuously until interrupted")
+	c.Flags().DurationVar(&interval, "interval", statusInterval, "refresh interval for --watch")
+	return c
+}
+
+// showStatus prints the status and returns exit.Unhealthy if anything is down.
+func (a commands) showStatus(ctx context.Context, c inventory.Cluster, found status.Status, f app.Format) error {
+	if p, err := a.Project(); err == nil { // an inventory does not contain this information
+		stack := p.State(a.Stack)
+		found.Waiting, found.Back = stack.Waiting(), returnedMachines(ctx, stack.Lost())
+		found.CARotation = stack.CARotation(c, a.StackOption())
+	}
+	err := a.Show(f, found, func(w io.Writer, style table.Style) error { return status.WriteTable(w, found, style) })
+	if err == nil && len(found.Away)+len(found.Back) > 0 {
+		err = exit.Unhealthy
+	}
+	return err
+}
+
+// clearScreen moves the cursor to the top and clears the terminal (ECMA-48).
+const clearScreen = "\x1b[H\x1b[2J"
+
+// watchStatus prints the status repeatedly. On a terminal, it redraws in place.
+func (a commands) watchStatus(ctx context.Context, s *connection.Session, interval time.Duration, f app.Format) (last error) {
+	for ctx.Err() == nil {
+		found := status.Collect(ctx, s)
+		if ctx.Err() != nil { // discard the incomplete status
+			break
+		}
+		if f == app.Table && app.IsTerminal(a.Console.Out) {
+			fmt.Fprint(a.Console.Out, clearScreen)
+		}
+		a.BeginDocument(f.String())
+		last = a.showStatus(ctx, s.Cluster, found, f)
+		if last != nil && !errors.As(last, new(exit.Code)) {
+			return last
+		}
+		if f == app.Table {
+			fmt.Fprintln(a.Console.Out)
+		}
+		_ = timeout.Pause(ctx, interval)
+	}
+	return last
+}

@@ -1,0 +1,75 @@
+package status
+
+import (
+	"fmt"
+
+	"weir/ops/internal/ui/table"
+	"weir/provision/inventory"
+)
+
+const (
+	// minFree is the default segment size. With less free space, a broker fails the next time a busy partition
+	// rolls its segment. ZooKeeper and controllers need less, because they allocate 64 MiB at a time.
+	minFree         = 1 << 30
+	minFreeMetadata = 512 << 20
+	// minFreePercent is the percentage of a file system that should be free. The requirement is capped at
+	// enoughFree, because 10% of a large disk is more than is needed.
+	minFreePercent = 10
+	enoughFree     = 50 << 30
+	// minWritable is the free space, in bytes, that a broker needs to write at all.
+	minWritable = 16 << 20
+)
+
+// Disk describes the capacity of the file system that holds a data directory.
+type Disk struct {
+	Path       string `json:"path"`
+	TotalBytes int64  `json:"totalBytes"`
+	FreeBytes  int64  `json:"freeBytes"`
+
+	component string // the component that owns the directory
+}
+
+// MinFree returns how many bytes should be free on a file system of size total that holds the component's data.
+func MinFree(component string, total int64) int64 {
+	floor := int64(minFree)
+	if component == inventory.ZooKeeperService || component == inventory.ControllerService {
+		floor = minFreeMetadata
+	}
+	return max(floor, min(total/100*minFreePercent, enoughFree))
+}
+
+// Full returns the data directories that are out of space, by machine.
+func (s Status) Full() map[string][]Disk {
+	return s.disks(func(d Disk) bool { return d.FreeBytes < minWritable })
+}
+
+// Tight returns the data directories that are low on space but not yet full, by machine.
+func (s Status) Tight() map[string][]Disk {
+	return s.disks(func(d Disk) bool { return d.FreeBytes >= minWritable && d.short() })
+}
+
+func (d Disk) short() bool { return d.FreeBytes < MinFree(d.component, d.TotalBytes) }
+
+func (s Status) disks(match func(Disk) bool) map[string][]Disk {
+	found := map[string][]Disk{}
+	for _, m := range s.Machines {
+		for _, d := range m.Disks {
+			if d.TotalBytes > 0 && match(d) {
+				found[m.Name] = append(found[m.Name], d)
+			}
+		}
+	}
+	return found
+}
+
+// lowSpace describes each data directory that is low on space.
+func (s Status) lowSpace() (all []string) {
+	for _, m := range s.Machines {
+		for _, d := range m.Disks {
+			if d.TotalBytes > 0 && d.short() {
+				all = append(all, fmt.Sprintf("%s on %s has %s free of %s", d.Path, m.Name, table.Bytes(d.FreeBytes), table.Bytes(d.TotalBytes)))
+			}
+		}
+	}
+	return all
+}

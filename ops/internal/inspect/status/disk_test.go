@@ -1,0 +1,33 @@
+package status
+
+import (
+	"strings"
+	"testing"
+
+	"weir/ops/internal/ui/table"
+)
+
+func TestLowSpace_ReportedButNotAsOutage(t *testing.T) {
+	s := Status{Machines: []Machine{
+		{Name: "a", Reachable: true, Disks: []Disk{{Path: "/k", TotalBytes: 200 << 20, FreeBytes: 8 << 20, component: "kafka"}}},
+		{Name: "b", Reachable: true, Disks: []Disk{
+			{Path: "/k", TotalBytes: 100 << 30, FreeBytes: 9 << 30, component: "kafka"},
+			{Path: "/zk", TotalBytes: 2 << 30, FreeBytes: 700 << 20, component: "zookeeper"},
+			{Path: "/more", TotalBytes: 10 << 40, FreeBytes: 60 << 30, component: "kafka"},
+		}},
+	}}
+	s.Away, s.LittleSpace = s.unavailable(), s.lowSpace()
+	var out strings.Builder
+	if err := WriteTable(&out, s, table.Style{}); err != nil {
+		t.Fatal(err)
+	}
+	if want := "\n\nlow disk space: /k on a has 8 MiB free of 200 MiB\nlow disk space: /k on b has 9.0 GiB free of 100.0 GiB\n"; !strings.HasSuffix(out.String(), want) {
+		t.Errorf("got\n%s\nwant at its end\n%s", out.String(), want)
+	}
+	if len(s.Away) > 0 { // Away determines the exit code
+		t.Errorf("got %q as what does not run", s.Away)
+	}
+	if full, tight := s.Full(), s.Tight(); len(full["a"]) != 1 || len(full["b"]) != 0 || len(tight["a"]) != 0 || len(tight["b"]) != 1 {
+		t.Errorf("full: %v, tight: %v", full, tight)
+	}
+}

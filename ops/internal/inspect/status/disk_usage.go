@@ -1,0 +1,75 @@
+package status
+
+import (
+	"context"
+	"fmt"
+
+	"weir/ops/internal/connection"
+	"weir/ops/internal/topics/topic"
+	"weir/ops/internal/ui/table"
+	"weir/provision/monitoring"
+	"weir/provision/timeout"
+)
+
+// diskUsage holds each broker's log directory usage by ID, and the days until its disks are full by machine.
+type diskUsage struct {
+	disks map[int32]topic.Disk
+	days  map[string]float64
+}
+
+// queryDiskUsage collects disk usage and omits whatever cannot be queried.
+func queryDiskUsage(ctx context.Context, s *connection.Session) (all diskUsage) {
+	if s.Cluster.Kafka == nil {
+		return all
+	}
+	ctx, cancel := timeout.Limit(ctx, brokerTimeout)
+	defer cancel()
+	addresses := map[int32]string{}
+	for machine, id := range s.Cluster.Kafka.Brokers {
+		if address, err := s.BrokerAddress(machine); err == nil {
+			addresses[id] = address
+		}
+	}
+	all.disks, _ = topic.Sizes(ctx, s, addresses) // unresponsive brokers are reported elsewhere
+	if m := s.Cluster.Monitoring; m != nil {
+		all.days, _ = monitoring.UntilFull(ctx, s, m.Address) // an unreachable Prometheus is reported elsewhere
+	}
+	return all
+}
+
+func (b *Broker) fillDiskUsage(from diskUsage) {
+	for _, r := range from.disks[b.ID].Partitions {
+		b.DataBytes += r.Bytes
+	}
+	for _, dir := range from.disks[b.ID].Dirs {
+		b.DiskBytes += max(0, dir.TotalBytes)
+	}
+	if days, watched := from.days[b.Machine]; watched {
+		b.FullInDays = &days
+	}
+}
+
+// data formats the size of the broker's data and the percentage of its disks that the data occupies.
+func (b Broker) data() string {
+	switch {
+	case b.DiskBytes > 0:
+	case b.DataBytes > 0: // brokers before Kafka 3.3 do not report disk capacity
+		return table.Bytes(b.DataBytes)
+	default:
+		return "-"
+	}
+	return fmt.Sprintf("%s, %.0f %%", table.Bytes(b.DataBytes), 100*float64(b.DataBytes)/float64(b.DiskBytes))
+}
+
+// fullIn formats the time until the broker's disks are full.
+func (b Broker) fullIn() string {
+	switch {
+	case b.FullInDays == nil:
+		return "-"
+	case *b.FullInDays >= 365:
+		return "over a year"
+	case *b.FullInDays < 1:
+		return "less than a day"
+	}
+	return fmt.Sprintf("%.0f days", *b.FullInDays)
+}

@@ -1,0 +1,84 @@
+package status
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+
+	"weir/ops/internal/connection"
+	"weir/ops/internal/ui/table"
+	"weir/provision/hdfs"
+)
+
+// HDFS describes the file system, as reported by its NameNode.
+type HDFS struct {
+	URI string `json:"uri"`
+	hdfs.View
+	// Error explains why the query to the NameNode failed. If it is set, the other fields hold no data from the
+	// NameNode.
+	Error     string     `json:"error,omitempty"`
+	DataNodes []DataNode `json:"dataNodes"`
+}
+
+// DataNode is the status of one declared DataNode.
+type DataNode struct {
+	Machine string `json:"machine"`
+	// Live is true if the DataNode reports to the NameNode and serves blocks to clients.
+	Live       bool  `json:"live"`
+	Blocks     int64 `json:"blocks"`
+	FreeBytes  int64 `json:"freeBytes"`
+	TotalBytes int64 `json:"totalBytes"`
+}
+
+// fileSystem queries the NameNode. It returns nil if the cluster has no HDFS.
+func fileSystem(ctx context.Context, s *connection.Session) *HDFS {
+	if s.Cluster.HDFS == nil {
+		return nil
+	}
+	spec := hdfs.Of(s.Cluster)
+	found := &HDFS{URI: spec.URI()}
+	view, err := spec.Ask(ctx, s.On(spec.NameNode.Machine))
+	if err != nil {
+		found.Error = err.Error()
+	}
+	found.View = view
+	for _, d := range spec.DataNodes {
+		node := view.DataNodes[d.Address]
+		found.DataNodes = append(found.DataNodes, DataNode{d.Machine, node.Live(), node.Blocks, node.Free, node.Capacity})
+	}
+	return found
+}
+
+// text summarizes the file system in one line.
+func (h HDFS) text() string {
+	switch {
+	case h.Error != "":
+		return "HDFS " + h.URI + ": " + table.Clean(h.Error)
+	case h.SafeMode != "":
+		return "HDFS " + h.URI + ", read-only: " + table.Clean(h.SafeMode)
+	}
+	text := fmt.Sprintf("HDFS %s, %d files", h.URI, h.Files)
+	if n := h.Missing; n > 0 {
+		text += fmt.Sprintf(", %d blocks missing", n)
+	}
+	if n := h.UnderReplicated; n > 0 {
+		text += fmt.Sprintf(", %d blocks under-replicated", n)
+	}
+	return text
+}
+
+func fileSystemBlock(h HDFS, style table.Style) *table.Table {
+	t := &table.Table{Style: style}
+	t.Head("DATANODE", "STATE", "BLOCKS", "FREE")
+	for _, d := range h.DataNodes {
+		switch {
+		case h.Error != "":
+			t.BadRow(d.Machine, "unknown: NameNode did not respond", "-", "-")
+		case !d.Live:
+			t.BadRow(d.Machine, "not live", "-", "-")
+		default:
+			t.Row(d.Machine, "live", strconv.FormatInt(d.Blocks, 10), table.Bytes(d.FreeBytes)+" of "+table.Bytes(d.TotalBytes))
+		}
+	}
+	return t
+}

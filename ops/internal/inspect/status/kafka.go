@@ -1,0 +1,294 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/IBM/sarama"
+
+	"weir/ops/internal/connection"
+	"weir/provision/kafka"
+	"weir/provision/kafka/migration"
+	"weir/provision/kafka/registry"
+	"weir/provision/parallel"
+	"weir/provision/timeout"
+)
+
+// brokerTimeout bounds a query to one broker: connecting, API version negotiation and one request. A healthy
+// broker completes each of these within milliseconds.
+const brokerTimeout = 6 * time.Second
+
+// Kafka is the state of the cluster as reported by its brokers.
+type Kafka struct {
+	// Version is the declared Kafka version.
+	Version string `json:"version"`
+	// ClusterID and Controller are what the first broker that answered said;
+	// Controller is -1 if no active controller was found.
+	ClusterID  string `json:"clusterId"`
+	Controller int32  `json:"controller"`
+	// Leaderless is true if brokers respond but the controller quorum has no leader.
+	Leaderless bool `json:"leaderless,omitempty"`
+	// LeaderUnknown is true if brokers respond and no active controller was found, but it may be among
+	// the controllers that did not respond.
+	LeaderUnknown bool `json:"leaderUnknown,omitempty"`
+	// Brokers lists the declared brokers, sorted by ID. Undeclared lists brokers that are registered but not
+	// declared.
+	Brokers    []Broker     `json:"brokers"`
+	Undeclared []Registered `json:"strangers,omitempty"`
+	// Controllers lists the dedicated controllers, sorted by ID.
+	Controllers []Controller `json:"controllers,omitempty"`
+	// Behind lists the feature levels that are lower than the installed version supports, as happens until an
+	// upgrade is finalized.
+	Behind []kafka.Level `json:"behind,omitempty"`
+
+	quorum connection.QuorumStatus
+}
+
+// Quorum returns the result of the search for the active controller. It is empty in ZooKeeper mode.
+func (k Kafka) Quorum() connection.QuorumStatus { return k.quorum }
+
+// Broker is the status of one declared broker.
+type Broker struct {
+	ID      int32  `json:"id"`
+	Machine string `json:"machine"`
+	Address string `json:"address"`
+	// Answers is true if the broker responded at its declared address. Otherwise, Error gives the reason.
+	Answers bool   `json:"answers"`
+	Error   string `json:"error,omitempty"`
+	// Registered is true if the broker is registered with the cluster. Advertised is its advertised address.
+	Registered bool   `json:"registered"`
+	Advertised string `json:"advertised,omitempty"`
+	// Rack is the broker's rack (failure domain). It is empty if none is set.
+	Rack string `json:"rack,omitempty"`
+	// ClusterID and Controller are the values that this broker reported, if it responded.
+	ClusterID  string `json:"clusterId,omitempty"`
+	Controller int32  `json:"controller"`
+	// Leads and Follows count the partitions for which the broker is the leader or a follower. InSync counts
+	// the partitions for which it is in the ISR.
+	Leads   int `json:"leads"`
+	Follows int `json:"follows"`
+	InSync  int `json:"inSync"`
+	// DataBytes is the total size of the broker's replicas, and DiskBytes is the capacity of its disks. Each is
+	// 0 if the broker does not report it.
+	DataBytes int64 `json:"dataBytes,omitempty"`
+	DiskBytes int64 `json:"diskBytes,omitempty"`
+	// FullInDays is the number of days until the broker's first disk fills up at the last day's growth rate. It
+	// is 365 if that takes longer or never happens. It is omitted until monitoring has collected several hours
+	// of data.
+	FullInDays *float64 `json:"fullInDays,omitempty"`
+
+	err error
+}
+
+// Err returns the error that Error describes, or nil if the broker responded.
+func (b Broker) Err() error { return b.err }
+
+// Registered is a registered broker that is not declared.
+type Registered struct {
+	ID      int32  `json:"id"`
+	Address string `json:"address"`
+}
+
+// Unresponsive reports whether the broker with the given ID is declared and failed to respond.
+func (k Kafka) Unresponsive(id int32) bool {
+	return slices.ContainsFunc(k.Brokers, func(b Broker) bool { return b.ID == id && !b.Answers })
+}
+
+// Brokers queries all declared brokers concurrently. It returns a nil *Kafka if no Kafka is declared. The
+// topics come from the controller's response if there is one, and otherwise from the first broker that
+// responded.
+func Brokers(ctx context.Context, s *connection.Session) (*Kafka, []Topic) {
+	if s.Cluster.Kafka == nil {
+		return nil, []Topic{}
+	}
+	var brokers []Broker
+	for _, m := range s.Cluster.Machines {
+		if id, ok := s.Cluster.Kafka.Brokers[m.Name]; ok {
+			address, _ := s.BrokerAddress(m.Name)
+			brokers = append(brokers, Broker{ID: id, Machine: m.Name, Address: address, Controller: -1})
+		}
+	}
+	slices.SortFunc(brokers, func(a, b Broker) int { return cmp.Compare(a.ID, b.ID) })
+	searched := make(chan connection.QuorumStatus, 1)
+	go func() { searched <- s.Quorum(ctx) }()
+	responses := make([]*sarama.MetadataResponse, len(brokers))
+	type result struct {
+		metadata *sarama.MetadataResponse
+		err      error
+	}
+	for i, a := range parallel.Map(brokers, func(b Broker) (a result) {
+		ctx, cancel := timeout.Limit(ctx, brokerTimeout)
+		defer cancel()
+		a.metadata, a.err = s.Metadata(ctx, b.Machine)
+		return a
+	}) {
+		if responses[i] = a.metadata; a.err != nil {
+			responses[i], brokers[i].Error, brokers[i].err = nil, a.err.Error(), a.err
+		}
+	}
+	quorum := <-searched
+	for _, a := range responses {
+		if a != nil && s.IsKRaft() {
+			a.ControllerID = quorum.Leader()
+		}
+	}
+	k := kafkaOf(s.Cluster.Kafka.Version, brokers, responses, quorum)
+	k.resolveController(ctx, s)
+	if k.Err() == nil && s.ExpectsLeader() && quorum.Quorum == nil {
+		k.Leaderless, k.LeaderUnknown = quorum.Leaderless, !quorum.Leaderless
+	}
+	for i, b := range k.Brokers {
+		k.Brokers[i].Advertised = s.Cluster.Kafka.ForClients(b.Advertised)
+	}
+	k.Controllers = controllers(s.Cluster.Kafka.Controllers, quorum)
+	if !slices.Contains(responses, nil) { // an unreachable broker may support lower feature levels
+		k.Behind, _ = s.UpgradableFeatures(ctx)
+	}
+	topics := topicsOf(s.Cluster.Topics, freshest(brokers, responses, quorum))
+	fillElectable(ctx, s, topics)
+	return k, markNeedsAllReplicas(s.Cluster, topics)
+}
+
+// fillElectable sets the eligible leaders of each leaderless partition. It leaves them unset if no broker
+// reports them.
+func fillElectable(ctx context.Context, s *connection.Session, topics []Topic) {
+	if !slices.ContainsFunc(topics, func(t Topic) bool { return t.Leaderless > 0 }) {
+		return
+	}
+	ctx, cancel := timeout.Limit(ctx, brokerTimeout)
+	defer cancel()
+	view, err := s.View(ctx)
+	if err != nil {
+		return
+	}
+	for _, t := range topics {
+		for i := range t.Partitions {
+			for _, p := range view.Of(t.Name) {
+				if p.ID == t.Partitions[i].ID && p.Offline() {
+					t.Partitions[i].Electable = p.Electable()
+				}
+			}
+		}
+	}
+}
+
+// resolveController corrects the controller ID if the brokers disagree, as they do after an interrupted
+// migration: once a KRaft controller is active, brokers in ZooKeeper mode report an arbitrary broker as the
+// controller.
+func (k *Kafka) resolveController(ctx context.Context, s *connection.Session) {
+	differ := func(b Broker) bool { return b.Answers && b.Controller != k.Controller }
+	if s.Cluster.ZooKeeper == nil || s.IsKRaft() || !slices.ContainsFunc(k.Brokers, differ) {
+		return
+	}
+	ensemble := registry.Registry{ZooKeeper: s.Cluster.ZooKeeperConnect(), Chroot: s.Cluster.Kafka.Chroot, Dialer: s}
+	id, known := migration.Successor(ctx, ensemble)
+	if !known {
+		return
+	}
+	k.Controller = id
+	for i, b := range k.Brokers {
+		if b.Answers {
+			k.Brokers[i].Controller = id
+		}
+	}
+}
+
+// freshest returns the freshest metadata: from the controller, otherwise from a broker that is in contact
+// with the controller, otherwise from the first broker.
+func freshest(brokers []Broker, responses []*sarama.MetadataResponse, quorum connection.QuorumStatus) *sarama.MetadataResponse {
+	var first, current *sarama.MetadataResponse
+	for i, a := range responses {
+		if a == nil {
+			continue
+		}
+		if a.ControllerID == brokers[i].ID {
+			return a
+		}
+		if quorum.Current(brokers[i].ID) {
+			current = cmp.Or(current, a)
+		}
+		first = cmp.Or(first, a)
+	}
+	return cmp.Or(current, first)
+}
+
+func kafkaOf(version string, brokers []Broker, responses []*sarama.MetadataResponse, quorum connection.QuorumStatus) *Kafka {
+	k := &Kafka{Version: version, Controller: -1, Brokers: brokers, quorum: quorum}
+	for i, a := range responses {
+		if a == nil {
+			continue
+		}
+		b := &k.Brokers[i]
+		b.Answers, b.ClusterID, b.Controller = true, clusterID(a), a.ControllerID
+	}
+	view := freshest(brokers, responses, quorum)
+	if view == nil {
+		return k
+	}
+	k.ClusterID, k.Controller = clusterID(view), view.ControllerID
+	registered, racks := map[int32]string{}, map[int32]string{}
+	for _, b := range view.Brokers {
+		registered[b.ID()], racks[b.ID()] = b.Addr(), b.Rack()
+	}
+	for i := range k.Brokers {
+		b := &k.Brokers[i]
+		b.Advertised, b.Registered = registered[b.ID]
+		b.Rack = racks[b.ID]
+		delete(registered, b.ID)
+		b.countPartitions(view)
+	}
+	for _, id := range slices.Sorted(maps.Keys(registered)) {
+		k.Undeclared = append(k.Undeclared, Registered{ID: id, Address: registered[id]})
+	}
+	return k
+}
+
+func (b *Broker) countPartitions(view *sarama.MetadataResponse) {
+	for _, t := range view.Topics {
+		for _, p := range t.Partitions {
+			switch {
+			case p.Leader == b.ID:
+				b.Leads++
+			case slices.Contains(p.Replicas, b.ID):
+				b.Follows++
+			}
+			if slices.Contains(p.Isr, b.ID) {
+				b.InSync++
+			}
+		}
+	}
+}
+
+func clusterID(a *sarama.MetadataResponse) string {
+	if a.ClusterID == nil {
+		return ""
+	}
+	return *a.ClusterID
+}
+
+// Machine returns the machine of the broker with the given ID, or "" if the broker is not declared.
+func (k *Kafka) Machine(id int32) string {
+	for _, b := range k.Brokers {
+		if b.ID == id {
+			return b.Machine
+		}
+	}
+	return ""
+}
+
+// Err returns nil if any broker responded, and otherwise an error that lists each failure.
+func (k *Kafka) Err() error {
+	var why []string
+	for _, b := range k.Brokers {
+		if b.Answers {
+			return nil
+		}
+		why = append(why, b.Error)
+	}
+	return errors.New("no broker responded: " + strings.Join(why, "; "))
+}

@@ -1,0 +1,70 @@
+package status
+
+import (
+	"context"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"weir/ops/internal/connection"
+	"weir/ops/internal/ui/table"
+	"weir/provision/inventory"
+	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/kafkatest"
+	"weir/provision/remote"
+)
+
+func TestBrokers_ControllerCutOff(t *testing.T) {
+	for _, c := range []struct {
+		name       string
+		roles      []kafkatest.Role
+		controller int32
+		want       string
+	}{
+		{"new leader", []kafkatest.Role{kafkatest.CutOff, kafkatest.Follower, kafkatest.Leader}, 2, "leader"},
+		{"unknown leader", []kafkatest.Role{kafkatest.CutOff, kafkatest.Follower, kafkatest.CutOff}, -1, "the active controller is unknown"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			n := kafkatest.NewNetwork(t, c.roles...)
+			n.Cluster.Kafka.Controllers = &inventory.Controllers{Members: n.Cluster.Kafka.Brokers, Port: kafka.DefaultControllerPort}
+			noSSH := func(context.Context, remote.Host) (connection.Connection, error) { return nil, os.ErrDeadlineExceeded }
+			s, err := connection.Open(t.Context(), n.Cluster, connection.Options{Direct: n, Connect: noSSH})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer s.Close()
+			k, _ := Brokers(t.Context(), s)
+			if k.Controller != c.controller || k.Leaderless || k.LeaderUnknown != (c.controller < 0) {
+				t.Errorf("got %+v, want controller %d", k, c.controller)
+			}
+			found := Status{Kafka: k}
+			var out strings.Builder
+			if err := WriteTable(&out, found, table.Style{}); err != nil {
+				t.Fatal(err)
+			}
+			if !strings.Contains(out.String(), c.want) || strings.Contains(out.String(), cluster.NoLeader) {
+				t.Errorf("got %s, want %q", &out, c.want)
+			}
+			if away := found.unavailable(); slices.Contains(away, "controller 1 on m1") {
+				t.Errorf("the healthy controller is listed as not running: %q", away)
+			}
+		})
+	}
+}
+
+func TestMonitoring_ExporterDown(t *testing.T) {
+	exporter := Service{Component: inventory.ExporterService, Known: true, Active: "active", Sub: "running", PID: 7, SinceSeconds: 0.1}
+	betweenCrashes, crashed := exporter, exporter
+	betweenCrashes.Restarts = 20
+	crashed.Active, crashed.Sub, crashed.PID = "activating", "auto-restart", 0
+	for service, trusted := range map[Service]bool{exporter: true, betweenCrashes: false, crashed: false} {
+		var m Monitoring
+		m.checkExporter([]Machine{{Services: []Service{service}}})
+		if strings.Contains(m.String(), "0 firing") != trusted {
+			t.Errorf("%+v: got %q, want a count of firing alerts: %t", service, m, trusted)
+		}
+	}
+}

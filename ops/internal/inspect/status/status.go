@@ -1,0 +1,88 @@
+package status
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"weir/ops/internal/connection"
+	"weir/ops/internal/drive/state"
+	"weir/provision/broker"
+	"weir/provision/timeout"
+)
+
+// collectTimeout bounds Collect. It is short because a user is waiting, yet twice as long as it takes to detect
+// a machine that drops packets.
+const collectTimeout = 8 * time.Second
+
+// Status is a snapshot of a cluster. Its JSON form is stable: fields are only ever added.
+type Status struct {
+	Cluster string `json:"cluster"`
+	// Taken is the time at which collection started. Seconds is how long it took.
+	Taken     time.Time  `json:"taken"`
+	Seconds   float64    `json:"seconds"`
+	Machines  []Machine  `json:"machines"`
+	ZooKeeper *ZooKeeper `json:"zookeeper,omitempty"`
+	Kafka     *Kafka     `json:"kafka,omitempty"`
+	HDFS      *HDFS      `json:"hdfs,omitempty"`
+	Spark     *Spark     `json:"spark,omitempty"`
+	// Monitoring holds the firing alerts. It is omitted if the cluster has no Prometheus server.
+	Monitoring *Monitoring `json:"monitoring,omitempty"`
+	Topics     []Topic     `json:"topics"`
+	Jobs       []Job       `json:"jobs"`
+	// Reassignments lists the partitions whose replicas are moving.
+	Reassignments []Reassignment `json:"reassignments,omitempty"`
+	// RaftCertificates has the restart deadline of each running node whose controller listener uses TLS.
+	RaftCertificates []RaftCertificate `json:"raftCertificates,omitempty"`
+	// Away lists everything that is declared but is missing, unreachable or not running.
+	Away []string `json:"away"`
+	// Back lists the machines that were removed from the stack while they were down and are now reachable
+	// again.
+	Back []string `json:"back,omitempty"`
+	// LittleSpace lists the data directories that are low on space.
+	LittleSpace []string `json:"littleSpace,omitempty"`
+	// Waiting lists the machines that have not yet received changes that ops up has applied to the other
+	// machines.
+	Waiting []state.Waiting `json:"waiting,omitempty"`
+	// CARotation is the CA rotation that is in progress, if any.
+	CARotation *state.CARotation `json:"caRotation,omitempty"`
+}
+
+// Collect queries all components concurrently. It returns within eight seconds or when ctx is done, even if
+// some components do not respond.
+func Collect(ctx context.Context, s *connection.Session) Status {
+	ctx, cancel := timeout.Limit(ctx, collectTimeout)
+	defer cancel()
+	started := time.Now()
+	st := Status{Cluster: s.Cluster.Name, Taken: started.UTC(), Topics: []Topic{}, Jobs: []Job{}}
+	var wg sync.WaitGroup
+	wg.Go(func() { st.Machines = Machines(ctx, s) })
+	wg.Go(func() { st.ZooKeeper = Ensemble(ctx, s) })
+	var reassignments []broker.Reassignment
+	wg.Go(func() {
+		st.Kafka, st.Topics = Brokers(ctx, s)
+		reassignments = listReassignments(ctx, s, st.Kafka, st.Topics)
+	})
+	wg.Go(func() { st.RaftCertificates, _ = RaftCertificates(ctx, s) }) // Machines reports unreachable machines
+	var usage diskUsage
+	wg.Go(func() { usage = queryDiskUsage(ctx, s) })
+	wg.Go(func() { st.HDFS = fileSystem(ctx, s) })
+	wg.Go(func() { st.Spark = workers(ctx, s) })
+	wg.Go(func() { st.Jobs = collectJobs(ctx, s) })
+	wg.Go(func() { st.Monitoring = queryAlerts(ctx, s) })
+	wg.Wait()
+	for i := range st.Jobs {
+		st.Jobs[i].fillService(st.Machines)
+	}
+	if st.Kafka != nil {
+		for i := range st.Kafka.Brokers {
+			st.Kafka.Brokers[i].fillDiskUsage(usage)
+		}
+	}
+	st.Reassignments = reassignmentsOf(reassignments, st.Kafka, usage.disks)
+	st.markStoppedControllers()
+	st.Monitoring.checkExporter(st.Machines)
+	st.Away, st.LittleSpace = st.unavailable(), st.lowSpace()
+	st.Seconds = time.Since(started).Seconds()
+	return st
+}

@@ -1,0 +1,224 @@
+package supportbundle
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"weir/ops/internal/connection"
+	"weir/ops/internal/inspect/runs"
+	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/inspect/verify"
+	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/machines/logs"
+	"weir/provision/inventory"
+	"weir/provision/remote"
+	"weir/provision/runlog"
+	"weir/provision/timeout"
+)
+
+const (
+	// machineTimeout bounds collecting system information and config files from one machine.
+	machineTimeout = 20 * time.Second
+	// machineLimit is the maximum size of one machine's output in bytes, which is mostly config files and a
+	// process list.
+	machineLimit = 8 << 20
+	// logLines is the number of recent log lines collected per machine. That covers hours on a healthy cluster
+	// and minutes on a failing one.
+	logLines = 5000
+	// runsKept is the number of recent run logs to include.
+	runsKept = 10
+)
+
+// Source specifies where the contents of a bundle come from.
+type Source struct {
+	Session *connection.Session
+	// Version is the version of ops.
+	Version string
+	// StackFile is the path of the stack file, or empty if there is none.
+	StackFile string
+	Runs      runlog.Dir
+	// Verify includes a verify report, which produces messages to the cluster.
+	Verify bool
+}
+
+// Collect adds everything that it can collect to the archive. It returns only errors from writing the archive;
+// collection failures are recorded as missing.
+func Collect(ctx context.Context, a *Archive, s Source) error {
+	c := s.Session.Cluster
+	public, _ := c.WithoutSecrets()
+	errs := []error{
+		a.Add("versions.txt", s.versions()),
+		a.AddJSON("inventory.json", public),
+		s.stackFile(a),
+		s.runs(a),
+	}
+	var wg sync.WaitGroup
+	var st status.Status
+	var entries []logs.Entry
+	var report *report.Report
+	var failures []logs.Failure
+	machines := make([]string, len(c.Machines))
+	failed := make([]error, len(c.Machines))
+	wg.Go(func() { st = status.Collect(ctx, s.Session) })
+	wg.Go(func() {
+		names := []string{}
+		for _, m := range c.Machines {
+			names = append(names, m.Name)
+		}
+		entries, _, failures = logs.Read(ctx, s.Session, logs.Query{
+			Machines: names, Lines: logLines, Units: func(m string) []string { return logs.Declared(c, m, "") },
+		})
+	})
+	if s.Verify {
+		wg.Go(func() {
+			r := verify.Run(ctx, s.Session, verify.Options{})
+			report = &r
+		})
+	}
+	for i, m := range c.Machines {
+		wg.Go(func() { machines[i], failed[i] = collectMachine(ctx, s.Session, c, m.Name) })
+	}
+	wg.Wait()
+	errs = append(errs, a.AddJSON("status.json", st), a.journals(c, entries, failures))
+	if report != nil {
+		errs = append(errs, a.AddJSON("verify.json", report))
+	}
+	for i, m := range c.Machines {
+		if failed[i] != nil {
+			a.RecordMissing("files from machine "+m.Name, failed[i])
+			continue
+		}
+		errs = append(errs, a.Add("machines/"+m.Name+".txt", machines[i]))
+	}
+	return errors.Join(append(errs, s.metrics(ctx, a))...)
+}
+
+func (s Source) versions() string {
+	k := "none"
+	if s.Session.Cluster.Kafka != nil {
+		k = s.Session.Cluster.Kafka.Version
+	}
+	return fmt.Sprintf("ops %s\nkafka %s\ncluster %s\n", s.Version, k, s.Session.Cluster.Name)
+}
+
+func (s Source) stackFile(a *Archive) error {
+	if s.StackFile == "" {
+		return nil
+	}
+	text, err := os.ReadFile(s.StackFile)
+	if err != nil {
+		a.RecordMissing("stack file", err)
+		return nil
+	}
+	return a.Add("stack.yaml", withoutSecure(string(text)))
+}
+
+// withoutSecure removes the encrypted values from a stack file, because their passphrase could be brute-forced.
+func withoutSecure(text string) string {
+	var out strings.Builder
+	for line := range strings.Lines(text) {
+		if key, _, ok := strings.Cut(line, "secure:"); ok {
+			line = key + "secure: " + hidden + "\n"
+		}
+		out.WriteString(line)
+	}
+	return out.String()
+}
+
+func (s Source) runs(a *Archive) error {
+	list, err := s.Runs.Runs()
+	if err != nil {
+		a.RecordMissing("run logs", err)
+		return nil
+	}
+	errs := []error{a.AddJSON("runs.json", list)}
+	for _, r := range list[:min(runsKept, len(list))] {
+		run, entries, err := s.Runs.Find(r.ID)
+		if err != nil {
+			a.RecordMissing("log of run "+r.ID, err)
+			continue
+		}
+		errs = append(errs, a.AddJSON("runs/"+r.ID+".json", runs.Detail{Run: run, Entries: entries}))
+	}
+	return errors.Join(errs...)
+}
+
+// journals adds one log file per service and machine.
+func (a *Archive) journals(c inventory.Cluster, entries []logs.Entry, failures []logs.Failure) error {
+	texts := map[string]*strings.Builder{}
+	for _, e := range entries {
+		name := "logs/" + e.Machine + "/" + strings.NewReplacer("/", "_").Replace(e.Unit) + ".log"
+		if texts[name] == nil {
+			texts[name] = &strings.Builder{}
+		}
+		fmt.Fprintf(texts[name], "%s %s\n", e.At.Format("2006-01-02T15:04:05.000Z"), e.Message)
+	}
+	var errs []error
+	names := make([]string, 0, len(texts))
+	for name := range texts {
+		names = append(names, name)
+	}
+	slices.Sort(names)
+	for _, name := range names {
+		errs = append(errs, a.Add(name, texts[name].String()))
+	}
+	for _, f := range failures {
+		a.RecordMissing("logs from machine "+f.Machine, f.Err)
+	}
+	return errors.Join(errs...)
+}
+
+// metrics adds each job's metrics as name-value pairs.
+func (s Source) metrics(ctx context.Context, a *Archive) error {
+	var errs []error
+	for _, j := range s.Session.Cluster.Jobs {
+		if j.MetricsAddress == "" {
+			continue
+		}
+		m, err := s.Session.Metrics(ctx, j.Machine, j.MetricsAddress)
+		if err != nil {
+			a.RecordMissing("metrics of job "+j.Name, err)
+			continue
+		}
+		errs = append(errs, a.AddJSON("metrics/"+j.Name+".json", m))
+	}
+	return errors.Join(errs...)
+}
+
+// collectMachine returns a machine's system information and the config files that weir wrote there.
+func collectMachine(ctx context.Context, s *connection.Session, c inventory.Cluster, name string) (string, error) {
+	ctx, cancel := timeout.Limit(ctx, machineTimeout)
+	defer cancel()
+	var b strings.Builder
+	b.WriteString("export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\nshow() { printf '\\n===== %s\\n' \"$*\"; \"$@\" 2>&1 | head -c 262144; }\n")
+	for _, command := range []string{"uname -a", "cat /etc/os-release", "uptime", "free -m", "df -hT", "date -u", "systemctl --version", "java -version", "systemctl --failed --no-pager", "ss -tlnp"} {
+		b.WriteString("show " + command + "\n")
+	}
+	for _, unit := range logs.Declared(c, name, "") {
+		b.WriteString("show systemctl --no-pager status " + remote.Quote(unit) + "\nshow systemctl --no-pager cat " + remote.Quote(unit) + "\n")
+	}
+	b.WriteString("for f in $(find " + remote.QuoteAll(configDirs(c)...) + " -type f -size -256k 2>/dev/null | sort | head -n 100); do show cat \"$f\"; done\necho\n")
+	out, err := s.Run(ctx, name, remote.Script{Step: "collect diagnostics", Root: true, Limit: machineLimit, Text: b.String()})
+	return string(out.Stdout), err
+}
+
+// configDirs returns the config directories and files to collect. None of them contains a private key.
+func configDirs(c inventory.Cluster) []string {
+	dirs := []string{"/etc/weir"}
+	if c.Kafka != nil && c.Kafka.ConfigFile != "" && !strings.HasPrefix(c.Kafka.ConfigFile, "/etc/weir/") {
+		dirs = append(dirs, c.Kafka.ConfigFile)
+	}
+	if c.Kafka != nil && c.Kafka.Controllers != nil && !strings.HasPrefix(c.Kafka.Controllers.ConfigFile, "/etc/weir/") {
+		dirs = append(dirs, c.Kafka.Controllers.ConfigFile)
+	}
+	if c.ZooKeeper != nil && c.ZooKeeper.ConfigFile != "" && !strings.HasPrefix(c.ZooKeeper.ConfigFile, "/etc/weir/") {
+		dirs = append(dirs, c.ZooKeeper.ConfigFile)
+	}
+	return dirs
+}

@@ -1,0 +1,87 @@
+package top
+
+import (
+	"encoding/csv"
+	"fmt"
+	"io"
+	"math/big"
+	"strconv"
+	"strings"
+
+	"weir/jobs/popularity/web"
+	"weir/ops/internal/ui/table"
+	"weir/provision/phrase"
+)
+
+// Write writes a ranking as a table.
+func Write(w io.Writer, top web.Top, style table.Style) error {
+	t := table.Table{Style: style}
+	t.Head("RANK", "PAGE", "POPULARITY", "", "CLICKS", "STAY", "LIKES")
+	for i, p := range top.Pages {
+		t.Row(strconv.Itoa(i+1), truncate(p.Page), rounded(p.Popularity), bar(p.Popularity, top.Pages[0].Popularity, style), rounded(p.Clicks), rounded(p.Stay), rounded(p.Likes))
+	}
+	if _, err := t.WriteTo(w); err != nil {
+		return err
+	}
+	state := fmt.Sprintf("%s ranking for topic %s", top.View, top.Topic)
+	if top.AsOf != nil {
+		state += fmt.Sprintf(", as of %s; %s not counted yet", top.AsOf.Local().Format("15:04:05"), phrase.Count(int(top.Lag), "record"))
+	}
+	if top.Stale {
+		state += "; " + style.Bad("Kafka is not responding")
+	}
+	_, err := fmt.Fprintln(w, "\n"+state)
+	return err
+}
+
+// WriteCSV writes a ranking as CSV, with unrounded numbers.
+func WriteCSV(w io.Writer, top web.Top) error {
+	c := csv.NewWriter(w)
+	if err := c.Write([]string{"rank", "page", "popularity", "clicks", "stay", "likes"}); err != nil {
+		return err
+	}
+	for i, p := range top.Pages {
+		if err := c.Write([]string{strconv.Itoa(i + 1), p.Page, p.Popularity, p.Clicks, p.Stay, p.Likes}); err != nil {
+			return err
+		}
+	}
+	c.Flush()
+	return c.Error()
+}
+
+// maxPageIDLen is the number of characters at which a page ID is truncated.
+const maxPageIDLen = 40
+
+func truncate(page string) string {
+	if r := []rune(page); len(r) > maxPageIDLen {
+		return string(r[:maxPageIDLen-3]) + "..."
+	}
+	return page
+}
+
+// rounded rounds a decimal string to two decimal places for display.
+func rounded(decimal string) string {
+	n, ok := new(big.Rat).SetString(decimal)
+	if !ok {
+		return decimal
+	}
+	return n.FloatString(2)
+}
+
+// width is the length of the most popular page's bar.
+const width = 20
+
+// bar returns a bar whose length is proportional to popularity relative to highest.
+func bar(popularity, highest string, style table.Style) string {
+	n, ok1 := new(big.Rat).SetString(popularity)
+	m, ok2 := new(big.Rat).SetString(highest)
+	if !ok1 || !ok2 || m.Sign() <= 0 || n.Sign() <= 0 {
+		return ""
+	}
+	share, _ := n.Quo(n, m).Float64()
+	sign := "#"
+	if style.Unicode {
+		sign = "█"
+	}
+	return strings.Repeat(sign, max(1, int(share*width+0.5)))
+}

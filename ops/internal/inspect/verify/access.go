@@ -1,0 +1,122 @@
+package verify
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"weir/ops/internal/connection"
+	"weir/ops/internal/inspect/verify/report"
+	"weir/provision/certificate"
+	"weir/provision/phrase"
+)
+
+// accessLimit allows for several concurrent connections to each broker, tunneled through SSH if needed.
+const accessLimit = 16 * time.Second
+
+// attempt is an unauthenticated connection that a secured cluster must reject.
+type attempt struct {
+	who  string
+	port int
+	as   connection.ExternalClient
+}
+
+// checkAccess passes if every broker of a secured cluster rejects clients that have no certificate, no password
+// or a certificate from another CA, and accepts users with their passwords.
+func checkAccess(ctx context.Context, c *checker, r *recorder) {
+	t := c.cluster.Kafka.TLS
+	if t.Open {
+		r.summarize("unauthenticated clients are still accepted; once all clients authenticate, enforce authentication with `ops up`")
+		return
+	}
+	untrusted, err := untrustedCertificate()
+	if err != nil {
+		r.note("cannot generate an untrusted certificate for the test: %v", err)
+		return
+	}
+	attempts := []attempt{
+		{"without a certificate on the inter-broker listener", t.BrokersPort, c.ExternalClient(true, nil)},
+		{"without a certificate", t.Port, c.ExternalClient(true, nil)},
+		{"with a certificate from an untrusted CA", t.Port, c.ExternalClient(true, untrusted)},
+		{"without encryption", t.Port, c.ExternalClient(false, nil)},
+		{"without a password", t.PasswordsPort, c.ExternalClient(true, nil)},
+	}
+	r.setActivity("waiting for brokers to reject unauthenticated connections")
+	var wg sync.WaitGroup
+	var refused, unreached atomic.Int32
+	names := brokerMachines(c.cluster)
+	r.addMachines(names...)
+	for _, name := range names {
+		for _, a := range attempts {
+			wg.Go(func() {
+				address := net.JoinHostPort(c.machine(name).Address, strconv.Itoa(a.port))
+				switch err := a.as.Probe(ctx, address); {
+				case err == nil:
+					r.fail(report.Finding{
+						Machine: name, Found: fmt.Sprintf("the broker at %s accepts connections %s", address, a.who), Expected: "the connection to be rejected", Next: "`ops preview`",
+					})
+				case inconclusive(ctx, err):
+					unreached.Add(1)
+				default:
+					c.anyResponded.Store(true)
+					refused.Add(1)
+				}
+			})
+		}
+	}
+	wg.Wait()
+	switch n := unreached.Load(); {
+	case n == int32(len(names)*len(attempts)):
+		r.fail(report.Finding{Machine: strings.Join(names, ", "), Found: "no broker is reachable", Expected: "every broker to reject unauthenticated clients", Next: "`ops status`", Late: report.AllBrokers})
+		return
+	case n > 0:
+		r.note("%d connection attempts did not reach a broker; see the other checks for the cause", n)
+	}
+	r.summarize("%d unauthenticated connections rejected%s", refused.Load(), c.checkPasswords(ctx, r))
+}
+
+// checkPasswords authenticates with each known user password. It returns a suffix for the summary with the
+// number tried.
+func (c *checker) checkPasswords(ctx context.Context, r *recorder) string {
+	r.setActivity("waiting for brokers to authenticate users")
+	refused, tried, err := c.TryPasswords(ctx)
+	if err != nil {
+		r.note("cannot test user passwords: %v", err)
+		return ""
+	}
+	for _, x := range refused {
+		r.fail(report.Finding{Machine: x.Machine, Found: "the broker rejects the password of user " + x.User, Expected: "the broker to accept the password provided by `ops env --client`", Next: "`ops up`"})
+	}
+	if tried == 0 {
+		return ""
+	}
+	return ", " + phrase.Count(tried, "password") + " tested"
+}
+
+// inconclusive reports whether an attempt failed for a reason other than rejection by a broker.
+func inconclusive(ctx context.Context, err error) bool {
+	var netErr net.Error
+	return ctx.Err() != nil || errors.Is(err, connection.ErrNotReached) || errors.As(err, &netErr) && netErr.Timeout()
+}
+
+// untrustedCertificate returns a client certificate signed by a throwaway CA that no cluster trusts.
+func untrustedCertificate() (*tls.Certificate, error) {
+	now := time.Now()
+	ca, err := certificate.NewCA("nobody", now)
+	if err != nil {
+		return nil, err
+	}
+	issued, err := ca.IssueUser("nobody", now)
+	if err != nil {
+		return nil, err
+	}
+	pair, err := tls.X509KeyPair([]byte(strings.TrimSpace(issued.Certificate)), []byte(issued.Key))
+	return &pair, err
+}

@@ -1,0 +1,89 @@
+package verify
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"weir/ops/internal/inspect/verify/report"
+	"weir/provision/hdfs"
+	"weir/provision/inventory"
+)
+
+const (
+	// hdfsLimit allows for two queries to an unresponsive NameNode (5 s each).
+	hdfsLimit = 14 * time.Second
+	// hdfsSettle is the grace period for blocks that are being replicated.
+	hdfsSettle = 4 * time.Second
+	// clientsReplication is the default replication factor of HDFS clients.
+	clientsReplication = 3
+)
+
+// checkHDFS passes if the file system is writable, all DataNodes are live, and every block has as many replicas
+// as its file requires, or one on each DataNode.
+func checkHDFS(ctx context.Context, c *checker, r *recorder) {
+	r.setActivity("waiting for the NameNode to respond")
+	spec := hdfs.Of(c.cluster)
+	var view hdfs.View
+	r.fail(settle(ctx, hdfsSettle, func(time.Time) []report.Finding {
+		var v hdfs.View
+		nameNode, err := c.Machine(ctx, spec.NameNode.Machine)
+		if err == nil {
+			c.anyResponded.Store(true)
+			v, err = spec.Ask(ctx, nameNode)
+		}
+		if err != nil {
+			m := c.machine(spec.NameNode.Machine)
+			return []report.Finding{report.Finding{
+				Machine: m.Name, Found: "HDFS: " + err.Error(), Expected: "a response from the NameNode", Next: logOf(m, hdfs.NameNodeUnit),
+			}.WithCause(err, report.SomeMachine)}
+		}
+		view = v
+		return evalHDFS(c.cluster, spec, v)
+	})...)
+	live := 0
+	for _, d := range spec.DataNodes {
+		node := view.DataNodes[d.Address]
+		r.addMachines(d.Machine)
+		if node.Live() {
+			live++
+			r.note("%s: %d blocks", d.Machine, node.Blocks)
+		}
+	}
+	if w := replicationWarning(c.cluster, spec, view); w != "" {
+		r.warn(w)
+	}
+	r.summarize("%d of %d DataNodes live, %d files, %d blocks", live, len(spec.DataNodes), view.Files, view.Blocks)
+}
+
+func evalHDFS(c inventory.Cluster, spec hdfs.Spec, v hdfs.View) (f []report.Finding) {
+	nameNode, _ := c.Machine(spec.NameNode.Machine)
+	for _, h := range spec.Judge(v, "") {
+		finding := report.Finding{Machine: nameNode.Name, Found: "HDFS: " + h.Found, Expected: h.Expected, Next: logOf(nameNode, hdfs.NameNodeUnit)}
+		if name, one := strings.CutPrefix(h.Subject, "DataNode on "); one {
+			m, _ := c.Machine(name)
+			finding.Machine, finding.Found, finding.Next = name, "HDFS DataNode: "+h.Found, logOf(m, hdfs.DataNodeUnit)
+		}
+		f = append(f, finding)
+	}
+	if v.UnderReplicated > 0 && len(spec.DataNodes) >= clientsReplication {
+		f = append(f, report.Finding{
+			Machine: nameNode.Name, Found: fmt.Sprintf("HDFS: %d of %d blocks are under-replicated", v.UnderReplicated, v.Blocks),
+			Expected: fmt.Sprintf("fully replicated blocks (up to %d replicas each)", len(spec.DataNodes)), Next: sshTo(nameNode, c.HDFS.Home+"/bin/hdfs fsck / | grep -i replica"),
+		})
+	}
+	return f
+}
+
+// replicationWarning warns about files whose replication factor exceeds the number of DataNodes. Their blocks
+// already have a replica on every DataNode; package hdfs reports blocks that have fewer.
+func replicationWarning(c inventory.Cluster, spec hdfs.Spec, v hdfs.View) string {
+	n := len(spec.DataNodes)
+	if v.UnderReplicated == 0 || n >= clientsReplication {
+		return ""
+	}
+	nameNode, _ := c.Machine(spec.NameNode.Machine)
+	return fmt.Sprintf("HDFS: %d blocks belong to files whose replication factor exceeds the number of DataNodes (%d); to lower it to %d, run %s",
+		v.UnderReplicated, n, n, sshTo(nameNode, fmt.Sprintf("HADOOP_USER_NAME=%s %s/bin/hdfs dfs -setrep %d /", c.HDFS.User, c.HDFS.Home, n)))
+}

@@ -1,0 +1,113 @@
+package verify
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/verify/recount"
+	"weir/ops/internal/inspect/verify/report"
+	"weir/provision/inventory"
+	"weir/provision/phrase"
+)
+
+// jobsLimit allows for probing the machines, then checking a job and recounting its results.
+const jobsLimit = stateTimeout + 25*time.Second
+
+// Job kinds for which verify checks more than the systemd unit.
+const (
+	kindProducer   = "producer"
+	kindCalculator = "popularity"
+)
+
+// checkJobs passes if all job units are running, producers receive acknowledgements, calculators serve their
+// web pages, and the published totals match an independent recount. The recount is exact for each partition and
+// page. It covers the records added by the latest publications, and all records since counting began if there
+// are at most 100,000 per partition. Spark and Go jobs that count the same topic must have equal totals at
+// equal offsets.
+func checkJobs(ctx context.Context, c *checker, r *recorder) {
+	r.setActivity("waiting for jobs to make progress")
+	states, err := c.states(ctx, time.Time{})
+	var wg sync.WaitGroup
+	watches := make([]*recount.Watch, len(c.cluster.Jobs))
+	for i, job := range c.cluster.Jobs {
+		if err == nil {
+			r.fail(evalJob(c.cluster, job, states)...)
+		}
+		if isStopped(job, states) {
+			continue // further checks would only report the same failure
+		}
+		r.addMachines(job.Machine)
+		switch job.Kind {
+		case kindProducer:
+			wg.Go(func() { checkProducer(ctx, c, job, r) })
+		case kindCalculator:
+			wg.Go(func() { watches[i] = checkCalculator(ctx, c, job, r) })
+			wg.Go(func() { checkPage(ctx, c, job, r) })
+		case kindSpark:
+			if job.SnapshotTopic != "" { // weir's own calculator rather than a user's program
+				wg.Go(func() { watches[i] = checkCalculator(ctx, c, job, r) })
+			}
+		}
+	}
+	wg.Wait()
+	c.compareEngines(ctx, watches, r)
+	r.summarize("%s running", phrase.Count(len(c.cluster.Jobs), "job"))
+}
+
+// evalJob checks the job's systemd unit.
+func evalJob(c inventory.Cluster, job inventory.Job, states []observe.State) []report.Finding {
+	declared, _ := c.Machine(job.Machine)
+	for _, s := range states {
+		if s.Machine != job.Machine {
+			continue
+		}
+		if s.Err != nil {
+			return []report.Finding{report.Finding{
+				Machine: s.Machine, Found: fmt.Sprintf("cannot inspect job %s: %v", job.Name, s.Err),
+				Expected: "a response over SSH", Next: sshTo(declared, ""),
+			}.WithCause(s.Err, report.SomeMachine)}
+		}
+		if u, ok := s.Unit(job.Name); ok && stopped(u) {
+			found := fmt.Sprintf("job %s is stopped", job.Name)
+			if job.Kind == kindSpark { // a user's Spark program may exit on its own
+				found += " or has exited on its own"
+			}
+			return []report.Finding{{Machine: s.Machine, Found: found, Expected: "a running job", Next: "`ops job start " + job.Name + "`"}}
+		} else if ok {
+			f := evalUnit(declared, u)
+			for i := range f {
+				f[i].Found = fmt.Sprintf("job %s: %s", job.Name, f[i].Found)
+			}
+			return f
+		}
+	}
+	return nil
+}
+
+// isStopped reports whether the job's unit was stopped cleanly.
+func isStopped(job inventory.Job, states []observe.State) bool {
+	return slices.ContainsFunc(states, func(s observe.State) bool {
+		u, ok := s.Unit(job.Name)
+		return ok && s.Machine == job.Machine && stopped(u)
+	})
+}
+
+// jobFinding returns a finding about a job on its machine.
+func (c *checker) jobFinding(job inventory.Job, expected, found string, args ...any) report.Finding {
+	return report.Finding{
+		Machine: job.Machine, Found: fmt.Sprintf("job %s: ", job.Name) + fmt.Sprintf(found, args...),
+		Expected: expected, Next: logOf(c.machine(job.Machine), job.Unit),
+	}
+}
+
+// seconds converts a declared interval to a duration, or returns fallback if none is declared.
+func seconds(declared float64, fallback time.Duration) time.Duration {
+	if declared <= 0 {
+		return fallback
+	}
+	return time.Duration(declared * float64(time.Second))
+}

@@ -1,0 +1,68 @@
+package verify
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/verify/report"
+	"weir/provision/kafka"
+	"weir/provision/remote"
+)
+
+const (
+	// keyStoresBound allows for two JVMs on a busy machine: the first check after a boot also compiles the checker.
+	keyStoresBound = 20 * time.Second
+	keyStoresLimit = keyStoresBound + 2*time.Second
+)
+
+// checkKeyStores passes if Kafka's own code, run on each machine, loads the key stores and trust stores that are on disk now and
+// the nodes would accept each other with them. It also fails for a renewed file that the machine has rejected.
+func checkKeyStores(ctx context.Context, c *checker, r *recorder) {
+	r.setActivity("loading the key stores on the machines")
+	k := c.cluster.Kafka
+	var wg sync.WaitGroup
+	for _, m := range c.cluster.Machines {
+		if _, broker := k.Brokers[m.Name]; broker || k.Controllers != nil && k.Controllers.Has(m.Name) {
+			r.addMachines(m.Name)
+			wg.Go(func() { c.keyStoresOf(ctx, m.Name, r) })
+		}
+	}
+	wg.Wait()
+	r.summarize("no key store or trust store would prevent a restart")
+}
+
+func (c *checker) keyStoresOf(ctx context.Context, machine string, r *recorder) {
+	bounded, cancel := c.bounded(ctx, keyStoresBound, "no result within")
+	defer cancel()
+	found, err := kafka.StoreChecker(c.cluster.Kafka.Home).Verify(bounded, c.On(machine))
+	if err != nil && bounded.Err() != nil && ctx.Err() == nil && c.responders.responded(machine) { // a busy machine is not a fault
+		r.warn("key store validation on " + machine + " timed out; retry with `ops verify --only keystores`")
+		return
+	}
+	if failed, is := errors.AsType[*remote.CommandError](err); is && failed.ExitCode > 0 {
+		r.fail(report.Finding{Machine: machine, Found: "cannot validate the key stores: " + failed.Why(), Expected: "a working Java and Kafka installation", Next: "`ops drift`"})
+		return
+	}
+	if err != nil {
+		r.fail(c.unprobedMachines([]observe.State{{Machine: machine, Err: err}})...)
+		return
+	}
+	c.anyResponded.Store(true)
+	if found.Unsupported {
+		r.warn("key stores on " + machine + " were not validated because its Java runtime lacks the jdk.compiler module")
+	}
+	const correct = "correct the file; the machine validates and loads it within five minutes"
+	next := "`ops up`"
+	if c.cluster.Kafka.TLS == nil {
+		next = correct
+	}
+	for _, cause := range found.Installed {
+		r.fail(report.Finding{Machine: machine, Found: "the node would fail to rejoin the cluster after a restart: " + cause, Expected: "key stores and trust stores that Kafka can use", Next: next})
+	}
+	for _, cause := range found.Rejected {
+		r.fail(report.Finding{Machine: machine, Found: "a renewed file was rejected, and the previous copy will be lost at the next reboot: " + cause, Expected: "key stores and trust stores that Kafka can use", Next: correct})
+	}
+}

@@ -1,0 +1,88 @@
+package verify
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/verify/report"
+	"weir/provision/inventory"
+	"weir/provision/kafka"
+	"weir/provision/zookeeper"
+)
+
+const (
+	// singleProbeLimit is the timeout for checks that probe the machines only once.
+	singleProbeLimit = 10 * time.Second
+	// maxUsagePercent is the percentage of a resource limit that a service may use. The rest is headroom for
+	// bursts, such as during an election.
+	maxUsagePercent = 80
+)
+
+// openFiles holds the open file limit that each component's unit should have.
+var openFiles = map[string]int64{inventory.ZooKeeperService: zookeeper.OpenFiles, inventory.KafkaService: kafka.OpenFiles, inventory.ControllerService: kafka.OpenFiles}
+
+// checkLimits passes if each running process has a sufficient open file limit (100,000, or 16,384 for
+// ZooKeeper, or less if the container engine enforces a lower limit) and uses at most 80% of that limit and of
+// vm.max_map_count.
+func checkLimits(ctx context.Context, c *checker, r *recorder) {
+	r.setActivity("querying process resource limits")
+	states, err := c.states(ctx, time.Time{})
+	if err != nil {
+		return
+	}
+	r.fail(c.unprobedMachines(states)...)
+	processes := 0
+	for _, s := range states {
+		for _, u := range s.Units {
+			if openFiles[u.Component] == 0 || u.Process == nil {
+				continue
+			}
+			processes++
+			r.addMachines(s.Machine)
+			r.fail(c.evalLimits(s, u)...)
+			r.note("%s: %s uses %d of %d file descriptors and %d of %d memory maps", s.Machine, u.Unit,
+				u.Process.Files, u.Process.Limit, u.Process.Maps, s.Maps)
+		}
+	}
+	r.summarize("open file limit is sufficient for %d processes", processes)
+}
+
+func (c *checker) evalLimits(s observe.State, u observe.Unit) (f []report.Finding) {
+	add := func(found, expected, command string) {
+		f = append(f, report.Finding{Machine: s.Machine, Found: u.Unit + found, Expected: expected, Next: command})
+	}
+	// A container engine may enforce a lower limit than the unit requests.
+	want := observe.MinKnown(openFiles[u.Component], s.Files)
+	p := u.Process
+	switch {
+	case p.Limit == 0:
+	case p.Limit < want:
+		add(fmt.Sprintf(" has an open file limit of %d", p.Limit), fmt.Sprintf("at least %d", want),
+			sshTo(c.machine(s.Machine), "systemctl cat "+u.Unit))
+	case p.Files*100 > p.Limit*maxUsagePercent:
+		add(fmt.Sprintf(" uses %d of %d file descriptors", p.Files, p.Limit), fmt.Sprintf("at most %d%% of the open file limit", maxUsagePercent),
+			logOf(c.machine(s.Machine), u.Unit))
+	}
+	if s.Maps > 0 && p.Maps*100 > s.Maps*maxUsagePercent {
+		add(fmt.Sprintf(" uses %d of %d memory maps", p.Maps, s.Maps), fmt.Sprintf("at most %d%% of vm.max_map_count", maxUsagePercent),
+			sshTo(c.machine(s.Machine), "sysctl vm.max_map_count"))
+	}
+	return f
+}
+
+// unprobedMachines returns a finding for each machine that could not be probed, so that a check cannot pass by
+// skipping it.
+func (c *checker) unprobedMachines(states []observe.State) (f []report.Finding) {
+	for _, s := range states {
+		if s.Err != nil {
+			f = append(f, report.Finding{
+				Machine: s.Machine, Found: "cannot inspect the machine: " + strings.TrimPrefix(s.Err.Error(), "machine "+s.Machine+" "),
+				Expected: "a response over SSH", Next: sshTo(c.machine(s.Machine), ""),
+			}.WithCause(s.Err, report.SomeMachine))
+		}
+	}
+	return f
+}

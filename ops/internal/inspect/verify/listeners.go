@@ -1,0 +1,150 @@
+package verify
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/verify/report"
+	"weir/provision/parallel"
+	"weir/provision/remote"
+	"weir/provision/timeout"
+)
+
+const (
+	// listenersLimit allows for waiting on unresponsive brokers (6 s) and then testing the connections.
+	listenersLimit = 16 * time.Second
+	// connectLimit bounds one connection attempt. A working route connects in milliseconds, and a lost packet
+	// is retransmitted after 1 s.
+	connectLimit = 3 * time.Second
+	// remoteConnectLimit bounds a connectivity test from a machine, including the SSH connection to it.
+	remoteConnectLimit = 8 * time.Second
+)
+
+// checkListeners passes if brokers advertise the declared addresses, and each can be reached from
+// this computer and from every broker's machine. No certificate is overdue for renewal, including
+// the certificates that the Raft clients loaded at startup.
+func checkListeners(ctx context.Context, c *checker, r *recorder) {
+	r.setActivity("querying the advertised listeners")
+	a, err := c.requireMetadata(ctx, time.Time{})
+	if err != nil {
+		r.fail(noBroker(c.cluster, err))
+		return
+	}
+	r.addMachines(brokerMachines(c.cluster)...)
+	r.fail(c.evalAdvertised(*a.kafka)...)
+	advertised := map[string]status.Broker{}
+	for _, b := range a.kafka.Brokers {
+		if b.Registered {
+			advertised[b.Advertised] = b
+		}
+	}
+	r.setActivity("waiting for connections to the advertised listeners")
+	var wg sync.WaitGroup
+	wg.Go(func() { c.dialFromHere(ctx, advertised, r) })
+	reachable := make([]int, len(brokerMachines(c.cluster)))
+	interBroker := map[string]status.Broker{} // keyed by inter-broker address
+	for address, b := range advertised {
+		interBroker[c.cluster.Kafka.AmongBrokers(address)] = b
+	}
+	for i, name := range brokerMachines(c.cluster) {
+		wg.Go(func() { reachable[i] = c.dialFrom(ctx, name, interBroker, r) })
+	}
+	wg.Go(func() { c.certificates(ctx, advertised, r) })
+	wg.Go(func() { c.raftCertificates(ctx, r) })
+	wg.Wait()
+	total := 0
+	for _, n := range reachable {
+		total += n
+	}
+	r.summarize("%d advertised listeners, %d connections between machines succeeded", len(advertised), total)
+}
+
+func (c *checker) evalAdvertised(k status.Kafka) (f []report.Finding) {
+	for _, b := range k.Brokers {
+		if b.Registered && b.Advertised != b.Address {
+			f = append(f, report.Finding{
+				Machine: b.Machine, Found: fmt.Sprintf("broker %d advertises %s", b.ID, b.Advertised), Expected: b.Address, Next: "`ops preview`",
+			})
+		}
+	}
+	return f
+}
+
+// dialFromHere connects to each listener without SSH. If none is reachable, this host is outside the cluster's
+// network, which is not a failure.
+func (c *checker) dialFromHere(ctx context.Context, advertised map[string]status.Broker, r *recorder) {
+	ctx, cancel := timeout.Limit(ctx, connectLimit)
+	defer cancel()
+	addresses := slices.Sorted(maps.Keys(advertised))
+	failed := parallel.Map(addresses, func(address string) error {
+		conn, err := c.DialDirect(ctx, "tcp", address)
+		if err == nil {
+			conn.Close()
+		}
+		return err
+	})
+	if !slices.Contains(failed, nil) {
+		r.note("no listener is reachable without SSH; this host appears to be outside the cluster's network")
+		return
+	}
+	for i, err := range failed {
+		if err != nil {
+			b := advertised[addresses[i]]
+			r.fail(report.Finding{
+				Machine: b.Machine, Found: fmt.Sprintf("broker %d at %s is unreachable from this host although other brokers are reachable: %v", b.ID, addresses[i], err),
+				Expected: "a successful connection", Next: sshTo(c.machine(b.Machine), "iptables-save; nft list ruleset"),
+			})
+		}
+	}
+}
+
+// dialFrom connects from the named machine to each listener and returns how many were reachable.
+func (c *checker) dialFrom(ctx context.Context, name string, advertised map[string]status.Broker, r *recorder) int {
+	ctx, cancel := c.bounded(ctx, remoteConnectLimit, "no response within")
+	defer cancel()
+	addresses := slices.Sorted(maps.Keys(advertised))
+	result, err := c.Run(ctx, name, remote.Script{Step: "connect", Text: connectScript(addresses, c.scaled(connectLimit)), Limit: observe.MaxOutputBytes})
+	if err != nil {
+		r.fail(c.unprobedMachines([]observe.State{{Machine: name, Err: err}})...)
+		return 0
+	}
+	lines := strings.Split(strings.TrimSpace(string(result.Stdout)), "\n")
+	if lines[0] != "tried" {
+		r.note("skipped the connection tests from %s because bash is not installed there", name)
+		return 0
+	}
+	open := 0
+	for _, address := range addresses {
+		if slices.Contains(lines, address) {
+			open++
+			continue
+		}
+		b := advertised[address]
+		r.fail(report.Finding{
+			Machine: name, Found: fmt.Sprintf("%s cannot reach broker %d on %s at %s", name, b.ID, b.Machine, address),
+			Expected: fmt.Sprintf("a connection within %.0f s", c.scaled(connectLimit).Seconds()), Next: sshTo(c.machine(name), "iptables-save; nft list ruleset"),
+			To: b.Machine,
+		})
+	}
+	return open
+}
+
+// connectScript returns a script that tries all addresses concurrently and prints the reachable ones. It uses
+// bash's /dev/tcp because no other network client is installed on every machine.
+func connectScript(addresses []string, limit time.Duration) string {
+	return "export LC_ALL=C\ncommand -v bash >/dev/null || exit 0\necho tried\n" +
+		fmt.Sprintf("timeout %.0f", limit.Seconds()) + ` bash -c '
+try() {
+  host=${1%:*} host=${host#[} host=${host%]}
+  { : <"/dev/tcp/$host/${1##*:}"; } 2>/dev/null && printf "%s\n" "$1"
+}
+for a do try "$a" & done
+wait' bash ` + remote.QuoteAll(addresses...) + " || true\n"
+}

@@ -1,0 +1,171 @@
+package verify
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/verify/report"
+	"weir/provision/inventory"
+	"weir/provision/unit"
+)
+
+const (
+	// machinesLimit allows for probing unresponsive machines twice (7 s each).
+	machinesLimit = 16 * time.Second
+	// machinesSettle is the grace period for a newly started unit to begin listening.
+	machinesSettle = 5 * time.Second
+)
+
+// stoppedState is the state in /proc/PID/stat of a process that was stopped by a signal.
+const stoppedState = "T"
+
+// checkMachines passes if every machine is reachable over SSH, all server units are running, enabled and
+// listening on their ports, no process has been stopped by a signal, and no service is in a crash loop.
+func checkMachines(ctx context.Context, c *checker, r *recorder) {
+	r.setActivity("waiting for machines to respond")
+	var states []observe.State
+	poll := func(eval func(inventory.Cluster, observe.State) []report.Finding, keep bool) func(time.Time) []report.Finding {
+		return func(from time.Time) (f []report.Finding) {
+			if seen, err := c.states(ctx, from); err == nil && keep {
+				states = keepLastKnown(states, seen)
+			} else if err == nil {
+				states = seen
+			}
+			for _, s := range states {
+				f = append(f, eval(c.cluster, s)...)
+			}
+			return f
+		}
+	}
+	failures := settle(ctx, machinesSettle, poll(evalMachine, false))
+	r.fail(failures...)
+	r.setActivity("waiting for recently started services to stabilize")
+	wait := unit.SteadyAfter
+	if len(failures) > 0 {
+		wait = 0 // don't wait, because the check has already failed
+	}
+	for _, f := range settle(ctx, wait, poll(evalRestarts, true)) {
+		name, _, _ := strings.Cut(f.Found, " ")
+		alreadyReported := func(w report.Finding) bool { return w.Machine == f.Machine && strings.HasPrefix(w.Found, name) }
+		if name != "" && !slices.ContainsFunc(failures, alreadyReported) {
+			r.fail(f)
+		}
+	}
+	running := 0
+	for _, s := range states {
+		r.addMachines(s.Machine)
+		r.warn(c.crashes.recovered(s)...)
+		var units []string
+		for _, u := range s.Units {
+			if _, ok := server(c.cluster, s.Machine, u.Component); !ok {
+				continue
+			}
+			if u.Running() {
+				running++
+			}
+			units = append(units, fmt.Sprintf("%s %s, pid %d, %d restarts", u.Unit, u.State(), u.PID, u.Restarts))
+		}
+		if s.Err == nil {
+			r.note("%s: %s", s.Machine, strings.Join(units, "; "))
+		}
+	}
+	r.summarize("%d machines, %d units running", len(states), running)
+}
+
+// server returns the declared service for a component. It excludes optional services, and jobs, which have
+// their own check.
+func server(c inventory.Cluster, machine, component string) (inventory.Service, bool) {
+	for _, s := range c.Services(machine) {
+		if s.Name == component && !s.Job && !s.Optional {
+			return s, true
+		}
+	}
+	return inventory.Service{}, false
+}
+
+func evalMachine(c inventory.Cluster, s observe.State) (f []report.Finding) {
+	declared, _ := c.Machine(s.Machine)
+	if s.Err != nil {
+		return []report.Finding{report.Finding{
+			Machine: s.Machine, Found: s.Err.Error(), Expected: "a response over SSH", Next: sshTo(declared, ""),
+		}.WithCause(s.Err, report.SomeMachine)}
+	}
+	for _, u := range s.Units {
+		if service, ok := server(c, s.Machine, u.Component); ok {
+			f = append(f, evalUnit(declared, u)...)
+			f = append(f, evalPort(c, s, u, service.Port)...)
+		}
+	}
+	for _, job := range s.Jobs {
+		if !slices.ContainsFunc(c.Services(s.Machine), func(known inventory.Service) bool { return known.Unit == job }) {
+			f = append(f, report.Finding{
+				Machine: s.Machine, Found: job + " is installed but not declared in the stack file", Expected: "only declared jobs; this unit may be a stale copy of one",
+				Next: "add the job to the stack file and run `ops up`, or stop it with " + sshTo(declared, "systemctl disable --now "+job),
+			})
+		}
+	}
+	return f
+}
+
+// evalRestarts reports services and jobs that are in a crash loop. For a unit that has only just started, it
+// returns an empty finding so that the caller polls again.
+func evalRestarts(c inventory.Cluster, s observe.State) (f []report.Finding) {
+	m, _ := c.Machine(s.Machine)
+	for _, u := range s.Units {
+		switch {
+		case u.Restarting():
+			f = append(f, report.Finding{
+				Machine: s.Machine, Found: u.Unit + " " + unit.DescribeRestarts(int(u.Restarts), u.Since), Expected: "a service that keeps running", Next: logOf(m, u.Unit),
+			})
+		case u.Running() && u.Since > 0 && u.Since < unit.SteadyAfter:
+			f = append(f, report.Finding{Machine: s.Machine})
+		}
+	}
+	return f
+}
+
+// evalUnit reports a unit that is not running, whose process was stopped by a signal, or that is not enabled at
+// boot.
+func evalUnit(m inventory.Machine, u observe.Unit) (f []report.Finding) {
+	switch {
+	case !u.Running():
+		next := logOf(m, u.Unit)
+		if stopped(u) || u.Load == "not-found" {
+			next = "`ops up`"
+		}
+		f = append(f, report.Finding{Machine: m.Name, Found: u.Unit + " is " + u.State(), Expected: "active (running)", Next: next})
+	case u.Process != nil && u.Process.State == stoppedState:
+		f = append(f, report.Finding{
+			Machine: m.Name, Found: fmt.Sprintf("%s: process %d was stopped by a signal", u.Unit, u.PID), Expected: "a running process",
+			Next: sshTo(m, "systemctl kill --kill-who=main --signal=CONT "+u.Unit),
+		})
+	}
+	if u.Load == "loaded" && u.Enabled != "" && u.Enabled != "enabled" {
+		f = append(f, report.Finding{
+			Machine: m.Name, Found: fmt.Sprintf("%s is %s and will not start at boot", u.Unit, u.Enabled), Expected: "enabled", Next: "`ops up`",
+		})
+	}
+	return f
+}
+
+// stopped reports whether a unit was stopped cleanly rather than having failed.
+func stopped(u observe.Unit) bool {
+	return u.Load == "loaded" && u.Active == "inactive" && u.Result == "success"
+}
+
+// evalPort checks on the machine itself that the service is listening. Network reachability is checked
+// separately.
+func evalPort(c inventory.Cluster, s observe.State, u observe.Unit, port int) []report.Finding {
+	if !u.Running() || port == 0 || s.Ports[port] {
+		return nil
+	}
+	m, _ := c.Machine(s.Machine)
+	return []report.Finding{{
+		Machine: s.Machine, Found: fmt.Sprintf("%s is running but not listening on port %d", u.Unit, port),
+		Expected: fmt.Sprintf("a listener on port %d", port), Next: logOf(m, u.Unit),
+	}}
+}

@@ -1,0 +1,201 @@
+package recount
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/IBM/sarama"
+
+	"weir/jobs/popularity/snapshot"
+	"weir/ops/internal/topics/records"
+	"weir/provision/inventory"
+	"weir/provision/timeout"
+)
+
+// snapshotTail is the number of messages read from the end of the snapshot topic. With the article's few pages,
+// that covers several minutes. With many pages it is less than one publication, and the watch waits for the
+// next ones.
+const snapshotTail = 2000
+
+// bounds holds the start and end offset of each partition of a topic.
+type bounds struct{ Start, End map[int32]int64 }
+
+// ReadBounds fetches the start and end offsets of a topic.
+func ReadBounds(ctx context.Context, client sarama.Client, topic string) (bounds, error) {
+	b := bounds{map[int32]int64{}, map[int32]int64{}}
+	partitions, err := timeout.Bounded(ctx, func() ([]int32, error) { return client.Partitions(topic) })
+	if err != nil {
+		return b, fmt.Errorf("topic %s: %w", topic, err)
+	}
+	for _, p := range partitions {
+		if b.Start[p], err = records.Start(ctx, client, topic, p); err == nil {
+			b.End[p], err = records.End(ctx, client, topic, p)
+		}
+		if err != nil {
+			return b, fmt.Errorf("list offsets of %s-%d: %w", topic, p, err)
+		}
+	}
+	return b, nil
+}
+
+// Watch observes a calculator's snapshots until they are conclusive.
+type Watch struct {
+	Job   inventory.Job
+	Input bounds
+	Spans *spans
+	Fed   bool
+	// first holds, for each partition, the input offset covered by the latest snapshot that existed when the
+	// watch started.
+	first map[int32]int64
+}
+
+// Follow reads the tail of the snapshot topic and then follows new publications. It stops when the snapshots
+// have caught up with the input topic and there is something to recount, or when limit elapses. Use Unproven to
+// find out what is still missing.
+func (w *Watch) Follow(ctx context.Context, client sarama.Client, limit time.Duration) error {
+	topic, err := ReadBounds(ctx, client, w.Job.SnapshotTopic)
+	if err != nil {
+		return err
+	}
+	consumer, err := sarama.NewConsumerFromClient(client)
+	if err != nil {
+		return err
+	}
+	defer consumer.Close()
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	messages, complete := make(chan *sarama.ConsumerMessage), make(chan int32)
+	failures := make(chan error, len(topic.End))
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	defer cancel()
+	for p, end := range topic.End {
+		old := records.Range{Topic: w.Job.SnapshotTopic, Partition: p, From: max(topic.Start[p], end-snapshotTail), To: end}
+		wg.Go(func() {
+			if err := tail(ctx, client, consumer, old, messages, complete); err != nil {
+				failures <- err
+			}
+		})
+	}
+	return w.fold(ctx, len(topic.End), messages, complete, failures)
+}
+
+// fold processes snapshot messages. behind is the number of partitions whose existing tail has not yet been
+// read.
+func (w *Watch) fold(ctx context.Context, behind int, messages <-chan *sarama.ConsumerMessage, complete <-chan int32, failures <-chan error) error {
+	var assembler snapshot.Assembler
+	for {
+		if behind == 0 {
+			w.markFirst()
+			if w.proven() {
+				return nil
+			}
+		}
+		select {
+		case m := <-messages:
+			if err := w.take(&assembler, m); err != nil {
+				return fmt.Errorf("%s-%d, offset %d: %w", m.Topic, m.Partition, m.Offset, err)
+			}
+		case <-complete:
+			behind--
+		case err := <-failures:
+			return err
+		case <-ctx.Done():
+			if behind > 0 {
+				return fmt.Errorf("did not reach the end of topic %s in time: %w", w.Job.SnapshotTopic, context.Cause(ctx))
+			}
+			w.markFirst()
+			return nil
+		}
+	}
+}
+
+// take adds a publication if m completes one for the job's input topic. It ignores tombstones.
+func (w *Watch) take(a *snapshot.Assembler, m *sarama.ConsumerMessage) error {
+	if m.Value == nil {
+		return nil
+	}
+	message, err := snapshot.Decode(m.Key, m.Value)
+	if err != nil {
+		return err
+	}
+	if next, complete := a.Add(message); complete && next.Topic == w.Job.Topic {
+		w.Spans.add(next)
+	}
+	return nil
+}
+
+func (w *Watch) markFirst() {
+	if w.first != nil {
+		return
+	}
+	w.first = map[int32]int64{}
+	for p, one := range w.Spans.Of {
+		w.first[p] = one.Until
+	}
+}
+
+// proven reports whether the snapshots of every partition have caught up or are advancing, and there are
+// records to recount if any are expected.
+func (w *Watch) proven() bool {
+	for p := range w.Input.End {
+		if w.stalled(p) {
+			return false
+		}
+	}
+	return !w.Fed || w.Spans.Records() > 0
+}
+
+// stalled reports whether a partition has uncounted records and its snapshots did not advance during the watch.
+func (w *Watch) stalled(p int32) bool {
+	one := w.Spans.Of[p]
+	if one == nil {
+		return w.Input.End[p] > w.Input.Start[p]
+	}
+	first, seen := w.first[p]
+	return one.Until < w.Input.End[p] && seen && one.Until <= first
+}
+
+// tail sends a partition's messages to messages, starting at the beginning of old, until ctx is done. After the
+// last message in old, it sends the partition number to complete.
+func tail(ctx context.Context, client sarama.Client, consumer sarama.Consumer, old records.Range, messages chan<- *sarama.ConsumerMessage, complete chan<- int32) error {
+	err := records.Follower{
+		Range:    old,
+		Each:     func(m *sarama.ConsumerMessage) { send(ctx, messages, m) },
+		Complete: func() { send(ctx, complete, old.Partition) },
+		Trouble:  func(error) {}, // errors may be transient; missing snapshots are reported later
+	}.Run(ctx, client, consumer)
+	if ctx.Err() != nil {
+		return nil
+	}
+	return fmt.Errorf("read %s-%d from offset %d: %w", old.Topic, old.Partition, old.From, err)
+}
+
+func send[T any](ctx context.Context, to chan<- T, v T) {
+	select {
+	case to <- v:
+	case <-ctx.Done():
+	}
+}
+
+// Unproven lists the reasons why the snapshots seen within limit are inconclusive.
+func (w *Watch) Unproven(limit time.Duration) (reasons []string) {
+	for _, p := range slices.Sorted(maps.Keys(w.Input.End)) {
+		switch one := w.Spans.Of[p]; {
+		case !w.stalled(p):
+		case one == nil:
+			reasons = append(reasons, fmt.Sprintf("no complete snapshot of partition %d appeared in topic %s within %s", p, w.Job.SnapshotTopic, limit))
+		default:
+			reasons = append(reasons, fmt.Sprintf("snapshots of partition %d are stuck at offset %d of %d and did not advance within %s",
+				p, one.Until, w.Input.End[p], limit))
+		}
+	}
+	if len(reasons) == 0 && w.Fed && w.Spans.Records() == 0 {
+		reasons = append(reasons, fmt.Sprintf("topic %s received no messages between two snapshots within %s although a producer is declared", w.Job.Topic, limit))
+	}
+	return reasons
+}

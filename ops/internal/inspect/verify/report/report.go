@@ -1,0 +1,205 @@
+// Package report defines the results of health checks and formats them as text and JUnit XML.
+package report
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"weir/ops/internal/exit"
+)
+
+// Outcome is the result of a check: "ok", "failed" or "skipped".
+type Outcome string
+
+// Check outcomes.
+const (
+	OK      Outcome = "ok"
+	Failed  Outcome = "failed"
+	Skipped Outcome = "skipped"
+)
+
+// unknown is the outcome displayed for a check that did not finish.
+const unknown Outcome = "unknown"
+
+// displayOutcome returns the outcome to show in tables and JUnit reports.
+func (r Result) displayOutcome() Outcome {
+	if r.Unknown {
+		return unknown
+	}
+	return r.Outcome
+}
+
+// Report holds the results of a verify run. Its JSON form is stable: fields are only ever added.
+type Report struct {
+	// Cluster is the name of the cluster in the stack.
+	Cluster string `json:"cluster"`
+	// Healthy is true if at least one check ran and none failed.
+	Healthy bool `json:"healthy"`
+	// Error explains why the cluster could not be checked, or could be checked only in part. It is empty if
+	// every check completed or a failure was found.
+	Error string `json:"error,omitempty"`
+	// Started is the start time of the run, and Seconds is its duration.
+	Started time.Time `json:"started"`
+	Seconds float64   `json:"seconds"`
+	// Checks lists all checks in a fixed order, including those that were skipped.
+	Checks []Result `json:"checks"`
+
+	// Usage is true if Error was caused by invalid options.
+	Usage bool `json:"-"`
+	// late is true if Error lists checks that timed out.
+	late bool
+}
+
+// Result is the result of one check.
+type Result struct {
+	// Name is the name of the check, as accepted by --only.
+	Name string `json:"name"`
+	// Title is a short description of the check.
+	Title string `json:"title"`
+	// Outcome is "ok", "failed" or "skipped".
+	Outcome Outcome `json:"outcome"`
+	// Unknown is true if the check did not finish, because it was interrupted or timed out even though the
+	// machines responded. No problem was found, but Outcome is "failed" because the check could not confirm
+	// that the cluster is healthy.
+	Unknown bool `json:"unknown,omitempty"`
+	// Summary is a short description of the result.
+	Summary string `json:"summary,omitempty"`
+	// Reason explains why the check was skipped.
+	Reason string `json:"reason,omitempty"`
+	// Machines lists the machines that have findings or, if there are no findings, the machines that were
+	// checked.
+	Machines []string `json:"machines"`
+	// Findings lists the problems that were found. It is empty if the outcome is "ok".
+	Findings []Finding `json:"findings"`
+	// Warnings lists things that work now but will fail under foreseeable conditions. Warnings do not affect
+	// the outcome.
+	Warnings []string `json:"warnings,omitempty"`
+	// WarnedOf holds the topic that each of the leading warnings refers to, so that warnings that differ only
+	// by topic can be merged for display.
+	WarnedOf []string `json:"-"`
+	// Evidence lists what the check observed, even if it found no problems.
+	Evidence []string `json:"evidence"`
+	// Seconds is the duration of the check.
+	Seconds float64 `json:"seconds"`
+}
+
+// Finding describes one problem.
+type Finding struct {
+	// Machine is the affected machine, or a comma-separated list of machines. It is empty only if the finding
+	// applies to the cluster as a whole.
+	Machine string `json:"machine,omitempty"`
+	// Found is the actual state, and Expected is the desired state.
+	Found    string `json:"found"`
+	Expected string `json:"expected"`
+	// Next is a command that helps to diagnose or fix the problem.
+	Next string `json:"next"`
+
+	// Topic is the affected topic, if any.
+	Topic string `json:"-"`
+	// Late identifies what timed out, if the finding is only a timeout.
+	Late Party `json:"-"`
+	// To is the target machine of a failed connection, if it differs from Machine.
+	To string `json:"-"`
+	// All is true if the check needs all brokers. Asked is true if the check queried the broker on Machine.
+	All   bool `json:"-"`
+	Asked bool `json:"-"`
+	// Cause is true if the finding is a root cause, which is never attributed to another finding.
+	Cause bool `json:"-"`
+	// Follows is a comma-separated list of the machines whose failure caused this finding, and From describes
+	// that failure.
+	Follows string `json:"-"`
+	From    string `json:"-"`
+}
+
+// ExitCode returns 0 if the cluster is healthy, 10 if it is unhealthy, 1 if it could not be checked, and 2 if
+// the options were invalid.
+func (r Report) ExitCode() exit.Code {
+	switch {
+	case r.Usage:
+		return exit.Misused
+	case r.Error != "":
+		return exit.Failed
+	case r.Healthy:
+		return exit.OK
+	}
+	return exit.Unhealthy
+}
+
+// TimedOut reports whether some checks timed out and no other problem was found.
+func (r Report) TimedOut() bool { return r.late }
+
+// Unhealthy returns the names of the checks that failed or did not finish in time.
+func (r Report) Unhealthy() []string {
+	var names []string
+	for _, c := range r.Checks {
+		if c.Outcome == Failed {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}
+
+// Reasons lists the failed checks, each with its first finding and the suggested next step.
+func (r Report) Reasons() string {
+	var all []string
+	for _, c := range r.Checks {
+		if c.Outcome != Failed {
+			continue
+		}
+		text := c.Name
+		if len(c.Findings) > 0 {
+			text += " (" + c.Findings[0].Found + "; next: " + c.Findings[0].Next + ")"
+		}
+		all = append(all, text)
+	}
+	return strings.Join(all, ", ")
+}
+
+// persistentChecks lists the checks whose failures do not resolve over time.
+var persistentChecks = []string{"disk", "clock", "limits"}
+
+// MayRecover reports whether any failure may resolve without intervention.
+func (r Report) MayRecover() bool {
+	return slices.ContainsFunc(r.Checks, func(c Result) bool {
+		return c.Outcome == Failed && (!slices.Contains(persistentChecks, c.Name) || slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.Asked }))
+	})
+}
+
+// With returns a copy of the report in which the checks that were run again have their new results.
+func (r Report) With(rerun Report) Report {
+	merged := r
+	merged.Checks = slices.Clone(r.Checks)
+	for i, c := range rerun.Checks {
+		if c.Outcome != Skipped {
+			merged.Checks[i] = c
+		}
+	}
+	merged.Healthy, merged.Error, merged.Seconds, merged.late = false, rerun.Error, r.Seconds+rerun.Seconds, false
+	if rerun.late || (r.Error == "" || r.late) && rerun.Error == NothingResponded {
+		merged.Error = "" // the cluster responded during the earlier run
+	}
+	merged.Conclude()
+	return merged
+}
+
+// Conclude sets Healthy from the results. It also sets Error if some checks are unknown and none failed.
+func (r *Report) Conclude() {
+	ran, unknown := false, []string(nil)
+	for _, c := range r.Checks {
+		switch {
+		case c.Unknown:
+			unknown = append(unknown, c.Name)
+		case c.Outcome == Failed:
+			return
+		}
+		ran = ran || c.Outcome == OK
+	}
+	if r.Error == "" && len(unknown) > 0 {
+		r.Error, r.late = tooSlow(unknown), true
+	}
+	r.Healthy = ran && r.Error == ""
+}
+
+// NothingResponded is the Error of a report on a cluster in which no machine or broker responded.
+const NothingResponded = "no machine or broker responded"

@@ -1,0 +1,168 @@
+package verify
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/IBM/sarama"
+
+	"weir/ops/internal/connection"
+	"weir/ops/internal/inspect/verify/observe"
+	"weir/provision/broker"
+	"weir/provision/kafka"
+)
+
+// Topic configs that the checks inspect.
+const (
+	minISRSetting  = "min.insync.replicas"
+	uncleanSetting = "unclean.leader.election.enable"
+)
+
+// adminLimit bounds requests to the controller. The controller may be the unresponsive node, and its response
+// is not worth a check's entire timeout.
+const adminLimit = 4 * time.Second
+
+// settings holds the effective configs and the reassignments in progress.
+type settings struct {
+	// topics holds each topic's configs: all of them for declared topics, and only those that affect writes for
+	// other topics.
+	topics map[string]topicSettings
+	// throttled holds the broker-level throttles, by machine.
+	throttled map[string][]string
+	// moving holds the partitions that are being reassigned, by topic. It is nil if the controller did not
+	// report them.
+	moving map[string][]int32
+	err    error
+}
+
+// topicSettings holds a topic's effective configs and the subset that is overridden at the topic level.
+type topicSettings struct{ effective, overrides map[string]string }
+
+// minISR returns the topic's min.insync.replicas, or 0 if it is unknown.
+func (t topicSettings) minISR() int {
+	n, _ := strconv.Atoi(t.effective[minISRSetting])
+	return n
+}
+
+// settings fetches the configs of the topics in a from the responsive brokers. It reuses a query that started
+// at or after from.
+func (c *checker) settings(ctx context.Context, from time.Time, a clusterMetadata) (settings, error) {
+	return c.configs.since(ctx, from, func() settings { return c.querySettings(a) })
+}
+
+func (c *checker) querySettings(a clusterMetadata) settings {
+	s := settings{topics: map[string]topicSettings{}, throttled: map[string][]string{}, moving: map[string][]int32{}}
+	if !has(c.cluster, kafka.IncrementalConfig) {
+		s.queryRegistry(c, names(a.topics))
+		return s // old brokers do not report configs, or omit their source
+	}
+	var mu sync.Mutex
+	var failed []error
+	var wg sync.WaitGroup
+	for _, b := range a.kafka.Brokers {
+		if !b.Answers {
+			continue
+		}
+		wg.Go(func() {
+			found, err := c.queryBrokerSettings(b.Machine, names(a.topics))
+			mu.Lock()
+			defer mu.Unlock()
+			if err != nil {
+				failed = append(failed, fmt.Errorf("broker on %s: %w", b.Machine, err))
+				return
+			}
+			if len(found.throttled) > 0 {
+				s.throttled[b.Machine] = found.throttled
+			}
+			maps.Copy(s.topics, found.topics)
+		})
+	}
+	wg.Wait()
+	if len(s.topics) == 0 {
+		s.err = errors.Join(failed...)
+	}
+	ctx, cancel := context.WithTimeout(c.ctx, c.scaled(adminLimit))
+	defer cancel()
+	s.moving, _ = c.Reassigning(ctx)
+	return s
+}
+
+// queryRegistry reads the topic overrides from ZooKeeper. It assumes that the broker defaults are as declared.
+func (s *settings) queryRegistry(c *checker, topics []string) {
+	r := c.Registry()
+	if r == nil {
+		return
+	}
+	for _, name := range topics {
+		t, err := r.Describe(c.ctx, name)
+		if err != nil && !errors.Is(err, kafka.ErrNoTopic) {
+			s.err = err
+			return
+		}
+		inForce := map[string]string{minISRSetting: strconv.Itoa(c.cluster.Kafka.MinInsyncReplicas)}
+		maps.Copy(inForce, t.Config)
+		s.topics[name] = topicSettings{effective: inForce, overrides: t.Config}
+	}
+}
+
+type brokerSettings struct {
+	topics    map[string]topicSettings
+	throttled []string
+}
+
+// queryBrokerSettings fetches one broker's throttles and the configs of the given topics.
+func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSettings, error) {
+	self := broker.One(c.cluster.Kafka.Brokers[machine])
+	queries := []broker.ConfigQuery{{Subject: self, Names: broker.BrokerThrottles}}
+	for _, topic := range topics {
+		q := broker.ConfigQuery{Subject: broker.Topic(topic)}
+		if !c.declares(topic) && topic != ProbeTopic {
+			q.Names = slices.Concat([]string{minISRSetting}, broker.TopicThrottles)
+		}
+		queries = append(queries, q)
+	}
+	responses, err := connection.WithBroker(c.ctx, c.Session, machine, func(b *sarama.Broker) ([]broker.ConfigResult, error) {
+		return broker.Settings(b, queries...)
+	})
+	out := brokerSettings{topics: map[string]topicSettings{}}
+	if err != nil {
+		return out, err
+	}
+	for _, a := range responses {
+		switch {
+		case a.Err != nil: // the topic was deleted in the meantime
+		case a.Subject == self:
+			for _, e := range a.Settings {
+				if e.Value != "" && e.Source != sarama.SourceDefault && slices.Contains(broker.BrokerThrottles, e.Name) {
+					out.throttled = append(out.throttled, e.Name+"="+observe.Word(e.Value))
+				}
+			}
+		default:
+			t := topicSettings{effective: map[string]string{}, overrides: map[string]string{}}
+			for _, e := range a.Settings {
+				t.effective[e.Name] = e.Value
+				if e.Source == sarama.SourceTopic {
+					t.overrides[e.Name] = e.Value
+				}
+			}
+			out.topics[a.Subject.Name] = t
+		}
+	}
+	return out, nil
+}
+
+// declares reports whether the inventory lists the topic.
+func (c *checker) declares(topic string) bool {
+	for _, t := range c.cluster.Topics {
+		if t.Name == topic {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,52 @@
+package verify
+
+import (
+	"fmt"
+	"net"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/IBM/sarama"
+
+	"weir/ops/internal/connection"
+	"weir/ops/internal/inspect/status"
+	"weir/provision/inventory"
+	"weir/provision/remote"
+)
+
+func TestQuerySettings_FindsReassignmentWithSlowController(t *testing.T) {
+	server := sarama.NewMockBroker(t, 1)
+	defer server.Close()
+	a := clusterMetadata{kafka: &status.Kafka{}}
+	metadata := sarama.NewMockMetadataResponse(t).SetController(1).SetBroker(server.Addr(), 1)
+	for i := range 100 {
+		name := fmt.Sprintf("topic-%d", i)
+		metadata.SetLeader(name, 0, 1)
+		a.topics = append(a.topics, status.Topic{Name: name, Declared: true, Exists: true, Partitions: []status.Partition{{ID: 0}}})
+	}
+	moves := &sarama.ListPartitionReassignmentsResponse{}
+	moves.AddBlock("topic-99", 0, []int32{1, 2}, []int32{2}, []int32{1})
+	server.SetLatency(50 * time.Millisecond)
+	server.SetHandlerByMap(map[string]sarama.MockResponse{
+		"ApiVersionsRequest":                sarama.NewMockApiVersionsResponse(t).SetApiKeys([]sarama.ApiVersionsResponseKey{{ApiKey: 3, MaxVersion: 7}, {ApiKey: 46}}),
+		"MetadataRequest":                   metadata,
+		"ListPartitionReassignmentsRequest": sarama.NewMockWrapper(moves),
+	})
+	_, port, _ := net.SplitHostPort(server.Addr())
+	n, _ := strconv.Atoi(port)
+	cluster := inventory.Cluster{
+		Name:     "test",
+		Machines: []inventory.Machine{{Name: "node1", Address: "127.0.0.1", Host: remote.Host{Name: "node1", Address: "127.0.0.1"}}},
+		Kafka:    &inventory.Kafka{Version: "3.9.2", Brokers: map[string]int32{"node1": 1}, Port: n},
+	}
+	s, err := connection.Open(t.Context(), cluster, connection.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	c := &checker{Session: s, cluster: cluster, ctx: t.Context()}
+	if got := c.querySettings(a).moving; len(got["topic-99"]) != 1 {
+		t.Errorf("got the moves %v, want that of topic-99", got)
+	}
+}

@@ -1,0 +1,307 @@
+package verify
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/IBM/sarama"
+
+	jobs "weir/jobs/cluster"
+	"weir/ops/internal/inspect/verify/report"
+	"weir/provision/broker"
+	"weir/provision/inventory"
+	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/registry"
+	"weir/provision/timeout"
+)
+
+const (
+	// ProbeTopic is the topic that verify writes to. The first run creates it, and it is then kept, because
+	// creating and deleting it on every run would load the controller.
+	ProbeTopic = jobs.CheckTopic
+	// probeRetention is used for both retention.ms and segment.ms, because only closed segments are deleted.
+	probeRetention = 10 * time.Minute
+	// probeReplicas is the replication factor if there are enough brokers.
+	probeReplicas = 3
+	// topicReady bounds the wait for every partition to have a leader. That took 5 s on a freshly started
+	// cluster on busy machines.
+	topicReady = 15 * time.Second
+	// topicPoll is the polling interval during that wait.
+	topicPoll = 100 * time.Millisecond
+)
+
+// probeTopic describes the probe topic as this run found or created it.
+type probeTopic struct {
+	// leaders and replicas hold the broker IDs of each partition's leader and replicas.
+	leaders  map[int32]int32
+	replicas map[int32][]int32
+	err      error
+}
+
+// probeTopicFor waits for the probe topic and fails the check if it does not become ready.
+func (c *checker) probeTopicFor(ctx context.Context, r *recorder) (topic probeTopic, ok bool) {
+	r.setActivity("waiting for the probe topic")
+	if topic = c.probeTopicReady(ctx); topic.err != nil {
+		r.fail(c.noProbeTopic(topic.err))
+		return topic, false
+	}
+	return topic, true
+}
+
+// probeTopicReady ensures that the topic exists, has a partition for each broker, and that every eligible
+// broker leads one. The result is shared by all checks.
+func (c *checker) probeTopicReady(ctx context.Context) probeTopic {
+	topic, err := c.probe.since(ctx, time.Time{}, func() (t probeTopic) {
+		if t.leaders, t.replicas, t.err = c.prepareTopic(c.ctx); t.err == nil {
+			c.anyResponded.Store(true)
+		}
+		return t
+	})
+	if err != nil {
+		return probeTopic{err: fmt.Errorf("topic %s did not become ready in time: %w", ProbeTopic, err)}
+	}
+	return topic
+}
+
+func (c *checker) prepareTopic(ctx context.Context) (leaders map[int32]int32, replicas map[int32][]int32, err error) {
+	ctx, cancel := context.WithTimeout(ctx, c.scaled(topicReady))
+	defer cancel()
+	changed := false // change the topic at most once per run; remaining problems become findings
+	want := len(c.cluster.Kafka.Brokers)
+	for {
+		found, err := c.describeTopic(ctx)
+		if err != nil {
+			return nil, nil, err
+		}
+		leaders, moved := leadersOf(found)
+		missing := c.missingAssignments(found)
+		complete := len(found.Partitions) >= want && (len(missing) == 0 || changed)
+		switch {
+		case complete && len(leaders) == len(found.Partitions) && (len(moved) == 0 || changed):
+			if !changed || c.leadershipPropagated(ctx, leaders) {
+				return leaders, replicasOf(found), nil
+			}
+		case changed:
+		case !complete:
+			had := len(found.Partitions)
+			if err = c.createOrExtendTopic(ctx, found, missing); err == nil {
+				want = had + len(missing)
+			} else if had >= want { // the topic is usable, and brokers that lead nothing are reported later
+				err = nil
+			}
+			changed = true
+		case len(moved) > 0:
+			// If the election fails, the broker that leads nothing is reported later.
+			_ = c.elect(ctx, moved)
+			changed = true
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+		if timeout.Pause(ctx, topicPoll) != nil {
+			return nil, nil, fmt.Errorf("only %d of %d partitions of topic %s have a leader after %s",
+				len(leaders), max(want, len(found.Partitions)), ProbeTopic, c.scaled(topicReady))
+		}
+	}
+}
+
+func replicasOf(t *sarama.TopicMetadata) map[int32][]int32 {
+	all := map[int32][]int32{}
+	for _, p := range t.Partitions {
+		all[p.ID] = p.Replicas
+	}
+	return all
+}
+
+// leadershipPropagated reports whether every leader knows that it leads its partition. The controller notifies
+// the brokers one at a time.
+func (c *checker) leadershipPropagated(ctx context.Context, leaders map[int32]int32) bool {
+	for partition, leader := range leaders {
+		resp, err := c.Metadata(ctx, brokerMachine(c.cluster, leader))
+		if err != nil {
+			continue // the probe messages will expose this broker
+		}
+		knows := slices.ContainsFunc(resp.Topics, func(t *sarama.TopicMetadata) bool {
+			return t.Name == ProbeTopic && slices.ContainsFunc(t.Partitions, func(p *sarama.PartitionMetadata) bool {
+				return p.ID == partition && p.Leader == leader
+			})
+		})
+		if !knows {
+			return false
+		}
+	}
+	return true
+}
+
+// describeTopic returns the probe topic's metadata, which has no partitions if the topic does not exist.
+func (c *checker) describeTopic(ctx context.Context) (*sarama.TopicMetadata, error) {
+	resp, err := c.AnyMetadata(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range resp.Topics {
+		if t.Name == ProbeTopic {
+			return t, nil
+		}
+	}
+	return &sarama.TopicMetadata{Name: ProbeTopic}, nil
+}
+
+// leadersOf returns each partition's leader, and the partitions that are not led by their preferred leader even
+// though it is in sync.
+func leadersOf(t *sarama.TopicMetadata) (leaders map[int32]int32, moved []int32) {
+	leaders = map[int32]int32{}
+	for _, p := range t.Partitions {
+		if p.Leader < 0 {
+			continue
+		}
+		leaders[p.ID] = p.Leader
+		if len(p.Replicas) > 0 && p.Leader != p.Replicas[0] && slices.Contains(p.Isr, p.Replicas[0]) {
+			moved = append(moved, p.ID)
+		}
+	}
+	slices.Sort(moved)
+	return leaders, moved
+}
+
+// missingAssignments returns the replica assignment of a new partition for each broker that is not the
+// preferred leader of any partition. This happens if a broker was added later, or was drained and lost its
+// partition.
+func (c *checker) missingAssignments(found *sarama.TopicMetadata) [][]int32 {
+	return slices.DeleteFunc(assign(slices.Sorted(maps.Values(c.cluster.Kafka.Brokers))), func(wanted []int32) bool {
+		return slices.ContainsFunc(found.Partitions, func(p *sarama.PartitionMetadata) bool {
+			return len(p.Replicas) > 0 && p.Replicas[0] == wanted[0]
+		})
+	})
+}
+
+// createOrExtendTopic creates the topic with the given assignment, or adds those partitions if it exists.
+func (c *checker) createOrExtendTopic(ctx context.Context, found *sarama.TopicMetadata, assignment [][]int32) error {
+	if r := c.Registry(); r != nil {
+		return c.createOrExtendLegacyTopic(ctx, r, found, assignment)
+	}
+	admin, err := c.Admin(ctx)
+	if err != nil {
+		return err
+	}
+	defer admin.Close() //nolint:errcheck // best-effort cleanup
+	if had := len(found.Partitions); had > 0 {
+		err = admin.Extend(ctx, ProbeTopic, had, assignment)
+	} else {
+		err = admin.CreateAssigned(ctx, ProbeTopic, assignment, probeSettings(len(assignment[0]), true))
+	}
+	// A controller may complete the request even after a timeout. The caller checks the result next.
+	var netErr net.Error
+	if err == nil || errors.Is(err, sarama.ErrTopicAlreadyExists) || cluster.Unfinished(err) || errors.As(err, &netErr) && netErr.Timeout() {
+		return nil
+	}
+	return fmt.Errorf("create topic %s with replicas %v: %w", ProbeTopic, assignment, err)
+}
+
+// assign returns one partition per broker, with that broker as the preferred leader and the next brokers as
+// followers.
+func assign(brokers []int32) [][]int32 {
+	replicas := min(probeReplicas, len(brokers))
+	assignment := make([][]int32, len(brokers))
+	for i := range brokers {
+		for j := range replicas {
+			assignment[i] = append(assignment[i], brokers[(i+j)%len(brokers)])
+		}
+	}
+	return assignment
+}
+
+// createOrExtendLegacyTopic is like createOrExtendTopic, but runs Kafka's own tool on a machine.
+func (c *checker) createOrExtendLegacyTopic(ctx context.Context, r *registry.Registry, found *sarama.TopicMetadata, assignment [][]int32) (err error) {
+	if had := len(found.Partitions); had > 0 {
+		all := make([][]int32, had) // the tool expects entries for existing partitions but ignores them
+		for _, p := range found.Partitions {
+			if int(p.ID) < had {
+				all[p.ID] = p.Replicas
+			}
+		}
+		err = r.Extend(ctx, ProbeTopic, append(all, assignment...))
+	} else {
+		err = r.CreateAssigned(ctx, ProbeTopic, assignment, probeSettings(len(assignment[0]), false))
+	}
+	if errors.Is(err, sarama.ErrTopicAlreadyExists) {
+		return nil
+	}
+	return err
+}
+
+// probeSettings returns the probe topic's configs for the given replication factor. stamped is true if the
+// brokers support record timestamps.
+func probeSettings(replicas int, stamped bool) map[string]string {
+	milliseconds := strconv.FormatInt(probeRetention.Milliseconds(), 10)
+	settings := map[string]string{
+		"cleanup.policy": "delete",
+		"retention.ms":   milliseconds,
+		"segment.ms":     milliseconds,
+		// Tolerate one replica being down, as production topics do.
+		minISRSetting: strconv.Itoa(max(1, replicas-1)),
+	}
+	if stamped { // broker-assigned timestamps expose the leader's clock
+		settings["message.timestamp.type"] = "LogAppendTime"
+	}
+	return settings
+}
+
+// repairTopicConfig resets any configs that differ from probeSettings, because they were changed manually or
+// set by an older version of weir.
+func (c *checker) repairTopicConfig(ctx context.Context, current topicSettings, replicas int) error {
+	change := broker.Change{Set: probeSettings(replicas, true)}
+	maps.DeleteFunc(change.Set, func(k, v string) bool { now, known := current.effective[k]; return !known || now == v })
+	if len(change.Set) == 0 {
+		return nil
+	}
+	client, err := c.Client(ctx)
+	if err != nil {
+		return err
+	}
+	_, err = timeout.Bounded(ctx, func() (struct{}, error) {
+		return struct{}{}, broker.AlterByAny(client, broker.Topic(ProbeTopic), change)
+	})
+	return err
+}
+
+// elect runs a preferred leader election for partitions of the probe topic. After a restart, Kafka does so
+// automatically only minutes later.
+func (c *checker) elect(ctx context.Context, partitions []int32) error {
+	if r := c.Registry(); r != nil {
+		return r.Elect(ctx, map[string][]int32{ProbeTopic: partitions})
+	}
+	ctx, cancel := context.WithTimeout(ctx, c.scaled(adminLimit))
+	defer cancel()
+	client, err := c.Client(ctx)
+	if err != nil {
+		return err
+	}
+	_, err = timeout.Bounded(ctx, func() (struct{}, error) {
+		return struct{}{}, broker.Elect(client, sarama.PreferredElection, map[string][]int32{ProbeTopic: partitions})
+	})
+	return err
+}
+
+// noProbeTopic returns the finding for a missing or unusable probe topic.
+func (c *checker) noProbeTopic(err error) report.Finding {
+	return report.Finding{
+		Machine: strings.Join(brokerMachines(c.cluster), ", "), Found: err.Error(),
+		Expected: fmt.Sprintf("topic %s with a partition led by each of %d brokers", ProbeTopic, len(c.cluster.Kafka.Brokers)),
+		Next:     describe(c.cluster, ProbeTopic), All: true,
+	}.WithCause(err, report.AllBrokers)
+}
+
+// has reports whether the declared Kafka version has a feature. An unknown version is assumed to have all
+// features.
+func has(c inventory.Cluster, f kafka.Feature) bool {
+	return kafka.Assume(c.Kafka.Version).Features.Has(f)
+}

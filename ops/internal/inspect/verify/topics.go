@@ -1,0 +1,226 @@
+package verify
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/verify/report"
+	"weir/provision/broker"
+	"weir/provision/inventory"
+	"weir/provision/kafka"
+	"weir/provision/phrase"
+)
+
+const (
+	// topicsLimit allows for two rounds of queries to unresponsive brokers (6 s each).
+	topicsLimit = 18 * time.Second
+	// topicsSettle is the grace period for a leader election in progress.
+	topicsSettle = 4 * time.Second
+)
+
+// checkTopics passes if every declared topic has exactly the declared partitions, replication factor and
+// configs. Each partition must be led by its preferred replica, and every broker that holds replicas must lead
+// at least one partition. The check also reports leftover throttles and new brokers without replicas, each with
+// the command that fixes it.
+func checkTopics(ctx context.Context, c *checker, r *recorder) {
+	r.setActivity("waiting for a broker to describe the topics")
+	var topics []status.Topic
+	var s settings
+	r.fail(settle(ctx, topicsSettle, func(from time.Time) []report.Finding {
+		a, err := c.requireMetadata(ctx, from)
+		if err == nil {
+			topics = a.topics
+			s, err = c.settings(ctx, from, a)
+		}
+		if err = errors.Join(err, s.err); err != nil {
+			return []report.Finding{noBroker(c.cluster, err)}
+		}
+		return evalTopics(c.cluster, topics, s)
+	})...)
+	r.addMachines(brokerMachines(c.cluster)...)
+	declared, elsewhere := 0, 0
+	for _, t := range topics {
+		if t.Declared && t.Exists {
+			declared++
+			r.note("%s: %d partitions, replication factor %d", t.Name, len(t.Partitions), t.ReplicationFactor)
+		} else if !t.Declared {
+			elsewhere += len(unpreferred(t))
+		}
+	}
+	if elsewhere > 0 {
+		r.note("undeclared topics: %s not led by the preferred replica", phrase.Count(elsewhere, "partition is", "partitions are"))
+	}
+	for _, topic := range slices.Sorted(maps.Keys(s.moving)) {
+		r.note("topic %s: reassignment in progress for partitions %v", topic, s.moving[topic])
+	}
+	if len(s.topics) > 0 && s.moving == nil {
+		r.note("throttles were not checked because the controller did not report ongoing reassignments")
+	}
+	r.summarize("%d of %d topics match the stack file and have their preferred leaders%s", declared, len(c.cluster.Topics), rebalanceHint(c.cluster, topics))
+}
+
+func evalTopics(c inventory.Cluster, topics []status.Topic, s settings) []report.Finding {
+	declared := map[string]inventory.Topic{}
+	for _, t := range c.Topics {
+		declared[t.Name] = t
+	}
+	everywhere := strings.Join(brokerMachines(c), ", ")
+	var f []report.Finding
+	for _, t := range topics {
+		if want, ok := declared[t.Name]; ok {
+			f = append(f, evalDeclared(t, want, everywhere)...)
+			if t.Exists {
+				f = append(f, evalConfig(c, want, s.topics[t.Name])...)
+				f = append(f, evalLeaders(c, t)...)
+			}
+		}
+		if t.Error != "" {
+			f = append(f, report.Finding{
+				Topic: t.Name, Machine: everywhere, Found: fmt.Sprintf("topic %s: %s", t.Name, t.Error),
+				Expected: "a usable topic", Next: describe(c, t.Name),
+			})
+		}
+	}
+	return append(f, evalThrottles(c, s)...)
+}
+
+func evalDeclared(t status.Topic, want inventory.Topic, machines string) (f []report.Finding) {
+	switch {
+	case !t.Exists:
+		return []report.Finding{{
+			Topic: t.Name, Machine: machines, Found: "topic " + t.Name + " does not exist",
+			Expected: fmt.Sprintf("%d partitions, replication factor %d", want.Partitions, want.ReplicationFactor), Next: "`ops up`",
+		}}
+	case len(t.Partitions) != int(want.Partitions):
+		next := "`ops up`"
+		if n := len(t.Partitions); n > int(want.Partitions) {
+			next = fmt.Sprintf("declare %d partitions in the stack file, because Kafka cannot reduce the partition count", n)
+		}
+		return []report.Finding{{
+			Topic: t.Name, Machine: machines, Found: fmt.Sprintf("topic %s has %d partitions", t.Name, len(t.Partitions)),
+			Expected: fmt.Sprintf("%d partitions", want.Partitions), Next: next,
+		}}
+	}
+	for _, p := range t.Partitions {
+		if len(p.Replicas) != int(want.ReplicationFactor) {
+			f = append(f, report.Finding{
+				Topic: t.Name, Machine: machines, Found: fmt.Sprintf("partition %s-%d has %d replicas", t.Name, p.ID, len(p.Replicas)),
+				Expected: fmt.Sprintf("replication factor %d", want.ReplicationFactor), Next: "`ops preview`",
+			})
+		}
+	}
+	return f
+}
+
+// evalConfig compares the topic's config overrides with the declared ones. An undeclared override is as much a
+// failure as a wrong value.
+func evalConfig(c inventory.Cluster, want inventory.Topic, actual topicSettings) (f []report.Finding) {
+	if len(actual.effective) == 0 {
+		return nil // this Kafka version does not report configs
+	}
+	everywhere := strings.Join(brokerMachines(c), ", ")
+	add := func(expected, found string) {
+		f = append(f, report.Finding{Topic: want.Name, Machine: everywhere, Found: "topic " + want.Name + ": " + observe.Word(found), Expected: expected, Next: "`ops up`"})
+	}
+	change := kafka.Compare(
+		kafka.Topic{Name: want.Name, Config: want.Config}, kafka.Topic{Name: want.Name, Config: actual.overrides},
+	)
+	for _, k := range slices.Sorted(maps.Keys(change.Set)) {
+		add(k+"="+change.Set[k], k+"="+actual.effective[k])
+	}
+	for _, k := range change.Unset {
+		add("no topic-level override of "+k, k+"="+actual.overrides[k])
+	}
+	if _, declared := want.Config[uncleanSetting]; !declared && actual.overrides[uncleanSetting] == "" && actual.effective[uncleanSetting] == "true" {
+		add(uncleanSetting+"=false, because electing an out-of-sync replica loses messages", uncleanSetting+"=true")
+	}
+	if _, declared := want.Config[minISRSetting]; !declared && actual.overrides[minISRSetting] == "" && c.Kafka.MinInsyncReplicas > 0 && actual.minISR() != c.Kafka.MinInsyncReplicas {
+		add(fmt.Sprintf("%s=%d (the declared broker default)", minISRSetting, c.Kafka.MinInsyncReplicas), minISRSetting+"="+actual.effective[minISRSetting])
+	}
+	return f
+}
+
+// evalLeaders checks that each partition is led by its preferred replica, so that load is spread as assigned,
+// and that every broker with replicas is the preferred leader of some partition.
+func evalLeaders(c inventory.Cluster, t status.Topic) (f []report.Finding) {
+	displaced := map[int32][]string{}
+	for _, p := range unpreferred(t) {
+		displaced[p.Replicas[0]] = append(displaced[p.Replicas[0]], fmt.Sprintf("%s-%d", t.Name, p.ID))
+	}
+	for _, id := range slices.Sorted(maps.Keys(displaced)) {
+		f = append(f, report.Finding{
+			Topic: t.Name, Machine: machinesOf(c, []int32{id}), Found: fmt.Sprintf("broker %d is the preferred leader but not the current leader for %s", id, summarizePartitions(displaced[id])),
+			Expected: "every partition led by its preferred replica",
+			Next:     "`ops topic elect " + t.Name + "`",
+		})
+	}
+	if len(t.Partitions) < len(c.Kafka.Brokers) {
+		return f
+	}
+	first, hasReplica := map[int32]bool{}, map[int32]bool{}
+	for _, p := range t.Partitions {
+		for i, id := range p.Replicas {
+			hasReplica[id] = true
+			first[id] = first[id] || i == 0
+		}
+	}
+	for _, id := range slices.Sorted(maps.Values(c.Kafka.Brokers)) {
+		if hasReplica[id] && !first[id] {
+			f = append(f, report.Finding{
+				Topic: t.Name, Machine: brokerMachine(c, id), Found: fmt.Sprintf("broker %d is not the preferred leader for any partition of %s", id, t.Name),
+				Expected: fmt.Sprintf("each of the %d brokers to lead at least one of the %d partitions", len(c.Kafka.Brokers), len(t.Partitions)),
+				Next:     reassignCommand(c, t.Name),
+			})
+		}
+	}
+	return f
+}
+
+// unpreferred returns the partitions that are led by another broker even though the preferred leader is in
+// sync.
+func unpreferred(t status.Topic) (all []status.Partition) {
+	for _, p := range t.Partitions {
+		if p.Leader >= 0 && len(p.Replicas) > 0 && p.Leader != p.Replicas[0] && slices.Contains(p.ISR, p.Replicas[0]) {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// evalThrottles reports throttles that are set while no reassignment is in progress.
+func evalThrottles(c inventory.Cluster, s settings) (f []report.Finding) {
+	if s.moving == nil || len(s.moving) > 0 {
+		return nil // the throttles may belong to a running reassignment
+	}
+	add := func(machines, of, setting string) {
+		expected := "no throttle, because no reassignment is in progress"
+		if strings.HasPrefix(setting, broker.DiskRate) {
+			expected = "no throttle, unless the broker is moving replicas between its log directories"
+		}
+		f = append(f, report.Finding{
+			Machine: machines, Found: fmt.Sprintf("%s has a leftover throttle: %s", of, setting),
+			Expected: expected, Next: "`ops topic reassign --remove-throttles`",
+		})
+	}
+	for _, topic := range slices.Sorted(maps.Keys(s.topics)) {
+		for _, k := range broker.TopicThrottles {
+			declared := slices.ContainsFunc(c.Topics, func(t inventory.Topic) bool { return t.Name == topic && t.Config[k] != "" })
+			if value := s.topics[topic].effective[k]; value != "" && !declared {
+				add(strings.Join(brokerMachines(c), ", "), "topic "+topic, k+"="+observe.Word(value))
+			}
+		}
+	}
+	for _, machine := range slices.Sorted(maps.Keys(s.throttled)) {
+		for _, setting := range s.throttled[machine] {
+			add(machine, fmt.Sprintf("broker %d", c.Kafka.Brokers[machine]), setting)
+		}
+	}
+	return f
+}

@@ -1,0 +1,320 @@
+package verify
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"weir/ops/internal/connection"
+	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/verify/report"
+	"weir/provision/inventory"
+	"weir/provision/timeout"
+)
+
+// RunLimit bounds a whole run, so that the command finishes within 30 s. An operator is waiting, and a server
+// that takes longer to respond is too slow for its clients as well. The remaining seconds are for checking the
+// cluster ID before the run and closing connections afterwards.
+const RunLimit = 26 * time.Second
+
+// Options select what to check. The zero value checks everything.
+type Options struct {
+	// Only and Skip list check names; see Names. An empty Only selects all checks.
+	Only, Skip []string
+	// Timeout bounds the whole run. Zero means RunLimit. A longer timeout scales the timeout of every check and
+	// request by the same factor.
+	Timeout time.Duration
+	// Archives lets Kafka's tools write a class archive. This delays their exit by two or three seconds once,
+	// and halves their startup time afterwards. See connection.ToolArchive.
+	Archives bool
+	// Crashes must be shared by the runs of a retry loop. If it is nil, the run keeps a separate history.
+	Crashes *CrashHistory
+}
+
+// UsageError is returned when the options name an unknown check or exclude all checks.
+type UsageError struct{ Problem string }
+
+func (e *UsageError) Error() string { return e.Problem }
+
+// Validate returns a *UsageError if the options are invalid.
+func (o Options) Validate() error {
+	for _, name := range slices.Concat(o.Only, o.Skip) {
+		if !slices.Contains(Names(), name) {
+			return &UsageError{fmt.Sprintf("unknown check %q (available: %s)", name, strings.Join(Names(), ", "))}
+		}
+	}
+	if o.Timeout < 0 {
+		return &UsageError{fmt.Sprintf("invalid --timeout %s: must be positive", o.Timeout)}
+	}
+	for _, name := range Names() {
+		if o.chosen(name) {
+			return nil
+		}
+	}
+	return &UsageError{"--only and --skip exclude all checks"}
+}
+
+func (o Options) chosen(name string) bool {
+	return (len(o.Only) == 0 || slices.Contains(o.Only, name)) && !slices.Contains(o.Skip, name)
+}
+
+// check is a named health check with a timeout.
+type check struct {
+	name, title string
+	limit       time.Duration
+	// of is the part of the cluster that the check covers. The check is skipped if that part is not declared.
+	of  declared
+	run func(ctx context.Context, c *checker, r *recorder)
+}
+
+// declared identifies an optional part of a cluster.
+type declared string
+
+const (
+	ofMachines  declared = "machine"
+	ofZooKeeper declared = "ZooKeeper"
+	ofKafka     declared = "Kafka"
+	ofSecurity  declared = "secured Kafka cluster"
+	ofTLS       declared = "TLS listener"
+	ofHDFS      declared = "HDFS"
+	ofSpark     declared = "Spark"
+	ofJobs      declared = "job"
+)
+
+func (d declared) in(c inventory.Cluster) bool {
+	switch d {
+	case ofZooKeeper:
+		return c.ZooKeeper != nil
+	case ofKafka:
+		return c.Kafka != nil
+	case ofSecurity:
+		return c.Kafka != nil && c.Kafka.Closed()
+	case ofTLS:
+		return c.Kafka != nil && c.Kafka.UsesTLS()
+	case ofHDFS:
+		return c.HDFS != nil
+	case ofSpark:
+		return c.Spark != nil
+	case ofJobs:
+		return len(c.Jobs) > 0
+	}
+	return true // every cluster has machines
+}
+
+// Topics is the name of the check that reports non-preferred leaders. Callers that change a cluster can fix
+// those with a leader election.
+const Topics = "topics"
+
+// Machines is the check that detects crash loops.
+const Machines = "machines"
+
+// checks returns all checks in report order, which puts causes before their consequences.
+func checks() []check {
+	return []check{
+		{Machines, "machines are reachable, services are running and listening", machinesLimit, ofMachines, checkMachines},
+		{"zookeeper", "the ensemble has one leader and consistent members with unique ids", zookeeperLimit, ofZooKeeper, checkZooKeeper},
+		{"brokers", "declared brokers are registered and agree on cluster id, controller and version", brokersLimit, ofKafka, checkBrokers},
+		{"listeners", "advertised listeners are reachable from this host and between brokers", listenersLimit, ofKafka, checkListeners},
+		{"access", "unauthenticated clients are rejected, users can authenticate", accessLimit, ofSecurity, checkAccess},
+		{"keystores", "every node can restart with its current key stores", keyStoresLimit, ofTLS, checkKeyStores},
+		{"partitions", "all partitions, including internal ones, have a leader and in-sync replicas", partitionsLimit, ofKafka, checkPartitions},
+		{Topics, "topics match the stack file and have their preferred leaders", topicsLimit, ofKafka, checkTopics},
+		{"console", "console producer and consumer work between two machines", consoleLimit, ofKafka, checkConsole},
+		{"probe", "messages can be produced and consumed through every leader", probeLimit, ofKafka, checkProbe},
+		{"replicas", "end offsets are correct and all replicas match", replicasLimit, ofKafka, checkReplicas},
+		{"groups", "group coordinators commit and return offsets", groupsLimit, ofKafka, checkGroups},
+		{"hdfs", "HDFS is writable, DataNodes are live, blocks are fully replicated", hdfsLimit, ofHDFS, checkHDFS},
+		{"disk", "disks are writable with enough free space, log directories are online", singleProbeLimit, ofMachines, checkDisk},
+		{"clock", "machine and broker clocks are synchronized", clockLimit, ofMachines, checkClock},
+		{"limits", "running processes have sufficient resource limits", singleProbeLimit, ofMachines, checkLimits},
+		{"spark", "workers are registered and jobs have executors", sparkLimit, ofSpark, checkSpark},
+		{"jobs", "jobs are running and their results match a recount", jobsLimit, ofJobs, checkJobs},
+	}
+}
+
+// Names returns the names of all checks in report order.
+func Names() []string {
+	var names []string
+	for _, c := range checks() {
+		names = append(names, c.name)
+	}
+	return names
+}
+
+// checker holds the cluster under test and the state that the checks share.
+type checker struct {
+	*connection.Session
+	cluster inventory.Cluster
+	// ctx is the context of the whole run. It bounds the queries that checks share.
+	ctx context.Context
+	// run is the run ID, which distinguishes this run's messages from those of other runs.
+	run string
+	// timeoutFactor multiplies all timeouts. Values below 1 are treated as 1.
+	timeoutFactor float64
+	// anyResponded is set once anything has responded, and responders records what did.
+	anyResponded atomic.Bool
+	responders   responders
+	// archives is Options.Archives.
+	archives bool
+	// crashes is the history of Options.
+	crashes *CrashHistory
+	// stopped reports whether the run was canceled. It may be nil.
+	stopped func() bool
+
+	machines     sharedQuery[[]observe.State]
+	brokers      sharedQuery[clusterMetadata]
+	configs      sharedQuery[settings]
+	probe        sharedQuery[probeTopic]
+	probeResults sharedQuery[probeResult]
+}
+
+// Run checks a cluster. If Options.Timeout elapses or ctx is done first, it returns the findings collected so
+// far.
+func Run(ctx context.Context, s *connection.Session, o Options) report.Report {
+	started := time.Now()
+	found := report.Report{Cluster: s.Cluster.Name, Started: started.UTC(), Checks: []report.Result{}}
+	if err := o.Validate(); err != nil {
+		found.Error, found.Usage = err.Error(), true
+		return found
+	}
+	limit := cmp.Or(o.Timeout, timeout.Of(ctx, RunLimit))
+	timeoutFactor := max(timeout.Factor(ctx), limit.Seconds()/RunLimit.Seconds())
+	limited, cancel := context.WithTimeout(timeout.With(ctx, timeoutFactor), limit)
+	defer cancel()
+	c := &checker{Session: s, cluster: s.Cluster, ctx: limited, run: newRunID(started), timeoutFactor: timeoutFactor, archives: o.Archives}
+	c.crashes = cmp.Or(o.Crashes, &CrashHistory{})
+	c.stopped = func() bool { return ctx.Err() != nil }
+	found.Checks = runAll(limited, c, checks(), o.chosen)
+	c.pingBrokers(found.Checks)
+	c.markUnknown(found.Checks)
+	c.attributeCauses(found.Checks)
+	found.Seconds = time.Since(started).Seconds()
+	switch {
+	case ctx.Err() != nil:
+		found.Error = "interrupted: " + context.Cause(ctx).Error()
+	case !c.anyResponded.Load():
+		found.Error = report.NothingResponded
+	}
+	found.Conclude()
+	return found
+}
+
+// scaled multiplies a timeout by this run's factor. A user who asks for a longer run has slow machines, so
+// every request needs more time.
+func (c *checker) scaled(limit time.Duration) time.Duration {
+	if c.timeoutFactor <= 1 {
+		return limit
+	}
+	return time.Duration(float64(limit) * c.timeoutFactor).Round(100 * time.Millisecond)
+}
+
+// bounded returns a context that expires after the scaled limit. Its error message is the given prefix followed
+// by the duration.
+func (c *checker) bounded(ctx context.Context, limit time.Duration, prefix string) (context.Context, context.CancelFunc) {
+	return timeout.LimitTo(timeout.With(ctx, max(1, c.timeoutFactor)), limit, prefix)
+}
+
+func runAll(ctx context.Context, c *checker, all []check, chosen func(string) bool) []report.Result {
+	results := make([]report.Result, len(all))
+	var wg sync.WaitGroup
+	for i, one := range all {
+		switch {
+		case !chosen(one.name):
+			results[i] = one.skipped("not selected")
+		case !one.of.in(c.cluster):
+			results[i] = one.skipped("no " + string(one.of) + " is declared")
+		default:
+			wg.Go(func() { results[i] = one.do(ctx, c) })
+		}
+	}
+	wg.Wait()
+	return results
+}
+
+func (one check) skipped(why string) report.Result {
+	return report.Result{
+		Name: one.name, Title: one.title, Outcome: report.Skipped, Reason: why,
+		Machines: []string{}, Findings: []report.Finding{}, Evidence: []string{},
+	}
+}
+
+// do runs the check with its timeout.
+func (one check) do(ctx context.Context, c *checker) report.Result {
+	started := time.Now()
+	limit := c.scaled(one.limit)
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	r := &recorder{stopped: c.stopped}
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		one.run(ctx, c, r)
+	}()
+	select {
+	case <-done:
+	case <-ctx.Done():
+		// Give the check a moment to report a more specific error than a generic timeout.
+		select {
+		case <-done:
+		case <-time.After(reportGrace):
+		}
+	}
+	if ctx.Err() != nil && !r.failed() { // an incomplete check must not pass
+		r.keep(one.timeoutFinding(c, limit, r.waitingFor(), time.Since(started)))
+	}
+	result := r.seal()
+	result.Name, result.Title = one.name, one.title
+	result.Seconds = time.Since(started).Seconds()
+	return result
+}
+
+// reportGrace is how long a check has to report its findings after it times out.
+const reportGrace = 300 * time.Millisecond
+
+func (one check) timeoutFinding(c *checker, limit time.Duration, waiting string, after time.Duration) report.Finding {
+	var machines []string
+	for _, m := range c.cluster.Machines {
+		machines = append(machines, m.Name)
+	}
+	f := report.Finding{
+		Machine:  strings.Join(machines, ", "),
+		Found:    fmt.Sprintf("timed out after %.0f s while %s", after.Seconds(), cmp.Or(waiting, "waiting for a response")),
+		Expected: fmt.Sprintf("the check to finish within %.0f s", limit.Seconds()),
+		Next:     "`ops status`",
+		Late:     report.SomeMachine,
+	}
+	switch {
+	case c.stopped != nil && c.stopped():
+		f.Late = report.Nobody
+	case one.of == ofKafka || one.of == ofJobs && c.cluster.Kafka != nil:
+		f.Late = report.AllBrokers
+	}
+	return f
+}
+
+// settle calls poll twice a second until it returns no findings or limit elapses, because a leader change or a
+// replica that is catching up is not a failure. poll may reuse any shared query that started at or after from.
+// settle returns the findings of the last poll.
+func settle(ctx context.Context, limit time.Duration, poll func(from time.Time) []report.Finding) []report.Finding {
+	const pause = 500 * time.Millisecond
+	deadline := time.Now().Add(limit)
+	var findings []report.Finding
+	for from := (time.Time{}); ; from = time.Now() {
+		now := poll(from)
+		if ctx.Err() != nil && len(findings) > 0 {
+			return findings // keep the real findings instead of the timeout
+		}
+		findings = now
+		if len(findings) == 0 || time.Now().Add(pause).After(deadline) {
+			return findings
+		}
+		if timeout.Pause(ctx, pause) != nil {
+			return findings
+		}
+	}
+}

@@ -1,0 +1,25 @@
+package verify
+
+import (
+	"context"
+
+	"weir/ops/internal/inspect/top"
+	"weir/provision/inventory"
+)
+
+// checkPage checks that a calculator's web page responds on its external address. It probes from the job's own
+// machine, because a firewall may intentionally block all other hosts.
+func checkPage(ctx context.Context, c *checker, job inventory.Job, r *recorder) {
+	if job.Page == nil {
+		return
+	}
+	conn, err := c.Machine(ctx, job.Machine)
+	if err != nil {
+		return // the unreachable machine is reported elsewhere
+	}
+	if !top.Reachable(ctx, conn, job.Page.Address) {
+		r.fail(c.jobFinding(job, "a web UI that serves the page ranking", "health check at http://%s/healthz failed", job.Page.Address))
+		return
+	}
+	r.note("job %s serves its web UI at http://%s/", job.Name, job.Page.Address)
+}

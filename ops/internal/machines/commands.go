@@ -1,0 +1,17 @@
+// Package machines implements the commands that operate on machines and their services.
+package machines
+
+import (
+	"github.com/spf13/cobra"
+
+	"weir/ops/internal/app"
+)
+
+// commands is the receiver for this package's commands.
+type commands struct{ *app.App }
+
+// Commands returns the commands that operate on machines and their services.
+func Commands(a *app.App) []*cobra.Command {
+	c := commands{a}
+	return []*cobra.Command{c.rollCommand(), c.logsCommand(), c.sshCommand(), c.execCommand(), c.jobCommand()}
+}

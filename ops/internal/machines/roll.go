@@ -1,0 +1,244 @@
+package machines
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"weir/ops/internal/app"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/exit"
+	"weir/ops/internal/machines/roll"
+	"weir/ops/internal/ui"
+	"weir/ops/internal/ui/table"
+	"weir/provision/fleet"
+	"weir/provision/health"
+	"weir/provision/hint"
+	"weir/provision/machine"
+	"weir/provision/phrase"
+	"weir/provision/receipt/probe"
+	"weir/provision/remote"
+	"weir/provision/rollout"
+	"weir/provision/runlog"
+)
+
+// rollFlags holds the flags of the roll command.
+type rollFlags struct {
+	roll.Options
+	underReplicated, dry, yes bool
+	format                    *app.Format
+}
+
+func (a commands) rollCommand() *cobra.Command {
+	var f rollFlags
+	c := &cobra.Command{
+		Use:   "roll",
+		Short: "Restart the brokers one at a time, without losing or rejecting writes",
+		Long: `Perform a rolling restart of the brokers. Before each restart, every partition must be fully
+replicated and no reassignment may be in progress. After each restart, the broker must register,
+respond to requests and rejoin every ISR. Brokers that are down are restarted first, and the active
+controller last. A preferred leader election runs at the end.
+
+If a broker does not recover, the rolling restart stops. To resume it, run the same command within
+24 hours: servers that were already restarted are skipped, unless you pass --no-resume. To review
+what was done, run ops runs show last.
+
+With --controllers, dedicated controllers are also restarted, before the brokers. To restart only
+controllers, pass their node ids to --only, or their machine names if those machines have no broker.
+
+With --hdfs, the HDFS servers are restarted instead. Each DataNode is restarted once all others are
+live and it does not hold the only replica of any block. The NameNode is restarted last.
+
+With --spark, the Spark master is restarted instead, followed by the workers. Each worker is
+restarted once all others are registered and every job has executors.
+
+With --reboot, the machines are rebooted in the same order, using the health checks of every server
+on each machine. Before the next reboot, the machine must be reachable over SSH, and all of its weir
+services must be running and have rejoined the cluster. Machines that have rebooted since the
+rolling reboot began are skipped.`,
+		Example: `  ops roll --dry-run
+  ops roll --reason "new kernel" --yes
+  ops roll --only weir-2
+  ops roll --only 3004,3005,3006   # dedicated controllers
+  ops roll --reboot --if-required  # only machines that need a reboot after updates`,
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			if f.IfRequired && !f.Reboot {
+				return exit.Usage(errors.New("--if-required requires --reboot"))
+			}
+			return a.roll(c.Context(), f)
+		},
+	}
+	flags := c.Flags()
+	flags.StringSliceVar(&f.Only, "only", nil, "restart only this `broker` or dedicated controller, given as a machine name or node id")
+	app.Selects(flags, "only")
+	_ = c.RegisterFlagCompletionFunc("only", a.CompleteMachine)
+	flags.BoolVar(&f.ZooKeeper, "zookeeper", false, "also restart the ZooKeeper ensemble, before the brokers (leader last)")
+	flags.BoolVar(&f.Controllers, "controllers", false, "also restart dedicated controllers, before the brokers (leader last)")
+	flags.BoolVar(&f.HDFS, "hdfs", false, "restart HDFS instead of Kafka: the DataNodes, then the NameNode")
+	flags.BoolVar(&f.Spark, "spark", false, "restart Spark instead of Kafka: the master, then the workers")
+	flags.BoolVar(&f.Reboot, "reboot", false, "reboot the machines instead of restarting services")
+	flags.BoolVar(&f.IfRequired, "if-required", false, "with --reboot: only machines that are not running their newest installed kernel, or for which /run/reboot-required or needs-restarting requests a reboot")
+	for _, other := range []string{"zookeeper", "controllers"} {
+		c.MarkFlagsMutuallyExclusive("hdfs", "spark", "reboot", other)
+	}
+	flags.StringVar(&f.Reason, "reason", "", "reason for the restart, recorded in the run log")
+	flags.BoolVar(&f.Anew, "no-resume", false, "start over instead of resuming an unfinished rolling restart")
+	flags.BoolVar(&f.underReplicated, "allow-under-replicated", false, "do not wait for under-replicated partitions that this restart does not put at risk")
+	flags.DurationVar(&f.Timeout, "timeout", rollout.DefaultTimeout, "how long to wait for each health check, and for a machine to boot")
+	flags.BoolVar(&f.dry, "dry-run", false, "print the restart order and health checks without restarting anything")
+	flags.BoolVarP(&f.yes, "yes", "y", false, "skip the confirmation prompt")
+	f.format = app.OutputFlag(c)
+	return c
+}
+
+func (a commands) roll(ctx context.Context, f rollFlags) error {
+	s, err := a.Session(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.Close() //nolint:errcheck // best-effort cleanup
+	logs, name, err := a.RunLogs()
+	if err != nil {
+		return err
+	}
+	earlier, err := logs.Runs()
+	if err != nil {
+		return err
+	}
+	var log *runlog.Log // set once the run has started
+	var brokers *roll.Brokers
+	if !f.HDFS && !f.Spark && !(f.Reboot && s.Cluster.Kafka == nil) {
+		if s.Cluster.Kafka == nil {
+			return exit.Usage(connection.ErrNoKafka)
+		}
+		brokers, err = roll.NewBrokers(s, f.underReplicated, func(machine string, found health.Findings) {
+			text := machine + ": " + found.Err().Error()
+			log.Write(runlog.Entry{Warning: text})
+			a.Console.Warn(text)
+		})
+		if err != nil {
+			return err
+		}
+		defer brokers.Close() //nolint:errcheck // best-effort cleanup
+	}
+	plan, err := roll.Prepare(ctx, s, brokers, f.Options, earlier, a.Console.Now())
+	var rejected roll.Rejected
+	if errors.As(err, &rejected) {
+		return exit.Usage(err)
+	}
+	if err != nil {
+		return a.withRun(err)
+	}
+	if plan.Restarts() > 0 && brokers != nil {
+		a.AnnounceReceipt(s.Cluster.Kafka)
+	}
+	if f.dry {
+		return a.showRoll(plan, *f.format)
+	}
+	if err := a.CheckNoRun(); err != nil {
+		return err
+	}
+	if err := a.confirmRoll(plan, f.yes); err != nil {
+		return err
+	}
+	return a.LogRun(ctx, logs, name, func(l *runlog.Log) error {
+		log = l
+		log.Hide(s.Cluster.Secrets()...)
+		if brokers == nil {
+			return a.runRoll(ctx, s, plan, f.Options, nil, log)
+		}
+		return a.WithReceipt(ctx, s.Cluster.Kafka, brokers.Admin, nil, log, a.Println, func(w *probe.Probe) error {
+			return a.runRoll(ctx, s, plan, f.Options, w, log)
+		})
+	})
+}
+
+// withRun annotates err with any other run that is currently changing the cluster, because that run may be the
+// cause.
+func (a commands) withRun(err error) error {
+	if run := a.RunInProgress(); run != "" {
+		return fmt.Errorf("%w; %s", err, run)
+	}
+	return err
+}
+
+func (a commands) showRoll(plan roll.Plan, f app.Format) error {
+	return a.Show(f, plan, func(w io.Writer, style table.Style) error { return roll.Write(w, plan, style) })
+}
+
+// confirmRoll prints the plan and prompts for confirmation. It returns an error if the rolling restart cannot
+// start.
+func (a commands) confirmRoll(plan roll.Plan, yes bool) error {
+	if err := roll.Write(a.Console.Err, plan, a.Console.ErrStyle); err != nil {
+		return err
+	}
+	if why := plan.Hindrance(); why != "" {
+		return a.withRun(errors.New("nothing was restarted: " + why))
+	}
+	if plan.Restarts() == 0 {
+		return nil
+	}
+	action, noun := "restart", "server"
+	if plan.Reboots() {
+		action, noun = "reboot", "machine"
+	}
+	_, err := a.Confirm(&app.Consent{Yes: yes}, fmt.Sprintf("%s %s in cluster %s, one at a time",
+		action, phrase.Count(plan.Restarts(), noun), plan.Cluster))
+	return err
+}
+
+func (a commands) runRoll(ctx context.Context, s *connection.Session, plan roll.Plan, o roll.Options, w fleet.Witness, log *runlog.Log) error {
+	// Use a separate pool, because the session's short timeouts are meant for interactive queries.
+	pool := remote.NewPool()
+	defer pool.Close() //nolint:errcheck // best-effort cleanup
+	progress := a.Console.NewProgress()
+	defer progress.Beat("checking the servers")()
+	resumeCmd, done := "ops roll", phrase.Count(plan.Restarts(), "server")+" restarted"
+	if plan.Reboots() {
+		resumeCmd, done = "ops roll --reboot", phrase.Count(plan.Restarts(), "machine")+" rebooted"
+	}
+	err := roll.Run(ctx, &fleet.Fleet{Pool: pool, Holder: runlog.Begin{}.WithCurrentProcess().Holder()}, s, plan, o, observe(progress, w, log))
+	for _, failed := range runlog.Failures(err) {
+		log.Write(runlog.Entry{Failure: &failed})
+	}
+	if ctx.Err() != nil {
+		return hint.Wrap(errors.New("the rolling restart was interrupted"), "to resume, rerun `%s` with the same flags", resumeCmd)
+	}
+	if err != nil {
+		return hint.Wrap(err, "fix the problem, then rerun `%s` with the same flags to resume", resumeCmd)
+	}
+	fmt.Fprintf(a.Console.Out, "cluster %s: %s in %s; %s\n",
+		plan.Cluster, done, table.Seconds(progress.Elapsed().Seconds()), plan.Outcome())
+	return nil
+}
+
+// observe returns observers that print and log the steps of a rolling restart.
+func observe(progress *ui.Progress, w fleet.Witness, log *runlog.Log) roll.Observers {
+	gates, logStep := runlog.Gates(log.Write), app.LogSteps(log)
+	return roll.Observers{
+		Witness: w,
+		Began:   func(r runlog.Roll) { log.Write(runlog.Entry{Roll: &r}) },
+		Step: func(e machine.Event) {
+			logStep(e)
+			progress.Step(e.Machine, e.Step.String())
+		},
+		Gate: func(e rollout.Event) {
+			gates(e)
+			if e.Phase == rollout.Started {
+				progress.Doing(cmp.Or(e.Machine, "cluster"), e.Step.Doing())
+			}
+			if e.Phase == rollout.Waiting {
+				progress.Doing(cmp.Or(e.Machine, "cluster"), table.Clean(fmt.Sprintf("%s: %s", e.Step, e.Reason())))
+			}
+			if e.Phase == rollout.Finished && e.Step != rollout.Switch && e.Took > time.Second {
+				progress.Step(cmp.Or(e.Machine, "cluster"), fmt.Sprintf("%s [%s]", e.Step, table.Seconds(e.Took.Seconds())))
+			}
+		},
+	}
+}

@@ -1,0 +1,147 @@
+package roll
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/cenkalti/backoff/v5"
+
+	"weir/ops/internal/connection"
+	"weir/provision/fleet"
+	"weir/provision/health"
+	"weir/provision/kafka"
+	"weir/provision/kafka/rolling"
+	"weir/provision/remote"
+	"weir/provision/rollout"
+	"weir/provision/zookeeper"
+)
+
+// Brokers provides the broker gates that every change uses, plus those specific to a rolling restart. The
+// caller must call Close.
+type Brokers struct {
+	rolling.Roll
+	session *connection.Session
+}
+
+// NewBrokers returns the gates for the session's brokers. They dial through the session.
+func NewBrokers(s *connection.Session, allowUnderReplicated bool, warn func(machine string, f health.Findings)) (*Brokers, error) {
+	k := s.Cluster.Kafka
+	version, ok := kafka.LookUp(k.Version)
+	if !ok {
+		return nil, fmt.Errorf("unsupported Kafka version %s", k.Version)
+	}
+	admin, err := s.KafkaAdmin(version)
+	if err != nil {
+		return nil, err
+	}
+	gates := rolling.Roll{Admin: admin, Brokers: k.Brokers, AllowUnderReplicated: allowUnderReplicated, Warn: warn, Disks: s.BrokerDisks()}
+	if k.Controllers != nil {
+		gates.Controllers = k.Controllers.Members
+	}
+	return &Brokers{gates, s}, nil
+}
+
+// Guard returns the standard broker guard, extended with the gates for a rolling restart.
+func (b *Brokers) Guard() fleet.Guard {
+	g := b.Roll.Guard()
+	g.Before, g.Healthy = b.Before, b.Healthy
+	return g
+}
+
+// Close closes the admin connections.
+func (b *Brokers) Close() error { return b.Admin.Close() }
+
+// Before extends the standard gate. It also waits for reassignments to finish, because they copy data from the
+// brokers, and for the broker to finish log recovery, which a restart would begin again.
+func (b *Brokers) Before(ctx context.Context, machine string) error {
+	if err := b.Settled(ctx); err != nil {
+		return err
+	}
+	v, err := b.Admin.View(ctx)
+	if err != nil {
+		return err
+	}
+	if _, registered := v.Brokers[b.Brokers[machine]]; !registered {
+		p, err := Inspect(ctx, b.session, machine, b.session.Cluster.Kafka.Unit)
+		if err == nil && p.Runs() && p.Recovering() != "" {
+			return fmt.Errorf("the broker is still loading its logs: %s", p.Recovering())
+		}
+	}
+	return b.Roll.CanStop(ctx, machine)
+}
+
+// Settled returns an error while a reassignment or controller election is in progress.
+func (b *Brokers) Settled(ctx context.Context) error {
+	moving, err := b.Admin.Reassigning(ctx)
+	if err == nil && len(moving) > 0 {
+		err = fmt.Errorf("a partition reassignment is in progress: %s", strings.Join(moving, ", "))
+	}
+	if err != nil {
+		return err
+	}
+	return b.CheckVoterSet(ctx)
+}
+
+// Healthy runs a preferred leader election and returns nil once every partition is led by its preferred leader.
+func (b *Brokers) Healthy(ctx context.Context) error {
+	if err := b.Finish(ctx); err != nil {
+		return err
+	}
+	v, err := b.Admin.View(ctx)
+	if err != nil {
+		return err
+	}
+	var f health.Findings
+	for topic, partitions := range v.Unpreferred() {
+		f.Add("topic "+topic, "preferred leaders", "partitions %v have a non-preferred leader", partitions)
+	}
+	return f.Err()
+}
+
+// Members returns the session's ZooKeeper ensemble, which provides its gates. Each member is queried from its
+// own machine.
+func Members(s *connection.Session) zookeeper.Ensemble {
+	e := zookeeper.Ensemble{ClientPort: s.Cluster.ZooKeeper.ClientPort, Dialer: func(machine string) remote.Dialer { return s.On(machine) }}
+	for _, m := range s.Cluster.Machines {
+		if id, ok := s.Cluster.ZooKeeper.Members[m.Name]; ok {
+			e.Members = append(e.Members, zookeeper.Member{Machine: m.Name, ID: id, Address: m.Address})
+		}
+	}
+	return e
+}
+
+// failFast returns a guard that stops waiting as soon as a restarted server has failed for good. Otherwise, the
+// gate would report only that the server is missing until it timed out.
+func failFast(g fleet.Guard, s *connection.Session, unit string) fleet.Guard {
+	after := g.IsBack
+	g.Admit = nil
+	g.After = func(ctx context.Context, machine string) error {
+		err := after(ctx, machine)
+		if err == nil {
+			return nil
+		}
+		if p, inspectErr := Inspect(ctx, s, machine, unit); inspectErr == nil {
+			if why := p.FailureReason(); why != "" {
+				return backoff.Permanent(fmt.Errorf("the server failed to start: %s", why))
+			}
+		}
+		return err
+	}
+	return g
+}
+
+// order returns the guard's current restart order. If that cannot be determined, it returns the machines in
+// name order along with the error.
+func order(ctx context.Context, g fleet.Guard, pending []string) ([]rollout.Turn, error) {
+	turns, err := g.Order(ctx, pending)
+	if err != nil {
+		turns = nil
+		for _, m := range pending {
+			turns = append(turns, rollout.Turn{Machine: m})
+		}
+		return turns, errors.Join(errors.New("cannot determine the restart order"), err)
+	}
+	return turns, nil
+}

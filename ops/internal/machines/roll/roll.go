@@ -1,0 +1,312 @@
+package roll
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/ops/internal/connection"
+	"weir/provision/fleet"
+	"weir/provision/hdfs"
+	"weir/provision/inventory"
+	"weir/provision/machine"
+	"weir/provision/remote"
+	"weir/provision/rollout"
+	"weir/provision/runlog"
+)
+
+// resumable is how long an interrupted rolling restart can be resumed. A user who runs ops roll is unlikely to
+// want to skip servers that were restarted more than a day ago.
+const resumable = 24 * time.Hour
+
+// Components, in restart order. The metadata store comes first because a broker needs it to start.
+const (
+	ZooKeeper   = "zookeeper"
+	Controllers = "controllers"
+	Kafka       = "kafka"
+)
+
+// Options select what to restart.
+type Options struct {
+	// ZooKeeper also restarts the ensemble, before the brokers.
+	ZooKeeper bool
+	// Controllers also restarts dedicated controllers, before the brokers.
+	Controllers bool
+	// HDFS restarts only the HDFS servers.
+	HDFS bool
+	// Spark restarts only the Spark master and workers.
+	Spark bool
+	// Reboot reboots whole machines, with all of their servers.
+	Reboot bool
+	// IfRequired skips machines whose updates do not require a reboot.
+	IfRequired bool
+	// Only lists machine names, broker IDs or controller IDs. If empty, all are selected.
+	Only []string
+	// Anew restarts everything instead of resuming an earlier rolling restart.
+	Anew bool
+	// Reason is recorded in the run log.
+	Reason string
+	// Timeout bounds the wait for each gate. Zero means rollout.DefaultTimeout.
+	Timeout time.Duration
+}
+
+// Part is the rolling restart of one component.
+type Part struct {
+	Component string `json:"component"`
+	Unit      string `json:"unit"` // Unit is the systemd unit to restart. It is empty for a rolling reboot.
+	// Order is the current restart order. It is recomputed before each restart.
+	Order []rollout.Turn `json:"order"`
+	// Done lists the machines that were already restarted by the run that is being resumed.
+	Done []string `json:"done,omitempty"`
+	// Spared lists the machines that are skipped because their updates do not require a reboot.
+	Spared []string           `json:"spared,omitempty"`
+	Gates  rollout.Conditions `json:"gates"`
+	// Hindrance explains why the rolling restart cannot start now.
+	Hindrance string `json:"hindrance,omitempty"`
+
+	guard fleet.Guard
+	began runlog.Roll
+	// locked lists the machines to lock against other runs for the duration.
+	locked []string
+	// unreachable lists the machines that an interrupted run may have left booting.
+	unreachable []string
+}
+
+// pending returns the machines that still need a restart.
+func (p Part) pending() []string {
+	var all []string
+	for _, t := range p.Order {
+		all = append(all, t.Machine)
+	}
+	return all
+}
+
+// Plan describes what a rolling restart would do. Its JSON form is stable: fields are only ever added.
+type Plan struct {
+	Cluster string `json:"cluster"`
+	// Resumes is the ID of the run that is being resumed. It is empty for a new rolling restart.
+	Resumes string `json:"resumes,omitempty"`
+	Parts   []Part `json:"parts"`
+	// Warnings lists problems that do not prevent the rolling restart.
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+// Restarts returns the number of servers to restart.
+func (p Plan) Restarts() int {
+	n := 0
+	for _, part := range p.Parts {
+		n += len(part.Order)
+	}
+	return n
+}
+
+// Reboots reports whether the plan reboots whole machines.
+func (p Plan) Reboots() bool {
+	return slices.ContainsFunc(p.Parts, func(part Part) bool { return part.Component == Machines })
+}
+
+// Outcome describes the state of the cluster after the plan has completed.
+func (p Plan) Outcome() string {
+	has := func(component string) bool {
+		return slices.ContainsFunc(p.Parts, func(part Part) bool { return part.Component == component })
+	}
+	switch {
+	case p.Reboots():
+		return "all weir services are running and the cluster is healthy"
+	case has(Kafka):
+		return "every partition is in sync and led by its preferred leader"
+	case has(Controllers):
+		return "all controllers are voters and have caught up with the leader"
+	case has(hdfs.NameNode), has(hdfs.DataNode):
+		return "every DataNode is live and every block is readable"
+	case has(inventory.SparkMaster), has(inventory.SparkWorker):
+		return "every worker is registered and every job has executors"
+	}
+	return "every ZooKeeper server is serving requests"
+}
+
+// Hindrance explains why the rolling restart cannot start now, or returns "" if it can.
+func (p Plan) Hindrance() string {
+	var all []string
+	for _, part := range p.Parts {
+		if part.Hindrance != "" {
+			all = append(all, part.Component+": "+part.Hindrance)
+		}
+	}
+	return strings.Join(all, "; ")
+}
+
+// Rejected wraps an error caused by invalid options. Nothing was changed.
+type Rejected struct{ error }
+
+// Prepare inspects the machines and returns the plan for a rolling restart. earlier holds the logged runs,
+// newest first, and now is the current time.
+func Prepare(ctx context.Context, s *connection.Session, brokers *Brokers, o Options, earlier []runlog.Run, now time.Time) (Plan, error) {
+	wanted, err := choose(s, o)
+	if err != nil {
+		return Plan{}, Rejected{err}
+	}
+	p := Plan{Cluster: s.Cluster.Name}
+	for _, component := range []string{Machines, ZooKeeper, Controllers, Kafka, hdfs.DataNode, hdfs.Secondary, hdfs.NameNode, inventory.SparkMaster, inventory.SparkWorker} {
+		if len(wanted[component]) == 0 {
+			continue
+		}
+		part := Part{Component: component, began: runlog.Roll{Component: component, Wanted: wanted[component], Reason: o.Reason, Since: now}}
+		all := members(s, component)
+		switch component {
+		case Machines:
+			part.guard = guardReboots(s, brokers, wanted[component]).Guard()
+		case Kafka:
+			part.Unit, part.guard = s.Cluster.Kafka.Unit, brokers.Guard()
+		case Controllers:
+			gates, _ := s.Controllers(brokers.Admin)
+			part.Unit, part.guard = s.Cluster.Kafka.Controllers.Unit, gates.Guard()
+		case ZooKeeper:
+			part.Unit, part.guard = s.Cluster.ZooKeeper.Unit, Members(s).Guard()
+		default:
+			_, part.Unit = servers(s, component)
+			part.guard = gates(s, component)
+		}
+		if part.Unit != "" {
+			part.guard = failFast(part.guard, s, part.Unit)
+		}
+		part.Gates = part.guard.Conditions
+		if err := p.inspect(ctx, s, &part, all, o, earlier, now); err != nil {
+			return p, err
+		}
+		if brokers != nil && (component == Kafka || component == Machines) && len(part.Order) > 0 && len(part.unreachable) == 0 {
+			if err := brokers.Settled(ctx); err != nil {
+				part.Hindrance = err.Error()
+			}
+		}
+		p.Parts = append(p.Parts, part)
+	}
+	return p, nil
+}
+
+// inspect fills in part from the current state of the machines.
+func (p *Plan) inspect(ctx context.Context, s *connection.Session, part *Part, all []string, o Options, earlier []runlog.Run, now time.Time) error {
+	var seen map[string]observation
+	if o.Reboot {
+		seen = inspectBoots(ctx, s, all)
+	} else {
+		seen = inspectAll(ctx, s, part.Unit, all)
+	}
+	begun := map[string]observation{}
+	here := machine.ThisBoot()
+	var inspectErrs []error
+	for _, m := range all {
+		chosen := slices.Contains(part.began.Wanted, m)
+		switch err := seen[m].err; {
+		case err == nil:
+			part.locked = append(part.locked, m)
+		case chosen:
+			inspectErrs, part.unreachable = append(inspectErrs, err), append(part.unreachable, m)
+		default:
+			p.Warnings = append(p.Warnings, fmt.Sprintf("%v; continuing without locking this machine", err))
+		}
+		if chosen {
+			begun[m] = seen[m]
+		}
+		if chosen && here != "" && seen[m].Invocation == here {
+			p.Warnings = append(p.Warnings, fmt.Sprintf("machine %s is this host, so rebooting it will interrupt this command; rerun the command afterwards to resume", m))
+		}
+	}
+	run, roll, superseded := unfinished(earlier, part.began, now)
+	if left, _ := split(roll.Began, begun); len(left) > 0 {
+		superseded = false
+	}
+	resumes := run != "" && !superseded && !o.Anew
+	if err := errors.Join(inspectErrs...); err != nil && !(o.Reboot && resumes) {
+		return fmt.Errorf("nothing was restarted: %w", err)
+	}
+	if resumes {
+		p.Resumes, part.began.Since, part.began.Began = run, roll.Since, roll.Began
+	} else {
+		part.began.Began = map[string]string{}
+		for m, seen := range begun {
+			part.began.Began[m] = seen.Invocation
+		}
+	}
+	var pending []string
+	pending, part.Done = split(part.began.Began, begun)
+	if o.IfRequired {
+		var err error
+		if pending, err = part.skipUnneeded(pending, begun); err != nil {
+			return fmt.Errorf("nothing was restarted: %w", err)
+		}
+	}
+	if len(pending) == 0 {
+		return nil
+	}
+	turns, err := order(ctx, part.guard, pending)
+	if err != nil && len(part.unreachable) == 0 { // with unreachable machines, the run waits for them instead
+		part.Hindrance = err.Error()
+	}
+	part.Order = turns
+	return nil
+}
+
+// unfinished returns the latest rolling restart of the same machines if it is recent and did not finish.
+// superseded is true if an up has completed since then; if that left nothing to restart, the user wants a new
+// rolling restart.
+func unfinished(earlier []runlog.Run, want runlog.Roll, now time.Time) (run string, roll runlog.Roll, superseded bool) {
+	for _, r := range earlier {
+		superseded = superseded || r.Outcome == runlog.Done && strings.HasPrefix(r.Command, "up")
+		for _, roll := range r.Rolls {
+			if roll.Component != want.Component || !slices.Equal(roll.Wanted, want.Wanted) {
+				continue
+			}
+			ended := r.Outcome == runlog.Done || r.Outcome == runlog.Running
+			if ended || now.Sub(roll.Since) > resumable {
+				return "", runlog.Roll{}, false
+			}
+			return r.ID, roll, superseded
+		}
+	}
+	return "", runlog.Roll{}, false
+}
+
+// Observers receive progress events. None of them may be nil.
+type Observers struct {
+	Began func(runlog.Roll)
+	Step  func(machine.Event)
+	Gate  func(rollout.Event)
+	// Witness sends canary traffic to the cluster during the run.
+	Witness fleet.Witness
+}
+
+// Run executes a plan. If a server does not come back, it stops before restarting the next one.
+func Run(ctx context.Context, f *fleet.Fleet, s *connection.Session, p Plan, o Options, observers Observers) error {
+	if err := checkKeyStores(ctx, s, p); err != nil {
+		return err
+	}
+	for _, part := range p.Parts { // log all parts before the first restart, because the run may be killed at any time
+		observers.Began(part.began)
+	}
+	for _, part := range p.Parts {
+		hosts := map[string]remote.Host{}
+		for _, name := range slices.Concat(part.locked, part.unreachable) {
+			m, err := s.Cluster.Machine(name)
+			if err != nil {
+				return err
+			}
+			hosts[name] = m.Host
+		}
+		r := fleet.Restart{
+			Unit: part.Unit, Pending: part.pending(), Guard: part.guard,
+			Timeout: o.Timeout, Witness: observers.Witness, Step: observers.Step, Gate: observers.Gate,
+		}
+		if part.Component == Machines {
+			r.Reboots = &fleet.Reboots{Since: part.began.Began, Away: part.unreachable, Start: starter(s)}
+		}
+		err := f.Restart(ctx, hosts, r)
+		if err != nil {
+			return fmt.Errorf("rolling restart of %s: %w", part.Component, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,67 @@
+package machines
+
+import (
+	"context"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"weir/ops/internal/app"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/exit"
+	"weir/provision/remote"
+)
+
+func (a commands) sshCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "ssh MACHINE [-- COMMAND...]",
+		Short: "Open a shell on a machine using the stack's SSH settings",
+		Long: `Open a shell or run a command on a machine, using the stack's keys, known hosts and jump hosts.
+The exit status is that of the remote shell or command.
+
+Like all other commands, this one uses the built-in SSH client. Keys and passwords stored as stack
+secrets therefore work, and no key is written to disk. Port forwarding, agent forwarding and ~ escape
+sequences are not supported.`,
+		Example: `  ops ssh weir-1
+  ops ssh weir-1 -- df -h /var/lib/weir`,
+		Args:              app.AtLeast(1),
+		ValidArgsFunction: a.CompleteMachine,
+		RunE:              func(c *cobra.Command, args []string) error { return a.ssh(c.Context(), args[0], args[1:]) },
+	}
+}
+
+func (a commands) ssh(ctx context.Context, name string, command []string) error {
+	cluster, err := a.Cluster(ctx)
+	if err != nil {
+		return err
+	}
+	m, err := cluster.Machine(name)
+	if err != nil {
+		return exit.Usage(err)
+	}
+	pool := connection.NewPool(nil)
+	defer pool.Close() //nolint:errcheck // the shell has exited, so a close error is harmless
+	client, err := pool.Get(ctx, m.Host)
+	if err != nil {
+		return err
+	}
+	terminal, restore, err := a.Console.HandOver(os.Getenv)
+	if err != nil {
+		return err
+	}
+	code, err := client.Shell(ctx, commandLine(command), terminal)
+	restore()
+	if err != nil {
+		return err
+	}
+	return exit.Code(code).Err()
+}
+
+// commandLine returns the command line for the remote shell. A single word is passed as is, for the shell to
+// parse. Multiple words are treated as a program and its arguments, and are quoted.
+func commandLine(words []string) string {
+	if len(words) == 1 {
+		return words[0]
+	}
+	return remote.QuoteAll(words...)
+}

@@ -1,0 +1,51 @@
+package root
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"weir/ops/internal/app"
+	"weir/ops/internal/ui"
+	"weir/provision/hint"
+	"weir/provision/programs"
+)
+
+// Commands that act on a cluster. All accept --stack, and the first list also accepts --inventory.
+var (
+	clusterCommands = []string{"status", "verify", "topic", "balance", "group", "config", "acl", "describe", "console", "roll", "logs", "ssh", "exec", "job", "bench", "top", "open", "fault", "quorum"}
+	stackCommands   = []string{"up", "preview", "drift", "refresh", "down", "user", "migrate", "runs", "env", "secret", "adopt", "recover", "preflight", "doctor", "support-bundle", "inventory", "certificate", "state"}
+)
+
+// renderCommands rewrites the commands in a message so that they can be run as printed, and act on the same cluster.
+func renderCommands(a *app.App, text string) string {
+	return hint.Render(text, func(c hint.Command) string { return programPath() + " " + withTarget(a, c) })
+}
+
+// withTarget inserts the flag that selects the current cluster after the name of a command, if the command needs one.
+func withTarget(a *app.App, c hint.Command) string {
+	words := strings.Split(string(c), " ")
+	flags := words
+	if i := slices.Index(words, "--"); i >= 0 {
+		flags = words[:i]
+	}
+	needed := slices.Contains(clusterCommands, words[0]) || a.Inventory == "" && slices.Contains(stackCommands, words[0])
+	if !needed || slices.Contains(flags, "--stack") || slices.Contains(flags, "--inventory") {
+		return string(c)
+	}
+	command, _, err := New(&app.App{Console: &ui.Console{}}).Find(words)
+	if err != nil || command.HasSubCommands() && command.Name() != "runs" {
+		return string(c) // a group of commands, as in `ops topic --help`
+	}
+	n := strings.Count(command.CommandPath(), " ")
+	return strings.Join(slices.Concat([]string{strings.Join(words[:n], " ") + a.StackOption()}, words[n:]), " ")
+}
+
+// programPath returns the command that runs this program: bin/ops in a checkout, and ops if it is installed.
+func programPath() string {
+	root, err := filepath.Abs(app.ProjectDir())
+	if err == nil && programs.Dir(root) != filepath.Join(root, "bin") {
+		return "ops"
+	}
+	return "bin/ops"
+}

@@ -1,0 +1,68 @@
+package root
+
+import (
+	"io"
+	"slices"
+	"strings"
+	"testing"
+
+	"weir/ops/internal/app"
+	"weir/ops/internal/ui/table"
+)
+
+func TestExpandCommands_TargetsSameCluster(t *testing.T) {
+	t.Setenv("PULUMI_STACK", "local")
+	for _, c := range []struct{ stack, inventory, text, want string }{
+		{"prod", "", "it is down; run `ops up` to start it", "it is down; run `bin/ops up --stack prod` to start it"},
+		{"prod", "", "`ops topic reassign --remove-throttles`", "bin/ops topic reassign --stack prod --remove-throttles"},
+		{"prod", "", "`ops exec --machine a -- grep  --stack x`", "bin/ops exec --stack prod --machine a -- grep  --stack x"},
+		{"prod", "", "see `ops status`, then `ops up --accept-data-loss a,b`", "see `bin/ops status --stack prod`, then bin/ops up --stack prod --accept-data-loss a,b"},
+		{"prod", "", "run `ops up --stack other`", "run bin/ops up --stack other"},
+		{"prod", "", "run `ops init prod`", "run bin/ops init prod"},
+		{"prod", "", "user text such as ops up is kept", "user text such as ops up is kept"},
+		{"prod", "", "see `ops topic --help`", "see bin/ops topic --help"},
+		{"prod", "", "see `ops runs`", "see bin/ops runs --stack prod"},
+		{"local", "", "`ops status`", "bin/ops status"},
+		{"local", "my file.json", "`ops status`", "bin/ops status --inventory 'my file.json'"},
+		{"lab", "", "`ops secret set sudoPassword`", "bin/ops secret set --stack lab sudoPassword"},
+		{"local", "c.json", "run `ops up`", "run bin/ops up"},
+	} {
+		a := &app.App{Console: app.NewConsole(nil, io.Discard, io.Discard)}
+		New(a)
+		a.Stack, a.Inventory = c.stack, c.inventory
+		got := a.ExpandCommands(c.text)
+		if got != c.want {
+			t.Errorf("%q: got %q, want %q", c.text, got, c.want)
+		}
+		if again := a.ExpandCommands(got); again != got {
+			t.Errorf("%q: a second pass changed %q to %q", c.text, got, again)
+		}
+	}
+}
+
+func TestShow_ExpandsCommandsInAllFormats(t *testing.T) {
+	for _, f := range []app.Format{app.Table, app.JSON, app.YAML} {
+		var out strings.Builder
+		a := &app.App{Console: app.NewConsole(nil, &out, io.Discard)}
+		New(a)
+		a.Stack = "prod"
+		found := map[string]string{"found": "its container is \"exited\"; run `ops up`"}
+		err := a.Show(f, found, func(w io.Writer, _ table.Style) error {
+			_, err := io.WriteString(w, found["found"])
+			return err
+		})
+		if got := out.String(); err != nil || !strings.Contains(got, "up --stack prod") || !strings.Contains(got, "exited") {
+			t.Errorf("%s: got %s, %v", f, got, err)
+		}
+	}
+}
+
+func TestExpandCommands_ClassifiesEveryCommand(t *testing.T) {
+	a := &app.App{Console: app.NewConsole(nil, io.Discard, io.Discard)}
+	none := []string{"init", "fetch", "test", "version", "man", "completion", "help"}
+	for _, c := range New(a).Commands() {
+		if !slices.Contains(slices.Concat(clusterCommands, stackCommands, none), c.Name()) {
+			t.Errorf("%s is in neither list of render.go", strings.TrimSpace(c.CommandPath()))
+		}
+	}
+}

@@ -1,0 +1,149 @@
+// Package root defines the top-level ops command and assembles its subcommands.
+package root
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"weir/ops/internal/app"
+	"weir/ops/internal/drive"
+	"weir/ops/internal/exit"
+	"weir/ops/internal/subnet"
+	"weir/provision/broker"
+	"weir/provision/hint"
+	"weir/provision/timeout"
+)
+
+// Execute runs a command line and returns its exit code.
+func Execute(ctx context.Context, args []string, routes func() (subnet.Routing, error), in io.Reader, out, errOut io.Writer) exit.Code {
+	a := &app.App{Console: app.NewConsole(in, out, errOut), Args: args, Routes: routes}
+	root := New(a)
+	root.SetArgs(args)
+	root.SetOut(out)
+	root.SetErr(errOut)
+	err := root.ExecuteContext(ctx)
+	var code exit.Code
+	switch {
+	case err == nil:
+		return exit.OK
+	case errors.As(err, &code):
+		return code
+	}
+	a.Console.Fail(hint.Message(err))
+	if !a.Ran || errors.As(err, new(exit.UsageError)) {
+		return exit.Misused
+	}
+	return exit.Failed
+}
+
+// New returns the ops command with all its subcommands. It also configures a's console to expand the ops
+// commands in messages, so that they can be run as printed.
+func New(a *app.App) *cobra.Command {
+	root := &cobra.Command{
+		Use:   "ops",
+		Short: "Deploy and operate Kafka clusters on your own machines",
+		Long: `Deploy and operate Kafka clusters on your own machines, over SSH.
+
+Each cluster is a stack, declared in the stack file Pulumi.<stack>.yaml.
+
+Exit codes:
+
+  0   the command succeeded, or the cluster is healthy
+  1   the command failed
+  2   the command line or the stack file is invalid; no changes were made
+  10  the cluster is unhealthy, is not fully running, or has drifted`,
+		SilenceErrors: true, SilenceUsage: true,
+		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
+			factor, err := timeout.Parse(a.Slow)
+			if err != nil {
+				return fmt.Errorf("invalid value for --slow or %s: %w", timeout.Variable, err)
+			}
+			c.SetContext(timeout.With(c.Context(), factor))
+			a.Ran = true
+			return resolveStack(a, c)
+		},
+	}
+	root.SetFlagErrorFunc(flagError)
+	root.PersistentFlags().StringVarP(&a.Stack, "stack", "s", app.DefaultStack(),
+		"name of the stack; defaults to $PULUMI_STACK, then the stack chosen with pulumi stack select, then the project's only stack, then local")
+	root.PersistentFlags().StringVar(&a.Inventory, "inventory", "",
+		"use an inventory `file` exported by ops inventory instead of a stack; supported by commands that only need the machines and Kafka")
+	app.Selects(root.PersistentFlags(), "inventory")
+	root.PersistentFlags().StringVar(&a.Via, "via", "", "tunnel broker and ZooKeeper connections over SSH through this machine")
+	_ = root.RegisterFlagCompletionFunc("via", a.CompleteMachine)
+	_ = root.RegisterFlagCompletionFunc("stack", func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
+		p, err := drive.Find(app.ProjectDir())
+		if err != nil {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		return p.Stacks(), cobra.ShellCompDirectiveNoFileComp
+	})
+	root.PersistentFlags().StringVar(&a.Slow, "slow", os.Getenv(timeout.Variable),
+		"multiply the timeouts for machines and brokers by this `factor`; defaults to $"+timeout.Variable+" or 1")
+	addCommands(root, a)
+	acceptFormerFlags(root)
+	relaxFlagParsing(root)
+	a.Console.Typed = func(text string) string { return renderCommands(a, broker.Humanize(text)) }
+	for _, c := range root.Commands() {
+		hintStack(c)
+	}
+	return root
+}
+
+// hintStack makes c suggest --stack if it is given a stack name as an unexpected argument.
+func hintStack(c *cobra.Command) {
+	check := c.Args
+	if check == nil {
+		return
+	}
+	c.Args = func(c *cobra.Command, args []string) error {
+		err := check(c, args)
+		if err == nil || len(args) != 1 {
+			return err
+		}
+		p, found := drive.Find(app.ProjectDir())
+		if _, declared := p.Declared(args[0]); found != nil || !declared {
+			return err
+		}
+		return hint.Wrap(fmt.Errorf("unexpected argument %q for the %s command", args[0], c.Name()),
+			"to select a stack, use --stack %s", args[0])
+	}
+}
+
+// resolveStack adjusts the default stack if none was named. Commands that create a stack use the local stack.
+// So do commands that change or remove one without a prompt in a weir checkout, because existing scripts rely
+// on that. Otherwise, those commands fail if the project has several stacks and no local stack.
+func resolveStack(a *app.App, c *cobra.Command) error {
+	p, err := drive.Find(app.ProjectDir())
+	if err != nil || c.Flags().Changed("stack") || app.SelectedStack(p) != "" {
+		return nil
+	}
+	known := p.Known()
+	if slices.Contains(known, app.LocalStack) && a.Stack == app.LocalStack {
+		return nil
+	}
+	noPrompt := c.Flags().Changed("yes") || c.Flags().Changed("yes-delete-data") || c.Flags().Changed("yes-finalize")
+	switch c.CommandPath() {
+	case "ops init", "ops adopt", "ops recover":
+		a.Stack = app.LocalStack
+	case "ops up", "ops down", "ops secret set": // other commands report that the local stack does not exist
+		switch {
+		case noPrompt && p.Checkout():
+			if a.Stack != app.LocalStack {
+				a.Console.Note("no stack specified, using " + app.LocalStack + "; to use the project's other stack, pass --stack " + a.Stack)
+			}
+			a.Stack = app.LocalStack
+		case a.Stack == app.LocalStack && len(known) > 0:
+			return exit.Usage(hint.Wrap(fmt.Errorf("no stack specified, and this project has several: %s", strings.Join(known, ", ")),
+				"select one with --stack"))
+		}
+	}
+	return nil
+}

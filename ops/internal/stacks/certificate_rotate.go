@@ -1,0 +1,117 @@
+package stacks
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"weir/infra/stack"
+	"weir/ops/internal/app"
+	"weir/ops/internal/drive"
+	"weir/ops/internal/drive/state"
+	"weir/ops/internal/exit"
+	"weir/ops/internal/up"
+	"weir/provision/certificate"
+	"weir/provision/hint"
+)
+
+// rotateCA runs the up that takes a CA rotation to a phase. Repeating it resumes an interrupted step.
+func (a commands) rotateCA(ctx context.Context, to certificate.Phase, yes bool) error {
+	cluster, err := a.clusterWithCA(ctx)
+	if err != nil {
+		return err
+	}
+	s, err := a.Open()
+	if err != nil {
+		return err
+	}
+	if s.Config.Kafka == nil || s.Config.Kafka.TLS == nil {
+		return exit.Usage(errors.New("there is no CA to rotate because kafka.tls is not set in the stack file"))
+	}
+	current := s.State().CARotation(cluster, a.StackOption())
+	if err := checkRotationStep(current, to, *s.Config.Kafka.TLS, a.StackOption()); err != nil {
+		return exit.Usage(err)
+	}
+	if resumes := current != nil && current.Phase == to; !resumes && !yes {
+		if err := a.confirmClients(to); err != nil {
+			return err
+		}
+	}
+	if err := up.With(ctx, a.App, yes, func(o *drive.Options) { o.CAPhase = to }); err != nil {
+		return err
+	}
+	if to == certificate.Dropped {
+		a.Console.Note("the CA rotation is complete; to remove the old CA from the clients too, give them the output of `ops certificate" + a.StackOption() + " > ca.pem`")
+	}
+	return nil
+}
+
+// checkRotationStep returns an error unless a phase is the next one, or the current one and incomplete.
+func checkRotationStep(current *state.CARotation, to certificate.Phase, tls stack.TLS, option string) error {
+	switch {
+	case current == nil && tls.Authority != "":
+		return hint.Wrap(errors.New("no CA rotation is in progress, and the cluster uses your own CA"),
+			"to start a rotation, put the new CA in %s and run `ops up%s`", tls.Authority, option)
+	case current == nil && to != certificate.Trusted:
+		return hint.Wrap(errors.New("no CA rotation is in progress"), "to start one, run `ops certificate%s --rotate-ca`", option)
+	case current == nil,
+		!current.Complete && current.Phase == to,
+		current.Complete && current.Phase == certificate.Trusted && to == certificate.Reissued,
+		current.Complete && current.Phase == certificate.Reissued && to == certificate.Dropped:
+		return nil
+	case to == certificate.Trusted:
+		return hint.Wrap(fmt.Errorf("cannot create another CA while a rotation is in progress: %s", current), "%s", current.Next)
+	}
+	return hint.Wrap(fmt.Errorf("this is not the next step of the CA rotation: %s", current), "%s", current.Next)
+}
+
+// confirmClients has the user confirm that the clients are ready for a phase, which weir cannot check.
+func (a commands) confirmClients(to certificate.Phase) error {
+	var consequence, question string
+	switch to {
+	case certificate.Reissued:
+		consequence, question = "clients that trust only the old CA can no longer connect", "Does every client have the new CA bundle?"
+	case certificate.Dropped:
+		consequence, question = "client certificates signed by the old CA are rejected", "Have all client certificates been replaced?"
+	default:
+		return nil
+	}
+	if !a.Console.Interactive {
+		return exit.Usage(hint.Wrap(fmt.Errorf("confirmation is required: after this step, %s", consequence),
+			"once the clients are ready, repeat the command with --yes"))
+	}
+	a.Console.Note("after this step, " + consequence)
+	confirmed, err := a.Console.Confirm(question)
+	if err == nil && !confirmed {
+		return app.ErrNothingChanged
+	}
+	return err
+}
+
+// newAuthority implements --new-authority. On a secured cluster it starts a rotation. On an unauthenticated one it takes
+// all three steps, because scripts rely on the old keys being useless when it returns.
+func (a commands) newAuthority(ctx context.Context, yes bool) error {
+	s, err := a.Open()
+	if err != nil {
+		return err
+	}
+	k := s.Config.Kafka
+	switch {
+	case k != nil && k.Security != nil:
+		return a.rotateCA(ctx, certificate.Trusted, yes)
+	case k == nil || k.TLS == nil || k.TLS.Authority != "": // weir has no CA to replace
+		return a.renew(ctx, yes)
+	}
+	a.Console.Note("all TLS clients will need the new CA; to rotate it without interrupting them, use --rotate-ca instead")
+	phases := []certificate.Phase{certificate.Trusted, certificate.Reissued, certificate.Dropped}
+	if cluster, err := a.clusterWithCA(ctx); err != nil || s.State().CARotation(cluster, "") != nil {
+		// Bring the cluster up and finish any rotation first, because the CA that this leads to may be the exposed one.
+		phases = append([]certificate.Phase{"", certificate.Reissued, certificate.Dropped}, phases...)
+	}
+	for _, phase := range phases {
+		if err := up.With(ctx, a.App, yes, func(o *drive.Options) { o.CAPhase = phase }); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,98 @@
+package stacks
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"weir/infra/stack"
+	"weir/ops/internal/drive"
+	"weir/provision/hint"
+	"weir/provision/release"
+	"weir/provision/remote"
+)
+
+func (a commands) fetchCommand() *cobra.Command {
+	to := ""
+	c := &cobra.Command{
+		Use:   "fetch",
+		Short: "Download a stack's software for offline installation",
+		Long: `Download all software that the stack's machines run (Kafka, ZooKeeper, HDFS, Spark and the job
+binaries) into one directory, and verify the checksum of each file. All files are listed in
+SHA256SUMS. If $WEIR_FETCHED points to that directory, on this host or another one, ops preview and
+ops up do not download any software.
+
+The directory does not include ops itself or OS packages such as Java. The command lists those
+packages; machines that are missing one need access to a package repository.`,
+		Example: `  ops fetch --stack prod --to /media/usb/weir
+  WEIR_FETCHED=/media/usb/weir ops up --stack prod`,
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			p, err := a.Project()
+			if err != nil {
+				return err
+			}
+			config, err := a.ReadConfig(p)
+			if err != nil {
+				return err
+			}
+			return a.fetch(c.Context(), p, config, to)
+		},
+	}
+	c.Flags().StringVar(&to, "to", "weir-fetched", "destination directory; existing files are kept")
+	return c
+}
+
+func (a commands) fetch(ctx context.Context, p drive.Project, config stack.Config, to string) error {
+	dir, err := filepath.Abs(to)
+	if err != nil {
+		return err
+	}
+	cache, err := release.DefaultDir()
+	if err != nil {
+		return err
+	}
+	store := &release.Store{Dir: cache, Sources: release.DefaultSources(), Progress: func(s release.Progress) {
+		a.Console.Note(s.String())
+	}}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	locks, err := config.Releases()
+	if err != nil {
+		return err
+	}
+	for _, lock := range locks {
+		if err := store.Export(ctx, lock, dir); err != nil {
+			return err
+		}
+	}
+	files, bytes, err := release.FinishExport(dir, config.JobBinaries(p.Root))
+	if err != nil {
+		return hint.Wrap(err, "build the job binaries with `make build`, and the Spark job with `make spark`")
+	}
+	fmt.Fprintf(a.Console.Out, "%s: %d files, %.1f MB, listed in %s\n", dir, files, float64(bytes)/1e6, release.SumsFile)
+	subjects, err := config.Subjects(p.Root)
+	if err != nil {
+		return err
+	}
+	packages := map[string]bool{}
+	for _, s := range subjects {
+		for _, state := range s.States {
+			for _, one := range state.Packages {
+				packages[one.Name] = true
+			}
+		}
+	}
+	if len(packages) > 0 {
+		a.Console.Note("these OS packages are not included and must be installed or available from a package repository: " + strings.Join(slices.Sorted(maps.Keys(packages)), ", "))
+	}
+	fmt.Fprintf(a.Console.Out, "to use these files: export %s=%s\n", release.SourcesVariable, remote.Quote(dir))
+	return nil
+}

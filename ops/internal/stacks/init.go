@@ -1,0 +1,147 @@
+package stacks
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"weir/ops/internal/draft"
+	"weir/ops/internal/drive"
+	"weir/ops/internal/exit"
+	"weir/provision/hint"
+)
+
+// initFlags holds the flags of the init command.
+type initFlags struct {
+	containers         int
+	machines           []string
+	user, key, known   string
+	jump               string
+	agent, scan, force bool
+	article, demo      bool
+	zookeeper, spark   bool
+	// noZooKeeper is true if --zookeeper=false was given explicitly. Container stacks use ZooKeeper otherwise.
+	noZooKeeper bool
+}
+
+func (a commands) initCommand() *cobra.Command {
+	var f initFlags
+	c := &cobra.Command{
+		Use:   "init [NAME]",
+		Short: "Create the stack file for a new cluster",
+		Long: `Create Pulumi.<NAME>.yaml for your own machines, or for containers on this host. The command prompts
+for values that are not given as flags.
+
+On your own machines, the default is Kafka 4.4 in KRaft mode, which requires Java 17. Clusters with
+up to five brokers run in combined mode, and larger ones get three dedicated controllers. With
+--zookeeper, the stack uses Kafka 3.9 and ZooKeeper instead.`,
+		Example: `  ops init forum --article --machine 192.168.1.1 --machine 192.168.1.2 --machine 192.168.1.3 --user fams
+  ops init lab --machine db-1=10.0.0.1 --user admin --key ~/.ssh/lab --scan
+  ops init local --containers 3`,
+		Args: cobra.MaximumNArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			if len(args) == 1 {
+				a.Stack = args[0]
+			}
+			p, err := a.NewProject()
+			if err != nil {
+				return err
+			}
+			_, declared, err := draft.Besides(p.StackFile(a.Stack))
+			if err != nil {
+				return err
+			}
+			if declared && !f.force {
+				return exit.Usage(hint.Wrap(fmt.Errorf("%s already exists", p.StackFile(a.Stack)),
+					"edit the file, or pass --force to overwrite it"))
+			}
+			if known, err := p.Resources(a.Stack); !f.force && (known > 0 || err != nil) {
+				return exit.Usage(hint.Wrap(fmt.Errorf("stack %s already exists, but its stack file is missing", a.Stack),
+					"restore the file with `ops recover --stack %s`, or pass --force to create a new one", a.Stack))
+			}
+			f.noZooKeeper = c.Flags().Changed("zookeeper") && !f.zookeeper
+			d, err := a.draft(c.Context(), p, f)
+			if err != nil {
+				return err
+			}
+			return draft.Write(a.App, p, a.Stack, d, f.force)
+		},
+	}
+	c.Flags().BoolVar(&f.article, "article", false, "reproduce the article's cluster exactly: Kafka 0.8.2.1, user fams and the original properties files")
+	c.Flags().BoolVar(&f.demo, "demo", false, "add a demo topic, a user behavior producer and a page popularity calculator; implied by --containers and --article")
+	c.Flags().BoolVar(&f.zookeeper, "zookeeper", false, "use Kafka 3.9 with ZooKeeper instead of KRaft; implied by --article, and by --containers unless set to false")
+	c.Flags().IntVar(&f.containers, "containers", 0, "number of containers to create on this host and use as machines")
+	c.Flags().BoolVar(&f.spark, "spark", false, "add HDFS and Spark; with --demo, also run the popularity calculator on Spark")
+	f.addSSHFlags(c)
+	f.addForceFlag(c)
+	return c
+}
+
+// addForceFlag adds the --force flag.
+func (f *initFlags) addForceFlag(c *cobra.Command) {
+	c.Flags().BoolVar(&f.force, "force", false, "overwrite an existing stack file")
+}
+
+// maxContainers is more containers than one host can run.
+const maxContainers = 50
+
+// draft returns the stack that the flags describe. It prompts for the machines if none were given.
+func (a commands) draft(ctx context.Context, p drive.Project, f initFlags) (draft.Draft, error) {
+	switch {
+	case f.containers < 0 || f.containers > maxContainers:
+		return draft.Draft{}, exit.Usage(fmt.Errorf("--containers must be between 1 and %[2]d, got %[1]d", f.containers, maxContainers))
+	case f.spark && f.article:
+		return draft.Draft{}, exit.Usage(errors.New("--spark and --article cannot be combined: Spark requires Kafka 0.10 or later, but the article uses 0.8.2.1"))
+	case f.noZooKeeper && f.article:
+		return draft.Draft{}, exit.Usage(errors.New("--article requires ZooKeeper"))
+	case f.containers > 0 && len(f.machines) > 0:
+		return draft.Draft{}, exit.Usage(errors.New("--containers and --machine cannot be combined"))
+	case f.containers > 0:
+		return draft.Draft{Containers: f.containers, Article: f.article, KRaft: f.spark || f.noZooKeeper, Spark: f.spark}, nil
+	}
+	if len(f.machines) == 0 {
+		if err := a.promptMachines(&f); err != nil {
+			return draft.Draft{}, err
+		}
+	}
+	if !f.scan && f.known == "" && !inSSHDir("known_hosts") {
+		return draft.Draft{}, exit.Usage(hint.Wrap(errors.New("cannot verify host keys because ~/.ssh/known_hosts does not exist"),
+			"pass --scan to fetch the keys and review their fingerprints, or pass --known-hosts FILE"))
+	}
+	f.key, f.known = fromRoot(p, f.key), fromRoot(p, f.known)
+	d := draft.Draft{SSH: sshFlags(f, localUser()), Article: f.article, Demo: f.demo, KRaft: !f.zookeeper, Spark: f.spark}
+	for i, text := range f.machines {
+		d.Machines = append(d.Machines, machineFlag(i, a.Stack, text))
+	}
+	if f.scan {
+		return d, a.pin(ctx, &d)
+	}
+	return d, nil
+}
+
+func (a commands) promptMachines(f *initFlags) error {
+	if !a.Console.Interactive {
+		return exit.Usage(hint.Wrap(errors.New("no machines specified"), "pass --machine name=address for each machine"))
+	}
+	input, err := a.Console.Ask("Machine addresses, separated by spaces:")
+	if err != nil {
+		return err
+	}
+	f.machines = strings.Fields(strings.ReplaceAll(input, ",", " "))
+	if len(f.machines) == 0 {
+		return exit.Usage(errors.New("at least one machine is required"))
+	}
+	if f.user == "" {
+		if f.user, err = a.Console.Ask("SSH user (" + localUser() + "):"); err != nil {
+			return err
+		}
+	}
+	if f.key == "" && !f.agent {
+		f.key, err = a.Console.Ask("SSH private key (" + cmp.Or(defaultKey(), "use the SSH agent") + "):")
+	}
+	return err
+}

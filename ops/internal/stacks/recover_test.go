@@ -1,0 +1,89 @@
+package stacks
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"weir/infra/stack"
+	"weir/ops/internal/app/apptest"
+	"weir/ops/internal/draft"
+	"weir/ops/internal/drive"
+)
+
+func TestRecover_WritesMinimalStackFile(t *testing.T) {
+	d := draft.Draft{
+		Machines: []stack.Machine{{Name: "prod-1", Address: "db-2.example", User: "fams"}, {Name: "prod-2", Address: "192.168.1.1"}},
+		SSH:      stack.SSH{User: "root", PrivateKeyFile: "~/.ssh/id_ed25519", KnownHosts: "~/.ssh/known_hosts"},
+	}
+	d.Found(stack.Recovered{
+		Reached: map[string]string{"db-1": "192.168.1.1", "db-2": "db-2.example"},
+		Config: stack.Config{
+			Name:      "forum",
+			Machines:  []stack.Machine{{Name: "db-1", Address: "192.168.1.1"}, {Name: "db-2", Address: "192.168.1.2", Architecture: "arm64", Rack: "010"}, {Name: "db-3", Address: "192.168.1.3"}},
+			OS:        stack.OS{Swappiness: "keep"},
+			ZooKeeper: &stack.ZooKeeper{},
+			Kafka:     &stack.Kafka{Brokers: map[string]int32{"db-1": 7, "db-2": 0}, Config: stack.Settings{"log.retention.hours": "48", "odd": "3.0", "compression.type": "zstd"}},
+			Topics:    []stack.Topic{{Name: "clicks", Partitions: 3, Config: stack.Settings{"retention.ms": "604800000"}}},
+			Jobs:      []stack.Job{{Name: "producer", Kind: "producer", Machine: "db-1", Topic: "clicks", Args: stack.Settings{"seed": "7"}}},
+		},
+	})
+	text, err := d.YAML("prod")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const want = "# Configuration of stack prod. After editing it, run `ops preview --stack prod`\n" + `config:
+  weir:cluster:
+    name: forum
+    machines:
+      - {name: db-1, address: 192.168.1.1}
+      - {name: db-2, address: 192.168.1.2, sshAddress: db-2.example, user: fams, architecture: arm64, rack: "010"}
+      - {name: db-3, address: 192.168.1.3}
+    ssh:
+      user: root
+      privateKeyFile: ~/.ssh/id_ed25519
+      knownHosts: ~/.ssh/known_hosts
+    os:
+      swappiness: keep
+    zookeeper: {}
+    kafka:
+      brokers: {db-2: 0, db-1: 7}
+      config:
+        compression.type: zstd
+        log.retention.hours: 48
+        odd: "3.0"
+    topics:
+      - {name: clicks, partitions: 3, config: {retention.ms: 604800000}}
+    jobs:
+      - {name: producer, kind: producer, machine: db-1, topic: clicks, args: {seed: 7}}
+`
+	if string(text) != want {
+		t.Errorf("got\n%s\nwant\n%s", text, want)
+	}
+}
+
+func TestShowRecovered_ListsNodesPerMachine(t *testing.T) {
+	p := drive.Project{Root: t.TempDir()}
+	const text = `config:
+  weir:cluster:
+    machines: [{name: a, address: 10.0.0.1}, {name: b, address: 10.0.0.2}, {name: c, address: 10.0.0.3}]
+    ssh: {agent: true, insecureIgnoreHostKey: true}
+    kafka: {mode: kraft, version: 4.4.0, brokers: {a: 0, b: 1}, controllers: {b: 3001, c: 3002}}
+`
+	if err := os.WriteFile(filepath.Join(p.Root, "Pulumi.prod.yaml"), []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	a, _ := apptest.WithInput("")
+	var shown strings.Builder
+	a.Stack, a.Console.Out = "prod", &shown
+	if err := (commands{a}).showRecovered(p, stack.Recovered{}); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{`a +10.0.0.1 +0\n`, `b +10.0.0.2 +1, controller 3001\n`, `c +10.0.0.3 +controller 3002\n`} {
+		if !regexp.MustCompile(want).MatchString(shown.String()) {
+			t.Errorf("want %s in:\n%s", want, shown.String())
+		}
+	}
+}

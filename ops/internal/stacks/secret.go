@@ -1,0 +1,140 @@
+package stacks
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"weir/infra/stack"
+	"weir/ops/internal/app"
+	"weir/ops/internal/exit"
+	"weir/provision/hint"
+)
+
+// privateKey names the only multi-line secret.
+const privateKey = "sshPrivateKey"
+
+// maxSecret is the maximum size of a secret in bytes. It is larger than any private key.
+const maxSecret = 64 << 10
+
+func (a commands) secretCommand() *cobra.Command {
+	return app.Subcommands(&cobra.Command{Use: "secret", Short: "Manage the encrypted passwords and keys in the stack file"}, a.setSecretCommand(), a.resetSecretsCommand())
+}
+
+func (a commands) resetSecretsCommand() *cobra.Command {
+	var yes bool
+	c := &cobra.Command{
+		Use:   "reset",
+		Short: "Remove encrypted secrets after their passphrase was lost",
+		Long: `Remove the encrypted secrets from the stack file and list their names. Use this command if
+.weir/passphrase is lost. It keeps a backup of the stack file, and renames the state if it is
+encrypted with the same passphrase. If the passphrase still works, no changes are made.
+
+If the state is in a shared backend, the command prompts for confirmation, because a teammate may
+still have the passphrase.
+
+Afterwards, set the secrets again and run ops up, which rebuilds the state from the machines.`,
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			s, err := a.projectStack()
+			if err != nil {
+				return err
+			}
+			if at := s.SharedBackend(); at != "" && s.Exists() && s.CheckPassphrase() != nil {
+				if ok, err := a.Confirm(&app.Consent{Yes: yes}, "rename the shared state in "+at+" (only if no teammate has its passphrase)"); !ok {
+					return err
+				}
+			}
+			names, kept, err := s.ResetSecrets(c.Context())
+			if err != nil {
+				return err
+			}
+			if err := a.LogDone(c.Context(), "secrets"); err != nil {
+				return err
+			}
+			for _, name := range names {
+				a.Console.Note("set this secret again: `ops secret set " + name + "`")
+			}
+			for _, file := range kept {
+				a.Console.Note("saved a backup to " + app.Relative(file))
+			}
+			a.Console.Note("then run `ops up`")
+			return nil
+		},
+	}
+	c.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
+	return c
+}
+
+func (a commands) setSecretCommand() *cobra.Command {
+	names := strings.Join(stack.SecretKeys(), ", ")
+	return &cobra.Command{
+		Use:   "set NAME",
+		Short: "Set a secret from a prompt or from standard input",
+		Long: `Encrypt a secret with the passphrase in .weir/passphrase and store it in the stack file. In a
+terminal, the command prompts for the value without echoing it; otherwise it reads standard input.
+You can set secrets before the stack file exists, because ops init and ops adopt preserve them.
+
+Valid names: ` + names + `,
+password.USER for a user's password in a secured cluster, and kafka.SETTING for a setting that is
+listed in kafka.secrets.`,
+		Example: `  ops secret set sudoPassword --stack prod
+  ops secret set sshPrivateKey --stack prod < key.pem`,
+		Args:      app.One,
+		ValidArgs: stack.SecretKeys(),
+		RunE: func(c *cobra.Command, args []string) error {
+			name := strings.TrimPrefix(args[0], "weir:")
+			if !slices.Contains(stack.SecretKeys(), name) && stack.PasswordOf(name)+stack.SettingOf(name) == "" {
+				return exit.Usage(hint.Wrap(fmt.Errorf("unknown secret %q", name),
+					"the valid names are %s, password.USER and kafka.SETTING", names))
+			}
+			s, err := a.projectStack()
+			if err != nil {
+				return err
+			}
+			value, err := a.readSecret(name)
+			if err != nil {
+				return err
+			}
+			if err := s.SetSecret(c.Context(), name, value); err != nil {
+				return err
+			}
+			if err := a.LogDone(c.Context(), "secret "+name); err != nil {
+				return err
+			}
+			a.Console.Note(fmt.Sprintf("encrypted secret %s and saved it in %s", name, app.Relative(s.Project.StackFile(a.Stack))))
+			return nil
+		},
+	}
+}
+
+// readSecret prompts for a secret or reads it from standard input.
+func (a commands) readSecret(name string) (value string, err error) {
+	switch {
+	case a.Console.Interactive && name == privateKey:
+		return "", exit.Usage(hint.Wrap(errors.New("a private key cannot be entered at a prompt"),
+			"read it from a file with `ops secret set %s < FILE`", name))
+	case a.Console.Interactive:
+		value, err = a.Console.AskHidden("Enter " + name + " for stack " + a.Stack + ":")
+	default:
+		var text []byte
+		text, err = io.ReadAll(io.LimitReader(a.Console.In, maxSecret+1))
+		value = string(text)
+	}
+	if name != privateKey { // strip the trailing newline and any byte order mark added on Windows
+		value = strings.TrimRight(strings.TrimPrefix(value, "\ufeff"), "\r\n")
+	}
+	switch {
+	case err != nil:
+		return "", err
+	case strings.TrimSpace(value) == "":
+		return "", exit.Usage(errors.New("the secret must not be empty"))
+	case len(value) > maxSecret:
+		return "", exit.Usage(fmt.Errorf("the secret must not be longer than %d bytes", maxSecret))
+	}
+	return value, nil
+}

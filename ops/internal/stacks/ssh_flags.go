@@ -1,0 +1,104 @@
+package stacks
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"os/user"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"weir/infra/stack"
+	"weir/ops/internal/drive"
+)
+
+// machineFlag parses name=user@address. Only the address is required.
+func machineFlag(index int, name, text string) stack.Machine {
+	label, address, named := strings.Cut(text, "=")
+	if !named {
+		label, address = fmt.Sprintf("%s-%d", name, index+1), text
+	}
+	user, at, ok := strings.Cut(address, "@")
+	if !ok {
+		user, at = "", address
+	}
+	return stack.Machine{Name: cmp.Or(label, name), Address: at, User: user}
+}
+
+// addSSHFlags adds the flags that specify the machines and how to connect to them.
+func (f *initFlags) addSSHFlags(c *cobra.Command) {
+	c.Flags().StringArrayVarP(&f.machines, "machine", "m", nil, "machine in the form [name=][user@]address; can be repeated")
+	c.Flags().StringVarP(&f.user, "user", "u", "", "SSH user, which needs sudo unless it is root; defaults to your local username")
+	c.Flags().StringVarP(&f.key, "key", "i", "", "SSH private key file; defaults to ~/.ssh/id_ed25519, id_ecdsa or id_rsa, then the SSH agent")
+	c.Flags().BoolVar(&f.agent, "agent", false, "authenticate with the SSH agent")
+	c.Flags().StringVar(&f.known, "known-hosts", "", "known_hosts file for verifying host keys (default ~/.ssh/known_hosts)")
+	c.Flags().StringVarP(&f.jump, "jump", "J", "", "connect to the machines through this jump host")
+	c.Flags().BoolVar(&f.scan, "scan", false, "fetch the host keys, show their fingerprints for confirmation, and pin them")
+}
+
+// localUser returns the name of the current user, which is also ssh's default login name.
+func localUser() string {
+	if u, err := user.Current(); err == nil {
+		return u.Username
+	}
+	return "root"
+}
+
+// sshFlags returns the SSH settings from the flags, with defaults applied. local is the name of the current
+// user.
+func sshFlags(f initFlags, local string) stack.SSH {
+	s := stack.SSH{User: cmp.Or(f.user, local), PrivateKeyFile: f.key, Agent: f.agent, KnownHosts: f.known}
+	if s.PrivateKeyFile == "" && !s.Agent {
+		s.PrivateKeyFile = defaultKey()
+		s.Agent = s.PrivateKeyFile == ""
+	}
+	if s.KnownHosts == "" && !f.scan {
+		s.KnownHosts = "~/.ssh/known_hosts"
+	}
+	if f.jump != "" {
+		user, address, ok := strings.Cut(f.jump, "@")
+		if !ok {
+			user, address = "", f.jump
+		}
+		s.Jump = &stack.Jump{User: user, Address: address}
+	}
+	return s
+}
+
+// fromRoot converts path for use in the stack file. The result is relative to the project directory, or
+// absolute if path is outside it.
+func fromRoot(p drive.Project, path string) string {
+	if path == "" || filepath.IsAbs(path) || strings.HasPrefix(path, "~/") {
+		return path
+	}
+	abs, err := filepath.Abs(path)
+	if err != nil {
+		return path
+	}
+	if rel, err := filepath.Rel(p.Root, abs); err == nil && filepath.IsLocal(rel) {
+		return rel
+	}
+	return abs
+}
+
+// defaultKey returns the first of ssh's default key files that exists, or "".
+func defaultKey() string {
+	for _, name := range stack.UsualKeys {
+		if inSSHDir(name) {
+			return "~/.ssh/" + name
+		}
+	}
+	return ""
+}
+
+// inSSHDir reports whether the named file exists in ~/.ssh.
+func inSSHDir(name string) bool {
+	home, err := os.UserHomeDir()
+	if err != nil {
+		return false
+	}
+	_, err = os.Stat(filepath.Join(home, ".ssh", name))
+	return err == nil
+}

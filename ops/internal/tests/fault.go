@@ -1,0 +1,52 @@
+package tests
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"weir/infra/stack"
+	"weir/ops/internal/exit"
+)
+
+func (a commands) faultCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "fault (kill|pause|cut|heal) MACHINE",
+		Short: "Inject a fault into a container machine, or heal it",
+		Long: `Inject a fault into a machine that runs as a container on this host, to test how clients react.
+
+  kill   kill all processes at once, simulating a power failure
+  pause  freeze all processes, leaving their connections open
+  cut    drop all packets to and from the machine
+  heal   clear any fault, and start the machine and its services again
+
+The machine's data is preserved. Faults can be injected only into containers that weir created.`,
+		Example: `  ops fault kill kafka-2
+  ops fault heal kafka-2`,
+		Args: cobra.ExactArgs(2),
+		ValidArgsFunction: func(c *cobra.Command, args []string, word string) ([]string, cobra.ShellCompDirective) {
+			if len(args) == 0 {
+				return stack.Faults(), cobra.ShellCompDirectiveNoFileComp
+			}
+			return a.CompleteMachine(c, args[1:], word)
+		},
+		RunE: func(c *cobra.Command, args []string) error {
+			if !slices.Contains(stack.Faults(), args[0]) {
+				return exit.Usage(fmt.Errorf("unknown fault %q: expected one of %s", args[0], strings.Join(stack.Faults(), ", ")))
+			}
+			cluster, err := a.Cluster(c.Context())
+			if err != nil {
+				return err
+			}
+			if _, err := cluster.Machine(args[1]); err != nil {
+				return exit.Usage(err)
+			}
+			if err := a.CheckOwner(c.Context(), cluster.Name); err != nil {
+				return err
+			}
+			return a.LogChange(c.Context(), args[0]+" on "+args[1], func() error { return stack.Fault(c.Context(), cluster.Name, args[1], args[0]) })
+		},
+	}
+}

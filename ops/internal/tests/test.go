@@ -1,0 +1,112 @@
+package tests
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"os/signal"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"weir/ops/internal/app"
+	"weir/ops/internal/exit"
+	"weir/ops/internal/ui"
+	"weir/ops/testcluster"
+)
+
+// cleanupGrace is how long the command has to clean up after it is interrupted. A second Ctrl-C still reaches
+// it.
+const cleanupGrace = time.Minute
+
+// signalDelay is how long to wait for the signal that canceled the context to reach our own handler. It is far
+// longer than needed.
+const signalDelay = 100 * time.Millisecond
+
+func (a commands) testCommand() *cobra.Command {
+	var o testcluster.Options
+	c := &cobra.Command{
+		Use:   "test [flags] -- COMMAND...",
+		Short: "Run a command against a temporary Kafka cluster in containers",
+		Long: `Start a Kafka cluster in containers on this host, run a command, and remove the cluster whether or
+not the command succeeds. The exit status is that of the command.
+
+The command receives the connection details in environment variables. KAFKA_BOOTSTRAP_SERVERS lists
+the broker addresses, and KAFKA_CLIENT_PROPERTIES is the path of a properties file for Java clients.
+With TLS, KAFKA_CA_FILE is the path of the CA certificate. With --user, KAFKA_USER, KAFKA_PASSWORD
+and KAFKA_SASL_MECHANISM are also set. If the command calls ops, for example ops fault kill kafka-2,
+that call operates on the temporary cluster.
+
+Ctrl-C interrupts the command. The cluster keeps running until the command has cleaned up.`,
+		Example: `  ops test -- go test ./...
+  ops test --brokers 3 -- sh -c 'ops fault kill kafka-1 && npm test'`,
+		Args: app.AtLeast(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			o.Say = a.Console.Note
+			return a.test(c.Context(), o, args)
+		},
+	}
+	c.Flags().SetInterspersed(false) // flags after the command belong to the command
+	c.Flags().IntVar(&o.Brokers, "brokers", 1, "`number` of brokers")
+	c.Flags().StringVar(&o.Version, "kafka", "", "Kafka `version` (default: the latest)")
+	c.Flags().BoolVar(&o.TLS, "tls", false, "use TLS for client connections")
+	c.Flags().StringVar(&o.User, "user", "", "require SASL/SCRAM over TLS, and create a user with this `name`")
+	c.Flags().StringToStringVar(&o.Config, "config", nil, "broker settings as `name=value` pairs")
+	c.Flags().BoolVar(&o.ZooKeeper, "zookeeper", false, "use ZooKeeper instead of KRaft (Kafka 3.9 and earlier)")
+	return c
+}
+
+func (a commands) test(ctx context.Context, o testcluster.Options, command []string) (err error) {
+	path, err := exec.LookPath(command[0])
+	if err != nil {
+		return exit.Usage(err)
+	}
+	began := time.Now()
+	cluster, err := testcluster.Start(ctx, o)
+	if err != nil {
+		return err
+	}
+	defer func() {
+		if closeErr := cluster.Close(); closeErr != nil {
+			err = errors.Join(err, closeErr)
+		}
+	}()
+	a.Console.Note(fmt.Sprintf("Kafka is ready at %s after %.0f s (machines: %s)", cluster.Bootstrap, time.Since(began).Seconds(), strings.Join(cluster.Machines, ", ")))
+	return a.run(ctx, path, command, cluster.Environment())
+}
+
+// run runs a command to completion and returns its exit code as an error. Canceling ctx interrupts the command.
+func (a commands) run(ctx context.Context, path string, command, environment []string) error {
+	c := exec.CommandContext(ctx, path, command[1:]...)
+	c.Env = append(os.Environ(), environment...)
+	c.Stdin, c.Stdout, c.Stderr = a.Console.In, a.Console.Out, a.Console.Err
+	interrupts := make(chan os.Signal, 1)
+	signal.Notify(interrupts, os.Interrupt)
+	defer signal.Stop(interrupts)
+	c.Cancel, c.WaitDelay = func() error {
+		select {
+		case <-interrupts:
+			if ui.Foreground() { // the terminal already signaled the command; a second signal would abort its cleanup
+				return nil
+			}
+		case <-time.After(signalDelay):
+		}
+		return c.Process.Signal(os.Interrupt)
+	}, cleanupGrace
+	err := c.Run()
+	exitErr, ran := errors.AsType[*exec.ExitError](err)
+	if !ran {
+		return err
+	}
+	if status, ok := exitErr.Sys().(syscall.WaitStatus); ok && status.Signaled() {
+		return exit.Code(shellSignal + int(status.Signal()))
+	}
+	return exit.Code(exitErr.ExitCode())
+}
+
+// shellSignal is added to the signal number to form the exit code, following the shell convention.
+const shellSignal = 128

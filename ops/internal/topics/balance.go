@@ -1,0 +1,98 @@
+package topics
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"weir/ops/internal/app"
+	"weir/ops/internal/topics/reassign"
+	"weir/ops/internal/ui/table"
+	"weir/provision/phrase"
+	"weir/provision/runlog"
+)
+
+func (a commands) balanceDisksCommand() *cobra.Command {
+	var f moveFlags
+	var empty []string
+	c := &cobra.Command{
+		Use:   "balance",
+		Short: "Balance replicas across the log directories of each broker",
+		Long: `Plan replica moves that even out disk usage across the log directories of each broker, show the
+plan, prompt for confirmation, and move the replicas in throttled batches. Clients are not affected,
+because each replica is served from its current directory until the copy is complete.
+
+Replicas stay on the same broker. To move them between brokers, use ops topic reassign.
+
+--empty drains a log directory, so that you can remove it from kafka.dataDirs.
+
+If the command is interrupted, replicas that are still being copied stay in their current directory.
+To resume, run the same command again.`,
+		Example: `  ops topic balance --dry-run
+  ops topic balance --throttle 100
+  ops topic balance --empty /disk2/kafka`,
+		Args: cobra.NoArgs,
+	}
+	k := app.ConsentFlags(c)
+	format := app.OutputFlag(c)
+	f.add(c, defaultThrottle, "maximum copy rate per broker, in `MiB` per second (0 for unlimited)", "number of replicas to move at a time")
+	c.Flags().StringSliceVar(&empty, "empty", nil, "drain this log `directory` on every broker that has it")
+	app.Selects(c.Flags(), "empty")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		return a.withReassignment(c.Context(), f, *format, func(logs runlog.Dir, name string, run reassign.Run) error {
+			return a.balance(c.Context(), logs, name, run, empty, k, *format)
+		})
+	}
+	return c
+}
+
+func (a commands) balance(ctx context.Context, logs runlog.Dir, name string, run reassign.Run, empty []string, k *app.Consent, f app.Format) error {
+	end, err := a.begin(ctx, filepath.Dir(string(logs)), &run, k)
+	if err != nil {
+		return err
+	}
+	defer end() //nolint:errcheck // the record has already been written, so a close error is harmless
+	disks, err := reassign.Disks(ctx, run.Session)
+	if err != nil {
+		return err
+	}
+	view, err := fullView(ctx, run.Session)
+	if err != nil {
+		return err
+	}
+	reassign.MarkCordoned(view, disks)
+	for machine, id := range run.Session.Cluster.Kafka.Brokers {
+		if _, responded := disks[id]; !responded {
+			a.Console.Warn(fmt.Sprintf("broker %d on %s is unavailable; skipping its log directories", id, machine))
+		}
+	}
+	moves, none := reassign.Balance(disks), "nothing to move: the log directories of each broker are already balanced"
+	if len(empty) > 0 {
+		none = "nothing to move: the specified log directories contain no replicas"
+		if moves, err = reassign.Empty(disks, empty); err != nil && len(disks) < len(run.Session.Cluster.Kafka.Brokers) {
+			return err // the disk may be on a broker that is down
+		} else if err != nil {
+			return asUsageError(err)
+		}
+	}
+	if len(moves) == 0 {
+		run.Told(none)
+		return a.showStructured(f, reassign.ShowDisks(disks, moves))
+	}
+	d := reassign.ShowDisks(disks, moves)
+	if err := a.Show(f, d, func(w io.Writer, style table.Style) error { return reassign.WriteDisks(w, d, style) }); err != nil {
+		return err
+	}
+	if ok, err := a.Confirm(k, "move "+phrase.Count(len(moves), "replica")); !ok {
+		return err
+	}
+	return a.LogRun(ctx, logs, name, func(log *runlog.Log) error {
+		log.Hide(run.Session.Cluster.Secrets()...)
+		defer a.Console.NewProgress().Beat("moving replicas")()
+		run.Step = app.LogSteps(log)
+		return run.DoDisks(ctx, moves)
+	})
+}

@@ -1,0 +1,108 @@
+// Package topics implements the commands that manage topics, consumer groups, records and configs.
+package topics
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"weir/ops/internal/app"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/topics/group"
+	"weir/provision/inventory"
+	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/rollout"
+	"weir/provision/timeout"
+)
+
+// commands is the receiver for this package's commands.
+type commands struct{ *app.App }
+
+// Commands returns the commands that manage topics, consumer groups, records and configs.
+func Commands(a *app.App) []*cobra.Command {
+	c := commands{a}
+	return []*cobra.Command{c.topicCommand(), c.balanceCommand(), c.groupCommand(), c.configCommand(), c.consoleCommand()}
+}
+
+// topicTimeout bounds the wait for the replicas of a changed topic. Empty replicas are ready in about a second.
+const topicTimeout = 30 * time.Second
+
+// warnNeedsAll warns if a topic would reject writes while one of its brokers is down, unless the stack file
+// declares that as intended.
+func (a commands) warnNeedsAll(t kafka.Topic, c inventory.Cluster) {
+	if !c.MeantToNeedAll(t.Name) && t.NeedsAll(kafka.Assume(c.Kafka.Version), c.Kafka.MinInsyncReplicas) {
+		a.Console.Warn("topic " + t.Name + " " + kafka.NeedsAllWarning(int(t.ReplicationFactor)))
+	}
+}
+
+// topicReady waits until all replicas of a changed topic are ready.
+func (a commands) topicReady(ctx context.Context, admin *cluster.Admin, want kafka.Topic, done string) error {
+	err := rollout.Wait(ctx, timeout.Of(ctx, topicTimeout), func(ctx context.Context) error { return admin.TopicReady(ctx, want) }, nil)
+	if err != nil {
+		return fmt.Errorf("topic %s was %s but is not ready yet: %w", want.Name, done, err)
+	}
+	_, err = fmt.Fprintf(a.Console.Out, "topic %s %s\n", want.Name, done)
+	return err
+}
+
+// Names lists the topics of the cluster.
+func Names(ctx context.Context, s *connection.Session) ([]string, error) {
+	view, err := s.View(ctx)
+	names := map[string]bool{}
+	for _, p := range view.Partitions {
+		names[p.Topic] = true
+	}
+	return slices.Sorted(maps.Keys(names)), err
+}
+
+// GroupNames lists the consumer groups of the cluster.
+func GroupNames(ctx context.Context, s *connection.Session) ([]string, error) {
+	list, err := group.ListAll(ctx, s)
+	var names []string
+	for _, g := range list.Groups {
+		names = append(names, g.Name)
+	}
+	return names, err
+}
+
+// completeTopic provides shell completion of topic names for the first argument.
+func (a commands) completeTopic(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+	if len(args) > 0 {
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	}
+	return a.Complete(c.Context(), Names)
+}
+
+func (a commands) completeTopics(c *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
+	return a.Complete(c.Context(), Names)
+}
+
+// completeGroup provides shell completion of group names for the first argument.
+func (a commands) completeGroup(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+	if len(args) > 0 {
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	}
+	return a.Complete(c.Context(), GroupNames)
+}
+
+func (a commands) completeGroups(c *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
+	return a.Complete(c.Context(), GroupNames)
+}
+
+// BrokerIDs lists the IDs of the declared brokers.
+func BrokerIDs(_ context.Context, s *connection.Session) ([]string, error) {
+	if s.Cluster.Kafka == nil {
+		return nil, connection.ErrNoKafka
+	}
+	var ids []string
+	for _, id := range slices.Sorted(maps.Values(s.Cluster.Kafka.Brokers)) {
+		ids = append(ids, strconv.Itoa(int(id)))
+	}
+	return ids, nil
+}

@@ -1,0 +1,203 @@
+package topics
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"weir/ops/internal/app"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/exit"
+	"weir/ops/internal/topics/config"
+	"weir/ops/internal/ui/table"
+	"weir/provision/rollout"
+	"weir/provision/timeout"
+)
+
+func (a commands) configCommand() *cobra.Command {
+	c := &cobra.Command{Use: "config", Short: "Show and change broker and topic settings at runtime"}
+	return app.Subcommands(c, a.getConfigCommand(), a.setConfigCommand())
+}
+
+// allBrokers is the broker name that selects the cluster-wide dynamic defaults.
+const allBrokers = "all"
+
+// subject parses arguments such as "broker 1", "broker all" or "topic clicks".
+func subject(kind, name string) (config.Subject, error) {
+	switch {
+	case kind == "topic":
+		return config.Subject{Topic: true, Name: name}, nil
+	case kind != "broker":
+		return config.Subject{}, exit.Usage(fmt.Errorf("invalid resource type %q: expected broker or topic", kind))
+	case name == allBrokers:
+		return config.Subject{}, nil
+	}
+	id, err := strconv.ParseInt(name, 10, 32)
+	if err != nil || id < 0 {
+		return config.Subject{}, exit.Usage(fmt.Errorf("invalid broker %q: expected a broker id or \"all\"", name))
+	}
+	return config.Subject{Name: name, Broker: int32(id)}, nil
+}
+
+func (a commands) completeSubject(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+	switch {
+	case len(args) == 0:
+		return []string{"broker", "topic"}, cobra.ShellCompDirectiveNoFileComp
+	case len(args) == 1 && args[0] == "topic":
+		return a.Complete(c.Context(), Names)
+	case len(args) == 1:
+		return a.Complete(c.Context(), BrokerIDs)
+	}
+	return nil, cobra.ShellCompDirectiveNoFileComp
+}
+
+func (a commands) getConfigCommand() *cobra.Command {
+	var all bool
+	c := &cobra.Command{
+		Use:   "get broker ID|topic NAME [SETTING...]",
+		Short: "Show settings, their source, and whether changing them requires a restart",
+		Long: `Show the settings that are set in a file or dynamically. With --all, also show the defaults.
+
+To show the cluster-wide dynamic defaults, run ops config get broker all.`,
+		Example: `  ops config get broker 0
+  ops config get topic clicks retention.ms`,
+		Args: app.AtLeast(2), ValidArgsFunction: a.completeSubject,
+	}
+	format := app.OutputFlag(c)
+	c.Flags().BoolVar(&all, "all", false, "include settings that have their default value")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		target, err := subject(args[0], args[1])
+		if err != nil {
+			return err
+		}
+		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connection.Session) error {
+			found, err := config.Get(ctx, s, target, args[2:]...)
+			if err != nil {
+				return err
+			}
+			if !all && len(args) == 2 {
+				found = config.NonDefault(found)
+			}
+			return a.Show(*format, found, func(w io.Writer, style table.Style) error { return config.Write(w, found, style) })
+		})
+	}
+	return c
+}
+
+func (a commands) setConfigCommand() *cobra.Command {
+	var unset []string
+	c := &cobra.Command{
+		Use:   "set broker ID|topic NAME [SETTING=VALUE...]",
+		Short: "Change dynamic broker or topic settings",
+		Long: `Show the changes, validate them with the broker, prompt for confirmation, and apply them.
+
+Settings that require a restart are rejected. Add them to kafka.config in the stack file instead,
+and ops up applies them with a rolling restart.
+
+If a setting is also in server.properties, the next ops up reverts it. To keep the change, update
+the stack file.`,
+		Example: `  ops config set broker 1 num.replica.fetchers=2
+  ops config set broker all max.connections=1000
+  ops config set topic clicks retention.ms=3600000 --unset cleanup.policy`,
+		Args: app.AtLeast(2), ValidArgsFunction: a.completeSubject,
+	}
+	k := app.ConsentFlags(c)
+	k.DeclaredFlag(c)
+	c.Flags().StringSliceVar(&unset, "unset", nil, "settings to reset to their defaults")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		target, err := subject(args[0], args[1])
+		if err != nil {
+			return err
+		}
+		change := config.Change{Set: map[string]string{}, Unset: unset}
+		for _, arg := range args[2:] {
+			name, value, found := strings.Cut(arg, "=")
+			if !found || name == "" {
+				return exit.Usage(fmt.Errorf("invalid argument %q: expected SETTING=VALUE", arg))
+			}
+			change.Set[name] = value
+		}
+		if len(change.Names()) == 0 {
+			return exit.Usage(errors.New("at least one SETTING=VALUE argument or --unset SETTING is required"))
+		}
+		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
+			if target.Topic {
+				return a.alterTopic(ctx, s, k, target.Name, 0, change)
+			}
+			return a.setBroker(ctx, s, k, target, change)
+		})
+	}
+	return c
+}
+
+func (a commands) setBroker(ctx context.Context, s *connection.Session, k *app.Consent, target config.Subject, change config.Change) error {
+	view, err := s.View(ctx)
+	if err != nil {
+		return err
+	}
+	// Describing the cluster-wide defaults does not list the supported configs, so get those from an arbitrary
+	// broker.
+	describeTarget := target
+	if target.Name == "" {
+		brokerID, _, _ := s.ControllerEndpoint(view)
+		describeTarget = config.Subject{Name: strconv.Itoa(int(brokerID)), Broker: brokerID}
+	}
+	now, err := config.Get(ctx, s, describeTarget, change.Names()...)
+	if err != nil {
+		return err
+	}
+	if err := change.CheckReadOnly(now); err != nil {
+		return exit.Usage(err)
+	}
+	for _, one := range now {
+		a.showSetting(target, one, change)
+		if one.Secret {
+			a.Conceal(change.Set[one.Name])
+		}
+	}
+	if err := config.Alter(ctx, s, target, change, true); err != nil {
+		return err
+	}
+	return a.Change(ctx, k, "change the settings of "+target.String(), func() error {
+		if err := config.Alter(ctx, s, target, change, false); err != nil {
+			return err
+		}
+		if target.Name != "" {
+			waitForSettings(ctx, s, target, change, now)
+		}
+		_, err = fmt.Fprintf(a.Console.Out, "updated the settings of %s\n", target)
+		return err
+	})
+}
+
+// settingsTimeout bounds the wait for a broker to receive its new configs from ZooKeeper or the controller.
+const settingsTimeout = 5 * time.Second
+
+// waitForSettings waits until a broker reports its new configs. A timeout is ignored, because the change has
+// been applied regardless.
+func waitForSettings(ctx context.Context, s *connection.Session, target config.Subject, change config.Change, before []config.Setting) {
+	_ = rollout.Wait(ctx, timeout.Of(ctx, settingsTimeout), func(ctx context.Context) error {
+		now, err := config.Get(ctx, s, target, change.Names()...)
+		if err == nil && !change.DynamicSetting(before, now) {
+			err = errors.New("the broker still reports the old values")
+		}
+		return err
+	}, nil)
+}
+
+func (a commands) showSetting(target config.Subject, now config.Setting, change config.Change) {
+	after, set := change.Set[now.Name]
+	if !set {
+		after = "(unset)"
+	}
+	fmt.Fprintf(a.Console.Out, "%s: %s: %s (%s) -> %s\n", target, now.Name, table.Clean(now.Value), now.Source, after)
+	if set && (now.Source == "file" && now.Value != after || now.File != "" && now.File != after) {
+		a.Console.Note(now.Name + " is also set in server.properties; the next `ops up` will revert this change unless you add it to kafka.config in the stack file")
+	}
+}

@@ -1,0 +1,43 @@
+package console
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/IBM/sarama"
+
+	"weir/ops/internal/connection"
+	"weir/provision/hint"
+	"weir/provision/inventory"
+)
+
+// recordFormatVersion is the record format used to compute sizes. Version 2, used since Kafka 0.11, has
+// slightly more overhead than its predecessor.
+const recordFormatVersion = 2
+
+// declares reports whether the stack declares the topic.
+func declares(s *connection.Session, topic string) bool {
+	return slices.ContainsFunc(s.Cluster.Topics, func(t inventory.Topic) bool { return t.Name == topic })
+}
+
+// refused returns the error for a record that was not written, including its line number.
+func (w *writer) refused(failed *sarama.ProducerError) error {
+	line := failed.Msg.Metadata.(*delivery).line
+	if errors.Is(failed.Err, sarama.ErrMessageSizeTooLarge) {
+		return w.tooLarge(line, failed.Msg.ByteSize(recordFormatVersion))
+	}
+	return fmt.Errorf("line %d: %w", line, failed.Err)
+}
+
+// tooLarge returns the error for an oversized record, with a hint on raising the topic's limit.
+func (w *writer) tooLarge(line, size int) error {
+	const step = 1 << 20
+	need := (size/step + 1) * step
+	help := fmt.Sprintf("run `ops topic alter %s --config max.message.bytes=%d`", w.Topic, need)
+	if w.declared {
+		help = fmt.Sprintf("set max.message.bytes to %d in the topic's config in the stack file, then run `ops up`", need)
+	}
+	return hint.Wrap(fmt.Errorf("line %d: the record is %d bytes, but topic %s accepts at most %d bytes", line, size, w.Topic, w.limit),
+		"to raise the limit, %s", help)
+}

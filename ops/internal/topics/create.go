@@ -1,0 +1,101 @@
+package topics
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"weir/ops/internal/app"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/exit"
+	"weir/provision/hint"
+	"weir/provision/inventory"
+	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/phrase"
+)
+
+func (a commands) createTopicCommand() *cobra.Command {
+	want := kafka.Topic{}
+	var replicas int
+	c := &cobra.Command{
+		Use:   "create TOPIC",
+		Short: "Create a topic without declaring it in the stack file",
+		Long: `Create a topic and wait until all of its replicas are in sync.
+
+The topic is not recreated if the cluster is reinstalled. To have weir create and manage a topic,
+declare it under topics in the stack file and run ops up instead.
+
+If the brokers' min.insync.replicas would require all replicas of the topic, a lower topic-level
+value is set, so that the topic accepts writes while one broker is down. To override this, pass
+--config min.insync.replicas=N.`,
+		Example: `  ops topic create clicks --partitions 6 --config retention.ms=86400000`,
+		Args:    app.One,
+	}
+	k := app.ConsentFlags(c)
+	c.Flags().Int32Var(&want.Partitions, "partitions", 3, "number of partitions")
+	c.Flags().IntVar(&replicas, "replication-factor", 0, "number of replicas per partition (default: 3, or the number of brokers if lower)")
+	c.Flags().StringToStringVar(&want.Config, "config", nil, "topic settings as `name=value` pairs")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		want.Name = args[0]
+		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
+			brokers, version := 0, kafka.DefaultVersion
+			if s.Cluster.Kafka != nil {
+				brokers, version = len(s.Cluster.Kafka.Brokers), s.Cluster.Kafka.Version
+			}
+			want.ReplicationFactor = int16(replicas)
+			if replicas == 0 {
+				want.ReplicationFactor = int16(min(3, brokers))
+			}
+			if problems := kafka.ValidateTopic(want, brokers, version); len(problems) > 0 {
+				return exit.Usage(problems.Err())
+			}
+			return a.createTopic(ctx, s, k, writable(want, s.Cluster))
+		})
+	}
+	return c
+}
+
+func (a commands) createTopic(ctx context.Context, s *connection.Session, k *app.Consent, want kafka.Topic) error {
+	admin, err := s.Admin(ctx)
+	if err != nil {
+		return err
+	}
+	defer admin.Close()
+	if _, err := admin.Describe(ctx, want.Name); err == nil {
+		return hint.Wrap(fmt.Errorf("topic %s already exists", want.Name), "to inspect it, run `ops topic describe %s`", want.Name)
+	} else if !errors.Is(err, kafka.ErrNoTopic) {
+		return err
+	}
+	fmt.Fprintf(a.Console.Out, "create topic %s: %s, %s%s\n", want.Name, phrase.Count(int(want.Partitions), "partition"),
+		phrase.Count(int(want.ReplicationFactor), "replica"), settings(want.Config))
+	a.warnNeedsAll(want, s.Cluster)
+	if err := a.ConfirmDeclared(k, s.Cluster, want.Name, "run `ops up` to create it with the declared settings"); err != nil {
+		return err
+	}
+	return a.Change(ctx, k, "create topic "+want.Name, func() error {
+		if err := admin.Create(ctx, want); err != nil && !cluster.Unfinished(err) {
+			return err
+		}
+		return a.topicReady(ctx, admin, want, "created")
+	})
+}
+
+// writable returns t with a min.insync.replicas that still allows writes while one broker is down, unless t
+// sets that config explicitly.
+func writable(t kafka.Topic, c inventory.Cluster) kafka.Topic {
+	return t.Spared(kafka.Assume(c.Kafka.Version), c.Kafka.MinInsyncReplicas)
+}
+
+func settings(config map[string]string) string {
+	var out strings.Builder
+	for _, k := range slices.Sorted(maps.Keys(config)) {
+		fmt.Fprintf(&out, ", %s=%s", k, config[k])
+	}
+	return out.String()
+}

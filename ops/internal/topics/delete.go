@@ -1,0 +1,85 @@
+package topics
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"weir/ops/internal/app"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/exit"
+	"weir/ops/internal/topics/topic"
+	"weir/ops/internal/ui/table"
+	"weir/provision/inventory"
+	"weir/provision/phrase"
+	"weir/provision/rollout"
+	"weir/provision/timeout"
+)
+
+func (a commands) deleteTopicCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "delete TOPIC",
+		Short: "Delete a topic and all of its records",
+		Args:  app.One, ValidArgsFunction: a.completeTopic,
+	}
+	k := app.ConsentFlags(c)
+	k.DeclaredFlag(c)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if topic.Internal(args[0]) {
+			return exit.Usage(fmt.Errorf("cannot delete internal topic %s", args[0]))
+		}
+		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
+			return a.deleteTopic(ctx, s, k, args[0])
+		})
+	}
+	return c
+}
+
+func (a commands) deleteTopic(ctx context.Context, s *connection.Session, k *app.Consent, name string) error {
+	d, err := topic.Describe(ctx, s, name)
+	if err != nil {
+		return err
+	}
+	records, bytes := d.Total()
+	fmt.Fprintf(a.Console.Out, "delete topic %s: %s, %s, %s across all replicas\n", name,
+		phrase.Count(len(d.Partitions), "partition"), phrase.Count(int(records), "offset"), table.Bytes(bytes))
+	for _, j := range jobsOf(s.Cluster, name) {
+		a.Console.Warn(fmt.Sprintf("job %s on %s uses this topic", j.Name, j.Machine))
+	}
+	err = a.ConfirmDeclared(k, s.Cluster, name, "if you delete it manually, the next `ops up` recreates it empty; to delete it permanently, set deleteData: "+
+		"true on the topic and run `ops up`, then remove the topic from the stack file and run `ops up` again")
+	if err != nil {
+		return err
+	}
+	return a.Change(ctx, k, "delete topic "+name+" and all of its records", func() error {
+		admin, err := s.Admin(ctx)
+		if err != nil {
+			return err
+		}
+		defer admin.Close()
+		if err := admin.Delete(ctx, name); err != nil {
+			return err
+		}
+		gone := func(ctx context.Context) error {
+			view, err := s.View(ctx)
+			if err == nil && len(view.Of(name)) > 0 {
+				err = fmt.Errorf("topic %s is still in the cluster metadata", name)
+			}
+			return err
+		}
+		if err := rollout.Wait(ctx, timeout.Of(ctx, topicTimeout), gone, nil); err != nil {
+			return err
+		}
+		_, err = fmt.Fprintf(a.Console.Out, "topic %s deleted\n", name)
+		return err
+	})
+}
+
+// jobsOf returns the jobs that read or write a topic.
+func jobsOf(c inventory.Cluster, topic string) []inventory.Job {
+	return slices.DeleteFunc(slices.Clone(c.Jobs), func(j inventory.Job) bool {
+		return topic != j.Topic && topic != j.SnapshotTopic && topic != j.DeadLetterTopic
+	})
+}

@@ -1,0 +1,194 @@
+package topics
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cenkalti/backoff/v5"
+	"github.com/spf13/cobra"
+
+	"weir/ops/internal/app"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/topics/topic"
+	"weir/provision/kafka/cluster"
+	"weir/provision/phrase"
+	"weir/provision/rollout"
+	"weir/provision/timeout"
+)
+
+func (a commands) electLeadersCommand() *cobra.Command {
+	var unclean bool
+	c := &cobra.Command{
+		Use:   "elect [TOPIC...]",
+		Short: "Run a preferred leader election",
+		Long: `Move the leadership of each partition to its preferred leader (the first replica) if that replica
+is in the ISR. If any preferred leader is not in the ISR, report it and exit with status 1.
+
+Use --unclean for offline partitions whose in-sync replicas are permanently lost. For each
+partition, the command shows the replica with the most records, how many it has, and what would be
+lost. It then prompts for confirmation and elects that replica.`,
+		Example: `  ops topic elect
+  ops topic elect --unclean clicks --dry-run`,
+		ValidArgsFunction: a.completeTopics,
+		Args:              app.AtLeast(0),
+	}
+	k := app.ConsentFlags(c)
+	c.Flags().BoolVar(&unclean, "unclean", false, "elect out-of-sync replicas for offline partitions; records missing from those replicas are lost")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
+			admin, err := s.Admin(ctx)
+			if err != nil {
+				return err
+			}
+			defer admin.Close()
+			if unclean {
+				return a.electUnclean(ctx, s, admin, args, k)
+			}
+			view, err := admin.View(ctx)
+			if err != nil {
+				return err
+			}
+			if view, err = filterTopics(view, args); err != nil {
+				return err
+			}
+			return a.elect(ctx, admin, view, k)
+		})
+	}
+	return c
+}
+
+func (a commands) elect(ctx context.Context, admin *cluster.Admin, view cluster.View, k *app.Consent) error {
+	moves := view.Unpreferred()
+	count := 0
+	for _, p := range view.Partitions {
+		if slices.Contains(moves[p.Topic], p.ID) {
+			fmt.Fprintf(a.Console.Out, "%s: leader %d -> %d\n", p, p.Leader, p.Replicas[0])
+			count++
+		}
+	}
+	stuck := outOfSync(view)
+	if count == 0 {
+		if len(stuck) == 0 {
+			fmt.Fprintln(a.Console.Out, "every partition is already led by its preferred leader")
+		}
+		return notPreferred(stuck)
+	}
+	return a.Change(ctx, k, "elect the preferred leader for "+phrase.Count(count, "partition"), func() error {
+		if err := admin.Elect(ctx, moves); err != nil {
+			return err
+		}
+		fmt.Fprintf(a.Console.Out, "elected the preferred leader for %s\n", phrase.Count(count, "partition"))
+		return notPreferred(stuck)
+	})
+}
+
+// filterTopics restricts view to the given topics. If topics is empty, it returns view unchanged.
+func filterTopics(view cluster.View, topics []string) (cluster.View, error) {
+	if len(topics) == 0 {
+		return view, nil
+	}
+	for _, t := range topics {
+		if len(view.Of(t)) == 0 {
+			return view, view.NoTopic(t)
+		}
+	}
+	view.Partitions = view.With(func(p cluster.Partition) bool { return slices.Contains(topics, p.Topic) })
+	return view, nil
+}
+
+// outOfSync counts, for each broker, the partitions for which it is the preferred leader but not in the ISR.
+func outOfSync(view cluster.View) map[int32]int {
+	stuck := map[int32]int{}
+	for _, p := range view.Partitions {
+		if !p.Preferred() && !slices.Contains(p.ISR, p.Replicas[0]) {
+			stuck[p.Replicas[0]]++
+		}
+	}
+	return stuck
+}
+
+func notPreferred(stuck map[int32]int) error {
+	var problems []string
+	for _, id := range slices.Sorted(maps.Keys(stuck)) {
+		problems = append(problems, fmt.Sprintf("broker %d is not in the ISR of %s", id, phrase.Count(stuck[id], "partition")))
+	}
+	if len(problems) == 0 {
+		return nil
+	}
+	return fmt.Errorf("some preferred leaders could not be elected: %s", strings.Join(problems, "; "))
+}
+
+// electUnclean runs an unclean leader election for leaderless partitions, choosing the replica with the most
+// records.
+func (a commands) electUnclean(ctx context.Context, s *connection.Session, admin *cluster.Admin, topics []string, k *app.Consent) error {
+	view, err := waitForLeaders(ctx, admin, topics)
+	if err != nil {
+		return err
+	}
+	leaders, unrecoverable := topic.UncleanLeaders(ctx, s, admin, view)
+	if len(leaders) == 0 {
+		if unrecoverable == nil {
+			fmt.Fprintln(a.Console.Out, "every partition has a leader")
+		}
+		return unrecoverable
+	}
+	var elect []cluster.Partition
+	for _, l := range leaders {
+		fmt.Fprintln(a.Console.Out, l)
+		elect = append(elect, l.Partition)
+	}
+	return a.Change(ctx, k, "elect out-of-sync leaders for "+phrase.Count(len(elect), "partition")+" and lose the records missing from those replicas", func() error {
+		if err := admin.ElectUnclean(ctx, elect); err != nil {
+			return err
+		}
+		if err := rollout.Wait(ctx, timeout.Of(ctx, topicTimeout), func(ctx context.Context) error { return checkLeaders(ctx, admin, elect) }, nil); err != nil {
+			return err
+		}
+		fmt.Fprintf(a.Console.Out, "%s back online\n", phrase.Count(len(elect), "partition"))
+		return unrecoverable
+	})
+}
+
+// leadersTimeout exceeds the session timeout of a dead broker: 18 s with ZooKeeper
+// (zookeeper.session.timeout.ms) and 9 s with KRaft.
+const leadersTimeout = 30 * time.Second
+
+// waitForLeaders waits until every leader responds and returns the metadata for the given topics. A dead broker
+// remains listed as a leader until its session expires.
+func waitForLeaders(ctx context.Context, admin *cluster.Admin, topics []string) (view cluster.View, err error) {
+	err = rollout.Wait(ctx, timeout.Of(ctx, leadersTimeout), func(ctx context.Context) (err error) {
+		if view, err = admin.View(ctx); err != nil {
+			return err
+		}
+		if view, err = filterTopics(view, topics); err != nil {
+			return backoff.Permanent(err)
+		}
+		for id, responds := range admin.ProbeLeaders(ctx, view) {
+			if !responds {
+				return fmt.Errorf("broker %d is unresponsive but is still listed as a leader; if it is hung, stop it and rerun this command", id)
+			}
+		}
+		return nil
+	}, nil)
+	return view, err
+}
+
+// checkLeaders returns an error if any of the partitions has no leader.
+func checkLeaders(ctx context.Context, admin *cluster.Admin, partitions []cluster.Partition) error {
+	view, err := admin.View(ctx)
+	if err != nil {
+		return err
+	}
+	for _, p := range partitions {
+		for _, current := range view.Of(p.Topic) {
+			if current.ID == p.ID && current.Offline() {
+				return fmt.Errorf("partition %s has no leader yet", p)
+			}
+		}
+	}
+	return nil
+}

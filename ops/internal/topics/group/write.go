@@ -1,0 +1,130 @@
+package group
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"weir/ops/internal/ui/table"
+	"weir/provision/phrase"
+)
+
+// WriteList writes groups as a table.
+func WriteList(w io.Writer, list List, style table.Style) error {
+	if len(list.Groups) == 0 {
+		_, err := fmt.Fprintln(w, "no groups found")
+		return err
+	}
+	t := table.Table{Style: style}
+	t.Head("GROUP", "STATE", "COORDINATOR", "TYPE")
+	for _, g := range list.Groups {
+		t.Row(g.Name, orDash(g.State), strconv.Itoa(int(g.Coordinator)), orDash(g.Type))
+	}
+	_, err := t.WriteTo(w)
+	return err
+}
+
+// Write writes a group's members, followed by its offsets and lag, as human-readable text.
+func Write(w io.Writer, d Description, style table.Style) error {
+	fmt.Fprintf(w, "%s %s: %s, %s, coordinator broker %d, lag %d\n", strings.TrimSpace(d.Type+" group"), table.Clean(d.Name), table.Clean(d.State),
+		phrase.Count(len(d.Members), "member"), d.Coordinator, d.Lag)
+	if len(d.Members) > 0 {
+		t := table.Table{Style: style}
+		t.Head("MEMBER", "CLIENT", "HOST", "PARTITIONS")
+		for _, m := range d.Members {
+			t.Row(m.ID, m.Client, m.Host, strconv.Itoa(m.Assigned))
+		}
+		fmt.Fprintln(w)
+		if _, err := t.WriteTo(w); err != nil {
+			return err
+		}
+	}
+	if len(d.Partitions) == 0 {
+		return nil
+	}
+	fmt.Fprintln(w)
+	return WriteLag(w, []Description{d}, style)
+}
+
+// WriteLag writes the offsets and lag of groups, with the largest lag first. A group with several partitions
+// also gets a row with its total.
+func WriteLag(w io.Writer, all []Description, style table.Style) error {
+	t := table.Table{Style: style}
+	t.Head("GROUP", "PARTITION", "COMMITTED", "END", "LAG", "CONSUMER")
+	rows := 0
+	for _, d := range slices.SortedStableFunc(slices.Values(all), func(a, b Description) int { return cmp.Compare(b.Lag, a.Lag) }) {
+		rows += len(d.Partitions)
+		if len(d.Partitions) > 1 {
+			t.Row(d.Name, fmt.Sprintf("total (%d)", len(d.Partitions)), "-", "-", number(d.Lag), "-")
+		}
+		for _, p := range slices.SortedStableFunc(slices.Values(d.Partitions), byLag) {
+			name := p.Topic + "-" + strconv.Itoa(int(p.ID))
+			if p.Error != "" {
+				t.BadRow(d.Name, name, number(p.Committed), end(p), "-", p.Error)
+				continue
+			}
+			t.Row(d.Name, name, number(p.Committed), number(p.Latest), number(p.Lag), orDash(p.Member))
+		}
+	}
+	if rows == 0 {
+		_, err := fmt.Fprintln(w, "no committed offsets found")
+		return err
+	}
+	_, err := t.WriteTo(w)
+	return err
+}
+
+// byLag orders partitions with unknown lag first, and the rest by descending lag.
+func byLag(a, b Partition) int {
+	if (a.Error == "") != (b.Error == "") {
+		return cmp.Compare(b.Error, a.Error)
+	}
+	return cmp.Compare(b.Lag, a.Lag)
+}
+
+// WriteMoves writes the offset changes of a reset as a table.
+func WriteMoves(w io.Writer, moves []Move, style table.Style) error {
+	t := table.Table{Style: style}
+	t.Head("PARTITION", "OLD", "NEW", "REPROCESSED", "SKIPPED")
+	for _, m := range moves {
+		again, skips := "-", "-"
+		switch {
+		case m.Old >= 0 && m.New < m.Old:
+			again = number(m.Old - m.New)
+		case m.Old >= 0 && m.New > m.Old:
+			skips = number(m.New - m.Old)
+		}
+		cells := []string{m.Topic + "-" + strconv.Itoa(int(m.ID)), number(m.Old), number(m.New), again, skips}
+		if m.Note != "" {
+			cells = append(cells, m.Note)
+		}
+		t.Row(cells...)
+	}
+	_, err := t.WriteTo(w)
+	return err
+}
+
+// end formats the end offset of a partition that has an error, or returns "-" if it is unknown.
+func end(p Partition) string {
+	if p.Latest <= 0 {
+		return "-"
+	}
+	return number(p.Latest)
+}
+
+func number(n int64) string {
+	if n < 0 {
+		return "-"
+	}
+	return strconv.FormatInt(n, 10)
+}
+
+func orDash(s string) string {
+	if s == "" {
+		return "-"
+	}
+	return s
+}

@@ -1,0 +1,53 @@
+package group
+
+import (
+	"strings"
+	"testing"
+
+	"weir/ops/internal/ui/table"
+)
+
+func TestWriteLag_SortsByLag(t *testing.T) {
+	all := []Description{
+		{Name: "idle", Partitions: []Partition{{Topic: "t", ID: 0, Committed: 9, Latest: 9}}},
+		{Name: "slow", Lag: 7, Partitions: []Partition{
+			{Topic: "t", ID: 0, Committed: 8, Latest: 9, Lag: 1}, {Topic: "t", ID: 1, Committed: 3, Latest: 9, Lag: 6},
+			{Topic: "t", ID: 2, Committed: 4, Error: "no leader"},
+		}},
+	}
+	var out strings.Builder
+	if err := WriteLag(&out, all, table.Style{}); err != nil {
+		t.Fatal(err)
+	}
+	want := `GROUP  PARTITION  COMMITTED  END  LAG  CONSUMER
+slow   total (3)  -          -    7    -
+slow   t-2        4          -    -    no leader
+slow   t-1        3          9    6    -
+slow   t-0        8          9    1    -
+idle   t-0        9          9    0    -
+`
+	if out.String() != want {
+		t.Errorf("got\n%swant\n%s", &out, want)
+	}
+}
+
+func TestLag_CountsOnlyRetainedRecords(t *testing.T) {
+	for _, c := range []struct {
+		name          string
+		of            position
+		earliest, end int64
+		want          int64
+		problem       string
+	}{
+		{"some are read", position{10, -1}, 0, 1000, 990, ""},
+		{"the rest was deleted", position{10, -1}, 1000, 1000, 0, ""},
+		{"some of the rest was deleted", position{10, -1}, 900, 1000, 100, ""},
+		{"nothing is committed", position{-1, -1}, 0, 1000, -1, ""},
+		{"the topic was recreated", position{10, -1}, 0, 2, -1, "beyond the log end offset"},
+		{"a share group with records acknowledged out of order", position{10, 3}, 0, 1000, 3, ""},
+	} {
+		if got, problem := lag(c.of, c.earliest, c.end); got != c.want || (problem == "") != (c.problem == "") || !strings.Contains(problem, c.problem) {
+			t.Errorf("%s: got %d, %q; want %d, %q", c.name, got, problem, c.want, c.problem)
+		}
+	}
+}

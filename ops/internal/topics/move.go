@@ -1,0 +1,148 @@
+package topics
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"weir/ops/internal/app"
+	"weir/ops/internal/topics/reassign"
+	"weir/ops/internal/topics/topic"
+	"weir/provision/hint"
+	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/phrase"
+	"weir/provision/receipt/probe"
+	"weir/provision/rollout"
+	"weir/provision/runlog"
+	"weir/provision/timeout"
+)
+
+// maxDrainPasses bounds how often a drain is planned. Without a cordon, new partitions can keep landing on the broker.
+const maxDrainPasses = 10
+
+// planner plans moves for the cluster as it is in view.
+type planner func(ctx context.Context, view cluster.View) ([]reassign.Move, error)
+
+// move carries out moves and elects the preferred leaders. remaining plans what is left afterwards, because topics may
+// have been created, recreated or extended meanwhile; it may be nil. A drain moves those partitions too, and any other
+// run only reports them, because they were not part of the confirmed plan.
+func (a commands) move(ctx context.Context, run reassign.Run, moves []reassign.Move, remaining planner, log *runlog.Log) error {
+	defer a.Console.NewProgress().Beat("moving replicas")()
+	admin, err := run.Session.Admin(ctx)
+	if err != nil {
+		return err
+	}
+	defer admin.Close() //nolint:errcheck // all is said
+	return a.WithReceipt(ctx, run.Session.Cluster.Kafka, admin, run.Drain, log, run.Told, func(w *probe.Probe) error {
+		run.Witness, run.Step = w, app.LogSteps(log)
+		passes := func() error { return movePasses(ctx, admin, run, moves, remaining) }
+		if len(run.Drain) == 0 {
+			return passes()
+		}
+		if levels, err := admin.Finalised(ctx); err != nil || levels[kafka.MetadataVersion] < kafka.CordonLevel {
+			return passes()
+		}
+		return run.WhileCordoned(ctx, passes)
+	})
+}
+
+func movePasses(ctx context.Context, admin *cluster.Admin, run reassign.Run, moves []reassign.Move, remaining planner) error {
+	for pass := 1; ; pass++ {
+		completed, err := run.Do(ctx, moves)
+		if err != nil {
+			return err
+		}
+		view, err := electPreferred(ctx, admin, completed)
+		if err != nil || remaining == nil {
+			return err
+		}
+		admin.ReadCordons(ctx, &view)
+		moves, err = remaining(ctx, view)
+		count := phrase.Count(len(moves), "partition")
+		switch {
+		case len(run.Drain) == 0:
+			if len(moves) > 0 {
+				run.Warn("did not move " + count + " that appeared or changed during the run; run the same command again")
+			}
+			return nil
+		case err != nil:
+			return fmt.Errorf("cannot finish the drain: %w", err)
+		case len(moves) == 0:
+			return nil
+		case pass == maxDrainPasses:
+			return hint.Wrap(fmt.Errorf("cannot finish the drain: %s left to move after %d passes", count, pass),
+				"stop creating partitions, then run the same command again")
+		}
+		if err := run.Resume(ctx, reassign.Record{}, nil); err != nil { // another tool may have started reassigning
+			return err
+		}
+		run.Told(fmt.Sprintf("also moving %s that appeared or changed during the drain", count))
+		for _, warning := range reassign.Show(view, moves, nil).Warnings {
+			run.Warn(warning)
+		}
+	}
+}
+
+// electPreferred elects the preferred leaders of completed moves, and returns metadata that includes their result. It
+// retries, because brokers learn of a reassignment late and topics may be deleted between two requests.
+func electPreferred(ctx context.Context, admin *cluster.Admin, completed []reassign.Move) (view cluster.View, err error) {
+	err = rollout.Wait(ctx, timeout.Of(ctx, topicTimeout), func(ctx context.Context) error {
+		if view, err = admin.View(ctx); err != nil {
+			return err
+		}
+		elect, unpreferred := map[string][]int32{}, view.Unpreferred()
+		for _, m := range completed {
+			if m.PendingIn(view) {
+				return fmt.Errorf("partition %s was reassigned, but the broker metadata does not reflect this yet", m)
+			}
+			if slices.Contains(unpreferred[m.Topic], m.ID) {
+				elect[m.Topic] = append(elect[m.Topic], m.ID)
+			}
+		}
+		return admin.Elect(ctx, elect)
+	}, nil)
+	return view, err
+}
+
+// remainderOf returns the planner for what is left of a wish. It ignores topics that were deleted, and it never changes the
+// replication factor of a partition that a drain finds later.
+func remainderOf(w reassign.Request) planner {
+	return func(_ context.Context, view cluster.View) ([]reassign.Move, error) {
+		rest := w
+		rest.Topics = slices.DeleteFunc(slices.Clone(w.Topics), func(name string) bool { return len(view.Of(name)) == 0 })
+		if len(w.Topics) > 0 && len(rest.Topics) == 0 {
+			return nil, nil
+		}
+		if len(w.Remove) == 0 {
+			return reassign.Plan(view, rest)
+		}
+		if rest.Drained(view) {
+			return nil, nil
+		}
+		rest.Replicas, rest.Remove = 0, stillKnown(view, w.Remove)
+		return reassign.Plan(view, rest)
+	}
+}
+
+// stillKnown omits the brokers that are down and fully drained, which a plan would reject as unknown.
+func stillKnown(view cluster.View, drained []int32) []int32 {
+	return slices.DeleteFunc(slices.Clone(drained), func(id int32) bool {
+		_, live := view.Brokers[id]
+		return !live && reassign.Request{Remove: []int32{id}}.Drained(view)
+	})
+}
+
+// showPlan returns the document of a plan that drains the given brokers.
+func showPlan(view cluster.View, moves []reassign.Move, sizes map[int32]topic.Disk, drained []int32) reassign.Document {
+	d := reassign.Show(view, moves, sizes)
+	d.Warnings = append(d.Warnings, reassign.CordonWarnings(view, drained)...)
+	return d
+}
+
+// showWarnings prints the warnings of a plan.
+func (a commands) showWarnings(d reassign.Document) {
+	for _, warning := range d.Warnings {
+		a.Console.Warn(warning)
+	}
+}

@@ -1,0 +1,179 @@
+package reassign
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+
+	"weir/ops/internal/topics/topic"
+	"weir/ops/internal/ui/table"
+	"weir/provision/kafka/cluster"
+	"weir/provision/phrase"
+)
+
+// Document is the structured output of a reassignment plan. Its JSON form is stable: fields are only ever
+// added.
+type Document struct {
+	Moves   []Move `json:"moves"`
+	Brokers []Load `json:"brokers"`
+	// Bytes is the total number of bytes to copy, based on the sizes that the brokers report.
+	Bytes int64 `json:"bytes"`
+	// Warnings describe side effects of the plan, such as a worse rack spread.
+	Warnings []string `json:"warnings,omitempty"`
+	// busiest is the largest number of bytes that any one broker sends or receives.
+	busiest int64
+}
+
+// Load holds a broker's replica count before, during and after the moves.
+type Load struct {
+	Broker int32 `json:"broker"`
+	Before int   `json:"before"`
+	During int   `json:"during"`
+	After  int   `json:"after"`
+	// LeadsBefore and LeadsAfter count the partitions for which the broker is the preferred leader.
+	LeadsBefore int `json:"leadsBefore"`
+	LeadsAfter  int `json:"leadsAfter"`
+	// BytesBefore and BytesAfter are the total size of the broker's replicas, and DiskBytes is the capacity of
+	// its disks. Each is 0 if the broker does not report it.
+	BytesBefore int64 `json:"bytesBefore"`
+	BytesAfter  int64 `json:"bytesAfter"`
+	DiskBytes   int64 `json:"diskBytes,omitempty"`
+}
+
+// Show returns the document for a plan, including the resulting load of each broker.
+func Show(v cluster.View, moves []Move, sizes map[int32]topic.Disk) Document {
+	d := Document{Moves: append([]Move{}, moves...), Warnings: rackWarnings(v.Racks, moves)}
+	loads := map[int32]*Load{}
+	of := func(id int32) *Load {
+		if loads[id] == nil {
+			loads[id] = &Load{Broker: id}
+		}
+		return loads[id]
+	}
+	for id := range v.Brokers {
+		of(id)
+		for _, dir := range sizes[id].Dirs {
+			of(id).DiskBytes += max(0, dir.TotalBytes)
+		}
+	}
+	sent, received := map[int32]int64{}, map[int32]int64{}
+	planned := map[topic.Partition]Move{}
+	for _, m := range moves {
+		planned[topic.Partition{Topic: m.Topic, ID: m.ID}] = m
+	}
+	for _, p := range v.Partitions {
+		key := topic.Partition{Topic: p.Topic, ID: p.ID}
+		m, moves := planned[key]
+		if !moves {
+			m = Move{From: p.Replicas, To: p.Replicas}
+		}
+		replicaBytes := sizes[p.Leader].Partitions[key].Bytes
+		d.Bytes += int64(len(m.Added())) * replicaBytes
+		for _, id := range m.From {
+			of(id).Before++
+			of(id).During++
+			held := sizes[id].Partitions[key].Bytes
+			of(id).BytesBefore += held
+			if slices.Contains(m.To, id) {
+				of(id).BytesAfter += held
+			}
+		}
+		for _, id := range m.Added() {
+			of(id).During++
+			of(id).BytesAfter += replicaBytes
+			sent[p.Leader] += replicaBytes
+			received[id] += replicaBytes
+			d.busiest = max(d.busiest, sent[p.Leader], received[id])
+		}
+		for _, id := range m.To {
+			of(id).After++
+		}
+		of(m.From[0]).LeadsBefore++
+		of(m.To[0]).LeadsAfter++
+	}
+	for _, id := range slices.Sorted(maps.Keys(loads)) {
+		d.Brokers = append(d.Brokers, *loads[id])
+	}
+	return d
+}
+
+// WriteMoves writes the old and new replicas of each partition that moves.
+func WriteMoves(w io.Writer, d Document, style table.Style) error {
+	t := movesTable(d, style)
+	_, err := t.WriteTo(w)
+	return err
+}
+
+func movesTable(d Document, style table.Style) table.Table {
+	t := table.Table{Style: style}
+	t.Head("PARTITION", "REPLICAS", "NEW REPLICAS")
+	for _, m := range d.Moves {
+		t.Row(m.String(), topic.IDs(m.From), topic.IDs(m.To))
+	}
+	return t
+}
+
+// Write writes a plan as tables.
+func Write(w io.Writer, d Document, style table.Style) error {
+	b := table.Table{Style: style}
+	b.Head("BROKER", "REPLICAS", "DURING", "AFTER", "PREFERRED LEADERS", "AFTER")
+	for _, l := range d.Brokers {
+		b.Row(strconv.Itoa(int(l.Broker)), strconv.Itoa(l.Before), strconv.Itoa(l.During), strconv.Itoa(l.After),
+			strconv.Itoa(l.LeadsBefore), strconv.Itoa(l.LeadsAfter))
+	}
+	return writeBoth(w, movesTable(d, style), b, d.Bytes)
+}
+
+// writeBoth writes the table of moves, the table of resulting loads, and the total bytes to copy.
+func writeBoth(w io.Writer, moves, loads table.Table, bytes int64) error {
+	if _, err := moves.WriteTo(w); err != nil {
+		return err
+	}
+	fmt.Fprintln(w)
+	if _, err := loads.WriteTo(w); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintf(w, "\n%s to copy\n", table.Bytes(bytes))
+	return err
+}
+
+// WriteRebalance writes each broker's load before and after the moves, and the estimated duration at rate bytes
+// per second.
+func WriteRebalance(w io.Writer, d Document, rate int64, style table.Style) error {
+	t := table.Table{Style: style}
+	t.Head("BROKER", "DATA", "AFTER", "DISK", "USED", "AFTER", "REPLICAS", "AFTER", "PREFERRED LEADERS", "AFTER")
+	for _, l := range d.Brokers {
+		t.Row(strconv.Itoa(int(l.Broker)), table.Bytes(l.BytesBefore), table.Bytes(l.BytesAfter), table.Bytes(l.DiskBytes), percent(l.BytesBefore, l.DiskBytes), percent(l.BytesAfter, l.DiskBytes),
+			strconv.Itoa(l.Before), strconv.Itoa(l.After), strconv.Itoa(l.LeadsBefore), strconv.Itoa(l.LeadsAfter))
+	}
+	if _, err := t.WriteTo(w); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintln(w, "\n"+d.Summary(rate))
+	return err
+}
+
+func percent(part, of int64) string {
+	if of == 0 {
+		return "-"
+	}
+	return fmt.Sprintf("%.0f%%", 100*float64(part)/float64(of))
+}
+
+// Summary describes how much data is copied and how long that takes at rate bytes per second. A rate of 0 means
+// unthrottled.
+func (d Document) Summary(rate int64) string {
+	copied := 0
+	for _, m := range d.Moves {
+		if len(m.Added()) > 0 {
+			copied++
+		}
+	}
+	text := fmt.Sprintf("%s to copy for %s", table.Bytes(d.Bytes), phrase.Count(copied, "partition"))
+	if rate > 0 && d.Bytes > 0 {
+		text += fmt.Sprintf("; this will take at least %s at %s/s per broker", table.Seconds(float64(d.busiest)/float64(rate)), table.Bytes(rate))
+	}
+	return text
+}

@@ -1,0 +1,183 @@
+package topic
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/IBM/sarama"
+
+	"weir/ops/internal/connection"
+	"weir/ops/internal/ui/table"
+	"weir/provision/broker"
+	"weir/provision/inventory"
+	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/phrase"
+)
+
+// Description describes one topic in detail. Its JSON form is stable: fields are only ever added.
+type Description struct {
+	Name              string `json:"name"`
+	Internal          bool   `json:"internal"`
+	Declared          bool   `json:"declared"`
+	ReplicationFactor int    `json:"replicationFactor"`
+	// Drift lists the differences from the topic's declaration in the stack file.
+	Drift      []string `json:"drift,omitempty"`
+	Partitions []State  `json:"partitions"`
+	// Config holds the topic's config overrides by name.
+	Config   map[string]string `json:"config"`
+	Problems []string          `json:"problems,omitempty"`
+}
+
+// State is the state of one partition.
+type State struct {
+	ID       int32   `json:"id"`
+	Leader   int32   `json:"leader"`
+	Replicas []int32 `json:"replicas"`
+	ISR      []int32 `json:"isr"`
+	// Electable lists the brokers that are eligible to lead a leaderless partition. One of them must be
+	// running, with its data intact, before the partition can have a leader again.
+	Electable []int32 `json:"electable,omitempty"`
+	// Earliest and Latest are the start and end offsets. They are -1 if the leader did not report them.
+	Earliest int64 `json:"earliest"`
+	Latest   int64 `json:"latest"`
+	// Bytes is the total size of the replicas on the brokers that responded.
+	Bytes int64 `json:"bytes"`
+}
+
+// Describe describes one topic. It returns kafka.ErrNoTopic if the topic does not exist.
+func Describe(ctx context.Context, s *connection.Session, name string) (Description, error) {
+	view, err := s.View(ctx)
+	if err != nil {
+		return Description{}, err
+	}
+	partitions := view.Of(name)
+	if len(partitions) == 0 {
+		return Description{}, view.NoTopic(name)
+	}
+	d := Description{Name: name, Internal: Internal(name)}
+	sizes, sizeErrs := Sizes(ctx, s, view.Brokers)
+	earliest, _ := Offsets(ctx, s, view, partitions, Earliest)
+	latest, failed := Offsets(ctx, s, view, partitions, Latest)
+	d.Problems = problems(s.Cluster, view, sizeErrs)
+	if d.Config, err = Config(ctx, s, view, name); err != nil {
+		d.Problems = append(d.Problems, err.Error())
+	}
+	for _, p := range partitions {
+		at := Partition{p.Topic, p.ID}
+		state := State{ID: p.ID, Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR,
+			Earliest: offsetOrUnknown(earliest, at), Latest: offsetOrUnknown(latest, at)}
+		if p.Offline() {
+			state.Electable = p.Electable()
+		}
+		for _, disk := range sizes {
+			state.Bytes += disk.Partitions[at].Bytes
+		}
+		d.Partitions = append(d.Partitions, state)
+		if failed[at] != nil {
+			d.Problems = append(d.Problems, fmt.Sprintf("cannot fetch the offsets of %s: %v", p, failed[at]))
+		}
+	}
+	d.compare(s.Cluster.Topics)
+	return d, nil
+}
+
+func offsetOrUnknown(offsets map[Partition]int64, at Partition) int64 {
+	if n, ok := offsets[at]; ok {
+		return n
+	}
+	return -1
+}
+
+// compare compares the topic with its declaration and fills in Declared and Drift.
+func (d *Description) compare(declared []inventory.Topic) {
+	d.ReplicationFactor = len(d.Partitions[0].Replicas)
+	for _, p := range d.Partitions {
+		d.ReplicationFactor = min(d.ReplicationFactor, len(p.Replicas))
+	}
+	i := slices.IndexFunc(declared, func(t inventory.Topic) bool { return t.Name == d.Name })
+	if i < 0 {
+		return
+	}
+	d.Declared = true
+	want := kafka.Topic{Name: declared[i].Name, Partitions: declared[i].Partitions, ReplicationFactor: declared[i].ReplicationFactor, Config: declared[i].Config}
+	actual := kafka.Topic{Name: d.Name, Partitions: int32(len(d.Partitions)), ReplicationFactor: int16(d.ReplicationFactor), Config: d.Config}
+	if d.Config == nil {
+		actual.Config = want.Config // the config could not be fetched, which Problems already reports
+	}
+	for _, one := range kafka.Drift(want, actual) {
+		d.Drift = append(d.Drift, fmt.Sprintf("%s; declared: %s", one.Found, one.Expected))
+	}
+}
+
+// Config returns a topic's config overrides, without defaults.
+func Config(ctx context.Context, s *connection.Session, view cluster.View, name string) (map[string]string, error) {
+	return connection.QueryAny(ctx, s, view.Brokers, func(b *sarama.Broker) (map[string]string, error) {
+		overrides, err := broker.TopicOverrides(b, name)
+		if err != nil {
+			return nil, err
+		}
+		return overrides[0], nil
+	})
+}
+
+// Write writes a topic as human-readable text.
+func Write(w io.Writer, d Description, style table.Style) error {
+	var out strings.Builder
+	fmt.Fprintf(&out, "topic %s: %s, %s", d.Name, phrase.Count(len(d.Partitions), "partition"), phrase.Count(d.ReplicationFactor, "replica"))
+	switch {
+	case d.Internal:
+		out.WriteString(", internal\n")
+	case d.Declared && len(d.Drift) == 0:
+		out.WriteString(", matches the stack file\n")
+	case d.Declared:
+		out.WriteString(", differs from the stack file\n")
+	default:
+		out.WriteString(", not declared in the stack file\n")
+	}
+	for _, line := range d.Drift {
+		out.WriteString(style.Bad("  "+table.Clean(line)) + "\n")
+	}
+	for _, k := range slices.Sorted(maps.Keys(d.Config)) {
+		fmt.Fprintf(&out, "  %s=%s\n", k, table.Clean(d.Config[k]))
+	}
+	out.WriteString("\n")
+	if _, err := states(d.Partitions, style).WriteTo(&out); err != nil {
+		return err
+	}
+	for _, p := range d.Partitions {
+		if len(p.Electable) > 0 {
+			fmt.Fprintf(&out, "\npartition %d is offline until broker %s comes back with its data intact\n", p.ID, strings.Join(strings.Fields(IDs(p.Electable)), " or "))
+		}
+	}
+	_, err := io.WriteString(w, out.String())
+	return err
+}
+
+func states(partitions []State, style table.Style) *table.Table {
+	t := &table.Table{Style: style}
+	t.Head("PARTITION", "LEADER", "REPLICAS", "ISR", "OFFSETS", "SIZE")
+	for _, p := range partitions {
+		add, leader, offsets := t.Row, strconv.Itoa(int(p.Leader)), fmt.Sprintf("%d to %d", p.Earliest, p.Latest)
+		if len(p.ISR) < len(p.Replicas) {
+			add = t.BadRow
+		}
+		if p.Leader < 0 {
+			leader = "none"
+		}
+		if p.Earliest < 0 || p.Latest < 0 {
+			offsets = "-"
+		}
+		add(strconv.Itoa(int(p.ID)), leader, IDs(p.Replicas), cmp.Or(IDs(p.ISR), "none"), offsets, table.Bytes(p.Bytes))
+	}
+	return t
+}
+
+// IDs formats broker IDs in the given order, for example "1 2 3".
+func IDs(list []int32) string { return strings.Trim(fmt.Sprint(list), "[]") }

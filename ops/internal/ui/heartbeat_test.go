@@ -1,0 +1,83 @@
+package ui_test
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/pulumi/pulumi/sdk/v3/go/auto/events"
+	"github.com/pulumi/pulumi/sdk/v3/go/common/apitype"
+
+	"weir/ops/internal/ui"
+)
+
+// While a run is waiting, the heartbeat shows the reason for the wait instead of the previous step.
+func TestBeat_ShowsWaitReason(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var stderr bytes.Buffer
+		c := &ui.Console{Err: &stderr, Now: time.Now}
+		p := c.NewProgress()
+		end := p.Beat("looks")
+		c.Note("waiting for another run")
+		time.Sleep(6 * time.Second)
+		p.Step("weir-1", "restart")
+		p.Event(events.EngineEvent{EngineEvent: apitype.EngineEvent{DiagnosticEvent: &apitype.DiagnosticEvent{
+			Severity: "info", Ephemeral: true, Message: "weir-1: wait until it is back: partition t-0",
+		}}})
+		time.Sleep(5 * time.Second)
+		end()
+		const want = "note: waiting for another run\n   5.0s                      waiting for another run\n  10.0s weir-1               wait until it is back: partition t-0\n"
+		if stderr.String() != want {
+			t.Errorf("got:\n%s\nwant:\n%s", stderr.String(), want)
+		}
+	})
+}
+
+func TestBeat_ShowsChangeWithoutSteps(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var stderr bytes.Buffer
+		p := (&ui.Console{Err: &stderr, Now: time.Now}).NewProgress()
+		end := p.Beat("looks")
+		p.Event(events.EngineEvent{EngineEvent: apitype.EngineEvent{ResourcePreEvent: &apitype.ResourcePreEvent{
+			Metadata: apitype.StepEventMetadata{Op: apitype.OpUpdate, Type: "weir:index:Kafka", URN: "urn:pulumi:demo::weir::weir:index:Kafka::kafka"},
+		}}})
+		time.Sleep(6 * time.Second)
+		p.Step("weir-1", strings.Repeat("x", 2000))
+		time.Sleep(5 * time.Second)
+		end()
+		want := "   5.0s Kafka kafka          changing (5s elapsed); still checking the machines and the cluster\n" +
+			"  10.0s weir-1               " + strings.Repeat("x", 300) + " ...\n"
+		if stderr.String() != want {
+			t.Errorf("got:\n%s\nwant:\n%s", stderr.String(), want)
+		}
+	})
+}
+
+func TestBeat_PrintsOnlyWithoutTerminal(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		live bool
+		want string
+	}{
+		{"in a log", false, "   5.0s                      looks\n  10.0s                      looks\n  15.0s weir-1               restart\n  20.0s weir-1               still waiting; last event 8s ago: restart\n"},
+		{"on a terminal, which shows every step", true, "  12.0s weir-1               restart\n"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var stderr bytes.Buffer
+				p := (&ui.Console{Err: &stderr, Live: c.live, Now: time.Now}).NewProgress()
+				end := p.Beat("looks")
+				time.Sleep(12 * time.Second)
+				p.Step("weir-1", "restart")
+				time.Sleep(9 * time.Second)
+				end()
+				time.Sleep(time.Minute) // no further heartbeats are expected
+				if stderr.String() != c.want {
+					t.Errorf("got:\n%s\nwant:\n%s", stderr.String(), c.want)
+				}
+			})
+		})
+	}
+}

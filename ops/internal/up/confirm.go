@@ -1,0 +1,73 @@
+package up
+
+import (
+	"errors"
+	"fmt"
+
+	"weir/ops/internal/app"
+	"weir/ops/internal/drive"
+	"weir/ops/internal/ui"
+	"weir/ops/internal/up/plan"
+	"weir/provision/hint"
+)
+
+// confirmChanges shows a summary of the plan, and prompts before changing machines that weir did not create.
+// Without a terminal, it warns and continues, because scripts that predate the prompt rely on that.
+func (a commands) confirmChanges(s *app.Opened, confirmed bool, d plan.Document, progress *ui.Progress) error {
+	if !d.Changes { // only the stored state differs
+		return nil
+	}
+	if err := plan.WriteSummary(a.Console.Err, d, a.Console.ErrStyle); err != nil {
+		return err
+	}
+	switch {
+	case confirmed || !s.HasExistingMachines():
+		return nil
+	case !a.Console.Interactive:
+		a.Console.Warn("applying changes without confirmation because stdin is not a terminal; pass --yes to suppress this warning")
+		return nil
+	}
+	a.Console.Note("to see every step and file diff, run `ops preview --stack " + s.Name + "`")
+	yes, err := progress.Confirm(fmt.Sprintf("Apply these changes to stack %s?", s.Name))
+	if err != nil {
+		return err
+	}
+	if !yes {
+		return app.ErrNothingChanged
+	}
+	return nil
+}
+
+// errNotFinished is returned if an irreversible step was not confirmed.
+var errNotFinished = errors.New("no changes were made because an irreversible step requires confirmation")
+
+// refuseFinal returns an error if the plan has an irreversible step and the user cannot be prompted. --yes does
+// not confirm such a step, because scripts that predate irreversible steps pass that flag.
+func (a commands) refuseFinal(s *app.Opened, confirmed bool, d plan.Document) error {
+	final := d.Final()
+	if final == "" || s.Options.Finish || !confirmed && a.Console.Interactive {
+		return nil
+	}
+	return hint.Wrap(fmt.Errorf("%w: %s", errNotFinished, final),
+		"review the plan with `ops preview --stack %s`, then confirm with `ops up --stack %[1]s --yes-finalize`", s.Name)
+}
+
+// confirmFinal prompts the user before an irreversible step.
+func (a commands) confirmFinal(s *app.Opened, d plan.Document, progress *ui.Progress) (*app.Opened, error) {
+	final := d.Final()
+	if final == "" || s.Options.Finish {
+		return s, nil
+	}
+	a.Console.Note("this step cannot be undone: " + final)
+	answer, err := progress.Ask(fmt.Sprintf("Type \"finalize\" to run this step on stack %s:", s.Name))
+	if err != nil {
+		return s, err
+	}
+	if answer != "finalize" && answer != "finish" {
+		return s, app.ErrNothingChanged
+	}
+	return s.Using(s.With(confirmedFinal)), nil
+}
+
+// confirmedFinal sets the option that marks irreversible steps as confirmed.
+func confirmedFinal(o *drive.Options) { o.Finish = true }

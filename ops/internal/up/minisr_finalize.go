@@ -1,0 +1,154 @@
+package up
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"weir/ops/internal/app"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/ui"
+	"weir/ops/internal/up/plan"
+	"weir/provision/inventory"
+	"weir/provision/kafka"
+	"weir/provision/machine"
+)
+
+// relaxMinISR applies planned decreases of topic-level min.insync.replicas before the brokers restart. The
+// engine updates topics after the brokers, so writes would otherwise fail during the restarts. Increases are
+// left to the engine. An error here only delays the change.
+func (a commands) relaxMinISR(ctx context.Context, s *app.Opened, d plan.Document) {
+	names := topicsChangedWithRestart(d)
+	if len(names) == 0 {
+		return
+	}
+	if err := a.lowerMinISR(ctx, s, names); err != nil && ctx.Err() == nil {
+		a.Console.Warn("cannot lower the topics' min.insync.replicas before the brokers restart, so it will be lowered afterwards: " + err.Error())
+	}
+}
+
+// topicsChangedWithRestart returns the topics that the plan changes, if it also restarts brokers.
+func topicsChangedWithRestart(d plan.Document) (topics []string) {
+	restarts := false
+	for _, r := range d.Resources {
+		restarts = restarts || r.Type == "Kafka" && len(r.Order.OneByOne) > 0
+		if r.Type == "Topic" && r.Action == plan.Change {
+			topics = append(topics, r.Name)
+		}
+	}
+	if !restarts {
+		return nil
+	}
+	return topics
+}
+
+// replicasMoved returns the topics whose replication factor changes.
+func replicasMoved(d plan.Document) (topics []string) {
+	for _, r := range d.Resources {
+		for _, m := range r.Machines {
+			if r.Type == "Topic" && slices.ContainsFunc(m.Steps, func(s machine.Step) bool { return s.Kind == machine.Replicas }) {
+				topics = append(topics, r.Name)
+			}
+		}
+	}
+	return topics
+}
+
+func (a commands) lowerMinISR(ctx context.Context, s *app.Opened, names []string) error {
+	cluster, err := s.Cluster(ctx)
+	if err != nil {
+		return err
+	}
+	session, err := connection.Open(ctx, cluster, a.Connection())
+	if err != nil {
+		return err
+	}
+	defer session.Close() //nolint:errcheck // the changes have already been acknowledged
+	if session.RequireFeature(kafka.AdminProtocol) != nil {
+		return nil
+	}
+	admin, err := session.Admin(ctx)
+	if err != nil {
+		return err
+	}
+	defer admin.Close() //nolint:errcheck // the changes have already been acknowledged
+	topics, err := admin.Topics(ctx, names...)
+	if err != nil {
+		return err
+	}
+	for _, current := range topics {
+		for _, want := range s.Config.Topics {
+			if want.Name != current.Name {
+				continue
+			}
+			lower := kafka.LowerMinISR(kafka.Topic{Config: want.Config}, current, s.Config.Inventory("").Kafka.MinInsyncReplicas)
+			if err := admin.Change(ctx, current.Name, lower); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// finishUpgrade reports feature levels that lag behind the software, and offers to raise them. Without a
+// terminal or with --yes, it only prints the command, because a cluster can safely stay unfinalized for weeks.
+func (a commands) finishUpgrade(ctx context.Context, s *app.Opened, cluster inventory.Cluster, confirmed bool, progress *ui.Progress) error {
+	if cluster.Kafka == nil || kafka.Mode(cluster.Kafka.Mode) != kafka.KRaft {
+		return nil // ZooKeeper clusters have no feature levels
+	}
+	session, err := connection.Open(ctx, cluster, a.Connection())
+	if err != nil {
+		return err
+	}
+	defer session.Close() //nolint:errcheck // read-only; a close error is harmless
+	behind, err := session.UpgradableFeatures(ctx)
+	if err != nil {
+		a.Console.Warn("cannot read the feature levels: " + err.Error())
+	}
+	if len(behind) == 0 {
+		return nil
+	}
+	a.Console.Note(levelsText(behind, cluster.Kafka))
+	if s.Config.Kafka.RaiseLevels && !s.Options.Finish {
+		a.Console.Note("kafka.raiseLevels is set, so the next `ops up` will finalize the upgrade")
+		return nil
+	}
+	command := "`ops up --stack " + s.Name + " --yes-finalize`"
+	if confirmed || !a.Console.Interactive {
+		note := "to finalize the upgrade, run " + command
+		if s.Options.Finish {
+			note = "an upgrade is never finalized in the run that installs it; once you no longer need to downgrade, run " + command
+		}
+		a.Console.Note(note)
+		return nil
+	}
+	yes, err := progress.Confirm(fmt.Sprintf("Finalize the upgrade of stack %s by raising its feature levels? This cannot be undone.", s.Name))
+	if err != nil {
+		return err
+	}
+	if !yes {
+		a.Console.Note("the feature levels are unchanged; to finalize the upgrade later, run " + command)
+		return nil
+	}
+	raising := s.Using(s.With(confirmedFinal))
+	if _, err := a.apply(ctx, raising, progress); err != nil {
+		return err
+	}
+	fmt.Fprintf(a.Console.Out, "stack %s: finalized the upgrade to Kafka %s\n", s.Name, cluster.Kafka.Version)
+	return nil
+}
+
+// levelsText describes the outdated feature levels and the versions that the cluster can still be downgraded
+// to.
+func levelsText(behind []kafka.Level, k *inventory.Kafka) string {
+	var levels []string
+	for _, l := range behind {
+		levels = append(levels, l.String())
+	}
+	text := fmt.Sprintf("the cluster runs Kafka %s with older feature levels: %s. ", k.Version, strings.Join(levels, ", "))
+	if before := kafka.DowngradeTargets(k.Version, kafka.Mode(k.Mode), behind); len(before) > 0 {
+		text += "Until the upgrade is finalized, you can downgrade by setting kafka.version to " + strings.Join(before, " or ") + ". "
+	}
+	return text + "Finalizing is irreversible"
+}

@@ -1,0 +1,125 @@
+package up
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"weir/infra/stack"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/draft"
+	"weir/ops/internal/drive"
+	"weir/ops/internal/inspect/status"
+	"weir/provision/inventory"
+	"weir/provision/kafka"
+	"weir/provision/kafka/access"
+)
+
+// printNext prints the addresses of a running cluster and useful commands to run next.
+func (a commands) printNext(ctx context.Context, s *drive.Stack, c inventory.Cluster) {
+	out, option := &strings.Builder{}, a.StackOption()
+	defer func() { fmt.Fprint(a.Console.Out, a.ExpandCommands("\n"+out.String())) }()
+	switch brokers := c.Bootstrap(); {
+	case len(brokers) > 0 && c.Kafka.Closed():
+		logins, err := s.Logins(ctx)
+		files := clientFiles(c, option, logins)
+		if err != nil {
+			files = err.Error()
+		}
+		fmt.Fprintf(out, "bootstrap servers   %s (authentication required)\n", strings.Join(c.BootstrapPasswords(), ","))
+		fmt.Fprintf(out, "client config       %s\n", files)
+		if c.Kafka.TLS.Open {
+			fmt.Fprintf(out, "anonymous access    still enabled; move all clients to these addresses, then rerun `ops up%s`\n", option)
+		}
+	case len(brokers) > 0 && len(c.Kafka.Listeners) > 0:
+		for _, l := range c.Kafka.Listeners {
+			if l.Name != kafka.ControllerListener {
+				fmt.Fprintf(out, "bootstrap servers   %s (%s, %s)\n", strings.Join(c.BootstrapAt(l.Port), ","), l.Name, l.Protocol)
+			}
+		}
+	case len(brokers) > 0:
+		fmt.Fprintf(out, "bootstrap servers   %s (plaintext, unauthenticated: anyone who can connect can read and write)\n", strings.Join(brokers, ","))
+	}
+	if brokers := c.BootstrapTLS(); len(brokers) > 0 && !c.Kafka.Closed() {
+		fmt.Fprintf(out, "bootstrap (TLS)     %s (CA certificate: `ops certificate%s > ca.pem`)\n", strings.Join(brokers, ","), option)
+	}
+	if c.Kafka != nil && c.Kafka.TLS != nil {
+		if r := s.State().CARotation(c, option); r != nil {
+			fmt.Fprintf(out, "CA rotation         %s\nnext                %s\n", r, r.Next)
+		}
+	}
+	for _, j := range c.Jobs {
+		if j.Kind == stack.Popularity {
+			fmt.Fprintf(out, "popular pages       %s\n", pageOf(j, option))
+		}
+	}
+	if c.Spark != nil {
+		fmt.Fprintf(out, "Spark web UI        `ops open spark%s`\n", option)
+	}
+	if c.Monitoring != nil {
+		fmt.Fprintf(out, "monitoring          %s\n", a.alerts(ctx, c))
+	}
+	fmt.Fprintf(out, "status              `ops status%s`\n", option)
+	fmt.Fprintf(out, "health check        `ops verify%s`\n", option)
+	if _, ok := draft.Builtin(s.Name); ok {
+		fmt.Fprintf(out, "tear down           make down%s\n", strings.ReplaceAll(option, " --stack ", " STACK="))
+		return
+	}
+	fmt.Fprintf(out, "tear down           `ops down%s`\n", option)
+}
+
+// clientFiles returns the command that writes the client configuration for a secured cluster. logins holds the
+// users whose passwords are known.
+func clientFiles(c inventory.Cluster, option string, logins map[string]stack.Login) string {
+	var names, unknown []string
+	for _, u := range c.Users {
+		if _, known := logins[u.Name]; known {
+			names = append(names, u.Name)
+		} else if u.Password {
+			unknown = append(unknown, u.Name)
+		}
+	}
+	switch {
+	case len(names) == 1:
+		return "`ops env" + option + " --client " + names[0] + "`"
+	case len(names) > 1:
+		return "`ops env" + option + " --client USER` (users: " + strings.Join(names[:min(len(names), 5)], ", ") + ")"
+	case len(unknown) > 0: // two passwords already exist; otherwise ops up would have created one
+		return "user " + unknown[0] + " has two passwords, but neither is in the stack's state; " + access.RevokeUnusedHint(unknown[0])
+	}
+	return "add a user first with `ops user add" + option + " NAME --write TOPIC`"
+}
+
+// prometheusStart is an upper bound on the time that Prometheus takes to respond after starting.
+const prometheusStart = 10 * time.Second
+
+// alerts returns a summary of the configured and firing alerts, and where to view them.
+func (a commands) alerts(ctx context.Context, c inventory.Cluster) string {
+	ctx, cancel := context.WithTimeout(ctx, prometheusStart)
+	defer cancel()
+	s, err := connection.Open(ctx, c, a.Connection())
+	if err != nil {
+		return err.Error()
+	}
+	defer s.Close() //nolint:errcheck // read-only; a close error is harmless
+	for {
+		found := status.Alerts(ctx, s)
+		if found.Error == "" || ctx.Err() != nil {
+			return found.String()
+		}
+		select {
+		case <-ctx.Done():
+			return found.String()
+		case <-time.After(prometheusStart / 20):
+		}
+	}
+}
+
+// pageOf returns the URL of a calculator's web page, or the command that opens it.
+func pageOf(j inventory.Job, option string) string {
+	if j.Page != nil && j.Page.Access == stack.Public {
+		return "http://" + j.Page.Address + "/"
+	}
+	return "`ops open" + option + " --job " + j.Name + "`"
+}

@@ -1,0 +1,146 @@
+package up
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"weir/ops/internal/app"
+	"weir/ops/internal/drive"
+	"weir/ops/internal/ui"
+	"weir/ops/internal/up/plan"
+	"weir/provision/runlog"
+)
+
+func (a commands) previewCommand() *cobra.Command {
+	var format *app.Format
+	var scripts, lines bool
+	c := &cobra.Command{
+		Use:   "preview",
+		Short: "Show the changes that ops up would make, including file diffs",
+		Long: `Inspect every machine and show the changes that ops up would make, without applying them.
+
+The output starts with a summary of the changes and the restart order. It then lists the steps in
+execution order: file diffs, units, users, packages, directories, releases, links, kernel settings,
+topics and jobs, along with the order of the machines and the health checks for each restart. On a
+first installation, file contents are shown only with --diff. Secrets are masked.
+
+If another run is changing the stack, the command warns that the plan may change.
+
+The exit code is 0 whether or not there are changes (see "changes" in the JSON output). It is 1 if
+ops up would fail before making any change, in which case the known part of the plan is still shown.
+
+Use -o markdown to format the plan, including any error, as a GitHub or GitLab comment.`,
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) (err error) {
+			shown := false
+			defer func() {
+				if err != nil && !shown && *format == app.Markdown { // the command failed before producing a plan
+					_ = plan.WriteMarkdown(a.Console.Out, plan.Document{Stack: a.Stack, Error: a.ExpandCommands(err.Error())}, lines)
+				}
+			}()
+			s, err := a.open()
+			if err != nil {
+				return err
+			}
+			if err := a.Review(c.Context(), s); err != nil {
+				return err
+			}
+			if run := a.RunInProgress(); run != "" {
+				a.Console.Warn(run + "; this plan may change until it finishes")
+			}
+			watch, preflight := a.beginPreflight(c.Context(), s, "would not start")
+			d, changes, err := a.previewWithDrain(c.Context(), s, scripts, watch)
+			err = errors.Join(preflight(changes, err), err)
+			shown = d.Stack != ""
+			d.Error = a.ExpandCommands(d.Error)
+			if *format == app.Markdown {
+				for _, w := range s.Config.Warnings() {
+					d.Warnings = append(d.Warnings, w.String())
+				}
+			}
+			err = errors.Join(a.showPlan(d, planFlags{*format, scripts, lines}), err)
+			if err == nil && *format == app.Table && !scripts {
+				a.previewRebalance(c.Context(), s)
+			}
+			if final := d.Final(); final != "" {
+				a.Console.Note("this step cannot be undone: " + final + "; `ops up` will prompt for confirmation (in scripts, pass --yes-finalize)")
+			}
+			return err
+		},
+	}
+	a.withoutFlag(c)
+	format = app.OutputIn(c, app.Table, app.JSON, app.YAML, app.Markdown)
+	c.Flags().BoolVar(&scripts, "script", false, "show the exact scripts that would run on the machines; downloads the releases to determine their sizes")
+	c.Flags().BoolVar(&lines, "diff", false, "show the contents of all files, even on a first installation")
+	return c
+}
+
+// planFlags holds the flags that control how a plan is printed.
+type planFlags struct {
+	format app.Format
+	// scripts prints the scripts instead of the plan. lines prints the contents of every file.
+	scripts, lines bool
+}
+
+// preview computes a plan without waiting for a run in progress.
+func (a commands) preview(ctx context.Context, s *drive.Stack, scripts bool, watch drive.Observer) (plan.Document, drive.Changes, error) {
+	progress := a.Console.NewProgress()
+	defer progress.Beat("checking the machines")()
+	s = s.With()
+	s.Onlooking = true
+	d, changes, err := a.plan(ctx, s, progress, scripts, watch)
+	if changes.Any() {
+		if warning := a.ExpandCommands(revertWarning(ctx, s)); warning != "" {
+			a.Console.Warn(warning)
+			d.Warnings = append(d.Warnings, warning)
+		}
+	}
+	return d, changes, err
+}
+
+// plan combines the engine's and the provider's plans. On error, it returns as much of the plan as is known.
+// watch receives the engine's events.
+func (a commands) plan(ctx context.Context, s *drive.Stack, progress *ui.Progress, scripts bool, watch drive.Observer) (plan.Document, drive.Changes, error) {
+	dir, err := os.MkdirTemp("", "weir-plans-")
+	if err != nil {
+		return plan.Document{}, nil, err
+	}
+	defer os.RemoveAll(dir) //nolint:errcheck // best effort; it is a temporary directory
+	file := filepath.Join(dir, "plans")
+	var collector plan.Collector
+	changes, planErr := s.With(func(o *drive.Options) { o.Plans, o.Scripts = file, scripts }).Plan(ctx, func(e drive.Event) {
+		collector.Event(e)
+		progress.Warning(e)
+		watch(e)
+	})
+	plans, _, err := runlog.Read(file)
+	if err != nil && !errors.Is(err, os.ErrNotExist) { // the file is missing if there was nothing to plan
+		return plan.Document{}, changes, errors.Join(planErr, err)
+	}
+	d := collector.Document(s.Name, plans)
+	d.Complete(a.ExpandCommands)
+	if planErr != nil {
+		d.Error = planErr.Error()
+	}
+	return d, changes, planErr
+}
+
+func (a commands) showPlan(d plan.Document, flags planFlags) error {
+	switch {
+	case d.Stack == "": // no plan was produced
+		return nil
+	case flags.format == app.JSON, flags.format == app.YAML:
+		return a.ShowRaw(flags.format, d) // do not expand commands in file contents
+	case flags.format == app.Markdown:
+		return plan.WriteMarkdown(a.Console.Out, d, flags.lines)
+	case flags.scripts:
+		return plan.WriteScripts(a.Console.Out, d)
+	case d.Error != "" && len(d.Resources) == 0:
+		return nil
+	}
+	return plan.Write(a.Console.Out, d, a.Console.OutStyle, flags.lines)
+}

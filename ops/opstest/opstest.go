@@ -1,0 +1,19 @@
+// Package opstest names the JSON documents of ops for the end-to-end tests, which cannot import its internal packages.
+//
+// This package is not part of weir's public API.
+package opstest
+
+import (
+	"weir/ops/internal/inspect/runs"
+	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/machines/roll"
+	"weir/ops/internal/topics/reassign"
+)
+
+// The documents that these commands print with --output json.
+type (
+	Status       = status.Status     // ops status
+	Run          = runs.Detail       // ops runs show
+	RollPlan     = roll.Plan         // ops roll --dry-run
+	Reassignment = reassign.Document // ops topic reassign, ops balance
+)
