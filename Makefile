@@ -7,6 +7,10 @@ WRITE  ?=
 FUZZTIME ?= 1m
 ROWS   ?=
 RESUME ?=
+# The end-to-end suites, longest first, so that the last two finish at about the same time.
+SUITES := cluster adopt package machines secured kraft pulumi monitoring testenv hdfs testcluster browser spark
+SUITE  ?= $(SUITES)
+SCENARIO ?=
 ARCHS := amd64 arm64
 JOBS  := ./jobs/cmd/weir-producer ./jobs/cmd/weir-popularity ./jobs/cmd/weir-exporter
 SPARK_JOB := bin/jobs/weir-popularity-spark.jar
@@ -19,22 +23,27 @@ GOTEST = $(LINT) gotestsum --format-hide-empty-pkg --jsonfile-timing-events bin/
 QUICK := -vet=off -ldflags '-s -w'
 # Run two packages per CPU, because many tests spend their time waiting.
 TEST   = $(GOTEST) -- $(QUICK) -timeout 20m -p $$((2 * $$(getconf _NPROCESSORS_ONLN)))
-# The Spark tests saturate two CPUs, so no other tests run concurrently with them.
-ALONE := SparkCounts
 BUILD := go build -ldflags '-s -w'
 # Identical build settings let programs, linters and tests share Go's build cache.
 # With -trimpath, separate clones share it too.
 export CGO_ENABLED := 0
 export GOFLAGS := $(filter-out -trimpath -mod=%,$(shell go env GOFLAGS)) -trimpath
+MAKEFLAGS += --no-print-directory
+# The architecture of this host and those named in stack files. Any that were built earlier are
+# included too, so that no binary becomes stale.
+USED_ARCHS = $(sort $(shell go env GOHOSTARCH; { cat Pulumi.*.yaml; ls bin/jobs; } 2>/dev/null | grep -oE 'amd64|arm64'))
+# $(call packages,PATTERN) lists the packages with a test file that matches PATTERN.
+packages = $(sort $(dir $(shell grep -rl '$(1)' --include='*_test.go' ./infra ./provision ./jobs ./ops ./testenv)))
+slowest = echo "slowest tests:" && cat $(1:%=bin/times/%.json) | $(LINT) gotestsum tool slowest --threshold 10s --num 25
 # DELETE_DATA must name the stack, so that a value left in the environment or in the
 # shell history cannot delete another stack's data.
 delete = $(if $(DELETE_DATA),$(if $(filter $(STACK),$(DELETE_DATA)),--yes-delete-data,\
   $(error DELETE_DATA is "$(DELETE_DATA)"; to delete the data of stack $(STACK), set DELETE_DATA=$(STACK))))
 
-.PHONY: help build programs spark generate up down test check static install package bench soak clean
+.PHONY: help build programs spark generate up down test e2e suites check static install package bench soak clean
 
 help: ## list the targets
-	@sed -n 's/^\([a-z]*\):.*## /\1\t/p' Makefile | expand -t 10
+	@sed -n 's/^\([a-z0-9]*\):.*## /\1\t/p' Makefile | expand -t 10
 
 # ops is also the Pulumi provider, which Pulumi looks up as pulumi-resource-weir.
 programs:
@@ -58,9 +67,7 @@ generate: ## generate the provider's schema and the typed resources in infra/wei
 	go test -count 1 -run SchemaIsUpToDate ./infra/provider -update
 	cd .ci/tools/sdkgen && go run . ../../../infra/weir < ../../../infra/provider/schema.json
 
-# Build the jobs for this host's architecture and for those named in stack files. Also rebuild
-# any that were built earlier, so that no binary becomes stale.
-up: ARCHS = $(sort $(shell go env GOHOSTARCH; { cat Pulumi.*.yaml; ls bin/jobs; } 2>/dev/null | grep -oE 'amd64|arm64'))
+up: ARCHS = $(USED_ARCHS)
 up: setup build $(if $(filter spark,$(STACK)),spark) ## deploy and verify the stack (STACK=local)
 	@bin/ops up --stack $(STACK) --yes
 
@@ -75,25 +82,59 @@ static:
 	go vet ./...
 	$(LINT) staticcheck $$(go list ./... | grep -v '^weir/infra/weir') # infra/weir is generated
 	go build -C .ci/tools/lint -o ../../../bin/imports ./imports && bin/imports ./...
-	cd .ci/tools/lint && go test ./...
+	cd .ci/tools/lint && go test -count 1 ./... # the test cache ignores changes outside that module
 
 test: SETUP := --tests
-test: setup build spark static ## run all tests, including end-to-end tests in containers, and list the slowest
-	@rm -rf bin/times
-	$(TEST) $(UNIT)
-	@$(MAKE) --no-print-directory --jobs=2 shared own
-	@$(MAKE) --no-print-directory alone
-	@echo "slowest tests:" && cat bin/times/*.json | $(LINT) gotestsum tool slowest --threshold 10s --num 25
+test: ARCHS = $(USED_ARCHS)
+test: setup build static ## run the linters, the unit tests, and the end-to-end test of the article's cluster in containers
+	$(TEST) -skip '_With(Pulumi|Chromium)$$' $(UNIT)
+	@$(MAKE) suite-article
+	@$(call slowest,test suite-article)
 
-# Most end-to-end tests share a cluster. Tests with the build constraint !shared create separate machines, and the two sets
-# run concurrently. More parallelism increases the total time, because clusters keep polling while they compete for the CPUs.
-.PHONY: shared own alone
-shared:
-	WEIR_E2E_BARE=e2e-shared WEIR_E2E_BARE_SUBNET=172.30.76.0/24 $(GOTEST) --format testname -- $(QUICK) -timeout 90m -tags shared -skip '$(ALONE)' ./testenv/...
-own:
-	WEIR_E2E_STACK=e2e-own $(GOTEST) --format testname -- $(QUICK) -timeout 90m -tags own ./testenv/e2e
-alone:
-	$(GOTEST) --format testname -- $(QUICK) -timeout 30m -run '$(ALONE)' ./testenv/e2e
+suites: ## list the end-to-end suites
+	@printf '%s\n' $(SUITES)
+
+# $(call selected,NAMES) is not empty if SUITE contains one of the names.
+selected = $(filter $(1),$(SUITE))
+unknown  = $(filter-out article $(SUITES),$(SUITE))
+
+# Two suites run at a time. More parallelism increases the total time, because clusters keep polling while they compete
+# for the CPUs. Spark saturates two CPUs, so it runs alone.
+e2e: SETUP = --tests $(if $(call selected,cluster adopt package machines pulumi),--pulumi) \
+  $(if $(call selected,cluster monitoring browser),--browser) \
+  $(if $(unknown),$(error unknown suite "$(unknown)"; `make suites` lists the suites))
+e2e: setup build $(if $(call selected,package spark),spark) ## run the end-to-end suites (SUITE=secured selects suites; SCENARIO=KRaft_Lifecycle selects scenarios)
+	@$(MAKE) --keep-going --jobs=2 concurrent-suites; status=$$?; \
+	  $(MAKE) solo-suites || status=$$?; \
+	  $(call slowest,$(SUITE:%=suite-%)); exit $$status
+
+.PHONY: concurrent-suites solo-suites bin/e2e.test
+concurrent-suites: $(patsubst %,suite-%,$(filter-out spark,$(SUITE))) ; @:
+solo-suites: $(patsubst %,suite-%,$(filter spark,$(SUITE))) ; @:
+
+# All suites in testenv/e2e use one binary, because linking it is slow.
+bin/e2e.test:
+	go test -c $(QUICK) -o $@ ./testenv/e2e
+
+# Each process locks and cleans up its stacks, so every suite has its own, and also its own subnet if it uses bare machines.
+suite-%: E2E_STACK = e2e-$*
+suite-cluster: E2E_STACK := e2e
+suite-article: export WEIR_E2E_BARE_SUBNET := 172.30.73.0/24
+suite-adopt: export WEIR_E2E_BARE_SUBNET := 172.30.74.0/24
+suite-package: export WEIR_E2E_BARE_SUBNET := 172.30.76.0/24
+suite-machines: export WEIR_E2E_BARE_SUBNET := 172.30.79.0/24
+suite-%: bin/e2e.test
+	@echo "starting suite $*"
+	@WEIR_E2E_STACK=$(E2E_STACK) WEIR_E2E_BARE=e2e-$*-bare $(GOTEST) --format testname --raw-command -- \
+	  go -C testenv/e2e tool test2json -t -p e2e ../../bin/e2e.test -test.v=test2json -test.timeout 60m -test.run '(?i)^Test$*$$/$(SCENARIO)'
+
+# These suites consist of other packages' tests, which need containers, the Pulumi CLI or Chromium.
+suite-testenv: TESTS = -run '$(SCENARIO)' $(shell go list ./testenv/... | grep -v '^weir/testenv/e2e')
+suite-pulumi: TESTS = -run '$(SCENARIO).*_WithPulumi$$' $(call packages,^func Test.*_WithPulumi)
+suite-browser: TESTS = -run '$(SCENARIO).*_WithChromium$$' $(call packages,^func Test.*_WithChromium)
+suite-testenv suite-pulumi suite-browser:
+	@echo "starting suite $(@:suite-%=%)"
+	@$(GOTEST) --format testname -- $(QUICK) -timeout 20m -count 1 $(TESTS)
 
 PREFIX ?= /usr/local
 # Expand a leading ~/, because some shells do not expand it in an argument such as PREFIX=~/.local.
@@ -112,14 +153,14 @@ bench: setup build ## run the benchmarks (ROWS=install,noop selects rows; RESUME
 	@go build -o bin/bench ./testenv/bench
 	@bin/bench $(if $(ROWS),-rows $(ROWS)) $(if $(RESUME),-resume) $(if $(WRITE),-write)
 
-soak: SETUP := --tests
+soak: SETUP := --all
 soak: setup build spark ## run the long fault-injection tests (WEIR_SOAK_ROUNDS=20) and fuzz the parsers (FUZZTIME=1m each)
-	go test -timeout 26h -count 1 -v -tags soak -run 'Soak|CutOff|DiesWithin|Interrupted|Leaves|Instances|NotFit|ToTheLetter|FromAnArchive|TakenOver|NothingIsLost' ./testenv/e2e ./ops/internal/drive ./jobs/popularity ./jobs/behavior ./jobs/spark
+	go test -timeout 26h -count 1 -v -tags soak -run Soak $(call packages,^//go:build soak)
 	@grep -roE '^func Fuzz[A-Za-z0-9]+' --include='*_test.go' . | sed -E 's|/[^/]*:func| |' | while read -r dir target; do \
 	  go test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) "$$dir" || exit 1; done
 
 clean: ## remove build output, but keep stacks and their state
-	rm -rf bin/ops bin/pulumi-resource-weir bin/jobs bin/bench bin/imports bin/times coverage.out
+	rm -rf bin/ops bin/pulumi-resource-weir bin/jobs bin/bench bin/imports bin/e2e.test bin/times coverage.out
 
 .PHONY: setup
 setup:

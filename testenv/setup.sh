@@ -2,13 +2,15 @@
 # Prepares this host for `make up` and `make test`. It installs a Docker engine and
 # Maven, and also mmdebstrap if no container registry is reachable.
 #
-#   setup.sh           lists and installs the missing prerequisites
-#   setup.sh --tests   also installs the test dependencies: PostgreSQL for the calculator's
-#                      state, Chromium and axe-core for its web page, promtool for the
-#                      alert rules, a JDK, and the Pulumi CLI for interoperability tests
-#   setup.sh --spark   installs only the build tools for the Spark job: Maven and a JDK
-#   setup.sh --own     installs only Maven, for stacks on your own machines; also runs on macOS
-#   setup.sh --check   lists the missing prerequisites without installing them
+#   setup.sh            lists and installs the missing prerequisites
+#   setup.sh --tests    also installs the test dependencies: PostgreSQL for the calculator's
+#                       state, promtool for the alert rules, Python and a JDK
+#   setup.sh --pulumi   also installs the Pulumi CLI, for interoperability tests
+#   setup.sh --browser  also installs Chromium and axe-core, for the tests of web pages
+#   setup.sh --all      combines --tests, --pulumi and --browser
+#   setup.sh --spark    installs only the build tools for the Spark job: Maven and a JDK
+#   setup.sh --own      installs only Maven, for stacks on your own machines; also runs on macOS
+#   setup.sh --check    lists the missing prerequisites without installing them; accepts the other flags
 #
 # If it cannot install something, it prints a single error and makes no changes.
 # It is safe to interrupt the script and run it again.
@@ -101,12 +103,12 @@ survey() {
         need postgresql "to test the calculator's PostgreSQL store"
     fi
     if [ -n "$tests" ] && ! has python3; then need python3 "to test the Python examples"; fi
-    [ -z "$tests" ] || survey_browser
+    [ -z "$browser" ] || survey_browser
     if [ -n "$tests" ] && ! has promtool && [ ! -x "$root/bin/promtool" ]; then
         promtool_missing=yes
         add "bin/promtool: to test the alert rules; extracted from the prometheus package"
     fi
-    if [ -n "$tests" ] && ! has pulumi && [ "$(cat "$root/bin/pulumi.version" 2>/dev/null)" != "$(pulumi_version)" ]; then
+    if [ -n "$pulumi" ] && ! has pulumi && [ "$(cat "$root/bin/pulumi.version" 2>/dev/null)" != "$(pulumi_version)" ]; then
         pulumi_missing=yes
         add "bin/pulumi: the Pulumi CLI $(pulumi_version), built from its Go module (about 3 minutes)"
     fi
@@ -282,19 +284,24 @@ install_all() {
     if [ -n "${compiling-}" ]; then end_compiling; fi
 }
 
-tests= own= spark= arguments=$*
-case ${1-} in
-"" | --check) ;;
---own) own=yes ;;
---tests) tests=yes ;;
---spark) own=yes spark=yes ;;
-*) fail "usage: setup.sh [--check|--tests|--own|--spark]" ;;
-esac
+check= tests= pulumi= browser= own= spark= arguments=$*
+for flag; do
+    case $flag in
+    --check) check=yes ;;
+    --tests) tests=yes ;;
+    --pulumi) pulumi=yes ;;
+    --browser) browser=yes ;;
+    --all) tests=yes pulumi=yes browser=yes ;;
+    --own) own=yes ;;
+    --spark) own=yes spark=yes ;;
+    *) fail "usage: setup.sh [--check] [--tests] [--pulumi] [--browser] [--all|--own|--spark]" ;;
+    esac
+done
 check_computer
 survey
 if [ -n "$plan" ]; then
     check_rights
-    if [ "${1-}" = --check ]; then
+    if [ -n "$check" ]; then
         echo "weir would install these missing prerequisites:$plan"
         exit 0
     fi

@@ -131,6 +131,23 @@ func TestSetup_CheckListsMissingPackages(t *testing.T) {
 	}
 }
 
+func TestSetup_InstallsPulumiAndChromiumOnlyOnRequest(t *testing.T) {
+	for flags, want := range map[string]struct{ pulumi, chromium bool }{
+		"--tests":           {},
+		"--tests --pulumi":  {pulumi: true},
+		"--tests --browser": {chromium: true},
+		"--all":             {pulumi: true, chromium: true},
+	} {
+		c := newFakeHost(t)
+		c.stub("apt-get", "")
+		c.stub("sudo", "")
+		output, ok, _ := c.setup(strings.Fields("--check " + flags)...)
+		if !ok || strings.Contains(output, "bin/pulumi:") != want.pulumi || strings.Contains(output, "chromium") != want.chromium {
+			t.Errorf("%s: got %t, %q, want a plan with %+v", flags, ok, output, want)
+		}
+	}
+}
+
 func TestSetup_OwnFlagDoesNotRequireDocker(t *testing.T) {
 	for _, system := range []string{"Linux", "Darwin"} {
 		c := newFakeHost(t)

@@ -88,7 +88,7 @@ func (g *tcpProxy) start() {
 
 func (g *tcpProxy) stop() { _ = g.listener.Close() }
 
-func TestEngine_UpdatesDependentsOfUnreachableMachine(t *testing.T) {
+func TestEngine_UpdatesDependentsOfUnreachableMachine_WithPulumi(t *testing.T) {
 	t.Parallel()
 	first, second := startJobHost(t, "m1"), startJobHost(t, "m2")
 	g := &tcpProxy{t: t, to: net.JoinHostPort(first.Host().Address, strconv.Itoa(first.Host().Port))}
@@ -130,7 +130,7 @@ func TestEngine_UpdatesDependentsOfUnreachableMachine(t *testing.T) {
 
 // A job is moved while its old machine is down. Unless it is cleaned up, the old instance would start again at
 // boot.
-func TestEngine_CleansUpLostMachineOnceReachable(t *testing.T) {
+func TestEngine_CleansUpLostMachineOnceReachable_WithPulumi(t *testing.T) {
 	for what, another := range map[string]bool{"machine returns": false, "address reused by another machine": true} {
 		t.Run(what, func(t *testing.T) {
 			t.Parallel()

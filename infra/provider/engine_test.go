@@ -103,7 +103,7 @@ func jobOn(m *jobHost, binary string) *weir.JobArgs {
 	}
 }
 
-func TestEngine_RecoversFromPartialFailure(t *testing.T) {
+func TestEngine_RecoversFromPartialFailure_WithPulumi(t *testing.T) {
 	t.Parallel()
 	first, second := startJobHost(t, "m1"), startJobHost(t, "m2")
 	binary := fakeBinary(t)
@@ -138,7 +138,7 @@ func TestEngine_RecoversFromPartialFailure(t *testing.T) {
 
 // Commands treat the stack output as a description of the actual cluster, so a failed update must not change
 // it.
-func TestEngine_FailedUpdateKeepsStackOutput(t *testing.T) {
+func TestEngine_FailedUpdateKeepsStackOutput_WithPulumi(t *testing.T) {
 	t.Parallel()
 	m := startJobHost(t, "m1")
 	h := m.Host()

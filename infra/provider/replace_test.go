@@ -22,7 +22,7 @@ func TestDiff_RenameForcesReplacement(t *testing.T) {
 	}
 }
 
-func TestJob_RenameStopsOldJobFirst(t *testing.T) {
+func TestJob_RenameStopsOldJobFirst_WithPulumi(t *testing.T) {
 	t.Parallel()
 	m, binary, name := startJobHost(t, "m1"), fakeBinary(t), "producer"
 	s := newStack(t, func(ctx *pulumi.Context) error {

@@ -16,7 +16,7 @@ import (
 
 // The job's arguments contain a password, which also ends up in its systemd unit. Neither the state nor the
 // logs may contain it in plaintext, whether a change succeeds or fails.
-func TestSecrets_NeverStoredInPlaintext(t *testing.T) {
+func TestSecrets_NeverStoredInPlaintext_WithPulumi(t *testing.T) {
 	t.Parallel()
 	m, binary := startJobHost(t, "m1"), fakeBinary(t)
 	args := []string{"--store=postgres://u%40x:hunter1@db/x"}

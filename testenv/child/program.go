@@ -8,17 +8,17 @@ import (
 )
 
 // Program returns the path of a program that a test needs. It searches the checkout's bin directory, PATH, and
-// Debian's PostgreSQL directory. `make test` installs all required programs, so a missing one fails the test.
-// With -short, as in `make check`, the test is skipped instead.
+// Debian's PostgreSQL directory. `make test` and `make e2e` install the programs that their tests need, so a
+// missing one fails the test. With -short, as in `make check`, the test is skipped instead.
 func Program(t testing.TB, name string) string {
 	t.Helper()
 	if path := find(name); path != "" {
 		return path
 	}
 	if testing.Short() {
-		t.Skipf("%s is not installed; run `make test` to install it", name)
+		t.Skipf("%s is not installed; run `make setup SETUP=--all` to install it", name)
 	}
-	t.Fatalf("%s is not installed; run `make test` to install it", name)
+	t.Fatalf("%s is not installed; run `make setup SETUP=--all` to install it", name)
 	return ""
 }
 

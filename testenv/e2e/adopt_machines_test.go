@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -74,7 +72,7 @@ const format = "su kafka -c '/opt/kafka/bin/kafka-storage.sh format --standalone
 // kraftID is the cluster ID used to format unmanaged KRaft clusters.
 const kraftID = "iInmDtGlRV287r7LFor6mg"
 
-// adoptCases lists the installations that `make test` covers. `make soak` adds more.
+// adoptCases lists the installations that the adopt suite covers. `make soak` adds more.
 var adoptCases = []adoptCase{
 	{
 		name:     "supervisord with another program",
@@ -143,7 +141,7 @@ chmod +x /usr/local/bin/java
 // firstAdoptMachine is the machine number of the first entry in adoptCases.
 const firstAdoptMachine = 31
 
-func TestAdopt_TypicalManualInstallations_Soak(t *testing.T) {
+func testAdopt_TypicalManualInstallations(t *testing.T) {
 	tree := map[bool]release.Pack{false: kafkaTree(t)}
 	newest, err := kafka.Release(kafka.Newest)
 	if err != nil {

@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -271,7 +269,7 @@ func (h existingCluster) flags(t *testing.T) []string {
 
 const keptMessages = 10_000
 
-func TestAdopt_PreservesDataAndIDs_Soak(t *testing.T) {
+func testAdopt_PreservesDataAndIDs(t *testing.T) {
 	t.Parallel() // this test uses dedicated machines
 	h := newExistingCluster(t, 21, 22, 23)
 	h.seedTopic(t, "kept", keptMessages)
@@ -408,7 +406,7 @@ systemctl daemon-reload
 systemctl enable --quiet --now by-hand.service || true`
 
 // A crash-looping server has no process to find, so it has to be detected by its unit.
-func TestAdopt_DisablesCrashLoopingUnit(t *testing.T) {
+func testAdopt_DisablesCrashLoopingUnit(t *testing.T) {
 	p := connect(t)
 	want := adoptingState(t, p)
 	undo(t, p.at, "systemctl disable --quiet --now by-hand.service || true; rm -f /etc/systemd/system/by-hand.service; systemctl daemon-reload")
@@ -424,7 +422,7 @@ func TestAdopt_DisablesCrashLoopingUnit(t *testing.T) {
 
 // Adoption stops the old server, transfers ownership of its data, and starts a unit in its place. A fake server
 // is enough to test this, without a cluster.
-func TestAdopt_ReplacesManuallyStartedServer(t *testing.T) {
+func testAdopt_ReplacesManuallyStartedServer(t *testing.T) {
 	p := connect(t)
 	want := adoptingState(t, p)
 	const dir = fakeServerData
@@ -465,7 +463,7 @@ After=by-hand.service" 'sleep infinity'; done
 systemctl daemon-reload
 systemctl start by-hand by-hand-Requires by-hand-PartOf by-hand-BindsTo`
 
-func TestAdopt_LeavesDependentUnitsRunning(t *testing.T) {
+func testAdopt_LeavesDependentUnitsRunning(t *testing.T) {
 	p := connect(t)
 	want := adoptingState(t, p)
 	undo(t, p.at, "systemctl stop 'by-hand*'; rm -f /etc/systemd/system/by-hand*.service; systemctl daemon-reload")
@@ -491,7 +489,7 @@ func TestAdopt_LeavesDependentUnitsRunning(t *testing.T) {
 	}
 }
 
-func TestRemoval_LeavesAdoptedDataWithOriginalOwner(t *testing.T) {
+func testRemoval_LeavesAdoptedDataWithOriginalOwner(t *testing.T) {
 	p := connect(t)
 	want := adoptingState(t, p)
 	want.Files = append(want.Files, provision.File{Path: fakeServerData + "/myid", Owner: "weir-taken", Group: "weir-taken", Mode: 0o644, Content: "1\n"})

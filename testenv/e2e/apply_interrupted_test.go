@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -104,7 +102,7 @@ func transitions(t *testing.T) []transition {
 
 // A run may stop after any number of steps. The next run must reach the same state as an uninterrupted one,
 // with no leftovers.
-func TestApply_RecoversWhenCutOffAfterAnyStep(t *testing.T) {
+func testApply_RecoversWhenCutOffAfterAnyStep(t *testing.T) {
 	for _, g := range transitions(t) {
 		t.Run(g.name, func(t *testing.T) {
 			steps := len(g.begin(t).Steps)
@@ -182,7 +180,7 @@ func (p machineConn) scriptOf(t *testing.T, plan provision.Plan, phase provision
 
 // A script can also die in the middle of a step, for example between writing a file and renaming it, or between
 // renaming a release directory and writing its file list.
-func TestApply_RecoversWhenScriptDiesWithinStep(t *testing.T) {
+func testApply_RecoversWhenScriptDiesWithinStep(t *testing.T) {
 	died, all := 0, transitions(t)
 	if !thorough {
 		all = all[1:] // the update covers every kind of step in the installation

@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -65,48 +63,57 @@ func (f articleCluster) addresses(text string) string {
 	return text
 }
 
-func TestArticle_ClusterMatchesToTheLetter(t *testing.T) {
+func testArticle_ClusterMatchesToTheLetter(t *testing.T) {
 	f := newArticleCluster(t)
-	r := f.mustOps(t, 0, "up", "--stack", articleStack)
-	wantAll(t, r.stdout, "cluster "+articleStack+" is healthy")
-	wantAll(t, f.mustOps(t, 0, "up", "--stack", articleStack, "--no-verify").stdout, "no changes, checked in")
-	f.wantConfigFiles(t)
-	f.wantUserAndDataDir(t)
-	t.Run("the errata", f.errata)
+	step(t, "install", func(t *testing.T) {
+		r := f.mustOps(t, 0, "up", "--stack", articleStack)
+		wantAll(t, r.stdout, "cluster "+articleStack+" is healthy")
+		wantAll(t, f.mustOps(t, 0, "up", "--stack", articleStack, "--no-verify").stdout, "no changes, checked in")
+		f.wantConfigFiles(t)
+		f.wantUserAndDataDir(t)
+	})
+	t.Run("errata", f.errata)
 
-	// A manual change is detected and reverted, which restarts only the affected broker.
-	before := f.processes(t)
-	on(t, f.machines[2], "echo num.io.threads=3 >>"+articleConfig+"/server.properties")
-	wantAll(t, f.mustOps(t, 10, "drift", "--stack", articleStack).stdout, f.machines[2].Name, "num.io.threads=3")
-	f.mustOps(t, 0, "up", "--stack", articleStack)
-	for i, now := range f.processes(t) {
-		if (now != before[i]) != (i == 2) {
-			t.Errorf("the broker of %s is process %s, was %s; want that of %s alone to be another", f.machines[i].Name, now, before[i], f.machines[2].Name)
+	step(t, "drift", func(t *testing.T) {
+		// A manual change is detected and reverted, which restarts only the affected broker.
+		before := f.processes(t)
+		on(t, f.machines[2], "echo num.io.threads=3 >>"+articleConfig+"/server.properties")
+		wantAll(t, f.mustOps(t, 10, "drift", "--stack", articleStack).stdout, f.machines[2].Name, "num.io.threads=3")
+		f.mustOps(t, 0, "up", "--stack", articleStack)
+		for i, now := range f.processes(t) {
+			if (now != before[i]) != (i == 2) {
+				t.Errorf("the broker of %s is process %s, was %s; want that of %s alone to be another", f.machines[i].Name, now, before[i], f.machines[2].Name)
+			}
 		}
-	}
-	status := f.mustOps(t, 0, "status", "--stack", articleStack)
-	wantAll(t, status.stdout, "0.8.2.1", "3.4.6", "leader", "controller", "user-behavior-topic")
+	})
+	step(t, "status", func(t *testing.T) {
+		status := f.mustOps(t, 0, "status", "--stack", articleStack)
+		wantAll(t, status.stdout, "0.8.2.1", "3.4.6", "leader", "controller", "user-behavior-topic")
+	})
 
-	f.wantConsole(t)
-	wantAll(t, f.mustOps(t, 1, "topic", "list", "--stack", articleStack).stderr, "this operation is not supported on Kafka 0.8.2.1", "/opt/weir/kafka/current/bin")
+	step(t, "console", f.wantConsole)
+	step(t, "unsupported command", func(t *testing.T) {
+		wantAll(t, f.mustOps(t, 1, "topic", "list", "--stack", articleStack).stderr, "this operation is not supported on Kafka 0.8.2.1", "/opt/weir/kafka/current/bin")
+	})
 	if !thorough {
 		return // the remaining steps restart every broker twice
 	}
-	before = f.processes(t)
-	f.mustOps(t, 0, "roll", "--stack", articleStack, "--yes")
-	for i, now := range f.processes(t) {
-		if now == before[i] {
-			t.Errorf("the broker of %s is the process %s that it was: it was not rolled", f.machines[i].Name, now)
+	step(t, "rolling restart", func(t *testing.T) {
+		before := f.processes(t)
+		f.mustOps(t, 0, "roll", "--stack", articleStack, "--yes")
+		for i, now := range f.processes(t) {
+			if now == before[i] {
+				t.Errorf("the broker of %s is the process %s that it was: it was not rolled", f.machines[i].Name, now)
+			}
 		}
-	}
-	f.wantDeletion(t)
-	f.wantReplacement(t)
+	})
+	step(t, "topic deletion", f.wantDeletion)
+	step(t, "machine replacement", f.wantReplacement)
 }
 
 // wantReplacement replaces the machine that hosts the ZooKeeper member with the lowest ID. The replacement must
 // reuse the old address, because the other members keep connecting to it.
 func (f articleCluster) wantReplacement(t *testing.T) {
-	t.Helper()
 	lost, replacement := f.machines[0], tempMachine(t, 34)
 	addFams(t, replacement)
 	if err := testenv.Remove(t.Context(), bareStack, lost.Name); err != nil {
@@ -134,7 +141,6 @@ func (f articleCluster) wantReplacement(t *testing.T) {
 // wantDeletion tries to remove a topic while topic deletion is disabled on the brokers, then checks that it is
 // removed once deletion is enabled.
 func (f articleCluster) wantDeletion(t *testing.T) {
-	t.Helper()
 	file := filepath.Join(f.dir, "Pulumi."+articleStack+".yaml")
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -179,7 +185,6 @@ func (f articleCluster) wantDeletion(t *testing.T) {
 // wantConsole produces one record with the built-in client and one with Kafka's console producer, then reads
 // both back with each consumer. The records have keys because the topic is compacted.
 func (f articleCluster) wantConsole(t *testing.T) {
-	t.Helper()
 	topic := []string{"user-behavior-topic.dead-letter", "--stack", articleStack}
 	tool := append(slices.Clone(topic), "--jvm")
 	for line, way := range map[string][]string{"by ops": topic, "by the tool": tool} {

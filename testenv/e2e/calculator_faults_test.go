@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -20,7 +18,7 @@ import (
 // recent commits, each of which preallocates 18 MB.
 const stateDisk = 256 << 20
 
-func TestCalculator_NothingIsLostOrCountedTwiceUnderFaults(t *testing.T) {
+func testCalculator_NothingIsLostOrCountedTwiceUnderFaults(t *testing.T) {
 	dir, limited := smallDisk(t, stateDisk)
 	state := filepath.Join(dir, "state")
 	x := newTrial(t, "exact-disk", faultSeed(t), "--state-dir", state)

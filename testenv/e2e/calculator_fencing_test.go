@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -22,7 +20,7 @@ const latePages = 12_000
 // An instance is suspended halfway through publishing, another takes over, and the first then resumes. Its
 // stale page records must not be written after the newer ones, because compaction keeps only the last record
 // per key.
-func TestCalculator_ResumedInstanceCannotPublishStalePages(t *testing.T) {
+func testCalculator_ResumedInstanceCannotPublishStalePages(t *testing.T) {
 	url := database.URL(t)
 	x := newTrial(t, "late-pages", faultSeed(t), "--store", url, "--snapshot-interval", "100ms")
 	for key, value := range compactable() {

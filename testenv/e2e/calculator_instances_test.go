@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -12,7 +10,7 @@ import (
 	"weir/jobs/popularity/store/postgres"
 )
 
-func TestCalculator_InstancesOnPostgreSQLCountExactlyOnce(t *testing.T) {
+func testCalculator_InstancesOnPostgreSQLCountExactlyOnce(t *testing.T) {
 	url := database.URL(t)
 	x := newTrial(t, "exact-shared", faultSeed(t), "--store", url)
 	x.produce()

@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -9,7 +7,7 @@ import (
 )
 
 // A partition added while the calculator is running is counted from its first offset.
-func TestCalculator_CountsNewPartition(t *testing.T) {
+func testCalculator_CountsNewPartition(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "state")
 	x := newTrial(t, "exact-growth", faultSeed(t), "--state-dir", dir)
 	x.startCalculator(0)

@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -9,7 +7,7 @@ import (
 	"time"
 )
 
-func TestUp_SecondRunChangesNothing(t *testing.T) {
+func testUp_SecondRunChangesNothing(t *testing.T) {
 	p := cluster(t)
 	p.mustOps(t, 0, "verify", "--stack", stackName)
 	r := p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
@@ -40,7 +38,7 @@ type report struct {
 	} `json:"checks"`
 }
 
-func TestStoppedBroker_ReportedByVerifyAndStartedByUp(t *testing.T) {
+func testStoppedBroker_ReportedByVerifyAndStartedByUp(t *testing.T) {
 	p := cluster(t)
 	inside(t, "weir-2", "systemctl", "stop", "weir-kafka.service")
 	r := p.mustOps(t, 10, "verify", "--stack", stackName, "-o", "json")
@@ -65,7 +63,7 @@ func TestStoppedBroker_ReportedByVerifyAndStartedByUp(t *testing.T) {
 	}
 }
 
-func TestManualChange_ShownByPreviewAndRevertedByUp(t *testing.T) {
+func testManualChange_ShownByPreviewAndRevertedByUp(t *testing.T) {
 	p := cluster(t)
 	const file = "/etc/weir/kafka/server.properties"
 	pid := mainPID(t, "weir-1", "weir-kafka.service")
@@ -81,7 +79,7 @@ func TestManualChange_ShownByPreviewAndRevertedByUp(t *testing.T) {
 	}
 }
 
-func TestKafkaTools_AcceptLegacyFlagsFromArticle(t *testing.T) {
+func testKafkaTools_AcceptLegacyFlagsFromArticle(t *testing.T) {
 	cluster(t)
 	const bin = "/opt/weir/kafka/current/bin/"
 	out := inside(t, "weir-1", bin+"kafka-topics.sh", "--create", "--zookeeper", "172.30.78.11:2181,172.30.78.12:2181,172.30.78.13:2181",
@@ -95,14 +93,14 @@ func TestKafkaTools_AcceptLegacyFlagsFromArticle(t *testing.T) {
 }
 
 // This runs Kafka's tool directly, bypassing the compatibility wrappers that weir installs in bin.
-func TestKafkaTools_UpstreamRejectsAbbreviatedFlag(t *testing.T) {
+func testKafkaTools_UpstreamRejectsAbbreviatedFlag(t *testing.T) {
 	cluster(t)
 	out := inside(t, "weir-1", "sh", "-c", tools+"kafka-run-class.sh org.apache.kafka.tools.TopicCommand --create --bootstrap-server "+brokers[0]+
 		" --replication-factor 3 --partition 3 --topic abbreviated 2>&1 || true")
 	wantAll(t, out, "partition is not a recognized option")
 }
 
-func TestCalculator_CountsExactlyOnceAcrossKills(t *testing.T) {
+func testCalculator_CountsExactlyOnceAcrossKills(t *testing.T) {
 	p := cluster(t)
 	for kill := range 5 {
 		inside(t, "weir-2", "systemctl", "kill", "--signal", "KILL", "weir-job-popularity.service")
@@ -116,7 +114,7 @@ func TestCalculator_CountsExactlyOnceAcrossKills(t *testing.T) {
 	p.mustOps(t, 0, "verify", "--stack", stackName, "--only", "jobs")
 }
 
-func TestStatus_ReportsLeadersAndServices(t *testing.T) {
+func testStatus_ReportsLeadersAndServices(t *testing.T) {
 	p := cluster(t)
 	var r result
 	eventually(t, "the calculator, which was killed five times, counts as running", func() bool {

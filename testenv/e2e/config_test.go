@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -10,7 +8,7 @@ import (
 
 // An invalid config is rejected before any machine is contacted, so it does not matter that these addresses are
 // unreachable.
-func TestUp_ReportsAllConfigErrorsBeforeConnecting(t *testing.T) {
+func testUp_ReportsAllConfigErrorsBeforeConnecting(t *testing.T) {
 	for _, c := range []struct {
 		name, config string
 		want         []string

@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -61,7 +59,7 @@ func systemctlBrokers(t *testing.T, action string) {
 	all.Wait()
 }
 
-func TestDashboard_UpdatesLiveAndReportsOutages(t *testing.T) {
+func testDashboard_UpdatesLiveAndReportsOutages(t *testing.T) {
 	p := cluster(t)
 	pages := append([]string{}, hostilePages...)
 	for i := range 10_000 {

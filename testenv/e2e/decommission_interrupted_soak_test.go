@@ -15,7 +15,7 @@ import (
 
 // A machine is added, up is interrupted just after starting its broker, and the machine is then removed from
 // the broker list.
-func TestRemoveBroker_StopsBrokerStartedByInterruptedUp(t *testing.T) {
+func TestRemoveBroker_StopsBrokerStartedByInterruptedUp_Soak(t *testing.T) {
 	p := cluster(t)
 	restoreOnCleanup(t, p)
 	if err := p.write(stackName, fourBrokers); err != nil {

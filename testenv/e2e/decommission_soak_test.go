@@ -34,7 +34,7 @@ func restoreOnCleanup(t *testing.T, p project) {
 	})
 }
 
-func TestBroker_LeavesClusterOnlyAfterDrain(t *testing.T) {
+func TestBroker_LeavesClusterOnlyAfterDrain_Soak(t *testing.T) {
 	p := cluster(t)
 	restoreOnCleanup(t, p)
 	if err := p.write(stackName, fourBrokers); err != nil {

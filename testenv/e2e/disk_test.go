@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -14,7 +12,7 @@ import (
 
 // If a disk fills up during a run, the error names the file being written and no later step is started. Once
 // space is freed, the next run completes the change.
-func TestApply_FullDiskFailsWithoutPartialChanges(t *testing.T) {
+func testApply_FullDiskFailsWithoutPartialChanges(t *testing.T) {
 	p := connect(t)
 	for _, c := range []struct {
 		name, dir string // dir is the mount point of the small disk

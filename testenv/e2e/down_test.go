@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -11,8 +9,8 @@ import (
 	"weir/testenv"
 )
 
-// This test must run last. Test files run in name order, hence the zz prefix.
-func TestDown_LeavesNothingBehind(t *testing.T) {
+// This scenario removes the shared cluster, so no later one can use it.
+func testDown_LeavesNothingBehind(t *testing.T) {
 	p := cluster(t)
 	refused := p.mustOps(t, 2, "down", "--stack", stackName)
 	wantAll(t, refused.stderr, "--yes")

@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -74,7 +72,7 @@ var wantRestarted = []string{
 	"weir-1 weir-job-producer", "weir-2 weir-kafka", "weir-2 weir-zookeeper", "weir-3 weir-kafka",
 }
 
-func TestDrift_ReportedAndRepairedWithMinimalRestarts(t *testing.T) {
+func testDrift_ReportedAndRepairedWithMinimalRestarts(t *testing.T) {
 	p := cluster(t)
 	if initial := p.drift(t, 0); initial.Drifted || len(initial.Machines) != 3 {
 		t.Fatalf("before anything was changed: %+v", initial)
@@ -124,7 +122,7 @@ func TestDrift_ReportedAndRepairedWithMinimalRestarts(t *testing.T) {
 	wantNone(t, kept, "kafka-0.0.1")
 }
 
-func TestDrift_ReportsUnreachableMachine(t *testing.T) {
+func testDrift_ReportsUnreachableMachine(t *testing.T) {
 	p := cluster(t)
 	inside(t, "weir-2", "systemctl", "stop", "ssh")
 	inside(t, "weir-3", "chmod", "0600", "/etc/weir/kafka/producer.properties")

@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -136,7 +134,7 @@ func (e *ensemble) zkShell(t *testing.T, id int, command string) string {
 
 // When an ensemble grows from one member to three, the two new members must not start together. They would form
 // a quorum without the original member and overwrite its data.
-func TestEnsemble_GrowsFromOneToThreeWithoutDataLoss(t *testing.T) {
+func testEnsemble_GrowsFromOneToThreeWithoutDataLoss(t *testing.T) {
 	e := newEnsemble(t, 3, kafkaTree(t))
 	e.mustApply(t, 1)
 	e.zkShell(t, 1, "create /kept before")

@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -18,7 +16,7 @@ import (
 
 // The calculator's fetch loop must skip the offset gaps that compaction leaves in the middle of a batch, at the
 // end of a batch, and in place of whole batches.
-func TestFetch_SkipsCompactionGaps(t *testing.T) {
+func testFetch_SkipsCompactionGaps(t *testing.T) {
 	x := newTrial(t, "gaps", faultSeed(t))
 	quickCleaner(t)
 	topic := x.snapshots()
@@ -78,7 +76,7 @@ func formatRecord(offset int64, key, value []byte) string {
 
 // After the start of a log has been deleted, a reader can resume in the middle of a batch. Reading from a
 // deleted offset must fail instead of silently skipping records.
-func TestFetch_RejectsOffsetBelowLogStart(t *testing.T) {
+func testFetch_RejectsOffsetBelowLogStart(t *testing.T) {
 	l := newFloodTopic(t, "cut")
 	var messages []*sarama.ProducerMessage
 	for i := range 100 {

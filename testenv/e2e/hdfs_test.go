@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -45,7 +43,7 @@ func newHDFS(t *testing.T) (p project, machines []testenv.Machine) {
 
 // HDFS starts, stores a file, and is not restarted by a no-op up. The NameNode is never reformatted while the
 // DataNodes still hold blocks.
-func TestHDFS_PreservesData(t *testing.T) {
+func testHDFS_PreservesData(t *testing.T) {
 	p, machines := newHDFS(t)
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", hdfsStack, "--yes").stdout, "3 of 3 DataNodes live", "cluster "+hdfsStack+" is healthy")
 	on(t, machines[1], "head -c 3000000 /dev/urandom >/root/sent && HADOOP_USER_NAME=spark /opt/weir/hdfs/current/bin/hdfs dfs -put /root/sent /spark/kept")

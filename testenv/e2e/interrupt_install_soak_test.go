@@ -262,7 +262,7 @@ func stepDone(resource, target string) func([]runlog.Entry) bool {
 
 // This test interrupts only at the riskiest moments. TestUp_ResumesWhenInterruptedAfterAnyStep_Soak covers
 // every step.
-func TestInstall_ResumesWhenInterrupted(t *testing.T) {
+func TestInstall_ResumesWhenInterrupted_Soak(t *testing.T) {
 	whole := newSmall(t, 31)
 	whole.mustOps(t, 0, "up", "--stack", smallName, "--no-verify")
 	want := endState(t, whole.machines[0])

@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -94,63 +92,75 @@ func (k kraft) formatted(ctx context.Context) bool {
 
 // This test covers the lifecycle of a KRaft cluster under load: an interrupted install, config changes and the
 // loss of a machine.
-func TestKRaft_Lifecycle(t *testing.T) {
+func testKRaft_Lifecycle(t *testing.T) {
 	k := newKraft(t, "4.4.0, tls: {}")
-	if err := killUpWhen(t, k.project, kraftStack, k.formatted); err != nil {
-		t.Fatal(err)
-	}
-	wantNone(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--no-verify").all(), "feature levels")
-	k.wantFeatureTable(t, "4.4.0")
+	step(t, "interrupted install", func(t *testing.T) {
+		if err := killUpWhen(t, k.project, kraftStack, k.formatted); err != nil {
+			t.Fatal(err)
+		}
+		wantNone(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--no-verify").all(), "feature levels")
+		k.wantFeatureTable(t, "4.4.0")
+	})
 	l := startLoad(t, "lived", k.brokers)
-	k.wantTLSWrites(t)
+	step(t, "TLS", k.wantTLSWrites)
 
-	on(t, k.machines[2], "echo num.io.threads=3 >>/etc/weir/kafka/server.properties")
-	wantAll(t, k.mustOps(t, 10, "drift", "--stack", kraftStack).stdout, "kraft-3", "num.io.threads=3")
+	step(t, "drift", func(t *testing.T) {
+		on(t, k.machines[2], "echo num.io.threads=3 >>/etc/weir/kafka/server.properties")
+		wantAll(t, k.mustOps(t, 10, "drift", "--stack", kraftStack).stdout, "kraft-3", "num.io.threads=3")
+	})
 
-	// In Kafka 4, min.insync.replicas is a cluster-wide dynamic config, so the properties file cannot change it
-	// on a running cluster.
-	k.declare(t, "4.4.0, tls: {}", "min.insync.replicas: 1, ")
-	before := k.processes(t)
-	k.up(t, "--no-verify")
-	for id := range k.machines {
-		r := k.mustOps(t, 0, "config", "get", "broker", fmt.Sprint(id), "min.insync.replicas", "--stack", kraftStack)
-		wantAll(t, strings.Join(strings.Fields(r.stdout), " "), "min.insync.replicas 1 ")
-	}
-	if after := k.processes(t); !slices.Equal(after[:2], before[:2]) || after[2] == before[2] {
-		t.Errorf("processes are %v, were %v; want that of kraft-3 alone to be another: brokers take the setting while they run", after, before)
-	}
-	k.wantReceipt(t, kraftStack)
-	k.mustOps(t, 0, "drift", "--stack", kraftStack)
+	step(t, "cluster-wide setting", func(t *testing.T) {
+		// In Kafka 4, min.insync.replicas is a cluster-wide dynamic config, so the properties file cannot change it
+		// on a running cluster.
+		k.declare(t, "4.4.0, tls: {}", "min.insync.replicas: 1, ")
+		before := k.processes(t)
+		k.up(t, "--no-verify")
+		for id := range k.machines {
+			r := k.mustOps(t, 0, "config", "get", "broker", fmt.Sprint(id), "min.insync.replicas", "--stack", kraftStack)
+			wantAll(t, strings.Join(strings.Fields(r.stdout), " "), "min.insync.replicas 1 ")
+		}
+		if after := k.processes(t); !slices.Equal(after[:2], before[:2]) || after[2] == before[2] {
+			t.Errorf("processes are %v, were %v; want that of kraft-3 alone to be another: brokers take the setting while they run", after, before)
+		}
+		k.wantReceipt(t, kraftStack)
+		k.mustOps(t, 0, "drift", "--stack", kraftStack)
+	})
 
-	// A machine is lost along with its disk. Its replacement is a new voter and must take the old voter's place
-	// in the quorum, or verify fails. No other node may be restarted before that.
-	if err := testenv.Remove(t.Context(), kraftStack, "kraft-3"); err != nil {
-		t.Fatal(err)
-	}
-	k.declare(t, "4.4.0, tls: {}", "min.insync.replicas: 1, queued.max.requests: 400, ")
-	wantAll(t, k.up(t), "cluster "+kraftStack+" is healthy")
+	step(t, "lost machine", func(t *testing.T) {
+		// A machine is lost along with its disk. Its replacement is a new voter and must take the old voter's place
+		// in the quorum, or verify fails. No other node may be restarted before that.
+		if err := testenv.Remove(t.Context(), kraftStack, "kraft-3"); err != nil {
+			t.Fatal(err)
+		}
+		k.declare(t, "4.4.0, tls: {}", "min.insync.replicas: 1, queued.max.requests: 400, ")
+		wantAll(t, k.up(t), "cluster "+kraftStack+" is healthy")
+	})
 
-	// Kafka does not start with an unformatted log directory, so a new disk must be formatted first.
-	k.declare(t, "4.4.0, tls: {}, dataDirs: [/var/lib/weir/kafka, /var/lib/weir/second]", "min.insync.replicas: 1, queued.max.requests: 400, ")
-	k.up(t, "--no-verify")
-	for _, m := range k.machines {
-		wantAll(t, on(t, m, "cat /var/lib/weir/second/meta.properties"), "cluster.id=")
-	}
-
-	// On request, existing partitions are moved to the new disk while they are being written to.
-	second := func() (replicas []int) {
+	step(t, "new log directory", func(t *testing.T) {
+		// Kafka does not start with an unformatted log directory, so a new disk must be formatted first.
+		k.declare(t, "4.4.0, tls: {}, dataDirs: [/var/lib/weir/kafka, /var/lib/weir/second]", "min.insync.replicas: 1, queued.max.requests: 400, ")
+		k.up(t, "--no-verify")
 		for _, m := range k.machines {
-			replicas = append(replicas, len(strings.Fields(on(t, m, "find /var/lib/weir/second -maxdepth 1 -name '*-[0-9]*'"))))
+			wantAll(t, on(t, m, "cat /var/lib/weir/second/meta.properties"), "cluster.id=")
 		}
-		return replicas
-	}
-	had := second()
-	wantAll(t, k.mustOps(t, 0, "topic", "balance", "--yes", "--stack", kraftStack).stdout, "/var/lib/weir/second", " complete: moved ")
-	for i, n := range second() {
-		if n <= had[i] {
-			t.Errorf("%s has %d replicas on its second disk, and had %d before they were balanced", k.machines[i].Name, n, had[i])
+	})
+
+	step(t, "rebalance across disks", func(t *testing.T) {
+		// On request, existing partitions are moved to the new disk while they are being written to.
+		second := func() (replicas []int) {
+			for _, m := range k.machines {
+				replicas = append(replicas, len(strings.Fields(on(t, m, "find /var/lib/weir/second -maxdepth 1 -name '*-[0-9]*'"))))
+			}
+			return replicas
 		}
-	}
-	wantAll(t, k.mustOps(t, 0, "config", "get", "broker", "0", broker.DiskRate, "--stack", kraftStack).stdout, "default")
+		had := second()
+		wantAll(t, k.mustOps(t, 0, "topic", "balance", "--yes", "--stack", kraftStack).stdout, "/var/lib/weir/second", " complete: moved ")
+		for i, n := range second() {
+			if n <= had[i] {
+				t.Errorf("%s has %d replicas on its second disk, and had %d before they were balanced", k.machines[i].Name, n, had[i])
+			}
+		}
+		wantAll(t, k.mustOps(t, 0, "config", "get", "broker", "0", broker.DiskRate, "--stack", kraftStack).stdout, "default")
+	})
 	l.finish(t)
 }

@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -37,7 +35,7 @@ func acquireLock(t *testing.T, r remote.Runner, holder string, within time.Durat
 	}
 }
 
-func TestLock_ReportsHolderAndIsReleasedOnDisconnect(t *testing.T) {
+func testLock_ReportsHolderAndIsReleasedOnDisconnect(t *testing.T) {
 	p := connect(t)
 	first, second := dial(t, p.at), dial(t, p.at)
 	lock := acquireLock(t, first, "anna's run\non desk", 0)
@@ -60,9 +58,9 @@ func TestLock_ReportsHolderAndIsReleasedOnDisconnect(t *testing.T) {
 	acquireLock(t, second, "bert's run", 0)
 }
 
-// TestApply_WaitsForOrphanedStep: a machine ends the scripts
+// testApply_WaitsForOrphanedStep: a machine ends the scripts
 // of a lost connection only when they next say something.
-func TestApply_WaitsForOrphanedStep(t *testing.T) {
+func testApply_WaitsForOrphanedStep(t *testing.T) {
 	p := connect(t)
 	want := sleeper("patient")
 	p.install(t, want)

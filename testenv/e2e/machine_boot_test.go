@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -38,7 +36,7 @@ func providerServer(ctx context.Context, t *testing.T) integration.Server {
 
 // A container whose boot was interrupted must be recorded in the state. Otherwise it would keep running
 // untracked after its machine is removed from the stack file.
-func TestMachine_RecoversWhenBootIsCutOff(t *testing.T) {
+func testMachine_RecoversWhenBootIsCutOff(t *testing.T) {
 	const name = "halfway"
 	at := testenv.Machine{Stack: bareStack, Name: name}
 	const urn = resource.URN("urn:pulumi:test::weir::weir:index:Machine::halfway")

@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -40,7 +38,7 @@ var corruptions = map[string]func(io.Reader) io.Reader{
 	},
 }
 
-func TestApply_RejectsCorruptedFile(t *testing.T) {
+func testApply_RejectsCorruptedFile(t *testing.T) {
 	p := connect(t)
 	want := sleeper("damaged")
 	p.install(t, want)
@@ -62,7 +60,7 @@ func TestApply_RejectsCorruptedFile(t *testing.T) {
 	}
 }
 
-func TestRelease_UnpackVerifyAndRepair(t *testing.T) {
+func testRelease_UnpackVerifyAndRepair(t *testing.T) {
 	p := connect(t)
 	want := provision.State{Cluster: plainCluster, Component: "software"}
 	want.Releases = []provision.Release{p.pack(t, "#!/bin/sh\necho first\n")}

@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -142,7 +140,7 @@ func rootFile(path, content string) provision.File {
 	return provision.File{Path: path, Owner: "root", Group: "root", Mode: 0o644, Content: content}
 }
 
-func TestApply_PreservesSpecialCharacters(t *testing.T) {
+func testApply_PreservesSpecialCharacters(t *testing.T) {
 	p := connect(t)
 	want := sleeper("awkward")
 	for name, content := range map[string]string{
@@ -176,7 +174,7 @@ func TestApply_PreservesSpecialCharacters(t *testing.T) {
 	}
 }
 
-func TestApply_RestartsOnlyServicesWatchingChangedFile(t *testing.T) {
+func testApply_RestartsOnlyServicesWatchingChangedFile(t *testing.T) {
 	p := connect(t)
 	one, two := sleeper("one"), sleeper("two")
 	p.install(t, one)
@@ -199,7 +197,7 @@ func TestApply_RestartsOnlyServicesWatchingChangedFile(t *testing.T) {
 	}
 }
 
-func TestApply_EnablesBootUnitWithoutDaemonReload(t *testing.T) {
+func testApply_EnablesBootUnitWithoutDaemonReload(t *testing.T) {
 	p := connect(t)
 	read := func() string { return on(t, p.at, "systemctl show --property=UnitsLoadTimestampMonotonic") }
 	want := sleeper("boot")
@@ -223,7 +221,7 @@ systemctl daemon-reload; systemctl start weir-stale.service; sleep 0.5; systemct
 	}
 }
 
-func TestApply_CompletesPendingRestart(t *testing.T) {
+func testApply_CompletesPendingRestart(t *testing.T) {
 	p := connect(t)
 	want := sleeper("owed")
 	p.install(t, want)
@@ -314,7 +312,7 @@ var driftCases = []driftCase{
 	{"the user was deleted", "systemctl stop weir-drift; userdel weir-drift", "user", "weir-drift", "missing", provision.Create, true},
 }
 
-func TestDrift_DetectsAndRepairsManualChanges(t *testing.T) {
+func testDrift_DetectsAndRepairsManualChanges(t *testing.T) {
 	p := connect(t)
 	want := sleeper("drift")
 	p.install(t, want)
@@ -351,7 +349,7 @@ func TestDrift_DetectsAndRepairsManualChanges(t *testing.T) {
 	wantAll(t, kept, "700\n", "/etc/weir/drift/it's a $(stranger)", "/etc/systemd/system/weir-drift.service.d/nice.conf", "precious\nprecious\n")
 }
 
-func TestDrift_IgnoresGlobalDropIns(t *testing.T) {
+func testDrift_IgnoresGlobalDropIns(t *testing.T) {
 	p := connect(t)
 	want := sleeper("plainly")
 	p.install(t, want)
@@ -362,7 +360,7 @@ func TestDrift_IgnoresGlobalDropIns(t *testing.T) {
 	}
 }
 
-func TestApply_RemovesUndeclaredResourcesButKeepsData(t *testing.T) {
+func testApply_RemovesUndeclaredResourcesButKeepsData(t *testing.T) {
 	p := connect(t)
 	want := sleeper("obsolete")
 	p.install(t, want)
@@ -380,7 +378,7 @@ func TestApply_RemovesUndeclaredResourcesButKeepsData(t *testing.T) {
 	}
 }
 
-func TestRemoval_KeepsDataByDefault(t *testing.T) {
+func testRemoval_KeepsDataByDefault(t *testing.T) {
 	p := connect(t)
 	want := sleeper("removed")
 	for _, deleteData := range []bool{false, true} {
@@ -403,7 +401,7 @@ func TestRemoval_KeepsDataByDefault(t *testing.T) {
 	}
 }
 
-func TestProvision_RejectsMachineOfAnotherCluster(t *testing.T) {
+func testProvision_RejectsMachineOfAnotherCluster(t *testing.T) {
 	p := connect(t)
 	mine := sleeper("mine")
 	p.install(t, mine)

@@ -1,8 +1,8 @@
 // Package e2e contains weir's end-to-end tests. They run the real binaries against real ZooKeeper and Kafka
 // servers, over SSH, in containers with systemd.
 //
-// Most tests share one cluster. The first test that needs it brings it up, and the last test, which covers ops
-// down, removes it. Every test must leave the cluster healthy.
+// The tests are grouped into suites, which suites_test.go lists with their scenarios. `make e2e` runs each suite
+// in a separate process. Files with the soak build tag add the long tests that `make soak` runs.
 package e2e
 
 import (
@@ -47,7 +47,7 @@ var classes = release.Shared()
 const quickJVM = "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"
 
 // keptProject, if set, is a directory that preserves the shared cluster's project, and therefore the cluster,
-// between runs. This avoids waiting for a new cluster when iterating on a single test. The ops down test still
+// between runs. This avoids waiting for a new cluster when iterating on a single test. The ops down scenario still
 // removes the cluster.
 var keptProject = os.Getenv("WEIR_E2E_KEEP")
 

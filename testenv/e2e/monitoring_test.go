@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -92,37 +90,45 @@ func (p project) alerts(t *testing.T, stack string, within time.Duration, alerts
 
 // Monitoring is added to a running cluster without a restart. Alerts fire when a fault occurs and resolve once
 // it is fixed.
-func TestMonitoring_AlertsFireAndResolve(t *testing.T) {
+func testMonitoring_AlertsFireAndResolve(t *testing.T) {
 	w := newMonitoredCluster(t)
-	w.up(t, "")
-	before := w.processes(t)
-	const monitoring = "    monitoring: {interval: 5s, alerts: {BrokerDown: 5s, ReplicasBehind: 5s, LagGrows: 5s, QuorumMemberMissing: \"off\"}}\n"
-	wantAll(t, w.up(t, monitoring), " alerts, 0 firing")
-	if after := w.processes(t); !slices.Equal(after, before) {
-		t.Errorf("monitoring has restarted brokers: processes %v, were %v", after, before)
-	}
-	wantAll(t, w.up(t, monitoring), "no changes, checked in")
-
-	on(t, w.machines[1], "systemctl stop weir-job-popularity.service") // stop the consumer so that its lag grows
-	wantNone(t, on(t, w.machines[0], curl("172.30.137.13:9391")), "kafka_server")
-	on(t, w.machines[2], "systemctl restart weir-kafka.service")
-	eventually(t, "metrics of a broker that was restarted", func() bool {
-		return strings.Contains(on(t, w.machines[0], curl("172.30.137.13:9391")), "\nkafka_server_brokertopicmetrics_bytesin_total ")
+	step(t, "add monitoring", func(t *testing.T) {
+		w.up(t, "")
+		before := w.processes(t)
+		const monitoring = "    monitoring: {interval: 5s, alerts: {BrokerDown: 5s, ReplicasBehind: 5s, LagGrows: 5s, QuorumMemberMissing: \"off\"}}\n"
+		wantAll(t, w.up(t, monitoring), " alerts, 0 firing")
+		if after := w.processes(t); !slices.Equal(after, before) {
+			t.Errorf("monitoring has restarted brokers: processes %v, were %v", after, before)
+		}
+		wantAll(t, w.up(t, monitoring), "no changes, checked in")
 	})
-	on(t, w.machines[2], "systemctl stop weir-kafka.service")
-	w.firing(t, "BrokerDown", "ReplicasBehind", "LagGrows")
 
-	b := webtest.Open(t, 320, "172.30.137.11")
-	b.Go("http://172.30.137.11:9090/consoles/weir.html")
-	b.Await(settleTimeout, "document.querySelector('#alerts').textContent.includes('BrokerDown') && document.body.dataset.state === 'live'")
-	if wide := b.Value("document.documentElement.scrollWidth"); wide != "320" {
-		t.Errorf("the page is %s wide in a window of 320", wide)
-	}
-	b.CheckAccessibility()
+	step(t, "alerts fire", func(t *testing.T) {
+		on(t, w.machines[1], "systemctl stop weir-job-popularity.service") // stop the consumer so that its lag grows
+		wantNone(t, on(t, w.machines[0], curl("172.30.137.13:9391")), "kafka_server")
+		on(t, w.machines[2], "systemctl restart weir-kafka.service")
+		eventually(t, "metrics of a broker that was restarted", func() bool {
+			return strings.Contains(on(t, w.machines[0], curl("172.30.137.13:9391")), "\nkafka_server_brokertopicmetrics_bytesin_total ")
+		})
+		on(t, w.machines[2], "systemctl stop weir-kafka.service")
+		w.firing(t, "BrokerDown", "ReplicasBehind", "LagGrows")
+	})
 
-	on(t, w.machines[2], "systemctl start weir-kafka.service")
-	on(t, w.machines[1], "systemctl start weir-job-popularity.service")
-	w.firing(t)
+	step(t, "dashboard", func(t *testing.T) {
+		b := webtest.Open(t, 320, "172.30.137.11")
+		b.Go("http://172.30.137.11:9090/consoles/weir.html")
+		b.Await(settleTimeout, "document.querySelector('#alerts').textContent.includes('BrokerDown') && document.body.dataset.state === 'live'")
+		if wide := b.Value("document.documentElement.scrollWidth"); wide != "320" {
+			t.Errorf("the page is %s wide in a window of 320", wide)
+		}
+		b.CheckAccessibility()
+	})
+
+	step(t, "alerts resolve", func(t *testing.T) {
+		on(t, w.machines[2], "systemctl start weir-kafka.service")
+		on(t, w.machines[1], "systemctl start weir-job-popularity.service")
+		w.firing(t)
+	})
 }
 
 // curl returns a shell command that fetches /metrics from address. It uses bash because the machines do not

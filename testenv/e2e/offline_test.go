@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -12,7 +10,7 @@ import (
 
 // The machine has no default route, the cache is empty, and all outbound requests go to a local server that
 // counts and drops them. An install makes such requests without WEIR_FETCHED, and must make none with it.
-func TestInstall_OfflineWithNetworkRefused(t *testing.T) {
+func testInstall_OfflineWithNetworkRefused(t *testing.T) {
 	m := tempMachine(t, 9)
 	m.Address = ipv6(t, m) // also exercises IPv6
 	p := newTestProject(t)

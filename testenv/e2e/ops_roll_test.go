@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -41,7 +39,7 @@ func breakBroker(t *testing.T, name string) (repair func()) {
 	return repair
 }
 
-func TestRollingRestart_StopsAtFailedBrokerAndResumes(t *testing.T) {
+func testRollingRestart_StopsAtFailedBrokerAndResumes(t *testing.T) {
 	p := cluster(t)
 	began := pids(t, "weir-kafka.service")
 	order := dryRoll(t, p)

@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -30,7 +28,7 @@ func sweepOwned(t *testing.T) {
 	}
 }
 
-func TestOwnership_ProtectsOtherProjectsStack(t *testing.T) {
+func testOwnership_ProtectsOtherProjectsStack(t *testing.T) {
 	t.Parallel()  // this test uses dedicated machines
 	sweepOwned(t) // clean up after a killed run
 	t.Cleanup(func() { sweepOwned(t) })

@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -26,48 +24,56 @@ type workstation struct {
 
 // A workstation needs only the weir package and the Pulumi CLI. The cluster is created from the user's own Git
 // repository with pre-fetched software, and keeps running after the package is removed.
-func TestPackage_WorksWithoutCheckout(t *testing.T) {
+func testPackage_WorksWithoutCheckout(t *testing.T) {
 	d := newWorkstation(t, tempMachine(t, 41))
 	brokers := []testenv.Machine{tempMachine(t, 42), tempMachine(t, 43), tempMachine(t, 44)}
 	first := buildPackages(t, "", "tar.gz deb rpm")
-	d.install(t, first)
-	wantAll(t, d.run(t, "! command -v go; ops version; weir version --short"), "0.1.0")
-	// ops must not query the terminal, because reading the reply would consume the user's typeahead.
-	wantNone(t, d.run(t, "TERM=xterm script -qec 'ops version --short' /dev/null | cat -v"), "^[")
+	const in = "cd /root/our/kafka && export NO_COLOR=1 WEIR_FETCHED=/srv/fetched && "
+	step(t, "install the package", func(t *testing.T) {
+		d.install(t, first)
+		wantAll(t, d.run(t, "! command -v go; ops version; weir version --short"), "0.1.0")
+		// ops must not query the terminal, because reading the reply would consume the user's typeahead.
+		wantNone(t, d.run(t, "TERM=xterm script -qec 'ops version --short' /dev/null | cat -v"), "^[")
+	})
 
-	d.upload(t, "/usr/local/bin", filepath.Dir(findPulumi(t)), "pulumi")
-	d.upload(t, "/srv/fetched", fetchedSoftware(t, d.Machine), ".")
-	d.run(t, "mkdir -p /root/our/kafka")
-	d.login(t, append(brokers, d.Machine))
-	machines := ""
-	for _, m := range brokers {
-		machines += " --machine " + m.Address
-	}
-	in := "cd /root/our/kafka && export NO_COLOR=1 WEIR_FETCHED=/srv/fetched && "
-	d.run(t, in+"ops init shop --user root --key /root/.ssh/machines --known-hosts /root/.ssh/known_hosts"+machines)
-	// By default, each broker's heap would be a quarter of the host's memory.
-	d.run(t, `sed -i 's|^      version: .*|&\n      heap: 384m\n      jvmOptions: "`+quickJVM+` -XX:SharedArchiveFile=/var/cache/weir/kafka-4.4.0.jsa"|' /root/our/kafka/Pulumi.shop.yaml`)
-	wantAll(t, d.run(t, in+"ops preview"), "create Kafka")
-	output := d.run(t, in+"ops up --yes")
-	wantAll(t, output, "ops status")
-	wantNone(t, output, "bin/ops", "$PATH")
-	d.run(t, in+"ops verify")
-	wantSharedRunHistory(t, d)
-	wantPipeline(t, d)
+	step(t, "create a cluster", func(t *testing.T) {
+		d.upload(t, "/usr/local/bin", filepath.Dir(findPulumi(t)), "pulumi")
+		d.upload(t, "/srv/fetched", fetchedSoftware(t, d.Machine), ".")
+		d.run(t, "mkdir -p /root/our/kafka")
+		d.login(t, append(brokers, d.Machine))
+		machines := ""
+		for _, m := range brokers {
+			machines += " --machine " + m.Address
+		}
+		d.run(t, in+"ops init shop --user root --key /root/.ssh/machines --known-hosts /root/.ssh/known_hosts"+machines)
+		// By default, each broker's heap would be a quarter of the host's memory.
+		d.run(t, `sed -i 's|^      version: .*|&\n      heap: 384m\n      jvmOptions: "`+quickJVM+` -XX:SharedArchiveFile=/var/cache/weir/kafka-4.4.0.jsa"|' /root/our/kafka/Pulumi.shop.yaml`)
+		wantAll(t, d.run(t, in+"ops preview"), "create Kafka")
+		output := d.run(t, in+"ops up --yes")
+		wantAll(t, output, "ops status")
+		wantNone(t, output, "bin/ops", "$PATH")
+		d.run(t, in+"ops verify")
+	})
+	step(t, "shared run history", func(t *testing.T) { wantSharedRunHistory(t, d) })
+	step(t, "CI pipeline", func(t *testing.T) { wantPipeline(t, d) })
 
-	wantTracked(t, d, "/root/our/kafka", "Pulumi.shop.yaml", "Pulumi.yaml")
-	wantUpWithoutMachine(t, d, in)
+	step(t, "tracked files", func(t *testing.T) { wantTracked(t, d, "/root/our/kafka", "Pulumi.shop.yaml", "Pulumi.yaml") })
+	step(t, "up without a machine", func(t *testing.T) { wantUpWithoutMachine(t, d, in) })
 
-	d.install(t, buildPackages(t, "0.2.0", "deb"))
-	wantAll(t, d.run(t, "ops version --short"), "0.2.0")
-	wantAll(t, d.run(t, in+"ops up --yes --no-verify"), "no changes, checked in")
+	step(t, "upgrade the package", func(t *testing.T) {
+		d.install(t, buildPackages(t, "0.2.0", "deb"))
+		wantAll(t, d.run(t, "ops version --short"), "0.2.0")
+		wantAll(t, d.run(t, in+"ops up --yes --no-verify"), "no changes, checked in")
+	})
 
-	d.run(t, "dpkg --purge weir && ! command -v ops")
-	wantAll(t, on(t, brokers[0], "systemctl is-active weir-kafka"), "active")
-	d.install(t, first)
-	d.run(t, in+"ops status")
-	d.run(t, in+"ops down --yes --yes-delete-data")
-	wantAll(t, on(t, brokers[0], "find /var/lib/weir/manifest -type f 2>/dev/null | wc -l"), "0\n")
+	step(t, "remove the package", func(t *testing.T) {
+		d.run(t, "dpkg --purge weir && ! command -v ops")
+		wantAll(t, on(t, brokers[0], "systemctl is-active weir-kafka"), "active")
+		d.install(t, first)
+		d.run(t, in+"ops status")
+		d.run(t, in+"ops down --yes --yes-delete-data")
+		wantAll(t, on(t, brokers[0], "find /var/lib/weir/manifest -type f 2>/dev/null | wc -l"), "0\n")
+	})
 }
 
 func newWorkstation(t *testing.T, m testenv.Machine) workstation {

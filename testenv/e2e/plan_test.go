@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -68,7 +66,7 @@ func changedConfig(t *testing.T) string {
 	return config
 }
 
-func TestPreview_MatchesUp(t *testing.T) {
+func testPreview_MatchesUp(t *testing.T) {
 	p := cluster(t)
 	t.Cleanup(func() {
 		if err := p.write(stackName, stackConfig); err != nil {
@@ -168,7 +166,7 @@ func wantRunMatchesPreview(t *testing.T, shown previewJSON, run runJSON) {
 	}
 }
 
-func TestRuns_ListsOutcomesIncludingKilledRun(t *testing.T) {
+func testRuns_ListsOutcomesIncludingKilledRun(t *testing.T) {
 	p := cluster(t)
 	var list []runJSON
 	p.decode(t, &list, "runs", "--stack", stackName)

@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -179,7 +177,7 @@ func leaders(broker string, topics map[string][]int32) map[string]int32 {
 
 // Two machines restart before Kafka notices that the third is down. The third then comes back with an empty
 // disk.
-func TestPowerFailure_NothingIsLostSilently(t *testing.T) {
+func testPowerFailure_NothingIsLostSilently(t *testing.T) {
 	k := newKraft(t, "4.4.0")
 	k.up(t, "--no-verify")
 	powerCut{back: []int{0, 1}, damaged: 2}.survive(t, k, 0)

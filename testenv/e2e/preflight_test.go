@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -91,9 +89,9 @@ func mounted(options, dir string) func(*testing.T, testenv.Machine) {
 	}
 }
 
-// TestUp_RejectsMachinesThatAreNotFit covers the findings that up
+// testUp_RejectsMachinesThatAreNotFit covers the findings that up
 // refuses; preflight alone finds the rest.
-func TestPreflight_ReportsMachineAndCheck(t *testing.T) {
+func testPreflight_ReportsMachineAndCheck(t *testing.T) {
 	machines := bareMachines(t, 1, 2)
 	first, second := machines[0], machines[1]
 	p := newTestProject(t)
@@ -168,7 +166,7 @@ timeout 60 sh -c 'until ss -ltn | grep -q :9391; do sleep 0.1; done'`)
 	}
 }
 
-func TestPreflight_DoesNotModifyMachines(t *testing.T) {
+func testPreflight_DoesNotModifyMachines(t *testing.T) {
 	machines := bareMachines(t, 1, 2)
 	first, second := machines[0], machines[1]
 	p := newTestProject(t)
@@ -181,7 +179,7 @@ func TestPreflight_DoesNotModifyMachines(t *testing.T) {
 	wantUnchanged(t, second, before[1])
 }
 
-func TestPreflight_WorksWithoutProjectOrContainers(t *testing.T) {
+func testPreflight_WorksWithoutProjectOrContainers(t *testing.T) {
 	m := bareMachine(t, 1)
 	p := newTestProject(t)
 	elsewhere := newFile(t, "Pulumi.elsewhere.yaml", fmt.Sprintf(
@@ -196,7 +194,7 @@ func TestPreflight_WorksWithoutProjectOrContainers(t *testing.T) {
 	wantAll(t, r.stdout, "weir-1, weir-2, weir-3: container is missing or stopped; `bin/ops up --stack unmade` will create and start it", "no machine is reachable", "are ready")
 }
 
-func TestPreflight_UsesSudoPasswordSecret(t *testing.T) {
+func testPreflight_UsesSudoPasswordSecret(t *testing.T) {
 	machines := bareMachines(t, 1, 2)
 	newUsers(t, machines[1])
 	p := newTestProject(t)

@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -200,7 +198,7 @@ func (l *floodTopic) compareAndCount(p *producerProcess, seed uint64, run string
 	return parts, sums.equal(manifest.Pages)
 }
 
-func TestProducer_ExactlyOnceAcrossBrokerKillsAndLeaderChanges(t *testing.T) {
+func testProducer_ExactlyOnceAcrossBrokerKillsAndLeaderChanges(t *testing.T) {
 	l := newFloodTopic(t, "flood-faults")
 	p := l.start("--seed", "11")
 	for _, victim := range []string{"weir-2", "weir-3"}[:victims] {
@@ -250,7 +248,7 @@ func (l *floodTopic) injectAt(partition int32, value string) {
 	})
 }
 
-func TestProducer_ResumesKilledRunExactlyOnce(t *testing.T) {
+func testProducer_ResumesKilledRunExactlyOnce(t *testing.T) {
 	l := newFloodTopic(t, "flood-runs")
 	args := []string{"--seed", "12", "--run-id", "nightly"}
 	for range 4 {
@@ -275,7 +273,7 @@ func TestProducer_ResumesKilledRunExactlyOnce(t *testing.T) {
 	}
 }
 
-func TestProducer_DeterministicForSeed(t *testing.T) {
+func testProducer_DeterministicForSeed(t *testing.T) {
 	for _, pace := range []string{"-1", "20000"} {
 		t.Run("throughput "+pace, func(t *testing.T) {
 			l := newFloodTopic(t, "flood-seed"+pace)

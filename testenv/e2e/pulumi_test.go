@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -31,8 +29,7 @@ const (
 `
 )
 
-func TestPulumiCLI_StackLifecycle(t *testing.T) {
-	t.Parallel()           // this test uses dedicated machines
+func testPulumiCLI_StackLifecycle(t *testing.T) {
 	sweepPulumiCLIStack(t) // clean up after a killed run
 	p, err := newProject(t.TempDir())
 	if err != nil {
@@ -105,7 +102,7 @@ func wantPulumiRun(t *testing.T, p project, did func(runJSON) bool) {
 	})
 }
 
-func TestPulumiCLI_SharesStackWithOps(t *testing.T) {
+func testPulumiCLI_SharesStackWithOps(t *testing.T) {
 	p := cluster(t)
 	shell := newShell(t, p, stackName)
 	shell.must(t, 0, "pulumi preview --expect-no-changes")

@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -26,7 +24,7 @@ var specialValues = map[string]string{
 }
 
 // The test reads /proc to see the exact arguments and environment that the service received.
-func TestService_ReceivesSpecialCharactersUnchanged(t *testing.T) {
+func testService_ReceivesSpecialCharactersUnchanged(t *testing.T) {
 	p := connect(t)
 	const unit, settings = "weir-quoted.service", "/etc/weir/quoted/it's $(touch pwned).properties"
 	service := systemd.Service{
@@ -70,7 +68,7 @@ func TestService_ReceivesSpecialCharactersUnchanged(t *testing.T) {
 }
 
 // A state with paths that cannot be quoted safely is rejected before the machine is contacted.
-func TestObserve_RejectsUnsafePaths(t *testing.T) {
+func testObserve_RejectsUnsafePaths(t *testing.T) {
 	p := connect(t)
 	for _, path := range []string{"/etc/weir/two\nlines", "/etc/weir/../shadow", "relative/path", "/etc/weir/\x1b[2J"} {
 		want := sleeper("refused")

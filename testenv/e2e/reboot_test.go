@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -16,7 +14,7 @@ import (
 )
 
 // After a host reboot, the containers are stopped but keep their disks.
-func TestUp_RestoresClusterAfterHostReboot(t *testing.T) {
+func testUp_RestoresClusterAfterHostReboot(t *testing.T) {
 	p := cluster(t)
 	inside(t, "weir-1", tools+"kafka-topics.sh", "--bootstrap-server", "172.30.78.11:9092", "--create", "--topic", "kept", "--replication-factor", "3", "--partitions", "1")
 	inside(t, "weir-1", "sh", "-c", "echo written before the reboot | "+tools+"kafka-console-producer.sh --bootstrap-server 172.30.78.11:9092 --topic kept")
@@ -38,7 +36,7 @@ func TestUp_RestoresClusterAfterHostReboot(t *testing.T) {
 }
 
 // On Debian, updates that require a reboot create /run/reboot-required, which the reboot clears.
-func TestRollingReboot_RebootsOnlyMachinesThatRequireIt(t *testing.T) {
+func testRollingReboot_RebootsOnlyMachinesThatRequireIt(t *testing.T) {
 	p := cluster(t)
 	roll := []string{"roll", "--reboot", "--if-required", "--stack", stackName}
 	inside(t, "weir-2", "touch", "/run/reboot-required")

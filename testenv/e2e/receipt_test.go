@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -51,7 +49,7 @@ func tryDeleteRecords(brokers []string) bool {
 	return false
 }
 
-func TestRollingRestart_StopsWhenCanaryRecordsAreLost(t *testing.T) {
+func testRollingRestart_StopsWhenCanaryRecordsAreLost(t *testing.T) {
 	p := cluster(t)
 	order := dryRoll(t, p)
 	began := pids(t, "weir-kafka.service")

@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -18,7 +16,7 @@ const runningUnits = "systemctl show --property=Id,InvocationID,MainPID 'weir-*.
 
 // The workstation with the stack file, state and keys has been lost. Only the machines and a personal SSH key
 // remain.
-func TestRecover_RebuildsStackFileWithoutRestart(t *testing.T) {
+func testRecover_RebuildsStackFileWithoutRestart(t *testing.T) {
 	cluster(t)
 	machines := []string{"weir-3", "weir-1", "weir-2"} // deliberately out of order
 	running := func() string {

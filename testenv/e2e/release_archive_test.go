@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -45,7 +43,7 @@ func (p project) writeRelease(t *testing.T, m testenv.Machine, release string) {
 
 // The test builds an archive with Apache's layout from the cached jars, because the real one is a 120 MB
 // download from a server that not everyone can reach.
-func TestRelease_InstalledFromAnArchiveOnlyIfValid(t *testing.T) {
+func testRelease_InstalledFromAnArchiveOnlyIfValid(t *testing.T) {
 	m := tempMachine(t, 8)
 	web := newArchiveServer(t)
 	local := newFile(t, "kafka.tgz", string(archive(t, "from a file", nil)))

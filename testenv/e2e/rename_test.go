@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -16,7 +14,7 @@ const namedStack = `config:
 
 // On a rename, Pulumi creates the new resource before deleting the old one. The deletion must not remove what
 // was just installed on the machine.
-func TestRenameMachine_KeepsFiles(t *testing.T) {
+func testRenameMachine_KeepsFiles(t *testing.T) {
 	m := bareMachine(t, 3)
 	p := newTestProject(t)
 	undo(t, m, resetHost)
@@ -50,7 +48,7 @@ func TestRenameMachine_KeepsFiles(t *testing.T) {
 }
 
 // Operators often symlink growing directories to a larger disk.
-func TestUp_PreservesSymlinkedDirectories(t *testing.T) {
+func testUp_PreservesSymlinkedDirectories(t *testing.T) {
 	m := bareMachine(t, 3)
 	p := newTestProject(t)
 	undo(t, m, "rm -rf /srv/large; for d in /var/lib/weir /opt/weir; do if [ -L $d ]; then rm $d; fi; done")

@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -79,7 +77,7 @@ func (b laggingTopic) wantKept(t *testing.T) {
 	existingCluster{brokers: brokers}.wantMessages(t, b.topic, countedMessages)
 }
 
-func TestDataDir_RejectsChangeThatLosesOnlyReplica(t *testing.T) {
+func testDataDir_RejectsChangeThatLosesOnlyReplica(t *testing.T) {
 	p := cluster(t)
 	seedTopicOn(t, "kept-once", 0)
 	config := strings.Replace(stackConfig, "kafka: {", "kafka: {dataDir: /srv/kafka, ", 1)

@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -29,7 +27,7 @@ func pids(t *testing.T, unit string) [3]string {
 	return all
 }
 
-func TestConfigChange_RollingRestartWithoutMessageLoss(t *testing.T) {
+func testConfigChange_RollingRestartWithoutMessageLoss(t *testing.T) {
 	p := cluster(t)
 	t.Cleanup(func() {
 		if !t.Failed() {
@@ -139,7 +137,7 @@ func lastStarted(t *testing.T) string {
 
 // A machine is lost along with its disks and replaced by a new one. It held the only in-sync replica of one
 // topic, so the empty replacement must not become that topic's leader.
-func TestReplaceMachine_RebuildsReplicasUnderLoad(t *testing.T) {
+func testReplaceMachine_RebuildsReplicasUnderLoad(t *testing.T) {
 	p := cluster(t)
 	l := startLoad(t, "kept-by-two", brokers)
 	myid := inside(t, "weir-3", "cat", "/var/lib/weir/zookeeper/myid")

@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (

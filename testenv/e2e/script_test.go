@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -25,7 +23,7 @@ import (
 var update = flag.Bool("update", false, "write what the scripts' commands showed, masked, into the scripts")
 
 // Each script in testdata/script tests one behavior of ops against the shared cluster and must leave the
-// cluster healthy. To run a single script, use `go test -run TestVerbs/NAME`.
+// cluster healthy. To run a single script, use `make e2e SUITE=cluster SCENARIO=Scripts/NAME`.
 //
 // In addition to the built-in testscript commands, scripts can use:
 //
@@ -44,7 +42,7 @@ var update = flag.Bool("update", false, "write what the scripts' commands showed
 // balance to move replicas.
 //
 // The scripts in testdata/script/long run only in the soak tests.
-func TestVerbs(t *testing.T) { scripts(t, "testdata/script") }
+func testScripts(t *testing.T) { scripts(t, "testdata/script") }
 
 func scripts(t *testing.T, dir string) {
 	p := cluster(t)

@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -17,7 +15,7 @@ const hostOnly = `config:
       - {name: bare-3, address: {{.machine.Address}}, hostKey: {{.machine.HostKey}}, user: {{.user}}}
 `
 
-func TestSecrets_NotLeakedToOutputOrFiles(t *testing.T) {
+func testSecrets_NotLeakedToOutputOrFiles(t *testing.T) {
 	m := bareMachine(t, 3)
 	newUsers(t, m)
 	key, err := os.ReadFile(m.PrivateKeyFile)
@@ -55,7 +53,7 @@ func TestSecrets_NotLeakedToOutputOrFiles(t *testing.T) {
 	wantNone(t, output.String(), secrets...)
 }
 
-func TestUp_RejectsMachineOfAnotherCluster(t *testing.T) {
+func testUp_RejectsMachineOfAnotherCluster(t *testing.T) {
 	machines := bareMachines(t, 1, 3)
 	free, taken := machines[0], machines[1]
 	p := newTestProject(t)

@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -16,7 +14,6 @@ import (
 // testCommands checks that ops commands, and Kafka's tools on a machine, work against a secured cluster without
 // extra options.
 func (c securedCluster) testCommands(t *testing.T) {
-	t.Helper()
 	wantAll(t, c.mustOps(t, 0, "status", "--stack", securedStack).stdout, "RESTART BY")
 	for _, command := range []string{
 		"drift", "topic create tried --yes", "topic alter tried --config retention.ms=3600000 --yes", "topic describe tried",
@@ -43,7 +40,6 @@ func (c securedCluster) testCommands(t *testing.T) {
 // wantNoKeyLeaks checks that the private keys of the CA and a broker appear only in their key files, and not in
 // run logs, state, a support bundle or the journal.
 func (c securedCluster) wantNoKeyLeaks(t *testing.T) {
-	t.Helper()
 	bundle := t.TempDir()
 	c.mustOps(t, 0, "support-bundle", "--no-verify", "--file", bundle+"/all.tar.gz", "--stack", securedStack)
 	if out, err := exec.CommandContext(t.Context(), "tar", "-xzf", bundle+"/all.tar.gz", "-C", bundle).CombinedOutput(); err != nil {

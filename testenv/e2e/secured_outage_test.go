@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -32,7 +30,6 @@ func (c securedCluster) edit(t *testing.T, old, now string) {
 // testMachineDown changes users, passwords, topics and settings while sshd and the broker are stopped on one
 // machine. The first up that reaches the machine must bring it up to date.
 func (c securedCluster) testMachineDown(t *testing.T) {
-	t.Helper()
 	down := c.machines[2]
 	on(t, down, "systemctl stop weir-kafka.service 'ssh.*'")
 	c.edit(t, "    topics:\n", "    topics:\n      - {name: meanwhile, partitions: 1}\n")

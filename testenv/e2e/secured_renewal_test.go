@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -13,7 +11,6 @@ import (
 
 // testRenewal renews the brokers' keys and certificates and checks that they take effect without a restart.
 func (c securedCluster) testRenewal(t *testing.T) {
-	t.Helper()
 	before, ran := c.servedCerts(t), c.processes(t)
 	wantNone(t, c.mustOps(t, 0, "certificate", "--renew", "--yes", "--stack", securedStack).all(), "old certificate")
 	for address, certificate := range c.servedCerts(t) {

@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -18,6 +16,7 @@ import (
 
 	"github.com/IBM/sarama"
 
+	"weir/provision/broker"
 	"weir/provision/certificate"
 	"weir/testenv"
 )
@@ -223,22 +222,27 @@ func serverOnlyCert(t *testing.T, ca certificate.Pair) certificate.Pair {
 }
 
 // Unauthenticated and unauthorized clients must still be rejected after another up and after a reboot.
-func TestSecuredCluster_EnforcesAccessControl(t *testing.T) {
+func testSecuredCluster_EnforcesAccessControl(t *testing.T) {
 	c := newSecuredCluster(t)
-	c.declare(t, true)
-	c.up(t, "--no-verify")
-	c.wantAccessControl(t, "a new cluster")
-	c.testCommands(t)
-	c.wantNoKeyLeaks(t)
-	seller := c.testUsers(t)
-	c.testRenewal(t)
-	c.testMachineDown(t)
-	for _, m := range c.machines {
-		if err := m.Kill(t.Context()); err != nil {
-			t.Fatal(err)
+	step(t, "install", func(t *testing.T) {
+		c.declare(t, true)
+		c.up(t, "--no-verify")
+		c.wantAccessControl(t, "a new cluster")
+	})
+	step(t, "commands", c.testCommands)
+	step(t, "no key leaks", c.wantNoKeyLeaks)
+	var seller broker.Login
+	step(t, "users", func(t *testing.T) { seller = c.testUsers(t) })
+	step(t, "certificate renewal", c.testRenewal)
+	step(t, "machine down", c.testMachineDown)
+	step(t, "reboot", func(t *testing.T) {
+		for _, m := range c.machines {
+			if err := m.Kill(t.Context()); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	c.up(t, "--no-verify")
-	c.wantAccessControl(t, "after a reboot and an up")
-	c.testRecover(t, seller)
+		c.up(t, "--no-verify")
+		c.wantAccessControl(t, "after a reboot and an up")
+	})
+	step(t, "recover", func(t *testing.T) { c.testRecover(t, seller) })
 }

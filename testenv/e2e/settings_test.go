@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -25,7 +23,7 @@ func serverPIDs(t *testing.T) [2][3]string {
 	return [2][3]string{pids(t, "weir-zookeeper.service"), pids(t, "weir-kafka.service")}
 }
 
-func TestUp_RejectsSettingsThatWouldSplitCluster(t *testing.T) {
+func testUp_RejectsSettingsThatWouldSplitCluster(t *testing.T) {
 	p := cluster(t)
 	t.Cleanup(func() {
 		if err := p.write(stackName, stackConfig); err != nil {

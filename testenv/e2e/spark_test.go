@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -203,7 +201,7 @@ func (s *spark) printed(t *testing.T, pattern string) []string {
 	return regexp.MustCompile(pattern).FindAllString(logs, -1)
 }
 
-func TestSparkCountsEveryMessageOnce(t *testing.T) {
+func testSpark_CountsEveryMessageOnce(t *testing.T) {
 	s := newSpark(t)
 	s.begin(t)
 	s.send(t, 1000)

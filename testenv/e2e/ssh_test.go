@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -140,7 +138,7 @@ const resetHost = "rm -rf /var/lib/weir /etc/weir " + limitsFile + " /etc/sysctl
 
 // The cases that run up first delete a managed file and then check that it was restored, because a no-op run
 // would prove little.
-func TestSSH_MachineIsReachedByEveryMethod(t *testing.T) {
+func testSSH_MachineIsReachedByEveryMethod(t *testing.T) {
 	machines := bareMachines(t, 1, 2, 3)
 	n := sshTopology{gate: machines[0], second: machines[1], inner: machines[2], key: machines[2].PrivateKeyFile}
 	n.encrypted = encryptedKey(t, n.key)

@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -19,7 +17,7 @@ import (
 
 // A Go test can start a cluster with a single call, and then kill and restore a broker to exercise its own
 // code.
-func TestTestcluster_KillAndHealBroker(t *testing.T) {
+func testTestcluster_KillAndHealBroker(t *testing.T) {
 	repo, err := repository()
 	if err != nil {
 		t.Fatal(err)
@@ -75,7 +73,7 @@ func wantGone(t *testing.T, c *testcluster.Cluster) {
 
 // `ops test` passes the cluster to an arbitrary command through environment variables, and removes the cluster
 // however the command exits. If ops itself is killed, the next `ops test` cleans up.
-func TestOpsTest_RunsCommandWithTemporaryCluster(t *testing.T) {
+func testOpsTest_RunsCommandWithTemporaryCluster(t *testing.T) {
 	p := newTestProject(t)
 	killed := p.command(t.Context(), "test", "--", "sh", "-c", `echo "$WEIR_ROOT" >where; kill -KILL $PPID`)
 	if err := killed.Run(); err == nil {

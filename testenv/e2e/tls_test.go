@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -17,7 +15,6 @@ import (
 // wantTLSWrites checks that a TLS client can create a topic and produce to it, and that a client trusting a
 // different CA rejects the brokers.
 func (k kraft) wantTLSWrites(t *testing.T) {
-	t.Helper()
 	other, err := certificate.NewCA(kraftStack, time.Now())
 	if err != nil {
 		t.Fatal(err)

@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -13,7 +11,7 @@ func withTopic(line string) string {
 	return strings.Replace(stackConfig, first, first+"      - "+line+"\n", 1)
 }
 
-func TestTopic_CreateUpdateAndDelete(t *testing.T) {
+func testTopic_CreateUpdateAndDelete(t *testing.T) {
 	p := cluster(t)
 	t.Cleanup(func() {
 		if err := p.write(stackName, stackConfig); err != nil {
@@ -64,7 +62,7 @@ func listed(t *testing.T) string {
 	return inside(t, "weir-1", tools+"kafka-topics.sh", "--bootstrap-server", "172.30.78.11:9092", "--list")
 }
 
-func TestCalculator_SendsBadRecordToDeadLetterTopic(t *testing.T) {
+func testCalculator_SendsBadRecordToDeadLetterTopic(t *testing.T) {
 	p := cluster(t)
 	inside(t, "weir-3", "sh", "-c", "echo 'page1|many|0.5|1' | "+tools+"kafka-console-producer.sh --bootstrap-server 172.30.78.13:9092 --topic user-behavior-topic")
 	out := inside(t, "weir-3", tools+"kafka-console-consumer.sh", "--bootstrap-server", "172.30.78.13:9092", "--topic", "user-behavior-topic.dead-letter",

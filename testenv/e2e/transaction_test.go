@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -12,7 +10,7 @@ import (
 
 // A read_committed consumer cannot read past the start of an open transaction. With --to-end, it reports the
 // open transaction, and can reach the end once the transaction finishes.
-func TestConsoleConsumer_ReportsOpenTransaction(t *testing.T) {
+func testConsoleConsumer_ReportsOpenTransaction(t *testing.T) {
 	p := cluster(t)
 	const topic = "verbs-transaction"
 	if err := admin(t).CreateTopic(topic, &sarama.TopicDetail{NumPartitions: 1, ReplicationFactor: 3}, false); err != nil {

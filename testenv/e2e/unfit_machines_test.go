@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -149,7 +147,7 @@ var refusals = []refusal{
 	},
 }
 
-func TestUp_RejectsMachinesThatAreNotFit(t *testing.T) {
+func testUp_RejectsMachinesThatAreNotFit(t *testing.T) {
 	t.Parallel() // this test uses dedicated machines
 	machines := bareMachines(t, 1, 2)
 	first, second := machines[0], machines[1]

@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -49,7 +47,7 @@ func runBounded(t *testing.T, p project, commands []boundedCommand) {
 // slack is extra time to allow for running about seven of these commands at once on two busy cores.
 const slack = 20 * time.Second
 
-func TestCommands_DoNotHangOnPausedMachine(t *testing.T) {
+func testCommands_DoNotHangOnPausedMachine(t *testing.T) {
 	p := cluster(t)
 	m := machine("weir-3")
 	if err := m.Pause(t.Context()); err != nil {

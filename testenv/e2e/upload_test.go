@@ -1,5 +1,3 @@
-//go:build !shared
-
 package e2e
 
 import (
@@ -47,7 +45,7 @@ func (m meter) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func TestUpload_ResumesWhenCutOff(t *testing.T) {
+func testUpload_ResumesWhenCutOff(t *testing.T) {
 	p := connect(t)
 	want := provision.State{Cluster: plainCluster, Component: "cut-off"}
 	packed := largeRelease(t, 30) // much larger than the data in flight when the connection closes
@@ -105,7 +103,7 @@ func TestUpload_ResumesWhenCutOff(t *testing.T) {
 }
 
 // Containers read release archives directly from the host's cache.
-func TestUpload_SkippedWhenArchiveIsCached(t *testing.T) {
+func testUpload_SkippedWhenArchiveIsCached(t *testing.T) {
 	p := connect(t)
 	want := provision.State{Cluster: plainCluster, Component: "at-hand"}
 	packed := largeRelease(t, 5)

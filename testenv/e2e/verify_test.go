@@ -1,5 +1,3 @@
-//go:build !own
-
 package e2e
 
 import (
@@ -47,7 +45,7 @@ const verifyBound = 30 * time.Second
 // session timeout plus a broker's startup time on a busy host.
 const recoveryTimeout = "2m"
 
-func TestVerify_ReportsFaults(t *testing.T) {
+func testVerify_ReportsFaults(t *testing.T) {
 	runBreakages(t, func(b breakage) bool { return b.quick })
 }
 
@@ -149,7 +147,7 @@ func (r report) mismatches(w want) (wrong []string) {
 }
 
 // verify must pass on a healthy cluster every time, and within its time limit.
-func TestVerify_PassesOnHealthyCluster(t *testing.T) {
+func testVerify_PassesOnHealthyCluster(t *testing.T) {
 	p := cluster(t)
 	p.staysHealthy(t, 3)
 }
@@ -203,7 +201,7 @@ func commitOffset(t *testing.T, group string) {
 	}
 }
 
-func TestVerify_ExitWhenHealthyAndWatch(t *testing.T) {
+func testVerify_ExitWhenHealthyAndWatch(t *testing.T) {
 	p := cluster(t)
 	verify := []string{"verify", "--stack", stackName, "--only", "machines", "--interval", "1s"}
 	undo(t, machine("weir-3"), "systemctl enable "+kafkaUnit)

@@ -1,5 +1,6 @@
 // Package lint pins the linter versions, and tests that the import rules and the negative assertions of other tests
-// can still fail. A rule that matches nothing looks the same as a rule that is never broken.
+// can still fail. A rule that matches nothing looks the same as a rule that is never broken. It also tests that a
+// Makefile target runs every end-to-end and soak test.
 package lint
 
 import (

@@ -88,7 +88,7 @@ func (s *fixture) open(t *testing.T, width int, query string) *webtest.Browser {
 // first is a JavaScript expression for the page ID in the first row.
 const first = "document.querySelector('#pages bdi').textContent"
 
-func TestPage_UpdatesLiveAndReportsOutages(t *testing.T) {
+func TestPage_UpdatesLiveAndReportsOutages_WithChromium(t *testing.T) {
 	s := newFixture(t, "old", "other")
 	b := s.open(t, 800, "")
 	b.Value("window.loaded = 'once'")
@@ -129,7 +129,7 @@ func TestPage_UpdatesLiveAndReportsOutages(t *testing.T) {
 	}
 }
 
-func TestPage_RendersMaliciousIDsAsTextOnSmallScreen(t *testing.T) {
+func TestPage_RendersMaliciousIDsAsTextOnSmallScreen_WithChromium(t *testing.T) {
 	ids := []string{
 		`<img src=x onerror="window.broken=1"><script>window.broken=1</script>`, strings.Repeat("x", behavior.MaxPageBytes),
 		"\u202eshalom \u05e9\u05dc\u05d5\u05dd", "🐟🏳️‍🌈👩‍👩‍👧", "热门", `"onmouseover="window.broken=1`,
@@ -161,7 +161,7 @@ func TestPage_RendersMaliciousIDsAsTextOnSmallScreen(t *testing.T) {
 	b.CheckAccessibility()
 }
 
-func TestPage_SupportsKeyboardAndBothLanguages(t *testing.T) {
+func TestPage_SupportsKeyboardAndBothLanguages_WithChromium(t *testing.T) {
 	s := newFixture(t, "a", "b")
 	b := s.open(t, 800, "")
 	b.Press(kb.Tab) // focus the language switch
@@ -189,7 +189,7 @@ func TestPage_SupportsKeyboardAndBothLanguages(t *testing.T) {
 	b.Await(waitTimeout, "document.documentElement.lang === 'en'")
 }
 
-func TestEmbed_RendersListOfLinks(t *testing.T) {
+func TestEmbed_RendersListOfLinks_WithChromium(t *testing.T) {
 	s := newFixture(t, `a&b"><script>window.broken=1</script>`, "second")
 	var err error
 	if s.Link, err = ParseLink("https://forum.example/read?id={page}"); err != nil {

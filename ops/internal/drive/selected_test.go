@@ -12,7 +12,7 @@ import (
 	"weir/testenv/child"
 )
 
-func TestSelected_FollowsPulumiCLI(t *testing.T) {
+func TestSelected_FollowsStackSelect_WithPulumi(t *testing.T) {
 	p, home := newProject(t), t.TempDir()
 	if err := p.Prepare(); err != nil {
 		t.Fatal(err)

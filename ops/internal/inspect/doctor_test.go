@@ -10,7 +10,7 @@ import (
 	"weir/ops/internal/inspect/doctor"
 )
 
-func TestDoctor_ReportsUndecryptableSecrets(t *testing.T) {
+func TestDoctor_ReportsUndecryptableSecrets_WithPulumi(t *testing.T) {
 	p := apptest.EngineProject(t)
 	t.Setenv("WEIR_ROOT", p.Root)
 	ours, err1 := p.Salt(t.Context(), "demo")

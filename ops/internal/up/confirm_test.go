@@ -65,7 +65,7 @@ func stackWithMachine(t *testing.T, p drive.Project, machine string, changed *bo
 	return &app.Opened{Stack: s, Config: config}
 }
 
-func TestUp_ChangesExistingMachinesOnlyAfterConfirmation(t *testing.T) {
+func TestUp_ChangesExistingMachinesOnlyAfterConfirmation_WithPulumi(t *testing.T) {
 	p, port := apptest.EngineProject(t), hangUpPort(t)
 	for _, c := range []struct {
 		answer string
@@ -88,7 +88,7 @@ func TestUp_ChangesExistingMachinesOnlyAfterConfirmation(t *testing.T) {
 	}
 }
 
-func TestConfirmChanges_PromptsOnlyWhenNeeded(t *testing.T) {
+func TestConfirmChanges_PromptsOnlyWhenNeeded_WithPulumi(t *testing.T) {
 	const own, container = "{name: a, address: 10.0.0.1}", "{name: a, address: 172.30.77.11, container: true}"
 	for _, c := range []struct {
 		name, machine, input string
@@ -112,7 +112,7 @@ func TestConfirmChanges_PromptsOnlyWhenNeeded(t *testing.T) {
 }
 
 // An irreversible step needs a separate confirmation. Typing yes or passing --yes is not enough.
-func TestConfirmFinal_RequiresTypingFinalize(t *testing.T) {
+func TestConfirmFinal_RequiresTypingFinalize_WithPulumi(t *testing.T) {
 	d := plan.Document{Stack: "demo", Changes: true, Resources: []plan.Resource{{Plan: fleet.Plan{Order: fleet.Order{Final: "give up ZooKeeper"}}}}}
 	for _, c := range []struct {
 		name, input string

@@ -50,7 +50,7 @@ func read(t testing.TB, name string) string {
 	}
 	text, err := os.ReadFile(filepath.Join(dir, name))
 	if errors.Is(err, os.ErrNotExist) {
-		t.Fatalf("%v; run `make test`, or run npm ci in %s", err, strings.SplitN(name, "/node_modules", 2)[0])
+		t.Fatalf("%v; run `make setup SETUP=--browser`, or run npm ci in %s", err, strings.SplitN(name, "/node_modules", 2)[0])
 	} else if err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestViolations_DetectsUnnamedButton(t *testing.T) {
+func TestViolations_DetectsUnnamedButton_WithChromium(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a browser")
 	}

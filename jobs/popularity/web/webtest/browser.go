@@ -40,7 +40,7 @@ func Open(t testing.TB, width int, host string) *Browser {
 	t.Helper()
 	path, err := exec.LookPath("chromium")
 	if err != nil {
-		t.Fatalf("%v; install it with `make test` or apt-get install chromium", err)
+		t.Fatalf("%v; install it with `make setup SETUP=--browser` or apt-get install chromium", err)
 	}
 	scratch, err := os.MkdirTemp("", "weir-browser-")
 	if err != nil {
