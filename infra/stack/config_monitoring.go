@@ -18,6 +18,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/machine"
 	"weir/provision/monitoring"
+	"weir/provision/spark"
 )
 
 // noPrometheus is the value of monitoring.prometheus that selects an external Prometheus server.
@@ -88,10 +89,10 @@ func (c Config) MonitoringSpec() monitoring.Spec {
 		return s
 	}
 	if c.HDFS != nil {
-		s.Parts = append(s.Parts, monitoring.HDFS)
+		s.Parts = append(s.Parts, hdfs.Component)
 	}
 	if c.Spark != nil && c.Spark.Master == s.Home {
-		s.Parts = append(s.Parts, monitoring.Spark)
+		s.Parts = append(s.Parts, spark.Component)
 	}
 	for _, n := range c.agents().Nodes {
 		for _, unit := range n.Units {

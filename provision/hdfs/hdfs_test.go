@@ -140,7 +140,7 @@ func TestOf_ReconstructsSpecFromInventory(t *testing.T) {
 	if got.NameNode != want.NameNode || !reflect.DeepEqual(got.DataNodes, want.DataNodes) || got.Release.Link() != want.Release.Link() || got.Layout.User != want.Layout.User {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
-	if services := c.Services("m2"); len(services) != 2 || services[1].Name != DataNode || services[1].Port != DataNodePort {
+	if services := Descriptor().Services(c, "m2"); len(services) != 2 || services[1].Name != DataNode || services[1].Port != DataNodePort {
 		t.Errorf("the services of m2 are %+v", services)
 	}
 }

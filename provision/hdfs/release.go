@@ -21,6 +21,8 @@ const (
 	Version     = "3.5.0"
 )
 
+//go:generate go run ../release/lockgen -name hadoop -version 3.5.0 -o ../release/locks/hadoop-3.5.0.yaml org.apache.hadoop:hadoop-hdfs:3.5.0 org.apache.hadoop:hadoop-hdfs-client:3.5.0 org.apache.hadoop:hadoop-common:3.5.0
+
 //go:embed bin/hdfs
 var program string
 

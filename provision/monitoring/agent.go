@@ -37,6 +37,8 @@ func AgentTarget(unit string) (job string, port int) {
 	return "kafka", 9391
 }
 
+//go:generate go run ../release/lockgen -name jmx-agent -version 1.0.1 -o ../release/locks/jmx-agent-1.0.1.yaml io.prometheus.jmx:jmx_prometheus_javaagent:1.0.1
+
 // AgentRelease returns the lock for the agent, which is a single jar.
 var AgentRelease = sync.OnceValues(func() (release.Lock, error) { return release.Named(AgentName, AgentVersion) })
 

@@ -12,6 +12,8 @@ import (
 
 	"gopkg.in/yaml.v3"
 
+	"weir/provision/hdfs"
+	"weir/provision/spark"
 	"weir/testenv/child"
 )
 
@@ -288,7 +290,7 @@ func promtool(t *testing.T, tests []ruleTest) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, content := range map[string]string{"alerts.yml": Spec{Parts: []string{HDFS, Spark}}.Rules(), "test.yml": string(text)} {
+	for name, content := range map[string]string{"alerts.yml": Spec{Parts: []string{hdfs.Component, spark.Component}}.Rules(), "test.yml": string(text)} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o644); err != nil {
 			t.Fatal(err)
 		}

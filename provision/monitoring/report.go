@@ -27,7 +27,7 @@ type Report struct {
 // Firing is an alert whose condition has held for its required duration.
 type Firing struct {
 	Name string `json:"name"`
-	// Severity is Critical or Warning.
+	// Severity is critical or warning.
 	Severity string `json:"severity"`
 	// Means describes the problem, and Next is the command to run.
 	Means string `json:"means"`

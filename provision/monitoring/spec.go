@@ -54,7 +54,7 @@ type Spec struct {
 	// Alerts overrides, by alert name, how long the condition must hold, such as "10m". The value Off disables
 	// the alert.
 	Alerts map[string]string
-	// Parts lists the cluster's optional components that have alerts: HDFS and Spark.
+	// Parts lists the names of the cluster's optional components, whose alerts are installed too.
 	Parts []string
 	// Targets lists additional scrape targets.
 	Targets []Target

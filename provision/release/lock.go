@@ -176,9 +176,6 @@ func sum(data []byte) string {
 //go:generate go run ./lockgen -name kafka -version 4.3.2 -o locks/kafka-4.3.2.yaml org.apache.kafka:kafka_2.13:4.3.2 org.apache.kafka:kafka-tools:4.3.2 org.apache.logging.log4j:log4j-slf4j-impl:2.25.5
 //go:generate go run ./lockgen -name kafka -version 4.4.0 -o locks/kafka-4.4.0.yaml org.apache.kafka:kafka_2.13:4.4.0 org.apache.kafka:kafka-tools:4.4.0 org.apache.logging.log4j:log4j-slf4j-impl:2.25.5
 //go:generate go run ./lockgen -name kafka -version 0.8.2.1 -o locks/kafka-0.8.2.1.yaml org.apache.kafka:kafka_2.10:0.8.2.1
-//go:generate go run ./lockgen -name spark -version 4.3.0 -dir jars -o locks/spark-4.3.0.yaml org.apache.spark:spark-sql_2.13:4.3.0 org.apache.spark:spark-sql-kafka-0-10_2.13:4.3.0 org.postgresql:postgresql:42.7.15
-//go:generate go run ./lockgen -name hadoop -version 3.5.0 -o locks/hadoop-3.5.0.yaml org.apache.hadoop:hadoop-hdfs:3.5.0 org.apache.hadoop:hadoop-hdfs-client:3.5.0 org.apache.hadoop:hadoop-common:3.5.0
-//go:generate go run ./lockgen -name jmx-agent -version 1.0.1 -o locks/jmx-agent-1.0.1.yaml io.prometheus.jmx:jmx_prometheus_javaagent:1.0.1
 
 //go:embed locks
 var locks embed.FS

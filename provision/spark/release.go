@@ -18,6 +18,8 @@ const (
 	Version     = "4.3.0"
 )
 
+//go:generate go run ../release/lockgen -name spark -version 4.3.0 -dir jars -o ../release/locks/spark-4.3.0.yaml org.apache.spark:spark-sql_2.13:4.3.0 org.apache.spark:spark-sql-kafka-0-10_2.13:4.3.0 org.postgresql:postgresql:42.7.15
+
 //go:embed bin/spark
 var program string
 

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"weir/provision/monitoring"
 )
 
 // Whichever process fails, the job resumes from its checkpoint and counts each message exactly once.
@@ -62,7 +60,7 @@ func (s *spark) killExecutors(t *testing.T) {
 // This test is slow because HDFS takes 10.5 minutes to declare an unresponsive DataNode dead.
 func TestAlerts_FireOnSparkAndHDFSFaults_Soak(t *testing.T) {
 	s := newSpark(t)
-	if err := s.write(sparkStack, sparkConfig+fastAlerts(monitoring.HDFS, monitoring.Spark)); err != nil {
+	if err := s.write(sparkStack, sparkConfig+fastAlerts("hdfs", "spark")); err != nil {
 		t.Fatal(err)
 	}
 	s.mustOps(t, 0, "up", "--stack", sparkStack, "--yes", "--no-verify")

@@ -3,7 +3,7 @@
 //
 //	lockgen -name kafka -version 3.9.2 -o kafka-3.9.2.yaml org.apache.kafka:kafka_2.13:3.9.2 ...
 //
-// Run it with `go generate ./provision/release` and review the diff, because all later downloads are verified
+// Run it with `go generate ./provision/...` and review the diff, because all later downloads are verified
 // against the lock file.
 package main
 
@@ -54,6 +54,6 @@ func run(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	head := "# Written by lockgen from " + strings.Join(flags.Args(), ", ") + ": go generate ./provision/release\n"
+	head := "# Written by lockgen from " + strings.Join(flags.Args(), ", ") + ": go generate ./provision/...\n"
 	return os.WriteFile(*output, append([]byte(head), data...), 0o644)
 }

@@ -1,4 +1,4 @@
-# Written by lockgen from org.apache.hadoop:hadoop-hdfs:3.5.0, org.apache.hadoop:hadoop-hdfs-client:3.5.0, org.apache.hadoop:hadoop-common:3.5.0: go generate ./provision/release
+# Written by lockgen from org.apache.hadoop:hadoop-hdfs:3.5.0, org.apache.hadoop:hadoop-hdfs-client:3.5.0, org.apache.hadoop:hadoop-common:3.5.0: go generate ./provision/...
 name: hadoop
 version: 3.5.0
 items:

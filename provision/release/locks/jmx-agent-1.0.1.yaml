@@ -1,4 +1,4 @@
-# Written by lockgen from io.prometheus.jmx:jmx_prometheus_javaagent:1.0.1: go generate ./provision/release
+# Written by lockgen from io.prometheus.jmx:jmx_prometheus_javaagent:1.0.1: go generate ./provision/...
 name: jmx-agent
 version: 1.0.1
 items:

@@ -1,4 +1,4 @@
-# Written by lockgen from org.apache.kafka:kafka_2.10:0.8.2.1: go generate ./provision/release
+# Written by lockgen from org.apache.kafka:kafka_2.10:0.8.2.1: go generate ./provision/...
 name: kafka
 version: 0.8.2.1
 items:

@@ -1,4 +1,4 @@
-# Written by lockgen from org.apache.kafka:kafka_2.13:3.9.2, org.apache.kafka:kafka-tools:3.9.2, org.slf4j:slf4j-reload4j:1.7.36: go generate ./provision/release
+# Written by lockgen from org.apache.kafka:kafka_2.13:3.9.2, org.apache.kafka:kafka-tools:3.9.2, org.slf4j:slf4j-reload4j:1.7.36: go generate ./provision/...
 name: kafka
 version: 3.9.2
 items:

@@ -1,4 +1,4 @@
-# Written by lockgen from org.apache.kafka:kafka_2.13:4.3.2, org.apache.kafka:kafka-tools:4.3.2, org.apache.logging.log4j:log4j-slf4j-impl:2.25.5: go generate ./provision/release
+# Written by lockgen from org.apache.kafka:kafka_2.13:4.3.2, org.apache.kafka:kafka-tools:4.3.2, org.apache.logging.log4j:log4j-slf4j-impl:2.25.5: go generate ./provision/...
 name: kafka
 version: 4.3.2
 items:

@@ -1,4 +1,4 @@
-# Written by lockgen from org.apache.spark:spark-sql_2.13:4.3.0, org.apache.spark:spark-sql-kafka-0-10_2.13:4.3.0, org.postgresql:postgresql:42.7.15: go generate ./provision/release
+# Written by lockgen from org.apache.spark:spark-sql_2.13:4.3.0, org.apache.spark:spark-sql-kafka-0-10_2.13:4.3.0, org.postgresql:postgresql:42.7.15: go generate ./provision/...
 name: spark
 version: 4.3.0
 items:

@@ -20,6 +20,8 @@ func TestMachinesLosingData(t *testing.T) {
 		{"excludes containers", kafka, []string{"a", "b"}},
 		{"HDFS", `{"type": "weir:index:Hdfs", "inputs": {"deleteData": true, "nameNode": {"machine": "a"}, "dataNodes": [{"machine": "a"}, {"machine": "b"}]}}`, []string{"a", "b"}},
 		{"job", `{"type": "weir:index:Job", "inputs": {"deleteData": true, "machine": "d"}}`, []string{"d"}},
+		{"monitoring", `{"type": "weir:index:Monitoring", "inputs": {"deleteData": true, "home": "a", "nodes": [{"machine": "a"}, {"machine": "b"}]}}`, []string{"a", "b"}},
+		{"unknown type requires confirmation", `{"type": "weir:index:Later", "inputs": {"deleteData": true}}`, []string{"weir:index:Later (unreadable state)"}},
 		{"ignores topics", `{"type": "weir:index:Topic", "inputs": {"deleteData": true, "brokers": [{"machine": "a"}]}}`, nil},
 		{"unreadable inputs require confirmation", `{"type": "weir:index:Kafka", "inputs": {"deleteData": true, "brokers": "?"}}`,
 			[]string{"weir:index:Kafka (unreadable state)"}},

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"weir/provision/catalog"
 )
 
 // Object is a JSON object in a state. Most of its content is passed through unchanged.
@@ -28,9 +30,9 @@ func EndPending(d Object) bool {
 		op, _ := operation.(Object)
 		desired, _ := op["resource"].(Object)
 		provider, _, _ := strings.Cut(fmt.Sprint(desired["type"]), ":")
-		switch {
-		case slices.Contains(components, desired["type"]):
-			resources = recordPartialFailure(resources, op["type"], desired)
+		switch kind, _ := catalog.Resource(fmt.Sprint(desired["type"])); {
+		case kind.Resumable:
+			resources = recordPartialFailure(resources, op["type"], desired, kind.Outputs)
 		case provider != "weir" && provider != "pulumi":
 			others = append(others, operation)
 		}
@@ -48,12 +50,10 @@ func EndPending(d Object) bool {
 	return true
 }
 
-// components lists the resource types whose state records the arguments from before a failed change.
-var components = []any{"weir:index:Host", "weir:index:ZooKeeper", "weir:index:Kafka", "weir:index:Hdfs", "weir:index:Job"}
-
 // recordPartialFailure updates resources with the state that the provider would have returned for a partially
-// failed change, had it not been killed.
-func recordPartialFailure(resources []any, operation any, desired Object) []any {
+// failed change, had it not been killed. placeholders holds empty values for the required outputs; the next
+// update computes the real ones.
+func recordPartialFailure(resources []any, operation any, desired, placeholders Object) []any {
 	i := slices.IndexFunc(resources, func(r any) bool { o, _ := r.(Object); return o["urn"] == desired["urn"] })
 	inputs, _ := desired["inputs"].(Object)
 	now := maps.Clone(inputs)
@@ -65,14 +65,14 @@ func recordPartialFailure(resources []any, operation any, desired Object) []any 
 	case operation == "creating" && i < 0:
 		urn, _ := desired["urn"].(string)
 		created := maps.Clone(desired)
-		maps.Copy(now, placeholderOutputs[desired["type"]])
+		maps.Copy(now, placeholders)
 		delete(now, "deleteData") // no update has applied it yet
 		created["id"], created["outputs"] = urn[strings.LastIndex(urn, "::")+len("::"):], now
 		return append(resources, created)
 	case operation == "updating" && i >= 0:
 		r := resources[i].(Object)
 		was, _ := r["outputs"].(Object)
-		for computed := range placeholderOutputs[desired["type"]] {
+		for computed := range placeholders {
 			now[computed] = was[computed]
 		}
 		if lost, ok := was["lost"]; ok { // keep tracking lost machines, so that they are cleaned up when they return
@@ -85,13 +85,6 @@ func recordPartialFailure(resources []any, operation any, desired Object) []any 
 		r["outputs"] = now
 	}
 	return resources
-}
-
-// placeholderOutputs holds empty values for each component's required outputs. The next update computes the
-// real ones.
-var placeholderOutputs = map[any]Object{
-	"weir:index:Kafka": {"bootstrap": []any{}}, "weir:index:ZooKeeper": {"connect": []any{}}, "weir:index:Job": {"unit": ""},
-	"weir:index:Hdfs": {"uri": ""},
 }
 
 // observedKeys lists the outputs that are observed rather than declared.

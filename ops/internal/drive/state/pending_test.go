@@ -35,3 +35,17 @@ func TestEndPending_RecordsPartialFailures(t *testing.T) {
 		t.Errorf("got  %v\nwant %v", got, want)
 	}
 }
+
+func TestEndPending_KeepsKilledCreation(t *testing.T) {
+	for _, kind := range []string{"Host", "ZooKeeper", "Metrics", "Kafka", "Hdfs", "Spark", "SparkJob", "Job", "Monitoring"} {
+		t.Run(kind, func(t *testing.T) {
+			desired := Object{"urn": "urn:pulumi:s::weir::weir:index:" + kind + "::it", "type": "weir:index:" + kind, "inputs": Object{"cluster": "s"}}
+			d := Object{"pending_operations": []any{Object{"type": "creating", "resource": desired}}}
+			EndPending(d)
+			resources, _ := d["resources"].([]any)
+			if len(resources) != 1 || resources[0].(Object)["outputs"].(Object)["unfinished"] == nil {
+				t.Errorf("got %v, want one unfinished resource", d)
+			}
+		})
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"weir/ops/internal/connection"
+	"weir/provision/catalog"
 	"weir/provision/inventory"
 	"weir/provision/parallel"
 	"weir/provision/remote"
@@ -125,7 +126,7 @@ type probe struct {
 
 func probeFor(c inventory.Cluster, machine string) probe {
 	var q probe
-	for _, service := range c.Services(machine) {
+	for _, service := range catalog.Services(c, machine) {
 		q.services = append(q.services, Service{Component: service.Name, Unit: service.Unit, optional: service.Optional})
 		for _, dir := range service.DataDirs {
 			if dir != "" {

@@ -9,6 +9,7 @@ import (
 
 	"weir/ops/internal/inspect/verify/observe"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/provision/catalog"
 	"weir/provision/inventory"
 	"weir/provision/unit"
 )
@@ -79,7 +80,7 @@ func checkMachines(ctx context.Context, c *checker, r *recorder) {
 // server returns the declared service for a component. It excludes optional services, and jobs, which have
 // their own check.
 func server(c inventory.Cluster, machine, component string) (inventory.Service, bool) {
-	for _, s := range c.Services(machine) {
+	for _, s := range catalog.Services(c, machine) {
 		if s.Name == component && !s.Job && !s.Optional {
 			return s, true
 		}
@@ -101,7 +102,7 @@ func evalMachine(c inventory.Cluster, s observe.State) (f []report.Finding) {
 		}
 	}
 	for _, job := range s.Jobs {
-		if !slices.ContainsFunc(c.Services(s.Machine), func(known inventory.Service) bool { return known.Unit == job }) {
+		if !slices.ContainsFunc(catalog.Services(c, s.Machine), func(known inventory.Service) bool { return known.Unit == job }) {
 			f = append(f, report.Finding{
 				Machine: s.Machine, Found: job + " is installed but not declared in the stack file", Expected: "only declared jobs; this unit may be a stale copy of one",
 				Next: "add the job to the stack file and run `ops up`, or stop it with " + sshTo(declared, "systemctl disable --now "+job),

@@ -11,6 +11,7 @@ import (
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/date"
+	"weir/provision/catalog"
 	"weir/provision/inventory"
 	"weir/provision/parallel"
 	"weir/provision/remote"
@@ -51,7 +52,7 @@ type Failure struct {
 // unit.
 func Declared(c inventory.Cluster, machine, service string) []string {
 	var units []string
-	for _, s := range c.Services(machine) {
+	for _, s := range catalog.Services(c, machine) {
 		if service == "" || service == s.Name {
 			units = append(units, s.Unit)
 		}
@@ -63,7 +64,7 @@ func Declared(c inventory.Cluster, machine, service string) []string {
 func Services(c inventory.Cluster, machines []string) []string {
 	var names []string
 	for _, m := range machines {
-		for _, s := range c.Services(m) {
+		for _, s := range catalog.Services(c, m) {
 			if !slices.Contains(names, s.Name) {
 				names = append(names, s.Name)
 			}

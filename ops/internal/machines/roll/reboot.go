@@ -14,10 +14,10 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/hdfs"
 	"weir/provision/health"
-	"weir/provision/inventory"
 	"weir/provision/machine"
 	"weir/provision/parallel"
 	"weir/provision/rollout"
+	"weir/provision/spark"
 	"weir/provision/unit"
 )
 
@@ -94,8 +94,8 @@ func guardReboots(s *connection.Session, brokers *Brokers, chosen []string) rebo
 	}
 	c := s.Cluster
 	if c.Spark != nil {
-		add(inventory.SparkMaster, gates(s, inventory.SparkMaster), c.Spark.Master)
-		add(inventory.SparkWorker, gates(s, inventory.SparkWorker), c.Spark.Workers...)
+		add(spark.MasterService, gates(s, spark.MasterService), c.Spark.Master)
+		add(spark.WorkerService, gates(s, spark.WorkerService), c.Spark.Workers...)
 	}
 	if c.HDFS != nil {
 		var all []string

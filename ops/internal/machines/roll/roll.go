@@ -11,11 +11,11 @@ import (
 	"weir/ops/internal/connection"
 	"weir/provision/fleet"
 	"weir/provision/hdfs"
-	"weir/provision/inventory"
 	"weir/provision/machine"
 	"weir/provision/remote"
 	"weir/provision/rollout"
 	"weir/provision/runlog"
+	"weir/provision/spark"
 )
 
 // resumable is how long an interrupted rolling restart can be resumed. A user who runs ops roll is unlikely to
@@ -122,7 +122,7 @@ func (p Plan) Outcome() string {
 		return "all controllers are voters and have caught up with the leader"
 	case has(hdfs.NameNode), has(hdfs.DataNode):
 		return "every DataNode is live and every block is readable"
-	case has(inventory.SparkMaster), has(inventory.SparkWorker):
+	case has(spark.MasterService), has(spark.WorkerService):
 		return "every worker is registered and every job has executors"
 	}
 	return "every ZooKeeper server is serving requests"
@@ -150,7 +150,7 @@ func Prepare(ctx context.Context, s *connection.Session, brokers *Brokers, o Opt
 		return Plan{}, Rejected{err}
 	}
 	p := Plan{Cluster: s.Cluster.Name}
-	for _, component := range []string{Machines, ZooKeeper, Controllers, Kafka, hdfs.DataNode, hdfs.Secondary, hdfs.NameNode, inventory.SparkMaster, inventory.SparkWorker} {
+	for _, component := range []string{Machines, ZooKeeper, Controllers, Kafka, hdfs.DataNode, hdfs.Secondary, hdfs.NameNode, spark.MasterService, spark.WorkerService} {
 		if len(wanted[component]) == 0 {
 			continue
 		}

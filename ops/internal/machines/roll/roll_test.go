@@ -14,6 +14,7 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/rollout"
 	"weir/provision/runlog"
+	"weir/provision/spark"
 	"weir/testenv/golden"
 )
 
@@ -237,7 +238,7 @@ func TestChoose_Spark(t *testing.T) {
 		t.Errorf("got %v for a cluster without Spark", err)
 	}
 	s.Cluster.Spark = &inventory.Spark{Master: "b", Workers: []string{"c", "a"}}
-	s.Cluster.Jobs = []inventory.Job{{Name: inventory.SparkWorker, Machine: "b"}}
+	s.Cluster.Jobs = []inventory.Job{{Name: spark.WorkerService, Machine: "b"}}
 	all, err := choose(s, Options{Spark: true})
 	if err != nil || !slices.Equal(all["spark-worker"], []string{"a", "c"}) || !slices.Equal(all["spark-master"], []string{"b"}) || len(all[Kafka]) > 0 {
 		t.Errorf("got %v, %v", all, err)

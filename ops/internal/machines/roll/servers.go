@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"weir/ops/internal/connection"
+	"weir/provision/catalog"
 	"weir/provision/fleet"
 	"weir/provision/hdfs"
-	"weir/provision/inventory"
 	"weir/provision/spark"
 )
 
@@ -35,7 +35,7 @@ func chooseServers(s *connection.Session, only []string, system string, componen
 // servers returns the sorted machines that run an HDFS or Spark component, and the component's unit.
 func servers(s *connection.Session, component string) (machines []string, unit string) {
 	for _, m := range s.Cluster.Machines {
-		for _, service := range s.Cluster.Services(m.Name) {
+		for _, service := range catalog.Services(s.Cluster, m.Name) {
 			if service.Name == component && !service.Job {
 				machines, unit = append(machines, m.Name), service.Unit
 			}
@@ -48,9 +48,9 @@ func servers(s *connection.Session, component string) (machines []string, unit s
 // gates returns the guard for an HDFS or Spark component.
 func gates(s *connection.Session, component string) fleet.Guard {
 	switch component {
-	case inventory.SparkMaster, inventory.SparkWorker:
+	case spark.MasterService, spark.WorkerService:
 		workers := spark.Workers{Spec: spark.Of(s.Cluster), On: s.On(s.Cluster.Spark.Master)}
-		return spark.Restarts{Workers: workers, OfMaster: component == inventory.SparkMaster}.Guard()
+		return spark.Restarts{Workers: workers, OfMaster: component == spark.MasterService}.Guard()
 	}
 	return hdfs.FileSystem{Spec: hdfs.Of(s.Cluster), On: func(machine string) hdfs.Machine { return s.On(machine) }}.Guard()
 }

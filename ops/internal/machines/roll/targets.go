@@ -11,7 +11,7 @@ import (
 	"weir/ops/internal/connection"
 	"weir/provision/hdfs"
 	"weir/provision/hint"
-	"weir/provision/inventory"
+	"weir/provision/spark"
 )
 
 // members returns the machines of a component, sorted.
@@ -38,7 +38,7 @@ func choose(s *connection.Session, o Options) (map[string][]string, error) {
 	case o.HDFS:
 		return chooseServers(s, o.Only, "HDFS", hdfs.DataNode, hdfs.Secondary, hdfs.NameNode)
 	case o.Spark:
-		return chooseServers(s, o.Only, "Spark", inventory.SparkMaster, inventory.SparkWorker)
+		return chooseServers(s, o.Only, "Spark", spark.MasterService, spark.WorkerService)
 	}
 	if s.Cluster.Kafka == nil {
 		return nil, connection.ErrNoKafka

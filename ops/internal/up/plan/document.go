@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 
+	"weir/provision/catalog"
+	"weir/provision/component"
 	"weir/provision/fleet"
 	"weir/provision/machine"
 	"weir/provision/runlog"
@@ -62,7 +64,7 @@ func (d Document) Installs(software string) bool {
 
 // Resource describes the planned change to one resource.
 type Resource struct {
-	// Type is "Machine", "Host", "ZooKeeper", "Kafka", "Hdfs", "Topic" or "Job".
+	// Type is the resource type without its package, such as "Host", "Kafka" or "Topic".
 	Type   string `json:"type"`
 	Name   string `json:"name"`
 	Action Action `json:"action"` // Action is create, change, replace or remove.
@@ -116,8 +118,9 @@ func Compose(stack string, operations []Operation, entries []runlog.Entry) Docum
 	d.dropUnchanged()
 	d.dropGone()
 	d.dropRenamed()
+	kinds := catalog.Resources()
 	slices.SortFunc(d.Resources, func(a, b Resource) int {
-		return cmp.Or(cmp.Compare(rank(a), rank(b)), strings.Compare(a.Type, b.Type), strings.Compare(a.Name, b.Name))
+		return cmp.Or(cmp.Compare(rank(a, kinds), rank(b, kinds)), strings.Compare(a.Type, b.Type), strings.Compare(a.Name, b.Name))
 	})
 	return d
 }
@@ -202,12 +205,10 @@ func (d *Document) dropRenamed() {
 	}
 }
 
-// kinds lists the resource types in the order in which ops up changes them. Removals come last, in reverse
-// order.
-var kinds = []string{"Machine", "Host", "ZooKeeper", "Kafka", "Hdfs", "Topic", "Job"}
-
-func rank(r Resource) int {
-	at := slices.Index(kinds, r.Type)
+// rank returns a resource's position in the order in which ops up changes the given types. Removals come last,
+// in reverse order.
+func rank(r Resource, kinds []component.Resource) int {
+	at := slices.IndexFunc(kinds, func(k component.Resource) bool { return k.Kind == r.Type })
 	if at < 0 {
 		at = len(kinds)
 	}

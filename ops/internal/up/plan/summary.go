@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"weir/ops/internal/ui/table"
+	"weir/provision/catalog"
 	"weir/provision/fleet"
 	"weir/provision/machine"
 	"weir/provision/phrase"
@@ -30,7 +31,7 @@ func WriteSummary(to io.Writer, d Document, style table.Style) error {
 				w.line(2, "note: "+table.Clean(note))
 			}
 		}
-		if r.Action == Change && slices.Contains([]string{"Kafka", "ZooKeeper", "Hdfs"}, r.Type) && len(r.Machines) > 0 &&
+		if kind, _ := catalog.Resource(r.Type); r.Action == Change && kind.Stateful && len(r.Machines) > 0 &&
 			!slices.ContainsFunc(r.Machines, func(m fleet.MachinePlan) bool { return !installs(m) }) {
 			w.line(2, "note: this component is missing from all its machines and will be reinstalled; it starts empty unless its data still exists")
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/provision/catalog"
 	"weir/provision/inventory"
 	"weir/provision/remote"
 )
@@ -30,7 +31,7 @@ type dataDir struct {
 // NewProbe returns the probe for one machine of a cluster.
 func NewProbe(c inventory.Cluster, machine string) Probe {
 	q := Probe{machine: machine}
-	for _, service := range c.Services(machine) {
+	for _, service := range catalog.Services(c, machine) {
 		q.units = append(q.units, Service{service.Name, service.Unit})
 		for i, dir := range service.DataDirs {
 			dir = strings.TrimRight(dir, "/")
