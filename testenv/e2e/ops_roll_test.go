@@ -52,7 +52,7 @@ func testRollingRestart_StopsAtFailedBrokerAndResumes(t *testing.T) {
 	repair := breakBroker(t, broken)
 
 	r := p.mustOps(t, 1, "roll", "--stack", stackName, "--yes", "--reason", "a test")
-	wantAll(t, r.stderr, broken, "failed to restart service weir-kafka.service", "rerun `bin/ops roll --stack "+stackName+"` with the same flags to resume")
+	wantAll(t, r.stderr, broken, "failed to restart service weir-kafka.service", "rerun `bin/ops roll --stack "+stackName+"` to resume")
 	stopped := pids(t, "weir-kafka.service")
 	if forMachine(stopped, first) == forMachine(began, first) || forMachine(stopped, last) != forMachine(began, last) {
 		t.Errorf("processes %v, were %v: want %s restarted, and %s not", stopped, began, first, last)

@@ -21,10 +21,10 @@ type Settings struct {
 	// listener.
 	TLSPort  int
 	Interval time.Duration
-	// NameNode and Master are the optional host:port addresses of the HDFS and Spark web UIs.
-	NameNode, Master string
-	MetricsAddress   string
-	Version          cluster.Version
+	// Sources holds the host:port addresses of other components, by the name of their flag.
+	Sources        map[string]string
+	MetricsAddress string
+	Version        cluster.Version
 }
 
 // Server is a declared broker or quorum member.
@@ -41,8 +41,13 @@ func (s *Settings) flags(f *program.Flags) (check func() error) {
 	f.StringVar(&members, "members", "", "metadata quorum members, as `machine=host:port,...` for ZooKeeper servers or machine=ID,... for controllers")
 	f.StringVar(&version, "kafka-version", "", "Kafka `version` of the brokers, such as 0.8.2.1; only required before 0.10")
 	f.IntVar(&s.TLSPort, "tls-port", 0, "broker TLS `port` on which to check certificates; 0 disables the check")
-	f.StringVar(&s.NameNode, "hdfs", "", "`host:port` of the HDFS NameNode web UI")
-	f.StringVar(&s.Master, "spark", "", "`host:port` of the Spark master web UI")
+	s.Sources = map[string]string{}
+	for _, one := range sources() {
+		f.Func(one.Flag, one.Usage, func(address string) error {
+			s.Sources[one.Flag] = address
+			return nil
+		})
+	}
 	f.DurationVar(&s.Interval, "interval", 30*time.Second, "how often to poll the cluster")
 	f.StringVar(&s.MetricsAddress, "metrics-address", "127.0.0.1:9393", "serve /metrics and /healthy on `host:port`")
 	return func() (err error) {

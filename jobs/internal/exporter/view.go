@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"weir/jobs/internal/exporter/source"
 )
 
 // View is the result of one poll of the cluster.
@@ -21,9 +23,8 @@ type View struct {
 	Cluster *Cluster
 	Lags    []Lag
 	Disks   []Disk
-	// HDFS and Spark are nil if they are not configured or unreachable.
-	HDFS  *FileSystem
-	Spark *Spark
+	// Gauges holds the metrics of the other components that are configured and reachable.
+	Gauges []source.Gauge
 }
 
 // Cluster summarizes one broker's metadata for the whole cluster.
@@ -102,8 +103,9 @@ func (s collector) Collect(out chan<- prometheus.Metric) {
 		gauge(underReplicated, float64(c.UnderReplicated))
 		gauge(controllerKnown, boolToFloat(c.Controller))
 	}
-	v.HDFS.collect(gauge)
-	v.Spark.collect(gauge)
+	for _, g := range v.Gauges {
+		gauge(metric(g.Name, g.Help), g.Value)
+	}
 	for _, l := range v.Lags {
 		gauge(lagRecords, float64(l.Records), l.Group, l.Topic)
 		gauge(lagSeconds, l.Behind.Seconds(), l.Group, l.Topic)

@@ -130,7 +130,7 @@ func (w *watcher) poll(now time.Time) *View {
 	}
 	w.checkMembers(v, alive)
 	v.Certificates = w.certificates()
-	v.HDFS, v.Spark = queryNameNode(w.settings.NameNode), querySparkMaster(w.settings.Master)
+	v.Gauges = querySources(w.settings.Sources)
 	return v
 }
 

@@ -15,6 +15,7 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/subnet"
+	"weir/provision/spark"
 )
 
 // The built-in container stacks. They need no user input, so their stack files are generated on demand.
@@ -35,7 +36,7 @@ func Builtin(name string) (d Draft, ok bool) {
 	case kraftStack:
 		return Draft{Containers: builtinContainers, KRaft: true, Subnet: kraftSubnet}, true
 	case sparkStack:
-		return Draft{Containers: builtinContainers, KRaft: true, Spark: true, Subnet: sparkSubnet}, true
+		return Draft{Containers: builtinContainers, KRaft: true, With: []string{spark.Component}, Subnet: sparkSubnet}, true
 	}
 	return Draft{}, false
 }

@@ -29,8 +29,8 @@ type Draft struct {
 	Article bool
 	// KRaft selects a current Kafka version in KRaft mode, without ZooKeeper.
 	KRaft bool
-	// Spark adds HDFS and Spark. If the demo jobs are included, it also runs the article's calculator on Spark.
-	Spark bool
+	// With names the optional components to add. If the demo jobs are included, each may add a job too.
+	With []string
 	// Demo adds a topic, a producer and a calculator. Container stacks and the article's cluster always include
 	// them.
 	Demo bool
@@ -91,7 +91,7 @@ func (d Draft) YAML(name string) ([]byte, error) {
 	var b bytes.Buffer
 	err = draftTemplate.Execute(&b, map[string]any{
 		"Stack": name, "Name": d.name(name), "Machines": machines, "SSH": d.SSH, "Own": d.Containers == 0, "There": existing, "Sections": sections,
-		"Article": d.Article, "KRaft": d.KRaft, "Spark": d.Spark, "Controllers": controllers, "Demo": !existing && (d.Demo || d.Article || d.Containers > 0), "Subnet": subnetKey(subnet),
+		"Article": d.Article, "KRaft": d.KRaft, "Presets": d.presets(existing), "Controllers": controllers, "Demo": !existing && (d.Demo || d.Article || d.Containers > 0), "Subnet": subnetKey(subnet),
 		"Page": d.Containers > 0 && !d.Closed, "First": machines[0].Name, "Second": machines[min(1, len(machines)-1)].Name, "Third": machines[min(2, len(machines)-1)].Name,
 	})
 	return b.Bytes(), err
@@ -217,7 +217,7 @@ log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transa
       mode: kraft
       version: 4.4.0
       tls: {}
-      {{- if and .Own (not .Spark)}}
+      {{- if and .Own (not .Presets.Unauthenticated)}}
       # Clients must authenticate. Declare their ACLs under users (see docs/users.md).
       security: {}
       {{- end}}
@@ -231,19 +231,14 @@ log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transa
       config: {{"{"}}{{template "small"}}{{"}"}}
       jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa"
 {{end}}
-{{- if not (or .There .Article)}}    monitoring: {}
-{{end}}
-{{- if .Spark}}    # Spark jobs store their state in HDFS.
-    hdfs: {}
-    spark: {{if .Own}}{}{{else}}{cores: 2, memory: 1g}{{end}}
-{{end}}
+{{- .Presets.Sections}}
 {{- if .Demo}}    topics:
       - {name: user-behavior-topic, partitions: 3}
     jobs:
       - {name: producer, kind: producer, machine: {{yaml .First}}, topic: user-behavior-topic}
       - {name: popularity, kind: popularity, machine: {{yaml .Second}}, topic: user-behavior-topic{{if .Page}}, http: {}{{end}}}
-{{- if .Spark}}
-      - {name: spark, kind: spark, machine: {{yaml .Third}}, topic: user-behavior-topic}
+{{- range .Presets.DemoJobs}}
+      - {name: {{.}}, kind: {{.}}, machine: {{yaml $.Third}}, topic: user-behavior-topic}
 {{- end}}
 {{end}}`))
 

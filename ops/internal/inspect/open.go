@@ -9,41 +9,47 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"weir/infra/stack"
+	"weir/ops/internal/components"
+	"weir/ops/internal/components/descriptor"
 	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/top"
 	"weir/provision/hint"
-	"weir/provision/remote"
-	"weir/provision/spark"
 )
 
 func (a commands) openCommand() *cobra.Command {
 	var job string
 	var port int
 	var noBrowser bool
+	withUI := slices.DeleteFunc(components.All(), func(c descriptor.Component) bool { return c.WebUI == nil })
+	var names, titles []string
+	help := ""
+	for _, one := range withUI {
+		names, titles, help = append(names, one.Name), append(titles, one.Title), help+"\n\n"+one.WebUI.Help
+	}
+	title := strings.Join(titles, " or ")
 	c := &cobra.Command{
-		Use:   "open [spark]",
-		Short: "Open the web UI of the popularity calculator or of Spark",
+		Use:   "open [" + strings.Join(names, "|") + "]",
+		Short: "Open the web UI of the popularity calculator or of " + title,
 		Long: `Print the URL of a calculator's web UI, and open it in a browser if this host has a desktop. If the
 UI requires a token, the URL is a single-use link that expires after ten minutes. You can open the
 link yourself or share it.
 
 If the UI listens only on its own machine or is unreachable from this host, it is forwarded to a
-local port over SSH until you press Ctrl-C.
-
-"ops open spark" forwards the Spark master's web UI in the same way. It links to the UIs of the
-workers and jobs. Use --job to go directly to a job's batches, executors and queries.`,
+local port over SSH until you press Ctrl-C.` + help,
 		Args:      cobra.MatchAll(cobra.MaximumNArgs(1), cobra.OnlyValidArgs),
-		ValidArgs: []string{sparkConsole},
+		ValidArgs: names,
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				return a.openSpark(c.Context(), job, port, !noBrowser)
+				return a.openComponent(c.Context(), withUI[slices.Index(names, args[0])], job, port, !noBrowser)
 			}
 			return a.withCalculator(c.Context(), job, func(ctx context.Context, _ *connection.Session, calculator top.Calculator) error {
 				if calculator.Job.MetricsAddress == "" {
@@ -66,48 +72,33 @@ workers and jobs. Use --job to go directly to a job's batches, executors and que
 			})
 		},
 	}
-	c.Flags().StringVar(&job, "job", "", "name of the calculator (if there are several) or the Spark job to open")
+	c.Flags().StringVar(&job, "job", "", "name of the calculator (if there are several) or the "+title+" job to open")
 	c.Flags().IntVar(&port, "port", 0, "local `port` for a web UI that is forwarded over SSH (default: any free port)")
 	c.Flags().BoolVar(&noBrowser, "no-browser", false, "print the URL without opening a browser")
 	return c
 }
 
-// sparkConsole is the argument to ops open that selects the Spark UI.
-const sparkConsole = "spark"
-
-// openSpark forwards the web UI of Spark's master or of a job's driver. These UIs have no authentication, so
-// they listen only on their machine's loopback interface.
-func (a commands) openSpark(ctx context.Context, job string, port int, browser bool) error {
+// openComponent forwards a component's web UI until ctx is done.
+func (a commands) openComponent(ctx context.Context, one descriptor.Component, job string, port int, browser bool) error {
 	s, err := a.Unguarded(ctx)
 	if err != nil {
 		return err
 	}
 	defer s.Close() //nolint:errcheck // best-effort cleanup
-	if s.Cluster.Spark == nil {
-		return exit.Usage(fmt.Errorf("cluster %s does not include Spark", s.Cluster.Name))
+	if !one.Declared(s.Cluster) {
+		return exit.Usage(fmt.Errorf("cluster %s does not include %s", s.Cluster.Name, one.Title))
 	}
-	pages, path := &consoles{cluster: s.Cluster, on: func(machine string) remote.Dialer { return s.On(machine) }}, "/"
-	if job != "" {
-		found, err := s.Cluster.Job(job)
-		if err != nil {
-			return exit.Usage(err)
-		}
-		if found.Console == "" {
-			return exit.Usage(fmt.Errorf("job %s does not run on Spark", job))
-		}
-		id, err := spark.AppOf(ctx, s.On(found.Machine), found.Console)
-		if err != nil {
-			return err
-		}
-		path = pathOf(id)
+	handler, path, err := one.WebUI.Proxy(ctx, s, job)
+	if err != nil {
+		return err
 	}
 	listener, err := a.listen(port)
 	if err != nil {
 		return err
 	}
-	a.Console.Note("forwarding the Spark UI over SSH; press Ctrl-C to stop")
+	a.Console.Note("forwarding the " + one.Title + " UI over SSH; press Ctrl-C to stop")
 	a.browse("http://"+listener.Addr().String()+path, browser)
-	server := &http.Server{Handler: pages.handler(), ReadHeaderTimeout: readHeaderTimeout}
+	server := &http.Server{Handler: handler, ReadHeaderTimeout: readHeaderTimeout}
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
 	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
 		return err

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"weir/infra/stack"
 	"weir/ops/internal/app"
+	"weir/ops/internal/components"
 	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/verify"
@@ -22,16 +22,15 @@ import (
 // first, and a Java tool can take 20 s just to start on a busy host.
 const settleTimeout = 90 * time.Second
 
-// sparkTimeout replaces settleTimeout if a job runs on Spark, because the driver and each executor load
-// thousands of classes before the first batch.
-const sparkTimeout = 4 * time.Minute
-
 // Settling returns how long c may take to become healthy after a change.
 func Settling(c inventory.Cluster) time.Duration {
-	if slices.ContainsFunc(c.Jobs, func(j inventory.Job) bool { return j.Kind == stack.OnSpark }) {
-		return sparkTimeout
+	limit := settleTimeout
+	for _, j := range c.Jobs {
+		if jobs := components.JobsOf(j.Kind); jobs != nil {
+			limit = max(limit, jobs.SettleTimeout)
+		}
 	}
-	return settleTimeout
+	return limit
 }
 
 // VerifySettled verifies a cluster after an up and prints the report. It elects preferred leaders and retries

@@ -6,11 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
+	"weir/ops/internal/components"
 	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/machines/roll"
@@ -36,6 +39,7 @@ type rollFlags struct {
 
 func (a commands) rollCommand() *cobra.Command {
 	var f rollFlags
+	instead := app.ComponentFlags{}
 	c := &cobra.Command{
 		Use:   "roll",
 		Short: "Restart the brokers one at a time, without losing or rejecting writes",
@@ -51,13 +55,7 @@ what was done, run ops runs show last.
 With --controllers, dedicated controllers are also restarted, before the brokers. To restart only
 controllers, pass their node ids to --only, or their machine names if those machines have no broker.
 
-With --hdfs, the HDFS servers are restarted instead. Each DataNode is restarted once all others are
-live and it does not hold the only replica of any block. The NameNode is restarted last.
-
-With --spark, the Spark master is restarted instead, followed by the workers. Each worker is
-restarted once all others are registered and every job has executors.
-
-With --reboot, the machines are rebooted in the same order, using the health checks of every server
+` + componentHelp() + `With --reboot, the machines are rebooted in the same order, using the health checks of every server
 on each machine. Before the next reboot, the machine must be reachable over SSH, and all of its weir
 services must be running and have rejoined the cluster. Machines that have rebooted since the
 rolling reboot began are skipped.`,
@@ -71,6 +69,9 @@ rolling reboot began are skipped.`,
 			if f.IfRequired && !f.Reboot {
 				return exit.Usage(errors.New("--if-required requires --reboot"))
 			}
+			if names := instead.Names(); len(names) > 0 {
+				f.Component = names[0] // the flags are mutually exclusive
+			}
 			return a.roll(c.Context(), f)
 		},
 	}
@@ -80,12 +81,15 @@ rolling reboot began are skipped.`,
 	_ = c.RegisterFlagCompletionFunc("only", a.CompleteMachine)
 	flags.BoolVar(&f.ZooKeeper, "zookeeper", false, "also restart the ZooKeeper ensemble, before the brokers (leader last)")
 	flags.BoolVar(&f.Controllers, "controllers", false, "also restart dedicated controllers, before the brokers (leader last)")
-	flags.BoolVar(&f.HDFS, "hdfs", false, "restart HDFS instead of Kafka: the DataNodes, then the NameNode")
-	flags.BoolVar(&f.Spark, "spark", false, "restart Spark instead of Kafka: the master, then the workers")
+	var exclusive []string
+	for _, one := range components.Restartable() {
+		instead.Add(flags, one.Name, one.Restart.Usage)
+		exclusive = append(exclusive, one.Name)
+	}
 	flags.BoolVar(&f.Reboot, "reboot", false, "reboot the machines instead of restarting services")
 	flags.BoolVar(&f.IfRequired, "if-required", false, "with --reboot: only machines that are not running their newest installed kernel, or for which /run/reboot-required or needs-restarting requests a reboot")
 	for _, other := range []string{"zookeeper", "controllers"} {
-		c.MarkFlagsMutuallyExclusive("hdfs", "spark", "reboot", other)
+		c.MarkFlagsMutuallyExclusive(slices.Concat(exclusive, []string{"reboot", other})...)
 	}
 	flags.StringVar(&f.Reason, "reason", "", "reason for the restart, recorded in the run log")
 	flags.BoolVar(&f.Anew, "no-resume", false, "start over instead of resuming an unfinished rolling restart")
@@ -95,6 +99,38 @@ rolling reboot began are skipped.`,
 	flags.BoolVarP(&f.yes, "yes", "y", false, "skip the confirmation prompt")
 	f.format = app.OutputFlag(c)
 	return c
+}
+
+// componentHelp returns a paragraph of help for each component's flag.
+func componentHelp() (text string) {
+	for _, c := range components.Restartable() {
+		text += c.Restart.Help + "\n\n"
+	}
+	return text
+}
+
+// resumeCommand returns the command that resumes this rolling restart, with the same servers and gates. It omits
+// --no-resume, which would start over.
+func (f rollFlags) resumeCommand() string {
+	command := "ops roll"
+	for _, flag := range []struct {
+		set  bool
+		text string
+	}{
+		{f.Component != "", f.Component},
+		{f.ZooKeeper, "zookeeper"},
+		{f.Controllers, "controllers"},
+		{f.Reboot, "reboot"},
+		{f.IfRequired, "if-required"},
+		{len(f.Only) > 0, "only " + remote.Quote(strings.Join(f.Only, ","))},
+		{f.underReplicated, "allow-under-replicated"},
+		{f.Timeout != rollout.DefaultTimeout, "timeout " + f.Timeout.String()},
+	} {
+		if flag.set {
+			command += " --" + flag.text
+		}
+	}
+	return command
 }
 
 func (a commands) roll(ctx context.Context, f rollFlags) error {
@@ -113,7 +149,7 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 	}
 	var log *runlog.Log // set once the run has started
 	var brokers *roll.Brokers
-	if !f.HDFS && !f.Spark && !(f.Reboot && s.Cluster.Kafka == nil) {
+	if f.Component == "" && !(f.Reboot && s.Cluster.Kafka == nil) {
 		if s.Cluster.Kafka == nil {
 			return exit.Usage(connection.ErrNoKafka)
 		}
@@ -151,10 +187,10 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 		log = l
 		log.Hide(s.Cluster.Secrets()...)
 		if brokers == nil {
-			return a.runRoll(ctx, s, plan, f.Options, nil, log)
+			return a.runRoll(ctx, s, plan, f, nil, log)
 		}
 		return a.WithReceipt(ctx, s.Cluster.Kafka, brokers.Admin, nil, log, a.Println, func(w *probe.Probe) error {
-			return a.runRoll(ctx, s, plan, f.Options, w, log)
+			return a.runRoll(ctx, s, plan, f, w, log)
 		})
 	})
 }
@@ -193,25 +229,25 @@ func (a commands) confirmRoll(plan roll.Plan, yes bool) error {
 	return err
 }
 
-func (a commands) runRoll(ctx context.Context, s *connection.Session, plan roll.Plan, o roll.Options, w fleet.Witness, log *runlog.Log) error {
+func (a commands) runRoll(ctx context.Context, s *connection.Session, plan roll.Plan, f rollFlags, w fleet.Witness, log *runlog.Log) error {
 	// Use a separate pool, because the session's short timeouts are meant for interactive queries.
 	pool := remote.NewPool()
 	defer pool.Close() //nolint:errcheck // best-effort cleanup
 	progress := a.Console.NewProgress()
 	defer progress.Beat("checking the servers")()
-	resumeCmd, done := "ops roll", phrase.Count(plan.Restarts(), "server")+" restarted"
+	done := phrase.Count(plan.Restarts(), "server") + " restarted"
 	if plan.Reboots() {
-		resumeCmd, done = "ops roll --reboot", phrase.Count(plan.Restarts(), "machine")+" rebooted"
+		done = phrase.Count(plan.Restarts(), "machine") + " rebooted"
 	}
-	err := roll.Run(ctx, &fleet.Fleet{Pool: pool, Holder: runlog.Begin{}.WithCurrentProcess().Holder()}, s, plan, o, observe(progress, w, log))
+	err := roll.Run(ctx, &fleet.Fleet{Pool: pool, Holder: runlog.Begin{}.WithCurrentProcess().Holder()}, s, plan, f.Options, observe(progress, w, log))
 	for _, failed := range runlog.Failures(err) {
 		log.Write(runlog.Entry{Failure: &failed})
 	}
 	if ctx.Err() != nil {
-		return hint.Wrap(errors.New("the rolling restart was interrupted"), "to resume, rerun `%s` with the same flags", resumeCmd)
+		return hint.Wrap(errors.New("the rolling restart was interrupted"), "to resume, rerun `%s`", f.resumeCommand())
 	}
 	if err != nil {
-		return hint.Wrap(err, "fix the problem, then rerun `%s` with the same flags to resume", resumeCmd)
+		return hint.Wrap(err, "fix the problem, then rerun `%s` to resume", f.resumeCommand())
 	}
 	fmt.Fprintf(a.Console.Out, "cluster %s: %s in %s; %s\n",
 		plan.Cluster, done, table.Seconds(progress.Elapsed().Seconds()), plan.Outcome())

@@ -13,6 +13,7 @@ import (
 
 	"weir/infra/stack"
 	"weir/ops/internal/drive"
+	"weir/provision/catalog"
 	"weir/provision/hint"
 	"weir/provision/release"
 	"weir/provision/remote"
@@ -23,10 +24,11 @@ func (a commands) fetchCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "fetch",
 		Short: "Download a stack's software for offline installation",
-		Long: `Download all software that the stack's machines run (Kafka, ZooKeeper, HDFS, Spark and the job
-binaries) into one directory, and verify the checksum of each file. All files are listed in
-SHA256SUMS. If $WEIR_FETCHED points to that directory, on this host or another one, ops preview and
-ops up do not download any software.
+		Long: `Download all software that the stack's machines run into one directory, and verify the checksum of
+each file. All files are listed in SHA256SUMS. If $WEIR_FETCHED points to that directory, on this
+host or another one, ops preview and ops up do not download any software.
+
+This covers ` + softwareTitles() + ` and the job binaries.
 
 The directory does not include ops itself or OS packages such as Java. The command lists those
 packages; machines that are missing one need access to a package repository.`,
@@ -47,6 +49,17 @@ packages; machines that are missing one need access to a package repository.`,
 	}
 	c.Flags().StringVar(&to, "to", "weir-fetched", "destination directory; existing files are kept")
 	return c
+}
+
+// softwareTitles lists the components that have software to download.
+func softwareTitles() string {
+	titles := []string{"Kafka", "ZooKeeper"} // the stack file selects their release
+	for _, c := range catalog.Components() {
+		if c.Release != nil {
+			titles = append(titles, c.Title)
+		}
+	}
+	return strings.Join(titles, ", ")
 }
 
 func (a commands) fetch(ctx context.Context, p drive.Project, config stack.Config, to string) error {

@@ -5,10 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"weir/ops/internal/app"
+	"weir/ops/internal/components"
+	"weir/ops/internal/components/descriptor"
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
@@ -23,7 +27,8 @@ type initFlags struct {
 	jump               string
 	agent, scan, force bool
 	article, demo      bool
-	zookeeper, spark   bool
+	zookeeper          bool
+	with               app.ComponentFlags
 	// noZooKeeper is true if --zookeeper=false was given explicitly. Container stacks use ZooKeeper otherwise.
 	noZooKeeper bool
 }
@@ -75,7 +80,12 @@ up to five brokers run in combined mode, and larger ones get three dedicated con
 	c.Flags().BoolVar(&f.demo, "demo", false, "add a demo topic, a user behavior producer and a page popularity calculator; implied by --containers and --article")
 	c.Flags().BoolVar(&f.zookeeper, "zookeeper", false, "use Kafka 3.9 with ZooKeeper instead of KRaft; implied by --article, and by --containers unless set to false")
 	c.Flags().IntVar(&f.containers, "containers", 0, "number of containers to create on this host and use as machines")
-	c.Flags().BoolVar(&f.spark, "spark", false, "add HDFS and Spark; with --demo, also run the popularity calculator on Spark")
+	f.with = app.ComponentFlags{}
+	for _, one := range components.All() {
+		if one.Preset != nil && one.Preset.Usage != "" {
+			f.with.Add(c.Flags(), one.Name, one.Preset.Usage)
+		}
+	}
 	f.addSSHFlags(c)
 	f.addForceFlag(c)
 	return c
@@ -91,17 +101,19 @@ const maxContainers = 50
 
 // draft returns the stack that the flags describe. It prompts for the machines if none were given.
 func (a commands) draft(ctx context.Context, p drive.Project, f initFlags) (draft.Draft, error) {
+	with := slices.DeleteFunc(components.All(), func(c descriptor.Component) bool { return !slices.Contains(f.with.Names(), c.Name) })
 	switch {
 	case f.containers < 0 || f.containers > maxContainers:
 		return draft.Draft{}, exit.Usage(fmt.Errorf("--containers must be between 1 and %[2]d, got %[1]d", f.containers, maxContainers))
-	case f.spark && f.article:
-		return draft.Draft{}, exit.Usage(errors.New("--spark and --article cannot be combined: Spark requires Kafka 0.10 or later, but the article uses 0.8.2.1"))
+	case len(with) > 0 && f.article:
+		return draft.Draft{}, exit.Usage(fmt.Errorf("--%s and --article cannot be combined: %s requires Kafka %s or later, but the article uses 0.8.2.1",
+			with[0].Name, with[0].Title, with[0].Preset.OldestKafka))
 	case f.noZooKeeper && f.article:
 		return draft.Draft{}, exit.Usage(errors.New("--article requires ZooKeeper"))
 	case f.containers > 0 && len(f.machines) > 0:
 		return draft.Draft{}, exit.Usage(errors.New("--containers and --machine cannot be combined"))
 	case f.containers > 0:
-		return draft.Draft{Containers: f.containers, Article: f.article, KRaft: f.spark || f.noZooKeeper, Spark: f.spark}, nil
+		return draft.Draft{Containers: f.containers, Article: f.article, KRaft: len(with) > 0 || f.noZooKeeper, With: f.with.Names()}, nil
 	}
 	if len(f.machines) == 0 {
 		if err := a.promptMachines(&f); err != nil {
@@ -113,7 +125,7 @@ func (a commands) draft(ctx context.Context, p drive.Project, f initFlags) (draf
 			"pass --scan to fetch the keys and review their fingerprints, or pass --known-hosts FILE"))
 	}
 	f.key, f.known = fromRoot(p, f.key), fromRoot(p, f.known)
-	d := draft.Draft{SSH: sshFlags(f, localUser()), Article: f.article, Demo: f.demo, KRaft: !f.zookeeper, Spark: f.spark}
+	d := draft.Draft{SSH: sshFlags(f, localUser()), Article: f.article, Demo: f.demo, KRaft: !f.zookeeper, With: f.with.Names()}
 	for i, text := range f.machines {
 		d.Machines = append(d.Machines, machineFlag(i, a.Stack, text))
 	}

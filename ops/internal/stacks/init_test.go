@@ -25,7 +25,7 @@ func TestInit_AllDraftsAreValid(t *testing.T) {
 	try := func(f initFlags) {
 		d, err := commands{&app.App{Stack: "demo"}}.draft(t.Context(), drive.Project{Root: "/p"}, f)
 		if err != nil {
-			if !f.article || !f.spark && !f.noZooKeeper {
+			if !f.article || len(f.with.Names()) == 0 && !f.noZooKeeper {
 				t.Errorf("%+v: got %v", f, err)
 			}
 			return
@@ -50,7 +50,7 @@ func TestInit_AllDraftsAreValid(t *testing.T) {
 		}
 		for options := range 1 << 5 {
 			has := func(n int) bool { return options>>n&1 == 1 }
-			f := initFlags{article: has(0), spark: has(1), demo: has(2), zookeeper: has(3), noZooKeeper: has(4) && !has(3)}
+			f := initFlags{article: has(0), with: app.ComponentFlags{"spark": new(has(1))}, demo: has(2), zookeeper: has(3), noZooKeeper: has(4) && !has(3)}
 			f.containers = machines
 			try(f)
 			f.containers, f.machines, f.known, f.key = 0, own, "~/.ssh/known_hosts", "~/.ssh/id_ed25519"

@@ -4,9 +4,10 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"time"
 
 	"weir/infra/stack"
+	"weir/ops/internal/components"
+	"weir/ops/internal/components/descriptor"
 	"weir/ops/internal/connection"
 	"weir/ops/internal/draft"
 	"weir/ops/internal/drive"
@@ -54,11 +55,15 @@ func (a commands) printNext(ctx context.Context, s *drive.Stack, c inventory.Clu
 			fmt.Fprintf(out, "popular pages       %s\n", pageOf(j, option))
 		}
 	}
-	if c.Spark != nil {
-		fmt.Fprintf(out, "Spark web UI        `ops open spark%s`\n", option)
+	deployed := descriptor.Deployed{
+		Cluster: c, StackOption: option, Failing: status.Failing,
+		Open: func(ctx context.Context) (*connection.Session, error) { return connection.Open(ctx, c, a.Connection()) },
 	}
-	if c.Monitoring != nil {
-		fmt.Fprintf(out, "monitoring          %s\n", a.alerts(ctx, c))
+	for _, one := range components.All() {
+		if one.Next != nil && one.Declared(c) {
+			label, text := one.Next(ctx, deployed)
+			fmt.Fprintf(out, "%-19s %s\n", label, text)
+		}
 	}
 	fmt.Fprintf(out, "status              `ops status%s`\n", option)
 	fmt.Fprintf(out, "health check        `ops verify%s`\n", option)
@@ -89,31 +94,6 @@ func clientFiles(c inventory.Cluster, option string, logins map[string]stack.Log
 		return "user " + unknown[0] + " has two passwords, but neither is in the stack's state; " + access.RevokeUnusedHint(unknown[0])
 	}
 	return "add a user first with `ops user add" + option + " NAME --write TOPIC`"
-}
-
-// prometheusStart is an upper bound on the time that Prometheus takes to respond after starting.
-const prometheusStart = 10 * time.Second
-
-// alerts returns a summary of the configured and firing alerts, and where to view them.
-func (a commands) alerts(ctx context.Context, c inventory.Cluster) string {
-	ctx, cancel := context.WithTimeout(ctx, prometheusStart)
-	defer cancel()
-	s, err := connection.Open(ctx, c, a.Connection())
-	if err != nil {
-		return err.Error()
-	}
-	defer s.Close() //nolint:errcheck // read-only; a close error is harmless
-	for {
-		found := status.Alerts(ctx, s)
-		if found.Error == "" || ctx.Err() != nil {
-			return found.String()
-		}
-		select {
-		case <-ctx.Done():
-			return found.String()
-		case <-time.After(prometheusStart / 20):
-		}
-	}
 }
 
 // pageOf returns the URL of a calculator's web page, or the command that opens it.

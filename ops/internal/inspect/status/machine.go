@@ -97,6 +97,24 @@ func Machines(ctx context.Context, s *connection.Session) []Machine {
 	return parallel.Map(s.Cluster.Machines, func(m inventory.Machine) Machine { return probeMachine(ctx, s, m) })
 }
 
+// Failing probes a machine, and reports whether a service on it is known to be stopped or crash-looping.
+func Failing(ctx context.Context, s *connection.Session, machine, service string) bool {
+	m, err := s.Cluster.Machine(machine)
+	return err == nil && failing([]Machine{probeMachine(ctx, s, m)}, service)
+}
+
+// failing reports whether a service is known to be stopped or crash-looping on any of the machines.
+func failing(machines []Machine, service string) bool {
+	for _, m := range machines {
+		for _, v := range m.Services {
+			if v.Component == service && v.Known && (v.Down() || v.Restarting()) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 func probeMachine(ctx context.Context, s *connection.Session, m inventory.Machine) Machine {
 	ctx, cancel := timeout.Limit(ctx, machineTimeout)
 	defer cancel()

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"weir/ops/internal/components/monitoring"
 	"weir/ops/internal/connection"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
@@ -61,8 +62,8 @@ func TestMonitoring_ExporterDown(t *testing.T) {
 	betweenCrashes.Restarts = 20
 	crashed.Active, crashed.Sub, crashed.PID = "activating", "auto-restart", 0
 	for service, trusted := range map[Service]bool{exporter: true, betweenCrashes: false, crashed: false} {
-		var m Monitoring
-		m.checkExporter([]Machine{{Services: []Service{service}}})
+		m := &monitoring.Status{}
+		(&Components{Monitoring: m}).checkExporter([]Machine{{Services: []Service{service}}})
 		if strings.Contains(m.String(), "0 firing") != trusted {
 			t.Errorf("%+v: got %q, want a count of firing alerts: %t", service, m, trusted)
 		}

@@ -24,12 +24,9 @@ type Status struct {
 	Machines  []Machine  `json:"machines"`
 	ZooKeeper *ZooKeeper `json:"zookeeper,omitempty"`
 	Kafka     *Kafka     `json:"kafka,omitempty"`
-	HDFS      *HDFS      `json:"hdfs,omitempty"`
-	Spark     *Spark     `json:"spark,omitempty"`
-	// Monitoring holds the firing alerts. It is omitted if the cluster has no Prometheus server.
-	Monitoring *Monitoring `json:"monitoring,omitempty"`
-	Topics     []Topic     `json:"topics"`
-	Jobs       []Job       `json:"jobs"`
+	Components
+	Topics []Topic `json:"topics"`
+	Jobs   []Job   `json:"jobs"`
 	// Reassignments lists the partitions whose replicas are moving.
 	Reassignments []Reassignment `json:"reassignments,omitempty"`
 	// RaftCertificates has the restart deadline of each running node whose controller listener uses TLS.
@@ -66,10 +63,10 @@ func Collect(ctx context.Context, s *connection.Session) Status {
 	wg.Go(func() { st.RaftCertificates, _ = RaftCertificates(ctx, s) }) // Machines reports unreachable machines
 	var usage diskUsage
 	wg.Go(func() { usage = queryDiskUsage(ctx, s) })
-	wg.Go(func() { st.HDFS = fileSystem(ctx, s) })
-	wg.Go(func() { st.Spark = workers(ctx, s) })
+	for _, one := range st.sections() {
+		wg.Go(func() { one.collect(ctx, s) })
+	}
 	wg.Go(func() { st.Jobs = collectJobs(ctx, s) })
-	wg.Go(func() { st.Monitoring = queryAlerts(ctx, s) })
 	wg.Wait()
 	for i := range st.Jobs {
 		st.Jobs[i].fillService(st.Machines)
@@ -81,7 +78,7 @@ func Collect(ctx context.Context, s *connection.Session) Status {
 	}
 	st.Reassignments = reassignmentsOf(reassignments, st.Kafka, usage.disks)
 	st.markStoppedControllers()
-	st.Monitoring.checkExporter(st.Machines)
+	st.checkExporter(st.Machines)
 	st.Away, st.LittleSpace = st.unavailable(), st.lowSpace()
 	st.Seconds = time.Since(started).Seconds()
 	return st

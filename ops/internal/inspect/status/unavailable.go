@@ -54,17 +54,8 @@ func (s Status) unavailable() []string {
 			}
 		}
 	}
-	if s.HDFS != nil {
-		for _, d := range s.HDFS.DataNodes {
-			if s.HDFS.Error == "" && !d.Live {
-				add("DataNode on %s", d.Machine)
-			}
-		}
-	}
-	if s.Spark != nil {
-		for _, machine := range s.Spark.Unregistered {
-			add("Spark worker on %s", machine)
-		}
+	for _, c := range s.present() {
+		away = append(away, c.Unavailable()...)
 	}
 	for _, t := range s.Topics {
 		if t.Declared && !t.Exists && !s.noBrokerResponded() {

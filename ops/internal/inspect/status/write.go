@@ -43,17 +43,10 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 	if len(s.Reassignments) > 0 {
 		blocks = append(blocks, reassignmentBlock(s.Reassignments, style))
 	}
-	if s.HDFS != nil {
-		fmt.Fprintln(&out, s.HDFS.text())
-		blocks = append(blocks, fileSystemBlock(*s.HDFS, style))
-	}
-	if s.Spark != nil {
-		fmt.Fprintln(&out, s.Spark.text())
-	}
-	if m := s.Monitoring; m != nil {
-		fmt.Fprintln(&out, m)
-		if len(m.Firing) > 0 {
-			blocks = append(blocks, alertBlock(*m, style))
+	for _, c := range s.present() {
+		fmt.Fprintln(&out, c)
+		if t := c.Table(style); t != nil {
+			blocks = append(blocks, t)
 		}
 	}
 	if len(s.Jobs) > 0 {

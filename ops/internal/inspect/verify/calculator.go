@@ -10,6 +10,7 @@ import (
 
 	"github.com/IBM/sarama"
 
+	"weir/ops/internal/components"
 	"weir/ops/internal/inspect/verify/recount"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/topics/records"
@@ -22,8 +23,6 @@ const (
 	// calculatorMargin allows for a commit, its publication and the arrival of new messages, which the
 	// article's producer sends every 5 s.
 	calculatorMargin = 8 * time.Second
-	// sparkMargin replaces calculatorMargin for Spark jobs, whose batches take several seconds each.
-	sparkMargin = 16 * time.Second
 	// recountLimit is the maximum number of records recounted per partition. That takes a few seconds and puts
 	// negligible load on the cluster.
 	recountLimit = 100_000
@@ -50,8 +49,8 @@ func checkCalculator(ctx context.Context, c *checker, job inventory.Job, r *reco
 	}
 	w := &recount.Watch{Job: job, Input: input, Spans: recount.NewSpans(input.Start, recountLimit), Fed: c.hasProducer(job.Topic)}
 	margin := calculatorMargin
-	if job.Kind == kindSpark {
-		margin = sparkMargin
+	if jobs := components.JobsOf(job.Kind); jobs != nil {
+		margin = jobs.PublishMargin
 	}
 	limit := seconds(job.IntervalSeconds, calculatorInterval)*2 + c.scaled(margin)
 	if err := w.Follow(ctx, client, limit); err != nil {

@@ -89,7 +89,7 @@ func (c *checker) evalClocks(all []clockSample) (f []report.Finding, widest time
 		if max(skew.Abs()-uncertainty, 0) > skewLimit {
 			f = append(f, report.Finding{
 				Machine: t.machine, Found: fmt.Sprintf("%s is %s the other clocks (+/- %s)", t.name, skewOf(skew), roundSkew(uncertainty)),
-				Expected: "a clock skew of at most " + skewLimit.String(), Next: sshTo(c.machine(t.machine), "timedatectl"),
+				Expected: "a clock skew of at most " + skewLimit.String(), Next: report.SSHTo(c.machine(t.machine), "timedatectl"),
 			})
 		}
 	}

@@ -12,16 +12,16 @@ import (
 	"weir/ops/internal/topics/records"
 )
 
-// compareEngines compares the results that Spark jobs and Go calculators have published for the same topic.
-// watches holds each job's observed results, or nil if a job has none.
+// compareEngines compares the results that Go calculators and calculators of other kinds have published for the
+// same topic. watches holds each job's observed results, or nil if a job has none.
 func (c *checker) compareEngines(ctx context.Context, watches []*recount.Watch, r *recorder) {
-	for _, onSpark := range watches {
+	for _, other := range watches {
 		for _, inGo := range watches {
-			if onSpark == nil || inGo == nil || onSpark.Job.Kind != kindSpark || inGo.Job.Kind != kindCalculator || onSpark.Job.Topic != inGo.Job.Topic {
+			if other == nil || inGo == nil || other.Job.Kind == kindCalculator || inGo.Job.Kind != kindCalculator || other.Job.Topic != inGo.Job.Topic {
 				continue
 			}
 			if client, err := c.Client(ctx); err == nil { // checkCalculator has already reported any error
-				c.compareTotals(ctx, client, onSpark, inGo, r)
+				c.compareTotals(ctx, client, other, inGo, r)
 			}
 		}
 	}

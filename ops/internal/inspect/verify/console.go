@@ -100,7 +100,7 @@ func (c *checker) noConsole(failed []error) (f []report.Finding) {
 	for i, name := range brokerMachines(c.cluster) {
 		f = append(f, report.Finding{
 			Machine: name, Found: "unreachable over SSH", Expected: "an SSH connection to run Kafka's console tools",
-			Next: sshTo(c.machine(name), ""),
+			Next: report.SSHTo(c.machine(name), ""),
 		}.WithCause(failed[i], report.SomeMachine))
 	}
 	return f
@@ -236,7 +236,7 @@ func (c *checker) evalTrip(t *trip) []report.Finding {
 	finding := func(machine, found string, err error) []report.Finding {
 		f := report.Finding{
 			Machine: machine, Found: found, Expected: expected,
-			Next: sshTo(c.machine(machine), connection.Tool(c.cluster, "kafka-topics.sh", "--describe", "--topic", ProbeTopic)),
+			Next: report.SSHTo(c.machine(machine), connection.Tool(c.cluster, "kafka-topics.sh", "--describe", "--topic", ProbeTopic)),
 		}.WithCause(err, report.AllBrokers)
 		if timedOut(err) {
 			f.Late = report.AllBrokers

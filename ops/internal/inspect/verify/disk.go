@@ -52,7 +52,7 @@ func (c *checker) evalDisks(states []observe.State, r *recorder) {
 		if s.Err == nil && len(s.Disks) < len(observe.NewProbe(c.cluster, s.Machine).Disks) {
 			r.fail(report.Finding{
 				Machine: s.Machine, Found: "a data directory does not exist or is inaccessible", Expected: "accessible ZooKeeper and Kafka data directories",
-				Next: sshTo(c.machine(s.Machine), "ls -ld "+remote.QuoteAll(dataDirs(observe.NewProbe(c.cluster, s.Machine))...)),
+				Next: report.SSHTo(c.machine(s.Machine), "ls -ld "+remote.QuoteAll(dataDirs(observe.NewProbe(c.cluster, s.Machine))...)),
 			})
 		}
 	}
@@ -70,7 +70,7 @@ func (c *checker) evalDisk(machine string, d observe.Disk) (f []report.Finding) 
 	add := func(expected, found string, args ...any) {
 		f = append(f, report.Finding{
 			Machine: machine, Found: fmt.Sprintf(found, args...), Expected: expected,
-			Next: sshTo(c.machine(machine), "df -h "+remote.Quote(d.Path)),
+			Next: report.SSHTo(c.machine(machine), "df -h "+remote.Quote(d.Path)),
 		})
 	}
 	want := status.MinFree(d.Component, d.Total)
@@ -108,7 +108,7 @@ func (c *checker) logDirsOf(ctx context.Context, name string) (f []report.Findin
 	add := func(found string, args ...any) {
 		f = append(f, report.Finding{
 			Machine: name, Found: fmt.Sprintf(found, args...), Expected: "all log directories online",
-			Next: logOf(c.machine(name), c.cluster.Kafka.Unit),
+			Next: report.LogOf(c.machine(name), c.cluster.Kafka.Unit),
 		})
 	}
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"weir/ops/internal/components"
 	"weir/ops/internal/inspect/verify/observe"
 	"weir/ops/internal/inspect/verify/recount"
 	"weir/ops/internal/inspect/verify/report"
@@ -47,8 +48,8 @@ func checkJobs(ctx context.Context, c *checker, r *recorder) {
 		case kindCalculator:
 			wg.Go(func() { watches[i] = checkCalculator(ctx, c, job, r) })
 			wg.Go(func() { checkPage(ctx, c, job, r) })
-		case kindSpark:
-			if job.SnapshotTopic != "" { // weir's own calculator rather than a user's program
+		default:
+			if components.JobsOf(job.Kind) != nil && job.SnapshotTopic != "" { // weir's own calculator rather than a user's program
 				wg.Go(func() { watches[i] = checkCalculator(ctx, c, job, r) })
 			}
 		}
@@ -68,12 +69,12 @@ func evalJob(c inventory.Cluster, job inventory.Job, states []observe.State) []r
 		if s.Err != nil {
 			return []report.Finding{report.Finding{
 				Machine: s.Machine, Found: fmt.Sprintf("cannot inspect job %s: %v", job.Name, s.Err),
-				Expected: "a response over SSH", Next: sshTo(declared, ""),
+				Expected: "a response over SSH", Next: report.SSHTo(declared, ""),
 			}.WithCause(s.Err, report.SomeMachine)}
 		}
 		if u, ok := s.Unit(job.Name); ok && stopped(u) {
 			found := fmt.Sprintf("job %s is stopped", job.Name)
-			if job.Kind == kindSpark { // a user's Spark program may exit on its own
+			if components.JobsOf(job.Kind) != nil { // a user's program may exit on its own
 				found += " or has exited on its own"
 			}
 			return []report.Finding{{Machine: s.Machine, Found: found, Expected: "a running job", Next: "`ops job start " + job.Name + "`"}}
@@ -98,10 +99,7 @@ func isStopped(job inventory.Job, states []observe.State) bool {
 
 // jobFinding returns a finding about a job on its machine.
 func (c *checker) jobFinding(job inventory.Job, expected, found string, args ...any) report.Finding {
-	return report.Finding{
-		Machine: job.Machine, Found: fmt.Sprintf("job %s: ", job.Name) + fmt.Sprintf(found, args...),
-		Expected: expected, Next: logOf(c.machine(job.Machine), job.Unit),
-	}
+	return report.JobFinding(c.cluster, job, expected, found, args...)
 }
 
 // seconds converts a declared interval to a duration, or returns fallback if none is declared.

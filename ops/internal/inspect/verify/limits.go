@@ -61,14 +61,14 @@ func (c *checker) evalLimits(s observe.State, u observe.Unit) (f []report.Findin
 	case p.Limit == 0:
 	case p.Limit < want:
 		add(fmt.Sprintf(" has an open file limit of %d", p.Limit), fmt.Sprintf("at least %d", want),
-			sshTo(c.machine(s.Machine), "systemctl cat "+u.Unit))
+			report.SSHTo(c.machine(s.Machine), "systemctl cat "+u.Unit))
 	case p.Files*100 > p.Limit*maxUsagePercent:
 		add(fmt.Sprintf(" uses %d of %d file descriptors", p.Files, p.Limit), fmt.Sprintf("at most %d%% of the open file limit", maxUsagePercent),
-			logOf(c.machine(s.Machine), u.Unit))
+			report.LogOf(c.machine(s.Machine), u.Unit))
 	}
 	if s.Maps > 0 && p.Maps*100 > s.Maps*maxUsagePercent {
 		add(fmt.Sprintf(" uses %d of %d memory maps", p.Maps, s.Maps), fmt.Sprintf("at most %d%% of vm.max_map_count", maxUsagePercent),
-			sshTo(c.machine(s.Machine), "sysctl vm.max_map_count"))
+			report.SSHTo(c.machine(s.Machine), "sysctl vm.max_map_count"))
 	}
 	return f
 }
@@ -80,7 +80,7 @@ func (c *checker) unprobedMachines(states []observe.State) (f []report.Finding) 
 		if s.Err != nil {
 			f = append(f, report.Finding{
 				Machine: s.Machine, Found: "cannot inspect the machine: " + strings.TrimPrefix(s.Err.Error(), "machine "+s.Machine+" "),
-				Expected: "a response over SSH", Next: sshTo(c.machine(s.Machine), ""),
+				Expected: "a response over SSH", Next: report.SSHTo(c.machine(s.Machine), ""),
 			}.WithCause(s.Err, report.SomeMachine))
 		}
 	}

@@ -99,7 +99,7 @@ func (c *checker) dialFromHere(ctx context.Context, advertised map[string]status
 			b := advertised[addresses[i]]
 			r.fail(report.Finding{
 				Machine: b.Machine, Found: fmt.Sprintf("broker %d at %s is unreachable from this host although other brokers are reachable: %v", b.ID, addresses[i], err),
-				Expected: "a successful connection", Next: sshTo(c.machine(b.Machine), "iptables-save; nft list ruleset"),
+				Expected: "a successful connection", Next: report.SSHTo(c.machine(b.Machine), "iptables-save; nft list ruleset"),
 			})
 		}
 	}
@@ -129,7 +129,7 @@ func (c *checker) dialFrom(ctx context.Context, name string, advertised map[stri
 		b := advertised[address]
 		r.fail(report.Finding{
 			Machine: name, Found: fmt.Sprintf("%s cannot reach broker %d on %s at %s", name, b.ID, b.Machine, address),
-			Expected: fmt.Sprintf("a connection within %.0f s", c.scaled(connectLimit).Seconds()), Next: sshTo(c.machine(name), "iptables-save; nft list ruleset"),
+			Expected: fmt.Sprintf("a connection within %.0f s", c.scaled(connectLimit).Seconds()), Next: report.SSHTo(c.machine(name), "iptables-save; nft list ruleset"),
 			To: b.Machine,
 		})
 	}

@@ -92,7 +92,7 @@ func evalMachine(c inventory.Cluster, s observe.State) (f []report.Finding) {
 	declared, _ := c.Machine(s.Machine)
 	if s.Err != nil {
 		return []report.Finding{report.Finding{
-			Machine: s.Machine, Found: s.Err.Error(), Expected: "a response over SSH", Next: sshTo(declared, ""),
+			Machine: s.Machine, Found: s.Err.Error(), Expected: "a response over SSH", Next: report.SSHTo(declared, ""),
 		}.WithCause(s.Err, report.SomeMachine)}
 	}
 	for _, u := range s.Units {
@@ -105,7 +105,7 @@ func evalMachine(c inventory.Cluster, s observe.State) (f []report.Finding) {
 		if !slices.ContainsFunc(catalog.Services(c, s.Machine), func(known inventory.Service) bool { return known.Unit == job }) {
 			f = append(f, report.Finding{
 				Machine: s.Machine, Found: job + " is installed but not declared in the stack file", Expected: "only declared jobs; this unit may be a stale copy of one",
-				Next: "add the job to the stack file and run `ops up`, or stop it with " + sshTo(declared, "systemctl disable --now "+job),
+				Next: "add the job to the stack file and run `ops up`, or stop it with " + report.SSHTo(declared, "systemctl disable --now "+job),
 			})
 		}
 	}
@@ -120,7 +120,7 @@ func evalRestarts(c inventory.Cluster, s observe.State) (f []report.Finding) {
 		switch {
 		case u.Restarting():
 			f = append(f, report.Finding{
-				Machine: s.Machine, Found: u.Unit + " " + unit.DescribeRestarts(int(u.Restarts), u.Since), Expected: "a service that keeps running", Next: logOf(m, u.Unit),
+				Machine: s.Machine, Found: u.Unit + " " + unit.DescribeRestarts(int(u.Restarts), u.Since), Expected: "a service that keeps running", Next: report.LogOf(m, u.Unit),
 			})
 		case u.Running() && u.Since > 0 && u.Since < unit.SteadyAfter:
 			f = append(f, report.Finding{Machine: s.Machine})
@@ -134,7 +134,7 @@ func evalRestarts(c inventory.Cluster, s observe.State) (f []report.Finding) {
 func evalUnit(m inventory.Machine, u observe.Unit) (f []report.Finding) {
 	switch {
 	case !u.Running():
-		next := logOf(m, u.Unit)
+		next := report.LogOf(m, u.Unit)
 		if stopped(u) || u.Load == "not-found" {
 			next = "`ops up`"
 		}
@@ -142,7 +142,7 @@ func evalUnit(m inventory.Machine, u observe.Unit) (f []report.Finding) {
 	case u.Process != nil && u.Process.State == stoppedState:
 		f = append(f, report.Finding{
 			Machine: m.Name, Found: fmt.Sprintf("%s: process %d was stopped by a signal", u.Unit, u.PID), Expected: "a running process",
-			Next: sshTo(m, "systemctl kill --kill-who=main --signal=CONT "+u.Unit),
+			Next: report.SSHTo(m, "systemctl kill --kill-who=main --signal=CONT "+u.Unit),
 		})
 	}
 	if u.Load == "loaded" && u.Enabled != "" && u.Enabled != "enabled" {
@@ -167,6 +167,6 @@ func evalPort(c inventory.Cluster, s observe.State, u observe.Unit, port int) []
 	m, _ := c.Machine(s.Machine)
 	return []report.Finding{{
 		Machine: s.Machine, Found: fmt.Sprintf("%s is running but not listening on port %d", u.Unit, port),
-		Expected: fmt.Sprintf("a listener on port %d", port), Next: logOf(m, u.Unit),
+		Expected: fmt.Sprintf("a listener on port %d", port), Next: report.LogOf(m, u.Unit),
 	}}
 }

@@ -267,5 +267,5 @@ func onBroker(c inventory.Cluster, command string) string {
 	if err != nil {
 		return "`ops status`"
 	}
-	return sshTo(m, command)
+	return report.SSHTo(m, command)
 }

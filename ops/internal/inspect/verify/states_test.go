@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
 	"weir/testenv/golden"
 )
@@ -15,7 +16,7 @@ func TestProbeScript_Golden(t *testing.T) {
 }
 
 func TestLogOf_FiltersStartupNoise(t *testing.T) {
-	command := logOf(inventory.Machine{Name: "a"}, "weir-kafka.service")
+	command := report.LogOf(inventory.Machine{Name: "a"}, "weir-kafka.service")
 	_, pattern, _ := strings.Cut(command, "grep -vE ")
 	pattern, _, _ = strings.Cut(pattern, " | tail")
 	lines := `Dec 24 16:00:01 a java[7]: [2026-12-24 16:00:01,000] INFO KafkaConfig values:

@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"weir/ops/internal/components"
+	"weir/ops/internal/components/descriptor"
 	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/verify/observe"
 	"weir/ops/internal/inspect/verify/report"
@@ -72,7 +74,7 @@ type check struct {
 	run func(ctx context.Context, c *checker, r *recorder)
 }
 
-// declared identifies an optional part of a cluster.
+// declared identifies an optional part of a cluster. It is one of the constants, or the title of a component.
 type declared string
 
 const (
@@ -81,8 +83,6 @@ const (
 	ofKafka     declared = "Kafka"
 	ofSecurity  declared = "secured Kafka cluster"
 	ofTLS       declared = "TLS listener"
-	ofHDFS      declared = "HDFS"
-	ofSpark     declared = "Spark"
 	ofJobs      declared = "job"
 )
 
@@ -96,12 +96,13 @@ func (d declared) in(c inventory.Cluster) bool {
 		return c.Kafka != nil && c.Kafka.Closed()
 	case ofTLS:
 		return c.Kafka != nil && c.Kafka.UsesTLS()
-	case ofHDFS:
-		return c.HDFS != nil
-	case ofSpark:
-		return c.Spark != nil
 	case ofJobs:
 		return len(c.Jobs) > 0
+	}
+	for _, one := range components.All() {
+		if d == declared(one.Title) {
+			return one.Declared(c)
+		}
 	}
 	return true // every cluster has machines
 }
@@ -115,7 +116,7 @@ const Machines = "machines"
 
 // checks returns all checks in report order, which puts causes before their consequences.
 func checks() []check {
-	return []check{
+	cluster := []check{
 		{Machines, "machines are reachable, services are running and listening", machinesLimit, ofMachines, checkMachines},
 		{"zookeeper", "the ensemble has one leader and consistent members with unique ids", zookeeperLimit, ofZooKeeper, checkZooKeeper},
 		{"brokers", "declared brokers are registered and agree on cluster id, controller and version", brokersLimit, ofKafka, checkBrokers},
@@ -128,13 +129,14 @@ func checks() []check {
 		{"probe", "messages can be produced and consumed through every leader", probeLimit, ofKafka, checkProbe},
 		{"replicas", "end offsets are correct and all replicas match", replicasLimit, ofKafka, checkReplicas},
 		{"groups", "group coordinators commit and return offsets", groupsLimit, ofKafka, checkGroups},
-		{"hdfs", "HDFS is writable, DataNodes are live, blocks are fully replicated", hdfsLimit, ofHDFS, checkHDFS},
+	}
+	resources := []check{
 		{"disk", "disks are writable with enough free space, log directories are online", singleProbeLimit, ofMachines, checkDisk},
 		{"clock", "machine and broker clocks are synchronized", clockLimit, ofMachines, checkClock},
 		{"limits", "running processes have sufficient resource limits", singleProbeLimit, ofMachines, checkLimits},
-		{"spark", "workers are registered and jobs have executors", sparkLimit, ofSpark, checkSpark},
-		{"jobs", "jobs are running and their results match a recount", jobsLimit, ofJobs, checkJobs},
 	}
+	jobs := []check{{"jobs", "jobs are running and their results match a recount", jobsLimit, ofJobs, checkJobs}}
+	return slices.Concat(cluster, componentChecks(descriptor.Storage), resources, componentChecks(descriptor.Processing), jobs)
 }
 
 // Names returns the names of all checks in report order.

@@ -74,7 +74,7 @@ func evalEnsemble(c inventory.Cluster, z status.ZooKeeper) (f []report.Finding) 
 		machine, found := strings.TrimPrefix(h.Subject, "zookeeper on "), "ZooKeeper: "+h.Found
 		next := "`ops status`"
 		if m, err := c.Machine(machine); err == nil {
-			next = logOf(m, c.ZooKeeper.Unit)
+			next = report.LogOf(m, c.ZooKeeper.Unit)
 		} else {
 			machine = strings.Join(all, ", ")
 		}

@@ -10,14 +10,13 @@ import (
 	"github.com/cenkalti/backoff/v5"
 
 	"weir/infra/stack"
+	"weir/ops/internal/components"
 	"weir/ops/internal/connection"
 	"weir/provision/fleet"
-	"weir/provision/hdfs"
 	"weir/provision/health"
 	"weir/provision/machine"
 	"weir/provision/parallel"
 	"weir/provision/rollout"
-	"weir/provision/spark"
 	"weir/provision/unit"
 )
 
@@ -93,16 +92,17 @@ func guardReboots(s *connection.Session, brokers *Brokers, chosen []string) rebo
 		r.servers = append(r.servers, componentGuard{g, component, machines})
 	}
 	c := s.Cluster
-	if c.Spark != nil {
-		add(spark.MasterService, gates(s, spark.MasterService), c.Spark.Master)
-		add(spark.WorkerService, gates(s, spark.WorkerService), c.Spark.Workers...)
-	}
-	if c.HDFS != nil {
-		var all []string
-		for _, server := range c.HDFS.Servers {
-			all = append(all, server.Machine)
+	for _, one := range slices.Backward(components.Restartable()) {
+		if !one.Declared(c) {
+			continue
 		}
-		add("hdfs", gates(s, hdfs.DataNode), all...)
+		for _, g := range one.Restart.Groups {
+			var all []string
+			for _, service := range g.Services {
+				all = append(all, members(s, service)...)
+			}
+			add(one.Name, g.Guard(s), all...)
+		}
 	}
 	if c.ZooKeeper != nil {
 		add(ZooKeeper, Members(s).Guard(), members(s, ZooKeeper)...)

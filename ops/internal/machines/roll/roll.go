@@ -10,12 +10,10 @@ import (
 
 	"weir/ops/internal/connection"
 	"weir/provision/fleet"
-	"weir/provision/hdfs"
 	"weir/provision/machine"
 	"weir/provision/remote"
 	"weir/provision/rollout"
 	"weir/provision/runlog"
-	"weir/provision/spark"
 )
 
 // resumable is how long an interrupted rolling restart can be resumed. A user who runs ops roll is unlikely to
@@ -35,10 +33,8 @@ type Options struct {
 	ZooKeeper bool
 	// Controllers also restarts dedicated controllers, before the brokers.
 	Controllers bool
-	// HDFS restarts only the HDFS servers.
-	HDFS bool
-	// Spark restarts only the Spark master and workers.
-	Spark bool
+	// Component names an optional component to restart instead of Kafka.
+	Component string
 	// Reboot reboots whole machines, with all of their servers.
 	Reboot bool
 	// IfRequired skips machines whose updates do not require a reboot.
@@ -120,10 +116,11 @@ func (p Plan) Outcome() string {
 		return "every partition is in sync and led by its preferred leader"
 	case has(Controllers):
 		return "all controllers are voters and have caught up with the leader"
-	case has(hdfs.NameNode), has(hdfs.DataNode):
-		return "every DataNode is live and every block is readable"
-	case has(spark.MasterService), has(spark.WorkerService):
-		return "every worker is registered and every job has executors"
+	}
+	for _, part := range p.Parts {
+		if _, restart, ok := groupOf(part.Component); ok {
+			return restart.Outcome
+		}
 	}
 	return "every ZooKeeper server is serving requests"
 }
@@ -150,7 +147,7 @@ func Prepare(ctx context.Context, s *connection.Session, brokers *Brokers, o Opt
 		return Plan{}, Rejected{err}
 	}
 	p := Plan{Cluster: s.Cluster.Name}
-	for _, component := range []string{Machines, ZooKeeper, Controllers, Kafka, hdfs.DataNode, hdfs.Secondary, hdfs.NameNode, spark.MasterService, spark.WorkerService} {
+	for _, component := range restartOrder() {
 		if len(wanted[component]) == 0 {
 			continue
 		}
@@ -168,7 +165,8 @@ func Prepare(ctx context.Context, s *connection.Session, brokers *Brokers, o Opt
 			part.Unit, part.guard = s.Cluster.ZooKeeper.Unit, Members(s).Guard()
 		default:
 			_, part.Unit = servers(s, component)
-			part.guard = gates(s, component)
+			group, _, _ := groupOf(component)
+			part.guard = group.Guard(s)
 		}
 		if part.Unit != "" {
 			part.guard = failFast(part.guard, s, part.Unit)

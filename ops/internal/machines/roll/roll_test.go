@@ -211,7 +211,7 @@ func TestWrite_Golden(t *testing.T) {
 
 func TestChoose_HDFS(t *testing.T) {
 	s := clusterOf(t)
-	if _, err := choose(s, Options{HDFS: true}); err == nil {
+	if _, err := choose(s, Options{Component: "hdfs"}); err == nil {
 		t.Error("a cluster without HDFS has servers of it")
 	}
 	for _, server := range []inventory.Server{{Name: "namenode", Machine: "b"}, {Name: "datanode", Machine: "b"}, {Name: "datanode", Machine: "a"}} {
@@ -220,26 +220,26 @@ func TestChoose_HDFS(t *testing.T) {
 		}
 		s.Cluster.HDFS.Servers = append(s.Cluster.HDFS.Servers, server)
 	}
-	all, err := choose(s, Options{HDFS: true})
+	all, err := choose(s, Options{Component: "hdfs"})
 	if err != nil || !slices.Equal(all["datanode"], []string{"a", "b"}) || !slices.Equal(all["namenode"], []string{"b"}) || len(all[Kafka]) > 0 {
 		t.Errorf("got %v, %v", all, err)
 	}
-	if one, err := choose(s, Options{HDFS: true, Only: []string{"a"}}); err != nil || len(one["namenode"]) > 0 || len(one["datanode"]) != 1 {
+	if one, err := choose(s, Options{Component: "hdfs", Only: []string{"a"}}); err != nil || len(one["namenode"]) > 0 || len(one["datanode"]) != 1 {
 		t.Errorf("of one machine, got %v, %v", one, err)
 	}
-	if _, err := choose(s, Options{HDFS: true, Only: []string{"c"}}); err == nil {
+	if _, err := choose(s, Options{Component: "hdfs", Only: []string{"c"}}); err == nil {
 		t.Error("a machine without a server of HDFS is restarted")
 	}
 }
 
 func TestChoose_Spark(t *testing.T) {
 	s := clusterOf(t)
-	if _, err := choose(s, Options{Spark: true}); err == nil || err.Error() != "the stack file does not declare Spark" {
+	if _, err := choose(s, Options{Component: "spark"}); err == nil || err.Error() != "the stack file does not declare Spark" {
 		t.Errorf("got %v for a cluster without Spark", err)
 	}
 	s.Cluster.Spark = &inventory.Spark{Master: "b", Workers: []string{"c", "a"}}
 	s.Cluster.Jobs = []inventory.Job{{Name: spark.WorkerService, Machine: "b"}}
-	all, err := choose(s, Options{Spark: true})
+	all, err := choose(s, Options{Component: "spark"})
 	if err != nil || !slices.Equal(all["spark-worker"], []string{"a", "c"}) || !slices.Equal(all["spark-master"], []string{"b"}) || len(all[Kafka]) > 0 {
 		t.Errorf("got %v, %v", all, err)
 	}

@@ -5,38 +5,37 @@ import (
 	"slices"
 	"strings"
 
+	"weir/ops/internal/components"
+	"weir/ops/internal/components/descriptor"
 	"weir/ops/internal/connection"
 	"weir/provision/catalog"
-	"weir/provision/fleet"
-	"weir/provision/hdfs"
-	"weir/provision/spark"
 )
 
-// chooseServers returns the selected machines of a system other than Kafka, by component.
-func chooseServers(s *connection.Session, only []string, system string, components ...string) (map[string][]string, error) {
+// chooseServers returns the selected machines of an optional component, by service.
+func chooseServers(s *connection.Session, only []string, c descriptor.Component) (map[string][]string, error) {
 	all, known := map[string][]string{}, []string(nil)
-	for _, component := range components {
-		machines, _ := servers(s, component)
+	for _, service := range c.Restart.Services() {
+		machines, _ := servers(s, service)
 		known = append(known, machines...)
-		all[component] = slices.DeleteFunc(machines, func(name string) bool { return len(only) > 0 && !slices.Contains(only, name) })
+		all[service] = slices.DeleteFunc(machines, func(name string) bool { return len(only) > 0 && !slices.Contains(only, name) })
 	}
 	if len(known) == 0 {
-		return nil, fmt.Errorf("the stack file does not declare %s", system)
+		return nil, fmt.Errorf("the stack file does not declare %s", c.Title)
 	}
 	for _, name := range only {
 		if !slices.Contains(known, name) {
 			slices.Sort(known)
-			return nil, fmt.Errorf("no %[2]s server is declared on %[1]q; available machines: %[3]s", name, system, strings.Join(slices.Compact(known), ", "))
+			return nil, fmt.Errorf("no %[2]s server is declared on %[1]q; available machines: %[3]s", name, c.Title, strings.Join(slices.Compact(known), ", "))
 		}
 	}
 	return all, nil
 }
 
-// servers returns the sorted machines that run an HDFS or Spark component, and the component's unit.
-func servers(s *connection.Session, component string) (machines []string, unit string) {
+// servers returns the sorted machines that run a service other than a job, and the service's unit.
+func servers(s *connection.Session, name string) (machines []string, unit string) {
 	for _, m := range s.Cluster.Machines {
 		for _, service := range catalog.Services(s.Cluster, m.Name) {
-			if service.Name == component && !service.Job {
+			if service.Name == name && !service.Job {
 				machines, unit = append(machines, m.Name), service.Unit
 			}
 		}
@@ -45,12 +44,24 @@ func servers(s *connection.Session, component string) (machines []string, unit s
 	return machines, unit
 }
 
-// gates returns the guard for an HDFS or Spark component.
-func gates(s *connection.Session, component string) fleet.Guard {
-	switch component {
-	case spark.MasterService, spark.WorkerService:
-		workers := spark.Workers{Spec: spark.Of(s.Cluster), On: s.On(s.Cluster.Spark.Master)}
-		return spark.Restarts{Workers: workers, OfMaster: component == spark.MasterService}.Guard()
+// groupOf returns the restart group that contains a service, and the restart of its component. ok is false
+// unless the service belongs to an optional component.
+func groupOf(service string) (g descriptor.Group, r *descriptor.Restart, ok bool) {
+	for _, c := range components.Restartable() {
+		for _, g := range c.Restart.Groups {
+			if slices.Contains(g.Services, service) {
+				return g, c.Restart, true
+			}
+		}
 	}
-	return hdfs.FileSystem{Spec: hdfs.Of(s.Cluster), On: func(machine string) hdfs.Machine { return s.On(machine) }}.Guard()
+	return descriptor.Group{}, nil, false
+}
+
+// restartOrder returns everything that can be a Part, in restart order.
+func restartOrder() []string {
+	all := []string{Machines, ZooKeeper, Controllers, Kafka}
+	for _, c := range components.Restartable() {
+		all = append(all, c.Restart.Services()...)
+	}
+	return all
 }

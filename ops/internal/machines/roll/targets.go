@@ -8,10 +8,9 @@ import (
 	"strconv"
 	"strings"
 
+	"weir/ops/internal/components"
 	"weir/ops/internal/connection"
-	"weir/provision/hdfs"
 	"weir/provision/hint"
-	"weir/provision/spark"
 )
 
 // members returns the machines of a component, sorted.
@@ -32,13 +31,13 @@ func members(s *connection.Session, component string) []string {
 
 // choose returns the machines to restart, by component, sorted.
 func choose(s *connection.Session, o Options) (map[string][]string, error) {
-	switch {
-	case o.Reboot:
+	if o.Reboot {
 		return chooseMachines(s, o.Only)
-	case o.HDFS:
-		return chooseServers(s, o.Only, "HDFS", hdfs.DataNode, hdfs.Secondary, hdfs.NameNode)
-	case o.Spark:
-		return chooseServers(s, o.Only, "Spark", spark.MasterService, spark.WorkerService)
+	}
+	for _, c := range components.Restartable() {
+		if c.Name == o.Component {
+			return chooseServers(s, o.Only, c)
+		}
 	}
 	if s.Cluster.Kafka == nil {
 		return nil, connection.ErrNoKafka
@@ -62,11 +61,11 @@ func choose(s *connection.Session, o Options) (map[string][]string, error) {
 	}
 	chosen := map[string][]string{}
 	for _, word := range o.Only {
-		machine, components, err := resolveTarget(s, all, word)
+		machine, parts, err := resolveTarget(s, all, word)
 		if err != nil {
 			return nil, err
 		}
-		for _, c := range components {
+		for _, c := range parts {
 			chosen[c] = append(chosen[c], machine)
 		}
 	}
@@ -79,20 +78,20 @@ func choose(s *connection.Session, o Options) (map[string][]string, error) {
 // resolveTarget returns the servers that an entry of Options.Only selects. A machine name or broker ID selects
 // all servers on that machine. A dedicated controller's ID, or its machine if that has no broker, selects only
 // the controller.
-func resolveTarget(s *connection.Session, all map[string][]string, word string) (machine string, components []string, err error) {
+func resolveTarget(s *connection.Session, all map[string][]string, word string) (machine string, parts []string, err error) {
 	machine, controllerOnly, err := find(s, word)
 	if err != nil || controllerOnly {
 		return machine, []string{Controllers}, err
 	}
 	for _, c := range []string{ZooKeeper, Controllers, Kafka} {
 		if slices.Contains(all[c], machine) {
-			components = append(components, c)
+			parts = append(parts, c)
 		}
 	}
 	controllers := s.Cluster.Kafka.Controllers
 	switch {
-	case len(components) > 0:
-		return machine, components, nil
+	case len(parts) > 0:
+		return machine, parts, nil
 	case controllers.Has(machine):
 		return machine, []string{Controllers}, nil
 	}

@@ -1,4 +1,4 @@
-package verify
+package hdfs
 
 import (
 	"strings"
@@ -8,8 +8,14 @@ import (
 	"weir/provision/inventory"
 )
 
-func TestEvalHDFS_BlamesCorrectMachine(t *testing.T) {
-	c := article()
+func threeMachines() inventory.Cluster {
+	return inventory.Cluster{Machines: []inventory.Machine{
+		{Name: "node1", Address: "192.168.1.1"}, {Name: "node2", Address: "192.168.1.2"}, {Name: "node3", Address: "192.168.1.3"},
+	}}
+}
+
+func TestEvaluate_BlamesCorrectMachine(t *testing.T) {
+	c := threeMachines()
 	c.HDFS = &inventory.HDFS{Home: "/opt/weir/hdfs/current", Servers: []inventory.Server{
 		{Name: hdfs.NameNode, Machine: "node1"}, {Name: hdfs.DataNode, Machine: "node1"}, {Name: hdfs.DataNode, Machine: "node2"}, {Name: hdfs.DataNode, Machine: "node3"},
 	}}
@@ -21,7 +27,7 @@ func TestEvalHDFS_BlamesCorrectMachine(t *testing.T) {
 		}
 		return v
 	}
-	if got := evalHDFS(c, spec, live()); len(got) != 0 {
+	if got := evaluate(c, spec, live()); len(got) != 0 {
 		t.Errorf("a sound file system has findings: %+v", got)
 	}
 	for _, w := range []struct {
@@ -36,7 +42,7 @@ func TestEvalHDFS_BlamesCorrectMachine(t *testing.T) {
 		t.Run(w.name, func(t *testing.T) {
 			v := live()
 			w.is(&v)
-			got := evalHDFS(c, spec, v)
+			got := evaluate(c, spec, v)
 			if len(got) != 1 || got[0].Machine != w.machine || !strings.Contains(got[0].Found, w.found) || got[0].Expected == "" || got[0].Next == "" {
 				t.Errorf("got %+v, want %q on %s", got, w.found, w.machine)
 			}
@@ -45,7 +51,7 @@ func TestEvalHDFS_BlamesCorrectMachine(t *testing.T) {
 }
 
 func TestReplicationWarning_TooFewDataNodes(t *testing.T) {
-	c := article()
+	c := threeMachines()
 	c.HDFS = &inventory.HDFS{Home: "/opt/weir/hdfs/current", User: "weir-hdfs", Servers: []inventory.Server{
 		{Name: hdfs.NameNode, Machine: "node1"}, {Name: hdfs.DataNode, Machine: "node1"}, {Name: hdfs.DataNode, Machine: "node2"},
 	}}
@@ -54,7 +60,7 @@ func TestReplicationWarning_TooFewDataNodes(t *testing.T) {
 	for _, d := range spec.DataNodes {
 		v.DataNodes[d.Address] = hdfs.Node{State: "In Service"}
 	}
-	if got := evalHDFS(c, spec, v); len(got) != 0 {
+	if got := evaluate(c, spec, v); len(got) != 0 {
 		t.Errorf("each DataNode has a copy, and there are findings: %+v", got)
 	}
 	if got := replicationWarning(c, spec, v); !strings.Contains(got, "3 blocks belong to files") || !strings.Contains(got, "-setrep 2 /") {

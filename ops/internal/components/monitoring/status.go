@@ -1,4 +1,4 @@
-package status
+package monitoring
 
 import (
 	"context"
@@ -6,13 +6,12 @@ import (
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/ui/table"
-	"weir/provision/inventory"
 	"weir/provision/monitoring"
 	"weir/provision/phrase"
 )
 
-// Monitoring describes the firing alerts.
-type Monitoring struct {
+// Status describes the firing alerts.
+type Status struct {
 	// Prometheus is the address of the Prometheus server, as host:port.
 	Prometheus string `json:"prometheus"`
 	// Error explains why the query to Prometheus failed. If it is set, there is no alert data.
@@ -23,33 +22,13 @@ type Monitoring struct {
 	monitoring.Report
 }
 
-// Alerts queries the cluster's Prometheus server for alerts. It returns nil if the cluster has no monitoring.
-func Alerts(ctx context.Context, s *connection.Session) *Monitoring {
-	m := queryAlerts(ctx, s)
-	if m != nil && m.Error == "" {
-		if host, err := s.Cluster.Machine(s.Cluster.Monitoring.Machine); err == nil {
-			m.checkExporter([]Machine{probeMachine(ctx, s, host)})
-		}
-	}
-	return m
-}
-
-// checkExporter sets ExporterDown from the machines' services. m may be nil.
-func (m *Monitoring) checkExporter(machines []Machine) {
-	for _, machine := range machines {
-		for _, v := range machine.Services {
-			if m != nil && v.Component == inventory.ExporterService && v.Known && (v.Down() || v.Restarting()) {
-				m.ExporterDown = true
-			}
-		}
-	}
-}
-
-func queryAlerts(ctx context.Context, s *connection.Session) *Monitoring {
+// Query queries the cluster's Prometheus server for alerts, and leaves ExporterDown unset. It returns nil if the
+// cluster has no monitoring.
+func Query(ctx context.Context, s *connection.Session) *Status {
 	if s.Cluster.Monitoring == nil {
 		return nil
 	}
-	m := &Monitoring{Prometheus: s.Cluster.Monitoring.Address}
+	m := &Status{Prometheus: s.Cluster.Monitoring.Address}
 	var err error
 	if m.Report, err = monitoring.FetchAlerts(ctx, s, m.Prometheus); err != nil {
 		m.Error = err.Error()
@@ -58,7 +37,7 @@ func queryAlerts(ctx context.Context, s *connection.Session) *Monitoring {
 }
 
 // String summarizes the alerts in one line.
-func (m Monitoring) String() string {
+func (m Status) String() string {
 	if m.Error != "" {
 		return "cannot query alerts: " + table.Clean(m.Error)
 	}
@@ -68,7 +47,11 @@ func (m Monitoring) String() string {
 	return fmt.Sprintf("%s, %d firing: http://%s%s", phrase.Count(m.Alerts, "alert"), len(m.Firing), m.Prometheus, monitoring.ConsolePath)
 }
 
-func alertBlock(m Monitoring, style table.Style) *table.Table {
+// Table lists the firing alerts. It returns nil if there are none.
+func (m Status) Table(style table.Style) *table.Table {
+	if len(m.Firing) == 0 {
+		return nil
+	}
 	t := &table.Table{Style: style}
 	t.Head("ALERT", "SEVERITY", "DESCRIPTION", "NEXT STEP")
 	for _, f := range m.Firing {
@@ -76,3 +59,6 @@ func alertBlock(m Monitoring, style table.Style) *table.Table {
 	}
 	return t
 }
+
+// Unavailable returns nil, because the machines' services already cover Prometheus and the exporters.
+func (Status) Unavailable() []string { return nil }

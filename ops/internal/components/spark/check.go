@@ -1,4 +1,4 @@
-package verify
+package spark
 
 import (
 	"cmp"
@@ -10,47 +10,43 @@ import (
 	"strings"
 	"time"
 
+	"weir/ops/internal/components/descriptor"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
 	"weir/provision/phrase"
 	"weir/provision/spark"
 )
 
-const (
-	// sparkLimit allows for GC pauses in the master and a driver.
-	sparkLimit = 15 * time.Second
-	// kindSpark is the kind of job that runs on Spark, whose driver has a web UI.
-	kindSpark = "spark"
-)
+// checkLimit allows for GC pauses in the master and a driver.
+const checkLimit = 15 * time.Second
 
-// checkSpark passes if all workers are registered with the master, and every job is registered and has
+// check passes if all workers are registered with the master, and every job is registered and has
 // executors. The jobs check recounts the results that Spark jobs publish.
-func checkSpark(ctx context.Context, c *checker, r *recorder) {
-	s := c.cluster.Spark
-	r.setActivity("waiting for the Spark master")
-	r.addMachines(s.Master)
-	master, err := c.Machine(ctx, s.Master)
+func check(ctx context.Context, c descriptor.Checker) {
+	s := c.Cluster().Spark
+	c.SetActivity("waiting for the Spark master")
+	c.AddMachines(s.Master)
+	master, err := c.Connect(ctx, s.Master)
 	var view spark.View
 	if err == nil {
-		c.anyResponded.Store(true)
 		view, err = spark.FetchView(ctx, master, s.Console)
 	}
 	if err != nil {
-		r.fail(c.sparkFinding(s.Master, s.MasterUnit, "a response from the Spark master", "%v", err).WithCause(err, report.SomeMachine))
+		c.Fail(report.UnitFinding(c.Cluster(), s.Master, s.MasterUnit, "a response from the Spark master", "%v", err).WithCause(err, report.SomeMachine))
 		return
 	}
-	r.fail(c.evalWorkers(view)...)
+	c.Fail(evalWorkers(c.Cluster(), view)...)
 	jobs := 0
-	states, _ := c.states(ctx, time.Time{}) // on error, check every job instead of skipping stopped ones
-	for _, job := range c.cluster.Jobs {
-		switch {
-		case job.Kind != kindSpark:
-		case isStopped(job, states):
-			r.fail(evalJob(c.cluster, job, states)...)
-		default:
-			jobs++
-			c.checkDriver(ctx, view, job, r)
+	for _, job := range c.Cluster().Jobs {
+		if job.Kind != spark.JobKind {
+			continue
 		}
+		if stopped := c.Stopped(ctx, job); len(stopped) > 0 {
+			c.Fail(stopped...)
+			continue
+		}
+		jobs++
+		checkDriver(ctx, c, view, job)
 	}
 	cores, used := 0, 0
 	for _, w := range view.Workers {
@@ -58,21 +54,17 @@ func checkSpark(ctx context.Context, c *checker, r *recorder) {
 			cores, used = cores+w.Cores, used+w.CoresUsed
 		}
 	}
-	r.summarize("%s, %d of %d cores used by %s", phrase.Count(len(s.Workers), "worker"), used, cores, phrase.Count(jobs, "job"))
+	c.Summarize("%s, %d of %d cores used by %s", phrase.Count(len(s.Workers), "worker"), used, cores, phrase.Count(jobs, "job"))
 }
 
-func (c *checker) sparkFinding(machine, unit, expected, found string, args ...any) report.Finding {
-	return report.Finding{Machine: machine, Found: fmt.Sprintf(found, args...), Expected: expected, Next: logOf(c.machine(machine), unit)}
-}
-
-func (c *checker) evalWorkers(v spark.View) (f []report.Finding) {
-	s := c.cluster.Spark
+func evalWorkers(c inventory.Cluster, v spark.View) (f []report.Finding) {
+	s := c.Spark
 	if v.Status != spark.Alive {
-		f = append(f, c.sparkFinding(s.Master, s.MasterUnit, "master status "+spark.Alive, "the Spark master has status %s", v.Status))
+		f = append(f, report.UnitFinding(c, s.Master, s.MasterUnit, "master status "+spark.Alive, "the Spark master has status %s", v.Status))
 	}
 	for _, name := range s.Workers {
-		if !v.Live(c.machine(name).Address) {
-			f = append(f, c.sparkFinding(name, s.WorkerUnit, "a worker registered with the master on "+s.Master, "the Spark worker is not registered"))
+		if !v.Live(report.MachineOf(c, name).Address) {
+			f = append(f, report.UnitFinding(c, name, s.WorkerUnit, "a worker registered with the master on "+s.Master, "the Spark worker is not registered"))
 		}
 	}
 	return f
@@ -80,23 +72,23 @@ func (c *checker) evalWorkers(v spark.View) (f []report.Finding) {
 
 // checkDriver queries a job's driver and checks that it is registered with the master. It records the duration
 // of the last batch if the job has a streaming query.
-func (c *checker) checkDriver(ctx context.Context, v spark.View, job inventory.Job, r *recorder) {
-	r.addMachines(job.Machine)
-	r.setActivity("waiting for the driver of job %s", job.Name)
-	conn, err := c.Machine(ctx, job.Machine)
+func checkDriver(ctx context.Context, c descriptor.Checker, v spark.View, job inventory.Job) {
+	c.AddMachines(job.Machine)
+	c.SetActivity("waiting for the driver of job %s", job.Name)
+	conn, err := c.Connect(ctx, job.Machine)
 	var id string
 	if err == nil {
 		id, err = spark.AppOf(ctx, conn, job.Console)
 	}
 	if err != nil {
-		r.fail(c.jobFinding(job, "a response from the driver", "%v", err).WithCause(err, report.SomeMachine))
+		c.Fail(report.JobFinding(c.Cluster(), job, "a response from the driver", "%v", err).WithCause(err, report.SomeMachine))
 		return
 	}
 	switch i := slices.IndexFunc(v.Apps, func(a spark.App) bool { return a.ID == id }); {
 	case i < 0:
-		r.fail(c.jobFinding(job, "a driver registered with the master", "the driver is not registered"))
+		c.Fail(report.JobFinding(c.Cluster(), job, "a driver registered with the master", "the driver is not registered"))
 	case v.Apps[i].Cores == 0:
-		r.fail(c.jobFinding(job, "at least one executor", "no executor is allocated; an executor needs 1 core and %d MiB (available: %s)", v.Apps[i].Memory, free(v)))
+		c.Fail(report.JobFinding(c.Cluster(), job, "at least one executor", "no executor is allocated; an executor needs 1 core and %d MiB (available: %s)", v.Apps[i].Memory, free(v)))
 	}
 	var metrics struct {
 		Gauges map[string]struct{ Value any }
@@ -118,7 +110,7 @@ func (c *checker) checkDriver(ctx context.Context, v spark.View, job inventory.J
 	if err != nil {
 		return
 	}
-	c.evalQueries(job, last, running, time.Now(), r)
+	evalQueries(c, job, last, running, time.Now())
 }
 
 const (
@@ -132,23 +124,23 @@ const (
 // evalQueries checks a job's streaming queries. last holds the duration of each query's last batch by name, or
 // 0 if no batch has finished. running is the start time of the oldest running part of a batch, or zero if no
 // batch is running.
-func (c *checker) evalQueries(job inventory.Job, last map[string]time.Duration, running, now time.Time, r *recorder) {
+func evalQueries(c descriptor.Checker, job inventory.Job, last map[string]time.Duration, running, now time.Time) {
 	unnamed, longest := 0, time.Duration(0)
 	for _, query := range slices.Sorted(maps.Keys(last)) {
 		took := last[query]
 		longest = max(longest, took)
 		if took > 0 {
-			r.note("job %s on %s: the last batch took %.1f s", job.Name, job.Machine, took.Seconds())
+			c.Note("job %s on %s: the last batch took %.1f s", job.Name, job.Machine, took.Seconds())
 		}
 		if unnamedQuery.MatchString(query) && job.SnapshotTopic == "" { // weir's own program sets its checkpoint location explicitly
 			unnamed++
 		}
 	}
 	if since := now.Sub(running); !running.IsZero() && since > max(batchTimeout, batchGrowth*longest) {
-		r.fail(c.jobFinding(job, "batches that complete", "the current batch has been running for %s without completing", since.Round(time.Minute)))
+		c.Fail(report.JobFinding(c.Cluster(), job, "batches that complete", "the current batch has been running for %s without completing", since.Round(time.Minute)))
 	}
 	if unnamed > 0 {
-		r.warn(fmt.Sprintf("job %s has %s; unless checkpointLocation is set, an unnamed query starts over whenever the job "+
+		c.Warn(fmt.Sprintf("job %s has %s; unless checkpointLocation is set, an unnamed query starts over whenever the job "+
 			"restarts; call queryName in the program (see docs/spark.md for how to keep existing state)", job.Name, phrase.Count(unnamed, "unnamed query", "unnamed queries")))
 	}
 }

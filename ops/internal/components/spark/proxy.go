@@ -1,4 +1,4 @@
-package inspect
+package spark
 
 import (
 	"context"
@@ -11,10 +11,30 @@ import (
 	"strings"
 	"sync"
 
+	"weir/ops/internal/connection"
+	"weir/ops/internal/exit"
 	"weir/provision/inventory"
 	"weir/provision/remote"
 	"weir/provision/spark"
 )
+
+// proxyConsoles returns a proxy for all web UIs, and the path of the master's UI or of a job's driver. These UIs
+// have no authentication, so they listen only on their machine's loopback interface.
+func proxyConsoles(ctx context.Context, s *connection.Session, job string) (http.Handler, string, error) {
+	pages := &consoles{cluster: s.Cluster, on: func(machine string) remote.Dialer { return s.On(machine) }}
+	if job == "" {
+		return pages.handler(), "/", nil
+	}
+	found, err := s.Cluster.Job(job)
+	if err != nil {
+		return nil, "", exit.Usage(err)
+	}
+	if found.Console == "" {
+		return nil, "", exit.Usage(fmt.Errorf("job %s does not run on Spark", job))
+	}
+	id, err := spark.AppOf(ctx, s.On(found.Machine), found.Console)
+	return pages.handler(), pathOf(id), err
+}
 
 // consoles is a reverse proxy that serves the web UIs of Spark's master, workers and drivers at one address.
 // The master's UI is at the root, and the others are at the paths that Spark links to when

@@ -1,4 +1,4 @@
-package status
+package hdfs
 
 import (
 	"context"
@@ -10,8 +10,8 @@ import (
 	"weir/provision/hdfs"
 )
 
-// HDFS describes the file system, as reported by its NameNode.
-type HDFS struct {
+// Status describes the file system, as reported by its NameNode.
+type Status struct {
 	URI string `json:"uri"`
 	hdfs.View
 	// Error explains why the query to the NameNode failed. If it is set, the other fields hold no data from the
@@ -30,13 +30,13 @@ type DataNode struct {
 	TotalBytes int64 `json:"totalBytes"`
 }
 
-// fileSystem queries the NameNode. It returns nil if the cluster has no HDFS.
-func fileSystem(ctx context.Context, s *connection.Session) *HDFS {
+// Query queries the NameNode. It returns nil if the cluster has no HDFS.
+func Query(ctx context.Context, s *connection.Session) *Status {
 	if s.Cluster.HDFS == nil {
 		return nil
 	}
 	spec := hdfs.Of(s.Cluster)
-	found := &HDFS{URI: spec.URI()}
+	found := &Status{URI: spec.URI()}
 	view, err := spec.Ask(ctx, s.On(spec.NameNode.Machine))
 	if err != nil {
 		found.Error = err.Error()
@@ -49,8 +49,8 @@ func fileSystem(ctx context.Context, s *connection.Session) *HDFS {
 	return found
 }
 
-// text summarizes the file system in one line.
-func (h HDFS) text() string {
+// String summarizes the file system in one line.
+func (h Status) String() string {
 	switch {
 	case h.Error != "":
 		return "HDFS " + h.URI + ": " + table.Clean(h.Error)
@@ -67,7 +67,8 @@ func (h HDFS) text() string {
 	return text
 }
 
-func fileSystemBlock(h HDFS, style table.Style) *table.Table {
+// Table lists the DataNodes.
+func (h Status) Table(style table.Style) *table.Table {
 	t := &table.Table{Style: style}
 	t.Head("DATANODE", "STATE", "BLOCKS", "FREE")
 	for _, d := range h.DataNodes {
@@ -81,4 +82,14 @@ func fileSystemBlock(h HDFS, style table.Style) *table.Table {
 		}
 	}
 	return t
+}
+
+// Unavailable lists the DataNodes that are known not to be live.
+func (h Status) Unavailable() (all []string) {
+	for _, d := range h.DataNodes {
+		if h.Error == "" && !d.Live {
+			all = append(all, "DataNode on "+d.Machine)
+		}
+	}
+	return all
 }

@@ -1,12 +1,27 @@
-package verify
+package spark
 
 import (
 	"strings"
 	"testing"
 	"time"
 
+	"weir/ops/internal/components/descriptor"
+	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
+	"weir/provision/spark"
 )
+
+// recorder is a Checker that only records findings and warnings.
+type recorder struct {
+	descriptor.Checker
+	findings []report.Finding
+	warnings []string
+}
+
+func (*recorder) Cluster() inventory.Cluster { return inventory.Cluster{} }
+func (*recorder) Note(string, ...any)        {}
+func (r *recorder) Fail(f ...report.Finding) { r.findings = append(r.findings, f...) }
+func (r *recorder) Warn(w ...string)         { r.warnings = append(r.warnings, w...) }
 
 func TestEvalQueries_StuckBatchesAndUnnamedQueries(t *testing.T) {
 	const unnamed = "0b5d7a44-3f61-4c7e-9a55-0d2f7f0c1a2b"
@@ -28,7 +43,7 @@ func TestEvalQueries_StuckBatchesAndUnnamedQueries(t *testing.T) {
 		{name: "built-in job", last: map[string]time.Duration{unnamed: time.Second}, own: true},
 	} {
 		t.Run(w.name, func(t *testing.T) {
-			job, running := inventory.Job{Name: "own", Kind: kindSpark, Machine: "node1", Unit: "weir-job-own.service"}, time.Time{}
+			job, running := inventory.Job{Name: "own", Kind: spark.JobKind, Machine: "node1", Unit: "weir-job-own.service"}, time.Time{}
 			if w.own {
 				job.SnapshotTopic = "popularity-snapshots"
 			}
@@ -36,7 +51,7 @@ func TestEvalQueries_StuckBatchesAndUnnamedQueries(t *testing.T) {
 				running = now.Add(-w.since)
 			}
 			r := &recorder{}
-			(&checker{cluster: article()}).evalQueries(job, w.last, running, now, r)
+			evalQueries(r, job, w.last, running, now)
 			var found []string
 			for _, f := range r.findings {
 				found = append(found, f.Found)

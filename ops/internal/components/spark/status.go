@@ -1,4 +1,4 @@
-package status
+package spark
 
 import (
 	"context"
@@ -10,8 +10,8 @@ import (
 	"weir/provision/spark"
 )
 
-// Spark describes the master and its workers, as reported by the master.
-type Spark struct {
+// Status describes the master and its workers, as reported by the master.
+type Status struct {
 	URL string `json:"url"`
 	// Error explains why the query to the master failed. If it is set, the other fields hold no data from the
 	// master.
@@ -23,13 +23,13 @@ type Spark struct {
 	Used       int `json:"used"`
 }
 
-// workers queries the Spark master. It returns nil if the cluster has no Spark.
-func workers(ctx context.Context, s *connection.Session) *Spark {
+// Query queries the Spark master. It returns nil if the cluster has no Spark.
+func Query(ctx context.Context, s *connection.Session) *Status {
 	if s.Cluster.Spark == nil {
 		return nil
 	}
 	spec := spark.Of(s.Cluster)
-	found := &Spark{URL: spec.URL(), Unregistered: []string{}}
+	found := &Status{URL: spec.URL(), Unregistered: []string{}}
 	view, err := spark.FetchView(ctx, s.On(spec.Master), spec.MasterConsole())
 	if err != nil {
 		found.Error = err.Error()
@@ -48,8 +48,8 @@ func workers(ctx context.Context, s *connection.Session) *Spark {
 	return found
 }
 
-// text summarizes Spark in one line.
-func (s Spark) text() string {
+// String summarizes Spark in one line.
+func (s Status) String() string {
 	switch {
 	case s.Error != "":
 		return "Spark " + s.URL + ": " + table.Clean(s.Error)
@@ -57,4 +57,15 @@ func (s Spark) text() string {
 		return fmt.Sprintf("Spark %s, workers not registered: %s", s.URL, table.Clean(strings.Join(s.Unregistered, ", ")))
 	}
 	return fmt.Sprintf("Spark %s, %d of %d cores in use", s.URL, s.Used, s.Processors)
+}
+
+// Table returns nil, because the summary is complete.
+func (Status) Table(table.Style) *table.Table { return nil }
+
+// Unavailable lists the workers that are not registered.
+func (s Status) Unavailable() (all []string) {
+	for _, machine := range s.Unregistered {
+		all = append(all, "Spark worker on "+machine)
+	}
+	return all
 }

@@ -1,0 +1,18 @@
+package exporter
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"testing"
+)
+
+func TestCertificateExpiry_ReadsUntrustedCertificate(t *testing.T) {
+	s := httptest.NewTLSServer(http.NotFoundHandler())
+	defer s.Close()
+	if got := serverCertificate(s.Listener.Addr().String()); !got.Equal(s.Certificate()) {
+		t.Errorf("got %v, want the server's certificate", got)
+	}
+	if got := serverCertificate("127.0.0.1:1"); got != nil {
+		t.Errorf("no server has a certificate until %s", got.NotAfter)
+	}
+}

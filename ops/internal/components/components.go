@@ -1,0 +1,36 @@
+// Package components lists the optional components for the ops commands. Each subpackage holds everything that
+// the commands know about one component.
+package components
+
+import (
+	"slices"
+
+	"weir/ops/internal/components/descriptor"
+	"weir/ops/internal/components/hdfs"
+	"weir/ops/internal/components/monitoring"
+	"weir/ops/internal/components/spark"
+)
+
+// All returns the optional components in dependency order.
+func All() []descriptor.Component {
+	return []descriptor.Component{
+		hdfs.Descriptor(),
+		spark.Descriptor(),
+		monitoring.Descriptor(),
+	}
+}
+
+// Restartable returns the components that ops roll can restart.
+func Restartable() []descriptor.Component {
+	return slices.DeleteFunc(All(), func(c descriptor.Component) bool { return c.Restart == nil })
+}
+
+// JobsOf returns the description of a kind of job that runs on a component. It returns nil for other kinds.
+func JobsOf(kind string) *descriptor.Jobs {
+	for _, c := range All() {
+		if c.Jobs != nil && c.Jobs.Kind == kind {
+			return c.Jobs
+		}
+	}
+	return nil
+}

@@ -1,0 +1,103 @@
+// Package descriptor defines what an optional component adds to the ops commands. Kafka and ZooKeeper have no
+// such descriptor, because the commands themselves are about them.
+package descriptor
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"weir/ops/internal/connection"
+	"weir/provision/component"
+	"weir/provision/fleet"
+	"weir/provision/inventory"
+)
+
+// Component describes an optional component to the commands. A command ignores a component whose field for that
+// command is nil.
+type Component struct {
+	component.Descriptor
+	// Declared reports whether a cluster has the component. It must not be nil.
+	Declared func(inventory.Cluster) bool
+
+	Check   *Check
+	Restart *Restart
+	Preset  *Preset
+	WebUI   *WebUI
+	Jobs    *Jobs
+	// Next returns the line that ops up prints about a running component.
+	Next func(context.Context, Deployed) (label, text string)
+}
+
+// Restart describes a component's rolling restart. ops roll gets a flag with the component's name, and a rolling
+// reboot applies the same gates.
+type Restart struct {
+	// Usage describes the flag, and Help is a paragraph of the command's help.
+	Usage, Help string
+	// Groups lists the component's services in restart order.
+	Groups []Group
+	// Outcome describes the component after a successful restart.
+	Outcome string
+}
+
+// Group is a list of services that have the same gates.
+type Group struct {
+	Services []string
+	// Guard returns the gates. The session's cluster must have the component.
+	Guard func(*connection.Session) fleet.Guard
+}
+
+// Services returns the names of all services in restart order.
+func (r Restart) Services() (all []string) {
+	for _, g := range r.Groups {
+		all = append(all, g.Services...)
+	}
+	return all
+}
+
+// Preset describes what a component adds to a new stack file.
+type Preset struct {
+	// Usage describes the flag of ops init, which has the component's name. If it is empty, there is no flag, and
+	// every new stack except the article's includes the component.
+	Usage string
+	// Sections is the YAML for the user's own machines, and ContainerSections is the YAML for containers.
+	Sections, ContainerSections string
+	// DemoJob is the kind and name of a job that reads the demo topic, or "".
+	DemoJob string
+	// OldestKafka is the oldest Kafka version that a component with a flag supports. It is newer than the
+	// article's.
+	OldestKafka string
+	// Unauthenticated is true if the stack file should not enable authentication.
+	Unauthenticated bool
+}
+
+// WebUI describes a web UI that ops open forwards if its argument is the component's name.
+type WebUI struct {
+	// Help is a paragraph of the command's help.
+	Help string
+	// Proxy returns a handler that serves the UI, and the path to open. job is the value of --job. The session's
+	// cluster must have the component.
+	Proxy func(ctx context.Context, s *connection.Session, job string) (h http.Handler, path string, err error)
+}
+
+// Jobs describes the jobs that run on a component. Such a job is a calculator if it has a snapshot topic, and
+// otherwise a user's program, which may exit on its own.
+type Jobs struct {
+	// Kind is the jobs' kind in the stack file.
+	Kind string
+	// SettleTimeout is how long a cluster with such a job may take to become healthy after a change.
+	SettleTimeout time.Duration
+	// PublishMargin is how much later than its interval a calculator may publish.
+	PublishMargin time.Duration
+}
+
+// Deployed gives [Component.Next] access to a cluster that ops up has just changed.
+type Deployed struct {
+	Cluster inventory.Cluster
+	// StackOption selects the stack in a command. It is empty or starts with a space.
+	StackOption string
+	// Open opens a session, which the caller must close.
+	Open func(context.Context) (*connection.Session, error)
+	// Failing reports whether a service on a machine is known to be stopped or crash-looping.
+	Failing func(ctx context.Context, s *connection.Session, machine, service string) bool
+}

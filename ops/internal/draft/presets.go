@@ -1,0 +1,46 @@
+package draft
+
+import (
+	"slices"
+	"strings"
+
+	"weir/ops/internal/components"
+	"weir/ops/internal/components/descriptor"
+)
+
+// presets is what the optional components add to a stack file.
+type presets struct {
+	// Sections is their YAML, indented for the cluster's key.
+	Sections        string
+	DemoJobs        []string
+	Unauthenticated bool
+}
+
+// presets combines the presets of the default components, followed by those of the requested ones. existing is
+// true for an adopted or recovered cluster, which gets no defaults.
+func (d Draft) presets(existing bool) (all presets) {
+	var defaults, requested []*descriptor.Preset
+	for _, c := range components.All() {
+		switch {
+		case c.Preset == nil:
+		case c.Preset.Usage == "" && !existing && !d.Article:
+			defaults = append(defaults, c.Preset)
+		case slices.Contains(d.With, c.Name):
+			requested = append(requested, c.Preset)
+		}
+	}
+	for _, p := range append(defaults, requested...) {
+		sections := p.Sections
+		if d.Containers > 0 {
+			sections = p.ContainerSections
+		}
+		for line := range strings.Lines(sections) {
+			all.Sections += "    " + line
+		}
+		if p.DemoJob != "" {
+			all.DemoJobs = append(all.DemoJobs, p.DemoJob)
+		}
+		all.Unauthenticated = all.Unauthenticated || p.Unauthenticated
+	}
+	return all
+}

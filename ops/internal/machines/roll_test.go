@@ -1,0 +1,26 @@
+package machines
+
+import (
+	"cmp"
+	"testing"
+	"time"
+
+	"weir/ops/internal/machines/roll"
+	"weir/provision/rollout"
+)
+
+func TestResumeCommand_KeepsSelection(t *testing.T) {
+	for want, f := range map[string]rollFlags{
+		"ops roll":                           {Options: roll.Options{Anew: true, Reason: "new kernel"}, yes: true},
+		"ops roll --hdfs --only a,b":         {Options: roll.Options{Component: "hdfs", Only: []string{"a", "b"}}},
+		"ops roll --spark --timeout 1m0s":    {Options: roll.Options{Component: "spark", Timeout: time.Minute}},
+		"ops roll --zookeeper --controllers": {Options: roll.Options{ZooKeeper: true, Controllers: true}},
+		"ops roll --reboot --if-required":    {Options: roll.Options{Reboot: true, IfRequired: true}},
+		"ops roll --allow-under-replicated":  {underReplicated: true},
+	} {
+		f.Timeout = cmp.Or(f.Timeout, rollout.DefaultTimeout)
+		if got := f.resumeCommand(); got != want {
+			t.Errorf("%+v: got %q, want %q", f, got, want)
+		}
+	}
+}
