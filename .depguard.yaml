@@ -10,10 +10,16 @@ provision:
     weir/jobs: provision deploys jobs as opaque executables
     weir/testenv: provision accesses machines only through SSH
     github.com/pulumi: provision must work without the Pulumi engine
+wire:
+  files: ["**/provision/wire/**"]
+  listMode: lax
+  deny:
+    weir/: jobs import provision/wire, so it must not depend on any other weir package
 jobs:
   files: ["**/jobs/**"]
   listMode: lax
-  allow: [weir/testenv/golden, weir/testenv/child]
+  # provision/wire is the one package that jobs share with the deployment code.
+  allow: [weir/provision/wire$, weir/testenv/golden, weir/testenv/child]
   deny:
     weir/infra: jobs run on the cluster and must not depend on the deployment code
     weir/ops: jobs run on the cluster and must not depend on the deployment code

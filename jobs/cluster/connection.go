@@ -3,10 +3,8 @@ package cluster
 import (
 	"context"
 	"crypto/tls"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"time"
 
@@ -44,21 +42,6 @@ func Connect(address string, config *sarama.Config) (*sarama.Broker, error) {
 		return nil, fmt.Errorf("connect to %s: %w", address, err)
 	}
 	return broker, nil
-}
-
-// Frame reads a size-prefixed response of at most maxBytes into a buffer obtained from alloc.
-func (c *Connection) Frame(maxBytes int, alloc func(size int) []byte) ([]byte, error) {
-	var size [4]byte
-	if _, err := io.ReadFull(c, size[:]); err != nil {
-		return nil, err
-	}
-	n := binary.BigEndian.Uint32(size[:])
-	if int64(n) > int64(maxBytes) {
-		return nil, fmt.Errorf("response of %d bytes exceeds the limit of %d bytes", n, maxBytes)
-	}
-	frame := alloc(int(n))
-	_, err := io.ReadFull(c, frame)
-	return frame, err
 }
 
 // Close closes the connection.

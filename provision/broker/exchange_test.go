@@ -10,12 +10,20 @@ import (
 	"weir/provision/broker/brokertest"
 )
 
+// responseHeader returns the header of the response to the first request on a connection.
+func responseHeader(req kmsg.Request) []byte {
+	if req.Key() == kmsg.ApiVersions.Int16() || !req.IsFlexible() {
+		return []byte{0, 0, 0, 1}
+	}
+	return []byte{0, 0, 0, 1, 0}
+}
+
 // olderBroker starts a fake broker that supports request versions up to newest. For a newer version it replies
 // with rejection, or closes the connection if that is nil.
 func olderBroker(t *testing.T, newest int16, resp kmsg.Response, rejection []byte) (address string) {
 	t.Helper()
 	return brokertest.Listen(t, func(request []byte) []byte {
-		head := []byte{0, 0, 0, 1, 0}[:responseHeaderSize(kmsg.RequestForKey(int16(binary.BigEndian.Uint16(request))))]
+		head := responseHeader(kmsg.RequestForKey(int16(binary.BigEndian.Uint16(request))))
 		switch version := int16(binary.BigEndian.Uint16(request[2:])); {
 		case version <= newest:
 			resp.SetVersion(version)

@@ -24,7 +24,7 @@ func fakeBroker(t *testing.T, req kmsg.Request, resp kmsg.Response) (address str
 		if int16(binary.BigEndian.Uint16(request)) != req.Key() || req.ReadFrom(request[header:]) != nil {
 			return nil
 		}
-		return resp.AppendTo([]byte{0, 0, 0, 1, 0}[:responseHeaderSize(req)])
+		return resp.AppendTo(responseHeader(req))
 	})
 }
 
@@ -76,17 +76,5 @@ func TestAddVoter_SendsEndpoint(t *testing.T) {
 	want := kmsg.AddRaftVoterRequestListener{Name: "CONTROLLER", Host: "10.0.0.3", Port: 9093}
 	if *req.ClusterID != "X" || req.VoterID != 3 || req.VoterDirectoryID != [16]byte{9} || len(req.Listeners) != 1 || req.Listeners[0].Host != want.Host || req.Listeners[0].Port != want.Port {
 		t.Errorf("the broker was asked %+v, want voter 3 at %+v", req, want)
-	}
-}
-
-func TestReadResponse_RejectsMalformedResponse(t *testing.T) {
-	for name, resp := range map[string][]byte{
-		"too long":  {0x7f, 0, 0, 0},
-		"too short": {0, 0, 0, 1, 0},
-		"truncated": {0, 0, 0, 9, 0, 0},
-	} {
-		if _, err := readResponse(strings.NewReader(string(resp)), responseHeaderSize(&kmsg.DescribeQuorumRequest{})); err == nil {
-			t.Errorf("%s: it was taken for an answer", name)
-		}
 	}
 }

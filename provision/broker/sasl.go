@@ -8,16 +8,19 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/xdg-go/scram"
+
+	"weir/provision/wire"
 )
 
 // Authenticate performs SASL authentication on a new connection, so that the client that uses it afterward
 // needs no SASL configuration. The mechanism must be PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512. Invalid credentials
 // result in [ErrWrongPassword].
 func Authenticate(conn io.ReadWriter, client string, l Login) error {
+	transport := wire.NewClient(conn, client, maxResponseBytes)
 	handshake := kmsg.NewPtrSASLHandshakeRequest()
 	handshake.SetVersion(1) // version 1 wraps SASL tokens in Kafka requests (KIP-152)
 	handshake.Mechanism = l.Mechanism
-	raw, err := exchange(conn, client, handshake)
+	raw, err := transport.Exchange(handshake)
 	if err != nil {
 		return err
 	}
@@ -46,7 +49,7 @@ func Authenticate(conn io.ReadWriter, client string, l Login) error {
 		}
 		request := kmsg.NewPtrSASLAuthenticateRequest()
 		request.SASLAuthBytes = []byte(token)
-		raw, err := exchange(conn, client, request)
+		raw, err := transport.Exchange(request)
 		if errors.Is(err, io.EOF) { // brokers before 1.0 close the connection on failure
 			return ErrWrongPassword
 		}

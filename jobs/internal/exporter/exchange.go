@@ -1,16 +1,15 @@
 package exporter
 
 import (
-	"io"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"weir/jobs/cluster"
+	"weir/provision/wire"
 )
 
-// exchange sends a single request that sarama does not support and returns the response. The request must use a
-// flexible version, with tagged fields.
+// exchange sends a single request that sarama does not support and returns the response.
 func (w *watcher) exchange(address string, request kmsg.Request) (kmsg.Response, error) {
 	conn, err := cluster.Dial(address, w.config)
 	if err != nil {
@@ -20,19 +19,8 @@ func (w *watcher) exchange(address string, request kmsg.Request) (kmsg.Response,
 	if err := conn.SetDeadline(time.Now().Add(requestTimeout)); err != nil {
 		return nil, err
 	}
-	const correlationID, maxResponseBytes, header = 1, 1 << 20, 5 // the response header is a correlation ID and an empty tagged field section
-	if _, err := conn.Write(kmsg.NewRequestFormatter(kmsg.FormatterClientID(w.config.ClientID)).AppendRequest(nil, request, correlationID)); err != nil {
-		return nil, err
-	}
-	body, err := conn.Frame(maxResponseBytes, func(size int) []byte { return make([]byte, size) })
-	if err != nil {
-		return nil, err
-	}
-	if len(body) < header {
-		return nil, io.ErrUnexpectedEOF
-	}
-	response := request.ResponseKind()
-	return response, response.ReadFrom(body[header:])
+	const maxResponseBytes = 1 << 20
+	return wire.NewClient(conn, w.config.ClientID, maxResponseBytes).Exchange(request)
 }
 
 // diskVersion is the first DescribeLogDirs version that reports disk space (KIP-827, Kafka 3.3).

@@ -5,20 +5,20 @@ import (
 	"time"
 
 	"github.com/IBM/sarama"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"weir/jobs/cluster"
+	"weir/provision/wire"
 )
 
 // conn is a broker connection used only for Fetch requests. sarama's request types lack the fields needed to
 // skip empty batches and to detect log truncation.
 type conn struct {
 	*cluster.Connection
-	version     int16 // Fetch version, or 0 for brokers older than 0.10
-	clientID    string
-	timeout     time.Duration
-	correlation int32
-	request     []byte // reusable request buffer
-	stop        func() bool
+	client  *wire.Client
+	version int16 // Fetch version, or 0 for brokers older than 0.10
+	timeout time.Duration
+	stop    func() bool
 }
 
 // dial connects to the broker at address. Canceling ctx makes I/O on the connection fail immediately.
@@ -34,7 +34,7 @@ func dial(ctx context.Context, address string, config *sarama.Config) (*conn, er
 			return nil, err
 		}
 	}
-	c := &conn{Connection: connection, version: version, clientID: config.ClientID, timeout: config.Net.ReadTimeout}
+	c := &conn{Connection: connection, client: wire.NewClient(connection, config.ClientID, maxResponse), version: version, timeout: config.Net.ReadTimeout}
 	c.stop = context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Unix(1, 0)) })
 	return c, nil
 }
@@ -49,24 +49,20 @@ func (c *conn) close() {
 // always returns at least one whole batch.
 const maxResponse = 100 << 20
 
-// fetch sends a request and reads the response into a buffer.
+// fetch sends a request and reads the response into a buffer. The returned records alias the buffer.
 func (c *conn) fetch(r request, into *buffer) (response, error) {
 	if c.version == 0 {
 		return c.fetchOld(r)
 	}
-	c.correlation++
-	c.request = r.append(c.request[:0], c.version, c.correlation, c.clientID)
 	if err := c.SetDeadline(time.Now().Add(c.timeout + maxWait)); err != nil {
 		return response{}, err
 	}
-	if _, err := c.Write(c.request); err != nil {
-		return response{}, err
-	}
-	frame, err := c.Frame(maxResponse, into.frame)
+	into.scratch = into.scratch[:0]
+	all, err := c.client.ExchangeInto(r.message(c.version), &into.bytes)
 	if err != nil {
 		return response{}, err
 	}
-	return parse(frame, c.version, c.correlation, r.partition)
+	return partitionResponse(all.(*kmsg.FetchResponse), r.partition), nil
 }
 
 // buffer holds the reusable memory for a response: the raw bytes, the parsed batches and the decompressed
@@ -75,13 +71,4 @@ type buffer struct {
 	bytes   []byte
 	batches []batch
 	scratch []byte
-}
-
-func (b *buffer) frame(size int) []byte {
-	if cap(b.bytes) < size {
-		b.bytes = make([]byte, size)
-	}
-	b.bytes = b.bytes[:size]
-	b.scratch = b.scratch[:0]
-	return b.bytes
 }

@@ -1,9 +1,6 @@
 package fetch
 
 import (
-	"encoding/binary"
-	"fmt"
-
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -31,8 +28,8 @@ type request struct {
 	maxBytes               int32
 }
 
-// append appends the size-prefixed request to dst.
-func (r request) append(dst []byte, version int16, correlation int32, clientID string) []byte {
+// message returns the request as a Fetch request of the given version.
+func (r request) message(version int16) *kmsg.FetchRequest {
 	partition := kmsg.NewFetchRequestTopicPartition()
 	partition.Partition, partition.FetchOffset, partition.PartitionMaxBytes = r.partition, r.offset, r.maxBytes
 	partition.CurrentLeaderEpoch, partition.LastFetchedEpoch = r.leaderEpoch, r.lastEpoch
@@ -42,7 +39,7 @@ func (r request) append(dst []byte, version int16, correlation int32, clientID s
 	all.Version, all.IsolationLevel = version, int8(sarama.ReadCommitted)
 	all.MaxWaitMillis, all.MinBytes, all.MaxBytes = int32(maxWait.Milliseconds()), 1, r.maxBytes
 	all.Topics = []kmsg.FetchRequestTopic{topic}
-	return kmsg.NewRequestFormatter(kmsg.FormatterClientID(clientID)).AppendRequest(dst, &all, correlation)
+	return &all
 }
 
 // response is the part of a Fetch response for one partition.
@@ -65,22 +62,8 @@ type response struct {
 // transaction is an aborted transaction.
 type transaction = kmsg.FetchResponseTopicPartitionAbortedTransaction
 
-// parse decodes a response. The returned records alias frame.
-func parse(frame []byte, version int16, correlation, partition int32) (response, error) {
-	header := 4
-	if version >= 12 {
-		header++ // the tagged field count, assumed to be zero
-	}
-	if len(frame) < header {
-		return response{}, fmt.Errorf("fetch response is too short (%d bytes)", len(frame))
-	}
-	if got := int32(binary.BigEndian.Uint32(frame)); got != correlation {
-		return response{}, fmt.Errorf("correlation id mismatch: got %d, expected %d", got, correlation)
-	}
-	all := kmsg.FetchResponse{Version: version}
-	if err := all.ReadFrom(frame[header:]); err != nil {
-		return response{}, err
-	}
+// partitionResponse extracts one partition from a Fetch response.
+func partitionResponse(all *kmsg.FetchResponse, partition int32) response {
 	found := response{throttle: all.ThrottleMillis, err: sarama.KError(all.ErrorCode)}
 	for _, t := range all.Topics {
 		for _, p := range t.Partitions {
@@ -97,5 +80,5 @@ func parse(frame []byte, version int16, correlation, partition int32) (response,
 			}
 		}
 	}
-	return found, nil
+	return found
 }

@@ -1,16 +1,45 @@
 package fetch
 
 import (
+	"bytes"
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
+	"io"
+	"net"
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"weir/jobs/cluster"
+	"weir/provision/wire"
 )
+
+// noDeadline is a connection that only accepts deadlines.
+type noDeadline struct{ net.Conn }
+
+func (noDeadline) SetDeadline(time.Time) error { return nil }
+
+// replay fetches r from a broker that responds with frame. It also returns the bytes that were sent.
+func replay(r request, version int16, frame []byte) (got response, sent []byte, err error) {
+	var out bytes.Buffer
+	c := conn{Connection: &cluster.Connection{Conn: noDeadline{}}, version: version, client: wire.NewClient(struct {
+		io.Reader
+		io.Writer
+	}{bytes.NewReader(sizePrefixed(frame)), &out}, "id", maxResponse)}
+	got, err = c.fetch(r, new(buffer))
+	return got, out.Bytes(), err
+}
+
+// parse returns the part of a response that is about partition 3.
+func parse(frame []byte, version int16) (response, error) {
+	got, _, err := replay(request{partition: 3}, version, frame)
+	return got, err
+}
 
 func TestRequest_EncodingMatchesProtocolGuide(t *testing.T) {
 	r := request{topic: "to", partition: 3, offset: 0x0102, leaderEpoch: 5, lastEpoch: 4, maxBytes: 0x1000}
@@ -18,13 +47,13 @@ func TestRequest_EncodingMatchesProtocolGuide(t *testing.T) {
 		version int16
 		want    string
 	}{
-		{4, "0001 0004 00000007 0002 6964 | ffffffff 000000fa 00000001 00001000 01 | 00000001 0002 746f 00000001 00000003 0000000000000102 00001000"},
-		{5, "0001 0005 00000007 0002 6964 | ffffffff 000000fa 00000001 00001000 01 | 00000001 0002 746f 00000001 00000003 0000000000000102 ffffffffffffffff 00001000"},
-		{11, "0001 000b 00000007 0002 6964 | ffffffff 000000fa 00000001 00001000 01 00000000 ffffffff | 00000001 0002 746f 00000001 00000003 00000005 0000000000000102 ffffffffffffffff 00001000 | 00000000 | 0000"},
-		{12, "0001 000c 00000007 0002 6964 00 | ffffffff 000000fa 00000001 00001000 01 00000000 ffffffff | 02 03 746f 02 00000003 00000005 0000000000000102 00000004 ffffffffffffffff 00001000 00 00 | 01 | 01 00"},
+		{4, "0001 0004 00000001 0002 6964 | ffffffff 000000fa 00000001 00001000 01 | 00000001 0002 746f 00000001 00000003 0000000000000102 00001000"},
+		{5, "0001 0005 00000001 0002 6964 | ffffffff 000000fa 00000001 00001000 01 | 00000001 0002 746f 00000001 00000003 0000000000000102 ffffffffffffffff 00001000"},
+		{11, "0001 000b 00000001 0002 6964 | ffffffff 000000fa 00000001 00001000 01 00000000 ffffffff | 00000001 0002 746f 00000001 00000003 00000005 0000000000000102 ffffffffffffffff 00001000 | 00000000 | 0000"},
+		{12, "0001 000c 00000001 0002 6964 00 | ffffffff 000000fa 00000001 00001000 01 00000000 ffffffff | 02 03 746f 02 00000003 00000005 0000000000000102 00000004 ffffffffffffffff 00001000 00 00 | 01 | 01 00"},
 	} {
 		want := strings.NewReplacer(" ", "", "|", "").Replace(c.want)
-		got := r.append(nil, c.version, 7, "id")
+		_, got, _ := replay(r, c.version, nil)
 		if hex.EncodeToString(got[4:]) != want || int(binary.BigEndian.Uint32(got)) != len(got)-4 {
 			t.Errorf("version %d:\n got %x\nwant %s", c.version, got[4:], want)
 		}
@@ -39,7 +68,7 @@ func encodeResponse(version int16, p kmsg.FetchResponseTopicPartition) []byte {
 	other.Partition = p.Partition + 1
 	topic.Topic, topic.Partitions = "to", []kmsg.FetchResponseTopicPartition{other, p}
 	all.Topics = []kmsg.FetchResponseTopic{topic}
-	frame := []byte{0, 0, 0, 7}
+	frame := []byte{0, 0, 0, 1}
 	if version >= 12 {
 		frame = append(frame, 0)
 	}
@@ -69,16 +98,17 @@ func TestParseResponse_AllVersions(t *testing.T) {
 			want.diverges, want.divergedAt = true, 9
 		}
 		frame := encodeResponse(version, partition())
-		got, err := parse(frame, version, 7, 3)
+		got, err := parse(frame, version)
 		if err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("version %d: %+v, %v; want %+v", version, got, err, want)
 		}
 		for cut := range frame {
-			if _, err := parse(frame[:cut], version, 7, 3); err == nil {
+			if _, err := parse(frame[:cut], version); err == nil {
 				t.Fatalf("version %d, %d bytes of %d are read as a response", version, cut, len(frame))
 			}
 		}
-		if _, err := parse(frame, version, 8, 3); err == nil || !strings.Contains(err.Error(), "correlation id mismatch: got 7, expected 8") {
+		frame[3] = 7 // the correlation ID
+		if _, err := parse(frame, version); err == nil || !strings.Contains(err.Error(), "correlation id mismatch: got 7, expected 1") {
 			t.Errorf("version %d: the answer to another request gave %v", version, err)
 		}
 	}
@@ -89,7 +119,9 @@ func FuzzResponse(f *testing.F) {
 		f.Add(encodeResponse(version, partition()), version)
 	}
 	f.Fuzz(func(_ *testing.T, frame []byte, version int16) {
-		_, _ = parse(frame, version, 7, 3) // must terminate without excessive allocation
+		if version != 0 { // sarama decodes version 0
+			_, _ = parse(frame, version) // must terminate without excessive allocation
+		}
 	})
 }
 

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"slices"
 	"time"
 
 	"github.com/IBM/sarama"
 
 	"weir/jobs/cluster"
+	"weir/provision/wire"
 )
 
 // The Produce API key and the supported versions (see "Produce API" in the Kafka protocol guide). Version 3
@@ -123,7 +123,7 @@ func (l *produceConn) read(buf []byte) ([]byte, error) {
 	if err := l.conn.SetReadDeadline(time.Now().Add(l.timeout)); err != nil {
 		return buf, err
 	}
-	return l.conn.Frame(maxResponseBytes, func(size int) []byte { return slices.Grow(buf[:0], size)[:size] })
+	return wire.ReadFrame(l.conn, buf, maxResponseBytes)
 }
 
 // outcome decodes a response for a single topic and partition.
