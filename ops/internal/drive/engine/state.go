@@ -98,7 +98,8 @@ func unwrapSecret(value resource.PropertyValue) (any, bool) {
 	return value.SecretValue().Element.MapRepl(nil, unwrapSecret), true
 }
 
-// snapshotManager saves the state before and after each mutating step.
+// snapshotManager saves the state before and after each mutating step. It replays the steps with the engine's test
+// journal, because Pulumi's supported snapshot managers import the cloud SDKs (see docs/design.md).
 type snapshotManager struct {
 	stack Stack
 	name  tokens.QName
