@@ -83,3 +83,17 @@ func Message(err error) string {
 	}
 	return text
 }
+
+// Split separates the hint lines of a message from its other lines, for output that shows them in different places.
+// Use [Message] to obtain the message of an error.
+func Split(message string) (cause string, hints []string) {
+	var rest []string
+	for line := range strings.SplitSeq(message, "\n") {
+		if h, found := strings.CutPrefix(strings.TrimSpace(line), prefix); found {
+			hints = append(hints, h)
+		} else {
+			rest = append(rest, line)
+		}
+	}
+	return strings.Join(rest, "\n"), hints
+}

@@ -14,6 +14,7 @@ import (
 	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/ui/table"
+	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/parallel"
 	"weir/provision/remote"
@@ -81,7 +82,7 @@ const rootText = "id -u\ncat /proc/1/comm\n"
 
 func (r *Report) machine(ctx context.Context, s *connection.Session, name string, explain func(context.Context, string) string) {
 	if _, err := s.Machine(ctx, name); err != nil {
-		fix, why := "", err.Error()
+		fix, why := "", hint.Message(err)
 		var failed *remote.ConnectError
 		if errors.As(err, &failed) {
 			fix, why = failed.Hint, failed.Address+": "+failed.Err.Error()
@@ -125,9 +126,9 @@ func (r *Report) Cluster(ctx context.Context, s *connection.Session) {
 	var wrong *connection.WrongClusterError
 	switch {
 	case errors.As(err, &wrong):
-		r.add("cluster", "id", Bad, err.Error(), "check that the addresses belong to this cluster; if it was recreated on purpose, record its new id with `ops up`")
+		r.add("cluster", "id", Bad, hint.Message(err), "check that the addresses belong to this cluster; if it was recreated on purpose, record its new id with `ops up`")
 	case err != nil:
-		r.add("cluster", "brokers", Bad, err.Error(), "check which services are running with `ops status`, then look for errors with `ops logs`")
+		r.add("cluster", "brokers", Bad, hint.Message(err), "check which services are running with `ops status`, then look for errors with `ops logs`")
 	default:
 		found := "responding"
 		if id != "" { // brokers before 0.10.1 have no cluster ID

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"weir/ops/internal/ui/table"
+	"weir/provision/hint"
 	"weir/provision/phrase"
 )
 
@@ -45,22 +46,31 @@ type Report struct {
 	Findings []Finding `json:"findings"`
 }
 
+// add records a finding. If found has hints, they become part of the fix. They come first, because they are
+// specific to the error.
 func (r *Report) add(part, subject string, state State, found, fix string) {
-	r.Findings = append(r.Findings, Finding{part, subject, state, found, fix})
+	found, fixes := hint.Split(found)
+	if !strings.Contains(strings.Join(fixes, "\n"), fix) {
+		fixes = append(fixes, fix)
+	}
+	r.Findings = append(r.Findings, Finding{part, subject, state, found, strings.Join(fixes, "; ")})
 }
 
 // Check adds a Bad finding if err is not nil and an OK finding otherwise. It reports whether the check passed.
 func (r *Report) Check(part, subject string, err error, okText, fix string) bool {
 	if err != nil {
-		r.add(part, subject, Bad, err.Error(), fix)
+		r.add(part, subject, Bad, hint.Message(err), fix)
 		return false
 	}
 	r.add(part, subject, OK, okText, "")
 	return true
 }
 
-// Skip records that a check was skipped, and why.
-func (r *Report) Skip(part, subject, why string) { r.add(part, subject, Skipped, why, "") }
+// Skip records that a check was skipped, and why. It omits any hint, which belongs to the check that failed.
+func (r *Report) Skip(part, subject, why string) {
+	why, _ = hint.Split(why)
+	r.add(part, subject, Skipped, why, "")
+}
 
 // Advise records a recommendation.
 func (r *Report) Advise(part, subject, found, fix string) { r.add(part, subject, Advice, found, fix) }

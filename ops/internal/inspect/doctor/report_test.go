@@ -3,6 +3,7 @@ package doctor
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/ui/table"
+	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
@@ -37,6 +39,38 @@ func TestWrite_Golden(t *testing.T) {
 		t.Fatal(err)
 	}
 	golden.Compare(t, "report.txt", out.String())
+}
+
+func TestCheck_MovesHintsToFix(t *testing.T) {
+	missing := hint.Wrap(errors.New("no state"), "run `ops up` to create it")
+	for _, c := range []struct {
+		name, fix          string
+		err                error
+		wantFound, wantFix string
+	}{
+		{"no hint", "see the manual", errors.New("no state"), "no state", "see the manual"},
+		{"only a hint", "", missing, "no state", "run `ops up` to create it"},
+		{"hint and fix", "see the manual", missing, "no state", "run `ops up` to create it; see the manual"},
+		{"hint includes the fix", "run `ops up`", missing, "no state", "run `ops up` to create it"},
+		{"text after the hint", "", fmt.Errorf("%w (stack demo)", missing), "no state (stack demo)", "run `ops up` to create it"},
+		{"indented hint from the engine", "", errors.New("failed:\n  no state\n  hint: retry"), "failed:\n  no state", "retry"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			var r Report
+			r.Check("stack", "state", c.err, "", c.fix)
+			if got := r.Findings[0]; got.Found != c.wantFound || got.Fix != c.wantFix {
+				t.Errorf("got %+v, want %q with the fix %q", got, c.wantFound, c.wantFix)
+			}
+		})
+	}
+}
+
+func TestSkip_DoesNotRepeatHint(t *testing.T) {
+	var r Report
+	r.Skip("machine", "all", hint.Wrap(errors.New("no stack file"), "create it").Error())
+	if got := r.Findings[0]; got.Found != "no stack file" || got.Fix != "" {
+		t.Errorf("got %+v, want only the cause", got)
+	}
 }
 
 func TestConclude_AdviceIsNotFailure(t *testing.T) {
