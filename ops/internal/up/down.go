@@ -185,7 +185,7 @@ func (a commands) confirm(t *target, yes, yesDeleteData, forget bool) error {
 	if forget { // --forget does not touch any machine
 		losingData = nil
 	}
-	t.DeleteData = true // the data is in containers, or its deletion is confirmed below
+	t.DeleteData = !forget // the data is in containers, or its deletion is confirmed below
 	if yesDeleteData {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package up
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -45,6 +46,28 @@ func TestDown_PromptMentionsKeptRecordsOnlyIfTrue(t *testing.T) {
 		if got := strings.Contains(stderr.String(), "topic data is kept"); got != c.want {
 			t.Errorf("%s: got %q, want that records stay: %t", c.name, stderr, c.want)
 		}
+	}
+}
+
+func TestDown_ForgetReportsMachinesDespiteDeleteData(t *testing.T) {
+	a, _ := apptest.WithInput("")
+	var out strings.Builder
+	a.Console.Out = &out
+	s, err := drive.New(projectWithCLI(t), "demo", nil, func(string) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	const state = `{"checkpoint": {"latest": {"resources": [{"type": "weir:index:Kafka", "inputs": {"deleteData": true, "brokers": [{"machine": "db-1"}]}}]}}}`
+	file := s.Place.StateFile()
+	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(state), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	c, forgotten := commands{a}, &target{Stack: s, cluster: "demo"}
+	if err := errors.Join(c.confirm(forgotten, true, false, true), c.remove(t.Context(), forgotten, true)); err != nil {
+		t.Fatal(err)
+	}
+	if want := "left on db-1: everything (no machine was changed)\n"; !strings.Contains(out.String(), want) {
+		t.Errorf("got %q, want %q", out.String(), want)
 	}
 }
 
