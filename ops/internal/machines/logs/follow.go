@@ -3,6 +3,7 @@ package logs
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"weir/ops/internal/connection"
@@ -35,7 +36,7 @@ func Follow(ctx context.Context, s *connection.Session, q Query, show func(Entry
 				}
 			})
 			if err == nil {
-				err = errors.New("the journal stream ended unexpectedly")
+				err = fmt.Errorf("machine %s: the journal stream ended unexpectedly", m)
 			}
 			select {
 			case ends <- Failure{m, err}:

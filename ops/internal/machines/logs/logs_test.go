@@ -127,6 +127,17 @@ func TestRead_MergesJournalsDespiteUnreachableMachine(t *testing.T) {
 	}
 }
 
+func TestFollow_NamesMachineWhoseJournalEnded(t *testing.T) {
+	s := session(t, map[string]remotetest.Answer{"b": remotetest.Stdout(lines("10 one"))})
+	q := query(s.Cluster, 1)
+	q.Machines = []string{"b"}
+	var got []string
+	err := Follow(t.Context(), s, q, func(Entry) {}, func(f Failure) { got = append(got, f.Err.Error()) })
+	if want := []string{"machine b: the journal stream ended unexpectedly"}; !errors.Is(err, ErrNoMachinesLeft) || !slices.Equal(got, want) {
+		t.Errorf("got %q and %v, want %q and %v", got, err, want, ErrNoMachinesLeft)
+	}
+}
+
 func TestMerge_SortsByTime(t *testing.T) {
 	entries, ends := make(chan Entry), make(chan Failure)
 	var shown []string
