@@ -372,7 +372,7 @@ func checkContainerImmutable(now MachineArgs, before property.Map) []p.CheckFail
 	}{
 		{"machine", property.New(now.Machine), "declare the new container as a separate resource"},
 		{"stack", property.New(now.Stack), recreateHint}, {"subnet", property.New(now.Subnet), recreateHint}, {"address", property.New(now.Address), replaceHint},
-		{"memory", property.New(float64(value(now.Memory))), replaceHint},
+		{"memory", property.New(float64(value(now.Memory))), recreateHint}, // containers.memory applies to all containers
 	} {
 		was, known := before.GetOk(f.property)
 		if !known && f.property == "memory" {

@@ -53,6 +53,26 @@ func TestCheck_RejectsImmutableChanges(t *testing.T) {
 	}
 }
 
+// The subnet and the memory limit apply to all containers, so replacing one container does not help.
+func TestCheck_AdviceMatchesScopeOfContainerSetting(t *testing.T) {
+	before := mustCheck(t, "Machine", machineInputs(), property.Map{})
+	for _, c := range []struct {
+		key   string
+		value property.Value
+		want  string
+	}{
+		{"subnet", text("10.0.0.0/16"), "recreate the stack"},
+		{"memory", property.New(512.0), "recreate the stack"},
+		{"address", text("10.0.0.2"), "replace the container"},
+	} {
+		now := machineInputs()
+		now[c.key] = c.value
+		if got := checked(t, "Machine", now, before).Failures; len(got) != 1 || !strings.Contains(got[0].Reason, c.want) {
+			t.Errorf("%s: got %+v, want the advice %q", c.key, got, c.want)
+		}
+	}
+}
+
 // asContainer marks a connection as belonging to a container that weir manages.
 func asContainer(connection property.Value) property.Value {
 	return property.New(connection.AsMap().Set("container", property.New(true)))
