@@ -1,11 +1,22 @@
 package inspect
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
+
+	"weir/ops/internal/app/apptest"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/exit"
+	"weir/ops/internal/inspect/verify"
+	"weir/provision/inventory"
+	"weir/provision/remote"
 )
 
 func TestPost_SendsJSON(t *testing.T) {
@@ -32,6 +43,48 @@ func TestPost_SendsJSON(t *testing.T) {
 	server.Close()
 	if err := post(t.Context(), to, []byte("{}")); err == nil || strings.Contains(err.Error(), "token") {
 		t.Errorf("no answer is %v; want an error without the URL", err)
+	}
+}
+
+func TestVerifyUntil_PostsOnceWhenItGivesUp(t *testing.T) {
+	for _, c := range []struct {
+		name        string
+		interrupted bool
+		posts       int32
+		code        exit.Code
+	}{{"timeout", false, 1, exit.Unhealthy}, {"interrupt", true, 0, exit.Failed}} {
+		t.Run(c.name, func(t *testing.T) {
+			var posts atomic.Int32
+			server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+				posts.Add(1)
+				var got map[string]any
+				if err := json.NewDecoder(r.Body).Decode(&got); err != nil || got["cluster"] != "prod" || got["healthy"] != false {
+					t.Errorf("got %v, %v; want a report that prod is unhealthy", got, err)
+				}
+			}))
+			defer server.Close()
+			ctx, interrupt := context.WithCancel(t.Context())
+			defer interrupt()
+			cluster := inventory.Cluster{Name: "prod", Machines: []inventory.Machine{{Name: "a", Address: "127.0.0.1"}}}
+			session, err := connection.Open(ctx, cluster, connection.Options{Connect: func(context.Context, remote.Host) (connection.Connection, error) {
+				return nil, errors.New("the machine is down")
+			}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer session.Close()
+			if c.interrupted {
+				interrupt()
+			}
+			a, stderr := apptest.WithInput("")
+			code, err := commands{a}.verifyUntil(ctx, session, verifyFlags{
+				options: verify.Options{Only: []string{"machines"}, Timeout: 200 * time.Millisecond},
+				format:  "table", interval: 20 * time.Millisecond, webhook: webhook(server.URL),
+			})
+			if err != nil || code != c.code || posts.Load() != c.posts || strings.Contains(stderr.String(), "webhook") {
+				t.Errorf("got exit code %d, %d posts and %v; want %d and %d posts\n%s", code, posts.Load(), err, c.code, c.posts, stderr)
+			}
+		})
 	}
 }
 
