@@ -19,6 +19,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/provision/fleet"
+	"weir/provision/hint"
 	"weir/provision/machine"
 	"weir/provision/problem"
 	"weir/provision/release"
@@ -172,7 +173,7 @@ func (Machine) partialFailure(ctx context.Context, s *MachineState, err error) e
 	}
 	power := unready
 	s.Power = &power
-	return unfinishedError(err.Error())
+	return unfinishedError(hint.Message(err))
 }
 
 func (m Machine) step(a machine.Action, args MachineArgs, detail string) machine.Step {

@@ -14,6 +14,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/common/util/mapper"
 
 	"weir/provision/fleet"
+	"weir/provision/hint"
 	"weir/provision/rollout"
 	"weir/provision/runlog"
 )
@@ -223,7 +224,7 @@ func (l lifecycle[A, C, S]) partialFailure(now A, previous []*A, cause error) (S
 // run, it reports the interruption instead of the gate that was pending at the time.
 func unfinishedReason(cause error) string {
 	if !errors.Is(cause, context.Canceled) {
-		return cause.Error()
+		return hint.Message(cause)
 	}
 	reason := "the change was interrupted"
 	if stopped, ok := errors.AsType[*rollout.Error](cause); ok && len(stopped.Pending) > 0 {

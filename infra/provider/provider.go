@@ -63,7 +63,7 @@ func (e *Env) dialer() remote.Dialer { return remote.Present(&net.Dialer{}, e.co
 // New builds the provider from env.
 func New(env *Env) (p.Provider, error) {
 	provider, err := inferred(env)
-	return withRecording(withDeleteBeforeReplace(withSecrets(withSchema(provider))), env.Runs), err
+	return withHintsLast(withRecording(withDeleteBeforeReplace(withSecrets(withSchema(provider))), env.Runs)), err
 }
 
 // inferred builds the provider by inferring its resources from their Go types.

@@ -15,6 +15,7 @@ import (
 
 	"weir/infra/internal/carry"
 	"weir/provision/fleet"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/registry"
@@ -168,7 +169,7 @@ func (t Topic) ensure(ctx context.Context, a TopicArgs, grows bool) (err error) 
 	defer func() {
 		recorderFrom(ctx).failed(err)
 		if err != nil && begun {
-			err = unfinishedError(err.Error())
+			err = unfinishedError(hint.Message(err))
 		}
 	}()
 	admin, err := a.admin(t.env)

@@ -517,7 +517,7 @@ func (u User) apply(ctx context.Context, a UserArgs, previous UserState) (state 
 		recorderFrom(ctx).failed(err)
 		if err != nil && begun {
 			state.Applied = previous.Applied.union(state.Applied)
-			err = unfinishedError(err.Error())
+			err = unfinishedError(hint.Message(err))
 		}
 	}()
 	admin, current, err := u.awaitUser(ctx, a)

@@ -1,0 +1,40 @@
+package provider
+
+import (
+	"context"
+
+	p "github.com/pulumi/pulumi-go-provider"
+
+	"weir/provision/hint"
+)
+
+// withHintsLast formats the provider's errors with [hint.Message]. The engine receives only an error's text, in
+// which ops could no longer tell a hint from the text that a wrapping error appended to it. The reasons for a
+// partial failure are already strings at this point, so the callers of unfinishedError format them.
+func withHintsLast(provider p.Provider) p.Provider {
+	provider.Check, provider.Diff, provider.Read = hintsLast(provider.Check), hintsLast(provider.Diff), hintsLast(provider.Read)
+	provider.Create, provider.Update = hintsLast(provider.Create), hintsLast(provider.Update)
+	remove := provider.Delete
+	provider.Delete = func(ctx context.Context, req p.DeleteRequest) error { return formatted(remove(ctx, req)) }
+	return provider
+}
+
+func hintsLast[Req, Res any](handle func(context.Context, Req) (Res, error)) func(context.Context, Req) (Res, error) {
+	return func(ctx context.Context, req Req) (Res, error) {
+		res, err := handle(ctx, req)
+		return res, formatted(err)
+	}
+}
+
+// formatted returns err with its hints at the end of its text. An error without hints, or nil, is unchanged.
+func formatted(err error) error {
+	if len(hint.All(err)) == 0 {
+		return err
+	}
+	return formattedError{err}
+}
+
+type formattedError struct{ err error }
+
+func (e formattedError) Error() string { return hint.Message(e.err) }
+func (e formattedError) Unwrap() error { return e.err }
