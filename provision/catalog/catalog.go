@@ -1,4 +1,4 @@
-// Package catalog lists weir's components, and answers questions that span all of them.
+// Package catalog lists weir's components, and combines their descriptors.
 //
 // This package is not part of weir's public API.
 package catalog

@@ -23,15 +23,15 @@ type Resource struct {
 // Type returns the resource's type token.
 func (r Resource) Type() string { return "weir:index:" + r.Kind }
 
-// Stage orders resource types. A resource may depend on resources of earlier stages, and on those that precede
-// it in its component.
+// Stage orders resource types. A resource may depend on resources of earlier stages, and on earlier resources
+// of its component.
 type Stage int
 
 // The stages, in the order in which resources are created.
 const (
 	// Machines prepares the machines.
 	Machines Stage = iota
-	// Prerequisites installs what the brokers need to start.
+	// Prerequisites installs the brokers' dependencies.
 	Prerequisites
 	// Servers installs the brokers, and servers that do not depend on topics.
 	Servers
@@ -39,7 +39,7 @@ const (
 	Topics
 	// Clients installs the programs that use those objects.
 	Clients
-	// Observers installs what watches all of the above.
+	// Observers installs the services that watch all others.
 	Observers
 )
 

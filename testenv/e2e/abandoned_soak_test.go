@@ -96,7 +96,7 @@ func (a abandoned) up(t *testing.T, config string) {
 }
 
 // abandon adds a section to base, kills up once a file exists on the first machine, and applies base again. The
-// machines must then have what they had before.
+// machines must then be unchanged.
 func (a abandoned) abandon(t *testing.T, base, section, file string) {
 	var before []string
 	for _, m := range a.machines {
@@ -115,7 +115,7 @@ func (a abandoned) abandon(t *testing.T, base, section, file string) {
 	a.up(t, base)
 	for i, m := range a.machines {
 		if after := on(t, m, listInstalled); after != before[i] {
-			t.Errorf("%s has:\n%s\nwant what it had before:\n%s", m.Name, after, before[i])
+			t.Errorf("%s has:\n%s\nwant, as before:\n%s", m.Name, after, before[i])
 		}
 	}
 }

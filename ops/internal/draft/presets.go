@@ -8,7 +8,7 @@ import (
 	"weir/ops/internal/components/descriptor"
 )
 
-// presets is what the optional components add to a stack file.
+// presets holds the optional components' additions to a stack file.
 type presets struct {
 	// Sections is their YAML, indented for the cluster's key.
 	Sections        string
@@ -16,7 +16,7 @@ type presets struct {
 	Unauthenticated bool
 }
 
-// presets combines the presets of the default components, followed by those of the requested ones. existing is
+// presets combines the presets of the default components and then of the requested components. existing is
 // true for an adopted or recovered cluster, which gets no defaults.
 func (d Draft) presets(existing bool) (all presets) {
 	var defaults, requested []*descriptor.Preset

@@ -47,7 +47,7 @@ func (m Status) String() string {
 	return fmt.Sprintf("%s, %d firing: http://%s%s", phrase.Count(m.Alerts, "alert"), len(m.Firing), m.Prometheus, monitoring.ConsolePath)
 }
 
-// Table lists the firing alerts. It returns nil if there are none.
+// Table lists the firing alerts. It returns nil if no alert is firing.
 func (m Status) Table(style table.Style) *table.Table {
 	if len(m.Firing) == 0 {
 		return nil

@@ -29,7 +29,7 @@ func (c *Components) sections() []section {
 	}
 }
 
-// checkExporter records whether the alerts lack their metrics, which only the machines' services reveal.
+// checkExporter records whether the exporter is down, which only the machines' services reveal.
 func (c *Components) checkExporter(machines []Machine) {
 	if c.Monitoring != nil {
 		c.Monitoring.ExporterDown = failing(machines, inventory.ExporterService)
@@ -40,7 +40,7 @@ func (c *Components) checkExporter(machines []Machine) {
 type componentStatus interface {
 	// String returns a one-line summary.
 	String() string
-	// Table returns the details, or nil if there are none.
+	// Table returns the details, or nil if the summary is complete.
 	Table(table.Style) *table.Table
 	// Unavailable lists the servers that are declared but missing.
 	Unavailable() []string
