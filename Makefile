@@ -40,7 +40,7 @@ slowest = echo "slowest tests:" && cat $(1:%=bin/times/%.json) | $(LINT) gotests
 delete = $(if $(DELETE_DATA),$(if $(filter $(STACK),$(DELETE_DATA)),--yes-delete-data,\
   $(error DELETE_DATA is "$(DELETE_DATA)"; to delete the data of stack $(STACK), set DELETE_DATA=$(STACK))))
 
-.PHONY: help build programs spark generate up down test e2e suites check static install package bench soak clean
+.PHONY: help build programs jobs prepare build-prefetch prefetch spark generate up down test e2e suites check static install package bench soak clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z0-9]*\):.*## /\1\t/p' Makefile | expand -t 10
@@ -50,11 +50,26 @@ programs:
 	$(BUILD) -o bin/ ./ops
 	@ln -sf ops bin/pulumi-resource-weir
 
-build: programs ## build ops and the jobs into bin/
+build: programs jobs ## build ops and the jobs into bin/
+
+jobs:
 	@for arch in $(ARCHS); do \
 	  echo "building the jobs for linux-$$arch"; \
 	  GOOS=linux GOARCH=$$arch $(BUILD) -o bin/jobs/linux-$$arch/ $(JOBS) || exit 1; \
 	done
+
+# prepare builds weir with progress output. Meanwhile, prefetch builds the machine image and fetches Kafka, which
+# mostly waits for the network and the disk. Its packages are compiled first, and ops needs them anyway.
+PREFETCH := prefetch
+prepare:
+	@testenv/progress.sh "building" & trap "kill $$!" EXIT; \
+	  $(MAKE) build-prefetch && $(MAKE) --jobs=3 $(PREFETCH) build ARCHS="$(ARCHS)"
+
+build-prefetch:
+	@$(BUILD) -o bin/ ./testenv/internal/prefetch
+
+prefetch:
+	@bin/prefetch
 
 spark: $(SPARK_JOB) ## build the Spark job, which is required for stacks with Spark
 
@@ -68,7 +83,8 @@ generate: ## generate the provider's schema and the typed resources in infra/wei
 	cd .ci/tools/sdkgen && go run . ../../../infra/weir < ../../../infra/provider/schema.json
 
 up: ARCHS = $(USED_ARCHS)
-up: setup build $(if $(filter spark,$(STACK)),spark) ## deploy and verify the stack (STACK=local)
+up: PREFETCH = $(if $(filter local,$(STACK)),prefetch) # other stacks may use other machines or Kafka versions
+up: setup prepare $(if $(filter spark,$(STACK)),spark) ## deploy and verify the stack (STACK=local)
 	@bin/ops up --stack $(STACK) --yes
 
 down: programs ## remove the stack and its resources (YES=1 skips the prompt; DELETE_DATA=<stack> skips it and allows data deletion)
@@ -86,7 +102,7 @@ static:
 
 test: SETUP := --tests
 test: ARCHS = $(USED_ARCHS)
-test: setup build static ## run the linters, the unit tests, and the end-to-end test of the article's cluster in containers
+test: setup prepare static ## run the linters, the unit tests, and the end-to-end test of the article's cluster in containers
 	$(TEST) -skip '_With(Pulumi|Chromium)$$' $(UNIT)
 	@$(MAKE) suite-article
 	@$(call slowest,test suite-article)
@@ -103,7 +119,7 @@ unknown  = $(filter-out article $(SUITES),$(SUITE))
 e2e: SETUP = --tests $(if $(call selected,cluster adopt package machines pulumi),--pulumi) \
   $(if $(call selected,cluster monitoring browser),--browser) \
   $(if $(unknown),$(error unknown suite "$(unknown)"; `make suites` lists the suites))
-e2e: setup build $(if $(call selected,package spark),spark) ## run the end-to-end suites (SUITE=secured selects suites; SCENARIO=KRaft_Lifecycle selects scenarios)
+e2e: setup prepare $(if $(call selected,package spark),spark) ## run the end-to-end suites (SUITE=secured selects suites; SCENARIO=KRaft_Lifecycle selects scenarios)
 	@$(MAKE) --keep-going --jobs=2 concurrent-suites; status=$$?; \
 	  $(MAKE) solo-suites || status=$$?; \
 	  $(call slowest,$(SUITE:%=suite-%)); exit $$status
@@ -160,7 +176,7 @@ soak: setup build spark ## run the long fault-injection tests (WEIR_SOAK_ROUNDS=
 	  go test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) "$$dir" || exit 1; done
 
 clean: ## remove build output, but keep stacks and their state
-	rm -rf bin/ops bin/pulumi-resource-weir bin/jobs bin/bench bin/imports bin/e2e.test bin/times coverage.out
+	rm -rf bin/ops bin/pulumi-resource-weir bin/jobs bin/bench bin/imports bin/prefetch bin/e2e.test bin/times coverage.out
 
 .PHONY: setup
 setup:

@@ -233,24 +233,31 @@ install_pulumi() {
     echo "$version" >"$root/bin/pulumi.version"
 }
 
-# begin_compiling builds weir in the background. Compiling is CPU-bound and installing packages is
-# network-bound, so together they take little longer than the build. The build is killed if this script exits early.
+# begin_compiling compiles the first part of weir in the background, because compiling is CPU-bound and installing
+# packages is network-bound. The Makefile compiles the rest while it builds the machine image.
 begin_compiling() {
     mkdir -p "$root/bin"
     (
         log=$root/.weir/setup-go.log
         echo "compiling weir in the background"
-        cd "$root" && logged make --no-print-directory build ARCHS="$(go env GOHOSTARCH)"
+        cd "$root" && logged make build-prefetch
         [ -z "$pulumi_missing" ] || install_pulumi
     ) 9>&- &
     compiling=$!
-    trap 'kill "$compiling" 2>/dev/null || true' EXIT
-    trap 'exit 1' HUP INT TERM
 }
 
 end_compiling() {
     wait "$compiling" || exit 1
-    trap - EXIT HUP INT TERM
+    compiling=
+}
+
+# begin_progress reports progress until this script exits. Any build that is still running then is killed too.
+begin_progress() {
+    $as_root true # let sudo prompt for a password before progress lines can obscure the prompt
+    "$root/testenv/progress.sh" "installing and compiling" 9>&- &
+    progress=$!
+    trap 'kill "$progress" ${compiling-} 2>/dev/null || true' EXIT
+    trap 'exit 1' HUP INT TERM
 }
 
 # fetch_promtool extracts promtool from the prometheus package, because installing the package would start a server.
@@ -268,6 +275,7 @@ fetch_promtool() {
 }
 
 install_all() {
+    begin_progress
     if [ -n "$pulumi_missing$packages" ] && [ -z "$own" ]; then begin_compiling; fi
     if [ -n "$packages" ]; then install_packages; fi
     if [ -n "$engine_missing" ]; then

@@ -20,21 +20,29 @@ type fakeHost struct {
 func newFakeHost(t *testing.T) fakeHost {
 	t.Helper()
 	c := fakeHost{t, t.TempDir()}
-	for _, tool := range []string{"cat", "cut", "dirname", "expr", "flock", "mkdir", "mv", "printf", "rm", "rmdir", "sed", "sha256sum", "tail", "tar", "timeout", "true"} {
-		path, err := exec.LookPath(tool)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := os.Symlink(path, filepath.Join(c.bin, tool)); err != nil {
-			t.Fatal(err)
-		}
-	}
+	c.link("cat", "cut", "dirname", "expr", "flock", "mkdir", "mv", "printf", "rm", "rmdir", "sed", "sha256sum", "tail", "tar", "timeout", "true")
+	c.stub("sleep", "PATH=/usr/bin:/bin; exec sleep 0.1")
 	c.stub("go", "echo go1.26.8")
 	c.stub("git", "")
 	c.stub("make", "")
 	c.stub("uname", "echo Linux")
 	c.stub("id", `[ "$1" = -u ] && echo 1000 || echo somebody`)
 	return c
+}
+
+// link makes real tools available, replacing any stubs.
+func (c fakeHost) link(tools ...string) {
+	c.t.Helper()
+	for _, tool := range tools {
+		path, err := exec.LookPath(tool)
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		_ = os.Remove(filepath.Join(c.bin, tool)) // usually there is no stub
+		if err := os.Symlink(path, filepath.Join(c.bin, tool)); err != nil {
+			c.t.Fatal(err)
+		}
+	}
 }
 
 func (c fakeHost) stub(program, body string) {
@@ -49,8 +57,14 @@ func (c fakeHost) stub(program, body string) {
 // programs it called.
 func (c fakeHost) setup(arguments ...string) (output string, ok bool, calls string) {
 	c.t.Helper()
+	return c.run("testenv/setup.sh", arguments...)
+}
+
+// run is like setup, but runs any program in the copy of the source tree.
+func (c fakeHost) run(program string, arguments ...string) (output string, ok bool, calls string) {
+	c.t.Helper()
 	root := filepath.Join(c.bin, "tree")
-	for _, path := range []string{"testenv/setup.sh", "testenv/image", ".ci/tools/pulumi/go.mod"} {
+	for _, path := range []string{"Makefile", "testenv/setup.sh", "testenv/progress.sh", "testenv/image", ".ci/tools/pulumi/go.mod"} {
 		from, to := filepath.Join("..", path), filepath.Join(root, path)
 		if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 			c.t.Fatal(err)
@@ -59,7 +73,8 @@ func (c fakeHost) setup(arguments ...string) (output string, ok bool, calls stri
 			c.t.Fatalf("copy %s: %v %s", from, err, out)
 		}
 	}
-	cmd := exec.Command(filepath.Join(root, "testenv", "setup.sh"), arguments...)
+	cmd := exec.Command(program, arguments...)
+	cmd.Dir = root
 	cmd.Env = []string{"PATH=" + c.bin, "HOME=" + c.bin}
 	out, err := cmd.CombinedOutput()
 	noted, _ := os.ReadFile(filepath.Join(c.bin, "calls"))
@@ -210,6 +225,60 @@ exec "$@"`)
 			c.stub("make", c.whenCalled("^apt-get .*install")+test.build)
 			if output, ok, calls := c.setup(); ok != test.ok || !strings.Contains(output, test.wants) {
 				t.Errorf("got %t, %q after %q; want %t, %q", ok, output, calls, test.ok, test.wants)
+			}
+		})
+	}
+}
+
+// secondTick returns a shell command that waits until progress.sh has printed its first line.
+func (c fakeHost) secondTick() string {
+	return `PATH=/usr/bin:/bin; i=0; until [ "$(grep -c "^sleep 10" ` + c.bin + `/calls)" -ge 2 ]; do i=$((i + 1)); [ $i -lt 100 ] || exit 1; sleep 0.1; done; `
+}
+
+func TestSetup_ReportsProgress(t *testing.T) {
+	c := newFakeHost(t)
+	c.stub("id", "echo 0")
+	c.stub("docker", "")
+	c.stub("env", `shift; exec "$@"`)
+	c.stub("apt-get", c.secondTick())
+	if output, ok, calls := c.setup(); !ok || !strings.Contains(output, "still installing and compiling (10 s)\n") {
+		t.Errorf("got %t, %q after %q; want a progress line", ok, output, calls)
+	}
+}
+
+func TestMakeUp_PrefetchesWhileCompiling(t *testing.T) {
+	for _, test := range []struct {
+		name, stack, compile string
+		prefetches, ok       bool
+	}{
+		{"local stack", "local", "", true, true},
+		{"another stack", "prod", "", false, true},
+		{"build fails", "local", "exit 1", true, false},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			c := newFakeHost(t)
+			c.link("make", "grep", "ln", "ls")
+			c.stub("docker", "")
+			c.stub("mvn", "")
+			c.stub("ops", "")
+			// The compiler and prefetch each block until the other has started.
+			c.stub("prefetch", c.whenCalled("^go build .*/ops$"))
+			compile := c.secondTick()
+			if test.prefetches {
+				compile += c.whenCalled("^prefetch")
+			}
+			c.stub("go", `case "$*" in
+"env GOVERSION") echo go1.26.8 ;;
+"env GOHOSTARCH") echo amd64 ;;
+build*/prefetch) mkdir -p bin; ln -s ../../prefetch bin/ ;;
+build*/ops) `+compile+`ln -s ../../ops bin/; `+test.compile+` ;;
+esac`)
+			output, ok, calls := c.run("make", "up", "STACK="+test.stack)
+			if ok != test.ok || strings.Contains(calls, "\nops up --stack "+test.stack) != test.ok || strings.Contains(calls, "\nprefetch") != test.prefetches {
+				t.Errorf("got success %t after\n%s\nwant success %t and prefetch %t; output:\n%s", ok, calls, test.ok, test.prefetches, output)
+			}
+			if !strings.Contains(output, "still building (10 s)\n") {
+				t.Errorf("got %q, want a progress line", output)
 			}
 		})
 	}
