@@ -160,11 +160,12 @@ func TestContributing_ListsEveryPackage(t *testing.T) {
 		_, table, found := strings.Cut(text, "\n| `"+part+"/` |")
 		table, _, _ = strings.Cut(table, "\n\n")
 		files, err := filepath.Glob("../" + part + "/*/*.go")
+		internal, _ := filepath.Glob("../" + part + "/internal/*/*.go")
 		if !found || err != nil || len(files) == 0 {
 			t.Fatalf("no package table or no packages for %s: %v", part, err)
 		}
-		for _, file := range files {
-			if name := filepath.Base(filepath.Dir(file)); !strings.Contains(table, "`"+name+"`") {
+		for _, file := range append(files, internal...) {
+			if name := filepath.Base(filepath.Dir(file)); !strings.Contains(table, name+"`") {
 				t.Errorf("%s/%s is missing from the package table", part, name)
 			}
 		}

@@ -1,4 +1,4 @@
-# What stack forum should be. Edit it, then: bin/ops preview --stack forum
+# Configuration of stack forum. After editing it, run `ops preview --stack forum`
 config:
   weir:cluster:
     machines:
@@ -9,8 +9,8 @@ config:
       user: fams
       privateKeyFile: ~/.ssh/id_ed25519
       knownHosts: ~/.ssh/known_hosts
-    # The article's cluster, to the letter: its software, user and places, and property
-    # files that hold its lines and no others. docs/demo.md says what that costs.
+    # An exact reproduction of the article's cluster, with the same software, user, paths and
+    # properties files. See docs/demo.md for the drawbacks.
     zookeeper:
       user: fams
       configDir: /home/fams/kafka_2.10-0.8.2.1/config

@@ -490,7 +490,8 @@ func (u User) authenticate(ctx context.Context, a UserArgs, l UserLogin) error {
 }
 
 // passwordProblem returns the reason that the user needs a new password: either the cluster rejects the stored
-// one, or none is stored and a SCRAM mechanism is free. It returns nil if the cluster cannot be queried.
+// one, or none is stored and the user has no credential for one of the two SCRAM mechanisms.
+// It returns nil if the cluster cannot be queried.
 func (u User) passwordProblem(ctx context.Context, a UserArgs, l *UserLogin, current access.User) *string {
 	reason := "rejected by the cluster"
 	switch {

@@ -1,2 +1,2 @@
-// Kafka stream clusters on machines you own, over SSH.
+// Manage Kafka clusters on your own Linux machines over SSH.
 package weir

@@ -90,7 +90,7 @@ func TestPackageScripts_QuoteNames(t *testing.T) {
 	for _, m := range managers {
 		for _, script := range []string{p.command(m.name), p.checkScript(m), p.command("none")} {
 			out, err := exec.Command("sh", "-n", "-c", script).CombinedOutput()
-			if err != nil || strings.Contains(strings.ReplaceAll(script, `'it'\''s; touch pwned'`, ""), "pick it") {
+			if err != nil || strings.Contains(script, p.Name) { // quoting escapes the apostrophe
 				t.Errorf("%s: %v\n%s\n%s", m.name, err, out, script)
 			}
 		}

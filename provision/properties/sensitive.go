@@ -3,7 +3,7 @@ package properties
 import "regexp"
 
 var (
-	// sensitiveName matches names of secrets that Masked does not know.
+	// sensitiveName matches the names of other secret properties, which Masked does not cover.
 	sensitiveName = regexp.MustCompile(`(?i)(superDigest|user\.info|[._-](pass|pwd)|secret[._-]?(key|id|old))$`)
 	// sensitiveValue matches a URL with a password, and a secret within a list of options or a query string.
 	sensitiveValue = regexp.MustCompile(`(?i)://[^/@\s]*:[^/@\s]*@|(` + SecretKeywords + `)\w*=`)

@@ -20,8 +20,8 @@ import (
 // the remaining followers restart one at a time with the new server list, while the departing members still
 // vote. Next, the departing members stop. From then on the leader, which still uses the old list, commits only
 // writes that all remaining members have. The leader restarts last, while the others form a quorum under the
-// new list. Stopping the departing members first, or a departing leader, would lose the quorum or leave a
-// follower with no leader to follow.
+// new list. Stopping the departing members first would lose the quorum. If the leader is one of them,
+// stopping it would leave the restarted followers without a leader.
 type Leaver struct {
 	Member
 	// Replaced is true if another machine takes over the member's ID.

@@ -10,6 +10,9 @@ import (
 	"testing"
 )
 
+// notPublic ends the comment of a package that cannot be internal. It does not concern readers of the manual.
+const notPublic = "This package is not part of weir's public API.\n"
+
 // PackageDoc returns the doc comment of the package in dir as Markdown with level 3 headings, for use in
 // generated pages.
 func PackageDoc(t *testing.T, dir string) string {
@@ -30,8 +33,9 @@ func PackageDoc(t *testing.T, dir string) string {
 		if tree.Doc == nil || strings.HasSuffix(file, "_test.go") {
 			continue
 		}
+		text := strings.TrimSuffix(tree.Doc.Text(), notPublic)
 		printer := comment.Printer{HeadingLevel: 3, HeadingID: func(*comment.Heading) string { return "" }}
-		return string(printer.Markdown(new(comment.Parser).Parse(tree.Doc.Text())))
+		return string(printer.Markdown(new(comment.Parser).Parse(text)))
 	}
 	t.Fatalf("the package in %s has no doc comment", dir)
 	return ""

@@ -24,6 +24,13 @@ var (
 	continuation = regexp.MustCompile(`" \+\s*"`)
 )
 
+// exempt lists forbidden phrases that are printed although no string literal contains them.
+var exempt = []string{
+	"Additional Commands",                            // printed by cobra
+	"Seq Scan",                                       // printed by PostgreSQL
+	"remove data", "remove directory", "remove file", // a step's action and kind, which are stable JSON values
+}
+
 // A test that forbids some text in the output passes forever once that message is reworded. Each forbidden phrase
 // must therefore still occur in the product, or in a test of the same directory that supplies or expects it.
 func TestForbiddenPhrases_StillExist(t *testing.T) {
@@ -59,7 +66,7 @@ func TestForbiddenPhrases_StillExist(t *testing.T) {
 		for _, s := range sites {
 			for _, m := range phrase.FindAllStringSubmatch(s.text, -1) {
 				checked++
-				if !strings.Contains(product.String(), m[1]) && !strings.Contains(tests[dir], m[1]) {
+				if !slices.Contains(exempt, m[1]) && !strings.Contains(product.String(), m[1]) && !strings.Contains(tests[dir], m[1]) {
 					t.Errorf("%s forbids %q, but no message contains %q", s.position, s.text, m[1])
 				}
 			}
