@@ -7,6 +7,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -19,11 +20,11 @@ type fakeWriter struct {
 	values []string
 	at     []time.Time
 	sizes  []int
-	busy   bool
+	busy   atomic.Bool
 	closed bool
 }
 
-func (d *fakeWriter) Busy() bool { return d.busy }
+func (d *fakeWriter) Busy() bool { return d.busy.Load() }
 func (d *fakeWriter) Close()     { d.closed = true }
 func (d *fakeWriter) Free() <-chan *send.Batch {
 	free := make(chan *send.Batch, 1)
@@ -146,10 +147,11 @@ func TestProduction_SendsWithinLingerOfDueTime(t *testing.T) {
 
 func TestFeeder_KeepsFillingBatchWhileWriterIsBusy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		busy, idle := &fakeWriter{busy: true}, &fakeWriter{}
+		busy, idle := &fakeWriter{}, &fakeWriter{}
+		busy.busy.Store(true)
 		f := newFeeder([]*fakeWriter{busy, idle}, 0, func(int) {})
 		p := newProduction(settings(func(s *Settings) { s.Records, s.Throughput = 40, throughput(t, "1000") }), f, nil, func(time.Time) {}, nil)
-		time.AfterFunc(30*time.Millisecond, func() { busy.busy = false })
+		time.AfterFunc(30*time.Millisecond, func() { busy.busy.Store(false) })
 		if err := p.produce(t.Context()); err != nil {
 			t.Fatal(err)
 		}

@@ -21,7 +21,7 @@ func TestCreate_SucceedsAfterTimedOutAttempt(t *testing.T) {
 	b.SetHandlerByMap(map[string]sarama.MockResponse{
 		"ApiVersionsRequest":  sarama.NewMockApiVersionsResponse(t).SetApiKeys([]sarama.ApiVersionsResponseKey{{ApiKey: 3, MaxVersion: 7}, {ApiKey: 19, MaxVersion: 3}}),
 		"MetadataRequest":     sarama.NewMockMetadataResponse(t).SetBroker(b.Addr(), 1).SetController(1),
-		"CreateTopicsRequest": sarama.NewMockSequence(exists), // the client times out before it reads the first response
+		"CreateTopicsRequest": sarama.NewMockSequence(sarama.NewMockWrapper(nil), exists), // the first request gets no response
 	})
 	version, _ := kafka.LookUp(kafka.DefaultVersion)
 	admin, err := NewAdmin([]string{b.Addr()}, version.In(kafka.ZooKeeper), &net.Dialer{}, nil)
@@ -29,13 +29,10 @@ func TestCreate_SucceedsAfterTimedOutAttempt(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer admin.Close()
-	const timeout = 500 * time.Millisecond
-	admin.access.Answer = timeout
+	admin.access.Answer = 500 * time.Millisecond
 	if err := admin.do(t.Context(), "connecting", func(sarama.Client, sarama.ClusterAdmin) error { return nil }); err != nil {
 		t.Fatal(err)
 	}
-	b.SetLatency(3 * timeout)
-	time.AfterFunc(timeout/2, func() { b.SetLatency(0) })
 	if err := admin.Create(t.Context(), kafka.Topic{Name: "wide", Partitions: 2000, ReplicationFactor: 1}); err != nil {
 		t.Errorf("got %v, want that the topic is made", err)
 	}
@@ -50,6 +47,8 @@ func TestDescribe_IgnoresLateResponse(t *testing.T) {
 		"MetadataRequest":        sarama.NewMockMetadataResponse(t).SetBroker(b.Addr(), 1).SetController(1).SetLeader("clicks", 0, 1),
 		"DescribeConfigsRequest": sarama.NewMockDescribeConfigsResponse(t),
 	})
+	const latency = 100 * time.Millisecond
+	b.SetLatency(latency) // not safe once a client has connected
 	version := kafka.Assume(kafka.DefaultVersion)
 	version.Negotiates = false
 	admin, err := NewAdmin([]string{b.Addr()}, version, &net.Dialer{}, nil)
@@ -60,8 +59,6 @@ func TestDescribe_IgnoresLateResponse(t *testing.T) {
 	if err := admin.do(t.Context(), "connecting", func(sarama.Client, sarama.ClusterAdmin) error { return nil }); err != nil {
 		t.Fatal(err)
 	}
-	const latency = 100 * time.Millisecond
-	b.SetLatency(latency)
 	ctx, cancel := context.WithTimeout(t.Context(), latency/2)
 	defer cancel()
 	_, errs := admin.describe(ctx, "describing a topic", "clicks", "none")

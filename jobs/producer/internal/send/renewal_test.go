@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,6 +15,7 @@ import (
 // coordinator simulates Kafka's transaction coordinator for one run (see
 // TransactionCoordinator.prepareInitProducerIdTransit). The identity expires after a period without requests.
 type coordinator struct {
+	mu          sync.Mutex
 	ttl         time.Duration
 	id          Identity
 	lastRequest time.Time
@@ -21,6 +23,8 @@ type coordinator struct {
 }
 
 func (c *coordinator) initialize(prev Identity) (Identity, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	fresh := c.lastRequest.IsZero() || time.Since(c.lastRequest) >= c.ttl
 	if fresh {
 		c.ids++
@@ -98,6 +102,7 @@ func TestRenewal_LongRunningProcessIsStillFenced(t *testing.T) {
 					want = append(want, fmt.Sprint(at))
 					time.Sleep(min(c.every, c.runs-at))
 				}
+				synctest.Wait() // sleeping does not synchronize with the replica's goroutine
 				if !slices.Equal(r.log, want) {
 					t.Fatalf("the log has %q, want %q", r.log, want)
 				}
