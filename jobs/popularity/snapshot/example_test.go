@@ -1,43 +1,49 @@
-package snapshot
+package snapshot_test
 
 import (
-	"bytes"
 	"fmt"
-	"os/exec"
-	"strings"
-	"testing"
+	"log"
 
 	"weir/jobs/behavior"
+	"weir/jobs/popularity/snapshot"
 )
 
-// The example consumer in docs/examples is an independent implementation based only on the documented format.
-func TestExampleConsumer_SumsPublishedTotals(t *testing.T) {
-	var lines bytes.Buffer
-	emit := func(state string, partition int32, page string, clicks, likes int64, stay uint64) {
-		p := Page{State: state, Epoch: 1, Next: 9, Sums: behavior.Sums{N: 1, Clicks: clicks, StayNano: behavior.Uint128{Lo: stay}, Like: likes}}
-		value, err := p.Encode()
+// A consumer that reads the snapshot topic from the beginning passes every record to a View. The totals of a
+// partition are available once its marker has arrived.
+func ExampleView() {
+	const sums = `{"n":2,"clicks":7,"stayNano":1500000000,"like":1}`
+	records := []struct{ key, value string }{
+		{"0/page37", `{"state":"a","epoch":1,"from":0,"next":2,"sums":` + sums + `,"added":` + sums + `}`},
+		{"0", `{"state":"a","epoch":1,"partition":0,"from":0,"nextOffset":2,"changes":1,"pages":1,"total":` + sums + `}`},
+	}
+	var view snapshot.View
+	for _, record := range records {
+		message, err := snapshot.Decode([]byte(record.key), []byte(record.value))
 		if err != nil {
-			t.Fatal(err)
+			log.Fatal(err)
 		}
-		fmt.Fprintf(&lines, "%s\t%s\n", PageKey(partition, page), value)
+		view.Add(message)
+		if totals, complete := view.Snapshot(0); complete {
+			fmt.Printf("page37 before offset %d: %s\n", totals.NextOffset, behavior.Article().Popularity(totals.Pages["page37"]))
+		} else {
+			fmt.Println("waiting for the marker")
+		}
 	}
-	emit("1", 0, "of an earlier state", 99, 0, 0)
-	emit("2", 0, "a/b|热", 1, 0, 0)
-	emit("2", 0, "a/b|热", 4, -1, 1_500_000_001) // the last message for a key wins
-	emit("2", 1, "a/b|热", 1, 0, 0)              // totals are summed across partitions
-	emit("2", 2, "deleted", 50, 0, 0)
-	fmt.Fprintf(&lines, "%s\tnull\n%s\t{\"state\":\"2\"}\n%s\t{}\n", PageKey(2, "deleted"), MarkerKey(2), TopKey)
-	for i := range 12 {
-		emit("2", 0, fmt.Sprintf("page%02d", i), 1, 0, 0)
-	}
-	reader := exec.CommandContext(t.Context(), "python3", "../../../docs/examples/popular.py")
-	reader.Stdin = &lines
-	out, err := reader.CombinedOutput()
+	// Output:
+	// waiting for the marker
+	// page37 before offset 2: 7.8
+}
+
+func ExampleDecode() {
+	value := `{"weights":"0.8,0.8,1","pages":[{"page":"page37","popularity":"7.8"},{"page":"page2","popularity":"0.8"}]}`
+	message, err := snapshot.Decode([]byte(snapshot.TopKey), []byte(value))
 	if err != nil {
-		t.Fatalf("%v: %s", err, out)
+		log.Fatal(err)
 	}
-	got := strings.Split(strings.TrimSpace(string(out)), "\n")
-	if len(got) != 10 || got[0] != "(a/b|热,4.2000000008)" || got[1] != "(page00,0.8)" || got[9] != "(page08,0.8)" {
-		t.Errorf("got\n%s", out)
+	for i, ranked := range message.Top.Pages {
+		fmt.Println(i+1, ranked.Page, ranked.Popularity)
 	}
+	// Output:
+	// 1 page37 7.8
+	// 2 page2 0.8
 }
