@@ -40,7 +40,7 @@ slowest = echo "slowest tests:" && cat $(1:%=bin/times/%.json) | $(LINT) gotests
 delete = $(if $(DELETE_DATA),$(if $(filter $(STACK),$(DELETE_DATA)),--yes-delete-data,\
   $(error DELETE_DATA is "$(DELETE_DATA)"; to delete the data of stack $(STACK), set DELETE_DATA=$(STACK))))
 
-.PHONY: help build programs jobs prepare build-prefetch prefetch spark generate up down test e2e suites check static install package bench soak clean
+.PHONY: help build programs jobs prepare build-prefetch prefetch spark generate up down test e2e suites check static race apidiff actionlint install package bench soak clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z0-9]*\):.*## /\1\t/p' Makefile | expand -t 10
@@ -99,6 +99,27 @@ static:
 	$(LINT) staticcheck $$(go list ./... | grep -v '^weir/infra/weir') # infra/weir is generated
 	go build -C .ci/tools/lint -o ../../../bin/imports ./imports && bin/imports ./...
 	cd .ci/tools/lint && go test -count 1 ./... # the test cache ignores changes outside that module
+
+# The concurrent packages, slowest first. A race build recompiles every dependency, so packages that import Pulumi,
+# gRPC, Docker or Pebble are omitted. Omitting DWARF shortens the build.
+RACE := $(addprefix ./provision/,remote machine fleet rollout parallel timeout kafka/cluster kafka/registry receipt/probe) \
+  $(addprefix ./jobs/,producer producer/internal/send popularity/fetch internal/exporter) \
+  $(addprefix ./ops/internal/,connection inspect/verify inspect/status)
+
+race: SETUP := --race
+race: setup ## run the unit tests of the concurrent packages with the race detector
+	CGO_ENABLED=1 $(TEST) -race -short -gcflags=all=-dwarf=false $(RACE)
+
+# The latest release, and the packages that must stay source compatible with it.
+RELEASED := eb8f03ef0c7fb9cd15bf1f4a502a4ac9a00f23a9
+PUBLIC   := infra/weir infra/stack ops/testcluster testenv jobs/behavior jobs/popularity/snapshot
+
+apidiff: ## check that the public packages are compatible with the latest release
+	go build -C .ci/tools/lint -o ../../../bin/apidiff ./apidiff
+	bin/apidiff $(RELEASED) $(PUBLIC:%=weir/%)
+
+actionlint: ## check the GitHub workflow
+	go tool -modfile=.ci/tools/actionlint/go.mod actionlint
 
 test: SETUP := --tests
 test: ARCHS = $(USED_ARCHS)
@@ -176,7 +197,7 @@ soak: setup build spark ## run the long fault-injection tests (WEIR_SOAK_ROUNDS=
 	  go test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) "$$dir" || exit 1; done
 
 clean: ## remove build output, but keep stacks and their state
-	rm -rf bin/ops bin/pulumi-resource-weir bin/jobs bin/bench bin/imports bin/prefetch bin/e2e.test bin/times coverage.out
+	rm -rf bin/ops bin/pulumi-resource-weir bin/jobs bin/bench bin/imports bin/apidiff bin/prefetch bin/e2e.test bin/times coverage.out
 
 .PHONY: setup
 setup:

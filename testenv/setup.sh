@@ -9,6 +9,7 @@
 #   setup.sh --browser  also installs Chromium and axe-core, for the tests of web pages
 #   setup.sh --all      combines --tests, --pulumi and --browser
 #   setup.sh --spark    installs only the build tools for the Spark job: Maven and a JDK
+#   setup.sh --race     installs only a C compiler, for the race detector
 #   setup.sh --own      installs only Maven, for stacks on your own machines; also runs on macOS
 #   setup.sh --check    lists the missing prerequisites without installing them; accepts the other flags
 #
@@ -85,6 +86,10 @@ survey() {
     mmdebstrap="mmdebstrap debian-archive-keyring"
     [ "$(id -u)" = 0 ] || mmdebstrap="$mmdebstrap uidmap"
 
+    if [ -n "$race" ]; then
+        c_compiler_works || need "gcc libc6-dev" "to build the tests with the race detector"
+        return
+    fi
     if [ -n "$own" ]; then
         : # no containers are needed
     elif ! engine_answers; then
@@ -118,6 +123,9 @@ survey() {
 jdk() { grep -qs '^VERSION_CODENAME=jammy' /etc/os-release && echo openjdk-17-jdk-headless || echo default-jdk-headless; }
 
 new_javac() { has javac && [ "$(javac -version 2>&1 | sed -n 's/^javac \([0-9]*\).*/\1/p')" -ge 17 ] 2>/dev/null; }
+
+# gcc only recommends the C library's headers, so they can be missing.
+c_compiler_works() { echo '#include <stdlib.h>' | "${CC:-gcc}" -E - >/dev/null 2>&1; }
 
 survey_browser() {
     if ! has chromium && grep -qs '^ID=ubuntu' /etc/os-release && ! apt-cache show chromium >/dev/null 2>&1; then
@@ -292,7 +300,7 @@ install_all() {
     if [ -n "${compiling-}" ]; then end_compiling; fi
 }
 
-check= tests= pulumi= browser= own= spark= arguments=$*
+check= tests= pulumi= browser= own= spark= race= arguments=$*
 for flag; do
     case $flag in
     --check) check=yes ;;
@@ -302,7 +310,8 @@ for flag; do
     --all) tests=yes pulumi=yes browser=yes ;;
     --own) own=yes ;;
     --spark) own=yes spark=yes ;;
-    *) fail "usage: setup.sh [--check] [--tests] [--pulumi] [--browser] [--all|--own|--spark]" ;;
+    --race) own=yes race=yes ;;
+    *) fail "usage: setup.sh [--check] [--tests] [--pulumi] [--browser] [--all|--own|--spark|--race]" ;;
     esac
 done
 check_computer

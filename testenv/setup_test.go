@@ -174,6 +174,27 @@ func TestSetup_OwnFlagDoesNotRequireDocker(t *testing.T) {
 	}
 }
 
+func TestSetup_RaceFlagInstallsOnlyCompiler(t *testing.T) {
+	const plan = "weir would install these missing prerequisites:\n  gcc libc6-dev: to build the tests with the race detector\n"
+	for _, test := range []struct{ name, gcc, want string }{
+		{"no compiler", "", plan},
+		{"no headers", "exit 1", plan},
+		{"working compiler", "exit 0", "all prerequisites for weir are installed\n"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			c := newFakeHost(t)
+			c.stub("apt-get", "")
+			c.stub("sudo", "")
+			if test.gcc != "" {
+				c.stub("gcc", test.gcc)
+			}
+			if output, ok, _ := c.setup("--check", "--race"); !ok || output != test.want {
+				t.Errorf("got %t, %q, want %q", ok, output, test.want)
+			}
+		})
+	}
+}
+
 func TestSetup_InstallsMissingPackagesOnce(t *testing.T) {
 	c := newFakeHost(t)
 	// The apt-get stub installs a stub for each package. The Docker stub responds to `docker info`, but has no

@@ -10,6 +10,7 @@ tool (
 require (
 	github.com/OpenPeeDeeP/depguard/v2 v2.3.0
 	go.yaml.in/yaml/v3 v3.0.5
+	golang.org/x/exp v0.0.0-20260410095643-746e56fc9e2f
 	golang.org/x/tools v0.52.0
 )
 

@@ -1,0 +1,81 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+const (
+	// config is the released API of the package weir/api.
+	config = "type Config struct{ Port int }\nfunc (Config) Valid() bool { return true }\n"
+	parse  = "func Parse() Config { return Config{} }\n"
+	// facade is the same API after Config has moved to an internal package.
+	facade = "import \"weir/internal/impl\"\ntype Config = impl.Config\n" + parse
+)
+
+func TestCheck_ComparesWithRelease(t *testing.T) {
+	root, commit := repository(t)
+	for _, c := range []struct{ name, api, impl, want string }{
+		{"added function", config + parse + "func New() {}", "", ""},
+		{"removed function", config, "", "weir/api: Parse: removed"},
+		{"type moved behind an alias", facade, config, ""},
+		{"field changed behind an alias", facade, strings.Replace(config, "Port int", "Port string", 1), "Config.Port: changed from int to string"},
+		{"method removed behind an alias", facade, "type Config struct{ Port int }", "Config.Valid: removed"},
+		{"compile error", facade, "type Config struct{ Port unknown }", "load the work tree"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			write(t, root, "api/api.go", "package api\n"+c.api)
+			write(t, root, "internal/impl/impl.go", "package impl\n"+c.impl)
+			err := check(root, commit, []string{"weir/api"})
+			if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+				t.Errorf("got error %v, want %q", err, c.want)
+			}
+		})
+	}
+}
+
+func TestCheck_ExplainsShallowClone(t *testing.T) {
+	root, commit := repository(t)
+	git(t, root, "commit", "--allow-empty", "--message", "later")
+	clone := t.TempDir()
+	git(t, clone, "clone", "--depth", "1", "file://"+root, ".")
+	if err := check(clone, commit, []string{"weir/api"}); err == nil || !strings.Contains(err.Error(), "git fetch --unshallow") {
+		t.Errorf("got error %v, want a hint to fetch the history", err)
+	}
+}
+
+// repository creates a repository with a single commit, which contains the released API.
+func repository(t *testing.T) (root, commit string) {
+	t.Helper()
+	t.Setenv("GIT_CONFIG_GLOBAL", os.DevNull) // ignore the user's hooks and commit signing
+	root = t.TempDir()
+	write(t, root, "go.mod", "module weir\n\ngo 1.26.0\n")
+	write(t, root, stub+"/go.mod", "module stub\n")
+	write(t, root, "api/api.go", "package api\n"+config+parse)
+	git(t, root, "init")
+	git(t, root, "add", ".")
+	git(t, root, "commit", "--message", "release")
+	return root, git(t, root, "rev-parse", "HEAD")
+}
+
+func git(t *testing.T, dir string, args ...string) string {
+	t.Helper()
+	out, err := run(dir, nil, "git", append([]string{"-c", "user.name=test", "-c", "user.email=test@example.org"}, args...)...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+func write(t *testing.T, root, name, text string) {
+	t.Helper()
+	path := filepath.Join(root, name)
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
