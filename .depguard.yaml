@@ -38,11 +38,30 @@ infra:
     weir/ops: infra declares resources and must not depend on the CLI
     weir/jobs: infra deploys jobs as opaque executables
 machines:
-  files: ["**/infra/**", "!**/infra/provider/container.go", "!**/infra/stack/containers.go"]
+  files: ["**/infra/**", "!**/infra/provider/container.go", "!**/infra/internal/containers/*.go"]
   listMode: lax
   allow: [weir/testenv/golden, weir/testenv/child]
   deny:
-    weir/testenv: only the Machine resource and infra/stack/containers.go may manage containers
+    weir/testenv: only the Machine resource and infra/internal/containers may manage containers
+facade:
+  files: ["**/infra/internal/**", "!$test"]
+  listMode: lax
+  deny:
+    weir/infra/stack: infra/stack forwards to infra/internal, not the other way round
+components:
+  files: ["**/infra/internal/component/**"]
+  listMode: lax
+  deny:
+    weir/infra/internal/catalog: the catalog lists the components, and passes them the ones that they need
+    weir/infra/internal/parse: the parser iterates over the components
+    weir/infra/internal/program: the program iterates over the components
+    weir/infra/internal/recovery: recovery iterates over the components
+generic:
+  files: ["**/infra/internal/parse/*.go", "**/infra/internal/program/*.go", "**/infra/internal/recovery/*.go"]
+  listMode: lax
+  allow: [weir/infra/internal/component/jobs, weir/infra/internal/component/kafka]
+  deny:
+    weir/infra/internal/component/: iterate over the catalog instead of naming a component
 ops:
   files: ["**/ops/**"]
   listMode: lax

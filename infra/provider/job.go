@@ -177,12 +177,4 @@ func (j *JobArgs) certify(ctx context.Context, e *Env, inputs property.Map) erro
 	return j.Login.certify(ctx, e, was.Login)
 }
 
-func (j *SparkJobArgs) certify(ctx context.Context, e *Env, inputs property.Map) error {
-	was, _ := decodePrevious[SparkJobArgs](inputs)
-	return j.Login.certify(ctx, e, was.Login)
-}
-
-var (
-	_ certified = &JobArgs{}
-	_ certified = &SparkJobArgs{}
-)
+var _ certified = &JobArgs{}

@@ -358,13 +358,12 @@ func reachableDeferred(last Seen, machines map[string]Shown) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(last.Waiting)), func(name string) bool { return machines[name].Unreachable != nil })
 }
 
-// withDeleteBeforeReplace makes the engine delete a job before creating its replacement. Two instances would
-// produce or count the same messages twice.
+// withDeleteBeforeReplace makes the engine delete a single-instance resource before creating its replacement.
 func withDeleteBeforeReplace(provider p.Provider) p.Provider {
 	diff := provider.Diff
 	provider.Diff = func(ctx context.Context, req p.DiffRequest) (p.DiffResponse, error) {
 		res, err := diff(ctx, req)
-		res.DeleteBeforeReplace = slices.Contains([]string{"Job", "SparkJob"}, req.Urn.Type().Name().String())
+		res.DeleteBeforeReplace = isSingleInstance(req.Urn.Type().Name().String())
 		return res, err
 	}
 	return provider

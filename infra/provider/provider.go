@@ -1,7 +1,6 @@
-// Package provider is the Pulumi provider "weir". It implements the lifecycle of the Machine, Host, ZooKeeper,
-// Kafka, Hdfs, Topic, User, Job, Spark, SparkJob, Metrics and Monitoring resources. It decodes the engine's
-// requests, calls the provision packages and encodes the results; the logic for changing machines lives in
-// provision.
+// Package provider is the Pulumi provider "weir". It implements the lifecycle of the resources that
+// resources.go lists. It decodes the engine's requests, calls the provision packages and encodes the results;
+// the logic for changing machines lives in provision.
 //
 // This package is not part of weir's public API.
 package provider
@@ -78,12 +77,7 @@ func inferred(env *Env) (p.Provider, error) {
 			"importBasePath": "weir/infra/weir", "respectSchemaVersion": true,
 		}}).
 		WithModuleMap(map[tokens.ModuleName]tokens.ModuleName{"provider": "index"}).
-		WithResources(
-			infer.Resource(&Machine{env}), infer.Resource(newHost(env)), infer.Resource(newZooKeeper(env)),
-			infer.Resource(newKafka(env)), infer.Resource(&Topic{env}), infer.Resource(&User{env}), infer.Resource(newJob(env)), infer.Resource(newHdfs(env)),
-			infer.Resource(newSpark(env)), infer.Resource(newSparkJob(env)), infer.Resource(newMetrics(env)),
-			infer.Resource(newMonitoring(env)),
-		).
+		WithResources(resources(env)...).
 		Build()
 }
 

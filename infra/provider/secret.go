@@ -11,7 +11,7 @@ import (
 )
 
 // secretKeys are the properties that are always secret.
-var secretKeys = slices.Concat(secretsOf[Connection](), secretsOf[SparkArgs]())
+var secretKeys = secretInputs()
 
 func secretsOf[T any]() (keys []string) {
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[T]()) {

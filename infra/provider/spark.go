@@ -201,3 +201,10 @@ func (j *SparkJobArgs) Spec() spark.Job {
 func (j *SparkJobArgs) targets() (targets, error) {
 	return j.Connection.singleTarget(spark.JobState(j.Spec()))
 }
+
+func (j *SparkJobArgs) certify(ctx context.Context, e *Env, inputs property.Map) error {
+	was, _ := decodePrevious[SparkJobArgs](inputs)
+	return j.Login.certify(ctx, e, was.Login)
+}
+
+var _ certified = &SparkJobArgs{}

@@ -70,7 +70,7 @@ func projectWithJobs(t *testing.T) string {
 			t.Fatal(err)
 		}
 	}
-	stack.WriteJar(t, filepath.Join(root, "job.jar"), map[string]string{"META-INF/MANIFEST.MF": "Main-Class: forum.Own\n", "forum/Own.class": ""})
+	stacktest.WriteJar(t, filepath.Join(root, "job.jar"), map[string]string{"META-INF/MANIFEST.MF": "Main-Class: forum.Own\n", "forum/Own.class": ""})
 	return root
 }
 

@@ -19,7 +19,7 @@ import (
 )
 
 // The stack file reference is generated from the comments on the Go types, whose conventions are described in
-// the package comment. The test fails if a comment does not follow them or if the page is out of date.
+// the comment on package config. The test fails if a comment does not follow them or if the page is out of date.
 func TestConfigReferenceIsUpToDate(t *testing.T) {
 	s := readSchema(t)
 	var b strings.Builder
@@ -117,7 +117,7 @@ type schema struct {
 // readSchema parses the config types, with the fields of kafka.Inputs inlined into the Kafka section.
 func readSchema(t *testing.T) *schema {
 	t.Helper()
-	s := parseSchema(t, "config.go", "config_secret.go")
+	s := parseSchema(t, "../internal/config/config.go", "../internal/config/secret.go")
 	s.inline("Kafka", parseSchema(t, "../../provision/kafka/spec.go").structs["Inputs"])
 	return s
 }

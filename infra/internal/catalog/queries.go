@@ -1,0 +1,102 @@
+package catalog
+
+import (
+	"maps"
+
+	"weir/infra/internal/component"
+	"weir/infra/internal/config"
+	"weir/infra/internal/declare"
+	shared "weir/provision/catalog"
+	"weir/provision/inventory"
+	"weir/provision/preflight"
+	"weir/provision/problem"
+	"weir/provision/release"
+)
+
+// Changes returns the effect of changing each key of the stack file.
+func Changes() config.Changes {
+	rows := config.Changes{}
+	for _, comp := range All() {
+		maps.Copy(rows, comp.Changes())
+	}
+	return rows
+}
+
+// Warnings returns the settings that are valid but probably a mistake.
+func Warnings(c config.Config) problem.List {
+	var w component.Warnings
+	for _, comp := range Configured(c) {
+		comp.Warn(c, &w)
+	}
+	return w.List()
+}
+
+// Settings returns all pass-through settings, keyed by config path.
+func Settings(c config.Config) map[string]component.Settings {
+	all := map[string]component.Settings{}
+	for _, comp := range Configured(c) {
+		maps.Copy(all, comp.Settings(c))
+	}
+	return all
+}
+
+// Inventory returns the description of the cluster, including plaintext secrets. root is the project directory.
+func Inventory(c config.Config, root string) inventory.Cluster {
+	inv := inventory.Cluster{Name: c.Name}
+	for _, comp := range Configured(c) {
+		comp.Describe(c, root, &inv)
+	}
+	return inv
+}
+
+// Releases returns the lock files of all software installed on the machines, except the jobs' binaries.
+func Releases(c config.Config) ([]release.Lock, error) {
+	var all []release.Lock
+	for _, server := range ConfiguredServers(c) {
+		locks, err := server.Releases(c)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, locks...)
+	}
+	return all, nil
+}
+
+// Subjects returns the machines, in order, with their desired states for a preflight check. root is the project
+// directory.
+func Subjects(c config.Config, root string) ([]preflight.Subject, error) {
+	var all []component.States
+	for _, comp := range Configured(c) {
+		states, err := comp.States(c)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, states...)
+	}
+	subjects := make([]preflight.Subject, len(c.Machines))
+	for i, m := range c.Machines {
+		subjects[i] = preflight.Subject{Host: c.Host(root, m), Address: m.Address, Made: m.Container}
+		for _, states := range all {
+			if state, ok := states[m.Name]; ok {
+				subjects[i].States = append(subjects[i].States, state)
+			}
+		}
+	}
+	return subjects, nil
+}
+
+// Declarations returns the functions that declare the config's resources. They are in the order of the resource
+// types, so that each resource is declared after its dependencies.
+func Declarations(c config.Config) []declare.Func {
+	byKind := map[string]declare.Func{}
+	for _, comp := range Configured(c) {
+		maps.Copy(byKind, comp.Resources())
+	}
+	var all []declare.Func
+	for _, r := range shared.Resources() {
+		if f, configured := byKind[r.Kind]; configured {
+			all = append(all, f)
+		}
+	}
+	return all
+}

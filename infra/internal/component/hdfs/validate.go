@@ -1,0 +1,55 @@
+package hdfs
+
+import (
+	"fmt"
+	"slices"
+
+	"weir/infra/internal/component"
+	"weir/infra/internal/config"
+	"weir/infra/internal/validate"
+	"weir/provision/hdfs"
+	"weir/provision/systemd"
+)
+
+// Validate implements [component.Component].
+func (Component) Validate(c *validate.Checker) {
+	h := c.Config.HDFS
+	if len(c.Config.Machines) > 0 && h.NameNode == "" && !c.Broken["hdfs.nameNode"] {
+		h.NameNode = c.Config.Machines[0].Name
+	}
+	c.MachineRef("hdfs.nameNode", h.NameNode)
+	if len(h.DataNodes) == 0 && !c.Broken["hdfs.dataNodes"] {
+		for _, m := range c.Config.Machines {
+			h.DataNodes = append(h.DataNodes, m.Name)
+		}
+	}
+	for i, name := range h.DataNodes {
+		at := fmt.Sprintf("hdfs.dataNodes[%d]", i)
+		c.MachineRef(at, name)
+		if slices.Contains(h.DataNodes[:i], name) {
+			c.Add(at, "duplicate machine %s", name)
+		}
+	}
+	systemd.CheckHeap("hdfs.nameNodeHeap", h.NameNodeHeap, &c.Problems)
+	systemd.CheckHeap("hdfs.dataNodeHeap", h.DataNodeHeap, &c.Problems)
+	for i, dir := range h.DataDirs {
+		c.RemotePath(fmt.Sprintf("hdfs.dataDirs[%d]", i), dir)
+	}
+}
+
+// ValidateSpec implements [component.Server].
+func (Component) ValidateSpec(c *validate.Checker) {
+	spec, servers := Spec(*c.Config), map[string][]string{}
+	for _, node := range spec.DataNodes {
+		servers["dataNodes"] = append(servers["dataNodes"], node.Machine)
+	}
+	c.AddSpecProblems(validate.Section{Key: "hdfs", Servers: servers, ListsDataDirs: true}, hdfs.Validate(spec))
+}
+
+// Warn warns if HDFS accepts connections from any host.
+func (Component) Warn(c config.Config, w *component.Warnings) {
+	if !Spec(c).Closed() {
+		w.Network.Add("hdfs", "accepts connections from any host because some machines have DNS names instead of IP addresses, so anyone who can reach "+
+			"its ports can read and delete all files; use IP addresses, or restrict the ports with a firewall (docs/spark.md)")
+	}
+}

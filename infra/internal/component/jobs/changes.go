@@ -1,0 +1,12 @@
+package jobs
+
+import "weir/infra/internal/config"
+
+// Changes implements [component.Component].
+func (Component) Changes() config.Changes {
+	return config.Changes{
+		"Config.jobs": {How: config.Live},
+		"Job.name":    {How: config.Live, Note: "a new name creates a new job, which starts from scratch"},
+		"Job.machine": {How: config.Live, Note: "the job moves to the new machine; its state directory stays on the old one"},
+	}.WithDefault(config.Change{How: config.Live, Note: "the job restarts"}, config.Job{}, config.HTTP{})
+}

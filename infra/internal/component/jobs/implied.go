@@ -1,0 +1,40 @@
+package jobs
+
+import (
+	"weir/infra/internal/component"
+	"weir/infra/internal/config"
+	"weir/provision/kafka/access"
+)
+
+// Owner is a server that needs native jobs that users do not declare. It declares them with [DeclareNative].
+type Owner interface {
+	component.Server
+	ImpliedJobs(c config.Config) []ImpliedJob
+}
+
+// ImpliedJob is a job of an [Owner].
+type ImpliedJob struct {
+	Job config.Job
+	// Ports lists the ports on which the job listens.
+	Ports []int
+	// Permissions holds the access that the job needs in a secured cluster.
+	Permissions access.Rights
+}
+
+// Implied returns the implied jobs that run on the cluster. Like all jobs, they require Kafka.
+func (comp Component) Implied(c config.Config) []ImpliedJob {
+	if c.Kafka == nil {
+		return nil
+	}
+	return comp.owned(c)
+}
+
+// owned returns the jobs of the configured owners.
+func (comp Component) owned(c config.Config) (all []ImpliedJob) {
+	for _, owner := range comp.owners {
+		if owner.Configured(c) {
+			all = append(all, owner.ImpliedJobs(c)...)
+		}
+	}
+	return all
+}

@@ -1,0 +1,73 @@
+package jobs
+
+import (
+	"encoding/json"
+	"net"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"weir/infra/internal/config"
+)
+
+// LocalStateFile returns the path of a stack's state file when the state is stored in the project.
+func LocalStateFile(root, project, stack string) string {
+	return filepath.Join(root, config.WorkDir, "state", ".pulumi", "stacks", project, stack+".json")
+}
+
+// PortsOfStack is like PortsIn, but finds the state file in the project directory root, regardless of the project's
+// name.
+func (comp Component) PortsOfStack(root, stack string) map[string]int {
+	files, _ := filepath.Glob(LocalStateFile(root, "*", stack))
+	if len(files) != 1 {
+		return nil
+	}
+	return comp.PortsIn(files[0])
+}
+
+// Stored is a resource in a stack's state, with the inputs from which a job's metrics port is derived.
+type Stored struct {
+	Type   string
+	Inputs struct {
+		Name string
+		Args []string
+		// Number is the offset from the first metrics port, for a job that has no flag for its port.
+		Number int
+	}
+}
+
+// PortsIn returns the jobs' metrics ports from a stack's state file, keyed by job name. The result is empty if
+// the file does not exist, for example before the first ops up.
+func (comp Component) PortsIn(state string) map[string]int {
+	text, err := os.ReadFile(state)
+	if err != nil {
+		return nil
+	}
+	var saved struct {
+		Checkpoint struct {
+			Latest struct{ Resources []json.RawMessage }
+		}
+	}
+	_ = json.Unmarshal(text, &saved) // a corrupt state is reported by the commands that modify it
+	ports := map[string]int{}
+	for _, raw := range saved.Checkpoint.Latest.Resources {
+		var r Stored
+		if json.Unmarshal(raw, &r) != nil {
+			continue
+		}
+		for _, runner := range comp.allRunners() {
+			if port, ok := runner.StoredPort(r); ok {
+				ports[r.Inputs.Name] = port
+			}
+		}
+	}
+	return ports
+}
+
+func portOf(address string) (int, error) {
+	_, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return 0, err
+	}
+	return strconv.Atoi(port)
+}

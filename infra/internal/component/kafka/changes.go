@@ -1,0 +1,41 @@
+package kafka
+
+import "weir/infra/internal/config"
+
+// Changes implements [component.Component].
+func (Component) Changes() config.Changes {
+	const stopBrokers = "stop the brokers on all machines, then run `ops up`"
+	return config.Changes{
+		"Config.kafka":            {How: config.Steps, Note: "see the individual keys below; removing the section uninstalls the brokers but keeps their data unless `deleteData` was already set"},
+		"Kafka.version":           {How: config.Steps, Note: "the brokers are upgraded one at a time, and the feature levels are finalized after you confirm. Only the upgrade paths listed by `ops version --kafka` are allowed"},
+		"Kafka.mode":              {How: config.Steps, Note: "you can [migrate](../upgrades.md#from-zookeeper-to-kraft) from `zookeeper` to `kraft`, and roll back as long as the `zookeeper` section is present"},
+		"Kafka.brokers":           {How: config.Steps, Note: "you can add and remove brokers, but existing brokers must keep their ids"},
+		"Kafka.controllers":       {How: config.Steps, Note: "controllers are added or removed one at a time; switching between combined mode and dedicated controllers is refused"},
+		"Kafka.controllerDataDir": {How: config.Refused, Note: "mount the new disk at the existing path instead"},
+		"Kafka.controllerHeap":    {How: config.Rolls, Note: "only the controllers restart"},
+		"Kafka.port":              {How: config.Refused, Note: stopBrokers},
+		"Kafka.listeners": {How: config.Rolls, Note: "you can add and remove listeners. To replace the inter-broker listener, add the new one at the end, run `ops up`, " +
+			"then move it to the top, and remove the old one last. An existing cluster cannot switch to or from custom listeners"},
+		"Listener.name":          {How: config.Refused, Note: "add a listener with the new name, then remove the old one once clients have moved"},
+		"Listener.port":          {How: config.Refused, Note: "add a listener with a different name and the new port, then remove the old one once clients have moved"},
+		"Listener.protocol":      {How: config.Refused, Note: "add a listener with a different name and the new protocol, then remove the old one once clients have moved"},
+		"Kafka.controllerConfig": {How: config.Rolls, Note: "only the controllers restart"},
+		"Kafka.tls":              {How: config.Steps, Note: "enabling TLS takes two rolling restarts, one to add the TLS listeners and one to move inter-broker traffic to them; disabling it also takes two"},
+		"Kafka.security": {How: config.Steps, Note: "two rolling restarts add the secured listeners. Once no client uses the unauthenticated ones, the next `ops up` disables them in " +
+			"a third. Removing the section also takes three restarts. See [Secure a running cluster](../clients.md#secure-a-running-cluster)"},
+		"TLS.authority":     {How: config.Steps, Note: "starts a [CA rotation](../clients.md#rotate-the-ca), which takes three rolling restarts; you confirm the second and third"},
+		"TLS.sign":          {How: config.Live},
+		"Kafka.chroot":      {How: config.Refused, Note: "create a new cluster with the new path and mirror the topics to it"},
+		"Kafka.user":        {How: config.Refused, Note: stopBrokers + ", which transfers ownership of the existing files to the new user"},
+		"Kafka.configDir":   {How: config.Rolls, Note: "apply this change in a separate `ops up`"},
+		"Kafka.dataDir":     {How: config.Rolls, Note: "each broker replicates its partitions from the other brokers into the new directory"},
+		"Kafka.dataDirs":    {How: config.Rolls, Note: "an added directory receives new partitions; a directory that still holds replicas cannot be removed"},
+		"Kafka.config":      {How: config.Rolls, Note: "settings that Kafka can update dynamically are applied without a restart"},
+		"Kafka.adopt":       {How: config.Live},
+		"Kafka.deleteData":  {How: config.Live},
+		"Kafka.receipt":     {How: config.Live},
+		"Kafka.balance":     {How: config.Live},
+		"Kafka.raiseLevels": {How: config.Live, Note: "feature levels that have already been raised are not lowered"},
+		"Kafka.release":     {How: config.Rolls, Note: "ZooKeeper also restarts, because it runs from the same archive"},
+	}.WithDefault(config.Change{How: config.Rolls}, config.Kafka{}, config.TLS{}, config.Security{}, config.Release{})
+}

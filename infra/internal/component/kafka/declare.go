@@ -1,0 +1,74 @@
+package kafka
+
+import (
+	"slices"
+
+	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
+
+	"weir/infra/internal/carry"
+	"weir/infra/internal/declare"
+	"weir/infra/weir"
+	"weir/provision/kafka"
+)
+
+func declareBrokers(d *declare.Declaration) (err error) {
+	s := d.Config.KafkaSpec()
+	var brokers weir.KafkaBrokerArray
+	for _, b := range s.Brokers {
+		brokers = append(brokers, weir.KafkaBrokerArgs{
+			Machine: pulumi.String(b.Machine), Id: pulumi.Int(int(b.ID)), Address: pulumi.String(b.Address), Connection: d.Connection(b.Machine), Replaces: declare.Text(d.Replaces(b.Machine)),
+			Rack: declare.Text(b.Rack),
+		})
+	}
+	var controllers weir.KafkaControllerArray
+	for _, c := range s.Controllers {
+		controllers = append(controllers, weir.KafkaControllerArgs{
+			Machine: pulumi.String(c.Machine), Id: pulumi.Int(int(c.ID)), Address: pulumi.String(c.Address), Connection: d.Connection(c.Machine),
+		})
+	}
+	needs := slices.Concat(d.Hosts, d.Prerequisites)
+	args := &weir.KafkaArgs{
+		Cluster: pulumi.String(s.Cluster), Brokers: brokers, Port: pulumi.Int(s.Listeners[0].Port), Bind: declare.Text(s.Brokers[0].Bind),
+		Release: d.Release(), DeleteData: pulumi.Bool(d.DeleteData()), Receipt: receipt(d),
+	}
+	if len(controllers) > 0 {
+		args.Controllers = controllers
+	} else { // leave these inputs unset, so that existing stacks see no diff
+		s.ControllerDataDir, s.ControllerHeap = "", ""
+	}
+	var custom weir.KafkaListenerArray
+	for _, l := range s.Listened() {
+		custom = append(custom, weir.KafkaListenerArgs{Name: pulumi.String(l.Name), Protocol: pulumi.String(l.Protocol), Port: pulumi.Int(l.Port)})
+	}
+	if len(custom) > 0 {
+		args.Listeners = custom
+	}
+	if len(s.Secrets) > 0 {
+		args.Secrets = pulumi.ToSecret(pulumi.ToStringMap(s.Secrets)).(pulumi.StringMapOutput)
+	}
+	if s.TLS != nil {
+		args.Tls = weir.KafkaTLSArgs{
+			Port: pulumi.IntPtr(s.TLS.Port), BrokersPort: pulumi.IntPtr(s.TLS.BrokersPort), Authority: declare.Text(d.Config.Kafka.TLS.Authority), Sign: declare.Text(d.Config.Kafka.TLS.Sign),
+		}
+	}
+	if s.Security != nil {
+		args.Security = weir.KafkaSecurityArgs{Port: pulumi.IntPtr(s.Security.Port)}
+	}
+	s.Mode = kafka.Mode(d.Cluster.Kafka.Mode) // empty for the original default, so that existing stacks see no diff
+	carry.Over(args, s)
+	carry.Over(args, s.Layout)
+	d.Brokers, err = weir.NewKafka(d.Context, "kafka", args, d.Options(s.Brokers[0].Machine, needs...)...)
+	if err == nil {
+		d.Awaited = append(d.Awaited, d.Brokers.URN())
+	}
+	return err
+}
+
+// receipt returns the "receipt" input. It is nil unless receipts are disabled, so that existing stacks see no
+// diff.
+func receipt(d *declare.Declaration) pulumi.BoolPtrInput {
+	if !d.Cluster.Kafka.NoReceipt {
+		return nil
+	}
+	return pulumi.BoolPtr(false)
+}

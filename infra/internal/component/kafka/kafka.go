@@ -1,0 +1,108 @@
+// Package kafka is the component for the kafka section of the stack file: the brokers and controllers.
+package kafka
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+
+	"weir/infra/internal/component"
+	"weir/infra/internal/config"
+	"weir/infra/internal/declare"
+	"weir/provision/configdef"
+	"weir/provision/inventory"
+	"weir/provision/kafka"
+	"weir/provision/kafka/storage"
+	"weir/provision/release"
+)
+
+// Component is the descriptor of the kafka section.
+type Component struct{}
+
+// Configured reports whether the config has the kafka section.
+func (Component) Configured(c config.Config) bool { return c.Kafka != nil }
+
+// Roles returns the brokers and the dedicated controllers. The controllers' IDs are always explicit.
+func (Component) Roles(c config.Config) []component.Role {
+	ids := map[string]int{}
+	for name, id := range c.Kafka.Brokers {
+		ids[name] = int(id)
+	}
+	return []component.Role{
+		{Key: "kafka.brokers", Machines: slices.Collect(maps.Keys(ids)), IDs: ids, Noun: "broker"},
+		{Key: "kafka.controllers", Machines: slices.Collect(maps.Keys(c.Kafka.Controllers))},
+	}
+}
+
+// Exclude removes machines from the brokers and controllers.
+func (Component) Exclude(c *config.Config, excluded func(string) bool) {
+	maps.DeleteFunc(c.Kafka.Brokers, func(name string, _ int32) bool { return excluded(name) })
+	maps.DeleteFunc(c.Kafka.Controllers, func(name string, _ int32) bool { return excluded(name) })
+}
+
+// Settings returns kafka.config and kafka.controllerConfig.
+func (Component) Settings(c config.Config) map[string]component.Settings {
+	known := configdef.Of(c.Kafka.Version)
+	textual := func(name string) bool { return known.Textual(configdef.Broker, name) }
+	return map[string]component.Settings{
+		"kafka.config":           {Values: c.Kafka.Config, Textual: textual},
+		"kafka.controllerConfig": {Values: c.Kafka.ControllerConfig, Textual: textual},
+	}
+}
+
+// Releases returns the release that the servers run.
+func (Component) Releases(c config.Config) ([]release.Lock, error) {
+	lock, err := c.KafkaRelease()
+	return []release.Lock{lock}, err
+}
+
+// States returns the desired states of the servers.
+func (Component) States(c config.Config) ([]component.States, error) {
+	states, err := kafka.States(c.KafkaSpec())
+	return []component.States{states}, err
+}
+
+// Resources implements [component.Component].
+func (Component) Resources() map[string]declare.Func {
+	return map[string]declare.Func{"Kafka": declareBrokers}
+}
+
+// Describe adds the brokers and controllers to the inventory.
+func (Component) Describe(c config.Config, _ string, inv *inventory.Cluster) {
+	inv.Kafka = Inventory(c)
+}
+
+// Inventory returns the inventory entry for the brokers and controllers. c.Kafka must not be nil.
+func Inventory(c config.Config) *inventory.Kafka {
+	spec := c.KafkaSpec().WithDefaults()
+	inv := &inventory.Kafka{
+		Version: spec.Version, Chroot: spec.Chroot, Brokers: c.Kafka.Brokers, Port: spec.Listeners[0].Port, Unit: kafka.Unit,
+		Home: spec.Release.Link(), ConfigFile: spec.ConfigFile(), DataDir: spec.Layout.DataDir, MoreDataDirs: spec.Layout.MoreDataDirs, MinInsyncReplicas: spec.MinInsyncReplicas(),
+	}
+	if c.Kafka.Receipt != nil && !*c.Kafka.Receipt {
+		inv.NoReceipt = true
+	}
+	if controllers, port := spec.RunningControllers(); len(controllers) > 0 {
+		disk, members := storage.ControllerDisk(spec, nil), map[string]int32{}
+		for _, c := range controllers {
+			members[c.Machine] = c.ID
+		}
+		inv.Controllers = &inventory.Controllers{Members: members, Port: port, Unit: kafka.ControllerUnit, DataDir: disk.Dir, ConfigFile: disk.Config}
+	}
+	for _, l := range spec.Listened() {
+		inv.Listeners, inv.Login = append(inv.Listeners, inventory.Listener(l)), spec.LoginFrom()
+	}
+	if spec.TLS != nil {
+		inv.TLS = &inventory.TLS{Port: spec.TLS.Port, BrokersPort: spec.TLS.BrokersPort}
+	}
+	if spec.Security != nil && spec.TLS != nil {
+		inv.Port, inv.TLS.PasswordsPort = spec.TLS.BrokersPort, spec.Security.Port
+	}
+	if spec.Mode != kafka.ZooKeeper {
+		inv.Mode = string(spec.Mode)
+	}
+	if n, err := strconv.Atoi(spec.Config["min.insync.replicas"]); err == nil && n > 0 {
+		inv.MinInsyncReplicas = n
+	}
+	return inv
+}

@@ -1,0 +1,91 @@
+package kafka
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"weir/infra/internal/component"
+	"weir/infra/internal/config"
+	"weir/infra/internal/validate"
+	"weir/provision/configdef"
+	"weir/provision/kafka"
+	"weir/provision/problem"
+)
+
+// Warn warns about an even number of voters, and about secrets and settings that are ineffective or risky.
+func (Component) Warn(c config.Config, w *component.Warnings) {
+	k := c.Kafka
+	w.Quorum = append(quorumWarnings(k), w.Quorum...) // during a migration, the KRaft quorum comes before the ensemble
+	w.Brokers = slices.Concat(w.Brokers, unusedSecretWarnings(c), validate.PlaintextSecrets("kafka", k.JVMOptions), ineffectiveSettingWarnings(k), replicaCountWarnings(k))
+}
+
+// quorumWarnings warns about an even number of voters.
+func quorumWarnings(k *config.Kafka) (warnings problem.List) {
+	if len(k.Controllers) > 0 && len(k.Controllers)%2 == 0 {
+		warnings.Add("kafka.controllers", "%s", validate.EvenVotersWarning(len(k.Controllers), "controllers"))
+	} else if k.Mode == string(kafka.KRaft) && len(k.Brokers)%2 == 0 && len(k.Controllers) == 0 {
+		warnings.Add("kafka.brokers", "%s", validate.EvenVotersWarning(len(k.Brokers), "brokers in combined mode"))
+	}
+	return warnings
+}
+
+// unusedSecretWarnings warns about stack secrets that the brokers do not use.
+func unusedSecretWarnings(c config.Config) (warnings problem.List) {
+	for _, name := range slices.Sorted(maps.Keys(c.KafkaSecrets)) {
+		if !slices.Contains(c.Kafka.Secrets, name) {
+			warnings.Add("kafka.secrets", "does not list %s, so the secret %s%s has no effect; add the setting to this list", name, config.KeyKafka, name)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Passwords)) {
+		if len(c.Kafka.Listeners) > 0 {
+			warnings.Add("users", "the secret %s%s has no effect, because weir does not manage passwords when kafka.listeners is set (docs/adopt.md)", config.KeyPassword, name)
+		}
+	}
+	return warnings
+}
+
+// ineffectiveSettingWarnings warns about broker settings that have no effect in server.properties.
+func ineffectiveSettingWarnings(k *config.Kafka) problem.List {
+	var warnings problem.List
+	release := configdef.Of(k.Version)
+	for _, name := range slices.Sorted(maps.Keys(k.Config)) {
+		at := fmt.Sprintf("kafka.config[%q]", name)
+		near := release.Near(configdef.Broker, name)
+		own := len(k.Listeners) > 0
+		switch secures := !own && kafka.IsSecuritySetting(name); {
+		case !own && strings.Contains(name, "sasl."):
+			warnings.Add(at, "has no effect because no listener uses SASL")
+		case secures && k.TLS == nil && k.Mode == string(kafka.KRaft):
+			warnings.Add(at, "has no effect because no listener uses TLS; enable TLS with kafka.tls: {}")
+		case secures && k.TLS == nil:
+			warnings.Add(at, "has no effect because weir does not configure TLS listeners in ZooKeeper mode")
+		case release.Knows(configdef.Broker, name):
+		case strings.HasSuffix(name, ".replication.throttled.rate"):
+			warnings.Add(at, "has no effect in server.properties; to throttle a reassignment, use `ops topic reassign --throttle`")
+		case near != "":
+			warnings.Add(at, "unknown broker setting for Kafka %s%s", k.Version, near)
+		}
+	}
+	return warnings
+}
+
+// replicaCountWarnings warns about replica settings that exceed the number of brokers or leave no room for a
+// restart.
+func replicaCountWarnings(k *config.Kafka) problem.List {
+	var warnings problem.List
+	number := func(name string) int {
+		n, _ := strconv.Atoi(strings.TrimSpace(k.Config[name])) // non-numeric values are rejected elsewhere
+		return n
+	}
+	brokers := len(k.Brokers)
+	if n := number("min.insync.replicas"); n >= brokers && brokers > 1 {
+		warnings.Add(`kafka.config["min.insync.replicas"]`, "a value of %d with %d brokers makes writes with acks=all fail whenever a broker restarts; use %d", n, brokers, brokers-1)
+	}
+	if n := number("default.replication.factor"); n > brokers {
+		warnings.Add(`kafka.config["default.replication.factor"]`, "%d exceeds the number of brokers (%d), so topics cannot be created with the default; use %d", n, brokers, brokers)
+	}
+	return warnings
+}

@@ -1,0 +1,11 @@
+package monitoring
+
+import "weir/infra/internal/config"
+
+// Changes implements [component.Component].
+func (Component) Changes() config.Changes {
+	return config.Changes{
+		"Config.monitoring":     {How: config.Live, Note: "brokers export metrics after their next restart; run `ops roll` to restart them now"},
+		"Monitoring.prometheus": {How: config.Live, Note: "Prometheus starts on the new machine without its previous metrics"},
+	}.WithDefault(config.Change{How: config.Live}, config.Monitoring{})
+}

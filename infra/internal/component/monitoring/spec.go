@@ -1,0 +1,103 @@
+package monitoring
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"weir/infra/internal/carry"
+	"weir/infra/internal/config"
+	"weir/provision/address"
+	"weir/provision/kafka"
+	"weir/provision/machine"
+	"weir/provision/monitoring"
+)
+
+// exportsKafkaMetrics reports whether the brokers and controllers export metrics.
+func exportsKafkaMetrics(c config.Config) bool { return c.Monitoring != nil && c.Kafka != nil }
+
+// metricsListenAddress returns the address on which a machine serves its metrics.
+func metricsListenAddress(c config.Config, m config.Machine) string {
+	if c.Kafka != nil {
+		return cmp.Or(c.Kafka.Bind, m.Address)
+	}
+	return m.Address
+}
+
+// homeMachine returns the machine that runs Prometheus, or that holds the configuration files for an
+// external server.
+func homeMachine(c config.Config) string {
+	if c.Monitoring.Prometheus == noPrometheus {
+		return c.Machines[0].Name
+	}
+	return c.Monitoring.Prometheus
+}
+
+// Spec returns the monitoring spec. c.Monitoring must not be nil.
+func (comp Component) Spec(c config.Config) monitoring.Spec {
+	m := c.Monitoring
+	s := monitoring.Spec{Cluster: c.Name, Elsewhere: m.Prometheus == noPrometheus}
+	carry.Over(&s, m)
+	if len(c.Machines) > 0 {
+		s.Home = homeMachine(c)
+	}
+	var brokers map[string]int32
+	var disks []string
+	if c.Kafka != nil {
+		brokers, disks = c.Kafka.Brokers, homeDisks(c)
+	}
+	for _, one := range c.Machines {
+		watched := monitoring.Machine{Name: one.Name, Address: one.Address, Listen: metricsListenAddress(c, one)}
+		if _, broker := brokers[one.Name]; broker {
+			watched.Disks = disks
+		}
+		s.Machines = append(s.Machines, watched)
+	}
+	if c.Kafka == nil {
+		return s
+	}
+	for _, probe := range comp.probes(c, s.Home) {
+		s.Parts = append(s.Parts, probe.Component)
+	}
+	for _, n := range agents(c).Nodes {
+		for _, unit := range n.Units {
+			job, port := monitoring.AgentTarget(unit)
+			s.Targets = append(s.Targets, monitoring.Target{Job: job, Machine: n.Machine, Address: address.WithPort(c.AddressOf(n.Machine), port)})
+		}
+	}
+	s.Targets = append(s.Targets, monitoring.Target{Job: monitoring.ExporterJob, Machine: s.Home, Address: address.WithPort(c.AddressOf(s.Home), monitoring.ExporterPort)})
+	return s
+}
+
+// homeDisks returns the brokers' log directories under /home. All other directories are monitored by default.
+// c.Kafka must not be nil.
+func homeDisks(c config.Config) []string {
+	return slices.DeleteFunc(c.KafkaSpec().WithDefaults().Layout.DataDirs(), func(dir string) bool { return !strings.HasPrefix(dir, "/home/") })
+}
+
+// agents returns the spec of the metrics agents for brokers and controllers. It has no nodes if they do not
+// export metrics.
+func agents(c config.Config) monitoring.Agents {
+	a := monitoring.Agents{Cluster: c.Name, Release: machine.Release{
+		Name: monitoring.AgentName, Version: monitoring.AgentVersion, Root: config.SoftwareRoot + monitoring.AgentComponent,
+	}}
+	if !exportsKafkaMetrics(c) {
+		return a
+	}
+	if lock, err := monitoring.AgentRelease(); err == nil {
+		a.Release.Digest, _ = lock.Digest() // best effort; without a digest, the release is not inspected
+	}
+	for _, m := range c.Machines {
+		node := monitoring.Node{Machine: m.Name, Listen: metricsListenAddress(c, m)}
+		if _, ok := c.Kafka.Brokers[m.Name]; ok {
+			node.Units = append(node.Units, kafka.Unit)
+		}
+		if _, ok := c.Kafka.Controllers[m.Name]; ok {
+			node.Units = append(node.Units, kafka.ControllerUnit)
+		}
+		if len(node.Units) > 0 {
+			a.Nodes = append(a.Nodes, node)
+		}
+	}
+	return a
+}

@@ -1,0 +1,16 @@
+package topics
+
+import "weir/infra/internal/config"
+
+// Changes implements [component.Component].
+func (Component) Changes() config.Changes {
+	return config.Changes{
+		"Config.topics":           {How: config.Live},
+		"Topic.name":              {How: config.Live, Note: "a new name creates a new topic; the old topic and its records are kept unless `deleteData` was already set"},
+		"Topic.partitions":        {How: config.Live, Note: "the partition count can only be increased"},
+		"Topic.replicationFactor": {How: config.Live, Note: "replicas are added or removed by a throttled reassignment after all other changes"},
+		"Topic.config":            {How: config.Live},
+		"Topic.deleteData":        {How: config.Live},
+		"Topic.needsAllReplicas":  {How: config.Live, Note: "nothing changes in the cluster"},
+	}
+}

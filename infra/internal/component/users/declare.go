@@ -1,0 +1,82 @@
+package users
+
+import (
+	"encoding/json"
+
+	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
+
+	"weir/infra/internal/declare"
+	"weir/infra/weir"
+	"weir/provision/kafka/access"
+)
+
+// Output is the name of the secret stack output that holds the users' passwords, as a JSON map of [Login].
+const Output = "users"
+
+// Login holds a user's current password.
+type Login struct {
+	Mechanism string `json:"mechanism"`
+	Password  string `json:"password"`
+	// Since is the time at which the password was created, in RFC 3339 format.
+	Since string `json:"since"`
+}
+
+// declareUsers declares the users of a secured cluster. Jobs depend on them, so that they start only after their ACLs
+// exist.
+func (comp Component) declareUsers(d *declare.Declaration) error {
+	logins := pulumi.Map{}
+	for _, u := range comp.grants(d.Config) {
+		args := &weir.UserArgs{
+			Brokers: d.BrokerRefs(), KafkaVersion: pulumi.String(d.Config.Kafka.Version), Name: pulumi.String(u.Name), Rights: aclInputs(u.ACLs),
+		}
+		if u.Password {
+			args.PasswordPort, args.Authority = pulumi.IntPtr(d.Config.Kafka.Security.Port), d.Brokers.Trust
+			args.Password = declare.Secret(d.Config.Passwords[u.Name].Reveal())
+		}
+		args.Quotas = quotas(d.Config.Users[u.Name].Quotas)
+		user, err := weir.NewUser(d.Context, u.Name, args, pulumi.DependsOn([]pulumi.Resource{d.Brokers}), pulumi.DeletedWith(d.Brokers))
+		if err != nil {
+			return err
+		}
+		d.Entities, d.Awaited, d.Names[user] = append(d.Entities, user), append(d.Awaited, user.URN()), u.Name
+		if u.Password {
+			logins[u.Name] = user.Login
+		}
+	}
+	if len(logins) > 0 {
+		d.Context.Export(Output, pulumi.ToSecret(logins.ToMapOutput().ApplyT(func(known map[string]any) (string, error) {
+			text, err := json.Marshal(loginsOf(known))
+			return string(text), err
+		})))
+	}
+	return nil
+}
+
+func loginsOf(known map[string]any) map[string]Login {
+	all := map[string]Login{}
+	for name, of := range known {
+		if l, _ := of.(*weir.UserLogin); l != nil {
+			all[name] = Login(*l)
+		}
+	}
+	return all
+}
+
+func aclInputs(acls []access.ACL) weir.RightArray {
+	var all weir.RightArray
+	for _, a := range acls {
+		r := weir.RightArgs{Resource: pulumi.String(a.Resource), Name: pulumi.String(a.Name), Prefix: declare.Flag(a.Prefix), Operation: pulumi.String(a.Operation), Deny: declare.Flag(a.Deny)}
+		if a.Host != access.Anywhere {
+			r.Host = pulumi.StringPtr(a.Host)
+		}
+		all = append(all, r)
+	}
+	return all
+}
+
+func quotas(limits map[string]float64) pulumi.Float64MapInput {
+	if len(limits) == 0 {
+		return nil
+	}
+	return pulumi.ToFloat64Map(limits)
+}

@@ -1,0 +1,76 @@
+// Package users is the component for the users section of the stack file, and for the users of jobs.
+package users
+
+import (
+	"maps"
+	"slices"
+
+	"weir/infra/internal/component"
+	"weir/infra/internal/component/jobs"
+	"weir/infra/internal/config"
+	"weir/infra/internal/declare"
+	"weir/provision/inventory"
+	"weir/provision/job"
+	"weir/provision/kafka/access"
+)
+
+// Component is the descriptor of the users section.
+type Component struct{ jobs jobs.Component }
+
+// New returns the component that manages the declared users and the users of the given jobs.
+func New(of jobs.Component) Component { return Component{of} }
+
+// Settings returns nothing, because the component has no pass-through settings.
+func (Component) Settings(config.Config) map[string]component.Settings { return nil }
+
+// Describe adds the users and their ACLs to the inventory.
+func (comp Component) Describe(c config.Config, _ string, inv *inventory.Cluster) {
+	inv.Users = comp.grants(c)
+}
+
+// States returns nothing, because users have no files or services on the machines.
+func (Component) States(config.Config) ([]component.States, error) { return nil, nil }
+
+// Resources returns the function that declares the users.
+func (comp Component) Resources() map[string]declare.Func {
+	return map[string]declare.Func{"User": comp.declareUsers}
+}
+
+// secured reports whether the brokers enforce ACLs.
+func secured(c config.Config) bool {
+	return c.Kafka != nil && (c.Kafka.Security != nil || authorizes(c))
+}
+
+// authorizes reports whether a cluster with custom listeners enforces ACLs. weir does not manage passwords in
+// such a cluster.
+func authorizes(c config.Config) bool {
+	return c.Kafka != nil && len(c.Kafka.Listeners) > 0 && c.Kafka.Config["authorizer.class.name"] != ""
+}
+
+func accessRights(u config.User) access.Rights {
+	r := access.Rights{Write: u.Write, Read: u.Read, Groups: u.Groups}
+	for _, a := range u.ACLs {
+		r.Rules = append(r.Rules, access.Rules(a))
+	}
+	return r
+}
+
+// grants returns the principals of a secured cluster with their ACLs: the declared users and the jobs' users.
+func (comp Component) grants(c config.Config) (all []inventory.User) {
+	if !secured(c) {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Users)) {
+		all = append(all, inventory.User{Name: name, Password: !authorizes(c), ACLs: accessRights(c.Users[name]).ACLs()})
+	}
+	if authorizes(c) { // jobs authenticate with the brokers' credentials
+		return all
+	}
+	for i, j := range c.Jobs {
+		all = append(all, inventory.User{Name: job.User(j.Name), ACLs: jobs.Permissions(c, i).ACLs()})
+	}
+	for _, implied := range comp.jobs.Implied(c) {
+		all = append(all, inventory.User{Name: job.User(implied.Job.Name), ACLs: implied.Permissions.ACLs()})
+	}
+	return all
+}

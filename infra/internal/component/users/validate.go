@@ -1,0 +1,80 @@
+package users
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"weir/infra/internal/component"
+	"weir/infra/internal/config"
+	"weir/infra/internal/validate"
+	"weir/provision/kafka"
+	"weir/provision/kafka/access"
+	"weir/provision/problem"
+)
+
+// Validate validates the users. The rules for names and permissions are in package access.
+func (Component) Validate(c *validate.Checker) {
+	if len(c.Config.Users) > 0 && !secured(*c.Config) {
+		c.Add("users", "requires a secured cluster, but this cluster does not enforce ACLs; %s", enableAuthHint(c))
+		return
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Config.Users)) {
+		path, u := config.JoinPath("users", name), c.Config.Users[name]
+		if err := access.ValidateName(name); err != nil {
+			c.Add(path, "%v", err)
+		}
+		networks := kafka.Assume(c.Config.Kafka.Version).Features.Has(kafka.HostNetworks)
+		for _, p := range access.Validate(accessRights(u), u.Quotas, networks) {
+			c.Add(path+"."+p.Path, "%s", p.Message)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Config.Passwords)) {
+		if _, declared := c.Config.Users[name]; !declared {
+			advice := "declare the user, or remove weir:" + config.KeyPassword + name + " from the stack file"
+			if near := problem.Nearest(name, slices.Collect(maps.Keys(c.Config.Users))); near != "" {
+				advice = "did you mean " + near + "?"
+			}
+			c.Add("users", "user %s is not declared, but the secret %s%s is set; %s", name, config.KeyPassword, name, advice)
+		}
+	}
+}
+
+// enableAuthHint returns advice on how to enable authorization for this cluster.
+func enableAuthHint(c *validate.Checker) string {
+	switch {
+	case c.Config.ZooKeeper != nil:
+		return "remove users until the cluster has been migrated from ZooKeeper to KRaft (docs/upgrades.md) and secured"
+	case c.Config.Kafka != nil && len(c.Config.Kafka.Listeners) > 0:
+		return "set authorizer.class.name in kafka.config"
+	}
+	return "add kafka.tls: {} and kafka.security: {}"
+}
+
+// Warn warns about probable typos in the users' permissions.
+func (Component) Warn(c config.Config, w *component.Warnings) {
+	w.Permissions = append(w.Permissions, topicTypoWarnings(c)...)
+}
+
+// topicTypoWarnings warns about permissions on undeclared topics whose names are close to a declared one.
+func topicTypoWarnings(c config.Config) (warnings problem.List) {
+	var topics []string
+	declared := map[string]bool{}
+	for _, t := range c.Topics {
+		topics, declared[t.Name] = append(topics, t.Name), true
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Users)) {
+		for key, list := range map[string][]string{"read": c.Users[name].Read, "write": c.Users[name].Write} {
+			for i, topic := range list {
+				if declared[topic] || strings.HasSuffix(topic, "*") {
+					continue
+				}
+				if near := problem.Nearest(topic, topics); near != "" {
+					warnings.Add(fmt.Sprintf("%s.%s[%d]", config.JoinPath("users", name), key, i), "topic %q is not listed under topics; did you mean %s?", topic, near)
+				}
+			}
+		}
+	}
+	return warnings
+}

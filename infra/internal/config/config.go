@@ -1,0 +1,570 @@
+// Package config defines the types of the stack file, and derives the values that all components need from them:
+// connection settings, and the specs of Kafka and ZooKeeper. Package stack exports the sections as aliases, so
+// their exported fields and methods are part of weir's public API.
+//
+// The comments on Config and its sections are the source of docs/reference/config.md. A field comment starts with
+// the field's name, refers to other keys by their YAML names, and ends with "Defaults to X.", "Required." or
+// "Optional.". Booleans that default to false, and lists, maps and sections that have no default, omit that
+// sentence. A default that consists of one code span is a literal value, which a test checks.
+package config
+
+import (
+	"time"
+
+	"weir/provision/kafka"
+	"weir/provision/remote"
+)
+
+// Config declares one cluster.
+type Config struct {
+	// Name identifies the cluster that owns the machines. A machine that belongs to another cluster is
+	// rejected. Defaults to the name of the stack.
+	Name string `yaml:"name"`
+	// Machines lists the machines that the cluster may run on. It must have at least one entry. Required.
+	Machines []Machine `yaml:"machines"`
+	// SSH configures how weir connects to machines other than containers.
+	SSH SSH `yaml:"ssh"`
+	// Containers configures the container machines that weir creates.
+	Containers Containers `yaml:"containers"`
+	// Java controls the installation of a Java runtime.
+	Java Java `yaml:"java"`
+	// OS holds the operating system settings of every machine.
+	OS OS `yaml:"os"`
+	// ZooKeeper configures the ZooKeeper ensemble. If omitted, the cluster has no ensemble.
+	ZooKeeper *ZooKeeper `yaml:"zookeeper"`
+	// Kafka configures the brokers and controllers. It requires either a `zookeeper` section or `mode: kraft`.
+	Kafka *Kafka `yaml:"kafka"`
+	// HDFS installs a Hadoop file system on the same machines. Use `{}` for a NameNode on the first machine and
+	// a DataNode on every machine.
+	HDFS *HDFS `yaml:"hdfs" json:",omitempty"`
+	// Spark installs the Spark cluster that runs jobs of kind `spark`. If omitted, Spark is not installed.
+	Spark *Spark `yaml:"spark" json:",omitempty"`
+	// Monitoring enables metrics and alerts. Use `{}` to collect metrics from all machines and run Prometheus
+	// on the first one. If omitted, monitoring is disabled.
+	Monitoring *Monitoring `yaml:"monitoring" json:",omitempty"`
+	// Topics lists the cluster's topics. The topics that jobs need are appended automatically.
+	Topics []Topic `yaml:"topics"`
+	// Users maps each username to its permissions in a secured cluster. weir generates a password for each user
+	// unless the secret `password.NAME` is set.
+	Users map[string]User `yaml:"users" json:",omitempty"`
+	// Jobs lists the programs that run on the machines.
+	Jobs []Job `yaml:"jobs"`
+
+	// Secrets holds the stack's secret config values, which are never part of weir:cluster.
+	Secrets Secrets `yaml:"-"`
+	// Passwords holds the password.NAME secrets, keyed by username.
+	Passwords map[string]Secret `yaml:"-" json:"-"`
+	// KafkaSecrets holds the kafka.SETTING secrets, keyed by setting name.
+	KafkaSecrets map[string]Secret `yaml:"-" json:"-"`
+}
+
+// Machine is either an existing host or a container that weir creates.
+type Machine struct {
+	// Name identifies the machine in all messages. It must be a DNS label. Required.
+	Name string `yaml:"name"`
+	// Address is the IP address or DNS name that the other machines use to reach this one. Required.
+	Address string `yaml:"address"`
+	// Container makes weir create the machine as a local container with the given address. A container cannot
+	// set `sshAddress`, `port`, `user`, `hostKey` or `architecture`.
+	Container bool `yaml:"container"`
+	// Replaces names a machine that has been removed from the list. This machine takes over its ZooKeeper and
+	// broker IDs, and its replicas are rebuilt here. The key can remain after the replacement is complete.
+	// Optional.
+	Replaces string `yaml:"replaces"`
+	// SSHAddress is the address for SSH connections. Defaults to the value of `address`.
+	SSHAddress string `yaml:"sshAddress"`
+	// Port is the SSH port of this machine. Defaults to the value of `ssh.port`.
+	Port int `yaml:"port"`
+	// User is the SSH user on this machine. Defaults to the value of `ssh.user`.
+	User string `yaml:"user"`
+	// HostKey pins the machine's public host keys, in authorized_keys format with one key per line. Unless the
+	// machine is a container, it needs either this key or one of `ssh.knownHosts`, `ssh.config` and
+	// `ssh.insecureIgnoreHostKey`. Optional.
+	HostKey string `yaml:"hostKey"`
+	// Architecture is the CPU architecture, `amd64` or `arm64`. A machine with a different architecture is
+	// rejected. Defaults to your workstation's architecture.
+	Architecture string `yaml:"architecture"`
+	// Rack is the machine's failure domain, such as a rack, a room or an availability zone. The replicas of
+	// each partition are spread across racks. If one broker has a rack, all brokers must have one. Optional.
+	Rack string `yaml:"rack" json:",omitempty"`
+}
+
+// SSH configures how weir connects to machines other than containers.
+type SSH struct {
+	// User is the SSH user. Any user other than root needs sudo. If omitted, a user set in the `config` file
+	// takes precedence over the default. Defaults to `root`.
+	User string `yaml:"user"`
+	// Port is the SSH port. If omitted, a port set in the `config` file takes precedence over the default.
+	// Defaults to `22`.
+	Port int `yaml:"port"`
+	// PrivateKeyFile is the path of a private key; alternatively, store the key in the secret `sshPrivateKey`.
+	// If it names one of the default OpenSSH keys in ~/.ssh, the other default keys are accepted too. If it
+	// names a public key, the matching key in the SSH agent is used. Any other agent keys are tried last.
+	// Optional.
+	PrivateKeyFile string `yaml:"privateKeyFile"`
+	// PassphraseFile is the path of a file whose first line is the passphrase of an encrypted key;
+	// alternatively, store it in the secret `sshPassphrase`. If neither is set, ops prompts for it when run in
+	// a terminal. Optional.
+	PassphraseFile string `yaml:"passphraseFile"`
+	// Agent offers the keys of the SSH agent at `$SSH_AUTH_SOCK`, starting with the one that matches
+	// `privateKeyFile`.
+	Agent bool `yaml:"agent"`
+	// Config is the path of an OpenSSH client configuration, usually ~/.ssh/config, which supplies any settings
+	// not given here. Each machine is looked up by its `sshAddress` or `address`, as with `ssh ADDRESS`.
+	// Optional.
+	Config string `yaml:"config"`
+	// KnownHosts is the path of an OpenSSH known_hosts file, which is used to verify the machines that have no
+	// `hostKey`. Optional.
+	KnownHosts string `yaml:"knownHosts"`
+	// InsecureIgnoreHostKey disables host key verification, so any host at a machine's address is trusted.
+	// Every run prints a warning.
+	InsecureIgnoreHostKey bool `yaml:"insecureIgnoreHostKey"`
+	// Jump is the jump host (bastion) used to reach the machines. If omitted, weir connects directly.
+	Jump *Jump `yaml:"jump"`
+
+	// file is the parsed OpenSSH configuration named by Config.
+	file *remote.SSHConfig `yaml:"-"`
+}
+
+// Jump is a jump host, which only forwards connections. It shares the credentials and host key options of the
+// `ssh` section.
+type Jump struct {
+	// Address is the IP address or DNS name of the jump host. A loopback address is allowed, for example for a
+	// local tunnel. Required.
+	Address string `yaml:"address"`
+	// Port is the SSH port of the jump host. It is not inherited from `ssh.port`. Defaults to `22`.
+	Port int `yaml:"port"`
+	// User is the SSH user on the jump host. Defaults to the value of `ssh.user`.
+	User string `yaml:"user"`
+	// PrivateKeyFile is the path of the private key for the jump host. Defaults to the key that is used for the
+	// machines.
+	PrivateKeyFile string `yaml:"privateKeyFile"`
+	// HostKey pins the jump host's public host keys, in authorized_keys format with one key per line. A jump
+	// host needs either this key or one of `ssh.knownHosts`, `ssh.config` and `ssh.insecureIgnoreHostKey`.
+	// Optional.
+	HostKey string `yaml:"hostKey"`
+	// Jump is the jump host used to reach this one. If omitted, weir connects directly.
+	Jump *Jump `yaml:"jump"`
+}
+
+// Containers configures the container machines that weir creates.
+type Containers struct {
+	// Subnet is the containers' dedicated network. Its first address is the gateway.
+	// Defaults to `172.30.77.0/24`.
+	Subnet string `yaml:"subnet"`
+	// Memory is the memory limit of each container. 0 means no limit. Defaults to `0`.
+	Memory Bytes `yaml:"memory"`
+}
+
+// Java controls the installation of a Java runtime on machines that do not have one.
+type Java struct {
+	// Install controls whether a missing Java runtime is installed. Defaults to `true`.
+	Install *bool `yaml:"install"`
+}
+
+// Wanted reports whether a missing Java runtime should be installed.
+func (j Java) Wanted() bool { return j.Install == nil || *j.Install }
+
+// OS holds the operating system settings of every machine. The value `keep` leaves a setting unchanged. Kernel
+// settings are not applied in containers, which share the host's kernel.
+type OS struct {
+	// OpenFiles is the open file limit for login sessions of a service user, for example to run Kafka's tools.
+	// The services get their limits from their systemd units. Defaults to `100000`.
+	OpenFiles Tunable `yaml:"openFiles"`
+	// MaxMapCount is the value of `vm.max_map_count`. A broker needs two memory maps per log segment.
+	// Defaults to `262144`.
+	MaxMapCount Tunable `yaml:"maxMapCount"`
+	// Swappiness is the value of `vm.swappiness`, from 0 to 100. Swapping can make a broker's session time out.
+	// Defaults to `1`.
+	Swappiness Tunable `yaml:"swappiness"`
+	// TransparentHugePages is the transparent huge pages mode: `always`, `madvise` or `never`. A process that
+	// gets huge pages may stall during memory compaction. Defaults to `madvise`.
+	TransparentHugePages Tunable `yaml:"transparentHugePages"`
+	// SkipChecks lists the `ops preflight` checks to skip because the machines are configured that way on
+	// purpose: `storage`, `memory`, `kernel`, `limits`, `clock` or `names`.
+	SkipChecks []string `yaml:"skipChecks"`
+}
+
+// ZooKeeper configures the ZooKeeper ensemble.
+type ZooKeeper struct {
+	// Members maps machine names to their myid, from 1 to 255. Defaults to all machines, numbered in order from
+	// 1.
+	Members map[string]int `yaml:"members"`
+	// ClientPort is the port that clients connect to. Defaults to `2181`.
+	ClientPort int `yaml:"clientPort"`
+	// PeerPort is the port on which followers connect to the leader. Defaults to `2888`.
+	PeerPort int `yaml:"peerPort"`
+	// ElectionPort is the port for leader election. Defaults to `3888`.
+	ElectionPort int `yaml:"electionPort"`
+	// TickTime is the length of a tick in milliseconds, the unit of `initLimit` and `syncLimit`.
+	// Defaults to `2000`.
+	TickTime int `yaml:"tickTime"`
+	// InitLimit is the number of ticks that a follower may take to connect and sync with the leader.
+	// Defaults to `5`.
+	InitLimit int `yaml:"initLimit"`
+	// SyncLimit is the number of ticks that a follower may lag. Defaults to `2`.
+	SyncLimit int `yaml:"syncLimit"`
+	// Heap is the JVM heap size (-Xmx), such as `256m`. Defaults to an eighth of the machine's memory, at most
+	// 1 GB.
+	Heap string `yaml:"heap" number:"text"`
+	// JVMOptions replaces the start script's garbage collector and compiler settings. For example,
+	// `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` halves the startup time at the cost of peak performance. It
+	// can also contain system properties (`-Dname=value`). Optional.
+	JVMOptions string `yaml:"jvmOptions"`
+	// User is the system user that runs the ZooKeeper servers. A user that you name here is created if it does
+	// not exist, with the home directory /home/USER. Defaults to a dedicated user named `weir-zookeeper`.
+	User string `yaml:"user"`
+	// ConfigDir is the directory for configuration files. Defaults to `/etc/weir/zookeeper`.
+	ConfigDir string `yaml:"configDir"`
+	// DataDir is the data directory. Defaults to `/var/lib/weir/zookeeper`.
+	DataDir string `yaml:"dataDir"`
+	// Plain omits weir's additional defaults, so that zookeeper.properties contains only the settings from the
+	// original article and from `config`.
+	Plain bool `yaml:"plain"`
+	// Config holds additional settings for zookeeper.properties. Settings that have a dedicated key in the
+	// stack file are rejected.
+	Config Settings `yaml:"config"`
+	// Adopt lets each member take over from a manually started server that uses the same `dataDir`. The
+	// existing server is stopped and its data is reused. It has no effect if there is no such server.
+	Adopt bool `yaml:"adopt"`
+}
+
+// Kafka configures the brokers and controllers.
+type Kafka struct {
+	// Version is the Kafka version. `ops version --kafka` lists the supported versions, including 0.8.2.1,
+	// which the original article uses. Defaults to `3.9.2`.
+	Version string `yaml:"version" number:"text"`
+	// Mode is the metadata mode, `zookeeper` or `kraft`. Kafka 4 supports only `kraft`.
+	// Defaults to `zookeeper`.
+	Mode string `yaml:"mode" json:",omitempty"`
+	// Brokers maps machine names to broker IDs. Defaults to all machines, numbered in order from 0.
+	Brokers map[string]int32 `yaml:"brokers"`
+	// Controllers maps machine names to the node IDs of dedicated controllers, such as 3001. The IDs must
+	// differ from all broker IDs. A controller can share its machine with a broker. If omitted in KRaft mode,
+	// every broker is also a controller (combined mode).
+	Controllers map[string]int32 `yaml:"controllers" json:",omitempty"`
+	// ControllerDataDir is the metadata directory of dedicated controllers.
+	// Defaults to `/var/lib/weir/kafka-controller`.
+	ControllerDataDir string `yaml:"controllerDataDir" json:",omitempty"`
+	// ControllerHeap is the heap size (-Xmx) of dedicated controllers. The default is enough for tens of
+	// thousands of partitions. Defaults to `192m`.
+	ControllerHeap string `yaml:"controllerHeap" number:"text" json:",omitempty"`
+	// Port is the port of the plaintext listener. Defaults to `9092`.
+	Port int `yaml:"port"`
+	// Listeners defines custom listeners, which replace `port`, `tls` and `security`. They require a cluster
+	// without ZooKeeper. The first one is the inter-broker listener. Configure their authentication and
+	// encryption under `config`, using Kafka's own settings.
+	Listeners []Listener `yaml:"listeners" json:",omitempty"`
+	// Secrets lists the server settings whose values are stored as stack secrets. For example, set
+	// `ssl.keystore.password` with `ops secret set kafka.ssl.keystore.password`.
+	Secrets []string `yaml:"secrets" json:",omitempty"`
+	// TLS adds encrypted listeners for clients and for inter-broker traffic. Use `{}` for the default ports. If
+	// omitted, nothing is encrypted.
+	TLS *TLS `yaml:"tls" json:",omitempty"`
+	// Security enables authentication, by client certificate (mTLS) or password (SASL/SCRAM), and enforces
+	// ACLs. It requires `tls` and a cluster without ZooKeeper. Use `{}` for the default port. If omitted,
+	// anyone who can reach a broker can read and write.
+	Security *Security `yaml:"security" json:",omitempty"`
+	// Bind makes the brokers listen on all interfaces. It must be `0.0.0.0` or `::`. Defaults to each machine's
+	// address.
+	Bind string `yaml:"bind"`
+	// Chroot is the ZooKeeper path under which the cluster stores its metadata, such as `/kafka`.
+	// Defaults to the root path.
+	Chroot string `yaml:"chroot"`
+	// Heap is the JVM heap size (-Xmx), such as `512m`. Defaults to a quarter of the machine's memory, at most
+	// 6 GB.
+	Heap string `yaml:"heap" number:"text"`
+	// JVMOptions replaces the start script's garbage collector and compiler settings. For example,
+	// `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` halves the startup time at the cost of peak performance. It
+	// can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data
+	// sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an `ops up` that
+	// changes the brokers creates a missing archive in the background. Optional.
+	JVMOptions string `yaml:"jvmOptions"`
+	// User is the system user that runs the brokers. A user that you name here is created if it does not exist,
+	// with the home directory /home/USER. Defaults to a dedicated user named `weir-kafka`.
+	User string `yaml:"user"`
+	// ConfigDir is the directory for configuration files. Defaults to `/etc/weir/kafka`.
+	ConfigDir string `yaml:"configDir"`
+	// DataDir is the log directory. Defaults to `/var/lib/weir/kafka`.
+	DataDir string `yaml:"dataDir"`
+	// DataDirs lists one log directory per disk for brokers with several disks (JBOD). Use it instead of
+	// `dataDir`.
+	DataDirs []string `yaml:"dataDirs" json:",omitempty"`
+	// Plain omits weir's additional defaults, so that the properties files contain only the settings from the
+	// original article and from `config`. All other settings keep Kafka's defaults.
+	Plain bool `yaml:"plain"`
+	// Config holds additional settings for server.properties. Settings that have a dedicated key in the stack
+	// file are rejected.
+	Config Settings `yaml:"config"`
+	// ControllerConfig holds settings that override `config` on dedicated controllers.
+	ControllerConfig Settings `yaml:"controllerConfig" json:",omitempty"`
+	// Adopt lets each broker take over from a manually started broker that uses the same `dataDir`. The
+	// existing broker is stopped and its data is reused. It has no effect if there is no such broker.
+	Adopt bool `yaml:"adopt"`
+	// DeleteData allows the data to be deleted when the cluster is removed. It also applies to the data of
+	// ZooKeeper and Prometheus.
+	DeleteData bool `yaml:"deleteData"`
+	// Receipt makes every change that restarts brokers produce numbered canary records to a dedicated topic and
+	// count them at the end. See [Receipts](../changes.md#receipts). Defaults to `true`.
+	Receipt *bool `yaml:"receipt" json:",omitempty"`
+	// Balance controls whether `ops up` reassigns partitions onto new brokers and away from brokers that are
+	// being removed: `ask`, which prompts first, `always` or `never`. Defaults to `ask`.
+	Balance string `yaml:"balance" json:",omitempty"`
+	// RaiseLevels finalizes upgrades automatically: the next `ops up` after an upgrade raises the feature
+	// levels to match the software. This cannot be undone.
+	RaiseLevels                     bool `yaml:"raiseLevels" json:",omitempty"`
+	kafka.Inputs[string, bool, int]      // its RaiseLevels is shadowed above, because external programs set that field in struct literals
+	// Release selects an Apache Kafka distribution archive to install. Defaults to weir's pinned release of
+	// `version`.
+	Release *Release `yaml:"release"`
+}
+
+// Spark configures a Spark master and the workers that run the jobs' executors.
+type Spark struct {
+	// Master is the machine that runs the Spark master, which assigns executors to workers. Defaults to the
+	// first machine.
+	Master string `yaml:"master"`
+	// Workers lists the machines that run executors. Defaults to all machines.
+	Workers []string `yaml:"workers"`
+	// Cores is the number of cores that each worker offers to executors. Defaults to all of the machine's
+	// cores.
+	Cores int `yaml:"cores"`
+	// Memory is the total memory that each worker offers to executors, such as `2g`. Defaults to half of the
+	// machine's memory.
+	Memory string `yaml:"memory" number:"text"`
+	// CheckpointDir is the location of the jobs' checkpoints: a URL such as `s3a://bucket/spark`, or a
+	// directory that all machines share. The built-in application needs either this key or an `hdfs` section.
+	// Defaults to a directory in HDFS.
+	CheckpointDir string `yaml:"checkpointDir"`
+	// Config holds additional settings for spark-defaults.conf, which the master, workers and jobs read.
+	Config Settings `yaml:"config"`
+}
+
+// Monitoring configures metrics, the Prometheus server that collects them, and alerts.
+type Monitoring struct {
+	// Prometheus is the machine that runs the Prometheus server. Set it to `none` to use an existing server;
+	// the configuration files for that server are then written to the first machine. Defaults to the first
+	// machine.
+	Prometheus string `yaml:"prometheus"`
+	// Retention is the time for which metrics are kept, in hours, days or weeks. Defaults to `15d`.
+	Retention string `yaml:"retention" number:"text"`
+	// Interval is the scrape interval. Defaults to `30s`.
+	Interval Duration `yaml:"interval"`
+	// Alertmanager is the host:port address that alerts are sent to. Optional.
+	Alertmanager string `yaml:"alertmanager"`
+	// Alerts overrides individual alerts by name. Each value is either how long the condition must hold before
+	// the alert fires, such as `10m`, or `off`.
+	Alerts Settings `yaml:"alerts"`
+}
+
+// Listener is a custom listener that is configured on every broker.
+type Listener struct {
+	// Name is the listener's name in Kafka's configuration, in uppercase. The controller listener must be named
+	// `CONTROLLER`. Required.
+	Name string `yaml:"name"`
+	// Protocol is the security protocol: `PLAINTEXT`, `SSL`, `SASL_PLAINTEXT` or `SASL_SSL`. Required.
+	Protocol string `yaml:"protocol"`
+	// Port is the listener's port, which is the same on every machine. Required.
+	Port int `yaml:"port"`
+}
+
+// TLS configures the encrypted listeners and the CA that signs their certificates.
+type TLS struct {
+	// Port is the port of the TLS listener for clients. Defaults to `9094`.
+	Port int `yaml:"port"`
+	// BrokersPort is the port of the inter-broker listener, which ops also connects to. Defaults to `9091`.
+	BrokersPort int `yaml:"brokersPort"`
+	// Authority is the path of a PEM file with your own CA: first the signing certificate and its private key,
+	// then the rest of the chain. In a secured cluster, use a CA that signs only for this cluster.
+	// Defaults to a CA that weir generates.
+	Authority string `yaml:"authority" json:",omitempty"`
+	// Sign is a command that signs certificates, so that the `authority` file does not need to contain the CA's
+	// private key. It reads a certificate signing request and prints the certificate, both in PEM format.
+	// Optional.
+	Sign string `yaml:"sign" json:",omitempty"`
+}
+
+// Security configures authentication and authorization.
+type Security struct {
+	// Port is the port for clients that authenticate with a password. Defaults to `9096`.
+	Port int `yaml:"port"`
+}
+
+// Release identifies a Kafka distribution by its location and checksum.
+type Release struct {
+	// Archive is the HTTPS URL or local path of a .tgz file. Required.
+	Archive string `yaml:"archive"`
+	// SHA256 is the archive's checksum, as 64 hexadecimal digits. Required.
+	SHA256 string `yaml:"sha256"`
+}
+
+// HDFS configures a Hadoop file system.
+type HDFS struct {
+	// NameNode is the machine that holds the file system metadata. Defaults to the first machine.
+	NameNode string `yaml:"nameNode"`
+	// DataNodes lists the machines that store the blocks. Defaults to all machines.
+	DataNodes []string `yaml:"dataNodes"`
+	// Replication is the number of replicas of each block. Defaults to 3, or the number of DataNodes if there
+	// are fewer.
+	Replication int `yaml:"replication"`
+	// NameNodeHeap is the heap size (-Xmx) of the NameNode. The default is enough for about 250,000 files.
+	// Defaults to `256m`.
+	NameNodeHeap string `yaml:"nameNodeHeap" number:"text"`
+	// DataNodeHeap is the heap size (-Xmx) of each DataNode. Defaults to `128m`.
+	DataNodeHeap string `yaml:"dataNodeHeap" number:"text"`
+	// DataDirs lists the data directories, one per disk. Defaults to `[/var/lib/weir/hdfs]`.
+	DataDirs []string `yaml:"dataDirs"`
+	// DeleteData allows the data to be deleted when the file system is removed.
+	DeleteData bool `yaml:"deleteData"`
+}
+
+// Topic declares a Kafka topic.
+type Topic struct {
+	// Name is the topic name: up to 249 letters, digits, periods, underscores and hyphens. Two names that
+	// differ only in periods and underscores are rejected. Required.
+	Name string `yaml:"name"`
+	// Partitions is the number of partitions. Defaults to `1`.
+	Partitions int32 `yaml:"partitions"`
+	// ReplicationFactor is the number of replicas of each partition. Defaults to 3, or the number of brokers if
+	// there are fewer.
+	ReplicationFactor int16 `yaml:"replicationFactor"`
+	// Config holds topic-level settings, such as `retention.ms`. A setting that is not listed is reset to the
+	// brokers' default.
+	Config Settings `yaml:"config"`
+	// DeleteData allows the topic and its records to be deleted when the topic is removed from the stack file.
+	// Apply it with `ops up` before you remove the topic.
+	DeleteData bool `yaml:"deleteData"`
+	// NeedsAllReplicas suppresses the warning that the topic rejects writes whenever one of its brokers is
+	// down, for example because `min.insync.replicas` equals its replication factor. Set it if that is
+	// intended.
+	NeedsAllReplicas bool `yaml:"needsAllReplicas" json:",omitempty"`
+	// ImpliedBy is the name of the job that needs the topic, if the topic was not declared explicitly.
+	ImpliedBy string `yaml:"-"`
+}
+
+// User holds the permissions of a user of a secured cluster. In its lists, a trailing * matches any suffix, as
+// in "prices.*".
+type User struct {
+	// Write lists the topics that the user may produce to.
+	Write []string `yaml:"write"`
+	// Read lists the topics that the user may consume from.
+	Read []string `yaml:"read"`
+	// Groups lists the consumer groups that the user may join.
+	Groups []string `yaml:"groups"`
+	// ACLs holds additional rules for permissions that the lists above do not cover.
+	ACLs []ACL `yaml:"acls" json:",omitempty"`
+	// Quotas sets per-broker quotas by their Kafka names: `producer_byte_rate`, `consumer_byte_rate`,
+	// `request_percentage` and `controller_mutation_rate`.
+	Quotas map[string]float64 `yaml:"quotas" json:",omitempty"`
+}
+
+// ACL allows or denies operations on a set of resources.
+type ACL struct {
+	// Allow lists the Kafka operations to allow, such as `Read`, `Write`, `Create` or `Describe`. A rule needs
+	// `allow` or `deny`.
+	Allow []string `yaml:"allow"`
+	// Deny lists the operations to deny. It overrides any rule that allows them.
+	Deny []string `yaml:"deny"`
+	// Topics lists the topics that the rule applies to. A rule needs at least one of `topics`, `groups`,
+	// `transactionalIds` and `cluster`.
+	Topics []string `yaml:"topics"`
+	// Groups lists the consumer groups that the rule applies to.
+	Groups []string `yaml:"groups"`
+	// TransactionalIDs lists the transactional IDs that the rule applies to.
+	TransactionalIDs []string `yaml:"transactionalIds"`
+	// Cluster applies the rule to the cluster resource.
+	Cluster bool `yaml:"cluster"`
+	// Hosts lists the client IP addresses that the rule applies to. Kafka 4.4 also accepts subnets, such as
+	// `10.0.0.0/24`. Defaults to all hosts.
+	Hosts []string `yaml:"hosts"`
+}
+
+// Job kinds.
+const (
+	Producer   = "producer"
+	Popularity = "popularity"
+	// OnSpark is a Spark application: either a custom jar or the popularity calculator from the original
+	// article.
+	OnSpark = "spark"
+)
+
+// Job is a program that runs on one of the cluster's machines.
+type Job struct {
+	// Name is the job's name: up to 28 lowercase letters, digits and hyphens, starting with a letter. Required.
+	Name string `yaml:"name"`
+	// Kind is the program to run: `producer`, `popularity` or `spark`. Required.
+	Kind string `yaml:"kind"`
+	// Machine is the name of the machine that runs the job. Required.
+	Machine string `yaml:"machine"`
+	// Topic is the topic that a producer writes to or that a calculator reads from. It must be listed under
+	// `topics`. Only a job that sets `jar` can omit it. Required.
+	Topic string `yaml:"topic"`
+	// Interval is the pause between a producer's writes, or how often a calculator publishes its results. It
+	// must be between 100ms and 1h. Defaults to `5s` for a producer, otherwise `2s`.
+	Interval Duration `yaml:"interval"`
+	// Args holds additional flags for the program, without the leading dashes. The program's help lists them,
+	// for example `bin/jobs/linux-amd64/weir-producer --help`. For `producer` and `popularity` jobs, `ops up`
+	// rejects invalid flags before it changes any machine.
+	Args Settings `yaml:"args"`
+	// HTTP exposes a calculator's web page to other machines. If omitted, the page is only reachable from the
+	// job's machine.
+	HTTP *HTTP `yaml:"http" json:",omitempty"`
+	// Jar is the local path of the application for a job of kind `spark`. Defaults to weir's built-in
+	// application, which counts popular pages.
+	Jar string `yaml:"jar" json:",omitempty"`
+	// Class is the main class of `jar`. Defaults to the main class in the jar's manifest.
+	Class string `yaml:"class" json:",omitempty"`
+	// Arguments lists the command-line arguments for `jar`.
+	Arguments []string `yaml:"arguments" number:"text" json:",omitempty"`
+	// Packages is the path of a lock file that lists the jars that `jar` needs in addition to Spark's.
+	// Optional.
+	Packages string `yaml:"packages" json:",omitempty"`
+	// Cores is the total number of cores across all executors of a job of kind `spark`. Defaults to `2`.
+	Cores int `yaml:"cores" json:",omitempty"`
+	// Memory is the heap size of each executor of a job of kind `spark`. Defaults to `512m`.
+	Memory string `yaml:"memory" number:"text" json:",omitempty"`
+	// DriverMemory is the heap size of the Spark driver, which runs on `machine`. Defaults to `512m`.
+	DriverMemory string `yaml:"driverMemory" number:"text" json:",omitempty"`
+	// Config holds Spark settings for a job of kind `spark`.
+	Config Settings `yaml:"config" json:",omitempty"`
+	// SnapshotTopic and DeadLetterTopic are a calculator's output topics. Their names are derived from Topic.
+	SnapshotTopic   string `yaml:"-"`
+	DeadLetterTopic string `yaml:"-"`
+
+	// metricsPort is the loopback port on which the job serves its metrics.
+	metricsPort int `yaml:"-"`
+}
+
+// Access modes for a calculator's web page.
+const (
+	Public = "public"
+	Token  = "token"
+)
+
+// HTTP exposes a calculator's web page to other machines.
+type HTTP struct {
+	// Port is the port that the page is served on, on all of the machine's interfaces. Defaults to `9480`.
+	Port int `yaml:"port"`
+	// Access controls who can open the page: `public` allows anyone, and `token` requires an access link or a
+	// token. Only a job on a container can omit it, and the page is then public. Required.
+	Access string `yaml:"access"`
+}
+
+// Settings is a map whose values are passed through as written. Numbers and booleans do not need quotes.
+type Settings map[string]string
+
+// Tunable is either a value or `keep`, which leaves the machine's current value unchanged.
+type Tunable string
+
+// Duration is a length of time in Go syntax, such as "5s" or "250ms".
+type Duration time.Duration
+
+// Bytes is an amount of memory, given in bytes or with a unit, such as "512m" or "2g".
+type Bytes int64
+
+// Values of kafka.balance.
+const (
+	AskToBalance  = "ask"
+	AlwaysBalance = "always"
+	NeverBalance  = "never"
+)

@@ -1,0 +1,119 @@
+package config
+
+import (
+	"cmp"
+
+	"weir/infra/internal/carry"
+	"weir/provision/jvm"
+	"weir/provision/kafka"
+	"weir/provision/layout"
+	"weir/provision/machine"
+	"weir/provision/release"
+	"weir/provision/zookeeper"
+)
+
+// ZooKeeperSpec returns the ensemble's spec, from which the resource, the preflight checks and the inventory
+// are all derived. c.ZooKeeper must not be nil.
+func (c Config) ZooKeeperSpec() zookeeper.Spec {
+	z := c.ZooKeeper
+	spec := zookeeper.Spec{Cluster: c.Name, Service: ZooKeeperService(*z)}
+	carry.Over(&spec, z)
+	spec.Release = c.software(zookeeper.Component)
+	for _, m := range c.Machines {
+		if id, ok := z.Members[m.Name]; ok {
+			spec.Members = append(spec.Members, zookeeper.Member{Machine: m.Name, ID: id, Address: m.Address})
+		}
+	}
+	return spec
+}
+
+// KafkaSpec returns the spec of the brokers and controllers. c.Kafka must not be nil.
+func (c Config) KafkaSpec() kafka.Spec {
+	k := c.Kafka
+	spec := kafka.Spec{
+		Cluster: c.Name, Service: KafkaService(*k),
+		Listeners: []kafka.Listener{{Name: kafka.Plaintext, Protocol: kafka.Plaintext, Port: k.Port}},
+	}
+	carry.Over(&spec, k)
+	if len(k.Listeners) > 0 {
+		var custom []kafka.Listener
+		for _, l := range k.Listeners {
+			custom = append(custom, kafka.Listener(l))
+		}
+		spec.Listen(custom)
+	}
+	for _, name := range k.Secrets {
+		if spec.Secrets == nil {
+			spec.Secrets = map[string]string{}
+		}
+		spec.Secrets[name] = c.KafkaSecrets[name].Reveal()
+	}
+	if k.TLS != nil {
+		spec.TLS = &kafka.TLS{Port: k.TLS.Port, BrokersPort: k.TLS.BrokersPort}
+	}
+	if k.Security != nil {
+		spec.Security = &kafka.Security{Port: k.Security.Port}
+	}
+	spec.Release = c.software(kafka.Component)
+	members := map[string]int{}
+	if c.ZooKeeper != nil {
+		spec.ZooKeeper, members = c.ZooKeeperSpec().Connect(), c.ZooKeeper.Members
+	}
+	for _, m := range c.Machines {
+		if id, ok := k.Controllers[m.Name]; ok {
+			spec.Controllers = append(spec.Controllers, kafka.Controller{Machine: m.Name, ID: id, Address: m.Address, Bind: k.Bind})
+		}
+		id, ok := k.Brokers[m.Name]
+		if !ok {
+			continue
+		}
+		broker := kafka.Broker{Machine: m.Name, ID: id, Address: m.Address, Bind: k.Bind, Rack: m.Rack}
+		if _, member := members[m.Name]; member {
+			broker.After = []string{zookeeper.Unit}
+		}
+		spec.Brokers = append(spec.Brokers, broker)
+	}
+	return spec
+}
+
+// ZooKeeperService returns the ensemble's JVM service settings, without the release.
+func ZooKeeperService(z ZooKeeper) jvm.Service {
+	s := jvm.Service{Layout: layout.Custom(z.User, z.ConfigDir, z.DataDir)}
+	carry.Over(&s, z)
+	return s
+}
+
+// KafkaService returns the brokers' JVM service settings, without the release.
+func KafkaService(k Kafka) jvm.Service {
+	s := jvm.Service{Layout: layout.Custom(k.User, k.ConfigDir, k.DataDir).On(k.DataDirs...)}
+	carry.Over(&s, k)
+	return s
+}
+
+// SoftwareRoot contains one directory per component, each with a symlink to the active release.
+const SoftwareRoot = "/opt/weir/"
+
+// software returns the name, location and version of a component's release. The digest comes from the lock
+// file, and is omitted if computing it would require downloading an archive.
+func (c Config) software(component string) machine.Release {
+	r := machine.Release{Name: kafka.ReleaseName, Root: SoftwareRoot + component, Version: kafka.DefaultVersion}
+	if c.Kafka == nil {
+		return r
+	}
+	r.Version = cmp.Or(c.Kafka.Version, kafka.DefaultVersion)
+	if c.Kafka.Release != nil {
+		return r
+	}
+	if lock, err := c.KafkaRelease(); err == nil {
+		r.Digest, _ = lock.Digest() // best effort; without a digest, the release is not inspected
+	}
+	return r
+}
+
+// KafkaRelease returns the lock file of the release that the brokers and ZooKeeper run.
+func (c Config) KafkaRelease() (release.Lock, error) {
+	if r := c.Kafka.Release; r != nil {
+		return kafka.ReleaseFrom(c.Kafka.Version, r.Archive, r.SHA256)
+	}
+	return kafka.Release(c.Kafka.Version)
+}

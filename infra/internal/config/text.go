@@ -1,0 +1,48 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// UnmarshalText stores the value as written. Package host validates it.
+func (t *Tunable) UnmarshalText(text []byte) error {
+	if len(text) == 0 {
+		return errors.New(`must not be empty; specify a value or "keep", or omit the key`)
+	}
+	*t = Tunable(text)
+	return nil
+}
+
+// UnmarshalText parses a duration in Go syntax.
+func (d *Duration) UnmarshalText(text []byte) error {
+	v, err := time.ParseDuration(string(text))
+	if err != nil {
+		return fmt.Errorf(`invalid duration %q; use a number with a unit, such as "5s" or "250ms"`, text)
+	}
+	*d = Duration(v)
+	return nil
+}
+
+// MarshalText is the inverse of UnmarshalText.
+func (d Duration) MarshalText() ([]byte, error) { return []byte(time.Duration(d).String()), nil }
+
+// UnmarshalText parses a number of bytes with an optional k, m or g suffix for powers of 1024.
+func (b *Bytes) UnmarshalText(text []byte) error {
+	digits, shift := strings.ToLower(string(text)), 0
+	for i, unit := range []string{"k", "m", "g"} {
+		if rest, ok := strings.CutSuffix(digits, unit); ok {
+			digits, shift = rest, 10*(i+1)
+			break
+		}
+	}
+	n, err := strconv.ParseInt(digits, 10, 63-shift)
+	if err != nil || n < 0 {
+		return fmt.Errorf(`invalid size %q; use a number of bytes or a value such as "512m" or "2g"`, text)
+	}
+	*b = Bytes(n << shift)
+	return nil
+}

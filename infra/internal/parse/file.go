@@ -1,0 +1,130 @@
+package parse
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"gopkg.in/yaml.v3"
+
+	"weir/infra/internal/catalog"
+	"weir/infra/internal/config"
+	"weir/infra/internal/stackfile"
+	"weir/provision/problem"
+)
+
+// File parses and validates a complete Pulumi.<stack>.yaml. It checks weir:cluster as Cluster does, and also
+// reports unencrypted secrets and misspelled keys. Keys in other namespaces are ignored, as are src.Cluster and
+// src.Secrets.
+//
+// Secrets are encrypted in the file, so the returned Config holds placeholders. They are enough to validate the
+// SSH settings, but not to log in.
+func File(src config.Source, file []byte) (config.Config, error) {
+	c, problems := parseFile(src, file)
+	return c, problems.Err()
+}
+
+func parseFile(src config.Source, file []byte) (config.Config, problem.List) {
+	problems := append(stackfile.Conflicts(file), stackfile.BelowSalt(file)...)
+	if len(problems) > 0 {
+		return config.Config{}, problems
+	}
+	var doc struct {
+		Config yaml.Node `yaml:"config"`
+	}
+	if err := yaml.Unmarshal(file, &doc); err != nil {
+		problems.Add("", "cannot parse Pulumi.%s.yaml: %s", src.Stack, stackfile.ExplainSyntaxError(file, err.Error()))
+		return config.Config{}, append(problems, stackfile.CharacterProblems(file, true)...)
+	}
+	var cluster *yaml.Node
+	src.Passwords, src.KafkaSecrets = map[string]config.Secret{}, map[string]config.Secret{}
+	for key, value := range stackfile.ConfigPairs(&doc.Config) {
+		switch {
+		case key == config.KeyCluster:
+			cluster = value
+		case slices.Contains(config.SecretKeys(), key):
+			problems = append(problems, checkSecret(key, value)...)
+			src.Secrets.Put(key, config.NewSecret(config.Redacted))
+		case config.PasswordOf(key) != "":
+			problems = append(problems, checkSecret(key, value)...)
+			src.Passwords[config.PasswordOf(key)] = config.NewSecret(config.Redacted)
+		case config.SettingOf(key) != "":
+			problems = append(problems, checkSecret(key, value)...)
+			src.KafkaSecrets[config.SettingOf(key)] = config.NewSecret(config.Redacted)
+		default:
+			problems = append(problems, UnknownKeys(key)...)
+		}
+	}
+	if cluster == nil {
+		cluster = &yaml.Node{}
+		if misspelt := misspeltConfig(file); len(misspelt) > 0 {
+			problems = append(problems, misspelt...)
+		} else {
+			problems.Add(config.Namespace+config.KeyCluster, "is required; add it manually, or generate it with `ops init`")
+		}
+		return config.Config{}, append(problems, stackfile.CharacterProblems(file, false)...)
+	}
+	c, found := parseNode(src, cluster)
+	if len(found) == 0 {
+		c, found = roundTrip(src, c, file)
+	}
+	for i, p := range found {
+		found[i].Line = stackfile.LineOf(cluster, p.Path)
+	}
+	if problems = append(problems, found...); len(problems) > 0 {
+		problems = append(problems, stackfile.CharacterProblems(file, false)...)
+	}
+	return c, problems
+}
+
+// misspeltConfig reports top-level keys that look like misspellings of "config". Pulumi silently ignores
+// unknown keys.
+func misspeltConfig(file []byte) (problems problem.List) {
+	var doc yaml.Node
+	if yaml.Unmarshal(file, &doc) != nil || len(doc.Content) == 0 || doc.Content[0].Kind != yaml.MappingNode {
+		return nil
+	}
+	for i := 0; i+1 < len(doc.Content[0].Content); i += 2 {
+		if key := doc.Content[0].Content[i]; key.Value != "config" && problem.Nearest(key.Value, []string{"config"}) != "" {
+			problems = append(problems, problem.Problem{Path: key.Value, Line: key.Line, Message: "unknown key; did you mean config?"})
+		}
+	}
+	return problems
+}
+
+// checkSecret rejects a secret that is stored in plaintext.
+func checkSecret(key string, value *yaml.Node) problem.List {
+	var problems problem.List
+	if value.Kind == yaml.MappingNode && len(value.Content) > 2 && value.Content[0].Value == "secure" {
+		return problem.List{{Path: config.Namespace + key, Line: value.Content[2].Line, Message: "unexpected key under a secret; move this line and the following ones to the end of " + config.Namespace + config.KeyCluster}}
+	}
+	if value.Kind != yaml.MappingNode || len(value.Content) != 2 || value.Content[0].Value != "secure" {
+		problems.Add(config.Namespace+key, "is not encrypted; remove it from the stack file and run `ops secret set %s`", key)
+	}
+	return problems
+}
+
+// UnknownKeys returns a problem for each config key that the program does not read. The keys are given without
+// their namespace.
+func UnknownKeys(keys ...string) problem.List {
+	known := append(config.SecretKeys(), config.KeyCluster)
+	var problems problem.List
+	for _, key := range keys {
+		if _, below := catalog.Changes()["Config."+key]; below {
+			problems.Add(config.Namespace+key, "must be nested under %s%s; increase its indentation", config.Namespace, config.KeyCluster)
+		} else if !slices.Contains(known, key) {
+			problems.Add(config.Namespace+key, "unknown key; %s", knownKeys(key, known))
+		}
+	}
+	return problems
+}
+
+// knownKeys returns the suggestion for an unknown key: the closest valid key if one is similar, and otherwise
+// all valid keys.
+func knownKeys(key string, known []string) string {
+	if near := problem.Nearest(key, known); near != "" {
+		return fmt.Sprintf("did you mean %s?", near)
+	}
+	sorted := slices.Sorted(slices.Values(known))
+	return "valid keys are " + strings.Join(sorted, ", ")
+}

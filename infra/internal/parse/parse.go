@@ -1,0 +1,69 @@
+// Package parse turns a stack file into a complete, valid config. It decodes the YAML strictly, and lets each
+// component validate its section.
+package parse
+
+import (
+	"reflect"
+	"strings"
+
+	"gopkg.in/yaml.v3"
+
+	"weir/infra/internal/catalog"
+	"weir/infra/internal/config"
+	"weir/infra/internal/validate"
+	"weir/provision/problem"
+)
+
+// Cluster parses and validates a cluster's config. The error is a *problem.Error that lists every problem, with
+// decoding errors before validation errors.
+func Cluster(src config.Source) (config.Config, error) {
+	c, problems := parse(src)
+	return c, problems.Err()
+}
+
+func parse(src config.Source) (config.Config, problem.List) {
+	var problems problem.List
+	if len(strings.TrimSpace(string(src.Cluster))) == 0 {
+		problems.Add("weir:cluster", "is required; add it manually, or generate it with `ops init`")
+		return config.Config{}, problems
+	}
+	var node yaml.Node
+	if err := yaml.Unmarshal(src.Cluster, &node); err != nil {
+		problems.Add("weir:cluster", "cannot be parsed: %v", err)
+		return config.Config{}, problems
+	}
+	return parseNode(src, &node)
+}
+
+// parseNode is like parse, but takes an already parsed YAML node.
+func parseNode(src config.Source, node *yaml.Node) (config.Config, problem.List) {
+	if node.Kind == yaml.DocumentNode {
+		node = node.Content[0]
+	}
+	c := config.Config{Secrets: src.Secrets, Passwords: src.Passwords, KafkaSecrets: src.KafkaSecrets}
+	d := decoder{grouped: map[string]string{}}
+	d.value("", node, reflect.ValueOf(&c).Elem())
+	exclude(&c, src.Without)
+	check := validate.Checker{Source: src, Config: &c, Problems: d.problems, Broken: map[string]bool{}}
+	for _, p := range d.problems {
+		check.Broken[p.Path] = true
+	}
+	checkComponents(&check)
+	checkGrouped(&check, d.grouped)
+	return c, check.Problems
+}
+
+// checkComponents lets each component validate its section. The provision packages validate their specs only if
+// there are no other problems. This keeps component-specific rules in one place, while still reporting them
+// before anything is modified.
+func checkComponents(c *validate.Checker) {
+	for _, comp := range catalog.Configured(*c.Config) {
+		comp.Validate(c)
+	}
+	if len(c.Problems) > 0 {
+		return
+	}
+	for _, server := range catalog.ConfiguredServers(*c.Config) {
+		server.ValidateSpec(c)
+	}
+}

@@ -1,0 +1,51 @@
+package program
+
+import (
+	"cmp"
+	"os"
+
+	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
+	pulumiconfig "github.com/pulumi/pulumi/sdk/v3/go/pulumi/config"
+
+	"weir/infra/internal/catalog"
+	"weir/infra/internal/component/jobs"
+	"weir/infra/internal/component/kafka"
+	"weir/infra/internal/config"
+	"weir/infra/internal/parse"
+	"weir/infra/internal/validate"
+)
+
+// load reads the stack's config through the Pulumi SDK, so that `pulumi up` and `ops up` see the same values.
+func load(ctx *pulumi.Context, root, state string, without []string) (config.Config, error) {
+	c := pulumiconfig.New(ctx, "weir") // the namespace does not depend on the project's name
+	ports := catalog.Jobs().PortsIn(cmp.Or(state, jobs.LocalStateFile(root, ctx.Project(), ctx.Stack())))
+	src := config.Source{Stack: ctx.Stack(), Root: root, Cluster: []byte(c.Get(config.KeyCluster)), Exists: config.Readable, JobPorts: ports, Without: without}
+	src.Home, _ = os.UserHomeDir() // if there is no home directory, the parser reports any path that uses ~
+	for _, key := range config.SecretKeys() {
+		if v := c.Get(key); v != "" {
+			src.Secrets.Put(key, config.NewSecret(v))
+		}
+	}
+	parsed, err := parse.Cluster(src)
+	if err != nil {
+		return parsed, err
+	}
+	if parsed.Kafka != nil {
+		parsed.KafkaSecrets = map[string]config.Secret{}
+		for _, name := range parsed.Kafka.Secrets {
+			parsed.KafkaSecrets[name] = config.NewSecret(c.Get(config.KeyKafka + name))
+		}
+		check := validate.Checker{Config: &parsed}
+		kafka.CheckSecrets(&check, parsed.Kafka)
+		if err := check.Problems.Err(); err != nil {
+			return parsed, err
+		}
+	}
+	parsed.Passwords = map[string]config.Secret{}
+	for name := range parsed.Users {
+		if v := c.Get(config.KeyPassword + name); v != "" {
+			parsed.Passwords[name] = config.NewSecret(v)
+		}
+	}
+	return parsed, nil
+}

@@ -1,0 +1,104 @@
+// Package program is weir's Pulumi program. It loads the stack's config, lets each component declare its
+// resources, and exports the description of the cluster.
+package program
+
+import (
+	"encoding/json"
+
+	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
+
+	"weir/infra/internal/catalog"
+	"weir/infra/internal/config"
+	"weir/infra/internal/declare"
+	"weir/infra/weir"
+)
+
+// Run declares the resources of the selected stack for the project in root. It validates the entire config
+// first, and declares nothing if there is an error. state is the path of the stack's state file, or "" for the
+// one in the project. without lists the machines to exclude.
+func Run(ctx *pulumi.Context, root, state string, without []string) (*Resources, error) {
+	cfg, err := load(ctx, root, state, without)
+	if err != nil {
+		return nil, err
+	}
+	d := declare.New(ctx, root, cfg, catalog.Inventory(cfg, root))
+	if err := catalog.Jobs().Check(ctx.Context(), cfg, root, d.Cluster).Err(); err != nil {
+		return nil, err
+	}
+	for _, step := range append(catalog.Declarations(cfg), output) {
+		if err := step(d); err != nil {
+			return nil, err
+		}
+	}
+	return resources(d), nil
+}
+
+// Output is the name of the stack output that describes the cluster, as an inventory.Cluster in JSON. It is
+// marked secret if it contains secrets.
+const Output = "cluster"
+
+// Resources holds the resources declared by a stack file. Package stack converts it to a type with the same
+// fields, and documents them.
+type Resources struct {
+	Kafka     *weir.Kafka
+	Topics    map[string]*weir.Topic
+	Users     map[string]*weir.User
+	Brokers   weir.BrokerRefArray
+	Bootstrap pulumi.StringArrayOutput
+	Authority pulumi.StringPtrOutput
+	Passwords map[string]pulumi.StringOutput
+}
+
+// resources returns the declared resources.
+func resources(d *declare.Declaration) *Resources {
+	r := &Resources{Kafka: d.Brokers, Topics: map[string]*weir.Topic{}, Users: map[string]*weir.User{}, Passwords: map[string]pulumi.StringOutput{}}
+	for _, one := range d.Entities {
+		switch one := one.(type) {
+		case *weir.Topic:
+			r.Topics[d.Names[one]] = one
+		case *weir.User:
+			name := d.Names[one]
+			r.Users[name] = one
+			if _, declared := d.Config.Users[name]; declared {
+				r.Passwords[name] = pulumi.ToSecret(one.Login.Password().Elem()).(pulumi.StringOutput)
+			}
+		}
+	}
+	if d.Brokers == nil {
+		return r
+	}
+	addresses := d.Cluster.Bootstrap()
+	if d.Cluster.Kafka.Closed() {
+		addresses = d.Cluster.BootstrapPasswords()
+	}
+	r.Brokers, r.Authority = d.BrokerRefs(), d.Brokers.Trust
+	r.Bootstrap = d.Brokers.URN().ApplyT(func(pulumi.URN) []string { return addresses }).(pulumi.StringArrayOutput)
+	return r
+}
+
+// output exports the description of the cluster and its connection settings, for ops and other programs. It
+// resolves only after every resource is up to date. If one fails, the engine keeps the previous output, which
+// still describes the actual cluster.
+func output(d *declare.Declaration) error {
+	secured := d.Cluster.Kafka != nil && d.Cluster.Kafka.TLS != nil
+	if secured {
+		d.Awaited = append(d.Awaited, d.Brokers.Trust, d.Brokers.Security)
+	}
+	described := pulumi.All(d.Awaited...).ApplyT(func(known []any) (string, error) {
+		if secured {
+			if trust, _ := known[len(known)-2].(*string); trust != nil {
+				d.Cluster.Kafka.TLS.Authority = *trust
+			}
+			if s, _ := known[len(known)-1].(*weir.KafkaSecurity); s != nil && s.Open != nil && *s.Open {
+				d.Cluster.Kafka.TLS.Open = true
+			}
+		}
+		text, err := json.Marshal(d.Cluster)
+		return string(text), err
+	})
+	if d.Config.Secrets != (config.Secrets{}) {
+		described = pulumi.ToSecret(described)
+	}
+	d.Context.Export(Output, described)
+	return nil
+}

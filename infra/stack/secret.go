@@ -1,0 +1,21 @@
+package stack
+
+import "weir/infra/internal/config"
+
+// Secret is a string that is redacted when it is formatted, encoded or logged. Use Reveal to get its value.
+type Secret = config.Secret
+
+// Secrets holds the stack's secret config values. Each is set with `pulumi config set --secret weir:<key>`.
+type Secrets = config.Secrets
+
+// NewSecret returns a Secret that holds text.
+func NewSecret(text string) Secret { return config.NewSecret(text) }
+
+// SecretKeys returns the sorted secret config keys, without their namespace.
+func SecretKeys() []string { return config.SecretKeys() }
+
+// PasswordOf returns the username in a password.NAME key, or "" for any other key.
+func PasswordOf(key string) string { return config.PasswordOf(key) }
+
+// SettingOf returns the Kafka setting in a kafka.SETTING key, or "" for any other key.
+func SettingOf(key string) string { return config.SettingOf(key) }
