@@ -50,7 +50,9 @@ func TestUp_RemovesAbandonedComponent_Soak(t *testing.T) {
 	a := newAbandoned(t)
 	base := abandonedMachines
 	a.up(t, base)
-	t.Run("zookeeper", func(t *testing.T) { a.abandon(t, base, "    zookeeper: {heap: 256m}\n", units+"weir-zookeeper.service") })
+	t.Run("zookeeper", func(t *testing.T) {
+		a.abandon(t, base, "    zookeeper: {heap: 256m}\n", units+"weir-zookeeper.service")
+	})
 	t.Run("hdfs", func(t *testing.T) { a.abandon(t, base, "    hdfs: {}\n", units+"weir-hdfs-namenode.service") })
 	t.Run("spark", func(t *testing.T) {
 		a.abandon(t, base, "    spark: {cores: 1, memory: 1g}\n", units+"weir-spark-master.service")
