@@ -37,11 +37,20 @@ type engine struct {
 	rootless bool
 }
 
+// socketVariable names the socket that testcontainers mounts into containers. It does not select the engine.
+const socketVariable = "TESTCONTAINERS_DOCKER_SOCKET_OVERRIDE"
+
 // configureTestcontainers applies the settings that testcontainers reads once per process. It disables the
 // reaper, which needs an image from a registry and would remove machines that must outlive the process; only
 // the exact value "true" turns it off. It also silences the library's logging to stderr.
+//
+// Only the reaper needs the path of the engine's socket, but the library always determines it, with two
+// `docker info` requests. Setting a default avoids that delay in every ops command for a container stack.
 var configureTestcontainers = sync.OnceFunc(func() {
 	_ = os.Setenv("TESTCONTAINERS_RYUK_DISABLED", "true")
+	if _, set := os.LookupEnv(socketVariable); !set {
+		_ = os.Setenv(socketVariable, "/var/run/docker.sock")
+	}
 	tclog.SetDefault(tclog.NewNoopLogger())
 })
 

@@ -2,6 +2,7 @@ package testenv
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -57,30 +58,41 @@ func (e *engine) checkOwner(ctx context.Context, s Spec) error {
 	if err != nil {
 		return err
 	}
-	for _, c := range all {
-		cacheKey := [2]string{c.ID, string(key)}
-		if _, in := authorizedKeyCache.Load(cacheKey); in || sameProject(c.Labels, project) {
-			continue
-		}
-		accepted, err := e.readFile(ctx, c.ID, "/"+authorizedKeysFile)
-		switch {
-		case errdefs.IsNotFound(err) && c.Labels[labelProject] == "": // the container has never run or is being removed
-		case err != nil && !errdefs.IsNotFound(err):
-			return fmt.Errorf("determine the owner of container %s: %w", containerName(s.Stack, c.Labels[labelMachine]), err)
-		case key == nil || !bytes.Contains(accepted, key):
-			return s.foreign("container", containerName(s.Stack, c.Labels[labelMachine]), c.Labels, all)
-		default:
-			authorizedKeyCache.Store(cacheKey, true)
+	errs := make([]error, len(all))
+	var wg sync.WaitGroup
+	for i, c := range all {
+		if !sameProject(c.Labels, project) {
+			wg.Go(func() { errs[i] = e.checkKey(ctx, s, key, c, all) })
 		}
 	}
+	wg.Wait()
 	if len(all) > 0 {
-		return nil
+		return cmp.Or(errs...)
 	}
 	n, err := e.findNetwork(ctx, networkName(s.Stack))
 	if err != nil || n == nil || n.Labels[labelProject] == "" || sameProject(n.Labels, project) {
 		return err
 	}
 	return s.foreign("network", n.Name, n.Labels, nil)
+}
+
+// checkKey returns a ForeignError if container c, one of all the stack's containers, does not accept key.
+func (e *engine) checkKey(ctx context.Context, s Spec, key []byte, c container.Summary, all []container.Summary) error {
+	cacheKey, name := [2]string{c.ID, string(key)}, containerName(s.Stack, c.Labels[labelMachine])
+	if _, in := authorizedKeyCache.Load(cacheKey); in {
+		return nil
+	}
+	accepted, err := e.readFile(ctx, c.ID, "/"+authorizedKeysFile)
+	switch {
+	case errdefs.IsNotFound(err) && c.Labels[labelProject] == "": // the container has never run or is being removed
+	case err != nil && !errdefs.IsNotFound(err):
+		return fmt.Errorf("determine the owner of container %s: %w", name, err)
+	case key == nil || !bytes.Contains(accepted, key):
+		return s.foreign("container", name, c.Labels, all)
+	default:
+		authorizedKeyCache.Store(cacheKey, true)
+	}
+	return nil
 }
 
 // Claim takes ownership of the stack's machines by adding the project's key to their authorized_keys, and
