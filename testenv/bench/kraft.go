@@ -39,7 +39,7 @@ func measureKRaft(ctx context.Context, l *lab) (findings, error) {
 		of              metadataMode
 		installs, rolls *measurement
 	}{{modeKRaft, installs, rolls}, {modeZooKeeper, installsMore, rollsMore}, {modeKRaft, installs, rolls}, {modeZooKeeper, installsMore, rollsMore}} {
-		if err := k.reset(ctx); err != nil {
+		if err := s.reset(ctx); err != nil {
 			return findings{}, err
 		}
 		if _, err := k.up(ctx, turn.of, turn.installs); err != nil {
@@ -59,7 +59,7 @@ func measureKRaft(ctx context.Context, l *lab) (findings, error) {
 	if err := k.migrate(ctx, migration, waits); err != nil {
 		return findings{}, err
 	}
-	return findings{rows: []*measurement{installs, installsMore, rolls, rollsMore, migration, waits, waitsLess}}, k.reset(ctx)
+	return findings{rows: []*measurement{installs, installsMore, rolls, rollsMore, migration, waits, waitsLess}}, s.reset(ctx)
 }
 
 // metadataMode is where a cluster stores its metadata.
@@ -75,21 +75,6 @@ const (
 type kraftBench struct {
 	lab  *lab
 	site *site
-}
-
-// reset wipes the machines and creates a fresh project.
-func (k kraftBench) reset(ctx context.Context) error {
-	s := k.site
-	s.installed = false
-	if err := wipe(ctx, s.machines); err != nil {
-		return err
-	}
-	if err := os.RemoveAll(s.project.dir); err != nil {
-		return err
-	}
-	p, err := newProject(s.project.dir)
-	s.project = p
-	return err
 }
 
 // migrate migrates a cluster from ZooKeeper to KRaft in two steps, as an operator would.

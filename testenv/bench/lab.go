@@ -76,7 +76,7 @@ func (l *lab) site(ctx context.Context) (*site, error) {
 	}
 	s := &site{project: p}
 	s.retention, s.jvmOptions = firstRetention, quickStart
-	if s.machines, err = makeMachines(ctx, filepath.Join(l.dir, "keys")); err != nil {
+	if s.machines, err = makeMachines(ctx, "", filepath.Join(l.dir, "keys")); err != nil {
 		return nil, err
 	}
 	if err := s.fetch(ctx); err != nil {
@@ -159,6 +159,20 @@ func (s *site) up(ctx context.Context, changes bool) (time.Duration, error) {
 	}
 	s.installed = true
 	return took, nil
+}
+
+// reset wipes the machines and creates a fresh project.
+func (s *site) reset(ctx context.Context) error {
+	s.installed = false
+	if err := wipe(ctx, s.machines); err != nil {
+		return err
+	}
+	if err := os.RemoveAll(s.project.dir); err != nil {
+		return err
+	}
+	p, err := newProject(s.project.dir)
+	s.project = p
+	return err
 }
 
 // compared returns weir's rows, followed by Ansible's rows or by notes that explain why they are missing.

@@ -19,7 +19,8 @@ const (
 	metricsRequests = 20
 )
 
-// measureMetrics measures the CPU cost of a metrics scrape on a broker with many partitions.
+// measureMetrics measures the CPU cost of a metrics scrape on a broker with many partitions. It wipes the machines
+// afterward, because replicating those partitions would slow down the brokers in all later sections.
 func measureMetrics(ctx context.Context, l *lab) (findings, error) {
 	s, err := l.ensureServing(ctx)
 	if err != nil {
@@ -28,7 +29,6 @@ func measureMetrics(ctx context.Context, l *lab) (findings, error) {
 	if err := os.WriteFile(filepath.Join(s.project.dir, "Pulumi."+stack+".yaml"), []byte(s.config()+"    monitoring: {}\n"), 0o644); err != nil {
 		return findings{}, err
 	}
-	s.installed = false // otherwise the next section would start by removing monitoring
 	for _, command := range [][]string{
 		{"up", "--yes", "--no-verify"},
 		{"topic", "create", "wide", "--partitions", fmt.Sprint(widePartitions), "--replication-factor", "3", "--yes", "--slow", "5"},
@@ -46,7 +46,7 @@ func measureMetrics(ctx context.Context, l *lab) (findings, error) {
 		}
 		l.record(row, took)
 	}
-	return findings{rows: []*measurement{row}}, nil
+	return findings{rows: []*measurement{row}}, s.reset(ctx)
 }
 
 // cpuScript measures a broker first while idle and then while being scraped. For each phase it prints the CPU

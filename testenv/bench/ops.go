@@ -73,7 +73,7 @@ const nothingToChange = "nothing to change"
 // run creates a cluster on fresh machines, measures it, and destroys it.
 func (r round) run(ctx context.Context, n repeats) error {
 	// Create the machines in advance; the stack adopts them.
-	if _, err := makeMachines(ctx, filepath.Join(r.dir, ".weir", stack)); err != nil {
+	if _, err := makeMachines(ctx, r.dir, filepath.Join(r.dir, ".weir", stack)); err != nil {
 		return err
 	}
 	output, took, err := r.ops(ctx, "up", "--no-verify")

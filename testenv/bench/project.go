@@ -143,15 +143,18 @@ func (p project) run(ctx context.Context, program string, args ...string) (strin
 const killTimeout = 30 * time.Second
 
 // makeMachines creates the stack's machines or reuses existing ones. It returns them in name order once all
-// have booted and accept SSH connections.
-func makeMachines(ctx context.Context, keysDir string) ([]testenv.Machine, error) {
+// have booted and accept SSH connections. owner is the directory of the project that declares them as
+// containers, or "" if they stand in for existing machines. `ops up` sets the same label. Without it, every
+// command would read each container's authorized keys to determine the owner.
+func makeMachines(ctx context.Context, owner, keysDir string) ([]testenv.Machine, error) {
 	names := slices.Sorted(maps.Keys(machines))
 	made := make([]testenv.Machine, len(names))
 	group, ctx := errgroup.WithContext(ctx)
 	for i, name := range names {
 		group.Go(func() (err error) {
 			made[i], err = testenv.Ensure(ctx, testenv.Spec{
-				Stack: stack, Name: name, Subnet: subnet, Address: machines[name], KeysDir: keysDir, Shared: release.Shared(),
+				Stack: stack, Name: name, Subnet: subnet, Address: machines[name],
+				Project: owner, KeysDir: keysDir, Shared: release.Shared(),
 			}, nil)
 			return err
 		})
