@@ -170,6 +170,7 @@ func measure(ctx context.Context, chosen []section, l *lab, resume bool) (found 
 	}
 	defer func() { err = errors.Join(err, sweep(context.WithoutCancel(ctx))) }()
 	var versions []string
+	var reused []savedSection
 	for _, s := range chosen {
 		k, ok, err := load(cache, s.name, l.build, time.Now())
 		if err != nil {
@@ -178,6 +179,7 @@ func measure(ctx context.Context, chosen []section, l *lab, resume bool) (found 
 		more := k.findings()
 		if ok && resume {
 			fmt.Fprintf(l.progress, "%s: reusing the results from %s\n", s.name, k.At.Format(time.TimeOnly))
+			reused = append(reused, k)
 		} else if more, k, err = l.measure(ctx, s); err != nil {
 			return found, fmt.Errorf("%s: %w", s.name, err)
 		}
@@ -186,6 +188,9 @@ func measure(ctx context.Context, chosen []section, l *lab, resume bool) (found 
 	}
 	slices.Sort(versions)
 	found.notes = append(slices.Compact(versions), found.notes...)
+	if len(reused) > 0 {
+		found.notes = append(found.notes, resumedNote(reused))
+	}
 	return found, nil
 }
 

@@ -5,12 +5,12 @@ import (
 	"fmt"
 )
 
-// checksPerTurn is the number of checks that weir runs per turn. A check takes a third of a second, whereas an
-// Ansible run takes half a minute.
+// checksPerTurn is the number of times that weir runs per turn. It takes a second or two, whereas an Ansible
+// run takes half a minute.
 const checksPerTurn = 3
 
-// measureNoop measures how long each tool takes to check a cluster that needs no changes. For weir, it runs
-// only the provisioner, in a separate process.
+// measureNoop measures how long each tool takes to check a cluster that needs no changes. Each playbook run is
+// compared with the whole `ops up`, and with only weir's provisioner, which runs in a separate process.
 func measureNoop(ctx context.Context, l *lab) (findings, error) {
 	s, err := l.ensureInstalled(ctx)
 	if err == nil {
@@ -19,11 +19,12 @@ func measureNoop(ctx context.Context, l *lab) (findings, error) {
 	if err != nil {
 		return findings{}, err
 	}
-	ours := timing("No-op check of 3 machines: weir provisioner", 0)
-	theirs := slower("… Ansible", ours, 60)
-	faster := slower("… Ansible with Mitogen", ours, 25)
+	up := timing("No-op run on 3 machines: `ops up`", 0)
+	theirs := slower("… Ansible", up, 0)
+	faster := slower("… Ansible with Mitogen", up, 0)
 	n := noop{lab: l, site: s}
-	check := n.check(ours)
+	provisioner := timing("No-op check of 3 machines: weir provisioner only", 0)
+	check := n.check(up, provisioner)
 	ansible, withMitogen := n.play(theirs, linear), n.play(faster, mitogen)
 	steps := []step{check, ansible, withMitogen, withMitogen, ansible, check, check, ansible, withMitogen}
 	if s.rival == nil {
@@ -36,7 +37,9 @@ func measureNoop(ctx context.Context, l *lab) (findings, error) {
 			return findings{}, err
 		}
 	}
-	return s.compared([]*measurement{ours}, theirs, faster), nil
+	found := s.compared([]*measurement{up}, theirs, faster)
+	found.add(s.compared([]*measurement{provisioner}, theirs.against(provisioner, 60), faster.against(provisioner, 25)))
+	return found, nil
 }
 
 // step takes one or more measurements.
@@ -48,18 +51,24 @@ type noop struct {
 	site *site
 }
 
-func (n noop) check(m *measurement) step {
+// check returns a step that alternates between `ops up` and the provisioner.
+func (n noop) check(up, provisioner *measurement) step {
 	return func(ctx context.Context) error {
 		q, err := n.site.checkRequest()
 		if err != nil {
 			return err
 		}
 		for range checksPerTurn {
+			took, err := n.site.up(ctx, false)
+			if err != nil {
+				return err
+			}
+			n.lab.record(up, took)
 			g, err := runCheck(ctx, q)
 			if err != nil {
 				return err
 			}
-			n.lab.record(m, g.took)
+			n.lab.record(provisioner, g.took)
 		}
 		return nil
 	}

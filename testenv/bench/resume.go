@@ -8,9 +8,11 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -53,7 +55,7 @@ func (k *savedSection) put(f findings) {
 	}
 }
 
-// findings returns the section's results, with a note stating when they were measured.
+// findings returns the section's results.
 func (k savedSection) findings() findings {
 	f := findings{notes: slices.Clone(k.Notes)}
 	for _, row := range k.Rows {
@@ -64,12 +66,28 @@ func (k savedSection) findings() findings {
 			f.rows[i].ratio = &ratio{of: f.rows[i], to: f.rows[row.To], minRatio: row.Least}
 		}
 	}
-	note := fmt.Sprintf("The %s results are from an earlier run of the same build, at %s.", k.Section, k.At.UTC().Format("2006-01-02 15:04 MST"))
-	if k.Warning != "" {
-		note += " " + k.Warning
-	}
-	f.notes = append(f.notes, note)
 	return f
+}
+
+// resumedNote returns one note for all reused sections, which states when they were measured and repeats the
+// warnings of those runs. reused must not be empty.
+func resumedNote(reused []savedSection) string {
+	var names, times, warnings []string
+	warned := map[string][]string{}
+	for _, k := range reused {
+		names, times = append(names, k.Section), append(times, k.At.UTC().Format("2006-01-02 15:04 MST"))
+		if k.Warning != "" {
+			warned[k.Warning] = append(warned[k.Warning], k.Section)
+		}
+	}
+	when := "at " + times[0]
+	if first, last := slices.Min(times), slices.Max(times); first != last {
+		when = "between " + first + " and " + last
+	}
+	for _, warning := range slices.Sorted(maps.Keys(warned)) {
+		warnings = append(warnings, fmt.Sprintf(" %s This affects %s.", warning, strings.Join(warned[warning], ", ")))
+	}
+	return fmt.Sprintf("The results for %s were measured earlier with the same build, %s.%s", strings.Join(names, ", "), when, strings.Join(warnings, ""))
 }
 
 // savedPath returns the file that holds a section's saved results.

@@ -39,9 +39,38 @@ func TestResume_ReusesRecentResultsOfSameBuild(t *testing.T) {
 			if len(f.rows) != 2 || table(f.rows) != table([]*measurement{ours, theirs}) {
 				t.Errorf("got\n%s\nwant\n%s", table(f.rows), table([]*measurement{ours, theirs}))
 			}
-			const aged = "The install results are from an earlier run of the same build, at 2026-11-20 12:00 UTC."
-			if len(f.notes) != 2 || f.notes[0] != "a note" || f.notes[1] != aged {
-				t.Errorf("notes %q, want the one that was there, and %q", f.notes, aged)
+			if len(f.notes) != 1 || f.notes[0] != "a note" {
+				t.Errorf("got notes %q, want only the saved note", f.notes)
+			}
+		})
+	}
+}
+
+func TestResumedNote_CoversAllSections(t *testing.T) {
+	noon := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
+	for _, c := range []struct {
+		name   string
+		reused []savedSection
+		want   string
+	}{
+		{
+			"one section", []savedSection{{Section: "install", At: noon}},
+			"The results for install were measured earlier with the same build, at 2026-11-20 12:00 UTC.",
+		},
+		{
+			"sections of a busy and an idle run",
+			[]savedSection{
+				{Section: "ops", At: noon.Add(time.Hour), Warning: "The host was busy."},
+				{Section: "install", At: noon},
+				{Section: "roll", At: noon.Add(2 * time.Hour), Warning: "The host was busy."},
+			},
+			"The results for ops, install, roll were measured earlier with the same build, between 2026-11-20 12:00 UTC and 2026-11-20 14:00 UTC. " +
+				"The host was busy. This affects ops, roll.",
+		},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			if got := resumedNote(c.reused); got != c.want {
+				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})
 	}

@@ -58,6 +58,13 @@ func slower(work string, ours *measurement, minRatio float64) *measurement {
 	return m
 }
 
+// against returns a copy of a finished baseline measurement that is compared with a different measurement.
+func (m *measurement) against(ours *measurement, minRatio float64) *measurement {
+	again := slower(m.work, ours, minRatio)
+	again.values = m.values
+	return again
+}
+
 // add records a duration.
 func (m *measurement) add(d time.Duration) { m.values = append(m.values, d.Seconds()) }
 

@@ -85,3 +85,13 @@ func TestFormatResults_MatchesGoldenFiles(t *testing.T) {
 	c.busy = 0
 	golden.File(t, "testdata/figures-of-some-rows.md", formatResults(c, findings{rows: measured().rows[:1]}, commandLine("ops,noop", true), at))
 }
+
+func TestAgainst_ComparesSameRunsWithAnotherMeasurement(t *testing.T) {
+	whole, part := timing("whole", 0), timing("part", 0)
+	theirs := slower("… baseline", whole, 0)
+	whole.values, part.values, theirs.values = []float64{2}, []float64{0.5}, []float64{30}
+	again := theirs.against(part, 60)
+	if first, second := theirs.ratio.value(), again.ratio.value(); first != 15 || second != 60 || again.met() != "yes" {
+		t.Errorf("got ratios %v and %v and met %q, want 15, 60 and yes", first, second, again.met())
+	}
+}
