@@ -1,6 +1,11 @@
 package producer
 
-import "testing"
+import (
+	"testing"
+	"time"
+
+	"weir/jobs/producer/internal/send"
+)
 
 func BenchmarkGenerator(b *testing.B) {
 	for _, c := range []struct {
@@ -18,6 +23,39 @@ func BenchmarkGenerator(b *testing.B) {
 				text = g.Next().AppendText(text[:0])
 			}
 		})
+	}
+}
+
+// instantWriter is a partitionWriter that acknowledges every batch immediately.
+type instantWriter struct {
+	free  chan *send.Batch
+	stats *partitionStats
+}
+
+func (w instantWriter) Free() <-chan *send.Batch { return w.free }
+func (w instantWriter) Busy() bool               { return false }
+func (w instantWriter) Close()                   {}
+func (w instantWriter) Send(b *send.Batch) {
+	w.stats.acknowledged(b, time.Now())
+	b.Reset()
+	w.free <- b
+}
+
+// BenchmarkProduction measures all the work per message at an unlimited rate: generating, batching and counting.
+func BenchmarkProduction(b *testing.B) {
+	s := Settings{Shape: Article(), Seed: 7, Linger: defaultLinger, Records: int64(b.N), Throughput: Throughput{Mode: Unlimited}}
+	counted := newStats([]int32{0, 1, 2}, false, nil)
+	var writers []instantWriter
+	for _, partition := range counted.partitions {
+		w := instantWriter{make(chan *send.Batch, 1), partition}
+		w.free <- send.NewBatch(defaultBatchSize)
+		writers = append(writers, w)
+	}
+	p := newProduction(s, newFeeder(writers, s.Linger, func(int) {}), nil, counted.begin, nil)
+	b.ReportAllocs()
+	b.ResetTimer()
+	if err := p.produce(b.Context()); err != nil {
+		b.Fatal(err)
 	}
 }
 

@@ -39,9 +39,9 @@ func newFeeder[L partitionWriter](writers []L, linger time.Duration, sent func(i
 
 // add appends a record to the batch of the i-th partition. It blocks while all of that partition's batches are
 // in flight.
-func (f *feeder) add(ctx context.Context, i int, r send.Record) error {
+func (f *feeder) add(ctx context.Context, i int, r *send.Record) error {
 	if b := f.filling[i]; b != nil {
-		if b.Add(r, f.now) {
+		if b.Add(*r, f.now) {
 			return nil
 		}
 		f.submit(i)
@@ -50,7 +50,7 @@ func (f *feeder) add(ctx context.Context, i int, r send.Record) error {
 	if err != nil {
 		return err
 	}
-	b.Add(r, f.now)
+	b.Add(*r, f.now)
 	f.filling[i] = b
 	return nil
 }

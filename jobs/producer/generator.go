@@ -43,6 +43,7 @@ type Generator struct {
 	rng      *rand.Rand // shares the source with fastRand; used for infrequent draws
 	zipf     *zipf      // nil for a uniform distribution
 	left     int        // messages remaining in the current round
+	visit    Visit      // the most recent message
 }
 
 // stream selects a PCG stream that is distinct from other uses of the same seed.
@@ -58,19 +59,19 @@ func NewGenerator(shape Shape, seed uint64) *Generator {
 	return g
 }
 
-// Next returns the next message.
-func (g *Generator) Next() Visit {
+// Next returns the next message, which is valid until the next call. Returning a copy would cost as much as
+// generating the message.
+func (g *Generator) Next() *Visit {
 	if g.left == 0 {
 		g.left = 2 + g.fastRand.intN(g.shape.MaxMessages)
 	}
 	g.left--
-	v := Visit{
-		Page:      g.page(),
-		Clicks:    1 + g.fastRand.intN(g.shape.MaxClicks),
-		Stay:      g.stay(),
-		Like:      1 - g.fastRand.intN(3),
-		EndsRound: g.left == 0,
-	}
+	v := &g.visit
+	v.Page = g.page()
+	v.Clicks = 1 + g.fastRand.intN(g.shape.MaxClicks)
+	v.Stay = g.stay()
+	v.Like = 1 - g.fastRand.intN(3)
+	v.Flaw, v.Late, v.EndsRound = 0, 0, g.left == 0
 	// A fraction of 0 consumes no random numbers, so it does not alter the sequence.
 	if g.shape.Bad > 0 && g.rng.Float64() < g.shape.Bad {
 		v.Flaw = 1 + flaw(g.fastRand.intN(numFlaws))

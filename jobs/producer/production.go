@@ -81,7 +81,7 @@ func (p *production) next(ctx context.Context) error {
 		if err := p.run.count(p.number, p.text); err != nil {
 			return err
 		}
-	} else if err := p.send(ctx, v); err != nil {
+	} else if err := p.send(ctx, v.Late); err != nil {
 		p.number++ // the generator has advanced even though the send failed
 		return err
 	}
@@ -117,16 +117,18 @@ func (p *production) countRest(ctx context.Context) error {
 	return p.run.mismatch
 }
 
-func (p *production) send(ctx context.Context, v Visit) error {
+// send feeds the current text to its partition, with a timestamp that precedes its due time by late.
+func (p *production) send(ctx context.Context, late time.Duration) error {
 	if err := p.await(ctx); err != nil {
 		return err
 	}
-	record := send.Record{Value: p.text, Millis: p.millis(v.Late), Due: p.due}
+	var record send.Record
+	record.Value, record.Millis, record.Due = p.text, p.millis(late), p.due
 	if p.run != nil {
 		p.header = p.run.appendHeader(p.header[:0], p.number)
 		record.Header = p.header
 	}
-	if err := p.feeder.add(ctx, p.partition, record); err != nil {
+	if err := p.feeder.add(ctx, p.partition, &record); err != nil {
 		return err
 	}
 	p.inRound++

@@ -93,6 +93,10 @@ func (t *partitionStats) acknowledged(b *send.Batch, now time.Time) {
 		}
 		t.last = offset + int64(b.Len()) - 1
 	}
+	if t.sums.pages == nil { // the values are only needed for per-page totals
+		t.sums.messages += int64(b.Len())
+		return
+	}
 	for i := range b.Len() {
 		t.add(b.Value(i))
 	}

@@ -41,7 +41,7 @@ const (
 )
 
 // AppendText appends the text form of the message to dst.
-func (v Visit) AppendText(dst []byte) []byte {
+func (v *Visit) AppendText(dst []byte) []byte {
 	page := strconv.AppendInt(append(dst, "page"...), int64(v.Page), 10)
 	if v.Flaw != 0 {
 		return v.appendFlawed(dst, page)
@@ -50,7 +50,7 @@ func (v Visit) AppendText(dst []byte) []byte {
 }
 
 // appendFlawed appends an invalid message to dst. page is dst with the page ID already appended.
-func (v Visit) appendFlawed(dst, page []byte) []byte {
+func (v *Visit) appendFlawed(dst, page []byte) []byte {
 	switch v.Flaw {
 	case flawEmpty:
 		return dst

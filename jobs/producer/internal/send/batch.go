@@ -67,8 +67,8 @@ func NewBatch(limit int) *Batch {
 	return &Batch{limit: limit, bytes: make([]byte, headerSize, headerSize+limit)}
 }
 
-// reset empties the batch.
-func (b *Batch) reset() {
+// Reset empties the batch.
+func (b *Batch) Reset() {
 	b.bytes, b.refs, b.compressed = b.bytes[:headerSize], b.refs[:0], b.compressed[:0]
 	b.generation, b.state, b.attempted, b.offset = 0, waiting, false, 0
 }
@@ -99,7 +99,7 @@ func (b *Batch) Add(r Record, now time.Time) bool {
 		b.first, b.latest = r.Millis, r.Millis
 	}
 	number, delta := int64(len(b.refs)), r.Millis-b.first
-	n := b.sizeOf(r, number, delta)
+	n := recordSize(len(r.Value), len(r.Header), number, delta)
 	switch {
 	case empty:
 		b.begun = now
@@ -128,12 +128,13 @@ func (b *Batch) Add(r Record, now time.Time) bool {
 	return true
 }
 
-// sizeOf returns the encoded size of a record, excluding its length prefix.
-func (b *Batch) sizeOf(r Record, number, delta int64) int {
+// recordSize returns the encoded size of a record, excluding its length prefix. value and header are lengths in
+// bytes.
+func recordSize(value, header int, number, delta int64) int {
 	const fixed = 3 // attributes, null key and header count
-	n := fixed + varintLen(delta) + varintLen(number) + varintLen(int64(len(r.Value))) + len(r.Value)
-	if len(r.Header) > 0 {
-		n += 1 + len(RunHeader) + varintLen(int64(len(r.Header))) + len(r.Header)
+	n := fixed + varintLen(delta) + varintLen(number) + varintLen(int64(value)) + value
+	if header > 0 {
+		n += 1 + len(RunHeader) + varintLen(int64(header)) + header
 	}
 	return n
 }

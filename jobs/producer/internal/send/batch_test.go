@@ -91,7 +91,7 @@ func TestBatch_RespectsSizeLimit(t *testing.T) {
 	if !b.Add(large, time.Now()) || b.Add(Record{}, time.Now()) || b.Len() != 1 {
 		t.Errorf("an empty batch takes any record, and then no other; it has %d", b.Len())
 	}
-	b.reset()
+	b.Reset()
 	n := 0
 	for b.Add(Record{Value: []byte("0123456789")}, time.Now()) {
 		n++

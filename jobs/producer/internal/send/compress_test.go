@@ -45,7 +45,7 @@ func TestBatch_CompressionRoundTripsAfterReuse(t *testing.T) {
 				if err != nil || !bytes.Equal(unpacked, b.bytes[headerSize:]) {
 					t.Fatalf("%v; %d bytes are unpacked of %d, or others", err, len(unpacked), b.Size())
 				}
-				b.reset()
+				b.Reset()
 				for _, r := range records {
 					b.Add(r, b.begun)
 				}

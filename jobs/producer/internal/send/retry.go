@@ -90,7 +90,7 @@ func (w *Writer) release(final bool) {
 			w.lastOffset = b.offset + int64(b.Len()) - 1
 		}
 		w.options.Acknowledged(b, now)
-		b.reset()
+		b.Reset()
 		w.free <- b
 		w.recovered()
 	}
