@@ -1,0 +1,148 @@
+package provider
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"strings"
+	"testing"
+
+	"weir/provision/fleet"
+	"weir/provision/kafka"
+	"weir/provision/kafka/encryption"
+	"weir/provision/kafka/kafkatest"
+	"weir/provision/kafka/migration"
+	"weir/provision/kafka/rolling"
+	"weir/provision/kafka/storage"
+	"weir/provision/machine"
+)
+
+// scenario is a change to a fake cluster.
+type scenario struct {
+	name    string
+	want    kafka.Spec
+	cluster *kafkatest.Fake
+	leaving map[string]rolling.Leaver
+	// start and restart list the machines for which the gates are called. unreachable, if set, lists the
+	// machines that the change skips.
+	start, restart, unreachable []string
+}
+
+func scenarios(t *testing.T) []scenario {
+	const (
+		inZooKeeper = "installed\n"
+		migrated    = "installed\nroles\tbroker\ncontroller\nwrites\nholds\n"
+	)
+	all, m1, m3 := []string{"m1", "m2", "m3"}, []string{"m1"}, []string{"m3"}
+	combined, dedicated := kafkatest.Combined("4.4.0"), kafkatest.Dedicated()
+	two, four := combined, combined
+	two.Brokers, four.Brokers = combined.Brokers[:2], append(combined.Brokers[:3:3], kafka.Broker{Machine: "m4", ID: 9, Address: "192.168.1.4"})
+	encrypted := kafkatest.SecuredDedicated("ca")
+	encrypted.Security, encrypted.ControllerPort = nil, 0
+	phase := func(p kafka.Phase) kafka.Spec { return kafkatest.InPhase(t, p) }
+	znodes := func(controller string) map[string]string {
+		all := map[string]string{"/kafka/controller": controller, "/kafka/migration": `{"kraft_metadata_offset":1}`, "/kafka/brokers/ids": ""}
+		for _, b := range combined.Brokers {
+			all[fmt.Sprint("/kafka/brokers/ids/", b.ID)] = "{}"
+		}
+		return all
+	}
+	notCopied, copied := znodes(`{"brokerid":1}`), znodes(`{"brokerid":3000,"kraftControllerEpoch":1}`)
+	return []scenario{
+		{name: "first-install", want: combined, cluster: &kafkatest.Fake{Running: combined, Down: all, Empty: all}, start: all},
+		{name: "rolling-restart", want: combined, cluster: &kafkatest.Fake{Running: combined}, start: m3, restart: all},
+		{name: "rolling-restart-zookeeper", want: phase(kafka.InZooKeeper), cluster: &kafkatest.Fake{Running: phase(kafka.InZooKeeper), Migration: inZooKeeper}, start: m3, restart: all},
+		{name: "broker-down", want: four, cluster: &kafkatest.Fake{Running: four, Down: []string{"m4"}}, start: m3, restart: m1, unreachable: []string{"m4"}},
+		{name: "add-machine", want: combined, cluster: &kafkatest.Fake{Running: two, Empty: m3}, start: m3, restart: m1},
+		{name: "remove-machine", want: combined, cluster: &kafkatest.Fake{Running: four}, leaving: map[string]rolling.Leaver{"m4": {ID: 9}}, start: m3, restart: []string{"m1", "m4"}},
+		{name: "dedicated", want: dedicated, cluster: &kafkatest.Fake{Running: dedicated}, start: m3, restart: []string{"m1", "m2", "m4"}, unreachable: []string{"m5"}},
+		{name: "enable-authentication", want: kafkatest.Secured("ca"), cluster: &kafkatest.Fake{Running: kafkatest.Encrypted("ca")}, start: m3, restart: m1, unreachable: m3},
+		{name: "enable-authentication-dedicated", want: kafkatest.SecuredDedicated("ca"), cluster: &kafkatest.Fake{Running: encrypted}, start: m3, restart: m1},
+		{name: "migration-begin", want: phase(kafka.Migrated), cluster: &kafkatest.Fake{Running: phase(kafka.Migrated), Migration: inZooKeeper, Znodes: notCopied}, start: m3, restart: m1},
+		{name: "migration-resume", want: phase(kafka.Migrated), cluster: &kafkatest.Fake{Running: phase(kafka.Migrated), Migration: inZooKeeper, Znodes: copied}, start: m3, restart: m1},
+		{name: "migration-rollback", want: phase(kafka.InZooKeeper), cluster: &kafkatest.Fake{Running: phase(kafka.Migrated), Migration: migrated, Znodes: copied}, start: m3, restart: m1},
+		{name: "migration-finalize", want: phase(kafka.InKRaft), cluster: &kafkatest.Fake{Running: phase(kafka.Migrated), Migration: migrated}, start: m3, restart: m1},
+	}
+}
+
+// guard starts the cluster and returns the guard for the change.
+func (c scenario) guard(t *testing.T) fleet.Guard {
+	s := c.want.WithDefaults()
+	mode := s.Mode
+	if s.Phase() == kafka.Migrated {
+		mode = kafka.ZooKeeper
+	}
+	roll := rolling.Roll{
+		Admin: c.cluster.Start(t, kafka.Assume(s.Version).In(mode)), Brokers: map[string]int32{}, Leaving: c.leaving,
+		Formatting: storage.Formatting{Formats: storage.Formats(s), Random: rand.NewChaCha8([32]byte{})},
+		Settings:   rolling.Settings{Dynamic: map[int32]map[string]string{s.Brokers[0].ID: {kafka.MinISRKey: "1"}}},
+	}
+	roll.Disks = c.cluster.Disks("m1", "m2", "m3", "m4", "m5")
+	for _, b := range s.Brokers {
+		roll.Brokers[b.Machine] = b.ID
+	}
+	listeners := encryption.Encryption{Spec: s}
+	if s.HasDedicated() {
+		return guardDedicated(rolling.NewDedicated(s, roll, nil), listeners)
+	}
+	return guardCombined(roll, migration.NewMigration(s, roll), listeners)
+}
+
+// record calls every method of the guard, and then those of the gates of each step.
+func (c scenario) record(ctx context.Context, title string, g fleet.Guard) {
+	g, trace := kafkatest.Complete(g), &c.cluster.Trace
+	trace.Section(title)
+	trace.Returned("CheckConfirmed", g.Agreed(ctx))
+	trace.Returned("MayBeNew", g.MayBeNew())
+	trace.Returned("MayLeave", g.MayLeave(ctx, nil, c.restart))
+	final, err := g.Foretell(ctx, nil)
+	trace.Returned("FinalSteps", err, final)
+	steps, err := g.Steps(ctx)
+	trace.Returned("Steps", err, len(steps))
+	trace.Step(ctx, g, c.start, c.restart)
+	for _, s := range steps {
+		if trace.Section("step: " + s.Text); s.Do == nil {
+			trace.Step(ctx, s.Guard, c.start, c.restart)
+		}
+	}
+}
+
+// The golden files show which requests and scripts each check consists of. A line that disappears from them is a
+// check that no longer runs.
+func TestGuard_Calls(t *testing.T) {
+	for _, c := range scenarios(t) {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			g := c.guard(t)
+			c.record(t.Context(), "guard", g)
+			if len(c.unreachable) > 0 {
+				plans := map[string]machine.Plan{"m1": restarting()}
+				partial, deferred := g.Without(t.Context(), c.unreachable, plans)
+				c.cluster.Returned("Without", nil, deferred)
+				c.record(t.Context(), "without "+strings.Join(c.unreachable, ", "), partial)
+			}
+			compare(t, "testdata/calls/"+c.name+".golden", c.cluster.String())
+		})
+	}
+}
+
+// restarting returns a plan that restarts a running broker.
+func restarting() machine.Plan {
+	const file = "/etc/weir/server.properties"
+	want := machine.State{Files: []machine.File{{Path: file, Content: "new"}}, Services: []machine.Service{{Unit: kafka.Unit, Watches: []string{file}}}}
+	return machine.Diff("m1", want, machine.Observed{Services: map[string]machine.ObservedService{kafka.Unit: {Load: "loaded", Active: "active", Sub: "running"}}})
+}
+
+// compare is like golden.File, whose -update flag conflicts with this package's.
+func compare(t *testing.T, path, got string) {
+	t.Helper()
+	if *update {
+		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if want, err := os.ReadFile(path); err != nil || got != string(want) {
+		t.Errorf("%s differs (%v); got:\n%s", path, err, got)
+	}
+}

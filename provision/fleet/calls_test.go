@@ -1,0 +1,133 @@
+package fleet
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"weir/provision/machine"
+	"weir/testenv/golden"
+)
+
+// stage is a fleet of fake machines, and a guard that records how it is called.
+type stage struct {
+	*Fleet
+	*recorder
+	targets  map[string]Target
+	machines map[string]*fakeMachine
+}
+
+// newStage returns machines a, b and c. The service is running, with an outdated file, on those in running.
+func newStage(t *testing.T, running ...string) stage {
+	s := stage{recorder: &recorder{log: new(callLog)}, machines: map[string]*fakeMachine{}}
+	for _, name := range []string{"a", "b", "c"} {
+		s.machines[name] = startFake(t, name)
+		s.machines[name].set(func(m *fakeMachine) {
+			if m.boot = firstBoot; slices.Contains(running, name) {
+				m.up = "weir-test.service"
+			}
+		})
+	}
+	s.Fleet, s.targets = starting(t, slices.Collect(maps.Values(s.machines))...)
+	return s
+}
+
+func (s stage) change() Change {
+	return Change{
+		Guard: s.guard(), Step: s.step, Witness: s.recorder, Had: map[string]bool{"a": true, "b": true, "c": true},
+		Begun: func() { s.note("begun") }, Later: func(name string, _ error) { s.note("deferred", name) },
+	}
+}
+
+func (s stage) restart() Restart {
+	return Restart{Unit: "weir-test.service", Pending: []string{"a", "b"}, Guard: s.guard(), Witness: s.recorder, Step: s.step}
+}
+
+// step records what happens to services and machines.
+func (s stage) step(e machine.Event) {
+	if e.Step.Kind == "machine" || e.Step.Kind == "service" && e.Step.Action != machine.Enable {
+		s.log.add(fmt.Sprint(switchPrefix, e.Step.Action, " ", e.Step.Kind, " ", e.Machine))
+	}
+}
+
+// remove makes a machine leave in change.
+func (s stage) remove(change Change, name string, replaced bool) Change {
+	change.Leaving = map[string]Leaver{name: {Target: s.targets[name], Replaced: replaced}}
+	delete(s.targets, name)
+	return change
+}
+
+func (s stage) preview(ctx context.Context, absent map[string]Absent, change Change) error {
+	p, err := s.Plan(ctx, s.targets, absent, change)
+	if err != nil || !p.Seen() {
+		return err
+	}
+	return p.Arrange(ctx, change.Guard)
+}
+
+// The golden files show the order in which a guard is called, relative to the services that stop and start.
+func TestGuard_CallOrder(t *testing.T) {
+	all := []string{"a", "b", "c"}
+	apply := func(t *testing.T, s stage) error { return s.Apply(t.Context(), s.targets, s.change()) }
+	for _, c := range []struct {
+		name    string
+		running []string
+		run     func(*testing.T, stage) error
+	}{
+		{"first-install", nil, apply},
+		{"rolling-restart", all, apply},
+		{"add-machine", all[:2], apply},
+		{"start-in-waves", nil, func(t *testing.T, s stage) error {
+			s.later = "c"
+			return apply(t, s)
+		}},
+		{"remove-machine", all, func(t *testing.T, s stage) error {
+			return s.Apply(t.Context(), s.targets, s.remove(s.change(), "c", false))
+		}},
+		{"replace-machine", all[1:], func(t *testing.T, s stage) error {
+			return s.Apply(t.Context(), s.targets, s.remove(s.change(), "b", true))
+		}},
+		{"machine-down", all, func(t *testing.T, s stage) error {
+			s.targets["c"] = lost(t, s.machines["c"])
+			return apply(t, s)
+		}},
+		{"several-steps", all, func(t *testing.T, s stage) error {
+			s.steps = []Step{
+				{States: map[string]machine.State{"a": s.targets["a"].State}, Guard: s.named("step 1").guard()},
+				{Restart: "weir-test.service", On: "b", Guard: s.named("step 2").guard()},
+				{Do: func(context.Context) error { return s.note("step 3") }},
+				{Guard: s.named("step 4").guard()},
+			}
+			return apply(t, s)
+		}},
+		{"unguarded", all, func(t *testing.T, s stage) error { return s.Apply(t.Context(), s.targets, Change{Step: s.step}) }},
+		{"preview", all, func(t *testing.T, s stage) error { return s.preview(t.Context(), nil, s.change()) }},
+		{"preview-remove-machine", all, func(t *testing.T, s stage) error {
+			return s.preview(t.Context(), nil, s.remove(s.change(), "c", false))
+		}},
+		{"preview-machine-down", all, func(t *testing.T, s stage) error {
+			return s.preview(t.Context(), map[string]Absent{"c": {Why: "unreachable"}}, s.change())
+		}},
+		{"preview-first-install", nil, func(t *testing.T, s stage) error {
+			fresh := Absent{Why: "not created yet", Taken: &machine.Observed{Facts: machine.Facts{Systemd: true}}}
+			return s.preview(t.Context(), map[string]Absent{"a": fresh, "b": fresh, "c": fresh}, s.change())
+		}},
+		{"roll", all, func(t *testing.T, s stage) error { return s.Restart(t.Context(), hostsOf(s.targets), s.restart()) }},
+		{"reboot", all, func(t *testing.T, s stage) error {
+			r := s.restart()
+			r.Reboots = &Reboots{Since: map[string]string{"a": firstBoot, "b": firstBoot}, Start: func(context.Context, string) error { return nil }}
+			return s.Restart(t.Context(), hostsOf(s.targets), r)
+		}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := newStage(t, c.running...)
+			if err := c.run(t, s); err != nil {
+				t.Fatal(err)
+			}
+			golden.Compare(t, "calls/"+c.name, strings.Join(s.log.lines, "\n")+"\n")
+		})
+	}
+}

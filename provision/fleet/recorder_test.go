@@ -1,0 +1,110 @@
+package fleet
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"weir/provision/machine"
+	"weir/provision/rollout"
+)
+
+// switchPrefix marks the lines of a callLog that describe a change to a machine.
+const switchPrefix = "    * "
+
+// callLog is a list of calls. Consecutive changes to machines are sorted, because they may be concurrent.
+type callLog struct {
+	mu    sync.Mutex
+	lines []string
+}
+
+func (l *callLog) add(line string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.lines = append(l.lines, line)
+	first := len(l.lines)
+	for first > 0 && strings.HasPrefix(l.lines[first-1], switchPrefix) {
+		first--
+	}
+	slices.Sort(l.lines[first:])
+}
+
+// recorder is a guard and a witness that allows everything and logs its calls. It restarts machines in reverse
+// name order.
+type recorder struct {
+	log  *callLog
+	name string
+	// later is a machine that must start after the others, and steps holds the remaining steps of the change.
+	later string
+	steps []Step
+}
+
+// named returns another recorder that writes to the same log.
+func (r *recorder) named(name string) *recorder { return &recorder{log: r.log, name: name + ":"} }
+
+func (r *recorder) note(words ...any) error {
+	r.log.add(strings.TrimSpace(r.name + " " + fmt.Sprintln(words...)))
+	return nil
+}
+
+func (r *recorder) guard() Guard {
+	return Guard{
+		Agreed: r.CheckConfirmed, MayBeNew: r.MayBeNew, Without: r.Without, MayLeave: r.MayLeave, MayStart: r.MayStart, Steps: r.Steps,
+		Prepare: r.Prepare, Joined: r.Joined, BeforeFirst: r.BeforeFirst, Order: r.Order, Mend: r.Repair, Before: r.CanStop, Release: r.Release,
+		After: r.CheckRejoined, Admit: r.Admit, Healthy: r.Healthy, Foretell: r.FinalSteps,
+	}
+}
+
+func (r *recorder) CheckConfirmed(context.Context) error          { return r.note("CheckConfirmed") }
+func (r *recorder) MayBeNew() error                               { return r.note("MayBeNew") }
+func (r *recorder) Prepare(_ context.Context, all []string) error { return r.note("Prepare", all) }
+func (r *recorder) Joined(context.Context) error                  { return r.note("Joined") }
+func (r *recorder) BeforeFirst(context.Context) error             { return r.note("BeforeFirst") }
+func (r *recorder) Repair(context.Context) error                  { return r.note("Repair") }
+func (r *recorder) CanStop(_ context.Context, m string) error     { return r.note("CanStop", m) }
+func (r *recorder) Release(_ context.Context, m string) error     { return r.note("Release", m) }
+func (r *recorder) CheckRejoined(_ context.Context, m string) error {
+	return r.note("CheckRejoined", m)
+}
+func (r *recorder) Admit(_ context.Context, m string) error { return r.note("Admit", m) }
+func (r *recorder) Healthy(context.Context) error           { return r.note("Healthy") }
+
+func (r *recorder) Begin(_ context.Context, m string) bool { return r.note("canary begins", m) == nil }
+func (r *recorder) Mark(rollout.Event)                     {}
+func (r *recorder) Holds(context.Context) error            { return r.note("canary holds") }
+
+func (r *recorder) MayLeave(_ context.Context, unreachable, interrupted []string) error {
+	return r.note("MayLeave", unreachable, interrupted)
+}
+
+func (r *recorder) Without(_ context.Context, away []string, plans map[string]machine.Plan) (Guard, map[string]error) {
+	_ = r.note("Without", away, slices.Sorted(maps.Keys(plans)))
+	return r.named("partial").guard(), nil
+}
+
+func (r *recorder) MayStart(_ context.Context, starts []rollout.Start) (later []string, err error) {
+	if r.later != "" && len(starts) > 1 {
+		later = []string{r.later}
+	}
+	return later, r.note("MayStart", starts)
+}
+
+func (r *recorder) Steps(context.Context) ([]Step, error) {
+	remaining := r.steps
+	r.steps = r.steps[min(1, len(r.steps)):]
+	return remaining, r.note("Steps")
+}
+
+func (r *recorder) Order(_ context.Context, pending []string) (turns []rollout.Turn, err error) {
+	for _, name := range slices.Backward(pending) {
+		turns = append(turns, rollout.Turn{Machine: name})
+	}
+	return turns, r.note("Order", pending)
+}
+
+func (r *recorder) FinalSteps(_ context.Context, restarted []string) (map[string][]machine.Step, error) {
+	return nil, r.note("FinalSteps", restarted)
+}

@@ -1,0 +1,103 @@
+package kafkatest
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"weir/provision/fleet"
+	"weir/provision/rollout"
+)
+
+// Trace lists the calls to a guard, each with the requests and scripts that it caused and with its result.
+type Trace struct {
+	mu     sync.Mutex
+	events []event
+	text   strings.Builder
+}
+
+// event is a request or script. Consecutive events of one kind on different machines are merged, because they
+// may be concurrent.
+type event struct {
+	what     string
+	machines []string
+}
+
+func (t *Trace) add(what, machine string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if machine == "" {
+		t.events = append(t.events, event{what: what})
+		return
+	}
+	if len(t.events) == 0 || t.events[len(t.events)-1].what != what {
+		t.events = append(t.events, event{what: what})
+	}
+	last := &t.events[len(t.events)-1]
+	last.machines = append(last.machines, machine)
+}
+
+// Section starts a section of the trace.
+func (t *Trace) Section(title string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.events = nil
+	fmt.Fprintf(&t.text, "\n# %s\n", title)
+}
+
+// Returned records a call that has just returned, with the events since the previous one.
+func (t *Trace) Returned(call string, err error, results ...any) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	fmt.Fprintf(&t.text, "%s\n", call)
+	for _, e := range t.events {
+		fmt.Fprintf(&t.text, "    %s\n", strings.TrimSpace(e.what+" "+strings.Join(slices.Sorted(slices.Values(e.machines)), " ")))
+	}
+	t.events = nil
+	for _, result := range results {
+		if text := fmt.Sprint(result); text != "[]" && text != "map[]" {
+			fmt.Fprintf(&t.text, "    = %s\n", text)
+		}
+	}
+	if err != nil {
+		fmt.Fprintf(&t.text, "    ! %s\n", strings.ReplaceAll(err.Error(), "\n", "; "))
+	}
+}
+
+// String returns the trace.
+func (t *Trace) String() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return strings.TrimPrefix(t.text.String(), "\n")
+}
+
+// Restart calls everything that a rolling restart of the machines calls, even after an error.
+func (t *Trace) Restart(ctx context.Context, g fleet.Guard, machines ...string) {
+	g = Complete(g)
+	t.Returned("Conditions", nil, g.Conditions.Before, g.Conditions.After, g.Conditions.Healthy)
+	turns, err := g.Order(ctx, slices.Clone(machines))
+	t.Returned("Order", err, turns)
+	for _, m := range machines {
+		t.Returned("MayStop "+m, g.MayStop(ctx, m))
+		t.Returned("IsBack "+m, g.IsBack(ctx, m))
+	}
+	t.Returned("Healthy", g.Healthy(ctx))
+}
+
+// Step calls everything that one step of a change calls if it starts and restarts the machines, even after an
+// error.
+func (t *Trace) Step(ctx context.Context, g fleet.Guard, start, restart []string) {
+	g = Complete(g)
+	t.Returned("BeforeFirst", g.BeforeFirst(ctx))
+	var starts []rollout.Start
+	for _, m := range start {
+		starts = append(starts, rollout.Start{Machine: m})
+	}
+	later, err := g.MayStart(ctx, starts)
+	t.Returned(fmt.Sprint("MayStart ", start), err, later)
+	t.Returned(fmt.Sprint("Prepare ", start), g.Prepare(ctx, start))
+	t.Returned("Joined", g.Joined(ctx))
+	t.Restart(ctx, g, restart...)
+}
