@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"weir/provision/kafka/policy"
 )
 
 // withControllers returns the arguments for one broker and a set of dedicated controllers. ids maps machine
@@ -35,9 +37,9 @@ func TestDepartingControllers(t *testing.T) {
 		{"all removed", nil, nil, "cannot switch an existing cluster between combined mode and dedicated controllers"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			now, was := withControllers(c.now), []*KafkaArgs{withControllers(three)}
-			err := checkControllerMode(now.Spec(), was)
-			leaving, other := departingControllers(now, was)
+			now, was := withControllers(c.now), specsOf([]*KafkaArgs{withControllers(three)})
+			err := policy.CheckControllerMode(now.Spec(), was)
+			leaving, other := policy.DepartingControllers(now.Spec(), was)
 			if err == nil {
 				err = other
 			}

@@ -3,8 +3,6 @@ package provider
 import (
 	"context"
 	"crypto/rand"
-	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -15,23 +13,23 @@ import (
 	"weir/provision/broker/login"
 	"weir/provision/fleet"
 	"weir/provision/health"
-	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/encryption"
 	"weir/provision/kafka/migration"
+	"weir/provision/kafka/policy"
 	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
 	"weir/provision/machine"
 	"weir/provision/parallel"
 	"weir/provision/receipt/probe"
-	"weir/provision/rollout"
 	"weir/provision/runlog"
 )
 
 // guarded bundles the guard for a component's change with extra data needed for the plan and the receipt.
 type guarded struct {
-	fleet.Guard
+	// Guard is nil if the machines are independent of each other.
+	Guard fleet.Guard
 	// probe sends canary traffic to the cluster during the change. It is nil if the cluster cannot be probed.
 	probe *probe.Probe
 	// emptied lists the machines whose brokers will lose all their current log directories.
@@ -53,110 +51,27 @@ func guardBrokers(ctx context.Context, env *Env, k *KafkaArgs, previous []*Kafka
 			return guarded{}, err
 		}
 	}
-	listeners := encryption.Encryption{Spec: spec, Choose: choose, CloseAnyway: env.CloseAnyway}
-	for _, before := range previous {
-		listeners.Was = append(listeners.Was, before.Spec())
-	}
+	listeners := encryption.Encryption{Spec: spec, Was: specsOf(previous), Choose: choose, CloseAnyway: env.CloseAnyway}
 	g := guarded{emptied: emptied(roll.Disks), probe: k.probe(ctx, roll)}
 	if spec.HasDedicated() {
-		leaving, err := departingControllers(k, previous)
+		leaving, err := policy.DepartingControllers(spec, listeners.Was)
 		if err != nil {
 			return guarded{}, err
 		}
-		g.Guard = guardDedicated(rolling.NewDedicated(spec, roll, leaving), listeners)
+		g.Guard = policy.Dedicated(rolling.NewDedicated(spec, roll, leaving), listeners)
 		return g, nil
 	}
 	migrator := migration.NewMigration(spec, roll)
 	migrator.Finish, migrator.Tell = env.Finish, stepReporter(ctx)
-	g.Guard = guardCombined(roll, migrator, listeners)
+	g.Guard = policy.Combined(migrator, listeners)
 	return g, nil
 }
 
-// guardCombined returns the guard for a cluster in combined mode or ZooKeeper mode.
-func guardCombined(roll rolling.Roll, migrator migration.Migration, listeners encryption.Encryption) fleet.Guard {
-	g := roll.Guard()
-	g.Agreed, g.MayBeNew, g.Order, g.Foretell = migrator.CheckConfirmed, migrator.MayBeNew, migrator.Order, finalStepsPlanner(roll)
-	g.MayStart = func(ctx context.Context, starts []rollout.Start) ([]string, error) {
-		if err := migrator.MayBegin(ctx, starts); err != nil {
-			return nil, err
-		}
-		return roll.MayStart(ctx, starts)
+func specsOf(all []*KafkaArgs) (specs []kafka.Spec) {
+	for _, k := range all {
+		specs = append(specs, k.Spec())
 	}
-	g.Healthy = func(ctx context.Context) error {
-		if err := migrator.Tidy(ctx); err != nil {
-			return err
-		}
-		return roll.Finish(ctx)
-	}
-	g.Without = func(ctx context.Context, unreachable []string, plans map[string]machine.Plan) (fleet.Guard, map[string]error) {
-		deferred := deferForMultiStep(ctx, g, plans)
-		for name, p := range plans {
-			if deferred[name] == nil && (p.Interrupts() || p.Starts()) {
-				if err := roll.MayStop(ctx, name, p.Interrupts()); err != nil {
-					deferred[name] = err
-				}
-			}
-		}
-		return guardSkipping(roll, unreachable, deferred), deferred
-	}
-	listeners.Roll, listeners.Part, listeners.Whole = roll, roll.Guard(), g
-	g.Steps = func(ctx context.Context) ([]fleet.Step, error) {
-		steps, err := migrator.Steps(ctx)
-		if len(steps) > 0 || err != nil {
-			return steps, err
-		}
-		return listeners.Steps(ctx)
-	}
-	return g
-}
-
-// guardDedicated returns the guard for a cluster with dedicated controllers.
-func guardDedicated(gates rolling.Dedicated, listeners encryption.Encryption) fleet.Guard {
-	g := gates.Guard()
-	g.Foretell = finalStepsPlanner(gates.Roll)
-	g.Without = func(ctx context.Context, unreachable []string, plans map[string]machine.Plan) (fleet.Guard, map[string]error) {
-		deferred := deferForMultiStep(ctx, g, plans)
-		for name, p := range plans {
-			if deferred[name] == nil && (p.Interrupts() || p.Starts()) { // a machine may run a broker, a controller or both
-				deferred[name] = errors.New("dedicated controllers and brokers can only be restarted while all machines are reachable")
-			}
-		}
-		return guardSkipping(gates.Roll, unreachable, deferred), deferred
-	}
-	listeners.Roll, listeners.Part, listeners.Whole = gates.Roll, gates.Guard(), g
-	g.Steps = listeners.Steps
-	return g
-}
-
-// errMultiStep prevents changes to the listeners, CA or metadata mode while a machine is down.
-var errMultiStep = errors.New("the change has several steps and requires all machines to be reachable")
-
-// deferForMultiStep defers every planned machine if the change takes several steps. It returns the reason for
-// each deferred machine.
-func deferForMultiStep(ctx context.Context, g fleet.Guard, plans map[string]machine.Plan) map[string]error {
-	deferred := map[string]error{}
-	if len(plans) == 0 {
-		return deferred
-	}
-	steps, err := g.Steps(ctx)
-	if err == nil && len(steps) > 0 {
-		err = errMultiStep
-	}
-	if err != nil {
-		for name := range plans {
-			deferred[name] = err
-		}
-	}
-	return deferred
-}
-
-// guardSkipping returns a guard for a change that skips unreachable machines and the machines deferred because
-// of them.
-func guardSkipping(roll rolling.Roll, unreachable []string, deferred map[string]error) fleet.Guard {
-	roll = roll.Excluding(append(slices.Collect(maps.Keys(deferred)), unreachable...))
-	g := roll.Guard()
-	g.Foretell = finalStepsPlanner(roll)
-	return g
+	return specs
 }
 
 // roll returns the brokers' rolling restart gates, and a function that selects a listener available on all
@@ -165,7 +80,7 @@ func (k *KafkaArgs) roll(ctx context.Context, env *Env, previous []*KafkaArgs, l
 	spec := k.Spec()
 	version, upgraded, err := versionSince(spec, previous)
 	if err == nil {
-		err = checkControllerMode(spec, previous)
+		err = policy.CheckControllerMode(spec, specsOf(previous))
 	}
 	if err != nil {
 		return rolling.Roll{}, nil, err
@@ -213,11 +128,11 @@ func (k *KafkaArgs) roll(ctx context.Context, env *Env, previous []*KafkaArgs, l
 		}},
 		Settings: rolling.Settings{
 			Dynamic: kafka.Dynamic(spec), Withdrawn: withdrawn, Renewals: kafka.Renewals(spec),
-			Reconfigured: func(name string, settings map[string]string) { report(name, settingSteps(settings)) },
-			TakenBack:    func(name string, settings []string) { report(name, withdrawalSteps(settings)) },
+			Reconfigured: func(name string, settings map[string]string) { report(name, rolling.SettingSteps(settings)) },
+			TakenBack:    func(name string, settings []string) { report(name, rolling.WithdrawalSteps(settings)) },
 		},
 		Levels: rolling.Levels{Upgraded: upgraded, Finalise: k.raisesLevels(env), Raised: func(levels []kafka.Level) {
-			report("", levelSteps(levels))
+			report("", rolling.LevelSteps(levels))
 			for _, l := range levels {
 				warn(ctx, "raised a feature level (irreversible): "+l.String())
 			}
@@ -249,96 +164,6 @@ func (k *KafkaArgs) disksSince(env *Env, previous []*KafkaArgs) map[string]stora
 		}
 	}
 	return disks
-}
-
-// finalStepsPlanner returns a function that predicts the dynamic updates applied to running brokers at the end
-// of a change.
-func finalStepsPlanner(r rolling.Roll) func(context.Context, []string) (map[string][]machine.Step, error) {
-	return func(ctx context.Context, restarted []string) (map[string][]machine.Step, error) {
-		outdated, err := r.Outdated(ctx, restarted)
-		all := map[string][]machine.Step{}
-		for name, settings := range outdated {
-			all[name] = settingSteps(settings)
-		}
-		if err != nil {
-			return all, err
-		}
-		obsolete, err := r.StaleOverrides(ctx)
-		for name, settings := range obsolete {
-			all[name] = append(all[name], withdrawalSteps(settings)...)
-		}
-		if err != nil {
-			return all, err
-		}
-		if len(restarted) > 0 {
-			if err := r.CheckQuorumConversion(ctx); err != nil {
-				return all, err
-			}
-		}
-		levels, err := r.Raises(ctx)
-		if len(levels) > 0 {
-			all[""] = levelSteps(levels)
-		}
-		return all, err
-	}
-}
-
-// errControllerModeChanged prevents a change that would point the brokers at controllers that do not hold the
-// metadata.
-var errControllerModeChanged = hint.Wrap(errors.New("cannot switch an existing cluster between combined mode and dedicated controllers; no changes were made"),
-	"revert kafka.controllers; to switch, create a new cluster and mirror the topics to it")
-
-// checkControllerMode rejects switching between combined mode and dedicated controllers.
-func checkControllerMode(now kafka.Spec, previous []*KafkaArgs) error {
-	for _, before := range previous {
-		if before.Spec().HasDedicated() != now.HasDedicated() {
-			return errControllerModeChanged
-		}
-	}
-	return nil
-}
-
-// departingControllers returns the previous controllers that are no longer declared, keyed by machine. It
-// rejects reusing their IDs on other machines, because they may still be running.
-func departingControllers(now *KafkaArgs, previous []*KafkaArgs) (map[string]rolling.Leaver, error) {
-	leaving := map[string]rolling.Leaver{}
-	for _, before := range slices.Backward(previous) { // oldest first, so that the latest arguments win
-		spec := before.Spec()
-		if err := checkControllerOverlap(now, before); err != nil {
-			return nil, err
-		}
-		for _, c := range before.Controllers {
-			stays := false
-			for _, n := range now.Controllers {
-				same := n.Machine == c.Machine || n.Address == c.Address
-				if n.ID == c.ID && !same {
-					return nil, hint.Wrap(fmt.Errorf("node id %d still belongs to the controller being removed from %s; no changes were made", c.ID, c.Machine),
-						"give the controller on %s an unused node id", n.Machine)
-				}
-				stays = stays || same
-			}
-			if !stays {
-				leaving[c.Machine] = rolling.Leaver{ID: int32(c.ID), Address: spec.ControllerAddress(c.Address)}
-			}
-		}
-	}
-	return leaving, nil
-}
-
-// checkControllerOverlap rejects replacing so many controllers in one change that running brokers could no
-// longer find the leader. Brokers keep using the old controller addresses until they restart.
-func checkControllerOverlap(now, before *KafkaArgs) error {
-	retained := 0
-	for _, c := range before.Controllers {
-		if slices.ContainsFunc(now.Controllers, func(n KafkaController) bool { return n.Address == c.Address }) {
-			retained++
-		}
-	}
-	if need := min(rolling.KnownControllers, len(before.Controllers), len(now.Controllers)); retained < need {
-		return hint.Wrap(fmt.Errorf("only %d of the %d current controllers would remain, so running brokers could lose contact with the quorum; no changes were made", retained, len(before.Controllers)),
-			"keep at least %d of them in kafka.controllers, run `ops up`, then change the rest", need)
-	}
-	return nil
 }
 
 // probe returns a canary that exercises the remaining brokers during restarts, or nil if the Kafka version does

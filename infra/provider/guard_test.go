@@ -6,24 +6,33 @@ import (
 
 	"weir/provision/fleet"
 	"weir/provision/hdfs"
+	"weir/provision/kafka/encryption"
+	"weir/provision/kafka/migration"
+	"weir/provision/kafka/policy"
 	"weir/provision/kafka/rolling"
 	"weir/provision/spark"
 	"weir/provision/zookeeper"
 )
 
-// If a guard omits a check that its component implements, the check is silently skipped.
+// The compiler ensures that a guard has every method. A check can then be lost only if one of fleet's defaults
+// hides it, which happens if both are embedded and the default is less deeply nested.
 func TestGuard_IncludesAllComponentChecks(t *testing.T) {
-	for _, component := range []interface{ Guard() fleet.Guard }{
-		zookeeper.Ensemble{}, rolling.Roll{}, rolling.Dedicated{}, hdfs.FileSystem{}, spark.Workers{}, spark.Restarts{},
+	defaults := reflect.TypeFor[fleet.NoHandover]().PkgPath()
+	for _, guard := range []fleet.Gates{
+		zookeeper.Ensemble{}, hdfs.FileSystem{}, spark.Workers{}, spark.Restarts{}, rolling.Roll{}, rolling.Partial{}, rolling.Dedicated{},
+		policy.Combined(migration.Migration{}, encryption.Encryption{}), policy.Dedicated(rolling.Dedicated{}, encryption.Encryption{}),
 	} {
-		guard := reflect.ValueOf(component.Guard())
-		for part, check := range guard.Fields() {
-			m := reflect.ValueOf(component).MethodByName(part.Name)
-			if _, dedicated := component.(rolling.Dedicated); dedicated && part.Name == "Admit" {
-				continue // its After method adds the voter before checking the broker
+		isDefault := map[string]bool{}
+		for field := range reflect.TypeOf(guard).Fields() {
+			if !field.Anonymous {
+				continue
 			}
-			if m.IsValid() && m.Type() == part.Type && check.IsNil() {
-				t.Errorf("%T has %s, and its guard leaves it out", component, part.Name)
+			for m := range field.Type.Methods() {
+				now := field.Type.PkgPath() == defaults
+				if other, seen := isDefault[m.Name]; seen && other != now {
+					t.Errorf("%T embeds both an implementation of %s and a default for it", guard, m.Name)
+				}
+				isDefault[m.Name] = now
 			}
 		}
 	}

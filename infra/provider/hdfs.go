@@ -23,7 +23,7 @@ func newHdfs(env *Env) *Hdfs {
 		},
 		args: func(s *HdfsState) *HdfsArgs { return &s.HdfsArgs },
 		guard: func(_ context.Context, env *Env, h *HdfsArgs, was []*HdfsArgs, leaving map[string]fleet.Leaver) (guarded, error) {
-			return guarded{Guard: h.fileSystem(env, was, leaving).Guard()}, nil
+			return guarded{Guard: h.fileSystem(env, was, leaving)}, nil
 		},
 	}}
 }

@@ -3,9 +3,7 @@ package provider
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
-	"slices"
 	"strings"
 	"sync"
 
@@ -15,7 +13,6 @@ import (
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/encryption"
 	"weir/provision/kafka/storage"
-	"weir/provision/machine"
 	"weir/provision/phrase"
 	"weir/provision/timeout"
 	"weir/provision/zookeeper"
@@ -259,27 +256,6 @@ func (k *KafkaArgs) disks(env *Env) map[string]storage.Disk {
 	return all
 }
 
-// withdrawalSteps returns the steps that delete dynamic configs from a running broker.
-func withdrawalSteps(settings []string) []machine.Step {
-	var all []machine.Step
-	for _, k := range settings {
-		all = append(all, machine.Step{
-			Phase: machine.Finish, Action: machine.Remove, Kind: "setting", Target: k, Detail: "dynamic config on the running broker",
-		})
-	}
-	return all
-}
-
-func settingSteps(settings map[string]string) []machine.Step {
-	var all []machine.Step
-	for _, k := range slices.Sorted(maps.Keys(settings)) {
-		all = append(all, machine.Step{
-			Phase: machine.Finish, Action: machine.Change, Kind: "setting", Target: k, Detail: "to " + settings[k] + ", without a restart",
-		})
-	}
-	return all
-}
-
 // BrokerRef holds a broker's client address, and the SSH connection to tunnel through if that address is not
 // directly reachable.
 type BrokerRef struct {
@@ -341,17 +317,6 @@ func inspectFeatureLevels(ctx context.Context, env *Env, k *KafkaArgs) {
 
 // raisesLevels reports whether the user has agreed to raise the feature levels.
 func (k *KafkaArgs) raisesLevels(env *Env) bool { return env.Finish || value(k.RaiseLevels) }
-
-func levelSteps(levels []kafka.Level) []machine.Step {
-	var all []machine.Step
-	for _, l := range levels {
-		all = append(all, machine.Step{
-			Phase: machine.Finish, Action: machine.Change, Kind: "feature level", Target: l.Feature,
-			Detail: fmt.Sprintf("from %d to %d, irreversible", l.Is, l.Can),
-		})
-	}
-	return all
-}
 
 // inspectDynamicConfigs records the dynamic configs of running brokers that differ from server.properties. It
 // only queries brokers on reachable machines. A stopped broker is reported as service drift instead.

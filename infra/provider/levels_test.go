@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	"github.com/IBM/sarama"
-
-	"weir/provision/kafka"
 )
 
 // kafkaArgs returns arguments for the given Kafka version and mode, with an optional ZooKeeper ensemble.
@@ -35,12 +33,5 @@ func TestVersionSince_UsesOldestProtocol(t *testing.T) {
 		if version.Protocol != c.protocol || upgraded != c.upgraded || !errors.Is(err, c.err) {
 			t.Errorf("%s: got protocol %s, upgraded %t, error %v; want %s, %t, %v", c.name, version.Protocol, upgraded, err, c.protocol, c.upgraded, c.err)
 		}
-	}
-}
-
-func TestLevelSteps_MarkedIrreversible(t *testing.T) {
-	steps := levelSteps([]kafka.Level{{Feature: "metadata.version", Is: 21, Can: 33}})
-	if len(steps) != 1 || steps[0].String() != "change feature level metadata.version (from 21 to 33, irreversible)" {
-		t.Errorf("got %v", steps)
 	}
 }

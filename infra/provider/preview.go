@@ -88,10 +88,9 @@ func retainedDataNote(leaving map[string]fleet.Leaver) string {
 // arrange computes and logs the order of a rolling restart. It returns an error if no safe order exists.
 func (x previewContext) arrange(ctx context.Context, plan *fleet.Plan, g fleet.Guard) error {
 	if later := plan.Later(); len(later) > 0 && len(x.leaving) == 0 { // deferred machines are skipped
-		if g.Without == nil {
+		if g, _ = g.Without(ctx, later, nil); g == nil {
 			return nil
 		}
-		g, _ = g.Without(ctx, later, nil)
 	}
 	refused := plan.Arrange(ctx, g)
 	if len(plan.Order.OneByOne) > 0 {

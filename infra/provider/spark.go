@@ -125,7 +125,7 @@ func guardWorkers(_ context.Context, env *Env, s *SparkArgs, _ []*SparkArgs, _ m
 			master = n.Connection.host(n.Machine)
 		}
 	}
-	return guarded{Guard: spark.Workers{Spec: s.Spec(), On: env.Fleet.Pool.On(master)}.Guard()}, nil
+	return guarded{Guard: spark.Workers{Spec: s.Spec(), On: env.Fleet.Pool.On(master)}}, nil
 }
 
 // SparkJob is a Spark application. Its driver runs on one machine as a systemd service, and its executors run

@@ -109,5 +109,5 @@ func guardEnsemble(_ context.Context, env *Env, z *ZooKeeperArgs, was []*ZooKeep
 		Dialer: func(machine string) remote.Dialer { return env.Fleet.Pool.On(hosts[machine]) },
 		Spec:   spec, Runner: func(machine string) remote.Runner { return env.Fleet.Pool.On(hosts[machine]) },
 	}
-	return guarded{Guard: e.Guard()}, nil
+	return guarded{Guard: e}, nil
 }

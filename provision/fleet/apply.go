@@ -14,6 +14,7 @@ import (
 // Change holds the safety checks for the disruptive part of a change, and the callbacks that report its
 // progress.
 type Change struct {
+	// Guard is nil if the servers are independent of each other.
 	Guard Guard
 	// Packs returns the packed release when a machine needs one.
 	Packs machine.Packs
@@ -43,10 +44,10 @@ type Change struct {
 // change.Guard.
 //
 // Leaving machines take part in the same order and pass the same gates, except that machines being replaced go
-// first. If the guard defines Steps, the change is applied in those steps.
+// first. If the guard returns steps, the change is applied in those steps.
 func (f *Fleet) Apply(ctx context.Context, targets map[string]Target, change Change) error {
-	if agreed := change.Guard.Agreed; agreed != nil {
-		if err := agreed(ctx); err != nil {
+	if change.Guard != nil {
+		if err := change.Guard.CheckConfirmed(ctx); err != nil {
 			return fmt.Errorf("no changes were made: %w", err)
 		}
 	}
@@ -102,8 +103,7 @@ func (f *Fleet) Apply(ctx context.Context, targets map[string]Target, change Cha
 	if err != nil {
 		return err
 	}
-	change.Guard = last.Guard
-	return withEvents(change, last.Text, func() error { return f.switchOver(ctx, all, plans, change) })
+	return withEvents(change, last.Text, func() error { return f.switchOver(ctx, all, plans, last.Gates, change) })
 }
 
 func (f *Fleet) installable(ctx context.Context, t Target, p machine.Plan) error {
@@ -182,8 +182,8 @@ func (f *Fleet) run(ctx context.Context, t Target, p machine.Plan, phase machine
 
 // switchOver runs the switch phase. It first stops the machines that are being replaced. It then starts all
 // services that are stopped or crash-looping concurrently, and finally restarts the remaining machines one at a
-// time.
-func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans map[string]machine.Plan, change Change) error {
+// time. g holds the gates of the current step, and is nil if the servers are independent.
+func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans map[string]machine.Plan, g Gates, change Change) error {
 	r := rollout.Rollout{
 		Switch: func(ctx context.Context, name string) error {
 			return f.run(ctx, targets[name], plans[name], machine.Switch, change)
@@ -193,10 +193,10 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 	stay := maps.Clone(targets)
 	maps.DeleteFunc(stay, func(name string, _ Target) bool { _, leaves := change.Leaving[name]; return leaves })
 	plans = f.markCrashLoops(ctx, stay, plans)
-	g := change.Guard
-	if g.Order != nil {
+	if g != nil {
 		bypass := f.crashBypass(stay)
-		r.Order, r.Before, r.After = bypass.order(g.Order), bypass.before(f.watchBefore(stay, g.MayStop)), f.watchAfter(stay, g.IsBack)
+		mayStop, isBack := machineGates(g)
+		r.Order, r.Before, r.After = bypass.order(g.Order), bypass.before(f.watchBefore(stay, mayStop)), f.watchAfter(stay, isBack)
 	}
 	first := r
 	for _, name := range slices.Sorted(maps.Keys(targets)) {
@@ -211,7 +211,7 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 			r.Fresh = append(r.Fresh, name)
 		}
 	}
-	if g.BeforeFirst != nil && len(first.Running)+len(r.Running) > 0 {
+	if g != nil && len(first.Running)+len(r.Running) > 0 {
 		if err := g.BeforeFirst(ctx); err != nil {
 			return err
 		}
@@ -225,11 +225,8 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 	}
 	// Check Healthy even if there was nothing to do, because services on machines that have just booted may not
 	// be ready yet.
-	if g.Healthy != nil {
-		r.Healthy = f.watchCluster(stay, g.Healthy)
-	}
-	if g.Joined != nil {
-		r.Joined = f.watchCluster(stay, g.Joined)
+	if g != nil {
+		r.Healthy, r.Joined = f.watchCluster(stay, g.Healthy), f.watchCluster(stay, g.Joined)
 	}
 	if len(startsOf(plansOf(plans, r.Fresh))) == 0 { // no service is joining, and a missing server may be the next one to be changed
 		r.Joined = func(context.Context) error { return nil }

@@ -37,13 +37,13 @@ func newStage(t *testing.T, running ...string) stage {
 
 func (s stage) change() Change {
 	return Change{
-		Guard: s.guard(), Step: s.step, Witness: s.recorder, Had: map[string]bool{"a": true, "b": true, "c": true},
+		Guard: s.recorder, Step: s.step, Witness: s.recorder, Had: map[string]bool{"a": true, "b": true, "c": true},
 		Begun: func() { s.note("begun") }, Later: func(name string, _ error) { s.note("deferred", name) },
 	}
 }
 
 func (s stage) restart() Restart {
-	return Restart{Unit: "weir-test.service", Pending: []string{"a", "b"}, Guard: s.guard(), Witness: s.recorder, Step: s.step}
+	return Restart{Unit: "weir-test.service", Pending: []string{"a", "b"}, Guard: s.recorder, Witness: s.recorder, Step: s.step}
 }
 
 // step records what happens to services and machines.
@@ -96,10 +96,10 @@ func TestGuard_CallOrder(t *testing.T) {
 		}},
 		{"several-steps", all, func(t *testing.T, s stage) error {
 			s.steps = []Step{
-				{States: map[string]machine.State{"a": s.targets["a"].State}, Guard: s.named("step 1").guard()},
-				{Restart: "weir-test.service", On: "b", Guard: s.named("step 2").guard()},
+				{States: map[string]machine.State{"a": s.targets["a"].State}, Gates: s.named("step 1")},
+				{Restart: "weir-test.service", On: "b", Gates: s.named("step 2")},
 				{Do: func(context.Context) error { return s.note("step 3") }},
-				{Guard: s.named("step 4").guard()},
+				{Gates: s.named("step 4")},
 			}
 			return apply(t, s)
 		}},

@@ -92,34 +92,22 @@ func (f *Fleet) deferUnreachable(ctx context.Context, targets map[string]Target,
 		}
 		return nil
 	})
-	if len(reachable) == 0 && !change.Guard.isZero() {
+	if len(reachable) == 0 && change.Guard != nil {
 		return maps.Clone(targets), map[string]error{}
 	}
 	return reachable, later
 }
 
-// errInterdependent is the reason why servers that depend on each other are not changed while one of them is
-// down.
-var errInterdependent = errors.New("the servers depend on each other")
-
 // deferDependents adds to later the machines that must not change while those already in later are unreachable.
 // It returns the guard for the remaining machines.
 func deferDependents(ctx context.Context, g Guard, plans map[string]machine.Plan, later map[string]error) Guard {
-	if g.isZero() || len(later) == 0 {
+	if g == nil || len(later) == 0 {
 		return g
 	}
 	down := slices.Sorted(maps.Keys(later))
 	changing := maps.Clone(plans)
 	maps.DeleteFunc(changing, func(_ string, p machine.Plan) bool { return p.Empty() })
-	waits := map[string]error{}
-	if g.Without != nil {
-		g, waits = g.Without(ctx, down, changing)
-	} else {
-		g = Guard{}
-		for name := range changing {
-			waits[name] = errInterdependent
-		}
-	}
+	g, waits := g.Without(ctx, down, changing)
 	for name, why := range waits {
 		reason := why.Error()
 		if all, ok := errors.AsType[*health.Error](why); ok && len(all.Findings) > 1 { // abbreviate, because every machine has the same findings

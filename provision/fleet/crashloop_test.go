@@ -56,7 +56,7 @@ func TestApply_FailsIfServerDoesNotRecover(t *testing.T) {
 	targets["m"] = target
 	ctx, cancel := context.WithTimeout(t.Context(), 6*crashCheckInterval)
 	defer cancel()
-	blocked := Guard{Healthy: func(context.Context) error { return errors.New("it is missing") }}
+	blocked := &needsAll{missing: "it"}
 	ended := make(chan error, 2)
 	go func() { ended <- f.Apply(ctx, targets, Change{Guard: blocked}) }()
 	go func() {

@@ -35,16 +35,17 @@ func TestApply_DefersUnreachableMachine(t *testing.T) {
 	}
 }
 
-// deferring returns a guard that defers one machine while others are down.
-func deferring(waits string) Guard {
-	g := new(needsAll).guard()
-	g.Without = func(_ context.Context, _ []string, plans map[string]machine.Plan) (Guard, map[string]error) {
-		if _, changes := plans["same"]; changes {
-			return Guard{}, map[string]error{"same": errors.New("it does not change")}
-		}
-		return g, map[string]error{waits: errors.New("replicas are missing")}
+// deferring is a guard that defers one machine while others are down.
+type deferring struct {
+	permissive
+	waits string
+}
+
+func (g deferring) Without(_ context.Context, _ []string, plans map[string]machine.Plan) (Guard, map[string]error) {
+	if _, changes := plans["same"]; changes {
+		return nil, map[string]error{"same": errors.New("it does not change")}
 	}
-	return g
+	return g, map[string]error{g.waits: errors.New("replicas are missing")}
 }
 
 func TestDeferDependents_FollowsGuard(t *testing.T) {
@@ -57,9 +58,9 @@ func TestDeferDependents_FollowsGuard(t *testing.T) {
 		guard Guard
 		want  string // machines that are expected to be deferred
 	}{
-		{"independent machines", Guard{}, "off"},
-		{"guard without support for deferral", new(needsAll).guard(), "a b off stopped"},
-		{"guard allows a to change", deferring("b"), "b off"},
+		{"independent machines", nil, "off"},
+		{"guard without support for deferral", new(needsAll), "a b off stopped"},
+		{"guard allows a to change", deferring{waits: "b"}, "b off"},
 	} {
 		later := map[string]error{"off": errors.New("it is off")}
 		deferDependents(t.Context(), c.guard, plans(), later)

@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"context"
 	"io"
 	"regexp"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"weir/provision/machine"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
+	"weir/provision/rollout"
 
 	"golang.org/x/crypto/ssh"
 )
@@ -200,3 +202,20 @@ func fleetOf(t *testing.T, machines ...*fakeMachine) (*Fleet, map[string]Target)
 	}
 	return &Fleet{Pool: pool, Holder: "a test"}, targets
 }
+
+// permissive is a guard that allows everything. Tests embed it and override the methods that they examine.
+type permissive struct {
+	NoPrechecks
+	DefaultPlanner
+	NoPreparation
+	NoHandover
+}
+
+func (permissive) Order(_ context.Context, pending []string) ([]rollout.Turn, error) {
+	return []rollout.Turn{{Machine: pending[0]}}, nil
+}
+func (permissive) CanStop(context.Context, string) error       { return nil }
+func (permissive) CheckRejoined(context.Context, string) error { return nil }
+func (permissive) Joined(context.Context) error                { return nil }
+func (permissive) Healthy(context.Context) error               { return nil }
+func (permissive) Conditions() rollout.Conditions              { return rollout.Conditions{} }

@@ -7,94 +7,120 @@ import (
 	"weir/provision/rollout"
 )
 
-// Guard holds the hooks that keep a component available while its machines are changed. They are listed in the
-// order in which Apply calls them, and nil hooks are skipped. A component whose servers are independent of each
-// other uses the zero Guard.
+// Guard keeps a component available while its machines are changed. A component whose servers are independent of
+// each other has a nil Guard.
 //
-// Joined and all later hooks except BeforeFirst are retried for several minutes until they return nil. Their
-// error describes what they are waiting for, and is a *backoff.PermanentError if waiting cannot help. An error
-// from any other hook aborts the change.
-type Guard struct {
-	// Agreed and MayBeNew run before anything is changed. Agreed checks that the operator has confirmed any
-	// irreversible action. MayBeNew checks that the component can be created as declared when none of its
-	// machines exist yet, and is called only for a plan.
-	Agreed   func(ctx context.Context) error
-	MayBeNew func() error
-	// Without returns the guard for a change that skips the unreachable machines. plans holds the pending
-	// changes of the other machines, and deferred gives the reason for each one that must not change in the
-	// meantime. If Without is nil, all of them are deferred.
-	Without func(ctx context.Context, away []string, plans map[string]machine.Plan) (g Guard, deferred map[string]error)
+// Every method is required, and none is discovered by a type assertion, so a check cannot be lost between a
+// component and the fleet. To extend a guard, embed it in a named type and override methods; all others are
+// still forwarded. The files in testdata/calls show the order of the calls.
+//
+// Joined and the methods of [Restarter] are retried for several minutes until they return nil. Their error
+// describes what they are waiting for, and is a *backoff.PermanentError if waiting cannot help. An error from
+// any other method aborts the change.
+type Guard interface {
+	Prechecks
+	Planner
+	Gates
+}
+
+// Prechecks run before anything is changed.
+type Prechecks interface {
+	// CheckConfirmed checks that the operator has confirmed any irreversible action.
+	CheckConfirmed(ctx context.Context) error
+	// MayBeNew checks that the component can be created as declared when none of its machines exist yet. It is
+	// called only for a plan.
+	MayBeNew() error
 	// MayLeave checks that the leaving machines can be removed safely. unreachable lists the leaving machines
 	// that cannot be reached, and interrupted lists the machines whose services the change will stop or
 	// restart.
-	MayLeave func(ctx context.Context, unreachable, interrupted []string) error
-	// MayStart checks that services can start, given the current state of their machines. It is called again
-	// just before stopped services are started. The machines in later must wait until the others are serving.
-	MayStart func(ctx context.Context, starts []rollout.Start) (later []string, err error)
+	MayLeave(ctx context.Context, unreachable, interrupted []string) error
+}
 
+// Planner decides how a change is carried out.
+type Planner interface {
+	// Without returns the guard for a change that skips the unreachable machines. plans holds the pending
+	// changes of the other machines, and deferred gives the reason for each one that must not change in the
+	// meantime. The guard may be nil only if all of them are deferred.
+	Without(ctx context.Context, unreachable []string, plans map[string]machine.Plan) (g Guard, deferred map[string]error)
 	// Steps is called after the stage phase and splits the change into steps, based on the current state of the
 	// cluster. The last step is the declared state, so a simple change has one step or none. Only the first
 	// step is applied before Steps is called again, because leadership may have moved.
-	Steps func(ctx context.Context) ([]Step, error)
-
-	// Prepare and Joined apply to services that are not running, such as on new machines or after a crash.
-	// These services are started before any other is stopped. Prepare runs just before they start. Joined
-	// checks that they have joined the cluster, and is used instead of Healthy while other machines still have
-	// to be changed.
-	Prepare func(ctx context.Context, machines []string) error
-	Joined  func(ctx context.Context) error
-
-	// BeforeFirst and Order apply to running services, which are changed one machine at a time. BeforeFirst
-	// runs once, before the first machine. Order sorts the pending machines into a safe order. It is called
-	// before each machine, because leadership may have moved.
-	BeforeFirst func(ctx context.Context) error
-	Order       func(ctx context.Context, pending []string) ([]rollout.Turn, error)
-	// Mend repairs servers that cannot recover on their own and would otherwise block the gate forever. Before
-	// checks that a machine's service can be stopped safely. Release then prepares the other servers to run
-	// without it.
-	Mend    func(ctx context.Context) error
-	Before  func(ctx context.Context, machine string) error
-	Release func(ctx context.Context, machine string) error
-	// After checks that the machine's server is back. Admit then restores it to its role in the cluster.
-	After func(ctx context.Context, machine string) error
-	Admit func(ctx context.Context, machine string) error
-
-	// Healthy runs at the end of every change. It performs any remaining work and checks the whole cluster.
-	// Foretell returns the Finish steps that Healthy would perform, for display in a plan, keyed by machine or
+	Steps(ctx context.Context) ([]Step, error)
+	// FinalSteps returns the Finish steps that Healthy would perform, for display in a plan, keyed by machine or
 	// by "" for the cluster. It assumes that the machines in restarted have been restarted by then.
-	Healthy  func(ctx context.Context) error
-	Foretell func(ctx context.Context, restarted []string) (map[string][]machine.Step, error)
-
-	// Conditions describes what Before, After and Healthy wait for.
-	Conditions rollout.Conditions
+	FinalSteps(ctx context.Context, restarted []string) (map[string][]machine.Step, error)
 }
 
-// isZero reports whether g is the zero Guard, meaning that the servers are independent.
-func (g Guard) isZero() bool { return g.Healthy == nil }
+// Gates control one step of a change. Services that are not running, such as on new machines or after a crash,
+// are started before any other is stopped. The running ones are then changed one machine at a time.
+type Gates interface {
+	Preparer
+	// Joined checks that the services that were just started have joined the cluster. It is used instead of
+	// Healthy while other machines still have to be changed.
+	Joined(ctx context.Context) error
+	Restarter
+}
 
-// MayStop runs Mend, Before and Release. It returns nil once the machine's service can be stopped safely.
-func (g Guard) MayStop(ctx context.Context, machine string) error {
-	if g.Mend != nil {
-		if err := g.Mend(ctx); err != nil {
-			return err
-		}
+// Preparer gets the machines and the cluster ready for one step of a change.
+type Preparer interface {
+	// MayStart checks that services can start, given the current state of their machines. It is called before
+	// anything is changed, and again just before stopped services are started. The machines in later must wait
+	// until the others are serving.
+	MayStart(ctx context.Context, starts []rollout.Start) (later []string, err error)
+	// Prepare runs just before stopped services are started.
+	Prepare(ctx context.Context, machines []string) error
+	// BeforeFirst runs once, before the first running service is interrupted.
+	BeforeFirst(ctx context.Context) error
+}
+
+// Restarter controls a rolling restart. Call its per-machine methods through [MayStop] and [IsBack].
+type Restarter interface {
+	// Order sorts the pending machines into a safe order. It is called before each machine, because leadership
+	// may have moved.
+	Order(ctx context.Context, pending []string) ([]rollout.Turn, error)
+	// CanStop checks that a machine's service can be stopped safely.
+	CanStop(ctx context.Context, machine string) error
+	// CheckRejoined checks that the machine's server is back.
+	CheckRejoined(ctx context.Context, machine string) error
+	// Healthy runs at the end of every change. It performs any remaining work and checks the whole cluster.
+	Healthy(ctx context.Context) error
+	// Conditions describes what CanStop, CheckRejoined and Healthy wait for.
+	Conditions() rollout.Conditions
+	Handover
+}
+
+// Handover changes the roles of servers around a restart.
+type Handover interface {
+	// Repair runs before CanStop. It repairs servers that cannot recover on their own and would otherwise block
+	// that gate forever.
+	Repair(ctx context.Context) error
+	// Release runs after CanStop, and prepares the other servers to run without the machine.
+	Release(ctx context.Context, machine string) error
+	// Admit runs after CheckRejoined, and restores the machine's server to its role in the cluster.
+	Admit(ctx context.Context, machine string) error
+}
+
+// MayStop runs Repair, CanStop and Release. It returns nil once the machine's service can be stopped safely.
+func MayStop(ctx context.Context, g Restarter, machine string) error {
+	if err := g.Repair(ctx); err != nil {
+		return err
 	}
-	return each(ctx, machine, g.Before, g.Release)
-}
-
-// IsBack runs After and Admit. It returns nil once the machine's server has rejoined the cluster.
-func (g Guard) IsBack(ctx context.Context, machine string) error {
-	return each(ctx, machine, g.After, g.Admit)
-}
-
-func each(ctx context.Context, machine string, hooks ...func(context.Context, string) error) error {
-	for _, hook := range hooks {
-		if hook == nil {
-			continue
-		}
-		if err := hook(ctx, machine); err != nil {
-			return err
-		}
+	if err := g.CanStop(ctx, machine); err != nil {
+		return err
 	}
-	return nil
+	return g.Release(ctx, machine)
+}
+
+// IsBack runs CheckRejoined and Admit. It returns nil once the machine's server has rejoined the cluster.
+func IsBack(ctx context.Context, g Restarter, machine string) error {
+	if err := g.CheckRejoined(ctx, machine); err != nil {
+		return err
+	}
+	return g.Admit(ctx, machine)
+}
+
+// machineGates returns [MayStop] and [IsBack] as the gates of a rollout.
+func machineGates(g Restarter) (before, after func(context.Context, string) error) {
+	return func(ctx context.Context, machine string) error { return MayStop(ctx, g, machine) },
+		func(ctx context.Context, machine string) error { return IsBack(ctx, g, machine) }
 }

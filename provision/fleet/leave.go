@@ -102,9 +102,9 @@ func removals(leaving map[string]Leaver, reachable map[string]Target, observatio
 	return nil
 }
 
-// mayLeave calls g.MayLeave if it is set.
-func mayLeave(ctx context.Context, g Guard, unreachable map[string]error, plans map[string]machine.Plan) error {
-	if g.MayLeave == nil {
+// mayLeave calls g.MayLeave unless g is nil.
+func mayLeave(ctx context.Context, g Prechecks, unreachable map[string]error, plans map[string]machine.Plan) error {
+	if g == nil {
 		return nil
 	}
 	var interrupted []string

@@ -29,8 +29,9 @@ func lost(t *testing.T, like *fakeMachine) Target {
 	return Target{Host: h, State: want}
 }
 
-// leaveGuard is a guard whose MayLeave hook returns err.
+// leaveGuard is a guard whose MayLeave method returns err.
 type leaveGuard struct {
+	permissive
 	err         error
 	unreachable []string
 }
@@ -39,14 +40,11 @@ func (k *leaveGuard) MayLeave(_ context.Context, unreachable, _ []string) error 
 	k.unreachable = unreachable
 	return k.err
 }
-func (k *leaveGuard) guard() Guard {
-	return Guard{MayLeave: k.MayLeave, Healthy: func(context.Context) error { return nil }}
-}
 
 func TestMayLeave_RefusalPreventsChange(t *testing.T) {
 	stays, leaves := startFake(t, "stays"), startFake(t, "leaves")
 	f, all := fleetOf(t, stays, leaves)
-	change := Change{Guard: (&leaveGuard{err: errors.New("it holds replicas")}).guard(), Leaving: map[string]Leaver{"leaves": {Target: all["leaves"]}}}
+	change := Change{Guard: &leaveGuard{err: errors.New("it holds replicas")}, Leaving: map[string]Leaver{"leaves": {Target: all["leaves"]}}}
 	delete(all, "leaves")
 	for name, do := range map[string]func() error{
 		"plan":  func() error { _, err := f.Plan(t.Context(), all, nil, change); return err },
@@ -109,7 +107,7 @@ func TestApply_ReportsAndSkipsUnreachableLeaver(t *testing.T) {
 	k := &leaveGuard{}
 	var reported []*LeftError
 	change := Change{
-		Guard: k.guard(), Leaving: map[string]Leaver{"lost": {Target: lost(t, stays)}}, Left: func(l *LeftError) { reported = append(reported, l) },
+		Guard: k, Leaving: map[string]Leaver{"lost": {Target: lost(t, stays)}}, Left: func(l *LeftError) { reported = append(reported, l) },
 	}
 	p, err := f.Plan(t.Context(), targets, nil, change)
 	if err != nil || len(p.Machines) != 2 || !strings.Contains(p.Machines[0].Unreachable, "left on the machine: weir-test.service, /etc/weir") {

@@ -32,7 +32,7 @@ func (f *Fleet) crashBypass(targets map[string]Target) *crashBypass {
 	return &crashBypass{fleet: f, targets: targets, next: time.Now().Add(crashCheckInterval), crashing: map[string]bool{}, restarts: map[string]int{}}
 }
 
-// order wraps the guard's Order hook. If the hook fails and a pending machine is crash-looping, that machine
+// order wraps the guard's Order method. If it fails and a pending machine is crash-looping, that machine
 // goes first.
 func (c *crashBypass) order(next func(context.Context, []string) ([]rollout.Turn, error)) func(context.Context, []string) ([]rollout.Turn, error) {
 	return func(ctx context.Context, pending []string) ([]rollout.Turn, error) {

@@ -117,8 +117,10 @@ func (f *Fleet) Plan(ctx context.Context, targets map[string]Target, absent map[
 		if _, unanswered := errors.AsType[*rollout.UnansweredError](refused); refused != nil && !unanswered {
 			err = errors.Join(err, fmt.Errorf("no changes were made: %w", refused))
 		}
-	} else if mayBeNew := change.Guard.MayBeNew; mayBeNew != nil && len(change.Leaving) == 0 && !slices.ContainsFunc(all, func(m MachinePlan) bool { return m.Assumed == "" }) {
-		err = errors.Join(err, mayBeNew())
+	} else if change.Guard != nil && len(change.Leaving) == 0 && !slices.ContainsFunc(all, func(m MachinePlan) bool { return m.Assumed == "" }) {
+		if refused := change.Guard.MayBeNew(); refused != nil {
+			err = errors.Join(err, refused)
+		}
 	}
 	if len(change.Leaving) == 0 {
 		return planOf(all), err
@@ -236,7 +238,7 @@ func (p *Plan) arrange(ctx context.Context, g Guard) error {
 		pending = append(pending, t.Machine)
 	}
 	if len(pending) > 0 {
-		p.Order.Gates = g.Conditions
+		p.Order.Gates = g.Conditions()
 		turns, err := g.Order(ctx, pending)
 		if err != nil {
 			return err
@@ -246,10 +248,7 @@ func (p *Plan) arrange(ctx context.Context, g Guard) error {
 			return err
 		}
 	}
-	if g.Foretell == nil {
-		return nil
-	}
-	last, err := g.Foretell(ctx, pending)
+	last, err := g.FinalSteps(ctx, pending)
 	for i, m := range p.Machines {
 		p.Machines[i].Steps = append(m.Steps, last[m.Machine]...)
 	}
@@ -260,10 +259,7 @@ func (p *Plan) arrange(ctx context.Context, g Guard) error {
 }
 
 // planSteps records the steps that the guard splits the change into.
-func (p *Plan) planSteps(ctx context.Context, g Guard) error {
-	if g.Steps == nil {
-		return nil
-	}
+func (p *Plan) planSteps(ctx context.Context, g Planner) error {
 	all, err := g.Steps(ctx)
 	for _, s := range all {
 		if len(all) > 1 {

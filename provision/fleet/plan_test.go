@@ -42,15 +42,19 @@ func planned(names ...string) Plan {
 	return planOf(all)
 }
 
-// ordering returns a guard whose Order hook returns turns and err.
-func ordering(turns []rollout.Turn, err error) Guard {
-	return Guard{
-		Order: func(context.Context, []string) ([]rollout.Turn, error) { return turns, err },
-		Foretell: func(_ context.Context, restarted []string) (map[string][]machine.Step, error) {
-			return map[string][]machine.Step{"a": {{Phase: machine.Finish, Kind: "setting", Target: strings.Join(restarted, ",")}}}, nil
-		},
-		Conditions: rollout.Conditions{Before: "all is well"},
-	}
+// ordering is a guard whose Order method returns turns and err.
+type ordering struct {
+	Guard
+	turns []rollout.Turn
+	err   error
+}
+
+func (o ordering) Order(context.Context, []string) ([]rollout.Turn, error) { return o.turns, o.err }
+
+func (ordering) Conditions() rollout.Conditions { return rollout.Conditions{Before: "all is well"} }
+
+func (ordering) FinalSteps(_ context.Context, restarted []string) (map[string][]machine.Step, error) {
+	return map[string][]machine.Step{"a": {{Phase: machine.Finish, Kind: "setting", Target: strings.Join(restarted, ",")}}}, nil
 }
 
 func TestPlan_ListsRestartOrder(t *testing.T) {
@@ -61,7 +65,7 @@ func TestPlan_ListsRestartOrder(t *testing.T) {
 		t.Errorf("got %+v, want new at once, then a, b", p.Order)
 	}
 	last := []rollout.Turn{{Machine: "b"}, {Machine: "a", Why: "it leads"}}
-	_ = p.Arrange(t.Context(), ordering(last, nil))
+	_ = p.Arrange(t.Context(), ordering{permissive{}, last, nil})
 	if !slices.Equal(p.Order.OneByOne, last) || p.Order.Gates.Before != "all is well" || p.Order.Unknown != "" {
 		t.Errorf("arranged: got %+v, want the guard's order and gates", p.Order)
 	}
@@ -69,7 +73,7 @@ func TestPlan_ListsRestartOrder(t *testing.T) {
 		t.Errorf("at the end: got %+v, want what the guard foretells of the two that restart", finish)
 	}
 	p = planned("a", "b")
-	if err := p.Arrange(t.Context(), ordering(nil, errors.New("nobody answers"))); err != nil {
+	if err := p.Arrange(t.Context(), ordering{permissive{}, nil, errors.New("nobody answers")}); err != nil {
 		t.Errorf("a plan without an order is of use: %v", err)
 	}
 	if p.Order.Unknown != "nobody answers" || len(p.Order.OneByOne) != 2 {

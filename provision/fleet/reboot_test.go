@@ -40,7 +40,7 @@ func TestRestart_RebootsSequentially(t *testing.T) {
 			}
 			var gates, steps []string
 			err := f.Restart(t.Context(), hostsOf(targets), Restart{
-				Pending: []string{"a", "b"}, Guard: backwards{calls: &gates}.guard(), Timeout: timeoutWith(c.stuck),
+				Pending: []string{"a", "b"}, Guard: backwards{calls: &gates}, Timeout: timeoutWith(c.stuck),
 				Reboots: &Reboots{Since: since, Start: func(context.Context, string) error { return nil }},
 				Step:    func(e machine.Event) { steps = append(steps, e.Machine) },
 			})

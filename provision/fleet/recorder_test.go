@@ -50,13 +50,7 @@ func (r *recorder) note(words ...any) error {
 	return nil
 }
 
-func (r *recorder) guard() Guard {
-	return Guard{
-		Agreed: r.CheckConfirmed, MayBeNew: r.MayBeNew, Without: r.Without, MayLeave: r.MayLeave, MayStart: r.MayStart, Steps: r.Steps,
-		Prepare: r.Prepare, Joined: r.Joined, BeforeFirst: r.BeforeFirst, Order: r.Order, Mend: r.Repair, Before: r.CanStop, Release: r.Release,
-		After: r.CheckRejoined, Admit: r.Admit, Healthy: r.Healthy, Foretell: r.FinalSteps,
-	}
-}
+func (r *recorder) Conditions() rollout.Conditions { return rollout.Conditions{} }
 
 func (r *recorder) CheckConfirmed(context.Context) error          { return r.note("CheckConfirmed") }
 func (r *recorder) MayBeNew() error                               { return r.note("MayBeNew") }
@@ -82,7 +76,7 @@ func (r *recorder) MayLeave(_ context.Context, unreachable, interrupted []string
 
 func (r *recorder) Without(_ context.Context, away []string, plans map[string]machine.Plan) (Guard, map[string]error) {
 	_ = r.note("Without", away, slices.Sorted(maps.Keys(plans)))
-	return r.named("partial").guard(), nil
+	return r.named("partial"), nil
 }
 
 func (r *recorder) MayStart(_ context.Context, starts []rollout.Start) (later []string, err error) {

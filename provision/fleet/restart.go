@@ -25,7 +25,7 @@ type Restart struct {
 	Reboots *Reboots
 	// Pending are the machines to restart or reboot.
 	Pending []string
-	Guard   Guard
+	Guard   Restarter
 	// Witness, if not nil, is a canary client that uses the cluster during the restart.
 	Witness Witness
 	// Timeout limits the wait at each gate. It defaults to rollout.DefaultTimeout.
@@ -63,8 +63,9 @@ func (f *Fleet) Locked(ctx context.Context, hosts map[string]remote.Host, do fun
 
 func (f *Fleet) restart(ctx context.Context, hosts map[string]remote.Host, r Restart) error {
 	g := r.Guard
+	mayStop, isBack := machineGates(g)
 	roll := rollout.Rollout{
-		Running: slices.Clone(r.Pending), Order: g.Order, Before: g.MayStop, After: g.IsBack, Healthy: g.Healthy,
+		Running: slices.Clone(r.Pending), Order: g.Order, Before: mayStop, After: isBack, Healthy: g.Healthy,
 		Timeout: r.Timeout, Observe: r.Gate,
 		Switch: func(ctx context.Context, name string) error {
 			step := machine.Step{Phase: machine.Switch, Action: machine.Restart, Kind: "service", Target: r.Unit}

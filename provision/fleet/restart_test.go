@@ -17,13 +17,10 @@ import (
 
 // backwards is a guard that records its calls and restarts machines in reverse name order.
 type backwards struct {
+	permissive
 	calls *[]string
 	// lost is a machine that does not come back after its restart.
 	lost string
-}
-
-func (g backwards) guard() Guard {
-	return Guard{Order: g.Order, Before: g.Before, After: g.After, Healthy: g.Healthy}
 }
 
 func (g backwards) note(what string) { *g.calls = append(*g.calls, what) }
@@ -32,11 +29,11 @@ func (g backwards) Order(_ context.Context, pending []string) ([]rollout.Turn, e
 	slices.Sort(pending)
 	return []rollout.Turn{{Machine: pending[len(pending)-1]}}, nil
 }
-func (g backwards) Before(_ context.Context, name string) error {
+func (g backwards) CanStop(_ context.Context, name string) error {
 	g.note("before " + name)
 	return nil
 }
-func (g backwards) After(_ context.Context, name string) error {
+func (g backwards) CheckRejoined(_ context.Context, name string) error {
 	g.note("after " + name)
 	if name == g.lost {
 		return backoff.Permanent(errors.New("it does not come back"))
@@ -98,7 +95,7 @@ func TestRestart(t *testing.T) {
 			f, targets := fleetOf(t, a, b)
 			var calls, steps []string
 			err := f.Restart(t.Context(), hostsOf(targets), Restart{
-				Unit: "x.service", Pending: c.pending, Guard: backwards{&calls, c.lost}.guard(), Witness: &client{calls: &calls, lost: cmp.Or(c.misses, "none")},
+				Unit: "x.service", Pending: c.pending, Guard: backwards{calls: &calls, lost: c.lost}, Witness: &client{calls: &calls, lost: cmp.Or(c.misses, "none")},
 				Step: func(e machine.Event) {
 					if e.Step.String() != "restart service x.service" {
 						t.Errorf("step %q", e.Step)
@@ -130,7 +127,7 @@ func TestRestart_FailsIfAnyMachineIsLocked(t *testing.T) {
 	b.holder = "anna"
 	f, targets := fleetOf(t, a, b)
 	var calls []string
-	err := f.Restart(t.Context(), hostsOf(targets), Restart{Unit: "x.service", Pending: []string{"a"}, Guard: backwards{calls: &calls}.guard()})
+	err := f.Restart(t.Context(), hostsOf(targets), Restart{Unit: "x.service", Pending: []string{"a"}, Guard: backwards{calls: &calls}})
 	var locked *machine.LockedError
 	if !errors.As(err, &locked) || len(calls) > 0 {
 		t.Errorf("got %v, asked %q", err, calls)

@@ -10,8 +10,8 @@ import (
 	"weir/provision/rollout"
 )
 
-func prepare(ctx context.Context, g Guard, starts []rollout.Start) error {
-	if g.Prepare == nil || len(starts) == 0 {
+func prepare(ctx context.Context, g Preparer, starts []rollout.Start) error {
+	if g == nil || len(starts) == 0 {
 		return nil
 	}
 	var names []string
@@ -21,9 +21,9 @@ func prepare(ctx context.Context, g Guard, starts []rollout.Start) error {
 	return g.Prepare(ctx, names)
 }
 
-// mayStart calls g.MayStart, if it is set, for all services that a change starts.
-func mayStart(ctx context.Context, g Guard, starts []rollout.Start) (later []string, err error) {
-	if g.MayStart == nil || len(starts) == 0 {
+// mayStart calls g.MayStart, unless g is nil, for all services that a change starts.
+func mayStart(ctx context.Context, g Preparer, starts []rollout.Start) (later []string, err error) {
+	if g == nil || len(starts) == 0 {
 		return nil, nil
 	}
 	return g.MayStart(ctx, starts)
@@ -49,7 +49,7 @@ func plansOf(plans map[string]machine.Plan, names []string) (all []MachinePlan) 
 }
 
 // startFirstWave starts the fresh machines that others have to wait for, and leaves the waiting ones to r.
-func startFirstWave(ctx context.Context, r *rollout.Rollout, g Guard, plans map[string]machine.Plan) error {
+func startFirstWave(ctx context.Context, r *rollout.Rollout, g Preparer, plans map[string]machine.Plan) error {
 	starts := startsOf(plansOf(plans, r.Fresh))
 	later, err := mayStart(ctx, g, starts)
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 
 // startGuard is a guard that records the calls to MayStart and delegates them to decide.
 type startGuard struct {
+	permissive
 	mu     sync.Mutex
 	calls  [][]rollout.Start
 	decide func(starts []rollout.Start) ([]string, error)
@@ -26,9 +27,6 @@ func (o *startGuard) MayStart(_ context.Context, starts []rollout.Start) ([]stri
 	defer o.mu.Unlock()
 	o.calls = append(o.calls, starts)
 	return o.decide(starts)
-}
-func (o *startGuard) guard() Guard {
-	return Guard{MayStart: o.MayStart, Healthy: func(context.Context) error { return nil }}
 }
 
 // starting returns a Fleet and targets that each have a service that is not running yet.
@@ -46,8 +44,8 @@ func TestMayStart_RefusalPreventsChange(t *testing.T) {
 	a, b := startFake(t, "a"), startFake(t, "b")
 	f, targets := starting(t, a, b)
 	guard := &startGuard{decide: func([]rollout.Start) ([]string, error) { return nil, errors.New("it is empty") }}
-	_, planned := f.Plan(t.Context(), targets, nil, Change{Guard: guard.guard()})
-	for name, err := range map[string]error{"plan": planned, "apply": f.Apply(t.Context(), targets, Change{Guard: guard.guard()})} {
+	_, planned := f.Plan(t.Context(), targets, nil, Change{Guard: guard})
+	for name, err := range map[string]error{"plan": planned, "apply": f.Apply(t.Context(), targets, Change{Guard: guard})} {
 		if err == nil || !strings.Contains(err.Error(), "no changes were made: it is empty") {
 			t.Errorf("%s: got %v, want the guard's refusal", name, err)
 		}
@@ -66,10 +64,10 @@ func TestMayStart_UnreachableClusterFailsOnlyApply(t *testing.T) {
 	guard := &startGuard{decide: func([]rollout.Start) ([]string, error) {
 		return nil, &rollout.UnansweredError{Err: errors.New("nobody is there")}
 	}}
-	if _, err := f.Plan(t.Context(), targets, nil, Change{Guard: guard.guard()}); err != nil {
+	if _, err := f.Plan(t.Context(), targets, nil, Change{Guard: guard}); err != nil {
 		t.Errorf("the plan: %v", err)
 	}
-	if err := f.Apply(t.Context(), targets, Change{Guard: guard.guard()}); err == nil || !strings.Contains(err.Error(), "nobody is there") {
+	if err := f.Apply(t.Context(), targets, Change{Guard: guard}); err == nil || !strings.Contains(err.Error(), "nobody is there") {
 		t.Errorf("the change: got %v, want the guard's refusal", err)
 	}
 }
@@ -80,7 +78,7 @@ func TestPlan_CallsMayStartForNewMachines(t *testing.T) {
 	targets["new"] = Target{State: want}
 	guard := &startGuard{decide: func([]rollout.Start) ([]string, error) { return nil, nil }}
 	absent := map[string]Absent{"new": {Why: "is yet to be made", Taken: &machine.Observed{Facts: machine.Facts{Systemd: true}}}}
-	if _, err := f.Plan(t.Context(), targets, absent, Change{Guard: guard.guard()}); err != nil {
+	if _, err := f.Plan(t.Context(), targets, absent, Change{Guard: guard}); err != nil {
 		t.Fatal(err)
 	}
 	if want := []rollout.Start{{Machine: "new", New: true}, {Machine: "there"}}; len(guard.calls) != 1 || !slices.Equal(guard.calls[0], want) {
@@ -116,7 +114,7 @@ func TestApply_StartsDependentServiceLast(t *testing.T) {
 		}
 		return []string{"a"}, nil
 	}}
-	if err := f.Apply(t.Context(), targets, Change{Guard: guard.guard()}); err != nil {
+	if err := f.Apply(t.Context(), targets, Change{Guard: guard}); err != nil {
 		t.Fatal(err)
 	}
 	if len(order) != 3 || order[2] != "a" || alone != 2 {
@@ -129,12 +127,6 @@ type preparer struct {
 	*startGuard
 	prepared [][]string
 	refuses  error
-}
-
-func (p *preparer) guard() Guard {
-	g := p.startGuard.guard()
-	g.Prepare = p.Prepare
-	return g
 }
 
 func (p *preparer) Prepare(_ context.Context, names []string) error {
@@ -153,7 +145,7 @@ func TestApply_PreparesMachinesJustBeforeStart(t *testing.T) {
 		}
 		return nil, nil
 	}}}
-	if err := f.Apply(t.Context(), targets, Change{Guard: guard.guard()}); err != nil {
+	if err := f.Apply(t.Context(), targets, Change{Guard: guard}); err != nil {
 		t.Fatal(err)
 	}
 	if want := [][]string{{"a"}, {"b"}}; !slices.EqualFunc(guard.prepared, want, slices.Equal) {
@@ -165,12 +157,25 @@ func TestApply_PrepareFailurePreventsStart(t *testing.T) {
 	a := startFake(t, "a")
 	f, targets := starting(t, a)
 	guard := &preparer{startGuard: &startGuard{decide: func([]rollout.Start) ([]string, error) { return nil, nil }}, refuses: errors.New("it holds another cluster's data")}
-	if err := f.Apply(t.Context(), targets, Change{Guard: guard.guard()}); !errors.Is(err, guard.refuses) {
+	if err := f.Apply(t.Context(), targets, Change{Guard: guard}); !errors.Is(err, guard.refuses) {
 		t.Errorf("got %v, want %v", err, guard.refuses)
 	}
 	if got := a.requests(); strings.Contains(got, "switch") {
 		t.Errorf("its service was started: %s", got)
 	}
+}
+
+// lacking is a guard for a cluster that is missing a server until that server is changed.
+type lacking struct{ backwards }
+
+func (lacking) Joined(context.Context) error { return backoff.Permanent(errors.New("a is missing")) }
+
+// preceding is a guard that also records the call to BeforeFirst.
+type preceding struct{ backwards }
+
+func (g preceding) BeforeFirst(context.Context) error {
+	g.note("before the first")
+	return nil
 }
 
 // Machine a is crash-looping but happens to be running when it is observed. Machine b only has a file to
@@ -199,25 +204,19 @@ func TestSwitchOver_SkipsJoinedIfNothingStarts(t *testing.T) {
 		t.Fatalf("a is to restart, and b to lose a file: got %v and %v", plans["a"].Steps, plans["b"].Steps)
 	}
 	var calls []string
-	lacking := backwards{calls: &calls}.guard() // the cluster is missing a server until that server is changed
-	lacking.Joined = func(context.Context) error { return backoff.Permanent(errors.New("a is missing")) }
-	if err := f.switchOver(t.Context(), targets, plans, Change{Guard: lacking}); err != nil {
+	if err := f.switchOver(t.Context(), targets, plans, lacking{backwards{calls: &calls}}, Change{}); err != nil {
 		t.Error(err)
 	}
 	if want := []string{"before a", "after a", "healthy"}; !slices.Equal(calls, want) {
 		t.Errorf("asked %q, want %q", calls, want)
 	}
 	calls = nil
-	preceding := backwards{calls: &calls}.guard()
-	preceding.BeforeFirst = func(context.Context) error {
-		calls = append(calls, "before the first")
-		return nil
-	}
-	if err := f.switchOver(t.Context(), targets, plans, Change{Guard: preceding}); err != nil || len(calls) == 0 || calls[0] != "before the first" {
+	gates := preceding{backwards{calls: &calls}}
+	if err := f.switchOver(t.Context(), targets, plans, gates, Change{}); err != nil || len(calls) == 0 || calls[0] != "before the first" {
 		t.Errorf("asked %q (error %v); want what comes before the first restart to be first", calls, err)
 	}
 	calls, plans["a"] = nil, machine.Plan{Machine: "a"}
-	if err := f.switchOver(t.Context(), targets, plans, Change{Guard: preceding}); err != nil || slices.Contains(calls, "before the first") {
+	if err := f.switchOver(t.Context(), targets, plans, gates, Change{}); err != nil || slices.Contains(calls, "before the first") {
 		t.Errorf("asked %q (error %v), and nothing restarts", calls, err)
 	}
 }

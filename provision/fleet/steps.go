@@ -24,7 +24,8 @@ type Step struct {
 	Leaving []string
 	// Restart, if set, makes the step do nothing but restart this unit on the machine On.
 	Restart, On string
-	Guard       Guard
+	// Gates is required unless Do is set.
+	Gates Gates
 	// Do, if set, makes the step a single operation on the cluster. Such a step can be the last in the list,
 	// because the declared state is always applied after it.
 	Do func(ctx context.Context) error
@@ -40,11 +41,11 @@ const maxSteps = 64
 // machines must already be staged, because the fix that a refusal suggests may need newly created users and
 // directories.
 func (f *Fleet) runIntermediateSteps(ctx context.Context, targets, reachable map[string]Target, plans map[string]machine.Plan, change Change) (map[string]machine.Plan, Step, error) {
-	last, next := Step{Guard: change.Guard}, change.Guard.Steps
-	if next == nil || !slices.ContainsFunc(slices.Collect(maps.Values(plans)), func(p machine.Plan) bool { return len(p.In(machine.Switch)) > 0 }) {
+	last := Step{Gates: change.Guard}
+	if change.Guard == nil || !slices.ContainsFunc(slices.Collect(maps.Values(plans)), func(p machine.Plan) bool { return len(p.In(machine.Switch)) > 0 }) {
 		return plans, last, nil
 	}
-	todo, err := next(ctx)
+	todo, err := nextSteps(ctx, change.Guard)
 	if err != nil {
 		return nil, last, fmt.Errorf("no services were changed: %w", err)
 	}
@@ -55,7 +56,7 @@ func (f *Fleet) runIntermediateSteps(ctx context.Context, targets, reachable map
 		if err := withEvents(change, todo[0].Text, func() error { return f.advance(ctx, todo[0], targets, reachable, change) }); err != nil {
 			return nil, last, fmt.Errorf("%s: %w", todo[0].Text, err)
 		}
-		if todo, err = next(ctx); err != nil {
+		if todo, err = nextSteps(ctx, change.Guard); err != nil {
 			return nil, last, err
 		}
 		if plans, err = f.plans(ctx, targets, reachable, change.Leaving); err != nil {
@@ -66,6 +67,15 @@ func (f *Fleet) runIntermediateSteps(ctx context.Context, targets, reachable map
 		last = todo[0]
 	}
 	return plans, last, nil
+}
+
+// nextSteps returns the remaining steps. It rejects a next step that would change machines without any gates.
+func nextSteps(ctx context.Context, p Planner) ([]Step, error) {
+	todo, err := p.Steps(ctx)
+	if err == nil && len(todo) > 0 && todo[0].Do == nil && todo[0].Gates == nil {
+		return nil, fmt.Errorf("step %q has no gates", todo[0].Text)
+	}
+	return todo, err
 }
 
 // withEvents runs do and, if text is not empty, reports its start and completion to change.Gate.
@@ -92,7 +102,7 @@ func (f *Fleet) advance(ctx context.Context, s Step, targets, reachable map[stri
 	}
 	if s.Restart != "" {
 		return f.restart(ctx, map[string]remote.Host{s.On: all[s.On].Host},
-			Restart{Unit: s.Restart, Pending: []string{s.On}, Guard: s.Guard, Witness: change.Witness, Step: change.Step, Gate: change.Gate})
+			Restart{Unit: s.Restart, Pending: []string{s.On}, Guard: s.Gates, Witness: change.Witness, Step: change.Step, Gate: change.Gate})
 	}
 	now := map[string]Target{}
 	for name, state := range s.States {
@@ -103,7 +113,7 @@ func (f *Fleet) advance(ctx context.Context, s Step, targets, reachable map[stri
 	leaves := func(name string) bool { return slices.Contains(s.Leaving, name) }
 	parting := maps.Clone(reachable)
 	maps.DeleteFunc(parting, func(name string, _ Target) bool { return !leaves(name) })
-	change.Guard, change.Leaving = s.Guard, maps.Clone(change.Leaving)
+	change.Leaving = maps.Clone(change.Leaving)
 	maps.DeleteFunc(change.Leaving, func(name string, _ Leaver) bool { return !leaves(name) })
 	plans, err := f.plans(ctx, now, parting, change.Leaving)
 	if err != nil {
@@ -113,7 +123,7 @@ func (f *Fleet) advance(ctx context.Context, s Step, targets, reachable map[stri
 	if err := f.phase(ctx, now, plans, machine.Stage, change); err != nil {
 		return err
 	}
-	return f.switchOver(ctx, now, plans, change)
+	return f.switchOver(ctx, now, plans, s.Gates, change)
 }
 
 // plans observes all machines and returns the plan for each.

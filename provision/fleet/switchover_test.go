@@ -25,6 +25,7 @@ func restarting(name string, crashing bool) machine.Plan {
 
 // needsAll is a guard that blocks all changes while a machine is missing.
 type needsAll struct {
+	permissive
 	mu      sync.Mutex
 	missing string
 	asked   []string
@@ -36,16 +37,12 @@ func (g *needsAll) Order(_ context.Context, pending []string) (turns []rollout.T
 	}
 	return turns, nil
 }
-func (g *needsAll) guard() Guard {
-	return Guard{Order: g.Order, Before: g.Before, After: g.After, Healthy: g.Healthy}
-}
-func (g *needsAll) Before(_ context.Context, name string) error {
+func (g *needsAll) CanStop(_ context.Context, name string) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.asked = append(g.asked, name)
 	return g.whole()
 }
-func (g *needsAll) After(context.Context, string) error { return nil }
 func (g *needsAll) Healthy(context.Context) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -65,7 +62,7 @@ func TestSwitchOver_FixesCrashLoopBeforeGates(t *testing.T) {
 	m1.unit = "ActiveState=activating\nSubState=auto-restart\nNRestarts=7\n\n"
 	f, targets := fleetOf(t, m1, m2)
 	g := &needsAll{missing: "m1"}
-	change := Change{Guard: g.guard(), Step: func(e machine.Event) {
+	change := Change{Step: func(e machine.Event) {
 		g.mu.Lock()
 		defer g.mu.Unlock()
 		if e.Machine == g.missing {
@@ -79,7 +76,7 @@ func TestSwitchOver_FixesCrashLoopBeforeGates(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer unlock()
-	if err := f.switchOver(ctx, targets, map[string]machine.Plan{"m1": restarting("m1", true), "m2": restarting("m2", false)}, change); err != nil {
+	if err := f.switchOver(ctx, targets, map[string]machine.Plan{"m1": restarting("m1", true), "m2": restarting("m2", false)}, g, change); err != nil {
 		t.Fatal(err)
 	}
 	if !slices.Equal(g.asked, []string{"m2"}) || !strings.Contains(m1.requests(), "switch") {
@@ -105,9 +102,8 @@ func TestSwitchOver_FixesLateCrashInUnresponsiveCluster(t *testing.T) {
 	serving, _ := serving()
 	targets["m"] = Target{Host: targets["m"].Host, State: serving}
 	g := &needsAll{missing: "m"}
-	mute := g.guard() // the cluster is unresponsive until its only machine is changed
-	mute.Order = func(context.Context, []string) ([]rollout.Turn, error) { return nil, errors.New("no broker answers") }
-	change := Change{Guard: mute, Step: func(machine.Event) {
+	mute := ordering{Guard: g, err: errors.New("no broker answers")} // the cluster is unresponsive until its only machine is changed
+	change := Change{Step: func(machine.Event) {
 		g.mu.Lock()
 		defer g.mu.Unlock()
 		g.missing = ""
@@ -119,7 +115,7 @@ func TestSwitchOver_FixesLateCrashInUnresponsiveCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer unlock()
-	if err := f.switchOver(ctx, targets, map[string]machine.Plan{"m": restarting("m", false)}, change); err != nil || !strings.Contains(m.requests(), "switch") {
+	if err := f.switchOver(ctx, targets, map[string]machine.Plan{"m": restarting("m", false)}, mute, change); err != nil || !strings.Contains(m.requests(), "switch") {
 		t.Errorf("got %v; the machine was asked to %s", err, m.requests())
 	}
 }

@@ -21,8 +21,8 @@ type Machine interface {
 	remote.Dialer
 }
 
-// FileSystem provides the health gates for restarting the servers of a running file system. It queries the
-// NameNode before and after each restart.
+// FileSystem is the [fleet.Guard] of a running file system. It queries the NameNode before and after each
+// restart.
 type FileSystem struct {
 	Spec
 	// On returns the machine with the given name.
@@ -31,18 +31,19 @@ type FileSystem struct {
 	Leaving []jvm.Node
 	// Former lists the previously declared data directories.
 	Former []string
+
+	fleet.NoPrechecks
+	fleet.DefaultPlanner
+	fleet.NoPreparation
+	fleet.NoHandover
 }
 
-// Guard returns the checks and actions for a change to the file system's servers.
-func (f FileSystem) Guard() fleet.Guard {
-	return fleet.Guard{
-		MayStart: f.MayStart, Prepare: f.Prepare,
-		Order: f.Order, Before: f.CanStop, Release: f.release, After: f.CheckRejoined, Healthy: f.Healthy,
-		Conditions: rollout.Conditions{
-			Before:  "all other DataNodes are live and no block has its only replica on this machine",
-			After:   "the DataNode has sent its block report and HDFS is writable",
-			Healthy: "all DataNodes are live and no blocks are missing",
-		},
+// Conditions describes what the gates wait for.
+func (f FileSystem) Conditions() rollout.Conditions {
+	return rollout.Conditions{
+		Before:  "all other DataNodes are live and no block has its only replica on this machine",
+		After:   "the DataNode has sent its block report and HDFS is writable",
+		Healthy: "all DataNodes are live and no blocks are missing",
 	}
 }
 
@@ -107,9 +108,9 @@ func (f FileSystem) CanStop(ctx context.Context, machine string) error {
 	return f.mayEmpty(ctx, machine)
 }
 
-// release creates the NameNode's directories on new disks. This is harmless if the NameNode is merely
+// Release creates the NameNode's directories on new disks. This is harmless if the NameNode is merely
 // unresponsive, because a running NameNode already has all of its directories.
-func (f FileSystem) release(ctx context.Context, machine string) error {
+func (f FileSystem) Release(ctx context.Context, machine string) error {
 	if machine != f.NameNode.Machine {
 		return nil
 	}
@@ -137,6 +138,9 @@ func (f FileSystem) CheckRejoined(ctx context.Context, machine string) error {
 	}
 	return f.explainMissing(ctx, v, f.Judge(v, "").Err())
 }
+
+// Joined is the same as Healthy.
+func (f FileSystem) Joined(ctx context.Context) error { return f.Healthy(ctx) }
 
 // Healthy returns nil once the file system is healthy, uses exactly the declared DataNodes, and has
 // re-replicated the blocks from removed directories. It also creates Spark's directory.

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"weir/provision/fleet"
 	"weir/provision/jvm"
 	"weir/provision/remote/remotetest"
 	"weir/provision/rollout"
@@ -303,7 +304,7 @@ func TestGuard_CreatesNameDirsBeforeRestart(t *testing.T) {
 	n, f := running(t)
 	old, added, bin := t.TempDir(), t.TempDir(), t.TempDir()
 	f.Layout = f.Layout.On(old, added)
-	if err := errors.Join(f.Guard().MayStop(t.Context(), "m2"), f.Guard().MayStop(t.Context(), "m1")); err != nil {
+	if err := errors.Join(fleet.MayStop(t.Context(), f, "m2"), fleet.MayStop(t.Context(), f, "m1")); err != nil {
 		t.Fatal(err)
 	}
 	if len(n.Scripts()) != 1 {

@@ -56,9 +56,9 @@ said=$(setpriv --reuid=%[3]s --regid=%[3]s --init-groups -- %[4]s 2>&1) || {
 
 // hdfs runs a bin/hdfs command on the NameNode's machine.
 func (f FileSystem) hdfs(ctx context.Context, step string, arguments ...string) error {
-	home := f.Release.Link()
-	if f.Release.Digest != "" { // the link does not exist before the first start
-		home = f.Release.Dir()
+	home := f.Spec.Release.Link()
+	if f.Spec.Release.Digest != "" { // the link does not exist before the first start
+		home = f.Spec.Release.Dir()
 	}
 	command := append([]string{home + "/bin/hdfs"}, arguments...)
 	text := fmt.Sprintf(toolScript, remote.Quote(f.Layout.ConfigDir), remote.Quote(f.java(f.Heap)), remote.Quote(f.Layout.User), remote.QuoteAll(command...))

@@ -176,7 +176,7 @@ func (f FileSystem) checkReplicated(ctx context.Context, machine string) error {
 	case len(singles) > 0:
 		return backoff.Permanent(fmt.Errorf("some files have their only replica in a directory on %s that was removed from hdfs.dataDirs; add a second replica "+
 			"with `ops exec --machine %s -- env HADOOP_USER_NAME=%s %s/bin/hdfs dfs -setrep -w 2 %s`, then rerun `ops up`",
-			machine, f.NameNode.Machine, f.Layout.User, f.Release.Link(), remote.Plain(remote.QuoteAll(singles...))))
+			machine, f.NameNode.Machine, f.Layout.User, f.Spec.Release.Link(), remote.Plain(remote.QuoteAll(singles...))))
 	case underReplicated > 0:
 		return fmt.Errorf("%s still to be re-replicated to the remaining data directories; if this times out, rerun `ops up`", phrase.Count(underReplicated, "block"))
 	}

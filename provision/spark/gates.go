@@ -10,20 +10,23 @@ import (
 	"weir/provision/rollout"
 )
 
-// Workers provides the health gates for a running Spark cluster. Before a worker stops, it checks that the
+// Workers is the [fleet.Guard] of a running Spark cluster. Before a worker stops, it checks that the
 // other workers are registered and can take over its executors. Afterward, it checks that the worker has
 // registered again.
 type Workers struct {
 	Spec
 	// On dials from the master's machine.
 	On remote.Dialer
+
+	fleet.NoPrechecks
+	fleet.DefaultPlanner
+	fleet.NoPreparation
+	fleet.NoHandover
 }
 
-// Guard returns the checks for a change to the workers.
-func (w Workers) Guard() fleet.Guard {
-	return fleet.Guard{Order: w.Order, Before: w.CanStop, After: w.CheckRejoined, Healthy: w.Healthy, Conditions: rollout.Conditions{
-		Before: "all other workers are registered", After: "the worker is registered", Healthy: "all workers are registered",
-	}}
+// Conditions describes what the gates wait for.
+func (w Workers) Conditions() rollout.Conditions {
+	return rollout.Conditions{Before: "all other workers are registered", After: "the worker is registered", Healthy: "all workers are registered"}
 }
 
 // Order restarts the master's machine first, because the workers reconnect to it automatically. Machines with
@@ -62,6 +65,9 @@ func (w Workers) CanStop(ctx context.Context, machine string) error {
 func (w Workers) CheckRejoined(ctx context.Context, machine string) error {
 	return w.registered(ctx, func(worker string) bool { return worker == machine })
 }
+
+// Joined is the same as Healthy.
+func (w Workers) Joined(ctx context.Context) error { return w.Healthy(ctx) }
 
 // Healthy returns nil if all workers are registered.
 func (w Workers) Healthy(ctx context.Context) error {

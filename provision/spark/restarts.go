@@ -4,7 +4,6 @@ import (
 	"context"
 	"net"
 
-	"weir/provision/fleet"
 	"weir/provision/health"
 	"weir/provision/inventory"
 	"weir/provision/jvm"
@@ -19,15 +18,13 @@ type Restarts struct {
 	OfMaster bool
 }
 
-// Guard returns the checks for a rolling restart.
-func (r Restarts) Guard() fleet.Guard {
+// Conditions describes what the gates wait for.
+func (r Restarts) Conditions() rollout.Conditions {
 	const healthy = "all workers are registered and every job has executors"
-	g := fleet.Guard{Order: r.Order, Before: r.CanStop, After: r.CheckRejoined, Healthy: r.Healthy}
-	g.Conditions = rollout.Conditions{Before: "all other workers are registered and every job has executors", After: "the worker is registered", Healthy: healthy}
 	if r.OfMaster {
-		g.Conditions = rollout.Conditions{Before: healthy, After: healthy, Healthy: healthy}
+		return rollout.Conditions{Before: healthy, After: healthy, Healthy: healthy}
 	}
-	return g
+	return rollout.Conditions{Before: "all other workers are registered and every job has executors", After: "the worker is registered", Healthy: healthy}
 }
 
 // Order restarts unregistered workers first.

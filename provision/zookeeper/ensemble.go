@@ -17,7 +17,7 @@ import (
 	"weir/provision/rollout"
 )
 
-// Ensemble provides the health gates for a running ensemble. It is safe for concurrent use.
+// Ensemble is the [fleet.Guard] of a running ensemble. It is safe for concurrent use.
 type Ensemble struct {
 	Members    []Member
 	ClientPort int
@@ -32,6 +32,11 @@ type Ensemble struct {
 
 	// counted is the size of the server list before a member joins, or 0 if no member is joining.
 	counted int
+
+	fleet.NoPrechecks
+	fleet.DefaultPlanner
+	fleet.NoPreparation
+	fleet.NoHandover
 }
 
 // ProbeResult holds one member's status, or the error from probing it.
@@ -62,13 +67,10 @@ func (e Ensemble) ProbeAll(ctx context.Context) []ProbeResult {
 	})
 }
 
-// Guard returns the checks for a change to the ensemble's members.
-func (e Ensemble) Guard() fleet.Guard {
+// Conditions describes what the gates wait for.
+func (e Ensemble) Conditions() rollout.Conditions {
 	const healthy = "all members are serving requests and one is the leader"
-	return fleet.Guard{
-		MayLeave: e.MayLeave, Steps: e.Steps, Order: e.Order, Before: e.CanStop, After: e.CheckRejoined, Joined: e.Joined, Healthy: e.Healthy,
-		Conditions: rollout.Conditions{Before: healthy, After: healthy, Healthy: healthy + ", and their server lists match"},
-	}
+	return rollout.Conditions{Before: healthy, After: healthy, Healthy: healthy + ", and their server lists match"}
 }
 
 // Healthy is the ensemble-wide health gate. It returns nil if [Check] finds no problem.

@@ -273,7 +273,7 @@ func (e Ensemble) steps(moves []move) ([]fleet.Step, error) {
 			maps.DeleteFunc(states, func(machine string, _ machine.State) bool { return !has(m.only, machine) })
 		}
 		next := e.ensembleAfter(m, i == len(moves)-1)
-		s := fleet.Step{Text: m.text, States: states, Guard: next.Guard()}
+		s := fleet.Step{Text: m.text, States: states, Gates: next}
 		if m.resigns != "" {
 			s.Restart, s.On = Unit, m.resigns
 		}

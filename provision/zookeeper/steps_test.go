@@ -242,7 +242,7 @@ func TestSteps_StatesMatchServerList(t *testing.T) {
 		if len(steps[i].States) != i+2 {
 			t.Errorf("step %d changes %d machines, want %d", i+1, len(steps[i].States), i+2)
 		}
-		if g := e.ensembleAfter(moves[i], i == 1); steps[i].Guard.Healthy == nil || len(g.Members) != i+2 || g.counted != i+1 {
+		if g := e.ensembleAfter(moves[i], i == 1); steps[i].Gates == nil || len(g.Members) != i+2 || g.counted != i+1 {
 			t.Errorf("step %d has the guard of %+v, want one for %d members, of which one joins", i+1, g, i+2)
 		}
 	}

@@ -86,7 +86,7 @@ func (e *ensemble) apply(t *testing.T, ids ...int) (switched []string, err error
 			change.Leaving[m.Machine] = fleet.Leaver{Target: e.targets(t, was)[m.Machine]}
 		}
 	}
-	change.Guard = guard.Guard()
+	change.Guard = guard
 	if err = e.fleet.Apply(t.Context(), e.targets(t, spec), change); err == nil {
 		e.declared = ids
 	}

@@ -112,16 +112,16 @@ func (e Encryption) planStages(now map[string]kafka.Login) ([]fleet.Step, error)
 	}
 	var steps []fleet.Step
 	for at := from + direction; at != goal; at += direction {
-		steps = append(steps, fleet.Step{Text: texts[at], States: e.Spec.StatesWith(e.logins(now, order[at-1])), Guard: e.Part})
+		steps = append(steps, fleet.Step{Text: texts[at], States: e.Spec.StatesWith(e.logins(now, order[at-1])), Gates: e.Part})
 	}
 	if e.Spec.TLS != nil && !e.usesOtherCA(now) {
-		return append(steps, fleet.Step{Text: texts[goal], Guard: e.Whole}), nil
+		return append(steps, fleet.Step{Text: texts[goal], Gates: e.Whole}), nil
 	}
 	logins := e.logins(now, kafka.Opened)
 	for name, l := range logins {
 		logins[name] = kafka.Login{TLS: l.TLS}
 	}
-	steps = append(steps, fleet.Step{Text: texts[goal], States: e.Spec.StatesWith(logins), Guard: e.Part}, fleet.Step{Text: textPlaintext})
+	steps = append(steps, fleet.Step{Text: texts[goal], States: e.Spec.StatesWith(logins), Gates: e.Part}, fleet.Step{Text: textPlaintext})
 	if e.Spec.TLS == nil {
 		return append(steps, fleet.Step{Text: textClose}), nil
 	}

@@ -36,7 +36,7 @@ type Encryption struct {
 	Was  []kafka.Spec
 	Roll rolling.Roll
 	// Part holds the health gates for the intermediate steps, and Whole those for the final step.
-	Part, Whole fleet.Guard
+	Part, Whole fleet.Gates
 	// Choose, if set, selects a listener on which all brokers can be reached.
 	Choose func(ctx context.Context)
 	// CloseAnyway closes the unauthenticated ports even if clients are connected to them.
@@ -160,13 +160,13 @@ func (e Encryption) tlsSteps(now map[string]*kafka.TLS) ([]fleet.Step, error) {
 		if !part.wanted {
 			continue
 		}
-		steps = append(steps, fleet.Step{Text: part.text, States: s.StatesWithPlainInterBroker(part.tls), Guard: e.Part})
+		steps = append(steps, fleet.Step{Text: part.text, States: s.StatesWithPlainInterBroker(part.tls), Gates: e.Part})
 	}
 	last := textTLS
 	if s.TLS == nil {
 		last = textClose
 	}
-	return append(steps, fleet.Step{Text: last, Guard: e.Whole}), nil
+	return append(steps, fleet.Step{Text: last, Gates: e.Whole}), nil
 }
 
 // interBrokerChanges reports whether the inter-broker listener or its port changes. If no broker responded, it

@@ -74,22 +74,21 @@ func (t *Trace) String() string {
 }
 
 // Restart calls everything that a rolling restart of the machines calls, even after an error.
-func (t *Trace) Restart(ctx context.Context, g fleet.Guard, machines ...string) {
-	g = Complete(g)
-	t.Returned("Conditions", nil, g.Conditions.Before, g.Conditions.After, g.Conditions.Healthy)
+func (t *Trace) Restart(ctx context.Context, g fleet.Restarter, machines ...string) {
+	c := g.Conditions()
+	t.Returned("Conditions", nil, c.Before, c.After, c.Healthy)
 	turns, err := g.Order(ctx, slices.Clone(machines))
 	t.Returned("Order", err, turns)
 	for _, m := range machines {
-		t.Returned("MayStop "+m, g.MayStop(ctx, m))
-		t.Returned("IsBack "+m, g.IsBack(ctx, m))
+		t.Returned("MayStop "+m, fleet.MayStop(ctx, g, m))
+		t.Returned("IsBack "+m, fleet.IsBack(ctx, g, m))
 	}
 	t.Returned("Healthy", g.Healthy(ctx))
 }
 
 // Step calls everything that one step of a change calls if it starts and restarts the machines, even after an
 // error.
-func (t *Trace) Step(ctx context.Context, g fleet.Guard, start, restart []string) {
-	g = Complete(g)
+func (t *Trace) Step(ctx context.Context, g fleet.Gates, start, restart []string) {
 	t.Returned("BeforeFirst", g.BeforeFirst(ctx))
 	var starts []rollout.Start
 	for _, m := range start {

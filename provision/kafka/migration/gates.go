@@ -21,7 +21,7 @@ import (
 	"weir/provision/rollout"
 )
 
-// combinedGates holds the health gates for machines that run both a broker and a co-located migration
+// combinedGates extends the brokers' gates for machines that run both a broker and a co-located migration
 // controller.
 type combinedGates struct {
 	rolling.Roll
@@ -33,14 +33,6 @@ type combinedGates struct {
 	ready, done func(context.Context) error
 	// format formats a broker's empty log directory for KRaft. It is nil if the brokers are in ZooKeeper mode.
 	format func(ctx context.Context, machine string) error
-}
-
-// Guard returns the brokers' guard, extended to check the controllers as well.
-func (c combinedGates) Guard() fleet.Guard {
-	g := c.Roll.Guard()
-	g.Order, g.Mend, g.Before, g.Release, g.After, g.Admit = c.Order, c.RepairQuorum, c.CanStop, c.Release, c.CheckRejoined, c.Admit
-	g.Prepare, g.Healthy = c.Prepare, c.Healthy
-	return g
 }
 
 // quorum returns a view of the controller quorum. It queries the controllers directly if a broker may be in
@@ -88,15 +80,15 @@ func (c combinedGates) colocatedBroker(controller int32) int32 {
 	return controller
 }
 
-// RepairQuorum repairs the brokers' quorum, and then removes unresponsive migration controllers that are
+// Repair repairs the brokers' quorum, and then removes unresponsive migration controllers that are
 // leaving.
-func (c combinedGates) RepairQuorum(ctx context.Context) error {
+func (c combinedGates) Repair(ctx context.Context) error {
 	if c.ready != nil {
 		if err := c.ready(ctx); err != nil {
 			return err
 		}
 	}
-	if err := c.Roll.RepairQuorum(ctx); err != nil {
+	if err := c.Roll.Repair(ctx); err != nil {
 		return err
 	}
 	v, err := c.quorum(ctx)
@@ -187,18 +179,16 @@ func (c combinedGates) Prepare(ctx context.Context, machines []string) error {
 	return nil
 }
 
-// awaitingGuard returns the guard for the restart that gives the brokers the controllers' addresses. It
-// restores the preferred leaders before the controllers start. Otherwise Kafka would move the leaders while the
-// machines are busy starting controllers, and writes would stall for longer.
-func (m Migration) awaitingGuard() fleet.Guard {
-	g := m.Roll.Guard()
-	g.Healthy = func(ctx context.Context) error {
-		if err := m.Roll.Admin.ElectPreferred(ctx); err != nil {
-			return err
-		}
-		return m.Roll.Healthy(ctx)
+// awaitingGates holds the health gates for the restart that gives the brokers the controllers' addresses.
+type awaitingGates struct{ rolling.Roll }
+
+// Healthy restores the preferred leaders before the controllers start. Otherwise Kafka would move the leaders
+// while the machines are busy starting controllers, and writes would stall for longer.
+func (a awaitingGates) Healthy(ctx context.Context) error {
+	if err := a.Admin.ElectPreferred(ctx); err != nil {
+		return err
 	}
-	return g
+	return a.Roll.Healthy(ctx)
 }
 
 // checkCopied returns nil once the controllers have copied the metadata and the brokers are healthy.
@@ -225,42 +215,15 @@ func (m Migration) newCombinedGates(ready, done func(context.Context) error) com
 	return combinedGates{Roll: m.Roll, controllers: m.controllers, restarts: rolling.Restarts{}, last: done == nil, ready: ready, done: done}
 }
 
-// kraftGuard returns the guard for restarting the brokers in KRaft mode.
-func (m Migration) kraftGuard() fleet.Guard {
+// kraftGates returns the gates for restarting the brokers in KRaft mode.
+func (m Migration) kraftGates() fleet.Gates {
 	c := m.newCombinedGates(m.ensemble().checkCopied, nil)
 	c.format = m.format
-	return toleratingStalled(m.Roll, func(r rolling.Roll) fleet.Guard {
+	return tolerateStalled(m.Roll, func(r rolling.Roll) fleet.Gates {
 		c := c
 		c.Roll = r
-		return c.Guard()
+		return c
 	})
-}
-
-// toleratingStalled returns a guard that restarts stalled leaders first, even though their partitions are
-// under-replicated, and does not wait for replicas that a stalled leader keeps out of the ISR. guardFor builds
-// the underlying guard for a Roll that ignores those replicas.
-func toleratingStalled(r rolling.Roll, guardFor func(rolling.Roll) fleet.Guard) fleet.Guard {
-	g := guardFor(r)
-	g.Order = func(ctx context.Context, pending []string) ([]rollout.Turn, error) {
-		r, err := r.IgnoreStalled(ctx)
-		if err != nil {
-			return nil, err
-		}
-		turns, err := guardFor(r).Order(ctx, pending)
-		return r.StalledFirst(turns), err
-	}
-	wrap := func(which func(fleet.Guard) func(context.Context, string) error) func(context.Context, string) error {
-		return func(ctx context.Context, machine string) error {
-			r, err := r.IgnoreStalled(ctx)
-			if err != nil {
-				return err
-			}
-			return which(guardFor(r))(ctx, machine)
-		}
-	}
-	g.Before = wrap(func(g fleet.Guard) func(context.Context, string) error { return g.Before })
-	g.After = wrap(func(g fleet.Guard) func(context.Context, string) error { return g.After })
-	return g
 }
 
 // format formats a new broker's empty log directory with the cluster's ID.
@@ -318,32 +281,41 @@ func (e *brokerDownError) Error() string {
 
 func (e *brokerDownError) Unwrap() error { return e.err }
 
-// combinedModeGuard returns the guard for restarting the brokers in combined mode. Each becomes a voter after
+// finalizingGates holds the health gates for restarting the brokers in combined mode. Each becomes a voter after
 // its restart, in the same way as a node whose disk was replaced.
-//
-// It waits until all brokers are in KRaft mode. A broker still in ZooKeeper mode would be stranded as soon as a
-// combined-mode broker became the quorum leader, and Kafka does not guard against that (KAFKA-20960).
-func (m Migration) combinedModeGuard(all machineStatuses) fleet.Guard {
+type finalizingGates struct{ combinedGates }
+
+// newFinalizingGates returns gates that wait until all brokers are in KRaft mode. A broker still in ZooKeeper
+// mode would be stranded as soon as a combined-mode broker became the quorum leader, and Kafka does not guard
+// against that (KAFKA-20960).
+func (m Migration) newFinalizingGates(all machineStatuses) finalizingGates {
 	ready := m.allInKRaft
 	if all.any(func(p machineStatus) bool { return p.phase() > kafka.Migrated }) { // finalization has started, and a stopped broker may be the next to restart
 		ready = nil
 	}
-	g := m.newCombinedGates(ready, nil).Guard()
-	g.After, g.Admit = m.Roll.CheckRejoined, m.Roll.Admit
-	g.Healthy = m.checkAllVoters
-	return g
+	return finalizingGates{m.newCombinedGates(ready, nil)}
 }
 
-// checkAllVoters returns nil once all brokers are voters alongside the migration controllers.
-func (m Migration) checkAllVoters(ctx context.Context) error {
-	v, err := m.Roll.Admin.View(ctx)
+// CheckRejoined checks only the broker.
+func (f finalizingGates) CheckRejoined(ctx context.Context, machine string) error {
+	return f.Roll.CheckRejoined(ctx, machine)
+}
+
+// Admit makes the broker a voter, and does not wait for the machine's migration controller.
+func (f finalizingGates) Admit(ctx context.Context, machine string) error {
+	return f.Roll.Admit(ctx, machine)
+}
+
+// Healthy returns nil once all brokers are voters alongside the migration controllers.
+func (f finalizingGates) Healthy(ctx context.Context) error {
+	v, err := f.Admin.View(ctx)
 	if err != nil {
 		return err
 	}
-	if err := append(v.CheckBrokers(m.Roll.Machines()), v.CheckPartitions()...).Err(); err != nil {
+	if err := append(v.CheckBrokers(f.Machines()), v.CheckPartitions()...).Err(); err != nil {
 		return err
 	}
-	return m.Roll.EnsureVoters(ctx, v)
+	return f.EnsureVoters(ctx, v)
 }
 
 // onlyUnreachable reports whether err consists only of failures to connect to machines.

@@ -219,7 +219,7 @@ func (m Migration) forwardSteps(obs observation) ([]fleet.Step, error) {
 	case obs.copyErr != nil && obs.any(func(p machineStatus) bool { return p.phase() == kafka.Migrated }):
 		return nil, fmt.Errorf("some brokers are already in KRaft mode, but ZooKeeper does not confirm that the metadata was migrated: %w", obs.copyErr)
 	}
-	last := fleet.Step{Text: textMigrated, Guard: m.kraftGuard()}
+	last := fleet.Step{Text: textMigrated, Gates: m.kraftGates()}
 	// A previous run may have been interrupted before it started all controllers.
 	missing := obs.any(func(p machineStatus) bool { return p.installed && p.phase() < kafka.Copying })
 	if obs.copyErr == nil && obs.hasLeader && !missing {
@@ -227,19 +227,19 @@ func (m Migration) forwardSteps(obs observation) ([]fleet.Step, error) {
 	}
 	var steps []fleet.Step
 	if obs.copyErr == nil {
-		return []fleet.Step{{Text: textAgain, States: m.states(atLeastCopying, obs.machineStatuses), Guard: m.newStartGates(nil).Guard()}, last}, nil
+		return []fleet.Step{{Text: textAgain, States: m.states(atLeastCopying, obs.machineStatuses), Gates: m.newStartGates(nil)}, last}, nil
 	}
 	if obs.any(func(p machineStatus) bool { return p.phase() < kafka.Awaiting || p.pending }) {
-		steps = append(steps, fleet.Step{Text: textAwait, States: m.states(atLeastAwaiting, obs.machineStatuses), Guard: m.awaitingGuard()})
+		steps = append(steps, fleet.Step{Text: textAwait, States: m.states(atLeastAwaiting, obs.machineStatuses), Gates: awaitingGates{m.Roll}})
 	}
-	return append(steps, fleet.Step{Text: textCopy, States: m.states(fixedPhase(kafka.Copying), obs.machineStatuses), Guard: m.newStartGates(m.awaitTakeover()).Guard()}, last), nil
+	return append(steps, fleet.Step{Text: textCopy, States: m.states(fixedPhase(kafka.Copying), obs.machineStatuses), Gates: m.newStartGates(m.awaitTakeover())}, last), nil
 }
 
 var errNothingToMigrate = hint.Wrap(errors.New("there is no existing cluster to migrate"),
 	"remove the zookeeper section from the stack file to create a KRaft cluster")
 
 func (m Migration) rollbackSteps(obs observation) ([]fleet.Step, error) {
-	last := fleet.Step{Text: textReturned, Guard: m.rollbackGuard()}
+	last := fleet.Step{Text: textReturned, Gates: m.newRollbackGates()}
 	switch {
 	case obs.any(func(p machineStatus) bool { return p.phase() > kafka.Migrated }):
 		return nil, backoff.Permanent(errors.New(kafka.NoRollback))
@@ -248,10 +248,10 @@ func (m Migration) rollbackSteps(obs observation) ([]fleet.Step, error) {
 	}
 	var steps []fleet.Step
 	if obs.inKRaft && !obs.hasLeader {
-		steps = append(steps, fleet.Step{Text: textAgain, States: m.states(atLeastCopying, obs.machineStatuses), Guard: m.newStartGates(nil).Guard()})
+		steps = append(steps, fleet.Step{Text: textAgain, States: m.states(atLeastCopying, obs.machineStatuses), Gates: m.newStartGates(nil)})
 	}
 	if obs.inKRaft {
-		steps = append(steps, fleet.Step{Text: textReturn, States: m.states(fixedPhase(kafka.Copying), obs.machineStatuses), Guard: m.newCombinedGates(m.ensemble().checkCopied, m.allRegistered).Guard()})
+		steps = append(steps, fleet.Step{Text: textReturn, States: m.states(fixedPhase(kafka.Copying), obs.machineStatuses), Gates: m.newCombinedGates(m.ensemble().checkCopied, m.allRegistered)})
 	}
 	return append(steps, fleet.Step{Text: textRelease, Do: m.release}, last), nil
 }
@@ -295,7 +295,7 @@ func (m Migration) finalizeSteps(all machineStatuses) ([]fleet.Step, error) {
 	}
 	var steps []fleet.Step
 	if all.any(func(p machineStatus) bool { return p.phase() < kafka.Doubled }) {
-		steps = append(steps, fleet.Step{Text: textDouble, States: m.states(fixedPhase(kafka.Doubled), all), Guard: m.combinedModeGuard(all), Final: all.any(machineStatus.canRollBack)})
+		steps = append(steps, fleet.Step{Text: textDouble, States: m.states(fixedPhase(kafka.Doubled), all), Gates: m.newFinalizingGates(all), Final: all.any(machineStatus.canRollBack)})
 	}
 	return append(steps, fleet.Step{Text: textKRaft, Do: m.retireControllers}), nil
 }

@@ -44,9 +44,9 @@ func TestStartGates_Needed(t *testing.T) {
 		{3, 2, 1}, {5, 3, 1},
 		{3, 1, 1}, {5, 2, 2}, // a majority is running without a leader, so start all the others
 	} {
-		b := startGates{combinedGates: combinedGates{controllers: rolling.Roll{Brokers: map[string]int32{}}}}
+		b := startGates{combined: combinedGates{controllers: rolling.Roll{Brokers: map[string]int32{}}}}
 		for i := range c.all {
-			b.controllers.Brokers[fmt.Sprint(i)] = int32(i)
+			b.combined.controllers.Brokers[fmt.Sprint(i)] = int32(i)
 		}
 		if got := b.needed(c.away); got != c.first {
 			t.Errorf("%d of %d controllers are away: %d start first, want %d", c.away, c.all, got, c.first)
@@ -61,9 +61,9 @@ func TestStartGates_WaitForFirstElectionTimesOut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.controllers.Admin = closed
+	b.combined.controllers.Admin = closed
 	var starts []rollout.Start
-	for _, name := range slices.Sorted(maps.Keys(b.controllers.Brokers)) {
+	for _, name := range slices.Sorted(maps.Keys(b.combined.controllers.Brokers)) {
 		starts = append(starts, rollout.Start{Machine: name})
 	}
 	held, err := b.MayStart(t.Context(), starts)

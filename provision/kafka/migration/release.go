@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"weir/provision/broker"
+	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/rolling"
@@ -253,20 +254,20 @@ func (m Migration) awaitTakeover() func(context.Context) error {
 
 // restart restarts a broker, waiting for its health gates before and after.
 func (m Migration) restart(ctx context.Context, name string) error {
-	gate := func(holds func(context.Context, string) error) error {
-		return rollout.Wait(ctx, rollout.DefaultTimeout, func(ctx context.Context) error { return holds(ctx, name) }, nil)
+	gate := func(holds func(context.Context) error) error {
+		return rollout.Wait(ctx, rollout.DefaultTimeout, holds, nil)
 	}
-	if err := gate(m.Roll.Guard().MayStop); err != nil {
+	if err := gate(func(ctx context.Context) error { return fleet.MayStop(ctx, m.Roll, name) }); err != nil {
 		return err
 	}
 	if err := m.run(ctx, name, "restart the broker", "systemctl restart "+remote.Quote(kafka.Unit)); err != nil {
 		return err
 	}
 	m.emit(name, machine.Step{Phase: machine.Switch, Action: machine.Restart, Kind: "service", Target: kafka.Unit, Detail: "a broker has not registered with the KRaft controllers"})
-	return gate(func(ctx context.Context, name string) error {
+	return gate(func(ctx context.Context) error {
 		if m.checkCopied(ctx) == nil { // the ISR check could hang on a stalled leader; see [cluster.Admin.StalledLeaders]
 			return nil
 		}
-		return m.Roll.Guard().IsBack(ctx, name)
+		return fleet.IsBack(ctx, m.Roll, name)
 	})
 }

@@ -12,29 +12,17 @@ import (
 	"weir/provision/timeout"
 )
 
-// startGates holds the health gates for starting the migration controllers.
+// startGates holds the health gates for starting the migration controllers. It extends the brokers' gates
+// instead of [combinedGates], because there may be no quorum leader yet.
 type startGates struct {
-	combinedGates
+	rolling.Roll
+	combined combinedGates
 	// held is when the remaining controllers started waiting for the first group to elect a leader.
 	held *time.Time
 }
 
-// Guard returns the brokers' guard, because there may be no quorum leader yet, with its own hooks for starting
-// the controllers.
-func (b startGates) Guard() fleet.Guard {
-	g := b.Roll.Guard()
-	g.MayStart, g.Order, g.Prepare, g.Healthy = b.MayStart, b.Order, b.Prepare, b.Healthy
-	g.Release = func(ctx context.Context, machine string) error {
-		if err := b.Roll.Release(ctx, machine); err != nil {
-			return err
-		}
-		return b.Prepare(ctx, []string{machine})
-	}
-	return g
-}
-
 func (m Migration) newStartGates(done func(context.Context) error) startGates {
-	return startGates{m.newCombinedGates(nil, done), &time.Time{}}
+	return startGates{m.Roll, m.newCombinedGates(nil, done), &time.Time{}}
 }
 
 // firstElectionTimeout is how long the first controllers have to elect a leader before the others start anyway.
@@ -45,11 +33,11 @@ const firstElectionTimeout = 30 * time.Second
 // never registers; see [Migration.awaitTakeover]. If the first group elects no leader in time, for example
 // because one member cannot start, the rest start anyway.
 func (b startGates) MayStart(ctx context.Context, starts []rollout.Start) (later []string, err error) {
-	later, err = b.combinedGates.MayStart(ctx, starts)
+	later, err = b.Roll.MayStart(ctx, starts)
 	if err != nil {
 		return nil, err
 	}
-	_, viewErr := b.controllers.Admin.View(ctx)
+	_, viewErr := b.combined.controllers.Admin.View(ctx)
 	switch {
 	case viewErr == nil:
 		return later, nil
@@ -71,7 +59,7 @@ func (b startGates) MayStart(ctx context.Context, starts []rollout.Start) (later
 // needed returns how many of the stopped controllers must start to form a majority. If a majority is already
 // running without a leader, it returns all of them.
 func (b startGates) needed(stopped int) int {
-	all := len(b.controllers.Brokers)
+	all := len(b.combined.controllers.Brokers)
 	if missing := all/2 + 1 - (all - stopped); missing > 0 {
 		return missing
 	}
@@ -81,13 +69,21 @@ func (b startGates) needed(stopped int) int {
 // Prepare formats the directories of all controllers, because a controller that is formatted after the first
 // election would not be a voter.
 func (b startGates) Prepare(ctx context.Context, _ []string) error {
-	return b.combinedGates.Prepare(ctx, slices.Sorted(maps.Keys(b.controllers.Brokers)))
+	return b.combined.Prepare(ctx, slices.Sorted(maps.Keys(b.combined.controllers.Brokers)))
+}
+
+// Release extends the brokers' step by also formatting the controllers' directories.
+func (b startGates) Release(ctx context.Context, machine string) error {
+	if err := b.Roll.Release(ctx, machine); err != nil {
+		return err
+	}
+	return b.Prepare(ctx, []string{machine})
 }
 
 // Order returns the restart order of the brokers. If some controllers are already running, machines without a
 // running controller go first.
 func (b startGates) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {
-	q, err := b.controllers.Admin.View(ctx)
+	q, err := b.combined.controllers.Admin.View(ctx)
 	if err != nil {
 		return b.Roll.Order(ctx, pending)
 	}
@@ -95,28 +91,35 @@ func (b startGates) Order(ctx context.Context, pending []string) ([]rollout.Turn
 	if err != nil {
 		return nil, err
 	}
-	return b.OrderBy(v, pending, "its broker is the active controller", b.caughtUp(q))
+	return b.OrderBy(v, pending, "its broker is the active controller", b.combined.caughtUp(q))
 }
 
 // Healthy returns nil once all controllers are voters and the done check passes.
 func (b startGates) Healthy(ctx context.Context) error {
-	if err := b.controllers.CheckVoters(ctx); err != nil || b.done == nil {
+	if err := b.combined.controllers.CheckVoters(ctx); err != nil || b.combined.done == nil {
 		return err
 	}
-	return b.done(ctx)
+	return b.combined.done(ctx)
 }
 
-// rollbackGuard returns the guard for the last rollback step, in which the brokers restart as plain ZooKeeper
-// brokers. Some may have stalled when the controllers stopped, just as when the controllers take over. It
-// finishes by deleting the KRaft metadata from the brokers' disks, because a later migration would otherwise
-// make them look for controllers that no longer exist.
-func (m Migration) rollbackGuard() fleet.Guard {
-	g := toleratingStalled(m.Roll, rolling.Roll.Guard)
-	g.Healthy = func(ctx context.Context) error {
-		if err := m.Roll.Finish(ctx); err != nil {
-			return err
-		}
-		return m.forget(ctx)
+// rollbackGates holds the health gates for the last rollback step, in which the brokers restart as plain
+// ZooKeeper brokers.
+type rollbackGates struct {
+	fleet.Gates
+	migration Migration
+}
+
+// newRollbackGates returns gates that tolerate stalled leaders. Some brokers may have stalled when the
+// controllers stopped, just as when the controllers take over.
+func (m Migration) newRollbackGates() rollbackGates {
+	return rollbackGates{tolerateStalled(m.Roll, func(r rolling.Roll) fleet.Gates { return r }), m}
+}
+
+// Healthy finishes the change and deletes the KRaft metadata from the brokers' disks, because a later migration
+// would otherwise make them look for controllers that no longer exist.
+func (r rollbackGates) Healthy(ctx context.Context) error {
+	if err := r.migration.Roll.Finish(ctx); err != nil {
+		return err
 	}
-	return g
+	return r.migration.forget(ctx)
 }

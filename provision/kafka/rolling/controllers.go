@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"weir/provision/address"
-	"weir/provision/fleet"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/storage"
@@ -38,15 +37,12 @@ func (r Restarts) MaxFetchAge(machine string) time.Duration {
 // NewControllers returns the health gates for the controllers in r.
 func NewControllers(r Roll) Controllers { return Controllers{r, Restarts{}} }
 
-// Guard returns the checks and actions for a change to the controllers.
-func (c Controllers) Guard() fleet.Guard {
-	return fleet.Guard{
-		Order: c.Order, Mend: c.RepairQuorum, Before: c.CanStop, Release: c.Release, Admit: c.Admit, Prepare: c.Prepare, Healthy: c.Healthy,
-		Conditions: rollout.Conditions{
-			Before:  "the other caught-up voters form a majority",
-			After:   "the controller is a voter and has caught up with the quorum leader",
-			Healthy: "the voters match the declared controllers and have caught up with the quorum leader",
-		},
+// Conditions describes what the gates wait for.
+func (c Controllers) Conditions() rollout.Conditions {
+	return rollout.Conditions{
+		Before:  "the other caught-up voters form a majority",
+		After:   "the controller is a voter and has caught up with the quorum leader",
+		Healthy: "the voters match the declared controllers and have caught up with the quorum leader",
 	}
 }
 
@@ -73,8 +69,8 @@ func (c Controllers) arrange(v cluster.View, pending []string) []rollout.Turn {
 	})
 }
 
-// RepairQuorum removes unresponsive controllers that are leaving from the quorum.
-func (c Controllers) RepairQuorum(ctx context.Context) error {
+// Repair removes unresponsive controllers that are leaving from the quorum.
+func (c Controllers) Repair(ctx context.Context) error {
 	v, err := c.Admin.View(ctx)
 	if err != nil {
 		return err
@@ -108,6 +104,9 @@ func (c Controllers) Release(ctx context.Context, machine string) error {
 	}
 	return c.resign(ctx, v, machine)
 }
+
+// CheckRejoined returns nil, because the brokers' check does not apply. Admit waits for the controller.
+func (c Controllers) CheckRejoined(context.Context, string) error { return nil }
 
 // Admit returns nil once the machine's controller is a caught-up voter. It adds the controller to the quorum if
 // necessary.

@@ -51,32 +51,15 @@ func NewDedicated(s kafka.Spec, r Roll, leaving map[string]Leaver) Dedicated {
 	return Dedicated{Roll: r, Quorum: NewControllers(quorum), formats: formats, stay: s.ControllerAddresses()}
 }
 
-// Guard returns the checks and actions for a change to the brokers and controllers.
-func (s Dedicated) Guard() fleet.Guard {
-	b, c := s.Roll.Guard(), s.Quorum.Guard()
-	g := b
-	g.MayStart, g.Order, g.Prepare, g.Joined, g.Healthy = s.MayStart, s.Order, s.Prepare, s.Joined, s.Healthy
-	g.Mend = func(ctx context.Context) error { return errors.Join(b.Mend(ctx), c.Mend(ctx)) }
-	g.Before, g.Release = s.CanStop, s.Release
-	// Wait for the controller first, because the broker may depend on it.
-	g.After = func(ctx context.Context, machine string) error {
-		if s.Quorum.has(machine) {
-			if err := c.IsBack(ctx, machine); err != nil {
-				return err
-			}
-		}
-		if _, hasBroker := s.ID(machine); !hasBroker {
-			return nil
-		}
-		return b.After(ctx, machine)
-	}
-	g.Admit = nil
-	g.Conditions = rollout.Conditions{
-		Before:  b.Conditions.Before + "; " + c.Conditions.Before,
-		After:   b.Conditions.After + "; " + c.Conditions.After,
-		Healthy: b.Conditions.Healthy + "; " + c.Conditions.Healthy,
-	}
-	return g
+// Conditions describes what the gates of the brokers and the controllers wait for.
+func (s Dedicated) Conditions() rollout.Conditions {
+	b, c := s.Roll.Conditions(), s.Quorum.Conditions()
+	return rollout.Conditions{Before: b.Before + "; " + c.Before, After: b.After + "; " + c.After, Healthy: b.Healthy + "; " + c.Healthy}
+}
+
+// Repair runs the repairs of both the brokers and the controllers.
+func (s Dedicated) Repair(ctx context.Context) error {
+	return errors.Join(s.Roll.Repair(ctx), s.Quorum.Repair(ctx))
 }
 
 // Order restarts the controller-only machines first, with the quorum leader last among them, and then the
@@ -144,6 +127,23 @@ func (s Dedicated) Release(ctx context.Context, machine string) error {
 	}
 	return s.Prepare(ctx, []string{machine}) // the machine may restart with a different disk
 }
+
+// CheckRejoined returns nil once the machine's servers are back. It waits for the controller first, because the
+// broker may depend on it.
+func (s Dedicated) CheckRejoined(ctx context.Context, machine string) error {
+	if s.Quorum.has(machine) {
+		if err := fleet.IsBack(ctx, s.Quorum, machine); err != nil {
+			return err
+		}
+	}
+	if _, hasBroker := s.ID(machine); !hasBroker {
+		return nil
+	}
+	return s.Roll.CheckRejoined(ctx, machine)
+}
+
+// Admit does nothing, because CheckRejoined has already admitted the controller, and brokers are not voters.
+func (s Dedicated) Admit(context.Context, string) error { return nil }
 
 // Joined adds new controllers to the quorum before others leave it.
 func (s Dedicated) Joined(ctx context.Context) error {

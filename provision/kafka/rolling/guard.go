@@ -11,37 +11,26 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/cenkalti/backoff/v5"
 
-	"weir/provision/fleet"
 	"weir/provision/health"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/rollout"
 )
 
-// Guard returns the checks and actions for a change to the brokers. The final step of a change replaces Healthy
-// with Finish.
-func (r Roll) Guard() fleet.Guard {
-	g := fleet.Guard{
-		MayLeave: r.MayLeave, MayStart: r.MayStart, BeforeFirst: r.HoldMinISR,
-		Order: r.Order, Mend: r.RepairQuorum, Before: r.CanStop, Release: r.Release, After: r.CheckRejoined, Admit: r.Admit,
-		Prepare: r.Prepare, Joined: r.Joined, Healthy: r.Healthy,
-		Conditions: rollout.Conditions{
-			Before:  "no partition is under-replicated",
-			After:   "the broker is registered, responsive and back in the ISR of all its partitions",
-			Healthy: "the registered brokers match the declared ones and no partition is under-replicated",
-		},
+// Conditions describes what the gates wait for.
+func (r Roll) Conditions() rollout.Conditions {
+	return rollout.Conditions{
+		Before:  "no partition is under-replicated",
+		After:   "the broker is registered, responsive and back in the ISR of all its partitions",
+		Healthy: "the registered brokers match the declared ones and no partition is under-replicated",
 	}
-	if r.partial {
-		g.MayStart, g.Healthy = r.mayStartPartial, r.finishPartial
-	}
-	return g
 }
 
-// HoldMinISR keeps topics writable during a rolling restart that also changes min.insync.replicas. A lower
+// BeforeFirst keeps topics writable during a rolling restart that also changes min.insync.replicas. A lower
 // value is applied to the running brokers before the first restart. A higher value is applied by Finish after
 // the last restart; until then, each broker's current value is pinned, because it would otherwise read the new
 // one at startup. An unresponsive broker does not block the change, which may be what repairs it.
-func (r Roll) HoldMinISR(ctx context.Context) error {
+func (r Roll) BeforeFirst(ctx context.Context) error {
 	for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
 		id := r.Brokers[machine]
 		want, err := strconv.Atoi(r.Dynamic[id][kafka.MinISRKey])
@@ -64,10 +53,10 @@ func (r Roll) HoldMinISR(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// RepairQuorum adds controllers back to the quorum after their disks were replaced, including those that were
+// Repair adds controllers back to the quorum after their disks were replaced, including those that were
 // down when the change began. It also removes unresponsive controllers that are leaving, because they count
 // toward the majority that every broker restart requires.
-func (r Roll) RepairQuorum(ctx context.Context) error {
+func (r Roll) Repair(ctx context.Context) error {
 	v, err := r.viewAndElect(ctx)
 	if err != nil {
 		return err

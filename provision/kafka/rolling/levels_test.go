@@ -94,3 +94,10 @@ func TestRaises_NotInSameRunAsSoftwareUpgrade(t *testing.T) {
 		}
 	}
 }
+
+func TestLevelSteps_MarkedIrreversible(t *testing.T) {
+	steps := LevelSteps([]kafka.Level{{Feature: "metadata.version", Is: 21, Can: 33}})
+	if len(steps) != 1 || steps[0].String() != "change feature level metadata.version (from 21 to 33, irreversible)" {
+		t.Errorf("got %v", steps)
+	}
+}

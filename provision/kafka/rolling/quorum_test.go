@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"weir/provision/broker"
+	"weir/provision/fleet"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/kafka/storage"
 )
@@ -38,8 +39,8 @@ func TestVoterChanges_UsesCurrentDirectoryID(t *testing.T) {
 // A lost controller cannot leave the quorum by itself, and the others must be able to restart without it.
 func TestGuard_LostControllerThatLeavesDoesNotBlockRestart(t *testing.T) {
 	for name, gate := range map[string]func(Roll) error{
-		"brokers":               func(r Roll) error { return r.Guard().MayStop(t.Context(), "m1") },
-		"dedicated controllers": func(r Roll) error { return NewControllers(r).Guard().MayStop(t.Context(), "m1") },
+		"brokers":               func(r Roll) error { return fleet.MayStop(t.Context(), r, "m1") },
+		"dedicated controllers": func(r Roll) error { return fleet.MayStop(t.Context(), NewControllers(r), "m1") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, removed := kafkatest.Quorum(t, 3, 1, 2, 3)
@@ -66,7 +67,7 @@ func TestGuard_RemovesOneOfTwoVotersBeforeReplacement(t *testing.T) {
 	for _, c := range []struct{ voters, removed []int32 }{{[]int32{1, 2}, []int32{1}}, {[]int32{1, 2, 3}, nil}} {
 		a, removed := kafkatest.Quorum(t, none, c.voters...)
 		r := Roll{Admin: a, Brokers: map[string]int32{"m2": 2, "m4": 1}, Leaving: map[string]Leaver{"m1": {ID: 1, Replaced: true}}}
-		if err := r.Guard().MayStop(t.Context(), "m1"); err != nil || !slices.Equal(*removed, c.removed) {
+		if err := fleet.MayStop(t.Context(), r, "m1"); err != nil || !slices.Equal(*removed, c.removed) {
 			t.Errorf("of %v: got %v, and that %v lost their votes; want %v", c.voters, err, *removed, c.removed)
 		}
 	}

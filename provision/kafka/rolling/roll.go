@@ -24,7 +24,8 @@ import (
 	"weir/provision/rollout"
 )
 
-// Roll provides the health gates and the restart order for changing brokers one at a time.
+// Roll provides the [fleet.Gates] for changing brokers one at a time. The final step of a change replaces Healthy
+// with Finish.
 type Roll struct {
 	Admin *cluster.Admin
 	// Brokers maps the machine names of all declared brokers to their IDs.

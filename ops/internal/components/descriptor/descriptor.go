@@ -44,7 +44,7 @@ type Restart struct {
 type Group struct {
 	Services []string
 	// Guard returns the gates. The session's cluster must have the component.
-	Guard func(*connection.Session) fleet.Guard
+	Guard func(*connection.Session) fleet.Restarter
 }
 
 // Services returns the names of all services in restart order.

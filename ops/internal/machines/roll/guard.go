@@ -43,19 +43,12 @@ func NewBrokers(s *connection.Session, allowUnderReplicated bool, warn func(mach
 	return &Brokers{gates, s}, nil
 }
 
-// Guard returns the standard broker guard, extended with the gates for a rolling restart.
-func (b *Brokers) Guard() fleet.Guard {
-	g := b.Roll.Guard()
-	g.Before, g.Healthy = b.Before, b.Healthy
-	return g
-}
-
 // Close closes the admin connections.
 func (b *Brokers) Close() error { return b.Admin.Close() }
 
-// Before extends the standard gate. It also waits for reassignments to finish, because they copy data from the
+// CanStop extends the standard gate. It also waits for reassignments to finish, because they copy data from the
 // brokers, and for the broker to finish log recovery, which a restart would begin again.
-func (b *Brokers) Before(ctx context.Context, machine string) error {
+func (b *Brokers) CanStop(ctx context.Context, machine string) error {
 	if err := b.Settled(ctx); err != nil {
 		return err
 	}
@@ -112,29 +105,36 @@ func Members(s *connection.Session) zookeeper.Ensemble {
 	return e
 }
 
-// failFast returns a guard that stops waiting as soon as a restarted server has failed for good. Otherwise, the
-// gate would report only that the server is missing until it timed out.
-func failFast(g fleet.Guard, s *connection.Session, unit string) fleet.Guard {
-	after := g.IsBack
-	g.Admit = nil
-	g.After = func(ctx context.Context, machine string) error {
-		err := after(ctx, machine)
-		if err == nil {
-			return nil
-		}
-		if p, inspectErr := Inspect(ctx, s, machine, unit); inspectErr == nil {
-			if why := p.FailureReason(); why != "" {
-				return backoff.Permanent(fmt.Errorf("the server failed to start: %s", why))
-			}
-		}
-		return err
+// failFast stops waiting as soon as a restarted server has failed for good. Otherwise, the gate would report only
+// that the server is missing until it timed out.
+type failFast struct {
+	fleet.Restarter
+	session *connection.Session
+	unit    string
+}
+
+func (f failFast) CheckRejoined(ctx context.Context, machine string) error {
+	return f.diagnose(ctx, machine, f.Restarter.CheckRejoined(ctx, machine))
+}
+
+func (f failFast) Admit(ctx context.Context, machine string) error {
+	return f.diagnose(ctx, machine, f.Restarter.Admit(ctx, machine))
+}
+
+// diagnose replaces a gate's error with a permanent one if the machine's server has failed.
+func (f failFast) diagnose(ctx context.Context, machine string, gateErr error) error {
+	if gateErr == nil {
+		return nil
 	}
-	return g
+	if p, err := Inspect(ctx, f.session, machine, f.unit); err == nil && p.FailureReason() != "" {
+		return backoff.Permanent(fmt.Errorf("the server failed to start: %s", p.FailureReason()))
+	}
+	return gateErr
 }
 
 // order returns the guard's current restart order. If that cannot be determined, it returns the machines in
 // name order along with the error.
-func order(ctx context.Context, g fleet.Guard, pending []string) ([]rollout.Turn, error) {
+func order(ctx context.Context, g fleet.Restarter, pending []string) ([]rollout.Turn, error) {
 	turns, err := g.Order(ctx, pending)
 	if err != nil {
 		turns = nil

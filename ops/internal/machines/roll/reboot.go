@@ -77,18 +77,20 @@ type reboots struct {
 	chosen  []string
 	// servers holds the gates of each component, with the brokers last.
 	servers []componentGuard
+
+	fleet.NoHandover // CanStop and CheckRejoined include each component's handover
 }
 
 // componentGuard is a component's guard and the machines that run its servers.
 type componentGuard struct {
-	fleet.Guard
+	fleet.Restarter
 	component string
 	machines  []string
 }
 
 func guardReboots(s *connection.Session, brokers *Brokers, chosen []string) reboots {
 	r := reboots{session: s, chosen: chosen}
-	add := func(component string, g fleet.Guard, machines ...string) {
+	add := func(component string, g fleet.Restarter, machines ...string) {
 		r.servers = append(r.servers, componentGuard{g, component, machines})
 	}
 	c := s.Cluster
@@ -105,13 +107,13 @@ func guardReboots(s *connection.Session, brokers *Brokers, chosen []string) rebo
 		}
 	}
 	if c.ZooKeeper != nil {
-		add(ZooKeeper, Members(s).Guard(), members(s, ZooKeeper)...)
+		add(ZooKeeper, Members(s), members(s, ZooKeeper)...)
 	}
 	if brokers != nil {
 		if controllers, separate := s.Controllers(brokers.Admin); separate {
-			add(Controllers, controllers.Guard(), members(s, Controllers)...)
+			add(Controllers, controllers, members(s, Controllers)...)
 		}
-		add(Kafka, brokers.Guard(), members(s, Kafka)...)
+		add(Kafka, brokers, members(s, Kafka)...)
 	}
 	return r
 }
@@ -121,16 +123,11 @@ func (r reboots) on(machine string) []componentGuard {
 	return slices.DeleteFunc(slices.Clone(r.servers), func(s componentGuard) bool { return !slices.Contains(s.machines, machine) })
 }
 
-// Guard returns a guard that combines the gates of all servers on a machine.
-func (r reboots) Guard() fleet.Guard {
-	return fleet.Guard{Order: r.Order, Before: r.Before, After: r.After, Healthy: r.Healthy, Conditions: r.conditions()}
-}
-
-// conditions combines the gate descriptions of all components.
-func (r reboots) conditions() rollout.Conditions {
+// Conditions combines the gate descriptions of all components.
+func (r reboots) Conditions() rollout.Conditions {
 	var before, after, healthy []string
 	for _, s := range r.servers {
-		c := s.Conditions
+		c := s.Conditions()
 		before, after, healthy = append(before, c.Before), append(after, c.After), append(healthy, c.Healthy)
 	}
 	join := func(all []string) string { return strings.Join(slices.Compact(all), "; ") }
@@ -174,23 +171,23 @@ func (r reboots) Order(ctx context.Context, pending []string) ([]rollout.Turn, e
 	return append(first, turns...), nil
 }
 
-// Before returns nil once the cluster can tolerate stopping all servers on the machine.
-func (r reboots) Before(ctx context.Context, machine string) error {
+// CanStop returns nil once the cluster can tolerate stopping all servers on the machine.
+func (r reboots) CanStop(ctx context.Context, machine string) error {
 	for _, s := range r.on(machine) {
-		if err := s.MayStop(ctx, machine); err != nil {
+		if err := fleet.MayStop(ctx, s, machine); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// After returns nil once all services on the machine are running and its servers have rejoined the cluster.
-func (r reboots) After(ctx context.Context, machine string) error {
+// CheckRejoined returns nil once all services on the machine are running and its servers have rejoined the cluster.
+func (r reboots) CheckRejoined(ctx context.Context, machine string) error {
 	if err := r.servicesRunning(ctx, machine); err != nil {
 		return err
 	}
 	for _, s := range r.on(machine) {
-		if err := s.IsBack(ctx, machine); err != nil {
+		if err := fleet.IsBack(ctx, s, machine); err != nil {
 			return err
 		}
 	}

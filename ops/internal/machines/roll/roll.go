@@ -63,7 +63,7 @@ type Part struct {
 	// Hindrance explains why the rolling restart cannot start now.
 	Hindrance string `json:"hindrance,omitempty"`
 
-	guard fleet.Guard
+	guard fleet.Restarter
 	began runlog.Roll
 	// locked lists the machines to lock against other runs for the duration.
 	locked []string
@@ -155,23 +155,23 @@ func Prepare(ctx context.Context, s *connection.Session, brokers *Brokers, o Opt
 		all := members(s, component)
 		switch component {
 		case Machines:
-			part.guard = guardReboots(s, brokers, wanted[component]).Guard()
+			part.guard = guardReboots(s, brokers, wanted[component])
 		case Kafka:
-			part.Unit, part.guard = s.Cluster.Kafka.Unit, brokers.Guard()
+			part.Unit, part.guard = s.Cluster.Kafka.Unit, brokers
 		case Controllers:
 			gates, _ := s.Controllers(brokers.Admin)
-			part.Unit, part.guard = s.Cluster.Kafka.Controllers.Unit, gates.Guard()
+			part.Unit, part.guard = s.Cluster.Kafka.Controllers.Unit, gates
 		case ZooKeeper:
-			part.Unit, part.guard = s.Cluster.ZooKeeper.Unit, Members(s).Guard()
+			part.Unit, part.guard = s.Cluster.ZooKeeper.Unit, Members(s)
 		default:
 			_, part.Unit = servers(s, component)
 			group, _, _ := groupOf(component)
 			part.guard = group.Guard(s)
 		}
 		if part.Unit != "" {
-			part.guard = failFast(part.guard, s, part.Unit)
+			part.guard = failFast{part.guard, s, part.Unit}
 		}
-		part.Gates = part.guard.Conditions
+		part.Gates = part.guard.Conditions()
 		if err := p.inspect(ctx, s, &part, all, o, earlier, now); err != nil {
 			return p, err
 		}

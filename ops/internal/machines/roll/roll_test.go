@@ -269,16 +269,21 @@ func TestChoose_Reboot(t *testing.T) {
 	}
 }
 
-// inOrder returns a guard with a fixed restart order. The machines in down are marked to go first.
-func inOrder(order []string, down ...string) fleet.Guard {
-	return fleet.Guard{Order: func(_ context.Context, pending []string) (turns []rollout.Turn, err error) {
-		for _, m := range order {
-			if slices.Contains(pending, m) {
-				turns = append(turns, rollout.Turn{Machine: m, First: slices.Contains(down, m)})
-			}
+// fixedOrder is a guard with a fixed restart order. The machines in down are marked to go first.
+type fixedOrder struct {
+	fleet.Restarter
+	order, down []string
+}
+
+func inOrder(order []string, down ...string) fixedOrder { return fixedOrder{order: order, down: down} }
+
+func (f fixedOrder) Order(_ context.Context, pending []string) (turns []rollout.Turn, err error) {
+	for _, m := range f.order {
+		if slices.Contains(pending, m) {
+			turns = append(turns, rollout.Turn{Machine: m, First: slices.Contains(f.down, m)})
 		}
-		return turns, nil
-	}}
+	}
+	return turns, nil
 }
 
 func TestReboots_FollowsBrokerOrder(t *testing.T) {

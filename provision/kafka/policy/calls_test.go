@@ -1,10 +1,9 @@
-package provider
+package policy
 
 import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"strings"
 	"testing"
 
@@ -16,6 +15,7 @@ import (
 	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
 	"weir/provision/machine"
+	"weir/testenv/golden"
 )
 
 // scenario is a change to a fake cluster.
@@ -84,26 +84,26 @@ func (c scenario) guard(t *testing.T) fleet.Guard {
 	}
 	listeners := encryption.Encryption{Spec: s}
 	if s.HasDedicated() {
-		return guardDedicated(rolling.NewDedicated(s, roll, nil), listeners)
+		return Dedicated(rolling.NewDedicated(s, roll, nil), listeners)
 	}
-	return guardCombined(roll, migration.NewMigration(s, roll), listeners)
+	return Combined(migration.NewMigration(s, roll), listeners)
 }
 
 // record calls every method of the guard, and then those of the gates of each step.
 func (c scenario) record(ctx context.Context, title string, g fleet.Guard) {
-	g, trace := kafkatest.Complete(g), &c.cluster.Trace
+	trace := &c.cluster.Trace
 	trace.Section(title)
-	trace.Returned("CheckConfirmed", g.Agreed(ctx))
+	trace.Returned("CheckConfirmed", g.CheckConfirmed(ctx))
 	trace.Returned("MayBeNew", g.MayBeNew())
 	trace.Returned("MayLeave", g.MayLeave(ctx, nil, c.restart))
-	final, err := g.Foretell(ctx, nil)
+	final, err := g.FinalSteps(ctx, nil)
 	trace.Returned("FinalSteps", err, final)
 	steps, err := g.Steps(ctx)
 	trace.Returned("Steps", err, len(steps))
 	trace.Step(ctx, g, c.start, c.restart)
 	for _, s := range steps {
 		if trace.Section("step: " + s.Text); s.Do == nil {
-			trace.Step(ctx, s.Guard, c.start, c.restart)
+			trace.Step(ctx, s.Gates, c.start, c.restart)
 		}
 	}
 }
@@ -122,7 +122,7 @@ func TestGuard_Calls(t *testing.T) {
 				c.cluster.Returned("Without", nil, deferred)
 				c.record(t.Context(), "without "+strings.Join(c.unreachable, ", "), partial)
 			}
-			compare(t, "testdata/calls/"+c.name+".golden", c.cluster.String())
+			golden.Compare(t, "calls/"+c.name, c.cluster.String())
 		})
 	}
 }
@@ -132,17 +132,4 @@ func restarting() machine.Plan {
 	const file = "/etc/weir/server.properties"
 	want := machine.State{Files: []machine.File{{Path: file, Content: "new"}}, Services: []machine.Service{{Unit: kafka.Unit, Watches: []string{file}}}}
 	return machine.Diff("m1", want, machine.Observed{Services: map[string]machine.ObservedService{kafka.Unit: {Load: "loaded", Active: "active", Sub: "running"}}})
-}
-
-// compare is like golden.File, whose -update flag conflicts with this package's.
-func compare(t *testing.T, path, got string) {
-	t.Helper()
-	if *update {
-		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if want, err := os.ReadFile(path); err != nil || got != string(want) {
-		t.Errorf("%s differs (%v); got:\n%s", path, err, got)
-	}
 }

@@ -1,0 +1,47 @@
+package migration
+
+import (
+	"context"
+
+	"weir/provision/fleet"
+	"weir/provision/kafka/rolling"
+	"weir/provision/rollout"
+)
+
+// toleratingStalled restarts stalled leaders first, even though their partitions are under-replicated, and does
+// not wait for replicas that a stalled leader keeps out of the ISR.
+type toleratingStalled struct {
+	fleet.Gates
+	roll rolling.Roll
+	// gatesFor builds the underlying gates for a Roll that ignores those replicas.
+	gatesFor func(rolling.Roll) fleet.Gates
+}
+
+func tolerateStalled(r rolling.Roll, gatesFor func(rolling.Roll) fleet.Gates) fleet.Gates {
+	return toleratingStalled{gatesFor(r), r, gatesFor}
+}
+
+func (t toleratingStalled) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {
+	r, err := t.roll.IgnoreStalled(ctx)
+	if err != nil {
+		return nil, err
+	}
+	turns, err := t.gatesFor(r).Order(ctx, pending)
+	return r.StalledFirst(turns), err
+}
+
+func (t toleratingStalled) CanStop(ctx context.Context, machine string) error {
+	r, err := t.roll.IgnoreStalled(ctx)
+	if err != nil {
+		return err
+	}
+	return t.gatesFor(r).CanStop(ctx, machine)
+}
+
+func (t toleratingStalled) CheckRejoined(ctx context.Context, machine string) error {
+	r, err := t.roll.IgnoreStalled(ctx)
+	if err != nil {
+		return err
+	}
+	return t.gatesFor(r).CheckRejoined(ctx, machine)
+}

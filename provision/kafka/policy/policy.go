@@ -1,0 +1,96 @@
+// Package policy assembles the guard for a change to a Kafka cluster from the gates of packages rolling, migration
+// and encryption, and decides which changes can proceed while machines are unreachable.
+//
+// This package is not part of weir's public API.
+package policy
+
+import (
+	"context"
+	"errors"
+
+	"weir/provision/fleet"
+	"weir/provision/kafka/encryption"
+	"weir/provision/kafka/migration"
+	"weir/provision/kafka/rolling"
+	"weir/provision/machine"
+	"weir/provision/rollout"
+)
+
+// Combined returns the guard for a cluster in combined mode or ZooKeeper mode. It sets the gates of listeners.
+func Combined(migrator migration.Migration, listeners encryption.Encryption) fleet.Guard {
+	return combined{migrator.Roll, migrator, listeners}
+}
+
+// combined extends the brokers' gates with the migration to KRaft and with changes to the listeners.
+type combined struct {
+	rolling.Roll
+	migrator  migration.Migration
+	listeners encryption.Encryption
+}
+
+func (g combined) CheckConfirmed(ctx context.Context) error { return g.migrator.CheckConfirmed(ctx) }
+
+func (g combined) MayBeNew() error { return g.migrator.MayBeNew() }
+
+func (g combined) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {
+	return g.migrator.Order(ctx, pending)
+}
+
+func (g combined) MayStart(ctx context.Context, starts []rollout.Start) ([]string, error) {
+	if err := g.migrator.MayBegin(ctx, starts); err != nil {
+		return nil, err
+	}
+	return g.Roll.MayStart(ctx, starts)
+}
+
+func (g combined) Healthy(ctx context.Context) error {
+	if err := g.migrator.Tidy(ctx); err != nil {
+		return err
+	}
+	return g.Finish(ctx)
+}
+
+// Steps returns the steps of a migration or, if there are none, those of a change to the listeners.
+func (g combined) Steps(ctx context.Context) ([]fleet.Step, error) {
+	steps, err := g.migrator.Steps(ctx)
+	if len(steps) > 0 || err != nil {
+		return steps, err
+	}
+	listeners := g.listeners
+	listeners.Roll, listeners.Part, listeners.Whole = g.Roll, g.Roll, g
+	return listeners.Steps(ctx)
+}
+
+// Without defers the brokers that cannot be restarted safely now.
+func (g combined) Without(ctx context.Context, unreachable []string, plans map[string]machine.Plan) (fleet.Guard, map[string]error) {
+	deferred := deferUnsafe(ctx, g, plans, func(name string, p machine.Plan) error { return g.CanStopNow(ctx, name, p.Interrupts()) })
+	return skip(g.Roll, unreachable, deferred), deferred
+}
+
+// Dedicated returns the guard for a cluster with dedicated controllers. It sets the gates of listeners.
+func Dedicated(gates rolling.Dedicated, listeners encryption.Encryption) fleet.Guard {
+	listeners.Roll, listeners.Part, listeners.Whole = gates.Roll, gates, gates
+	return dedicated{gates, listeners}
+}
+
+// dedicated extends the gates of the brokers and controllers with changes to the listeners.
+type dedicated struct {
+	rolling.Dedicated
+	listeners encryption.Encryption
+}
+
+// CheckConfirmed returns nil, because only a migration needs confirmation.
+func (dedicated) CheckConfirmed(context.Context) error { return nil }
+
+// MayBeNew returns nil, because only a migration needs an existing cluster.
+func (dedicated) MayBeNew() error { return nil }
+
+func (g dedicated) Steps(ctx context.Context) ([]fleet.Step, error) { return g.listeners.Steps(ctx) }
+
+var errNeedsAll = errors.New("dedicated controllers and brokers can only be restarted while all machines are reachable")
+
+// Without defers every restart, because a machine may run a broker, a controller or both.
+func (g dedicated) Without(ctx context.Context, unreachable []string, plans map[string]machine.Plan) (fleet.Guard, map[string]error) {
+	deferred := deferUnsafe(ctx, g, plans, func(string, machine.Plan) error { return errNeedsAll })
+	return skip(g.Roll, unreachable, deferred), deferred
+}

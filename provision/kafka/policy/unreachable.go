@@ -1,0 +1,61 @@
+package policy
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"weir/provision/fleet"
+	"weir/provision/kafka/rolling"
+	"weir/provision/machine"
+)
+
+// errMultiStep prevents changes to the listeners, CA or metadata mode while a machine is down.
+var errMultiStep = errors.New("the change has several steps and requires all machines to be reachable")
+
+// deferUnsafe returns the reason for each planned machine that must not change while another is unreachable. If
+// the change takes several steps, that is all of them. Otherwise check decides for each machine that would
+// start or stop a service.
+func deferUnsafe(ctx context.Context, g fleet.Planner, plans map[string]machine.Plan, check func(string, machine.Plan) error) map[string]error {
+	deferred := map[string]error{}
+	if len(plans) == 0 {
+		return deferred
+	}
+	steps, err := g.Steps(ctx)
+	if err == nil && len(steps) > 0 {
+		err = errMultiStep
+	}
+	for name, p := range plans {
+		why := err
+		if why == nil && (p.Interrupts() || p.Starts()) {
+			why = check(name, p)
+		}
+		if why != nil {
+			deferred[name] = why
+		}
+	}
+	return deferred
+}
+
+// skip returns the guard for a change that skips unreachable machines and the machines deferred because of them.
+func skip(roll rolling.Roll, unreachable []string, deferred map[string]error) fleet.Guard {
+	return skipping{roll.Excluding(append(slices.Collect(maps.Keys(deferred)), unreachable...))}
+}
+
+// skipping is the guard for the machines that remain after [deferUnsafe].
+type skipping struct{ rolling.Partial }
+
+// CheckConfirmed returns nil, because the guard for the whole change has already checked it.
+func (skipping) CheckConfirmed(context.Context) error { return nil }
+
+// MayBeNew returns nil, because machines are skipped only in an existing cluster.
+func (skipping) MayBeNew() error { return nil }
+
+// Steps returns no steps, because a change with several steps defers every machine.
+func (skipping) Steps(context.Context) ([]fleet.Step, error) { return nil, nil }
+
+// Without defers all changes if further machines are unreachable.
+func (skipping) Without(ctx context.Context, unreachable []string, plans map[string]machine.Plan) (fleet.Guard, map[string]error) {
+	return fleet.DefaultPlanner{}.Without(ctx, unreachable, plans)
+}

@@ -1,0 +1,74 @@
+package rolling
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"weir/provision/kafka"
+	"weir/provision/machine"
+)
+
+// FinalSteps predicts the dynamic updates that are applied to the running brokers at the end of a change.
+func (r Roll) FinalSteps(ctx context.Context, restarted []string) (map[string][]machine.Step, error) {
+	outdated, err := r.Outdated(ctx, restarted)
+	all := map[string][]machine.Step{}
+	for name, settings := range outdated {
+		all[name] = SettingSteps(settings)
+	}
+	if err != nil {
+		return all, err
+	}
+	obsolete, err := r.StaleOverrides(ctx)
+	for name, settings := range obsolete {
+		all[name] = append(all[name], WithdrawalSteps(settings)...)
+	}
+	if err != nil {
+		return all, err
+	}
+	if len(restarted) > 0 {
+		if err := r.CheckQuorumConversion(ctx); err != nil {
+			return all, err
+		}
+	}
+	levels, err := r.Raises(ctx)
+	if len(levels) > 0 {
+		all[""] = LevelSteps(levels)
+	}
+	return all, err
+}
+
+// SettingSteps returns the steps that set dynamic configs on a running broker.
+func SettingSteps(settings map[string]string) []machine.Step {
+	var all []machine.Step
+	for _, k := range slices.Sorted(maps.Keys(settings)) {
+		all = append(all, machine.Step{
+			Phase: machine.Finish, Action: machine.Change, Kind: "setting", Target: k, Detail: "to " + settings[k] + ", without a restart",
+		})
+	}
+	return all
+}
+
+// WithdrawalSteps returns the steps that delete dynamic configs from a running broker.
+func WithdrawalSteps(settings []string) []machine.Step {
+	var all []machine.Step
+	for _, k := range settings {
+		all = append(all, machine.Step{
+			Phase: machine.Finish, Action: machine.Remove, Kind: "setting", Target: k, Detail: "dynamic config on the running broker",
+		})
+	}
+	return all
+}
+
+// LevelSteps returns the steps that raise feature levels.
+func LevelSteps(levels []kafka.Level) []machine.Step {
+	var all []machine.Step
+	for _, l := range levels {
+		all = append(all, machine.Step{
+			Phase: machine.Finish, Action: machine.Change, Kind: "feature level", Target: l.Feature,
+			Detail: fmt.Sprintf("from %d to %d, irreversible", l.Is, l.Can),
+		})
+	}
+	return all
+}
