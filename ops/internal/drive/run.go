@@ -179,7 +179,7 @@ func (s *Stack) engine(salt string) engine.Stack {
 	p := s.Project
 	return engine.Stack{
 		Name: s.Name, Project: p.file(), File: p.StackFile(s.Name), State: s.Place.StateFile(), History: s.Place.HistoryDir(), Backups: s.Place.BackupDir(),
-		Keys: p.keys(), Salt: salt, Program: s.program, Grace: interruptGrace,
+		Keys: s.keys(), Salt: salt, Program: s.program, Grace: interruptGrace,
 	}
 }
 

@@ -69,7 +69,7 @@ func (s *Stack) copyWithSecret(ctx context.Context, salt, key, value string) ([]
 
 // encryptInto encrypts a value and stores it in a stack file.
 func (s *Stack) encryptInto(ctx context.Context, file, salt, key, value string) error {
-	k, err := s.Project.keys().Of(salt)
+	k, err := s.keys().Of(salt)
 	if err != nil {
 		return err
 	}
@@ -98,7 +98,7 @@ func (s *Stack) Secrets(ctx context.Context) (map[string]string, error) {
 	if err != nil || !file.Config.HasSecureValue() {
 		return nil, err
 	}
-	key, err := s.Project.keys().Of(file.EncryptionSalt)
+	key, err := s.keys().Of(file.EncryptionSalt)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("cannot decrypt the secrets of stack %s: %s does not exist; copy it from the host where the secrets were set", s.Name, s.Project.PassphraseFile())
 	}
@@ -221,13 +221,13 @@ func (p Project) Salt(ctx context.Context, stack string) (string, error) {
 	if p.placeAt(p.BackendURL(stack), stack, nil).OnlyCLI() {
 		return "", nil
 	}
-	return p.salt(ctx, stack)
+	return p.salt(ctx, stack, p.keys())
 }
 
 // salt returns the salt in the stack's state, or generates a new one. If the stack file and the state had
 // different salts, the engine would derive two keys at every start, at a second each. It returns "" if an
 // external secrets provider is used.
-func (p Project) salt(ctx context.Context, stack string) (string, error) {
+func (p Project) salt(ctx context.Context, stack string, keys engine.Keys) (string, error) {
 	known, err := state.Read(p.StateFile(stack))
 	secrets := known.Secrets
 	switch {
@@ -242,7 +242,7 @@ func (p Project) salt(ctx context.Context, stack string) (string, error) {
 	if err := os.MkdirAll(string(p.Runs(stack)), 0o700); err != nil { // marks the stack as created on this host
 		return "", err
 	}
-	return p.keys().New()
+	return keys.New()
 }
 
 // ensureSalt returns the salt for new secrets, and adds it to the stack file if it is missing. Leaving that to
@@ -252,7 +252,7 @@ func (s *Stack) ensureSalt(ctx context.Context, readOnly bool) (string, error) {
 	if file.EncryptionSalt != "" || file.SecretsProvider != "" || err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return file.EncryptionSalt, nil // the engine reports an unreadable stack file
 	}
-	salt, err := s.Project.salt(ctx, s.Name)
+	salt, err := s.Project.salt(ctx, s.Name, s.keys())
 	if err != nil || salt == "" || readOnly || errors.Is(err, fs.ErrNotExist) {
 		return salt, err
 	}
@@ -280,3 +280,8 @@ func (p Project) usesExternalSecrets(stack string) bool {
 
 // keys returns the key source for the project's secrets.
 func (p Project) keys() engine.Keys { return engine.Keys{File: p.PassphraseFile()} }
+
+// keys is like [Project.keys], but reuses the key of a salt that was generated through this handle.
+func (s *Stack) keys() engine.Keys {
+	return engine.Keys{File: s.Project.PassphraseFile(), Generated: s.generatedKeys}
+}

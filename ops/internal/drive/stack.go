@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"sync"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
@@ -43,6 +44,8 @@ type Stack struct {
 	cli     *cli.CLI
 	// planned is the content of the state file at the last Plan. It is nil before a Plan and after an Up.
 	planned *[]byte
+	// generatedKeys is shared by all copies of the handle; see [engine.Keys].
+	generatedKeys *sync.Map
 }
 
 // With returns a copy of the stack with the given changes applied to its options.
@@ -95,7 +98,10 @@ func known(p Project, name string, program pulumi.RunFunc, notify func(string)) 
 		}
 	}
 	url := p.BackendURL(name)
-	return &Stack{Project: p, Name: name, program: program, notify: notify, Place: p.placeAt(url, name, notify), cli: p.cli(url, notify), planned: new([]byte)}, nil
+	return &Stack{
+		Project: p, Name: name, program: program, notify: notify, Place: p.placeAt(url, name, notify), cli: p.cli(url, notify),
+		planned: new([]byte), generatedKeys: new(sync.Map),
+	}, nil
 }
 
 // Exists reports whether the stack has a state file, even a corrupt one.

@@ -14,6 +14,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/pulumi/pulumi/pkg/v3/display"
@@ -188,7 +189,12 @@ func metadata(m engine.StepEventMetadata) apitype.StepEventMetadata {
 }
 
 // Keys derives encryption keys from the passphrase in File.
-type Keys struct{ File string }
+type Keys struct {
+	File string
+	// Generated, if not nil, holds the secrets managers that New created, by passphrase and salt. Pulumi caches
+	// only the keys that it derives from an existing salt.
+	Generated *sync.Map
+}
 
 // Of returns the secrets manager for a salt from a stack file or state. Deriving the key takes a second, but
 // happens only once per process.
@@ -197,11 +203,20 @@ func (k Keys) Of(salt string) (secrets.Manager, error) {
 	if err != nil {
 		return nil, err
 	}
-	key, err := passphrase.GetPassphraseSecretsManager(strings.TrimSpace(string(text)), salt)
+	key, err := k.derive(strings.TrimSpace(string(text)), salt)
 	if err != nil {
 		return nil, err
 	}
 	return stack.NewBatchingCachingSecretsManager(key), nil // unchanged secrets keep their ciphertext
+}
+
+func (k Keys) derive(phrase, salt string) (secrets.Manager, error) {
+	if k.Generated != nil {
+		if key, ok := k.Generated.Load([2]string{phrase, salt}); ok {
+			return key.(secrets.Manager), nil
+		}
+	}
+	return passphrase.GetPassphraseSecretsManager(phrase, salt)
 }
 
 // New generates a new salt.
@@ -210,7 +225,11 @@ func (k Keys) New() (salt string, err error) {
 	if err != nil {
 		return "", err
 	}
-	salt, _, err = passphrase.NewPassphraseSecretsManager(strings.TrimSpace(string(text)))
+	phrase := strings.TrimSpace(string(text))
+	salt, key, err := passphrase.NewPassphraseSecretsManager(phrase)
+	if err == nil && k.Generated != nil {
+		k.Generated.Store([2]string{phrase, salt}, key)
+	}
 	return salt, err
 }
 

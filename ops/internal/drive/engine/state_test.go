@@ -78,7 +78,7 @@ func emptyStack(t *testing.T) Stack {
 	s := Stack{
 		Name: "demo", Project: file("Pulumi.yaml", "name: weir\nruntime: go\n"), File: file("Pulumi.demo.yaml", "config: {}\n"),
 		State:   file("demo.json", `{"version": 3, "checkpoint": {"stack": "organization/weir/demo"}}`),
-		History: filepath.Join(dir, "history"), Backups: filepath.Join(dir, "backups"), Keys: Keys{file("passphrase", "test")},
+		History: filepath.Join(dir, "history"), Backups: filepath.Join(dir, "backups"), Keys: Keys{File: file("passphrase", "test")},
 	}
 	var err error
 	if s.Salt, err = s.Keys.New(); err != nil {
