@@ -376,7 +376,7 @@ func TestEnsure_RejectsRootlessEngine(t *testing.T) {
 			fmt.Fprint(w, `{"CgroupVersion": "2", "SecurityOptions": ["name=seccomp,profile=builtin", "name=rootless", "name=cgroupns"]}`)
 		}
 	})}
-	go engine.Serve(listener) //nolint:errcheck // returns when the server is closed
+	go engine.Serve(listener) // returns when the server is closed
 	defer engine.Close()
 	cmd := exec.CommandContext(testContext(t), os.Args[0])
 	cmd.Env = append(os.Environ(), "DOCKER_HOST=unix://"+socket, ensureOnly+"="+t.TempDir())

@@ -161,7 +161,7 @@ func Serve(ctx context.Context, o Options) (port int, stop func() error, err err
 	}
 	grpcServer := grpc.NewServer(grpc.UnaryInterceptor(intercept(ctx)), grpc.MaxRecvMsgSize(maxMessageBytes))
 	pulumirpc.RegisterResourceProviderServer(grpcServer, server)
-	go grpcServer.Serve(listener) //nolint:errcheck // returns when the listener is closed
+	go grpcServer.Serve(listener) // returns when the listener is closed
 	return listener.Addr().(*net.TCPAddr).Port, func() error {
 		grpcServer.Stop()
 		return env.Close()

@@ -111,7 +111,7 @@ func applyCredentials(c *sarama.Config, text []byte) error {
 		t.RootCAs.AddCert(ca)
 	}
 	if id.AnyName {
-		t.InsecureSkipVerify = true //nolint:gosec // VerifyConnection checks the chain; only the host name check is skipped
+		t.InsecureSkipVerify = true // VerifyConnection checks the chain; only the host name check is skipped
 		t.VerifyConnection = func(s tls.ConnectionState) error {
 			intermediates := x509.NewCertPool()
 			for _, c := range s.PeerCertificates[1:] {

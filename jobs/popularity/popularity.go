@@ -118,7 +118,7 @@ func Run(ctx context.Context, s Settings, stdout io.Writer, log *slog.Logger) er
 	if err != nil {
 		return err
 	}
-	defer closePage() //nolint:errcheck // the server is read-only
+	defer closePage() // the server is read-only
 	config := cluster.Config(clientID, s.Version)
 	if err := cluster.ConfigureAuth(config); err != nil {
 		return err

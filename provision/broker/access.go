@@ -40,7 +40,7 @@ func WithConn[T any](ctx context.Context, c *sarama.Config, address string, f fu
 			var none T
 			return none, err
 		}
-		defer b.Close() //nolint:errcheck // a close error does not affect the result
+		defer b.Close()
 		return f(b)
 	})
 }

@@ -33,7 +33,7 @@ func TestAccess_TimeoutErrorNamesBrokerAndHint(t *testing.T) {
 	request := func(factor float64) error {
 		c := Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: limit}.Config(timeout.With(t.Context(), factor))
 		b := sarama.NewBroker(slow.Addr())
-		defer b.Close() //nolint:errcheck // a close error does not affect the result
+		defer b.Close()
 		if err := b.Open(c); err != nil {
 			return err
 		}

@@ -29,7 +29,7 @@ func (a Access) Exchange(ctx context.Context, address string, request kmsg.Reque
 		if err != nil {
 			return nil, err
 		}
-		defer conn.Close() //nolint:errcheck // a close error does not affect the result
+		defer conn.Close()
 		if err := conn.SetDeadline(time.Now().Add(d.responseTimeout())); err != nil {
 			return nil, err
 		}

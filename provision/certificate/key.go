@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"crypto"
 	"crypto/cipher"
-	"crypto/des"  //nolint:gosec // only to read existing keys
-	"crypto/sha1" //nolint:gosec // only to read existing keys
+	"crypto/des"  // only to read existing keys
+	"crypto/sha1" // only to read existing keys
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/asn1"
@@ -112,7 +112,7 @@ func decrypt3DES(parameters, data []byte, password string) (crypto.Signer, error
 	if _, err := asn1.Unmarshal(parameters, &p); err != nil || len(p.Salt) == 0 || p.Iterations < 1 || p.Iterations > maxIterations {
 		return nil, errors.New("the encrypted private key has invalid parameters")
 	}
-	block, err := des.NewTripleDESCipher(derivePKCS12(keyID, password, p.Salt, p.Iterations, keyBytes)) //nolint:gosec // see the import
+	block, err := des.NewTripleDESCipher(derivePKCS12(keyID, password, p.Salt, p.Iterations, keyBytes))
 	if err != nil {
 		return nil, err
 	}
@@ -131,9 +131,9 @@ func derivePKCS12(id byte, password string, salt []byte, iterations, size int) (
 	}
 	input := slices.Concat(fill(salt), fill(bmp))
 	for len(out) < size {
-		sum := sha1.Sum(slices.Concat(bytes.Repeat([]byte{id}, v), input)) //nolint:gosec // see the import
+		sum := sha1.Sum(slices.Concat(bytes.Repeat([]byte{id}, v), input))
 		for range iterations - 1 {
-			sum = sha1.Sum(sum[:]) //nolint:gosec // see the import
+			sum = sha1.Sum(sum[:])
 		}
 		out = append(out, sum[:]...)
 		addend := fill(sum[:])

@@ -82,7 +82,7 @@ func (c *credentials) agentKeys(ctx context.Context, h Host, configured []identi
 	}
 	held, err := c.openAgent(ctx, h.agentSocket())
 	if err != nil {
-		return nil, nil //nolint:nilerr // fall back to the other keys
+		return nil, nil // fall back to the other keys
 	}
 	return held, nil
 }

@@ -82,7 +82,7 @@ func TestPresent_FailsFastForMissingContainer(t *testing.T) {
 		own := networks("172.30.77.1/24")
 		if state != "" { // without the check, the pool would retry for 3 s
 			pool := remote.NewPool(remote.WithDialer(d), remote.WithNetworks(own))
-			defer pool.Close() //nolint:errcheck // no connection was opened
+			defer pool.Close() // no connection was opened
 			_, err := pool.Get(t.Context(), h)
 			if err == nil || !strings.Contains(err.Error(), "container is "+state) || !strings.Contains(err.Error(), advice) {
 				t.Errorf("%q: got %v, want it said, and %q", state, err, advice)

@@ -162,7 +162,7 @@ func TestDial_Succeeds(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer client.Close() //nolint:errcheck // Close never fails
+			defer client.Close()
 			mustRun(t, client)
 		})
 	}
@@ -438,7 +438,7 @@ func startAgent(t *testing.T, keyTexts ...string) {
 			if err != nil {
 				return
 			}
-			go agent.ServeAgent(ring, conn) //nolint:errcheck // returns when the client disconnects
+			go agent.ServeAgent(ring, conn) // returns when the client disconnects
 		}
 	}()
 }

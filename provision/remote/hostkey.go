@@ -50,7 +50,7 @@ func expectedVerifier(h Host, o *options) (verifier, error) {
 	case h.InsecureIgnoreHostKey:
 		o.log.Warn("host key is NOT verified: the connection is vulnerable to man-in-the-middle attacks",
 			"machine", h.label(), "address", h.hostport())
-		//nolint:gosec // explicit opt-in that is documented and logs a warning
+		// Explicit opt-in that is documented and logs a warning.
 		return verifier{callback: ssh.InsecureIgnoreHostKey(), algorithms: plainAlgorithms}, nil
 	}
 	return verifier{}, ErrNoHostKey

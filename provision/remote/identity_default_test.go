@@ -75,7 +75,7 @@ func TestDial_TriesSameKeysAsOpenSSH(t *testing.T) {
 			}
 			client, err := remote.Dial(t.Context(), h)
 			if err == nil {
-				defer client.Close() //nolint:errcheck // Close never fails
+				defer client.Close()
 			}
 			if (err != nil) != (test.fails != "") || err != nil && !strings.Contains(err.Error(), test.fails) {
 				t.Errorf("got %v, want %q", err, test.fails)

@@ -220,7 +220,7 @@ func readKnownHosts(files []string, o *options) (*knownHosts, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(dir) //nolint:errcheck // contains only public keys
+	defer os.RemoveAll(dir) // contains only public keys
 	k := &knownHosts{originals: make(map[string]string)}
 	var copies []string
 	for i, file := range present {

@@ -68,7 +68,7 @@ func TestKnownHosts_LookupMatchesOpenSSH(t *testing.T) {
 			h.HostKey, h.HostKeyAlias, h.KnownHosts = "", test.alias, files["own"]+"\n"+files["second"]+"\n"
 			client, err := remote.Dial(t.Context(), h, remote.WithSystemKnownHosts(files["system"]), remote.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
 			if err == nil {
-				defer client.Close() //nolint:errcheck // Close never fails
+				defer client.Close()
 			}
 			if (err != nil) != (test.refused != nil) || err != nil && !test.refused(err) {
 				t.Errorf("got %v, want it refused: %v", err, test.refused != nil)
@@ -112,7 +112,7 @@ func TestKnownHosts_HostCertificates(t *testing.T) {
 			h.HostKey, h.KnownHosts = "", writeFile(t, test.known)
 			client, err := remote.Dial(t.Context(), h, remote.WithSystemKnownHosts())
 			if err == nil {
-				defer client.Close() //nolint:errcheck // Close never fails
+				defer client.Close()
 			}
 			if (err != nil) != (test.refused != "") || err != nil && !strings.Contains(err.Error(), test.refused) {
 				t.Errorf("got %v, want %q", err, test.refused)

@@ -94,7 +94,7 @@ func (o *openssh) run(text []byte, to destination) (settings, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(dir) //nolint:errcheck // contains no secrets
+	defer os.RemoveAll(dir) // contains no secrets
 	configPath := filepath.Join(dir, "config")
 	if err := os.WriteFile(configPath, append(slices.Clone(text), "\nMatch all\nUser "+sentinelUser+"\n"...), 0o600); err != nil {
 		return nil, err
@@ -105,7 +105,7 @@ func (o *openssh) run(text []byte, to destination) (settings, error) {
 	if to.user != "" {
 		arguments = append(arguments, "-l", to.user)
 	}
-	//nolint:gosec // the file and host come from the user, and "--" ends the options
+	// The file and host come from the user, and "--" ends the options.
 	command := exec.CommandContext(ctx, o.program, append(arguments, "--", to.alias)...)
 	command.WaitDelay = time.Second
 	resolved, err := command.Output()

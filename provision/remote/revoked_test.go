@@ -31,7 +31,7 @@ func TestSSHConfig_RejectsRevokedHostKeys(t *testing.T) {
 			}
 			client, err := remote.Dial(t.Context(), completed)
 			if err == nil {
-				defer client.Close() //nolint:errcheck // Close never fails
+				defer client.Close()
 			}
 			if (err != nil) != (test.refused != "") || err != nil && !strings.Contains(err.Error(), test.refused) {
 				t.Errorf("got %v, want %q", err, test.refused)

@@ -122,7 +122,7 @@ func TestRunStreamsLines(t *testing.T) {
 			Text: "mkfifo " + remote.Quote(fifo) + "; echo ask; cat " + remote.Quote(fifo),
 			Line: func(line string) {
 				if line == "ask" {
-					go os.WriteFile(fifo, []byte("answer\n"), 0o600) //nolint:errcheck // a failed write shows up as a hanging script
+					go os.WriteFile(fifo, []byte("answer\n"), 0o600) // a failed write shows up as a hanging script
 				}
 			},
 		})
@@ -214,7 +214,7 @@ func TestRun_StdinEdgeCases(t *testing.T) {
 	})
 	t.Run("does not wait for a blocked reader", func(t *testing.T) {
 		reader, _ := io.Pipe()
-		defer reader.Close() //nolint:errcheck // Close never fails
+		defer reader.Close()
 		mustEnd(t, func() {
 			if _, err := client.Run(t.Context(), remote.Script{Text: "true", Stdin: reader}); err != nil {
 				t.Error(err)

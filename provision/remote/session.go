@@ -113,7 +113,7 @@ func (s *session) awaitInput(ctx context.Context) {
 // only read errors are recorded.
 func (s *session) feed(to io.WriteCloser) {
 	defer close(s.fed)
-	defer to.Close() //nolint:errcheck // the session may have ended before all input was sent
+	defer to.Close() // the session may have ended before all input was sent
 	from := &watchedReader{from: s.task.input}
 	_, _ = io.Copy(to, from)
 	if from.err != nil {
@@ -285,7 +285,7 @@ func (c *Client) Shell(ctx context.Context, command string, t Terminal) (exitCod
 		return -1, c.connectError(err)
 	}
 	defer func() {
-		go session.Close() //nolint:errcheck // in the background, because Close can block if the machine hangs
+		go session.Close() // in the background, because Close can block if the machine hangs
 		c.sessions.closed(true)
 	}()
 	session.Stdin, session.Stdout, session.Stderr = t.Stdin, t.Stdout, t.Stderr

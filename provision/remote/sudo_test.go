@@ -46,7 +46,7 @@ FAKE_ROOT=yes exec "$@"
 func sudoPath(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "sudo"), []byte(fakeSudo), 0o755); err != nil { //nolint:gosec // the file must be executable
+	if err := os.WriteFile(filepath.Join(dir, "sudo"), []byte(fakeSudo), 0o755); err != nil { // the file must be executable
 		t.Fatal(err)
 	}
 	return "PATH=" + dir + ":" + os.Getenv("PATH")
@@ -73,7 +73,7 @@ func TestRunAsRoot(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer client.Close() //nolint:errcheck // Close never fails
+			defer client.Close()
 			for range 2 {
 				result, err := client.Run(t.Context(), remote.Script{Text: script, Root: test.root, Stdin: strings.NewReader("input\n")})
 				if err != nil || string(result.Stdout) != test.want {
@@ -115,7 +115,7 @@ func TestRun_SudoErrors(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer client.Close() //nolint:errcheck // Close never fails
+			defer client.Close()
 			_, err = client.Run(t.Context(), remote.Script{Step: "observe", Text: "true", Root: true})
 			if !errors.Is(err, test.cause) || !as[*remote.SudoError](err) || !as[*remote.CommandError](err) {
 				t.Fatalf("got %v, want %v", err, test.cause)

@@ -141,7 +141,7 @@ func Read(path string) (entries []Entry, running bool, err error) {
 	if err != nil {
 		return nil, false, err
 	}
-	defer f.Close() //nolint:errcheck // read-only; a close error is harmless
+	defer f.Close()
 	lines := bufio.NewReaderSize(io.LimitReader(f, sizeLimit), 64<<10)
 	for {
 		line, err := lines.ReadBytes('\n')

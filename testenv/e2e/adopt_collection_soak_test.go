@@ -360,7 +360,7 @@ func certExpiries(t *testing.T, m testenv.Machine) map[string]string {
 	found := map[string]string{}
 	for _, port := range []string{"9091", "9092", "9093"} {
 		conn, err := tls.Dial("tcp", net.JoinHostPort(m.Address, port), &tls.Config{
-			InsecureSkipVerify: true, //nolint:gosec // the certificate is only inspected
+			InsecureSkipVerify: true, // the certificate is only inspected
 			VerifyPeerCertificate: func(chain [][]byte, _ [][]*x509.Certificate) error {
 				c, err := x509.ParseCertificate(chain[0])
 				if err == nil {

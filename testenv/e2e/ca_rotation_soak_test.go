@@ -46,7 +46,7 @@ func (c *rotatingClient) use(t *testing.T, bundle string, own certificate.Pair) 
 
 func (c *rotatingClient) config() *tls.Config {
 	return &tls.Config{
-		InsecureSkipVerify: true, //nolint:gosec // VerifyConnection checks against the current trust store
+		InsecureSkipVerify: true, // VerifyConnection checks against the current trust store
 		VerifyConnection:   func(s tls.ConnectionState) error { return certificate.VerifyServer(s, c.current.Load().RootCAs, "") },
 		GetClientCertificate: func(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			return c.current.Load().GetClientCertificate(request)

@@ -82,7 +82,7 @@ func startWriting(t *testing.T, brokers []string, topics ...string) (end func() 
 	ctx, stop := context.WithCancel(t.Context())
 	var done sync.WaitGroup
 	done.Go(func() {
-		defer producer.Close() //nolint:errcheck // errors are handled per write
+		defer producer.Close() // errors are handled per write
 		for i := 0; ctx.Err() == nil; i++ {
 			topic := topics[i%len(topics)]
 			_, _, err := producer.SendMessage(&sarama.ProducerMessage{Topic: topic, Value: sarama.StringEncoder("x")})

@@ -42,7 +42,7 @@ func (c securedCluster) servedCerts(t *testing.T) map[string]string {
 			if err != nil {
 				t.Fatal(err)
 			}
-			tlsConn := tls.Client(conn, &tls.Config{InsecureSkipVerify: true, VerifyPeerCertificate: func(chain [][]byte, _ [][]*x509.Certificate) error { //nolint:gosec // the certificate is only compared, not trusted
+			tlsConn := tls.Client(conn, &tls.Config{InsecureSkipVerify: true, VerifyPeerCertificate: func(chain [][]byte, _ [][]*x509.Certificate) error { // the certificate is only compared, not trusted
 				all[address] = string(chain[0])
 				return nil
 			}})

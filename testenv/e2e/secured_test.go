@@ -198,7 +198,7 @@ func fetchMetadata(address string, tlsConfig *tls.Config) error {
 	if err := b.Open(config); err != nil {
 		return err
 	}
-	defer b.Close() //nolint:errcheck // best effort
+	defer b.Close()
 	if _, err := b.Connected(); err != nil {
 		return err
 	}

@@ -38,7 +38,7 @@ func serverCertificate(address string) (leaf *x509.Certificate) {
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	dialer := tls.Dialer{Config: &tls.Config{
-		InsecureSkipVerify: true, //nolint:gosec // expired certificates must be readable too
+		InsecureSkipVerify: true, // expired certificates must be readable too
 		VerifyConnection: func(s tls.ConnectionState) error {
 			leaf = s.PeerCertificates[0]
 			return nil

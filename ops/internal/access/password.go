@@ -69,7 +69,7 @@ func (a commands) newPassword(ctx context.Context, s *app.Opened, k *app.Consent
 		if err != nil {
 			return err
 		}
-		defer admin.Close() //nolint:errcheck // read-only; a close error is harmless
+		defer admin.Close()
 		mechanisms, err := admin.Passwords(ctx, name)
 		if err == nil && len(mechanisms[name]) > 1 {
 			err = hint.Wrap(fmt.Errorf("user %s still has an old password from the previous rotation", name),
@@ -120,7 +120,7 @@ func (a commands) revokeOldPassword(ctx context.Context, s *app.Opened, k *app.C
 		if err != nil {
 			return err
 		}
-		defer admin.Close() //nolint:errcheck // best-effort cleanup
+		defer admin.Close()
 		mechanisms, err := admin.Passwords(ctx, name)
 		if err != nil {
 			return err

@@ -80,7 +80,7 @@ func ReadInventory(file string) (inventory.Cluster, error) {
 	if err != nil {
 		return c, err
 	}
-	defer f.Close() //nolint:errcheck // read-only; a close error is harmless
+	defer f.Close()
 	d := json.NewDecoder(f)
 	d.DisallowUnknownFields()
 	err = d.Decode(&c)

@@ -163,7 +163,7 @@ func (a *App) KeepClusterID(ctx context.Context, cluster inventory.Cluster) erro
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // read-only; a close error is harmless
+	defer s.Close()
 	ctx, cancel := timeout.Limit(ctx, GuardTimeout)
 	defer cancel()
 	found, err := s.Guard(ctx)

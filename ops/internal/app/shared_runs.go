@@ -127,7 +127,7 @@ func (a *App) onSharingMachines(ctx context.Context, do func(ctx context.Context
 	if err != nil {
 		return
 	}
-	defer s.Close() //nolint:errcheck // best effort; anything missed is uploaded by the next run
+	defer s.Close() // best effort; anything missed is uploaded by the next run
 	parallel.Map(own[:min(len(own), sharedOn)], func(m inventory.Machine) struct{} {
 		do(ctx, s, m.Name)
 		return struct{}{}

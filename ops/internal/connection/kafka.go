@@ -310,7 +310,7 @@ func (s *Session) VerifiedCertificate(ctx context.Context, address string) (*x50
 	if conn, err = login.Secure(ctx, conn, host, s.tls); err != nil {
 		return nil, err
 	}
-	defer conn.Close() //nolint:errcheck // nothing was written, so a close error is harmless
+	defer conn.Close() // nothing was written, so a close error is harmless
 	return conn.(*tls.Conn).ConnectionState().PeerCertificates[0], nil
 }
 

@@ -91,6 +91,6 @@ func closedPort(t *testing.T) int {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close() //nolint:errcheck // no client has connected, so a close error is harmless
+	defer l.Close() // no client has connected, so a close error is harmless
 	return l.Addr().(*net.TCPAddr).Port
 }

@@ -143,7 +143,7 @@ func (s *Stack) operate(ctx context.Context, salt string, op operation, watch Ob
 	if err != nil {
 		return err
 	}
-	defer end() //nolint:errcheck // the operation's result has already been reported
+	defer end() // the operation's result has already been reported
 	// This variable makes the engine attach to a running provider instead of starting one.
 	attached := cli.Variable{Name: "PULUMI_DEBUG_PROVIDERS", Value: fmt.Sprintf("%s:%d", provider.Name, port)}
 	if s.needsCLI() {

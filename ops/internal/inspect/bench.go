@@ -71,7 +71,7 @@ func (a commands) bench(ctx context.Context, mode string, f benchFlags) error {
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // best-effort cleanup
+	defer s.Close()
 	if s.Cluster.Kafka == nil {
 		return exit.Usage(connection.ErrNoKafka)
 	}

@@ -46,7 +46,7 @@ func (a commands) bundle(ctx context.Context, file string, verify bool) error {
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // best-effort cleanup
+	defer s.Close()
 	source := supportbundle.Source{Session: s, Version: app.Revision(), Verify: verify}
 	secrets, err := a.secrets(ctx, &source)
 	if err != nil {

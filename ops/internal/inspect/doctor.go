@@ -77,7 +77,7 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 	if !r.Check("cluster", "description", err, phrase.Count(len(cluster.Machines), "machine"), "fix the stack file or the inventory") {
 		return r.Conclude()
 	}
-	defer s.Close() //nolint:errcheck // read-only; a close error is harmless
+	defer s.Close()
 	r.Machines(ctx, s, explain)
 	reached := r.Conclude().Well
 	r.LostQuorum(ctx, s)

@@ -84,7 +84,7 @@ func (a commands) openComponent(ctx context.Context, one descriptor.Component, j
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // best-effort cleanup
+	defer s.Close()
 	if !one.Declared(s.Cluster) {
 		return exit.Usage(fmt.Errorf("cluster %s does not include %s", s.Cluster.Name, one.Title))
 	}

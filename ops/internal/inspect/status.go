@@ -51,7 +51,7 @@ exit code.`,
 		if err != nil {
 			return err
 		}
-		defer s.Close() //nolint:errcheck // best-effort cleanup
+		defer s.Close()
 		a.NoteLastUp()
 		if watch {
 			return a.watchStatus(c.Context(), s, interval, *format)

@@ -90,7 +90,7 @@ func (a commands) withCalculator(ctx context.Context, name string, do func(conte
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // best-effort cleanup
+	defer s.Close()
 	job, err := top.Find(s.Cluster, stack.Popularity, name)
 	if err != nil {
 		return exit.Usage(err)

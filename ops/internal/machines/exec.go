@@ -76,7 +76,7 @@ func (a commands) exec(ctx context.Context, names, words []string, dash int, o e
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // best-effort cleanup
+	defer s.Close()
 	if _, err := chosenMachines(s, words[:1]); err == nil && dash < 0 {
 		return exit.Usage(hint.Wrap(fmt.Errorf("%s is a machine name, not a command", words[0]),
 			"separate the machines from the command with --, as in `ops exec %s -- uptime`", words[0]))

@@ -79,7 +79,7 @@ func (a commands) job(ctx context.Context, v jobVerb, name string, yes bool) err
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // best-effort cleanup
+	defer s.Close()
 	j, err := s.Cluster.Job(name)
 	if err != nil {
 		return exit.Usage(err)
@@ -114,7 +114,7 @@ func (a commands) job(ctx context.Context, v jobVerb, name string, yes bool) err
 // changeJob applies a verb to a job's service while holding the machine's lock.
 func (a commands) changeJob(ctx context.Context, v jobVerb, j inventory.Job, m inventory.Machine, log *runlog.Log) error {
 	pool := connection.NewPool(nil)
-	defer pool.Close() //nolint:errcheck // best-effort cleanup
+	defer pool.Close()
 	plan := machine.Plan{Machine: m.Name}
 	for _, action := range v.actions {
 		plan.Steps = append(plan.Steps, machine.Step{Phase: machine.Switch, Action: action, Kind: "service", Target: j.Unit})

@@ -65,7 +65,7 @@ func (a commands) logs(ctx context.Context, f logFlags, machines []string) error
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // best-effort cleanup
+	defer s.Close()
 	q, err := f.query(s, machines, a.Console.Now())
 	if err != nil {
 		return exit.Usage(err)

@@ -138,7 +138,7 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // best-effort cleanup
+	defer s.Close()
 	logs, name, err := a.RunLogs()
 	if err != nil {
 		return err
@@ -161,7 +161,7 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 		if err != nil {
 			return err
 		}
-		defer brokers.Close() //nolint:errcheck // best-effort cleanup
+		defer brokers.Close()
 	}
 	plan, err := roll.Prepare(ctx, s, brokers, f.Options, earlier, a.Console.Now())
 	var rejected roll.Rejected
@@ -232,7 +232,7 @@ func (a commands) confirmRoll(plan roll.Plan, yes bool) error {
 func (a commands) runRoll(ctx context.Context, s *connection.Session, plan roll.Plan, f rollFlags, w fleet.Witness, log *runlog.Log) error {
 	// Use a separate pool, because the session's short timeouts are meant for interactive queries.
 	pool := remote.NewPool()
-	defer pool.Close() //nolint:errcheck // best-effort cleanup
+	defer pool.Close()
 	progress := a.Console.NewProgress()
 	defer progress.Beat("checking the servers")()
 	done := phrase.Count(plan.Restarts(), "server") + " restarted"

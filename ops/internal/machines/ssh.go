@@ -40,7 +40,7 @@ func (a commands) ssh(ctx context.Context, name string, command []string) error 
 		return exit.Usage(err)
 	}
 	pool := connection.NewPool(nil)
-	defer pool.Close() //nolint:errcheck // the shell has exited, so a close error is harmless
+	defer pool.Close() // the shell has exited, so a close error is harmless
 	client, err := pool.Get(ctx, m.Host)
 	if err != nil {
 		return err

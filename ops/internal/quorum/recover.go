@@ -103,7 +103,7 @@ func (a commands) recover(ctx context.Context, f recoverFlags) error {
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // all requests have completed
+	defer s.Close() // all requests have completed
 	cluster, err := recovery.New(s.Cluster, func(name string) remote.Runner { return s.On(name) }, s)
 	if err != nil {
 		return err

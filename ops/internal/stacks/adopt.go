@@ -168,7 +168,7 @@ func (a commands) discover(ctx context.Context, p drive.Project, d *draft.Draft)
 	}
 	a.WarnOfConfig(config, "")
 	pool := remote.NewPool()
-	defer pool.Close() //nolint:errcheck // read-only; a close error is harmless
+	defer pool.Close()
 	hosts := map[string]remote.Host{}
 	for _, m := range config.Machines {
 		hosts[m.Name] = config.Host(p.Root, m)
@@ -322,7 +322,7 @@ func confirm(ctx context.Context, pool *remote.Pool, hosts map[string]remote.Hos
 	if err != nil {
 		return nil, err
 	}
-	defer admin.Close() //nolint:errcheck // read-only; a close error is harmless
+	defer admin.Close()
 	view, err := admin.View(ctx)
 	if err != nil {
 		return nil, err

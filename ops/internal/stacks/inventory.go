@@ -34,7 +34,7 @@ addresses.`,
 			if err != nil {
 				return err
 			}
-			defer s.Close() //nolint:errcheck // best-effort cleanup
+			defer s.Close()
 			return a.printInventory(c.Context(), s, secrets)
 		},
 	}

@@ -157,7 +157,7 @@ func (a commands) readMachines(ctx context.Context, p drive.Project, d draft.Dra
 	}
 	a.WarnOfConfig(config, "")
 	pool := remote.NewPool()
-	defer pool.Close() //nolint:errcheck // read-only; a close error is harmless
+	defer pool.Close()
 	all, errs := make([]stack.Remains, len(config.Machines)), make([]error, len(config.Machines))
 	var wg sync.WaitGroup
 	for i, m := range config.Machines {
@@ -229,12 +229,12 @@ func (a commands) queryLiveState(ctx context.Context, p drive.Project, d draft.D
 	if err != nil {
 		return live, err
 	}
-	defer session.Close() //nolint:errcheck // read-only; a close error is harmless
+	defer session.Close()
 	admin, err := session.KafkaAdmin(kafka.Assume(config.Kafka.Version))
 	if err != nil {
 		return live, err
 	}
-	defer admin.Close() //nolint:errcheck // read-only; a close error is harmless
+	defer admin.Close()
 	if live.view, err = admin.View(ctx); err != nil {
 		return live, err
 	}

@@ -54,7 +54,7 @@ func (a commands) balance(ctx context.Context, logs runlog.Dir, name string, run
 	if err != nil {
 		return err
 	}
-	defer end() //nolint:errcheck // the record has already been written, so a close error is harmless
+	defer end() // the record has already been written, so a close error is harmless
 	disks, err := reassign.Disks(ctx, run.Session)
 	if err != nil {
 		return err

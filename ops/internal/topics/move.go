@@ -33,7 +33,7 @@ func (a commands) move(ctx context.Context, run reassign.Run, moves []reassign.M
 	if err != nil {
 		return err
 	}
-	defer admin.Close() //nolint:errcheck // all is said
+	defer admin.Close()
 	return a.WithReceipt(ctx, run.Session.Cluster.Kafka, admin, run.Drain, log, run.Told, func(w *probe.Probe) error {
 		run.Witness, run.Step = w, app.LogSteps(log)
 		passes := func() error { return movePasses(ctx, admin, run, moves, remaining) }

@@ -179,7 +179,7 @@ func (a commands) reassign(ctx context.Context, logs runlog.Dir, name string, ru
 	if err != nil {
 		return err
 	}
-	defer end() //nolint:errcheck // the record has already been written, so a close error is harmless
+	defer end() // the record has already been written, so a close error is harmless
 	view, err := fullView(ctx, run.Session)
 	if err != nil {
 		return err
@@ -234,7 +234,7 @@ func (a commands) warnFewer(ctx context.Context, s *connection.Session, moves []
 	if err != nil {
 		return err
 	}
-	defer admin.Close() //nolint:errcheck // read-only; a close error is harmless
+	defer admin.Close()
 	var names []string
 	for _, m := range moves {
 		names = append(names, m.Topic)
@@ -298,7 +298,7 @@ func ChangeReplicas(ctx context.Context, a *app.App, names []string) error {
 		if err != nil {
 			return err
 		}
-		defer end() //nolint:errcheck // the record has already been written, so a close error is harmless
+		defer end() // the record has already been written, so a close error is harmless
 		view, err := fullView(ctx, run.Session)
 		if err != nil {
 			return err
@@ -338,7 +338,7 @@ func (a commands) removeThrottles(ctx context.Context, dir string, run reassign.
 	if err != nil {
 		return err
 	}
-	defer end() //nolint:errcheck // best-effort cleanup
+	defer end()
 	all, err := reassign.Leftover(ctx, run.Session)
 	if err != nil {
 		return err

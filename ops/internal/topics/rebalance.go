@@ -51,7 +51,7 @@ If the command is interrupted, completed moves are kept. To resume, run the same
 			if err != nil {
 				return err
 			}
-			defer end() //nolint:errcheck // the record has already been written, so a close error is harmless
+			defer end() // the record has already been written, so a close error is harmless
 			moves, d, err := a.planRebalance(c.Context(), run, reassign.RebalanceOptions{Topics: args})
 			if err != nil {
 				return asUsageError(err)
@@ -184,7 +184,7 @@ func planAndMove(ctx context.Context, a *app.App, emptied []int32, confirm Confi
 		if err != nil {
 			return err
 		}
-		defer end() //nolint:errcheck // the record has already been written, so a close error is harmless
+		defer end() // the record has already been written, so a close error is harmless
 		moves, d, err := plan(c, run)
 		if err != nil || len(moves) == 0 {
 			return err

@@ -63,7 +63,7 @@ func Foreground() bool {
 	if err != nil {
 		return false
 	}
-	defer tty.Close() //nolint:errcheck // read-only; a close error is harmless
+	defer tty.Close()
 	group, err := unix.IoctlGetInt(int(tty.Fd()), unix.TIOCGPGRP)
 	return err == nil && group == unix.Getpgrp()
 }

@@ -102,7 +102,7 @@ func limits(ctx context.Context, s *connection.Session, declared map[string]map[
 	if err != nil {
 		return nil, err
 	}
-	defer admin.Close() //nolint:errcheck // read-only; a close error is harmless
+	defer admin.Close()
 	there, err := admin.Quotas(ctx)
 	for _, l := range there {
 		for _, name := range slices.Sorted(maps.Keys(l.Quotas)) {

@@ -102,7 +102,7 @@ func (a commands) phases(ctx context.Context, s *app.Opened) (map[string]kafka.P
 	if err != nil {
 		return nil, err
 	}
-	defer session.Close() //nolint:errcheck // read-only; a close error is harmless
+	defer session.Close()
 	m := migration.Migration{Spec: s.Config.KafkaSpec().WithDefaults(), Roll: rolling.Roll{Brokers: session.Cluster.Kafka.Brokers, Disks: session.BrokerDisks()}}
 	return m.Phases(ctx)
 }

@@ -64,7 +64,7 @@ func (a commands) lowerMinISR(ctx context.Context, s *app.Opened, names []string
 	if err != nil {
 		return err
 	}
-	defer session.Close() //nolint:errcheck // the changes have already been acknowledged
+	defer session.Close() // the changes have already been acknowledged
 	if session.RequireFeature(kafka.AdminProtocol) != nil {
 		return nil
 	}
@@ -72,7 +72,7 @@ func (a commands) lowerMinISR(ctx context.Context, s *app.Opened, names []string
 	if err != nil {
 		return err
 	}
-	defer admin.Close() //nolint:errcheck // the changes have already been acknowledged
+	defer admin.Close() // the changes have already been acknowledged
 	topics, err := admin.Topics(ctx, names...)
 	if err != nil {
 		return err
@@ -101,7 +101,7 @@ func (a commands) finishUpgrade(ctx context.Context, s *app.Opened, cluster inve
 	if err != nil {
 		return err
 	}
-	defer session.Close() //nolint:errcheck // read-only; a close error is harmless
+	defer session.Close()
 	behind, err := session.UpgradableFeatures(ctx)
 	if err != nil {
 		a.Console.Warn("cannot read the feature levels: " + err.Error())

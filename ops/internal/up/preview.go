@@ -109,7 +109,7 @@ func (a commands) plan(ctx context.Context, s *drive.Stack, progress *ui.Progres
 	if err != nil {
 		return plan.Document{}, nil, err
 	}
-	defer os.RemoveAll(dir) //nolint:errcheck // best effort; it is a temporary directory
+	defer os.RemoveAll(dir) // best effort; it is a temporary directory
 	file := filepath.Join(dir, "plans")
 	var collector plan.Collector
 	changes, planErr := s.With(func(o *drive.Options) { o.Plans, o.Scripts = file, scripts }).Plan(ctx, func(e drive.Event) {

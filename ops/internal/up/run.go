@@ -92,7 +92,7 @@ func (a commands) up(ctx context.Context, s *app.Opened, confirmed, verified boo
 func (r *run) planChanges(ctx context.Context) error {
 	defer r.progress.Beat("checking the machines")()
 	if r.stack.Config.ContainerCount() > 0 {
-		go stack.PrepareImage(ctx, r.Console.Note) //nolint:errcheck // only a prefetch; creating the first machine reports any error
+		go stack.PrepareImage(ctx, r.Console.Note) // only a prefetch; creating the first machine reports any error
 	}
 	watch, checked := r.beginPreflight(ctx, r.stack, "was not started")
 	var failed error
@@ -216,7 +216,7 @@ func (r *run) diskStatus(ctx context.Context) *status.Status {
 	if err != nil {
 		return nil
 	}
-	defer session.Close() //nolint:errcheck // read-only; a close error is harmless
+	defer session.Close()
 	return &status.Status{Machines: status.Machines(ctx, session)}
 }
 

@@ -96,7 +96,7 @@ func (id Identity) TLS(host string) *tls.Config {
 	if len(id.Own.Certificate) > 0 {
 		c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &id.Own, nil } // send the certificate regardless of the CAs that the broker lists
 	}
-	c.InsecureSkipVerify = true //nolint:gosec // VerifyConnection verifies it instead and, like Java, accepts a hostname in the CN
+	c.InsecureSkipVerify = true // VerifyConnection verifies it instead and, like Java, accepts a hostname in the CN
 	if id.AnyName {
 		host = ""
 	}
@@ -122,9 +122,9 @@ func PeerCertificate(ctx context.Context, d remote.Dialer, address string) (cert
 	if err != nil {
 		return nil, err
 	}
-	defer conn.Close() //nolint:errcheck // a close error does not affect the result
+	defer conn.Close()
 	err = tls.Client(conn, &tls.Config{
-		InsecureSkipVerify: true, //nolint:gosec // no data is sent, and the certificate is not trusted
+		InsecureSkipVerify: true, // no data is sent, and the certificate is not trusted
 		MinVersion:         tls.VersionTLS12,
 		VerifyConnection: func(s tls.ConnectionState) error {
 			cert = s.PeerCertificates[0]

@@ -32,7 +32,7 @@ func CheckStores(ctx context.Context, r remote.Runner, settings map[string]strin
 	}
 	files, err := Machine{Runner: r}.read(ctx, paths...)
 	if err != nil {
-		return nil //nolint:nilerr // the next step that needs the machine reports the error
+		return nil // the next step that needs the machine reports the error
 	}
 	for _, l := range listeners {
 		client, complete := kafka.ClientSettings(settings, l), l.Encrypted()

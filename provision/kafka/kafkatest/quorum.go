@@ -83,7 +83,7 @@ func route(conn net.Conn, broker, controller string) {
 	if err != nil {
 		return
 	}
-	defer upstream.Close() //nolint:errcheck // the test checks only the client side
+	defer upstream.Close() // the test checks only the client side
 	go func() { _, _ = io.Copy(upstream, from) }()
 	_, _ = io.Copy(conn, upstream)
 }

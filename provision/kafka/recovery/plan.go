@@ -94,7 +94,7 @@ func (c Cluster) Plan(ctx context.Context, lost []string) (*Plan, error) {
 		if err != nil {
 			return nil, err
 		}
-		defer admin.Close() //nolint:errcheck // all requests have completed
+		defer admin.Close() // all requests have completed
 		return p, p.planElections(ctx, admin)
 	}
 	if err := p.findCopies(ctx); err != nil {

@@ -51,7 +51,7 @@ func (p *Plan) Run(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
-	defer admin.Close() //nolint:errcheck // all requests have completed
+	defer admin.Close() // all requests have completed
 	r := &run{Plan: p, Options: o, admin: admin}
 	for _, step := range r.steps() {
 		if err := o.Locked(); err != nil {

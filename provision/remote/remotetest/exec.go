@@ -21,7 +21,7 @@ func (s *Server) session(offer ssh.NewChannel, sessions *atomic.Int64) {
 		sessions.Add(-1)
 		return
 	}
-	defer channel.Close()  //nolint:errcheck // the client may have disconnected
+	defer channel.Close()  // the client may have disconnected
 	defer sessions.Add(-1) // free the slot before the client sees the channel close
 	for r := range requests {
 		if r.Type != "exec" {

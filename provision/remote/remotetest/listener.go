@@ -36,7 +36,7 @@ func Serve(t testing.TB, handle func(net.Conn)) (address string) {
 				return
 			}
 			go func() {
-				defer conn.Close() //nolint:errcheck // the test checks the client side
+				defer conn.Close() // the test checks the client side
 				handle(conn)
 			}()
 		}

@@ -69,7 +69,7 @@ func checkJar(j config.Job) (key string, err error) {
 	if err != nil {
 		return "jar", fmt.Errorf("%s is not a valid JAR file: %w", j.Jar, err)
 	}
-	defer jar.Close() //nolint:errcheck // read-only; a close error is harmless
+	defer jar.Close()
 	if j.Class != "" {
 		_, err := fs.Stat(jar, strings.ReplaceAll(j.Class, ".", "/")+".class")
 		if errors.Is(err, fs.ErrNotExist) && j.Packages == "" {
@@ -79,7 +79,7 @@ func checkJar(j config.Job) (key string, err error) {
 	}
 	manifest, err := jar.Open("META-INF/MANIFEST.MF")
 	if err == nil {
-		defer manifest.Close() //nolint:errcheck // read-only; a close error is harmless
+		defer manifest.Close()
 		var text []byte
 		text, err = io.ReadAll(io.LimitReader(manifest, manifestLimit))
 		for line := range strings.Lines(string(text)) {

@@ -30,7 +30,7 @@ func List(ctx context.Context, s *connection.Session, user string) ([]Binding, e
 	if err != nil {
 		return nil, err
 	}
-	defer admin.Close() //nolint:errcheck // read-only; a close error is harmless
+	defer admin.Close()
 	principal := ""
 	if user != "" {
 		principal = access.Principal(user)
@@ -68,7 +68,7 @@ func Delete(ctx context.Context, s *connection.Session, all []Binding) error {
 	if err != nil {
 		return err
 	}
-	defer admin.Close() //nolint:errcheck // best-effort cleanup
+	defer admin.Close()
 	byUser := map[string][]access.ACL{}
 	for _, r := range all {
 		byUser[r.User] = append(byUser[r.User], r.ACL)
@@ -113,7 +113,7 @@ func Users(ctx context.Context, s *connection.Session) ([]User, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer admin.Close() //nolint:errcheck // read-only; a close error is harmless
+	defer admin.Close()
 	passwords, err := admin.Passwords(ctx)
 	if err != nil {
 		return nil, err
@@ -158,7 +158,7 @@ func Remove(ctx context.Context, s *connection.Session, u User) error {
 	if err != nil {
 		return err
 	}
-	defer admin.Close() //nolint:errcheck // best-effort cleanup
+	defer admin.Close()
 	for _, mechanism := range u.Passwords {
 		if err := admin.RevokePassword(ctx, u.Name, mechanism); err != nil {
 			return err

@@ -44,7 +44,7 @@ func build(ctx context.Context, path string, notify func(string)) error {
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir) //nolint:errcheck // best effort; the directory is only a few kilobytes
+	defer os.RemoveAll(dir) // best effort; the directory is only a few kilobytes
 	const program = "github.com/pulumi/pulumi/pkg/v3/cmd/pulumi"
 	version := "v" + sdk.Version.String()
 	for _, args := range [][]string{

@@ -19,7 +19,7 @@ func Write(file string, text []byte, mode fs.FileMode) error {
 	if err != nil {
 		return err
 	}
-	defer pending.Cleanup() //nolint:errcheck // best effort; only removes the temporary name
+	defer pending.Cleanup() // best effort; only removes the temporary name
 	if _, err := pending.Write(text); err != nil {
 		return err
 	}

@@ -153,7 +153,7 @@ func Run(ctx context.Context, s *connection.Session, mode string, o Options) (re
 	if err != nil {
 		return Result{}, err
 	}
-	defer admin.Close() //nolint:errcheck // best-effort cleanup
+	defer admin.Close()
 	r := &run{Options: o, session: s, topic: "weir-bench-" + strings.ToLower(rand.Text()[:8]), ends: make([]int64, o.Partitions)}
 	defer func() { err = errors.Join(err, r.remove(ctx, admin)) }()
 	if err := r.create(ctx, admin); err != nil {
@@ -167,7 +167,7 @@ func Run(ctx context.Context, s *connection.Session, mode string, o Options) (re
 	if r.client, err = r.open(ctx, config); err != nil {
 		return Result{}, err
 	}
-	defer r.client.Close() //nolint:errcheck // a close error does not affect the results
+	defer r.client.Close()
 	if err := r.warm(ctx); err != nil {
 		return Result{}, err
 	}

@@ -95,7 +95,7 @@ func (r *run) fetchFrom(ctx context.Context, p int32, f *fetched) error {
 	if err != nil {
 		return err
 	}
-	defer b.Close() //nolint:errcheck // read-only; a close error is harmless
+	defer b.Close()
 	for f.next < r.ends[p] && ctx.Err() == nil {
 		request := &sarama.FetchRequest{Version: fetchVersion, MinBytes: 1, MaxBytes: fetchBytes, MaxWaitTime: int32(fetchWait.Milliseconds())}
 		request.AddBlock(r.topic, p, f.next, fetchBytes, -1)

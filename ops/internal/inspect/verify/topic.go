@@ -192,7 +192,7 @@ func (c *checker) createOrExtendTopic(ctx context.Context, found *sarama.TopicMe
 	if err != nil {
 		return err
 	}
-	defer admin.Close() //nolint:errcheck // best-effort cleanup
+	defer admin.Close()
 	if had := len(found.Partitions); had > 0 {
 		err = admin.Extend(ctx, ProbeTopic, had, assignment)
 	} else {
