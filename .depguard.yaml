@@ -29,8 +29,9 @@ jobs:
 testenv:
   files: ["**/testenv/*.go", "!$test"]
   listMode: lax
+  allow: [weir/provision/hint$]
   deny:
-    weir/: testenv only creates machines; only its tests may import other weir packages
+    weir/: testenv only creates machines; only its tests may import weir packages other than provision/hint
 infra:
   files: ["**/infra/**"]
   listMode: lax

@@ -201,7 +201,7 @@ func TestTopicPreview_ListsClusterSteps(t *testing.T) {
 	if got, want := steps(), []string{"change topic t (set cleanup.policy=compact)", "change topic t (unset retention.ms, was 1)", "change topic t (increase to 4 partitions)"}; !slices.Equal(got, want) {
 		t.Errorf("change: got %q, want %q", got, want)
 	}
-	if note := readPlans(t, file)["Topic it"].Note; !strings.Contains(note, "changes which partition a key maps to") {
+	if note := readPlans(t, file)["Topic it"].Note; !strings.Contains(note, "are not ordered with earlier records") {
 		t.Errorf("more partitions: got the note %q, want what becomes of keys", note)
 	}
 	if err := update(topic(3, 3, object{"cleanup.policy": text("compact")})); err != nil || readPlans(t, file)["Topic it"].Note != "" {
