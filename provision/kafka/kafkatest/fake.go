@@ -50,9 +50,15 @@ func (f *Fake) Start(t *testing.T, version kafka.Version) *cluster.Admin {
 			f.listeners[address] = remotetest.Serve(t, func(conn net.Conn) {
 				serveRequests(conn, func(req kmsg.Request) kmsg.Response { return f.respond(b, req) })
 			})
+			if tls := f.Running.TLS; tls != nil { // weir uses the inter-broker listener once authentication is declared
+				f.listeners[net.JoinHostPort(b.Address, strconv.Itoa(tls.BrokersPort))] = f.listeners[address]
+			}
 		}
 	}
 	if all, port := f.Running.RunningControllers(); len(all) > 0 { // only the leader, which keeps the trace deterministic
+		if f.Running.TLS != nil { // the port that weir uses once authentication is declared
+			port = kafka.DefaultControllersPort
+		}
 		f.listeners[net.JoinHostPort(all[0].Address, strconv.Itoa(port))] = remotetest.Serve(t, func(conn net.Conn) {
 			serveRequests(conn, func(req kmsg.Request) kmsg.Response {
 				f.add("controller "+kmsg.NameForKey(req.Key()), "")

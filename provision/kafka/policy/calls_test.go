@@ -36,8 +36,9 @@ func scenarios(t *testing.T) []scenario {
 	)
 	all, m1, m3 := []string{"m1", "m2", "m3"}, []string{"m1"}, []string{"m3"}
 	combined, dedicated := kafkatest.Combined("4.4.0"), kafkatest.Dedicated()
-	two, four := combined, combined
+	two, four, five := combined, combined, combined
 	two.Brokers, four.Brokers = combined.Brokers[:2], append(combined.Brokers[:3:3], kafka.Broker{Machine: "m4", ID: 9, Address: "192.168.1.4"})
+	five.Brokers = append(four.Brokers[:4:4], kafka.Broker{Machine: "m5", ID: 11, Address: "192.168.1.5"})
 	encrypted := kafkatest.SecuredDedicated("ca")
 	encrypted.Security, encrypted.ControllerPort = nil, 0
 	phase := func(p kafka.Phase) kafka.Spec { return kafkatest.InPhase(t, p) }
@@ -54,6 +55,7 @@ func scenarios(t *testing.T) []scenario {
 		{name: "rolling-restart", want: combined, cluster: &kafkatest.Fake{Running: combined}, start: m3, restart: all},
 		{name: "rolling-restart-zookeeper", want: phase(kafka.InZooKeeper), cluster: &kafkatest.Fake{Running: phase(kafka.InZooKeeper), Migration: inZooKeeper}, start: m3, restart: all},
 		{name: "broker-down", want: four, cluster: &kafkatest.Fake{Running: four, Down: []string{"m4"}}, start: m3, restart: m1, unreachable: []string{"m4"}},
+		{name: "broker-down-tolerated", want: five, cluster: &kafkatest.Fake{Running: five, Down: []string{"m5"}}, start: m3, restart: m1, unreachable: []string{"m5"}},
 		{name: "add-machine", want: combined, cluster: &kafkatest.Fake{Running: two, Empty: m3}, start: m3, restart: m1},
 		{name: "remove-machine", want: combined, cluster: &kafkatest.Fake{Running: four}, leaving: map[string]rolling.Leaver{"m4": {ID: 9}}, start: m3, restart: []string{"m1", "m4"}},
 		{name: "dedicated", want: dedicated, cluster: &kafkatest.Fake{Running: dedicated}, start: m3, restart: []string{"m1", "m2", "m4"}, unreachable: []string{"m5"}},
