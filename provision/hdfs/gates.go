@@ -38,7 +38,7 @@ type FileSystem struct {
 	fleet.NoHandover
 }
 
-// Conditions describes what the gates wait for.
+// Conditions describes the gates for display in a plan.
 func (f FileSystem) Conditions() rollout.Conditions {
 	return rollout.Conditions{
 		Before:  "all other DataNodes are live and no block has its only replica on this machine",

@@ -24,7 +24,7 @@ type Workers struct {
 	fleet.NoHandover
 }
 
-// Conditions describes what the gates wait for.
+// Conditions describes the gates for display in a plan.
 func (w Workers) Conditions() rollout.Conditions {
 	return rollout.Conditions{Before: "all other workers are registered", After: "the worker is registered", Healthy: "all workers are registered"}
 }

@@ -18,7 +18,7 @@ type Restarts struct {
 	OfMaster bool
 }
 
-// Conditions describes what the gates wait for.
+// Conditions describes the gates for display in a plan.
 func (r Restarts) Conditions() rollout.Conditions {
 	const healthy = "all workers are registered and every job has executors"
 	if r.OfMaster {

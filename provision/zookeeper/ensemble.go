@@ -67,7 +67,7 @@ func (e Ensemble) ProbeAll(ctx context.Context) []ProbeResult {
 	})
 }
 
-// Conditions describes what the gates wait for.
+// Conditions describes the gates for display in a plan.
 func (e Ensemble) Conditions() rollout.Conditions {
 	const healthy = "all members are serving requests and one is the leader"
 	return rollout.Conditions{Before: healthy, After: healthy, Healthy: healthy + ", and their server lists match"}

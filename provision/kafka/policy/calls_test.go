@@ -91,7 +91,7 @@ func (c scenario) guard(t *testing.T) fleet.Guard {
 	return Combined(migration.NewMigration(s, roll), listeners)
 }
 
-// record calls every method of the guard, and then those of the gates of each step.
+// record calls every method of the guard, and then the gates of each step.
 func (c scenario) record(ctx context.Context, title string, g fleet.Guard) {
 	trace := &c.cluster.Trace
 	trace.Section(title)

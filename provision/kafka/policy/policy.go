@@ -50,7 +50,7 @@ func (g combined) Healthy(ctx context.Context) error {
 	return g.Finish(ctx)
 }
 
-// Steps returns the steps of a migration or, if there are none, those of a change to the listeners.
+// Steps returns the remaining migration steps, or otherwise the steps that change the listeners.
 func (g combined) Steps(ctx context.Context) ([]fleet.Step, error) {
 	steps, err := g.migrator.Steps(ctx)
 	if len(steps) > 0 || err != nil {

@@ -37,7 +37,7 @@ func (r Restarts) MaxFetchAge(machine string) time.Duration {
 // NewControllers returns the health gates for the controllers in r.
 func NewControllers(r Roll) Controllers { return Controllers{r, Restarts{}} }
 
-// Conditions describes what the gates wait for.
+// Conditions describes the gates for display in a plan.
 func (c Controllers) Conditions() rollout.Conditions {
 	return rollout.Conditions{
 		Before:  "the other caught-up voters form a majority",

@@ -17,7 +17,7 @@ import (
 	"weir/provision/rollout"
 )
 
-// Conditions describes what the gates wait for.
+// Conditions describes the gates for display in a plan.
 func (r Roll) Conditions() rollout.Conditions {
 	return rollout.Conditions{
 		Before:  "no partition is under-replicated",
