@@ -52,7 +52,7 @@ func (DefaultPlanner) FinalSteps(context.Context, []string) (map[string][]machin
 // NoPreparation implements [Preparer] for a component whose services can start at any time.
 type NoPreparation struct{}
 
-// MayStart lets all services start at once.
+// MayStart lets all services start concurrently.
 func (NoPreparation) MayStart(context.Context, []rollout.Start) ([]string, error) { return nil, nil }
 
 // Prepare does nothing.

@@ -15,7 +15,7 @@ import (
 // still forwarded. The files in testdata/calls show the order of the calls.
 //
 // Joined and the methods of [Restarter] are retried for several minutes until they return nil. Their error
-// describes what they are waiting for, and is a *backoff.PermanentError if waiting cannot help. An error from
+// describes the unmet condition, and is a *backoff.PermanentError if waiting cannot help. An error from
 // any other method aborts the change.
 type Guard interface {
 	Prechecks

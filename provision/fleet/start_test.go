@@ -165,10 +165,10 @@ func TestApply_PrepareFailurePreventsStart(t *testing.T) {
 	}
 }
 
-// lacking is a guard for a cluster that is missing a server until that server is changed.
-type lacking struct{ backwards }
+// neverJoined is a guard for a cluster that is missing a server until that server is changed.
+type neverJoined struct{ backwards }
 
-func (lacking) Joined(context.Context) error { return backoff.Permanent(errors.New("a is missing")) }
+func (neverJoined) Joined(context.Context) error { return backoff.Permanent(errors.New("a is missing")) }
 
 // preceding is a guard that also records the call to BeforeFirst.
 type preceding struct{ backwards }
@@ -204,7 +204,7 @@ func TestSwitchOver_SkipsJoinedIfNothingStarts(t *testing.T) {
 		t.Fatalf("a is to restart, and b to lose a file: got %v and %v", plans["a"].Steps, plans["b"].Steps)
 	}
 	var calls []string
-	if err := f.switchOver(t.Context(), targets, plans, lacking{backwards{calls: &calls}}, Change{}); err != nil {
+	if err := f.switchOver(t.Context(), targets, plans, neverJoined{backwards{calls: &calls}}, Change{}); err != nil {
 		t.Error(err)
 	}
 	if want := []string{"before a", "after a", "healthy"}; !slices.Equal(calls, want) {

@@ -28,7 +28,7 @@ import (
 type Fake struct {
 	// Running describes the cluster as it currently runs.
 	Running kafka.Spec
-	// Down lists the machines whose servers are stopped, and Empty those that have no data.
+	// Down lists the machines whose servers are stopped, and Empty the machines without data.
 	Down, Empty []string
 	// Migration is the output of the script that reads a machine's migration status.
 	Migration string
@@ -217,7 +217,7 @@ func (f *Fake) Machine(name string) remote.Runner {
 	})
 }
 
-// output returns what a script prints on a machine whose node has the given directory and ID.
+// output returns the output of a script on a machine whose node has the given directory and ID.
 func (f *Fake) output(step, machine, dir string, id int32) string {
 	empty := slices.Contains(f.Empty, machine)
 	switch {
