@@ -168,7 +168,9 @@ func TestApply_PrepareFailurePreventsStart(t *testing.T) {
 // neverJoined is a guard for a cluster that is missing a server until that server is changed.
 type neverJoined struct{ backwards }
 
-func (neverJoined) Joined(context.Context) error { return backoff.Permanent(errors.New("a is missing")) }
+func (neverJoined) Joined(context.Context) error {
+	return backoff.Permanent(errors.New("a is missing"))
+}
 
 // preceding is a guard that also records the call to BeforeFirst.
 type preceding struct{ backwards }
