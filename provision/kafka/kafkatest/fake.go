@@ -18,7 +18,6 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/registry/registrytest"
-	"weir/provision/kafka/storage"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 )
@@ -233,13 +232,4 @@ func (f *Fake) output(step, machine, dir string, id int32) string {
 		return "790dc28f-4fd3-4709-b307-0eac4f6d9369-15 no\n"
 	}
 	return ""
-}
-
-// Disks returns the brokers' log directories on the named machines.
-func (f *Fake) Disks(machines ...string) map[string]storage.Disk {
-	all := map[string]storage.Disk{}
-	for _, name := range machines {
-		all[name] = storage.Disk{Machine: f.Machine(name), Dir: f.Running.Layout.DataDir, Config: f.Running.ConfigFile()}
-	}
-	return all
 }

@@ -80,7 +80,10 @@ func (c scenario) guard(t *testing.T) fleet.Guard {
 		Formatting: storage.Formatting{Formats: storage.Formats(s), Random: rand.NewChaCha8([32]byte{})},
 		Settings:   rolling.Settings{Dynamic: map[int32]map[string]string{s.Brokers[0].ID: {kafka.MinISRKey: "1"}}},
 	}
-	roll.Disks = c.cluster.Disks("m1", "m2", "m3", "m4", "m5")
+	roll.Disks = map[string]storage.Disk{}
+	for _, name := range []string{"m1", "m2", "m3", "m4", "m5"} {
+		roll.Disks[name] = storage.Disk{Machine: c.cluster.Machine(name), Dir: c.cluster.Running.Layout.DataDir, Config: c.cluster.Running.ConfigFile()}
+	}
 	for _, b := range s.Brokers {
 		roll.Brokers[b.Machine] = b.ID
 	}

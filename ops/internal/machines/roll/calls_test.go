@@ -12,6 +12,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/kafka/rolling"
+	"weir/provision/kafka/storage"
 	"weir/provision/remote"
 	"weir/testenv/golden"
 )
@@ -26,7 +27,10 @@ func fakeBrokers(t *testing.T, fake *kafkatest.Fake) (*connection.Session, *Brok
 	for _, b := range spec.Brokers {
 		k.Brokers[b.Machine], addresses[b.Machine] = b.ID, b.Address
 	}
-	gates := rolling.Roll{Admin: admin, Brokers: k.Brokers, Disks: fake.Disks(slices.Collect(maps.Keys(k.Brokers))...)}
+	gates := rolling.Roll{Admin: admin, Brokers: k.Brokers, Disks: map[string]storage.Disk{}}
+	for name := range k.Brokers {
+		gates.Disks[name] = storage.Disk{Machine: fake.Machine(name), Dir: fake.Running.Layout.DataDir, Config: fake.Running.ConfigFile()}
+	}
 	if spec.HasDedicated() {
 		gates.Controllers = map[string]int32{}
 		k.Controllers = &inventory.Controllers{Members: gates.Controllers, Port: spec.ControllerPort, Unit: kafka.ControllerUnit, DataDir: spec.ControllerLayout().DataDir}
