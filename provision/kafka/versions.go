@@ -299,7 +299,7 @@ func (v Version) Unfit(levels, topics problem.List) error {
 		return backoff.Permanent(hint.Wrap(fmt.Errorf("cannot switch the cluster to Kafka %s: %s", v.Name, joinProblems(levels)),
 			"revert kafka.version; feature levels cannot be lowered, only raised with `ops up --yes-finalize`"))
 	case len(topics) > 0:
-		return backoff.Permanent(hint.Wrap(fmt.Errorf("Kafka %s brokers would not start with these topic settings: %s", v.Name, joinProblems(topics)),
+		return backoff.Permanent(hint.Wrap(fmt.Errorf("brokers on Kafka %s would not start with these topic settings: %s", v.Name, joinProblems(topics)),
 			"change them first, in the stack file or with `ops topic alter`"))
 	}
 	return nil

@@ -248,7 +248,7 @@ func toolMachine(s *connection.Session, name string) (string, error) {
 		return brokers[0], nil
 	}
 	if !slices.Contains(brokers, name) {
-		return "", exit.Usage(fmt.Errorf("Kafka's tools are not available on machine %q because it has no broker; broker machines: %s", name, strings.Join(brokers, ", ")))
+		return "", exit.Usage(fmt.Errorf("machine %q has no broker, and therefore no Kafka tools; broker machines: %s", name, strings.Join(brokers, ", ")))
 	}
 	return name, nil
 }

@@ -285,7 +285,7 @@ func (n *NodeState) CanRejoin() error {
 	case n.Unreachable != nil:
 		return errors.New("the machine is unreachable")
 	case !n.Installed():
-		return errors.New("Kafka is not installed on the machine")
+		return errors.New("the machine has no Kafka installation")
 	case n.dir.Check() != nil:
 		return fmt.Errorf("%s contains unexpected files", n.disk.Dir)
 	}
