@@ -398,6 +398,27 @@ func TestRecover_LostMachineKeepsPositionAndIDs(t *testing.T) {
 	}
 }
 
+func TestRecover_KeepsSparkIfAllWorkersAreLost(t *testing.T) {
+	const withSpark = "    spark: {workers: [c], checkpointDir: /shared}\n    jobs:\n      - {name: s, kind: spark, machine: a, topic: t}\n"
+	root, declared := projectWithJobs(t), recoverableCluster(t, strings.Replace(threeMachines, "    jobs:\n", withSpark, 1))
+	before, err := stack.Parse(stack.Source{Stack: "test", Root: root, Cluster: []byte(declared)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := installed(t, before, rendered(t, root, declared)) // in the order c, a, b
+	found, problems := stack.Recover(all[1:], []stack.Machine{{Name: "c", Address: "10.0.0.3"}})
+	if len(problems) > 0 {
+		t.Fatal(problems.Err())
+	}
+	if !strings.Contains(strings.Join(found.Notes, "\n"), "none of these machines runs a Spark worker") {
+		t.Errorf("got the notes %q, want one about the missing workers", found.Notes)
+	}
+	found.Seat(cluster.View{Partitions: []cluster.Partition{{Topic: "t", Replicas: []int32{0, 1, 2}}}})
+	if after, text := recovered(t, found, before.Topics); after.Spark == nil || after.Spark.Master != "b" || len(after.Jobs) != 3 {
+		t.Errorf("want the master on b and three jobs, got\n%s", text)
+	}
+}
+
 func names(c stack.Config) []string {
 	var all []string
 	for _, m := range c.Machines {

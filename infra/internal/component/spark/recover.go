@@ -16,10 +16,14 @@ func (Component) Discover(*survey.Survey) (complete func()) { return nil }
 
 // Recover recovers the spark section. It lists the workers only if some machines do not run one.
 func (Component) Recover(r *survey.Survey) {
+	installed := r.MachinesWith(spark.Component)
+	if len(installed) == 0 {
+		return
+	}
 	var names, workers []string
 	var all []config.Spark
 	found := config.Spark{}
-	for _, name := range r.MachinesWith(spark.Component) {
+	for _, name := range installed {
 		found.CheckpointDir = cmp.Or(found.CheckpointDir, spark.CheckpointDir(r.Remains[name].Texts))
 		s, master, worker, err := spark.Read(r.Remains[name].Texts)
 		if err != nil {
@@ -33,14 +37,16 @@ func (Component) Recover(r *survey.Survey) {
 			names, workers, all = append(names, name), append(workers, name), append(all, config.Spark{Cores: s.Cores, Memory: s.Memory, Config: s.Config})
 		}
 	}
-	if len(all) == 0 {
-		return
-	}
 	if isDefaultCheckpointDir(r.Found.Config, found.CheckpointDir) {
 		found.CheckpointDir = ""
 	}
-	agreed := survey.Consensus(r, "spark", names, all)
-	found.Cores, found.Memory, found.Config = agreed.Cores, agreed.Memory, agreed.Config
+	if len(all) > 0 {
+		agreed := survey.Consensus(r, "spark", names, all)
+		found.Cores, found.Memory, found.Config = agreed.Cores, agreed.Memory, agreed.Config
+	} else { // the jobs need the section even if all workers are lost
+		r.Note("none of these machines runs a Spark worker, so the next `ops up` installs one with default settings on each; " +
+			"add the workers' machines with --machine, or set spark.workers, spark.cores, spark.memory and spark.config")
+	}
 	r.WithoutSecrets("spark.config", found.Config)
 	machines := r.Found.Config.Machines
 	if machines[0].Name == found.Master {
