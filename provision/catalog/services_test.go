@@ -17,8 +17,10 @@ func TestServices(t *testing.T) {
 		HDFS: &inventory.HDFS{DataDirs: []string{"/h"}, Servers: []inventory.Server{
 			{Name: "namenode", Machine: "c", Unit: "nn", Port: 8020}, {Name: "datanode", Machine: "c", Unit: "dn", Port: 9866},
 		}},
-		Watchers: []inventory.Server{{Name: "exporter", Machine: "d", Unit: "exporter", Port: 9393}, {Name: "machine-metrics", Machine: "d", Unit: "metrics", Port: 9390}},
-		Jobs:     []inventory.Job{{Name: "producer", Machine: "a", Unit: "job"}},
+		Spark:      &inventory.Spark{Master: "f", Workers: []string{"f"}, Port: 7077, WorkerPort: 7078, MasterUnit: "master", WorkerUnit: "worker"},
+		Monitoring: &inventory.Monitoring{Machine: "f", Exporter: "exporter"},
+		Watchers:   []inventory.Server{{Name: "exporter", Machine: "d", Unit: "exporter", Port: 9393}, {Name: "machine-metrics", Machine: "d", Unit: "metrics", Port: 9390}},
+		Jobs:       []inventory.Job{{Name: "producer", Machine: "a", Unit: "job"}},
 	}
 	for machine, want := range map[string][]inventory.Service{
 		"a": {
@@ -30,9 +32,13 @@ func TestServices(t *testing.T) {
 		"c": {{Name: "namenode", Unit: "nn", Port: 8020, DataDirs: []string{"/h"}}, {Name: "datanode", Unit: "dn", Port: 9866}},
 		"d": {{Name: "exporter", Unit: "exporter", Port: 9393}, {Name: "machine-metrics", Unit: "metrics", Port: 9390, Optional: true}},
 		"e": nil,
+		"f": {{Name: "spark-master", Unit: "master", Port: 7077}, {Name: "spark-worker", Unit: "worker", Port: 7078}, {Name: "exporter", Unit: "exporter"}},
 	} {
 		if got := Services(c, machine); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: got %+v, want %+v", machine, got, want)
+		}
+		if got := c.Services(machine); !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: the released method returned %+v, want %+v", machine, got, want)
 		}
 	}
 }

@@ -104,6 +104,9 @@ func (t TLS) CanFollow(mark string, earlier ...certificate.Bundle) bool {
 	})
 }
 
+// Knows is [TLS.CanFollow] without earlier bundles. It is part of the released API through stack.Config.KafkaSpec.
+func (t TLS) Knows(mark string) bool { return t.CanFollow(mark) }
+
 func (s Spec) encryption() []setting {
 	if s.TLS == nil {
 		return nil

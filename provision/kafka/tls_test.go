@@ -60,3 +60,16 @@ func TestValidate_TLS(t *testing.T) {
 		wantProblemAt(t, c.name, s, c.path)
 	}
 }
+
+func TestTLS_KnowsOwnAndEarlierCA(t *testing.T) {
+	const (
+		current = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"
+		earlier = "-----BEGIN CERTIFICATE-----\nBBBB\n-----END CERTIFICATE-----\n"
+	)
+	settings := kafka.TLS{Authority: current + earlier, AuthorityMark: certificate.Mark(current + earlier)}
+	for mark, want := range map[string]bool{settings.AuthorityMark: true, certificate.Mark(earlier): true, "unknown": false} {
+		if got := settings.Knows(mark); got != want {
+			t.Errorf("mark %s: got %t, want %t", mark, got, want)
+		}
+	}
+}
