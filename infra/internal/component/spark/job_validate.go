@@ -43,8 +43,8 @@ func (runner) Validate(c *validate.Checker, path string, j *config.Job) {
 		c.Add(path+".jar", "is required when class or arguments is set; specify the path of your JAR file, or remove those keys to run the built-in application")
 	case j.Jar != "" && j.Args != nil:
 		c.Add(path+".args", "only applies to the built-in application; use arguments with your own JAR file")
-	case j.Jar == "" && checkpoints(*c.Config) == "":
-		c.Add("spark.checkpointDir", "is required because job %s stores checkpoints; specify a URL such as s3a://bucket/spark or a directory shared by all machines, or add hdfs: {}", j.Name)
+	case j.Jar == "":
+		requireCheckpoints(c, j.Name)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	hdfscomponent "weir/infra/internal/component/hdfs"
 	"weir/infra/internal/config"
 	"weir/infra/internal/declare"
+	"weir/infra/internal/validate"
 	"weir/provision/hdfs"
 )
 
@@ -45,6 +46,13 @@ func checkpoints(c config.Config) string {
 		return hdfscomponent.Spec(c).URI() + hdfs.SparkDir
 	}
 	return dir
+}
+
+// requireCheckpoints reports a problem if the stack has no location for a job's checkpoints.
+func requireCheckpoints(c *validate.Checker, job string) {
+	if checkpoints(*c.Config) == "" {
+		c.Add("spark.checkpointDir", "is required because job %s stores checkpoints; specify a URL such as s3a://bucket/spark or a directory shared by all machines, or add hdfs: {}", job)
+	}
 }
 
 // stateDir returns the URL of a job's checkpoint directory, or "".
