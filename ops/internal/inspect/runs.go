@@ -75,10 +75,14 @@ for, and any errors. RUN is a run id, a prefix of a run id, or "last".`,
 			if format == app.JSON {
 				return runs.WriteJSON(a.Console.Out, d)
 			}
-			for i := range d.Errors { // rewrite only the errors; the rest of the output quotes file contents
+			for i := range d.Errors { // rewrite only the messages; the rest of the output quotes file contents
 				d.Errors[i] = a.ExpandCommands(d.Errors[i])
 			}
-			for _, e := range d.Entries {
+			for i, e := range d.Entries {
+				d.Entries[i].Warning = a.ExpandCommands(e.Warning)
+				if e.Gate != nil {
+					e.Gate.Reason = a.ExpandCommands(e.Gate.Reason)
+				}
 				if e.Failure != nil {
 					e.Failure.Error = a.ExpandCommands(e.Failure.Error)
 				}

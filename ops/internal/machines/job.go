@@ -2,6 +2,7 @@ package machines
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -12,6 +13,7 @@ import (
 	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/provision/fleet"
+	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/machine"
 	"weir/provision/remote"
@@ -138,13 +140,17 @@ func (a commands) changeJob(ctx context.Context, v jobVerb, j inventory.Job, m i
 
 // requestRebuild creates a marker file in the calculator's working directory.
 func requestRebuild(ctx context.Context, m remote.Runner, unit string) error {
+	const tooOld = 9 // exit code
 	text := `unit=` + remote.Quote(unit) + `
 dir=$(systemctl show --property=WorkingDirectory --value -- "$unit")
 [ -d "$dir" ] || { echo "the working directory of the job does not exist" >&2; exit 1; }
 program=$(systemctl show --property=ExecStart --value -- "$unit" | sed -n 's/^{ path=\([^ ]*\) .*/\1/p')
-grep -qaF ` + request.Rebuild + ` "$program" || { echo "the installed job binary is too old to support rebuilds; run ops up first" >&2; exit 1; }
+grep -qaF ` + request.Rebuild + ` "$program" || { echo "the installed job binary is too old to support rebuilds" >&2; exit ` + fmt.Sprint(tooOld) + `; }
 : >"$dir/` + request.Rebuild + `"
 `
 	_, err := m.Run(ctx, remote.Script{Step: "request a rebuild", Text: text, Root: true})
+	if failed := new(remote.CommandError); errors.As(err, &failed) && failed.ExitCode == tooOld {
+		return hint.Wrap(err, "run `ops up` first")
+	}
 	return err
 }

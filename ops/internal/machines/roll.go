@@ -211,7 +211,11 @@ func (a commands) showRoll(plan roll.Plan, f app.Format) error {
 // confirmRoll prints the plan and prompts for confirmation. It returns an error if the rolling restart cannot
 // start.
 func (a commands) confirmRoll(plan roll.Plan, yes bool) error {
-	if err := roll.Write(a.Console.Err, plan, a.Console.ErrStyle); err != nil {
+	var text strings.Builder
+	if err := roll.Write(&text, plan, a.Console.ErrStyle); err != nil {
+		return err
+	}
+	if _, err := io.WriteString(a.Console.Err, a.ExpandCommands(text.String())); err != nil {
 		return err
 	}
 	if why := plan.Hindrance(); why != "" {

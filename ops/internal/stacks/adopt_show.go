@@ -16,7 +16,7 @@ func (a commands) showFound(f adopt.Found) {
 	printLine := func(format string, args ...any) {
 		fmt.Fprintln(a.Console.Out, table.Clean(fmt.Sprintf(format, args...)))
 	}
-	item := func(sign, text string) { fmt.Fprintln(a.Console.Out, "  "+sign+table.Clean(text)) }
+	item := func(sign, text string) { a.Println("  " + sign + table.Clean(text)) }
 	kraft := f.Kafka.Mode == kafka.KRaft
 	metadataStore, order := fmt.Sprintf("%d ZooKeeper servers", len(f.ZooKeeper.Members)), "ZooKeeper first (the leader last), then Kafka (the controller last)."
 	if kraft {

@@ -188,9 +188,12 @@ const nameWidth = 20
 func (p *Progress) Step(who, what string) { p.step(who, what) }
 
 // Doing records the current activity. It is printed only in heartbeat lines.
-func (p *Progress) Doing(who, what string) { p.console.last.set(who, what, time.Time{}) }
+func (p *Progress) Doing(who, what string) {
+	p.console.last.set(who, p.console.typed(what), time.Time{})
+}
 
 func (p *Progress) step(who, what string) {
+	what = p.console.typed(what)
 	p.console.last.set(who, what, p.console.Now())
 	if p.console.Live {
 		p.show(who, what)

@@ -64,8 +64,9 @@ func (u epipeIgnorer) Write(p []byte) (int, error) {
 
 // Note prints a one-line informational message.
 func (c *Console) Note(text string) {
+	text = c.typed(text)
 	c.last.set("", text, time.Time{})
-	c.line(c.ErrStyle.Faint("note: " + c.typed(text)))
+	c.line(c.ErrStyle.Faint("note: " + text))
 }
 
 // Warn prints a warning.
@@ -162,6 +163,7 @@ func readLine(r io.Reader) (string, error) {
 
 // Progress reports progress: immediately on a terminal, and otherwise with the next line of [Progress.Beat].
 func (c *Console) Progress(text string) {
+	text = c.typed(text)
 	c.last.set("", text, c.Now())
 	if c.Live {
 		c.line(c.ErrStyle.Faint(text))

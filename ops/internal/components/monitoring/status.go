@@ -33,6 +33,11 @@ func Query(ctx context.Context, s *connection.Session) *Status {
 	if m.Report, err = monitoring.FetchAlerts(ctx, s, m.Prometheus); err != nil {
 		m.Error = err.Error()
 	}
+	for i, f := range m.Firing { // mark the commands, so that every output format adds the stack to them
+		if f.Next != "" {
+			m.Firing[i].Next = "`" + f.Next + "`"
+		}
+	}
 	return m
 }
 
@@ -55,7 +60,7 @@ func (m Status) Table(style table.Style) *table.Table {
 	t := &table.Table{Style: style}
 	t.Head("ALERT", "SEVERITY", "DESCRIPTION", "NEXT STEP")
 	for _, f := range m.Firing {
-		t.BadRow(f.Name, f.Severity, f.Means, "`"+f.Next+"`")
+		t.BadRow(f.Name, f.Severity, f.Means, f.Next)
 	}
 	return t
 }

@@ -62,6 +62,7 @@ func (d Document) Complete(expand func(string) string) {
 	for i := range d.Resources {
 		r := &d.Resources[i]
 		r.Unknown, r.Note = expand(r.Unknown), expand(r.Note)
+		r.Order.Unknown = expand(r.Order.Unknown)
 		for j := range r.Machines {
 			m := &r.Machines[j]
 			m.Later, m.Refused, m.Unreachable = expand(m.Later), expand(m.Refused), expand(m.Unreachable)

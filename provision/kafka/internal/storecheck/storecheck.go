@@ -137,6 +137,8 @@ func (c Checker) Verify(ctx context.Context, r remote.Runner) (report Report, er
 	}
 	lines, err := reply.Lines(result.Stdout, "end")
 	for _, line := range lines {
+		// The command is marked here, because the checker's source is also a file on the machines.
+		line = strings.ReplaceAll(line, "run ops up first", "run `ops up` first")
 		switch kind, cause, _ := strings.Cut(line, "\t"); kind {
 		case "installed":
 			report.Installed = append(report.Installed, remote.Plain(cause))
