@@ -41,6 +41,16 @@ func Query(ctx context.Context, s *connection.Session) *Status {
 	return m
 }
 
+// DaysUntilFull returns the number of days until each broker's first disk is full, by machine. It is empty if the
+// cluster has no Prometheus server or the query fails.
+func DaysUntilFull(ctx context.Context, s *connection.Session) map[string]float64 {
+	if s.Cluster.Monitoring == nil {
+		return nil
+	}
+	days, _ := monitoring.UntilFull(ctx, s, s.Cluster.Monitoring.Address) // Query reports an unreachable Prometheus
+	return days
+}
+
 // String summarizes the alerts in one line.
 func (m Status) String() string {
 	if m.Error != "" {

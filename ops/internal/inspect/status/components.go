@@ -36,6 +36,11 @@ func (c *Components) checkExporter(machines []Machine) {
 	}
 }
 
+// daysUntilFull returns the forecast for the brokers' disks, which only monitoring provides.
+func daysUntilFull(ctx context.Context, s *connection.Session) map[string]float64 {
+	return monitoring.DaysUntilFull(ctx, s)
+}
+
 // componentStatus is the status of one component.
 type componentStatus interface {
 	// String returns a one-line summary.

@@ -7,7 +7,6 @@ import (
 	"weir/ops/internal/connection"
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
-	"weir/provision/monitoring"
 	"weir/provision/timeout"
 )
 
@@ -31,9 +30,7 @@ func queryDiskUsage(ctx context.Context, s *connection.Session) (all diskUsage) 
 		}
 	}
 	all.disks, _ = topic.Sizes(ctx, s, addresses) // unresponsive brokers are reported elsewhere
-	if m := s.Cluster.Monitoring; m != nil {
-		all.days, _ = monitoring.UntilFull(ctx, s, m.Address) // an unreachable Prometheus is reported elsewhere
-	}
+	all.days = daysUntilFull(ctx, s)
 	return all
 }
 
