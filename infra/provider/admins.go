@@ -85,7 +85,7 @@ func (e *Env) adminForChange(version kafka.Version, k *KafkaArgs, previous []*Ka
 		changing.Brokers = append(changing.Brokers, b.Address)
 	}
 	admin, err = e.adminVia(version, brokerRefs(k.Brokers, secured), k.ZooKeeper, spec.Chroot, changing)
-	return admin, changing.Choose, err
+	return admin, changing.SelectListener, err
 }
 
 func (e *Env) newAdmin(version kafka.Version, brokers []BrokerRef, zookeeper []string, chroot string, changing *login.TransitionDialer) (*cluster.Admin, error) {

@@ -42,7 +42,7 @@ func (k *KafkaArgs) chooseCA(ctx context.Context, e *Env, was *KafkaArgs, now ti
 	if k.Authority.pair().Kept() || k.startsRotation(was) { // a plan that is declined must not overwrite the key in use
 		return nil
 	}
-	return e.storeAuthority(k.Cluster, *k.Authority)
+	return e.storeCA(k.Cluster, *k.Authority)
 }
 
 // companyCA returns the CA in kafka.tls.authority and the certificates above it, or nil if that key is unset.
@@ -77,7 +77,7 @@ func (k *KafkaArgs) generatedCA(ctx context.Context, e *Env, was *KafkaArgs, now
 			return current, nil
 		}
 	} else {
-		stored, err := e.storedAuthority(k.Cluster)
+		stored, err := e.storedCA(k.Cluster)
 		// A stored CA that the cluster no longer trusts may have been dropped because its key was exposed.
 		if err != nil || stored != nil && (current == nil || current.bundle().Contains(stored.bundle().Signer())) {
 			return stored, err

@@ -10,7 +10,7 @@ import (
 
 // checkCA rejects a CA that cannot issue working certificates for this cluster, before any node restarts to trust it.
 func (k *KafkaArgs) checkCA(certificates string, now time.Time) error {
-	needs := certificate.Needs{Mutual: k.Security != nil}
+	needs := certificate.Requirements{Mutual: k.Security != nil}
 	for _, s := range k.certified() {
 		needs.Addresses = append(needs.Addresses, s.Address)
 	}

@@ -14,20 +14,20 @@ import (
 	"weir/provision/hint"
 )
 
-// authorityFile holds a cluster's authority beside the other keys of the project. Clients trust it,
+// caFile holds a cluster's authority beside the other keys of the project. Clients trust it,
 // so it stays as long as the cluster's data does, and not only as long as the state. It is ""
 // where there is no project that ops has prepared.
-func (e *Env) authorityFile(cluster string) string {
+func (e *Env) caFile(cluster string) string {
 	if e == nil || e.Runs == nil || e.Runs.Root == "" || cluster == "" || strings.ContainsAny(cluster, `/\`) || strings.HasPrefix(cluster, ".") {
 		return ""
 	}
 	return filepath.Join(e.Runs.Root, ".weir", cluster, "authority.pem")
 }
 
-// storedAuthority returns the authority of an earlier cluster with the same data, or nil if
+// storedCA returns the authority of an earlier cluster with the same data, or nil if
 // there is none.
-func (e *Env) storedAuthority(cluster string) (*Certificate, error) {
-	file := e.authorityFile(cluster)
+func (e *Env) storedCA(cluster string) (*Certificate, error) {
+	file := e.caFile(cluster)
 	text, err := os.ReadFile(file)
 	if file == "" || errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -43,9 +43,9 @@ func (e *Env) storedAuthority(cluster string) (*Certificate, error) {
 	return &stored, nil
 }
 
-// storeAuthority writes the file, which only its owner reads, where it has another authority.
-func (e *Env) storeAuthority(cluster string, c Certificate) error {
-	file, text := e.authorityFile(cluster), c.PrivateKey+c.Certificate
+// storeCA writes the file, which only its owner reads, where it has another authority.
+func (e *Env) storeCA(cluster string, c Certificate) error {
+	file, text := e.caFile(cluster), c.PrivateKey+c.Certificate
 	if is, err := os.ReadFile(file); file == "" || err == nil && string(is) == text {
 		return nil
 	}
@@ -66,20 +66,20 @@ func (e *Env) storeAuthority(cluster string, c Certificate) error {
 	return err
 }
 
-// syncAuthorityFile updates the file after a successful change. Once weir's CA has been dropped in favor of the user's
+// syncCAFile updates the file after a successful change. Once weir's CA has been dropped in favor of the user's
 // own, the file is removed, so that a later cluster on the same data does not trust that CA again.
-func (e *Env) syncAuthorityFile(k *KafkaArgs) error {
+func (e *Env) syncCAFile(k *KafkaArgs) error {
 	if k.TLS == nil || k.Authority == nil {
 		return nil
 	}
 	if !k.Authority.pair().Kept() {
-		return e.storeAuthority(k.Cluster, *k.Authority)
+		return e.storeCA(k.Cluster, *k.Authority)
 	}
-	stored, err := e.storedAuthority(k.Cluster)
+	stored, err := e.storedCA(k.Cluster)
 	if err != nil || stored == nil || k.Authority.bundle().Contains(stored.bundle().Signer()) {
 		return err
 	}
-	return os.Remove(e.authorityFile(k.Cluster))
+	return os.Remove(e.caFile(k.Cluster))
 }
 
 // Delete removes the brokers. Their authority stays if their data does.
@@ -100,9 +100,9 @@ func (e *Env) releaseCA(k *KafkaArgs) error {
 		if k.Authority.pair().Kept() {
 			return nil
 		}
-		return e.storeAuthority(k.Cluster, *k.Authority)
+		return e.storeCA(k.Cluster, *k.Authority)
 	}
-	if err := os.Remove(e.authorityFile(k.Cluster)); !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Remove(e.caFile(k.Cluster)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil

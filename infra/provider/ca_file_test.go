@@ -114,13 +114,13 @@ func TestCA_DeletedOnlyWithData(t *testing.T) {
 		e := &Env{Runs: &Runs{Root: t.TempDir()}}
 		k := KafkaArgs{Cluster: "test", Authority: &Certificate{"a certificate", "its key"}}
 		k.DeleteData = &deletes
-		if err := e.storeAuthority(k.Cluster, *k.Authority); err != nil {
+		if err := e.storeCA(k.Cluster, *k.Authority); err != nil {
 			t.Fatal(err)
 		}
 		if err := e.releaseCA(&k); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := os.Stat(e.authorityFile("test")); (err == nil) == deletes {
+		if _, err := os.Stat(e.caFile("test")); (err == nil) == deletes {
 			t.Errorf("data deleted: %t; the authority: %v", deletes, err)
 		}
 	}

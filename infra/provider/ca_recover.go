@@ -32,16 +32,16 @@ func (k *KafkaArgs) recoverCertificates(ctx context.Context, e *Env, company *Ce
 		if _, unreachable := errors.AsType[*remote.ConnectError](err); unreachable {
 			return nil
 		}
-		if err != nil || !slices.ContainsFunc(certificate.Bundle(f.Authority).CAs(), ours) {
+		if err != nil || !slices.ContainsFunc(certificate.Bundle(f.CA).CAs(), ours) {
 			return err
 		}
-		bundle := Certificate{f.Authority, f.AuthorityKey}
+		bundle := Certificate{f.CA, f.CAKey}
 		if bundle.pair().Check() != nil {
 			bundle.PrivateKey = ""
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		nodes[s.Machine], found = parseCertificateFile(f.Own), append(found, bundle)
+		nodes[s.Machine], found = parseCertificateFile(f.KeyPair), append(found, bundle)
 		return nil
 	})
 	if err != nil || len(found) == 0 {

@@ -291,7 +291,7 @@ func manualDrift(name string, candidates []targets, seen []map[string]fleet.Obse
 		}
 		found := machine.Drift(t.State, observation.Observed)
 		if len(candidates) > 1 {
-			found = slices.DeleteFunc(found, func(d machine.Difference) bool { return d.Found == machine.OtherThings })
+			found = slices.DeleteFunc(found, func(d machine.Difference) bool { return d.Found == machine.ManifestMismatch })
 		}
 		if i == 0 || len(found) < len(closest) {
 			closest = found
@@ -309,8 +309,8 @@ func (e *Env) apply(ctx context.Context, c component, change fleet.Change) error
 	a := recorderFrom(ctx)
 	a.redact(ts)
 	change.Step, change.Gate = stepReporter(ctx), gateReporter(ctx)
-	left := change.Left
-	change.Left = func(l *fleet.LeftError) {
+	left := change.OnLeftBehind
+	change.OnLeftBehind = func(l *fleet.LeftBehindError) {
 		if left == nil {
 			warn(ctx, l.Error())
 			return
@@ -332,9 +332,9 @@ func (e *Env) remove(ctx context.Context, all ...component) error {
 	}
 	a := recorderFrom(ctx)
 	a.redact(ts)
-	var left func(*fleet.LeftError)
-	if e.PassOver {
-		left = func(l *fleet.LeftError) { warn(ctx, l.Error()) }
+	var left func(*fleet.LeftBehindError)
+	if e.SkipUnreachable {
+		left = func(l *fleet.LeftBehindError) { warn(ctx, l.Error()) }
 	}
 	err = e.Fleet.Remove(ctx, ts, e.dataGoes(all...), stepReporter(ctx), left)
 	a.failed(err)
@@ -398,7 +398,7 @@ func gateReporter(ctx context.Context) func(rollout.Event) {
 		}
 		switch {
 		case ev.Phase == rollout.Started:
-			log.InfoStatus(fmt.Sprintf("%s: %s", subject, ev.Step.Doing()))
+			log.InfoStatus(fmt.Sprintf("%s: %s", subject, ev.Step.ProgressMessage()))
 		case ev.Phase == rollout.Waiting && ev.Took-lastReported > gateReportInterval:
 			lastReported = ev.Took
 			log.Info(fmt.Sprintf("%s: %s: %s [%s]", subject, ev.Step, ev.Reason(), ev.Took.Round(timeUnit)))

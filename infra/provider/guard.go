@@ -37,7 +37,7 @@ type guarded struct {
 }
 
 // guardBrokers returns the guard for a Kafka change. Its checks query the cluster directly.
-func guardBrokers(ctx context.Context, env *Env, k *KafkaArgs, previous []*KafkaArgs, leaving map[string]fleet.Leaver) (guarded, error) {
+func guardBrokers(ctx context.Context, env *Env, k *KafkaArgs, previous []*KafkaArgs, leaving map[string]fleet.DepartingMachine) (guarded, error) {
 	spec := k.Spec()
 	roll, choose, err := k.roll(ctx, env, previous, leaving)
 	if err != nil {
@@ -51,10 +51,10 @@ func guardBrokers(ctx context.Context, env *Env, k *KafkaArgs, previous []*Kafka
 			return guarded{}, err
 		}
 	}
-	listeners := encryption.Encryption{Spec: spec, Was: specsOf(previous), Choose: choose, CloseAnyway: env.CloseAnyway}
+	listeners := encryption.Encryption{Spec: spec, Previous: specsOf(previous), SelectListener: choose, ForceClosePorts: env.ForceClosePorts}
 	g := guarded{emptied: emptied(roll.Disks), probe: k.probe(ctx, roll)}
 	if spec.HasDedicated() {
-		leaving, err := policy.DepartingControllers(spec, listeners.Was)
+		leaving, err := policy.DepartingControllers(spec, listeners.Previous)
 		if err != nil {
 			return guarded{}, err
 		}
@@ -62,7 +62,7 @@ func guardBrokers(ctx context.Context, env *Env, k *KafkaArgs, previous []*Kafka
 		return g, nil
 	}
 	migrator := migration.NewMigration(spec, roll)
-	migrator.Finish, migrator.Tell = env.Finish, stepReporter(ctx)
+	migrator.ConfirmIrreversible, migrator.OnEvent = env.ConfirmIrreversible, stepReporter(ctx)
 	g.Guard = policy.Combined(migrator, listeners)
 	return g, nil
 }
@@ -76,7 +76,7 @@ func specsOf(all []*KafkaArgs) (specs []kafka.Spec) {
 
 // roll returns the brokers' rolling restart gates, and a function that selects a listener available on all
 // brokers.
-func (k *KafkaArgs) roll(ctx context.Context, env *Env, previous []*KafkaArgs, leaving map[string]fleet.Leaver) (rolling.Roll, func(context.Context), error) {
+func (k *KafkaArgs) roll(ctx context.Context, env *Env, previous []*KafkaArgs, leaving map[string]fleet.DepartingMachine) (rolling.Roll, func(context.Context), error) {
 	spec := k.Spec()
 	version, upgraded, err := versionSince(spec, previous)
 	if err == nil {
@@ -97,7 +97,7 @@ func (k *KafkaArgs) roll(ctx context.Context, env *Env, previous []*KafkaArgs, l
 	for _, b := range spec.Brokers {
 		brokers[b.Machine] = b.ID
 	}
-	leavers, withdrawn := map[string]rolling.Leaver{}, kafka.ShadowingKeys(spec)
+	leavers, withdrawn := map[string]rolling.DepartingBroker{}, kafka.ShadowingKeys(spec)
 	for _, before := range slices.Backward(previous) { // oldest first, so that the latest arguments win
 		old := before.Spec()
 		for id, settings := range kafka.RemovedDynamic(old, spec) {
@@ -105,7 +105,7 @@ func (k *KafkaArgs) roll(ctx context.Context, env *Env, previous []*KafkaArgs, l
 		}
 		for _, b := range old.Brokers {
 			if l, ok := leaving[b.Machine]; ok {
-				leavers[b.Machine] = rolling.Leaver{ID: b.ID, Address: old.ClientAddress(b), Replaced: l.Replaced, DrainedFirst: slices.Contains(env.DrainedFirst, b.ID)}
+				leavers[b.Machine] = rolling.DepartingBroker{ID: b.ID, Address: old.ClientAddress(b), Replaced: l.Replaced, AssumeDrained: slices.Contains(env.AssumeDrained, b.ID)}
 			}
 		}
 	}
@@ -116,7 +116,7 @@ func (k *KafkaArgs) roll(ctx context.Context, env *Env, previous []*KafkaArgs, l
 	}
 	var warned sync.Map // deduplicates warnings, because gates are polled repeatedly
 	return rolling.Roll{
-		Admin: admin, Brokers: brokers, Leaving: leavers, Disks: k.disksSince(env, previous), GivenUp: env.GiveUp, Stack: recorderFrom(ctx).stack,
+		Admin: admin, Brokers: brokers, Leaving: leavers, Disks: k.disksSince(env, previous), AcceptDataLoss: env.AcceptDataLoss, Stack: recorderFrom(ctx).stack,
 		Warn: func(machine string, f health.Findings) {
 			text := machine + ": " + f.Err().Error()
 			if _, again := warned.LoadOrStore(text, true); !again {
@@ -127,11 +127,11 @@ func (k *KafkaArgs) roll(ctx context.Context, env *Env, previous []*KafkaArgs, l
 			report(name, []machine.Step{{Phase: machine.Switch, Action: machine.Create, Kind: "metadata", Target: dir, Detail: "cluster id " + cluster}})
 		}},
 		Settings: rolling.Settings{
-			Dynamic: kafka.Dynamic(spec), Withdrawn: withdrawn, Renewals: kafka.Renewals(spec),
-			Reconfigured: func(name string, settings map[string]string) { report(name, rolling.SettingSteps(settings)) },
-			TakenBack:    func(name string, settings []string) { report(name, rolling.WithdrawalSteps(settings)) },
+			Dynamic: kafka.Dynamic(spec), Removed: withdrawn, Renewals: kafka.Renewals(spec),
+			Reconfigured:       func(name string, settings map[string]string) { report(name, rolling.SettingSteps(settings)) },
+			OnOverridesDeleted: func(name string, settings []string) { report(name, rolling.WithdrawalSteps(settings)) },
 		},
-		Levels: rolling.Levels{Upgraded: upgraded, Finalise: k.raisesLevels(env), Raised: func(levels []kafka.Level) {
+		Levels: rolling.Levels{Upgraded: upgraded, Finalize: k.raisesLevels(env), OnRaised: func(levels []kafka.Level) {
 			report("", rolling.LevelSteps(levels))
 			for _, l := range levels {
 				warn(ctx, "raised a feature level (irreversible): "+l.String())
@@ -156,8 +156,8 @@ func (k *KafkaArgs) disksSince(env *Env, previous []*KafkaArgs) map[string]stora
 	for _, before := range slices.Backward(previous) { // oldest first, so that the latest arguments win
 		for name, d := range before.disks(env) {
 			if now, stays := here[name]; stays {
-				now.Was = d.Dirs()
-				now.Loses = disks[name].Loses || slices.ContainsFunc(d.Dirs(), func(dir string) bool { return !slices.Contains(now.Dirs(), dir) })
+				now.PreviousDirs = d.Dirs()
+				now.RemovesDir = disks[name].RemovesDir || slices.ContainsFunc(d.Dirs(), func(dir string) bool { return !slices.Contains(now.Dirs(), dir) })
 				d = now
 			}
 			disks[name] = d
@@ -169,7 +169,7 @@ func (k *KafkaArgs) disksSince(env *Env, previous []*KafkaArgs) map[string]stora
 // probe returns a canary that exercises the remaining brokers during restarts, or nil if the Kafka version does
 // not support the required requests.
 func (k *KafkaArgs) probe(ctx context.Context, r rolling.Roll) *probe.Probe {
-	if !r.Admin.CanBeWatched() {
+	if !r.Admin.SupportsCanary() {
 		return nil
 	}
 	var spare, bare []int32
@@ -177,11 +177,11 @@ func (k *KafkaArgs) probe(ctx context.Context, r rolling.Roll) *probe.Probe {
 		spare = append(spare, l.ID)
 	}
 	for name, d := range r.Disks {
-		if d.Loses {
+		if d.RemovesDir {
 			bare = append(bare, r.Brokers[name])
 		}
 	}
-	return &probe.Probe{Admin: r.Admin, Off: !valueOr(k.Receipt, true), Spare: spare, Bare: bare, Brokers: r.Brokers, Warn: func(text string) { warn(ctx, text) }}
+	return &probe.Probe{Admin: r.Admin, Disabled: !valueOr(k.Receipt, true), ExcludedBrokers: spare, EmptyBrokers: bare, Brokers: r.Brokers, Warn: func(text string) { warn(ctx, text) }}
 }
 
 // applyWithProbe is like apply, but also produces a receipt if the change interrupts running brokers.
@@ -192,7 +192,7 @@ func (e *Env) applyWithProbe(ctx context.Context, c component, change fleet.Chan
 	if len(change.Leaving) > 0 { // canary data from a killed run may still be on the departing machines
 		_, _ = w.Clear(ctx) // best effort; the guard retries and reports unreachable brokers
 	}
-	change.Witness = w
+	change.Canary = w
 	err := e.apply(ctx, c, change)
 	r, lost := w.End(context.WithoutCancel(ctx))
 	if r != nil {
@@ -225,7 +225,7 @@ func (g guarded) notes(order fleet.Order, v cluster.View) string {
 
 // view returns the current state of the cluster. The view has no brokers if the query is unnecessary or fails.
 func (g guarded) view(ctx context.Context, order fleet.Order) (v cluster.View) {
-	if len(order.OneByOne) > 0 && order.Unknown == "" && g.probe != nil && !g.probe.Off {
+	if len(order.OneByOne) > 0 && order.Unknown == "" && g.probe != nil && !g.probe.Disabled {
 		v, _ = g.probe.Admin.View(ctx)
 	}
 	return v
@@ -234,7 +234,7 @@ func (g guarded) view(ctx context.Context, order fleet.Order) (v cluster.View) {
 // emptied returns the machines whose brokers will lose all their current log directories.
 func emptied(disks map[string]storage.Disk) (names []string) {
 	for name, d := range disks {
-		if len(d.Was) > 0 && !slices.ContainsFunc(d.Was, func(dir string) bool { return slices.Contains(d.Dirs(), dir) }) {
+		if len(d.PreviousDirs) > 0 && !slices.ContainsFunc(d.PreviousDirs, func(dir string) bool { return slices.Contains(d.Dirs(), dir) }) {
 			names = append(names, name)
 		}
 	}

@@ -22,7 +22,7 @@ func newHdfs(env *Env) *Hdfs {
 			return HdfsState{HdfsArgs: a, Seen: seen, URI: a.Spec().URI()}
 		},
 		args: func(s *HdfsState) *HdfsArgs { return &s.HdfsArgs },
-		guard: func(_ context.Context, env *Env, h *HdfsArgs, was []*HdfsArgs, leaving map[string]fleet.Leaver) (guarded, error) {
+		guard: func(_ context.Context, env *Env, h *HdfsArgs, was []*HdfsArgs, leaving map[string]fleet.DepartingMachine) (guarded, error) {
 			return guarded{Guard: h.fileSystem(env, was, leaving)}, nil
 		},
 	}}
@@ -108,14 +108,14 @@ func (h *HdfsArgs) targets() (targets, error) {
 func (h *HdfsArgs) dataGoes() bool { return value(h.DeleteData) }
 
 // fileSystem returns a handle that queries each server from that server's machine.
-func (h *HdfsArgs) fileSystem(env *Env, was []*HdfsArgs, leaving map[string]fleet.Leaver) hdfs.FileSystem {
+func (h *HdfsArgs) fileSystem(env *Env, was []*HdfsArgs, leaving map[string]fleet.DepartingMachine) hdfs.FileSystem {
 	hosts := map[string]remote.Host{}
 	for _, s := range h.servers() {
 		hosts[s.Machine] = s.Connection.host(s.Machine)
 	}
 	f := hdfs.FileSystem{Spec: h.Spec(), On: func(machine string) hdfs.Machine { return env.Fleet.Pool.On(hosts[machine]) }}
 	for _, before := range was {
-		f.Former = append(f.Former, before.Spec().Layout.DataDirs()...)
+		f.PreviousDataDirs = append(f.PreviousDataDirs, before.Spec().Layout.DataDirs()...)
 		for _, s := range before.servers() {
 			_, known := hosts[s.Machine] // true if newer arguments already list it
 			if _, leaves := leaving[s.Machine]; leaves && !known {

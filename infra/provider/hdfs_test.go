@@ -12,7 +12,7 @@ func TestHdfs_TracksFormerDataDirs(t *testing.T) {
 		return &HdfsArgs{Cluster: "test", NameNode: m, DataNodes: []HdfsServer{m}, DataDirs: dirs}
 	}
 	f := on("/disk3").fileSystem(&Env{}, []*HdfsArgs{on("/disk2"), on()}, nil)
-	if got, want := f.Former, []string{"/disk2", "/var/lib/weir/hdfs"}; !slices.Equal(got, want) {
+	if got, want := f.PreviousDataDirs, []string{"/disk2", "/var/lib/weir/hdfs"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

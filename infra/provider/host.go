@@ -60,7 +60,7 @@ type HostState struct {
 
 func (o *HostOS) settings() (settings host.OS) {
 	if o != nil {
-		carry.Over(&settings, o)
+		carry.Copy(&settings, o)
 	}
 	return settings
 }
@@ -122,7 +122,7 @@ type Connection struct {
 
 func (c Connection) host(name string) remote.Host {
 	h := remote.Host{Name: name}
-	carry.Over(&h, c)
+	carry.Copy(&h, c)
 	if c.Jump != nil {
 		jump := c.Jump.host("jump host " + c.Jump.Address)
 		h.Jump = &jump
@@ -133,7 +133,7 @@ func (c Connection) host(name string) remote.Host {
 // connectionOf is the inverse of [Connection.host].
 func connectionOf(h remote.Host) Connection {
 	var c Connection
-	carry.Over(&c, h)
+	carry.Copy(&c, h)
 	if h.Jump != nil {
 		jump := connectionOf(*h.Jump)
 		c.Jump = &jump

@@ -79,7 +79,7 @@ func (j *JobArgs) software() *software { return binary(j.Name, j.Binary, &j.Dige
 
 func (j *JobArgs) spec() job.Spec {
 	s := job.Spec{Release: j.software().release(), Binary: "bin/" + filepath.Base(j.Binary), Login: j.Login.text()}
-	carry.Over(&s, j)
+	carry.Copy(&s, j)
 	return s.WithDefaults()
 }
 

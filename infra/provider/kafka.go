@@ -36,7 +36,7 @@ func newKafka(env *Env) *Kafka {
 		hint:    unsecuredWarning,
 		inspect: inspectBrokers,
 		done: func(ctx context.Context, env *Env, k *KafkaArgs) {
-			if err := env.syncAuthorityFile(k); err != nil {
+			if err := env.syncCAFile(k); err != nil {
 				warn(ctx, err.Error())
 			}
 			archiveClasses(ctx, env, k)
@@ -149,7 +149,7 @@ func (k *KafkaArgs) software() *software { return k.Release.forComponent(kafka.C
 // Spec converts the arguments to a Kafka spec.
 func (k *KafkaArgs) Spec() kafka.Spec {
 	s := kafka.Spec{Version: k.software().version, Service: k.service(k.software().release())}
-	carry.Over(&s, k)
+	carry.Copy(&s, k)
 	s.Layout.MoreDataDirs = k.MoreDataDirs
 	if k.Port != nil {
 		s.Listeners = []kafka.Listener{{Name: kafka.Plaintext, Protocol: kafka.Plaintext, Port: *k.Port}}
@@ -251,7 +251,7 @@ func archiveClasses(ctx context.Context, env *Env, k *KafkaArgs) {
 func (k *KafkaArgs) disks(env *Env) map[string]storage.Disk {
 	spec, all := k.Spec(), map[string]storage.Disk{}
 	for _, b := range k.all() {
-		all[b.Machine] = storage.Disk{Machine: env.Fleet.Pool.On(b.Connection.host(b.Machine)), Dir: spec.Layout.DataDir, More: spec.Layout.MoreDataDirs, Config: spec.ConfigFile()}
+		all[b.Machine] = storage.Disk{Machine: env.Fleet.Pool.On(b.Connection.host(b.Machine)), Dir: spec.Layout.DataDir, ExtraDirs: spec.Layout.MoreDataDirs, Config: spec.ConfigFile()}
 	}
 	return all
 }
@@ -316,7 +316,9 @@ func inspectFeatureLevels(ctx context.Context, env *Env, k *KafkaArgs) {
 }
 
 // raisesLevels reports whether the user has agreed to raise the feature levels.
-func (k *KafkaArgs) raisesLevels(env *Env) bool { return env.Finish || value(k.RaiseLevels) }
+func (k *KafkaArgs) raisesLevels(env *Env) bool {
+	return env.ConfirmIrreversible || value(k.RaiseLevels)
+}
 
 // inspectDynamicConfigs records the dynamic configs of running brokers that differ from server.properties. It
 // only queries brokers on reachable machines. A stopped broker is reported as service drift instead.
@@ -369,12 +371,12 @@ func inspectAnonymousClients(ctx context.Context, env *Env, k *KafkaArgs) {
 		warn(ctx, err.Error())
 		return
 	}
-	if len(remaining) == 0 || env.CloseAnyway {
+	if len(remaining) == 0 || env.ForceClosePorts {
 		no := false
 		k.Security.Open = &no
 		return
 	}
-	warn(ctx, "unauthenticated access is still enabled because clients without credentials may be connected: "+phrase.Few(remaining, maxListedClients)+"; move them to the secured listeners and run `ops up` again, or pass --yes-disconnect-clients to disconnect them")
+	warn(ctx, "unauthenticated access is still enabled because clients without credentials may be connected: "+phrase.JoinTruncated(remaining, maxListedClients)+"; move them to the secured listeners and run `ops up` again, or pass --yes-disconnect-clients to disconnect them")
 }
 
 func (k *KafkaArgs) between() []targets {

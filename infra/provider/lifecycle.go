@@ -32,7 +32,7 @@ type lifecycle[A any, C interface {
 	args  func(*S) *A
 	// guard returns the safety checks for a change. It receives the previous arguments, newest first, and the
 	// machines being removed. It is nil if the machines are independent of each other.
-	guard func(ctx context.Context, env *Env, now *A, previous []*A, leaving map[string]fleet.Leaver) (guarded, error)
+	guard func(ctx context.Context, env *Env, now *A, previous []*A, leaving map[string]fleet.DepartingMachine) (guarded, error)
 	// hint, if not nil, returns a warning to show on every change, or "".
 	hint func(*A) string
 	// inspect, if not nil, inspects the cluster itself after the machines have been read.
@@ -132,9 +132,9 @@ func (l lifecycle[A, C, S]) apply(ctx context.Context, a *A, previous []*A, lost
 		return false, omitted, err
 	}
 	change := fleet.Change{
-		Leaving: leaving, Begun: func() { begun = true },
-		Had: installedOn[A, C](a, previous), Later: func(machine string, reason error) { omitted.deferred[machine] = reason.Error() },
-		Left: func(e *fleet.LeftError) {
+		Leaving: leaving, OnStart: func() { begun = true },
+		Installed: installedOn[A, C](a, previous), OnDeferred: func(machine string, reason error) { omitted.deferred[machine] = reason.Error() },
+		OnLeftBehind: func(e *fleet.LeftBehindError) {
 			omitted.lost = append(without(omitted.lost, e.Machine), lostMachine(e, leaving[e.Machine].Target))
 		},
 	}

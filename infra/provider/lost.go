@@ -29,7 +29,7 @@ type LostMachine struct {
 	Services []string `pulumi:"services,optional"`
 }
 
-func lostMachine(e *fleet.LeftError, t fleet.Target) LostMachine {
+func lostMachine(e *fleet.LeftBehindError, t fleet.Target) LostMachine {
 	return LostMachine{e.Machine, connectionOf(t.Host), t.State.Cluster, t.State.Component, e.Services}
 }
 

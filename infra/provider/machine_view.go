@@ -89,7 +89,7 @@ func showObserved(s machine.State, o machine.Observed) Shown {
 	for _, path := range slices.Concat(o.Unmanaged, o.Unused) {
 		v.Unmanaged = append(v.Unmanaged, machine.Printable(path))
 	}
-	if fault := machine.ManifestFault(s, o); fault != "" {
+	if fault := machine.ManifestProblem(s, o); fault != "" {
 		v.Manifest = &fault
 	}
 	for _, p := range s.Packages {
@@ -179,7 +179,7 @@ func observedRelease(r machine.Release, o machine.Observed) string {
 	case !ok:
 		return ""
 	case observed.Altered:
-		return strings.TrimSpace(releaseText(r.Version, observed.Digest) + ", modified manually " + machine.Several(observed.Changes))
+		return strings.TrimSpace(releaseText(r.Version, observed.Digest) + ", modified manually " + machine.FormatList(observed.Changes))
 	}
 	return releaseText(r.Version, observed.Digest)
 }

@@ -84,7 +84,7 @@ type MonitoringState struct {
 // Spec converts the arguments to a monitoring spec.
 func (m *MonitoringArgs) Spec() monitoring.Spec {
 	s := monitoring.Spec{Interval: time.Duration(value(m.IntervalSeconds) * float64(time.Second))}
-	carry.Over(&s, m)
+	carry.Copy(&s, m)
 	for _, n := range m.Nodes {
 		s.Machines = append(s.Machines, monitoring.Machine{Name: n.Machine, Address: n.Address, Listen: n.Listen, Disks: n.Disks})
 	}

@@ -31,7 +31,7 @@ type previewContext struct {
 	guard func(context.Context) (guarded, error)
 	// leaving holds the machines that the component is being removed from, and had the machines it was
 	// installed on.
-	leaving map[string]fleet.Leaver
+	leaving map[string]fleet.DepartingMachine
 	had     map[string]bool
 	// lost lists the machines that were removed earlier while unreachable.
 	lost []LostMachine
@@ -45,7 +45,7 @@ func (e *Env) preview(ctx context.Context, c component, x previewContext) error 
 		return err
 	}
 	a.redact(ts)
-	change := fleet.Change{Leaving: x.leaving, Had: x.had}
+	change := fleet.Change{Leaving: x.leaving, Installed: x.had}
 	var g guarded
 	if x.guard != nil {
 		var err error
@@ -58,7 +58,7 @@ func (e *Env) preview(ctx context.Context, c component, x previewContext) error 
 	// A new or refused component has no restart order, and computing one would query a cluster that is not
 	// there. A plan without steps may still involve dynamic updates to the cluster.
 	_, refused := errors.AsType[*machine.Refusal](err)
-	if x.guard != nil && !refused && plan.Seen() && (x.anyMayBeMissing || len(plan.Order.OneByOne) > 0) {
+	if x.guard != nil && !refused && plan.AnyInspected() && (x.anyMayBeMissing || len(plan.Order.OneByOne) > 0) {
 		err = errors.Join(err, x.arrange(ctx, &plan, g.Guard))
 	}
 	if a.scripts && a.plans != nil {
@@ -70,7 +70,7 @@ func (e *Env) preview(ctx context.Context, c component, x previewContext) error 
 }
 
 // retainedDataNote returns a note listing the data directories that are kept on departing machines, or "".
-func retainedDataNote(leaving map[string]fleet.Leaver) string {
+func retainedDataNote(leaving map[string]fleet.DepartingMachine) string {
 	var kept []string
 	for _, name := range slices.Sorted(maps.Keys(leaving)) {
 		for _, d := range leaving[name].State.Directories {
@@ -87,7 +87,7 @@ func retainedDataNote(leaving map[string]fleet.Leaver) string {
 
 // arrange computes and logs the order of a rolling restart. It returns an error if no safe order exists.
 func (x previewContext) arrange(ctx context.Context, plan *fleet.Plan, g fleet.Guard) error {
-	if later := plan.Later(); len(later) > 0 && len(x.leaving) == 0 { // deferred machines are skipped
+	if later := plan.Deferred(); len(later) > 0 && len(x.leaving) == 0 { // deferred machines are skipped
 		if g, _ = g.Without(ctx, later, nil); g == nil {
 			return nil
 		}
@@ -137,13 +137,13 @@ func (e *Env) absent(ctx context.Context, ts targets, x previewContext) map[stri
 			mu.Lock()
 			defer mu.Unlock()
 			last, seen := x.known[name]
-			absent[name] = fleet.Absent{Why: cmp.Or(value(last.Unreachable), err.Error())}
+			absent[name] = fleet.Absent{Reason: cmp.Or(value(last.Unreachable), err.Error())}
 			switch plan := e.containers.plan(t.Host.Address); {
 			case plan == planStart:
-				absent[name] = fleet.Absent{Why: "the container is stopped; `ops up` will start it and then check for other changes", Starts: true}
+				absent[name] = fleet.Absent{Reason: "the container is stopped; `ops up` will start it and then check for other changes", Starts: true}
 			case t.Host.Container && (!seen || plan == planCreate):
 				absent[name] = fleet.Absent{
-					Why: "the container does not exist yet; the plan assumes a new container", Taken: newContainer(t.State),
+					Reason: "the container does not exist yet; the plan assumes a new container", Assumed: newContainer(t.State),
 				}
 			}
 		})

@@ -57,7 +57,9 @@ type Env struct {
 }
 
 // dialer returns a dialer that fails fast for containers that are known not to be running.
-func (e *Env) dialer() remote.Dialer { return remote.Present(&net.Dialer{}, e.containers.state) }
+func (e *Env) dialer() remote.Dialer {
+	return remote.WithContainerCheck(&net.Dialer{}, e.containers.state)
+}
 
 // New builds the provider from env.
 func New(env *Env) (p.Provider, error) {
@@ -113,7 +115,7 @@ func open(o Options) (p.Provider, *Env, error) {
 	if len(o.Pinned) > 0 {
 		provider = ignoreLogins(provider)
 	}
-	return withTimeoutFactor(provider, max(o.Slow, 1)), env, err
+	return withTimeoutFactor(provider, max(o.TimeoutFactor, 1)), env, err
 }
 
 // Run serves the provider to the engine that started this process, until the engine stops it or exits.
@@ -126,7 +128,7 @@ func Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	provider, env, err := open(Options{Slow: slow, CAPhase: phase})
+	provider, env, err := open(Options{TimeoutFactor: slow, CAPhase: phase})
 	if err != nil {
 		return err
 	}
@@ -215,28 +217,28 @@ type Options struct {
 	// settings, which the engine uses for a refresh: a reinstalled machine has a new host key, and each user
 	// has different key files.
 	Pinned []remote.Host
-	// Slow multiplies the timeouts for requests to machines and brokers. Zero means 1.
-	Slow float64
+	// TimeoutFactor multiplies the timeouts for requests to machines and brokers. Zero means 1.
+	TimeoutFactor float64
 	// KeepData preserves data even if deleteData was applied.
 	KeepData bool
-	// PassOver skips unreachable machines with a warning during a removal, instead of failing.
-	PassOver bool
-	// MovesLater indicates that ops will change topic replication factors after this run.
-	MovesLater bool
-	// DrainedFirst lists brokers that a preview treats as empty, because up drains them before it plans.
-	DrainedFirst []int32
-	// GiveUp lists the topics whose last replicas may be lost along with a broker's data.
-	GiveUp []string
+	// SkipUnreachable skips unreachable machines with a warning during a removal, instead of failing.
+	SkipUnreachable bool
+	// DeferReassignment indicates that ops will change topic replication factors after this run.
+	DeferReassignment bool
+	// AssumeDrained lists brokers that a preview treats as empty, because up drains them before it plans.
+	AssumeDrained []int32
+	// AcceptDataLoss lists the topics whose last replicas may be lost along with a broker's data.
+	AcceptDataLoss []string
 	// Renew requests new keys and certificates for all nodes.
 	Renew bool
 	// CAPhase is the phase of a CA rotation that the user has confirmed. If it is empty, a rotation stays in its phase.
 	CAPhase certificate.Phase
 	// Rotate maps each user whose password should be rotated to the time of the request.
 	Rotate map[string]string
-	// Finish indicates that the user confirmed the irreversible steps.
-	Finish bool
-	// CloseAnyway closes the unauthenticated ports even if anonymous clients are still connected.
-	CloseAnyway bool
+	// ConfirmIrreversible indicates that the user confirmed the irreversible steps.
+	ConfirmIrreversible bool
+	// ForceClosePorts closes the unauthenticated ports even if anonymous clients are still connected.
+	ForceClosePorts bool
 }
 
 // stringifyConfig converts the numbers and booleans in the config input to strings. Pulumi YAML programs, like

@@ -57,7 +57,7 @@ func TestNotes_AnnouncesCanaryWrites(t *testing.T) {
 
 func TestNotes_ListsBrokersThatLoseLogDirs(t *testing.T) {
 	g := guarded{probe: new(KafkaArgs).probe(t.Context(), rollOf(t, "3.9.2")), emptied: emptied(map[string]storage.Disk{
-		"a": {Dir: "/new", Was: []string{"/old", "/older"}}, "b": {Dir: "/old", More: []string{"/new"}, Was: []string{"/old"}}, "c": {Dir: "/new"},
+		"a": {Dir: "/new", PreviousDirs: []string{"/old", "/older"}}, "b": {Dir: "/old", ExtraDirs: []string{"/new"}, PreviousDirs: []string{"/old"}}, "c": {Dir: "/new"},
 	})}
 	if got := g.notes(fleet.Order{OneByOne: []rollout.Turn{{Machine: "a"}}}, cluster.View{Brokers: map[int32]string{1: "a:9092"}}); !strings.HasPrefix(got, "the brokers on a will restart with different log directories") || !strings.Contains(got, "; during the change, a canary writes 10 records") {
 		t.Errorf("got %q, want the broker on a, and what is written", got)
@@ -69,10 +69,10 @@ func TestNotes_ListsBrokersThatLoseLogDirs(t *testing.T) {
 
 func TestProbe_AvoidsDepartingAndEmptiedBrokers(t *testing.T) {
 	r := rollOf(t, "3.9.2")
-	r.Leaving = map[string]rolling.Leaver{"c": {ID: 3}}
-	r.Disks = map[string]storage.Disk{"a": {Dir: "/new", Was: []string{"/old"}, Loses: true}, "b": {Dir: "/old", Was: []string{"/old"}}, "c": {Dir: "/old"}}
+	r.Leaving = map[string]rolling.DepartingBroker{"c": {ID: 3}}
+	r.Disks = map[string]storage.Disk{"a": {Dir: "/new", PreviousDirs: []string{"/old"}, RemovesDir: true}, "b": {Dir: "/old", PreviousDirs: []string{"/old"}}, "c": {Dir: "/old"}}
 	p := new(KafkaArgs).probe(t.Context(), r)
-	if !slices.Equal(p.Spare, []int32{3}) || !slices.Equal(p.Bare, []int32{1}) || p.Off {
-		t.Errorf("spare %v, bare %v, off %t; want [3], [1], false", p.Spare, p.Bare, p.Off)
+	if !slices.Equal(p.ExcludedBrokers, []int32{3}) || !slices.Equal(p.EmptyBrokers, []int32{1}) || p.Disabled {
+		t.Errorf("spare %v, bare %v, off %t; want [3], [1], false", p.ExcludedBrokers, p.EmptyBrokers, p.Disabled)
 	}
 }

@@ -218,8 +218,8 @@ func (a recorder) redact(ts targets) {
 		a.redactHost(t.Host)
 		for _, f := range t.State.Files {
 			if f.Secret {
-				a.log.Hide(f.Content)
-				a.plans.Hide(f.Content)
+				a.log.AddSecrets(f.Content)
+				a.plans.AddSecrets(f.Content)
 			}
 		}
 	}
@@ -249,6 +249,6 @@ func (a recorder) redactInputs(inputs ...property.Map) {
 }
 
 func (a recorder) redactStrings(secrets ...string) {
-	a.log.Hide(secrets...)
-	a.plans.Hide(secrets...)
+	a.log.AddSecrets(secrets...)
+	a.plans.AddSecrets(secrets...)
 }

@@ -75,8 +75,8 @@ func (r *nodeIDs) retire(change nodeid.Change) {
 func leaving[A any, C interface {
 	*A
 	component
-}](e *Env, now *A, previous ...*A) (map[string]fleet.Leaver, error) {
-	all := map[string]fleet.Leaver{}
+}](e *Env, now *A, previous ...*A) (map[string]fleet.DepartingMachine, error) {
+	all := map[string]fleet.DepartingMachine{}
 	if len(previous) == 0 {
 		return all, nil
 	}
@@ -91,7 +91,7 @@ func leaving[A any, C interface {
 	}
 	for name, t := range former {
 		if _, stays := current[name]; !stays && !containsHost(current, t.Host) {
-			all[name] = fleet.Leaver{Target: t, Replaced: replaced(C(now), before, name), DeleteData: e.dataGoes(before...)}
+			all[name] = fleet.DepartingMachine{Target: t, Replaced: replaced(C(now), before, name), DeleteData: e.dataGoes(before...)}
 		}
 	}
 	return all, nil

@@ -65,7 +65,7 @@ type JavaService struct {
 
 func (j *JavaService) service(software machine.Release) jvm.Service {
 	s := jvm.Service{Layout: layout.Custom(value(j.User), value(j.ConfigDir), value(j.DataDir)), Release: software}
-	carry.Over(&s, j)
+	carry.Copy(&s, j)
 	return s
 }
 

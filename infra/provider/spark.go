@@ -102,7 +102,7 @@ func (s *SparkArgs) software() *software {
 // Spec converts the arguments to a Spark spec.
 func (s *SparkArgs) Spec() spark.Spec {
 	spec := spark.Spec{Service: jvm.Service{Release: s.software().release()}}
-	carry.Over(&spec, s)
+	carry.Copy(&spec, s)
 	for _, n := range s.Nodes {
 		spec.Nodes = append(spec.Nodes, jvm.Node{Machine: n.Machine, Address: n.Address})
 	}
@@ -118,14 +118,14 @@ func (s *SparkArgs) targets() (targets, error) {
 func (s *SparkArgs) dataGoes() bool { return true }
 
 // guardWorkers returns a guard that queries the master from the master's machine.
-func guardWorkers(_ context.Context, env *Env, s *SparkArgs, _ []*SparkArgs, _ map[string]fleet.Leaver) (guarded, error) {
+func guardWorkers(_ context.Context, env *Env, s *SparkArgs, _ []*SparkArgs, _ map[string]fleet.DepartingMachine) (guarded, error) {
 	var master remote.Host
 	for _, n := range s.Nodes {
 		if n.Machine == s.Master {
 			master = n.Connection.host(n.Machine)
 		}
 	}
-	return guarded{Guard: spark.Workers{Spec: s.Spec(), On: env.Fleet.Pool.On(master)}}, nil
+	return guarded{Guard: spark.Workers{Spec: s.Spec(), Dialer: env.Fleet.Pool.On(master)}}, nil
 }
 
 // SparkJob is a Spark application. Its driver runs on one machine as a systemd service, and its executors run
@@ -194,7 +194,7 @@ func (j *SparkJobArgs) Spec() spark.Job {
 		Node: jvm.Node{Machine: j.Machine, Address: j.Address}, Software: spark.Software(), Release: j.software().release(),
 		Libraries: j.Packages != nil, Login: j.Login.properties(),
 	}
-	carry.Over(&spec, j)
+	carry.Copy(&spec, j)
 	return spec.WithDefaults()
 }
 

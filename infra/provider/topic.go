@@ -103,18 +103,18 @@ func (t TopicArgs) applied() TopicState { return TopicState{TopicArgs: t, Applie
 
 func (t TopicArgs) shape() *TopicShape {
 	var s TopicShape
-	carry.Over(&s, t)
+	carry.Copy(&s, t)
 	return &s
 }
 
 func (s TopicShape) topic(name string) kafka.Topic {
 	applied := kafka.Topic{Name: name}
-	carry.Over(&applied, s)
+	carry.Copy(&applied, s)
 	return applied
 }
 
 func (t TopicArgs) topic() (declared kafka.Topic) {
-	carry.Over(&declared, t)
+	carry.Copy(&declared, t)
 	return declared
 }
 
@@ -176,7 +176,7 @@ func (t Topic) ensure(ctx context.Context, a TopicArgs, grows bool) (err error) 
 	if err != nil {
 		return err
 	}
-	err = rollout.Wait(ctx, timeout.Of(ctx, topicTimeout), func(ctx context.Context) error {
+	err = rollout.Wait(ctx, timeout.Scaled(ctx, topicTimeout), func(ctx context.Context) error {
 		modified, err := t.createOrUpdate(ctx, admin, a)
 		begun = begun || modified
 		if err != nil && !brokersStarting(err) {
@@ -187,7 +187,7 @@ func (t Topic) ensure(ctx context.Context, a TopicArgs, grows bool) (err error) 
 	if err != nil || !grows {
 		return err
 	}
-	err = rollout.Wait(ctx, timeout.Of(ctx, topicTimeout), func(ctx context.Context) error { return admin.TopicReady(ctx, a.topic()) }, nil)
+	err = rollout.Wait(ctx, timeout.Scaled(ctx, topicTimeout), func(ctx context.Context) error { return admin.TopicReady(ctx, a.topic()) }, nil)
 	if err != nil {
 		return err
 	}
@@ -389,7 +389,7 @@ func (t Topic) previewChange(ctx context.Context, want, current TopicArgs) error
 	c := kafka.Compare(declared, found)
 	var plan runlog.Plan
 	if c.Partitions > 0 {
-		plan.Note = kafka.KeysMove
+		plan.Note = kafka.KeyRemappingWarning
 	}
 	if len(c.Refused) > 0 {
 		plan.Unknown = "the declared change cannot be applied to this topic; see the error for details"
@@ -404,7 +404,7 @@ func (t Topic) previewChange(ctx context.Context, want, current TopicArgs) error
 // reassignsLater reports whether ops will change the replication factor after this run. This requires a Kafka
 // version that supports partition reassignment.
 func (t Topic) reassignsLater(version *string) bool {
-	return t.env.MovesLater && kafka.Assume(valueOr(version, kafka.DefaultVersion)).Features.Has(kafka.ReplicaMoves)
+	return t.env.DeferReassignment && kafka.VersionOrDefault(valueOr(version, kafka.DefaultVersion)).Features.Has(kafka.ReplicaMoves)
 }
 
 // retentionReason returns the reason for keeping a topic that is no longer declared, or "" if the topic and its
@@ -428,7 +428,7 @@ func (t Topic) planRemoval(ctx context.Context, a TopicArgs) {
 		return
 	}
 	plan := runlog.Plan{Removal: true}
-	if v := kafka.Assume(valueOr(a.KafkaVersion, kafka.DefaultVersion)); !v.Features.Has(kafka.TopicDeletion) {
+	if v := kafka.VersionOrDefault(valueOr(a.KafkaVersion, kafka.DefaultVersion)); !v.Features.Has(kafka.TopicDeletion) {
 		plan.Note = "Kafka " + v.Name + " deletes topics only if delete.topic.enable is true"
 	}
 	planCluster(ctx, plan, a.Unreachable, topicDeleteStep(a.Name))

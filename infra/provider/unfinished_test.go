@@ -43,7 +43,7 @@ type jobHost struct {
 func startJobHost(t *testing.T, name string) *jobHost {
 	t.Helper()
 	m := &jobHost{Server: remotetest.Start(t, remotetest.Config{Name: name})}
-	m.Play(m.serve)
+	m.InjectFault(m.serve)
 	return m
 }
 

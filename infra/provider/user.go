@@ -209,7 +209,7 @@ func (u User) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckRes
 	}
 	for i, r := range a.Rights {
 		if host := valueOr(r.Host, access.Anywhere); host != access.Anywhere {
-			if err := access.ValidateHost(host, kafka.Assume(valueOr(a.KafkaVersion, kafka.DefaultVersion)).Features.Has(kafka.HostNetworks)); err != nil {
+			if err := access.ValidateHost(host, kafka.VersionOrDefault(valueOr(a.KafkaVersion, kafka.DefaultVersion)).Features.Has(kafka.HostNetworks)); err != nil {
 				failures = append(failures, p.CheckFailure{Property: fmt.Sprintf("rights[%d].host", i), Reason: err.Error()})
 			}
 			host = access.Host(host)
@@ -344,7 +344,7 @@ func (u User) preview(ctx context.Context, a UserArgs, previous UserState) error
 		}
 		if err == nil {
 			current, note = found, ""
-			if err := u.checkSubnetACLs(ctx, a, current); err != nil && !u.env.Finish { // Finish raises the feature levels first
+			if err := u.checkSubnetACLs(ctx, a, current); err != nil && !u.env.ConfirmIrreversible { // Finish raises the feature levels first
 				return err
 			}
 		} else if previous.Login != nil || a.Password != nil { // the data kept by ops down still contains the passwords
@@ -381,7 +381,7 @@ func (u User) checkSubnetACLs(ctx context.Context, a UserArgs, current access.Us
 	if err != nil {
 		return err
 	}
-	levels, err := admin.Finalised(ctx)
+	levels, err := admin.FinalizedLevels(ctx)
 	if current := levels["metadata.version"]; err == nil && current < kafka.HostNetworksLevel {
 		err = hint.Wrap(fmt.Errorf("user %s: ACLs with a subnet as the host, such as %s, require metadata.version %d (Kafka 4.4), but the cluster is at %d", a.Name, fresh[0].Host, kafka.HostNetworksLevel, current),
 			"list individual addresses under hosts until you have finalized the upgrade with `ops up --yes-finalize`")
@@ -474,7 +474,7 @@ func (u User) authenticate(ctx context.Context, a UserArgs, l UserLogin) error {
 	if err != nil {
 		return err
 	}
-	version := kafka.Assume(valueOr(a.KafkaVersion, kafka.DefaultVersion))
+	version := kafka.VersionOrDefault(valueOr(a.KafkaVersion, kafka.DefaultVersion))
 	client := broker.Access{Client: "weir", Version: version.Protocol, Negotiates: version.Negotiates, Dialer: u.env.brokerDialer(a.Brokers), Answer: describeTimeout}
 	for _, id := range slices.Sorted(maps.Keys(view.Brokers)) {
 		host, _, err := net.SplitHostPort(view.Brokers[id])
@@ -549,7 +549,7 @@ func (u User) apply(ctx context.Context, a UserArgs, previous UserState) (state 
 	if err := changeACLs(ctx, admin, a.Name, access.Plan(current.ACLs, before.ACLs, want.ACLs)); err != nil {
 		return state, err
 	}
-	return state, rollout.Wait(ctx, timeout.Of(ctx, userTimeout), func(ctx context.Context) error {
+	return state, rollout.Wait(ctx, timeout.Scaled(ctx, userTimeout), func(ctx context.Context) error {
 		if err := admin.CheckACLsPropagated(ctx, a.principal(), want.ACLs); err != nil || next == nil {
 			return err
 		}
@@ -562,7 +562,7 @@ func (u User) awaitUser(ctx context.Context, a UserArgs) (admin *cluster.Admin, 
 	if admin, err = a.admin(u.env); err != nil {
 		return nil, current, err
 	}
-	err = rollout.Wait(ctx, timeout.Of(ctx, userTimeout), func(ctx context.Context) (err error) {
+	err = rollout.Wait(ctx, timeout.Scaled(ctx, userTimeout), func(ctx context.Context) (err error) {
 		if current, err = admin.User(ctx, a.Name); err != nil && !brokersStarting(err) {
 			return backoff.Permanent(err)
 		}
@@ -600,7 +600,7 @@ func (u User) Delete(ctx context.Context, req infer.DeleteRequest[UserState]) (_
 	u.redact(ctx, a, req.State.Login)
 	defer func() { recorderFrom(ctx).failed(err) }()
 	admin, current, err := u.awaitUser(ctx, a)
-	if err != nil && !errors.Is(err, cluster.ErrOpenCluster) { // authentication may have just been disabled
+	if err != nil && !errors.Is(err, cluster.ErrNoAuthorizer) { // authentication may have just been disabled
 		return infer.DeleteResponse{}, err
 	}
 	current = a.revocable(req.State, current)

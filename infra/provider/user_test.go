@@ -57,7 +57,7 @@ func (u *userFixture) read() infer.ReadResponse[UserArgs, UserState] {
 // canAuthenticate reports whether the broker accepts the given credentials.
 func (u *userFixture) canAuthenticate(l *UserLogin) bool {
 	u.t.Helper()
-	err := u.b.Admin.Access().LogIn(u.t.Context(), u.b.Passwords, broker.Login{User: u.args.Name, Password: l.Password, Mechanism: l.Mechanism, Authority: u.b.Authority})
+	err := u.b.Admin.Access().LogIn(u.t.Context(), u.b.Passwords, broker.Login{User: u.args.Name, Password: l.Password, Mechanism: l.Mechanism, Authority: u.b.CA})
 	if err != nil && !errors.Is(err, broker.ErrWrongPassword) {
 		u.t.Fatal(err)
 	}
@@ -88,7 +88,7 @@ func TestUser_Lifecycle(t *testing.T) {
 	version := "4.4.0"
 	u.args = UserArgs{
 		Brokers:      []BrokerRef{{Machine: "m1", Address: b.Open, Connection: Connection{Address: "127.0.0.1"}}},
-		KafkaVersion: &version, Name: "shop", PasswordPort: &passwords, Authority: &b.Authority,
+		KafkaVersion: &version, Name: "shop", PasswordPort: &passwords, Authority: &b.CA,
 		Rights: []Right{right(access.Write, "orders"), right(access.Read, "prices")}, Quotas: map[string]float64{"producer_byte_rate": 1e6},
 	}
 	made, err := (User{u.env}).Create(t.Context(), infer.CreateRequest[UserArgs]{Inputs: u.args})

@@ -73,7 +73,7 @@ func (z *ZooKeeperArgs) software() *software {
 // Spec converts the arguments to a ZooKeeper spec.
 func (z *ZooKeeperArgs) Spec() zookeeper.Spec {
 	s := zookeeper.Spec{Service: z.service(z.software().release())}
-	carry.Over(&s, z)
+	carry.Copy(&s, z)
 	for _, m := range z.Members {
 		s.Members = append(s.Members, zookeeper.Member{Machine: m.Machine, ID: m.ID, Address: m.Address})
 	}
@@ -86,19 +86,19 @@ func (z *ZooKeeperArgs) targets() (targets, error) {
 }
 
 // guardEnsemble returns a guard that queries each member from that member's machine.
-func guardEnsemble(_ context.Context, env *Env, z *ZooKeeperArgs, was []*ZooKeeperArgs, leaving map[string]fleet.Leaver) (guarded, error) {
+func guardEnsemble(_ context.Context, env *Env, z *ZooKeeperArgs, was []*ZooKeeperArgs, leaving map[string]fleet.DepartingMachine) (guarded, error) {
 	spec := z.Spec()
 	hosts := map[string]remote.Host{}
 	for _, m := range z.Members {
 		hosts[m.Machine] = m.Connection.host(m.Machine)
 	}
-	var leavers []zookeeper.Leaver
+	var leavers []zookeeper.DepartingMember
 	for _, before := range was {
 		for _, m := range before.Members {
 			_, known := hosts[m.Machine] // true if newer arguments already list it
 			if l, ok := leaving[m.Machine]; ok && !known {
 				hosts[m.Machine] = m.Connection.host(m.Machine)
-				leavers = append(leavers, zookeeper.Leaver{
+				leavers = append(leavers, zookeeper.DepartingMember{
 					Member: zookeeper.Member{Machine: m.Machine, ID: m.ID, Address: m.Address}, Replaced: l.Replaced,
 				})
 			}

@@ -18,7 +18,9 @@ func FileOf(config []byte, salt string) ([]byte, error) { return stackfile.FileO
 // Besides returns everything in a Pulumi.<stack>.yaml except weir:cluster, including the secrets and their
 // encryption settings. The lines can be appended to a file in which weir:cluster is the last key under config.
 // declared reports whether the file contains weir:cluster.
-func Besides(file []byte) (lines []byte, declared bool, err error) { return stackfile.Besides(file) }
+func Besides(file []byte) (lines []byte, declared bool, err error) {
+	return stackfile.WithoutCluster(file)
+}
 
 // WithMode returns a copy of a Pulumi.<stack>.yaml with kafka.mode changed. The rest of the file, including
 // comments, is preserved.

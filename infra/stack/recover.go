@@ -52,7 +52,7 @@ func recovered(r survey.Recovered) Recovered {
 // were lost, the assignment among them is arbitrary, because their data is gone anyway.
 func (r *Recovered) Seat(view cluster.View) {
 	found := survey.Recovered{Config: config.Config(r.Config), Secrets: r.Secrets, Reached: r.Reached, Lost: r.Lost, Notes: r.Notes}
-	kafkacomponent.Seat(&found, view)
+	kafkacomponent.AssignLostBrokerIDs(&found, view)
 	*r = recovered(found)
 }
 

@@ -11,7 +11,7 @@ import (
 
 func TestWithUsers_RecoversACLsAndQuotas(t *testing.T) {
 	shop := stack.User{Write: []string{"orders"}, Read: []string{"prices.*"}, ACLs: []stack.ACL{{Allow: []string{"Write"}, TransactionalIDs: []string{"shop"}, Hosts: []string{"10.0.0.7"}}}}
-	rights := access.Rights{Write: shop.Write, Read: shop.Read, Rules: []access.Rules{access.Rules(shop.ACLs[0])}}
+	rights := access.Permissions{Write: shop.Write, Read: shop.Read, Rules: []access.Rules{access.Rules(shop.ACLs[0])}}
 	var rules []access.Rule
 	for _, principal := range []string{"User:shop", "User:job-producer", "User:CN=broker"} {
 		for _, a := range rights.ACLs() {

@@ -57,7 +57,7 @@ func ProducerConfig(clientID string, v Version, timeout time.Duration) *sarama.C
 	c.Metadata.Retry.Max = retries
 	c.Metadata.Retry.BackoffFunc = Backoff
 	c.Metadata.Timeout = timeout
-	c.Producer.Idempotent = !v.Old()
+	c.Producer.Idempotent = !v.IsLegacy()
 	c.Producer.RequiredAcks = sarama.WaitForAll
 	c.Net.MaxOpenRequests = 1 // required for idempotence; preserves ordering
 	c.Producer.Retry.Max = retries

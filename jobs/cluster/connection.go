@@ -47,8 +47,8 @@ func Connect(address string, config *sarama.Config) (*sarama.Broker, error) {
 // Close closes the connection.
 func (c *Connection) Close() error { return c.Broker.Close() }
 
-// Newest returns the highest version of an API between oldest and newest that the broker supports.
-func (c *Connection) Newest(key, oldest, newest int16) (int16, error) {
+// HighestVersion returns the highest version of an API between oldest and newest that the broker supports.
+func (c *Connection) HighestVersion(key, oldest, newest int16) (int16, error) {
 	response, err := c.Broker.ApiVersions(&sarama.ApiVersionsRequest{})
 	if err != nil {
 		return 0, fmt.Errorf("get API versions from %s: %w", c.Broker.Addr(), err)

@@ -22,9 +22,9 @@ var authErrorMessages = strings.NewReplacer(
 	sarama.ErrClusterAuthorizationFailed.Error(), "not authorized to perform this cluster operation",
 )
 
-// PlainLog is a slog ReplaceAttr function that rewrites authentication and authorization errors into readable
+// ReadableAuthErrors is a slog ReplaceAttr function that rewrites authentication and authorization errors into readable
 // messages.
-func PlainLog(_ []string, a slog.Attr) slog.Attr {
+func ReadableAuthErrors(_ []string, a slog.Attr) slog.Attr {
 	if err, ok := a.Value.Any().(error); ok {
 		a.Value = slog.StringValue(authErrorMessages.Replace(err.Error()))
 	} else if a.Value.Kind() == slog.KindString {

@@ -32,16 +32,16 @@ func ParseVersion(text string) (Version, error) {
 	return Version{number}, nil
 }
 
-// Old reports whether the brokers are older than Kafka 0.10. Such brokers support neither timestamps (added in
+// IsLegacy reports whether the brokers are older than Kafka 0.10. Such brokers support neither timestamps (added in
 // 0.10), headers (added in 0.11) nor idempotence, and need legacy request versions.
-func (v Version) Old() bool { return v != Version{} }
+func (v Version) IsLegacy() bool { return v != Version{} }
 
-// Old reports whether c is configured for brokers older than Kafka 0.10.
-func Old(c *sarama.Config) bool { return !c.Version.IsAtLeast(sarama.V0_10_0_0) }
+// IsLegacy reports whether c is configured for brokers older than Kafka 0.10.
+func IsLegacy(c *sarama.Config) bool { return !c.Version.IsAtLeast(sarama.V0_10_0_0) }
 
 func (v Version) apply(c *sarama.Config) {
 	c.Version = newest
-	if v.Old() {
+	if v.IsLegacy() {
 		c.Version, c.ApiVersionsRequest = v.number, false
 		c.Consumer.IsolationLevel = sarama.ReadUncommitted // legacy brokers do not support transactions
 	}

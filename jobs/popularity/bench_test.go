@@ -34,7 +34,7 @@ func BenchmarkAMillionPages(b *testing.B) {
 			sent[p] = append(sent[p], fetchtest.Values(0, 1000, values...).Bytes())
 		}
 	}
-	l, err := openKeeping(b.TempDir(), Keep{}, testNow, 0, 1, 2)
+	l, err := openKeeping(b.TempDir(), Retention{}, testNow, 0, 1, 2)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -78,7 +78,7 @@ func cpuTime(t testing.TB) time.Duration {
 // BenchmarkRestore measures loading a state with a million pages.
 func BenchmarkRestore(b *testing.B) {
 	dir := b.TempDir()
-	l, err := openKeeping(dir, Keep{}, testNow, 0)
+	l, err := openKeeping(dir, Retention{}, testNow, 0)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -97,7 +97,7 @@ func BenchmarkRestore(b *testing.B) {
 			b.Fatal(err)
 		}
 		before = cpuTime(b)
-		if l, err = openKeeping(dir, Keep{}, testNow); err != nil {
+		if l, err = openKeeping(dir, Retention{}, testNow); err != nil {
 			b.Fatal(err)
 		}
 		restored += cpuTime(b) - before

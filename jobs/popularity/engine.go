@@ -263,7 +263,7 @@ func (e *engine) shared() (store.Ranker, bool) {
 func (e *engine) top(ctx context.Context) ([]Ranked, map[int32]int64, error) {
 	s := e.settings
 	if shared, ok := e.shared(); ok {
-		return topOf(ctx, shared, s.Top, s.Weights, s.Keep, s.Window)
+		return topOf(ctx, shared, s.Top, s.Weights, s.Retention, s.Window)
 	}
 	top, err := e.ledger.Top(s.Top, s.Weights, s.Window)
 	return top, e.offsets(), err

@@ -48,7 +48,7 @@ func (e *engine) rebalance(ctx context.Context, reading *errgroup.Group, progres
 	reporting, stop := context.WithCancel(ctx)
 	defer stop()
 	go progress.report(reporting, e.log)
-	if err := e.ledger.Take(ctx, taken, progress); err != nil {
+	if err := e.ledger.LoadAssigned(ctx, taken, progress); err != nil {
 		if len(e.followers) > 0 && errors.Is(err, context.Canceled) && ctx.Err() != nil {
 			return nil // shutting down; let run publish the partitions that are already loaded
 		}

@@ -15,8 +15,8 @@ func TestRelease_PublishesPendingCounts(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close(t.Context())
-	l := NewLedger(s, store.Identity{State: "s"}, Keep{}, testNow)
-	if err := l.Take(t.Context(), map[int32]store.Position{0: {}}, new(Progress)); err != nil {
+	l := NewLedger(s, store.Identity{State: "s"}, Retention{}, testNow)
+	if err := l.LoadAssigned(t.Context(), map[int32]store.Position{0: {}}, new(Progress)); err != nil {
 		t.Fatal(err)
 	}
 	var published []int64 // end offsets of the publications

@@ -54,7 +54,7 @@ func (g group) mirror(_ context.Context, next map[int32]int64) error {
 // requestVersion picks the request version for current or legacy brokers. Version 1 is the first that stores
 // offsets in Kafka itself.
 func (g group) requestVersion(current, legacy int16) int16 {
-	if cluster.Old(g.client.Config()) {
+	if cluster.IsLegacy(g.client.Config()) {
 		return legacy
 	}
 	return current

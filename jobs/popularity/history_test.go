@@ -11,7 +11,7 @@ import (
 
 func TestHistory_ReturnsPopularityPerMinute(t *testing.T) {
 	const last = 1000
-	l, err := openKeeping(t.TempDir(), Keep{Minutes: time.Hour}, func() time.Time { return time.Unix(last*60, 0) }, 0, 1)
+	l, err := openKeeping(t.TempDir(), Retention{Minutes: time.Hour}, func() time.Time { return time.Unix(last*60, 0) }, 0, 1)
 	if err != nil {
 		t.Fatal(err)
 	}

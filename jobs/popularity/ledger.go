@@ -29,7 +29,7 @@ const (
 type Ledger struct {
 	store    store.Store
 	identity store.Identity
-	keep     Keep
+	keep     Retention
 	now      func() time.Time
 	shards   map[int32]*Shard
 	// pages indexes the pages of all partitions, and totals holds their combined totals as of the last commit.
@@ -46,15 +46,15 @@ type Ledger struct {
 }
 
 // NewLedger returns a ledger with no partitions. Use Take to add them.
-func NewLedger(s store.Store, identity store.Identity, keep Keep, now func() time.Time) *Ledger {
+func NewLedger(s store.Store, identity store.Identity, keep Retention, now func() time.Time) *Ledger {
 	return &Ledger{
 		store: s, identity: identity, keep: keep, now: now,
 		shards: map[int32]*Shard{}, pages: newIndex(0), commitNow: make(chan struct{}, 1),
 	}
 }
 
-// Take loads the partitions that the store has assigned to this instance and updates progress as it goes.
-func (l *Ledger) Take(ctx context.Context, taken map[int32]store.Position, progress *Progress) error {
+// LoadAssigned loads the partitions that the store has assigned to this instance and updates progress as it goes.
+func (l *Ledger) LoadAssigned(ctx context.Context, taken map[int32]store.Position, progress *Progress) error {
 	if len(taken) == 0 {
 		return nil
 	}

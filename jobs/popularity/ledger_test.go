@@ -183,7 +183,7 @@ func TestLedger_EpochIncreasesWithEachRun(t *testing.T) {
 
 // eachKeep runs test twice: with all-time totals only, and with time buckets as well.
 func eachKeep(t *testing.T, test func(t *testing.T, l *Ledger)) {
-	for name, keep := range map[string]Keep{"all-time only": {}, "by minute and hour": testKeep} {
+	for name, keep := range map[string]Retention{"all-time only": {}, "by minute and hour": testKeep} {
 		t.Run(name, func(t *testing.T) {
 			l, err := openKeeping(t.TempDir(), keep, testNow, 0)
 			if err != nil {

@@ -23,7 +23,7 @@ func heap() int64 {
 // bytesPerPage counts, commits and publishes visits to every page of a partition and returns the retained
 // memory per page.
 func bytesPerPage(t testing.TB, pages int) float64 {
-	l, err := openKeeping(t.TempDir(), Keep{}, testNow, 0)
+	l, err := openKeeping(t.TempDir(), Retention{}, testNow, 0)
 	if err != nil {
 		t.Fatal(err)
 	}

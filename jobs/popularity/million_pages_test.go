@@ -32,7 +32,7 @@ func millionRecord(offset int64) string {
 // countMillionForever counts and commits in a tight loop and never returns. Commits are large until all pages
 // exist, and small afterward.
 func countMillionForever(dir string) {
-	l, err := openKeeping(dir, Keep{}, testNow, 0)
+	l, err := openKeeping(dir, Retention{}, testNow, 0)
 	for err == nil {
 		shard := l.Shard(0)
 		chunkSize := int64(10_000)
@@ -66,7 +66,7 @@ func killMillion(t *testing.T, kills int) {
 	for kill := range kills {
 		countAndKill(t, dir, rand.N(300*time.Millisecond), crashMillion+"=1")
 		started := time.Now()
-		l, err := openKeeping(dir, Keep{}, testNow, 0)
+		l, err := openKeeping(dir, Retention{}, testNow, 0)
 		if err != nil {
 			t.Fatal(err)
 		}

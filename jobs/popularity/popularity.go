@@ -202,10 +202,10 @@ func (c *calculator) count(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if owner, shared := state.(store.Owner); shared && !s.Version.Old() {
+	if owner, shared := state.(store.Owner); shared && !s.Version.IsLegacy() {
 		out.fence = newFence(c.client, s.SnapshotTopic, owner, c.log)
 	}
-	e := newEngine(s, topic.Partitions, c.client, NewLedger(state, identity, s.Keep, time.Now), out, g, c.meters, c.stdout, c.log)
+	e := newEngine(s, topic.Partitions, c.client, NewLedger(state, identity, s.Retention, time.Now), out, g, c.meters, c.stdout, c.log)
 	defer func() {
 		closed, closeErr := callWithTimeout(closeTimeout, e.close)
 		if !closed {

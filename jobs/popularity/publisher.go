@@ -41,7 +41,7 @@ func newPublisher(s Settings) (*publisher, error) {
 		return nil, err
 	}
 	config.Producer.Compression = sarama.CompressionLZ4 // snapshots compress well
-	if s.Version.Old() {
+	if s.Version.IsLegacy() {
 		config.Producer.Compression = sarama.CompressionGZIP // legacy brokers use an incompatible LZ4 framing (KAFKA-3160)
 	}
 	config.Producer.Partitioner = func(topic string) sarama.Partitioner {
@@ -59,7 +59,7 @@ func newPublisher(s Settings) (*publisher, error) {
 		return nil, errors.Join(fmt.Errorf("create producer for %v: %w", s.Brokers, err), client.Close())
 	}
 	return &publisher{
-		client: client, producer: producer, legacy: s.Version.Old(), verified: map[int32]bool{},
+		client: client, producer: producer, legacy: s.Version.IsLegacy(), verified: map[int32]bool{},
 		snapshotTopic: s.SnapshotTopic, deadLetterTopic: s.DeadLetterTopic, inputTopic: s.Topic,
 	}, nil
 }

@@ -86,7 +86,7 @@ func (b blockingRanker) Rank(context.Context, int, behavior.Weights, store.Plan)
 
 func TestEngine_DatabaseRankingDoesNotBlockCounting(t *testing.T) {
 	b := blockingRanker{begun: make(chan struct{}), end: make(chan struct{})}
-	e := &engine{ledger: NewLedger(b, store.Identity{}, Keep{}, testNow), partitions: []int32{0}, queries: make(chan func(context.Context)), rankings: map[string]*rankResult{}}
+	e := &engine{ledger: NewLedger(b, store.Identity{}, Retention{}, testNow), partitions: []int32{0}, queries: make(chan func(context.Context)), rankings: map[string]*rankResult{}}
 	go func() {
 		for query := range e.queries {
 			query(t.Context())

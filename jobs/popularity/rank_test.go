@@ -24,7 +24,7 @@ import (
 // The in-memory ledger and the shared database must produce identical results for every view. The "today" view
 // is also checked against a direct count.
 func TestRank_MemoryMatchesDatabase(t *testing.T) {
-	keep := Keep{Minutes: 3 * time.Hour, Quarters: view.LongestDay, Hours: 60 * time.Hour}
+	keep := Retention{Minutes: 3 * time.Hour, Quarters: view.LongestDay, Hours: 60 * time.Hour}
 	india := time.FixedZone("India", int((5*time.Hour + 30*time.Minute).Seconds())) // midnight falls inside a UTC hour
 	latest := time.Date(2026, 10, 25, 13, 20, 0, 0, india)
 	clock := func() time.Time { return latest }

@@ -92,7 +92,7 @@ func recount(t testing.TB, partition int32, from, to int64) (sums map[string]beh
 
 // testKeep is a short retention for tests. testNow, below, is a fixed clock slightly later than the test
 // records.
-var testKeep = Keep{Minutes: 5 * time.Minute, Hours: 3 * time.Hour}
+var testKeep = Retention{Minutes: 5 * time.Minute, Hours: 3 * time.Hour}
 
 var testWeights = behavior.Article()
 
@@ -103,7 +103,7 @@ func openLedger(dir string, partitions ...int32) (*Ledger, error) {
 	return openKeeping(dir, testKeep, testNow, partitions...)
 }
 
-func openKeeping(dir string, keep Keep, now func() time.Time, partitions ...int32) (*Ledger, error) {
+func openKeeping(dir string, keep Retention, now func() time.Time, partitions ...int32) (*Ledger, error) {
 	ctx := context.Background()
 	s, err := disk.Open(dir, false, discardLogger())
 	if err != nil {
@@ -117,7 +117,7 @@ func openKeeping(dir string, keep Keep, now func() time.Time, partitions ...int3
 }
 
 // take returns a ledger on an initialized store, with its partitions loaded.
-func take(ctx context.Context, s store.Store, id store.Identity, keep Keep, now func() time.Time, partitions ...int32) (*Ledger, error) {
+func take(ctx context.Context, s store.Store, id store.Identity, keep Retention, now func() time.Time, partitions ...int32) (*Ledger, error) {
 	l := NewLedger(s, id, keep, now)
 	positions, err := s.Positions(ctx)
 	if err != nil {
@@ -127,7 +127,7 @@ func take(ctx context.Context, s store.Store, id store.Identity, keep Keep, now 
 	if err != nil {
 		return nil, err
 	}
-	return l, l.Take(ctx, taken, new(Progress))
+	return l, l.LoadAssigned(ctx, taken, new(Progress))
 }
 
 // newLedger is like openLedger but fails the test on error and closes the store when the test ends. New

@@ -13,8 +13,8 @@ import (
 // retained bucket or too far in the future.
 const noBucket = math.MinInt32
 
-// Keep configures the retention of time buckets. All-time totals are always kept.
-type Keep struct {
+// Retention configures the retention of time buckets. All-time totals are always kept.
+type Retention struct {
 	// Minutes and Hours are the retention of minute and hour buckets, in event time. Each must be a multiple of
 	// its bucket width; 0 disables those buckets.
 	Minutes, Hours time.Duration
@@ -26,7 +26,7 @@ type Keep struct {
 // maxRetention is about two years, roughly the maximum duration of a visit.
 const maxRetention = 17_520 * time.Hour
 
-func (k Keep) check(window time.Duration) error {
+func (k Retention) check(window time.Duration) error {
 	switch {
 	case k.Minutes < 0 || k.Minutes > maxRetention || k.Minutes%time.Minute != 0:
 		return fmt.Errorf("invalid --keep-minutes %s: must be a whole number of minutes between 0 and %s", k.Minutes, maxRetention)
@@ -39,7 +39,7 @@ func (k Keep) check(window time.Duration) error {
 }
 
 // width returns the bucket width that can cover window, or 0 if there is none.
-func (k Keep) width(window time.Duration) store.Width {
+func (k Retention) width(window time.Duration) store.Width {
 	switch {
 	case window%time.Minute == 0 && window <= k.Minutes:
 		return store.Minute
@@ -51,7 +51,7 @@ func (k Keep) width(window time.Duration) store.Width {
 }
 
 // finest returns the width of the narrowest buckets, in milliseconds.
-func (k Keep) finest() int64 {
+func (k Retention) finest() int64 {
 	switch {
 	case k.Minutes > 0:
 		return store.Minute.Duration().Milliseconds()

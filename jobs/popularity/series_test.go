@@ -19,7 +19,7 @@ const (
 
 // ledgerAt opens a ledger with the given retention and a fixed clock. Close it before reopening the same
 // directory.
-func ledgerAt(t *testing.T, dir string, keep Keep, now int64) *Ledger {
+func ledgerAt(t *testing.T, dir string, keep Retention, now int64) *Ledger {
 	t.Helper()
 	l, err := openKeeping(dir, keep, func() time.Time { return time.UnixMilli(now) }, 0, 1)
 	if err != nil {
@@ -72,7 +72,7 @@ func TestBuckets_MatchRecountWithOutOfOrderTimestamps(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
-			keep := Keep{Minutes: 7 * time.Minute, Quarters: time.Hour, Hours: 3 * time.Hour}
+			keep := Retention{Minutes: 7 * time.Minute, Quarters: time.Hour, Hours: 3 * time.Hour}
 			var all []visit
 			clock := 10 * hour
 			for range 4 { // process restarts
@@ -110,16 +110,16 @@ func TestBuckets_RetentionCanChangeBetweenRuns(t *testing.T) {
 	next := int64(0)
 	for _, c := range []struct {
 		name           string
-		keep           Keep
+		keep           Retention
 		time           int64 // timestamp of the single visit
 		minutes, hours string
 	}{
-		{"hours only", Keep{Hours: 2 * time.Hour}, 5 * hour, "map[]", "map[p@5:1]"},
-		{"minutes too, starting with the next minute", Keep{Minutes: 3 * time.Minute, Hours: 2 * time.Hour}, 5*hour + minute, "map[p@301:1]", "map[p@5:2]"},
-		{"fewer minutes", Keep{Minutes: time.Minute, Hours: 2 * time.Hour}, 5*hour + 2*minute, "map[p@302:1]", "map[p@5:3]"},
-		{"no buckets", Keep{}, 6 * hour, "map[]", "map[]"},
-		{"hours again, except the partially counted hour", Keep{Hours: 2 * time.Hour}, 6*hour + 1, "map[]", "map[]"},
-		{"the next hour", Keep{Hours: 2 * time.Hour}, 7 * hour, "map[]", "map[p@7:1]"},
+		{"hours only", Retention{Hours: 2 * time.Hour}, 5 * hour, "map[]", "map[p@5:1]"},
+		{"minutes too, starting with the next minute", Retention{Minutes: 3 * time.Minute, Hours: 2 * time.Hour}, 5*hour + minute, "map[p@301:1]", "map[p@5:2]"},
+		{"fewer minutes", Retention{Minutes: time.Minute, Hours: 2 * time.Hour}, 5*hour + 2*minute, "map[p@302:1]", "map[p@5:3]"},
+		{"no buckets", Retention{}, 6 * hour, "map[]", "map[]"},
+		{"hours again, except the partially counted hour", Retention{Hours: 2 * time.Hour}, 6*hour + 1, "map[]", "map[]"},
+		{"the next hour", Retention{Hours: 2 * time.Hour}, 7 * hour, "map[]", "map[p@7:1]"},
 	} {
 		l := ledgerAt(t, dir, c.keep, c.time)
 		apply(t, l, 0, visits(t, next, visit{c.time, "p"}))
@@ -139,7 +139,7 @@ func TestBuckets_RetentionCanChangeBetweenRuns(t *testing.T) {
 
 // An older version without quarter-hour buckets omits QuartersFrom from the positions that it writes.
 func TestBuckets_QuartersStartAtNextBoundaryAfterUpgrade(t *testing.T) {
-	dir, keep := t.TempDir(), Keep{Hours: 2 * time.Hour, Quarters: time.Hour}
+	dir, keep := t.TempDir(), Retention{Hours: 2 * time.Hour, Quarters: time.Hour}
 	l := ledgerAt(t, dir, keep, 5*hour)
 	apply(t, l, 0, visits(t, 0, visit{5 * hour, "p"}))
 	commit(t, l)
@@ -185,7 +185,7 @@ func TestBuckets_MissingTimestampUsesArrivalTime(t *testing.T) {
 }
 
 func TestTop_Window(t *testing.T) {
-	l := ledgerAt(t, t.TempDir(), Keep{Minutes: 30 * time.Minute, Hours: 5 * time.Hour}, 10*hour)
+	l := ledgerAt(t, t.TempDir(), Retention{Minutes: 30 * time.Minute, Hours: 5 * time.Hour}, 10*hour)
 	apply(t, l, 0, visits(t, 0, visit{9 * hour, "old"}, visit{9 * hour, "old"}, visit{10*hour - 2*minute, "p"}, visit{10 * hour, "q"}))
 	apply(t, l, 1, visits(t, 0, visit{9*hour + 50*minute, "q"}))
 	commit(t, l)

@@ -34,9 +34,9 @@ type Settings struct {
 	Top              int
 	// Window is the span of event time that the ranking covers, ending at the latest event. Zero means all
 	// time.
-	Window  time.Duration
-	Keep    Keep
-	Weights behavior.Weights
+	Window    time.Duration
+	Retention Retention
+	Weights   behavior.Weights
 	// Views holds the settings of the views that are served over HTTP.
 	Views          view.Settings
 	MetricsAddress string
@@ -70,8 +70,8 @@ func (s *Settings) flags(f *program.Flags) (check func() error) {
 	f.DurationVar(&s.SnapshotInterval, "snapshot-interval", 0, "minimum time between publications of changed pages, and before the first one (default: publish every --interval)")
 	f.IntVar(&s.Top, "top", 10, "number of top pages to print")
 	f.DurationVar(&s.Window, "window", 0, "rank pages over this trailing window of event time (default: all time)")
-	f.DurationVar(&s.Keep.Minutes, "keep-minutes", 2*time.Hour, "retention of per-minute totals, in event time; 0 disables them")
-	f.DurationVar(&s.Keep.Hours, "keep-hours", 48*time.Hour, "retention of per-hour totals, in event time; 0 disables them")
+	f.DurationVar(&s.Retention.Minutes, "keep-minutes", 2*time.Hour, "retention of per-minute totals, in event time; 0 disables them")
+	f.DurationVar(&s.Retention.Hours, "keep-hours", 48*time.Hour, "retention of per-hour totals, in event time; 0 disables them")
 	zone := f.String("time-zone", "UTC", "time `zone` for the today view, such as Asia/Shanghai")
 	f.DurationVar(&s.Views.HalfLife, "half-life", 6*time.Hour, "age at which a visit's weight is halved in the half-life view; must be a whole number of hours")
 	f.StringVar(&s.Group, "group", "user-behavior-topic-message-consumer-group", "consumer group to commit offsets to for lag monitoring")
@@ -123,8 +123,8 @@ func (s *Settings) readViews(zone string) (err error) {
 	if l := s.Views.HalfLife; l < time.Hour || l > maxHalfLife || l%time.Hour != 0 {
 		return fmt.Errorf("invalid --half-life %s: must be a whole number of hours between 1 and %d", l, maxHalfLife/time.Hour)
 	}
-	if s.Keep.Hours > 0 && s.Views.SplitsUTCHour(time.Now()) {
-		s.Keep.Quarters = view.LongestDay
+	if s.Retention.Hours > 0 && s.Views.SplitsUTCHour(time.Now()) {
+		s.Retention.Quarters = view.LongestDay
 	}
 	return nil
 }
@@ -153,7 +153,7 @@ func (s *Settings) check() error {
 	case s.Top < 1:
 		return fmt.Errorf("invalid --top %d: must be at least 1", s.Top)
 	}
-	return errors.Join(s.Keep.check(s.Window), s.checkHTTP())
+	return errors.Join(s.Retention.check(s.Window), s.checkHTTP())
 }
 
 // stateLocation returns the state directory or the database URL, with the password redacted.

@@ -119,7 +119,7 @@ func (d *delta) reset(next, latest int64, floor int32) {
 	d.taken = make(chan struct{})
 }
 
-func newShard(partition int32, position store.Position, keep Keep, now func() time.Time, commitNow chan<- struct{}) *Shard {
+func newShard(partition int32, position store.Position, keep Retention, now func() time.Time, commitNow chan<- struct{}) *Shard {
 	s := &Shard{
 		partition: partition, position: position, storedPublished: position.Published, announced: position.Announced,
 		index: newIndex(position.Pages), changes: newChanges(position),

@@ -60,7 +60,7 @@ func (i *instance) share(ctx context.Context, partitions []int32) error {
 			return err
 		}
 	}
-	return i.ledger.Take(ctx, taken, new(Progress))
+	return i.ledger.LoadAssigned(ctx, taken, new(Progress))
 }
 
 // count applies the given number of records to each owned partition.
@@ -177,14 +177,14 @@ type smallCommitStore struct{ store.Store }
 func (smallCommitStore) CommitSums() int { return 10 }
 
 func TestAwaitRoom_RespectsStoreCommitLimit(t *testing.T) {
-	for _, keep := range []Keep{{}, {Minutes: time.Hour}} {
+	for _, keep := range []Retention{{}, {Minutes: time.Hour}} {
 		s, err := disk.Open(t.TempDir(), false, discardLogger())
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer s.Close(t.Context())
 		l := NewLedger(smallCommitStore{s}, store.Identity{State: "s"}, keep, testNow)
-		if err := l.Take(t.Context(), map[int32]store.Position{0: {}}, new(Progress)); err != nil {
+		if err := l.LoadAssigned(t.Context(), map[int32]store.Position{0: {}}, new(Progress)); err != nil {
 			t.Fatal(err)
 		}
 		waits := func() bool {

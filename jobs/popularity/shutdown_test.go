@@ -46,11 +46,11 @@ func TestTake_DropsPartiallyLoadedPartition(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close(t.Context())
-	l := NewLedger(interruptedStore{s}, store.Identity{State: "s"}, Keep{}, testNow)
-	if err := l.Take(t.Context(), map[int32]store.Position{0: {}}, new(Progress)); err != nil {
+	l := NewLedger(interruptedStore{s}, store.Identity{State: "s"}, Retention{}, testNow)
+	if err := l.LoadAssigned(t.Context(), map[int32]store.Position{0: {}}, new(Progress)); err != nil {
 		t.Fatal(err)
 	}
-	if err := l.Take(t.Context(), map[int32]store.Position{1: {Pages: 2}}, new(Progress)); !errors.Is(err, context.Canceled) {
+	if err := l.LoadAssigned(t.Context(), map[int32]store.Position{1: {Pages: 2}}, new(Progress)); !errors.Is(err, context.Canceled) {
 		t.Fatalf("got %v, want %v", err, context.Canceled)
 	}
 	if got := l.Partitions(); len(got) != 1 || got[0] != 0 {

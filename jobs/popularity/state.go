@@ -18,10 +18,10 @@ import (
 // A RefusalError explains why continuing would produce wrong totals and what the operator can do about it. The
 // state is left unchanged.
 type RefusalError struct {
-	Reason, Advice string
+	Reason, Hint string
 }
 
-func (e *RefusalError) Error() string { return e.Reason + "; " + e.Advice }
+func (e *RefusalError) Error() string { return e.Reason + "; " + e.Hint }
 
 // rebuildAdvice is the hint that most RefusalErrors end with.
 const rebuildAdvice = "recount the records still in the topic with `ops job rebuild NAME` (or run once with --rebuild if the job is not managed by weir)"

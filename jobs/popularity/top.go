@@ -93,7 +93,7 @@ func (l *Ledger) window(window time.Duration) ([]behavior.Sums, error) {
 }
 
 // topOf is like Ledger.Top but queries a store that several instances share.
-func topOf(ctx context.Context, shared store.Ranker, k int, weights behavior.Weights, keep Keep, window time.Duration) ([]Ranked, map[int32]int64, error) {
+func topOf(ctx context.Context, shared store.Ranker, k int, weights behavior.Weights, keep Retention, window time.Duration) ([]Ranked, map[int32]int64, error) {
 	var width store.Width
 	buckets := int32(0)
 	if window > 0 {

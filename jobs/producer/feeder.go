@@ -98,7 +98,7 @@ func (f *feeder) flush(age time.Duration) (next time.Duration, pending bool) {
 		if b == nil {
 			continue
 		}
-		left := age - f.now.Sub(b.Begun())
+		left := age - f.now.Sub(b.StartedAt())
 		if left <= 0 && !f.writers[i].Busy() {
 			f.submit(i)
 			continue

@@ -74,12 +74,12 @@ func (s *Settings) deliveryFlags(f *program.Flags, w *rawFlags) {
 	f.DurationVar(&s.Linger, "linger", defaultLinger, "how long to wait for a batch to fill before sending it")
 	f.IntVar(&s.BatchSize, "batch-size", defaultBatchSize, "maximum batch size in `bytes`, before compression")
 	f.IntVar(&s.BufferMemory, "buffer-memory", defaultBufferMemory, "maximum total size in `bytes` of buffered and in-flight batches")
-	f.DurationVar(&s.Bound, "delivery-timeout", defaultDeliveryTimeout, "exit with code 1 if a message is not acknowledged within this time")
+	f.DurationVar(&s.DeliveryTimeout, "delivery-timeout", defaultDeliveryTimeout, "exit with code 1 if a message is not acknowledged within this time")
 	f.Func("producer-props", "producer `settings` as NAME=VALUE pairs, as in kafka-producer-perf-test.sh; supported: "+propNames(), func(text string) error {
 		return setProps(f.FlagSet, text)
 	})
 	f.Func("producer.config", "`file` of producer settings, one per line; if a setting is given twice, the later one on the command line takes precedence", func(path string) error {
-		if f.Checking() {
+		if f.ValidateOnly() {
 			return nil // the file may only exist on the host where the job will run
 		}
 		return setPropsFile(f.FlagSet, path)

@@ -67,7 +67,7 @@ func TestFlags_AcceptsPerfTestCommandLine(t *testing.T) {
 		"batch.size=16384 compression.type=lz4 enable.idempotence=true buffer.memory=1000000 delivery.timeout.ms=9000 --quiet")
 	if s.Records != 5000 || s.Throughput.Mode != Unlimited || len(s.Brokers) != 2 || s.Acks != sarama.WaitForAll || !s.Idempotent ||
 		s.Linger != 7*time.Millisecond || s.BatchSize != 16384 || s.Codec != sarama.CompressionLZ4 ||
-		s.BufferMemory != 1_000_000 || s.Bound != 9*time.Second || !s.Quiet {
+		s.BufferMemory != 1_000_000 || s.DeliveryTimeout != 9*time.Second || !s.Quiet {
 		t.Errorf("read %+v", s)
 	}
 }

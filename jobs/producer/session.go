@@ -86,7 +86,7 @@ const maxBatches = 10
 func (p *session) options(i int) send.Options {
 	s := p.settings
 	return send.Options{
-		Topic: s.Topic, Run: s.Run, Acks: s.Acks, Idempotent: s.Idempotent, Ordered: s.Version.Old(), Codec: s.Codec, Bound: s.Bound, Log: p.log,
+		Topic: s.Topic, Run: s.Run, Acks: s.Acks, Idempotent: s.Idempotent, Ordered: s.Version.IsLegacy(), Codec: s.Codec, DeliveryTimeout: s.DeliveryTimeout, Log: p.log,
 		BatchSize: s.BatchSize, Batches: max(2, min(maxBatches, s.BufferMemory/s.BatchSize/len(p.topic.Partitions))),
 		Acknowledged: func(b *send.Batch, now time.Time) { p.score.acknowledged(i, b, now) },
 	}

@@ -38,8 +38,8 @@ type Settings struct {
 	Linger     time.Duration
 	// BatchSize and BufferMemory are in bytes, before compression.
 	BatchSize, BufferMemory int
-	// Bound is the delivery timeout: how long a message may remain unacknowledged.
-	Bound time.Duration
+	// DeliveryTimeout is the delivery timeout: how long a message may remain unacknowledged.
+	DeliveryTimeout time.Duration
 	// Manifest and Report are optional paths of files that are written on exit.
 	Manifest, Report string
 	MetricsAddress   string
@@ -68,7 +68,7 @@ func (s *Settings) read(w rawFlags) (err error) {
 	default:
 		return fmt.Errorf("invalid --acks %q: must be all, 1 or 0", w.acks)
 	}
-	s.Idempotent = w.idempotence && s.Acks == sarama.WaitForAll && !s.Version.Old()
+	s.Idempotent = w.idempotence && s.Acks == sarama.WaitForAll && !s.Version.IsLegacy()
 	if err := s.Codec.UnmarshalText([]byte(w.codec)); err != nil {
 		return fmt.Errorf("invalid --compression-type %q: must be none, gzip, snappy, lz4 or zstd", w.codec)
 	}
@@ -125,7 +125,7 @@ func (s *Settings) checkRun() error {
 		return errors.New("--interval, --rounds, --num-records and --duration must not be negative")
 	case s.Run != "" && !runForm.MatchString(s.Run):
 		return fmt.Errorf("invalid --run-id %q: must be at most 64 letters, digits, dots, hyphens or underscores", s.Run)
-	case s.Run != "" && s.Version.Old():
+	case s.Run != "" && s.Version.IsLegacy():
 		return errors.New("--run-id requires Kafka 0.11 or later, which added record headers and idempotent producers")
 	case s.Run != "" && !s.Idempotent:
 		return errors.New("--run-id requires --acks all and --idempotence to resume without losing or duplicating messages")
@@ -138,18 +138,18 @@ func (s *Settings) checkDelivery() error {
 	// message.max.bytes, less the batch header.
 	const lower, upper = 1 << 10, 1_000_000
 	switch {
-	case s.Version.Old() && s.Codec != sarama.CompressionNone:
+	case s.Version.IsLegacy() && s.Codec != sarama.CompressionNone:
 		return fmt.Errorf("--compression-type %s is not supported when --kafka-version is older than 0.10; use none", s.Codec)
-	case s.Version.Old() && s.Shape.Late > 0:
+	case s.Version.IsLegacy() && s.Shape.Late > 0:
 		return errors.New("--late requires Kafka 0.10 or later, which added record timestamps")
 	case s.BatchSize < lower || s.BatchSize > upper:
 		return fmt.Errorf("invalid --batch-size %d: must be between %d and %d", s.BatchSize, lower, upper)
 	case s.BufferMemory < s.BatchSize:
 		return fmt.Errorf("invalid --buffer-memory %d: must be at least --batch-size (%d)", s.BufferMemory, s.BatchSize)
-	case s.Linger < 0 || s.Linger >= s.Bound:
+	case s.Linger < 0 || s.Linger >= s.DeliveryTimeout:
 		return fmt.Errorf("invalid --linger %s: must be at least 0 and less than --delivery-timeout", s.Linger)
-	case s.Bound < time.Second:
-		return fmt.Errorf("invalid --delivery-timeout %s: must be at least 1s", s.Bound)
+	case s.DeliveryTimeout < time.Second:
+		return fmt.Errorf("invalid --delivery-timeout %s: must be at least 1s", s.DeliveryTimeout)
 	}
 	return nil
 }

@@ -59,8 +59,8 @@ func (j *evaluator) checkAuthFiles() {
 				j.add(s.Machine, "OAuth requires %s, which is not visible to systemd services; copy it to a directory such as /etc/kafka, update the setting, restart the server and retry", file)
 			case d.Kind == "":
 				j.add(s.Machine, "OAuth requires %s, which does not exist; restore the file and retry", file)
-			case d.Private || d.Closed != "":
-				j.add(s.Machine, "OAuth requires %s, which user %s cannot read; run chmod o+rX %s and retry", file, userOf(s.Java), cmp.Or(d.Closed, file))
+			case d.Private || d.InaccessibleAncestor != "":
+				j.add(s.Machine, "OAuth requires %s, which user %s cannot read; run chmod o+rX %s and retry", file, userOf(s.Java), cmp.Or(d.InaccessibleAncestor, file))
 			}
 		}
 	}

@@ -31,7 +31,7 @@ func withOptions(options ...string) func(*process.Java) {
 
 // unencrypted returns everything that adopt prints or writes to the stack file in plain text.
 func unencrypted(f Found) string {
-	return fmt.Sprint(f.Different, f.Kafka.JVMOptions, f.Kafka.Config, f.Kafka.ControllerConfig, f.ZooKeeper.JVMOptions, f.ZooKeeper.Config)
+	return fmt.Sprint(f.BehaviorChanges, f.Kafka.JVMOptions, f.Kafka.Config, f.Kafka.ControllerConfig, f.ZooKeeper.JVMOptions, f.ZooKeeper.Config)
 }
 
 func TestJudge_KeepsUsersAndHidesSecrets(t *testing.T) {

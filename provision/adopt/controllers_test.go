@@ -61,7 +61,7 @@ func TestEvaluate_DedicatedControllers(t *testing.T) {
 		if f.Addresses["db-4"] != "192.168.1.4" {
 			t.Errorf("addresses: got %v, want that of db-4 too", f.Addresses)
 		}
-		if differences := strings.Join(f.Different, "\n"); !strings.Contains(differences, "controllers: num.io.threads changes to match the brokers (old: 4, new: 8)") || strings.Contains(differences, "log.retention.hours") {
+		if differences := strings.Join(f.BehaviorChanges, "\n"); !strings.Contains(differences, "controllers: num.io.threads changes to match the brokers (old: 4, new: 8)") || strings.Contains(differences, "log.retention.hours") {
 			t.Errorf("different: got\n%s", differences)
 		}
 		steps := strings.Join(f.Steps("db-2"), "\n")
@@ -93,7 +93,7 @@ func TestEvaluate_ReportsControllerSettingDifferences(t *testing.T) {
 	if want := strings.TrimSpace(strings.TrimPrefix(dedicatedList, "controller.quorum.voters=")); f.Kafka.Config[kafka.VotersKey] != want {
 		t.Errorf("the list of controllers: got %q, want %q", f.Kafka.Config[kafka.VotersKey], want)
 	}
-	differences := strings.Join(f.Different, "\n")
+	differences := strings.Join(f.BehaviorChanges, "\n")
 	for _, want := range []string{
 		"controllers: unclean.leader.election.enable changes to match the brokers (old: false, new: true)", "db-4: the controller will listen on all interfaces",
 		"controllers: the heap size is set to 1g instead of being derived from the machine's memory",

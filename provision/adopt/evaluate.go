@@ -21,14 +21,14 @@ type Found struct {
 	// ZooKeeper and Kafka are the specs of the cluster as it runs, without a release.
 	ZooKeeper zookeeper.Spec
 	Kafka     kafka.Spec
-	// Was is the running Kafka version, if the Kafka spec declares a newer one.
-	Was string
+	// RunningVersion is the running Kafka version, if the Kafka spec declares a newer one.
+	RunningVersion string
 	// ClusterID is the Kafka cluster ID.
 	ClusterID string
 	// Servers lists the processes that weir's services will replace.
 	Servers []Server
-	// Different lists the changes in behavior that the user must confirm.
-	Different []string
+	// BehaviorChanges lists the changes in behavior that the user must confirm.
+	BehaviorChanges []string
 	// Access holds the cluster's ACLs, passwords and quotas. It is empty if the cluster has no authorizer.
 	Access Access
 }
@@ -78,7 +78,7 @@ func Evaluate(machines []Machine) (Found, problem.List) {
 		j.names = append(j.names, m.Name)
 		j.machines[m.Name] = m
 		j.machine(m)
-		elsewhere = elsewhere || m.Owner != "" || slices.ContainsFunc(m.Servers, func(s process.Java) bool { return s.Elsewhere })
+		elsewhere = elsewhere || m.Owner != "" || slices.ContainsFunc(m.Servers, func(s process.Java) bool { return s.InContainer })
 	}
 	if elsewhere {
 		return j.found, j.problems // evaluating only the remaining servers would be misleading
@@ -157,8 +157,8 @@ func (j *evaluator) add(dataLayout, format string, args ...any) {
 
 func (j *evaluator) differs(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
-	if !slices.Contains(j.found.Different, text) {
-		j.found.Different = append(j.found.Different, text)
+	if !slices.Contains(j.found.BehaviorChanges, text) {
+		j.found.BehaviorChanges = append(j.found.BehaviorChanges, text)
 	}
 }
 
@@ -172,7 +172,7 @@ func (j *evaluator) machine(m Machine) {
 		switch {
 		case s.Unit != "" && units[s.Unit]:
 			j.add(m.Name, "%s runs two servers, which cannot be stopped separately; start each manually or from its own unit and retry", s.Unit)
-		case s.Elsewhere:
+		case s.InContainer:
 			j.add(m.Name, "%s runs in a container with a separate file system, which is not supported; run the server directly on the machine first", s)
 		case s.UsersUnit:
 			j.add(m.Name, "%s is managed by the systemd user instance of %s, which could restart it; run systemctl --user disable --now %[3]s, start the server manually and retry", s, s.User, s.Unit)
@@ -221,7 +221,7 @@ func (j *evaluator) servers(unit string) []Server {
 	for _, name := range j.names {
 		first := ""
 		for _, p := range j.machines[name].Servers {
-			if unitOf(p) != unit || p.Elsewhere {
+			if unitOf(p) != unit || p.InContainer {
 				continue
 			}
 			if p.Config == "" {
@@ -279,8 +279,8 @@ func (j *evaluator) checkDataDir(s *Server, key, value string) string {
 			"server, copy %[2]s with cp -a to a new directory such as /srv/kafka, update %[1]s, start the server and retry", key, dir)
 	case d.Home:
 		j.add(dataLayout, "%s refers to the home directory %s, whose entire contents would change owner; move the data to a dedicated directory", key, dir)
-	case d.Closed != "":
-		j.add(dataLayout, "%s refers to %s, but the service user would be unable to access %s; run chmod o+x %[3]s", key, dir, d.Closed)
+	case d.InaccessibleAncestor != "":
+		j.add(dataLayout, "%s refers to %s, but the service user would be unable to access %s; run chmod o+x %[3]s", key, dir, d.InaccessibleAncestor)
 	}
 	return dir
 }

@@ -99,8 +99,8 @@ func TestEvaluate_ArticleCluster(t *testing.T) {
 	if want := (map[string]string{"autopurge.purgeInterval": "0", "admin.enableServer": "true"}); !maps.Equal(z.Config, want) {
 		t.Errorf("ZooKeeper's settings: got %v, want %v", z.Config, want)
 	}
-	if want := []string{"server.properties: port is omitted, because this Kafka version ignores it"}; !slices.Equal(f.Different, want) {
-		t.Errorf("different: got %q, want %q", f.Different, want)
+	if want := []string{"server.properties: port is omitted, because this Kafka version ignores it"}; !slices.Equal(f.BehaviorChanges, want) {
+		t.Errorf("different: got %q, want %q", f.BehaviorChanges, want)
 	}
 }
 
@@ -241,7 +241,7 @@ func TestEvaluate_PreservesConfigurationVariants(t *testing.T) {
 		}, func(f Found) any {
 			return []any{
 				f.Kafka.Config["log.cleanup.policy"] != "delete, compact", len(f.Kafka.Layout.MoreDataDirs) != 0, f.Kafka.Config["ssl.client.auth"] != "",
-				!slices.Contains(f.Different, "kafka: settings that have no effect are omitted (sasl.enabled.mechanisms, ssl.client.auth, ssl.endpoint.identification.algorithm, super.users)"),
+				!slices.Contains(f.BehaviorChanges, "kafka: settings that have no effect are omitted (sasl.enabled.mechanisms, ssl.client.auth, ssl.endpoint.identification.algorithm, super.users)"),
 			}
 		}},
 		{"chroot repeated after each host is a single path", func(m []Machine) {
@@ -253,7 +253,7 @@ func TestEvaluate_PreservesConfigurationVariants(t *testing.T) {
 			for i := range m {
 				replaceInConfig(m, i+1, kafka.Main, fmt.Sprintf("PLAINTEXT://192.168.1.%d:9092", i+1), fmt.Sprintf("PLAINTEXT://0.0.0.0:9092\nadvertised.listeners=PLAINTEXT://db-%d:9092", i+1))
 				replaceInConfig(m, i+1, kafka.Main, "192.168.1.1:2181,192.168.1.2:2181,192.168.1.3:2181", "db-1:2181,db-2:2181,db-3:2181")
-				m[i].Own = []string{fmt.Sprintf("192.168.1.%d", i+1), "fd00::1"}
+				m[i].LocalAddresses = []string{fmt.Sprintf("192.168.1.%d", i+1), "fd00::1"}
 				for n := range 3 {
 					m[i].Names[fmt.Sprintf("db-%d", n+1)] = fmt.Sprintf("192.168.1.%d", n+1)
 				}
@@ -267,8 +267,8 @@ func TestEvaluate_PreservesConfigurationVariants(t *testing.T) {
 			replaceInConfig(m, 0, kafka.Main, "broker.id", "confluent.support.metrics.enable=true\nmetric.reporters=io.confluent.metrics.reporter.ConfluentMetricsReporter\nbroker.id")
 		}, func(f Found) any {
 			return []any{
-				f.Was != "3.6", f.Kafka.Version != kafka.DefaultVersion, f.Kafka.Config["metric.reporters"] != "", f.Kafka.Config["confluent.support.metrics.enable"] != "",
-				!slices.Contains(f.Different, "Confluent Platform 7.6.0 (Kafka 3.6) is replaced by Apache Kafka; all confluent.* settings are omitted"),
+				f.RunningVersion != "3.6", f.Kafka.Version != kafka.DefaultVersion, f.Kafka.Config["metric.reporters"] != "", f.Kafka.Config["confluent.support.metrics.enable"] != "",
+				!slices.Contains(f.BehaviorChanges, "Confluent Platform 7.6.0 (Kafka 3.6) is replaced by Apache Kafka; all confluent.* settings are omitted"),
 			}
 		}},
 		{"server run by a systemd unit", func(m []Machine) {
@@ -284,8 +284,8 @@ func TestEvaluate_PreservesConfigurationVariants(t *testing.T) {
 			steps := f.Steps("db-1")
 			return []any{
 				!strings.Contains(steps[0], "stop and disable zookeeper.service, which also stops process") || !strings.Contains(steps[0], ", leaving dependent units running (kafka.service); change the owner of "),
-				!slices.Contains(f.Different, "db-1: registry.service depends on kafka.service and may start it at the next boot; change the dependency to weir-kafka.service"),
-				strings.Contains(strings.Join(f.Different, "\n"), "kafka.service depends on zookeeper.service"),
+				!slices.Contains(f.BehaviorChanges, "db-1: registry.service depends on kafka.service and may start it at the next boot; change the dependency to weir-kafka.service"),
+				strings.Contains(strings.Join(f.BehaviorChanges, "\n"), "kafka.service depends on zookeeper.service"),
 			}
 		}},
 	} {
@@ -337,15 +337,15 @@ func TestEvaluate_PreservesSupportedJVMOptions(t *testing.T) {
 			if f.Kafka.Heap != c.heap || f.Kafka.JVMOptions != c.jvm {
 				t.Errorf("got heap %q and options %q, want %q and %q", f.Kafka.Heap, f.Kafka.JVMOptions, c.heap, c.jvm)
 			}
-			if c.wantDifference != "" && !slices.Contains(f.Different, c.wantDifference) {
-				t.Errorf("different: got %q, want %q among them", f.Different, c.wantDifference)
+			if c.wantDifference != "" && !slices.Contains(f.BehaviorChanges, c.wantDifference) {
+				t.Errorf("different: got %q, want %q among them", f.BehaviorChanges, c.wantDifference)
 			}
 		})
 	}
 	machines := article()
 	machines[1].Servers[1].Options = []string{"-Xmx512m"}
-	if f, problems := Evaluate(machines); len(problems) > 0 || f.Kafka.Heap != "512m" || !slices.Contains(f.Different, "kafka: the heap size will be 512m on every machine (currently up to 1g)") {
-		t.Errorf("heaps that differ: got %q, %v, %q", f.Kafka.Heap, problems, f.Different)
+	if f, problems := Evaluate(machines); len(problems) > 0 || f.Kafka.Heap != "512m" || !slices.Contains(f.BehaviorChanges, "kafka: the heap size will be 512m on every machine (currently up to 1g)") {
+		t.Errorf("heaps that differ: got %q, %v, %q", f.Kafka.Heap, problems, f.BehaviorChanges)
 	}
 }
 

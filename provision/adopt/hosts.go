@@ -22,7 +22,7 @@ func (j *evaluator) sameHost(machine, a, b string) bool {
 func (j *evaluator) sameMachine(machine, a, b string) bool {
 	own := func(name string) bool {
 		return j.loopback(machine, name) || slices.ContainsFunc(j.resolved(machine, name), func(ip string) bool {
-			return slices.Contains(j.machines[machine].Own, ip)
+			return slices.Contains(j.machines[machine].LocalAddresses, ip)
 		})
 	}
 	return j.sameHost(machine, a, b) || own(a) && own(b) && (j.loopback(machine, a) || j.loopback(machine, b))

@@ -59,8 +59,8 @@ func (j *evaluator) kraft(brokers, controllers []Server) {
 	j.secrets()
 	j.checkAuthFiles()
 	j.voters()
-	if j.found.Was != "" {
-		j.differs("Kafka is upgraded from %s to %s; the upgrade can be rolled back until you finalize it with `ops up --yes-finalize`", j.found.Was, j.found.Kafka.Version)
+	if j.found.RunningVersion != "" {
+		j.differs("Kafka is upgraded from %s to %s; the upgrade can be rolled back until you finalize it with `ops up --yes-finalize`", j.found.RunningVersion, j.found.Kafka.Version)
 	}
 }
 

@@ -75,7 +75,7 @@ func TestEvaluate_ToleratesHandwrittenFormatting(t *testing.T) {
 	if err := problems.Err(); err != nil {
 		t.Fatal(err)
 	}
-	if differences := strings.Join(f.Different, "\n"); !strings.Contains(differences, "zookeeper.connect is omitted, because this Kafka version ignores it") {
+	if differences := strings.Join(f.BehaviorChanges, "\n"); !strings.Contains(differences, "zookeeper.connect is omitted, because this Kafka version ignores it") {
 		t.Errorf("got %q, want to be told of the line that is left out", differences)
 	}
 }

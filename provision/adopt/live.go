@@ -144,13 +144,13 @@ func (f Found) Steps(machine string) []string {
 			continue
 		}
 		process := s.Java
-		process.Unit, process.Keeper.Program = "", ""
+		process.Unit, process.Supervisor.Program = "", ""
 		end := fmt.Sprintf("stop %s, started by %s", process, s.User)
 		if s.Unit != "" {
-			end = fmt.Sprintf("stop and disable %s, which also stops %s", s.Unit, strings.Join(append([]string{process.String()}, s.Along...), ", "))
+			end = fmt.Sprintf("stop and disable %s, which also stops %s", s.Unit, strings.Join(append([]string{process.String()}, s.RelatedProcesses...), ", "))
 		}
-		if s.Keeper.Program != "" {
-			end = fmt.Sprintf("stop %s and prevent %s from restarting it (%s)", process, s.Keeper.Program, s.Keeper.File)
+		if s.Supervisor.Program != "" {
+			end = fmt.Sprintf("stop %s and prevent %s from restarting it (%s)", process, s.Supervisor.Program, s.Supervisor.File)
 		}
 		if len(s.Dependents) > 0 {
 			end += ", leaving dependent units running (" + strings.Join(s.Dependents, ", ") + ")"

@@ -40,8 +40,8 @@ type Machine struct {
 	Data map[string]Data
 	// Names maps hostnames to the space-separated addresses that they resolve to on the machine.
 	Names map[string]string
-	// Own lists the machine's non-loopback addresses.
-	Own []string
+	// LocalAddresses lists the machine's non-loopback addresses.
+	LocalAddresses []string
 }
 
 // Starter is a line in a file that starts a server.
@@ -53,9 +53,9 @@ type Data struct {
 	Kind string
 	// Home is true if the path is a user's home directory.
 	Home bool
-	// Closed is the topmost ancestor directory that other users cannot enter, or "" if all are accessible. Home
+	// InaccessibleAncestor is the topmost ancestor directory that other users cannot enter, or "" if all are accessible. Home
 	// directories are not checked.
-	Closed string
+	InaccessibleAncestor string
 	// Private reports that other users may not read it.
 	Private bool
 	// MyID and Meta are the contents of the directory's myid and meta.properties files.
@@ -200,7 +200,7 @@ func (m *Machine) readServers(r rows) (err error) {
 	if m.Servers, err = process.Parse(r.processes, zookeeper.Main, kafka.Main); err != nil {
 		return err
 	}
-	m.Hostname, m.Java, m.Own = r.one("hostname"), r.one("java"), addresses(r.one("own"))
+	m.Hostname, m.Java, m.LocalAddresses = r.one("hostname"), r.one("java"), addresses(r.one("own"))
 	if m.Uptime, err = time.ParseDuration(cmp.Or(r.one("uptime"), "0") + "s"); err != nil {
 		return err
 	}
@@ -230,7 +230,7 @@ func (m *Machine) readData(r rows) error {
 	change("kind", func(d *Data, text string) { d.Kind = text })
 	change("home", func(d *Data, text string) { d.Home = text == "yes" })
 	change("private", func(d *Data, text string) { d.Private = text == "yes" })
-	change("closed", func(d *Data, text string) { d.Closed = text }) // the last row is the topmost directory
+	change("closed", func(d *Data, text string) { d.InaccessibleAncestor = text }) // the last row is the topmost directory
 	change("myid", func(d *Data, text string) { d.MyID = strings.TrimSpace(text) })
 	change("meta.properties", func(d *Data, text string) { d.Meta = text })
 	for _, row := range r.named["name"] {

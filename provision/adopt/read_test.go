@@ -66,8 +66,8 @@ func TestDataScript_WithRealShell(t *testing.T) {
 	if got.Kind != "directory" || got.MyID != "3" || got.Meta != "broker.id=2\ncluster.id=x" || got.Home {
 		t.Errorf("the directory is %+v", got)
 	}
-	if !strings.HasSuffix(top, strings.TrimPrefix(got.Closed, filepath.Dir(top))) && got.Closed != filepath.Dir(dir) {
-		t.Errorf("closed above it is %q, want %q or what is above the test's directory", got.Closed, filepath.Dir(dir))
+	if !strings.HasSuffix(top, strings.TrimPrefix(got.InaccessibleAncestor, filepath.Dir(top))) && got.InaccessibleAncestor != filepath.Dir(dir) {
+		t.Errorf("closed above it is %q, want %q or what is above the test's directory", got.InaccessibleAncestor, filepath.Dir(dir))
 	}
 	if kind := m.Data[link].Kind; kind != "symbolic link" {
 		t.Errorf("the link is a %q", kind)
@@ -122,7 +122,7 @@ func TestRead_ParsesBothScripts(t *testing.T) {
 	if len(m.Starters) != 1 || m.Starters[0] != (Starter{"/etc/rc.local", "su fams -c 'kafka-server-start.sh'"}) {
 		t.Errorf("starters: got %q", m.Starters)
 	}
-	if d := m.Data["/srv/kafka"]; d != (Data{Kind: "directory", Meta: "broker.id=1", Closed: "/srv"}) {
+	if d := m.Data["/srv/kafka"]; d != (Data{Kind: "directory", Meta: "broker.id=1", InaccessibleAncestor: "/srv"}) {
 		t.Errorf("data: got %+v", d)
 	}
 	if m.Names["zk-1"] != "10.0.0.1" || len(m.Names) != 1 {
@@ -179,7 +179,7 @@ func check(t *testing.T, machines []Machine) {
 		return
 	}
 	for _, s := range f.Servers {
-		if !filepath.IsAbs(s.Data) || s.PID < 2 || s.Java.UsersUnit || s.Java.Elsewhere {
+		if !filepath.IsAbs(s.Data) || s.PID < 2 || s.Java.UsersUnit || s.Java.InContainer {
 			t.Errorf("without a problem there is %+v", s)
 		}
 	}

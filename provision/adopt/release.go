@@ -43,7 +43,7 @@ func (j *evaluator) checkVersion(brokers []Server, mode kafka.Mode) {
 	j.found.Kafka.Version, j.found.Kafka.Mode = v, mode
 	known, ok := kafka.LookUp(v)
 	if next := successor(v, mode); !ok && next != "" {
-		j.found.Was, j.found.Kafka.Version = v, next
+		j.found.RunningVersion, j.found.Kafka.Version = v, next
 		return
 	}
 	switch {
@@ -61,7 +61,7 @@ func (j *evaluator) checkVersion(brokers []Server, mode kafka.Mode) {
 // adoption would also upgrade or downgrade ZooKeeper. That is allowed only if Kafka is being upgraded too.
 func (j *evaluator) release(members, brokers []Server) {
 	k := &j.found.Kafka
-	if j.found.Was != "" {
+	if j.found.RunningVersion != "" {
 		j.upgrade(brokers, members)
 		return
 	}

@@ -76,7 +76,7 @@ func TestEvaluate_SecuredCluster(t *testing.T) {
 	}; !slices.Equal(secrets, want) {
 		t.Errorf("secrets: got %q, want %q", secrets, want)
 	}
-	if output := fmt.Sprint(f.Different, k.Config, k.ControllerConfig); strings.Contains(output, "keep this") || strings.Contains(output, "secret\"") {
+	if output := fmt.Sprint(f.BehaviorChanges, k.Config, k.ControllerConfig); strings.Contains(output, "keep this") || strings.Contains(output, "secret\"") {
 		t.Errorf("a secret is shown: %s", output)
 	}
 	if k.Config["listener.name.oauth.sasl.oauthbearer.jwks.endpoint.url"] == "" || k.Config["super.users"] != "User:admin" || !slices.Equal(f.SuperUsers(), []string{"admin"}) {

@@ -28,7 +28,7 @@ func (m Machine) age(j process.Java) time.Duration { return m.Uptime - time.Dura
 func Starting(machines []Machine) string {
 	for _, m := range machines {
 		for _, j := range m.Servers {
-			if port := portOf(j); port > 0 && !j.Elsewhere && !j.Listens(port) && m.age(j) < maxStartupTime {
+			if port := portOf(j); port > 0 && !j.InContainer && !j.Listens(port) && m.age(j) < maxStartupTime {
 				return fmt.Sprintf("machine %s: %s started %s ago and is not listening on port %d yet", m.Name, j, m.age(j).Round(time.Second), port)
 			}
 		}
@@ -36,8 +36,8 @@ func Starting(machines []Machine) string {
 	return ""
 }
 
-// Settling reports whether a server started so recently that it may not have rejoined the cluster yet.
-func Settling(machines []Machine) bool {
+// RecentlyStarted reports whether a server started so recently that it may not have rejoined the cluster yet.
+func RecentlyStarted(machines []Machine) bool {
 	for _, m := range machines {
 		for _, j := range m.Servers {
 			if m.age(j) < maxSettleTime {

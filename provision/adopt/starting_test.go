@@ -14,12 +14,12 @@ func TestStarting_DetectsRecentlyStartedBroker(t *testing.T) {
 	for i := range m {
 		m[i].Uptime = time.Hour
 	}
-	if starting := Starting(m); starting != "" || Settling(m) {
-		t.Errorf("servers that run for an hour: got %q, settling %t", starting, Settling(m))
+	if starting := Starting(m); starting != "" || RecentlyStarted(m) {
+		t.Errorf("servers that run for an hour: got %q, settling %t", starting, RecentlyStarted(m))
 	}
 	each(m[1:2], kafka.Main, func(j *process.Java) { j.Ports, j.Started = nil, uint64((time.Hour-7*time.Second)/tick) })
-	if got := Starting(m); !strings.HasPrefix(got, "machine db-2: process 401 ") || !strings.HasSuffix(got, " started 7s ago and is not listening on port 9092 yet") || !Settling(m) {
-		t.Errorf("got %q, settling %t", got, Settling(m))
+	if got := Starting(m); !strings.HasPrefix(got, "machine db-2: process 401 ") || !strings.HasSuffix(got, " started 7s ago and is not listening on port 9092 yet") || !RecentlyStarted(m) {
+		t.Errorf("got %q, settling %t", got, RecentlyStarted(m))
 	}
 	each(m[1:2], kafka.Main, func(j *process.Java) { j.Started = 1 })
 	if starting := Starting(m); starting != "" {

@@ -71,7 +71,7 @@ func TestEvaluate_UnsupportedClustersAreNotTakenOver(t *testing.T) {
 			return m
 		}, "Confluent Server 7.6.0 uses records and settings that Apache Kafka does not support"},
 		{"unit also runs another program", func(m []Machine) []Machine {
-			m[0].Servers[1].Unit, m[0].Servers[1].Others = "all.service", []string{"shop (12)"}
+			m[0].Servers[1].Unit, m[0].Servers[1].OtherProcesses = "all.service", []string{"shop (12)"}
 			return m
 		}, "db-1: stopping all.service would also stop shop (12), running in the same unit; run the server in a dedicated systemd unit, then retry"},
 		{"data in /tmp", func(m []Machine) []Machine {
@@ -164,7 +164,7 @@ func TestEvaluate_UnsupportedClustersAreNotTakenOver(t *testing.T) {
 			return m
 		}, "refers to the home directory /home/fams/zk_data"},
 		{"inaccessible parent directory", func(m []Machine) []Machine {
-			editData(m, 1, zk, func(d *Data) { d.Closed = "/srv/fams" })
+			editData(m, 1, zk, func(d *Data) { d.InaccessibleAncestor = "/srv/fams" })
 			return m
 		}, "db-1: dataDir refers to /home/fams/zk_data, but the service user would be unable to access /srv/fams; run chmod o+x /srv/fams"},
 		{"several listeners", func(m []Machine) []Machine {
@@ -223,7 +223,7 @@ func TestEvaluate_UnsupportedClustersAreNotTakenOver(t *testing.T) {
 			return m
 		}, "line 1"},
 		{"a server in a container", func(m []Machine) []Machine {
-			m[0].Servers[0].Elsewhere = true
+			m[0].Servers[0].InContainer = true
 			return m
 		}, "runs in a container with a separate file system"},
 		{"systemd user unit", func(m []Machine) []Machine {

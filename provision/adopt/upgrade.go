@@ -64,7 +64,7 @@ func adoptableVersions(mode kafka.Mode) string {
 // protocol.
 func (j *evaluator) upgrade(brokers, members []Server) {
 	k := &j.found.Kafka
-	was := j.found.Was
+	was := j.found.RunningVersion
 	major, rest, _ := strings.Cut(was, ".")
 	minor, _, _ := strings.Cut(rest, ".")
 	if k.Config == nil {
@@ -94,11 +94,11 @@ func (j *evaluator) upgrade(brokers, members []Server) {
 }
 
 // Runs returns the Kafka version that the brokers run before adoption.
-func (f Found) Runs() string { return cmp.Or(f.Was, f.Kafka.Version) }
+func (f Found) Runs() string { return cmp.Or(f.RunningVersion, f.Kafka.Version) }
 
-// Stays describes the properties of the cluster that adoption preserves.
-func (f Found) Stays() string {
-	if f.Was == "" {
+// Preserved describes the properties of the cluster that adoption preserves.
+func (f Found) Preserved() string {
+	if f.RunningVersion == "" {
 		return "Node ids, addresses, ports, data, the cluster id and the version remain unchanged"
 	}
 	return "Node ids, addresses, ports, data and the cluster id remain unchanged"

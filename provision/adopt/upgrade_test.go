@@ -41,7 +41,7 @@ func TestEvaluate_OlderClusterIsTakenOverWithPinnedProtocol(t *testing.T) {
 			t.Errorf("%s: got Kafka %s for %s with the protocol of %s, want %s for %s with %s",
 				c.name, f.Kafka.Version, f.Runs(), f.Kafka.Config[protocolKey], kafka.DefaultVersion, c.version, c.protocol)
 		}
-		if differences := strings.Join(f.Different, "\n"); !strings.Contains(differences, "Kafka is upgraded from "+c.version+" to ") || !strings.Contains(differences, "ZooKeeper is upgraded from "+c.ensemble+" to ") {
+		if differences := strings.Join(f.BehaviorChanges, "\n"); !strings.Contains(differences, "Kafka is upgraded from "+c.version+" to ") || !strings.Contains(differences, "ZooKeeper is upgraded from "+c.ensemble+" to ") {
 			t.Errorf("%s: people are not told what is upgraded:\n%s", c.name, differences)
 		}
 	}

@@ -85,7 +85,7 @@ type dialer struct {
 	access Access
 }
 
-func (d dialer) responseTimeout() time.Duration { return timeout.Of(d.ctx, d.access.Answer) }
+func (d dialer) responseTimeout() time.Duration { return timeout.Scaled(d.ctx, d.access.Answer) }
 
 // Dial connects to a host:port address.
 func (d dialer) Dial(network, address string) (net.Conn, error) {
@@ -95,7 +95,7 @@ func (d dialer) Dial(network, address string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &closeOnTimeoutConn{Conn: conn, timeoutErr: &TimeoutError{Address: address, Err: timeout.Late(d.ctx, d.access.Answer)}}, nil
+	return &closeOnTimeoutConn{Conn: conn, timeoutErr: &TimeoutError{Address: address, Err: timeout.NoResponse(d.ctx, d.access.Answer)}}, nil
 }
 
 // TimeoutError is returned when a broker does not respond in time. It implements net.Error.

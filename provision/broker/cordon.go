@@ -24,7 +24,7 @@ type Cordon struct {
 // CordonOf returns the effective cordon of the broker with the given id, whether it is static or dynamic.
 func CordonOf(b *sarama.Broker, id int32) (Cordon, error) {
 	const logDirs, logDir = "log.dirs", "log.dir"
-	entries, err := SettingsOf(b, One(id), Cordoned, logDirs, logDir)
+	entries, err := SettingsOf(b, OneBroker(id), Cordoned, logDirs, logDir)
 	if err != nil {
 		return Cordon{}, err
 	}

@@ -39,11 +39,11 @@ type Subject struct {
 // Topic returns the Subject for a topic.
 func Topic(name string) Subject { return Subject{sarama.TopicResource, name} }
 
-// One returns the Subject for one broker.
-func One(id int32) Subject { return Subject{sarama.BrokerResource, strconv.Itoa(int(id))} }
+// OneBroker returns the Subject for one broker.
+func OneBroker(id int32) Subject { return Subject{sarama.BrokerResource, strconv.Itoa(int(id))} }
 
-// All returns the Subject for the cluster-wide broker defaults.
-func All() Subject { return Subject{sarama.BrokerResource, ""} }
+// AllBrokers returns the Subject for the cluster-wide broker defaults.
+func AllBrokers() Subject { return Subject{sarama.BrokerResource, ""} }
 
 func (s Subject) String() string {
 	switch {
@@ -90,7 +90,7 @@ func Settings(b *sarama.Broker, queries ...ConfigQuery) ([]ConfigResult, error) 
 	for _, r := range response.Resources {
 		a := ConfigResult{Subject: Subject{r.Type, r.Name}, Settings: r.Configs}
 		if code := sarama.KError(r.ErrorCode); code != sarama.ErrNoError {
-			a.Err = &RefusedError{Of: a.Subject, Reason: r.ErrorMsg, Err: code}
+			a.Err = &RefusedError{Subject: a.Subject, Reason: r.ErrorMsg, Err: code}
 		}
 		bySubject[a.Subject] = a
 	}
@@ -161,15 +161,15 @@ func Alter(b *sarama.Broker, s Subject, c Change, validateOnly bool) error {
 	}
 	for _, r := range response.Resources {
 		if code := sarama.KError(r.ErrorCode); code != sarama.ErrNoError {
-			return &RefusedError{Of: s, Reason: r.ErrorMsg, Err: code}
+			return &RefusedError{Subject: s, Reason: r.ErrorMsg, Err: code}
 		}
 	}
 	return nil
 }
 
-// AlterByAny is like [Alter], but sends the request to the least loaded broker. Use it for subjects other than
+// AlterViaAnyBroker is like [Alter], but sends the request to the least loaded broker. Use it for subjects other than
 // a single broker.
-func AlterByAny(client sarama.Client, s Subject, c Change) error {
+func AlterViaAnyBroker(client sarama.Client, s Subject, c Change) error {
 	b := client.LeastLoadedBroker()
 	if b == nil {
 		return sarama.ErrOutOfBrokers
@@ -180,13 +180,13 @@ func AlterByAny(client sarama.Client, s Subject, c Change) error {
 
 // RefusedError is returned when a broker rejects a request to change or describe settings.
 type RefusedError struct {
-	Of     Subject
-	Reason string
-	Err    error
+	Subject Subject
+	Reason  string
+	Err     error
 }
 
 func (e *RefusedError) Error() string {
-	return fmt.Sprintf("config request for %s was rejected: %s", e.Of, cmp.Or(e.Reason, e.Err.Error()))
+	return fmt.Sprintf("config request for %s was rejected: %s", e.Subject, cmp.Or(e.Reason, e.Err.Error()))
 }
 
 func (e *RefusedError) Unwrap() error { return e.Err }

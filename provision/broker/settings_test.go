@@ -39,7 +39,7 @@ func TestSettings_MatchesResultsToQueries(t *testing.T) {
 			{Type: sarama.BrokerResource, Name: "1", Configs: entry("7", sarama.SourceStaticBroker)},
 		},
 	})})
-	responses, err := Settings(b, ConfigQuery{Subject: One(1)}, ConfigQuery{Subject: Topic("gone")}, ConfigQuery{Subject: Topic("1")}, ConfigQuery{Subject: Topic("untold")})
+	responses, err := Settings(b, ConfigQuery{Subject: OneBroker(1)}, ConfigQuery{Subject: Topic("gone")}, ConfigQuery{Subject: Topic("1")}, ConfigQuery{Subject: Topic("untold")})
 	if err != nil || len(responses) != 4 {
 		t.Fatalf("got %v, %v", responses, err)
 	}

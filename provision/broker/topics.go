@@ -115,7 +115,7 @@ func elect(client sarama.Client, request *sarama.ElectLeadersRequest) error {
 	var errs []error
 	for _, code := range slices.Sorted(maps.Keys(failed)) { // group by error, because hundreds of partitions may fail the same way
 		slices.Sort(failed[code])
-		errs = append(errs, fmt.Errorf("partition %s: %w", phrase.Few(failed[code], maxNamedPartitions), code))
+		errs = append(errs, fmt.Errorf("partition %s: %w", phrase.JoinTruncated(failed[code], maxNamedPartitions), code))
 	}
 	return errors.Join(errs...)
 }

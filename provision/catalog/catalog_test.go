@@ -61,8 +61,8 @@ func TestResources_MatchSchema(t *testing.T) {
 func TestComponents_AlertsAreInstalled(t *testing.T) {
 	for _, c := range Components() {
 		for _, a := range c.Alerts {
-			if a.Part != c.Name {
-				t.Errorf("alert %s has the part %q, want %q", a.Name, a.Part, c.Name)
+			if a.Component != c.Name {
+				t.Errorf("alert %s has the part %q, want %q", a.Name, a.Component, c.Name)
 			}
 			if !slices.Contains(monitoring.Alerts, a) {
 				t.Errorf("alert %s is missing from monitoring.Alerts", a.Name)

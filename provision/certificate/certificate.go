@@ -154,12 +154,12 @@ func Parse(text string) (*x509.Certificate, error) {
 
 // renewalOf returns how long before its expiry a certificate is reissued: one year, or a third of its validity
 // period if that is shorter.
-func renewalOf(c *x509.Certificate) time.Duration { return ValidityOf(c).Lead(RenewalThreshold()) }
+func renewalOf(c *x509.Certificate) time.Duration { return ValidityOf(c).LeadTime(RenewalThreshold()) }
 
-// Succeeds reports whether certificate may replace the one that a broker presents. Both are DER-encoded. That
+// CanReplace reports whether certificate may replace the one that a broker presents. Both are DER-encoded. That
 // is the case if the presented certificate was issued by a weir CA, by the same CA, or by one of the
 // PEM-encoded CAs in trusted. Any other certificate was installed by the user and is kept.
-func Succeeds(certificate, presented []byte, trusted string) bool {
+func CanReplace(certificate, presented []byte, trusted string) bool {
 	cert, err := x509.ParseCertificate(presented)
 	next, err2 := x509.ParseCertificate(certificate)
 	if err != nil || err2 != nil {
@@ -219,8 +219,8 @@ func (p Pair) Identifies(caCert, name string, now time.Time) bool {
 	return err == nil
 }
 
-// Mark returns a short fingerprint of a PEM-encoded certificate.
-func Mark(certificate string) string {
+// ShortFingerprint returns a short fingerprint of a PEM-encoded certificate.
+func ShortFingerprint(certificate string) string {
 	sum := sha256.Sum256([]byte(certificate))
 	const bytes = 4
 	return hex.EncodeToString(sum[:bytes])

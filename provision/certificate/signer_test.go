@@ -52,7 +52,7 @@ func read(t *testing.T, dir, name string) string {
 func issueFrom(dir, command, address string, mutual bool) (Pair, error) {
 	ca, chain, err := LoadExternalCA(dir, "issuer.pem", command)
 	if err == nil {
-		err = CheckCA(ca.Certificate+chain, Needs{Addresses: []string{address}, Mutual: mutual}, time.Now())
+		err = CheckCA(ca.Certificate+chain, Requirements{Addresses: []string{address}, Mutual: mutual}, time.Now())
 	}
 	if err != nil {
 		return Pair{}, err

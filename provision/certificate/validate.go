@@ -16,8 +16,8 @@ import (
 // run has begun.
 const signerSkew = 5 * time.Minute
 
-// Needs describes the certificates that a CA must be able to issue.
-type Needs struct {
+// Requirements describes the certificates that a CA must be able to issue.
+type Requirements struct {
 	// Addresses are the nodes' host names and IP addresses.
 	Addresses []string
 	// Mutual is true if nodes authenticate to each other with their certificates.
@@ -26,7 +26,7 @@ type Needs struct {
 
 // CheckCA returns the reason why certificates from a CA would be rejected by brokers or clients. The first certificate in
 // the PEM text is the issuing CA; those above it are checked too. It needs no key and signs nothing.
-func CheckCA(text string, needs Needs, now time.Time) error {
+func CheckCA(text string, needs Requirements, now time.Time) error {
 	all, err := ParseAll(text)
 	if err != nil {
 		return err
@@ -43,7 +43,7 @@ func CheckCA(text string, needs Needs, now time.Time) error {
 }
 
 // checkIssuer checks one CA, which has the given number of CAs below it.
-func checkIssuer(ca *x509.Certificate, below int, needs Needs, now time.Time) error {
+func checkIssuer(ca *x509.Certificate, below int, needs Requirements, now time.Time) error {
 	if err := checkValidity(ca, now); err != nil {
 		return err
 	}

@@ -29,12 +29,12 @@ type Validity struct{ NotBefore, NotAfter time.Time }
 // ValidityOf returns the validity period of c.
 func ValidityOf(c *x509.Certificate) Validity { return Validity{c.NotBefore, c.NotAfter} }
 
-// Lead returns how long before NotAfter the threshold is reached.
-func (v Validity) Lead(t Threshold) time.Duration {
+// LeadTime returns how long before NotAfter the threshold is reached.
+func (v Validity) LeadTime(t Threshold) time.Duration {
 	return min(t.Max, v.NotAfter.Sub(v.NotBefore)/time.Duration(t.Divisor))
 }
 
 // Reached reports whether the threshold has been reached at now. An expired certificate has reached every threshold.
 func (v Validity) Reached(t Threshold, now time.Time) bool {
-	return !now.Before(v.NotAfter.Add(-v.Lead(t)))
+	return !now.Before(v.NotAfter.Add(-v.LeadTime(t)))
 }

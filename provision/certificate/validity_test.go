@@ -21,7 +21,7 @@ func TestValidity_ThresholdsScale(t *testing.T) {
 			for threshold, lead := range map[Threshold]time.Duration{RenewalThreshold(): c.renewal, OverdueThreshold(): c.overdue, AlertThreshold(): c.alert} {
 				at := v.NotAfter.Add(-lead)
 				if v.Reached(threshold, at.Add(-time.Second)) || !v.Reached(threshold, at) || !v.Reached(threshold, v.NotAfter.Add(day)) {
-					t.Errorf("%+v: lead time is %s, want %s", threshold, v.Lead(threshold), lead)
+					t.Errorf("%+v: lead time is %s, want %s", threshold, v.LeadTime(threshold), lead)
 				}
 			}
 		})

@@ -59,8 +59,8 @@ type Placement struct {
 	DataDirs []string
 }
 
-// Place returns a placement with the same data directories for each node.
-func Place(nodes []Node, dataDirs ...string) []Placement {
+// UniformPlacement returns a placement with the same data directories for each node.
+func UniformPlacement(nodes []Node, dataDirs ...string) []Placement {
 	var all []Placement
 	for _, n := range nodes {
 		all = append(all, Placement{n, dataDirs})

@@ -91,8 +91,8 @@ func (r Release) Names(scope Scope) []string {
 	return names
 }
 
-// Knows reports whether Kafka itself defines a setting. Plugins may define others.
-func (r Release) Knows(scope Scope, name string) bool {
+// Defines reports whether Kafka itself defines a setting. Plugins may define others.
+func (r Release) Defines(scope Scope, name string) bool {
 	_, known := r.find(scope, name)
 	return known
 }
@@ -133,22 +133,22 @@ func (r Release) Textual(scope Scope, name string) bool {
 	return known && !numeric && d.kind != "boolean"
 }
 
-// Near returns a suggestion for a misspelled name, such as "; did you mean retention.ms?", or "" if there is no
+// Suggestion returns a suggestion for a misspelled name, such as "; did you mean retention.ms?", or "" if there is no
 // close match. For topics, it also recognizes broker settings, whose topic equivalents have no "log." prefix
 // and use only milliseconds.
-func (r Release) Near(scope Scope, name string) string {
+func (r Release) Suggestion(scope Scope, name string) string {
 	if scope == Topic {
 		ofTopic := strings.TrimPrefix(name, "log.")
-		if r.Knows(Topic, ofTopic) {
+		if r.Defines(Topic, ofTopic) {
 			return "; did you mean " + ofTopic + "?"
 		}
 		for _, unit := range []string{".hours", ".minutes"} {
-			if what, is := strings.CutSuffix(ofTopic, unit); is && r.Knows(Topic, what+".ms") {
+			if what, is := strings.CutSuffix(ofTopic, unit); is && r.Defines(Topic, what+".ms") {
 				return "; the topic-level equivalent is " + what + ".ms, in milliseconds"
 			}
 		}
 	}
-	if short := strings.TrimPrefix(name, "zookeeper."); scope == ZooKeeper && short != name && r.Knows(scope, short) {
+	if short := strings.TrimPrefix(name, "zookeeper."); scope == ZooKeeper && short != name && r.Defines(scope, short) {
 		return "; did you mean " + short + "?" // the server adds this prefix itself
 	}
 	near := problem.Nearest(name, r.Names(scope))
@@ -200,8 +200,8 @@ func (r Release) Validate(scope Scope, at string, settings map[string]string, pr
 		if slices.ContainsFunc(*problems, func(p problem.Problem) bool { return p.Path == path }) {
 			continue // this key was already reported, so its value is irrelevant
 		}
-		if scope == Topic && len(r.settings) > 0 && !r.Knows(scope, name) {
-			problems.Add(path, "unknown topic setting%s", r.Near(scope, name))
+		if scope == Topic && len(r.settings) > 0 && !r.Defines(scope, name) {
+			problems.Add(path, "unknown topic setting%s", r.Suggestion(scope, name))
 		} else if err := r.Check(scope, name, settings[name]); err != nil {
 			problems.Add(path, "%q is not a valid value for this %s setting: %v", settings[name], scope.reader(), err)
 		}

@@ -42,7 +42,7 @@ func TestNear_SuggestsZooKeeperSetting(t *testing.T) {
 		"authProvider.1":           "",
 		"a.plugins.own":            "",
 	} {
-		if got := Ensemble.Near(ZooKeeper, name); got != near {
+		if got := Ensemble.Suggestion(ZooKeeper, name); got != near {
 			t.Errorf("%s: got %q, want %q", name, got, near)
 		}
 	}

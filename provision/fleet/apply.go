@@ -22,20 +22,20 @@ type Change struct {
 	// events. Either may be nil.
 	Step func(machine.Event)
 	Gate func(rollout.Event)
-	// Witness, if not nil, is a canary client that uses the cluster during the change.
-	Witness Witness
+	// Canary, if not nil, is a canary client that uses the cluster during the change.
+	Canary Canary
 	// Leaving are the machines that the component is being removed from. Unreachable ones are skipped and
 	// reported to Left, if it is not nil.
-	Leaving map[string]Leaver
-	Left    func(*LeftError)
-	// Had is the set of machines that already have the component. If Later is set, unreachable machines in Had
+	Leaving      map[string]DepartingMachine
+	OnLeftBehind func(*LeftBehindError)
+	// Installed is the set of machines that already have the component. If Later is set, unreachable machines in Had
 	// do not block the change. Later is called with the reason for each machine whose changes are deferred,
 	// either because it is unreachable or because it must not restart while another machine is.
-	Had   map[string]bool
-	Later func(machine string, why error)
-	// Begun, if not nil, is called before the first machine is changed. If Apply fails without calling it,
+	Installed  map[string]bool
+	OnDeferred func(machine string, why error)
+	// OnStart, if not nil, is called before the first machine is changed. If Apply fails without calling it,
 	// nothing was changed.
-	Begun func()
+	OnStart func()
 }
 
 // Apply brings all targets to their declared states. It changes nothing unless every machine is reachable (or
@@ -70,7 +70,7 @@ func (f *Fleet) Apply(ctx context.Context, targets map[string]Target, change Cha
 			delete(targets, name)
 			delete(all, name)
 			delete(plans, name)
-			change.Later(name, later[name])
+			change.OnDeferred(name, later[name])
 		}
 		idle := !slices.ContainsFunc(slices.Collect(maps.Values(plans)), func(p machine.Plan) bool { return !p.Empty() })
 		if idle && len(change.Leaving) == 0 { // nothing to do, and the cluster may never become healthy with a machine down
@@ -86,12 +86,12 @@ func (f *Fleet) Apply(ctx context.Context, targets map[string]Target, change Cha
 		return fmt.Errorf("no changes were made: %w", err)
 	}
 	for _, name := range slices.Sorted(maps.Keys(unreachable)) {
-		if change.Left != nil {
-			change.Left(left(name, change.Leaving[name].State, unreachable[name]))
+		if change.OnLeftBehind != nil {
+			change.OnLeftBehind(left(name, change.Leaving[name].State, unreachable[name]))
 		}
 	}
-	if change.Begun != nil {
-		change.Begun()
+	if change.OnStart != nil {
+		change.OnStart()
 	}
 	if err := f.phase(ctx, all, plans, machine.Stage, change); err != nil {
 		return err
@@ -216,7 +216,7 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 			return err
 		}
 	}
-	attachWitness(ctx, &first, change.Witness)
+	attachWitness(ctx, &first, change.Canary)
 	if err := rollout.Run(ctx, first); err != nil {
 		return f.rollBackTakeover(ctx, targets, plans, err)
 	}
@@ -231,6 +231,6 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 	if len(startsOf(plansOf(plans, r.Fresh))) == 0 { // no service is joining, and a missing server may be the next one to be changed
 		r.Joined = func(context.Context) error { return nil }
 	}
-	attachWitness(ctx, &r, change.Witness)
+	attachWitness(ctx, &r, change.Canary)
 	return f.rollBackTakeover(ctx, targets, plans, rollout.Run(ctx, r))
 }

@@ -37,13 +37,13 @@ func newStage(t *testing.T, running ...string) stage {
 
 func (s stage) change() Change {
 	return Change{
-		Guard: s.recorder, Step: s.step, Witness: s.recorder, Had: map[string]bool{"a": true, "b": true, "c": true},
-		Begun: func() { s.note("begun") }, Later: func(name string, _ error) { s.note("deferred", name) },
+		Guard: s.recorder, Step: s.step, Canary: s.recorder, Installed: map[string]bool{"a": true, "b": true, "c": true},
+		OnStart: func() { s.note("begun") }, OnDeferred: func(name string, _ error) { s.note("deferred", name) },
 	}
 }
 
 func (s stage) restart() Restart {
-	return Restart{Unit: "weir-test.service", Pending: []string{"a", "b"}, Guard: s.recorder, Witness: s.recorder, Step: s.step}
+	return Restart{Unit: "weir-test.service", Pending: []string{"a", "b"}, Guard: s.recorder, Canary: s.recorder, Step: s.step}
 }
 
 // step records what happens to services and machines.
@@ -55,14 +55,14 @@ func (s stage) step(e machine.Event) {
 
 // remove makes a machine leave in change.
 func (s stage) remove(change Change, name string, replaced bool) Change {
-	change.Leaving = map[string]Leaver{name: {Target: s.targets[name], Replaced: replaced}}
+	change.Leaving = map[string]DepartingMachine{name: {Target: s.targets[name], Replaced: replaced}}
 	delete(s.targets, name)
 	return change
 }
 
 func (s stage) preview(ctx context.Context, absent map[string]Absent, change Change) error {
 	p, err := s.Plan(ctx, s.targets, absent, change)
-	if err != nil || !p.Seen() {
+	if err != nil || !p.AnyInspected() {
 		return err
 	}
 	return p.Arrange(ctx, change.Guard)
@@ -109,10 +109,10 @@ func TestGuard_CallOrder(t *testing.T) {
 			return s.preview(t.Context(), nil, s.remove(s.change(), "c", false))
 		}},
 		{"preview-machine-down", all, func(t *testing.T, s stage) error {
-			return s.preview(t.Context(), map[string]Absent{"c": {Why: "unreachable"}}, s.change())
+			return s.preview(t.Context(), map[string]Absent{"c": {Reason: "unreachable"}}, s.change())
 		}},
 		{"preview-first-install", nil, func(t *testing.T, s stage) error {
-			fresh := Absent{Why: "not created yet", Taken: &machine.Observed{Facts: machine.Facts{Systemd: true}}}
+			fresh := Absent{Reason: "not created yet", Assumed: &machine.Observed{Facts: machine.Facts{Systemd: true}}}
 			return s.preview(t.Context(), map[string]Absent{"a": fresh, "b": fresh, "c": fresh}, s.change())
 		}},
 		{"roll", all, func(t *testing.T, s stage) error { return s.Restart(t.Context(), hostsOf(s.targets), s.restart()) }},

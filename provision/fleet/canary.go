@@ -15,8 +15,8 @@ import (
 	"weir/provision/rollout"
 )
 
-// Witness is a canary that uses a cluster like a client while the cluster is being changed.
-type Witness interface {
+// Canary is a canary that uses a cluster like a client while the cluster is being changed.
+type Canary interface {
 	// Begin is called before each disruptive change until it returns true to indicate that the canary has
 	// started. It returns false for a machine whose service is not part of the cluster, for example because it
 	// is crashing.
@@ -29,7 +29,7 @@ type Witness interface {
 }
 
 // attachWitness adds w to the gates and events of a rollout that interrupts running services.
-func attachWitness(ctx context.Context, r *rollout.Rollout, w Witness) {
+func attachWitness(ctx context.Context, r *rollout.Rollout, w Canary) {
 	if w == nil || len(r.Running) == 0 {
 		return
 	}
@@ -76,11 +76,11 @@ func attachWitness(ctx context.Context, r *rollout.Rollout, w Witness) {
 // each other and none of them is reachable.
 func (f *Fleet) deferUnreachable(ctx context.Context, targets map[string]Target, change Change) (reachable map[string]Target, later map[string]error) {
 	reachable, later = maps.Clone(targets), map[string]error{}
-	if change.Later == nil || len(change.Leaving) > 0 {
+	if change.OnDeferred == nil || len(change.Leaving) > 0 {
 		return reachable, later
 	}
 	had := maps.Clone(targets)
-	maps.DeleteFunc(had, func(name string, _ Target) bool { return !change.Had[name] })
+	maps.DeleteFunc(had, func(name string, _ Target) bool { return !change.Installed[name] })
 	var mu sync.Mutex
 	_ = f.each(had, func(name string, t Target) error {
 		_, err := f.Pool.Get(ctx, t.Host)

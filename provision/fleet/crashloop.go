@@ -118,7 +118,7 @@ func (f *Fleet) markCrashLoops(ctx context.Context, targets map[string]Target, p
 	now := maps.Clone(plans)
 	var mu sync.Mutex
 	_ = f.each(targets, func(name string, t Target) error {
-		units := plans[name].Falling()
+		units := plans[name].CrashLooping()
 		if len(units) == 0 {
 			return nil
 		}
@@ -129,7 +129,7 @@ func (f *Fleet) markCrashLoops(ctx context.Context, targets map[string]Target, p
 				}
 				return nil
 			}
-			if err := rollout.Wait(ctx, timeout.Of(ctx, crashWatchTimeout), crashed, nil); err != nil {
+			if err := rollout.Wait(ctx, timeout.Scaled(ctx, crashWatchTimeout), crashed, nil); err != nil {
 				return err
 			}
 		}

@@ -18,11 +18,11 @@ func TestApply_DefersUnreachableMachine(t *testing.T) {
 	off.State = wanted()
 	targets["off"] = off
 	deferred := map[string]error{}
-	change := Change{Later: func(name string, why error) { deferred[name] = why }}
+	change := Change{OnDeferred: func(name string, why error) { deferred[name] = why }}
 	if err := f.Apply(t.Context(), targets, change); err == nil || len(deferred) > 0 || strings.Contains(here.requests(), "stage") {
 		t.Errorf("a new machine is off: got %v, told %v, asked %s; want an error, and nothing changed", err, deferred, here.requests())
 	}
-	change.Had = map[string]bool{"here": true, "off": true}
+	change.Installed = map[string]bool{"here": true, "off": true}
 	if err := f.Apply(t.Context(), targets, change); err != nil {
 		t.Fatal(err)
 	}

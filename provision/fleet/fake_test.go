@@ -43,7 +43,7 @@ type fakeMachine struct {
 func startFake(t *testing.T, name string) *fakeMachine {
 	t.Helper()
 	m := &fakeMachine{server: remotetest.Start(t, remotetest.Config{Name: name}), arch: "x86_64"}
-	m.server.Play(m.handle)
+	m.server.InjectFault(m.handle)
 	return m
 }
 
@@ -100,7 +100,7 @@ func (m *fakeMachine) handle(channel ssh.Channel, _ <-chan struct{}) {
 		boot, off := m.boot, m.stuck && slices.Contains(m.received, "reboot")
 		m.mu.Unlock()
 		if off {
-			m.server.Cut()
+			m.server.DropConnections()
 			return
 		}
 		m.respond(channel, "boot", boot+" no\n", 0)
@@ -136,7 +136,7 @@ func (m *fakeMachine) reboot(channel ssh.Channel, script string) {
 		return
 	}
 	m.record("reboot")
-	m.server.Cut()
+	m.server.DropConnections()
 }
 
 var progress = regexp.MustCompile(`(?m)^echo ((?:begin|done) [0-9]+)$`)

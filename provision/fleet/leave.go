@@ -11,8 +11,8 @@ import (
 	"weir/provision/machine"
 )
 
-// Leaver is a machine that a component is removed from while the component keeps running on others.
-type Leaver struct {
+// DepartingMachine is a machine that a component is removed from while the component keeps running on others.
+type DepartingMachine struct {
 	Target
 	// Replaced is true if another machine takes over this machine's ID. This machine must then be stopped
 	// before its replacement starts.
@@ -21,18 +21,18 @@ type Leaver struct {
 	DeleteData bool
 }
 
-// LeftError reports that a leaving machine is unreachable, and lists what remains on it.
-type LeftError struct {
+// LeftBehindError reports that a leaving machine is unreachable, and lists what remains on it.
+type LeftBehindError struct {
 	Machine string
 	// Services keep running if the machine is up. Places are the directories that remain on it.
-	Services, Places []string
-	Err              error
+	Services, Dirs []string
+	Err            error
 }
 
-func (e *LeftError) Error() string {
+func (e *LeftBehindError) Error() string {
 	text := fmt.Sprintf("skipped uninstalling from unreachable machine %s: %v", e.Machine, e.Err)
-	if len(e.Places) > 0 {
-		text += "; left on the machine: " + strings.Join(slices.Concat(e.Services, e.Places), ", ")
+	if len(e.Dirs) > 0 {
+		text += "; left on the machine: " + strings.Join(slices.Concat(e.Services, e.Dirs), ", ")
 	}
 	if len(e.Services) > 0 {
 		text += "; if it comes back online, run this on it as root: systemctl disable --now " + strings.Join(e.Services, " ")
@@ -40,18 +40,18 @@ func (e *LeftError) Error() string {
 	return text
 }
 
-func (e *LeftError) Unwrap() error { return e.Err }
+func (e *LeftBehindError) Unwrap() error { return e.Err }
 
-// left returns a LeftError that lists what remains of a component on a machine.
-func left(name string, s machine.State, err error) *LeftError {
+// left returns a LeftBehindError that lists what remains of a component on a machine.
+func left(name string, s machine.State, err error) *LeftBehindError {
 	m := s.Manifest()
 	places := slices.Concat(m.Directories, m.Data)
-	return &LeftError{Machine: name, Services: m.Services, Places: places, Err: err}
+	return &LeftBehindError{Machine: name, Services: m.Services, Dirs: places, Err: err}
 }
 
 // splitByReachability dials the leaving machines. It returns the reachable ones as targets, and the dial errors
 // of the rest.
-func (f *Fleet) splitByReachability(ctx context.Context, leaving map[string]Leaver) (reachable map[string]Target, unreachable map[string]error) {
+func (f *Fleet) splitByReachability(ctx context.Context, leaving map[string]DepartingMachine) (reachable map[string]Target, unreachable map[string]error) {
 	all, reachable, unreachable := map[string]Target{}, map[string]Target{}, map[string]error{}
 	for name, l := range leaving {
 		all[name] = l.Target
@@ -87,7 +87,7 @@ func checkIdentity(p machine.Plan, targets, leaving map[string]Target) error {
 }
 
 // removals adds a removal plan to plans for each reachable leaving machine.
-func removals(leaving map[string]Leaver, reachable map[string]Target, observations map[string]Observation, plans map[string]machine.Plan) error {
+func removals(leaving map[string]DepartingMachine, reachable map[string]Target, observations map[string]Observation, plans map[string]machine.Plan) error {
 	for _, name := range slices.Sorted(maps.Keys(reachable)) {
 		s := observations[name]
 		if s.Err != nil {

@@ -44,7 +44,7 @@ func (k *leaveGuard) MayLeave(_ context.Context, unreachable, _ []string) error 
 func TestMayLeave_RefusalPreventsChange(t *testing.T) {
 	stays, leaves := startFake(t, "stays"), startFake(t, "leaves")
 	f, all := fleetOf(t, stays, leaves)
-	change := Change{Guard: &leaveGuard{err: errors.New("it holds replicas")}, Leaving: map[string]Leaver{"leaves": {Target: all["leaves"]}}}
+	change := Change{Guard: &leaveGuard{err: errors.New("it holds replicas")}, Leaving: map[string]DepartingMachine{"leaves": {Target: all["leaves"]}}}
 	delete(all, "leaves")
 	for name, do := range map[string]func() error{
 		"plan":  func() error { _, err := f.Plan(t.Context(), all, nil, change); return err },
@@ -105,9 +105,9 @@ func TestApply_ReportsAndSkipsUnreachableLeaver(t *testing.T) {
 	stays := startFake(t, "stays")
 	f, targets := fleetOf(t, stays)
 	k := &leaveGuard{}
-	var reported []*LeftError
+	var reported []*LeftBehindError
 	change := Change{
-		Guard: k, Leaving: map[string]Leaver{"lost": {Target: lost(t, stays)}}, Left: func(l *LeftError) { reported = append(reported, l) },
+		Guard: k, Leaving: map[string]DepartingMachine{"lost": {Target: lost(t, stays)}}, OnLeftBehind: func(l *LeftBehindError) { reported = append(reported, l) },
 	}
 	p, err := f.Plan(t.Context(), targets, nil, change)
 	if err != nil || len(p.Machines) != 2 || !strings.Contains(p.Machines[0].Unreachable, "left on the machine: weir-test.service, /etc/weir") {
@@ -136,7 +136,7 @@ func TestRemove_UnreachableMachineRequiresCallback(t *testing.T) {
 	}
 	var mu sync.Mutex
 	var reported []string
-	err := f.Remove(t.Context(), targets, false, func(machine.Event) {}, func(l *LeftError) {
+	err := f.Remove(t.Context(), targets, false, func(machine.Event) {}, func(l *LeftBehindError) {
 		mu.Lock()
 		defer mu.Unlock()
 		reported = append(reported, l.Machine)

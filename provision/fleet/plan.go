@@ -66,9 +66,9 @@ type Order struct {
 
 // Absent describes a machine that is not contacted because it is known to be unreachable.
 type Absent struct {
-	Why string
-	// Taken is the assumed state of the machine, or nil if nothing is assumed.
-	Taken *machine.Observed
+	Reason string
+	// Assumed is the assumed state of the machine, or nil if nothing is assumed.
+	Assumed *machine.Observed
 	// Starts is true if the change starts the machine first, so other machines do not have to be deferred.
 	Starts bool
 }
@@ -89,8 +89,8 @@ func (f *Fleet) Plan(ctx context.Context, targets map[string]Target, absent map[
 	}
 	later := map[string]error{}
 	for name, a := range absent {
-		if a.Taken == nil && !a.Starts && change.Had[name] && len(change.Leaving) == 0 {
-			later[name] = errors.New(a.Why)
+		if a.Assumed == nil && !a.Starts && change.Installed[name] && len(change.Leaving) == 0 {
+			later[name] = errors.New(a.Reason)
 		}
 	}
 	change.Guard = deferDependents(ctx, change.Guard, plans, later)
@@ -100,21 +100,21 @@ func (f *Fleet) Plan(ctx context.Context, targets map[string]Target, absent map[
 		if why := later[name]; why != nil && len(m.Steps) > 0 {
 			m.Plan, m.Later = machine.Plan{}, why.Error()
 		}
-		if a, gone := absent[name]; gone && a.Taken != nil {
-			m.Plan, m.Assumed = machine.Explain(machine.Diff(name, t.State, *a.Taken), *a.Taken), a.Why
+		if a, gone := absent[name]; gone && a.Assumed != nil {
+			m.Plan, m.Assumed = machine.Explain(machine.Diff(name, t.State, *a.Assumed), *a.Assumed), a.Reason
 		} else if gone {
-			m.Unreachable = a.Why
+			m.Unreachable = a.Reason
 		} else if err := observations[name].Err; err != nil {
 			m.Unreachable = err.Error()
 		}
 		m.Machine = name
 		all = append(all, m)
 	}
-	if (Plan{Machines: all}).Seen() { // if no machine exists yet, there is no cluster to query
+	if (Plan{Machines: all}).AnyInspected() { // if no machine exists yet, there is no cluster to query
 		_, refused := mayStart(ctx, change.Guard, startsOf(all))
 		// Tolerate an unreachable ensemble, because a first installation has not created it yet when the
 		// brokers are planned.
-		if _, unanswered := errors.AsType[*rollout.UnansweredError](refused); refused != nil && !unanswered {
+		if _, unanswered := errors.AsType[*rollout.QueryError](refused); refused != nil && !unanswered {
 			err = errors.Join(err, fmt.Errorf("no changes were made: %w", refused))
 		}
 	} else if change.Guard != nil && len(change.Leaving) == 0 && !slices.ContainsFunc(all, func(m MachinePlan) bool { return m.Assumed == "" }) {
@@ -191,8 +191,8 @@ func switched(machines []MachinePlan) []string {
 	return names
 }
 
-// Later returns the machines that are unreachable or whose changes are deferred.
-func (p Plan) Later() []string {
+// Deferred returns the machines that are unreachable or whose changes are deferred.
+func (p Plan) Deferred() []string {
 	var names []string
 	for _, m := range p.Machines {
 		if m.Later+m.Unreachable != "" {
@@ -207,8 +207,8 @@ func (p Plan) Empty() bool {
 	return !slices.ContainsFunc(p.Machines, func(m MachinePlan) bool { return !m.Plan.Empty() })
 }
 
-// Seen reports whether at least one machine was actually inspected.
-func (p Plan) Seen() bool {
+// AnyInspected reports whether at least one machine was actually inspected.
+func (p Plan) AnyInspected() bool {
 	return slices.ContainsFunc(p.Machines, func(m MachinePlan) bool { return m.Unreachable+m.Assumed == "" })
 }
 

@@ -88,13 +88,13 @@ func TestPlan_HandlesAbsentMachines(t *testing.T) {
 		targets[name] = Target{State: wanted()}
 	}
 	p, err := f.Plan(t.Context(), targets, map[string]Absent{
-		"new":  {Why: "is yet to be made", Taken: &machine.Observed{Facts: machine.Facts{Systemd: true}}},
-		"gone": {Why: "does not answer"},
+		"new":  {Reason: "is yet to be made", Assumed: &machine.Observed{Facts: machine.Facts{Systemd: true}}},
+		"gone": {Reason: "does not answer"},
 	}, Change{})
 	if err != nil || len(p.Machines) != 3 {
 		t.Fatalf("got %d machines, %v; want 3", len(p.Machines), err)
 	}
-	if !p.Seen() || (Plan{Machines: p.Machines[:2]}).Seen() {
+	if !p.AnyInspected() || (Plan{Machines: p.Machines[:2]}).AnyInspected() {
 		t.Error("there alone was looked at")
 	}
 	gone, made, real := p.Machines[0], p.Machines[1], p.Machines[2]

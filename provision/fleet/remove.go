@@ -12,7 +12,7 @@ import (
 // Remove removes a component from all targets concurrently, stopping its services and deleting its files. Data
 // is kept unless deleteData is set. An unreachable machine is an error if left is nil; otherwise it is skipped
 // and reported to left.
-func (f *Fleet) Remove(ctx context.Context, targets map[string]Target, deleteData bool, step func(machine.Event), left func(*LeftError)) error {
+func (f *Fleet) Remove(ctx context.Context, targets map[string]Target, deleteData bool, step func(machine.Event), left func(*LeftBehindError)) error {
 	voters := len(serversOf(targets, func(v machine.Service) bool { return v.Votes }))
 	if left != nil {
 		targets = f.reachableTargets(ctx, targets, left)
@@ -22,9 +22,9 @@ func (f *Fleet) Remove(ctx context.Context, targets map[string]Target, deleteDat
 		return err
 	}
 	defer unlock()
-	leaving := map[string]Leaver{}
+	leaving := map[string]DepartingMachine{}
 	for name, t := range targets {
-		leaving[name] = Leaver{Target: t, DeleteData: deleteData}
+		leaving[name] = DepartingMachine{Target: t, DeleteData: deleteData}
 	}
 	observations, plans := f.Observe(ctx, targets), map[string]machine.Plan{}
 	if err := removals(leaving, targets, observations, plans); err != nil {
@@ -85,10 +85,10 @@ func (f *Fleet) stopQuorumUsers(ctx context.Context, targets map[string]Target, 
 }
 
 // reachableTargets returns the targets that can be reached and reports the others.
-func (f *Fleet) reachableTargets(ctx context.Context, targets map[string]Target, report func(*LeftError)) map[string]Target {
-	leaving := map[string]Leaver{}
+func (f *Fleet) reachableTargets(ctx context.Context, targets map[string]Target, report func(*LeftBehindError)) map[string]Target {
+	leaving := map[string]DepartingMachine{}
 	for name, t := range targets {
-		leaving[name] = Leaver{Target: t}
+		leaving[name] = DepartingMachine{Target: t}
 	}
 	reachable, unreachable := f.splitByReachability(ctx, leaving)
 	for _, name := range slices.Sorted(maps.Keys(unreachable)) {

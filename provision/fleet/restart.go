@@ -26,8 +26,8 @@ type Restart struct {
 	// Pending are the machines to restart or reboot.
 	Pending []string
 	Guard   Restarter
-	// Witness, if not nil, is a canary client that uses the cluster during the restart.
-	Witness Witness
+	// Canary, if not nil, is a canary client that uses the cluster during the restart.
+	Canary Canary
 	// Timeout limits the wait at each gate. It defaults to rollout.DefaultTimeout.
 	Timeout time.Duration
 	// Step is called for each restart. Gate is called for ordering and health check events. Either may be nil.
@@ -75,7 +75,7 @@ func (f *Fleet) restart(ctx context.Context, hosts map[string]remote.Host, r Res
 	if r.Reboots != nil {
 		roll.Switch = func(ctx context.Context, name string) error { return f.reboot(ctx, hosts, r, name) }
 	}
-	attachWitness(ctx, &roll, r.Witness)
+	attachWitness(ctx, &roll, r.Canary)
 	return rollout.Run(ctx, roll)
 }
 
@@ -97,7 +97,7 @@ func (f *Fleet) rollBackTakeover(ctx context.Context, targets map[string]Target,
 	if len(servers) == 0 {
 		return err
 	}
-	if failed := machine.Return(ctx, f.Pool.On(targets[stopped.Machine].Host), plan, servers); failed != nil {
+	if failed := machine.RollBackAdoption(ctx, f.Pool.On(targets[stopped.Machine].Host), plan, servers); failed != nil {
 		return fmt.Errorf("%w; restarting the original server also failed: %w", err, failed)
 	}
 	var names []string
@@ -127,9 +127,9 @@ type Reboots struct {
 	// Since holds each machine's [machine.Boot] ID from the start of the rolling restart. A machine whose ID
 	// has changed since then is not rebooted again.
 	Since map[string]string
-	// Away lists the machines that were unreachable just before. They may still be booting after an interrupted
+	// Unreachable lists the machines that were unreachable just before. They may still be booting after an interrupted
 	// rolling restart, so they are waited for first.
-	Away []string
+	Unreachable []string
 	// Start starts a machine that stays off after a reboot, as containers do. It fails while the machine is
 	// still shutting down, and is a no-op for other machines.
 	Start func(ctx context.Context, machine string) error
@@ -139,7 +139,7 @@ var errShuttingDown = errors.New("still shutting down")
 
 // awaitUnreachable waits for the machines in r.Reboots.Away to come back.
 func (f *Fleet) awaitUnreachable(ctx context.Context, hosts map[string]remote.Host, r Restart) error {
-	return parallel.Each(r.Reboots.Away, func(name string) error {
+	return parallel.Each(r.Reboots.Unreachable, func(name string) error {
 		return r.untilBooted(ctx, name, func(ctx context.Context) error {
 			_, err := machine.ReadBoot(ctx, f.Pool.On(hosts[name]))
 			if err != nil {
@@ -188,7 +188,7 @@ func (f *Fleet) reboot(ctx context.Context, hosts map[string]remote.Host, r Rest
 // untilBooted polls condition until the machine has booted.
 func (r Restart) untilBooted(ctx context.Context, name string, condition func(context.Context) error) error {
 	began := time.Now()
-	err := rollout.Wait(ctx, cmp.Or(r.Timeout, timeout.Of(ctx, rollout.DefaultTimeout)), condition, func(err error) {
+	err := rollout.Wait(ctx, cmp.Or(r.Timeout, timeout.Scaled(ctx, rollout.DefaultTimeout)), condition, func(err error) {
 		if r.Gate != nil {
 			r.Gate(rollout.Event{Machine: name, Step: rollout.Reboot, Phase: rollout.Waiting, Took: time.Since(began), Err: err})
 		}
@@ -210,7 +210,7 @@ func (f *Fleet) relock(ctx context.Context, hosts map[string]remote.Host, reboot
 		if name != rebooted && f.checkLock(name) == nil {
 			return nil
 		}
-		return rollout.Wait(ctx, timeout.Of(ctx, relockTimeout), func(context.Context) error {
+		return rollout.Wait(ctx, timeout.Scaled(ctx, relockTimeout), func(context.Context) error {
 			// Use the outer context, because the lock would be released when the wait's context ends.
 			l, err := machine.Acquire(ctx, f.Pool.On(hosts[name]), f.Holder)
 			if err != nil {

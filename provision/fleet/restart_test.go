@@ -95,7 +95,7 @@ func TestRestart(t *testing.T) {
 			f, targets := fleetOf(t, a, b)
 			var calls, steps []string
 			err := f.Restart(t.Context(), hostsOf(targets), Restart{
-				Unit: "x.service", Pending: c.pending, Guard: backwards{calls: &calls, lost: c.lost}, Witness: &client{calls: &calls, lost: cmp.Or(c.misses, "none")},
+				Unit: "x.service", Pending: c.pending, Guard: backwards{calls: &calls, lost: c.lost}, Canary: &client{calls: &calls, lost: cmp.Or(c.misses, "none")},
 				Step: func(e machine.Event) {
 					if e.Step.String() != "restart service x.service" {
 						t.Errorf("step %q", e.Step)

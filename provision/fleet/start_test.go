@@ -62,7 +62,7 @@ func TestMayStart_RefusalPreventsChange(t *testing.T) {
 func TestMayStart_UnreachableClusterFailsOnlyApply(t *testing.T) {
 	f, targets := starting(t, startFake(t, "a"))
 	guard := &startGuard{decide: func([]rollout.Start) ([]string, error) {
-		return nil, &rollout.UnansweredError{Err: errors.New("nobody is there")}
+		return nil, &rollout.QueryError{Err: errors.New("nobody is there")}
 	}}
 	if _, err := f.Plan(t.Context(), targets, nil, Change{Guard: guard}); err != nil {
 		t.Errorf("the plan: %v", err)
@@ -77,7 +77,7 @@ func TestPlan_CallsMayStartForNewMachines(t *testing.T) {
 	want, _ := serving()
 	targets["new"] = Target{State: want}
 	guard := &startGuard{decide: func([]rollout.Start) ([]string, error) { return nil, nil }}
-	absent := map[string]Absent{"new": {Why: "is yet to be made", Taken: &machine.Observed{Facts: machine.Facts{Systemd: true}}}}
+	absent := map[string]Absent{"new": {Reason: "is yet to be made", Assumed: &machine.Observed{Facts: machine.Facts{Systemd: true}}}}
 	if _, err := f.Plan(t.Context(), targets, absent, Change{Guard: guard}); err != nil {
 		t.Fatal(err)
 	}

@@ -102,7 +102,7 @@ func (f *Fleet) advance(ctx context.Context, s Step, targets, reachable map[stri
 	}
 	if s.Restart != "" {
 		return f.restart(ctx, map[string]remote.Host{s.On: all[s.On].Host},
-			Restart{Unit: s.Restart, Pending: []string{s.On}, Guard: s.Gates, Witness: change.Witness, Step: change.Step, Gate: change.Gate})
+			Restart{Unit: s.Restart, Pending: []string{s.On}, Guard: s.Gates, Canary: change.Canary, Step: change.Step, Gate: change.Gate})
 	}
 	now := map[string]Target{}
 	for name, state := range s.States {
@@ -114,7 +114,7 @@ func (f *Fleet) advance(ctx context.Context, s Step, targets, reachable map[stri
 	parting := maps.Clone(reachable)
 	maps.DeleteFunc(parting, func(name string, _ Target) bool { return !leaves(name) })
 	change.Leaving = maps.Clone(change.Leaving)
-	maps.DeleteFunc(change.Leaving, func(name string, _ Leaver) bool { return !leaves(name) })
+	maps.DeleteFunc(change.Leaving, func(name string, _ DepartingMachine) bool { return !leaves(name) })
 	plans, err := f.plans(ctx, now, parting, change.Leaving)
 	if err != nil {
 		return err
@@ -127,7 +127,7 @@ func (f *Fleet) advance(ctx context.Context, s Step, targets, reachable map[stri
 }
 
 // plans observes all machines and returns the plan for each.
-func (f *Fleet) plans(ctx context.Context, targets, reachable map[string]Target, leaving map[string]Leaver) (map[string]machine.Plan, error) {
+func (f *Fleet) plans(ctx context.Context, targets, reachable map[string]Target, leaving map[string]DepartingMachine) (map[string]machine.Plan, error) {
 	all := maps.Clone(targets)
 	maps.Copy(all, reachable)
 	observations := f.Observe(ctx, all)

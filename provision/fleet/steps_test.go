@@ -54,7 +54,7 @@ func TestApply_FollowsGuardSteps(t *testing.T) {
 	}
 	last := Step{Text: "the rest", Gates: own}
 	g := &pacer{backwards: backwards{calls: &calls}, steps: [][]Step{{only("b"), only("c"), last}, {only("c"), last}, {last}}}
-	if err := f.Apply(t.Context(), all, Change{Guard: g, Witness: &client{calls: &calls}}); err != nil { // the witness must stay idle, because no service is interrupted
+	if err := f.Apply(t.Context(), all, Change{Guard: g, Canary: &client{calls: &calls}}); err != nil { // the witness must stay idle, because no service is interrupted
 		t.Fatal(err)
 	}
 	slices.Sort(calls[len(calls)-3:]) // the last three switches run concurrently

@@ -18,7 +18,7 @@ func restarting(name string, crashing bool) machine.Plan {
 	want, is := serving()
 	want.Files[0].Content = "c\n"
 	v := is.Services["weir-test.service"]
-	v.Falls = crashing
+	v.CrashLooping = crashing
 	is.Services["weir-test.service"] = v
 	return machine.Diff(name, want, is)
 }

@@ -35,20 +35,20 @@ type savedInputs struct {
 
 func (in savedInputs) placement() []component.Placement {
 	dirs := layout.Layout{}.On(in.DataDirs...).Or(layout.Default(Component)).DataDirs()
-	return component.Place(append([]component.Node{in.NameNode}, in.DataNodes...), dirs...)
+	return component.UniformPlacement(append([]component.Node{in.NameNode}, in.DataNodes...), dirs...)
 }
 
 func alerts() []component.Alert {
 	return []component.Alert{
 		{
-			Name: "HdfsBlocksMissing", Part: Component, When: `weir_hdfs_blocks_missing > 0`, For: time.Minute, Severity: component.Critical,
-			Means: `{{ $value }} HDFS blocks have no replica on a live DataNode. The affected files cannot be read.`,
-			Next:  "ops verify --only hdfs",
+			Name: "HdfsBlocksMissing", Component: Component, Expr: `weir_hdfs_blocks_missing > 0`, For: time.Minute, Severity: component.Critical,
+			Description: `{{ $value }} HDFS blocks have no replica on a live DataNode. The affected files cannot be read.`,
+			Next:        "ops verify --only hdfs",
 		},
 		{
-			Name: "HdfsBlocksUnderReplicated", Part: Component, When: `weir_hdfs_blocks_under_replicated > 0 or absent(weir_hdfs_datanodes)`, For: 15 * time.Minute, Severity: component.Warning,
-			Means: `HDFS has been unreachable or has had under-replicated blocks for 15 minutes.`,
-			Next:  "ops verify --only hdfs",
+			Name: "HdfsBlocksUnderReplicated", Component: Component, Expr: `weir_hdfs_blocks_under_replicated > 0 or absent(weir_hdfs_datanodes)`, For: 15 * time.Minute, Severity: component.Warning,
+			Description: `HDFS has been unreachable or has had under-replicated blocks for 15 minutes.`,
+			Next:        "ops verify --only hdfs",
 		},
 	}
 }

@@ -56,7 +56,7 @@ func (f FileSystem) storageDirs(ctx context.Context, machines []string) ([]stora
 // storageDirsOf returns a machine's storage directories under the current and former data directories, and
 // under those in more.
 func (f FileSystem) storageDirsOf(ctx context.Context, name string, more ...string) (found []storageDir, err error) {
-	dirs := slices.Sorted(slices.Values(slices.Concat(f.Layout.DataDirs(), f.Former, more)))
+	dirs := slices.Sorted(slices.Values(slices.Concat(f.Layout.DataDirs(), f.PreviousDataDirs, more)))
 	text := fmt.Sprintf(diskScript, remote.QuoteAll(slices.Compact(dirs)...))
 	res, err := f.On(name).Run(ctx, remote.Script{Step: "inspect HDFS storage directories", Text: text, Root: true, Limit: maxDiskOutput})
 	if err != nil {

@@ -29,8 +29,8 @@ type FileSystem struct {
 	On func(machine string) Machine
 	// Leaving lists the machines that are no longer declared.
 	Leaving []jvm.Node
-	// Former lists the previously declared data directories.
-	Former []string
+	// PreviousDataDirs lists the previously declared data directories.
+	PreviousDataDirs []string
 
 	fleet.NoPrechecks
 	fleet.DefaultPlanner
@@ -57,7 +57,7 @@ func (f FileSystem) View(ctx context.Context) (View, error) {
 func (f FileSystem) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {
 	v, viewErr := f.View(ctx)
 	stay := slices.DeleteFunc(slices.Clone(pending), f.leaves)
-	turns := rollout.Arrange(stay, func(machine string) (rollout.Place, string) {
+	turns := rollout.Arrange(stay, func(machine string) (rollout.Priority, string) {
 		switch {
 		case machine == f.NameNode.Machine && viewErr != nil:
 			return rollout.First, "NameNode is unreachable"

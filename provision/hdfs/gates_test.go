@@ -172,7 +172,7 @@ func TestGuard_RemovingDirectoryLosesNoBlocks(t *testing.T) {
 				on := strings.ReplaceAll("/disk1/data CID-1 DS-M-disk1\n/disk2/data CID-1 DS-M-disk2\n/mnt/disk2/data CID-1 DS-M-disk2\nend\n", "M", d.Machine)
 				machines[d.Machine] = &nameNode{server: n.server, Runner: remotetest.New(d.Machine).On(remotetest.Step("inspect HDFS storage directories"), remotetest.Stdout(on))}
 			}
-			f.On, f.Former, f.Layout = func(m string) Machine { return machines[m] }, []string{"/disk1"}, f.Layout.On(c.declared...)
+			f.On, f.PreviousDataDirs, f.Layout = func(m string) Machine { return machines[m] }, []string{"/disk1"}, f.Layout.On(c.declared...)
 			for gate, query := range map[string]struct {
 				err  error
 				want string
@@ -279,7 +279,7 @@ func TestMayStart_ChecksStorageDirectories(t *testing.T) {
 				machines[m] = &nameNode{Runner: remotetest.New(m).On(remotetest.Step("inspect HDFS storage directories"), remotetest.Stdout(c.holds[m]+"end\n")).
 					On(remotetest.Any(), remotetest.Stdout(""))}
 			}
-			f := FileSystem{Spec: three().WithDefaults(), On: func(m string) Machine { return machines[m] }, Leaving: []jvm.Node{{Machine: "old"}}, Former: []string{"/disk1"}}
+			f := FileSystem{Spec: three().WithDefaults(), On: func(m string) Machine { return machines[m] }, Leaving: []jvm.Node{{Machine: "old"}}, PreviousDataDirs: []string{"/disk1"}}
 			f.Layout = f.Layout.On("/disk2")
 			_, err := f.MayStart(t.Context(), c.starts)
 			if (err == nil) != (c.why == "") || err != nil && !strings.Contains(err.Error(), c.why) {

@@ -136,7 +136,7 @@ func TestOf_ReconstructsSpecFromInventory(t *testing.T) {
 	for _, m := range want.DataNodes {
 		c.Machines = append(c.Machines, inventory.Machine{Name: m.Machine, Address: m.Address})
 	}
-	got := Of(c)
+	got := SpecFromInventory(c)
 	if got.NameNode != want.NameNode || !reflect.DeepEqual(got.DataNodes, want.DataNodes) || got.Release.Link() != want.Release.Link() || got.Layout.User != want.Layout.User {
 		t.Errorf("got %+v, want %+v", got, want)
 	}

@@ -169,9 +169,9 @@ func (s Spec) Inventory() *inventory.HDFS {
 	return found
 }
 
-// Of reconstructs a partial spec from a cluster's inventory, with enough detail to query and restart the
+// SpecFromInventory reconstructs a partial spec from a cluster's inventory, with enough detail to query and restart the
 // servers. The cluster must have HDFS.
-func Of(c inventory.Cluster) Spec {
+func SpecFromInventory(c inventory.Cluster) Spec {
 	h := c.HDFS
 	s := Spec{Cluster: c.Name, Service: jvm.Service{Release: machine.Release{Root: path.Dir(h.Home)}, Layout: layout.Layout{User: h.User}.On(h.DataDirs...)}}
 	for _, m := range c.Machines {

@@ -25,12 +25,12 @@ func (f FileSystem) MayStart(ctx context.Context, starts []rollout.Start) (later
 	}
 	dirs, err := f.storageDirs(ctx, existing)
 	if err != nil {
-		return nil, &rollout.UnansweredError{Err: err}
+		return nil, &rollout.QueryError{Err: err}
 	}
 	if len(f.nameNodeIDs(dirs)) == 0 {
 		left, err := f.leavingDirs(ctx)
 		if err != nil {
-			return nil, &rollout.UnansweredError{Err: err}
+			return nil, &rollout.QueryError{Err: err}
 		}
 		dirs = append(dirs, left...)
 	}

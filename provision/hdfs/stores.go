@@ -201,5 +201,5 @@ func (f FileSystem) explainMissing(ctx context.Context, v View, err error) error
 
 // dropped reports whether a previously declared data directory has been removed.
 func (f FileSystem) dropped() bool {
-	return slices.ContainsFunc(f.Former, func(dir string) bool { return !slices.Contains(f.Layout.DataDirs(), dir) })
+	return slices.ContainsFunc(f.PreviousDataDirs, func(dir string) bool { return !slices.Contains(f.Layout.DataDirs(), dir) })
 }

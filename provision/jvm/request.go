@@ -84,13 +84,13 @@ func send(ctx context.Context, d remote.Dialer, method, url string) (*http.Respo
 
 // UnreachableError is returned when a server does not respond.
 type UnreachableError struct {
-	// Asked is the server's address, as host:port.
-	Asked string
-	Err   error
+	// Address is the server's address, as host:port.
+	Address string
+	Err     error
 }
 
 func (e *UnreachableError) Error() string {
-	return fmt.Sprintf("%s is unreachable: %s", e.Asked, cmp.Or(remote.Reason(e.Err), e.Err.Error()))
+	return fmt.Sprintf("%s is unreachable: %s", e.Address, cmp.Or(remote.Reason(e.Err), e.Err.Error()))
 }
 
 func (e *UnreachableError) Unwrap() error { return e.Err }

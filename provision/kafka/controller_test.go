@@ -26,7 +26,7 @@ func TestStates_DedicatedControllerFiles(t *testing.T) {
 		golden.Compare(t, "separate/"+c.file, text)
 		if given, err := properties.Parse(text); err == nil && path.Ext(c.file) == ".properties" {
 			for key := range given {
-				if !configdef.Of("4.4.0").Knows(configdef.Broker, key) {
+				if !configdef.Of("4.4.0").Defines(configdef.Broker, key) {
 					t.Errorf("%s: Kafka does not know %s", c.file, key)
 				}
 			}

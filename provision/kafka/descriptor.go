@@ -51,5 +51,5 @@ type savedInputs struct {
 func (in savedInputs) placement() []component.Placement {
 	logDirs := append([]string{cmp.Or(in.DataDir, layout.Default(Component).DataDir)}, in.MoreDataDirs...)
 	metadataDir := cmp.Or(in.ControllerDataDir, layout.Default("kafka-controller").DataDir)
-	return append(component.Place(in.Brokers, logDirs...), component.Place(in.Controllers, metadataDir)...)
+	return append(component.UniformPlacement(in.Brokers, logDirs...), component.UniformPlacement(in.Controllers, metadataDir)...)
 }

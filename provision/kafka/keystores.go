@@ -222,7 +222,7 @@ func (s Spec) storeSettings(state machine.State) (paths []string) {
 
 // StoreChecker returns the checker for the key stores of a machine's nodes. home is the directory of their Kafka release.
 func StoreChecker(home string) storecheck.Checker {
-	return storecheck.Checker{Home: home, Copies: storeCopies, Units: []string{machine.UnitDir + "/" + Unit, machine.UnitDir + "/" + ControllerUnit}}
+	return storecheck.Checker{Home: home, CopyDir: storeCopies, Units: []string{machine.UnitDir + "/" + Unit, machine.UnitDir + "/" + ControllerUnit}}
 }
 
 // storePrecheck returns the validation of a machine's stores, or nil if none of the nodes uses TLS.

@@ -43,7 +43,7 @@ func TestStates_WritesOnlyKnownSettings(t *testing.T) {
 			t.Fatal(err)
 		}
 		for key := range given {
-			if !configdef.Of(version).Knows(configdef.Broker, key) {
+			if !configdef.Of(version).Defines(configdef.Broker, key) {
 				t.Errorf("Kafka %s does not know %s", version, key)
 			}
 		}

@@ -33,7 +33,7 @@ func TestStateIn_FilesPerPhase(t *testing.T) {
 			t.Fatal(err)
 		}
 		for key := range given {
-			if !configdef.Of("3.9.2").Knows(configdef.Broker, key) {
+			if !configdef.Of("3.9.2").Defines(configdef.Broker, key) {
 				t.Errorf("%s, %s: Kafka does not know %s", name, c.file, key)
 			}
 		}

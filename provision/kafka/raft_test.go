@@ -98,7 +98,7 @@ func TestRaftCertificates_RenewalRestartsInTheSameRun(t *testing.T) {
 	}
 	want := states["m1"]
 	want.Releases = nil
-	keyStore := kafkatest.File(t, want, "broker-"+certificate.Mark(ca.Certificate)+".pem").Path
+	keyStore := kafkatest.File(t, want, "broker-"+certificate.ShortFingerprint(ca.Certificate)+".pem").Path
 	for age, restarts := range map[time.Duration]bool{year: false, 4*year + year/2: true} {
 		loaded, err := certificate.Parse(issue(age).Certificate)
 		if err != nil {

@@ -45,7 +45,7 @@ func TestSecuredCluster_ControllersHaveCertificates(t *testing.T) {
 	}
 	golden.Compare(t, "secured/controller.properties", kafkatest.File(t, states["m4"], "controller.properties").Content)
 	for _, name := range []string{"m1", "m4"} {
-		key := kafkatest.File(t, states[name], "broker-"+certificate.Mark("the authority")+".pem")
+		key := kafkatest.File(t, states[name], "broker-"+certificate.ShortFingerprint("the authority")+".pem")
 		services := states[name].Services
 		if last := services[slices.IndexFunc(services, func(v machine.Service) bool { return v.Unit == kafka.ControllerUnit })]; key.Content != "key and certificate of "+name || !slices.Contains(last.Watches, key.Path) || name == "m1" && slices.Contains(services[0].Watches, key.Path) {
 			t.Errorf("%s: got %+v, watched %v; want a certificate of its own, which controllers alone restart for", name, key, last.Watches)
@@ -74,7 +74,7 @@ func TestSecuredCluster_WritesOnlyKnownSettings(t *testing.T) {
 					continue
 				}
 				key = strings.NewReplacer(".scram-sha-512.", ".", ".scram-sha-256.", ".").Replace(key) // strip the SASL mechanism prefix
-				if !configdef.Of(version).Knows(configdef.Broker, key) {
+				if !configdef.Of(version).Defines(configdef.Broker, key) {
 					t.Errorf("%s: Kafka %s does not know %s", file, version, key)
 				}
 			}

@@ -46,7 +46,7 @@ type TLS struct {
 func (t TLS) withDefaults() *TLS {
 	t.Port, t.BrokersPort = cmp.Or(t.Port, DefaultTLSPort), cmp.Or(t.BrokersPort, DefaultBrokersPort)
 	if t.Authority != "" {
-		t.AuthorityMark = certificate.Mark(t.Authority)
+		t.AuthorityMark = certificate.ShortFingerprint(t.Authority)
 	}
 	return &t
 }
@@ -100,7 +100,7 @@ func (s Spec) caKeyFile() string {
 func (t TLS) CanFollow(mark string, earlier ...certificate.Bundle) bool {
 	bundle := certificate.Bundle(t.Authority)
 	return mark == t.AuthorityMark || slices.ContainsFunc(slices.Concat(earlier, bundle.Neighbors()), func(b certificate.Bundle) bool {
-		return certificate.Mark(string(b)) == mark && bundle.CanFollow(b)
+		return certificate.ShortFingerprint(string(b)) == mark && bundle.CanFollow(b)
 	})
 }
 
@@ -194,8 +194,8 @@ type Renewal struct {
 	// its key.
 	Certificate []byte
 	File        string
-	// Authority holds the PEM-encoded CA certificates that the cluster trusts.
-	Authority string
+	// TrustedCAs holds the PEM-encoded CA certificates that the cluster trusts.
+	TrustedCAs string
 	// Settings maps each listener's host:port address to the name of its keystore location setting.
 	Settings map[string]string
 }
@@ -213,7 +213,7 @@ func Renewals(s Spec) map[int32]Renewal {
 		if err != nil {
 			continue // the machine keeps its existing certificate
 		}
-		r := Renewal{Certificate: pair.Certificate[0], File: s.keyFile(), Authority: s.TLS.Authority, Settings: map[string]string{}}
+		r := Renewal{Certificate: pair.Certificate[0], File: s.keyFile(), TrustedCAs: s.TLS.Authority, Settings: map[string]string{}}
 		for _, l := range s.SecuredListeners() {
 			r.Settings[address.WithPort(b.Address, l.Port)] = keySetting(l)
 		}

@@ -18,7 +18,7 @@ func TestTLS_RoundTrip(t *testing.T) {
 	}
 	state := states["m2"]
 	golden.Compare(t, "kraft/tls.properties", kafkatest.File(t, state, "server.properties").Content)
-	mark := certificate.Mark("the authority")
+	mark := certificate.ShortFingerprint("the authority")
 	key, trust := kafkatest.File(t, state, "broker-"+mark+".pem"), kafkatest.File(t, state, "authority-"+mark+".pem")
 	if !key.Secret || key.Mode != 0o400 || key.Owner != s.Layout.User || key.Content != "key and certificate of m2" || trust.Content != "the authority" {
 		t.Errorf("got %+v and %+v; want the key for the brokers' user alone", key, trust)
@@ -66,8 +66,8 @@ func TestTLS_KnowsOwnAndEarlierCA(t *testing.T) {
 		current = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"
 		earlier = "-----BEGIN CERTIFICATE-----\nBBBB\n-----END CERTIFICATE-----\n"
 	)
-	settings := kafka.TLS{Authority: current + earlier, AuthorityMark: certificate.Mark(current + earlier)}
-	for mark, want := range map[string]bool{settings.AuthorityMark: true, certificate.Mark(earlier): true, "unknown": false} {
+	settings := kafka.TLS{Authority: current + earlier, AuthorityMark: certificate.ShortFingerprint(current + earlier)}
+	for mark, want := range map[string]bool{settings.AuthorityMark: true, certificate.ShortFingerprint(earlier): true, "unknown": false} {
 		if got := settings.Knows(mark); got != want {
 			t.Errorf("mark %s: got %t, want %t", mark, got, want)
 		}

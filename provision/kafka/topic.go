@@ -87,9 +87,9 @@ func Compare(want, actual Topic) TopicChange {
 	return c
 }
 
-// KeysMove is the warning shown before partitions are added. A key's partition is its hash modulo the partition
+// KeyRemappingWarning is the warning shown before partitions are added. A key's partition is its hash modulo the partition
 // count, and existing records are not moved.
-const KeysMove = "adding partitions changes which partition a key maps to: new records are not ordered with earlier records of the same key, and a compacted topic keeps both"
+const KeyRemappingWarning = "adding partitions changes which partition a key maps to: new records are not ordered with earlier records of the same key, and a compacted topic keeps both"
 
 // Parts describes each operation, in the order in which Change applies them. Settings that have a value in previous
 // are shown with it.

@@ -52,7 +52,7 @@ func TestStates_AcceptsOnlyCompatibleVersions(t *testing.T) {
 }
 
 func featuresOf(version string, finalised map[string]int16) broker.Features {
-	return broker.Features{Supported: kafka.Assume(version).Levels, Finalised: finalised}
+	return broker.Features{Supported: kafka.VersionOrDefault(version).Levels, Finalised: finalised}
 }
 
 func TestUpgradableLevels(t *testing.T) {

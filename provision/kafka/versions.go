@@ -209,8 +209,8 @@ func numbersOf(version string) (all []int) {
 	return all
 }
 
-// Assume returns the version with the given name, falling back to DefaultVersion if it is not supported.
-func Assume(name string) Version {
+// VersionOrDefault returns the version with the given name, falling back to DefaultVersion if it is not supported.
+func VersionOrDefault(name string) Version {
 	if v, ok := LookUp(name); ok {
 		return v
 	}

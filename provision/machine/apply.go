@@ -37,16 +37,16 @@ type StepError struct {
 type Full struct {
 	// Mount is the mount point of the file system.
 	Mount string
-	// What names the exhausted resource, either "bytes" or "inodes". Left is the amount that is still free.
-	What string
-	Left int64
+	// Resource names the exhausted resource, either "bytes" or "inodes". Left is the amount that is still free.
+	Resource string
+	Free     int64
 }
 
 func (f *Full) String() string {
-	if f.What == "inodes" {
+	if f.Resource == "inodes" {
 		return "no free inodes on " + f.Mount + "; delete some files and retry"
 	}
-	return fmt.Sprintf("disk full: %s has %d KiB free; free up space and retry", f.Mount, f.Left>>10)
+	return fmt.Sprintf("disk full: %s has %d KiB free; free up space and retry", f.Mount, f.Free>>10)
 }
 
 func (e *StepError) Error() string {
@@ -127,7 +127,7 @@ func parseFull(text string) *Full {
 	if err != nil || left < 0 {
 		return nil
 	}
-	return &Full{Mount: Printable(reply.Clip(words[2])), What: words[1], Left: left}
+	return &Full{Mount: Printable(reply.Clip(words[2])), Resource: words[1], Free: left}
 }
 
 // why describes the failure without the machine's name. It adds a hint only if the command exited with a
@@ -140,7 +140,7 @@ func (e *StepError) why() string {
 	if !ok {
 		return e.Err.Error()
 	}
-	s := command.Why()
+	s := command.Reason()
 	if hint := e.Step.hint(); command.ExitCode >= 0 && hint != "" {
 		s += "; " + hint
 	}

@@ -34,7 +34,7 @@ func Drift(want State, is Observed) []Difference {
 			d.add("package", p.Name, "not installed", "installed")
 		}
 	}
-	if fault := ManifestFault(want, is); fault != "" {
+	if fault := ManifestProblem(want, is); fault != "" {
 		d.add("manifest", ManifestPath(want.Component), fault, "an up-to-date list of managed files and services")
 	}
 	for _, u := range want.Users {
@@ -83,8 +83,8 @@ func (d *drift) entry(kind, path string, e Entry, exists, kindMatches bool, expe
 // maxListed is the maximum number of items that Several lists.
 const maxListed = 20
 
-// Several formats a list in parentheses and truncates it if it is long, as in "(a, b and 7 more)".
-func Several(items []string) string {
+// FormatList formats a list in parentheses and truncates it if it is long, as in "(a, b and 7 more)".
+func FormatList(items []string) string {
 	if len(items) == 0 {
 		return ""
 	}
@@ -92,7 +92,7 @@ func Several(items []string) string {
 	for i := range words {
 		words[i] = Printable(words[i])
 	}
-	return "(" + phrase.Few(words, maxListed) + ")"
+	return "(" + phrase.JoinTruncated(words, maxListed) + ")"
 }
 
 // textDiff returns a unified diff of two texts, without the file header.

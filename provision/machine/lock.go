@@ -28,16 +28,16 @@ type LockedError struct {
 	Machine string
 	// Holder identifies the other run by user, host and PID.
 	Holder string
-	// Held is the time since the other run acquired the lock, and Silent is the time since its last heartbeat.
+	// HeldFor is the time since the other run acquired the lock, and Silent is the time since its last heartbeat.
 	// Both are measured by the machine's clock.
-	Held, Silent time.Duration
+	HeldFor, SinceHeartbeat time.Duration
 }
 
 // Error describes the holder and explains when the lock expires if the holder has died.
 func (e *LockedError) Error() string {
 	return fmt.Sprintf("machine %s is locked by %s (held for %v, last heartbeat %v ago); wait for that run to finish "+
 		"or stop it with Ctrl-C; if it has died, the lock expires %v after the last heartbeat",
-		e.Machine, e.Holder, e.Held, e.Silent, lockTimeout)
+		e.Machine, e.Holder, e.HeldFor, e.SinceHeartbeat, lockTimeout)
 }
 
 // LockLostError means that a run has lost a machine's lock and must stop changing the machine, because another
@@ -190,7 +190,7 @@ func parseLocked(machine, line string) *LockedError {
 	e := &LockedError{Machine: machine, Holder: "another run"}
 	var held, silent int64
 	if n, _ := fmt.Sscanf(line, "held %d %d", &held, &silent); n == 2 {
-		e.Held, e.Silent = seconds(held), seconds(silent)
+		e.HeldFor, e.SinceHeartbeat = seconds(held), seconds(silent)
 		if words := strings.SplitN(line, " ", 4); len(words) == 4 && words[3] != "" {
 			e.Holder = remote.Plain(words[3])
 		}

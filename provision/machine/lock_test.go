@@ -19,9 +19,9 @@ func TestParseLocked(t *testing.T) {
 	}{
 		"well-formed": {
 			"held 130 3 anna on desk (process 4711)",
-			LockedError{Holder: "anna on desk (process 4711)", Held: 130 * time.Second, Silent: 3 * time.Second},
+			LockedError{Holder: "anna on desk (process 4711)", HeldFor: 130 * time.Second, SinceHeartbeat: 3 * time.Second},
 		},
-		"without a holder":      {"held 1 0 ", LockedError{Holder: "another run", Held: time.Second}},
+		"without a holder":      {"held 1 0 ", LockedError{Holder: "another run", HeldFor: time.Second}},
 		"clock moved backwards": {"held -5 -5 anna", LockedError{Holder: "anna"}},
 		"garbage":               {"\x00\xff %s held", LockedError{Holder: "another run"}},
 		"invalid numbers":       {"held 99999999999999999999 x anna", LockedError{Holder: "another run"}},
@@ -50,7 +50,7 @@ func FuzzParseLocked(f *testing.F) {
 	f.Add("held 9223372036854775807 -1 ")
 	f.Fuzz(func(t *testing.T, line string) {
 		e := parseLocked("weir-1", line)
-		if e.Held < 0 || e.Silent < 0 || e.Holder == "" {
+		if e.HeldFor < 0 || e.SinceHeartbeat < 0 || e.Holder == "" {
 			t.Errorf("%q: got %+v", line, *e)
 		}
 	})

@@ -160,13 +160,13 @@ func parseManifest(component string, data []byte) (Manifest, *Damage) {
 	return m, nil
 }
 
-// OtherThings is the ManifestFault result for a manifest that does not match the declared state, as happens in
+// ManifestMismatch is the ManifestProblem result for a manifest that does not match the declared state, as happens in
 // the middle of a change.
-const OtherThings = "does not match the declared state"
+const ManifestMismatch = "does not match the declared state"
 
-// ManifestFault briefly describes what is wrong with the component's manifest on the machine. It returns "" if
+// ManifestProblem briefly describes what is wrong with the component's manifest on the machine. It returns "" if
 // the manifest is correct.
-func ManifestFault(want State, is Observed) string {
+func ManifestProblem(want State, is Observed) string {
 	old, valid := is.Manifests[want.Component]
 	damage, damaged := is.Damaged[want.Component]
 	switch {
@@ -181,7 +181,7 @@ func ManifestFault(want State, is Observed) string {
 	case old.hasOtherName(want.Machine):
 		return fmt.Sprintf("belongs to machine %q", reply.Clip(old.Machine))
 	case old.encode() != want.manifest(old).encode():
-		return OtherThings
+		return ManifestMismatch
 	}
 	return ""
 }

@@ -52,7 +52,7 @@ func TestApply_StreamsReleaseInConstantMemory(t *testing.T) {
 	peak := watchHeap(t)
 	for _, name := range []string{"weir-1", "weir-2"} {
 		server := remotetest.Start(t, remotetest.Config{Name: name})
-		server.Play(remotetest.Swallow(&arrived))
+		server.InjectFault(remotetest.DiscardInput(&arrived))
 		client := remotetest.Dial(t, server)
 		group.Go(func() error {
 			return machine.Apply(t.Context(), client, machine.Diff(name, want, machine.Observed{}), machine.Stage, packs, nil)

@@ -46,8 +46,8 @@ type Observed struct {
 	Starters []process.Java
 	// Homes lists the data directories to be adopted that are also a user's home directory.
 	Homes []string
-	// Absent lists the Requires.Files that are missing or empty.
-	Absent []string
+	// MissingFiles lists the Requires.Files that are missing or empty.
+	MissingFiles []string
 	// Free holds the free bytes for each path in Requires.Space.
 	Free map[string]int64
 	// Java is the runtime on the services' PATH. It is set only if Requires.Java is.

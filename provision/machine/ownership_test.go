@@ -35,8 +35,8 @@ func adopted(t *testing.T) Observed {
 			is.Manifests["kafka"] = m
 		}
 	}
-	if again := Diff("weir-1", member(), is); !again.Empty() || ManifestFault(member(), is) != "" {
-		t.Fatalf("after the take-over there is still to do: %q; the manifest's fault: %q", lines(again), ManifestFault(member(), is))
+	if again := Diff("weir-1", member(), is); !again.Empty() || ManifestProblem(member(), is) != "" {
+		t.Fatalf("after the take-over there is still to do: %q; the manifest's fault: %q", lines(again), ManifestProblem(member(), is))
 	}
 	return is
 }

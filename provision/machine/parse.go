@@ -183,7 +183,7 @@ func chosen(value string) string {
 
 func readSpace(_ State, a scriptOutput, o *Observed) error {
 	for _, f := range a.rows("absent", 1) {
-		o.Absent = append(o.Absent, f[0])
+		o.MissingFiles = append(o.MissingFiles, f[0])
 	}
 	free := map[string]int64{}
 	for _, f := range a.rows("space", 3) {

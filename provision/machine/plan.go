@@ -112,9 +112,9 @@ func (p Plan) Interrupts() bool {
 	})
 }
 
-// Falling returns the services that the plan interrupts, provided that systemd has automatically restarted
+// CrashLooping returns the services that the plan interrupts, provided that systemd has automatically restarted
 // every one of them recently. It returns nil if any of them has been running for longer.
-func (p Plan) Falling() (units []string) {
+func (p Plan) CrashLooping() (units []string) {
 	for _, s := range p.Steps {
 		switch {
 		case s.Action != Restart && s.Action != Stop, s.auxiliary():

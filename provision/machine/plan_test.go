@@ -181,7 +181,7 @@ func TestDiff(t *testing.T) {
 		}, []string{"enable service " + unit}},
 		{"a service running without its data is restarted", func(_ *State, is *Observed) {
 			v := is.Services[unit]
-			v.Lacks = []string{"/var/lib/weir/kafka/meta.properties"}
+			v.MissingFiles = []string{"/var/lib/weir/kafka/meta.properties"}
 			is.Services[unit] = v
 		}, []string{"restart service " + unit}},
 		{"a restart left pending by a killed run is completed", func(_ *State, is *Observed) {
@@ -315,7 +315,7 @@ func TestRemoval_IgnoresPreviousMachineName(t *testing.T) {
 	was, now := broker(), broker()
 	was.Machine, now.Machine = "old", "new"
 	is := settled(was)
-	if fault := ManifestFault(now, is); fault != `belongs to machine "old"` {
+	if fault := ManifestProblem(now, is); fault != `belongs to machine "old"` {
 		t.Errorf("before: the manifest's fault is %q, want the old name", fault)
 	}
 	p := Diff("new", now, is)

@@ -99,7 +99,7 @@ func Refuse(name string, want State, is Observed) error {
 		}
 	}
 	for _, path := range want.Requires.Files {
-		if slices.Contains(is.Absent, path) {
+		if slices.Contains(is.MissingFiles, path) {
 			reject(CheckFiles, "an existing, non-empty file", "copy the file to the machine, or correct the path in the stack file", "%s is missing or empty", path)
 		}
 	}
@@ -155,7 +155,7 @@ func Unreachable(ctx context.Context, r remote.Runner, addresses []string) ([]st
 	if len(addresses) == 0 {
 		return nil, nil
 	}
-	res, err := r.Run(ctx, remote.Script{Step: "reach", Text: reachScript(addresses, timeout.Of(ctx, reachTimeout))})
+	res, err := r.Run(ctx, remote.Script{Step: "reach", Text: reachScript(addresses, timeout.Scaled(ctx, reachTimeout))})
 	if err != nil {
 		return nil, err
 	}

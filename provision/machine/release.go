@@ -164,7 +164,7 @@ func (d *drift) releases() {
 		case !ok:
 			d.add("release", r.Dir(), "missing", r.Name+" "+r.Version)
 		case tree.differs(r):
-			d.add("release", r.Dir(), strings.TrimSpace("modified manually "+Several(tree.Changes)), r.Name+" "+r.Version)
+			d.add("release", r.Dir(), strings.TrimSpace("modified manually "+FormatList(tree.Changes)), r.Name+" "+r.Version)
 		}
 		switch link := d.is.Links[r.Link()]; link {
 		case r.Dir():

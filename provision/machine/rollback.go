@@ -52,9 +52,9 @@ again() { # CLASS CONFIG PID UNIT KEEPER NAME FILE
 }
 `
 
-// Return rolls back a failed adoption. It stops the services that replaced servers and restarts those servers
+// RollBackAdoption rolls back a failed adoption. It stops the services that replaced servers and restarts those servers
 // on their data.
-func Return(ctx context.Context, r remote.Runner, p Plan, servers []process.Java) error {
+func RollBackAdoption(ctx context.Context, r remote.Runner, p Plan, servers []process.Java) error {
 	_, err := r.Run(ctx, remote.Script{Step: "restarting the original server", Text: returnScript(p, servers), Root: true})
 	return err
 }
@@ -75,7 +75,7 @@ func returnScript(p Plan, servers []process.Java) string {
 		if len(j.Args) > 0 {
 			config = j.Args[0]
 		}
-		fmt.Fprintf(&b, "again %s\n", remote.QuoteAll(j.Main, config, fmt.Sprint(j.PID), j.Unit, j.Keeper.Program, j.Keeper.Name, j.Keeper.File))
+		fmt.Fprintf(&b, "again %s\n", remote.QuoteAll(j.Main, config, fmt.Sprint(j.PID), j.Unit, j.Supervisor.Program, j.Supervisor.Name, j.Supervisor.File))
 	}
 	return b.String()
 }

@@ -79,11 +79,11 @@ type ObservedService struct {
 	// Outdated lists the watched paths that were modified after the process started, so the process is running
 	// with stale content.
 	Outdated []string
-	// Falls is true if the unit is running but systemd restarted it automatically a short time ago, which
+	// CrashLooping is true if the unit is running but systemd restarted it automatically a short time ago, which
 	// suggests a crash loop.
-	Falls bool
-	// Lacks lists the files in Service.Needs that are missing. It is set only for a running unit.
-	Lacks []string
+	CrashLooping bool
+	// MissingFiles lists the files in Service.Needs that are missing. It is set only for a running unit.
+	MissingFiles []string
 	// DropIns lists the files in the unit's drop-in directories. DropInRead is true if systemd has loaded a
 	// drop-in for the unit, even if the file has since been deleted.
 	DropIns    []string
@@ -276,10 +276,10 @@ func readRecentStarts(s State, a scriptOutput, o *Observed) error {
 		if !is.Running() || is.Started.IsZero() || is.Started.Before(o.Facts.Clock.Add(-crashLoopWindow)) {
 			continue
 		}
-		is.Falls = is.Restarts > 0
+		is.CrashLooping = is.Restarts > 0
 		for _, path := range v.Needs {
 			if !exists[path] {
-				is.Lacks = append(is.Lacks, path)
+				is.MissingFiles = append(is.MissingFiles, path)
 			}
 		}
 		o.Services[v.Unit] = is
@@ -365,7 +365,7 @@ func (d *differ) services() {
 	for _, v := range d.want.Services {
 		is := d.is.Services[v.Unit]
 		add := func(a Action, detail string) {
-			d.add(Step{Phase: Switch, Action: a, Kind: "service", Target: v.Unit, Detail: detail, service: &v, mayCrashLoop: a == Restart && is.Falls})
+			d.add(Step{Phase: Switch, Action: a, Kind: "service", Target: v.Unit, Detail: detail, service: &v, mayCrashLoop: a == Restart && is.CrashLooping})
 		}
 		for _, p := range is.DropIns {
 			d.add(Step{Phase: Switch, Action: Remove, Kind: "stranger", Target: p, Detail: "drop-in, moved to " + AsideDir})
@@ -395,8 +395,8 @@ func (d *differ) services() {
 			add(Restart, "restart pending from an earlier change")
 		case d.watchChanged(v):
 			add(Restart, "to pick up changes to "+strings.Join(d.touched(v), ", "))
-		case len(is.Lacks) > 0:
-			add(Restart, strings.TrimSuffix("missing "+strings.Join(is.Lacks, ", ")+"; "+v.First, "; "))
+		case len(is.MissingFiles) > 0:
+			add(Restart, strings.TrimSuffix("missing "+strings.Join(is.MissingFiles, ", ")+"; "+v.First, "; "))
 		case len(is.Outdated) > 0:
 			add(Restart, strings.Join(is.Outdated, ", ")+" changed after the service started")
 		case is.DropInRead:
@@ -526,7 +526,7 @@ func (s ObservedService) Words(want Service) string {
 	default:
 		words = append(words, s.Active+" ("+s.Sub+")")
 	}
-	for _, p := range s.Lacks {
+	for _, p := range s.MissingFiles {
 		words = append(words, "missing "+p)
 	}
 	if s.RestartPending || len(s.Outdated) > 0 {

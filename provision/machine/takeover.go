@@ -198,12 +198,12 @@ func describe(j process.Java) string {
 	text := j.Main + " " + j.ConfigFile() + ", running as " + j.User
 	if j.Unit != "" {
 		text += "; its unit " + j.Unit + " will be disabled"
-		if len(j.Along) > 0 {
-			text += ", which also stops " + strings.Join(j.Along, ", ")
+		if len(j.RelatedProcesses) > 0 {
+			text += ", which also stops " + strings.Join(j.RelatedProcesses, ", ")
 		}
 	}
-	if j.Keeper.Program != "" {
-		text += "; " + j.Keeper.Program + " will no longer start it (" + j.Keeper.File + ")"
+	if j.Supervisor.Program != "" {
+		text += "; " + j.Supervisor.Program + " will no longer start it (" + j.Supervisor.File + ")"
 	}
 	if len(j.Dependents) > 0 {
 		text += "; dependent units keep running: " + strings.Join(j.Dependents, ", ")
@@ -235,7 +235,7 @@ func (o Observed) refuseTakeover(v Service, reject func(check, expected, next, f
 	for _, j := range displaced {
 		found, next := j.StopBlocker()
 		switch {
-		case j.Elsewhere:
+		case j.InContainer:
 			reject(CheckServers, "a server that runs directly on the machine", "stop the container, move its data to "+strings.Join(v.Takeover.dirs(), ", ")+", then retry", "%s is running in a separate container", j)
 		case j.UsersUnit:
 			reject(CheckServers, "a server that weir can keep from restarting", "run systemctl --user disable --now "+j.Unit+" as that user, then retry",
@@ -280,7 +280,7 @@ func (s Step) ownsAll() bool {
 func (s Step) finishCommand() string {
 	seconds := int(s.service.Takeover.Timeout / time.Second)
 	j := s.process
-	return "finish " + remote.QuoteAll(fmt.Sprint(j.PID), fmt.Sprint(j.Started), fmt.Sprint(seconds), j.Unit, j.Keeper.Program, j.Keeper.Name, j.Keeper.File)
+	return "finish " + remote.QuoteAll(fmt.Sprint(j.PID), fmt.Sprint(j.Started), fmt.Sprint(seconds), j.Unit, j.Supervisor.Program, j.Supervisor.Name, j.Supervisor.File)
 }
 
 // takeoverFunctions are the shell functions for the adoption steps. They identify a process by its PID and

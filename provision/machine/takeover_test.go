@@ -126,7 +126,7 @@ func TestTakeover(t *testing.T) {
 		}, slices.Concat([]string{"stop process 812", "change data /var/lib/weir/kafka", put}, start), true, "stopping kafka.service would also stop registry.service because of BindsTo="},
 		{"the data directory is a home directory", func(_ *State, is *Observed) { is.Homes = []string{"/var/lib/weir/kafka"} },
 			slices.Concat([]string{"stop process 812", "change data /var/lib/weir/kafka", put}, start), true, "is a user's home directory"},
-		{"it runs in a container", func(_ *State, is *Observed) { is.Servers[0].Elsewhere = true },
+		{"it runs in a container", func(_ *State, is *Observed) { is.Servers[0].InContainer = true },
 			slices.Concat([]string{"stop process 812", "change data /var/lib/weir/kafka", put}, start), true, "is running in a separate container"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

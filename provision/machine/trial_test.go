@@ -104,7 +104,7 @@ func TestTry_CutOffIsNotTrialError(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	for _, c := range []struct {
 		name    string
-		answer  remotetest.Answer
+		answer  remotetest.Responder
 		refused bool
 	}{
 		{"the new service does not start", remotetest.Exit(1, "weir-kafka.service: Unrecognized VM option"), true},

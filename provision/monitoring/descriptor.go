@@ -35,7 +35,7 @@ type savedInputs struct {
 }
 
 func (in savedInputs) placement() []component.Placement {
-	all := component.Place(in.Nodes)
+	all := component.UniformPlacement(in.Nodes)
 	for i := range all {
 		if all[i].Machine == in.Home {
 			all[i].DataDirs = []string{home}

@@ -113,7 +113,7 @@ func formatFor(d time.Duration) string {
 func (s Spec) Rules() string {
 	g := ruleGroup{Name: "weir"}
 	for _, a := range Alerts {
-		if a.Part != "" && !slices.Contains(s.Parts, a.Part) {
+		if a.Component != "" && !slices.Contains(s.Parts, a.Component) {
 			continue
 		}
 		after := a.For
@@ -123,8 +123,8 @@ func (s Spec) Rules() string {
 			after, _ = time.ParseDuration(given) // already validated
 		}
 		r := rule{
-			Alert: a.Name, Expr: a.When, Labels: map[string]string{"severity": a.Severity},
-			Annotations: map[string]string{"summary": a.Means, "next": a.Next},
+			Alert: a.Name, Expr: a.Expr, Labels: map[string]string{"severity": a.Severity},
+			Annotations: map[string]string{"summary": a.Description, "next": a.Next},
 		}
 		r.For = formatFor(after)
 		g.Rules = append(g.Rules, r)

@@ -59,7 +59,7 @@ func changed(r rules) map[string]string {
 	}
 	changes := map[string]string{}
 	for _, a := range Alerts {
-		if _, present := after[a.Name]; a.Part != "" && !present {
+		if _, present := after[a.Name]; a.Component != "" && !present {
 			continue // the cluster probably does not have this component
 		}
 		switch value, present := after[a.Name]; {

@@ -17,11 +17,11 @@ func TestAlertsReference_IsUpToDate(t *testing.T) {
 		"{{ $labels.directory }}", "DIRECTORY", "{{ $labels.group }}", "GROUP", "{{ $labels.topic }}", "TOPIC", "{{ $labels.job }}", "JOB",
 		"{{ $labels.listener }}", "LISTENER", "{{ $value | humanizePercentage }}", "PERCENT")
 	for _, a := range Alerts {
-		condition := "`" + strings.ReplaceAll(a.When, "|", "\\|") + "`"
+		condition := "`" + strings.ReplaceAll(a.Expr, "|", "\\|") + "`"
 		if a.For > 0 {
 			condition += ", " + strings.TrimSuffix(a.For.String(), "0s")
 		}
-		fmt.Fprintf(&b, "| %s, %s | %s | `%s` | %s |\n", a.Name, a.Severity, labels.Replace(a.Means), labels.Replace(a.Next), condition)
+		fmt.Fprintf(&b, "| %s, %s | %s | `%s` | %s |\n", a.Name, a.Severity, labels.Replace(a.Description), labels.Replace(a.Next), condition)
 	}
 	if strings.Contains(b.String(), "{{") {
 		t.Error("the reference contains a template action; add a placeholder for it")

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Few joins up to limit items and summarizes the rest, as in "a, b and 3 more".
-func Few(items []string, limit int) string {
+// JoinTruncated joins up to limit items and summarizes the rest, as in "a, b and 3 more".
+func JoinTruncated(items []string, limit int) string {
 	if len(items) <= limit {
 		return strings.Join(items, ", ")
 	}

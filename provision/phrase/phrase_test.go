@@ -10,7 +10,7 @@ func TestFew_TruncatesLongLists(t *testing.T) {
 	for want, items := range map[string][]string{
 		"": nil, "a, b": {"a", "b"}, "a, b and 1 more": {"a", "b", "c"}, "a, b and 2 more": {"a", "b", "c", "d"},
 	} {
-		if got := phrase.Few(items, 2); got != want {
+		if got := phrase.JoinTruncated(items, 2); got != want {
 			t.Errorf("of %q: got %q, want %q", items, got, want)
 		}
 	}

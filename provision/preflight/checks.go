@@ -139,7 +139,7 @@ func checkLogin(s observation, r *Result) {
 func causeOf(e *remote.CommandError) (found, next string) {
 	var sudo *remote.SudoError
 	if errors.As(e, &sudo) {
-		return sudo.Cause(), sudo.Advice()
+		return sudo.Cause(), sudo.Hint()
 	}
 	return strings.TrimPrefix(e.Error(), "machine "+e.Machine+": "), "log in manually and check that you can run a command as root"
 }

@@ -113,9 +113,9 @@ func (r Report) Err() error {
 	return errors.Join(all...)
 }
 
-// Reached reports whether all refusals are due to unreachable machines. In that case work can continue on the
+// OnlyUnreachable reports whether all refusals are due to unreachable machines. In that case work can continue on the
 // others, and any operation that needs an unreachable machine reports its own error.
-func (r Report) Reached() bool {
+func (r Report) OnlyUnreachable() bool {
 	return !slices.ContainsFunc(r.Findings(Refuse), func(f Finding) bool { return f.err == nil })
 }
 

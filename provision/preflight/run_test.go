@@ -116,8 +116,8 @@ func TestRun_UnreachableMachineYieldsOneFinding(t *testing.T) {
 		t.Errorf("it was asked %d times, once it was known to be away", len(off.Scripts()))
 	}
 	var connect *remote.ConnectError
-	if !r.Reached() || !errors.As(r.Err(), &connect) {
-		t.Errorf("reached %v, error %v; want the error of the connection, and nothing against the other machine", r.Reached(), r.Err())
+	if !r.OnlyUnreachable() || !errors.As(r.Err(), &connect) {
+		t.Errorf("reached %v, error %v; want the error of the connection, and nothing against the other machine", r.OnlyUnreachable(), r.Err())
 	}
 }
 
@@ -143,7 +143,7 @@ func TestRun_ReusesMachineRefusalMessages(t *testing.T) {
 	connect := func(remote.Host) remote.Runner { return stepOverride{m, "observe, package lookup", rest} }
 	r := Run(t.Context(), connect, "test", []Subject{subject}, Options{})
 	var refusal *machine.Refusal
-	if !errors.As(r.Err(), &refusal) || r.Reached() {
+	if !errors.As(r.Err(), &refusal) || r.OnlyUnreachable() {
 		t.Fatalf("got %v, want a refusal", r.Err())
 	}
 	is, err := machine.Observe(t.Context(), m, subject.combinedState())

@@ -60,7 +60,7 @@ func read(pid int, facts map[string]string) (Java, error) {
 	line := func(key string) string { return strings.TrimSuffix(facts[key], "\n") }
 	j := Java{
 		PID: pid, User: line("user"), Program: strings.TrimSuffix(line("program"), " (deleted)"), Dir: line("dir"),
-		Elsewhere: line("elsewhere") == "yes", Config: facts["config"], JAAS: facts["jaas"],
+		InContainer: line("elsewhere") == "yes", Config: facts["config"], JAAS: facts["jaas"],
 	}
 	var err error
 	if j.Started, err = startTime(line("stat")); err != nil {
@@ -81,14 +81,14 @@ func read(pid int, facts map[string]string) (Java, error) {
 	if j.Ports, err = ports(strings.Fields(facts["ports"])); err != nil {
 		return j, err
 	}
-	if j.Keeper, err = parseSupervisor(line("keeper")); err != nil || j.Keeper.Program != "" {
+	if j.Supervisor, err = parseSupervisor(line("keeper")); err != nil || j.Supervisor.Program != "" {
 		return j, err
 	}
 	j.Unit, j.UsersUnit, err = owningUnit(pid, facts)
 	if j.Unit == "" || j.UsersUnit || err != nil {
 		return j, err
 	}
-	if j.Along, j.Others, err = classifyMembers(pid, strings.Fields(facts["ancestors"]), facts["members"]); err != nil {
+	if j.RelatedProcesses, j.OtherProcesses, err = classifyMembers(pid, strings.Fields(facts["ancestors"]), facts["members"]); err != nil {
 		return j, err
 	}
 	if j.Dependents, err = parseServices(facts["dependents"]); err != nil {

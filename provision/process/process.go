@@ -47,16 +47,16 @@ type Java struct {
 	// stopped explicitly, but not when it exits on its own. Bound are the services that stop in both cases
 	// (BindsTo=). Both lists are sorted.
 	Dependents, Bound []string
-	// Along lists related processes that stop with Unit, such as the shell that started the server. Others
+	// RelatedProcesses lists related processes that stop with Unit, such as the shell that started the server. Others
 	// lists the unit's processes that are unrelated to the server. Entries have the form "sleep (412)".
-	Along, Others []string
-	// Keeper is set if a supervisor other than systemd manages the process. In that case Unit is empty.
-	Keeper Supervisor
+	RelatedProcesses, OtherProcesses []string
+	// Supervisor is set if a supervisor other than systemd manages the process. In that case Unit is empty.
+	Supervisor Supervisor
 	// UsersUnit is true if Unit belongs to a per-user service manager and is therefore invisible to the system
 	// manager.
 	UsersUnit bool
-	// Elsewhere is true if the process runs in a container, so that its paths are not valid on the host.
-	Elsewhere bool
+	// InContainer is true if the process runs in a container, so that its paths are not valid on the host.
+	InContainer bool
 	// Config is the content of ConfigFile, as far as it could be read. JAAS is the content of the JAAS
 	// configuration file named in the JVM options.
 	Config, JAAS string
@@ -114,7 +114,7 @@ func (j Java) Listens(port int) bool { return slices.Contains(j.Ports, port) }
 // String describes the process for use in messages.
 func (j Java) String() string {
 	s := fmt.Sprintf("process %d (%s)", j.PID, strings.TrimSpace(j.Main+" "+j.ConfigFile()))
-	if holder := cmp.Or(j.Unit, j.Keeper.Program); holder != "" {
+	if holder := cmp.Or(j.Unit, j.Supervisor.Program); holder != "" {
 		s += " under " + holder
 	}
 	return s
@@ -129,14 +129,14 @@ func (j Java) UnbindHint() string {
 // from restarting, and suggests a next step. Both results are empty if there is no obstacle.
 func (j Java) StopBlocker() (found, next string) {
 	switch {
-	case len(j.Others) > 0:
-		return fmt.Sprintf("stopping %s would also stop %s, running in the same unit", j.Unit, strings.Join(j.Others, ", ")),
+	case len(j.OtherProcesses) > 0:
+		return fmt.Sprintf("stopping %s would also stop %s, running in the same unit", j.Unit, strings.Join(j.OtherProcesses, ", ")),
 			"run the server in a dedicated systemd unit"
-	case j.Keeper.Program == "supervisord" && !j.Keeper.Controllable():
+	case j.Supervisor.Program == "supervisord" && !j.Supervisor.Controllable():
 		return fmt.Sprintf("%s is not defined in a separate supervisord config file, or is unknown to supervisorctl", j),
 			"move its [program:...] section to a file in the [include] directory and run supervisorctl reread"
-	case j.Keeper.Program != "" && !j.Keeper.Controllable():
-		return fmt.Sprintf("%s would be restarted by %s", j, j.Keeper.Program), "remove the server from the " + j.Keeper.Program + " configuration and start it manually"
+	case j.Supervisor.Program != "" && !j.Supervisor.Controllable():
+		return fmt.Sprintf("%s would be restarted by %s", j, j.Supervisor.Program), "remove the server from the " + j.Supervisor.Program + " configuration and start it manually"
 	}
 	return "", ""
 }

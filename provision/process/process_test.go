@@ -259,7 +259,7 @@ func TestParse_ClassifiesUnitProcesses(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if along, others := strings.Join(servers[0].Along, " "), strings.Join(servers[0].Others, " "); along != c.along || others != c.others {
+			if along, others := strings.Join(servers[0].RelatedProcesses, " "), strings.Join(servers[0].OtherProcesses, " "); along != c.along || others != c.others {
 				t.Errorf("got %q along and others %q, want %q and %q", along, others, c.along, c.others)
 			}
 		})
@@ -273,7 +273,7 @@ func TestParse_SupervisedServerHasNoUnit(t *testing.T) {
 		"monit\t\t\n":                                                           {Program: "monit"},
 	} {
 		servers, err := process.Parse(scriptOutput(map[string]string{"group": "0::/system.slice/supervisor.service", "mainpid": "700", "ancestors": "812\n700", "keeper": line}), class)
-		if err != nil || servers[0].Keeper != want || servers[0].Unit != "" || want.Controllable() != (want.File != "") {
+		if err != nil || servers[0].Supervisor != want || servers[0].Unit != "" || want.Controllable() != (want.File != "") {
 			t.Errorf("%q: got %+v, %v; want %+v and no unit", line, servers, err, want)
 		}
 	}

@@ -36,63 +36,63 @@ func TestLedger_Tally(t *testing.T) {
 		want    Tally
 	}{
 		"nothing was sent":        {func(*log, *Ledger) {}, Tally{Ordered: true}},
-		"all records are present": {func(g *log, l *Ledger) { send(g, l, 5) }, Tally{Sent: 5, There: 5, Ordered: true}},
+		"all records are present": {func(g *log, l *Ledger) { send(g, l, 5) }, Tally{Sent: 5, Present: 5, Ordered: true}},
 		"a record is resent after a lost response": {func(g *log, l *Ledger) {
 			send(g, l, 2)
 			g.append(3)
 			send(g, l, 2)
-		}, Tally{Sent: 4, There: 4, Doubled: 1, Ordered: true}},
+		}, Tally{Sent: 4, Present: 4, Duplicates: 1, Ordered: true}},
 		"a retry arrives late": {func(g *log, l *Ledger) {
 			send(g, l, 3)
 			g.append(2)
 			send(g, l, 1)
-		}, Tally{Sent: 4, There: 4, Doubled: 1, Ordered: true}},
+		}, Tally{Sent: 4, Present: 4, Duplicates: 1, Ordered: true}},
 		"an unacknowledged record is not counted": {func(g *log, l *Ledger) {
 			send(g, l, 2)
 			g.append(3)
-		}, Tally{Sent: 2, There: 2, Ordered: true}},
+		}, Tally{Sent: 2, Present: 2, Ordered: true}},
 		"a new leader truncated the log after it was read": {func(g *log, l *Ledger) {
 			send(g, l, 5)
 			g.readInto(l)
 			g.numbers = g.numbers[:3]
 			l.Failed()
 			send(g, l, 4)
-		}, Tally{Sent: 9, There: 7, Ordered: true, Lost: []Loss{{Number: 4, Records: 2, First: 3, Last: 4}}}},
+		}, Tally{Sent: 9, Present: 7, Ordered: true, Lost: []Loss{{Number: 4, Records: 2, First: 3, Last: 4}}}},
 		"a new leader truncated the log below the last read offset": {func(g *log, l *Ledger) {
 			send(g, l, 5)
 			g.readInto(l)
 			g.numbers = g.numbers[:1]
 			send(g, l, 1)
-		}, Tally{Sent: 6, There: 2, Ordered: true, Lost: []Loss{{Number: 2, Records: 4, First: 1, Last: 4}}}},
+		}, Tally{Sent: 6, Present: 2, Ordered: true, Lost: []Loss{{Number: 2, Records: 4, First: 1, Last: 4}}}},
 		"records were deleted after they were read": {func(g *log, l *Ledger) {
 			send(g, l, 5)
 			g.readInto(l)
 			g.start = 2
-		}, Tally{Sent: 5, There: 3, Ordered: true, Lost: []Loss{{Number: 1, Records: 2, First: 0, Last: 1}}}},
+		}, Tally{Sent: 5, Present: 3, Ordered: true, Lost: []Loss{{Number: 1, Records: 2, First: 0, Last: 1}}}},
 		"the log was recreated": {func(g *log, l *Ledger) {
 			send(g, l, 3)
 			g.start = 1
 			g.readInto(l)
 			*g = log{}
 			send(g, l, 2)
-		}, Tally{Sent: 5, There: 2, Ordered: true, Lost: []Loss{{Number: 1, Records: 3, First: 0, Last: 2}}}},
+		}, Tally{Sent: 5, Present: 2, Ordered: true, Lost: []Loss{{Number: 1, Records: 3, First: 0, Last: 2}}}},
 		"two were swapped": {func(g *log, l *Ledger) {
 			g.numbers = []int64{2, 1}
 			l.Acknowledged(1)
 			l.Acknowledged(0)
-		}, Tally{Sent: 2, There: 2}},
+		}, Tally{Sent: 2, Present: 2}},
 		"another producer wrote to the log": {func(g *log, l *Ledger) {
 			send(g, l, 1)
 			g.append(0)
 			g.append(900)
 			send(g, l, 1)
-		}, Tally{Sent: 2, There: 2, Ordered: true}},
+		}, Tally{Sent: 2, Present: 2, Ordered: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var g log
 			var l Ledger
 			test.happens(&g, &l)
-			l.Reread()
+			l.Rewind()
 			g.readInto(&l)
 			if got := l.Tally(); !reflect.DeepEqual(got, test.want) {
 				t.Errorf("log %v from %d: got %+v, want %+v", g.numbers, g.start, got, test.want)
@@ -129,7 +129,7 @@ func TestLedger_TallyMatchesRandomLog(t *testing.T) {
 			case 2, 3:
 				g.readInto(&l)
 			case 4:
-				l.Reread()
+				l.Rewind()
 			case 5:
 				if n := len(acked); n > 0 {
 					g.append(int64(1 + draw.IntN(n))) // a delayed duplicate
@@ -140,7 +140,7 @@ func TestLedger_TallyMatchesRandomLog(t *testing.T) {
 		}
 		send()
 		if seed%2 == 0 {
-			l.Reread()
+			l.Rewind()
 		}
 		g.readInto(&l)
 		got, present, ordered, last := l.Tally(), 0, true, int64(-1)
@@ -160,7 +160,7 @@ func TestLedger_TallyMatchesRandomLog(t *testing.T) {
 		for _, part := range got.Lost {
 			lost += part.Records
 		}
-		if got.Sent != len(acked) || got.There != present || got.Doubled != doubled || lost != int64(len(acked)-present) || got.Ordered != ordered {
+		if got.Sent != len(acked) || got.Present != present || got.Duplicates != doubled || lost != int64(len(acked)-present) || got.Ordered != ordered {
 			t.Fatalf("seed %d: got %+v, want %d sent, %d there, %d doubled, in order %t; log %v from %d, acknowledged at %v",
 				seed, got, len(acked), present, doubled, ordered, g.numbers, g.start, acked)
 		}

@@ -45,7 +45,7 @@ type Pause struct {
 // Add adds one partition's tally to the receipt.
 func (r *Receipt) Add(t Tally) {
 	r.Ordered = t.Ordered && (r.Ordered || r.Partitions == 0)
-	r.Sent, r.There, r.Doubled, r.Partitions = r.Sent+t.Sent, r.There+t.There, r.Doubled+t.Doubled, r.Partitions+1
+	r.Sent, r.There, r.Doubled, r.Partitions = r.Sent+t.Sent, r.There+t.Present, r.Doubled+t.Duplicates, r.Partitions+1
 }
 
 // String formats the receipt on one line, such as "310 sent, 310 read back, in order, longest pause 1.8 s at
@@ -117,7 +117,7 @@ func (l *Ledger) Acknowledged(offset int64) {
 	l.start = min(l.start, offset)
 	if l.failed || offset < l.next { // a reused offset means that the log was truncated
 		l.failed, l.end = false, 0
-		l.Reread()
+		l.Rewind()
 	}
 	l.end = max(l.end, offset+1)
 	l.offsets, l.present = append(l.offsets, offset), append(l.present, false)
@@ -154,8 +154,8 @@ func (l *Ledger) Starts(offset int64) {
 	maps.DeleteFunc(l.duplicates, func(at int64, _ bool) bool { return at < offset })
 }
 
-// Reread resets the ledger so that the whole log is read again.
-func (l *Ledger) Reread() {
+// Rewind resets the ledger so that the whole log is read again.
+func (l *Ledger) Rewind() {
 	l.next, l.duplicates = l.start, nil
 	clear(l.present)
 }
@@ -163,14 +163,14 @@ func (l *Ledger) Reread() {
 // Tally counts the records. Unread records count as lost, so the caller must first read the whole range
 // returned by Unread.
 func (l *Ledger) Tally() Tally {
-	t := Tally{Sent: len(l.offsets), Doubled: len(l.duplicates), Ordered: true}
+	t := Tally{Sent: len(l.offsets), Duplicates: len(l.duplicates), Ordered: true}
 	last := int64(-1)
 	for i, at := range l.offsets {
 		if !l.present[i] {
 			t.miss(int64(i+1), at)
 			continue
 		}
-		t.There++
+		t.Present++
 		t.Ordered = t.Ordered && at > last
 		last = at
 	}
@@ -181,7 +181,7 @@ func (l *Ledger) Tally() Tally {
 type Tally struct {
 	// Sent is the number of acknowledged records, There is how many of them are in the log, and Doubled is the
 	// number of duplicates.
-	Sent, There, Doubled int
+	Sent, Present, Duplicates int
 	// Ordered is true if the records in the log are in the order in which they were sent.
 	Ordered bool
 	// Lost lists the missing records, by record number.

@@ -31,8 +31,8 @@ func TestReceipt_String(t *testing.T) {
 
 func TestReceipt_AddSumsPartitions(t *testing.T) {
 	var got Receipt
-	got.Add(Tally{Sent: 3, There: 3, Ordered: true})
-	got.Add(Tally{Sent: 4, There: 2, Doubled: 1})
+	got.Add(Tally{Sent: 3, Present: 3, Ordered: true})
+	got.Add(Tally{Sent: 4, Present: 2, Duplicates: 1})
 	got.Add(Tally{Ordered: true})
 	if want := (Receipt{Sent: 7, There: 5, Doubled: 1, Partitions: 3}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)

@@ -52,10 +52,10 @@ type Store struct {
 
 // Progress describes a step that the store is starting.
 type Progress struct {
-	// Doing is "waiting", "copying", "fetching", "unpacking" or "packing".
-	Doing string
-	// What identifies the object of the step, such as "105 files with mvn" or "kafka 3.9.2".
-	What string
+	// Action is "waiting", "copying", "fetching", "unpacking" or "packing".
+	Action string
+	// Subject identifies the object of the step, such as "105 files with mvn" or "kafka 3.9.2".
+	Subject string
 	// Bytes is the amount of data involved, or 0 if it is unknown.
 	Bytes int64
 }
@@ -63,9 +63,9 @@ type Progress struct {
 // String returns a human-readable progress line.
 func (p Progress) String() string {
 	if p.Bytes < 1e5 {
-		return p.Doing + " " + p.What
+		return p.Action + " " + p.Subject
 	}
-	return fmt.Sprintf("%s %s (%.1f MB)", p.Doing, p.What, float64(p.Bytes)/1e6)
+	return fmt.Sprintf("%s %s (%.1f MB)", p.Action, p.Subject, float64(p.Bytes)/1e6)
 }
 
 // DefaultDir returns the default cache directory: $WEIR_CACHE if it is set, otherwise weir under the user's
@@ -118,7 +118,7 @@ func (s *Store) has(i Item) bool {
 
 func (s *Store) report(doing, what string, bytes int64) {
 	if s.Progress != nil {
-		s.Progress(Progress{Doing: doing, What: what, Bytes: bytes})
+		s.Progress(Progress{Action: doing, Subject: what, Bytes: bytes})
 	}
 }
 
@@ -237,7 +237,7 @@ type MissingToolError struct {
 
 func (e *MissingToolError) Error() string {
 	return fmt.Sprintf("%s is not installed but is required to download %s: %s; %s, or set WEIR_FETCHED to a directory created by `ops fetch`",
-		e.Tool, count(len(e.Items), "file"), phrase.Few(e.Items, shownItems), e.Install)
+		e.Tool, count(len(e.Items), "file"), phrase.JoinTruncated(e.Items, shownItems), e.Install)
 }
 
 // FetchError is returned when a client ran but did not fetch all items.
@@ -251,7 +251,7 @@ type FetchError struct {
 }
 
 func (e *FetchError) Error() string {
-	s := fmt.Sprintf("%s failed to download %s: %s", e.Tool, count(len(e.Items), "file"), phrase.Few(e.Items, shownItems))
+	s := fmt.Sprintf("%s failed to download %s: %s", e.Tool, count(len(e.Items), "file"), phrase.JoinTruncated(e.Items, shownItems))
 	if e.Err != nil {
 		s += ": " + e.Err.Error()
 	}

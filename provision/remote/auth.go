@@ -38,7 +38,7 @@ func newCredentials(ctx context.Context, h Host) (*credentials, error) {
 		c.methods = append(c.methods, ssh.PublicKeys(signers...))
 	}
 	if h.Password != "" {
-		c.methods = append(c.methods, ssh.Password(h.Password), ssh.KeyboardInteractive(answerWith(h.Password)))
+		c.methods = append(c.methods, ssh.Password(h.Password), ssh.KeyboardInteractive(passwordChallenge(h.Password)))
 	}
 	if len(c.methods) == 0 && !h.Agent {
 		return nil, ErrNoCredentials
@@ -189,9 +189,9 @@ func (c *credentials) openAgent(ctx context.Context, socket string) ([]ssh.Signe
 	return signers, nil
 }
 
-// answerWith returns a callback that sends the password for every non-echoed keyboard-interactive prompt. An
+// passwordChallenge returns a callback that sends the password for every non-echoed keyboard-interactive prompt. An
 // echoed prompt asks for something else, such as a user name or a token, and must not receive the password.
-func answerWith(password string) ssh.KeyboardInteractiveChallenge {
+func passwordChallenge(password string) ssh.KeyboardInteractiveChallenge {
 	return func(_, _ string, questions []string, echos []bool) ([]string, error) {
 		answers := make([]string, len(questions))
 		for i := range questions {

@@ -37,10 +37,10 @@ func (e *NoContainerError) hint(machine string) string {
 	return "to create and start it, run `ops up`"
 }
 
-// Present wraps d so that [Direct] checks whether a container is running before dialing it. state returns a
+// WithContainerCheck wraps d so that [Direct] checks whether a container is running before dialing it. state returns a
 // [NoContainerError] state, or "" if the container is running or its state is unknown. Without this check,
 // telling a missing container from a slow one takes the kernel's 3 s timeout.
-func Present(d Dialer, state func(ctx context.Context, address string) string) Dialer {
+func WithContainerCheck(d Dialer, state func(ctx context.Context, address string) string) Dialer {
 	return presentDialer{d, state}
 }
 

@@ -73,7 +73,7 @@ func TestPresent_FailsFastForMissingContainer(t *testing.T) {
 	h := remote.Host{Name: "weir-1", Address: "172.30.77.11", Container: true, Password: "p", InsecureIgnoreHostKey: true}
 	for state, advice := range map[string]string{"missing": "`ops up`", "stopped": "`ops up`", "paused": "docker unpause", "": ""} {
 		var there, others dialled
-		d := remote.Present(&there, func(_ context.Context, address string) string {
+		d := remote.WithContainerCheck(&there, func(_ context.Context, address string) string {
 			if address != h.Address {
 				t.Errorf("asked of %q", address)
 			}

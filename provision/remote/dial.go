@@ -66,7 +66,7 @@ func connect(ctx context.Context, h Host, o *options) (*watchedConn, func(), err
 	conn, err := via.DialContext(bounded, "tcp", h.hostport())
 	if err != nil {
 		release()
-		return nil, nil, h.connectError(unreachable(ctx, timeout.Why(bounded, err)))
+		return nil, nil, h.connectError(unreachable(ctx, timeout.Cause(bounded, err)))
 	}
 	return watch(conn), release, nil
 }
@@ -81,7 +81,7 @@ func handshake(ctx context.Context, h Host, o *options, conn net.Conn, l *login)
 	defer stop()
 	sshConn, channels, requests, err := ssh.NewClientConn(conn, h.hostport(), l.config())
 	if err != nil {
-		return nil, l.cause(ctx, timeout.Why(bounded, err))
+		return nil, l.cause(ctx, timeout.Cause(bounded, err))
 	}
 	if !stop() { // ctx was just canceled, and conn is being closed
 		_ = sshConn.Close()

@@ -307,7 +307,7 @@ func TestDial_Errors(t *testing.T) {
 }
 
 func TestDial_Timeouts(t *testing.T) {
-	mute := remotetest.Start(t, remotetest.Config{Mute: true}).Host()
+	mute := remotetest.Start(t, remotetest.Config{Unresponsive: true}).Host()
 	t.Run("handshake timeout", func(t *testing.T) {
 		_, err := remote.Dial(t.Context(), mute, remote.WithTimeouts(time.Second, 50*time.Millisecond))
 		if !as[*remote.UnreachableError](err) || !errors.Is(err, os.ErrDeadlineExceeded) {
@@ -326,7 +326,7 @@ func TestDial_Timeouts(t *testing.T) {
 
 func TestDial_TimeoutSuggestsSlowFlag(t *testing.T) {
 	const limit = 100 * time.Millisecond
-	slow := remotetest.Start(t, remotetest.Config{Name: "kafka-1", Silence: 3 * limit}).Host()
+	slow := remotetest.Start(t, remotetest.Config{Name: "kafka-1", HandshakeDelay: 3 * limit}).Host()
 	_, err := remote.Dial(t.Context(), slow, remote.WithTimeouts(time.Second, limit))
 	want := fmt.Sprintf("machine kafka-1 (%s:%d): unreachable: no response within 100ms; to wait longer, pass --slow 3 or set WEIR_SLOW=3; ", slow.Address, slow.Port)
 	if err == nil || !strings.HasPrefix(err.Error(), want) {

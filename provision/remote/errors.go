@@ -128,7 +128,7 @@ type SudoError struct {
 	Err error
 }
 
-func (e *SudoError) Error() string { return e.Cause() + "; " + e.Advice() }
+func (e *SudoError) Error() string { return e.Cause() + "; " + e.Hint() }
 
 // Cause returns the error message without the advice.
 func (e *SudoError) Cause() string {
@@ -173,8 +173,8 @@ func list(words []string) string {
 	return strings.Join(words, ", ")
 }
 
-// Advice returns a suggestion for fixing the error.
-func (e *SudoError) Advice() string {
+// Hint returns a suggestion for fixing the error.
+func (e *SudoError) Hint() string {
 	switch e.Err {
 	case ErrSudoMissing:
 		return "install sudo on the machine, or connect as root"

@@ -112,7 +112,7 @@ func TestForward(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		server.Cut()
+		server.DropConnections()
 		mustEnd(t, func() {
 			if n, err := conn.Read(make([]byte, 1)); err == nil {
 				t.Errorf("read %d bytes", n)
@@ -148,7 +148,7 @@ func (r *recorder) DialContext(ctx context.Context, _, address string) (net.Conn
 func TestVia(t *testing.T) {
 	t.Parallel()
 	address := remotetest.Serve(t, srvr)
-	dial := func(t *testing.T, r *remote.Reach) {
+	dial := func(t *testing.T, r *remote.FallbackDialer) {
 		t.Helper()
 		conn, err := r.DialContext(t.Context(), "tcp", address)
 		if err != nil {

@@ -164,13 +164,13 @@ func rootText(err error) string {
 	return Plain(err.Error())
 }
 
-// NoWayError means that an address is unreachable, both directly and through every machine.
-type NoWayError struct {
+// NoRouteError means that an address is unreachable, both directly and through every machine.
+type NoRouteError struct {
 	// Address is host:port.
 	Address string
 	// Err joins the errors of all routes.
 	Err error
 }
 
-func (e *NoWayError) Error() string { return "cannot reach " + e.Address + ": " + Reason(e.Err) }
-func (e *NoWayError) Unwrap() error { return e.Err }
+func (e *NoRouteError) Error() string { return "cannot reach " + e.Address + ": " + Reason(e.Err) }
+func (e *NoRouteError) Unwrap() error { return e.Err }

@@ -199,8 +199,8 @@ func (h Host) firstEncryptedKey() string {
 	return ""
 }
 
-// Opens reports whether passphrase decrypts the private key in file.
-func Opens(file, passphrase string) bool {
+// PassphraseDecrypts reports whether passphrase decrypts the private key in file.
+func PassphraseDecrypts(file, passphrase string) bool {
 	all, err := identities(Host{PrivateKeyFile: file, Passphrase: passphrase})
 	return err == nil && len(all) > 0 && all[0].signer != nil
 }

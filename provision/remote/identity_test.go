@@ -29,7 +29,7 @@ func TestNeedsPassphrase(t *testing.T) {
 			}
 		})
 	}
-	if !remote.Opens(locked, secret) || remote.Opens(locked, "x") || remote.Opens(locked, "") {
+	if !remote.PassphraseDecrypts(locked, secret) || remote.PassphraseDecrypts(locked, "x") || remote.PassphraseDecrypts(locked, "") {
 		t.Error("a passphrase opens its own key, and no other text does")
 	}
 	loop := remote.Host{PrivateKeyFile: unlocked}

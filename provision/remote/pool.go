@@ -178,7 +178,7 @@ func dialWithRetry(ctx context.Context, h Host, o *options, limit time.Duration)
 			return nil, backoff.Permanent(err)
 		}
 		return client, err
-	}, backoff.WithBackOff(waits), backoff.WithMaxElapsedTime(timeout.Of(ctx, limit)))
+	}, backoff.WithBackOff(waits), backoff.WithMaxElapsedTime(timeout.Scaled(ctx, limit)))
 	if err != nil && last != nil {
 		err = last // prefer the last dial error to the retry loop's error
 	}

@@ -70,7 +70,7 @@ func TestPool_Redials(t *testing.T) {
 		machine := pool.On(server.Host())
 		mustRun(t, machine)
 		client, _ := pool.Get(t.Context(), server.Host())
-		server.Cut()
+		server.DropConnections()
 		<-client.Done()
 		mustRun(t, machine)
 		if got := server.Dialled(); got != 2 {
@@ -101,7 +101,7 @@ func TestPool_Redials(t *testing.T) {
 }
 
 func TestPool_HonorsEachCallersContext(t *testing.T) {
-	mute := remotetest.Start(t, remotetest.Config{Mute: true})
+	mute := remotetest.Start(t, remotetest.Config{Unresponsive: true})
 	pool := newPool(t)
 	patient := make(chan error, 1)
 	patientCtx, giveUp := context.WithCancel(t.Context())

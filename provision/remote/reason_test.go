@@ -36,9 +36,9 @@ func TestReason_DeduplicatesCauses(t *testing.T) {
 		{"three unreachable machines", errors.Join(machineDown("a"), machineDown("b"), fmt.Errorf("reach c: %w", machineDown("c"))), "no route to host"},
 		{"two reasons", errors.Join(machineDown("a"), syscall.ECONNREFUSED, machineDown("b")), "no route to host, connection refused"},
 		{"different timeout errors", errors.Join(context.DeadlineExceeded, os.ErrDeadlineExceeded, syscall.ETIMEDOUT), "timed out"},
-		{"two routes that timed out", errors.Join(timeout.Late(context.Background(), time.Second), timeout.Late(context.Background(), 3*time.Second)),
+		{"two routes that timed out", errors.Join(timeout.NoResponse(context.Background(), time.Second), timeout.NoResponse(context.Background(), 3*time.Second)),
 			"no response within 3s; to wait longer, pass --slow 3 or set WEIR_SLOW=3"},
-		{"a direct dial and an SSH connection that timed out", errors.Join(timeout.Late(context.Background(), time.Second), &UnreachableError{Err: timeout.Late(context.Background(), 3*time.Second)}),
+		{"a direct dial and an SSH connection that timed out", errors.Join(timeout.NoResponse(context.Background(), time.Second), &UnreachableError{Err: timeout.NoResponse(context.Background(), 3*time.Second)}),
 			"no response within 3s; to wait longer, pass --slow 3 or set WEIR_SLOW=3"},
 		{"the others were only cancelled", errors.Join(context.Canceled, machineDown("a")), "no route to host"},
 		{"all were cancelled", context.Canceled, "context canceled"},
@@ -91,7 +91,7 @@ func TestSummarizeStderr(t *testing.T) {
 }
 
 func TestReach_RefusedConnection(t *testing.T) {
-	late := timeout.Late(t.Context(), time.Second)
+	late := timeout.NoResponse(t.Context(), time.Second)
 	refused := &ssh.OpenChannelError{Reason: ssh.ConnectionFailed, Message: "Connection refused"}
 	noSSHD := &ConnectError{Machine: "a", Err: &UnreachableError{Err: syscall.ECONNREFUSED}}
 	for _, c := range []struct {

@@ -66,7 +66,7 @@ func TestRunFails(t *testing.T) {
 	client := remotetest.Dial(t, server)
 	for name, test := range map[string]struct {
 		text    string
-		trick   remotetest.Trick
+		trick   remotetest.Fault
 		exit    int
 		wantErr string
 	}{
@@ -82,8 +82,8 @@ func TestRunFails(t *testing.T) {
 		"with endless output":                {trick: remotetest.EndlessStdout, exit: -1, wantErr: "exceeds 16777216 bytes"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			server.Play(test.trick)
-			defer server.Play(nil)
+			server.InjectFault(test.trick)
+			defer server.InjectFault(nil)
 			ctx, cancel := context.WithTimeout(t.Context(), timeout)
 			defer cancel()
 			result, err := client.Run(ctx, remote.Script{Step: "test", Text: test.text})
@@ -131,8 +131,8 @@ func TestRunStreamsLines(t *testing.T) {
 		}
 	})
 	t.Run("of a bounded length", func(t *testing.T) {
-		server.Play(remotetest.EndlessLine)
-		defer server.Play(nil)
+		server.InjectFault(remotetest.EndlessLine)
+		defer server.InjectFault(nil)
 		_, err := client.Run(t.Context(), remote.Script{Line: func(string) { t.Error("a line without end was handed over") }, Limit: 1 << 40})
 		limit, ok := errors.AsType[*remote.LimitError](err)
 		if !ok || limit.Limit != 1<<20 {
@@ -313,7 +313,7 @@ func TestRun_DetectsLostConnection(t *testing.T) {
 	t.Run("connection reset", func(t *testing.T) {
 		server := remotetest.Start(t, remotetest.Config{})
 		client := remotetest.Dial(t, server)
-		_, err := client.Run(t.Context(), remote.Script{Text: "echo started; sleep 60", Line: func(string) { server.Cut() }})
+		_, err := client.Run(t.Context(), remote.Script{Text: "echo started; sleep 60", Line: func(string) { server.DropConnections() }})
 		if !as[*remote.LostError](err) || !as[*remote.CommandError](err) {
 			t.Errorf("got %v", err)
 		}

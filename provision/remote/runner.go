@@ -90,11 +90,11 @@ type CommandError struct {
 }
 
 func (e *CommandError) Error() string {
-	return fmt.Sprintf("machine %s: %s failed: %s", e.Machine, e.Step, e.Why())
+	return fmt.Sprintf("machine %s: %s failed: %s", e.Machine, e.Step, e.Reason())
 }
 
-// Why describes the failure without the machine and step, for example "exit code 1: no space left".
-func (e *CommandError) Why() string {
+// Reason describes the failure without the machine and step, for example "exit code 1: no space left".
+func (e *CommandError) Reason() string {
 	var parts []string
 	if e.ExitCode >= 0 {
 		parts = append(parts, fmt.Sprintf("exit code %d", e.ExitCode))

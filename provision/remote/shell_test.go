@@ -35,7 +35,7 @@ func TestShell_ReturnsWhenContextEnds(t *testing.T) {
 func TestShell_ReturnsWhenConnectionBreaks(t *testing.T) {
 	server := remotetest.Start(t, remotetest.Config{})
 	client := remotetest.Dial(t, server)
-	cut := time.AfterFunc(200*time.Millisecond, server.Cut)
+	cut := time.AfterFunc(200*time.Millisecond, server.DropConnections)
 	defer cut.Stop()
 	code, err := client.Shell(t.Context(), "sleep 60", remote.Terminal{Stdin: strings.NewReader(""), Stdout: new(bytes.Buffer), Stderr: new(bytes.Buffer)})
 	if code != -1 || err == nil {

@@ -21,27 +21,27 @@ import (
 // milliseconds, while one behind a firewall never does.
 const directTimeout = time.Second
 
-// Reach dials cluster addresses directly if possible, and otherwise through SSH tunnels to the machines. It
+// FallbackDialer dials cluster addresses directly if possible, and otherwise through SSH tunnels to the machines. It
 // remembers which route worked for each address. It is safe for concurrent use.
-type Reach struct {
+type FallbackDialer struct {
 	routes []Dialer
 
 	mu     sync.Mutex
 	worked map[string]int // maps an address to the index of the route that last worked
 }
 
-var _ Dialer = (*Reach)(nil)
+var _ Dialer = (*FallbackDialer)(nil)
 
 // Via returns a Reach that tries direct first, for at most one second per address, and then all of through
 // concurrently. Passing several machines keeps the cluster reachable if one of them is down.
-func Via(direct Dialer, through ...Dialer) *Reach {
+func Via(direct Dialer, through ...Dialer) *FallbackDialer {
 	routes := append([]Dialer{shortDialer{direct}}, through...)
-	return &Reach{routes: routes, worked: make(map[string]int)}
+	return &FallbackDialer{routes: routes, worked: make(map[string]int)}
 }
 
 // DialContext connects to address. It tries the route that worked last, then a direct connection, and then all
-// machines concurrently, so that machines that are down add no delay. Errors are of type *NoWayError.
-func (r *Reach) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+// machines concurrently, so that machines that are down add no delay. Errors are of type *NoRouteError.
+func (r *FallbackDialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	var failed []error
 	for _, routes := range r.order(address) {
 		conn, route, errs := r.first(ctx, network, address, routes)
@@ -57,12 +57,12 @@ func (r *Reach) DialContext(ctx context.Context, network, address string) (net.C
 	if slices.ContainsFunc(failed, refusedByTarget) { // the host has responded, so a longer timeout would not help
 		failed = slices.DeleteFunc(failed, timedOut)
 	}
-	return nil, &NoWayError{Address: address, Err: errors.Join(failed...)}
+	return nil, &NoRouteError{Address: address, Err: errors.Join(failed...)}
 }
 
 // order returns the route indexes in the groups in which they are tried: the route that worked last, the direct
 // route, and then all others.
-func (r *Reach) order(address string) [][]int {
+func (r *FallbackDialer) order(address string) [][]int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	last := r.worked[address]
@@ -83,7 +83,7 @@ func (r *Reach) order(address string) [][]int {
 }
 
 // first dials all ways concurrently and keeps the first connection. If all fail, it returns their errors.
-func (r *Reach) first(ctx context.Context, network, address string, routes []int) (net.Conn, int, []error) {
+func (r *FallbackDialer) first(ctx context.Context, network, address string, routes []int) (net.Conn, int, []error) {
 	type dialResult struct {
 		conn  net.Conn
 		route int
@@ -117,7 +117,7 @@ func (r *Reach) first(ctx context.Context, network, address string, routes []int
 	return nil, 0, slices.DeleteFunc(failed, func(err error) bool { return err == nil })
 }
 
-func (r *Reach) remember(address string, route int) {
+func (r *FallbackDialer) remember(address string, route int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.worked[address] = route
@@ -130,7 +130,7 @@ func (d shortDialer) DialContext(ctx context.Context, network, address string) (
 	ctx, cancel := timeout.Limit(ctx, directTimeout)
 	defer cancel()
 	conn, err := d.Dialer.DialContext(ctx, network, address)
-	return conn, timeout.Why(ctx, err)
+	return conn, timeout.Cause(ctx, err)
 }
 
 // DialContext opens a TCP connection from the machine to address, tunneled through the SSH connection. address
@@ -147,7 +147,7 @@ func (c *Client) DialContext(ctx context.Context, network, address string) (net.
 	if err == nil {
 		return forward(channel, address), nil
 	}
-	err = timeout.Why(ctx, c.cause(err))
+	err = timeout.Cause(ctx, c.cause(err))
 	if lost := c.Err(); lost != nil {
 		return nil, c.connectError(lost)
 	}
@@ -181,7 +181,7 @@ func timedOut(err error) bool {
 // NotListening reports whether a failed dial of a [Reach] shows that no process listens at the
 // address: the host refused the connection, or its container is not running. A timeout shows nothing.
 func NotListening(err error) bool {
-	failed, ok := errors.AsType[*NoWayError](err)
+	failed, ok := errors.AsType[*NoRouteError](err)
 	if !ok {
 		return false
 	}

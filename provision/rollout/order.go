@@ -23,21 +23,21 @@ type Conditions struct {
 	Healthy string `json:"healthy,omitempty"`
 }
 
-// Place is a machine's priority in the order of a change.
-type Place int
+// Priority is a machine's priority in the order of a change.
+type Priority int
 
 // Places, in order. Machines with the same place keep their original order.
 const (
-	First Place = iota
+	First Priority = iota
 	Between
 	Last
 )
 
 // Arrange stably sorts machines by their place.
-func Arrange(machines []string, place func(machine string) (p Place, why string)) []Turn {
+func Arrange(machines []string, place func(machine string) (p Priority, why string)) []Turn {
 	type placed struct {
 		Turn
-		place Place
+		place Priority
 	}
 	all := make([]placed, len(machines))
 	for i, m := range machines {
@@ -56,9 +56,9 @@ func Arrange(machines []string, place func(machine string) (p Place, why string)
 type Replaced struct {
 	Machine string
 	ID      int
-	// Runs is true if the old server is still running. Back is true if the server with this ID is running on
+	// OldRunning is true if the old server is still running. Back is true if the server with this ID is running on
 	// the new machine.
-	Runs, Back bool
+	OldRunning, NewRunning bool
 }
 
 // OneByOne rejects replacing a running machine together with other machines. A running server is stopped only
@@ -67,10 +67,10 @@ func OneByOne(replaced []Replaced) error {
 	var running []string
 	left := map[int]bool{}
 	for _, r := range replaced {
-		if r.Runs {
+		if r.OldRunning {
 			running = append(running, r.Machine)
 		}
-		if r.Runs || !r.Back {
+		if r.OldRunning || !r.NewRunning {
 			left[r.ID] = true
 		}
 	}

@@ -67,13 +67,13 @@ type Start struct {
 	Runs, New bool
 }
 
-// UnansweredError means that the cluster could not be queried about whether a service can start. This blocks a
+// QueryError means that the cluster could not be queried about whether a service can start. This blocks a
 // change but not a plan, because the plan may itself create the machines that would be queried.
-type UnansweredError struct{ Err error }
+type QueryError struct{ Err error }
 
-func (e *UnansweredError) Error() string { return e.Err.Error() }
+func (e *QueryError) Error() string { return e.Err.Error() }
 
-func (e *UnansweredError) Unwrap() error { return e.Err }
+func (e *QueryError) Unwrap() error { return e.Err }
 
 // Step is a stage of a rollout.
 type Step string
@@ -90,8 +90,8 @@ const (
 	Reboot Step = "wait for its reboot"
 )
 
-// Doing returns the progress message for a step that is in progress.
-func (s Step) Doing() string {
+// ProgressMessage returns the progress message for a step that is in progress.
+func (s Step) ProgressMessage() string {
 	if s == Switch {
 		return "applying changes and restarting services (shutdown can take 3 minutes)"
 	}
@@ -169,7 +169,7 @@ func (e *Error) Unwrap() error { return e.Err }
 func Run(ctx context.Context, r Rollout) error {
 	run := &run{Rollout: r, pending: slices.Sorted(slices.Values(slices.Concat(r.Fresh, r.Running)))}
 	if r.Timeout == 0 {
-		run.Timeout = timeout.Of(ctx, DefaultTimeout)
+		run.Timeout = timeout.Scaled(ctx, DefaultTimeout)
 	}
 	if err := run.fresh(ctx); err != nil {
 		return err

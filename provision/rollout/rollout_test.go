@@ -68,7 +68,7 @@ func TestRun_PriorityMachinePreemptsWaitingOne(t *testing.T) {
 	orderCalls := 0
 	r.Order = func(_ context.Context, pending []string) ([]Turn, error) {
 		orderCalls++
-		return Arrange(pending, func(m string) (Place, string) {
+		return Arrange(pending, func(m string) (Priority, string) {
 			if down[m] && orderCalls > 2 {
 				return First, "it is down"
 			}

@@ -38,9 +38,9 @@ func Open(path string) (*Log, error) {
 // Path returns the path of the log file.
 func (l *Log) Path() string { return l.file.Name() }
 
-// Hide masks secrets in all subsequent entries. Each line of a multi-line secret, such as a private key, is
+// AddSecrets masks secrets in all subsequent entries. Each line of a multi-line secret, such as a private key, is
 // also masked on its own.
-func (l *Log) Hide(secrets ...string) {
+func (l *Log) AddSecrets(secrets ...string) {
 	if l == nil {
 		return
 	}
@@ -165,8 +165,8 @@ func (m *mask) apply(line []byte) []byte {
 // Masker masks secrets in arbitrary text in the same way as Log.Hide. It is not safe for concurrent use.
 type Masker struct{ mask mask }
 
-// Hide adds secrets to mask. Each line of a multi-line secret is also masked on its own.
-func (m *Masker) Hide(secrets ...string) { m.mask.add(secrets) }
+// AddSecrets adds secrets to mask. Each line of a multi-line secret is also masked on its own.
+func (m *Masker) AddSecrets(secrets ...string) { m.mask.add(secrets) }
 
 // Text returns text with its secrets masked.
 func (m *Masker) Text(text string) string {

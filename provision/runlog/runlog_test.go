@@ -283,7 +283,7 @@ func TestSecretsAreMasked(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			d := Dir(t.TempDir())
 			l := logged(t, d, anna)
-			l.Hide(c.secret)
+			l.AddSecrets(c.secret)
 			l.Write(Entry{Warning: c.input})
 			l.Write(step("m1")) // JSON keys must not be masked
 			run, entries, err := d.Find(Last)
@@ -333,7 +333,7 @@ func TestFailures_SplitsErrorByMachine(t *testing.T) {
 
 func TestLog_WriteErrorsAreNotFatal(t *testing.T) {
 	var none *Log
-	none.Hide("secret")
+	none.AddSecrets("secret")
 	none.Write(Entry{Warning: "x"})
 	if err := none.Close(); err != nil {
 		t.Error(err)

@@ -54,14 +54,14 @@ type savedInputs struct {
 	Nodes []component.Node `json:"nodes"`
 }
 
-func (in savedInputs) placement() []component.Placement { return component.Place(in.Nodes) }
+func (in savedInputs) placement() []component.Placement { return component.UniformPlacement(in.Nodes) }
 
 func driverPlacement(n component.Node) []component.Placement { return []component.Placement{{Node: n}} }
 
 func alerts() []component.Alert {
 	return []component.Alert{{
-		Name: "SparkWorkerMissing", Part: Component, When: `weir_spark_workers < max_over_time(weir_spark_workers[1d]) or absent(weir_spark_workers)`, For: 5 * time.Minute, Severity: component.Warning,
-		Means: `The Spark master is unreachable or has lost workers in the last 24 hours.`,
-		Next:  "ops verify --only spark",
+		Name: "SparkWorkerMissing", Component: Component, Expr: `weir_spark_workers < max_over_time(weir_spark_workers[1d]) or absent(weir_spark_workers)`, For: 5 * time.Minute, Severity: component.Warning,
+		Description: `The Spark master is unreachable or has lost workers in the last 24 hours.`,
+		Next:        "ops verify --only spark",
 	}}
 }

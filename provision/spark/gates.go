@@ -15,8 +15,8 @@ import (
 // registered again.
 type Workers struct {
 	Spec
-	// On dials from the master's machine.
-	On remote.Dialer
+	// Dialer dials from the master's machine.
+	Dialer remote.Dialer
 
 	fleet.NoPrechecks
 	fleet.DefaultPlanner
@@ -36,7 +36,7 @@ func (w Workers) Order(ctx context.Context, pending []string) ([]rollout.Turn, e
 		pending = slices.Concat([]string{w.Master}, pending[:i], pending[i+1:])
 	}
 	v, viewErr := w.view(ctx)
-	return rollout.Arrange(pending, func(machine string) (rollout.Place, string) {
+	return rollout.Arrange(pending, func(machine string) (rollout.Priority, string) {
 		switch {
 		case machine == w.Master:
 			return rollout.First, "runs the Spark master"
@@ -83,7 +83,7 @@ func (w Workers) registered(ctx context.Context, selected func(worker string) bo
 }
 
 func (w Workers) view(ctx context.Context) (View, error) {
-	return FetchView(ctx, w.On, w.MasterConsole())
+	return FetchView(ctx, w.Dialer, w.MasterConsole())
 }
 
 // evaluate lists the problems with the master and with the selected workers.

@@ -46,7 +46,7 @@ func TestGates(t *testing.T) {
 		{"a master that still recovers", recovering, true, false, false, false, false},
 		{"no response", "", true, false, false, false, false},
 	} {
-		w := Workers{Spec: three(), On: fakeMaster(t, test.body)}
+		w := Workers{Spec: three(), Dialer: fakeMaster(t, test.body)}
 		for what, is := range map[string]struct {
 			err  error
 			want bool
@@ -71,7 +71,7 @@ func TestOrder(t *testing.T) {
 		{"the fourth was lost", lost, "m1 m4 m2", "m4 m2 m1"},
 		{"no response", "", "m1 m2 m4", ""},
 	} {
-		w := Workers{Spec: four, On: fakeMaster(t, test.body)}
+		w := Workers{Spec: four, Dialer: fakeMaster(t, test.body)}
 		for _, is := range []struct {
 			guard interface {
 				Order(ctx context.Context, pending []string) ([]rollout.Turn, error)
@@ -100,7 +100,7 @@ func TestRestarts_WaitForExecutors(t *testing.T) {
 		{"a job without any", workers + `[{"id": "app-1", "name": "popular", "cores": 0}]}`, false, false, true, false},
 		{"no response", "", false, true, false, false},
 	} {
-		w := Workers{Spec: three(), On: fakeMaster(t, test.body)}
+		w := Workers{Spec: three(), Dialer: fakeMaster(t, test.body)}
 		for what, is := range map[string]struct {
 			err  error
 			want bool

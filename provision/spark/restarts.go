@@ -33,7 +33,7 @@ func (r Restarts) Order(ctx context.Context, pending []string) ([]rollout.Turn, 
 	if err != nil && !r.OfMaster {
 		return nil, err
 	}
-	return rollout.Arrange(pending, func(machine string) (rollout.Place, string) {
+	return rollout.Arrange(pending, func(machine string) (rollout.Priority, string) {
 		if !r.OfMaster && r.Lost(v, machine) {
 			return rollout.First, "worker is not registered"
 		}
@@ -88,9 +88,9 @@ func evaluateJobs(v View) (found health.Findings) {
 	return found
 }
 
-// Of reconstructs a partial spec from a cluster's inventory, with enough detail to query the master. The
+// SpecFromInventory reconstructs a partial spec from a cluster's inventory, with enough detail to query the master. The
 // cluster must have Spark.
-func Of(c inventory.Cluster) Spec {
+func SpecFromInventory(c inventory.Cluster) Spec {
 	_, console, _ := net.SplitHostPort(c.Spark.Console) // an empty port selects Spark's default
 	s := Spec{Cluster: c.Name, Master: c.Spark.Master, Workers: c.Spark.Workers, Service: jvm.Service{Config: map[string]string{masterConsoleKey: console}}}
 	for _, m := range c.Machines {

@@ -52,8 +52,8 @@ func Factor(ctx context.Context) float64 {
 	return 1
 }
 
-// Of returns limit scaled by the factor of ctx.
-func Of(ctx context.Context, limit time.Duration) time.Duration {
+// Scaled returns limit scaled by the factor of ctx.
+func Scaled(ctx context.Context, limit time.Duration) time.Duration {
 	factor := Factor(ctx)
 	if factor == 1 {
 		return limit
@@ -73,17 +73,17 @@ func Limit(ctx context.Context, limit time.Duration) (context.Context, context.C
 // LimitTo is like Limit with a custom message. what precedes the duration in the error, for example "not done
 // after".
 func LimitTo(ctx context.Context, limit time.Duration, what string) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, Of(ctx, limit), &Error{What: what, After: Of(ctx, limit), factor: Factor(ctx)})
+	return context.WithTimeoutCause(ctx, Scaled(ctx, limit), &Error{What: what, After: Scaled(ctx, limit), factor: Factor(ctx)})
 }
 
-// Late returns the error for a response that did not arrive within limit.
-func Late(ctx context.Context, limit time.Duration) *Error {
-	return &Error{What: "no response within", After: Of(ctx, limit), factor: Factor(ctx)}
+// NoResponse returns the error for a response that did not arrive within limit.
+func NoResponse(ctx context.Context, limit time.Duration) *Error {
+	return &Error{What: "no response within", After: Scaled(ctx, limit), factor: Factor(ctx)}
 }
 
-// Why returns the cause of ctx if err is a library's generic timeout error and ctx has expired. Otherwise it
+// Cause returns the cause of ctx if err is a library's generic timeout error and ctx has expired. Otherwise it
 // returns err.
-func Why(ctx context.Context, err error) error {
+func Cause(ctx context.Context, err error) error {
 	var netErr net.Error
 	if !errors.As(err, &netErr) || !netErr.Timeout() {
 		return err

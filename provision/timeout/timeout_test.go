@@ -24,10 +24,10 @@ func TestParse_AcceptsOneToHundred(t *testing.T) {
 }
 
 func TestLimit_ScalesByFactor(t *testing.T) {
-	if got := Of(t.Context(), time.Second); got != time.Second {
+	if got := Scaled(t.Context(), time.Second); got != time.Second {
 		t.Errorf("without a factor: got %s, want 1s", got)
 	}
-	if got := Of(With(t.Context(), 2.5), 3*time.Second); got != 7500*time.Millisecond {
+	if got := Scaled(With(t.Context(), 2.5), 3*time.Second); got != 7500*time.Millisecond {
 		t.Errorf("2.5 times 3 s: got %s", got)
 	}
 	ctx, cancel := Limit(context.WithoutCancel(With(t.Context(), 3)), 10*time.Millisecond)
@@ -37,7 +37,7 @@ func TestLimit_ScalesByFactor(t *testing.T) {
 	if got := context.Cause(ctx); got.Error() != want || !errors.Is(got, context.DeadlineExceeded) || !errors.Is(got, os.ErrDeadlineExceeded) {
 		t.Errorf("got %q, want %q, which is a deadline's", got, want)
 	}
-	if got := Late(With(t.Context(), 50), time.Second).Error(); got != "no response within 50s" {
+	if got := NoResponse(With(t.Context(), 50), time.Second).Error(); got != "no response within 50s" {
 		t.Errorf("nothing longer than a hundred times is to be had, and yet: %q", got)
 	}
 }
@@ -47,17 +47,17 @@ func TestWhy_ReplacesGenericTimeoutError(t *testing.T) {
 	defer cancel()
 	<-ctx.Done()
 	refused := errors.New("connection refused")
-	if got := Why(ctx, refused); got != refused {
+	if got := Cause(ctx, refused); got != refused {
 		t.Errorf("a refusal became %v", got)
 	}
-	if got := Why(ctx, os.ErrDeadlineExceeded); got != context.Cause(ctx) {
+	if got := Cause(ctx, os.ErrDeadlineExceeded); got != context.Cause(ctx) {
 		t.Errorf("a deadline's error became %v, want %v", got, context.Cause(ctx))
 	}
-	dial := Why(ctx, &net.OpError{Op: "dial", Net: "tcp", Err: os.ErrDeadlineExceeded})
+	dial := Cause(ctx, &net.OpError{Op: "dial", Net: "tcp", Err: os.ErrDeadlineExceeded})
 	if op, ok := errors.AsType[*net.OpError](dial); !ok || !op.Timeout() || !strings.Contains(dial.Error(), "no response within 1ms") {
 		t.Errorf("got %v, want that the connection was not made within 1ms", dial)
 	}
-	if got := Why(t.Context(), os.ErrDeadlineExceeded); got != os.ErrDeadlineExceeded {
+	if got := Cause(t.Context(), os.ErrDeadlineExceeded); got != os.ErrDeadlineExceeded {
 		t.Errorf("time that another limit took became %v", got)
 	}
 }

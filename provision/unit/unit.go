@@ -76,8 +76,8 @@ type Process struct {
 	Active, Sub string
 	// Restarts is the number of automatic restarts since the last explicit start.
 	Restarts int
-	// Words holds the last lines of the unit's journal. Errors holds the most recent error lines.
-	Words, Errors []string
+	// JournalTail holds the last lines of the unit's journal. Errors holds the most recent error lines.
+	JournalTail, Errors []string
 }
 
 // Runs reports whether systemd considers the unit to be running.
@@ -87,25 +87,25 @@ func (p Process) Runs() bool { return p.Active == "active" && p.Sub == "running"
 // come up.
 func (p Process) FailureReason() string {
 	tolerated := maxRestarts
-	if slices.ContainsFunc(slices.Concat(p.Errors, p.Words), oldSession.MatchString) {
+	if slices.ContainsFunc(slices.Concat(p.Errors, p.JournalTail), oldSession.MatchString) {
 		tolerated = maxSessionRestarts
 	}
 	if p.Active != "failed" && p.Restarts < tolerated {
 		return ""
 	}
-	return p.Why()
+	return p.DescribeState()
 }
 
-// Why describes the unit's state and quotes its last journal lines. If those lines do not explain the exit, it
+// DescribeState describes the unit's state and quotes its last journal lines. If those lines do not explain the exit, it
 // quotes the most recent errors instead.
-func (p Process) Why() string {
+func (p Process) DescribeState() string {
 	why := fmt.Sprintf("service is %s (%s) after %s", p.Active, p.Sub, phrase.Count(p.Restarts, "automatic restart"))
-	words := slices.DeleteFunc(slices.Clone(p.Words), routine.MatchString)
+	words := slices.DeleteFunc(slices.Clone(p.JournalTail), routine.MatchString)
 	if len(p.Errors) > 0 && !slices.ContainsFunc(words, func(line string) bool { return !ordinaryLogLine.MatchString(line) }) {
 		words = p.Errors // the last lines already belong to the next start
 	}
 	if len(words) == 0 {
-		words = p.Words
+		words = p.JournalTail
 	}
 	if last := words[max(0, len(words)-linesShown):]; len(last) > 0 {
 		why += "; last log lines: " + strings.Join(last, " | ")
@@ -139,7 +139,7 @@ var (
 // logs, and "" otherwise.
 func (p Process) Recovering() string {
 	found := ""
-	for _, line := range p.Words {
+	for _, line := range p.JournalTail {
 		switch {
 		case loaded.MatchString(line):
 			found = ""
@@ -236,7 +236,7 @@ func parse(text string) Process {
 	p.Errors = slices.CompactFunc(p.Errors, sameMessage)
 	for line := range strings.Lines(journal) {
 		if line = strings.TrimSpace(line); line != "" {
-			p.Words = append(p.Words, line)
+			p.JournalTail = append(p.JournalTail, line)
 		}
 	}
 	return p

@@ -12,7 +12,7 @@ const first = "11111111111111111111111111111111"
 func TestParse_UnitState(t *testing.T) {
 	text := "InvocationID=" + first + "\nActiveState=activating\nSubState=auto-restart\nNRestarts=4\nError=[now] ERROR a=b\n\nnot enough memory\n\n  at x\n"
 	p := parse(text)
-	if p.Invocation != first || p.Runs() || p.Restarts != 4 || !slices.Equal(p.Errors, []string{"[now] ERROR a=b"}) || !slices.Equal(p.Words, []string{"not enough memory", "at x"}) {
+	if p.Invocation != first || p.Runs() || p.Restarts != 4 || !slices.Equal(p.Errors, []string{"[now] ERROR a=b"}) || !slices.Equal(p.JournalTail, []string{"not enough memory", "at x"}) {
 		t.Errorf("got %+v", p)
 	}
 	if got := parse("InvocationID=../x\nNRestarts=many\n"); got.Invocation != "" || got.Restarts != 0 {
@@ -32,7 +32,7 @@ func TestParse_DeduplicatesErrorsAndAppendsException(t *testing.T) {
 }
 
 func TestFailureReason_QuotesRootCause(t *testing.T) {
-	p := Process{Active: "activating", Sub: "auto-restart", Restarts: 3, Words: []string{
+	p := Process{Active: "activating", Sub: "auto-restart", Restarts: 3, JournalTail: []string{
 		"Unrecognized VM option 'UseSerialGCC'", "Did you mean '(+/-)UseSerialGC'?", "Error: Could not create the Java Virtual Machine.",
 		"Error: A fatal exception has occurred. Program will exit.", "weir-kafka.service: Main process exited, code=exited, status=1/FAILURE",
 		"weir-kafka.service: Failed with result 'exit-code'.",
@@ -45,15 +45,15 @@ func TestFailureReason_QuotesRootCause(t *testing.T) {
 		t.Errorf("got %q, want what the JVM says, and no error from before", why)
 	}
 	next := p
-	next.Words = []string{"java.io.IOException: No space left on device", "	at x.y(Z.java:1)", "Started weir-kafka.service - Kafka broker 2.", "[2026-12-20 11:30:07] INFO starting"}
+	next.JournalTail = []string{"java.io.IOException: No space left on device", "	at x.y(Z.java:1)", "Started weir-kafka.service - Kafka broker 2.", "[2026-12-20 11:30:07] INFO starting"}
 	if why := next.FailureReason(); !strings.HasSuffix(why, "last log lines: "+p.Errors[0]) {
 		t.Errorf("got %q, want the error, and not what the next start says", why)
 	}
-	next.Words = []string{"[2026-12-20 11:30:07] INFO KafkaConfig values:", "advertised.listeners = PLAINTEXT://a:9092", "authorizer.class.name ="}
+	next.JournalTail = []string{"[2026-12-20 11:30:07] INFO KafkaConfig values:", "advertised.listeners = PLAINTEXT://a:9092", "authorizer.class.name ="}
 	if why := next.FailureReason(); !strings.HasSuffix(why, "last log lines: "+p.Errors[0]) {
 		t.Errorf("got %q, want the error, and not the settings of the next start", why)
 	}
-	p.Errors, p.Words = nil, p.Words[4:]
+	p.Errors, p.JournalTail = nil, p.JournalTail[4:]
 	if why := p.FailureReason(); !strings.Contains(why, "Main process exited") {
 		t.Errorf("got %q, want what there is", why)
 	}

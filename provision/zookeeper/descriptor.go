@@ -37,5 +37,5 @@ type savedInputs struct {
 }
 
 func (in savedInputs) placement() []component.Placement {
-	return component.Place(in.Members, cmp.Or(in.DataDir, layout.Default(Component).DataDir))
+	return component.UniformPlacement(in.Members, cmp.Or(in.DataDir, layout.Default(Component).DataDir))
 }

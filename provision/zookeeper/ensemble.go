@@ -25,7 +25,7 @@ type Ensemble struct {
 	// caller and the client port does not interfere.
 	Dialer func(machine string) remote.Dialer
 	// Leaving lists the members that are no longer declared; see [Leaver].
-	Leaving []Leaver
+	Leaving []DepartingMember
 	// Spec and Runner are needed only by Steps. Runner runs scripts on a member's machine.
 	Spec   Spec
 	Runner func(machine string) remote.Runner
@@ -46,14 +46,14 @@ type ProbeResult struct {
 	Err    error
 }
 
-// Serves reports whether the member is part of a quorum.
-func (a ProbeResult) Serves() bool { return a.Err == nil }
+// IsServing reports whether the member is part of a quorum.
+func (a ProbeResult) IsServing() bool { return a.Err == nil }
 
 // waitingForQuorum reports whether the member is running without a quorum. It is false for a member that
 // rejects the command, which may have a quorum.
 func (a ProbeResult) waitingForQuorum() bool {
 	idle, results := errors.AsType[*NotServingError](a.Err)
-	return results && idle.Answer == "This ZooKeeper instance is not currently serving requests"
+	return results && idle.Response == "This ZooKeeper instance is not currently serving requests"
 }
 
 // down reports whether the member is definitely not serving. A member that timed out may still be serving.
@@ -96,14 +96,14 @@ func (e Ensemble) CanStop(ctx context.Context, machine string) error {
 
 // unresponsive reports whether the machine's member did not respond but may still be serving.
 func unresponsive(results []ProbeResult, machine string) bool {
-	return slices.ContainsFunc(results, func(a ProbeResult) bool { return a.Member.Machine == machine && !a.Serves() && !a.down() })
+	return slices.ContainsFunc(results, func(a ProbeResult) bool { return a.Member.Machine == machine && !a.IsServing() && !a.down() })
 }
 
 // safeToStop reports whether the machine's member is not serving, or is unresponsive while the others are
 // either all healthy or all down.
 func safeToStop(results []ProbeResult, machine string) bool {
 	i := slices.IndexFunc(results, func(a ProbeResult) bool { return a.Member.Machine == machine })
-	if i < 0 || results[i].Serves() {
+	if i < 0 || results[i].IsServing() {
 		return false
 	}
 	others := slices.Delete(slices.Clone(results), i, i+1)
@@ -158,9 +158,9 @@ func Order(results []ProbeResult, pending []string) ([]rollout.Turn, error) {
 	if len(members) == 0 {
 		return nil, backoff.Permanent(fmt.Errorf("none of the machines %s is a member of the ensemble", strings.Join(pending, ", ")))
 	}
-	return rollout.Arrange(members, func(machine string) (rollout.Place, string) {
+	return rollout.Arrange(members, func(machine string) (rollout.Priority, string) {
 		switch a := by[machine]; {
-		case !a.Serves():
+		case !a.IsServing():
 			return rollout.First, "ZooKeeper member is not serving requests"
 		case a.Status.Mode == Leader:
 			return rollout.Last, "ZooKeeper leader"
@@ -183,7 +183,7 @@ func checkRoles(results []ProbeResult) health.Findings {
 	var leaders []string
 	for _, a := range results {
 		subject := "zookeeper on " + a.Member.Machine
-		if !a.Serves() {
+		if !a.IsServing() {
 			f.Add(subject, "the member to be serving requests", "%v", a.Err)
 			continue
 		}
@@ -210,7 +210,7 @@ func checkRoles(results []ProbeResult) health.Findings {
 func checkMembership(results []ProbeResult, f *health.Findings) {
 	var first *ProbeResult
 	for _, a := range results {
-		if !a.Serves() || len(a.Status.Membership) == 0 {
+		if !a.IsServing() || len(a.Status.Membership) == 0 {
 			continue
 		}
 		if first == nil {

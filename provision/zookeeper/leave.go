@@ -14,7 +14,7 @@ import (
 	"weir/provision/timeout"
 )
 
-// Leaver is a member that is no longer declared.
+// DepartingMember is a member that is no longer declared.
 //
 // A static ensemble shrinks in an order that preserves its quorum and its committed data at every step. First,
 // the remaining followers restart one at a time with the new server list, while the departing members still
@@ -22,7 +22,7 @@ import (
 // writes that all remaining members have. The leader restarts last, while the others form a quorum under the
 // new list. Stopping the departing members first would lose the quorum. If the leader is one of them,
 // stopping it would leave the restarted followers without a leader.
-type Leaver struct {
+type DepartingMember struct {
 	Member
 	// Replaced is true if another machine takes over the member's ID.
 	Replaced bool
@@ -31,10 +31,10 @@ type Leaver struct {
 // minMembers is the minimum number of members that must remain. With two, stopping either loses the quorum.
 const minMembers = 3
 
-func (e Ensemble) leaver(machine string) (Leaver, bool) {
-	i := slices.IndexFunc(e.Leaving, func(l Leaver) bool { return l.Machine == machine })
+func (e Ensemble) leaver(machine string) (DepartingMember, bool) {
+	i := slices.IndexFunc(e.Leaving, func(l DepartingMember) bool { return l.Machine == machine })
 	if i < 0 {
-		return Leaver{}, false
+		return DepartingMember{}, false
 	}
 	return e.Leaving[i], true
 }
@@ -113,15 +113,15 @@ func (e Ensemble) checkReplacementCount() error {
 
 // oneByOne returns an error if a running member would be replaced together with another member.
 func (e Ensemble) oneByOne(ctx context.Context, interrupted []string) error {
-	if !slices.ContainsFunc(e.Leaving, func(l Leaver) bool { return slices.Contains(interrupted, l.Machine) }) {
+	if !slices.ContainsFunc(e.Leaving, func(l DepartingMember) bool { return slices.Contains(interrupted, l.Machine) }) {
 		return nil
 	}
 	results := e.ProbeAll(ctx)
 	var replaced []rollout.Replaced
 	for _, l := range e.Leaving {
 		if l.Replaced {
-			back := slices.ContainsFunc(results, func(a ProbeResult) bool { return a.Member.ID == l.ID && a.Serves() })
-			replaced = append(replaced, rollout.Replaced{Machine: l.Machine, ID: l.ID, Runs: slices.Contains(interrupted, l.Machine), Back: back})
+			back := slices.ContainsFunc(results, func(a ProbeResult) bool { return a.Member.ID == l.ID && a.IsServing() })
+			replaced = append(replaced, rollout.Replaced{Machine: l.Machine, ID: l.ID, OldRunning: slices.Contains(interrupted, l.Machine), NewRunning: back})
 		}
 	}
 	return rollout.OneByOne(replaced)
@@ -134,7 +134,7 @@ func checkRestartQuorum(results []ProbeResult, parting []Member, interrupted []s
 	for _, a := range results {
 		leaves := slices.ContainsFunc(parting, func(m Member) bool { return m.Machine == a.Member.Machine })
 		switch {
-		case !a.Serves():
+		case !a.IsServing():
 			notServing = append(notServing, a.Member.Machine)
 			continue
 		case !leaves && a.Status.Mode != Leader && slices.Contains(interrupted, a.Member.Machine):
@@ -216,7 +216,7 @@ func (e Ensemble) withLeavers(results []ProbeResult, pending []string) ([]rollou
 	}
 	leads := func(t rollout.Turn) bool {
 		return slices.ContainsFunc(results, func(a ProbeResult) bool {
-			return a.Member.Machine == t.Machine && a.Serves() && a.Status.Mode == Leader
+			return a.Member.Machine == t.Machine && a.IsServing() && a.Status.Mode == Leader
 		})
 	}
 	at := len(turns)

@@ -19,10 +19,10 @@ func members(n int) []Member {
 	return all
 }
 
-func leavers(list []Member) []Leaver {
-	var all []Leaver
+func leavers(list []Member) []DepartingMember {
+	var all []DepartingMember
 	for _, m := range list {
-		all = append(all, Leaver{Member: m})
+		all = append(all, DepartingMember{Member: m})
 	}
 	return all
 }
@@ -54,7 +54,7 @@ func TestMayLeave_LimitsSimultaneousReplacements(t *testing.T) {
 		all := members(c.members)
 		e := Ensemble{Members: all}
 		for _, m := range all[:c.replaced] {
-			e.Leaving = append(e.Leaving, Leaver{Member: m, Replaced: true})
+			e.Leaving = append(e.Leaving, DepartingMember{Member: m, Replaced: true})
 		}
 		err := e.MayLeave(t.Context(), nil, nil)
 		refused := err != nil && strings.Contains(err.Error(), fmt.Sprintf("replace at most %d at a time", c.most))
@@ -68,7 +68,7 @@ func TestMayLeave_LimitsSimultaneousReplacements(t *testing.T) {
 func TestMayLeave_AllowsReplacingLostReplacement(t *testing.T) {
 	all := members(3)
 	replacement := Member{Machine: "m4", ID: 3}
-	e := Ensemble{Members: []Member{all[0], all[1], {Machine: "m5", ID: 3}}, Leaving: []Leaver{{Member: all[2], Replaced: true}, {Member: replacement, Replaced: true}}}
+	e := Ensemble{Members: []Member{all[0], all[1], {Machine: "m5", ID: 3}}, Leaving: []DepartingMember{{Member: all[2], Replaced: true}, {Member: replacement, Replaced: true}}}
 	if err := e.MayLeave(t.Context(), nil, nil); err != nil {
 		t.Error(err)
 	}
@@ -77,7 +77,7 @@ func TestMayLeave_AllowsReplacingLostReplacement(t *testing.T) {
 func TestMayLeave_RejectsUnreachableRunningMember(t *testing.T) {
 	for mode, runs := range map[string]bool{Follower: true, "waits": true, "silent": true, "": false} {
 		synctest.Test(t, func(t *testing.T) {
-			e := Ensemble{Members: members(3), Leaving: []Leaver{{Member: Member{Machine: "lost", ID: 3}, Replaced: true}},
+			e := Ensemble{Members: members(3), Leaving: []DepartingMember{{Member: Member{Machine: "lost", ID: 3}, Replaced: true}},
 				Dialer: func(string) remote.Dialer { return dialer{mode: mode} }}
 			err := e.MayLeave(t.Context(), []string{"lost"}, nil)
 			if (err != nil) != runs || runs && !strings.Contains(err.Error(), "stop that member first") {

@@ -49,9 +49,9 @@ type Status struct {
 }
 
 // NotServingError is returned when a member is running but has no quorum, or rejects the command.
-type NotServingError struct{ Answer string }
+type NotServingError struct{ Response string }
 
-func (e *NotServingError) Error() string { return "not serving requests: " + e.Answer }
+func (e *NotServingError) Error() string { return "not serving requests: " + e.Response }
 
 // Probe returns the status of the member at address (host:port), using two connections. If the member responds
 // but is not serving, the error is a *NotServingError.
@@ -106,7 +106,7 @@ func parseServer(resp []byte) (Status, error) {
 	switch s.Mode {
 	case Leader, Follower, Observer, Standalone:
 	default:
-		return Status{}, &NotServingError{Answer: firstLine(resp)}
+		return Status{}, &NotServingError{Response: firstLine(resp)}
 	}
 	// Example: "3.8.4-9316c2a, built on 2024-02-12 22:16 UTC"
 	version, _, _ := strings.Cut(fields["Zookeeper version"], ",")

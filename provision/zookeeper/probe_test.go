@@ -84,8 +84,8 @@ func FuzzAnswers(f *testing.F) {
 		if err == nil && !strings.Contains("leader follower observer standalone", s.Mode) {
 			t.Errorf("accepted the mode %q", s.Mode)
 		}
-		if silent, ok := errors.AsType[*NotServingError](err); ok && len(silent.Answer) > 4*quotedLimit+len("empty response") {
-			t.Errorf("an answer of %d bytes makes a message of %d", len(resp), len(silent.Answer))
+		if silent, ok := errors.AsType[*NotServingError](err); ok && len(silent.Response) > 4*quotedLimit+len("empty response") {
+			t.Errorf("an answer of %d bytes makes a message of %d", len(resp), len(silent.Response))
 		}
 		if _, membership := parseConf(resp); !reflect.DeepEqual(membership, sortedCopy(membership)) {
 			t.Errorf("membership is not sorted: %q", membership)

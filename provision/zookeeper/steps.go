@@ -32,7 +32,7 @@ func (e Ensemble) Steps(ctx context.Context) ([]fleet.Step, error) {
 	all := e
 	all.Members = slices.Concat(e.Members, e.parting())
 	results := all.ProbeAll(ctx)
-	serving := slices.DeleteFunc(slices.Clone(results), func(a ProbeResult) bool { return !a.Serves() })
+	serving := slices.DeleteFunc(slices.Clone(results), func(a ProbeResult) bool { return !a.IsServing() })
 	if len(serving) == 0 {
 		return e.coldStartSteps(ctx)
 	}
@@ -162,7 +162,7 @@ func (e Ensemble) mayMove(serving []ProbeResult) error {
 }
 
 // listsOldAddress reports whether a member with a higher ID has the leaver's address in its server list.
-func (e Ensemble) listsOldAddress(serving []ProbeResult, l Leaver) bool {
+func (e Ensemble) listsOldAddress(serving []ProbeResult, l DepartingMember) bool {
 	place := fmt.Sprintf("server.%d=%s", l.ID, address.WithPort(l.Address, e.Spec.PeerPort))
 	return slices.ContainsFunc(serving, func(a ProbeResult) bool {
 		return a.Member.ID > l.ID && slices.ContainsFunc(a.Status.Membership, func(line string) bool { return strings.HasPrefix(line, place+":") })
@@ -388,7 +388,7 @@ func splitByQuorum(results []ProbeResult) (serving, waiting []ProbeResult) {
 	for _, a := range results {
 		if a.waitingForQuorum() {
 			waiting = append(waiting, a)
-		} else if a.Serves() {
+		} else if a.IsServing() {
 			serving = append(serving, a)
 		}
 	}

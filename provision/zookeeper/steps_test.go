@@ -74,7 +74,7 @@ func ensembleOf(stay []int, all map[int]fakeMember) Ensemble {
 		if slices.Contains(stay, m.ID) {
 			e.Members = append(e.Members, m)
 		} else {
-			e.Leaving = append(e.Leaving, Leaver{Member: m})
+			e.Leaving = append(e.Leaving, DepartingMember{Member: m})
 		}
 	}
 	e.Dialer = func(machine string) remote.Dialer {
@@ -155,7 +155,7 @@ func TestSteps_ChangeOneMemberAtATime(t *testing.T) {
 func TestSteps_ReplaceBeforeJoin(t *testing.T) {
 	follows := fakeMember{mode: Follower, list: []int{1, 2, 3}}
 	e := ensembleOf([]int{1, 2, 3, 4}, map[int]fakeMember{1: {}, 2: follows, 3: {mode: Leader, list: []int{1, 2, 3}}, 4: {}})
-	e.Leaving = []Leaver{{Member: Member{Machine: "old", ID: 1}, Replaced: true}}
+	e.Leaving = []DepartingMember{{Member: Member{Machine: "old", ID: 1}, Replaced: true}}
 	steps, err := e.Steps(t.Context())
 	if err != nil || len(steps) != 2 || steps[0].Text != "set the server list to m1, m2, m3 on all members" || !slices.Contains(steps[0].Leaving, "old") {
 		t.Errorf("got %+v, %v; want the replacement first", steps, err)
@@ -192,7 +192,7 @@ func TestSteps_RejectUnreachableReplacementOnZooKeeper34(t *testing.T) {
 		}
 		is[c.id] = c.replacement
 		e := ensembleOf([]int{1, 2, 3}, is)
-		e.Leaving = []Leaver{{Member: Member{Machine: "lost", ID: c.id, Address: c.address}, Replaced: true}}
+		e.Leaving = []DepartingMember{{Member: Member{Machine: "lost", ID: c.id, Address: c.address}, Replaced: true}}
 		_, err := e.Steps(t.Context())
 		if (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "give the new machine the address old, or stop Kafka and then ZooKeeper") {
 			t.Errorf("%s: got %v, want it refused: %t", c.name, err, c.refused)
@@ -232,7 +232,7 @@ func TestSteps_StatesMatchServerList(t *testing.T) {
 	if err != nil || len(steps) != 2 {
 		t.Fatalf("got %v, %v; want two steps", steps, err)
 	}
-	moves := e.path(slices.DeleteFunc(e.ProbeAll(t.Context()), func(a ProbeResult) bool { return !a.Serves() })).moves()
+	moves := e.path(slices.DeleteFunc(e.ProbeAll(t.Context()), func(a ProbeResult) bool { return !a.IsServing() })).moves()
 	for i, want := range []string{"server.1 server.2", "server.1 server.2 server.3"} {
 		for name, state := range steps[i].States {
 			if got := strings.Join(serversOf(state), " "); got != want {

@@ -67,7 +67,7 @@ func testDashboard_UpdatesLiveAndReportsOutages(t *testing.T) {
 	}
 	visit(t, 1_000_000, pages...)
 	b := webtest.Open(t, 320, pageHost)
-	b.Go(pageAddress)
+	b.Navigate(pageAddress)
 	const shown = "[...document.querySelectorAll('#pages bdi')].map((p) => p.textContent)"
 	for i, page := range hostilePages {
 		b.Await(pageTimeout, fmt.Sprintf("%s[%d] === %q", shown, i, page))

@@ -74,7 +74,7 @@ func (e *ensemble) apply(t *testing.T, ids ...int) (switched []string, err error
 		Dialer: func(name string) remote.Dialer { return e.fleet.Pool.On(e.host(name)) },
 		Runner: func(name string) remote.Runner { return e.fleet.Pool.On(e.host(name)) },
 	}
-	change := fleet.Change{Packs: e.packs, Leaving: map[string]fleet.Leaver{}}
+	change := fleet.Change{Packs: e.packs, Leaving: map[string]fleet.DepartingMachine{}}
 	change.Step = func(s provision.Event) {
 		if s.Step.Kind == "service" && s.Step.Action != provision.Enable {
 			switched = append(switched, fmt.Sprintf("%s %d", s.Step.Action, e.id(s.Machine)))
@@ -82,8 +82,8 @@ func (e *ensemble) apply(t *testing.T, ids ...int) (switched []string, err error
 	}
 	for _, m := range was.Members {
 		if !slices.Contains(ids, m.ID) {
-			guard.Leaving = append(guard.Leaving, zookeeper.Leaver{Member: m})
-			change.Leaving[m.Machine] = fleet.Leaver{Target: e.targets(t, was)[m.Machine]}
+			guard.Leaving = append(guard.Leaving, zookeeper.DepartingMember{Member: m})
+			change.Leaving[m.Machine] = fleet.DepartingMachine{Target: e.targets(t, was)[m.Machine]}
 		}
 	}
 	change.Guard = guard

@@ -67,7 +67,7 @@ func TestLock_ExpiresAfterSilentDisconnect_Soak(t *testing.T) {
 
 	// A run that keeps sending heartbeats holds its lock for longer than the timeout.
 	_, err = provision.Acquire(t.Context(), dial(t, p.at), "carl's run")
-	if !errors.As(err, &locked) || locked.Silent > 15*time.Second {
+	if !errors.As(err, &locked) || locked.SinceHeartbeat > 15*time.Second {
 		t.Errorf("got %v, want that bert's run has the lock and was heard of", err)
 	}
 	if err := next.Lost(); err != nil {

@@ -41,7 +41,7 @@ func testLock_ReportsHolderAndIsReleasedOnDisconnect(t *testing.T) {
 	lock := acquireLock(t, first, "anna's run\non desk", 0)
 	_, err := provision.Acquire(t.Context(), second, "bert's run")
 	var locked *provision.LockedError
-	if !errors.As(err, &locked) || locked.Machine != p.at.Name || locked.Holder != "anna's run on desk" || locked.Held > lockStale {
+	if !errors.As(err, &locked) || locked.Machine != p.at.Name || locked.Holder != "anna's run on desk" || locked.HeldFor > lockStale {
 		t.Fatalf("got %v, want a LockedError that names anna's run", err)
 	}
 	if err := lock.Lost(); err != nil {

@@ -21,7 +21,7 @@ import (
 func fastAlerts(parts ...string) string {
 	var all []string
 	for _, a := range monitoring.Alerts {
-		if slices.Contains(append(parts, ""), a.Part) {
+		if slices.Contains(append(parts, ""), a.Component) {
 			all = append(all, a.Name+": 5s")
 		}
 	}

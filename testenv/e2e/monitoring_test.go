@@ -116,7 +116,7 @@ func testMonitoring_AlertsFireAndResolve(t *testing.T) {
 
 	step(t, "dashboard", func(t *testing.T) {
 		b := webtest.Open(t, 320, "172.30.137.11")
-		b.Go("http://172.30.137.11:9090/consoles/weir.html")
+		b.Navigate("http://172.30.137.11:9090/consoles/weir.html")
 		b.Await(settleTimeout, "document.querySelector('#alerts').textContent.includes('BrokerDown') && document.body.dataset.state === 'live'")
 		if wide := b.Value("document.documentElement.scrollWidth"); wide != "320" {
 			t.Errorf("the page is %s wide in a window of 320", wide)

@@ -38,7 +38,7 @@ func TestOver_CopiesFieldsByName(t *testing.T) {
 		common
 	}
 	spec.Kept = "mine"
-	carry.Over(&spec, from)
+	carry.Copy(&spec, from)
 	want := spec
 	want.JvmOptions, want.Mode, want.Port, want.Dirs, want.Kept, want.Other, want.common = "-XX", "kraft", 9092, []string{"/a"}, "mine", "", common{"512m", map[string]string{"a": "b"}}
 	if !reflect.DeepEqual(spec, want) {
@@ -50,7 +50,7 @@ func TestOver_CopiesFieldsByName(t *testing.T) {
 		Dirs              pulumi.StringArrayInput
 		Config            pulumi.StringMapInput
 	}
-	carry.Over(&inputs, &from)
+	carry.Copy(&inputs, &from)
 	if inputs.Empty != nil || inputs.JvmOptions == nil || inputs.Port == nil || inputs.Dirs == nil || inputs.Config == nil {
 		t.Errorf("got inputs %+v, want all but the empty one", inputs)
 	}

@@ -2,8 +2,8 @@ package component
 
 import "weir/infra/internal/config"
 
-// Watched is a server whose health weir's metrics exporter reports.
-type Watched interface {
+// Monitored is a server whose health weir's metrics exporter reports.
+type Monitored interface {
 	Server
 	// Probe returns the address at which an exporter on the given machine can query the server, if there is one.
 	Probe(c config.Config, from string) (_ Probe, reachable bool)

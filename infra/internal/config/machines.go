@@ -36,7 +36,7 @@ func Architecture(m Machine) string { return cmp.Or(m.Architecture, runtime.GOAR
 
 // HostOS converts the os section to the settings of package host.
 func HostOS(o OS) (settings host.OS) {
-	carry.Over(&settings, o)
+	carry.Copy(&settings, o)
 	return settings
 }
 

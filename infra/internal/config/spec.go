@@ -17,7 +17,7 @@ import (
 func (c Config) ZooKeeperSpec() zookeeper.Spec {
 	z := c.ZooKeeper
 	spec := zookeeper.Spec{Cluster: c.Name, Service: ZooKeeperService(*z)}
-	carry.Over(&spec, z)
+	carry.Copy(&spec, z)
 	spec.Release = c.software(zookeeper.Component)
 	for _, m := range c.Machines {
 		if id, ok := z.Members[m.Name]; ok {
@@ -34,7 +34,7 @@ func (c Config) KafkaSpec() kafka.Spec {
 		Cluster: c.Name, Service: KafkaService(*k),
 		Listeners: []kafka.Listener{{Name: kafka.Plaintext, Protocol: kafka.Plaintext, Port: k.Port}},
 	}
-	carry.Over(&spec, k)
+	carry.Copy(&spec, k)
 	if len(k.Listeners) > 0 {
 		var custom []kafka.Listener
 		for _, l := range k.Listeners {
@@ -79,14 +79,14 @@ func (c Config) KafkaSpec() kafka.Spec {
 // ZooKeeperService returns the ensemble's JVM service settings, without the release.
 func ZooKeeperService(z ZooKeeper) jvm.Service {
 	s := jvm.Service{Layout: layout.Custom(z.User, z.ConfigDir, z.DataDir)}
-	carry.Over(&s, z)
+	carry.Copy(&s, z)
 	return s
 }
 
 // KafkaService returns the brokers' JVM service settings, without the release.
 func KafkaService(k Kafka) jvm.Service {
 	s := jvm.Service{Layout: layout.Custom(k.User, k.ConfigDir, k.DataDir).On(k.DataDirs...)}
-	carry.Over(&s, k)
+	carry.Copy(&s, k)
 	return s
 }
 

@@ -22,9 +22,9 @@ func (d *Declaration) Release() weir.ReleasePtrInput {
 	if k == nil {
 		return nil
 	}
-	r := weir.ReleaseArgs{Version: Text(k.Version)}
+	r := weir.ReleaseArgs{Version: OptionalString(k.Version)}
 	if k.Release != nil {
-		r.Archive, r.Sha256 = Text(k.Release.Archive), Text(k.Release.SHA256)
+		r.Archive, r.Sha256 = OptionalString(k.Release.Archive), OptionalString(k.Release.SHA256)
 	}
 	return r
 }
@@ -36,7 +36,7 @@ func (d *Declaration) BrokerRefs() weir.BrokerRefArray {
 		if _, ok := d.Cluster.Kafka.Brokers[m.Name]; ok {
 			refs = append(refs, weir.BrokerRefArgs{
 				Machine: pulumi.String(m.Name), Connection: d.Connection(m.Name),
-				Address: pulumi.String(net.JoinHostPort(m.Address, strconv.Itoa(d.Cluster.Kafka.Port))), Properties: Text(d.Cluster.Kafka.LoginFrom()),
+				Address: pulumi.String(net.JoinHostPort(m.Address, strconv.Itoa(d.Cluster.Kafka.Port))), Properties: OptionalString(d.Cluster.Kafka.LoginFrom()),
 			})
 		}
 	}

@@ -31,8 +31,8 @@ type Declaration struct {
 	// Entities holds the topics and users, and Names holds their names.
 	Entities []pulumi.Resource
 	Names    map[pulumi.Resource]string
-	// Awaited holds the URNs that the stack output waits for. Each resolves once its resource is up to date.
-	Awaited []any
+	// OutputDependencies holds the URNs that the stack output waits for. Each resolves once its resource is up to date.
+	OutputDependencies []any
 }
 
 // New returns an empty declaration for the project in root.

@@ -18,7 +18,7 @@ func connection(h remote.Host) weir.ConnectionArgs {
 	c := weir.ConnectionArgs{
 		PrivateKey: Secret(h.PrivateKey), Passphrase: Secret(h.Passphrase), Password: Secret(h.Password), SudoPassword: Secret(h.SudoPassword),
 	}
-	carry.Over(&c, h)
+	carry.Copy(&c, h)
 	if h.Jump != nil {
 		c.Jump = connection(*h.Jump)
 	}
@@ -35,17 +35,17 @@ func (d *Declaration) Replaces(name string) string {
 	return ""
 }
 
-// Text returns the input for an optional string. Like the functions below, it returns nil for the zero value, so
+// OptionalString returns the input for an optional string. Like the functions below, it returns nil for the zero value, so
 // that a diff only shows values that the user has set.
-func Text(s string) pulumi.StringPtrInput {
+func OptionalString(s string) pulumi.StringPtrInput {
 	if s == "" {
 		return nil
 	}
 	return pulumi.StringPtr(s)
 }
 
-// Texts returns the input for an optional list of strings.
-func Texts(all []string) pulumi.StringArrayInput {
+// OptionalStrings returns the input for an optional list of strings.
+func OptionalStrings(all []string) pulumi.StringArrayInput {
 	if len(all) == 0 {
 		return nil
 	}
@@ -60,8 +60,8 @@ func Secret(s string) pulumi.StringPtrInput {
 	return pulumi.ToSecret(pulumi.StringPtr(s)).(pulumi.StringPtrOutput)
 }
 
-// Flag returns the input for an optional boolean.
-func Flag(b bool) pulumi.BoolPtrInput {
+// OptionalBool returns the input for an optional boolean.
+func OptionalBool(b bool) pulumi.BoolPtrInput {
 	if !b {
 		return nil
 	}

@@ -44,9 +44,9 @@ func parseNode(src config.Source, node *yaml.Node) (config.Config, problem.List)
 	d := decoder{grouped: map[string]string{}}
 	d.value("", node, reflect.ValueOf(&c).Elem())
 	exclude(&c, src.Without)
-	check := validate.Checker{Source: src, Config: &c, Problems: d.problems, Broken: map[string]bool{}}
+	check := validate.Checker{Source: src, Config: &c, Problems: d.problems, Undecodable: map[string]bool{}}
 	for _, p := range d.problems {
-		check.Broken[p.Path] = true
+		check.Undecodable[p.Path] = true
 	}
 	checkComponents(&check)
 	checkGrouped(&check, d.grouped)

@@ -82,9 +82,9 @@ func resources(d *declare.Declaration) *Resources {
 func output(d *declare.Declaration) error {
 	secured := d.Cluster.Kafka != nil && d.Cluster.Kafka.TLS != nil
 	if secured {
-		d.Awaited = append(d.Awaited, d.Brokers.Trust, d.Brokers.Security)
+		d.OutputDependencies = append(d.OutputDependencies, d.Brokers.Trust, d.Brokers.Security)
 	}
-	described := pulumi.All(d.Awaited...).ApplyT(func(known []any) (string, error) {
+	described := pulumi.All(d.OutputDependencies...).ApplyT(func(known []any) (string, error) {
 		if secured {
 			if trust, _ := known[len(known)-2].(*string); trust != nil {
 				d.Cluster.Kafka.TLS.Authority = *trust

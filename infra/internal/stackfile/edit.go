@@ -151,10 +151,10 @@ func lineEnd(text []byte) string {
 	return "\n"
 }
 
-// Besides returns everything in a Pulumi.<stack>.yaml except weir:cluster, including the secrets and their
+// WithoutCluster returns everything in a Pulumi.<stack>.yaml except weir:cluster, including the secrets and their
 // encryption settings. The lines can be appended to a file in which weir:cluster is the last key under config.
 // declared reports whether the file contains weir:cluster.
-func Besides(file []byte) (lines []byte, declared bool, err error) {
+func WithoutCluster(file []byte) (lines []byte, declared bool, err error) {
 	var doc map[string]yaml.Node
 	if conflict := Conflicts(file).Err(); conflict != nil {
 		return nil, false, conflict

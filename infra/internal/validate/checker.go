@@ -21,15 +21,15 @@ type Checker struct {
 	Source   config.Source
 	Config   *config.Config
 	Problems problem.List
-	// Broken is the set of paths that failed to decode.
-	Broken map[string]bool
+	// Undecodable is the set of paths that failed to decode.
+	Undecodable map[string]bool
 }
 
 // Add records a problem, unless the value or an enclosing section already failed to decode. Such a value would
 // only be reported a second time, as missing.
 func (c *Checker) Add(path, format string, args ...any) {
 	for at := path; at != ""; at = at[:max(0, strings.LastIndexAny(at, ".["))] {
-		if c.Broken[at] {
+		if c.Undecodable[at] {
 			return
 		}
 	}
@@ -38,7 +38,7 @@ func (c *Checker) Add(path, format string, args ...any) {
 
 // Port applies the default to an unset port and checks its range.
 func (c *Checker) Port(path string, port *int, defaultPort int) {
-	if *port == 0 && !c.Broken[path] {
+	if *port == 0 && !c.Undecodable[path] {
 		*port = defaultPort
 	}
 	if *port < 0 || *port > 65535 {
@@ -48,13 +48,13 @@ func (c *Checker) Port(path string, port *int, defaultPort int) {
 
 // RemotePath validates the path of a directory on a machine.
 func (c *Checker) RemotePath(path, dir string) {
-	if dir != "" && !c.Broken[path] {
+	if dir != "" && !c.Undecodable[path] {
 		layout.CheckPath(path, dir, &c.Problems)
 	}
 }
 
 func (c *Checker) userName(path, user string) {
-	if user != "" && !c.Broken[path] {
+	if user != "" && !c.Undecodable[path] {
 		layout.CheckUser(path, user, &c.Problems)
 	}
 }

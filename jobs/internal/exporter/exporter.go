@@ -69,8 +69,8 @@ func health(v *View, interval time.Duration) error {
 	switch {
 	case v == nil:
 		return errors.New("the first poll has not completed yet")
-	case time.Since(v.Taken) > 2*interval+maxPollTime:
-		return fmt.Errorf("the last poll was %s ago", time.Since(v.Taken).Round(time.Second))
+	case time.Since(v.CollectedAt) > 2*interval+maxPollTime:
+		return fmt.Errorf("the last poll was %s ago", time.Since(v.CollectedAt).Round(time.Second))
 	}
 	return nil
 }

@@ -134,10 +134,10 @@ func TestLag_CoversActiveAndInactiveGroups(t *testing.T) {
 	// Retention has deleted 10 of billing's 90 unconsumed records.
 	for i, want := range []Lag{{Group: "billing", Topic: "orders", Records: 80}, {Group: "mail", Topic: "orders", Records: 5}} {
 		got := v.Lags[i]
-		if got.Behind < time.Minute || got.Behind > 2*time.Minute {
-			t.Errorf("%s is %s behind, want a minute", got.Group, got.Behind)
+		if got.OldestAge < time.Minute || got.OldestAge > 2*time.Minute {
+			t.Errorf("%s is %s behind, want a minute", got.Group, got.OldestAge)
 		}
-		got.Behind = 0
+		got.OldestAge = 0
 		if got != want {
 			t.Errorf("got %+v, want %+v", got, want)
 		}

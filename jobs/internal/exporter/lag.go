@@ -54,7 +54,7 @@ func (w *watcher) lags(now time.Time, alive []*broker, metadata *sarama.Metadata
 			offset = max(offset, starts[p]) // records deleted by retention do not count as lag
 			records, age := w.unread(ctx, now, offsetRange{p, offset, end})
 			lag.Records += records
-			lag.Behind = max(lag.Behind, age)
+			lag.OldestAge = max(lag.OldestAge, age)
 		}
 		for _, lag := range topics {
 			all = append(all, *lag)

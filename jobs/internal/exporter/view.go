@@ -12,11 +12,11 @@ import (
 
 // View is the result of one poll of the cluster.
 type View struct {
-	Taken time.Time
+	CollectedAt time.Time
 	// Brokers and Members record, by machine, whether each declared broker and quorum member is up.
 	Brokers, Members map[string]bool
-	// Behind is the number of out-of-sync replicas on each machine.
-	Behind map[string]int
+	// OutOfSync is the number of out-of-sync replicas on each machine.
+	OutOfSync map[string]int
 	// Certificates holds the certificate of each broker, by machine.
 	Certificates map[string]*x509.Certificate
 	// Cluster is nil if no broker is reachable.
@@ -38,9 +38,9 @@ type Cluster struct {
 type Lag struct {
 	Group, Topic string
 	Records      int64
-	// Behind is the age of the oldest unconsumed record. It is a lower bound if the record predates the
+	// OldestAge is the age of the oldest unconsumed record. It is a lower bound if the record predates the
 	// exporter's start.
-	Behind time.Duration
+	OldestAge time.Duration
 }
 
 // Disk describes the file system of a broker's log directory.
@@ -90,7 +90,7 @@ func (s collector) Collect(out chan<- prometheus.Metric) {
 	for machine, up := range v.Members {
 		gauge(memberUp, boolToFloat(up), machine)
 	}
-	for machine, n := range v.Behind {
+	for machine, n := range v.OutOfSync {
 		gauge(replicasBehind, float64(n), machine)
 	}
 	for machine, c := range v.Certificates {
@@ -108,7 +108,7 @@ func (s collector) Collect(out chan<- prometheus.Metric) {
 	}
 	for _, l := range v.Lags {
 		gauge(lagRecords, float64(l.Records), l.Group, l.Topic)
-		gauge(lagSeconds, l.Behind.Seconds(), l.Group, l.Topic)
+		gauge(lagSeconds, l.OldestAge.Seconds(), l.Group, l.Topic)
 	}
 	for _, d := range v.Disks {
 		gauge(diskSize, float64(d.Size), d.Machine, d.Directory)

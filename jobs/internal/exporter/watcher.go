@@ -105,7 +105,7 @@ func queryAll[T any](w *watcher, brokers []*broker, f func(*broker, *sarama.Brok
 
 // poll collects a View of the whole cluster.
 func (w *watcher) poll(now time.Time) *View {
-	v := &View{Taken: now, Brokers: map[string]bool{}}
+	v := &View{CollectedAt: now, Brokers: map[string]bool{}}
 	responses := queryAll(w, w.brokers, func(_ *broker, conn *sarama.Broker) (*sarama.MetadataResponse, error) {
 		return conn.GetMetadata(sarama.NewMetadataRequest(w.config.Version, nil))
 	})
@@ -124,7 +124,7 @@ func (w *watcher) poll(now time.Time) *View {
 	}
 	if metadata != nil {
 		w.identify(metadata)
-		v.Cluster, v.Behind = clusterOf(metadata), w.outOfSync(metadata)
+		v.Cluster, v.OutOfSync = clusterOf(metadata), w.outOfSync(metadata)
 		v.Lags = w.lags(now, alive, metadata)
 		v.Disks = w.disks(alive)
 	}

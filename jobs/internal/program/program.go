@@ -42,7 +42,7 @@ func Version() string {
 
 // Logger returns a text logger that writes to w.
 func Logger(w io.Writer) *slog.Logger {
-	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{ReplaceAttr: cluster.PlainLog}))
+	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{ReplaceAttr: cluster.ReadableAuthErrors}))
 }
 
 // Flags is the flag set of a job binary.
@@ -62,9 +62,9 @@ func NewFlags(name string, stderr io.Writer) *Flags {
 	}
 }
 
-// Checking reports whether the program is only validating its flags, possibly on a different host than the one
+// ValidateOnly reports whether the program is only validating its flags, possibly on a different host than the one
 // it will run on. During parsing, it is only true for flags that come after --check.
-func (f *Flags) Checking() bool { return *f.check }
+func (f *Flags) ValidateOnly() bool { return *f.check }
 
 // Read parses args and then calls check, whose error is also treated as a usage error. If done is true, the
 // program should exit with code.

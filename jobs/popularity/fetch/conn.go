@@ -28,8 +28,8 @@ func dial(ctx context.Context, address string, config *sarama.Config) (*conn, er
 		return nil, err
 	}
 	version := int16(0)
-	if !cluster.Old(config) {
-		if version, err = connection.Newest(fetchKey, oldestFetch, newestFetch); err != nil {
+	if !cluster.IsLegacy(config) {
+		if version, err = connection.HighestVersion(fetchKey, oldestFetch, newestFetch); err != nil {
 			_ = connection.Close() // nothing has been written that could be lost
 			return nil, err
 		}

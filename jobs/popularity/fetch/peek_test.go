@@ -6,14 +6,14 @@ func TestPeek_InterpretsEmptyResponse(t *testing.T) {
 	for _, c := range []struct {
 		name         string
 		high, stable int64
-		found        Ahead
+		found        Backlog
 		known, fails bool
 	}{
-		{"all remaining records were deleted", 20, 20, Ahead{Next: 20}, true, false},
-		{"a transaction is open", 20, 10, Ahead{Next: 10, Open: true}, true, false},
-		{"a transaction is open after deleted records", 20, 15, Ahead{Next: 15, Open: true}, true, false},
-		{"a new leader's high watermark is lagging", 12, 12, Ahead{}, false, true},
-		{"a throttled, empty response", 20, unknownStable, Ahead{}, false, false},
+		{"all remaining records were deleted", 20, 20, Backlog{Next: 20}, true, false},
+		{"a transaction is open", 20, 10, Backlog{Next: 10, Open: true}, true, false},
+		{"a transaction is open after deleted records", 20, 15, Backlog{Next: 15, Open: true}, true, false},
+		{"a new leader's high watermark is lagging", 12, 12, Backlog{}, false, true},
+		{"a throttled, empty response", 20, unknownStable, Backlog{}, false, false},
 	} {
 		r := newTestReader(10)
 		r.highWater.Store(c.high)

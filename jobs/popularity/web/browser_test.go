@@ -80,7 +80,7 @@ func (s *fixture) stop() {
 func (s *fixture) open(t *testing.T, width int, query string) *webtest.Browser {
 	t.Helper()
 	b := webtest.Open(t, width, "127.0.0.1")
-	b.Go("http://" + s.address + "/" + query)
+	b.Navigate("http://" + s.address + "/" + query)
 	b.Await(waitTimeout, "document.body.dataset.state === 'live'")
 	return b
 }
@@ -173,7 +173,7 @@ func TestPage_SupportsKeyboardAndBothLanguages_WithChromium(t *testing.T) {
 	}
 	b.Press(kb.ArrowLeft + kb.ArrowLeft)
 	b.Await(waitTimeout, "document.getElementById('notice').textContent.includes('does not retain the totals')")
-	b.Go("http://" + s.address + "/")
+	b.Navigate("http://" + s.address + "/")
 	b.Await(waitTimeout, "document.body.dataset.state === 'live'")
 	b.Press(kb.Tab)
 	b.Press(kb.Enter)
@@ -196,7 +196,7 @@ func TestEmbed_RendersListOfLinks_WithChromium(t *testing.T) {
 		t.Fatal(err)
 	}
 	b := webtest.Open(t, 320, "127.0.0.1")
-	b.Go("http://" + s.address + "/embed?view=all-time&lang=zh")
+	b.Navigate("http://" + s.address + "/embed?view=all-time&lang=zh")
 	b.Await(waitTimeout, "document.links.length === 2")
 	if first := b.Value("document.links[0].href + ' ' + document.links[0].target + ' ' + document.links[0].textContent"); first !=
 		`https://forum.example/read?id=a%26b%22%3E%3Cscript%3Ewindow.broken%3D1%3C%2Fscript%3E _top a&b"><script>window.broken=1</script>` {

@@ -23,7 +23,7 @@ and generates a password, which you can get with ops env --client NAME.
 
 A topic or group name that ends in * is a prefix pattern.`,
 		Example: `  ops user add shop --write orders --read 'prices.*' --group 'shop.*'`,
-		Args:    app.One,
+		Args:    app.ExactlyOne,
 	}
 	c.Flags().StringSliceVar(&u.Write, "write", nil, "`topics` that the user may produce to")
 	c.Flags().StringSliceVar(&u.Read, "read", nil, "`topics` that the user may consume from")
@@ -65,7 +65,7 @@ func (a commands) addUser(name string, u stack.User) error {
 	}
 	a.Console.Note(fmt.Sprintf("added user %s to %s; to create the user, run `ops up`", name, app.Relative(file)))
 	if len(config.Kafka.Listeners) > 0 {
-		a.Console.Note("`ops up` will create only the ACLs: " + app.ErrOwnPasswords.Error())
+		a.Console.Note("`ops up` will create only the ACLs: " + app.ErrUnmanagedPasswords.Error())
 	}
 	return nil
 }

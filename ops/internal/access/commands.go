@@ -57,7 +57,7 @@ func (a commands) deleteUserCommand() *cobra.Command {
 		Long: `Delete the ACLs and SCRAM credentials of a user that is not declared in the stack file.
 
 To delete a declared user, remove it from the stack file and run ops up.`,
-		Args: app.One, ValidArgsFunction: a.completeUser,
+		Args: app.ExactlyOne, ValidArgsFunction: a.completeUser,
 	}
 	k := app.ConsentFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {

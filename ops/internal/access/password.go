@@ -34,7 +34,7 @@ one. In that case, name its mechanism, as in --revoke-old=SCRAM-SHA-256.`,
 		Example: `  ops user password shop
   ops env --client shop
   ops user password shop --revoke-old`,
-		Args: app.One, ValidArgsFunction: a.completeUser,
+		Args: app.ExactlyOne, ValidArgsFunction: a.completeUser,
 	}
 	k := app.ConsentFlags(c)
 	c.Flags().StringVar(&endOld, "revoke-old", "", "revoke the old password, or the password for this `mechanism`; applies to new connections")
@@ -49,7 +49,7 @@ one. In that case, name its mechanism, as in --revoke-old=SCRAM-SHA-256.`,
 			return exit.Usage(fmt.Errorf("user %s is not declared in the stack file", args[0]))
 		}
 		if s.Config.Kafka != nil && len(s.Config.Kafka.Listeners) > 0 {
-			return exit.Usage(app.ErrOwnPasswords)
+			return exit.Usage(app.ErrUnmanagedPasswords)
 		}
 		if endOld != "" {
 			return a.revokeOldPassword(c.Context(), s, k, args[0], endOld)
@@ -59,7 +59,7 @@ one. In that case, name its mechanism, as in --revoke-old=SCRAM-SHA-256.`,
 	return c
 }
 
-func (a commands) newPassword(ctx context.Context, s *app.Opened, k *app.Consent, name string) error {
+func (a commands) newPassword(ctx context.Context, s *app.OpenedStack, k *app.Consent, name string) error {
 	if s.Config.Passwords[name].Set() {
 		return exit.Usage(hint.Wrap(fmt.Errorf("cannot generate a password for user %s: the password is set as a stack secret", name),
 			"run `ops secret set password.%s`, then `ops up`; the old password remains valid", name))
@@ -97,7 +97,7 @@ func (a commands) newPassword(ctx context.Context, s *app.Opened, k *app.Consent
 // oldPassword is the default value of --end-old. It selects the password that is not in the stack's state.
 const oldPassword = "old"
 
-func (a commands) revokeOldPassword(ctx context.Context, s *app.Opened, k *app.Consent, name, which string) error {
+func (a commands) revokeOldPassword(ctx context.Context, s *app.OpenedStack, k *app.Consent, name, which string) error {
 	if which != oldPassword && !slices.Contains(access.Mechanisms(), which) {
 		return exit.Usage(fmt.Errorf("invalid value %q for --revoke-old: omit the value or use one of %s", which, strings.Join(access.Mechanisms(), ", ")))
 	}

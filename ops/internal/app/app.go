@@ -23,12 +23,12 @@ type App struct {
 	Stack   string
 	// Inventory is the path of a file that describes the cluster. If set, it is used instead of the stack.
 	Inventory string
-	// Without lists machines to exclude, as if they were not in the stack file.
-	Without []string
+	// ExcludedMachines lists machines to exclude, as if they were not in the stack file.
+	ExcludedMachines []string
 	// Via is the machine to tunnel all connections through, or "" to connect directly.
 	Via string
-	// Slow is the value of --slow, the factor by which timeouts are multiplied.
-	Slow string
+	// TimeoutFactor is the value of --slow, the factor by which timeouts are multiplied.
+	TimeoutFactor string
 	// Args holds the command-line arguments after "ops".
 	Args []string
 	// Routes returns the networks that the local host has routes to.
@@ -40,8 +40,8 @@ type App struct {
 	// pauseTimeout suspends the command's timeout until the returned function is called. It is nil if no
 	// timeout is active.
 	pauseTimeout func() (resume func())
-	// Ran is set once a command starts running. Any earlier error is a usage error.
-	Ran bool
+	// CommandStarted is set once a command starts running. Any earlier error is a usage error.
+	CommandStarted bool
 }
 
 // NewConsole returns a console on the given streams. It uses color on terminals.
@@ -73,7 +73,7 @@ func Revision() string {
 	return info.Main.Version
 }
 
-// ErrOwnPasswords indicates that weir does not manage the cluster's passwords, because the cluster uses custom
+// ErrUnmanagedPasswords indicates that weir does not manage the cluster's passwords, because the cluster uses custom
 // listeners.
-var ErrOwnPasswords = errors.New("passwords are not managed by weir because the cluster uses custom kafka.listeners; set SCRAM passwords " +
+var ErrUnmanagedPasswords = errors.New("passwords are not managed by weir because the cluster uses custom kafka.listeners; set SCRAM passwords " +
 	"with kafka-configs.sh on a broker, and PLAIN passwords in kafka.secrets (docs/adopt.md)")

@@ -32,8 +32,8 @@ func AtLeast(n int) cobra.PositionalArgs {
 	}
 }
 
-// One requires exactly one argument. If it is missing, the error names its placeholder.
-func One(c *cobra.Command, args []string) error {
+// ExactlyOne requires exactly one argument. If it is missing, the error names its placeholder.
+func ExactlyOne(c *cobra.Command, args []string) error {
 	switch len(args) {
 	case 0:
 		return hint.Wrap(fmt.Errorf("missing argument %s", placeholder.FindString(c.Use)), "usage: %s", c.UseLine())

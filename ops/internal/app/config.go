@@ -21,17 +21,17 @@ import (
 	"weir/provision/timeout"
 )
 
-// Opened is a stack together with its validated config.
-type Opened struct {
+// OpenedStack is a stack together with its validated config.
+type OpenedStack struct {
 	*drive.Stack
 	Config stack.Config
 }
 
 // Using returns a copy of s with the same config and a different stack handle.
-func (s *Opened) Using(stack *drive.Stack) *Opened { return &Opened{stack, s.Config} }
+func (s *OpenedStack) Using(stack *drive.Stack) *OpenedStack { return &OpenedStack{stack, s.Config} }
 
 // Open reads and validates the stack's config, and prompts for any key passphrases.
-func (a *App) Open() (*Opened, error) {
+func (a *App) Open() (*OpenedStack, error) {
 	p, err := a.Project()
 	if err != nil {
 		return nil, err
@@ -47,7 +47,7 @@ func (a *App) Open() (*Opened, error) {
 	if err := a.Unlock(config.Inventory(p.Root).Machines); err != nil {
 		return nil, err
 	}
-	return &Opened{WithHostKeys(s, config), config}, nil
+	return &OpenedStack{WithHostKeys(s, config), config}, nil
 }
 
 // WithHostKeys returns a copy of the stack that uses the current SSH settings from the stack file.
@@ -74,12 +74,12 @@ const secretTimeout = 20 * time.Second
 
 // Engine returns a handle for running Pulumi operations on the stack.
 func (a *App) Engine(p drive.Project) (*drive.Stack, error) {
-	s, err := drive.New(p, a.Stack, asPlanned(stack.ProgramWithState(p.Root, p.StateFile(a.Stack), a.Without), filepath.Base(p.StackFile(a.Stack))), a.Console.Note)
+	s, err := drive.New(p, a.Stack, asPlanned(stack.ProgramWithState(p.Root, p.StateFile(a.Stack), a.ExcludedMachines), filepath.Base(p.StackFile(a.Stack))), a.Console.Note)
 	if err != nil {
 		return nil, err
 	}
-	slow, err := timeout.Parse(a.Slow)
-	return s.With(func(o *drive.Options) { o.Slow = slow }), err
+	slow, err := timeout.Parse(a.TimeoutFactor)
+	return s.With(func(o *drive.Options) { o.TimeoutFactor = slow }), err
 }
 
 // asPlanned wraps program so that it fails if the stack file was edited between the plan and the update. The
@@ -109,8 +109,8 @@ func (a *App) ReadConfig(p drive.Project) (stack.Config, error) {
 		return stack.Config{}, err
 	}
 	config, err := ParseConfig(p, a.Stack, text)
-	if err == nil && len(a.Without) > 0 {
-		config, err = config.Without(source(p, a.Stack), text, a.Without)
+	if err == nil && len(a.ExcludedMachines) > 0 {
+		config, err = config.Without(source(p, a.Stack), text, a.ExcludedMachines)
 	}
 	if err != nil {
 		return config, exit.Usage(fmt.Errorf("%s: %w", file, err))
@@ -147,7 +147,7 @@ func (a *App) Unconfirmed(p drive.Project) (all []remote.Host) {
 		return nil
 	}
 	for _, m := range config.Machines {
-		if h := config.Host(p.Root, m); !m.Container && !slices.Contains(a.Without, m.Name) && !h.KeyKnown() {
+		if h := config.Host(p.Root, m); !m.Container && !slices.Contains(a.ExcludedMachines, m.Name) && !h.KeyKnown() {
 			all = append(all, h)
 		}
 	}
@@ -161,7 +161,7 @@ func source(p drive.Project, name string) stack.Source {
 
 // Review prints the warnings for a stack's config. It fails if a job rejects its flags or if the containers
 // belong to another project.
-func (a *App) Review(ctx context.Context, s *Opened) error {
+func (a *App) Review(ctx context.Context, s *OpenedStack) error {
 	if s.Config.ContainerCount() > 0 {
 		if foreign := (*stack.ForeignError)(nil); errors.As(a.CheckOwner(ctx, s.Config.Name), &foreign) {
 			return exit.Usage(foreign) // ops up reports an unreachable container engine later
@@ -200,6 +200,6 @@ func WithSecrets(ctx context.Context, s *drive.Stack, config stack.Config) (stac
 }
 
 // HasExistingMachines reports whether the stack has machines that weir did not create.
-func (s *Opened) HasExistingMachines() bool {
+func (s *OpenedStack) HasExistingMachines() bool {
 	return s.Config.ContainerCount() < len(s.Config.Machines)
 }

@@ -77,7 +77,7 @@ func (a *App) ConfirmDeclared(k *Consent, c inventory.Cluster, topic, instead st
 		return exit.Usage(hint.Wrap(fmt.Errorf("%s", text), "to make the change manually anyway, add --allow-declared"))
 	}
 	a.Console.Warn(text)
-	answer, err := prompt(a, "Type the topic name to make the change manually anyway:", a.Console.Ask)
+	answer, err := prompt(a, "Type the topic name to make the change manually anyway:", a.Console.Prompt)
 	if err != nil {
 		return err
 	}
@@ -109,11 +109,11 @@ func (a *App) Unlock(machines []inventory.Machine) error {
 
 func (a *App) askPassphrase(file string) error {
 	for range passphraseTries {
-		answer, err := a.Console.AskHidden(fmt.Sprintf("Enter passphrase for %s:", Relative(file)))
+		answer, err := a.Console.PromptHidden(fmt.Sprintf("Enter passphrase for %s:", Relative(file)))
 		if err != nil {
 			return err
 		}
-		if remote.Opens(file, answer) {
+		if remote.PassphraseDecrypts(file, answer) {
 			return os.Setenv(remote.PassphraseVariable, answer)
 		}
 		a.Console.Note("incorrect passphrase")

@@ -126,8 +126,8 @@ func (a *App) BeginDocument(f string) {
 // ExpandCommands rewrites the ops commands mentioned in text so that they can be run as printed and act on the
 // same cluster.
 func (a *App) ExpandCommands(text string) string {
-	if a.Console.Typed == nil {
+	if a.Console.ExpandCommands == nil {
 		return text
 	}
-	return a.Console.Typed(text)
+	return a.Console.ExpandCommands(text)
 }

@@ -48,7 +48,7 @@ func DefaultStack() string {
 	if err != nil { // commands that need a project report the error
 		return cmp.Or(os.Getenv("PULUMI_STACK"), LocalStack)
 	}
-	return cmp.Or(SelectedStack(p), p.Only(), LocalStack)
+	return cmp.Or(SelectedStack(p), p.OnlyStack(), LocalStack)
 }
 
 // SelectedStack returns the stack selected in Pulumi, or "".

@@ -27,7 +27,7 @@ func (a *App) NoteLastUp() {
 		a.Console.Note(run + "; these results may change until it finishes")
 		return
 	}
-	if logs, _, err := a.RunLogs(); err == nil && Unfinished(logs) == "up" && !a.changedSince(logs) {
+	if logs, _, err := a.RunLogs(); err == nil && UnfinishedCommand(logs) == "up" && !a.changedSince(logs) {
 		a.Console.Note("the last update did not finish; to resume it, run `ops up`")
 	}
 }
@@ -46,9 +46,9 @@ func (a *App) changedSince(logs runlog.Dir) bool {
 // stateSaveMargin is an upper bound on the time between a run's last log entry and its final state write.
 const stateSaveMargin = 10 * time.Second
 
-// Unfinished returns the command, "up" or "down", of the last run that changed the stack if that run did not
+// UnfinishedCommand returns the command, "up" or "down", of the last run that changed the stack if that run did not
 // finish, and "" otherwise. Runs that failed before changing anything are ignored.
-func Unfinished(logs runlog.Dir) (command string) {
+func UnfinishedCommand(logs runlog.Dir) (command string) {
 	runs, _ := logs.Runs()
 	for _, r := range runs {
 		command, _, _ := strings.Cut(r.Command, " ")
@@ -139,8 +139,8 @@ func (a *App) LogDone(ctx context.Context, what string) error {
 	return a.LogChange(ctx, what, func() error { return nil })
 }
 
-// Conceal redacts a secret from the command line that is written to the run log.
-func (a *App) Conceal(secret string) {
+// Redact redacts a secret from the command line that is written to the run log.
+func (a *App) Redact(secret string) {
 	if secret == "" {
 		return
 	}
@@ -242,7 +242,7 @@ func (e CheckError) Unwrap() error { return e.Code }
 // WithReceipt runs a change while producing numbered canary records, and reports whether any were lost. spare
 // lists the brokers that are being drained.
 func (a *App) WithReceipt(ctx context.Context, k *inventory.Kafka, admin *cluster.Admin, spare []int32, log *runlog.Log, report func(string), change func(*probe.Probe) error) error {
-	w := &probe.Probe{Admin: admin, Off: k.NoReceipt, Spare: spare, Brokers: k.Brokers, Warn: func(text string) {
+	w := &probe.Probe{Admin: admin, Disabled: k.NoReceipt, ExcludedBrokers: spare, Brokers: k.Brokers, Warn: func(text string) {
 		log.Write(runlog.Entry{Warning: text})
 		a.Console.Warn(text)
 	}}
@@ -260,7 +260,7 @@ func (a *App) WithReceipt(ctx context.Context, k *inventory.Kafka, admin *cluste
 
 // AnnounceReceipt tells the user about the canary records that a change will produce.
 func (a *App) AnnounceReceipt(k *inventory.Kafka) {
-	if !k.NoReceipt && kafka.Assume(k.Version).Features.Has(cluster.Watched) {
+	if !k.NoReceipt && kafka.VersionOrDefault(k.Version).Features.Has(cluster.CanaryFeatures) {
 		a.Console.Note(probe.Describe(len(k.Brokers)))
 	}
 }

@@ -28,7 +28,7 @@ func TestChange_LogsRunWithoutSecrets(t *testing.T) {
 	now := time.Now()
 	clock := func() time.Time { now = now.Add(time.Second); return now } // runs are sorted by start time
 	a := &App{Console: &ui.Console{Out: io.Discard, Err: io.Discard, Now: clock}, Stack: "prod", Args: []string{"config", "set", "broker", "1", "ssl.key.password=pw7"}}
-	a.Conceal("pw7")
+	a.Redact("pw7")
 	for _, made := range []struct {
 		k   Consent
 		err error
@@ -73,7 +73,7 @@ func TestUnfinished_UsesLastRunThatChangedStack(t *testing.T) {
 		if err := log.Close(); err != nil {
 			t.Fatal(err)
 		}
-		if got := Unfinished(logs); got != then.want {
+		if got := UnfinishedCommand(logs); got != then.want {
 			t.Errorf("after %s, %s: got %q, want %q", then.command, then.outcome, got, then.want)
 		}
 	}

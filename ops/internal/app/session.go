@@ -72,7 +72,7 @@ func (a *App) WithSession(ctx context.Context, limit time.Duration, do func(cont
 // withTimeout returns a context that is canceled after limit. The timer stops while the user is being prompted,
 // and restarts from zero afterwards.
 func (a *App) withTimeout(ctx context.Context, limit time.Duration) (bounded context.Context, cancel func()) {
-	late := timeout.Late(ctx, limit)
+	late := timeout.NoResponse(ctx, limit)
 	late.What = "timed out after"
 	bounded, end := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(late.After, func() { end(late) })
@@ -102,7 +102,7 @@ const GuardTimeout = 3 * time.Second
 // Session connects to the cluster. It fails if the brokers' cluster ID differs from the recorded one. The
 // caller must close the session.
 func (a *App) Session(ctx context.Context) (*connection.Session, error) {
-	s, err := a.Unguarded(ctx)
+	s, err := a.UnverifiedSession(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -112,9 +112,9 @@ func (a *App) Session(ctx context.Context) (*connection.Session, error) {
 	return s, nil
 }
 
-// Unguarded is like Session, but does not check the cluster ID. It is for commands that must work while the
+// UnverifiedSession is like Session, but does not check the cluster ID. It is for commands that must work while the
 // brokers are down.
-func (a *App) Unguarded(ctx context.Context) (*connection.Session, error) {
+func (a *App) UnverifiedSession(ctx context.Context) (*connection.Session, error) {
 	cluster, err := a.Cluster(ctx)
 	if err != nil {
 		return nil, err
@@ -131,7 +131,7 @@ func (a *App) Unguarded(ctx context.Context) (*connection.Session, error) {
 func (a *App) Guard(ctx context.Context, s *connection.Session) error {
 	ctx, cancel := timeout.Limit(ctx, GuardTimeout)
 	defer cancel()
-	found, err := s.Guard(ctx)
+	found, err := s.VerifyClusterID(ctx)
 	var wrong *connection.WrongClusterError
 	switch {
 	case errors.As(err, &wrong):
@@ -166,7 +166,7 @@ func (a *App) KeepClusterID(ctx context.Context, cluster inventory.Cluster) erro
 	defer s.Close()
 	ctx, cancel := timeout.Limit(ctx, GuardTimeout)
 	defer cancel()
-	found, err := s.Guard(ctx)
+	found, err := s.VerifyClusterID(ctx)
 	p, projectErr := a.Project()
 	if err != nil || projectErr != nil || found == "" {
 		return nil // the verification step reports any problem

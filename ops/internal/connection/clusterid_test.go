@@ -26,7 +26,7 @@ func sessionWithClusterID(t *testing.T, known, reported string) *Session {
 }
 
 func TestVerifyClusterID_MismatchReportsBothIDs(t *testing.T) {
-	_, err := sessionWithClusterID(t, "knownknownknown", "otherotherother").Guard(t.Context())
+	_, err := sessionWithClusterID(t, "knownknownknown", "otherotherother").VerifyClusterID(t.Context())
 	var wrong *WrongClusterError
 	if !errors.As(err, &wrong) || !strings.Contains(err.Error(), "knownknownknown") || !strings.Contains(err.Error(), "otherotherother") {
 		t.Errorf("got %v, want a refusal with both ids", err)
@@ -35,7 +35,7 @@ func TestVerifyClusterID_MismatchReportsBothIDs(t *testing.T) {
 
 func TestVerifyClusterID_AcceptsMatchingOrUnknownID(t *testing.T) {
 	for name, known := range map[string]string{"matching id": "same", "unknown id": ""} {
-		if id, err := sessionWithClusterID(t, known, "same").Guard(t.Context()); id != "same" || err != nil {
+		if id, err := sessionWithClusterID(t, known, "same").VerifyClusterID(t.Context()); id != "same" || err != nil {
 			t.Errorf("%s: got %q, %v", name, id, err)
 		}
 	}

@@ -29,7 +29,7 @@ func (s *Session) DialContext(ctx context.Context, network, address string) (net
 }
 
 // dialerFor returns the dialer for host. Dialers are cached because they remember which route worked.
-func (s *Session) dialerFor(host string) *remote.Reach {
+func (s *Session) dialerFor(host string) *remote.FallbackDialer {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.dialers[host] == nil {

@@ -48,7 +48,7 @@ func (s *Session) config(factor float64) *sarama.Config {
 	c.Admin.Retry.Max = 1
 	c.Metadata.Retry.Max = 1
 	c.Metadata.Retry.Backoff = 100 * time.Millisecond
-	c.Metadata.Timeout = timeout.Of(ctx, 2*kafkaTimeout)
+	c.Metadata.Timeout = timeout.Scaled(ctx, 2*kafkaTimeout)
 	c.Producer.RequiredAcks = sarama.WaitForAll
 	c.Producer.Return.Successes = true
 	c.Producer.Return.Errors = true
@@ -227,7 +227,7 @@ func (s *Session) tlsConfig() *tls.Config {
 		RootCAs: roots, MinVersion: tls.VersionTLS12, ClientSessionCache: tls.NewLRUClientSessionCache(0),
 		GetClientCertificate: func(info *tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			id, err := operator.Identity(info.Context())
-			return &id.Own, err
+			return &id.Certificate, err
 		},
 	}
 }

@@ -20,13 +20,13 @@ const (
 	loginConcurrency = 8
 )
 
-// Refusal identifies a broker that rejected the password of a user it should know.
-type Refusal struct{ Machine, User string }
+// PasswordRejection identifies a broker that rejected the password of a user it should know.
+type PasswordRejection struct{ Machine, User string }
 
 // TryPasswords authenticates to each broker of a secured cluster as each user whose password is known. It
 // returns the rejected attempts and the number of users tried. A broker can lose credentials that other brokers
 // still have; see [cluster.Admin.RevokePassword].
-func (s *Session) TryPasswords(ctx context.Context) (refused []Refusal, tried int, err error) {
+func (s *Session) TryPasswords(ctx context.Context) (refused []PasswordRejection, tried int, err error) {
 	k := s.Cluster.Kafka
 	if s.opts.Logins == nil || len(s.Cluster.BootstrapPasswords()) == 0 {
 		return nil, 0, nil
@@ -37,7 +37,7 @@ func (s *Session) TryPasswords(ctx context.Context) (refused []Refusal, tried in
 	}
 	names := slices.Sorted(maps.Keys(known))
 	names = names[:min(len(names), maxLogins)]
-	found := parallel.Map(s.Cluster.Machines, func(m inventory.Machine) (refused []Refusal) {
+	found := parallel.Map(s.Cluster.Machines, func(m inventory.Machine) (refused []PasswordRejection) {
 		if _, is := k.Brokers[m.Name]; !is {
 			return nil
 		}
@@ -50,7 +50,7 @@ func (s *Session) TryPasswords(ctx context.Context) (refused []Refusal, tried in
 			})
 			for i, err := range errs {
 				if errors.Is(err, broker.ErrWrongPassword) {
-					refused = append(refused, Refusal{m.Name, batch[i]})
+					refused = append(refused, PasswordRejection{m.Name, batch[i]})
 				}
 			}
 		}

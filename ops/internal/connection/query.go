@@ -155,7 +155,7 @@ func (s *Session) Admin(ctx context.Context) (*cluster.Admin, error) {
 		return b.GetMetadata(sarama.NewMetadataRequest(s.Config().Version, nil))
 	})
 	if len(responses) == 0 {
-		return nil, &cluster.UnreachableError{Asked: s.Cluster.Bootstrap(), Err: errors.Join(slices.Collect(maps.Values(failed))...)}
+		return nil, &cluster.UnreachableError{Addresses: s.Cluster.Bootstrap(), Err: errors.Join(slices.Collect(maps.Values(failed))...)}
 	}
 	var alive []string
 	for _, id := range slices.Sorted(maps.Keys(responses)) {

@@ -33,7 +33,7 @@ func (s *Session) Registry() *registry.Registry {
 	if k == nil || z == nil {
 		return nil
 	}
-	if kafka.Assume(k.Version).Features.Has(kafka.AdminProtocol) {
+	if kafka.VersionOrDefault(k.Version).Features.Has(kafka.AdminProtocol) {
 		return nil
 	}
 	return &registry.Registry{ZooKeeper: s.Cluster.ZooKeeperConnect(), Chroot: k.Chroot, Dialer: s, Tool: registry.ToolOn(s.brokerMachines()...)}
@@ -57,7 +57,7 @@ func (s *Session) BrokerDisks() map[string]storage.Disk {
 		return all
 	}
 	for _, m := range s.brokerMachines() {
-		all[m.Machine()] = storage.Disk{Machine: m, Dir: k.DataDir, More: k.MoreDataDirs, Config: k.ConfigFile}
+		all[m.Machine()] = storage.Disk{Machine: m, Dir: k.DataDir, ExtraDirs: k.MoreDataDirs, Config: k.ConfigFile}
 	}
 	return all
 }
@@ -77,7 +77,7 @@ func (s *Session) Controllers(admin *cluster.Admin) (c rolling.Controllers, ok b
 			c.Disks[m.Name] = storage.Disk{Machine: sessionMachine{s, m.Name}, Dir: k.Controllers.DataDir, Config: k.Controllers.ConfigFile}
 		}
 	}
-	c.Admin = admin.OfControllers(addresses)
+	c.Admin = admin.ForControllers(addresses)
 	return c, true
 }
 

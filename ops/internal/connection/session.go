@@ -79,7 +79,7 @@ type Session struct {
 
 	mu       sync.Mutex
 	attempts map[string]*attempt
-	dialers  map[string]*remote.Reach // keyed by host
+	dialers  map[string]*remote.FallbackDialer // keyed by host
 	clients  clients
 	ensemble singleflight.Group // deduplicates ZooKeeper queries for old brokers
 }
@@ -103,7 +103,7 @@ func Open(ctx context.Context, c inventory.Cluster, opts Options) (*Session, err
 			return nil, err
 		}
 	}
-	s := &Session{Cluster: c, opts: opts, attempts: map[string]*attempt{}, dialers: map[string]*remote.Reach{}}
+	s := &Session{Cluster: c, opts: opts, attempts: map[string]*attempt{}, dialers: map[string]*remote.FallbackDialer{}}
 	s.login = s.operatorLogin()
 	s.tls = s.tlsConfig()
 	s.ctx, s.cancel = context.WithCancel(context.WithoutCancel(ctx))
@@ -111,10 +111,10 @@ func Open(ctx context.Context, c inventory.Cluster, opts Options) (*Session, err
 	case opts.OnlySSH, opts.Via != "":
 		s.opts.Direct = noDirect{}
 	case opts.Direct == nil:
-		s.opts.Direct = remote.Direct(remote.Present(&net.Dialer{}, s.containerStates.lookupFunc(c, opts.Container)), nil, hosts(c)...)
+		s.opts.Direct = remote.Direct(remote.WithContainerCheck(&net.Dialer{}, s.containerStates.lookupFunc(c, opts.Container)), nil, hosts(c)...)
 	}
 	if s.opts.Connect == nil {
-		s.pool = NewPool(opts.Log, remote.WithDialer(remote.Present(&net.Dialer{}, s.containerStates.lookupFunc(c, opts.Container))))
+		s.pool = NewPool(opts.Log, remote.WithDialer(remote.WithContainerCheck(&net.Dialer{}, s.containerStates.lookupFunc(c, opts.Container))))
 		s.opts.Connect = func(ctx context.Context, h remote.Host) (Connection, error) {
 			return s.pool.Get(ctx, h)
 		}
@@ -256,10 +256,10 @@ func (e *WrongClusterError) Error() string {
 	return fmt.Sprintf("the brokers at the addresses of cluster %s belong to a different cluster: expected cluster id %[3]s, got %[2]s", e.Cluster, e.Found, e.Want)
 }
 
-// Guard fetches and returns the cluster ID. If it differs from the ID in the inventory, the error is
+// VerifyClusterID fetches and returns the cluster ID. If it differs from the ID in the inventory, the error is
 // a *WrongClusterError. The ID is empty if no Kafka is declared or the brokers predate 0.10.1, which introduced
 // cluster IDs.
-func (s *Session) Guard(ctx context.Context) (id string, err error) {
+func (s *Session) VerifyClusterID(ctx context.Context) (id string, err error) {
 	if s.Cluster.Kafka == nil {
 		return "", nil
 	}

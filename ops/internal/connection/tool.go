@@ -49,7 +49,7 @@ func bootstrapFlags(c inventory.Cluster, name string) []string {
 }
 
 func brokerClients(c inventory.Cluster) bool {
-	return kafka.Assume(c.Kafka.Version).Features.Has(kafka.BrokerClients)
+	return kafka.VersionOrDefault(c.Kafka.Version).Features.Has(kafka.BrokerClients)
 }
 
 // ProducerTool returns the command line for Kafka's console producer, configured to send each line

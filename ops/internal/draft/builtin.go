@@ -83,7 +83,7 @@ func chooseSubnet(a *app.App, p drive.Project, name string, d *Draft) error {
 	}
 	r.Declared = declaredSubnets(p, name)
 	if !exists(p.StackDir(name)) {
-		r.Own = nil // any existing container networks belong to other stacks
+		r.InterfaceAddrs = nil // any existing container networks belong to other stacks
 	}
 	first := d.subnet()
 	if d.Subnet, err = r.Free(first); err == nil && d.Subnet != first {
@@ -168,7 +168,7 @@ func IsGenerated(p drive.Project, name string) bool {
 	return err == nil && slices.ContainsFunc(subnet.Choices(d.subnet()), func(subnet netip.Prefix) bool {
 		d.Subnet = subnet
 		return slices.ContainsFunc([]bool{false, true}, func(closed bool) bool {
-			d.Closed = closed
+			d.LocalWebPage = closed
 			generated, err1 := d.YAML(name)
 			was, err2 := app.ParseConfig(p, name, generated)
 			if err2 == nil && existing.Kafka != nil {

@@ -34,8 +34,8 @@ type Draft struct {
 	// Demo adds a topic, a producer and a calculator. Container stacks and the article's cluster always include
 	// them.
 	Demo bool
-	// Closed keeps the calculator's web page local to its machine, as the first release did.
-	Closed bool
+	// LocalWebPage keeps the calculator's web page local to its machine, as the first release did.
+	LocalWebPage bool
 
 	// Adopted is an existing cluster to adopt, and Recovered is a weir cluster whose stack file was lost. Both
 	// are nil for a new cluster.
@@ -92,7 +92,7 @@ func (d Draft) YAML(name string) ([]byte, error) {
 	err = draftTemplate.Execute(&b, map[string]any{
 		"Stack": name, "Name": d.name(name), "Machines": machines, "SSH": d.SSH, "Own": d.Containers == 0, "There": existing, "Sections": sections,
 		"Article": d.Article, "KRaft": d.KRaft, "Presets": d.presets(existing), "Controllers": controllers, "Demo": !existing && (d.Demo || d.Article || d.Containers > 0), "Subnet": subnetKey(subnet),
-		"Page": d.Containers > 0 && !d.Closed, "First": machines[0].Name, "Second": machines[min(1, len(machines)-1)].Name, "Third": machines[min(2, len(machines)-1)].Name,
+		"Page": d.Containers > 0 && !d.LocalWebPage, "First": machines[0].Name, "Second": machines[min(1, len(machines)-1)].Name, "Third": machines[min(2, len(machines)-1)].Name,
 	})
 	return b.Bytes(), err
 }
@@ -255,9 +255,9 @@ func scalar(text string) (string, error) {
 	return strings.TrimSpace(string(out)), err
 }
 
-// Found replaces the draft's machines with those of a recovered cluster, keeping the SSH settings that were
+// SetRecovered replaces the draft's machines with those of a recovered cluster, keeping the SSH settings that were
 // used to reach them.
-func (d *Draft) Found(found stack.Recovered) {
+func (d *Draft) SetRecovered(found stack.Recovered) {
 	reached := d.Machines
 	d.Machines, d.Recovered = nil, &found.Config
 	for _, m := range found.Config.Machines {

@@ -17,19 +17,19 @@ import (
 	"weir/provision/timeout"
 )
 
-// Offer is a host key that a machine presented and that the user has not confirmed yet.
-type Offer struct {
+// OfferedKey is a host key that a machine presented and that the user has not confirmed yet.
+type OfferedKey struct {
 	Name, Address string
 	key           ssh.PublicKey
 }
 
 // Line returns the key in the format used in stack files.
-func (o Offer) Line() string { return strings.TrimSpace(string(ssh.MarshalAuthorizedKey(o.key))) }
+func (o OfferedKey) Line() string { return strings.TrimSpace(string(ssh.MarshalAuthorizedKey(o.key))) }
 
 // Fingerprint returns the key's fingerprint, as printed by ssh-keygen -l.
-func (o Offer) Fingerprint() string { return ssh.FingerprintSHA256(o.key) }
+func (o OfferedKey) Fingerprint() string { return ssh.FingerprintSHA256(o.key) }
 
-func (o Offer) String() string {
+func (o OfferedKey) String() string {
 	return fmt.Sprintf("%s (%s)  %s %s", o.Name, o.Address, o.key.Type(), o.Fingerprint())
 }
 
@@ -37,7 +37,7 @@ func (o Offer) String() string {
 const FingerprintCommand = "ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub"
 
 // ConfirmKeys shows the offered host keys and prompts the user to confirm them.
-func ConfirmKeys(console *ui.Console, offers []Offer) (bool, error) {
+func ConfirmKeys(console *ui.Console, offers []OfferedKey) (bool, error) {
 	for _, o := range offers {
 		fmt.Fprintln(console.Err, o)
 	}
@@ -51,10 +51,10 @@ const scanTimeout = 10 * time.Second
 var errSeen = errors.New("host key received")
 
 // ScanKey fetches a machine's host key. A port of 0 means the default SSH port.
-func ScanKey(ctx context.Context, name, host string, port int) (Offer, error) {
+func ScanKey(ctx context.Context, name, host string, port int) (OfferedKey, error) {
 	ctx, cancel := timeout.Limit(ctx, scanTimeout)
 	defer cancel()
-	offer, address := Offer{Name: name, Address: host}, net.JoinHostPort(host, strconv.Itoa(cmp.Or(port, remote.DefaultPort)))
+	offer, address := OfferedKey{Name: name, Address: host}, net.JoinHostPort(host, strconv.Itoa(cmp.Or(port, remote.DefaultPort)))
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return offer, err

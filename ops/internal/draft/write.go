@@ -24,9 +24,9 @@ func exists(path string) bool {
 	return err == nil || !errors.Is(err, fs.ErrNotExist)
 }
 
-// Besides returns the lines of a stack file other than weir:cluster, such as secrets, and reports whether the
+// WithoutCluster returns the lines of a stack file other than weir:cluster, such as secrets, and reports whether the
 // file declares a cluster.
-func Besides(file string) (lines []byte, declared bool, err error) {
+func WithoutCluster(file string) (lines []byte, declared bool, err error) {
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, false, nil
@@ -75,7 +75,7 @@ func Write(a *app.App, p drive.Project, name string, d Draft, force bool) error 
 		return err
 	}
 	file := p.StackFile(name)
-	others, declared, err := Besides(file)
+	others, declared, err := WithoutCluster(file)
 	if err != nil {
 		return err
 	}

@@ -99,12 +99,12 @@ func (p Project) backend() string { return p.settings().Backend.URL }
 func (p Project) localStateDir() string { return filepath.Join(p.Root, workDir, "state") }
 func (p Project) mirrorDir() string     { return filepath.Join(p.Root, workDir, "mirror") }
 
-// placeAt returns the stack's state storage in the given backend.
-func (p Project) placeAt(backend, stack string, notify func(string)) statestore.Store {
+// storeAt returns the stack's state storage in the given backend.
+func (p Project) storeAt(backend, stack string, notify func(string)) statestore.Store {
 	dir := p.dirAt(backend)
 	return statestore.At(statestore.Stack{
-		Name: stack, Project: p.name(), URL: backend, Dir: cmp.Or(dir, p.mirrorDir()), Copied: dir == "", Shared: dir != "" && dir != p.localStateDir(),
-		CLI: p.cli(backend, notify), Runs: p.Runs(stack), Say: notify,
+		Name: stack, Project: p.name(), URL: backend, Dir: cmp.Or(dir, p.mirrorDir()), Remote: dir == "", Shared: dir != "" && dir != p.localStateDir(),
+		CLI: p.cli(backend, notify), Runs: p.Runs(stack), Notify: notify,
 	})
 }
 
@@ -157,7 +157,7 @@ func (p Project) variables(backend string) []Variable {
 // cli returns a Pulumi CLI for the backend. Its environment disables update checks and plugin downloads, and
 // keeps it from writing to the user's home directory.
 func (p Project) cli(backend string, notify func(string)) *cli.CLI {
-	c := &cli.CLI{Dir: p.Root, Bin: p.BinDir(), Grace: interruptGrace, Say: notify, Variables: p.variables(backend)}
+	c := &cli.CLI{Dir: p.Root, Bin: p.BinDir(), Grace: interruptGrace, Notify: notify, Variables: p.variables(backend)}
 	if strings.HasPrefix(backend, "http") {
 		c = c.With(loginVariables()...)
 	}

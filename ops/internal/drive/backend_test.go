@@ -213,17 +213,17 @@ func TestEnvironment_AppliesUnlessProjectOverrides(t *testing.T) {
 func TestUnlock_RemovesLockFromAnotherHost(t *testing.T) {
 	p := newProject(t)
 	s, _ := newStack(t, p, declare)
-	if held, err := s.Place.Holder(t.Context()); held != nil || err != nil {
+	if held, err := s.Store.Holder(t.Context()); held != nil || err != nil {
 		t.Errorf("nobody has the stack: got %v, %v", held, err)
 	}
 	write(t, filepath.Join(p.Root, ".weir/state/.pulumi/locks/organization/weir/demo/it.json"), `{"pid":7,"username":"ci","hostname":"runner-7","timestamp":"2026-01-02T03:04:05Z"}`)
 	if _, err := s.Up(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "process 7 of user ci on runner-7") || !strings.Contains(err.Error(), "ops state unlock --stack demo") {
 		t.Errorf("got %v, want who has the stack, and what ends a dead lock", err)
 	}
-	if held, err := s.Place.Holder(t.Context()); held == nil || held.Lives || err != nil {
+	if held, err := s.Store.Holder(t.Context()); held == nil || held.HolderAlive || err != nil {
 		t.Errorf("got %v, %v, want a run that may be dead", held, err)
 	}
-	if err := s.Place.Unlock(t.Context()); err != nil {
+	if err := s.Store.Unlock(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := s.Up(t.Context(), nil); err != nil {

@@ -20,7 +20,7 @@ func userCLI(t *testing.T, p drive.Project) *cli.CLI {
 	t.Helper()
 	t.Setenv("PATH", strings.TrimSuffix(child.Program(t, "pulumi"), "/pulumi")+":"+os.Getenv("PATH"))
 	return &cli.CLI{
-		Dir: p.Root, Grace: time.Minute, Say: func(string) {},
+		Dir: p.Root, Grace: time.Minute, Notify: func(string) {},
 		Variables: append(p.Shared("demo"), drive.Variable{Name: "PULUMI_HOME", Value: t.TempDir()}, drive.Variable{Name: "PULUMI_SKIP_UPDATE_CHECK", Value: "true"}),
 	}
 }

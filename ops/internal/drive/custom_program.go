@@ -12,24 +12,24 @@ import (
 	"weir/provision/phrase"
 )
 
-// OthersError indicates that the stack has resources or outputs from a custom Pulumi program, which ops would
+// CustomProgramError indicates that the stack has resources or outputs from a custom Pulumi program, which ops would
 // remove.
-type OthersError struct {
+type CustomProgramError struct {
 	Stack string
 	// Declared lists those resources and outputs, such as "User shop" and "output team".
 	Declared []string
 }
 
-func (e *OthersError) Error() string {
-	return fmt.Sprintf("no changes were made: stack %s contains items from another Pulumi program that ops would remove (%s); run eval \"$(`ops env --stack %[1]s`)\" and manage this stack with pulumi preview, up and destroy", e.Stack, phrase.Few(e.Declared, maxListedOthers))
+func (e *CustomProgramError) Error() string {
+	return fmt.Sprintf("no changes were made: stack %s contains items from another Pulumi program that ops would remove (%s); run eval \"$(`ops env --stack %[1]s`)\" and manage this stack with pulumi preview, up and destroy", e.Stack, phrase.JoinTruncated(e.Declared, maxListedOthers))
 }
 
 // maxListedOthers limits how many resources and outputs the error message lists.
 const maxListedOthers = 5
 
-// Others returns an OthersError if the stack's state has resources or outputs that were not declared by weir's
+// CheckCustomProgram returns an CustomProgramError if the stack's state has resources or outputs that were not declared by weir's
 // program.
-func (s *Stack) Others() error {
+func (s *Stack) CheckCustomProgram() error {
 	var others []string
 	for _, r := range s.State().Resources {
 		switch {
@@ -49,7 +49,7 @@ func (s *Stack) Others() error {
 	if others == nil {
 		return nil
 	}
-	return &OthersError{s.Name, others}
+	return &CustomProgramError{s.Name, others}
 }
 
 // ours reports whether weir's program declared the resource. Go programs record a stack trace for each

@@ -94,8 +94,8 @@ func TestOthers_DetectsCustomProgramResources(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			write(t, stateFile(p), c.state)
 			s, _ := newStack(t, p, declare)
-			err := s.Others()
-			others, refused := errors.AsType[*drive.OthersError](err)
+			err := s.CheckCustomProgram()
+			others, refused := errors.AsType[*drive.CustomProgramError](err)
 			if !refused {
 				if err != nil || c.want != nil {
 					t.Errorf("got %v, want %q", err, c.want)
@@ -109,7 +109,7 @@ func TestOthers_DetectsCustomProgramResources(t *testing.T) {
 			_, preview := s.Plan(t.Context(), nil)
 			_, down := s.Destroy(t.Context(), nil)
 			for what, err := range map[string]error{"up": up, "preview": preview, "down": down} {
-				if _, refused := errors.AsType[*drive.OthersError](err); !refused {
+				if _, refused := errors.AsType[*drive.CustomProgramError](err); !refused {
 					t.Errorf("%s: got %v", what, err)
 				}
 			}
@@ -121,7 +121,7 @@ func TestOthers_DetectsYAMLProgramResources(t *testing.T) {
 	p := projectWithoutEngine(t, "yaml")
 	write(t, stateFile(p), `{"checkpoint": {"latest": {"resources": [{"type": "weir:index:Topic", "urn": "urn:pulumi:demo::weir::weir:index:Topic::orders"}]}}}`)
 	s, _ := newStack(t, p, declare)
-	if err := s.Others(); err == nil || !strings.Contains(err.Error(), "Topic orders") {
+	if err := s.CheckCustomProgram(); err == nil || !strings.Contains(err.Error(), "Topic orders") {
 		t.Errorf("got %v, want that the topic is of another program", err)
 	}
 }

@@ -316,7 +316,7 @@ func TestPlan_ReadOnlyDoesNotWaitForLock(t *testing.T) {
 	if _, err := s.Plan(t.Context(), nil); err == nil {
 		t.Error("the plan of an up did not wait")
 	}
-	s.Onlooking = true
+	s.ReadOnly = true
 	if _, err := s.Plan(t.Context(), nil); err != nil {
 		t.Error(err)
 	}
@@ -387,7 +387,7 @@ func TestUp_RetriesPendingCreations(t *testing.T) {
 	pending := fmt.Sprintf(`"pending_operations": [{"type": "creating", "resource": {"urn": %q, "custom": false, "type": "pulumi:pulumi:Stack"}}], "resources"`, urn)
 	broken := strings.Replace(string(text), `"resources"`, pending, 1)
 	write(t, stateFile(p), broken)
-	s.Rest = drive.ThisUp
+	s.FollowUp = drive.ThisUp
 	if _, err := s.Up(t.Context(), nil); err != nil {
 		t.Fatal(err)
 	}

@@ -44,7 +44,7 @@ func (s *Stack) Move(ctx context.Context, to string) error {
 	}
 	var left []statestore.Store
 	for _, one := range together {
-		release, err := one.Place.Lock(ctx)
+		release, err := one.Store.Lock(ctx)
 		if err != nil {
 			return err
 		}
@@ -55,10 +55,10 @@ func (s *Stack) Move(ctx context.Context, to string) error {
 		if _, err := one.ensureSalt(ctx, false); err != nil {
 			return err
 		}
-		if err := statestore.Copy(ctx, one.Place, s.Project.placeAt(to, one.Name, s.notify)); err != nil {
+		if err := statestore.Copy(ctx, one.Store, s.Project.storeAt(to, one.Name, s.notify)); err != nil {
 			return err
 		}
-		left = append(left, one.Place)
+		left = append(left, one.Store)
 		if one != s {
 			s.notify(fmt.Sprintf("also moving the state of stack %s, because %s sets one backend for all stacks", one.Name, projectFile))
 		}
@@ -77,7 +77,7 @@ func (s *Stack) Move(ctx context.Context, to string) error {
 // checkNotMoved returns an error if the state was moved but Pulumi.yaml does not name the new backend, for
 // example on an older branch. Otherwise, ops up would start from an empty state.
 func (s *Stack) checkNotMoved() error {
-	file := s.Place.StateFile()
+	file := s.Store.StateFile()
 	if _, err := os.Stat(file + statestore.MovedSuffix); err != nil || s.Exists() {
 		return nil
 	}
@@ -89,7 +89,7 @@ func (s *Stack) checkNotMoved() error {
 // start from an empty state.
 func (s *Stack) checkNotCompressed() error {
 	for suffix, unpack := range map[string]string{".gz": "gunzip", ".zst": "unzstd --rm"} {
-		file := s.Place.StateFile() + suffix
+		file := s.Store.StateFile() + suffix
 		if _, err := os.Stat(file); err == nil && !s.Exists() {
 			return fmt.Errorf("the state of stack %s is compressed, which is not supported; unset PULUMI_DIY_BACKEND_GZIP and PULUMI_DIY_BACKEND_ZSTD, then run %s %s", s.Name, unpack, remote.Quote(file))
 		}
@@ -103,7 +103,7 @@ func (s *Stack) stacksToMove(ctx context.Context, to string) ([]*Stack, error) {
 	if shared == "" || shared == to {
 		return all, nil
 	}
-	names, err := s.Project.placeAt(shared, s.Name, s.notify).Stacks(ctx)
+	names, err := s.Project.storeAt(shared, s.Name, s.notify).Stacks(ctx)
 	if err != nil {
 		return nil, err
 	}

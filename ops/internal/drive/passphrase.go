@@ -81,7 +81,7 @@ func (s *Stack) decrypts(salt string) bool {
 	if salt == "" {
 		return true
 	}
-	_, err := s.keys().Of(salt)
+	_, err := s.keys().ManagerFor(salt)
 	return err == nil
 }
 

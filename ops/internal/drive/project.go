@@ -132,9 +132,9 @@ func (p Project) Stacks() (names []string) {
 	return names
 }
 
-// Only returns the name of the project's only stack. It returns "" unless exactly one stack has a file or a
+// OnlyStack returns the name of the project's only stack. It returns "" unless exactly one stack has a file or a
 // state.
-func (p Project) Only() string {
+func (p Project) OnlyStack() string {
 	if names := p.Known(); len(names) == 1 && CheckName(names[0]) == nil {
 		return names[0]
 	}
@@ -165,7 +165,7 @@ func (p Project) home() string { return filepath.Join(p.Root, workDir, "pulumi")
 
 // StateFile returns the path of a stack's state, or of its local copy. See [Project.BackendURL].
 func (p Project) StateFile(stack string) string {
-	return p.placeAt(p.BackendURL(stack), stack, nil).StateFile()
+	return p.storeAt(p.BackendURL(stack), stack, nil).StateFile()
 }
 
 // State returns a stack's state. Read errors are ignored, because the engine reports them.

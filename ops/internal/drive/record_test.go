@@ -56,7 +56,7 @@ func TestEngineError_ReportsProgressWhenInterrupted(t *testing.T) {
 		{info(false), "a server may be down until the next run"},
 	} {
 		r.add(c.event)
-		if got := (&EngineError{Stack: "demo", Verb: "up", Interrupted: true, Begun: r.begun, Stepped: r.stepped}).Error(); !strings.Contains(got, c.want) {
+		if got := (&EngineError{Stack: "demo", Verb: "up", Interrupted: true, ChangeStarted: r.begun, Stepped: r.stepped}).Error(); !strings.Contains(got, c.want) {
 			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}

@@ -32,7 +32,7 @@ func (s *Stack) updates(ctx context.Context) (updates []revert.Update, err error
 	if !s.Exists() {
 		return nil, nil
 	}
-	history, err := s.Place.History(ctx, maxHistory)
+	history, err := s.Store.History(ctx, maxHistory)
 	if err != nil {
 		return nil, err
 	}

@@ -54,7 +54,7 @@ var ErrOutdated = errors.New("another run changed the stack after the plan was c
 
 // forUp returns a copy of the stack with the options for Up and Plan.
 func (s *Stack) forUp() *Stack {
-	return s.keepingData().With(func(o *Options) { o.PassOver, o.MovesLater = true, true })
+	return s.keepingData().With(func(o *Options) { o.SkipUnreachable, o.DeferReassignment = true, true })
 }
 
 // Plan previews the changes that Up would make. It returns an error for any machine that Up would refuse to
@@ -80,7 +80,7 @@ const interruptGrace = 90 * time.Second
 
 // run executes an operation.
 func (s *Stack) run(ctx context.Context, op operation, watch Observer) (Changes, error) {
-	if err := s.Others(); err != nil && op.kind != apitype.RefreshUpdate {
+	if err := s.CheckCustomProgram(); err != nil && op.kind != apitype.RefreshUpdate {
 		return nil, err
 	}
 	defer s.tidyFile()
@@ -94,7 +94,7 @@ func (s *Stack) run(ctx context.Context, op operation, watch Observer) (Changes,
 		*s.planned = s.state()
 	}
 	rec := &record{changes: Changes{}}
-	err = s.Place.WhenFree(ctx, func() error {
+	err = s.Store.WhenFree(ctx, func() error {
 		if err := s.outdated(ctx, op); err != nil {
 			return err
 		}
@@ -109,7 +109,7 @@ func (s *Stack) run(ctx context.Context, op operation, watch Observer) (Changes,
 		return nil, err
 	}
 	if !op.dry {
-		if saveErr := s.Place.Saved(context.WithoutCancel(ctx)); saveErr != nil {
+		if saveErr := s.Store.Saved(context.WithoutCancel(ctx)); saveErr != nil {
 			s.notify(saveErr.Error())
 		}
 	}
@@ -124,7 +124,7 @@ func (s *Stack) outdated(ctx context.Context, op operation) error {
 	if op != upOperation {
 		return nil
 	}
-	if err := s.Place.Fetch(ctx); err != nil {
+	if err := s.Store.Fetch(ctx); err != nil {
 		return err
 	}
 	if was := *s.planned; was != nil && !bytes.Equal(was, s.state()) {
@@ -178,7 +178,7 @@ func isolateEnvironment(set Variable) (restore func()) {
 func (s *Stack) engine(salt string) engine.Stack {
 	p := s.Project
 	return engine.Stack{
-		Name: s.Name, Project: p.file(), File: p.StackFile(s.Name), State: s.Place.StateFile(), History: s.Place.HistoryDir(), Backups: s.Place.BackupDir(),
+		Name: s.Name, Project: p.file(), File: p.StackFile(s.Name), State: s.Store.StateFile(), History: s.Store.HistoryDir(), Backups: s.Store.BackupDir(),
 		Keys: s.keys(), Salt: salt, Program: s.program, Grace: interruptGrace,
 	}
 }
@@ -191,14 +191,14 @@ type EngineError struct {
 	Messages []string
 	// Interrupted is true if the user stopped the run, and Begun if it had started to change a resource.
 	// Stepped is true if it had also completed a step, or may have stopped a server.
-	Interrupted, Begun, Stepped bool
+	Interrupted, ChangeStarted, Stepped bool
 	// Killed is true if the engine was killed by something other than ops.
 	Killed bool
 	Err    error
 }
 
 func (e *EngineError) Error() string {
-	if e.Interrupted && !e.Begun {
+	if e.Interrupted && !e.ChangeStarted {
 		return (&statestore.InterruptedError{Stack: e.Stack}).Error()
 	}
 	if e.Interrupted && !e.Stepped {
@@ -214,7 +214,7 @@ func (e *EngineError) Unwrap() error { return e.Err }
 
 func (s *Stack) failure(ctx context.Context, op operation, rec *record, err error) error {
 	e := &EngineError{
-		Stack: s.Name, Verb: op.verb, Messages: rec.errors, Interrupted: ctx.Err() != nil, Begun: rec.begun && !op.dry, Stepped: rec.stepped || op == downOperation,
+		Stack: s.Name, Verb: op.verb, Messages: rec.errors, Interrupted: ctx.Err() != nil, ChangeStarted: rec.begun && !op.dry, Stepped: rec.stepped || op == downOperation,
 		Killed: errors.Is(err, cli.ErrKilled), Err: err,
 	}
 	var sealed *DecryptError
@@ -226,8 +226,8 @@ func (s *Stack) failure(ctx context.Context, op operation, rec *record, err erro
 		e.Messages = []string{sealed.Error() + "; " + sealed.Fix()}
 	case len(rec.errors) > 0:
 		e.Messages = sortMessages(e.Messages)
-	case byCLI && cliErr.Said != "":
-		e.Messages = []string{cause(cliErr.Said)}
+	case byCLI && cliErr.Stderr != "":
+		e.Messages = []string{cause(cliErr.Stderr)}
 	default:
 		e.Messages = []string{cause(err.Error())}
 	}

@@ -100,13 +100,13 @@ func TestSharedStateInS3_Soak(t *testing.T) {
 	if _, err := s.Up(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "process 7 of user anna on runner-7") || !strings.Contains(err.Error(), "ops state unlock") {
 		t.Errorf("got %v, want who has the stack", err)
 	}
-	if held, err := s.Place.Holder(t.Context()); err != nil || held == nil || held.Lives {
+	if held, err := s.Store.Holder(t.Context()); err != nil || held == nil || held.HolderAlive {
 		t.Errorf("Holder() = %v, %v", held, err)
 	}
-	if err := s.Place.Unlock(t.Context()); err != nil {
+	if err := s.Store.Unlock(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if held, err := s.Place.Holder(t.Context()); err != nil || held != nil {
+	if held, err := s.Store.Holder(t.Context()); err != nil || held != nil {
 		t.Errorf("after Unlock, Holder() = %v, %v", held, err)
 	}
 	dead := exec.Command("true")

@@ -69,7 +69,7 @@ func (s *Stack) copyWithSecret(ctx context.Context, salt, key, value string) ([]
 
 // encryptInto encrypts a value and stores it in a stack file.
 func (s *Stack) encryptInto(ctx context.Context, file, salt, key, value string) error {
-	k, err := s.keys().Of(salt)
+	k, err := s.keys().ManagerFor(salt)
 	if err != nil {
 		return err
 	}
@@ -98,7 +98,7 @@ func (s *Stack) Secrets(ctx context.Context) (map[string]string, error) {
 	if err != nil || !file.Config.HasSecureValue() {
 		return nil, err
 	}
-	key, err := s.keys().Of(file.EncryptionSalt)
+	key, err := s.keys().ManagerFor(file.EncryptionSalt)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("cannot decrypt the secrets of stack %s: %s does not exist; copy it from the host where the secrets were set", s.Name, s.Project.PassphraseFile())
 	}
@@ -194,12 +194,12 @@ func (s *Stack) ResetSecrets(ctx context.Context) (names, kept []string, err err
 	}
 	suffix := time.Now().UTC().Format(".20060102T150405.sealed") // timestamped, so that earlier backups are kept
 	if !s.decrypts(s.stateSalt()) {
-		if s.Place.OnlyCLI() {
+		if s.Store.OnlyCLI() {
 			return nil, nil, hint.Wrap(fmt.Errorf("the state of stack %s in %s cannot be read without the passphrase", s.Name, s.Project.BackendURL(s.Name)),
 				"copy .weir/passphrase from a teammate or a backup; if it is lost, save the state with pulumi stack "+
 					"export, remove it with pulumi stack rm --force --preserve-config, and run this command again")
 		}
-		saved := s.Place.StateFile()
+		saved := s.Store.StateFile()
 		if err := os.Rename(saved, saved+suffix); err != nil {
 			return nil, nil, err
 		}
@@ -218,7 +218,7 @@ func (s *Stack) ResetSecrets(ctx context.Context) (names, kept []string, err err
 // With the salt, a teammate's clone that has no passphrase is rejected instead of being mistaken for a new
 // cluster. It returns "" for a remote backend, whose state may already have a salt.
 func (p Project) Salt(ctx context.Context, stack string) (string, error) {
-	if p.placeAt(p.BackendURL(stack), stack, nil).OnlyCLI() {
+	if p.storeAt(p.BackendURL(stack), stack, nil).OnlyCLI() {
 		return "", nil
 	}
 	return p.salt(ctx, stack, p.keys())

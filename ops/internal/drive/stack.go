@@ -29,15 +29,15 @@ type Stack struct {
 	DeleteData bool
 	// AllowRevert is true if the operator confirmed that an outdated stack file may undo later changes.
 	AllowRevert bool
-	// Rest describes which command will complete or clean up an earlier unfinished run.
-	Rest Rest
-	// Onlooking makes Plan read-only: it neither waits for a run in progress nor modifies that run's state.
-	Onlooking bool
+	// FollowUp describes which command will complete or clean up an earlier unfinished run.
+	FollowUp FollowUp
+	// ReadOnly makes Plan read-only: it neither waits for a run in progress nor modifies that run's state.
+	ReadOnly bool
 	// Options are passed to the provider.
 	Options Options
 
-	// Place is the backend that stores the stack's state.
-	Place statestore.Store
+	// Store is the backend that stores the stack's state.
+	Store statestore.Store
 
 	program pulumi.RunFunc
 	notify  func(string)
@@ -57,18 +57,18 @@ func (s *Stack) With(change ...func(*Options)) *Stack {
 	return &with
 }
 
-// Rest describes which command will complete or clean up an earlier unfinished run. The zero value means
+// FollowUp describes which command will complete or clean up an earlier unfinished run. The zero value means
 // NextUp.
-type Rest string
+type FollowUp string
 
 // Values of Rest. Read-only commands use NextUp.
 const (
-	NextUp   Rest = "to resume it, run `ops up`"
-	ThisUp   Rest = "resuming it now"
-	ThisDown Rest = "removing its partial changes now"
+	NextUp   FollowUp = "to resume it, run `ops up`"
+	ThisUp   FollowUp = "resuming it now"
+	ThisDown FollowUp = "removing its partial changes now"
 )
 
-func (r Rest) String() string { return string(cmp.Or(r, NextUp)) }
+func (r FollowUp) String() string { return string(cmp.Or(r, NextUp)) }
 
 // New returns a handle on a stack, without changing anything. notify receives single-line messages for the user
 // that are not engine events. With a remote backend, New downloads a copy of the state, which takes a second or
@@ -78,7 +78,7 @@ func New(p Project, name string, program pulumi.RunFunc, notify func(string)) (*
 	if err != nil {
 		return nil, err
 	}
-	return s, s.Place.Fetch(context.Background())
+	return s, s.Store.Fetch(context.Background())
 }
 
 // Known is like New, but uses the last downloaded copy of the state.
@@ -99,26 +99,26 @@ func known(p Project, name string, program pulumi.RunFunc, notify func(string)) 
 	}
 	url := p.BackendURL(name)
 	return &Stack{
-		Project: p, Name: name, program: program, notify: notify, Place: p.placeAt(url, name, notify), cli: p.cli(url, notify),
+		Project: p, Name: name, program: program, notify: notify, Store: p.storeAt(url, name, notify), cli: p.cli(url, notify),
 		planned: new([]byte), generatedKeys: new(sync.Map),
 	}, nil
 }
 
 // Exists reports whether the stack has a state file, even a corrupt one.
 func (s *Stack) Exists() bool {
-	_, err := os.Stat(s.Place.StateFile())
+	_, err := os.Stat(s.Store.StateFile())
 	return err == nil
 }
 
 // State returns the stack's state, like [Project.State].
 func (s *Stack) State() state.State {
-	known, _ := state.Read(s.Place.StateFile())
+	known, _ := state.Read(s.Store.StateFile())
 	return known
 }
 
 // state returns the raw contents of the stack's state file.
 func (s *Stack) state() []byte {
-	text, _ := os.ReadFile(s.Place.StateFile()) // the engine reports an unreadable state
+	text, _ := os.ReadFile(s.Store.StateFile()) // the engine reports an unreadable state
 	return text
 }
 
@@ -133,13 +133,13 @@ func (s *Stack) open(ctx context.Context, changes bool) (salt string, release fu
 	if err := s.Project.Prepare(); err != nil {
 		return "", release, err
 	}
-	readOnly := s.Onlooking && s.Place.Busy()
+	readOnly := s.ReadOnly && s.Store.Busy()
 	switch {
-	case readOnly, s.Place.OnlyCLI(): // no lock: the plan is read-only, or the CLI takes the lock itself
+	case readOnly, s.Store.OnlyCLI(): // no lock: the plan is read-only, or the CLI takes the lock itself
 	case s.Project.usesExternalSecrets(s.Name), !changes && !s.killed():
-		err = s.Place.Wait(ctx)
+		err = s.Store.Wait(ctx)
 	default:
-		release, err = s.Place.Lock(ctx)
+		release, err = s.Store.Lock(ctx)
 	}
 	if err != nil {
 		return "", release, err
@@ -164,7 +164,7 @@ func (s *Stack) begin(ctx context.Context) error {
 	if err := s.pinBackend(); err != nil {
 		return err
 	}
-	return s.Place.Begin(ctx)
+	return s.Store.Begin(ctx)
 }
 
 // killed reports whether an earlier run left pending operations in the state.
@@ -175,17 +175,17 @@ func (s *Stack) clearPending(ctx context.Context) error {
 	if !s.killed() {
 		return nil
 	}
-	ended, err := s.Place.Edit(ctx, state.EndPending)
+	ended, err := s.Store.Edit(ctx, state.EndPending)
 	if ended {
-		s.notify("an earlier run was killed before it finished; " + s.Rest.String())
-		err = s.Place.Fetch(ctx) // refresh the local copy, or the plan would appear outdated
+		s.notify("an earlier run was killed before it finished; " + s.FollowUp.String())
+		err = s.Store.Fetch(ctx) // refresh the local copy, or the plan would appear outdated
 	}
 	return err
 }
 
 // needsCLI reports whether operations must run through the Pulumi CLI instead of the in-process engine. This is
 // the case with a remote backend or an external secrets provider.
-func (s *Stack) needsCLI() bool { return s.Place.OnlyCLI() || s.Project.usesExternalSecrets(s.Name) }
+func (s *Stack) needsCLI() bool { return s.Store.OnlyCLI() || s.Project.usesExternalSecrets(s.Name) }
 
 // ErrNoStack indicates that the stack was never created, or has been removed.
 var ErrNoStack = errors.New("does not exist")

@@ -160,15 +160,15 @@ func decode(output string, value json.RawMessage, into any) error {
 // the stack file, the run logs, which record who removed the stack, and the CA, which clients of the remaining
 // data trust.
 func (s *Stack) Forget() error {
-	if err := s.Place.Remove(context.Background()); err != nil {
+	if err := s.Store.Remove(context.Background()); err != nil {
 		return err
 	}
 	return s.Project.ClearStackDir(s.Name)
 }
 
-// AuthorityFile returns the path of the CA file of a cluster with TLS. The provider writes it, and deletes it
+// CAFile returns the path of the CA file of a cluster with TLS. The provider writes it, and deletes it
 // together with the cluster's data.
-func (p Project) AuthorityFile(cluster string) string {
+func (p Project) CAFile(cluster string) string {
 	return filepath.Join(p.StackDir(cluster), "authority.pem")
 }
 
@@ -182,7 +182,7 @@ func (p Project) ClearStackDir(stack string) error {
 	}
 	errs := []error{err}
 	for _, f := range files {
-		if path := filepath.Join(dir, f.Name()); path != string(p.Runs(stack)) && path != p.AuthorityFile(stack) {
+		if path := filepath.Join(dir, f.Name()); path != string(p.Runs(stack)) && path != p.CAFile(stack) {
 			errs = append(errs, os.RemoveAll(path))
 		}
 	}
@@ -193,9 +193,9 @@ func (p Project) ClearStackDir(stack string) error {
 // Runs returns the directory of a stack's run logs.
 func (p Project) Runs(stack string) runlog.Dir { return runlog.In(p.Root, stack) }
 
-// Tidy removes the files shared by all stacks once no state is left, counting moved states and states under a
+// RemoveSharedFiles removes the files shared by all stacks once no state is left, counting moved states and states under a
 // former project name. The passphrase is kept while any stack file may contain a secret.
-func (p Project) Tidy() error {
+func (p Project) RemoveSharedFiles() error {
 	states, err := filepath.Glob(filepath.Join(p.localStateDir(), ".pulumi", "stacks", "*", "*"))
 	if err != nil || len(states) > 0 {
 		return err
@@ -223,7 +223,7 @@ func (s *Stack) Damaged() error {
 
 // saved returns the stack's state, or the zero value if it does not exist.
 func (s *Stack) saved() (state.State, error) {
-	saved, err := state.Read(s.Place.StateFile())
+	saved, err := state.Read(s.Store.StateFile())
 	if errors.Is(err, fs.ErrNotExist) {
 		return saved, nil
 	}
@@ -235,7 +235,7 @@ func (s *Stack) saved() (state.State, error) {
 
 // RestoreHint returns advice on how to recover from a corrupt state.
 func (s *Stack) RestoreHint() string {
-	file := s.Place.StateFile()
+	file := s.Store.StateFile()
 	restore := "restore " + remote.Quote(file) + " from a backup"
 	if _, err := os.Stat(file + ".bak"); err == nil {
 		restore = fmt.Sprintf("restore the previous version of the state with cp %s %s", remote.Quote(file+".bak"), remote.Quote(file))
@@ -249,11 +249,11 @@ func (s *Stack) LastFile(ctx context.Context) ([]byte, error) {
 	if len(s.State().Resources) == 0 {
 		return nil, nil
 	}
-	if s.Place.OnlyCLI() {
+	if s.Store.OnlyCLI() {
 		return nil, hint.Wrap(fmt.Errorf("restoring the stack file of %s from %s requires the Pulumi CLI", s.Name, s.Project.BackendURL(s.Name)),
 			"run eval \"$(`ops env --stack %s`)\", then pulumi config refresh --stack %[1]s", s.Name)
 	}
-	last, err := s.Place.History(ctx, 1)
+	last, err := s.Store.History(ctx, 1)
 	if err != nil || len(last) == 0 || last[0].Config == nil {
 		return nil, err
 	}

@@ -27,7 +27,7 @@ func TestTidy_KeepsSharedFilesWhileStateRemains(t *testing.T) {
 				t.Fatal(err)
 			}
 			s, err := Known(p, "test")
-			if err := errors.Join(err, s.Forget(), p.Tidy()); err != nil {
+			if err := errors.Join(err, s.Forget(), p.RemoveSharedFiles()); err != nil {
 				t.Fatal(err)
 			}
 			for _, file := range []string{state, p.PassphraseFile()} {

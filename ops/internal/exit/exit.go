@@ -7,10 +7,10 @@ type Code int
 
 // The exit codes of ops. They are also listed in the help text.
 const (
-	OK        Code = 0
-	Failed    Code = 1
-	Misused   Code = 2  // invalid command line or stack config; nothing was changed
-	Unhealthy Code = 10 // the cluster is unhealthy or has drifted
+	OK           Code = 0
+	Failed       Code = 1
+	InvalidUsage Code = 2  // invalid command line or stack config; nothing was changed
+	Unhealthy    Code = 10 // the cluster is unhealthy or has drifted
 )
 
 // Error returns "", because the command has already reported the problem.

@@ -42,7 +42,7 @@ Review the archive before you share it.`,
 }
 
 func (a commands) bundle(ctx context.Context, file string, verify bool) error {
-	s, err := a.Unguarded(ctx)
+	s, err := a.UnverifiedSession(ctx)
 	if err != nil {
 		return err
 	}

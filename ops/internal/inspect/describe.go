@@ -66,7 +66,7 @@ type page struct {
 
 func (a commands) pageCommand(use, short string, names func(context.Context, *connection.Session) ([]string, error),
 	load func(context.Context, *connection.Session, string) (page, error)) *cobra.Command {
-	c := &cobra.Command{Use: use, Short: short, Args: app.One}
+	c := &cobra.Command{Use: use, Short: short, Args: app.ExactlyOne}
 	c.ValidArgsFunction = func(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 		if len(args) > 0 {
 			return nil, cobra.ShellCompDirectiveNoFileComp

@@ -66,7 +66,7 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 	if run != "" {
 		r.Advise("stack", "run", run, "wait for the run to finish, then check again; follow its progress with `ops runs show last`")
 	} else if logs, _, err := a.RunLogs(); err == nil {
-		switch app.Unfinished(logs) {
+		switch app.UnfinishedCommand(logs) {
 		case "up":
 			r.Advise("stack", "run", "the last `ops up` did not finish", "to resume it, run `ops up`")
 		case "down":
@@ -84,7 +84,7 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 	r.Cluster(ctx, s)
 	if reached { // otherwise these checks would repeat the same failures
 		found := status.Collect(ctx, s)
-		r.Disks(found.Full(), found.Tight())
+		r.Disks(found.Full(), found.LowOnSpace())
 		r.CrashLoops(ctx, s, found.Machines)
 		r.Services(found.Away, found.Starting(), run != "", found.Repairable())
 		r.Partitions(found)

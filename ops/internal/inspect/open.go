@@ -63,7 +63,7 @@ local port over SSH until you press Ctrl-C.` + help,
 					a.browse("http://"+page.Address+"/", !noBrowser)
 					return nil
 				}
-				link, err := calculator.Invite(ctx)
+				link, err := calculator.LoginLink(ctx)
 				if err != nil {
 					return err
 				}
@@ -80,7 +80,7 @@ local port over SSH until you press Ctrl-C.` + help,
 
 // openComponent forwards a component's web UI until ctx is done.
 func (a commands) openComponent(ctx context.Context, one descriptor.Component, job string, port int, browser bool) error {
-	s, err := a.Unguarded(ctx)
+	s, err := a.UnverifiedSession(ctx)
 	if err != nil {
 		return err
 	}

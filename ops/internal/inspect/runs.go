@@ -54,7 +54,7 @@ func (a commands) showRunCommand() *cobra.Command {
 for, and any errors. RUN is a run id, a prefix of a run id, or "last".`,
 		Example: `  ops runs show last
   ops runs show 20261123T0704 --diff`,
-		Args: app.One,
+		Args: app.ExactlyOne,
 		RunE: func(c *cobra.Command, args []string) error {
 			logs, name, err := a.RunLogs()
 			if err != nil {

@@ -22,8 +22,8 @@ import (
 // first, and a Java tool can take 20 s just to start on a busy host.
 const settleTimeout = 90 * time.Second
 
-// Settling returns how long c may take to become healthy after a change.
-func Settling(c inventory.Cluster) time.Duration {
+// SettleTimeout returns how long c may take to become healthy after a change.
+func SettleTimeout(c inventory.Cluster) time.Duration {
 	limit := settleTimeout
 	for _, j := range c.Jobs {
 		if jobs := components.JobsOf(j.Kind); jobs != nil {
@@ -41,7 +41,7 @@ func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, w
 		return report.Report{}, err
 	}
 	defer session.Close()
-	end := time.Now().Add(timeout.Of(ctx, wait))
+	end := time.Now().Add(timeout.Scaled(ctx, wait))
 	crashes := &verify.CrashHistory{}
 	found := verify.Run(ctx, session, verify.Options{Crashes: crashes})
 	var announced []string
@@ -62,7 +62,7 @@ func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, w
 			break
 		}
 		// A check that timed out may just be slow, so give it the rest of the timeout.
-		left := max(timeout.Of(ctx, verify.RunLimit), time.Until(end))
+		left := max(timeout.Scaled(ctx, verify.RunLimit), time.Until(end))
 		// The machines are always checked again, because a service may start crashing during the retries.
 		only := append(slices.Clone(retry), verify.Machines)
 		found = found.With(verify.Run(ctx, session, verify.Options{Only: only, Timeout: left, Crashes: crashes}))

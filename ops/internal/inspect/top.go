@@ -86,7 +86,7 @@ it is printed once. Numbers in JSON and CSV output are not rounded.`,
 
 // withCalculator opens a session and calls do with the named calculator.
 func (a commands) withCalculator(ctx context.Context, name string, do func(context.Context, *connection.Session, top.Calculator) error) error {
-	s, err := a.Unguarded(ctx) // a calculator can be queried even while brokers are down
+	s, err := a.UnverifiedSession(ctx) // a calculator can be queried even while brokers are down
 	if err != nil {
 		return err
 	}

@@ -141,7 +141,7 @@ func (a commands) watchVerify(ctx context.Context, session *connection.Session, 
 
 // verifyUntil repeats the checks until the cluster is healthy, and prints the last report.
 func (a commands) verifyUntil(ctx context.Context, session *connection.Session, f verifyFlags) (exit.Code, error) {
-	wait := timeout.Of(ctx, healthyTimeout)
+	wait := timeout.Scaled(ctx, healthyTimeout)
 	if f.options.Timeout > 0 {
 		wait, f.options.Timeout = f.options.Timeout, 0
 	}

@@ -53,7 +53,7 @@ func (a commands) jobCommand() *cobra.Command {
 func (a commands) jobVerbCommand(v jobVerb) *cobra.Command {
 	var yes bool
 	c := &cobra.Command{
-		Use: v.name + " NAME", Short: v.short, Args: app.One,
+		Use: v.name + " NAME", Short: v.short, Args: app.ExactlyOne,
 		RunE: func(c *cobra.Command, args []string) error { return a.job(c.Context(), v, args[0], yes) },
 	}
 	c.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
@@ -63,7 +63,7 @@ func (a commands) jobVerbCommand(v jobVerb) *cobra.Command {
 func (a commands) jobLogsCommand() *cobra.Command {
 	f := logFlags{format: app.Table}
 	c := &cobra.Command{
-		Use: "logs NAME", Short: "Show a job's logs", Args: app.One,
+		Use: "logs NAME", Short: "Show a job's logs", Args: app.ExactlyOne,
 		RunE: func(c *cobra.Command, args []string) error {
 			f.service, f.linesSet = args[0], c.Flags().Changed("lines")
 			return a.logs(c.Context(), f, nil)
@@ -104,7 +104,7 @@ func (a commands) job(ctx context.Context, v jobVerb, name string, yes bool) err
 		return err
 	}
 	return a.LogRun(ctx, logs, stack, func(log *runlog.Log) error {
-		log.Hide(s.Cluster.Secrets()...)
+		log.AddSecrets(s.Cluster.Secrets()...)
 		if err := a.changeJob(ctx, v, j, m, log); err != nil {
 			return err
 		}

@@ -61,7 +61,7 @@ any other value that journalctl accepts (1 hour ago).`,
 }
 
 func (a commands) logs(ctx context.Context, f logFlags, machines []string) error {
-	s, err := a.Unguarded(ctx)
+	s, err := a.UnverifiedSession(ctx)
 	if err != nil {
 		return err
 	}

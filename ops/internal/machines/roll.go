@@ -92,7 +92,7 @@ rolling reboot began are skipped.`,
 		c.MarkFlagsMutuallyExclusive(slices.Concat(exclusive, []string{"reboot", other})...)
 	}
 	flags.StringVar(&f.Reason, "reason", "", "reason for the restart, recorded in the run log")
-	flags.BoolVar(&f.Anew, "no-resume", false, "start over instead of resuming an unfinished rolling restart")
+	flags.BoolVar(&f.StartOver, "no-resume", false, "start over instead of resuming an unfinished rolling restart")
 	flags.BoolVar(&f.underReplicated, "allow-under-replicated", false, "do not wait for under-replicated partitions that this restart does not put at risk")
 	flags.DurationVar(&f.Timeout, "timeout", rollout.DefaultTimeout, "how long to wait for each health check, and for a machine to boot")
 	flags.BoolVar(&f.dry, "dry-run", false, "print the restart order and health checks without restarting anything")
@@ -185,7 +185,7 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 	}
 	return a.LogRun(ctx, logs, name, func(l *runlog.Log) error {
 		log = l
-		log.Hide(s.Cluster.Secrets()...)
+		log.AddSecrets(s.Cluster.Secrets()...)
 		if brokers == nil {
 			return a.runRoll(ctx, s, plan, f, nil, log)
 		}
@@ -218,7 +218,7 @@ func (a commands) confirmRoll(plan roll.Plan, yes bool) error {
 	if _, err := io.WriteString(a.Console.Err, a.ExpandCommands(text.String())); err != nil {
 		return err
 	}
-	if why := plan.Hindrance(); why != "" {
+	if why := plan.Blocker(); why != "" {
 		return a.withRun(errors.New("nothing was restarted: " + why))
 	}
 	if plan.Restarts() == 0 {
@@ -233,12 +233,12 @@ func (a commands) confirmRoll(plan roll.Plan, yes bool) error {
 	return err
 }
 
-func (a commands) runRoll(ctx context.Context, s *connection.Session, plan roll.Plan, f rollFlags, w fleet.Witness, log *runlog.Log) error {
+func (a commands) runRoll(ctx context.Context, s *connection.Session, plan roll.Plan, f rollFlags, w fleet.Canary, log *runlog.Log) error {
 	// Use a separate pool, because the session's short timeouts are meant for interactive queries.
 	pool := remote.NewPool()
 	defer pool.Close()
 	progress := a.Console.NewProgress()
-	defer progress.Beat("checking the servers")()
+	defer progress.StartHeartbeat("checking the servers")()
 	done := phrase.Count(plan.Restarts(), "server") + " restarted"
 	if plan.Reboots() {
 		done = phrase.Count(plan.Restarts(), "machine") + " rebooted"
@@ -259,11 +259,11 @@ func (a commands) runRoll(ctx context.Context, s *connection.Session, plan roll.
 }
 
 // observe returns observers that print and log the steps of a rolling restart.
-func observe(progress *ui.Progress, w fleet.Witness, log *runlog.Log) roll.Observers {
+func observe(progress *ui.Progress, w fleet.Canary, log *runlog.Log) roll.Observers {
 	gates, logStep := runlog.Gates(log.Write), app.LogSteps(log)
 	return roll.Observers{
-		Witness: w,
-		Began:   func(r runlog.Roll) { log.Write(runlog.Entry{Roll: &r}) },
+		Canary:  w,
+		Started: func(r runlog.Roll) { log.Write(runlog.Entry{Roll: &r}) },
 		Step: func(e machine.Event) {
 			logStep(e)
 			progress.Step(e.Machine, e.Step.String())
@@ -271,10 +271,10 @@ func observe(progress *ui.Progress, w fleet.Witness, log *runlog.Log) roll.Obser
 		Gate: func(e rollout.Event) {
 			gates(e)
 			if e.Phase == rollout.Started {
-				progress.Doing(cmp.Or(e.Machine, "cluster"), e.Step.Doing())
+				progress.RecordActivity(cmp.Or(e.Machine, "cluster"), e.Step.ProgressMessage())
 			}
 			if e.Phase == rollout.Waiting {
-				progress.Doing(cmp.Or(e.Machine, "cluster"), table.Clean(fmt.Sprintf("%s: %s", e.Step, e.Reason())))
+				progress.RecordActivity(cmp.Or(e.Machine, "cluster"), table.Clean(fmt.Sprintf("%s: %s", e.Step, e.Reason())))
 			}
 			if e.Phase == rollout.Finished && e.Step != rollout.Switch && e.Took > time.Second {
 				progress.Step(cmp.Or(e.Machine, "cluster"), fmt.Sprintf("%s [%s]", e.Step, table.Seconds(e.Took.Seconds())))

@@ -11,7 +11,7 @@ import (
 
 func TestResumeCommand_KeepsSelection(t *testing.T) {
 	for want, f := range map[string]rollFlags{
-		"ops roll":                           {Options: roll.Options{Anew: true, Reason: "new kernel"}, yes: true},
+		"ops roll":                           {Options: roll.Options{StartOver: true, Reason: "new kernel"}, yes: true},
 		"ops roll --hdfs --only a,b":         {Options: roll.Options{Component: "hdfs", Only: []string{"a", "b"}}},
 		"ops roll --spark --timeout 1m0s":    {Options: roll.Options{Component: "spark", Timeout: time.Minute}},
 		"ops roll --zookeeper --controllers": {Options: roll.Options{ZooKeeper: true, Controllers: true}},

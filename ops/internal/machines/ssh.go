@@ -45,7 +45,7 @@ func (a commands) ssh(ctx context.Context, name string, command []string) error 
 	if err != nil {
 		return err
 	}
-	terminal, restore, err := a.Console.HandOver(os.Getenv)
+	terminal, restore, err := a.Console.EnterRawMode(os.Getenv)
 	if err != nil {
 		return err
 	}

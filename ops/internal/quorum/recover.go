@@ -143,7 +143,7 @@ func (a commands) recover(ctx context.Context, f recoverFlags) error {
 }
 
 func (a commands) inspect(ctx context.Context, cluster recovery.Cluster, lost []string) (*recovery.Plan, error) {
-	defer a.Console.NewProgress().Beat("reading the metadata logs")()
+	defer a.Console.NewProgress().StartHeartbeat("reading the metadata logs")()
 	return cluster.Plan(ctx, lost)
 }
 
@@ -151,7 +151,7 @@ func (a commands) confirm(f recoverFlags, cluster string) error {
 	if f.Yes {
 		return nil
 	}
-	typed, err := a.Console.Ask(fmt.Sprintf("Recover cluster %s? Records that are not on a surviving broker will be lost. Type the cluster name to confirm:", cluster))
+	typed, err := a.Console.Prompt(fmt.Sprintf("Recover cluster %s? Records that are not on a surviving broker will be lost. Type the cluster name to confirm:", cluster))
 	if err == nil && typed != cluster {
 		return app.ErrNothingChanged
 	}
@@ -160,14 +160,14 @@ func (a commands) confirm(f recoverFlags, cluster string) error {
 
 func (a commands) run(ctx context.Context, s *connection.Session, plan *recovery.Plan, f recoverFlags, held locks) error {
 	progress, log := a.Console.NewProgress(), a.Log()
-	defer progress.Beat("recovering the quorum")()
+	defer progress.StartHeartbeat("recovering the quorum")()
 	warn := func(text string) {
 		log.Write(runlog.Entry{Warning: text})
 		a.Console.Warn(text)
 	}
 	err := plan.Run(ctx, recovery.Options{
 		Timeout: f.timeout, Warn: warn, Locked: held.check,
-		Waiting: func(reason string) { progress.Doing("cluster", table.Clean(reason)) },
+		Waiting: func(reason string) { progress.RecordActivity("cluster", table.Clean(reason)) },
 		Step: func(name, text string) { // printed in full without a terminal too: the steps are the record of the incident
 			log.Write(runlog.Entry{Resource: name + ": " + text, Work: &runlog.Work{Action: machine.Change, Ended: true}})
 			a.Println(name + ": " + text)
@@ -189,7 +189,7 @@ func (a commands) run(ctx context.Context, s *connection.Session, plan *recovery
 // checkCommittedOffsets warns about groups that have consumed records which the recovered log no longer has.
 func checkCommittedOffsets(ctx context.Context, s *connection.Session, warn func(string)) {
 	var groups []group.Description
-	err := rollout.Wait(ctx, timeout.Of(ctx, app.ReadTimeout), func(ctx context.Context) (err error) {
+	err := rollout.Wait(ctx, timeout.Scaled(ctx, app.ReadTimeout), func(ctx context.Context) (err error) {
 		var problems []string // coordinators load their offsets after the last election
 		if groups, problems, err = group.DescribeLag(ctx, s, nil); err == nil && len(problems) > 0 {
 			err = errors.New(problems[0])

@@ -19,7 +19,7 @@ func manCommand() *cobra.Command {
 		Long: `Generate a man page for each command (ops.1, ops-roll.1 and so on) in DIR, with the same content as
 --help. The directory is created if it does not exist.`,
 		Example: `  ops man ~/.local/share/man/man1 && man ops-roll`,
-		Args:    app.One,
+		Args:    app.ExactlyOne,
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := os.MkdirAll(args[0], 0o755); err != nil {
 				return err

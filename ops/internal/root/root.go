@@ -37,8 +37,8 @@ func Execute(ctx context.Context, args []string, routes func() (subnet.Routing, 
 		return code
 	}
 	a.Console.Fail(hint.Message(err))
-	if !a.Ran || errors.As(err, new(exit.UsageError)) {
-		return exit.Misused
+	if !a.CommandStarted || errors.As(err, new(exit.UsageError)) {
+		return exit.InvalidUsage
 	}
 	return exit.Failed
 }
@@ -61,12 +61,12 @@ Exit codes:
   10  the cluster is unhealthy, is not fully running, or has drifted`,
 		SilenceErrors: true, SilenceUsage: true,
 		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
-			factor, err := timeout.Parse(a.Slow)
+			factor, err := timeout.Parse(a.TimeoutFactor)
 			if err != nil {
 				return fmt.Errorf("invalid value for --slow or %s: %w", timeout.Variable, err)
 			}
 			c.SetContext(timeout.With(c.Context(), factor))
-			a.Ran = true
+			a.CommandStarted = true
 			return resolveStack(a, c)
 		},
 	}
@@ -85,12 +85,12 @@ Exit codes:
 		}
 		return p.Stacks(), cobra.ShellCompDirectiveNoFileComp
 	})
-	root.PersistentFlags().StringVar(&a.Slow, "slow", os.Getenv(timeout.Variable),
+	root.PersistentFlags().StringVar(&a.TimeoutFactor, "slow", os.Getenv(timeout.Variable),
 		"multiply the timeouts for machines and brokers by this `factor`; defaults to $"+timeout.Variable+" or 1")
 	addCommands(root, a)
 	acceptFormerFlags(root)
 	relaxFlagParsing(root)
-	a.Console.Typed = func(text string) string { return renderCommands(a, broker.Humanize(text)) }
+	a.Console.ExpandCommands = func(text string) string { return renderCommands(a, broker.Humanize(text)) }
 	for _, c := range root.Commands() {
 		hintStack(c)
 	}

@@ -85,7 +85,7 @@ func (a commands) adopt(ctx context.Context, f adoptFlags) error {
 	if err != nil {
 		return err
 	}
-	_, declared, err := draft.Besides(p.StackFile(a.Stack))
+	_, declared, err := draft.WithoutCluster(p.StackFile(a.Stack))
 	switch {
 	case err != nil:
 		return err
@@ -105,7 +105,7 @@ func (a commands) adopt(ctx context.Context, f adoptFlags) error {
 	if err != nil {
 		return err
 	}
-	if found.Was != "" && strings.Contains(filepath.Base(f.archive), found.Was) {
+	if found.RunningVersion != "" && strings.Contains(filepath.Base(f.archive), found.RunningVersion) {
 		return exit.Usage(hint.Wrap(fmt.Errorf("archive %s contains the Kafka version that is already running", f.archive),
 			"pass the archive of Kafka %s, which replaces it during adoption", found.Kafka.Version))
 	}
@@ -179,7 +179,7 @@ func (a commands) discover(ctx context.Context, p drive.Project, d *draft.Draft)
 	}
 	found, problems := adopt.Evaluate(machines)
 	if len(problems) == 0 {
-		problems, err = confirmWithRetry(ctx, pool, hosts, &found, adopt.Settling(machines))
+		problems, err = confirmWithRetry(ctx, pool, hosts, &found, adopt.RecentlyStarted(machines))
 	}
 	if err := errors.Join(err, refusal(problems)); err != nil {
 		return found, err
@@ -203,7 +203,7 @@ func (a commands) connectionConfig(ctx context.Context, p drive.Project, d draft
 	if err != nil {
 		return stack.Config{}, err
 	}
-	others, _, err := draft.Besides(p.StackFile(a.Stack))
+	others, _, err := draft.WithoutCluster(p.StackFile(a.Stack))
 	if err != nil {
 		return stack.Config{}, err
 	}
@@ -248,7 +248,7 @@ func refusal(problems problem.List) error {
 // readWhenStarted inspects all machines, first waiting for any server that is still starting to listen.
 func (a commands) readWhenStarted(ctx context.Context, pool *remote.Pool, machines []stack.Machine, hosts map[string]remote.Host) (found []adopt.Machine, err error) {
 	reported := false
-	err = rollout.Wait(ctx, timeout.Of(ctx, rollout.DefaultTimeout), func(ctx context.Context) error {
+	err = rollout.Wait(ctx, timeout.Scaled(ctx, rollout.DefaultTimeout), func(ctx context.Context) error {
 		ctx, cancel := timeout.Limit(ctx, readTimeout)
 		defer cancel()
 		if found, err = readAll(ctx, pool, machines, hosts); err != nil {
@@ -279,7 +279,7 @@ func confirmWithRetry(ctx context.Context, pool *remote.Pool, hosts map[string]r
 		return errors.Join(err, problems.Err())
 	}
 	if once(ctx) != nil && settling {
-		_ = rollout.Wait(ctx, timeout.Of(ctx, settleTimeout), once, nil) // problems and err hold the result of the last attempt
+		_ = rollout.Wait(ctx, timeout.Scaled(ctx, settleTimeout), once, nil) // problems and err hold the result of the last attempt
 	}
 	return problems, err
 }

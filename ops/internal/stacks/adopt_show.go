@@ -40,12 +40,12 @@ func (a commands) showFound(f adopt.Found) {
 	}
 	_, _ = t.WriteTo(a.Console.Out)
 	printLine("")
-	printLine("After adoption, %s; %d custom settings are preserved under config in the stack file.", f.Stays(), len(f.Kafka.Config)+len(f.ZooKeeper.Config))
+	printLine("After adoption, %s; %d custom settings are preserved under config in the stack file.", f.Preserved(), len(f.Kafka.Config)+len(f.ZooKeeper.Config))
 	if n := len(f.Access.Rules); n+len(f.Access.Passwords) > 0 {
 		printLine("Existing users, passwords, quotas and ACLs (%d) are left unchanged.", n)
 	}
 	printLine("Changes after adoption:")
-	for _, d := range slices.Concat(commonChanges(kraft), f.Different) {
+	for _, d := range slices.Concat(commonChanges(kraft), f.BehaviorChanges) {
 		item("- ", d)
 	}
 	printLine("")

@@ -39,7 +39,7 @@ func existingCluster() adopt.Found {
 				Config: map[string]string{"log.retention.hours": "48", "zookeeper.set.acl": "it's: {odd}"},
 			},
 		},
-		ClusterID: "iInmDtGlRV287r7LFor6mg", Different: []string{"kafka: JMX on port 9999 is not served"},
+		ClusterID: "iInmDtGlRV287r7LFor6mg", BehaviorChanges: []string{"kafka: JMX on port 9999 is not served"},
 	}
 	for i, m := range []string{"db-1", "db-2"} {
 		for _, main := range []string{zookeeper.Main, kafka.Main} {

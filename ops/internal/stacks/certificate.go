@@ -48,7 +48,7 @@ Use ops status to see the current step, and ops up to resume an interrupted one.
 			case countTrue(renew && !newAuthority, rotate || newAuthority, reissue, drop) > 1:
 				return exit.Usage(errors.New("--renew, --rotate-ca, --reissue and --drop-old-ca cannot be combined"))
 			case newAuthority:
-				return a.newAuthority(ctx, yes)
+				return a.newCA(ctx, yes)
 			case rotate:
 				return a.rotateCA(ctx, certificate.Trusted, yes)
 			case reissue:

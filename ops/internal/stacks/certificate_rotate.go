@@ -88,9 +88,9 @@ func (a commands) confirmClients(to certificate.Phase) error {
 	return err
 }
 
-// newAuthority implements --new-authority. On a secured cluster it starts a rotation. On an unauthenticated one it takes
+// newCA implements --new-authority. On a secured cluster it starts a rotation. On an unauthenticated one it takes
 // all three steps, because scripts rely on the old keys being useless when it returns.
-func (a commands) newAuthority(ctx context.Context, yes bool) error {
+func (a commands) newCA(ctx context.Context, yes bool) error {
 	s, err := a.Open()
 	if err != nil {
 		return err

@@ -27,7 +27,7 @@ func (a commands) writeClient(ctx context.Context, name, dir string) error {
 	}
 	at := slices.IndexFunc(cluster.Users, func(u inventory.User) bool { return u.Name == name && u.Password })
 	if cluster.Kafka != nil && len(cluster.Kafka.Listeners) > 0 {
-		return exit.Usage(app.ErrOwnPasswords)
+		return exit.Usage(app.ErrUnmanagedPasswords)
 	}
 	if at < 0 {
 		if config, err := a.ReadConfig(s.Project); err == nil {

@@ -8,14 +8,14 @@ import (
 
 func TestExample_PrefersDeclaredTopic(t *testing.T) {
 	for _, c := range []struct {
-		rights access.Rights
+		rights access.Permissions
 		want   string
 		writes bool
 	}{
-		{access.Rights{Write: []string{"ord*"}}, "orders", true},
-		{access.Rights{Read: []string{"*"}}, "clicks", false},
-		{access.Rights{Read: []string{"prices"}}, "prices", false},
-		{access.Rights{Write: []string{"new.*"}}, "new.example", true},
+		{access.Permissions{Write: []string{"ord*"}}, "orders", true},
+		{access.Permissions{Read: []string{"*"}}, "clicks", false},
+		{access.Permissions{Read: []string{"prices"}}, "prices", false},
+		{access.Permissions{Write: []string{"new.*"}}, "new.example", true},
 	} {
 		if topic, writes := example(c.rights.ACLs(), []string{"clicks", "orders"}); topic != c.want || writes != c.writes {
 			t.Errorf("%+v: got %q, %t; want %q, %t", c.rights, topic, writes, c.want, c.writes)

@@ -56,7 +56,7 @@ up to five brokers run in combined mode, and larger ones get three dedicated con
 			if err != nil {
 				return err
 			}
-			_, declared, err := draft.Besides(p.StackFile(a.Stack))
+			_, declared, err := draft.WithoutCluster(p.StackFile(a.Stack))
 			if err != nil {
 				return err
 			}
@@ -139,7 +139,7 @@ func (a commands) promptMachines(f *initFlags) error {
 	if !a.Console.Interactive {
 		return exit.Usage(hint.Wrap(errors.New("no machines specified"), "pass --machine name=address for each machine"))
 	}
-	input, err := a.Console.Ask("Machine addresses, separated by spaces:")
+	input, err := a.Console.Prompt("Machine addresses, separated by spaces:")
 	if err != nil {
 		return err
 	}
@@ -148,12 +148,12 @@ func (a commands) promptMachines(f *initFlags) error {
 		return exit.Usage(errors.New("at least one machine is required"))
 	}
 	if f.user == "" {
-		if f.user, err = a.Console.Ask("SSH user (" + localUser() + "):"); err != nil {
+		if f.user, err = a.Console.Prompt("SSH user (" + localUser() + "):"); err != nil {
 			return err
 		}
 	}
 	if f.key == "" && !f.agent {
-		f.key, err = a.Console.Ask("SSH private key (" + cmp.Or(defaultKey(), "use the SSH agent") + "):")
+		f.key, err = a.Console.Prompt("SSH private key (" + cmp.Or(defaultKey(), "use the SSH agent") + "):")
 	}
 	return err
 }

@@ -48,7 +48,7 @@ func (a commands) printInventory(ctx context.Context, s *connection.Session, sec
 		ctx, cancel := timeout.Limit(ctx, app.GuardTimeout)
 		defer cancel()
 		kafka := *cluster.Kafka
-		if id, err := s.Guard(ctx); err == nil && id != "" {
+		if id, err := s.VerifyClusterID(ctx); err == nil && id != "" {
 			kafka.ClusterID = id
 		} else if kafka.ClusterID == "" {
 			a.Console.Warn("no broker reported the cluster id, so this inventory cannot prevent commands from acting on the wrong cluster")

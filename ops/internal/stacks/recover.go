@@ -96,7 +96,7 @@ func (a commands) recover(ctx context.Context, f recoverFlags) error {
 	if err := problems.Err(); err != nil {
 		return fmt.Errorf("cannot recover the stack file from these machines: %w", err)
 	}
-	d.Found(found)
+	d.SetRecovered(found)
 	if err := a.storeSecrets(ctx, p, found.Secrets); err != nil {
 		return err
 	}
@@ -123,7 +123,7 @@ func (a commands) fromState(ctx context.Context, p drive.Project) (written bool,
 		return false, exit.Usage(err)
 	}
 	file := p.StackFile(a.Stack)
-	_, declared, err := draft.Besides(file)
+	_, declared, err := draft.WithoutCluster(file)
 	if err != nil {
 		return false, err
 	}
@@ -217,7 +217,7 @@ func (a commands) queryLiveState(ctx context.Context, p drive.Project, d draft.D
 	if err != nil {
 		return live, err
 	}
-	others, _, err := draft.Besides(p.StackFile(a.Stack))
+	others, _, err := draft.WithoutCluster(p.StackFile(a.Stack))
 	if err != nil {
 		return live, err
 	}
@@ -230,7 +230,7 @@ func (a commands) queryLiveState(ctx context.Context, p drive.Project, d draft.D
 		return live, err
 	}
 	defer session.Close()
-	admin, err := session.KafkaAdmin(kafka.Assume(config.Kafka.Version))
+	admin, err := session.KafkaAdmin(kafka.VersionOrDefault(config.Kafka.Version))
 	if err != nil {
 		return live, err
 	}

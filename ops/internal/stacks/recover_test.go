@@ -18,7 +18,7 @@ func TestRecover_WritesMinimalStackFile(t *testing.T) {
 		Machines: []stack.Machine{{Name: "prod-1", Address: "db-2.example", User: "fams"}, {Name: "prod-2", Address: "192.168.1.1"}},
 		SSH:      stack.SSH{User: "root", PrivateKeyFile: "~/.ssh/id_ed25519", KnownHosts: "~/.ssh/known_hosts"},
 	}
-	d.Found(stack.Recovered{
+	d.SetRecovered(stack.Recovered{
 		Reached: map[string]string{"db-1": "192.168.1.1", "db-2": "db-2.example"},
 		Config: stack.Config{
 			Name:      "forum",

@@ -19,7 +19,7 @@ func (a commands) pin(ctx context.Context, d *draft.Draft) error {
 		return exit.Usage(hint.Wrap(errors.New("--scan requires a terminal to confirm the fingerprints"),
 			"pass --known-hosts with a file of verified host keys in ssh-keyscan format"))
 	}
-	var offers []draft.Offer
+	var offers []draft.OfferedKey
 	for i := range d.Machines {
 		m := &d.Machines[i]
 		offer, err := draft.ScanKey(ctx, m.Name, m.Address, m.Port)

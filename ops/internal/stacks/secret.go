@@ -84,7 +84,7 @@ password.USER for a user's password in a secured cluster, and kafka.SETTING for 
 listed in kafka.secrets.`,
 		Example: `  ops secret set sudoPassword --stack prod
   ops secret set sshPrivateKey --stack prod < key.pem`,
-		Args:      app.One,
+		Args:      app.ExactlyOne,
 		ValidArgs: stack.SecretKeys(),
 		RunE: func(c *cobra.Command, args []string) error {
 			name := strings.TrimPrefix(args[0], "weir:")
@@ -119,7 +119,7 @@ func (a commands) readSecret(name string) (value string, err error) {
 		return "", exit.Usage(hint.Wrap(errors.New("a private key cannot be entered at a prompt"),
 			"read it from a file with `ops secret set %s < FILE`", name))
 	case a.Console.Interactive:
-		value, err = a.Console.AskHidden("Enter " + name + " for stack " + a.Stack + ":")
+		value, err = a.Console.PromptHidden("Enter " + name + " for stack " + a.Stack + ":")
 	default:
 		var text []byte
 		text, err = io.ReadAll(io.LimitReader(a.Console.In, maxSecret+1))

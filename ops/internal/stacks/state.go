@@ -32,21 +32,21 @@ Stale locks left by runs on this host are removed automatically by the next run.
 			if err != nil {
 				return err
 			}
-			held, err := s.Place.Holder(c.Context())
+			held, err := s.Store.Holder(c.Context())
 			switch {
 			case err != nil:
 				return err
 			case held == nil:
 				a.Console.Note("stack " + a.Stack + " is not locked")
 				return nil
-			case held.Lives:
+			case held.HolderAlive:
 				return held
 			}
 			return a.Change(c.Context(), k, fmt.Sprintf("release the lock held by %s (if it is still running, two runs could change the cluster concurrently)", held.Holder), func() error {
-				if now, err := s.Place.Holder(c.Context()); err != nil || now == nil || now.Holder != held.Holder {
+				if now, err := s.Store.Holder(c.Context()); err != nil || now == nil || now.Holder != held.Holder {
 					return errors.Join(err, errors.New("no changes were made: that run no longer holds the lock"))
 				}
-				if err := s.Place.Unlock(c.Context()); err != nil {
+				if err := s.Store.Unlock(c.Context()); err != nil {
 					return err
 				}
 				a.Console.Note("released the lock; to resume the interrupted run, use `ops up`")
@@ -92,7 +92,7 @@ Teammates need Pulumi.yaml, the stack file and .weir/passphrase. The local copy 
 renamed, not deleted. Other stacks with a state in .weir stay there until you move them, but stacks
 that already use a shared backend move together.`,
 		Example: `  ops state move s3://our-states --stack prod`,
-		Args:    app.One,
+		Args:    app.ExactlyOne,
 		RunE: func(c *cobra.Command, args []string) error {
 			s, err := a.projectStack()
 			if err != nil {
@@ -103,7 +103,7 @@ that already use a shared backend move together.`,
 			}
 			if to, err := url.Parse(args[0]); err == nil {
 				password, _ := to.User.Password()
-				a.Conceal(password)
+				a.Redact(password)
 			}
 			if err := a.LogDone(c.Context(), "state backend"); err != nil {
 				return err

@@ -18,8 +18,8 @@ import (
 
 // Routing describes the networks that the local host can reach.
 type Routing struct {
-	// Own lists the host's interface addresses with their subnets.
-	Own []net.Addr
+	// InterfaceAddrs lists the host's interface addresses with their subnets.
+	InterfaceAddrs []net.Addr
 	// Routes lists the destinations of the host's routes, excluding the default route.
 	Routes []netip.Prefix
 	// Declared lists the subnets of other stacks, whose containers may not exist yet.
@@ -55,7 +55,7 @@ func (r Routing) Free(first netip.Prefix) (netip.Prefix, error) {
 // covers reports whether p overlaps another stack's subnet or an existing route. A local container network is
 // ignored, because it may belong to this stack.
 func (r Routing) covers(p netip.Prefix) bool {
-	made := slices.ContainsFunc(r.Own, func(a net.Addr) bool {
+	made := slices.ContainsFunc(r.InterfaceAddrs, func(a net.Addr) bool {
 		own, err := netip.ParsePrefix(a.String())
 		return err == nil && own.Masked() == p && remote.IsGateway(a, p.Addr())
 	})
@@ -71,7 +71,7 @@ func Local() (Routing, error) {
 	if err != nil {
 		return Routing{}, err
 	}
-	r := Routing{Own: own}
+	r := Routing{InterfaceAddrs: own}
 	for _, a := range own {
 		if p, err := netip.ParsePrefix(a.String()); err == nil {
 			r.Routes = append(r.Routes, p.Masked())

@@ -29,7 +29,7 @@ func TestFree_AvoidsRoutedNetworks(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			r := Routing{Own: []net.Addr{&net.IPNet{IP: ip, Mask: network.Mask}}}
+			r := Routing{InterfaceAddrs: []net.Addr{&net.IPNet{IP: ip, Mask: network.Mask}}}
 			for _, to := range c.routes {
 				r.Routes = append(r.Routes, netip.MustParsePrefix(to))
 			}

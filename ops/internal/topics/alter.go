@@ -30,7 +30,7 @@ The partition count can only be increased, and increasing it changes which parti
 To change the replicas, use ops topic reassign.`,
 		Example: `  ops topic alter clicks --partitions 12
   ops topic alter clicks --config retention.ms=3600000 --unset cleanup.policy`,
-		Args: app.One, ValidArgsFunction: a.completeTopic,
+		Args: app.ExactlyOne, ValidArgsFunction: a.completeTopic,
 	}
 	k := app.ConsentFlags(c)
 	k.DeclaredFlag(c)
@@ -92,7 +92,7 @@ func (a commands) alterTopic(ctx context.Context, s *connection.Session, k *app.
 		fmt.Fprintln(a.Console.Out, line)
 	}
 	if change.Partitions > 0 {
-		a.Console.Warn(kafka.KeysMove)
+		a.Console.Warn(kafka.KeyRemappingWarning)
 	}
 	a.warnNeedsAll(want, s.Cluster)
 	for _, j := range jobsOf(s.Cluster, name) {

@@ -79,7 +79,7 @@ func (a commands) balance(ctx context.Context, logs runlog.Dir, name string, run
 		}
 	}
 	if len(moves) == 0 {
-		run.Told(none)
+		run.OnResult(none)
 		return a.showStructured(f, reassign.ShowDisks(disks, moves))
 	}
 	d := reassign.ShowDisks(disks, moves)
@@ -90,8 +90,8 @@ func (a commands) balance(ctx context.Context, logs runlog.Dir, name string, run
 		return err
 	}
 	return a.LogRun(ctx, logs, name, func(log *runlog.Log) error {
-		log.Hide(run.Session.Cluster.Secrets()...)
-		defer a.Console.NewProgress().Beat("moving replicas")()
+		log.AddSecrets(run.Session.Cluster.Secrets()...)
+		defer a.Console.NewProgress().StartHeartbeat("moving replicas")()
 		run.Step = app.LogSteps(log)
 		return run.DoDisks(ctx, moves)
 	})

@@ -36,14 +36,14 @@ const topicTimeout = 30 * time.Second
 // warnNeedsAll warns if a topic would reject writes while one of its brokers is down, unless the stack file
 // declares that as intended.
 func (a commands) warnNeedsAll(t kafka.Topic, c inventory.Cluster) {
-	if !c.MeantToNeedAll(t.Name) && t.NeedsAll(kafka.Assume(c.Kafka.Version), c.Kafka.MinInsyncReplicas) {
+	if !c.MeantToNeedAll(t.Name) && t.NeedsAll(kafka.VersionOrDefault(c.Kafka.Version), c.Kafka.MinInsyncReplicas) {
 		a.Console.Warn("topic " + t.Name + " " + kafka.NeedsAllWarning(int(t.ReplicationFactor)))
 	}
 }
 
 // topicReady waits until all replicas of a changed topic are ready.
 func (a commands) topicReady(ctx context.Context, admin *cluster.Admin, want kafka.Topic, done string) error {
-	err := rollout.Wait(ctx, timeout.Of(ctx, topicTimeout), func(ctx context.Context) error { return admin.TopicReady(ctx, want) }, nil)
+	err := rollout.Wait(ctx, timeout.Scaled(ctx, topicTimeout), func(ctx context.Context) error { return admin.TopicReady(ctx, want) }, nil)
 	if err != nil {
 		return fmt.Errorf("topic %s was %s but is not ready yet: %w", want.Name, done, err)
 	}

@@ -158,7 +158,7 @@ func (a commands) setBroker(ctx context.Context, s *connection.Session, k *app.C
 	for _, one := range now {
 		a.showSetting(target, one, change)
 		if one.Secret {
-			a.Conceal(change.Set[one.Name])
+			a.Redact(change.Set[one.Name])
 		}
 	}
 	if err := config.Alter(ctx, s, target, change, true); err != nil {
@@ -182,7 +182,7 @@ const settingsTimeout = 5 * time.Second
 // waitForSettings waits until a broker reports its new configs. A timeout is ignored, because the change has
 // been applied regardless.
 func waitForSettings(ctx context.Context, s *connection.Session, target config.Subject, change config.Change, before []config.Setting) {
-	_ = rollout.Wait(ctx, timeout.Of(ctx, settingsTimeout), func(ctx context.Context) error {
+	_ = rollout.Wait(ctx, timeout.Scaled(ctx, settingsTimeout), func(ctx context.Context) error {
 		now, err := config.Get(ctx, s, target, change.Names()...)
 		if err == nil && !change.DynamicSetting(before, now) {
 			err = errors.New("the broker still reports the old values")

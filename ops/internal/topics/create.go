@@ -35,7 +35,7 @@ If the brokers' min.insync.replicas would require all replicas of the topic, a l
 value is set, so that the topic accepts writes while one broker is down. To override this, pass
 --config min.insync.replicas=N.`,
 		Example: `  ops topic create clicks --partitions 6 --config retention.ms=86400000`,
-		Args:    app.One,
+		Args:    app.ExactlyOne,
 	}
 	k := app.ConsentFlags(c)
 	c.Flags().Int32Var(&want.Partitions, "partitions", 3, "number of partitions")
@@ -79,7 +79,7 @@ func (a commands) createTopic(ctx context.Context, s *connection.Session, k *app
 		return err
 	}
 	return a.Change(ctx, k, "create topic "+want.Name, func() error {
-		if err := admin.Create(ctx, want); err != nil && !cluster.Unfinished(err) {
+		if err := admin.Create(ctx, want); err != nil && !cluster.IsStillProcessing(err) {
 			return err
 		}
 		return a.topicReady(ctx, admin, want, "created")
@@ -89,7 +89,7 @@ func (a commands) createTopic(ctx context.Context, s *connection.Session, k *app
 // writable returns t with a min.insync.replicas that still allows writes while one broker is down, unless t
 // sets that config explicitly.
 func writable(t kafka.Topic, c inventory.Cluster) kafka.Topic {
-	return t.Spared(kafka.Assume(c.Kafka.Version), c.Kafka.MinInsyncReplicas)
+	return t.Spared(kafka.VersionOrDefault(c.Kafka.Version), c.Kafka.MinInsyncReplicas)
 }
 
 func settings(config map[string]string) string {

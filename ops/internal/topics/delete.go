@@ -22,7 +22,7 @@ func (a commands) deleteTopicCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "delete TOPIC",
 		Short: "Delete a topic and all of its records",
-		Args:  app.One, ValidArgsFunction: a.completeTopic,
+		Args:  app.ExactlyOne, ValidArgsFunction: a.completeTopic,
 	}
 	k := app.ConsentFlags(c)
 	k.DeclaredFlag(c)
@@ -69,7 +69,7 @@ func (a commands) deleteTopic(ctx context.Context, s *connection.Session, k *app
 			}
 			return err
 		}
-		if err := rollout.Wait(ctx, timeout.Of(ctx, topicTimeout), gone, nil); err != nil {
+		if err := rollout.Wait(ctx, timeout.Scaled(ctx, topicTimeout), gone, nil); err != nil {
 			return err
 		}
 		_, err = fmt.Fprintf(a.Console.Out, "topic %s deleted\n", name)

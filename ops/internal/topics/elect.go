@@ -145,7 +145,7 @@ func (a commands) electUnclean(ctx context.Context, s *connection.Session, admin
 		if err := admin.ElectUnclean(ctx, elect); err != nil {
 			return err
 		}
-		if err := rollout.Wait(ctx, timeout.Of(ctx, topicTimeout), func(ctx context.Context) error { return checkLeaders(ctx, admin, elect) }, nil); err != nil {
+		if err := rollout.Wait(ctx, timeout.Scaled(ctx, topicTimeout), func(ctx context.Context) error { return checkLeaders(ctx, admin, elect) }, nil); err != nil {
 			return err
 		}
 		fmt.Fprintf(a.Console.Out, "%s back online\n", phrase.Count(len(elect), "partition"))
@@ -160,7 +160,7 @@ const leadersTimeout = 30 * time.Second
 // waitForLeaders waits until every leader responds and returns the metadata for the given topics. A dead broker
 // remains listed as a leader until its session expires.
 func waitForLeaders(ctx context.Context, admin *cluster.Admin, topics []string) (view cluster.View, err error) {
-	err = rollout.Wait(ctx, timeout.Of(ctx, leadersTimeout), func(ctx context.Context) (err error) {
+	err = rollout.Wait(ctx, timeout.Scaled(ctx, leadersTimeout), func(ctx context.Context) (err error) {
 		if view, err = admin.View(ctx); err != nil {
 			return err
 		}

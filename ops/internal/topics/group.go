@@ -49,7 +49,7 @@ func (a commands) describeGroupCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "describe GROUP",
 		Short: "Show a group's members, committed offsets and lag",
-		Args:  app.One, ValidArgsFunction: a.completeGroup,
+		Args:  app.ExactlyOne, ValidArgsFunction: a.completeGroup,
 	}
 	format := app.OutputFlag(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -108,7 +108,7 @@ group's committed offsets are reset.`,
 		Example: `  ops group reset billing --to-earliest
   ops group reset billing --topic clicks --to-time 2026-11-20T08:00:00Z
   ops group reset billing --shift=-100 --dry-run`,
-		Args: app.One, ValidArgsFunction: a.completeGroup,
+		Args: app.ExactlyOne, ValidArgsFunction: a.completeGroup,
 	}
 	k := app.ConsentFlags(c)
 	format := app.OutputFlag(c)
@@ -184,7 +184,7 @@ func (a commands) deleteGroupCommand() *cobra.Command {
 		Long: `Delete a group and all of its committed offsets. The group must have no active members.
 
 A consumer that later joins a group with the same name starts without committed offsets.`,
-		Args: app.One, ValidArgsFunction: a.completeGroup,
+		Args: app.ExactlyOne, ValidArgsFunction: a.completeGroup,
 	}
 	k := app.ConsentFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {

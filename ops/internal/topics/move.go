@@ -28,19 +28,19 @@ type planner func(ctx context.Context, view cluster.View) ([]reassign.Move, erro
 // have been created, recreated or extended meanwhile; it may be nil. A drain moves those partitions too, and any other
 // run only reports them, because they were not part of the confirmed plan.
 func (a commands) move(ctx context.Context, run reassign.Run, moves []reassign.Move, remaining planner, log *runlog.Log) error {
-	defer a.Console.NewProgress().Beat("moving replicas")()
+	defer a.Console.NewProgress().StartHeartbeat("moving replicas")()
 	admin, err := run.Session.Admin(ctx)
 	if err != nil {
 		return err
 	}
 	defer admin.Close()
-	return a.WithReceipt(ctx, run.Session.Cluster.Kafka, admin, run.Drain, log, run.Told, func(w *probe.Probe) error {
-		run.Witness, run.Step = w, app.LogSteps(log)
+	return a.WithReceipt(ctx, run.Session.Cluster.Kafka, admin, run.Drain, log, run.OnResult, func(w *probe.Probe) error {
+		run.Canary, run.Step = w, app.LogSteps(log)
 		passes := func() error { return movePasses(ctx, admin, run, moves, remaining) }
 		if len(run.Drain) == 0 {
 			return passes()
 		}
-		if levels, err := admin.Finalised(ctx); err != nil || levels[kafka.MetadataVersion] < kafka.CordonLevel {
+		if levels, err := admin.FinalizedLevels(ctx); err != nil || levels[kafka.MetadataVersion] < kafka.CordonLevel {
 			return passes()
 		}
 		return run.WhileCordoned(ctx, passes)
@@ -77,7 +77,7 @@ func movePasses(ctx context.Context, admin *cluster.Admin, run reassign.Run, mov
 		if err := run.Resume(ctx, reassign.Record{}, nil); err != nil { // another tool may have started reassigning
 			return err
 		}
-		run.Told(fmt.Sprintf("also moving %s that appeared or changed during the drain", count))
+		run.OnResult(fmt.Sprintf("also moving %s that appeared or changed during the drain", count))
 		for _, warning := range reassign.Show(view, moves, nil).Warnings {
 			run.Warn(warning)
 		}
@@ -87,7 +87,7 @@ func movePasses(ctx context.Context, admin *cluster.Admin, run reassign.Run, mov
 // electPreferred elects the preferred leaders of completed moves, and returns metadata that includes their result. It
 // retries, because brokers learn of a reassignment late and topics may be deleted between two requests.
 func electPreferred(ctx context.Context, admin *cluster.Admin, completed []reassign.Move) (view cluster.View, err error) {
-	err = rollout.Wait(ctx, timeout.Of(ctx, topicTimeout), func(ctx context.Context) error {
+	err = rollout.Wait(ctx, timeout.Scaled(ctx, topicTimeout), func(ctx context.Context) error {
 		if view, err = admin.View(ctx); err != nil {
 			return err
 		}

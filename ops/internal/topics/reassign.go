@@ -69,13 +69,13 @@ func (a commands) withReassignment(ctx context.Context, f moveFlags, output app.
 	}
 	run := reassign.Run{
 		Session: s, Rate: int64(f.throttle) << 20, Batch: f.batch,
-		Told: a.Println, Live: a.Console.Progress, Warn: a.Console.Warn,
+		OnResult: a.Println, OnProgress: a.Console.Progress, Warn: a.Console.Warn,
 	}
 	if !f.batchSet() {
-		run.Small = reassign.SmallBatch
+		run.SmallBatchBytes = reassign.SmallBatch
 	}
 	if output != app.Table {
-		run.Told = a.Console.Note
+		run.OnResult = a.Console.Note
 	}
 	return do(logs, name, run)
 }
@@ -156,13 +156,13 @@ func (a commands) begin(ctx context.Context, dir string, run *reassign.Run, k *a
 	}
 	run.Log = log
 	const activity = "checking for reassignments in progress"
-	endBeat := a.Console.NewProgress().Beat(activity)
+	endBeat := a.Console.NewProgress().StartHeartbeat(activity)
 	defer func() { endBeat() }()
 	var confirm func(string) (bool, error)
 	if k != nil {
 		confirm = func(action string) (bool, error) {
 			endBeat() // it would write over the prompt
-			defer func() { endBeat = a.Console.NewProgress().Beat(activity) }()
+			defer func() { endBeat = a.Console.NewProgress().StartHeartbeat(activity) }()
 			return a.Confirm(k, action)
 		}
 	}
@@ -184,13 +184,13 @@ func (a commands) reassign(ctx context.Context, logs runlog.Dir, name string, ru
 	if err != nil {
 		return err
 	}
-	w.Kafka, w.Declared = kafka.Assume(run.Session.Cluster.Kafka.Version), slices.Collect(maps.Values(run.Session.Cluster.Kafka.Brokers))
+	w.Kafka, w.Declared = kafka.VersionOrDefault(run.Session.Cluster.Kafka.Version), slices.Collect(maps.Values(run.Session.Cluster.Kafka.Brokers))
 	moves, err := reassign.Plan(view, w)
 	if err != nil {
 		return asUsageError(err)
 	}
 	if len(moves) == 0 {
-		run.Told("nothing to move: the replicas already have the requested placement")
+		run.OnResult("nothing to move: the replicas already have the requested placement")
 		d := showPlan(view, moves, nil, w.Remove)
 		a.showWarnings(d)
 		return a.showStructured(f, d)
@@ -211,14 +211,14 @@ func (a commands) reassign(ctx context.Context, logs runlog.Dir, name string, ru
 		return err
 	}
 	return a.LogRun(ctx, logs, name, func(log *runlog.Log) error {
-		log.Hide(run.Session.Cluster.Secrets()...)
+		log.AddSecrets(run.Session.Cluster.Secrets()...)
 		return a.move(ctx, run, moves, remainderOf(w), log)
 	})
 }
 
 // asUsageError marks err as a usage error, unless it was caused by the state of the cluster.
 func asUsageError(err error) error {
-	if errors.As(err, new(reassign.Unready)) {
+	if errors.As(err, new(reassign.NotReadyError)) {
 		return err
 	}
 	return exit.Usage(err)
@@ -322,7 +322,7 @@ func toDeclared(view cluster.View, run reassign.Run, names []string) (moves []re
 		}
 	}
 	for _, n := range slices.Sorted(maps.Keys(byNumber)) {
-		wish := reassign.Request{Topics: byNumber[n], Replicas: n, Kafka: kafka.Assume(run.Session.Cluster.Kafka.Version), Declared: slices.Collect(maps.Values(run.Session.Cluster.Kafka.Brokers))}
+		wish := reassign.Request{Topics: byNumber[n], Replicas: n, Kafka: kafka.VersionOrDefault(run.Session.Cluster.Kafka.Version), Declared: slices.Collect(maps.Values(run.Session.Cluster.Kafka.Brokers))}
 		planned, err := reassign.Plan(view, wish)
 		if err != nil {
 			return nil, fmt.Errorf("change the replication factor to %d: %w", n, err)
@@ -347,11 +347,11 @@ func (a commands) removeThrottles(ctx context.Context, dir string, run reassign.
 		return err
 	}
 	if len(all) == 0 {
-		run.Told("no throttles found")
+		run.OnResult("no throttles found")
 		return nil
 	}
 	for _, t := range all {
-		run.Told(fmt.Sprintf("%s: %s", t, table.Clean(t.Value)))
+		run.OnResult(fmt.Sprintf("%s: %s", t, table.Clean(t.Value)))
 	}
 	return a.Change(ctx, k, "remove "+phrase.Count(len(all), "throttle"), func() error {
 		return reassign.Remove(ctx, run.Session, all)

@@ -32,7 +32,7 @@ func TestEmptyPlan_PrintsValidJSON(t *testing.T) {
 		a, _ := apptest.WithInput("")
 		var out strings.Builder
 		a.Console.Out = &out
-		err := plan(commands{a}, reassign.Run{Session: oneTopic(t, none), Told: a.Console.Note})
+		err := plan(commands{a}, reassign.Run{Session: oneTopic(t, none), OnResult: a.Console.Note})
 		if got := out.String(); err != nil || !json.Valid([]byte(got)) || strings.Contains(got, "null") {
 			t.Errorf("%s: got %q, %v", name, got, err)
 		}

@@ -57,7 +57,7 @@ If the command is interrupted, completed moves are kept. To resume, run the same
 				return asUsageError(err)
 			}
 			if len(moves) == 0 {
-				run.Told("nothing to move: disk usage is already balanced across the brokers")
+				run.OnResult("nothing to move: disk usage is already balanced across the brokers")
 				a.showWarnings(d)
 				return a.showStructured(*format, d)
 			}
@@ -70,7 +70,7 @@ If the command is interrupted, completed moves are kept. To resume, run the same
 				return err
 			}
 			return a.LogRun(c.Context(), logs, name, func(log *runlog.Log) error {
-				log.Hide(run.Session.Cluster.Secrets()...)
+				log.AddSecrets(run.Session.Cluster.Secrets()...)
 				return a.move(c.Context(), run, moves, nil, log)
 			})
 		})
@@ -164,7 +164,7 @@ func PreviewDrain(ctx context.Context, a *app.App, leaving []int32) (d reassign.
 // planDrain plans the moves that take all replicas off the leaving brokers, by the free space of the others.
 func planDrain(ctx context.Context, run reassign.Run, view cluster.View, leaving []int32) ([]reassign.Move, reassign.Document, error) {
 	k := run.Session.Cluster.Kafka
-	wish := reassign.Request{Remove: stillKnown(view, leaving), Kafka: kafka.Assume(k.Version), Declared: slices.Collect(maps.Values(k.Brokers))}
+	wish := reassign.Request{Remove: stillKnown(view, leaving), Kafka: kafka.VersionOrDefault(k.Version), Declared: slices.Collect(maps.Values(k.Brokers))}
 	if wish.Drained(view) {
 		return nil, reassign.Document{}, nil
 	}

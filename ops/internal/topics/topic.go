@@ -49,7 +49,7 @@ func (a commands) describeTopicCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "describe TOPIC",
 		Short: "Show a topic's partitions, leaders, replicas, offsets and settings",
-		Args:  app.One, ValidArgsFunction: a.completeTopic,
+		Args:  app.ExactlyOne, ValidArgsFunction: a.completeTopic,
 	}
 	format := app.OutputFlag(c)
 	c.RunE = func(c *cobra.Command, args []string) error {

@@ -19,7 +19,7 @@ func TestBeat_ShowsWaitReason(t *testing.T) {
 		var stderr bytes.Buffer
 		c := &ui.Console{Err: &stderr, Now: time.Now}
 		p := c.NewProgress()
-		end := p.Beat("looks")
+		end := p.StartHeartbeat("looks")
 		c.Note("waiting for another run")
 		time.Sleep(6 * time.Second)
 		p.Step("weir-1", "restart")
@@ -39,7 +39,7 @@ func TestBeat_ShowsChangeWithoutSteps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var stderr bytes.Buffer
 		p := (&ui.Console{Err: &stderr, Now: time.Now}).NewProgress()
-		end := p.Beat("looks")
+		end := p.StartHeartbeat("looks")
 		p.Event(events.EngineEvent{EngineEvent: apitype.EngineEvent{ResourcePreEvent: &apitype.ResourcePreEvent{
 			Metadata: apitype.StepEventMetadata{Op: apitype.OpUpdate, Type: "weir:index:Kafka", URN: "urn:pulumi:demo::weir::weir:index:Kafka::kafka"},
 		}}})
@@ -68,7 +68,7 @@ func TestBeat_PrintsOnlyWithoutTerminal(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var stderr bytes.Buffer
 				p := (&ui.Console{Err: &stderr, Live: c.live, Now: time.Now}).NewProgress()
-				end := p.Beat("looks")
+				end := p.StartHeartbeat("looks")
 				time.Sleep(12 * time.Second)
 				p.Step("weir-1", "restart")
 				time.Sleep(9 * time.Second)

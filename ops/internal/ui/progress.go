@@ -23,8 +23,8 @@ type Progress struct {
 	// begun holds the start time of the work on each resource, by URN.
 	begun    map[string]time.Time
 	warnings warnings
-	// Rest identifies the command that completes or removes the unfinished work of an earlier run.
-	Rest drive.Rest
+	// FollowUp identifies the command that completes or removes the unfinished work of an earlier run.
+	FollowUp drive.FollowUp
 }
 
 // NewProgress returns a Progress whose clock starts now.
@@ -35,10 +35,10 @@ func (c *Console) NewProgress() *Progress {
 // Elapsed returns the time since the start.
 func (p *Progress) Elapsed() time.Duration { return p.console.Now().Sub(p.started) }
 
-// Ask prompts the user. The time spent waiting for input does not count toward Elapsed.
-func (p *Progress) Ask(prompt string) (string, error) {
+// Prompt prompts the user. The time spent waiting for input does not count toward Elapsed.
+func (p *Progress) Prompt(prompt string) (string, error) {
 	defer p.pause()()
-	return p.console.Ask(prompt)
+	return p.console.Prompt(prompt)
 }
 
 // Confirm is like Ask, but for a yes-or-no confirmation.
@@ -145,7 +145,7 @@ func (p *Progress) message(d *apitype.DiagnosticEvent) {
 		return
 	}
 	if d.Ephemeral { // a wait status, which is shown only in heartbeat lines
-		p.Doing(splitMachine(text))
+		p.RecordActivity(splitMachine(text))
 		return
 	}
 	if reason, ok := strings.CutPrefix(text, unfinished); ok {
@@ -162,10 +162,10 @@ func (p *Progress) message(d *apitype.DiagnosticEvent) {
 // lastChange returns a warning that the last change of a resource did not finish. If this run resumes the
 // change, the earlier reason is omitted, because the run will report any problem that remains.
 func (p *Progress) lastChange(urn, reason string) string {
-	if p.Rest != "" && p.Rest != drive.NextUp {
-		return "an earlier change to " + resourceName(apitype.StepEventMetadata{URN: urn, Type: string(resource.URN(urn).Type())}) + " is incomplete; " + p.Rest.String()
+	if p.FollowUp != "" && p.FollowUp != drive.NextUp {
+		return "an earlier change to " + resourceName(apitype.StepEventMetadata{URN: urn, Type: string(resource.URN(urn).Type())}) + " is incomplete; " + p.FollowUp.String()
 	}
-	return "the last change did not finish: " + reason + "; " + p.Rest.String()
+	return "the last change did not finish: " + reason + "; " + p.FollowUp.String()
 }
 
 // splitMachine splits a leading machine name off a message.
@@ -187,8 +187,8 @@ const nameWidth = 20
 // Step records a completed step, and prints it if standard error is a terminal.
 func (p *Progress) Step(who, what string) { p.step(who, what) }
 
-// Doing records the current activity. It is printed only in heartbeat lines.
-func (p *Progress) Doing(who, what string) {
+// RecordActivity records the current activity. It is printed only in heartbeat lines.
+func (p *Progress) RecordActivity(who, what string) {
 	p.console.last.set(who, p.console.typed(what), time.Time{})
 }
 
@@ -277,10 +277,10 @@ func (n *lastEvent) get(now time.Time) (who, what string) {
 	return n.who, fmt.Sprintf("still waiting; last event %s ago: %s", age.Round(time.Second), what)
 }
 
-// Beat starts a heartbeat for a long-running operation and returns a function that stops it. If standard error
+// StartHeartbeat starts a heartbeat for a long-running operation and returns a function that stops it. If standard error
 // is not a terminal, the heartbeat prints the latest event every five seconds. Stopping it flushes any pending
 // warnings.
-func (p *Progress) Beat(what string) (end func()) {
+func (p *Progress) StartHeartbeat(what string) (end func()) {
 	p.console.last.set("", what, time.Time{})
 	if p.console.Live {
 		return p.warnings.flush

@@ -37,7 +37,7 @@ func shown(live bool, list ...apitype.EngineEvent) string {
 	now := time.Unix(0, 0)
 	c := &ui.Console{Err: &errOut, Out: &errOut, Live: live, Now: func() time.Time { return now }}
 	p := c.NewProgress()
-	end := p.Beat("begins")
+	end := p.StartHeartbeat("begins")
 	for _, e := range list {
 		now = now.Add(time.Second)
 		p.Event(events.EngineEvent{EngineEvent: e})
@@ -105,11 +105,11 @@ func TestAsk_ReadsOneLine(t *testing.T) {
 	in := strings.NewReader("first\nsecond")
 	c := &ui.Console{In: in, Err: new(bytes.Buffer)}
 	for _, want := range []string{"first", "second"} {
-		if got, err := c.Ask("?"); err != nil || got != want {
+		if got, err := c.Prompt("?"); err != nil || got != want {
 			t.Errorf("Ask() = %q, %v; want %q", got, err, want)
 		}
 	}
-	if _, err := c.Ask("?"); err == nil {
+	if _, err := c.Prompt("?"); err == nil {
 		t.Error("Ask() at the end of the input gave no error")
 	}
 }
@@ -121,8 +121,8 @@ func TestProgress_RewritesUnfinishedChangeWarning(t *testing.T) {
 	}
 	var stderr bytes.Buffer
 	p := (&ui.Console{Err: &stderr, Now: time.Now}).NewProgress()
-	p.Rest = drive.ThisUp
-	end := p.Beat("begins")
+	p.FollowUp = drive.ThisUp
+	end := p.StartHeartbeat("begins")
 	e := diagnostic("warning", "Refreshed resource is in an unhealthy state:\n* no space: run bin/ops exec\n* and more")
 	e.DiagnosticEvent.URN = "urn:pulumi:local::weir::weir:index:Kafka::kafka"
 	p.Event(events.EngineEvent{EngineEvent: e})

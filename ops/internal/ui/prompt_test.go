@@ -23,7 +23,7 @@ func (i *interruptingWriter) Write(text []byte) (int, error) {
 func TestAsk_ReturnsOnInterrupt(t *testing.T) {
 	typed, _ := io.Pipe() // never receives any input
 	defer typed.Close()
-	if answer, err := (&ui.Console{In: typed, Err: &interruptingWriter{}}).Ask("Type yes:"); !errors.Is(err, ui.ErrInterrupted) {
+	if answer, err := (&ui.Console{In: typed, Err: &interruptingWriter{}}).Prompt("Type yes:"); !errors.Is(err, ui.ErrInterrupted) {
 		t.Errorf("got %q, %v, want %v", answer, err, ui.ErrInterrupted)
 	}
 }

@@ -14,10 +14,10 @@ import (
 	"weir/provision/remote"
 )
 
-// HandOver puts the terminal in raw mode for a remote session, so that every key, including Ctrl-C, goes to
+// EnterRawMode puts the terminal in raw mode for a remote session, so that every key, including Ctrl-C, goes to
 // that session until restore is called. If the console is not interactive, the streams are passed through as
 // pipes.
-func (c *Console) HandOver(getenv func(string) string) (t remote.Terminal, restore func(), err error) {
+func (c *Console) EnterRawMode(getenv func(string) string) (t remote.Terminal, restore func(), err error) {
 	t = remote.Terminal{Stdin: c.In, Stdout: c.Out, Stderr: c.Err}
 	terminal, ok := c.In.(*os.File)
 	if !ok || !c.Interactive {
@@ -80,9 +80,9 @@ func size(fd int) (columns, rows int) {
 // ErrInterrupted is returned when the user interrupts a prompt.
 var ErrInterrupted = errors.New("interrupted")
 
-// AskHidden prompts for input without echoing it. It requires Interactive. It handles interrupts itself, so
+// PromptHidden prompts for input without echoing it. It requires Interactive. It handles interrupts itself, so
 // that the terminal is never left with echo disabled.
-func (c *Console) AskHidden(prompt string) (string, error) {
+func (c *Console) PromptHidden(prompt string) (string, error) {
 	terminal, ok := c.In.(*os.File)
 	if !ok || !c.Interactive {
 		return "", fmt.Errorf("cannot prompt for %q: not running in a terminal", prompt)

@@ -38,8 +38,8 @@ type Console struct {
 	Live bool
 	// Now returns the current time.
 	Now func() time.Time
-	// Typed, if set, rewrites the commands in a message into the form that the user should type.
-	Typed func(text string) string
+	// ExpandCommands, if set, rewrites the commands in a message into the form that the user should type.
+	ExpandCommands func(text string) string
 
 	mu   sync.Mutex
 	last lastEvent
@@ -82,10 +82,10 @@ func (c *Console) Fail(text string) {
 }
 
 func (c *Console) typed(text string) string {
-	if c.Typed == nil {
+	if c.ExpandCommands == nil {
 		return text
 	}
-	return c.Typed(text)
+	return c.ExpandCommands(text)
 }
 
 func (c *Console) line(text string) {
@@ -94,9 +94,9 @@ func (c *Console) line(text string) {
 	fmt.Fprintln(c.Err, text)
 }
 
-// Ask prompts the user and returns the input with surrounding whitespace trimmed. It returns an error at the
+// Prompt prompts the user and returns the input with surrounding whitespace trimmed. It returns an error at the
 // end of the input, and ErrInterrupted after Ctrl-C.
-func (c *Console) Ask(prompt string) (string, error) {
+func (c *Console) Prompt(prompt string) (string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	line, err := unlessInterrupted(func() { fmt.Fprint(c.Err, prompt+" ") }, func() (string, error) { return readLine(c.In) })
@@ -112,9 +112,9 @@ func (c *Console) Ask(prompt string) (string, error) {
 
 // Confirm prompts for confirmation. It requires the whole word "yes", because users type "y" out of habit.
 func (c *Console) Confirm(prompt string) (bool, error) {
-	reply, err := c.Ask(prompt + " Type yes to confirm:")
+	reply, err := c.Prompt(prompt + " Type yes to confirm:")
 	if err == nil && strings.EqualFold(reply, "y") {
-		reply, err = c.Ask("Type yes in full to confirm, or anything else to cancel:")
+		reply, err = c.Prompt("Type yes in full to confirm, or anything else to cancel:")
 		if errors.Is(err, io.EOF) { // the input ended after "y"
 			return false, nil
 		}

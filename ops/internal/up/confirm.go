@@ -13,7 +13,7 @@ import (
 
 // confirmChanges shows a summary of the plan, and prompts before changing machines that weir did not create.
 // Without a terminal, it warns and continues, because scripts that predate the prompt rely on that.
-func (a commands) confirmChanges(s *app.Opened, confirmed bool, d plan.Document, progress *ui.Progress) error {
+func (a commands) confirmChanges(s *app.OpenedStack, confirmed bool, d plan.Document, progress *ui.Progress) error {
 	if !d.Changes { // only the stored state differs
 		return nil
 	}
@@ -43,9 +43,9 @@ var errNotFinished = errors.New("no changes were made because an irreversible st
 
 // refuseFinal returns an error if the plan has an irreversible step and the user cannot be prompted. --yes does
 // not confirm such a step, because scripts that predate irreversible steps pass that flag.
-func (a commands) refuseFinal(s *app.Opened, confirmed bool, d plan.Document) error {
+func (a commands) refuseFinal(s *app.OpenedStack, confirmed bool, d plan.Document) error {
 	final := d.Final()
-	if final == "" || s.Options.Finish || !confirmed && a.Console.Interactive {
+	if final == "" || s.Options.ConfirmIrreversible || !confirmed && a.Console.Interactive {
 		return nil
 	}
 	return hint.Wrap(fmt.Errorf("%w: %s", errNotFinished, final),
@@ -53,13 +53,13 @@ func (a commands) refuseFinal(s *app.Opened, confirmed bool, d plan.Document) er
 }
 
 // confirmFinal prompts the user before an irreversible step.
-func (a commands) confirmFinal(s *app.Opened, d plan.Document, progress *ui.Progress) (*app.Opened, error) {
+func (a commands) confirmFinal(s *app.OpenedStack, d plan.Document, progress *ui.Progress) (*app.OpenedStack, error) {
 	final := d.Final()
-	if final == "" || s.Options.Finish {
+	if final == "" || s.Options.ConfirmIrreversible {
 		return s, nil
 	}
 	a.Console.Note("this step cannot be undone: " + final)
-	answer, err := progress.Ask(fmt.Sprintf("Type \"finalize\" to run this step on stack %s:", s.Name))
+	answer, err := progress.Prompt(fmt.Sprintf("Type \"finalize\" to run this step on stack %s:", s.Name))
 	if err != nil {
 		return s, err
 	}
@@ -70,4 +70,4 @@ func (a commands) confirmFinal(s *app.Opened, d plan.Document, progress *ui.Prog
 }
 
 // confirmedFinal sets the option that marks irreversible steps as confirmed.
-func confirmedFinal(o *drive.Options) { o.Finish = true }
+func confirmedFinal(o *drive.Options) { o.ConfirmIrreversible = true }

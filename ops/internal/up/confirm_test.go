@@ -43,7 +43,7 @@ func hangUpPortWithHook(t *testing.T, onAccept func()) int {
 
 // stackWithMachine returns a stack with the given machine, and a program that sets *changed when it runs
 // outside of a preview.
-func stackWithMachine(t *testing.T, p drive.Project, machine string, changed *bool) *app.Opened {
+func stackWithMachine(t *testing.T, p drive.Project, machine string, changed *bool) *app.OpenedStack {
 	t.Helper()
 	config, err := app.ParseConfig(p, "demo", []byte("config:\n  weir:cluster:\n    machines: ["+machine+"]\n    ssh: {agent: true, insecureIgnoreHostKey: true}\n"))
 	if err != nil {
@@ -62,7 +62,7 @@ func stackWithMachine(t *testing.T, p drive.Project, machine string, changed *bo
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &app.Opened{Stack: s, Config: config}
+	return &app.OpenedStack{Stack: s, Config: config}
 }
 
 func TestUp_ChangesExistingMachinesOnlyAfterConfirmation_WithPulumi(t *testing.T) {
@@ -79,8 +79,8 @@ func TestUp_ChangesExistingMachinesOnlyAfterConfirmation_WithPulumi(t *testing.T
 		if changed != c.want || c.want && err != nil || !c.want && !errors.Is(err, app.ErrNothingChanged) {
 			t.Errorf("%q: changed %t, %v; want %t", c.answer, changed, err, c.want)
 		}
-		if s.Rest != drive.ThisUp {
-			t.Errorf("%q: of what an earlier run left it says %q", c.answer, s.Rest)
+		if s.FollowUp != drive.ThisUp {
+			t.Errorf("%q: of what an earlier run left it says %q", c.answer, s.FollowUp)
 		}
 		if want := "create Kafka kafka"; !strings.Contains(stderr.String(), want) {
 			t.Errorf("%q: want %q in:\n%s", c.answer, want, stderr)

@@ -39,7 +39,7 @@ data is kept, the CA that TLS clients trust also stays in .weir on this host.`,
 			if err != nil {
 				return err
 			}
-			if err := t.Others(); err != nil {
+			if err := t.CheckCustomProgram(); err != nil {
 				return err
 			}
 			if run := a.RunInProgress(); run != "" {
@@ -223,7 +223,7 @@ func (a commands) confirmData(t *target, machines string) error {
 		return exit.Usage(hint.Wrap(fmt.Errorf("removing stack %s would permanently delete the data on %s because deleteData was applied; --yes does not confirm this", t.Name, machines),
 			"to keep the data, first set deleteData to false and run `ops up --stack %s`; to delete it, run `ops down --yes-delete-data --stack %[1]s`", t.Name))
 	}
-	answer, err := a.Console.Ask(fmt.Sprintf("Remove stack %s (%s) AND PERMANENTLY DELETE THE DATA on %s? Type the cluster name (%s) to confirm:", t.Name, t.description(), machines, t.cluster))
+	answer, err := a.Console.Prompt(fmt.Sprintf("Remove stack %s (%s) AND PERMANENTLY DELETE THE DATA on %s? Type the cluster name (%s) to confirm:", t.Name, t.description(), machines, t.cluster))
 	if err != nil {
 		return err
 	}
@@ -245,8 +245,8 @@ func (a commands) down(ctx context.Context, t *target, forget bool) error {
 }
 
 func (a commands) remove(ctx context.Context, t *target, forget bool) error {
-	progress, left := a.Console.NewProgress(), t.State().Remains(t.DeleteData)
-	t.Rest, progress.Rest = drive.ThisDown, drive.ThisDown
+	progress, left := a.Console.NewProgress(), t.State().Leftovers(t.DeleteData)
+	t.FollowUp, progress.FollowUp = drive.ThisDown, drive.ThisDown
 	others, declared := t.Project.Declared(t.Name)
 	known := declared || t.Exists()
 	if !t.foreign || !t.containers || len(left) > 0 {
@@ -256,12 +256,12 @@ func (a commands) remove(ctx context.Context, t *target, forget bool) error {
 	}
 	var swept []string
 	var errs []error
-	authority := t.Project.AuthorityFile(t.cluster)
+	authority := t.Project.CAFile(t.cluster)
 	if _, made := t.machines(); forget && (t.containers || len(made) > 0) {
 		for _, name := range made {
 			left[name] = nil
 		}
-		errs = append(errs, t.Place.Remove(ctx)) // keep the containers' keys, because the containers remain
+		errs = append(errs, t.Store.Remove(ctx)) // keep the containers' keys, because the containers remain
 	} else {
 		if !forget {
 			var err error
@@ -278,7 +278,7 @@ func (a commands) remove(ctx context.Context, t *target, forget bool) error {
 		errs = append(errs, os.Remove(t.Project.StackFile(t.Name)))
 		a.Console.Note("also removed " + app.Relative(t.Project.StackFile(t.Name)) + " because it was never edited; make up will regenerate it")
 	}
-	if err := errors.Join(append(errs, t.Project.Tidy())...); err != nil {
+	if err := errors.Join(append(errs, t.Project.RemoveSharedFiles())...); err != nil {
 		return fmt.Errorf("remove the state of stack %s: %w", t.Name, err)
 	}
 	if !known && len(swept) == 0 {
@@ -337,13 +337,13 @@ func (a commands) destroy(ctx context.Context, t *target, progress *ui.Progress,
 		}
 		return hint.Wrap(err, "the state is required to determine what to remove from the machines; %s", t.RestoreHint())
 	}
-	defer progress.Beat("planning the removal")()
+	defer progress.StartHeartbeat("planning the removal")()
 	_, err := t.Destroy(ctx, progress.Event)
 	if err == nil || !t.containers || drive.IsInterrupted(err) {
 		return err
 	}
 	var locked *statestore.LockedError
-	var others *drive.OthersError
+	var others *drive.CustomProgramError
 	if errors.As(err, &locked) || errors.As(err, &others) {
 		return err
 	}

@@ -58,7 +58,7 @@ func TestDown_ForgetReportsMachinesDespiteDeleteData(t *testing.T) {
 		t.Fatal(err)
 	}
 	const state = `{"checkpoint": {"latest": {"resources": [{"type": "weir:index:Kafka", "inputs": {"deleteData": true, "brokers": [{"machine": "db-1"}]}}]}}}`
-	file := s.Place.StateFile()
+	file := s.Store.StateFile()
 	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(state), 0o600)); err != nil {
 		t.Fatal(err)
 	}

@@ -65,7 +65,7 @@ func (a commands) printDrift(ctx context.Context, s *drive.Stack, refresh func(c
 // noteUnfinished prints a note if the last ops up did not finish. Its remaining changes were never applied, so
 // they do not appear as drift.
 func (a commands) noteUnfinished(s *drive.Stack) {
-	if app.Unfinished(s.Project.Runs(s.Name)) == "up" {
+	if app.UnfinishedCommand(s.Project.Runs(s.Name)) == "up" {
 		a.Console.Note("the last update did not finish, and its pending changes are not listed here; to see them, run `ops preview --stack " + s.Name + "`")
 	}
 }
@@ -74,13 +74,13 @@ func (a commands) noteUnfinished(s *drive.Stack) {
 // secured cluster, ACLs and users. ops up does not remove them. resources are the stack's resources.
 func (a commands) undeclared(ctx context.Context, s *drive.Stack, resources []drive.Resource) (all []drift.Difference) {
 	cluster, err := s.Cluster(ctx)
-	if err != nil || cluster.Kafka == nil || !kafka.Assume(cluster.Kafka.Version).Features.Has(app.AdminFeatures) { // any problem already appears in the drift report
+	if err != nil || cluster.Kafka == nil || !kafka.VersionOrDefault(cluster.Kafka.Version).Features.Has(app.AdminFeatures) { // any problem already appears in the drift report
 		return nil
 	}
 	err = a.WithSession(ctx, app.ReadTimeout, func(ctx context.Context, s *connection.Session) error {
 		made, err := config.Undeclared(ctx, s, drift.Settings(resources, *cluster.Kafka))
 		for _, one := range made {
-			all = append(all, drift.Difference{Component: kafka.Component, Kind: drift.Setting, Target: one.Name, Found: one.Value + " on " + one.Of.String(), Expected: drift.NotInTheFile})
+			all = append(all, drift.Difference{Component: kafka.Component, Kind: drift.Setting, Target: one.Name, Found: one.Value + " on " + one.Of.String(), Expected: drift.UndeclaredSetting})
 		}
 		undeclaredQuotas, unknown := limits(ctx, s, drift.Quotas(resources))
 		all, err = append(all, undeclaredQuotas...), errors.Join(err, unknown)
@@ -117,7 +117,7 @@ func limits(ctx context.Context, s *connection.Session, declared map[string]map[
 func granted(ctx context.Context, s *connection.Session) (all []drift.Difference, err error) {
 	found, err := acl.List(ctx, s, "")
 	for _, r := range acl.Undeclared(found) {
-		all = append(all, drift.Difference{Component: "users", Kind: drift.Right, Target: r.User, Found: r.String(), Expected: drift.Undeclared})
+		all = append(all, drift.Difference{Component: "users", Kind: drift.ACL, Target: r.User, Found: r.String(), Expected: drift.Undeclared})
 	}
 	if err != nil {
 		return all, err

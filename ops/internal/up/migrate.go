@@ -97,7 +97,7 @@ func (a commands) migrationStatus(ctx context.Context) error {
 }
 
 // phases returns the migration phases of the reachable machines, and an error for the unreachable ones.
-func (a commands) phases(ctx context.Context, s *app.Opened) (map[string]kafka.Phase, error) {
+func (a commands) phases(ctx context.Context, s *app.OpenedStack) (map[string]kafka.Phase, error) {
 	session, err := a.Session(ctx)
 	if err != nil {
 		return nil, err
@@ -113,13 +113,13 @@ func finishing(phases map[string]kafka.Phase) bool {
 }
 
 // howToFinish returns instructions for completing the final phase.
-func howToFinish(s *app.Opened) string {
+func howToFinish(s *app.OpenedStack) string {
 	return fmt.Sprintf("a rollback to ZooKeeper is no longer possible; to continue, make sure that %s has no zookeeper section and run `ops up --stack %s --yes-finalize`",
 		app.Relative(s.Project.StackFile(s.Name)), s.Name)
 }
 
 // nextStep returns the next command to run, based on the machines' phases.
-func nextStep(s *app.Opened, phases map[string]kafka.Phase) string {
+func nextStep(s *app.OpenedStack, phases map[string]kafka.Phase) string {
 	declared := s.Config.KafkaSpec().Phase()
 	if slices.ContainsFunc(slices.Collect(maps.Values(phases)), func(p kafka.Phase) bool { return p != declared }) {
 		if declared == kafka.Migrated && !slices.ContainsFunc(slices.Collect(maps.Values(phases)), func(p kafka.Phase) bool { return p != kafka.InZooKeeper }) {
@@ -140,13 +140,13 @@ func nextStep(s *app.Opened, phases map[string]kafka.Phase) string {
 }
 
 // howToFinishOrRollBack returns instructions for finalizing or rolling back a migration.
-func howToFinishOrRollBack(s *app.Opened) string {
+func howToFinishOrRollBack(s *app.OpenedStack) string {
 	return fmt.Sprintf("to roll back, run `ops migrate rollback --stack %[2]s`; to finalize, which is irreversible, remove the zookeeper section from %[1]s and run `ops up --stack %[2]s`",
 		app.Relative(s.Project.StackFile(s.Name)), s.Name)
 }
 
 // noteMigration reminds the user after ops up that the migration can be finalized or rolled back.
-func (a commands) noteMigration(s *app.Opened) {
+func (a commands) noteMigration(s *app.OpenedStack) {
 	if s.Config.Kafka != nil && s.Config.KafkaSpec().Phase() == kafka.Migrated {
 		a.Console.Note("the cluster now uses KRaft and can stay unfinalized indefinitely; " + howToFinishOrRollBack(s))
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 func TestNextStep_NoRollbackOnceFinalizing(t *testing.T) {
-	s := &app.Opened{Stack: &drive.Stack{Name: "prod"}, Config: stack.Config{Kafka: &stack.Kafka{Mode: string(kafka.KRaft)}}}
+	s := &app.OpenedStack{Stack: &drive.Stack{Name: "prod"}, Config: stack.Config{Kafka: &stack.Kafka{Mode: string(kafka.KRaft)}}}
 	for _, c := range []struct {
 		phases map[string]kafka.Phase
 		want   string

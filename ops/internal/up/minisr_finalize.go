@@ -18,7 +18,7 @@ import (
 // relaxMinISR applies planned decreases of topic-level min.insync.replicas before the brokers restart. The
 // engine updates topics after the brokers, so writes would otherwise fail during the restarts. Increases are
 // left to the engine. An error here only delays the change.
-func (a commands) relaxMinISR(ctx context.Context, s *app.Opened, d plan.Document) {
+func (a commands) relaxMinISR(ctx context.Context, s *app.OpenedStack, d plan.Document) {
 	names := topicsChangedWithRestart(d)
 	if len(names) == 0 {
 		return
@@ -55,7 +55,7 @@ func replicasMoved(d plan.Document) (topics []string) {
 	return topics
 }
 
-func (a commands) lowerMinISR(ctx context.Context, s *app.Opened, names []string) error {
+func (a commands) lowerMinISR(ctx context.Context, s *app.OpenedStack, names []string) error {
 	cluster, err := s.Cluster(ctx)
 	if err != nil {
 		return err
@@ -93,7 +93,7 @@ func (a commands) lowerMinISR(ctx context.Context, s *app.Opened, names []string
 
 // finishUpgrade reports feature levels that lag behind the software, and offers to raise them. Without a
 // terminal or with --yes, it only prints the command, because a cluster can safely stay unfinalized for weeks.
-func (a commands) finishUpgrade(ctx context.Context, s *app.Opened, cluster inventory.Cluster, confirmed bool, progress *ui.Progress) error {
+func (a commands) finishUpgrade(ctx context.Context, s *app.OpenedStack, cluster inventory.Cluster, confirmed bool, progress *ui.Progress) error {
 	if cluster.Kafka == nil || kafka.Mode(cluster.Kafka.Mode) != kafka.KRaft {
 		return nil // ZooKeeper clusters have no feature levels
 	}
@@ -110,14 +110,14 @@ func (a commands) finishUpgrade(ctx context.Context, s *app.Opened, cluster inve
 		return nil
 	}
 	a.Console.Note(levelsText(behind, cluster.Kafka))
-	if s.Config.Kafka.RaiseLevels && !s.Options.Finish {
+	if s.Config.Kafka.RaiseLevels && !s.Options.ConfirmIrreversible {
 		a.Console.Note("kafka.raiseLevels is set, so the next `ops up` will finalize the upgrade")
 		return nil
 	}
 	command := "`ops up --stack " + s.Name + " --yes-finalize`"
 	if confirmed || !a.Console.Interactive {
 		note := "to finalize the upgrade, run " + command
-		if s.Options.Finish {
+		if s.Options.ConfirmIrreversible {
 			note = "an upgrade is never finalized in the run that installs it; once you no longer need to downgrade, run " + command
 		}
 		a.Console.Note(note)

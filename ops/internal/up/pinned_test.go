@@ -29,7 +29,7 @@ func TestOpen_PassesPinnedKeysAndTimeoutFactor(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	a := commands{&app.App{Console: &ui.Console{Out: &strings.Builder{}, Err: &strings.Builder{}}, Stack: "prod", Slow: "3"}}
+	a := commands{&app.App{Console: &ui.Console{Out: &strings.Builder{}, Err: &strings.Builder{}}, Stack: "prod", TimeoutFactor: "3"}}
 	opened, err := a.Open()
 	if err != nil {
 		t.Fatal(err)
@@ -41,7 +41,7 @@ func TestOpen_PassesPinnedKeysAndTimeoutFactor(t *testing.T) {
 	if len(opened.Options.Pinned) == 0 || len(down.Options.Pinned) == 0 {
 		t.Error("the provider is not told the keys that the stack file pins")
 	}
-	if opened.Options.Slow != 3 {
-		t.Errorf("the provider waits %v times as long, want 3", opened.Options.Slow)
+	if opened.Options.TimeoutFactor != 3 {
+		t.Errorf("the provider waits %v times as long, want 3", opened.Options.TimeoutFactor)
 	}
 }

@@ -141,7 +141,7 @@ const slowPlanThreshold = 5 * time.Second
 //
 // end waits for the checks and returns an error if the machines cannot be changed. The what argument is a
 // phrase for that error, such as "was not begun". Unreachable machines are left for the plan to report.
-func (a commands) beginPreflight(ctx context.Context, s *app.Opened, what string) (watch drive.Observer, end func(changes drive.Changes, planned error) error) {
+func (a commands) beginPreflight(ctx context.Context, s *app.OpenedStack, what string) (watch drive.Observer, end func(changes drive.Changes, planned error) error) {
 	var report preflight.Report
 	var err error
 	done := make(chan struct{})
@@ -176,7 +176,7 @@ func (a commands) beginPreflight(ctx context.Context, s *app.Opened, what string
 			return nil
 		case err != nil:
 			return err
-		case !report.Reached():
+		case !report.OnlyUnreachable():
 			return fmt.Errorf("update of stack %s %s:\n  %s", s.Name, what, strings.ReplaceAll(report.Err().Error(), "\n", "\n  "))
 		case changes.Any():
 			a.advise(s.Name, show.Advice(report))
@@ -217,7 +217,7 @@ func (a commands) confirmHostKeys(ctx context.Context, accepted []string) error 
 	if err != nil {
 		return err
 	}
-	var pending, required []draft.Offer
+	var pending, required []draft.OfferedKey
 	keys := map[string]string{}
 	for _, h := range a.Unconfirmed(p) {
 		if h.Jump != nil { // a key fetched through a jump host is only as trustworthy as that host
@@ -259,7 +259,7 @@ func (a commands) confirmHostKeys(ctx context.Context, accepted []string) error 
 }
 
 // unconfirmedKeysError returns an error that explains how to confirm the keys without a terminal.
-func unconfirmedKeysError(offers []draft.Offer) error {
+func unconfirmedKeysError(offers []draft.OfferedKey) error {
 	text, command := "the host keys of these machines have not been confirmed:", "ops up"
 	for _, o := range offers {
 		text += "\n  " + o.String()

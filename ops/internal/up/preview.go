@@ -89,9 +89,9 @@ type planFlags struct {
 // preview computes a plan without waiting for a run in progress.
 func (a commands) preview(ctx context.Context, s *drive.Stack, scripts bool, watch drive.Observer) (plan.Document, drive.Changes, error) {
 	progress := a.Console.NewProgress()
-	defer progress.Beat("checking the machines")()
+	defer progress.StartHeartbeat("checking the machines")()
 	s = s.With()
-	s.Onlooking = true
+	s.ReadOnly = true
 	d, changes, err := a.plan(ctx, s, progress, scripts, watch)
 	if changes.Any() {
 		if warning := a.ExpandCommands(revertWarning(ctx, s)); warning != "" {

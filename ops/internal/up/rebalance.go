@@ -73,9 +73,9 @@ func (r *run) loadJoined() (ids []int32) {
 
 // brokersOf returns a stack's broker IDs, keyed by machine. It returns nil if there are no brokers that support
 // partition reassignment.
-func brokersOf(ctx context.Context, s *app.Opened) map[string]int32 {
+func brokersOf(ctx context.Context, s *app.OpenedStack) map[string]int32 {
 	c, err := s.Cluster(ctx)
-	if err != nil || c.Kafka == nil || !kafka.Assume(c.Kafka.Version).Features.Has(app.AdminFeatures) {
+	if err != nil || c.Kafka == nil || !kafka.VersionOrDefault(c.Kafka.Version).Features.Has(app.AdminFeatures) {
 		return nil
 	}
 	return c.Kafka.Brokers
@@ -88,7 +88,7 @@ func idsOnlyIn(ids, others map[string]int32) []int32 {
 }
 
 // joining returns the IDs of the brokers that the stack file adds to the existing ones.
-func joining(s *app.Opened, existing map[string]int32) []int32 {
+func joining(s *app.OpenedStack, existing map[string]int32) []int32 {
 	declared := s.Config.Inventory(s.Project.Root)
 	if len(existing) == 0 || declared.Kafka == nil {
 		return nil
@@ -146,12 +146,12 @@ func (r *run) showMoves(d reassign.Document, rate int64) error {
 
 // previewWithDrain is like preview, but includes the drain with which up would begin. The rest is then planned as if the
 // leaving brokers were already empty.
-func (a commands) previewWithDrain(ctx context.Context, s *app.Opened, scripts bool, watch drive.Observer) (plan.Document, drive.Changes, error) {
+func (a commands) previewWithDrain(ctx context.Context, s *app.OpenedStack, scripts bool, watch drive.Observer) (plan.Document, drive.Changes, error) {
 	drain := a.previewDrain(ctx, s)
 	if drain == nil {
 		return a.preview(ctx, s.Stack, scripts, watch)
 	}
-	d, changes, err := a.preview(ctx, s.Stack.With(func(o *drive.Options) { o.DrainedFirst = drain.Brokers }), scripts, watch)
+	d, changes, err := a.preview(ctx, s.Stack.With(func(o *drive.Options) { o.AssumeDrained = drain.Brokers }), scripts, watch)
 	d.Drain, d.Warnings = drain, append(d.Warnings, drain.Plan.Warnings...)
 	for _, warning := range drain.Plan.Warnings {
 		a.Console.Warn(warning)
@@ -160,7 +160,7 @@ func (a commands) previewWithDrain(ctx context.Context, s *app.Opened, scripts b
 }
 
 // previewDrain returns the drain that up would carry out, or nil.
-func (a commands) previewDrain(ctx context.Context, s *app.Opened) *plan.Drain {
+func (a commands) previewDrain(ctx context.Context, s *app.OpenedStack) *plan.Drain {
 	leaving := (&run{commands: a, stack: s, brokersBefore: brokersOf(ctx, s)}).leaving(ctx)
 	if len(leaving) == 0 {
 		return nil
@@ -217,7 +217,7 @@ func named(ids []int32) string {
 	if len(ids) == 1 {
 		return "broker " + names[0]
 	}
-	return "brokers " + phrase.Few(names, 10)
+	return "brokers " + phrase.JoinTruncated(names, 10)
 }
 
 func (r *run) balance() string { return cmp.Or(r.stack.Config.Kafka.Balance, stack.AskToBalance) }
@@ -242,7 +242,7 @@ func (r *run) warnIfMoveFailed(ctx context.Context, err error, then string) erro
 }
 
 // previewRebalance shows the partitions that would be reassigned to the joining brokers.
-func (a commands) previewRebalance(ctx context.Context, s *app.Opened) {
+func (a commands) previewRebalance(ctx context.Context, s *app.OpenedStack) {
 	ids := joining(s, brokersOf(ctx, s))
 	if len(ids) == 0 || s.Config.Kafka.Balance == stack.NeverBalance {
 		return

@@ -25,7 +25,7 @@ func TestMayMove_RequiresConsent(t *testing.T) {
 		{stack.NeverBalance, true, false, false},
 	} {
 		a, _ := apptest.WithInput(map[bool]string{true: "yes\n"}[c.terminal])
-		r := run{commands: commands{a}, confirmed: c.confirmed, stack: &app.Opened{Config: stack.Config{Kafka: &stack.Kafka{Balance: c.balance}}}}
+		r := run{commands: commands{a}, confirmed: c.confirmed, stack: &app.OpenedStack{Config: stack.Config{Kafka: &stack.Kafka{Balance: c.balance}}}}
 		if got := r.mayMove(); got != c.moves {
 			t.Errorf("%+v: may move is %t", c, got)
 		}

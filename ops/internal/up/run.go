@@ -32,7 +32,7 @@ import (
 // run holds the state that the steps of one ops up pass to each other.
 type run struct {
 	commands
-	stack    *app.Opened
+	stack    *app.OpenedStack
 	progress *ui.Progress
 	// confirmed skips the prompts. verified runs the health checks at the end.
 	confirmed, verified bool
@@ -57,9 +57,9 @@ type run struct {
 }
 
 // up brings the cluster to the state declared in its stack file.
-func (a commands) up(ctx context.Context, s *app.Opened, confirmed, verified bool, outdated ...plan.Document) error {
+func (a commands) up(ctx context.Context, s *app.OpenedStack, confirmed, verified bool, outdated ...plan.Document) error {
 	r := &run{commands: a, stack: s, progress: a.Console.NewProgress(), confirmed: confirmed, verified: verified, outdated: outdated}
-	s.Rest, r.progress.Rest = drive.ThisUp, drive.ThisUp
+	s.FollowUp, r.progress.FollowUp = drive.ThisUp, drive.ThisUp
 	for _, step := range []func(context.Context) error{
 		r.recordBrokers,
 		r.drain,
@@ -90,7 +90,7 @@ func (a commands) up(ctx context.Context, s *app.Opened, confirmed, verified boo
 
 // planChanges computes the plan while the preflight checks run concurrently.
 func (r *run) planChanges(ctx context.Context) error {
-	defer r.progress.Beat("checking the machines")()
+	defer r.progress.StartHeartbeat("checking the machines")()
 	if r.stack.Config.ContainerCount() > 0 {
 		go stack.PrepareImage(ctx, r.Console.Note) // only a prefetch; creating the first machine reports any error
 	}
@@ -316,7 +316,7 @@ func (r *run) verify(ctx context.Context) error {
 	if r.Console.Live { // the live progress display is no longer shown
 		fmt.Fprintln(r.Console.Err, "checking the cluster")
 	}
-	defer r.progress.Beat("checking the cluster")()
+	defer r.progress.StartHeartbeat("checking the cluster")()
 	if err := r.KeepClusterID(ctx, r.cluster); err != nil {
 		r.Console.Warn(err.Error())
 	}
@@ -337,7 +337,7 @@ func (r *run) finish(ctx context.Context) error {
 }
 
 // noteEdited warns if the stack file was edited after planning, because only the planned changes were applied.
-func (a commands) noteEdited(s *app.Opened) {
+func (a commands) noteEdited(s *app.OpenedStack) {
 	now, err := a.ReadConfig(s.Project)
 	if err != nil || !now.Equal(s.Config) {
 		a.Console.Warn(filepath.Base(s.Project.StackFile(s.Name)) + " was edited after the plan was computed; to apply the edits, rerun `ops up`")
@@ -345,19 +345,19 @@ func (a commands) noteEdited(s *app.Opened) {
 }
 
 // apply runs the engine to apply the changes.
-func (a commands) apply(ctx context.Context, s *app.Opened, progress *ui.Progress) (drive.Changes, error) {
-	defer progress.Beat("applying changes")()
+func (a commands) apply(ctx context.Context, s *app.OpenedStack, progress *ui.Progress) (drive.Changes, error) {
+	defer progress.StartHeartbeat("applying changes")()
 	return s.Up(ctx, progress.Event)
 }
 
 // checkUp optionally verifies the cluster after an update, and prints the next steps. If the cluster was
 // changed, it allows some time for it to settle.
-func (a commands) checkUp(ctx context.Context, s *app.Opened, cluster inventory.Cluster, verified, changed bool) error {
+func (a commands) checkUp(ctx context.Context, s *app.OpenedStack, cluster inventory.Cluster, verified, changed bool) error {
 	found := report.Report{Healthy: true}
 	if verified {
 		var wait time.Duration
 		if changed {
-			wait = inspect.Settling(cluster)
+			wait = inspect.SettleTimeout(cluster)
 		}
 		var err error
 		if found, err = inspect.VerifySettled(ctx, a.App, cluster, wait); err != nil {

@@ -79,7 +79,9 @@ to finalize the upgrade.`,
 				return err
 			}
 			s.DeleteData, s.AllowRevert = yesDeleteData, allowRevert
-			s.Stack = s.With(func(o *drive.Options) { o.GiveUp, o.Finish, o.CloseAnyway = giveUp, yesFinish, yesClose })
+			s.Stack = s.With(func(o *drive.Options) {
+				o.AcceptDataLoss, o.ConfirmIrreversible, o.ForceClosePorts = giveUp, yesFinish, yesClose
+			})
 			return a.LogEngineRun(c.Context(), s.Stack, func(stack *drive.Stack) error {
 				return a.up(c.Context(), s.Using(stack), yes || yesDeleteData || yesFinish || yesClose, !skipVerify)
 			})
@@ -140,14 +142,14 @@ func TakeOver(ctx context.Context, shared *app.App, yes bool, found func()) erro
 }
 
 func (a commands) withoutFlag(c *cobra.Command) {
-	c.Flags().StringSliceVar(&a.Without, "without", nil, "new `machines` to skip, as if they were not in the stack file yet")
+	c.Flags().StringSliceVar(&a.ExcludedMachines, "without", nil, "new `machines` to skip, as if they were not in the stack file yet")
 }
 
 // open opens the stack, excluding the machines named by --without. They must be new, because excluding an
 // existing machine would remove it from the cluster.
-func (a commands) open() (*app.Opened, error) {
-	without := a.Without
-	a.Without = nil
+func (a commands) open() (*app.OpenedStack, error) {
+	without := a.ExcludedMachines
+	a.ExcludedMachines = nil
 	s, err := a.Open()
 	if err != nil || len(without) == 0 {
 		return s, err
@@ -158,20 +160,20 @@ func (a commands) open() (*app.Opened, error) {
 			return nil, exit.Usage(fmt.Errorf("--without only accepts new machines, but %s is already part of the cluster", name))
 		}
 	}
-	a.Without = without
+	a.ExcludedMachines = without
 	return a.Open()
 }
 
 // canExclude reports whether the stack file is still valid without the given machines.
 func (a commands) canExclude(p drive.Project, machines []string) bool {
 	rest := *a.App
-	rest.Without = machines
+	rest.ExcludedMachines = machines
 	_, err := rest.ReadConfig(p)
 	return err == nil
 }
 
 // hintWithout suggests --without if only new machines failed preflight.
-func (a commands) hintWithout(s *app.Opened, report preflight.Report) {
+func (a commands) hintWithout(s *app.OpenedStack, report preflight.Report) {
 	var failed []string
 	for _, f := range report.Findings(preflight.Refuse) {
 		if !slices.Contains(failed, f.Machine) {
@@ -182,7 +184,7 @@ func (a commands) hintWithout(s *app.Opened, report preflight.Report) {
 	if len(hosts) == 0 || len(failed) == 0 || slices.ContainsFunc(failed, func(name string) bool { return hosts[name] }) {
 		return
 	}
-	if out := slices.Concat(a.Without, failed); a.canExclude(s.Project, out) {
+	if out := slices.Concat(a.ExcludedMachines, failed); a.canExclude(s.Project, out) {
 		a.Console.Note(fmt.Sprintf("%s can join later; to update the other machines now, run `ops up --without %s`", strings.Join(failed, ", "), strings.Join(out, ",")))
 	}
 }

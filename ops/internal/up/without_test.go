@@ -58,12 +58,12 @@ func TestHintWithout_OnlyIfRemainingConfigIsValid(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			a, stderr := lab(t, labState, c.more)
-			a.Without = c.without
+			a.ExcludedMachines = c.without
 			s, err := drive.New(drive.Project{Root: os.Getenv("WEIR_ROOT")}, "lab", nil, func(string) {})
 			if err != nil {
 				t.Fatal(err)
 			}
-			a.hintWithout(&app.Opened{Stack: s}, unfit)
+			a.hintWithout(&app.OpenedStack{Stack: s}, unfit)
 			if got := stderr.String(); !strings.HasSuffix(got, c.want) || c.want == "" && got != "" {
 				t.Errorf("got %q, want a hint that ends with %q", got, c.want)
 			}
@@ -80,7 +80,7 @@ func TestOpen_WithoutRejectsProvisionedMachines(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			a, _ := lab(t, c.state, "    kafka: {mode: kraft}\n")
-			a.Without = []string{"d"}
+			a.ExcludedMachines = []string{"d"}
 			s, err := a.open()
 			if c.want == "" && (err != nil || len(s.Config.Machines) != 3) || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
 				t.Errorf("got %v, want an error that says %q", err, c.want)

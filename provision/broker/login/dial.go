@@ -59,16 +59,16 @@ func (d Dialer) DialContext(ctx context.Context, network, address string) (net.C
 		_ = conn.Close()
 		return nil, err
 	}
-	ready, err := id.LogIn(ctx, conn, host)
+	ready, err := id.Authenticate(ctx, conn, host)
 	if err != nil {
 		operator.forget()
 	}
 	return ready, err
 }
 
-// LogIn performs the TLS handshake and SASL authentication on a connection to the given host, as far as the
+// Authenticate performs the TLS handshake and SASL authentication on a connection to the given host, as far as the
 // identity requires them.
-func (id Identity) LogIn(ctx context.Context, conn net.Conn, host string) (_ net.Conn, err error) {
+func (id Identity) Authenticate(ctx context.Context, conn net.Conn, host string) (_ net.Conn, err error) {
 	if !id.Plain {
 		if conn, err = Secure(ctx, conn, host, id.TLS(host)); err != nil {
 			return nil, err
@@ -92,15 +92,15 @@ func (id Identity) LogIn(ctx context.Context, conn net.Conn, host string) (_ net
 
 // TLS returns the configuration that verifies the given host's certificate and presents the client certificate.
 func (id Identity) TLS(host string) *tls.Config {
-	c := &tls.Config{RootCAs: id.Authority, MinVersion: tls.VersionTLS12}
-	if len(id.Own.Certificate) > 0 {
-		c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &id.Own, nil } // send the certificate regardless of the CAs that the broker lists
+	c := &tls.Config{RootCAs: id.RootCAs, MinVersion: tls.VersionTLS12}
+	if len(id.Certificate.Certificate) > 0 {
+		c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &id.Certificate, nil } // send the certificate regardless of the CAs that the broker lists
 	}
 	c.InsecureSkipVerify = true // VerifyConnection verifies it instead and, like Java, accepts a hostname in the CN
-	if id.AnyName {
+	if id.SkipHostnameVerification {
 		host = ""
 	}
-	c.VerifyConnection = func(s tls.ConnectionState) error { return certificate.VerifyServer(s, id.Authority, host) }
+	c.VerifyConnection = func(s tls.ConnectionState) error { return certificate.VerifyServer(s, id.RootCAs, host) }
 	return c
 }
 

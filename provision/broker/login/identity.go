@@ -19,13 +19,13 @@ import (
 type Identity struct {
 	// Plain is true if connections are not encrypted.
 	Plain bool
-	// Own is the client certificate, if any. Authority holds the trusted CAs; nil means the system roots.
-	Own       tls.Certificate
-	Authority *x509.CertPool
-	trusted   []*x509.Certificate
-	keyFile   string
-	// AnyName disables hostname verification. The certificate must still be signed by a trusted CA.
-	AnyName bool
+	// Certificate is the client certificate, if any. Authority holds the trusted CAs; nil means the system roots.
+	Certificate tls.Certificate
+	RootCAs     *x509.CertPool
+	trusted     []*x509.Certificate
+	keyFile     string
+	// SkipHostnameVerification disables hostname verification. The certificate must still be signed by a trusted CA.
+	SkipHostnameVerification bool
 	// Password holds the SASL credentials. Its mechanism is empty if SASL is not used.
 	Password broker.Login
 }
@@ -54,7 +54,7 @@ func newIdentity(settings, files map[string]string) (id Identity, err error) {
 		return id, nil
 	}
 	name, named := settings["ssl.endpoint.identification.algorithm"]
-	id.AnyName = named && name == ""
+	id.SkipHostnameVerification = named && name == ""
 	file, text := settings[trustStore], files[settings[trustStore]]
 	if file == "" { // the PEM text may be in the settings themselves (KIP-651)
 		file, text = "ssl.truststore.certificates", settings["ssl.truststore.certificates"]
@@ -63,9 +63,9 @@ func newIdentity(settings, files map[string]string) (id Identity, err error) {
 		if id.trusted, err = readTrustStore([]byte(text), settings["ssl.truststore.password"]); err != nil {
 			return id, &StoreError{File: file, Err: err}
 		}
-		id.Authority = x509.NewCertPool()
+		id.RootCAs = x509.NewCertPool()
 		for _, c := range id.trusted {
-			id.Authority.AddCert(c)
+			id.RootCAs.AddCert(c)
 		}
 	}
 	if id.keyFile, text = settings[keyStore], files[settings[keyStore]]; id.keyFile == "" {
@@ -76,7 +76,7 @@ func newIdentity(settings, files map[string]string) (id Identity, err error) {
 		if err != nil {
 			return id, &StoreError{File: id.keyFile, Err: err}
 		}
-		id.Own = chooseKey(entries, id.Authority)
+		id.Certificate = chooseKey(entries, id.RootCAs)
 	} else if protocol == "" {
 		return id, errors.New("the broker configuration does not specify a certificate")
 	}
@@ -88,20 +88,20 @@ func newIdentity(settings, files map[string]string) (id Identity, err error) {
 func (id Identity) PEM(host string) (string, error) {
 	var text strings.Builder
 	block := func(kind string, content []byte) { _ = pem.Encode(&text, &pem.Block{Type: kind, Bytes: content}) } // writing to a strings.Builder cannot fail
-	if id.Own.PrivateKey != nil {
-		key, err := x509.MarshalPKCS8PrivateKey(id.Own.PrivateKey)
+	if id.Certificate.PrivateKey != nil {
+		key, err := x509.MarshalPKCS8PrivateKey(id.Certificate.PrivateKey)
 		if err != nil {
 			return "", err
 		}
 		block("PRIVATE KEY", key)
 	}
-	for _, c := range id.Own.Certificate {
+	for _, c := range id.Certificate.Certificate {
 		block("CERTIFICATE", c)
 	}
 	for _, c := range id.trusted {
 		block("TRUSTED CERTIFICATE", c.Raw)
 	}
-	more, err := json.Marshal(extra{id.AnyName || id.missingSANs(host), id.Password.Mechanism, id.Password.Password, id.Plain, id.Password.User})
+	more, err := json.Marshal(extra{id.SkipHostnameVerification || id.missingSANs(host), id.Password.Mechanism, id.Password.Password, id.Plain, id.Password.User})
 	block(loginBlock, more)
 	return text.String(), err
 }
@@ -120,7 +120,7 @@ type extra struct {
 
 // missingSANs reports whether jobs cannot verify host names, because the brokers' certificates match theirs only by Java's rules.
 func (id Identity) missingSANs(host string) bool {
-	c := id.Own.Leaf
+	c := id.Certificate.Leaf
 	return c != nil && (len(c.DNSNames)+len(c.IPAddresses) == 0 || c.VerifyHostname(host) != nil && certificate.MatchHost(c, host) == nil)
 }
 

@@ -71,10 +71,10 @@ func TestNewIdentity_ReadsAllKeystoreFormats(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		if !bytes.Equal(id.Own.Certificate[0], pair.Certificate[0]) || id.Password.User != "shop" || id.Password.Password != `p"w` {
-			t.Errorf("%s: got %d certificates, and user %q", name, len(id.Own.Certificate), id.Password.User)
+		if !bytes.Equal(id.Certificate.Certificate[0], pair.Certificate[0]) || id.Password.User != "shop" || id.Password.Password != `p"w` {
+			t.Errorf("%s: got %d certificates, and user %q", name, len(id.Certificate.Certificate), id.Password.User)
 		}
-		if _, err := pair.Leaf.Verify(x509.VerifyOptions{Roots: id.Authority, DNSName: "db-1"}); err != nil {
+		if _, err := pair.Leaf.Verify(x509.VerifyOptions{Roots: id.RootCAs, DNSName: "db-1"}); err != nil {
 			t.Errorf("%s: the authority is not trusted: %v", name, err)
 		}
 		settings["ssl.keystore.password"], settings["ssl.truststore.password"] = "wrong", "wrong"
@@ -85,7 +85,7 @@ func TestNewIdentity_ReadsAllKeystoreFormats(t *testing.T) {
 }
 
 func TestIdentity_JobsSkipNamesOnlyIfGoCannotMatchThem(t *testing.T) {
-	id := Identity{Own: tls.Certificate{Leaf: &x509.Certificate{Subject: pkix.Name{CommonName: "k1.example.org"}, IPAddresses: []net.IP{{192, 0, 2, 1}}}}}
+	id := Identity{Certificate: tls.Certificate{Leaf: &x509.Certificate{Subject: pkix.Name{CommonName: "k1.example.org"}, IPAddresses: []net.IP{{192, 0, 2, 1}}}}}
 	for host, want := range map[string]bool{"k1.example.org": true, "192.0.2.1": false, "k2.example.org": false} {
 		if got := id.missingSANs(host); got != want {
 			t.Errorf("%s: got %t, want %t", host, got, want)

@@ -83,9 +83,9 @@ func (o *Operator) forget() {
 
 // Files holds a machine's PEM files. A field is empty if its file is missing.
 type Files struct {
-	// Own is the server's private key and certificate. Authority is the CA certificate that it trusts, and
-	// AuthorityKey is that CA's private key.
-	Own, Authority, AuthorityKey string
+	// KeyPair is the server's private key and certificate. Authority is the CA certificate that it trusts, and
+	// CAKey is that CA's private key.
+	KeyPair, CA, CAKey string
 }
 
 // readScript prints the path and base64 content of a properties file, of the keystores and secrets files that
@@ -148,7 +148,7 @@ func (m Machine) Files(ctx context.Context) (f Files, err error) {
 	if own == "" || files[authority] == "" {
 		return f, nil
 	}
-	return Files{Own: own, Authority: files[authority], AuthorityKey: files[strings.TrimSuffix(authority, ".pem")+".key"]}, nil
+	return Files{KeyPair: own, CA: files[authority], CAKey: files[strings.TrimSuffix(authority, ".pem")+".key"]}, nil
 }
 
 // The settings for a client's keystore and truststore.
@@ -195,7 +195,7 @@ func (m Machine) running(ctx context.Context) (map[string]string, error) {
 	}
 	for _, s := range servers {
 		settings, err := s.Settings()
-		if err != nil || s.Elsewhere || settings["process.roles"] == "controller" { // a broker in a container belongs to another cluster
+		if err != nil || s.InContainer || settings["process.roles"] == "controller" { // a broker in a container belongs to another cluster
 			continue
 		}
 		if settings, err = kafka.WithJAAS(settings, s.JAAS, s.Properties()); err != nil {

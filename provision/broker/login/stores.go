@@ -92,7 +92,7 @@ const convertStore = "convert it with keytool -importkeystore -deststoretype PKC
 
 // sha1Certificate returns the first certificate of the identity's chain whose SHA-1 signature would have to be verified, or nil.
 func (id Identity) sha1Certificate() *x509.Certificate {
-	for _, der := range id.Own.Certificate {
+	for _, der := range id.Certificate.Certificate {
 		c, err := x509.ParseCertificate(der)
 		if err != nil || slices.ContainsFunc(id.trusted, c.Equal) || slices.Equal(c.RawIssuer, c.RawSubject) {
 			break

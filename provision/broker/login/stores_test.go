@@ -53,7 +53,7 @@ func TestStoreProblems(t *testing.T) {
 			if got := fmt.Sprint(problems.Err()); (len(problems) == 0) != (want == "") || !strings.Contains(got, want) {
 				t.Fatalf("got %s, want %q", got, want)
 			}
-			if id, err := d.Operator.Identity(t.Context()); want == "" && (err != nil || id.Own.Leaf.Subject.CommonName != "broker") {
+			if id, err := d.Operator.Identity(t.Context()); want == "" && (err != nil || id.Certificate.Leaf.Subject.CommonName != "broker") {
 				t.Errorf("the identity is not the broker's: %v", err)
 			}
 		})

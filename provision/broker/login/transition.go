@@ -27,9 +27,9 @@ type TransitionDialer struct {
 	plain  map[net.Conn]bool
 }
 
-// Choose selects the listener that all running brokers have. When it switches to the secured listener, it
+// SelectListener selects the listener that all running brokers have. When it switches to the secured listener, it
 // closes the plaintext connections so that their users reconnect.
-func (c *TransitionDialer) Choose(ctx context.Context) {
+func (c *TransitionDialer) SelectListener(ctx context.Context) {
 	missing := parallel.Map(c.Brokers, func(host string) bool { return !c.listens(ctx, host, c.Secured) && c.listens(ctx, host, c.Open) })
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -84,7 +84,7 @@ func (c *TransitionDialer) port(ctx context.Context) string {
 	chosen := c.chosen
 	c.mu.Unlock()
 	if chosen == "" {
-		c.Choose(ctx)
+		c.SelectListener(ctx)
 		return c.port(ctx)
 	}
 	return chosen

@@ -36,7 +36,7 @@ func TestPlan_ReplacesACLWithUnnormalizedHost(t *testing.T) {
 	deny := func(host string) []ACL {
 		return []ACL{{Resource: Topic, Name: "orders", Operation: Read, Deny: true, Host: host}}
 	}
-	declared := Rights{Rules: []Rules{{Deny: []string{Read}, Topics: []string{"orders"}, Hosts: []string{"fd00:63::1"}}}}.ACLs()
+	declared := Permissions{Rules: []Rules{{Deny: []string{Read}, Topics: []string{"orders"}, Hosts: []string{"fd00:63::1"}}}}.ACLs()
 	current := deny("fd00:63::1")
 	for _, b := range Plan(current, current, declared) {
 		if b.Delete {

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Rights holds a user's permissions as declared in the stack file. A trailing * in a name makes it a prefix.
-type Rights struct {
+// Permissions holds a user's permissions as declared in the stack file. A trailing * in a name makes it a prefix.
+type Permissions struct {
 	// Write and Read list the topics that the user can produce to and consume from. Groups lists the consumer
 	// groups that the user can join.
 	Write, Read, Groups []string
@@ -27,7 +27,7 @@ type Rules struct {
 }
 
 // ACLs returns the sorted ACLs that grant these permissions.
-func (r Rights) ACLs() []ACL {
+func (r Permissions) ACLs() []ACL {
 	var all []ACL
 	for _, granted := range []struct {
 		resource, operation string
@@ -80,9 +80,9 @@ func newACL(resource, pattern, operation string, deny bool, host string) ACL {
 	return ACL{Resource: resource, Name: name, Prefix: prefix, Operation: operation, Deny: deny, Host: host}
 }
 
-// RightsOf converts ACLs back to the permissions that a user would declare for them.
-func RightsOf(acls []ACL) Rights {
-	var r Rights
+// PermissionsOf converts ACLs back to the permissions that a user would declare for them.
+func PermissionsOf(acls []ACL) Permissions {
+	var r Permissions
 	for _, a := range acls {
 		list := map[[2]string]*[]string{
 			{Topic, Write}: &r.Write, {Topic, Read}: &r.Read, {Group, Read}: &r.Groups,

@@ -10,7 +10,7 @@ import (
 )
 
 func TestRights_ACLs(t *testing.T) {
-	r := Rights{
+	r := Permissions{
 		Write: []string{"orders"}, Read: []string{"prices.*", "*"}, Groups: []string{"shop.*"}, Transactions: []string{"shop"},
 		Rules: []Rules{
 			{Deny: []string{Read}, Topics: []string{"prices.secret"}, Hosts: []string{"10.0.0.7"}},
@@ -31,7 +31,7 @@ func TestRights_ACLs(t *testing.T) {
 }
 
 func TestRights_PrefixDoesNotMatchSimilarNames(t *testing.T) {
-	acls := Rights{Read: []string{"prices.*"}}.ACLs()
+	acls := Permissions{Read: []string{"prices.*"}}.ACLs()
 	for name, want := range map[string]bool{"prices.eu": true, "prices.": true, "prices": false, "price": false, "pricesheet": false} {
 		if got := allows(acls, Read, Topic, name, "10.0.0.1"); got != want {
 			t.Errorf("%s: got %t, want %t", name, got, want)
@@ -53,7 +53,7 @@ func TestValidateName_RejectsReservedAndInvalidNames(t *testing.T) {
 }
 
 func TestValidate_ReportsProblemPaths(t *testing.T) {
-	r := Rights{
+	r := Permissions{
 		Write: []string{"a*b"}, Read: []string{"*", "prices.*", " prices", "größe*"}, Groups: []string{"", "a group"},
 		Rules: []Rules{{}, {Allow: []string{"write"}, Topics: []string{"**"}, Hosts: []string{"shop.example", "10.0.0.0/8"}}},
 	}
@@ -114,7 +114,7 @@ func TestRightsOf_RoundTrip(t *testing.T) {
 		acls = slices.DeleteFunc(acls, func(a ACL) bool { return a.Name == "*" && a.Prefix }) // a prefixed * cannot be declared
 		acls = append(acls, ACL{Resource: TransactionalID, Name: "t", Prefix: true, Operation: Write, Host: Anywhere}, ACL{Resource: Cluster, Name: ClusterName, Operation: Describe, Host: Anywhere})
 		slices.SortFunc(acls, Compare)
-		if got := RightsOf(acls).ACLs(); !slices.Equal(got, acls) {
+		if got := PermissionsOf(acls).ACLs(); !slices.Equal(got, acls) {
 			t.Fatalf("seed %d: got %v, want %v", seed, got, acls)
 		}
 	}

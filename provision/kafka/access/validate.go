@@ -34,7 +34,7 @@ func ValidateName(name string) error {
 
 // Validate returns all problems with a user's declared permissions and quotas. Problem paths follow the stack
 // file, such as write[0] or acls[1].topics[0]. networks has the same meaning as in [ValidateHost].
-func Validate(r Rights, quotas map[string]float64, networks bool) problem.List {
+func Validate(r Permissions, quotas map[string]float64, networks bool) problem.List {
 	var p problem.List
 	validateTopicPatterns("write", r.Write, &p)
 	validateTopicPatterns("read", r.Read, &p)

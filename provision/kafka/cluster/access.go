@@ -14,9 +14,9 @@ import (
 	"weir/provision/kafka/access"
 )
 
-// ErrOpenCluster is returned when the cluster has no authorizer, so that it has no ACLs and allows every
+// ErrNoAuthorizer is returned when the cluster has no authorizer, so that it has no ACLs and allows every
 // request.
-var ErrOpenCluster = errors.New("the cluster is unauthenticated and has no ACLs; set kafka.security in the stack file to secure it")
+var ErrNoAuthorizer = errors.New("the cluster is unauthenticated and has no ACLs; set kafka.security in the stack file to secure it")
 
 // Rules returns the ACLs of a principal, or of all principals if principal is "".
 func (a *Admin) Rules(ctx context.Context, principal string) (rules []access.Rule, err error) {
@@ -71,7 +71,7 @@ func responseError(code sarama.KError, message *string) error {
 	case code == sarama.ErrNoError:
 		return nil
 	case code == sarama.ErrSecurityDisabled:
-		return ErrOpenCluster
+		return ErrNoAuthorizer
 	case message != nil && *message != "":
 		return fmt.Errorf("%w: %s", code, *message)
 	}

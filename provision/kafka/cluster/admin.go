@@ -36,7 +36,7 @@ type Admin struct {
 	access    broker.Access
 	registry  Registry // nil if the brokers support the admin protocol
 	ensemble  Registry // fallback when no broker responds; may be nil
-	// controllers, if set, lists controller addresses to query instead of the brokers; see OfControllers.
+	// controllers, if set, lists controller addresses to query instead of the brokers; see ForControllers.
 	controllers []string
 
 	// views, descriptions and creations coalesce concurrent calls into one request.
@@ -79,7 +79,7 @@ func (a *Admin) Access() broker.Access { return a.access }
 func (a *Admin) Version() kafka.Version { return a.version }
 
 // Controllers returns the controller addresses that are queried instead of the brokers; see
-// [Admin.OfControllers].
+// [Admin.ForControllers].
 func (a *Admin) Controllers() []string { return slices.Clone(a.controllers) }
 
 // config returns the sarama configuration for connections that outlive the call that opens them.
@@ -178,7 +178,7 @@ func (a *Admin) connect(ctx context.Context) (sarama.Client, sarama.ClusterAdmin
 	}
 	client, err := sarama.NewClient([]string{first}, a.config(ctx))
 	if errors.Is(err, sarama.ErrOutOfBrokers) {
-		return nil, nil, &UnreachableError{Asked: a.bootstrap, Err: err}
+		return nil, nil, &UnreachableError{Addresses: a.bootstrap, Err: err}
 	}
 	if err != nil {
 		return nil, nil, err
@@ -215,7 +215,7 @@ func (a *Admin) firstResponsive(ctx context.Context) (string, error) {
 		}
 		errs = append(errs, res.err)
 	}
-	return "", &UnreachableError{Asked: a.bootstrap, Err: sarama.Wrap(sarama.ErrOutOfBrokers, errs...)}
+	return "", &UnreachableError{Addresses: a.bootstrap, Err: sarama.Wrap(sarama.ErrOutOfBrokers, errs...)}
 }
 
 // isConnectionError reports whether err comes from the connection rather than from a broker's response. Sarama
@@ -261,12 +261,12 @@ func (a *Admin) Extend(ctx context.Context, name string, current int, assignment
 	})
 }
 
-// Watched is the set of features that the canary needs during a change: topic management through the admin API
+// CanaryFeatures is the set of features that the canary needs during a change: topic management through the admin API
 // and the current record format. Kafka 0.8.2.1 has neither.
-const Watched = kafka.AdminProtocol | kafka.Transactions
+const CanaryFeatures = kafka.AdminProtocol | kafka.Transactions
 
-// CanBeWatched reports whether the cluster's version has the [Watched] features.
-func (a *Admin) CanBeWatched() bool { return a.version.Features.Has(Watched) }
+// SupportsCanary reports whether the cluster's version has the [Watched] features.
+func (a *Admin) SupportsCanary() bool { return a.version.Features.Has(CanaryFeatures) }
 
 // Registry performs the admin operations that brokers before Kafka 0.10.1 have no API for. An [Admin] for such
 // a cluster delegates to it. Package registry implements it.

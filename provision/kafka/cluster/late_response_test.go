@@ -49,7 +49,7 @@ func TestDescribe_IgnoresLateResponse(t *testing.T) {
 	})
 	const latency = 100 * time.Millisecond
 	b.SetLatency(latency) // not safe once a client has connected
-	version := kafka.Assume(kafka.DefaultVersion)
+	version := kafka.VersionOrDefault(kafka.DefaultVersion)
 	version.Negotiates = false
 	admin, err := NewAdmin([]string{b.Addr()}, version, &net.Dialer{}, nil)
 	if err != nil {

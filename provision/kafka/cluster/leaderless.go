@@ -25,8 +25,8 @@ func (e *LeaderlessError) Error() string {
 
 func (e *LeaderlessError) Unwrap() error { return e.Err }
 
-// Unfinished reports whether a request timed out while the controller continues to process it.
-func Unfinished(err error) bool {
+// IsStillProcessing reports whether a request timed out while the controller continues to process it.
+func IsStillProcessing(err error) bool {
 	var none *LeaderlessError
 	return errors.Is(err, sarama.ErrRequestTimedOut) && !errors.As(err, &none)
 }

@@ -86,7 +86,7 @@ func (a *Admin) metadata(client sarama.Client, admin sarama.ClusterAdmin) (*sara
 	for i, b := range brokers {
 		queried[i] = b.Addr()
 	}
-	return nil, nil, &UnreachableError{Asked: queried, Err: errors.Join(errs...)}
+	return nil, nil, &UnreachableError{Addresses: queried, Err: errors.Join(errs...)}
 }
 
 // errNoBrokersKnown is returned for a starting broker that has no broker list yet (KAFKA-7924).
@@ -199,9 +199,9 @@ func (v *View) readMinISR(b *sarama.Broker, version kafka.Version) error {
 	return nil
 }
 
-// Answers sends a metadata request directly to a broker's advertised listener. It returns an error if the
+// PingBroker sends a metadata request directly to a broker's advertised listener. It returns an error if the
 // broker does not respond or does not have the cluster metadata yet.
-func (a *Admin) Answers(ctx context.Context, id int32) error {
+func (a *Admin) PingBroker(ctx context.Context, id int32) error {
 	if a.registry != nil {
 		return a.pingLegacy(ctx, id)
 	}

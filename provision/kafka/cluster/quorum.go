@@ -154,10 +154,10 @@ func (v View) HasDirectoryIDs() bool {
 	return slices.ContainsFunc(v.Quorum.Voters, func(r broker.QuorumReplica) bool { return r.Directory != broker.DirectoryID{} })
 }
 
-// OfControllers returns an Admin that talks directly to the dedicated controllers at the given host:port
+// ForControllers returns an Admin that talks directly to the dedicated controllers at the given host:port
 // addresses, because ZooKeeper-mode brokers do not forward requests to them. Its views list the quorum leader
 // as the only broker.
-func (a *Admin) OfControllers(controllers []string) *Admin {
+func (a *Admin) ForControllers(controllers []string) *Admin {
 	return &Admin{version: a.version, access: a.access, controllers: controllers}
 }
 
@@ -216,12 +216,12 @@ func (a *Admin) UpgradableLevels(ctx context.Context) (behind []kafka.Level, err
 	return behind, err
 }
 
-// Finalised returns the cluster's finalized feature levels. A missing feature has level 0.
-func (a *Admin) Finalised(ctx context.Context) (levels map[string]int16, err error) {
+// FinalizedLevels returns the cluster's finalized feature levels. A missing feature has level 0.
+func (a *Admin) FinalizedLevels(ctx context.Context) (levels map[string]int16, err error) {
 	if len(a.controllers) > 0 {
 		v, err := a.viewControllers(ctx)
 		if err != nil {
-			return nil, &UnreachableError{Asked: a.controllers, Err: err}
+			return nil, &UnreachableError{Addresses: a.controllers, Err: err}
 		}
 		f, err := a.access.Features(ctx, v.Brokers[v.Controller])
 		return f.Finalised, err

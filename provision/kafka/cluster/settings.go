@@ -67,18 +67,18 @@ func (a *Admin) Reconfigure(ctx context.Context, id int32, want map[string]strin
 	return changed, nil
 }
 
-// Reread makes a running broker reload the files named by the given settings, even though their paths are
+// ReloadFiles makes a running broker reload the files named by the given settings, even though their paths are
 // unchanged. It leaves no dynamic settings behind.
-func (a *Admin) Reread(ctx context.Context, id int32, files map[string]string) error {
+func (a *Admin) ReloadFiles(ctx context.Context, id int32, files map[string]string) error {
 	return a.change(ctx, fmt.Sprintf("reloading the certificate of broker %d", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
 		b, err := find(client, id)
 		if err != nil {
 			return err
 		}
-		if err := broker.Alter(b, broker.One(id), broker.Change{Set: files}, false); err != nil {
+		if err := broker.Alter(b, broker.OneBroker(id), broker.Change{Set: files}, false); err != nil {
 			return err
 		}
-		return broker.Alter(b, broker.One(id), broker.Change{Unset: slices.Sorted(maps.Keys(files))}, false)
+		return broker.Alter(b, broker.OneBroker(id), broker.Change{Unset: slices.Sorted(maps.Keys(files))}, false)
 	})
 }
 
@@ -88,7 +88,7 @@ func (a *Admin) alter(client sarama.Client, id int32, settings map[string]string
 	perBroker := maps.Clone(settings)
 	if value, set := perBroker[kafka.MinISRKey]; set && a.version.Features.Has(kafka.ClusterMinISR) {
 		delete(perBroker, kafka.MinISRKey)
-		if err := broker.AlterByAny(client, broker.All(), broker.Change{Set: map[string]string{kafka.MinISRKey: value}}); err != nil || len(perBroker) == 0 {
+		if err := broker.AlterViaAnyBroker(client, broker.AllBrokers(), broker.Change{Set: map[string]string{kafka.MinISRKey: value}}); err != nil || len(perBroker) == 0 {
 			return err
 		}
 	}
@@ -96,7 +96,7 @@ func (a *Admin) alter(client sarama.Client, id int32, settings map[string]string
 	if err != nil {
 		return err
 	}
-	return broker.Alter(b, broker.One(id), broker.Change{Set: perBroker}, false)
+	return broker.Alter(b, broker.OneBroker(id), broker.Change{Set: perBroker}, false)
 }
 
 // DynamicOverrides returns the sorted subset of names that are set dynamically for a running broker. Such
@@ -138,14 +138,14 @@ func (a *Admin) DeleteOverrides(ctx context.Context, id int32, names []string) (
 		if err != nil {
 			return err
 		}
-		if err := broker.Alter(b, broker.One(id), broker.Change{Unset: found}, false); err != nil {
+		if err := broker.Alter(b, broker.OneBroker(id), broker.Change{Unset: found}, false); err != nil {
 			return err
 		}
 		all := slices.DeleteFunc(slices.Clone(found), func(name string) bool { return !kafka.HasSynonyms(name) })
 		if len(all) == 0 {
 			return nil
 		}
-		return broker.AlterByAny(client, broker.All(), broker.Change{Unset: all})
+		return broker.AlterViaAnyBroker(client, broker.AllBrokers(), broker.Change{Unset: all})
 	})
 }
 
@@ -229,7 +229,7 @@ func brokerSettings(client sarama.Client, id int32, names []string) (map[string]
 	if err != nil {
 		return nil, err
 	}
-	settings, err := broker.SettingsOf(b, broker.One(id), names...)
+	settings, err := broker.SettingsOf(b, broker.OneBroker(id), names...)
 	current := map[string]effectiveSetting{}
 	for _, c := range settings {
 		// A per-broker value normally overrides a cluster-wide one. But weir sets no per-broker value if

@@ -156,7 +156,7 @@ func (a *Admin) Change(ctx context.Context, name string, c kafka.TopicChange) er
 	}
 	if len(c.Set)+len(c.Unset) > 0 {
 		err := a.change(ctx, "updating the configuration of topic "+name, func(client sarama.Client, _ sarama.ClusterAdmin) error {
-			return broker.AlterByAny(client, broker.Topic(name), broker.Change{Set: c.Set, Unset: c.Unset})
+			return broker.AlterViaAnyBroker(client, broker.Topic(name), broker.Change{Set: c.Set, Unset: c.Unset})
 		})
 		if err != nil {
 			return err

@@ -44,7 +44,7 @@ func (a *Admin) ExcludeUnreachable(ctx context.Context, v View, id int32) (View,
 				return b.GetMetadata(sarama.NewMetadataRequest(a.access.Version, []string{}))
 			})
 			if err != nil {
-				errs[i] = fmt.Errorf("broker %d is unreachable: %w", other, timeout.Why(ctx, err))
+				errs[i] = fmt.Errorf("broker %d is unreachable: %w", other, timeout.Cause(ctx, err))
 			}
 		})
 	}
@@ -66,8 +66,8 @@ func (a *Admin) ExcludeUnreachable(ctx context.Context, v View, id int32) (View,
 
 // UnreachableError is returned when no broker responds. It wraps sarama.ErrOutOfBrokers.
 type UnreachableError struct {
-	// Asked lists the host:port addresses that were tried.
-	Asked []string
+	// Addresses lists the host:port addresses that were tried.
+	Addresses []string
 	// Err holds the error for each address.
 	Err error
 }
@@ -75,7 +75,7 @@ type UnreachableError struct {
 // Error lists each distinct cause once. Sarama's message repeats it for every broker and every route to that
 // broker.
 func (e *UnreachableError) Error() string {
-	sample := slices.Compact(slices.Sorted(slices.Values(e.Asked)))
+	sample := slices.Compact(slices.Sorted(slices.Values(e.Addresses)))
 	s := "no broker is reachable at " + strings.Join(sample, ", ")
 	if why := remote.Reason(e.without(sarama.ErrOutOfBrokers)); why != "" {
 		s += ": " + why

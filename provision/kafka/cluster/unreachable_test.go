@@ -33,7 +33,7 @@ func TestUnreachableError_ReportsStartingBrokers(t *testing.T) {
 		{"before a change", rollout.Before, rollout.Waiting, []error{here}, false},
 		{"wait timed out", rollout.Healthy, rollout.Failed, []error{here}, false},
 	} {
-		err := fmt.Errorf("fetching cluster metadata: %w", &UnreachableError{Asked: []string{"a:9092"}, Err: errors.Join(c.causes...)})
+		err := fmt.Errorf("fetching cluster metadata: %w", &UnreachableError{Addresses: []string{"a:9092"}, Err: errors.Join(c.causes...)})
 		want := err.Error()
 		if c.starts {
 			want = "the servers are still starting"
@@ -60,7 +60,7 @@ func TestConnect_DoesNotWaitForOfflineMachines(t *testing.T) {
 	b := sarama.NewMockBroker(t, 1)
 	defer b.Close()
 	b.SetHandlerByMap(map[string]sarama.MockResponse{"MetadataRequest": sarama.NewMockMetadataResponse(t).SetBroker(b.Addr(), 1).SetController(1)})
-	version := kafka.Assume(kafka.DefaultVersion)
+	version := kafka.VersionOrDefault(kafka.DefaultVersion)
 	version.Negotiates = false
 	bootstrap := []string{b.Addr()}
 	for i := range 9 {

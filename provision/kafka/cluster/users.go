@@ -148,7 +148,7 @@ func (a *Admin) ChangeQuotas(ctx context.Context, user string, c access.QuotaCha
 	})
 }
 
-// User returns a user's ACLs, quotas and password mechanisms. If the error is [ErrOpenCluster], everything but
+// User returns a user's ACLs, quotas and password mechanisms. If the error is [ErrNoAuthorizer], everything but
 // the ACLs is still filled in.
 func (a *Admin) User(ctx context.Context, name string) (u access.User, err error) {
 	if u.Quotas, err = a.UserQuotas(ctx, name); err != nil {

@@ -32,11 +32,11 @@ func (c securedFixture) must(err error) {
 }
 
 func (c securedFixture) login(user string, p access.Password) broker.Login {
-	return broker.Login{User: user, Password: p.Text, Mechanism: p.Mechanism, Authority: c.Authority}
+	return broker.Login{User: user, Password: p.Text, Mechanism: p.Mechanism, Authority: c.CA}
 }
 
 // user creates a user and waits until the broker has applied the password and all ACLs.
-func (c securedFixture) user(name string, r access.Rights) kafkatest.User {
+func (c securedFixture) user(name string, r access.Permissions) kafkatest.User {
 	c.t.Helper()
 	p := access.Password{Mechanism: access.SCRAM512, Text: access.NewPassword()}
 	c.must(c.Admin.SetPassword(c.t.Context(), name, p))
@@ -74,7 +74,7 @@ func TestSecuredCluster_Users(t *testing.T) {
 }
 
 func (c securedFixture) refusals(t *testing.T) {
-	c.user("shop", kafkatest.ShopRights()).AssertShopPermissions(t)
+	c.user("shop", kafkatest.ShopPermissions()).AssertShopPermissions(t)
 	for _, l := range []broker.Login{
 		c.login("nobody", access.Password{Mechanism: access.SCRAM512, Text: "x"}), c.login("shop", access.Password{Mechanism: access.SCRAM512, Text: "x"}),
 	} {
@@ -111,7 +111,7 @@ func (c securedFixture) hosts(t *testing.T) {
 	} {
 		name, p := fmt.Sprintf("host-%d", i), access.Password{Mechanism: access.SCRAM256, Text: "x"}
 		c.must(c.Admin.SetPassword(t.Context(), name, p))
-		c.user(name, access.Rights{Read: []string{"orders"}, Rules: []access.Rules{{Deny: []string{access.Read}, Topics: []string{"orders"}, Hosts: []string{rule.host}}}})
+		c.user(name, access.Permissions{Read: []string{"orders"}, Rules: []access.Rules{{Deny: []string{access.Read}, Topics: []string{"orders"}, Hosts: []string{rule.host}}}})
 		for by, want := range map[viaAddress]error{rule.denied: sarama.ErrTopicAuthorizationFailed, rule.allowed: nil} {
 			u, err := kafkatest.Connect(t, by, c.login(name, p), c.Passwords)
 			c.must(err)
@@ -144,9 +144,9 @@ func (c securedFixture) rotation(t *testing.T) {
 }
 
 func (c securedFixture) removal(t *testing.T) {
-	leaving := c.user("leaving", access.Rights{Write: []string{"orders"}})
+	leaving := c.user("leaving", access.Permissions{Write: []string{"orders"}})
 	c.must(leaving.Write("orders"))
-	by := access.Rule{Principal: access.Principal("leaving"), ACL: access.Rights{Read: []string{"orders"}}.ACLs()[0]}
+	by := access.Rule{Principal: access.Principal("leaving"), ACL: access.Permissions{Read: []string{"orders"}}.ACLs()[0]}
 	c.must(c.Admin.ChangeRules(t.Context(), by.Principal, access.Batch{ACLs: []access.ACL{by.ACL}})) // simulate a manually added ACL
 	var current []access.Rule
 	c.eventually(func(ctx context.Context) (err error) {

@@ -55,10 +55,10 @@ func (e Encryption) securitySteps(ctx context.Context, now map[string]kafka.Logi
 	}
 	if at := e.completedLevel(now); at > 0 && e.checkVoterListeners(ctx, order[at-1]) != nil {
 		return append([]fleet.Step{{Text: textAwaitVoterListeners, Do: func(ctx context.Context) error {
-			return rollout.Wait(ctx, timeout.Of(ctx, recordTimeout), func(ctx context.Context) error { return e.checkVoterListeners(ctx, order[at-1]) }, nil)
+			return rollout.Wait(ctx, timeout.Scaled(ctx, recordTimeout), func(ctx context.Context) error { return e.checkVoterListeners(ctx, order[at-1]) }, nil)
 		}}}, steps...), nil
 	}
-	if steps[0].Text == toSecured[len(order)] && !e.CloseAnyway {
+	if steps[0].Text == toSecured[len(order)] && !e.ForceClosePorts {
 		return steps, e.checkPortsUnused(ctx)
 	}
 	return steps, nil
@@ -112,16 +112,16 @@ func (e Encryption) planStages(now map[string]kafka.Login) ([]fleet.Step, error)
 	}
 	var steps []fleet.Step
 	for at := from + direction; at != goal; at += direction {
-		steps = append(steps, fleet.Step{Text: texts[at], States: e.Spec.StatesWith(e.logins(now, order[at-1])), Gates: e.Part})
+		steps = append(steps, fleet.Step{Text: texts[at], States: e.Spec.StatesWith(e.logins(now, order[at-1])), Gates: e.IntermediateGates})
 	}
 	if e.Spec.TLS != nil && !e.usesOtherCA(now) {
-		return append(steps, fleet.Step{Text: texts[goal], Gates: e.Whole}), nil
+		return append(steps, fleet.Step{Text: texts[goal], Gates: e.FinalGates}), nil
 	}
 	logins := e.logins(now, kafka.Opened)
 	for name, l := range logins {
 		logins[name] = kafka.Login{TLS: l.TLS}
 	}
-	steps = append(steps, fleet.Step{Text: texts[goal], States: e.Spec.StatesWith(logins), Gates: e.Part}, fleet.Step{Text: textPlaintext})
+	steps = append(steps, fleet.Step{Text: texts[goal], States: e.Spec.StatesWith(logins), Gates: e.IntermediateGates}, fleet.Step{Text: textPlaintext})
 	if e.Spec.TLS == nil {
 		return append(steps, fleet.Step{Text: textClose}), nil
 	}

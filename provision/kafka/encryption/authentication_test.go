@@ -133,11 +133,11 @@ func TestPlanStages_InstallsControllerCertificatesFirst(t *testing.T) {
 	for _, b := range open.Brokers {
 		now[b.Machine] = kafka.Login{TLS: open.TLS}
 	}
-	steps, err := Encryption{Spec: secured.AtStage(kafka.Moved), Was: []kafka.Spec{open}}.planStages(now)
+	steps, err := Encryption{Spec: secured.AtStage(kafka.Moved), Previous: []kafka.Spec{open}}.planStages(now)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if key := kafkatest.File(t, steps[0].States["m4"], "broker-"+certificate.Mark("first")+".pem"); key.Content != "key and certificate of m4" {
+	if key := kafkatest.File(t, steps[0].States["m4"], "broker-"+certificate.ShortFingerprint("first")+".pem"); key.Content != "key and certificate of m4" {
 		t.Errorf("the first roll gives the controller on m4 %+v, want its certificate", key)
 	}
 }

@@ -32,15 +32,15 @@ import (
 type Encryption struct {
 	// Spec is the desired spec.
 	Spec kafka.Spec
-	// Was lists the previously declared specs, newest first. Their certificates may still be in use.
-	Was  []kafka.Spec
-	Roll rolling.Roll
-	// Part holds the health gates for the intermediate steps, and Whole those for the final step.
-	Part, Whole fleet.Gates
-	// Choose, if set, selects a listener on which all brokers can be reached.
-	Choose func(ctx context.Context)
-	// CloseAnyway closes the unauthenticated ports even if clients are connected to them.
-	CloseAnyway bool
+	// Previous lists the previously declared specs, newest first. Their certificates may still be in use.
+	Previous []kafka.Spec
+	Roll     rolling.Roll
+	// IntermediateGates holds the health gates for the intermediate steps, and Whole those for the final step.
+	IntermediateGates, FinalGates fleet.Gates
+	// SelectListener, if set, selects a listener on which all brokers can be reached.
+	SelectListener func(ctx context.Context)
+	// ForceClosePorts closes the unauthenticated ports even if clients are connected to them.
+	ForceClosePorts bool
 }
 
 // Step descriptions shown to the user.
@@ -58,8 +58,8 @@ func (e Encryption) Steps(ctx context.Context) ([]fleet.Step, error) {
 	if e.Spec.Phase() < kafka.Severed || e.Spec.OwnListeners() { // TLS is unsupported with ZooKeeper, and user-managed with custom listeners
 		return nil, nil
 	}
-	if e.Choose != nil {
-		e.Choose(ctx)
+	if e.SelectListener != nil {
+		e.SelectListener(ctx)
 	}
 	logins, unreachable := e.running(ctx)
 	now := map[string]*kafka.TLS{}
@@ -160,13 +160,13 @@ func (e Encryption) tlsSteps(now map[string]*kafka.TLS) ([]fleet.Step, error) {
 		if !part.wanted {
 			continue
 		}
-		steps = append(steps, fleet.Step{Text: part.text, States: s.StatesWithPlainInterBroker(part.tls), Gates: e.Part})
+		steps = append(steps, fleet.Step{Text: part.text, States: s.StatesWithPlainInterBroker(part.tls), Gates: e.IntermediateGates})
 	}
 	last := textTLS
 	if s.TLS == nil {
 		last = textClose
 	}
-	return append(steps, fleet.Step{Text: last, Gates: e.Whole}), nil
+	return append(steps, fleet.Step{Text: last, Gates: e.FinalGates}), nil
 }
 
 // interBrokerChanges reports whether the inter-broker listener or its port changes. If no broker responded, it
@@ -177,13 +177,13 @@ func (e Encryption) interBrokerChanges(now map[string]*kafka.TLS) bool {
 			return true
 		}
 	}
-	return len(now) == 0 && slices.ContainsFunc(e.Was, func(was kafka.Spec) bool { return (was.TLS == nil) != (e.Spec.TLS == nil) })
+	return len(now) == 0 && slices.ContainsFunc(e.Previous, func(was kafka.Spec) bool { return (was.TLS == nil) != (e.Spec.TLS == nil) })
 }
 
 // mayHaveBroker reports whether a machine may already have a broker, because a previous spec lists it or there
 // is no previous spec.
 func (e Encryption) mayHaveBroker(name string) bool {
-	return len(e.Was) == 0 || slices.ContainsFunc(e.Was, func(was kafka.Spec) bool {
+	return len(e.Previous) == 0 || slices.ContainsFunc(e.Previous, func(was kafka.Spec) bool {
 		return slices.ContainsFunc(was.Brokers, func(b kafka.Broker) bool { return b.Machine == name })
 	})
 }
@@ -191,7 +191,7 @@ func (e Encryption) mayHaveBroker(name string) bool {
 // withKnownCertificates returns the previously declared TLS configuration for a broker's CA, if there is one,
 // because the machine may have lost its certificate files. Otherwise it returns current.
 func (e Encryption) withKnownCertificates(current *kafka.TLS) *kafka.TLS {
-	for _, s := range e.Was {
+	for _, s := range e.Previous {
 		if s.TLS != nil && s.TLS.AuthorityMark == current.AuthorityMark {
 			return s.TLS
 		}
@@ -215,7 +215,7 @@ func (e Encryption) running(ctx context.Context) (map[string]kafka.Login, error)
 	for i, address := range e.Spec.Bootstrap() {
 		wg.Go(func() {
 			settings, err := broker.WithConn(ctx, config, address, func(b *sarama.Broker) ([]*sarama.ConfigEntry, error) {
-				return broker.SettingsOf(b, broker.One(e.Spec.Brokers[i].ID), kafka.LoginKeys()...)
+				return broker.SettingsOf(b, broker.OneBroker(e.Spec.Brokers[i].ID), kafka.LoginKeys()...)
 			})
 			if remote.Refused(err) {
 				return

@@ -44,7 +44,7 @@ func TestTLSSteps(t *testing.T) {
 		{"a successor CA", kafkatest.Encrypted(successor), all(has(kafkatest.Encrypted(old.Certificate), false)), nil},
 		{"another CA while inter-broker traffic is plaintext", second, all(has(first, true)), []string{textOpen, textTLS}},
 	} {
-		steps, err := Encryption{Spec: c.to, Was: []kafka.Spec{first}}.tlsSteps(c.now)
+		steps, err := Encryption{Spec: c.to, Previous: []kafka.Spec{first}}.tlsSteps(c.now)
 		if err != nil {
 			t.Errorf("%s: %v", c.name, err)
 		}
@@ -61,7 +61,7 @@ func TestTLSSteps(t *testing.T) {
 func TestTLSSteps_RejectsNewMachineDuringListenerChange(t *testing.T) {
 	first, two := kafkatest.Encrypted("first"), kafkatest.Combined("4.4.0").WithDefaults()
 	two.Brokers = two.Brokers[:2]
-	_, err := Encryption{Spec: first, Was: []kafka.Spec{two}}.tlsSteps(map[string]*kafka.TLS{"m1": nil, "m2": nil})
+	_, err := Encryption{Spec: first, Previous: []kafka.Spec{two}}.tlsSteps(map[string]*kafka.TLS{"m1": nil, "m2": nil})
 	if _, refused := errors.AsType[*backoff.PermanentError](err); !refused {
 		t.Errorf("got %v, want a refusal that no waiting removes", err)
 	}
@@ -84,7 +84,7 @@ func TestInterBrokerChanges(t *testing.T) {
 		{"no broker responds", first, []kafka.Spec{plain}, nil, true},
 		{"no broker responds, and nothing changes", first, []kafka.Spec{first}, nil, false},
 	} {
-		if got := (Encryption{Spec: c.to, Was: c.was}).interBrokerChanges(c.now); got != c.moves {
+		if got := (Encryption{Spec: c.to, Previous: c.was}).interBrokerChanges(c.now); got != c.moves {
 			t.Errorf("%s: got %t, want %t", c.name, got, c.moves)
 		}
 	}
@@ -105,7 +105,7 @@ func TestTLSSteps_KeepsCertificatesMissingFromState(t *testing.T) {
 	if f := kafkatest.File(t, state, "broker-"+first.TLS.AuthorityMark+".pem"); !f.Once || !strings.Contains(kafkatest.File(t, state, "server.properties").Content, "\ninter.broker.listener.name=PLAINTEXT\n") {
 		t.Errorf("got %+v; want the file as it is, and brokers that do not need it", f)
 	}
-	lost, err := Encryption{Spec: kafkatest.Combined("4.4.0"), Was: []kafka.Spec{first}}.tlsSteps(map[string]*kafka.TLS{"m1": is, "m2": is})
+	lost, err := Encryption{Spec: kafkatest.Combined("4.4.0"), Previous: []kafka.Spec{first}}.tlsSteps(map[string]*kafka.TLS{"m1": is, "m2": is})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,7 +19,7 @@ func (e Encryption) skipsRotationPhase(now map[string]kafka.Login) bool {
 		return false
 	}
 	signer := certificate.Bundle(e.Spec.TLS.Authority).Signer()
-	rotating := slices.ContainsFunc(e.Was, func(was kafka.Spec) bool {
+	rotating := slices.ContainsFunc(e.Previous, func(was kafka.Spec) bool {
 		if was.TLS == nil {
 			return false
 		}

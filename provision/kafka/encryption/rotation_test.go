@@ -37,12 +37,12 @@ func TestCARotation_OnePhasePerRollingRestart(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			e, now := Encryption{Spec: kafkatest.Secured(string(c.to))}, map[string]kafka.Login{}
 			for _, b := range c.was {
-				e.Was = append(e.Was, kafkatest.Secured(string(b)))
+				e.Previous = append(e.Previous, kafkatest.Secured(string(b)))
 			}
 			tls := map[string]*kafka.TLS{}
 			for i, b := range c.running {
 				machine := e.Spec.Brokers[i].Machine
-				tls[machine] = &kafka.TLS{AuthorityMark: certificate.Mark(string(b))}
+				tls[machine] = &kafka.TLS{AuthorityMark: certificate.ShortFingerprint(string(b))}
 				now[machine] = kafka.Login{TLS: tls[machine], Security: e.Spec.Security}
 			}
 			steps, err := e.planStages(now)

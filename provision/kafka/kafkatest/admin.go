@@ -16,7 +16,7 @@ import (
 // RefusingAdmin returns an Admin for a KRaft cluster whose brokers all refuse connections.
 func RefusingAdmin(t *testing.T, version string) *cluster.Admin {
 	t.Helper()
-	a, err := cluster.NewAdmin([]string{"broker.invalid:9092"}, kafka.Assume(version).In(kafka.KRaft), refusing{}, nil)
+	a, err := cluster.NewAdmin([]string{"broker.invalid:9092"}, kafka.VersionOrDefault(version).In(kafka.KRaft), refusing{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func Broker(t *testing.T, replicas, insync []int32, records int64) *cluster.Admi
 // Brokers is like [Broker], with the given brokers running. Each has all of the records.
 func Brokers(t *testing.T, ids, replicas, insync []int32, records int64) *cluster.Admin {
 	t.Helper()
-	version := kafka.Assume(kafka.DefaultVersion)
+	version := kafka.VersionOrDefault(kafka.DefaultVersion)
 	version.Negotiates = false
 	metadata := &sarama.MetadataResponse{Version: sarama.NewMetadataRequest(version.Protocol, nil).Version, ControllerID: 1}
 	var brokers []*sarama.MockBroker
@@ -72,11 +72,11 @@ func Brokers(t *testing.T, ids, replicas, insync []int32, records int64) *cluste
 // Unreachable returns an Admin that has no bootstrap addresses.
 func Unreachable(t *testing.T, version string) *cluster.Admin {
 	t.Helper()
-	a, err := cluster.NewAdmin(nil, kafka.Assume(version), nil, registry.Registry{ZooKeeper: []string{"ensemble.invalid:2181"}, Tool: registry.ToolOn()})
+	a, err := cluster.NewAdmin(nil, kafka.VersionOrDefault(version), nil, registry.Registry{ZooKeeper: []string{"ensemble.invalid:2181"}, Tool: registry.ToolOn()})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return a.OfControllers(nil)
+	return a.ForControllers(nil)
 }
 
 // WithMetadataVersion returns an Admin for a mock cluster with the given finalized metadata.version and one
@@ -85,7 +85,7 @@ func WithMetadataVersion(t *testing.T, version string, metadata int16, topic map
 	t.Helper()
 	mock := sarama.NewMockBroker(t, 1)
 	t.Cleanup(mock.Close)
-	v := kafka.Assume(version).In(kafka.KRaft)
+	v := kafka.VersionOrDefault(version).In(kafka.KRaft)
 	response := &sarama.MetadataResponse{Version: 5, ControllerID: 1}
 	response.AddBroker(mock.Addr(), 1)
 	response.AddTopicPartition("t", 0, 1, []int32{1}, []int32{1}, nil, sarama.ErrNoError)

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Use makes dir look like the log directory of a broker that last ran at the given time.
-func Use(t *testing.T, dir string, until time.Time) {
+// MarkUsed makes dir look like the log directory of a broker that last ran at the given time.
+func MarkUsed(t *testing.T, dir string, until time.Time) {
 	t.Helper()
 	file := filepath.Join(dir, "replication-offset-checkpoint")
 	if err := os.MkdirAll(dir, 0o755); err != nil {

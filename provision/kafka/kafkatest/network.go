@@ -109,7 +109,7 @@ func (n *Network) DialContext(ctx context.Context, network, address string) (net
 	target, known := n.targets[address]
 	switch {
 	case n.roles[host] == CutOff:
-		return nil, timeout.Late(ctx, time.Second)
+		return nil, timeout.NoResponse(ctx, time.Second)
 	case n.roles[host] == Stopped || !known:
 		return nil, &net.OpError{Op: "dial", Net: network, Err: syscall.ECONNREFUSED}
 	}

@@ -12,15 +12,15 @@ import (
 // ShopTopics lists the topics that [User.AssertShopPermissions] uses.
 var ShopTopics = []string{"orders", "orders.old", "prices", "prices.eu", "prices.secret"}
 
-// ShopRights returns the permissions that [User.AssertShopPermissions] expects.
-func ShopRights() access.Rights {
-	return access.Rights{
+// ShopPermissions returns the permissions that [User.AssertShopPermissions] expects.
+func ShopPermissions() access.Permissions {
+	return access.Permissions{
 		Write: []string{"orders"}, Read: []string{"prices.*"}, Groups: []string{"shop.*"},
 		Rules: []access.Rules{{Deny: []string{access.Read}, Topics: []string{"prices.secret"}}, {Allow: []string{access.Write}, TransactionalIDs: []string{"shop"}}},
 	}
 }
 
-// AssertShopPermissions checks that a user with [ShopRights] can perform the allowed operations and is denied
+// AssertShopPermissions checks that a user with [ShopPermissions] can perform the allowed operations and is denied
 // similar ones.
 func (u User) AssertShopPermissions(t *testing.T) {
 	t.Helper()

@@ -50,7 +50,7 @@ func Quorum(t *testing.T, lost int32, voters ...int32) (a *cluster.Admin, remove
 	mock := sarama.NewMockBroker(t, 1)
 	t.Cleanup(mock.Close)
 	address := remotetest.Serve(t, func(conn net.Conn) { route(conn, mock.Addr(), controller) })
-	version := kafka.Assume("4.4.0").In(kafka.KRaft)
+	version := kafka.VersionOrDefault("4.4.0").In(kafka.KRaft)
 	version.Negotiates = false
 	metadata := &sarama.MetadataResponse{Version: sarama.NewMetadataRequest(version.Protocol, nil).Version, ControllerID: 1}
 	metadata.AddBroker(address, 1)

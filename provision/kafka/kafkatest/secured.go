@@ -25,8 +25,8 @@ type SecuredBroker struct {
 	// Open is the address of the plaintext listener, which grants super user access. Passwords is the address
 	// of the SASL/SCRAM listener.
 	Open, Passwords string
-	// Authority is the CA certificate that clients use to verify the broker.
-	Authority string
+	// CA is the CA certificate that clients use to verify the broker.
+	CA string
 	// Issuer is the CA that signed the broker's certificate. KeyFile holds the broker's key, followed by that
 	// certificate.
 	Issuer  certificate.Pair
@@ -83,8 +83,8 @@ listener.name.passwords.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.s
 		return start(t, dir+"/broker.log", exec.Command("java", append(java, "kafka.Kafka", dir+"/server.properties")...))
 	}
 	stop := broker()
-	c := SecuredBroker{Open: fmt.Sprintf("127.0.0.1:%d", ports[0]), Passwords: fmt.Sprintf("127.0.0.1:%d", ports[1]), Authority: ca.Certificate, Issuer: ca, KeyFile: dir + "/key.pem", Software: software}
-	version := kafka.Assume("4.4.0").In(kafka.KRaft)
+	c := SecuredBroker{Open: fmt.Sprintf("127.0.0.1:%d", ports[0]), Passwords: fmt.Sprintf("127.0.0.1:%d", ports[1]), CA: ca.Certificate, Issuer: ca, KeyFile: dir + "/key.pem", Software: software}
+	version := kafka.VersionOrDefault("4.4.0").In(kafka.KRaft)
 	c.Admin, err = cluster.NewAdmin([]string{c.Open}, version, nil, nil)
 	must(t, err)
 	t.Cleanup(func() { _ = c.Admin.Close() })

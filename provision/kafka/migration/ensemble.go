@@ -129,7 +129,7 @@ func (e ensemble) release(ctx context.Context) (controller int32, err error) {
 	if err != nil {
 		return -1, err
 	}
-	err = rollout.Wait(ctx, timeout.Of(ctx, electionTimeout), func(ctx context.Context) error {
+	err = rollout.Wait(ctx, timeout.Scaled(ctx, electionTimeout), func(ctx context.Context) error {
 		return e.WithSession(ctx, func(conn *zk.Conn) error {
 			h, err := e.readController(conn)
 			if err == nil && h.kraft() {

@@ -16,7 +16,7 @@ import (
 // migrationFor returns a Migration for a cluster whose metadata is under /kafka in the given ensemble.
 func migrationFor(t *testing.T, e *registrytest.Ensemble) Migration {
 	t.Helper()
-	admin, err := cluster.NewAdmin(nil, kafka.Assume(kafka.DefaultVersion).In(kafka.ZooKeeper), e, nil)
+	admin, err := cluster.NewAdmin(nil, kafka.VersionOrDefault(kafka.DefaultVersion).In(kafka.ZooKeeper), e, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

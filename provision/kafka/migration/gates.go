@@ -126,7 +126,7 @@ func (c combinedGates) Release(ctx context.Context, machine string) error {
 		return err
 	}
 	id, _ := c.ID(machine)
-	return c.controllers.RemoveVote(ctx, v, kafka.ControllerID(id))
+	return c.controllers.RemoveVoter(ctx, v, kafka.ControllerID(id))
 }
 
 // CheckRejoined checks the broker. From the first call on, only new fetches from the machine's controller
@@ -341,7 +341,7 @@ func (m Migration) CheckConfirmed(ctx context.Context) error {
 	case !m.Spec.CanMigrate() && all.any(func(p machineStatus) bool { return p.controller }):
 		return hint.Wrap(errors.New("the migration from ZooKeeper has not been finalized"),
 			"revert kafka.version, finalize the migration, then upgrade to Kafka %s", m.Spec.Version)
-	case !m.Finish && all.any(machineStatus.canRollBack):
+	case !m.ConfirmIrreversible && all.any(machineStatus.canRollBack):
 		return ErrNotConfirmed
 	}
 	return nil

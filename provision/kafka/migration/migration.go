@@ -29,10 +29,10 @@ type Migration struct {
 	Spec kafka.Spec
 	// Roll holds the brokers' health gates. Up to the Migrated phase, its Admin is in ZooKeeper mode.
 	Roll rolling.Roll
-	// Finish confirms the irreversible steps.
-	Finish bool
-	// Tell, if set, is called for each action that is not part of a machine's plan.
-	Tell func(machine.Event)
+	// ConfirmIrreversible confirms the irreversible steps.
+	ConfirmIrreversible bool
+	// OnEvent, if set, is called for each action that is not part of a machine's plan.
+	OnEvent func(machine.Event)
 
 	// controllers holds the health gates of the migration controllers.
 	controllers rolling.Roll
@@ -42,8 +42,8 @@ type Migration struct {
 // must be valid.
 func NewMigration(s kafka.Spec, r rolling.Roll) Migration {
 	m := Migration{Spec: s.WithDefaults(), Roll: r}
-	m.controllers = rolling.OfControllers(m.Spec, r)
-	m.controllers.ClusterID, m.controllers.Leaving = m.prepareClusterID, map[string]rolling.Leaver{}
+	m.controllers = rolling.ControllerGates(m.Spec, r)
+	m.controllers.ClusterID, m.controllers.Leaving = m.prepareClusterID, map[string]rolling.DepartingBroker{}
 	for machine, l := range r.Leaving {
 		l.ID = kafka.ControllerID(l.ID)
 		m.controllers.Leaving[machine] = l
@@ -142,7 +142,7 @@ func (m Migration) MayBegin(ctx context.Context, starts []rollout.Start) error {
 	}
 	all, err := m.statuses(ctx)
 	if err != nil {
-		return &rollout.UnansweredError{Err: err}
+		return &rollout.QueryError{Err: err}
 	}
 	switch {
 	case m.Spec.Phase() == kafka.InKRaft:

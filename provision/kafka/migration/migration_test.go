@@ -26,7 +26,7 @@ import (
 func migrationTo(t *testing.T, p kafka.Phase) Migration {
 	t.Helper()
 	s := kafkatest.InPhase(t, p)
-	admin, err := cluster.NewAdmin(s.Bootstrap(), kafka.Assume(s.Version).In(kafka.ZooKeeper), nil, registry.Registry{ZooKeeper: s.ZooKeeper, Chroot: s.Chroot})
+	admin, err := cluster.NewAdmin(s.Bootstrap(), kafka.VersionOrDefault(s.Version).In(kafka.ZooKeeper), nil, registry.Registry{ZooKeeper: s.ZooKeeper, Chroot: s.Chroot})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +57,7 @@ func TestStartGates_Needed(t *testing.T) {
 // The remaining controllers start anyway if the first group elects no leader in time.
 func TestStartGates_WaitForFirstElectionTimesOut(t *testing.T) {
 	b := migrationTo(t, kafka.Migrated).newStartGates(nil)
-	closed, err := cluster.NewAdmin([]string{"127.0.0.1:1"}, kafka.Assume("3.9.2").In(kafka.KRaft), nil, nil)
+	closed, err := cluster.NewAdmin([]string{"127.0.0.1:1"}, kafka.VersionOrDefault("3.9.2").In(kafka.KRaft), nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -176,7 +176,7 @@ func TestFinalize_FailsWhileBrokerIsDown(t *testing.T) {
 	}
 	port := closed.Addr().(*net.TCPAddr).Port
 	closed.Close()
-	admin, err := cluster.NewAdmin(nil, kafka.Assume(kafka.DefaultVersion).In(kafka.ZooKeeper), nil, nil)
+	admin, err := cluster.NewAdmin(nil, kafka.VersionOrDefault(kafka.DefaultVersion).In(kafka.ZooKeeper), nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

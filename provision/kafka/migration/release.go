@@ -51,7 +51,7 @@ func (m Migration) release(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := rollout.Wait(ctx, timeout.Of(ctx, electionTimeout), m.brokersAgreeOn(controller), nil); err != nil {
+	if err := rollout.Wait(ctx, timeout.Scaled(ctx, electionTimeout), m.brokersAgreeOn(controller), nil); err != nil {
 		return err
 	}
 	return m.onAll(ctx, "remove the controller's metadata", m.clearScriptFor)
@@ -71,7 +71,7 @@ func (m Migration) stop(ctx context.Context) error {
 // retireControllers removes the migration controllers from the quorum and stops them, leaving the combined-mode
 // brokers as the only voters.
 func (m Migration) retireControllers(ctx context.Context) error {
-	if err := rollout.Wait(ctx, timeout.Of(ctx, rollout.DefaultTimeout), m.transferVotes, nil); err != nil {
+	if err := rollout.Wait(ctx, timeout.Scaled(ctx, rollout.DefaultTimeout), m.transferVotes, nil); err != nil {
 		return err
 	}
 	if err := m.stop(ctx); err != nil {
@@ -143,9 +143,9 @@ func (m Migration) clearScriptFor(string) string {
 	return fmt.Sprintf(clearScript, remote.QuoteAll(l.DataDir, l.LogDir, l.TempDir), remote.Quote(m.Spec.ControllerFile()))
 }
 
-// Tidy deletes the data left by the migration controllers after a migration is finalized. In any other phase it
+// CleanUp deletes the data left by the migration controllers after a migration is finalized. In any other phase it
 // does nothing.
-func (m Migration) Tidy(ctx context.Context) error {
+func (m Migration) CleanUp(ctx context.Context) error {
 	if m.Spec.Phase() != kafka.InKRaft || !m.Spec.CanMigrate() {
 		return nil
 	}
@@ -190,8 +190,8 @@ func (m Migration) onAll(ctx context.Context, step string, text func(machine str
 }
 
 func (m Migration) emit(name string, s machine.Step) {
-	if m.Tell != nil {
-		m.Tell(machine.Event{Machine: name, Step: s})
+	if m.OnEvent != nil {
+		m.OnEvent(machine.Event{Machine: name, Step: s})
 	}
 }
 
@@ -238,7 +238,7 @@ func (m Migration) awaitTakeover() func(context.Context) error {
 			since = time.Time{}
 		case since.IsZero():
 			since = time.Now()
-		case len(left) > 0 && time.Since(since) > timeout.Of(ctx, wait):
+		case len(left) > 0 && time.Since(since) > timeout.Scaled(ctx, wait):
 			turns, failed := m.Roll.Order(ctx, left)
 			if failed != nil {
 				return failed

@@ -42,7 +42,7 @@ func (b startGates) MayStart(ctx context.Context, starts []rollout.Start) (later
 	case viewErr == nil:
 		return later, nil
 	case !b.held.IsZero():
-		if time.Since(*b.held) < timeout.Of(ctx, firstElectionTimeout) {
+		if time.Since(*b.held) < timeout.Scaled(ctx, firstElectionTimeout) {
 			return nil, viewErr
 		}
 		return later, nil

@@ -23,7 +23,7 @@ type scenario struct {
 	name    string
 	want    kafka.Spec
 	cluster *kafkatest.Fake
-	leaving map[string]rolling.Leaver
+	leaving map[string]rolling.DepartingBroker
 	// start and restart list the machines for which the gates are called. unreachable, if set, lists the
 	// machines that the change skips.
 	start, restart, unreachable []string
@@ -57,7 +57,7 @@ func scenarios(t *testing.T) []scenario {
 		{name: "broker-down", want: four, cluster: &kafkatest.Fake{Running: four, Down: []string{"m4"}}, start: m3, restart: m1, unreachable: []string{"m4"}},
 		{name: "broker-down-tolerated", want: five, cluster: &kafkatest.Fake{Running: five, Down: []string{"m5"}}, start: m3, restart: m1, unreachable: []string{"m5"}},
 		{name: "add-machine", want: combined, cluster: &kafkatest.Fake{Running: two, Empty: m3}, start: m3, restart: m1},
-		{name: "remove-machine", want: combined, cluster: &kafkatest.Fake{Running: four}, leaving: map[string]rolling.Leaver{"m4": {ID: 9}}, start: m3, restart: []string{"m1", "m4"}},
+		{name: "remove-machine", want: combined, cluster: &kafkatest.Fake{Running: four}, leaving: map[string]rolling.DepartingBroker{"m4": {ID: 9}}, start: m3, restart: []string{"m1", "m4"}},
 		{name: "dedicated", want: dedicated, cluster: &kafkatest.Fake{Running: dedicated}, start: m3, restart: []string{"m1", "m2", "m4"}, unreachable: []string{"m5"}},
 		{name: "enable-authentication", want: kafkatest.Secured("ca"), cluster: &kafkatest.Fake{Running: kafkatest.Encrypted("ca")}, start: m3, restart: m1, unreachable: m3},
 		{name: "enable-authentication-dedicated", want: kafkatest.SecuredDedicated("ca"), cluster: &kafkatest.Fake{Running: encrypted}, start: m3, restart: m1},
@@ -76,7 +76,7 @@ func (c scenario) guard(t *testing.T) fleet.Guard {
 		mode = kafka.ZooKeeper
 	}
 	roll := rolling.Roll{
-		Admin: c.cluster.Start(t, kafka.Assume(s.Version).In(mode)), Brokers: map[string]int32{}, Leaving: c.leaving,
+		Admin: c.cluster.Start(t, kafka.VersionOrDefault(s.Version).In(mode)), Brokers: map[string]int32{}, Leaving: c.leaving,
 		Formatting: storage.Formatting{Formats: storage.Formats(s), Random: rand.NewChaCha8([32]byte{})},
 		Settings:   rolling.Settings{Dynamic: map[int32]map[string]string{s.Brokers[0].ID: {kafka.MinISRKey: "1"}}},
 	}

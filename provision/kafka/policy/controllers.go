@@ -27,8 +27,8 @@ func CheckControllerMode(now kafka.Spec, previous []kafka.Spec) error {
 
 // DepartingControllers returns the previous controllers that are no longer declared, keyed by machine. It
 // rejects reusing their IDs on other machines, because they may still be running. previous is ordered newest first.
-func DepartingControllers(now kafka.Spec, previous []kafka.Spec) (map[string]rolling.Leaver, error) {
-	leaving := map[string]rolling.Leaver{}
+func DepartingControllers(now kafka.Spec, previous []kafka.Spec) (map[string]rolling.DepartingBroker, error) {
+	leaving := map[string]rolling.DepartingBroker{}
 	for _, before := range slices.Backward(previous) { // oldest first, so that the latest spec wins
 		if err := checkControllerOverlap(now, before); err != nil {
 			return nil, err
@@ -44,7 +44,7 @@ func DepartingControllers(now kafka.Spec, previous []kafka.Spec) (map[string]rol
 				stays = stays || same
 			}
 			if !stays {
-				leaving[c.Machine] = rolling.Leaver{ID: c.ID, Address: before.ControllerAddress(c.Address)}
+				leaving[c.Machine] = rolling.DepartingBroker{ID: c.ID, Address: before.ControllerAddress(c.Address)}
 			}
 		}
 	}

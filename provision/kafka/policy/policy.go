@@ -44,7 +44,7 @@ func (g combined) MayStart(ctx context.Context, starts []rollout.Start) ([]strin
 }
 
 func (g combined) Healthy(ctx context.Context) error {
-	if err := g.migrator.Tidy(ctx); err != nil {
+	if err := g.migrator.CleanUp(ctx); err != nil {
 		return err
 	}
 	return g.Finish(ctx)
@@ -57,7 +57,7 @@ func (g combined) Steps(ctx context.Context) ([]fleet.Step, error) {
 		return steps, err
 	}
 	listeners := g.listeners
-	listeners.Roll, listeners.Part, listeners.Whole = g.Roll, g.Roll, g
+	listeners.Roll, listeners.IntermediateGates, listeners.FinalGates = g.Roll, g.Roll, g
 	return listeners.Steps(ctx)
 }
 
@@ -69,7 +69,7 @@ func (g combined) Without(ctx context.Context, unreachable []string, plans map[s
 
 // Dedicated returns the guard for a cluster with dedicated controllers. It sets the gates of listeners.
 func Dedicated(gates rolling.Dedicated, listeners encryption.Encryption) fleet.Guard {
-	listeners.Roll, listeners.Part, listeners.Whole = gates.Roll, gates, gates
+	listeners.Roll, listeners.IntermediateGates, listeners.FinalGates = gates.Roll, gates, gates
 	return dedicated{gates, listeners}
 }
 

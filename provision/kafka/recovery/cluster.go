@@ -75,14 +75,14 @@ func New(c inventory.Cluster, on func(machine string) remote.Runner, dialer remo
 		return Cluster{}, hint.Wrap(errors.New("quorum recovery is supported only for KRaft clusters without ZooKeeper"),
 			"see %s", storage.RecoveryManual)
 	}
-	version := kafka.Assume(k.Version)
+	version := kafka.VersionOrDefault(k.Version)
 	version.Name = k.Version
 	out := Cluster{name: c.Name, version: version.In(kafka.KRaft), home: k.Home, backupDir: backupDir, dialer: dialer}
 	for _, m := range c.Machines {
 		if id, ok := k.Brokers[m.Name]; ok {
 			out.nodes = append(out.nodes, Node{
 				Machine: m.Name, ID: id, Broker: true, Controller: k.Controllers == nil, host: m.Address, brokerAddress: address.WithPort(m.Address, k.Port),
-				disk: storage.Disk{Machine: on(m.Name), Dir: k.DataDir, More: k.MoreDataDirs, Config: k.ConfigFile, Unit: k.Unit},
+				disk: storage.Disk{Machine: on(m.Name), Dir: k.DataDir, ExtraDirs: k.MoreDataDirs, Config: k.ConfigFile, Unit: k.Unit},
 			})
 		}
 		if q := k.Controllers; q.Has(m.Name) {
@@ -97,7 +97,7 @@ func New(c inventory.Cluster, on func(machine string) remote.Runner, dialer remo
 
 // SupportedVersions returns the Kafka versions whose quorum can be recovered.
 func SupportedVersions() []string {
-	return slices.DeleteFunc(kafka.Supported(), func(name string) bool { return !kafka.Assume(name).Features.Has(kafka.QuorumRecovery) })
+	return slices.DeleteFunc(kafka.Supported(), func(name string) bool { return !kafka.VersionOrDefault(name).Features.Has(kafka.QuorumRecovery) })
 }
 
 func checkVersion(version string) error {

@@ -51,7 +51,7 @@ func TestPlanElections(t *testing.T) {
 }
 
 func TestRun_ElectsGivenUpPartitionsOnly(t *testing.T) {
-	version := kafka.Assume(kafka.DefaultVersion)
+	version := kafka.VersionOrDefault(kafka.DefaultVersion)
 	version.Negotiates = false
 	b := sarama.NewMockBroker(t, 2)
 	defer b.Close()

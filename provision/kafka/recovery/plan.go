@@ -155,7 +155,7 @@ func (n *NodeState) checkUsable(reference *NodeState) error {
 	case !n.Installed():
 		return hint.Wrap(fmt.Errorf("%s has metadata, but Kafka is not installed there", n), "see %s", storage.RecoveryManual)
 	case len(storage.Unformatted([]storage.MetadataDir{n.dir})) > 0:
-		return hint.Wrap(fmt.Errorf("%s would fail to restart because at least one of these log directories is not formatted: %s", n, strings.Join(n.disk.More, ", ")),
+		return hint.Wrap(fmt.Errorf("%s would fail to restart because at least one of these log directories is not formatted: %s", n, strings.Join(n.disk.ExtraDirs, ", ")),
 			"mount the missing disk")
 	}
 	return checkVersion(n.release)

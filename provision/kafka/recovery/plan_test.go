@@ -26,7 +26,7 @@ type fakeNode struct {
 	partitionDir             string
 	voters                   []int32
 	// probe responds to the probes of lost controllers, which are down by default.
-	probe remotetest.Answer
+	probe remotetest.Responder
 }
 
 func (n fakeNode) runner(name string, id int32, voters []int32) remote.Runner {

@@ -87,7 +87,7 @@ func (p *Plan) members() []*NodeState {
 
 func (r *run) lossCheck() loss.Check {
 	brokers := r.storageNodes(filter(r.members(), isBroker))
-	return loss.Check{Admin: r.admin, Brokers: brokers.IDs, Disks: brokers.Disks, GivenUp: r.givenUpTopics()}
+	return loss.Check{Admin: r.admin, Brokers: brokers.IDs, Disks: brokers.Disks, AcceptDataLoss: r.givenUpTopics()}
 }
 
 // storageNodes describes nodes for formatting, from the files on their machines. Each machine may occur only once.

@@ -35,7 +35,7 @@ esac
 // that it cannot be stopped. It probes from a survivor, whose view of the network is the one that matters.
 func (p *Plan) checkLostAreDown(ctx context.Context) error {
 	return parallel.Each(filter(p.Nodes, func(n *NodeState) bool { return n.Controller && n.Unreachable != nil }), func(n *NodeState) error {
-		text := fmt.Sprintf(probeScript, timeout.Of(ctx, dialTimeout).Seconds(), remote.Quote(n.host), p.port)
+		text := fmt.Sprintf(probeScript, timeout.Scaled(ctx, dialTimeout).Seconds(), remote.Quote(n.host), p.port)
 		res, err := p.Source.disk.Machine.Run(ctx, remote.Script{Step: "probe a lost controller", Text: text})
 		if err != nil {
 			return fmt.Errorf("cannot confirm that %s is down: %w", n, err)

@@ -57,7 +57,7 @@ func (p *Plan) findCopies(ctx context.Context) error {
 		}
 		for i, d := range p.degraded {
 			copyOn := filter(d.CopyOn, func(machine string) bool { return machine != n.Machine }) // a checkpoint's list may be outdated
-			if held.Stays[d.String()] {
+			if held.Kept[d.String()] {
 				copyOn = append(copyOn, n.Machine)
 			}
 			p.degraded[i].CopyOn = copyOn

@@ -119,7 +119,7 @@ func (r *run) startSurvivors(ctx context.Context) error {
 	seed := filter(nodes, func(n *NodeState) bool { return n == r.Seed })
 	err := r.wait(ctx, "the surviving brokers to reach a controller", seed, func(ctx context.Context) error {
 		for _, n := range filter(nodes, isBroker) {
-			if err := r.admin.Answers(ctx, n.ID); err != nil {
+			if err := r.admin.PingBroker(ctx, n.ID); err != nil {
 				return err
 			}
 		}

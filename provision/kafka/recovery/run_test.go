@@ -33,7 +33,7 @@ func TestCheckLostAreDown_WithoutForwarding(t *testing.T) {
 	if err := p.checkLostAreDown(t.Context()); err != nil {
 		t.Errorf("after the controller stopped: %v", err)
 	}
-	server.Cut()
+	server.DropConnections()
 	if err := p.checkLostAreDown(t.Context()); err == nil {
 		t.Error("a broken SSH connection passed for a stopped controller")
 	}

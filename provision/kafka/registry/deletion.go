@@ -129,7 +129,7 @@ func (r Registry) Delete(ctx context.Context, name string) error {
 // deleted later.
 func (r Registry) waitUnmarked(ctx context.Context, name string) error {
 	var since time.Time // when the deletion was first seen to be unblocked
-	return rollout.Wait(ctx, timeout.Of(ctx, removalTimeout), func(ctx context.Context) error {
+	return rollout.Wait(ctx, timeout.Scaled(ctx, removalTimeout), func(ctx context.Context) error {
 		state, err := r.removal(ctx, name)
 		switch {
 		case err != nil || !state.marked:

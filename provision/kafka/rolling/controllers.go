@@ -56,7 +56,7 @@ func (c Controllers) Order(ctx context.Context, pending []string) ([]rollout.Tur
 }
 
 func (c Controllers) arrange(v cluster.View, pending []string) []rollout.Turn {
-	return rollout.Arrange(slices.Sorted(slices.Values(pending)), func(machine string) (rollout.Place, string) {
+	return rollout.Arrange(slices.Sorted(slices.Values(pending)), func(machine string) (rollout.Priority, string) {
 		switch id, _ := c.ID(machine); {
 		case id == v.Controller:
 			return rollout.Last, "its controller is the quorum leader"
@@ -133,9 +133,9 @@ func (c Controllers) has(machine string) bool {
 	return has
 }
 
-// OfControllers returns the health gates for a spec's dedicated controllers. It reuses the machine connections
+// ControllerGates returns the health gates for a spec's dedicated controllers. It reuses the machine connections
 // in brokers.
-func OfControllers(s kafka.Spec, brokers Roll) Roll {
+func ControllerGates(s kafka.Spec, brokers Roll) Roll {
 	if !s.HasDedicated() {
 		s = s.At(max(s.Phase(), kafka.Copying))
 	}
@@ -153,6 +153,6 @@ func OfControllers(s kafka.Spec, brokers Roll) Roll {
 		}
 		r.Disks[c.Machine] = storage.ControllerDisk(s, brokers.Disks[c.Machine].Machine)
 	}
-	r.Admin = brokers.Admin.OfControllers(reached)
+	r.Admin = brokers.Admin.ForControllers(reached)
 	return r
 }

@@ -20,12 +20,12 @@ func diskOf(t *testing.T, dir, was string) storage.Disk {
 	if err := os.WriteFile(config, []byte("log.dirs="+was+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return storage.Disk{Machine: remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Name: "m1"})), Dir: dir, Config: config, Was: []string{was}}
+	return storage.Disk{Machine: remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Name: "m1"})), Dir: dir, Config: config, PreviousDirs: []string{was}}
 }
 
 func TestCanStop_RejectsDirectoryChangeThatLosesOnlyReplica(t *testing.T) {
 	was, next := t.TempDir(), t.TempDir()
-	kafkatest.Use(t, was, time.Now())
+	kafkatest.MarkUsed(t, was, time.Now())
 	r := Roll{Admin: kafkatest.Broker(t, []int32{1}, []int32{1}, 7), Brokers: map[string]int32{"m1": 1}}
 	for _, c := range []struct {
 		name, dir string

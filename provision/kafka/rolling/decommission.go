@@ -19,15 +19,15 @@ import (
 	"weir/provision/timeout"
 )
 
-// Leaver is a broker whose machine is no longer declared.
-type Leaver struct {
+// DepartingBroker is a broker whose machine is no longer declared.
+type DepartingBroker struct {
 	ID int32
 	// Address is the broker's client address, as host:port.
 	Address string
 	// Replaced is true if another machine takes over the broker's ID and rebuilds its replicas.
 	Replaced bool
-	// DrainedFirst is true in a preview if the broker will be drained before the change.
-	DrainedFirst bool
+	// AssumeDrained is true in a preview if the broker will be drained before the change.
+	AssumeDrained bool
 }
 
 const (
@@ -43,7 +43,7 @@ func (r Roll) MayLeave(ctx context.Context, unreachable, interrupted []string) e
 	if len(r.Leaving) == 0 {
 		return nil
 	}
-	return rollout.Wait(ctx, timeout.Of(ctx, sessionTimeout), func(ctx context.Context) error {
+	return rollout.Wait(ctx, timeout.Scaled(ctx, sessionTimeout), func(ctx context.Context) error {
 		v, err := r.Admin.View(ctx)
 		if err != nil {
 			return err
@@ -64,7 +64,7 @@ func (r Roll) replaced(v cluster.View, interrupted []string) (all []rollout.Repl
 	for _, machine := range slices.Sorted(maps.Keys(r.Leaving)) {
 		if l := r.Leaving[machine]; l.Replaced {
 			_, registered := v.Brokers[l.ID]
-			all = append(all, rollout.Replaced{Machine: machine, ID: int(l.ID), Runs: slices.Contains(interrupted, machine), Back: registered})
+			all = append(all, rollout.Replaced{Machine: machine, ID: int(l.ID), OldRunning: slices.Contains(interrupted, machine), NewRunning: registered})
 		}
 	}
 	return all
@@ -75,7 +75,7 @@ func (r Roll) checkDrained(v cluster.View, unreachable []string) error {
 	for _, machine := range slices.Sorted(maps.Keys(r.Leaving)) {
 		l := r.Leaving[machine]
 		held := v.With(func(p cluster.Partition) bool { return slices.Contains(p.Replicas, l.ID) && !p.OfReceipt() })
-		if l.Replaced || l.DrainedFirst || len(held) == 0 {
+		if l.Replaced || l.AssumeDrained || len(held) == 0 {
 			continue
 		}
 		var names []string

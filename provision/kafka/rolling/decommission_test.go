@@ -9,19 +9,19 @@ import (
 )
 
 // shrunk returns a Roll in which m1 and m2 stay and m3 leaves.
-func shrunk(l Leaver) Roll {
-	return Roll{Brokers: map[string]int32{"m1": 1, "m2": 2}, Leaving: map[string]Leaver{"m3": l}}
+func shrunk(l DepartingBroker) Roll {
+	return Roll{Brokers: map[string]int32{"m1": 1, "m2": 2}, Leaving: map[string]DepartingBroker{"m3": l}}
 }
 
 func TestCheckDrained_RejectsBrokerWithReplicas(t *testing.T) {
-	leaver := Leaver{ID: 3, Address: "c:9092"}
+	leaver := DepartingBroker{ID: 3, Address: "c:9092"}
 	var many []cluster.Partition
 	for i := range int32(14) {
 		many = append(many, kafkatest.Partition(func(p *cluster.Partition) { p.ID = i }))
 	}
 	for _, c := range []struct {
 		name        string
-		leaver      Leaver
+		leaver      DepartingBroker
 		view        cluster.View
 		unreachable []string
 		wantErr     []string // substrings of the expected error; empty if the broker may leave
@@ -31,7 +31,7 @@ func TestCheckDrained_RejectsBrokerWithReplicas(t *testing.T) {
 		{"long list of replicas is truncated", leaver, kafkatest.View(many...), nil, []string{"t-0, t-1,", "t-9 and 4 more"}},
 		{"only a leftover canary topic", leaver, kafkatest.View(kafkatest.Partition(func(p *cluster.Partition) { p.Topic = cluster.ReceiptPrefix + "x" })), nil, nil},
 		{"machine is lost", leaver, kafkatest.View(kafkatest.Partition(nil)), []string{"m3"}, []string{"the machine is unreachable", "replaces: m3"}},
-		{"machine is replaced", Leaver{ID: 3, Replaced: true}, kafkatest.View(kafkatest.Partition(nil)), nil, nil},
+		{"machine is replaced", DepartingBroker{ID: 3, Replaced: true}, kafkatest.View(kafkatest.Partition(nil)), nil, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			err := shrunk(c.leaver).checkDrained(c.view, c.unreachable)
@@ -48,7 +48,7 @@ func TestCheckDrained_RejectsBrokerWithReplicas(t *testing.T) {
 }
 
 func TestCheckReplacedStopped_RejectsUnreachableRunningBroker(t *testing.T) {
-	replaced := shrunk(Leaver{ID: 3, Address: "c:9092", Replaced: true})
+	replaced := shrunk(DepartingBroker{ID: 3, Address: "c:9092", Replaced: true})
 	if err := replaced.checkReplacedStopped(kafkatest.View(), []string{"m3"}); err == nil || !strings.Contains(err.Error(), "m3 is unreachable; stop the broker") {
 		t.Errorf("it is registered: got %v, want it refused", err)
 	}
@@ -68,7 +68,7 @@ func TestCheckReplacedStopped_RejectsUnreachableRunningBroker(t *testing.T) {
 }
 
 func TestRoll_BrokerThatLeavesStopsFirst(t *testing.T) {
-	r := shrunk(Leaver{ID: 3, Address: "c:9092"})
+	r := shrunk(DepartingBroker{ID: 3, Address: "c:9092"})
 	turns, err := r.OrderBy(kafkatest.View(), []string{"m1", "m2", "m3"}, "", nil)
 	if err != nil || len(turns) != 3 || turns[0].Machine != "m3" || turns[0].Why != "it is being removed" {
 		t.Errorf("got %v, %v; want m3 first, as it leaves", turns, err)
@@ -97,7 +97,7 @@ func TestMayLeave_ReplacesRunningBrokersOneAtATime(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := Roll{Admin: kafkatest.Brokers(t, c.runs, all, c.runs, 7), Brokers: map[string]int32{"m1": 1, "m4": 2, "m5": 3},
-				Leaving: map[string]Leaver{"m2": {ID: 2, Replaced: true}, "m3": {ID: 3, Replaced: true}}}
+				Leaving: map[string]DepartingBroker{"m2": {ID: 2, Replaced: true}, "m3": {ID: 3, Replaced: true}}}
 			err := r.MayLeave(t.Context(), nil, c.interrupted)
 			if (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "add m3 back to the stack file") {
 				t.Errorf("got %v, want it refused: %t", err, c.refused)

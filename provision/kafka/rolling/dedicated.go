@@ -31,12 +31,12 @@ type Dedicated struct {
 
 // NewDedicated returns the health gates for a cluster, given the brokers' gates r. leaving holds the
 // controllers that are no longer declared, by machine. The spec must be valid.
-func NewDedicated(s kafka.Spec, r Roll, leaving map[string]Leaver) Dedicated {
+func NewDedicated(s kafka.Spec, r Roll, leaving map[string]DepartingBroker) Dedicated {
 	s = s.WithDefaults()
-	quorum := OfControllers(s, r)
+	quorum := ControllerGates(s, r)
 	quorum.Leaving = leaving
 	for machine, l := range leaving {
-		quorum.Admin = quorum.Admin.OfControllers(append(quorum.Admin.Controllers(), l.Address))
+		quorum.Admin = quorum.Admin.ForControllers(append(quorum.Admin.Controllers(), l.Address))
 		if _, stays := quorum.Disks[machine]; !stays && r.Disks[machine].Machine != nil {
 			quorum.Disks[machine] = storage.ControllerDisk(s, r.Disks[machine].Machine)
 		}
@@ -173,7 +173,7 @@ func (s Dedicated) brokerStarts(starts []rollout.Start) []rollout.Start {
 // MayStart returns an error if the servers cannot start safely with the data on their machines.
 func (s Dedicated) MayStart(ctx context.Context, starts []rollout.Start) (later []string, err error) {
 	all, brokers, controllers, err := s.inspectStorage(ctx, starts...)
-	if err != nil || !all.Begun {
+	if err != nil || !all.HasMetadata {
 		return nil, err
 	}
 	if err := s.checkStaticRemoval(ctx, slices.Concat(brokers, controllers), starts); err != nil {
@@ -213,12 +213,12 @@ func (s Dedicated) stoppedBrokers(starts []rollout.Start) (machines []string) {
 // inspectStorage reads and validates the metadata directories of all brokers and controllers.
 func (s Dedicated) inspectStorage(ctx context.Context, starts ...rollout.Start) (f storage.Formation, brokers, controllers []storage.MetadataDir, err error) {
 	if controllers, err = s.Quorum.nodes().Dirs(ctx, starts...); err != nil {
-		return f, nil, nil, &rollout.UnansweredError{Err: err}
+		return f, nil, nil, &rollout.QueryError{Err: err}
 	}
 	if brokers, err = s.nodes().Dirs(ctx, starts...); err != nil {
-		return f, nil, nil, &rollout.UnansweredError{Err: err}
+		return f, nil, nil, &rollout.QueryError{Err: err}
 	}
-	if f, err = s.Quorum.nodes().Form(controllers); !f.Begun {
+	if f, err = s.Quorum.nodes().Form(controllers); !f.HasMetadata {
 		err = cmp.Or(s.Quorum.mayBegin(ctx), storage.CheckControllersLost(controllers, brokers), err)
 	}
 	if err != nil {
@@ -244,7 +244,7 @@ func (s Dedicated) Prepare(ctx context.Context, machines []string) error {
 	nodes := s.nodes()
 	nodes.Formats = s.formats
 	var options []string
-	if f.Begun {
+	if f.HasMetadata {
 		if options, err = nodes.Join(ctx, brokers); err != nil {
 			return err
 		}

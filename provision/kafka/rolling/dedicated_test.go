@@ -16,7 +16,7 @@ import (
 )
 
 func TestControllers_LeaderRestartsLast(t *testing.T) {
-	gates := NewControllers(Roll{Brokers: map[string]int32{"m1": 1, "m2": 2, "m3": 3}, Leaving: map[string]Leaver{"m4": {ID: 4}}})
+	gates := NewControllers(Roll{Brokers: map[string]int32{"m1": 1, "m2": 2, "m3": 3}, Leaving: map[string]DepartingBroker{"m4": {ID: 4}}})
 	for _, c := range []struct {
 		name string
 		view cluster.View

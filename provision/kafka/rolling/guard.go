@@ -168,7 +168,7 @@ func (r Roll) CheckRejoined(ctx context.Context, machine string) error {
 	if err := v.CheckReplicas(id, subject).Err(); err != nil {
 		return r.losses().Explain(ctx, v, err)
 	}
-	return r.Admin.Answers(ctx, id)
+	return r.Admin.PingBroker(ctx, id)
 }
 
 // Admit adds the machine's controller to the quorum if it is not a voter with its current disk.

@@ -17,11 +17,11 @@ import (
 type Levels struct {
 	// Upgraded is true if the brokers may have been running a different version before this change.
 	Upgraded bool
-	// Finalise makes Finish raise the feature levels to the highest that the software supports, unless Upgraded
+	// Finalize makes Finish raise the feature levels to the highest that the software supports, unless Upgraded
 	// is set. This cannot be undone.
-	Finalise bool
-	// Raised, if set, is called with the levels that were raised.
-	Raised func([]kafka.Level)
+	Finalize bool
+	// OnRaised, if set, is called with the levels that were raised.
+	OnRaised func([]kafka.Level)
 }
 
 // updateStaleControllers keeps removed controllers from blocking a feature level upgrade. Kafka before 4.4
@@ -68,7 +68,7 @@ func (r Roll) leaderEndpoint(v cluster.View) (at, listener string, err error) {
 
 // raises reports whether Finish raises the feature levels. It never does in the run that upgrades the software,
 // so that users can still downgrade afterward.
-func (r Roll) raises() bool { return r.Finalise && !r.Upgraded && r.Admin.Version().UsesKRaft() }
+func (r Roll) raises() bool { return r.Finalize && !r.Upgraded && r.Admin.Version().UsesKRaft() }
 
 // Raises returns the feature levels that Finish would raise.
 func (r Roll) Raises(ctx context.Context) ([]kafka.Level, error) {
@@ -112,8 +112,8 @@ func (r Roll) raise(ctx context.Context) error {
 	if err := r.Admin.Access().Raise(ctx, v.AnyBroker(noBroker), levels); err != nil {
 		return fmt.Errorf("finalizing the feature levels: %w", err)
 	}
-	if r.Raised != nil {
-		r.Raised(behind)
+	if r.OnRaised != nil {
+		r.OnRaised(behind)
 	}
 	// Reapply the dynamic settings, because the new levels can make min.insync.replicas a cluster-wide setting
 	// (KIP-966).

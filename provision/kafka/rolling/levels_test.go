@@ -49,7 +49,7 @@ func (c *controller) handle(request []byte) []byte {
 
 func TestUpdateStaleControllers_ReregistersRemovedControllers(t *testing.T) {
 	c := &controller{known: []int32{0, 1, 7, 3000}, registered: map[int32]map[string]int16{}}
-	version := kafka.Assume("4.4.0").In(kafka.KRaft)
+	version := kafka.VersionOrDefault("4.4.0").In(kafka.KRaft)
 	admin, err := cluster.NewAdmin([]string{"127.0.0.1:1"}, version, nil, nil) // this address is never dialed
 	if err != nil {
 		t.Fatal(err)
@@ -80,16 +80,16 @@ func TestRaises_NotInSameRunAsSoftwareUpgrade(t *testing.T) {
 		finalise, upgraded bool
 		want               bool
 	}{
-		{"the software was upgraded before", kafka.Assume("4.4.0").In(kafka.KRaft), true, false, true},
-		{"no confirmation", kafka.Assume("4.4.0").In(kafka.KRaft), false, false, false},
-		{"this run upgrades the software", kafka.Assume("4.4.0").In(kafka.KRaft), true, true, false},
-		{"ZooKeeper mode", kafka.Assume("3.9.2").In(kafka.ZooKeeper), true, false, false},
+		{"the software was upgraded before", kafka.VersionOrDefault("4.4.0").In(kafka.KRaft), true, false, true},
+		{"no confirmation", kafka.VersionOrDefault("4.4.0").In(kafka.KRaft), false, false, false},
+		{"this run upgrades the software", kafka.VersionOrDefault("4.4.0").In(kafka.KRaft), true, true, false},
+		{"ZooKeeper mode", kafka.VersionOrDefault("3.9.2").In(kafka.ZooKeeper), true, false, false},
 	} {
 		admin, err := cluster.NewAdmin(nil, c.version, nil, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := (Roll{Admin: admin, Levels: Levels{Finalise: c.finalise, Upgraded: c.upgraded}}).raises(); got != c.want {
+		if got := (Roll{Admin: admin, Levels: Levels{Finalize: c.finalise, Upgraded: c.upgraded}}).raises(); got != c.want {
 			t.Errorf("%s: raises levels: %t, want %t", c.name, got, c.want)
 		}
 	}

@@ -95,7 +95,7 @@ func TestDedicatedMayStart_PointsToQuorumRecovery(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got := ""
-			admin, err := cluster.NewAdmin(nil, kafka.Assume(kafka.Newest).In(kafka.KRaft), refusingDialer{}, nil)
+			admin, err := cluster.NewAdmin(nil, kafka.VersionOrDefault(kafka.Newest).In(kafka.KRaft), refusingDialer{}, nil)
 			if err != nil {
 				t.Fatal(err)
 			}

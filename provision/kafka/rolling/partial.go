@@ -19,7 +19,7 @@ type Partial struct{ Roll }
 // Excluding returns the gates for a change that skips the given machines, which may be down. The check before
 // each restart still considers all replicas and controllers.
 func (r Roll) Excluding(machines []string) Partial {
-	r.Brokers, r.partial, r.Finalise = maps.Clone(r.Brokers), true, false
+	r.Brokers, r.partial, r.Finalize = maps.Clone(r.Brokers), true, false
 	maps.DeleteFunc(r.Brokers, func(name string, _ int32) bool { return slices.Contains(machines, name) })
 	return Partial{r}
 }
@@ -55,7 +55,7 @@ func (r Partial) MayStart(ctx context.Context, starts []rollout.Start) ([]string
 		if err != nil {
 			return nil, err
 		}
-		if f, err := r.nodes().Form(dirs); err != nil || !f.Begun {
+		if f, err := r.nodes().Form(dirs); err != nil || !f.HasMetadata {
 			return nil, errors.Join(err, errNoMetadata)
 		}
 	}

@@ -15,8 +15,8 @@ import (
 	"weir/provision/kafka/storage"
 )
 
-// RemoveVote removes a controller from the quorum if it is a voter.
-func (r Roll) RemoveVote(ctx context.Context, v cluster.View, id int32) error {
+// RemoveVoter removes a controller from the quorum if it is a voter.
+func (r Roll) RemoveVoter(ctx context.Context, v cluster.View, id int32) error {
 	if v.Quorum == nil {
 		return nil
 	}
@@ -175,7 +175,7 @@ func (r Roll) resign(ctx context.Context, v cluster.View, machine string) error 
 	if r.Leaving[machine].Replaced && !two {
 		return nil
 	}
-	return r.RemoveVote(ctx, v, r.Leaving[machine].ID)
+	return r.RemoveVoter(ctx, v, r.Leaving[machine].ID)
 }
 
 // SetVoters makes the voters exactly the declared controllers.

@@ -48,7 +48,7 @@ func TestGuard_LostControllerThatLeavesDoesNotBlockRestart(t *testing.T) {
 			if err := gate(r); err == nil || len(*removed) > 0 {
 				t.Errorf("nobody leaves: got %v, and that %v lost their votes; want a closed gate, and none", err, *removed)
 			}
-			r.Leaving = map[string]Leaver{"m3": {ID: 3}}
+			r.Leaving = map[string]DepartingBroker{"m3": {ID: 3}}
 			r.Brokers["m4"] = 4
 			if err := gate(r); err == nil || len(*removed) > 0 {
 				t.Errorf("a new one has no vote yet: got %v, and that %v lost their votes; want a closed gate, and none", err, *removed)
@@ -66,7 +66,7 @@ func TestGuard_RemovesOneOfTwoVotersBeforeReplacement(t *testing.T) {
 	const none = -1
 	for _, c := range []struct{ voters, removed []int32 }{{[]int32{1, 2}, []int32{1}}, {[]int32{1, 2, 3}, nil}} {
 		a, removed := kafkatest.Quorum(t, none, c.voters...)
-		r := Roll{Admin: a, Brokers: map[string]int32{"m2": 2, "m4": 1}, Leaving: map[string]Leaver{"m1": {ID: 1, Replaced: true}}}
+		r := Roll{Admin: a, Brokers: map[string]int32{"m2": 2, "m4": 1}, Leaving: map[string]DepartingBroker{"m1": {ID: 1, Replaced: true}}}
 		if err := fleet.MayStop(t.Context(), r, "m1"); err != nil || !slices.Equal(*removed, c.removed) {
 			t.Errorf("of %v: got %v, and that %v lost their votes; want %v", c.voters, err, *removed, c.removed)
 		}

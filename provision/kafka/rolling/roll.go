@@ -34,7 +34,7 @@ type Roll struct {
 	// ZooKeeper mode.
 	Controllers map[string]int32
 	// Leaving holds the brokers that are being removed from the cluster, by machine.
-	Leaving map[string]Leaver
+	Leaving map[string]DepartingBroker
 	// AllowUnderReplicated lets a change proceed despite under-replicated partitions, as long as stopping the
 	// broker does not put them at risk.
 	AllowUnderReplicated bool
@@ -45,8 +45,8 @@ type Roll struct {
 	storage.Formatting
 	Settings
 	Levels
-	// GivenUp lists the topics for which the user has accepted losing the only replica.
-	GivenUp []string
+	// AcceptDataLoss lists the topics for which the user has accepted losing the only replica.
+	AcceptDataLoss []string
 	// Stack is the stack name to use in suggested commands, if known.
 	Stack string
 	// Warn, if set, is called with disruptions that do not block the change.
@@ -212,7 +212,7 @@ func (r Roll) OrderBy(v cluster.View, pending []string, last string, follows fun
 	slices.SortStableFunc(known, func(a, b string) int {
 		return cmp.Or(cmp.Compare(up(a), up(b)), cmp.Compare(lastRack(a), lastRack(b)), strings.Compare(rack(a), rack(b)))
 	})
-	return rollout.Arrange(known, func(machine string) (rollout.Place, string) {
+	return rollout.Arrange(known, func(machine string) (rollout.Priority, string) {
 		id, _ := r.ID(machine)
 		switch _, registered := v.Brokers[id]; {
 		case !r.Declares(machine):

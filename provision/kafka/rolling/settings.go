@@ -26,15 +26,15 @@ import (
 type Settings struct {
 	// Dynamic holds the declared dynamic settings, by broker ID; see [kafka.Dynamic].
 	Dynamic map[int32]map[string]string
-	// Withdrawn holds, by broker ID, the names of settings that were removed from server.properties. A dynamic
+	// Removed holds, by broker ID, the names of settings that were removed from server.properties. A dynamic
 	// value survives restarts until it is deleted.
-	Withdrawn map[int32][]string
+	Removed map[int32][]string
 	// Renewals holds the certificates that the running brokers should present; see [kafka.Renewals].
 	Renewals map[int32]kafka.Renewal
-	// Reconfigured and TakenBack, if set, are called with the settings that were changed or deleted on a
+	// Reconfigured and OnOverridesDeleted, if set, are called with the settings that were changed or deleted on a
 	// running broker.
-	Reconfigured func(machine string, settings map[string]string)
-	TakenBack    func(machine string, settings []string)
+	Reconfigured       func(machine string, settings map[string]string)
+	OnOverridesDeleted func(machine string, settings []string)
 }
 
 // applyDynamic applies the dynamic settings and renewed certificates to the running brokers.
@@ -85,7 +85,7 @@ func (r Roll) restartsLogCleaner(ctx context.Context, id int32) (bool, error) {
 			return err == nil, err
 		}
 	}
-	toDelete := slices.DeleteFunc(slices.Clone(r.Withdrawn[id]), other)
+	toDelete := slices.DeleteFunc(slices.Clone(r.Removed[id]), other)
 	if len(toDelete) == 0 {
 		return false, nil
 	}
@@ -97,7 +97,7 @@ func (r Roll) restartsLogCleaner(ctx context.Context, id int32) (bool, error) {
 // stays registered for several seconds.
 func (r Roll) checkAllResponsive(ctx context.Context) error {
 	for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
-		if err := r.Admin.Answers(ctx, r.Brokers[machine]); err != nil {
+		if err := r.Admin.PingBroker(ctx, r.Brokers[machine]); err != nil {
 			return err
 		}
 	}
@@ -113,7 +113,7 @@ func (r Roll) checkSurvived(ctx context.Context, id int32) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	case <-time.After(cleanerRestartDelay):
-		return r.Admin.Answers(ctx, id)
+		return r.Admin.PingBroker(ctx, id)
 	}
 }
 
@@ -130,12 +130,12 @@ func (r Roll) reconfigure(ctx context.Context, machine string) (changed bool, er
 			r.Reconfigured(machine, applied)
 		}
 	}
-	if len(r.Withdrawn[id]) == 0 {
+	if len(r.Removed[id]) == 0 {
 		return changed, nil
 	}
-	deleted, err := r.Admin.DeleteOverrides(ctx, id, r.Withdrawn[id])
-	if len(deleted) > 0 && err == nil && r.TakenBack != nil {
-		r.TakenBack(machine, deleted)
+	deleted, err := r.Admin.DeleteOverrides(ctx, id, r.Removed[id])
+	if len(deleted) > 0 && err == nil && r.OnOverridesDeleted != nil {
+		r.OnOverridesDeleted(machine, deleted)
 	}
 	return changed || len(deleted) > 0, err
 }
@@ -144,10 +144,10 @@ func (r Roll) reconfigure(ctx context.Context, machine string) (changed bool, er
 func (r Roll) StaleOverrides(ctx context.Context) (map[string][]string, error) {
 	all := map[string][]string{}
 	for machine, id := range r.Brokers {
-		if len(r.Withdrawn[id]) == 0 {
+		if len(r.Removed[id]) == 0 {
 			continue
 		}
-		overrides, err := r.Admin.DynamicOverrides(ctx, id, r.Withdrawn[id])
+		overrides, err := r.Admin.DynamicOverrides(ctx, id, r.Removed[id])
 		if errors.Is(err, sarama.ErrBrokerNotFound) {
 			continue // the broker is down; Finish checks it at the end of the change
 		}
@@ -239,13 +239,13 @@ func (r Roll) renew(ctx context.Context, machine string) error {
 	for _, address := range old {
 		files[want.Settings[address]] = want.File
 	}
-	if err := r.Admin.Reread(ctx, id, files); err != nil {
+	if err := r.Admin.ReloadFiles(ctx, id, files); err != nil {
 		return err
 	}
 	if r.Reconfigured != nil {
 		r.Reconfigured(machine, files)
 	}
-	err := rollout.Wait(ctx, timeout.Of(ctx, rereadTimeout), func(ctx context.Context) error {
+	err := rollout.Wait(ctx, timeout.Scaled(ctx, rereadTimeout), func(ctx context.Context) error {
 		for range networkThreads {
 			if old = r.staleCertAddresses(ctx, want); len(old) > 0 {
 				return errors.New("the broker still presents its old certificate")
@@ -272,7 +272,7 @@ func (r Roll) staleCertAddresses(ctx context.Context, want kafka.Renewal) []stri
 	slices.Sort(addresses)
 	other := parallel.Map(addresses, func(address string) bool {
 		shown := r.presentedCert(ctx, address)
-		return !bytes.Equal(shown, want.Certificate) && certificate.Succeeds(want.Certificate, shown, want.Authority)
+		return !bytes.Equal(shown, want.Certificate) && certificate.CanReplace(want.Certificate, shown, want.TrustedCAs)
 	})
 	var old []string
 	for i, address := range addresses {

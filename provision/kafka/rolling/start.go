@@ -40,13 +40,13 @@ func (r Roll) MayStart(ctx context.Context, starts []rollout.Start) (later []str
 func (r Roll) mayForm(ctx context.Context, starts []rollout.Start) (later []string, err error) {
 	nodes, err := r.nodes().Dirs(ctx, starts...)
 	if err != nil {
-		return nil, &rollout.UnansweredError{Err: err}
+		return nil, &rollout.QueryError{Err: err}
 	}
 	f, err := r.nodes().Form(nodes)
-	if err == nil && !f.Begun {
+	if err == nil && !f.HasMetadata {
 		err = r.mayBegin(ctx)
 	}
-	if err != nil || !f.Begun {
+	if err != nil || !f.HasMetadata {
 		return nil, err
 	}
 	if err := errors.Join(r.checkStaticRemoval(ctx, nodes, starts), r.mayUpgrade(ctx)); err != nil {
@@ -76,7 +76,7 @@ func (r Roll) mayBegin(ctx context.Context) error {
 // is [storage.Nodes.CheckMajority] for the controllers, is certain that no quorum can form.
 func (r Roll) mayReturn(ctx context.Context, starts []rollout.Start, unformatted []string, majority func() (certain bool, err error)) (later []string, err error) {
 	later, err = r.losses().MayStart(ctx, starts)
-	if _, noResponse := errors.AsType[*rollout.UnansweredError](err); !noResponse {
+	if _, noResponse := errors.AsType[*rollout.QueryError](err); !noResponse {
 		return later, err
 	}
 	if err := r.checkMajority(starts, majority); err != nil {
@@ -144,6 +144,6 @@ func (r Roll) losses() loss.Check {
 	}
 	return loss.Check{
 		Admin: r.Admin, Brokers: r.Brokers, Replaced: replaced, Disks: r.Disks, Elect: r.Controllers == nil && r.Admin.Version().UsesKRaft(),
-		GivenUp: r.GivenUp, Stack: r.Stack, Warn: r.Warn,
+		AcceptDataLoss: r.AcceptDataLoss, Stack: r.Stack, Warn: r.Warn,
 	}
 }

@@ -23,7 +23,7 @@ func TestMayStart_RejectsRemovingLastMachineWithMetadata(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r, machines := newFakeRoll(t, c.leaves, holdsNothing, c.stays)
-			r.Leaving = map[string]Leaver{"m1": {ID: r.Brokers["m1"], Replaced: true}}
+			r.Leaving = map[string]DepartingBroker{"m1": {ID: r.Brokers["m1"], Replaced: true}}
 			delete(r.Brokers, "m1")
 			_, err := r.MayStart(t.Context(), []rollout.Start{{Machine: "m2"}})
 			if strings.Contains(fmt.Sprint(err), "cannot remove machine m1: none of the remaining machines has the cluster metadata") != c.refused {

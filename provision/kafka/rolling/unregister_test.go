@@ -52,7 +52,7 @@ func TestUnregisterFenced_OnlyRemovedBrokers(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			address, unregistered := registrations(t, c.fenced...)
-			admin, err := cluster.NewAdmin([]string{address}, kafka.Assume("4.4.0").In(kafka.KRaft), nil, nil)
+			admin, err := cluster.NewAdmin([]string{address}, kafka.VersionOrDefault("4.4.0").In(kafka.KRaft), nil, nil)
 			if err != nil {
 				t.Fatal(err)
 			}

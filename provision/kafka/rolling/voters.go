@@ -49,7 +49,7 @@ func (r Roll) checkConversion(ctx context.Context, v cluster.View) (moves bool, 
 	switch may := r.Admin.Version().Features.Has(kafka.StaticQuorumUpgrade) && !r.Upgraded; {
 	case !may:
 		return true, backoff.Permanent(fmt.Errorf("%w; you can switch to a dynamic quorum once all brokers run Kafka %s", errStaticQuorum, kafka.Newest))
-	case !r.Finalise:
+	case !r.Finalize:
 		return true, backoff.Permanent(fmt.Errorf("%w, or switch to a dynamic quorum, which is irreversible, with `ops up --yes-finalize`", errStaticQuorum))
 	}
 	return true, nil
@@ -94,8 +94,8 @@ func (r Roll) convertQuorum(ctx context.Context, v cluster.View) error {
 	if err := r.Admin.Access().Raise(ctx, v.AnyBroker(noBroker), map[string]int16{dynamicQuorumLevel.Feature: dynamicQuorumLevel.Can}); err != nil {
 		return fmt.Errorf("converting the static quorum to a dynamic quorum: %w", err)
 	}
-	if r.Raised != nil {
-		r.Raised([]kafka.Level{dynamicQuorumLevel})
+	if r.OnRaised != nil {
+		r.OnRaised([]kafka.Level{dynamicQuorumLevel})
 	}
 	return nil
 }

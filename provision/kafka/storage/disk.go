@@ -22,16 +22,16 @@ type Disk struct {
 	Dir, Config string
 	// Unit is the systemd unit that uses the directories. The default is [kafka.Unit].
 	Unit string
-	// More lists the remaining directories of log.dirs, as with JBOD.
-	More []string
-	// Was is the previous log.dirs, for use in messages. It is empty if unknown.
-	Was []string
-	// Loses is true if one of the previous directories is being removed.
-	Loses bool
+	// ExtraDirs lists the remaining directories of log.dirs, as with JBOD.
+	ExtraDirs []string
+	// PreviousDirs is the previous log.dirs, for use in messages. It is empty if unknown.
+	PreviousDirs []string
+	// RemovesDir is true if one of the previous directories is being removed.
+	RemovesDir bool
 }
 
 // Dirs returns all of the desired log directories.
-func (d Disk) Dirs() []string { return append([]string{d.Dir}, d.More...) }
+func (d Disk) Dirs() []string { return append([]string{d.Dir}, d.ExtraDirs...) }
 
 // Used is the Unix time in seconds at which a broker last used a directory, or 0 if none ever has.
 type Used int64

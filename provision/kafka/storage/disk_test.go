@@ -17,7 +17,7 @@ func TestDisk_HighWatermarks(t *testing.T) {
 	if got, err := (Disk{Machine: machine, Dir: dir}).HighWatermarks(t.Context()); err != nil || len(got) > 0 {
 		t.Errorf("of an empty directory: got %v, %v; want none", got, err)
 	}
-	kafkatest.Use(t, dir, time.Now())
+	kafkatest.MarkUsed(t, dir, time.Now())
 	want := map[string]int64{"clicks-0": 1000, "many.words-9-12": 7}
 	if got, err := (Disk{Machine: machine, Dir: dir}).HighWatermarks(t.Context()); err != nil || !maps.Equal(got, want) {
 		t.Errorf("got %v, %v; want %v", got, err, want)
@@ -39,12 +39,12 @@ func TestLastUsed_NewDirectoryIsNotMissingData(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			root := t.TempDir()
-			kafkatest.Use(t, filepath.Join(root, "a"), time.Now())
+			kafkatest.MarkUsed(t, filepath.Join(root, "a"), time.Now())
 			config := filepath.Join(root, "server.properties")
 			if err := os.WriteFile(config, []byte(strings.ReplaceAll(c.file, "ROOT", root)), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			_, _, missing, err := Disk{Machine: machine, Dir: filepath.Join(root, "a"), More: []string{filepath.Join(root, "b")}, Config: config}.LastUsed(t.Context())
+			_, _, missing, err := Disk{Machine: machine, Dir: filepath.Join(root, "a"), ExtraDirs: []string{filepath.Join(root, "b")}, Config: config}.LastUsed(t.Context())
 			if err != nil || missing != c.missing {
 				t.Errorf("some data may be missing: %t, %v; want %t", missing, err, c.missing)
 			}

@@ -18,9 +18,9 @@ import (
 type Formation struct {
 	// Cluster is the Kafka cluster ID, or "" if no machine has one yet.
 	Cluster string
-	// Begun is true if any node has metadata, in which case empty nodes must replicate it. A former voter that
+	// HasMetadata is true if any node has metadata, in which case empty nodes must replicate it. A former voter that
 	// started over under its old identity could make the quorum lose committed records.
-	Begun bool
+	HasMetadata bool
 	// Unformatted lists the machines that need to be formatted.
 	Unformatted []string
 }
@@ -39,7 +39,7 @@ func formWith(nodes []MetadataDir, began func(cluster string) bool) (Formation, 
 	holders := map[string][]MetadataDir{} // keyed by cluster ID
 	for _, n := range nodes {
 		errs = append(errs, n.Check(), n.checkNoRecovery())
-		f.Begun = f.Begun || n.Records
+		f.HasMetadata = f.HasMetadata || n.Records
 		if cluster := cmp.Or(n.Cluster, n.removedDirCluster); cluster != "" {
 			if holders[cluster] == nil {
 				f.Cluster = cluster
@@ -56,10 +56,10 @@ func formWith(nodes []MetadataDir, began func(cluster string) bool) (Formation, 
 	switch {
 	case len(holders) > 1:
 		errs = append(errs, clusterMismatchError(holders))
-	case !f.Begun && len(lost) > 0:
+	case !f.HasMetadata && len(lost) > 0:
 		errs = append(errs, hint.Wrap(fmt.Errorf("no machine has the cluster metadata, which was previously on %s; nothing was formatted", strings.Join(lost, ", ")),
 			"remount the disks; if they are permanently lost, see %s", RecoveryManual))
-	case !f.Begun && len(f.Unformatted) > 0 && f.Cluster != "" && !began(f.Cluster):
+	case !f.HasMetadata && len(f.Unformatted) > 0 && f.Cluster != "" && !began(f.Cluster):
 		errs = append(errs, hint.Wrap(fmt.Errorf("cluster %s was partially formatted with different machines or addresses", f.Cluster),
 			"revert them in the stack file, and change them after the cluster is running"))
 	}

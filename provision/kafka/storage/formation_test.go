@@ -35,17 +35,17 @@ func TestForm(t *testing.T) {
 		{"an interrupted installation", []MetadataDir{has("a", begun, false), empty("b"), empty("c")}, voters, Formation{Cluster: begun, Unformatted: []string{"b", "c"}}, ""},
 		{"an interrupted installation with a different machine", []MetadataDir{has("a", begun, false), empty("b"), empty("d")}, "1@a:9093,2@b:9093,3@d:9093",
 			Formation{Cluster: begun, Unformatted: []string{"b", "d"}}, "partially formatted with different machines"},
-		{"a running cluster", []MetadataDir{has("a", "X", true), has("b", "X", true), has("c", "X", true)}, voters, Formation{Cluster: "X", Begun: true}, ""},
-		{"one disk lost", []MetadataDir{has("a", "X", true), has("b", "X", true), lost("c")}, voters, Formation{Cluster: "X", Begun: true, Unformatted: []string{"c"}}, ""},
-		{"all directories change", []MetadataDir{moves("a"), moves("b"), moves("c")}, voters, Formation{Cluster: "X", Begun: true, Unformatted: []string{"a", "b", "c"}}, ""},
+		{"a running cluster", []MetadataDir{has("a", "X", true), has("b", "X", true), has("c", "X", true)}, voters, Formation{Cluster: "X", HasMetadata: true}, ""},
+		{"one disk lost", []MetadataDir{has("a", "X", true), has("b", "X", true), lost("c")}, voters, Formation{Cluster: "X", HasMetadata: true, Unformatted: []string{"c"}}, ""},
+		{"all directories change", []MetadataDir{moves("a"), moves("b"), moves("c")}, voters, Formation{Cluster: "X", HasMetadata: true, Unformatted: []string{"a", "b", "c"}}, ""},
 		{"all disks lost", []MetadataDir{lost("a"), lost("b"), lost("c")}, voters, Formation{Unformatted: []string{"a", "b", "c"}}, "remount the disks"},
-		{"two clusters", []MetadataDir{has("a", "X", true), has("b", "Y", true)}, voters, Formation{Begun: true, Cluster: "Y"}, "X in a:/srv/kafka, Y in b:/srv/kafka"},
-		{"a reused server", []MetadataDir{has("a", "X", true), has("b", "X", true), has("c", "Y", true)}, voters, Formation{Begun: true, Cluster: "Y"},
+		{"two clusters", []MetadataDir{has("a", "X", true), has("b", "Y", true)}, voters, Formation{HasMetadata: true, Cluster: "Y"}, "X in a:/srv/kafka, Y in b:/srv/kafka"},
+		{"a reused server", []MetadataDir{has("a", "X", true), has("b", "X", true), has("c", "Y", true)}, voters, Formation{HasMetadata: true, Cluster: "Y"},
 			"(X in a:/srv/kafka and b:/srv/kafka, Y in c:/srv/kafka); nothing was formatted\nhint: check the addresses"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, err := form(c.nodes, c.voters)
-			if got.Cluster != c.want.Cluster || got.Begun != c.want.Begun || !slices.Equal(got.Unformatted, c.want.Unformatted) {
+			if got.Cluster != c.want.Cluster || got.HasMetadata != c.want.HasMetadata || !slices.Equal(got.Unformatted, c.want.Unformatted) {
 				t.Errorf("got %+v, want %+v", got, c.want)
 			}
 			if (err != nil) != (c.refused != "") || err != nil && !strings.Contains(err.Error(), c.refused) {

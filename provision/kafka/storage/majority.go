@@ -36,7 +36,7 @@ func (n Nodes) CheckMajority(dirs []MetadataDir) (certain bool, err error) {
 		return false, nil
 	}
 	return beganWith(cluster, strings.Join(n.voters(), ",")), fmt.Errorf("the controllers cannot form a majority: the metadata of cluster %s is only on %s, in %s; %s",
-		cluster, phrase.Few(has, maxNamedMachines), strings.Join(unique(places), " or "), LostQuorumHint(lack))
+		cluster, phrase.JoinTruncated(has, maxNamedMachines), strings.Join(unique(places), " or "), LostQuorumHint(lack))
 }
 
 // maxNamedMachines is the maximum number of machines listed in a message.

@@ -96,7 +96,7 @@ func (d Disk) Metadata(ctx context.Context, id int32) (MetadataDir, error) {
 	if err != nil {
 		return n, err
 	}
-	others := len(d.More)
+	others := len(d.ExtraDirs)
 	for line := range strings.Lines(string(res.Stdout)) {
 		f := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
 		held := ""
@@ -116,7 +116,7 @@ func (d Disk) Metadata(ctx context.Context, id int32) (MetadataDir, error) {
 			n.bootstrap = max(n.bootstrap, bootstrapLevel(f[2]))
 		case f[0] == "records" && len(f) == 2:
 			n.Records = true
-			if slices.Contains(d.More, f[1]) {
+			if slices.Contains(d.ExtraDirs, f[1]) {
 				n.misplaced = f[1]
 			}
 		case f[0] == "installed":

@@ -49,7 +49,7 @@ func TestDisk_Metadata(t *testing.T) {
 			kafkatest.Write(t, dir, c.files...)
 			disk := Disk{Machine: machine, Dir: dir + "/data", Config: dir + "/server.properties"}
 			if strings.Contains(strings.Join(c.files, " "), "second/") {
-				disk.More = []string{dir + "/second"}
+				disk.ExtraDirs = []string{dir + "/second"}
 			}
 			got, err := disk.Metadata(t.Context(), 3)
 			if err != nil {

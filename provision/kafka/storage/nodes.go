@@ -91,7 +91,7 @@ func (n Nodes) Prepare(ctx context.Context, machines []string) error {
 		return err
 	}
 	var options []string
-	if f.Begun {
+	if f.HasMetadata {
 		if options, err = n.Join(ctx, dirs, n.initialOptions(f)...); err != nil {
 			return err
 		}
@@ -105,7 +105,7 @@ func (n Nodes) Prepare(ctx context.Context, machines []string) error {
 			return err
 		}
 	}
-	if !f.Begun {
+	if !f.HasMetadata {
 		options = n.initialOptions(f)
 	}
 	return n.Format(ctx, unformatted, f.Cluster, options...)
@@ -165,13 +165,13 @@ func (n Nodes) seed(cluster string) string {
 // initialOptions returns the kafka-storage.sh options that format a node either with the initial voters of a
 // new cluster, or with none so that it replicates the metadata.
 func (n Nodes) initialOptions(f Formation) (options []string) {
-	if first := n.firstUser(); first != "" && !f.Begun {
+	if first := n.firstUser(); first != "" && !f.HasMetadata {
 		options = []string{"--add-scram", first}
 	}
 	if n.StaticQuorum() {
 		return options
 	}
-	if f.Begun {
+	if f.HasMetadata {
 		return []string{"--no-initial-controllers"}
 	}
 	var all []string
@@ -192,7 +192,7 @@ func (n Nodes) firstUser() string {
 // featureOptions returns the finalized feature levels as kafka-storage.sh options for joining nodes. It returns
 // nil if no broker responds.
 func (n Nodes) featureOptions(ctx context.Context) ([]string, error) {
-	levels, err := n.Admin.Finalised(ctx)
+	levels, err := n.Admin.FinalizedLevels(ctx)
 	if _, unreachable := errors.AsType[*cluster.UnreachableError](err); unreachable {
 		return nil, nil
 	}

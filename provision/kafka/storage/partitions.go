@@ -14,22 +14,22 @@ import (
 
 // Partitions lists the partitions on the disks of a JBOD broker.
 type Partitions struct {
-	// Stays holds the partitions on the disks that the broker keeps. Left holds the partitions on each disk
+	// Kept holds the partitions on the disks that the broker keeps. Left holds the partitions on each disk
 	// that is being removed.
-	Stays map[string]bool
-	Left  map[string][]string
-	// Same is true if the broker keeps at least one disk that is in use.
-	Same bool
+	Kept           map[string]bool
+	OnRemovedDisks map[string][]string
+	// KeepsUsedDisk is true if the broker keeps at least one disk that is in use.
+	KeepsUsedDisk bool
 }
 
 // Copied reports whether the broker switches to entirely new disks that hold every partition from the old ones.
 func (h Partitions) Copied() bool {
-	for _, partitions := range h.Left {
-		if slices.ContainsFunc(partitions, func(p string) bool { return !h.Stays[p] }) {
+	for _, partitions := range h.OnRemovedDisks {
+		if slices.ContainsFunc(partitions, func(p string) bool { return !h.Kept[p] }) {
 			return false
 		}
 	}
-	return !h.Same && len(h.Left) > 0
+	return !h.KeepsUsedDisk && len(h.OnRemovedDisks) > 0
 }
 
 const (
@@ -62,7 +62,7 @@ var partitionDir = regexp.MustCompile(`^.+-[0-9]+$`)
 
 // Partitions lists the partitions on the disks that the broker keeps and on those that are being removed.
 func (d Disk) Partitions(ctx context.Context) (Partitions, error) {
-	h := Partitions{Stays: map[string]bool{}, Left: map[string][]string{}}
+	h := Partitions{Kept: map[string]bool{}, OnRemovedDisks: map[string][]string{}}
 	text := fmt.Sprintf(listPartitionsScript, remote.QuoteAll(d.Dirs()...), remote.Quote(d.Config))
 	res, err := d.Machine.Run(ctx, remote.Script{Step: "list the partitions on the broker's disks", Text: text, Root: true, Limit: maxListingBytes})
 	if err != nil {
@@ -72,22 +72,22 @@ func (d Disk) Partitions(ctx context.Context) (Partitions, error) {
 		f := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
 		switch {
 		case f[0] == "same":
-			h.Same = true
+			h.KeepsUsedDisk = true
 		case len(f) != 3 || !partitionDir.MatchString(f[2]):
 		case f[0] == "stays":
-			h.Stays[f[2]] = true
+			h.Kept[f[2]] = true
 		default:
-			h.Left[f[1]] = append(h.Left[f[1]], f[2])
+			h.OnRemovedDisks[f[1]] = append(h.OnRemovedDisks[f[1]], f[2])
 		}
 	}
 	return h, nil
 }
 
-// Lacks reports whether the broker is electable for a partition that is on none of its disks, as after a failed
+// MissesElectable reports whether the broker is electable for a partition that is on none of its disks, as after a failed
 // disk was replaced with an empty one.
-func (h Partitions) Lacks(v cluster.View, id int32) bool {
+func (h Partitions) MissesElectable(v cluster.View, id int32) bool {
 	return slices.ContainsFunc(v.Partitions, func(p cluster.Partition) bool {
-		return slices.Contains(p.Electable(), id) && !h.Stays[p.String()]
+		return slices.Contains(p.Electable(), id) && !h.Kept[p.String()]
 	})
 }
 

@@ -108,7 +108,7 @@ func (l *lane) begin(ctx context.Context) error {
 
 // awaitAck waits until the partition acknowledges a record that is sent after the call.
 func (l *lane) awaitAck(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, timeout.Of(ctx, ackTimeout))
+	ctx, cancel := context.WithTimeout(ctx, timeout.Scaled(ctx, ackTimeout))
 	defer cancel()
 	waiter := make(chan struct{})
 	select {
@@ -201,7 +201,7 @@ func (e *LostError) Error() string {
 		gaps = append(gaps, fmt.Sprintf("%d to %d", gap.First, gap.Last))
 	}
 	return fmt.Sprintf("%d of %d acknowledged canary records are missing from partition %s-%d (offsets %s); %s",
-		e.Sent-e.There, e.Sent, e.Topic, e.Partition, phrase.Few(gaps, maxGapsShown), next)
+		e.Sent-e.Present, e.Sent, e.Topic, e.Partition, phrase.JoinTruncated(gaps, maxGapsShown), next)
 }
 
 const next = "other topics may have lost records too, so before continuing, compare their replicas with `ops verify` and check the broker logs with `ops logs`"

@@ -42,13 +42,13 @@ const restart = "restart"
 // Probe produces to and consumes from a cluster during a change. It implements fleet.Witness.
 type Probe struct {
 	Admin *cluster.Admin
-	// Spare lists the brokers that must get no replica, because they are leaving. Bare lists the brokers that
+	// ExcludedBrokers lists the brokers that must get no replica, because they are leaving. Bare lists the brokers that
 	// must not hold a partition's only replica, because they will start without their data.
-	Spare, Bare []int32
+	ExcludedBrokers, EmptyBrokers []int32
 	// Brokers maps machine names to broker IDs.
 	Brokers map[string]int32
-	// Off disables the canary. The probe then only deletes topics left behind by killed runs.
-	Off bool
+	// Disabled disables the canary. The probe then only deletes topics left behind by killed runs.
+	Disabled bool
 	// Warn is called with the reason if there will be no receipt. The change continues.
 	Warn func(string)
 
@@ -69,7 +69,7 @@ type Probe struct {
 // broker of the machine that changes next is down. The topic would then get no replica on that broker, and
 // reject writes while the others restart.
 func (p *Probe) Begin(ctx context.Context, machine string) bool {
-	if p.begun || !p.Admin.CanBeWatched() {
+	if p.begun || !p.Admin.SupportsCanary() {
 		return true
 	}
 	bounded, cancel := timeout.LimitTo(ctx, beginTimeout, "canary did not start within")
@@ -86,7 +86,7 @@ var errBrokerDown = errors.New("the machine's broker is down")
 func (p *Probe) begin(ctx context.Context, machine string) error {
 	v, err := p.Clear(ctx)
 	_, unreachable := errors.AsType[*cluster.UnreachableError](err)
-	if p.Off || unreachable { // no broker is serving clients, so there is nothing to measure
+	if p.Disabled || unreachable { // no broker is serving clients, so there is nothing to measure
 		return nil
 	}
 	if err != nil {
@@ -119,7 +119,7 @@ func (p *Probe) brokerDown(v cluster.View, machine string) bool {
 // Begins reports whether the probe will run during a rolling change of the given machines. It does if at least
 // one of their brokers is registered in v.
 func (p *Probe) Begins(v cluster.View, machines []string) bool {
-	return !p.Off && slices.ContainsFunc(machines, func(m string) bool { return !p.brokerDown(v, m) })
+	return !p.Disabled && slices.ContainsFunc(machines, func(m string) bool { return !p.brokerDown(v, m) })
 }
 
 // start starts producing to all partitions.
@@ -204,8 +204,8 @@ func (p *Probe) finish(ctx context.Context) (*receipt.Receipt, error) {
 	p.stop()
 	p.ended.Wait()
 	err := parallel.Each(p.lanes, func(l *lane) error {
-		l.ledger.Reread()
-		return rollout.Wait(ctx, timeout.Of(ctx, endTimeout), l.verify, func(error) {
+		l.ledger.Rewind()
+		return rollout.Wait(ctx, timeout.Scaled(ctx, endTimeout), l.verify, func(error) {
 			_ = l.client.RefreshMetadata(l.topic) // leadership moves back to the preferred replicas at the end of a change
 		})
 	})

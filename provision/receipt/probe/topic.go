@@ -76,9 +76,9 @@ func (p *Probe) create(ctx context.Context, v cluster.View) error {
 		return slices.DeleteFunc(brokers, func(id int32) bool { return slices.Contains(others, id) })
 	}
 	p.Admin.ReadCordons(ctx, &v)
-	brokers := without(v.Assignable(), p.Spare)
+	brokers := without(v.Assignable(), p.ExcludedBrokers)
 	if min(like.replicas, len(brokers)) == 1 {
-		brokers = without(brokers, p.Bare)
+		brokers = without(brokers, p.EmptyBrokers)
 	}
 	if len(brokers) == 0 {
 		return errors.New("no broker is eligible to host the canary topic")
@@ -88,7 +88,7 @@ func (p *Probe) create(ctx context.Context, v cluster.View) error {
 		return err
 	}
 	p.partitions = len(assignment)
-	return rollout.Wait(ctx, timeout.Of(ctx, topicTimeout), func(ctx context.Context) error {
+	return rollout.Wait(ctx, timeout.Scaled(ctx, topicTimeout), func(ctx context.Context) error {
 		v, err := p.Admin.View(ctx)
 		if err != nil {
 			return err
@@ -108,7 +108,7 @@ func (p *Probe) remove(ctx context.Context, names ...string) error {
 			return err
 		}
 	}
-	return rollout.Wait(ctx, timeout.Of(ctx, topicTimeout), func(ctx context.Context) error {
+	return rollout.Wait(ctx, timeout.Scaled(ctx, topicTimeout), func(ctx context.Context) error {
 		v, err := p.Admin.View(ctx)
 		if err != nil {
 			return err
@@ -134,7 +134,7 @@ func (p *Probe) Clear(ctx context.Context) (cluster.View, error) {
 		return v, nil
 	}
 	before, _ := p.Admin.ReplicaLogs(ctx, left)
-	if timeout.Pause(ctx, timeout.Of(ctx, quiet)) != nil {
+	if timeout.Pause(ctx, timeout.Scaled(ctx, quiet)) != nil {
 		return v, context.Cause(ctx)
 	}
 	after, _ := p.Admin.ReplicaLogs(ctx, left)

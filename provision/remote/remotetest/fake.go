@@ -25,8 +25,8 @@ var _ remote.Runner = (*Runner)(nil)
 // Matcher reports whether a rule applies to a script.
 type Matcher func(s remote.Script) bool
 
-// Answer produces the result of a script. stdin is the script's complete input.
-type Answer func(s remote.Script, stdin []byte) (remote.Result, error)
+// Responder produces the result of a script. stdin is the script's complete input.
+type Responder func(s remote.Script, stdin []byte) (remote.Result, error)
 
 // Recorded is a script that was passed to Run, together with its input.
 type Recorded struct {
@@ -37,15 +37,15 @@ type Recorded struct {
 }
 
 type rule struct {
-	match  Matcher
-	answer Answer
+	match   Matcher
+	respond Responder
 }
 
 // New returns a fake machine with the given name. Any script that matches no rule fails.
 func New(name string) *Runner { return &Runner{name: name} }
 
 // On adds a rule and returns r. The first matching rule wins.
-func (r *Runner) On(match Matcher, answer Answer) *Runner {
+func (r *Runner) On(match Matcher, answer Responder) *Runner {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.rules = append(r.rules, rule{match, answer})
@@ -83,13 +83,13 @@ func (r *Runner) Scripts() []Recorded {
 	return append([]Recorded(nil), r.scripts...)
 }
 
-func (r *Runner) record(s remote.Script, stdin []byte) Answer {
+func (r *Runner) record(s remote.Script, stdin []byte) Responder {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.scripts = append(r.scripts, Recorded{Step: s.Step, Text: s.Text, Root: s.Root, Stdin: stdin})
 	for _, rule := range r.rules {
 		if rule.match(s) {
-			return rule.answer
+			return rule.respond
 		}
 	}
 	return nil

@@ -8,9 +8,9 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// Trick simulates a misbehaving session and runs in place of the command. It must return when gone is closed,
+// Fault simulates a misbehaving session and runs in place of the command. It must return when gone is closed,
 // which happens when the client closes the session.
-type Trick func(channel ssh.Channel, gone <-chan struct{})
+type Fault func(channel ssh.Channel, gone <-chan struct{})
 
 // EndlessStdout writes lines to stdout until a write fails.
 func EndlessStdout(channel ssh.Channel, _ <-chan struct{}) {
@@ -33,7 +33,7 @@ func EndlessLine(channel ssh.Channel, _ <-chan struct{}) {
 }
 
 // HugeStderr writes size bytes followed by "the end" to stderr and exits with status 1.
-func HugeStderr(size int) Trick {
+func HugeStderr(size int) Fault {
 	return func(channel ssh.Channel, _ <-chan struct{}) {
 		_, _ = channel.Stderr().Write(bytes.Repeat([]byte("x"), size))
 		_, _ = channel.Stderr().Write([]byte("\nthe end\n"))
@@ -50,12 +50,12 @@ func GarbageStatus(channel ssh.Channel, _ <-chan struct{}) {
 }
 
 // ExitStatus exits immediately with code. Values above 255 test the client's robustness.
-func ExitStatus(code uint32) Trick {
+func ExitStatus(code uint32) Fault {
 	return func(channel ssh.Channel, _ <-chan struct{}) { sendExit(channel, code) }
 }
 
-// Swallow discards all input, adds the number of bytes to count and exits with status 0.
-func Swallow(count *atomic.Int64) Trick {
+// DiscardInput discards all input, adds the number of bytes to count and exits with status 0.
+func DiscardInput(count *atomic.Int64) Fault {
 	return func(channel ssh.Channel, _ <-chan struct{}) {
 		n, _ := io.Copy(io.Discard, channel)
 		count.Add(n)

@@ -27,28 +27,28 @@ func Contains(parts ...string) Matcher {
 }
 
 // Stdout returns an Answer that prints text and exits with status 0.
-func Stdout(text string) Answer {
+func Stdout(text string) Responder {
 	return func(remote.Script, []byte) (remote.Result, error) {
 		return remote.Result{Stdout: []byte(text)}, nil
 	}
 }
 
 // Exit returns an Answer that prints stderr and exits with the given nonzero code.
-func Exit(code int, stderr string) Answer {
+func Exit(code int, stderr string) Responder {
 	return func(remote.Script, []byte) (remote.Result, error) {
 		return remote.Result{}, &remote.CommandError{ExitCode: code, Stderr: stderr}
 	}
 }
 
 // Unreachable returns an Answer that fails with a connection error caused by err.
-func Unreachable(err error) Answer {
+func Unreachable(err error) Responder {
 	return func(remote.Script, []byte) (remote.Result, error) {
 		return remote.Result{}, &remote.ConnectError{Address: "192.0.2.1:22", Err: &remote.UnreachableError{Err: err}}
 	}
 }
 
 // Then returns an Answer that uses each of answers in turn and then repeats the last one.
-func Then(answers ...Answer) Answer {
+func Then(answers ...Responder) Responder {
 	turn := make(chan int, 1)
 	turn <- 0
 	return func(s remote.Script, stdin []byte) (remote.Result, error) {

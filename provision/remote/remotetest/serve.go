@@ -38,13 +38,13 @@ func (s *Server) forget(conn *gatedConn) {
 
 // serve handles one connection until all of its channels are closed.
 func (s *Server) serve(conn net.Conn) {
-	if s.config.Mute {
+	if s.config.Unresponsive {
 		_, _ = io.Copy(io.Discard, conn)
 		return
 	}
 	select {
 	case <-s.closing:
-	case <-time.After(s.config.Silence):
+	case <-time.After(s.config.HandshakeDelay):
 	}
 	sshConn, channels, requests, err := ssh.NewServerConn(conn, s.ssh)
 	if err != nil {

@@ -32,16 +32,16 @@ type Config struct {
 	Env []string
 	// Startup is shell code that runs before each command, like ~/.bashrc.
 	Startup string
-	// Silence is the delay before the server starts the SSH handshake.
-	Silence time.Duration
+	// HandshakeDelay is the delay before the server starts the SSH handshake.
+	HandshakeDelay time.Duration
 	// Delay is the delay before each command starts.
 	Delay time.Duration
 	// MaxSessions limits the concurrent sessions per connection. It defaults to 10, as in sshd.
 	MaxSessions int
 	// NoForwarding disables TCP forwarding.
 	NoForwarding bool
-	// Mute makes the server accept connections but never respond.
-	Mute bool
+	// Unresponsive makes the server accept connections but never respond.
+	Unresponsive bool
 }
 
 // Server is a running SSH server.
@@ -55,7 +55,7 @@ type Server struct {
 	mu      sync.Mutex
 	conns   map[*gatedConn]bool
 	dialled int
-	trick   Trick
+	trick   Fault
 	log     []string
 	serving sync.WaitGroup
 }
@@ -116,12 +116,12 @@ func (s *Server) Host() remote.Host {
 func (s *Server) Close() {
 	close(s.closing)
 	_ = s.listener.Close()
-	s.Cut()
+	s.DropConnections()
 	s.serving.Wait()
 }
 
-// Cut drops all open connections, simulating a machine that loses power and comes back immediately.
-func (s *Server) Cut() {
+// DropConnections drops all open connections, simulating a machine that loses power and comes back immediately.
+func (s *Server) DropConnections() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for conn := range s.conns {
@@ -145,8 +145,8 @@ func (s *Server) Pause() (resume func()) {
 	}
 }
 
-// Play makes new sessions run trick instead of their command. Passing nil restores normal behavior.
-func (s *Server) Play(trick Trick) {
+// InjectFault makes new sessions run trick instead of their command. Passing nil restores normal behavior.
+func (s *Server) InjectFault(trick Fault) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.trick = trick

@@ -26,7 +26,7 @@ type Component struct{}
 // Configured reports whether the config has the hdfs section.
 func (Component) Configured(c config.Config) bool { return c.HDFS != nil }
 
-var _ component.Watched = Component{}
+var _ component.Monitored = Component{}
 
 // Roles returns the NameNode and the DataNodes.
 func (Component) Roles(c config.Config) []component.Role {
@@ -102,11 +102,11 @@ func declareFileSystem(d *declare.Declaration) error {
 	for _, node := range s.DataNodes {
 		dataNodes = append(dataNodes, server(node))
 	}
-	args := &weir.HdfsArgs{Cluster: pulumi.String(s.Cluster), NameNode: server(s.NameNode), DataNodes: dataNodes, Clients: declare.Texts(s.Clients)}
-	carry.Over(args, d.Config.HDFS)
+	args := &weir.HdfsArgs{Cluster: pulumi.String(s.Cluster), NameNode: server(s.NameNode), DataNodes: dataNodes, Clients: declare.OptionalStrings(s.Clients)}
+	carry.Copy(args, d.Config.HDFS)
 	fileSystem, err := weir.NewHdfs(d.Context, "hdfs", args, d.Options(s.NameNode.Machine, d.Hosts...)...)
 	if err == nil {
-		d.Awaited = append(d.Awaited, fileSystem.URN())
+		d.OutputDependencies = append(d.OutputDependencies, fileSystem.URN())
 		d.Servers[hdfs.Component] = fileSystem
 	}
 	return err

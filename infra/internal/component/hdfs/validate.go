@@ -14,11 +14,11 @@ import (
 // Validate implements [component.Component].
 func (Component) Validate(c *validate.Checker) {
 	h := c.Config.HDFS
-	if len(c.Config.Machines) > 0 && h.NameNode == "" && !c.Broken["hdfs.nameNode"] {
+	if len(c.Config.Machines) > 0 && h.NameNode == "" && !c.Undecodable["hdfs.nameNode"] {
 		h.NameNode = c.Config.Machines[0].Name
 	}
 	c.MachineRef("hdfs.nameNode", h.NameNode)
-	if len(h.DataNodes) == 0 && !c.Broken["hdfs.dataNodes"] {
+	if len(h.DataNodes) == 0 && !c.Undecodable["hdfs.dataNodes"] {
 		for _, m := range c.Config.Machines {
 			h.DataNodes = append(h.DataNodes, m.Name)
 		}

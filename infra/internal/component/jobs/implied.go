@@ -18,7 +18,7 @@ type ImpliedJob struct {
 	// Ports lists the ports on which the job listens.
 	Ports []int
 	// Permissions holds the access that the job needs in a secured cluster.
-	Permissions access.Rights
+	Permissions access.Permissions
 }
 
 // Implied returns the implied jobs that run on the cluster. Like all jobs, they require Kafka.

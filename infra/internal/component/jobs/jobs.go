@@ -58,7 +58,7 @@ func (Component) Settings(c config.Config) map[string]component.Settings {
 func (comp Component) Describe(c config.Config, _ string, inv *inventory.Cluster) {
 	for i, j := range c.Jobs {
 		entry := inventory.Job{Unit: job.Spec{Name: j.Name}.Unit(), IntervalSeconds: time.Duration(j.Interval).Seconds()}
-		carry.Over(&entry, j)
+		carry.Copy(&entry, j)
 		comp.runner(j).Describe(c, i, &entry)
 		inv.Jobs = append(inv.Jobs, entry)
 	}

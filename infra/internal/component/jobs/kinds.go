@@ -49,7 +49,7 @@ func checkKind(c *validate.Checker, path string, j *config.Job, calculators map[
 	default:
 		c.Add(path+".kind", "must be %[2]s, %[3]s or %[4]s, got %[1]q", j.Kind, config.Producer, config.Popularity, config.OnSpark)
 	}
-	if j.Interval == 0 && !c.Broken[path+".interval"] {
+	if j.Interval == 0 && !c.Undecodable[path+".interval"] {
 		j.Interval = defaultInterval(j.Kind)
 	}
 	if d := time.Duration(j.Interval); d != 0 && (d < minInterval || d > maxInterval) {
@@ -108,20 +108,20 @@ func comparedWith(c config.Config, j config.Job) (results string, compared bool)
 const defaultGroup = "user-behavior-topic-message-consumer-group"
 
 // Permissions returns the minimal permissions that a job needs for its kind and topics.
-func Permissions(c config.Config, index int) access.Rights {
+func Permissions(c config.Config, index int) access.Permissions {
 	switch j := c.Jobs[index]; {
 	case j.Kind == config.Producer: // reads the topic to resume where an earlier run stopped
-		return access.Rights{Write: []string{j.Topic}, Read: []string{j.Topic}, Transactions: []string{"weir-producer/" + j.Topic + "/*"}}
+		return access.Permissions{Write: []string{j.Topic}, Read: []string{j.Topic}, Transactions: []string{"weir-producer/" + j.Topic + "/*"}}
 	case j.Kind == config.Popularity: // reads its dead letters after a restart to see which were delivered
 		other, _ := comparedWith(c, j)
-		return access.Rights{
+		return access.Permissions{
 			Read: nonEmpty(j.Topic, j.SnapshotTopic, j.DeadLetterTopic, other), Write: []string{j.SnapshotTopic, j.DeadLetterTopic},
 			Groups: []string{cmp.Or(j.Args["group"], defaultGroup)}, Transactions: []string{"weir-popularity/" + j.SnapshotTopic + "/*"},
 		}
 	case j.Jar != "": // a user-supplied application may both read and write
-		return access.Rights{Read: nonEmpty(j.Topic), Write: nonEmpty(j.Topic), Groups: sparkGroups()}
+		return access.Permissions{Read: nonEmpty(j.Topic), Write: nonEmpty(j.Topic), Groups: sparkGroups()}
 	default:
-		return access.Rights{Read: []string{j.Topic}, Write: []string{j.SnapshotTopic, j.DeadLetterTopic}, Groups: sparkGroups()}
+		return access.Permissions{Read: []string{j.Topic}, Write: []string{j.SnapshotTopic, j.DeadLetterTopic}, Groups: sparkGroups()}
 	}
 }
 

@@ -118,7 +118,7 @@ func specOf(c config.Config, j config.Job, ports []int) job.Spec {
 		Cluster: c.Name, Binary: "bin/weir-" + j.Kind, Ports: ports,
 		Release: machine.Release{Name: ManifestPrefix + j.Name, Root: config.SoftwareRoot + "jobs/" + j.Name},
 	}
-	carry.Over(&s, j)
+	carry.Copy(&s, j)
 	return s
 }
 
@@ -134,10 +134,10 @@ func DeclareNative(d *declare.Declaration, j config.Job, ports []int, flags []st
 	args := &weir.JobArgs{
 		Connection: d.Connection(j.Machine), Binary: pulumi.String(binaryPath(d.Config, d.Root, j)), Args: pulumi.ToStringArray(flags), Login: d.Login(j),
 	}
-	carry.Over(args, specOf(d.Config, j, ports))
+	carry.Copy(args, specOf(d.Config, j, ports))
 	program, err := weir.NewJob(d.Context, j.Name, args, d.Options(j.Machine, depends...)...)
 	if err == nil {
-		d.Awaited = append(d.Awaited, program.URN())
+		d.OutputDependencies = append(d.OutputDependencies, program.URN())
 	}
 	return err
 }

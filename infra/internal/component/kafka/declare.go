@@ -16,8 +16,8 @@ func declareBrokers(d *declare.Declaration) (err error) {
 	var brokers weir.KafkaBrokerArray
 	for _, b := range s.Brokers {
 		brokers = append(brokers, weir.KafkaBrokerArgs{
-			Machine: pulumi.String(b.Machine), Id: pulumi.Int(int(b.ID)), Address: pulumi.String(b.Address), Connection: d.Connection(b.Machine), Replaces: declare.Text(d.Replaces(b.Machine)),
-			Rack: declare.Text(b.Rack),
+			Machine: pulumi.String(b.Machine), Id: pulumi.Int(int(b.ID)), Address: pulumi.String(b.Address), Connection: d.Connection(b.Machine), Replaces: declare.OptionalString(d.Replaces(b.Machine)),
+			Rack: declare.OptionalString(b.Rack),
 		})
 	}
 	var controllers weir.KafkaControllerArray
@@ -28,7 +28,7 @@ func declareBrokers(d *declare.Declaration) (err error) {
 	}
 	needs := slices.Concat(d.Hosts, d.Prerequisites)
 	args := &weir.KafkaArgs{
-		Cluster: pulumi.String(s.Cluster), Brokers: brokers, Port: pulumi.Int(s.Listeners[0].Port), Bind: declare.Text(s.Brokers[0].Bind),
+		Cluster: pulumi.String(s.Cluster), Brokers: brokers, Port: pulumi.Int(s.Listeners[0].Port), Bind: declare.OptionalString(s.Brokers[0].Bind),
 		Release: d.Release(), DeleteData: pulumi.Bool(d.DeleteData()), Receipt: receipt(d),
 	}
 	if len(controllers) > 0 {
@@ -48,18 +48,18 @@ func declareBrokers(d *declare.Declaration) (err error) {
 	}
 	if s.TLS != nil {
 		args.Tls = weir.KafkaTLSArgs{
-			Port: pulumi.IntPtr(s.TLS.Port), BrokersPort: pulumi.IntPtr(s.TLS.BrokersPort), Authority: declare.Text(d.Config.Kafka.TLS.Authority), Sign: declare.Text(d.Config.Kafka.TLS.Sign),
+			Port: pulumi.IntPtr(s.TLS.Port), BrokersPort: pulumi.IntPtr(s.TLS.BrokersPort), Authority: declare.OptionalString(d.Config.Kafka.TLS.Authority), Sign: declare.OptionalString(d.Config.Kafka.TLS.Sign),
 		}
 	}
 	if s.Security != nil {
 		args.Security = weir.KafkaSecurityArgs{Port: pulumi.IntPtr(s.Security.Port)}
 	}
 	s.Mode = kafka.Mode(d.Cluster.Kafka.Mode) // empty for the original default, so that existing stacks see no diff
-	carry.Over(args, s)
-	carry.Over(args, s.Layout)
+	carry.Copy(args, s)
+	carry.Copy(args, s.Layout)
 	d.Brokers, err = weir.NewKafka(d.Context, "kafka", args, d.Options(s.Brokers[0].Machine, needs...)...)
 	if err == nil {
-		d.Awaited = append(d.Awaited, d.Brokers.URN())
+		d.OutputDependencies = append(d.OutputDependencies, d.Brokers.URN())
 	}
 	return err
 }

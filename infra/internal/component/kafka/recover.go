@@ -41,7 +41,7 @@ func (Component) Discover(r *survey.Survey) (complete func()) {
 		}
 		var list []string
 		k := config.Kafka{Port: s.Listeners[0].Port}
-		carry.Over(&k, s)
+		carry.Copy(&k, s)
 		for _, l := range s.Listened() {
 			k.Port, k.Listeners = 0, append(k.Listeners, config.Listener(l))
 		}
@@ -140,9 +140,9 @@ func rackOfLost(r *survey.Survey, m *config.Machine) {
 	}
 }
 
-// Seat assigns IDs to lost brokers, using the replica IDs that belong to no known broker. If several brokers
+// AssignLostBrokerIDs assigns IDs to lost brokers, using the replica IDs that belong to no known broker. If several brokers
 // were lost, the assignment among them is arbitrary, because their data is gone anyway.
-func Seat(r *survey.Recovered, view cluster.View) {
+func AssignLostBrokerIDs(r *survey.Recovered, view cluster.View) {
 	if len(r.Lost) == 0 {
 		return
 	}

@@ -54,7 +54,7 @@ func (Component) Validate(c *validate.Checker) {
 	service := config.KafkaService(*k)
 	service.Layout.DataDir = k.DataDir
 	for i, dir := range k.DataDirs {
-		if at := fmt.Sprintf("kafka.dataDirs[%d]", i); !c.Broken[at] {
+		if at := fmt.Sprintf("kafka.dataDirs[%d]", i); !c.Undecodable[at] {
 			layout.CheckPath(at, dir, &c.Problems)
 		}
 	}

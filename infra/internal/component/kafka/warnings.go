@@ -53,7 +53,7 @@ func ineffectiveSettingWarnings(k *config.Kafka) problem.List {
 	release := configdef.Of(k.Version)
 	for _, name := range slices.Sorted(maps.Keys(k.Config)) {
 		at := fmt.Sprintf("kafka.config[%q]", name)
-		near := release.Near(configdef.Broker, name)
+		near := release.Suggestion(configdef.Broker, name)
 		own := len(k.Listeners) > 0
 		switch secures := !own && kafka.IsSecuritySetting(name); {
 		case !own && strings.Contains(name, "sasl."):
@@ -62,7 +62,7 @@ func ineffectiveSettingWarnings(k *config.Kafka) problem.List {
 			warnings.Add(at, "has no effect because no listener uses TLS; enable TLS with kafka.tls: {}")
 		case secures && k.TLS == nil:
 			warnings.Add(at, "has no effect because weir does not configure TLS listeners in ZooKeeper mode")
-		case release.Knows(configdef.Broker, name):
+		case release.Defines(configdef.Broker, name):
 		case strings.HasSuffix(name, ".replication.throttled.rate"):
 			warnings.Add(at, "has no effect in server.properties; to throttle a reassignment, use `ops topic reassign --throttle`")
 		case near != "":

@@ -50,7 +50,7 @@ func checkContainers(c *validate.Checker) {
 		return
 	}
 	for i, m := range c.Config.Machines {
-		if m.Container && m.Address != "" && !c.Broken[fmt.Sprintf("machines[%d].container", i)] {
+		if m.Container && m.Address != "" && !c.Undecodable[fmt.Sprintf("machines[%d].container", i)] {
 			checkInSubnet(c, fmt.Sprintf("machines[%d].address", i), m.Address, subnet)
 		}
 	}

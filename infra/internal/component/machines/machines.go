@@ -89,7 +89,7 @@ func declareHosts(d *declare.Declaration) error {
 		if err != nil {
 			return err
 		}
-		d.Hosts, d.Awaited = append(d.Hosts, host), append(d.Awaited, host.URN())
+		d.Hosts, d.OutputDependencies = append(d.Hosts, host), append(d.OutputDependencies, host.URN())
 	}
 	return nil
 }
@@ -101,7 +101,7 @@ func osInput(d *declare.Declaration) weir.HostOSPtrInput {
 		return nil
 	}
 	var args weir.HostOSArgs
-	carry.Over(&args, o)
+	carry.Copy(&args, o)
 	return args
 }
 
@@ -109,8 +109,8 @@ func osInput(d *declare.Declaration) weir.HostOSPtrInput {
 func (Component) Recover(r *survey.Survey) {
 	all, defaults := make([]config.OS, len(r.Names)), config.OS{}
 	for i, name := range r.Names {
-		carry.Over(&all[i], host.Read(r.Remains[name].Texts))
+		carry.Copy(&all[i], host.Read(r.Remains[name].Texts))
 	}
-	carry.Over(&defaults, host.OS{}.WithDefaults())
+	carry.Copy(&defaults, host.OS{}.WithDefaults())
 	r.Found.Config.OS = survey.OmitDefaults(survey.Consensus(r, "os", r.Names, all), defaults)
 }

@@ -58,7 +58,7 @@ func checkMachines(c *validate.Checker) {
 		m.Address = checkAddress(c, path+".address", m.Address)
 		checkUnique(c, path+".address", m.Address, i, addresses)
 		checkReplaces(c, path+".replaces", m.Replaces)
-		if c.Broken[path+".container"] { // the remaining checks depend on this value
+		if c.Undecodable[path+".container"] { // the remaining checks depend on this value
 			m.Container = true
 			continue
 		}

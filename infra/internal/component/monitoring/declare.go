@@ -27,7 +27,7 @@ func declareAgents(d *declare.Declaration) error {
 	}
 	metrics, err := weir.NewMetrics(d.Context, "metrics", &weir.MetricsArgs{Cluster: pulumi.String(a.Cluster), Nodes: nodes}, d.Options(a.Nodes[0].Machine, d.Hosts...)...)
 	if err == nil {
-		d.Awaited = append(d.Awaited, metrics.URN())
+		d.OutputDependencies = append(d.OutputDependencies, metrics.URN())
 		d.Prerequisites = append(d.Prerequisites, metrics)
 	}
 	return err
@@ -37,15 +37,15 @@ func declareAgents(d *declare.Declaration) error {
 // alerts only fire after a grace period.
 func (comp Component) declareServer(d *declare.Declaration) error {
 	s := comp.Spec(d.Config)
-	args := &weir.MonitoringArgs{DeleteData: declare.Flag(d.DeleteData())}
-	carry.Over(args, s)
+	args := &weir.MonitoringArgs{DeleteData: declare.OptionalBool(d.DeleteData())}
+	carry.Copy(args, s)
 	if s.Interval > 0 {
 		args.IntervalSeconds = pulumi.Float64Ptr(s.Interval.Seconds())
 	}
 	var nodes weir.WatchedMachineArray
 	for _, m := range s.Machines {
 		nodes = append(nodes, weir.WatchedMachineArgs{
-			Machine: pulumi.String(m.Name), Address: pulumi.String(m.Address), Listen: pulumi.String(m.Listen), Disks: declare.Texts(m.Disks), Connection: d.Connection(m.Name),
+			Machine: pulumi.String(m.Name), Address: pulumi.String(m.Address), Listen: pulumi.String(m.Listen), Disks: declare.OptionalStrings(m.Disks), Connection: d.Connection(m.Name),
 		})
 	}
 	var targets weir.ScrapeTargetArray
@@ -57,7 +57,7 @@ func (comp Component) declareServer(d *declare.Declaration) error {
 	if err != nil {
 		return err
 	}
-	d.Awaited = append(d.Awaited, watched.URN())
+	d.OutputDependencies = append(d.OutputDependencies, watched.URN())
 	if d.Config.Kafka == nil {
 		return nil
 	}

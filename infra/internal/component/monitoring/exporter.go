@@ -92,6 +92,6 @@ func quorumMembers(c config.Config, spec kafka.Spec) (all []string) {
 }
 
 // exporterPermissions allows the metrics exporter to describe everything, but not to read any records.
-func exporterPermissions() access.Rights {
-	return access.Rights{Rules: []access.Rules{{Allow: []string{access.Describe}, Topics: []string{"*"}, Groups: []string{"*"}, Cluster: true}}}
+func exporterPermissions() access.Permissions {
+	return access.Permissions{Rules: []access.Rules{{Allow: []string{access.Describe}, Topics: []string{"*"}, Groups: []string{"*"}, Cluster: true}}}
 }

@@ -19,7 +19,7 @@ import (
 )
 
 // Component is the descriptor of the monitoring section.
-type Component struct{ watched []component.Watched }
+type Component struct{ watched []component.Monitored }
 
 var _ jobs.Owner = Component{}
 
@@ -27,7 +27,7 @@ var _ jobs.Owner = Component{}
 func New(servers []component.Server) Component {
 	var comp Component
 	for _, server := range servers {
-		if w, ok := server.(component.Watched); ok {
+		if w, ok := server.(component.Monitored); ok {
 			comp.watched = append(comp.watched, w)
 		}
 	}
@@ -87,7 +87,7 @@ const noPrometheus = "none"
 // Validate implements [component.Component].
 func (comp Component) Validate(c *validate.Checker) {
 	m := c.Config.Monitoring
-	if m.Prometheus == "" && len(c.Config.Machines) > 0 && !c.Broken["monitoring.prometheus"] {
+	if m.Prometheus == "" && len(c.Config.Machines) > 0 && !c.Undecodable["monitoring.prometheus"] {
 		m.Prometheus = c.Config.Machines[0].Name
 	}
 	if m.Prometheus != noPrometheus {

@@ -37,7 +37,7 @@ func homeMachine(c config.Config) string {
 func (comp Component) Spec(c config.Config) monitoring.Spec {
 	m := c.Monitoring
 	s := monitoring.Spec{Cluster: c.Name, Elsewhere: m.Prometheus == noPrometheus}
-	carry.Over(&s, m)
+	carry.Copy(&s, m)
 	if len(c.Machines) > 0 {
 		s.Home = homeMachine(c)
 	}

@@ -75,13 +75,13 @@ func declareJobs(d *declare.Declaration) error {
 		j, s := d.Config.Jobs[index], Job(d.Config, index, flags)
 		args := &weir.SparkJobArgs{
 			Machine: pulumi.String(s.Node.Machine), Address: pulumi.String(s.Node.Address), Connection: d.Connection(s.Node.Machine),
-			Jar: pulumi.String(jarPath(d.Config, d.Root, j)), Packages: declare.Text(j.Packages), Login: d.Login(j),
+			Jar: pulumi.String(jarPath(d.Config, d.Root, j)), Packages: declare.OptionalString(j.Packages), Login: d.Login(j),
 		}
 		s.Cores, s.Memory, s.DriverMemory = j.Cores, j.Memory, j.DriverMemory // pass the declared values, without defaults
-		carry.Over(args, s)
+		carry.Copy(args, s)
 		driver, err := weir.NewSparkJob(d.Context, j.Name, args, d.Options(j.Machine, append(slices.Clip(d.Entities), d.Servers[spark.Component])...)...)
 		if err == nil {
-			d.Awaited = append(d.Awaited, driver.URN())
+			d.OutputDependencies = append(d.OutputDependencies, driver.URN())
 		}
 		return err
 	})

@@ -25,8 +25,8 @@ type Component struct{}
 func (Component) Configured(c config.Config) bool { return c.Spark != nil }
 
 var (
-	_ component.Watched = Component{}
-	_ jobs.Platform     = Component{}
+	_ component.Monitored = Component{}
+	_ jobs.Platform       = Component{}
 )
 
 // Roles returns the master and the workers.
@@ -105,10 +105,10 @@ func declareCluster(d *declare.Declaration) error {
 	}
 	needs := slices.Concat(d.Hosts, storageResources(d))
 	args := &weir.SparkArgs{Nodes: nodes}
-	carry.Over(args, s)
+	carry.Copy(args, s)
 	workers, err := weir.NewSpark(d.Context, "spark", args, d.Options(s.Master, needs...)...)
 	if err == nil {
-		d.Awaited = append(d.Awaited, workers.URN())
+		d.OutputDependencies = append(d.OutputDependencies, workers.URN())
 		d.Servers[spark.Component] = workers
 	}
 	return err

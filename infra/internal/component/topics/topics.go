@@ -37,7 +37,7 @@ func (Component) Settings(c config.Config) map[string]component.Settings {
 func (Component) Describe(c config.Config, _ string, inv *inventory.Cluster) {
 	for _, t := range c.Topics {
 		var topic inventory.Topic
-		carry.Over(&topic, t)
+		carry.Copy(&topic, t)
 		inv.Topics = append(inv.Topics, topic)
 	}
 }
@@ -54,14 +54,14 @@ func declareTopics(d *declare.Declaration) error {
 	for _, t := range d.Config.Topics {
 		args := &weir.TopicArgs{
 			Brokers: d.BrokerRefs(), KafkaVersion: pulumi.String(d.Config.Kafka.Version), Zookeeper: registry(d),
-			Chroot: declare.Text(d.Config.Kafka.Chroot), DeleteData: pulumi.Bool(t.DeleteData),
+			Chroot: declare.OptionalString(d.Config.Kafka.Chroot), DeleteData: pulumi.Bool(t.DeleteData),
 		}
-		carry.Over(args, t)
+		carry.Copy(args, t)
 		topic, err := weir.NewTopic(d.Context, t.Name, args, pulumi.DependsOn([]pulumi.Resource{d.Brokers}), pulumi.DeletedWith(d.Brokers))
 		if err != nil {
 			return err
 		}
-		d.Entities, d.Awaited, d.Names[topic] = append(d.Entities, topic), append(d.Awaited, topic.URN()), t.Name
+		d.Entities, d.OutputDependencies, d.Names[topic] = append(d.Entities, topic), append(d.OutputDependencies, topic.URN()), t.Name
 	}
 	return nil
 }

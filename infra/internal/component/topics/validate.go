@@ -41,10 +41,10 @@ func (Component) Validate(c *validate.Checker) {
 func brokerCount(c *validate.Checker) int { return len(c.Config.Kafka.Brokers) }
 
 func applyDefaults(c *validate.Checker, path string, t *config.Topic) {
-	if t.Partitions == 0 && !c.Broken[path+".partitions"] {
+	if t.Partitions == 0 && !c.Undecodable[path+".partitions"] {
 		t.Partitions = 1
 	}
-	if t.ReplicationFactor == 0 && !c.Broken[path+".replicationFactor"] {
+	if t.ReplicationFactor == 0 && !c.Undecodable[path+".replicationFactor"] {
 		t.ReplicationFactor = int16(min(defaultReplication, brokerCount(c)))
 	}
 }
@@ -56,7 +56,7 @@ func checkTopic(c *validate.Checker, path string, t config.Topic) {
 		version = kafka.DefaultVersion
 	}
 	var declared kafka.Topic
-	carry.Over(&declared, t)
+	carry.Copy(&declared, t)
 	for _, p := range kafka.ValidateTopic(declared, brokerCount(c), version) {
 		c.Add(path+"."+p.Path, "%s", p.Message)
 	}
@@ -97,7 +97,7 @@ func (Component) Warn(c config.Config, w *component.Warnings) {
 // needsAllReplicas.
 func minISRWarnings(c config.Config) problem.List {
 	k, defaultMinISR := c.Kafka, kafkacomponent.Inventory(c).MinInsyncReplicas
-	version := kafka.Assume(k.Version)
+	version := kafka.VersionOrDefault(k.Version)
 	warnings := internalMinISRWarnings(k, version, c.KafkaSpec().MinInsyncReplicas())
 	if len(k.Brokers) > 1 && defaultMinISR >= len(k.Brokers) { // already reported by the kafka component
 		defaultMinISR = 0

@@ -38,7 +38,7 @@ func (comp Component) declareUsers(d *declare.Declaration) error {
 		if err != nil {
 			return err
 		}
-		d.Entities, d.Awaited, d.Names[user] = append(d.Entities, user), append(d.Awaited, user.URN()), u.Name
+		d.Entities, d.OutputDependencies, d.Names[user] = append(d.Entities, user), append(d.OutputDependencies, user.URN()), u.Name
 		if u.Password {
 			logins[u.Name] = user.Login
 		}
@@ -65,7 +65,7 @@ func loginsOf(known map[string]any) map[string]Login {
 func aclInputs(acls []access.ACL) weir.RightArray {
 	var all weir.RightArray
 	for _, a := range acls {
-		r := weir.RightArgs{Resource: pulumi.String(a.Resource), Name: pulumi.String(a.Name), Prefix: declare.Flag(a.Prefix), Operation: pulumi.String(a.Operation), Deny: declare.Flag(a.Deny)}
+		r := weir.RightArgs{Resource: pulumi.String(a.Resource), Name: pulumi.String(a.Name), Prefix: declare.OptionalBool(a.Prefix), Operation: pulumi.String(a.Operation), Deny: declare.OptionalBool(a.Deny)}
 		if a.Host != access.Anywhere {
 			r.Host = pulumi.StringPtr(a.Host)
 		}

@@ -31,7 +31,7 @@ func With(c config.Config, rules []access.Rule, passwords map[string][]string) c
 		if c.Users == nil {
 			c.Users = map[string]config.User{}
 		}
-		r := access.RightsOf(has)
+		r := access.PermissionsOf(has)
 		u := config.User{Write: r.Write, Read: r.Read, Groups: r.Groups}
 		for _, rules := range r.Rules {
 			u.ACLs = append(u.ACLs, config.ACL(rules))

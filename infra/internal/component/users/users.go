@@ -47,8 +47,8 @@ func authorizes(c config.Config) bool {
 	return c.Kafka != nil && len(c.Kafka.Listeners) > 0 && c.Kafka.Config["authorizer.class.name"] != ""
 }
 
-func accessRights(u config.User) access.Rights {
-	r := access.Rights{Write: u.Write, Read: u.Read, Groups: u.Groups}
+func accessRights(u config.User) access.Permissions {
+	r := access.Permissions{Write: u.Write, Read: u.Read, Groups: u.Groups}
 	for _, a := range u.ACLs {
 		r.Rules = append(r.Rules, access.Rules(a))
 	}

@@ -25,7 +25,7 @@ func (Component) Validate(c *validate.Checker) {
 		if err := access.ValidateName(name); err != nil {
 			c.Add(path, "%v", err)
 		}
-		networks := kafka.Assume(c.Config.Kafka.Version).Features.Has(kafka.HostNetworks)
+		networks := kafka.VersionOrDefault(c.Config.Kafka.Version).Features.Has(kafka.HostNetworks)
 		for _, p := range access.Validate(accessRights(u), u.Quotas, networks) {
 			c.Add(path+"."+p.Path, "%s", p.Message)
 		}

@@ -31,7 +31,7 @@ func (Component) Discover(r *survey.Survey) (complete func()) {
 			}
 		}
 		var z config.ZooKeeper
-		carry.Over(&z, s)
+		carry.Copy(&z, s)
 		z.User, z.ConfigDir, z.DataDir = survey.LayoutOverrides(s.Layout, zookeeper.Component)
 		names, all, lists = append(names, name), append(all, z), append(lists, strings.Join(list, " "))
 	}
@@ -39,7 +39,7 @@ func (Component) Discover(r *survey.Survey) (complete func()) {
 		return nil
 	}
 	var defaults config.ZooKeeper
-	carry.Over(&defaults, zookeeper.Spec{}.WithDefaults())
+	carry.Copy(&defaults, zookeeper.Spec{}.WithDefaults())
 	z := survey.OmitDefaults(survey.Consensus(r, "zookeeper", names, all), defaults)
 	r.WithoutSecrets("zookeeper.config", z.Config)
 	members := r.List("the list of ZooKeeper members", names, lists)

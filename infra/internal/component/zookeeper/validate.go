@@ -55,7 +55,7 @@ func checkTiming(c *validate.Checker, z *config.ZooKeeper) {
 		{"zookeeper.tickTime", &z.TickTime, defaults.TickTime}, {"zookeeper.initLimit", &z.InitLimit, defaults.InitLimit},
 		{"zookeeper.syncLimit", &z.SyncLimit, defaults.SyncLimit},
 	} {
-		if *f.value == 0 && !c.Broken[f.path] {
+		if *f.value == 0 && !c.Undecodable[f.path] {
 			*f.value = f.defaultValue
 		}
 		if *f.value < 0 {
@@ -108,10 +108,10 @@ func settingWarnings(z *config.ZooKeeper, version string) problem.List {
 	release := configdef.Of(version)
 	for _, name := range slices.Sorted(maps.Keys(z.Config)) {
 		at := fmt.Sprintf("zookeeper.config[%q]", name)
-		near := configdef.Ensemble.Near(configdef.ZooKeeper, name)
+		near := configdef.Ensemble.Suggestion(configdef.ZooKeeper, name)
 		switch {
-		case configdef.Ensemble.Knows(configdef.ZooKeeper, name):
-		case strings.Contains(name, ".") && !kafka.IsSecuritySetting(name) && release.Knows(configdef.Broker, name):
+		case configdef.Ensemble.Defines(configdef.ZooKeeper, name):
+		case strings.Contains(name, ".") && !kafka.IsSecuritySetting(name) && release.Defines(configdef.Broker, name):
 			warnings.Add(at, "is a Kafka setting; move it to kafka.config")
 		case near != "":
 			warnings.Add(at, "unknown ZooKeeper setting%s", near)

@@ -67,15 +67,15 @@ func declareEnsemble(d *declare.Declaration) error {
 	var members weir.ZooKeeperMemberArray
 	for _, m := range s.Members {
 		members = append(members, weir.ZooKeeperMemberArgs{
-			Machine: pulumi.String(m.Machine), Id: pulumi.Int(m.ID), Address: pulumi.String(m.Address), Connection: d.Connection(m.Machine), Replaces: declare.Text(d.Replaces(m.Machine)),
+			Machine: pulumi.String(m.Machine), Id: pulumi.Int(m.ID), Address: pulumi.String(m.Address), Connection: d.Connection(m.Machine), Replaces: declare.OptionalString(d.Replaces(m.Machine)),
 		})
 	}
 	args := &weir.ZooKeeperArgs{Cluster: pulumi.String(s.Cluster), Members: members, Release: d.Release(), DeleteData: pulumi.Bool(d.DeleteData())}
-	carry.Over(args, s)
-	carry.Over(args, s.Layout)
+	carry.Copy(args, s)
+	carry.Copy(args, s.Layout)
 	ensemble, err := weir.NewZooKeeper(d.Context, "zookeeper", args, d.Options(s.Members[0].Machine, d.Hosts...)...)
 	if err == nil {
-		d.Awaited = append(d.Awaited, ensemble.URN())
+		d.OutputDependencies = append(d.OutputDependencies, ensemble.URN())
 		d.Prerequisites = append(d.Prerequisites, ensemble)
 	}
 	return err

@@ -20,8 +20,8 @@ type FileSystem struct {
 	// Nodes is the number of live DataNodes.
 	Nodes int
 	// Missing is the number of blocks with no replica, and Few the number of under-replicated blocks.
-	Missing, Few int64
-	Size, Free   int64
+	Missing, UnderReplicated int64
+	Size, Free               int64
 }
 
 func (f *FileSystem) gauges() []source.Gauge {
@@ -31,7 +31,7 @@ func (f *FileSystem) gauges() []source.Gauge {
 	return []source.Gauge{
 		{Name: "hdfs_datanodes", Help: "Number of live HDFS DataNodes.", Value: float64(f.Nodes)},
 		{Name: "hdfs_blocks_missing", Help: "Number of HDFS blocks with no replica.", Value: float64(f.Missing)},
-		{Name: "hdfs_blocks_under_replicated", Help: "Number of under-replicated HDFS blocks.", Value: float64(f.Few)},
+		{Name: "hdfs_blocks_under_replicated", Help: "Number of under-replicated HDFS blocks.", Value: float64(f.UnderReplicated)},
 		{Name: "hdfs_size_bytes", Help: "Total HDFS capacity in bytes.", Value: float64(f.Size)},
 		{Name: "hdfs_free_bytes", Help: "Remaining HDFS capacity in bytes.", Value: float64(f.Free)},
 	}
@@ -52,7 +52,7 @@ func queryNameNode(address string) *FileSystem {
 	var f FileSystem
 	ready := false
 	for _, b := range resp.Beans {
-		for from, to := range map[*int64]*int64{b.MissingBlocks: &f.Missing, b.UnderReplicatedBlocks: &f.Few, b.CapacityTotal: &f.Size, b.CapacityRemaining: &f.Free} {
+		for from, to := range map[*int64]*int64{b.MissingBlocks: &f.Missing, b.UnderReplicatedBlocks: &f.UnderReplicated, b.CapacityTotal: &f.Size, b.CapacityRemaining: &f.Free} {
 			if from != nil {
 				*to = *from
 			}

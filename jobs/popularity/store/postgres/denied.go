@@ -13,13 +13,13 @@ import (
 // DeniedError means that the database rejected a request because of its configuration. Retrying does not help;
 // an operator has to fix it.
 type DeniedError struct {
-	What   string
-	Err    error
-	Advice string
+	What string
+	Err  error
+	Hint string
 }
 
 func (e *DeniedError) Error() string {
-	return fmt.Sprintf("PostgreSQL: %s: %v; %s", e.What, e.Err, e.Advice)
+	return fmt.Sprintf("PostgreSQL: %s: %v; %s", e.What, e.Err, e.Hint)
 }
 
 func (e *DeniedError) Unwrap() error { return e.Err }

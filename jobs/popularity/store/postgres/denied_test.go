@@ -64,7 +64,7 @@ func TestDeniedError_AdviceFixesConfiguration(t *testing.T) {
 			if !errors.As(err, &denied) || errors.As(err, &lost) {
 				t.Fatalf("got %v, %v, want a refusal", s, err)
 			}
-			_, statements, _ := strings.Cut(denied.Advice, ": ")
+			_, statements, _ := strings.Cut(denied.Hint, ": ")
 			admin(t, address, statements)
 			join(t, where, "a")
 		})
@@ -78,13 +78,13 @@ func TestDeniedError_AdviceFixesConfiguration(t *testing.T) {
 		if !errors.As(err, &denied) {
 			t.Fatalf("got %v, want a refusal", err)
 		}
-		_, statements, _ := strings.Cut(denied.Advice, ": ")
+		_, statements, _ := strings.Cut(denied.Hint, ": ")
 		admin(t, address, statements)
 		s := join(t, poor, "b")
 		if _, _, err = s.Identity(t.Context()); !errors.As(err, &denied) {
 			t.Fatalf("got %v, want a refusal", err)
 		}
-		_, statements, _ = strings.Cut(denied.Advice, ": ")
+		_, statements, _ = strings.Cut(denied.Hint, ": ")
 		admin(t, address, statements)
 		if _, _, err := s.Identity(t.Context()); err != nil {
 			t.Error(err)

@@ -17,7 +17,7 @@ func TestViolations_DetectsUnnamedButton_WithChromium(t *testing.T) {
 	}))
 	t.Cleanup(s.Close)
 	b := Open(t, 800, "127.0.0.1")
-	b.Go(s.URL)
+	b.Navigate(s.URL)
 	if found := b.Violations(); !strings.Contains(found, "button-name") {
 		t.Errorf("a button without a name is no barrier; found are %q", found)
 	}

@@ -104,8 +104,8 @@ func (b *Browser) call(steps ...chromedp.Action[chromedp.Void]) {
 	b.must("run browser action", chromedp.Do(ctx, steps...))
 }
 
-// Go navigates to a URL.
-func (b *Browser) Go(address string) {
+// Navigate navigates to a URL.
+func (b *Browser) Navigate(address string) {
 	b.t.Helper()
 	b.call(chromedp.Navigate(address))
 }

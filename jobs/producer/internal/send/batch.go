@@ -79,8 +79,8 @@ func (b *Batch) Len() int { return len(b.refs) }
 // Size returns the encoded size of the records in bytes, before compression.
 func (b *Batch) Size() int { return len(b.bytes) - headerSize }
 
-// Begun returns the time at which the first record was added.
-func (b *Batch) Begun() time.Time { return b.begun }
+// StartedAt returns the time at which the first record was added.
+func (b *Batch) StartedAt() time.Time { return b.begun }
 
 // Offset returns the base offset of an acknowledged batch, or -1 if the broker did not report it.
 func (b *Batch) Offset() int64 { return b.offset }

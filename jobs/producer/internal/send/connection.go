@@ -74,7 +74,7 @@ func (p partition) connect(failed bool) (connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	version, err := conn.Newest(produceKey, oldestProduce, newestProduce)
+	version, err := conn.HighestVersion(produceKey, oldestProduce, newestProduce)
 	if err != nil {
 		_ = conn.Close() // nothing has been produced on this connection
 		return nil, err

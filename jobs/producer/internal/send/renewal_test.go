@@ -159,7 +159,7 @@ func TestWriter_StopsRetryingBeforeProducerIDExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &replica{fault: func() fault { return notEnoughReplicas }}
 		o := options()
-		o.Bound = 48 * time.Hour
+		o.DeliveryTimeout = 48 * time.Hour
 		w := newWriter(r, 0, o)
 		start := time.Now().Add(10*time.Minute - maxResendAge)
 		b := <-w.Free()

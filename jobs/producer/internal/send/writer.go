@@ -27,8 +27,8 @@ type Options struct {
 	BatchSize, Batches int
 	// Run is the optional run ID that the records carry in their header.
 	Run string
-	// Bound is the delivery timeout: how long a record may remain unacknowledged.
-	Bound time.Duration
+	// DeliveryTimeout is the delivery timeout: how long a record may remain unacknowledged.
+	DeliveryTimeout time.Duration
 	// Acknowledged is called for each acknowledged batch, in send order, on the goroutine that calls Run. It
 	// must not block.
 	Acknowledged func(b *Batch, now time.Time)
@@ -72,7 +72,7 @@ type Writer struct {
 
 // NewWriter returns a writer for partition id. The client must have been created with Config.
 func NewWriter(client sarama.Client, id int32, o Options) *Writer {
-	return newWriter(partition{client, o.Topic, id, o.Acks, cluster.Old(client.Config())}, id, o)
+	return newWriter(partition{client, o.Topic, id, o.Acks, cluster.IsLegacy(client.Config())}, id, o)
 }
 
 func newWriter(l leader, id int32, o Options) *Writer {
@@ -199,7 +199,7 @@ func (w *Writer) checkTimeout(now time.Time) error {
 	if len(w.open) == 0 {
 		return nil
 	}
-	limit, oldest := w.options.Bound, w.open[0]
+	limit, oldest := w.options.DeliveryTimeout, w.open[0]
 	if w.options.Idempotent && oldest.attempted && age(now, oldest.begun) > maxResendAge {
 		limit = min(limit, maxResendAge)
 	} else if now.Sub(oldest.begun) <= limit {

@@ -18,7 +18,7 @@ import (
 
 func options() Options {
 	return Options{
-		Topic: "t", Acks: sarama.WaitForAll, Idempotent: true, BatchSize: 120, Batches: 8, Bound: time.Hour,
+		Topic: "t", Acks: sarama.WaitForAll, Idempotent: true, BatchSize: 120, Batches: 8, DeliveryTimeout: time.Hour,
 		Acknowledged: func(*Batch, time.Time) {}, Log: slog.New(slog.DiscardHandler),
 	}
 }

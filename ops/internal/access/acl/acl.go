@@ -36,8 +36,8 @@ func List(ctx context.Context, s *connection.Session, user string) ([]Binding, e
 		principal = access.Principal(user)
 	}
 	rules, err := admin.Rules(ctx, principal)
-	if errors.Is(err, cluster.ErrOpenCluster) { // drop the wrapping, because this error is self-explanatory
-		err = cluster.ErrOpenCluster
+	if errors.Is(err, cluster.ErrNoAuthorizer) { // drop the wrapping, because this error is self-explanatory
+		err = cluster.ErrNoAuthorizer
 	}
 	all := []Binding{}
 	for _, r := range rules {

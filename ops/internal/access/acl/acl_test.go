@@ -10,7 +10,7 @@ import (
 )
 
 func TestWrite_ListsDeclaredAndUndeclared(t *testing.T) {
-	write := access.Rights{Write: []string{"orders"}}.ACLs()
+	write := access.Permissions{Write: []string{"orders"}}.ACLs()
 	rules := []Binding{{User: "shop", ACL: write[0], Declared: true}, {User: "mallory", ACL: write[0]}}
 	users := merge(rules, map[string][]string{"shop": access.Mechanisms(), "idle": {access.SCRAM512}},
 		[]access.Limits{{Entity: "shop", User: "shop", Quotas: map[string]float64{"producer_byte_rate": 1000}}, {Entity: "default user", Quotas: map[string]float64{"request_percentage": 50}}}, []inventory.User{{Name: "shop"}, {Name: "job-producer"}})

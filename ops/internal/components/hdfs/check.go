@@ -25,7 +25,7 @@ const (
 // as its file requires, or one on each DataNode.
 func check(ctx context.Context, c descriptor.Checker) {
 	c.SetActivity("waiting for the NameNode to respond")
-	spec := hdfs.Of(c.Cluster())
+	spec := hdfs.SpecFromInventory(c.Cluster())
 	var view hdfs.View
 	c.Fail(c.Settle(ctx, replicationGrace, func() []report.Finding {
 		var v hdfs.View

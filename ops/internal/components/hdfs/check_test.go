@@ -19,7 +19,7 @@ func TestEvaluate_BlamesCorrectMachine(t *testing.T) {
 	c.HDFS = &inventory.HDFS{Home: "/opt/weir/hdfs/current", Servers: []inventory.Server{
 		{Name: hdfs.NameNode, Machine: "node1"}, {Name: hdfs.DataNode, Machine: "node1"}, {Name: hdfs.DataNode, Machine: "node2"}, {Name: hdfs.DataNode, Machine: "node3"},
 	}}
-	spec := hdfs.Of(c)
+	spec := hdfs.SpecFromInventory(c)
 	live := func() hdfs.View {
 		v := hdfs.View{Blocks: 9, DataNodes: map[string]hdfs.Node{}}
 		for _, d := range spec.DataNodes {
@@ -55,7 +55,7 @@ func TestReplicationWarning_TooFewDataNodes(t *testing.T) {
 	c.HDFS = &inventory.HDFS{Home: "/opt/weir/hdfs/current", User: "weir-hdfs", Servers: []inventory.Server{
 		{Name: hdfs.NameNode, Machine: "node1"}, {Name: hdfs.DataNode, Machine: "node1"}, {Name: hdfs.DataNode, Machine: "node2"},
 	}}
-	spec := hdfs.Of(c)
+	spec := hdfs.SpecFromInventory(c)
 	v := hdfs.View{Blocks: 9, UnderReplicated: 3, DataNodes: map[string]hdfs.Node{}}
 	for _, d := range spec.DataNodes {
 		v.DataNodes[d.Address] = hdfs.Node{State: "In Service"}

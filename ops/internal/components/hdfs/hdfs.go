@@ -29,5 +29,5 @@ live and it does not hold the only replica of any block. The NameNode is restart
 }
 
 func guard(s *connection.Session) fleet.Restarter {
-	return hdfs.FileSystem{Spec: hdfs.Of(s.Cluster), On: func(machine string) hdfs.Machine { return s.On(machine) }}
+	return hdfs.FileSystem{Spec: hdfs.SpecFromInventory(s.Cluster), On: func(machine string) hdfs.Machine { return s.On(machine) }}
 }

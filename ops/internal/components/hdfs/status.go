@@ -35,7 +35,7 @@ func Query(ctx context.Context, s *connection.Session) *Status {
 	if s.Cluster.HDFS == nil {
 		return nil
 	}
-	spec := hdfs.Of(s.Cluster)
+	spec := hdfs.SpecFromInventory(s.Cluster)
 	found := &Status{URI: spec.URI()}
 	view, err := spec.Ask(ctx, s.On(spec.NameNode.Machine))
 	if err != nil {

@@ -56,7 +56,7 @@ workers and jobs. Use --job to go directly to a job's batches, executors and que
 
 func restartGroup(service string) descriptor.Group {
 	return descriptor.Group{Services: []string{service}, Guard: func(s *connection.Session) fleet.Restarter {
-		workers := spark.Workers{Spec: spark.Of(s.Cluster), On: s.On(s.Cluster.Spark.Master)}
+		workers := spark.Workers{Spec: spark.SpecFromInventory(s.Cluster), Dialer: s.On(s.Cluster.Spark.Master)}
 		return spark.Restarts{Workers: workers, OfMaster: service == spark.MasterService}
 	}}
 }

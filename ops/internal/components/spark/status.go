@@ -28,7 +28,7 @@ func Query(ctx context.Context, s *connection.Session) *Status {
 	if s.Cluster.Spark == nil {
 		return nil
 	}
-	spec := spark.Of(s.Cluster)
+	spec := spark.SpecFromInventory(s.Cluster)
 	found := &Status{URL: spec.URL(), Unregistered: []string{}}
 	view, err := spark.FetchView(ctx, s.On(spec.Master), spec.MasterConsole())
 	if err != nil {

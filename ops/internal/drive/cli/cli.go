@@ -34,8 +34,8 @@ type CLI struct {
 	Grace time.Duration
 	// Variables are added to the user's environment, from which all Pulumi variables are removed first.
 	Variables []Variable
-	// Say receives progress messages while the CLI is being installed.
-	Say func(string)
+	// Notify receives progress messages while the CLI is being installed.
+	Notify func(string)
 
 	path string
 	// killed is true if the last command was terminated by a signal.
@@ -61,7 +61,7 @@ func (c *CLI) Output(ctx context.Context, args ...string) (string, error) {
 func (c *CLI) OutputWithStdin(ctx context.Context, input string, args ...string) (string, error) {
 	stdout, stderr, _, err := c.run(ctx, strings.NewReader(input), nil, nil, nil, args...)
 	if err != nil {
-		return "", &Error{Command: strings.Join(args[:min(2, len(args))], " "), Said: strings.TrimSpace(stderr), Err: err}
+		return "", &Error{Command: strings.Join(args[:min(2, len(args))], " "), Stderr: strings.TrimSpace(stderr), Err: err}
 	}
 	return stdout, nil
 }
@@ -69,11 +69,11 @@ func (c *CLI) OutputWithStdin(ctx context.Context, input string, args ...string)
 // Error describes a failed CLI command.
 type Error struct {
 	// Command holds the first words of the command, and Said its error output.
-	Command, Said string
-	Err           error
+	Command, Stderr string
+	Err             error
 }
 
-func (e *Error) Error() string { return fmt.Sprintf("pulumi %s: %v: %s", e.Command, e.Err, e.Said) }
+func (e *Error) Error() string { return fmt.Sprintf("pulumi %s: %v: %s", e.Command, e.Err, e.Stderr) }
 
 func (e *Error) Unwrap() error { return e.Err }
 
@@ -97,7 +97,7 @@ func Locks(err error) (all []Lock, refused bool) {
 	if !ours {
 		return nil, false
 	}
-	text := e.Said + e.Err.Error()
+	text := e.Stderr + e.Err.Error()
 	if !strings.Contains(text, "the stack is currently locked by") && !strings.Contains(text, "Another update is currently in progress") {
 		return nil, false
 	}
@@ -191,6 +191,6 @@ func (c *CLI) find(ctx context.Context) (err error) {
 			return nil
 		}
 	}
-	c.path, err = install(ctx, installed, c.Say)
+	c.path, err = install(ctx, installed, c.Notify)
 	return err
 }

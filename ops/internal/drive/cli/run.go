@@ -59,7 +59,7 @@ func (c *CLI) Operate(ctx context.Context, stack string, program pulumi.RunFunc,
 	case c.killed && ctx.Err() == nil:
 		return ErrKilled
 	}
-	return &Error{Command: string(kind), Said: stderr.String(), Err: err}
+	return &Error{Command: string(kind), Stderr: stderr.String(), Err: err}
 }
 
 // listen forwards events until the stream is closed or the operation finishes. An operation that fails before

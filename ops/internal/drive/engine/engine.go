@@ -125,7 +125,7 @@ func (s Stack) target(ctx context.Context) (engine.UpdateInfo, error) {
 	if err != nil {
 		return zero, fmt.Errorf("%s: %w", filepath.Base(s.File), err)
 	}
-	key, err := s.Keys.Of(s.Salt)
+	key, err := s.Keys.ManagerFor(s.Salt)
 	if err != nil {
 		return zero, err
 	}
@@ -196,9 +196,9 @@ type Keys struct {
 	Generated *sync.Map
 }
 
-// Of returns the secrets manager for a salt from a stack file or state. Deriving the key takes a second, but
+// ManagerFor returns the secrets manager for a salt from a stack file or state. Deriving the key takes a second, but
 // happens only once per process.
-func (k Keys) Of(salt string) (secrets.Manager, error) {
+func (k Keys) ManagerFor(salt string) (secrets.Manager, error) {
 	text, err := os.ReadFile(k.File)
 	if err != nil {
 		return nil, err
@@ -242,7 +242,7 @@ func (k Keys) OfType(_ context.Context, kind string, state json.RawMessage) (sec
 	if err := json.Unmarshal(state, &s); err != nil {
 		return nil, err
 	}
-	return k.Of(s.Salt)
+	return k.ManagerFor(s.Salt)
 }
 
 // programHost is a plugin host that runs the program in-process instead of starting a language runtime. It

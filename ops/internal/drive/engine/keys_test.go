@@ -19,7 +19,7 @@ func TestKeys_GeneratedKeyMatchesDerivedKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	generated, err := keys.Of(salt)
+	generated, err := keys.ManagerFor(salt)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,12 +30,12 @@ func TestKeys_GeneratedKeyMatchesDerivedKey(t *testing.T) {
 
 	// Pulumi's own cache would accept any passphrase, so this also shows that the key was not derived again.
 	setPassphrase("second")
-	if _, err := keys.Of(salt); err == nil {
+	if _, err := keys.ManagerFor(salt); err == nil {
 		t.Error("got a key for the wrong passphrase, want an error")
 	}
 
 	setPassphrase("first")
-	derived, err := Keys{File: keys.File}.Of(salt)
+	derived, err := Keys{File: keys.File}.ManagerFor(salt)
 	if err != nil {
 		t.Fatal(err)
 	}

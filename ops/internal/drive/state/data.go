@@ -68,10 +68,10 @@ func (s State) MachinesLosingData() []string {
 	return slices.Sorted(maps.Keys(machines))
 }
 
-// Remains returns the items that removing the stack leaves on each machine, excluding containers: data
+// Leftovers returns the items that removing the stack leaves on each machine, excluding containers: data
 // directories, and "user NAME" for each system user. deleteData is true if the user confirmed deleting the data
 // of components with deleteData applied.
-func (s State) Remains(deleteData bool) map[string][]string {
+func (s State) Leftovers(deleteData bool) map[string][]string {
 	left := map[string][]string{}
 	for _, r := range s.Resources {
 		in, placements, err := r.placed()

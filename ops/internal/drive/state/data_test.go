@@ -65,7 +65,7 @@ func TestRemains_ListsDataAndUsers(t *testing.T) {
 			if c.d != nil {
 				want["d"] = c.d
 			}
-			if got := s.Remains(true); !reflect.DeepEqual(got, want) {
+			if got := s.Leftovers(true); !reflect.DeepEqual(got, want) {
 				t.Errorf("got %q, want %q", got, want)
 			}
 		})

@@ -33,7 +33,7 @@ func (c cloud) Fetch(ctx context.Context) error {
 	case errors.Is(err, errNoState):
 		return os.RemoveAll(file)
 	case err != nil && statErr == nil:
-		c.Say(fmt.Sprintf("state backend %s is unreachable; using the cached state from %s", c.URL, is.ModTime().Format(time.DateTime)))
+		c.Notify(fmt.Sprintf("state backend %s is unreachable; using the cached state from %s", c.URL, is.ModTime().Format(time.DateTime)))
 		return nil
 	case err != nil:
 		return fmt.Errorf("read the state of stack %s from %s: %w", c.Name, c.URL, err)
@@ -151,7 +151,7 @@ func (c cloud) Busy() bool {
 	if err != nil || len(known.Pending) == 0 {
 		return false
 	}
-	c.Say("another run is in progress or was interrupted, so these results may change")
+	c.Notify("another run is in progress or was interrupted, so these results may change")
 	return true
 }
 

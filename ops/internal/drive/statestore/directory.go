@@ -212,7 +212,7 @@ func (d directory) liveLock(own string) (*lock, error) {
 			return nil, fmt.Errorf("remove stale lock: %w", err)
 		}
 		_ = os.Remove(file + ".attrs") // the backend's sidecar metadata file
-		d.Say("removed a stale lock left by a killed run" + l.when())
+		d.Notify("removed a stale lock left by a killed run" + l.when())
 	}
 	return nil, nil
 }

@@ -59,8 +59,8 @@ type LockedError struct {
 	Holder string
 	// Next is the suggested next step.
 	Next string
-	// Lives is true if the other run is a live process on this host.
-	Lives bool
+	// HolderAlive is true if the other run is a live process on this host.
+	HolderAlive bool
 }
 
 func (e *LockedError) Error() string {
@@ -103,8 +103,8 @@ func (l *lock) asError(stack string, pid int, command string) *LockedError {
 	if !l.Since.IsZero() {
 		e.Holder += ", running since " + l.Since.Local().Format("Jan 2 15:04:05")
 	}
-	switch e.Lives = l.alive; {
-	case !e.Lives:
+	switch e.HolderAlive = l.alive; {
+	case !e.HolderAlive:
 		e.Next = unlockHint + stack + "`"
 	case errors.Is(syscall.Kill(pid, 0), syscall.EPERM):
 		e.Next = fmt.Sprintf("wait for it to finish, or ask %s to stop it", l.Who)
@@ -145,7 +145,7 @@ func (s Stack) wait(ctx context.Context, holder func() (*lock, error)) error {
 			if over {
 				return locked
 			}
-			s.Say(fmt.Sprintf("waiting up to %v for the stack lock held by %s", lockWait, locked.Holder))
+			s.Notify(fmt.Sprintf("waiting up to %v for the stack lock held by %s", lockWait, locked.Holder))
 		}
 		if timeout.Pause(ctx, lockPoll) != nil {
 			return &InterruptedError{s.Name, ctx.Err()}
@@ -170,7 +170,7 @@ func (s Stack) WhenFree(ctx context.Context, do func() error) error {
 			if err := s.runCLI(ctx, "cancel", "--yes"); err != nil {
 				return nil, err
 			}
-			s.Say("removed a stale lock left by a killed run")
+			s.Notify("removed a stale lock left by a killed run")
 		}
 	})
 }

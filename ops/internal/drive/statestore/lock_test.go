@@ -56,7 +56,7 @@ func TestDriver_ReturnsProcessToStop(t *testing.T) {
 
 func TestWait_CancellationReportsNoChanges(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
-	s := Stack{Name: "prod", Project: "weir", Dir: t.TempDir(), Say: func(string) { stop() }}
+	s := Stack{Name: "prod", Project: "weir", Dir: t.TempDir(), Notify: func(string) { stop() }}
 	host, err := os.Hostname()
 	if err != nil {
 		t.Fatal(err)
@@ -118,7 +118,7 @@ func TestLock_ClearedOnlyIfHolderIsCertainlyDead(t *testing.T) {
 		"container on this host":              {boot + " pid:[1]", false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := Stack{Name: "prod", Project: "weir", Dir: t.TempDir(), Shared: c.shared, Runs: runlog.In(t.TempDir(), "prod"), Say: func(string) {}}
+			s := Stack{Name: "prod", Project: "weir", Dir: t.TempDir(), Shared: c.shared, Runs: runlog.In(t.TempDir(), "prod"), Notify: func(string) {}}
 			text, err := json.Marshal(cli.Lock{PID: 1 << 30, On: host, Space: c.space}) // no process has this PID
 			if err == nil {
 				err = errors.Join(os.MkdirAll(s.lockDir(), 0o700), os.WriteFile(filepath.Join(s.lockDir(), "it.json"), text, 0o600))
@@ -135,7 +135,7 @@ func TestLock_ClearedOnlyIfHolderIsCertainlyDead(t *testing.T) {
 
 // Once the marker file of the new layout exists, Pulumi no longer finds stacks in the old layout.
 func TestBegin_RejectsLegacyLayout(t *testing.T) {
-	s := Stack{Name: "prod", Project: "weir", Dir: t.TempDir(), Say: func(string) {}}
+	s := Stack{Name: "prod", Project: "weir", Dir: t.TempDir(), Notify: func(string) {}}
 	older := filepath.Join(s.Dir, ".pulumi", "stacks", "theirs.json")
 	if err := errors.Join(os.MkdirAll(filepath.Dir(older), 0o700), os.WriteFile(older, []byte("{}"), 0o600)); err != nil {
 		t.Fatal(err)

@@ -75,21 +75,21 @@ type Stack struct {
 	// URL is the backend's URL. Dir is the directory of a file backend, or the directory for local copies of a
 	// remote backend's states.
 	URL, Dir string
-	// Copied is true for a remote backend, whose state is copied through the Pulumi CLI.
-	Copied bool
+	// Remote is true for a remote backend, whose state is copied through the Pulumi CLI.
+	Remote bool
 	// Shared is true if other users may access the directory.
 	Shared bool
 	// CLI is the Pulumi CLI, configured for this backend.
 	CLI *cli.CLI
 	// Runs is the directory of the local run logs.
 	Runs runlog.Dir
-	// Say receives single-line messages for the user.
-	Say func(string)
+	// Notify receives single-line messages for the user.
+	Notify func(string)
 }
 
 // At returns the backend that stores the stack's state.
 func At(s Stack) Store {
-	if s.Copied {
+	if s.Remote {
 		return cloud{s}
 	}
 	return directory{s}
@@ -114,7 +114,7 @@ func Names(dir, project string) (names []string) {
 
 func (s Stack) stack() Stack { return s }
 
-func (s Stack) OnlyCLI() bool { return s.Copied }
+func (s Stack) OnlyCLI() bool { return s.Remote }
 
 func (s Stack) StateFile() string { return StateFile(s.Dir, s.Project, s.Name) }
 
@@ -181,7 +181,7 @@ func Copy(ctx context.Context, from, to Store) error {
 		return err
 	case begun && !src.interrupted(left):
 		return fmt.Errorf("stack %s already exists in %s", dst.Name, dst.URL)
-	case !src.Copied && !dst.Copied:
+	case !src.Remote && !dst.Remote:
 		return src.copyFile(directory{dst})
 	case !begun:
 		if err := dst.runCLI(ctx, "stack", "init"); err != nil {

@@ -208,7 +208,7 @@ func (r *run) warm(ctx context.Context) error {
 // create creates the topic with one replica per live broker, up to three. It retries during a controller
 // election.
 func (r *run) create(ctx context.Context, admin *cluster.Admin) error {
-	return rollout.Wait(ctx, timeout.Of(ctx, topicTimeout), func(ctx context.Context) error {
+	return rollout.Wait(ctx, timeout.Scaled(ctx, topicTimeout), func(ctx context.Context) error {
 		v, err := admin.View(ctx)
 		if err != nil {
 			return err
@@ -227,7 +227,7 @@ func (r *run) create(ctx context.Context, admin *cluster.Admin) error {
 
 // remove deletes the topic, even if ctx has been canceled.
 func (r *run) remove(ctx context.Context, admin *cluster.Admin) error {
-	limit := timeout.Of(ctx, topicTimeout)
+	limit := timeout.Scaled(ctx, topicTimeout)
 	if ctx.Err() != nil {
 		limit = interruptedTimeout
 	}

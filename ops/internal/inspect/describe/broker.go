@@ -201,7 +201,7 @@ func WriteBroker(w io.Writer, b Broker, style table.Style) error {
 func fields(style table.Style) *table.Table { return &table.Table{Style: style} }
 
 // listed joins the first few names and counts the rest.
-func listed(names []string) string { return cmp.Or(phrase.Few(names, 8), "none") }
+func listed(names []string) string { return cmp.Or(phrase.JoinTruncated(names, 8), "none") }
 
 func service(s status.Service) string {
 	text := fmt.Sprintf("%s %s", s.Unit, s.State())

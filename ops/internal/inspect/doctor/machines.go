@@ -122,7 +122,7 @@ func (r *Report) Cluster(ctx context.Context, s *connection.Session) {
 	}
 	ctx, cancel := timeout.Limit(ctx, clusterTimeout)
 	defer cancel()
-	id, err := s.Guard(ctx)
+	id, err := s.VerifyClusterID(ctx)
 	var wrong *connection.WrongClusterError
 	switch {
 	case errors.As(err, &wrong):
@@ -185,7 +185,7 @@ func (r *Report) CrashLoops(ctx context.Context, s *connection.Session, machines
 			}
 			why := fmt.Sprintf("restarted %d times by systemd", v.Restarts)
 			if is, err := unit.Inspect(ctx, s.On(m.Name), v.Unit); err == nil {
-				why = is.Why()
+				why = is.DescribeState()
 			}
 			r.add("machine", m.Name, Bad, v.Unit+" is crash-looping: "+table.Clean(why),
 				"run `ops up` to repair the service's files and data directory; if it still crashes, check `ops logs --service "+v.Component+" "+m.Name+"`")

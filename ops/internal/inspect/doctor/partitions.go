@@ -31,7 +31,7 @@ func (r *Report) Partitions(found status.Status) {
 		fix = "restore the quorum first, as described above"
 	case len(found.Away) > 0:
 		fix = "restore the services listed above first; find the brokers that hold the replicas with `ops topic describe " + topic + "`"
-	case kafka.Assume(found.Kafka.Version).Features.Has(kafka.ElectLeaders):
+	case kafka.VersionOrDefault(found.Kafka.Version).Features.Has(kafka.ElectLeaders):
 		fix += "preview an unclean leader election with `ops topic elect --unclean " + topic + " --dry-run`"
 	default:
 		fix += "see docs/data.md#when-the-lost-data-was-the-only-copy"

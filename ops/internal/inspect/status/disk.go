@@ -43,8 +43,8 @@ func (s Status) Full() map[string][]Disk {
 	return s.disks(func(d Disk) bool { return d.FreeBytes < minWritable })
 }
 
-// Tight returns the data directories that are low on space but not yet full, by machine.
-func (s Status) Tight() map[string][]Disk {
+// LowOnSpace returns the data directories that are low on space but not yet full, by machine.
+func (s Status) LowOnSpace() map[string][]Disk {
 	return s.disks(func(d Disk) bool { return d.FreeBytes >= minWritable && d.short() })
 }
 

@@ -27,7 +27,7 @@ func TestLowSpace_ReportedButNotAsOutage(t *testing.T) {
 	if len(s.Away) > 0 { // Away determines the exit code
 		t.Errorf("got %q as what does not run", s.Away)
 	}
-	if full, tight := s.Full(), s.Tight(); len(full["a"]) != 1 || len(full["b"]) != 0 || len(tight["a"]) != 0 || len(tight["b"]) != 1 {
+	if full, tight := s.Full(), s.LowOnSpace(); len(full["a"]) != 1 || len(full["b"]) != 0 || len(tight["a"]) != 0 || len(tight["b"]) != 1 {
 		t.Errorf("full: %v, tight: %v", full, tight)
 	}
 }

@@ -183,7 +183,7 @@ func sample() Status {
 	ensemble := EnsembleOf([]zookeeper.ProbeResult{
 		{Member: zookeeper.Member{Machine: "node1", ID: 1}, Status: zookeeper.Status{Mode: zookeeper.Leader, Version: "3.8.4", ID: 1, Connections: 4}},
 		{Member: zookeeper.Member{Machine: "node2", ID: 2}, Status: zookeeper.Status{Mode: zookeeper.Follower, Version: "3.8.4", ID: 2, Connections: 2}},
-		{Member: zookeeper.Member{Machine: "node3", ID: 3}, Err: &zookeeper.NotServingError{Answer: "This ZooKeeper instance is not currently serving requests"}},
+		{Member: zookeeper.Member{Machine: "node3", ID: 3}, Err: &zookeeper.NotServingError{Response: "This ZooKeeper instance is not currently serving requests"}},
 	})
 	node2 := Machine{Name: "node2", Address: "192.168.1.2", Reachable: true}
 	if err := testProbe.parse([]byte(healthyOutput), &node2); err != nil {

@@ -252,7 +252,7 @@ func collapse(lines []topicLine) (all []topicLine) {
 		}
 		one := topicLine{phrase.Count(len(same), "topic"), strconv.Itoa(partitions), "-", "-", same[0].state, same[0].bad}
 		if one.bad {
-			one.name = phrase.Few(names, named)
+			one.name = phrase.JoinTruncated(names, named)
 		}
 		all = append(all, one)
 	}

@@ -52,7 +52,7 @@ func Create(path string, taken time.Time, secrets []string) (*Archive, error) {
 	a.dir = strings.TrimSuffix(strings.TrimSuffix(filepath.Base(path), ".gz"), ".tar")
 	a.tar = tar.NewWriter(a.zip)
 	for _, s := range secrets {
-		a.masker.Hide(encodings(s)...)
+		a.masker.AddSecrets(encodings(s)...)
 	}
 	return a, nil
 }

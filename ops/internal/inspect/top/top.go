@@ -46,8 +46,8 @@ func (c Calculator) Query(ctx context.Context, view string, n int) (top web.Top,
 	return top, c.do(ctx, http.MethodGet, "/v1/top?"+query.Encode(), &top)
 }
 
-// Invite creates a single-use login link for a browser, as a path on the calculator's web page.
-func (c Calculator) Invite(ctx context.Context) (link web.Invitation, err error) {
+// LoginLink creates a single-use login link for a browser, as a path on the calculator's web page.
+func (c Calculator) LoginLink(ctx context.Context) (link web.Invitation, err error) {
 	return link, c.do(ctx, http.MethodPost, "/v1/links", &link)
 }
 

@@ -78,7 +78,7 @@ func TestQuery_ReportsCalculatorErrors(t *testing.T) {
 
 func TestInvite_LinkGrantsAccess(t *testing.T) {
 	c, s := calculator(t)
-	link, err := c.Invite(t.Context())
+	link, err := c.LoginLink(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -47,7 +47,7 @@ func checkCalculator(ctx context.Context, c *checker, job inventory.Job, r *reco
 		r.fail(c.jobFinding(job, expected, "%v", err).WithCause(err, report.AllBrokers))
 		return nil
 	}
-	w := &recount.Watch{Job: job, Input: input, Spans: recount.NewSpans(input.Start, recountLimit), Fed: c.hasProducer(job.Topic)}
+	w := &recount.Watch{Job: job, Input: input, Spans: recount.NewSpans(input.Start, recountLimit), ExpectsInput: c.hasProducer(job.Topic)}
 	margin := calculatorMargin
 	if jobs := components.JobsOf(job.Kind); jobs != nil {
 		margin = jobs.PublishMargin
@@ -82,10 +82,10 @@ func (c *checker) evalWatch(w recount.Watch, limit time.Duration) (f []report.Fi
 // calculator's first offset if those records are still retained and within recountLimit.
 func (c *checker) recountAll(ctx context.Context, client sarama.Client, w recount.Watch, r *recorder) {
 	good, bad, pages, whole := 0, 0, 0, 0
-	for _, p := range slices.Sorted(maps.Keys(w.Spans.Of)) {
-		one := w.Spans.Of[p]
+	for _, p := range slices.Sorted(maps.Keys(w.Spans.ByPartition)) {
+		one := w.Spans.ByPartition[p]
 		from, all := one.From, recount.NewRecount()
-		isWhole := one.Whole(w.Input.Start[p], recountLimit)
+		isWhole := one.Recountable(w.Input.Start[p], recountLimit)
 		if isWhole {
 			from = one.First
 		} else if one.Records() == 0 {
@@ -100,7 +100,7 @@ func (c *checker) recountAll(ctx context.Context, client sarama.Client, w recoun
 				counted.Add(string(m.Value))
 			}
 		})
-		if records.Gone(err) {
+		if records.IsOffsetDeleted(err) {
 			r.note("job %s: offset %d of partition %d was deleted by retention before it could be recounted", w.Job.Name, from, p)
 			continue
 		}
@@ -108,7 +108,7 @@ func (c *checker) recountAll(ctx context.Context, client sarama.Client, w recoun
 			r.fail(c.jobFinding(w.Job, "a readable topic", "%v", err))
 			continue
 		}
-		diff := cmp.Or(recount.Disagreement(one.Claimed, counted.Pages), one.Jump)
+		diff := cmp.Or(recount.DescribeMismatch(one.Claimed, counted.Pages), one.Jump)
 		if isWhole {
 			diff = cmp.Or(diff, one.Contradiction(all))
 			whole++
@@ -119,9 +119,9 @@ func (c *checker) recountAll(ctx context.Context, client sarama.Client, w recoun
 		}
 		good, bad, pages = good+all.Good, bad+all.Bad, pages+len(all.Pages)
 	}
-	if w.Fed && w.Spans.Records() > 0 && good+bad == 0 {
+	if w.ExpectsInput && w.Spans.Records() > 0 && good+bad == 0 {
 		r.fail(c.jobFinding(w.Job, "recountable messages between two snapshots", "none of the %d messages could be recounted", w.Spans.Records()))
 	}
 	r.note("job %s on %s: recounted %d messages in %d partitions (%d page totals, %d invalid records); %d partitions recounted in full",
-		w.Job.Name, w.Job.Machine, good, len(w.Spans.Of), pages, bad, whole)
+		w.Job.Name, w.Job.Machine, good, len(w.Spans.ByPartition), pages, bad, whole)
 }

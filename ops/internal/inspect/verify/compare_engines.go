@@ -31,17 +31,17 @@ func (c *checker) compareEngines(ctx context.Context, watches []*recount.Watch, 
 // between are added to the totals of the other.
 func (c *checker) compareTotals(ctx context.Context, client sarama.Client, a, b *recount.Watch, r *recorder) {
 	pages, partitions, failed, why := 0, 0, false, "one of the jobs has not published totals yet"
-	for _, p := range slices.Sorted(maps.Keys(a.Spans.Of)) {
+	for _, p := range slices.Sorted(maps.Keys(a.Spans.ByPartition)) {
 		behind, ahead := a, b
-		if one := b.Spans.Of[p]; one == nil {
+		if one := b.Spans.ByPartition[p]; one == nil {
 			continue
-		} else if one.First != a.Spans.Of[p].First {
+		} else if one.First != a.Spans.ByPartition[p].First {
 			why = "they started counting at different offsets"
 			continue
-		} else if one.Until < a.Spans.Of[p].Until {
+		} else if one.Until < a.Spans.ByPartition[p].Until {
 			behind, ahead = b, a
 		}
-		from, to := behind.Spans.Of[p], ahead.Spans.Of[p]
+		from, to := behind.Spans.ByPartition[p], ahead.Spans.ByPartition[p]
 		if to.Until-from.Until > recountLimit {
 			why = fmt.Sprintf("job %s is %d records behind", behind.Job.Name, to.Until-from.Until)
 			continue

@@ -136,7 +136,7 @@ func TestEval_BlamesCorrectMachine(t *testing.T) {
 			"node3", `myid contains ""`, "ops up"},
 		{"ZooKeeper server not serving requests", func(o *observed) {
 			a := o.zk.Responses()
-			a[0].Err = &zookeeper.NotServingError{Answer: "This ZooKeeper instance is not currently serving requests"}
+			a[0].Err = &zookeeper.NotServingError{Response: "This ZooKeeper instance is not currently serving requests"}
 			o.zk = ensemble(a)
 		}, "node1", "not serving requests", "weir-zookeeper.service"},
 		{"ensemble without a leader", func(o *observed) {
@@ -449,7 +449,7 @@ func TestEvalTopics(t *testing.T) {
 
 func TestEvalClocks_ComparesWithMedian(t *testing.T) {
 	at := func(machine, name string, skew, uncertainty time.Duration) clockSample {
-		return clockSample{machine, name, observe.Offset{Least: skew - uncertainty, Most: skew + uncertainty, Known: true}}
+		return clockSample{machine, name, observe.Offset{Min: skew - uncertainty, Max: skew + uncertainty, Known: true}}
 	}
 	const ms = time.Millisecond
 	tests := []struct {

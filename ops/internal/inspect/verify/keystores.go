@@ -43,7 +43,7 @@ func (c *checker) keyStoresOf(ctx context.Context, machine string, r *recorder) 
 		return
 	}
 	if failed, is := errors.AsType[*remote.CommandError](err); is && failed.ExitCode > 0 {
-		r.fail(report.Finding{Machine: machine, Found: "cannot validate the key stores: " + failed.Why(), Expected: "a working Java and Kafka installation", Next: "`ops drift`"})
+		r.fail(report.Finding{Machine: machine, Found: "cannot validate the key stores: " + failed.Reason(), Expected: "a working Java and Kafka installation", Next: "`ops drift`"})
 		return
 	}
 	if err != nil {

@@ -147,7 +147,7 @@ func evalReplicas(c inventory.Cluster, topics []status.Topic, moving map[string]
 // evalMinISR reports partitions that reject acks=all writes, and attributes them to the machines of the missing
 // replicas.
 func evalMinISR(c inventory.Cluster, topics []status.Topic, s settings) (f []report.Finding) {
-	version := kafka.Assume(c.Kafka.Version)
+	version := kafka.VersionOrDefault(c.Kafka.Version)
 	for _, t := range topics {
 		var under []string
 		var missing []int32
@@ -176,7 +176,7 @@ func evalMinISR(c inventory.Cluster, topics []status.Topic, s settings) (f []rep
 
 // needsAllWarnings warns about topics that will reject writes if any one of their brokers goes down.
 func needsAllWarnings(c inventory.Cluster, topics []status.Topic, s settings) (names, warnings []string) {
-	version := kafka.Assume(c.Kafka.Version)
+	version := kafka.VersionOrDefault(c.Kafka.Version)
 	for _, t := range topics {
 		if len(t.Partitions) > 0 && !c.MeantToNeedAll(t.Name) && !strings.HasPrefix(t.Name, cluster.ReceiptPrefix) && version.NeedsAll(s.topics[t.Name].minISR(), t.ReplicationFactor) {
 			names, warnings = append(names, t.Name), append(warnings, "topic "+t.Name+" "+kafka.NeedsAllWarning(t.ReplicationFactor))

@@ -58,7 +58,7 @@ func commas(ids []int32) string {
 // reassignCommand returns the command that reassigns topics across all declared brokers. Brokers without the
 // admin protocol need Kafka's own tools, so for them it returns the command that describes the first topic.
 func reassignCommand(c inventory.Cluster, topics ...string) string {
-	if !kafka.Assume(c.Kafka.Version).Features.Has(kafka.AdminProtocol) {
+	if !kafka.VersionOrDefault(c.Kafka.Version).Features.Has(kafka.AdminProtocol) {
 		return describe(c, topics[0])
 	}
 	return "`ops topic reassign " + remote.QuoteAll(topics...) + " --to " + commas(slices.Sorted(maps.Values(c.Kafka.Brokers))) + "`"

@@ -68,7 +68,7 @@ func checkReplicas(ctx context.Context, c *checker, r *recorder) {
 
 // canFetchFromFollowers reports whether this Kafka version supports fetching from followers.
 func (c *checker) canFetchFromFollowers() bool {
-	return kafka.Assume(c.cluster.Kafka.Version).Protocol.IsAtLeast(sarama.V2_4_0_0)
+	return kafka.VersionOrDefault(c.cluster.Kafka.Version).Protocol.IsAtLeast(sarama.V2_4_0_0)
 }
 
 // evalOffsets checks that every offset from the previous end offset to the last acknowledged message holds

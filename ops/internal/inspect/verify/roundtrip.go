@@ -176,7 +176,7 @@ func (p *partitionProbe) sampleClock(stamped, sent, ackedAt time.Time) {
 		return
 	}
 	o := observe.OffsetBetween(stamped, sent, ackedAt)
-	o.Most += time.Millisecond
+	o.Max += time.Millisecond
 	if !p.stamp.Known || o.Uncertainty() < p.stamp.Uncertainty() {
 		p.stamp = o
 	}

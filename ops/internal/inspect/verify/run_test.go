@@ -36,8 +36,8 @@ func TestOptions_InvalidReturnUsageError(t *testing.T) {
 				t.Errorf("got %v, want a usage error with %q", err, tt.want)
 			}
 			s := dead(t)
-			if got := Run(t.Context(), s, tt.o).ExitCode(); got != exit.Misused {
-				t.Errorf("exit code %d, want %d", got, exit.Misused)
+			if got := Run(t.Context(), s, tt.o).ExitCode(); got != exit.InvalidUsage {
+				t.Errorf("exit code %d, want %d", got, exit.InvalidUsage)
 			}
 		})
 	}

@@ -118,7 +118,7 @@ type brokerSettings struct {
 
 // queryBrokerSettings fetches one broker's throttles and the configs of the given topics.
 func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSettings, error) {
-	self := broker.One(c.cluster.Kafka.Brokers[machine])
+	self := broker.OneBroker(c.cluster.Kafka.Brokers[machine])
 	queries := []broker.ConfigQuery{{Subject: self, Names: broker.BrokerThrottles}}
 	for _, topic := range topics {
 		q := broker.ConfigQuery{Subject: broker.Topic(topic)}
@@ -140,7 +140,7 @@ func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSe
 		case a.Subject == self:
 			for _, e := range a.Settings {
 				if e.Value != "" && e.Source != sarama.SourceDefault && slices.Contains(broker.BrokerThrottles, e.Name) {
-					out.throttled = append(out.throttled, e.Name+"="+observe.Word(e.Value))
+					out.throttled = append(out.throttled, e.Name+"="+observe.Sanitize(e.Value))
 				}
 			}
 		default:

@@ -200,7 +200,7 @@ func (c *checker) createOrExtendTopic(ctx context.Context, found *sarama.TopicMe
 	}
 	// A controller may complete the request even after a timeout. The caller checks the result next.
 	var netErr net.Error
-	if err == nil || errors.Is(err, sarama.ErrTopicAlreadyExists) || cluster.Unfinished(err) || errors.As(err, &netErr) && netErr.Timeout() {
+	if err == nil || errors.Is(err, sarama.ErrTopicAlreadyExists) || cluster.IsStillProcessing(err) || errors.As(err, &netErr) && netErr.Timeout() {
 		return nil
 	}
 	return fmt.Errorf("create topic %s with replicas %v: %w", ProbeTopic, assignment, err)
@@ -268,7 +268,7 @@ func (c *checker) repairTopicConfig(ctx context.Context, current topicSettings, 
 		return err
 	}
 	_, err = timeout.Bounded(ctx, func() (struct{}, error) {
-		return struct{}{}, broker.AlterByAny(client, broker.Topic(ProbeTopic), change)
+		return struct{}{}, broker.AlterViaAnyBroker(client, broker.Topic(ProbeTopic), change)
 	})
 	return err
 }
@@ -303,5 +303,5 @@ func (c *checker) noProbeTopic(err error) report.Finding {
 // has reports whether the declared Kafka version has a feature. An unknown version is assumed to have all
 // features.
 func has(c inventory.Cluster, f kafka.Feature) bool {
-	return kafka.Assume(c.Kafka.Version).Features.Has(f)
+	return kafka.VersionOrDefault(c.Kafka.Version).Features.Has(f)
 }

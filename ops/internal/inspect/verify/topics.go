@@ -127,7 +127,7 @@ func evalConfig(c inventory.Cluster, want inventory.Topic, actual topicSettings)
 	}
 	everywhere := strings.Join(brokerMachines(c), ", ")
 	add := func(expected, found string) {
-		f = append(f, report.Finding{Topic: want.Name, Machine: everywhere, Found: "topic " + want.Name + ": " + observe.Word(found), Expected: expected, Next: "`ops up`"})
+		f = append(f, report.Finding{Topic: want.Name, Machine: everywhere, Found: "topic " + want.Name + ": " + observe.Sanitize(found), Expected: expected, Next: "`ops up`"})
 	}
 	change := kafka.Compare(
 		kafka.Topic{Name: want.Name, Config: want.Config}, kafka.Topic{Name: want.Name, Config: actual.overrides},
@@ -213,7 +213,7 @@ func evalThrottles(c inventory.Cluster, s settings) (f []report.Finding) {
 		for _, k := range broker.TopicThrottles {
 			declared := slices.ContainsFunc(c.Topics, func(t inventory.Topic) bool { return t.Name == topic && t.Config[k] != "" })
 			if value := s.topics[topic].effective[k]; value != "" && !declared {
-				add(strings.Join(brokerMachines(c), ", "), "topic "+topic, k+"="+observe.Word(value))
+				add(strings.Join(brokerMachines(c), ", "), "topic "+topic, k+"="+observe.Sanitize(value))
 			}
 		}
 	}

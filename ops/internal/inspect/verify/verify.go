@@ -184,7 +184,7 @@ func Run(ctx context.Context, s *connection.Session, o Options) report.Report {
 		found.Error, found.Usage = err.Error(), true
 		return found
 	}
-	limit := cmp.Or(o.Timeout, timeout.Of(ctx, RunLimit))
+	limit := cmp.Or(o.Timeout, timeout.Scaled(ctx, RunLimit))
 	timeoutFactor := max(timeout.Factor(ctx), limit.Seconds()/RunLimit.Seconds())
 	limited, cancel := context.WithTimeout(timeout.With(ctx, timeoutFactor), limit)
 	defer cancel()

@@ -65,7 +65,7 @@ func evalEnsemble(c inventory.Cluster, z status.ZooKeeper) (f []report.Finding) 
 	var all []string
 	for i, a := range responses {
 		all = append(all, a.Member.Machine)
-		if a.Serves() {
+		if a.IsServing() {
 			f = append(f, evalMembership(c, a)...)
 		}
 		responses[i].Status.Membership = nil
@@ -115,10 +115,10 @@ func hostOf(peer string) string {
 		if ip := net.ParseIP(address); ip != nil {
 			return ip.String()
 		}
-		return observe.Word(address)
+		return observe.Sanitize(address)
 	}
 	address, _, _ := strings.Cut(peer, ":")
-	return observe.Word(address)
+	return observe.Sanitize(address)
 }
 
 func ensembleText(members map[string]string) string {

@@ -75,7 +75,7 @@ func (connectionResult) DialContext(context.Context, string, string) (net.Conn, 
 	return nil, errors.New("nowhere")
 }
 
-func session(t *testing.T, responses map[string]remotetest.Answer) *connection.Session {
+func session(t *testing.T, responses map[string]remotetest.Responder) *connection.Session {
 	t.Helper()
 	c := inventory.Cluster{Name: "test", Kafka: &inventory.Kafka{Unit: "weir-kafka.service", Brokers: map[string]int32{}}}
 	for _, m := range []string{"a", "b", "c"} {
@@ -106,7 +106,7 @@ func query(c inventory.Cluster, n int) Query {
 }
 
 func TestRead_MergesJournalsDespiteUnreachableMachine(t *testing.T) {
-	s := session(t, map[string]remotetest.Answer{
+	s := session(t, map[string]remotetest.Responder{
 		"a": remotetest.Stdout(lines("10 one", "30 three", "50 five")),
 		"b": remotetest.Stdout(lines("20 two", "40 four")),
 		"c": remotetest.Unreachable(errors.New("no route")),
@@ -128,7 +128,7 @@ func TestRead_MergesJournalsDespiteUnreachableMachine(t *testing.T) {
 }
 
 func TestFollow_NamesMachineWhoseJournalEnded(t *testing.T) {
-	s := session(t, map[string]remotetest.Answer{"b": remotetest.Stdout(lines("10 one"))})
+	s := session(t, map[string]remotetest.Responder{"b": remotetest.Stdout(lines("10 one"))})
 	q := query(s.Cluster, 1)
 	q.Machines = []string{"b"}
 	var got []string

@@ -20,7 +20,7 @@ import (
 // fakeBrokers starts a fake cluster, and returns a session with it and the gates of its brokers.
 func fakeBrokers(t *testing.T, fake *kafkatest.Fake) (*connection.Session, *Brokers) {
 	t.Helper()
-	admin := fake.Start(t, kafka.Assume(fake.Running.Version).In(kafka.KRaft))
+	admin := fake.Start(t, kafka.VersionOrDefault(fake.Running.Version).In(kafka.KRaft))
 	spec := fake.Running
 	k := &inventory.Kafka{Version: spec.Version, Unit: kafka.Unit, Brokers: map[string]int32{}}
 	addresses := map[string]string{}

@@ -41,8 +41,8 @@ type Options struct {
 	IfRequired bool
 	// Only lists machine names, broker IDs or controller IDs. If empty, all are selected.
 	Only []string
-	// Anew restarts everything instead of resuming an earlier rolling restart.
-	Anew bool
+	// StartOver restarts everything instead of resuming an earlier rolling restart.
+	StartOver bool
 	// Reason is recorded in the run log.
 	Reason string
 	// Timeout bounds the wait for each gate. Zero means rollout.DefaultTimeout.
@@ -125,8 +125,8 @@ func (p Plan) Outcome() string {
 	return "every ZooKeeper server is serving requests"
 }
 
-// Hindrance explains why the rolling restart cannot start now, or returns "" if it can.
-func (p Plan) Hindrance() string {
+// Blocker explains why the rolling restart cannot start now, or returns "" if it can.
+func (p Plan) Blocker() string {
 	var all []string
 	for _, part := range p.Parts {
 		if part.Hindrance != "" {
@@ -217,7 +217,7 @@ func (p *Plan) inspect(ctx context.Context, s *connection.Session, part *Part, a
 	if left, _ := split(roll.Began, begun); len(left) > 0 {
 		superseded = false
 	}
-	resumes := run != "" && !superseded && !o.Anew
+	resumes := run != "" && !superseded && !o.StartOver
 	if err := errors.Join(inspectErrs...); err != nil && !(o.Reboot && resumes) {
 		return fmt.Errorf("nothing was restarted: %w", err)
 	}
@@ -270,11 +270,11 @@ func unfinished(earlier []runlog.Run, want runlog.Roll, now time.Time) (run stri
 
 // Observers receive progress events. None of them may be nil.
 type Observers struct {
-	Began func(runlog.Roll)
-	Step  func(machine.Event)
-	Gate  func(rollout.Event)
-	// Witness sends canary traffic to the cluster during the run.
-	Witness fleet.Witness
+	Started func(runlog.Roll)
+	Step    func(machine.Event)
+	Gate    func(rollout.Event)
+	// Canary sends canary traffic to the cluster during the run.
+	Canary fleet.Canary
 }
 
 // Run executes a plan. If a server does not come back, it stops before restarting the next one.
@@ -283,7 +283,7 @@ func Run(ctx context.Context, f *fleet.Fleet, s *connection.Session, p Plan, o O
 		return err
 	}
 	for _, part := range p.Parts { // log all parts before the first restart, because the run may be killed at any time
-		observers.Began(part.began)
+		observers.Started(part.began)
 	}
 	for _, part := range p.Parts {
 		hosts := map[string]remote.Host{}
@@ -296,10 +296,10 @@ func Run(ctx context.Context, f *fleet.Fleet, s *connection.Session, p Plan, o O
 		}
 		r := fleet.Restart{
 			Unit: part.Unit, Pending: part.pending(), Guard: part.guard,
-			Timeout: o.Timeout, Witness: observers.Witness, Step: observers.Step, Gate: observers.Gate,
+			Timeout: o.Timeout, Canary: observers.Canary, Step: observers.Step, Gate: observers.Gate,
 		}
 		if part.Component == Machines {
-			r.Reboots = &fleet.Reboots{Since: part.began.Began, Away: part.unreachable, Start: starter(s)}
+			r.Reboots = &fleet.Reboots{Since: part.began.Began, Unreachable: part.unreachable, Start: starter(s)}
 		}
 		err := f.Restart(ctx, hosts, r)
 		if err != nil {

@@ -55,7 +55,7 @@ func TestProcess_DetectsLogRecovery(t *testing.T) {
 		{"unrelated output", []string{"x"}, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if got := (Process{Words: c.words}).Recovering(); got != c.want {
+			if got := (Process{JournalTail: c.words}).Recovering(); got != c.want {
 				t.Errorf("Recovering of %q is %q, want %q", c.words, got, c.want)
 			}
 		})
@@ -204,8 +204,8 @@ func TestWrite_Golden(t *testing.T) {
 		t.Fatal(err)
 	}
 	golden.Compare(t, "plan.txt", out.String())
-	if p.Restarts() != 2 || p.Hindrance() != "kafka: replicas are being moved: t-0" {
-		t.Errorf("got %d restarts, hindrance %q", p.Restarts(), p.Hindrance())
+	if p.Restarts() != 2 || p.Blocker() != "kafka: replicas are being moved: t-0" {
+		t.Errorf("got %d restarts, hindrance %q", p.Restarts(), p.Blocker())
 	}
 }
 

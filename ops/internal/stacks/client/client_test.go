@@ -61,17 +61,17 @@ func TestExamples_RunAgainstSecuredBroker(t *testing.T) {
 		}
 	}
 	must(b.Admin.Create(t.Context(), kafka.Topic{Name: "orders", Partitions: 1, ReplicationFactor: 1}))
-	perms := access.Rights{Write: []string{"orders"}, Read: []string{"orders"}, Groups: []string{"shop"}}
+	perms := access.Permissions{Write: []string{"orders"}, Read: []string{"orders"}, Groups: []string{"shop"}}
 	must(b.Admin.ChangeRules(t.Context(), "User:shop", access.Batch{ACLs: perms.ACLs()}))
 	for _, c := range []Client{
 		{Mechanism: access.SCRAM512, Password: `p"a\s s`, Writes: true}, {Mechanism: access.SCRAM256, Password: "x", Group: "shop"},
 	} {
-		c.User, c.Topic, c.Bootstrap, c.Authority, c.Dir = "shop", "orders", []string{b.Passwords}, b.Authority, t.TempDir()
+		c.User, c.Topic, c.Bootstrap, c.Authority, c.Dir = "shop", "orders", []string{b.Passwords}, b.CA, t.TempDir()
 		_, err := c.Write()
 		must(err)
 		must(b.Admin.SetPassword(t.Context(), "shop", access.Password{Mechanism: c.Mechanism, Text: c.Password}))
 		must(rollout.Wait(t.Context(), time.Minute, func(ctx context.Context) error {
-			return b.Admin.Access().LogIn(ctx, b.Passwords, broker.Login{User: "shop", Password: c.Password, Mechanism: c.Mechanism, Authority: b.Authority})
+			return b.Admin.Access().LogIn(ctx, b.Passwords, broker.Login{User: "shop", Password: c.Password, Mechanism: c.Mechanism, Authority: b.CA})
 		}, nil))
 		want := "hello"
 		if c.Writes {

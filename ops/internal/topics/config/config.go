@@ -51,9 +51,9 @@ func (s Subject) resource() broker.Subject {
 	case s.Topic:
 		return broker.Topic(s.Name)
 	case s.Name == "":
-		return broker.All()
+		return broker.AllBrokers()
 	}
-	return broker.One(s.Broker)
+	return broker.OneBroker(s.Broker)
 }
 
 // query sends a request to the broker that the subject names, or to any broker for topics and cluster-wide
@@ -149,7 +149,7 @@ func Undeclared(ctx context.Context, s *connection.Session, declared map[int32]m
 		return nil, err
 	}
 	responses, failed := connection.QueryAll(ctx, s, view.Brokers, func(id int32, b *sarama.Broker) ([]*sarama.ConfigEntry, error) {
-		return broker.SettingsOf(b, broker.One(id))
+		return broker.SettingsOf(b, broker.OneBroker(id))
 	})
 	for _, id := range slices.Sorted(maps.Keys(responses)) {
 		for _, one := range undeclaredOf(id, responses[id], declared[id]) {

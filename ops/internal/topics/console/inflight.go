@@ -90,5 +90,5 @@ func diagnoseTopic(ctx context.Context, s *connection.Session, topic string) str
 	if len(leaderless) == 0 {
 		return ""
 	}
-	return phrase.Count(len(leaderless), "partition") + " without a leader: " + phrase.Few(leaderless, 3)
+	return phrase.Count(len(leaderless), "partition") + " without a leader: " + phrase.JoinTruncated(leaderless, 3)
 }

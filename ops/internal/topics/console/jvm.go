@@ -86,7 +86,7 @@ func (r ConsumeOptions) consumerArgs(version kafka.Version) ([]string, error) {
 // ConsumeJVM consumes with Kafka's console consumer on a machine. The tool exits 0 regardless of how much it
 // read, so ConsumeJVM counts the output lines.
 func ConsumeJVM(ctx context.Context, s *connection.Session, machine string, r ConsumeOptions, out io.Writer) (read int, err error) {
-	args, err := r.consumerArgs(kafka.Assume(s.Cluster.Kafka.Version))
+	args, err := r.consumerArgs(kafka.VersionOrDefault(s.Cluster.Kafka.Version))
 	if err != nil {
 		return 0, err
 	}

@@ -21,7 +21,7 @@ type fakeMachine struct {
 
 // toolSession returns a session with a fake broker that serves l, on a machine where every tool responds with
 // tool.
-func toolSession(t *testing.T, l recordstest.Log, tool remotetest.Answer) *connection.Session {
+func toolSession(t *testing.T, l recordstest.Log, tool remotetest.Responder) *connection.Session {
 	t.Helper()
 	s, err := connection.Open(t.Context(), inventory.Cluster{
 		Name: "c", Machines: []inventory.Machine{{Name: "m", Address: "127.0.0.1"}},

@@ -63,9 +63,9 @@ func follow(ctx context.Context, client sarama.Client, consumer sarama.Consumer,
 	}
 	err := records.Follower{
 		Range:    s,
-		Each:     func(m *sarama.ConsumerMessage) { emit(event{message: m}) },
+		OnRecord: func(m *sarama.ConsumerMessage) { emit(event{message: m}) },
 		Complete: func() { emit(event{complete: true}) },
-		Trouble:  func(err error) { emit(event{err: err}) },
+		OnError:  func(err error) { emit(event{err: err}) },
 	}.Run(ctx, client, consumer)
 	emit(event{err: err, stopped: true})
 }
@@ -88,7 +88,7 @@ func (r *reader) handle(e event) error {
 // fail records a partition's error and warns about it unless the partition was already failing.
 func (r *reader) fail(p int32, trouble error) {
 	one := r.partitions[p]
-	var open *records.OpenError
+	var open *records.OpenTransactionError
 	switch {
 	case one.stopped:
 		r.Warn(fmt.Sprintf("cannot read partition %s-%d: %v", r.Topic, p, trouble))

@@ -138,7 +138,7 @@ func batchLimit(ctx context.Context, s *connection.Session, name string) int {
 // until the oldest in-flight record times out. Newer records may still be acknowledged in the meantime, because
 // each partition has its own leader.
 func (w *writer) loop(ctx context.Context, in <-chan input) {
-	limit := timeout.Of(ctx, ackTimeout)
+	limit := timeout.Scaled(ctx, ackTimeout)
 	var waiting *sarama.ProducerMessage
 	clock := time.NewTicker(tick)
 	defer clock.Stop()

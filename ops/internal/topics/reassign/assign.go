@@ -26,7 +26,7 @@ func (r Run) start(ctx context.Context, moves []Move) (started []Move, rejected,
 	var rejections []error
 	pending := moves
 	started = slices.Clone(moves)
-	err = rollout.Wait(ctx, timeout.Of(ctx, beginTimeout), func(ctx context.Context) error {
+	err = rollout.Wait(ctx, timeout.Scaled(ctx, beginTimeout), func(ctx context.Context) error {
 		// An interrupt waits for the response, so that it can cancel what was started.
 		results, err := r.Session.Reassign(context.WithoutCancel(ctx), assignments(pending, func(m Move) []int32 { return m.To }))
 		if refused(err) {
@@ -93,7 +93,7 @@ func (r Run) unstarted(ctx context.Context, moves []Move) []Move {
 
 // cancel cancels those of the moves that are in progress, even after ctx has ended.
 func (r Run) cancel(ctx context.Context, moves []Move) error {
-	return rollout.Wait(context.WithoutCancel(ctx), timeout.Of(ctx, settleTimeout), func(ctx context.Context) error {
+	return rollout.Wait(context.WithoutCancel(ctx), timeout.Scaled(ctx, settleTimeout), func(ctx context.Context) error {
 		o, err := r.observe(ctx)
 		if err != nil {
 			return fmt.Errorf("cannot list the reassignments: %w", err)
@@ -104,7 +104,7 @@ func (r Run) cancel(ctx context.Context, moves []Move) error {
 		}
 		safe := slices.DeleteFunc(slices.Clone(active), func(m Move) bool { return !o.canCancel(m) })
 		if len(safe) == 0 {
-			return backoff.Permanent(fmt.Errorf("cancelling the move of %s could lose records: no original replica is in the ISR", phrase.Few(names(active), maxNamed)))
+			return backoff.Permanent(fmt.Errorf("cancelling the move of %s could lose records: no original replica is in the ISR", phrase.JoinTruncated(names(active), maxNamed)))
 		}
 		results, err := r.Session.Reassign(ctx, assignments(safe, func(Move) []int32 { return nil }))
 		// An error for a move that has completed meanwhile disappears with the next attempt.

@@ -76,7 +76,7 @@ func empty(id int32, d topic.Disk, draining []string) (moves []DiskMove, err err
 	for _, p := range from {
 		fitting := slices.DeleteFunc(slices.Clone(s.dirs), func(dir string) bool { return !s.fits(d.Partitions[p].Bytes, dir) })
 		if len(fitting) == 0 {
-			return nil, Unready{fmt.Errorf("broker %d has no other log directory with enough free space for %s-%d (%s)", id, p.Topic, p.ID, table.Bytes(d.Partitions[p].Bytes))}
+			return nil, NotReadyError{fmt.Errorf("broker %d has no other log directory with enough free space for %s-%d (%s)", id, p.Topic, p.ID, table.Bytes(d.Partitions[p].Bytes))}
 		}
 		s.move(p, d.Partitions[p].Bytes, slices.MinFunc(fitting, s.byBytes))
 	}

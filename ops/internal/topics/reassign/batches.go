@@ -34,8 +34,8 @@ func batches[M any](moves []M, minSize int, small int64, size func(M) int64) (al
 // sizes returns a function that estimates the bytes that a move copies. A move of unknown size counts as a full
 // batch.
 func (r Run) sizes(ctx context.Context) func(Move) int64 {
-	unknown := func(Move) int64 { return r.Small }
-	if r.Small == 0 {
+	unknown := func(Move) int64 { return r.SmallBatchBytes }
+	if r.SmallBatchBytes == 0 {
 		return unknown
 	}
 	view, err := r.view(ctx)
@@ -51,7 +51,7 @@ func (r Run) sizes(ctx context.Context) func(Move) int64 {
 			}
 		}
 		if largest < 0 {
-			return r.Small
+			return r.SmallBatchBytes
 		}
 		return largest * int64(len(m.Added()))
 	}
@@ -64,6 +64,6 @@ func (r Run) diskSizes(ctx context.Context) func(DiskMove) int64 {
 		if replica, known := disks[m.Broker].Partitions[m.partition()]; known && err == nil {
 			return replica.Bytes
 		}
-		return r.Small
+		return r.SmallBatchBytes
 	}
 }

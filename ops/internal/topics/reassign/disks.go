@@ -23,7 +23,7 @@ import (
 // still being copied stay in their old directories, and completed moves are kept.
 func (r Run) DoDisks(ctx context.Context, moves []DiskMove) error {
 	began := time.Now()
-	batches, done := batches(moves, r.Batch, r.Small, r.diskSizes(ctx)), 0
+	batches, done := batches(moves, r.Batch, r.SmallBatchBytes, r.diskSizes(ctx)), 0
 	for i, batch := range batches {
 		name := fmt.Sprintf("batch %d of %d", i+1, len(batches))
 		started := time.Now()
@@ -32,9 +32,9 @@ func (r Run) DoDisks(ctx context.Context, moves []DiskMove) error {
 		}
 		r.Step(machine.Event{Step: stepOf(batch), Took: time.Since(started)})
 		done += len(batch)
-		r.Told(fmt.Sprintf("%s complete: moved %d of %s", name, done, phrase.Count(len(moves), "replica")))
+		r.OnResult(fmt.Sprintf("%s complete: moved %d of %s", name, done, phrase.Count(len(moves), "replica")))
 	}
-	r.Live(fmt.Sprintf("all moves completed in %s", table.Seconds(time.Since(began).Seconds())))
+	r.OnProgress(fmt.Sprintf("all moves completed in %s", table.Seconds(time.Since(began).Seconds())))
 	return nil
 }
 
@@ -69,13 +69,13 @@ func (r Run) moveDiskBatch(ctx context.Context, name string, moves []DiskMove) e
 
 // stopCopying cancels the moves that are still in progress, leaving those replicas in their old directories.
 func (r Run) stopCopying(ctx context.Context, moves []DiskMove) error {
-	return rollout.Wait(context.WithoutCancel(ctx), timeout.Of(ctx, settleTimeout), func(ctx context.Context) error {
+	return rollout.Wait(context.WithoutCancel(ctx), timeout.Scaled(ctx, settleTimeout), func(ctx context.Context) error {
 		disks, err := Disks(ctx, r.Session)
 		if err != nil {
 			return fmt.Errorf("cannot determine whether replicas are still being copied: %w", err)
 		}
 		inProgress := slices.DeleteFunc(slices.Clone(moves), func(m DiskMove) bool {
-			_, copying := disks[m.Broker].Copies[m.partition()]
+			_, copying := disks[m.Broker].FutureReplicas[m.partition()]
 			return !copying
 		})
 		if len(inProgress) == 0 {
@@ -105,7 +105,7 @@ func (r Run) send(ctx context.Context, moves []DiskMove, dir func(DiskMove) stri
 	for _, m := range moves {
 		places[m.Broker] = append(places[m.Broker], broker.Place{Topic: m.Topic, ID: m.ID, Dir: dir(m)})
 	}
-	return rollout.Wait(ctx, timeout.Of(ctx, settleTimeout), func(ctx context.Context) error {
+	return rollout.Wait(ctx, timeout.Scaled(ctx, settleTimeout), func(ctx context.Context) error {
 		view, err := r.Session.View(ctx)
 		if err != nil {
 			return err
@@ -141,7 +141,7 @@ func diskStatus(disks map[int32]topic.Disk, moves []DiskMove) batchStatus {
 	for _, m := range moves {
 		d, live := disks[m.Broker]
 		replica, exists := d.Partitions[m.partition()]
-		if _, copying := d.Copies[m.partition()]; live && !copying && (!exists || replica.Dir == m.To) {
+		if _, copying := d.FutureReplicas[m.partition()]; live && !copying && (!exists || replica.Dir == m.To) {
 			continue
 		}
 		if !live {

@@ -43,7 +43,7 @@ func logSizes(disks map[int32]topic.Disk) map[logKey]int64 {
 		for p, replica := range d.Partitions {
 			sizes[logKey{p, id, false}] = replica.Bytes
 		}
-		for p, replica := range d.Copies {
+		for p, replica := range d.FutureReplicas {
 			sizes[logKey{p, id, true}] = replica.Bytes
 		}
 	}
@@ -178,7 +178,7 @@ const stallHint = "to check the brokers and their disks, run `ops doctor`"
 // batch's throttle, or 0.
 func (r Run) await(ctx context.Context, name string, rate int64, check func(context.Context) (batchStatus, error)) error {
 	began := time.Now()
-	monitor := lagMonitor{window: timeout.Of(ctx, rateWindow), lastProgress: began}
+	monitor := lagMonitor{window: timeout.Scaled(ctx, rateWindow), lastProgress: began}
 	warned := false
 	for {
 		status, err := check(ctx)
@@ -190,14 +190,14 @@ func (r Run) await(ctx context.Context, name string, rate int64, check func(cont
 		default:
 			monitor.add(time.Now(), status)
 			lag, size := monitor.lag(status.copies)
-			r.Live(fmt.Sprintf("%s: %d of %s done, lag %s of %s, %s elapsed", name, status.total-status.pending, phrase.Count(status.total, "partition"),
+			r.OnProgress(fmt.Sprintf("%s: %d of %s done, lag %s of %s, %s elapsed", name, status.total-status.pending, phrase.Count(status.total, "partition"),
 				table.Bytes(lag), table.Bytes(size), table.Seconds(time.Since(began).Seconds())))
 		}
 		cause, throttle := monitor.diagnose(status.blocker, rate)
 		idle, next := time.Since(monitor.lastProgress), stallHint
 		stall := fmt.Errorf("the lag has not decreased for %s: %s", idle.Round(time.Second), cause)
 		switch {
-		case idle > timeout.Of(ctx, stallTimeout):
+		case idle > timeout.Scaled(ctx, stallTimeout):
 			if throttle > 0 {
 				next = fmt.Sprintf("rerun the command with --throttle %d", throttle)
 			}

@@ -70,7 +70,7 @@ func TestCordons(t *testing.T) {
 	})
 	t.Run("too few brokers", func(t *testing.T) {
 		_, err := Plan(s.View, Request{To: []int32{1, 2}})
-		if !errors.As(err, new(Unready)) || !strings.Contains(err.Error(), "broker 2 is cordoned") {
+		if !errors.As(err, new(NotReadyError)) || !strings.Contains(err.Error(), "broker 2 is cordoned") {
 			t.Errorf("got %v, want the cordon as the cause", err)
 		}
 	})

@@ -38,11 +38,11 @@ type Request struct {
 	Kafka kafka.Version
 }
 
-// Unready wraps an error that is caused by the cluster's current state rather than by the request, so that the
+// NotReadyError wraps an error that is caused by the cluster's current state rather than by the request, so that the
 // same request may succeed later.
-type Unready struct{ error }
+type NotReadyError struct{ error }
 
-func (e Unready) Unwrap() error { return e.error }
+func (e NotReadyError) Unwrap() error { return e.error }
 
 // Move is a change to one partition's replica assignment.
 type Move struct {
@@ -151,7 +151,7 @@ func (w Request) check(v cluster.View, chosen []cluster.Partition) ([]int32, err
 	lost := slices.DeleteFunc(slices.Clone(w.Declared), func(id int32) bool { _, registered := v.Brokers[id]; return registered })
 	for _, id := range targets {
 		if slices.Contains(lost, id) {
-			return nil, Unready{fmt.Errorf("broker %d is unavailable; check it with `ops status`, or start it with `ops up`", id)}
+			return nil, NotReadyError{fmt.Errorf("broker %d is unavailable; check it with `ops status`, or start it with `ops up`", id)}
 		}
 		if _, registered := v.Brokers[id]; !registered {
 			return nil, fmt.Errorf("broker %d is not registered; registered brokers: %v", id, slices.Sorted(maps.Keys(v.Brokers)))
@@ -162,7 +162,7 @@ func (w Request) check(v cluster.View, chosen []cluster.Partition) ([]int32, err
 		if !registered && !slices.ContainsFunc(v.Partitions, func(p cluster.Partition) bool { return slices.Contains(p.Replicas, id) }) {
 			err := fmt.Errorf("broker %d is not registered and has no replicas assigned; registered brokers: %v", id, slices.Sorted(maps.Keys(v.Brokers)))
 			if slices.Contains(lost, id) {
-				err = Unready{err}
+				err = NotReadyError{err}
 			}
 			return nil, err
 		}
@@ -180,7 +180,7 @@ func (w Request) check(v cluster.View, chosen []cluster.Partition) ([]int32, err
 	for _, p := range chosen {
 		if need := cmp.Or(w.Replicas, len(p.Replicas)); need > len(targets) {
 			if need <= len(targets)+len(cordoned) {
-				return nil, Unready{hint.Wrap(fmt.Errorf("partition %s needs %s, but broker %d is cordoned", p, phrase.Count(need, "broker"), cordoned[0]),
+				return nil, NotReadyError{hint.Wrap(fmt.Errorf("partition %s needs %s, but broker %d is cordoned", p, phrase.Count(need, "broker"), cordoned[0]),
 					"if the cordon is no longer needed, run `ops config set broker %d --unset %s`", cordoned[0], broker.Cordoned)}
 			}
 			err := fmt.Errorf("not enough brokers for partition %s: need %d, have %d %v", p, need, len(targets), targets)
@@ -188,7 +188,7 @@ func (w Request) check(v cluster.View, chosen []cluster.Partition) ([]int32, err
 				err = fmt.Errorf("%w; to keep fewer replicas, pass --replication-factor %d", err, len(targets))
 			}
 			if len(lost) > 0 {
-				err = Unready{fmt.Errorf("%w; unavailable brokers: %v", err, lost)}
+				err = NotReadyError{fmt.Errorf("%w; unavailable brokers: %v", err, lost)}
 			}
 			return nil, err
 		}
@@ -197,7 +197,7 @@ func (w Request) check(v cluster.View, chosen []cluster.Partition) ([]int32, err
 				"first run `ops topic alter %s --config min.insync.replicas=%d`", p.Topic, w.Replicas)
 		}
 		if p.Offline() {
-			return nil, Unready{fmt.Errorf("cannot reassign partition %s: it has no leader to copy from; bring its brokers back online first", p)}
+			return nil, NotReadyError{fmt.Errorf("cannot reassign partition %s: it has no leader to copy from; bring its brokers back online first", p)}
 		}
 	}
 	return targets, nil

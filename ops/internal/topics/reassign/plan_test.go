@@ -96,7 +96,7 @@ func TestPlan_RejectsImpossibleRequests(t *testing.T) {
 		{"an empty broker that is down", view(2, []int32{0, 1}), Request{Remove: []int32{2}, Declared: []int32{0, 1, 2}}, "broker 2 is not registered and has no replicas", true},
 		{"too few brokers because one is down", view(2, []int32{0, 1, 2}), Request{Replicas: 3, Declared: []int32{0, 1, 2}}, "unavailable brokers: [2]", true},
 	} {
-		if _, err := Plan(c.view, c.req); err == nil || !strings.Contains(err.Error(), c.want) || errors.As(err, new(Unready)) != c.unready {
+		if _, err := Plan(c.view, c.req); err == nil || !strings.Contains(err.Error(), c.want) || errors.As(err, new(NotReadyError)) != c.unready {
 			t.Errorf("%s: got %v, want %q, unready %t", c.name, err, c.want, c.unready)
 		}
 	}

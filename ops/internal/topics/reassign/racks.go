@@ -35,7 +35,7 @@ func rackWarnings(racks map[int32]string, moves []Move) (warnings []string) {
 		byOutcome[outcome] = append(byOutcome[outcome], m.String())
 	}
 	for _, outcome := range slices.Sorted(maps.Keys(byOutcome)) {
-		warnings = append(warnings, fmt.Sprintf("reduced rack fault tolerance: %s %s", phrase.Few(byOutcome[outcome], maxNamed), outcome))
+		warnings = append(warnings, fmt.Sprintf("reduced rack fault tolerance: %s %s", phrase.JoinTruncated(byOutcome[outcome], maxNamed), outcome))
 	}
 	return warnings
 }

@@ -45,7 +45,7 @@ func Rebalance(v cluster.View, disks map[int32]topic.Disk, w RebalanceOptions) (
 	draining := func(id int32) bool { return slices.Contains(w.Remove, id) }
 	lost := slices.DeleteFunc(slices.Clone(w.Declared), func(id int32) bool { _, registered := v.Brokers[id]; return registered || draining(id) })
 	if len(lost) > 0 {
-		return nil, Unready{fmt.Errorf("cannot rebalance while brokers %v are unavailable; check them with `ops status`, or start them with `ops up`", lost)}
+		return nil, NotReadyError{fmt.Errorf("cannot rebalance while brokers %v are unavailable; check them with `ops status`, or start them with `ops up`", lost)}
 	}
 	for _, name := range w.Topics {
 		if len(v.Of(name)) == 0 {
@@ -56,7 +56,7 @@ func Rebalance(v cluster.View, disks map[int32]topic.Disk, w RebalanceOptions) (
 	for _, id := range l.targets {
 		d, known := disks[id]
 		if !known {
-			return nil, Unready{fmt.Errorf("broker %d did not report the sizes of its log directories", id)}
+			return nil, NotReadyError{fmt.Errorf("broker %d did not report the sizes of its log directories", id)}
 		}
 		l.loads[id] = loadOf(d)
 		l.loads[id].eligible = len(w.To) == 0 || slices.Contains(w.To, id)
@@ -188,7 +188,7 @@ func (l *balancer) measure(disks map[int32]topic.Disk) error {
 		known = known || slices.ContainsFunc(disks[id].Dirs, func(dir topic.Dir) bool { return dir.TotalBytes > 0 })
 	}
 	if known && room == 0 {
-		return Unready{fmt.Errorf("no broker has enough free space: every disk is more than %.0f%% full", 100*maxDiskUsage)}
+		return NotReadyError{fmt.Errorf("no broker has enough free space: every disk is more than %.0f%% full", 100*maxDiskUsage)}
 	}
 	for _, b := range l.loads {
 		if !known {
@@ -232,7 +232,7 @@ func (l *balancer) replaceDrained() error {
 			replicaBytes := l.sized[p].replicaBytes
 			free := slices.DeleteFunc(slices.Clone(l.targets), func(id int32) bool { return slices.Contains(p.to, id) || !l.loads[id].fits(replicaBytes) })
 			if len(free) == 0 {
-				return Unready{fmt.Errorf("no other broker can take %s (%s) without exceeding %.0f%% disk usage", p, table.Bytes(int64(replicaBytes)), 100*maxDiskUsage)}
+				return NotReadyError{fmt.Errorf("no other broker can take %s (%s) without exceeding %.0f%% disk usage", p, table.Bytes(int64(replicaBytes)), 100*maxDiskUsage)}
 			}
 			to := slices.MinFunc(free, func(a, b int32) int {
 				return cmp.Or(cmp.Compare(l.rackPeers(p, a), l.rackPeers(p, b)), cmp.Compare(l.replicas.of[p.Topic][a], l.replicas.of[p.Topic][b]),

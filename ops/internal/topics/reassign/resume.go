@@ -40,12 +40,12 @@ func (r Run) Resume(ctx context.Context, record Record, confirm func(action stri
 		if err := r.cancel(ctx, futile); err != nil {
 			return err
 		}
-		r.Told(fmt.Sprintf("cancelled the earlier move of %s: its target broker is down or being drained", phrase.Few(names(futile), maxNamed)))
+		r.OnResult(fmt.Sprintf("cancelled the earlier move of %s: its target broker is down or being drained", phrase.JoinTruncated(names(futile), maxNamed)))
 	}
 	if len(active) == 0 {
 		return r.settle(ctx, record, func() error { return nil }, func() error { return nil })
 	}
-	r.Told(fmt.Sprintf("resuming an interrupted reassignment: %s in progress", phrase.Count(len(active), "partition")))
+	r.OnResult(fmt.Sprintf("resuming an interrupted reassignment: %s in progress", phrase.Count(len(active), "partition")))
 	return r.settle(ctx, record, func() error {
 		_, err := r.waitMoves(ctx, "previous run", active, record.rate())
 		return err
@@ -80,7 +80,7 @@ func (r Run) clearOthers(ctx context.Context, o observation, record Record, conf
 		}
 	}
 	if len(running) > 0 {
-		return hint.Wrap(fmt.Errorf("another tool, or ops on another host, is reassigning %s", phrase.Few(names(running), maxNamed)), "wait for that reassignment to finish; to see its progress, run `ops status`")
+		return hint.Wrap(fmt.Errorf("another tool, or ops on another host, is reassigning %s", phrase.JoinTruncated(names(running), maxNamed)), "wait for that reassignment to finish; to see its progress, run `ops status`")
 	}
 	for i, id := range down {
 		if confirm == nil || !r.drains(id) {
@@ -91,14 +91,14 @@ func (r Run) clearOthers(ctx context.Context, o observation, record Record, conf
 	if len(stuck) == 0 {
 		return nil
 	}
-	list := phrase.Few(names(stuck), maxNamed)
+	list := phrase.JoinTruncated(names(stuck), maxNamed)
 	if ok, err := confirm("cancel another tool's move of " + list + " to a broker that is down"); !ok {
 		return err
 	}
 	if err := r.cancel(ctx, stuck); err != nil {
 		return err
 	}
-	r.Told(fmt.Sprintf("cancelled another tool's move of %s: its target broker is down", list))
+	r.OnResult(fmt.Sprintf("cancelled another tool's move of %s: its target broker is down", list))
 	return nil
 }
 

@@ -44,44 +44,44 @@ type Run struct {
 	Rate int64
 	// Batch is the number of partitions that move at a time. If Small is not 0, a batch may hold more
 	// partitions as long as it copies at most Small bytes.
-	Batch int
-	Small int64
+	Batch           int
+	SmallBatchBytes int64
 	// Drain lists the brokers that the run drains.
 	Drain []int32
-	// Witness sends canary traffic during the run. Each batch waits for it to succeed before the next one
+	// Canary sends canary traffic during the run. Each batch waits for it to succeed before the next one
 	// starts.
-	Witness fleet.Witness
+	Canary fleet.Canary
 	// Step is called after each completed batch.
 	Step func(machine.Event)
-	// Told is called with results, Live with the progress of a batch, and Warn if a batch stalls.
-	Told, Live, Warn func(string)
+	// OnResult is called with results, Live with the progress of a batch, and Warn if a batch stalls.
+	OnResult, OnProgress, Warn func(string)
 }
 
 // Do moves batch by batch and returns the moves that completed. It skips partitions that were deleted, recreated or
 // reassigned since they were planned. Cancelling ctx cancels the current batch; earlier batches stay.
 func (r Run) Do(ctx context.Context, moves []Move) (completed []Move, err error) {
 	began := time.Now()
-	batches := batches(moves, r.Batch, r.Small, r.sizes(ctx))
-	r.Witness.Begin(ctx, "")
+	batches := batches(moves, r.Batch, r.SmallBatchBytes, r.sizes(ctx))
+	r.Canary.Begin(ctx, "")
 	for i, batch := range batches {
 		name := fmt.Sprintf("batch %d of %d", i+1, len(batches))
 		started := time.Now()
-		r.Witness.Mark(rollout.Event{Step: rollout.Step(name), Phase: rollout.Started})
-		r.Live(name + ": starting")
+		r.Canary.Mark(rollout.Event{Step: rollout.Step(name), Phase: rollout.Started})
+		r.OnProgress(name + ": starting")
 		moved, err := r.batch(ctx, name, batch)
 		completed = append(completed, moved...)
 		if err == nil && len(moved) > 0 {
 			r.Step(machine.Event{Step: stepOf(moved), Took: time.Since(started)})
-			err = rollout.Wait(ctx, timeout.Of(ctx, stallTimeout), r.Witness.Holds, nil)
+			err = rollout.Wait(ctx, timeout.Scaled(ctx, stallTimeout), r.Canary.Holds, nil)
 		}
 		if err != nil {
 			return completed, batchError(name, err)
 		}
 		if len(moved) > 0 {
-			r.Told(fmt.Sprintf("%s complete: moved %d of %s", name, len(completed), phrase.Count(len(moves), "partition")))
+			r.OnResult(fmt.Sprintf("%s complete: moved %d of %s", name, len(completed), phrase.Count(len(moves), "partition")))
 		}
 	}
-	r.Live(fmt.Sprintf("all moves completed in %s", table.Seconds(time.Since(began).Seconds())))
+	r.OnProgress(fmt.Sprintf("all moves completed in %s", table.Seconds(time.Since(began).Seconds())))
 	return completed, nil
 }
 
@@ -136,7 +136,7 @@ func (r Run) batch(ctx context.Context, name string, moves []Move) (completed []
 
 // prepare drops the moves that no longer apply, and waits until the target brokers of the others are up.
 func (r Run) prepare(ctx context.Context, planned []Move) (view cluster.View, moves []Move, err error) {
-	err = rollout.Wait(ctx, timeout.Of(ctx, brokerDownTimeout), func(context.Context) error {
+	err = rollout.Wait(ctx, timeout.Scaled(ctx, brokerDownTimeout), func(context.Context) error {
 		if view, err = r.view(ctx); err != nil {
 			return backoff.Permanent(err)
 		}
@@ -161,7 +161,7 @@ func (r Run) prepare(ctx context.Context, planned []Move) (view cluster.View, mo
 
 const brokerDownHint = "check the broker with `ops status`, and run the same command again once it is back online"
 
-func (r Run) skip(m Move, reason string) { r.Told(fmt.Sprintf("skipped %s: %s", m, reason)) }
+func (r Run) skip(m Move, reason string) { r.OnResult(fmt.Sprintf("skipped %s: %s", m, reason)) }
 
 // downBrokers returns the brokers among ids that are not live.
 func downBrokers(v cluster.View, ids []int32) []int32 {
@@ -191,7 +191,7 @@ func (r Run) settle(ctx context.Context, record Record, wait, cancel func() erro
 // view fetches the metadata and retries on errors: a busy cluster may need longer than one request
 // waits, which must not abort a move that has run for minutes.
 func (r Run) view(ctx context.Context) (view cluster.View, err error) {
-	err = rollout.Wait(ctx, timeout.Of(ctx, stallTimeout), func(ctx context.Context) error {
+	err = rollout.Wait(ctx, timeout.Scaled(ctx, stallTimeout), func(ctx context.Context) error {
 		view, err = r.viewOnce(ctx)
 		return err
 	}, nil)

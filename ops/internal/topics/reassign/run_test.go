@@ -25,7 +25,7 @@ func newRun(t *testing.T, s *connection.Session) (Run, *strings.Builder) {
 	t.Cleanup(func() { log.Close() })
 	var out strings.Builder
 	report := func(text string) { out.WriteString(text + "\n") }
-	return Run{Session: s, Log: log, Told: report, Live: report, Warn: report}, &out
+	return Run{Session: s, Log: log, OnResult: report, OnProgress: report, Warn: report}, &out
 }
 
 func TestStart_ReadsPartitionErrors(t *testing.T) {

@@ -92,7 +92,7 @@ func currentValues(ctx context.Context, s *connection.Session, group []Throttle)
 
 // current is like now, but retries on errors.
 func current(ctx context.Context, s *connection.Session, group []Throttle) (values map[string]string, err error) {
-	err = rollout.Wait(ctx, timeout.Of(ctx, settleTimeout), func(ctx context.Context) error {
+	err = rollout.Wait(ctx, timeout.Scaled(ctx, settleTimeout), func(ctx context.Context) error {
 		if values, err = currentValues(ctx, s, group); topicDeleted(err) {
 			return nil
 		}

@@ -37,7 +37,7 @@ const propagationTimeout = 15 * time.Second
 // awaitPropagation waits until the brokers report the throttles as set or as removed. Without it, a run could
 // leave behind a throttle that it had just set, or mistake one that it had just removed for another tool's.
 func awaitPropagation(ctx context.Context, s *connection.Session, group []Throttle, set bool) error {
-	return rollout.Wait(ctx, timeout.Of(ctx, propagationTimeout), func(ctx context.Context) error {
+	return rollout.Wait(ctx, timeout.Scaled(ctx, propagationTimeout), func(ctx context.Context) error {
 		values, err := currentValues(ctx, s, group)
 		if topicDeleted(err) {
 			return backoff.Permanent(err)
@@ -77,7 +77,7 @@ func setGroup(ctx context.Context, s *connection.Session, group []Throttle) erro
 	for _, t := range group {
 		change.Set[t.Name] = t.Value
 	}
-	err := rollout.Wait(ctx, timeout.Of(ctx, settleTimeout), func(ctx context.Context) error { // the request is idempotent
+	err := rollout.Wait(ctx, timeout.Scaled(ctx, settleTimeout), func(ctx context.Context) error { // the request is idempotent
 		err := config.Alter(ctx, s, group[0].subject(), change, false)
 		if refused(err) {
 			return backoff.Permanent(err)
@@ -106,7 +106,7 @@ func (r Run) release(ctx context.Context, all []Throttle) error {
 		} // otherwise the broker has left the cluster
 	}
 	for _, group := range bySubject(deferred) {
-		r.Told(fmt.Sprintf("broker %d is down, so its throttle or cordon cannot be removed; once the broker is back online, run `ops up`", group[0].Broker))
+		r.OnResult(fmt.Sprintf("broker %d is down, so its throttle or cordon cannot be removed; once the broker is back online, run `ops up`", group[0].Broker))
 	}
 	left, err := remove(ctx, r.Session, reachable)
 	return errors.Join(err, r.Log.hold(all, append(left, deferred...)))

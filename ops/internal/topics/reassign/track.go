@@ -138,7 +138,7 @@ func (t *tracker) update(ctx context.Context, o observation) {
 		if last, seen := t.states[m.partition()]; !seen || last.state != state {
 			t.states[m.partition()] = timedState{state, time.Now()}
 		}
-		if time.Since(t.states[m.partition()].since) < timeout.Of(ctx, gracePeriods[state]) {
+		if time.Since(t.states[m.partition()].since) < timeout.Scaled(ctx, gracePeriods[state]) {
 			state = copying
 		}
 		moves[state] = append(moves[state], m)
@@ -148,11 +148,11 @@ func (t *tracker) update(ctx context.Context, o observation) {
 		t.run.skip(m, m.obsolete(o.view))
 	}
 	if lost := moves[abandoned]; len(lost) > 0 {
-		t.failures = append(t.failures, fmt.Errorf("another tool cancelled or replaced the move of %s", phrase.Few(names(lost), maxNamed)))
+		t.failures = append(t.failures, fmt.Errorf("another tool cancelled or replaced the move of %s", phrase.JoinTruncated(names(lost), maxNamed)))
 	}
 	if stuck := moves[targetDown]; len(stuck) > 0 {
 		id := downBrokers(o.view, stuck[0].Added())[0]
-		err := fmt.Errorf("broker %d is down: cancelled the move of %s", id, phrase.Few(names(stuck), maxNamed))
+		err := fmt.Errorf("broker %d is down: cancelled the move of %s", id, phrase.JoinTruncated(names(stuck), maxNamed))
 		if failed := t.run.cancel(ctx, stuck); failed != nil {
 			err = fmt.Errorf("broker %d is down: %w", id, failed)
 		}

@@ -28,14 +28,14 @@ type Range struct {
 	From, To  int64
 }
 
-// OpenError reports that an open transaction prevents reading the rest of a range.
-type OpenError struct {
+// OpenTransactionError reports that an open transaction prevents reading the rest of a range.
+type OpenTransactionError struct {
 	// Offset is the first offset of the transaction, and Hidden is the number of offsets from there to the end
 	// of the range.
 	Offset, Hidden int64
 }
 
-func (e *OpenError) Error() string {
+func (e *OpenTransactionError) Error() string {
 	return fmt.Sprintf("an open transaction at offset %d blocks reading the remaining %d offsets", e.Offset, e.Hidden)
 }
 
@@ -43,12 +43,12 @@ func (e *OpenError) Error() string {
 // called from the same goroutine.
 type Follower struct {
 	Range
-	// Each is called for each committed record, in order.
-	Each func(*sarama.ConsumerMessage)
+	// OnRecord is called for each committed record, in order.
+	OnRecord func(*sarama.ConsumerMessage)
 	// Complete is called once the entire range has been delivered.
 	Complete func()
-	// Trouble is called with any error that currently prevents progress, such as an *OpenError.
-	Trouble func(error)
+	// OnError is called with any error that currently prevents progress, such as an *OpenTransactionError.
+	OnError func(error)
 }
 
 // followerRun holds the state of one Follower.Run call.
@@ -62,7 +62,7 @@ type followerRun struct {
 }
 
 type checkResult struct {
-	ahead fetch.Ahead
+	ahead fetch.Backlog
 	err   error
 }
 
@@ -90,12 +90,12 @@ func (f *followerRun) loop(ctx context.Context, pc sarama.PartitionConsumer) err
 			if !open {
 				return finalError(pc)
 			}
-			f.Each(m)
+			f.OnRecord(m)
 			f.reached(m.Offset + 1)
 			idle.Reset(idleInterval)
 		case err, open := <-pc.Errors():
 			if open {
-				f.Trouble(err.Err)
+				f.OnError(err.Err)
 			}
 		case <-idle.C:
 			if !f.complete && !f.checking {
@@ -133,7 +133,7 @@ func (f *followerRun) reached(next int64) {
 // checkRemaining asks the leader whether any records remain in the range. It refreshes the metadata if the
 // request fails.
 func (f *followerRun) checkRemaining(ctx context.Context, from int64) {
-	ahead, err := timeout.Bounded(ctx, func() (fetch.Ahead, error) {
+	ahead, err := timeout.Bounded(ctx, func() (fetch.Backlog, error) {
 		return fetch.Peek(ctx, f.client, f.Topic, f.Partition, from, f.To)
 	})
 	if err != nil && ctx.Err() == nil {
@@ -148,7 +148,7 @@ func (f *followerRun) handleResult(a checkResult) {
 	switch {
 	case a.err != nil:
 	case a.ahead.Open && a.ahead.Next >= f.next:
-		f.Trouble(&OpenError{Offset: a.ahead.Next, Hidden: f.To - a.ahead.Next})
+		f.OnError(&OpenTransactionError{Offset: a.ahead.Next, Hidden: f.To - a.ahead.Next})
 	case !a.ahead.Open && a.ahead.Next >= f.To:
 		f.reached(f.To)
 	}

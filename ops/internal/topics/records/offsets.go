@@ -23,5 +23,5 @@ func offset(ctx context.Context, client sarama.Client, topic string, partition i
 	return timeout.Bounded(ctx, func() (int64, error) { return client.GetOffset(topic, partition, at) })
 }
 
-// Gone reports whether err means that retention has deleted the requested offset.
-func Gone(err error) bool { return errors.Is(err, sarama.ErrOffsetOutOfRange) }
+// IsOffsetDeleted reports whether err means that retention has deleted the requested offset.
+func IsOffsetDeleted(err error) bool { return errors.Is(err, sarama.ErrOffsetOutOfRange) }

@@ -27,14 +27,14 @@ func (s Range) Read(ctx context.Context, client sarama.Client, each func(*sarama
 	next, lastErr := s.From, error(nil)
 	err = Follower{
 		Range: s,
-		Each: func(m *sarama.ConsumerMessage) {
+		OnRecord: func(m *sarama.ConsumerMessage) {
 			if m.Offset < s.To {
 				each(m)
 				next, lastErr = m.Offset+1, nil
 			}
 		},
 		Complete: func() { stop(errComplete) },
-		Trouble:  func(err error) { lastErr = err },
+		OnError:  func(err error) { lastErr = err },
 	}.Run(ctx, client, consumer)
 	if errors.Is(context.Cause(ctx), errComplete) {
 		return nil

@@ -77,7 +77,7 @@ func TestRead_CompletesOrReportsRemainder(t *testing.T) {
 			if read != c.read || (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
 				t.Errorf("got %d records, %v; want %d, %q", read, err, c.read, c.err)
 			}
-			var open *OpenError
+			var open *OpenTransactionError
 			if errors.As(err, &open) != (c.err != "") {
 				t.Errorf("got %v: that a transaction is open is to be told by its type", err)
 			}

@@ -115,7 +115,7 @@ type Partition struct {
 type Disk struct {
 	// Partitions holds the broker's current replicas. Copies holds the future replicas that are being created
 	// in another log directory to replace them.
-	Partitions, Copies map[Partition]Replica
+	Partitions, FutureReplicas map[Partition]Replica
 	// Dirs lists the broker's log directories.
 	Dirs []Dir
 }
@@ -148,7 +148,7 @@ func Sizes(ctx context.Context, s *connection.Session, brokers map[int32]string)
 }
 
 func diskOf(dirs []sarama.DescribeLogDirsResponseDirMetadata) Disk {
-	disk := Disk{Partitions: map[Partition]Replica{}, Copies: map[Partition]Replica{}}
+	disk := Disk{Partitions: map[Partition]Replica{}, FutureReplicas: map[Partition]Replica{}}
 	for _, d := range dirs {
 		dir := Dir{Path: d.Path, TotalBytes: d.TotalBytes, UsableBytes: d.UsableBytes}
 		if d.ErrorCode != sarama.ErrNoError {
@@ -159,7 +159,7 @@ func diskOf(dirs []sarama.DescribeLogDirsResponseDirMetadata) Disk {
 			for _, p := range t.Partitions {
 				of := disk.Partitions
 				if p.IsTemporary {
-					of = disk.Copies
+					of = disk.FutureReplicas
 				}
 				of[Partition{t.Topic, p.PartitionID}] = Replica{d.Path, p.Size, p.OffsetLag}
 			}

@@ -64,14 +64,14 @@ type outputs struct {
 // Right, User, Quota and Setting are the kinds of unmanaged objects in a cluster. The other constants are the
 // matching Expected values.
 const (
-	Right        = "right"
-	User         = "user"
-	Quota        = "quota"
-	Setting      = "setting"
-	Undeclared   = "no such ACL (undeclared)"
-	Unknown      = "no such user (undeclared)"
-	Unlimited    = "no such quota (undeclared)"
-	NotInTheFile = "no such setting (undeclared)"
+	ACL               = "right"
+	User              = "user"
+	Quota             = "quota"
+	Setting           = "setting"
+	Undeclared        = "no such ACL (undeclared)"
+	Unknown           = "no such user (undeclared)"
+	Unlimited         = "no such quota (undeclared)"
+	UndeclaredSetting = "no such setting (undeclared)"
 )
 
 // Quotas returns the last applied quotas, keyed by username.

@@ -55,14 +55,14 @@ func (c Check) assess(ctx context.Context, starts []rollout.Start) (assessment, 
 		without := maps.Clone(partly)
 		maps.Copy(without, dataless)
 		first := slices.Min(slices.Collect(maps.Keys(without)))
-		return assessment{}, &rollout.UnansweredError{Err: fmt.Errorf("broker %d would start on %s without its data, and the other replicas could not be checked: %w",
+		return assessment{}, &rollout.QueryError{Err: fmt.Errorf("broker %d would start on %s without its data, and the other replicas could not be checked: %w",
 			first, without[first].Machine, err)}
 	}
 	if err := c.checkRemovedDirs(v, partly, held); err != nil {
 		return assessment{}, err
 	}
 	for id, h := range held {
-		if h.Lacks(v, id) {
+		if h.MissesElectable(v, id) {
 			dataless[id] = partly[id]
 		}
 	}
@@ -130,16 +130,16 @@ func (c Check) assessView(v cluster.View, leading map[int32]bool, starts []rollo
 	for _, id := range slices.Sorted(maps.Keys(dataless)) {
 		start, waits := dataless[id], false
 		for _, p := range v.Partitions {
-			if slices.Contains(p.Replicas, id) && !held[id].Stays[p.String()] && !p.OfReceipt() {
+			if slices.Contains(p.Replicas, id) && !held[id].Kept[p.String()] && !p.OfReceipt() {
 				f.missing[id]++
 			}
 			electable := p.Electable()
-			if !slices.Contains(electable, id) || held[id].Stays[p.String()] || p.Expendable() {
+			if !slices.Contains(electable, id) || held[id].Kept[p.String()] || p.Expendable() {
 				continue
 			}
 			onlyReplica := best(avail, id, p.Replicas) == unavailable
 			switch synced := best(avail, id, electable); {
-			case onlyReplica && slices.Contains(c.GivenUp, p.Topic):
+			case onlyReplica && slices.Contains(c.AcceptDataLoss, p.Topic):
 				f.discarded = append(f.discarded, loss{Partition: p, broker: id, start: start, onlyReplica: true})
 			case synced == serves && (avail[id] == serves || p.Leader != id && avail[p.Leader] == serves):
 			case synced != unavailable: // another replica must become leader before this broker starts

@@ -30,8 +30,8 @@ type Check struct {
 	Replaced map[string]int32
 	// Elect is true in combined mode, in which a majority of the brokers must start to form a quorum.
 	Elect bool
-	// GivenUp lists the topics for which the user has accepted losing the only replica.
-	GivenUp []string
+	// AcceptDataLoss lists the topics for which the user has accepted losing the only replica.
+	AcceptDataLoss []string
 	// Stack is the stack name to use in suggested commands, if known.
 	Stack string
 	// Warn, if set, is called for partitions that will start empty.
@@ -168,9 +168,9 @@ func (c Check) partitionsOnDisk(ctx context.Context, partly map[int32]rollout.St
 func (c Check) checkRemovedDirs(v cluster.View, partly map[int32]rollout.Start, held map[int32]storage.Partitions) error {
 	var errs []error
 	for _, id := range slices.Sorted(maps.Keys(held)) {
-		for _, dir := range slices.Sorted(maps.Keys(held[id].Left)) {
+		for _, dir := range slices.Sorted(maps.Keys(held[id].OnRemovedDisks)) {
 			on := v.With(func(p cluster.Partition) bool {
-				return held[id].Same && !p.OfReceipt() && slices.Contains(p.Replicas, id) && slices.Contains(held[id].Left[dir], p.String()) && !held[id].Stays[p.String()]
+				return held[id].KeepsUsedDisk && !p.OfReceipt() && slices.Contains(p.Replicas, id) && slices.Contains(held[id].OnRemovedDisks[dir], p.String()) && !held[id].Kept[p.String()]
 			})
 			if len(on) == 0 {
 				continue

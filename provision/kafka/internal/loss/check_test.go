@@ -38,7 +38,7 @@ func TestFindEmpty_ComparesLastUsedTimes(t *testing.T) {
 			dir := t.TempDir()
 			at := func(name string, until time.Time) string {
 				if !until.IsZero() {
-					kafkatest.Use(t, filepath.Join(dir, name), until)
+					kafkatest.MarkUsed(t, filepath.Join(dir, name), until)
 				}
 				return filepath.Join(dir, name)
 			}
@@ -112,7 +112,7 @@ func TestCheck_JBODChanges(t *testing.T) {
 				if filepath.Base(dir) == c.empty {
 					continue
 				}
-				kafkatest.Use(t, dir, time.Now().Add(time.Duration(i)*time.Second))
+				kafkatest.MarkUsed(t, dir, time.Now().Add(time.Duration(i)*time.Second))
 				for _, name := range []string{"t-" + string(rune('0'+i)), "t-7.0b1c-delete", cluster.ReceiptPrefix + "x-" + string(rune('0'+i))} {
 					if err := os.Mkdir(filepath.Join(dir, name), 0o700); err != nil {
 						t.Fatal(err)
@@ -124,14 +124,14 @@ func TestCheck_JBODChanges(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			kafkatest.Use(t, filepath.Join(root, "c"), time.Now().Add(time.Minute))
-			kafkatest.Use(t, filepath.Join(root, "d"), time.Now().Add(time.Minute))
+			kafkatest.MarkUsed(t, filepath.Join(root, "c"), time.Now().Add(time.Minute))
+			kafkatest.MarkUsed(t, filepath.Join(root, "d"), time.Now().Add(time.Minute))
 			config := filepath.Join(root, "server.properties")
 			if err := os.WriteFile(config, []byte("log.dirs="+strings.Join(at(c.now), ",")+"\n"), 0o600); err != nil {
 				t.Fatal(err)
 			}
 			then := at(c.then)
-			r := Check{Stack: "s", Brokers: roll.Brokers, Disks: map[string]storage.Disk{"m1": {Machine: machine, Dir: then[0], More: then[1:], Config: config}}}
+			r := Check{Stack: "s", Brokers: roll.Brokers, Disks: map[string]storage.Disk{"m1": {Machine: machine, Dir: then[0], ExtraDirs: then[1:], Config: config}}}
 			dataless, partly, err := r.findEmpty(t.Context(), []rollout.Start{{Machine: "m1", Runs: true}})
 			if err != nil || len(dataless) > 0 {
 				t.Fatalf("got %v, %v; want it with its data", dataless, err)
@@ -147,7 +147,7 @@ func TestCheck_JBODChanges(t *testing.T) {
 			if all := c.then == "c"; held[1].Copied() != all {
 				t.Errorf("of %+v all was copied: %t, want %t", held[1], !all, all)
 			}
-			if h, asked := held[1]; (asked && h.Lacks(c.view, 1)) != c.lacks {
+			if h, asked := held[1]; (asked && h.MissesElectable(c.view, 1)) != c.lacks {
 				t.Errorf("of %+v it lacks some: %t, want %t", h, !c.lacks, c.lacks)
 			}
 		})
@@ -179,7 +179,7 @@ func TestWarnEmptyDirs(t *testing.T) {
 				then = append(then, filepath.Join(root, d))
 			}
 			if c.used != "" {
-				kafkatest.Use(t, filepath.Join(root, c.used), time.Now())
+				kafkatest.MarkUsed(t, filepath.Join(root, c.used), time.Now())
 			}
 			config := filepath.Join(root, "server.properties")
 			if c.now != "" {
@@ -189,7 +189,7 @@ func TestWarnEmptyDirs(t *testing.T) {
 			}
 			warnings := ""
 			r := roll
-			r.Disks = map[string]storage.Disk{"m1": {Machine: machine, Dir: then[0], More: then[1:], Config: config}}
+			r.Disks = map[string]storage.Disk{"m1": {Machine: machine, Dir: then[0], ExtraDirs: then[1:], Config: config}}
 			r.Warn = func(machine string, f health.Findings) { warnings += machine + ": " + f.Err().Error() }
 			if err := r.warnEmptyDirs(t.Context(), []rollout.Start{{Machine: "m1"}}, map[int32]int{1: 12}); err != nil {
 				t.Fatal(err)

@@ -31,7 +31,7 @@ func adminWithTopicID(t *testing.T, id broker.DirectoryID) *cluster.Admin {
 		"ApiVersionsRequest": sarama.NewMockWrapper(&sarama.ApiVersionsResponse{Version: 3, ApiKeys: []sarama.ApiVersionsResponseKey{{ApiKey: 3, MaxVersion: 11}, {ApiKey: 18, MaxVersion: 3}}}),
 		"MetadataRequest":    sarama.NewMockWrapper(response),
 	})
-	a, err := cluster.NewAdmin([]string{mock.Addr()}, kafka.Assume("3.9.2").In(kafka.ZooKeeper), nil, nil)
+	a, err := cluster.NewAdmin([]string{mock.Addr()}, kafka.VersionOrDefault("3.9.2").In(kafka.ZooKeeper), nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,8 +54,8 @@ func TestFindEmpty_RejectsReplicasOfRecreatedTopic(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
 			kafkatest.Write(t, dir, "it's/t-0/partition.metadata version: 0\ntopic_id: "+held, "new/t-0/partition.metadata version: 0\ntopic_id: "+c.is.String(), "server.properties log.dirs="+dir+"/new\n")
-			kafkatest.Use(t, dir+"/it's", time.Now().Add(-time.Hour))
-			kafkatest.Use(t, dir+"/new", time.Now())
+			kafkatest.MarkUsed(t, dir+"/it's", time.Now().Add(-time.Hour))
+			kafkatest.MarkUsed(t, dir+"/new", time.Now())
 			r := Check{Admin: adminWithTopicID(t, c.is), Brokers: map[string]int32{"m1": 1}, Disks: map[string]storage.Disk{"m1": {Machine: machine, Dir: dir + "/it's", Config: dir + "/server.properties"}}}
 			_, _, err := r.findEmpty(t.Context(), []rollout.Start{{Machine: "m1", Runs: true}})
 			if !c.refused {

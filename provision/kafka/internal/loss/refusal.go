@@ -22,7 +22,7 @@ func (c Check) refuse(ctx context.Context, lost []loss) error {
 	lost = append(copied, slices.DeleteFunc(lost, func(l loss) bool { return !l.onlyReplica })...) // suggest an election before --give-up
 	for _, l := range lost {                                                                       // suggest a single --give-up command for all topics
 		if l.onlyReplica && !l.serves {
-			c.GivenUp = append(slices.Clip(c.GivenUp), l.Topic)
+			c.AcceptDataLoss = append(slices.Clip(c.AcceptDataLoss), l.Topic)
 		}
 	}
 	var steps []string // joined into one message, because their order matters
@@ -127,8 +127,8 @@ func (c Check) remedy(lost []loss) string {
 	}
 	first, topics := lost[0], strings.Join(unique(names), " ")
 	stack, put := c.Option(), "restore the broker's data"
-	if d := c.Disks[first.start.Machine]; len(d.Was) > 0 && !slices.Equal(d.Was, d.Dirs()) {
-		put += " (everything that was in " + strings.Join(d.Was, " and ") + ")"
+	if d := c.Disks[first.start.Machine]; len(d.PreviousDirs) > 0 && !slices.Equal(d.PreviousDirs, d.Dirs()) {
+		put += " (everything that was in " + strings.Join(d.PreviousDirs, " and ") + ")"
 	}
 	switch {
 	case first.onlyReplica && first.serves:
@@ -138,7 +138,7 @@ func (c Check) remedy(lost []loss) string {
 		}
 		return text
 	case first.onlyReplica:
-		return fmt.Sprintf("%s, or accept the loss of these records with `ops up --accept-data-loss %s%s`", put, strings.Join(unique(c.GivenUp), ","), stack)
+		return fmt.Sprintf("%s, or accept the loss of these records with `ops up --accept-data-loss %s%s`", put, strings.Join(unique(c.AcceptDataLoss), ","), stack)
 	case first.serves:
 		return "start the other replicas and wait for them to rejoin the ISR, then try again"
 	case !c.Admin.Version().Features.Has(kafka.ElectLeaders):
@@ -152,14 +152,14 @@ func (c Check) remedy(lost []loss) string {
 func (c Check) manualMoveHint(machine string) string {
 	d := c.Disks[machine]
 	switch {
-	case len(d.Was) == 0 || d.Was[0] == d.Dir:
+	case len(d.PreviousDirs) == 0 || d.PreviousDirs[0] == d.Dir:
 		return "copy the broker's data to " + d.Dir + " on " + machine + " while it is stopped"
-	case len(d.Was) > 1:
+	case len(d.PreviousDirs) > 1:
 		return fmt.Sprintf("add %s to kafka.dataDirs after %s, run `ops up%s`, drain the old directories with `ops topic balance --empty %s%[3]s`, then remove them from the list",
-			d.Dir, strings.Join(d.Was, " and "), c.Option(), strings.Join(d.Was, ","))
+			d.Dir, strings.Join(d.PreviousDirs, " and "), c.Option(), strings.Join(d.PreviousDirs, ","))
 	}
 	return fmt.Sprintf("copy the data manually to %s, which must be empty, by running this as root on %s: systemctl stop %s && mkdir -p %s && cp -a %s/. %s/",
-		d.Dir, machine, kafka.Unit, d.Dir, d.Was[0], d.Dir)
+		d.Dir, machine, kafka.Unit, d.Dir, d.PreviousDirs[0], d.Dir)
 }
 
 // unique returns the names sorted and without duplicates.

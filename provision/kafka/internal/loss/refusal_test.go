@@ -40,7 +40,7 @@ func TestAssessView_DetectsDataLoss(t *testing.T) {
 	replacement := roll
 	replacement.Replaced = map[string]int32{"m0": 1}
 	given := roll
-	given.GivenUp = []string{"t"}
+	given.AcceptDataLoss = []string{"t"}
 	for _, c := range []struct {
 		name             string
 		roll             Check
@@ -140,8 +140,8 @@ func TestRefuse_IncludesRemedy(t *testing.T) {
 		{"only replica can be copied manually", now, loss{Partition: only, onlyReplica: true, serves: true}, "cp -a /was/. /will/"},
 		{"data is on two disks", now, loss{Partition: only, onlyReplica: true, serves: true, start: rollout.Start{Machine: "m2"}}, "add /will to kafka.dataDirs after /was and /too, run `ops up --stack s`, drain the old directories with `ops topic balance --empty /was,/too --stack s`"},
 	} {
-		r := Check{Admin: kafkatest.Unreachable(t, c.version), Brokers: roll.Brokers, Stack: "s", GivenUp: []string{"before"}, Disks: map[string]storage.Disk{
-			"m1": {Dir: "/will", Was: []string{"/was"}}, "m2": {Dir: "/will", Was: []string{"/was", "/too"}},
+		r := Check{Admin: kafkatest.Unreachable(t, c.version), Brokers: roll.Brokers, Stack: "s", AcceptDataLoss: []string{"before"}, Disks: map[string]storage.Disk{
+			"m1": {Dir: "/will", PreviousDirs: []string{"/was"}}, "m2": {Dir: "/will", PreviousDirs: []string{"/was", "/too"}},
 		}}
 		if c.loss.start.Machine == "" {
 			c.loss.start.Machine = "m1"

@@ -32,7 +32,7 @@ func (c Check) AfterOthers(ctx context.Context, starts []rollout.Start, later []
 	}
 	v, err := c.Admin.LastKnown(ctx)
 	if ctx.Err() != nil {
-		return nil, &rollout.UnansweredError{Err: err}
+		return nil, &rollout.QueryError{Err: err}
 	}
 	viewFailed := err != nil // no broker responded, or the controllers have no quorum
 	if err := c.checkStaleLeaders(ctx, v, old); err != nil {

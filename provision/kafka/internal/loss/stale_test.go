@@ -19,7 +19,7 @@ func TestOutdatedStarts_DetectsStaleData(t *testing.T) {
 	now := time.Now()
 	r := Check{Brokers: roll.Brokers, Disks: map[string]storage.Disk{}}
 	for name, until := range map[string]time.Time{"m1": now.Add(-time.Hour), "m2": now.Add(-5 * time.Second), "m3": now} {
-		kafkatest.Use(t, filepath.Join(dir, name), until)
+		kafkatest.MarkUsed(t, filepath.Join(dir, name), until)
 		r.Disks[name] = storage.Disk{Machine: machine, Dir: filepath.Join(dir, name), Config: filepath.Join(dir, "none")}
 	}
 	starts := []rollout.Start{{Machine: "m1"}, {Machine: "m2"}, {Machine: "m3"}}

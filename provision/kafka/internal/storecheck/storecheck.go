@@ -54,8 +54,8 @@ func Source() string {
 type Checker struct {
 	// Home is the directory of the Kafka release.
 	Home string
-	// Copies is the directory in which weir keeps copies of the user's own stores.
-	Copies string
+	// CopyDir is the directory in which weir keeps copies of the user's own stores.
+	CopyDir string
 	// Units are the paths of the nodes' unit files. A file that the machine does not have is ignored.
 	Units []string
 }
@@ -94,7 +94,7 @@ func (c Checker) function(home string) string {
 	for _, unit := range c.Units {
 		names = append(names, path.Base(unit))
 	}
-	return raftcert.LoadedFunction + fmt.Sprintf(function, CacheDir, home, remote.QuoteAll(names...), remote.Quote(c.Copies), remote.QuoteAll(c.Units...), NoCompiler)
+	return raftcert.LoadedFunction + fmt.Sprintf(function, CacheDir, home, remote.QuoteAll(names...), remote.Quote(c.CopyDir), remote.QuoteAll(c.Units...), NoCompiler)
 }
 
 // script brings its own source, so that it also works on a machine that an earlier version of weir set up.

@@ -9,15 +9,15 @@ import (
 // Offset bounds how far a remote clock is ahead of this host's clock. It is a range because the remote clock
 // was read at some point between the request and the response.
 type Offset struct {
-	Least, Most time.Duration
-	Known       bool
+	Min, Max time.Duration
+	Known    bool
 }
 
 // Middle returns the midpoint of the range, which is the best estimate of the offset.
-func (o Offset) Middle() time.Duration { return (o.Least + o.Most) / 2 }
+func (o Offset) Middle() time.Duration { return (o.Min + o.Max) / 2 }
 
 // Uncertainty returns the maximum error of Middle.
-func (o Offset) Uncertainty() time.Duration { return (o.Most - o.Least) / 2 }
+func (o Offset) Uncertainty() time.Duration { return (o.Max - o.Min) / 2 }
 
 // clockOf returns the offset of a machine's clock. The offset is unknown if text is not a valid timestamp.
 func clockOf(h *reply.Recorder, text string) Offset {

@@ -142,25 +142,25 @@ func Parse(h *reply.Recorder, q Probe) (State, error) {
 				s.Ports[int(port)] = true
 			}
 		case kind == "job":
-			s.Jobs = append(s.Jobs, Word(rest))
+			s.Jobs = append(s.Jobs, Sanitize(rest))
 		case kind == "unit" && rest == "":
 			s.parseUnit(props, uptime)
 			props = map[string]string{}
 		case kind == "unit":
 			key, value, _ := strings.Cut(rest, "=")
-			props[key] = Word(value)
+			props[key] = Sanitize(value)
 		case kind == "process" && len(f) == 7:
 			processes[number(f[0])] = &Process{
-				State: Word(f[1]), User: number(f[2]), Limit: number(f[3]), Files: number(f[4]), Maps: number(f[5]), Version: Word(f[6]),
+				State: Sanitize(f[1]), User: number(f[2]), Limit: number(f[3]), Files: number(f[4]), Maps: number(f[5]), Version: Sanitize(f[6]),
 			}
 		case kind == "disk" && len(f) == 9:
 			s.parseDisk(q, f)
 		case kind == "myid":
-			s.MyID = Word(rest)
+			s.MyID = Sanitize(rest)
 		case kind == "meta" && len(f) == 2 && f[0] == "cluster.id":
-			s.ClusterID = Word(f[1])
+			s.ClusterID = Sanitize(f[1])
 		case kind == "meta" && len(f) == 2:
-			s.BrokerID = Word(f[1])
+			s.BrokerID = Sanitize(f[1])
 		}
 	}
 	return s, s.complete(q, processes)
@@ -245,8 +245,8 @@ func MinKnown(a, b int64) int64 {
 	return a
 }
 
-// Word sanitizes and truncates text from a machine so that it is safe to print.
-func Word(text string) string {
+// Sanitize sanitizes and truncates text from a machine so that it is safe to print.
+func Sanitize(text string) string {
 	text = machine.Printable(text)
 	return text[:min(len(text), wordLimit)]
 }

@@ -24,7 +24,7 @@ func (s *span) Compare(ahead *span, between *recount) (pages int, diff string) {
 	for _, sums := range between.Pages {
 		all.add(sums)
 	}
-	switch diff = Disagreement(published, expected); {
+	switch diff = DescribeMismatch(published, expected); {
 	case diff != "":
 	case !all.equal(TotalsOf(ahead.marker.Total)):
 		diff = fmt.Sprintf("grand totals differ: %s vs. %s", TotalsOf(ahead.marker.Total), all)
@@ -34,9 +34,9 @@ func (s *span) Compare(ahead *span, between *recount) (pages int, diff string) {
 	return len(published), diff
 }
 
-// Disagreement describes how the claimed totals differ from the recounted ones, listing the first pages in ID
+// DescribeMismatch describes how the claimed totals differ from the recounted ones, listing the first pages in ID
 // order. It returns "" if they are equal.
-func Disagreement(claimed, counted map[string]*totals) string {
+func DescribeMismatch(claimed, counted map[string]*totals) string {
 	all := maps.Clone(claimed)
 	maps.Copy(all, counted)
 	var diff []string
@@ -97,9 +97,9 @@ type span struct {
 	marker snapshot.Marker
 }
 
-// Whole reports whether every record that the calculator has counted can be recounted, meaning that all are
+// Recountable reports whether every record that the calculator has counted can be recounted, meaning that all are
 // still retained and there are at most limit of them.
-func (s *span) Whole(start, limit int64) bool {
+func (s *span) Recountable(start, limit int64) bool {
 	return s.First >= start && s.Until-s.First <= limit
 }
 
@@ -115,7 +115,7 @@ func (s *span) Contradiction(all *recount) string {
 	for _, t := range all.Pages {
 		total.add(t)
 	}
-	diff := Disagreement(known, counted)
+	diff := DescribeMismatch(known, counted)
 	switch {
 	case diff != "":
 		return diff
@@ -135,22 +135,22 @@ type spans struct {
 	// start holds the log start offset of each partition.
 	start map[int32]int64
 	// limit is the maximum number of records in a span.
-	limit int64
-	Of    map[int32]*span
+	limit       int64
+	ByPartition map[int32]*span
 }
 
 // NewSpans returns an empty set of spans. start holds the log start offset of each partition, and limit is the
 // maximum number of records in a span.
 func NewSpans(start map[int32]int64, limit int64) *spans {
-	return &spans{start: start, limit: limit, Of: map[int32]*span{}}
+	return &spans{start: start, limit: limit, ByPartition: map[int32]*span{}}
 }
 
 // add applies the next publication of a partition.
 func (s *spans) add(p snapshot.Publication) {
-	one := s.Of[p.Partition]
+	one := s.ByPartition[p.Partition]
 	if one == nil || one.state != p.State || one.First != p.FirstOffset {
 		one = &span{state: p.State, First: p.FirstOffset, sums: map[string]behavior.Sums{}, Until: -1}
-		s.Of[p.Partition] = one
+		s.ByPartition[p.Partition] = one
 	}
 	follows := p.From >= 0 && p.From == one.Until
 	if !follows {
@@ -192,7 +192,7 @@ func TotalsOf(s behavior.Sums) *totals {
 
 // Records returns the total number of offsets in all spans.
 func (s *spans) Records() (n int64) {
-	for _, one := range s.Of {
+	for _, one := range s.ByPartition {
 		n += one.Records()
 	}
 	return n

@@ -44,7 +44,7 @@ func TestDisagreement_EqualTotals(t *testing.T) {
 	for _, record := range []string{"a|2|0.000000015|0", "a|3|0.000000005|-1", "b|2|0.000000003|-1"} {
 		counted.Add(record)
 	}
-	if got := Disagreement(s.Of[0].Claimed, counted.Pages) + s.Of[0].Jump; got != "" {
+	if got := DescribeMismatch(s.ByPartition[0].Claimed, counted.Pages) + s.ByPartition[0].Jump; got != "" {
 		t.Errorf("got %s, want no disagreement", got)
 	}
 }
@@ -68,7 +68,7 @@ func TestDisagreement_DetectsWrongTotals(t *testing.T) {
 			for page, added := range tt.added {
 				claimed[page] = TotalsOf(added)
 			}
-			if got := Disagreement(claimed, counted.Pages); !strings.Contains(got, tt.want) {
+			if got := DescribeMismatch(claimed, counted.Pages); !strings.Contains(got, tt.want) {
 				t.Errorf("got %q, want it to say %q", got, tt.want)
 			}
 		})
@@ -81,7 +81,7 @@ func TestSpans_DetectsInconsistentIncrement(t *testing.T) {
 	second := at("s1", 120, 130)
 	second.News["a"] = pageUpdate(sums(31, 0, 0, 0), sums(10, 0, 0, 0))
 	s.add(second)
-	if got := s.Of[0].Jump; !strings.Contains(got, `page "a": published n=31`) || !strings.Contains(got, "n=30") {
+	if got := s.ByPartition[0].Jump; !strings.Contains(got, `page "a": published n=31`) || !strings.Contains(got, "n=30") {
 		t.Errorf("got %q, want page a with 31 and 30 messages", got)
 	}
 }
@@ -92,7 +92,7 @@ func TestDisagreement_TruncatesLongList(t *testing.T) {
 		claimed[page] = newTotals()
 		claimed[page].n = 1
 	}
-	got := Disagreement(claimed, nil)
+	got := DescribeMismatch(claimed, nil)
 	if !strings.HasPrefix(got, "4 of 4 pages differ") || len(got) > 300 {
 		t.Errorf("got %q, want a short text that counts 4 of 4", got)
 	}
@@ -121,7 +121,7 @@ func TestSpans_KeepsLatestRecountableRange(t *testing.T) {
 			for _, one := range tt.publications {
 				s.add(one)
 			}
-			got := s.Of[0]
+			got := s.ByPartition[0]
 			if got.From != tt.from || got.Until != tt.until {
 				t.Fatalf("got %d to %d, want %d to %d", got.From, got.Until, tt.from, tt.until)
 			}
@@ -163,11 +163,11 @@ func TestContradiction_ComparesWithFullRecount(t *testing.T) {
 			tt.change(&p)
 			s := NewSpans(map[int32]int64{0: 0}, 1000)
 			s.add(p)
-			got := s.Of[0].Contradiction(counted)
+			got := s.ByPartition[0].Contradiction(counted)
 			if tt.want == "" && got != "" || !strings.HasPrefix(got, tt.want) {
 				t.Errorf("got %q, want %q", got, tt.want)
 			}
-			if !s.Of[0].Whole(0, 1000) || s.Of[0].Whole(101, 1000) || s.Of[0].Whole(0, 50) {
+			if !s.ByPartition[0].Recountable(0, 1000) || s.ByPartition[0].Recountable(101, 1000) || s.ByPartition[0].Recountable(0, 50) {
 				t.Error("want the whole to be counted where it is there, and not too much")
 			}
 		})
@@ -181,7 +181,7 @@ func TestCompare_TwoCalculators(t *testing.T) {
 		p := at("s1", 100, next)
 		p.News["a"], p.Total, p.Pages = pageUpdate(page, page), page, pages
 		s.add(p)
-		return s.Of[0]
+		return s.ByPartition[0]
 	}
 	between := NewRecount()
 	for range 10 {

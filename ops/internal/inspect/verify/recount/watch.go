@@ -44,10 +44,10 @@ func ReadBounds(ctx context.Context, client sarama.Client, topic string) (bounds
 
 // Watch observes a calculator's snapshots until they are conclusive.
 type Watch struct {
-	Job   inventory.Job
-	Input bounds
-	Spans *spans
-	Fed   bool
+	Job          inventory.Job
+	Input        bounds
+	Spans        *spans
+	ExpectsInput bool
 	// first holds, for each partition, the input offset covered by the latest snapshot that existed when the
 	// watch started.
 	first map[int32]int64
@@ -134,7 +134,7 @@ func (w *Watch) markFirst() {
 		return
 	}
 	w.first = map[int32]int64{}
-	for p, one := range w.Spans.Of {
+	for p, one := range w.Spans.ByPartition {
 		w.first[p] = one.Until
 	}
 }
@@ -147,12 +147,12 @@ func (w *Watch) proven() bool {
 			return false
 		}
 	}
-	return !w.Fed || w.Spans.Records() > 0
+	return !w.ExpectsInput || w.Spans.Records() > 0
 }
 
 // stalled reports whether a partition has uncounted records and its snapshots did not advance during the watch.
 func (w *Watch) stalled(p int32) bool {
-	one := w.Spans.Of[p]
+	one := w.Spans.ByPartition[p]
 	if one == nil {
 		return w.Input.End[p] > w.Input.Start[p]
 	}
@@ -165,9 +165,9 @@ func (w *Watch) stalled(p int32) bool {
 func tail(ctx context.Context, client sarama.Client, consumer sarama.Consumer, old records.Range, messages chan<- *sarama.ConsumerMessage, complete chan<- int32) error {
 	err := records.Follower{
 		Range:    old,
-		Each:     func(m *sarama.ConsumerMessage) { send(ctx, messages, m) },
+		OnRecord: func(m *sarama.ConsumerMessage) { send(ctx, messages, m) },
 		Complete: func() { send(ctx, complete, old.Partition) },
-		Trouble:  func(error) {}, // errors may be transient; missing snapshots are reported later
+		OnError:  func(error) {}, // errors may be transient; missing snapshots are reported later
 	}.Run(ctx, client, consumer)
 	if ctx.Err() != nil {
 		return nil
@@ -185,7 +185,7 @@ func send[T any](ctx context.Context, to chan<- T, v T) {
 // Unproven lists the reasons why the snapshots seen within limit are inconclusive.
 func (w *Watch) Unproven(limit time.Duration) (reasons []string) {
 	for _, p := range slices.Sorted(maps.Keys(w.Input.End)) {
-		switch one := w.Spans.Of[p]; {
+		switch one := w.Spans.ByPartition[p]; {
 		case !w.stalled(p):
 		case one == nil:
 			reasons = append(reasons, fmt.Sprintf("no complete snapshot of partition %d appeared in topic %s within %s", p, w.Job.SnapshotTopic, limit))
@@ -194,7 +194,7 @@ func (w *Watch) Unproven(limit time.Duration) (reasons []string) {
 				p, one.Until, w.Input.End[p], limit))
 		}
 	}
-	if len(reasons) == 0 && w.Fed && w.Spans.Records() == 0 {
+	if len(reasons) == 0 && w.ExpectsInput && w.Spans.Records() == 0 {
 		reasons = append(reasons, fmt.Sprintf("topic %s received no messages between two snapshots within %s although a producer is declared", w.Job.Topic, limit))
 	}
 	return reasons

@@ -37,7 +37,7 @@ func messages(t *testing.T, offset int64, p snapshot.Publication) (all []*sarama
 
 func watchOf(fed bool, end int64) *Watch {
 	input := bounds{map[int32]int64{0: 0}, map[int32]int64{0: end}}
-	return &Watch{Job: inventory.Job{Topic: "user-behavior-topic", SnapshotTopic: "popularity-snapshots"}, Input: input, Spans: NewSpans(input.Start, 1000), Fed: fed}
+	return &Watch{Job: inventory.Job{Topic: "user-behavior-topic", SnapshotTopic: "popularity-snapshots"}, Input: input, Spans: NewSpans(input.Start, 1000), ExpectsInput: fed}
 }
 
 // foldAll feeds messages to w and returns the result of fold. The first old messages form the existing tail.

@@ -117,7 +117,7 @@ type Finding struct {
 func (r Report) ExitCode() exit.Code {
 	switch {
 	case r.Usage:
-		return exit.Misused
+		return exit.InvalidUsage
 	case r.Error != "":
 		return exit.Failed
 	case r.Healthy:

@@ -127,7 +127,7 @@ func extraTopics(topics []string) string {
 	if len(topics) < 2 {
 		return ""
 	}
-	return " (also applies to " + phrase.Few(topics[1:], maxExtraTopics) + ")"
+	return " (also applies to " + phrase.JoinTruncated(topics[1:], maxExtraTopics) + ")"
 }
 
 // warnings returns each distinct warning once, with the topics it applies to.

@@ -24,7 +24,7 @@ func TestExitCode(t *testing.T) {
 		{"all skipped proves nothing", Report{Checks: []Result{{Outcome: Skipped}}}, exit.Unhealthy},
 		{"nothing could be checked", Report{Error: "unreachable", Checks: []Result{{Outcome: Failed}}}, exit.Failed},
 		{"interrupted after a good check", Report{Error: "interrupted", Checks: []Result{{Outcome: OK}}}, exit.Failed},
-		{"invalid options", Report{Error: "no such check", Usage: true}, exit.Misused},
+		{"invalid options", Report{Error: "no such check", Usage: true}, exit.InvalidUsage},
 	}
 	for _, tt := range tests {
 		tt.report.Conclude()
