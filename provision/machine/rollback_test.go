@@ -22,7 +22,7 @@ func TestReturnScript(t *testing.T) {
 		t.Fatalf("the plan ends %+v, want process 812", servers)
 	}
 	script := returnScript(p, servers)
-	golden.Compare(t, "return.sh", strings.TrimPrefix(script, applyPrelude+takeoverFunctions+returnFunctions))
+	golden.Compare(t, "rollback.sh", strings.TrimPrefix(script, applyPrelude+takeoverFunctions+returnFunctions))
 	if other := returnScript(p, []process.Java{{Main: "kafka.Kafka", Config: "log.dirs=/srv/other"}}); strings.Contains(other, "\nstop weir-kafka.service") {
 		t.Errorf("a service with other data is stopped:\n%s", other)
 	}

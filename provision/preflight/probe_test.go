@@ -23,7 +23,7 @@ func odd() Subject {
 	return s
 }
 
-func TestProbeScript(t *testing.T) { golden.Compare(t, "question.sh", odd().probeScript(1)) }
+func TestProbeScript(t *testing.T) { golden.Compare(t, "probe.sh", odd().probeScript(1)) }
 
 // localRunner runs scripts on the local host, which is safe because the probe is read-only.
 type localRunner struct{}

@@ -46,7 +46,7 @@ func TestProbeScript_CoversDeclaredServices(t *testing.T) {
 	c := article()
 	c.ZooKeeper.DataDir = "/data with a blank/zk"
 	script := probeFor(c, "node1").script()
-	golden.Compare(t, "question.sh", script)
+	golden.Compare(t, "probe.sh", script)
 	if out, err := exec.Command("sh", "-n", "-c", script).CombinedOutput(); err != nil {
 		t.Errorf("the script is no POSIX sh: %v: %s", err, out)
 	}

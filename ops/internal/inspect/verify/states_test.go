@@ -12,7 +12,7 @@ import (
 )
 
 func TestProbeScript_Golden(t *testing.T) {
-	golden.Compare(t, "question.sh", observe.NewProbe(article(), "node1").Script())
+	golden.Compare(t, "probe.sh", observe.NewProbe(article(), "node1").Script())
 }
 
 func TestLogOf_FiltersStartupNoise(t *testing.T) {

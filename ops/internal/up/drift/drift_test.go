@@ -56,7 +56,7 @@ func drifted(t *testing.T) []drive.Resource {
 }
 
 func TestReport_Golden(t *testing.T) {
-	for name, resources := range map[string][]drive.Resource{"calm": inSync(t), "drifted": drifted(t)} {
+	for name, resources := range map[string][]drive.Resource{"in-sync": inSync(t), "drifted": drifted(t)} {
 		t.Run(name, func(t *testing.T) {
 			r, err := New("lab", resources)
 			if err != nil {
