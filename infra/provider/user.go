@@ -50,7 +50,7 @@ type UserArgs struct {
 	// The PEM-encoded CA certificate that clients use to verify the brokers.
 	Authority *string `pulumi:"authority,optional"`
 	// The password. If unset, one is generated. After a change, the old password stays valid until it is
-	// revoked with ops user password --end-old.
+	// revoked with ops user password --revoke-old.
 	Password *string `pulumi:"password,optional" provider:"secret"`
 	// Computed: the time at which a password rotation was last requested through ops.
 	Rotated *string `pulumi:"rotated,optional"`

@@ -94,7 +94,7 @@ func (a commands) newPassword(ctx context.Context, s *app.OpenedStack, k *app.Co
 	return nil
 }
 
-// oldPassword is the default value of --end-old. It selects the password that is not in the stack's state.
+// oldPassword is the default value of --revoke-old. It selects the password that is not in the stack's state.
 const oldPassword = "old"
 
 func (a commands) revokeOldPassword(ctx context.Context, s *app.OpenedStack, k *app.Consent, name, which string) error {

@@ -28,7 +28,7 @@ func ConsentFlags(c *cobra.Command) *Consent {
 	return &k
 }
 
-// DeclaredFlag adds the --although-declared flag to c.
+// DeclaredFlag adds the --allow-declared flag to c.
 func (k *Consent) DeclaredFlag(c *cobra.Command) {
 	c.Flags().BoolVar(&k.Declared, "allow-declared", false, "allow a manual change to a topic that is declared in the stack file")
 }

@@ -19,8 +19,8 @@ func (c Check) refuse(ctx context.Context, lost []loss) error {
 	lost = slices.Clone(lost)
 	isOnlyReplica := func(l loss) bool { return l.onlyReplica }
 	copied := slices.DeleteFunc(slices.Clone(lost), isOnlyReplica)
-	lost = append(copied, slices.DeleteFunc(lost, func(l loss) bool { return !l.onlyReplica })...) // suggest an election before --give-up
-	for _, l := range lost {                                                                       // suggest a single --give-up command for all topics
+	lost = append(copied, slices.DeleteFunc(lost, func(l loss) bool { return !l.onlyReplica })...) // suggest an election before --accept-data-loss
+	for _, l := range lost {                                                                       // suggest a single --accept-data-loss command for all topics
 		if l.onlyReplica && !l.serves {
 			c.AcceptDataLoss = append(slices.Clip(c.AcceptDataLoss), l.Topic)
 		}
