@@ -111,7 +111,7 @@ func (k kraftBench) up(ctx context.Context, mode metadataMode, m *measurement, f
 	if err != nil {
 		return 0, err
 	}
-	if strings.Contains(output, nothingToChange) {
+	if strings.Contains(output, noChanges) {
 		return 0, fmt.Errorf("%s: expected changes, but none were made:\n%s", m.work, output)
 	}
 	if m.work == "" {

@@ -154,7 +154,7 @@ func (s *site) up(ctx context.Context, changes bool) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	if strings.Contains(output, nothingToChange) == changes {
+	if strings.Contains(output, noChanges) == changes {
 		return 0, fmt.Errorf("unexpected result from `ops up` (changes expected: %t):\n%s", changes, output)
 	}
 	s.installed = true

@@ -67,8 +67,8 @@ var (
 	often = repeats{up: 5, status: 5, verify: 3}
 )
 
-// nothingToChange is the message that `ops up` prints if it changed nothing.
-const nothingToChange = "nothing to change"
+// noChanges is the message that `ops up` prints if it changed nothing.
+const noChanges = ": no changes"
 
 // run creates a cluster on fresh machines, measures it, and destroys it.
 func (r round) run(ctx context.Context, n repeats) error {
@@ -80,7 +80,7 @@ func (r round) run(ctx context.Context, n repeats) error {
 	if err != nil {
 		return err
 	}
-	if strings.Contains(output, nothingToChange) {
+	if strings.Contains(output, noChanges) {
 		return fmt.Errorf("the first `ops up` on new machines made no changes:\n%s", output)
 	}
 	r.lab.record(r.rows.firstUp, took)
@@ -119,7 +119,7 @@ func (r round) repeatUp(ctx context.Context, n repeats) error {
 		if err != nil {
 			return err
 		}
-		if !strings.Contains(output, nothingToChange) {
+		if !strings.Contains(output, noChanges) {
 			return fmt.Errorf("expected `ops up` to make no changes, got:\n%s", output)
 		}
 		r.lab.record(r.rows.secondUp, took)

@@ -46,5 +46,5 @@ func (h *existingCluster) modernize(t *testing.T, p project, replacement testenv
 		delete(first, "sshAddress")
 	}, "--yes")
 	h.brokers[0] = replacement.Address + ":9092"
-	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--no-verify").stdout, "nothing to change")
+	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--no-verify").stdout, ": no changes")
 }

@@ -35,5 +35,5 @@ func TestEnsemble_ShrinksFromFiveToThreeUnderLoad_Soak(t *testing.T) {
 	r = p.mustOps(t, 0, "up", "--stack", stackName)
 	wantAll(t, r.all(), "2 of 2 followers", "cluster "+stackName+" is healthy")
 	l.finish(t)
-	wantAll(t, p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify").stdout, "nothing to change")
+	wantAll(t, p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify").stdout, ": no changes")
 }

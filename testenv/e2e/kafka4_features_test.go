@@ -51,7 +51,7 @@ func testKafka4Features(t *testing.T, p project, stack string, h existingCluster
 		cluster["topics"] = []any{map[string]any{"name": "orders", "partitions": 1, "replicationFactor": 1, "config": map[string]any{"cleanup.policy": "delete,delete"}}}
 	})
 	ops("up", "--yes", "--no-verify")
-	wantAll(t, ops("up", "--no-verify"), "nothing to change")
+	wantAll(t, ops("up", "--no-verify"), ": no changes")
 }
 
 // commitGroupOffset commits an offset for a group that has no members.

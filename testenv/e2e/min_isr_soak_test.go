@@ -64,7 +64,7 @@ func TestMinISR_TopicsStayWritableDuringChange_Soak(t *testing.T) {
 		}
 		t.Logf("min.insync.replicas becomes %s: %d writes were taken", change.minISR, accepted)
 	}
-	wantAll(t, up("386m", "3"), "nothing to change")
+	wantAll(t, up("386m", "3"), ": no changes")
 }
 
 // startWriting produces to topics in the background until end is called. end returns the writes rejected for

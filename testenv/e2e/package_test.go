@@ -222,7 +222,7 @@ func wantPipeline(t *testing.T, d workstation) {
 	const checkout = `rm -rf /root/runner && mkdir /root/runner && cd /root/runner && cp /root/our/kafka/Pulumi*.yaml . && export PULUMI_CONFIG_PASSPHRASE="$(cat /root/our/kafka/.weir/passphrase)" && `
 	d.run(t, "install -d /srv/states; cd /root/our/kafka && ops state move file:///srv/states")
 	comment := d.run(t, checkout+steps[0][1]+"shop"+steps[0][2]+" && cat plan.md")
-	wantAll(t, comment, "### Stack shop", "nothing to change")
+	wantAll(t, comment, "### Stack shop", ": no changes")
 	wantAll(t, d.run(t, checkout+"WEIR_FETCHED=/srv/fetched "+steps[1][1]+"shop"+steps[1][2]), "no changes, checked in")
 	refused := d.run(t, checkout+"sed -i 's/^    ssh:/    unheard: of\\n&/' Pulumi.shop.yaml; ! "+steps[0][1]+"shop"+steps[0][2]+"; cat plan.md; rm -r /root/runner")
 	wantAll(t, refused, "would fail without making any changes", "unheard")

@@ -149,7 +149,7 @@ func (c *raftCluster) restartsInTime(t *testing.T, renewed certificate.Validity)
 		}
 	}
 	c.wantDeadline(t, renewed.NotAfter)
-	wantAll(t, c.run(t, 0, "up", "--yes", "--no-verify").all(), "nothing to change")
+	wantAll(t, c.run(t, 0, "up", "--yes", "--no-verify").all(), ": no changes")
 	c.run(t, 0, "verify", "--slow", "3", "--only", "listeners")
 }
 

@@ -26,7 +26,7 @@ func testUp_RestoresClusterAfterHostReboot(t *testing.T) {
 	stopWatching := watchTopicExists(t, "kept")
 	r := p.mustOps(t, 0, "up", "--stack", stackName)
 	stopWatching()
-	if strings.Contains(r.stdout, "nothing to change") {
+	if strings.Contains(r.stdout, ": no changes") {
 		t.Errorf("up found three stopped machines as they should be:\n%s", r.all())
 	}
 	out := inside(t, "weir-2", tools+"kafka-console-consumer.sh", "--bootstrap-server", "172.30.78.12:9092", "--topic", "kept",

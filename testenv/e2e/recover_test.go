@@ -58,7 +58,7 @@ func testRecover_RebuildsStackFileWithoutRestart(t *testing.T) {
 	const copies = "keep Pulumi.anew.yaml under version control and store a backup of .weir/passphrase"
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", "anew", "--yes").all(), copies)
 	r = p.mustOps(t, 0, "up", "--stack", "anew", "--no-verify")
-	wantAll(t, r.stdout, "nothing to change")
+	wantAll(t, r.stdout, ": no changes")
 	wantNone(t, r.all(), copies)
 	if after := running(); after != before {
 		t.Errorf("services were restarted:\n%s", difference(before, after))

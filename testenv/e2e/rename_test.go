@@ -44,7 +44,7 @@ func testRenameMachine_KeepsFiles(t *testing.T) {
 		t.Errorf("the machine is not as it was:\n%s", difference(before, after))
 	}
 	r = p.mustOps(t, 0, "up", "--stack", "named", "--no-verify")
-	wantAll(t, r.stdout, "nothing to change")
+	wantAll(t, r.stdout, ": no changes")
 }
 
 // Operators often symlink growing directories to a larger disk.
@@ -58,7 +58,7 @@ func testUp_PreservesSymlinkedDirectories(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.mustOps(t, 0, "up", "--stack", "linked", "--no-verify")
-	wantAll(t, p.mustOps(t, 0, "up", "--stack", "linked", "--no-verify").stdout, "nothing to change")
+	wantAll(t, p.mustOps(t, 0, "up", "--stack", "linked", "--no-verify").stdout, ": no changes")
 	p.mustOps(t, 0, "drift", "--stack", "linked")
 	on(t, m, "test -L /opt/weir -a -L /var/lib/weir -a -s /srv/large/var/lib/weir/manifest/host.json")
 }

@@ -84,5 +84,5 @@ func TestRenameMachine_KeepsServicesRunning_Soak(t *testing.T) {
 		t.Errorf("the machine is not as it was:\n%s", difference(end, now))
 	}
 	r = g.mustOps(t, 0, "up", "--stack", smallName)
-	wantAll(t, r.stdout, "nothing to change")
+	wantAll(t, r.stdout, ": no changes")
 }

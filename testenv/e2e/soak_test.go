@@ -72,7 +72,7 @@ func soakRound(t *testing.T, random *rand.Rand) {
 		}
 		p.mustOps(t, 0, "up", "--stack", soakStack) // up also runs verify
 		p.mustOps(t, 0, "verify", "--stack", soakStack)
-		wantAll(t, p.mustOps(t, 0, "up", "--stack", soakStack, "--no-verify").stdout, "nothing to change")
+		wantAll(t, p.mustOps(t, 0, "up", "--stack", soakStack, "--no-verify").stdout, ": no changes")
 		wantRetention(t, hours)
 	}
 	p.mustOps(t, 0, "down", "--stack", soakStack, "--yes")

@@ -224,6 +224,6 @@ func testSpark_CountsEveryMessageOnce(t *testing.T) {
 	if slices.Contains(rows[1:], rows[0]) {
 		t.Errorf("the query began anew with the job: %q", rows)
 	}
-	wantAll(t, s.mustOps(t, 0, "up", "--stack", sparkStack, "--yes", "--no-verify").all(), "nothing to change")
+	wantAll(t, s.mustOps(t, 0, "up", "--stack", sparkStack, "--yes", "--no-verify").all(), ": no changes")
 	s.mustOps(t, 0, "verify", "--stack", sparkStack, "--only", "hdfs,spark,jobs")
 }

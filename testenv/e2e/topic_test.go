@@ -38,7 +38,7 @@ func testTopic_CreateUpdateAndDelete(t *testing.T) {
 	up(0, "{name: scratch, partitions: 4, replicationFactor: 3, config: {retention.ms: 600000}}")
 	wantAll(t, described("scratch", t), "ReplicationFactor: 3", "retention.ms=600000")
 	wantNone(t, described("scratch", t), "throttled.replicas")
-	if r := up(0, "{name: scratch, partitions: 4, replicationFactor: 3, config: {retention.ms: 600000}}"); !strings.Contains(r.stdout, "nothing to change") {
+	if r := up(0, "{name: scratch, partitions: 4, replicationFactor: 3, config: {retention.ms: 600000}}"); !strings.Contains(r.stdout, ": no changes") {
 		t.Errorf("the next up has changes:\n%s", r.all())
 	}
 

@@ -108,6 +108,6 @@ func (k kraft) wantFinalized(t *testing.T, r result) {
 			t.Errorf("%s is %d, want %d", name, f.Finalised[name], levels.Max)
 		}
 	}
-	wantAll(t, k.up(t, "--no-verify"), "nothing to change")
+	wantAll(t, k.up(t, "--no-verify"), ": no changes")
 	k.mustOps(t, 0, "drift", "--stack", kraftStack)
 }

@@ -103,7 +103,7 @@ func TestDocument_Golden(t *testing.T) {
 func TestWrite_NoChanges(t *testing.T) {
 	var text, object bytes.Buffer
 	d := Compose("demo", nil, []runlog.Entry{entry("Job producer", true, changed("m1"))})
-	if err := Write(&text, d, table.Style{}, false); err != nil || text.String() != "stack demo: nothing to change\n" {
+	if err := Write(&text, d, table.Style{}, false); err != nil || text.String() != "stack demo: no changes\n" {
 		t.Errorf("got %q, %v", text.String(), err)
 	}
 	want := "{\n  \"stack\": \"demo\",\n  \"changes\": false,\n  \"resources\": []\n}\n"

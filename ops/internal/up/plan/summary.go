@@ -58,7 +58,7 @@ func WriteSummary(to io.Writer, d Document, style table.Style) error {
 // summary writes the document's header: the number of changes and the services that they interrupt.
 func (w *writer) summary(d Document) {
 	if !d.Changes {
-		w.line(0, "stack "+d.Stack+": nothing to change")
+		w.line(0, "stack "+d.Stack+": no changes")
 		return
 	}
 	counts := map[Action]int{}
