@@ -133,7 +133,8 @@ func TestPrepareKeys_GeneratesKeysOnceAndWritesSSHConfig(t *testing.T) {
 				if err != nil || !strings.Contains(string(text), "m1") {
 					t.Errorf("%s: got %q, %v, want m1 in it", file, text, err)
 				}
-				in = append(in, strings.Contains(string(text), "m2"))
+				// A random key or directory name may contain "m2" too.
+				in = append(in, strings.Contains(string(text), "\nm2,") || strings.Contains(string(text), "\nHost m2\n"))
 			}
 			return in
 		}
