@@ -149,7 +149,8 @@ e2e: setup prepare $(if $(call selected,package spark),spark) ## run the end-to-
 concurrent-suites: $(patsubst %,suite-%,$(filter-out spark,$(SUITE))) ; @:
 solo-suites: $(patsubst %,suite-%,$(filter spark,$(SUITE))) ; @:
 
-# All suites in testenv/e2e use one binary, because linking it is slow.
+# All suites in testenv/e2e use one binary, because linking it is slow. The other suites wait for it too, or make would
+# start them first.
 bin/e2e.test:
 	go test -c $(QUICK) -o $@ ./testenv/e2e
 
@@ -169,7 +170,7 @@ suite-%: bin/e2e.test
 suite-testenv: TESTS = -run '$(SCENARIO)' $(shell go list ./testenv/... | grep -v '^weir/testenv/e2e')
 suite-pulumi: TESTS = -run '$(SCENARIO).*_WithPulumi$$' $(call packages,^func Test.*_WithPulumi)
 suite-browser: TESTS = -run '$(SCENARIO).*_WithChromium$$' $(call packages,^func Test.*_WithChromium)
-suite-testenv suite-pulumi suite-browser:
+suite-testenv suite-pulumi suite-browser: $(if $(filter-out testenv pulumi browser,$(SUITE)),bin/e2e.test)
 	@echo "starting suite $(@:suite-%=%)"
 	@$(GOTEST) --format testname -- $(QUICK) -timeout 20m -count 1 $(TESTS)
 
