@@ -34,7 +34,7 @@ type User struct {
 	Lost LostMachineArrayOutput `pulumi:"lost"`
 	// The username, which also appears in the certificate subject CN=NAME,OU=users. Changing it creates a new user and removes all ACLs and passwords of the old one.
 	Name pulumi.StringOutput `pulumi:"name"`
-	// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with ops user password --end-old.
+	// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with ops user password --revoke-old.
 	Password pulumi.StringPtrOutput `pulumi:"password"`
 	// The brokers' port for password authentication. If unset, the user has no password and authenticates with a certificate.
 	PasswordPort pulumi.IntPtrOutput `pulumi:"passwordPort"`
@@ -119,7 +119,7 @@ type userArgs struct {
 	KafkaVersion *string `pulumi:"kafkaVersion"`
 	// The username, which also appears in the certificate subject CN=NAME,OU=users. Changing it creates a new user and removes all ACLs and passwords of the old one.
 	Name string `pulumi:"name"`
-	// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with ops user password --end-old.
+	// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with ops user password --revoke-old.
 	Password *string `pulumi:"password"`
 	// The brokers' port for password authentication. If unset, the user has no password and authenticates with a certificate.
 	PasswordPort *int `pulumi:"passwordPort"`
@@ -145,7 +145,7 @@ type UserArgs struct {
 	KafkaVersion pulumi.StringPtrInput
 	// The username, which also appears in the certificate subject CN=NAME,OU=users. Changing it creates a new user and removes all ACLs and passwords of the old one.
 	Name pulumi.StringInput
-	// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with ops user password --end-old.
+	// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with ops user password --revoke-old.
 	Password pulumi.StringPtrInput
 	// The brokers' port for password authentication. If unset, the user has no password and authenticates with a certificate.
 	PasswordPort pulumi.IntPtrInput
@@ -243,7 +243,7 @@ func (o UserOutput) Name() pulumi.StringOutput {
 	return o.ApplyT(func(v *User) pulumi.StringOutput { return v.Name }).(pulumi.StringOutput)
 }
 
-// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with ops user password --end-old.
+// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with ops user password --revoke-old.
 func (o UserOutput) Password() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *User) pulumi.StringPtrOutput { return v.Password }).(pulumi.StringPtrOutput)
 }
