@@ -73,7 +73,12 @@ func (m *fakeMachine) handle(channel ssh.Channel, _ <-chan struct{}) {
 			break
 		}
 	}
+	m.mu.Lock()
+	boot, down := m.boot, m.stuck && slices.Contains(m.received, "reboot")
+	m.mu.Unlock()
 	switch text := script.String(); {
+	case down: // the script may be truncated, because the caller's timeout can expire while it is being sent
+		m.server.DropConnections()
 	case strings.Contains(text, "weir/holder"):
 		m.lock(channel)
 	case strings.Contains(text, "echo @facts"):
@@ -96,13 +101,6 @@ func (m *fakeMachine) handle(channel ssh.Channel, _ <-chan struct{}) {
 	case strings.Contains(text, "systemctl reboot"):
 		m.reboot(channel, text)
 	case strings.Contains(text, "/proc/1/stat"):
-		m.mu.Lock()
-		boot, off := m.boot, m.stuck && slices.Contains(m.received, "reboot")
-		m.mu.Unlock()
-		if off {
-			m.server.DropConnections()
-			return
-		}
 		m.respond(channel, "boot", boot+" no\n", 0)
 	default:
 		m.change(channel, text)
