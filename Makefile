@@ -164,13 +164,14 @@ suite-machines: export WEIR_E2E_BARE_SUBNET := 172.30.79.0/24
 suite-%: bin/e2e.test
 	@echo "starting suite $*"
 	@WEIR_E2E_STACK=$(E2E_STACK) WEIR_E2E_BARE=e2e-$*-bare $(GOTEST) --format testname --raw-command -- \
-	  go -C testenv/e2e tool test2json -t -p e2e ../../bin/e2e.test -test.v=test2json -test.timeout 60m -test.run '(?i)^Test$*$$/$(SCENARIO)'
+	  go -C testenv/e2e tool test2json -t -p e2e ../../bin/e2e.test -test.v=test2json -test.timeout 60m -test.run '(?i)^Test$*$$/($(SCENARIO))'
 
 # These suites consist of other packages' tests, which need containers, the Pulumi CLI or Chromium.
 suite-testenv: TESTS = -run '$(SCENARIO)' $(shell go list ./testenv/... | grep -v '^weir/testenv/e2e')
-suite-pulumi: TESTS = -run '$(SCENARIO).*_WithPulumi$$' $(call packages,^func Test.*_WithPulumi)
-suite-browser: TESTS = -run '$(SCENARIO).*_WithChromium$$' $(call packages,^func Test.*_WithChromium)
+suite-pulumi: TESTS = -run '($(SCENARIO)).*_WithPulumi$$' $(call packages,^func Test.*_WithPulumi)
+suite-browser: TESTS = -run '($(SCENARIO)).*_WithChromium$$' $(call packages,^func Test.*_WithChromium)
 suite-testenv suite-pulumi suite-browser: $(if $(filter-out testenv pulumi browser,$(SUITE)),bin/e2e.test)
+suite-testenv suite-pulumi suite-browser:
 	@echo "starting suite $(@:suite-%=%)"
 	@$(GOTEST) --format testname -- $(QUICK) -timeout 20m -count 1 $(TESTS)
 
