@@ -10,7 +10,7 @@ const maxExponent = 1 << 24
 
 // decimal is a scanned decimal literal that has not been evaluated yet.
 type decimal struct {
-	// whole and fraction are the digits before and after the point.
+	// whole and fraction are the digits before and after the decimal point.
 	whole, fraction []byte
 	exponent        int
 	negative        bool

@@ -63,8 +63,8 @@ func countSome(s *Shard) error {
 	return s.Apply(chunk)
 }
 
-// TestCrash_CountsExactlyOnce kills a child at many moments
-// of its commits and recounts what it left.
+// TestCrash_CountsExactlyOnce kills a subprocess at various points during its commits, and compares the state that
+// it leaves behind with a recount.
 func TestCrash_CountsExactlyOnce(t *testing.T) {
 	const kills = 12
 	dir := t.TempDir()

@@ -12,8 +12,8 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// TestPageTally_ExactBeyond64Bits counts messages at the limits, more of
-// them than 64 bits hold, besides others.
+// TestPageTally_ExactBeyond64Bits counts enough messages with maximum values for their totals to exceed 64 bits,
+// interleaved with ordinary messages.
 func TestPageTally_ExactBeyond64Bits(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	largest := behavior.Message{Clicks: behavior.MaxClicks, StayNano: behavior.MaxStayMinutes * behavior.NanoPerMinute, Like: -1}
@@ -55,8 +55,8 @@ func TestPageTally_ExactBeyond64Bits(t *testing.T) {
 	}
 }
 
-// TestIndex_BatchLookupMatchesSingleLookups looks up new pages, known ones and the
-// same one twice at once, in tables that must grow meanwhile.
+// TestIndex_BatchLookupMatchesSingleLookups looks up batches that mix new, known and duplicate pages, which forces
+// the tables to grow during a lookup.
 func TestIndex_BatchLookupMatchesSingleLookups(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	x, known := newIndex(0), map[string]uint32{}
@@ -82,7 +82,7 @@ func TestIndex_BatchLookupMatchesSingleLookups(t *testing.T) {
 	}
 }
 
-// TestCommit_StoresOnlyDirtyBlocks checks the blocks that a commit is given.
+// TestCommit_StoresOnlyDirtyBlocks checks which blocks are passed to a commit.
 func TestCommit_StoresOnlyDirtyBlocks(t *testing.T) {
 	l := newLedger(t, t.TempDir(), 0)
 	var values []string

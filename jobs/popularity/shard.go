@@ -37,7 +37,7 @@ const maxFutureSkew = time.Hour
 // out as a whole.
 type Shard struct {
 	partition int32
-	// The following fields are as of the last commit.
+	// The following fields reflect the last commit.
 	position store.Position
 	names    names           // IDs of the pages in sums
 	sums     []behavior.Sums // indexed by slot

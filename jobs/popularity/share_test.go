@@ -83,8 +83,8 @@ func (i *instance) count(records int64) error {
 	return nil
 }
 
-// TestSharedDatabase_InstancesCountExactlyOnce has three instances
-// count, commit, hand over, be suspended and be killed in random order.
+// TestSharedDatabase_InstancesCountExactlyOnce runs three instances through a random sequence of counting, commits,
+// partition handovers, suspensions and crashes.
 func TestSharedDatabase_InstancesCountExactlyOnce(t *testing.T) {
 	url := server.URL(t)
 	rng := rand.New(rand.NewPCG(1, 2))

@@ -1,4 +1,5 @@
-// Package opstest names the JSON documents of ops for the end-to-end tests, which cannot import its internal packages.
+// Package opstest exports aliases for the types of the JSON documents that ops prints. They are for the end-to-end
+// tests, which cannot import the internal packages of ops.
 //
 // This package is not part of weir's public API.
 package opstest

@@ -1,15 +1,14 @@
-// Package adopt reads a ZooKeeper and Kafka cluster that was set up by hand and
-// says what weir would have to declare to take it over as it is.
+// Package adopt inspects an existing, manually installed ZooKeeper and Kafka cluster, and determines what weir must
+// declare to adopt it in its current form.
 //
-// [Read] asks one machine, and changes nothing. [Judge] makes one cluster of
-// what the machines said: ids, addresses, ports, data directories and version,
-// and every setting in which the cluster differs from what weir would write.
-// What weir cannot take over is a problem, each with the machine, what was
-// found, and what to do; nothing is left out in silence, as [Found.Different]
-// lists what will not be as before.
+// [Read] inspects one machine without changing it. [Evaluate] combines the results from all machines into a
+// description of one cluster: its IDs, addresses, ports, data directories and version, and every setting that
+// differs from what weir would write. Anything that weir cannot adopt is reported as a problem that names the
+// machine, the finding and a fix. Nothing is dropped silently: [Found.BehaviorChanges] lists what will be different
+// after adoption.
 //
-// Limits: with ZooKeeper, one plaintext listener; one server of each kind a machine. Servers must run:
-// what is stopped is not found.
+// Limitations: in ZooKeeper mode, brokers must have a single plaintext listener. Each machine can run at most one
+// server of each kind. Servers must be running, because stopped servers are not detected.
 //
 // This package is not part of weir's public API.
 package adopt

@@ -28,7 +28,7 @@ type Installed struct {
 
 var heapOption = regexp.MustCompile(`(?:^|\s)-Xmx(\S+)`)
 
-// Read is the inverse of [States] for one machine. texts holds its files by path.
+// Read is the inverse of [States] for one machine. texts maps the paths of the machine's files to their contents.
 func Read(texts map[string]string) (Installed, error) {
 	file := layout.Default(Component).ConfigDir + "/hdfs-site.xml"
 	var site struct {

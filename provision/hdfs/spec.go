@@ -151,7 +151,7 @@ func Validate(s Spec) problem.List {
 // onlyIPv4 is the hint for an IPv6 address.
 const onlyIPv4 = "which HDFS does not support; use the machine's IPv4 address, or remove hdfs from the stack file"
 
-// ipv6 reports whether a server would use an IPv6 address. A DataNode with one never registers.
+// ipv6 reports whether a server would use an IPv6 address. A DataNode with an IPv6 address never registers.
 func ipv6(n jvm.Node) bool {
 	ip, err := netip.ParseAddr(n.Address)
 	return err == nil && ip.Is6()

@@ -30,8 +30,8 @@ func (pattern) ReadAt(p []byte, off int64) (int, error) {
 	return len(p), nil
 }
 
-// TestApply_StreamsReleaseInConstantMemory brings a release of some hundred
-// megabytes to two machines at once, over real connections.
+// TestApply_StreamsReleaseInConstantMemory uploads a 192 MiB release to two machines concurrently, over real SSH
+// connections.
 func TestApply_StreamsReleaseInConstantMemory(t *testing.T) {
 	const (
 		size = 192 << 20

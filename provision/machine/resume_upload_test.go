@@ -107,8 +107,8 @@ func TestResumeOffset_StartsAtFirstMissingFile(t *testing.T) {
 	})
 }
 
-// TestResumeScript_ListsFilesInRealShell has the script list a tree with names
-// that are hard to pass on, with openssl where it is installed and without.
+// TestResumeScript_ListsFilesInRealShell runs the script on a tree whose file names need careful quoting, both with
+// openssl (if it is installed) and without it.
 func TestResumeScript_ListsFilesInRealShell(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "it's a release")
 	want := map[string]string{}

@@ -101,8 +101,8 @@ func TestLedger_Tally(t *testing.T) {
 	}
 }
 
-// TestLedger_TallyMatchesRandomLog has a log lose, double and keep records at random, read in
-// parts as a change goes on, and counts them with separate code.
+// TestLedger_TallyMatchesRandomLog simulates a log that randomly loses, duplicates and retains records and is read
+// incrementally, as during a change. It compares the tally with an independent count.
 func TestLedger_TallyMatchesRandomLog(t *testing.T) {
 	for seed := range uint64(2000) {
 		draw := rand.New(rand.NewPCG(seed, 1))

@@ -25,8 +25,8 @@ func certify(t *testing.T, key ssh.PublicKey) *ssh.Certificate {
 	return c
 }
 
-// TestDial_TriesSameKeysAsOpenSSH logs in with the one key that a machine accepts, from the
-// places where ssh finds it. HOME stands for the user's own.
+// TestDial_TriesSameKeysAsOpenSSH authenticates with the only key that a machine accepts, placed in each of the
+// locations that ssh searches. HOME is set to a temporary directory that stands in for the user's home.
 func TestDial_TriesSameKeysAsOpenSSH(t *testing.T) {
 	right, rightText := newKey(t, "")
 	locked, lockedText := newKey(t, secret)

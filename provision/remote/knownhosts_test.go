@@ -135,8 +135,8 @@ func TestKnownHosts_WarnsOnceAboutInvalidLines(t *testing.T) {
 	}
 }
 
-// TestKnownHosts_DefaultImpliesKnownHosts2 holds that known_hosts2 counts where known_hosts is
-// named, which is ssh's default, and that a message names the file, not a copy.
+// TestKnownHosts_DefaultImpliesKnownHosts2 checks that known_hosts2 is also read when known_hosts is configured, as
+// ssh does by default, and that errors name the original file rather than a copy.
 func TestKnownHosts_DefaultImpliesKnownHosts2(t *testing.T) {
 	server := remotetest.Start(t, remotetest.Config{})
 	t.Setenv("HOME", t.TempDir())

@@ -104,7 +104,7 @@ func TestComplete_AppliesMatchUserBlock(t *testing.T) {
 	}
 }
 
-// TestSSHCommand_ParsedByOpenSSH has ssh read the command that messages print.
+// TestSSHCommand_ParsedByOpenSSH checks that OpenSSH correctly parses the ssh command shown in messages.
 func TestSSHCommand_ParsedByOpenSSH(t *testing.T) {
 	ssh, err := exec.LookPath("ssh")
 	if err != nil {

@@ -34,8 +34,8 @@ func holdSession(t *testing.T, r remote.Runner) (release func()) {
 	}
 }
 
-// TestRun_WorksWithTwoSessions is a run on a hardened machine: its lock is held by one
-// session, and everything else takes turns at the other.
+// TestRun_WorksWithTwoSessions simulates a run on a hardened machine with a low MaxSessions. One session holds the
+// run's lock, and all other work takes turns using the remaining session.
 func TestRun_WorksWithTwoSessions(t *testing.T) {
 	for _, allowed := range []int{2, 4} {
 		server := remotetest.Start(t, remotetest.Config{MaxSessions: allowed})

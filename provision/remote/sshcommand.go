@@ -79,7 +79,7 @@ func (h Host) sshOptions() (options []string) {
 	return options
 }
 
-// optionWords is a list as ssh's option -o takes it: words with a space are quoted.
+// optionWords formats a list as the value of an ssh -o option, quoting words that contain whitespace.
 func optionWords(words []string) string {
 	quoted := slices.Clone(words)
 	for i, w := range quoted {

@@ -20,8 +20,8 @@ import (
 const (
 	// listeners is the number of simulated browsers, each with an open event stream.
 	listeners = 200
-	// listenedInputs multiplies the usual input size so that clients stay connected for a minute. listenedRuns
-	// is small because such runs are long.
+	// listenedInputs is the factor by which the usual input size is multiplied, so that clients stay connected for
+	// a minute. listenedRuns is the number of runs with clients connected; it is small because each run is long.
 	listenedInputs, listenedRuns = 8, 3
 	// minListenedSpeed is the target for the fraction of its throughput that the calculator keeps while clients
 	// are connected.

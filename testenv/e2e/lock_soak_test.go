@@ -15,9 +15,9 @@ import (
 	"weir/provision/remote"
 )
 
-// TestLock_ExpiresAfterSilentDisconnect_Soak cuts one run's connection like a pulled
-// cable: neither side is notified. The run is in the middle of a script that waits
-// for more input, and of another that has ended its step's work.
+// TestLock_ExpiresAfterSilentDisconnect_Soak drops one run's connection as if a cable had been pulled: neither side
+// is notified. At that point the run has two scripts in progress: one is waiting for more input, and the other has
+// finished the work of its step.
 func TestLock_ExpiresAfterSilentDisconnect_Soak(t *testing.T) {
 	p := connect(t)
 	var cut net.Conn

@@ -58,8 +58,8 @@ func testLock_ReportsHolderAndIsReleasedOnDisconnect(t *testing.T) {
 	acquireLock(t, second, "bert's run", 0)
 }
 
-// testApply_WaitsForOrphanedStep: a machine ends the scripts
-// of a lost connection only when they next say something.
+// testApply_WaitsForOrphanedStep checks that a change waits for a step left over from a lost connection. The
+// machine terminates such a script only when the script next writes output.
 func testApply_WaitsForOrphanedStep(t *testing.T) {
 	p := connect(t)
 	want := sleeper("patient")

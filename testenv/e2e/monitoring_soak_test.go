@@ -28,7 +28,8 @@ func fastAlerts(parts ...string) string {
 	return "    monitoring: {interval: 5s, alerts: {" + strings.Join(all, ", ") + "}}\n"
 }
 
-// TestAlerts_FireOnClusterFaults_Soak has a cluster go wrong in many ways. The other alerts have tests of their own.
+// TestAlerts_FireOnClusterFaults_Soak injects a series of faults into a cluster and checks that the matching alerts
+// fire. The remaining alerts have separate tests.
 func TestAlerts_FireOnClusterFaults_Soak(t *testing.T) {
 	w := newMonitoredCluster(t)
 	w.up(t, fastAlerts())
@@ -61,8 +62,8 @@ func TestAlerts_FireOnClusterFaults_Soak(t *testing.T) {
 	w.firing(t, "DiskFills")
 }
 
-// TestAlerts_FireOnOverloadedSecuredCluster_Soak has too much work for a closed cluster, wrong passwords, a certificate that
-// nobody has renewed, and a disk that takes no more files.
+// TestAlerts_FireOnOverloadedSecuredCluster_Soak subjects a secured cluster to overload, wrong passwords, a
+// certificate that is about to expire, and a log directory that is no longer writable.
 func TestAlerts_FireOnOverloadedSecuredCluster_Soak(t *testing.T) {
 	c := newSecuredCluster(t)
 	config := strings.NewReplacer(

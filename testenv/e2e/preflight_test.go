@@ -89,8 +89,8 @@ func mounted(options, dir string) func(*testing.T, testenv.Machine) {
 	}
 }
 
-// testUp_RejectsMachinesThatAreNotFit covers the findings that up
-// refuses; preflight alone finds the rest.
+// testPreflight_ReportsMachineAndCheck runs only preflight, and covers the findings that
+// testUp_RejectsMachinesThatAreNotFit does not already test through ops up.
 func testPreflight_ReportsMachineAndCheck(t *testing.T) {
 	machines := bareMachines(t, 1, 2)
 	first, second := machines[0], machines[1]

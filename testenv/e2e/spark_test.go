@@ -177,7 +177,7 @@ func (s *spark) published(t *testing.T) (map[string]behavior.Sums, error) {
 	return all, nil
 }
 
-// begin brings the cluster up and connects to it.
+// begin deploys the cluster and connects to it.
 func (s *spark) begin(t *testing.T) {
 	t.Helper()
 	s.mustOps(t, 0, "up", "--stack", sparkStack, "--yes", "--no-verify")

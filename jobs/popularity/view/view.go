@@ -173,7 +173,7 @@ func lastHour(latest minute) []store.Span {
 	return []store.Span{{Width: store.Minute, From: int32(latest) - 59, Until: int32(latest) + 1, Factor: 1}}
 }
 
-// recentMinutes is the length of a page's history.
+// recentMinutes is the length of a page's history, in minutes.
 const recentMinutes = 30
 
 // Recent returns the view used for a page's history: the last half hour, with one span per minute.

@@ -66,7 +66,7 @@ type Server struct {
 	Link Link
 	// Frames lists the origins that may embed /embed in a frame; see ParseFrames.
 	Frames string
-	// Interval is the time between new results.
+	// Interval is how often the results are refreshed.
 	Interval time.Duration
 	// Healthy returns an error if the calculator is unhealthy.
 	Healthy func() error

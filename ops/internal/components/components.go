@@ -1,5 +1,5 @@
-// Package components lists the optional components for the ops commands. Each subpackage holds everything that
-// the commands know about one component.
+// Package components lists the optional components for the ops commands. Each subpackage contains all the code that
+// the commands need for one component.
 package components
 
 import (

@@ -1,4 +1,4 @@
-// Package quorum has the commands for the KRaft controller quorum.
+// Package quorum implements the commands for the KRaft controller quorum.
 package quorum
 
 import (

@@ -9,8 +9,8 @@ import (
 	"weir/ops/internal/drive"
 )
 
-// TestSSHFlags_DefaultsToLocalUser: a new stack names the user, so that it is the same
-// one whoever brings it up; a stack file without one keeps root.
+// TestSSHFlags_DefaultsToLocalUser checks that a new stack file names the SSH user explicitly, so that the user is
+// the same no matter who deploys the stack. A stack file that omits the user still defaults to root.
 func TestSSHFlags_DefaultsToLocalUser(t *testing.T) {
 	for flag, want := range map[string]string{"": "anna", "fams": "fams"} {
 		if got := sshFlags(initFlags{user: flag}, "anna").User; got != want {

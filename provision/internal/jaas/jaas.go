@@ -1,6 +1,6 @@
-// Package jaas reads and writes JAAS login configurations as a Kafka server does: files like
-// Java's sun.security.provider.ConfigFile, and sasl.jaas.config like Kafka's JaasConfig.
-// The tests compare it with both.
+// Package jaas reads and writes JAAS login configurations the way a Kafka server does. It follows Java's
+// sun.security.provider.ConfigFile for files, and Kafka's JaasConfig for sasl.jaas.config. The tests compare it
+// with both.
 //
 // Errors never contain option values, because these are usually passwords.
 package jaas

@@ -133,7 +133,8 @@ func (e Encryption) planStages(now map[string]kafka.Login) ([]fleet.Step, error)
 var errUnknownCA = hint.Wrap(errors.New("the brokers use certificates that are not in the stack's state; the state may have been restored from an old copy"),
 	"restore the latest state; if there is none, run `ops down --forget`, which changes no machine, then rebuild the state with `ops up`")
 
-// usesOtherCA reports whether any running broker uses a CA that the declared one does not trust.
+// usesOtherCA reports whether any running broker uses a CA that is unrelated to the declared CA, so that one
+// rolling restart cannot switch the broker to the declared trust store.
 func (e Encryption) usesOtherCA(now map[string]kafka.Login) bool {
 	for _, l := range now {
 		if l.TLS != nil && e.Spec.TLS != nil && !e.canFollow(l.TLS) {

@@ -101,8 +101,8 @@ func (e ensemble) registered(ctx context.Context) (all map[int32]bool, err error
 	return all, err
 }
 
-// electionTimeout is how long to wait for a broker to become the controller. Every broker attempts to as soon
-// as the /controller znode is deleted.
+// electionTimeout is how long to wait for a broker to become the controller. Every broker tries to become the
+// controller as soon as the /controller znode is deleted.
 const electionTimeout = time.Minute
 
 // release hands the cluster back to the ZooKeeper-mode brokers after the KRaft controllers have stopped, and

@@ -1,5 +1,5 @@
-// Package registry uses ZooKeeper and Kafka's command-line tools for the admin operations that brokers before
-// Kafka 0.10.1 have no API for.
+// Package registry uses ZooKeeper and Kafka's command-line tools to perform admin operations on brokers older than
+// Kafka 0.10.1, which have no API for them.
 //
 // This package is not part of weir's public API.
 package registry

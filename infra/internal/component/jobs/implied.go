@@ -6,7 +6,8 @@ import (
 	"weir/provision/kafka/access"
 )
 
-// Owner is a server that needs native jobs that users do not declare. It declares them with [DeclareNative].
+// Owner is a server component that needs native jobs of its own, which do not appear in the stack file. The
+// component declares their resources with [DeclareNative].
 type Owner interface {
 	component.Server
 	ImpliedJobs(c config.Config) []ImpliedJob

@@ -1,5 +1,5 @@
-// Package jobs is the component for the jobs section of the stack file. It runs weir's own programs directly.
-// Other components can add a [Runner] for their kind of job, or jobs that they need themselves.
+// Package jobs is the component for the jobs section of the stack file. It runs weir's own programs directly. Other
+// components can add a [Runner] for their kind of job, and can add jobs that they depend on.
 package jobs
 
 import (

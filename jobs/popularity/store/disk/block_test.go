@@ -123,8 +123,8 @@ func TestBlock_EncodingIsCompact(t *testing.T) {
 	}
 }
 
-// TestBlock_DetectsCorruption changes bits, cuts, lengthens and swaps
-// what was written.
+// TestBlock_DetectsCorruption checks that decoding rejects values that are truncated, extended, swapped, stored
+// under the wrong key or have a flipped bit.
 func TestBlock_DetectsCorruption(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	wantRejected := func(what string, keys, values [2][]byte) {
@@ -181,8 +181,8 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// TestPages_KeepOrderAcrossCommitsAndReopen has a partition grow, a few blocks
-// changing each time, and compares with what was committed last.
+// TestPages_KeepOrderAcrossCommitsAndReopen grows a partition over many commits, each of which changes a few
+// blocks, and compares the stored pages with the last committed ones.
 func TestPages_KeepOrderAcrossCommitsAndReopen(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 8))
 	dir := t.TempDir()

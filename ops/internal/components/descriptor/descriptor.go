@@ -1,5 +1,5 @@
-// Package descriptor defines what an optional component adds to the ops commands. Kafka and ZooKeeper have no
-// such descriptor, because the commands themselves are about them.
+// Package descriptor defines what an optional component adds to the ops commands. Kafka and ZooKeeper have no such
+// descriptor, because support for them is built into the commands.
 package descriptor
 
 import (

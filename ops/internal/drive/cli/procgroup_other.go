@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// setProcessGroup gives the CLI a process group of its own, so that Ctrl-C reaches it
-// once, through us: a second signal makes it drop what it is doing.
+// setProcessGroup runs the CLI in its own process group, so that it receives Ctrl-C only once, when ops forwards
+// it. A second signal would make the CLI abort its current operation.
 func setProcessGroup(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 }

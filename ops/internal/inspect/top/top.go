@@ -1,5 +1,5 @@
-// Package top queries a calculator, through its machine, for the most popular pages. It formats the ranking
-// that the calculator's web page shows as a table or CSV.
+// Package top queries a calculator, through its machine, for the most popular pages. The ranking is the same as on
+// the calculator's web page, and is formatted as a table or as CSV.
 package top
 
 import (

@@ -7,7 +7,7 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// grown returns a cluster of 12 brokers in three racks, the last three of which are new and empty.
+// grown returns a cluster of 12 brokers in three racks. The last three brokers are new and empty.
 func grown(topics, partitions int) (cluster.View, Request) {
 	v, w := racked("abcabcabcabc"), Request{}
 	for id := range int32(len(v.Brokers)) {

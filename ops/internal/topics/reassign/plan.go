@@ -1,10 +1,9 @@
-// Package reassign moves replicas between brokers: it plans, shows, throttles,
-// assigns in batches, waits, and takes its throttles away again.
+// Package reassign moves replicas between brokers. It plans and displays a reassignment, sets replication
+// throttles, submits the moves in batches, waits for them to complete, and removes the throttles.
 //
-// It guarantees that the throttles and cordons that it set, and no others, are removed however
-// a run ends. An interrupted run cancels its current batch, and a killed run is resumed by the
-// next one. Reassignments of other tools are cancelled only after a confirmation. A plan is a
-// pure function of the state of the cluster.
+// It guarantees that the throttles and cordons that it set, and no others, are removed regardless of how a run
+// ends. An interrupted run cancels its current batch, and a killed run is resumed by the next one. Reassignments
+// started by other tools are cancelled only after confirmation. A plan is a pure function of the cluster's state.
 package reassign
 
 import (

@@ -16,8 +16,9 @@ func rackWarnings(racks map[int32]string, moves []Move) (warnings []string) {
 		if len(after) == 0 || after[""] > 0 || len(after) == len(m.To) {
 			continue
 		}
-		// The metadata omits the rack of a broker that is down. It counts as a separate rack only if the result is a
-		// single rack, the one outcome that deserves a warning even if the guess is wrong.
+		// The metadata omits the rack of a broker that is down. Count the unknown rack as a separate one only if
+		// the move puts all replicas in a single rack, because only that outcome deserves a warning even if the
+		// assumption is wrong.
 		if len(after) > 1 {
 			delete(before, "")
 		}

@@ -84,7 +84,7 @@ func (l *layout) fullest(count map[int32]int) []int32 {
 	})
 }
 
-// replicaStep moves one replica to a broker that has at least two fewer.
+// replicaStep moves one replica to a broker that has at least two fewer replicas than the source broker.
 func (l *layout) replicaStep(among []*topicLayout, count map[int32]int, may allowed) bool {
 	byCount := l.fullest(count)
 	for _, full := range byCount {

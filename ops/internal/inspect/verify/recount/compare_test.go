@@ -174,7 +174,8 @@ func TestContradiction_ComparesWithFullRecount(t *testing.T) {
 	}
 }
 
-// A calculator that has counted 20 records of page "a" is compared with one that has counted 10 more.
+// TestCompare_TwoCalculators compares a calculator that has counted 20 records of page "a" with one that has
+// counted 10 more.
 func TestCompare_TwoCalculators(t *testing.T) {
 	counted := func(page behavior.Sums, next int64, pages int) *span {
 		s := NewSpans(map[int32]int64{0: 0}, 1000)
