@@ -43,20 +43,18 @@ func (s Spec) ControllerLayout() layout.Layout {
 	return l
 }
 
-func (s Spec) controllerHeap() string { return cmp.Or(s.ControllerHeap, defaultControllerHeap) }
-
 func (s Spec) ControllerFile() string { return s.Layout.ConfigDir + "/controller.properties" }
 
 // HasDedicated reports whether the spec declares dedicated controllers.
 func (s Spec) HasDedicated() bool { return len(s.Controllers) > 0 }
 
 // DedicatedControllers returns the controllers that run as separate processes, and their port. These are the
-// declared controllers or, during a ZooKeeper migration, one temporary controller per broker.
+// declared controllers or, during a ZooKeeper migration, one temporary controller per future voter.
 func (s Spec) DedicatedControllers() (all []Controller, port int) {
 	if s.HasDedicated() {
 		return s.Controllers, s.ControllerPort
 	}
-	for _, b := range s.Brokers {
+	for _, b := range s.VotingBrokers() {
 		all = append(all, b.migrationController())
 	}
 	return all, MigrationPort
@@ -77,73 +75,64 @@ func (b Broker) migrationController() Controller {
 	return Controller{Machine: b.Machine, ID: ControllerID(b.ID), Address: b.Address, Bind: b.Bind, After: b.After}
 }
 
-// addControllers adds each declared controller to the state of its machine, which may also run a broker.
-func (s Spec) addControllers(states map[string]machine.State) {
-	for _, c := range s.Controllers {
-		state, colocated := states[c.Machine]
-		if colocated {
-			state.Directories = append(state.Directories, s.ControllerLayout().Directories()[1:]...) // the first directory is shared with the broker
-		} else {
-			state = s.controllerOnlyState(c)
-		}
-		s.addController(&state, c, s.ControllerPort)
-		states[c.Machine] = state
-	}
-}
-
 // controllerOnlyState returns the base state of a machine that runs a controller but no broker.
-func (s Spec) controllerOnlyState(c Controller) machine.State {
-	service := s.Service
-	service.Layout, service.Heap, service.Adopt = s.ControllerLayout(), "", false
-	state := service.State(controllerBytes)
-	state.Releases[0].Accepts = CompatibleVersions(s.Version, s.Mode)
-	state.Cluster, state.Component, state.Machine = s.Cluster, Component, c.Machine
+func (s Spec) controllerOnlyState(n Node) machine.State {
+	state := s.baseState(n, controllerBytes)
 	state.Files = []machine.File{s.logging()}
-	state.Requires.Reach, state.Requires.Listen, state.Requires.OpenFiles = s.reachControllers(c.ID), []string{cmp.Or(c.Bind, c.Address)}, OpenFiles
-	state.Requires.Java = max(state.Requires.Java, s.version().Java)
-	state.Requires.Heap = systemd.HeapBytes(s.controllerHeap())
+	state.Requires.Reach = s.reachControllers(n.ID)
 	return state
 }
 
-func (s Spec) addController(state *machine.State, c Controller, port int) {
-	l, logging := s.ControllerLayout(), s.logging()
-	config := l.ConfigFile("controller.properties", s.ControllerProperties(c).String())
+// addController adds a controller process to the state of its machine. state is the broker's state, or the zero
+// value if the machine has no broker.
+func (s Spec) addController(state *machine.State, n Node) {
+	if state.Machine == "" {
+		*state = s.controllerOnlyState(n)
+	} else {
+		s.addControllerDirs(state, n)
+		if state.Requires.Heap > 0 {
+			state.Requires.Heap += systemd.HeapBytes(n.Heap)
+		}
+	}
+	_, port := s.DedicatedControllers()
+	logging, file := s.logging(), s.controllerProperties(n)
+	config := n.Layout.ConfigFile("controller.properties", file.String())
 	config.Unread = s.controllerSpec().optional()
-	if s.HasDedicated() {
+	if !n.Temporary {
 		// Controllers read the unclean leader election setting from their own properties files.
 		config.Live = slices.DeleteFunc(slices.Clone(s.live()), func(key string) bool { return key == uncleanKey })
 		config.Unread = append(config.Unread, s.Unread()...)
 		config.Fixed = []machine.Fixed{{Key: "kafka.controllerDataDir", Setting: "log.dirs", Part: "^(.+?)/*$", Running: true, Stopped: true,
 			Next: "revert the change; to move the controllers to another disk, mount it at the current path"}}
 	}
-	unit := s.controllerUnit(c, config.Path, logging.Path).File(ControllerUnit)
+	unit := s.controllerUnit(n, config.Path, logging.Path).File(ControllerUnit)
 	config.Once, unit.Once = s.Phase() == Doubled, s.Phase() == Doubled
 	state.Files = append(state.Files, config, unit)
-	watches := append([]string{config.Path, logging.Path, unit.Path, s.Release.Link()}, s.addCertificates(state, c)...)
+	watches := append([]string{config.Path, logging.Path, unit.Path, s.Release.Link()}, s.addCertificates(state, n)...)
 	watches = append(watches, s.addSecretsFile(state)...)
 	if colocated := slices.ContainsFunc(state.Files, func(f machine.File) bool { return f.Path == s.controllerLogin() }); s.OwnListeners() && !colocated {
-		state.Files = append(state.Files, s.controllerLoginFile(linesOf(s.ControllerProperties(c))))
+		state.Files = append(state.Files, s.controllerLoginFile(linesOf(file)))
 	}
-	service := s.Service
-	service.Layout, service.Adopt = l, s.Adopt && s.HasDedicated() // migration controllers are never adopted
 	state.Services = append(state.Services, machine.Service{
 		Unit: ControllerUnit, Watches: watches,
-		Ports: []int{port}, First: l.DataDir + " will be formatted first if it is empty",
-		Needs: []string{l.DataDir + "/" + formattedFile}, Takeover: service.Takeover(controllerTakeover),
+		Ports: []int{port}, First: n.Layout.DataDir + " will be formatted first if it is empty",
+		Needs: []string{n.Layout.DataDir + "/" + formattedFile}, Takeover: n.Takeover(controllerTakeover),
 		Trial: s.trial(config), Votes: true,
 	})
-	if state.Requires.Heap > 0 && len(state.Services) > 1 {
-		state.Requires.Heap += systemd.HeapBytes(s.controllerHeap())
-	}
+}
+
+// addControllerDirs adds a controller's directories to the state of a broker's machine.
+func (s Spec) addControllerDirs(state *machine.State, n Node) {
+	state.Directories = append(state.Directories, n.Layout.Directories()[1:]...) // the first directory is shared with the broker
 }
 
 // addCertificates adds a controller's certificate files to the machine state in a secured cluster, skipping any
 // that were already added for the broker. It returns the paths that the controller reads.
-func (s Spec) addCertificates(state *machine.State, c Controller) (paths []string) {
+func (s Spec) addCertificates(state *machine.State, n Node) (paths []string) {
 	if s.Security == nil {
 		return nil
 	}
-	for _, f := range s.certificates(c.Machine) {
+	for _, f := range s.certificates(n.Machine) {
 		if !slices.ContainsFunc(state.Files, func(existing machine.File) bool { return existing.Path == f.Path }) {
 			state.Files = append(state.Files, f)
 		}
@@ -158,13 +147,14 @@ func (s Spec) addCertificates(state *machine.State, c Controller) (paths []strin
 // may have a separate directory.
 var controllerTakeover = machine.Takeover{Main: Main, Starts: takeover.Starts, Keys: append([]string{"metadata.log.dir"}, takeover.Keys...), Timeout: controllerStopTimeout}
 
-func (s Spec) controllerUnit(ctl Controller, config, logging string) systemd.Service {
+func (s Spec) controllerUnit(n Node, config, logging string) systemd.Service {
+	s.JVMOptions = n.JVMOptions
 	c := s.withAllowedURLs()
-	c.Heap, c.Layout = s.controllerHeap(), s.ControllerLayout()
+	c.Heap, c.Layout = n.Heap, n.Layout
 	unit := c.Unit("kafka-server-start.sh", config, logging)
-	unit.Description = fmt.Sprintf("Kafka controller %d of cluster %s", ctl.ID, s.Cluster)
+	unit.Description = fmt.Sprintf("Kafka controller %d of cluster %s", n.ID, s.Cluster)
 	if s.Phase() <= Migrated {
-		unit.After, unit.Wants = ctl.After, ctl.After
+		unit.After, unit.Wants = n.After, n.After
 	}
 	s.afterCertificates(&unit)
 	unit.OpenFiles, unit.StopTimeout = OpenFiles, controllerStopTimeout
@@ -184,6 +174,10 @@ func (s Spec) controllerSpec() Spec {
 // ControllerProperties returns a controller's controller.properties. It includes the broker settings, because
 // controllers use them to create topics. [Spec.Unread] lists the settings that have no effect on a controller.
 func (s Spec) ControllerProperties(c Controller) properties.File {
+	return s.shared().controllerProperties(s.ControllerNode(c))
+}
+
+func (s Spec) controllerProperties(n Node) properties.File {
 	_, port := s.DedicatedControllers()
 	if s.Security == nil {
 		s.TLS = nil // without security, only brokers use TLS
@@ -192,14 +186,14 @@ func (s Spec) ControllerProperties(c Controller) properties.File {
 	listeners[0].Port = port // migration controllers use a different port
 	known := s.controllerSpec()
 	settings := []setting{
-		{key: "process.roles", value: "controller"},
-		{key: "node.id", value: strconv.Itoa(int(c.ID))},
+		{key: "process.roles", value: n.Roles.String()},
+		{key: "node.id", value: strconv.Itoa(int(n.ID))},
 		{key: BootstrapControllersKey, value: strings.Join(known.ControllerAddresses(), ",")},
 		{key: "controller.listener.names", value: namesOf(listeners)},
-		{key: "listeners", value: listenOn(cmp.Or(c.Bind, c.Address), listeners)},
-		{key: "advertised.listeners", value: listenOn(c.Address, listeners)},
+		{key: "listeners", value: listenOn(n.bind(), listeners)},
+		{key: "advertised.listeners", value: listenOn(n.Address, listeners)},
 		{key: "listener.security.protocol.map", value: known.protocolMap()},
-		{key: "log.dirs", value: s.ControllerLayout().DataDir},
+		{key: "log.dirs", value: n.Layout.DataDir},
 	}
 	if s.Phase() <= Migrated {
 		settings = append(settings,
@@ -216,7 +210,7 @@ func (s Spec) ControllerProperties(c Controller) properties.File {
 	if !s.Plain {
 		file = append(file, s.section("What new topics have.", s.durability()))
 	}
-	return file.Override(s.withControllerConfig().config())
+	return file.Override(s.On(n).config())
 }
 
 // ControllerAddress returns the host:port address of a dedicated controller.
@@ -276,16 +270,4 @@ func validateStaticQuorum(s Spec, p *problem.List) {
 		p.Add(at, "lists nodes %s, but the controllers are %s; a static quorum cannot add or remove controllers (see docs/adopt.md#static-quorums)",
 			strings.Join(listed, ", "), strings.Join(declared, ", "))
 	}
-}
-
-// ExpectedVoters returns the controllers of a KRaft cluster, whether dedicated or in combined mode.
-func (s Spec) ExpectedVoters() []Controller {
-	if s.HasDedicated() {
-		return s.Controllers
-	}
-	var all []Controller
-	for _, b := range s.Brokers {
-		all = append(all, Controller{Machine: b.Machine, ID: b.ID, Address: b.Address, Bind: b.Bind})
-	}
-	return all
 }

@@ -132,7 +132,7 @@ WantedBy=multi-user.target
 // brokerPeer describes a broker for the renewal script.
 func (s Spec) brokerPeer(b Broker) peer {
 	all := s.Listeners
-	if !s.HasDedicated() {
+	if s.BrokerNode(b).IsController() {
 		all = append(slices.Clone(all), s.ControllerListener())
 	}
 	return peer{

@@ -78,29 +78,25 @@ func (s Spec) At(p Phase) Spec {
 	return s.WithDefaults()
 }
 
-// roles returns a broker's process.roles value and the comment written next to it.
-func (s Spec) roles() (value, note string) {
-	if s.HasDedicated() {
-		return "broker", "controllers of their own keep the cluster's metadata"
+// rolesNote returns the comment that is written next to a broker's process.roles.
+func (s Spec) rolesNote(n Node) string {
+	switch {
+	case n.IsController():
+		return "the brokers keep the cluster's metadata themselves, instead of ZooKeeper"
+	case s.HasDedicated():
+		return "controllers of their own keep the cluster's metadata"
+	case s.Phase() < Doubled:
+		return "the controllers beside the brokers keep the cluster's metadata"
 	}
-	if s.Phase() < Doubled {
-		return "broker", "the controllers beside the brokers keep the cluster's metadata"
-	}
-	return "broker,controller", "the brokers keep the cluster's metadata themselves, instead of ZooKeeper"
+	return "other brokers are the controllers"
 }
 
 // ControllerAddresses returns the host:port addresses of the controllers.
 func (s Spec) ControllerAddresses() []string {
 	var addrs []string
-	for _, c := range s.Controllers {
-		addrs = append(addrs, address.WithPort(c.Address, s.ControllerPort))
-	}
-	if s.HasDedicated() {
-		return addrs
-	}
 	for _, port := range s.controllerPorts() {
-		for _, b := range s.Brokers {
-			addrs = append(addrs, address.WithPort(b.Address, port))
+		for _, c := range s.ExpectedVoters() {
+			addrs = append(addrs, address.WithPort(c.Address, port))
 		}
 	}
 	return addrs
@@ -108,12 +104,12 @@ func (s Spec) ControllerAddresses() []string {
 
 func (s Spec) controllerPorts() []int {
 	switch p := s.Phase(); {
-	case p < Doubled:
-		return []int{MigrationPort}
+	case s.HasDedicated() || p > Doubled:
+		return []int{s.ControllerPort}
 	case p == Doubled:
 		return []int{s.ControllerPort, MigrationPort}
 	}
-	return []int{s.ControllerPort}
+	return []int{MigrationPort}
 }
 
 // migrationSettings returns the settings that point ZooKeeper-mode brokers at the KRaft controllers.
@@ -257,21 +253,17 @@ func IntermediateStates(s Spec) []map[string]machine.State {
 	if s.Security != nil {
 		all = []map[string]machine.State{s.AtStage(Opened).states(), s.AtStage(Moved).states()}
 	}
-	if !s.CanMigrate() {
+	if !s.CanMigrate() || s.HasDedicated() {
 		return all
 	}
 	for p := Awaiting; p < InKRaft; p++ {
-		states := map[string]machine.State{}
-		for _, b := range s.Brokers {
-			states[b.Machine] = s.StateIn(p, b)
-		}
-		all = append(all, states)
+		all = append(all, s.At(p).nodeStates())
 	}
 	return all
 }
 
 // StateIn returns the desired state of a broker's machine in phase p.
-func (s Spec) StateIn(p Phase, b Broker) machine.State { return s.At(p).state(b) }
+func (s Spec) StateIn(p Phase, b Broker) machine.State { return s.At(p).nodeStates()[b.Machine] }
 
 // CanMigrate reports whether the cluster's version supports both ZooKeeper and KRaft.
 func (s Spec) CanMigrate() bool {

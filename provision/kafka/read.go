@@ -204,7 +204,7 @@ func (s Spec) userConfig(b Broker, text string, lines map[string]string) (map[st
 	if err != nil {
 		return nil, err
 	}
-	fileHeader, placed := s.lines(b), s.articleSettings(b)
+	fileHeader, placed := s.lines(b), s.articleSettings(s.BrokerNode(b))
 	for key, value := range lines {
 		if fileHeader[key] != value && !slices.ContainsFunc(placed, func(row setting) bool { return row.key == key }) {
 			own[key] = value

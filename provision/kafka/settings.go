@@ -25,8 +25,11 @@ type setting struct {
 const fileHeader = "Written by weir; changes by hand are undone."
 
 // ServerProperties returns a broker's server.properties.
-func (s Spec) ServerProperties(b Broker) properties.File {
-	file := properties.File{s.section(fileHeader+"\nThe article's settings, in the names of Kafka "+s.Version+".", s.articleSettings(b))}
+func (s Spec) ServerProperties(b Broker) properties.File { return s.serverProperties(s.BrokerNode(b)) }
+
+func (s Spec) serverProperties(n Node) properties.File {
+	s = s.On(n)
+	file := properties.File{s.section(fileHeader+"\nThe article's settings, in the names of Kafka "+s.Version+".", s.articleSettings(n))}
 	if !s.Plain {
 		file = append(file,
 			s.section("What a cluster needs today: copies, and no loss of what was acknowledged.", s.durability()),
@@ -57,13 +60,9 @@ func (s Spec) section(title string, settings []setting) properties.Section {
 	return out
 }
 
-func (s Spec) articleSettings(b Broker) []setting {
+func (s Spec) articleSettings(b Node) []setting {
 	first := s.Listeners[0]
-	bind := b.Bind
-	if bind == "" {
-		bind = b.Address
-	}
-	roles, why := s.roles()
+	bind := b.bind()
 	instead := "instead of port=" + strconv.Itoa(first.Port) + " and host.name=" + bind
 	if !s.admitsAll() {
 		instead = "each of them asks who connects"
@@ -71,14 +70,14 @@ func (s Spec) articleSettings(b Broker) []setting {
 	settings := []setting{
 		{key: "broker.id", value: strconv.Itoa(int(b.ID)), unless: KRaftMode},
 		{key: "node.id", value: strconv.Itoa(int(b.ID)), needs: KRaftMode, note: "instead of broker.id"},
-		{key: "process.roles", value: roles, needs: KRaftMode, note: why},
+		{key: "process.roles", value: b.Roles.String(), needs: KRaftMode, note: s.rolesNote(b)},
 		{key: BootstrapControllersKey, value: strings.Join(s.ControllerAddresses(), ","), needs: KRaftMode},
 		{key: controllerListenersKey, value: namesOf(s.controllerListeners()), needs: KRaftMode},
 		{key: "port", value: strconv.Itoa(first.Port), unless: Listeners},
 		{key: "host.name", value: bind, unless: Listeners},
 		{key: "advertised.host.name", value: b.Address, unless: Listeners, added: true},
-		{key: "listeners", value: s.listenersOn(bind), needs: Listeners, note: instead},
-		{key: "advertised.listeners", value: s.listenersOn(b.Address), needs: Listeners},
+		{key: "listeners", value: listenOn(bind, s.allListeners(b)), needs: Listeners, note: instead},
+		{key: "advertised.listeners", value: listenOn(b.Address, s.allListeners(b)), needs: Listeners},
 		{key: "listener.security.protocol.map", value: s.protocolMap(), needs: NamedListeners},
 		{key: InterBrokerListenerKey, value: s.interBrokerListener(), needs: NamedListeners},
 		{key: "zookeeper.connect", value: s.connect(), needs: ZooKeeperMode,
@@ -105,7 +104,7 @@ const reservedKey = "reserved.broker.max.id"
 
 // idGenerationSettings lets a broker keep an ID that was generated through ZooKeeper. Generated IDs start above
 // the reserved range, and a broker rejects such an ID in its configuration while ID generation is enabled.
-func (s Spec) idGenerationSettings(b Broker) []setting {
+func (s Spec) idGenerationSettings(b Node) []setting {
 	reserved := 1000
 	if n, err := strconv.Atoi(s.Config[reservedKey]); err == nil {
 		reserved = n
@@ -161,8 +160,6 @@ func liveness() []setting {
 	}
 }
 
-func (s Spec) listenersOn(host string) string { return listenOn(host, s.allListeners()) }
-
 func listenOn(host string, listeners []Listener) string {
 	var out []string
 	for _, l := range listeners {
@@ -172,8 +169,8 @@ func listenOn(host string, listeners []Listener) string {
 }
 
 func (s Spec) protocolMap() string {
-	known := s.allListeners()
-	if p := s.Phase(); p > InZooKeeper && p < Doubled {
+	known := s.allListeners(Node{Roles: BrokerRole})
+	if s.Phase() > InZooKeeper {
 		known = append(slices.Clip(known), s.controllerListeners()...)
 	}
 	var out []string
@@ -184,9 +181,9 @@ func (s Spec) protocolMap() string {
 }
 
 // allListeners returns a broker's plaintext and TLS listeners and, in combined mode, the controller listeners.
-func (s Spec) allListeners() []Listener {
+func (s Spec) allListeners(n Node) []Listener {
 	all := slices.Concat(s.openListeners(), s.TLS.Listeners(), s.Security.listeners())
-	if s.Phase() < Doubled {
+	if !n.IsController() {
 		return all
 	}
 	return append(all, s.controllerListeners()...)

@@ -3,6 +3,9 @@
 // [States] is a pure function: the same spec always yields the same machine states. The subpackages query and
 // modify a running cluster.
 //
+// A cluster is a set of nodes, each with its roles and settings. [Spec.Nodes] derives them from the spec's
+// brokers and controllers.
+//
 // Authentication is supported only in KRaft mode; see [Security]. A KRaft cluster runs either in combined mode
 // or with separate controller processes. The latter are either declared, or run temporarily on each broker's
 // machine during a migration from ZooKeeper; see [Phase].
@@ -54,6 +57,9 @@ type Spec struct {
 	// Controllers lists the dedicated controllers, which may share a machine with a broker. If it is empty, a
 	// KRaft cluster runs in combined mode.
 	Controllers []Controller
+	// Voters lists the machines whose brokers are also controllers. Without dedicated controllers, the default is
+	// the MaxControllers brokers with the lowest IDs.
+	Voters []string
 	// ControllerDataDir is the metadata directory of the dedicated controllers, and ControllerHeap is their
 	// heap size, such as "512m". The defaults are a separate controller directory and 192m.
 	ControllerDataDir, ControllerHeap string
@@ -84,6 +90,8 @@ type Spec struct {
 
 	// transitional is the intermediate migration phase, if any. If it is unset, the phase is derived from Mode.
 	transitional Phase
+	// sharedService holds the cluster-wide Service while that field holds one node's; see [Spec.On].
+	sharedService *jvm.Service
 }
 
 // Inputs holds the settings that are copied into a [Spec] unchanged from the kafka section of a stack file or

@@ -1,7 +1,6 @@
 package kafka
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -38,27 +37,46 @@ func States(s Spec) (map[string]machine.State, error) {
 
 // states returns the machine states of a valid spec whose defaults have been applied.
 func (s Spec) states() map[string]machine.State {
-	states := make(map[string]machine.State, len(s.Brokers))
-	for _, b := range s.Brokers {
-		states[b.Machine] = s.state(b)
-	}
-	if s.HasDedicated() {
-		s.addControllers(states)
-	}
+	states := s.nodeStates()
 	s.addRenewalServices(states)
 	s.trackRaftCertificates(states)
 	return states
 }
 
-func (s Spec) state(b Broker) machine.State {
-	server := s.Layout.ConfigFile("server.properties", s.ServerProperties(b).String())
+// nodeStates returns the machine states without the auxiliary services.
+func (s Spec) nodeStates() map[string]machine.State {
+	states := map[string]machine.State{}
+	for _, n := range s.Nodes() {
+		state := states[n.Machine]
+		if n.IsBroker() {
+			state = s.On(n).brokerState(n)
+		} else {
+			s.addController(&state, n)
+		}
+		states[n.Machine] = state
+	}
+	return states
+}
+
+// baseState returns the user, directories, release and requirements of a machine whose first node is n. free is
+// the space that the node needs in each data directory.
+func (s Spec) baseState(n Node, free int64) machine.State {
+	state := n.State(free)
+	state.Releases[0].Accepts = CompatibleVersions(s.Version, s.Mode)
+	state.Cluster, state.Component, state.Machine = s.Cluster, Component, n.Machine
+	state.Requires.Listen, state.Requires.OpenFiles = []string{n.bind()}, OpenFiles
+	state.Requires.Java = max(state.Requires.Java, s.version().Java)
+	return state
+}
+
+// brokerState returns the state of a broker's machine. s must be the spec on that node.
+func (s Spec) brokerState(n Node) machine.State {
+	server := n.Layout.ConfigFile("server.properties", s.serverProperties(n).String())
 	server.Live, server.Unread = s.live(), s.optional()
 	logging := s.logging()
-	unit := s.unit(b, server.Path, logging.Path).File(Unit)
+	unit := s.unit(n, server.Path, logging.Path).File(Unit)
 	server.Fixed, unit.Fixed = s.fixed(), []machine.Fixed{machine.FixedUser(Component, hintStopAll)}
-	state := s.State(freeBytes)
-	state.Releases[0].Accepts = CompatibleVersions(s.Version, s.Mode)
-	state.Cluster, state.Component, state.Machine = s.Cluster, Component, b.Machine
+	state := s.baseState(n, freeBytes)
 	state.Files = []machine.File{
 		server,
 		s.Layout.ConfigFile("producer.properties", s.producer().String()),
@@ -70,33 +88,25 @@ func (s Spec) state(b Broker) machine.State {
 		Unit: Unit,
 		// The client properties files are not watched, so changing them restarts no broker.
 		Watches:  []string{server.Path, logging.Path, unit.Path, s.Release.Link()},
-		Ports:    s.ports(),
+		Ports:    s.ports(n),
 		First:    s.prepareNote(),
 		Needs:    s.requiredFiles(),
 		Takeover: s.Takeover(takeover),
 		Trial:    s.trial(server),
 		// A broker's controlled shutdown blocks if no controller is available (BrokerServer.shutdown).
-		NeedsVoters: true, Votes: s.Phase() == InKRaft && !s.HasDedicated(),
+		NeedsVoters: true, Votes: n.IsController() && s.Phase() != Doubled,
 	}}
 	state.Files = append(state.Files, s.loginFiles()...)
 	state.Services[0].Watches = append(state.Services[0].Watches, s.addSecretsFile(&state)...)
-	for _, f := range s.certificates(b.Machine) {
+	for _, f := range s.certificates(n.Machine) {
 		state.Files = append(state.Files, f)
 		if f.Path == s.trustFile() { // a renewed keystore is reloaded without a restart; see Renewals
 			state.Services[0].Watches = append(state.Services[0].Watches, f.Path)
 		}
 	}
-	state.Requires.Reach, state.Requires.Listen, state.Requires.OpenFiles = s.reach(b.ID), []string{cmp.Or(b.Bind, b.Address)}, OpenFiles
-	state.Requires.Logs = s.Layout.DataDirs()
-	state.Requires.Java = max(state.Requires.Java, s.version().Java)
-	if s.HasDedicated() {
-		return state
-	}
-	if p := s.Phase(); p.dedicated() || p == Awaiting { // in Awaiting, the controllers are about to start
-		state.Directories = append(state.Directories, s.ControllerLayout().Directories()[1:]...) // the first directory is shared with the broker
-	}
-	if s.Phase().dedicated() {
-		s.addController(&state, b.migrationController(), MigrationPort)
+	state.Requires.Reach, state.Requires.Logs = s.reach(n.ID), n.Layout.DataDirs()
+	if b := (Broker{Machine: n.Machine, ID: n.ID}); s.Phase() == Awaiting && s.isVoter(b) { // the controllers are about to start
+		s.addControllerDirs(&state, s.ControllerNode(b.migrationController()))
 	}
 	return state
 }
@@ -149,9 +159,9 @@ func (s Spec) requiredFiles() []string {
 	return []string{s.Layout.DataDir + "/" + formattedFile}
 }
 
-func (s Spec) ports() []int {
+func (s Spec) ports(n Node) []int {
 	var ports []int
-	for _, l := range s.allListeners() {
+	for _, l := range s.allListeners(n) {
 		ports = append(ports, l.Port)
 	}
 	return ports
@@ -165,7 +175,7 @@ func (s Spec) reach(id int32) []string {
 		if other.ID == id {
 			continue
 		}
-		for _, port := range s.ports() {
+		for _, port := range s.ports(s.BrokerNode(other)) {
 			clientOnly := s.TLS != nil && port == s.TLS.Port || s.OwnListeners() && port != s.Listeners[0].Port && port != s.ControllerPort
 			if !clientOnly {
 				addrs = append(addrs, address.WithPort(other.Address, port))
@@ -185,12 +195,12 @@ func (s Spec) reachControllers(id int32) (addrs []string) {
 	return addrs
 }
 
-func (s Spec) unit(b Broker, server, logging string) systemd.Service {
+func (s Spec) unit(n Node, server, logging string) systemd.Service {
 	unit := s.withAllowedURLs().Unit("kafka-server-start.sh", server, logging)
-	unit.Description = fmt.Sprintf("Kafka broker %d of cluster %s", b.ID, s.Cluster)
+	unit.Description = fmt.Sprintf("Kafka broker %d of cluster %s", n.ID, s.Cluster)
 	// Use Wants rather than Requires, so that restarting a co-located service does not stop the broker.
 	if s.Phase() < Migrated {
-		unit.After, unit.Wants = b.After, b.After
+		unit.After, unit.Wants = n.After, n.After
 	}
 	s.afterCertificates(&unit)
 	unit.OpenFiles, unit.StopTimeout = OpenFiles, stopTimeout
