@@ -197,7 +197,7 @@ func (e *Env) read(ctx context.Context, c component, earlier ...component) (seen
 		return seen, err
 	}
 	if s := c.software(); s != nil && s.digest != nil && *s.digest != nil {
-		go s.lock() // warm the cache for the upcoming Check while the machines are being inspected
+		go s.lock(e.Project) // warm the cache for the upcoming Check while the machines are being inspected
 	}
 	last := *c.shown()
 	now := make(map[string]Shown, len(ts))

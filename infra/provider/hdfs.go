@@ -78,7 +78,7 @@ func (h *HdfsArgs) nodeIDs() *nodeIDs { return &nodeIDs{at: "dataNodes", retired
 
 func (h *HdfsArgs) software() *software {
 	return &software{
-		name: hdfs.ReleaseName, version: hdfs.Version, root: "/opt/weir/" + hdfs.Component, property: "dataNodes", digest: &h.Digest, lock: hdfs.Release,
+		name: hdfs.ReleaseName, version: hdfs.Version, root: "/opt/weir/" + hdfs.Component, property: "dataNodes", digest: &h.Digest, lock: builtIn(hdfs.Release),
 	}
 }
 

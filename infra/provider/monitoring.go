@@ -152,7 +152,7 @@ type MetricsState struct {
 func (m *MetricsArgs) software() *software {
 	return &software{
 		name: monitoring.AgentName, version: monitoring.AgentVersion, root: "/opt/weir/" + monitoring.AgentComponent, property: "nodes",
-		digest: &m.Digest, lock: monitoring.AgentRelease,
+		digest: &m.Digest, lock: builtIn(monitoring.AgentRelease),
 	}
 }
 

@@ -109,6 +109,9 @@ func open(o Options) (p.Provider, *Env, error) {
 	if err != nil {
 		return p.Provider{}, nil, err
 	}
+	if o.Project == "" {
+		o.Project, _ = findProjectDir() // without a project, only built-in releases and archives can be installed
+	}
 	env := &Env{Store: &release.Store{Dir: dir, Sources: release.DefaultSources()}, Runs: newRuns(o), Options: o}
 	env.Fleet = &fleet.Fleet{Pool: remote.NewPool(remote.WithDialer(env.dialer()), remote.WithPinned(o.Pinned)), Holder: runlog.Begin{}.WithCurrentProcess().Holder()}
 	provider, err := New(env)
@@ -208,6 +211,9 @@ func orphaned() <-chan struct{} {
 
 // Options holds the settings of one ops run. All fields are zero when the pulumi CLI runs the provider.
 type Options struct {
+	// Project is the project directory, which holds the lock files of releases that are not built into weir. It
+	// defaults to the directory of the Pulumi project that the engine is running.
+	Project string
 	// Log is the path of the run log, and Plans is the path that a preview writes its plans to. Either may be
 	// empty.
 	Log, Plans string

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"sync"
 
+	p "github.com/pulumi/pulumi-go-provider"
+
 	"weir/infra/internal/carry"
 	"weir/provision/jvm"
 	"weir/provision/kafka"
@@ -101,7 +103,13 @@ type software struct {
 	// property is the name of the input that selects the software.
 	property string
 	digest   **string
-	lock     func() (release.Lock, error)
+	// lock returns the release's lock, given the project directory. It may return a *release.UnlockedError.
+	lock func(project string) (release.Lock, error)
+}
+
+// builtIn adapts a function that returns a built-in lock to software.lock.
+func builtIn(lock func() (release.Lock, error)) func(string) (release.Lock, error) {
+	return func(string) (release.Lock, error) { return lock() }
 }
 
 func (s *software) release() machine.Release {
@@ -115,9 +123,9 @@ func (r *Release) forComponent(component string, digest **string) *software {
 	version := valueOr(r.Version, kafka.DefaultVersion)
 	return &software{
 		name: kafka.ReleaseName, version: version, root: "/opt/weir/" + component, property: "release", digest: digest,
-		lock: func() (release.Lock, error) {
+		lock: func(project string) (release.Lock, error) {
 			if r.Archive == nil {
-				return kafka.Release(version)
+				return kafka.ReleaseIn(project, version)
 			}
 			return kafka.ReleaseFrom(version, *r.Archive, value(r.SHA256))
 		},
@@ -133,15 +141,23 @@ func binary(name, path string, digest **string) *software {
 	}
 	return &software{
 		name: "job-" + name, version: version, root: "/opt/weir/jobs/" + name, property: "binary", digest: digest,
-		lock: func() (release.Lock, error) {
+		lock: func(string) (release.Lock, error) {
 			return release.FromFiles("job-"+name, "", release.File{Place: "bin/" + filepath.Base(path), Path: path, Executable: true})
 		},
 	}
 }
 
-// lock resolves the release's exact contents and stores their digest in s, for packs to verify later.
+// lock resolves the release's exact contents and stores their digest in s, for packs to verify later. If the
+// release has no lock file yet, it writes one into the project.
 func (e *Env) lock(ctx context.Context, s *software) error {
-	l, err := s.lock()
+	var l release.Lock
+	written, err := e.Store.WithLocks(ctx, func() (err error) {
+		l, err = s.lock(e.Project)
+		return err
+	})
+	for _, file := range written {
+		p.GetLogger(ctx).Warning(release.Written(file))
+	}
 	if err != nil {
 		return err
 	}
@@ -174,7 +190,7 @@ func (e *Env) packs(s *software) machine.Packs {
 }
 
 func (e *Env) pack(ctx context.Context, s *software, want machine.Release) (release.Pack, error) {
-	l, err := s.lock()
+	l, err := s.lock(e.Project)
 	if err != nil {
 		return release.Pack{}, err
 	}

@@ -95,7 +95,7 @@ func (s *SparkArgs) certify(_ context.Context, _ *Env, inputs property.Map) erro
 func (s *SparkArgs) software() *software {
 	return &software{
 		name: spark.ReleaseName, version: spark.Version, root: "/opt/weir/" + spark.Component, property: "cluster",
-		digest: &s.Digest, lock: spark.Release,
+		digest: &s.Digest, lock: builtIn(spark.Release),
 	}
 }
 
@@ -184,7 +184,7 @@ type SparkJobState struct {
 func (j *SparkJobArgs) software() *software {
 	s := binary(j.Name, j.Jar, &j.Digest)
 	s.property = "jar"
-	s.lock = func() (release.Lock, error) { return spark.JobRelease(j.Name, j.Jar, value(j.Packages)) }
+	s.lock = func(string) (release.Lock, error) { return spark.JobRelease(j.Name, j.Jar, value(j.Packages)) }
 	return s
 }
 

@@ -8,9 +8,7 @@ import (
 	"io/fs"
 	"path"
 	"regexp"
-	"slices"
 	"strings"
-	"sync"
 
 	"weir/provision/release"
 	"weir/provision/remote"
@@ -25,24 +23,38 @@ const ReleaseName = "kafka"
 //go:embed bin config
 var programs embed.FS
 
-// Release returns the lock for a Kafka version: the jars from the committed lock file, plus weir's own bin/ and
-// config/. ZooKeeper runs from the same release.
-func Release(version string) (release.Lock, error) {
-	once, _ := releases.LoadOrStore(version, sync.OnceValues(func() (release.Lock, error) {
-		l, err := release.Named(ReleaseName, version)
-		if err != nil {
-			return release.Lock{}, err
-		}
-		return withPrograms(l)
-	}))
-	l, err := once.(func() (release.Lock, error))()
-	l.Items = slices.Clone(l.Items) // the caller may modify the slice
-	return l, err
+// Release returns the lock for a Kafka version that is built into weir. See [ReleaseIn].
+func Release(version string) (release.Lock, error) { return ReleaseIn("", version) }
+
+// ReleaseIn returns the lock for a Kafka version: the jars from its lock file, plus weir's own bin/ and config/.
+// ZooKeeper runs from the same release. The lock file is built in, or belongs to the project at root. If there is
+// none, the error is a *release.UnlockedError.
+func ReleaseIn(root, version string) (release.Lock, error) {
+	v, ok := LookUp(version)
+	if !ok {
+		return release.Lock{}, fmt.Errorf("unsupported Kafka version %q", version)
+	}
+	l, err := v.Coordinates().Lock(root)
+	if err != nil {
+		return release.Lock{}, err
+	}
+	return withPrograms(l)
 }
 
-// releases caches locks by version, because parsing one takes a few milliseconds and two components share the
-// same release.
-var releases sync.Map
+// Coordinates returns the Maven artifacts that make up the version: the server, the tools and a logging backend.
+func (v Version) Coordinates() release.Coordinates {
+	c := release.Coordinates{Name: ReleaseName, Version: v.Name, Dir: "libs"}
+	if !v.Features.Has(BrokerClients) {
+		c.Roots = []string{"org.apache.kafka:kafka_2.10:" + v.Name}
+		return c
+	}
+	logging := "org.slf4j:slf4j-reload4j:1.7.36"
+	if v.Features.Has(MovedTools) {
+		logging = "org.apache.logging.log4j:log4j-slf4j-impl:2.25.5"
+	}
+	c.Roots = []string{"org.apache.kafka:kafka_2.13:" + v.Name, "org.apache.kafka:kafka-tools:" + v.Name, logging}
+	return c
+}
 
 // ReleaseFrom returns the lock for an official Apache archive such as kafka_2.13-3.9.2.tgz, given as a URL or a
 // local path. weir's own bin/ and config/ files override those in the archive. See [release.FromArchive] for

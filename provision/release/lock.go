@@ -12,6 +12,7 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
+	"sync"
 
 	"gopkg.in/yaml.v3"
 )
@@ -187,8 +188,15 @@ func Named(name, version string) (Lock, error) {
 	if err != nil {
 		return Lock{}, fmt.Errorf("no lock file for %s %s (available: %s)", name, version, strings.Join(Available(), ", "))
 	}
-	return Parse(file, data)
+	once, _ := parsed.LoadOrStore(file, sync.OnceValues(func() (Lock, error) { return Parse(file, data) }))
+	l, err := once.(func() (Lock, error))()
+	l.Items = slices.Clone(l.Items) // the caller may modify the slice
+	return l, err
 }
+
+// parsed caches the built-in locks by file name, because parsing one takes a few milliseconds and every spec
+// reads its lock.
+var parsed sync.Map
 
 // Available lists the built-in locks, such as "kafka 3.9.2", sorted by file name.
 func Available() []string {

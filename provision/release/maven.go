@@ -69,12 +69,22 @@ type pomPlugin struct {
 
 // coordinate identifies a Maven artifact. It is used both for dependencies and for items to copy.
 type coordinate struct {
-	Group      string `xml:"groupId"`
-	Artifact   string `xml:"artifactId"`
-	Version    string `xml:"version"`
-	Classifier string `xml:"classifier,omitempty"`
-	Type       string `xml:"type"`
-	File       string `xml:"destFileName,omitempty"`
+	Group      string         `xml:"groupId"`
+	Artifact   string         `xml:"artifactId"`
+	Version    string         `xml:"version"`
+	Classifier string         `xml:"classifier,omitempty"`
+	Type       string         `xml:"type"`
+	File       string         `xml:"destFileName,omitempty"`
+	Exclusions *pomExclusions `xml:"exclusions"`
+}
+
+type pomExclusions struct {
+	Artifacts []pomExclusion `xml:"exclusion"`
+}
+
+type pomExclusion struct {
+	Group    string `xml:"groupId"`
+	Artifact string `xml:"artifactId"`
 }
 
 // parseCoordinate parses a coordinate that matches mavenPattern.

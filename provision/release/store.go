@@ -52,7 +52,7 @@ type Store struct {
 
 // Progress describes a step that the store is starting.
 type Progress struct {
-	// Action is "waiting", "copying", "fetching", "unpacking" or "packing".
+	// Action is "waiting", "resolving", "copying", "fetching", "unpacking" or "packing".
 	Action string
 	// Subject identifies the object of the step, such as "105 files with mvn" or "kafka 3.9.2".
 	Subject string

@@ -56,6 +56,8 @@ type Config struct {
 	Passwords map[string]Secret `yaml:"-" json:"-"`
 	// KafkaSecrets holds the kafka.SETTING secrets, keyed by setting name.
 	KafkaSecrets map[string]Secret `yaml:"-" json:"-"`
+	// Root is the project directory, which holds the lock files of releases that are not built into weir.
+	Root string `yaml:"-" json:"-"`
 }
 
 // Machine is either an existing host or a container that weir creates.

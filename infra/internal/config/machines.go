@@ -55,5 +55,6 @@ func Numbered[N int | int32](machines []Machine, first N) map[string]N {
 // because it is consulted only when a config is used.
 func (c Config) Equal(other Config) bool {
 	c.SSH.file, other.SSH.file = nil, nil
+	c.Root, other.Root = "", ""
 	return reflect.DeepEqual(c, other)
 }

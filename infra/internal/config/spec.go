@@ -115,5 +115,5 @@ func (c Config) KafkaRelease() (release.Lock, error) {
 	if r := c.Kafka.Release; r != nil {
 		return kafka.ReleaseFrom(c.Kafka.Version, r.Archive, r.SHA256)
 	}
-	return kafka.Release(c.Kafka.Version)
+	return kafka.ReleaseIn(c.Root, c.Kafka.Version)
 }

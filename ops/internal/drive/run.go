@@ -139,7 +139,9 @@ var engineMutex sync.Mutex
 
 // operate runs an operation on the engine, with the provider served from this process.
 func (s *Stack) operate(ctx context.Context, salt string, op operation, watch Observer) error {
-	port, end, err := provider.Serve(ctx, s.Options)
+	options := s.Options
+	options.Project = s.Project.Root
+	port, end, err := provider.Serve(ctx, options)
 	if err != nil {
 		return err
 	}

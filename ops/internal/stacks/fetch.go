@@ -77,7 +77,14 @@ func (a commands) fetch(ctx context.Context, p drive.Project, config stack.Confi
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	locks, err := config.Releases()
+	var locks []release.Lock
+	written, err := store.WithLocks(ctx, func() (err error) {
+		locks, err = config.Releases()
+		return err
+	})
+	for _, file := range written {
+		a.Console.Note(release.Written(file))
+	}
 	if err != nil {
 		return err
 	}
