@@ -57,17 +57,19 @@ func NewCA(cluster string, now time.Time) (Pair, error) {
 	return sign(template, nil)
 }
 
-// Issue issues a broker certificate for a hostname or IP address. All brokers share the same subject, so that
+// Issue issues a broker certificate for a hostname or IP address, and for any further ones. All brokers share the same subject, so that
 // one principal covers them all.
-func (p Pair) Issue(address string, now time.Time) (Pair, error) {
+func (p Pair) Issue(address string, now time.Time, more ...string) (Pair, error) {
 	template := &x509.Certificate{
 		Subject: pkix.Name{CommonName: "broker"}, NotBefore: now.Add(-clockSkew), NotAfter: now.Add(validity),
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
-	if ip, err := netip.ParseAddr(address); err == nil {
-		template.IPAddresses = append(template.IPAddresses, ip.WithZone("").AsSlice())
-	} else {
-		template.DNSNames = []string{address}
+	for _, host := range append([]string{address}, more...) {
+		if ip, err := netip.ParseAddr(host); err == nil {
+			template.IPAddresses = append(template.IPAddresses, ip.WithZone("").AsSlice())
+		} else {
+			template.DNSNames = append(template.DNSNames, host)
+		}
 	}
 	return sign(template, &p)
 }

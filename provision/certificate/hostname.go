@@ -26,6 +26,12 @@ func MatchHost(c *x509.Certificate, host string) error {
 	return fmt.Errorf("the certificate is valid for %s, not %s", strings.Join(names, ", "), host)
 }
 
+// Lacks returns the hosts that the pair's certificate is not valid for.
+func (p Pair) Lacks(hosts []string) []string {
+	leaf, err := Parse(p.Certificate)
+	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return err == nil && leaf.VerifyHostname(host) == nil })
+}
+
 func matchName(pattern, host string) bool {
 	if last := strings.LastIndexByte(pattern, '*'); last >= 0 && !strings.Contains(strings.TrimSuffix(pattern[last:], "."), ".") {
 		return false // the last label cannot have a wildcard

@@ -108,15 +108,17 @@ func within[T any](permitted, excluded []T, matches func(T) bool) bool {
 }
 
 // IssueBroker issues the certificate of a node, appends its intermediate CAs, and returns an error unless the result works for
-// the address. chain has the CAs above p, in PEM. With mutual, the certificate must also work as a client certificate.
-func (p Pair) IssueBroker(chain, address string, mutual bool, now time.Time) (Pair, error) {
-	issued, err := p.Issue(address, now)
+// the address and for any further ones. chain has the CAs above p, in PEM. With mutual, the certificate must also work as a client certificate.
+func (p Pair) IssueBroker(chain, address string, mutual bool, now time.Time, more ...string) (Pair, error) {
+	issued, err := p.Issue(address, now, more...)
 	if err != nil {
 		return Pair{}, err
 	}
 	issued.Certificate = issued.Complete(p.Certificate + chain)
-	if err := issued.checkLeaf(p.First(), address, mutual, now); err != nil {
-		return Pair{}, p.unusable(address, err)
+	for _, host := range append([]string{address}, more...) {
+		if err := issued.checkLeaf(p.First(), host, mutual, now); err != nil {
+			return Pair{}, p.unusable(address, err)
+		}
 	}
 	return issued, nil
 }

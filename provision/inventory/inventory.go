@@ -85,7 +85,11 @@ type Kafka struct {
 	// authenticate. It is empty if the brokers do not require authentication.
 	Listeners []Listener `json:"listeners,omitempty"`
 	Login     string     `json:"login,omitempty"`
-	Unit      string     `json:"unit"`
+	// ExternalListeners lists the listeners from kafka.externalListeners.
+	ExternalListeners []ExternalListener `json:"externalListeners,omitempty"`
+	// OAuth describes the identity provider. It is omitted if the brokers accept no tokens.
+	OAuth *OAuth `json:"oauth,omitempty"`
+	Unit  string `json:"unit"`
 	// Home is the directory of the current release. Its bin directory contains the kafka-*.sh scripts.
 	Home       string `json:"home"`
 	ConfigFile string `json:"configFile"`
@@ -123,7 +127,8 @@ type HDFS struct {
 
 // UsesTLS reports whether any listener of the cluster is encrypted.
 func (k Kafka) UsesTLS() bool {
-	return k.TLS != nil || slices.ContainsFunc(k.Listeners, func(l Listener) bool { return strings.HasSuffix(l.Protocol, "SSL") })
+	return k.TLS != nil || slices.ContainsFunc(k.Listeners, func(l Listener) bool { return strings.HasSuffix(l.Protocol, "SSL") }) ||
+		slices.ContainsFunc(k.ExternalListeners, func(l ExternalListener) bool { return strings.HasSuffix(l.Protocol, "SSL") })
 }
 
 // ForClients converts a broker's advertised address on the inter-broker listener to its address for clients

@@ -182,17 +182,17 @@ func (s Spec) controllerProperties(n Node) properties.File {
 	if s.Security == nil {
 		s.TLS = nil // without security, only brokers use TLS
 	}
-	listeners := s.controllerListeners()
+	listeners := s.controllerEndpoints()
 	listeners[0].Port = port // migration controllers use a different port
 	known := s.controllerSpec()
 	settings := []setting{
 		{key: "process.roles", value: n.Roles.String()},
 		{key: "node.id", value: strconv.Itoa(int(n.ID))},
 		{key: BootstrapControllersKey, value: strings.Join(known.ControllerAddresses(), ",")},
-		{key: "controller.listener.names", value: namesOf(listeners)},
-		{key: "listeners", value: listenOn(n.bind(), listeners)},
-		{key: "advertised.listeners", value: listenOn(n.Address, listeners)},
-		{key: "listener.security.protocol.map", value: known.protocolMap()},
+		{key: "controller.listener.names", value: listeners.names()},
+		{key: "listeners", value: listeners.bound(n)},
+		{key: "advertised.listeners", value: listeners.advertised(n)},
+		{key: "listener.security.protocol.map", value: known.Endpoints().Of(^ForExternalClients).protocolMap()},
 		{key: "log.dirs", value: n.Layout.DataDir},
 	}
 	if s.Phase() <= Migrated {

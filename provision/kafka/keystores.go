@@ -131,10 +131,7 @@ WantedBy=multi-user.target
 
 // brokerPeer describes a broker for the renewal script.
 func (s Spec) brokerPeer(b Broker) peer {
-	all := s.Listeners
-	if s.BrokerNode(b).IsController() {
-		all = append(slices.Clone(all), s.ControllerListener())
-	}
+	all := s.Endpoints().On(s.BrokerNode(b)).Listeners()
 	return peer{
 		name: "broker", unit: Unit, id: b.ID, bootstrapFlag: "--bootstrap-server", address: s.ClientAddress(b), login: s.loginFile(), lines: s.lines(b), listeners: all,
 	}
@@ -236,6 +233,9 @@ func (s Spec) storePrecheck(nodes []peer) *machine.Precheck {
 	check := machine.Precheck{Script: StoreChecker("").Precheck()}
 	if s.TLS != nil {
 		check.Guards = []string{s.keyFile(), s.trustFile()}
+	}
+	if s.oauth() != nil && nodes[0].unit == Unit {
+		check.Script = s.tokenValidator().Precheck() + check.Script
 	}
 	return &check
 }

@@ -66,13 +66,25 @@ func (s Spec) OwnListeners() bool {
 	if s.Security == nil && (cmp.Or(s.ControllerPort, DefaultControllerPort) != DefaultControllerPort || cmp.Or(s.ControllerProtocol, Plaintext) != Plaintext) {
 		return true
 	}
+	// ControllerProtocol is set only by an explicit list of listeners, which may be the default apart from the external ones.
+	if s.ControllerProtocol != "" && s.TLS == nil && slices.ContainsFunc(s.ExternalListeners, func(x ExternalListener) bool { return x.Protocol != Plaintext }) {
+		return true
+	}
 	return len(s.Listeners) > 1 || len(s.Listeners) == 1 && (s.Listeners[0].Name != Plaintext || s.Listeners[0].Protocol != Plaintext)
+}
+
+// customListeners returns all listeners if the user configures their TLS and SASL settings, and otherwise nil.
+func (s Spec) customListeners() []Listener {
+	if !s.OwnListeners() {
+		return nil
+	}
+	return s.Endpoints().Listeners()
 }
 
 // ListenerSettings returns the names of the per-listener TLS and SASL settings that a running broker may have
 // for the custom listeners.
 func (s Spec) ListenerSettings() (names []string) {
-	for _, l := range s.Listened() {
+	for _, l := range s.customListeners() {
 		for _, name := range configdef.Of(s.Version).Names(configdef.Broker) {
 			if l.Protocol != Plaintext && IsSecuritySetting(name) {
 				names = append(names, "listener.name."+strings.ToLower(l.Name)+"."+name)
@@ -101,11 +113,11 @@ func validateCustomListeners(s Spec, p *problem.List) {
 		return
 	}
 	if s.TLS != nil || s.Security != nil {
-		p.Add("listeners", "cannot be combined with tls or security; use one or the other")
+		p.Add("listeners", "cannot be combined with tls or security; to add a listener to those, use externalListeners")
 	}
-	for i, l := range s.Listeners {
-		if l.Protocol != Plaintext && (s.Mode != KRaft || s.Phase() == Migrated) {
-			p.Add(fmt.Sprintf("listeners[%d].protocol", i), "%s is not supported in a cluster that uses ZooKeeper; use %s", l.Protocol, Plaintext)
+	for _, e := range s.Endpoints().Of(OnBrokers) {
+		if e.Protocol != Plaintext && (s.Mode != KRaft || s.Phase() == Migrated) {
+			p.Add(strings.TrimSuffix(e.portKey, "port")+"protocol", "%s is not supported in a cluster that uses ZooKeeper; use %s", e.Protocol, Plaintext)
 			return
 		}
 	}
@@ -121,7 +133,7 @@ func validateCustomListeners(s Spec, p *problem.List) {
 	}
 	all := s.Declared()
 	maps.Copy(all, s.ControllerConfig)
-	for _, l := range s.Listened() {
+	for _, l := range s.customListeners() {
 		for _, mechanism := range enabledMechanisms(all, l) {
 			at := "listener.name." + strings.ToLower(l.Name) + "." + strings.ToLower(mechanism) + "." + jaasKey
 			if _, set := all[at]; l.sasl() && !set {
@@ -196,6 +208,16 @@ func ReadListeners(lines map[string]string) (all []Listener) {
 	return all
 }
 
+// portOf returns the port of the named listener in a server's properties.
+func portOf(lines map[string]string, name string) (port int, found bool) {
+	for _, l := range ReadListeners(lines) {
+		if l.Name == name {
+			return l.Port, true
+		}
+	}
+	return 0, false
+}
+
 // readProtocols returns the security protocol of each listener, by name.
 func readProtocols(lines map[string]string) map[string]string {
 	known := map[string]string{}
@@ -208,9 +230,11 @@ func readProtocols(lines map[string]string) map[string]string {
 
 // readCustomListeners returns a broker's custom listeners followed by the controller listener, or nil if the
 // broker has only the default listener. Dedicated controllers define their listener in a separate file.
-func readCustomListeners(lines map[string]string) []Listener {
-	var s Spec
-	s.Listen(ReadListeners(lines))
+func readCustomListeners(lines map[string]string, external []ExternalListener) []Listener {
+	s := Spec{ExternalListeners: external, ControllerProtocol: Plaintext}
+	s.Listen(slices.DeleteFunc(ReadListeners(lines), func(l Listener) bool {
+		return slices.ContainsFunc(external, func(x ExternalListener) bool { return x.Name == l.Name })
+	}))
 	if !s.OwnListeners() {
 		return nil
 	}

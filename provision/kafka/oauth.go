@@ -43,7 +43,7 @@ func (s Spec) oauthListeners() []oauthListener {
 	if !s.OwnListeners() {
 		return nil
 	}
-	return append(oauthListeners(s.Declared(), s.Listeners...), oauthListeners(s.withControllerConfig().Declared(), s.ControllerListener())...)
+	return append(oauthListeners(s.Declared(), s.Endpoints().Of(OnBrokers).Listeners()...), oauthListeners(s.withControllerConfig().Declared(), s.ControllerListener())...)
 }
 
 // get returns the most specific value of a setting.
@@ -134,7 +134,7 @@ func (s Spec) renameOAuthHandlers(settings map[string]string) {
 	}
 	for key, value := range settings {
 		handler, removed := strings.CutPrefix(strings.TrimSpace(value), securedPackage)
-		parsed := strings.HasPrefix(key, "sasl.") || slices.ContainsFunc(s.Listened(), func(l Listener) bool { return strings.HasPrefix(key, listenerPrefix(l)) })
+		parsed := strings.HasPrefix(key, "sasl.") || slices.ContainsFunc(s.customListeners(), func(l Listener) bool { return strings.HasPrefix(key, listenerPrefix(l)) })
 		if removed && parsed && strings.HasSuffix(key, ".callback.handler.class") {
 			settings[key] = oauthPackage + handler
 		}

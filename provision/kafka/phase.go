@@ -211,6 +211,8 @@ func (s Spec) StatesWithPlainInterBroker(tls map[string]*TLS) map[string]machine
 type Login struct {
 	TLS      *TLS
 	Security *Security
+	// Ports lists the ports that a running broker listens on.
+	Ports []int
 }
 
 // StatesWith returns the machine states in which each machine's broker and controller use the given encryption
@@ -225,7 +227,13 @@ func (s Spec) StatesWith(logins map[string]Login) map[string]machine.State {
 }
 
 // ReadLogin parses the encryption and authentication configuration from a broker's settings.
-func ReadLogin(lines map[string]string) Login { return Login{ReadTLS(lines), readSecurity(lines)} }
+func ReadLogin(lines map[string]string) Login {
+	login := Login{TLS: ReadTLS(lines), Security: readSecurity(lines)}
+	for _, l := range ReadListeners(lines) {
+		login.Ports = append(login.Ports, l.Port)
+	}
+	return login
+}
 
 // LoginKeys returns the settings that [ReadLogin] needs.
 func LoginKeys() []string {

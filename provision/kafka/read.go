@@ -62,13 +62,8 @@ func Read(texts map[string]string, version, address string) (s Spec, err error) 
 		return s, errorIn(file, err)
 	}
 	b.Address = cmp.Or(b.Address, address)
-	s.TLS, s.Security = ReadTLS(lines), readSecurity(lines)
-	if s.Security != nil { // the first listener is the inter-broker one, and the controller port is derived
-		port, s.ControllerPort = defaultPort, 0
-	}
-	s.Listeners = []Listener{{Name: Plaintext, Protocol: Plaintext, Port: port}}
-	if own := readCustomListeners(lines); own != nil && s.TLS == nil {
-		s.Listen(own)
+	if err := s.readListeners(lines, texts, port); err != nil {
+		return s, err
 	}
 	if s.Brokers, err = brokerList(texts[s.Layout.ConfigDir+"/producer.properties"], b); err != nil {
 		return s, err

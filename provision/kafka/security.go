@@ -4,12 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
-	"weir/provision/address"
 	"weir/provision/machine"
 	"weir/provision/problem"
 	"weir/provision/properties"
@@ -26,10 +23,6 @@ const (
 	ControllersListener    = "CONTROLLERS"
 	DefaultControllersPort = 9097
 )
-
-// passwordMechanisms lists the supported SCRAM mechanisms. A user can have one password per mechanism, so the
-// old and new passwords both work during a rotation.
-var passwordMechanisms = []string{"SCRAM-SHA-512", "SCRAM-SHA-256"}
 
 // The super users: one principal for brokers and controllers, and one for weir.
 const (
@@ -49,6 +42,8 @@ type Security struct {
 	Port int
 	// Stage tracks the progress of enabling or disabling authentication on a running cluster.
 	Stage Stage
+	// OAuth, if not nil, lets clients authenticate with tokens on the SASL listeners.
+	OAuth *OAuth
 }
 
 // Stage is a step in enabling authentication on a running cluster. Every node must have the listeners of one
@@ -81,17 +76,14 @@ func (s Security) withDefaults() *Security {
 	return &s
 }
 
-var passwordsPattern = regexp.MustCompile(`\b` + PasswordsListener + `://[^,]*:(\d+)`)
-
 // readSecurity parses the security configuration from a broker's settings. It returns nil for an
 // unauthenticated cluster.
 func readSecurity(lines map[string]string) *Security {
-	port := passwordsPattern.FindStringSubmatch(lines["listeners"])
-	if port == nil {
+	port, found := portOf(lines, PasswordsListener)
+	if !found {
 		return nil
 	}
-	n, _ := strconv.Atoi(port[1]) // the pattern matches only digits; an invalid port fails validation later
-	security := Security{Port: n}
+	security := Security{Port: port}
 	switch names := lines[controllerListenersKey]; {
 	case strings.HasPrefix(names, ControllerListener+","):
 		security.Stage = Opened
@@ -99,69 +91,6 @@ func readSecurity(lines map[string]string) *Security {
 		security.Stage = Moved
 	}
 	return &security
-}
-
-func (s *Security) listeners() []Listener {
-	if s == nil {
-		return nil
-	}
-	return []Listener{{PasswordsListener, saslSSL, s.Port}}
-}
-
-// openListeners returns the plaintext listeners. A fully secured cluster has none.
-func (s Spec) openListeners() []Listener {
-	if !s.admitsAll() {
-		return nil
-	}
-	return s.Listeners
-}
-
-// SecuredListeners returns a broker's TLS listeners: those for inter-broker and client traffic and, in combined
-// mode, the controller listener.
-func (s Spec) SecuredListeners() []Listener {
-	all := slices.Concat(s.TLS.Listeners(), s.Security.listeners())
-	if s.Security != nil && !s.HasDedicated() {
-		all = append(all, Listener{ControllersListener, SSL, DefaultControllersPort})
-	}
-	return all
-}
-
-// Has reports whether the broker has a TLS listener on the given port.
-func (l Login) Has(port int) bool {
-	s := Spec{TLS: l.TLS, Security: l.Security}
-	return slices.ContainsFunc(s.SecuredListeners(), func(l Listener) bool { return l.Port == port })
-}
-
-// controllerListeners returns the controllers' listeners. Nodes connect to the first one.
-func (s Spec) controllerListeners() []Listener {
-	plain, secured := Listener{ControllerListener, Plaintext, DefaultControllerPort}, Listener{ControllersListener, SSL, DefaultControllersPort}
-	switch {
-	case s.Security == nil:
-		plain.Port, plain.Protocol = cmp.Or(s.ControllerPort, plain.Port), cmp.Or(s.ControllerProtocol, plain.Protocol)
-		return []Listener{plain}
-	case s.Security.Stage == Opened:
-		return []Listener{plain, secured}
-	case s.Security.Stage == Moved:
-		return []Listener{secured, plain}
-	}
-	return []Listener{secured}
-}
-
-// ControllerListener returns the listener that nodes use to connect to the controllers.
-func (s Spec) ControllerListener() Listener { return s.controllerListeners()[0] }
-
-// ControllerListeners returns the names of the controllers' listeners, starting with the one in use.
-func (s Spec) ControllerListeners() []string {
-	return strings.Split(namesOf(s.WithDefaults().controllerListeners()), ",")
-}
-
-// namesOf returns the listeners' names as a comma-separated list.
-func namesOf(all []Listener) string {
-	var names []string
-	for _, l := range all {
-		names = append(names, l.Name)
-	}
-	return strings.Join(names, ",")
 }
 
 // Authentication and authorization settings.
@@ -192,29 +121,6 @@ func (s Spec) authorization() []setting {
 		{key: superUsersKey, value: super},
 		{key: everyoneKey, value: "false", note: "who has no rights may do nothing"},
 	}
-}
-
-// reauthentication is the interval in milliseconds at which SCRAM clients must re-authenticate, so that
-// changing a password eventually closes connections that used the old one.
-const reauthentication = "3600000"
-
-// passwords returns the settings of the SASL/SCRAM listener.
-func (s *Security) passwords() []setting {
-	if s == nil {
-		return nil
-	}
-	prefix := "listener.name." + strings.ToLower(PasswordsListener) + "."
-	all := []setting{
-		{key: prefix + clientAuthKey, value: "none", note: "the password tells who connects"},
-		{key: prefix + "sasl.enabled.mechanisms", value: strings.Join(passwordMechanisms, ",")},
-	}
-	for _, m := range passwordMechanisms {
-		m = prefix + strings.ToLower(m) + "."
-		all = append(all,
-			setting{key: m + "sasl.jaas.config", value: "org.apache.kafka.common.security.scram.ScramLoginModule required;"},
-			setting{key: m + "connections.max.reauth.ms", value: reauthentication, note: "a changed password counts within this time"})
-	}
-	return all
 }
 
 // LoginFile is the name of the client properties file that Kafka's command-line tools on a broker's machine use
@@ -296,16 +202,8 @@ func validateSecurity(s Spec, p *problem.List) {
 		p.Add(fmt.Sprintf("config[%q]", VotersKey), "a static quorum cannot be used in a secured cluster, whose controllers listen on a "+
 			"different port; convert it to a dynamic quorum first (docs/adopt.md#static-quorums)")
 	}
-	taken := map[int]string{DefaultControllerPort: "controllers", DefaultControllersPort: "controllers"}
-	for _, l := range slices.Concat(s.Listeners, s.TLS.Listeners()) {
-		taken[l.Port] = "listener " + l.Name
-	}
-	switch owner, inUse := taken[s.Security.Port]; {
-	case s.Security.Port < address.FirstFreePort || s.Security.Port > 65535:
-		p.Add("security.port", "invalid port %d: must be between %d and 65535", s.Security.Port, address.FirstFreePort)
-	case inUse:
-		p.Add("security.port", "port %d is already used by %s; choose a different port", s.Security.Port, owner)
-	}
+	s.Security.OAuth.validate(p)
+	validateAuthentication(s, p)
 	for _, key := range slices.Sorted(maps.Keys(s.Config)) {
 		if slices.Contains(ownedBySecurity, key) {
 			p.Add("config", "%s is managed by weir in a secured cluster; remove it", key)

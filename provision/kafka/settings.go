@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"weir/provision/address"
 	"weir/provision/broker"
 	"weir/provision/properties"
 )
@@ -61,7 +60,7 @@ func (s Spec) section(title string, settings []setting) properties.Section {
 }
 
 func (s Spec) articleSettings(b Node) []setting {
-	first := s.Listeners[0]
+	first, listeners := s.Listeners[0], s.Endpoints()
 	bind := b.bind()
 	instead := "instead of port=" + strconv.Itoa(first.Port) + " and host.name=" + bind
 	if !s.admitsAll() {
@@ -72,13 +71,13 @@ func (s Spec) articleSettings(b Node) []setting {
 		{key: "node.id", value: strconv.Itoa(int(b.ID)), needs: KRaftMode, note: "instead of broker.id"},
 		{key: "process.roles", value: b.Roles.String(), needs: KRaftMode, note: s.rolesNote(b)},
 		{key: BootstrapControllersKey, value: strings.Join(s.ControllerAddresses(), ","), needs: KRaftMode},
-		{key: controllerListenersKey, value: namesOf(s.controllerListeners()), needs: KRaftMode},
+		{key: controllerListenersKey, value: s.controllerEndpoints().names(), needs: KRaftMode},
 		{key: "port", value: strconv.Itoa(first.Port), unless: Listeners},
 		{key: "host.name", value: bind, unless: Listeners},
 		{key: "advertised.host.name", value: b.Address, unless: Listeners, added: true},
-		{key: "listeners", value: listenOn(bind, s.allListeners(b)), needs: Listeners, note: instead},
-		{key: "advertised.listeners", value: listenOn(b.Address, s.allListeners(b)), needs: Listeners},
-		{key: "listener.security.protocol.map", value: s.protocolMap(), needs: NamedListeners},
+		{key: "listeners", value: listeners.bound(b), needs: Listeners, note: instead},
+		{key: "advertised.listeners", value: listeners.advertised(b), needs: Listeners},
+		{key: "listener.security.protocol.map", value: listeners.protocolMap(), needs: NamedListeners},
 		{key: InterBrokerListenerKey, value: s.interBrokerListener(), needs: NamedListeners},
 		{key: "zookeeper.connect", value: s.connect(), needs: ZooKeeperMode,
 			note: "the article's zookeeper.contact is a slip of the pen"},
@@ -87,9 +86,7 @@ func (s Spec) articleSettings(b Node) []setting {
 	if s.StaticQuorum() {
 		settings = slices.DeleteFunc(settings, func(row setting) bool { return row.key == BootstrapControllersKey })
 	}
-	settings = append(settings, s.encryption()...)
-	settings = append(settings, s.authorization()...)
-	settings = append(settings, s.Security.passwords()...)
+	settings = slices.Concat(settings, s.encryption(), s.authorization(), listeners.authentication(), s.tokenSettings(), listeners.bootstrapSettings())
 	if b.Rack != "" {
 		settings = append(settings, setting{key: "broker.rack", value: b.Rack, needs: Racks})
 	}
@@ -158,35 +155,6 @@ func liveness() []setting {
 		{key: "num.recovery.threads.per.data.dir", value: "2",
 			note: "after a crash logs are checked by these"},
 	}
-}
-
-func listenOn(host string, listeners []Listener) string {
-	var out []string
-	for _, l := range listeners {
-		out = append(out, l.Name+"://"+address.WithPort(host, l.Port))
-	}
-	return strings.Join(out, ",")
-}
-
-func (s Spec) protocolMap() string {
-	known := s.allListeners(Node{Roles: BrokerRole})
-	if s.Phase() > InZooKeeper {
-		known = append(slices.Clip(known), s.controllerListeners()...)
-	}
-	var out []string
-	for _, l := range known {
-		out = append(out, l.Name+":"+l.Protocol)
-	}
-	return strings.Join(out, ",")
-}
-
-// allListeners returns a broker's plaintext and TLS listeners and, in combined mode, the controller listeners.
-func (s Spec) allListeners(n Node) []Listener {
-	all := slices.Concat(s.openListeners(), s.TLS.Listeners(), s.Security.listeners())
-	if !n.IsController() {
-		return all
-	}
-	return append(all, s.controllerListeners()...)
 }
 
 // producer returns producer.properties, for use with the console producer and other clients.

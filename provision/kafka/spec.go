@@ -4,7 +4,7 @@
 // modify a running cluster.
 //
 // A cluster is a set of nodes, each with its roles and settings. [Spec.Nodes] derives them from the spec's
-// brokers and controllers.
+// brokers and controllers. Likewise, [Spec.Endpoints] derives the one list of listeners that they serve.
 //
 // Authentication is supported only in KRaft mode; see [Security]. A KRaft cluster runs either in combined mode
 // or with separate controller processes. The latter are either declared, or run temporarily on each broker's
@@ -14,6 +14,7 @@
 package kafka
 
 import (
+	"slices"
 	"strings"
 
 	"weir/provision/address"
@@ -74,6 +75,8 @@ type Spec struct {
 	// Listeners lists the listeners of every broker. The default is PLAINTEXT on port 9092. Jobs use the first
 	// listener, as does inter-broker traffic unless TLS is enabled.
 	Listeners []Listener
+	// ExternalListeners lists further listeners of every broker, which have their own advertised addresses.
+	ExternalListeners []ExternalListener
 	// Secrets holds settings like those in Config, but only the service user can read their values.
 	Secrets map[string]string
 	// ControllerConfig overrides settings in Config for dedicated controllers.
@@ -172,12 +175,7 @@ func (s Spec) Bootstrap() []string {
 // Open reports whether any listener has neither encryption nor authentication, so that anyone who can reach its
 // port has full access. weir warns users about this.
 func (s Spec) Open() bool {
-	for _, l := range s.WithDefaults().openListeners() {
-		if l.Protocol == Plaintext {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.WithDefaults().Endpoints().Of(OnBrokers), func(e Endpoint) bool { return e.Protocol == Plaintext })
 }
 
 // replicas returns the default replication factor: three, or the number of brokers if there are fewer.

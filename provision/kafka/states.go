@@ -88,7 +88,7 @@ func (s Spec) brokerState(n Node) machine.State {
 		Unit: Unit,
 		// The client properties files are not watched, so changing them restarts no broker.
 		Watches:  []string{server.Path, logging.Path, unit.Path, s.Release.Link()},
-		Ports:    s.ports(n),
+		Ports:    s.Endpoints().On(n).Ports(),
 		First:    s.prepareNote(),
 		Needs:    s.requiredFiles(),
 		Takeover: s.Takeover(takeover),
@@ -96,7 +96,8 @@ func (s Spec) brokerState(n Node) machine.State {
 		// A broker's controlled shutdown blocks if no controller is available (BrokerServer.shutdown).
 		NeedsVoters: true, Votes: n.IsController() && s.Phase() != Doubled,
 	}}
-	state.Files = append(state.Files, s.loginFiles()...)
+	state.Files = slices.Concat(state.Files, s.loginFiles(), s.listenersFiles())
+	state.Services[0].Watches = append(state.Services[0].Watches, s.addTokenValidator(&state)...)
 	state.Services[0].Watches = append(state.Services[0].Watches, s.addSecretsFile(&state)...)
 	for _, f := range s.certificates(n.Machine) {
 		state.Files = append(state.Files, f)
@@ -159,14 +160,6 @@ func (s Spec) requiredFiles() []string {
 	return []string{s.Layout.DataDir + "/" + formattedFile}
 }
 
-func (s Spec) ports(n Node) []int {
-	var ports []int
-	for _, l := range s.allListeners(n) {
-		ports = append(ports, l.Port)
-	}
-	return ports
-}
-
 // reach returns the addresses that a node connects to: ZooKeeper, the other brokers' listeners and the
 // dedicated controllers.
 func (s Spec) reach(id int32) []string {
@@ -175,11 +168,8 @@ func (s Spec) reach(id int32) []string {
 		if other.ID == id {
 			continue
 		}
-		for _, port := range s.ports(s.BrokerNode(other)) {
-			clientOnly := s.TLS != nil && port == s.TLS.Port || s.OwnListeners() && port != s.Listeners[0].Port && port != s.ControllerPort
-			if !clientOnly {
-				addrs = append(addrs, address.WithPort(other.Address, port))
-			}
+		for _, port := range s.Endpoints().On(s.BrokerNode(other)).Of(ForBrokers | ForControllers).Ports() {
+			addrs = append(addrs, address.WithPort(other.Address, port))
 		}
 	}
 	return append(addrs, s.reachControllers(id)...)
@@ -203,6 +193,7 @@ func (s Spec) unit(n Node, server, logging string) systemd.Service {
 		unit.After, unit.Wants = n.After, n.After
 	}
 	s.afterCertificates(&unit)
+	s.loadTokenValidator(&unit)
 	unit.OpenFiles, unit.StopTimeout = OpenFiles, stopTimeout
 	return unit
 }
@@ -260,7 +251,7 @@ const (
 // ZooKeeper to KRaft.
 func (s Spec) fixed() []machine.Fixed {
 	port := `:(\d+)(?:,|$)`
-	if s.Phase() > Migrated { // skip the controller listener; a secured cluster has no PLAINTEXT listener
+	if s.Phase() > Migrated || !s.OwnListeners() { // skip the other listeners; a secured cluster has no PLAINTEXT listener
 		port = "^" + Plaintext + "://[^,]*" + port
 	}
 	all := []machine.Fixed{

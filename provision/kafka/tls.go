@@ -7,8 +7,6 @@ import (
 	"maps"
 	"regexp"
 	"slices"
-	"strconv"
-	"strings"
 
 	"weir/provision/address"
 	"weir/provision/certificate"
@@ -51,12 +49,8 @@ func (t TLS) withDefaults() *TLS {
 	return &t
 }
 
-func (t *TLS) Listeners() []Listener {
-	if t == nil {
-		return nil
-	}
-	return []Listener{{BrokersListener, SSL, t.BrokersPort}, {ClientsListener, SSL, t.Port}}
-}
+// Listeners returns the two TLS listeners. It is part of the released API through stack.Config.KafkaSpec.
+func (t *TLS) Listeners() []Listener { return Spec{TLS: t}.Endpoints().Listeners() }
 
 // interBrokerListener returns the name of the inter-broker listener.
 func (s Spec) interBrokerListener() string {
@@ -146,22 +140,6 @@ func validateTLS(s Spec, p *problem.List) {
 	if s.Mode != KRaft || s.Phase() == Migrated {
 		p.Add("tls", "is not supported in a cluster that uses ZooKeeper; migrate to KRaft first")
 	}
-	taken := map[int]string{s.ControllerPort: "the controllers"}
-	for _, l := range s.Listeners {
-		taken[l.Port] = "the plaintext listener"
-	}
-	for _, f := range []struct {
-		key  string
-		port int
-	}{{"tls.brokersPort", s.TLS.BrokersPort}, {"tls.port", s.TLS.Port}} {
-		switch owner, inUse := taken[f.port]; {
-		case f.port < address.FirstFreePort || f.port > 65535:
-			p.Add(f.key, "invalid port %d: must be between %d and 65535", f.port, address.FirstFreePort)
-		case inUse:
-			p.Add(f.key, "port %d is already used by %s; choose a different port", f.port, owner)
-		}
-		taken[f.port] = "the inter-broker listener"
-	}
 	for _, key := range slices.Sorted(maps.Keys(s.Config)) {
 		if ownedByTLS.MatchString(key) {
 			p.Add("config", "%s would also apply to the inter-broker listener; use listener.name.clients.%[1]s, which applies only to the client listener", key)
@@ -169,23 +147,17 @@ func validateTLS(s Spec, p *problem.List) {
 	}
 }
 
-var (
-	brokersPattern = regexp.MustCompile(`\b` + BrokersListener + `://[^,]*:(\d+)`)
-	clientsPattern = regexp.MustCompile(`\b` + ClientsListener + `://[^,]*:(\d+)`)
-	markPattern    = regexp.MustCompile(`/authority-([0-9a-f]+)\.pem$`)
-)
+var markPattern = regexp.MustCompile(`/authority-([0-9a-f]+)\.pem$`)
 
 // ReadTLS parses the TLS listeners from a broker's settings. It returns nil if there are none.
 func ReadTLS(lines map[string]string) *TLS {
-	brokers, clients := brokersPattern.FindStringSubmatch(lines["listeners"]), clientsPattern.FindStringSubmatch(lines["listeners"])
+	brokers, hasBrokers := portOf(lines, BrokersListener)
+	clients, hasClients := portOf(lines, ClientsListener)
 	mark := markPattern.FindStringSubmatch(lines[TruststoreKey])
-	if brokers == nil || clients == nil || mark == nil {
+	if !hasBrokers || !hasClients || mark == nil {
 		return nil
 	}
-	t := TLS{AuthorityMark: mark[1], PlainInterBroker: lines[InterBrokerListenerKey] != BrokersListener}
-	t.BrokersPort, _ = strconv.Atoi(brokers[1]) // the pattern matches only digits; an invalid port fails validation later
-	t.Port, _ = strconv.Atoi(clients[1])
-	return &t
+	return &TLS{Port: clients, BrokersPort: brokers, AuthorityMark: mark[1], PlainInterBroker: lines[InterBrokerListenerKey] != BrokersListener}
 }
 
 // Renewal holds a broker's desired certificate and the settings that make a running broker reload it.
@@ -214,8 +186,8 @@ func Renewals(s Spec) map[int32]Renewal {
 			continue // the machine keeps its existing certificate
 		}
 		r := Renewal{Certificate: pair.Certificate[0], File: s.keyFile(), TrustedCAs: s.TLS.Authority, Settings: map[string]string{}}
-		for _, l := range s.SecuredListeners() {
-			r.Settings[address.WithPort(b.Address, l.Port)] = keySetting(l)
+		for _, e := range s.Endpoints().On(s.BrokerNode(b)).Encrypted() {
+			r.Settings[address.WithPort(b.Address, e.Port)] = keySetting(e.Listener)
 		}
 		all[b.ID] = r
 	}
@@ -223,6 +195,4 @@ func Renewals(s Spec) map[int32]Renewal {
 }
 
 // keySetting returns the name of a listener's keystore location setting.
-func keySetting(l Listener) string {
-	return "listener.name." + strings.ToLower(l.Name) + "." + keystoreKey
-}
+func keySetting(l Listener) string { return listenerPrefix(l) + keystoreKey }

@@ -15,10 +15,7 @@ import (
 	"weir/provision/systemd"
 )
 
-var (
-	listenerPattern = regexp.MustCompile(`^[A-Z][A-Z0-9_]*$`)
-	chrootPattern   = regexp.MustCompile(`^(/[A-Za-z0-9._:,-]+)+$`) // allows commas, because ZooKeeper treats per-host paths as a single path
-)
+var chrootPattern = regexp.MustCompile(`^(/[A-Za-z0-9._:,-]+)+$`) // allows commas, because ZooKeeper treats per-host paths as a single path
 
 // Validate returns all problems with the spec, in field order.
 func Validate(s Spec) problem.List {
@@ -152,11 +149,6 @@ func validateMigration(s Spec, p *problem.List) {
 			p.Add(fmt.Sprintf("brokers[%d].id", i), "cannot migrate broker %d: its temporary controller needs node id %d, which another broker uses", b.ID, ControllerID(b.ID))
 		}
 	}
-	for i, l := range s.Listeners {
-		if l.Port == MigrationPort {
-			p.Add(fmt.Sprintf("listeners[%d].port", i), "port %d is reserved for the controllers during the migration; choose a different port", l.Port)
-		}
-	}
 }
 
 func validateBrokers(brokers []Broker, p *problem.List) {
@@ -240,36 +232,6 @@ func validateZooKeeper(s Spec, p *problem.List) {
 	}
 }
 
-func validateListeners(s Spec, p *problem.List) {
-	names, ports := map[string]int{}, map[int]int{}
-	if s.Mode == KRaft && (s.ControllerPort < 1 || s.ControllerPort > 65535) {
-		p.Add("controllerPort", "invalid port %d: must be between 1 and 65535", s.ControllerPort)
-	}
-	for i, l := range s.Listeners {
-		at := fmt.Sprintf("listeners[%d]", i)
-		if first, taken := names[l.Name]; taken {
-			p.Add(at+".name", "name %s is already used by listeners[%d]; listener names must be unique", l.Name, first)
-		} else if !listenerPattern.MatchString(l.Name) {
-			p.Add(at+".name", "invalid listener name %q: must start with an uppercase letter and contain only uppercase letters, digits and '_'", l.Name)
-		}
-		names[l.Name] = i
-		if !slices.Contains(protocols, l.Protocol) {
-			p.Add(at+".protocol", "invalid protocol %q: must be one of %s", l.Protocol, strings.Join(protocols, ", "))
-		}
-		if first, taken := ports[l.Port]; taken {
-			p.Add(at+".port", "port %d is already used by listeners[%d]; listener ports must be unique", l.Port, first)
-		} else if l.Port < 1 || l.Port > 65535 {
-			p.Add(at+".port", "invalid port %d: must be between 1 and 65535", l.Port)
-		} else if l.Port == s.ControllerPort {
-			p.Add(at+".port", "port %d is already used by the controllers; choose a different port", l.Port)
-		}
-		ports[l.Port] = i
-	}
-	if v, ok := LookUp(s.Version); ok && !v.Features.Has(Listeners) && len(s.Listeners) > 1 {
-		p.Add("listeners", "Kafka %s supports only one listener", s.Version)
-	}
-}
-
 // managed maps each key that weir sets to a hint about what to use instead.
 var managed = map[string]string{
 	"broker.id":                      "use brokers[].id",
@@ -279,7 +241,7 @@ var managed = map[string]string{
 	"listeners":                      "use listeners and brokers[].bind",
 	"advertised.host.name":           "use brokers[].address",
 	"advertised.port":                "use listeners[].port",
-	"advertised.listeners":           "use listeners and brokers[].address",
+	"advertised.listeners":           "use listeners and brokers[].address, or externalListeners",
 	"listener.security.protocol.map": "use listeners[].protocol",
 	"inter.broker.listener.name":     "put that listener first in listeners",
 	"security.inter.broker.protocol": "put that listener first in listeners",

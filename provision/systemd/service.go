@@ -31,6 +31,8 @@ type Service struct {
 	User string
 	// Command is the program's absolute path followed by its arguments, unquoted.
 	Command []string
+	// Prepare lists commands that must succeed before the program starts. They run as User, with its restrictions.
+	Prepare [][]string
 	// Environment is added to the program's environment.
 	Environment []Variable
 	// Directory is the working directory.
@@ -107,6 +109,9 @@ func (s Service) String() string {
 	if len(s.Credentials) > 0 {
 		b.comment("Credentials reach the service only if /run is a shared mount.")
 		b.set("ExecStartPre", shareRun)
+	}
+	for _, command := range s.Prepare {
+		b.set("ExecStartPre", CommandLine(command))
 	}
 	b.set("ExecStart", CommandLine(s.Command))
 	b.set("Restart", map[bool]string{false: "on-failure", true: "always"}[s.Always])

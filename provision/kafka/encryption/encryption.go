@@ -92,20 +92,22 @@ func (e Encryption) checkPortsFree(ctx context.Context, now map[string]kafka.Log
 	ctx, cancel := timeout.Limit(ctx, cluster.ProbeTimeout)
 	defer cancel()
 	s := e.Spec.WithDefaults()
-	listeners := s.SecuredListeners()
+	listeners := s.Endpoints().Encrypted()
 	dialer := login.Unsecured(e.Roll.Admin.Access().Dialer)
 	errs := make([]error, len(s.Brokers)*len(listeners))
 	var wg sync.WaitGroup
 	for i, b := range s.Brokers {
 		current, runs := now[b.Machine]
 		for j, l := range listeners {
-			if !runs || current.Has(l.Port) {
+			// In a cluster that is already secured, a dedicated controller that is about to leave may hold the controller port.
+			skip := l.Purpose == kafka.ForControllers && (current.Security != nil || !s.BrokerNode(b).IsController())
+			if !runs || skip || slices.Contains(current.Ports, l.Port) {
 				continue
 			}
 			wg.Go(func() {
 				if conn, err := dialer.DialContext(ctx, "tcp", address.WithPort(b.Address, l.Port)); err == nil {
 					_ = conn.Close()
-					errs[i*len(listeners)+j] = fmt.Errorf("machine %s: port %d is in use by another program; choose a different port under kafka.tls", b.Machine, l.Port)
+					errs[i*len(listeners)+j] = fmt.Errorf("machine %s: port %d is in use by another program; choose a different port for listener %s", b.Machine, l.Port, l.Name)
 				}
 			})
 		}
