@@ -45,7 +45,8 @@ func guardBrokers(ctx context.Context, env *Env, k *KafkaArgs, previous []*Kafka
 	}
 	if spec.OwnListeners() {
 		err := parallel.Each(k.servers(), func(s *Server) error {
-			return login.CheckStores(ctx, env.Fleet.Pool.On(s.Connection.host(s.Machine)), spec.Declared(), spec.Listeners)
+			settings := spec.On(spec.BrokerNode(kafka.Broker{Machine: s.Machine})).Declared()
+			return login.CheckStores(ctx, env.Fleet.Pool.On(s.Connection.host(s.Machine)), settings, spec.Listeners)
 		})
 		if err != nil {
 			return guarded{}, err
@@ -128,6 +129,7 @@ func (k *KafkaArgs) roll(ctx context.Context, env *Env, previous []*KafkaArgs, l
 		}},
 		Settings: rolling.Settings{
 			Dynamic: kafka.Dynamic(spec), Removed: withdrawn, Renewals: kafka.Renewals(spec),
+			Logging:            rolling.Logging{Declared: version.LogLevels(spec.LogLevels), Nodes: spec.LoggingNodes(), Applied: report},
 			Reconfigured:       func(name string, settings map[string]string) { report(name, rolling.SettingSteps(settings)) },
 			OnOverridesDeleted: func(name string, settings []string) { report(name, rolling.WithdrawalSteps(settings)) },
 		},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 
@@ -13,6 +14,7 @@ import (
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/encryption"
 	"weir/provision/kafka/storage"
+	"weir/provision/machine"
 	"weir/provision/phrase"
 	"weir/provision/timeout"
 	"weir/provision/zookeeper"
@@ -64,6 +66,20 @@ type KafkaListener struct {
 	Port int `pulumi:"port"`
 }
 
+// KafkaOverride replaces some settings for the brokers on the given machines.
+type KafkaOverride struct {
+	// The names of machines that run a broker.
+	Machines []string `pulumi:"machines"`
+	// The JVM heap size of these brokers.
+	Heap *string `pulumi:"heap,optional"`
+	// The JVM options of these brokers, which replace jvmOptions.
+	JVMOptions *string `pulumi:"jvmOptions,optional"`
+	// The log directories of these brokers, which replace dataDir and moreDataDirs.
+	DataDirs []string `pulumi:"dataDirs,optional"`
+	// Settings that are merged into config for these brokers.
+	Config map[string]string `pulumi:"config,optional"`
+}
+
 // KafkaArgs holds the declared settings of the brokers and controllers.
 type KafkaArgs struct {
 	// The name of the cluster that owns the machines.
@@ -94,6 +110,10 @@ type KafkaArgs struct {
 	Secrets map[string]string `pulumi:"secrets,optional" provider:"secret"`
 	// Settings that override config on dedicated controllers.
 	ControllerConfig map[string]string `pulumi:"controllerConfig,optional"`
+	// Settings for the brokers on some machines. Later entries take precedence.
+	Overrides []KafkaOverride `pulumi:"overrides,optional"`
+	// The log levels of all brokers and controllers, keyed by logger name or root.
+	LogLevels map[string]string `pulumi:"logLevels,optional"`
 	// Additional log directories besides dataDir, typically on other disks (JBOD).
 	MoreDataDirs []string `pulumi:"moreDataDirs,optional"`
 	// Whether a change that restarts brokers produces numbered canary records to a dedicated topic and counts
@@ -160,6 +180,11 @@ func (k *KafkaArgs) Spec() kafka.Spec {
 			custom = append(custom, kafka.Listener(l))
 		}
 		s.Listen(custom)
+	}
+	for _, o := range k.Overrides {
+		var override kafka.Override
+		carry.Copy(&override, o)
+		s.Overrides = append(s.Overrides, override)
 	}
 	s.TLS = k.tls()
 	s.Security = k.Security.spec()
@@ -237,9 +262,9 @@ var errVersionAndMode = errors.New("cannot change kafka.version and the metadata
 func archiveClasses(ctx context.Context, env *Env, k *KafkaArgs) {
 	spec := k.Spec()
 	var wg sync.WaitGroup
-	for _, b := range k.Brokers {
+	for i, b := range k.Brokers {
 		wg.Go(func() {
-			if err := spec.KeepClasses(ctx, env.Fleet.Pool.On(b.Connection.host(b.Machine))); err != nil {
+			if err := spec.On(spec.BrokerNode(spec.Brokers[i])).KeepClasses(ctx, env.Fleet.Pool.On(b.Connection.host(b.Machine))); err != nil {
 				warn(ctx, err.Error())
 			}
 		})
@@ -251,7 +276,7 @@ func archiveClasses(ctx context.Context, env *Env, k *KafkaArgs) {
 func (k *KafkaArgs) disks(env *Env) map[string]storage.Disk {
 	spec, all := k.Spec(), map[string]storage.Disk{}
 	for _, b := range k.all() {
-		all[b.Machine] = storage.Disk{Machine: env.Fleet.Pool.On(b.Connection.host(b.Machine)), Dir: spec.Layout.DataDir, ExtraDirs: spec.Layout.MoreDataDirs, Config: spec.ConfigFile()}
+		all[b.Machine] = storage.BrokerDisk(env.Fleet.Pool.On(b.Connection.host(b.Machine)), spec.ConfigFile(), spec.LogDirs(b.Machine))
 	}
 	return all
 }
@@ -285,6 +310,7 @@ func brokerRefs(brokers []KafkaBroker, spec kafka.Spec) []BrokerRef {
 // inspectBrokers records how the running brokers differ from their declaration.
 func inspectBrokers(ctx context.Context, env *Env, k *KafkaArgs, seen *Seen) {
 	inspectDynamicConfigs(ctx, env, k, seen)
+	inspectLogLevels(ctx, env, k, seen)
 	inspectFeatureLevels(ctx, env, k)
 	inspectAnonymousClients(ctx, env, k) // must run last, because it may allow the unauthenticated ports to be closed
 }
@@ -339,10 +365,32 @@ func inspectDynamicConfigs(ctx context.Context, env *Env, k *KafkaArgs, seen *Se
 	if err != nil && !errors.As(err, &unresponsive) {
 		warn(ctx, err.Error())
 	}
+	k.recordDrift(seen, found)
+}
+
+// inspectLogLevels records the log levels of running nodes that differ from the declared ones.
+func inspectLogLevels(ctx context.Context, env *Env, k *KafkaArgs, seen *Seen) {
+	roll, err := k.running(ctx, env, nil)
+	if err != nil {
+		return // inspectDynamicConfigs has reported it
+	}
+	unreachable := slices.DeleteFunc(slices.Collect(maps.Keys(k.Machines)), func(name string) bool { return k.Machines[name].Unreachable == nil })
+	found, err := roll.LogLevelDrift(ctx, unreachable)
+	if err != nil {
+		warn(ctx, err.Error())
+	}
+	k.recordDrift(seen, found)
+}
+
+// recordDrift adds differences of the running nodes to the machines' observed states, so that the engine updates
+// the cluster.
+func (k *KafkaArgs) recordDrift(seen *Seen, found map[string][]machine.Difference) {
 	for name, differences := range found {
 		seen.addDrift(name, differences)
 		m := k.Machines[name]
-		m.Settings = map[string]string{}
+		if m.Settings == nil {
+			m.Settings = map[string]string{}
+		}
 		for _, d := range differences {
 			m.Settings[d.Target] = d.Found
 		}

@@ -49,6 +49,8 @@ type (
 	ZooKeeper = config.ZooKeeper
 	// Kafka configures the brokers and controllers.
 	Kafka = config.Kafka
+	// Override replaces some of the keys under `kafka` for the brokers on the listed machines.
+	Override = config.Override
 	// Listener is a custom listener that is configured on every broker.
 	Listener = config.Listener
 	// TLS configures the encrypted listeners and the CA that signs their certificates.

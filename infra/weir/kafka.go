@@ -64,6 +64,8 @@ type Kafka struct {
 	Levels pulumi.IntMapOutput `pulumi:"levels"`
 	// Custom listeners, used instead of port, tls and security. List the inter-broker listener first, and name the controller listener CONTROLLER.
 	Listeners KafkaListenerArrayOutput `pulumi:"listeners"`
+	// The log levels of all brokers and controllers, keyed by logger name or root.
+	LogLevels pulumi.StringMapOutput `pulumi:"logLevels"`
 	// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 	Lost LostMachineArrayOutput `pulumi:"lost"`
 	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
@@ -72,6 +74,8 @@ type Kafka struct {
 	Mode pulumi.StringPtrOutput `pulumi:"mode"`
 	// Additional log directories besides dataDir, typically on other disks (JBOD).
 	MoreDataDirs pulumi.StringArrayOutput `pulumi:"moreDataDirs"`
+	// Settings for the brokers on some machines. Later entries take precedence.
+	Overrides KafkaOverrideArrayOutput `pulumi:"overrides"`
 	// Whether to omit weir's additional defaults, so that the files contain only the settings from the original article and from config.
 	Plain pulumi.BoolPtrOutput `pulumi:"plain"`
 	// The port of the plaintext listener. Defaults to 9092.
@@ -197,12 +201,16 @@ type kafkaArgs struct {
 	Levels map[string]int `pulumi:"levels"`
 	// Custom listeners, used instead of port, tls and security. List the inter-broker listener first, and name the controller listener CONTROLLER.
 	Listeners []KafkaListener `pulumi:"listeners"`
+	// The log levels of all brokers and controllers, keyed by logger name or root.
+	LogLevels map[string]string `pulumi:"logLevels"`
 	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines map[string]Shown `pulumi:"machines"`
 	// The metadata mode, zookeeper or kraft. Defaults to zookeeper.
 	Mode *string `pulumi:"mode"`
 	// Additional log directories besides dataDir, typically on other disks (JBOD).
 	MoreDataDirs []string `pulumi:"moreDataDirs"`
+	// Settings for the brokers on some machines. Later entries take precedence.
+	Overrides []KafkaOverride `pulumi:"overrides"`
 	// Whether to omit weir's additional defaults, so that the files contain only the settings from the original article and from config.
 	Plain *bool `pulumi:"plain"`
 	// The port of the plaintext listener. Defaults to 9092.
@@ -271,12 +279,16 @@ type KafkaArgs struct {
 	Levels pulumi.IntMapInput
 	// Custom listeners, used instead of port, tls and security. List the inter-broker listener first, and name the controller listener CONTROLLER.
 	Listeners KafkaListenerArrayInput
+	// The log levels of all brokers and controllers, keyed by logger name or root.
+	LogLevels pulumi.StringMapInput
 	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapInput
 	// The metadata mode, zookeeper or kraft. Defaults to zookeeper.
 	Mode pulumi.StringPtrInput
 	// Additional log directories besides dataDir, typically on other disks (JBOD).
 	MoreDataDirs pulumi.StringArrayInput
+	// Settings for the brokers on some machines. Later entries take precedence.
+	Overrides KafkaOverrideArrayInput
 	// Whether to omit weir's additional defaults, so that the files contain only the settings from the original article and from config.
 	Plain pulumi.BoolPtrInput
 	// The port of the plaintext listener. Defaults to 9092.
@@ -458,6 +470,11 @@ func (o KafkaOutput) Listeners() KafkaListenerArrayOutput {
 	return o.ApplyT(func(v *Kafka) KafkaListenerArrayOutput { return v.Listeners }).(KafkaListenerArrayOutput)
 }
 
+// The log levels of all brokers and controllers, keyed by logger name or root.
+func (o KafkaOutput) LogLevels() pulumi.StringMapOutput {
+	return o.ApplyT(func(v *Kafka) pulumi.StringMapOutput { return v.LogLevels }).(pulumi.StringMapOutput)
+}
+
 // The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 func (o KafkaOutput) Lost() LostMachineArrayOutput {
 	return o.ApplyT(func(v *Kafka) LostMachineArrayOutput { return v.Lost }).(LostMachineArrayOutput)
@@ -476,6 +493,11 @@ func (o KafkaOutput) Mode() pulumi.StringPtrOutput {
 // Additional log directories besides dataDir, typically on other disks (JBOD).
 func (o KafkaOutput) MoreDataDirs() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringArrayOutput { return v.MoreDataDirs }).(pulumi.StringArrayOutput)
+}
+
+// Settings for the brokers on some machines. Later entries take precedence.
+func (o KafkaOutput) Overrides() KafkaOverrideArrayOutput {
+	return o.ApplyT(func(v *Kafka) KafkaOverrideArrayOutput { return v.Overrides }).(KafkaOverrideArrayOutput)
 }
 
 // Whether to omit weir's additional defaults, so that the files contain only the settings from the original article and from config.

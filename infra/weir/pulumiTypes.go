@@ -1801,6 +1801,139 @@ func (o KafkaListenerArrayOutput) Index(i pulumi.IntInput) KafkaListenerOutput {
 	}).(KafkaListenerOutput)
 }
 
+type KafkaOverride struct {
+	// Settings that are merged into config for these brokers.
+	Config map[string]string `pulumi:"config"`
+	// The log directories of these brokers, which replace dataDir and moreDataDirs.
+	DataDirs []string `pulumi:"dataDirs"`
+	// The JVM heap size of these brokers.
+	Heap *string `pulumi:"heap"`
+	// The JVM options of these brokers, which replace jvmOptions.
+	JvmOptions *string `pulumi:"jvmOptions"`
+	// The names of machines that run a broker.
+	Machines []string `pulumi:"machines"`
+}
+
+// KafkaOverrideInput is an input type that accepts KafkaOverrideArgs and KafkaOverrideOutput values.
+// You can construct a concrete instance of `KafkaOverrideInput` via:
+//
+//	KafkaOverrideArgs{...}
+type KafkaOverrideInput interface {
+	pulumi.Input
+
+	ToKafkaOverrideOutput() KafkaOverrideOutput
+	ToKafkaOverrideOutputWithContext(context.Context) KafkaOverrideOutput
+}
+
+type KafkaOverrideArgs struct {
+	// Settings that are merged into config for these brokers.
+	Config pulumi.StringMapInput `pulumi:"config"`
+	// The log directories of these brokers, which replace dataDir and moreDataDirs.
+	DataDirs pulumi.StringArrayInput `pulumi:"dataDirs"`
+	// The JVM heap size of these brokers.
+	Heap pulumi.StringPtrInput `pulumi:"heap"`
+	// The JVM options of these brokers, which replace jvmOptions.
+	JvmOptions pulumi.StringPtrInput `pulumi:"jvmOptions"`
+	// The names of machines that run a broker.
+	Machines pulumi.StringArrayInput `pulumi:"machines"`
+}
+
+func (KafkaOverrideArgs) ElementType() reflect.Type {
+	return reflect.TypeOf((*KafkaOverride)(nil)).Elem()
+}
+
+func (i KafkaOverrideArgs) ToKafkaOverrideOutput() KafkaOverrideOutput {
+	return i.ToKafkaOverrideOutputWithContext(context.Background())
+}
+
+func (i KafkaOverrideArgs) ToKafkaOverrideOutputWithContext(ctx context.Context) KafkaOverrideOutput {
+	return pulumi.ToOutputWithContext(ctx, i).(KafkaOverrideOutput)
+}
+
+// KafkaOverrideArrayInput is an input type that accepts KafkaOverrideArray and KafkaOverrideArrayOutput values.
+// You can construct a concrete instance of `KafkaOverrideArrayInput` via:
+//
+//	KafkaOverrideArray{ KafkaOverrideArgs{...} }
+type KafkaOverrideArrayInput interface {
+	pulumi.Input
+
+	ToKafkaOverrideArrayOutput() KafkaOverrideArrayOutput
+	ToKafkaOverrideArrayOutputWithContext(context.Context) KafkaOverrideArrayOutput
+}
+
+type KafkaOverrideArray []KafkaOverrideInput
+
+func (KafkaOverrideArray) ElementType() reflect.Type {
+	return reflect.TypeOf((*[]KafkaOverride)(nil)).Elem()
+}
+
+func (i KafkaOverrideArray) ToKafkaOverrideArrayOutput() KafkaOverrideArrayOutput {
+	return i.ToKafkaOverrideArrayOutputWithContext(context.Background())
+}
+
+func (i KafkaOverrideArray) ToKafkaOverrideArrayOutputWithContext(ctx context.Context) KafkaOverrideArrayOutput {
+	return pulumi.ToOutputWithContext(ctx, i).(KafkaOverrideArrayOutput)
+}
+
+type KafkaOverrideOutput struct{ *pulumi.OutputState }
+
+func (KafkaOverrideOutput) ElementType() reflect.Type {
+	return reflect.TypeOf((*KafkaOverride)(nil)).Elem()
+}
+
+func (o KafkaOverrideOutput) ToKafkaOverrideOutput() KafkaOverrideOutput {
+	return o
+}
+
+func (o KafkaOverrideOutput) ToKafkaOverrideOutputWithContext(ctx context.Context) KafkaOverrideOutput {
+	return o
+}
+
+// Settings that are merged into config for these brokers.
+func (o KafkaOverrideOutput) Config() pulumi.StringMapOutput {
+	return o.ApplyT(func(v KafkaOverride) map[string]string { return v.Config }).(pulumi.StringMapOutput)
+}
+
+// The log directories of these brokers, which replace dataDir and moreDataDirs.
+func (o KafkaOverrideOutput) DataDirs() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v KafkaOverride) []string { return v.DataDirs }).(pulumi.StringArrayOutput)
+}
+
+// The JVM heap size of these brokers.
+func (o KafkaOverrideOutput) Heap() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v KafkaOverride) *string { return v.Heap }).(pulumi.StringPtrOutput)
+}
+
+// The JVM options of these brokers, which replace jvmOptions.
+func (o KafkaOverrideOutput) JvmOptions() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v KafkaOverride) *string { return v.JvmOptions }).(pulumi.StringPtrOutput)
+}
+
+// The names of machines that run a broker.
+func (o KafkaOverrideOutput) Machines() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v KafkaOverride) []string { return v.Machines }).(pulumi.StringArrayOutput)
+}
+
+type KafkaOverrideArrayOutput struct{ *pulumi.OutputState }
+
+func (KafkaOverrideArrayOutput) ElementType() reflect.Type {
+	return reflect.TypeOf((*[]KafkaOverride)(nil)).Elem()
+}
+
+func (o KafkaOverrideArrayOutput) ToKafkaOverrideArrayOutput() KafkaOverrideArrayOutput {
+	return o
+}
+
+func (o KafkaOverrideArrayOutput) ToKafkaOverrideArrayOutputWithContext(ctx context.Context) KafkaOverrideArrayOutput {
+	return o
+}
+
+func (o KafkaOverrideArrayOutput) Index(i pulumi.IntInput) KafkaOverrideOutput {
+	return pulumi.All(o, i).ApplyT(func(vs []interface{}) KafkaOverride {
+		return vs[0].([]KafkaOverride)[vs[1].(int)]
+	}).(KafkaOverrideOutput)
+}
+
 type KafkaSecurity struct {
 	// Computed: whether a previously unauthenticated cluster still accepts anonymous clients while they migrate to the secured listeners.
 	Open *bool `pulumi:"open"`
@@ -3858,6 +3991,8 @@ func init() {
 	pulumi.RegisterInputType(reflect.TypeOf((*KafkaControllerArrayInput)(nil)).Elem(), KafkaControllerArray{})
 	pulumi.RegisterInputType(reflect.TypeOf((*KafkaListenerInput)(nil)).Elem(), KafkaListenerArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*KafkaListenerArrayInput)(nil)).Elem(), KafkaListenerArray{})
+	pulumi.RegisterInputType(reflect.TypeOf((*KafkaOverrideInput)(nil)).Elem(), KafkaOverrideArgs{})
+	pulumi.RegisterInputType(reflect.TypeOf((*KafkaOverrideArrayInput)(nil)).Elem(), KafkaOverrideArray{})
 	pulumi.RegisterInputType(reflect.TypeOf((*KafkaSecurityInput)(nil)).Elem(), KafkaSecurityArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*KafkaSecurityPtrInput)(nil)).Elem(), KafkaSecurityArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*KafkaTLSInput)(nil)).Elem(), KafkaTLSArgs{})
@@ -3903,6 +4038,8 @@ func init() {
 	pulumi.RegisterOutputType(KafkaControllerArrayOutput{})
 	pulumi.RegisterOutputType(KafkaListenerOutput{})
 	pulumi.RegisterOutputType(KafkaListenerArrayOutput{})
+	pulumi.RegisterOutputType(KafkaOverrideOutput{})
+	pulumi.RegisterOutputType(KafkaOverrideArrayOutput{})
 	pulumi.RegisterOutputType(KafkaSecurityOutput{})
 	pulumi.RegisterOutputType(KafkaSecurityPtrOutput{})
 	pulumi.RegisterOutputType(KafkaTLSOutput{})

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"weir/provision/configdef"
+	"weir/provision/jvm"
 	"weir/provision/kafka"
 	"weir/provision/layout"
 	"weir/provision/zookeeper"
@@ -126,7 +127,7 @@ func (j *evaluator) brokers(brokers, members []Server) {
 		}
 	}
 	j.found.ClusterID = j.same("kafka cluster.id", clusters)
-	k.Layout = layout.Layout{}.On(strings.Split(j.dataDir("kafka log.dirs", brokers), ",")...)
+	k.Layout = layout.Layout{}.On(brokers[0].DataDirs()...) // brokerSettings declares the directories of the others
 	j.same("kafka listeners", listeners)
 	k.Chroot = j.same("kafka ZooKeeper chroot", chroots)
 	j.sameBind(brokers)
@@ -244,7 +245,8 @@ func (j *evaluator) memberAt(machine, host, port string, members []Server) bool 
 	})
 }
 
-// brokerSettings determines the remaining settings. The addresses must already be known.
+// brokerSettings determines the remaining settings, and each broker's overrides. The addresses must already be
+// known.
 func (j *evaluator) brokerSettings(brokers []Server, managed, refused func(key string) bool) {
 	k := &j.found.Kafka
 	declared := *k
@@ -256,8 +258,17 @@ func (j *evaluator) brokerSettings(brokers []Server, managed, refused func(key s
 	}
 	written := contents(states, "server.properties")
 	maps.DeleteFunc(written, func(key, _ string) bool { return isAccessSetting(key) })
-	k.Config = j.extraSettings("kafka", brokers, written, defaultsOf(j.found.Runs()), managed, refused)
-	k.Heap, k.JVMOptions = j.jvm("kafka", brokers)
+	defaults := defaultsOf(j.found.Runs())
+	varying := j.varyingSettings(brokers, defaults, func(key string) bool { return managed(key) || refused(key) })
+	shared := j.extraSettings("kafka", brokers, written, defaults, func(key string) bool { return managed(key) || slices.Contains(varying, key) }, refused)
+	var each []jvm.Service
+	for _, b := range brokers {
+		own := jvm.Service{Heap: maxHeap(b.Options), JVMOptions: strings.Join(j.options("kafka", b), " "), Layout: layout.Layout{}.On(b.DataDirs()...)}
+		own.Config = j.ownSettings(b, varying, written, defaults)
+		maps.Copy(own.Config, shared)
+		each = append(each, own)
+	}
+	declareBrokers(k, each)
 }
 
 // addresses picks the single address that weir uses for each machine: the broker's advertised address,

@@ -343,9 +343,9 @@ func TestEvaluate_PreservesSupportedJVMOptions(t *testing.T) {
 		})
 	}
 	machines := article()
-	machines[1].Servers[1].Options = []string{"-Xmx512m"}
-	if f, problems := Evaluate(machines); len(problems) > 0 || f.Kafka.Heap != "512m" || !slices.Contains(f.BehaviorChanges, "kafka: the heap size will be 512m on every machine (currently up to 1g)") {
-		t.Errorf("heaps that differ: got %q, %v, %q", f.Kafka.Heap, problems, f.BehaviorChanges)
+	machines[1].Servers[0].Options = []string{"-Xmx512m"}
+	if f, problems := Evaluate(machines); len(problems) > 0 || f.ZooKeeper.Heap != "512m" || !slices.Contains(f.BehaviorChanges, "zookeeper: the heap size will be 512m on every machine (currently up to 1g)") {
+		t.Errorf("heaps that differ: got %q, %v, %q", f.ZooKeeper.Heap, problems, f.BehaviorChanges)
 	}
 }
 

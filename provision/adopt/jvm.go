@@ -28,7 +28,7 @@ var harmless = []string{
 	"log4j2", "kafka.log4j2", "zookeeper.log", "zookeeper.root.logger", "zookeeper.4lw.commands.whitelist", "file.encoding",
 }
 
-// jvm returns the heap size and JVM options shared by the servers of one kind.
+// jvm returns the heap size and JVM options shared by the ZooKeeper servers or the dedicated controllers.
 func (j *evaluator) jvm(what string, servers []Server) (heap, options string) {
 	heaps, own := map[string]string{}, map[string]string{}
 	for _, s := range servers {

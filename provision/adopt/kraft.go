@@ -32,17 +32,14 @@ func roles(settings map[string]string) []string {
 	return all
 }
 
-// kraft evaluates a KRaft cluster, in combined mode or with dedicated controllers.
+// kraft evaluates a KRaft cluster. Its voters can be brokers, dedicated controllers or both.
 func (j *evaluator) kraft(brokers, controllers []Server) {
 	for i := range brokers {
 		j.node(&brokers[i])
 	}
-	j.sameRoles(brokers, controllers)
+	j.countVoters(brokers, controllers)
 	for i := range controllers {
 		j.node(&controllers[i])
-	}
-	if len(brokers) > kafka.MaxControllers && len(controllers) == 0 {
-		j.add("kafka", "%d brokers also act as controllers, but at most %d controllers are supported", len(brokers), kafka.MaxControllers)
 	}
 	if len(j.problems) > 0 {
 		return // further checks would only repeat the problem
@@ -51,11 +48,12 @@ func (j *evaluator) kraft(brokers, controllers []Server) {
 	j.brokers(brokers, nil)
 	j.controllerListener(slices.Concat(brokers, controllers))
 	j.dedicated(controllers)
+	j.votingBrokers(brokers)
 	j.found.Servers = slices.Concat(controllers, brokers)
 	j.addresses()
 	j.secured = secured(slices.Concat(brokers, controllers))
 	j.brokerSettings(brokers, kraftManaged, j.unsupportedInKRaft)
-	j.controllerSettings(controllers, brokers[0])
+	j.controllerSettings(controllers, j.sharedBroker(brokers[0]))
 	j.secrets()
 	j.checkAuthFiles()
 	j.voters()
@@ -64,17 +62,31 @@ func (j *evaluator) kraft(brokers, controllers []Server) {
 	}
 }
 
-// sameRoles checks that either all brokers are controllers or none is.
-func (j *evaluator) sameRoles(brokers, controllers []Server) {
-	both := func(b Server) bool { return len(roles(b.settings)) == 2 }
-	if len(controllers) == 0 && !slices.ContainsFunc(brokers, both) {
-		j.add("kafka", "the cluster has dedicated controllers, but none is running on %s; include the controllers' machines", strings.Join(j.names, ", "))
-		return
-	}
+// combinedMachines returns the machines whose brokers are also controllers.
+func combinedMachines(brokers []Server) (machines []string) {
 	for _, b := range brokers {
-		if both(b) != (len(controllers) == 0) {
-			j.add(b.Machine, "%s is %s, which differs from other nodes; either all brokers or none must run in combined mode", rolesKey, b.settings[rolesKey])
+		if slices.Contains(roles(b.settings), controllerRole) {
+			machines = append(machines, b.Machine)
 		}
+	}
+	return machines
+}
+
+// countVoters checks that the number of controllers is supported.
+func (j *evaluator) countVoters(brokers, controllers []Server) {
+	switch n := len(combinedMachines(brokers)) + len(controllers); {
+	case n == 0:
+		j.add("kafka", "the cluster has dedicated controllers, but none is running on %s; include the controllers' machines", strings.Join(j.names, ", "))
+	case n > kafka.MaxControllers:
+		j.add("kafka", "%d nodes are controllers, but at most %d controllers are supported; remove some from the quorum and retry", n, kafka.MaxControllers)
+	}
+}
+
+// votingBrokers declares which brokers are also controllers, unless they are the default ones.
+func (j *evaluator) votingBrokers(brokers []Server) {
+	k, combined := &j.found.Kafka, combinedMachines(brokers)
+	if !slices.EqualFunc(k.VotingBrokers(), combined, func(b kafka.Broker, machine string) bool { return b.Machine == machine }) {
+		k.Voters = combined
 	}
 }
 

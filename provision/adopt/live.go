@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/provision/jvm"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/layout"
@@ -64,30 +65,31 @@ func (f Found) voters() map[int32]string {
 
 // MergeDynamic copies the running brokers' dynamic settings, keyed by broker ID and name, into the spec.
 // Otherwise weir would reset them to the declared values.
-func (f *Found) MergeDynamic(live map[int32]map[string]string) problem.List {
-	var p problem.List
-	values := map[string]map[string]string{} // keyed by setting and machine
-	for _, b := range f.Kafka.Brokers {
-		for key, declared := range kafka.Dynamic(f.Kafka)[b.ID] {
-			if actual, overrides := live[b.ID][key]; overrides && actual != declared {
-				if values[key] == nil {
-					values[key] = map[string]string{}
-				}
-				values[key][b.Machine] = actual
+func (f *Found) MergeDynamic(live map[int32]map[string]string) (p problem.List) {
+	spec, declared := f.Kafka.WithDefaults(), kafka.Dynamic(f.Kafka)
+	values := map[string][]string{} // the brokers' effective values, by setting
+	var each []jvm.Service
+	for _, b := range spec.Brokers {
+		own := spec.BrokerNode(b).Service
+		settings := map[string]string{}
+		maps.Copy(settings, own.Config)
+		for key, value := range declared[b.ID] {
+			if actual, reported := live[b.ID][key]; reported && actual != value {
+				value, settings[key] = actual, actual
 			}
+			values[key] = append(values[key], value)
 		}
+		own.Config = settings
+		each = append(each, own)
 	}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		all := slices.Compact(slices.Sorted(maps.Values(values[key])))
-		if len(all) > 1 || len(values[key]) < len(f.Kafka.Brokers) {
+		if all := slices.Compact(slices.Sorted(slices.Values(values[key]))); len(all) > 1 && kafka.MustBeShared(key) != "" {
 			p.Add("kafka "+key, "the dynamic value (%s) is not the same on all brokers; set one cluster-wide value with kafka-configs.sh --entity-default and retry",
 				strings.Join(all, ", "))
-			continue
 		}
-		if f.Kafka.Config == nil {
-			f.Kafka.Config = map[string]string{}
-		}
-		f.Kafka.Config[key] = all[0]
+	}
+	if len(p) == 0 {
+		declareBrokers(&f.Kafka, each)
 	}
 	return p
 }

@@ -3,10 +3,12 @@ package adopt
 import (
 	"errors"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
+	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/zookeeper"
 )
@@ -73,7 +75,12 @@ func TestMergeDynamic_OverridesAreTakenOver(t *testing.T) {
 		t.Errorf("got %v and settings %v, want the brokers' log.retention.bytes", problems, f.Kafka.Config)
 	}
 	live[1]["log.retention.bytes"] = "2000000"
-	if err := f.MergeDynamic(live).Err(); err == nil || !strings.Contains(err.Error(), "kafka log.retention.bytes: the dynamic value (") {
+	want := []kafka.Override{{Machines: []string{"db-2"}, Config: map[string]string{"log.retention.bytes": "2000000"}}}
+	if problems := f.MergeDynamic(live); len(problems) > 0 || !reflect.DeepEqual(f.Kafka.Overrides, want) {
+		t.Errorf("got %v and the overrides %+v, want %+v", problems, f.Kafka.Overrides, want)
+	}
+	live[1]["min.insync.replicas"] = "2"
+	if err := f.MergeDynamic(live).Err(); err == nil || !strings.Contains(err.Error(), "kafka min.insync.replicas: the dynamic value (") {
 		t.Errorf("brokers that were told differently: got %v, want a problem", err)
 	}
 }

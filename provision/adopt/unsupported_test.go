@@ -138,15 +138,10 @@ func TestEvaluate_UnsupportedClustersAreNotTakenOver(t *testing.T) {
 			replaceInConfig(m, 0, zookeeper.Main, "clientPort", "dataLogDir=/fast\nclientPort")
 			return m
 		}, "zookeeper dataLogDir: this setting ("},
-		{"a setting that differs between machines", func(m []Machine) []Machine {
-			replaceInConfig(m, 2, kafka.Main, "broker.id", "num.io.threads=16\nbroker.id")
+		{"a setting that must not differ between machines", func(m []Machine) []Machine {
+			replaceInConfig(m, 2, kafka.Main, "broker.id", "min.insync.replicas=2\nbroker.id")
 			return m
-		}, `kafka num.io.threads: differs between machines ("8" on db-1, "16" on db-2, "8" on db-3)`},
-		{"data directories that differ", func(m []Machine) []Machine {
-			replaceInConfig(m, 2, kafka.Main, "kafka-logs", "kafka-data")
-			m[1].Data["/home/fams/kafka-data"] = m[1].Data[logs]
-			return m
-		}, "kafka log.dirs: differs between machines ("},
+		}, `kafka min.insync.replicas: differs between machines ("1" on db-1, "2" on db-2, "1" on db-3)`},
 		{"one of several data directories is missing", func(m []Machine) []Machine {
 			replaceInConfig(m, 0, kafka.Main, "log.dirs=/home/fams/kafka-logs", "log.dirs=/a,/b")
 			return m
@@ -278,10 +273,10 @@ func TestEvaluate_UnsupportedClustersAreNotTakenOver(t *testing.T) {
 func TestEvaluate_ReportsAllProblems(t *testing.T) {
 	m := article()
 	m[0].Starters = []Starter{{"/etc/rc.local", "su fams -c kafka-server-start.sh"}, {"/etc/rc.local", "su fams -c zookeeper-server-start.sh"}}
-	replaceInConfig(m, 1, kafka.Main, "broker.id", "num.io.threads=16\nbroker.id")
+	replaceInConfig(m, 1, kafka.Main, "broker.id", "num.partitions=16\nbroker.id")
 	replaceInConfig(m, 2, zookeeper.Main, "syncLimit=2", "syncLimit=two")
 	_, problems := Evaluate(m)
-	for _, want := range []string{"c kafka-server-start.sh", "c zookeeper-server-start.sh", "kafka num.io.threads: differs between machines (", "zookeeper syncLimit: differs between machines ("} {
+	for _, want := range []string{"c kafka-server-start.sh", "c zookeeper-server-start.sh", "kafka num.partitions: differs between machines (", "zookeeper syncLimit: differs between machines ("} {
 		if !strings.Contains(problems.Err().Error(), want) {
 			t.Errorf("got %v, want one that says %q too", problems.Err(), want)
 		}

@@ -28,8 +28,8 @@ var (
 	TopicThrottles  = []string{LeaderReplicas, FollowerReplicas}
 )
 
-// Subject identifies a config resource: a topic, one broker, or the cluster-wide default for all brokers.
-// Create one with [Topic], [One] or [All].
+// Subject identifies a config resource: a topic, one broker, the cluster-wide default for all brokers, or a
+// node's loggers. Create one with [Topic], [OneBroker], [AllBrokers] or [Loggers].
 type Subject struct {
 	kind sarama.ConfigResourceType
 	// Name is the topic name or the broker ID.
@@ -45,8 +45,13 @@ func OneBroker(id int32) Subject { return Subject{sarama.BrokerResource, strconv
 // AllBrokers returns the Subject for the cluster-wide broker defaults.
 func AllBrokers() Subject { return Subject{sarama.BrokerResource, ""} }
 
+// Loggers returns the Subject for the log levels of one broker or controller.
+func Loggers(id int32) Subject { return Subject{sarama.BrokerLoggerResource, strconv.Itoa(int(id))} }
+
 func (s Subject) String() string {
 	switch {
+	case s.kind == sarama.BrokerLoggerResource:
+		return "the loggers of node " + s.Name
 	case s.kind == sarama.TopicResource:
 		return "topic " + s.Name
 	case s.Name == "":

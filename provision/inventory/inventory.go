@@ -96,6 +96,10 @@ type Kafka struct {
 	DataDir    string `json:"dataDir"`
 	// MoreDataDirs lists additional log directories, typically on other disks.
 	MoreDataDirs []string `json:"moreDataDirs,omitempty"`
+	// DataDirsByMachine holds the log directories of the brokers that do not use DataDir and MoreDataDirs.
+	DataDirsByMachine map[string][]string `json:"dataDirsByMachine,omitempty"`
+	// LogLevels holds the declared log levels, by logger.
+	LogLevels map[string]string `json:"logLevels,omitempty"`
 	// Chroot is the ZooKeeper path under which the cluster stores its metadata.
 	Chroot string `json:"chroot,omitempty"`
 	// MinInsyncReplicas is the brokers' default for min.insync.replicas.
@@ -123,6 +127,14 @@ type HDFS struct {
 	DataDirs []string `json:"dataDirs"`
 	// Home is the directory of the current release. Its bin directory contains the hdfs command.
 	Home string `json:"home"`
+}
+
+// LogDirs returns the log directories of the broker on a machine. There is at least one.
+func (k Kafka) LogDirs(machine string) []string {
+	if own := k.DataDirsByMachine[machine]; len(own) > 0 {
+		return slices.Clone(own)
+	}
+	return append([]string{k.DataDir}, k.MoreDataDirs...)
 }
 
 // UsesTLS reports whether any listener of the cluster is encrypted.
@@ -316,7 +328,7 @@ func (c Cluster) Services(machine string) (all []Service) {
 	}
 	if k := c.Kafka; k != nil {
 		if _, ok := k.Brokers[machine]; ok {
-			all = append(all, Service{Name: KafkaService, Unit: k.Unit, Port: k.Port, DataDirs: append([]string{k.DataDir}, k.MoreDataDirs...)})
+			all = append(all, Service{Name: KafkaService, Unit: k.Unit, Port: k.Port, DataDirs: k.LogDirs(machine)})
 		}
 		if q := k.Controllers; q.Has(machine) {
 			all = append(all, Service{Name: ControllerService, Unit: q.Unit, Port: q.Port, DataDirs: []string{q.DataDir}})

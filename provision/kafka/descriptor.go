@@ -30,7 +30,7 @@ func declaredServices(c inventory.Cluster, machine string) (all []inventory.Serv
 		return nil
 	}
 	if _, ok := k.Brokers[machine]; ok {
-		all = append(all, inventory.Service{Name: inventory.KafkaService, Unit: k.Unit, Port: k.Port, DataDirs: append([]string{k.DataDir}, k.MoreDataDirs...)})
+		all = append(all, inventory.Service{Name: inventory.KafkaService, Unit: k.Unit, Port: k.Port, DataDirs: k.LogDirs(machine)})
 	}
 	if q := k.Controllers; q.Has(machine) {
 		all = append(all, inventory.Service{Name: inventory.ControllerService, Unit: q.Unit, Port: q.Port, DataDirs: []string{q.DataDir}})
@@ -43,13 +43,19 @@ type savedInputs struct {
 	Brokers      []component.Node `json:"brokers"`
 	DataDir      string           `json:"dataDir"`
 	MoreDataDirs []string         `json:"moreDataDirs"`
+	Overrides    []Override       `json:"overrides"`
 	// Controllers lists the dedicated controllers, and ControllerDataDir is their metadata directory.
 	Controllers       []component.Node `json:"controllers"`
 	ControllerDataDir string           `json:"controllerDataDir"`
 }
 
 func (in savedInputs) placement() []component.Placement {
-	logDirs := append([]string{cmp.Or(in.DataDir, layout.Default(Component).DataDir)}, in.MoreDataDirs...)
+	spec := Spec{Overrides: in.Overrides}
+	spec.Layout = layout.Layout{DataDir: in.DataDir, MoreDataDirs: in.MoreDataDirs}
+	var all []component.Placement
+	for _, b := range in.Brokers {
+		all = append(all, component.Placement{Node: b, DataDirs: spec.LogDirs(b.Machine)})
+	}
 	metadataDir := cmp.Or(in.ControllerDataDir, layout.Default("kafka-controller").DataDir)
-	return append(component.UniformPlacement(in.Brokers, logDirs...), component.UniformPlacement(in.Controllers, metadataDir)...)
+	return append(all, component.UniformPlacement(in.Controllers, metadataDir)...)
 }

@@ -70,9 +70,10 @@ func (s Spec) Nodes() []Node {
 	return all
 }
 
-// BrokerNode returns the node of a broker. The spec's defaults must have been applied.
+// BrokerNode returns the node of a broker, with its machine's overrides applied. The spec's defaults must have been applied.
 func (s Spec) BrokerNode(b Broker) Node {
-	n := Node{Machine: b.Machine, ID: b.ID, Address: b.Address, Bind: b.Bind, Rack: b.Rack, After: b.After, Roles: BrokerRole, Service: s.shared().Service}
+	n := Node{Machine: b.Machine, ID: b.ID, Address: b.Address, Bind: b.Bind, Rack: b.Rack, After: b.After, Roles: BrokerRole}
+	n.Service = overrideFor(s.Overrides, b.Machine).applyTo(s.shared().Service)
 	if (s.HasDedicated() || s.Phase() >= Doubled) && s.isVoter(b) {
 		n.Roles = CombinedRoles
 	}

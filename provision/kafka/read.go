@@ -72,7 +72,8 @@ func Read(texts map[string]string, version, address string) (s Spec, err error) 
 		return s, err
 	}
 	s.Config, s.Secrets = internalize(s.Config, texts)
-	s.JVMOptions = s.declaredJVMOptions()
+	s.JVMOptions, s.LogLevels = s.declaredJVMOptions(), s.readLogLevels(texts)
+	s.readOverride(texts)
 	return s, nil
 }
 

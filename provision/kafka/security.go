@@ -153,9 +153,16 @@ func (s Spec) login() []setting {
 	case s.Security != nil:
 		return append([]setting{{key: "security.protocol", value: SSL, note: "as root: the key is the broker's"}}, s.encryption()...)
 	case s.LoginFrom() != "":
-		return settingsOf(ClientSettings(s.lines(s.Brokers[0]), s.Listeners[0]))
+		return settingsOf(ClientSettings(s.ownLines(), s.Listeners[0]))
 	}
 	return nil
+}
+
+// ownLines returns the settings from which a broker's client files take their credentials. s must be the spec on
+// that broker, whose key stores may be overridden.
+func (s Spec) ownLines() map[string]string {
+	s.Overrides, s.sharedService = nil, nil
+	return s.lines(s.Brokers[0])
 }
 
 // settingsOf converts a map to a list of settings sorted by key.
@@ -174,7 +181,7 @@ func (s Spec) loginFiles() []machine.File {
 	file := properties.File{s.section(fileHeader+"\nFor Kafka's tools on this machine: --command-config "+s.loginFile(), s.login())}
 	all := []machine.File{s.Layout.ConfigFile(LoginFile, file.String())}
 	if s.OwnListeners() {
-		all = append(all, s.controllerLoginFile(s.lines(s.Brokers[0])))
+		all = append(all, s.controllerLoginFile(s.ownLines()))
 	}
 	return all
 }

@@ -81,6 +81,10 @@ type Spec struct {
 	Secrets map[string]string
 	// ControllerConfig overrides settings in Config for dedicated controllers.
 	ControllerConfig map[string]string
+	// Overrides replaces settings for some brokers. Later entries take precedence; see [Spec.BrokerNode].
+	Overrides []Override
+	// LogLevels maps logger names to their level on all brokers and controllers; see [Version.LogLevels].
+	LogLevels map[string]string
 	// TLS, if not nil, adds two encrypted listeners.
 	TLS *TLS
 	// Security, if not nil, requires every client to authenticate with a certificate or password. It requires

@@ -97,6 +97,7 @@ func (s Spec) brokerState(n Node) machine.State {
 		NeedsVoters: true, Votes: n.IsController() && s.Phase() != Doubled,
 	}}
 	state.Files = slices.Concat(state.Files, s.loginFiles(), s.listenersFiles())
+	state.Files = append(state.Files, s.overriddenFiles(n.Machine)...)
 	state.Services[0].Watches = append(state.Services[0].Watches, s.addTokenValidator(&state)...)
 	state.Services[0].Watches = append(state.Services[0].Watches, s.addSecretsFile(&state)...)
 	for _, f := range s.certificates(n.Machine) {
@@ -200,41 +201,6 @@ func (s Spec) unit(n Node, server, logging string) systemd.Service {
 
 // formattedFile is the file that records a log directory's cluster ID.
 const formattedFile = "meta.properties"
-
-// log4j sends all logs to the journal, which rotates them. Kafka's stock configuration also writes log files
-// that are never cleaned up. The loggers that it silences are silenced here too.
-const log4j = `# Written by weir; changes by hand are undone.
-log4j.rootLogger=INFO, stdout
-log4j.appender.stdout=org.apache.log4j.ConsoleAppender
-log4j.appender.stdout.layout=org.apache.log4j.PatternLayout
-log4j.appender.stdout.layout.ConversionPattern=[%d] %p %m (%c)%n
-log4j.logger.kafka.request.logger=WARN
-log4j.logger.kafka.network.RequestChannel$=WARN
-log4j.logger.org.apache.zookeeper=WARN
-`
-
-// log4j2 is the Log4j 2 equivalent of log4j.
-const log4j2 = `# Written by weir; changes by hand are undone.
-status=error
-appender.stdout.type=Console
-appender.stdout.name=STDOUT
-appender.stdout.layout.type=PatternLayout
-appender.stdout.layout.pattern=[%d] %p %m (%c)%n
-rootLogger.level=INFO
-rootLogger.appenderRef.stdout.ref=STDOUT
-logger.requests.name=kafka.request.logger
-logger.requests.level=WARN
-logger.channel.name=kafka.network.RequestChannel$
-logger.channel.level=WARN
-`
-
-// logging returns the brokers' logging configuration file.
-func (s Spec) logging() machine.File {
-	if s.version().Features.Has(MovedTools) {
-		return s.Layout.LoggingFile(Component, "log4j2.properties", log4j2)
-	}
-	return s.Layout.LoggingFile(Component, "log4j.properties", log4j)
-}
 
 const (
 	hintStopAll      = "revert the change, or stop the brokers on all machines (systemctl stop " + Unit + ") and try again, so that they all start with the new configuration"

@@ -44,6 +44,8 @@ func Validate(s Spec) problem.List {
 	s.Service.Validate(managedKeyHint, &p)
 	validateHeap(s, &p)
 	configdef.Of(s.Version).Validate(configdef.Broker, "config", s.Config, &p)
+	validateLogLevels(s, &p)
+	validateOverrides(s, &p)
 	return p
 }
 

@@ -106,7 +106,7 @@ func (l Layout) DataDirs() []string { return append([]string{l.DataDir}, l.MoreD
 // On returns l with the given data directories. If dirs is empty, l is returned unchanged.
 func (l Layout) On(dirs ...string) Layout {
 	if len(dirs) > 0 {
-		l.DataDir = dirs[0]
+		l.DataDir, l.MoreDataDirs = dirs[0], nil
 	}
 	if len(dirs) > 1 {
 		l.MoreDataDirs = dirs[1:]

@@ -23,7 +23,8 @@ type File struct {
 	// NoDiff keeps the lines out of plans. It is for long source code that does not depend on the stack.
 	NoDiff bool
 	// Live lists the keys of a properties file that can be updated dynamically. The service is restarted only
-	// if another key changes or one of these keys is removed.
+	// if another key changes or one of these keys is removed. An entry that ends with a dot matches all keys with
+	// that prefix, which can also be removed without a restart.
 	Live []string
 	// Unread lists keys, or exact key=value lines, of a properties file that have no effect on any service.
 	// Changing them never causes a restart.

@@ -452,6 +452,11 @@ func live(f File, is ObservedFile) bool {
 		}
 	}
 	for _, k := range f.Live {
+		if strings.HasSuffix(k, ".") {
+			for _, all := range []map[string]string{was, will} {
+				maps.DeleteFunc(all, func(key, _ string) bool { return strings.HasPrefix(key, k) })
+			}
+		}
 		if _, stays := will[k]; stays {
 			delete(was, k)
 			delete(will, k)

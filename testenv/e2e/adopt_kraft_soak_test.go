@@ -122,6 +122,7 @@ func TestAdopt_DedicatedControllers_Soak(t *testing.T) {
 	h := newDedicatedNodes(t, 21, 22, 23, 24)
 	p := h.wantNodesAdopted(t, kafka.DefaultVersion, "3 brokers, 3 dedicated controllers")
 	wantAll(t, p.mustOps(t, 0, "describe", "controller", "103", "--stack", adoptStack).stdout, famsHome+"/metadata")
+	wantLogLevelsApplied(t, p, adoptStack, h.machines, "103")
 }
 
 // wantNodesAdopted adopts the cluster, upgrades it and converts its static quorum to a dynamic one, all under

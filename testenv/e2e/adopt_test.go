@@ -35,6 +35,12 @@ func newExistingCluster(t *testing.T, numbers ...int) existingCluster {
 // newExistingClusterOf is like newExistingCluster but uses the given release.
 func newExistingClusterOf(t *testing.T, tree release.Pack, numbers ...int) existingCluster {
 	t.Helper()
+	return existingCluster{}.create(t, tree, numbers...)
+}
+
+// create installs and starts the cluster on new machines.
+func (h existingCluster) create(t *testing.T, tree release.Pack, numbers ...int) existingCluster {
+	t.Helper()
 	t.Cleanup(func() {
 		for _, n := range numbers {
 			if err := testenv.Remove(cleanupContext(t), bareStack, fmt.Sprintf("bare-%d", n)); err != nil {
@@ -42,7 +48,7 @@ func newExistingClusterOf(t *testing.T, tree release.Pack, numbers ...int) exist
 			}
 		}
 	})
-	h := existingCluster{machines: bareMachines(t, numbers...)}
+	h.machines = bareMachines(t, numbers...)
 	for _, m := range h.machines {
 		h.brokers = append(h.brokers, m.Address+":9092")
 	}
@@ -145,7 +151,7 @@ zookeeper.connect=` + strings.Join(connect, ",") + `
 log.dirs=` + famsHome + `/kafka-logs
 log.retention.hours=48
 zookeeper.connection.timeout.ms=60000
-` + h.singleBrokerConfig() + `END
+` + h.singleBrokerConfig() + h.ownConfig(m) + `END
 `})
 	if err != nil {
 		t.Error(err)
@@ -159,6 +165,22 @@ func (h existingCluster) singleBrokerConfig() string {
 		return ""
 	}
 	return "offsets.topic.replication.factor=1\ntransaction.state.log.replication.factor=1\ntransaction.state.log.min.isr=1\n"
+}
+
+// ownConfig returns the settings that only the given machine's broker has.
+func (h existingCluster) ownConfig(m testenv.Machine) string {
+	if m.Name != h.different {
+		return ""
+	}
+	return "num.io.threads=4\n"
+}
+
+// brokerHeap returns the heap size of a machine's broker.
+func (h existingCluster) brokerHeap(m testenv.Machine) string {
+	if m.Name != h.different {
+		return "256m"
+	}
+	return "288m"
 }
 
 // login connects to a machine as fams.
@@ -189,7 +211,7 @@ systemctl enable --quiet --now zookeeper.service kafka.service`)
 	if _, err := fams.Run(t.Context(), remote.Script{Step: "start", Text: `cd ~/kafka
 export KAFKA_HEAP_OPTS='-Xmx256m -Xms256m' KAFKA_JVM_PERFORMANCE_OPTS='` + quickJVMWithCDS + `'
 nohup bin/zookeeper-server-start.sh config/zookeeper.properties >zookeeper.log 2>&1 </dev/null &
-nohup bin/kafka-server-start.sh config/server.properties >kafka.log 2>&1 </dev/null &
+KAFKA_HEAP_OPTS='-Xmx` + h.brokerHeap(m) + ` -Xms256m' nohup bin/kafka-server-start.sh config/server.properties >kafka.log 2>&1 </dev/null &
 `}); err != nil {
 		t.Error(err)
 	}
@@ -271,7 +293,7 @@ const keptMessages = 10_000
 
 func testAdopt_PreservesDataAndIDs(t *testing.T) {
 	t.Parallel() // this test uses dedicated machines
-	h := newExistingCluster(t, 21, 22, 23)
+	h := existingCluster{different: "bare-22"}.create(t, kafkaTree(t), 21, 22, 23)
 	h.seedTopic(t, "kept", keptMessages)
 	before := h.identity(t)
 	l := startLoad(t, "meanwhile", h.brokers)
@@ -301,6 +323,9 @@ func testAdopt_PreservesDataAndIDs(t *testing.T) {
 	wantNoFileWith(t, p.dir, []string{usersPassword})
 	h.wantAdopted(t)
 	h.wantOneServerAtATime(t)
+	wantLogLevelsApplied(t, p, adoptStack, h.machines, "0")
+	editStackFile(t, p, adoptStack, func(_, k map[string]any) { k["overrides"].([]any)[0].(map[string]any)["heap"] = "300m" })
+	wantOnlyRestarted(t, p, adoptStack, h.machines, h.different)
 
 	if !thorough { // the migration restarts every server twice more
 		migrateToKRaft(t, p)
@@ -341,7 +366,7 @@ func (h existingCluster) wantAdopted(t *testing.T) {
 	t.Helper()
 	for _, m := range h.machines {
 		running := on(t, m, "ps -C java -o user:32=,args= | sed -E 's/^([^ ]+) .* -Xmx([^ ]+) .* (-XX:TieredStopAtLevel=1) .* ([^ ]+) ([^ ]+)$/\\1 \\2 \\3 \\4 \\5/' | sort")
-		want := "weir-kafka 256m -XX:TieredStopAtLevel=1 kafka.Kafka /etc/weir/kafka/server.properties\n" +
+		want := "weir-kafka " + h.brokerHeap(m) + " -XX:TieredStopAtLevel=1 kafka.Kafka /etc/weir/kafka/server.properties\n" +
 			"weir-zookeeper 256m -XX:TieredStopAtLevel=1 org.apache.zookeeper.server.quorum.QuorumPeerMain /etc/weir/zookeeper/zookeeper.properties\n"
 		if running != want {
 			t.Errorf("on %s there run\n%swant\n%s", m.Name, running, want)
@@ -351,6 +376,9 @@ func (h existingCluster) wantAdopted(t *testing.T) {
 			if !regexp.MustCompile("(?m)^" + regexp.QuoteMeta(line) + "$").MatchString(settings) {
 				t.Errorf("server.properties of %s lacks %s, as it was:\n%s", m.Name, line, settings)
 			}
+		}
+		if has := strings.Contains(settings, "num.io.threads=4\n"); has != (m.Name == h.different) {
+			t.Errorf("server.properties of %s sets num.io.threads: %t; want it only on %q", m.Name, has, h.different)
 		}
 		wantAll(t, on(t, m, "systemctl is-enabled kafka.service 2>&1 || true; ls "+famsHome+"/kafka/config"), "server.properties")
 	}

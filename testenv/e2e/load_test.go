@@ -308,6 +308,8 @@ const countedMessages = 1000
 type existingCluster struct {
 	machines []testenv.Machine
 	brokers  []string
+	// different optionally names a machine whose broker has its own heap size and settings.
+	different string
 }
 
 // wantMessages checks that the topic holds each of count numbered messages exactly once and in order.

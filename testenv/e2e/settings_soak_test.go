@@ -23,6 +23,7 @@ func TestSettings_ChangedAndRevertedWithoutLoss_Soak(t *testing.T) {
 	maps.Copy(changes, changedAs(stack.Live))
 	delete(changes, "Kafka.dataDir")  // covered by the test for losing the only replica
 	delete(changes, "Kafka.dataDirs") // covered by the test for data on a removed disk
+	changes["Kafka.overrides"] = "[{machines: [weir-2], heap: 420m, config: {queued.max.requests: 300}}]"
 	for _, config := range []string{stacktest.Change(t, stackConfig, changes), stackConfig} {
 		before := serverPIDs(t)
 		if err := p.write(stackName, config); err != nil {

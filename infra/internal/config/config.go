@@ -300,6 +300,13 @@ type Kafka struct {
 	Config Settings `yaml:"config"`
 	// ControllerConfig holds settings that override `config` on dedicated controllers.
 	ControllerConfig Settings `yaml:"controllerConfig" json:",omitempty"`
+	// Overrides gives the brokers on some machines their own heap size, JVM options, log directories or
+	// settings. If several entries list a machine, the later ones take precedence. See
+	// [Settings per machine](../stack-file.md#settings-per-machine).
+	Overrides []Override `yaml:"overrides" json:",omitempty"`
+	// LogLevels maps logger names, or `root`, to their level on all brokers and controllers: `TRACE`, `DEBUG`,
+	// `INFO`, `WARN`, `ERROR` or `FATAL`. See [Log levels](../troubleshooting.md#log-levels).
+	LogLevels Settings `yaml:"logLevels" json:",omitempty"`
 	// Adopt lets each broker take over from a manually started broker that uses the same `dataDir`. The
 	// existing broker is stopped and its data is reused. It has no effect if there is no such broker.
 	Adopt bool `yaml:"adopt"`
@@ -319,6 +326,22 @@ type Kafka struct {
 	// Release selects an Apache Kafka distribution archive to install. Defaults to weir's pinned release of
 	// `version`.
 	Release *Release `yaml:"release"`
+}
+
+// Override replaces some of the keys under `kafka` for the brokers on the listed machines. It does not apply to
+// dedicated controllers.
+type Override struct {
+	// Machines lists machines that run a broker. Required.
+	Machines []string `yaml:"machines"`
+	// Heap is the JVM heap size (-Xmx) of these brokers. Defaults to the value of `kafka.heap`.
+	Heap string `yaml:"heap" number:"text"`
+	// JVMOptions replaces all of `kafka.jvmOptions` for these brokers. Optional.
+	JVMOptions string `yaml:"jvmOptions"`
+	// DataDirs lists the log directories of these brokers, and replaces `kafka.dataDir` or `kafka.dataDirs`.
+	DataDirs []string `yaml:"dataDirs"`
+	// Config holds settings that are merged into `kafka.config` for these brokers. Settings that must be the
+	// same on all nodes, such as `min.insync.replicas`, are rejected.
+	Config Settings `yaml:"config"`
 }
 
 // Spark configures a Spark master and the workers that run the jobs' executors.

@@ -42,6 +42,11 @@ func (c Config) KafkaSpec() kafka.Spec {
 		}
 		spec.Listen(custom)
 	}
+	for _, o := range k.Overrides {
+		var override kafka.Override
+		carry.Copy(&override, o)
+		spec.Overrides = append(spec.Overrides, override)
+	}
 	for _, name := range k.Secrets {
 		if spec.Secrets == nil {
 			spec.Secrets = map[string]string{}

@@ -57,7 +57,7 @@ func (s *Session) BrokerDisks() map[string]storage.Disk {
 		return all
 	}
 	for _, m := range s.brokerMachines() {
-		all[m.Machine()] = storage.Disk{Machine: m, Dir: k.DataDir, ExtraDirs: k.MoreDataDirs, Config: k.ConfigFile}
+		all[m.Machine()] = storage.BrokerDisk(m, k.ConfigFile, k.LogDirs(m.Machine()))
 	}
 	return all
 }

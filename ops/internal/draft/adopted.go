@@ -43,9 +43,14 @@ func (l *lines) dataDirs(dirs []string) error {
 	if len(dirs) == 1 {
 		return l.text("dataDir", dirs[0])
 	}
-	l.WriteString("      dataDirs:\n")
-	for _, dir := range dirs {
-		text, err := scalar(dir)
+	return l.list("dataDirs", dirs)
+}
+
+// list writes one item per line.
+func (l *lines) list(key string, items []string) error {
+	fmt.Fprintf(l, "      %s:\n", key)
+	for _, item := range items {
+		text, err := scalar(item)
 		if err != nil {
 			return err
 		}
@@ -152,7 +157,7 @@ func (a Adopted) brokers(l *lines) error {
 	for _, b := range k.Brokers {
 		brokers[b.Machine] = int(b.ID)
 	}
-	err := cmp.Or(l.ids("brokers", brokers), a.controllers(l), l.add("version", k.Version), l.dataDirs(k.Layout.DataDirs()))
+	err := cmp.Or(l.ids("brokers", brokers), a.controllers(l), l.machines("voters", k.Voters), l.add("version", k.Version), l.dataDirs(k.Layout.DataDirs()))
 	if err != nil {
 		return err
 	}
@@ -176,5 +181,6 @@ func (a Adopted) brokers(l *lines) error {
 		archive, err = scalar(a.Archive)
 		fmt.Fprintf(l, "      release: {archive: %s, sha256: %q}\n", archive, a.SHA256)
 	}
-	return cmp.Or(err, l.settings(k.Config), l.settingsIn("      # Settings that differ between the dedicated controllers and the brokers.\n      controllerConfig:\n", k.ControllerConfig))
+	return cmp.Or(err, l.settings(k.Config), l.settingsIn("      # Settings that differ between the dedicated controllers and the brokers.\n      controllerConfig:\n", k.ControllerConfig),
+		l.overrides(k.Overrides))
 }

@@ -25,6 +25,9 @@ func (a commands) showFound(f adopt.Found) {
 	if n := len(f.Kafka.Controllers); n > 0 {
 		metadataStore, order = fmt.Sprintf("%d dedicated controllers", n), "controller-only machines first, then broker machines, with the active controller's machine last."
 	}
+	if n := len(f.Kafka.VotingBrokers()); kraft && n > 0 && (n < len(f.Kafka.Brokers) || f.Kafka.HasDedicated()) {
+		metadataStore += fmt.Sprintf(" (controllers on %d of the brokers)", n)
+	}
 	printLine("found Kafka %s, cluster %s: %d brokers, %s", f.Runs(), f.ClusterID, len(f.Kafka.Brokers), metadataStore)
 	t := table.Table{Style: a.Console.OutStyle}
 	t.Head("machine", "address", "service", "id", "pid", "user", "data")
@@ -41,6 +44,9 @@ func (a commands) showFound(f adopt.Found) {
 	_, _ = t.WriteTo(a.Console.Out)
 	printLine("")
 	printLine("After adoption, %s; %d custom settings are preserved under config in the stack file.", f.Preserved(), len(f.Kafka.Config)+len(f.ZooKeeper.Config))
+	for _, o := range f.Kafka.Overrides {
+		printLine("The settings that differ on %s are preserved under overrides.", strings.Join(o.Machines, ", "))
+	}
 	if n := len(f.Access.Rules); n+len(f.Access.Passwords) > 0 {
 		printLine("Existing users, passwords, quotas and ACLs (%d) are left unchanged.", n)
 	}

@@ -21,7 +21,7 @@ import (
 )
 
 func (a commands) configCommand() *cobra.Command {
-	c := &cobra.Command{Use: "config", Short: "Show and change broker and topic settings at runtime"}
+	c := &cobra.Command{Use: "config", Short: "Show and change broker settings, topic settings and log levels at runtime"}
 	return app.Subcommands(c, a.getConfigCommand(), a.setConfigCommand())
 }
 
@@ -34,7 +34,7 @@ func subject(kind, name string) (config.Subject, error) {
 	case kind == "topic":
 		return config.Subject{Topic: true, Name: name}, nil
 	case kind != "broker":
-		return config.Subject{}, exit.Usage(fmt.Errorf("invalid resource type %q: expected broker or topic", kind))
+		return config.Subject{}, exit.Usage(fmt.Errorf("invalid resource type %q: expected broker, topic or loggers", kind))
 	case name == allBrokers:
 		return config.Subject{}, nil
 	}
@@ -48,7 +48,7 @@ func subject(kind, name string) (config.Subject, error) {
 func (a commands) completeSubject(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 	switch {
 	case len(args) == 0:
-		return []string{"broker", "topic"}, cobra.ShellCompDirectiveNoFileComp
+		return []string{"broker", "topic", loggersKind}, cobra.ShellCompDirectiveNoFileComp
 	case len(args) == 1 && args[0] == "topic":
 		return a.Complete(c.Context(), Names)
 	case len(args) == 1:
@@ -60,18 +60,25 @@ func (a commands) completeSubject(c *cobra.Command, args []string, _ string) ([]
 func (a commands) getConfigCommand() *cobra.Command {
 	var all bool
 	c := &cobra.Command{
-		Use:   "get broker ID|topic NAME [SETTING...]",
+		Use:   "get broker ID|topic NAME|loggers ID [SETTING...]",
 		Short: "Show settings, their source, and whether changing them requires a restart",
 		Long: `Show the settings that are set in a file or dynamically. With --all, also show the defaults.
 
-To show the cluster-wide dynamic defaults, run ops config get broker all.`,
+To show the cluster-wide dynamic defaults, run ops config get broker all.
+
+With loggers, show the log levels of a broker or dedicated controller. With --all, also show the
+loggers that inherit their level.`,
 		Example: `  ops config get broker 0
-  ops config get topic clicks retention.ms`,
+  ops config get topic clicks retention.ms
+  ops config get loggers 0`,
 		Args: app.AtLeast(2), ValidArgsFunction: a.completeSubject,
 	}
 	format := app.OutputFlag(c)
 	c.Flags().BoolVar(&all, "all", false, "include settings that have their default value")
 	c.RunE = func(c *cobra.Command, args []string) error {
+		if args[0] == loggersKind {
+			return a.getLoggers(c.Context(), *format, args[1], args[2:], all)
+		}
 		target, err := subject(args[0], args[1])
 		if err != nil {
 			return err
@@ -93,38 +100,40 @@ To show the cluster-wide dynamic defaults, run ops config get broker all.`,
 func (a commands) setConfigCommand() *cobra.Command {
 	var unset []string
 	c := &cobra.Command{
-		Use:   "set broker ID|topic NAME [SETTING=VALUE...]",
-		Short: "Change dynamic broker or topic settings",
+		Use:   "set broker ID|topic NAME|loggers ID [SETTING=VALUE...]",
+		Short: "Change dynamic broker settings, topic settings or log levels",
 		Long: `Show the changes, validate them with the broker, prompt for confirmation, and apply them.
 
 Settings that require a restart are rejected. Add them to kafka.config in the stack file instead,
 and ops up applies them with a rolling restart.
 
 If a setting is also in server.properties, the next ops up reverts it. To keep the change, update
-the stack file.`,
+the stack file.
+
+With loggers, change log levels on one broker or dedicated controller, or on all of them. The
+change lasts until the node restarts or ops up runs. --unset restores the declared level of a
+logger and of the loggers below it.`,
 		Example: `  ops config set broker 1 num.replica.fetchers=2
   ops config set broker all max.connections=1000
-  ops config set topic clicks retention.ms=3600000 --unset cleanup.policy`,
+  ops config set topic clicks retention.ms=3600000 --unset cleanup.policy
+  ops config set loggers 1 kafka.authorizer.logger=DEBUG
+  ops config set loggers all --unset root`,
 		Args: app.AtLeast(2), ValidArgsFunction: a.completeSubject,
 	}
 	k := app.ConsentFlags(c)
 	k.DeclaredFlag(c)
 	c.Flags().StringSliceVar(&unset, "unset", nil, "settings to reset to their defaults")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		target, err := subject(args[0], args[1])
+		change, err := parseChange(args[2:], unset)
 		if err != nil {
 			return err
 		}
-		change := config.Change{Set: map[string]string{}, Unset: unset}
-		for _, arg := range args[2:] {
-			name, value, found := strings.Cut(arg, "=")
-			if !found || name == "" {
-				return exit.Usage(fmt.Errorf("invalid argument %q: expected SETTING=VALUE", arg))
-			}
-			change.Set[name] = value
+		if args[0] == loggersKind {
+			return a.setLoggers(c.Context(), k, args[1], change)
 		}
-		if len(change.Names()) == 0 {
-			return exit.Usage(errors.New("at least one SETTING=VALUE argument or --unset SETTING is required"))
+		target, err := subject(args[0], args[1])
+		if err != nil {
+			return err
 		}
 		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
 			if target.Topic {
@@ -134,6 +143,22 @@ the stack file.`,
 		})
 	}
 	return c
+}
+
+// parseChange parses SETTING=VALUE arguments.
+func parseChange(args, unset []string) (config.Change, error) {
+	change := config.Change{Set: map[string]string{}, Unset: unset}
+	for _, arg := range args {
+		name, value, found := strings.Cut(arg, "=")
+		if !found || name == "" {
+			return change, exit.Usage(fmt.Errorf("invalid argument %q: expected SETTING=VALUE", arg))
+		}
+		change.Set[name] = value
+	}
+	if len(change.Names()) == 0 {
+		return change, exit.Usage(errors.New("at least one SETTING=VALUE argument or --unset SETTING is required"))
+	}
+	return change, nil
 }
 
 func (a commands) setBroker(ctx context.Context, s *connection.Session, k *app.Consent, target config.Subject, change config.Change) error {

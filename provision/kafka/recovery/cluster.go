@@ -80,9 +80,11 @@ func New(c inventory.Cluster, on func(machine string) remote.Runner, dialer remo
 	out := Cluster{name: c.Name, version: version.In(kafka.KRaft), home: k.Home, backupDir: backupDir, dialer: dialer}
 	for _, m := range c.Machines {
 		if id, ok := k.Brokers[m.Name]; ok {
+			disk := storage.BrokerDisk(on(m.Name), k.ConfigFile, k.LogDirs(m.Name))
+			disk.Unit = k.Unit
 			out.nodes = append(out.nodes, Node{
 				Machine: m.Name, ID: id, Broker: true, Controller: k.Controllers == nil, host: m.Address, brokerAddress: address.WithPort(m.Address, k.Port),
-				disk: storage.Disk{Machine: on(m.Name), Dir: k.DataDir, ExtraDirs: k.MoreDataDirs, Config: k.ConfigFile, Unit: k.Unit},
+				disk: disk,
 			})
 		}
 		if q := k.Controllers; q.Has(m.Name) {

@@ -219,8 +219,8 @@ func (r Roll) CheckView(v cluster.View) error {
 	return slices.Concat(v.CheckBrokers(r.Machines()), v.CheckQuorum(r.voters()), v.CheckPartitions()).Err()
 }
 
-// Finish reconciles the voters, applies the dynamic settings, restores the preferred leaders and checks that
-// the cluster is healthy. If Finalise is set and Upgraded is not, it then raises the feature levels.
+// Finish reconciles the voters, applies the dynamic settings and log levels, restores the preferred leaders and
+// checks that the cluster is healthy. If Finalise is set and Upgraded is not, it then raises the feature levels.
 func (r Roll) Finish(ctx context.Context) error {
 	if err := r.SetVoters(ctx); err != nil { // first, because some settings can be applied only to a healthy cluster
 		return err
@@ -228,6 +228,7 @@ func (r Roll) Finish(ctx context.Context) error {
 	if err := r.applyDynamic(ctx); err != nil {
 		return err
 	}
+	r.applyLogLevels(ctx)
 	if err := r.Admin.ElectPreferred(ctx); err != nil {
 		return err
 	}

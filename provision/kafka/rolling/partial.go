@@ -21,6 +21,7 @@ type Partial struct{ Roll }
 func (r Roll) Excluding(machines []string) Partial {
 	r.Brokers, r.partial, r.Finalize = maps.Clone(r.Brokers), true, false
 	maps.DeleteFunc(r.Brokers, func(name string, _ int32) bool { return slices.Contains(machines, name) })
+	r.Logging = r.Logging.without(machines)
 	return Partial{r}
 }
 
@@ -67,5 +68,6 @@ func (r Partial) Healthy(ctx context.Context) error {
 	if err := r.applyDynamic(ctx); err != nil {
 		return err
 	}
+	r.applyLogLevels(ctx)
 	return r.Admin.ElectPreferred(ctx)
 }

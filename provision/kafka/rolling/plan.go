@@ -27,6 +27,11 @@ func (r Roll) FinalSteps(ctx context.Context, restarted []string) (map[string][]
 	if err != nil {
 		return all, err
 	}
+	for _, n := range r.compareLogLevels(ctx, restarted) {
+		if steps := n.steps(); len(steps) > 0 {
+			all[n.Machine] = append(all[n.Machine], steps...)
+		}
+	}
 	if len(restarted) > 0 {
 		if err := r.CheckQuorumConversion(ctx); err != nil {
 			return all, err

@@ -31,6 +31,7 @@ type Settings struct {
 	Removed map[int32][]string
 	// Renewals holds the certificates that the running brokers should present; see [kafka.Renewals].
 	Renewals map[int32]kafka.Renewal
+	Logging  Logging
 	// Reconfigured and OnOverridesDeleted, if set, are called with the settings that were changed or deleted on a
 	// running broker.
 	Reconfigured       func(machine string, settings map[string]string)

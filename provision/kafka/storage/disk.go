@@ -30,6 +30,11 @@ type Disk struct {
 	RemovesDir bool
 }
 
+// BrokerDisk returns the Disk of a broker with the given server.properties and at least one log directory.
+func BrokerDisk(m remote.Runner, config string, dirs []string) Disk {
+	return Disk{Machine: m, Dir: dirs[0], ExtraDirs: dirs[1:], Config: config}
+}
+
 // Dirs returns all of the desired log directories.
 func (d Disk) Dirs() []string { return append([]string{d.Dir}, d.ExtraDirs...) }
 

@@ -31,11 +31,16 @@ func (Component) Changes() config.Changes {
 		"Kafka.dataDir":     {How: config.Rolls, Note: "each broker replicates its partitions from the other brokers into the new directory"},
 		"Kafka.dataDirs":    {How: config.Rolls, Note: "an added directory receives new partitions; a directory that still holds replicas cannot be removed"},
 		"Kafka.config":      {How: config.Rolls, Note: "settings that Kafka can update dynamically are applied without a restart"},
+		"Kafka.overrides":   {How: config.Rolls, Note: "only the brokers whose settings change restart"},
+		"Override.machines": {How: config.Rolls, Note: "only the added and removed machines restart"},
+		"Override.dataDirs": {How: config.Rolls, Note: "the same checks apply as for `kafka.dataDir` and `kafka.dataDirs`"},
+		"Override.config":   {How: config.Rolls, Note: "settings that Kafka can update dynamically are applied without a restart"},
+		"Kafka.logLevels":   {How: config.Live, Note: "Kafka 0.8.2.1 needs a rolling restart"},
 		"Kafka.adopt":       {How: config.Live},
 		"Kafka.deleteData":  {How: config.Live},
 		"Kafka.receipt":     {How: config.Live},
 		"Kafka.balance":     {How: config.Live},
 		"Kafka.raiseLevels": {How: config.Live, Note: "feature levels that have already been raised are not lowered"},
 		"Kafka.release":     {How: config.Rolls, Note: "ZooKeeper also restarts, because it runs from the same archive"},
-	}.WithDefault(config.Change{How: config.Rolls}, config.Kafka{}, config.TLS{}, config.Security{}, config.Release{})
+	}.WithDefault(config.Change{How: config.Rolls}, config.Kafka{}, config.Override{}, config.TLS{}, config.Security{}, config.Release{})
 }

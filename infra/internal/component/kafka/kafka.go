@@ -38,16 +38,21 @@ func (Component) Roles(c config.Config) []component.Role {
 func (Component) Exclude(c *config.Config, excluded func(string) bool) {
 	maps.DeleteFunc(c.Kafka.Brokers, func(name string, _ int32) bool { return excluded(name) })
 	maps.DeleteFunc(c.Kafka.Controllers, func(name string, _ int32) bool { return excluded(name) })
+	excludeFromOverrides(c.Kafka, excluded)
 }
 
-// Settings returns kafka.config and kafka.controllerConfig.
+// Settings returns kafka.config, kafka.controllerConfig and the settings of the overrides.
 func (Component) Settings(c config.Config) map[string]component.Settings {
 	known := configdef.Of(c.Kafka.Version)
 	textual := func(name string) bool { return known.Textual(configdef.Broker, name) }
-	return map[string]component.Settings{
+	all := map[string]component.Settings{
 		"kafka.config":           {Values: c.Kafka.Config, Textual: textual},
 		"kafka.controllerConfig": {Values: c.Kafka.ControllerConfig, Textual: textual},
 	}
+	for i, o := range c.Kafka.Overrides {
+		all[overridePath(i)+".config"] = component.Settings{Values: o.Config, Textual: textual}
+	}
+	return all
 }
 
 // Releases returns the release that the servers run.
@@ -79,6 +84,7 @@ func Inventory(c config.Config) *inventory.Kafka {
 		Version: spec.Version, Chroot: spec.Chroot, Brokers: c.Kafka.Brokers, Port: spec.Listeners[0].Port, Unit: kafka.Unit,
 		Home: spec.Release.Link(), ConfigFile: spec.ConfigFile(), DataDir: spec.Layout.DataDir, MoreDataDirs: spec.Layout.MoreDataDirs, MinInsyncReplicas: spec.MinInsyncReplicas(),
 	}
+	inv.DataDirsByMachine, inv.LogLevels = dataDirsByMachine(spec), spec.LogLevels
 	if c.Kafka.Receipt != nil && !*c.Kafka.Receipt {
 		inv.NoReceipt = true
 	}

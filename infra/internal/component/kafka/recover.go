@@ -23,6 +23,7 @@ func (Component) Discover(r *survey.Survey) (complete func()) {
 	var controllers config.Kafka                                       // settings of the dedicated controllers
 	brokerIDs, controllerIDs := map[string]int32{}, map[string]int32{} // keyed by machine name
 	releases := map[string]bool{}
+	var overrides []kafka.Override
 	for _, name := range r.MachinesWith(kafka.Component) {
 		m := r.Remains[name]
 		if s, controllerOnly, ok := kafka.ReadController(m.Texts); ok {
@@ -44,6 +45,10 @@ func (Component) Discover(r *survey.Survey) (complete func()) {
 		carry.Copy(&k, s)
 		for _, l := range s.Listened() {
 			k.Port, k.Listeners = 0, append(k.Listeners, config.Listener(l))
+		}
+		for _, o := range s.Overrides {
+			o.Machines = []string{name}
+			overrides = append(overrides, o)
 		}
 		k.Secrets = slices.Sorted(maps.Keys(s.Secrets))
 		if r.Found.Secrets == nil {
@@ -86,6 +91,7 @@ func (Component) Discover(r *survey.Survey) (complete func()) {
 		k.Security = &security
 	}
 	r.WithoutSecrets("kafka.config", k.Config)
+	k.Overrides = recoveredOverrides(overrides)
 	brokers := r.List("the list of brokers", names, lists)
 	r.AddMembers("broker", brokers)
 	r.AddMembers("controller", r.List("the list of controllers", names, quorums))

@@ -65,6 +65,7 @@ func (Component) Validate(c *validate.Checker) {
 	configdef.Of(k.Version).Validate(configdef.Broker, "kafka.config", k.Config, &c.Problems)
 	c.Settings("kafka.controllerConfig", k.ControllerConfig, managedSettings)
 	configdef.Of(k.Version).Validate(configdef.Broker, "kafka.controllerConfig", k.ControllerConfig, &c.Problems)
+	checkOverrides(c, k)
 	CheckSecrets(c, k)
 	if len(k.Brokers) == 0 {
 		k.Brokers = config.Numbered[int32](c.Config.Machines, 0)

@@ -19,7 +19,10 @@ import (
 func (Component) Warn(c config.Config, w *component.Warnings) {
 	k := c.Kafka
 	w.Quorum = append(quorumWarnings(k), w.Quorum...) // during a migration, the KRaft quorum comes before the ensemble
-	w.Brokers = slices.Concat(w.Brokers, unusedSecretWarnings(c), validate.PlaintextSecrets("kafka", k.JVMOptions), ineffectiveSettingWarnings(k), replicaCountWarnings(k))
+	w.Brokers = slices.Concat(w.Brokers, unusedSecretWarnings(c), validate.PlaintextSecrets("kafka", k.JVMOptions), ineffectiveSettingWarnings(k, "kafka", k.Config), replicaCountWarnings(k))
+	for i, o := range k.Overrides {
+		w.Brokers = slices.Concat(w.Brokers, validate.PlaintextSecrets(overridePath(i), o.JVMOptions), ineffectiveSettingWarnings(k, overridePath(i), o.Config))
+	}
 }
 
 // quorumWarnings warns about an even number of voters.
@@ -47,12 +50,13 @@ func unusedSecretWarnings(c config.Config) (warnings problem.List) {
 	return warnings
 }
 
-// ineffectiveSettingWarnings warns about broker settings that have no effect in server.properties.
-func ineffectiveSettingWarnings(k *config.Kafka) problem.List {
+// ineffectiveSettingWarnings warns about broker settings that have no effect in server.properties. section is the
+// path of the section that holds them.
+func ineffectiveSettingWarnings(k *config.Kafka, section string, settings config.Settings) problem.List {
 	var warnings problem.List
 	release := configdef.Of(k.Version)
-	for _, name := range slices.Sorted(maps.Keys(k.Config)) {
-		at := fmt.Sprintf("kafka.config[%q]", name)
+	for _, name := range slices.Sorted(maps.Keys(settings)) {
+		at := fmt.Sprintf("%s.config[%q]", section, name)
 		near := release.Suggestion(configdef.Broker, name)
 		own := len(k.Listeners) > 0
 		switch secures := !own && kafka.IsSecuritySetting(name); {

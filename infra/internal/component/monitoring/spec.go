@@ -42,14 +42,13 @@ func (comp Component) Spec(c config.Config) monitoring.Spec {
 		s.Home = homeMachine(c)
 	}
 	var brokers map[string]int32
-	var disks []string
 	if c.Kafka != nil {
-		brokers, disks = c.Kafka.Brokers, homeDisks(c)
+		brokers = c.Kafka.Brokers
 	}
 	for _, one := range c.Machines {
 		watched := monitoring.Machine{Name: one.Name, Address: one.Address, Listen: metricsListenAddress(c, one)}
 		if _, broker := brokers[one.Name]; broker {
-			watched.Disks = disks
+			watched.Disks = homeDisks(c, one.Name)
 		}
 		s.Machines = append(s.Machines, watched)
 	}
@@ -69,10 +68,10 @@ func (comp Component) Spec(c config.Config) monitoring.Spec {
 	return s
 }
 
-// homeDisks returns the brokers' log directories under /home. All other directories are monitored by default.
-// c.Kafka must not be nil.
-func homeDisks(c config.Config) []string {
-	return slices.DeleteFunc(c.KafkaSpec().WithDefaults().Layout.DataDirs(), func(dir string) bool { return !strings.HasPrefix(dir, "/home/") })
+// homeDisks returns the log directories of a machine's broker that are under /home. All other directories are
+// monitored by default. c.Kafka must not be nil.
+func homeDisks(c config.Config, machine string) []string {
+	return slices.DeleteFunc(c.KafkaSpec().LogDirs(machine), func(dir string) bool { return !strings.HasPrefix(dir, "/home/") })
 }
 
 // agents returns the spec of the metrics agents for brokers and controllers. It has no nodes if they do not

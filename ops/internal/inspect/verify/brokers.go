@@ -153,7 +153,7 @@ func evalIdentity(c inventory.Cluster, k status.Kafka, states []observe.State) (
 		}
 		add := func(found, expected string) {
 			f = append(f, report.Finding{
-				Machine: s.Machine, Found: strings.TrimRight(c.Kafka.DataDir, "/") + "/meta.properties belongs to " + found,
+				Machine: s.Machine, Found: strings.TrimRight(c.Kafka.LogDirs(s.Machine)[0], "/") + "/meta.properties belongs to " + found,
 				Expected: expected, Next: kafkaLog(c, id), Cause: true,
 			})
 		}

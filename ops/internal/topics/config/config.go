@@ -27,12 +27,13 @@ type Setting struct {
 	// Value is the config's value. It is empty for sensitive configs, which Kafka does not reveal.
 	Value  string `json:"value"`
 	Secret bool   `json:"secret,omitempty"`
-	// Source is the origin of the value: "topic", "broker", "all brokers", "file" or "default".
+	// Source is the origin of the value: "topic", "broker", "all brokers", "file" or "default". For a
+	// log level, it is "file", "temporary" or "inherited".
 	Source string `json:"source"`
 	// ReadOnly is true if the config cannot be changed on a running broker. Changing it requires editing the
 	// stack file and a restart.
 	ReadOnly bool `json:"readOnly"`
-	// File is the value in server.properties, if it differs from the effective value.
+	// File is the value in server.properties or the logging file, if it differs from the effective value.
 	File string `json:"file,omitempty"`
 }
 

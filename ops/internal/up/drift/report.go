@@ -91,16 +91,17 @@ func Quotas(resources []drive.Resource) map[string]map[string]float64 {
 // Settings returns the dynamic configs that ops up last applied to running brokers, keyed by broker ID.
 func Settings(resources []drive.Resource, k inventory.Kafka) map[int32]map[string]string {
 	spec := kafka.Spec{Version: k.Version, Mode: kafka.Mode(k.Mode)}
-	for _, id := range k.Brokers {
-		spec.Brokers = append(spec.Brokers, kafka.Broker{ID: id})
+	for machine, id := range k.Brokers {
+		spec.Brokers = append(spec.Brokers, kafka.Broker{Machine: machine, ID: id})
 	}
 	for _, r := range resources {
 		var out struct {
-			Config map[string]string
-			Plain  bool
+			Config    map[string]string
+			Plain     bool
+			Overrides []kafka.Override
 		}
 		if text, err := json.Marshal(r.Outputs); err == nil && r.Type == "Kafka" && json.Unmarshal(text, &out) == nil {
-			spec.Config, spec.Plain = out.Config, out.Plain
+			spec.Config, spec.Plain, spec.Overrides = out.Config, out.Plain, out.Overrides
 		}
 	}
 	return kafka.Dynamic(spec)

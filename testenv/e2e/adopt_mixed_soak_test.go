@@ -1,0 +1,75 @@
+//go:build soak
+
+package e2e
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"weir/provision/kafka"
+	"weir/testenv"
+)
+
+// newMixedNodes starts an unmanaged cluster of the newest Kafka version. The first broker is not a controller, and
+// has two log directories and its own settings. The others run in combined mode.
+func newMixedNodes(t *testing.T, numbers ...int) existingCluster {
+	t.Helper()
+	lock, err := kafka.Release(kafka.Newest)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return newExistingKRaft(t, packRelease(t, lock), numbers, len(numbers), func(i int, m testenv.Machine, at func(i int) string) []string {
+		var voters []string
+		for i := 1; i < len(numbers); i++ {
+			voters = append(voters, fmt.Sprintf("%d@%s:9093", i+1, at(i)))
+		}
+		own := "process.roles=broker,controller\nlisteners=PLAINTEXT://:9092,CONTROLLER://:9093\nlog.dirs=" + famsHome + "/kafka-logs\n"
+		if i == 0 {
+			own = "process.roles=broker\nlisteners=PLAINTEXT://:9092\nlog.dirs=" + famsHome + "/disk1," + famsHome + "/disk2\nnum.io.threads=4\n"
+		}
+		return []string{own + fmt.Sprintf("node.id=%d\ncontroller.quorum.voters=%s\nadvertised.listeners=PLAINTEXT://%s:9092\n", i+1, strings.Join(voters, ","), m.Address)}
+	})
+}
+
+func TestAdopt_MixedRoles_Soak(t *testing.T) {
+	h := newMixedNodes(t, 21, 22, 23, 24)
+	odd := h.machines[0]
+	h.seedTopic(t, "kept", keptMessages)
+	l := startLoad(t, "meanwhile", h.brokers)
+	p := newTestProject(t)
+
+	step(t, "adopt", func(t *testing.T) {
+		r := p.mustOps(t, 0, slices.Concat([]string{"adopt", adoptStack, "--yes"}, h.flags(t))...)
+		t.Logf("ops adopt:\n%s", r.stdout)
+		wantAll(t, r.stdout, "4 brokers, KRaft in combined mode (controllers on 3 of the brokers)", "The settings that differ on "+odd.Name, "is healthy")
+		wantAll(t, on(t, odd, "cat /etc/weir/kafka/server.properties"), "process.roles=broker\n", "log.dirs="+famsHome+"/disk1,"+famsHome+"/disk2\n", "num.io.threads=4\n")
+		wantAll(t, on(t, h.machines[1], "cat /etc/weir/kafka/server.properties"), "process.roles=broker,controller\n", "log.dirs="+famsHome+"/kafka-logs\n")
+		wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--no-verify").stdout, "no changes, checked in")
+	})
+	step(t, "log levels", func(t *testing.T) { wantLogLevelsApplied(t, p, adoptStack, h.machines, "2") })
+	step(t, "new disk and heap on one broker", func(t *testing.T) {
+		editStackFile(t, p, adoptStack, func(_, k map[string]any) {
+			override := k["overrides"].([]any)[0].(map[string]any)
+			override["heap"], override["dataDirs"] = "300m", append(override["dataDirs"].([]any), "/srv/disk3")
+		})
+		wantOnlyRestarted(t, p, adoptStack, h.machines, odd.Name)
+		wantAll(t, on(t, odd, "cat /srv/disk3/meta.properties; ps -C java -o args="), "cluster.id="+kraftID, "-Xmx300m")
+		p.mustOps(t, 0, "drift", "--stack", adoptStack) // the restarted broker has the log levels of its file
+	})
+	step(t, "removing a disk with the only replica is refused", func(t *testing.T) {
+		p.mustOps(t, 0, "topic", "create", "single", "--partitions", "12", "--replication-factor", "1", "--yes", "--stack", adoptStack)
+		produceNumbered(t, h.brokers, "single", 1000)
+		editStackFile(t, p, adoptStack, func(_, k map[string]any) {
+			k["overrides"].([]any)[0].(map[string]any)["dataDirs"] = []any{famsHome + "/disk1"}
+		})
+		before := kafkaPIDs(t, h.machines)
+		wantAll(t, p.mustOps(t, 1, "up", "--stack", adoptStack, "--yes", "--no-verify").all(), odd.Name, "single-")
+		if after := kafkaPIDs(t, h.machines); !slices.Equal(after, before) {
+			t.Errorf("the PIDs are %q, want %q", after, before)
+		}
+	})
+	l.finish(t)
+	h.wantMessages(t, "kept", keptMessages)
+}
