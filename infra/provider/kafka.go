@@ -245,6 +245,10 @@ func versionSince(now kafka.Spec, previous []*KafkaArgs) (version kafka.Version,
 			return version, true, hint.Wrap(errVersionAndMode,
 				"set kafka.version back to %s, run `ops up`, then change the version in a separate run", old.Version)
 		}
+		if now.Mode == kafka.KRaft && len(now.ZooKeeper) > 0 {
+			return version, true, hint.Wrap(errors.New("cannot change kafka.version during a migration to KRaft; no changes were made"),
+				"set kafka.version back to %s, and finalize or roll back the migration first (docs/upgrades.md#from-zookeeper-to-kraft)", old.Version)
+		}
 		if v, _ := kafka.LookUp(old.Version); version.Protocol.IsAtLeast(v.Protocol) {
 			version.Protocol = v.Protocol
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"sync"
 
 	p "github.com/pulumi/pulumi-go-provider"
@@ -166,7 +167,20 @@ func (e *Env) lock(ctx context.Context, s *software) error {
 		return err
 	}
 	*s.digest = &digest
-	return nil
+	return e.warnOfArchive(ctx, s, l)
+}
+
+// warnOfArchive warns if a Kafka archive contains another version than the declared one. It is not an error, because
+// that used to be the only way to run some patch releases.
+func (e *Env) warnOfArchive(ctx context.Context, s *software, l release.Lock) error {
+	if s.name != kafka.ReleaseName || !slices.ContainsFunc(l.Items, func(i release.Item) bool { return i.Unpack != nil }) {
+		return nil
+	}
+	files, err := e.Store.Resolve(ctx, l)
+	if found := kafka.VersionIn(files); found != "" && found != s.version {
+		p.GetLogger(ctx).Warningf("the release archive contains Kafka %s, but the declared version is %s; set the version to %[1]s, or use the archive of %[2]s", found, s.version)
+	}
+	return err
 }
 
 // packs returns a function that downloads and packs the component's release when the first machine needs it.

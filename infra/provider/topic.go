@@ -137,7 +137,7 @@ func validateTopic(a TopicArgs) problem.List {
 	version := valueOr(a.KafkaVersion, kafka.DefaultVersion)
 	problems := kafka.ValidateTopic(a.topic(), len(a.Brokers), version)
 	if _, ok := kafka.LookUp(version); !ok {
-		problems.Add("kafkaVersion", "unsupported Kafka version %q; must be one of %v", value(a.KafkaVersion), kafka.Supported())
+		problems.Add("kafkaVersion", "unsupported Kafka version %q; must be one of %s", value(a.KafkaVersion), kafka.SupportedText())
 	}
 	return problems
 }

@@ -52,7 +52,7 @@ func (o *Options) complete() error {
 	version, known := kafka.LookUp(o.Version)
 	switch {
 	case !known:
-		return fmt.Errorf("unsupported Kafka version %s; supported versions: %s", o.Version, strings.Join(kafka.Supported(), ", "))
+		return fmt.Errorf("unsupported Kafka version %s; supported versions: %s", o.Version, kafka.SupportedText())
 	case o.ZooKeeper && !version.Runs(kafka.ZooKeeper):
 		return fmt.Errorf("ZooKeeper mode is not supported by Kafka %s", o.Version)
 	case !o.ZooKeeper && !version.Runs(kafka.KRaft):

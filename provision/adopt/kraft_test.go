@@ -37,9 +37,10 @@ const fixedList = "controller.quorum.voters=1@192.168.1.1:9093,2@192.168.1.2:909
 func TestEvaluate_KRaftCluster(t *testing.T) {
 	for _, c := range []struct{ version, becomes, line string }{
 		{"3.9.2", "3.9.2", fixedList},
-		{"3.9.0", "3.9.2", fixedList},
+		{"3.9.0", "3.9.0", fixedList},
+		{"4.4.7", "4.4.7", fixedList},
 		{"4.4.0", "4.4.0", "controller.quorum.bootstrap.servers=192.168.1.1:9093\n"},
-		{"4.1.1", "4.4.0", "controller.quorum.bootstrap.servers=192.168.1.1:9093\n"},
+		{"4.1.1", "4.1.1", "controller.quorum.bootstrap.servers=192.168.1.1:9093\n"},
 	} {
 		f, problems := Evaluate(withoutEnsemble(c.version, c.line+"log.retention.hours=48\n"))
 		if err := problems.Err(); err != nil {
@@ -98,7 +99,7 @@ func TestEvaluate_UnsupportedNodesAreNotTakenOver(t *testing.T) {
 		{"different controller listener name", "3.9.2", "names=CONTROLLER", "names=QUORUM", "db-2: controller.listener.names is QUORUM"},
 		{"controller machine not specified", "3.9.2", "3@192.168.1.3", "4@192.168.1.4", "lists controller 4 at 192.168.1.4:9093, which is not running on any of the specified machines"},
 		{"separate metadata directory", "3.9.2", "node.id", "metadata.log.dir=/disk2/metadata\nnode.id", "db-1: metadata.log.dir is /disk2/metadata"},
-		{"an old version", "3.2.3", "", "", "kafka version: 3.2.3 cannot be adopted; supported versions in KRaft mode are 3.3 to 3.9.2 and 4.0 to 4.4.0"},
+		{"an old version", "3.2.3", "", "", "kafka version: 3.2.3 cannot be adopted; supported versions in KRaft mode are 3.3 to 4.4.x"},
 		{"node id does not match the data", "3.9.2", "node.id=2", "node.id=7", "db-2: node.id is 7 in /home/fams/kafka/config/server.properties but 2 in"},
 	} {
 		m := withoutEnsemble(c.version, fixedList)

@@ -61,13 +61,17 @@ func (j *evaluator) checkVersion(brokers []Server, mode kafka.Mode) {
 // adoption would also upgrade or downgrade ZooKeeper. That is allowed only if Kafka is being upgraded too.
 func (j *evaluator) release(members, brokers []Server) {
 	k := &j.found.Kafka
+	bundled := bundledZooKeeper(k.Version)
+	differs := slices.ContainsFunc(members, func(m Server) bool { return version(m.Jars, zookeeperJar) != bundled })
+	if next := successor(k.Version, k.Mode); j.found.RunningVersion == "" && differs && next != "" {
+		j.found.RunningVersion, k.Version = k.Version, next
+	}
 	if j.found.RunningVersion != "" {
 		j.upgrade(brokers, members)
 		return
 	}
-	bundled := bundledZooKeeper(k.Version)
 	if bundled == "" {
-		return // this version needs an archive, whose contents are unknown until it is used
+		return // this version has no ZooKeeper
 	}
 	for _, m := range members {
 		if v := version(m.Jars, zookeeperJar); v != bundled {
@@ -76,8 +80,12 @@ func (j *evaluator) release(members, brokers []Server) {
 	}
 }
 
-// bundledZooKeeper returns the ZooKeeper version bundled with a Kafka version, or "" if it is unknown.
+// bundledZooKeeper returns the ZooKeeper version bundled with a Kafka version, or "" if it is unknown. For a
+// version without a built-in lock file, it uses the newest built-in release of the series.
 func bundledZooKeeper(kafkaVersion string) string {
+	if v, ok := kafka.LookUp(kafkaVersion); ok && !slices.Contains(kafka.Supported(), kafkaVersion) {
+		kafkaVersion = kafka.NewestOf(v.Series)
+	}
 	lock, err := release.Named(kafka.ReleaseName, kafkaVersion)
 	if err != nil {
 		return ""
@@ -87,10 +95,4 @@ func bundledZooKeeper(kafkaVersion string) string {
 		return ""
 	}
 	return version([]string{lock.Items[i].Place}, zookeeperJar)
-}
-
-// Locked reports whether weir has a lock file for the version, so that no archive is needed.
-func Locked(version string) bool {
-	_, err := release.Named(kafka.ReleaseName, version)
-	return err == nil
 }

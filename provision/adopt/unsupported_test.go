@@ -41,7 +41,7 @@ func TestEvaluate_UnsupportedClustersAreNotTakenOver(t *testing.T) {
 		{"unsupported version", func(m []Machine) []Machine {
 			each(m, kafka.Main, func(j *process.Java) { j.Jars = []string{"/k/libs/kafka_2.13-2.0.0.jar"} })
 			return m
-		}, "kafka version: 2.0.0 cannot be adopted; supported versions in ZooKeeper mode are 2.8 to 3.9.2"},
+		}, "kafka version: 2.0.0 cannot be adopted; supported versions in ZooKeeper mode are 2.8 to 3.9.x"},
 		{"version without health checks", func(m []Machine) []Machine {
 			each(m, kafka.Main, func(j *process.Java) { j.Jars = []string{"/k/libs/kafka_2.10-0.8.2.1.jar"} })
 			return m

@@ -2,26 +2,17 @@ package adopt
 
 import (
 	"cmp"
-	"fmt"
-	"slices"
-	"strconv"
 	"strings"
 
 	"weir/provision/kafka"
 )
 
-// upgradePath describes a supported upgrade. Versions in the range [from, to) are upgraded to the version at
-// its end.
-type upgradePath struct{ from, to string }
-
-// upgradePaths lists the supported upgrades for each mode. A Kafka upgrade has two steps: first to new software
-// that speaks the old protocol, then to the new protocol. With ZooKeeper, the oldest supported version is the
-// first whose ensemble (3.5) weir's ZooKeeper can join. With KRaft, it is the first production-ready version
-// (KIP-833), which also reports controller lag.
-var upgradePaths = map[kafka.Mode][]upgradePath{
-	kafka.ZooKeeper: {{"2.8", kafka.DefaultVersion}},
-	kafka.KRaft:     {{"3.3", kafka.DefaultVersion}, {"4.0", kafka.Newest}},
-}
+// oldestAdoptable holds the oldest version that can be adopted in each mode. A cluster that is older than every
+// supported series is upgraded to [kafka.DefaultVersion] in two steps: first to new software that speaks the old
+// protocol, then to the new protocol. With ZooKeeper, the oldest version is the first whose ensemble (3.5) weir's
+// ZooKeeper can join. With KRaft, it is the first production-ready version (KIP-833), which also reports controller
+// lag.
+var oldestAdoptable = map[kafka.Mode]string{kafka.ZooKeeper: "2.8", kafka.KRaft: "3.3"}
 
 const (
 	oldestZooKeeper = "3.5"
@@ -30,34 +21,29 @@ const (
 )
 
 // older reports whether dotted version a precedes b.
-func older(a, b string) bool { return slices.Compare(numbers(a), numbers(b)) < 0 }
+func older(a, b string) bool { return kafka.CompareVersions(a, b) < 0 }
 
-func numbers(version string) []int {
-	var all []int
-	for part := range strings.SplitSeq(version, ".") {
-		n, _ := strconv.Atoi(part) // the jar name pattern matches only digits
-		all = append(all, n)
-	}
-	return all
-}
-
-// successor returns the version that an older cluster is upgraded to, or "" if no upgrade is supported.
+// successor returns the version that a cluster is upgraded to if it cannot keep its own, or "" if no upgrade is
+// supported. For Confluent's packages, only the series is known.
 func successor(version string, mode kafka.Mode) string {
-	for _, f := range upgradePaths[mode] {
-		if version != "" && !older(version, f.from) && older(version, f.to) {
-			return f.to
-		}
+	if version != "" && !older(version, oldestAdoptable[mode]) && older(version, kafka.DefaultVersion) {
+		return kafka.DefaultVersion
+	}
+	if v, ok := kafka.LookUp(version + ".0"); ok && v.Runs(mode) {
+		return kafka.NewestOf(v.Series)
 	}
 	return ""
 }
 
-// adoptableVersions describes the version ranges that can be adopted.
+// adoptableVersions describes the range of versions that can be adopted.
 func adoptableVersions(mode kafka.Mode) string {
-	var ranges []string
-	for _, f := range upgradePaths[mode] {
-		ranges = append(ranges, fmt.Sprintf("%s to %s", f.from, f.to))
+	newest := ""
+	for _, v := range kafka.AllSeries() {
+		if v.Runs(mode) {
+			newest = v.Pattern()
+		}
 	}
-	return strings.Join(ranges, " and ")
+	return oldestAdoptable[mode] + " to " + newest
 }
 
 // upgrade declares the default version for a cluster that runs an older one, and pins its current inter-broker

@@ -47,6 +47,23 @@ func TestEvaluate_OlderClusterIsTakenOverWithPinnedProtocol(t *testing.T) {
 	}
 }
 
+func TestEvaluate_KeepsPatchReleaseWithItsEnsemble(t *testing.T) {
+	for ensemble, want := range map[string]string{"3.8.4": "3.9.0", "3.6.4": kafka.DefaultVersion} {
+		f, problems := Evaluate(running("3.9.0", ensemble, ""))
+		if len(problems) > 0 || f.Kafka.Version != want || f.Runs() != "3.9.0" {
+			t.Errorf("ZooKeeper %s: got Kafka %s for %s, %v; want %s", ensemble, f.Kafka.Version, f.Runs(), problems, want)
+		}
+	}
+}
+
+func TestSuccessor_KeepsTheSeriesOfConfluentPackages(t *testing.T) {
+	for series, want := range map[string]string{"3.9": "3.9.2", "4.1": "4.1.2", "4.9": ""} {
+		if got := successor(series, kafka.KRaft); got != want {
+			t.Errorf("Kafka %s: got %q, want %q", series, got, want)
+		}
+	}
+}
+
 func TestEvaluate_RejectsIncompatibleZooKeeperVersion(t *testing.T) {
 	for _, ensemble := range []string{"3.4.14", "3.9.1"} {
 		if _, problems := Evaluate(running("2.8.2", ensemble, "")); len(problems) != 3 || !strings.Contains(problems[0].Message, "ZooKeeper "+ensemble) {

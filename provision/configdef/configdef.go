@@ -1,10 +1,10 @@
 // Package configdef describes broker, topic and ZooKeeper settings as the servers interpret them: their names
-// and types, and which values are equivalent or invalid.
+// and types, and which values are equivalent or invalid. It also holds the feature levels that each Kafka
+// release supports.
 //
-// The embedded tables are generated from Kafka releases. To regenerate one, run generate/Settings.java with the
-// release's jars on the classpath and write its output to VERSION.tsv:
-//
-//	java -cp 'libs/*' generate/Settings.java > 3.9.2.tsv
+// There is one embedded table for each series, such as 4.4.tsv, which provision/kafka/generate writes from the
+// classes of the newest built-in release. Patch releases share it, because settings and feature levels change only
+// through a KIP, and therefore in a minor release.
 //
 // Two tables are maintained manually, because the software has no such definitions. 0.8.2.1.tsv follows
 // KafkaConfig and LogConfig in that release. zookeeper.tsv follows QuorumPeerConfig in ZooKeeper 3.8.4, plus
@@ -19,6 +19,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -48,7 +49,19 @@ var Ensemble = Of("zookeeper")
 // strings and accepts everything.
 type Release struct {
 	settings map[Scope]map[string]definition
+	features map[string]Feature
 }
+
+// Feature holds the levels of a feature such as metadata.version (KIP-584).
+type Feature struct {
+	// Min and Max bound the levels that the release supports.
+	Min, Max int16
+	// Default is the level of a new cluster. A higher level is a preview, or otherwise opt-in.
+	Default int16
+}
+
+// Features returns the release's features by name.
+func (r Release) Features() map[string]Feature { return maps.Clone(r.features) }
 
 // definition describes one setting.
 type definition struct {
@@ -62,22 +75,39 @@ type definition struct {
 
 var releases sync.Map // caches each parsed Release by version
 
-// Of returns the setting definitions of a Kafka version such as "3.9.2". It returns the zero Release for a
-// version without a table.
+// Of returns the definitions of a Kafka version such as "3.9.2". It returns the zero Release for a version whose
+// series has no table.
 func Of(version string) Release {
 	if r, ok := releases.Load(version); ok {
 		return r.(Release)
 	}
 	table, err := tables.ReadFile(version + ".tsv")
 	if err != nil {
+		table, err = tables.ReadFile(strings.TrimSuffix(version, path.Ext(version)) + ".tsv")
+	}
+	if err != nil {
 		return Release{}
 	}
-	r := Release{settings: map[Scope]map[string]definition{Broker: {}, Topic: {}, ZooKeeper: {}}}
-	for line := range strings.Lines(string(table)) {
+	r := parseTable(string(table))
+	releases.Store(version, r)
+	return r
+}
+
+// parseTable parses rows of the form "SCOPE NAME TYPE ACCEPTED DEFAULT" and "feature NAME MIN MAX DEFAULT".
+func parseTable(table string) Release {
+	r := Release{settings: map[Scope]map[string]definition{Broker: {}, Topic: {}, ZooKeeper: {}}, features: map[string]Feature{}}
+	level := func(text string) int16 {
+		n, _ := strconv.ParseInt(text, 10, 16) // the table is generated
+		return int16(n)
+	}
+	for line := range strings.Lines(table) {
 		f := strings.Split(strings.TrimRight(line, "\n"), "\t")
+		if f[0] == "feature" {
+			r.features[f[1]] = Feature{Min: level(f[2]), Max: level(f[3]), Default: level(f[4])}
+			continue
+		}
 		r.settings[Scope(f[0])][f[1]] = definition{kind: f[2], accepted: f[3], defaultValue: strings.Join(f[4:], "")}
 	}
-	releases.Store(version, r)
 	return r
 }
 

@@ -27,7 +27,7 @@ import (
 func Read(texts map[string]string, version, address string) (s Spec, err error) {
 	s = Spec{Version: version, Mode: ZooKeeper}
 	if _, ok := LookUp(version); !ok {
-		return s, fmt.Errorf("unsupported Kafka version %q; supported versions are %s", version, strings.Join(Supported(), ", "))
+		return s, fmt.Errorf("unsupported Kafka version %q; supported versions are %s", version, SupportedText())
 	}
 	unit, err := systemd.Read(texts[machine.UnitDir+"/"+Unit])
 	if err != nil || len(unit.Command) < 2 {

@@ -14,6 +14,8 @@ import (
 	"weir/provision/remote"
 )
 
+//go:generate go run ./generate
+
 // ReleaseName is the name of the Kafka release, which also includes ZooKeeper.
 const ReleaseName = "kafka"
 
@@ -70,36 +72,47 @@ func ReleaseFrom(version, from, checksum string) (release.Lock, error) {
 
 // kafka4Replacer adapts the Kafka 3 scripts to Kafka 4, which moved some tool classes and uses Log4j 2. This
 // avoids a second, nearly identical set of scripts.
-var kafka4Replacer = strings.NewReplacer(
-	"kafka.admin.AclCommand", "org.apache.kafka.tools.AclCommand",
-	"kafka.admin.ConfigCommand", "org.apache.kafka.tools.ConfigCommand",
-	"kafka.admin.BrokerApiVersionsCommand", "org.apache.kafka.tools.BrokerApiVersionsCommand",
-	"kafka.tools.ConsoleProducer", "org.apache.kafka.tools.ConsoleProducer",
-	"kafka.tools.DumpLogSegments", "org.apache.kafka.tools.DumpLogSegments",
-	"-Dlog4j.configuration=file:", "-Dlog4j2.configurationFile=",
-	"log4j.properties", "log4j2.properties",
-	"Kafka 3", "Kafka 4",
-)
+func kafka4Replacer(v Version) *strings.Replacer {
+	pairs := []string{
+		"kafka.admin.AclCommand", "org.apache.kafka.tools.AclCommand",
+		"kafka.admin.BrokerApiVersionsCommand", "org.apache.kafka.tools.BrokerApiVersionsCommand",
+		"kafka.tools.ConsoleProducer", "org.apache.kafka.tools.ConsoleProducer",
+		"-Dlog4j.configuration=file:", "-Dlog4j2.configurationFile=",
+		"log4j.properties", "log4j2.properties",
+		"Kafka 3", "Kafka 4",
+	}
+	if v.Features.Has(MovedDumpLog) {
+		pairs = append(pairs, "kafka.tools.DumpLogSegments", "org.apache.kafka.tools.DumpLogSegments")
+	}
+	if v.Features.Has(MovedConfigCommand) || v.Name == WrongConfigCommand {
+		pairs = append(pairs, "kafka.admin.ConfigCommand", "org.apache.kafka.tools.ConfigCommand")
+	}
+	return strings.NewReplacer(pairs...)
+}
+
+// WrongConfigCommand is the version whose kafka-configs.sh names a class that it does not have. Correcting the script
+// would change the release's digest, and so restart the brokers of every cluster that runs this version.
+const WrongConfigCommand = "4.3.2"
 
 // programsOf returns glob patterns for the embedded files that belong in a version's release, and a function
 // that adapts their contents to that version.
-func programsOf(version string) (patterns []string, edit func(string) string) {
+func programsOf(version string) (globs []string, edit func(string) string) {
 	v, known := LookUp(version)
 	switch {
 	case known && !v.Features.Has(BrokerClients):
-		patterns = []string{"bin/lib.sh", "bin/kafka-run-class.sh", "bin/*-server-*.sh", "bin/0.8/*.sh", "config/*.properties"}
+		globs = []string{"bin/lib.sh", "bin/kafka-run-class.sh", "bin/*-server-*.sh", "bin/0.8/*.sh", "config/*.properties"}
 	case known && v.Features.Has(MovedTools):
-		return []string{"bin/lib.sh", "bin/kafka-*.sh", "config/4/*.properties"}, kafka4Replacer.Replace
+		return []string{"bin/lib.sh", "bin/kafka-*.sh", "config/4/*.properties"}, kafka4Replacer(v).Replace
 	default:
-		patterns = []string{"bin/*.sh", "config/*.properties"}
+		globs = []string{"bin/*.sh", "config/*.properties"}
 	}
-	return patterns, func(text string) string { return text }
+	return globs, func(text string) string { return text }
 }
 
 func withPrograms(l release.Lock) (release.Lock, error) {
-	patterns, edit := programsOf(l.Version)
+	globs, edit := programsOf(l.Version)
 	var items []release.Item
-	for _, pattern := range patterns {
+	for _, pattern := range globs {
 		files, err := fs.Glob(programs, pattern)
 		if err != nil {
 			return release.Lock{}, err
@@ -124,10 +137,10 @@ func withPrograms(l release.Lock) (release.Lock, error) {
 	return l, nil
 }
 
-// classLists holds, for each version, the classes that the servers load at startup. To regenerate a list, add
+// classLists holds, for some series, the classes that the servers load at startup. To regenerate a list, add
 // -XX:DumpLoadedClassList=FILE to the JVM options of every kind of server in that version: a broker and a
 // controller in each mode and during a migration, and a ZooKeeper server. Merge the files, strip comments, IDs
-// and duplicates, and write the result to classes/VERSION.gz.
+// and duplicates, and write the result to classes/SERIES.gz.
 //
 //go:embed classes/*.gz
 var classLists embed.FS
@@ -168,7 +181,7 @@ systemd-run --quiet --collect --description="Archive of Kafka's Java classes" --
 // have it. The archive halves a server's startup time.
 func (s Spec) KeepClasses(ctx context.Context, m remote.Runner) error {
 	named := archivePattern.FindStringSubmatch(s.JVMOptions)
-	list, err := classLists.ReadFile("classes/" + s.Version + ".gz")
+	list, err := classLists.ReadFile("classes/" + s.version().Series + ".gz")
 	if named == nil || err != nil { // the option is unset, or this version has no class list
 		return nil
 	}

@@ -49,7 +49,7 @@ const (
 type Spec struct {
 	// Cluster is the name of the cluster that owns the machines.
 	Cluster string
-	// Version is the Kafka version; see [Supported]. The default is DefaultVersion.
+	// Version is the Kafka version; see [LookUp]. The default is DefaultVersion.
 	Version string
 	// Mode selects where the metadata is stored. The default is ZooKeeper. In KRaft mode, the ZooKeeper and
 	// Chroot fields are empty, unless the cluster is migrating and can still roll back; see [Migrated].
@@ -164,7 +164,10 @@ func (s Spec) WithDefaults() Spec {
 }
 
 // version returns the brokers' Kafka version, restricted to the cluster's mode.
-func (s Spec) version() Version { return versions[s.Version].In(s.Mode) }
+func (s Spec) version() Version {
+	v, _ := LookUp(s.Version) // Validate rejects unknown versions
+	return v.In(s.Mode)
+}
 
 // Bootstrap returns the host:port addresses that weir and Kafka's tools use to reach the brokers, in broker
 // order. Clients of an unauthenticated cluster use the same addresses.

@@ -62,7 +62,7 @@ func (s Spec) nodeStates() map[string]machine.State {
 // the space that the node needs in each data directory.
 func (s Spec) baseState(n Node, free int64) machine.State {
 	state := n.State(free)
-	state.Releases[0].Accepts = CompatibleVersions(s.Version, s.Mode)
+	state.Releases[0].Accepts = compatibleSeries(VersionOrDefault(s.Version), s.Mode)
 	state.Cluster, state.Component, state.Machine = s.Cluster, Component, n.Machine
 	state.Requires.Listen, state.Requires.OpenFiles = []string{n.bind()}, OpenFiles
 	state.Requires.Java = max(state.Requires.Java, s.version().Java)
@@ -225,7 +225,7 @@ func (s Spec) fixed() []machine.Fixed {
 		{Key: "kafka.port", Setting: "listeners", Part: port, Both: true, Running: true, Next: hintStopAll},
 		{Key: "kafka.port", Setting: "port", Part: `^(\d+)$`, Running: true, Next: hintStopAll}, // Kafka before 0.9
 	}
-	if v := versions[s.Version]; s.HasDedicated() || s.Phase() == InKRaft && !v.Runs(ZooKeeper) {
+	if v := VersionOrDefault(s.Version); s.HasDedicated() || s.Phase() == InKRaft && !v.Runs(ZooKeeper) {
 		all = append(all, machine.Fixed{Key: "kafka.controllers", Setting: "process.roles", Part: `\b(controller)\b`, Running: true, Stopped: true, Next: hintNoRoleChange})
 	}
 	switch p := s.Phase(); {

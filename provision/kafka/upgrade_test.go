@@ -19,6 +19,9 @@ func TestCanUpgrade(t *testing.T) {
 	}{
 		{"Kafka 4 without ZooKeeper", "3.9.2", "4.4.0", kafka.KRaft, true},
 		{"the next Kafka 4", "4.3.2", "4.4.0", kafka.KRaft, true},
+		{"skipping series", "4.0.1", "4.4.0", kafka.KRaft, true},
+		{"a patch release", "4.4.9", "4.4.10", kafka.KRaft, true},
+		{"a patch release with ZooKeeper", "3.9.2", "3.9.3", kafka.ZooKeeper, true},
 		{"Kafka 4 has no ZooKeeper", "3.9.2", "4.4.0", kafka.ZooKeeper, false},
 		{"downgrade", "4.4.0", "3.9.2", kafka.KRaft, false},
 		{"too old", "0.8.2.1", "3.9.2", kafka.ZooKeeper, false},
@@ -34,7 +37,8 @@ func TestStates_AcceptsOnlyCompatibleVersions(t *testing.T) {
 	for _, c := range []struct {
 		was, now string
 		refused  bool
-	}{{"3.9.2", "4.4.0", false}, {"4.4.0", "3.9.2", false}, {"4.4.0", "4.3.2", false}, {"0.8.2.1", "4.4.0", true}} {
+	}{{"3.9.2", "4.4.0", false}, {"4.4.0", "3.9.2", false}, {"4.4.0", "4.3.2", false}, {"0.8.2.1", "4.4.0", true},
+		{"4.1.2", "4.1.1", false}, {"4.0.7", "4.4.1", false}, {"4.5.0", "4.4.0", true}, {"4.10.0", "4.1.2", true}} {
 		s := kafkatest.Combined(c.now)
 		states, err := kafka.States(s)
 		if err != nil {
@@ -70,6 +74,9 @@ func TestUpgradableLevels(t *testing.T) {
 		{"one broker is not upgraded yet", []broker.Features{featuresOf("4.4.0", old), featuresOf("3.9.2", old)}, ""},
 		{"raised", []broker.Features{featuresOf("4.4.0", all)}, ""},
 		{"one broker has stale feature levels", []broker.Features{featuresOf("4.4.0", old), featuresOf("4.4.0", all)}, ""},
+		{"ELR is opt-in in 4.0", []broker.Features{featuresOf("4.0.2", old)}, "group.version 0 of 1, metadata.version 21 of 25, transaction.version 0 of 2"},
+		{"share groups are a preview in 4.1", []broker.Features{featuresOf("4.1.2", old), featuresOf("4.4.0", old)},
+			"eligible.leader.replicas.version 0 of 1, group.version 0 of 1, metadata.version 21 of 27, transaction.version 0 of 2"},
 		{"no brokers", nil, ""},
 	} {
 		var got []string
@@ -86,7 +93,7 @@ func TestDowngradeTargets_LimitedByFinalizedLevels(t *testing.T) {
 	for _, c := range []struct {
 		metadata int16
 		want     []string
-	}{{21, []string{"3.9.2", "4.3.2"}}, {30, []string{"4.3.2"}}, {33, nil}} {
+	}{{21, []string{"3.9.2", "4.0.2", "4.1.2", "4.2.2", "4.3.2"}}, {27, []string{"4.1.2", "4.2.2", "4.3.2"}}, {30, []string{"4.3.2"}}, {33, nil}} {
 		if got := kafka.DowngradeTargets("4.4.0", kafka.KRaft, []kafka.Level{{"metadata.version", c.metadata, 34}, {"group.version", 0, 1}}); !slices.Equal(got, c.want) {
 			t.Errorf("with metadata.version %d: got %v, want %v", c.metadata, got, c.want)
 		}

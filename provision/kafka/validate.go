@@ -25,7 +25,7 @@ func Validate(s Spec) problem.List {
 		p.Add("cluster", "the cluster name is required")
 	}
 	if _, ok := LookUp(s.Version); !ok {
-		p.Add("version", "%q is not supported; supported versions are %s", s.Version, strings.Join(Supported(), ", "))
+		p.Add("version", "%q is not supported; supported versions are %s", s.Version, SupportedText())
 	}
 	validateMode(s, &p)
 	validateBrokers(s.Brokers, &p)

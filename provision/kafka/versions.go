@@ -2,19 +2,17 @@ package kafka
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/IBM/sarama"
-	"github.com/cenkalti/backoff/v5"
 
 	"weir/provision/broker"
 	"weir/provision/configdef"
-	"weir/provision/hint"
-	"weir/provision/problem"
+	"weir/provision/release"
 )
 
 // Feature is a capability that only some Kafka versions have. Settings and checks name the features that they
@@ -55,9 +53,16 @@ const (
 	CappedMinISR
 	// Racks means that replicas of new topics are spread across racks according to broker.rack (KIP-36, 0.10).
 	Racks
-	// MovedTools means that the tool classes have moved to new packages and logging uses Log4j 2 (KIP-653,
+	// MovedTools means that most tool classes have moved to new packages and logging uses Log4j 2 (KIP-653,
 	// KAFKA-14525, 4.0).
 	MovedTools
+	// MovedDumpLog means that the class of kafka-dump-log.sh has moved as well (4.3).
+	MovedDumpLog
+	// MovedConfigCommand means that the class of kafka-configs.sh has moved as well (4.4).
+	MovedConfigCommand
+	// ControllerConfigs means that a dedicated controller of a dynamic quorum accepts dynamic settings (KAFKA-18928,
+	// 4.3).
+	ControllerConfigs
 	// ClusterMinISR means that min.insync.replicas is a cluster-wide setting. The value in server.properties
 	// applies only when the cluster is created (KIP-966, enabled by default since 4.1).
 	ClusterMinISR
@@ -90,11 +95,11 @@ const ReplicaMoves = AdminProtocol | IncrementalConfig | ElectLeaders
 // Has reports whether f includes every feature in need.
 func (f Feature) Has(need Feature) bool { return f&need == need }
 
-// Version describes the capabilities of a Kafka version.
+// Version describes the capabilities of a Kafka version. All patch releases of a series have the same ones.
 type Version struct {
-	// Name is the Apache version number, such as "3.9.2".
-	Name     string
-	Features Feature
+	// Name is the Apache version number, such as "3.9.2". Series is its first two parts, such as "3.9".
+	Name, Series string
+	Features     Feature
 	// Dynamic lists the broker settings that take effect without a restart.
 	Dynamic []string
 	// Protocol is the protocol version to configure in sarama.
@@ -103,8 +108,6 @@ type Version struct {
 	Negotiates bool
 	// Java is the minimum Java version. Zero means systemd.OldestJava.
 	Java int
-	// After lists the versions from which a rolling upgrade to this one is supported.
-	After []string
 	// Levels holds the supported range of each feature level, as running brokers report it (KIP-584).
 	Levels map[string]broker.Levels
 }
@@ -144,31 +147,30 @@ const (
 	features0_8 = ZooKeeperMode
 	features3_9 = ZooKeeperMode | KRaftMode | Listeners | NamedListeners | BrokerClients | Compaction |
 		AdminProtocol | Transactions | IncrementalConfig | ElectLeaders | TopicDeletion | CappedMinISR | Racks
-	features4_3 = features3_9&^ZooKeeperMode | MovedTools | ClusterMinISR | StaticQuorumUpgrade | MovableControllers | OAuthAllowList | CordonedLogDirs | QuorumRecovery
-	features4_4 = features4_3 | HostNetworks | OAuthClaims
+	features4_0 = features3_9&^ZooKeeperMode | MovedTools | OAuthAllowList
+	features4_1 = features4_0 | ClusterMinISR | StaticQuorumUpgrade | MovableControllers
+	features4_2 = features4_1
+	features4_3 = features4_2 | MovedDumpLog | ControllerConfigs | CordonedLogDirs | QuorumRecovery
+	features4_4 = features4_3 | MovedConfigCommand | HostNetworks | OAuthClaims
 )
 
-var (
-	levels3_9 = map[string]broker.Levels{"metadata.version": {Min: 1, Max: 21}, "kraft.version": {Min: 0, Max: 1}}
-	levels4_3 = map[string]broker.Levels{
-		"metadata.version": {Min: 7, Max: 30}, "kraft.version": {Min: 0, Max: 1}, "transaction.version": {Min: 0, Max: 2}, "group.version": {Min: 0, Max: 1},
-		"eligible.leader.replicas.version": {Min: 0, Max: 1}, "share.version": {Min: 0, Max: 1}, "streams.version": {Min: 0, Max: 1},
-	}
-	levels4_4 = map[string]broker.Levels{
-		"metadata.version": {Min: 7, Max: 33}, "kraft.version": {Min: 0, Max: 1}, "transaction.version": {Min: 0, Max: 2}, "group.version": {Min: 0, Max: 1},
-		"eligible.leader.replicas.version": {Min: 0, Max: 1}, "share.version": {Min: 0, Max: 2}, "streams.version": {Min: 0, Max: 1},
-	}
-)
+// articleVersion is the version that the original article uses. It is the only supported release of its series.
+const articleVersion = "0.8.2.1"
 
-// versions holds every Kafka version that weir can configure.
-var versions = map[string]Version{
-	"0.8.2.1": {Name: "0.8.2.1", Features: features0_8, Protocol: sarama.V0_8_2_1},
-	"3.9.2":   {Name: "3.9.2", Features: features3_9, Dynamic: dynamic3, Protocol: sarama.V3_9_2_0, Negotiates: true, Levels: levels3_9},
-	// The newest protocol version that sarama supports is 4.3.1.
-	"4.3.2": {Name: "4.3.2", Features: features4_3, Dynamic: dynamic3, Protocol: sarama.V4_3_1_0, Negotiates: true, Java: 17,
-		After: []string{"3.9.2"}, Levels: levels4_3},
-	Newest: {Name: Newest, Features: features4_4, Dynamic: dynamic3, Protocol: sarama.V4_3_1_0, Negotiates: true, Java: 17,
-		After: []string{"3.9.2", "4.3.2"}, Levels: levels4_4},
+// series holds every series that weir can configure. Settings and feature levels are not listed here, because they
+// are generated from the release; see package configdef.
+var series = map[string]Version{
+	articleVersion: {Features: features0_8, Protocol: sarama.V0_8_2_1},
+	"3.9":          {Features: features3_9, Dynamic: dynamic3, Protocol: sarama.V3_9_2_0, Negotiates: true},
+	"4.0":          kafka4(features4_0, sarama.V4_0_0_0),
+	"4.1":          kafka4(features4_1, sarama.V4_1_0_0),
+	"4.2":          kafka4(features4_2, sarama.V4_2_0_0),
+	"4.3":          kafka4(features4_3, sarama.V4_3_1_0),
+	"4.4":          kafka4(features4_4, sarama.V4_3_1_0), // the newest protocol version that sarama supports
+}
+
+func kafka4(features Feature, protocol sarama.KafkaVersion) Version {
+	return Version{Features: features, Dynamic: dynamic3, Protocol: protocol, Negotiates: true, Java: 17}
 }
 
 // InSync returns the number of in-sync replicas that an acks=all write requires, given min.insync.replicas and
@@ -180,30 +182,76 @@ func (v Version) InSync(minISR, replicas int) int {
 	return minISR
 }
 
-// LookUp returns the version with the given name. ok is false if weir does not support it.
+// patchPattern matches a release of Kafka 1.0 or later, and captures its series.
+var patchPattern = regexp.MustCompile(`^(\d+\.\d+)\.(?:0|[1-9]\d{0,2})$`)
+
+// LookUp returns the version with the given name, which may be any patch release of a supported series. It does not
+// check that the release exists. ok is false if weir does not support the version.
 func LookUp(name string) (v Version, ok bool) {
-	v, ok = versions[name]
-	return v, ok
+	key := name
+	if m := patchPattern.FindStringSubmatch(name); m != nil {
+		key = m[1]
+	} else if name != articleVersion {
+		return Version{}, false
+	}
+	if v, ok = series[key]; !ok {
+		return Version{}, false
+	}
+	v.Name, v.Series = name, key
+	for feature, levels := range configdef.Of(name).Features() {
+		if v.Levels == nil {
+			v.Levels = map[string]broker.Levels{}
+		}
+		v.Levels[feature] = broker.Levels{Min: levels.Min, Max: levels.Max}
+	}
+	return v, true
 }
 
-// NewestOf returns the newest supported version with the given prefix, such as 4.4.0 for 4.4, or "" if there is
+// Pattern returns the form in which messages name all releases of the version's series, such as "4.4.x".
+func (v Version) Pattern() string {
+	if v.Series == articleVersion {
+		return v.Series
+	}
+	return v.Series + ".x"
+}
+
+// AllSeries returns the newest built-in version of each supported series, oldest first.
+func AllSeries() (all []Version) {
+	for _, name := range slices.SortedFunc(maps.Keys(series), CompareVersions) {
+		v, _ := LookUp(cmp.Or(NewestOf(name), name+".0")) // a series that is being added has no lock file yet
+		all = append(all, v)
+	}
+	return all
+}
+
+// SupportedText lists the supported versions for a message, as in "0.8.2.1, 3.9.x, 4.0.x".
+func SupportedText() string { return patterns(AllSeries()) }
+
+func patterns(versions []Version) string {
+	var all []string
+	for _, v := range versions {
+		all = append(all, v.Pattern())
+	}
+	return strings.Join(all, ", ")
+}
+
+// NewestOf returns the newest built-in version with the given prefix, such as 4.4.0 for 4.4, or "" if there is
 // none.
 func NewestOf(numbers string) string {
-	var found []string
-	for _, name := range Supported() {
-		if strings.HasPrefix(name, numbers+".") {
-			found = append(found, name)
+	for _, name := range slices.Backward(Supported()) {
+		if strings.HasPrefix(name+".", numbers+".") {
+			return name
 		}
 	}
-	if len(found) == 0 {
-		return ""
-	}
-	return slices.MaxFunc(found, func(a, b string) int { return slices.Compare(numbersOf(a), numbersOf(b)) })
+	return ""
 }
+
+// CompareVersions compares two dotted version numbers numerically. A part that is not a number counts as 0.
+func CompareVersions(a, b string) int { return slices.Compare(numbersOf(a), numbersOf(b)) }
 
 func numbersOf(version string) (all []int) {
 	for part := range strings.SplitSeq(version, ".") {
-		n, _ := strconv.Atoi(part) // supported versions are purely numeric
+		n, _ := strconv.Atoi(part)
 		all = append(all, n)
 	}
 	return all
@@ -211,138 +259,21 @@ func numbersOf(version string) (all []int) {
 
 // VersionOrDefault returns the version with the given name, falling back to DefaultVersion if it is not supported.
 func VersionOrDefault(name string) Version {
-	if v, ok := LookUp(name); ok {
-		return v
+	v, ok := LookUp(name)
+	if !ok {
+		v, _ = LookUp(DefaultVersion)
 	}
-	return versions[DefaultVersion]
+	return v
 }
 
-// Supported returns the sorted names of the supported versions.
-func Supported() []string { return slices.Sorted(maps.Keys(versions)) }
-
-// MetadataVersion is the feature that versions a cluster's metadata records.
-const MetadataVersion = "metadata.version"
-
-// CordonLevel is the first MetadataVersion level at which brokers can be cordoned, so that they get no new
-// partitions (4.3-IV0).
-const CordonLevel = 30
-
-// KRaftVersion is the feature that selects a static or dynamic quorum. No release requires raising it, and
-// doing so silently and irreversibly makes a static quorum dynamic (KAFKA-21426).
-const KRaftVersion = "kraft.version"
-
-// Level holds a feature's finalized level in a cluster and the highest level that all of its brokers support.
-type Level struct {
-	Feature string `json:"feature"`
-	Is      int16  `json:"is"`
-	Can     int16  `json:"can"`
-}
-
-func (l Level) String() string { return fmt.Sprintf("%s %d of %d", l.Feature, l.Is, l.Can) }
-
-// UpgradableLevels returns the features whose finalized level is below what every broker supports, sorted by
-// name.
-func UpgradableLevels(brokers []broker.Features) []Level {
-	if len(brokers) == 0 {
-		return nil
-	}
-	var all []Level
-	for _, name := range slices.Sorted(maps.Keys(brokers[0].Supported)) {
-		l := Level{Feature: name, Can: brokers[0].Supported[name].Max}
-		for _, b := range brokers { // a broker that just started may report a stale level
-			l.Is, l.Can = max(l.Is, b.Finalised[name]), min(l.Can, b.Supported[name].Max)
-		}
-		if l.Is < l.Can && name != KRaftVersion {
-			all = append(all, l)
+// Supported returns the versions that have a built-in lock file, oldest first. [LookUp] also accepts the other patch
+// releases of their series.
+func Supported() (names []string) {
+	for _, lock := range release.Available() {
+		if name, ok := strings.CutPrefix(lock, ReleaseName+" "); ok {
+			names = append(names, name)
 		}
 	}
-	return all
-}
-
-// CanUpgrade reports whether a running cluster in the given mode can be upgraded from one version to another.
-func CanUpgrade(from, to string, mode Mode) bool {
-	was, known := LookUp(from)
-	will, known2 := LookUp(to)
-	return known && known2 && was.Runs(mode) && will.Runs(mode) && slices.Contains(will.After, from)
-}
-
-// CompatibleVersions returns the versions from which a running cluster can move to the given one: older
-// versions by an upgrade, and newer versions by a downgrade while the feature levels allow it.
-func CompatibleVersions(version string, mode Mode) []string {
-	return slices.DeleteFunc(Supported(), func(other string) bool {
-		return !CanUpgrade(other, version, mode) && !CanUpgrade(version, other, mode)
-	})
-}
-
-// DowngradeTargets returns the versions to which a running cluster can be downgraded from the given one. behind
-// holds the finalized levels of the features that can still be raised.
-func DowngradeTargets(version string, mode Mode, behind []Level) []string {
-	levels := map[string]int16{}
-	for _, l := range behind {
-		if l.Is > 0 {
-			levels[l.Feature] = l.Is
-		}
-	}
-	return slices.DeleteFunc(Supported(), func(other string) bool {
-		return !CanUpgrade(other, version, mode) || len(versions[other].RefusedLevels(levels)) > 0
-	})
-}
-
-// maxListedProblems limits how many problems an error message lists.
-const maxListedProblems = 10
-
-// Unfit returns a permanent error that explains why the cluster cannot run this version, or nil
-// if both lists are empty.
-func (v Version) Unfit(levels, topics problem.List) error {
-	switch {
-	case len(levels) > 0:
-		return backoff.Permanent(hint.Wrap(fmt.Errorf("cannot switch the cluster to Kafka %s: %s", v.Name, joinProblems(levels)),
-			"revert kafka.version; feature levels cannot be lowered, only raised with `ops up --yes-finalize`"))
-	case len(topics) > 0:
-		return backoff.Permanent(hint.Wrap(fmt.Errorf("brokers on Kafka %s would not start with these topic settings: %s", v.Name, joinProblems(topics)),
-			"change them first, in the stack file or with `ops topic alter`"))
-	}
-	return nil
-}
-
-func joinProblems(all problem.List) string {
-	var parts []string
-	for _, p := range all[:min(len(all), maxListedProblems)] {
-		parts = append(parts, p.String())
-	}
-	if more := len(all) - maxListedProblems; more > 0 {
-		parts = append(parts, fmt.Sprintf("and %d more", more))
-	}
-	return strings.Join(parts, "; ")
-}
-
-// RefusedLevels returns the finalized feature levels that brokers of this version do not support.
-func (v Version) RefusedLevels(finalised map[string]int16) (refused problem.List) {
-	for _, name := range slices.Sorted(maps.Keys(finalised)) {
-		level, can := finalised[name], v.Levels[name]
-		switch {
-		case can.Has(level):
-		case can.Max == 0:
-			refused.Add(name, "level %d is finalized, but Kafka %s does not support this feature", level, v.Name)
-		case level > can.Max:
-			refused.Add(name, "level %d is finalized, but Kafka %s supports at most %d", level, v.Name, can.Max)
-		default:
-			refused.Add(name, "level %d is finalized, but Kafka %s requires at least %d", level, v.Name, can.Min)
-		}
-	}
-	return refused
-}
-
-// RefusedSettings returns the topic settings that would prevent brokers of this version from starting,
-// because a log cannot be opened with an out-of-range value.
-func (v Version) RefusedSettings(topics []string, configs []map[string]string) (refused problem.List) {
-	known := configdef.Of(v.Name)
-	for i, name := range topics {
-		for _, key := range slices.Sorted(maps.Keys(configs[i])) {
-			if err := known.Check(configdef.Topic, key, configs[i][key]); err != nil {
-				refused.Add("topic "+name, "%s=%s: %v", key, configs[i][key], err)
-			}
-		}
-	}
-	return refused
+	slices.SortFunc(names, CompareVersions)
+	return names
 }

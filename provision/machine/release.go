@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -24,9 +25,12 @@ type Release struct {
 	Root string
 	// Fixed, if its Key is set, prevents this version from starting on data written by a different version.
 	Fixed Fixed
-	// Accepts lists the other versions whose data this version can use despite Fixed.
+	// Accepts lists the series, such as "4.3" for 4.3.2, whose data this version can use despite Fixed.
 	Accepts []string
 }
+
+// Series returns a version without its last part, such as "4.3" for 4.3.2.
+func Series(version string) string { return strings.TrimSuffix(version, path.Ext(version)) }
 
 // Dir returns the path of the release's tree.
 func (r Release) Dir() string {

@@ -173,11 +173,8 @@ func sum(data []byte) string {
 	return hex.EncodeToString(s[:])
 }
 
-//go:generate go run ./lockgen -name kafka -version 3.9.2 -o locks/kafka-3.9.2.yaml org.apache.kafka:kafka_2.13:3.9.2 org.apache.kafka:kafka-tools:3.9.2 org.slf4j:slf4j-reload4j:1.7.36
-//go:generate go run ./lockgen -name kafka -version 4.3.2 -o locks/kafka-4.3.2.yaml org.apache.kafka:kafka_2.13:4.3.2 org.apache.kafka:kafka-tools:4.3.2 org.apache.logging.log4j:log4j-slf4j-impl:2.25.5
-//go:generate go run ./lockgen -name kafka -version 4.4.0 -o locks/kafka-4.4.0.yaml org.apache.kafka:kafka_2.13:4.4.0 org.apache.kafka:kafka-tools:4.4.0 org.apache.logging.log4j:log4j-slf4j-impl:2.25.5
-//go:generate go run ./lockgen -name kafka -version 0.8.2.1 -o locks/kafka-0.8.2.1.yaml org.apache.kafka:kafka_2.10:0.8.2.1
-
+// locks holds the built-in lock files. The go:generate line of each is in the package that installs the release.
+//
 //go:embed locks
 var locks embed.FS
 

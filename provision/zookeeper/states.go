@@ -45,6 +45,7 @@ func (s Spec) state(m Member) machine.State {
 		Content: fmt.Sprintf("%d\n", m.ID),
 	}
 	state := s.State(freeBytes)
+	state.Releases[0].Accepts = []string{machine.Series(s.Release.Version)} // the ensemble follows Kafka's patch releases
 	state.Cluster, state.Component, state.Machine = s.Cluster, Component, m.Machine
 	state.Files = []machine.File{myid, config, logging, unit}
 	state.Services = []machine.Service{{

@@ -82,7 +82,7 @@ func (k kraft) upgrade(t *testing.T) {
 	k.declare(t, "4.4.0")
 	leader := k.leader(t)
 	r := k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes", "--no-verify")
-	wantAll(t, r.stderr, "metadata.version 21 of 33", "downgrade by setting kafka.version to 3.9.2 or 4.3.2.", "bin/ops up --stack "+kraftStack+" --yes-finalize")
+	wantAll(t, r.stderr, "metadata.version 21 of 33", "downgrade by setting kafka.version to 3.9.2, 4.0.2, 4.1.2, 4.2.2 or 4.3.2.", "bin/ops up --stack "+kraftStack+" --yes-finalize")
 	if order := k.startOrder(t); order[2] != leader {
 		t.Errorf("the brokers were changed in the order %v, want the controllers' leader, %s, last", order, leader)
 	}

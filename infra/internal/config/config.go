@@ -233,7 +233,7 @@ type ZooKeeper struct {
 
 // Kafka configures the brokers and controllers.
 type Kafka struct {
-	// Version is the Kafka version. `ops version --kafka` lists the supported versions, including 0.8.2.1,
+	// Version is the Kafka version: any patch release of a series that `ops version --kafka` lists, or 0.8.2.1,
 	// which the original article uses. Defaults to `3.9.2`.
 	Version string `yaml:"version" number:"text"`
 	// Mode is the metadata mode, `zookeeper` or `kraft`. Kafka 4 supports only `kraft`.

@@ -125,7 +125,7 @@ func (s *Session) RequireFeature(f kafka.Feature) error {
 	version, known := kafka.LookUp(s.Cluster.Kafka.Version)
 	switch {
 	case !known:
-		return fmt.Errorf("unsupported Kafka version %s: expected one of %v", s.Cluster.Kafka.Version, kafka.Supported())
+		return fmt.Errorf("unsupported Kafka version %s: expected one of %s", s.Cluster.Kafka.Version, kafka.SupportedText())
 	case !version.Features.Has(f):
 		return fmt.Errorf("this operation is not supported on Kafka %s; use Kafka's own tools in %s/bin on a broker machine",
 			version.Name, strings.TrimRight(s.Cluster.Kafka.Home, "/"))

@@ -50,7 +50,7 @@ restarts one controller as the only voter. Once the surviving brokers lead every
 host, it formats and starts the lost nodes and adds them as voters. Records that are not on any
 surviving broker are lost. If the command is interrupted, run it again.
 
-Requires Kafka ` + strings.Join(recovery.SupportedVersions(), " or ") + ` with a dynamic quorum.`,
+Requires Kafka ` + kafka.RecoverQuorum.Versions() + ` with a dynamic quorum.`,
 		Example: `  ops quorum recover --lost db-2 --lost db-3 --dry-run
   ops quorum recover --lost db-2 --lost db-3
   ops quorum recover --lost db-2 --lost db-3 --yes --accept-data-loss`,

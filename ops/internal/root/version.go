@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 
 	"github.com/pulumi/pulumi/sdk/v3"
@@ -40,19 +41,26 @@ func versionCommand(a *app.App) *cobra.Command {
 	return c
 }
 
-// kafkaVersions returns a table of the supported Kafka versions.
+// kafkaVersions returns a table of the supported Kafka series.
 func kafkaVersions(style table.Style) *table.Table {
 	t := &table.Table{Style: style}
-	t.Head("KAFKA", "MODES", "FROM", "JAVA")
-	for _, name := range kafka.Supported() {
-		v, _ := kafka.LookUp(name)
+	t.Head("KAFKA", "MODES", "FROM", "JAVA", "BUILT IN")
+	for _, v := range kafka.AllSeries() {
+		var from []string
+		for _, older := range kafka.AllSeries() {
+			if kafka.CanUpgrade(older.Name, v.Name, kafka.KRaft) {
+				from = append(from, older.Series)
+			}
+		}
+		builtIn := slices.DeleteFunc(kafka.Supported(), func(name string) bool { return kafka.VersionOrDefault(name).Series != v.Series })
 		var modes []string
 		for _, m := range []kafka.Mode{kafka.ZooKeeper, kafka.KRaft} {
 			if v.Runs(m) {
 				modes = append(modes, string(m))
 			}
 		}
-		t.Row(name, strings.Join(modes, ", "), cmp.Or(strings.Join(v.After, ", "), "-"), fmt.Sprintf("%d or newer", max(v.Java, systemd.OldestJava)))
+		t.Row(v.Pattern(), strings.Join(modes, ", "), cmp.Or(strings.Join(from, ", "), "-"),
+			fmt.Sprintf("%d or newer", max(v.Java, systemd.OldestJava)), strings.Join(builtIn, ", "))
 	}
 	return t
 }

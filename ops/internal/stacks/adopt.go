@@ -113,10 +113,6 @@ func (a commands) adopt(ctx context.Context, f adoptFlags) error {
 	if f.users {
 		d.Adopted.Users = usersOf(found)
 	}
-	if f.archive == "" && !adopt.Locked(found.Kafka.Version) {
-		return exit.Usage(hint.Wrap(fmt.Errorf("weir has no pinned release of Kafka %s", found.Kafka.Version),
-			"provide the Apache archive with --archive and --sha256"))
-	}
 	if f.dry {
 		a.showFound(found)
 		return nil

@@ -10,7 +10,7 @@ import (
 
 func TestLevelsText_ExplainsDowngradeOptions(t *testing.T) {
 	k := &inventory.Kafka{Version: "4.4.0", Mode: string(kafka.KRaft)}
-	const back = "you can downgrade by setting kafka.version to 3.9.2 or 4.3.2"
+	const back = "you can downgrade by setting kafka.version to 3.9.2, 4.0.2, 4.1.2, 4.2.2 or 4.3.2"
 	for _, c := range []struct {
 		name  string
 		level kafka.Level

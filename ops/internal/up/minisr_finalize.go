@@ -148,7 +148,16 @@ func levelsText(behind []kafka.Level, k *inventory.Kafka) string {
 	}
 	text := fmt.Sprintf("the cluster runs Kafka %s with older feature levels: %s. ", k.Version, strings.Join(levels, ", "))
 	if before := kafka.DowngradeTargets(k.Version, kafka.Mode(k.Mode), behind); len(before) > 0 {
-		text += "Until the upgrade is finalized, you can downgrade by setting kafka.version to " + strings.Join(before, " or ") + ". "
+		text += "Until the upgrade is finalized, you can downgrade by setting kafka.version to " + oneOf(before) + ". "
 	}
 	return text + "Finalizing is irreversible"
+}
+
+// oneOf joins alternatives, as in "a, b or c". There must be at least one.
+func oneOf(all []string) string {
+	last := len(all) - 1
+	if last == 0 {
+		return all[0]
+	}
+	return strings.Join(all[:last], ", ") + " or " + all[last]
 }

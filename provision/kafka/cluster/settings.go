@@ -51,10 +51,10 @@ func (a *Admin) Reconfigure(ctx context.Context, id int32, want map[string]strin
 		if changed = outdated(want, current, false); len(changed) == 0 {
 			return nil
 		}
-		if err := a.stepThreadCounts(client, id, current, changed); err != nil {
+		if err := a.stepThreadCounts(ctx, client, id, current, changed); err != nil {
 			return err
 		}
-		err = a.alter(client, id, changed)
+		err = a.alter(ctx, client, id, changed)
 		refused, ok := errors.AsType[*broker.RefusedError](err)
 		if ok && (refused.Err == sarama.ErrInvalidConfig || refused.Err == sarama.ErrInvalidRequest) {
 			return backoff.Permanent(&RefusedSettingError{Broker: id, Settings: changed, Err: fmt.Errorf("%w: %s", refused.Err, refused.Reason)})
@@ -84,9 +84,9 @@ func (a *Admin) ReloadFiles(ctx context.Context, id int32, files map[string]stri
 
 // alter sets dynamic settings on a running broker. A setting that must be the same on all brokers is set
 // cluster-wide, because an individual broker rejects it.
-func (a *Admin) alter(client sarama.Client, id int32, settings map[string]string) error {
+func (a *Admin) alter(ctx context.Context, client sarama.Client, id int32, settings map[string]string) error {
 	perBroker := maps.Clone(settings)
-	if value, set := perBroker[kafka.MinISRKey]; set && a.version.Features.Has(kafka.ClusterMinISR) {
+	if value, set := perBroker[kafka.MinISRKey]; set && a.clusterWideMinISR(ctx, client, id) {
 		delete(perBroker, kafka.MinISRKey)
 		if err := broker.AlterViaAnyBroker(client, broker.AllBrokers(), broker.Change{Set: map[string]string{kafka.MinISRKey: value}}); err != nil || len(perBroker) == 0 {
 			return err
@@ -97,6 +97,20 @@ func (a *Admin) alter(client sarama.Client, id int32, settings map[string]string
 		return err
 	}
 	return broker.Alter(b, broker.OneBroker(id), broker.Change{Set: perBroker}, false)
+}
+
+// clusterWideMinISR reports whether min.insync.replicas must be set for the whole cluster. In Kafka 4.0, that depends
+// on whether an operator enabled ELR. If the broker does not respond, the request that follows reports the error.
+func (a *Admin) clusterWideMinISR(ctx context.Context, client sarama.Client, id int32) bool {
+	if always := a.version.Features.Has(kafka.ClusterMinISR); always || a.version.Levels[kafka.EligibleLeaders].Max == 0 {
+		return always
+	}
+	b, err := find(client, id)
+	if err != nil {
+		return false
+	}
+	features, err := a.access.Features(ctx, b.Addr())
+	return err == nil && features.Finalised[kafka.EligibleLeaders] > 0
 }
 
 // DynamicOverrides returns the sorted subset of names that are set dynamically for a running broker. Such
@@ -131,7 +145,7 @@ func (a *Admin) DeleteOverrides(ctx context.Context, id int32, names []string) (
 		for _, name := range found {
 			fallback[name] = current[name].fallback
 		}
-		if err := a.stepThreadCounts(client, id, current, fallback); err != nil {
+		if err := a.stepThreadCounts(ctx, client, id, current, fallback); err != nil {
 			return err
 		}
 		b, err := find(client, id)
@@ -255,14 +269,14 @@ var threadSettings = []string{
 
 // stepThreadCounts moves a running broker's thread counts one step toward want. It returns an error while steps
 // remain, so that the caller retries. A broker rejects the next step while it is still creating threads.
-func (a *Admin) stepThreadCounts(client sarama.Client, id int32, current map[string]effectiveSetting, want map[string]string) error {
+func (a *Admin) stepThreadCounts(ctx context.Context, client sarama.Client, id int32, current map[string]effectiveSetting, want map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(want)) {
 		steps := threadSteps(current[name].value, want[name])
 		if !slices.Contains(threadSettings, name) || len(steps) == 0 {
 			continue
 		}
 		next := steps[0]
-		if err := a.alter(client, id, map[string]string{name: next}); err != nil {
+		if err := a.alter(ctx, client, id, map[string]string{name: next}); err != nil {
 			return err
 		}
 		if len(steps) > 1 {

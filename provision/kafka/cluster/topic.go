@@ -323,7 +323,7 @@ func (a *Admin) HoldMinISR(ctx context.Context, id int32, want int) (lowered boo
 		if value == 0 {
 			return nil
 		}
-		if err = a.alter(client, id, map[string]string{kafka.MinISRKey: strconv.Itoa(value)}); err == nil {
+		if err = a.alter(ctx, client, id, map[string]string{kafka.MinISRKey: strconv.Itoa(value)}); err == nil {
 			lowered = lower
 		}
 		return err

@@ -96,9 +96,9 @@ func (e Encryption) planStages(now map[string]kafka.Login) ([]fleet.Step, error)
 	if len(now) == 0 || low == goal && high == goal {
 		return nil, nil
 	}
-	if v, _ := kafka.LookUp(e.Spec.Version); !v.Features.Has(kafka.MovableControllers) {
+	if v, _ := kafka.LookUp(e.Spec.Version); !kafka.SwitchAuthentication.SupportedBy(v) {
 		return nil, backoff.Permanent(hint.Wrap(fmt.Errorf("cannot enable or disable authentication on a running Kafka %s cluster: its controllers cannot change ports", e.Spec.Version),
-			"revert kafka.security, upgrade to Kafka %s (docs/upgrades.md), then change it again", kafka.Newest))
+			"revert kafka.security, upgrade to Kafka %s (docs/upgrades.md), then change it again", kafka.SwitchAuthentication.Versions()))
 	}
 	// A broker that is down starts during the first rolling restart, as if it had been restarted.
 	joins := slices.ContainsFunc(e.Spec.Brokers, func(b kafka.Broker) bool { _, runs := now[b.Machine]; return !runs && !e.mayHaveBroker(b.Machine) })

@@ -16,7 +16,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"weir/provision/address"
@@ -97,14 +96,9 @@ func New(c inventory.Cluster, on func(machine string) remote.Runner, dialer remo
 	return out, nil
 }
 
-// SupportedVersions returns the Kafka versions whose quorum can be recovered.
-func SupportedVersions() []string {
-	return slices.DeleteFunc(kafka.Supported(), func(name string) bool { return !kafka.VersionOrDefault(name).Features.Has(kafka.QuorumRecovery) })
-}
-
 func checkVersion(version string) error {
-	if supported := SupportedVersions(); !slices.Contains(supported, version) {
-		return hint.Wrap(fmt.Errorf("quorum recovery supports Kafka %s, not %s", strings.Join(supported, " and "), remote.Plain(version)),
+	if v, _ := kafka.LookUp(version); !kafka.RecoverQuorum.SupportedBy(v) {
+		return hint.Wrap(fmt.Errorf("quorum recovery supports Kafka %s, not %s", kafka.RecoverQuorum.Versions(), remote.Plain(version)),
 			"see %s", storage.RecoveryManual)
 	}
 	return nil

@@ -46,9 +46,9 @@ func (r Roll) checkConversion(ctx context.Context, v cluster.View) (moves bool, 
 	if moves, err = r.convertsQuorum(ctx, v); err != nil || !moves {
 		return false, err
 	}
-	switch may := r.Admin.Version().Features.Has(kafka.StaticQuorumUpgrade) && !r.Upgraded; {
+	switch may := kafka.ConvertQuorum.SupportedBy(r.Admin.Version()) && !r.Upgraded; {
 	case !may:
-		return true, backoff.Permanent(fmt.Errorf("%w; you can switch to a dynamic quorum once all brokers run Kafka %s", errStaticQuorum, kafka.Newest))
+		return true, backoff.Permanent(fmt.Errorf("%w; you can switch to a dynamic quorum once all brokers run Kafka %s", errStaticQuorum, kafka.ConvertQuorum.Versions()))
 	case !r.Finalize:
 		return true, backoff.Permanent(fmt.Errorf("%w, or switch to a dynamic quorum, which is irreversible, with `ops up --yes-finalize`", errStaticQuorum))
 	}

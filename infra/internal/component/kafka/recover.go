@@ -126,7 +126,9 @@ func (Component) Recover(*survey.Survey) {}
 func noteRelease(r *survey.Survey, inUse map[string]bool, version string) {
 	lock, err := kafka.Release(version)
 	if err != nil {
-		return // unreachable: every supported version has a lock file
+		r.Note("weir has no built-in lock file for Kafka %s; restore %s from version control, or `ops up` resolves it again, "+
+			"and restarts the servers if the files differ", version, kafka.VersionOrDefault(version).Coordinates().File())
+		return
 	}
 	digest, err := lock.Digest()
 	for _, name := range slices.Sorted(maps.Keys(inUse)) {

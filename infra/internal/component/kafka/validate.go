@@ -215,13 +215,10 @@ func checkVersion(c *validate.Checker, k *config.Kafka) {
 // knownVersions lists the supported versions, starting with the most likely match: the newest version that
 // shares the most leading components with written.
 func knownVersions(written string) string {
-	known := kafka.Supported()
 	for begins := written; begins != ""; begins = begins[:max(0, strings.LastIndexByte(begins, '.'))] {
-		for i, v := range slices.Backward(known) {
-			if strings.HasPrefix(v+".", begins+".") {
-				return v + " or another supported version: " + strings.Join(slices.Delete(known, i, i+1), ", ")
-			}
+		if v := kafka.NewestOf(begins); v != "" {
+			return v + " or another supported version: " + kafka.SupportedText()
 		}
 	}
-	return strings.Join(known, " or ")
+	return "one of " + kafka.SupportedText()
 }

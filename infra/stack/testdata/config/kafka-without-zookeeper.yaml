@@ -1,4 +1,4 @@
 config:
   weir:cluster:
     machines: [{name: a, address: 172.30.77.11, container: true}]
-    kafka: {version: 4.1.0, release: {archive: http://example.org/kafka.tgz, sha256: 12}}
+    kafka: {version: 4.8.0, release: {archive: http://example.org/kafka.tgz, sha256: 12}}

@@ -26,7 +26,7 @@ type Controller struct {
 	// Leader is the ID of the active controller, or -1 if it is unknown.
 	Leader  int32          `json:"leader"`
 	Service status.Service `json:"service"`
-	// KafkaVersion is the installed Kafka version. It is empty if unknown.
+	// KafkaVersion is the running Kafka version, or otherwise the installed one. It is empty if unknown.
 	KafkaVersion string        `json:"kafkaVersion,omitempty"`
 	Disks        []status.Disk `json:"disks"`
 	Problems     []string      `json:"problems,omitempty"`

@@ -9,6 +9,7 @@ import (
 	"weir/ops/internal/connection"
 	"weir/provision/catalog"
 	"weir/provision/inventory"
+	"weir/provision/kafka"
 	"weir/provision/parallel"
 	"weir/provision/remote"
 	"weir/provision/timeout"
@@ -36,8 +37,8 @@ type Machine struct {
 	Services      []Service `json:"services"`
 	// MyID is the content of ZooKeeper's myid file. It is empty if there is no such file.
 	MyID string `json:"myid,omitempty"`
-	// KafkaVersion is the Kafka version installed for the machine's broker and controller. It is empty if
-	// unknown.
+	// KafkaVersion is the Kafka version that the machine's broker or controller runs, or the installed one if
+	// neither is running. It is empty if unknown.
 	KafkaVersion string `json:"kafkaVersion,omitempty"`
 }
 
@@ -57,6 +58,8 @@ type Service struct {
 	Restarts int `json:"restarts"`
 	// SinceSeconds is how long the unit has been active.
 	SinceSeconds float64 `json:"sinceSeconds,omitempty"`
+	// KafkaVersion is the Kafka version that a running broker or controller has loaded.
+	KafkaVersion string `json:"kafkaVersion,omitempty"`
 
 	optional bool
 }
@@ -177,7 +180,13 @@ func (q probe) script() string {
 		fmt.Fprintf(&b, "echo \"myid $(head -c 16 %s 2>/dev/null | tr -cd '0-9A-Za-z')\"\n", remote.Quote(q.myid))
 	}
 	if q.home != "" {
-		fmt.Fprintf(&b, "echo \"home $(readlink -f -- %s 2>/dev/null | head -c 256)\"\n", remote.Quote(q.home))
+		b.WriteString(kafka.VersionFunctions)
+		fmt.Fprintf(&b, "echo \"installed $(installed_version %s)\"\n", remote.Quote(q.home+"/libs"))
+	}
+	for i, s := range q.services {
+		if s.Component == inventory.KafkaService || s.Component == inventory.ControllerService {
+			fmt.Fprintf(&b, "echo \"runs %d $(running_version \"$(systemctl show --value -p MainPID -- %s)\")\"\n", i, remote.Quote(s.Unit))
+		}
 	}
 	if len(q.services) > 0 {
 		b.WriteString("systemctl show --no-pager -p Id,LoadState,ActiveState,SubState,MainPID,NRestarts,ActiveEnterTimestampMonotonic --")

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"regexp"
@@ -20,7 +21,7 @@ func (q probe) parse(out []byte, m *Machine) error {
 	}
 	services := make([]Service, len(q.services))
 	copy(services, q.services)
-	unit, booted := map[string]string{}, 0.0
+	unit, booted, running := map[string]string{}, 0.0, ""
 	flush := func() {
 		for i := range services {
 			if services[i].Unit == unit["Id"] {
@@ -47,9 +48,13 @@ func (q probe) parse(out []byte, m *Machine) error {
 			}
 		case word == "myid":
 			m.MyID = plain(rest)
-		case word == "home":
-			if f := release.FindStringSubmatch(rest); f != nil {
-				m.KafkaVersion = f[1]
+		case word == "installed":
+			m.KafkaVersion = versionPattern.FindString(rest)
+		case word == "runs":
+			index, version, _ := strings.Cut(rest, " ")
+			if i, err := strconv.Atoi(index); err == nil && i >= 0 && i < len(services) {
+				services[i].KafkaVersion = versionPattern.FindString(version)
+				running = cmp.Or(running, services[i].KafkaVersion)
 			}
 		case isProperty:
 			unit[key] = value
@@ -57,6 +62,7 @@ func (q probe) parse(out []byte, m *Machine) error {
 	}
 	flush()
 	m.Services, m.UptimeSeconds = services, max(0, m.UptimeSeconds-booted)
+	m.KafkaVersion = cmp.Or(running, m.KafkaVersion)
 	for _, s := range services {
 		if !s.Known {
 			return fmt.Errorf("systemd did not report the state of unit %s", s.Unit)
@@ -65,8 +71,8 @@ func (q probe) parse(out []byte, m *Machine) error {
 	return nil
 }
 
-// release matches a Kafka installation directory and captures its version.
-var release = regexp.MustCompile(`/kafka-([0-9][0-9.]{0,16})-[0-9a-f]+$`)
+// versionPattern matches a Kafka version.
+var versionPattern = regexp.MustCompile(`^[0-9][0-9.]{0,16}$`)
 
 // disk parses a line of the form "index blocksize blocks available".
 func (q probe) disk(text string) (Disk, bool) {

@@ -18,7 +18,7 @@ booted 1000250000
 disk 0 4096 1000000 250000
 disk 1 4096 2000000 500000
 myid 2
-home /opt/weir/releases/kafka-4.4.0-0123456789ab
+installed 4.4.0
 Id=weir-zookeeper.service
 LoadState=loaded
 ActiveState=active

@@ -38,6 +38,8 @@ type Status struct {
 	Back []string `json:"back,omitempty"`
 	// LittleSpace lists the data directories that are low on space.
 	LittleSpace []string `json:"littleSpace,omitempty"`
+	// WrongVersions lists the running brokers and controllers whose Kafka version is not the declared one.
+	WrongVersions []string `json:"wrongVersions,omitempty"`
 	// Waiting lists the machines that have not yet received changes that ops up has applied to the other
 	// machines.
 	Waiting []state.Waiting `json:"waiting,omitempty"`
@@ -80,6 +82,7 @@ func Collect(ctx context.Context, s *connection.Session) Status {
 	st.markStoppedControllers()
 	st.checkExporter(st.Machines)
 	st.Away, st.LittleSpace = st.unavailable(), st.lowSpace()
+	st.WrongVersions = st.wrongVersions()
 	st.Seconds = time.Since(started).Seconds()
 	return st
 }

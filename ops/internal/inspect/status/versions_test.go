@@ -1,6 +1,26 @@
 package status
 
-import "testing"
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestVersions_FlagsWhatReallyRuns(t *testing.T) {
+	for runs, want := range map[string][]string{
+		"4.4.0": nil, "": nil, "\x1b[2J": nil,
+		"4.1.2": {"weir-kafka.service on a runs Kafka 4.1.2"},
+	} {
+		m := Machine{Name: "a"}
+		if err := testProbe.parse([]byte(strings.Replace(healthyOutput, "myid 2\n", "runs 1 "+runs+"\nruns 9 1.0\n", 1)), &m); err != nil {
+			t.Fatal(err)
+		}
+		s := Status{Kafka: &Kafka{Version: "4.4.0"}, Machines: []Machine{m}}
+		if got := s.wrongVersions(); !slices.Equal(got, want) || (m.KafkaVersion == "4.1.2") != (want != nil) {
+			t.Errorf("running %q: got %q on a machine with Kafka %s, want %q", runs, got, m.KafkaVersion, want)
+		}
+	}
+}
 
 func TestVersions_ShowsBothDuringUpgrade(t *testing.T) {
 	on := func(versions ...string) Status {

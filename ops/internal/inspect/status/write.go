@@ -25,6 +25,10 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 	}
 	if s.Kafka != nil {
 		fmt.Fprintf(&out, "Kafka %s, cluster id %s\n", table.Clean(s.versions()), orDash(s.Kafka.ClusterID))
+		if len(s.WrongVersions) > 0 {
+			fmt.Fprintf(&out, "%s\n%s\n", style.Bad(table.Clean("the declared version is "+s.Kafka.Version+", but "+strings.Join(s.WrongVersions, ", "))),
+				hint.Line("to see why, run `ops preview`"))
+		}
 		if s.Kafka.Leaderless || s.Kafka.LeaderUnknown {
 			fmt.Fprintln(&out, style.Bad(s.Kafka.quorum.Problem()))
 			fmt.Fprintln(&out, "controllers on", table.Clean(s.Kafka.quorum.Details()))
@@ -79,25 +83,6 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 	}
 	_, err := io.WriteString(w, out.String())
 	return err
-}
-
-// versions returns the Kafka version of the brokers and controllers. During an upgrade, it lists each version
-// with its machines.
-func (s Status) versions() string {
-	on := map[string][]string{}
-	for _, m := range s.Machines {
-		if m.KafkaVersion != "" {
-			on[m.KafkaVersion] = append(on[m.KafkaVersion], m.Name)
-		}
-	}
-	if len(on) == 0 || len(on) == 1 && on[s.Kafka.Version] != nil {
-		return s.Kafka.Version
-	}
-	var all []string
-	for _, version := range slices.Backward(slices.Sorted(maps.Keys(on))) {
-		all = append(all, version+" on "+strings.Join(on[version], ", "))
-	}
-	return strings.Join(all, "; ")
 }
 
 func levels(behind []kafka.Level) string {

@@ -7,6 +7,7 @@ import (
 
 	"weir/provision/catalog"
 	"weir/provision/inventory"
+	"weir/provision/kafka"
 	"weir/provision/remote"
 )
 
@@ -66,15 +67,9 @@ process() {
   [ -d "/proc/$1" ] || return
   row process "$1" "$(sed 's/.*) //; s/ .*//' "/proc/$1/stat")" "$(stat -c %u "/proc/$1")" "$(nofile "$1" 1)" \
     "$(ls "/proc/$1/fd" | wc -l)" "$(wc -l <"/proc/$1/maps")" \
-    "$(version "$1")"
+    "$(running_version "$1")"
 }
-version() { # in some containers, root cannot read which files a process has open
-  {
-    find "/proc/$1/fd" -lname '*/kafka_*.jar' -printf '%l\n' 2>/dev/null | sed -n 's|.*/kafka_[0-9.]*-\([0-9][0-9.]*\)\.jar.*|\1|p'
-    tr '\0' '\n' <"/proc/$1/cmdline" | sed -n 's|.*/kafka-\([0-9][0-9.]*\)-[^/]*/libs/.*|\1|p'
-  } | head -n 1
-}
-disk() {
+` + kafka.VersionFunctions + `disk() {
   at=$3
   if [ "$2" -gt 0 ] && [ -d "/proc/$2/root$3" ]; then at=/proc/$2/root$3; fi
   w=ro
