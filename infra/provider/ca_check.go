@@ -12,7 +12,7 @@ import (
 func (k *KafkaArgs) checkCA(certificates string, now time.Time) error {
 	needs := certificate.Requirements{Mutual: k.Security != nil}
 	for _, s := range k.certified() {
-		needs.Addresses = append(needs.Addresses, s.Address)
+		needs.Addresses = append(append(needs.Addresses, s.Address), k.Spec().ExternalNames(s.Machine)...)
 	}
 	if err := certificate.CheckCA(certificates, needs, now); err != nil {
 		return hint.Wrap(fmt.Errorf("%s: %w", value(k.TLS.Authority), err), "request an issuing CA that meets the requirements in docs/clients.md")

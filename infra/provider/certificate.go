@@ -10,6 +10,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/provision/certificate"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 )
 
@@ -31,6 +32,8 @@ type KafkaTLS struct {
 type KafkaSecurity struct {
 	// The port for clients that authenticate with a username and password. Defaults to 9096.
 	Port *int `pulumi:"port,optional"`
+	// Accepts tokens from an identity provider on the SASL listeners.
+	OAuth *KafkaOAuth `pulumi:"oauth,optional"`
 	// Computed: whether a previously unauthenticated cluster still accepts anonymous clients while they migrate
 	// to the secured listeners.
 	Open *bool `pulumi:"open,optional"`
@@ -97,9 +100,9 @@ func (s *KafkaSecurity) spec() *kafka.Security {
 	case s == nil:
 		return nil
 	case value(s.Open):
-		return &kafka.Security{Port: value(s.Port), Stage: kafka.Moved}
+		return &kafka.Security{Port: value(s.Port), Stage: kafka.Moved, OAuth: s.OAuth.spec()}
 	}
-	return &kafka.Security{Port: value(s.Port)}
+	return &kafka.Security{Port: value(s.Port), OAuth: s.OAuth.spec()}
 }
 
 // keepOpen keeps the unauthenticated listeners of a previously unauthenticated cluster until its clients have
@@ -157,21 +160,29 @@ func (k *KafkaArgs) certificateOf(ctx context.Context, e *Env, s *Server, was *K
 	if k.entersPhase(certificate.Reissued, was) {
 		previous = nil
 	}
+	names := k.Spec().ExternalNames(s.Machine)
+	// A broker refuses to reload a certificate that has lost a name, so names are dropped now, when it restarts anyway.
+	dropped := slices.ContainsFunc(was.Spec().ExternalNames(s.Machine), func(name string) bool { return !slices.Contains(names, name) })
 	for _, c := range previous {
+		missing := c.pair().Lacks(names)
 		if bundle.AwaitsReissue(c.pair(), s.Address, now) {
+			if len(missing) > 0 {
+				return c, hint.Wrap(fmt.Errorf("cannot add %s to the certificate for %s during a CA rotation, because clients may not trust the new CA yet", missing[0], s.Machine),
+					"revert kafka.externalListeners, finish the rotation (docs/clients.md#rotate-the-ca), then change it again")
+			}
 			if k.startsRotation(was) { // the node is about to restart, and an earlier version may have left an unloadable chain
 				c.Certificate = c.pair().Complete("")
 			}
 			return c, nil
 		}
-		if !e.Renew && c.pair().Serves(bundle.Signer(), s.Address, now) && (k.Security == nil || c.pair().CheckClient(bundle.Signer(), now) == nil) {
+		if !e.Renew && !dropped && len(missing) == 0 && c.pair().Serves(bundle.Signer(), s.Address, now) && (k.Security == nil || c.pair().CheckClient(bundle.Signer(), now) == nil) {
 			return c, nil
 		}
 	}
 	if _, known := was.Certificates[s.Machine]; bundle.Phase() == certificate.Trusted && !known {
 		warn(ctx, fmt.Sprintf("the certificate for %s will be signed by the new CA, so clients need the new CA bundle to connect to it", s.Machine))
 	}
-	issued, err := k.Authority.pair().In(e.root()).IssueBroker(value(k.Chain), s.Address, k.Security != nil, now)
+	issued, err := k.Authority.pair().In(e.root()).IssueBroker(value(k.Chain), s.Address, k.Security != nil, now, names...)
 	return Certificate{issued.Certificate, issued.Key}, err
 }
 

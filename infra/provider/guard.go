@@ -46,7 +46,7 @@ func guardBrokers(ctx context.Context, env *Env, k *KafkaArgs, previous []*Kafka
 	if spec.OwnListeners() {
 		err := parallel.Each(k.servers(), func(s *Server) error {
 			settings := spec.On(spec.BrokerNode(kafka.Broker{Machine: s.Machine})).Declared()
-			return login.CheckStores(ctx, env.Fleet.Pool.On(s.Connection.host(s.Machine)), settings, spec.Listeners)
+			return login.CheckStores(ctx, env.Fleet.Pool.On(s.Connection.host(s.Machine)), settings, spec.Endpoints().Of(kafka.OnBrokers).Listeners())
 		})
 		if err != nil {
 			return guarded{}, err

@@ -106,6 +106,8 @@ type KafkaArgs struct {
 	// Custom listeners, used instead of port, tls and security. List the inter-broker listener first, and name
 	// the controller listener CONTROLLER.
 	Listeners []KafkaListener `pulumi:"listeners,optional"`
+	// Further listeners that have their own advertised addresses.
+	ExternalListeners []KafkaExternalListener `pulumi:"externalListeners,optional"`
 	// Server settings with secret values, such as ssl.keystore.password.
 	Secrets map[string]string `pulumi:"secrets,optional" provider:"secret"`
 	// Settings that override config on dedicated controllers.
@@ -186,7 +188,7 @@ func (k *KafkaArgs) Spec() kafka.Spec {
 		carry.Copy(&override, o)
 		s.Overrides = append(s.Overrides, override)
 	}
-	s.TLS = k.tls()
+	s.TLS, s.ExternalListeners = k.tls(), k.externalListeners()
 	s.Security = k.Security.spec()
 	for _, b := range k.Brokers {
 		s.Brokers = append(s.Brokers, kafka.Broker{Machine: b.Machine, ID: int32(b.ID), Address: b.Address, Bind: value(k.Bind), Rack: value(b.Rack), After: k.after(b)})

@@ -53,6 +53,10 @@ type (
 	Override = config.Override
 	// Listener is a custom listener that is configured on every broker.
 	Listener = config.Listener
+	// ExternalListener is a listener for clients that reach the brokers through NAT, a load balancer or other DNS names.
+	ExternalListener = config.ExternalListener
+	// OAuth describes the OAuth 2.0 or OpenID Connect provider whose tokens the brokers accept.
+	OAuth = config.OAuth
 	// TLS configures the encrypted listeners and the CA that signs their certificates.
 	TLS = config.TLS
 	// Security configures authentication and authorization.

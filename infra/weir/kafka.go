@@ -56,6 +56,8 @@ type Kafka struct {
 	Digest pulumi.StringPtrOutput `pulumi:"digest"`
 	// The differences from the last applied state that a refresh found, keyed by machine name.
 	Drift DifferenceArrayMapOutput `pulumi:"drift"`
+	// Further listeners that have their own advertised addresses.
+	ExternalListeners KafkaExternalListenerArrayOutput `pulumi:"externalListeners"`
 	// The JVM heap size, such as 512m. By default, it is derived from the machine's memory.
 	Heap pulumi.StringPtrOutput `pulumi:"heap"`
 	// JVM options that replace the start script's garbage collector and compiler settings.
@@ -193,6 +195,8 @@ type kafkaArgs struct {
 	DeleteData *bool `pulumi:"deleteData"`
 	// Computed: the digest of the release.
 	Digest *string `pulumi:"digest"`
+	// Further listeners that have their own advertised addresses.
+	ExternalListeners []KafkaExternalListener `pulumi:"externalListeners"`
 	// The JVM heap size, such as 512m. By default, it is derived from the machine's memory.
 	Heap *string `pulumi:"heap"`
 	// JVM options that replace the start script's garbage collector and compiler settings.
@@ -271,6 +275,8 @@ type KafkaArgs struct {
 	DeleteData pulumi.BoolPtrInput
 	// Computed: the digest of the release.
 	Digest pulumi.StringPtrInput
+	// Further listeners that have their own advertised addresses.
+	ExternalListeners KafkaExternalListenerArrayInput
 	// The JVM heap size, such as 512m. By default, it is derived from the machine's memory.
 	Heap pulumi.StringPtrInput
 	// JVM options that replace the start script's garbage collector and compiler settings.
@@ -448,6 +454,11 @@ func (o KafkaOutput) Digest() pulumi.StringPtrOutput {
 // The differences from the last applied state that a refresh found, keyed by machine name.
 func (o KafkaOutput) Drift() DifferenceArrayMapOutput {
 	return o.ApplyT(func(v *Kafka) DifferenceArrayMapOutput { return v.Drift }).(DifferenceArrayMapOutput)
+}
+
+// Further listeners that have their own advertised addresses.
+func (o KafkaOutput) ExternalListeners() KafkaExternalListenerArrayOutput {
+	return o.ApplyT(func(v *Kafka) KafkaExternalListenerArrayOutput { return v.ExternalListeners }).(KafkaExternalListenerArrayOutput)
 }
 
 // The JVM heap size, such as 512m. By default, it is derived from the machine's memory.

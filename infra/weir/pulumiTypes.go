@@ -1686,6 +1686,166 @@ func (o KafkaControllerArrayOutput) Index(i pulumi.IntInput) KafkaControllerOutp
 	}).(KafkaControllerOutput)
 }
 
+type KafkaExternalListener struct {
+	// Each broker's address for clients, as HOST or HOST:PORT, with the placeholders {machine}, {id} and {19000+id}.
+	Advertised *string `pulumi:"advertised"`
+	// The methods that a secured cluster accepts: scram, oauth or both, or only mtls. Defaults to scram, and also oauth if that is configured.
+	Authentication []string `pulumi:"authentication"`
+	// The bind address: 0.0.0.0 or :: to listen on all interfaces. Defaults to the brokers' bind address.
+	Bind *string `pulumi:"bind"`
+	// A HOST or HOST:PORT that leads to any broker.
+	Bootstrap *string `pulumi:"bootstrap"`
+	// Addresses that replace advertised, keyed by machine name.
+	Machines map[string]string `pulumi:"machines"`
+	// The listener's name in Kafka's configuration, in uppercase.
+	Name string `pulumi:"name"`
+	// The port that each broker binds to.
+	Port int `pulumi:"port"`
+	// The security protocol. It is required unless the cluster is secured.
+	Protocol *string `pulumi:"protocol"`
+}
+
+// KafkaExternalListenerInput is an input type that accepts KafkaExternalListenerArgs and KafkaExternalListenerOutput values.
+// You can construct a concrete instance of `KafkaExternalListenerInput` via:
+//
+//	KafkaExternalListenerArgs{...}
+type KafkaExternalListenerInput interface {
+	pulumi.Input
+
+	ToKafkaExternalListenerOutput() KafkaExternalListenerOutput
+	ToKafkaExternalListenerOutputWithContext(context.Context) KafkaExternalListenerOutput
+}
+
+type KafkaExternalListenerArgs struct {
+	// Each broker's address for clients, as HOST or HOST:PORT, with the placeholders {machine}, {id} and {19000+id}.
+	Advertised pulumi.StringPtrInput `pulumi:"advertised"`
+	// The methods that a secured cluster accepts: scram, oauth or both, or only mtls. Defaults to scram, and also oauth if that is configured.
+	Authentication pulumi.StringArrayInput `pulumi:"authentication"`
+	// The bind address: 0.0.0.0 or :: to listen on all interfaces. Defaults to the brokers' bind address.
+	Bind pulumi.StringPtrInput `pulumi:"bind"`
+	// A HOST or HOST:PORT that leads to any broker.
+	Bootstrap pulumi.StringPtrInput `pulumi:"bootstrap"`
+	// Addresses that replace advertised, keyed by machine name.
+	Machines pulumi.StringMapInput `pulumi:"machines"`
+	// The listener's name in Kafka's configuration, in uppercase.
+	Name pulumi.StringInput `pulumi:"name"`
+	// The port that each broker binds to.
+	Port pulumi.IntInput `pulumi:"port"`
+	// The security protocol. It is required unless the cluster is secured.
+	Protocol pulumi.StringPtrInput `pulumi:"protocol"`
+}
+
+func (KafkaExternalListenerArgs) ElementType() reflect.Type {
+	return reflect.TypeOf((*KafkaExternalListener)(nil)).Elem()
+}
+
+func (i KafkaExternalListenerArgs) ToKafkaExternalListenerOutput() KafkaExternalListenerOutput {
+	return i.ToKafkaExternalListenerOutputWithContext(context.Background())
+}
+
+func (i KafkaExternalListenerArgs) ToKafkaExternalListenerOutputWithContext(ctx context.Context) KafkaExternalListenerOutput {
+	return pulumi.ToOutputWithContext(ctx, i).(KafkaExternalListenerOutput)
+}
+
+// KafkaExternalListenerArrayInput is an input type that accepts KafkaExternalListenerArray and KafkaExternalListenerArrayOutput values.
+// You can construct a concrete instance of `KafkaExternalListenerArrayInput` via:
+//
+//	KafkaExternalListenerArray{ KafkaExternalListenerArgs{...} }
+type KafkaExternalListenerArrayInput interface {
+	pulumi.Input
+
+	ToKafkaExternalListenerArrayOutput() KafkaExternalListenerArrayOutput
+	ToKafkaExternalListenerArrayOutputWithContext(context.Context) KafkaExternalListenerArrayOutput
+}
+
+type KafkaExternalListenerArray []KafkaExternalListenerInput
+
+func (KafkaExternalListenerArray) ElementType() reflect.Type {
+	return reflect.TypeOf((*[]KafkaExternalListener)(nil)).Elem()
+}
+
+func (i KafkaExternalListenerArray) ToKafkaExternalListenerArrayOutput() KafkaExternalListenerArrayOutput {
+	return i.ToKafkaExternalListenerArrayOutputWithContext(context.Background())
+}
+
+func (i KafkaExternalListenerArray) ToKafkaExternalListenerArrayOutputWithContext(ctx context.Context) KafkaExternalListenerArrayOutput {
+	return pulumi.ToOutputWithContext(ctx, i).(KafkaExternalListenerArrayOutput)
+}
+
+type KafkaExternalListenerOutput struct{ *pulumi.OutputState }
+
+func (KafkaExternalListenerOutput) ElementType() reflect.Type {
+	return reflect.TypeOf((*KafkaExternalListener)(nil)).Elem()
+}
+
+func (o KafkaExternalListenerOutput) ToKafkaExternalListenerOutput() KafkaExternalListenerOutput {
+	return o
+}
+
+func (o KafkaExternalListenerOutput) ToKafkaExternalListenerOutputWithContext(ctx context.Context) KafkaExternalListenerOutput {
+	return o
+}
+
+// Each broker's address for clients, as HOST or HOST:PORT, with the placeholders {machine}, {id} and {19000+id}.
+func (o KafkaExternalListenerOutput) Advertised() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v KafkaExternalListener) *string { return v.Advertised }).(pulumi.StringPtrOutput)
+}
+
+// The methods that a secured cluster accepts: scram, oauth or both, or only mtls. Defaults to scram, and also oauth if that is configured.
+func (o KafkaExternalListenerOutput) Authentication() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v KafkaExternalListener) []string { return v.Authentication }).(pulumi.StringArrayOutput)
+}
+
+// The bind address: 0.0.0.0 or :: to listen on all interfaces. Defaults to the brokers' bind address.
+func (o KafkaExternalListenerOutput) Bind() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v KafkaExternalListener) *string { return v.Bind }).(pulumi.StringPtrOutput)
+}
+
+// A HOST or HOST:PORT that leads to any broker.
+func (o KafkaExternalListenerOutput) Bootstrap() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v KafkaExternalListener) *string { return v.Bootstrap }).(pulumi.StringPtrOutput)
+}
+
+// Addresses that replace advertised, keyed by machine name.
+func (o KafkaExternalListenerOutput) Machines() pulumi.StringMapOutput {
+	return o.ApplyT(func(v KafkaExternalListener) map[string]string { return v.Machines }).(pulumi.StringMapOutput)
+}
+
+// The listener's name in Kafka's configuration, in uppercase.
+func (o KafkaExternalListenerOutput) Name() pulumi.StringOutput {
+	return o.ApplyT(func(v KafkaExternalListener) string { return v.Name }).(pulumi.StringOutput)
+}
+
+// The port that each broker binds to.
+func (o KafkaExternalListenerOutput) Port() pulumi.IntOutput {
+	return o.ApplyT(func(v KafkaExternalListener) int { return v.Port }).(pulumi.IntOutput)
+}
+
+// The security protocol. It is required unless the cluster is secured.
+func (o KafkaExternalListenerOutput) Protocol() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v KafkaExternalListener) *string { return v.Protocol }).(pulumi.StringPtrOutput)
+}
+
+type KafkaExternalListenerArrayOutput struct{ *pulumi.OutputState }
+
+func (KafkaExternalListenerArrayOutput) ElementType() reflect.Type {
+	return reflect.TypeOf((*[]KafkaExternalListener)(nil)).Elem()
+}
+
+func (o KafkaExternalListenerArrayOutput) ToKafkaExternalListenerArrayOutput() KafkaExternalListenerArrayOutput {
+	return o
+}
+
+func (o KafkaExternalListenerArrayOutput) ToKafkaExternalListenerArrayOutputWithContext(ctx context.Context) KafkaExternalListenerArrayOutput {
+	return o
+}
+
+func (o KafkaExternalListenerArrayOutput) Index(i pulumi.IntInput) KafkaExternalListenerOutput {
+	return pulumi.All(o, i).ApplyT(func(vs []interface{}) KafkaExternalListener {
+		return vs[0].([]KafkaExternalListener)[vs[1].(int)]
+	}).(KafkaExternalListenerOutput)
+}
+
 type KafkaListener struct {
 	// The listener's name in Kafka's configuration, in uppercase.
 	Name string `pulumi:"name"`
@@ -1799,6 +1959,257 @@ func (o KafkaListenerArrayOutput) Index(i pulumi.IntInput) KafkaListenerOutput {
 	return pulumi.All(o, i).ApplyT(func(vs []interface{}) KafkaListener {
 		return vs[0].([]KafkaListener)[vs[1].(int)]
 	}).(KafkaListenerOutput)
+}
+
+type KafkaOAuth struct {
+	// A value that the aud claim must contain.
+	Audience string `pulumi:"audience"`
+	// The PEM text of the CA that signs the provider's HTTPS certificate. Defaults to the CAs that Java trusts.
+	CaCertificate *string `pulumi:"caCertificate"`
+	// The exact value of the iss claim.
+	Issuer string `pulumi:"issuer"`
+	// The URL of the provider's signing keys.
+	JwksUrl string `pulumi:"jwksUrl"`
+	// The claim whose value is the username. Defaults to sub.
+	PrincipalClaim *string `pulumi:"principalClaim"`
+	// The scope that clients request.
+	Scope *string `pulumi:"scope"`
+	// The provider's token endpoint, for clients.
+	TokenUrl *string `pulumi:"tokenUrl"`
+}
+
+// KafkaOAuthInput is an input type that accepts KafkaOAuthArgs and KafkaOAuthOutput values.
+// You can construct a concrete instance of `KafkaOAuthInput` via:
+//
+//	KafkaOAuthArgs{...}
+type KafkaOAuthInput interface {
+	pulumi.Input
+
+	ToKafkaOAuthOutput() KafkaOAuthOutput
+	ToKafkaOAuthOutputWithContext(context.Context) KafkaOAuthOutput
+}
+
+type KafkaOAuthArgs struct {
+	// A value that the aud claim must contain.
+	Audience pulumi.StringInput `pulumi:"audience"`
+	// The PEM text of the CA that signs the provider's HTTPS certificate. Defaults to the CAs that Java trusts.
+	CaCertificate pulumi.StringPtrInput `pulumi:"caCertificate"`
+	// The exact value of the iss claim.
+	Issuer pulumi.StringInput `pulumi:"issuer"`
+	// The URL of the provider's signing keys.
+	JwksUrl pulumi.StringInput `pulumi:"jwksUrl"`
+	// The claim whose value is the username. Defaults to sub.
+	PrincipalClaim pulumi.StringPtrInput `pulumi:"principalClaim"`
+	// The scope that clients request.
+	Scope pulumi.StringPtrInput `pulumi:"scope"`
+	// The provider's token endpoint, for clients.
+	TokenUrl pulumi.StringPtrInput `pulumi:"tokenUrl"`
+}
+
+func (KafkaOAuthArgs) ElementType() reflect.Type {
+	return reflect.TypeOf((*KafkaOAuth)(nil)).Elem()
+}
+
+func (i KafkaOAuthArgs) ToKafkaOAuthOutput() KafkaOAuthOutput {
+	return i.ToKafkaOAuthOutputWithContext(context.Background())
+}
+
+func (i KafkaOAuthArgs) ToKafkaOAuthOutputWithContext(ctx context.Context) KafkaOAuthOutput {
+	return pulumi.ToOutputWithContext(ctx, i).(KafkaOAuthOutput)
+}
+
+func (i KafkaOAuthArgs) ToKafkaOAuthPtrOutput() KafkaOAuthPtrOutput {
+	return i.ToKafkaOAuthPtrOutputWithContext(context.Background())
+}
+
+func (i KafkaOAuthArgs) ToKafkaOAuthPtrOutputWithContext(ctx context.Context) KafkaOAuthPtrOutput {
+	return pulumi.ToOutputWithContext(ctx, i).(KafkaOAuthOutput).ToKafkaOAuthPtrOutputWithContext(ctx)
+}
+
+// KafkaOAuthPtrInput is an input type that accepts KafkaOAuthArgs, KafkaOAuthPtr and KafkaOAuthPtrOutput values.
+// You can construct a concrete instance of `KafkaOAuthPtrInput` via:
+//
+//	        KafkaOAuthArgs{...}
+//
+//	or:
+//
+//	        nil
+type KafkaOAuthPtrInput interface {
+	pulumi.Input
+
+	ToKafkaOAuthPtrOutput() KafkaOAuthPtrOutput
+	ToKafkaOAuthPtrOutputWithContext(context.Context) KafkaOAuthPtrOutput
+}
+
+type kafkaOAuthPtrType KafkaOAuthArgs
+
+func KafkaOAuthPtr(v *KafkaOAuthArgs) KafkaOAuthPtrInput {
+	return (*kafkaOAuthPtrType)(v)
+}
+
+func (*kafkaOAuthPtrType) ElementType() reflect.Type {
+	return reflect.TypeOf((**KafkaOAuth)(nil)).Elem()
+}
+
+func (i *kafkaOAuthPtrType) ToKafkaOAuthPtrOutput() KafkaOAuthPtrOutput {
+	return i.ToKafkaOAuthPtrOutputWithContext(context.Background())
+}
+
+func (i *kafkaOAuthPtrType) ToKafkaOAuthPtrOutputWithContext(ctx context.Context) KafkaOAuthPtrOutput {
+	return pulumi.ToOutputWithContext(ctx, i).(KafkaOAuthPtrOutput)
+}
+
+type KafkaOAuthOutput struct{ *pulumi.OutputState }
+
+func (KafkaOAuthOutput) ElementType() reflect.Type {
+	return reflect.TypeOf((*KafkaOAuth)(nil)).Elem()
+}
+
+func (o KafkaOAuthOutput) ToKafkaOAuthOutput() KafkaOAuthOutput {
+	return o
+}
+
+func (o KafkaOAuthOutput) ToKafkaOAuthOutputWithContext(ctx context.Context) KafkaOAuthOutput {
+	return o
+}
+
+func (o KafkaOAuthOutput) ToKafkaOAuthPtrOutput() KafkaOAuthPtrOutput {
+	return o.ToKafkaOAuthPtrOutputWithContext(context.Background())
+}
+
+func (o KafkaOAuthOutput) ToKafkaOAuthPtrOutputWithContext(ctx context.Context) KafkaOAuthPtrOutput {
+	return o.ApplyTWithContext(ctx, func(_ context.Context, v KafkaOAuth) *KafkaOAuth {
+		return &v
+	}).(KafkaOAuthPtrOutput)
+}
+
+// A value that the aud claim must contain.
+func (o KafkaOAuthOutput) Audience() pulumi.StringOutput {
+	return o.ApplyT(func(v KafkaOAuth) string { return v.Audience }).(pulumi.StringOutput)
+}
+
+// The PEM text of the CA that signs the provider's HTTPS certificate. Defaults to the CAs that Java trusts.
+func (o KafkaOAuthOutput) CaCertificate() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v KafkaOAuth) *string { return v.CaCertificate }).(pulumi.StringPtrOutput)
+}
+
+// The exact value of the iss claim.
+func (o KafkaOAuthOutput) Issuer() pulumi.StringOutput {
+	return o.ApplyT(func(v KafkaOAuth) string { return v.Issuer }).(pulumi.StringOutput)
+}
+
+// The URL of the provider's signing keys.
+func (o KafkaOAuthOutput) JwksUrl() pulumi.StringOutput {
+	return o.ApplyT(func(v KafkaOAuth) string { return v.JwksUrl }).(pulumi.StringOutput)
+}
+
+// The claim whose value is the username. Defaults to sub.
+func (o KafkaOAuthOutput) PrincipalClaim() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v KafkaOAuth) *string { return v.PrincipalClaim }).(pulumi.StringPtrOutput)
+}
+
+// The scope that clients request.
+func (o KafkaOAuthOutput) Scope() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v KafkaOAuth) *string { return v.Scope }).(pulumi.StringPtrOutput)
+}
+
+// The provider's token endpoint, for clients.
+func (o KafkaOAuthOutput) TokenUrl() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v KafkaOAuth) *string { return v.TokenUrl }).(pulumi.StringPtrOutput)
+}
+
+type KafkaOAuthPtrOutput struct{ *pulumi.OutputState }
+
+func (KafkaOAuthPtrOutput) ElementType() reflect.Type {
+	return reflect.TypeOf((**KafkaOAuth)(nil)).Elem()
+}
+
+func (o KafkaOAuthPtrOutput) ToKafkaOAuthPtrOutput() KafkaOAuthPtrOutput {
+	return o
+}
+
+func (o KafkaOAuthPtrOutput) ToKafkaOAuthPtrOutputWithContext(ctx context.Context) KafkaOAuthPtrOutput {
+	return o
+}
+
+func (o KafkaOAuthPtrOutput) Elem() KafkaOAuthOutput {
+	return o.ApplyT(func(v *KafkaOAuth) KafkaOAuth {
+		if v != nil {
+			return *v
+		}
+		var ret KafkaOAuth
+		return ret
+	}).(KafkaOAuthOutput)
+}
+
+// A value that the aud claim must contain.
+func (o KafkaOAuthPtrOutput) Audience() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *KafkaOAuth) *string {
+		if v == nil {
+			return nil
+		}
+		return &v.Audience
+	}).(pulumi.StringPtrOutput)
+}
+
+// The PEM text of the CA that signs the provider's HTTPS certificate. Defaults to the CAs that Java trusts.
+func (o KafkaOAuthPtrOutput) CaCertificate() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *KafkaOAuth) *string {
+		if v == nil {
+			return nil
+		}
+		return v.CaCertificate
+	}).(pulumi.StringPtrOutput)
+}
+
+// The exact value of the iss claim.
+func (o KafkaOAuthPtrOutput) Issuer() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *KafkaOAuth) *string {
+		if v == nil {
+			return nil
+		}
+		return &v.Issuer
+	}).(pulumi.StringPtrOutput)
+}
+
+// The URL of the provider's signing keys.
+func (o KafkaOAuthPtrOutput) JwksUrl() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *KafkaOAuth) *string {
+		if v == nil {
+			return nil
+		}
+		return &v.JwksUrl
+	}).(pulumi.StringPtrOutput)
+}
+
+// The claim whose value is the username. Defaults to sub.
+func (o KafkaOAuthPtrOutput) PrincipalClaim() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *KafkaOAuth) *string {
+		if v == nil {
+			return nil
+		}
+		return v.PrincipalClaim
+	}).(pulumi.StringPtrOutput)
+}
+
+// The scope that clients request.
+func (o KafkaOAuthPtrOutput) Scope() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *KafkaOAuth) *string {
+		if v == nil {
+			return nil
+		}
+		return v.Scope
+	}).(pulumi.StringPtrOutput)
+}
+
+// The provider's token endpoint, for clients.
+func (o KafkaOAuthPtrOutput) TokenUrl() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *KafkaOAuth) *string {
+		if v == nil {
+			return nil
+		}
+		return v.TokenUrl
+	}).(pulumi.StringPtrOutput)
 }
 
 type KafkaOverride struct {
@@ -1935,6 +2346,8 @@ func (o KafkaOverrideArrayOutput) Index(i pulumi.IntInput) KafkaOverrideOutput {
 }
 
 type KafkaSecurity struct {
+	// Accepts tokens from an identity provider on the SASL listeners.
+	Oauth *KafkaOAuth `pulumi:"oauth"`
 	// Computed: whether a previously unauthenticated cluster still accepts anonymous clients while they migrate to the secured listeners.
 	Open *bool `pulumi:"open"`
 	// The port for clients that authenticate with a username and password. Defaults to 9096.
@@ -1953,6 +2366,8 @@ type KafkaSecurityInput interface {
 }
 
 type KafkaSecurityArgs struct {
+	// Accepts tokens from an identity provider on the SASL listeners.
+	Oauth KafkaOAuthPtrInput `pulumi:"oauth"`
 	// Computed: whether a previously unauthenticated cluster still accepts anonymous clients while they migrate to the secured listeners.
 	Open pulumi.BoolPtrInput `pulumi:"open"`
 	// The port for clients that authenticate with a username and password. Defaults to 9096.
@@ -2036,6 +2451,11 @@ func (o KafkaSecurityOutput) ToKafkaSecurityPtrOutputWithContext(ctx context.Con
 	}).(KafkaSecurityPtrOutput)
 }
 
+// Accepts tokens from an identity provider on the SASL listeners.
+func (o KafkaSecurityOutput) Oauth() KafkaOAuthPtrOutput {
+	return o.ApplyT(func(v KafkaSecurity) *KafkaOAuth { return v.Oauth }).(KafkaOAuthPtrOutput)
+}
+
 // Computed: whether a previously unauthenticated cluster still accepts anonymous clients while they migrate to the secured listeners.
 func (o KafkaSecurityOutput) Open() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v KafkaSecurity) *bool { return v.Open }).(pulumi.BoolPtrOutput)
@@ -2068,6 +2488,16 @@ func (o KafkaSecurityPtrOutput) Elem() KafkaSecurityOutput {
 		var ret KafkaSecurity
 		return ret
 	}).(KafkaSecurityOutput)
+}
+
+// Accepts tokens from an identity provider on the SASL listeners.
+func (o KafkaSecurityPtrOutput) Oauth() KafkaOAuthPtrOutput {
+	return o.ApplyT(func(v *KafkaSecurity) *KafkaOAuth {
+		if v == nil {
+			return nil
+		}
+		return v.Oauth
+	}).(KafkaOAuthPtrOutput)
 }
 
 // Computed: whether a previously unauthenticated cluster still accepts anonymous clients while they migrate to the secured listeners.
@@ -3989,8 +4419,12 @@ func init() {
 	pulumi.RegisterInputType(reflect.TypeOf((*KafkaBrokerArrayInput)(nil)).Elem(), KafkaBrokerArray{})
 	pulumi.RegisterInputType(reflect.TypeOf((*KafkaControllerInput)(nil)).Elem(), KafkaControllerArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*KafkaControllerArrayInput)(nil)).Elem(), KafkaControllerArray{})
+	pulumi.RegisterInputType(reflect.TypeOf((*KafkaExternalListenerInput)(nil)).Elem(), KafkaExternalListenerArgs{})
+	pulumi.RegisterInputType(reflect.TypeOf((*KafkaExternalListenerArrayInput)(nil)).Elem(), KafkaExternalListenerArray{})
 	pulumi.RegisterInputType(reflect.TypeOf((*KafkaListenerInput)(nil)).Elem(), KafkaListenerArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*KafkaListenerArrayInput)(nil)).Elem(), KafkaListenerArray{})
+	pulumi.RegisterInputType(reflect.TypeOf((*KafkaOAuthInput)(nil)).Elem(), KafkaOAuthArgs{})
+	pulumi.RegisterInputType(reflect.TypeOf((*KafkaOAuthPtrInput)(nil)).Elem(), KafkaOAuthArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*KafkaOverrideInput)(nil)).Elem(), KafkaOverrideArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*KafkaOverrideArrayInput)(nil)).Elem(), KafkaOverrideArray{})
 	pulumi.RegisterInputType(reflect.TypeOf((*KafkaSecurityInput)(nil)).Elem(), KafkaSecurityArgs{})
@@ -4036,8 +4470,12 @@ func init() {
 	pulumi.RegisterOutputType(KafkaBrokerArrayOutput{})
 	pulumi.RegisterOutputType(KafkaControllerOutput{})
 	pulumi.RegisterOutputType(KafkaControllerArrayOutput{})
+	pulumi.RegisterOutputType(KafkaExternalListenerOutput{})
+	pulumi.RegisterOutputType(KafkaExternalListenerArrayOutput{})
 	pulumi.RegisterOutputType(KafkaListenerOutput{})
 	pulumi.RegisterOutputType(KafkaListenerArrayOutput{})
+	pulumi.RegisterOutputType(KafkaOAuthOutput{})
+	pulumi.RegisterOutputType(KafkaOAuthPtrOutput{})
 	pulumi.RegisterOutputType(KafkaOverrideOutput{})
 	pulumi.RegisterOutputType(KafkaOverrideArrayOutput{})
 	pulumi.RegisterOutputType(KafkaSecurityOutput{})

@@ -131,6 +131,7 @@ func (j *evaluator) brokers(brokers, members []Server) {
 	j.same("kafka listeners", listeners)
 	k.Chroot = j.same("kafka ZooKeeper chroot", chroots)
 	j.sameBind(brokers)
+	j.externalListeners()
 }
 
 // formatListeners formats listeners in Kafka's notation.

@@ -147,6 +147,8 @@ type evaluator struct {
 	secured bool
 	// controllerJVMOptions holds the JVM options of the dedicated controllers.
 	controllerJVMOptions string
+	// clientListeners holds the listeners of all brokers that may turn out to be external.
+	clientListeners []clientListener
 	// lists holds each member's server.N lines, by machine and ID.
 	lists map[string]map[int]peer
 }

@@ -61,8 +61,19 @@ func (j *evaluator) listeners(b Server) (all []kafka.Listener, address, bind str
 		if wildcard(at.host) {
 			on = "0.0.0.0"
 		}
-		switch {
-		case announced.port != l.Port:
+		differs := announced.port != l.Port || on == "" && !j.sameHost(b.Machine, at.host, host) || !j.sameHost(b.Machine, host, address) || on != bind
+		// weir binds an external listener to all interfaces, or like the inter-broker listener.
+		bindable := on != "" || bind == "" && j.sameHost(b.Machine, at.host, address)
+		if i > 0 && l.Name != kafka.ControllerListener {
+			j.clientListeners = append(j.clientListeners, clientListener{
+				machine: b.Machine, Listener: l, host: host, port: announced.port, allInterfaces: on != bind, external: differs,
+			})
+		}
+		switch external := i > 0 && l.Name != kafka.ControllerListener && differs; {
+		case external && !bindable:
+			j.add(b.Machine, "%s: listener %s binds to %s, unlike the inter-broker listener; bind it to all interfaces (%[2]s://:%[4]d), restart the server and retry", j.line(b, "listeners"), l.Name, at.host, l.Port)
+		case external && b.Listens(l.Port):
+		case announced.port != l.Port && !external:
 			j.add(b.Machine, "%s: listener %s uses port %d but advertises port %d; the two ports must be the same", j.line(b, "advertised.listeners"), l.Name, l.Port, announced.port)
 		case !b.Listens(l.Port):
 			j.add(b.Machine, "%s: port %d is configured, but %s is not listening on it; correct the file, which was modified after the server started", j.line(b, "listeners"), l.Port, b.Java)

@@ -92,7 +92,7 @@ func TestEvaluate_ReportsUnsupportedSecuritySettings(t *testing.T) {
 		{"inter-broker OAuth", "inter.broker.protocol=SCRAM-SHA-512", "inter.broker.protocol=OAUTHBEARER\nlistener.name.broker.oauthbearer.sasl.jaas.config=kafka.Module required;", "weir cannot authenticate with OAUTHBEARER"},
 		{"different password on one machine", "ssl.keystore.password=keep this", "ssl.keystore.password=another", "kafka ssl.keystore.password: differs between db-1 and db-2"},
 		{"different advertised port", "BROKER://192.168.1.1:9091", "BROKER://192.168.1.1:19091", "listener BROKER uses port 9091 but advertises port 19091"},
-		{"different advertised address", "INTERNAL://192.168.1.1:9092", "INTERNAL://10.0.0.1:9092", "listener INTERNAL advertises 10.0.0.1 but BROKER advertises 192.168.1.1"},
+		{"client listener on another interface", "listeners=INTERNAL://:9092", "listeners=INTERNAL://10.0.0.1:9092", "listener INTERNAL binds to 10.0.0.1, unlike the inter-broker listener"},
 	} {
 		m := withPasswords()
 		for i := range m {
@@ -110,5 +110,39 @@ func TestEvaluate_ReportsUnsupportedSecuritySettings(t *testing.T) {
 		if err != nil && strings.Contains(c.wantErr, "Kafka") && !strings.Contains(err.Error(), "server.properties, line ") {
 			t.Errorf("%s: no line is named: %v", c.name, err)
 		}
+	}
+}
+
+func TestEvaluate_ExternalListeners(t *testing.T) {
+	for _, c := range []struct {
+		name       string
+		advertised func(i int, machine string) string
+		want       string
+	}{
+		{"DNS names", func(_ int, machine string) string { return machine + ".example.com:9092" }, "{machine}.example.com:9092"},
+		{"load balancer", func(i int, _ string) string { return fmt.Sprint("lb.example.com:", 19000+i) }, "+id}"},
+		{"NAT", func(i int, _ string) string { return fmt.Sprintf("203.0.113.%d:443", i+1) }, "db-1:203.0.113.1:443"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			machines := withPasswords()
+			for i, m := range machines {
+				for n, s := range m.Servers {
+					m.Servers[n].Config = strings.Replace(s.Config, "INTERNAL://"+m.Address+":9092", "INTERNAL://"+c.advertised(i, m.Name), 1)
+				}
+			}
+			f, problems := Evaluate(machines)
+			if err := problems.Err(); err != nil {
+				t.Fatal(err)
+			}
+			states, err := kafka.States(f.Kafka)
+			if got := fmt.Sprint(f.Kafka.ExternalListeners); err != nil || len(f.Kafka.ExternalListeners) != 1 || !strings.Contains(got, c.want) {
+				t.Fatalf("got %s, %v; want one listener with %q", got, err, c.want)
+			}
+			for i, b := range f.Kafka.Brokers {
+				if want := "INTERNAL://" + c.advertised(i, b.Machine); !strings.Contains(states[b.Machine].Files[0].Content, want) {
+					t.Errorf("%s no longer advertises %s", b.Machine, want)
+				}
+			}
+		})
 	}
 }

@@ -106,12 +106,6 @@ func (b authBroker) token(t *testing.T, audience string) string {
 	return text + "." + encode(signature)
 }
 
-type fixedToken string
-
-func (f fixedToken) Token() (*sarama.AccessToken, error) {
-	return &sarama.AccessToken{Token: string(f)}, nil
-}
-
 // authenticate connects with PLAIN or, without a user, with an OAuth token.
 func (b authBroker) authenticate(port int, user, secret string) error {
 	c := loadConfig()

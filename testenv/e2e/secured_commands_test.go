@@ -93,7 +93,7 @@ func (c securedCluster) testRecover(t *testing.T, client broker.Login) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, string(text), "name: "+securedStack+"\n", "security: {}", "- {name: orders, partitions: 3}")
+	wantAll(t, string(text), "name: "+securedStack+"\n", "jwksUrl:", "{22000+id}", "- {name: orders, partitions: 3}")
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", "anew", "--yes", "--no-verify").all(), "the private key of the cluster's CA is missing", "starts a CA rotation")
 	wantAll(t, p.mustOps(t, 0, "verify", "--stack", "anew", "--only", "access").stdout, "unauthenticated connections rejected")
 	c.connect(t, client).AssertShopPermissions(t)

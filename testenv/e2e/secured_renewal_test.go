@@ -36,7 +36,7 @@ func (c securedCluster) processes(t *testing.T) (all []string) {
 func (c securedCluster) servedCerts(t *testing.T) map[string]string {
 	t.Helper()
 	all := map[string]string{}
-	for _, port := range []int{9091, 9094, 9096, 9097} {
+	for _, port := range []int{9091, 9094, 9096, 9097, externalPort} {
 		for _, address := range c.at(port) {
 			conn, err := net.Dial("tcp", address)
 			if err != nil {

@@ -233,6 +233,11 @@ func testSecuredCluster_EnforcesAccessControl(t *testing.T) {
 	step(t, "no key leaks", c.wantNoKeyLeaks)
 	var seller broker.Login
 	step(t, "users", func(t *testing.T) { seller = c.testUsers(t) })
+	external := newExternalAccess(t, c)
+	step(t, "external listener and OAuth", func(t *testing.T) { external.testAdd(t, seller) })
+	step(t, "tokens", external.testTokens)
+	step(t, "verify external addresses", external.testVerify)
+	external.idp.Stop()
 	step(t, "certificate renewal", c.testRenewal)
 	step(t, "machine down", c.testMachineDown)
 	step(t, "reboot", func(t *testing.T) {
@@ -243,6 +248,7 @@ func testSecuredCluster_EnforcesAccessControl(t *testing.T) {
 		}
 		c.up(t, "--no-verify")
 		c.wantAccessControl(t, "after a reboot and an up")
+		external.wantSavedKeysUsed(t)
 	})
 	step(t, "recover", func(t *testing.T) { c.testRecover(t, seller) })
 }

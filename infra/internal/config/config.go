@@ -257,6 +257,9 @@ type Kafka struct {
 	// without ZooKeeper. The first one is the inter-broker listener. Configure their authentication and
 	// encryption under `config`, using Kafka's own settings.
 	Listeners []Listener `yaml:"listeners" json:",omitempty"`
+	// ExternalListeners adds listeners that have their own advertised addresses, for clients outside the
+	// cluster's network. They work with `tls` and `security`, and with custom `listeners`.
+	ExternalListeners []ExternalListener `yaml:"externalListeners" json:",omitempty"`
 	// Secrets lists the server settings whose values are stored as stack secrets. For example, set
 	// `ssl.keystore.password` with `ops secret set kafka.ssl.keystore.password`.
 	Secrets []string `yaml:"secrets" json:",omitempty"`
@@ -413,6 +416,9 @@ type TLS struct {
 type Security struct {
 	// Port is the port for clients that authenticate with a password. Defaults to `9096`.
 	Port int `yaml:"port"`
+	// OAuth lets clients authenticate with tokens from an identity provider (SASL/OAUTHBEARER), on `port` and on
+	// external listeners. If omitted, tokens are not accepted.
+	OAuth *OAuth `yaml:"oauth" json:",omitempty"`
 }
 
 // Release identifies a Kafka distribution by its location and checksum.

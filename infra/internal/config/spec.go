@@ -47,6 +47,9 @@ func (c Config) KafkaSpec() kafka.Spec {
 		carry.Copy(&override, o)
 		spec.Overrides = append(spec.Overrides, override)
 	}
+	for _, l := range k.ExternalListeners {
+		spec.ExternalListeners = append(spec.ExternalListeners, kafka.ExternalListener(l))
+	}
 	for _, name := range k.Secrets {
 		if spec.Secrets == nil {
 			spec.Secrets = map[string]string{}
@@ -57,7 +60,7 @@ func (c Config) KafkaSpec() kafka.Spec {
 		spec.TLS = &kafka.TLS{Port: k.TLS.Port, BrokersPort: k.TLS.BrokersPort}
 	}
 	if k.Security != nil {
-		spec.Security = &kafka.Security{Port: k.Security.Port}
+		spec.Security = &kafka.Security{Port: k.Security.Port, OAuth: (*kafka.OAuth)(k.Security.OAuth)}
 	}
 	spec.Release = c.software(kafka.Component)
 	members := map[string]int{}

@@ -22,7 +22,8 @@ func Others() map[string]string {
 		"ZooKeeper.plain": "true", "ZooKeeper.config": "{maxClientCnxns: 90}", "ZooKeeper.adopt": "true",
 
 		"Kafka.version": "0.8.2.1", "Kafka.port": "9093", "Kafka.bind": "0.0.0.0", "Kafka.chroot": "/other",
-		"Kafka.heap": "400m", "Kafka.jvmOptions": `"-XX:+UseSerialGC"`,
+		"Kafka.externalListeners": `[{name: EXTERNAL, port: 9192, protocol: PLAINTEXT, advertised: "{machine}.example.com"}]`,
+		"Kafka.heap":              "400m", "Kafka.jvmOptions": `"-XX:+UseSerialGC"`,
 		"Kafka.user": "broker", "Kafka.configDir": "/srv/conf/kafka", "Kafka.dataDir": "/srv/data/kafka", "Kafka.dataDirs": "[/var/lib/weir/kafka, /srv/data/kafka]",
 		"Kafka.plain": "true", "Kafka.config": "{queued.max.requests: 400}", "Kafka.adopt": "true", "Kafka.deleteData": "true", "Kafka.receipt": "false", "Kafka.raiseLevels": "true", "Kafka.balance": "always",
 		"Kafka.overrides": "[{machines: [a, c], heap: 400m, dataDirs: [/srv/a, /srv/b], config: {queued.max.requests: 400}}]", "Kafka.logLevels": "{root: WARN, kafka.controller: DEBUG}",

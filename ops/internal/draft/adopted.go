@@ -169,6 +169,7 @@ func (a Adopted) brokers(l *lines) error {
 			fmt.Fprintf(l, "        - {name: %s, port: %d, protocol: %s}\n", one.Name, one.Port, one.Protocol)
 		}
 	}
+	externalListeners(l, k.ExternalListeners)
 	if len(k.Secrets) > 0 {
 		l.WriteString("      # The values of these settings are stored above as encrypted secrets.\n      secrets:\n")
 		for _, name := range slices.Sorted(maps.Keys(k.Secrets)) {
@@ -183,4 +184,25 @@ func (a Adopted) brokers(l *lines) error {
 	}
 	return cmp.Or(err, l.settings(k.Config), l.settingsIn("      # Settings that differ between the dedicated controllers and the brokers.\n      controllerConfig:\n", k.ControllerConfig),
 		l.overrides(k.Overrides))
+}
+
+// externalListeners writes the listeners that have their own advertised addresses.
+func externalListeners(l *lines, all []kafka.ExternalListener) {
+	if len(all) > 0 {
+		l.WriteString("      externalListeners:\n")
+	}
+	for _, x := range all {
+		fmt.Fprintf(l, "        - name: %s\n          port: %d\n          protocol: %s\n", x.Name, x.Port, x.Protocol)
+		if x.Bind != "" {
+			fmt.Fprintf(l, "          bind: %q\n", x.Bind)
+		}
+		if x.Advertised != "" {
+			fmt.Fprintf(l, "          advertised: %q\n", x.Advertised)
+			continue
+		}
+		l.WriteString("          machines:\n")
+		for _, name := range slices.Sorted(maps.Keys(x.Machines)) {
+			fmt.Fprintf(l, "            %q: %q\n", name, x.Machines[name])
+		}
+	}
 }

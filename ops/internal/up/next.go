@@ -45,6 +45,11 @@ func (a commands) printNext(ctx context.Context, s *drive.Stack, c inventory.Clu
 	if brokers := c.BootstrapTLS(); len(brokers) > 0 && !c.Kafka.Closed() {
 		fmt.Fprintf(out, "bootstrap (TLS)     %s (CA certificate: `ops certificate%s > ca.pem`)\n", strings.Join(brokers, ","), option)
 	}
+	if c.Kafka != nil {
+		for _, l := range c.Kafka.ExternalListeners {
+			fmt.Fprintf(out, "external listener   %s (%s)\n", strings.Join(c.BootstrapExternal(l), ","), strings.Join(append([]string{l.Name, l.Protocol}, l.Authentication...), ", "))
+		}
+	}
 	if c.Kafka != nil && c.Kafka.TLS != nil {
 		if r := s.State().CARotation(c, option); r != nil {
 			fmt.Fprintf(out, "CA rotation         %s\nnext                %s\n", r, r.Next)

@@ -9,6 +9,7 @@ import (
 	"weir/infra/internal/validate"
 	"weir/provision/address"
 	"weir/provision/inventory"
+	"weir/provision/kafka"
 )
 
 // defaultHTTPPort is the default port of a calculator's web page. It lies above the jobs' metrics ports.
@@ -43,10 +44,15 @@ func checkHTTP(c *validate.Checker, path string, j *config.Job) {
 // portUser returns the name of the program that already uses the port of a job's web page, or "".
 func portUser(c *validate.Checker, j *config.Job) string {
 	port := j.HTTP.Port
-	k := c.Config.Kafka
+	var listeners kafka.Endpoints
+	if c.Config.Kafka != nil {
+		listeners = kafkaListeners(*c.Config, j.Machine)
+	}
 	switch {
-	case k != nil && (port == k.Port || k.TLS != nil && (port == k.TLS.Port || port == k.TLS.BrokersPort)):
+	case slices.Contains(listeners.Of(kafka.OnBrokers).Ports(), port):
 		return "the broker"
+	case slices.Contains(listeners.Ports(), port):
+		return "the controller"
 	case c.Config.ZooKeeper != nil && port == c.Config.ZooKeeper.ClientPort:
 		return "ZooKeeper"
 	case c.Config.IsMetricsPort(port):
@@ -58,6 +64,21 @@ func portUser(c *validate.Checker, j *config.Job) string {
 		}
 	}
 	return ""
+}
+
+// kafkaListeners returns the listeners of the Kafka nodes on a machine. They include the plaintext listeners of a
+// secured cluster, which are open while authentication is being enabled or disabled.
+func kafkaListeners(c config.Config, machine string) (all kafka.Endpoints) {
+	spec := c.KafkaSpec().WithDefaults()
+	if spec.Security != nil {
+		spec = spec.AtStage(kafka.Opened)
+	}
+	for _, n := range spec.Nodes() {
+		if n.Machine == machine {
+			all = append(all, spec.Endpoints().On(n)...)
+		}
+	}
+	return all
 }
 
 // page returns the external address of a job's web page, or nil if the page is not exposed.

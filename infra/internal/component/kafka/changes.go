@@ -16,11 +16,16 @@ func (Component) Changes() config.Changes {
 		"Kafka.port":              {How: config.Refused, Note: stopBrokers},
 		"Kafka.listeners": {How: config.Rolls, Note: "you can add and remove listeners. To replace the inter-broker listener, add the new one at the end, run `ops up`, " +
 			"then move it to the top, and remove the old one last. An existing cluster cannot switch to or from custom listeners"},
-		"Listener.name":          {How: config.Refused, Note: "add a listener with the new name, then remove the old one once clients have moved"},
-		"Listener.port":          {How: config.Refused, Note: "add a listener with a different name and the new port, then remove the old one once clients have moved"},
-		"Listener.protocol":      {How: config.Refused, Note: "add a listener with a different name and the new protocol, then remove the old one once clients have moved"},
-		"Kafka.controllerConfig": {How: config.Rolls, Note: "only the controllers restart"},
-		"Kafka.tls":              {How: config.Steps, Note: "enabling TLS takes two rolling restarts, one to add the TLS listeners and one to move inter-broker traffic to them; disabling it also takes two"},
+		"Kafka.externalListeners":     {How: config.Rolls, Note: "you can add, change and remove them. Each broker restarts with a certificate for its new names; dedicated controllers keep running"},
+		"ExternalListener.advertised": {How: config.Rolls, Note: "keep both the old and the new addresses working until the restart has finished"},
+		"ExternalListener.machines":   {How: config.Rolls, Note: "only the brokers whose address changes restart"},
+		"OAuth.tokenUrl":              {How: config.Live},
+		"OAuth.scope":                 {How: config.Live},
+		"Listener.name":               {How: config.Refused, Note: "add a listener with the new name, then remove the old one once clients have moved"},
+		"Listener.port":               {How: config.Refused, Note: "add a listener with a different name and the new port, then remove the old one once clients have moved"},
+		"Listener.protocol":           {How: config.Refused, Note: "add a listener with a different name and the new protocol, then remove the old one once clients have moved"},
+		"Kafka.controllerConfig":      {How: config.Rolls, Note: "only the controllers restart"},
+		"Kafka.tls":                   {How: config.Steps, Note: "enabling TLS takes two rolling restarts, one to add the TLS listeners and one to move inter-broker traffic to them; disabling it also takes two"},
 		"Kafka.security": {How: config.Steps, Note: "two rolling restarts add the secured listeners. Once no client uses the unauthenticated ones, the next `ops up` disables them in " +
 			"a third. Removing the section also takes three restarts. See [Secure a running cluster](../clients.md#secure-a-running-cluster)"},
 		"TLS.authority":     {How: config.Steps, Note: "starts a [CA rotation](../clients.md#rotate-the-ca), which takes three rolling restarts; you confirm the second and third"},
@@ -42,5 +47,5 @@ func (Component) Changes() config.Changes {
 		"Kafka.balance":     {How: config.Live},
 		"Kafka.raiseLevels": {How: config.Live, Note: "feature levels that have already been raised are not lowered"},
 		"Kafka.release":     {How: config.Rolls, Note: "ZooKeeper also restarts, because it runs from the same archive"},
-	}.WithDefault(config.Change{How: config.Rolls}, config.Kafka{}, config.Override{}, config.TLS{}, config.Security{}, config.Release{})
+	}.WithDefault(config.Change{How: config.Rolls}, config.Kafka{}, config.Override{}, config.TLS{}, config.Security{}, config.ExternalListener{}, config.OAuth{}, config.Release{})
 }

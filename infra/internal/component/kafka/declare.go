@@ -36,13 +36,7 @@ func declareBrokers(d *declare.Declaration) (err error) {
 	} else { // leave these inputs unset, so that existing stacks see no diff
 		s.ControllerDataDir, s.ControllerHeap = "", ""
 	}
-	var custom weir.KafkaListenerArray
-	for _, l := range s.Listened() {
-		custom = append(custom, weir.KafkaListenerArgs{Name: pulumi.String(l.Name), Protocol: pulumi.String(l.Protocol), Port: pulumi.Int(l.Port)})
-	}
-	if len(custom) > 0 {
-		args.Listeners = custom
-	}
+	declareListeners(args, s)
 	if len(s.Secrets) > 0 {
 		args.Secrets = pulumi.ToSecret(pulumi.ToStringMap(s.Secrets)).(pulumi.StringMapOutput)
 	}
@@ -50,9 +44,6 @@ func declareBrokers(d *declare.Declaration) (err error) {
 		args.Tls = weir.KafkaTLSArgs{
 			Port: pulumi.IntPtr(s.TLS.Port), BrokersPort: pulumi.IntPtr(s.TLS.BrokersPort), Authority: declare.OptionalString(d.Config.Kafka.TLS.Authority), Sign: declare.OptionalString(d.Config.Kafka.TLS.Sign),
 		}
-	}
-	if s.Security != nil {
-		args.Security = weir.KafkaSecurityArgs{Port: pulumi.IntPtr(s.Security.Port)}
 	}
 	s.Mode = kafka.Mode(d.Cluster.Kafka.Mode) // empty for the original default, so that existing stacks see no diff
 	carry.Copy(args, s)

@@ -95,15 +95,7 @@ func Inventory(c config.Config) *inventory.Kafka {
 		}
 		inv.Controllers = &inventory.Controllers{Members: members, Port: port, Unit: kafka.ControllerUnit, DataDir: disk.Dir, ConfigFile: disk.Config}
 	}
-	for _, l := range spec.Listened() {
-		inv.Listeners, inv.Login = append(inv.Listeners, inventory.Listener(l)), spec.LoginFrom()
-	}
-	if spec.TLS != nil {
-		inv.TLS = &inventory.TLS{Port: spec.TLS.Port, BrokersPort: spec.TLS.BrokersPort}
-	}
-	if spec.Security != nil && spec.TLS != nil {
-		inv.Port, inv.TLS.PasswordsPort = spec.TLS.BrokersPort, spec.Security.Port
-	}
+	describeListeners(inv, spec)
 	if spec.Mode != kafka.ZooKeeper {
 		inv.Mode = string(spec.Mode)
 	}

@@ -43,9 +43,7 @@ func (Component) Discover(r *survey.Survey) (complete func()) {
 		var list []string
 		k := config.Kafka{Port: s.Listeners[0].Port}
 		carry.Copy(&k, s)
-		for _, l := range s.Listened() {
-			k.Port, k.Listeners = 0, append(k.Listeners, config.Listener(l))
-		}
+		recoverListeners(&k, s)
 		for _, o := range s.Overrides {
 			o.Machines = []string{name}
 			overrides = append(overrides, o)
@@ -53,12 +51,6 @@ func (Component) Discover(r *survey.Survey) (complete func()) {
 		k.Secrets = slices.Sorted(maps.Keys(s.Secrets))
 		if r.Found.Secrets == nil {
 			r.Found.Secrets = s.Secrets
-		}
-		if s.TLS != nil {
-			k.TLS = &config.TLS{Port: s.TLS.Port, BrokersPort: s.TLS.BrokersPort}
-		}
-		if s.Security != nil {
-			k.Security = &config.Security{Port: s.Security.Port}
 		}
 		for _, b := range s.Brokers {
 			list = append(list, b.Address)

@@ -22,7 +22,7 @@ var managedSettings = map[string]string{
 	"broker.id": "kafka.brokers", "broker.id.generation.enable": "kafka.brokers", "node.id": "kafka.brokers",
 	"host.name": "machines[].address and kafka.bind", "advertised.host.name": "machines[].address",
 	"port": "kafka.port", "advertised.port": "kafka.port", "listeners": "kafka.port or kafka.listeners",
-	"advertised.listeners":           "machines[].address with kafka.port or kafka.listeners",
+	"advertised.listeners":           "machines[].address or kafka.externalListeners",
 	"listener.security.protocol.map": "kafka.listeners", "inter.broker.listener.name": "kafka.listeners",
 	"security.inter.broker.protocol": "kafka.listeners",
 	"zookeeper.connect":              "zookeeper.members and kafka.chroot", "zookeeper.contact": "zookeeper.members",
@@ -156,6 +156,11 @@ func checkPorts(c *validate.Checker) {
 		c.Add("zookeeper.clientPort", "port %d is already used by ZooKeeper for %s; choose a different port", z.ClientPort, what)
 	}
 	taken[z.ClientPort] = "clients"
+	for i, l := range k.ExternalListeners {
+		if what, ok := taken[l.Port]; ok {
+			c.Add(fmt.Sprintf("kafka.externalListeners[%d].port", i), "port %d is already used by ZooKeeper for %s; choose a different port", l.Port, what)
+		}
+	}
 	if what, ok := taken[k.Port]; ok {
 		c.Add("kafka.port", "port %d is already used by ZooKeeper for %s; choose a different port", k.Port, what)
 	}

@@ -19,7 +19,7 @@ import (
 func (Component) Warn(c config.Config, w *component.Warnings) {
 	k := c.Kafka
 	w.Quorum = append(quorumWarnings(k), w.Quorum...) // during a migration, the KRaft quorum comes before the ensemble
-	w.Brokers = slices.Concat(w.Brokers, unusedSecretWarnings(c), validate.PlaintextSecrets("kafka", k.JVMOptions), ineffectiveSettingWarnings(k, "kafka", k.Config), replicaCountWarnings(k))
+	w.Brokers = slices.Concat(w.Brokers, unusedSecretWarnings(c), validate.PlaintextSecrets("kafka", k.JVMOptions), ineffectiveSettingWarnings(k, "kafka", k.Config), replicaCountWarnings(k), listenerWarnings(k))
 	for i, o := range k.Overrides {
 		w.Brokers = slices.Concat(w.Brokers, validate.PlaintextSecrets(overridePath(i), o.JVMOptions), ineffectiveSettingWarnings(k, overridePath(i), o.Config))
 	}
@@ -60,7 +60,7 @@ func ineffectiveSettingWarnings(k *config.Kafka, section string, settings config
 		near := release.Suggestion(configdef.Broker, name)
 		own := len(k.Listeners) > 0
 		switch secures := !own && kafka.IsSecuritySetting(name); {
-		case !own && strings.Contains(name, "sasl."):
+		case !own && k.Security == nil && strings.Contains(name, "sasl."):
 			warnings.Add(at, "has no effect because no listener uses SASL")
 		case secures && k.TLS == nil && k.Mode == string(kafka.KRaft):
 			warnings.Add(at, "has no effect because no listener uses TLS; enable TLS with kafka.tls: {}")

@@ -3,7 +3,6 @@ package monitoring
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -58,8 +57,8 @@ func (comp Component) exporterFlags(c config.Config) []string {
 	}
 	if spec.TLS != nil {
 		flags = append(flags, fmt.Sprintf("--tls-port=%d", spec.TLS.Port))
-	} else if i := slices.IndexFunc(spec.Listeners, kafka.Listener.Encrypted); i >= 0 {
-		flags = append(flags, fmt.Sprintf("--tls-port=%d", spec.Listeners[i].Port))
+	} else if encrypted := spec.WithDefaults().Endpoints().Of(kafka.OnBrokers).Encrypted(); len(encrypted) > 0 {
+		flags = append(flags, fmt.Sprintf("--tls-port=%d", encrypted[0].Port))
 	}
 	for _, probe := range comp.probes(c, homeMachine(c)) {
 		flags = append(flags, "--"+probe.Component+"="+probe.Address)

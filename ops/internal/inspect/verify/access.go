@@ -48,6 +48,9 @@ func checkAccess(ctx context.Context, c *checker, r *recorder) {
 		{"without encryption", t.Port, c.ExternalClient(false, nil)},
 		{"without a password", t.PasswordsPort, c.ExternalClient(true, nil)},
 	}
+	for _, l := range c.cluster.Kafka.ExternalListeners {
+		attempts = append(attempts, attempt{"without credentials on listener " + l.Name, l.Port, c.ExternalClient(true, nil)})
+	}
 	r.setActivity("waiting for brokers to reject unauthenticated connections")
 	var wg sync.WaitGroup
 	var refused, unreached atomic.Int32

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/x509"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/address"
 	"weir/provision/certificate"
+	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/timeout"
 )
@@ -56,7 +58,11 @@ func (c *checker) customCertificates(ctx context.Context, r *recorder) {
 	defer cancel()
 	k := c.cluster.Kafka
 	var wg sync.WaitGroup
-	for _, l := range k.Listeners {
+	all := slices.Clone(k.Listeners)
+	for _, l := range k.ExternalListeners {
+		all = append(all, inventory.Listener{Name: l.Name, Protocol: l.Protocol, Port: l.Port})
+	}
+	for _, l := range all {
 		if !kafka.Listener(l).Encrypted() {
 			continue
 		}

@@ -29,7 +29,9 @@ const (
 
 // checkListeners passes if brokers advertise the declared addresses, and each can be reached from
 // this computer and from every broker's machine. No certificate is overdue for renewal, including
-// the certificates that the Raft clients loaded at startup.
+// the certificates that the Raft clients loaded at startup. Each address of an external listener that
+// this host can reach leads to the right broker, with a valid certificate; the others are listed in a
+// warning. With OAuth, every broker has the identity provider's signing keys.
 func checkListeners(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("querying the advertised listeners")
 	a, err := c.requireMetadata(ctx, time.Time{})
@@ -58,12 +60,19 @@ func checkListeners(ctx context.Context, c *checker, r *recorder) {
 	}
 	wg.Go(func() { c.certificates(ctx, advertised, r) })
 	wg.Go(func() { c.raftCertificates(ctx, r) })
+	external := 0
+	wg.Go(func() { external = c.externalListeners(ctx, r) })
+	wg.Go(func() { c.signingKeys(ctx, r) })
 	wg.Wait()
 	total := 0
 	for _, n := range reachable {
 		total += n
 	}
-	r.summarize("%d advertised listeners, %d connections between machines succeeded", len(advertised), total)
+	summary := fmt.Sprintf("%d advertised listeners, %d connections between machines succeeded", len(advertised), total)
+	if len(c.cluster.Kafka.ExternalListeners) > 0 {
+		summary += fmt.Sprintf(", %d external addresses verified", external)
+	}
+	r.summarize("%s", summary)
 }
 
 func (c *checker) evalAdvertised(k status.Kafka) (f []report.Finding) {

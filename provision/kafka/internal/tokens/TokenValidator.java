@@ -132,6 +132,7 @@ public final class TokenValidator implements AuthenticateCallbackHandler {
   private static final class SigningKeys implements VerificationKeyResolver {
     /** Bounds how long a key that the provider has withdrawn is still accepted. */
     private static final long REFRESH_SECONDS = 300;
+    private static final long RETRY_SECONDS = 15;
     /** Limits the requests that clients can cause by sending tokens with unknown keys. */
     private static final long MIN_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
     /** Bounds the wait of a network thread, which serves other clients too. */
@@ -161,7 +162,11 @@ public final class TokenValidator implements AuthenticateCallbackHandler {
       } catch (IOException | JoseException | RuntimeException e) {
         LOG.warn("Ignoring the saved signing keys in {}: {}", file, e.toString());
       }
-      executor.scheduleWithFixedDelay(this::refresh, 0, REFRESH_SECONDS, TimeUnit.SECONDS);
+      executor.execute(this::poll);
+    }
+
+    private void poll() {
+      executor.schedule(this::poll, refresh() ? REFRESH_SECONDS : RETRY_SECONDS, TimeUnit.SECONDS);
     }
 
     @Override
@@ -202,15 +207,17 @@ public final class TokenValidator implements AuthenticateCallbackHandler {
       }
     }
 
-    private void refresh() {
+    private boolean refresh() {
       try {
         String text = client().get(url).getBody();
         keys = parse(text);
         Path next = Path.of(file + ".new");
         Files.writeString(next, text);
         Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+        return true;
       } catch (IOException | GeneralSecurityException | JoseException | RuntimeException e) {
         LOG.warn("Cannot refresh the signing keys from {}; keeping {} keys: {}", url, keys.size(), e.toString());
+        return false;
       }
     }
 
