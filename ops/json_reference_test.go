@@ -20,6 +20,7 @@ import (
 	"weir/jobs/popularity/web"
 	"weir/jobs/producer"
 	"weir/ops/internal/access/acl"
+	"weir/ops/internal/access/issued"
 	"weir/ops/internal/app"
 	"weir/ops/internal/inspect/bench"
 	"weir/ops/internal/inspect/describe"
@@ -64,7 +65,7 @@ func TestJSONReferenceIsUpToDate(t *testing.T) {
 		{"ops group list -o json", group.List{}}, {"ops group describe GROUP -o json", group.Description{}},
 		{"ops group lag -o json (array)", group.Description{}}, {"ops group reset GROUP -o json (array)", group.Move{}},
 		{"ops config get -o json (array)", config.Setting{}},
-		{"ops user list -o json (array)", acl.User{}}, {"ops acl list -o json (array)", acl.Binding{}},
+		{"ops user list -o json (array)", acl.User{}}, {"ops user certificates -o json (array)", issued.Certificate{}}, {"ops acl list -o json (array)", acl.Binding{}},
 		{"ops describe broker ID -o json", describe.Broker{}}, {"ops describe controller MACHINE -o json", describe.Controller{}},
 		{"ops describe topic TOPIC -o json", describe.Topic{}}, {"ops describe group GROUP -o json", group.Description{}}, {"ops describe job NAME -o json", describe.Job{}},
 		{"ops top -o json", web.Top{}},

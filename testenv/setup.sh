@@ -7,7 +7,8 @@
 #                       state, promtool for the alert rules, Python and a JDK
 #   setup.sh --pulumi   also installs the Pulumi CLI, for interoperability tests
 #   setup.sh --browser  also installs Chromium and axe-core, for the tests of web pages
-#   setup.sh --all      combines --tests, --pulumi and --browser
+#   setup.sh --clients  also installs confluent-kafka, for the soak test with a librdkafka client
+#   setup.sh --all      combines --tests, --pulumi, --browser and --clients
 #   setup.sh --spark    installs only the build tools for the Spark job: Maven and a JDK
 #   setup.sh --race     installs only a C compiler, for the race detector
 #   setup.sh --own      installs only Maven, for stacks on your own machines; also runs on macOS
@@ -22,6 +23,7 @@ root=$(cd "$(dirname "$0")/.." && pwd)
 log=$root/.weir/setup.log
 pulumi_module=$root/.ci/tools/pulumi
 axe_module=$root/.ci/tools/axe
+confluent_kafka=2.16.2
 dockerd_log=/var/log/weir-dockerd.log
 dockerd_pid=/run/weir-dockerd.pid
 
@@ -79,10 +81,10 @@ pulumi_version() { sed -n 's|^.*github.com/pulumi/pulumi/pkg/v3 \(v[0-9.]*\).*$|
 
 axe_version() { sed -n 's|.*"axe-core": "\([0-9.]*\)".*|\1|p' "$axe_module/package.json"; }
 
-# survey records the missing prerequisites in packages, engine_missing, pulumi_missing, axe_missing and
-# promtool_missing, and sets plan to a description for the user.
+# survey records the missing prerequisites in packages, engine_missing, pulumi_missing, axe_missing,
+# promtool_missing and librdkafka_missing, and sets plan to a description for the user.
 survey() {
-    packages= engine_missing= pulumi_missing= axe_missing= promtool_missing= plan=
+    packages= engine_missing= pulumi_missing= axe_missing= promtool_missing= librdkafka_missing= plan=
     mmdebstrap="mmdebstrap debian-archive-keyring"
     [ "$(id -u)" = 0 ] || mmdebstrap="$mmdebstrap uidmap"
 
@@ -109,6 +111,11 @@ survey() {
     fi
     if [ -n "$tests" ] && ! has python3; then need python3 "to test the Python examples"; fi
     [ -z "$browser" ] || survey_browser
+    if [ -n "$clients" ] && [ ! -d "$root/bin/python/confluent_kafka-$confluent_kafka.dist-info" ]; then
+        python3 -m pip --version >/dev/null 2>&1 || need python3-pip "to download confluent-kafka"
+        librdkafka_missing=yes
+        add "bin/python: confluent-kafka $confluent_kafka, to test a librdkafka client"
+    fi
     if [ -n "$tests" ] && ! has promtool && [ ! -x "$root/bin/promtool" ]; then
         promtool_missing=yes
         add "bin/promtool: to test the alert rules; extracted from the prometheus package"
@@ -282,6 +289,14 @@ fetch_promtool() {
     rm -rf "$fetched"
 }
 
+# fetch_librdkafka downloads confluent-kafka for the Python of the machine image. Debian's librdkafka is too old to use SCRAM
+# with Kafka 4.
+fetch_librdkafka() {
+    rm -rf "$root/bin/python"
+    logged python3 -m pip install --target "$root/bin/python" --python-version 3.11 --only-binary :all: --no-deps --no-compile \
+        "confluent-kafka==$confluent_kafka"
+}
+
 install_all() {
     begin_progress
     if [ -n "$pulumi_missing$packages" ] && [ -z "$own" ]; then begin_compiling; fi
@@ -297,21 +312,23 @@ install_all() {
     fi
     if [ -n "$axe_missing" ]; then logged npm ci --prefix "$axe_module" --ignore-scripts --no-audit --no-fund; fi
     if [ -n "$promtool_missing" ]; then fetch_promtool; fi
+    if [ -n "$librdkafka_missing" ]; then fetch_librdkafka; fi
     if [ -n "${compiling-}" ]; then end_compiling; fi
 }
 
-check= tests= pulumi= browser= own= spark= race= arguments=$*
+check= tests= pulumi= browser= clients= own= spark= race= arguments=$*
 for flag; do
     case $flag in
     --check) check=yes ;;
     --tests) tests=yes ;;
     --pulumi) pulumi=yes ;;
     --browser) browser=yes ;;
-    --all) tests=yes pulumi=yes browser=yes ;;
+    --clients) clients=yes ;;
+    --all) tests=yes pulumi=yes browser=yes clients=yes ;;
     --own) own=yes ;;
     --spark) own=yes spark=yes ;;
     --race) own=yes race=yes ;;
-    *) fail "usage: setup.sh [--check] [--tests] [--pulumi] [--browser] [--all|--own|--spark|--race]" ;;
+    *) fail "usage: setup.sh [--check] [--tests] [--pulumi] [--browser] [--clients] [--all|--own|--spark|--race]" ;;
     esac
 done
 check_computer

@@ -163,6 +163,17 @@ func TestSetup_InstallsPulumiAndChromiumOnlyOnRequest(t *testing.T) {
 	}
 }
 
+func TestSetup_InstallsLibrdkafkaOnlyOnRequest(t *testing.T) {
+	for flag, want := range map[string]bool{"--tests": false, "--clients": true, "--all": true} {
+		c := newFakeHost(t)
+		c.stub("apt-get", "")
+		c.stub("sudo", "")
+		if output, ok, _ := c.setup("--check", flag); !ok || strings.Contains(output, "bin/python: confluent-kafka") != want {
+			t.Errorf("%s: got %t, %q, want confluent-kafka in the plan: %t", flag, ok, output, want)
+		}
+	}
+}
+
 func TestSetup_OwnFlagDoesNotRequireDocker(t *testing.T) {
 	for _, system := range []string{"Linux", "Darwin"} {
 		c := newFakeHost(t)

@@ -10,6 +10,7 @@ import (
 	"path"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/cenkalti/backoff/v5"
@@ -37,8 +38,8 @@ type UserArgs struct {
 	Brokers []BrokerRef `pulumi:"brokers"`
 	// The Kafka version. Defaults to 3.9.2.
 	KafkaVersion *string `pulumi:"kafkaVersion,optional"`
-	// The username, which also appears in the certificate subject CN=NAME,OU=users. Changing it creates a new
-	// user and removes all ACLs and passwords of the old one.
+	// The username, which also appears in the certificate subject CN=NAME,OU=users. For an OAuth user, it is
+	// oauth:SUBJECT. Changing it creates a new user and removes all ACLs and passwords of the old one.
 	Name string `pulumi:"name" provider:"replaceOnChanges"`
 	// The ACLs that allow or deny operations to the user.
 	Rights []Right `pulumi:"rights,optional"`
@@ -47,6 +48,8 @@ type UserArgs struct {
 	// The brokers' port for password authentication. If unset, the user has no password and authenticates with
 	// a certificate.
 	PasswordPort *int `pulumi:"passwordPort,optional"`
+	// Whether to revoke all passwords of the user, including those that weir did not create. It excludes passwordPort.
+	Passwordless *bool `pulumi:"passwordless,optional"`
 	// The PEM-encoded CA certificate that clients use to verify the brokers.
 	Authority *string `pulumi:"authority,optional"`
 	// The password. If unset, one is generated. After a change, the old password stays valid until it is
@@ -54,8 +57,8 @@ type UserArgs struct {
 	Password *string `pulumi:"password,optional" provider:"secret"`
 	// Computed: the time at which a password rotation was last requested through ops.
 	Rotated *string `pulumi:"rotated,optional"`
-	// Computed: normally empty. If a refresh finds that the cluster rejects the password, it stores the reason
-	// here.
+	// Computed: normally empty. If a refresh finds that the cluster rejects the password, or that a passwordless
+	// user has one, it stores the reason here.
 	Refused *string `pulumi:"refused,optional"`
 	// Computed: normally empty. If a refresh cannot reach any broker, it stores the reason here.
 	Unreachable *string `pulumi:"unreachable,optional"`
@@ -222,6 +225,9 @@ func (u User) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckRes
 	if given, _ := req.NewInputs.GetOk("authority"); a.PasswordPort != nil && given.IsNull() {
 		failures = append(failures, p.CheckFailure{Property: "authority", Reason: "is required for password authentication; use the cluster's CA certificate (the trust output of weir.Kafka)"})
 	}
+	if value(a.Passwordless) && !req.NewInputs.Get("passwordPort").IsNull() {
+		failures = append(failures, p.CheckFailure{Property: "passwordless", Reason: "cannot be combined with passwordPort"})
+	}
 	if a.Password != nil && !req.NewInputs.Get("password").HasComputed() {
 		if err := access.ValidatePassword(*a.Password); err != nil {
 			failures = append(failures, p.CheckFailure{Property: "password", Reason: err.Error()})
@@ -265,7 +271,11 @@ func (u User) Read(ctx context.Context, req infer.ReadRequest[UserArgs, UserStat
 func (u UserArgs) drift(applied *UserGrant, current access.User) []machine.Difference {
 	all := access.Missing(u.Name, applied.user(), current)
 	if u.Refused != nil {
-		all = append(all, machine.Difference{Kind: "password", Target: u.Name, Found: *u.Refused, Expected: "a valid password"})
+		expected := "a valid password"
+		if value(u.Passwordless) {
+			expected = "no password"
+		}
+		all = append(all, machine.Difference{Kind: "password", Target: u.Name, Found: *u.Refused, Expected: expected})
 	}
 	return all
 }
@@ -319,14 +329,27 @@ func quotaSteps(name string, c access.QuotaChange) (steps []machine.Step) {
 	return steps
 }
 
+func revocationSteps(name string, mechanisms ...string) (steps []machine.Step) {
+	for _, mechanism := range mechanisms {
+		steps = append(steps, userStep(machine.Remove, "password", name, mechanism))
+	}
+	return steps
+}
+
+// unwantedPasswords returns the mechanisms of the passwords that must be revoked.
+func (u UserArgs) unwantedPasswords(current access.User) []string {
+	if value(u.Passwordless) {
+		return current.Passwords
+	}
+	return nil
+}
+
 // userRemoval returns the steps that remove a user, starting with the ACLs.
 func userRemoval(name string, current access.User) (steps []machine.Step) {
 	for _, b := range access.Removal(current.ACLs) {
 		steps = append(steps, aclSteps(name, b)...)
 	}
-	for _, mechanism := range current.Passwords {
-		steps = append(steps, userStep(machine.Remove, "password", name, mechanism))
-	}
+	steps = append(steps, revocationSteps(name, current.Passwords...)...)
 	return append(steps, quotaSteps(name, access.PlanQuotas(current.Quotas, current.Quotas, nil))...)
 }
 
@@ -360,6 +383,10 @@ func (u User) preview(ctx context.Context, a UserArgs, previous UserState) error
 	}
 	if mustSet {
 		steps = append(steps, userStep(machine.Create, "password", a.Name, cmp.Or(unless, next.Mechanism)))
+	}
+	steps = append(steps, revocationSteps(a.Name, a.unwantedPasswords(current)...)...)
+	if value(previous.Passwordless) && a.PasswordPort != nil {
+		note = "its client certificates stay valid until they expire (docs/users.md#revoke-a-client-certificate)"
 	}
 	before, want := previous.Applied.user(), a.grant().user()
 	steps = append(steps, quotaSteps(a.Name, access.PlanQuotas(current.Quotas, before.Quotas, want.Quotas))...)
@@ -491,10 +518,12 @@ func (u User) authenticate(ctx context.Context, a UserArgs, l UserLogin) error {
 
 // passwordProblem returns the reason that the user needs a new password: either the cluster rejects the stored
 // one, or none is stored and the user has no credential for one of the two SCRAM mechanisms.
-// It returns nil if the cluster cannot be queried.
+// For a passwordless user, any password is a problem. It returns nil if the cluster cannot be queried.
 func (u User) passwordProblem(ctx context.Context, a UserArgs, l *UserLogin, current access.User) *string {
 	reason := "rejected by the cluster"
 	switch {
+	case len(a.unwantedPasswords(current)) > 0:
+		reason = "set for " + strings.Join(current.Passwords, " and ")
 	case a.PasswordPort == nil:
 		return nil
 	case l == nil:
@@ -542,6 +571,9 @@ func (u User) apply(ctx context.Context, a UserArgs, previous UserState) (state 
 		}
 		reportSteps(ctx, start, userStep(machine.Create, "password", a.Name, next.Mechanism))
 	}
+	if err := revokePasswords(ctx, admin, a.Name, a.unwantedPasswords(current)); err != nil {
+		return state, err
+	}
 	before, want := previous.Applied.user(), a.grant().user()
 	if err := changeQuotas(ctx, admin, a.Name, access.PlanQuotas(current.Quotas, before.Quotas, want.Quotas)); err != nil {
 		return state, err
@@ -569,6 +601,17 @@ func (u User) awaitUser(ctx context.Context, a UserArgs) (admin *cluster.Admin, 
 		return err
 	}, nil)
 	return admin, current, err
+}
+
+func revokePasswords(ctx context.Context, admin *cluster.Admin, name string, mechanisms []string) error {
+	for _, mechanism := range mechanisms {
+		start := time.Now()
+		if err := admin.RevokePassword(ctx, name, mechanism); err != nil {
+			return err
+		}
+		reportSteps(ctx, start, revocationSteps(name, mechanism)...)
+	}
+	return nil
 }
 
 func changeQuotas(ctx context.Context, admin *cluster.Admin, name string, c access.QuotaChange) error {
@@ -607,12 +650,8 @@ func (u User) Delete(ctx context.Context, req infer.DeleteRequest[UserState]) (_
 	if err := changeACLs(ctx, admin, a.Name, access.Removal(current.ACLs)); err != nil {
 		return infer.DeleteResponse{}, err
 	}
-	for _, mechanism := range current.Passwords {
-		start := time.Now()
-		if err := admin.RevokePassword(ctx, a.Name, mechanism); err != nil {
-			return infer.DeleteResponse{}, err
-		}
-		reportSteps(ctx, start, userStep(machine.Remove, "password", a.Name, mechanism))
+	if err := revokePasswords(ctx, admin, a.Name, current.Passwords); err != nil {
+		return infer.DeleteResponse{}, err
 	}
 	return infer.DeleteResponse{}, changeQuotas(ctx, admin, a.Name, access.PlanQuotas(current.Quotas, current.Quotas, nil))
 }

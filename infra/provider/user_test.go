@@ -140,6 +140,19 @@ func TestUser_Lifecycle(t *testing.T) {
 		t.Errorf("got %+v; want the password that was given beside the last one", u.state.Login)
 	}
 
+	withPassword, passwordless := u.args, true
+	u.args.PasswordPort, u.args.Password, u.args.Passwordless = nil, nil, &passwordless
+	if seen := u.read(); seen.Inputs.Refused == nil {
+		t.Error("the passwords of a passwordless user are not reported as drift")
+	}
+	u.update()
+	u.awaitRemoval("the passwords", func(is access.User) bool { return len(is.Passwords) == 0 })
+	if u.state.Login != nil || u.canAuthenticate(second) || len(u.describe().ACLs) != 2 {
+		t.Errorf("after a change to mTLS: got %+v; want the ACLs and no password", u.describe())
+	}
+	u.args = withPassword
+	u.update()
+
 	_, err = (User{u.env}).Delete(t.Context(), infer.DeleteRequest[UserState]{State: u.state})
 	u.must(err)
 	u.awaitRemoval("the user", func(is access.User) bool { return len(is.ACLs)+len(is.Passwords)+len(is.Quotas) == 0 })

@@ -300,7 +300,7 @@ func withUsersOf(c, running stack.Config) stack.Config {
 			passwords[u.Name] = access.Mechanisms()
 		}
 		for _, a := range u.ACLs {
-			rules = append(rules, access.Rule{Principal: access.Principal(u.Name), ACL: a})
+			rules = append(rules, access.Rule{Principal: access.Principal(u.KafkaName()), ACL: a})
 		}
 	}
 	return c.WithUsers(rules, passwords)

@@ -32,15 +32,17 @@ type User struct {
 	Login UserLoginPtrOutput `pulumi:"login"`
 	// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 	Lost LostMachineArrayOutput `pulumi:"lost"`
-	// The username, which also appears in the certificate subject CN=NAME,OU=users. Changing it creates a new user and removes all ACLs and passwords of the old one.
+	// The username, which also appears in the certificate subject CN=NAME,OU=users. For an OAuth user, it is oauth:SUBJECT. Changing it creates a new user and removes all ACLs and passwords of the old one.
 	Name pulumi.StringOutput `pulumi:"name"`
 	// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with ops user password --revoke-old.
 	Password pulumi.StringPtrOutput `pulumi:"password"`
 	// The brokers' port for password authentication. If unset, the user has no password and authenticates with a certificate.
 	PasswordPort pulumi.IntPtrOutput `pulumi:"passwordPort"`
+	// Whether to revoke all passwords of the user, including those that weir did not create. It excludes passwordPort.
+	Passwordless pulumi.BoolPtrOutput `pulumi:"passwordless"`
 	// The user's quotas, keyed by their Kafka names, such as producer_byte_rate.
 	Quotas pulumi.Float64MapOutput `pulumi:"quotas"`
-	// Computed: normally empty. If a refresh finds that the cluster rejects the password, it stores the reason here.
+	// Computed: normally empty. If a refresh finds that the cluster rejects the password, or that a passwordless user has one, it stores the reason here.
 	Refused pulumi.StringPtrOutput `pulumi:"refused"`
 	// The ACLs that allow or deny operations to the user.
 	Rights RightArrayOutput `pulumi:"rights"`
@@ -117,15 +119,17 @@ type userArgs struct {
 	Brokers []BrokerRef `pulumi:"brokers"`
 	// The Kafka version. Defaults to 3.9.2.
 	KafkaVersion *string `pulumi:"kafkaVersion"`
-	// The username, which also appears in the certificate subject CN=NAME,OU=users. Changing it creates a new user and removes all ACLs and passwords of the old one.
+	// The username, which also appears in the certificate subject CN=NAME,OU=users. For an OAuth user, it is oauth:SUBJECT. Changing it creates a new user and removes all ACLs and passwords of the old one.
 	Name string `pulumi:"name"`
 	// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with ops user password --revoke-old.
 	Password *string `pulumi:"password"`
 	// The brokers' port for password authentication. If unset, the user has no password and authenticates with a certificate.
 	PasswordPort *int `pulumi:"passwordPort"`
+	// Whether to revoke all passwords of the user, including those that weir did not create. It excludes passwordPort.
+	Passwordless *bool `pulumi:"passwordless"`
 	// The user's quotas, keyed by their Kafka names, such as producer_byte_rate.
 	Quotas map[string]float64 `pulumi:"quotas"`
-	// Computed: normally empty. If a refresh finds that the cluster rejects the password, it stores the reason here.
+	// Computed: normally empty. If a refresh finds that the cluster rejects the password, or that a passwordless user has one, it stores the reason here.
 	Refused *string `pulumi:"refused"`
 	// The ACLs that allow or deny operations to the user.
 	Rights []Right `pulumi:"rights"`
@@ -143,15 +147,17 @@ type UserArgs struct {
 	Brokers BrokerRefArrayInput
 	// The Kafka version. Defaults to 3.9.2.
 	KafkaVersion pulumi.StringPtrInput
-	// The username, which also appears in the certificate subject CN=NAME,OU=users. Changing it creates a new user and removes all ACLs and passwords of the old one.
+	// The username, which also appears in the certificate subject CN=NAME,OU=users. For an OAuth user, it is oauth:SUBJECT. Changing it creates a new user and removes all ACLs and passwords of the old one.
 	Name pulumi.StringInput
 	// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with ops user password --revoke-old.
 	Password pulumi.StringPtrInput
 	// The brokers' port for password authentication. If unset, the user has no password and authenticates with a certificate.
 	PasswordPort pulumi.IntPtrInput
+	// Whether to revoke all passwords of the user, including those that weir did not create. It excludes passwordPort.
+	Passwordless pulumi.BoolPtrInput
 	// The user's quotas, keyed by their Kafka names, such as producer_byte_rate.
 	Quotas pulumi.Float64MapInput
-	// Computed: normally empty. If a refresh finds that the cluster rejects the password, it stores the reason here.
+	// Computed: normally empty. If a refresh finds that the cluster rejects the password, or that a passwordless user has one, it stores the reason here.
 	Refused pulumi.StringPtrInput
 	// The ACLs that allow or deny operations to the user.
 	Rights RightArrayInput
@@ -238,7 +244,7 @@ func (o UserOutput) Lost() LostMachineArrayOutput {
 	return o.ApplyT(func(v *User) LostMachineArrayOutput { return v.Lost }).(LostMachineArrayOutput)
 }
 
-// The username, which also appears in the certificate subject CN=NAME,OU=users. Changing it creates a new user and removes all ACLs and passwords of the old one.
+// The username, which also appears in the certificate subject CN=NAME,OU=users. For an OAuth user, it is oauth:SUBJECT. Changing it creates a new user and removes all ACLs and passwords of the old one.
 func (o UserOutput) Name() pulumi.StringOutput {
 	return o.ApplyT(func(v *User) pulumi.StringOutput { return v.Name }).(pulumi.StringOutput)
 }
@@ -253,12 +259,17 @@ func (o UserOutput) PasswordPort() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *User) pulumi.IntPtrOutput { return v.PasswordPort }).(pulumi.IntPtrOutput)
 }
 
+// Whether to revoke all passwords of the user, including those that weir did not create. It excludes passwordPort.
+func (o UserOutput) Passwordless() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v *User) pulumi.BoolPtrOutput { return v.Passwordless }).(pulumi.BoolPtrOutput)
+}
+
 // The user's quotas, keyed by their Kafka names, such as producer_byte_rate.
 func (o UserOutput) Quotas() pulumi.Float64MapOutput {
 	return o.ApplyT(func(v *User) pulumi.Float64MapOutput { return v.Quotas }).(pulumi.Float64MapOutput)
 }
 
-// Computed: normally empty. If a refresh finds that the cluster rejects the password, it stores the reason here.
+// Computed: normally empty. If a refresh finds that the cluster rejects the password, or that a passwordless user has one, it stores the reason here.
 func (o UserOutput) Refused() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *User) pulumi.StringPtrOutput { return v.Refused }).(pulumi.StringPtrOutput)
 }

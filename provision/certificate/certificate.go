@@ -5,6 +5,7 @@
 package certificate
 
 import (
+	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -18,7 +19,6 @@ import (
 	"fmt"
 	"math/big"
 	"net/netip"
-	"slices"
 	"strings"
 	"time"
 )
@@ -74,31 +74,10 @@ func (p Pair) Issue(address string, now time.Time, more ...string) (Pair, error)
 	return sign(template, &p)
 }
 
-// IssueUser issues a client certificate for a user of a secured cluster. It cannot act as a broker certificate,
-// because its subject has a different form and it is not valid for server authentication.
-func (p Pair) IssueUser(name string, now time.Time) (Pair, error) {
-	issued, err := sign(&x509.Certificate{
-		Subject: pkix.Name{CommonName: name, OrganizationalUnit: []string{users}}, NotBefore: now.Add(-clockSkew), NotAfter: now.Add(validity),
-		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
-	}, &p)
-	if err == nil && p.Kept() {
-		if err := issued.CheckClient(p.Certificate, now); err != nil {
-			return Pair{}, p.unusable("user "+name, err)
-		}
-	}
-	return issued, err
-}
-
-// users is the organizational unit of user certificates.
-const users = "users"
-
 // sign generates a key and signs its certificate with parent. If parent is nil, the certificate is self-signed.
 func sign(template *x509.Certificate, parent *Pair) (p Pair, err error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return p, err
-	}
-	if template.SerialNumber, err = rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127)); err != nil {
 		return p, err
 	}
 	private, err := x509.MarshalPKCS8PrivateKey(key)
@@ -106,33 +85,48 @@ func sign(template *x509.Certificate, parent *Pair) (p Pair, err error) {
 		return p, err
 	}
 	p.Key = encode("PRIVATE KEY", private)
-	issuer, signer := template, any(key)
-	if parent != nil {
-		if line, cert := strings.CutPrefix(parent.Key, keyCommand); cert {
-			if p.Certificate, err = signedBy(line, template, key); err == nil {
-				err = p.Check()
-			}
-			return p, err
-		}
-		known, err := parent.withKey()
-		if err != nil {
-			return p, err
-		}
-		pair, err := tls.X509KeyPair([]byte(known.Certificate), []byte(known.Key))
-		if err != nil {
-			return p, fmt.Errorf("loading the cluster CA: %w", err)
-		}
-		issuer, signer = pair.Leaf, pair.PrivateKey
-		if issuer.NotAfter.Before(template.NotAfter) {
-			template.NotAfter = issuer.NotAfter
-		}
-	}
-	signed, err := x509.CreateCertificate(rand.Reader, template, issuer, key.Public(), signer)
-	if err != nil {
+	if parent == nil {
+		p.Certificate, err = create(template, template, key.Public(), key)
 		return p, err
 	}
-	p.Certificate = encode("CERTIFICATE", signed)
-	return p, nil
+	request := &x509.CertificateRequest{Subject: template.Subject, DNSNames: template.DNSNames, IPAddresses: template.IPAddresses, PublicKey: key.Public()}
+	if request.Raw, err = x509.CreateCertificateRequest(rand.Reader, request, key); err != nil {
+		return p, err
+	}
+	p.Certificate, err = parent.certify(template, request)
+	return p, err
+}
+
+// certify returns a certificate for the key of a request. A signing command receives the request; otherwise everything but
+// the key comes from the template.
+func (p Pair) certify(template *x509.Certificate, request *x509.CertificateRequest) (string, error) {
+	if line, delegates := strings.CutPrefix(p.Key, keyCommand); delegates {
+		return signedBy(line, template.Subject, request)
+	}
+	known, err := p.withKey()
+	if err != nil {
+		return "", err
+	}
+	ca, err := tls.X509KeyPair([]byte(known.Certificate), []byte(known.Key))
+	if err != nil {
+		return "", fmt.Errorf("loading the cluster CA: %w", err)
+	}
+	if ca.Leaf.NotAfter.Before(template.NotAfter) {
+		template.NotAfter = ca.Leaf.NotAfter
+	}
+	return create(template, ca.Leaf, request.PublicKey, ca.PrivateKey)
+}
+
+// create returns a PEM-encoded certificate with a random serial number.
+func create(template, issuer *x509.Certificate, public crypto.PublicKey, signer crypto.PrivateKey) (text string, err error) {
+	if template.SerialNumber, err = rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127)); err != nil {
+		return "", err
+	}
+	signed, err := x509.CreateCertificate(rand.Reader, template, issuer, public, signer)
+	if err != nil {
+		return "", err
+	}
+	return encode("CERTIFICATE", signed), nil
 }
 
 // Check returns an error if the certificate and the key do not match.
@@ -207,18 +201,6 @@ func (p Pair) intermediates() *x509.CertPool {
 	_, rest := pem.Decode([]byte(p.Certificate))
 	pool.AppendCertsFromPEM(rest)
 	return pool
-}
-
-// Identifies reports whether the certificate is signed by the given CA, identifies the named user, and is not
-// yet due for renewal.
-func (p Pair) Identifies(caCert, name string, now time.Time) bool {
-	roots := x509.NewCertPool()
-	cert, err := Parse(p.Certificate)
-	if err != nil || cert.Subject.CommonName != name || !slices.Equal(cert.Subject.OrganizationalUnit, []string{users}) || !roots.AppendCertsFromPEM([]byte(caCert)) {
-		return false
-	}
-	_, err = cert.Verify(x509.VerifyOptions{Roots: roots, Intermediates: p.intermediates(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}, CurrentTime: now.Add(renewalOf(cert))})
-	return err == nil
 }
 
 // ShortFingerprint returns a short fingerprint of a PEM-encoded certificate.

@@ -149,8 +149,12 @@ func derivePKCS12(id byte, password string, salt []byte, iterations, size int) (
 
 // IndexOfKey returns the index of the first certificate that belongs to the key, or -1.
 func IndexOfKey(certificates []*x509.Certificate, key crypto.Signer) int {
+	return indexOfPublicKey(certificates, key.Public())
+}
+
+func indexOfPublicKey(certificates []*x509.Certificate, key crypto.PublicKey) int {
 	return slices.IndexFunc(certificates, func(c *x509.Certificate) bool {
 		public, ok := c.PublicKey.(interface{ Equal(crypto.PublicKey) bool })
-		return ok && public.Equal(key.Public())
+		return ok && public.Equal(key)
 	})
 }

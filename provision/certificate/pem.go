@@ -21,7 +21,7 @@ var (
 // with any line ending, indented, or concatenated from files without a final newline. Unlike [pem.Decode], it reports a damaged
 // block; it still returns the intact ones.
 func DecodePEM(text []byte) (blocks []*pem.Block, err error) {
-	if text, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), text); err != nil {
+	if text, err = toUTF8(text); err != nil {
 		return nil, err
 	}
 	begun := 0
@@ -44,6 +44,12 @@ func DecodePEM(text []byte) (blocks []*pem.Block, err error) {
 		blocks = append(blocks, block)
 	}
 	return blocks, err
+}
+
+// toUTF8 removes a byte-order mark, and converts the text if the mark indicates UTF-16.
+func toUTF8(text []byte) ([]byte, error) {
+	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), text)
+	return text, err
 }
 
 // ParseAll returns the certificates of a PEM file in their order, and ignores its other blocks.

@@ -4,9 +4,8 @@ import (
 	"bytes"
 	"context"
 	"crypto"
-	"crypto/ecdsa"
-	"crypto/rand"
 	"crypto/x509"
+	"crypto/x509/pkix"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -111,6 +110,9 @@ func (p Pair) Kept() bool {
 	return strings.HasPrefix(p.Key, keyFile) || strings.HasPrefix(p.Key, keyCommand)
 }
 
+// Delegates reports whether a command signs for the CA.
+func (p Pair) Delegates() bool { return strings.HasPrefix(p.Key, keyCommand) }
+
 // In returns the CA with its key file or signing command resolved relative to dir.
 func (p Pair) In(dir string) Pair {
 	if name, is := strings.CutPrefix(p.Key, keyFile); is {
@@ -149,16 +151,12 @@ func (p Pair) withKey() (Pair, error) {
 
 // signedBy runs the signing command. The command reads a PEM-encoded certificate request from stdin, and prints
 // the certificate followed by its chain to the CA.
-func signedBy(line string, template *x509.Certificate, key *ecdsa.PrivateKey) (chain string, err error) {
-	request, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{Subject: template.Subject, DNSNames: template.DNSNames, IPAddresses: template.IPAddresses}, key)
-	if err != nil {
-		return "", err
-	}
+func signedBy(line string, subject pkix.Name, request *x509.CertificateRequest) (chain string, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), signerTimeout)
 	defer cancel()
 	var stdout, stderr bytes.Buffer
 	c := exec.CommandContext(ctx, "sh", "-c", line)
-	c.Stdin, c.Stdout, c.Stderr, c.WaitDelay = strings.NewReader(encode("CERTIFICATE REQUEST", request)), &stdout, &stderr, time.Second
+	c.Stdin, c.Stdout, c.Stderr, c.WaitDelay = strings.NewReader(encode("CERTIFICATE REQUEST", request.Raw)), &stdout, &stderr, time.Second
 	if err := c.Run(); err != nil {
 		return "", fmt.Errorf("the signing command (kafka.tls.sign) failed: %w: %s", err, strings.TrimSpace(stderr.String()))
 	}
@@ -166,14 +164,14 @@ func signedBy(line string, template *x509.Certificate, key *ecdsa.PrivateKey) (c
 	if err != nil {
 		return "", fmt.Errorf("kafka.tls.sign printed invalid output: %w", err)
 	}
-	leaf := IndexOfKey(all, key)
+	leaf := indexOfPublicKey(all, request.PublicKey)
 	if leaf < 0 {
 		return "", hint.Wrap(errors.New("kafka.tls.sign printed no PEM certificate for the key in the request"),
 			"the command must sign the request on its standard input, not generate a new key")
 	}
 	is := all[leaf]
-	if is.Subject.String() != template.Subject.String() {
-		return "", hint.Wrap(fmt.Errorf("kafka.tls.sign returned a certificate for %q instead of %q", is.Subject, template.Subject),
+	if got := distinguishedName(is.RawSubject); got != subject.String() {
+		return "", hint.Wrap(fmt.Errorf("kafka.tls.sign returned a certificate for %q instead of %q", got, subject),
 			"the command must keep the requested subject, which identifies the node or user")
 	}
 	return encodeAll(Chain(is, all)), nil

@@ -128,7 +128,7 @@ func (p Pair) CheckClient(cas string, now time.Time) error { return p.checkLeaf(
 
 // unusable reports a certificate that the CA has just issued.
 func (p Pair) unusable(name string, cause error) error {
-	if strings.HasPrefix(p.Key, keyCommand) {
+	if p.Delegates() {
 		return hint.Wrap(fmt.Errorf("kafka.tls.sign: the certificate for %s %w", name, cause),
 			"correct the signing command or its certificate profile (docs/clients.md)")
 	}

@@ -39,9 +39,30 @@ type Cluster struct {
 // User is a declared Kafka user.
 type User struct {
 	Name string `json:"name"`
-	// Password is true if the user authenticates with a password, and false if it uses a client certificate.
+	// Password is true if the user authenticates with a password that weir manages.
 	Password bool         `json:"password,omitempty"`
 	ACLs     []access.ACL `json:"acls,omitempty"`
+	// Authentication is "mtls" or "oauth" if the stack file declares that method for the user.
+	Authentication string `json:"authentication,omitempty"`
+	// Subject is the value of the principal claim in the tokens of an OAuth user.
+	Subject string `json:"subject,omitempty"`
+}
+
+// Method returns the user's authentication method. It is empty for the user of a job, and if weir does not manage the
+// cluster's credentials.
+func (u User) Method() string {
+	if u.Password {
+		return access.SCRAM
+	}
+	return u.Authentication
+}
+
+// KafkaName returns the name under which Kafka's ACLs and quotas know the user.
+func (u User) KafkaName() string {
+	if u.Authentication == access.OAuth {
+		return access.OAuthName(u.Subject)
+	}
+	return u.Name
 }
 
 // Machine is a machine of the cluster with its SSH settings.

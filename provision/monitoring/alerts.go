@@ -14,6 +14,9 @@ import (
 // Alert defines a Prometheus alerting rule.
 type Alert = component.Alert
 
+// ClientCertificates is the entry of [Spec.Parts] for a cluster that has mTLS users.
+const ClientCertificates = "client-certificates"
+
 // idleThreads is the idle fraction of a broker's request handler threads. Before Kafka 4.2, a combined-mode
 // broker adds its controller's fraction, so the value can reach 2 (KAFKA-19606).
 const (
@@ -98,6 +101,11 @@ var otherAlerts = []Alert{
 		Name: "CertificateExpires", Expr: expiresSoon("weir_certificate"), For: 0, Severity: component.Warning,
 		Description: `The broker certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. After that, TLS clients cannot connect. If weir did not issue it, renew it with its issuer.`,
 		Next:        "ops up",
+	},
+	{
+		Name: "ClientCertificateExpires", Component: ClientCertificates, Expr: expiresSoon("weir_client_certificate"), For: 0, Severity: component.Warning,
+		Description: `Client certificate {{ $labels.serial }} of user {{ $labels.user }} expires in {{ $value | humanizeDuration }} and has not been replaced. After that, its clients cannot connect.`,
+		Next:        "ops env --client {{ $labels.user }}",
 	},
 	{
 		Name: "RaftTrustStoreChanged", Expr: `weir_raft_truststore_changed > 0`, For: time.Hour, Severity: component.Warning,

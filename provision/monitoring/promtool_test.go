@@ -111,6 +111,10 @@ var causes = []cause{
 		alert: "RaftCertificateExpires", series: `weir_raft_certificate_end_timestamp_seconds{instance="a",unit="u"}`, good: 7 * 86400, bad: 4 * 86400, value: "3d 23h 29m 30s",
 		others: []series{{`weir_raft_certificate_start_timestamp_seconds{instance="a",unit="u"}`, "-2250000x1000"}}, labels: map[string]string{"instance": "a", "unit": "u"},
 	},
+	{ // valid for a year
+		alert: "ClientCertificateExpires", series: `weir_client_certificate_end_timestamp_seconds{user="shop",serial="0A"}`, good: 22 * 86400, bad: 20 * 86400, value: "19d 23h 30m 30s",
+		others: []series{{`weir_client_certificate_start_timestamp_seconds{user="shop",serial="0A"}`, "-29800000x1000"}}, labels: map[string]string{"user": "shop", "serial": "0A"},
+	},
 	{alert: "RaftTrustStoreChanged", series: `weir_raft_truststore_changed{instance="a",unit="u"}`, bad: 1, labels: map[string]string{"instance": "a", "unit": "u"}},
 	{alert: "ReplicasBehind", series: `weir_replicas_behind{instance="a"}`, bad: 7, value: "7", labels: onA},
 	{alert: "QuorumMemberMissing", series: `weir_quorum_member_up{instance="a"}`, good: 1, labels: onA},
@@ -290,7 +294,7 @@ func promtool(t *testing.T, tests []ruleTest) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, content := range map[string]string{"alerts.yml": Spec{Parts: []string{hdfs.Component, spark.Component}}.Rules(), "test.yml": string(text)} {
+	for name, content := range map[string]string{"alerts.yml": Spec{Parts: []string{ClientCertificates, hdfs.Component, spark.Component}}.Rules(), "test.yml": string(text)} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o644); err != nil {
 			t.Fatal(err)
 		}

@@ -93,9 +93,10 @@ func (c securedCluster) testRecover(t *testing.T, client broker.Login) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, string(text), "name: "+securedStack+"\n", "jwksUrl:", "{22000+id}", "- {name: orders, partitions: 3}")
+	wantAll(t, string(text), "name: "+securedStack+"\n", "jwksUrl:", "{22000+id}", "- {name: orders, partitions: 3}", tillWithCertificate)
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", "anew", "--yes", "--no-verify").all(), "the private key of the cluster's CA is missing", "starts a CA rotation")
 	wantAll(t, p.mustOps(t, 0, "verify", "--stack", "anew", "--only", "access").stdout, "unauthenticated connections rejected")
+	wantAll(t, p.mustOps(t, 0, "user", "certificates", "--stack", "anew").stdout, "till ", "valid until the old CA is dropped")
 	c.connect(t, client).AssertShopPermissions(t)
 	c.wantAccessControl(t, "managed from another computer")
 }

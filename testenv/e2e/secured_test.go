@@ -233,6 +233,7 @@ func testSecuredCluster_EnforcesAccessControl(t *testing.T) {
 	step(t, "no key leaks", c.wantNoKeyLeaks)
 	var seller broker.Login
 	step(t, "users", func(t *testing.T) { seller = c.testUsers(t) })
+	step(t, "client certificates", c.testClientCertificates)
 	external := newExternalAccess(t, c)
 	step(t, "external listener and OAuth", func(t *testing.T) { external.testAdd(t, seller) })
 	step(t, "tokens", external.testTokens)

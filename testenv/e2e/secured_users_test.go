@@ -97,18 +97,19 @@ func (c securedCluster) testUsers(t *testing.T) broker.Login {
 		t.Fatal(err)
 	}
 	staying := strings.Replace(string(text), "    topics:\n", securedTopics, 1) + securedUsers
-	if err := c.write(securedStack, staying+leavingUser); err != nil {
+	if err := c.write(securedStack, staying+leavingUser+tillWithPassword); err != nil {
 		t.Fatal(err)
 	}
 	c.up(t, "--no-verify")
 	seller, leaving := c.login(t, "seller"), c.connect(t, c.login(t, "leaving"))
+	till := c.login(t, "till")
 	c.connect(t, seller).AssertShopPermissions(t)
 	if err := leaving.Write("orders"); err != nil {
 		t.Error(err)
 	}
 
 	on(t, c.machines[0], "/opt/weir/kafka/current/bin/kafka-acls.sh --bootstrap-server 172.30.130.11:9091 --command-config /etc/weir/kafka/login.properties --add --allow-principal User:mallory --operation Read --topic orders")
-	if err := c.write(securedStack, staying); err != nil {
+	if err := c.write(securedStack, staying+tillWithCertificate); err != nil {
 		t.Fatal(err)
 	}
 	wantAll(t, c.up(t, "--no-verify"), "1 removed")
@@ -116,6 +117,9 @@ func (c securedCluster) testUsers(t *testing.T) broker.Login {
 		t.Errorf("a removed user writes on an open connection: got %v", err)
 	}
 	c.connect(t, seller).AssertShopPermissions(t)
+	if err := c.authenticateAll(t.Context(), till); !errors.Is(err, broker.ErrWrongPassword) {
+		t.Errorf("the password of a user that changed to mTLS: got %v, want it to be rejected", err)
+	}
 	wantAll(t, c.mustOps(t, 10, "drift", "--stack", securedStack).stdout, "right mallory: Read on topic orders")
 	c.mustOps(t, 0, "acl", "delete", "--yes", "--stack", securedStack)
 	wantNone(t, c.mustOps(t, 0, "acl", "list", "--stack", securedStack).stdout, "mallory", "leaving")

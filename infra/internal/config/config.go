@@ -476,6 +476,12 @@ type Topic struct {
 // User holds the permissions of a user of a secured cluster. In its lists, a trailing * matches any suffix, as
 // in "prices.*".
 type User struct {
+	// Authentication is how the user authenticates: `scram` with a password, `mtls` with a client certificate from
+	// `ops env --client`, or `oauth` with a token, which requires `kafka.security.oauth`. Defaults to `scram`.
+	Authentication string `yaml:"authentication" json:",omitempty"`
+	// Subject is the value of the principal claim in the tokens of a user with `authentication: oauth`. Defaults to the
+	// user's name.
+	Subject string `yaml:"subject" json:",omitempty"`
 	// Write lists the topics that the user may produce to.
 	Write []string `yaml:"write"`
 	// Read lists the topics that the user may consume from.

@@ -19,8 +19,10 @@ type Settings struct {
 	Members []Server
 	// TLSPort is the brokers' TLS port, on which their certificates are checked. It is 0 if they have no TLS
 	// listener.
-	TLSPort  int
-	Interval time.Duration
+	TLSPort int
+	// CertificateUsers lists the users whose client certificates are reported.
+	CertificateUsers []string
+	Interval         time.Duration
 	// Sources holds the host:port addresses of other components, by the name of their flag.
 	Sources        map[string]string
 	MetricsAddress string
@@ -41,6 +43,10 @@ func (s *Settings) flags(f *program.Flags) (check func() error) {
 	f.StringVar(&members, "members", "", "metadata quorum members, as `machine=host:port,...` for ZooKeeper servers or machine=ID,... for controllers")
 	f.StringVar(&version, "kafka-version", "", "Kafka `version` of the brokers, such as 0.8.2.1; only required before 0.10")
 	f.IntVar(&s.TLSPort, "tls-port", 0, "broker TLS `port` on which to check certificates; 0 disables the check")
+	f.Func("certificate-users", "report the expiry of the client certificates of these `users`, separated by commas", func(list string) error {
+		s.CertificateUsers = strings.Split(list, ",")
+		return nil
+	})
 	s.Sources = map[string]string{}
 	for _, one := range sources() {
 		f.Func(one.Flag, one.Usage, func(address string) error {

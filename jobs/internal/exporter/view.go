@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"weir/jobs/clientcert"
 	"weir/jobs/internal/exporter/source"
 )
 
@@ -19,6 +20,8 @@ type View struct {
 	OutOfSync map[string]int
 	// Certificates holds the certificate of each broker, by machine.
 	Certificates map[string]*x509.Certificate
+	// ClientCertificates holds the users' certificates that have not been replaced.
+	ClientCertificates []clientcert.Record
 	// Cluster is nil if no broker is reachable.
 	Cluster *Cluster
 	Lags    []Lag
@@ -65,6 +68,8 @@ var (
 	replicasBehind   = metric("replicas_behind", "Number of replicas on the broker that are not in the ISR.", "instance")
 	certificateStart = metric("certificate_start_timestamp_seconds", "Start of the validity period of the broker's certificate, as a Unix timestamp.", "instance")
 	certificateEnd   = metric("certificate_end_timestamp_seconds", "Expiry time of the broker's certificate, as a Unix timestamp.", "instance")
+	clientStart      = metric("client_certificate_start_timestamp_seconds", "Start of the validity period of a user's certificate, as a Unix timestamp.", "user", "serial")
+	clientEnd        = metric("client_certificate_end_timestamp_seconds", "Expiry time of a user's certificate, as a Unix timestamp.", "user", "serial")
 	controllerKnown  = metric("controller_known", "Whether the cluster has an active controller (1) or not (0).")
 	lagRecords       = metric("group_lag_records", "Consumer group lag in records.", "group", "topic")
 	lagSeconds       = metric("group_lag_seconds", "Age in seconds of the oldest record that the consumer group has not consumed.", "group", "topic")
@@ -96,6 +101,10 @@ func (s collector) Collect(out chan<- prometheus.Metric) {
 	for machine, c := range v.Certificates {
 		gauge(certificateStart, float64(c.NotBefore.Unix()), machine)
 		gauge(certificateEnd, float64(c.NotAfter.Unix()), machine)
+	}
+	for _, c := range v.ClientCertificates {
+		gauge(clientStart, float64(c.NotBefore.Unix()), c.User, c.Serial)
+		gauge(clientEnd, float64(c.NotAfter.Unix()), c.User, c.Serial)
 	}
 	if c := v.Cluster; c != nil {
 		gauge(partitions, float64(c.Partitions))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/IBM/sarama"
 
+	"weir/jobs/clientcert"
 	"weir/jobs/cluster"
 )
 
@@ -27,6 +28,8 @@ type watcher struct {
 	brokers  []*broker
 	ends     map[partition]*offsetHistory
 	next     map[offsetRange]int64 // cached results of nextRecord
+	// clientCertificates is the latest result of pollClientCertificates.
+	clientCertificates []clientcert.Record
 }
 
 // broker is a declared broker and its connection, which is nil while the broker is unreachable.
@@ -127,9 +130,10 @@ func (w *watcher) poll(now time.Time) *View {
 		v.Cluster, v.OutOfSync = clusterOf(metadata), w.outOfSync(metadata)
 		v.Lags = w.lags(now, alive, metadata)
 		v.Disks = w.disks(alive)
+		w.pollClientCertificates(alive, metadata)
 	}
 	w.checkMembers(v, alive)
-	v.Certificates = w.certificates()
+	v.Certificates, v.ClientCertificates = w.certificates(), w.clientCertificates
 	v.Gauges = querySources(w.settings.Sources)
 	return v
 }

@@ -18,13 +18,15 @@ func (a commands) addUserCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "add NAME",
 		Short: "Add a user to the stack file",
-		Long: `Add a user and its ACLs to the users section of the stack file. The next ops up creates the user
-and generates a password, which you can get with ops env --client NAME.
+		Long: `Add a user and its ACLs to the users section of the stack file. The next ops up creates the user.
+Get its password, certificate or OAuth settings with ops env --client NAME.
 
 A topic or group name that ends in * is a prefix pattern.`,
 		Example: `  ops user add shop --write orders --read 'prices.*' --group 'shop.*'`,
 		Args:    app.ExactlyOne,
 	}
+	c.Flags().StringVar(&u.Authentication, "authentication", "", "how the user authenticates: the `method` scram, mtls or oauth (default scram)")
+	c.Flags().StringVar(&u.Subject, "subject", "", "`value` of the principal claim in the tokens of an OAuth user (default NAME)")
 	c.Flags().StringSliceVar(&u.Write, "write", nil, "`topics` that the user may produce to")
 	c.Flags().StringSliceVar(&u.Read, "read", nil, "`topics` that the user may consume from")
 	c.Flags().StringSliceVar(&u.Groups, "group", nil, "consumer `groups` that the user may join")

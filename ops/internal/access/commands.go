@@ -24,10 +24,10 @@ type commands struct{ *app.App }
 // Commands returns the commands that manage users and ACLs.
 func Commands(a *app.App) []*cobra.Command {
 	c := commands{a}
-	user := &cobra.Command{Use: "user", Short: "Manage the users of a secured cluster and their passwords"}
+	user := &cobra.Command{Use: "user", Short: "Manage the users of a secured cluster and their credentials"}
 	acls := &cobra.Command{Use: "acl", Short: "List ACLs and delete undeclared ones"}
 	return []*cobra.Command{
-		app.Subcommands(user, c.listUsersCommand(), c.addUserCommand(), c.passwordCommand(), c.deleteUserCommand()),
+		app.Subcommands(user, c.listUsersCommand(), c.addUserCommand(), c.passwordCommand(), c.certificatesCommand(), c.deleteUserCommand()),
 		app.Subcommands(acls, c.listACLsCommand(), c.deleteACLsCommand()),
 	}
 }
@@ -103,7 +103,7 @@ func (a commands) listACLsCommand() *cobra.Command {
 	format := app.OutputFlag(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connection.Session) error {
-			all, err := acl.List(ctx, s, first(args))
+			all, err := acl.List(ctx, s, acl.KafkaName(s.Cluster, first(args)))
 			if err != nil {
 				return err
 			}
@@ -128,7 +128,7 @@ func (a commands) deleteACLsCommand() *cobra.Command {
 	k := app.ConsentFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connection.Session) error {
-			all, err := acl.List(ctx, s, first(args))
+			all, err := acl.List(ctx, s, acl.KafkaName(s.Cluster, first(args)))
 			if err != nil {
 				return err
 			}

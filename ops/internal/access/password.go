@@ -51,6 +51,10 @@ one. In that case, name its mechanism, as in --revoke-old=SCRAM-SHA-256.`,
 		if s.Config.Kafka != nil && len(s.Config.Kafka.Listeners) > 0 {
 			return exit.Usage(app.ErrUnmanagedPasswords)
 		}
+		if method := s.Config.Users[args[0]].Authentication; method != "" && method != access.SCRAM {
+			return exit.Usage(hint.Wrap(fmt.Errorf("user %s authenticates with %s, and has no password", args[0], method),
+				"to get its credentials, run `ops env --client %s`", args[0]))
+		}
 		if endOld != "" {
 			return a.revokeOldPassword(c.Context(), s, k, args[0], endOld)
 		}

@@ -4,15 +4,20 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"weir/infra/stack"
+	"weir/ops/internal/access/issued"
 	"weir/ops/internal/app"
+	"weir/ops/internal/connection"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/drive/state"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/up"
 	"weir/provision/certificate"
 	"weir/provision/hint"
+	"weir/provision/inventory"
+	"weir/provision/kafka/access"
 )
 
 // rotateCA runs the up that takes a CA rotation to a phase. Repeating it resumes an interrupted step.
@@ -32,6 +37,9 @@ func (a commands) rotateCA(ctx context.Context, to certificate.Phase, yes bool) 
 	if err := checkRotationStep(current, to, *s.Config.Kafka.TLS, a.StackOption()); err != nil {
 		return exit.Usage(err)
 	}
+	if to == certificate.Dropped {
+		a.warnOfOldCertificates(ctx)
+	}
 	if resumes := current != nil && current.Phase == to; !resumes && !yes {
 		if err := a.confirmClients(to); err != nil {
 			return err
@@ -40,10 +48,33 @@ func (a commands) rotateCA(ctx context.Context, to certificate.Phase, yes bool) 
 	if err := up.With(ctx, a.App, yes, func(o *drive.Options) { o.CAPhase = to }); err != nil {
 		return err
 	}
+	if to != certificate.Dropped && slices.ContainsFunc(cluster.Users, func(u inventory.User) bool { return u.Method() == access.MTLS }) {
+		a.Console.Note("the last step of the rotation invalidates the client certificates of the old CA; list them with `ops user certificates`, and replace each with `ops env --client USER`")
+	}
 	if to == certificate.Dropped {
 		a.Console.Note("the CA rotation is complete; to remove the old CA from the clients too, give them the output of `ops certificate" + a.StackOption() + " > ca.pem`")
 	}
 	return nil
+}
+
+// warnOfOldCertificates names the issued client certificates that stop working with the old CA. A failure does not prevent the
+// step, because the CA's key may have been exposed.
+func (a commands) warnOfOldCertificates(ctx context.Context) {
+	err := a.WithSession(ctx, app.ReadTimeout, func(ctx context.Context, s *connection.Session) error {
+		if !s.Cluster.Kafka.Closed() {
+			return nil
+		}
+		all, err := issued.List(ctx, s, a.Console.Now())
+		for _, c := range all {
+			if c.Status == issued.OldCA && c.Current() {
+				a.Console.Warn(fmt.Sprintf("certificate %s of user %s stops working in this step, and has not been replaced; replace it with `ops env --client %[2]s`", c.Serial, c.User))
+			}
+		}
+		return err
+	})
+	if err != nil {
+		a.Console.Warn(err.Error())
+	}
 }
 
 // checkRotationStep returns an error unless a phase is the next one, or the current one and incomplete.

@@ -1,13 +1,18 @@
 package stacks
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"weir/infra/stack"
 	"weir/ops/internal/app"
+	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/stacks/client"
 	"weir/provision/hint"
@@ -15,8 +20,27 @@ import (
 	"weir/provision/kafka/access"
 )
 
-// writeClient writes the client configuration files for a user into dir.
-func (a commands) writeClient(ctx context.Context, name, dir string) error {
+// clientFlags holds the flags of ops env --client.
+type clientFlags struct {
+	user, dir, listener, csr, clientID string
+	days                               int
+	// changed reports whether a flag was given.
+	changed func(name string) bool
+}
+
+// checkFor returns an error if a flag does not apply to the user's authentication method.
+func (f clientFlags) checkFor(method string) error {
+	for _, flag := range []struct{ name, method string }{{"csr", access.MTLS}, {"days", access.MTLS}, {"client-id", access.OAuth}} {
+		if f.changed(flag.name) && flag.method != method {
+			return exit.Usage(hint.Wrap(fmt.Errorf("--%s applies only to %s, but user %s authenticates with %s", flag.name, flag.method, f.user, method),
+				"omit the flag, or set authentication: %s for the user in the stack file and run `ops up`", flag.method))
+		}
+	}
+	return nil
+}
+
+// writeClient writes the client configuration files for a user.
+func (a commands) writeClient(ctx context.Context, f clientFlags) error {
 	s, err := a.projectStack()
 	if err != nil {
 		return err
@@ -25,51 +49,114 @@ func (a commands) writeClient(ctx context.Context, name, dir string) error {
 	if err != nil {
 		return err
 	}
-	at := slices.IndexFunc(cluster.Users, func(u inventory.User) bool { return u.Name == name && u.Password })
-	if cluster.Kafka != nil && len(cluster.Kafka.Listeners) > 0 {
-		return exit.Usage(app.ErrUnmanagedPasswords)
-	}
-	if at < 0 {
-		if config, err := a.ReadConfig(s.Project); err == nil {
-			if _, declared := config.Users[name]; declared {
-				return exit.Usage(hint.Wrap(fmt.Errorf("user %s is declared but has not been created yet", name), "run `ops up`"))
-			}
-		}
-		return exit.Usage(hint.Wrap(fmt.Errorf("user %s does not exist or has no password", name),
-			"declare the user with `ops user add %s`, then run `ops up`", name))
-	}
-	logins, err := s.Logins(ctx)
+	config, configErr := a.ReadConfig(s.Project) // only certificates require the stack file
+	user, err := clientUser(cluster, config, f.user)
 	if err != nil {
+		return exit.Usage(err)
+	}
+	if err := f.checkFor(user.Method()); err != nil {
 		return err
 	}
-	l, known := logins[name]
-	if !known || cluster.Kafka.TLS.Authority == "" {
-		return hint.Wrap(fmt.Errorf("the password of user %s is not in the stack's state", name),
-			"run `ops up` to create one; if the user already has two passwords, %s", access.RevokeUnusedHint(name))
+	c := client.Client{User: user.Name, Authority: cluster.Kafka.TLS.Authority}
+	if c.Bootstrap, err = cluster.ClientBootstrap(f.listener, user.Method()); err != nil {
+		return exit.Usage(err)
 	}
-	if dir, err = filepath.Abs(dir); err != nil {
+	if c.Dir, err = filepath.Abs(cmp.Or(f.dir, "client-"+user.Name)); err != nil {
 		return err
 	}
-	c := client.Client{
-		User: name, Password: l.Password, Mechanism: l.Mechanism,
-		Bootstrap: cluster.BootstrapPasswords(), Authority: cluster.Kafka.TLS.Authority, Dir: dir,
-	}
-	config, configErr := a.ReadConfig(s.Project)
 	var topics []string
 	for _, t := range config.Topics {
 		topics = append(topics, t.Name)
 	}
-	c.Topic, c.Writes = example(cluster.Users[at].ACLs, topics)
-	c.Group = allowedName(cluster.Users[at].ACLs, access.Group, access.Read, nil)
+	c.Topic, c.Writes = example(user.ACLs, topics)
+	c.Group = allowedName(user.ACLs, access.Group, access.Read, nil)
+	var notes []string
+	switch user.Method() {
+	case access.MTLS:
+		notes, err = a.addCertificate(ctx, &c, f)
+	case access.OAuth:
+		notes, err = addOAuth(&c, cluster.Kafka.OAuth, user, f)
+	default:
+		err = addPassword(ctx, &c, s)
+	}
+	if err != nil {
+		return err
+	}
 	files, err := c.Write()
 	if err != nil {
 		return err
 	}
-	a.Console.Note(fmt.Sprintf("wrote %[2]s to %[1]s; keep the directory private, because it contains the password of user %[3]s", app.Relative(dir), strings.Join(files, ", "), name))
+	a.Console.Note(fmt.Sprintf("wrote %[2]s to %[1]s; keep the directory private, because it contains the credentials of user %[3]s", app.Relative(c.Dir), strings.Join(files, ", "), user.Name))
 	if configErr == nil && c.Topic != "" && !slices.Contains(topics, c.Topic) {
-		a.Console.Note(fmt.Sprintf("the example uses topic %s, which is not declared in the stack file; clients will block until it exists, so create it with `ops topic create %[1]s`", c.Topic))
+		notes = append(notes, fmt.Sprintf("the example uses topic %s, which is not declared in the stack file; clients will block until it exists, so create it with `ops topic create %[1]s`", c.Topic))
+	}
+	for _, note := range notes {
+		a.Console.Note(note)
 	}
 	return nil
+}
+
+// clientUser returns a user of the running cluster. A SCRAM user that the stack file already declares for mTLS counts as an
+// mTLS user, so that its clients can switch before ops up revokes the password.
+func clientUser(cluster inventory.Cluster, config stack.Config, name string) (inventory.User, error) {
+	at := slices.IndexFunc(cluster.Users, func(u inventory.User) bool { return u.Name == name && u.Method() != "" })
+	declared, isDeclared := config.Users[name]
+	switch {
+	case cluster.Kafka != nil && len(cluster.Kafka.Listeners) > 0:
+		return inventory.User{}, app.ErrUnmanagedPasswords
+	case at < 0 && isDeclared:
+		return inventory.User{}, hint.Wrap(fmt.Errorf("user %s is declared but has not been created yet", name), "run `ops up`")
+	case at < 0:
+		return inventory.User{}, hint.Wrap(fmt.Errorf("user %s does not exist or belongs to a job", name),
+			"declare a user with `ops user add NAME`, then run `ops up`")
+	}
+	user := cluster.Users[at]
+	if user.Password && declared.Authentication == access.MTLS {
+		user.Password, user.Authentication = false, access.MTLS
+	}
+	if method := cmp.Or(declared.Authentication, access.SCRAM); isDeclared && method != user.Method() {
+		return user, hint.Wrap(fmt.Errorf("user %s is declared for %s, but still authenticates with %s", name, method, user.Method()), "run `ops up`")
+	}
+	return user, nil
+}
+
+// addPassword adds the user's current SCRAM password from the stack's state.
+func addPassword(ctx context.Context, c *client.Client, s *drive.Stack) error {
+	logins, err := s.Logins(ctx)
+	if err != nil {
+		return err
+	}
+	l, known := logins[c.User]
+	if !known || c.Authority == "" {
+		return hint.Wrap(fmt.Errorf("the password of user %s is not in the stack's state", c.User),
+			"run `ops up` to create one; if the user already has two passwords, %s", access.RevokeUnusedHint(c.User))
+	}
+	c.Password, c.Mechanism = l.Password, l.Mechanism
+	return nil
+}
+
+const (
+	// clientSecretVariable names the environment variable with an OAuth client's secret, which weir does not store.
+	clientSecretVariable = "WEIR_OAUTH_CLIENT_SECRET"
+	secretPlaceholder    = "CLIENT_SECRET"
+)
+
+// addOAuth adds the settings for the client credentials grant, and returns notes for the user.
+func addOAuth(c *client.Client, provider *inventory.OAuth, user inventory.User, f clientFlags) (notes []string, err error) {
+	if provider == nil || provider.TokenURL == "" {
+		return nil, exit.Usage(hint.Wrap(errors.New("the token endpoint of the identity provider is unknown"),
+			"set kafka.security.oauth.tokenUrl in the stack file and run `ops up`"))
+	}
+	secret := strings.TrimSpace(os.Getenv(clientSecretVariable))
+	c.OAuth, c.User, c.Password = provider, cmp.Or(f.clientID, user.Subject), cmp.Or(secret, secretPlaceholder)
+	if access.ValidatePassword(c.User+c.Password) != nil { // RFC 6749, appendix A
+		return nil, exit.Usage(fmt.Errorf("the client id (--client-id) and %s must contain only printable ASCII characters", clientSecretVariable))
+	}
+	if secret == "" {
+		notes = append(notes, fmt.Sprintf("replace %s in client.properties and librdkafka.conf with the secret of client %s, or set %s and run this command again",
+			secretPlaceholder, c.User, clientSecretVariable))
+	}
+	return notes, nil
 }
 
 // example returns a topic that the user may access, preferably a declared one, and whether the user may write

@@ -103,10 +103,14 @@ func limits(ctx context.Context, s *connection.Session, declared map[string]map[
 		return nil, err
 	}
 	defer admin.Close()
+	quotas := map[string]map[string]float64{}
+	for name, limits := range declared {
+		quotas[acl.KafkaName(s.Cluster, name)] = limits
+	}
 	there, err := admin.Quotas(ctx)
 	for _, l := range there {
 		for _, name := range slices.Sorted(maps.Keys(l.Quotas)) {
-			if _, known := declared[l.User][name]; !known {
+			if _, known := quotas[l.User][name]; !known {
 				all = append(all, drift.Difference{Component: "users", Kind: drift.Quota, Target: l.Entity, Found: access.QuotaText(name, l.Quotas[name]), Expected: drift.Unlimited})
 			}
 		}

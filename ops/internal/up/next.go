@@ -84,7 +84,7 @@ func (a commands) printNext(ctx context.Context, s *drive.Stack, c inventory.Clu
 func clientFiles(c inventory.Cluster, option string, logins map[string]stack.Login) string {
 	var names, unknown []string
 	for _, u := range c.Users {
-		if _, known := logins[u.Name]; known {
+		if _, known := logins[u.Name]; known || u.Authentication != "" {
 			names = append(names, u.Name)
 		} else if u.Password {
 			unknown = append(unknown, u.Name)

@@ -2,7 +2,9 @@ package kafkatest
 
 import (
 	"crypto/tls"
+	"encoding/json"
 	"maps"
+	"net/http"
 	"testing"
 	"time"
 
@@ -19,11 +21,21 @@ import (
 type IdentityProvider struct {
 	// OAuth holds the settings with which a cluster trusts the provider.
 	OAuth kafka.OAuth
+	// Client, if set before Start, can request tokens from the token endpoint.
+	Client *OAuthClient
 
 	address string
 	tls     *tls.Config
 	key     *mockoidc.Keypair
 	server  *mockoidc.MockOIDC
+}
+
+// OAuthClient is an application that is registered with the provider.
+type OAuthClient struct {
+	ID, Secret, Scope string
+	// Subject and Lifetime describe its tokens.
+	Subject  string
+	Lifetime time.Duration
 }
 
 // NewIdentityProvider returns a provider that has not been started. It is stopped when the test ends.
@@ -55,10 +67,34 @@ func (p *IdentityProvider) Start(t *testing.T) {
 	t.Helper()
 	server, err := mockoidc.NewServer(p.key.PrivateKey)
 	must(t, err)
+	if p.Client != nil {
+		must(t, server.AddMiddleware(p.clientCredentialsGrant(t)))
+	}
 	listener, err := tls.Listen("tcp", p.address, p.tls)
 	must(t, err)
 	must(t, server.Start(listener, p.tls))
 	p.server = server
+}
+
+// TokenURL returns the URL of the token endpoint.
+func (p *IdentityProvider) TokenURL() string { return "https://" + p.address + mockoidc.TokenEndpoint }
+
+// clientCredentialsGrant adds the grant that Kafka clients use, which mockoidc does not have.
+func (p *IdentityProvider) clientCredentialsGrant(t *testing.T) func(http.Handler) http.Handler {
+	return func(next http.Handler) http.Handler {
+		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			switch id, secret, _ := r.BasicAuth(); {
+			case r.FormValue("grant_type") != "client_credentials":
+				next.ServeHTTP(w, r)
+			case id != p.Client.ID || secret != p.Client.Secret || r.FormValue("scope") != p.Client.Scope:
+				http.Error(w, `{"error":"invalid_client"}`, http.StatusUnauthorized)
+			default:
+				token := p.Token(t, p.Client.Subject, map[string]any{"exp": time.Now().Add(p.Client.Lifetime).Unix()})
+				w.Header().Set("Content-Type", "application/json")
+				_ = json.NewEncoder(w).Encode(map[string]any{"access_token": token, "token_type": "Bearer"}) // the client reports a broken response
+			}
+		})
+	}
 }
 
 // Stop closes the provider's port.

@@ -3,6 +3,8 @@ package monitoring
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -30,7 +32,7 @@ func (comp Component) probes(c config.Config, from string) (all []component.Prob
 
 // ImpliedJobs returns the exporter.
 func (Component) ImpliedJobs(c config.Config) []jobs.ImpliedJob {
-	return []jobs.ImpliedJob{{Job: exporter(c), Ports: []int{monitoring.ExporterPort}, Permissions: exporterPermissions()}}
+	return []jobs.ImpliedJob{{Job: exporter(c), Ports: []int{monitoring.ExporterPort}, Permissions: exporterPermissions(c)}}
 }
 
 // exporterJob is the name of the job that exports consumer group metrics. The name is reserved if monitoring is
@@ -59,6 +61,9 @@ func (comp Component) exporterFlags(c config.Config) []string {
 		flags = append(flags, fmt.Sprintf("--tls-port=%d", spec.TLS.Port))
 	} else if encrypted := spec.WithDefaults().Endpoints().Of(kafka.OnBrokers).Encrypted(); len(encrypted) > 0 {
 		flags = append(flags, fmt.Sprintf("--tls-port=%d", encrypted[0].Port))
+	}
+	if users := certificateUsers(c); len(users) > 0 {
+		flags = append(flags, "--certificate-users="+strings.Join(users, ","))
 	}
 	for _, probe := range comp.probes(c, homeMachine(c)) {
 		flags = append(flags, "--"+probe.Component+"="+probe.Address)
@@ -90,7 +95,17 @@ func quorumMembers(c config.Config, spec kafka.Spec) (all []string) {
 	return all
 }
 
-// exporterPermissions allows the metrics exporter to describe everything, but not to read any records.
-func exporterPermissions() access.Permissions {
-	return access.Permissions{Rules: []access.Rules{{Allow: []string{access.Describe}, Topics: []string{"*"}, Groups: []string{"*"}, Cluster: true}}}
+// certificateUsers returns the sorted names of the mTLS users.
+func certificateUsers(c config.Config) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.Users)), func(name string) bool { return c.Users[name].Authentication != access.MTLS })
+}
+
+// exporterPermissions allows the metrics exporter to describe everything. The only topic that it may read is the list of
+// issued client certificates.
+func exporterPermissions(c config.Config) access.Permissions {
+	p := access.Permissions{Rules: []access.Rules{{Allow: []string{access.Describe}, Topics: []string{"*"}, Groups: []string{"*"}, Cluster: true}}}
+	if len(certificateUsers(c)) > 0 {
+		p.Read = []string{access.CertificatesTopic}
+	}
+	return p
 }

@@ -58,6 +58,9 @@ func (comp Component) Spec(c config.Config) monitoring.Spec {
 	for _, probe := range comp.probes(c, s.Home) {
 		s.Parts = append(s.Parts, probe.Component)
 	}
+	if len(certificateUsers(c)) > 0 {
+		s.Parts = append(s.Parts, monitoring.ClientCertificates)
+	}
 	for _, n := range agents(c).Nodes {
 		for _, unit := range n.Units {
 			job, port := monitoring.AgentTarget(unit)

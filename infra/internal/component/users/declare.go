@@ -2,11 +2,13 @@ package users
 
 import (
 	"encoding/json"
+	"net/url"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
 	"weir/infra/internal/declare"
 	"weir/infra/weir"
+	"weir/provision/inventory"
 	"weir/provision/kafka/access"
 )
 
@@ -27,14 +29,15 @@ func (comp Component) declareUsers(d *declare.Declaration) error {
 	logins := pulumi.Map{}
 	for _, u := range comp.grants(d.Config) {
 		args := &weir.UserArgs{
-			Brokers: d.BrokerRefs(), KafkaVersion: pulumi.String(d.Config.Kafka.Version), Name: pulumi.String(u.Name), Rights: aclInputs(u.ACLs),
+			Brokers: d.BrokerRefs(), KafkaVersion: pulumi.String(d.Config.Kafka.Version), Name: pulumi.String(u.KafkaName()), Rights: aclInputs(u.ACLs),
+			Passwordless: declare.OptionalBool(u.Authentication == access.MTLS),
 		}
 		if u.Password {
 			args.PasswordPort, args.Authority = pulumi.IntPtr(d.Config.Kafka.Security.Port), d.Brokers.Trust
 			args.Password = declare.Secret(d.Config.Passwords[u.Name].Reveal())
 		}
 		args.Quotas = quotas(d.Config.Users[u.Name].Quotas)
-		user, err := weir.NewUser(d.Context, u.Name, args, pulumi.DependsOn([]pulumi.Resource{d.Brokers}), pulumi.DeletedWith(d.Brokers))
+		user, err := weir.NewUser(d.Context, resourceName(u), args, pulumi.DependsOn([]pulumi.Resource{d.Brokers}), pulumi.DeletedWith(d.Brokers))
 		if err != nil {
 			return err
 		}
@@ -50,6 +53,15 @@ func (comp Component) declareUsers(d *declare.Declaration) error {
 		})))
 	}
 	return nil
+}
+
+// resourceName names the resource after the principal, so that a user whose principal changes leaves no ACLs or passwords
+// behind. The name has no colon, which separates the parts of a URN.
+func resourceName(u inventory.User) string {
+	if u.Authentication == access.OAuth {
+		return "oauth=" + url.QueryEscape(u.Subject)
+	}
+	return u.Name
 }
 
 func loginsOf(known map[string]any) map[string]Login {

@@ -2,6 +2,7 @@
 package users
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -55,13 +56,28 @@ func accessRights(u config.User) access.Permissions {
 	return r
 }
 
+// describe returns a declared user in its inventory form.
+func describe(c config.Config, name string) inventory.User {
+	declared := c.Users[name]
+	u := inventory.User{Name: name, ACLs: accessRights(declared).ACLs()}
+	switch declared.Authentication {
+	case access.MTLS:
+		u.Authentication = access.MTLS
+	case access.OAuth:
+		u.Authentication, u.Subject = access.OAuth, cmp.Or(declared.Subject, name)
+	default:
+		u.Password = !authorizes(c)
+	}
+	return u
+}
+
 // grants returns the principals of a secured cluster with their ACLs: the declared users and the jobs' users.
 func (comp Component) grants(c config.Config) (all []inventory.User) {
 	if !secured(c) {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Users)) {
-		all = append(all, inventory.User{Name: name, Password: !authorizes(c), ACLs: accessRights(c.Users[name]).ACLs()})
+		all = append(all, describe(c, name))
 	}
 	if authorizes(c) { // jobs authenticate with the brokers' credentials
 		return all

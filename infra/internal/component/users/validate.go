@@ -1,6 +1,7 @@
 package users
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -25,6 +26,7 @@ func (Component) Validate(c *validate.Checker) {
 		if err := access.ValidateName(name); err != nil {
 			c.Add(path, "%v", err)
 		}
+		validateAuthentication(c, name)
 		networks := kafka.VersionOrDefault(c.Config.Kafka.Version).Features.Has(kafka.HostNetworks)
 		for _, p := range access.Validate(accessRights(u), u.Quotas, networks) {
 			c.Add(path+"."+p.Path, "%s", p.Message)
@@ -37,6 +39,39 @@ func (Component) Validate(c *validate.Checker) {
 				advice = "did you mean " + near + "?"
 			}
 			c.Add("users", "user %s is not declared, but the secret %s%s is set; %s", name, config.KeyPassword, name, advice)
+		}
+	}
+}
+
+// validateAuthentication validates the authentication method of a user, and the keys that depend on it.
+func validateAuthentication(c *validate.Checker, name string) {
+	path, u := config.JoinPath("users", name), c.Config.Users[name]
+	method := cmp.Or(u.Authentication, access.SCRAM)
+	switch err := access.ValidateMethod(method); {
+	case err != nil:
+		c.Add(path+".authentication", "%v", err)
+	case u.Authentication != "" && authorizes(*c.Config):
+		c.Add(path+".authentication", "requires kafka.security; remove it, because weir manages no credentials for a cluster with kafka.listeners")
+	case method != access.SCRAM && c.Config.Passwords[name].Set():
+		c.Add(path+".authentication", "a user with %s has no password; remove weir:%s%s from the stack file", method, config.KeyPassword, name)
+	case method == access.OAuth:
+		validateOAuth(c, name)
+	case u.Subject != "":
+		c.Add(path+".subject", "requires authentication: oauth")
+	}
+}
+
+func validateOAuth(c *validate.Checker, name string) {
+	path, u := config.JoinPath("users", name), describe(*c.Config, name)
+	if c.Config.Kafka.Security.OAuth == nil {
+		c.Add(path+".authentication", "oauth requires kafka.security.oauth; declare the identity provider there (docs/listeners.md#oauth)")
+	}
+	if err := access.ValidateSubject(u.Subject); err != nil {
+		c.Add(path+".subject", "%v", err)
+	}
+	for _, other := range slices.Sorted(maps.Keys(c.Config.Users)) {
+		if other < name && describe(*c.Config, other).Subject == u.Subject {
+			c.Add(path+".subject", "user %s has the same subject, %q; merge their permissions into one user", other, u.Subject)
 		}
 	}
 }

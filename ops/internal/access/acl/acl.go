@@ -46,6 +46,14 @@ func List(ctx context.Context, s *connection.Session, user string) ([]Binding, e
 	return all, err
 }
 
+// KafkaName returns the name under which Kafka knows a declared user. Any other name is returned unchanged.
+func KafkaName(c inventory.Cluster, name string) string {
+	if i := slices.IndexFunc(c.Users, func(u inventory.User) bool { return u.Name == name }); i >= 0 {
+		return c.Users[i].KafkaName()
+	}
+	return name
+}
+
 func nameIn(principal string) string {
 	name, _ := access.ParsePrincipal(principal)
 	return name
@@ -53,7 +61,7 @@ func nameIn(principal string) string {
 
 func declares(c inventory.Cluster, r access.Rule) bool {
 	return slices.ContainsFunc(c.Users, func(u inventory.User) bool {
-		return access.Principal(u.Name) == r.Principal && slices.Contains(u.ACLs, r.ACL)
+		return access.Principal(u.KafkaName()) == r.Principal && slices.Contains(u.ACLs, r.ACL)
 	})
 }
 
@@ -87,7 +95,7 @@ func Delete(ctx context.Context, s *connection.Session, all []Binding) error {
 type User struct {
 	Name string `json:"name"`
 	// Passwords lists the SCRAM mechanisms for which the user has a password. There are two during a rotation.
-	// If the list is empty, the user authenticates with a certificate.
+	// If the list is empty, the user authenticates with a certificate or, if its name starts with oauth:, with a token.
 	Passwords []string `json:"passwords"`
 	// RefusedBy lists the machines whose brokers reject the user's password. Run ops up to repair them.
 	RefusedBy []string `json:"refusedBy,omitempty"`
@@ -187,7 +195,7 @@ func merge(rules []Binding, passwords map[string][]string, quotas []access.Limit
 		}
 	}
 	for _, u := range declared {
-		named(u.Name).Declared = true
+		named(u.KafkaName()).Declared = true
 	}
 	all := []User{}
 	for _, u := range found {

@@ -80,6 +80,9 @@ func (u User) login() string {
 		if u.externalAuth {
 			return "no SCRAM password"
 		}
+		if _, oauth := access.ParseOAuthName(u.Name); oauth {
+			return "token"
+		}
 		return "certificate"
 	case 1:
 		return "password"

@@ -12,9 +12,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"weir/ops/internal/access/issued"
 	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/certificate"
+	"weir/provision/kafka/access"
 	"weir/provision/phrase"
 )
 
@@ -83,6 +85,27 @@ func checkAccess(ctx context.Context, c *checker, r *recorder) {
 		r.note("%d connection attempts did not reach a broker; see the other checks for the cause", n)
 	}
 	r.summarize("%d unauthenticated connections rejected%s", refused.Load(), c.checkPasswords(ctx, r))
+	c.warnOfClientCertificates(ctx, r)
+}
+
+// warnOfClientCertificates points out the issued certificates that need attention. They do not fail the check, because the
+// cluster is healthy, and ops up cannot replace them.
+func (c *checker) warnOfClientCertificates(ctx context.Context, r *recorder) {
+	now := time.Now()
+	all, err := issued.List(ctx, c.Session, now)
+	if err != nil {
+		r.warn(err.Error())
+	}
+	for _, one := range all {
+		overdue := certificate.Validity{NotBefore: one.NotBefore, NotAfter: one.NotAfter}.Reached(certificate.OverdueThreshold(), now)
+		switch {
+		case one.Current() && (overdue || !one.Works()):
+			r.warn(fmt.Sprintf("certificate %s of user %s is %s; renew it with `ops env --client %[2]s`", one.Serial, one.User, one.Describe()))
+		case one.Authentication == access.SCRAM:
+			r.warn(fmt.Sprintf("user %s is declared for scram, but its certificate %s is valid until %s (docs/users.md#revoke-a-client-certificate)",
+				one.User, one.Serial, one.NotAfter.UTC().Format(time.DateOnly)))
+		}
+	}
 }
 
 // checkPasswords authenticates with each known user password. It returns a suffix for the summary with the
@@ -116,10 +139,10 @@ func untrustedCertificate() (*tls.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
-	issued, err := ca.IssueUser("nobody", now)
+	own, err := ca.IssueUser("nobody", now)
 	if err != nil {
 		return nil, err
 	}
-	pair, err := tls.X509KeyPair([]byte(strings.TrimSpace(issued.Certificate)), []byte(issued.Key))
+	pair, err := tls.X509KeyPair([]byte(strings.TrimSpace(own.Certificate)), []byte(own.Key))
 	return &pair, err
 }

@@ -12,12 +12,21 @@ import (
 	"text/template"
 
 	"github.com/google/renameio/v2"
+
+	"weir/provision/certificate"
+	"weir/provision/inventory"
 )
 
 // Client holds the values from which a user's client files are generated.
 type Client struct {
+	// User and Password are the SCRAM credentials, or the id and secret of an OAuth client. Mechanism is the SCRAM mechanism.
+	// With a certificate, Write chooses Password, which then protects the key store.
 	User, Password, Mechanism string
-	// Bootstrap lists the host:port addresses of the brokers' SASL/SCRAM listener.
+	// Certificate is set for mTLS. It has no key if the user has their own.
+	Certificate *certificate.Pair
+	// OAuth is set for OAuth.
+	OAuth *inventory.OAuth
+	// Bootstrap lists the host:port addresses of a listener that accepts the credentials.
 	Bootstrap []string
 	// Authority is the PEM-encoded CA certificate that signed the brokers' certificates.
 	Authority string
@@ -46,16 +55,32 @@ var templates = template.Must(template.New("").Funcs(template.FuncMap{
 	"quote": func(text string) string { return fmt.Sprintf("%q", text) },
 }).ParseFS(files, "files/*"))
 
-// Write writes the files into the client's directory, which only its owner can read.
-func (c Client) Write() ([]string, error) {
+// CreateDir creates the client's directory, which only its owner can read.
+func (c Client) CreateDir() error {
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
-		return nil, err
+		return err
 	}
-	if err := os.Chmod(c.Dir, 0o700); err != nil { // the directory may already exist with another mode
+	return os.Chmod(c.Dir, 0o700) // the directory may already exist with another mode
+}
+
+// Write writes the files into the client's directory, and returns their names.
+func (c Client) Write() ([]string, error) {
+	if err := c.CreateDir(); err != nil {
 		return nil, err
 	}
 	// Make Git ignore the whole directory, in case it is created inside a repository.
 	contents := map[string]string{".gitignore": "*\n"}
+	if c.Certificate != nil {
+		c.Password = storePassword(c.Dir)
+		stores, err := c.certificateFiles()
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(contents, stores)
+	}
+	if c.OAuth != nil && c.OAuth.CACertificate != "" {
+		contents["oauth-ca.pem"] = c.OAuth.CACertificate
+	}
 	for _, t := range templates.Templates() {
 		var text strings.Builder
 		if err := t.Execute(&text, c); err != nil {

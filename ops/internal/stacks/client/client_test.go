@@ -1,15 +1,19 @@
 package client
 
 import (
+	"bytes"
 	"context"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"weir/provision/broker"
+	"weir/provision/certificate"
+	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/kafkatest"
@@ -18,13 +22,24 @@ import (
 )
 
 func TestWrite_Golden(t *testing.T) {
+	issued := withCertificate(t, "")
+	own := *issued.Certificate
 	for name, c := range map[string]Client{
 		"writes": {User: "shop", Password: `p"a\s s`, Mechanism: access.SCRAM512, Topic: "orders", Writes: true},
 		"reads":  {User: "shop", Password: "x", Mechanism: access.SCRAM256, Topic: "prices.eu", Group: "shop.a"},
+		"mtls":   {User: "shop", Certificate: &own, Topic: "orders", Writes: true},
+		"csr":    {User: "shop", Certificate: &certificate.Pair{Certificate: own.Certificate}, Topic: "prices.eu", Group: "shop.a"},
+		"oauth": {
+			User: "shop", Password: `s"e\c`, Topic: "orders", Writes: true,
+			OAuth: &inventory.OAuth{TokenURL: "https://idp.example/token", Scope: "kafka write", CACertificate: "-----BEGIN CERTIFICATE-----\n"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			parent := t.TempDir()
 			c.Dir, c.Bootstrap, c.Authority = filepath.Join(parent, "client-shop"), []string{"10.0.0.1:9096", "10.0.0.2:9096"}, "-----BEGIN CERTIFICATE-----\n"
+			if c.Certificate != nil {
+				c.Authority = issued.Authority
+			}
 			files, err := c.Write()
 			if err != nil {
 				t.Fatal(err)
@@ -34,6 +49,11 @@ func TestWrite_Golden(t *testing.T) {
 				text, err := os.ReadFile(filepath.Join(c.Dir, file))
 				if err != nil {
 					t.Fatal(err)
+				}
+				if c.Certificate != nil { // its keys and its password are random
+					if text = bytes.ReplaceAll(text, []byte(storePassword(c.Dir)), []byte("PASSWORD")); slices.Contains([]string{".pem", ".p12"}, filepath.Ext(file)) {
+						text = nil
+					}
 				}
 				all.WriteString("-- " + file + " --\n" + strings.ReplaceAll(string(text), parent, "/home/fams") + "\n")
 			}
@@ -47,6 +67,23 @@ func TestWrite_Golden(t *testing.T) {
 
 // exampleTimeout allows for compiling and starting a program on a busy host.
 const exampleTimeout = 5 * time.Minute
+
+// The examples for the other methods differ only in their authentication settings.
+func TestExamples_CompileForMTLSAndOAuth(t *testing.T) {
+	if testing.Short() {
+		t.Skip("compiles programs")
+	}
+	for _, c := range []Client{
+		withCertificate(t, t.TempDir()),
+		{Dir: t.TempDir(), OAuth: &inventory.OAuth{}},
+		{Dir: t.TempDir(), OAuth: &inventory.OAuth{Scope: "kafka", CACertificate: "x"}, Writes: true},
+	} {
+		must(c.Write())(t)
+		if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", os.DevNull, c.Dir+"/example.go").CombinedOutput(); err != nil {
+			t.Errorf("%v\n%s", err, out)
+		}
+	}
+}
 
 // Users copy the examples, so they must work unmodified.
 func TestExamples_RunAgainstSecuredBroker(t *testing.T) {

@@ -1,0 +1,111 @@
+// Package clientcert defines the records of the client certificates that ops has issued, and reads them from their topic. The
+// exporter and ops share it.
+//
+// This package is not part of weir's public API.
+package clientcert
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/IBM/sarama"
+)
+
+// Topic is compacted and has one partition. The key of a record is the serial number of a certificate.
+const Topic = "__weir_client_certificates"
+
+const (
+	// fetchVersion is supported by Kafka 0.11 to 4.
+	fetchVersion = 4
+	// fetchBytes and maxFetches limit a read to about 100,000 records.
+	fetchBytes = 1 << 20
+	maxFetches = 32
+)
+
+// Record describes an issued certificate. Its JSON form is stable: fields are only ever added.
+type Record struct {
+	// User is the user that the certificate identifies.
+	User string `json:"user"`
+	// Serial is the serial number, in uppercase hexadecimal.
+	Serial string `json:"serial"`
+	// NotBefore is the start of the validity period.
+	NotBefore time.Time `json:"notBefore"`
+	// NotAfter is the expiry time.
+	NotAfter time.Time `json:"notAfter"`
+	// CA is the SHA-256 digest of the issuing CA's subject and public key.
+	CA string `json:"ca"`
+	// IssuedBy is the operator who issued the certificate, as USER@HOST.
+	IssuedBy string `json:"issuedBy"`
+	// ReplacedBy is the serial number of the certificate that renewed this one. A replaced certificate is valid until it
+	// expires, but its expiry causes no alert.
+	ReplacedBy string `json:"replacedBy,omitempty"`
+}
+
+var serialPattern = regexp.MustCompile(`^[0-9A-F]{1,64}$`)
+
+// Message returns the record as a message for [Topic].
+func (r Record) Message() (*sarama.ProducerMessage, error) {
+	value, err := json.Marshal(r)
+	return &sarama.ProducerMessage{Topic: Topic, Key: sarama.StringEncoder(r.Serial), Value: sarama.ByteEncoder(value)}, err
+}
+
+// Read returns the latest record of each certificate from the leader of [Topic], sorted by user and expiry. It skips invalid
+// records, because any user with a wildcard ACL can write to the topic.
+func Read(leader *sarama.Broker) ([]Record, error) {
+	latest, next := map[string]Record{}, int64(0)
+	for range maxFetches {
+		block, err := fetch(leader, next)
+		if err != nil {
+			return nil, fmt.Errorf("read topic %s: %w", Topic, err)
+		}
+		from := next
+		for _, set := range block.RecordsSet {
+			if batch := set.RecordBatch; batch != nil && !batch.PartialTrailingRecord {
+				collect(batch, latest)
+				next = max(next, batch.LastOffset()+1)
+			}
+		}
+		if next >= block.HighWaterMarkOffset || next == from { // compaction can leave nothing before the high watermark
+			return slices.SortedFunc(maps.Values(latest), compare), nil
+		}
+	}
+	return nil, fmt.Errorf("topic %s is larger than %d MiB", Topic, maxFetches*fetchBytes>>20)
+}
+
+func fetch(leader *sarama.Broker, offset int64) (*sarama.FetchResponseBlock, error) {
+	request := &sarama.FetchRequest{Version: fetchVersion, MaxBytes: fetchBytes}
+	request.AddBlock(Topic, 0, offset, fetchBytes, -1)
+	response, err := leader.Fetch(request)
+	if err != nil {
+		return nil, err
+	}
+	switch block := response.GetBlock(Topic, 0); {
+	case block == nil, response.ThrottleTime > 0 && len(block.RecordsSet) == 0:
+		return nil, sarama.ErrIncompleteResponse
+	case block.Err != sarama.ErrNoError:
+		return nil, block.Err
+	default:
+		return block, nil
+	}
+}
+
+func collect(batch *sarama.RecordBatch, latest map[string]Record) {
+	for _, message := range batch.Records {
+		var r Record
+		switch key := string(message.Key); {
+		case message.Value == nil:
+			delete(latest, key)
+		case json.Unmarshal(message.Value, &r) == nil && r.Serial == key && serialPattern.MatchString(key):
+			latest[key] = r
+		}
+	}
+}
+
+func compare(a, b Record) int {
+	return cmp.Or(cmp.Compare(a.User, b.User), a.NotAfter.Compare(b.NotAfter), cmp.Compare(a.Serial, b.Serial))
+}
