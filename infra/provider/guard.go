@@ -43,6 +43,9 @@ func guardBrokers(ctx context.Context, env *Env, k *KafkaArgs, previous []*Kafka
 	if err != nil {
 		return guarded{}, err
 	}
+	if err := checkDynamicClasses(ctx, roll.Admin, spec, specsOf(previous)); err != nil {
+		return guarded{}, err
+	}
 	if spec.OwnListeners() {
 		err := parallel.Each(k.servers(), func(s *Server) error {
 			settings := spec.On(spec.BrokerNode(kafka.Broker{Machine: s.Machine})).Declared()

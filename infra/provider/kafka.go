@@ -132,6 +132,8 @@ type KafkaArgs struct {
 	// Enables authentication on every listener and enforces ACLs. If unset, any client can perform any
 	// operation.
 	Security *KafkaSecurity `pulumi:"security,optional"`
+	// Third-party JARs for the brokers and controllers.
+	Plugins []Plugin `pulumi:"plugins,optional"`
 	// Computed: the cluster's current feature levels, set only if this run will raise them.
 	Levels map[string]int `pulumi:"levels,optional"`
 	kafka.Inputs[*string, *bool, *int]
@@ -166,7 +168,9 @@ func (k *KafkaArgs) all() servers {
 
 func (k *KafkaArgs) nodeIDs() *nodeIDs { return k.servers().nodeIDs("brokers", &k.Retired) }
 
-func (k *KafkaArgs) software() *software { return k.Release.forComponent(kafka.Component, &k.Digest) }
+func (k *KafkaArgs) software() *software {
+	return k.Release.forComponent(kafka.Component, &k.Digest).withPlugins(pluginsOf(k.Plugins))
+}
 
 // Spec converts the arguments to a Kafka spec.
 func (k *KafkaArgs) Spec() kafka.Spec {
@@ -190,6 +194,7 @@ func (k *KafkaArgs) Spec() kafka.Spec {
 	}
 	s.TLS, s.ExternalListeners = k.tls(), k.externalListeners()
 	s.Security = k.Security.spec()
+	s.Plugins = pluginsOf(k.Plugins)
 	for _, b := range k.Brokers {
 		s.Brokers = append(s.Brokers, kafka.Broker{Machine: b.Machine, ID: int32(b.ID), Address: b.Address, Bind: value(k.Bind), Rack: value(b.Rack), After: k.after(b)})
 	}

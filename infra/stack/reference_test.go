@@ -37,6 +37,7 @@ func TestConfigReferenceIsUpToDate(t *testing.T) {
 var defaultsTemplates = []string{
 	`{machines: [{name: a, address: 10.0.0.1}], ssh: {agent: true, insecureIgnoreHostKey: true},
   kafka: {<Kafka.controllerDataDir> <Kafka.controllerHeap> version: 4.4.0, mode: kraft, controllers: {a: 3001},
+    plugins: [{<Plugin> name: p, maven: ["g:a:1"]}],
     tls: {<TLS>}, security: {<Security>}}}`,
 	`{machines: [{name: a, address: 10.0.0.1}], containers: {<Containers>}, java: {<Java>}, os: {<OS>},
   ssh: {<SSH> agent: true, insecureIgnoreHostKey: true, jump: {<Jump> address: 10.0.0.9}},

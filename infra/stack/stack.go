@@ -63,6 +63,8 @@ type (
 	Security = config.Security
 	// Release identifies a Kafka distribution by its location and checksum.
 	Release = config.Release
+	// Plugin is a set of third-party JARs.
+	Plugin = config.Plugin
 	// HDFS configures a Hadoop file system.
 	HDFS = config.HDFS
 	// Spark configures a Spark master and the workers that run the jobs' executors.

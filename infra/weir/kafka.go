@@ -80,6 +80,8 @@ type Kafka struct {
 	Overrides KafkaOverrideArrayOutput `pulumi:"overrides"`
 	// Whether to omit weir's additional defaults, so that the files contain only the settings from the original article and from config.
 	Plain pulumi.BoolPtrOutput `pulumi:"plain"`
+	// Third-party JARs for the brokers and controllers.
+	Plugins PluginArrayOutput `pulumi:"plugins"`
 	// The port of the plaintext listener. Defaults to 9092.
 	Port pulumi.IntPtrOutput `pulumi:"port"`
 	// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next up after the one that upgrades the software, and cannot be undone.
@@ -217,6 +219,8 @@ type kafkaArgs struct {
 	Overrides []KafkaOverride `pulumi:"overrides"`
 	// Whether to omit weir's additional defaults, so that the files contain only the settings from the original article and from config.
 	Plain *bool `pulumi:"plain"`
+	// Third-party JARs for the brokers and controllers.
+	Plugins []Plugin `pulumi:"plugins"`
 	// The port of the plaintext listener. Defaults to 9092.
 	Port *int `pulumi:"port"`
 	// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next up after the one that upgrades the software, and cannot be undone.
@@ -297,6 +301,8 @@ type KafkaArgs struct {
 	Overrides KafkaOverrideArrayInput
 	// Whether to omit weir's additional defaults, so that the files contain only the settings from the original article and from config.
 	Plain pulumi.BoolPtrInput
+	// Third-party JARs for the brokers and controllers.
+	Plugins PluginArrayInput
 	// The port of the plaintext listener. Defaults to 9092.
 	Port pulumi.IntPtrInput
 	// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next up after the one that upgrades the software, and cannot be undone.
@@ -514,6 +520,11 @@ func (o KafkaOutput) Overrides() KafkaOverrideArrayOutput {
 // Whether to omit weir's additional defaults, so that the files contain only the settings from the original article and from config.
 func (o KafkaOutput) Plain() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.BoolPtrOutput { return v.Plain }).(pulumi.BoolPtrOutput)
+}
+
+// Third-party JARs for the brokers and controllers.
+func (o KafkaOutput) Plugins() PluginArrayOutput {
+	return o.ApplyT(func(v *Kafka) PluginArrayOutput { return v.Plugins }).(PluginArrayOutput)
 }
 
 // The port of the plaintext listener. Defaults to 9092.

@@ -2910,6 +2910,148 @@ func (o MetricsNodeArrayOutput) Index(i pulumi.IntInput) MetricsNodeOutput {
 	}).(MetricsNodeOutput)
 }
 
+type Plugin struct {
+	// The HTTPS URL or local path of a JAR, or of a zip or tar file with JARs. Use it instead of maven.
+	Archive *string `pulumi:"archive"`
+	// The artifact names of dependencies to omit.
+	Exclude []string `pulumi:"exclude"`
+	// Whether the plugin is kept off the JVM's class path, because Kafka loads it with a separate class loader.
+	Isolated *bool `pulumi:"isolated"`
+	// The Maven artifacts, as group:artifact:version. Their runtime dependencies are included.
+	Maven []string `pulumi:"maven"`
+	// The name of the plugin's directory.
+	Name string `pulumi:"name"`
+	// The SHA-256 checksum of the archive, in hex.
+	Sha256 *string `pulumi:"sha256"`
+}
+
+// PluginInput is an input type that accepts PluginArgs and PluginOutput values.
+// You can construct a concrete instance of `PluginInput` via:
+//
+//	PluginArgs{...}
+type PluginInput interface {
+	pulumi.Input
+
+	ToPluginOutput() PluginOutput
+	ToPluginOutputWithContext(context.Context) PluginOutput
+}
+
+type PluginArgs struct {
+	// The HTTPS URL or local path of a JAR, or of a zip or tar file with JARs. Use it instead of maven.
+	Archive pulumi.StringPtrInput `pulumi:"archive"`
+	// The artifact names of dependencies to omit.
+	Exclude pulumi.StringArrayInput `pulumi:"exclude"`
+	// Whether the plugin is kept off the JVM's class path, because Kafka loads it with a separate class loader.
+	Isolated pulumi.BoolPtrInput `pulumi:"isolated"`
+	// The Maven artifacts, as group:artifact:version. Their runtime dependencies are included.
+	Maven pulumi.StringArrayInput `pulumi:"maven"`
+	// The name of the plugin's directory.
+	Name pulumi.StringInput `pulumi:"name"`
+	// The SHA-256 checksum of the archive, in hex.
+	Sha256 pulumi.StringPtrInput `pulumi:"sha256"`
+}
+
+func (PluginArgs) ElementType() reflect.Type {
+	return reflect.TypeOf((*Plugin)(nil)).Elem()
+}
+
+func (i PluginArgs) ToPluginOutput() PluginOutput {
+	return i.ToPluginOutputWithContext(context.Background())
+}
+
+func (i PluginArgs) ToPluginOutputWithContext(ctx context.Context) PluginOutput {
+	return pulumi.ToOutputWithContext(ctx, i).(PluginOutput)
+}
+
+// PluginArrayInput is an input type that accepts PluginArray and PluginArrayOutput values.
+// You can construct a concrete instance of `PluginArrayInput` via:
+//
+//	PluginArray{ PluginArgs{...} }
+type PluginArrayInput interface {
+	pulumi.Input
+
+	ToPluginArrayOutput() PluginArrayOutput
+	ToPluginArrayOutputWithContext(context.Context) PluginArrayOutput
+}
+
+type PluginArray []PluginInput
+
+func (PluginArray) ElementType() reflect.Type {
+	return reflect.TypeOf((*[]Plugin)(nil)).Elem()
+}
+
+func (i PluginArray) ToPluginArrayOutput() PluginArrayOutput {
+	return i.ToPluginArrayOutputWithContext(context.Background())
+}
+
+func (i PluginArray) ToPluginArrayOutputWithContext(ctx context.Context) PluginArrayOutput {
+	return pulumi.ToOutputWithContext(ctx, i).(PluginArrayOutput)
+}
+
+type PluginOutput struct{ *pulumi.OutputState }
+
+func (PluginOutput) ElementType() reflect.Type {
+	return reflect.TypeOf((*Plugin)(nil)).Elem()
+}
+
+func (o PluginOutput) ToPluginOutput() PluginOutput {
+	return o
+}
+
+func (o PluginOutput) ToPluginOutputWithContext(ctx context.Context) PluginOutput {
+	return o
+}
+
+// The HTTPS URL or local path of a JAR, or of a zip or tar file with JARs. Use it instead of maven.
+func (o PluginOutput) Archive() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v Plugin) *string { return v.Archive }).(pulumi.StringPtrOutput)
+}
+
+// The artifact names of dependencies to omit.
+func (o PluginOutput) Exclude() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v Plugin) []string { return v.Exclude }).(pulumi.StringArrayOutput)
+}
+
+// Whether the plugin is kept off the JVM's class path, because Kafka loads it with a separate class loader.
+func (o PluginOutput) Isolated() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v Plugin) *bool { return v.Isolated }).(pulumi.BoolPtrOutput)
+}
+
+// The Maven artifacts, as group:artifact:version. Their runtime dependencies are included.
+func (o PluginOutput) Maven() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v Plugin) []string { return v.Maven }).(pulumi.StringArrayOutput)
+}
+
+// The name of the plugin's directory.
+func (o PluginOutput) Name() pulumi.StringOutput {
+	return o.ApplyT(func(v Plugin) string { return v.Name }).(pulumi.StringOutput)
+}
+
+// The SHA-256 checksum of the archive, in hex.
+func (o PluginOutput) Sha256() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v Plugin) *string { return v.Sha256 }).(pulumi.StringPtrOutput)
+}
+
+type PluginArrayOutput struct{ *pulumi.OutputState }
+
+func (PluginArrayOutput) ElementType() reflect.Type {
+	return reflect.TypeOf((*[]Plugin)(nil)).Elem()
+}
+
+func (o PluginArrayOutput) ToPluginArrayOutput() PluginArrayOutput {
+	return o
+}
+
+func (o PluginArrayOutput) ToPluginArrayOutputWithContext(ctx context.Context) PluginArrayOutput {
+	return o
+}
+
+func (o PluginArrayOutput) Index(i pulumi.IntInput) PluginOutput {
+	return pulumi.All(o, i).ApplyT(func(vs []interface{}) Plugin {
+		return vs[0].([]Plugin)[vs[1].(int)]
+	}).(PluginOutput)
+}
+
 type Release struct {
 	// The HTTPS URL or local path of an Apache Kafka distribution archive, to install instead of the pinned jars.
 	Archive *string `pulumi:"archive"`
@@ -4433,6 +4575,8 @@ func init() {
 	pulumi.RegisterInputType(reflect.TypeOf((*KafkaTLSPtrInput)(nil)).Elem(), KafkaTLSArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*MetricsNodeInput)(nil)).Elem(), MetricsNodeArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*MetricsNodeArrayInput)(nil)).Elem(), MetricsNodeArray{})
+	pulumi.RegisterInputType(reflect.TypeOf((*PluginInput)(nil)).Elem(), PluginArgs{})
+	pulumi.RegisterInputType(reflect.TypeOf((*PluginArrayInput)(nil)).Elem(), PluginArray{})
 	pulumi.RegisterInputType(reflect.TypeOf((*ReleaseInput)(nil)).Elem(), ReleaseArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*ReleasePtrInput)(nil)).Elem(), ReleaseArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*RetiredInput)(nil)).Elem(), RetiredArgs{})
@@ -4486,6 +4630,8 @@ func init() {
 	pulumi.RegisterOutputType(LostMachineArrayOutput{})
 	pulumi.RegisterOutputType(MetricsNodeOutput{})
 	pulumi.RegisterOutputType(MetricsNodeArrayOutput{})
+	pulumi.RegisterOutputType(PluginOutput{})
+	pulumi.RegisterOutputType(PluginArrayOutput{})
 	pulumi.RegisterOutputType(ReleaseOutput{})
 	pulumi.RegisterOutputType(ReleasePtrOutput{})
 	pulumi.RegisterOutputType(RetiredOutput{})

@@ -115,6 +115,7 @@ func (j *evaluator) brokers(brokers, members []Server) {
 			chroots[b.Machine] = j.connect(*b, members)
 		}
 		k.Brokers = append(k.Brokers, kafka.Broker{Machine: b.Machine, ID: id, Address: address, Bind: bind, Rack: b.settings["broker.rack"]})
+		j.notePlugins(*b)
 		for _, key := range reporters {
 			if classes := b.settings[key]; classes != "" && !strings.HasSuffix(classes, "JmxReporter") {
 				j.differs("server.properties: %s (%s) is omitted, because its classes are not part of Apache Kafka", key, classes)

@@ -119,21 +119,18 @@ func (j *evaluator) controllerListener(servers []Server) {
 	j.same("kafka controller listener", found)
 }
 
-// builtinPackages lists the class name prefixes of Apache Kafka and the JDK.
-var builtinPackages = []string{"org.apache.kafka.", "kafka.", "java.", "javax.", "sun.", "com.sun."}
-
 // foreignClass returns the first third-party class named in a setting's value, or "" if all are built in.
 func foreignClass(key, value string) string {
 	var classes []string
 	if strings.HasSuffix(key, "sasl.jaas.config") {
 		m, _ := jaas.ParseSetting(value) // a running server does not use an invalid one
 		classes = []string{m.Class}
-	} else if strings.Contains(key, "class") {
+	} else if strings.Contains(key, "class") && !strings.HasSuffix(key, ".class.path") {
 		classes = strings.Split(value, ",")
 	}
 	for _, class := range classes {
 		class = strings.TrimSpace(class)
-		if class != "" && !slices.ContainsFunc(builtinPackages, func(prefix string) bool { return strings.HasPrefix(class, prefix) }) {
+		if class != "" && !kafka.IsBuiltInClass(class) {
 			return class
 		}
 	}
@@ -150,7 +147,7 @@ func (j *evaluator) refuseUnsupported(servers []Server) {
 			case kraftManaged(key) || slices.Contains(reporters, key) || strings.HasPrefix(key, "confluent."):
 			case strings.HasPrefix(key, "config.providers"):
 				j.add(s.Machine, "%s: config providers (%s) are not supported; put the values directly in the file (weir encrypts secrets), restart the server and retry", j.line(s, key), key)
-			case class != "" || key == "security.providers" && value != "":
+			case class != "" && isAccessSetting(key) || key == "security.providers" && value != "":
 				j.add(s.Machine, "%s: %s refers to %s, which is not part of Apache Kafka; use a built-in class, restart the server and retry", j.line(s, key), key, cmp.Or(class, value))
 			case strings.Contains(key, "sasl.") && strings.Contains(strings.ToUpper(value), "GSSAPI"):
 				j.add(s.Machine, "%s: %s uses Kerberos (GSSAPI), which is not supported; switch to another mechanism such as SCRAM-SHA-512, restart the server and retry", j.line(s, key), key)

@@ -20,6 +20,7 @@ import (
 	"weir/provision/address"
 	"weir/provision/jvm"
 	"weir/provision/layout"
+	"weir/provision/plugin"
 )
 
 // Unit is the name of the broker's systemd unit.
@@ -90,6 +91,8 @@ type Spec struct {
 	// Security, if not nil, requires every client to authenticate with a certificate or password. It requires
 	// TLS.
 	Security *Security
+	// Plugins lists the plugins that Release contains; see [WithPlugins].
+	Plugins []plugin.Plugin
 
 	Inputs[string, bool, int]
 	// Service configures each broker's process. Its Config is merged into server.properties.

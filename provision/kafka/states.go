@@ -40,6 +40,7 @@ func (s Spec) states() map[string]machine.State {
 	states := s.nodeStates()
 	s.addRenewalServices(states)
 	s.trackRaftCertificates(states)
+	s.addPlugins(states)
 	return states
 }
 

@@ -11,6 +11,7 @@ import (
 	"weir/provision/address"
 	"weir/provision/configdef"
 	"weir/provision/layout"
+	"weir/provision/plugin"
 	"weir/provision/problem"
 	"weir/provision/systemd"
 )
@@ -43,6 +44,7 @@ func Validate(s Spec) problem.List {
 	validateOAuth(s, &p)
 	s.Service.Validate(managedKeyHint, &p)
 	validateHeap(s, &p)
+	plugin.Validate("plugins", s.Plugins, &p)
 	configdef.Of(s.Version).Validate(configdef.Broker, "config", s.Config, &p)
 	validateLogLevels(s, &p)
 	validateOverrides(s, &p)

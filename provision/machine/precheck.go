@@ -18,6 +18,14 @@ type Precheck struct {
 	Script string
 }
 
+// And returns a precheck that runs script after c has passed. c may be nil.
+func (c *Precheck) And(script string) *Precheck {
+	if c == nil {
+		return &Precheck{Script: script}
+	}
+	return &Precheck{Guards: c.Guards, Script: "(\n" + c.Script + ") || exit\n" + script}
+}
+
 // stageFiles unpacks standard input into a directory that is in memory and readable only by root.
 const stageFiles = `set -u
 export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin

@@ -65,7 +65,7 @@ func (e *TrialError) Unwrap() error { return e.Err }
 // stage must be done. It stops nothing, and its error is a *TrialError where a service would not start.
 func Try(ctx context.Context, r remote.Runner, p Plan) error {
 	precheck, err := precheckScript(p)
-	for _, script := range []remote.Script{{Step: "try", Text: tryScript(p), Root: true}, precheck} {
+	for _, script := range []remote.Script{precheck, {Step: "try", Text: tryScript(p), Root: true}} { // the precheck explains more
 		if err == nil && script.Text != "" {
 			_, err = r.Run(ctx, script)
 		}

@@ -58,7 +58,7 @@ func (s *Store) expandCached(l Lock) (resolved Lock, ok bool) {
 		if err := yaml.Unmarshal(data, &files); err != nil {
 			return Lock{}, false
 		}
-		for _, f := range files {
+		for _, f := range i.Unpack.selected(files) {
 			f.Place = path.Join(i.Place, f.Place)
 			if !named[f.Place] {
 				resolved.Items = append(resolved.Items, f)
@@ -69,6 +69,21 @@ func (s *Store) expandCached(l Lock) (resolved Lock, ok bool) {
 	return resolved, true
 }
 
+// selected applies Select to the files of an archive.
+func (u Unpack) selected(files []Item) (kept []Item) {
+	if u.Select == nil {
+		return files
+	}
+	taken := map[string]bool{"": true}
+	for _, f := range files {
+		if f.Place = u.Select(f.Place); !taken[f.Place] {
+			taken[f.Place] = true
+			kept = append(kept, f)
+		}
+	}
+	return kept
+}
+
 // unpack stores each file of the archive as a blob and writes the file list.
 func (s *Store) unpack(ctx context.Context, tmp string, i Item) (err error) {
 	s.report("unpacking", i.String(), i.Size)
@@ -77,7 +92,7 @@ func (s *Store) unpack(ctx context.Context, tmp string, i Item) (err error) {
 		return fmt.Errorf("%s: %w", i, err)
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	r, err := decompress(f)
+	r, err := openArchive(f, *i.Unpack)
 	if err != nil {
 		return fmt.Errorf("%s: %w", i, err)
 	}
@@ -88,6 +103,9 @@ func (s *Store) unpack(ctx context.Context, tmp string, i Item) (err error) {
 	}
 	if len(files) == 0 {
 		return fmt.Errorf("%s: archive contains no files after stripping %d leading directories", i, i.Unpack.Strip)
+	}
+	if len(i.Unpack.selected(files)) == 0 {
+		return fmt.Errorf("%s: archive contains no files to install in %s", i, i.Place)
 	}
 	data, err := yaml.Marshal(files)
 	if err != nil {

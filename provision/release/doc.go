@@ -19,7 +19,7 @@
 //   - A lock always produces the same tree, whenever and wherever it is packed.
 //
 // Releases can contain only regular files, which may be executable. Archives must be tar files, optionally
-// compressed with gzip or zstd.
+// compressed with gzip or zstd; see [Unpack] for zip files.
 //
 // This package is not part of weir's public API.
 package release

@@ -58,6 +58,9 @@ type Item struct {
 type Unpack struct {
 	// Strip is the number of leading directories that are dropped from the archive's paths.
 	Strip int `yaml:"strip"`
+	// Select, if set, returns the new path of a file, or "" to omit it. Of several files with the same new path,
+	// the first is used. It also allows the archive to be a zip file.
+	Select func(path string) string `yaml:"-"`
 }
 
 // Parse parses and validates a lock. file is used in error messages. Unknown keys are rejected so that a typo

@@ -136,9 +136,11 @@ func testKRaft_Lifecycle(t *testing.T) {
 		wantAll(t, k.up(t), "cluster "+kraftStack+" is healthy")
 	})
 
+	const twoDisks, settings = "4.4.0, tls: {}, dataDirs: [/var/lib/weir/kafka, /var/lib/weir/second]", "min.insync.replicas: 1, queued.max.requests: 400, "
 	step(t, "new log directory", func(t *testing.T) {
-		// Kafka does not start with an unformatted log directory, so a new disk must be formatted first.
-		k.declare(t, "4.4.0, tls: {}, dataDirs: [/var/lib/weir/kafka, /var/lib/weir/second]", "min.insync.replicas: 1, queued.max.requests: 400, ")
+		// Kafka does not start with an unformatted log directory, so a new disk must be formatted first. The same
+		// rolling restart adds the plugin for the last steps.
+		k.declare(t, twoDisks+", plugins: ["+quotaPlugin+"]", settings, quotaSettings(k.brokers[0]))
 		k.up(t, "--no-verify")
 		for _, m := range k.machines {
 			wantAll(t, on(t, m, "cat /var/lib/weir/second/meta.properties"), "cluster.id=")
@@ -163,4 +165,11 @@ func testKRaft_Lifecycle(t *testing.T) {
 		wantAll(t, k.mustOps(t, 0, "config", "get", "broker", "0", broker.DiskRate, "--stack", kraftStack).stdout, "default")
 	})
 	l.finish(t)
+
+	step(t, "plugin", func(t *testing.T) { wantThrottled(t, k.brokers, "throttled", true) })
+
+	step(t, "plugin that is still in use", func(t *testing.T) {
+		k.declare(t, twoDisks, settings, quotaSettings(k.brokers[0]))
+		k.wantRefused(t, kraftStack, "client.quota.callback.class: class "+quotaCallback+" was not found")
+	})
 }

@@ -329,6 +329,9 @@ type Kafka struct {
 	// Release selects an Apache Kafka distribution archive to install. Defaults to weir's pinned release of
 	// `version`.
 	Release *Release `yaml:"release"`
+	// Plugins lists third-party JARs for the brokers and controllers, such as a quota callback or a remote
+	// storage manager. See [Plugins](../plugins.md). Optional.
+	Plugins []Plugin `yaml:"plugins" json:",omitempty"`
 }
 
 // Override replaces some of the keys under `kafka` for the brokers on the listed machines. It does not apply to
@@ -427,6 +430,26 @@ type Release struct {
 	Archive string `yaml:"archive"`
 	// SHA256 is the archive's checksum, as 64 hexadecimal digits. Required.
 	SHA256 string `yaml:"sha256"`
+}
+
+// Plugin is a set of third-party JARs, which are installed in their own directory of the release.
+type Plugin struct {
+	// Name is the name of the plugin's directory: lowercase letters, digits, `_` and `-`. Required.
+	Name string `yaml:"name"`
+	// Maven lists artifacts as `group:artifact:version`. They are resolved once, with their runtime
+	// dependencies, into a lock file in the project. Set either this key or `archive`. Optional.
+	Maven []string `yaml:"maven" json:",omitempty"`
+	// Archive is the HTTPS URL or local path of a JAR, or of a zip or tar file whose JARs are installed. Optional.
+	Archive string `yaml:"archive" json:",omitempty"`
+	// SHA256 is the checksum that `archive` must have, as 64 hexadecimal digits. Without `archive`, omit it.
+	// Optional.
+	SHA256 string `yaml:"sha256" json:",omitempty"`
+	// Exclude lists dependencies to omit by artifact name, such as `jackson-core`. With `maven`, `*` omits all
+	// dependencies. Optional.
+	Exclude []string `yaml:"exclude" json:",omitempty"`
+	// Isolated keeps the plugin off the servers' class path, so that it can have its own versions of Kafka's
+	// libraries. Use it for tiered storage, which has a class path setting. Defaults to `false`.
+	Isolated bool `yaml:"isolated" json:",omitempty"`
 }
 
 // HDFS configures a Hadoop file system.

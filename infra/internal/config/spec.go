@@ -8,6 +8,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/layout"
 	"weir/provision/machine"
+	"weir/provision/plugin"
 	"weir/provision/release"
 	"weir/provision/zookeeper"
 )
@@ -62,7 +63,7 @@ func (c Config) KafkaSpec() kafka.Spec {
 	if k.Security != nil {
 		spec.Security = &kafka.Security{Port: k.Security.Port, OAuth: (*kafka.OAuth)(k.Security.OAuth)}
 	}
-	spec.Release = c.software(kafka.Component)
+	spec.Release, spec.Plugins = c.software(kafka.Component), PluginSpecs(k.Plugins)
 	members := map[string]int{}
 	if c.ZooKeeper != nil {
 		spec.ZooKeeper, members = c.ZooKeeperSpec().Connect(), c.ZooKeeper.Members
@@ -112,7 +113,11 @@ func (c Config) software(component string) machine.Release {
 	if c.Kafka.Release != nil {
 		return r
 	}
-	if lock, err := c.KafkaRelease(); err == nil {
+	locked := c.KafkaRelease
+	if component == kafka.Component {
+		locked = c.BrokerRelease
+	}
+	if lock, err := locked(); err == nil {
 		r.Digest, _ = lock.Digest() // best effort; without a digest, the release is not inspected
 	}
 	return r
@@ -124,4 +129,21 @@ func (c Config) KafkaRelease() (release.Lock, error) {
 		return kafka.ReleaseFrom(c.Kafka.Version, r.Archive, r.SHA256)
 	}
 	return kafka.ReleaseIn(c.Root, c.Kafka.Version)
+}
+
+// BrokerRelease returns KafkaRelease with the plugins of the brokers and controllers.
+func (c Config) BrokerRelease() (release.Lock, error) {
+	lock, err := c.KafkaRelease()
+	if err != nil {
+		return release.Lock{}, err
+	}
+	return kafka.WithPlugins(lock, PluginSpecs(c.Kafka.Plugins), c.Root)
+}
+
+// PluginSpecs converts the plugins of a stack file.
+func PluginSpecs(plugins []Plugin) (specs []plugin.Plugin) {
+	for _, p := range plugins {
+		specs = append(specs, plugin.Plugin(p))
+	}
+	return specs
 }

@@ -61,21 +61,26 @@ func (c *Checker) userName(path, user string) {
 
 // LocalFile makes a local path absolute and checks that the file is readable.
 func (c *Checker) LocalFile(path string, file *string) {
+	if c.localPath(path, file) && c.Source.Exists != nil && !c.Source.Exists(*file) {
+		c.Add(path, "file %s does not exist or is not readable", *file)
+	}
+}
+
+// localPath makes a path absolute. It returns false if the path is empty or cannot be expanded.
+func (c *Checker) localPath(path string, file *string) bool {
 	if *file == "" {
-		return
+		return false
 	}
 	if rest, ok := strings.CutPrefix(*file, "~/"); ok {
 		if c.Source.Home == "" {
 			c.Add(path, "cannot expand %q because the home directory is unknown; use an absolute path", *file)
-			return
+			return false
 		}
 		*file = filepath.Join(c.Source.Home, rest)
 	} else if !filepath.IsAbs(*file) && c.Source.Root != "" {
 		*file = filepath.Join(c.Source.Root, *file)
 	}
-	if c.Source.Exists != nil && !c.Source.Exists(*file) {
-		c.Add(path, "file %s does not exist or is not readable", *file)
-	}
+	return true
 }
 
 // MachineRef checks that name refers to a declared machine.

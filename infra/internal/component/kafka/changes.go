@@ -47,5 +47,5 @@ func (Component) Changes() config.Changes {
 		"Kafka.balance":     {How: config.Live},
 		"Kafka.raiseLevels": {How: config.Live, Note: "feature levels that have already been raised are not lowered"},
 		"Kafka.release":     {How: config.Rolls, Note: "ZooKeeper also restarts, because it runs from the same archive"},
-	}.WithDefault(config.Change{How: config.Rolls}, config.Kafka{}, config.Override{}, config.TLS{}, config.Security{}, config.ExternalListener{}, config.OAuth{}, config.Release{})
+	}.WithDefault(config.Change{How: config.Rolls}, config.Kafka{}, config.Override{}, config.TLS{}, config.Security{}, config.ExternalListener{}, config.OAuth{}, config.Release{}, config.Plugin{})
 }

@@ -57,7 +57,7 @@ func (Component) Settings(c config.Config) map[string]component.Settings {
 
 // Releases returns the release that the servers run.
 func (Component) Releases(c config.Config) ([]release.Lock, error) {
-	lock, err := c.KafkaRelease()
+	lock, err := c.BrokerRelease()
 	return []release.Lock{lock}, err
 }
 

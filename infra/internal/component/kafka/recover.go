@@ -48,6 +48,7 @@ func (Component) Discover(r *survey.Survey) (complete func()) {
 			o.Machines = []string{name}
 			overrides = append(overrides, o)
 		}
+		k.Plugins = recoverPlugins(r, name, s.Layout.ConfigDir)
 		k.Secrets = slices.Sorted(maps.Keys(s.Secrets))
 		if r.Found.Secrets == nil {
 			r.Found.Secrets = s.Secrets
@@ -93,7 +94,11 @@ func (Component) Discover(r *survey.Survey) (complete func()) {
 		k.ControllerConfig = controllers.ControllerConfig
 	}
 	r.Found.Config.Kafka = &k
-	noteRelease(r, releases, cmp.Or(k.Version, kafka.DefaultVersion))
+	if len(k.Plugins) > 0 {
+		notePlugins(r, k.Plugins)
+	} else {
+		noteRelease(r, releases, cmp.Or(k.Version, kafka.DefaultVersion))
+	}
 	return func() { recoverIDs(r, brokers, brokerIDs, controllerIDs) }
 }
 

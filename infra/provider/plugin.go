@@ -1,0 +1,74 @@
+package provider
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"weir/infra/internal/carry"
+	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/plugin"
+	"weir/provision/release"
+	"weir/provision/timeout"
+)
+
+// Plugin is a set of third-party JARs, which are installed in their own directory of the release.
+type Plugin struct {
+	// The name of the plugin's directory.
+	Name string `pulumi:"name"`
+	// The Maven artifacts, as group:artifact:version. Their runtime dependencies are included.
+	Maven []string `pulumi:"maven,optional"`
+	// The HTTPS URL or local path of a JAR, or of a zip or tar file with JARs. Use it instead of maven.
+	Archive *string `pulumi:"archive,optional"`
+	// The SHA-256 checksum of the archive, in hex.
+	SHA256 *string `pulumi:"sha256,optional"`
+	// The artifact names of dependencies to omit.
+	Exclude []string `pulumi:"exclude,optional"`
+	// Whether the plugin is kept off the JVM's class path, because Kafka loads it with a separate class loader.
+	Isolated *bool `pulumi:"isolated,optional"`
+}
+
+func pluginsOf(inputs []Plugin) (plugins []plugin.Plugin) {
+	for _, input := range inputs {
+		var p plugin.Plugin
+		carry.Copy(&p, input)
+		plugins = append(plugins, p)
+	}
+	return plugins
+}
+
+// withPlugins adds plugins to a Kafka release.
+func (s *software) withPlugins(plugins []plugin.Plugin) *software {
+	if len(plugins) == 0 {
+		return s
+	}
+	base := s.lock
+	s.lock = func(project string) (release.Lock, error) {
+		l, err := base(project)
+		if err != nil {
+			return release.Lock{}, err
+		}
+		return kafka.WithPlugins(l, plugins, project)
+	}
+	return s
+}
+
+// checkDynamicClasses refuses to change or remove a plugin that a dynamic setting may depend on. An unresponsive
+// broker does not block the change, which may be what repairs it.
+func checkDynamicClasses(ctx context.Context, admin *cluster.Admin, spec kafka.Spec, previous []kafka.Spec) error {
+	if !slices.ContainsFunc(previous, spec.ReplacesPlugins) {
+		return nil
+	}
+	for _, b := range spec.Brokers {
+		ctx, cancel := timeout.LimitTo(ctx, describeTimeout, noBroker)
+		dynamic, err := admin.DynamicSettings(ctx, b.ID)
+		cancel()
+		if err != nil {
+			warn(ctx, fmt.Sprintf("cannot check whether a dynamic setting of broker %d needs a plugin: %v", b.ID, err))
+		} else if err := spec.CheckDynamicClasses(b, dynamic); err != nil {
+			return err
+		}
+	}
+	return nil
+}
