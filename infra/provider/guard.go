@@ -120,7 +120,7 @@ func (k *KafkaArgs) roll(ctx context.Context, env *Env, previous []*KafkaArgs, l
 	}
 	var warned sync.Map // deduplicates warnings, because gates are polled repeatedly
 	return rolling.Roll{
-		Admin: admin, Brokers: brokers, Leaving: leavers, Disks: k.disksSince(env, previous), AcceptDataLoss: env.AcceptDataLoss, Stack: recorderFrom(ctx).stack,
+		Admin: admin, Brokers: brokers, BrokerOnly: spec.BrokerOnly(), Leaving: leavers, Disks: k.disksSince(env, previous), AcceptDataLoss: env.AcceptDataLoss, Stack: recorderFrom(ctx).stack,
 		Warn: func(machine string, f health.Findings) {
 			text := machine + ": " + f.Err().Error()
 			if _, again := warned.LoadOrStore(text, true); !again {

@@ -86,8 +86,11 @@ type KafkaArgs struct {
 	Cluster string `pulumi:"cluster"`
 	// The brokers, one per machine.
 	Brokers []KafkaBroker `pulumi:"brokers"`
-	// The dedicated controllers. If unset in kraft mode, every broker is also a controller (combined mode).
+	// The dedicated controllers. If unset in kraft mode, the brokers in voters are the controllers (combined mode).
 	Controllers []KafkaController `pulumi:"controllers,optional"`
+	// The machines whose brokers are also controllers in combined mode. Defaults to the five brokers with the
+	// lowest IDs.
+	Voters []string `pulumi:"voters,optional"`
 	// The metadata directory of dedicated controllers. Defaults to /var/lib/weir/kafka-controller.
 	ControllerDataDir *string `pulumi:"controllerDataDir,optional"`
 	// The heap size of dedicated controllers. Defaults to 192m.

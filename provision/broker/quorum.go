@@ -6,7 +6,9 @@ import (
 	"encoding/base64"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -61,6 +63,8 @@ type QuorumReplica struct {
 	// Listeners is the comma-separated list of the node's controller listener names. Kafka before 3.9 does not
 	// report them.
 	Listeners string `json:"-"`
+	// Address is the host:port address of a voter's first controller listener, if it is reported.
+	Address string `json:"-"`
 }
 
 // DescribeQuorum describes the quorum through the broker at address (host:port), which forwards the request to
@@ -101,8 +105,11 @@ const (
 // quorumOf converts a DescribeQuorum response. It computes lag relative to the leader's timestamp, because the
 // local clock may differ.
 func quorumOf(p kmsg.DescribeQuorumResponseTopicPartition, nodes []kmsg.DescribeQuorumResponseNode) Quorum {
-	listeners := map[int32][]string{}
+	listeners, addresses := map[int32][]string{}, map[int32]string{}
 	for _, n := range nodes {
+		if len(n.Listeners) > 0 {
+			addresses[n.NodeID] = net.JoinHostPort(n.Listeners[0].Host, strconv.Itoa(int(n.Listeners[0].Port)))
+		}
 		for _, l := range n.Listeners {
 			listeners[n.NodeID] = append(listeners[n.NodeID], l.Name)
 		}
@@ -118,7 +125,7 @@ func quorumOf(p kmsg.DescribeQuorumResponseTopicPartition, nodes []kmsg.Describe
 	read := func(all []kmsg.DescribeQuorumResponseTopicPartitionReplicaState) (replicas []QuorumReplica) {
 		for _, r := range all {
 			replica := QuorumReplica{ID: r.ReplicaID, Directory: r.ReplicaDirectoryID, End: r.LogEndOffset, Behind: -1, Listeners: strings.Join(listeners[r.ReplicaID], ",")}
-			if r.LastCaughtUpTimestamp >= 0 {
+			if replica.Address = addresses[r.ReplicaID]; r.LastCaughtUpTimestamp >= 0 {
 				replica.Behind = time.Duration(max(0, now-r.LastCaughtUpTimestamp)) * time.Millisecond
 			}
 			replicas = append(replicas, replica)

@@ -70,8 +70,27 @@ func (a Access) Unregister(ctx context.Context, address string, id int32) error 
 	return responseError(response.ErrorCode, response.ErrorMessage)
 }
 
-// notRegistered is the error code BROKER_ID_NOT_REGISTERED, which sarama does not define.
-const notRegistered = 102
+// UnregisterController removes the registration of a controller that no longer runs, through the broker at address
+// (host:port). It succeeds if the controller is not registered. Kafka does not check that the node has left the quorum.
+func (a Access) UnregisterController(ctx context.Context, address string, id int32) error {
+	request := kmsg.NewPtrUnregisterControllerRequest()
+	request.ControllerID = id
+	raw, err := a.Exchange(ctx, address, request)
+	if err != nil {
+		return err
+	}
+	response := raw.(*kmsg.UnregisterControllerResponse)
+	if response.ErrorCode == controllerNotRegistered {
+		return nil
+	}
+	return responseError(response.ErrorCode, response.ErrorMessage)
+}
+
+// The error codes BROKER_ID_NOT_REGISTERED and CONTROLLER_ID_NOT_REGISTERED, which sarama does not define.
+const (
+	notRegistered           = 102
+	controllerNotRegistered = 136
+)
 
 const (
 	// fencedVersion is the first DescribeCluster version that reports fenced brokers (KIP-1073, 4.0).

@@ -96,6 +96,9 @@ type Kafka struct {
 	Brokers map[string]int32 `json:"brokers"`
 	// Controllers describes the dedicated KRaft controllers. It is omitted in combined mode and with ZooKeeper.
 	Controllers *Controllers `json:"controllers,omitempty"`
+	// BrokerOnly lists the machines whose brokers are not controllers, although other brokers are. It is omitted if
+	// there are none.
+	BrokerOnly []string `json:"brokerOnly,omitempty"`
 	// Port is the port of the client listener. In a secured cluster it is the inter-broker listener, which ops
 	// and the Kafka command-line tools also use.
 	Port int `json:"port"`
@@ -230,6 +233,26 @@ type Controllers struct {
 	Unit       string `json:"unit"`
 	DataDir    string `json:"dataDir"`
 	ConfigFile string `json:"configFile"`
+}
+
+// Combined reports whether the broker on a machine is also a controller, provided that the cluster uses KRaft.
+func (k Kafka) Combined(machine string) bool {
+	_, hasBroker := k.Brokers[machine]
+	return hasBroker && k.Controllers == nil && !slices.Contains(k.BrokerOnly, machine)
+}
+
+// Voters returns the node IDs of a KRaft cluster's controllers by machine, whether dedicated or in combined mode.
+func (k Kafka) Voters() map[string]int32 {
+	if k.Controllers != nil {
+		return k.Controllers.Members
+	}
+	all := map[string]int32{}
+	for machine, id := range k.Brokers {
+		if k.Combined(machine) {
+			all[machine] = id
+		}
+	}
+	return all
 }
 
 // Has reports whether a machine runs a dedicated controller. c may be nil.

@@ -89,7 +89,7 @@ func (s Spec) addController(state *machine.State, n Node) {
 	if state.Machine == "" {
 		*state = s.controllerOnlyState(n)
 	} else {
-		s.addControllerDirs(state, n)
+		addControllerDirs(state, n.Layout)
 		if state.Requires.Heap > 0 {
 			state.Requires.Heap += systemd.HeapBytes(n.Heap)
 		}
@@ -100,7 +100,7 @@ func (s Spec) addController(state *machine.State, n Node) {
 	config.Unread = s.controllerSpec().optional()
 	if !n.Temporary {
 		// Controllers read the unclean leader election setting from their own properties files.
-		config.Live = slices.DeleteFunc(slices.Clone(s.live()), func(key string) bool { return key == uncleanKey })
+		config.Live = slices.DeleteFunc(slices.Clone(s.live(n)), func(key string) bool { return key == uncleanKey })
 		config.Unread = append(config.Unread, s.Unread()...)
 		config.Fixed = []machine.Fixed{{Key: "kafka.controllerDataDir", Setting: "log.dirs", Part: "^(.+?)/*$", Running: true, Stopped: true,
 			Next: "revert the change; to move the controllers to another disk, mount it at the current path"}}
@@ -117,13 +117,13 @@ func (s Spec) addController(state *machine.State, n Node) {
 		Unit: ControllerUnit, Watches: watches,
 		Ports: []int{port}, First: n.Layout.DataDir + " will be formatted first if it is empty",
 		Needs: []string{n.Layout.DataDir + "/" + formattedFile}, Takeover: n.Takeover(controllerTakeover),
-		Trial: s.trial(config), Votes: true,
+		Trial: s.trial(config), Votes: true, PortsFrom: Unit,
 	})
 }
 
 // addControllerDirs adds a controller's directories to the state of a broker's machine.
-func (s Spec) addControllerDirs(state *machine.State, n Node) {
-	state.Directories = append(state.Directories, n.Layout.Directories()[1:]...) // the first directory is shared with the broker
+func addControllerDirs(state *machine.State, l layout.Layout) {
+	state.Directories = append(state.Directories, l.Directories()[1:]...) // the first directory is shared with the broker
 }
 
 // addCertificates adds a controller's certificate files to the machine state in a secured cluster, skipping any
@@ -188,7 +188,7 @@ func (s Spec) controllerProperties(n Node) properties.File {
 	settings := []setting{
 		{key: "process.roles", value: n.Roles.String()},
 		{key: "node.id", value: strconv.Itoa(int(n.ID))},
-		{key: BootstrapControllersKey, value: strings.Join(known.ControllerAddresses(), ",")},
+		{key: BootstrapControllersKey, value: strings.Join(known.BootstrapControllers(n), ",")},
 		{key: "controller.listener.names", value: listeners.names()},
 		{key: "listeners", value: listeners.bound(n)},
 		{key: "advertised.listeners", value: listeners.advertised(n)},

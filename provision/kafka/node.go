@@ -74,7 +74,7 @@ func (s Spec) Nodes() []Node {
 func (s Spec) BrokerNode(b Broker) Node {
 	n := Node{Machine: b.Machine, ID: b.ID, Address: b.Address, Bind: b.Bind, Rack: b.Rack, After: b.After, Roles: BrokerRole}
 	n.Service = overrideFor(s.Overrides, b.Machine).applyTo(s.shared().Service)
-	if (s.HasDedicated() || s.Phase() >= Doubled) && s.isVoter(b) {
+	if s.Phase() >= Doubled && s.isVoter(b) {
 		n.Roles = CombinedRoles
 	}
 	return n
@@ -93,7 +93,10 @@ func (s Spec) ControllerNode(c Controller) Node {
 // isVoter reports whether the broker is also a controller once the cluster runs in KRaft mode. The default
 // depends only on the IDs, so it survives reordering the machines and losing the state.
 func (s Spec) isVoter(b Broker) bool {
-	if len(s.Voters) > 0 || s.HasDedicated() {
+	if s.HasDedicated() {
+		return false
+	}
+	if len(s.Voters) > 0 {
 		return slices.Contains(s.Voters, b.Machine)
 	}
 	lower := 0
@@ -108,6 +111,42 @@ func (s Spec) isVoter(b Broker) bool {
 // VotingBrokers returns the brokers that are also controllers once the cluster runs in KRaft mode, in order.
 func (s Spec) VotingBrokers() []Broker {
 	return slices.DeleteFunc(slices.Clone(s.Brokers), func(b Broker) bool { return !s.isVoter(b) })
+}
+
+// BrokerOnly returns the machines whose brokers are not voters in a cluster without dedicated controllers, in order.
+func (s Spec) BrokerOnly() (machines []string) {
+	for _, b := range s.Brokers {
+		if !s.HasDedicated() && !s.isVoter(b) {
+			machines = append(machines, b.Machine)
+		}
+	}
+	return machines
+}
+
+// observesBrokers reports whether n is a broker-only node in a cluster whose controllers run on other brokers.
+func (s Spec) observesBrokers(n Node) bool {
+	return n.IsBroker() && !s.HasDedicated() && !s.isVoter(Broker{Machine: n.Machine, ID: n.ID})
+}
+
+// BootstrapControllers returns the addresses in a node's controller.quorum.bootstrap.servers.
+func (s Spec) BootstrapControllers(n Node) []string {
+	all := s.ControllerAddresses()
+	if s.observesBrokers(n) {
+		slices.Sort(all) // a change restarts the node, so the order of the machines must not matter
+	}
+	for _, at := range s.formerControllers {
+		if !slices.Contains(all, at) {
+			all = append(all, at)
+		}
+	}
+	return all
+}
+
+// WithFormerControllers returns the spec whose nodes also bootstrap from the given host:port addresses. During a
+// role change, none of the declared controllers may be a voter yet.
+func (s Spec) WithFormerControllers(addresses []string) Spec {
+	s.formerControllers = addresses
+	return s
 }
 
 // ExpectedVoters returns the controllers of a KRaft cluster, whether dedicated or in combined mode.

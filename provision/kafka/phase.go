@@ -22,7 +22,7 @@ const (
 	// Awaiting means that the brokers are configured with the controllers' addresses, but no controller is
 	// running yet.
 	Awaiting
-	// Copying means that a controller runs on each broker's machine. The KRaft controllers take over, copy the
+	// Copying means that a controller runs on each voter's machine. The KRaft controllers take over, copy the
 	// metadata and write every change back to ZooKeeper.
 	//
 	// Contrary to the Apache documentation, the controllers start after the brokers have restarted, while
@@ -40,7 +40,7 @@ const (
 	// unchanged until they are removed. The first broker to become the active controller finalizes the
 	// migration (ActivationRecordsGenerator in 3.9).
 	Doubled
-	// InKRaft means that the brokers run in combined mode and are the only controllers.
+	// InKRaft means that the brokers in combined mode are the only controllers. Broker-only nodes skip Doubled.
 	InKRaft
 )
 
@@ -113,11 +113,11 @@ func (s Spec) controllerPorts() []int {
 }
 
 // migrationSettings returns the settings that point ZooKeeper-mode brokers at the KRaft controllers.
-func (s Spec) migrationSettings() []setting {
+func (s Spec) migrationSettings(n Node) []setting {
 	return []setting{
 		{key: protocolVersionKey, value: migrationProtocolVersion},
 		{key: "zookeeper.metadata.migration.enable", value: "true", note: "the controllers copy the metadata, and take over"},
-		{key: BootstrapControllersKey, value: strings.Join(s.ControllerAddresses(), ",")},
+		{key: BootstrapControllersKey, value: strings.Join(s.BootstrapControllers(n), ",")},
 		{key: "controller.listener.names", value: ControllerListener},
 		{key: "initial.broker.registration.timeout.ms", value: strconv.Itoa(math.MaxInt32),
 			note: "how long it runs without controllers"},

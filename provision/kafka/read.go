@@ -96,6 +96,22 @@ func controllersIn(lines map[string]string) (all []Controller) {
 	return all
 }
 
+// ReadQuorum returns the hosts of the controllers that a broker's files name, and whether the broker is one of them.
+func (s Spec) ReadQuorum(texts map[string]string) (hosts []string, votes bool) {
+	lines, _ := properties.Parse(texts[s.ConfigFile()]) // Read has already parsed it
+	list := lines[BootstrapControllersKey]
+	if s.WithDefaults().Phase() == Migrated || lines["process.roles"] == "" {
+		for at := range strings.SplitSeq(list, ",") {
+			hosts = append(hosts, hostOf(at))
+		}
+		return slices.DeleteFunc(hosts, func(host string) bool { return host == "" }), false
+	}
+	for _, c := range controllersIn(lines) {
+		hosts = append(hosts, c.Address)
+	}
+	return hosts, strings.Contains(lines["process.roles"], ControllerRole.String())
+}
+
 // ReadController reconstructs the spec of a dedicated controller from its machine's files. ok is false if the
 // machine has no dedicated controller, and controllerOnly is true if it has no broker.
 func ReadController(texts map[string]string) (s Spec, controllerOnly, ok bool) {

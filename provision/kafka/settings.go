@@ -70,7 +70,7 @@ func (s Spec) articleSettings(b Node) []setting {
 		{key: "broker.id", value: strconv.Itoa(int(b.ID)), unless: KRaftMode},
 		{key: "node.id", value: strconv.Itoa(int(b.ID)), needs: KRaftMode, note: "instead of broker.id"},
 		{key: "process.roles", value: b.Roles.String(), needs: KRaftMode, note: s.rolesNote(b)},
-		{key: BootstrapControllersKey, value: strings.Join(s.ControllerAddresses(), ","), needs: KRaftMode},
+		{key: BootstrapControllersKey, value: strings.Join(s.BootstrapControllers(b), ","), needs: KRaftMode},
 		{key: controllerListenersKey, value: s.controllerEndpoints().names(), needs: KRaftMode},
 		{key: "port", value: strconv.Itoa(first.Port), unless: Listeners},
 		{key: "host.name", value: bind, unless: Listeners},
@@ -91,7 +91,7 @@ func (s Spec) articleSettings(b Node) []setting {
 		settings = append(settings, setting{key: "broker.rack", value: b.Rack, needs: Racks})
 	}
 	if p := s.Phase(); p == Awaiting || p == Copying {
-		settings = append(settings, s.migrationSettings()...)
+		settings = append(settings, s.migrationSettings(b)...)
 	}
 	return slices.Concat(settings, s.idGenerationSettings(b), s.sessionSettings(), s.fetchBackoffSettings())
 }

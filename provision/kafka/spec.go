@@ -59,8 +59,8 @@ type Spec struct {
 	// Controllers lists the dedicated controllers, which may share a machine with a broker. If it is empty, a
 	// KRaft cluster runs in combined mode.
 	Controllers []Controller
-	// Voters lists the machines whose brokers are also controllers. Without dedicated controllers, the default is
-	// the MaxControllers brokers with the lowest IDs.
+	// Voters lists the machines whose brokers are also controllers. It cannot be combined with Controllers. The
+	// default is the MaxControllers brokers with the lowest IDs.
 	Voters []string
 	// ControllerDataDir is the metadata directory of the dedicated controllers, and ControllerHeap is their
 	// heap size, such as "512m". The defaults are a separate controller directory and 192m.
@@ -100,6 +100,8 @@ type Spec struct {
 
 	// transitional is the intermediate migration phase, if any. If it is unset, the phase is derived from Mode.
 	transitional Phase
+	// formerControllers lists additional bootstrap controllers; see [Spec.WithFormerControllers].
+	formerControllers []string
 	// sharedService holds the cluster-wide Service while that field holds one node's; see [Spec.On].
 	sharedService *jvm.Service
 }

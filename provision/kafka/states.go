@@ -73,7 +73,7 @@ func (s Spec) baseState(n Node, free int64) machine.State {
 // brokerState returns the state of a broker's machine. s must be the spec on that node.
 func (s Spec) brokerState(n Node) machine.State {
 	server := n.Layout.ConfigFile("server.properties", s.serverProperties(n).String())
-	server.Live, server.Unread = s.live(), s.optional()
+	server.Live, server.Unread = s.live(n), s.optional()
 	logging := s.logging()
 	unit := s.unit(n, server.Path, logging.Path).File(Unit)
 	server.Fixed, unit.Fixed = s.fixed(), []machine.Fixed{machine.FixedUser(Component, hintStopAll)}
@@ -108,18 +108,18 @@ func (s Spec) brokerState(n Node) machine.State {
 		}
 	}
 	state.Requires.Reach, state.Requires.Logs = s.reach(n.ID), n.Layout.DataDirs()
-	if b := (Broker{Machine: n.Machine, ID: n.ID}); s.Phase() == Awaiting && s.isVoter(b) { // the controllers are about to start
-		s.addControllerDirs(&state, s.ControllerNode(b.migrationController()))
+	if s.Phase() == Awaiting && !s.observesBrokers(n) { // the controllers are about to start
+		addControllerDirs(&state, s.ControllerLayout())
 	}
 	return state
 }
 
-// live returns the keys in server.properties that can change without a restart. A controller reads the
-// bootstrap controller list only at startup, and learns about later changes from the quorum. Broker-only nodes
-// need at least one entry of that list to stay valid; package rolling checks this before it removes a
-// controller.
-func (s Spec) live() []string {
-	if s.Phase() != InKRaft && !s.HasDedicated() {
+// live returns the keys in a node's properties file that can change without a restart. The bootstrap controller
+// list is read only at startup. A voter learns about later changes from the quorum, but a broker-only node finds a
+// new leader only through that list. With dedicated controllers, package rolling checks before it removes one that
+// enough entries stay valid. In combined mode, the voters change along with the brokers, so the node restarts.
+func (s Spec) live(n Node) []string {
+	if s.Phase() != InKRaft && !s.HasDedicated() || s.observesBrokers(n) {
 		return s.version().Dynamic
 	}
 	return append(slices.Clip(s.version().Dynamic), BootstrapControllersKey)

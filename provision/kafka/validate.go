@@ -31,6 +31,7 @@ func Validate(s Spec) problem.List {
 	validateMode(s, &p)
 	validateBrokers(s.Brokers, &p)
 	validateControllers(s, &p)
+	validateVoters(s, &p)
 	validateControllerService(s, &p)
 	validateStaticQuorum(s, &p)
 	validateRacks(s, &p)
@@ -51,7 +52,7 @@ func Validate(s Spec) problem.List {
 	return p
 }
 
-// MaxControllers is the maximum number of controllers, and of brokers in combined mode. Every additional voter
+// MaxControllers is the maximum number of voters, whether dedicated or in combined mode. Every additional voter
 // slows down metadata changes, and the Kafka documentation recommends three or five.
 const MaxControllers = 5
 
@@ -75,13 +76,23 @@ func validateMode(s Spec, p *problem.List) {
 	if _, set := s.Config["metadata.log.dir"]; set {
 		p.Add("config", "metadata.log.dir is not supported because the metadata log is always in the first data directory; remove it")
 	}
+}
+
+// validateVoters checks the list of brokers that are also controllers.
+func validateVoters(s Spec, p *problem.List) {
 	switch {
-	case len(s.Brokers) <= MaxControllers || s.HasDedicated():
-	case s.Phase() == Migrated:
-		p.Add("brokers", "cannot migrate %d brokers: each would also become a controller, and the maximum in combined mode is %d", len(s.Brokers), MaxControllers)
-	default:
-		p.Add("brokers", "%d brokers are too many for combined mode; list up to %d dedicated controllers under controllers, or use at most %d brokers",
-			len(s.Brokers), MaxControllers, MaxControllers)
+	case len(s.Voters) > 0 && s.HasDedicated():
+		p.Add("voters", "cannot be combined with dedicated controllers; remove either voters or controllers")
+	case len(s.Voters) > MaxControllers:
+		p.Add("voters", "%d voters are too many; use three or five, because each additional voter slows down metadata changes", len(s.Voters))
+	}
+	for i, name := range s.Voters {
+		at := fmt.Sprintf("voters[%d]", i)
+		if !slices.ContainsFunc(s.Brokers, func(b Broker) bool { return b.Machine == name }) {
+			p.Add(at, "machine %q has no broker; list a broker's machine instead", name)
+		} else if slices.Index(s.Voters, name) < i {
+			p.Add(at, "machine %s is listed twice", name)
+		}
 	}
 }
 
@@ -149,7 +160,7 @@ func validateMigration(s Spec, p *problem.List) {
 		ids[b.ID] = true
 	}
 	for i, b := range s.Brokers {
-		if ids[ControllerID(b.ID)] {
+		if ids[ControllerID(b.ID)] && s.isVoter(b) {
 			p.Add(fmt.Sprintf("brokers[%d].id", i), "cannot migrate broker %d: its temporary controller needs node id %d, which another broker uses", b.ID, ControllerID(b.ID))
 		}
 	}

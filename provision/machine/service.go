@@ -25,6 +25,8 @@ type Service struct {
 	// Ports are the TCP ports that the service listens on. A conflict with another process is reported before
 	// anything is changed.
 	Ports []int
+	// PortsFrom names an earlier service of the same state that may hold these ports until its own restart.
+	PortsFrom string
 	// Stopped declares that the unit is installed but disabled and stopped.
 	Stopped bool
 	// AtBoot declares a oneshot unit that runs at every boot. It is enabled, but its running state is not
@@ -329,6 +331,9 @@ func readListeners(s State, a scriptOutput, o *Observed) error {
 		port, holder, pid := parseListener(line)
 		v, ok := wanted[port]
 		if !ok || pid != 0 && pid == o.Services[v.Unit].MainPID {
+			continue
+		}
+		if from := o.Services[v.PortsFrom]; from.Running() && (pid == 0 || pid == from.MainPID) {
 			continue
 		}
 		is := o.Services[v.Unit]

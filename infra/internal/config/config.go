@@ -243,8 +243,11 @@ type Kafka struct {
 	Brokers map[string]int32 `yaml:"brokers"`
 	// Controllers maps machine names to the node IDs of dedicated controllers, such as 3001. The IDs must
 	// differ from all broker IDs. A controller can share its machine with a broker. If omitted in KRaft mode,
-	// every broker is also a controller (combined mode).
+	// the brokers in `voters` are also the controllers (combined mode).
 	Controllers map[string]int32 `yaml:"controllers" json:",omitempty"`
+	// Voters lists the machines whose brokers are also controllers in combined mode, at most five. All other
+	// brokers are brokers only. Defaults to the five brokers with the lowest IDs.
+	Voters []string `yaml:"voters" json:",omitempty"`
 	// ControllerDataDir is the metadata directory of dedicated controllers.
 	// Defaults to `/var/lib/weir/kafka-controller`.
 	ControllerDataDir string `yaml:"controllerDataDir" json:",omitempty"`

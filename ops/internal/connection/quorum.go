@@ -158,7 +158,7 @@ func (s *Session) voters() (machines []string, port int) {
 	if k.Closed() {
 		port = kafka.DefaultControllersPort
 	}
-	return slices.Sorted(maps.Keys(k.Brokers)), port
+	return slices.Sorted(maps.Keys(k.Voters())), port
 }
 
 // notLeader reports whether a controller responded that it is not the leader (NOT_LEADER_OR_FOLLOWER).

@@ -204,18 +204,17 @@ log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transa
       heap: 512m
       jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"
       {{- end}}
-{{else if and .KRaft .Controllers}}    # This cluster uses dedicated KRaft controllers because it has more than five brokers.
+{{else if .KRaft}}
+    {{- if .Controllers}}    # This cluster uses dedicated KRaft controllers because it has more than five brokers.
     # Ideally, give them separate machines: list those under controllers and the rest under brokers.
+    {{- else}}    # KRaft in combined mode: the brokers also act as controllers.
+    {{- end}}
     kafka:
       mode: kraft
       version: 4.4.0
-      controllers: {{"{"}}{{.Controllers}}{{"}"}}
-      tls: {}
-      {{- template "quick" .Own}}
-{{else if .KRaft}}    # KRaft in combined mode: the brokers also act as controllers.
-    kafka:
-      mode: kraft
-      version: 4.4.0
+      {{- with .Controllers}}
+      controllers: {{"{"}}{{.}}{{"}"}}
+      {{- end}}
       tls: {}
       {{- if and .Own (not .Presets.Unauthenticated)}}
       # Clients must authenticate. Declare their ACLs under users (see docs/users.md).

@@ -160,9 +160,7 @@ const fakeClusterID = "AAAAAAAAAAAAAAAAAAAAAQ"
 func (f *Fake) describeQuorum(r *kmsg.DescribeQuorumResponse) {
 	voters, _ := f.Running.RunningControllers()
 	if len(voters) == 0 {
-		for _, b := range f.Running.Brokers {
-			voters = append(voters, kafka.Controller{Machine: b.Machine, ID: b.ID})
-		}
+		voters = f.Running.ExpectedVoters()
 	}
 	p := kmsg.DescribeQuorumResponseTopicPartition{LeaderID: voters[0].ID}
 	for _, c := range voters {

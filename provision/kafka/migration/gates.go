@@ -66,7 +66,7 @@ func (c combinedGates) caughtUp(q cluster.View) func(machine string) bool {
 	}
 	return func(machine string) bool {
 		id, _ := c.ID(machine)
-		return q.Follows(kafka.ControllerID(id))
+		return slices.Contains(c.BrokerOnly, machine) || q.Follows(kafka.ControllerID(id))
 	}
 }
 

@@ -66,6 +66,7 @@ const (
 	textRelease  = "stop the KRaft controllers so that a broker becomes the active controller again"
 	textReturned = "rolling restart: remove the KRaft controllers from the broker configuration"
 	textDouble   = "rolling restart: switch the brokers to combined mode; after this you cannot roll back to ZooKeeper"
+	textRedirect = "rolling restart: configure the remaining brokers with the addresses of the combined-mode brokers"
 	textKRaft    = "remove the temporary controllers from the quorum, then stop them"
 )
 
@@ -294,8 +295,15 @@ func (m Migration) finalizeSteps(all machineStatuses) ([]fleet.Step, error) {
 			"remove kafka.tls from the stack file, run `ops up`, then add it again"))
 	}
 	var steps []fleet.Step
-	if all.any(func(p machineStatus) bool { return p.phase() < kafka.Doubled }) {
-		steps = append(steps, fleet.Step{Text: textDouble, States: m.states(fixedPhase(kafka.Doubled), all), Gates: m.newFinalizingGates(all), Final: all.any(machineStatus.canRollBack)})
+	voters, others := m.states(fixedPhase(kafka.Doubled), all), m.states(fixedPhase(kafka.InKRaft), all)
+	maps.DeleteFunc(voters, func(name string, _ machine.State) bool { return all[name].brokerOnly })
+	maps.DeleteFunc(others, func(name string, _ machine.State) bool { return !all[name].brokerOnly })
+	if all.any(func(p machineStatus) bool { return !p.brokerOnly && p.phase() < kafka.Doubled }) {
+		steps = append(steps, fleet.Step{Text: textDouble, States: voters, Gates: m.newFinalizingGates(all), Final: all.any(machineStatus.canRollBack)})
+	}
+	// A broker-only node finds the leader only through the controllers that it was started with.
+	if all.any(func(p machineStatus) bool { return p.brokerOnly && (p.phase() < kafka.InKRaft || p.pending) }) {
+		steps = append(steps, fleet.Step{Text: textRedirect, States: others, Gates: m.newFinalizingGates(all)})
 	}
 	return append(steps, fleet.Step{Text: textKRaft, Do: m.retireControllers}), nil
 }

@@ -62,7 +62,7 @@ func (m Migration) stop(ctx context.Context) error {
 	if err := m.onAll(ctx, "stop the controller", func(string) string { return stopScript }); err != nil {
 		return err
 	}
-	for _, name := range slices.Sorted(maps.Keys(m.Roll.Brokers)) {
+	for _, name := range slices.Sorted(maps.Keys(m.controllers.Brokers)) {
 		m.emit(name, machine.Step{Phase: machine.Switch, Action: machine.Stop, Kind: "service", Target: kafka.ControllerUnit})
 	}
 	return nil

@@ -26,17 +26,22 @@ type machineStatus struct {
 	// of the KRaft metadata log, which is useless in ZooKeeper mode. pending is true if the broker has not been
 	// restarted since its files changed.
 	holds, stale, pending bool
+	// brokerOnly is true if the machine gets no controller. moved is true if its broker's bootstrap list names no
+	// migration controller.
+	brokerOnly, moved bool
 }
 
 // phase returns the phase that the machine's files correspond to.
 func (p machineStatus) phase() kafka.Phase {
 	switch {
-	case p.roles == "" && p.copying == "true" && p.controller:
+	case p.roles == "" && p.copying == "true" && (p.controller || p.brokerOnly):
 		return kafka.Copying
 	case p.roles == "" && p.copying == "true":
 		return kafka.Awaiting
 	case p.roles == "":
 		return kafka.InZooKeeper
+	case p.moved && !p.controller:
+		return kafka.InKRaft
 	case p.roles == "broker" && p.controller && !p.writes:
 		return kafka.Severed
 	case p.roles == "broker":
@@ -59,6 +64,7 @@ set -f -- %s
 if [ -f "$broker" ]; then echo installed; fi
 printf 'roles\t%%s\n' "$(value 'process\.roles' "$broker")"
 printf 'copying\t%%s\n' "$(value 'zookeeper\.metadata\.migration\.enable' "$broker")"
+case "$(value 'controller\.quorum\.bootstrap\.servers' "$broker")," in , | *:%d,*) ;; *) echo moved ;; esac
 if [ -f "$controller" ]; then echo controller; fi
 if [ "$(value 'zookeeper\.metadata\.migration\.enable' "$controller")" = true ]; then echo writes; fi
 if [ -e "$holds" ] && [ -n "$(ls -A "$holds")" ] || systemctl is-active --quiet %s; then echo holds; fi
@@ -72,10 +78,10 @@ done
 const maxStatusBytes = 4 << 10
 
 func (m Migration) status(ctx context.Context, name string) (machineStatus, error) {
-	p, d := machineStatus{machine: name}, m.Roll.Disks[name]
+	p, d := machineStatus{machine: name, brokerOnly: slices.Contains(m.Spec.BrokerOnly(), name)}, m.Roll.Disks[name]
 	s := m.Spec
 	text := fmt.Sprintf(statusScript, remote.Quote(d.Config), remote.Quote(s.ControllerFile()), remote.Quote(s.ControllerLayout().DataDir),
-		remote.QuoteAll(d.Dirs()...), kafka.ControllerUnit, remote.Quote(machine.PendingPath(kafka.Unit)))
+		remote.QuoteAll(d.Dirs()...), kafka.MigrationPort, kafka.ControllerUnit, remote.Quote(machine.PendingPath(kafka.Unit)))
 	res, err := d.Machine.Run(ctx, remote.Script{Step: "read the migration status", Text: text, Root: true, Limit: maxStatusBytes})
 	if err != nil {
 		return p, err
@@ -97,6 +103,8 @@ func (m Migration) status(ctx context.Context, name string) (machineStatus, erro
 			p.holds = true
 		case "stale":
 			p.stale = true
+		case "moved":
+			p.moved = true
 		case "pending":
 			p.pending = true
 		}

@@ -82,7 +82,7 @@ func New(c inventory.Cluster, on func(machine string) remote.Runner, dialer remo
 			disk := storage.BrokerDisk(on(m.Name), k.ConfigFile, k.LogDirs(m.Name))
 			disk.Unit = k.Unit
 			out.nodes = append(out.nodes, Node{
-				Machine: m.Name, ID: id, Broker: true, Controller: k.Controllers == nil, host: m.Address, brokerAddress: address.WithPort(m.Address, k.Port),
+				Machine: m.Name, ID: id, Broker: true, Controller: k.Combined(m.Name), host: m.Address, brokerAddress: address.WithPort(m.Address, k.Port),
 				disk: disk,
 			})
 		}

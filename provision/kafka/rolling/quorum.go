@@ -63,13 +63,13 @@ func (r Roll) CheckVoters(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return v.CheckQuorum(r.Machines()).Err()
+	return v.CheckQuorum(r.members()).Err()
 }
 
 // EnsureVoters makes all declared controllers voters.
 func (r Roll) EnsureVoters(ctx context.Context, v cluster.View) error {
 	var errs []error
-	declared := r.Machines()
+	declared := r.members()
 	for _, id := range slices.Sorted(maps.Keys(declared)) {
 		errs = append(errs, r.EnsureVoter(ctx, v, declared[id], maxRejoinLag))
 	}
@@ -111,7 +111,7 @@ func errNoVote(id int32, machine string) error {
 // given duration.
 func (r Roll) EnsureVoter(ctx context.Context, v cluster.View, machine string, within time.Duration) error {
 	disk, known := r.Disks[machine]
-	if v.Quorum == nil || !known || r.Formats == nil && v.HasDedicated() {
+	if v.Quorum == nil || !known || slices.Contains(r.BrokerOnly, machine) || r.Formats == nil && v.HasDedicated() {
 		return nil
 	}
 	n, err := disk.Metadata(ctx, r.Brokers[machine])
@@ -187,7 +187,7 @@ func (r Roll) SetVoters(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	declared := r.Machines()
+	declared := r.members()
 	errs := []error{r.EnsureVoters(ctx, v)}
 	for _, voter := range v.Quorum.Voters {
 		if _, stays := declared[voter.ID]; !stays {

@@ -33,6 +33,8 @@ type Roll struct {
 	// Controllers holds the IDs of the dedicated controllers, by machine. It is nil in combined mode and in
 	// ZooKeeper mode.
 	Controllers map[string]int32
+	// BrokerOnly lists the machines whose brokers are not voters, although there are no dedicated controllers.
+	BrokerOnly []string
 	// Leaving holds the brokers that are being removed from the cluster, by machine.
 	Leaving map[string]DepartingBroker
 	// AllowUnderReplicated lets a change proceed despite under-replicated partitions, as long as stopping the
@@ -89,7 +91,14 @@ func (r Roll) voters() map[int32]string {
 	if r.Controllers != nil {
 		return ByID(r.Controllers)
 	}
-	return r.Machines()
+	return r.members()
+}
+
+// members returns the machine names of the nodes in Brokers that belong in the quorum, by ID.
+func (r Roll) members() map[int32]string {
+	all := r.Machines()
+	maps.DeleteFunc(all, func(_ int32, machine string) bool { return slices.Contains(r.BrokerOnly, machine) })
+	return all
 }
 
 // ByID inverts a map from machine names to node IDs.

@@ -143,7 +143,7 @@ func (r Roll) losses() loss.Check {
 		}
 	}
 	return loss.Check{
-		Admin: r.Admin, Brokers: r.Brokers, Replaced: replaced, Disks: r.Disks, Elect: r.Controllers == nil && r.Admin.Version().UsesKRaft(),
+		Admin: r.Admin, Brokers: r.Brokers, Replaced: replaced, Disks: r.Disks, Elect: r.Controllers == nil && r.Admin.Version().UsesKRaft(), BrokerOnly: r.BrokerOnly,
 		AcceptDataLoss: r.AcceptDataLoss, Stack: r.Stack, Warn: r.Warn,
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -27,8 +28,8 @@ type Format struct {
 	Java string
 	// Properties is the desired content of server.properties.
 	Properties string
-	// Voter identifies the node's controller as "ID@HOST:PORT". Listener is the name of the controller
-	// listener.
+	// Voter identifies the node's controller as "ID@HOST:PORT", and is empty for a broker-only node. Listener is
+	// the name of the controller listener.
 	Voter, Listener string
 	// StaticQuorum is true if the properties list all voters; see [kafka.VotersKey].
 	StaticQuorum bool
@@ -46,7 +47,9 @@ func Formats(s kafka.Spec) map[string]Format {
 	all := map[string]Format{}
 	for _, b := range s.Brokers {
 		f := NewFormat(s, s.ServerProperties(b).String())
-		f.Voter, f.StaticQuorum = fmt.Sprintf("%d@%s", b.ID, address.WithPort(b.Address, s.ControllerPort)), s.StaticQuorum()
+		if f.StaticQuorum = s.StaticQuorum(); s.BrokerNode(b).IsController() {
+			f.Voter = fmt.Sprintf("%d@%s", b.ID, address.WithPort(b.Address, s.ControllerPort))
+		}
 		all[b.Machine] = f
 	}
 	return all
@@ -61,6 +64,24 @@ func NewFormat(s kafka.Spec, properties string) Format {
 		Java: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1" + s.ArchiveOption(), Properties: properties, Listener: s.ControllerListener().Name,
 		FirstUser: s.FirstUser(),
 	}
+}
+
+// The kafka-storage.sh options that give a controller the initial voters of a new cluster, or make it replicate them.
+const (
+	initialControllers   = "--initial-controllers"
+	noInitialControllers = "--no-initial-controllers"
+)
+
+// accepted returns the options without those that only a controller accepts, if the node is a broker only.
+func (f Format) accepted(options []string) []string {
+	if f.Voter != "" {
+		return options
+	}
+	options = slices.DeleteFunc(slices.Clone(options), func(o string) bool { return o == noInitialControllers })
+	if i := slices.Index(options, initialControllers); i >= 0 {
+		options = slices.Delete(options, i, i+2)
+	}
+	return options
 }
 
 // Endpoint returns the host and port of the node's controller.

@@ -13,7 +13,7 @@ import (
 // when a machine comes back after its cluster was deleted. It is relevant when no broker responds. certain is
 // true if waiting cannot help, because the cluster was formed with the declared controllers.
 func (n Nodes) CheckMajority(dirs []MetadataDir) (certain bool, err error) {
-	if len(dirs) < len(n.Formats) {
+	if dirs, _ = n.byRole(dirs); len(dirs) < len(n.voters()) {
 		return false, nil // the machines that were not inspected may have the rest
 	}
 	var has, lack, places, voters []string

@@ -16,6 +16,7 @@ import (
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/remote"
 	"weir/provision/rollout"
 )
 
@@ -70,10 +71,24 @@ func (n Nodes) Dirs(ctx context.Context, starts ...rollout.Start) ([]MetadataDir
 func (n Nodes) voters() []string {
 	var all []string
 	for _, f := range n.Formats {
-		all = append(all, f.Voter)
+		if f.Voter != "" {
+			all = append(all, f.Voter)
+		}
 	}
 	slices.Sort(all)
 	return all
+}
+
+// byRole separates the directories of the controllers from those of broker-only nodes.
+func (n Nodes) byRole(dirs []MetadataDir) (controllers, brokers []MetadataDir) {
+	for _, d := range dirs {
+		if f, known := n.Formats[d.Machine]; known && f.Voter == "" {
+			brokers = append(brokers, d)
+		} else {
+			controllers = append(controllers, d)
+		}
+	}
+	return controllers, brokers
 }
 
 // Prepare formats the machines' empty directories after everything has been staged. It inspects all machines
@@ -111,13 +126,47 @@ func (n Nodes) Prepare(ctx context.Context, machines []string) error {
 	return n.Format(ctx, unformatted, f.Cluster, options...)
 }
 
+// Joining returns the directories of the nodes on the machines. It fails unless each one is either empty or
+// belongs to that node of the given cluster.
+func (n Nodes) Joining(ctx context.Context, cluster string, machines []string) ([]MetadataDir, error) {
+	n.IDs = maps.Clone(n.IDs)
+	maps.DeleteFunc(n.IDs, func(name string, _ int32) bool { return !slices.Contains(machines, name) })
+	dirs, err := n.Dirs(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var errs []error
+	for _, d := range dirs {
+		errs = append(errs, d.Check(), d.checkNoRecovery())
+		if d.Cluster != "" && d.Cluster != cluster {
+			errs = append(errs, hint.Wrap(fmt.Errorf("machine %s: %s has data from cluster %s, not %s; nothing was formatted", d.Machine, d.data, remote.Plain(d.Cluster), remote.Plain(cluster)),
+				"check the address and the mounted disks; %s", foreignDataHint))
+		}
+	}
+	return dirs, backoff.Permanent(errors.Join(errs...))
+}
+
+// PrepareJoining formats the machines' empty directories for a running cluster, whose voters need not be among
+// these nodes.
+func (n Nodes) PrepareJoining(ctx context.Context, cluster string, machines []string) error {
+	dirs, err := n.Joining(ctx, cluster, machines)
+	if err != nil {
+		return err
+	}
+	options, err := n.Join(ctx, dirs, noInitialControllers)
+	if err != nil {
+		return err
+	}
+	return n.Format(ctx, Unformatted(dirs), cluster, options...)
+}
+
 // Format formats the machines' empty directories for the given cluster, in parallel.
 func (n Nodes) Format(ctx context.Context, machines []string, cluster string, options ...string) error {
 	errs := make([]error, len(machines))
 	var wg sync.WaitGroup
 	for i, machine := range machines {
 		wg.Go(func() {
-			errs[i] = backoff.Permanent(n.Disks[machine].Format(ctx, n.Formats[machine], cluster, options...))
+			errs[i] = backoff.Permanent(n.Disks[machine].Format(ctx, n.Formats[machine], cluster, n.Formats[machine].accepted(options)...))
 			if errs[i] == nil && n.Formatted != nil {
 				n.Formatted(machine, n.Disks[machine].Dir, cluster)
 			}
@@ -139,6 +188,11 @@ func (n Nodes) newID(ctx context.Context) (string, error) {
 // Form evaluates the machines' metadata directories. If the cluster predates its controllers, its ID does not
 // encode the initial voters, so the directory IDs are checked instead.
 func (n Nodes) Form(dirs []MetadataDir) (Formation, error) {
+	if controllers, brokers := n.byRole(dirs); len(controllers) == len(n.voters()) {
+		if err := CheckControllersLost(controllers, brokers); err != nil {
+			return Formation{}, err
+		}
+	}
 	voters := strings.Join(n.voters(), ",")
 	if n.ClusterID == nil {
 		return form(dirs, voters)
@@ -172,14 +226,14 @@ func (n Nodes) initialOptions(f Formation) (options []string) {
 		return options
 	}
 	if f.HasMetadata {
-		return []string{"--no-initial-controllers"}
+		return []string{noInitialControllers}
 	}
 	var all []string
 	for _, v := range n.voters() {
 		id, _, _ := strings.Cut(v, "@")
 		all = append(all, v+":"+firstDirectory(n.seed(f.Cluster), id))
 	}
-	return append(options, "--initial-controllers", strings.Join(all, ","))
+	return append(options, initialControllers, strings.Join(all, ","))
 }
 
 func (n Nodes) firstUser() string {
@@ -234,7 +288,7 @@ func (n Nodes) Join(ctx context.Context, dirs []MetadataDir, options ...string) 
 			return nil, backoff.Permanent(hint.Wrap(fmt.Errorf("machine %s was formatted with metadata.version %d, which Kafka %s does not support, and no broker reported the finalized level", d.Machine, d.bootstrap, n.Admin.Version().Name),
 				"revert kafka.version, run `ops up`, then change the version while the cluster is running"))
 		default:
-			if err := n.Disks[d.Machine].replaceBootstrap(ctx, n.Formats[d.Machine], d.Cluster, options...); err != nil {
+			if err := n.Disks[d.Machine].replaceBootstrap(ctx, n.Formats[d.Machine], d.Cluster, n.Formats[d.Machine].accepted(options)...); err != nil {
 				return nil, backoff.Permanent(fmt.Errorf("machine %s: Kafka %s cannot read the bootstrap metadata, and replacing it failed: %w", d.Machine, n.Admin.Version().Name, err))
 			}
 		}

@@ -40,7 +40,7 @@ func (n MetadataDir) checkNoRecovery() error {
 		"resume it with `%s`", RecoverCommand(strings.Fields(n.Recovering)))
 }
 
-// CheckControllersLost returns an error if no dedicated controller has the metadata log but a broker has a copy.
+// CheckControllersLost returns an error if no controller has the metadata log but a broker has a copy.
 func CheckControllersLost(controllers, brokers []MetadataDir) error {
 	hasLog := func(d MetadataDir) bool { return d.Records }
 	if len(controllers) == 0 || slices.ContainsFunc(controllers, hasLog) || !slices.ContainsFunc(brokers, hasLog) {

@@ -31,6 +31,7 @@ func (Component) Roles(c config.Config) []component.Role {
 	return []component.Role{
 		{Key: "kafka.brokers", Machines: slices.Collect(maps.Keys(ids)), IDs: ids, Noun: "broker"},
 		{Key: "kafka.controllers", Machines: slices.Collect(maps.Keys(c.Kafka.Controllers))},
+		{Key: "kafka.voters", Machines: c.Kafka.Voters},
 	}
 }
 
@@ -39,6 +40,7 @@ func (Component) Exclude(c *config.Config, excluded func(string) bool) {
 	maps.DeleteFunc(c.Kafka.Brokers, func(name string, _ int32) bool { return excluded(name) })
 	maps.DeleteFunc(c.Kafka.Controllers, func(name string, _ int32) bool { return excluded(name) })
 	excludeFromOverrides(c.Kafka, excluded)
+	c.Kafka.Voters = slices.DeleteFunc(c.Kafka.Voters, excluded)
 }
 
 // Settings returns kafka.config, kafka.controllerConfig and the settings of the overrides.
@@ -97,7 +99,7 @@ func Inventory(c config.Config) *inventory.Kafka {
 	}
 	describeListeners(inv, spec)
 	if spec.Mode != kafka.ZooKeeper {
-		inv.Mode = string(spec.Mode)
+		inv.Mode, inv.BrokerOnly = string(spec.Mode), spec.BrokerOnly()
 	}
 	if n, err := strconv.Atoi(spec.Config["min.insync.replicas"]); err == nil && n > 0 {
 		inv.MinInsyncReplicas = n

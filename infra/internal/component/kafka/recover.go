@@ -18,7 +18,8 @@ import (
 
 // Discover implements [component.Server].
 func (Component) Discover(r *survey.Survey) (complete func()) {
-	var names, lists, quorums []string
+	var names, lists []string
+	var quorum quorumSurvey
 	var all []config.Kafka
 	var controllers config.Kafka                                       // settings of the dedicated controllers
 	brokerIDs, controllerIDs := map[string]int32{}, map[string]int32{} // keyed by machine name
@@ -64,11 +65,8 @@ func (Component) Discover(r *survey.Survey) (complete func()) {
 		if len(s.Layout.MoreDataDirs) > 0 {
 			k.DataDir, k.DataDirs = "", s.Layout.DataDirs()
 		}
-		var quorum []string
-		for _, c := range s.Controllers {
-			quorum = append(quorum, c.Address)
-		}
-		names, all, lists, quorums = append(names, name), append(all, k), append(lists, strings.Join(list, " ")), append(quorums, strings.Join(quorum, " "))
+		quorum.add(name, s, m.Texts)
+		names, all, lists = append(names, name), append(all, k), append(lists, strings.Join(list, " "))
 		releases[release] = true
 	}
 	if len(all) == 0 {
@@ -87,7 +85,7 @@ func (Component) Discover(r *survey.Survey) (complete func()) {
 	k.Overrides = recoveredOverrides(overrides)
 	brokers := r.List("the list of brokers", names, lists)
 	r.AddMembers("broker", brokers)
-	r.AddMembers("controller", r.List("the list of controllers", names, quorums))
+	voters := quorum.discover(r, brokers, len(controllerIDs) > 0)
 	k.ControllerDataDir, k.ControllerHeap = controllers.ControllerDataDir, controllers.ControllerHeap
 	maps.DeleteFunc(controllers.ControllerConfig, func(key, value string) bool { return k.Config[key] == value })
 	if len(controllers.ControllerConfig) > 0 {
@@ -99,7 +97,10 @@ func (Component) Discover(r *survey.Survey) (complete func()) {
 	} else {
 		noteRelease(r, releases, cmp.Or(k.Version, kafka.DefaultVersion))
 	}
-	return func() { recoverIDs(r, brokers, brokerIDs, controllerIDs) }
+	return func() {
+		recoverIDs(r, brokers, brokerIDs, controllerIDs)
+		recoverVoters(r, voters, brokers, brokerIDs)
+	}
 }
 
 // recoverIDs recovers the node IDs, and omits the brokers' IDs if they match the default numbering. brokers

@@ -29,7 +29,9 @@ func (Component) Warn(c config.Config, w *component.Warnings) {
 func quorumWarnings(k *config.Kafka) (warnings problem.List) {
 	if len(k.Controllers) > 0 && len(k.Controllers)%2 == 0 {
 		warnings.Add("kafka.controllers", "%s", validate.EvenVotersWarning(len(k.Controllers), "controllers"))
-	} else if k.Mode == string(kafka.KRaft) && len(k.Brokers)%2 == 0 && len(k.Controllers) == 0 {
+	} else if len(k.Voters) > 0 && len(k.Voters)%2 == 0 {
+		warnings.Add("kafka.voters", "%s", validate.EvenVotersWarning(len(k.Voters), "voters"))
+	} else if k.Mode == string(kafka.KRaft) && min(len(k.Brokers), kafka.MaxControllers)%2 == 0 && len(k.Controllers)+len(k.Voters) == 0 {
 		warnings.Add("kafka.brokers", "%s", validate.EvenVotersWarning(len(k.Brokers), "brokers in combined mode"))
 	}
 	return warnings

@@ -84,7 +84,7 @@ func quorumMembers(c config.Config, spec kafka.Spec) (all []string) {
 	switch {
 	case len(all) > 0:
 	case spec.Mode == kafka.KRaft:
-		for _, b := range spec.Brokers {
+		for _, b := range spec.VotingBrokers() {
 			all = append(all, fmt.Sprintf("%s=%d", b.Machine, b.ID))
 		}
 	default:

@@ -68,8 +68,8 @@ func (c *checker) customCertificates(ctx context.Context, r *recorder) {
 		}
 		for _, m := range c.cluster.Machines {
 			_, has := k.Brokers[m.Name]
-			if l.Name == kafka.ControllerListener && k.Controllers != nil {
-				has = k.Controllers.Has(m.Name)
+			if l.Name == kafka.ControllerListener {
+				_, has = k.Voters()[m.Name]
 			}
 			if !has {
 				continue

@@ -17,9 +17,9 @@ func (c *checker) evalControllers(k status.Kafka) []report.Finding {
 		return nil
 	}
 	declared := map[int32]string{}
-	voters, service := c.cluster.Kafka.Brokers, "kafka"
-	if q := c.cluster.Kafka.Controllers; q != nil {
-		voters, service = q.Members, "controller"
+	voters, service := c.cluster.Kafka.Voters(), "kafka"
+	if c.cluster.Kafka.Controllers != nil {
+		service = "controller"
 	}
 	machines := slices.Sorted(maps.Keys(voters))
 	for machine, id := range voters {

@@ -36,7 +36,7 @@ func NewBrokers(s *connection.Session, allowUnderReplicated bool, warn func(mach
 	if err != nil {
 		return nil, err
 	}
-	gates := rolling.Roll{Admin: admin, Brokers: k.Brokers, AllowUnderReplicated: allowUnderReplicated, Warn: warn, Disks: s.BrokerDisks()}
+	gates := rolling.Roll{Admin: admin, Brokers: k.Brokers, BrokerOnly: k.BrokerOnly, AllowUnderReplicated: allowUnderReplicated, Warn: warn, Disks: s.BrokerDisks()}
 	if k.Controllers != nil {
 		gates.Controllers = k.Controllers.Members
 	}

@@ -28,8 +28,10 @@ type Check struct {
 	Disks   map[string]storage.Disk
 	// Replaced holds the IDs of brokers that move to another machine, keyed by the old machine.
 	Replaced map[string]int32
-	// Elect is true in combined mode, in which a majority of the brokers must start to form a quorum.
-	Elect bool
+	// Elect is true in combined mode, in which a majority of the brokers must start to form a quorum. The
+	// machines in BrokerOnly do not count toward it.
+	Elect      bool
+	BrokerOnly []string
 	// AcceptDataLoss lists the topics for which the user has accepted losing the only replica.
 	AcceptDataLoss []string
 	// Stack is the stack name to use in suggested commands, if known.

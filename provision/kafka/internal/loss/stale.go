@@ -46,10 +46,24 @@ func (c Check) AfterOthers(ctx context.Context, starts []rollout.Start, later []
 		}
 		waiting = unique(waiting)
 	}
-	if c.Elect && len(c.Brokers)-len(waiting) <= len(c.Brokers)/2 {
+	if c.Elect && !c.hasMajorityWithout(waiting) {
 		return later, nil // too few controllers would start to elect a leader
 	}
 	return waiting, nil
+}
+
+// hasMajorityWithout reports whether most combined-mode brokers are on other machines than the given ones.
+func (c Check) hasMajorityWithout(machines []string) bool {
+	voters, others := 0, 0
+	for machine := range c.Brokers {
+		if slices.Contains(c.BrokerOnly, machine) {
+			continue
+		}
+		if voters++; !slices.Contains(machines, machine) {
+			others++
+		}
+	}
+	return others > voters/2
 }
 
 // checkStaleLeaders returns an error if a broker with stale data is the only electable replica of a partition,
