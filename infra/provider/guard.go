@@ -18,6 +18,7 @@ import (
 	"weir/provision/kafka/encryption"
 	"weir/provision/kafka/migration"
 	"weir/provision/kafka/policy"
+	"weir/provision/kafka/roles"
 	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
 	"weir/provision/machine"
@@ -57,17 +58,22 @@ func guardBrokers(ctx context.Context, env *Env, k *KafkaArgs, previous []*Kafka
 	}
 	listeners := encryption.Encryption{Spec: spec, Previous: specsOf(previous), SelectListener: choose, ForceClosePorts: env.ForceClosePorts}
 	g := guarded{emptied: emptied(roll.Disks), probe: k.probe(ctx, roll)}
+	controllers, err := policy.DepartingControllers(spec, listeners.Previous)
+	if err != nil {
+		return guarded{}, err
+	}
+	change := roles.Change{Spec: spec, Previous: listeners.Previous, Roll: roll}
 	if spec.HasDedicated() {
-		leaving, err := policy.DepartingControllers(spec, listeners.Previous)
-		if err != nil {
-			return guarded{}, err
-		}
-		g.Guard = policy.Dedicated(rolling.NewDedicated(spec, roll, leaving), listeners)
+		g.Guard = policy.WithRoles(policy.Dedicated(rolling.NewDedicated(spec, roll, controllers), listeners), change)
 		return g, nil
 	}
+	// A departing dedicated controller passes the same gates as a drained broker.
+	maps.DeleteFunc(controllers, func(name string, _ rolling.DepartingBroker) bool { return roll.Declares(name) })
+	maps.Copy(controllers, roll.Leaving)
+	roll.Leaving = controllers
 	migrator := migration.NewMigration(spec, roll)
 	migrator.ConfirmIrreversible, migrator.OnEvent = env.ConfirmIrreversible, stepReporter(ctx)
-	g.Guard = policy.Combined(migrator, listeners)
+	g.Guard = policy.WithRoles(policy.Combined(migrator, listeners), change)
 	return g, nil
 }
 

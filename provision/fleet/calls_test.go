@@ -97,7 +97,7 @@ func TestGuard_CallOrder(t *testing.T) {
 		{"several-steps", all, func(t *testing.T, s stage) error {
 			s.steps = []Step{
 				{States: map[string]machine.State{"a": s.targets["a"].State}, Gates: s.named("step 1")},
-				{Restart: "weir-test.service", On: "b", Gates: s.named("step 2")},
+				{Restart: "weir-test.service", On: []string{"b"}, Gates: s.named("step 2")},
 				{Do: func(context.Context) error { return s.note("step 3") }},
 				{Gates: s.named("step 4")},
 			}

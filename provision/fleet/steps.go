@@ -22,8 +22,9 @@ type Step struct {
 	States map[string]machine.State
 	// Leaving are the machines that the step removes the component from.
 	Leaving []string
-	// Restart, if set, makes the step do nothing but restart this unit on the machine On.
-	Restart, On string
+	// Restart, if set, makes the step do nothing but restart this unit on the machines in On, one at a time.
+	Restart string
+	On      []string
 	// Gates is required unless Do is set.
 	Gates Gates
 	// Do, if set, makes the step a single operation on the cluster. Such a step can be the last in the list,
@@ -101,8 +102,11 @@ func (f *Fleet) advance(ctx context.Context, s Step, targets, reachable map[stri
 		return s.Do(ctx)
 	}
 	if s.Restart != "" {
-		return f.restart(ctx, map[string]remote.Host{s.On: all[s.On].Host},
-			Restart{Unit: s.Restart, Pending: []string{s.On}, Guard: s.Gates, Canary: change.Canary, Step: change.Step, Gate: change.Gate})
+		hosts := map[string]remote.Host{}
+		for _, name := range s.On {
+			hosts[name] = all[name].Host
+		}
+		return f.restart(ctx, hosts, Restart{Unit: s.Restart, Pending: s.On, Guard: s.Gates, Canary: change.Canary, Step: change.Step, Gate: change.Gate})
 	}
 	now := map[string]Target{}
 	for name, state := range s.States {

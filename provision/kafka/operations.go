@@ -27,6 +27,10 @@ var (
 	SwitchAuthentication = Operation{Name: "enable or disable authentication on a running cluster", Needs: MovableControllers}
 	ConvertQuorum        = Operation{Name: "convert a static quorum to a dynamic one", Needs: StaticQuorumUpgrade}
 	RecoverQuorum        = Operation{Name: "recover a lost quorum", Needs: QuorumRecovery, Levels: map[string]int16{KRaftVersion: 1}}
+	PromoteBroker        = Operation{Name: "add the controller role to a broker", Needs: KRaftMode, Levels: map[string]int16{KRaftVersion: 1}}
+	ChangeRoles          = Operation{Name: "move the controller role to other nodes", Needs: RoleChanges, Levels: map[string]int16{KRaftVersion: 1}}
+	UnregisterController = Operation{Name: "unregister a removed controller", Needs: ControllerUnregistration, Levels: map[string]int16{MetadataVersion: 33},
+		Otherwise: "The registration remains, and is updated so that it does not block an upgrade"}
 )
 
 // Operations returns the rows of the manual's table.
@@ -38,6 +42,9 @@ func Operations() []Operation {
 		{Name: "reassign partitions and change settings at runtime", Needs: ReplicaMoves},
 		{Name: "spread replicas across racks", Needs: Racks},
 		{Name: "add, remove or replace a controller (KIP-853)", Needs: KRaftMode, Levels: map[string]int16{KRaftVersion: 1}},
+		PromoteBroker,
+		ChangeRoles,
+		UnregisterController,
 		SwitchAuthentication,
 		ConvertQuorum,
 		{Name: "cordon a broker while it is drained (KIP-1066)", Needs: CordonedLogDirs, Levels: map[string]int16{MetadataVersion: CordonLevel},

@@ -204,9 +204,8 @@ func (s Spec) unit(n Node, server, logging string) systemd.Service {
 const formattedFile = "meta.properties"
 
 const (
-	hintStopAll      = "revert the change, or stop the brokers on all machines (systemctl stop " + Unit + ") and try again, so that they all start with the new configuration"
-	NoRollback       = "cannot roll back to ZooKeeper because its metadata is out of date; set kafka.mode: kraft and remove the zookeeper section from the stack file"
-	hintNoRoleChange = "revert the change; switching between combined mode and dedicated controllers is not supported, so create a new cluster and mirror the topics to it"
+	hintStopAll = "revert the change, or stop the brokers on all machines (systemctl stop " + Unit + ") and try again, so that they all start with the new configuration"
+	NoRollback  = "cannot roll back to ZooKeeper because its metadata is out of date; set kafka.mode: kraft and remove the zookeeper section from the stack file"
 	// hintStartFirst applies to a stopped broker: controllers keep addressing each other by their previous
 	// listener, and learn a new one only from an active leader.
 	hintStartFirst    = "start the broker with its current configuration (systemctl start " + Unit + ") and try again; enabling or disabling authentication takes several rolling restarts and requires all brokers to be running"
@@ -225,9 +224,6 @@ func (s Spec) fixed() []machine.Fixed {
 		{Key: "kafka.security", Setting: "controller.listener.names", Part: `^(CONTROLLERS?)\b`, Both: true, Stopped: true, Next: hintStartFirst},
 		{Key: "kafka.port", Setting: "listeners", Part: port, Both: true, Running: true, Next: hintStopAll},
 		{Key: "kafka.port", Setting: "port", Part: `^(\d+)$`, Running: true, Next: hintStopAll}, // Kafka before 0.9
-	}
-	if v := VersionOrDefault(s.Version); s.HasDedicated() || s.Phase() == InKRaft && !v.Runs(ZooKeeper) {
-		all = append(all, machine.Fixed{Key: "kafka.controllers", Setting: "process.roles", Part: `\b(controller)\b`, Running: true, Stopped: true, Next: hintNoRoleChange})
 	}
 	switch p := s.Phase(); {
 	case p < Migrated:

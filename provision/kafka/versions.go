@@ -83,6 +83,10 @@ const (
 	QuorumRecovery
 	// CordonedLogDirs: log directories can be closed to new replicas (KIP-1066, 4.3), once metadata.version is CordonLevel.
 	CordonedLogDirs
+	// RoleChanges marks the versions on which package roles replaces the voters of a running cluster.
+	RoleChanges
+	// ControllerUnregistration: a controller's registration can be removed (KAFKA-20395, 4.4).
+	ControllerUnregistration
 )
 
 // HostNetworksLevel is IBP_4_4_IV1 (MetadataVersion.isCidrAclSupported).
@@ -150,8 +154,8 @@ const (
 	features4_0 = features3_9&^ZooKeeperMode | MovedTools | OAuthAllowList
 	features4_1 = features4_0 | ClusterMinISR | StaticQuorumUpgrade | MovableControllers
 	features4_2 = features4_1
-	features4_3 = features4_2 | MovedDumpLog | ControllerConfigs | CordonedLogDirs | QuorumRecovery
-	features4_4 = features4_3 | MovedConfigCommand | HostNetworks | OAuthClaims
+	features4_3 = features4_2 | MovedDumpLog | ControllerConfigs | CordonedLogDirs | QuorumRecovery | RoleChanges
+	features4_4 = features4_3 | MovedConfigCommand | HostNetworks | OAuthClaims | ControllerUnregistration
 )
 
 // articleVersion is the version that the original article uses. It is the only supported release of its series.

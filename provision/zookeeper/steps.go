@@ -275,7 +275,7 @@ func (e Ensemble) steps(moves []move) ([]fleet.Step, error) {
 		next := e.ensembleAfter(m, i == len(moves)-1)
 		s := fleet.Step{Text: m.text, States: states, Gates: next}
 		if m.resigns != "" {
-			s.Restart, s.On = Unit, m.resigns
+			s.Restart, s.On = Unit, []string{m.resigns}
 		}
 		for _, l := range next.Leaving {
 			s.Leaving = append(s.Leaving, l.Machine)

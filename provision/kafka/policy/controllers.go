@@ -4,25 +4,58 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/rolling"
 )
 
-// errControllerModeChanged prevents a change that would point the brokers at controllers that do not hold the
-// metadata.
-var errControllerModeChanged = hint.Wrap(errors.New("cannot switch an existing cluster between combined mode and dedicated controllers; no changes were made"),
-	"revert kafka.controllers; to switch, create a new cluster and mirror the topics to it")
-
-// CheckControllerMode rejects switching between combined mode and dedicated controllers.
+// CheckControllerMode rejects the changes to the controllers that are unsafe or unintended whatever the state of the
+// cluster. Package roles checks the rest.
 func CheckControllerMode(now kafka.Spec, previous []kafka.Spec) error {
 	for _, before := range previous {
-		if before.HasDedicated() != now.HasDedicated() {
-			return errControllerModeChanged
+		demoted := demotedVoters(now, before)
+		switch {
+		case now.HasDedicated() && !before.HasDedicated() && before.Phase() != kafka.InKRaft:
+			return hint.Wrap(errors.New("cannot add dedicated controllers to a cluster that still uses ZooKeeper; no changes were made"),
+				"remove kafka.controllers until the migration is finalized (docs/upgrades.md)")
+		case len(demoted) == 0 || now.HasDedicated() || before.Phase() == kafka.InZooKeeper:
+		case before.Phase() == kafka.Migrated:
+			return hint.Wrap(fmt.Errorf("cannot remove the controller on %s during the migration from ZooKeeper; no changes were made", kafka.List(demoted)),
+				"set kafka.voters: [%s] until the migration is finalized", strings.Join(keptVoters(now, before), ", "))
+		case len(now.Voters)+len(before.Voters) == 0 && hasNewVoter(now, before):
+			return hint.Wrap(fmt.Errorf("a new broker with a lower id would replace %s as a voter; no changes were made", kafka.List(demoted)),
+				"give it a higher id, or keep the voters with kafka.voters: [%s]", strings.Join(keptVoters(now, before), ", "))
 		}
 	}
 	return nil
+}
+
+// demotedVoters returns the machines whose brokers stay in the cluster, but are no longer voters.
+func demotedVoters(now, before kafka.Spec) []string {
+	return slices.DeleteFunc(keptVoters(now, before), func(machine string) bool {
+		return slices.ContainsFunc(now.VotingBrokers(), func(b kafka.Broker) bool { return b.Machine == machine })
+	})
+}
+
+// keptVoters returns the current machines of the brokers that were voters before.
+func keptVoters(now, before kafka.Spec) (machines []string) {
+	for _, b := range now.Brokers {
+		if hasID(before.VotingBrokers(), b.ID) {
+			machines = append(machines, b.Machine)
+		}
+	}
+	return machines
+}
+
+// hasNewVoter reports whether one of the voters was not a broker before.
+func hasNewVoter(now, before kafka.Spec) bool {
+	return slices.ContainsFunc(now.VotingBrokers(), func(b kafka.Broker) bool { return !hasID(before.Brokers, b.ID) })
+}
+
+func hasID(brokers []kafka.Broker, id int32) bool {
+	return slices.ContainsFunc(brokers, func(b kafka.Broker) bool { return b.ID == id })
 }
 
 // DepartingControllers returns the previous controllers that are no longer declared, keyed by machine. It

@@ -1,5 +1,5 @@
-// Package policy assembles the guard for a change to a Kafka cluster from the gates of packages rolling, migration
-// and encryption, and decides which changes can proceed while machines are unreachable.
+// Package policy assembles the guard for a change to a Kafka cluster from the gates of packages rolling, migration,
+// roles and encryption, and decides which changes can proceed while machines are unreachable.
 //
 // This package is not part of weir's public API.
 package policy

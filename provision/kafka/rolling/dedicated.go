@@ -42,13 +42,7 @@ func NewDedicated(s kafka.Spec, r Roll, leaving map[string]DepartingBroker) Dedi
 		}
 	}
 	r.Controllers, r.Formats, r.controllerFormats = quorum.Brokers, nil, quorum.Formats
-	formats := map[string]storage.Format{}
-	for _, b := range s.Brokers {
-		if s.Release.Digest != "" {
-			formats[b.Machine] = storage.NewFormat(s, s.ServerProperties(b).String())
-		}
-	}
-	return Dedicated{Roll: r, Quorum: NewControllers(quorum), formats: formats, stay: s.ControllerAddresses()}
+	return Dedicated{Roll: r, Quorum: NewControllers(quorum), formats: storage.BrokerFormats(s), stay: s.ControllerAddresses()}
 }
 
 // Conditions describes the gates of both the brokers and the controllers.
@@ -182,7 +176,7 @@ func (s Dedicated) MayStart(ctx context.Context, starts []rollout.Start) (later 
 	if slices.ContainsFunc(controllers, func(d storage.MetadataDir) bool { return d.Restored }) {
 		return s.stoppedBrokers(starts), nil // their data can be checked only once the restored controller runs
 	}
-	majority := func() (bool, error) { return s.Quorum.nodes().CheckMajority(controllers) }
+	majority := func() (bool, error) { return s.Quorum.Nodes().CheckMajority(controllers) }
 	if _, lacking := majority(); lacking != nil {
 		// With a leader, the quorum is growing or has been recovered.
 		if _, err := s.Quorum.Admin.View(ctx); err != nil {
@@ -212,13 +206,13 @@ func (s Dedicated) stoppedBrokers(starts []rollout.Start) (machines []string) {
 
 // inspectStorage reads and validates the metadata directories of all brokers and controllers.
 func (s Dedicated) inspectStorage(ctx context.Context, starts ...rollout.Start) (f storage.Formation, brokers, controllers []storage.MetadataDir, err error) {
-	if controllers, err = s.Quorum.nodes().Dirs(ctx, starts...); err != nil {
+	if controllers, err = s.Quorum.Nodes().Dirs(ctx, starts...); err != nil {
 		return f, nil, nil, &rollout.QueryError{Err: err}
 	}
-	if brokers, err = s.nodes().Dirs(ctx, starts...); err != nil {
+	if brokers, err = s.Nodes().Dirs(ctx, starts...); err != nil {
 		return f, nil, nil, &rollout.QueryError{Err: err}
 	}
-	if f, err = s.Quorum.nodes().Form(controllers); !f.HasMetadata {
+	if f, err = s.Quorum.Nodes().Form(controllers); !f.HasMetadata {
 		err = cmp.Or(s.Quorum.mayBegin(ctx), storage.CheckControllersLost(controllers, brokers), err)
 	}
 	if err != nil {
@@ -236,12 +230,12 @@ func (s Dedicated) Prepare(ctx context.Context, machines []string) error {
 	of := func(all []string) []string {
 		return slices.DeleteFunc(slices.Clone(machines), func(m string) bool { return !slices.Contains(all, m) })
 	}
-	if len(of(f.Unformatted)) > 0 || slices.ContainsFunc(controllers, s.nodes().Unreadable) {
+	if len(of(f.Unformatted)) > 0 || slices.ContainsFunc(controllers, s.Nodes().Unreadable) {
 		if err := s.Quorum.Prepare(ctx, machines); err != nil {
 			return err
 		}
 	}
-	nodes := s.nodes()
+	nodes := s.Nodes()
 	nodes.Formats = s.formats
 	var options []string
 	if f.HasMetadata {
@@ -273,18 +267,24 @@ func (s Dedicated) canRemoveController(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("reading the bootstrap controllers of broker %d: %w", id, err)
 		}
-		if knows := common(is[kafka.BootstrapControllersKey], s.stay); knows < min(KnownControllers, len(s.stay)) {
-			return backoff.Permanent(hint.Wrap(fmt.Errorf("broker %d on %s is configured with only %d of the remaining controllers because it has not restarted since new ones were added", id, declared[id], knows),
+		if known := strings.Split(strings.ReplaceAll(is[kafka.BootstrapControllersKey], " ", ""), ","); !KnowsEnough(known, s.stay) {
+			return backoff.Permanent(hint.Wrap(fmt.Errorf("broker %d on %s is configured with only %d of the remaining controllers because it has not restarted since new ones were added", id, declared[id], common(known, s.stay)),
 				"run `ops roll`, then `ops up`"))
 		}
 	}
 	return nil
 }
 
-// common returns how many of the addresses in others appear in the comma-separated list.
-func common(list string, others []string) (n int) {
-	for _, at := range others {
-		if slices.Contains(strings.Split(strings.ReplaceAll(list, " ", ""), ","), at) {
+// KnowsEnough reports whether a broker that was started with the known bootstrap controllers can rely on finding
+// the leader among the given controllers.
+func KnowsEnough(known, controllers []string) bool {
+	return common(known, controllers) >= min(KnownControllers, len(controllers))
+}
+
+// common returns how many of the controllers are known.
+func common(known, controllers []string) (n int) {
+	for _, at := range controllers {
+		if slices.Contains(known, at) {
 			n++
 		}
 	}

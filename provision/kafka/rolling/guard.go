@@ -185,7 +185,7 @@ func (r Roll) Admit(ctx context.Context, machine string) error {
 
 // Prepare formats the machines' empty log directories in KRaft mode.
 func (r Roll) Prepare(ctx context.Context, machines []string) error {
-	return r.nodes().Prepare(ctx, machines)
+	return r.Nodes().Prepare(ctx, machines)
 }
 
 // Joined is the health gate after new brokers have started, while others have yet to change or leave. It checks
@@ -235,7 +235,7 @@ func (r Roll) Finish(ctx context.Context) error {
 	if err := r.Healthy(ctx); err != nil {
 		return err
 	}
-	if err := r.unregisterLeft(ctx); err != nil {
+	if err := errors.Join(r.unregisterLeft(ctx), r.unregisterControllers(ctx)); err != nil {
 		return err
 	}
 	// Elect again for the replicas that have rejoined the ISR since the first election.

@@ -4,13 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"strconv"
-
-	"github.com/IBM/sarama"
 
 	"weir/provision/kafka"
-	"weir/provision/kafka/cluster"
 )
 
 // Levels controls whether the cluster's feature levels are raised.
@@ -22,48 +17,6 @@ type Levels struct {
 	Finalize bool
 	// OnRaised, if set, is called with the levels that were raised.
 	OnRaised func([]kafka.Level)
-}
-
-// updateStaleControllers keeps removed controllers from blocking a feature level upgrade. Kafka before 4.4
-// never unregisters a controller, such as a migration controller or one on a removed machine, and refuses any
-// level that it did not support (KAFKA-20395). The workaround re-registers each one with the levels of the
-// declared version.
-func (r Roll) updateStaleControllers(ctx context.Context, v cluster.View) error {
-	leader, listener, err := r.leaderEndpoint(v)
-	if err != nil {
-		return err
-	}
-	all, err := r.Admin.Access().Controllers(ctx, leader)
-	if errors.Is(err, sarama.ErrUnsupportedVersion) {
-		return nil // below the 3.7 metadata version, controllers do not register (KIP-919)
-	}
-	if err != nil {
-		return fmt.Errorf("fetching the registered controllers from controller %d: %w", v.Quorum.Leader, err)
-	}
-	for _, c := range all {
-		if v.Quorum.Has(c.ID) {
-			continue
-		}
-		c.Listener = listener
-		if err := r.Admin.Access().Register(ctx, leader, c, r.Admin.Version().Levels); err != nil {
-			return fmt.Errorf("cannot finalize the feature levels: removed controller %d is still registered and could not be updated: %w", c.ID, err)
-		}
-	}
-	return nil
-}
-
-// leaderEndpoint returns the quorum leader's host:port address and listener name.
-func (r Roll) leaderEndpoint(v cluster.View) (at, listener string, err error) {
-	formats := r.Formats
-	if r.controllerFormats != nil {
-		formats = r.controllerFormats
-	}
-	leader := formats[r.voters()[v.Quorum.Leader]]
-	host, port, err := leader.Endpoint()
-	if err != nil {
-		return "", "", fmt.Errorf("determining the endpoint of controller %d: %w", v.Quorum.Leader, err)
-	}
-	return net.JoinHostPort(host, strconv.Itoa(int(port))), leader.Listener, nil
 }
 
 // raises reports whether Finish raises the feature levels. It never does in the run that upgrades the software,
@@ -114,6 +67,9 @@ func (r Roll) raise(ctx context.Context) error {
 	}
 	if r.OnRaised != nil {
 		r.OnRaised(behind)
+	}
+	if err := r.unregisterControllers(ctx); err != nil { // the new levels may be the first that allow it
+		return err
 	}
 	// Reapply the dynamic settings, because the new levels can make min.insync.replicas a cluster-wide setting
 	// (KIP-966).

@@ -52,11 +52,11 @@ var errNoMetadata = hint.Wrap(errors.New("no reachable machine has the cluster m
 // metadata.
 func (r Partial) MayStart(ctx context.Context, starts []rollout.Start) ([]string, error) {
 	if r.combined() {
-		dirs, err := r.nodes().Dirs(ctx)
+		dirs, err := r.Nodes().Dirs(ctx)
 		if err != nil {
 			return nil, err
 		}
-		if f, err := r.nodes().Form(dirs); err != nil || !f.HasMetadata {
+		if f, err := r.Nodes().Form(dirs); err != nil || !f.HasMetadata {
 			return nil, errors.Join(err, errNoMetadata)
 		}
 	}

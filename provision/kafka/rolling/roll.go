@@ -63,8 +63,8 @@ type Roll struct {
 	partial bool
 }
 
-// nodes returns the brokers as storage nodes, for inspecting and formatting their metadata directories.
-func (r Roll) nodes() storage.Nodes {
+// Nodes returns the brokers as storage nodes, for inspecting and formatting their metadata directories.
+func (r Roll) Nodes() storage.Nodes {
 	return storage.Nodes{Admin: r.Admin, IDs: r.Brokers, Disks: r.Disks, Formatting: r.Formatting}
 }
 

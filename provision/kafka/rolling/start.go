@@ -38,11 +38,11 @@ func (r Roll) MayStart(ctx context.Context, starts []rollout.Start) (later []str
 // mayForm is MayStart for combined mode. If no node has metadata yet, no topic can be lost. If no broker
 // responds, the brokers that have their data start first, and the rest are evaluated afterward.
 func (r Roll) mayForm(ctx context.Context, starts []rollout.Start) (later []string, err error) {
-	nodes, err := r.nodes().Dirs(ctx, starts...)
+	nodes, err := r.Nodes().Dirs(ctx, starts...)
 	if err != nil {
 		return nil, &rollout.QueryError{Err: err}
 	}
-	f, err := r.nodes().Form(nodes)
+	f, err := r.Nodes().Form(nodes)
 	if err == nil && !f.HasMetadata {
 		err = r.mayBegin(ctx)
 	}
@@ -52,7 +52,7 @@ func (r Roll) mayForm(ctx context.Context, starts []rollout.Start) (later []stri
 	if err := errors.Join(r.checkStaticRemoval(ctx, nodes, starts), r.mayUpgrade(ctx)); err != nil {
 		return nil, err
 	}
-	return r.mayReturn(ctx, starts, f.Unformatted, func() (bool, error) { return r.nodes().CheckMajority(nodes) })
+	return r.mayReturn(ctx, starts, f.Unformatted, func() (bool, error) { return r.Nodes().CheckMajority(nodes) })
 }
 
 // mayBegin returns an error if a new cluster would be formed because the only machines with the existing

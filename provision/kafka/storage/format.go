@@ -44,6 +44,11 @@ func Formats(s kafka.Spec) map[string]Format {
 	if s.Phase() != kafka.InKRaft {
 		return nil
 	}
+	return BrokerFormats(s)
+}
+
+// BrokerFormats is like [Formats] for any KRaft cluster. The spec's defaults must have been applied.
+func BrokerFormats(s kafka.Spec) map[string]Format {
 	all := map[string]Format{}
 	for _, b := range s.Brokers {
 		f := NewFormat(s, s.ServerProperties(b).String())

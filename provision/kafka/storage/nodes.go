@@ -126,9 +126,9 @@ func (n Nodes) Prepare(ctx context.Context, machines []string) error {
 	return n.Format(ctx, unformatted, f.Cluster, options...)
 }
 
-// Joining returns the directories of the nodes on the machines. It fails unless each one is either empty or
+// joining returns the directories of the nodes on the machines. It fails unless each one is either empty or
 // belongs to that node of the given cluster.
-func (n Nodes) Joining(ctx context.Context, cluster string, machines []string) ([]MetadataDir, error) {
+func (n Nodes) joining(ctx context.Context, cluster string, machines []string) ([]MetadataDir, error) {
 	n.IDs = maps.Clone(n.IDs)
 	maps.DeleteFunc(n.IDs, func(name string, _ int32) bool { return !slices.Contains(machines, name) })
 	dirs, err := n.Dirs(ctx)
@@ -149,7 +149,7 @@ func (n Nodes) Joining(ctx context.Context, cluster string, machines []string) (
 // PrepareJoining formats the machines' empty directories for a running cluster, whose voters need not be among
 // these nodes.
 func (n Nodes) PrepareJoining(ctx context.Context, cluster string, machines []string) error {
-	dirs, err := n.Joining(ctx, cluster, machines)
+	dirs, err := n.joining(ctx, cluster, machines)
 	if err != nil {
 		return err
 	}

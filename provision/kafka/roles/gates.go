@@ -1,0 +1,219 @@
+package roles
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/rolling"
+	"weir/provision/kafka/storage"
+	"weir/provision/remote"
+	"weir/provision/rollout"
+)
+
+// gates holds the brokers' health gates for a step in which the voters are not the declared ones. They never
+// change the quorum by themselves: a broker that became a voter before it has the controller role would exit.
+type gates struct {
+	rolling.Roll
+	change Change
+}
+
+func (c Change) newGates() gates {
+	r := c.Roll
+	r.Formats, r.BrokerOnly, r.Leaving = nil, slices.Collect(maps.Keys(r.Brokers)), nil
+	return gates{r, c}
+}
+
+// Order puts the machines without a broker first, and the quorum leader's machine last.
+func (c Change) Order(ctx context.Context, pending []string) (turns []rollout.Turn, err error) {
+	v, err := c.Roll.Admin.View(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var brokers []string
+	for _, machine := range slices.Sorted(slices.Values(pending)) {
+		if _, hasBroker := c.Roll.ID(machine); hasBroker {
+			brokers = append(brokers, machine)
+		} else {
+			turns = append(turns, rollout.Turn{Machine: machine})
+		}
+	}
+	if len(brokers) == 0 {
+		return turns, nil
+	}
+	for _, r := range v.Quorum.Voters {
+		if id, hasBroker := c.Roll.ID(c.locate(r).machine); hasBroker && r.ID == v.Quorum.Leader {
+			v.Controller = id
+		}
+	}
+	more, err := c.Roll.OrderBy(v, brokers, "its controller is the quorum leader", nil)
+	return append(turns, more...), err
+}
+
+// MayStart returns an error if the brokers among starts cannot start safely with the data on their machines.
+func (c Change) MayStart(ctx context.Context, starts []rollout.Start) (later []string, err error) {
+	starts = slices.DeleteFunc(slices.Clone(starts), func(s rollout.Start) bool { return !c.Roll.Declares(s.Machine) })
+	if len(starts) == 0 {
+		return nil, nil
+	}
+	return c.newGates().Roll.MayStart(ctx, starts)
+}
+
+func (g gates) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {
+	return g.change.Order(ctx, pending)
+}
+
+func (g gates) MayStart(ctx context.Context, starts []rollout.Start) ([]string, error) {
+	return g.change.MayStart(ctx, starts)
+}
+
+// Joined checks only the partitions, because new broker-only nodes start in the last step.
+func (g gates) Joined(ctx context.Context) error {
+	v, err := g.Admin.View(ctx)
+	if err != nil {
+		return err
+	}
+	return v.CheckPartitions().Err()
+}
+
+func (g gates) Healthy(ctx context.Context) error { return g.Joined(ctx) }
+
+// refreshGates holds the health gates for restarting brokers with other bootstrap controllers.
+type refreshGates struct {
+	gates
+	bootstrap map[string][]string
+}
+
+// refreshScript replaces one line of server.properties.
+const refreshScript = `set -eu
+export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
+sed -i %[1]s -- %[2]s
+sync -- %[2]s
+`
+
+// Release rewrites only the broker's bootstrap controllers. The declared state would also change its roles, or stop a
+// controller on its machine, both of which must wait until they have left the quorum.
+func (g refreshGates) Release(ctx context.Context, machine string) error {
+	disk, key := g.Disks[machine], kafka.BootstrapControllersKey
+	edit := fmt.Sprintf("s|^%s=.*|%s=%s|", strings.ReplaceAll(key, ".", `\.`), key, strings.Join(g.bootstrap[machine], ","))
+	_, err := disk.Machine.Run(ctx, remote.Script{Step: "set the bootstrap controllers", Text: fmt.Sprintf(refreshScript, remote.Quote(edit), remote.Quote(disk.Config)), Root: true})
+	return err
+}
+
+// admitGates holds the health gates for a step that gives machines their declared state, and makes their
+// controllers voters.
+type admitGates struct {
+	gates
+	cluster  string
+	machines []string
+	// voters holds the gates of the declared controllers, which query the quorum through the brokers.
+	voters rolling.Controllers
+	// nodes describes the directories of the brokers and, if there are any, of the dedicated controllers.
+	nodes []storage.Nodes
+}
+
+func (c Change) newAdmitGates(cluster string, machines []string) admitGates {
+	brokers := c.Roll
+	brokers.Formats = storage.BrokerFormats(c.Spec)
+	voters, nodes := brokers, []storage.Nodes{brokers.Nodes()}
+	if c.Spec.HasDedicated() {
+		voters = rolling.ControllerGates(c.Spec, c.Roll)
+		voters.Admin = c.Roll.Admin
+		nodes = append(nodes, voters.Nodes())
+	}
+	return admitGates{c.newGates(), cluster, machines, rolling.NewControllers(voters), nodes}
+}
+
+// Prepare formats the machines' empty directories.
+func (g admitGates) Prepare(ctx context.Context, machines []string) error {
+	for _, n := range g.nodes {
+		if err := n.PrepareJoining(ctx, g.cluster, machines); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Repair removes former dedicated controllers that lag, because they count toward the majority that a swap needs.
+func (g admitGates) Repair(ctx context.Context) error {
+	if err := g.gates.Repair(ctx); err != nil {
+		return err
+	}
+	v, err := g.Admin.View(ctx)
+	if err != nil {
+		return err
+	}
+	for _, former := range g.change.former(v) {
+		if !former.isBroker && !cluster.CaughtUp(former.QuorumReplica) {
+			return g.change.remove(ctx, v, former)
+		}
+	}
+	return nil
+}
+
+// CanStop checks the machine's broker, and its dedicated controller if that is already a voter.
+func (g admitGates) CanStop(ctx context.Context, machine string) error {
+	if g.Declares(machine) {
+		if err := g.gates.CanStop(ctx, machine); err != nil || !g.change.Spec.HasDedicated() {
+			return err
+		}
+	}
+	v, err := g.Admin.View(ctx)
+	if err != nil {
+		return err
+	}
+	_, block := v.CanStopController(g.voters.Brokers[machine])
+	return block.Err()
+}
+
+// Release formats the new controller's directory, and removes the machine's former controller from the quorum. It
+// returns once a leader confirms that, because a broker's controlled shutdown needs one.
+func (g admitGates) Release(ctx context.Context, machine string) error {
+	if err := g.Prepare(ctx, []string{machine}); err != nil {
+		return err
+	}
+	for {
+		v, err := g.Admin.View(ctx)
+		if err != nil {
+			return err
+		}
+		former := g.change.former(v)
+		i := slices.IndexFunc(former, func(v voter) bool { return v.machine == machine })
+		if i < 0 {
+			return nil
+		}
+		if err := g.change.remove(ctx, v, former[i]); err != nil {
+			return err
+		}
+	}
+}
+
+// CheckRejoined checks the machine's broker, if it has one.
+func (g admitGates) CheckRejoined(ctx context.Context, machine string) error {
+	if !g.Declares(machine) {
+		return nil
+	}
+	return g.gates.CheckRejoined(ctx, machine)
+}
+
+// Admit makes the machine's declared controller a voter.
+func (g admitGates) Admit(ctx context.Context, machine string) error {
+	return g.voters.Admit(ctx, machine)
+}
+
+// Healthy also admits the controllers that started without a restart, or in an earlier run.
+func (g admitGates) Healthy(ctx context.Context) error {
+	var errs []error
+	for _, machine := range g.machines {
+		errs = append(errs, g.Admit(ctx, machine))
+	}
+	if err := errors.Join(errs...); err != nil {
+		return err
+	}
+	return g.gates.Healthy(ctx)
+}

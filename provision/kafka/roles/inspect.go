@@ -1,0 +1,92 @@
+package roles
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/parallel"
+	"weir/provision/remote"
+)
+
+// installedScript prints the broker's roles, its bootstrap controllers, and whether there is a separate controller,
+// each on one line.
+const installedScript = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
+value() { printf '%%s\n' "$(sed -n "s/^$1=//p" %s 2>/dev/null | head -n 1)"; }
+value 'process\.roles'
+value 'controller\.quorum\.bootstrap\.servers'
+if [ -f %s ]; then echo controller; else echo; fi
+`
+
+// maxInstalledBytes limits the script's output. It is ample for the longest bootstrap list.
+const maxInstalledBytes = 8 << 10
+
+// installation summarizes the files on the brokers' machines.
+type installation struct {
+	// mismatched lists the machines whose files have other roles than the declared ones.
+	mismatched []string
+	// migrating is true if the cluster uses ZooKeeper, or a broker still knows the temporary controllers of a migration.
+	migrating bool
+}
+
+// inspect reads the roles from the files of all brokers that are not absent. It skips a machine that does not
+// respond, because the change cannot modify that machine either.
+func (c Change) inspect(ctx context.Context, absent []string) (found installation) {
+	if c.Spec.Phase() != kafka.InKRaft && !c.Spec.HasDedicated() {
+		return installation{migrating: true}
+	}
+	brokers := slices.DeleteFunc(slices.Clone(c.Spec.Brokers), func(b kafka.Broker) bool { return slices.Contains(absent, b.Machine) })
+	outputs := parallel.Map(brokers, func(b kafka.Broker) []string {
+		disk := c.Roll.Disks[b.Machine]
+		text := fmt.Sprintf(installedScript, remote.Quote(disk.Config), remote.Quote(c.Spec.ControllerFile()))
+		res, err := disk.Machine.Run(ctx, remote.Script{Step: "read the node roles", Text: text, Root: true, Limit: maxInstalledBytes})
+		if err != nil {
+			return nil
+		}
+		return strings.Split(string(res.Stdout), "\n")
+	})
+	for i, lines := range outputs {
+		if len(lines) < 3 || lines[0] == "" { // there is no KRaft broker yet
+			continue
+		}
+		combined, bootstrap, separate := strings.Contains(lines[0], kafka.ControllerRole.String()), lines[1], lines[2] != ""
+		if combined != c.Spec.BrokerNode(brokers[i]).IsController() || separate && !c.Spec.HasDedicated() {
+			found.mismatched = append(found.mismatched, brokers[i].Machine)
+		}
+		if c.Spec.ControllerPort != kafka.MigrationPort && strings.Contains(bootstrap+",", ":"+strconv.Itoa(kafka.MigrationPort)+",") {
+			found.migrating = true
+		}
+	}
+	return found
+}
+
+// observation is the state of the running cluster.
+type observation struct {
+	cluster.View
+	// bootstrap holds the bootstrap controllers that each registered broker was started with, by machine.
+	bootstrap map[string][]string
+}
+
+func (c Change) observe(ctx context.Context) (obs observation, err error) {
+	if obs.View, err = c.Roll.Admin.View(ctx); err != nil {
+		return obs, err
+	}
+	obs.bootstrap = map[string][]string{}
+	for _, machine := range slices.Sorted(maps.Keys(c.Roll.Brokers)) {
+		id := c.Roll.Brokers[machine]
+		if _, registered := obs.Brokers[id]; !registered {
+			continue
+		}
+		settings, err := c.Roll.Admin.Settings(ctx, id, kafka.BootstrapControllersKey)
+		if err != nil {
+			return obs, err
+		}
+		obs.bootstrap[machine] = strings.Split(strings.ReplaceAll(settings[kafka.BootstrapControllersKey], " ", ""), ",")
+	}
+	return obs, nil
+}

@@ -1,0 +1,196 @@
+// Package roles changes which nodes of a running KRaft cluster are controllers: from combined mode to dedicated
+// controllers and back, and from one broker to another. No broker is reformatted, and no partition moves.
+//
+// A node that is not a voter finds a new leader only through the controller.quorum.bootstrap.servers that it was
+// started with, and a voter that is restarted as a broker only exits. A change therefore has this order:
+//
+//  1. The new controllers start and become voters.
+//  2. Brokers that know too few of them restart with their addresses.
+//  3. If an old and a new controller need the same port on one machine, they are swapped, one machine at a time.
+//  4. The remaining old controllers leave the quorum.
+//  5. The declared state is applied, which stops the old controllers.
+//
+// The steps are derived from the running cluster, so an interrupted change can be resumed or reverted.
+//
+// This package is not part of weir's public API.
+package roles
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cenkalti/backoff/v5"
+
+	"weir/provision/fleet"
+	"weir/provision/hint"
+	"weir/provision/kafka"
+	"weir/provision/kafka/rolling"
+	"weir/provision/machine"
+	"weir/provision/rollout"
+	"weir/provision/timeout"
+)
+
+// Change makes the declared controllers the voters.
+type Change struct {
+	// Spec is the desired spec, with its defaults applied. Previous lists the previously declared specs.
+	Spec     kafka.Spec
+	Previous []kafka.Spec
+	// Roll holds the brokers' health gates.
+	Roll rolling.Roll
+}
+
+// FinalText describes the step that follows those of [Change.Steps].
+const FinalText = "apply the stack file: stop the former controllers, or restart them as brokers only, and unregister them"
+
+// electionTimeout is how long to wait for a quorum leader, which may just have been removed.
+const electionTimeout = 30 * time.Second
+
+// Steps returns the remaining steps before the declared state can be applied. It does not contact the machines in
+// absent. A change that is unsupported results in a *backoff.PermanentError.
+func (c Change) Steps(ctx context.Context, absent []string) ([]fleet.Step, error) {
+	installed := c.inspect(ctx, absent)
+	reassigned := c.differs(installed)
+	if installed.migrating || !reassigned && (len(c.Spec.BrokerOnly()) == 0 || len(c.Roll.Leaving) == 0 || c.replaces()) {
+		return nil, nil
+	}
+	var obs observation
+	err := rollout.Wait(ctx, timeout.Scaled(ctx, electionTimeout), func(ctx context.Context) (err error) {
+		obs, err = c.observe(ctx)
+		return err
+	}, nil)
+	switch {
+	case err != nil && len(installed.mismatched) > 0:
+		return nil, hint.Wrap(fmt.Errorf("cannot change the roles on %s without an active controller: %w", kafka.List(installed.mismatched), err),
+			"start the stopped brokers and controllers as they are, with `ops exec --root -- systemctl start UNIT`, and try again")
+	case err != nil:
+		return nil, ctx.Err() // no node starts with other roles, so the change may be what repairs the cluster
+	}
+	p := c.plan(obs)
+	if p.empty() || !reassigned && len(p.refresh) == 0 {
+		return nil, nil
+	}
+	if err := c.check(ctx, p); err != nil {
+		return nil, err
+	}
+	return c.steps(p)
+}
+
+// Differs reports whether any node may have other roles than the declared ones, without querying the cluster. It does
+// not contact the machines in absent.
+func (c Change) Differs(ctx context.Context, absent []string) bool {
+	return c.differs(c.inspect(ctx, absent))
+}
+
+func (c Change) differs(installed installation) bool {
+	switched := slices.ContainsFunc(c.Previous, func(s kafka.Spec) bool { return s.HasDedicated() != c.Spec.HasDedicated() })
+	return !installed.migrating && (switched || len(installed.mismatched) > 0)
+}
+
+// replaces reports whether a machine takes over the broker ID of a departing one.
+func (c Change) replaces() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(c.Roll.Leaving)), func(l rolling.DepartingBroker) bool { return l.Replaced })
+}
+
+// Separately returns the refusal to combine a role change with another change, such as "change kafka.version".
+func Separately(other string) error {
+	return backoff.Permanent(hint.Wrap(fmt.Errorf("cannot change the controllers and %s in the same run", other),
+		"revert one of the two changes, run `ops up`, then apply it again (docs/machines.md#change-roles)"))
+}
+
+// check returns an error if the cluster does not support the plan.
+func (c Change) check(ctx context.Context, p plan) error {
+	dedicated := c.Spec.HasDedicated() || slices.ContainsFunc(p.former, func(v voter) bool { return !v.isBroker })
+	switch {
+	case slices.ContainsFunc(c.Previous, func(s kafka.Spec) bool { return s.Version != c.Spec.Version }):
+		return Separately("change kafka.version")
+	case c.replaces():
+		return Separately("replace a machine")
+	case dedicated && len(c.Roll.Leaving) > 0:
+		return Separately("remove brokers")
+	case len(p.swap) > 0 && p.peak == 1:
+		return backoff.Permanent(hint.Wrap(fmt.Errorf("cannot replace the only controller with another one on %s, because both need port %d", p.swap[0], c.Spec.ControllerPort),
+			"declare a controller on another machine as well, and run `ops up`"))
+	}
+	operation := kafka.PromoteBroker
+	if dedicated || len(p.former) > 0 {
+		operation = kafka.ChangeRoles
+	}
+	if err := operation.Check(c.Roll.Admin.Version()); err != nil {
+		return backoff.Permanent(err)
+	}
+	levels, err := c.Roll.Admin.FinalizedLevels(ctx)
+	if err != nil {
+		return err
+	}
+	if err := operation.CheckLevels(levels); err != nil || !c.Spec.StaticQuorum() {
+		return backoff.Permanent(err)
+	}
+	return backoff.Permanent(hint.Wrap(errors.New("cannot change the controllers while the nodes are configured with a static quorum"),
+		"revert this change, and remove %s from kafka.config first", kafka.VotersKey))
+}
+
+// CheckReach returns an error if a broker's machine cannot reach the declared controllers.
+func (c Change) CheckReach(ctx context.Context) error {
+	return c.Roll.CheckReach(ctx, c.Spec.ControllerAddresses(), "the KRaft controller listener")
+}
+
+// steps converts a plan to steps.
+func (c Change) steps(p plan) (steps []fleet.Step, err error) {
+	all, err := kafka.States(c.Spec.WithFormerControllers(p.addresses))
+	if err != nil {
+		return nil, err
+	}
+	admit := func(text string, machines []string) fleet.Step {
+		states := map[string]machine.State{}
+		for _, name := range machines {
+			states[name] = all[name]
+		}
+		return fleet.Step{Text: fmt.Sprintf(text, kafka.List(machines)), States: states, Gates: c.newAdmitGates(p.cluster, machines)}
+	}
+	if len(p.down) > 0 {
+		steps = append(steps, fleet.Step{Text: "wait for the brokers on " + kafka.List(p.down), Do: c.awaitBrokers})
+	}
+	if len(p.join) > 0 && c.Spec.HasDedicated() {
+		steps = append(steps, admit("start the controllers on %s and add them to the quorum", p.join))
+	} else if len(p.join) > 0 {
+		steps = append(steps, admit("rolling restart: add the controller role to the brokers on %s, and add them to the quorum", p.join))
+	}
+	if len(p.refresh) > 0 {
+		steps = append(steps, fleet.Step{
+			Text:    "rolling restart: configure the brokers on " + kafka.List(p.refresh) + " with the addresses of the new controllers",
+			Restart: kafka.Unit, On: p.refresh, Gates: refreshGates{c.newGates(), p.bootstrap},
+		})
+	}
+	if len(p.swap) > 0 {
+		steps = append(steps, admit("rolling restart: on %s, replace the old controller with the new one, which takes over its port", p.swap))
+	}
+	var ids []string
+	for _, v := range p.former {
+		if !slices.Contains(p.swap, v.machine) {
+			ids = append(ids, fmt.Sprint(v.ID))
+		}
+	}
+	if len(ids) > 0 {
+		steps = append(steps, fleet.Step{Text: "remove the former controllers from the quorum: node " + strings.Join(ids, ", "), Do: c.retire})
+	}
+	return steps, nil
+}
+
+// awaitBrokers waits for brokers that are still starting. No other broker can restart until they are back.
+func (c Change) awaitBrokers(ctx context.Context) error {
+	return rollout.Wait(ctx, timeout.Scaled(ctx, rollout.DefaultTimeout), func(ctx context.Context) error {
+		obs, err := c.observe(ctx)
+		if err != nil {
+			return err
+		}
+		if down := c.plan(obs).down; len(down) > 0 {
+			return fmt.Errorf("the broker on %[1]s is not registered; if it is stopped, start it with `ops exec %[1]s --root -- systemctl start %[2]s`", down[0], kafka.Unit)
+		}
+		return nil
+	}, nil)
+}
