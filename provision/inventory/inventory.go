@@ -97,7 +97,7 @@ type Kafka struct {
 	// Controllers describes the dedicated KRaft controllers. It is omitted in combined mode and with ZooKeeper.
 	Controllers *Controllers `json:"controllers,omitempty"`
 	// BrokerOnly lists the machines whose brokers are not controllers, although other brokers are. It is omitted if
-	// there are none.
+	// it is empty.
 	BrokerOnly []string `json:"brokerOnly,omitempty"`
 	// Port is the port of the client listener. In a secured cluster it is the inter-broker listener, which ops
 	// and the Kafka command-line tools also use.

@@ -136,25 +136,19 @@ func TestStates_AdoptsExistingControllers(t *testing.T) {
 	}
 }
 
-func TestStates_RejectsSwitchBetweenCombinedAndDedicated(t *testing.T) {
-	for _, c := range []struct {
-		name     string
-		is, want kafka.Spec
-		refused  bool
-	}{
-		{"combined to dedicated", kafkatest.Combined("4.4.0"), kafkatest.Dedicated(), true},
-		{"dedicated to combined", kafkatest.Dedicated(), kafkatest.Combined("4.4.0"), true},
-		{"nothing changes", kafkatest.Dedicated(), kafkatest.Dedicated(), false},
-	} {
-		is, want := c.is.WithDefaults(), c.want.WithDefaults()
+// Package roles decides whether the roles may change, because that depends on the running cluster.
+func TestStates_RolesAreNotFixed(t *testing.T) {
+	combined, dedicated := kafkatest.Combined("4.4.0").WithDefaults(), kafkatest.Dedicated().WithDefaults()
+	for _, specs := range [][2]kafka.Spec{{combined, dedicated}, {dedicated, combined}} {
+		is, want := specs[0], specs[1]
 		there := kafkatest.File(t, is.StateIn(is.Phase(), is.Brokers[1]), "server.properties")
 		o := machine.Observed{
 			Manifests: map[string]machine.Manifest{kafka.Component: {}},
 			Files:     map[string]machine.ObservedFile{there.Path: {Content: there.Content, Known: true}},
 		}
 		moves := machine.Moves(want.StateIn(want.Phase(), want.Brokers[1]), o)
-		if refused := slices.ContainsFunc(moves, func(m machine.Move) bool { return m.Key == "kafka.controllers" }); refused != c.refused {
-			t.Errorf("%s: got %v, want that it is refused: %t", c.name, moves, c.refused)
+		if slices.ContainsFunc(moves, func(m machine.Move) bool { return m.Setting == "process.roles" }) {
+			t.Errorf("got %v, want that the roles can change", moves)
 		}
 	}
 }

@@ -90,8 +90,8 @@ func (k kraft) formatted(ctx context.Context) bool {
 	})
 }
 
-// This test covers the lifecycle of a KRaft cluster under load: an interrupted install, config changes and the
-// loss of a machine.
+// This test covers the lifecycle of a KRaft cluster under load: an interrupted install, config changes, the
+// loss of a machine and role changes.
 func testKRaft_Lifecycle(t *testing.T) {
 	k := newKraft(t, "4.4.0, tls: {}")
 	step(t, "interrupted install", func(t *testing.T) {
@@ -163,6 +163,17 @@ func testKRaft_Lifecycle(t *testing.T) {
 			}
 		}
 		wantAll(t, k.mustOps(t, 0, "config", "get", "broker", "0", broker.DiskRate, "--stack", kraftStack).stdout, "default")
+	})
+
+	step(t, "role changes", func(t *testing.T) {
+		// The controllers take over the brokers' port and hand it back. TestRoles_GrowSwitchAndShrink_Soak covers the rest.
+		const keys, settings = "4.4.0, tls: {}, dataDirs: [/var/lib/weir/kafka, /var/lib/weir/second]", "min.insync.replicas: 1, queued.max.requests: 400, "
+		k.declare(t, keys+", controllers: {kraft-1: 3001, kraft-2: 3002, kraft-3: 3003}", settings)
+		wantAll(t, k.up(t, "--no-verify"), "replace the old controller with the new one")
+		wantAll(t, k.mustOps(t, 0, "status", "--stack", kraftStack).stdout, "3001", "3002", "3003")
+		k.declare(t, keys, settings)
+		wantAll(t, k.up(t), "cluster "+kraftStack+" is healthy")
+		l.logPause(t)
 	})
 	l.finish(t)
 

@@ -29,6 +29,8 @@ type load struct {
 	mu     sync.Mutex
 	acked  map[int]bool
 	failed []error
+	// slowest is the longest time that a message has waited for its acknowledgment since the last logPause.
+	slowest time.Duration
 }
 
 const (
@@ -116,7 +118,7 @@ func (l *load) send(ctx context.Context) {
 			l.drain()
 			return
 		case <-tick.C:
-			l.producer.Input() <- &sarama.ProducerMessage{Topic: l.topic, Value: sarama.StringEncoder(strconv.Itoa(l.sent)), Metadata: l.sent}
+			l.producer.Input() <- &sarama.ProducerMessage{Topic: l.topic, Value: sarama.StringEncoder(strconv.Itoa(l.sent)), Metadata: l.sent, Timestamp: time.Now()}
 			l.sent++
 		}
 	}
@@ -138,9 +140,18 @@ func (l *load) drain() {
 func (l *load) collectAcks() {
 	for m := range l.producer.Successes() {
 		l.mu.Lock()
-		l.acked[m.Metadata.(int)] = true
+		l.acked[m.Metadata.(int)], l.slowest = true, max(l.slowest, time.Since(m.Timestamp))
 		l.mu.Unlock()
 	}
+}
+
+// logPause logs the longest write pause since the previous call. It includes up to loadLinger of batching.
+func (l *load) logPause(t *testing.T) {
+	t.Helper()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	t.Logf("longest write pause: %s", l.slowest.Round(10*time.Millisecond))
+	l.slowest = 0
 }
 
 func (l *load) collectErrors() {

@@ -31,6 +31,8 @@ type Fake struct {
 	Down, Empty []string
 	// Migration is the output of the script that reads a machine's migration status.
 	Migration string
+	// Levels holds the finalized feature levels.
+	Levels map[string]int16
 	// Znodes holds the content of ZooKeeper, by path.
 	Znodes map[string]string
 
@@ -124,6 +126,9 @@ func (f *Fake) respond(b kafka.Broker, req kmsg.Request) kmsg.Response {
 	response := req.ResponseKind()
 	switch r := response.(type) {
 	case *kmsg.ApiVersionsResponse:
+		for name, level := range f.Levels {
+			r.FinalizedFeatures = append(r.FinalizedFeatures, kmsg.ApiVersionsResponseFinalizedFeature{Name: name, MaxVersionLevel: level})
+		}
 	case *kmsg.MetadataResponse:
 		f.describeCluster(r)
 	case *kmsg.DescribeQuorumResponse:
@@ -226,6 +231,8 @@ func (f *Fake) output(step, machine, dir string, id int32) string {
 		return fmt.Sprintf("formatted\t%s\t%s\t%d\t%s\nrecords\t%[1]s\ninstalled\n", dir, fakeClusterID, id, directoryOf(id))
 	case step == "read the migration status" && !empty:
 		return f.Migration
+	case step == "read the node roles" && !empty:
+		return f.Running.BrokerNode(kafka.Broker{Machine: machine, ID: id}).Roles.String() + "\n\n\n"
 	case step == "reading the boot id":
 		return "790dc28f-4fd3-4709-b307-0eac4f6d9369-15 no\n"
 	}

@@ -338,7 +338,7 @@ func (m Migration) CheckConfirmed(ctx context.Context) error {
 	switch {
 	case err != nil && (len(all) == 0 || !onlyUnreachable(err)):
 		return err
-	case !m.Spec.CanMigrate() && all.any(func(p machineStatus) bool { return p.controller }):
+	case !m.Spec.CanMigrate() && all.any(func(p machineStatus) bool { return p.controller && p.installed && !p.moved }):
 		return hint.Wrap(errors.New("the migration from ZooKeeper has not been finalized"),
 			"revert kafka.version, finalize the migration, then upgrade to Kafka %s", m.Spec.Version)
 	case !m.ConfirmIrreversible && all.any(machineStatus.canRollBack):

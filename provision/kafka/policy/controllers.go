@@ -17,10 +17,11 @@ func CheckControllerMode(now kafka.Spec, previous []kafka.Spec) error {
 	for _, before := range previous {
 		demoted := demotedVoters(now, before)
 		switch {
-		case now.HasDedicated() && !before.HasDedicated() && before.Phase() != kafka.InKRaft:
-			return hint.Wrap(errors.New("cannot add dedicated controllers to a cluster that still uses ZooKeeper; no changes were made"),
-				"remove kafka.controllers until the migration is finalized (docs/upgrades.md)")
-		case len(demoted) == 0 || now.HasDedicated() || before.Phase() == kafka.InZooKeeper:
+		case now.HasDedicated() != before.HasDedicated():
+			if err := checkSwitch(now, before); err != nil {
+				return err
+			}
+		case len(demoted) == 0 || before.Phase() == kafka.InZooKeeper:
 		case before.Phase() == kafka.Migrated:
 			return hint.Wrap(fmt.Errorf("cannot remove the controller on %s during the migration from ZooKeeper; no changes were made", kafka.List(demoted)),
 				"set kafka.voters: [%s] until the migration is finalized", strings.Join(keptVoters(now, before), ", "))
@@ -30,6 +31,20 @@ func CheckControllerMode(now kafka.Spec, previous []kafka.Spec) error {
 		}
 	}
 	return nil
+}
+
+// checkSwitch returns an error if the cluster cannot switch between combined mode and dedicated controllers.
+func checkSwitch(now, before kafka.Spec) error {
+	switch {
+	case len(now.ZooKeeper) > 0:
+		return errors.New(kafka.NoRollback)
+	case len(before.ZooKeeper) > 0:
+		return hint.Wrap(errors.New("cannot add dedicated controllers to a cluster that still uses ZooKeeper; no changes were made"),
+			"remove kafka.controllers until the migration is finalized (docs/upgrades.md)")
+	case before.StaticQuorum():
+		return kafka.ChangeRoles.CheckLevels(nil)
+	}
+	return kafka.ChangeRoles.Check(kafka.VersionOrDefault(before.Version))
 }
 
 // demotedVoters returns the machines whose brokers stay in the cluster, but are no longer voters.

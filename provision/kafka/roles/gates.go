@@ -17,7 +17,7 @@ import (
 )
 
 // gates holds the brokers' health gates for a step in which the voters are not the declared ones. They never
-// change the quorum by themselves: a broker that became a voter before it has the controller role would exit.
+// change the quorum automatically: a broker that became a voter before it has the controller role would exit.
 type gates struct {
 	rolling.Roll
 	change Change
@@ -25,7 +25,8 @@ type gates struct {
 
 func (c Change) newGates() gates {
 	r := c.Roll
-	r.Formats, r.BrokerOnly, r.Leaving = nil, slices.Collect(maps.Keys(r.Brokers)), nil
+	r.Formats, r.Leaving = nil, nil
+	r.Controllers, r.BrokerOnly = map[string]int32{}, slices.Collect(maps.Keys(r.Brokers))
 	return gates{r, c}
 }
 

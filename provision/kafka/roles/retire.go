@@ -10,7 +10,7 @@ import (
 	"weir/provision/timeout"
 )
 
-// retire removes all former controllers from the quorum. Those that lag go first, and the leader goes last.
+// retire removes all former controllers from the quorum. Lagging ones go first, and the leader goes last.
 func (c Change) retire(ctx context.Context) error {
 	return rollout.Wait(ctx, timeout.Scaled(ctx, rollout.DefaultTimeout), func(ctx context.Context) error {
 		for {
@@ -42,7 +42,7 @@ func nextToRetire(former []voter, leader int32) voter {
 }
 
 // remove removes a voter, provided that the others can commit the removal. Kafka does not check that, and the new
-// voter set takes effect at once.
+// voter set takes effect immediately.
 func (c Change) remove(ctx context.Context, v cluster.View, leaving voter) error {
 	remaining, caughtUp := len(v.Quorum.Voters)-1, 0
 	for _, r := range v.Quorum.Voters {

@@ -44,7 +44,7 @@ type Change struct {
 	Roll rolling.Roll
 }
 
-// FinalText describes the step that follows those of [Change.Steps].
+// FinalText describes the step that comes after [Change.Steps].
 const FinalText = "apply the stack file: stop the former controllers, or restart them as brokers only, and unregister them"
 
 // electionTimeout is how long to wait for a quorum leader, which may just have been removed.

@@ -16,8 +16,8 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// unregisterControllers unregisters the controllers that are neither declared nor voters, including those that
-// earlier changes removed. If the cluster does not support that, [Roll.updateStaleControllers] deals with them.
+// unregisterControllers unregisters the controllers that are neither declared nor voters, even if an
+// earlier change removed them. If the cluster does not support that, [Roll.updateStaleControllers] deals with them.
 func (r Roll) unregisterControllers(ctx context.Context) error {
 	if r.Formats == nil && r.controllerFormats == nil || !kafka.UnregisterController.SupportedBy(r.Admin.Version()) {
 		return nil

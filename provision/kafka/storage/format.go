@@ -77,7 +77,7 @@ const (
 	noInitialControllers = "--no-initial-controllers"
 )
 
-// accepted returns the options without those that only a controller accepts, if the node is a broker only.
+// accepted returns the options that apply to the node. A broker-only node takes no initial controllers.
 func (f Format) accepted(options []string) []string {
 	if f.Voter != "" {
 		return options

@@ -79,7 +79,7 @@ func (n Nodes) voters() []string {
 	return all
 }
 
-// byRole separates the directories of the controllers from those of broker-only nodes.
+// byRole splits the directories into controllers and broker-only nodes.
 func (n Nodes) byRole(dirs []MetadataDir) (controllers, brokers []MetadataDir) {
 	for _, d := range dirs {
 		if f, known := n.Formats[d.Machine]; known && f.Voter == "" {
