@@ -55,7 +55,7 @@ func TestChanges_CoversEveryKey(t *testing.T) {
 			// Node IDs, release archives and plugins have separate tests. The mode cannot be changed in isolation, and
 			// dedicated controllers, TLS, security and custom listeners all need a different mode than this
 			// cluster's.
-			if strings.HasPrefix(key, section) && stacktest.Others()[key] == "" && !strings.HasPrefix(key, "Kafka.controller") && !slices.Contains([]string{"ZooKeeper.members", "Kafka.brokers", "Kafka.release", "Kafka.plugins", "Kafka.mode", "Kafka.tls", "Kafka.security", "Kafka.listeners", "Kafka.secrets"}, key) {
+			if strings.HasPrefix(key, section) && stacktest.Others()[key] == "" && !strings.HasPrefix(key, "Kafka.controller") && !slices.Contains([]string{"ZooKeeper.members", "Kafka.brokers", "Kafka.voters", "Kafka.release", "Kafka.plugins", "Kafka.mode", "Kafka.tls", "Kafka.security", "Kafka.listeners", "Kafka.secrets"}, key) {
 				t.Errorf("%s has no other value in stacktest.Others: no test changes it", key)
 			}
 		}

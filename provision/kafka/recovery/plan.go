@@ -154,11 +154,21 @@ func (n *NodeState) checkUsable(reference *NodeState) error {
 			"install and start it with `ops up`")
 	case !n.Installed():
 		return hint.Wrap(fmt.Errorf("%s has metadata, but Kafka is not installed there", n), "see %s", storage.RecoveryManual)
+	case n.hasOtherRoles():
+		return hint.Wrap(fmt.Errorf("%s is installed with other roles than the stack file declares", n),
+			"set kafka.voters or kafka.controllers to the roles that the machines have")
 	case len(storage.Unformatted([]storage.MetadataDir{n.dir})) > 0:
 		return hint.Wrap(fmt.Errorf("%s would fail to restart because at least one of these log directories is not formatted: %s", n, strings.Join(n.disk.ExtraDirs, ", ")),
 			"mount the missing disk")
 	}
 	return checkVersion(n.release)
+}
+
+// hasOtherRoles reports whether the node's properties disagree with its declared controller role.
+func (n *NodeState) hasOtherRoles() bool {
+	config, _ := properties.Parse(n.config) // an unparsable file names no roles
+	roles := config["process.roles"]
+	return roles != "" && strings.Contains(roles, kafka.ControllerRole.String()) != n.Controller
 }
 
 // compareSources orders nodes by their logs. A controller wins a tie, because its log need not be copied.
@@ -263,8 +273,12 @@ func (p *Plan) chooseSeed() error {
 	// On a machine without Kafka, ops up would have to start an empty broker together with the seed.
 	candidates := filter(p.Nodes, func(n *NodeState) bool {
 		sharesMachine := slices.ContainsFunc(p.Nodes, func(b *NodeState) bool { return b.Broker && b.Machine == n.Machine })
-		return n.Controller && n.Unreachable == nil && (n.Installed() || !sharesMachine)
+		return n.Controller && n.Unreachable == nil && (n.Installed() || !sharesMachine) && !(n.Broker && n.Lost)
 	})
+	if len(candidates) == 0 && slices.ContainsFunc(p.Nodes, func(n *NodeState) bool { return n.Broker && n.Controller }) {
+		return hint.Wrap(errors.New("cannot restore the metadata: every voter is lost, and in combined mode its empty broker would start with it and could erase partitions"),
+			"restore the disk of one voter; see %s", storage.RecoveryManual)
+	}
 	if len(candidates) == 0 {
 		return hint.Wrap(errors.New("cannot restore the metadata: every controller is either unreachable or shares a reinstalled machine with a broker"),
 			"bring one controller's machine back at its old address, with an empty disk if necessary")

@@ -21,6 +21,7 @@ type fakeNode struct {
 	// end is the end offset of the metadata log; the node has none if it is 0.
 	end, epoch               int
 	unreachable, uninstalled bool
+	brokerOnly               bool
 	release, config          string
 	checkpoint               string
 	partitionDir             string
@@ -77,19 +78,23 @@ func (fakeNetwork) DialContext(context.Context, string, string) (net.Conn, error
 	return nil, errors.New("connection refused")
 }
 
-// fakeCluster has node N on machine mN. The first three are brokers, and any others are dedicated controllers.
+// fakeCluster has node N on machine mN. The first three are brokers, and any others are dedicated controllers,
+// unless the last is a broker-only node.
 func fakeCluster(t *testing.T, version string, nodes ...fakeNode) Cluster {
 	t.Helper()
 	k := &inventory.Kafka{Version: version, Mode: "kraft", Brokers: map[string]int32{}, DataDir: "/data", Port: 9092}
 	c, voters := inventory.Cluster{Kafka: k}, []int32{1, 2, 3}
-	if len(nodes) > 3 {
+	if len(nodes) > 3 && !nodes[len(nodes)-1].brokerOnly {
 		k.Controllers, voters = &inventory.Controllers{Members: map[string]int32{}, DataDir: "/data"}, []int32{4, 5, 6}
 	}
 	runners := map[string]remote.Runner{}
 	for i, n := range nodes {
 		id, name := int32(i+1), fmt.Sprint("m", i+1)
 		c.Machines, runners[name] = append(c.Machines, inventory.Machine{Name: name, Address: name}), n.runner(name, id, voters)
-		if i < 3 {
+		if n.brokerOnly {
+			k.BrokerOnly = append(k.BrokerOnly, name)
+		}
+		if i < 3 || n.brokerOnly {
 			k.Brokers[name] = id
 		} else {
 			k.Controllers.Members[name] = id
@@ -120,6 +125,10 @@ func TestPlan(t *testing.T) {
 		{"controller is up to date", nodes{ok, ok, ok, empty, ok, empty}, "m4 m6", "phase 0 source m5 seed m5 risk []"},
 		{"controller lags behind a broker", nodes{ok, {end: 60}, ok, empty, ok, empty}, "m4 m6", "source m2 seed m5"},
 		{"epoch beats offset", nodes{{end: 40, epoch: 2}, {end: 60}, ok, empty, ok, empty}, "m4 m6", "source m1 seed m5"},
+		{"voter lags behind a broker-only node", nodes{ok, empty, empty, {end: 60, brokerOnly: true}}, "m2 m3", "phase 0 source m4 seed m1"},
+		{"broker-only node does not count as a voter", nodes{ok, ok, empty, {brokerOnly: true}}, "m3 m4", "the quorum is not lost"},
+		{"only a broker-only node survives", nodes{empty, empty, empty, {end: 60, brokerOnly: true}}, "m1 m2 m3", "every voter is lost"},
+		{"declared voter is installed as a broker only", nodes{{end: 50, config: "process.roles=broker"}, empty, empty}, "m2 m3", "installed with other roles"},
 		{"all controllers lost", nodes{ok, ok, ok, gone, {uninstalled: true}, empty}, "m4 m5 m6", "source m1 seed m6 risk [] give up [] remaining [m4 m5]"},
 		{"all controllers reinstalled", nodes{ok, ok, ok, gone, {uninstalled: true}, gone}, "m4 m5 m6", "seed m5 risk [] give up [] remaining [m4 m5 m6]"},
 		{"interrupted after the voter set was replaced", nodes{{end: 51, epoch: 1001, checkpoint: checkpoint}, empty, empty}, "m2 m3", "phase 1 source m1 seed m1 risk [saved-0]"},

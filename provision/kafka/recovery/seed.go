@@ -68,9 +68,9 @@ func (p *Plan) newEpoch() int32 {
 	return highest + epochGap
 }
 
-// stagedLogDir receives a copy of the source's log. Only dedicated controllers get one: a broker would take the
-// directory for a partition.
-const stagedLogDir = metadataLogDir + ".new"
+// stagedLogDir receives a copy of the source's log. In combined mode, a broker would fail to start with a leftover
+// directory of any other name, but it skips all partitions of the metadata topic (LogManager.loadLogs).
+const stagedLogDir = "__cluster_metadata-1"
 
 // lockDataDir makes a resumed run wait for a script that a killed run left behind. Kafka's user owns the directory and
 // can put symbolic links in it, so every change within it goes through as_user.

@@ -65,6 +65,8 @@ type Broker struct {
 	Advertised string `json:"advertised,omitempty"`
 	// Rack is the broker's rack (failure domain). It is empty if none is set.
 	Rack string `json:"rack,omitempty"`
+	// BrokerOnly is true if the cluster runs in combined mode, but this broker is not a controller.
+	BrokerOnly bool `json:"brokerOnly,omitempty"`
 	// ClusterID and Controller are the values that this broker reported, if it responded.
 	ClusterID  string `json:"clusterId,omitempty"`
 	Controller int32  `json:"controller"`
@@ -110,7 +112,7 @@ func Brokers(ctx context.Context, s *connection.Session) (*Kafka, []Topic) {
 	for _, m := range s.Cluster.Machines {
 		if id, ok := s.Cluster.Kafka.Brokers[m.Name]; ok {
 			address, _ := s.BrokerAddress(m.Name)
-			brokers = append(brokers, Broker{ID: id, Machine: m.Name, Address: address, Controller: -1})
+			brokers = append(brokers, Broker{ID: id, Machine: m.Name, Address: address, Controller: -1, BrokerOnly: slices.Contains(s.Cluster.Kafka.BrokerOnly, m.Name)})
 		}
 	}
 	slices.SortFunc(brokers, func(a, b Broker) int { return cmp.Compare(a.ID, b.ID) })

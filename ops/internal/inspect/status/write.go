@@ -159,6 +159,8 @@ func brokerBlock(k Kafka, style table.Style) *table.Table {
 		default:
 			if b.ID == k.Controller {
 				cells[3] = "controller"
+			} else if b.BrokerOnly {
+				cells[3] = "serving, broker only"
 			}
 			t.Row(cells...)
 		}
