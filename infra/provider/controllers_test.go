@@ -34,7 +34,7 @@ func TestDepartingControllers(t *testing.T) {
 		{"one replaced", map[string]int{"a": 11, "b": 12, "d": 14}, []string{"c"}, ""},
 		{"machine renamed", map[string]int{"a": 11, "b": 12, "c-renamed": 13}, nil, ""},
 		{"node id reused", map[string]int{"a": 11, "b": 12, "d": 13}, nil, "node id 13 still belongs to the controller being removed from c"},
-		{"all removed", nil, []string{"a", "b", "c"}, ""},
+		{"all removed", nil, nil, "cannot move the controller role to other nodes with Kafka 3.9.2"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			now, was := withControllers(c.now), specsOf([]*KafkaArgs{withControllers(three)})

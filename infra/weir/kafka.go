@@ -46,7 +46,7 @@ type Kafka struct {
 	ControllerDataDir pulumi.StringPtrOutput `pulumi:"controllerDataDir"`
 	// The heap size of dedicated controllers. Defaults to 192m.
 	ControllerHeap pulumi.StringPtrOutput `pulumi:"controllerHeap"`
-	// The dedicated controllers. If unset in kraft mode, every broker is also a controller (combined mode).
+	// The dedicated controllers. If unset in kraft mode, the brokers in voters are the controllers (combined mode).
 	Controllers KafkaControllerArrayOutput `pulumi:"controllers"`
 	// The data directory on every machine.
 	DataDir pulumi.StringPtrOutput `pulumi:"dataDir"`
@@ -104,6 +104,8 @@ type Kafka struct {
 	Unfinished pulumi.StringPtrOutput `pulumi:"unfinished"`
 	// The system user that runs the servers. Defaults to a dedicated user.
 	User pulumi.StringPtrOutput `pulumi:"user"`
+	// The machines whose brokers are also controllers in combined mode. Defaults to the five brokers with the lowest IDs.
+	Voters pulumi.StringArrayOutput `pulumi:"voters"`
 	// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 	Waiting pulumi.StringMapOutput `pulumi:"waiting"`
 	// The ZooKeeper ensemble's client addresses, as host:port. Omit them in kraft mode.
@@ -189,7 +191,7 @@ type kafkaArgs struct {
 	ControllerDataDir *string `pulumi:"controllerDataDir"`
 	// The heap size of dedicated controllers. Defaults to 192m.
 	ControllerHeap *string `pulumi:"controllerHeap"`
-	// The dedicated controllers. If unset in kraft mode, every broker is also a controller (combined mode).
+	// The dedicated controllers. If unset in kraft mode, the brokers in voters are the controllers (combined mode).
 	Controllers []KafkaController `pulumi:"controllers"`
 	// The data directory on every machine.
 	DataDir *string `pulumi:"dataDir"`
@@ -239,6 +241,8 @@ type kafkaArgs struct {
 	Tls *KafkaTLS `pulumi:"tls"`
 	// The system user that runs the servers. Defaults to a dedicated user.
 	User *string `pulumi:"user"`
+	// The machines whose brokers are also controllers in combined mode. Defaults to the five brokers with the lowest IDs.
+	Voters []string `pulumi:"voters"`
 	// The ZooKeeper ensemble's client addresses, as host:port. Omit them in kraft mode.
 	Zookeeper []string `pulumi:"zookeeper"`
 }
@@ -271,7 +275,7 @@ type KafkaArgs struct {
 	ControllerDataDir pulumi.StringPtrInput
 	// The heap size of dedicated controllers. Defaults to 192m.
 	ControllerHeap pulumi.StringPtrInput
-	// The dedicated controllers. If unset in kraft mode, every broker is also a controller (combined mode).
+	// The dedicated controllers. If unset in kraft mode, the brokers in voters are the controllers (combined mode).
 	Controllers KafkaControllerArrayInput
 	// The data directory on every machine.
 	DataDir pulumi.StringPtrInput
@@ -321,6 +325,8 @@ type KafkaArgs struct {
 	Tls KafkaTLSPtrInput
 	// The system user that runs the servers. Defaults to a dedicated user.
 	User pulumi.StringPtrInput
+	// The machines whose brokers are also controllers in combined mode. Defaults to the five brokers with the lowest IDs.
+	Voters pulumi.StringArrayInput
 	// The ZooKeeper ensemble's client addresses, as host:port. Omit them in kraft mode.
 	Zookeeper pulumi.StringArrayInput
 }
@@ -437,7 +443,7 @@ func (o KafkaOutput) ControllerHeap() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.ControllerHeap }).(pulumi.StringPtrOutput)
 }
 
-// The dedicated controllers. If unset in kraft mode, every broker is also a controller (combined mode).
+// The dedicated controllers. If unset in kraft mode, the brokers in voters are the controllers (combined mode).
 func (o KafkaOutput) Controllers() KafkaControllerArrayOutput {
 	return o.ApplyT(func(v *Kafka) KafkaControllerArrayOutput { return v.Controllers }).(KafkaControllerArrayOutput)
 }
@@ -580,6 +586,11 @@ func (o KafkaOutput) Unfinished() pulumi.StringPtrOutput {
 // The system user that runs the servers. Defaults to a dedicated user.
 func (o KafkaOutput) User() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.User }).(pulumi.StringPtrOutput)
+}
+
+// The machines whose brokers are also controllers in combined mode. Defaults to the five brokers with the lowest IDs.
+func (o KafkaOutput) Voters() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v *Kafka) pulumi.StringArrayOutput { return v.Voters }).(pulumi.StringArrayOutput)
 }
 
 // The machines that missed the last change, each with the reason. The next update that can reach them applies it.

@@ -84,7 +84,8 @@ func TestValidate_Mode(t *testing.T) {
 			for _, n := range []string{"4", "5", "6"} {
 				s.Brokers = append(s.Brokers, kafka.Broker{Machine: "m" + n, ID: int32(n[0]), Address: "192.168.1." + n})
 			}
-		}, "brokers"},
+			s.Voters = []string{"m1", "m2", "m3", "m4", "m5", "m6"}
+		}, "voters"},
 	} {
 		s := kafkatest.Combined("4.4.0")
 		c.change(&s)

@@ -154,6 +154,7 @@ func TestPlan_Steps(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			change := changeTo(c.to)
+			change.Roll.Admin = kafkatest.RefusingAdmin(t, kafka.Newest)
 			steps, err := change.steps(change.plan(running(c.from).observe()))
 			if err != nil || len(steps) != len(c.want) {
 				t.Fatalf("got %d steps and %v, want %d steps", len(steps), err, len(c.want))
