@@ -77,6 +77,8 @@ func (j *evaluator) countVoters(brokers, controllers []Server) {
 	switch n := len(combinedMachines(brokers)) + len(controllers); {
 	case n == 0:
 		j.add("kafka", "the cluster has dedicated controllers, but none is running on %s; include the controllers' machines", strings.Join(j.names, ", "))
+	case len(controllers) > 0 && len(controllers) < n:
+		j.add("kafka", "the quorum has both dedicated controllers and brokers in combined mode; remove one kind from the quorum and retry")
 	case n > kafka.MaxControllers:
 		j.add("kafka", "%d nodes are controllers, but at most %d controllers are supported; remove some from the quorum and retry", n, kafka.MaxControllers)
 	}
