@@ -111,10 +111,10 @@ func TestEvaluate_UnsupportedControllersAreNotTakenOver(t *testing.T) {
 		wantErr string
 	}{
 		{"controller machine not specified", func(m []Machine) []Machine { return m[:3] }, "lists controller 3004 at 192.168.1.4:9093, which is not running on any of the specified machines"},
-		{"broker in combined mode without a controller listener", func(m []Machine) []Machine {
+		{"one broker in combined mode", func(m []Machine) []Machine {
 			replaceInConfig(m, 1, kafka.Main, "process.roles=broker", "process.roles=broker,controller")
 			return m
-		}, "db-1: /home/fams/kafka/config/server.properties does not define the listener CONTROLLER"},
+		}, "the quorum has both dedicated controllers and brokers in combined mode"},
 		{"controller of another cluster", func(m []Machine) []Machine {
 			editData(m, 4, "/srv/kraft", func(d *Data) { d.Meta = "cluster.id=other\nnode.id=3004\n" })
 			return m

@@ -32,7 +32,7 @@ func roles(settings map[string]string) []string {
 	return all
 }
 
-// kraft evaluates a KRaft cluster. Its voters can be brokers, dedicated controllers or both.
+// kraft evaluates a KRaft cluster. Its voters are either dedicated controllers, or some or all of its brokers.
 func (j *evaluator) kraft(brokers, controllers []Server) {
 	for i := range brokers {
 		j.node(&brokers[i])

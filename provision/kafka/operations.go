@@ -40,6 +40,7 @@ func Operations() []Operation {
 		{Name: "run in KRaft mode", Needs: KRaftMode},
 		{Name: "migrate from ZooKeeper to KRaft", Needs: ZooKeeperMode | KRaftMode},
 		{Name: "reassign partitions and change settings at runtime", Needs: ReplicaMoves},
+		{Name: "change log levels without a restart (KIP-412)", Needs: LiveLogLevels, Otherwise: "Declared levels cause a rolling restart"},
 		{Name: "spread replicas across racks", Needs: Racks},
 		{Name: "add, remove or replace a controller (KIP-853)", Needs: KRaftMode, Levels: map[string]int16{KRaftVersion: 1}},
 		PromoteBroker,

@@ -25,7 +25,7 @@ func (a commands) showFound(f adopt.Found) {
 	if n := len(f.Kafka.Controllers); n > 0 {
 		metadataStore, order = fmt.Sprintf("%d dedicated controllers", n), "controller-only machines first, then broker machines, with the active controller's machine last."
 	}
-	if n := len(f.Kafka.VotingBrokers()); kraft && n > 0 && (n < len(f.Kafka.Brokers) || f.Kafka.HasDedicated()) {
+	if n := len(f.Kafka.VotingBrokers()); kraft && n > 0 && n < len(f.Kafka.Brokers) {
 		metadataStore += fmt.Sprintf(" (controllers on %d of the brokers)", n)
 	}
 	printLine("found Kafka %s, cluster %s: %d brokers, %s", f.Runs(), f.ClusterID, len(f.Kafka.Brokers), metadataStore)
