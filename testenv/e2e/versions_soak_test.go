@@ -19,9 +19,12 @@ const versionsConfig = `config:
     machines: [%s]
     containers: {subnet: %s.0/24}
     kafka:
-      {mode: kraft, version: %s, heap: 320m, jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1",
+      {mode: kraft, version: %s, heap: 320m, jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=/var/cache/weir/kafka-%s.jsa",
        config: {broker.heartbeat.interval.ms: 500, log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3}}
 `
+
+// finalized is part of the output of a run that finalizes an upgrade.
+const finalized = "raised a feature level (irreversible): metadata.version"
 
 // versioned is a cluster whose Kafka version changes.
 type versioned struct {
@@ -54,11 +57,12 @@ func newVersioned(t *testing.T, name, network string, brokers int) versioned {
 // run declares a version, which may be followed by other keys of the kafka section, and returns the output of a command.
 func (v versioned) run(t *testing.T, version string, code int, args ...string) string {
 	t.Helper()
+	name, _, _ := strings.Cut(version, ",")
 	var machines []string
 	for _, m := range v.machines {
 		machines = append(machines, fmt.Sprintf("{name: %s, address: %s, container: true}", m.Name, m.Address))
 	}
-	if err := v.write(v.stack, fmt.Sprintf(versionsConfig, strings.Join(machines, ", "), v.network, version)); err != nil {
+	if err := v.write(v.stack, fmt.Sprintf(versionsConfig, strings.Join(machines, ", "), v.network, version, name)); err != nil {
 		t.Fatal(err)
 	}
 	started := time.Now()
@@ -86,14 +90,18 @@ func TestVersions_UpgradeUnderLoad_Soak(t *testing.T) {
 	v.wantFeatureTable(t, "4.1.2")
 	l := startLoad(t, "versions", v.brokers)
 	wantAll(t, v.install(t, "4.4.0"), "metadata.version 27 of 33", "downgrade by setting kafka.version to 4.1.2, 4.2.2 or 4.3.2.")
+	l.finish(t)
 
+	l = startLoad(t, "rollback", v.brokers)
 	out := v.install(t, "4.1.1")
 	wantAll(t, out, "wrote locks/kafka-4.1.1.yaml")
 	wantNone(t, out, "feature levels")
+	l.finish(t)
 
+	l = startLoad(t, "finalize", v.brokers)
 	v.install(t, "4.4.0")
 	before := v.processes(t)
-	wantAll(t, v.run(t, "4.4.0", 0, "up", "--yes-finalize", "--no-verify"), "finalized the upgrade")
+	wantAll(t, v.run(t, "4.4.0", 0, "up", "--yes-finalize", "--no-verify"), finalized)
 	v.wantFeatureTable(t, "4.4.0")
 	wantAll(t, v.run(t, "4.1.1", 1, "up", "--yes"), "metadata.version: level 33 is finalized, but Kafka 4.1.1 supports at most 27")
 	wantAll(t, v.run(t, "4.4.99", 1, "up", "--yes"), "cannot resolve kafka 4.4.99")
@@ -123,7 +131,7 @@ func TestVersions_SecuredNode_Soak(t *testing.T) {
 			if out := v.install(t, version); i == 0 {
 				wantNone(t, out, "feature levels")
 			} else {
-				wantAll(t, v.run(t, version, 0, "up", "--yes-finalize", "--no-verify"), "finalized the upgrade")
+				wantAll(t, v.run(t, version, 0, "up", "--yes-finalize", "--no-verify"), finalized)
 			}
 			wantAll(t, v.run(t, version, 0, "verify", "--timeout", "90s"), "Kafka "+name)
 			if missing := on(t, v.machines[0], missingToolsScript); missing != "" {

@@ -124,7 +124,7 @@ func (Component) Recover(*survey.Survey) {}
 func noteRelease(r *survey.Survey, inUse map[string]bool, version string) {
 	lock, err := kafka.Release(version)
 	if err != nil {
-		r.Note("weir has no built-in lock file for Kafka %s; restore %s from version control, or `ops up` resolves it again, "+
+		r.Note("weir has no built-in lock file for Kafka %s; unless the project has %s, `ops up` resolves it again, "+
 			"and restarts the servers if the files differ", version, kafka.VersionOrDefault(version).Coordinates().File())
 		return
 	}
