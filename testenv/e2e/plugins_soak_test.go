@@ -26,14 +26,14 @@ const pluginsConfig = `config:
     containers: {subnet: 172.30.190.0/24}
     kafka:
       mode: kraft
-      version: 4.4.0
+      version: 4.3.2
       heap: 384m
       jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"
       plugins: [%s]
       config: {%slog.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3}
 `
 
-// Aiven's tiered storage, with a directory on each machine as the remote storage.
+// Aiven's tiered storage, with a directory on each machine as the remote storage. It needs a class that Kafka 4.4 moved.
 const (
 	tieredPlugin = `{name: tiered, isolated: true, maven: ["io.aiven:tiered-storage-for-apache-kafka-core:1.0.0", ` +
 		`"io.aiven:tiered-storage-for-apache-kafka-storage-filesystem:1.0.0"]}`
@@ -61,7 +61,7 @@ func TestPlugins_Lifecycle_Soak(t *testing.T) {
 	t.Cleanup(func() {
 		if t.Failed() {
 			for _, m := range k.machines {
-				journal, _ := m.Exec(cleanupContext(t), "sh", "-c", "journalctl -u weir-kafka -o cat | grep -A8 -E 'ERROR|Exception' | tail -n 40")
+				journal, _ := m.Exec(cleanupContext(t), "sh", "-c", "journalctl -u weir-kafka -o cat | grep -A8 -E ' (ERROR|FATAL) ' | tail -n 30 | cut -c -300")
 				t.Logf("%s:\n%s", m.Name, journal)
 			}
 		}
