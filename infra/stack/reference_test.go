@@ -45,6 +45,8 @@ var defaultsTemplates = []string{
   topics: [{<Topic> name: t}],
   jobs: [{<Job> name: s, kind: spark, machine: a, topic: t},
     {name: p, kind: popularity, machine: a, topic: t, http: {<HTTP> access: public}}]}`,
+	`{machines: [{name: a, address: 10.0.0.1}], ssh: {agent: true, insecureIgnoreHostKey: true},
+  kafka: {version: 4.4.0, mode: kraft, tls: {}, security: {oauth: {<OAuth> issuer: i, audience: a, jwksUrl: "https://idp.example/keys"}}}}`,
 }
 
 // Setting a key to its documented default must have the same effect as omitting it. Some defaults are applied

@@ -32,6 +32,8 @@ type OAuth struct {
 	Scope    string `json:"scope,omitempty"`
 }
 
+const defaultClaim = "sub"
+
 // oauth returns the identity provider, or nil if there is none.
 func (s Spec) oauth() *OAuth {
 	if s.Security == nil {
@@ -62,7 +64,7 @@ func (s Spec) tokenSettings() []setting {
 	rows := []setting{
 		{key: "sasl.oauthbearer.expected.issuer", value: o.Issuer},
 		{key: "sasl.oauthbearer.expected.audience", value: o.Audience},
-		{key: "sasl.oauthbearer.sub.claim.name", value: cmp.Or(o.PrincipalClaim, "sub"), note: "the principal is User:oauth: followed by this claim"},
+		{key: "sasl.oauthbearer.sub.claim.name", value: cmp.Or(o.PrincipalClaim, defaultClaim), note: "the principal is User:oauth: followed by this claim"},
 		{key: jwksURLKey, value: o.JWKSURL},
 		{key: tokens.KeysFileSetting, value: s.SigningKeysFile(), note: "used if the broker starts while the identity provider is down"},
 	}

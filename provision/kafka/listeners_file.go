@@ -20,7 +20,12 @@ func (s Spec) listenersFiles() []machine.File {
 	if len(s.ExternalListeners) == 0 && s.oauth() == nil {
 		return nil
 	}
-	text, _ := json.MarshalIndent(listenersRecord{s.ExternalListeners, s.oauth()}, "", "  ") // it has only strings and numbers
+	record := listenersRecord{s.ExternalListeners, s.oauth()}
+	if record.OAuth != nil && record.OAuth.PrincipalClaim == defaultClaim { // stating the default changes no file
+		oauth := *record.OAuth
+		oauth.PrincipalClaim, record.OAuth = "", &oauth
+	}
+	text, _ := json.MarshalIndent(record, "", "  ") // it has only strings and numbers
 	return []machine.File{s.Layout.ConfigFile(listenersFile, string(text)+"\n")}
 }
 

@@ -47,6 +47,8 @@ func Operations() []Operation {
 		ChangeRoles,
 		UnregisterController,
 		SwitchAuthentication,
+		{Name: "add, change or remove an external listener", Needs: Listeners},
+		{Name: "accept OAuth tokens in a secured cluster", Needs: KRaftMode},
 		ConvertQuorum,
 		{Name: "cordon a broker while it is drained (KIP-1066)", Needs: CordonedLogDirs, Levels: map[string]int16{MetadataVersion: CordonLevel},
 			Otherwise: "The drain is repeated until no replica remains"},
