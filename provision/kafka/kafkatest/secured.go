@@ -23,8 +23,8 @@ type SecuredBroker struct {
 	// Admin is connected as a super user.
 	Admin *cluster.Admin
 	// Open is the address of the plaintext listener, which grants super user access. Passwords is the address
-	// of the SASL/SCRAM listener.
-	Open, Passwords string
+	// of the SASL/SCRAM listener, and Certificates is the address of the mTLS listener.
+	Open, Passwords, Certificates string
 	// CA is the CA certificate that clients use to verify the broker.
 	CA string
 	// Issuer is the CA that signed the broker's certificate. KeyFile holds the broker's key, followed by that
@@ -43,7 +43,7 @@ const startTimeout = 2 * time.Minute
 // StartSecured starts a secured broker that is stopped when the test ends. Go and Java must be installed.
 func StartSecured(t *testing.T) SecuredBroker {
 	t.Helper()
-	dir, ports, software := t.TempDir(), [3]int{child.Port(t), child.Port(t), child.Port(t)}, Software(t, "4.4.0")
+	dir, ports, software := t.TempDir(), [4]int{child.Port(t), child.Port(t), child.Port(t), child.Port(t)}, Software(t, "4.4.0")
 	ca, err := certificate.NewCA("test", time.Now())
 	must(t, err)
 	own, err := ca.Issue("127.0.0.1", time.Now())
@@ -52,9 +52,9 @@ func StartSecured(t *testing.T) SecuredBroker {
 	write(t, dir+"/ca.pem", ca.Certificate)
 	write(t, dir+"/server.properties", fmt.Sprintf(`process.roles=broker,controller
 node.id=1
-listeners=OPEN://127.0.0.1:%[1]d,PASSWORDS://:%[2]d,CONTROLLERS://127.0.0.1:%[3]d
-advertised.listeners=OPEN://127.0.0.1:%[1]d,PASSWORDS://127.0.0.1:%[2]d
-listener.security.protocol.map=OPEN:PLAINTEXT,PASSWORDS:SASL_SSL,CONTROLLERS:PLAINTEXT
+listeners=OPEN://127.0.0.1:%[1]d,PASSWORDS://:%[2]d,CONTROLLERS://127.0.0.1:%[3]d,CLIENTS://127.0.0.1:%[5]d
+advertised.listeners=OPEN://127.0.0.1:%[1]d,PASSWORDS://127.0.0.1:%[2]d,CLIENTS://127.0.0.1:%[5]d
+listener.security.protocol.map=OPEN:PLAINTEXT,PASSWORDS:SASL_SSL,CONTROLLERS:PLAINTEXT,CLIENTS:SSL
 inter.broker.listener.name=OPEN
 controller.listener.names=CONTROLLERS
 controller.quorum.voters=1@127.0.0.1:%[3]d
@@ -73,10 +73,11 @@ ssl.truststore.location=%[4]s/ca.pem
 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
 super.users=User:ANONYMOUS
 allow.everyone.if.no.acl.found=false
+listener.name.clients.ssl.client.auth=required
 listener.name.passwords.sasl.enabled.mechanisms=SCRAM-SHA-512,SCRAM-SHA-256
 listener.name.passwords.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
 listener.name.passwords.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
-`, ports[0], ports[1], ports[2], dir))
+`, ports[0], ports[1], ports[2], dir, ports[3]))
 	java := []string{"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", software + "/libs/*"}
 	run(t, "java", append(java, "kafka.tools.StorageTool", "format", "--config", dir+"/server.properties", "--cluster-id", "d2VpciBjbG9zZWQgdGVzdA")...)
 	broker := func() (stop func()) {
@@ -84,6 +85,7 @@ listener.name.passwords.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.s
 	}
 	stop := broker()
 	c := SecuredBroker{Open: fmt.Sprintf("127.0.0.1:%d", ports[0]), Passwords: fmt.Sprintf("127.0.0.1:%d", ports[1]), CA: ca.Certificate, Issuer: ca, KeyFile: dir + "/key.pem", Software: software}
+	c.Certificates = fmt.Sprintf("127.0.0.1:%d", ports[3])
 	version := kafka.VersionOrDefault("4.4.0").In(kafka.KRaft)
 	c.Admin, err = cluster.NewAdmin([]string{c.Open}, version, nil, nil)
 	must(t, err)

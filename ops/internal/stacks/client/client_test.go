@@ -68,13 +68,11 @@ func TestWrite_Golden(t *testing.T) {
 // exampleTimeout allows for compiling and starting a program on a busy host.
 const exampleTimeout = 5 * time.Minute
 
-// The examples for the other methods differ only in their authentication settings.
-func TestExamples_CompileForMTLSAndOAuth(t *testing.T) {
+func TestExamples_CompileForOAuth(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compiles programs")
 	}
 	for _, c := range []Client{
-		withCertificate(t, t.TempDir()),
 		{Dir: t.TempDir(), OAuth: &inventory.OAuth{}},
 		{Dir: t.TempDir(), OAuth: &inventory.OAuth{Scope: "kafka", CACertificate: "x"}, Writes: true},
 	} {
@@ -100,16 +98,23 @@ func TestExamples_RunAgainstSecuredBroker(t *testing.T) {
 	must(b.Admin.Create(t.Context(), kafka.Topic{Name: "orders", Partitions: 1, ReplicationFactor: 1}))
 	perms := access.Permissions{Write: []string{"orders"}, Read: []string{"orders"}, Groups: []string{"shop"}}
 	must(b.Admin.ChangeRules(t.Context(), "User:shop", access.Batch{ACLs: perms.ACLs()}))
+	must(b.Admin.ChangeRules(t.Context(), "User:CN=shop,OU=users", access.Batch{ACLs: perms.ACLs()})) // this broker maps no principals
+	own, err := b.Issuer.IssueUser("shop", time.Now())
+	must(err)
 	for _, c := range []Client{
 		{Mechanism: access.SCRAM512, Password: `p"a\s s`, Writes: true}, {Mechanism: access.SCRAM256, Password: "x", Group: "shop"},
+		{Certificate: &own, Writes: true},
 	} {
-		c.User, c.Topic, c.Bootstrap, c.Authority, c.Dir = "shop", "orders", []string{b.Passwords}, b.CA, t.TempDir()
+		c.User, c.Topic, c.Bootstrap, c.Authority, c.Dir = "shop", "orders", []string{b.Certificates}, b.CA, t.TempDir()
+		if c.Certificate == nil {
+			c.Bootstrap = []string{b.Passwords}
+			must(b.Admin.SetPassword(t.Context(), "shop", access.Password{Mechanism: c.Mechanism, Text: c.Password}))
+			must(rollout.Wait(t.Context(), time.Minute, func(ctx context.Context) error {
+				return b.Admin.Access().LogIn(ctx, b.Passwords, broker.Login{User: "shop", Password: c.Password, Mechanism: c.Mechanism, Authority: b.CA})
+			}, nil))
+		}
 		_, err := c.Write()
 		must(err)
-		must(b.Admin.SetPassword(t.Context(), "shop", access.Password{Mechanism: c.Mechanism, Text: c.Password}))
-		must(rollout.Wait(t.Context(), time.Minute, func(ctx context.Context) error {
-			return b.Admin.Access().LogIn(ctx, b.Passwords, broker.Login{User: "shop", Password: c.Password, Mechanism: c.Mechanism, Authority: b.CA})
-		}, nil))
 		want := "hello"
 		if c.Writes {
 			want = "written: orders-0@"
