@@ -3,8 +3,8 @@
 // release supports.
 //
 // There is one embedded table for each series, such as 4.4.tsv, which provision/kafka/generate writes from the
-// classes of the newest built-in release. Patch releases share it, because settings and feature levels change only
-// through a KIP, and therefore in a minor release.
+// classes of the newest built-in release. The other patch releases share it. Their feature levels are the same, but a
+// security fix can add a setting, as 4.3.2 did, so their brokers validate names that are not in the table.
 //
 // Two tables are maintained manually, because the software has no such definitions. 0.8.2.1.tsv follows
 // KafkaConfig and LogConfig in that release. zookeeper.tsv follows QuorumPeerConfig in ZooKeeper 3.8.4, plus
@@ -50,6 +50,8 @@ var Ensemble = Of("zookeeper")
 type Release struct {
 	settings map[Scope]map[string]definition
 	features map[string]Feature
+	// borrowed is true if the table was generated from another patch release.
+	borrowed bool
 }
 
 // Feature holds the levels of a feature such as metadata.version (KIP-584).
@@ -88,13 +90,14 @@ func Of(version string) Release {
 	if err != nil {
 		return Release{}
 	}
-	r := parseTable(string(table))
+	r := parseTable(version, string(table))
 	releases.Store(version, r)
 	return r
 }
 
-// parseTable parses rows of the form "SCOPE NAME TYPE ACCEPTED DEFAULT" and "feature NAME MIN MAX DEFAULT".
-func parseTable(table string) Release {
+// parseTable parses rows of the form "release VERSION", "feature NAME MIN MAX DEFAULT" and
+// "SCOPE NAME TYPE ACCEPTED DEFAULT".
+func parseTable(version, table string) Release {
 	r := Release{settings: map[Scope]map[string]definition{Broker: {}, Topic: {}, ZooKeeper: {}}, features: map[string]Feature{}}
 	level := func(text string) int16 {
 		n, _ := strconv.ParseInt(text, 10, 16) // the table is generated
@@ -102,11 +105,14 @@ func parseTable(table string) Release {
 	}
 	for line := range strings.Lines(table) {
 		f := strings.Split(strings.TrimRight(line, "\n"), "\t")
-		if f[0] == "feature" {
+		switch f[0] {
+		case "release":
+			r.borrowed = f[1] != version
+		case "feature":
 			r.features[f[1]] = Feature{Min: level(f[2]), Max: level(f[3]), Default: level(f[4])}
-			continue
+		default:
+			r.settings[Scope(f[0])][f[1]] = definition{kind: f[2], accepted: f[3], defaultValue: strings.Join(f[4:], "")}
 		}
-		r.settings[Scope(f[0])][f[1]] = definition{kind: f[2], accepted: f[3], defaultValue: strings.Join(f[4:], "")}
 	}
 	return r
 }
@@ -230,12 +236,18 @@ func (r Release) Validate(scope Scope, at string, settings map[string]string, pr
 		if slices.ContainsFunc(*problems, func(p problem.Problem) bool { return p.Path == path }) {
 			continue // this key was already reported, so its value is irrelevant
 		}
-		if scope == Topic && len(r.settings) > 0 && !r.Defines(scope, name) {
+		if scope == Topic && r.rejectsName(scope, name) {
 			problems.Add(path, "unknown topic setting%s", r.Suggestion(scope, name))
 		} else if err := r.Check(scope, name, settings[name]); err != nil {
 			problems.Add(path, "%q is not a valid value for this %s setting: %v", settings[name], scope.reader(), err)
 		}
 	}
+}
+
+// rejectsName reports whether the release is known not to have a setting. With a borrowed table, that is true only for a
+// likely misspelling.
+func (r Release) rejectsName(scope Scope, name string) bool {
+	return len(r.settings) > 0 && !r.Defines(scope, name) && (!r.borrowed || r.Suggestion(scope, name) != "")
 }
 
 func (s Scope) reader() string {

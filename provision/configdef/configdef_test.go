@@ -82,3 +82,21 @@ func TestValidate_RejectsUnknownTopicSetting(t *testing.T) {
 		t.Errorf("a broker's plugin has no settings of its own: %v", problems)
 	}
 }
+
+func TestValidate_LeavesNewSettingsToAnotherPatchRelease(t *testing.T) {
+	for _, c := range []struct {
+		version, name, value string
+		valid                bool
+	}{
+		{"4.4.0", "added.by.a.security.fix", "1", false},
+		{"4.4.1", "added.by.a.security.fix", "1", true},
+		{"4.4.1", "retention.msec", "1", false},
+		{"4.4.1", "retention.ms", "soon", false},
+	} {
+		var problems problem.List
+		Of(c.version).Validate(Topic, "config", map[string]string{c.name: c.value}, &problems)
+		if (len(problems) == 0) != c.valid {
+			t.Errorf("Kafka %s, %s=%s: got %v, want it valid: %t", c.version, c.name, c.value, problems, c.valid)
+		}
+	}
+}

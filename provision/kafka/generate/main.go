@@ -92,5 +92,5 @@ func writeTable(ctx context.Context, store *release.Store, lock release.Lock, fi
 	if err != nil {
 		return fmt.Errorf("describe %s: %w", lock, err)
 	}
-	return os.WriteFile(file, table, 0o644)
+	return os.WriteFile(file, fmt.Appendf(nil, "release\t%s\n%s", lock.Version, table), 0o644)
 }
