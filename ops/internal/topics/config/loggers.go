@@ -136,22 +136,22 @@ func WriteLoggers(w io.Writer, all []Setting, style table.Style) error {
 	return err
 }
 
-// DescribeLevels returns one line for each logger of a change that exists on a node, with its level before and after.
+// DescribeLevels returns one line for each level that a change affects on a node, with its value before and after.
 func DescribeLevels(n loglevel.Node, declared, running loglevel.Levels, c Change) (lines []string) {
-	for _, name := range c.Names() {
+	for _, d := range loglevel.Differences(declared, running) {
+		if slices.ContainsFunc(c.Unset, func(name string) bool { return loglevel.Within(d.Logger, name) }) {
+			lines = append(lines, table.Clean(fmt.Sprintf("%s: %s: %s -> %s (declared)", n, d.Logger, d.Running, d.Declared)))
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Set)) {
 		var before []string
 		for _, logger := range running.Affected(declared, name) {
 			before = append(before, table.Clean(running[logger]))
 		}
-		if len(before) == 0 {
-			continue
+		if len(before) > 0 {
+			slices.Sort(before)
+			lines = append(lines, fmt.Sprintf("%s: %s: %s -> %s", n, name, strings.Join(slices.Compact(before), ", "), c.Set[name]))
 		}
-		after, set := c.Set[name]
-		if !set {
-			after = declared.Of(name) + " (declared)"
-		}
-		slices.Sort(before)
-		lines = append(lines, fmt.Sprintf("%s: %s: %s -> %s", n, name, strings.Join(slices.Compact(before), ", "), after))
 	}
 	return lines
 }

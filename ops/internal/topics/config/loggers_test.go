@@ -30,7 +30,7 @@ func TestLoggers_ReportsSource(t *testing.T) {
 
 func TestDescribeLevels(t *testing.T) {
 	declared, running := levels()
-	change := Change{Set: map[string]string{"org.raft": "TRACE", "only.elsewhere": "DEBUG"}, Unset: []string{"kafka.log"}}
+	change := Change{Set: map[string]string{"org.raft": "TRACE", "only.elsewhere": "DEBUG"}, Unset: []string{"root"}}
 	want := []string{"controller 3001: kafka.log: DEBUG -> INFO (declared)", "controller 3001: org.raft: INFO -> TRACE"}
 	if got := DescribeLevels(loglevel.Node{ID: 3001, Dedicated: true}, declared, running, change); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
