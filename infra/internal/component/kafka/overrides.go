@@ -40,7 +40,7 @@ func excludeFromOverrides(k *config.Kafka, excluded func(string) bool) {
 	k.Overrides = kept
 }
 
-// overridesInput returns the "overrides" input. It is nil if there are none, so that existing stacks see no diff.
+// overridesInput returns the "overrides" input. It is nil without overrides, so that existing stacks see no diff.
 func overridesInput(all []kafka.Override) weir.KafkaOverrideArrayInput {
 	if len(all) == 0 {
 		return nil
