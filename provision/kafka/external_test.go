@@ -36,6 +36,9 @@ func TestExternalListeners_Files(t *testing.T) {
 	if !strings.Contains(state.Precheck.Script, "TokenValidator.java") {
 		t.Error("the validator is not compiled before the broker stops")
 	}
+	if strings.Contains(state.Precheck.Script, "\tweir.TokenValidator\t") {
+		t.Error("the check for missing classes looks for the validator in the release")
+	}
 }
 
 func TestExternalListeners_CertificateNames(t *testing.T) {

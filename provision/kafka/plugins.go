@@ -8,6 +8,7 @@ import (
 	"weir/provision/configdef"
 	"weir/provision/hint"
 	"weir/provision/kafka/internal/classcheck"
+	"weir/provision/kafka/internal/tokens"
 	"weir/provision/machine"
 	"weir/provision/plugin"
 	"weir/provision/properties"
@@ -76,6 +77,9 @@ func (s Spec) classReferences(f machine.File) []classcheck.Reference {
 	}
 	providers := strings.Split(strings.ReplaceAll(settings[providersKey], " ", ""), ",")
 	return slices.DeleteFunc(classcheck.References(settings, f.Path == s.ConfigFile()), func(r classcheck.Reference) bool {
+		if r.Class == tokens.Class && s.oauth() != nil { // it is not in the release, and has a precheck of its own
+			return true
+		}
 		if rest, ok := strings.CutPrefix(r.Setting, providersKey+"."); ok {
 			name := strings.TrimSuffix(rest, ".class")
 			return name == secretProvider || !slices.Contains(providers, name)
