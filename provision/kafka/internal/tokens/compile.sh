@@ -2,6 +2,7 @@
 # Usage: sh compile-token-validator.sh RELEASE SOURCE CLASSES
 set -eu
 export LC_ALL=C PATH="$PATH:/usr/local/bin"
+unset JDK_JAVA_OPTIONS # the unit sets it to load the metrics agent, which cannot run in the compiler
 release=$(readlink -f -- "$1") source=$2 classes=$3
 stamp="$release $(sha256sum <"$source")"
 [ "$(cat "$classes/stamp" 2>/dev/null)" != "$stamp" ] || exit 0

@@ -26,7 +26,9 @@ func validator(t *testing.T, version string) string {
 			t.Fatal(err)
 		}
 	}
-	if out, err := exec.Command("sh", files[1].Path, v.Home, files[0].Path, v.ClassDir).CombinedOutput(); err != nil {
+	compile := exec.Command("sh", files[1].Path, v.Home, files[0].Path, v.ClassDir)
+	compile.Env = append(os.Environ(), "JDK_JAVA_OPTIONS=-javaagent:/missing.jar") // set in the unit of a monitored broker
+	if out, err := compile.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	return v.Home + "/libs/*:" + v.ClassDir
