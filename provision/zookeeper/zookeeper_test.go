@@ -179,3 +179,22 @@ func TestStates_AdoptsMembersOnlyWhenDeclared(t *testing.T) {
 		}
 	}
 }
+
+func TestStates_FollowKafkaPatchReleases(t *testing.T) {
+	s := three()
+	s.Release.Version = "3.9.3"
+	states, err := States(s)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := states["m1"]
+	for was, refused := range map[string]bool{"3.9.2": false, "3.9.4": false, "0.8.2.1": true} {
+		moves := machine.Moves(want, machine.Observed{
+			Manifests: map[string]machine.Manifest{Component: {}},
+			Links:     map[string]string{want.Releases[0].Link(): machine.ReleaseDir + "/kafka-" + was + "-abababababab"},
+		})
+		if (len(moves) > 0) != refused {
+			t.Errorf("from %s: got moves %v, want it refused: %t", was, moves, refused)
+		}
+	}
+}
