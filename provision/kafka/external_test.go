@@ -33,6 +33,9 @@ func TestExternalListeners_Files(t *testing.T) {
 	if got, want := state.Services[0].Ports, []int{9091, 9094, 9096, 9192, 9193, 9097}; !slices.Equal(got, want) {
 		t.Errorf("ports: got %v, want %v", got, want)
 	}
+	if got, want := state.Requires.Ports[kafka.Unit], []int{9192, 9193}; !slices.Equal(got, want) {
+		t.Errorf("ports that must be free while the broker runs: got %v, want %v", got, want)
+	}
 	if !strings.Contains(state.Precheck.Script, "TokenValidator.java") {
 		t.Error("the validator is not compiled before the broker stops")
 	}
@@ -57,6 +60,19 @@ func TestExternalListeners_LeaveControllersUnchanged(t *testing.T) {
 	after.Security, after.ExternalListeners = exposed().Security, exposed().ExternalListeners
 	if !reflect.DeepEqual(mustStates(t, before)["m4"], mustStates(t, after)["m4"]) {
 		t.Error("the machine of a dedicated controller changes")
+	}
+}
+
+func TestExternalListeners_OnlyCustomOneCanBeAddedAndRemoved(t *testing.T) {
+	without := kafkatest.Combined("4.4.0")
+	with := without
+	with.Listen([]kafka.Listener{{Name: kafka.Plaintext, Protocol: kafka.Plaintext, Port: 9092}, {Name: kafka.ControllerListener, Protocol: kafka.Plaintext, Port: 9093}})
+	with.ExternalListeners = []kafka.ExternalListener{{Name: "NAT", Port: 9192, Protocol: kafka.SSL, Advertised: "{machine}.example.com"}}
+	if err := with.Moved(without); err != nil {
+		t.Errorf("add: %v", err)
+	}
+	if err := without.Moved(with); err != nil {
+		t.Errorf("remove: %v", err)
 	}
 }
 

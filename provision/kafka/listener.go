@@ -155,6 +155,9 @@ func (s Spec) Moved(was Spec) error {
 	}
 	now, before := s.Listened(), was.Listened()
 	if !s.OwnListeners() || !was.OwnListeners() {
+		if s.TLS == nil && was.TLS == nil && slices.Equal(s.WithDefaults().Listeners, was.WithDefaults().Listeners) && s.ControllerListener() == was.ControllerListener() {
+			return nil // only the external listeners differ
+		}
 		return hint.Wrap(errors.New("cannot add or remove kafka.listeners on a running cluster"),
 			"revert the change in the stack file")
 	}

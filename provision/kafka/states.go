@@ -108,6 +108,9 @@ func (s Spec) brokerState(n Node) machine.State {
 		}
 	}
 	state.Requires.Reach, state.Requires.Logs = s.reach(n.ID), n.Layout.DataDirs()
+	if ports := s.Endpoints().Of(ForExternalClients).Ports(); len(ports) > 0 { // a running broker may be about to open them
+		state.Requires.Ports = map[string][]int{Unit: ports}
+	}
 	if s.Phase() == Awaiting && !s.observesBrokers(n) { // the controllers are about to start
 		addControllerDirs(&state, s.ControllerLayout())
 	}

@@ -86,8 +86,9 @@ func Refuse(name string, want State, is Observed) error {
 	}
 	for _, v := range want.Services {
 		frees := is.refuseTakeover(v, reject)
-		for _, port := range slices.Concat(v.Ports, want.Requires.Ports[v.Unit]) {
-			if holder, taken := is.PortHolders[port]; taken && !frees(port) {
+		ports := slices.Concat(v.Ports, want.Requires.Ports[v.Unit])
+		for i, port := range ports {
+			if holder, taken := is.PortHolders[port]; taken && !frees(port) && slices.Index(ports, port) == i {
 				reject(CheckPorts, "a free port", "stop that process or move it to another port",
 					"port %d, required by %s, is in use by %s", port, v.Unit, is.holderOf(v, port, holder))
 			}

@@ -52,7 +52,7 @@ type Requirements struct {
 	Programs []string
 	// Listen lists the IP addresses or host names that services bind to. They must belong to the machine.
 	Listen []string
-	// Ports maps a unit of another component to the TCP ports that it will listen on after its next start.
+	// Ports maps a unit, possibly of another component, to TCP ports that it will listen on after its next start.
 	Ports map[string][]int
 	// Heap is the JVM heap size in bytes, or 0 if it is derived from the machine's memory.
 	Heap int64
