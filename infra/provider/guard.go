@@ -114,8 +114,9 @@ func (k *KafkaArgs) roll(ctx context.Context, env *Env, previous []*KafkaArgs, l
 			withdrawn[id] = slices.Compact(slices.Sorted(slices.Values(append(withdrawn[id], settings...))))
 		}
 		for _, b := range old.Brokers {
-			if l, ok := leaving[b.Machine]; ok {
-				leavers[b.Machine] = rolling.DepartingBroker{ID: b.ID, Address: old.ClientAddress(b), Replaced: l.Replaced, AssumeDrained: slices.Contains(env.AssumeDrained, b.ID)}
+			departs, replaced := policy.LosesOnlyBroker(spec, b)
+			if l, ok := leaving[b.Machine]; ok || departs {
+				leavers[b.Machine] = rolling.DepartingBroker{ID: b.ID, Address: old.ClientAddress(b), Replaced: l.Replaced || replaced, AssumeDrained: slices.Contains(env.AssumeDrained, b.ID)}
 			}
 		}
 	}

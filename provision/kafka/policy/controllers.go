@@ -25,7 +25,7 @@ func CheckControllerMode(now kafka.Spec, previous []kafka.Spec) error {
 		case before.Phase() == kafka.Migrated:
 			return hint.Wrap(fmt.Errorf("cannot remove the controller on %s during the migration from ZooKeeper; no changes were made", kafka.List(demoted)),
 				"set kafka.voters: [%s] until the migration is finalized", strings.Join(keptVoters(now, before), ", "))
-		case len(now.Voters)+len(before.Voters) == 0 && hasNewVoter(now, before):
+		case len(now.Voters)+len(before.Voters) == 0 && hasNewVoter(now, previous):
 			return hint.Wrap(fmt.Errorf("a new broker with a lower id would replace %s as a voter; no changes were made", kafka.List(demoted)),
 				"give it a higher id, or keep the voters with kafka.voters: [%s]", strings.Join(keptVoters(now, before), ", "))
 		}
@@ -64,13 +64,24 @@ func keptVoters(now, before kafka.Spec) (machines []string) {
 	return machines
 }
 
-// hasNewVoter reports whether one of the voters was not a broker before.
-func hasNewVoter(now, before kafka.Spec) bool {
-	return slices.ContainsFunc(now.VotingBrokers(), func(b kafka.Broker) bool { return !hasID(before.Brokers, b.ID) })
+// hasNewVoter reports whether one of the voters is a broker in none of the previous specs. Reverting the failed
+// removal of a voter therefore does not count.
+func hasNewVoter(now kafka.Spec, previous []kafka.Spec) bool {
+	return slices.ContainsFunc(now.VotingBrokers(), func(b kafka.Broker) bool {
+		return !slices.ContainsFunc(previous, func(before kafka.Spec) bool { return hasID(before.Brokers, b.ID) })
+	})
 }
 
 func hasID(brokers []kafka.Broker, id int32) bool {
 	return slices.ContainsFunc(brokers, func(b kafka.Broker) bool { return b.ID == id })
+}
+
+// LosesOnlyBroker reports whether the machine of the previous broker b now runs only a dedicated controller. The
+// broker then departs although its machine stays. replaced is true if another machine takes over its ID.
+func LosesOnlyBroker(now kafka.Spec, b kafka.Broker) (departs, replaced bool) {
+	departs = slices.ContainsFunc(now.Controllers, func(c kafka.Controller) bool { return c.Machine == b.Machine }) &&
+		!slices.ContainsFunc(now.Brokers, func(other kafka.Broker) bool { return other.Machine == b.Machine })
+	return departs, departs && hasID(now.Brokers, b.ID)
 }
 
 // DepartingControllers returns the previous controllers that are no longer declared, keyed by machine. It

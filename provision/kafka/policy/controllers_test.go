@@ -47,4 +47,28 @@ func TestCheckControllerMode(t *testing.T) {
 			t.Errorf("%s: got %v, want %q", c.name, err, c.want)
 		}
 	}
+	six := brokers(combined, 1, 2, 3, 4, 5, 6)
+	if err := CheckControllerMode(six, []kafka.Spec{brokers(combined, 2, 3, 4, 5, 6), six}); err != nil {
+		t.Errorf("reverting the failed removal of a voter: %v", err)
+	}
+}
+
+func TestLosesOnlyBroker(t *testing.T) {
+	now := kafka.Spec{
+		Brokers:     []kafka.Broker{{Machine: "both", ID: 1}, {Machine: "new", ID: 2}},
+		Controllers: []kafka.Controller{{Machine: "both", ID: 3001}, {Machine: "controller", ID: 3002}},
+	}
+	for _, c := range []struct {
+		before            kafka.Broker
+		departs, replaced bool
+	}{
+		{kafka.Broker{Machine: "both", ID: 1}, false, false},
+		{kafka.Broker{Machine: "renamed", ID: 2}, false, false},
+		{kafka.Broker{Machine: "controller", ID: 3}, true, false},
+		{kafka.Broker{Machine: "controller", ID: 2}, true, true},
+	} {
+		if departs, replaced := LosesOnlyBroker(now, c.before); departs != c.departs || replaced != c.replaced {
+			t.Errorf("broker %d on %s: got %t and %t, want %t and %t", c.before.ID, c.before.Machine, departs, replaced, c.departs, c.replaced)
+		}
+	}
 }
