@@ -11,7 +11,7 @@ import (
 // descriptions documents every setting in the generated properties files.
 var descriptions = map[string]string{
 	"node.id":                                  "The node id, from `kafka.brokers`. KRaft uses it instead of `broker.id`.",
-	"process.roles":                            "In combined mode, every broker is also a controller.",
+	"process.roles":                            "In combined mode, up to five brokers are also controllers.",
 	"controller.quorum.bootstrap.servers":      "The controller addresses through which a node discovers the quorum.",
 	"controller.listener.names":                "The listener that the controllers use.",
 	"listeners":                                "The addresses that the node binds to. `kafka.tls` adds two listeners.",

@@ -55,7 +55,7 @@ const electionTimeout = 30 * time.Second
 func (c Change) Steps(ctx context.Context, absent []string) ([]fleet.Step, error) {
 	installed := c.inspect(ctx, absent)
 	reassigned := c.differs(installed)
-	if installed.migrating || !reassigned && (len(c.Spec.BrokerOnly()) == 0 || len(c.Roll.Leaving) == 0 || c.replaces()) {
+	if installed.migrating || !reassigned && !c.mayStrand() {
 		return nil, nil
 	}
 	var obs observation
@@ -89,6 +89,12 @@ func (c Change) Differs(ctx context.Context, absent []string) bool {
 func (c Change) differs(installed installation) bool {
 	switched := slices.ContainsFunc(c.Previous, func(s kafka.Spec) bool { return s.HasDedicated() != c.Spec.HasDedicated() })
 	return !installed.migrating && (switched || len(installed.mismatched) > 0)
+}
+
+// mayStrand reports whether departing brokers could be the only bootstrap controllers that a broker-only node knows.
+// The nodes of a static quorum have no bootstrap controllers, and its voters cannot leave.
+func (c Change) mayStrand() bool {
+	return len(c.Spec.BrokerOnly()) > 0 && len(c.Roll.Leaving) > 0 && !c.replaces() && !c.Spec.StaticQuorum()
 }
 
 // replaces reports whether a machine takes over the broker ID of a departing one.
