@@ -140,17 +140,27 @@ func validateLogLevels(s Spec, p *problem.List) {
 	}
 }
 
-// LoggingNodes returns the nodes whose log levels can be changed while they run. It returns nil for Kafka 0.8.
+// hasOwnLogging reports whether JVM options replace weir's logging file with another one.
+func hasOwnLogging(options string) bool {
+	return strings.Contains(options, "-Dlog4j.configuration") || strings.Contains(options, "-Dlog4j2.configuration")
+}
+
+// LoggingNodes returns the nodes whose log levels weir manages while they run. It omits the nodes that have their own
+// logging file, and returns nil for Kafka 0.8.
 func (s Spec) LoggingNodes() (all []loglevel.Node) {
 	if s = s.WithDefaults(); !s.version().Features.Has(LiveLogLevels) {
 		return nil
 	}
 	for _, b := range s.Brokers {
-		all = append(all, loglevel.Node{Machine: b.Machine, ID: b.ID, Address: s.ClientAddress(b)})
+		if !hasOwnLogging(s.BrokerNode(b).JVMOptions) {
+			all = append(all, loglevel.Node{Machine: b.Machine, ID: b.ID, Address: s.ClientAddress(b)})
+		}
 	}
 	controllers, port := s.RunningControllers()
 	for _, c := range controllers {
-		all = append(all, loglevel.Node{Machine: c.Machine, ID: c.ID, Address: address.WithPort(c.Address, port), Dedicated: true})
+		if !hasOwnLogging(s.ControllerNode(c).JVMOptions) {
+			all = append(all, loglevel.Node{Machine: c.Machine, ID: c.ID, Address: address.WithPort(c.Address, port), Dedicated: true})
+		}
 	}
 	return all
 }

@@ -81,3 +81,12 @@ func TestLogLevels_Invalid(t *testing.T) {
 		}
 	}
 }
+
+func TestLoggingNodes_OmitsNodesWithOwnLoggingFile(t *testing.T) {
+	s := kafkatest.Dedicated()
+	s.JVMOptions = "-Dlog4j2.configurationFile=/etc/custom/log4j2.yaml"
+	s.Overrides = []kafka.Override{{Machines: []string{"m2"}, JVMOptions: "-XX:+UseG1GC"}}
+	if nodes := s.LoggingNodes(); len(nodes) != 1 || nodes[0].Machine != "m2" {
+		t.Errorf("got %v, want only the broker on m2", nodes)
+	}
+}
