@@ -14,9 +14,9 @@ import (
 	"weir/provision/hint"
 )
 
-// caFile holds a cluster's authority beside the other keys of the project. Clients trust it,
-// so it stays as long as the cluster's data does, and not only as long as the state. It is ""
-// where there is no project that ops has prepared.
+// caFile returns the path of the file that stores a cluster's CA, next to the project's other keys. Clients
+// trust this CA, so the file is kept as long as the cluster's data, even without the state. The path is ""
+// outside a project that ops has initialized.
 func (e *Env) caFile(cluster string) string {
 	if e == nil || e.Runs == nil || e.Runs.Root == "" || cluster == "" || strings.ContainsAny(cluster, `/\`) || strings.HasPrefix(cluster, ".") {
 		return ""
@@ -24,7 +24,7 @@ func (e *Env) caFile(cluster string) string {
 	return filepath.Join(e.Runs.Root, ".weir", cluster, "authority.pem")
 }
 
-// storedCA returns the authority of an earlier cluster with the same data, or nil if
+// storedCA returns the CA of an earlier cluster with the same data, or nil if
 // there is none.
 func (e *Env) storedCA(cluster string) (*Certificate, error) {
 	file := e.caFile(cluster)
@@ -43,7 +43,7 @@ func (e *Env) storedCA(cluster string) (*Certificate, error) {
 	return &stored, nil
 }
 
-// storeCA writes the file, which only its owner reads, where it has another authority.
+// storeCA writes the CA file, readable only by its owner, unless it already contains this CA.
 func (e *Env) storeCA(cluster string, c Certificate) error {
 	file, text := e.caFile(cluster), c.PrivateKey+c.Certificate
 	if is, err := os.ReadFile(file); file == "" || err == nil && string(is) == text {
@@ -82,7 +82,7 @@ func (e *Env) syncCAFile(k *KafkaArgs) error {
 	return os.Remove(e.caFile(k.Cluster))
 }
 
-// Delete removes the brokers. Their authority stays if their data does.
+// Delete removes the brokers. Their CA is kept if their data is kept.
 func (k *Kafka) Delete(ctx context.Context, req infer.DeleteRequest[KafkaState]) (infer.DeleteResponse, error) {
 	res, err := k.lifecycle.Delete(ctx, req)
 	if err == nil {
@@ -91,7 +91,7 @@ func (k *Kafka) Delete(ctx context.Context, req infer.DeleteRequest[KafkaState])
 	return res, err
 }
 
-// releaseCA keeps the authority of brokers that are gone, or removes it with their data.
+// releaseCA keeps the CA of deleted brokers, or removes it together with their data.
 func (e *Env) releaseCA(k *KafkaArgs) error {
 	if k.Authority == nil {
 		return nil

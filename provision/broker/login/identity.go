@@ -19,7 +19,7 @@ import (
 type Identity struct {
 	// Plain is true if connections are not encrypted.
 	Plain bool
-	// Certificate is the client certificate, if any. Authority holds the trusted CAs; nil means the system roots.
+	// Certificate is the client certificate, if any. RootCAs holds the trusted CAs; nil means the system roots.
 	Certificate tls.Certificate
 	RootCAs     *x509.CertPool
 	trusted     []*x509.Certificate

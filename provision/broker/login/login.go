@@ -83,7 +83,7 @@ func (o *Operator) forget() {
 
 // Files holds a machine's PEM files. A field is empty if its file is missing.
 type Files struct {
-	// KeyPair is the server's private key and certificate. Authority is the CA certificate that it trusts, and
+	// KeyPair is the server's private key and certificate. CA is the CA certificate that it trusts, and
 	// CAKey is that CA's private key.
 	KeyPair, CA, CAKey string
 }
