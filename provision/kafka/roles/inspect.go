@@ -34,8 +34,8 @@ type installation struct {
 	migrating bool
 }
 
-// inspect reads the roles from the files of all brokers that are not absent. It skips a machine that does not
-// respond, because the change cannot modify that machine either.
+// inspect reads the roles from the files of all brokers that are not absent. For a machine that does not respond, it
+// asks the quorum instead, because a voter must not be restarted as a broker only.
 func (c Change) inspect(ctx context.Context, absent []string) (found installation) {
 	if c.Spec.Phase() != kafka.InKRaft && !c.Spec.HasDedicated() {
 		return installation{migrating: true}
@@ -50,7 +50,11 @@ func (c Change) inspect(ctx context.Context, absent []string) (found installatio
 		}
 		return strings.Split(string(res.Stdout), "\n")
 	})
+	var unread []string
 	for i, lines := range outputs {
+		if lines == nil {
+			unread = append(unread, brokers[i].Machine)
+		}
 		if len(lines) < 3 || lines[0] == "" { // there is no KRaft broker yet
 			continue
 		}
@@ -60,6 +64,23 @@ func (c Change) inspect(ctx context.Context, absent []string) (found installatio
 		}
 		if c.Spec.ControllerPort != kafka.MigrationPort && strings.Contains(bootstrap+",", ":"+strconv.Itoa(kafka.MigrationPort)+",") {
 			found.migrating = true
+		}
+	}
+	if len(unread) > 0 && len(unread) < len(brokers) && !found.migrating {
+		found.mismatched = append(found.mismatched, c.undeclaredVoters(ctx, unread)...)
+	}
+	return found
+}
+
+// undeclaredVoters returns those of the machines that run a voter that is not declared as one.
+func (c Change) undeclaredVoters(ctx context.Context, machines []string) (found []string) {
+	view, err := c.Roll.Admin.View(ctx)
+	if err != nil || view.Quorum == nil {
+		return nil // the health gates stop no broker while the quorum is unknown
+	}
+	for _, v := range c.former(view) {
+		if slices.Contains(machines, v.machine) {
+			found = append(found, v.machine)
 		}
 	}
 	return found

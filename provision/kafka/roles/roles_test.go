@@ -1,6 +1,8 @@
 package roles
 
 import (
+	"context"
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +11,7 @@ import (
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
+	"weir/provision/remote"
 	"weir/provision/timeout"
 )
 
@@ -57,6 +60,27 @@ func TestSteps_Refusals(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestSteps_DemotesVoterWhoseFilesCannotBeRead(t *testing.T) {
+	change := changeTo(layout(4, "123", ""))
+	fake := &kafkatest.Fake{Running: layout(4, "", ""), Levels: map[string]int16{kafka.KRaftVersion: 1}}
+	change.Roll.Admin, change.Roll.Disks = fake.Start(t, kafka.VersionOrDefault("4.4.0").In(kafka.KRaft)), map[string]storage.Disk{}
+	for _, n := range change.Spec.Nodes() {
+		change.Roll.Disks[n.Machine] = storage.Disk{Machine: fake.Machine(n.Machine), Config: change.Spec.ConfigFile()}
+	}
+	change.Roll.Disks["m4"] = storage.Disk{Machine: disconnected{}}
+	steps, err := change.Steps(t.Context(), nil)
+	if want := "remove the former controllers from the quorum: node 4"; err != nil || len(steps) == 0 || steps[len(steps)-1].Text != want {
+		t.Errorf("got %+v and %v, want the last step %q", steps, err, want)
+	}
+}
+
+// disconnected is a machine on which every script fails.
+type disconnected struct{ remote.Runner }
+
+func (disconnected) Run(context.Context, remote.Script) (remote.Result, error) {
+	return remote.Result{}, io.ErrUnexpectedEOF
 }
 
 func TestRetire_KeepsAMajority(t *testing.T) {
