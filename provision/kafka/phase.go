@@ -265,13 +265,20 @@ func IntermediateStates(s Spec) []map[string]machine.State {
 		return all
 	}
 	for p := Awaiting; p < InKRaft; p++ {
-		all = append(all, s.At(p).nodeStates())
+		all = append(all, s.statesIn(p))
 	}
 	return all
 }
 
 // StateIn returns the desired state of a broker's machine in phase p.
-func (s Spec) StateIn(p Phase, b Broker) machine.State { return s.At(p).nodeStates()[b.Machine] }
+func (s Spec) StateIn(p Phase, b Broker) machine.State { return s.statesIn(p)[b.Machine] }
+
+func (s Spec) statesIn(p Phase) map[string]machine.State {
+	s = s.At(p)
+	states := s.nodeStates()
+	s.addPlugins(states)
+	return states
+}
 
 // CanMigrate reports whether the cluster's version supports both ZooKeeper and KRaft.
 func (s Spec) CanMigrate() bool {
