@@ -25,7 +25,11 @@ import (
 // rolesStack is the stack of a cluster whose nodes change their roles.
 var rolesStack = stackName + "-roles"
 
-const rolesSubnet = "172.30.170."
+const (
+	rolesSubnet = "172.30.170."
+	// securedRoles holds the keys of a secured cluster in combined mode.
+	securedRoles = `mode: kraft, version: 4.4.0, tls: {}, security: {}, jvmOptions: "` + quickJVM + ` -XX:SharedArchiveFile=/var/cache/weir/kafka-4.4.0.jsa"`
+)
 
 // rolesCluster is the project of rolesStack.
 type rolesCluster struct{ project }
@@ -97,6 +101,37 @@ func (c rolesCluster) onFirst(t *testing.T, machines int, script string) (all []
 	return all
 }
 
+// startLoad starts producing to the first brokers of the secured cluster. It also returns a super user's access to them.
+func (c rolesCluster) startLoad(t *testing.T, brokers int) (*load, broker.Access) {
+	t.Helper()
+	ca := c.ca(t, rolesStack)
+	operator, err := ca.Issue(rolesSubnet+"1", time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	config := loadConfig()
+	config.Net.TLS.Enable, config.Net.TLS.Config = true, clientTLSConfig(t, ca, operator)
+	var addresses []string
+	for n := 1; n <= brokers; n++ {
+		addresses = append(addresses, c.address(n, kafka.DefaultTLSPort))
+	}
+	access := broker.Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &tls.Dialer{Config: config.Net.TLS.Config}, Answer: 10 * time.Second}
+	return startLoadAs(t, "roles", addresses, config), access
+}
+
+// killDuringSwap kills ops up at the most delicate moment: broker 0 has left the quorum, and its successor has yet to join.
+func (c rolesCluster) killDuringSwap(t *testing.T, access broker.Access) {
+	t.Helper()
+	swapping := func(ctx context.Context) bool {
+		ids, err := voters(ctx, access, c.address(2, kafka.DefaultBrokersPort))
+		return err == nil && !slices.Contains(ids, 0)
+	}
+	if err := killUpWhen(t, c.project, rolesStack, swapping, "--yes"); err != nil {
+		t.Fatal(err)
+	}
+	c.run(t, "runs", "show", "last")
+}
+
 // voters returns the IDs of the voters that the broker at address reports.
 func voters(ctx context.Context, access broker.Access, address string) (ids []int32, err error) {
 	q, err := access.DescribeQuorum(ctx, address)
@@ -113,10 +148,12 @@ func (c rolesCluster) wantControllers(t *testing.T, access broker.Access, want .
 		t.Fatalf("the voters are %v (%v), want %v", got, err, want)
 	}
 	eventually(t, fmt.Sprint("exactly these controllers are registered: ", want), func() bool {
-		all, _ := access.Controllers(t.Context(), c.address(1, kafka.DefaultControllersPort))
 		registered := map[int32]bool{}
-		for _, one := range all {
-			registered[one.ID] = true
+		for n := 1; n <= 2; n++ { // at least one of these machines has a controller
+			all, _ := access.Controllers(t.Context(), c.address(n, kafka.DefaultControllersPort))
+			for _, one := range all {
+				registered[one.ID] = true
+			}
 		}
 		return slices.Equal(slices.Sorted(maps.Keys(registered)), want)
 	})
@@ -154,7 +191,7 @@ func (p project) usePrograms(t *testing.T, bin string) {
 // The controllers cover every placement: next to a voter, next to a broker-only node, and on a separate machine.
 func TestRoles_GrowSwitchAndShrink_Soak(t *testing.T) {
 	const (
-		secured   = `mode: kraft, version: 4.4.0, tls: {}, security: {}, balance: always, jvmOptions: "` + quickJVM + ` -XX:SharedArchiveFile=/var/cache/weir/kafka-4.4.0.jsa"`
+		secured   = securedRoles + ", balance: always"
 		dedicated = secured + ", brokers: {roles-1: 0, roles-2: 1, roles-3: 2, roles-4: 3, roles-5: 4, roles-6: 5}, controllers: {roles-1: 3001, roles-6: 3006, roles-7: 3007}"
 		mainPID   = "systemctl show --property=MainPID --value " + kafka.Unit
 		// Reformatting changes the directory ID, and moving a partition changes the inode of its directory.
@@ -167,15 +204,7 @@ func TestRoles_GrowSwitchAndShrink_Soak(t *testing.T) {
 		c.run(t, "up", "--yes", "--no-verify")
 		c.usePrograms(t, filepath.Join(repositoryOf(t), "bin"))
 	})
-	ca := c.ca(t, rolesStack)
-	operator, err := ca.Issue(rolesSubnet+"1", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	config := loadConfig()
-	config.Net.TLS.Enable, config.Net.TLS.Config = true, clientTLSConfig(t, ca, operator)
-	access := broker.Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &tls.Dialer{Config: config.Net.TLS.Config}, Answer: 10 * time.Second}
-	l := startLoadAs(t, "roles", []string{c.address(1, kafka.DefaultTLSPort), c.address(2, kafka.DefaultTLSPort), c.address(3, kafka.DefaultTLSPort)}, config)
+	l, access := c.startLoad(t, 3)
 
 	step(t, "grow to six brokers", func(t *testing.T) {
 		before := c.onFirst(t, 3, mainPID)
@@ -194,15 +223,7 @@ func TestRoles_GrowSwitchAndShrink_Soak(t *testing.T) {
 		c.declare(t, 7, dedicated)
 		wantAll(t, c.run(t, "preview"), "start the controllers on roles-6, roles-7", "with the addresses of the new controllers", "on roles-1, replace the old controller",
 			"remove the former controllers from the quorum: node 1, 2, 3, 4")
-		// The most delicate moment: broker 0 has left the quorum, and its successor has yet to start.
-		swapping := func(ctx context.Context) bool {
-			ids, err := voters(ctx, access, c.address(6, kafka.DefaultBrokersPort))
-			return err == nil && !slices.Contains(ids, 0)
-		}
-		if err := killUpWhen(t, c.project, rolesStack, swapping, "--yes"); err != nil {
-			t.Fatal(err)
-		}
-		c.run(t, "runs", "show", "last")
+		c.killDuringSwap(t, access)
 		wantAll(t, c.run(t, "up", "--yes"), "is healthy")
 		c.wantControllers(t, access, 3001, 3006, 3007)
 		c.run(t, "drift")
@@ -234,6 +255,41 @@ func TestRoles_GrowSwitchAndShrink_Soak(t *testing.T) {
 		l.logPause(t)
 	})
 	l.finish(t)
+}
+
+// With one or two voters, every step is needed to keep a majority, and each broker knows only one controller.
+func TestRoles_SmallestQuorum_Soak(t *testing.T) {
+	c := newRolesCluster(t)
+	c.declare(t, 2, securedRoles+", voters: [roles-1]")
+	c.run(t, "up", "--yes", "--no-verify")
+	l, access := c.startLoad(t, 2)
+	c.wantControllers(t, access, 0)
+
+	step(t, "move to dedicated controllers", func(t *testing.T) {
+		c.declare(t, 3, securedRoles+", brokers: {roles-1: 0, roles-2: 1}, controllers: {roles-1: 3001, roles-3: 3003}")
+		c.killDuringSwap(t, access)
+		c.run(t, "up", "--yes", "--no-verify")
+		c.wantControllers(t, access, 3001, 3003)
+		l.logPause(t)
+	})
+
+	step(t, "return to combined mode", func(t *testing.T) {
+		c.declare(t, 2, securedRoles+", voters: [roles-1]")
+		c.run(t, "up", "--yes", "--no-verify")
+		c.wantControllers(t, access, 0)
+		l.logPause(t)
+	})
+
+	step(t, "make the other broker the voter", func(t *testing.T) {
+		c.declare(t, 2, securedRoles+", voters: [roles-2]")
+		c.run(t, "up", "--yes", "--no-verify")
+		c.wantControllers(t, access, 1)
+		l.logPause(t)
+	})
+	l.finish(t)
+	wantAll(t, c.run(t, "status"), "broker only")
+	c.run(t, "drift")
+	wantAll(t, c.run(t, "verify"), "is healthy")
 }
 
 // Only five of the six brokers get a controller. The sixth must follow them through every phase.
