@@ -139,6 +139,19 @@ func TestReadListeners_IdentifiesPortHolder(t *testing.T) {
 	}
 }
 
+// A dedicated controller takes over the port of the broker on its machine, which gives it up when it restarts.
+func TestParseObserved_PortHeldByEarlierService(t *testing.T) {
+	s := broker()
+	s.Services = append(s.Services, Service{Unit: "controller.service", Ports: []int{9093}, PortsFrom: "weir-kafka.service"})
+	for pid, want := range map[string]string{"70": "", "71": "java (pid 71)"} {
+		o, err := parseObserved(s, []byte("@services\nId=weir-kafka.service\nActiveState=active\nSubState=running\nMainPID=70\n@listeners\n"+
+			`LISTEN 0 50 *:9093 *:* users:(("java",pid=`+pid+",fd=3))\n@end"))
+		if got := o.PortHolders[9093]; err != nil || got != want {
+			t.Errorf("held by pid %s: got %q and %v, want %q", pid, got, err, want)
+		}
+	}
+}
+
 // A running broker starts listening on its metrics port only after its next restart.
 func TestRefuse_ChecksPortsNeededAfterRestart(t *testing.T) {
 	s := broker()

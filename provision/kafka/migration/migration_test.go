@@ -135,6 +135,36 @@ func TestSteps_ResumeFromCurrentPhase(t *testing.T) {
 	}
 }
 
+// A broker-only node must know the combined-mode brokers before the migration controllers leave.
+func TestFinalize_RedirectsBrokerOnlyNodes(t *testing.T) {
+	m := migrationTo(t, kafka.InKRaft)
+	m.Spec.Voters = []string{"m1", "m2"}
+	migrated := machineStatus{installed: true, controller: true, writes: true, holds: true, roles: "broker"}
+	doubled := migrated
+	doubled.roles = "broker,controller"
+	for _, c := range []struct {
+		name           string
+		voter          machineStatus
+		moved, pending bool
+		want           []string
+	}{
+		{"not started", migrated, false, false, []string{textDouble + " m1 m2", textRedirect + " m3", textKRaft}},
+		{"the voters are done", doubled, false, false, []string{textRedirect + " m3", textKRaft}},
+		{"killed before the restart", doubled, true, true, []string{textRedirect + " m3", textKRaft}},
+		{"all have restarted", doubled, true, false, []string{textKRaft}},
+	} {
+		other := machineStatus{installed: true, roles: "broker", brokerOnly: true, moved: c.moved, pending: c.pending}
+		steps, err := m.finalizeSteps(machineStatuses{"m1": c.voter, "m2": c.voter, "m3": other})
+		var got []string
+		for _, s := range steps {
+			got = append(got, strings.Join(append([]string{s.Text}, slices.Sorted(maps.Keys(s.States))...), " "))
+		}
+		if err != nil || !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %q and %v, want %q", c.name, got, err, c.want)
+		}
+	}
+}
+
 // During a migration, the brokers have no TLS listener in common.
 func TestFinalize_RejectsTLSDuringMigration(t *testing.T) {
 	m := migrationTo(t, kafka.InKRaft)

@@ -12,6 +12,7 @@ import (
 	"weir/provision/kafka/encryption"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/kafka/migration"
+	"weir/provision/kafka/roles"
 	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
 	"weir/provision/machine"
@@ -27,6 +28,8 @@ type scenario struct {
 	// start and restart list the machines for which the gates are called. unreachable, if set, lists the
 	// machines that the change skips.
 	start, restart, unreachable []string
+	// withRoles adds the steps that change roles.
+	withRoles bool
 }
 
 func scenarios(t *testing.T) []scenario {
@@ -49,6 +52,7 @@ func scenarios(t *testing.T) []scenario {
 		}
 		return all
 	}
+	dynamic := map[string]int16{kafka.KRaftVersion: 1}
 	notCopied, copied := znodes(`{"brokerid":1}`), znodes(`{"brokerid":3000,"kraftControllerEpoch":1}`)
 	return []scenario{
 		{name: "first-install", want: combined, cluster: &kafkatest.Fake{Running: combined, Down: all, Empty: all}, start: all},
@@ -61,6 +65,9 @@ func scenarios(t *testing.T) []scenario {
 		{name: "dedicated", want: dedicated, cluster: &kafkatest.Fake{Running: dedicated}, start: m3, restart: []string{"m1", "m2", "m4"}, unreachable: []string{"m5"}},
 		{name: "enable-authentication", want: kafkatest.Secured("ca"), cluster: &kafkatest.Fake{Running: kafkatest.Encrypted("ca")}, start: m3, restart: m1, unreachable: m3},
 		{name: "enable-authentication-dedicated", want: kafkatest.SecuredDedicated("ca"), cluster: &kafkatest.Fake{Running: encrypted}, start: m3, restart: m1},
+		{name: "to-dedicated", want: dedicated, cluster: &kafkatest.Fake{Running: combined, Levels: dynamic}, start: []string{"m4"}, restart: m1, unreachable: m3, withRoles: true},
+		{name: "unchanged-roles", want: combined, cluster: &kafkatest.Fake{Running: combined, Levels: dynamic}, start: m3, restart: m1, withRoles: true},
+		{name: "roles-with-authentication", want: kafkatest.SecuredDedicated("ca"), cluster: &kafkatest.Fake{Running: kafkatest.Encrypted("ca"), Levels: dynamic}, start: m3, withRoles: true},
 		{name: "migration-begin", want: phase(kafka.Migrated), cluster: &kafkatest.Fake{Running: phase(kafka.Migrated), Migration: inZooKeeper, Znodes: notCopied}, start: m3, restart: m1},
 		{name: "migration-resume", want: phase(kafka.Migrated), cluster: &kafkatest.Fake{Running: phase(kafka.Migrated), Migration: inZooKeeper, Znodes: copied}, start: m3, restart: m1},
 		{name: "migration-rollback", want: phase(kafka.InZooKeeper), cluster: &kafkatest.Fake{Running: phase(kafka.Migrated), Migration: migrated, Znodes: copied}, start: m3, restart: m1},
@@ -88,10 +95,14 @@ func (c scenario) guard(t *testing.T) fleet.Guard {
 		roll.Brokers[b.Machine] = b.ID
 	}
 	listeners := encryption.Encryption{Spec: s}
+	g := Combined(migration.NewMigration(s, roll), listeners)
 	if s.HasDedicated() {
-		return Dedicated(rolling.NewDedicated(s, roll, nil), listeners)
+		g = Dedicated(rolling.NewDedicated(s, roll, nil), listeners)
 	}
-	return Combined(migration.NewMigration(s, roll), listeners)
+	if c.withRoles {
+		return WithRoles(g, roles.Change{Spec: s, Roll: roll})
+	}
+	return g
 }
 
 // record calls every method of the guard, and then the gates of each step.
