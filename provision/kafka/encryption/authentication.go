@@ -13,6 +13,8 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/kafka"
+	"weir/provision/kafka/storage"
+	"weir/provision/phrase"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 )
@@ -34,6 +36,10 @@ var (
 )
 
 const textAwaitVoterListeners = "wait for the controllers to register their new listeners with the quorum"
+
+// textDropOAuth is appended to the first rolling restart that disables authentication. The intermediate stages are
+// rendered from the declared spec, which no longer has the identity provider.
+const textDropOAuth = "; OAuth tokens are no longer accepted"
 
 // securityLevel returns a broker's position in order, from 0 (unauthenticated) to 3 (fully secured).
 func securityLevel(s *kafka.Security) int {
@@ -60,6 +66,9 @@ func (e Encryption) securitySteps(ctx context.Context, now map[string]kafka.Logi
 	}
 	if steps[0].Text == toSecured[len(order)] && !e.ForceClosePorts {
 		return steps, e.checkPortsUnused(ctx)
+	}
+	if steps[0].Text == toSecured[1] && !e.ForceClosePorts {
+		return steps, e.checkExternalListenersUnused(ctx, now)
 	}
 	return steps, nil
 }
@@ -108,7 +117,10 @@ func (e Encryption) planStages(now map[string]kafka.Login) ([]fleet.Step, error)
 	}
 	from, direction, texts := low, 1, toSecured
 	if high > goal {
-		from, direction, texts = high, -1, toUnsecured
+		from, direction, texts = high, -1, slices.Clone(toUnsecured)
+		if e.dropsOAuth() {
+			texts[len(order)-1] += textDropOAuth
+		}
 	}
 	var steps []fleet.Step
 	for at := from + direction; at != goal; at += direction {
@@ -126,6 +138,11 @@ func (e Encryption) planStages(now map[string]kafka.Login) ([]fleet.Step, error)
 		return append(steps, fleet.Step{Text: textClose}), nil
 	}
 	return append(steps, fleet.Step{Text: textRenew}, fleet.Step{Text: textTLS}), nil
+}
+
+// dropsOAuth reports whether authentication is being disabled in a cluster that had an identity provider.
+func (e Encryption) dropsOAuth() bool {
+	return e.Spec.Security == nil && slices.ContainsFunc(e.Previous, func(was kafka.Spec) bool { return was.Security != nil && was.Security.OAuth != nil })
 }
 
 // errUnknownCA prevents a switch to an unrelated CA, during which brokers that require client certificates
@@ -200,8 +217,39 @@ func (e Encryption) checkPortsUnused(ctx context.Context) error {
 	return backoff.Permanent(&InUseError{left})
 }
 
-// UnauthenticatedClients returns the clients, other than the cluster's own servers, that are connected to ports
-// which do not require authentication.
+// maxListedClients limits how many clients of external listeners an error lists.
+const maxListedClients = 5
+
+// checkExternalListenersUnused returns an error if clients are connected to an external listener of a broker that has
+// no authentication yet. Unlike the built-in listeners, it requires credentials after the broker's first restart.
+func (e Encryption) checkExternalListenersUnused(ctx context.Context, now map[string]kafka.Login) error {
+	var ports []int
+	unsecured := map[string]storage.Disk{}
+	for name, disk := range e.Roll.Disks {
+		for _, x := range e.Spec.ExternalListeners {
+			if l := now[name]; l.Security == nil && slices.Contains(l.Ports, x.Port) {
+				unsecured[name], ports = disk, append(ports, x.Port)
+			}
+		}
+	}
+	if len(unsecured) == 0 {
+		return nil
+	}
+	all, err := Connected(ctx, unsecured, ports...)
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	var clients []string
+	for _, c := range all {
+		clients = append(clients, c.String())
+	}
+	return backoff.Permanent(hint.Wrap(
+		errors.New("external listeners require authentication from the first rolling restart, but clients are connected to them: "+phrase.JoinTruncated(clients, maxListedClients)),
+		"stop these clients until they have credentials and run `ops up` again, or disconnect them with `ops up --yes-disconnect-clients`"))
+}
+
+// UnauthenticatedClients returns the clients, other than the cluster's own servers, that are connected to the
+// built-in ports which do not require authentication.
 func (e Encryption) UnauthenticatedClients(ctx context.Context) ([]string, error) {
 	s, own := e.Spec.WithDefaults(), map[string]bool{}
 	for _, b := range s.Brokers {

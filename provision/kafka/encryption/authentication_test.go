@@ -141,3 +141,50 @@ func TestPlanStages_InstallsControllerCertificatesFirst(t *testing.T) {
 		t.Errorf("the first roll gives the controller on m4 %+v, want its certificate", key)
 	}
 }
+
+func TestSecuritySteps_GuardsClientsOfExternalListeners(t *testing.T) {
+	ca := newCA(t)
+	to := kafkatest.Secured(ca.Certificate).AtStage(kafka.Moved)
+	to.ExternalListeners = []kafka.ExternalListener{{Name: "EXTERNAL", Port: 9192, Advertised: "{machine}.example.com"}}
+	open := kafka.Login{TLS: kafkatest.Encrypted(ca.Certificate).TLS, Ports: []int{9092, 9192}}
+	restarted := kafka.Login{TLS: to.TLS, Security: to.AtStage(kafka.Opened).Security, Ports: open.Ports}
+	const external, plaintext = "0B00000A:23E8 0900000A:D431\n", "0B00000A:2384 0900000A:D431\n"
+	for _, c := range []struct {
+		name           string
+		m1             kafka.Login
+		connections    string
+		force, refused bool
+	}{
+		{"an external client", open, external, false, true},
+		{"an external client, with the flag", open, external, true, false},
+		{"a client of the plaintext port", open, plaintext, false, false},
+		{"a client that has authenticated", restarted, external, false, false},
+		{"a new listener", kafka.Login{TLS: open.TLS, Ports: []int{9092}}, external, false, false},
+	} {
+		e := Encryption{Spec: to.WithDefaults(), ForceClosePorts: c.force}
+		e.Roll.Disks = map[string]storage.Disk{"m1": {Machine: remotetest.New("m1").On(remotetest.Any(), remotetest.Stdout(c.connections))}}
+		steps, err := e.securitySteps(t.Context(), map[string]kafka.Login{"m1": c.m1, "m2": open, "m3": open}, nil)
+		if len(steps) != 2 || (err != nil) != c.refused {
+			t.Errorf("%s: got %d steps and %v", c.name, len(steps), err)
+		}
+		if err != nil && (!strings.Contains(err.Error(), "10.0.0.9 on port 9192") || !strings.Contains(err.Error(), "`ops up --yes-disconnect-clients`")) {
+			t.Errorf("%s: got %v, want the client and the flag", c.name, err)
+		}
+	}
+}
+
+func TestPlanStages_SaysWhenOAuthEnds(t *testing.T) {
+	ca := newCA(t)
+	was := kafkatest.Secured(ca.Certificate)
+	running := kafka.Login{TLS: was.TLS, Security: kafkatest.Secured(ca.Certificate).Security}
+	was.Security.OAuth = &kafka.OAuth{Issuer: "https://idp.example", JWKSURL: "https://idp.example/keys", Audience: "kafka"}
+	e := Encryption{Spec: kafkatest.Encrypted(ca.Certificate).WithDefaults(), Previous: []kafka.Spec{was}}
+	steps, err := e.planStages(map[string]kafka.Login{"m1": running, "m2": running, "m3": running})
+	var got []string
+	for _, s := range steps {
+		got = append(got, s.Text)
+	}
+	if want := []string{toUnsecured[2] + textDropOAuth, toUnsecured[1], toUnsecured[0]}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v; want %q", got, err, want)
+	}
+}
