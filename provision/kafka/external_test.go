@@ -148,6 +148,7 @@ func TestExternalListeners_Validation(t *testing.T) {
 			s.Secrets = map[string]string{"listener.name.passwords.oauthbearer.sasl.server.callback.handler.class": "x"}
 		},
 		"oauth.audience: is required":               func(s *spec, _ *listener) { s.Security.OAuth.Audience = "" },
+		"oauth.audience: must be a single value":    func(s *spec, _ *listener) { s.Security.OAuth.Audience = "kafka,mail" },
 		"oauth.issuer: must be one word":            func(s *spec, _ *listener) { s.Security.OAuth.Issuer = "a\nsuper.users=x" },
 		"oauth.jwksUrl: must be an HTTPS URL":       func(s *spec, _ *listener) { s.Security.OAuth.JWKSURL = "file:///etc/keys" },
 		"oauth.caCertificate: must be the text":     func(s *spec, _ *listener) { s.Security.OAuth.CACertificate = "idp-ca.pem" },

@@ -131,6 +131,9 @@ func (o *OAuth) validate(p *problem.List) {
 			p.Add(at+f.key, "must be an HTTPS URL without credentials")
 		}
 	}
+	if strings.Contains(o.Audience, ",") { // Kafka would split it, and accept a token for any of the parts
+		p.Add(at+"audience", "must be a single value without commas, got %q", o.Audience)
+	}
 	if strings.ContainsFunc(o.Scope, unicode.IsControl) {
 		p.Add(at+"scope", "must be one line, got %q", o.Scope)
 	}
