@@ -307,6 +307,17 @@ func TestEvalPartitions(t *testing.T) {
 	}
 }
 
+// Kafka does not report weir's own topic as internal.
+func TestEvalInternal_ClientCertificates(t *testing.T) {
+	topics := []status.Topic{topicOf("clicks"), topicOf("__weir_client_certificates")}
+	wantFinding(t, evalInternal(article(), topics), "", "")
+	topics[0].ReplicationFactor, topics[1].ReplicationFactor = 1, 1
+	got := evalInternal(article(), topics)
+	if want := "`ops topic reassign __weir_client_certificates --replication-factor 3`"; len(got) != 1 || got[0].Next != want {
+		t.Errorf("got %+v, want one finding with the hint %s", got, want)
+	}
+}
+
 // If the controllers have lost their quorum, brokers keep reporting leaders that are down.
 func TestEvalUnresponsiveLeaders(t *testing.T) {
 	k := status.Kafka{Brokers: []status.Broker{{ID: 0, Machine: "node1", Answers: true}, {ID: 2, Machine: "node3"}}}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/jobs/clientcert"
 	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
@@ -188,15 +189,15 @@ func needsAllWarnings(c inventory.Cluster, topics []status.Topic, s settings) (n
 	return names, warnings
 }
 
-// evalInternal reports internal topics with too few replicas. If Kafka created them while there was only one
-// broker, losing that broker loses the committed offsets and transaction state.
+// evalInternal reports internal topics with too few replicas. If they were created while there was only one
+// broker, losing that broker loses the committed offsets, the transaction state and the list of client certificates.
 func evalInternal(c inventory.Cluster, topics []status.Topic) (f []report.Finding) {
 	want := min(internalReplicas, len(c.Kafka.Brokers))
 	for _, t := range topics {
-		if t.Internal && len(t.Partitions) > 0 && t.ReplicationFactor < want {
+		if (t.Internal || t.Name == clientcert.Topic) && len(t.Partitions) > 0 && t.ReplicationFactor < want {
 			f = append(f, report.Finding{
 				Topic: t.Name, Machine: strings.Join(brokerMachines(c), ", "), Found: fmt.Sprintf("internal topic %s has replication factor %d", t.Name, t.ReplicationFactor),
-				Expected: fmt.Sprintf("replication factor %d", want), Next: describe(c, t.Name),
+				Expected: fmt.Sprintf("replication factor %d", want), Next: fmt.Sprintf("`ops topic reassign %s --replication-factor %d`", t.Name, want),
 			})
 		}
 	}
