@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -82,7 +83,7 @@ func (c securedCluster) wantNoKeyLeaks(t *testing.T) {
 // testRecover recovers the stack from its machines after the stack file, state and keys have been lost. The
 // machines have no copy of the CA key, as if an earlier version of weir had set them up. Existing client
 // credentials must keep working.
-func (c securedCluster) testRecover(t *testing.T, client broker.Login) {
+func (c securedCluster) testRecover(t *testing.T, client broker.Login, balancerPort int) {
 	t.Helper()
 	for _, m := range c.machines {
 		on(t, m, "rm /etc/weir/kafka/authority-*.key")
@@ -93,7 +94,7 @@ func (c securedCluster) testRecover(t *testing.T, client broker.Login) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, string(text), "name: "+securedStack+"\n", "jwksUrl:", "{22000+id}", "- {name: orders, partitions: 3}", tillWithCertificate)
+	wantAll(t, string(text), "name: "+securedStack+"\n", "jwksUrl:", fmt.Sprintf("{%d+id}", balancerPort), "- {name: orders, partitions: 3}", tillWithCertificate)
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", "anew", "--yes", "--no-verify").all(), "the private key of the cluster's CA is missing", "starts a CA rotation")
 	wantAll(t, p.mustOps(t, 0, "verify", "--stack", "anew", "--only", "access").stdout, "unauthenticated connections rejected")
 	wantAll(t, p.mustOps(t, 0, "user", "certificates", "--stack", "anew").stdout, "till ", "valid until the old CA is dropped")

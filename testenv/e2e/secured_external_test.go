@@ -8,6 +8,7 @@ import (
 	"net"
 	"strconv"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -17,14 +18,13 @@ import (
 	"weir/provision/certificate"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/rollout"
+	"weir/testenv/child"
 )
 
 // The load balancer and the identity provider run on this host, at its address in the cluster's network.
 const (
-	securedGateway    = "172.30.130.1"
-	firstBalancerPort = 22000
-	providerPort      = 22100
-	externalPort      = 9192
+	securedGateway = "172.30.130.1"
+	externalPort   = 9192
 )
 
 // externalAccess is a load balancer with one port per broker, and an identity provider, for the secured cluster.
@@ -32,6 +32,8 @@ type externalAccess struct {
 	securedCluster
 	idp      *kafkatest.IdentityProvider
 	balancer []net.Listener
+	// firstPort is the load balancer's port for broker 0.
+	firstPort int
 	// shift makes each port of the load balancer lead to another broker.
 	shift atomic.Int32
 }
@@ -39,14 +41,9 @@ type externalAccess struct {
 // newExternalAccess starts the load balancer, but not the provider. The cluster's network must exist.
 func newExternalAccess(t *testing.T, c securedCluster) *externalAccess {
 	t.Helper()
-	x := &externalAccess{securedCluster: c, idp: kafkatest.NewIdentityProvider(t, securedGateway, providerPort)}
-	for id := range c.machines {
-		l, err := net.Listen("tcp", net.JoinHostPort(securedGateway, strconv.Itoa(firstBalancerPort+id)))
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { _ = l.Close() })
-		x.balancer = append(x.balancer, l)
+	x := &externalAccess{securedCluster: c, idp: kafkatest.NewIdentityProvider(t, securedGateway, child.Port(t))}
+	x.firstPort, x.balancer = listenOnConsecutivePorts(t, securedGateway, len(c.machines))
+	for id, l := range x.balancer {
 		go func() {
 			for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
 				go relayTo(conn, c.at(externalPort)[(id+int(x.shift.Load()))%len(c.machines)])
@@ -54,6 +51,24 @@ func newExternalAccess(t *testing.T, c securedCluster) *externalAccess {
 		}()
 	}
 	return x
+}
+
+// listenOnConsecutivePorts opens n free ports, which are closed when the test ends. They lie above the range of
+// child.Port, whose reservations they would otherwise take, and below the ephemeral range.
+func listenOnConsecutivePorts(t *testing.T, host string, n int) (first int, all []net.Listener) {
+	t.Helper()
+	for port := 30000; len(all) < n; port++ {
+		l, err := net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port)))
+		if errors.Is(err, syscall.EADDRINUSE) {
+			all = nil
+			continue
+		} else if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = l.Close() })
+		first, all = port-len(all), append(all, l)
+	}
+	return first, all
 }
 
 func relayTo(client net.Conn, address string) {
@@ -139,7 +154,7 @@ func (x *externalAccess) createTopicWith(config *sarama.Config, topic string) er
 func (x *externalAccess) testAdd(t *testing.T, seller broker.Login) {
 	o := x.idp.OAuth
 	x.edit(t, "security: {}, ", fmt.Sprintf(`security: {oauth: {issuer: %q, jwksUrl: %q, audience: %s, caCertificate: %q}}, externalListeners: [{name: EXTERNAL, port: %d, advertised: "%s:{%d+id}"}], `,
-		o.Issuer, o.JWKSURL, o.Audience, o.CACertificate, externalPort, securedGateway, firstBalancerPort))
+		o.Issuer, o.JWKSURL, o.Audience, o.CACertificate, externalPort, securedGateway, x.firstPort))
 	x.edit(t, "    users:\n", "    users:\n      reports: {authentication: oauth, write: [orders], acls: [{allow: [Create], topics: [reports]}]}\n")
 	x.up(t, "--no-verify")
 	wantAll(t, x.mustOps(t, 1, "verify", "--stack", securedStack, "--only", "listeners").stdout, "has no signing keys")

@@ -251,5 +251,5 @@ func testSecuredCluster_EnforcesAccessControl(t *testing.T) {
 		c.wantAccessControl(t, "after a reboot and an up")
 		external.wantSavedKeysUsed(t)
 	})
-	step(t, "recover", func(t *testing.T) { c.testRecover(t, seller) })
+	step(t, "recover", func(t *testing.T) { c.testRecover(t, seller, external.firstPort) })
 }
