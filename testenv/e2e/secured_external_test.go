@@ -157,7 +157,7 @@ func (x *externalAccess) testAdd(t *testing.T, seller broker.Login) {
 		o.Issuer, o.JWKSURL, o.Audience, o.CACertificate, externalPort, securedGateway, x.firstPort))
 	x.edit(t, "    users:\n", "    users:\n      reports: {authentication: oauth, write: [orders], acls: [{allow: [Create], topics: [reports]}]}\n")
 	x.up(t, "--no-verify")
-	wantAll(t, x.mustOps(t, 1, "verify", "--stack", securedStack, "--only", "listeners").stdout, "has no signing keys")
+	wantAll(t, x.mustOps(t, 10, "verify", "--stack", securedStack, "--only", "listeners").stdout, "has no signing keys")
 	user, err := kafkatest.Connect(t, &net.Dialer{}, seller, x.addresses()...)
 	if err == nil {
 		err = user.Write("orders")
@@ -199,7 +199,7 @@ func (x *externalAccess) testVerify(t *testing.T) {
 	wantAll(t, verify(0, "listeners,access"), "3 external addresses verified")
 	x.shift.Store(1)
 	_ = x.balancer[2].Close()
-	wantAll(t, verify(1, "listeners"), x.addresses()[0]+" leads to the broker on closed-2", "not verified at "+x.addresses()[2])
+	wantAll(t, verify(10, "listeners"), x.addresses()[0]+" leads to the broker on closed-2", "not verified at "+x.addresses()[2])
 }
 
 // wantSavedKeysUsed checks brokers that have started while the identity provider is down.
