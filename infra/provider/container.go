@@ -292,11 +292,13 @@ func (c *containers) plan(address string) containerPlan {
 	return c.planned[address]
 }
 
-// pendingCreation reports whether any broker's container has yet to be created.
-func (e *Env) pendingCreation(brokers []BrokerRef) bool {
-	return slices.ContainsFunc(brokers, func(b BrokerRef) bool {
+// existingBrokers returns the brokers that a preview can query, which excludes those whose containers have yet to be
+// created. newCluster is true if that applies to all of them.
+func (e *Env) existingBrokers(brokers []BrokerRef) (existing []BrokerRef, newCluster bool) {
+	existing = slices.DeleteFunc(slices.Clone(brokers), func(b BrokerRef) bool {
 		return value(b.Connection.Container) && e.containers.plan(b.Connection.Address) == planCreate
 	})
+	return existing, len(existing) == 0 && len(brokers) > 0
 }
 
 // state returns the state of the container with the given address, for use with [remote.Present].

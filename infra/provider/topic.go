@@ -358,10 +358,10 @@ func (t Topic) previewCreation(ctx context.Context, want TopicArgs) error {
 	return ctx.Err()
 }
 
-// describe fetches the topic from the cluster. It fails without a request if a broker's container does not
-// exist yet.
+// describe fetches the topic from the cluster. It fails without a request if no broker's container exists yet.
 func (t Topic) describe(ctx context.Context, a TopicArgs) (kafka.Topic, error) {
-	if t.env.pendingCreation(a.Brokers) {
+	var newCluster bool
+	if a.Brokers, newCluster = t.env.existingBrokers(a.Brokers); newCluster {
 		return kafka.Topic{}, errors.New("a broker's container does not exist yet")
 	}
 	admin, err := a.admin(t.env)

@@ -358,7 +358,8 @@ func userRemoval(name string, current access.User) (steps []machine.Step) {
 func (u User) preview(ctx context.Context, a UserArgs, previous UserState) error {
 	u.redact(ctx, a, previous.Login)
 	current, note, unless := access.User{}, "if the user already exists, its passwords and manually added ACLs are kept", ""
-	if !u.env.pendingCreation(a.Brokers) {
+	var newCluster bool
+	if a.Brokers, newCluster = u.env.existingBrokers(a.Brokers); !newCluster {
 		found, err := u.describe(ctx, a)
 		if err != nil && previous.Applied != nil {
 			reason := err.Error()

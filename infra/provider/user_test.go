@@ -292,3 +292,31 @@ func TestUserPreview_MarksConditionalPasswordCreation(t *testing.T) {
 		})
 	}
 }
+
+// The brokers that already exist know the user, so adding a container must not make the user look new.
+func TestUserPreview_QueriesExistingBrokersWhileClusterGrows(t *testing.T) {
+	port, container := 9096, true
+	env := &Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}}
+	env.containers.setPlan("127.0.0.2", planCreate)
+	hangsUp := brokertest.Listen(t, func([]byte) []byte { return nil })
+	file := filepath.Join(t.TempDir(), "plans")
+	plans, err := runlog.Open(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx := context.WithValue(t.Context(), recorderKey{}, recorder{plans: plans, resource: "User shop"})
+	a := UserArgs{Name: "shop", PasswordPort: &port, Brokers: []BrokerRef{
+		{Machine: "m1", Address: hangsUp, Connection: Connection{Address: "127.0.0.1", Container: &container}},
+		{Machine: "m2", Address: hangsUp, Connection: Connection{Address: "127.0.0.2", Container: &container}},
+	}}
+	if existing, newCluster := env.existingBrokers(a.Brokers); newCluster || len(existing) != 1 || existing[0].Machine != "m1" {
+		t.Fatalf("got %d brokers and new cluster %t, want only m1", len(existing), newCluster)
+	}
+	previous := UserState{Login: &UserLogin{Mechanism: access.SCRAM512}, Applied: &UserGrant{}}
+	if err := errors.Join((User{env}).preview(ctx, a, previous), plans.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if plan := readPlans(t, file)["User shop"].Machines[0]; len(plan.Steps) != 0 || plan.Unreachable == "" {
+		t.Errorf("got %+v, want no steps, and the reason why m1 did not respond", plan)
+	}
+}
