@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"weir/provision/hint"
 )
 
 // coalesceDelay is how long a warning is held back so that similar ones can be merged with it. Unreachable
@@ -53,7 +55,8 @@ func (w *warnings) flush() {
 var aboutMachine = regexp.MustCompile(`^\s*(machine (\S+)(?: \((\S+)\))?): `)
 
 // mergeMessages merges messages that differ only in their machine into one message that names all the machines.
-// A message consists of a line and the more deeply indented lines that follow it.
+// A message consists of a line and the more deeply indented lines that follow it. A hint that follows each of the
+// merged messages is kept once.
 func mergeMessages(lines []string) []string {
 	var all []*machineMessage
 	for _, line := range lines {
@@ -74,11 +77,20 @@ func mergeMessages(lines []string) []string {
 	}
 	var out []string
 	first := map[string]*machineMessage{}
+	hinted := map[[2]string]bool{}
+	words := "" // the message about a machine that the next hint belongs to
 	all = slices.DeleteFunc(all, func(s *machineMessage) bool {
+		if words != "" && hint.IsLine(strings.TrimSpace(s.text)) {
+			key := [2]string{words, s.text}
+			repeated := hinted[key]
+			hinted[key] = true
+			return repeated
+		}
 		if s.machine == "" {
+			words = ""
 			return false
 		}
-		words := s.normalized()
+		words = s.normalized()
 		if first[words] == nil {
 			first[words] = s
 			return false

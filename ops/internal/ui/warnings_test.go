@@ -20,6 +20,11 @@ func TestFail_MergesIdenticalMachineErrors(t *testing.T) {
 		{"continuation lines",
 			"it was not begun:\n  machine a: not fit\n    no Java\n  machine b: not fit\n    no Java\n  machine c: not fit\n    no room",
 			"error: it was not begun:\n  machine a, machine b: not fit\n    no Java\n  machine c: not fit\n    no room\n"},
+		{"a hint after each error",
+			"failed:\n  machine a: off\n  hint: start it\n  machine b: full\n  hint: free space\n  machine c: off\n  hint: start it",
+			"error: failed:\n  machine a, machine c: off\n  hint: start it\n  machine b: full\n  hint: free space\n"},
+		{"one hint after all errors", "machine a: off\nmachine b: off\nhint: start it", "error: machine a, machine b: off\nhint: start it\n"},
+		{"different hints", "machine a: off\nhint: start a\nmachine b: off\nhint: start b", "error: machine a, machine b: off\nhint: start a\nhint: start b\n"},
 		{"two reasons", "machine a: off\nmachine b: on fire", "error: machine a: off\nmachine b: on fire\n"},
 		{"no machine", "off\noff", "error: off\noff\n"},
 	} {
