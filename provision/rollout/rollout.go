@@ -14,6 +14,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -123,8 +124,14 @@ func (e Event) Reason() string {
 	case e.Phase == Waiting && (e.Step == After || e.Step == Healthy) && errors.As(e.Err, &cause) && cause.Starting():
 		return "the servers are still starting"
 	}
-	return e.Err.Error()
+	return lineBreak.ReplaceAllString(listStart.ReplaceAllString(strings.TrimSpace(e.Err.Error()), ": "), "; ")
 }
+
+// A reason is shown on one line, but joined errors have one line each.
+var (
+	listStart = regexp.MustCompile(`:\n\s*`)
+	lineBreak = regexp.MustCompile(`;?\n\s*`)
+)
 
 // Phase is the status of a step.
 type Phase string

@@ -245,3 +245,14 @@ func TestRun_ReportsStepsAndDurations(t *testing.T) {
 		}
 	})
 }
+
+func TestEventReason_SeparatesJoinedErrors(t *testing.T) {
+	for want, err := range map[string]error{
+		"node 3 is behind; node 4 is behind": errors.Join(errors.New("node 3 is behind"), errors.New("node 4 is behind")),
+		"not in sync: a-0; a-1":              errors.New("not in sync:\n  a-0\n  a-1\n"),
+	} {
+		if got := (Event{Step: Healthy, Phase: Waiting, Err: err}).Reason(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
