@@ -37,3 +37,7 @@ func (s Status) wrongVersions() (all []string) {
 	}
 	return all
 }
+
+// WrongVersionHint is the next step if a node runs another Kafka version than the declared one. Either an upgrade is
+// unfinished, or the release archive contains that version.
+const WrongVersionHint = "run `ops preview`; if it shows no pending upgrade, correct kafka.version or the release archive so that they match"

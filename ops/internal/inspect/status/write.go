@@ -27,7 +27,7 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 		fmt.Fprintf(&out, "Kafka %s, cluster id %s\n", table.Clean(s.versions()), orDash(s.Kafka.ClusterID))
 		if len(s.WrongVersions) > 0 {
 			fmt.Fprintf(&out, "%s\n%s\n", style.Bad(table.Clean("the declared version is "+s.Kafka.Version+", but "+strings.Join(s.WrongVersions, ", "))),
-				hint.Line("to see why, run `ops preview`"))
+				hint.Line(WrongVersionHint))
 		}
 		if s.Kafka.Leaderless || s.Kafka.LeaderUnknown {
 			fmt.Fprintln(&out, style.Bad(s.Kafka.quorum.Problem()))

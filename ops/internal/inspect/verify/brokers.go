@@ -177,7 +177,8 @@ func evalVersions(c inventory.Cluster, states []observe.State) (f []report.Findi
 				continue
 			}
 			f = append(f, report.Finding{
-				Machine: s.Machine, Found: u.Unit + " is running Kafka " + u.Process.Version, Expected: "Kafka " + c.Kafka.Version, Next: "`ops preview`", Cause: true,
+				Machine: s.Machine, Found: u.Unit + " is running Kafka " + u.Process.Version, Expected: "Kafka " + c.Kafka.Version, Cause: true,
+				Next: status.WrongVersionHint,
 			})
 		}
 	}

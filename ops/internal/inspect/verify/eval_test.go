@@ -177,7 +177,7 @@ func TestEval_BlamesCorrectMachine(t *testing.T) {
 		{"data from another broker", func(o *observed) { o.states[1].BrokerID = "2" },
 			"node2", "meta.properties belongs to broker 2", "weir-kafka.service"},
 		{"broker with a different version", func(o *observed) { o.states[0].Units[1].Process.Version = "3.8.0" },
-			"node1", "is running Kafka 3.8.0", "ops preview"},
+			"node1", "is running Kafka 3.8.0", "`ops preview`; if it shows no pending upgrade, correct kafka.version"},
 		{"undeclared advertised address", func(o *observed) { o.kafka.Brokers[1].Advertised = "10.9.9.9:9092" },
 			"node2", "broker 1 advertises 10.9.9.9:9092", "ops preview"},
 		{"lowered open file limit", func(o *observed) { o.states[0].Units[1].Process.Limit = 1024 },

@@ -3,12 +3,15 @@ package verify
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"weir/ops/internal/inspect/verify/observe"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/kafka"
+	"weir/provision/phrase"
 	"weir/provision/remote"
 )
 
@@ -24,31 +27,47 @@ func checkKeyStores(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("loading the key stores on the machines")
 	k := c.cluster.Kafka
 	var wg sync.WaitGroup
+	var validated atomic.Int32
+	machines := 0
 	for _, m := range c.cluster.Machines {
 		if _, broker := k.Brokers[m.Name]; broker || k.Controllers != nil && k.Controllers.Has(m.Name) {
 			r.addMachines(m.Name)
-			wg.Go(func() { c.keyStoresOf(ctx, m.Name, r) })
+			machines++
+			wg.Go(func() {
+				if c.keyStoresOf(ctx, m.Name, r) {
+					validated.Add(1)
+				}
+			})
 		}
 	}
 	wg.Wait()
-	r.summarize("no key store or trust store would prevent a restart")
+	r.summarize("%s", keyStoresSummary(int(validated.Load()), machines))
 }
 
-func (c *checker) keyStoresOf(ctx context.Context, machine string, r *recorder) {
+// keyStoresSummary makes no claim about machines that were not validated.
+func keyStoresSummary(validated, machines int) string {
+	if validated < machines {
+		return fmt.Sprintf("key stores and trust stores validated on %d of %s", validated, phrase.Count(machines, "machine"))
+	}
+	return "no key store or trust store would prevent a restart"
+}
+
+// keyStoresOf checks one machine, and reports whether the validation ran to its end.
+func (c *checker) keyStoresOf(ctx context.Context, machine string, r *recorder) bool {
 	bounded, cancel := c.bounded(ctx, keyStoresBound, "no result within")
 	defer cancel()
 	found, err := kafka.StoreChecker(c.cluster.Kafka.Home).Verify(bounded, c.On(machine))
 	if err != nil && bounded.Err() != nil && ctx.Err() == nil && c.responders.responded(machine) { // a busy machine is not a fault
 		r.warn("key store validation on " + machine + " timed out; retry with `ops verify --only keystores`")
-		return
+		return false
 	}
 	if failed, is := errors.AsType[*remote.CommandError](err); is && failed.ExitCode > 0 {
 		r.fail(report.Finding{Machine: machine, Found: "cannot validate the key stores: " + failed.Reason(), Expected: "a working Java and Kafka installation", Next: "`ops drift`"})
-		return
+		return false
 	}
 	if err != nil {
 		r.fail(c.unprobedMachines([]observe.State{{Machine: machine, Err: err}})...)
-		return
+		return false
 	}
 	c.anyResponded.Store(true)
 	if found.Unsupported {
@@ -65,4 +84,5 @@ func (c *checker) keyStoresOf(ctx context.Context, machine string, r *recorder) 
 	for _, cause := range found.Rejected {
 		r.fail(report.Finding{Machine: machine, Found: "a renewed file was rejected, and the previous copy will be lost at the next reboot: " + cause, Expected: "key stores and trust stores that Kafka can use", Next: correct})
 	}
+	return !found.Unsupported
 }

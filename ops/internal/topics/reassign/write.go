@@ -173,7 +173,7 @@ func (d Document) Summary(rate int64) string {
 	}
 	text := fmt.Sprintf("%s to copy for %s", table.Bytes(d.Bytes), phrase.Count(copied, "partition"))
 	if rate > 0 && d.Bytes > 0 {
-		text += fmt.Sprintf("; this will take at least %s at %s/s per broker", table.Seconds(float64(d.busiest)/float64(rate)), table.Bytes(rate))
+		text += fmt.Sprintf("; this will take at least %s at %s/s per broker", table.Seconds(max(1, float64(d.busiest)/float64(rate))), table.Bytes(rate))
 	}
 	return text
 }
