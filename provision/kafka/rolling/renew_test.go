@@ -1,7 +1,9 @@
 package rolling
 
 import (
+	"context"
 	"crypto/tls"
+	"fmt"
 	"net/http/httptest"
 	"os"
 	"slices"
@@ -11,6 +13,7 @@ import (
 	"weir/provision/health"
 	"weir/provision/kafka"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/rollout"
 )
 
 func TestRenew_ReloadsCertificateWithoutRestart(t *testing.T) {
@@ -48,7 +51,14 @@ func TestRenew_ReloadsCertificateWithoutRestart(t *testing.T) {
 	if old := r.staleCertAddresses(t.Context(), kafka.Renewal{Certificate: pair.Certificate[0], Settings: map[string]string{foreign.Listener.Addr().String(): setting}}); len(old) > 0 {
 		t.Error("a certificate that weir did not make is to be replaced")
 	}
-	if left, err := b.Admin.DynamicOverrides(t.Context(), 1, []string{setting}); err != nil || len(left) > 0 {
-		t.Errorf("%v outlives the change, and would hide the file of another authority; %v", left, err)
+	err = rollout.Wait(t.Context(), time.Minute, func(ctx context.Context) error { // the broker applies the deletion asynchronously
+		left, err := b.Admin.DynamicOverrides(ctx, 1, []string{setting})
+		if len(left) > 0 {
+			return fmt.Errorf("%v outlives the change, and would hide the key store of another CA", left)
+		}
+		return err
+	}, nil)
+	if err != nil {
+		t.Error(err)
 	}
 }
