@@ -111,8 +111,8 @@ If a setting is also in server.properties, the next ops up reverts it. To keep t
 the stack file.
 
 With loggers, change log levels on one broker or dedicated controller, or on all of them. The
-change lasts until the node restarts or ops up runs. --unset restores the declared level of a
-logger and of the loggers below it.`,
+flag --unset restores the declared level of a logger and of the loggers below it. A change lasts
+until the node restarts or ops up runs.`,
 		Example: `  ops config set broker 1 num.replica.fetchers=2
   ops config set broker all max.connections=1000
   ops config set topic clicks retention.ms=3600000 --unset cleanup.policy
