@@ -130,14 +130,18 @@ func (c Change) newAdmitGates(cluster string, machines []string) admitGates {
 	return admitGates{c.newGates(), cluster, machines, rolling.NewControllers(voters), nodes}
 }
 
-// Prepare formats the machines' empty directories.
+// Prepare formats the machines' empty directories, and lets controllers that were voters before start with their old ones.
 func (g admitGates) Prepare(ctx context.Context, machines []string) error {
 	for _, n := range g.nodes {
 		if err := n.PrepareJoining(ctx, g.cluster, machines); err != nil {
 			return err
 		}
 	}
-	return nil
+	v, err := g.Admin.View(ctx)
+	if err != nil {
+		return err
+	}
+	return clearOwnVotes(ctx, v, g.voters.Roll, machines)
 }
 
 // Repair removes former dedicated controllers that lag, because they count toward the majority that a swap needs.
@@ -186,7 +190,7 @@ func (g admitGates) Release(ctx context.Context, machine string) error {
 		former := g.change.former(v)
 		i := slices.IndexFunc(former, func(v voter) bool { return v.machine == machine })
 		if i < 0 {
-			return nil
+			return clearOwnVotes(ctx, v, g.change.Roll, []string{machine})
 		}
 		if err := g.change.remove(ctx, v, former[i]); err != nil {
 			return err

@@ -14,13 +14,13 @@ import (
 	"weir/provision/remote"
 )
 
-// installedScript prints the broker's roles, its bootstrap controllers, and whether there is a separate controller,
-// each on one line.
-const installedScript = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
-value() { printf '%%s\n' "$(sed -n "s/^$1=//p" %s 2>/dev/null | head -n 1)"; }
+// installedScript prints the broker's roles, its bootstrap controllers, whether there is a separate controller, and
+// whether the broker has voted for itself, each on one line. It follows ownVoteScript.
+const installedScript = `value() { printf '%%s\n' "$(sed -n "s/^$1=//p" %s 2>/dev/null | head -n 1)"; }
 value 'process\.roles'
 value 'controller\.quorum\.bootstrap\.servers'
 if [ -f %s ]; then echo controller; else echo; fi
+if own_vote; then echo voted; else echo; fi
 `
 
 // maxInstalledBytes limits the script's output. It is ample for the longest bootstrap list.
@@ -30,6 +30,8 @@ const maxInstalledBytes = 8 << 10
 type installation struct {
 	// mismatched lists the machines whose files have other roles than the declared ones.
 	mismatched []string
+	// ownVote lists the machines whose brokers have voted for themselves, and are installed or declared as brokers only.
+	ownVote []string
 	// migrating is true if the cluster uses ZooKeeper, or a broker still knows the temporary controllers of a migration.
 	migrating bool
 }
@@ -43,7 +45,7 @@ func (c Change) inspect(ctx context.Context, absent []string) (found installatio
 	brokers := slices.DeleteFunc(slices.Clone(c.Spec.Brokers), func(b kafka.Broker) bool { return slices.Contains(absent, b.Machine) })
 	outputs := parallel.Map(brokers, func(b kafka.Broker) []string {
 		disk := c.Roll.Disks[b.Machine]
-		text := fmt.Sprintf(installedScript, remote.Quote(disk.Config), remote.Quote(c.Spec.ControllerFile()))
+		text := defineOwnVote(disk, b.ID) + fmt.Sprintf(installedScript, remote.Quote(disk.Config), remote.Quote(c.Spec.ControllerFile()))
 		res, err := disk.Machine.Run(ctx, remote.Script{Step: "read the node roles", Text: text, Root: true, Limit: maxInstalledBytes})
 		if err != nil {
 			return nil
@@ -59,8 +61,12 @@ func (c Change) inspect(ctx context.Context, absent []string) (found installatio
 			continue
 		}
 		combined, bootstrap, separate := strings.Contains(lines[0], kafka.ControllerRole.String()), lines[1], lines[2] != ""
-		if combined != c.Spec.BrokerNode(brokers[i]).IsController() || separate && !c.Spec.HasDedicated() {
+		declaredVoter := c.Spec.BrokerNode(brokers[i]).IsController()
+		if combined != declaredVoter || separate && !c.Spec.HasDedicated() {
 			found.mismatched = append(found.mismatched, brokers[i].Machine)
+		}
+		if len(lines) > 3 && lines[3] != "" && (!combined || !declaredVoter) {
+			found.ownVote = append(found.ownVote, brokers[i].Machine)
 		}
 		if c.Spec.ControllerPort != kafka.MigrationPort && strings.Contains(bootstrap+",", ":"+strconv.Itoa(kafka.MigrationPort)+",") {
 			found.migrating = true

@@ -55,7 +55,7 @@ const electionTimeout = 30 * time.Second
 func (c Change) Steps(ctx context.Context, absent []string) ([]fleet.Step, error) {
 	installed := c.inspect(ctx, absent)
 	reassigned := c.differs(installed)
-	if installed.migrating || !reassigned && !c.mayStrand() {
+	if installed.migrating || !reassigned && !c.mayStrand() && len(installed.ownVote) == 0 {
 		return nil, nil
 	}
 	var obs observation
@@ -70,14 +70,15 @@ func (c Change) Steps(ctx context.Context, absent []string) ([]fleet.Step, error
 	case err != nil:
 		return nil, ctx.Err() // no node starts with other roles, so the change may be what repairs the cluster
 	}
-	p := c.plan(obs)
-	if p.empty() || !reassigned && len(p.refresh) == 0 {
-		return nil, nil
+	p, first := c.plan(obs), c.clearVoteSteps(obs.View, installed.ownVote)
+	if p.empty() || !reassigned && (len(p.refresh) == 0 || !c.mayStrand()) {
+		return first, nil
 	}
 	if err := c.check(ctx, p); err != nil {
 		return nil, err
 	}
-	return c.steps(p)
+	steps, err := c.steps(p)
+	return append(first, steps...), err
 }
 
 // Differs reports whether any node may have other roles than the declared ones, without querying the cluster. It does
