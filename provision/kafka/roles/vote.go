@@ -35,7 +35,7 @@ func defineOwnVote(disk storage.Disk, id int32) string {
 	return fmt.Sprintf(ownVoteScript, remote.Quote(disk.Dir+"/__cluster_metadata-0/quorum-state"), id)
 }
 
-// clearOwnVotes lets those of the nodes on the machines that are not voters start again. It never touches a voter's file.
+// clearOwnVotes lets the nodes on the machines start again after leaving the quorum. It never touches a voter's file.
 func clearOwnVotes(ctx context.Context, v cluster.View, nodes rolling.Roll, machines []string) error {
 	for _, machine := range machines {
 		id, declared := nodes.Brokers[machine]
