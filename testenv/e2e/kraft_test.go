@@ -29,6 +29,13 @@ const kraftConfig = `config:
       - {name: popularity, kind: popularity, machine: kraft-2, topic: user-behavior-topic}
 `
 
+// loseElection records that a node voted for itself in the current epoch. Kafka does not start such a node once it has left
+// the quorum. Nodes read the file only at startup.
+const loseElection = `cd /var/lib/weir/kafka
+id=$(sed -n 's/^node.id=//p' meta.properties) directory=$(sed -n 's/^directory.id=//p' meta.properties)
+sed -i -E 's/"votedId":[^,]*,"votedDirectoryId":"[^"]*"/"votedId":'$id',"votedDirectoryId":"'$directory'"/' __cluster_metadata-0/quorum-state
+grep -F -e "$directory" __cluster_metadata-0/quorum-state`
+
 // kraft is the project and machines of kraftStack.
 type kraft struct {
 	project
@@ -136,7 +143,21 @@ func testKRaft_Lifecycle(t *testing.T) {
 		wantAll(t, k.up(t), "cluster "+kraftStack+" is healthy")
 	})
 
-	const twoDisks, settings = "4.4.0, tls: {}, dataDirs: [/var/lib/weir/kafka, /var/lib/weir/second]", "min.insync.replicas: 1, queued.max.requests: 400, "
+	const settings = "min.insync.replicas: 1, queued.max.requests: 400, "
+	step(t, "role changes", func(t *testing.T) {
+		// The controllers take over the brokers' port and hand it back. TestRoles_GrowSwitchAndShrink_Soak covers the rest.
+		k.declare(t, "4.4.0, tls: {}, controllers: {kraft-1: 3001, kraft-2: 3002, kraft-3: 3003}", settings)
+		for _, m := range k.machines {
+			on(t, m, loseElection)
+		}
+		wantAll(t, k.up(t, "--no-verify"), "replace the old controller with the new one")
+		wantAll(t, k.mustOps(t, 0, "status", "--stack", kraftStack).stdout, "3001", "3002", "3003")
+		k.declare(t, "4.4.0, tls: {}", settings)
+		wantAll(t, k.up(t), "cluster "+kraftStack+" is healthy")
+		l.logPause(t)
+	})
+
+	const twoDisks = "4.4.0, tls: {}, dataDirs: [/var/lib/weir/kafka, /var/lib/weir/second]"
 	step(t, "new log directory", func(t *testing.T) {
 		// Kafka does not start with an unformatted log directory, so a new disk must be formatted first. The same
 		// rolling restart adds the plugin for the last steps.
@@ -163,17 +184,6 @@ func testKRaft_Lifecycle(t *testing.T) {
 			}
 		}
 		wantAll(t, k.mustOps(t, 0, "config", "get", "broker", "0", broker.DiskRate, "--stack", kraftStack).stdout, "default")
-	})
-
-	step(t, "role changes", func(t *testing.T) {
-		// The controllers take over the brokers' port and hand it back. TestRoles_GrowSwitchAndShrink_Soak covers the rest.
-		const keys, settings = "4.4.0, tls: {}, dataDirs: [/var/lib/weir/kafka, /var/lib/weir/second]", "min.insync.replicas: 1, queued.max.requests: 400, "
-		k.declare(t, keys+", controllers: {kraft-1: 3001, kraft-2: 3002, kraft-3: 3003}", settings)
-		wantAll(t, k.up(t, "--no-verify"), "replace the old controller with the new one")
-		wantAll(t, k.mustOps(t, 0, "status", "--stack", kraftStack).stdout, "3001", "3002", "3003")
-		k.declare(t, keys, settings)
-		wantAll(t, k.up(t), "cluster "+kraftStack+" is healthy")
-		l.logPause(t)
 	})
 	l.finish(t)
 
