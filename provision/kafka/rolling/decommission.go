@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -82,14 +83,33 @@ func (r Roll) checkDrained(v cluster.View, unreachable []string) error {
 		for _, p := range held {
 			names = append(names, p.String())
 		}
-		next := fmt.Sprintf("keep the machine in the stack file until you have drained the broker with kafka-reassign-partitions.sh or `ops topic reassign --remove-broker %d`", l.ID)
+		ids := r.brokersToDrain(v)
+		next := fmt.Sprintf("keep the machine in the stack file until you have drained the broker with kafka-reassign-partitions.sh or `ops topic reassign --remove-broker %s`", ids)
+		if strings.Contains(ids, ",") {
+			next = fmt.Sprintf("keep the machines in the stack file until you have drained all departing brokers with kafka-reassign-partitions.sh or `ops topic reassign --remove-broker %s`", ids)
+		}
 		if slices.Contains(unreachable, machine) {
-			next = fmt.Sprintf("the machine is unreachable; if it is lost, add a machine with replaces: %s, or reassign its replicas with `ops topic reassign --remove-broker %d`", machine, l.ID)
+			next = fmt.Sprintf("the machine is unreachable; if it is lost, add a machine with replaces: %s, or reassign its replicas with `ops topic reassign --remove-broker %s`", machine, ids)
 		}
 		return hint.Wrap(fmt.Errorf("cannot remove broker %d on %s: it still has replicas of %s", l.ID, machine, kafka.List(names)),
 			"%s", next)
 	}
 	return nil
+}
+
+// brokersToDrain returns the comma-separated IDs of the brokers that leave for good. Draining only some of them would move
+// replicas to the others, even to those that are empty now.
+func (r Roll) brokersToDrain(v cluster.View) string {
+	var ids []string
+	for _, machine := range slices.Sorted(maps.Keys(r.Leaving)) {
+		l := r.Leaving[machine]
+		_, registered := v.Brokers[l.ID]
+		holds := slices.ContainsFunc(v.Partitions, func(p cluster.Partition) bool { return slices.Contains(p.Replicas, l.ID) })
+		if !l.Replaced && (registered || holds) { // a departing dedicated controller is neither
+			ids = append(ids, fmt.Sprint(l.ID))
+		}
+	}
+	return strings.Join(ids, ",")
 }
 
 // checkReplacedStopped returns an error if a broker is still running on an unreachable machine while another

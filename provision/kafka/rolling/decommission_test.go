@@ -47,6 +47,15 @@ func TestCheckDrained_RejectsBrokerWithReplicas(t *testing.T) {
 	}
 }
 
+func TestCheckDrained_HintCoversAllDepartingBrokers(t *testing.T) {
+	r := Roll{Leaving: map[string]DepartingBroker{"m1": {ID: 1, Replaced: true}, "m3": {ID: 3}, "m4": {ID: 4}, "m5": {ID: 3005}}}
+	v := kafkatest.View(kafkatest.Partition(nil))
+	v.Brokers[4] = "d:9092" // it has no replicas
+	if err, want := r.checkDrained(v, nil), "`ops topic reassign --remove-broker 3,4`"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want it to say %q", err, want)
+	}
+}
+
 func TestCheckReplacedStopped_RejectsUnreachableRunningBroker(t *testing.T) {
 	replaced := shrunk(DepartingBroker{ID: 3, Address: "c:9092", Replaced: true})
 	if err := replaced.checkReplacedStopped(kafkatest.View(), []string{"m3"}); err == nil || !strings.Contains(err.Error(), "m3 is unreachable; stop the broker") {
