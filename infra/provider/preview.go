@@ -72,17 +72,21 @@ func (e *Env) preview(ctx context.Context, c component, x previewContext) error 
 // retainedDataNote returns a note listing the data directories that are kept on departing machines, or "".
 func retainedDataNote(leaving map[string]fleet.DepartingMachine) string {
 	var kept []string
+	unless := ""
 	for _, name := range slices.Sorted(maps.Keys(leaving)) {
 		for _, d := range leaving[name].State.Directories {
 			if d.Data && !leaving[name].DeleteData {
 				kept = append(kept, d.Path+" on "+name)
+				if leaving[name].Host.Container {
+					unless = ", except in containers that are removed"
+				}
 			}
 		}
 	}
 	if kept == nil {
 		return ""
 	}
-	return "data is kept in " + strings.Join(kept, ", ")
+	return "data is kept in " + strings.Join(kept, ", ") + unless
 }
 
 // arrange computes and logs the order of a rolling restart. It returns an error if no safe order exists.

@@ -17,7 +17,7 @@ func (Component) Changes() config.Changes {
 		"Kafka.port":              {How: config.Refused, Note: stopBrokers},
 		"Kafka.listeners": {How: config.Rolls, Note: "you can add and remove listeners. To replace the inter-broker listener, add the new one at the end, run `ops up`, " +
 			"then move it to the top, and remove the old one last. An existing cluster cannot switch to or from custom listeners"},
-		"Kafka.externalListeners":     {How: config.Rolls, Note: "you can add, change and remove them. Each broker restarts with a certificate for its new names; dedicated controllers keep running"},
+		"Kafka.externalListeners":     {How: config.Rolls, Note: "you can add, change and remove them. Each broker restarts with a certificate for its new names. A dedicated controller restarts only if it shares that certificate with a broker on its machine"},
 		"ExternalListener.advertised": {How: config.Rolls, Note: "keep both the old and the new addresses working until the restart has finished"},
 		"ExternalListener.machines":   {How: config.Rolls, Note: "only the brokers whose address changes restart"},
 		"OAuth.tokenUrl":              {How: config.Live},

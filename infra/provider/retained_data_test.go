@@ -1,0 +1,22 @@
+package provider
+
+import (
+	"testing"
+
+	"weir/provision/fleet"
+	"weir/provision/machine"
+	"weir/provision/remote"
+)
+
+func TestRetainedDataNote_DoesNotPromiseDataOfRemovedContainers(t *testing.T) {
+	state := machine.State{Directories: []machine.Directory{{Path: "/data", Data: true}}}
+	for container, want := range map[bool]string{
+		false: "data is kept in /data on m1",
+		true:  "data is kept in /data on m1, except in containers that are removed",
+	} {
+		leaving := map[string]fleet.DepartingMachine{"m1": {Target: fleet.Target{Host: remote.Host{Container: container}, State: state}}}
+		if got := retainedDataNote(leaving); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
