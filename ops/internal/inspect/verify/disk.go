@@ -16,6 +16,7 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/provision/broker"
 	"weir/provision/parallel"
+	"weir/provision/phrase"
 	"weir/provision/remote"
 )
 
@@ -56,7 +57,7 @@ func (c *checker) evalDisks(states []observe.State, r *recorder) {
 			})
 		}
 	}
-	r.summarize("%d data directories writable, at least %d%% free", disks, tightest)
+	r.summarize("%s writable, at least %d%% free", phrase.Count(disks, "data directory", "data directories"), tightest)
 }
 
 func dataDirs(q observe.Probe) (all []string) {

@@ -10,6 +10,7 @@ import (
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
+	"weir/provision/phrase"
 	"weir/provision/zookeeper"
 )
 
@@ -47,7 +48,7 @@ func checkLimits(ctx context.Context, c *checker, r *recorder) {
 				u.Process.Files, u.Process.Limit, u.Process.Maps, s.Maps)
 		}
 	}
-	r.summarize("open file limit is sufficient for %d processes", processes)
+	r.summarize("open file limit is sufficient for %s", phrase.Count(processes, "process", "processes"))
 }
 
 func (c *checker) evalLimits(s observe.State, u observe.Unit) (f []report.Finding) {

@@ -13,6 +13,7 @@ import (
 	"weir/ops/internal/inspect/verify/observe"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/parallel"
+	"weir/provision/phrase"
 	"weir/provision/remote"
 	"weir/provision/timeout"
 )
@@ -68,7 +69,7 @@ func checkListeners(ctx context.Context, c *checker, r *recorder) {
 	for _, n := range reachable {
 		total += n
 	}
-	summary := fmt.Sprintf("%d advertised listeners, %d connections between machines succeeded", len(advertised), total)
+	summary := fmt.Sprintf("%s, %s between machines succeeded", phrase.Count(len(advertised), "advertised listener"), phrase.Count(total, "connection"))
 	if len(c.cluster.Kafka.ExternalListeners) > 0 {
 		summary += fmt.Sprintf(", %d external addresses verified", external)
 	}

@@ -11,6 +11,7 @@ import (
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/catalog"
 	"weir/provision/inventory"
+	"weir/provision/phrase"
 	"weir/provision/unit"
 )
 
@@ -74,7 +75,7 @@ func checkMachines(ctx context.Context, c *checker, r *recorder) {
 			r.note("%s: %s", s.Machine, strings.Join(units, "; "))
 		}
 	}
-	r.summarize("%d machines, %d units running", len(states), running)
+	r.summarize("%s, %s running", phrase.Count(len(states), "machine"), phrase.Count(running, "unit"))
 }
 
 // server returns the declared service for a component. It excludes optional services, and jobs, which have

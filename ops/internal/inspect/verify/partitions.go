@@ -15,6 +15,7 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/phrase"
 )
 
 const (
@@ -60,7 +61,7 @@ func checkPartitions(ctx context.Context, c *checker, r *recorder) {
 		}
 	}
 	r.addMachines(brokerMachines(c.cluster)...)
-	r.summarize("%d partitions in %d topics (%d internal), all with a leader and in sync", partitions, len(topics), internal)
+	r.summarize("%s in %s (%d internal), all with a leader and in sync", phrase.Count(partitions, "partition"), phrase.Count(len(topics), "topic"), internal)
 }
 
 // names returns the names of the topics that exist.

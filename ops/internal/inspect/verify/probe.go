@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"weir/ops/internal/inspect/verify/report"
+	"weir/provision/phrase"
 )
 
 // probeLimit allows for waiting for the probe topic (15 s) and then sending the messages.
@@ -40,7 +41,7 @@ func checkProbe(ctx context.Context, c *checker, r *recorder) {
 			ProbeTopic, p.partition, p.from, len(p.acked), p.acked)
 	}
 	r.note("messages read back: %d lost, %d duplicated, %d out of order", lost, twice, disordered)
-	r.summarize("%d messages through %d leaders, %s", len(all), leading(results), all)
+	r.summarize("%d messages through %s, %s", len(all), phrase.Count(leading(results), "leader"), all)
 }
 
 // leading returns the number of distinct leaders that were probed. After a broker is removed, other brokers
