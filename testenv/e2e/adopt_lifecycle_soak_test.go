@@ -11,7 +11,7 @@ import (
 )
 
 func TestAdopt_ThenMigrateUpgradeAndReplaceMachine_Soak(t *testing.T) {
-	h, replacement := newExistingCluster(t, 21, 22, 23), tempMachine(t, 24)
+	h, replacement := existingCluster{}.create(t, kafkaTree(t), 21, 22, 23), tempMachine(t, 24)
 	h.seedTopic(t, "kept", keptMessages)
 	l := startLoad(t, "meanwhile", h.brokers)
 	p := newTestProject(t)

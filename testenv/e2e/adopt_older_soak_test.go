@@ -40,7 +40,7 @@ func olderTree(t *testing.T, version string) release.Pack {
 // Apache's upgrade procedure has two rolling restarts: one to install the new software with the old
 // inter-broker protocol, and one to raise the protocol version.
 func TestAdopt_UpgradesOlderCluster_Soak(t *testing.T) {
-	h := newExistingClusterOf(t, olderTree(t, "2.8.2"), 21, 22, 23)
+	h := existingCluster{}.create(t, olderTree(t, "2.8.2"), 21, 22, 23)
 	h.seedTopic(t, "kept", keptMessages)
 	before := h.identity(t)
 	l := startLoad(t, "meanwhile", h.brokers)

@@ -26,19 +26,7 @@ const adoptStack = "e2e-adopted"
 // famsHome is the home directory that holds the article's entire installation.
 const famsHome = "/home/fams"
 
-// newExistingCluster starts an unmanaged cluster on machines that are removed when the test ends.
-func newExistingCluster(t *testing.T, numbers ...int) existingCluster {
-	t.Helper()
-	return newExistingClusterOf(t, kafkaTree(t), numbers...)
-}
-
-// newExistingClusterOf is like newExistingCluster but uses the given release.
-func newExistingClusterOf(t *testing.T, tree release.Pack, numbers ...int) existingCluster {
-	t.Helper()
-	return existingCluster{}.create(t, tree, numbers...)
-}
-
-// create installs and starts the cluster on new machines.
+// create installs and starts an unmanaged cluster on machines that are removed when the test ends.
 func (h existingCluster) create(t *testing.T, tree release.Pack, numbers ...int) existingCluster {
 	t.Helper()
 	t.Cleanup(func() {

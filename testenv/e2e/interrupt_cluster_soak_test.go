@@ -70,7 +70,7 @@ func TestRollingRestart_ResumesWithoutLossWhenInterrupted_Soak(t *testing.T) {
 const fewMessages = 1000
 
 func TestAdopt_ResumesWhenInterrupted_Soak(t *testing.T) {
-	h := newExistingCluster(t, 32)
+	h := existingCluster{}.create(t, kafkaTree(t), 32)
 	h.seedTopic(t, "kept", fewMessages)
 	ids := h.identity(t)
 	g := target{newTestProject(t), adoptStack, h.machines}

@@ -111,7 +111,7 @@ func adoptScenario() scenario {
 			if err := testenv.Remove(t.Context(), bareStack, "bare-32"); err != nil { // left over from the previous run
 				t.Fatal(err)
 			}
-			h = newExistingCluster(t, 32)
+			h = existingCluster{}.create(t, kafkaTree(t), 32)
 			h.seedTopic(t, "kept", fewMessages)
 			ids = h.identity(t)
 			return target{newTestProject(t), adoptStack, h.machines}, slices.Concat([]string{"adopt", adoptStack}, h.flags(t), []string{"--yes"})
