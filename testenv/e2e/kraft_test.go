@@ -150,7 +150,8 @@ func testKRaft_Lifecycle(t *testing.T) {
 		for _, m := range k.machines {
 			on(t, m, loseElection)
 		}
-		wantAll(t, k.up(t, "--no-verify"), "replace the old controller with the new one")
+		wantAll(t, k.mustOps(t, 0, "preview", "--stack", kraftStack).all(), "replace the old controller with the new one")
+		k.up(t, "--no-verify")
 		wantAll(t, k.mustOps(t, 0, "status", "--stack", kraftStack).stdout, "3001", "3002", "3003")
 		k.declare(t, "4.4.0, tls: {}", settings)
 		wantAll(t, k.up(t), "cluster "+kraftStack+" is healthy")
