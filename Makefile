@@ -23,11 +23,12 @@ GOTEST = $(LINT) gotestsum --format-hide-empty-pkg --jsonfile-timing-events bin/
 QUICK := -vet=off -ldflags '-s -w'
 # Run two packages per CPU, because many tests spend their time waiting.
 TEST   = $(GOTEST) -- $(QUICK) -timeout 20m -p $$((2 * $$(getconf _NPROCESSORS_ONLN)))
-BUILD := go build -ldflags '-s -w'
-# Identical build settings let programs, linters and tests share Go's build cache.
-# With -trimpath, separate clones share it too.
+# Less frequent garbage collection saves the compiler a tenth of its CPU time.
+BUILD := GOGC=400 GOMEMLIMIT=1GiB go build -ldflags '-s -w'
+# Identical build settings let programs, linters and tests share Go's build cache. With -trimpath, separate clones
+# share it too. The compiler would spend another tenth of its time on DWARF data, which the linker then discards.
 export CGO_ENABLED := 0
-export GOFLAGS := $(filter-out -trimpath -mod=%,$(shell go env GOFLAGS)) -trimpath
+export GOFLAGS := $(filter-out -trimpath -mod=% -gcflags=%,$(shell go env GOFLAGS)) -trimpath -gcflags=all=-dwarf=false
 MAKEFLAGS += --no-print-directory
 # The architecture of this host and those named in stack files. Any that were built earlier are
 # included too, so that no binary becomes stale.
@@ -101,14 +102,14 @@ static:
 	cd .ci/tools/lint && go test -count 1 ./... # the test cache ignores changes outside that module
 
 # The concurrent packages, slowest first. A race build recompiles every dependency, so packages that import Pulumi,
-# gRPC, Docker or Pebble are omitted. Omitting DWARF shortens the build.
+# gRPC, Docker or Pebble are omitted.
 RACE := $(addprefix ./provision/,remote machine fleet rollout parallel timeout kafka/cluster kafka/registry receipt/probe) \
   $(addprefix ./jobs/,producer producer/internal/send popularity/fetch internal/exporter) \
   $(addprefix ./ops/internal/,connection inspect/verify inspect/status)
 
 race: SETUP := --race
 race: setup ## run the unit tests of the concurrent packages with the race detector
-	CGO_ENABLED=1 $(TEST) -race -short -gcflags=all=-dwarf=false $(RACE)
+	CGO_ENABLED=1 $(TEST) -race -short $(RACE)
 
 # The latest release, and the packages that must stay source compatible with it.
 RELEASED := eb8f03ef0c7fb9cd15bf1f4a502a4ac9a00f23a9
@@ -144,6 +145,8 @@ e2e: setup prepare $(if $(call selected,package spark),spark) ## run the end-to-
 	@$(MAKE) --keep-going --jobs=2 concurrent-suites; status=$$?; \
 	  $(MAKE) solo-suites || status=$$?; \
 	  $(call slowest,$(SUITE:%=suite-%)); exit $$status
+	@grep -h '"Test":' $(SUITE:%=bin/times/suite-%.json) | grep -qvi $(SUITE:%=-e '"Test":"Test%"') || \
+	  { echo 'no scenario matches SCENARIO; testenv/e2e/suites_test.go lists the scenarios' >&2; exit 1; }
 
 .PHONY: concurrent-suites solo-suites bin/e2e.test
 concurrent-suites: $(patsubst %,suite-%,$(filter-out spark,$(SUITE))) ; @:

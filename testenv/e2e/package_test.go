@@ -130,7 +130,7 @@ func buildPackages(t *testing.T, version, formats string) string {
 	}
 	dir := t.TempDir()
 	c := exec.CommandContext(t.Context(), filepath.Join(repo, ".ci/tools/package/package.sh"), dir, "linux-"+runtime.GOARCH)
-	c.Env = append(os.Environ(), "WEIR_VERSION="+version, "WEIR_FORMATS="+formats, "CGO_ENABLED=0", "GOFLAGS=-trimpath")
+	c.Env = append(os.Environ(), "WEIR_VERSION="+version, "WEIR_FORMATS="+formats, "CGO_ENABLED=0", "GOFLAGS=-trimpath "+os.Getenv("GOFLAGS"))
 	if out, err := c.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
