@@ -1,6 +1,11 @@
 package component
 
-import "time"
+import (
+	"fmt"
+	"time"
+
+	"weir/provision/certificate"
+)
 
 // Alert defines a Prometheus alerting rule.
 type Alert struct {
@@ -21,3 +26,10 @@ const (
 	Critical = "critical"
 	Warning  = "warning"
 )
+
+// ExpiresSoon returns an expression for the seconds left for each certificate that has reached the alert threshold.
+// prefix selects a pair of metrics with the validity period.
+func ExpiresSoon(prefix string) string {
+	t, start, end := certificate.AlertThreshold(), prefix+"_start_timestamp_seconds", prefix+"_end_timestamp_seconds"
+	return fmt.Sprintf("%[2]s - time() < clamp_max((%[2]s - %[1]s) / %[3]d, %[4]d * 86400)", start, end, t.Divisor, t.Max/(24*time.Hour))
+}

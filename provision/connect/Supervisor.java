@@ -1,11 +1,16 @@
-// Managed by weir. Restarts the failed connectors and tasks of one Kafka Connect worker, and prints their states
-// as Prometheus metrics. Usage: Supervisor CONFIG_DIR STATE_FILE HOST:PORT
+// Managed by weir. Restarts the failed connectors and tasks of one Kafka Connect worker, and prints their states,
+// the worker's metrics and the validity of its certificates as Prometheus metrics.
+// Usage: Supervisor CONFIG_DIR STATE_FILE HOST:PORT
 import java.io.*;
 import java.net.*;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.*;
 import java.security.KeyStore;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.util.*;
+import java.util.regex.*;
 import javax.net.ssl.*;
 import org.jose4j.json.JsonUtil;
 
@@ -17,6 +22,7 @@ public final class Supervisor {
     // The backoff is reset once a task has not needed a restart for this long.
     static final long FORGET_SECONDS = 2 * MAX_DELAY_SECONDS;
     static final int TIMEOUT_MILLIS = 10_000, MAX_RESPONSE_BYTES = 16 << 20;
+    static final Pattern MIRROR = Pattern.compile("mirror\\.([^.]+)\\.topics");
 
     final String worker;
     final SSLSocketFactory sockets;
@@ -30,7 +36,10 @@ public final class Supervisor {
         this.worker = worker;
         Properties settings = load(config.resolve("worker.properties"), new Properties());
         KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-        keys.init(store(settings, "keystore"), settings.getProperty("listeners.https.ssl.keystore.password").toCharArray());
+        KeyStore own = store(settings, "keystore");
+        addValidity("rest", (X509Certificate) own.getCertificate(own.aliases().nextElement()));
+        addClientValidity(config.resolve("client.properties"));
+        keys.init(own, settings.getProperty("listeners.https.ssl.keystore.password").toCharArray());
         TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
         trust.init(store(settings, "truststore"));
         SSLContext context = SSLContext.getInstance("TLS");
@@ -51,6 +60,7 @@ public final class Supervisor {
                 s.checkConnector(c.getKey(), (Map<?, ?>) c.getValue());
             }
             up = true;
+            s.copyMetrics();
         } catch (IOException e) {
             System.err.println("the worker is unavailable: " + e);
         }
@@ -67,9 +77,15 @@ public final class Supervisor {
     void checkConnector(String name, Map<?, ?> expanded) {
         if (!(expanded.get("status") instanceof Map<?, ?> status) || !(expanded.get("info") instanceof Map<?, ?> info)) return;
         String path = "/connectors/" + URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
-        String label = "connector=\"" + name.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n") + "\"";
+        String label = label("connector", name);
         Map<?, ?> connector = (Map<?, ?>) status.get("connector"), config = (Map<?, ?>) info.get("config");
         List<?> tasks = (List<?>) status.get("tasks");
+        // Every worker reports a mirror, so that one whose worker is gone is noticed.
+        Matcher mirror = MIRROR.matcher(name);
+        if (mirror.matches()) {
+            boolean running = "RUNNING".equals(connector.get("state")) && !tasks.isEmpty();
+            metrics.add("weir_connect_mirror_running{" + label("mirror", mirror.group(1)) + "} " + (running ? 1 : 0));
+        }
         if (worker.equals(connector.get("worker_id"))) {
             check(path, label + ",task=\"connector\"", connector);
             metrics.add("weir_connect_connector_tasks{" + label + "} " + tasks.size());
@@ -99,6 +115,37 @@ public final class Supervisor {
         } catch (IOException e) {
             System.err.println("cannot restart " + path + ": " + e);
         }
+    }
+
+    // Adds the samples of the worker's MetricsEndpoint.
+    void copyMetrics() throws Exception {
+        for (Object one : (List<?>) JsonUtil.parseJson(request("GET", "/weir/metrics")).get("samples")) {
+            Map<?, ?> sample = (Map<?, ?>) one;
+            SortedSet<String> labels = new TreeSet<>();
+            ((Map<?, ?>) sample.get("labels")).forEach((name, value) -> labels.add(label(name, value)));
+            metrics.add(sample.get("name") + "{" + String.join(",", labels) + "} " + sample.get("value"));
+        }
+    }
+
+    void addClientValidity(Path file) {
+        try {
+            String chain = load(file, new Properties()).getProperty("ssl.keystore.certificate.chain");
+            if (chain == null) return;
+            InputStream pem = new ByteArrayInputStream(chain.getBytes(StandardCharsets.UTF_8));
+            addValidity("client", (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(pem));
+        } catch (IOException | CertificateException e) {
+            System.err.println("cannot read the certificate in " + file + ": " + e.getClass().getName());
+        }
+    }
+
+    void addValidity(String purpose, X509Certificate certificate) {
+        String labels = "{" + label("certificate", purpose) + "} ";
+        metrics.add("weir_connect_certificate_start_timestamp_seconds" + labels + certificate.getNotBefore().getTime() / 1000);
+        metrics.add("weir_connect_certificate_end_timestamp_seconds" + labels + certificate.getNotAfter().getTime() / 1000);
+    }
+
+    static String label(Object name, Object value) {
+        return name + "=\"" + value.toString().replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n") + "\"";
     }
 
     // A mirror's tasks stay RUNNING while its source is down.

@@ -39,6 +39,11 @@ func (in savedInputs) placement() []component.Placement {
 // the machine reboots.
 const current = `time() - weir_connect_check_timestamp_seconds < 180`
 
+// stalled selects the mirrors that lag, are paused or have no tasks, and those whose measurement is missing or has
+// failed four times in a row. The result has one series for each mirror, so a change of the cause does not reset the alert.
+const stalled = `count by (mirror) ((weir_connect_mirror_lag_seconds > 300 or weir_connect_mirror_check_age_seconds > 120 or weir_connect_mirror_running == 0 or ` +
+	`(weir_connect_mirror_running unless on (mirror) (weir_connect_mirror_check_age_seconds and on (instance) (` + current + `)))) and on (instance) (` + current + `))`
+
 func alerts() []component.Alert {
 	return []component.Alert{
 		{
@@ -58,6 +63,30 @@ func alerts() []component.Alert {
 			Expr:        `min by (connector) (weir_connect_mirror_source_up and on (instance) (` + current + `)) == 0`,
 			Description: `Connector {{ $labels.connector }} cannot reach its source cluster.`,
 			Next:        "ops mirror status",
+		},
+		{
+			Name: "MirrorStalled", Component: Component, For: 3 * time.Minute, Severity: component.Critical,
+			Expr:        stalled,
+			Description: `Mirror {{ $labels.mirror }} is more than five minutes behind its source, is not running, or cannot measure its lag. A failover would lose records.`,
+			Next:        "ops mirror status",
+		},
+		{
+			Name: "MirrorTopicsBlocked", Component: Component, For: 5 * time.Minute, Severity: component.Critical,
+			Expr:        `max by (mirror) (weir_connect_mirror_blocked_topics and on (instance) (` + current + `)) > 0`,
+			Description: `Mirror {{ $labels.mirror }} does not copy {{ $value }} of its topics, or their copies are incomplete.`,
+			Next:        "ops mirror status",
+		},
+		{
+			Name: "ConnectSourceDisconnected", Component: Component, For: 5 * time.Minute, Severity: component.Critical,
+			Expr:        `min by (connector) (weir_connect_source_connected and on (instance) (` + current + `)) == 0`,
+			Description: `Connector {{ $labels.connector }} is running, but is not connected to its database and captures no changes.`,
+			Next:        "ops connector describe {{ $labels.connector }}",
+		},
+		{
+			Name: "ConnectCertificateExpires", Component: Component, Severity: component.Warning,
+			Expr:        `(` + component.ExpiresSoon("weir_connect_certificate") + `) and on (instance) (` + current + `)`,
+			Description: `The {{ $labels.certificate }} certificate of the Connect worker on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. After that, its connectors fail.`,
+			Next:        "ops up",
 		},
 	}
 }

@@ -39,6 +39,7 @@ func Read(texts map[string]string) (is Installed, err error) {
 	if is.Config, err = properties.Overrides(texts[file]); err != nil {
 		return is, fmt.Errorf("cannot parse %s: %w", file, err)
 	}
+	removeEndpoint(is.Config)
 	unit, err := systemd.Read(texts[machine.UnitDir+"/"+Unit])
 	if err != nil {
 		return is, fmt.Errorf("cannot parse %s: %w", Unit, err)

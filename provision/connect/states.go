@@ -76,6 +76,7 @@ func (s Spec) state(on jvm.Node) (machine.State, error) {
 		return state, err
 	}
 	state.Files = append(stores, dirs().ConfigFile(workerFile, s.settings(on, client).String()), s.clientFile(client), s.logging())
+	s.addEndpoint(&state)
 	on.Serve(&state, []jvm.Server{{Service: s.unit(), Unit: Unit, Heap: s.Heap, Ports: []int{s.Port}}})
 	state.Files = append(state.Files, plugin.Files(dirs(), s.Plugins)...)
 	s.addSupervisor(&state, on)
@@ -121,6 +122,7 @@ func (s Spec) settings(on jvm.Node, login map[string]string) properties.File {
 		}},
 		{Title: "The REST API accepts only the workers' certificates.", Settings: []properties.Setting{
 			{Key: "listeners", Value: "https://" + address.WithPort(on.Address, s.Port)},
+			{Key: extensionsKey, Value: endpointClass},
 			{Key: "rest.advertised.listener", Value: "https"},
 			{Key: "rest.advertised.host.name", Value: on.Address},
 			{Key: "listeners.https.ssl.client.auth", Value: "required"},
@@ -135,7 +137,7 @@ func (s Spec) settings(on jvm.Node, login map[string]string) properties.File {
 	if len(login) > 0 {
 		file = append(file, credentials(slices.Sorted(maps.Keys(login))))
 	}
-	return file.Override(s.Config)
+	return file.Override(withEndpoint(s.Config))
 }
 
 // credentials gives the worker's and the connectors' clients the given settings of the client file.
@@ -214,6 +216,7 @@ func (s Spec) unit() systemd.Service {
 	unit.Description = "Kafka Connect worker of cluster " + s.Cluster
 	unit.Command = append(unit.Command, dirs().ConfigDir+"/"+workerFile)
 	unit.Reads = append(unit.Reads, connector.Dir)
+	s.loadEndpoint(&unit)
 	unit.After, unit.Always = []string{kafka.Unit}, true // stop before a local broker, so that tasks can commit
 	unit.Environment = slices.DeleteFunc(unit.Environment, func(v systemd.Variable) bool { return v.Name == heapVariable })
 	// The heap grows on demand, because most workers are idle most of the time.

@@ -80,6 +80,7 @@ func TestRead_InvertsStates(t *testing.T) {
 	for _, want := range []Installed{
 		{Address: "10.0.0.1"},
 		{Address: "10.0.0.1", JVMOptions: "-Da=b"},
+		{Address: "10.0.0.1", Config: map[string]string{extensionsKey: "a.Extension"}},
 		{
 			Address: "10.0.0.1", Port: 9083, Heap: "2g", JVMOptions: "-XX:+UseSerialGC -Da=b",
 			Config: map[string]string{ExactlyOnceKey: "disabled", "x": "y"}, Plugins: []plugin.Plugin{{Name: "p", Maven: []string{"g:a:1"}}},

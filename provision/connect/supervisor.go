@@ -59,8 +59,7 @@ func (s Spec) addSupervisor(state *machine.State, on jvm.Node) {
 		return machine.File{Path: path, Owner: "root", Group: "root", Mode: 0o644, Content: content}
 	}
 	l := dirs()
-	source, script := public(l.ConfigDir+"/Supervisor.java", supervisorSource), public(l.ConfigDir+"/supervise.sh", supervisorScript)
-	source.NoDiff, script.NoDiff = true, true
+	source, script := sourceFile("Supervisor.java", supervisorSource), sourceFile("supervise.sh", supervisorScript)
 	command := []string{"/bin/sh", script.Path, l.User, s.Release.Link(), l.ConfigDir, l.TempDir, metricsFile, address.WithPort(on.Address, s.Port)}
 	timer := public(machine.UnitDir+"/"+Timer, supervisorTimer)
 	state.Files = append(state.Files, source, script, public(machine.UnitDir+"/"+supervisorUnit, fmt.Sprintf(supervisorService, systemd.CommandLine(command))), timer)

@@ -1,11 +1,9 @@
 package monitoring
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
-	"weir/provision/certificate"
 	"weir/provision/component"
 	"weir/provision/connect"
 	"weir/provision/hdfs"
@@ -27,13 +25,6 @@ const (
 
 // usedSpace is the used fraction of each broker's disks.
 const usedSpace = `(1 - sum by (instance) (weir_disk_free_bytes) / sum by (instance) (weir_disk_size_bytes))`
-
-// expiresSoon returns the seconds left for each certificate that has reached the alert threshold. prefix selects a pair
-// of metrics with the validity period.
-func expiresSoon(prefix string) string {
-	t, start, end := certificate.AlertThreshold(), prefix+"_start_timestamp_seconds", prefix+"_end_timestamp_seconds"
-	return fmt.Sprintf("%[2]s - time() < clamp_max((%[2]s - %[1]s) / %[3]d, %[4]d * 86400)", start, end, t.Divisor, t.Max/(24*time.Hour))
-}
 
 // Alerts lists all alerts, most severe first. The ones based on weir's exporter also cover brokers that do not
 // expose metrics yet. MetricsMissing fires if a series is absent.
@@ -76,7 +67,7 @@ var urgentAlerts = []Alert{
 	},
 	{
 		// The delay covers the interval at which a restarted node is recorded.
-		Name: "RaftCertificateExpires", Expr: expiresSoon("weir_raft_certificate"), For: time.Minute, Severity: component.Critical,
+		Name: "RaftCertificateExpires", Expr: component.ExpiresSoon("weir_raft_certificate"), For: time.Minute, Severity: component.Critical,
 		Description: `{{ $labels.unit }} on {{ $labels.instance }} must be restarted within {{ $value | humanizeDuration }}. Its Raft client still uses the certificate loaded at startup and cannot reconnect after it expires.`,
 		Next:        "ops up",
 	},
@@ -99,12 +90,12 @@ var urgentAlerts = []Alert{
 // otherAlerts lists the remaining Kafka alerts, which are all warnings.
 var otherAlerts = []Alert{
 	{
-		Name: "CertificateExpires", Expr: expiresSoon("weir_certificate"), For: 0, Severity: component.Warning,
+		Name: "CertificateExpires", Expr: component.ExpiresSoon("weir_certificate"), For: 0, Severity: component.Warning,
 		Description: `The broker certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. After that, TLS clients cannot connect. If weir did not issue it, renew it with its issuer.`,
 		Next:        "ops up",
 	},
 	{
-		Name: "ClientCertificateExpires", Component: ClientCertificates, Expr: expiresSoon("weir_client_certificate"), For: 0, Severity: component.Warning,
+		Name: "ClientCertificateExpires", Component: ClientCertificates, Expr: component.ExpiresSoon("weir_client_certificate"), For: 0, Severity: component.Warning,
 		Description: `Client certificate {{ $labels.serial }} of user {{ $labels.user }} expires in {{ $value | humanizeDuration }} and has not been replaced. After that, its clients cannot connect.`,
 		Next:        "ops env --client {{ $labels.user }}",
 	},

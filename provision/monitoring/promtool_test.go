@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"text/template"
@@ -102,6 +103,16 @@ var causes = []cause{
 	{alert: "ConnectTaskFailed", series: `weir_connect_task_failed{instance="a",connector="copy",task="0"}`, bad: 1, others: supervised, labels: map[string]string{"connector": "copy"}},
 	{alert: "ConnectWorkerDown", series: `weir_connect_worker_up{instance="a"}`, good: 1, others: supervised, labels: onA},
 	{alert: "MirrorSourceDown", series: `weir_connect_mirror_source_up{instance="a",connector="m"}`, good: 1, others: supervised, labels: map[string]string{"connector": "m"}},
+	{alert: "MirrorStalled", series: `weir_connect_mirror_lag_seconds{instance="a",mirror="m"}`, good: 300, bad: 301, others: mirroring("check_age_seconds", "running"), labels: ofMirror},
+	{alert: "MirrorStalled", series: `weir_connect_mirror_check_age_seconds{instance="a",mirror="m"}`, good: 59, bad: 150, others: mirroring("lag_seconds", "running"), labels: ofMirror},
+	{alert: "MirrorStalled", series: `weir_connect_mirror_running{instance="a",mirror="m"}`, good: 1, others: mirroring("lag_seconds", "check_age_seconds"), labels: ofMirror},
+	{alert: "MirrorTopicsBlocked", series: `weir_connect_mirror_blocked_topics{instance="a",mirror="m"}`, bad: 2, value: "2", others: mirroring(), labels: ofMirror},
+	{alert: "ConnectSourceDisconnected", series: `weir_connect_source_connected{instance="a",connector="orders",task="0"}`, good: 1, others: supervised, labels: map[string]string{"connector": "orders"}},
+	{ // valid for a year
+		alert: "ConnectCertificateExpires", series: `weir_connect_certificate_end_timestamp_seconds{instance="a",certificate="rest"}`, good: 22 * 86400, bad: 20 * 86400, value: "19d 23h 30m 30s",
+		others: append([]series{{`weir_connect_certificate_start_timestamp_seconds{instance="a",certificate="rest"}`, "-29800000x1000"}}, supervised...),
+		labels: map[string]string{"instance": "a", "certificate": "rest"},
+	},
 	{alert: "SparkWorkerMissing", series: `weir_spark_workers`, good: 3, bad: 2},
 	{ // valid for five years
 		alert: "CertificateExpires", series: `weir_certificate_end_timestamp_seconds{instance="a"}`, good: 22 * 86400, bad: 20 * 86400, value: "19d 23h 30m 30s", labels: onA,
@@ -146,6 +157,36 @@ var causes = []cause{
 var supervised = []series{
 	{`weir_connect_check_timestamp_seconds{instance="a"}`, "0+30x1000"},
 	{`weir_connect_check_timestamp_seconds{instance="b"}`, "-1000x1000"}, {`weir_connect_worker_up{instance="b"}`, "0x1000"},
+	{`weir_connect_source_connected{instance="b",connector="orders",task="0"}`, "0x1000"},
+	{`weir_connect_certificate_start_timestamp_seconds{instance="b",certificate="rest"}`, "-1000x1000"},
+	{`weir_connect_certificate_end_timestamp_seconds{instance="b",certificate="rest"}`, "0x1000"},
+}
+
+var ofMirror = map[string]string{"mirror": "m"}
+
+// mirroring adds a mirror to supervised. The named metrics are 1 on the running worker, and the removed worker has left
+// those of a stalled mirror behind.
+func mirroring(metrics ...string) []series {
+	all := slices.Clone(supervised)
+	for _, name := range metrics {
+		all = append(all, series{"weir_connect_mirror_" + name + `{instance="a",mirror="m"}`, "1x1000"})
+	}
+	for _, name := range []string{"lag_seconds", "check_age_seconds", "blocked_topics"} {
+		all = append(all, series{"weir_connect_mirror_" + name + `{instance="b",mirror="m"}`, "999x1000"})
+	}
+	return all
+}
+
+// The measurement moves to another worker, disappears for a minute, and then disappears for good.
+func TestAlerts_MirrorWithoutMeasurement(t *testing.T) {
+	a := alertOf(t, "MirrorStalled")
+	promtool(t, []ruleTest{{Name: "missing", Interval: step.String(), Series: append(mirroring("running"),
+		series{`weir_connect_check_timestamp_seconds{instance="c"}`, "0+30x1000"},
+		series{`weir_connect_mirror_check_age_seconds{instance="a",mirror="m"}`, "1x19 stale"},
+		series{`weir_connect_mirror_check_age_seconds{instance="c",mirror="m"}`, "_x22 1x17 stale"},
+	), Alerts: []expectedAt{
+		{At: "11m", Name: a.Name}, {At: "19m", Name: a.Name}, {At: (20*time.Minute + a.For).String(), Name: a.Name, Alerts: cause{labels: ofMirror}.fires(a)},
+	}}})
 }
 
 // Each test starts healthy, then has the cause for longer than the alert's "for" duration, and then recovers.

@@ -17,8 +17,11 @@ import (
 	"weir/ops/internal/components/connect"
 	"weir/ops/internal/ui/table"
 	"weir/provision/connect/rest"
+	"weir/provision/hint"
 	"weir/provision/properties"
 )
+
+const notConnected = "is not connected to its database, and keeps retrying"
 
 // Description describes one connector.
 type Description struct {
@@ -35,7 +38,8 @@ func (a commands) describeCommand() *cobra.Command {
 		Use:   "describe CONNECTOR",
 		Short: "Show a connector's tasks, failures, settings and offsets",
 		Long: `Show a connector's tasks, settings and committed offsets, and the causes of its failures. Secrets are
-shown as references to the files that hold them. The JSON output includes complete stack traces.`,
+shown as references to the files that hold them, and are removed from failures. The JSON output includes
+complete stack traces.`,
 		Args: app.ExactlyOne, ValidArgsFunction: a.completeConnector,
 	}
 	format := app.OutputFlag(c)
@@ -62,7 +66,7 @@ func describe(ctx context.Context, w workers, name string) (d Description, err e
 	d.Declared = declared.Declares(name)
 	for key, value := range d.Config { // an undeclared connector may have plaintext secrets
 		if !strings.HasPrefix(value, "${") && properties.Sensitive(key, value) {
-			d.Config[key] = "[secret]"
+			d.Config[key] = rest.Redacted
 		}
 	}
 	if d.Offsets, err = w.client.Offsets(ctx, name); err != nil {
@@ -88,6 +92,10 @@ func (d Description) write(out io.Writer, style table.Style) error {
 			fmt.Fprintf(out, "\n%s\n", style.Bad(table.Clean(i.Title(d.Name))+" failed:"))
 			writeCauses(out, i.Trace)
 		}
+		if i.Disconnected {
+			fmt.Fprintf(out, "\n%s\n", style.Bad(table.Clean(i.Title(d.Name))+" "+notConnected))
+			fmt.Fprintln(out, hint.Line("check the database, and find the cause with `ops logs --service connect`"))
+		}
 	}
 	return nil
 }
@@ -106,13 +114,13 @@ func (d Description) tasks(style table.Style) *table.Table {
 	t.Head("TASK", "STATE", "MACHINE")
 	for _, i := range d.Instances() {
 		row, name := t.Row, strconv.Itoa(i.ID)
-		if i.State == rest.Failed {
+		if i.State == rest.Failed || i.Disconnected {
 			row = t.BadRow
 		}
 		if i.ID < 0 {
 			name = "connector"
 		}
-		row(name, i.State, cmp.Or(i.Machine, "-"))
+		row(name, connect.StateLabel(i.State, i.Disconnected), cmp.Or(i.Machine, "-"))
 	}
 	return t
 }

@@ -34,6 +34,8 @@ func writeList(out io.Writer, s connect.Status, style table.Style) error {
 	for _, c := range s.Connectors {
 		if c.Failure != "" {
 			fmt.Fprintf(out, "%s: %s\n", table.Clean(c.Name), style.Bad(c.Failure))
+		} else if c.Disconnected {
+			fmt.Fprintf(out, "%s: %s\n", table.Clean(c.Name), style.Bad(notConnected))
 		}
 	}
 	for _, w := range s.Workers {

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/provision/connect/rest"
 	"weir/provision/kafka/access"
 	"weir/provision/machine"
 	"weir/provision/properties"
@@ -22,9 +23,9 @@ import (
 
 const (
 	// Dir holds the records of all sets and their secrets, on every worker.
-	Dir = "/etc/weir/connectors"
+	Dir = rest.SecretsDir
 	// ClientFile holds the settings with which a client on a worker reaches the workers' own cluster.
-	ClientFile = "/etc/weir/connect/client.properties"
+	ClientFile = rest.ClientFile
 
 	workerGroup = "weir-connect"
 	// namedSecret is the prefix under which a secrets file repeats the secrets by name, for ops.

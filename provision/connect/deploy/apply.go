@@ -130,7 +130,7 @@ func (d Deployment) await(ctx context.Context, p *Plan) error {
 	}
 	for _, c := range p.view.Connectors {
 		if c.Failure() != "" && slices.Contains(p.record.Owned, c.Name) && !slices.Contains(names, c.Name) {
-			d.Warn(fmt.Sprintf("connector %s has failed: %s", c.Name, d.redact(c.Failure())))
+			d.Warn(fmt.Sprintf("connector %s has failed: %s", c.Name, c.Failure()))
 		}
 	}
 	idle, err := Await(ctx, d.Workers, names)

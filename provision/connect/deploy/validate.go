@@ -47,35 +47,22 @@ func (d Deployment) Validate(ctx context.Context, p *Plan) (markers []mirror.Mar
 }
 
 func (d Deployment) validate(ctx context.Context, def connector.Definition) error {
-	problems, err := d.Workers.Validate(ctx, def.Inline())
+	problems, err := d.Workers.Validate(ctx, def.Inline(), slices.Collect(maps.Values(d.Secrets)))
 	if errors.Is(err, rest.ErrUnknownClass) {
 		return hint.Wrap(fmt.Errorf("connector %s: class %s: %w", def.Name, def.Plain[rest.ClassKey], err),
 			"correct the class, or add its plugin to connect.plugins (docs/connect.md#plugins)")
-	}
-	if rejected, ok := errors.AsType[*rest.StatusError](err); ok {
-		err = &rest.StatusError{Code: rejected.Code, Message: d.redact(rejected.Message)}
 	}
 	if err != nil {
 		return fmt.Errorf("cannot validate connector %s: %w", def.Name, err)
 	}
 	var lines []string
 	for _, one := range problems {
-		lines = append(lines, rest.Summarize(one.Key)+": "+rest.Summarize(d.redact(one.Message)))
+		lines = append(lines, rest.Summarize(one.Key)+": "+rest.Summarize(one.Message))
 	}
 	if len(lines) > 0 {
 		return fmt.Errorf("connector %s is invalid: %s", def.Name, strings.Join(lines, "; "))
 	}
 	return nil
-}
-
-// redact removes the secrets from a worker's text, longest first because one may contain another.
-func (d Deployment) redact(text string) string {
-	for _, value := range slices.SortedFunc(maps.Values(d.Secrets), func(a, b string) int { return len(b) - len(a) }) {
-		if value != "" {
-			text = strings.ReplaceAll(text, value, "[secret]")
-		}
-	}
-	return text
 }
 
 func (d Deployment) checkMirror(ctx context.Context, p *Plan, m connector.Mirror) (marker mirror.Marker, _ error) {

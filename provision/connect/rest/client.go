@@ -1,5 +1,6 @@
 // Package rest is a client for the REST API of Kafka Connect workers. It reaches each worker through SSH, and
-// authenticates with that worker's certificate, which it reads as root.
+// authenticates with that worker's certificate, which it reads as root. It removes secrets from all failure text that
+// it returns.
 //
 // This package is not part of weir's public API.
 package rest
@@ -88,11 +89,13 @@ type Client struct {
 	identities map[string]*tls.Config
 	// preferred is the index of the worker that is tried first.
 	preferred int
+	// sent holds the secrets of validation requests.
+	sent secrets
 }
 
 // NewClient returns a client for at least one worker. It does not connect yet.
 func NewClient(workers []Worker) *Client {
-	return &Client{workers: workers, identities: map[string]*tls.Config{}}
+	return &Client{workers: workers, identities: map[string]*tls.Config{}, sent: secrets{}}
 }
 
 // Workers returns the workers in the order of their declaration.
@@ -102,6 +105,8 @@ func (c *Client) Workers() []Worker { return c.workers }
 type StatusError struct {
 	Code    int
 	Message string
+	// original is the message before its redaction, which may replace the words that identify the error.
+	original string
 }
 
 func (e *StatusError) Error() string {
@@ -111,7 +116,7 @@ func (e *StatusError) Error() string {
 // temporary reports whether the request may succeed if it is repeated. Connect has no error codes, and reports a
 // rebalance as either 409 or 500.
 func (e *StatusError) temporary() bool {
-	message := strings.ToLower(e.Message)
+	message := strings.ToLower(e.original)
 	return e.Code == http.StatusConflict || e.Code == http.StatusServiceUnavailable ||
 		e.Code == http.StatusInternalServerError && (strings.Contains(message, "rebalance") || strings.Contains(message, "forward"))
 }
@@ -144,9 +149,7 @@ func (c *Client) do(ctx context.Context, method, path string, body, into any) er
 
 // sendToAny tries the workers in turn until one responds.
 func (c *Client) sendToAny(ctx context.Context, method, path string, body, into any) error {
-	c.mu.Lock()
-	first := c.preferred
-	c.mu.Unlock()
+	first := c.first()
 	var reasons []string
 	for n := range c.workers {
 		i := (first + n) % len(c.workers)
@@ -158,6 +161,13 @@ func (c *Client) sendToAny(ctx context.Context, method, path string, body, into 
 		reasons = append(reasons, c.workers[i].Machine+": "+err.Error())
 	}
 	return fmt.Errorf("no Connect worker responded: %s", strings.Join(reasons, "; "))
+}
+
+// first returns the index of the worker that responded last.
+func (c *Client) first() int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.preferred
 }
 
 func (c *Client) prefer(worker int) {
@@ -183,7 +193,11 @@ func (c *Client) send(ctx context.Context, w Worker, method, path string, body, 
 		return fmt.Errorf("%s is unreachable: %s", w.Address, cmp.Or(remote.Reason(err), err.Error()))
 	}
 	defer response.Body.Close()
-	return decode(response, into)
+	err = decode(response, into)
+	if rejected, ok := errors.AsType[*StatusError](err); ok && rejected.original != "" {
+		rejected.Message = c.redactor(ctx, w)(rejected.original)
+	}
+	return err
 }
 
 func newRequest(ctx context.Context, method, url string, body any) (*http.Request, error) {
@@ -211,7 +225,7 @@ func decode(response *http.Response, into any) error {
 	case response.StatusCode >= http.StatusMultipleChoices:
 		var content struct{ Message string }
 		_ = json.Unmarshal(text, &content) // an HTML error page leaves the message empty
-		return &StatusError{Code: response.StatusCode, Message: content.Message}
+		return &StatusError{Code: response.StatusCode, original: content.Message}
 	case into == nil:
 		return nil
 	}

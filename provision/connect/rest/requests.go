@@ -14,13 +14,13 @@ func pathOf(connector string) string { return "/connectors/" + url.PathEscape(co
 // ErrUnknownClass means that no installed plugin has a connector's class.
 var ErrUnknownClass = errors.New("no installed plugin has this class")
 
-// Problem is a worker's objection to one setting. Its message is as the worker sent it, and can contain the values
-// of other settings.
+// Problem is a worker's objection to one setting. Its message can have several lines.
 type Problem struct{ Key, Message string }
 
 // Validate lets a worker validate a connector's complete configuration. It changes nothing, but the connector may
-// connect to its external system.
-func (c *Client) Validate(ctx context.Context, config map[string]string) (problems []Problem, err error) {
+// connect to its external system. secrets lists the secret values in config, which are removed from the results.
+func (c *Client) Validate(ctx context.Context, config map[string]string, secrets []string) (problems []Problem, err error) {
+	c.remember(secrets)
 	var response struct {
 		Configs []struct {
 			Value struct {
@@ -30,7 +30,7 @@ func (c *Client) Validate(ctx context.Context, config map[string]string) (proble
 		}
 	}
 	err = c.do(ctx, http.MethodPut, "/connector-plugins/"+url.PathEscape(config[ClassKey])+"/config/validate", config, &response)
-	if rejected, ok := errors.AsType[*StatusError](err); ok && strings.Contains(rejected.Message, "Failed to find any class") {
+	if rejected, ok := errors.AsType[*StatusError](err); ok && strings.Contains(rejected.original, "Failed to find any class") {
 		return nil, ErrUnknownClass
 	}
 	for _, setting := range response.Configs {
@@ -38,6 +38,12 @@ func (c *Client) Validate(ctx context.Context, config map[string]string) (proble
 			if p := (Problem{setting.Value.Name, message}); !slices.Contains(problems, p) {
 				problems = append(problems, p)
 			}
+		}
+	}
+	if len(problems) > 0 {
+		redact := c.redactor(ctx, c.workers[c.first()], config)
+		for i, p := range problems {
+			problems[i].Message = redact(p.Message)
 		}
 	}
 	return problems, err

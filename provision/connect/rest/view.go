@@ -34,6 +34,8 @@ var ErrNoWorker = errors.New("no Connect worker is healthy")
 type View struct {
 	// Unhealthy holds the reason for each machine whose worker is down or is not part of the cluster.
 	Unhealthy map[string]error
+	// Unmeasured holds the reason for each healthy worker that did not report whether its source tasks are connected.
+	Unmeasured map[string]error
 	// Connectors is sorted by name. If Err is set, it is unknown.
 	Connectors []Connector
 	Err        error
@@ -56,14 +58,18 @@ type Status struct {
 	State string `json:"state"`
 	// Machine is the machine of its worker, or the worker's address if that worker is not declared.
 	Machine string `json:"machine"`
-	// Trace is the stack trace of a failure.
+	// Trace is the stack trace of a failure, without secrets.
 	Trace string `json:"trace,omitempty"`
+
+	classMissing bool
 }
 
 // Task is one of a connector's tasks.
 type Task struct {
 	ID int `json:"id"`
 	Status
+	// Disconnected is true for a RUNNING task of Debezium that has no connection to its database.
+	Disconnected bool `json:"disconnected,omitempty"`
 }
 
 // Moving reports whether the connector or task is between two workers or two runs.
@@ -101,7 +107,7 @@ func (c Connector) Failure() string {
 
 // ClassMissing reports whether the connector failed because one of its classes is not installed.
 func (c Connector) ClassMissing() bool {
-	return slices.ContainsFunc(c.Instances(), func(i Task) bool { return i.State == Failed && reportsMissingClass(i.Trace) })
+	return slices.ContainsFunc(c.Instances(), func(i Task) bool { return i.State == Failed && i.classMissing })
 }
 
 func reportsMissingClass(message string) bool {
@@ -120,7 +126,7 @@ func (v View) Connector(name string) (_ Connector, exists bool) {
 // View checks the health of all workers, and lists the connectors as a healthy worker sees them. That worker also
 // gets the next request.
 func (c *Client) View(ctx context.Context) View {
-	v := View{Unhealthy: map[string]error{}, Err: ErrNoWorker}
+	v := View{Unhealthy: map[string]error{}, Unmeasured: map[string]error{}, Err: ErrNoWorker}
 	results := parallel.Map(c.workers, func(w Worker) error { return c.checkHealth(ctx, w) })
 	for i, w := range c.workers {
 		switch {
@@ -134,6 +140,7 @@ func (c *Client) View(ctx context.Context) View {
 	if len(v.Unhealthy) == len(c.workers) {
 		v.Err = fmt.Errorf("%w; %s: %w", v.Err, c.workers[0].Machine, results[0])
 	}
+	c.markDisconnected(ctx, &v)
 	return v
 }
 
@@ -186,11 +193,12 @@ func (c *Client) list(ctx context.Context, w Worker) ([]Connector, error) {
 		}
 		all = append(all, one)
 	}
+	c.redactTraces(ctx, w, all)
 	return all, nil
 }
 
 func (c *Client) status(r reported) Status {
-	s := Status{State: cmp.Or(r.State, Unassigned), Machine: r.Worker, Trace: r.Trace}
+	s := Status{State: cmp.Or(r.State, Unassigned), Machine: r.Worker, Trace: r.Trace, classMissing: reportsMissingClass(r.Trace)}
 	if i := slices.IndexFunc(c.workers, func(w Worker) bool { return w.Address == r.Worker || slices.Contains(w.FormerAddresses, r.Worker) }); i >= 0 {
 		s.Machine = c.workers[i].Machine
 	}

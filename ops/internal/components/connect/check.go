@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"weir/ops/internal/components/descriptor"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/connect"
+	"weir/provision/connect/connector"
 	"weir/provision/connect/rest"
 	"weir/provision/inventory"
 	"weir/provision/parallel"
@@ -20,12 +22,13 @@ const (
 	checkLimit = 70 * time.Second
 	// rebalanceGrace is the grace period for tasks that are moving between workers.
 	rebalanceGrace = 8 * time.Second
-	// progressGrace allows for two offset commits, which happen every 10 s.
+	// progressGrace allows for two offset commits, which happen every 10 s, and for two of Debezium's attempts to reconnect.
 	progressGrace = 25 * time.Second
 )
 
-// check passes if all workers are healthy, no connector or task has failed or has no worker, and every sink and
-// mirror that has unread records commits new offsets within 25 seconds.
+// check passes if all workers are healthy, no connector or task has failed or has no worker, and every mirror has
+// tasks. Within 25 seconds, every Debezium source must be connected to its database, and every sink and mirror that has
+// unread records must commit new offsets.
 func check(ctx context.Context, c descriptor.Checker) {
 	c.SetActivity("waiting for the Connect workers to respond")
 	cluster, client := c.Cluster(), Client(c.Session())
@@ -39,7 +42,7 @@ func check(ctx context.Context, c descriptor.Checker) {
 	c.Fail(findings...)
 	if view.Err == nil {
 		c.SetActivity("waiting for the connectors to commit offsets")
-		checkProgress(ctx, c, client, view)
+		view = checkProgress(ctx, c, client, view)
 	}
 	c.Summarize("%s", StatusOf(cluster.Connect.Workers, view).counts())
 }
@@ -73,6 +76,9 @@ func evaluate(cluster inventory.Cluster, v rest.View) (all []report.Finding) {
 		return []report.Finding{report.UnitFinding(cluster, cluster.Connect.Workers[0], connect.Unit, "a list of connectors", "%v", v.Err)}
 	}
 	for _, c := range v.Connectors {
+		if copiesRecords(c) && c.State == rest.Running && len(c.Tasks) == 0 {
+			all = append(all, report.Finding{Found: "connector " + c.Name + " has no tasks, so it copies nothing", Expected: "at least one task", Next: "`ops mirror status`"})
+		}
 		for _, i := range c.Instances() {
 			switch {
 			case i.State == rest.Failed:
@@ -85,6 +91,11 @@ func evaluate(cluster inventory.Cluster, v rest.View) (all []report.Finding) {
 		}
 	}
 	return all
+}
+
+// copiesRecords reports whether c is a mirror's topics connector. The groups connector has no tasks until it finds a group.
+func copiesRecords(c rest.Connector) bool {
+	return connector.IsMirror(c.Name) && strings.HasSuffix(c.Name, ".topics")
 }
 
 func finding(connector, expected, found string, args ...any) report.Finding {

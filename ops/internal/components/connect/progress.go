@@ -33,8 +33,8 @@ type reader struct {
 	waiting map[string]int64
 }
 
-// checkProgress checks the offsets of the running connectors.
-func checkProgress(ctx context.Context, c descriptor.Checker, workers *rest.Client, v rest.View) {
+// checkProgress checks the offsets and the database connections of the running connectors. It returns the latest view.
+func checkProgress(ctx context.Context, c descriptor.Checker, workers *rest.Client, v rest.View) rest.View {
 	var readers []*reader
 	for _, one := range v.Connectors {
 		if one.Failure() != "" || slices.ContainsFunc(one.Instances(), func(i rest.Task) bool { return i.Moving() }) {
@@ -53,12 +53,16 @@ func checkProgress(ctx context.Context, c descriptor.Checker, workers *rest.Clie
 			c.Fail(finding(one.Name, "a readable input and offsets", "connector %s: %v", one.Name, err))
 		}
 	}
-	c.Fail(c.Settle(ctx, progressGrace, func() (all []report.Finding) {
+	sources := watchSources(v)
+	c.Fail(c.Settle(ctx, progressGrace, func() []report.Finding {
+		all := sources.poll(ctx, workers)
 		for _, r := range readers {
 			all = append(all, r.poll(ctx, workers)...)
 		}
 		return all
 	})...)
+	c.Warn(unmeasured(sources.view)...)
+	return sources.view
 }
 
 // readerOf returns nil for a connector whose lag cannot be measured, and warns about what can be seen instead.

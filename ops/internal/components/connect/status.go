@@ -42,6 +42,8 @@ type Connector struct {
 	Machines []string `json:"machines"`
 	// Failure is the cause of its first failure.
 	Failure string `json:"failure,omitempty"`
+	// Disconnected is true if a task of Debezium is RUNNING, but has no connection to its database.
+	Disconnected bool `json:"disconnected,omitempty"`
 }
 
 // Query queries the workers. It returns nil if the cluster has no workers.
@@ -72,7 +74,7 @@ func StatusOf(workers []string, v rest.View) *Status {
 }
 
 func summarize(c rest.Connector, v rest.View) Connector {
-	s := Connector{Name: c.Name, Type: c.Type, State: c.State, Tasks: len(c.Tasks), Machines: []string{}, Failure: c.Failure()}
+	s := Connector{Name: c.Name, Type: c.Type, State: c.State, Tasks: len(c.Tasks), Machines: []string{}, Failure: c.Failure(), Disconnected: c.Disconnected()}
 	for _, i := range c.Instances() {
 		switch {
 		case i.Moving() || v.Unhealthy[i.Machine] != nil:
@@ -100,8 +102,20 @@ func (s Status) counts() string {
 		return table.Clean(s.Error)
 	}
 	running := slices.DeleteFunc(slices.Clone(s.Connectors), func(c Connector) bool { return c.State != rest.Running })
-	return fmt.Sprintf("%d of %s healthy, %d of %s running", len(s.Workers)-len(s.Unavailable()), phrase.Count(len(s.Workers), "worker"),
+	text := fmt.Sprintf("%d of %s healthy, %d of %s running", len(s.Workers)-len(s.Unavailable()), phrase.Count(len(s.Workers), "worker"),
 		len(running), phrase.Count(len(s.Connectors), "connector"))
+	if disconnected := slices.DeleteFunc(running, func(c Connector) bool { return !c.Disconnected }); len(disconnected) > 0 {
+		text += fmt.Sprintf(", %d without a database connection", len(disconnected))
+	}
+	return text
+}
+
+// StateLabel returns the state of a connector or task for a table.
+func StateLabel(state string, disconnected bool) string {
+	if disconnected {
+		return state + " (disconnected)"
+	}
+	return state
 }
 
 // Table lists the connectors. It is nil if the cluster has no connectors.
@@ -113,10 +127,10 @@ func (s Status) Table(style table.Style) *table.Table {
 	t.Head("CONNECTOR", "TYPE", "STATE", "TASKS", "MACHINES")
 	for _, c := range s.Connectors {
 		row := t.Row
-		if c.State == rest.Failed || c.State == rest.Unassigned {
+		if c.State == rest.Failed || c.State == rest.Unassigned || c.Disconnected {
 			row = t.BadRow
 		}
-		row(c.Name, c.Type, c.State, fmt.Sprintf("%d/%d", c.RunningTasks, c.Tasks), cmp.Or(strings.Join(c.Machines, ", "), "-"))
+		row(c.Name, c.Type, StateLabel(c.State, c.Disconnected), fmt.Sprintf("%d/%d", c.RunningTasks, c.Tasks), cmp.Or(strings.Join(c.Machines, ", "), "-"))
 	}
 	return t
 }

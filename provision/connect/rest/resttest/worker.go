@@ -30,6 +30,8 @@ type Connector struct {
 	Config map[string]string
 	// State and Trace describe the task.
 	State, Trace string
+	// Disconnected makes the metrics endpoint report that the task has no connection to its database.
+	Disconnected bool
 }
 
 // Worker is a worker that requires mutual TLS. Set its fields only while no request is in flight.
@@ -121,6 +123,8 @@ func (w *Worker) respond(method string, path []string, config map[string]string)
 		return http.StatusServiceUnavailable, object{"status": "starting", "message": "Worker is still starting up."}
 	case path[0] == "health":
 		return http.StatusOK, object{"status": "healthy"}
+	case path[0] == "weir":
+		return http.StatusOK, w.metrics()
 	case path[0] == "connector-plugins":
 		return w.validate(path[1], config)
 	case len(path) == 1:
@@ -150,6 +154,15 @@ func (w *Worker) validate(class string, config map[string]string) (code int, bod
 		}
 	}
 	return http.StatusOK, object{"configs": settings}
+}
+
+func (w *Worker) metrics() object {
+	samples := []object{}
+	for name, c := range w.Connectors {
+		value := map[bool]int{false: 1, true: 0}[c.Disconnected]
+		samples = append(samples, object{"name": "weir_connect_source_connected", "labels": object{"connector": name, "task": "0"}, "value": value})
+	}
+	return object{"samples": samples}
 }
 
 func (w *Worker) list() object {
