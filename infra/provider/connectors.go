@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/IBM/sarama"
 	"github.com/pulumi/pulumi-go-provider/infer"
@@ -298,9 +299,18 @@ func replacedWorkers(previous, current []ConnectWorker) []ConnectWorker {
 	})
 }
 
+// lockConnectors makes a cluster's sets change one at a time, so that each is validated against the result of the others.
+func (e *Env) lockConnectors(cluster string) (unlock func()) {
+	stored, _ := e.connectorLocks.LoadOrStore(cluster, &sync.Mutex{})
+	lock := stored.(*sync.Mutex)
+	lock.Lock()
+	return lock.Unlock
+}
+
 // apply validates the set, and then changes it. begun is false if nothing was changed.
 func (c Connectors) apply(ctx context.Context, a ConnectorsArgs) (begun bool, err error) {
 	defer func() { recorderFrom(ctx).failed(err) }()
+	defer c.env.lockConnectors(a.Cluster)()
 	d, plan, err := c.plan(ctx, a)
 	if err != nil {
 		return false, err
@@ -404,9 +414,16 @@ func (c Connectors) Delete(ctx context.Context, req infer.DeleteRequest[Connecto
 }
 
 func (c Connectors) warnOfKept(ctx context.Context, a ConnectorsArgs, cause error) {
-	for _, def := range a.Set().Definitions(nil, nil) {
+	var found []connector.Files
+	for _, w := range a.Workers {
+		if files, err := connector.ReadFiles(ctx, c.env.Fleet.Pool.On(w.Connection.host(w.Machine))); err == nil { // removeFiles reports the others
+			found = append(found, files)
+		}
+	}
+	remaining := connector.Merge(found...).Outside(a.Name, nil)
+	for _, def := range a.Set().Definitions(a.Secrets, nil) {
 		warn(ctx, fmt.Sprintf("connector %s was not deleted, and starts again with the workers: %v", def.Name, cause))
-		if text := connector.SlotWarning(def.Name, def.Plain); text != "" {
+		if text := def.SlotWarning(remaining); text != "" {
 			warn(ctx, text)
 		}
 	}

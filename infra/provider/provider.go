@@ -57,6 +57,8 @@ type Env struct {
 	containers containers
 	// clusters maps the names of the clusters to the names of their Cluster resources.
 	clusters sync.Map
+	// connectorLocks maps the names of the clusters to the mutexes of lockConnectors.
+	connectorLocks sync.Map
 }
 
 // dialer returns a dialer that fails fast for containers that are known not to be running.

@@ -69,12 +69,22 @@ public final class MetricsEndpoint implements ConnectRestExtension {
 
         boolean connected(Map<String, String> config, String task) throws MalformedObjectNameException {
             for (ObjectName bean : find("debezium.*:type=connector-metrics,*")) {
-                // Only connectors that can have several tasks name the task.
-                if (!config.get("topic.prefix").trim().equals(key(bean, "server")) || !task.equals(Objects.requireNonNullElse(key(bean, "task"), task))) continue;
+                if (!belongsTo(bean, config, task)) continue;
                 if (!streams(config) || Boolean.TRUE.equals(read(bean, "snapshot".equals(key(bean, "context")) ? "SnapshotRunning" : "Connected"))) return true;
             }
             return false;
         }
+
+        // Only connectors that can have several tasks name the task. Custom tags distinguish connectors that share a prefix.
+        static boolean belongsTo(ObjectName bean, Map<String, String> config, String task) {
+            for (String tag : config.getOrDefault("custom.metric.tags", "").split(",")) {
+                String[] pair = tag.split("=", 2);
+                if (pair.length == 2 && !tag.contains("${") && differs(key(bean, pair[0].trim()), pair[1].trim())) return false;
+            }
+            return config.get("topic.prefix").trim().equals(key(bean, "server")) && !differs(key(bean, "task"), task);
+        }
+
+        static boolean differs(String found, String expected) { return found != null && !found.equals(expected); }
 
         // A connector that takes only a snapshot needs no connection afterwards.
         static boolean streams(Map<String, String> config) {

@@ -11,7 +11,6 @@ import (
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/components/connect"
-	"weir/provision/connect/connector"
 	"weir/provision/connect/deploy"
 	"weir/provision/connect/rest"
 	"weir/provision/hint"
@@ -139,7 +138,7 @@ declared connector, remove it from the stack file.`
 			return hint.Wrap(fmt.Errorf("connector %s is declared", c.Name), "remove it from connect.connectors or connect.mirrors, and run `ops up`")
 		}
 		fmt.Fprintf(a.Console.Out, "delete connector %s: its offsets are kept\n", c.Name)
-		if text := connector.SlotWarning(c.Name, c.Config); text != "" {
+		if text := declared.DeletionWarning(c, w.view.Connectors); text != "" {
 			a.Console.Warn(text)
 		}
 		return a.Change(ctx, k, "delete connector "+c.Name, func() error {

@@ -142,17 +142,6 @@ func Properties(settings map[string]string) string {
 	return properties.File{section}.String()
 }
 
-// SlotWarning returns a warning about the replication slot that a deleted connector leaves in PostgreSQL, or "" if
-// the connector uses no slot.
-func SlotWarning(name string, config map[string]string) string {
-	if !strings.HasSuffix(config[rest.ClassKey], "PostgresConnector") || config["slot.drop.on.stop"] == "true" {
-		return ""
-	}
-	slot := rest.Summarize(cmp.Or(config["slot.name"], "debezium"))
-	return fmt.Sprintf("connector %s leaves the replication slot %s in PostgreSQL, which retains its write-ahead log until the disk is full; "+
-		"if the connector will not return, run select pg_drop_replication_slot('%[2]s') in that database", name, slot)
-}
-
 // maxTasks limits the tasks of one connector. Each task is a thread with its own Kafka client.
 const maxTasks = 1000
 
@@ -180,6 +169,7 @@ func (s Set) Validate() (p problem.List) {
 		}
 		m.validate(at, &p)
 	}
+	s.validateConflicts(&p)
 	return p
 }
 

@@ -81,13 +81,3 @@ func TestTopicFilter(t *testing.T) {
 		t.Error("patterns must match whole names")
 	}
 }
-
-func TestSlotWarning(t *testing.T) {
-	config := map[string]string{"connector.class": "io.debezium.connector.postgresql.PostgresConnector", "slot.name": "shop"}
-	if got := SlotWarning("orders", config); !strings.Contains(got, "pg_drop_replication_slot('shop')") {
-		t.Errorf("got %q", got)
-	}
-	if config["slot.drop.on.stop"] = "true"; SlotWarning("orders", config) != "" {
-		t.Error("warned about a slot that is dropped")
-	}
-}

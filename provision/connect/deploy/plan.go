@@ -61,6 +61,8 @@ type Machines func(ctx context.Context, states map[string]machine.State) error
 
 // Plan is the difference between a set and the cluster.
 type Plan struct {
+	// set is the name of the set.
+	set  string
 	view rest.View
 	// files holds the files of each reachable worker by machine, and skipped holds the reason for each other worker.
 	files   map[string]connector.Files
@@ -80,7 +82,7 @@ type Plan struct {
 
 // Plan inspects the workers, their machines and the ACLs. It changes nothing.
 func (d Deployment) Plan(ctx context.Context) (*Plan, error) {
-	p := &Plan{view: d.Workers.View(ctx)}
+	p := &Plan{set: d.Name, view: d.Workers.View(ctx)}
 	if p.view.Err != nil {
 		return nil, p.view.Err
 	}
@@ -202,16 +204,6 @@ func (p *Plan) Steps() []machine.Step {
 		steps = append(steps, p.step(def))
 	}
 	return append(steps, p.aclSteps(p.aclBatches(true)...)...)
-}
-
-// Warnings describes the replication slots that the removed connectors leave behind.
-func (p *Plan) Warnings() (all []string) {
-	for _, c := range p.removed() {
-		if text := connector.SlotWarning(c.Name, c.Config); text != "" {
-			all = append(all, text)
-		}
-	}
-	return all
 }
 
 const connectorKind = "connector"

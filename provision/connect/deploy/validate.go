@@ -25,7 +25,7 @@ func (d Deployment) Validate(ctx context.Context, p *Plan) (markers []mirror.Mar
 	changed := func(name string) bool {
 		return slices.ContainsFunc(p.changed(), func(def connector.Definition) bool { return def.Name == name })
 	}
-	var errs []error
+	errs := d.checkConflicts(p)
 	for i, err := range parallel.Map(p.definitions, func(def connector.Definition) error { return d.validate(ctx, def) }) {
 		if err != nil && !changed(p.definitions[i].Name) && !errors.Is(err, rest.ErrUnknownClass) {
 			d.Warn(err.Error())
