@@ -24,6 +24,7 @@ import (
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
+	"weir/provision/kafka/cluster"
 	"weir/provision/machine"
 	"weir/provision/problem"
 	"weir/provision/runlog"
@@ -403,7 +404,7 @@ func (c Connectors) Delete(ctx context.Context, req infer.DeleteRequest[Connecto
 	switch {
 	case errors.Is(err, rest.ErrNoWorker):
 		c.warnOfKept(ctx, a, err)
-	case err != nil:
+	case err != nil && !errors.Is(err, cluster.ErrNoAuthorizer): // disabling authentication has already deleted the ACLs
 		return infer.DeleteResponse{}, err
 	default:
 		if err := d.Apply(ctx, plan.Removal(), nil); err != nil {

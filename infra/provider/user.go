@@ -648,8 +648,12 @@ func (u User) Delete(ctx context.Context, req infer.DeleteRequest[UserState]) (_
 	u.redact(ctx, a, req.State.Login)
 	defer func() { recorderFrom(ctx).failed(err) }()
 	admin, current, err := u.awaitUser(ctx, a)
-	if err != nil && !errors.Is(err, cluster.ErrNoAuthorizer) { // authentication may have just been disabled
+	if err != nil && !errors.Is(err, cluster.ErrNoAuthorizer) { // disabling authentication has already deleted the ACLs
 		return infer.DeleteResponse{}, err
+	}
+	if err != nil && a.shared() && len(req.State.Applied.user().ACLs) > 0 {
+		warn(ctx, fmt.Sprintf("the ACLs of user %[1]s cannot be deleted without an authorizer, and apply again if authorizer.class.name is set; "+
+			"in that case, run `ops acl delete %[1]s`", a.Name))
 	}
 	current = a.revocable(req.State, current)
 	if err := changeACLs(ctx, admin, a.Name, access.Removal(current.ACLs)); err != nil {

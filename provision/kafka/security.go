@@ -60,12 +60,16 @@ func (s Spec) authorization() []setting {
 		auth.value, auth.note = "requested", "until the cluster is closed, clients without a certificate are served too"
 		super += ";" + anonymous
 	}
+	everyone := setting{key: everyoneKey, value: "false", note: "who has no rights may do nothing"}
+	if s.Security.Disabling && s.Security.Stage == Opened {
+		everyone.value, everyone.note = "true", "authenticated clients keep working when the ACLs are deleted"
+	}
 	return []setting{
 		auth,
 		{key: mappingKey, value: userRule, note: "the certificate CN=shop,OU=users is that of the user shop"},
 		{key: authorizerKey, value: standardAuthorizer},
 		{key: superUsersKey, value: super},
-		{key: everyoneKey, value: "false", note: "who has no rights may do nothing"},
+		everyone,
 	}
 }
 

@@ -237,6 +237,8 @@ type Security struct {
 	Port int
 	// Stage tracks the progress of enabling or disabling authentication on a running cluster.
 	Stage Stage
+	// Disabling is true if the stage is part of disabling authentication.
+	Disabling bool
 	// OAuth, if not nil, lets clients authenticate with tokens on the SASL listeners.
 	OAuth *OAuth
 }
@@ -267,6 +269,9 @@ func (s Spec) AtStage(stage Stage) Spec {
 	s.Security, s.ControllerPort = &security, 0
 	return s.WithDefaults()
 }
+
+// HasAuthorizer reports whether the brokers enforce ACLs.
+func (s Spec) HasAuthorizer() bool { return s.Security != nil || s.Config[authorizerKey] != "" }
 
 // admitsAll reports whether unauthenticated clients have full access.
 func (s Spec) admitsAll() bool { return s.Security == nil || s.Security.Stage != Closed }

@@ -72,7 +72,9 @@ func IntermediateStates(s Spec) []map[string]machine.State {
 	s = s.WithDefaults()
 	all := s.tlsTransitionStates()
 	if s.Security != nil {
-		all = []map[string]machine.State{s.AtStage(Opened).states(), s.AtStage(Moved).states()}
+		disabling := s.AtStage(Opened)
+		disabling.Security.Disabling = true
+		all = []map[string]machine.State{s.AtStage(Opened).states(), s.AtStage(Moved).states(), disabling.states()}
 	}
 	if !s.CanMigrate() || s.HasDedicated() {
 		return all

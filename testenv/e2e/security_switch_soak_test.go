@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"crypto/tls"
 	"fmt"
 	"strings"
 	"testing"
@@ -90,13 +89,15 @@ func (c securedCluster) permit(t *testing.T, name string) {
 	}
 }
 
-// Authentication is disabled on a running cluster without interrupting mTLS clients.
+// Authentication is disabled on a running cluster without interrupting mTLS clients, although their ACLs are deleted.
 func TestSecurity_DisabledUnderLoad_Soak(t *testing.T) {
 	c := newSecuredCluster(t)
-	c.declare(t, true)
+	withUser := c
+	withUser.config += "    users: {shop: {authentication: mtls, acls: [{allow: [All], topics: [opened]}]}}\n"
+	withUser.declare(t, true)
 	c.up(t, "--no-verify")
 	config := loadConfig()
-	config.Net.TLS.Enable, config.Net.TLS.Config = true, c.operator(t)
+	config.Net.TLS.Enable, config.Net.TLS.Config = true, userTLSConfig(t, c.ca(t), "shop", time.Now())
 	l := startLoadAs(t, "opened", c.at(9094), config)
 	c.declare(t, false)
 	wantNone(t, c.up(t, "--no-verify"), "may be using a client certificate", anonymousAccessNotice)
@@ -104,15 +105,9 @@ func TestSecurity_DisabledUnderLoad_Soak(t *testing.T) {
 		t.Errorf("a client without a key is not served: %v", err)
 	}
 	l.finish(t)
-}
-
-// operator returns the TLS configuration of a super user.
-func (c securedCluster) operator(t *testing.T) *tls.Config {
-	t.Helper()
-	own := c.ca(t)
-	issued, err := own.Issue("172.30.130.1", time.Now())
-	if err != nil {
-		t.Fatal(err)
+	// Without an authorizer, only the metadata log shows the ACLs.
+	log := on(t, c.machines[0], `/opt/weir/kafka/current/bin/kafka-dump-log.sh --cluster-metadata-decoder --files "$(find /var/lib/weir -path '*/__cluster_metadata-0/*.log' | paste -sd,)" | grep -o '"[A-Z_]*ACCESS_CONTROL_ENTRY_RECORD"'`)
+	if created, deleted := strings.Count(log, `"ACCESS_CONTROL`), strings.Count(log, `"REMOVE_ACCESS_CONTROL`); created == 0 || deleted != created {
+		t.Errorf("%d ACLs were created and %d deleted, want all to be deleted", created, deleted)
 	}
-	return clientTLSConfig(t, own, issued)
 }

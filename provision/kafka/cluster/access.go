@@ -86,9 +86,29 @@ func (a *Admin) ChangeRules(ctx context.Context, principal string, batch access.
 			return err
 		}
 		if batch.Delete {
-			return deleteRules(b, principal, batch.ACLs)
+			rules := make([]access.Rule, len(batch.ACLs))
+			for i, acl := range batch.ACLs {
+				rules[i] = access.Rule{Principal: principal, ACL: acl}
+			}
+			return deleteRules(b, rules)
 		}
 		return createRules(b, principal, batch.ACLs)
+	})
+}
+
+// maxACLsPerRequest stays below the 10,000 records that a controller writes for one request.
+const maxACLsPerRequest = 5000
+
+// DeleteRules deletes ACLs of any principals, in as few requests as possible. It is idempotent.
+func (a *Admin) DeleteRules(ctx context.Context, rules []access.Rule) error {
+	return a.change(ctx, "deleting ACLs", func(client sarama.Client, _ sarama.ClusterAdmin) error {
+		b, err := client.Controller()
+		for chunk := range slices.Chunk(rules, maxACLsPerRequest) {
+			if err == nil {
+				err = deleteRules(b, chunk)
+			}
+		}
+		return err
 	})
 }
 
@@ -113,9 +133,10 @@ func createRules(b *sarama.Broker, principal string, acls []access.ACL) error {
 	return errors.Join(errs...)
 }
 
-func deleteRules(b *sarama.Broker, principal string, acls []access.ACL) error {
+func deleteRules(b *sarama.Broker, rules []access.Rule) error {
 	request := &sarama.DeleteAclsRequest{Version: aclVersion}
-	for _, acl := range acls {
+	for _, rule := range rules {
+		principal, acl := rule.Principal, rule.ACL
 		request.Filters = append(request.Filters, &sarama.AclFilter{
 			ResourceType: sarama.AclResourceType(access.ResourceCode(acl.Resource)), ResourceName: &acl.Name, ResourcePatternTypeFilter: pattern(acl),
 			Principal: &principal, Host: &acl.Host, Operation: sarama.AclOperation(access.OperationCode(acl.Operation)), PermissionType: permission(acl),
@@ -131,8 +152,8 @@ func deleteRules(b *sarama.Broker, principal string, acls []access.ACL) error {
 		for _, match := range deleted.MatchingAcls {
 			err = errors.Join(err, responseError(match.Err, match.ErrMsg))
 		}
-		if err != nil && i < len(acls) {
-			errs = append(errs, fmt.Errorf("%s: %w", acls[i], err))
+		if err != nil && i < len(rules) {
+			errs = append(errs, fmt.Errorf("%s: %w", rules[i], err))
 		}
 	}
 	return errors.Join(errs...)
@@ -155,6 +176,28 @@ func permission(acl access.ACL) sarama.AclPermissionType {
 // CheckACLsPropagated queries every broker for the principal's ACLs, and returns an error if any broker is
 // still missing one of want. Brokers apply ACL changes asynchronously.
 func (a *Admin) CheckACLsPropagated(ctx context.Context, principal string, want []access.ACL) error {
+	return a.checkRules(ctx, principal, func(id int32, rules []access.Rule) error {
+		for _, acl := range want {
+			if !slices.Contains(rules, access.Rule{Principal: principal, ACL: acl}) {
+				return fmt.Errorf("broker %d has not yet applied the ACL for %s (%s)", id, principal, acl)
+			}
+		}
+		return nil
+	})
+}
+
+// CheckNoACLs queries every broker, and returns an error if one still has an ACL.
+func (a *Admin) CheckNoACLs(ctx context.Context) error {
+	return a.checkRules(ctx, "", func(id int32, rules []access.Rule) error {
+		if len(rules) > 0 {
+			return fmt.Errorf("broker %d still has an ACL for %s (%s)", id, rules[0].Principal, rules[0].ACL)
+		}
+		return nil
+	})
+}
+
+// checkRules calls check with the ACLs that each broker has for a principal, or for all principals if it is "".
+func (a *Admin) checkRules(ctx context.Context, principal string, check func(broker int32, rules []access.Rule) error) error {
 	view, err := a.View(ctx)
 	if err != nil {
 		return err
@@ -164,10 +207,8 @@ func (a *Admin) CheckACLsPropagated(ctx context.Context, principal string, want 
 		if err != nil {
 			return fmt.Errorf("broker %d: %w", id, err)
 		}
-		for _, acl := range want {
-			if !slices.Contains(rules, access.Rule{Principal: principal, ACL: acl}) {
-				return fmt.Errorf("broker %d has not yet applied the ACL for %s (%s)", id, principal, acl)
-			}
+		if err := check(id, rules); err != nil {
+			return err
 		}
 	}
 	return nil

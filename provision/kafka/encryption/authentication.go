@@ -59,6 +59,9 @@ func (e Encryption) securitySteps(ctx context.Context, now map[string]kafka.Logi
 	if unreachable != nil {
 		return nil, fmt.Errorf("cannot change authentication while some brokers are unreachable; start them, or wait until they respond: %w", unreachable)
 	}
+	if steps, err = e.withRevocation(ctx, steps, now); err != nil {
+		return nil, err
+	}
 	if at := e.completedLevel(now); at > 0 && e.checkVoterListeners(ctx, order[at-1]) != nil {
 		return append([]fleet.Step{{Text: textAwaitVoterListeners, Do: func(ctx context.Context) error {
 			return rollout.Wait(ctx, timeout.Scaled(ctx, recordTimeout), func(ctx context.Context) error { return e.checkVoterListeners(ctx, order[at-1]) }, nil)
@@ -198,6 +201,7 @@ func (e Encryption) logins(now map[string]kafka.Login, stage kafka.Stage) map[st
 	}
 	tls, security := *common.TLS, *common.Security
 	tls.PlainInterBroker, security.Stage = plain && stage == kafka.Opened, stage
+	security.Disabling = e.Spec.Security == nil
 	all := map[string]kafka.Login{}
 	for _, b := range e.Spec.Brokers {
 		all[b.Machine] = kafka.Login{TLS: &tls, Security: &security}

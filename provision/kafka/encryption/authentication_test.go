@@ -84,6 +84,54 @@ func TestPlanStages_EnablesAndDisablesAuthentication(t *testing.T) {
 	}
 }
 
+// ACLs can be deleted only while the brokers have an authorizer, and must not be deleted while they restrict anyone.
+func TestWithRevocation_Position(t *testing.T) {
+	ca := newCA(t).Certificate
+	secured, open := kafkatest.Secured(ca), kafkatest.Encrypted(ca)
+	ownAuthorizer := open
+	ownAuthorizer.Config = map[string]string{"authorizer.class.name": "com.example.Authorizer"}
+	closed, opened, plain := kafka.Login{TLS: secured.TLS, Security: secured.Security}, kafka.Login{TLS: secured.TLS, Security: secured.AtStage(kafka.Opened).Security}, kafka.Login{TLS: open.TLS}
+	for _, c := range []struct {
+		name     string
+		to       kafka.Spec
+		previous []kafka.Spec
+		now      [3]kafka.Login
+		want     []string
+	}{
+		{"disabling", open, []kafka.Spec{secured}, [3]kafka.Login{closed, closed, closed}, []string{toUnsecured[2], toUnsecured[1], textDeleteACLs, toUnsecured[0]}},
+		{"disabling, interrupted in the last restart", open, []kafka.Spec{secured}, [3]kafka.Login{plain, opened, opened}, []string{toUnsecured[0]}},
+		{"enabling", secured.AtStage(kafka.Moved), []kafka.Spec{open}, [3]kafka.Login{plain, plain, plain}, []string{toSecured[1], textRevokeLeftovers, toSecured[2]}},
+		{"enabling, resumed", secured.AtStage(kafka.Moved), []kafka.Spec{secured, open}, [3]kafka.Login{opened, plain, plain}, []string{toSecured[1], textRevokeLeftovers, toSecured[2]}},
+		{"enabling without a state", secured, nil, [3]kafka.Login{plain, plain, plain}, []string{toSecured[1], textRevokeLeftovers, toSecured[2], toSecured[3]}},
+		{"disabling reverted", secured, []kafka.Spec{open, secured}, [3]kafka.Login{opened, opened, opened}, []string{toSecured[2], toSecured[3]}},
+		{"ACLs in use with another authorizer", secured.AtStage(kafka.Moved), []kafka.Spec{ownAuthorizer}, [3]kafka.Login{plain, plain, plain}, []string{toSecured[1], toSecured[2]}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			e, now := Encryption{Spec: c.to.WithDefaults(), Previous: c.previous}, map[string]kafka.Login{}
+			for i, l := range c.now {
+				now[secured.Brokers[i].Machine] = l
+			}
+			steps, err := e.planStages(now)
+			if err == nil {
+				steps, err = e.withRevocation(t.Context(), steps, now)
+			}
+			var texts []string
+			for i, s := range steps {
+				texts = append(texts, s.Text)
+				allows := i+1 < len(steps) && steps[i+1].Text == textDeleteACLs
+				for name, state := range s.States {
+					if got := strings.Contains(kafkatest.File(t, state, "server.properties").Content, "allow.everyone.if.no.acl.found=true"); got != allows {
+						t.Errorf("%s: %s allows requests without an ACL: got %t, want %t", s.Text, name, got, allows)
+					}
+				}
+			}
+			if err != nil || !slices.Equal(texts, c.want) {
+				t.Errorf("got %v,\n%s\nwant\n%s", err, strings.Join(texts, "\n"), strings.Join(c.want, "\n"))
+			}
+		})
+	}
+}
+
 // Nodes of a secured cluster cannot work together unless they trust each other.
 func TestPlanStages_RejectsUntrustedCA(t *testing.T) {
 	old, other := newCA(t), newCA(t)
@@ -164,7 +212,7 @@ func TestSecuritySteps_GuardsClientsOfExternalListeners(t *testing.T) {
 		e := Encryption{Spec: to.WithDefaults(), ForceClosePorts: c.force}
 		e.Roll.Disks = map[string]storage.Disk{"m1": {Machine: remotetest.New("m1").On(remotetest.Any(), remotetest.Stdout(c.connections))}}
 		steps, err := e.securitySteps(t.Context(), map[string]kafka.Login{"m1": c.m1, "m2": open, "m3": open}, nil)
-		if len(steps) != 2 || (err != nil) != c.refused {
+		if len(steps) != 3 || (err != nil) != c.refused {
 			t.Errorf("%s: got %d steps and %v", c.name, len(steps), err)
 		}
 		if err != nil && (!strings.Contains(err.Error(), "10.0.0.9 on port 9192") || !strings.Contains(err.Error(), "`ops up --yes-disconnect-clients`")) {

@@ -31,7 +31,8 @@ type attempt struct {
 }
 
 // checkAccess passes if every broker of a secured cluster rejects clients that have no certificate, no password
-// or a certificate from another CA, and accepts users with their passwords.
+// or a certificate from another CA, and accepts users with their passwords. No removed user may have both a valid
+// certificate and ACLs.
 func checkAccess(ctx context.Context, c *checker, r *recorder) {
 	t := c.cluster.Kafka.TLS
 	if t.Open {
@@ -85,17 +86,17 @@ func checkAccess(ctx context.Context, c *checker, r *recorder) {
 		r.note("%d connection attempts did not reach a broker; see the other checks for the cause", n)
 	}
 	r.summarize("%d unauthenticated connections rejected%s", refused.Load(), c.checkPasswords(ctx, r))
-	c.warnOfClientCertificates(ctx, r)
+	certificates, err := issued.List(ctx, c.Session, time.Now())
+	if err != nil {
+		r.warn(err.Error())
+	}
+	warnOfClientCertificates(r, certificates, time.Now())
+	c.checkUndeclaredACLs(ctx, r, certificates)
 }
 
 // warnOfClientCertificates points out the issued certificates that need attention. They do not fail the check, because the
 // cluster is healthy, and ops up cannot replace them.
-func (c *checker) warnOfClientCertificates(ctx context.Context, r *recorder) {
-	now := time.Now()
-	all, err := issued.List(ctx, c.Session, now)
-	if err != nil {
-		r.warn(err.Error())
-	}
+func warnOfClientCertificates(r *recorder, all []issued.Certificate, now time.Time) {
 	for _, one := range all {
 		overdue := certificate.Validity{NotBefore: one.NotBefore, NotAfter: one.NotAfter}.Reached(certificate.OverdueThreshold(), now)
 		switch {
