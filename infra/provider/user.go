@@ -41,7 +41,8 @@ type UserArgs struct {
 	// The username, which also appears in the certificate subject CN=NAME,OU=users. For an OAuth user, it is
 	// oauth:SUBJECT. Changing it creates a new user and removes all ACLs and passwords of the old one.
 	Name string `pulumi:"name" provider:"replaceOnChanges"`
-	// The ACLs that allow or deny operations to the user.
+	// The ACLs that allow or deny operations to the user. weir adds deny ACLs for its own topics, groups and
+	// transactional IDs if a wildcard or prefix covers them.
 	Rights []Right `pulumi:"rights,optional"`
 	// The user's quotas, keyed by their Kafka names, such as producer_byte_rate.
 	Quotas map[string]float64 `pulumi:"quotas,optional"`
@@ -124,6 +125,15 @@ func (r Right) acl() access.ACL {
 	return access.ACL{Resource: r.Resource, Name: r.Name, Prefix: value(r.Prefix), Operation: r.Operation, Deny: value(r.Deny), Host: valueOr(r.Host, access.Anywhere)}
 }
 
+// denial converts one of [access.Denials], which apply to all hosts.
+func denial(a access.ACL) Right {
+	r := Right{Resource: a.Resource, Name: a.Name, Operation: a.Operation, Deny: &a.Deny}
+	if a.Prefix {
+		r.Prefix = &a.Prefix
+	}
+	return r
+}
+
 func (u UserArgs) grant() *UserGrant { return &UserGrant{u.Rights, u.Quotas} }
 
 // user converts the grant to an [access.User]. A nil grant yields the zero value.
@@ -199,7 +209,7 @@ func (u UserArgs) admin(e *Env) (*cluster.Admin, error) {
 	return e.admin(version.In(kafka.KRaft), u.Brokers, nil, "")
 }
 
-// Check validates the user and records any request to rotate the password.
+// Check validates the user, protects weir's own resources from its wildcards, and records any request to rotate the password.
 func (u User) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckResponse[UserArgs], error) {
 	a, failures, err := infer.DefaultCheck[UserArgs](ctx, req.NewInputs)
 	a.Unreachable, a.Refused, a.Rotated = nil, nil, nil
@@ -218,6 +228,9 @@ func (u User) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckRes
 			host = access.Host(host)
 			a.Rights[i].Host = &host
 		}
+	}
+	for _, acl := range access.Denials(a.Name, a.grant().user().ACLs) {
+		a.Rights = append(a.Rights, denial(acl))
 	}
 	if given, _ := req.NewInputs.GetOk("password"); !given.IsNull() && a.PasswordPort == nil && !req.NewInputs.Get("passwordPort").HasComputed() {
 		failures = append(failures, p.CheckFailure{Property: "passwordPort", Reason: "is required when password is set; use the brokers' SASL/SCRAM port (9096 by default)"})

@@ -231,6 +231,17 @@ func TestUser_KeepsExistingPassword(t *testing.T) {
 	}
 }
 
+func TestUserCheck_DeniesReservedTopicsToWildcards(t *testing.T) {
+	checked, err := (User{&Env{}}).Check(t.Context(), infer.CheckRequest{NewInputs: property.NewMap(object{
+		"name": text("ingest"), "brokers": list(),
+		"rights": list(property.New(property.NewMap(object{"resource": text("topic"), "name": text("*"), "operation": text("Write")}))),
+	})})
+	want := access.WithDenials("ingest", access.Permissions{Write: []string{"*"}}.ACLs())
+	if got := checked.Inputs.grant().user().ACLs; err != nil || len(got) < 2 || !slices.Equal(got, want) {
+		t.Errorf("got %v, %v; want %v", got, err, want)
+	}
+}
+
 // Brokers compare host addresses as strings, so a deny ACL in any other notation would never match.
 func TestUserCheck_NormalizesACLHosts(t *testing.T) {
 	for _, c := range []struct{ version, host, want string }{

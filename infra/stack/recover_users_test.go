@@ -9,6 +9,17 @@ import (
 	"weir/provision/kafka/access"
 )
 
+func TestWithUsers_OmitsImpliedDenyACLs(t *testing.T) {
+	declared := stack.User{Write: []string{"*"}, ACLs: []stack.ACL{{Deny: []string{"Write"}, Topics: []string{"prices"}}}}
+	var rules []access.Rule
+	for _, a := range access.WithDenials("ingest", access.Permissions{Write: declared.Write, Rules: []access.Rules{access.Rules(declared.ACLs[0])}}.ACLs()) {
+		rules = append(rules, access.Rule{Principal: "User:ingest", ACL: a})
+	}
+	if got := (stack.Config{}).WithUsers(rules, nil).Users["ingest"]; !reflect.DeepEqual(got, declared) {
+		t.Errorf("got %+v\nwant %+v", got, declared)
+	}
+}
+
 func TestWithUsers_RecoversACLsAndQuotas(t *testing.T) {
 	shop := stack.User{Write: []string{"orders"}, Read: []string{"prices.*"}, ACLs: []stack.ACL{{Allow: []string{"Write"}, TransactionalIDs: []string{"shop"}, Hosts: []string{"10.0.0.7"}}}}
 	rights := access.Permissions{Write: shop.Write, Read: shop.Read, Rules: []access.Rules{access.Rules(shop.ACLs[0])}}

@@ -44,7 +44,7 @@ type User struct {
 	Quotas pulumi.Float64MapOutput `pulumi:"quotas"`
 	// Computed: normally empty. If a refresh finds that the cluster rejects the password, or that a passwordless user has one, it stores the reason here.
 	Refused pulumi.StringPtrOutput `pulumi:"refused"`
-	// The ACLs that allow or deny operations to the user.
+	// The ACLs that allow or deny operations to the user. weir adds deny ACLs for its own topics, groups and transactional IDs if a wildcard or prefix covers them.
 	Rights RightArrayOutput `pulumi:"rights"`
 	// Computed: the time at which a password rotation was last requested through ops.
 	Rotated pulumi.StringPtrOutput `pulumi:"rotated"`
@@ -131,7 +131,7 @@ type userArgs struct {
 	Quotas map[string]float64 `pulumi:"quotas"`
 	// Computed: normally empty. If a refresh finds that the cluster rejects the password, or that a passwordless user has one, it stores the reason here.
 	Refused *string `pulumi:"refused"`
-	// The ACLs that allow or deny operations to the user.
+	// The ACLs that allow or deny operations to the user. weir adds deny ACLs for its own topics, groups and transactional IDs if a wildcard or prefix covers them.
 	Rights []Right `pulumi:"rights"`
 	// Computed: the time at which a password rotation was last requested through ops.
 	Rotated *string `pulumi:"rotated"`
@@ -159,7 +159,7 @@ type UserArgs struct {
 	Quotas pulumi.Float64MapInput
 	// Computed: normally empty. If a refresh finds that the cluster rejects the password, or that a passwordless user has one, it stores the reason here.
 	Refused pulumi.StringPtrInput
-	// The ACLs that allow or deny operations to the user.
+	// The ACLs that allow or deny operations to the user. weir adds deny ACLs for its own topics, groups and transactional IDs if a wildcard or prefix covers them.
 	Rights RightArrayInput
 	// Computed: the time at which a password rotation was last requested through ops.
 	Rotated pulumi.StringPtrInput
@@ -274,7 +274,7 @@ func (o UserOutput) Refused() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *User) pulumi.StringPtrOutput { return v.Refused }).(pulumi.StringPtrOutput)
 }
 
-// The ACLs that allow or deny operations to the user.
+// The ACLs that allow or deny operations to the user. weir adds deny ACLs for its own topics, groups and transactional IDs if a wildcard or prefix covers them.
 func (o UserOutput) Rights() RightArrayOutput {
 	return o.ApplyT(func(v *User) RightArrayOutput { return v.Rights }).(RightArrayOutput)
 }

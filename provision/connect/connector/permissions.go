@@ -27,7 +27,7 @@ func (s Set) ACLs() []access.ACL {
 		p.Rules = append(p.Rules, m.rules()...)
 	}
 	base := WorkerPermissions().ACLs()
-	return slices.DeleteFunc(p.ACLs(), func(a access.ACL) bool { return slices.Contains(base, a) })
+	return slices.DeleteFunc(access.WithDenials(access.WorkersUser, p.ACLs()), func(a access.ACL) bool { return slices.Contains(base, a) })
 }
 
 func (c Connector) rules() []access.Rules {
@@ -70,5 +70,6 @@ func (m Mirror) rules() []access.Rules {
 	topics := access.Rules{Allow: []string{"Read", "Write", "Create", "Alter", "AlterConfigs"}, Topics: covering(m.Topics...)}
 	groups := access.Rules{Allow: []string{"Read"}, Groups: covering(m.Groups...)}
 	internal := access.Rules{Allow: []string{"Read", "Write", "Create", "DescribeConfigs"}, Topics: []string{m.SyncsTopic(), m.CheckpointsTopic()}}
-	return []access.Rules{topics, groups, internal}
+	records := access.Rules{Allow: []string{"Read", "Write"}, Topics: []string{access.MirrorTopics}}
+	return []access.Rules{topics, groups, internal, records}
 }

@@ -66,6 +66,7 @@ func TestSecuredCluster_Users(t *testing.T) {
 		c.must(c.Admin.Create(t.Context(), kafka.Topic{Name: name, Partitions: 1, ReplicationFactor: 1}))
 	}
 	t.Run("have only the declared permissions", c.refusals)
+	t.Run("cannot reach reserved resources with wildcards", c.wildcards)
 	t.Run("are authorized by host", c.hosts)
 	t.Run("have two passwords during a rotation", c.rotation)
 	t.Run("lose their permissions on an open connection", c.removal)
@@ -80,6 +81,36 @@ func (c securedFixture) refusals(t *testing.T) {
 	} {
 		if err := c.Admin.Access().LogIn(t.Context(), c.Passwords, l); !errors.Is(err, broker.ErrWrongPassword) {
 			t.Errorf("%s: got %v, want that the password is wrong", l.User, err)
+		}
+	}
+}
+
+func (c securedFixture) wildcards(t *testing.T) {
+	const configs, history = "weir-connect-configs", "__weir_mirror.old.id"
+	for _, name := range []string{access.CertificatesTopic, configs, history} {
+		c.must(c.Admin.Create(t.Context(), kafka.Topic{Name: name, Partitions: 1, ReplicationFactor: 1}))
+	}
+	star := []string{"*"}
+	acls := access.Permissions{Write: star, Read: star, Groups: star, Transactions: star}.ACLs()
+	u := c.user("ingest", access.PermissionsOf(access.WithDenials("ingest", acls)))
+	workers := c.user(access.WorkersUser, access.PermissionsOf(access.WithDenials(access.WorkersUser, acls)))
+	for _, try := range []struct {
+		name      string
+		err, want error
+	}{
+		{"write another topic", u.Write("orders"), nil},
+		{"read a mirror's history", u.Read(history), nil},
+		{"write a mirror's history", u.Write(history), sarama.ErrTopicAuthorizationFailed},
+		{"write the certificate list", u.Write(access.CertificatesTopic), sarama.ErrTopicAuthorizationFailed},
+		{"write connector configurations", u.Write(configs), sarama.ErrTopicAuthorizationFailed},
+		{"read connector configurations", u.Read(configs), sarama.ErrTopicAuthorizationFailed},
+		{"join the workers' group", u.Join("weir-connect", "orders"), sarama.ErrGroupAuthorizationFailed},
+		{"fence the workers' leader", u.Transact("connect-cluster-weir-connect"), sarama.ErrTransactionalIDAuthorizationFailed},
+		{"workers: use their own resources", errors.Join(workers.Write(configs), workers.Read(configs), workers.Write(history), workers.Join("weir-connect", "orders")), nil},
+		{"workers: write the certificate list", workers.Write(access.CertificatesTopic), sarama.ErrTopicAuthorizationFailed},
+	} {
+		if !errors.Is(try.err, try.want) {
+			t.Errorf("%s: got %v, want %v", try.name, try.err, try.want)
 		}
 	}
 }

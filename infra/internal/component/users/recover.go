@@ -26,6 +26,9 @@ func With(c config.Config, rules []access.Rule, passwords map[string][]string) c
 			acls[name] = append(acls[name], r.ACL)
 		}
 	}
+	for name, has := range acls {
+		acls[name] = access.WithoutDenials(name, has, mirrorTopics(c)...)
+	}
 	c.Users = nil
 	managed := c.Kafka != nil && c.Kafka.Security != nil
 	var subjects []string

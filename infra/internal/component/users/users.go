@@ -68,7 +68,16 @@ func describe(c config.Config, name string) inventory.User {
 	default:
 		u.Password = !authorizes(c)
 	}
+	u.ACLs = access.WithDenials(u.KafkaName(), u.ACLs, mirrorTopics(c)...)
 	return u
+}
+
+// mirrorTopics returns the topics from which the declared mirrors translate the offsets of consumer groups.
+func mirrorTopics(c config.Config) (topics []string) {
+	for _, m := range c.ConnectorSet().Mirrors {
+		topics = append(topics, m.SyncsTopic(), m.CheckpointsTopic())
+	}
+	return topics
 }
 
 // grants returns the principals of a secured cluster with their ACLs: the declared users and the jobs' users.
