@@ -18,7 +18,10 @@ const secretProvider = "weir"
 // SecretReference matches a setting value that references the secrets file. It captures the file and the key.
 var SecretReference = regexp.MustCompile(`^\$\{` + secretProvider + `:([^:}]+):([^:}]+)\}$`)
 
-func (s Spec) secretsFile() string { return s.Layout.ConfigDir + "/secrets.properties" }
+// SecretsFile is the name of the file next to server.properties that holds the values of secret settings.
+const SecretsFile = "secrets.properties"
+
+func (s Spec) secretsFile() string { return s.Layout.ConfigDir + "/" + SecretsFile }
 
 // externalize rewrites the user's settings for the servers: secrets become references to a separate file, and
 // keystore paths point at copies that the service user can read.

@@ -147,6 +147,23 @@ func (s *Stack) secretsByCLI(ctx context.Context) (map[string]string, error) {
 	return secrets, nil
 }
 
+// StateSecrets returns the secret strings of all resources in the state, in no particular order. They include generated
+// passwords and keys, and the secrets that a Pulumi program passes to its resources.
+func (s *Stack) StateSecrets(ctx context.Context) (_ []string, err error) {
+	var export []byte
+	if s.Project.usesExternalSecrets(s.Name) {
+		var out string
+		out, err = s.cli.Output(ctx, "stack", "export", "--show-secrets", "--stack", s.Name)
+		export = []byte(out)
+	} else {
+		export, err = s.engine("").Export(ctx)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("decrypt the state of stack %s: %s", s.Name, cause(err.Error()))
+	}
+	return state.Secrets(export)
+}
+
 // DecryptError lists the secrets that cannot be decrypted with their stack file's salt.
 type DecryptError struct {
 	Stack string

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 
@@ -31,7 +32,8 @@ The archive contains versions, the stack file, each machine's systemd units, con
 system information, recent service logs, job metrics, the cluster status, a verify report and the
 logs of recent runs. Anything that could not be collected is listed in missing.txt.
 
-The stack's secrets are redacted, as are values whose names contain password, secret, token or key.
+Key stores and secrets files are omitted. The secrets of the stack and the machines are redacted, as are
+passwords in URLs and values whose names end in password, secret, token or key.
 Review the archive before you share it.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return a.bundle(c.Context(), file, !noVerify) },
@@ -59,7 +61,7 @@ func (a commands) bundle(ctx context.Context, file string, verify bool) error {
 	source.Runs = logs
 	now := a.Console.Now().UTC()
 	file = cmp.Or(file, fmt.Sprintf("weir-support-%s-%s.tar.gz", name, now.Format("20060102T150405Z")))
-	archive, err := supportbundle.Create(file, now, append(secrets, s.Cluster.Secrets()...))
+	archive, err := supportbundle.Create(file, now, slices.Concat(secrets, s.Cluster.Secrets(), supportbundle.EnvironmentSecrets(os.Environ())))
 	if errors.Is(err, fs.ErrExist) {
 		return exit.Usage(hint.Wrap(fmt.Errorf("%s already exists", file), "choose a different path with --file"))
 	}
@@ -86,8 +88,8 @@ func (a commands) bundle(ctx context.Context, file string, verify bool) error {
 	return nil
 }
 
-// secrets returns the secret values in the stack config and the passwords of the stack's users. With
-// --inventory it returns nil, because the only secrets are those in the inventory itself.
+// secrets returns the secret values in the stack's config and state. With --inventory it returns nil, because there
+// is no stack.
 func (a commands) secrets(ctx context.Context, source *supportbundle.Source) ([]string, error) {
 	if a.Inventory != "" {
 		return nil, nil
@@ -105,10 +107,6 @@ func (a commands) secrets(ctx context.Context, source *supportbundle.Source) ([]
 	if err != nil {
 		return nil, err
 	}
-	logins, err := s.Logins(ctx)
-	all := slices.Collect(maps.Values(values))
-	for _, l := range logins {
-		all = append(all, l.Password)
-	}
-	return all, err
+	stored, err := s.StateSecrets(ctx)
+	return slices.AppendSeq(stored, maps.Values(values)), err
 }

@@ -79,6 +79,19 @@ func (s Stack) ResourceOutputs(ctx context.Context, urn string) (map[string]any,
 	return nil, fmt.Errorf("the state has no resource %s", urn)
 }
 
+// Export returns the deployment in the state as JSON, with secrets decrypted as by pulumi stack export --show-secrets.
+func (s Stack) Export(ctx context.Context) ([]byte, error) {
+	saved, err := s.snapshot(ctx, nil)
+	if saved == nil { // otherwise, the error is only a failed integrity check
+		return nil, err
+	}
+	deployment, err := stack.SerializeDeployment(ctx, saved, true)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(deployment)
+}
+
 // siblingStacks resolves a custom program's references to other stacks in the same backend.
 type siblingStacks struct{ Stack }
 

@@ -1,27 +1,23 @@
 // Package supportbundle collects a cluster's diagnostic data into one archive, with secrets redacted.
 //
-// Two independent filters redact secrets. The first replaces the known secrets of the stack and the inventory
-// wherever they occur, including in common encodings. The second replaces the values of settings and flags
-// whose names suggest a secret. An unknown secret that appears under any other name is not detected, so review
-// a bundle before sharing it.
+// Files that exist to hold secrets are omitted, and two independent filters redact all others. The first replaces the
+// known secrets of the stack, the inventory and the machines wherever they occur, including in common encodings. The
+// second replaces the values of settings and flags whose names suggest a secret. An unknown secret that appears
+// under any other name is not detected, so review a bundle before sharing it.
 package supportbundle
 
 import (
 	"archive/tar"
 	"compress/gzip"
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
-	"weir/provision/properties"
 	"weir/provision/runlog"
 )
 
@@ -51,55 +47,9 @@ func Create(path string, taken time.Time, secrets []string) (*Archive, error) {
 	a := &Archive{path: path, taken: taken, file: f, zip: gzip.NewWriter(f)}
 	a.dir = strings.TrimSuffix(strings.TrimSuffix(filepath.Base(path), ".gz"), ".tar")
 	a.tar = tar.NewWriter(a.zip)
-	for _, s := range secrets {
-		a.masker.AddSecrets(encodings(s)...)
-	}
+	a.AddSecrets(secrets...)
 	return a, nil
 }
-
-// encodings returns the forms in which a secret may appear in text: plain, URL-encoded, base64 and
-// JSON-escaped.
-func encodings(secret string) []string {
-	all := []string{secret, url.QueryEscape(secret), base64.StdEncoding.EncodeToString([]byte(secret))}
-	if text, err := json.Marshal(secret); err == nil {
-		all = append(all, strings.Trim(string(text), `"`))
-	}
-	return all
-}
-
-// quoted matches a single- or double-quoted value.
-const quoted = `"(?:[^"\\\n]|\\.)*"|'[^'\n]*'`
-
-var (
-	// named matches flags and settings with a sensitive name, along with their values: key=value, key: value
-	// and "key": "value". An unquoted value ends at the next comma or the end of the line. A flag's value is a
-	// single word.
-	named = regexp.MustCompile(`(?i)((?:^|\s)-[\w.-]*(?:` + properties.SecretKeywords + `)[\w.-]*(?:\s*[=:]\s*|\s+))(` + quoted + `|\S+)|` +
-		`((?:` + properties.SecretKeywords + `)(?:[_-][\w.-]*)?["']?\s*[=:]\s*)(` + quoted + `|[^,;"'\s][^,;"'\n]*)`)
-	// setting matches a line that consists only of a sensitive setting, whose value may then contain commas.
-	setting = regexp.MustCompile(`(?i)^(\s*[\w.-]*(?:` + properties.SecretKeywords + `)s?\s*[=:]\s*)\S[^\n]*`)
-	// suspicious lists the substrings that mark a line for the slower regular expressions.
-	suspicious = []string{"passw", "passphrase", "secret", "credential", "key", "token", "encryptionsalt"}
-)
-
-// keyBlock matches a PEM private key in any context.
-var keyBlock = regexp.MustCompile(`(?s)-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----.*?(?:-----END [A-Z0-9 ]*PRIVATE KEY-----|$)`)
-
-// Masked returns text with all secrets redacted.
-func (a *Archive) Masked(text string) string {
-	text = keyBlock.ReplaceAllString(a.masker.Text(text), hidden)
-	var out strings.Builder
-	for line := range strings.Lines(text) {
-		low := strings.ToLower(line)
-		if slices.ContainsFunc(suspicious, func(word string) bool { return strings.Contains(low, word) }) {
-			line = named.ReplaceAllString(setting.ReplaceAllString(line, "${1}"+hidden), "${1}${3}"+hidden)
-		}
-		out.WriteString(line)
-	}
-	return out.String()
-}
-
-const hidden = "[secret]"
 
 // Add adds a file, with secrets redacted.
 func (a *Archive) Add(name, text string) error {
@@ -126,12 +76,12 @@ func (a *Archive) AddJSON(name string, v any) error {
 	if err != nil {
 		return err
 	}
-	return a.Add(name, string(a.masker.JSON(text))+"\n")
+	return a.Add(name, string(a.masker.JSON(keyBlock.ReplaceAll(text, []byte(hidden))))+"\n")
 }
 
 // RecordMissing records that an item could not be collected.
 func (a *Archive) RecordMissing(what string, err error) {
-	a.missing = append(a.missing, what+": "+err.Error())
+	a.missing = append(a.missing, a.Masked(what+": "+err.Error()))
 }
 
 // Close writes missing.txt and closes the archive. It returns the items that could not be collected.

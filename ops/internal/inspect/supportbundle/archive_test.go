@@ -60,6 +60,7 @@ func leaky(t *testing.T) *connection.Session {
 			return nil, &remote.ConnectError{Machine: "b", Err: errors.New("no route, and " + secrets[1])}
 		}
 		return fakeMachine{remotetest.New(h.Name).
+			On(remotetest.Step("read the secrets to redact"), remotetest.Stdout("")).
 			On(remotetest.Step("collect diagnostics"), remotetest.Stdout(files.String())).
 			On(remotetest.Step("read the journal"), remotetest.Stdout(journal.String())).
 			On(remotetest.Any(), remotetest.Exit(1, "no: "+secrets[0]))}, nil

@@ -16,11 +16,8 @@ import (
 	"weir/ops/internal/inspect/verify"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/machines/logs"
-	"weir/provision/connect/connector"
 	"weir/provision/inventory"
-	"weir/provision/remote"
 	"weir/provision/runlog"
-	"weir/provision/timeout"
 )
 
 const (
@@ -52,20 +49,12 @@ type Source struct {
 // collection failures are recorded as missing.
 func Collect(ctx context.Context, a *Archive, s Source) error {
 	c := s.Session.Cluster
-	public, _ := c.WithoutSecrets()
-	errs := []error{
-		a.Add("versions.txt", s.versions()),
-		a.AddJSON("inventory.json", public),
-		s.stackFile(a),
-		s.runs(a),
-	}
 	var wg sync.WaitGroup
 	var st status.Status
 	var entries []logs.Entry
 	var report *report.Report
 	var failures []logs.Failure
-	machines := make([]string, len(c.Machines))
-	failed := make([]error, len(c.Machines))
+	machines := make([]machineData, len(c.Machines))
 	wg.Go(func() { st = status.Collect(ctx, s.Session) })
 	wg.Go(func() {
 		names := []string{}
@@ -83,19 +72,29 @@ func Collect(ctx context.Context, a *Archive, s Source) error {
 		})
 	}
 	for i, m := range c.Machines {
-		wg.Go(func() { machines[i], failed[i] = collectMachine(ctx, s.Session, c, m.Name) })
+		wg.Go(func() { machines[i] = collectMachine(ctx, s.Session, m.Name) })
 	}
 	wg.Wait()
+	for _, m := range machines { // before any file is added
+		a.AddSecrets(m.secrets...)
+	}
+	public, _ := c.WithoutSecrets()
+	errs := []error{
+		a.Add("versions.txt", s.versions()),
+		a.AddJSON("inventory.json", public),
+		s.stackFile(a),
+		s.runs(a),
+	}
 	errs = append(errs, a.AddJSON("status.json", st), a.journals(c, entries, failures))
 	if report != nil {
 		errs = append(errs, a.AddJSON("verify.json", report))
 	}
 	for i, m := range c.Machines {
-		if failed[i] != nil {
-			a.RecordMissing("files from machine "+m.Name, failed[i])
+		if err := machines[i].err; err != nil {
+			a.RecordMissing("files from machine "+m.Name, err)
 			continue
 		}
-		errs = append(errs, a.Add("machines/"+m.Name+".txt", machines[i]))
+		errs = append(errs, a.Add("machines/"+m.Name+".txt", machines[i].text))
 	}
 	return errors.Join(append(errs, s.metrics(ctx, a))...)
 }
@@ -190,38 +189,4 @@ func (s Source) metrics(ctx context.Context, a *Archive) error {
 		errs = append(errs, a.AddJSON("metrics/"+j.Name+".json", m))
 	}
 	return errors.Join(errs...)
-}
-
-// collectMachine returns a machine's system information and the config files that weir wrote there.
-func collectMachine(ctx context.Context, s *connection.Session, c inventory.Cluster, name string) (string, error) {
-	ctx, cancel := timeout.Limit(ctx, machineTimeout)
-	defer cancel()
-	var b strings.Builder
-	b.WriteString("export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\nshow() { printf '\\n===== %s\\n' \"$*\"; \"$@\" 2>&1 | head -c 262144; }\n")
-	for _, command := range []string{"uname -a", "cat /etc/os-release", "uptime", "free -m", "df -hT", "date -u", "systemctl --version", "java -version", "systemctl --failed --no-pager", "ss -tlnp"} {
-		b.WriteString("show " + command + "\n")
-	}
-	for _, unit := range logs.Declared(c, name, "") {
-		b.WriteString("show systemctl --no-pager status " + remote.Quote(unit) + "\nshow systemctl --no-pager cat " + remote.Quote(unit) + "\n")
-	}
-	// No filter could recognize the secrets in a binary key store, or in a connector's file.
-	secret := " ! -name '*.p12' ! -name rest.pem ! -path " + remote.Quote(connector.Dir+"/*.properties")
-	b.WriteString("for f in $(find " + remote.QuoteAll(configDirs(c)...) + secret + " -type f -size -256k 2>/dev/null | sort | head -n 100); do show cat \"$f\"; done\necho\n")
-	out, err := s.Run(ctx, name, remote.Script{Step: "collect diagnostics", Root: true, Limit: machineLimit, Text: b.String()})
-	return string(out.Stdout), err
-}
-
-// configDirs returns the config directories and files to collect. None of them contains a private key.
-func configDirs(c inventory.Cluster) []string {
-	dirs := []string{"/etc/weir"}
-	if c.Kafka != nil && c.Kafka.ConfigFile != "" && !strings.HasPrefix(c.Kafka.ConfigFile, "/etc/weir/") {
-		dirs = append(dirs, c.Kafka.ConfigFile)
-	}
-	if c.Kafka != nil && c.Kafka.Controllers != nil && !strings.HasPrefix(c.Kafka.Controllers.ConfigFile, "/etc/weir/") {
-		dirs = append(dirs, c.Kafka.Controllers.ConfigFile)
-	}
-	if c.ZooKeeper != nil && c.ZooKeeper.ConfigFile != "" && !strings.HasPrefix(c.ZooKeeper.ConfigFile, "/etc/weir/") {
-		dirs = append(dirs, c.ZooKeeper.ConfigFile)
-	}
-	return dirs
 }
