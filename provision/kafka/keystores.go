@@ -27,7 +27,9 @@ func (s Spec) addRenewalServices(states map[string]machine.State) {
 		}
 	}
 	for name, state := range states {
-		storecopy.Service{Layout: s.Layout, Checker: StoreChecker(s.Release.Link()), Nodes: nodes[name], SettingFiles: s.storeSettings(state)}.AddTo(&state)
+		storecopy.Service{
+			Layout: s.Layout, Checker: StoreChecker(s.Release.Link()), Nodes: nodes[name], ConfigCommand: s.configCommand(), SettingFiles: s.storeSettings(state),
+		}.AddTo(&state)
 		state.Precheck = s.storePrecheck(nodes[name])
 		states[name] = state
 	}

@@ -67,6 +67,25 @@ func TestStates_CustomListeners(t *testing.T) {
 	}
 }
 
+// The script differs from that of earlier versions of weir, so a node that watched it would restart after an upgrade.
+func TestStates_ReloadAvoidsWrongConfigCommand(t *testing.T) {
+	s := secured()
+	s.Version, s.Release.Version = kafka.WrongConfigCommand, kafka.WrongConfigCommand
+	states, err := kafka.States(s)
+	if err != nil {
+		t.Fatal(err)
+	}
+	script := kafkatest.File(t, states["m1"], "certificates.sh")
+	if strings.Contains(script.Content, "kafka-configs.sh") || !strings.Contains(script.Content, "/bin/kafka-run-class.sh kafka.admin.ConfigCommand ") {
+		t.Errorf("the script does not run the class directly:\n%s", script.Content)
+	}
+	for _, service := range states["m1"].Services {
+		if service.Unit != storecopy.Unit && slices.Contains(service.Watches, script.Path) {
+			t.Errorf("%s restarts when %s changes", service.Unit, script.Path)
+		}
+	}
+}
+
 func TestRead_CustomListenersRoundTrip(t *testing.T) {
 	want := secured()
 	delete(want.Config, "listener.name.internal.ssl.keystore.type")

@@ -91,6 +91,14 @@ func kafka4Replacer(v Version) *strings.Replacer {
 // would change the release's digest, and so restart the brokers of every cluster that runs this version.
 const WrongConfigCommand = "4.3.2"
 
+// configCommand returns the shell command that runs Kafka's ConfigCommand on a machine.
+func (s Spec) configCommand() string {
+	if s.Version == WrongConfigCommand {
+		return s.Release.Link() + "/bin/kafka-run-class.sh kafka.admin.ConfigCommand"
+	}
+	return s.Release.Link() + "/bin/kafka-configs.sh"
+}
+
 // programsOf returns glob patterns for the embedded files that belong in a version's release, and a function
 // that adapts their contents to that version.
 func programsOf(version string) (globs []string, edit func(string) string) {

@@ -77,6 +77,28 @@ func TestSoakRenewedFilesAreValidatedBeforeTheyReplaceAKeyStore(t *testing.T) {
 	wantAll(t, ops(0, "up", "--no-verify"), "no changes, checked in")
 }
 
+// The kafka-configs.sh of this version does not start.
+func TestSoakKeyStoresAreReloadedWithoutKafkaConfigs(t *testing.T) {
+	t.Parallel()
+	const stack = adoptStack + "-reload"
+	s, p := newOwnCAStack(t, stack, `      listeners: [{name: BROKERS, port: 9092, protocol: SSL}, {name: CONTROLLER, port: 9093, protocol: SSL}]
+      config: {ssl.keystore.location: "/etc/pki/kafka/broker.key,/etc/pki/kafka/broker.crt", ssl.truststore.location: /etc/pki/kafka/ca.pem}
+`, 70)
+	editStackFile(t, p, stack, func(_, k map[string]any) { k["version"], k["jvmOptions"] = kafka.WrongConfigCommand, quickJVM })
+	m := s.machines[0]
+	on(t, m, storeFiles+"issue 100")
+	p.loggedOps(t, 0, "up", "--yes", "--no-verify", "--stack", stack)
+	pid, first := on(t, m, brokerPID), certExpiries(t, m)["9092"]
+	on(t, m, storeFiles+"issue 200; /etc/weir/kafka/certificates.sh")
+	eventually(t, "the listeners present the renewed certificate", func() bool {
+		all := certExpiries(t, m)
+		return all["9092"] != "" && all["9092"] != first && all["9093"] == all["9092"]
+	})
+	if now := on(t, m, brokerPID); now != pid {
+		t.Errorf("the broker was restarted: it was process %s, and is %s", pid, now)
+	}
+}
+
 func TestSoakANodeThatCouldNotRestartIsReported(t *testing.T) {
 	t.Parallel()
 	const stack = adoptStack + "-restart"

@@ -47,7 +47,7 @@ tell() { # NAME UNIT ID LOGIN OPTION ADDRESS SETTING...
   if [ "$mode" = copy ] || [ ! -e "$new" ] || ! systemctl is-active --quiet "$unit"; then return; fi
   printf '%%s\n' "$@" >"$new"
   names=$(cut -d= -f1 "$new" | paste -sd,)
-  set -- %[3]s/bin/kafka-configs.sh "$option" "$address" --command-config "$login" --entity-type brokers --entity-name "$id" --alter
+  set -- %[3]s "$option" "$address" --command-config "$login" --entity-type brokers --entity-name "$id" --alter
   if "$@" --add-config-file "$new" && "$@" --delete-config "$names"; then rm -f "$new"; else status=1; fi
 }
 `

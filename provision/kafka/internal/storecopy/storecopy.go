@@ -63,6 +63,8 @@ type Service struct {
 	Layout  layout.Layout
 	Checker storecheck.Checker
 	Nodes   []Node
+	// ConfigCommand is the shell command that changes a node's dynamic settings.
+	ConfigCommand string
 	// SettingFiles lists the files that determine how the nodes load their stores.
 	SettingFiles []string
 }
@@ -93,7 +95,7 @@ func (s Service) AddTo(state *machine.State) {
 		inputs = append(append(inputs, file), sources...)
 		state.Requires.Files = append(state.Requires.Files, sources...)
 	}
-	script := fmt.Sprintf(renewalScript, s.Layout.User, Dir, s.Checker.Home, s.Checker.Function(), storecheck.NoCompiler) +
+	script := fmt.Sprintf(renewalScript, s.Layout.User, Dir, s.ConfigCommand, s.Checker.Function(), storecheck.NoCompiler) +
 		"validate " + remote.QuoteAll(inputs...) + "\n" + takes + notifications + "exit $status\n"
 	program := machine.File{Path: s.Layout.ConfigDir + "/certificates.sh", Owner: "root", Group: "root", Mode: 0o755, Content: script}
 	unit := machine.File{Path: machine.UnitDir + "/" + Unit, Owner: "root", Group: "root", Mode: 0o644, Content: fmt.Sprintf(unitFile, program.Path)}
