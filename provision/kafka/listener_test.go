@@ -67,7 +67,7 @@ func TestStates_CustomListeners(t *testing.T) {
 	}
 }
 
-// The script differs from that of earlier versions of weir, so a node that watched it would restart after an upgrade.
+// An upgrade of weir changes the script, which must not restart a node.
 func TestStates_ReloadAvoidsWrongConfigCommand(t *testing.T) {
 	s := secured()
 	s.Version, s.Release.Version = kafka.WrongConfigCommand, kafka.WrongConfigCommand

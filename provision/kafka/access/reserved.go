@@ -53,7 +53,7 @@ func (r reservation) operations() []string {
 }
 
 // denials returns the deny ACLs that keep the wildcards and shorter prefixes in acls away from the resource. A deny ACL
-// overrides every allow ACL, so there is none for an operation that acls allows on the resource by name.
+// overrides every allow ACL, so an operation that acls allows on the resource by name is not denied.
 func (r reservation) denials(acls []ACL) (all []ACL) {
 	own := newACL(r.resource, r.pattern, "", true, Anywhere)
 	names := func(a ACL) bool {

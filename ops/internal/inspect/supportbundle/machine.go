@@ -30,7 +30,7 @@ var (
 
 const scriptEnvironment = "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n"
 
-// machineData holds what was collected from one machine.
+// machineData is the result of inspecting one machine.
 type machineData struct {
 	// text holds the system information and the config files that weir wrote.
 	text string

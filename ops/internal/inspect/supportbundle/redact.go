@@ -76,7 +76,7 @@ var (
 
 // Masked returns text with all secrets redacted.
 func (a *Archive) Masked(text string) string {
-	// Keys go first. The first line of a known key is also that of others, which could no longer be found without it.
+	// Keys go first. All keys share their first line, so masking a known key would hide the start of the others from keyBlock.
 	text = a.masker.Text(keyBlock.ReplaceAllString(text, hidden))
 	text = xmlProperty.ReplaceAllString(text, "${1}"+hidden)
 	var out strings.Builder
@@ -93,8 +93,8 @@ func (a *Archive) Masked(text string) string {
 	return out.String()
 }
 
-// continuation returns how many of the following lines belong to the value of a sensitive setting: those after a trailing
-// backslash in a properties file, or those of a YAML block scalar.
+// continuation returns how many of the following lines belong to the value of a sensitive setting: the lines after a
+// trailing backslash in a properties file, or a YAML block scalar.
 func continuation(line string, following []string) (n int) {
 	match := setting.FindStringSubmatch(line)
 	if match == nil {
