@@ -17,7 +17,7 @@ func TestStateSecrets(t *testing.T) {
 		return ctx.RegisterResourceOutputs(&r, pulumi.Map{
 			"secrets": pulumi.ToSecret(pulumi.StringMap{"kafka.plugin.licence": pulumi.String("in a map")}),
 			"config":  pulumi.Map{"any.name": pulumi.ToSecret(pulumi.String("by itself")), "num.io.threads": pulumi.String("eight")},
-			"brokers": pulumi.ToSecret(pulumi.Array{pulumi.Map{"machine": pulumi.String("kafka-1"), "connection": pulumi.StringMap{
+			"brokers": pulumi.ToSecret(pulumi.Array{pulumi.Map{"identity": pulumi.String("10.0.0.1"), "connection": pulumi.StringMap{
 				"address": pulumi.String("10.0.0.1"), "sudoPassword": pulumi.String("in a list"),
 			}}}),
 			"users": pulumi.ToSecret(pulumi.Map{"shop": pulumi.StringMap{"mechanism": pulumi.String("SCRAM-SHA-512"), "password": pulumi.String("generated")}}),

@@ -11,7 +11,7 @@ import (
 
 var (
 	// secretName matches the names of the properties that hold a secret.
-	secretName = regexp.MustCompile(`(?i)(` + properties.SecretKeywords + `|identity)$`)
+	secretName = regexp.MustCompile(`(?i)(` + properties.SecretKeywords + `)$`)
 	// settingsName matches the names of the properties that map arbitrary keys to values.
 	settingsName = regexp.MustCompile(`(?i)(secrets|config|args)$`)
 )
