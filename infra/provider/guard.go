@@ -50,6 +50,9 @@ func guardBrokers(ctx context.Context, env *Env, k *KafkaArgs, previous []*Kafka
 	if err := checkDynamicClasses(ctx, roll.Admin, spec, specsOf(previous)); err != nil {
 		return guarded{}, err
 	}
+	if err := checkTieredStorage(ctx, roll.Admin.TieredTopics, spec, specsOf(previous)); err != nil {
+		return guarded{}, err
+	}
 	if custom := spec.Endpoints().Custom().Of(kafka.OnBrokers); len(custom) > 0 {
 		err := parallel.Each(k.servers(), func(s *Server) error {
 			settings := spec.On(spec.BrokerNode(kafka.Broker{Machine: s.Machine})).Declared()

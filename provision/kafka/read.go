@@ -133,6 +133,9 @@ func ReadController(texts map[string]string) (s Spec, controllerOnly, ok bool) {
 		s.ControllerHeap = heap
 	}
 	if own, err := properties.Overrides(texts[unit.Command[1]]); err == nil {
+		if markPattern.MatchString(lines[TruststoreKey]) {
+			setMark(own, path.Dir(unit.Command[1]), currentMark)
+		}
 		s.ControllerConfig, _ = internalize(own, texts)
 	}
 	return s, texts[machine.UnitDir+"/"+Unit] == "", true
@@ -209,11 +212,13 @@ func (s Spec) userConfig(b Broker, text string, lines map[string]string) (map[st
 	if err != nil {
 		return nil, err
 	}
+	marked := maps.Clone(own)
 	fileHeader, placed := s.lines(b), s.articleSettings(s.BrokerNode(b))
 	for key, value := range lines {
 		if fileHeader[key] != value && !slices.ContainsFunc(placed, func(row setting) bool { return row.key == key }) {
 			own[key] = value
 		}
 	}
+	s.readPluginClients(own, marked)
 	return own, nil
 }

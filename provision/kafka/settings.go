@@ -59,7 +59,7 @@ func (s Spec) articleSettings(b Node) []setting {
 	if p := s.Phase(); p == Awaiting || p == Copying {
 		settings = append(settings, s.migrationSettings(b)...)
 	}
-	return slices.Concat(settings, s.idGenerationSettings(b), s.sessionSettings(), s.fetchBackoffSettings())
+	return slices.Concat(settings, s.idGenerationSettings(b), s.sessionSettings(), s.fetchBackoffSettings(), s.metadataClientSettings())
 }
 
 // reservedKey is the setting for the largest ID that can be configured on a ZooKeeper-mode broker.
@@ -185,6 +185,7 @@ func (s Spec) config() map[string]string {
 		delete(all, protocolVersionKey)
 	}
 	s.renameOAuthHandlers(all)
+	s.resolvePluginClients(all)
 	return s.externalize(all)
 }
 

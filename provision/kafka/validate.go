@@ -46,6 +46,7 @@ func Validate(s Spec) problem.List {
 	validateHeap(s, &p)
 	plugin.Validate("plugins", s.Plugins, &p)
 	configdef.Of(s.Version).Validate(configdef.Broker, "config", s.Config, &p)
+	validatePluginClients(s, &p)
 	validateLogLevels(s, &p)
 	validateOverrides(s, &p)
 	return p

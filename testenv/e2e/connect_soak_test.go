@@ -18,7 +18,7 @@ import (
 // No row is missing after a killed worker, a rolling restart or an outage of either database. The other steps cover
 // the rest of a connector's life.
 func TestConnect_Acceptance_Soak(t *testing.T) {
-	p := newPipeline(t, "monitoring: {interval: 5s, alerts: {ConnectTaskFailed: 10s}}\n", 1, 2)
+	p := newPipeline(t, "monitoring: {interval: 5s, alerts: {ConnectTaskFailed: 10s, ConnectSourceDisconnected: 10s}}\n", 1, 2)
 	step(t, "deploy", p.deploy)
 	t.Run("killed worker", p.survivesKilledWorker)
 	t.Run("rolling restart", func(t *testing.T) {
@@ -27,12 +27,14 @@ func TestConnect_Acceptance_Soak(t *testing.T) {
 		wantNone(t, "\n"+p.pids(t, "weir-connect.service"), "\n"+before[0]+"\n", "\n"+before[1]+"\n")
 	})
 	t.Run("outage of both databases", p.survivesOutage)
+	t.Run("disconnected source", p.reportsDisconnectedSource)
 	t.Run("stalled sink", p.reportsStalledSink)
 	t.Run("commands", p.obeysCommands)
 	t.Run("drift", p.repairsDrift)
 	t.Run("changed secret", p.rotatesSecret)
 	t.Run("new plugin version and worker", p.upgradesPlugin)
 	t.Run("secrets", p.wantNoSecrets)
+	t.Run("redacted failure", p.redactsFailure)
 	t.Run("recover", p.recoversStackFile)
 	t.Run("removal", p.removesConnectors)
 }

@@ -42,7 +42,7 @@ connect:
       secrets: {database.password: source}
     - name: copy
       class: io.debezium.connector.jdbc.JdbcSinkConnector
-      config: {topics: shop.public.orders, connection.url: "jdbc:postgresql://HOST:SINK_PORT/postgres", connection.username: shop, insert.mode: upsert, primary.key.mode: record_key, schema.evolution: basic, collection.name.format: orders}
+      config: {topics: shop.public.orders, connection.url: "jdbc:postgresql://HOST:SINK_PORT/postgres", connection.username: shop, insert.mode: upsert, delete.enabled: true, primary.key.mode: record_key, schema.evolution: basic, collection.name.format: orders}
       secrets: {connection.password: sink}
 `
 
@@ -236,7 +236,9 @@ func (p *pipeline) wantSupervisorMetrics(t *testing.T) {
 	eventuallyWithin(t, 2*time.Minute, "the supervisor's metrics", func() bool {
 		const read = "cat /run/weir-connect.prom 2>/dev/null || true"
 		text := on(t, p.machines[0], read) + on(t, p.machines[1], read)
-		return strings.Contains(text, `weir_connect_task_failed{connector="copy",task="0"} 0`) || !pace(t.Context(), time.Second)
+		return strings.Contains(text, `weir_connect_task_failed{connector="copy",task="0"} 0`) &&
+			strings.Contains(text, `weir_connect_source_connected{connector="orders",task="0"} 1`) &&
+			strings.Contains(text, `weir_connect_certificate_end_timestamp_seconds{certificate="client"}`) || !pace(t.Context(), time.Second)
 	})
 }
 
@@ -248,6 +250,8 @@ func testConnect_CopiesTableBetweenDatabases(t *testing.T) {
 	t.Run("REST rejects other clients", p.rejectsOtherClients)
 	t.Run("no change", p.isUnchangedByUp)
 	t.Run("mirror of itself", p.refusesMirrorOfItself)
+	t.Run("shared slot", p.refusesSharedSlot)
+	t.Run("deleted row", p.replicatesDeletes)
 	t.Run("supervisor", p.wantSupervisorMetrics)
 	t.Run("killed worker", p.survivesKilledWorker)
 	t.Run("secrets", p.wantNoSecrets)

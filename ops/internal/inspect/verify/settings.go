@@ -30,11 +30,13 @@ const adminLimit = 4 * time.Second
 
 // settings holds the effective configs and the reassignments in progress.
 type settings struct {
-	// topics holds each topic's configs: all of them for declared topics, and only those that affect writes for
-	// other topics.
+	// topics holds each topic's configs: all of them for declared topics, and only those that affect writes or
+	// tiering for other topics.
 	topics map[string]topicSettings
 	// throttled holds the broker-level throttles, by machine.
 	throttled map[string][]string
+	// untiered lists the machines whose brokers run without tiered storage.
+	untiered []string
 	// moving holds the partitions that are being reassigned, by topic. It is nil if the controller did not
 	// report them.
 	moving map[string][]int32
@@ -80,6 +82,9 @@ func (c *checker) querySettings(a clusterMetadata) settings {
 			if len(found.throttled) > 0 {
 				s.throttled[b.Machine] = found.throttled
 			}
+			if found.untiered {
+				s.untiered = append(s.untiered, b.Machine)
+			}
 			maps.Copy(s.topics, found.topics)
 		})
 	}
@@ -114,16 +119,17 @@ func (s *settings) queryRegistry(c *checker, topics []string) {
 type brokerSettings struct {
 	topics    map[string]topicSettings
 	throttled []string
+	untiered  bool
 }
 
-// queryBrokerSettings fetches one broker's throttles and the configs of the given topics.
+// queryBrokerSettings fetches one broker's throttles, whether it has tiered storage, and the configs of the given topics.
 func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSettings, error) {
 	self := broker.OneBroker(c.cluster.Kafka.Brokers[machine])
-	queries := []broker.ConfigQuery{{Subject: self, Names: broker.BrokerThrottles}}
+	queries := []broker.ConfigQuery{{Subject: self, Names: slices.Concat(broker.BrokerThrottles, []string{kafka.TieredStorageKey})}}
 	for _, topic := range topics {
 		q := broker.ConfigQuery{Subject: broker.Topic(topic)}
 		if !c.declares(topic) && topic != ProbeTopic {
-			q.Names = slices.Concat([]string{minISRSetting}, broker.TopicThrottles)
+			q.Names = slices.Concat([]string{minISRSetting, kafka.TieredTopicKey}, broker.TopicThrottles)
 		}
 		queries = append(queries, q)
 	}
@@ -139,6 +145,7 @@ func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSe
 		case a.Err != nil: // the topic was deleted in the meantime
 		case a.Subject == self:
 			for _, e := range a.Settings {
+				out.untiered = out.untiered || e.Name == kafka.TieredStorageKey && !kafka.IsTrue(e.Value)
 				if e.Value != "" && e.Source != sarama.SourceDefault && slices.Contains(broker.BrokerThrottles, e.Name) {
 					out.throttled = append(out.throttled, e.Name+"="+observe.Sanitize(e.Value))
 				}

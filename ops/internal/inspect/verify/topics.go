@@ -27,8 +27,8 @@ const (
 
 // checkTopics passes if every declared topic has exactly the declared partitions, replication factor and
 // configs. Each partition must be led by its preferred replica, and every broker that holds replicas must lead
-// at least one partition. The check also reports leftover throttles and new brokers without replicas, each with
-// the command that fixes it.
+// at least one partition. The check also reports leftover throttles, tiered topics without tiered storage and new
+// brokers without replicas, each with the command that fixes it.
 func checkTopics(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for a broker to describe the topics")
 	var topics []status.Topic
@@ -88,7 +88,7 @@ func evalTopics(c inventory.Cluster, topics []status.Topic, s settings) []report
 			})
 		}
 	}
-	return append(f, evalThrottles(c, s)...)
+	return slices.Concat(f, evalThrottles(c, s), evalTieredStorage(s))
 }
 
 func evalDeclared(t status.Topic, want inventory.Topic, machines string) (f []report.Finding) {

@@ -1,0 +1,55 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/IBM/sarama"
+
+	"weir/provision/broker"
+	"weir/provision/kafka"
+)
+
+// TieredTopics returns the sorted names of the topics that use tiered storage.
+func (a *Admin) TieredTopics(ctx context.Context) ([]string, error) {
+	var tiered []string
+	err := a.do(ctx, "listing the tiered topics", func(client sarama.Client, _ sarama.ClusterAdmin) (err error) {
+		if err := refresh(client); err != nil {
+			return err
+		}
+		topics, err := client.Topics()
+		if err != nil {
+			return err
+		}
+		err = sarama.ErrOutOfBrokers
+		for _, b := range client.Brokers() {
+			_ = b.Open(client.Config()) // no-op if already open; a failure surfaces in the request
+			if tiered, err = tieredAmong(b, topics); err == nil {
+				break
+			}
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return slices.Sorted(slices.Values(tiered)), nil
+}
+
+func tieredAmong(b *sarama.Broker, topics []string) (tiered []string, _ error) {
+	queries := make([]broker.ConfigQuery, len(topics))
+	for i, name := range topics {
+		queries[i] = broker.ConfigQuery{Subject: broker.Topic(name), Names: []string{kafka.TieredTopicKey}}
+	}
+	results, err := broker.Settings(b, queries...)
+	for _, r := range results {
+		if r.Err != nil && !errors.Is(r.Err, sarama.ErrUnknownTopicOrPartition) { // it was deleted in the meantime
+			return nil, r.Err
+		}
+		if slices.ContainsFunc(r.Settings, func(e *sarama.ConfigEntry) bool { return e.Name == kafka.TieredTopicKey && kafka.IsTrue(e.Value) }) {
+			tiered = append(tiered, r.Subject.Name)
+		}
+	}
+	return tiered, err
+}
