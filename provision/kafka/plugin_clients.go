@@ -17,7 +17,7 @@ const (
 	// interBroker is the value of metadataListenerKey that selects the inter-broker listener and its credentials, which
 	// all brokers accept in every stage of a change. It is not a valid name for a listener.
 	interBroker = "inter-broker"
-	// currentMark stands for the CA's mark in the name of a store.
+	// currentMark is the placeholder for the CA's mark in the name of a store.
 	currentMark = "current"
 )
 
@@ -52,7 +52,7 @@ func (s Spec) resolvePluginClients(settings map[string]string) {
 	}
 }
 
-// metadataClientSettings returns the settings that [interBroker] stands for.
+// metadataClientSettings returns the settings that replace [interBroker].
 func (s Spec) metadataClientSettings() []setting {
 	if s.Config[metadataListenerKey] != interBroker {
 		return nil
@@ -72,7 +72,7 @@ func (s Spec) metadataClientSettings() []setting {
 }
 
 // readPluginClients is the inverse of resolvePluginClients and metadataClientSettings. It changes config, which holds
-// the settings of a broker that differ from weir's defaults. marked holds those that its file marks as the user's.
+// the settings of a broker that differ from weir's defaults. marked holds the settings that its file marks as the user's.
 func (s Spec) readPluginClients(config, marked map[string]string) {
 	if s.Config = config; marked[metadataListenerKey] == "" && config[metadataListenerKey] == s.InterBrokerListener().Name {
 		prefix := s.metadataClientPrefix()

@@ -165,7 +165,7 @@ var supervised = []series{
 var ofMirror = map[string]string{"mirror": "m"}
 
 // mirroring adds a mirror to supervised. The named metrics are 1 on the running worker, and the removed worker has left
-// those of a stalled mirror behind.
+// a stalled mirror's metrics behind.
 func mirroring(metrics ...string) []series {
 	all := slices.Clone(supervised)
 	for _, name := range metrics {

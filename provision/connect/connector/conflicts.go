@@ -34,7 +34,7 @@ func (c Conflict) Advice() string {
 	return fmt.Sprintf("give each connector its own %s (docs/connect.md#several-debezium-connectors)", c.Key)
 }
 
-// ConflictsWith returns the conflicts with other connectors. It skips those that have the definition's own name.
+// ConflictsWith returns the conflicts with other connectors. It skips any connector with the same name.
 func (d Definition) ConflictsWith(others []Definition) (all []Conflict) {
 	for _, other := range others {
 		a, b := debeziumOf(other), debeziumOf(d)
@@ -157,7 +157,7 @@ func (c debezium) sameServer(other debezium) bool {
 }
 
 // servers returns the connector's servers as normalized host:port. Debezium puts "hostname:port" in a JDBC URL, so the
-// host name can be a list whose other entries have their own ports or the driver's default.
+// host name can be a list. database.port then applies only to the last entry.
 func (c debezium) servers() (all []string) {
 	standard := map[string]string{postgres: "5432", "MySql": "3306", "MariaDb": "3306"}[c.database]
 	hosts := list(c.config["database.hostname"])

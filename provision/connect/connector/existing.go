@@ -27,8 +27,8 @@ func (f Files) Resolve(c rest.Connector) Definition {
 	return d
 }
 
-// Outside returns the connectors that do not belong to the named set: those that other sets declare, and the existing
-// ones that the set does not own. A connector can appear twice, because it may differ from its declaration.
+// Outside returns the connectors that other sets declare, and the existing connectors that the named set does not
+// own. A connector can appear twice, because it may differ from its declaration.
 func (f Files) Outside(set string, existing []rest.Connector) (all []Definition) {
 	for _, name := range slices.Sorted(maps.Keys(f.Records)) {
 		if name != set {

@@ -17,7 +17,7 @@ func (p *Plan) allFiles() connector.Files {
 	return connector.Merge(all...)
 }
 
-// outside returns the connectors of other sets and the undeclared ones, except those that this set takes over.
+// outside returns the connectors of other sets and the undeclared ones, unless this set now declares them.
 func (p *Plan) outside() []connector.Definition {
 	return slices.DeleteFunc(p.allFiles().Outside(p.set, p.view.Connectors), func(def connector.Definition) bool {
 		return slices.Contains(p.record.Owned, def.Name)

@@ -122,8 +122,8 @@ func (c *Client) remember(values []string) {
 	}
 }
 
-// redactor returns a function that removes all secrets from a worker's text: those in the worker's files, those that
-// the client has sent, and those in configs. If the files cannot be read, the function withholds the whole text.
+// redactor returns a function that removes all secrets from a worker's text. It finds them in the worker's files, in
+// the client's validation requests and in configs. If the files cannot be read, the function withholds the whole text.
 func (c *Client) redactor(ctx context.Context, w Worker, configs ...map[string]string) func(string) string {
 	found, err := readSecrets(ctx, w)
 	if err != nil {

@@ -30,7 +30,7 @@ const adminLimit = 4 * time.Second
 
 // settings holds the effective configs and the reassignments in progress.
 type settings struct {
-	// topics holds each topic's configs: all of them for declared topics, and only those that affect writes or
+	// topics holds each topic's configs: all of them for declared topics, and only the configs for writes and
 	// tiering for other topics.
 	topics map[string]topicSettings
 	// throttled holds the broker-level throttles, by machine.
