@@ -112,6 +112,9 @@ func (e Encryption) planStages(now map[string]kafka.Login) ([]fleet.Step, error)
 		return nil, backoff.Permanent(hint.Wrap(fmt.Errorf("cannot enable or disable authentication on a running Kafka %s cluster: its controllers cannot change ports", e.Spec.Version),
 			"revert kafka.security, upgrade to Kafka %s (docs/upgrades.md), then change it again", kafka.SwitchAuthentication.Versions()))
 	}
+	if e.Spec.TLS == nil {
+		return nil, backoff.Permanent(errRemovesTLS)
+	}
 	// A broker that is down starts during the first rolling restart, as if it had been restarted.
 	joins := slices.ContainsFunc(e.Spec.Brokers, func(b kafka.Broker) bool { _, runs := now[b.Machine]; return !runs && !e.mayHaveBroker(b.Machine) })
 	if joins || len(e.Roll.Leaving) > 0 {
@@ -129,19 +132,21 @@ func (e Encryption) planStages(now map[string]kafka.Login) ([]fleet.Step, error)
 	for at := from + direction; at != goal; at += direction {
 		steps = append(steps, fleet.Step{Text: texts[at], States: e.Spec.StatesWith(e.logins(now, order[at-1])), Gates: e.IntermediateGates})
 	}
-	if e.Spec.TLS != nil && !e.usesOtherCA(now) {
+	if !e.usesOtherCA(now) {
 		return append(steps, fleet.Step{Text: texts[goal], Gates: e.FinalGates}), nil
 	}
 	logins := e.logins(now, kafka.Opened)
 	for name, l := range logins {
 		logins[name] = kafka.Login{TLS: l.TLS}
 	}
-	steps = append(steps, fleet.Step{Text: texts[goal], States: e.Spec.StatesWith(logins), Gates: e.IntermediateGates}, fleet.Step{Text: textPlaintext})
-	if e.Spec.TLS == nil {
-		return append(steps, fleet.Step{Text: textClose}), nil
-	}
-	return append(steps, fleet.Step{Text: textRenew}, fleet.Step{Text: textTLS}), nil
+	steps = append(steps, fleet.Step{Text: texts[goal], States: e.Spec.StatesWith(logins), Gates: e.IntermediateGates})
+	return append(steps, fleet.Step{Text: textPlaintext}, fleet.Step{Text: textRenew}, fleet.Step{Text: textTLS}), nil
 }
+
+// errRemovesTLS keeps the inter-broker TLS listener until the end of a run that disables authentication. The gates of that
+// run use it, and so does the removal of the users' passwords and quotas, which follows the last restart.
+var errRemovesTLS = hint.Wrap(errors.New("cannot remove kafka.security and kafka.tls in the same run"),
+	"restore kafka.tls and run `ops up`, then remove it and run `ops up` again")
 
 // dropsOAuth reports whether authentication is being disabled in a cluster that had an identity provider.
 func (e Encryption) dropsOAuth() bool {
@@ -192,7 +197,7 @@ func (e Encryption) logins(now map[string]kafka.Login, stage kafka.Stage) map[st
 	common, plain := kafka.Login{TLS: e.Spec.TLS, Security: e.Spec.Security}, false
 	for _, l := range now {
 		plain = plain || l.TLS == nil || l.TLS.PlainInterBroker
-		if l.TLS != nil && (e.Spec.TLS == nil || !e.canFollow(l.TLS)) {
+		if l.TLS != nil && !e.canFollow(l.TLS) {
 			common.TLS = e.withKnownCertificates(l.TLS)
 		}
 		if common.Security == nil {

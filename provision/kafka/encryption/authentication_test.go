@@ -2,6 +2,7 @@ package encryption
 
 import (
 	"context"
+	"errors"
 	"net/netip"
 	"slices"
 	"strings"
@@ -61,7 +62,6 @@ func TestPlanStages_EnablesAndDisablesAuthentication(t *testing.T) {
 		{"disabling, interrupted", open, at(1, 2, 2), []string{toUnsecured[1], toUnsecured[0]}},
 		{"enabling abandoned halfway", open, at(2, 2, 2), []string{toUnsecured[1], toUnsecured[0]}},
 		{"disabling with a new CA", kafkatest.Encrypted("second"), at(3, 3, 3), []string{toUnsecured[2], toUnsecured[1], toUnsecured[0], textPlaintext, textRenew, textTLS}},
-		{"disabling together with TLS", kafkatest.Combined("4.4.0"), at(3, 3, 3), []string{toUnsecured[2], toUnsecured[1], toUnsecured[0], textPlaintext, textClose}},
 	} {
 		e := Encryption{Spec: c.to.WithDefaults()}
 		e.Roll.Admin = kafkatest.RefusingAdmin(t, "4.4.0")
@@ -139,6 +139,15 @@ func TestPlanStages_RejectsUntrustedCA(t *testing.T) {
 	now := map[string]kafka.Login{"m1": {TLS: is.TLS, Security: is.Security}}
 	if steps, err := (Encryption{Spec: kafkatest.Secured(other.Certificate)}).planStages(now); len(steps) > 0 || err == nil || !strings.Contains(err.Error(), "`ops down --forget`") {
 		t.Errorf("got %v, %v; want a refusal that says what to do", steps, err)
+	}
+}
+
+func TestPlanStages_RejectsRemovingTLSWithAuthentication(t *testing.T) {
+	is := kafkatest.Secured("first")
+	running := kafka.Login{TLS: is.TLS, Security: is.Security}
+	steps, err := (Encryption{Spec: kafkatest.Combined("4.4.0")}).planStages(map[string]kafka.Login{"m1": running, "m2": running, "m3": running})
+	if len(steps) > 0 || !errors.Is(err, errRemovesTLS) {
+		t.Errorf("got %v, %v; want %v", steps, err, errRemovesTLS)
 	}
 }
 
