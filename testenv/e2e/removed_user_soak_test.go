@@ -23,8 +23,8 @@ const removedUserConfig = `config:
     %s
 `
 
-// The broker is stopped when authentication is disabled, so it starts without an authorizer, and its ACLs cannot be deleted
-// in that run. They must not apply when authentication is enabled again.
+// An unauthenticated cluster stores ACLs and a password, as after an older weir disabled authentication. They must not apply
+// when authentication is enabled.
 func TestSecurity_RemovedUsersRegainNothing_Soak(t *testing.T) {
 	p, stack := newTestProject(t), stackName+"-removed"
 	m := testenv.Machine{Stack: stack, Name: "one"}
@@ -37,38 +37,42 @@ func TestSecurity_RemovedUsersRegainNothing_Soak(t *testing.T) {
 		t.Helper()
 		return p.mustOps(t, code, append(args, "--stack", stack)...).all()
 	}
-	up := func(security, users string) {
+	up := func(kafka, users string) {
 		t.Helper()
-		if err := p.write(stack, fmt.Sprintf(removedUserConfig, security, users)); err != nil {
+		if err := p.write(stack, fmt.Sprintf(removedUserConfig, kafka, users)); err != nil {
 			t.Fatal(err)
 		}
 		ops(0, "up", "--no-verify", "--yes-disconnect-clients")
 	}
 	const tools = "/opt/weir/kafka/current/bin/"
-	up("security: {},", `users: {former: {authentication: mtls, write: [orders]}, shop: {write: ["*"]}}`)
-	ops(0, "env", "--client", "former", "--dir", t.TempDir())
-	old := p.login(t, stack, "shop")
-	on(t, m, "systemctl stop weir-kafka.service")
+	up("config: {authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer, super.users: 'User:ANONYMOUS'},", "")
+	on(t, m, tools+"kafka-acls.sh --bootstrap-server 172.30.11.11:9092 --add --allow-principal User:former --allow-principal User:shop --allow-principal User:job-connect --operation Write --topic '*'")
 	up("", "")
-	on(t, m, tools+"kafka-configs.sh --bootstrap-server 172.30.11.11:9092 --alter --entity-type users --entity-name shop --add-config 'SCRAM-SHA-256=[password=unmanaged]'")
+	on(t, m, tools+"kafka-configs.sh --bootstrap-server 172.30.11.11:9092 --alter --entity-type users --entity-name shop --add-config 'SCRAM-SHA-256=[password=earlier]'")
 	for range 2 { // the second run closes the plaintext ports
-		up("security: {},", "users: {shop: {read: [prices]}}")
+		up("security: {},", "users: {shop: {read: [prices]}, till: {authentication: mtls}}")
 	}
 
 	acls := ops(0, "acl", "list")
 	wantAll(t, acls, "Read on topic prices")
-	wantNone(t, acls, "former", "Write")
+	wantNone(t, acls, "former", "job-connect", "Write")
 	if err := fetchMetadata("172.30.11.11:9094", userTLSConfig(t, p.ca(t, stack), "former", time.Now())); !errors.Is(err, errNotAllowed) {
 		t.Errorf("the removed user's certificate: got %v, want %v", err, errNotAllowed)
 	}
-	for _, l := range []broker.Login{old, {User: "shop", Password: "unmanaged", Mechanism: sarama.SASLTypeSCRAMSHA256, Authority: old.Authority}} {
-		if err := authenticateAll(t.Context(), l, []string{"172.30.11.11:9096"}); !errors.Is(err, broker.ErrWrongPassword) {
-			t.Errorf("an earlier %s password: got %v, want it to be rejected", l.Mechanism, err)
-		}
+	current, brokers := p.login(t, stack, "shop"), []string{"172.30.11.11:9096"}
+	earlier := broker.Login{User: "shop", Password: "earlier", Mechanism: sarama.SASLTypeSCRAMSHA256, Authority: current.Authority}
+	if err := authenticateAll(t.Context(), earlier, brokers); !errors.Is(err, broker.ErrWrongPassword) {
+		t.Errorf("the earlier password: got %v, want it to be rejected", err)
+	}
+	if err := authenticateAll(t.Context(), current, brokers); err != nil {
+		t.Errorf("the current password: %v", err)
 	}
 
-	on(t, m, tools+"kafka-acls.sh --bootstrap-server 172.30.11.11:9091 --command-config /etc/weir/kafka/login.properties --add --allow-principal User:former --operation Write --topic orders")
-	wantAll(t, ops(10, "verify", "--only", "access"), "user former was removed from the stack file", "acl delete former")
-	ops(0, "acl", "delete", "former", "--yes")
+	// If the cluster is already secured again, verify finds the leftovers.
+	ops(0, "env", "--client", "till", "--dir", t.TempDir())
+	up("security: {},", "users: {shop: {read: [prices]}}")
+	on(t, m, tools+"kafka-acls.sh --bootstrap-server 172.30.11.11:9091 --command-config /etc/weir/kafka/login.properties --add --allow-principal User:till --operation Write --topic orders")
+	wantAll(t, ops(10, "verify", "--only", "access"), "user till was removed from the stack file", "ops acl delete")
+	ops(0, "acl", "delete", "till", "--yes")
 	ops(0, "verify", "--only", "access")
 }

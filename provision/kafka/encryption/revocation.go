@@ -17,7 +17,7 @@ import (
 // [kafka.Opened], which has an authorizer while the cluster is still open to anonymous clients.
 const (
 	textDeleteACLs = "delete all ACLs, which would apply again if authentication were enabled later"
-	// A cluster can have leftovers if it was stopped while authentication was disabled, or if an older weir disabled it.
+	// A cluster can have leftovers if an older weir disabled authentication, or if it had an authorizer in kafka.config.
 	// In addition, any client of an unauthenticated cluster can set a password.
 	textRevokeLeftovers = "delete any ACLs and SCRAM passwords that the unauthenticated cluster had stored"
 )
