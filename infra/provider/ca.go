@@ -22,7 +22,7 @@ func (k *KafkaArgs) chooseCA(ctx context.Context, e *Env, was *KafkaArgs, now ti
 		return err
 	}
 	if was.Authority == nil {
-		if was.Authority, was.Certificates, err = k.recoverCertificates(ctx, e, ca); err != nil {
+		if err := k.recoverCertificates(ctx, e, was, ca); err != nil {
 			return err
 		}
 	}
@@ -36,6 +36,7 @@ func (k *KafkaArgs) chooseCA(ctx context.Context, e *Env, was *KafkaArgs, now ti
 		return err
 	}
 	k.Authority, k.Chain = &Certificate{string(bundle), ca.PrivateKey}, k.clientChain(bundle, chain, value(was.Chain))
+	k.OldAuthority = k.oldCA(was)
 	if k.startsRotation(was) && bundle.Phase() == certificate.Trusted {
 		warn(ctx, "this change starts a CA rotation: nodes restart to trust the new CA, and keep their certificates until you continue it (docs/clients.md#rotate-the-ca)")
 	}
@@ -86,6 +87,11 @@ func (k *KafkaArgs) generatedCA(ctx context.Context, e *Env, was *KafkaArgs, now
 			warn(ctx, "the private key of the cluster's CA is missing; creating a new CA")
 		}
 	}
+	if current != nil {
+		if installed, err := k.unrecordedCA(ctx, e, was); installed != nil || err != nil {
+			return installed, err
+		}
+	}
 	created, err := certificate.NewCA(k.Cluster, now)
 	return &Certificate{created.Certificate, created.Key}, err
 }
@@ -105,37 +111,40 @@ func (k *KafkaArgs) nextBundle(e *Env, was *KafkaArgs, ca certificate.Bundle) (n
 		return "", hint.Wrap(errors.New("cannot continue the CA rotation: kafka.tls.authority now refers to a different CA that the cluster does not trust yet"),
 			"run `ops up` first")
 	default:
-		next, err = current.RotateTo(ca.Signer()), k.checkNoNewNodes(was)
+		next = current.RotateTo(ca.Signer())
 	}
 	if err == nil && next != current && e.CAPhase != "" {
-		err = was.checkReachable()
+		err = k.checkReachable(was)
 	}
 	return next, err
 }
 
-// checkNoNewNodes refuses to add a node in the change that starts a rotation: the running nodes would reject its certificate.
-func (k *KafkaArgs) checkNoNewNodes(was *KafkaArgs) error {
-	if len(was.Brokers) == 0 { // the state was lost, so it is unknown which nodes are new
-		return nil
-	}
+// checkReachable refuses a step of a rotation while a machine is unreachable: its node would come back in the wrong phase.
+func (k *KafkaArgs) checkReachable(was *KafkaArgs) error {
+	down := k.unreachable(was)
 	for _, s := range k.certified() {
-		if !slices.ContainsFunc(was.all(), func(old *Server) bool { return old.Address == s.Address }) {
-			return hint.Wrap(fmt.Errorf("cannot start a CA rotation while machine %s joins the cluster or changes its address", s.Machine),
-				"apply that change with the current CA first")
+		if why, is := down[s.Machine]; is {
+			return hint.Wrap(fmt.Errorf("cannot continue the CA rotation: machine %s is unreachable: %s", s.Machine, why),
+				"restore or replace the machine (docs/machines.md), then run this command again")
 		}
 	}
 	return nil
 }
 
-// checkReachable refuses a step of a rotation while a machine is unreachable: its node would come back in the wrong phase.
-func (k *KafkaArgs) checkReachable() error {
-	for _, s := range k.certified() {
-		if why := k.Machines[s.Machine].Unreachable; why != nil && !s.Connection.host(s.Machine).Container {
-			return hint.Wrap(fmt.Errorf("cannot continue the CA rotation: machine %s is unreachable: %s", s.Machine, *why),
-				"restore or replace the machine (docs/machines.md), then run this command again")
+// unreachable returns the reason for each declared machine that the last refresh could not reach. It omits machines that
+// this change replaces, and containers, which it starts.
+func (k *KafkaArgs) unreachable(was *KafkaArgs) map[string]string {
+	all := map[string]string{}
+	for _, old := range was.certified() {
+		why, before := was.Machines[old.Machine].Unreachable, old.Connection.host(old.Machine)
+		for _, s := range k.certified() {
+			now := s.Connection.host(s.Machine)
+			if why != nil && !now.Container && sameHost(now, before) && (before.InstanceID == "" || now.InstanceID == before.InstanceID) {
+				all[s.Machine] = *why
+			}
 		}
 	}
-	return nil
+	return all
 }
 
 // clientChain returns the certificates that clients need besides the bundle: the chain of the declared CA, and the chains of
@@ -188,14 +197,11 @@ func (k *KafkaArgs) warnOfOldCA(ctx context.Context, now time.Time) {
 	}
 }
 
-// caPhaseVariable takes the place of the flags of ops certificate when the pulumi CLI runs the provider.
-const caPhaseVariable = "WEIR_CA_ROTATION"
-
 func caPhaseFromEnvironment() (certificate.Phase, error) {
-	switch phase := certificate.Phase(os.Getenv(caPhaseVariable)); phase {
+	switch phase := certificate.Phase(os.Getenv(certificate.PhaseVariable)); phase {
 	case "", certificate.Trusted, certificate.Reissued, certificate.Dropped:
 		return phase, nil
 	default:
-		return "", fmt.Errorf("invalid %s value %q: expected trusted, reissued or dropped", caPhaseVariable, phase)
+		return "", fmt.Errorf("invalid %s value %q: expected trusted, reissued or dropped", certificate.PhaseVariable, phase)
 	}
 }

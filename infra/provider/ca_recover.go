@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 
@@ -13,17 +14,19 @@ import (
 	"weir/provision/remote"
 )
 
-// recoverCertificates reads the CA bundle and the nodes' certificates from the machines, if the stack's state has no CA.
-// The CA is nil for a new cluster. It has no key if the cluster uses a company CA, or was set up by an early
-// version of weir. Unreachable machines are skipped, because the plan reports them. company is the declared CA, if any.
-func (k *KafkaArgs) recoverCertificates(ctx context.Context, e *Env, company *Certificate) (ca *Certificate, nodes map[string]Certificate, err error) {
-	ours := func(ca string) bool {
-		return certificate.IsOf(ca, k.Cluster) || company != nil && ca == company.bundle().Signer()
-	}
+// nodeStores holds the trust store that a node is configured with, together with the key of its first CA if the machine has
+// it, and the node's key store.
+type nodeStores struct{ ca, node Certificate }
+
+// installedStores reads the nodes' stores, keyed by machine. It omits machines that have none, and unreachable ones, which
+// the plan reports.
+func (k *KafkaArgs) installedStores(ctx context.Context, e *Env, was *KafkaArgs) (map[string]nodeStores, error) {
 	var mu sync.Mutex
-	var found []Certificate
-	spec, nodes := k.Spec(), map[string]Certificate{}
-	err = parallel.Each(k.certified(), func(s *Server) error {
+	spec, all, down := k.Spec(), map[string]nodeStores{}, k.unreachable(was)
+	err := parallel.Each(k.certified(), func(s *Server) error {
+		if _, is := down[s.Machine]; is {
+			return nil
+		}
 		m := login.Machine{Runner: e.Fleet.Pool.On(s.Connection.host(s.Machine)), Config: spec.ConfigFile()}
 		if !slices.ContainsFunc(k.Brokers, func(b KafkaBroker) bool { return b.Machine == s.Machine }) {
 			m.Config = spec.ControllerFile()
@@ -32,7 +35,7 @@ func (k *KafkaArgs) recoverCertificates(ctx context.Context, e *Env, company *Ce
 		if _, unreachable := errors.AsType[*remote.ConnectError](err); unreachable {
 			return nil
 		}
-		if err != nil || !slices.ContainsFunc(certificate.Bundle(f.CA).CAs(), ours) {
+		if err != nil || f.CA == "" {
 			return err
 		}
 		bundle := Certificate{f.CA, f.CAKey}
@@ -41,15 +44,50 @@ func (k *KafkaArgs) recoverCertificates(ctx context.Context, e *Env, company *Ce
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		nodes[s.Machine], found = parseCertificateFile(f.KeyPair), append(found, bundle)
+		all[s.Machine] = nodeStores{ca: bundle, node: parseCertificateFile(f.KeyPair)}
 		return nil
 	})
+	return all, err
+}
+
+// recoverCertificates fills was with the CAs and the nodes' certificates from the machines, if the stack's state has no CA.
+// The CA stays nil for a new cluster. It has no key if the cluster uses a company CA, or was set up by an early
+// version of weir. company is the declared CA, if any.
+func (k *KafkaArgs) recoverCertificates(ctx context.Context, e *Env, was *KafkaArgs, company *Certificate) error {
+	ours := func(ca string) bool {
+		return certificate.IsOf(ca, k.Cluster) || company != nil && ca == company.bundle().Signer()
+	}
+	installed, err := k.installedStores(ctx, e, was)
+	var found []Certificate
+	was.Certificates = map[string]Certificate{}
+	for machine, is := range installed {
+		if slices.ContainsFunc(is.ca.bundle().CAs(), ours) {
+			was.Certificates[machine], found = is.node, append(found, is.ca)
+		}
+	}
 	if err != nil || len(found) == 0 {
-		return nil, nil, err
+		return err
 	}
 	// In an interrupted step of a rotation, the longest bundle is the one that is compatible with all machines.
-	longest := slices.MaxFunc(found, func(a, b Certificate) int {
+	slices.SortFunc(found, func(a, b Certificate) int {
 		return cmp.Or(cmp.Compare(len(a.Certificate), len(b.Certificate)), cmp.Compare(b.Certificate, a.Certificate), cmp.Compare(a.PrivateKey, b.PrivateKey))
 	})
-	return &longest, nodes, nil
+	was.Authority = &found[len(found)-1]
+	was.OldAuthority = was.oldCA(&KafkaArgs{Authority: &found[0]})
+	return nil
+}
+
+// unrecordedCA returns the CA that a step 1 installed on some machines without reaching the state, or nil if there is none.
+// The Pulumi CLI discards the inputs of an update that was killed.
+func (k *KafkaArgs) unrecordedCA(ctx context.Context, e *Env, was *KafkaArgs) (*Certificate, error) {
+	installed, err := k.installedStores(ctx, e, was)
+	current := was.Authority.bundle()
+	for _, machine := range slices.Sorted(maps.Keys(installed)) {
+		ca := installed[machine].ca
+		signer := ca.bundle().Signer()
+		if ca.PrivateKey != "" && certificate.IsOf(signer, k.Cluster) && !current.Contains(signer) && ca.bundle() == current.RotateTo(signer) {
+			return &Certificate{signer, ca.PrivateKey}, err
+		}
+	}
+	return nil, err
 }

@@ -46,10 +46,10 @@ func newCAStack(t *testing.T, tls object) *caStack {
 	return s
 }
 
-func (s *caStack) check(o Options) (property.Map, error) {
+func (s *caStack) provider(o Options) integration.Server {
 	s.Helper()
 	pool := remote.NewPool(remote.WithDialer(remotetest.LoopbackDialer{}))
-	defer pool.Close()
+	s.Cleanup(func() { _ = pool.Close() })
 	provider, err := New(&Env{Fleet: &fleet.Fleet{Pool: pool}, Store: &release.Store{Dir: s.TempDir()}, Runs: &Runs{Root: s.dir}, Options: o})
 	if err != nil {
 		s.Fatal(err)
@@ -58,7 +58,12 @@ func (s *caStack) check(o Options) (property.Map, error) {
 	if err != nil {
 		s.Fatal(err)
 	}
-	res, err := server.Check(p.CheckRequest{Urn: urn("Kafka"), Inputs: property.NewMap(s.inputs), State: s.state})
+	return server
+}
+
+func (s *caStack) check(o Options) (property.Map, error) {
+	s.Helper()
+	res, err := s.provider(o).Check(p.CheckRequest{Urn: urn("Kafka"), Inputs: property.NewMap(s.inputs), State: s.state})
 	if len(res.Failures) > 0 {
 		s.Fatal(res.Failures)
 	}
@@ -87,6 +92,26 @@ func (s *caStack) wantRefusal(o Options, cause string) {
 	s.Helper()
 	if _, err := s.check(o); err == nil || !strings.Contains(err.Error(), cause) {
 		s.Errorf("%+v: got error %v, want %q", o, err, cause)
+	}
+}
+
+// markUnreachable records that a refresh could not reach a machine.
+func (s *caStack) markUnreachable(name string) {
+	machines := s.state.Get(machinesKey).AsMap()
+	s.state = s.state.Set(machinesKey, property.New(machines.Set(name, property.New(machines.Get(name).AsMap().Set("unreachable", text("timeout"))))))
+}
+
+// install gives the node on m1 the stores of some arguments.
+func (s *caStack) install(dir string, k KafkaArgs) {
+	s.Helper()
+	tls := k.Spec().TLS
+	for name, content := range map[string]string{
+		"server.properties": "ssl.keystore.location=" + dir + "/broker-1.pem\nssl.truststore.location=" + dir + "/authority-1.pem\n",
+		"broker-1.pem":      tls.Certificates["m1"], "authority-1.pem": tls.Authority, "authority-1.key": tls.AuthorityKey,
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
+			s.Fatal(err)
+		}
 	}
 }
 
@@ -191,16 +216,9 @@ func TestCARotation_NeverReusesADroppedCA(t *testing.T) {
 }
 
 func TestCARotation_Refusals(t *testing.T) {
-	t.Run("a machine joins at the start", func(t *testing.T) {
-		s := newCAStack(t, object{})
-		s.inputs["brokers"] = list(server("m1", 0, "10.0.0.1"), server("m2", 1, "10.0.0.2"))
-		s.wantRefusal(Options{CAPhase: certificate.Trusted}, "machine m2 joins")
-	})
 	t.Run("a machine is unreachable", func(t *testing.T) {
 		s := newCAStack(t, object{})
-		machines := s.state.Get(machinesKey).AsMap()
-		m1 := machines.Get("m1").AsMap().Set("unreachable", text("timeout"))
-		s.state = s.state.Set(machinesKey, property.New(machines.Set("m1", property.New(m1))))
+		s.markUnreachable("m1")
 		s.wantRefusal(Options{CAPhase: certificate.Trusted}, "machine m1 is unreachable")
 	})
 	t.Run("the CA changes again before step 2", func(t *testing.T) {
@@ -244,15 +262,7 @@ func TestCARotation_SurvivesALostState(t *testing.T) {
 			s.inputs["tls"] = property.New(to)
 			for _, phase := range []certificate.Phase{"", certificate.Reissued, certificate.Dropped} {
 				want, dir := s.up(Options{CAPhase: phase}), t.TempDir()
-				tls := want.Spec().TLS
-				for name, content := range map[string]string{
-					"server.properties": "ssl.keystore.location=" + dir + "/broker-1.pem\nssl.truststore.location=" + dir + "/authority-1.pem\n",
-					"broker-1.pem":      tls.Certificates["m1"], "authority-1.pem": tls.Authority, "authority-1.key": tls.AuthorityKey,
-				} {
-					if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
-						t.Fatal(err)
-					}
-				}
+				s.install(dir, want)
 				s.inputs["configDir"], s.inputs["brokers"] = text(dir), list(property.New(server("m1", 0, "10.0.0.1").AsMap().Set("connection", connectionTo(m))))
 				s.state = property.Map{}
 				if got := s.up(Options{}); *got.Authority != *want.Authority || got.Certificates["m1"] != want.Certificates["m1"] {

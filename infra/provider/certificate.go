@@ -84,6 +84,7 @@ func (k *KafkaArgs) trust() *string {
 // The inputs that certify computes.
 const (
 	authorityKey    = "authority"
+	oldAuthorityKey = "oldAuthority"
 	certificatesKey = "certificates"
 )
 
@@ -129,7 +130,7 @@ func (k *KafkaArgs) certified() servers {
 func (k *KafkaArgs) certify(ctx context.Context, e *Env, inputs property.Map) error {
 	was, _ := decodePrevious[KafkaArgs](inputs)
 	// Keep the CA even if TLS is disabled, because clients trust it and TLS may be enabled again.
-	k.Authority, k.Certificates = was.Authority, nil
+	k.Authority, k.OldAuthority, k.Certificates = was.Authority, was.OldAuthority, nil
 	k.Security.keepOpen(&was)
 	if k.TLS == nil {
 		return nil
@@ -138,9 +139,13 @@ func (k *KafkaArgs) certify(ctx context.Context, e *Env, inputs property.Map) er
 	if err := k.chooseCA(ctx, e, &was, now); err != nil {
 		return err
 	}
+	issuer, err := k.nodeIssuer(ctx, e, &was, now)
+	if err != nil {
+		return err
+	}
 	k.Certificates = map[string]Certificate{}
 	for _, s := range k.certified() {
-		c, err := k.certificateOf(ctx, e, s, &was, now)
+		c, err := k.certificateOf(ctx, e, s, issuer)
 		if err != nil {
 			return err
 		}
@@ -154,8 +159,8 @@ func (k *KafkaArgs) certify(ctx context.Context, e *Env, inputs property.Map) er
 }
 
 // certificateOf returns the node's previous certificate if it can keep it, or a new one. Its machine may have been renamed.
-func (k *KafkaArgs) certificateOf(ctx context.Context, e *Env, s *Server, was *KafkaArgs, now time.Time) (Certificate, error) {
-	bundle := k.Authority.bundle()
+func (k *KafkaArgs) certificateOf(ctx context.Context, e *Env, s *Server, issuer nodeIssuer) (Certificate, error) {
+	bundle, was, now := k.Authority.bundle(), issuer.was, issuer.now
 	previous := append([]Certificate{was.Certificates[s.Machine]}, slices.Collect(maps.Values(was.Certificates))...)
 	if k.entersPhase(certificate.Reissued, was) {
 		previous = nil
@@ -164,6 +169,9 @@ func (k *KafkaArgs) certificateOf(ctx context.Context, e *Env, s *Server, was *K
 	// A broker refuses to reload a certificate that has lost a name, so names are dropped now, when it restarts anyway.
 	dropped := slices.ContainsFunc(was.Spec().ExternalNames(s.Machine), func(name string) bool { return !slices.Contains(names, name) })
 	for _, c := range previous {
+		if len(issuer.rejecting(s, c)) > 0 {
+			continue
+		}
 		missing := c.pair().MissingHosts(names)
 		if bundle.AwaitsReissue(c.pair(), s.Address, now) {
 			if len(missing) > 0 {
@@ -179,11 +187,7 @@ func (k *KafkaArgs) certificateOf(ctx context.Context, e *Env, s *Server, was *K
 			return c, nil
 		}
 	}
-	if _, known := was.Certificates[s.Machine]; bundle.Phase() == certificate.Trusted && !known {
-		warn(ctx, fmt.Sprintf("the certificate for %s will be signed by the new CA, so clients need the new CA bundle to connect to it", s.Machine))
-	}
-	issued, err := k.Authority.pair().In(e.root()).IssueBroker(value(k.Chain), s.Address, k.Security != nil, now, names...)
-	return Certificate{issued.Certificate, issued.Key}, err
+	return issuer.issue(ctx, s, names)
 }
 
 // root returns the project directory, or "" if there is no project initialized by ops.

@@ -84,7 +84,7 @@ func check[A any, C interface {
 }](ctx context.Context, e *Env, req infer.CheckRequest) (infer.CheckResponse[A], error) {
 	inputs := preserveHeapSpelling(stringifyConfig(req.NewInputs), req.OldInputs)
 	unknown := property.New(inputs).HasComputed()
-	for _, key := range []string{machinesKey, retiredKey, authorityKey, certificatesKey, secretKey} {
+	for _, key := range []string{machinesKey, retiredKey, authorityKey, oldAuthorityKey, certificatesKey, secretKey} {
 		inputs = inputs.Delete(key)
 		if old, ok := req.OldInputs.GetOk(key); ok && unknown {
 			inputs = inputs.Set(key, old)

@@ -129,6 +129,8 @@ type KafkaArgs struct {
 	TLS *KafkaTLS `pulumi:"tls,optional"`
 	// Computed: the cluster's CA, which signs the brokers' certificates.
 	Authority *Certificate `pulumi:"authority,optional"`
+	// Computed: the CA that is being rotated out, which signs for new nodes until the certificates are reissued.
+	OldAuthority *Certificate `pulumi:"oldAuthority,optional"`
 	// Computed: the brokers' certificates, keyed by machine name.
 	Certificates map[string]Certificate `pulumi:"certificates,optional"`
 	// Computed: the issuer chain of your own CA.

@@ -76,6 +76,8 @@ type Kafka struct {
 	Mode pulumi.StringPtrOutput `pulumi:"mode"`
 	// Additional log directories besides dataDir, typically on other disks (JBOD).
 	MoreDataDirs pulumi.StringArrayOutput `pulumi:"moreDataDirs"`
+	// Computed: the CA that is being rotated out, which signs for new nodes until the certificates are reissued.
+	OldAuthority CertificatePtrOutput `pulumi:"oldAuthority"`
 	// Settings for the brokers on some machines. Later entries take precedence.
 	Overrides KafkaOverrideArrayOutput `pulumi:"overrides"`
 	// Whether to omit weir's additional defaults, so that the files contain only the settings from the original article and from config.
@@ -217,6 +219,8 @@ type kafkaArgs struct {
 	Mode *string `pulumi:"mode"`
 	// Additional log directories besides dataDir, typically on other disks (JBOD).
 	MoreDataDirs []string `pulumi:"moreDataDirs"`
+	// Computed: the CA that is being rotated out, which signs for new nodes until the certificates are reissued.
+	OldAuthority *Certificate `pulumi:"oldAuthority"`
 	// Settings for the brokers on some machines. Later entries take precedence.
 	Overrides []KafkaOverride `pulumi:"overrides"`
 	// Whether to omit weir's additional defaults, so that the files contain only the settings from the original article and from config.
@@ -301,6 +305,8 @@ type KafkaArgs struct {
 	Mode pulumi.StringPtrInput
 	// Additional log directories besides dataDir, typically on other disks (JBOD).
 	MoreDataDirs pulumi.StringArrayInput
+	// Computed: the CA that is being rotated out, which signs for new nodes until the certificates are reissued.
+	OldAuthority CertificatePtrInput
 	// Settings for the brokers on some machines. Later entries take precedence.
 	Overrides KafkaOverrideArrayInput
 	// Whether to omit weir's additional defaults, so that the files contain only the settings from the original article and from config.
@@ -516,6 +522,11 @@ func (o KafkaOutput) Mode() pulumi.StringPtrOutput {
 // Additional log directories besides dataDir, typically on other disks (JBOD).
 func (o KafkaOutput) MoreDataDirs() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringArrayOutput { return v.MoreDataDirs }).(pulumi.StringArrayOutput)
+}
+
+// Computed: the CA that is being rotated out, which signs for new nodes until the certificates are reissued.
+func (o KafkaOutput) OldAuthority() CertificatePtrOutput {
+	return o.ApplyT(func(v *Kafka) CertificatePtrOutput { return v.OldAuthority }).(CertificatePtrOutput)
 }
 
 // Settings for the brokers on some machines. Later entries take precedence.

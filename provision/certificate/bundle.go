@@ -31,6 +31,10 @@ const (
 	Dropped Phase = "dropped"
 )
 
+// PhaseVariable names the environment variable that takes the place of the flags of ops certificate when the Pulumi CLI runs
+// the provider. Its value is a Phase.
+const PhaseVariable = "WEIR_CA_ROTATION"
+
 // reissuedComment ends a bundle in the phase Reissued. PEM parsers ignore text between blocks (RFC 7468, section 2).
 const reissuedComment = "# CA rotation: certificates were reissued by the first CA\n"
 
@@ -101,6 +105,21 @@ func (b Bundle) AwaitsReissue(node Pair, address string, now time.Time) bool {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(strings.Join(b.CAs()[1:], "")))
 	_, err = leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: node.intermediates(), DNSName: address, CurrentTime: now})
+	return err == nil
+}
+
+// Accepts reports whether a node's certificate chains to a CA of the bundle and has not expired.
+func (b Bundle) Accepts(node Pair, now time.Time) bool {
+	leaf, err := Parse(node.Certificate)
+	if err != nil {
+		return false
+	}
+	options := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: node.intermediates(), CurrentTime: now}
+	options.Roots.AppendCertsFromPEM([]byte(b))
+	if leaf.NotBefore.After(now) { // a signing command issued it a moment ago
+		options.CurrentTime = leaf.NotBefore
+	}
+	_, err = leaf.Verify(options)
 	return err == nil
 }
 

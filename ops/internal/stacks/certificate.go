@@ -58,11 +58,7 @@ Use ops status to see the current step, and ops up to resume an interrupted one.
 			case renew:
 				return a.renew(ctx, yes)
 			}
-			cluster, err := a.clusterWithCA(c.Context())
-			if err == nil {
-				fmt.Fprint(a.Console.Out, cluster.Kafka.TLS.Authority)
-			}
-			return err
+			return a.printBundle(c.Context())
 		},
 	}
 	c.Flags().BoolVar(&renew, "renew", false, "issue new broker keys and certificates from the current CA")
@@ -73,6 +69,20 @@ Use ops status to see the current step, and ops up to resume an interrupted one.
 	c.Flags().Lookup("new-authority").Hidden = true
 	c.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt; with --reissue or --drop-old-ca, confirm that the clients are ready")
 	return c
+}
+
+// printBundle prints the CA certificates that clients must trust.
+func (a commands) printBundle(ctx context.Context) error {
+	cluster, err := a.clusterWithCA(ctx)
+	if err != nil {
+		return err
+	}
+	bundle := cluster.Kafka.TLS.Authority
+	if p, err := a.Project(); err == nil && a.Inventory == "" {
+		bundle = p.State(a.Stack).ClientBundle(cluster)
+	}
+	fmt.Fprint(a.Console.Out, bundle)
+	return nil
 }
 
 func countTrue(flags ...bool) (n int) {

@@ -57,7 +57,7 @@ func (a commands) writeClient(ctx context.Context, f clientFlags) error {
 	if err := f.checkFor(user.Method()); err != nil {
 		return err
 	}
-	c := client.Client{User: user.Name, Authority: cluster.Kafka.TLS.Authority}
+	c := client.Client{User: user.Name, Authority: s.Project.State(s.Name).ClientBundle(cluster)}
 	if c.Bootstrap, err = cluster.ClientBootstrap(f.listener, user.Method()); err != nil {
 		return exit.Usage(err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
+	"weir/provision/certificate"
 	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/kafka"
@@ -155,8 +156,9 @@ func (e Encryption) dropsOAuth() bool {
 
 // errUnknownCA prevents a switch to an unrelated CA, during which brokers that require client certificates
 // would reject each other.
-var errUnknownCA = hint.Wrap(errors.New("the brokers use certificates that are not in the stack's state; the state may have been restored from an old copy"),
-	"restore the latest state; if there is none, run `ops down --forget`, which changes no machine, then rebuild the state with `ops up`")
+var errUnknownCA = hint.Wrap(errors.New("the brokers use certificates that are not in the stack's state; pulumi up may have been killed during a CA rotation, or the state restored from an old copy"),
+	"repeat a killed pulumi up with the same %s; otherwise restore the latest state, or rebuild it with `ops down --forget`, which changes no machine, and then `ops up`",
+	certificate.PhaseVariable)
 
 // usesOtherCA reports whether any running broker uses a CA that is unrelated to the declared CA, so that one
 // rolling restart cannot switch the broker to the declared trust store.

@@ -34,23 +34,40 @@ func (r CARotation) String() string {
 // CARotation returns the rotation that is in progress, or nil if there is none. The cluster is the stack's
 // output, which only changes once every resource has been updated. option selects the stack in the suggested commands.
 func (s State) CARotation(c inventory.Cluster, option string) *CARotation {
-	bundle, applied := s.caBundle()
+	declared, applied := s.declaredCA()
+	bundle := declared.Authority.Certificate
 	if bundle == "" || c.Kafka == nil || c.Kafka.TLS == nil || c.Kafka.TLS.Authority == "" {
 		return nil
 	}
 	clients := c.Kafka.TLS.Authority
 	r := CARotation{Phase: bundle.Phase(), Complete: applied && bundle.AppliedIn(clients) && len(s.Waiting()) == 0}
+	run := func(phase certificate.Phase, command string) string {
+		if declared.inComponent {
+			return "run pulumi up with " + certificate.PhaseVariable + "=" + string(phase)
+		}
+		return "run `ops " + command + "`"
+	}
 	switch {
 	case r.Phase == certificate.Dropped && bundle.AppliedIn(clients):
 		return nil
 	case !r.Complete:
-		r.Next = "run `ops up" + option + "`"
+		r.Next = run(r.Phase, "up"+option)
 	case r.Phase == certificate.Trusted:
-		r.Next = "distribute the new CA bundle (`ops certificate" + option + " > ca.pem`) to all clients, then run `ops certificate" + option + " --reissue`"
+		r.Next = "distribute the new CA bundle (`ops certificate" + option + " > ca.pem`) to all clients, then " + run(certificate.Reissued, "certificate"+option+" --reissue")
 	default:
-		r.Next = "replace all client certificates signed by the old CA, then run `ops certificate" + option + " --drop-old-ca`"
+		r.Next = "replace all client certificates signed by the old CA, then " + run(certificate.Dropped, "certificate"+option+" --drop-old-ca")
 	}
 	return &r
+}
+
+// ClientBundle returns the CA certificates that clients of a cluster with TLS must trust. It has the new CA from the moment
+// that a rotation starts, whereas the stack's output has it only once step 1 is complete.
+func (s State) ClientBundle(c inventory.Cluster) string {
+	declared, _ := s.declaredCA()
+	if bundle := declared.Authority.Certificate; bundle.Phase() == certificate.Trusted && !bundle.AppliedIn(c.Kafka.TLS.Authority) {
+		return string(bundle) + declared.Chain
+	}
+	return c.Kafka.TLS.Authority
 }
 
 // kafkaCA holds the properties of the Kafka resource that a CA rotation changes.
@@ -58,25 +75,30 @@ type kafkaCA struct {
 	Authority struct {
 		Certificate certificate.Bundle `json:"certificate"`
 	} `json:"authority"`
+	Chain string `json:"chain"`
+	// inComponent is true if the brokers belong to a Cluster resource, which ops cannot update.
+	inComponent bool
 }
 
-// caBundle returns the most recently declared bundle, and whether the change that declared it succeeded.
-func (s State) caBundle() (bundle certificate.Bundle, applied bool) {
-	var k kafkaCA
+// declaredCA returns the most recently declared CA, and whether the change that declared it succeeded.
+func (s State) declaredCA() (k kafkaCA, applied bool) {
 	for _, text := range s.Pending {
 		var operation struct {
 			Resource Resource `json:"resource"`
 		}
 		if json.Unmarshal(text, &operation) == nil && operation.Resource.Kind() == "Kafka" {
 			_ = json.Unmarshal(operation.Resource.Inputs, &k) // a cluster without TLS has no CA
-			return k.Authority.Certificate, false
+			k.inComponent = operation.Resource.InComponent()
+			return k, false
 		}
 	}
 	for _, r := range s.Resources {
 		if r.Kind() == "Kafka" {
 			_ = json.Unmarshal(r.Outputs["authority"], &k.Authority)
-			return k.Authority.Certificate, r.Outputs["unfinished"] == nil
+			_ = json.Unmarshal(r.Outputs["chain"], &k.Chain)
+			k.inComponent = r.InComponent()
+			return k, r.Outputs["unfinished"] == nil
 		}
 	}
-	return "", false
+	return k, false
 }

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"testing"
@@ -28,10 +29,13 @@ func TestCARotation(t *testing.T) {
 		name                     string
 		saved, pending, finished certificate.Bundle
 		outputs, step, want      string
+		// clients is the bundle for clients, if it is not the finished one.
+		clients certificate.Bundle
 	}{
 		{name: "no rotation", saved: old, finished: old},
 		{name: "an unrelated change failed", saved: old, finished: old, outputs: `, "unfinished": "x"`},
-		{name: "step 1 killed", saved: old, pending: trusted, finished: old, step: "step 1", want: resume},
+		{name: "step 1 killed", saved: old, pending: trusted, finished: old, step: "step 1", want: resume, clients: trusted},
+		{name: "step 1 failed", saved: trusted, finished: old, outputs: `, "unfinished": "x"`, step: "step 1", want: resume, clients: trusted},
 		{name: "step 1", saved: trusted, finished: trusted, step: "step 1", want: "`ops certificate --stack lab --reissue`"},
 		{name: "deferred machine", saved: trusted, finished: trusted, outputs: `, "waiting": {"m1": "off"}`, step: "step 1", want: resume},
 		{name: "step 2 not applied to jobs", saved: reissued, finished: trusted, step: "step 2", want: resume},
@@ -42,19 +46,26 @@ func TestCARotation(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			pending := ""
 			if c.pending != "" {
-				pending = fmt.Sprintf(`{"resource": {"type": "weir:index:Kafka", "inputs": {"authority": {"certificate": %q}}}}`, c.pending)
+				pending = fmt.Sprintf(`{"resource": {"type": "weir:index:Kafka", "inputs": {"authority": {"certificate": %q}, "chain": %q}}}`, c.pending, root)
 			}
 			s, err := Parse(fmt.Appendf(nil, `{"checkpoint": {"latest": {"pending_operations": [%s], "resources": [
-				{"type": "weir:index:Kafka", "outputs": {"authority": {"certificate": %q, "privateKey": {"ciphertext": "x"}}%s}}]}}}`, pending, c.saved, c.outputs))
+				{"type": "weir:index:Kafka", "outputs": {"authority": {"certificate": %q, "privateKey": {"ciphertext": "x"}}, "chain": %q%s}}]}}}`, pending, c.saved, root, c.outputs))
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := ""
-			if r := s.CARotation(inventory.Cluster{Kafka: &inventory.Kafka{TLS: &inventory.TLS{Authority: string(c.finished) + root}}}, " --stack lab"); r != nil {
+			got, cluster := "", inventory.Cluster{Kafka: &inventory.Kafka{TLS: &inventory.TLS{Authority: string(c.finished) + root}}}
+			if bundle := s.ClientBundle(cluster); bundle != string(cmp.Or(c.clients, c.finished))+root {
+				t.Errorf("got the wrong bundle for clients:\n%s", bundle)
+			}
+			if r := s.CARotation(cluster, " --stack lab"); r != nil {
 				got = r.String() + "; " + r.Next
 			}
 			if (got == "") != (c.want == "") || !strings.HasPrefix(got, c.step) || !strings.HasSuffix(got, c.want) {
 				t.Errorf("got %q, want %q ... %q", got, c.step, c.want)
+			}
+			s.Resources[0].Parent, s.Pending = "urn:pulumi:lab::shop::weir:index:Cluster::events", nil
+			if r := s.CARotation(cluster, ""); r != nil && !strings.Contains(r.Next, "run pulumi up with WEIR_CA_ROTATION=") {
+				t.Errorf("in a Cluster resource: got the next step %q, want pulumi up", r.Next)
 			}
 		})
 	}
