@@ -20,7 +20,7 @@ func (e *Env) construct(ctx context.Context, req p.ConstructRequest) (p.Construc
 	if req.Urn.Type() != shared.ClusterType {
 		return p.ConstructResponse{}, fmt.Errorf("unknown component resource type %s", req.Urn.Type())
 	}
-	inputs := req.Inputs
+	inputs, aliases := req.Inputs, aliasesFrom(ctx)
 	transform("", property.New(inputs), func(_ string, v property.Value) property.Value {
 		req.Dependencies = append(req.Dependencies, v.Dependencies()...)
 		return v
@@ -28,7 +28,7 @@ func (e *Env) construct(ctx context.Context, req p.ConstructRequest) (p.Construc
 	slices.Sort(req.Dependencies)
 	req.Dependencies, req.Inputs = slices.Compact(req.Dependencies), property.Map{}
 	return p.ProgramConstruct(ctx, req, func(ctx *pulumi.Context, _, name string, _ pulumiprovider.ConstructInputs, opts pulumi.ResourceOption) (*pulumiprovider.ConstructResult, error) {
-		c, err := cluster.New(ctx, e.Project, name, inputs, &e.clusters, opts)
+		c, err := cluster.New(ctx, e.Project, name, inputs, &e.clusters, pulumi.Composite(opts, aliases))
 		if err != nil {
 			return nil, formatted(err)
 		}

@@ -357,6 +357,10 @@ func checkImmutable[A any, C interface {
 		if !stays {
 			continue
 		}
+		if before, now := old.State.Cluster, has[name].State.Cluster; before != now && sameHost(old.Host, has[name].Host) && old.Host.InstanceID == has[name].Host.InstanceID {
+			problems.Add("cluster", "cannot be changed from %[1]s to %[2]s, because the machines record it; set the cluster's name to %[1]s (docs/pulumi-cluster.md#rename-or-move-the-cluster)", before, now)
+			break
+		}
 		if wasContainer := old.Host.Container; wasContainer != has[name].Host.Container {
 			problems.Add("connection.container", "cannot be changed for machine %[2]s (was %[1]t); revert the change, or declare the new machine under a different name", wasContainer, name)
 		}

@@ -147,10 +147,10 @@ func TestEngine_FailedUpdateKeepsStackOutput_WithPulumi(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := newStack(t, stack.ProgramIn(t.TempDir()))
-	up := func(name string) (string, error) {
+	up := func(machine string) (string, error) {
 		t.Helper()
-		config := fmt.Sprintf(`{"name": %q, "machines": [{"name": "m1", "address": %q, "port": %d, "hostKey": %q}], "ssh": {"privateKeyFile": %q}}`,
-			name, h.Address, h.Port, strings.TrimSpace(h.HostKey), keys)
+		config := fmt.Sprintf(`{"name": "lab", "machines": [{"name": %q, "address": %q, "port": %d, "hostKey": %q}], "ssh": {"privateKeyFile": %q}}`,
+			machine, h.Address, h.Port, strings.TrimSpace(h.HostKey), keys)
 		file := filepath.Join(s.Workspace().WorkDir(), "Pulumi.test.yaml")
 		text, _ := os.ReadFile(file) // preserve the encryption salt
 		salt, _, _ := strings.Cut(string(text), "config:")

@@ -32,6 +32,8 @@ func TestCheck_RejectsImmutableChanges(t *testing.T) {
 		{"container memory", "Machine", container, object{"memory": property.New(512.0)}, "memory: cannot be changed after"},
 		{"container key directory", "Machine", container, object{"keysDir": text("/other")}, ""},
 		{"container flag removed", "Host", host, object{"connection": connectionAt("10.0.0.1")}, "connection.container: cannot be changed for machine m1 (was true)"},
+		{"cluster name", "Host", host, object{"cluster": text("other")}, "cluster: cannot be changed from test to other"},
+		{"cluster name with another machine", "Host", validInputs(t, "Host"), object{"cluster": text("other"), "connection": connectionAt("10.0.0.9")}, ""},
 		{"port together with configDir", "ZooKeeper", validInputs(t, "ZooKeeper"), object{
 			"clientPort": property.New(2182.0), "configDir": text("/srv/zookeeper/conf"),
 		}, "configDir: cannot be changed together with zookeeper.clientPort"},

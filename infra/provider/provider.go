@@ -23,6 +23,7 @@ import (
 	requests "github.com/pulumi/pulumi-go-provider/middleware/context"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/tokens"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
+	pulumiprovider "github.com/pulumi/pulumi/sdk/v3/go/pulumi/provider"
 	pulumirpc "github.com/pulumi/pulumi/sdk/v3/proto/go"
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/types/known/emptypb"
@@ -70,7 +71,7 @@ func (e *Env) dialer() remote.Dialer {
 func New(env *Env) (p.Provider, error) {
 	provider, err := inferred(env)
 	provider.Construct = env.construct
-	return withHintsLast(withRecording(withDeleteBeforeReplace(withUnknowns(withSecrets(withSchema(provider)))), env.Runs)), err
+	return withHintsLast(withRecording(withDeleteBeforeReplace(withUnknowns(withSecrets(withHandover(withSchema(provider))))), env.Runs)), err
 }
 
 // inferred builds the provider by inferring its resources from their Go types.
@@ -143,7 +144,7 @@ func Run(ctx context.Context) error {
 	}
 	defer env.Close()
 	done := make(chan error, 1)
-	go func() { done <- provider.Run(ctx, Name, Version) }()
+	go func() { done <- pulumiprovider.MainContext(ctx, Name, serveWithAliases(provider)) }()
 	select {
 	case err := <-done:
 		return err

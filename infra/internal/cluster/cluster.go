@@ -79,7 +79,7 @@ func (in *inputs) declaration(ctx *pulumi.Context, root, name string) (*declare.
 		// The default name includes the stack, because the name also identifies the CA file in the project.
 		Stack: strings.ToLower(name + "-" + ctx.Stack()),
 		Root:  root, Cluster: in.cluster, Unknown: in.unknown,
-		JobPorts: catalog.Jobs().PortsOfCluster(jobs.LocalStateFile(root, ctx.Project(), ctx.Stack()), name),
+		JobPorts: catalog.Jobs().PortsOfCluster(jobs.LocalStateFile(root, ctx.Project(), ctx.Stack()), name, in.name),
 		Unpinned: true, // the Instances resource is declared only if every machine can be verified
 	}, secrets)
 	if err != nil {

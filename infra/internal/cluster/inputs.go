@@ -26,6 +26,8 @@ const (
 type inputs struct {
 	// cluster is the equivalent value of weir:cluster, in JSON.
 	cluster []byte
+	// name is the cluster's name, or "" for the default.
+	name string
 	// unknown lists the paths of the placeholders.
 	unknown []string
 	// instanceIDs is keyed by machine name.
@@ -41,6 +43,7 @@ func readInputs(given property.Map) (*inputs, error) {
 	in := &inputs{instanceIDs: map[string]string{}, secrets: map[string]string{}}
 	in.readSecrets(given.Get(SecretsKey))
 	cluster := in.plain("", property.New(given.Delete(SecretsKey))).(map[string]any)
+	in.name, _ = cluster["name"].(string)
 	if ssh, ok := cluster["ssh"].(map[string]any); ok && ssh[TrustKey] != nil {
 		if in.trustOnFirstUse, ok = ssh[TrustKey].(bool); !ok {
 			in.problems.Add("ssh."+TrustKey, "must be true or false, and known during the preview")

@@ -33,8 +33,8 @@ type Stored struct {
 	// Parent is the URN of the resource's parent.
 	Parent string
 	Inputs struct {
-		Name string
-		Args []string
+		Name, Cluster string
+		Args          []string
 		// Number is the offset from the first metrics port, for a job that has no flag for its port.
 		Number int
 	}
@@ -42,11 +42,11 @@ type Stored struct {
 
 // PortsIn returns the jobs' metrics ports from a stack's state file, keyed by job name. The result is empty if
 // the file does not exist, for example before the first ops up.
-func (comp Component) PortsIn(state string) map[string]int { return comp.PortsOfCluster(state, "") }
+func (comp Component) PortsIn(state string) map[string]int { return comp.PortsOfCluster(state, "", "") }
 
-// PortsOfCluster is like PortsIn for the jobs of the Cluster resource with the given name. The name is "" for the
-// cluster in the stack file.
-func (comp Component) PortsOfCluster(state, cluster string) map[string]int {
+// PortsOfCluster is like PortsIn for the jobs of a Cluster resource, which is "" for the cluster in the stack file. It also
+// matches jobs by the cluster's name, unless that is "", because the resource may have been renamed.
+func (comp Component) PortsOfCluster(state, resource, cluster string) map[string]int {
 	text, err := os.ReadFile(state)
 	if err != nil {
 		return nil
@@ -63,7 +63,7 @@ func (comp Component) PortsOfCluster(state, cluster string) map[string]int {
 		if json.Unmarshal(raw, &r) != nil {
 			continue
 		}
-		if _, parent, _ := strings.Cut(r.Parent, shared.ClusterType+"::"); parent != cluster {
+		if _, parent, _ := strings.Cut(r.Parent, shared.ClusterType+"::"); parent != resource && (cluster == "" || r.Inputs.Cluster != cluster) {
 			continue
 		}
 		for _, runner := range comp.allRunners() {
