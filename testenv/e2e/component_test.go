@@ -47,6 +47,13 @@ func rewritten(t *testing.T, program string, pairs ...string) string {
 	return program
 }
 
+// initModule makes the project a Go module that uses the checkout.
+func (s shell) initModule(t *testing.T) {
+	t.Helper()
+	// With weir's replacement for Bubble Tea, the Pulumi SDK comes from the build cache.
+	s.must(t, 0, fmt.Sprintf("go mod init shop && go mod edit -require weir@v0.0.0 -replace weir=%s -replace github.com/charmbracelet/bubbletea=%[1]s/infra/bubbletea && go mod tidy", repositoryOf(t)))
+}
+
 // loadFromOutputs starts producing to the topic orders with nothing but the stack's outputs.
 func (s shell) loadFromOutputs(t *testing.T) *load {
 	t.Helper()
@@ -113,8 +120,7 @@ func testComponent_GoExampleSurvivesReplacedMachine(t *testing.T) {
 		return flags
 	}
 	step(t, "first preview and up", func(t *testing.T) {
-		// With weir's replacement for Bubble Tea, the Pulumi SDK comes from the build cache.
-		s.must(t, 0, fmt.Sprintf("go mod init shop && go mod edit -require weir@v0.0.0 -replace weir=%s -replace github.com/charmbracelet/bubbletea=%[1]s/infra/bubbletea && go mod tidy", repositoryOf(t)))
+		s.initModule(t)
 		s.must(t, 0, "pulumi stack init "+stack)
 		preview := s.must(t, 0, "pulumi preview --diff").stdout
 		wantAll(t, preview, "events/kafka-3", "events/kafka]", "events/orders", "events/shop", "12 to create")

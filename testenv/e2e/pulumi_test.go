@@ -156,18 +156,25 @@ func newShell(t *testing.T, p project, stack string) shell {
 	return shell{p, stack, path}
 }
 
-// must runs a command line and checks its exit code. The environment starts out with another project's
-// passphrase, as a user's might.
+// command returns an unstarted command line. The environment starts out with another project's passphrase, like that of
+// a user who has several projects.
+func (s shell) command(ctx context.Context, line string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, "sh", "-c", `eval "$(bin/ops env --stack "$1")" && `+line, "sh", s.stack)
+	cmd.Dir = s.p.dir
+	cmd.Env = append(s.p.environ(), "PATH="+s.path, "PWD="+s.p.dir, "PULUMI_CONFIG_PASSPHRASE=of another project",
+		"PULUMI_HOME="+filepath.Join(s.p.dir, ".weir", "pulumi"), "PULUMI_SKIP_UPDATE_CHECK=true")
+	cmd.WaitDelay = time.Second // child processes may keep the output pipes open
+	return cmd
+}
+
+// must runs a command line and checks its exit code.
 func (s shell) must(t *testing.T, code int, line string) result {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), opsTimeout)
 	defer cancel()
 	var stdout, stderr bytes.Buffer
-	cmd := exec.CommandContext(ctx, "sh", "-c", `eval "$(bin/ops env --stack "$1")" && `+line, "sh", s.stack)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = s.p.dir, &stdout, &stderr
-	cmd.Env = append(s.p.environ(), "PATH="+s.path, "PWD="+s.p.dir, "PULUMI_CONFIG_PASSPHRASE=of another project",
-		"PULUMI_HOME="+filepath.Join(s.p.dir, ".weir", "pulumi"), "PULUMI_SKIP_UPDATE_CHECK=true")
-	cmd.WaitDelay = time.Second // child processes may keep the output pipes open
+	cmd := s.command(ctx, line)
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	err := cmd.Run()
 	var exit *exec.ExitError
 	if err != nil && !errors.As(err, &exit) {
