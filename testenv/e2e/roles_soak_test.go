@@ -347,7 +347,7 @@ func TestRoles_QuorumLostHalfway_Soak(t *testing.T) {
 	if err := killUpWhen(t, c.project, rolesStack, firstSwapDone, "--yes"); err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, c.run(t, "status"), "1 voter from an unfinished change", fmt.Sprint(3000+swapped))
+	wantAll(t, c.run(t, "status"), "1 voter from an unfinished change", fmt.Sprint(3000+swapped), "the move to dedicated controllers has not finished")
 
 	var lost []string
 	for n := 1; n <= 3; n++ {

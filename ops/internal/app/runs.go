@@ -21,14 +21,10 @@ import (
 	"weir/provision/runlog"
 )
 
-// NoteLastUp prints a note if a run is in progress or the last ops up did not finish.
-func (a *App) NoteLastUp() {
+// NoteRunInProgress prints a note if a run is in progress.
+func (a *App) NoteRunInProgress() {
 	if run := a.RunInProgress(); run != "" {
 		a.Console.Note(run + "; these results may change until it finishes")
-		return
-	}
-	if logs, _, err := a.RunLogs(); err == nil && UnfinishedCommand(logs) == "up" && !a.changedSince(logs) {
-		a.Console.Note("the last update did not finish; to resume it, run `ops up`")
 	}
 }
 

@@ -21,6 +21,7 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
 	"weir/provision/phrase"
+	"weir/provision/procedure"
 	"weir/provision/remote"
 )
 
@@ -65,13 +66,8 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 	run := a.RunInProgress()
 	if run != "" {
 		r.Advise("stack", "run", run, "wait for the run to finish, then check again; follow its progress with `ops runs show last`")
-	} else if logs, _, err := a.RunLogs(); err == nil {
-		switch app.UnfinishedCommand(logs) {
-		case "up":
-			r.Advise("stack", "run", "the last `ops up` did not finish", "to resume it, run `ops up`")
-		case "down":
-			r.Advise("stack", "run", "the last `ops down` did not finish", "run `ops up` to restore the cluster, or `ops down` to finish removing it")
-		}
+	} else if logs, _, err := a.RunLogs(); err == nil && app.UnfinishedCommand(logs) == "down" {
+		r.Advise("stack", "run", "the last `ops down` did not finish", "run `ops up` to restore the cluster, or `ops down` to finish removing it")
 	}
 	s, err := connection.Open(ctx, cluster, a.Connection())
 	if !r.Check("cluster", "description", err, phrase.Count(len(cluster.Machines), "machine"), "fix the stack file or the inventory") {
@@ -82,13 +78,18 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 	reached := r.Conclude().Well
 	r.LostQuorum(ctx, s)
 	r.Cluster(ctx, s)
-	if reached { // otherwise these checks would repeat the same failures
+	facts := a.RecordedFacts(cluster) // LostQuorum reports an unfinished recovery
+	if reached {                      // otherwise these checks would repeat the same failures
 		found := status.Collect(ctx, s)
 		r.Disks(found.Full(), found.LowOnSpace())
 		r.CrashLoops(ctx, s, found.Machines)
 		r.Services(found.Away, found.Starting(), run != "", found.Repairable())
 		r.Partitions(found)
+		if found.Kafka != nil {
+			facts.Quorum = found.Kafka.Quorum().Quorum
+		}
 	}
+	r.Unfinished(procedure.Observe(facts))
 	return r.Conclude()
 }
 

@@ -36,7 +36,8 @@ ZooKeeper member, broker or job does not respond, a unit is not running, a topic
 removed machine is back online.
 
 The output also lists data directories that are low on space (which makes "ops verify" exit with
-10), and the pending changes for machines that were down during "ops up".
+10), the pending changes for machines that were down during "ops up", and any unfinished procedure
+with its remaining steps.
 
 With --watch, the command keeps running regardless of problems, and the last poll determines the
 exit code.`,
@@ -52,15 +53,44 @@ exit code.`,
 			return err
 		}
 		defer s.Close()
-		a.NoteLastUp()
-		if watch {
-			return a.watchStatus(c.Context(), s, interval, *format)
+		a.NoteRunInProgress()
+		added, err := a.addedSession(c.Context(), s.Cluster)
+		if err != nil {
+			return err
 		}
-		return a.showStatus(c.Context(), s.Cluster, status.Collect(c.Context(), s), *format)
+		defer added.Close()
+		if watch {
+			return a.watchStatus(c.Context(), s, added, interval, *format)
+		}
+		return a.showStatus(c.Context(), s.Cluster, a.collectStatus(c.Context(), s, added), *format)
 	}
 	c.Flags().BoolVarP(&watch, "watch", "w", false, "refresh the status continuously until interrupted")
 	c.Flags().DurationVar(&interval, "interval", statusInterval, "refresh interval for --watch")
 	return c
+}
+
+// addedSession connects to the machines that an unfinished update has added to a cluster.
+func (a commands) addedSession(ctx context.Context, c inventory.Cluster) (status.Added, error) {
+	machines, declared := a.AddedMachines(ctx, c)
+	if len(machines) == 0 {
+		return status.Added{}, nil
+	}
+	s, err := connection.Open(ctx, declared, a.Connection())
+	return status.Added{Session: s, Machines: machines}, err
+}
+
+// collectStatus returns the status of the cluster, including its unfinished procedures and the machines that they
+// have added.
+func (a commands) collectStatus(ctx context.Context, s *connection.Session, added status.Added) status.Status {
+	machines := make(chan []status.Machine, 1)
+	go func() { machines <- added.Probe(ctx) }()
+	found := status.Collect(ctx, s)
+	var quorum connection.QuorumStatus
+	if found.Kafka != nil {
+		quorum = found.Kafka.Quorum()
+	}
+	found.AddUnfinished(a.UnfinishedWith(ctx, s, quorum), <-machines)
+	return found
 }
 
 // showStatus prints the status and returns exit.Unhealthy if anything is down.
@@ -81,9 +111,9 @@ func (a commands) showStatus(ctx context.Context, c inventory.Cluster, found sta
 const clearScreen = "\x1b[H\x1b[2J"
 
 // watchStatus prints the status repeatedly. On a terminal, it redraws in place.
-func (a commands) watchStatus(ctx context.Context, s *connection.Session, interval time.Duration, f app.Format) (last error) {
+func (a commands) watchStatus(ctx context.Context, s *connection.Session, added status.Added, interval time.Duration, f app.Format) (last error) {
 	for ctx.Err() == nil {
-		found := status.Collect(ctx, s)
+		found := a.collectStatus(ctx, s, added)
 		if ctx.Err() != nil { // discard the incomplete status
 			break
 		}

@@ -17,6 +17,7 @@ import (
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
+	"weir/provision/procedure"
 	"weir/provision/timeout"
 )
 
@@ -72,7 +73,7 @@ Available checks: ` + strings.Join(verify.Names(), ", ") + `.`,
 			if err != nil {
 				return err
 			}
-			a.NoteLastUp()
+			a.NoteRunInProgress()
 			if p, err := a.Project(); err == nil && a.Inventory == "" {
 				for _, m := range returnedMachines(c.Context(), p.State(a.Stack).Lost()) {
 					a.Console.Warn(m)
@@ -106,6 +107,12 @@ func (a commands) runVerify(ctx context.Context, cluster inventory.Cluster, f ve
 	if err := a.Guard(ctx, session); err != nil {
 		return exit.Failed, err
 	}
+	f.options.Unfinished = procedure.Observe(a.RecordedFacts(cluster))
+	observed := make(chan procedure.Observation, 1)
+	go func() { observed <- a.Unfinished(ctx, session) }() // concurrently, because it is slow without a quorum
+	if f.until || f.watch {
+		a.NoteUnfinished(<-observed)
+	}
 	switch {
 	case f.until:
 		return a.verifyUntil(ctx, session, f)
@@ -113,6 +120,7 @@ func (a commands) runVerify(ctx context.Context, cluster inventory.Cluster, f ve
 		return a.watchVerify(ctx, session, f)
 	}
 	found := verify.Run(ctx, session, f.options)
+	a.NoteUnfinished(<-observed)
 	if !found.Healthy {
 		a.send(ctx, f.webhook, found)
 	}

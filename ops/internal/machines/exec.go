@@ -72,11 +72,14 @@ func splitArgs(s *connection.Session, words []string, dash int) (machines, line 
 // exec runs a command on the selected machines. dash is the number of words before "--", or -1 if there is no
 // "--".
 func (a commands) exec(ctx context.Context, names, words []string, dash int, o exec.Options, f app.Format) error {
-	s, err := a.Session(ctx)
+	s, _, err := a.MachineSession(ctx)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
+	if err := a.Guard(ctx, s); err != nil {
+		return err
+	}
 	if _, err := chosenMachines(s, words[:1]); err == nil && dash < 0 {
 		return exit.Usage(hint.Wrap(fmt.Errorf("%s is a machine name, not a command", words[0]),
 			"separate the machines from the command with --, as in `ops exec %s -- uptime`", words[0]))

@@ -16,6 +16,7 @@ import (
 	"weir/ops/internal/exit"
 	"weir/ops/internal/machines/logs"
 	"weir/ops/internal/ui/table"
+	"weir/provision/inventory"
 )
 
 // logFlags holds the flags of the logs command.
@@ -61,12 +62,12 @@ any other value that journalctl accepts (1 hour ago).`,
 }
 
 func (a commands) logs(ctx context.Context, f logFlags, machines []string) error {
-	s, err := a.UnverifiedSession(ctx)
+	s, declared, err := a.MachineSession(ctx)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
-	q, err := f.query(s, machines, a.Console.Now())
+	q, err := f.query(s, declared, machines, a.Console.Now())
 	if err != nil {
 		return exit.Usage(err)
 	}
@@ -90,7 +91,8 @@ func (a commands) logs(ctx context.Context, f logFlags, machines []string) error
 	return ctx.Err()
 }
 
-func (f logFlags) query(s *connection.Session, machines []string, now time.Time) (logs.Query, error) {
+// query returns the query for the flags. declared has the services of the machines that an unfinished update has added.
+func (f logFlags) query(s *connection.Session, declared inventory.Cluster, machines []string, now time.Time) (logs.Query, error) {
 	q := logs.Query{Lines: f.lines, Machines: machines}
 	var err error
 	if q.Since, err = logs.Since(f.since, now); err != nil {
@@ -114,7 +116,13 @@ func (f logFlags) query(s *connection.Session, machines []string, now time.Time)
 		if len(f.units) > 0 {
 			return f.units
 		}
-		return logs.Declared(s.Cluster, machine, f.service)
+		units := logs.Declared(s.Cluster, machine, f.service)
+		for _, unit := range logs.Declared(declared, machine, f.service) {
+			if !slices.Contains(units, unit) {
+				units = append(units, unit)
+			}
+		}
+		return units
 	}
 	if !slices.ContainsFunc(q.Machines, func(m string) bool { return len(q.Units(m)) > 0 }) {
 		return q, fmt.Errorf("service %q is not declared on %s; available services: %s",

@@ -163,6 +163,7 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 		}
 		defer brokers.Close()
 	}
+	a.NoteUnfinished(a.Unfinished(ctx, s))
 	plan, err := roll.Prepare(ctx, s, brokers, f.Options, earlier, a.Console.Now())
 	var rejected roll.Rejected
 	if errors.As(err, &rejected) {

@@ -35,6 +35,8 @@ func (a commands) ssh(ctx context.Context, name string, command []string) error 
 	if err != nil {
 		return err
 	}
+	added, _ := a.AddedMachines(ctx, cluster)
+	cluster.Machines = append(cluster.Machines, added...)
 	m, err := cluster.Machine(name)
 	if err != nil {
 		return exit.Usage(err)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"weir/provision/kafka/storage"
+	"weir/provision/parallel"
 )
 
 // Diagnose reports a lost quorum or an unfinished recovery, with the next step. Both results are empty if it finds
@@ -31,4 +32,18 @@ func (c Cluster) Diagnose(ctx context.Context) (problem, fix string) {
 	}
 	return fmt.Sprintf("the quorum is lost: %d of %d controllers are unreachable or have no metadata (%s)", len(lost), len(controllers), strings.Join(machinesOf(lost), ", ")),
 		storage.LostQuorumHint(machinesOf(missing))
+}
+
+// ResumeCommand returns the command that resumes an interrupted recovery, or "" if no reachable machine has its
+// checkpoint.
+func (c Cluster) ResumeCommand(ctx context.Context) string {
+	for _, lost := range parallel.Map(c.nodes, func(n Node) string {
+		dir, _ := n.disk.Metadata(ctx, n.ID) // the lost machines may be unreachable
+		return dir.Recovering
+	}) {
+		if lost != "" {
+			return storage.RecoverCommand(strings.Fields(lost))
+		}
+	}
+	return ""
 }

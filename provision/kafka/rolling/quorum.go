@@ -95,7 +95,7 @@ func (r Roll) CheckVoterSet(ctx context.Context) error {
 	}
 	for _, voter := range v.Quorum.Voters {
 		if _, declared := want[voter.ID]; !declared {
-			return fmt.Errorf("controller %d is a voter but is not in the stack file; remove it from the quorum with `ops up`", voter.ID)
+			return fmt.Errorf("controller %d is a voter, but the last finished update did not declare it; make the declared controllers the voters with `ops up`", voter.ID)
 		}
 	}
 	return nil

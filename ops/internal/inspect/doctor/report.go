@@ -13,6 +13,7 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/provision/hint"
 	"weir/provision/phrase"
+	"weir/provision/procedure"
 )
 
 // State is the result of a check.
@@ -74,6 +75,13 @@ func (r *Report) Skip(part, subject, why string) {
 
 // Advise records a recommendation.
 func (r *Report) Advise(part, subject, found, fix string) { r.add(part, subject, Advice, found, fix) }
+
+// Unfinished recommends continuing each unfinished procedure.
+func (r *Report) Unfinished(o procedure.Observation) {
+	for _, u := range o.Unfinished {
+		r.Advise("stack", "run", u.String(), u.Next+" (remaining steps: "+strings.Join(u.Remaining, "; ")+")")
+	}
+}
 
 // Conclude sets Well from the findings and returns the report.
 func (r *Report) Conclude() Report {

@@ -8,6 +8,7 @@ import (
 	"weir/ops/internal/connection"
 	"weir/ops/internal/drive/state"
 	"weir/provision/broker"
+	"weir/provision/procedure"
 	"weir/provision/timeout"
 )
 
@@ -45,6 +46,8 @@ type Status struct {
 	Waiting []state.Waiting `json:"waiting,omitempty"`
 	// CARotation is the CA rotation that is in progress, if any.
 	CARotation *state.CARotation `json:"caRotation,omitempty"`
+	// Unfinished lists the procedures that have begun but not finished, in the order in which to continue them.
+	Unfinished []procedure.Unfinished `json:"unfinished,omitempty"`
 }
 
 // Collect queries all components concurrently. It returns within eight seconds or when ctx is done, even if

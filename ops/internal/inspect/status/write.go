@@ -37,7 +37,10 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 			fmt.Fprintf(&out, "feature levels not finalized: %s; to finalize them (irreversible), set raiseLevels: true or run `ops up --yes-finalize`\n", levels(s.Kafka.Behind))
 		}
 		if len(s.Kafka.UndeclaredVoters) > 0 {
-			fmt.Fprintf(&out, "the quorum has %s from an unfinished change\n%s\n", phrase.Count(len(s.Kafka.UndeclaredVoters), "voter"), hint.Line("to finish it, run `ops up`"))
+			fmt.Fprintf(&out, "the quorum has %s from an unfinished change\n", phrase.Count(len(s.Kafka.UndeclaredVoters), "voter"))
+			if len(s.Unfinished) == 0 {
+				fmt.Fprintln(&out, hint.Line("to finish it, run `ops up`"))
+			}
 		}
 		if all := slices.Concat(s.Kafka.Controllers, s.Kafka.UndeclaredVoters); len(all) > 0 {
 			blocks = append(blocks, controllerBlock(all, style))
@@ -81,6 +84,7 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 	for _, m := range s.Waiting {
 		fmt.Fprintf(&out, "pending: %s\n", table.Clean(m.String()))
 	}
+	writeUnfinished(&out, s.Unfinished)
 	if r := s.CARotation; r != nil {
 		fmt.Fprintf(&out, "\nCA rotation: %s\nnext: %s\n", r, table.Clean(r.Next))
 	}

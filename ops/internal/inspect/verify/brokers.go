@@ -15,6 +15,7 @@ import (
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
+	"weir/provision/procedure"
 )
 
 const (
@@ -74,7 +75,7 @@ func checkBrokers(ctx context.Context, c *checker, r *recorder) {
 			return []report.Finding{noBroker(c.cluster, err)}
 		}
 		k = a.kafka
-		return slices.Concat(evalBrokers(c.cluster, *k), c.evalControllers(*k), evalIdentity(c.cluster, *k, states), evalVersions(c.cluster, states))
+		return slices.Concat(evalBrokers(c.cluster, *k, c.unfinished), c.evalControllers(*k), evalIdentity(c.cluster, *k, states), evalVersions(c.cluster, states))
 	})...)
 	r.addMachines(brokerMachines(c.cluster)...)
 	if k == nil {
@@ -103,7 +104,7 @@ func runningVersions(states []observe.State) string {
 	return strings.Join(slices.Compact(all), " and ")
 }
 
-func evalBrokers(c inventory.Cluster, k status.Kafka) []report.Finding {
+func evalBrokers(c inventory.Cluster, k status.Kafka, unfinished procedure.Observation) []report.Finding {
 	var f []report.Finding
 	for _, b := range k.Brokers {
 		if found, expected := evalBroker(c, k, b); found != "" {
@@ -111,12 +112,19 @@ func evalBrokers(c inventory.Cluster, k status.Kafka) []report.Finding {
 		}
 	}
 	for _, s := range k.Undeclared {
+		if added, found := addedNode(unfinished, "broker", s.ID); found {
+			f = append(f, added)
+			continue
+		}
 		f = append(f, report.Finding{
 			Machine: s.Address, Found: fmt.Sprintf("broker %d is registered but not declared in the stack file", s.ID),
 			Expected: "only the declared brokers", Next: "`ops preview`",
 		})
 	}
 	if k.Leaderless || k.LeaderUnknown { // reported by evalControllers
+		return f
+	}
+	if _, _, added := unfinished.Node(k.Controller); added && k.Quorum().Quorum != nil { // evalControllers checks the voters
 		return f
 	}
 	if registered(k, k.Controller) || isSeparateController(c, k.Controller) || k.Err() != nil {

@@ -1,13 +1,16 @@
 package verify
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/provision/broker"
 	"weir/provision/kafka/cluster"
+	"weir/provision/procedure"
 )
 
 // evalControllers checks that there is an active controller and that exactly the declared controllers
@@ -16,15 +19,11 @@ func (c *checker) evalControllers(k status.Kafka) []report.Finding {
 	if !c.IsKRaft() || k.Err() != nil {
 		return nil
 	}
-	declared := map[int32]string{}
 	voters, service := c.cluster.Kafka.Voters(), "kafka"
 	if c.cluster.Kafka.Controllers != nil {
 		service = "controller"
 	}
 	machines := slices.Sorted(maps.Keys(voters))
-	for machine, id := range voters {
-		declared[id] = machine
-	}
 	q := k.Quorum()
 	if q.Quorum == nil {
 		f := report.Finding{
@@ -39,8 +38,23 @@ func (c *checker) evalControllers(k status.Kafka) []report.Finding {
 		}
 		return []report.Finding{f}
 	}
-	var all []report.Finding
-	view := cluster.View{Quorum: q.Quorum}
+	return c.evalVoters(q.Quorum)
+}
+
+// evalVoters checks that exactly the declared controllers vote and follow the leader.
+func (c *checker) evalVoters(quorum *broker.Quorum) (all []report.Finding) {
+	voters, declared := c.cluster.Kafka.Voters(), map[int32]string{}
+	machines := slices.Sorted(maps.Keys(voters))
+	for machine, id := range voters {
+		declared[id] = machine
+	}
+	expected := maps.Clone(cluster.ExpectedVoters(*quorum, declared))
+	for _, v := range quorum.Voters {
+		if added, found := addedNode(c.unfinished, "controller", v.ID); found && expected[v.ID] == "" {
+			all, declared[v.ID] = append(all, added), added.Machine
+		}
+	}
+	view := cluster.View{Quorum: quorum}
 	for _, found := range view.CheckQuorum(declared) {
 		f := report.Finding{Machine: strings.Join(machines, ", "), Found: found.Subject + ": " + found.Found, Expected: found.Expected, Next: "`ops up`"}
 		_, machine, _ := strings.Cut(found.Subject, " on ")
@@ -53,4 +67,12 @@ func (c *checker) evalControllers(k status.Kafka) []report.Finding {
 		all = append(all, f)
 	}
 	return all
+}
+
+// addedNode returns the finding for a broker or controller that an unfinished update has added.
+func addedNode(unfinished procedure.Observation, role string, id int32) (report.Finding, bool) {
+	machine, by, found := unfinished.Node(id)
+	return report.Finding{
+		Machine: machine, Found: fmt.Sprintf("%s %d has joined, but %s", role, id, by), Expected: "no unfinished change", Next: by.Next,
+	}, found
 }

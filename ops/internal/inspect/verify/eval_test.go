@@ -73,7 +73,7 @@ func (o observed) eval(c inventory.Cluster) (f []report.Finding) {
 			f = append(f, checked.evalDisk(s.Machine, d)...)
 		}
 	}
-	return slices.Concat(f, evalBrokers(c, *o.kafka), evalIdentity(c, *o.kafka, o.states), evalVersions(c, o.states), checked.evalAdvertised(*o.kafka))
+	return slices.Concat(f, evalBrokers(c, *o.kafka, checked.unfinished), evalIdentity(c, *o.kafka, o.states), evalVersions(c, o.states), checked.evalAdvertised(*o.kafka))
 }
 
 func running(component, name string) observe.Unit {

@@ -16,6 +16,7 @@ import (
 	"weir/ops/internal/inspect/verify/observe"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
+	"weir/provision/procedure"
 	"weir/provision/timeout"
 )
 
@@ -36,6 +37,8 @@ type Options struct {
 	Archives bool
 	// Crashes must be shared by the runs of a retry loop. If it is nil, the run keeps a separate history.
 	Crashes *CrashHistory
+	// Unfinished explains the nodes that the last finished update did not declare.
+	Unfinished procedure.Observation
 }
 
 // UsageError is returned when the options name an unknown check or exclude all checks.
@@ -165,6 +168,8 @@ type checker struct {
 	archives bool
 	// crashes is the history of Options.
 	crashes *CrashHistory
+	// unfinished is Options.Unfinished.
+	unfinished procedure.Observation
 	// stopped reports whether the run was canceled. It may be nil.
 	stopped func() bool
 
@@ -188,7 +193,7 @@ func Run(ctx context.Context, s *connection.Session, o Options) report.Report {
 	timeoutFactor := max(timeout.Factor(ctx), limit.Seconds()/RunLimit.Seconds())
 	limited, cancel := context.WithTimeout(timeout.With(ctx, timeoutFactor), limit)
 	defer cancel()
-	c := &checker{Session: s, cluster: s.Cluster, ctx: limited, run: newRunID(started), timeoutFactor: timeoutFactor, archives: o.Archives}
+	c := &checker{Session: s, cluster: s.Cluster, ctx: limited, run: newRunID(started), timeoutFactor: timeoutFactor, archives: o.Archives, unfinished: o.Unfinished}
 	c.crashes = cmp.Or(o.Crashes, &CrashHistory{})
 	c.stopped = func() bool { return ctx.Err() != nil }
 	found.Checks = runAll(limited, c, checks(), o.chosen)

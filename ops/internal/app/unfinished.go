@@ -1,0 +1,117 @@
+package app
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/ops/internal/connection"
+	"weir/ops/internal/exit"
+	"weir/provision/certificate"
+	"weir/provision/inventory"
+	"weir/provision/kafka/recovery"
+	"weir/provision/procedure"
+	"weir/provision/remote"
+	"weir/provision/timeout"
+)
+
+// checkpointTimeout bounds the search for the checkpoint of a quorum recovery. It is short because the search runs
+// only while nodes are down, so some machines may never respond.
+const checkpointTimeout = 3 * time.Second
+
+// RecordedFacts returns what the stack's state and the run logs show about unfinished procedures. It does not
+// contact the cluster. An update that is still running does not count as unfinished.
+func (a *App) RecordedFacts(c inventory.Cluster) procedure.Facts {
+	f := procedure.Facts{Applied: c}
+	p, err := a.Project()
+	if err != nil { // an inventory file comes without a state
+		return f
+	}
+	saved := p.State(a.Stack)
+	logs := p.Runs(a.Stack)
+	f.Update = saved.Attempt(UnfinishedCommand(logs) == "up" && !a.changedSince(logs))
+	if f.Update != nil && (a.RunInProgress("reassign", "balance") != "" || UnfinishedCommand(logs) == "down") {
+		f.Update = nil
+	}
+	if f.Update != nil && a.SelectsClusterResource() {
+		f.Up = "pulumi up"
+	}
+	if r := saved.CARotation(c, ""); r != nil {
+		f.Rotation = &procedure.Rotation{Next: r.Next}
+		f.Rotation.Completed = max(0, slices.Index([]certificate.Phase{certificate.Trusted, certificate.Reissued, certificate.Dropped}, r.Phase))
+		if r.Complete {
+			f.Rotation.Completed++
+		}
+	}
+	return f
+}
+
+// Unfinished observes the unfinished procedures of a session's cluster.
+func (a *App) Unfinished(ctx context.Context, s *connection.Session) procedure.Observation {
+	return a.UnfinishedWith(ctx, s, s.Quorum(ctx))
+}
+
+// UnfinishedWith is like Unfinished, for a caller that has already queried the quorum. While all nodes follow the
+// leader, it makes no requests.
+func (a *App) UnfinishedWith(ctx context.Context, s *connection.Session, q connection.QuorumStatus) procedure.Observation {
+	f := a.RecordedFacts(s.Cluster)
+	f.Quorum = q.Quorum
+	c, err := recovery.New(s.Cluster, func(name string) remote.Runner { return s.On(name) }, s)
+	if err != nil { // not a KRaft cluster
+		return procedure.Observe(f)
+	}
+	nodes := slices.AppendSeq(slices.Collect(maps.Values(s.Cluster.Kafka.Brokers)), maps.Values(s.Cluster.Kafka.Voters()))
+	if slices.ContainsFunc(nodes, func(id int32) bool { return !q.Current(id) }) && a.RunInProgress("reassign", "balance") == "" {
+		ctx, cancel := timeout.Limit(ctx, checkpointTimeout)
+		defer cancel()
+		f.Recovery = c.ResumeCommand(ctx)
+	}
+	return procedure.Observe(f)
+}
+
+// NoteUnfinished prints a note for each unfinished procedure.
+func (a *App) NoteUnfinished(o procedure.Observation) {
+	for _, u := range o.Unfinished {
+		a.Console.Note(strings.Join(u.Lines(), "\n"))
+	}
+}
+
+// AddedMachines returns the machines that an unfinished update has added to a cluster, and the cluster that the
+// stack file declares. Only that file has their SSH settings, so machines that it no longer declares are omitted.
+func (a *App) AddedMachines(ctx context.Context, c inventory.Cluster) (added []inventory.Machine, declared inventory.Cluster) {
+	p, err := a.Project()
+	if err != nil { // an inventory file comes without a state
+		return nil, declared
+	}
+	names := slices.DeleteFunc(p.State(a.Stack).Touched(), func(name string) bool { _, err := c.Machine(name); return err == nil })
+	if len(names) == 0 || a.SelectsClusterResource() {
+		return nil, declared
+	}
+	if declared, err = a.pending(ctx); err == nil {
+		added = slices.DeleteFunc(slices.Clone(declared.Machines), func(m inventory.Machine) bool { return !slices.Contains(names, m.Name) })
+		err = a.Unlock(added)
+	}
+	if err != nil {
+		a.Console.Warn("ignoring the machines that an unfinished update has added: " + err.Error())
+		return nil, inventory.Cluster{}
+	}
+	return added, declared
+}
+
+// MachineSession is like UnverifiedSession, but also reaches the machines of [App.AddedMachines], whose declared
+// cluster it returns.
+func (a *App) MachineSession(ctx context.Context) (*connection.Session, inventory.Cluster, error) {
+	c, err := a.Cluster(ctx)
+	if err != nil {
+		return nil, c, err
+	}
+	added, declared := a.AddedMachines(ctx, c)
+	c.Machines = append(c.Machines, added...)
+	s, err := connection.Open(ctx, c, a.Connection())
+	if err != nil {
+		return nil, declared, exit.Usage(err)
+	}
+	return s, declared, nil
+}

@@ -1,0 +1,105 @@
+package state
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"weir/provision/kafka"
+	"weir/provision/procedure"
+)
+
+// Attempt returns the update that has begun but not finished, or nil if the state shows none. failed is true if the
+// caller knows of one, which may have failed between two resources and left no trace in the state.
+func (s State) Attempt(failed bool) *procedure.Attempt {
+	var a procedure.Attempt
+	var declared []json.RawMessage // the arguments of the Kafka resource, newest first
+	for _, r := range s.changing() {
+		if failed = true; r.Kind() == "Kafka" {
+			declared = append(declared, r.Inputs)
+		}
+	}
+	for _, r := range s.Resources {
+		failed = failed || r.Outputs["unfinished"] != nil
+	}
+	for _, w := range s.Waiting() {
+		a.Deferred = append(a.Deferred, w.Machine)
+	}
+	if !failed && len(a.Deferred) == 0 {
+		return nil
+	}
+	for _, r := range s.Resources {
+		if r.Kind() == "Kafka" {
+			var before []json.RawMessage
+			_ = json.Unmarshal(r.Outputs["before"], &before) // absent after a finished change
+			outputs, _ := json.Marshal(r.Outputs)            // they were decoded from JSON
+			declared = append(append(declared, outputs), before...)
+		}
+	}
+	for _, text := range declared {
+		var k kafkaArgs
+		if json.Unmarshal(text, &k) != nil || len(k.Brokers) == 0 { // encrypted, or not recorded
+			break
+		}
+		a.Layouts = append(a.Layouts, k.layout())
+		a.Adopts = k.Adopt && !s.described()
+	}
+	return &a
+}
+
+// described reports whether an update has finished, which gives the stack its outputs.
+func (s State) described() bool {
+	return slices.ContainsFunc(s.Resources, func(r Resource) bool { return r.Type == StackType && len(r.Outputs) > 0 })
+}
+
+// Touched returns the sorted machines that an update has set up or started to set up.
+func (s State) Touched() []string {
+	s.Resources = slices.Concat(s.Resources, s.changing())
+	return slices.Sorted(maps.Keys(s.Machines("Host")))
+}
+
+// changing returns the desired resources of the pending operations.
+func (s State) changing() (all []Resource) {
+	for _, text := range s.Pending {
+		var operation struct{ Resource Resource }
+		if json.Unmarshal(text, &operation) == nil && strings.HasPrefix(operation.Resource.Type, "weir:") {
+			all = append(all, operation.Resource)
+		}
+	}
+	return all
+}
+
+// kafkaArgs holds the arguments of the Kafka resource that determine its layout.
+type kafkaArgs struct {
+	Brokers, Controllers []struct {
+		Machine string
+		ID      int32
+	}
+	Voters, ZooKeeper []string
+	Mode              kafka.Mode
+	Release           struct{ Version string }
+	TLS, Security     *struct{}
+	Adopt             bool
+}
+
+func (k kafkaArgs) layout() procedure.Layout {
+	l := procedure.Layout{
+		Version: k.Release.Version, KRaft: k.Mode == kafka.KRaft, ZooKeeper: len(k.ZooKeeper) > 0, Dedicated: len(k.Controllers) > 0,
+		Brokers: map[string]int32{}, Voters: map[string]int32{}, TLS: k.TLS != nil, Authentication: k.Security != nil,
+	}
+	var spec kafka.Spec
+	spec.Voters = k.Voters
+	for _, b := range k.Brokers {
+		spec.Brokers, l.Brokers[b.Machine] = append(spec.Brokers, kafka.Broker{Machine: b.Machine, ID: b.ID}), b.ID
+	}
+	for _, c := range k.Controllers {
+		spec.Controllers = append(spec.Controllers, kafka.Controller{Machine: c.Machine, ID: c.ID})
+	}
+	for _, v := range spec.ExpectedVoters() {
+		if !l.ZooKeeper {
+			l.Voters[v.Machine] = v.ID
+		}
+	}
+	return l
+}

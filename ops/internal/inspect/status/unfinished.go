@@ -1,0 +1,60 @@
+package status
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"weir/ops/internal/connection"
+	"weir/ops/internal/ui/table"
+	"weir/provision/inventory"
+	"weir/provision/parallel"
+	"weir/provision/procedure"
+)
+
+// Added holds the machines that an unfinished update has added, and a session for the cluster that declares them.
+// The zero value has no machines.
+type Added struct {
+	Session  *connection.Session
+	Machines []inventory.Machine
+}
+
+// Probe returns the status of the machines.
+func (a Added) Probe(ctx context.Context) []Machine {
+	return parallel.Map(a.Machines, func(m inventory.Machine) Machine { return probeMachine(ctx, a.Session, m) })
+}
+
+// Close closes the session.
+func (a Added) Close() error {
+	if a.Session == nil {
+		return nil
+	}
+	return a.Session.Close()
+}
+
+// AddUnfinished records the unfinished procedures and the machines that they have added. Those machines never count
+// as missing, because their services may not be installed yet.
+func (s *Status) AddUnfinished(o procedure.Observation, added []Machine) {
+	s.Unfinished, s.Machines = o.Unfinished, append(s.Machines, added...)
+	if s.Kafka == nil {
+		return
+	}
+	for i, voter := range s.Kafka.UndeclaredVoters {
+		if machine, _, found := o.Node(voter.ID); found {
+			s.Kafka.UndeclaredVoters[i].Machine = machine
+		}
+	}
+}
+
+// writeUnfinished describes each unfinished procedure, except for a CA rotation, which has its own section.
+func writeUnfinished(w io.Writer, all []procedure.Unfinished) {
+	for _, u := range all {
+		if u.Kind == procedure.CARotation {
+			continue
+		}
+		fmt.Fprintln(w)
+		for _, line := range u.Lines() {
+			fmt.Fprintln(w, table.Printable(line))
+		}
+	}
+}

@@ -1,0 +1,88 @@
+package procedure
+
+import (
+	"maps"
+	"slices"
+
+	"weir/provision/inventory"
+	"weir/provision/kafka"
+)
+
+// Layout holds the parts of a Kafka declaration that only a procedure can change.
+type Layout struct {
+	// Version is empty if it is unknown.
+	Version string
+	// KRaft and ZooKeeper are both true in dual-write mode.
+	KRaft, ZooKeeper bool
+	// Brokers and Voters map machines to node IDs. Voters is empty while the cluster uses ZooKeeper.
+	Brokers, Voters map[string]int32
+	// Dedicated is true if the voters are dedicated controllers.
+	Dedicated           bool
+	TLS, Authentication bool
+}
+
+// LayoutOf returns the layout of a cluster that has Kafka.
+func LayoutOf(c inventory.Cluster) Layout {
+	k := c.Kafka
+	l := Layout{Version: k.Version, KRaft: kafka.Mode(k.Mode) == kafka.KRaft, Brokers: k.Brokers, TLS: k.TLS != nil, Authentication: k.Closed()}
+	if l.ZooKeeper = !l.KRaft || c.ZooKeeper != nil; !l.ZooKeeper {
+		l.Voters, l.Dedicated = k.Voters(), k.Controllers != nil
+	}
+	return l
+}
+
+// Between returns the procedures that lead from any of the earlier layouts to the target, in the order in which
+// they run.
+func Between(target Layout, earlier ...Layout) (all []Kind) {
+	for _, kind := range []Kind{RoleChange, VoterChange, Migration, TLSSwitch, AuthenticationSwitch, Replacement, Expansion, Upgrade, Removal} {
+		if slices.ContainsFunc(earlier, func(from Layout) bool { return target.needs(kind, from) }) {
+			all = append(all, kind)
+		}
+	}
+	return all
+}
+
+// needs reports whether reaching l from another layout takes a procedure.
+func (l Layout) needs(kind Kind, from Layout) bool {
+	onlyKRaft := !l.ZooKeeper && !from.ZooKeeper
+	switch kind {
+	case RoleChange:
+		return onlyKRaft && l.Dedicated != from.Dedicated
+	case VoterChange:
+		return onlyKRaft && !l.Dedicated && !from.Dedicated && slices.ContainsFunc(ids(l.Brokers), func(id int32) bool {
+			return has(from.Brokers, id) && has(l.Voters, id) != has(from.Voters, id)
+		})
+	case Migration:
+		return l.KRaft != from.KRaft || l.ZooKeeper != from.ZooKeeper
+	case TLSSwitch:
+		return l.TLS != from.TLS
+	case AuthenticationSwitch:
+		return l.Authentication != from.Authentication
+	case Replacement:
+		return len(l.replacements(from)) > 0
+	case Expansion:
+		return len(onlyIn(l.Brokers, from.Brokers)) > 0
+	case Upgrade:
+		return l.Version != from.Version && l.Version != "" && from.Version != ""
+	case Removal:
+		return len(onlyIn(from.Brokers, l.Brokers)) > 0
+	}
+	return false
+}
+
+// replacements returns the machines that take over the ID of another machine's broker.
+func (l Layout) replacements(from Layout) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(l.Brokers)), func(machine string) bool {
+		_, existed := from.Brokers[machine]
+		return existed || !has(from.Brokers, l.Brokers[machine])
+	})
+}
+
+// onlyIn returns the sorted machines of the nodes whose IDs are not in others.
+func onlyIn(nodes, others map[string]int32) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(nodes)), func(machine string) bool { return has(others, nodes[machine]) })
+}
+
+func ids(nodes map[string]int32) []int32 { return slices.Sorted(maps.Values(nodes)) }
+
+func has(nodes map[string]int32, id int32) bool { return slices.Contains(ids(nodes), id) }

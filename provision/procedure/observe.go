@@ -1,0 +1,235 @@
+package procedure
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"weir/provision/broker"
+	"weir/provision/inventory"
+	"weir/provision/kafka/cluster"
+	"weir/provision/phrase"
+)
+
+// Facts holds what is known about a cluster. Any fact may be missing, which results in a less specific observation.
+type Facts struct {
+	// Applied describes the cluster as of the last update that finished.
+	Applied inventory.Cluster
+	// Update is the update that has begun since, or nil.
+	Update *Attempt
+	// Quorum is the leader's description of the quorum, or nil.
+	Quorum *broker.Quorum
+	// Recovery is the command that resumes an interrupted quorum recovery, or "".
+	Recovery string
+	// Rotation is the CA rotation in progress, or nil.
+	Rotation *Rotation
+	// Up is the command that applies the declaration, as it appears in messages. It defaults to `ops up`.
+	Up string
+}
+
+// Attempt is an update that was interrupted, failed or skipped some machines.
+type Attempt struct {
+	// Layouts lists the layouts that machines may have, starting with the target. It is empty if they are unknown.
+	Layouts []Layout
+	// Adopts is true if the update is the first, and takes over an existing cluster.
+	Adopts bool
+	// Deferred lists the machines that the update skipped.
+	Deferred []string
+}
+
+// Rotation describes a CA rotation in progress.
+type Rotation struct {
+	// Completed is the number of steps that have reached every node.
+	Completed int
+	// Next explains how to continue.
+	Next string
+}
+
+// Observation is the interpretation of [Facts]. The zero value means that nothing is unfinished.
+type Observation struct {
+	// Unfinished lists the procedures in the order in which to continue them.
+	Unfinished []Unfinished
+
+	// update is the first procedure of the unfinished update, and layouts are that update's.
+	update  *Unfinished
+	layouts []Layout
+}
+
+// Observe returns what is unfinished.
+func Observe(f Facts) (o Observation) {
+	f.Up = cmp.Or(f.Up, "`ops up`")
+	if f.Recovery != "" {
+		o.Unfinished = append(o.Unfinished, Unfinished{Recovery, "quorum recovery",
+			[]string{"elect the surviving replicas as leaders", "start the lost nodes and restore the voters"}, "to resume it, run `" + f.Recovery + "`"})
+	}
+	if f.Update != nil {
+		all := f.updating()
+		o.Unfinished, o.update, o.layouts = append(o.Unfinished, all...), &all[0], f.Update.Layouts
+	}
+	for _, paused := range f.paused() {
+		resumed := paused.Kind == DualWrite && o.Has(Migration) || paused.Kind == OpenAccess && o.Has(AuthenticationSwitch)
+		if !resumed {
+			o.Unfinished = append(o.Unfinished, paused)
+		}
+	}
+	return o
+}
+
+// Has reports whether a procedure is unfinished.
+func (o Observation) Has(kind Kind) bool {
+	return slices.ContainsFunc(o.Unfinished, func(u Unfinished) bool { return u.Kind == kind })
+}
+
+// Node returns the machine of a broker or controller that an unfinished update declares, and that update.
+func (o Observation) Node(id int32) (machine string, by Unfinished, found bool) {
+	for _, l := range o.layouts {
+		for _, nodes := range []map[string]int32{l.Brokers, l.Voters} {
+			for machine, other := range nodes {
+				if other == id {
+					return machine, *o.update, true
+				}
+			}
+		}
+	}
+	return "", Unfinished{}, false
+}
+
+// updating returns the procedures of the unfinished update. There is at least one.
+func (f Facts) updating() (all []Unfinished) {
+	next := "to finish it, run " + f.Up
+	var rest []string
+	if len(f.Update.Layouts) > 0 {
+		target, earlier := f.Update.Layouts[0], slices.Clone(f.Update.Layouts[1:])
+		if f.Applied.Kafka != nil {
+			earlier = append(earlier, LayoutOf(f.Applied))
+		}
+		for _, kind := range Between(target, earlier...) {
+			from := earlier[slices.IndexFunc(earlier, func(l Layout) bool { return target.needs(kind, l) })]
+			name, steps := f.describe(kind, from, target)
+			all = append(all, Unfinished{kind, name, steps, next})
+		}
+		rest = slices.Concat(f.joining(target), f.leaving(target))
+	}
+	switch {
+	case len(all) > 0:
+	case f.Update.Adopts:
+		all = []Unfinished{{Adoption, "adoption", []string{"restart the remaining servers as weir's services"}, next}}
+	case len(f.Update.Deferred) > 0:
+		all = []Unfinished{{Update, "last update", rest, next}}
+	default:
+		all = []Unfinished{{Update, "last update", append(rest, "apply the remaining changes"), next}}
+	}
+	if len(f.Update.Deferred) > 0 {
+		last := &all[len(all)-1]
+		last.Remaining = append(last.Remaining, "apply the deferred changes to "+phrase.List(f.Update.Deferred))
+	}
+	return all
+}
+
+// describe returns the name and the remaining steps of a procedure between two layouts.
+func (f Facts) describe(kind Kind, from, to Layout) (name string, steps []string) {
+	switch kind {
+	case RoleChange:
+		return either(to.Dedicated, "move to dedicated controllers", "move to combined mode"), f.roleSteps(to)
+	case VoterChange:
+		return "change of voters", f.roleSteps(to)
+	case Migration:
+		return describeMigration(to)
+	case TLSSwitch:
+		return either(to.TLS, "switch to TLS", "switch to plaintext"), []string{"restart the brokers until all use the declared listeners"}
+	case AuthenticationSwitch:
+		return either(to.Authentication, "switch to authenticated access", "switch to unauthenticated access"),
+			[]string{"restart the nodes until all use the declared listeners and authorization"}
+	case Replacement:
+		machines := phrase.List(to.replacements(from))
+		return "replacement of a machine", []string{"stop the replaced broker", "start the broker on " + machines + " and wait until it is in sync"}
+	case Expansion:
+		return "addition of brokers", append([]string{"start the brokers on " + phrase.List(onlyIn(to.Brokers, from.Brokers))}, f.joining(to)...)
+	case Removal:
+		return "removal of brokers", append(f.leaving(to), "stop and unregister the brokers on "+phrase.List(onlyIn(from.Brokers, to.Brokers)))
+	}
+	return fmt.Sprintf("change from Kafka %s to %s", from.Version, to.Version), []string{"restart the nodes that do not run " + to.Version + " yet"}
+}
+
+func describeMigration(to Layout) (name string, steps []string) {
+	switch {
+	case !to.KRaft:
+		return "rollback to ZooKeeper", []string{"restart the brokers in ZooKeeper mode", "remove the KRaft controllers"}
+	case to.ZooKeeper:
+		return "migration to KRaft", []string{"copy the metadata to the KRaft controllers", "restart the brokers in KRaft mode"}
+	}
+	return "finalization of the migration to KRaft", []string{"restart the brokers in combined mode", "remove the temporary controllers and ZooKeeper"}
+}
+
+// roleSteps summarizes the steps of package roles. Without a quorum, it is unknown which of them are done.
+func (f Facts) roleSteps(to Layout) []string {
+	const last = "stop the former controllers, or restart them as brokers only"
+	if f.Quorum == nil {
+		return []string{"make the declared controllers the only voters", last}
+	}
+	steps, leaving := f.joining(to), f.leaving(to)
+	if len(leaving) > 0 {
+		steps = append(steps, "restart the brokers that do not know the new controllers")
+	}
+	return append(append(steps, leaving...), last)
+}
+
+// joining returns the step that adds the missing voters, if there are any.
+func (f Facts) joining(to Layout) []string {
+	if f.Quorum == nil {
+		return nil
+	}
+	missing := slices.DeleteFunc(slices.Sorted(maps.Keys(to.Voters)), func(machine string) bool {
+		return cluster.View{Quorum: f.Quorum}.Votes(to.Voters[machine])
+	})
+	if len(missing) == 0 {
+		return nil
+	}
+	return []string{"add the controllers on " + phrase.List(missing) + " to the quorum"}
+}
+
+// leaving returns the step that removes the former voters, if there are any.
+func (f Facts) leaving(to Layout) []string {
+	if f.Quorum == nil || to.ZooKeeper {
+		return nil
+	}
+	var former []string
+	for _, v := range f.Quorum.Voters {
+		if !has(to.Voters, v.ID) {
+			former = append(former, fmt.Sprint(v.ID))
+		}
+	}
+	if len(former) == 0 {
+		return nil
+	}
+	return []string{"remove " + either(len(former) == 1, "node ", "nodes ") + phrase.List(former) + " from the quorum"}
+}
+
+// paused returns the procedures that wait for the user between two updates.
+func (f Facts) paused() (all []Unfinished) {
+	k := f.Applied.Kafka
+	if k == nil {
+		return nil
+	}
+	if l := LayoutOf(f.Applied); l.KRaft && l.ZooKeeper {
+		_, steps := describeMigration(Layout{KRaft: true})
+		all = append(all, Unfinished{DualWrite, "migration to KRaft", steps, "finalize it or roll it back (docs/upgrades.md#from-zookeeper-to-kraft)"})
+	}
+	if k.TLS != nil && k.TLS.Open {
+		all = append(all, Unfinished{OpenAccess, "switch to authenticated access", []string{"disable unauthenticated access"},
+			"once all clients authenticate, run " + f.Up})
+	}
+	if r := f.Rotation; r != nil {
+		steps := []string{"trust both the old and the new CA", "reissue the certificates", "drop the old CA"}
+		all = append(all, Unfinished{CARotation, "CA rotation", steps[min(r.Completed, len(steps)-1):], r.Next})
+	}
+	return all
+}
+
+func either(condition bool, yes, no string) string {
+	if condition {
+		return yes
+	}
+	return no
+}

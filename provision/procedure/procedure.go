@@ -1,0 +1,71 @@
+// Package procedure determines which multi-step procedures of a cluster are unfinished.
+//
+// It has no I/O and stores nothing. The caller collects [Facts] from the cluster and the stack's state, and
+// [Observe] interprets them.
+//
+// This package is not part of weir's public API.
+package procedure
+
+import (
+	"fmt"
+
+	"weir/provision/hint"
+)
+
+// Kind identifies a procedure. Its values appear in JSON documents.
+type Kind string
+
+// The procedures.
+const (
+	// Update is any change by ops up that no other kind describes, including every repair.
+	Update Kind = "update"
+	// Expansion adds brokers, Removal removes them, and Replacement moves a broker's ID to another machine.
+	Expansion   Kind = "expansion"
+	Removal     Kind = "removal"
+	Replacement Kind = "replacement"
+	// RoleChange switches between combined mode and dedicated controllers.
+	RoleChange Kind = "role-change"
+	// VoterChange adds or removes the controller role of existing brokers in combined mode.
+	VoterChange Kind = "voter-change"
+	// TLSSwitch and AuthenticationSwitch enable or disable kafka.tls and kafka.security.
+	TLSSwitch            Kind = "tls-switch"
+	AuthenticationSwitch Kind = "authentication-switch"
+	// OpenAccess is the phase of enabling authentication in which the cluster still accepts anonymous clients.
+	OpenAccess Kind = "open-access"
+	// Upgrade changes the Kafka version, in either direction.
+	Upgrade Kind = "upgrade"
+	// Migration moves the cluster to another phase between ZooKeeper and KRaft. DualWrite is the phase in which it
+	// waits to be finalized or rolled back.
+	Migration Kind = "migration"
+	DualWrite Kind = "dual-write"
+	// CARotation replaces the cluster's CA.
+	CARotation Kind = "ca-rotation"
+	// Adoption takes over the servers of an existing cluster.
+	Adoption Kind = "adoption"
+	// Recovery restores a lost controller quorum.
+	Recovery Kind = "quorum-recovery"
+)
+
+// Unfinished is a procedure that has begun but has not finished.
+type Unfinished struct {
+	// Kind identifies the procedure, such as "role-change", "upgrade" or "quorum-recovery".
+	Kind Kind `json:"kind"`
+	// Name describes the procedure, such as "move to dedicated controllers".
+	Name string `json:"name"`
+	// Remaining lists the remaining steps in order. A step that may be partly done is included.
+	Remaining []string `json:"remaining"`
+	// Next explains how to continue the procedure.
+	Next string `json:"next"`
+}
+
+// Lines describes the procedure, its remaining steps and how to continue it.
+func (u Unfinished) Lines() []string {
+	lines := []string{u.String() + "; remaining steps:"}
+	for i, step := range u.Remaining {
+		lines = append(lines, fmt.Sprintf("  %d. %s", i+1, step))
+	}
+	return append(lines, hint.Line(u.Next))
+}
+
+// String states in one line that the procedure is unfinished.
+func (u Unfinished) String() string { return "the " + u.Name + " has not finished" }
