@@ -17,6 +17,7 @@ import (
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/connection"
+	"weir/ops/internal/date"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/topics/console"
 	"weir/provision/phrase"
@@ -101,7 +102,7 @@ The consumer does not join a group or commit offsets. It skips records from abor
 			r.Start.Offset = &offset
 		}
 		if when != "" {
-			at, err := parseTime(when, a.Console.Now())
+			at, err := date.ParsePast(when, a.Console.Now())
 			if err != nil {
 				return exit.Usage(err)
 			}

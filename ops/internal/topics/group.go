@@ -5,9 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strconv"
-	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -104,7 +101,7 @@ func (a commands) resetGroupCommand() *cobra.Command {
 prompt for confirmation, and commit the new offsets.
 
 The group must have no active members, so stop its consumers first. Without --topic, all of the
-group's committed offsets are reset.`,
+group's committed offsets are reset. With --topic, a group that does not exist is created.`,
 		Example: `  ops group reset billing --to-earliest
   ops group reset billing --topic clicks --to-time 2026-11-20T08:00:00Z
   ops group reset billing --shift=-100 --dry-run`,
@@ -129,7 +126,7 @@ group's committed offsets are reset.`,
 			target.Shift = &shift
 		}
 		if f.Changed("to-time") {
-			at, err := parseTime(when, a.Console.Now())
+			at, err := date.ParsePast(when, a.Console.Now())
 			if err != nil {
 				return exit.Usage(err)
 			}
@@ -151,7 +148,7 @@ func (a commands) resetGroup(ctx context.Context, s *connection.Session, k *app.
 		return err
 	}
 	if err != nil {
-		return fmt.Errorf("%w; a group is created when a consumer first commits an offset", err)
+		a.Console.Warn(fmt.Sprintf("group %s does not exist, so the reset creates it", name))
 	}
 	if d.Type == group.Share {
 		return hint.Wrap(fmt.Errorf("cannot reset group %s: share groups are not supported", name),
@@ -216,18 +213,4 @@ func (a commands) deleteGroup(ctx context.Context, s *connection.Session, k *app
 func errGroupActive(d group.Description) error {
 	return hint.Wrap(fmt.Errorf("group %s is still active (state %s, %s)", d.Name, d.State, phrase.Count(len(d.Members), "member")),
 		"stop its consumers first; to list them, run `ops group describe %s`", d.Name)
-}
-
-// parseTime parses an absolute time, or a duration that is interpreted as that long before now.
-func parseTime(text string, now time.Time) (time.Time, error) {
-	if ago, err := time.ParseDuration(text); err == nil && ago >= 0 {
-		return now.Add(-ago), nil
-	}
-	if days, err := strconv.ParseUint(strings.TrimSuffix(text, "d"), 10, 16); err == nil && strings.HasSuffix(text, "d") {
-		return now.AddDate(0, 0, -int(days)), nil
-	}
-	if at, ok := date.Parse(text, now); ok {
-		return at, nil
-	}
-	return time.Time{}, fmt.Errorf("invalid time %q: expected a timestamp (2006-01-02T15:04:05Z) or a duration before now (90m, 7d)", text)
 }

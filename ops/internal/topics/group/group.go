@@ -128,12 +128,12 @@ func Describe(ctx context.Context, s *connection.Session, name string) (Descript
 	if err != nil {
 		return Description{}, fmt.Errorf("group %s: request to the coordinator (broker %d) failed: %w", name, coordinator.ID(), err)
 	}
-	if a.state == "Dead" && len(a.offsets) == 0 {
-		return Description{}, fmt.Errorf("group %s: %w; list the existing groups with `ops group list`", name, ErrNoGroup)
-	}
 	d := Description{
 		Name: name, State: a.state, Type: a.kind, Protocol: a.protocol, Coordinator: coordinator.ID(),
 		Members: []Member{}, view: view, coordinatorAddr: coordinator.Addr(),
+	}
+	if a.state == "Dead" && len(a.offsets) == 0 { // a reset can create the group
+		return d, fmt.Errorf("group %s: %w; list the existing groups with `ops group list`", name, ErrNoGroup)
 	}
 	readers := d.addMembers(a.members)
 	d.addPartitions(ctx, s, a.offsets, readers)

@@ -1,0 +1,22 @@
+package date
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// ParsePast parses an absolute time, or a duration that is interpreted as that long before now.
+func ParsePast(text string, now time.Time) (time.Time, error) {
+	if ago, err := time.ParseDuration(text); err == nil && ago >= 0 {
+		return now.Add(-ago), nil
+	}
+	if days, err := strconv.ParseUint(strings.TrimSuffix(text, "d"), 10, 16); err == nil && strings.HasSuffix(text, "d") {
+		return now.AddDate(0, 0, -int(days)), nil
+	}
+	if at, ok := Parse(text, now); ok {
+		return at, nil
+	}
+	return time.Time{}, fmt.Errorf("invalid time %q: expected a timestamp (2006-01-02T15:04:05Z) or a duration before now (90m, 7d)", text)
+}
