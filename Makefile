@@ -112,7 +112,7 @@ race: setup ## run the unit tests of the concurrent packages with the race detec
 	CGO_ENABLED=1 $(TEST) -race -short $(RACE)
 
 # The latest release, and the packages that must stay source compatible with it.
-RELEASED := eb8f03ef0c7fb9cd15bf1f4a502a4ac9a00f23a9
+RELEASED := 0f5a0cca38688315dc137af0acdcd4ebbd7761db
 PUBLIC   := infra/weir infra/stack ops/testcluster testenv jobs/behavior jobs/popularity/snapshot
 
 apidiff: ## check that the public packages are compatible with the latest release
