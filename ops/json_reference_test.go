@@ -66,7 +66,7 @@ func TestJSONReferenceIsUpToDate(t *testing.T) {
 		{"ops topic list -o json", topic.List{}}, {"ops topic describe TOPIC -o json", topic.Description{}}, {"ops topic reassign -o json", reassign.Document{}}, {"ops topic reassign --remove-throttles -o json (array)", reassign.Throttle{}},
 		{"ops balance -o json", reassign.Document{}}, {"ops topic balance -o json", reassign.DiskDocument{}},
 		{"ops connector list -o json", connect.Status{}}, {"ops connector describe CONNECTOR -o json", connectors.Description{}},
-		{"ops mirror status -o json (array)", mirror.Status{}},
+		{"ops mirror status -o json (array)", mirror.Status{}}, {"ops mirror verify -o json (array)", mirror.Verification{}},
 		{"ops group list -o json", group.List{}}, {"ops group describe GROUP -o json", group.Description{}},
 		{"ops group lag -o json (array)", group.Description{}}, {"ops group reset GROUP -o json (array)", group.Move{}},
 		{"ops config get -o json (array)", config.Setting{}},

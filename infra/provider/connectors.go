@@ -113,6 +113,8 @@ type ConnectorsArgs struct {
 	Connectors []Connector `pulumi:"connectors,optional"`
 	// The mirrors.
 	Mirrors []Mirror `pulumi:"mirrors,optional"`
+	// The topics that other resources manage. A mirror writes to them, but never creates them or changes their settings.
+	DeclaredTopics []string `pulumi:"declaredTopics,optional"`
 	// The values of the secrets that the connectors and mirrors refer to.
 	Secrets map[string]string `pulumi:"secrets,optional" provider:"secret"`
 	// Computed: the key from which the names of the secrets' files are derived.
@@ -136,6 +138,7 @@ var (
 
 // Set converts the arguments to the declared set.
 func (a ConnectorsArgs) Set() (s connector.Set) {
+	s.DeclaredTopics = a.DeclaredTopics
 	for _, input := range a.Connectors {
 		var c connector.Connector
 		carry.Copy(&c, input)

@@ -24,6 +24,8 @@ type Connectors struct {
 	Cluster pulumi.StringOutput `pulumi:"cluster"`
 	// The connectors.
 	Connectors ConnectorArrayOutput `pulumi:"connectors"`
+	// The topics that other resources manage. A mirror writes to them, but never creates them or changes their settings.
+	DeclaredTopics pulumi.StringArrayOutput `pulumi:"declaredTopics"`
 	// The differences from the last applied state that a refresh found, keyed by machine name.
 	Drift DifferenceArrayMapOutput `pulumi:"drift"`
 	// The Kafka version. Defaults to 3.9.2.
@@ -129,6 +131,8 @@ type connectorsArgs struct {
 	Cluster string `pulumi:"cluster"`
 	// The connectors.
 	Connectors []Connector `pulumi:"connectors"`
+	// The topics that other resources manage. A mirror writes to them, but never creates them or changes their settings.
+	DeclaredTopics []string `pulumi:"declaredTopics"`
 	// The Kafka version. Defaults to 3.9.2.
 	KafkaVersion *string `pulumi:"kafkaVersion"`
 	// The mirrors.
@@ -161,6 +165,8 @@ type ConnectorsArgs struct {
 	Cluster pulumi.StringInput
 	// The connectors.
 	Connectors ConnectorArrayInput
+	// The topics that other resources manage. A mirror writes to them, but never creates them or changes their settings.
+	DeclaredTopics pulumi.StringArrayInput
 	// The Kafka version. Defaults to 3.9.2.
 	KafkaVersion pulumi.StringPtrInput
 	// The mirrors.
@@ -240,6 +246,11 @@ func (o ConnectorsOutput) Cluster() pulumi.StringOutput {
 // The connectors.
 func (o ConnectorsOutput) Connectors() ConnectorArrayOutput {
 	return o.ApplyT(func(v *Connectors) ConnectorArrayOutput { return v.Connectors }).(ConnectorArrayOutput)
+}
+
+// The topics that other resources manage. A mirror writes to them, but never creates them or changes their settings.
+func (o ConnectorsOutput) DeclaredTopics() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v *Connectors) pulumi.StringArrayOutput { return v.DeclaredTopics }).(pulumi.StringArrayOutput)
 }
 
 // The differences from the last applied state that a refresh found, keyed by machine name.

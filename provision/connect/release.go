@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"weir/provision/connect/mirrorplugin"
 	"weir/provision/kafka"
 	"weir/provision/plugin"
 	"weir/provision/problem"
@@ -15,6 +16,10 @@ import (
 // mirrorPlugin is the name of the built-in plugin with the connectors of MirrorMaker 2. It is always installed, so
 // that adding or removing a mirror restarts no worker.
 const mirrorPlugin = "mirror"
+
+func (s Spec) mirrorPlugin() mirrorplugin.Plugin {
+	return mirrorplugin.Plugin{Home: s.Release.Link(), Layout: dirs()}
+}
 
 // Release returns the workers' release: a Kafka release with MirrorMaker 2 and the plugins. The brokers' release is
 // not affected. See [plugin.Add] for root and the errors.

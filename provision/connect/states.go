@@ -77,6 +77,7 @@ func (s Spec) state(on jvm.Node) (machine.State, error) {
 	}
 	state.Files = append(stores, dirs().ConfigFile(workerFile, s.settings(on, client).String()), s.clientFile(client), s.logging())
 	s.addEndpoint(&state)
+	s.mirrorPlugin().AddTo(&state)
 	on.Serve(&state, []jvm.Server{{Service: s.unit(), Unit: Unit, Heap: s.Heap, Ports: []int{s.Port}}})
 	state.Files = append(state.Files, plugin.Files(dirs(), s.Plugins)...)
 	s.addSupervisor(&state, on)
@@ -107,7 +108,7 @@ func (s Spec) settings(on jvm.Node, login map[string]string) properties.File {
 			{Key: "status.storage.topic", Value: connector.StatusTopic},
 			{Key: "key.converter", Value: json},
 			{Key: "value.converter", Value: json},
-			{Key: "plugin.path", Value: s.Release.Link() + "/" + plugin.Dir},
+			{Key: "plugin.path", Value: s.Release.Link() + "/" + plugin.Dir + "," + s.mirrorPlugin().Path()},
 			{Key: "plugin.discovery", Value: "service_load", Note: "Scanning all classes takes twice the time and three times the memory."},
 			{Key: "config.providers", Value: "file"},
 			{Key: "config.providers.file.class", Value: "org.apache.kafka.common.config.provider.FileConfigProvider"},
@@ -215,6 +216,7 @@ func (s Spec) unit() systemd.Service {
 	unit := s.service().Unit("kafka-run-class.sh", "org.apache.kafka.connect.cli.ConnectDistributed", s.logging().Path)
 	unit.Description = "Kafka Connect worker of cluster " + s.Cluster
 	unit.Command = append(unit.Command, dirs().ConfigDir+"/"+workerFile)
+	unit.Prepare = append(unit.Prepare, s.mirrorPlugin().Command())
 	unit.Reads = append(unit.Reads, connector.Dir)
 	s.loadEndpoint(&unit)
 	unit.After, unit.Always = []string{kafka.Unit}, true // stop before a local broker, so that tasks can commit

@@ -20,8 +20,10 @@ import (
 	"weir/provision/connect"
 	"weir/provision/connect/connector"
 	"weir/provision/connect/lag"
+	"weir/provision/connect/mirrorplugin"
 	"weir/provision/jvm"
 	"weir/provision/kafka"
+	"weir/provision/layout"
 	"weir/provision/machine"
 	"weir/provision/properties"
 	"weir/provision/release"
@@ -97,7 +99,7 @@ func (m *mirrorLab) prepare(ctx context.Context) error {
 		m.software, err = (&release.Store{Dir: cache}).Link(ctx, lock)
 	}
 	if err == nil {
-		err = errors.Join(m.copyPlugin(), m.fill())
+		err = errors.Join(m.installPlugin(ctx), m.fill())
 	}
 	if err != nil {
 		return err
@@ -108,16 +110,22 @@ func (m *mirrorLab) prepare(ctx context.Context) error {
 	return err
 }
 
-// copyPlugin copies MirrorMaker's JARs out of the linked release, because Connect cannot load a JAR through a symlink.
-func (m *mirrorLab) copyPlugin() error {
-	dir := filepath.Join(m.dir, "plugins", "mirror")
-	jars, err := filepath.Glob(m.software + "/plugins/mirror/*.jar")
-	err = errors.Join(err, os.MkdirAll(dir, 0o755))
-	for _, jar := range jars {
-		content, readErr := os.ReadFile(jar)
-		err = errors.Join(err, readErr, os.WriteFile(filepath.Join(dir, filepath.Base(jar)), content, 0o644))
+// installPlugin builds the mirror plugin as a worker's unit does, and creates the topic that ops up would.
+func (m *mirrorLab) installPlugin(ctx context.Context) error {
+	plugin, state := mirrorplugin.Plugin{Home: m.software, Layout: layout.Layout{ConfigDir: m.dir, TempDir: m.dir}}, machine.State{}
+	plugin.AddTo(&state)
+	err := os.MkdirAll(state.Directories[0].Path, 0o755)
+	for _, f := range state.Files {
+		err = errors.Join(err, os.WriteFile(f.Path, []byte(f.Content), f.Mode))
 	}
-	return err
+	if out, buildErr := exec.CommandContext(ctx, plugin.Command()[0], plugin.Command()[1:]...).CombinedOutput(); errors.Join(err, buildErr) != nil {
+		return fmt.Errorf("build the mirror plugin: %w\n%s", errors.Join(err, buildErr), out)
+	}
+	admin, err := sarama.NewClusterAdmin([]string{m.target}, sarama.NewConfig())
+	if err != nil {
+		return err
+	}
+	return errors.Join(admin.CreateTopic(connector.RegistryTopic, &sarama.TopicDetail{NumPartitions: 1, ReplicationFactor: 1}, false), admin.Close())
 }
 
 // fill writes the source's topic.
@@ -206,7 +214,7 @@ func (m *mirrorLab) standAlone(ctx context.Context, name string) (time.Duration,
 		settings[topic+".replication.factor"] = "1"
 	}
 	const options = "-Xms256M -Xmx2G -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35"
-	classPath := m.software + "/libs/*:" + m.dir + "/plugins/mirror/*"
+	classPath := m.software + "/libs/*:" + m.software + "/plugins/mirror/*"
 	return m.time(ctx, name+"."+mirrorTopic, options+" -cp "+classPath+" org.apache.kafka.connect.mirror.MirrorMaker", settings, func() {})
 }
 

@@ -205,6 +205,7 @@ func (m *clusterPair) migrate(t *testing.T) {
 	m.sent = stopProducer()
 	m.next.awaitMirror(t, "a safe cutover", func(s mirror.Status) bool { return s.Safe })
 	t.Log(m.next.run(t, 0, "mirror", "status", "--require-safe").stdout)
+	wantAll(t, m.next.run(t, 0, "mirror", "verify").stdout, strconv.Itoa(m.sent), "the copies equal their source")
 	if after := m.old.run(t, 0, "topic", "list", "--internal", "-o", "json").stdout; strings.Count(after, `"name"`) != strings.Count(topics, `"name"`) {
 		t.Errorf("the source's topics changed from %s to %s", topics, after)
 	}
@@ -218,5 +219,18 @@ func (m *clusterPair) migrate(t *testing.T) {
 	}
 }
 
+// recopy deletes the copy, which the mirror's offsets do not reveal, and repairs it.
+func (m *clusterPair) recopy(t *testing.T) {
+	m.next.run(t, 0, "topic", "delete", mirrored, "--yes")
+	wantAll(t, m.next.run(t, 10, "mirror", "status", "--require-safe").stdout, "the copy of orders was deleted", "mirror recopy")
+	m.next.run(t, 0, "mirror", "recopy", "old", mirrored, "--yes")
+	m.next.awaitMirror(t, "a complete copy", func(s mirror.Status) bool { return s.Safe })
+	wantAll(t, m.next.run(t, 0, "mirror", "verify").stdout, strconv.Itoa(m.sent), "the copies equal their source")
+}
+
 // A consumer group moves from Kafka 3.9 with ZooKeeper to a secured 4.4 cluster without skipping a record.
-func testMirror_GroupCutsOver(t *testing.T) { newClusterPair(t).migrate(t) }
+func testMirror_GroupCutsOver(t *testing.T) {
+	m := newClusterPair(t)
+	step(t, "migrate", m.migrate)
+	step(t, "recopy", m.recopy)
+}

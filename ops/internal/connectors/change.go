@@ -92,8 +92,8 @@ failed tasks automatically, with increasing delays.`
 func (a commands) resetCommand() *cobra.Command {
 	var k *app.Consent
 	const long = `Stop a connector, delete its committed offsets and return it to its previous state. A source connector
-or mirror then copies its input again, which duplicates records. A sink reads its topics from the
-beginning.`
+or mirror then copies its input again, which duplicates records; ops mirror recopy avoids that. A sink
+reads its topics from the beginning.`
 	command := a.changeCommand("reset", "Delete a connector's offsets, so that it starts from the beginning", long, func(ctx context.Context, w workers, c rest.Connector) error {
 		offsets, err := w.client.Offsets(ctx, c.Name)
 		if err != nil {

@@ -26,7 +26,8 @@ func Commands(application *app.App) []*cobra.Command {
 	return []*cobra.Command{
 		app.Subcommands(&cobra.Command{Use: "connector", Short: "List, inspect, pause and restart Kafka Connect connectors"},
 			a.listCommand(), a.describeCommand(), a.pauseCommand(), a.resumeCommand(), a.restartCommand(), a.resetCommand(), a.deleteCommand()),
-		app.Subcommands(&cobra.Command{Use: "mirror", Short: "Inspect the mirrors from other clusters"}, a.mirrorStatusCommand()),
+		app.Subcommands(&cobra.Command{Use: "mirror", Short: "Inspect, verify and repair the mirrors from other clusters"},
+			a.mirrorStatusCommand(), a.mirrorVerifyCommand(), a.recopyCommand(), a.acceptGapCommand()),
 	}
 }
 

@@ -21,8 +21,8 @@ import (
 	"weir/provision/parallel"
 )
 
-// mirrorTimeout limits ops mirror status, which makes a request for each lagging partition and each group.
-const mirrorTimeout = 2 * time.Minute
+// mirrorTimeout limits ops mirror status, which makes a few requests for each partition and each group.
+const mirrorTimeout = 10 * time.Minute
 
 func (a commands) mirrorStatusCommand() *cobra.Command {
 	var requireSafe bool
@@ -32,9 +32,9 @@ func (a commands) mirrorStatusCommand() *cobra.Command {
 		Long: `Show how many records of each topic have not been copied yet, and the lag of each consumer group in
 both clusters. The source is queried from a worker's machine, with the mirror's credentials.
 
-It is safe to cut over once the connectors are running, the source's topics have received nothing
-for three seconds, all records have been copied, and the groups have no members in the source and
-have translated offsets in this cluster.
+It is safe to cut over once the source's topics have received nothing for three seconds, each has
+a copy without a gap that starts and ends with the same records, and the groups have no members in
+the source and would skip no record in this cluster. ops mirror verify compares all records.
 
 The exit code is 1 if a lag is unknown. With --require-safe, it is 10 unless it is safe to cut over.`,
 		Args: cobra.MaximumNArgs(1),
@@ -70,29 +70,37 @@ func outcome(all []mirror.Status, requireSafe bool) error {
 	return app.Incomplete(problems)
 }
 
+// selectMirrors returns the named mirrors, or all.
+func selectMirrors(ctx context.Context, w workers, names []string) (connect.Declarations, []connector.Mirror, error) {
+	declared, err := connect.ReadDeclarations(ctx, w.client, w.view)
+	mirrors := slices.DeleteFunc(declared.Mirrors(), func(m connector.Mirror) bool { return len(names) > 0 && !slices.Contains(names, m.Name) })
+	switch {
+	case err != nil || len(mirrors) > 0:
+	case len(names) > 0:
+		err = hint.Wrap(fmt.Errorf("mirror %q does not exist", names[0]), "list all mirrors with `ops mirror status`")
+	default:
+		err = hint.Wrap(errors.New("the cluster has no mirrors"), "declare one under connect.mirrors and run `ops up` (docs/mirrors.md)")
+	}
+	return declared, mirrors, err
+}
+
 // mirrorStatuses returns the status of the named mirrors, or of all.
 func mirrorStatuses(ctx context.Context, w workers, names []string) ([]mirror.Status, error) {
-	declared, err := connect.ReadDeclarations(ctx, w.client, w.view)
+	declared, mirrors, err := selectMirrors(ctx, w, names)
 	if err != nil {
 		return nil, err
 	}
-	mirrors := slices.DeleteFunc(declared.Mirrors(), func(m connector.Mirror) bool { return len(names) > 0 && !slices.Contains(names, m.Name) })
-	switch {
-	case len(mirrors) == 0 && len(names) > 0:
-		return nil, hint.Wrap(fmt.Errorf("mirror %q does not exist", names[0]), "list all mirrors with `ops mirror status`")
-	case len(mirrors) == 0:
-		return nil, hint.Wrap(errors.New("the cluster has no mirrors"), "declare one under connect.mirrors and run `ops up` (docs/mirrors.md)")
-	}
 	return parallel.Map(mirrors, func(m connector.Mirror) mirror.Status {
 		s := mirror.NewStatus(m, w.view)
-		if err := collect(ctx, w, declared, m, &s); err != nil {
+		if err := w.withClusters(ctx, declared, m, func(c mirror.Clusters) error { return s.Collect(ctx, m, c) }); err != nil {
 			s.Fail(err)
 		}
 		return s
 	}), nil
 }
 
-func collect(ctx context.Context, w workers, declared connect.Declarations, m connector.Mirror, s *mirror.Status) error {
+// withClusters connects to both ends of a mirror.
+func (w workers) withClusters(ctx context.Context, declared connect.Declarations, m connector.Mirror, do func(mirror.Clusters) error) error {
 	source, err := declared.OpenSource(ctx, m)
 	if err != nil {
 		return err
@@ -102,7 +110,7 @@ func collect(ctx context.Context, w workers, declared connect.Declarations, m co
 	if err != nil {
 		return err
 	}
-	return s.Collect(ctx, m, mirror.Clusters{Source: source, Target: target, Workers: w.client})
+	return do(mirror.Clusters{Source: source, Target: target, Workers: w.client})
 }
 
 func writeMirrors(out io.Writer, all []mirror.Status, style table.Style) error {

@@ -48,6 +48,8 @@ type Connector struct {
 type Set struct {
 	Connectors []Connector `json:"connectors,omitempty"`
 	Mirrors    []Mirror    `json:"mirrors,omitempty"`
+	// DeclaredTopics lists the topics whose settings and partitions no mirror may change.
+	DeclaredTopics []string `json:"declaredTopics,omitempty"`
 }
 
 // Definition is the configuration of one connector.
@@ -71,7 +73,7 @@ func (s Set) Definitions(secrets map[string]string, clientKeys []string) (all []
 		all = append(all, d)
 	}
 	for _, m := range s.Mirrors {
-		all = append(all, m.definitions(secrets, clientKeys)...)
+		all = append(all, m.definitions(secrets, clientKeys, s.DeclaredTopics)...)
 	}
 	return all
 }

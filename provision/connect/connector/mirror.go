@@ -52,6 +52,16 @@ const DefaultMirrorTasks = 4
 
 const mirrorPrefix = "mirror."
 
+// RegistryTopic is the topic in which all mirrors record their copies.
+const RegistryTopic = "__weir_mirror_copies"
+
+// The classes of a mirror's connectors, which are in the package mirrorplugin.
+const (
+	mirrorPackage = "org.apache.kafka.connect.mirror."
+	TopicsClass   = mirrorPackage + "WeirSourceConnector"
+	GroupsClass   = mirrorPackage + "WeirCheckpointConnector"
+)
+
 // TopicsConnector returns the name of the connector that copies the records.
 func (m Mirror) TopicsConnector() string { return mirrorPrefix + m.Name + ".topics" }
 
@@ -96,28 +106,46 @@ func list(value string) (items []string) {
 const (
 	excludedTopics = `__.*,.*[-.]internal,.*\.replica,heartbeats,(weir-)?connect-(configs|offsets|status),weir-verify,weir-bench-.*`
 	excludedGroups = `__.*,console-consumer-.*,connect-.*,weir-verify.*`
-	// excludedConfigs adds the settings that Kafka 4 removed to MirrorMaker's default list.
-	excludedConfigs = `(follower|leader)\.replication\.throttled\.replicas,message\.timestamp\..*,unclean\.leader\.election\.enable,min\.insync\.replicas,` +
-		`message\.format\.version,message\.downconversion\.enable`
+	// excludedConfigs holds the settings that depend on the brokers, that Kafka 4 removed, or that would make a copy
+	// reject old records or change their timestamps.
+	excludedConfigs = `(follower|leader)\.replication\.throttled\.replicas,unclean\.leader\.election\.enable,min\.insync\.replicas,` +
+		`message\.format\.version,message\.downconversion\.enable,message\.timestamp\.(type|before\.max\.ms|difference\.max\.ms)`
+	// effectiveConfigs holds the settings that decide which records a topic accepts and keeps.
+	effectiveConfigs = "cleanup.policy,retention.ms,retention.bytes,delete.retention.ms,min.compaction.lag.ms,max.compaction.lag.ms," +
+		"max.message.bytes,message.timestamp.after.max.ms"
 )
 
-func (m Mirror) definitions(secrets map[string]string, clientKeys []string) []Definition {
+// CopiesSetting reports whether a copy gets a setting of its source topic. inherited means that the value is a
+// default, or comes from the brokers' server.properties.
+func (m Mirror) CopiesSetting() func(key string, inherited bool) bool {
+	excluded := Matcher(list(cmp.Or(m.Config["config.properties.exclude"], excludedConfigs))...)
+	return func(key string, inherited bool) bool {
+		return !excluded(key) && (!inherited || slices.Contains(list(effectiveConfigs), key))
+	}
+}
+
+func (m Mirror) definitions(secrets map[string]string, clientKeys, declared []string) []Definition {
+	selected := m.TopicFilter()
+	declared = slices.DeleteFunc(slices.Sorted(slices.Values(declared)), func(topic string) bool { return !selected(topic) })
 	define := func(name, class string, own map[string]string) Definition {
 		d := Definition{Name: name, Plain: m.shared(clientKeys), Secret: m.From.secret(secrets)}
 		maps.Copy(d.Plain, own)
 		maps.Copy(d.Plain, m.Config)
-		d.Plain["name"], d.Plain["connector.class"] = name, "org.apache.kafka.connect.mirror."+class
+		d.Plain["name"], d.Plain["connector.class"] = name, class
 		return d
 	}
-	all := []Definition{define(m.TopicsConnector(), "MirrorSourceConnector", map[string]string{
+	all := []Definition{define(m.TopicsConnector(), TopicsClass, map[string]string{
 		"tasks.max":                       strconv.Itoa(cmp.Or(m.Tasks, DefaultMirrorTasks)),
 		"replication.factor":              "-1",
 		"sync.topic.acls.enabled":         "false",
 		"config.properties.exclude":       excludedConfigs,
 		"heartbeats.replication.enabled":  "false",
 		"refresh.topics.interval.seconds": "30",
-		// Each poll is one transaction, so large polls and batches amortize the commits.
-		"source.consumer.max.poll.records":   "20000",
+		"weir.effective.configs":          effectiveConfigs,
+		"weir.declared.topics":            strings.Join(declared, ","),
+		"weir.merge":                      strconv.FormatBool(m.Merge),
+		// The consumer decompresses only the records that a poll returns. The task combines polls into transactions.
+		"source.consumer.max.poll.records":   "100",
 		"producer.override.batch.size":       "262144",
 		"producer.override.linger.ms":        "5",
 		"producer.override.compression.type": "lz4",
@@ -130,7 +158,7 @@ func (m Mirror) definitions(secrets map[string]string, clientKeys []string) []De
 	if len(m.Groups) == 0 {
 		return all
 	}
-	return append(all, define(m.GroupsConnector(), "MirrorCheckpointConnector", map[string]string{
+	return append(all, define(m.GroupsConnector(), GroupsClass, map[string]string{
 		"tasks.max":                            "1",
 		"groups":                               strings.Join(m.Groups, ","),
 		"groups.exclude":                       excludedGroups,
@@ -148,7 +176,7 @@ func (m Mirror) shared(clientKeys []string) map[string]string {
 	settings := map[string]string{
 		"source.cluster.alias": m.Name, "target.cluster.alias": Group,
 		"topics": strings.Join(m.Topics, ","), "topics.exclude": excludedTopics,
-		"replication.policy.class": "org.apache.kafka.connect.mirror.IdentityReplicationPolicy",
+		"replication.policy.class": mirrorPackage + "WeirReplicationPolicy",
 		"key.converter":            bytes, "value.converter": bytes, "header.converter": bytes,
 		// Nothing is written to the source.
 		"offset-syncs.topic.location": "target", "offset-syncs.topic.replication.factor": "-1",
@@ -252,7 +280,7 @@ func (m Mirror) validate(at string, p *problem.List) {
 	}
 	for _, key := range slices.Sorted(maps.Keys(m.Config)) {
 		here := fmt.Sprintf("%s.config[%q]", at, key)
-		if slices.Contains(managed, key) || strings.HasPrefix(key, "target.cluster.") {
+		if slices.Contains(managed, key) || strings.HasPrefix(key, "target.cluster.") || strings.HasPrefix(key, "weir.") {
 			p.Add(here, "is managed by weir; remove it")
 		} else if key == "topics.exclude" || key == "groups.exclude" {
 			validatePatterns(here, list(m.Config[key]), p)

@@ -178,7 +178,7 @@ func settled(v rest.View, names []string, failureIsFinal bool) (idle []string, _
 			return nil, err
 		case !exists || slices.ContainsFunc(c.Instances(), func(i rest.Task) bool { return i.Moving() }):
 			return nil, fmt.Errorf("connector %s is still starting", name)
-		case c.State == rest.Running && len(c.Tasks) == 0 && !strings.HasSuffix(c.Config[rest.ClassKey], ".MirrorCheckpointConnector"):
+		case c.State == rest.Running && len(c.Tasks) == 0 && !strings.HasSuffix(c.Config[rest.ClassKey], "CheckpointConnector"):
 			idle = append(idle, name)
 		}
 	}

@@ -21,6 +21,8 @@ const (
 	markerReplicas = 3
 	// markerTimeout limits the wait for a new topic's leader.
 	markerTimeout = time.Minute
+	// registrySegmentMillis keeps the registry short, because the active segment is never compacted.
+	registrySegmentMillis = "600000"
 )
 
 // copiedTopics returns the topics in which a mirror's connector has offsets, or nil if it does not exist.
@@ -63,6 +65,9 @@ func (d Deployment) recordRemovedMirrors(ctx context.Context, p *Plan) error {
 			if err == nil && len(copied) > 0 {
 				err = writeHistory(ctx, client, m, mirror.History{Copied: copied})
 			}
+			if _, exists := p.view.Connector(ownerOf(m)); err == nil && exists {
+				err = mirror.Release(client, m.Mirror, copied)
+			}
 			if err != nil {
 				return err
 			}
@@ -85,8 +90,11 @@ func (d Deployment) updateMarkers(ctx context.Context, p *Plan, changed []mirror
 }
 
 func (d Deployment) publish(ctx context.Context, client sarama.Client, m mirror.Marker) error {
-	for _, name := range []string{m.HistoryTopic(), m.FlagTopic()} {
+	for _, name := range []string{m.HistoryTopic(), m.FlagTopic(), connector.RegistryTopic} {
 		t := kafka.Topic{Name: name, Partitions: 1, ReplicationFactor: int16(min(markerReplicas, len(client.Brokers()))), Config: map[string]string{"cleanup.policy": "compact"}}
+		if name == connector.RegistryTopic {
+			t.Config["segment.ms"] = registrySegmentMillis
+		}
 		if err := d.Brokers.Create(ctx, t); err != nil && !errors.Is(err, sarama.ErrTopicAlreadyExists) {
 			return err
 		}

@@ -33,22 +33,28 @@ func (d Deployment) Validate(ctx context.Context, p *Plan) (markers []mirror.Mar
 			errs = append(errs, err)
 		}
 	}
+	var mirrors []mirror.Checked
 	for _, m := range d.Set.Mirrors {
 		if !changed(m.TopicsConnector()) {
 			continue
 		}
-		marker, err := d.checkMirror(ctx, p, m)
+		checked, err := d.checkMirror(ctx, p, m)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("mirror %s: %w", m.Name, err))
 		}
-		markers = append(markers, marker)
+		for _, text := range checked.Warnings {
+			d.Warn(text)
+		}
+		markers, mirrors = append(markers, checked.Marker), append(mirrors, checked)
 	}
-	return markers, errors.Join(errs...)
+	return markers, errors.Join(append(errs, mirror.CheckWriters(mirrors))...)
 }
 
 func (d Deployment) validate(ctx context.Context, def connector.Definition) error {
 	problems, err := d.Workers.Validate(ctx, def.Inline(), slices.Collect(maps.Values(d.Secrets)))
-	if errors.Is(err, rest.ErrUnknownClass) {
+	if errors.Is(err, rest.ErrUnknownClass) && d.Preview && connector.IsMirror(def.Name) {
+		return nil // the same update installs the class on workers that an earlier weir set up
+	} else if errors.Is(err, rest.ErrUnknownClass) {
 		return hint.Wrap(fmt.Errorf("connector %s: class %s: %w", def.Name, def.Plain[rest.ClassKey], err),
 			"correct the class, or add its plugin to connect.plugins (docs/connect.md#plugins)")
 	}
@@ -65,7 +71,7 @@ func (d Deployment) validate(ctx context.Context, def connector.Definition) erro
 	return nil
 }
 
-func (d Deployment) checkMirror(ctx context.Context, p *Plan, m connector.Mirror) (marker mirror.Marker, _ error) {
+func (d Deployment) checkMirror(ctx context.Context, p *Plan, m connector.Mirror) (none mirror.Checked, _ error) {
 	workers := d.Workers.Workers()
 	healthy := workers[slices.IndexFunc(workers, func(w rest.Worker) bool { return p.view.Unhealthy[w.Machine] == nil })]
 	source, err := mirror.OpenSource(ctx, m, d.Secrets, healthy.On)
@@ -73,14 +79,14 @@ func (d Deployment) checkMirror(ctx context.Context, p *Plan, m connector.Mirror
 		err = hint.Wrap(err, "check the mirror's from section, including mechanism after a password rotation, and that machine %s can reach the source's brokers", healthy.Machine)
 		if d.Preview && ctx.Err() == nil {
 			d.Warn(fmt.Sprintf("mirror %s is checked again before any connector is changed: %v", m.Name, err))
-			return marker, nil
+			return none, nil
 		}
-		return marker, err
+		return none, err
 	}
 	defer source.Close()
 	target, err := d.OpenTarget(ctx)
 	if err != nil {
-		return marker, err
+		return none, err
 	}
 	defer target.Close()
 	change := mirror.Change{Mirror: m}
@@ -88,7 +94,7 @@ func (d Deployment) checkMirror(ctx context.Context, p *Plan, m connector.Mirror
 		change.Previous = &p.previous.Mirrors[i]
 	}
 	if change.Copied, err = d.copiedTopics(ctx, p, m.TopicsConnector()); err != nil {
-		return marker, err
+		return none, err
 	}
 	return change.Check(source, target)
 }

@@ -4,6 +4,7 @@
 package lag
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,6 +19,13 @@ import (
 type Partition struct {
 	Topic string
 	ID    int32
+}
+
+func (p Partition) String() string { return fmt.Sprintf("%s-%d", p.Topic, p.ID) }
+
+// Compare orders partitions by topic and id.
+func (p Partition) Compare(other Partition) int {
+	return cmp.Or(cmp.Compare(p.Topic, other.Topic), cmp.Compare(p.ID, other.ID))
 }
 
 // Range holds a partition's first offset, its last stable offset and its high watermark. End is below High while a
@@ -130,13 +138,13 @@ const (
 // Of returns the number of offsets from the first unread record to the end of the range. It is 0 if only
 // transaction markers and aborted records remain, which no reader ever passes.
 func Of(client sarama.Client, p Partition, r Range, position int64) (int64, error) {
-	next, err := scan(client, p, max(position, r.Start), r.End, peekBytes, func(int64, *sarama.Record) bool { return false })
+	next, err := scan(client, p, max(position, r.Start), r.End, peekBytes, func(int64, *sarama.RecordBatch, *sarama.Record) bool { return false })
 	return max(0, r.End-next), err
 }
 
 // Read calls each for the committed records from the offset start up to, but not including, end.
 func Read(client sarama.Client, p Partition, start, end int64, each func(*sarama.Record)) error {
-	next, err := scan(client, p, start, end, readBytes, func(offset int64, r *sarama.Record) bool {
+	next, err := scan(client, p, start, end, readBytes, func(offset int64, _ *sarama.RecordBatch, r *sarama.Record) bool {
 		if offset < end {
 			each(r)
 		}
@@ -148,8 +156,11 @@ func Read(client sarama.Client, p Partition, start, end int64, each func(*sarama
 	return err
 }
 
+// visitor receives a committed record with its offset and its batch, and returns false to stop.
+type visitor func(int64, *sarama.RecordBatch, *sarama.Record) bool
+
 // scan fetches until end or until visit returns false, and returns the offset at which it stopped.
-func scan(client sarama.Client, p Partition, position, end int64, size int32, visit func(int64, *sarama.Record) bool) (int64, error) {
+func scan(client sarama.Client, p Partition, position, end int64, size int32, visit visitor) (int64, error) {
 	for position < end {
 		block, err := fetch(client, p, position, size)
 		if err != nil {
@@ -188,7 +199,7 @@ func fetch(client sarama.Client, p Partition, offset int64, size int32) (*sarama
 
 // walk visits the committed records at or after position. It returns the offset of the record for which visit
 // returned false, or otherwise the offset after the block.
-func walk(block *sarama.FetchResponseBlock, position int64, visit func(int64, *sarama.Record) bool) (offset int64, stopped bool) {
+func walk(block *sarama.FetchResponseBlock, position int64, visit visitor) (offset int64, stopped bool) {
 	// pending holds the aborted transactions whose markers have not been passed yet.
 	pending := slices.Clone(block.AbortedTransactions)
 	for _, records := range block.RecordsSet {
@@ -206,7 +217,7 @@ func walk(block *sarama.FetchResponseBlock, position int64, visit func(int64, *s
 			pending = slices.DeleteFunc(pending, covers)
 		} else if !batch.IsTransactional || !slices.ContainsFunc(pending, covers) {
 			for _, record := range batch.Records {
-				if offset = batch.FirstOffset + record.OffsetDelta; offset >= position && !visit(offset, record) {
+				if offset = batch.FirstOffset + record.OffsetDelta; offset >= position && !visit(offset, batch, record) {
 					return offset, true
 				}
 			}

@@ -16,7 +16,7 @@ func TestWalk_SkipsMarkersAndAbortedRecords(t *testing.T) {
 		AbortedTransactions: []*sarama.AbortedTransaction{{ProducerID: 7, FirstOffset: 0}},
 	}
 	for position, want := range map[int64]int64{0: 2, 2: 2, 3: 4} {
-		if got, found := walk(block, position, func(int64, *sarama.Record) bool { return false }); got != want || found != (want == 2) {
+		if got, found := walk(block, position, func(int64, *sarama.RecordBatch, *sarama.Record) bool { return false }); got != want || found != (want == 2) {
 			t.Errorf("from %d: got %d, %t; want %d", position, got, found, want)
 		}
 	}

@@ -10,118 +10,129 @@ import (
 
 	"weir/provision/connect/connector"
 	"weir/provision/connect/lag"
+	"weir/provision/phrase"
+	"weir/provision/remote"
 )
 
 // groupOffset holds a group's committed offsets in one partition of both clusters.
 type groupOffset struct {
-	position
+	group string
+	lag.Partition
 	source, target int64
+}
+
+// resetHint returns the command that makes a group's offsets safe. MirrorMaker then moves them forward again as far
+// as it can translate them.
+func resetHint(group, topic string) string {
+	return fmt.Sprintf("`ops group reset %s --topic %s --to-earliest`", remote.Quote(group), topic)
 }
 
 // addGroups adds the selected groups that have offsets in the mirrored topics. It returns the translated offsets
 // after which the source has unread records.
-func (s *Status) addGroups(m connector.Mirror, c Clusters, source, target map[lag.Partition]lag.Range) (unread []groupOffset, _ error) {
-	active, err := listGroups(c.Source, m.GroupFilter())
+func (s *Status) addGroups(o observation) (unread []groupOffset, _ error) {
+	if len(o.Groups) == 0 {
+		return nil, nil
+	}
+	active, shareGroups, err := listGroups(o.source.client, o.GroupFilter())
 	if err != nil {
 		return nil, err
 	}
-	s.blockOn(unmatched(m.Groups, slices.Collect(maps.Keys(active))), "no group that the mirror may describe in the source matches %s")
+	s.blockOn(unmatched(o.Groups, slices.AppendSeq(slices.Clone(shareGroups), maps.Keys(active))), "no group that the mirror may describe in the source matches %s")
+	s.blockOn(shareGroups, "MirrorMaker cannot translate the state of the share groups %s; let them finish, and exclude them (docs/mirrors.md#groups)")
+	var problems []string
 	for _, name := range slices.Sorted(maps.Keys(active)) {
-		there, sourceErr := committed(c.Source, name, source)
-		here, targetErr := committed(c.Target, name, target)
+		there, sourceErr := committed(o.source.client, name, o.source.ranges)
+		here, targetErr := committed(o.target.client, name, o.target.ranges)
 		if err := errors.Join(sourceErr, targetErr); err != nil {
 			return nil, err
 		}
-		sourceLags, sourceErr := lags(c.Source, source, there)
-		targetLags, targetErr := lags(c.Target, target, here)
+		sourceLags, sourceErr := lags(o.source.client, o.source.ranges, there)
+		targetLags, targetErr := lags(o.target.client, o.target.ranges, here)
 		if err := errors.Join(sourceErr, targetErr); err != nil {
 			return nil, err
 		}
-		if len(there) > 0 {
-			g := Group{Name: name, Active: active[name], SourceLag: sum(sourceLags), TargetLag: sum(targetLags), Untranslated: untranslated(source, there, here)}
-			s.Groups = append(s.Groups, g)
+		untranslated, found := o.checkOffsets(name, there, here)
+		if problems = append(problems, found...); len(there) > 0 {
+			s.Groups = append(s.Groups, Group{Name: name, Active: active[name], SourceLag: sum(sourceLags), TargetLag: sum(targetLags), Untranslated: untranslated})
 		}
 		for p, n := range sourceLags {
-			if offset, translated := here[p]; translated && n > 0 && offset > target[p].Start {
-				unread = append(unread, groupOffset{position{name, p}, there[p], offset})
+			if offset, translated := here[p]; translated && n > 0 {
+				unread = append(unread, groupOffset{name, p, there[p], offset})
 			}
 		}
 	}
+	s.blockEach(problems)
 	return unread, nil
 }
 
-// unmatched returns the patterns that match no group. Brokers omit the groups that a user may not describe.
-func unmatched(patterns, groups []string) []string {
+// unmatched returns the patterns that match no name. Brokers omit the topics and groups that a user may not describe.
+func unmatched(patterns, names []string) []string {
 	return slices.DeleteFunc(slices.Clone(patterns), func(pattern string) bool {
-		return slices.ContainsFunc(groups, connector.Matcher(pattern))
+		return slices.ContainsFunc(names, connector.Matcher(pattern))
 	})
 }
 
-// untranslated counts the partitions in which a group has a usable offset only in the source. MirrorMaker cannot
-// translate an offset whose record has expired, and auto.offset.reset applies to it in either cluster.
-func untranslated(source map[lag.Partition]lag.Range, there, here lag.Positions) (n int) {
-	for p, offset := range there {
-		if _, translated := here[p]; !translated && offset >= source[p].Start && source[p].End > source[p].Start {
-			n++
+// checkOffsets finds the partitions in which a group would fall back to auto.offset.reset only in this cluster.
+func (o observation) checkOffsets(group string, there, here lag.Positions) (untranslated int, problems []string) {
+	missing, outside := map[string][]string{}, map[string][]string{}
+	for _, p := range slices.SortedFunc(maps.Keys(there), lag.Partition.Compare) {
+		offset, translated := here[p]
+		switch source, target := o.source.ranges[p], o.target.ranges[p]; {
+		case there[p] > source.High:
+			problems = append(problems, fmt.Sprintf("group %s has offset %d in %s in the source, where the log ends at %d; reset it there", group, there[p], p, source.High))
+		case o.copies[p.Topic].TargetID == "" || o.topicProblem(p.Topic) != "": // a reset would not help, and the topic may be a local one
+			if !translated {
+				untranslated++
+			}
+		case !translated && there[p] >= source.Start:
+			untranslated, missing[p.Topic] = untranslated+1, append(missing[p.Topic], p.String())
+		case translated && (offset > target.High || offset < target.Start && there[p] >= source.Start):
+			outside[p.Topic] = append(outside[p.Topic], p.String())
 		}
 	}
-	return n
+	for topic, partitions := range missing {
+		problems = append(problems, fmt.Sprintf("offsets of %s have not been translated in %s; if the partition is empty or this persists, run %s",
+			group, phrase.JoinTruncated(partitions, shownTopics), resetHint(group, topic)))
+	}
+	for topic, partitions := range outside {
+		problems = append(problems, fmt.Sprintf("offsets of %s in this cluster are outside the log of %s; run %s",
+			group, phrase.JoinTruncated(partitions, shownTopics), resetHint(group, topic)))
+	}
+	return untranslated, problems
 }
 
-// checkTranslations finds groups that would skip records. MirrorMaker never moves an offset backwards, so a group
-// stays ahead if it has run in this cluster, or was rewound in the source.
-func (s *Status) checkTranslations(m connector.Mirror, target sarama.Client, unread []groupOffset) error {
-	var wanted []position
-	for _, o := range unread {
-		wanted = append(wanted, o.position)
-	}
-	checkpoints, err := lastCheckpoints(target, m.CheckpointsTopic(), wanted)
-	if err != nil {
-		return err
-	}
-	s.blockOn(ahead(unread, checkpoints), "offsets of %s in this cluster are ahead of the source; delete them with `ops group delete`, so that they are translated again")
-	s.Safe = len(s.Blockers) == 0
-	return nil
-}
-
-// ahead returns the groups with an offset that no checkpoint justifies.
-func ahead(unread []groupOffset, checkpoints map[position]checkpoint) (groups []string) {
-	for _, o := range unread {
-		if c, found := checkpoints[o.position]; !found || c.upstream > o.source || o.target > c.downstream {
-			groups = append(groups, o.group)
-		}
-	}
-	slices.Sort(groups)
-	return slices.Compact(groups)
-}
-
-// listGroups reports for each selected group whether it has members.
-func listGroups(client sarama.Client, selected func(string) bool) (map[string]bool, error) {
-	active := map[string]bool{}
+// listGroups reports for each selected consumer group whether it has members, and lists the selected share groups.
+func listGroups(client sarama.Client, selected func(string) bool) (active map[string]bool, shareGroups []string, _ error) {
+	active = map[string]bool{}
 	for _, known := range client.Brokers() {
 		b, err := client.Broker(known.ID())
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		response, err := b.ListGroups(&sarama.ListGroupsRequest{Version: 4})
 		if err == nil && response.Err != sarama.ErrNoError {
 			err = response.Err
 		}
 		if err != nil {
-			return nil, fmt.Errorf("list the groups on %s: %w", b.Addr(), err)
+			return nil, nil, fmt.Errorf("list the groups on %s: %w", b.Addr(), err)
 		}
-		for name := range response.Groups {
+		for name, protocol := range response.Groups {
 			if !selected(name) {
+				continue
+			}
+			if protocol == "share" {
+				shareGroups = append(shareGroups, name)
 				continue
 			}
 			state, err := stateOf(b, name, response.GroupsData[name].GroupState)
 			if err != nil {
-				return nil, err
+				return nil, nil, err
 			}
 			active[name] = state != "Empty" && state != "Dead"
 		}
 	}
-	return active, nil
+	slices.Sort(shareGroups)
+	return active, shareGroups, nil
 }
 
 // stateOf returns the listed state of a group. Brokers before Kafka 2.6 list none, and are queried for it.

@@ -25,6 +25,31 @@ type Change struct {
 	Copied []string
 }
 
+// Checked is a change that passed [Change.Check].
+type Checked struct {
+	Marker
+	Merge bool
+	// Topics lists the topics that the mirror newly selects in its source.
+	Topics []string
+	// Warnings describes the settings that the copies of these topics will not get.
+	Warnings []string
+}
+
+// CheckWriters returns an error if two of the mirrors would start to copy the same topic.
+func CheckWriters(all []Checked) error {
+	first := map[string]Checked{}
+	for _, c := range all {
+		for _, topic := range c.Topics {
+			if other, taken := first[topic]; taken && !(c.Merge && other.Merge) {
+				return hint.Wrap(fmt.Errorf("the mirrors %s and %s would both write to topic %s", other.Mirror, c.Mirror, topic),
+					"select the topic in only one of them, or set merge: true in both (docs/mirrors.md#one-writer-per-topic)")
+			}
+			first[topic] = c
+		}
+	}
+	return nil
+}
+
 // cluster holds the facts about one end of a mirror.
 type cluster struct {
 	id     string
@@ -33,27 +58,41 @@ type cluster struct {
 	written, filled map[string]bool
 }
 
-// Check returns the mirror's marker. It returns an error if the mirror could copy records back to the cluster that
-// they came from, or could skip records because of old offsets.
-func (c Change) Check(source, target sarama.Client) (Marker, error) {
+// Check returns an error if the mirror could copy records back to the cluster that they came from, or could skip
+// records because of old offsets.
+func (c Change) Check(source, target sarama.Client) (Checked, error) {
 	from, err := inspect(source, c.TopicFilter())
 	if err != nil {
-		return Marker{}, fmt.Errorf("inspect the source: %w", err)
+		return Checked{}, fmt.Errorf("inspect the source: %w", err)
 	}
 	to, err := inspect(target, c.TopicFilter())
 	if err != nil {
-		return Marker{}, err
+		return Checked{}, err
 	}
-	marker := Marker{c.Name, from.id}
+	checked := Checked{Marker: Marker{c.Name, from.id}, Merge: c.Merge, Topics: c.added(from.topics)}
 	if err := c.checkReverse(from, to, func(m Marker) (History, error) { return m.Read(source) }); err != nil {
-		return marker, err
+		return checked, err
 	}
-	history, err := marker.Read(target)
+	history, err := checked.Read(target)
 	if err != nil {
-		return marker, err
+		return checked, err
 	}
 	c.Copied = append(history.Copied, c.Copied...)
-	return marker, c.checkOffsets(from, to)
+	if err := c.checkOffsets(from, to); err != nil {
+		return checked, err
+	}
+	absent := slices.DeleteFunc(slices.Clone(checked.Topics), func(topic string) bool { return slices.Contains(to.topics, topic) })
+	checked.Warnings, err = rejectedSettings(c.Mirror, source, target, absent)
+	return checked, err
+}
+
+// added returns the topics that the mirror selects, and did not select before.
+func (c Change) added(topics []string) []string {
+	selected, before := c.TopicFilter(), func(string) bool { return false }
+	if c.Previous != nil {
+		before = c.Previous.TopicFilter()
+	}
+	return slices.DeleteFunc(slices.Clone(topics), func(topic string) bool { return !selected(topic) || before(topic) })
 }
 
 func inspect(client sarama.Client, selected func(string) bool) (c cluster, err error) {
@@ -103,13 +142,8 @@ func (c Change) checkOffsets(from, to cluster) error {
 		}
 	}
 	var deleted, filled []string
-	selected, before := c.TopicFilter(), func(string) bool { return false }
-	if c.Previous != nil {
-		before = c.Previous.TopicFilter()
-	}
-	for _, topic := range from.topics {
+	for _, topic := range c.added(from.topics) {
 		switch copied := slices.Contains(c.Copied, topic); {
-		case !selected(topic) || before(topic):
 		case copied && !to.written[topic]:
 			deleted = append(deleted, topic)
 		case !copied && to.filled[topic] && !c.Merge: // reveals a loop through any number of clusters and tools

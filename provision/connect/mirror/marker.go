@@ -52,6 +52,15 @@ type History struct {
 
 // Write appends a record to the history topic. The client's producer must return successes.
 func (m Marker) Write(client sarama.Client, h History) error {
+	text, _ := json.Marshal(h) // lists of strings
+	return produce(client, &sarama.ProducerMessage{Topic: m.HistoryTopic(), Key: sarama.StringEncoder(m.Mirror), Value: sarama.ByteEncoder(text)})
+}
+
+// produce writes records and waits for their acknowledgement. The client's producer must return successes.
+func produce(client sarama.Client, records ...*sarama.ProducerMessage) error {
+	if len(records) == 0 {
+		return nil
+	}
 	if err := client.RefreshMetadata(); err != nil {
 		return err
 	}
@@ -59,9 +68,17 @@ func (m Marker) Write(client sarama.Client, h History) error {
 	if err != nil {
 		return err
 	}
-	text, _ := json.Marshal(h) // lists of strings
-	_, _, err = producer.SendMessage(&sarama.ProducerMessage{Topic: m.HistoryTopic(), Key: sarama.StringEncoder(m.Mirror), Value: sarama.ByteEncoder(text)})
-	return errors.Join(err, producer.Close())
+	return errors.Join(producer.SendMessages(records), producer.Close())
+}
+
+// readAll calls each for the committed records of a topic with one partition, if it exists.
+func readAll(client sarama.Client, topic string, each func(*sarama.Record)) error {
+	p := lag.Partition{Topic: topic}
+	ranges, err := lag.Ranges(client, func(name string) bool { return name == topic })
+	if err != nil {
+		return err
+	}
+	return lag.Read(client, p, ranges[p].Start, ranges[p].End, each)
 }
 
 // Read returns the last record of the history topic, or the zero value if the topic is empty.

@@ -31,7 +31,7 @@ func OpenSource(ctx context.Context, m connector.Mirror, secrets map[string]stri
 	if err != nil {
 		return nil, err
 	}
-	access := broker.Access{Client: "weir", Version: sarama.V2_6_0_0, Negotiates: true, Dialer: dialer{worker, identity}, Answer: ResponseTimeout}
+	access := broker.Access{Client: "weir", Version: sarama.V2_8_0_0, Negotiates: true, Dialer: dialer{worker, identity}, Answer: ResponseTimeout}
 	config := access.Config(ctx)
 	config.Metadata.Retry.Max = 0
 	client, err := sarama.NewClient(m.From.Brokers(), config)
@@ -79,15 +79,24 @@ func (d dialer) DialContext(ctx context.Context, network, address string) (net.C
 	return d.identity.Authenticate(ctx, conn, host)
 }
 
-// clusterID returns the ID that a cluster's brokers report.
-func clusterID(client sarama.Client) (string, error) {
+// metadata returns the cluster's metadata, with topic ids if the brokers have them.
+func metadata(client sarama.Client) (*sarama.MetadataResponse, error) {
 	b := client.LeastLoadedBroker()
 	if b == nil {
-		return "", sarama.ErrOutOfBrokers
+		return nil, sarama.ErrOutOfBrokers
 	}
-	response, err := b.GetMetadata(&sarama.MetadataRequest{Version: 7})
+	response, err := b.GetMetadata(&sarama.MetadataRequest{Version: 10})
 	if err != nil {
-		return "", fmt.Errorf("request metadata from %s: %w", b.Addr(), err)
+		return nil, fmt.Errorf("request metadata from %s: %w", b.Addr(), err)
+	}
+	return response, nil
+}
+
+// clusterID returns the ID that a cluster's brokers report.
+func clusterID(client sarama.Client) (string, error) {
+	response, err := metadata(client)
+	if err != nil {
+		return "", err
 	}
 	if response.ClusterID == nil {
 		return "", errors.New("the brokers report no cluster id")

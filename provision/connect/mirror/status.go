@@ -72,7 +72,9 @@ func NewStatus(m connector.Mirror, v rest.View) Status {
 		case c.Failure() != "":
 			s.block("connector %s has failed: %s", name, c.Failure())
 		case c.State != rest.Running:
-			s.block("connector %s is %s", name, c.State)
+			s.block("connector %s is %s; run `ops connector resume %[1]s`", name, c.State)
+		case !slices.Contains([]string{connector.TopicsClass, connector.GroupsClass}, c.Config[rest.ClassKey]):
+			s.block("connector %s does not track topic ids or gaps yet; run `ops up`", name)
 		}
 	}
 	return s
@@ -91,6 +93,11 @@ func (s *Status) block(format string, args ...any) {
 // Collect measures the lag of the mirror's topics and groups, and decides whether it is safe to cut over. It takes
 // at least three seconds.
 func (s *Status) Collect(ctx context.Context, m connector.Mirror, c Clusters) error {
+	// The offsets come first: records that arrive later must count as lag, and the copies must be visible.
+	offsets, err := c.Workers.Offsets(ctx, m.TopicsConnector())
+	if err != nil {
+		return err
+	}
 	before, err := lag.Ranges(c.Source, m.TopicFilter())
 	if err == nil {
 		err = timeout.Pause(ctx, quietPeriod)
@@ -98,36 +105,27 @@ func (s *Status) Collect(ctx context.Context, m connector.Mirror, c Clusters) er
 	if err != nil {
 		return err
 	}
-	// The order matters: records that arrive in between must count as lag.
-	offsets, err := c.Workers.Offsets(ctx, m.TopicsConnector())
+	o, err := observe(m, c)
 	if err != nil {
 		return err
 	}
-	ranges, err := lag.Ranges(c.Source, m.TopicFilter())
+	o.copied = lag.MirrorPositions(offsets)
+	lags, err := lag.ByTopic(c.Source, o.source.ranges, o.copied)
 	if err != nil {
 		return err
 	}
-	copied := lag.MirrorPositions(offsets)
-	lags, err := lag.ByTopic(c.Source, ranges, copied)
+	s.addTopics(before, o.source.ranges, lags)
+	s.checkTopics(o)
+	unread, err := s.addGroups(o)
 	if err != nil {
 		return err
 	}
-	target, err := lag.Ranges(c.Target, m.TopicFilter())
-	if err != nil {
-		return err
-	}
-	s.addTopics(before, ranges, lags)
-	s.checkPartitions(ranges, target, copied)
-	var unread []groupOffset
-	if len(m.Groups) > 0 {
-		if unread, err = s.addGroups(m, c, ranges, target); err != nil {
-			return err
-		}
-	}
-	if s.decide(); !s.Safe || len(unread) == 0 { // reading the checkpoints can take long, so it comes last
+	if s.decide(); !s.Safe { // reading records takes the longest, so it comes last
 		return nil
 	}
-	return s.checkTranslations(m, c.Target, unread)
+	err = s.checkRecords(ctx, o, unread)
+	s.Safe = len(s.Blockers) == 0
+	return err
 }
 
 func (s *Status) addTopics(before, now map[lag.Partition]lag.Range, lags map[string]int64) {
@@ -141,20 +139,15 @@ func (s *Status) addTopics(before, now map[lag.Partition]lag.Range, lags map[str
 	}
 }
 
-// checkPartitions finds topics whose lag is misleading, because they were deleted in one of the clusters.
-func (s *Status) checkPartitions(source, target map[lag.Partition]lag.Range, copied lag.Positions) {
-	missing, recreated := map[string]bool{}, map[string]bool{}
-	for p, r := range source {
-		here, exists := target[p]
-		if !exists || copied[p] > 0 && here.End == 0 {
-			missing[p.Topic] = true
-		}
-		if copied[p] > r.End {
-			recreated[p.Topic] = true
-		}
+// blockEach adds a reason for each of the first few items, and counts the others.
+func (s *Status) blockEach(reasons []string) {
+	const shown = 10
+	slices.Sort(reasons)
+	reasons = slices.Compact(reasons)
+	s.Blockers = append(s.Blockers, reasons[:min(shown, len(reasons))]...)
+	if len(reasons) > shown {
+		s.block("%d more problems of this kind are not shown", len(reasons)-shown)
 	}
-	s.blockOn(slices.Sorted(maps.Keys(missing)), "partitions or records of %s are missing in this cluster")
-	s.blockOn(slices.Sorted(maps.Keys(recreated)), "the mirror's offsets are beyond the end of %s, which was probably recreated in the source")
 }
 
 func (s *Status) blockOn(names []string, format string) {
@@ -164,7 +157,7 @@ func (s *Status) blockOn(names []string, format string) {
 }
 
 func (s *Status) decide() {
-	var lagging, written, active, untranslated []string
+	var lagging, written, active []string
 	for _, t := range s.Topics {
 		if t.Active {
 			written = append(written, t.Name)
@@ -177,16 +170,9 @@ func (s *Status) decide() {
 		if g.Active {
 			active = append(active, g.Name)
 		}
-		if g.Untranslated > 0 {
-			untranslated = append(untranslated, g.Name)
-		}
-	}
-	if len(s.Topics) == 0 {
-		s.block("no topic that the mirror may describe in the source matches its patterns")
 	}
 	s.blockOn(written, "producers are still writing to %s in the source, or have left a transaction open")
 	s.blockOn(lagging, "records of %s have not been copied yet")
 	s.blockOn(active, "consumers of %s are still running in the source")
-	s.blockOn(untranslated, "offsets of %s have not been translated yet (docs/mirrors.md#status)")
 	s.Safe = len(s.Blockers) == 0
 }

@@ -94,3 +94,12 @@ func (c *Client) Offsets(ctx context.Context, name string) ([]Offset, error) {
 func (c *Client) ResetOffsets(ctx context.Context, name string) error {
 	return c.do(ctx, http.MethodDelete, pathOf(name)+"/offsets", nil, nil)
 }
+
+// DeleteOffsets deletes some of the offsets of a stopped connector.
+func (c *Client) DeleteOffsets(ctx context.Context, name string, offsets []Offset) error {
+	tombstones := make([]Offset, len(offsets))
+	for i, o := range offsets {
+		tombstones[i].Partition = o.Partition
+	}
+	return c.do(ctx, http.MethodPatch, pathOf(name)+"/offsets", map[string][]Offset{"offsets": tombstones}, nil)
+}

@@ -10,6 +10,7 @@ import (
 	"weir/infra/internal/declare"
 	"weir/infra/weir"
 	"weir/provision/connect"
+	"weir/provision/connect/connector"
 )
 
 // setName is the name of the stack file's set of connectors.
@@ -83,6 +84,9 @@ func declareConnectors(d *declare.Declaration) error {
 	if len(s.Config) > 0 {
 		args.WorkerConfig = pulumi.ToStringMap(s.Config)
 	}
+	if declared := mirroredTopics(d.Config); len(declared) > 0 {
+		args.DeclaredTopics = pulumi.ToStringArray(declared)
+	}
 	if hasUser(d.Config) {
 		args.User = pulumi.StringPtr(userName())
 	}
@@ -99,6 +103,21 @@ func declareConnectors(d *declare.Declaration) error {
 		d.OutputDependencies = append(d.OutputDependencies, set.URN())
 	}
 	return err
+}
+
+// mirroredTopics returns the declared topics that a mirror's patterns match.
+func mirroredTopics(c config.Config) (names []string) {
+	var patterns []string
+	for _, m := range c.Connect.Mirrors {
+		patterns = append(patterns, m.Topics...)
+	}
+	matches := connector.Matcher(patterns...)
+	for _, t := range c.Topics {
+		if matches(t.Name) {
+			names = append(names, t.Name)
+		}
+	}
+	return names
 }
 
 func connectorInputs(connectors []config.Connector) weir.ConnectorArray {

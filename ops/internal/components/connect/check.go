@@ -28,7 +28,7 @@ const (
 
 // check passes if all workers are healthy, no connector or task has failed or has no worker, and every mirror has
 // tasks. Within 25 seconds, every Debezium source must be connected to its database, and every sink and mirror that has
-// unread records must commit new offsets.
+// unread records must commit new offsets. No mirrored topic may be blocked or have a gap.
 func check(ctx context.Context, c descriptor.Checker) {
 	c.SetActivity("waiting for the Connect workers to respond")
 	cluster, client := c.Cluster(), Client(c.Session())

@@ -12,6 +12,7 @@ import (
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/connect/connector"
 	"weir/provision/connect/lag"
+	"weir/provision/connect/mirror"
 	"weir/provision/connect/rest"
 	"weir/provision/phrase"
 )
@@ -72,7 +73,7 @@ func readerOf(ctx context.Context, c descriptor.Checker, workers *rest.Client, v
 		c.Warn(fmt.Sprintf("connector %s is %s; resume it with `ops connector resume %[1]s`", one.Name, one.State))
 		return nil, nil
 	case connector.IsMirror(one.Name):
-		return mirrorReader(ctx, workers, v, one.Name)
+		return mirrorReader(ctx, c, workers, v, one.Name)
 	case one.Type == "sink" && one.Config["consumer.override.auto.offset.reset"] != "latest":
 		input, err := c.Session().Client(ctx)
 		if err != nil {
@@ -87,7 +88,7 @@ func readerOf(ctx context.Context, c descriptor.Checker, workers *rest.Client, v
 	return nil, err
 }
 
-func mirrorReader(ctx context.Context, workers *rest.Client, v rest.View, name string) (*reader, error) {
+func mirrorReader(ctx context.Context, c descriptor.Checker, workers *rest.Client, v rest.View, name string) (*reader, error) {
 	declared, err := ReadDeclarations(ctx, workers, v)
 	for _, m := range declared.Mirrors() {
 		if m.TopicsConnector() != name {
@@ -97,9 +98,25 @@ func mirrorReader(ctx context.Context, workers *rest.Client, v rest.View, name s
 		if err != nil {
 			return nil, err
 		}
+		checkCopies(ctx, c, m, mirror.Clusters{Source: input, Workers: workers})
 		return &reader{name: name, input: input, selected: m.TopicFilter(), positions: lag.MirrorPositions}, nil
 	}
 	return nil, err
+}
+
+// checkCopies finds a mirror's topics that are blocked or have a gap, which may have no unread records.
+func checkCopies(ctx context.Context, c descriptor.Checker, m connector.Mirror, clusters mirror.Clusters) {
+	var faults []string
+	var err error
+	if clusters.Target, err = c.Session().Client(ctx); err == nil {
+		faults, err = mirror.Faults(ctx, m, clusters)
+	}
+	if err != nil {
+		faults = []string{err.Error()}
+	}
+	for _, fault := range faults[:min(shownTopics, len(faults))] {
+		c.Fail(report.Finding{Found: "mirror " + m.Name + ": " + fault, Expected: "complete copies", Next: "`ops mirror status " + m.Name + "`"})
+	}
 }
 
 func (r *reader) start(ctx context.Context, c descriptor.Checker, workers *rest.Client) error {

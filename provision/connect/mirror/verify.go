@@ -1,0 +1,181 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/IBM/sarama"
+	"github.com/cenkalti/backoff/v5"
+	"golang.org/x/sync/errgroup"
+
+	"weir/provision/connect/connector"
+	"weir/provision/connect/lag"
+	"weir/provision/logcompare"
+	"weir/provision/rollout"
+	"weir/provision/timeout"
+)
+
+// Verification is the result of comparing a mirror's copies with their source.
+type Verification struct {
+	Name string `json:"name"`
+	// Equal is true if Problems is empty and no topic differs.
+	Equal bool `json:"equal"`
+	// Problems lists the topics that the mirror does not copy, or that have a gap.
+	Problems []string        `json:"problems"`
+	Topics   []VerifiedTopic `json:"topics"`
+	// Seconds is the time that reading and comparing took.
+	Seconds float64 `json:"seconds"`
+}
+
+// VerifiedTopic describes the comparison of one topic.
+type VerifiedTopic struct {
+	Name string `json:"name"`
+	// Compacted is true if only the last record of each key was compared.
+	Compacted bool `json:"compacted"`
+	// Records and Bytes count the source's committed records that were compared, without compression.
+	Records int64 `json:"records"`
+	Bytes   int64 `json:"bytes"`
+	// Differences describes the first difference in each partition that has one.
+	Differences []string `json:"differences"`
+}
+
+// Selection limits a verification.
+type Selection struct {
+	// Topics defaults to all of the mirror's topics, and Since to their beginning.
+	Topics []string
+	Since  time.Time
+}
+
+const (
+	// catchUpTimeout limits the wait for the records that the source had at the start. Later, they count as missing.
+	catchUpTimeout = 30 * time.Second
+	// markerDelay allows for the copies' transaction markers, which may be written after the mirror's offsets are visible.
+	markerDelay = time.Second
+	// concurrentPartitions bounds the memory, which is about 20 MB for each.
+	concurrentPartitions = 3
+	// attempts limits the restarts of a partition whose retention overtakes the comparison.
+	attempts = 3
+)
+
+// Verify reads both sides of a mirror, and compares the records that the source had committed at the start. It calls
+// progress after each partition.
+func Verify(ctx context.Context, m connector.Mirror, c Clusters, only Selection, progress func(done, total int)) (Verification, error) {
+	v := Verification{Name: m.Name, Problems: []string{}, Topics: []VerifiedTopic{}}
+	selected := m.TopicFilter()
+	required, err := lag.Ranges(c.Source, func(name string) bool {
+		return selected(name) && (len(only.Topics) == 0 || slices.Contains(only.Topics, name))
+	})
+	if err != nil {
+		return v, err
+	}
+	for _, name := range only.Topics {
+		if _, exists := required[lag.Partition{Topic: name}]; !exists {
+			return v, fmt.Errorf("mirror %s selects no topic %q in its source", m.Name, name)
+		}
+	}
+	copied, err := awaitCopies(ctx, m, c, required)
+	if err != nil {
+		return v, err
+	}
+	o, err := observe(m, c)
+	if err != nil {
+		return v, err
+	}
+	if o.copied = copied; len(only.Topics) > 0 {
+		o = o.restrict(only.Topics)
+	}
+	for _, pattern := range unmatched(o.Topics, slices.Collect(maps.Keys(o.source.topics))) {
+		v.Problems = append(v.Problems, "no topic that the mirror may describe in the source matches "+pattern)
+	}
+	v.Problems = append(v.Problems, o.problems()...)
+	began := time.Now()
+	v.Topics, err = o.verifyTopics(ctx, required, only.Since, progress)
+	v.Seconds = time.Since(began).Round(time.Millisecond).Seconds()
+	v.Equal = err == nil && len(v.Problems) == 0 && !slices.ContainsFunc(v.Topics, func(t VerifiedTopic) bool { return len(t.Differences) > 0 })
+	return v, err
+}
+
+// restrict returns the observation of some topics.
+func (o observation) restrict(names []string) observation {
+	o.Topics, o.source.topics, o.copies = nil, maps.Clone(o.source.topics), maps.Clone(o.copies)
+	maps.DeleteFunc(o.source.topics, func(name string, _ topic) bool { return !slices.Contains(names, name) })
+	maps.DeleteFunc(o.copies, func(name string, _ copyEntry) bool { return !slices.Contains(names, name) })
+	return o
+}
+
+// awaitCopies gives the mirror time to copy the required ranges, and returns its offsets.
+func awaitCopies(ctx context.Context, m connector.Mirror, c Clusters, required map[lag.Partition]lag.Range) (copied lag.Positions, failure error) {
+	_ = rollout.Wait(ctx, timeout.Scaled(ctx, catchUpTimeout), func(context.Context) error { // the comparison reports any remaining lag
+		offsets, err := c.Workers.Offsets(ctx, m.TopicsConnector())
+		var lags map[string]int64
+		if copied = lag.MirrorPositions(offsets); err == nil {
+			lags, err = lag.ByTopic(c.Source, required, copied)
+		}
+		if failure = err; err != nil {
+			return backoff.Permanent(err)
+		} else if slices.ContainsFunc(slices.Collect(maps.Values(lags)), func(n int64) bool { return n > 0 }) {
+			return errors.New("the mirror is lagging")
+		}
+		return nil
+	}, nil)
+	return copied, errors.Join(failure, timeout.Pause(ctx, markerDelay))
+}
+
+func (o observation) verifyTopics(ctx context.Context, required map[lag.Partition]lag.Range, since time.Time, progress func(done, total int)) ([]VerifiedTopic, error) {
+	partitions := slices.SortedFunc(maps.Keys(required), lag.Partition.Compare)
+	type outcome struct {
+		records, bytes int64
+		difference     string
+	}
+	outcomes, done := make([]outcome, len(partitions)), make(chan struct{}, len(partitions))
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(concurrentPartitions)
+	for i, p := range partitions {
+		group.Go(func() error {
+			r, err := o.verifyPartition(ctx, p, required[p].End, since)
+			outcomes[i] = outcome{r.Records, r.Bytes, o.describe(p, r)}
+			if r.Missing != nil && r.Missing.Offset >= o.copied[p] {
+				outcomes[i].difference = fmt.Sprintf("the record at offset %d of %s in the source has not been copied yet", r.Missing.Offset, p)
+			}
+			done <- struct{}{}
+			progress(len(done), len(partitions))
+			return err
+		})
+	}
+	topics, err := []VerifiedTopic{}, group.Wait()
+	for i, p := range partitions {
+		if p.ID == 0 {
+			topics = append(topics, VerifiedTopic{Name: p.Topic, Compacted: o.source.topics[p.Topic].settings.compacts(), Differences: []string{}})
+		}
+		t := &topics[len(topics)-1]
+		if t.Records, t.Bytes = t.Records+outcomes[i].records, t.Bytes+outcomes[i].bytes; outcomes[i].difference != "" {
+			t.Differences = append(t.Differences, outcomes[i].difference)
+		}
+	}
+	return topics, err
+}
+
+// verifyPartition starts again if retention has deleted records since the observation, which may be hours old.
+func (o observation) verifyPartition(ctx context.Context, p lag.Partition, required int64, since time.Time) (r logcompare.Result, err error) {
+	for range attempts {
+		c := o.pair(p)
+		if c.Required = required; !since.IsZero() {
+			c.Since = max(c.Since, since.UnixMilli())
+		}
+		if r, err = c.compare(ctx); !errors.Is(err, sarama.ErrOffsetOutOfRange) {
+			break
+		}
+		var targetErr, sourceErr error
+		same := func(name string) bool { return name == p.Topic }
+		o.target.ranges, targetErr = lag.Ranges(o.target.client, same)
+		o.source.ranges, sourceErr = lag.Ranges(o.source.client, same)
+		if o.now = time.Now(); targetErr != nil || sourceErr != nil {
+			return r, errors.Join(targetErr, sourceErr)
+		}
+	}
+	return r, err
+}

@@ -1,0 +1,54 @@
+// Package mirrorplugin installs weir's subclasses of MirrorMaker's connectors on the Connect workers.
+//
+// MirrorMaker writes to any topic that has a selected name, continues at its old offsets in a recreated topic, and
+// silently passes records that retention deleted. These events happen between two runs of ops, and a gap leaves no
+// trace in either cluster, so the subclasses handle them inside the worker.
+//
+// The classes are in MirrorMaker's package, because it has no public extension point for topic creation. Each
+// machine compiles them against its release, so a changed signature fails before the worker stops.
+//
+// This package is not part of weir's public API.
+package mirrorplugin
+
+import (
+	"embed"
+	"fmt"
+
+	"weir/provision/layout"
+	"weir/provision/machine"
+	"weir/provision/remote"
+)
+
+//go:embed *.java compile.sh
+var sources embed.FS
+
+//go:embed precheck.sh
+var precheckScript string
+
+// Plugin holds the locations of the plugin on a machine.
+type Plugin struct {
+	// Home is the directory of the workers' release.
+	Home   string
+	Layout layout.Layout
+}
+
+func (p Plugin) sourceDir() string { return p.Layout.ConfigDir + "/mirror" }
+
+// Path returns the entry for plugin.path.
+func (p Plugin) Path() string { return p.Layout.TempDir + "/plugins" }
+
+// Command returns the command that builds the plugin if necessary. It must run before the worker starts.
+func (p Plugin) Command() []string {
+	return []string{"/bin/sh", p.sourceDir() + "/compile.sh", p.Home, p.sourceDir(), p.Path() + "/weir-mirror"}
+}
+
+// AddTo adds the sources to a worker's state, with a check that they compile with the machine's Java.
+func (p Plugin) AddTo(state *machine.State) {
+	state.Directories = append(state.Directories, machine.Directory{Path: p.sourceDir(), Owner: "root", Group: "root", Mode: 0o755})
+	entries, _ := sources.ReadDir(".") // embedded files can always be read
+	for _, entry := range entries {
+		content, _ := sources.ReadFile(entry.Name())
+		state.Files = append(state.Files, machine.File{Path: p.sourceDir() + "/" + entry.Name(), Owner: "root", Group: "root", Mode: 0o644, Content: string(content), NoDiff: true})
+	}
+	state.Precheck = state.Precheck.And(fmt.Sprintf("sources=$staged%s\n%s", remote.Quote(p.sourceDir()), precheckScript))
+}
