@@ -7,7 +7,7 @@
 #                       state, promtool for the alert rules, Python and a JDK
 #   setup.sh --pulumi   also installs the Pulumi CLI, for interoperability tests
 #   setup.sh --browser  also installs Chromium and axe-core, for the tests of web pages
-#   setup.sh --clients  also installs confluent-kafka, for the soak test with a librdkafka client
+#   setup.sh --clients  also installs confluent-kafka and kcat, for the soak tests with librdkafka clients
 #   setup.sh --all      combines --tests, --pulumi, --browser and --clients
 #   setup.sh --spark    installs only the build tools for the Spark job: Maven and a JDK
 #   setup.sh --race     installs only a C compiler, for the race detector
@@ -111,6 +111,7 @@ survey() {
     fi
     if [ -n "$tests" ] && ! has python3; then need python3 "to test the Python examples"; fi
     [ -z "$browser" ] || survey_browser
+    if [ -n "$clients" ] && ! has kcat; then need kcat "to read mirrored topics independently"; fi
     if [ -n "$clients" ] && [ ! -d "$root/bin/python/confluent_kafka-$confluent_kafka.dist-info" ]; then
         python3 -m pip --version >/dev/null 2>&1 || need python3-pip "to download confluent-kafka"
         librdkafka_missing=yes

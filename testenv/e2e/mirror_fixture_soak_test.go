@@ -1,0 +1,224 @@
+//go:build soak
+
+package e2e
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/IBM/sarama"
+
+	"weir/provision/broker"
+	"weir/provision/connect/mirror"
+)
+
+// kafkaEnd reads and changes one end of a mirror without weir's code.
+type kafkaEnd struct {
+	shopClient
+	client sarama.Client
+	admin  sarama.ClusterAdmin
+}
+
+func must[T any](value T, err error) func(*testing.T) T {
+	return func(t *testing.T) T {
+		t.Helper()
+		check(t, err)
+		return value
+	}
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func newKafkaEnd(t *testing.T, address string, login *broker.Login) kafkaEnd {
+	e := kafkaEnd{shopClient: newShopClient(t, address, login)}
+	e.config.Producer.Partitioner, e.config.Producer.MaxMessageBytes = sarama.NewManualPartitioner, 8<<20
+	e.client = must(sarama.NewClient(e.brokers, e.config))(t)
+	e.admin = must(sarama.NewClusterAdminFromClient(e.client))(t)
+	t.Cleanup(func() { _ = e.admin.Close() })
+	return e
+}
+
+func (e kafkaEnd) exists(t *testing.T, topic string) bool {
+	t.Helper()
+	check(t, e.client.RefreshMetadata())
+	return slices.Contains(must(e.client.Topics())(t), topic)
+}
+
+// create creates a topic with settings of the form key=value.
+func (e kafkaEnd) create(t *testing.T, topic string, partitions int32, settings ...string) {
+	t.Helper()
+	detail := &sarama.TopicDetail{NumPartitions: partitions, ReplicationFactor: 1, ConfigEntries: map[string]*string{}}
+	for _, setting := range settings {
+		key, value, _ := strings.Cut(setting, "=")
+		detail.ConfigEntries[key] = &value
+	}
+	check(t, e.admin.CreateTopic(topic, detail, false))
+	eventuallyWithin(t, time.Minute, "a leader for "+topic, func() bool {
+		_, err := e.client.GetOffset(topic, partitions-1, sarama.OffsetNewest)
+		return err == nil
+	})
+}
+
+func (e kafkaEnd) delete(t *testing.T, topic string) {
+	t.Helper()
+	if err := e.admin.DeleteTopic(topic); !errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
+		check(t, err)
+	}
+	eventuallyWithin(t, time.Minute, "the deletion of "+topic, func() bool { return !e.exists(t, topic) })
+}
+
+func (e kafkaEnd) setting(t *testing.T, topic, key string) string {
+	t.Helper()
+	return must(e.admin.DescribeConfig(sarama.ConfigResource{Type: sarama.TopicResource, Name: topic, ConfigNames: []string{key}}))(t)[0].Value
+}
+
+// numbers returns records for partition 0 whose values are the numbers from first to last.
+func numbers(topic string, first, last int) (all []*sarama.ProducerMessage) {
+	for n := first; n <= last; n++ {
+		all = append(all, &sarama.ProducerMessage{Topic: topic, Value: sarama.StringEncoder(strconv.Itoa(n))})
+	}
+	return all
+}
+
+// send writes records, with changes to the producer's settings.
+func (e kafkaEnd) send(t *testing.T, records []*sarama.ProducerMessage, changes ...func(*sarama.Config)) {
+	t.Helper()
+	config := *e.config
+	for _, change := range changes {
+		change(&config)
+	}
+	producer := must(sarama.NewSyncProducer(e.brokers, &config))(t)
+	check(t, errors.Join(producer.SendMessages(records), producer.Close()))
+}
+
+// transact writes records in one transaction.
+func (e kafkaEnd) transact(t *testing.T, records []*sarama.ProducerMessage, commit bool) {
+	t.Helper()
+	config := *e.config
+	config.Producer.Transaction.ID = "shop"
+	producer := must(sarama.NewSyncProducer(e.brokers, &config))(t)
+	end := producer.AbortTxn
+	if commit {
+		end = producer.CommitTxn
+	}
+	check(t, errors.Join(producer.BeginTxn(), producer.SendMessages(records), end(), producer.Close()))
+}
+
+func (e kafkaEnd) bounds(t *testing.T, topic string) (start, end int64) {
+	t.Helper()
+	return must(e.client.GetOffset(topic, 0, sarama.OffsetOldest))(t), must(e.client.GetOffset(topic, 0, sarama.OffsetNewest))(t)
+}
+
+func (e kafkaEnd) commit(t *testing.T, group, topic string, partition int32, offset int64) {
+	t.Helper()
+	request := &sarama.OffsetCommitRequest{Version: 2, ConsumerGroup: group, ConsumerGroupGeneration: -1, RetentionTime: -1}
+	request.AddBlock(topic, partition, offset, 0, "")
+	eventuallyWithin(t, time.Minute, "a commit for "+group, func() bool {
+		coordinator, err := e.client.Coordinator(group)
+		if err != nil {
+			return false
+		}
+		response, err := coordinator.CommitOffset(request)
+		return err == nil && response.Errors[topic][partition] == sarama.ErrNoError
+	})
+}
+
+// committed returns a group's offset in partition 0, or -1.
+func (e kafkaEnd) committed(t *testing.T, group, topic string) int64 {
+	t.Helper()
+	return must(e.admin.ListConsumerGroupOffsets(group, map[string][]int32{topic: {0}}))(t).GetBlock(topic, 0).Offset
+}
+
+// kcatValues returns the committed values of partition 0 from an offset on.
+func kcatValues(t *testing.T, topic string, from int64, connection ...string) []string {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	var stderr strings.Builder
+	cmd := exec.CommandContext(ctx, "kcat", append(connection, "-C", "-e", "-q", "-t", topic, "-p", "0", "-o", strconv.FormatInt(from, 10), "-X", "auto.offset.reset=error")...)
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("read %s from offset %d: %v\n%s", topic, from, err, &stderr)
+	}
+	return strings.Fields(string(out))
+}
+
+// mirrorLab is a Kafka 3.9 source with a retention of 90 days and large records, and a secured 4.4 target.
+type mirrorLab struct {
+	old, next      sshStack
+	source, target kafkaEnd
+	base           string
+}
+
+func newMirrorLab(t *testing.T) *mirrorLab {
+	m := &mirrorLab{old: newSSHStack(t, "old", 4), next: newSSHStack(t, "next", 5)}
+	m.old.up(t, 0, strings.Replace(oldSections, "config: {", "config: {log.retention.hours: 2160, message.max.bytes: 5000000, ", 1))
+	m.base = strings.Replace(fmt.Sprintf(securedBroker, m.next.machines[0].Name), "config: {", "config: {log.retention.check.interval.ms: 5000, ", 1) +
+		"users:\n  shop: {acls: [{allow: [All], topics: [\"*\"], groups: [\"*\"]}]}\n  auditor: {authentication: mtls, read: [\"*\"]}\nconnect:\n  jvmOptions: \"" + quickJVM + "\"\n"
+	m.next.declare(t, m.base)
+	m.next.setSecret(t, "password.shop", mirrorPassword)
+	m.next.up(t, 0, m.base)
+	m.next.run(t, 0, "env", "--client", "auditor")
+	ca := m.next.ca(t, m.next.name).Certificate
+	m.source = newKafkaEnd(t, m.old.machines[0].Address+":9092", nil)
+	m.target = newKafkaEnd(t, m.next.machines[0].Address+":9096", &broker.Login{User: "shop", Password: mirrorPassword, Mechanism: "SCRAM-SHA-512", Authority: ca})
+	return m
+}
+
+// mirrorOf declares a mirror that refreshes every few seconds.
+func (m *mirrorLab) mirrorOf(name, keys string) string {
+	return fmt.Sprintf("    - {name: %s, from: {bootstrap: %q}, %s, config: {refresh.topics.interval.seconds: 3, refresh.groups.interval.seconds: 3}}\n", name, m.source.brokers[0], keys)
+}
+
+func (m *mirrorLab) with(mirrors ...string) string {
+	return m.base + "  mirrors:\n" + strings.Join(mirrors, "")
+}
+
+func (m *mirrorLab) copied(t *testing.T, topic string, from int64) []string {
+	t.Helper()
+	return kcatValues(t, topic, from, "-F", filepath.Join(m.next.dir, "client-auditor", "librdkafka.conf"))
+}
+
+func (m *mirrorLab) original(t *testing.T, topic string, from int64) []string {
+	t.Helper()
+	return kcatValues(t, topic, from, "-b", m.source.brokers[0])
+}
+
+func (m *mirrorLab) awaitSafe(t *testing.T) {
+	t.Helper()
+	m.next.awaitMirror(t, "a safe cutover", func(s mirror.Status) bool { return s.Safe })
+}
+
+// awaitBlockers waits until the status names all of the reasons, and requires that it is never safe until then.
+func (m *mirrorLab) awaitBlockers(t *testing.T, reasons ...string) {
+	t.Helper()
+	m.next.awaitMirror(t, strings.Join(reasons, "; "), func(s mirror.Status) bool {
+		if s.Safe {
+			t.Fatalf("the status is safe, want %q", reasons)
+		}
+		return !slices.ContainsFunc(reasons, func(reason string) bool { return !strings.Contains(strings.Join(s.Blockers, "\n"), reason) })
+	})
+}
+
+// wantEqual requires the same values in partition 0 of both clusters.
+func (m *mirrorLab) wantEqual(t *testing.T, topic string, count int) {
+	t.Helper()
+	start, _ := m.source.bounds(t, topic)
+	if there, here := m.original(t, topic, start), m.copied(t, topic, 0); len(there) != count || !slices.Equal(there, here) {
+		t.Errorf("topic %s has %d records in the source and %d here, want %d equal ones", topic, len(there), len(here), count)
+	}
+}
