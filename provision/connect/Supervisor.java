@@ -13,6 +13,7 @@ import java.util.*;
 import java.util.regex.*;
 import javax.net.ssl.*;
 import org.jose4j.json.JsonUtil;
+import org.jose4j.lang.JoseException;
 
 public final class Supervisor {
     // The first restart is immediate. The delay before each further one doubles.
@@ -64,6 +65,7 @@ public final class Supervisor {
         } catch (IOException e) {
             System.err.println("the worker is unavailable: " + e);
         }
+        if (!up) s.addStoppedMirrors(Path.of(args[0]).resolveSibling("connectors"));
         try (OutputStream out = Files.newOutputStream(state)) {
             s.restarts.store(out, null);
         }
@@ -114,6 +116,20 @@ public final class Supervisor {
             System.err.println("restarted " + path + " (attempt " + (count + 1) + ")");
         } catch (IOException e) {
             System.err.println("cannot restart " + path + ": " + e);
+        }
+    }
+
+    // Reports the mirrors in the sets' records, so that they do not vanish from the metrics when all workers are down.
+    void addStoppedMirrors(Path records) {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(records, "*.json")) {
+            for (Path file : files) {
+                if (!(JsonUtil.parseJson(Files.readString(file)).get("mirrors") instanceof List<?> mirrors)) continue;
+                for (Object mirror : mirrors) {
+                    metrics.add("weir_connect_mirror_running{" + label("mirror", ((Map<?, ?>) mirror).get("name")) + "} 0");
+                }
+            }
+        } catch (IOException | JoseException e) {
+            System.err.println("cannot read the declared mirrors: " + e);
         }
     }
 

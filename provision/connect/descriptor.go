@@ -39,10 +39,12 @@ func (in savedInputs) placement() []component.Placement {
 // the machine reboots.
 const current = `time() - weir_connect_check_timestamp_seconds < 180`
 
-// stalled selects the mirrors that lag, are paused or have no tasks, and those whose measurement is missing or has
-// failed four times in a row. The result has one series for each mirror, so a change of the cause does not reset the alert.
-const stalled = `count by (mirror) ((weir_connect_mirror_lag_seconds > 300 or weir_connect_mirror_check_age_seconds > 120 or weir_connect_mirror_running == 0 or ` +
-	`(weir_connect_mirror_running unless on (mirror) (weir_connect_mirror_check_age_seconds and on (instance) (` + current + `)))) and on (instance) (` + current + `))`
+// stalled selects the mirrors that lag, that no worker reports as running, or whose measurement is missing or has failed
+// four times in a row. The result has one series for each mirror, so a change of the cause does not reset the alert.
+const stalled = `count by (mirror) (((weir_connect_mirror_lag_seconds > 300 or weir_connect_mirror_check_age_seconds > 120) and on (instance) (` + current + `)) or ` +
+	mirrorRunning + ` == 0 or (` + mirrorRunning + ` unless on (mirror) (weir_connect_mirror_check_age_seconds and on (instance) (` + current + `))))`
+
+const mirrorRunning = `max by (mirror) (weir_connect_mirror_running and on (instance) (` + current + `))`
 
 func alerts() []component.Alert {
 	return []component.Alert{

@@ -177,11 +177,14 @@ func mirroring(metrics ...string) []series {
 	return all
 }
 
-// The measurement moves to another worker, disappears for a minute, and then disappears for good.
+// The measurement moves to another worker, disappears for a minute, and then disappears for good. A third
+// worker is down throughout.
 func TestAlerts_MirrorWithoutMeasurement(t *testing.T) {
 	a := alertOf(t, "MirrorStalled")
 	promtool(t, []ruleTest{{Name: "missing", Interval: step.String(), Series: append(mirroring("running"),
 		series{`weir_connect_check_timestamp_seconds{instance="c"}`, "0+30x1000"},
+		series{`weir_connect_check_timestamp_seconds{instance="down"}`, "0+30x1000"},
+		series{`weir_connect_mirror_running{instance="down",mirror="m"}`, "0x1000"},
 		series{`weir_connect_mirror_check_age_seconds{instance="a",mirror="m"}`, "1x19 stale"},
 		series{`weir_connect_mirror_check_age_seconds{instance="c",mirror="m"}`, "_x22 1x17 stale"},
 	), Alerts: []expectedAt{
