@@ -14,7 +14,7 @@ func (p *pipeline) reportsDisconnectedSource(t *testing.T) {
 	p.alerts(t, p.name, 3*time.Minute, "ConnectSourceDisconnected")
 	wantAll(t, p.run(t, 0, "status").stdout, "RUNNING (disconnected)", "1 without a database connection")
 	wantAll(t, p.run(t, 0, "connector", "describe", "orders").stdout, "task 0 of connector orders is not connected to its database")
-	wantAll(t, p.run(t, 1, "verify", "--only", "connect").stdout, "connector orders is RUNNING but is not connected to its database")
+	wantAll(t, p.run(t, 10, "verify", "--only", "connect").stdout, "connector orders is RUNNING but is not connected to its database")
 	if err := p.source.Resume(); err != nil {
 		t.Fatal(err)
 	}
@@ -39,5 +39,5 @@ func (p *pipeline) redactsFailure(t *testing.T) {
 	wantNone(t, r.all(), "-marker")
 	const redacted = "Unknown field: [secret]"
 	eventuallyWithin(t, 2*time.Minute, "the task to fail", func() bool { return strings.Contains(p.run(t, 0, "connector", "list").stdout, redacted) })
-	wantNone(t, p.run(t, 0, "connector", "describe", "failing", "-o", "json").all()+p.run(t, 0, "status", "-o", "json").all()+p.run(t, 1, "verify", "--only", "connect").all(), "-marker")
+	wantNone(t, p.run(t, 0, "connector", "describe", "failing", "-o", "json").all()+p.run(t, 0, "status", "-o", "json").all()+p.run(t, 10, "verify", "--only", "connect").all(), "-marker")
 }
