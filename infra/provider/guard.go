@@ -38,6 +38,8 @@ type guarded struct {
 	emptied []string
 	// newVoters describes the nodes that join the quorum of a running cluster.
 	newVoters []string
+	// disks is the map from which the guard checks that a broker will find its data after a restart.
+	disks map[string]storage.Disk
 }
 
 // guardBrokers returns the guard for a Kafka change. Its checks query the cluster directly.
@@ -63,7 +65,7 @@ func guardBrokers(ctx context.Context, env *Env, k *KafkaArgs, previous []*Kafka
 		}
 	}
 	listeners := encryption.Encryption{Spec: spec, Previous: specsOf(previous), SelectListener: choose, ForceClosePorts: env.ForceClosePorts}
-	g := guarded{emptied: emptied(roll.Disks), probe: k.probe(ctx, roll), newVoters: newVoters(spec, listeners.Previous)}
+	g := guarded{emptied: emptied(roll.Disks), probe: k.probe(ctx, roll), newVoters: newVoters(spec, listeners.Previous), disks: roll.Disks}
 	controllers, err := policy.DepartingControllers(spec, listeners.Previous)
 	if err != nil {
 		return guarded{}, err

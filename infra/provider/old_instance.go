@@ -190,6 +190,7 @@ func (l lifecycle[A, C, S]) awaitSpare(ctx context.Context, old oldInstance[A], 
 	if err != nil || g.Guard == nil {
 		return err
 	}
+	delete(g.disks, name) // the machine will not restart, and may already be down
 	err = rollout.Wait(ctx, timeout.Scaled(ctx, limit), func(ctx context.Context) error {
 		if l.canLoseData != nil {
 			if err := l.canLoseData(ctx, l.env, old.args, name); err != nil {
