@@ -9,13 +9,13 @@ import (
 	"sync"
 
 	"weir/infra/internal/carry"
-	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/encryption"
 	"weir/provision/kafka/storage"
 	"weir/provision/machine"
 	"weir/provision/phrase"
+	"weir/provision/procedure"
 	"weir/provision/timeout"
 	"weir/provision/zookeeper"
 )
@@ -255,12 +255,12 @@ func versionSince(now kafka.Spec, previous []*KafkaArgs) (version kafka.Version,
 			continue
 		}
 		if old.Mode != now.Mode || (len(old.ZooKeeper) > 0) != (len(now.ZooKeeper) > 0) {
-			return version, true, hint.Wrap(errVersionAndMode,
-				"set kafka.version back to %s, run `ops up`, then change the version in a separate run", old.Version)
+			err = procedure.Check(procedure.Migration, procedure.Upgrade, "VERSION", old.Version)
+		} else if now.Mode == kafka.KRaft && len(now.ZooKeeper) > 0 {
+			err = procedure.Check(procedure.DualWrite, procedure.Upgrade, "VERSION", old.Version)
 		}
-		if now.Mode == kafka.KRaft && len(now.ZooKeeper) > 0 {
-			return version, true, hint.Wrap(errors.New("cannot change kafka.version during a migration to KRaft; no changes were made"),
-				"set kafka.version back to %s, and finalize or roll back the migration first (docs/upgrades.md#from-zookeeper-to-kraft)", old.Version)
+		if err != nil {
+			return version, true, err
 		}
 		if v, _ := kafka.LookUp(old.Version); version.Protocol.IsAtLeast(v.Protocol) {
 			version.Protocol = v.Protocol
@@ -269,10 +269,6 @@ func versionSince(now kafka.Spec, previous []*KafkaArgs) (version kafka.Version,
 	}
 	return version, upgraded || len(previous) == 0, nil
 }
-
-// errVersionAndMode rejects changing the Kafka version and the metadata mode together. Each change can be
-// rolled back individually, but the combination cannot.
-var errVersionAndMode = errors.New("cannot change kafka.version and the metadata mode (ZooKeeper or KRaft) in the same run; no changes were made")
 
 // archiveClasses creates a class data sharing archive that speeds up the brokers' next start. It is only an
 // optimization, so failures are warnings.

@@ -1,7 +1,8 @@
 package provider
 
 import (
-	"errors"
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/IBM/sarama"
@@ -19,19 +20,19 @@ func TestVersionSince_UsesOldestProtocol(t *testing.T) {
 		was      []*KafkaArgs
 		protocol sarama.KafkaVersion
 		upgraded bool
-		err      error
+		refusal  string
 	}{
-		{"upgrade", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("3.9.2", "kraft")}, sarama.V3_9_2_0, true, nil},
-		{"downgrade", kafkaArgs("3.9.2", "kraft"), []*KafkaArgs{kafkaArgs("4.4.0", "kraft")}, sarama.V3_9_2_0, true, nil},
-		{"interrupted upgrade", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("4.4.0", "kraft"), kafkaArgs("3.9.2", "kraft")}, sarama.V3_9_2_0, true, nil},
-		{"same version", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("4.4.0", "kraft")}, sarama.V4_3_1_0, false, nil},
-		{"previous version unknown", kafkaArgs("4.4.0", "kraft"), nil, sarama.V4_3_1_0, true, nil},
-		{"mode changes too", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("3.9.2", "zookeeper", "a:2181")}, sarama.V4_3_1_0, true, errVersionAndMode},
-		{"ZooKeeper removed too", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("3.9.2", "kraft", "a:2181")}, sarama.V4_3_1_0, true, errVersionAndMode},
+		{"upgrade", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("3.9.2", "kraft")}, sarama.V3_9_2_0, true, ""},
+		{"downgrade", kafkaArgs("3.9.2", "kraft"), []*KafkaArgs{kafkaArgs("4.4.0", "kraft")}, sarama.V3_9_2_0, true, ""},
+		{"interrupted upgrade", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("4.4.0", "kraft"), kafkaArgs("3.9.2", "kraft")}, sarama.V3_9_2_0, true, ""},
+		{"same version", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("4.4.0", "kraft")}, sarama.V4_3_1_0, false, ""},
+		{"previous version unknown", kafkaArgs("4.4.0", "kraft"), nil, sarama.V4_3_1_0, true, ""},
+		{"mode changes too", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("3.9.2", "zookeeper", "a:2181")}, sarama.V4_3_1_0, true, "in the same run; no changes were made\nhint: set kafka.version back to 3.9.2"},
+		{"ZooKeeper removed too", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("3.9.2", "kraft", "a:2181")}, sarama.V4_3_1_0, true, "in the same run; no changes were made\nhint: set kafka.version back to 3.9.2"},
 	} {
 		version, upgraded, err := versionSince(c.now.Spec(), c.was)
-		if version.Protocol != c.protocol || upgraded != c.upgraded || !errors.Is(err, c.err) {
-			t.Errorf("%s: got protocol %s, upgraded %t, error %v; want %s, %t, %v", c.name, version.Protocol, upgraded, err, c.protocol, c.upgraded, c.err)
+		if version.Protocol != c.protocol || upgraded != c.upgraded || (err == nil) != (c.refusal == "") || !strings.Contains(fmt.Sprint(err), c.refusal) {
+			t.Errorf("%s: got protocol %s, upgraded %t, error %v; want %s, %t, %v", c.name, version.Protocol, upgraded, err, c.protocol, c.upgraded, c.refusal)
 		}
 	}
 }

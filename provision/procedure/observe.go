@@ -12,7 +12,7 @@ import (
 	"weir/provision/phrase"
 )
 
-// Facts holds what is known about a cluster. Any fact may be missing, which results in a less specific observation.
+// Facts describes a cluster and its stack. Any fact may be missing, which results in a less specific observation.
 type Facts struct {
 	// Applied describes the cluster as of the last update that finished.
 	Applied inventory.Cluster
@@ -24,7 +24,7 @@ type Facts struct {
 	Recovery string
 	// Rotation is the CA rotation in progress, or nil.
 	Rotation *Rotation
-	// Up is the command that applies the declaration, as it appears in messages. It defaults to `ops up`.
+	// Up is the command that applies the declaration, formatted for messages. It defaults to `ops up`.
 	Up string
 }
 
@@ -54,13 +54,16 @@ type Observation struct {
 	// update is the first procedure of the unfinished update, and layouts are that update's.
 	update  *Unfinished
 	layouts []Layout
+	// votersChanged is true if the voters are known to have changed since the last finished update.
+	votersChanged bool
 }
 
-// Observe returns what is unfinished.
+// Observe returns the unfinished procedures.
 func Observe(f Facts) (o Observation) {
 	f.Up = cmp.Or(f.Up, "`ops up`")
+	o.votersChanged = f.votersChanged()
 	if f.Recovery != "" {
-		o.Unfinished = append(o.Unfinished, Unfinished{Recovery, "quorum recovery",
+		o.Unfinished = append(o.Unfinished, Unfinished{Recovery, Recovery.Title(),
 			[]string{"elect the surviving replicas as leaders", "start the lost nodes and restore the voters"}, "to resume it, run `" + f.Recovery + "`"})
 	}
 	if f.Update != nil {
@@ -74,6 +77,18 @@ func Observe(f Facts) (o Observation) {
 		}
 	}
 	return o
+}
+
+func (f Facts) votersChanged() bool {
+	if f.Quorum == nil || f.Applied.Kafka == nil {
+		return false
+	}
+	applied := map[int32]string{}
+	for machine, id := range f.Applied.Kafka.Voters() {
+		applied[id] = machine
+	}
+	expected := cluster.ExpectedVoters(*f.Quorum, applied)
+	return len(expected) != len(f.Quorum.Voters) || slices.ContainsFunc(f.Quorum.Voters, func(v broker.QuorumReplica) bool { return expected[v.ID] == "" })
 }
 
 // Has reports whether a procedure is unfinished.
@@ -114,7 +129,7 @@ func (f Facts) updating() (all []Unfinished) {
 	switch {
 	case len(all) > 0:
 	case f.Update.Adopts:
-		all = []Unfinished{{Adoption, "adoption", []string{"restart the remaining servers as weir's services"}, next}}
+		all = []Unfinished{{Adoption, Adoption.Title(), []string{"restart the remaining servers as weir's services"}, next}}
 	case len(f.Update.Deferred) > 0:
 		all = []Unfinished{{Update, "last update", rest, next}}
 	default:
@@ -133,7 +148,7 @@ func (f Facts) describe(kind Kind, from, to Layout) (name string, steps []string
 	case RoleChange:
 		return either(to.Dedicated, "move to dedicated controllers", "move to combined mode"), f.roleSteps(to)
 	case VoterChange:
-		return "change of voters", f.roleSteps(to)
+		return kind.Title(), f.roleSteps(to)
 	case Migration:
 		return describeMigration(to)
 	case TLSSwitch:
@@ -143,11 +158,11 @@ func (f Facts) describe(kind Kind, from, to Layout) (name string, steps []string
 			[]string{"restart the nodes until all use the declared listeners and authorization"}
 	case Replacement:
 		machines := phrase.List(to.replacements(from))
-		return "replacement of a machine", []string{"stop the replaced broker", "start the broker on " + machines + " and wait until it is in sync"}
+		return kind.Title(), []string{"stop the replaced broker", "start the broker on " + machines + " and wait until it is in sync"}
 	case Expansion:
-		return "addition of brokers", append([]string{"start the brokers on " + phrase.List(onlyIn(to.Brokers, from.Brokers))}, f.joining(to)...)
+		return kind.Title(), append([]string{"start the brokers on " + phrase.List(onlyIn(to.Brokers, from.Brokers))}, f.joining(to)...)
 	case Removal:
-		return "removal of brokers", append(f.leaving(to), "stop and unregister the brokers on "+phrase.List(onlyIn(from.Brokers, to.Brokers)))
+		return kind.Title(), append(f.leaving(to), "stop and unregister the brokers on "+phrase.List(onlyIn(from.Brokers, to.Brokers)))
 	}
 	return fmt.Sprintf("change from Kafka %s to %s", from.Version, to.Version), []string{"restart the nodes that do not run " + to.Version + " yet"}
 }
@@ -222,7 +237,7 @@ func (f Facts) paused() (all []Unfinished) {
 	}
 	if r := f.Rotation; r != nil {
 		steps := []string{"trust both the old and the new CA", "reissue the certificates", "drop the old CA"}
-		all = append(all, Unfinished{CARotation, "CA rotation", steps[min(r.Completed, len(steps)-1):], r.Next})
+		all = append(all, Unfinished{CARotation, CARotation.Title(), steps[min(r.Completed, len(steps)-1):], r.Next})
 	}
 	return all
 }

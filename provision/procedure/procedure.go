@@ -1,7 +1,8 @@
-// Package procedure determines which multi-step procedures of a cluster are unfinished.
+// Package procedure determines which multi-step procedures of a cluster are unfinished, and which requests may
+// proceed in the meantime.
 //
 // It has no I/O and stores nothing. The caller collects [Facts] from the cluster and the stack's state, and
-// [Observe] interprets them.
+// [Observe] interprets them. [Row] holds the rules.
 //
 // This package is not part of weir's public API.
 package procedure
@@ -12,10 +13,10 @@ import (
 	"weir/provision/hint"
 )
 
-// Kind identifies a procedure. Its values appear in JSON documents.
+// Kind identifies a procedure or a request. Its values appear in JSON documents.
 type Kind string
 
-// The procedures.
+// The procedures and requests.
 const (
 	// Update is any change by ops up that no other kind describes, including every repair.
 	Update Kind = "update"
@@ -42,9 +43,46 @@ const (
 	CARotation Kind = "ca-rotation"
 	// Adoption takes over the servers of an existing cluster.
 	Adoption Kind = "adoption"
+	// RollingRestart restarts the brokers or reboots their machines, and ControllerRestart restarts dedicated
+	// controllers. Both belong to ops roll.
+	RollingRestart    Kind = "rolling-restart"
+	ControllerRestart Kind = "controller-restart"
+	// Reassignment moves replicas. Drain is the reassignment with which ops up begins a Removal.
+	Reassignment Kind = "reassignment"
+	Drain        Kind = "drain"
 	// Recovery restores a lost controller quorum.
 	Recovery Kind = "quorum-recovery"
 )
+
+// Title names the procedure. It is empty for a kind that is only a request.
+func (k Kind) Title() string { return k.words()[0] }
+
+// Request describes the request as a verb phrase. It is empty for a kind that cannot be requested.
+func (k Kind) Request() string { return k.words()[1] }
+
+func (k Kind) words() [2]string {
+	return map[Kind][2]string{
+		Update:               {"update of other settings", "repair the cluster or change other settings"},
+		Expansion:            {"addition of brokers", "add brokers"},
+		Removal:              {"removal of brokers", "remove brokers"},
+		Replacement:          {"replacement of a machine", "replace a machine under a new name"},
+		RoleChange:           {"move to or from dedicated controllers", "move to or from dedicated controllers"},
+		VoterChange:          {"change of voters", "change the voters in combined mode"},
+		TLSSwitch:            {"TLS switch", "enable or disable TLS"},
+		AuthenticationSwitch: {"authentication switch", "enable or disable authentication"},
+		OpenAccess:           {"wait for clients to authenticate", ""},
+		Upgrade:              {"upgrade or downgrade", "change the Kafka version"},
+		Migration:            {"migration step", "begin, finalize or roll back the migration to KRaft"},
+		DualWrite:            {"migration in dual-write mode", ""},
+		CARotation:           {"CA rotation", "take the next step of a CA rotation"},
+		Adoption:             {"adoption", ""},
+		RollingRestart:       {"rolling restart", "restart brokers or reboot machines with `ops roll`"},
+		ControllerRestart:    {"", "restart dedicated controllers with `ops roll`"},
+		Reassignment:         {"partition reassignment", "reassign partitions"},
+		Drain:                {"", "drain brokers in `ops up`"},
+		Recovery:             {"quorum recovery", "recover the quorum"},
+	}[k]
+}
 
 // Unfinished is a procedure that has begun but has not finished.
 type Unfinished struct {

@@ -253,6 +253,7 @@ func TestSoakQuorumRecovery_Combined(t *testing.T) {
 
 		d.killRecovery(t, "q1: started", "q2", "q3")
 		wantAll(t, d.expect(t, 1, "up", "--yes").all(), "has not finished", command)
+		wantAll(t, d.expect(t, 1, "roll", "--yes").all(), "the quorum recovery has not finished", command)
 		for _, name := range []string{"q2", "q3"} {
 			on(t, d.machine(name), "test ! -e /var/lib/weir/kafka/meta.properties")
 		}

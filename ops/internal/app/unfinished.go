@@ -2,13 +2,13 @@ package app
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/provision/broker"
 	"weir/provision/certificate"
 	"weir/provision/inventory"
 	"weir/provision/kafka/recovery"
@@ -17,11 +17,11 @@ import (
 	"weir/provision/timeout"
 )
 
-// checkpointTimeout bounds the search for the checkpoint of a quorum recovery. It is short because the search runs
-// only while nodes are down, so some machines may never respond.
-const checkpointTimeout = 3 * time.Second
+// checkpointTimeout bounds the search for the checkpoint of a quorum recovery. It allows for an SSH handshake with
+// a busy machine, and ends before ops status gives up on an unresponsive one.
+const checkpointTimeout = 5 * time.Second
 
-// RecordedFacts returns what the stack's state and the run logs show about unfinished procedures. It does not
+// RecordedFacts collects the facts about unfinished procedures from the stack's state and the run logs. It does not
 // contact the cluster. An update that is still running does not count as unfinished.
 func (a *App) RecordedFacts(c inventory.Cluster) procedure.Facts {
 	f := procedure.Facts{Applied: c}
@@ -50,25 +50,31 @@ func (a *App) RecordedFacts(c inventory.Cluster) procedure.Facts {
 
 // Unfinished observes the unfinished procedures of a session's cluster.
 func (a *App) Unfinished(ctx context.Context, s *connection.Session) procedure.Observation {
-	return a.UnfinishedWith(ctx, s, s.Quorum(ctx))
+	return a.UnfinishedWith(ctx, s, func() *broker.Quorum { return s.Quorum(ctx).Quorum })
 }
 
-// UnfinishedWith is like Unfinished, for a caller that has already queried the quorum. While all nodes follow the
-// leader, it makes no requests.
-func (a *App) UnfinishedWith(ctx context.Context, s *connection.Session, q connection.QuorumStatus) procedure.Observation {
+// UnfinishedWith is like Unfinished, for a caller that queries the quorum itself. It inspects the machines while
+// quorum runs.
+func (a *App) UnfinishedWith(ctx context.Context, s *connection.Session, quorum func() *broker.Quorum) procedure.Observation {
+	resume := make(chan string, 1)
+	go func() { resume <- interruptedRecovery(ctx, s) }()
 	f := a.RecordedFacts(s.Cluster)
-	f.Quorum = q.Quorum
-	c, err := recovery.New(s.Cluster, func(name string) remote.Runner { return s.On(name) }, s)
-	if err != nil { // not a KRaft cluster
-		return procedure.Observe(f)
-	}
-	nodes := slices.AppendSeq(slices.Collect(maps.Values(s.Cluster.Kafka.Brokers)), maps.Values(s.Cluster.Kafka.Voters()))
-	if slices.ContainsFunc(nodes, func(id int32) bool { return !q.Current(id) }) && a.RunInProgress("reassign", "balance") == "" {
-		ctx, cancel := timeout.Limit(ctx, checkpointTimeout)
-		defer cancel()
-		f.Recovery = c.ResumeCommand(ctx)
+	f.Quorum = quorum()
+	if command := <-resume; command != "" && a.RunInProgress("reassign", "balance") == "" {
+		f.Recovery = command
 	}
 	return procedure.Observe(f)
+}
+
+// interruptedRecovery returns the command that resumes a quorum recovery, or "".
+func interruptedRecovery(ctx context.Context, s *connection.Session) string {
+	c, err := recovery.New(s.Cluster, func(name string) remote.Runner { return s.On(name) }, s)
+	if err != nil { // not a KRaft cluster
+		return ""
+	}
+	ctx, cancel := timeout.Limit(ctx, checkpointTimeout)
+	defer cancel()
+	return c.ResumeCommand(ctx)
 }
 
 // NoteUnfinished prints a note for each unfinished procedure.

@@ -14,6 +14,7 @@ import (
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/ui/table"
+	"weir/provision/broker"
 	"weir/provision/inventory"
 	"weir/provision/timeout"
 )
@@ -84,12 +85,14 @@ func (a commands) addedSession(ctx context.Context, c inventory.Cluster) (status
 func (a commands) collectStatus(ctx context.Context, s *connection.Session, added status.Added) status.Status {
 	machines := make(chan []status.Machine, 1)
 	go func() { machines <- added.Probe(ctx) }()
-	found := status.Collect(ctx, s)
-	var quorum connection.QuorumStatus
-	if found.Kafka != nil {
-		quorum = found.Kafka.Quorum()
-	}
-	found.AddUnfinished(a.UnfinishedWith(ctx, s, quorum), <-machines)
+	var found status.Status
+	unfinished := a.UnfinishedWith(ctx, s, func() *broker.Quorum {
+		if found = status.Collect(ctx, s); found.Kafka == nil {
+			return nil
+		}
+		return found.Kafka.Quorum().Quorum
+	})
+	found.AddUnfinished(unfinished, <-machines)
 	return found
 }
 

@@ -163,7 +163,8 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 		}
 		defer brokers.Close()
 	}
-	a.NoteUnfinished(a.Unfinished(ctx, s))
+	unfinished := a.Unfinished(ctx, s)
+	a.NoteUnfinished(unfinished)
 	plan, err := roll.Prepare(ctx, s, brokers, f.Options, earlier, a.Console.Now())
 	var rejected roll.Rejected
 	if errors.As(err, &rejected) {
@@ -172,6 +173,7 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 	if err != nil {
 		return a.withRun(err)
 	}
+	plan.Consult(unfinished)
 	if plan.Restarts() > 0 && brokers != nil {
 		a.AnnounceReceipt(s.Cluster.Kafka)
 	}

@@ -21,6 +21,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/phrase"
+	"weir/provision/procedure"
 	"weir/provision/runlog"
 )
 
@@ -149,6 +150,9 @@ cordons and any throttles declared in the stack file.`,
 func (a commands) begin(ctx context.Context, dir string, run *reassign.Run, k *app.Consent) (end func() error, err error) {
 	if k != nil && k.DryRun {
 		return func() error { return nil }, nil
+	}
+	if err := a.Unfinished(ctx, run.Session).Check(procedure.Reassignment); err != nil {
+		return nil, err
 	}
 	log, left, err := reassign.OpenLog(dir)
 	if err != nil {

@@ -19,8 +19,10 @@ import (
 	"weir/ops/internal/topics/reassign"
 	"weir/ops/internal/ui"
 	"weir/ops/internal/up/plan"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/phrase"
+	"weir/provision/procedure"
 	"weir/provision/receipt/probe"
 )
 
@@ -111,8 +113,12 @@ func (r *run) leaving(ctx context.Context) []int32 {
 			return nil // the implicit IDs have shifted; the plan explains how to pin them
 		}
 	}
-	if joined := joining(r.stack, r.brokersBefore); len(joined) > 0 {
-		r.Console.Note(fmt.Sprintf("cannot drain %s while other brokers are being added; add the new machines and run `ops up` first, then remove the old ones from the stack file", named(leaving)))
+	applied, err := r.stack.Cluster(ctx)
+	if err == nil {
+		err = r.RecordedFacts(applied).CheckDrain(procedure.LayoutOf(declared))
+	}
+	if err != nil { // not fatal, because the plan decides from the running cluster
+		r.Console.Note(fmt.Sprintf("not draining %s: %s", named(leaving), hint.Message(err)))
 		return nil
 	}
 	return leaving

@@ -16,6 +16,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/storage"
 	"weir/provision/phrase"
+	"weir/provision/procedure"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 )
@@ -118,9 +119,8 @@ func (e Encryption) planStages(now map[string]kafka.Login) ([]fleet.Step, error)
 	}
 	// A broker that is down starts during the first rolling restart, as if it had been restarted.
 	joins := slices.ContainsFunc(e.Spec.Brokers, func(b kafka.Broker) bool { _, runs := now[b.Machine]; return !runs && !e.mayHaveBroker(b.Machine) })
-	if joins || len(e.Roll.Leaving) > 0 {
-		return nil, backoff.Permanent(hint.Wrap(errors.New("cannot add or remove machines while kafka.security is changing"),
-			"revert kafka.security, run `ops up`, then change it again"))
+	if err := e.checkMachines(procedure.AuthenticationSwitch, joins); err != nil {
+		return nil, err
 	}
 	from, direction, texts := low, 1, toSecured
 	if high > goal {

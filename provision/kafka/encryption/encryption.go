@@ -4,6 +4,7 @@
 package encryption
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,10 +19,10 @@ import (
 	"weir/provision/broker/login"
 	"weir/provision/certificate"
 	"weir/provision/fleet"
-	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/rolling"
+	"weir/provision/procedure"
 	"weir/provision/remote"
 	"weir/provision/timeout"
 )
@@ -135,9 +136,8 @@ func (e Encryption) tlsSteps(now map[string]*kafka.TLS) ([]fleet.Step, error) {
 	leave, open := map[string]*kafka.TLS{}, map[string]*kafka.TLS{}
 	for _, b := range s.Brokers {
 		current, runs := now[b.Machine]
-		if !runs && !e.mayHaveBroker(b.Machine) || len(e.Roll.Leaving) > 0 {
-			return nil, backoff.Permanent(hint.Wrap(errors.New("cannot add or remove machines while the inter-broker listener is changing"),
-				"revert kafka.tls, run `ops up`, then change it again"))
+		if err := e.checkMachines(procedure.TLSSwitch, !runs && !e.mayHaveBroker(b.Machine)); err != nil {
+			return nil, err
 		}
 		switch {
 		case current != nil:
@@ -239,4 +239,12 @@ func (e Encryption) running(ctx context.Context) (map[string]kafka.Login, error)
 		}
 	}
 	return all, errors.Join(errs...)
+}
+
+// checkMachines returns an error if brokers join or leave, and the kind of switch does not allow that.
+func (e Encryption) checkMachines(kind procedure.Kind, joins bool) (err error) {
+	if joins {
+		err = procedure.Check(kind, procedure.Expansion)
+	}
+	return backoff.Permanent(cmp.Or(err, e.Roll.CheckDepartures(kind)))
 }

@@ -18,6 +18,7 @@ import (
 	"weir/provision/kafka/registry"
 	"weir/provision/kafka/rolling"
 	"weir/provision/machine"
+	"weir/provision/procedure"
 	"weir/provision/rollout"
 )
 
@@ -85,9 +86,8 @@ func (m Migration) Steps(ctx context.Context) ([]fleet.Step, error) {
 		return nil, err
 	}
 	steps, err := m.stepsFrom(ctx, all)
-	if err == nil && len(steps) > 1 && len(m.Roll.Leaving) > 0 {
-		err = backoff.Permanent(hint.Wrap(errors.New("cannot remove machines while migrating between ZooKeeper and KRaft"),
-			"apply the two changes separately"))
+	if err == nil && len(steps) > 1 {
+		err = backoff.Permanent(m.Roll.CheckDepartures(procedure.Migration))
 	}
 	return steps, err
 }
@@ -291,8 +291,9 @@ func (m Migration) finalizeSteps(all machineStatuses) ([]fleet.Step, error) {
 		return nil, nil
 	}
 	if m.Spec.TLS != nil {
-		return nil, backoff.Permanent(hint.Wrap(errors.New("cannot enable TLS before the migration from ZooKeeper is finalized"),
-			"remove kafka.tls from the stack file, run `ops up`, then add it again"))
+		if err := procedure.Check(procedure.Migration, procedure.TLSSwitch); err != nil {
+			return nil, backoff.Permanent(err)
+		}
 	}
 	var steps []fleet.Step
 	voters, others := m.states(fixedPhase(kafka.Doubled), all), m.states(fixedPhase(kafka.InKRaft), all)

@@ -10,6 +10,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/rolling"
 	"weir/provision/phrase"
+	"weir/provision/procedure"
 )
 
 // CheckControllerMode rejects the changes to the controllers that are unsafe or unintended whatever the state of the
@@ -24,8 +25,7 @@ func CheckControllerMode(now kafka.Spec, previous []kafka.Spec) error {
 			}
 		case len(demoted) == 0 || before.Phase() == kafka.InZooKeeper:
 		case before.Phase() == kafka.Migrated:
-			return hint.Wrap(fmt.Errorf("cannot remove the controller on %s during the migration from ZooKeeper; no changes were made", phrase.List(demoted)),
-				"set kafka.voters: [%s] until the migration is finalized", strings.Join(keptVoters(now, before), ", "))
+			return procedure.Check(procedure.DualWrite, procedure.VoterChange, "MACHINES", phrase.List(demoted), "VOTERS", strings.Join(keptVoters(now, before), ", "))
 		case len(now.Voters)+len(before.Voters) == 0 && hasNewVoter(now, previous):
 			return hint.Wrap(fmt.Errorf("a new broker with a lower id would replace %s as a voter; no changes were made", phrase.List(demoted)),
 				"give it a higher id, or keep the voters with kafka.voters: [%s]", strings.Join(keptVoters(now, before), ", "))
@@ -40,8 +40,7 @@ func checkSwitch(now, before kafka.Spec) error {
 	case len(now.ZooKeeper) > 0:
 		return errors.New(kafka.NoRollback)
 	case len(before.ZooKeeper) > 0:
-		return hint.Wrap(errors.New("cannot add dedicated controllers to a cluster that still uses ZooKeeper; no changes were made"),
-			"remove kafka.controllers until the migration is finalized (docs/upgrades.md)")
+		return procedure.Check(procedure.Migration, procedure.RoleChange)
 	case before.StaticQuorum():
 		return kafka.ChangeRoles.CheckLevels(nil)
 	}

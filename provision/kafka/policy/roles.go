@@ -1,12 +1,16 @@
 package policy
 
 import (
+	"cmp"
 	"context"
 	"slices"
+
+	"github.com/cenkalti/backoff/v5"
 
 	"weir/provision/fleet"
 	"weir/provision/kafka/roles"
 	"weir/provision/machine"
+	"weir/provision/procedure"
 	"weir/provision/rollout"
 )
 
@@ -34,7 +38,7 @@ func (g *reassigning) roleSteps(ctx context.Context) ([]fleet.Step, error) {
 	}
 	others, err := g.Guard.Steps(ctx)
 	if err == nil && len(others) > 0 {
-		err = roles.Separately("change kafka.tls or kafka.security")
+		err = backoff.Permanent(cmp.Or(procedure.Check(g.change.Kind(), procedure.TLSSwitch), procedure.Check(g.change.Kind(), procedure.AuthenticationSwitch)))
 	}
 	g.begun = err == nil
 	return steps, err

@@ -26,6 +26,7 @@ import (
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/storage"
 	"weir/provision/parallel"
+	"weir/provision/procedure"
 	"weir/provision/remote"
 )
 
@@ -72,9 +73,14 @@ const backupDir = "/var/lib/weir/metadata-backup"
 // authenticates to brokers.
 func New(c inventory.Cluster, on func(machine string) remote.Runner, dialer remote.Dialer) (Cluster, error) {
 	k := c.Kafka
-	if k == nil || kafka.Mode(k.Mode) != kafka.KRaft || c.ZooKeeper != nil {
+	if k == nil || kafka.Mode(k.Mode) != kafka.KRaft {
 		return Cluster{}, hint.Wrap(errors.New("quorum recovery is supported only for KRaft clusters without ZooKeeper"),
 			"see %s", storage.RecoveryManual)
+	}
+	if c.ZooKeeper != nil {
+		if err := procedure.Check(procedure.DualWrite, procedure.Recovery); err != nil {
+			return Cluster{}, err
+		}
 	}
 	version := kafka.VersionOrDefault(k.Version)
 	version.Name = k.Version

@@ -8,6 +8,7 @@ import (
 
 	"weir/provision/kafka/storage"
 	"weir/provision/parallel"
+	"weir/provision/remote"
 )
 
 // Diagnose reports a lost quorum or an unfinished recovery, with the next step. Both results are empty if it finds
@@ -37,13 +38,20 @@ func (c Cluster) Diagnose(ctx context.Context) (problem, fix string) {
 // ResumeCommand returns the command that resumes an interrupted recovery, or "" if no reachable machine has its
 // checkpoint.
 func (c Cluster) ResumeCommand(ctx context.Context) string {
-	for _, lost := range parallel.Map(c.nodes, func(n Node) string {
-		dir, _ := n.disk.Metadata(ctx, n.ID) // the lost machines may be unreachable
-		return dir.Recovering
+	for _, lost := range parallel.Map(c.nodes, func(n Node) []string {
+		script := remote.Script{Step: "look for a recovery checkpoint", Text: "head -n 1 -- " + remote.Quote(n.checkpointFile()) + "\n", Root: true, Limit: maxLostBytes}
+		res, err := n.disk.Machine.Run(ctx, script)
+		if err != nil { // there is no checkpoint, or the machine is unreachable
+			return nil
+		}
+		return strings.Fields(string(res.Stdout))
 	}) {
-		if lost != "" {
-			return storage.RecoverCommand(strings.Fields(lost))
+		if len(lost) > 0 {
+			return storage.RecoverCommand(lost)
 		}
 	}
 	return ""
 }
+
+// maxLostBytes limits the first line of a checkpoint, which names the lost machines.
+const maxLostBytes = 64 << 10

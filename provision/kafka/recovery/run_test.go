@@ -151,3 +151,15 @@ func TestReplaceVoters_WritesAsKafkaUser(t *testing.T) {
 		}
 	}
 }
+
+func TestResumeCommand(t *testing.T) {
+	_, interrupted := localNode(t, storage.RecoveryFile+" m2 m3\n{}")
+	_, other := localNode(t)
+	if got := (Cluster{nodes: []Node{other.Node}}).ResumeCommand(t.Context()); got != "" {
+		t.Errorf("without a checkpoint: got %q", got)
+	}
+	const want = "ops quorum recover --lost m2 --lost m3"
+	if got := (Cluster{nodes: []Node{other.Node, interrupted.Node}}).ResumeCommand(t.Context()); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -16,6 +16,7 @@
 package roles
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,6 +33,7 @@ import (
 	"weir/provision/kafka/rolling"
 	"weir/provision/machine"
 	"weir/provision/phrase"
+	"weir/provision/procedure"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 )
@@ -104,23 +106,33 @@ func (c Change) replaces() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(c.Roll.Leaving)), func(l rolling.DepartingBroker) bool { return l.Replaced })
 }
 
-// Separately returns the refusal to combine a role change with another change, such as "change kafka.version".
-func Separately(other string) error {
-	return backoff.Permanent(hint.Wrap(fmt.Errorf("cannot change the controllers and %s in the same run", other),
-		"revert one of the two changes, run `ops up`, then apply it again (docs/machines.md#change-roles)"))
+// Kind returns the kind of procedure that the declarations imply.
+func (c Change) Kind() procedure.Kind {
+	if c.Spec.HasDedicated() || slices.ContainsFunc(c.Previous, kafka.Spec.HasDedicated) {
+		return procedure.RoleChange
+	}
+	return procedure.VoterChange
+}
+
+// checkOthers returns an error if the same run makes another change that cannot be combined with this kind.
+func (c Change) checkOthers(kind procedure.Kind) (err error) {
+	if slices.ContainsFunc(c.Previous, func(s kafka.Spec) bool { return s.Version != c.Spec.Version }) {
+		err = procedure.Check(kind, procedure.Upgrade)
+	}
+	return backoff.Permanent(cmp.Or(err, c.Roll.CheckDepartures(kind)))
 }
 
 // check returns an error if the cluster does not support the plan.
 func (c Change) check(ctx context.Context, p plan) error {
 	dedicated := c.Spec.HasDedicated() || slices.ContainsFunc(p.former, func(v voter) bool { return !v.isBroker })
-	switch {
-	case slices.ContainsFunc(c.Previous, func(s kafka.Spec) bool { return s.Version != c.Spec.Version }):
-		return Separately("change kafka.version")
-	case c.replaces():
-		return Separately("replace a machine")
-	case dedicated && len(c.Roll.Leaving) > 0:
-		return Separately("remove brokers")
-	case len(p.swap) > 0 && p.peak == 1:
+	kind := procedure.VoterChange
+	if dedicated {
+		kind = procedure.RoleChange
+	}
+	if err := c.checkOthers(kind); err != nil {
+		return err
+	}
+	if len(p.swap) > 0 && p.peak == 1 {
 		return backoff.Permanent(hint.Wrap(fmt.Errorf("cannot replace the only controller with another one on %s, because both need port %d", p.swap[0], c.Spec.ControllerPort),
 			"declare a controller on another machine as well, and run `ops up`"))
 	}

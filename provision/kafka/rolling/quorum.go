@@ -1,6 +1,7 @@
 package rolling
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"weir/provision/broker"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/storage"
+	"weir/provision/procedure"
 )
 
 // RemoveVoter removes a controller from the quorum if it is a voter.
@@ -45,6 +47,20 @@ func (r Roll) RemoveLost(ctx context.Context, v cluster.View) error {
 		}
 	}
 	return nil
+}
+
+// CheckDepartures returns an error if a broker is replaced or removed, and a procedure of the same run does not allow
+// that.
+func (r Roll) CheckDepartures(during procedure.Kind) error {
+	var replaced, removed error
+	for _, l := range r.Leaving {
+		if l.Replaced {
+			replaced = procedure.Check(during, procedure.Replacement)
+		} else {
+			removed = procedure.Check(during, procedure.Removal)
+		}
+	}
+	return cmp.Or(replaced, removed)
 }
 
 // leavesForGood reports whether a node is leaving without a replacement.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"weir/provision/hint"
+	"weir/provision/procedure"
 	"weir/provision/remote"
 )
 
@@ -31,13 +32,12 @@ func LostQuorumHint(lost []string) string {
 	return fmt.Sprintf("restore the disks of %s; if they are permanently lost, see %s and run `%s --dry-run`", strings.Join(lost, ", "), RecoveryManual, RecoverCommand(lost))
 }
 
-// checkNoRecovery returns an error while a quorum recovery is unfinished, because an empty broker could become a leader.
+// checkNoRecovery returns an error while a quorum recovery is unfinished.
 func (n MetadataDir) checkNoRecovery() error {
 	if n.Recovering == "" {
 		return nil
 	}
-	return hint.Wrap(fmt.Errorf("the quorum recovery on %s has not finished, so no node was started", n.Machine),
-		"resume it with `%s`", RecoverCommand(strings.Fields(n.Recovering)))
+	return procedure.Check(procedure.Recovery, procedure.Update, "MACHINES", n.Machine, "COMMAND", RecoverCommand(strings.Fields(n.Recovering)))
 }
 
 // CheckControllersLost returns an error if no controller has the metadata log but a broker has a copy.

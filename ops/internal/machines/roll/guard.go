@@ -13,6 +13,7 @@ import (
 	"weir/provision/health"
 	"weir/provision/kafka"
 	"weir/provision/kafka/rolling"
+	"weir/provision/procedure"
 	"weir/provision/remote"
 	"weir/provision/rollout"
 	"weir/provision/zookeeper"
@@ -69,7 +70,7 @@ func (b *Brokers) CanStop(ctx context.Context, machine string) error {
 func (b *Brokers) Settled(ctx context.Context) error {
 	moving, err := b.Admin.Reassigning(ctx)
 	if err == nil && len(moving) > 0 {
-		err = fmt.Errorf("a partition reassignment is in progress: %s", strings.Join(moving, ", "))
+		err = procedure.Check(procedure.Reassignment, procedure.RollingRestart, "PARTITIONS", strings.Join(moving, ", "))
 	}
 	if err != nil {
 		return err

@@ -10,7 +10,9 @@ import (
 
 	"weir/ops/internal/connection"
 	"weir/provision/fleet"
+	"weir/provision/hint"
 	"weir/provision/machine"
+	"weir/provision/procedure"
 	"weir/provision/remote"
 	"weir/provision/rollout"
 	"weir/provision/runlog"
@@ -134,6 +136,22 @@ func (p Plan) Blocker() string {
 		}
 	}
 	return strings.Join(all, "; ")
+}
+
+// Consult blocks the parts that an unfinished procedure does not allow. An interrupted reboot still waits for its
+// machines.
+func (p *Plan) Consult(o procedure.Observation) {
+	requests := map[string]procedure.Kind{Kafka: procedure.RollingRestart, Machines: procedure.RollingRestart, Controllers: procedure.ControllerRestart}
+	for i, part := range p.Parts {
+		request, restartsKafka := requests[part.Component]
+		if !restartsKafka || len(part.Order) == 0 || len(part.unreachable) > 0 {
+			continue
+		}
+		if err := o.Check(request); err != nil {
+			cause, hints := hint.Split(hint.Message(err))
+			p.Parts[i].Hindrance = strings.Join(append([]string{cause}, hints...), "; ")
+		}
+	}
 }
 
 // Rejected wraps an error caused by invalid options. Nothing was changed.

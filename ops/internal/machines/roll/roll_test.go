@@ -12,6 +12,7 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/provision/fleet"
 	"weir/provision/inventory"
+	"weir/provision/procedure"
 	"weir/provision/rollout"
 	"weir/provision/runlog"
 	"weir/provision/spark"
@@ -318,6 +319,28 @@ func TestSkipUnneeded(t *testing.T) {
 	for _, want := range []string{"machines to reboot\n", "-  d  (already rebooted)", "-  b  (no reboot required)", "nothing left to reboot; use --no-resume to reboot all of them again"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("the plan lacks %q:\n%s", want, out.String())
+		}
+	}
+}
+
+func TestPlan_Consult(t *testing.T) {
+	order := []rollout.Turn{{Machine: "m1"}}
+	recovering := procedure.Observe(procedure.Facts{Recovery: "ops quorum recover --lost m2"})
+	for name, c := range map[string]struct {
+		part    Part
+		blocked bool
+	}{
+		"brokers":            {Part{Component: Kafka, Order: order}, true},
+		"controllers":        {Part{Component: Controllers, Order: order}, true},
+		"reboot":             {Part{Component: Machines, Order: order}, true},
+		"interrupted reboot": {Part{Component: Machines, Order: order, unreachable: []string{"m1"}}, false},
+		"nothing to restart": {Part{Component: Kafka}, false},
+		"other component":    {Part{Component: "hdfs", Order: order}, false},
+	} {
+		p := Plan{Parts: []Part{c.part}}
+		p.Consult(recovering)
+		if got := p.Blocker(); strings.HasSuffix(got, "the quorum recovery has not finished; to resume it, run `ops quorum recover --lost m2`") != c.blocked {
+			t.Errorf("%s: got %q, want blocked: %t", name, got, c.blocked)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"weir/provision/broker"
 	"weir/provision/hint"
 	"weir/provision/phrase"
+	"weir/provision/procedure"
 )
 
 // Resume completes the record of an earlier run. It cancels moves to brokers that are down or being drained, waits
@@ -80,7 +81,7 @@ func (r Run) clearOthers(ctx context.Context, o observation, record Record, conf
 		}
 	}
 	if len(running) > 0 {
-		return hint.Wrap(fmt.Errorf("another tool, or ops on another host, is reassigning %s", phrase.JoinTruncated(names(running), maxNamed)), "wait for that reassignment to finish; to see its progress, run `ops status`")
+		return procedure.Check(procedure.Reassignment, procedure.Reassignment, "PARTITIONS", phrase.JoinTruncated(names(running), maxNamed))
 	}
 	for i, id := range down {
 		if confirm == nil || !r.drains(id) {
