@@ -4,11 +4,18 @@ package e2e
 
 import (
 	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/IBM/sarama"
 
+	"weir/provision/connect/connector"
 	"weir/provision/connect/mirror"
+	"weir/provision/kafka/listener"
+	"weir/provision/remote"
 )
 
 // After a migration, the old cluster becomes the standby of the new one, and takes over when that one is lost.
@@ -17,13 +24,16 @@ func TestMirror_MigrateAndFailOver_Soak(t *testing.T) {
 	m.killsWorker = true
 	step(t, "migrate", m.migrate)
 	step(t, "reverse", m.reverse)
+	step(t, "small message limit", m.smallMessageLimit)
+	step(t, "read denied", m.readDenied)
+	step(t, "share group", m.shareGroup)
 	step(t, "fail over", m.failOver)
 }
 
 // reverse mirrors the secured cluster into the old one, which is refused while that would form a loop.
 func (m *clusterPair) reverse(t *testing.T) {
 	m.old.setSecret(t, "connect.shop", mirrorPassword)
-	fromNext := fmt.Sprintf("  mirrors: [{name: next, from: {bootstrap: %q, user: shop, password: shop, caCertificate: %q}, topics: [\"orders.*\"], groups: [billing]}]\n",
+	fromNext := fmt.Sprintf("  mirrors: [{name: next, from: {bootstrap: %q, user: shop, password: shop, caCertificate: %q}, topics: [\"orders.*\"], groups: [\"billing.*\"]}]\n",
 		m.atNext.brokers[0], m.next.ca(t, m.next.name).Certificate)
 	wantAll(t, m.old.up(t, 1, oldSections+workerSection+fromNext), "the source has the mirror old from this cluster for orders.*")
 	m.next.up(t, 0, m.base)
@@ -32,6 +42,50 @@ func (m *clusterPair) reverse(t *testing.T) {
 	m.old.up(t, 0, oldSections+workerSection+fromNext)
 	m.old.awaitMirror(t, "a complete standby", func(s mirror.Status) bool { return s.Safe })
 	wantAll(t, m.next.up(t, 1, m.base+m.fromOld), "the source has the mirror next from this cluster")
+}
+
+// The workers of Kafka 3.9 would retry a batch forever if the copy had the source's limit (KAFKA-8350).
+func (m *clusterPair) smallMessageLimit(t *testing.T) {
+	m.next.run(t, 0, "topic", "create", "orders-small", "--partitions", "1", "--config", "max.message.bytes=10000", "--yes")
+	source := kafkaEnd{shopClient: m.atNext}
+	for first := 0; first < 20_000; first += 2000 {
+		source.send(t, numbers("orders-small", first+1, first+2000), func(c *sarama.Config) { c.Producer.MaxMessageBytes = 9000 })
+	}
+	m.old.awaitMirror(t, "a complete copy", func(s mirror.Status) bool { return s.Safe && len(s.Topics) == 2 })
+	wantAll(t, m.old.run(t, 0, "mirror", "verify", "--topic", "orders-small").stdout, "20000")
+}
+
+// readDenied revokes Read in the source, which leaves the connector RUNNING.
+func (m *clusterPair) readDenied(t *testing.T) {
+	m.next.up(t, 0, strings.Replace(m.base, `read: ["orders*", `, `read: [`, 1))
+	kafkaEnd{shopClient: m.atNext}.send(t, numbers("orders-small", 1, 100))
+	stalled := regexp.MustCompile(`(?s)blocked_topics\{mirror="next"\} 2\n.*lag_records\{mirror="next"\} 100\n.*lag_seconds\{mirror="next"\} [1-9]`)
+	eventuallyWithin(t, 4*time.Minute, "the lag in the metrics", func() bool {
+		return pace(t.Context(), 2*time.Second) && stalled.MatchString(on(t, m.old.machines[0], "cat /run/weir-connect.prom"))
+	})
+	wantAll(t, m.old.run(t, 10, "verify", "--only", "connect").all(), "mirror.next.topics")
+	logged, _ := strconv.Atoi(strings.TrimSpace(on(t, m.old.machines[0], "journalctl -u weir-connect | grep -c 'Failure during poll' || true")))
+	if t.Logf("the worker logged %d failed polls", logged); logged > 500 {
+		t.Error("the worker floods its log")
+	}
+	m.next.up(t, 0, m.base)
+	m.old.awaitMirror(t, "a complete copy", func(s mirror.Status) bool { return s.Safe })
+}
+
+// shareGroup runs a share consumer in the source until it times out.
+func (m *clusterPair) shareGroup(t *testing.T) {
+	settings := connector.Properties(map[string]string{
+		"security.protocol": "SASL_SSL", "sasl.mechanism": "SCRAM-SHA-512", "sasl.jaas.config": listener.LoginSetting("SCRAM-SHA-512", "shop", mirrorPassword),
+		"ssl.truststore.type": "PEM", "ssl.truststore.certificates": m.next.ca(t, m.next.name).Certificate,
+	})
+	on(t, m.next.machines[0], "printf %s "+remote.Quote(settings)+" >/root/shop.properties; /opt/weir/kafka/current/bin/kafka-run-class.sh "+
+		"org.apache.kafka.tools.consumer.ConsoleShareConsumer --command-config /root/shop.properties --group billing-queue --topic orders-small "+
+		"--timeout-ms 10000 --bootstrap-server "+m.atNext.brokers[0]+" || true")
+	wantAll(t, m.old.run(t, 10, "mirror", "status", "--require-safe").stdout, "the share groups billing-queue")
+	eventuallyWithin(t, time.Minute, "the deletion of the share group", func() bool {
+		r, err := m.next.ops(t.Context(), "group", "delete", "billing-queue", "--yes", "--stack", m.next.name)
+		return err == nil && r.code == 0
+	})
 }
 
 // failOver follows the procedure in docs/mirrors.md. It lets the mirror catch up first, so that no record is lost.

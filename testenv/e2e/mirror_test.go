@@ -30,7 +30,7 @@ kafka:
 `
 	workerSection = "connect:\n  heap: 384m\n  jvmOptions: \"" + quickJVM + "\"\n"
 	shopUser      = `users:
-  shop: {write: ["orders*"], read: ["orders*", "__weir_mirror*"], groups: [billing], acls: [{allow: [DescribeConfigs], topics: ["orders*"]}]}
+  shop: {write: ["orders*"], read: ["orders*", "__weir_mirror*"], groups: ["billing*"], acls: [{allow: [DescribeConfigs], topics: ["orders*"]}]}
 `
 )
 

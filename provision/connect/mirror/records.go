@@ -110,9 +110,13 @@ func decided(err error) error {
 // compareLast checks that the copy ends with the last record that was copied. Earlier duplicates lose nothing.
 func (o observation) compareLast(ctx context.Context, p lag.Partition) (logcompare.Result, error) {
 	c := o.pair(p)
-	c.Budget, c.source.Start = sampleBytes, max(c.source.Start, o.copied[p]-1)
+	compacted := c.Compacted // compaction removes a log's last record only if it is a tombstone
+	c.Budget, c.Compacted, c.source.Start = sampleBytes, false, max(c.source.Start, o.copied[p]-1)
 	r, err := c.compare(ctx)
-	for err == nil && r.Extra != nil && r.Extra.Offset > c.copied.Start && !c.Compacted {
+	if compacted && r.Missing != nil && r.Missing.Tombstone {
+		r.Missing = nil
+	}
+	for err == nil && r.Extra != nil && r.Extra.Offset > c.copied.Start {
 		c.copied.Start = r.Extra.Offset
 		again, err := c.compare(ctx)
 		if again.Missing != nil {

@@ -7,6 +7,7 @@ import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.*;
 import org.apache.kafka.common.*;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /** The clients for both ends of a mirror. */
 final class Clusters implements AutoCloseable {
@@ -39,6 +40,16 @@ final class Clusters implements AutoCloseable {
             } catch (ExecutionException e) {
                 failed.put(entry.getKey(), e.getCause());
             }
+        }
+        return all;
+    }
+
+    /** Describes topics, and omits the ones that have been deleted since they were listed. */
+    static Map<String, TopicDescription> describe(Admin admin, Collection<String> topics, boolean withOperations) throws InterruptedException, ExecutionException {
+        Map<String, Throwable> failed = new HashMap<>();
+        var all = results(admin.describeTopics(topics, new DescribeTopicsOptions().includeAuthorizedOperations(withOperations)).topicNameValues(), failed);
+        for (Throwable cause : failed.values()) {
+            if (!(cause instanceof UnknownTopicOrPartitionException)) throw new ExecutionException(cause);
         }
         return all;
     }

@@ -52,7 +52,7 @@ final class TopicAdmission {
         Map<String, TopicDescription> sources = describeSource();
         Set<String> existing = new HashSet<>(clusters.target.listTopics().names().get());
         existing.retainAll(sources.keySet());
-        Map<String, TopicDescription> targets = clusters.target.describeTopics(existing).allTopicNames().get();
+        Map<String, TopicDescription> targets = Clusters.describe(clusters.target, existing, false);
         Map<String, Config> sourceConfigs = Clusters.configs(clusters.source, sources.keySet()), targetConfigs = Clusters.configs(clusters.target, existing);
         Map<TopicPartition, Long> positions = positions(sources.values());
         registry.sync();
@@ -81,10 +81,10 @@ final class TopicAdmission {
         ReplicationPolicy policy = clusters.config.replicationPolicy();
         List<String> names = clusters.source.listTopics().names().get().stream().filter(n -> selected.shouldReplicateTopic(n) && !policy.isInternalTopic(n)).toList();
         try {
-            return clusters.source.describeTopics(names, new DescribeTopicsOptions().includeAuthorizedOperations(true)).allTopicNames().get();
+            return Clusters.describe(clusters.source, names, true);
         } catch (ExecutionException e) {
             if (!(e.getCause() instanceof UnsupportedVersionException)) throw e;
-            return clusters.source.describeTopics(names).allTopicNames().get(); // before Kafka 2.3
+            return Clusters.describe(clusters.source, names, false); // before Kafka 2.3
         }
     }
 

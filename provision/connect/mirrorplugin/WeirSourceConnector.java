@@ -12,6 +12,7 @@ public class WeirSourceConnector extends MirrorSourceConnector {
     private Clusters clusters;
     private TopicAdmission admission;
     private MirrorLag lag;
+    private volatile boolean stopping;
     private volatile List<TopicPartition> admitted = List.of();
     private volatile Set<String> admittedTopics = Set.of();
 
@@ -28,7 +29,11 @@ public class WeirSourceConnector extends MirrorSourceConnector {
     /** MirrorMaker calls this when it starts, and then every refresh.topics.interval.seconds. */
     @Override
     List<TopicPartition> findSourceTopicPartitions() throws InterruptedException, ExecutionException {
-        admitted = admission.refresh();
+        try {
+            admitted = admission.refresh();
+        } catch (ExecutionException | RuntimeException e) {
+            if (!stopping) throw e;
+        }
         admittedTopics = new HashSet<>(admitted.stream().map(TopicPartition::topic).toList());
         return admitted;
     }
@@ -55,6 +60,7 @@ public class WeirSourceConnector extends MirrorSourceConnector {
 
     @Override
     public void stop() {
+        stopping = true;
         Utils.closeQuietly(lag, "mirror lag");
         Utils.closeQuietly(clusters, "mirror clients"); // first, so that a refresh does not wait for an unreachable source
         if (admission != null) super.stop();
