@@ -35,6 +35,7 @@ MAKEFLAGS += --no-print-directory
 USED_ARCHS = $(sort $(shell go env GOHOSTARCH; { cat Pulumi.*.yaml; ls bin/jobs; } 2>/dev/null | grep -oE 'amd64|arm64'))
 # $(call packages,PATTERN) lists the packages with a test file that matches PATTERN.
 packages = $(sort $(dir $(shell grep -rl '$(1)' --include='*_test.go' ./infra ./provision ./jobs ./ops ./testenv)))
+SOAKED   = $(call packages,^//go:build soak)
 slowest = echo "slowest tests:" && cat $(1:%=bin/times/%.json) | $(LINT) gotestsum tool slowest --threshold 10s --num 25
 # DELETE_DATA must name the stack, so that a value left in the environment or in the
 # shell history cannot delete another stack's data.
@@ -98,6 +99,7 @@ static:
 	@files=$$(gofmt -l .); test -z "$$files" || { echo "unformatted files; run gofmt -w on:" $$files >&2; exit 1; }
 	go vet ./...
 	$(LINT) staticcheck $$(go list ./... | grep -v '^weir/infra/weir') # infra/weir is generated
+	go vet -tags soak $(SOAKED) && $(LINT) staticcheck -tags soak $(SOAKED)
 	go build -C .ci/tools/lint -o ../../../bin/imports ./imports && bin/imports ./...
 	cd .ci/tools/lint && go test -count 1 ./... # the test cache ignores changes outside that module
 
@@ -198,7 +200,7 @@ bench: setup build ## run the benchmarks (ROWS=install,noop selects rows; RESUME
 
 soak: SETUP := --all
 soak: setup build spark ## run the long fault-injection tests (WEIR_SOAK_ROUNDS=20) and fuzz the parsers (FUZZTIME=1m each)
-	go test -timeout 26h -count 1 -v -tags soak -run Soak $(call packages,^//go:build soak)
+	go test -timeout 26h -count 1 -v -tags soak -run Soak $(SOAKED)
 	@grep -roE '^func Fuzz[A-Za-z0-9]+' --include='*_test.go' . | sed -E 's|/[^/]*:func| |' | while read -r dir target; do \
 	  go test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) "$$dir" || exit 1; done
 
