@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"weir/provision/connect/mirrorplugin"
+	"weir/provision/connect/workerplugin"
 	"weir/provision/kafka"
 	"weir/provision/plugin"
 	"weir/provision/problem"
@@ -17,8 +17,8 @@ import (
 // that adding or removing a mirror restarts no worker.
 const mirrorPlugin = "mirror"
 
-func (s Spec) mirrorPlugin() mirrorplugin.Plugin {
-	return mirrorplugin.Plugin{Home: s.Release.Link(), Layout: dirs()}
+func (s Spec) ownPlugin() workerplugin.Plugin {
+	return workerplugin.Plugin{Home: s.Release.Link(), KafkaVersion: s.KafkaVersion, Layout: dirs()}
 }
 
 // Release returns the workers' release: a Kafka release with MirrorMaker 2 and the plugins. The brokers' release is

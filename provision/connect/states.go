@@ -16,6 +16,7 @@ import (
 	"weir/provision/certificate"
 	"weir/provision/connect/connector"
 	"weir/provision/connect/rest"
+	"weir/provision/connect/workerplugin"
 	"weir/provision/jvm"
 	"weir/provision/kafka"
 	"weir/provision/machine"
@@ -76,8 +77,7 @@ func (s Spec) state(on jvm.Node) (machine.State, error) {
 		return state, err
 	}
 	state.Files = append(stores, dirs().ConfigFile(workerFile, s.settings(on, client).String()), s.clientFile(client), s.logging())
-	s.addEndpoint(&state)
-	s.mirrorPlugin().AddTo(&state)
+	s.ownPlugin().AddTo(&state)
 	on.Serve(&state, []jvm.Server{{Service: s.unit(), Unit: Unit, Heap: s.Heap, Ports: []int{s.Port}}})
 	state.Files = append(state.Files, plugin.Files(dirs(), s.Plugins)...)
 	s.addSupervisor(&state, on)
@@ -108,7 +108,7 @@ func (s Spec) settings(on jvm.Node, login map[string]string) properties.File {
 			{Key: "status.storage.topic", Value: connector.StatusTopic},
 			{Key: "key.converter", Value: json},
 			{Key: "value.converter", Value: json},
-			{Key: "plugin.path", Value: s.Release.Link() + "/" + plugin.Dir + "," + s.mirrorPlugin().Path()},
+			{Key: "plugin.path", Value: s.Release.Link() + "/" + plugin.Dir + "," + s.ownPlugin().Path()},
 			{Key: "plugin.discovery", Value: "service_load", Note: "Scanning all classes takes twice the time and three times the memory."},
 			{Key: "config.providers", Value: "file"},
 			{Key: "config.providers.file.class", Value: "org.apache.kafka.common.config.provider.FileConfigProvider"},
@@ -123,7 +123,7 @@ func (s Spec) settings(on jvm.Node, login map[string]string) properties.File {
 		}},
 		{Title: "The REST API accepts only the workers' certificates.", Settings: []properties.Setting{
 			{Key: "listeners", Value: "https://" + address.WithPort(on.Address, s.Port)},
-			{Key: extensionsKey, Value: endpointClass},
+			{Key: extensionsKey, Value: workerplugin.EndpointClass},
 			{Key: "rest.advertised.listener", Value: "https"},
 			{Key: "rest.advertised.host.name", Value: on.Address},
 			{Key: "listeners.https.ssl.client.auth", Value: "required"},
@@ -216,9 +216,8 @@ func (s Spec) unit() systemd.Service {
 	unit := s.service().Unit("kafka-run-class.sh", "org.apache.kafka.connect.cli.ConnectDistributed", s.logging().Path)
 	unit.Description = "Kafka Connect worker of cluster " + s.Cluster
 	unit.Command = append(unit.Command, dirs().ConfigDir+"/"+workerFile)
-	unit.Prepare = append(unit.Prepare, s.mirrorPlugin().Command())
+	unit.Prepare = append(unit.Prepare, s.ownPlugin().Command())
 	unit.Reads = append(unit.Reads, connector.Dir)
-	s.loadEndpoint(&unit)
 	unit.After, unit.Always = []string{kafka.Unit}, true // stop before a local broker, so that tasks can commit
 	unit.Environment = slices.DeleteFunc(unit.Environment, func(v systemd.Variable) bool { return v.Name == heapVariable })
 	// The heap grows on demand, because most workers are idle most of the time.

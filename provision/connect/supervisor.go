@@ -53,6 +53,11 @@ WantedBy=timers.target
 `
 )
 
+// sourceFile returns a script or a Java source in the configuration directory.
+func sourceFile(name, content string) machine.File {
+	return machine.File{Path: dirs().ConfigDir + "/" + name, Owner: "root", Group: "root", Mode: 0o644, Content: content, NoDiff: true}
+}
+
 // addSupervisor adds the supervisor's files and its timer. The worker does not watch them.
 func (s Spec) addSupervisor(state *machine.State, on jvm.Node) {
 	public := func(path, content string) machine.File {

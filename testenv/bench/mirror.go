@@ -20,7 +20,7 @@ import (
 	"weir/provision/connect"
 	"weir/provision/connect/connector"
 	"weir/provision/connect/lag"
-	"weir/provision/connect/mirrorplugin"
+	"weir/provision/connect/workerplugin"
 	"weir/provision/jvm"
 	"weir/provision/kafka"
 	"weir/provision/layout"
@@ -112,7 +112,7 @@ func (m *mirrorLab) prepare(ctx context.Context) error {
 
 // installPlugin builds the mirror plugin as a worker's unit does, and creates the topic that ops up would.
 func (m *mirrorLab) installPlugin(ctx context.Context) error {
-	plugin, state := mirrorplugin.Plugin{Home: m.software, Layout: layout.Layout{ConfigDir: m.dir, TempDir: m.dir}}, machine.State{}
+	plugin, state := workerplugin.Plugin{Home: m.software, KafkaVersion: mirrorVersion, Layout: layout.Layout{ConfigDir: m.dir, TempDir: m.dir}}, machine.State{}
 	plugin.AddTo(&state)
 	err := os.MkdirAll(state.Directories[0].Path, 0o755)
 	for _, f := range state.Files {

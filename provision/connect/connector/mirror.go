@@ -55,7 +55,7 @@ const mirrorPrefix = "mirror."
 // RegistryTopic is the topic in which all mirrors record their copies.
 const RegistryTopic = "__weir_mirror_copies"
 
-// The classes of a mirror's connectors, which are in the package mirrorplugin.
+// The classes of a mirror's connectors, which are in the package workerplugin.
 const (
 	mirrorPackage = "org.apache.kafka.connect.mirror."
 	TopicsClass   = mirrorPackage + "WeirSourceConnector"

@@ -14,7 +14,7 @@ import (
 	"weir/provision/connect/lag"
 )
 
-// The registry is the compacted topic [connector.RegistryTopic], which the package mirrorplugin writes. The key
+// The registry is the compacted topic [connector.RegistryTopic], which the package workerplugin writes. The key
 // "copy TOPIC MIRROR" has a [copyEntry], and the key "gap TOPIC MIRROR PARTITION" has a [gap], both as JSON.
 const (
 	copyKind = "copy"

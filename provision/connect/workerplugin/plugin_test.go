@@ -1,4 +1,4 @@
-package mirrorplugin_test
+package workerplugin_test
 
 import (
 	"archive/zip"
@@ -10,11 +10,13 @@ import (
 
 	"weir/provision/connect"
 	"weir/provision/connect/connector"
-	"weir/provision/connect/mirrorplugin"
+	"weir/provision/connect/workerplugin"
 	"weir/provision/kafka"
 	"weir/provision/layout"
 	"weir/provision/machine"
 	"weir/provision/release"
+	"weir/testenv/child"
+	"weir/testenv/golden"
 )
 
 func TestPlugin_Compiles(t *testing.T) {
@@ -48,7 +50,7 @@ func workerRelease(t *testing.T, version string) string {
 }
 
 func compile(t *testing.T, version string) {
-	p := mirrorplugin.Plugin{Home: workerRelease(t, version), Layout: layout.Layout{ConfigDir: t.TempDir(), TempDir: t.TempDir()}}
+	p := workerplugin.Plugin{Home: workerRelease(t, version), KafkaVersion: version, Layout: layout.Layout{ConfigDir: t.TempDir(), TempDir: t.TempDir()}}
 	var state machine.State
 	p.AddTo(&state)
 	if err := os.Mkdir(state.Directories[0].Path, 0o755); err != nil {
@@ -62,7 +64,9 @@ func compile(t *testing.T, version string) {
 	if out, err := exec.Command(p.Command()[0], p.Command()[1:]...).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	jar, err := zip.OpenReader(filepath.Join(p.Path(), "weir-mirror", "weir-mirror.jar"))
+	file := filepath.Join(p.Path(), "weir", "weir.jar")
+	checkEndpoint(t, p.Home+"/libs/*:"+file)
+	jar, err := zip.OpenReader(file)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,4 +76,19 @@ func compile(t *testing.T, version string) {
 			t.Error(err)
 		}
 	}
+}
+
+// checkEndpoint compares the endpoint's samples for MBeans with the names that Debezium and the mirrors use.
+func checkEndpoint(t *testing.T, classPath string) {
+	classes := t.TempDir()
+	java := func(args ...string) string {
+		args = append([]string{"-XX:TieredStopAtLevel=1", "-cp", classPath + ":" + classes}, args...)
+		out, err := exec.CommandContext(t.Context(), child.Program(t, "java"), args...).CombinedOutput()
+		if err != nil {
+			t.Fatalf("%v: %v\n%s", args, err, out)
+		}
+		return string(out)
+	}
+	java("com.sun.tools.javac.Main", "-proc:none", "-d", classes, "testdata/EndpointCheck.java")
+	golden.Compare(t, "samples", java("weir.EndpointCheck"))
 }

@@ -20,7 +20,8 @@ done
 jars=$(printf '%s:' "$release"/libs/*.jar "$output"/*.jar)
 jvm -m jdk.compiler/com.sun.tools.javac.Main -source 17 -target 17 -proc:none -nowarn -cp "${jars%:}" -d "$output/classes" "$sources"/*.java
 printf 'org.apache.kafka.connect.mirror.Weir%sConnector\n' Source Checkpoint >"$services/org.apache.kafka.connect.source.SourceConnector"
-jvm -m jdk.jartool/sun.tools.jar.Main --create --file "$output/weir-mirror.jar" -C "$output/classes" .
+echo weir.MetricsEndpoint >"$services/org.apache.kafka.connect.rest.ConnectRestExtension"
+jvm -m jdk.jartool/sun.tools.jar.Main --create --file "$output/weir.jar" -C "$output/classes" .
 rm -r "$output/classes"
 sync "$output"/*.jar "$output" # after a power failure, the stamp must not vouch for an empty file
 printf '%s\n' "$stamp" >"$output/stamp"

@@ -1,6 +1,6 @@
 //go:build soak
 
-package mirrorplugin_test
+package workerplugin_test
 
 import (
 	"strings"
