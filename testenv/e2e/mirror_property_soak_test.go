@@ -158,7 +158,7 @@ func wantSubset(t *testing.T, what string, wanted, found []string) {
 	}
 }
 
-var suggestion = regexp.MustCompile("`[^` ]*ops ([^`]+)`")
+var suggestion = regexp.MustCompile(`run \S*ops (.+)$`)
 
 // repair runs the commands that the status prints twice in a row, until it is safe.
 func (m *mirrorModel) repair(t *testing.T) {
@@ -170,7 +170,7 @@ func (m *mirrorModel) repair(t *testing.T) {
 				args := strings.Fields(command[1])
 				r, _ := m.next.ops(t.Context(), append(args, "--yes")...) // the next status shows the result
 				t.Logf("ops %s: exit %d %s", command[1], r.code, r.stderr)
-				if topic := args[min(3, len(args)-1)]; r.code == 0 && args[0] == "mirror" {
+				if topic := args[len(args)-1]; r.code == 0 && args[0] == "mirror" {
 					m.accepted[topic] = args[1] == "accept-gap"
 				}
 				previous = nil
