@@ -18,17 +18,17 @@ import (
 	"weir/provision/connect/mirror"
 )
 
-// Each step starts and ends with a mirror that is safe to cut over.
+// Each subtest starts and ends with a mirror that is safe to cut over, so it depends only on the first.
 func TestMirror_Faults_Soak(t *testing.T) {
 	m := newMirrorLab(t)
 	step(t, "ordinary data", m.ordinaryData)
-	step(t, "false verdicts", m.falseVerdicts)
-	step(t, "two writers", m.twoWriters)
-	step(t, "deleted copy", m.deletedCopy)
-	step(t, "source gap", m.sourceGap)
-	step(t, "expired markers", m.expiredMarkers)
-	step(t, "compressed backlog", m.compressedBacklog)
-	step(t, "verify speed", m.verifySpeed)
+	t.Run("false verdicts", m.falseVerdicts)
+	t.Run("two writers", m.twoWriters)
+	t.Run("deleted copy", m.deletedCopy)
+	t.Run("source gap", m.sourceGap)
+	t.Run("expired markers", m.expiredMarkers)
+	t.Run("compressed backlog", m.compressedBacklog)
+	t.Run("verify speed", m.verifySpeed)
 }
 
 func (m *mirrorLab) all() string { return m.mirrorOf("old", `topics: ["m-.*"], groups: ["g-.*"]`) }
@@ -81,6 +81,12 @@ func (m *mirrorLab) ordinaryData(t *testing.T) {
 	for topic, count := range map[string]int{"m-ledger": 1000, "m-scans": 1, "m-bookings": 1, "m-device-heartbeats": 10, "m-segments": 10, "m-table": 100} {
 		m.wantEqual(t, topic, count)
 	}
+	m.source.send(t, numbers("m-declared", 1, 10))
+	m.next.run(t, 0, "mirror", "recopy", "old", "m-declared", "--yes")
+	if got := m.target.setting(t, "m-declared", "retention.ms"); got != "86400000" {
+		t.Errorf("the declared topic has retention.ms=%s after it was copied again", got)
+	}
+	m.awaitSafe(t)
 	wantAll(t, m.next.run(t, 0, "mirror", "verify").stdout, "equal by key", "the copies equal their source")
 }
 

@@ -136,8 +136,9 @@ func (r repair) replaceCopy(ctx context.Context) error {
 	}, nil)
 	declared := r.session.Cluster.Topics
 	if i := slices.IndexFunc(declared, func(t inventory.Topic) bool { return t.Name == r.topic }); err == nil && i >= 0 {
-		t := declared[i]
-		err = admin.Create(ctx, kafka.Topic{Name: t.Name, Partitions: t.Partitions, ReplicationFactor: t.ReplicationFactor, Config: t.Config})
+		t := kafka.Topic{Name: r.topic, Partitions: declared[i].Partitions, ReplicationFactor: declared[i].ReplicationFactor, Config: declared[i].Config}
+		// With ZooKeeper, the name stays taken for a moment after it has left the metadata.
+		err = rollout.Wait(ctx, timeout.Scaled(ctx, stateTimeout), func(ctx context.Context) error { return admin.Create(ctx, t) }, nil)
 	}
 	return err
 }
