@@ -140,8 +140,8 @@ func TestUp_RebalancesWhenScaling_Soak(t *testing.T) {
 				t.Fatalf("ops up: %v\n%s", err, leaves.res.String())
 			}
 		case <-time.After(time.Second):
-			settings, err := admin.DescribeConfig(sarama.ConfigResource{Type: sarama.BrokerResource, Name: fmt.Sprint(len(after) - 1), ConfigNames: []string{broker.Cordoned}})
-			cordoned = cordoned || err == nil && slices.ContainsFunc(settings, func(e sarama.ConfigEntry) bool { return e.Value == "*" })
+			value, err := describeSetting(admin, sarama.BrokerResource, fmt.Sprint(len(after)-1), broker.Cordoned)
+			cordoned = cordoned || err == nil && value == "*"
 		}
 	}
 	if !cordoned {

@@ -65,7 +65,9 @@ func (e kafkaEnd) create(t *testing.T, topic string, partitions int32, settings 
 		key, value, _ := strings.Cut(setting, "=")
 		detail.ConfigEntries[key] = &value
 	}
-	check(t, e.admin.CreateTopic(topic, detail, false))
+	eventuallyWithin(t, time.Minute, "the creation of "+topic, func() bool { // with ZooKeeper, a deletion may still be pending
+		return e.admin.CreateTopic(topic, detail, false) == nil
+	})
 	eventuallyWithin(t, time.Minute, "a leader for "+topic, func() bool {
 		_, err := e.client.GetOffset(topic, partitions-1, sarama.OffsetNewest)
 		return err == nil
@@ -82,7 +84,21 @@ func (e kafkaEnd) delete(t *testing.T, topic string) {
 
 func (e kafkaEnd) setting(t *testing.T, topic, key string) string {
 	t.Helper()
-	return must(e.admin.DescribeConfig(sarama.ConfigResource{Type: sarama.TopicResource, Name: topic, ConfigNames: []string{key}}))(t)[0].Value
+	return must(describeSetting(e.admin, sarama.TopicResource, topic, key))(t)
+}
+
+// describeSetting returns one setting of a topic or broker, or "" if it has no such setting.
+func describeSetting(admin sarama.ClusterAdmin, kind sarama.ConfigResourceType, name, key string) (string, error) {
+	found, err := admin.DescribeConfigs([]*sarama.ConfigResource{{Type: kind, Name: name, ConfigNames: []string{key}}}, sarama.DescribeConfigsOptions{})
+	switch {
+	case err != nil:
+		return "", err
+	case found[0].ErrorCode != sarama.ErrNoError:
+		return "", found[0].ErrorCode
+	case len(found[0].Configs) == 0:
+		return "", nil
+	}
+	return found[0].Configs[0].Value, nil
 }
 
 // numbers returns records for partition 0 whose values are the numbers from first to last.

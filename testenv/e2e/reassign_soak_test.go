@@ -248,14 +248,7 @@ func reassigning(admin sarama.ClusterAdmin, topic string) func() bool {
 
 func cordonOf(t *testing.T, admin sarama.ClusterAdmin, id int32) string {
 	t.Helper()
-	entries, err := admin.DescribeConfig(sarama.ConfigResource{Type: sarama.BrokerResource, Name: fmt.Sprint(id), ConfigNames: []string{broker.Cordoned}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(entries) == 0 {
-		return ""
-	}
-	return entries[0].Value
+	return must(describeSetting(admin, sarama.BrokerResource, fmt.Sprint(id), broker.Cordoned))(t)
 }
 
 // cordon cordons log directories until the end of the test.

@@ -81,9 +81,10 @@ func (c securedCluster) permit(t *testing.T, name string) {
 		t.Fatal(err)
 	}
 	defer admin.Close()
-	err = admin.CreateACL(
-		sarama.Resource{ResourceType: sarama.AclResourceTopic, ResourceName: "*", ResourcePatternType: sarama.AclPatternLiteral},
-		sarama.Acl{Principal: "User:" + name, Host: "*", Operation: sarama.AclOperationAll, PermissionType: sarama.AclPermissionAllow})
+	err = admin.CreateACLs([]*sarama.ResourceAcls{{
+		Resource: sarama.Resource{ResourceType: sarama.AclResourceTopic, ResourceName: "*", ResourcePatternType: sarama.AclPatternLiteral},
+		Acls:     []*sarama.Acl{{Principal: "User:" + name, Host: "*", Operation: sarama.AclOperationAll, PermissionType: sarama.AclPermissionAllow}},
+	}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -71,7 +71,7 @@ func TestSharedStateInS3_Soak(t *testing.T) {
 	// Test locks: first one held by a teammate's run, then one left by a dead run.
 	p := newProject(t)
 	write(t, filepath.Join(p.Root, "Pulumi.yaml"), "name: weir\nruntime: go\nbackend: {url: '"+url+"'}\n")
-	s, notes := newStack(t, p, declare)
+	s, _ := newStack(t, p, declare)
 	if _, err := s.Up(t.Context(), nil); err != nil {
 		t.Fatal(err)
 	}
@@ -123,7 +123,7 @@ func TestSharedStateInS3_Soak(t *testing.T) {
 		t.Fatal(err)
 	}
 	log.Close()
-	s, notes = newStack(t, p, declare)
+	s, notes := newStack(t, p, declare)
 	if _, err := s.Up(t.Context(), nil); err != nil || !strings.Contains(strings.Join(*notes, "\n"), "removed a stale lock left by a killed run") {
 		t.Errorf("after a run that died here: %v, said %q", err, *notes)
 	}
