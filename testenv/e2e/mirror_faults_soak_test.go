@@ -122,6 +122,8 @@ func (m *mirrorLab) twoWriters(t *testing.T) {
 
 	m.target.send(t, numbers("m-stock", 1, 1))
 	m.awaitBlockers(t, "of m-stock-0 in this cluster is a duplicate, or was not written by the mirror")
+	m.source.send(t, numbers("m-stock", 2011, 2020)) // the local record is no longer the last one
+	wantAll(t, m.next.run(t, 10, "mirror", "verify", "--topic", "m-stock").stdout, "was not written by the mirror")
 	wantAll(t, m.next.run(t, 1, "mirror", "recopy", "old", "m-stock", "--yes").all(), "may have records that mirror old did not write")
 	m.source.delete(t, "m-stock")
 	m.awaitBlockers(t, "m-stock was deleted in the source")

@@ -172,6 +172,8 @@ func (m *mirrorModel) repair(t *testing.T) {
 				t.Logf("ops %s: exit %d %s", command[1], r.code, r.stderr)
 				if topic := args[len(args)-1]; r.code == 0 && args[0] == "mirror" {
 					m.accepted[topic] = args[1] == "accept-gap"
+				} else if strings.Contains(r.stderr, "ops topic delete") {
+					m.next.run(t, 0, "topic", "delete", topic, "--yes")
 				}
 				previous = nil
 				return false

@@ -32,7 +32,7 @@ func (a commands) repairCommand(use, short, long string, do func(context.Context
 	c := &cobra.Command{Use: use + " MIRROR TOPIC", Short: short, Long: long, Args: cobra.ExactArgs(2)}
 	k := app.ConsentFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		return a.withWorkers(c.Context(), mirrorTimeout, func(ctx context.Context, w workers) error {
+		return a.withWorkers(c.Context(), verifyTimeout, func(ctx context.Context, w workers) error {
 			declared, mirrors, err := selectMirrors(ctx, w, args[:1])
 			if err != nil {
 				return err
@@ -73,14 +73,16 @@ func (a commands) recopyCommand() *cobra.Command {
 translations for that topic. The mirror then copies the source's current log. Older records that only
 the copy had are lost. The mirror's other topics pause for a few seconds.
 
-The command refuses a topic that has consumers in this cluster, or that may have records from
-elsewhere. If it is interrupted, run it again.`
+The command first reads the whole copy, and refuses a topic that has consumers in this cluster or
+records from elsewhere. It cannot recognize such records once the source topic has been recreated.
+If it is interrupted, run it again.`
 	return a.repairCommand("recopy", "Delete the copy of a topic, and copy it again", long, func(ctx context.Context, r repair) error {
+		a.Console.Progress("reading the copy, to find records that the mirror did not write")
 		if err := r.CheckRecopy(ctx); err != nil {
 			return err
 		}
 		source, target := r.Offsets()
-		fmt.Fprintf(a.Console.Out, "recopy topic %s: %s in this cluster are deleted, and the source's %d are copied\n", r.topic, phrase.Count(target, "offset"), source)
+		fmt.Fprintf(a.Console.Out, "recopy topic %s: %s in this cluster are deleted, including any records that only the copy has, and the source's %d are copied\n", r.topic, phrase.Count(target, "offset"), source)
 		return a.Change(ctx, r.consent, "delete the copy of "+r.topic+" and copy it again", func() error {
 			if err := r.recopy(ctx); err != nil {
 				return hint.Wrap(err, "the mirror may be stopped; run `ops mirror recopy %s %s` again", r.m.Name, r.topic)

@@ -119,6 +119,8 @@ func verdict(t mirror.VerifiedTopic) string {
 	switch {
 	case len(t.Differences) > 0:
 		return "differs"
+	case t.Blocked:
+		return "incomplete"
 	case t.Compacted:
 		return "equal by key"
 	}

@@ -106,6 +106,14 @@ func TestCheckTopics(t *testing.T) {
 	}
 }
 
+func TestValidOffsets_OmitsDeletedCopy(t *testing.T) {
+	o := healthy()
+	before := o.validOffsets()
+	if delete(o.target.topics, "t"); before[t0] != 20 || len(o.validOffsets()) > 0 {
+		t.Errorf("got %v, and %v without the copy", before, o.validOffsets())
+	}
+}
+
 func TestCheckOffsets_OfGroup(t *testing.T) {
 	const none = -1
 	for offsets, want := range map[[2]int64]string{

@@ -13,6 +13,7 @@ import (
 	"weir/provision/connect/lag"
 	"weir/provision/connect/rest"
 	"weir/provision/hint"
+	"weir/provision/logcompare"
 	"weir/provision/phrase"
 )
 
@@ -66,7 +67,7 @@ func (r Repair) CheckRecopy(ctx context.Context) error {
 	if foreign, err := r.hasForeignRecords(ctx); err != nil {
 		return err
 	} else if foreign {
-		return hint.Wrap(fmt.Errorf("topic %s in this cluster may have records that mirror %s did not write", r.topic, o.Name),
+		return hint.Wrap(fmt.Errorf("topic %s in this cluster may have records that mirror %s did not write, or duplicates", r.topic, o.Name),
 			"save what you need, delete the topic with `ops topic delete %s`, and run this command again", r.topic)
 	}
 	active, _, err := listGroups(o.target.client, func(string) bool { return true })
@@ -93,14 +94,30 @@ func (r Repair) hasForeignRecords(ctx context.Context) (bool, error) {
 	} else if o.shared(r.topic) || entry.TargetID != o.target.topics[r.topic].id {
 		return true, nil
 	}
-	for p := range o.source.ranges {
+	for p := range o.target.ranges {
 		if p.Topic == r.topic && entry.SourceID == o.source.topics[r.topic].id {
-			if last, err := o.compareLast(ctx, p); last.Extra != nil || decided(err) != nil {
-				return true, decided(err)
+			if found, err := o.hasOwnRecords(ctx, p); found || err != nil {
+				return found, err
 			}
 		}
 	}
 	return false, nil
+}
+
+// hasOwnRecords reads a whole partition, and reports whether the copy has a record that the source does not have,
+// other than ones that are older than the source's log.
+func (o observation) hasOwnRecords(ctx context.Context, p lag.Partition) (bool, error) {
+	c := o.pair(p)
+	oldest, err := c.source.First(ctx)
+	if err != nil {
+		return false, err
+	}
+	reverse := logcompare.Options{Compacted: c.Compacted, IgnoreTime: c.IgnoreTime, Shared: true, Required: c.copied.End}
+	if oldest != nil && c.source.Start > 0 {
+		reverse.Since = oldest.Time + 1
+	}
+	result, err := logcompare.Compare(ctx, c.copied, c.source, reverse)
+	return result.Missing != nil, err
 }
 
 // Forget makes the mirror treat the topic as a new one. Its connectors must be stopped, and the copy must have been

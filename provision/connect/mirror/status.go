@@ -71,6 +71,8 @@ func NewStatus(m connector.Mirror, v rest.View) Status {
 			s.block("connector %s does not exist", name)
 		case c.Failure() != "":
 			s.block("connector %s has failed: %s", name, c.Failure())
+		case c.State == rest.Stopped:
+			s.block("connector %s is %s; repeat an interrupted recopy or reset, or run `ops connector resume %[1]s`", name, c.State)
 		case c.State != rest.Running:
 			s.block("connector %s is %s; run `ops connector resume %[1]s`", name, c.State)
 		case !slices.Contains([]string{connector.TopicsClass, connector.GroupsClass}, c.Config[rest.ClassKey]):
@@ -110,7 +112,7 @@ func (s *Status) Collect(ctx context.Context, m connector.Mirror, c Clusters) er
 		return err
 	}
 	o.copied = lag.MirrorPositions(offsets)
-	lags, err := lag.ByTopic(c.Source, o.source.ranges, o.copied)
+	lags, err := lag.ByTopic(c.Source, o.source.ranges, o.validOffsets())
 	if err != nil {
 		return err
 	}

@@ -42,15 +42,28 @@ func (o observation) problems() []string {
 // faults describes the source's topics whose copies stay incomplete until someone intervenes.
 func (o observation) faults() (all []string) {
 	for _, name := range slices.Sorted(maps.Keys(o.source.topics)) {
-		problem := o.topicProblem(name)
-		if problem == "" && o.copies[name].TargetID != "" {
-			problem = o.partitionProblem(name)
-		}
-		if problem != "" {
+		if problem := o.fault(name); problem != "" {
 			all = append(all, problem)
 		}
 	}
 	return all
+}
+
+func (o observation) fault(name string) string {
+	if problem := o.topicProblem(name); problem != "" || o.copies[name].TargetID == "" {
+		return problem
+	}
+	return o.partitionProblem(name)
+}
+
+// validOffsets returns the mirror's offsets without the ones that refer to a deleted topic in either cluster.
+func (o observation) validOffsets() lag.Positions {
+	valid := maps.Clone(o.copied)
+	maps.DeleteFunc(valid, func(p lag.Partition, _ int64) bool {
+		c := o.copies[p.Topic]
+		return c.TargetID != "" && (c.TargetID != o.target.topics[p.Topic].id || c.SourceID != "" && c.SourceID != o.source.topics[p.Topic].id)
+	})
+	return valid
 }
 
 // Faults describes a mirror's topics that are blocked or have a gap. It reads no records of these topics.

@@ -36,6 +36,8 @@ type VerifiedTopic struct {
 	Name string `json:"name"`
 	// Compacted is true if only the last record of each key was compared.
 	Compacted bool `json:"compacted"`
+	// Blocked is true if Problems names the topic.
+	Blocked bool `json:"blocked"`
 	// Records and Bytes count the source's committed records that were compared, without compression.
 	Records int64 `json:"records"`
 	Bytes   int64 `json:"bytes"`
@@ -107,8 +109,14 @@ func (o observation) restrict(names []string) observation {
 	return o
 }
 
-// awaitCopies gives the mirror time to copy the required ranges, and returns its offsets.
+// awaitCopies gives the mirror time to copy the required ranges of the topics that are not blocked, and returns its offsets.
 func awaitCopies(ctx context.Context, m connector.Mirror, c Clusters, required map[lag.Partition]lag.Range) (copied lag.Positions, failure error) {
+	o, err := observe(m, c)
+	if err != nil {
+		return nil, err
+	}
+	required = maps.Clone(required)
+	maps.DeleteFunc(required, func(p lag.Partition, _ lag.Range) bool { return o.topicProblem(p.Topic) != "" })
 	_ = rollout.Wait(ctx, timeout.Scaled(ctx, catchUpTimeout), func(context.Context) error { // the comparison reports any remaining lag
 		offsets, err := c.Workers.Offsets(ctx, m.TopicsConnector())
 		var lags map[string]int64
@@ -149,7 +157,7 @@ func (o observation) verifyTopics(ctx context.Context, required map[lag.Partitio
 	topics, err := []VerifiedTopic{}, group.Wait()
 	for i, p := range partitions {
 		if p.ID == 0 {
-			topics = append(topics, VerifiedTopic{Name: p.Topic, Compacted: o.source.topics[p.Topic].settings.compacts(), Differences: []string{}})
+			topics = append(topics, VerifiedTopic{Name: p.Topic, Compacted: o.source.topics[p.Topic].settings.compacts(), Blocked: o.fault(p.Topic) != "", Differences: []string{}})
 		}
 		t := &topics[len(topics)-1]
 		if t.Records, t.Bytes = t.Records+outcomes[i].records, t.Bytes+outcomes[i].bytes; outcomes[i].difference != "" {
