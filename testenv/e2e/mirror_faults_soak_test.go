@@ -3,13 +3,15 @@
 package e2e
 
 import (
+	"bytes"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
+	"os"
 	"os/exec"
+	"regexp"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -217,16 +219,32 @@ func (m *mirrorLab) compressedBacklog(t *testing.T) {
 func (m *mirrorLab) measuredVerify(t *testing.T, topic string) mirror.Verification {
 	t.Helper()
 	cmd := m.next.command(t.Context(), "mirror", "verify", "--topic", topic, "-o", "json", "--stack", m.next.name)
+	var out bytes.Buffer
+	cmd.Stdout = &out
+	megabytes := peakKilobytes(t, cmd) * 1024 / 1_000_000
 	var all []mirror.Verification
-	check(t, json.Unmarshal(must(cmd.Output())(t), &all))
-	megabytes := peakKilobytes(cmd) / 1000
+	check(t, json.Unmarshal(out.Bytes(), &all))
 	if t.Logf("%s: %d records in %.2f s with %d MB", topic, all[0].Topics[0].Records, all[0].Seconds, megabytes); megabytes > 200 {
 		t.Errorf("ops used %d MB", megabytes)
 	}
 	return all[0]
 }
 
-func peakKilobytes(cmd *exec.Cmd) int64 { return cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss }
+var peakMemory = regexp.MustCompile(`VmHWM:\s*(\d+)`)
+
+// peakKilobytes runs a command and polls its peak memory, because its rusage would include the test's own.
+func peakKilobytes(t *testing.T, cmd *exec.Cmd) (peak int) {
+	check(t, cmd.Start())
+	for pace(t.Context(), 20*time.Millisecond) {
+		found := peakMemory.FindSubmatch(must(os.ReadFile(fmt.Sprintf("/proc/%d/status", cmd.Process.Pid)))(t))
+		if found == nil { // the process has exited
+			break
+		}
+		peak = must(strconv.Atoi(string(found[1])))(t)
+	}
+	check(t, cmd.Wait())
+	return peak
+}
 
 // verifySpeed logs the rate next to that of ops bench consumer, which uses the same records. It asserts no speed.
 func (m *mirrorLab) verifySpeed(t *testing.T) {
