@@ -1,4 +1,4 @@
-// Package logcompare compares the committed records of a partition with those of its copy, whose offsets differ.
+// Package logcompare compares the committed records of a partition and its copy, whose offsets differ.
 // It streams both logs, so its memory does not depend on their size.
 //
 // This package is not part of weir's public API.

@@ -246,7 +246,7 @@ func peakKilobytes(t *testing.T, cmd *exec.Cmd) (peak int) {
 	return peak
 }
 
-// verifySpeed logs the rate next to that of ops bench consumer, which uses the same records. It asserts no speed.
+// verifySpeed logs the rates of ops mirror verify and ops bench consumer for records of the same size. It asserts no speed.
 func (m *mirrorLab) verifySpeed(t *testing.T) {
 	const records, partitions = 2_000_000, 3
 	m.source.create(t, "m-clicks", partitions)

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"context"
 	"math/rand/v2"
 	"regexp"
 	"slices"
@@ -14,7 +15,7 @@ import (
 	"weir/provision/connect/mirror"
 )
 
-// mirrorModel applies random faults to a mirror, and remembers what the source has acknowledged.
+// mirrorModel applies random faults to a mirror, and remembers the acknowledged records.
 type mirrorModel struct {
 	*mirrorLab
 	random *rand.Rand
@@ -28,7 +29,7 @@ type mirrorModel struct {
 
 const modelGroup = "g-model"
 
-// Whenever the status is safe, the copies lack no record and the group would skip none. The printed commands always
+// Whenever the status is safe, no record is missing from the copies and the group would skip none. The printed commands always
 // lead back to that state. WEIR_SOAK_SEED reproduces the faults.
 func TestMirror_SafeIsTrue_Soak(t *testing.T) {
 	rounds, seed := envInt(t, "WEIR_SOAK_ROUNDS", 20), uint64(envInt(t, "WEIR_SOAK_SEED", int(time.Now().Unix())))
@@ -91,7 +92,9 @@ func (m *mirrorModel) disturb(t *testing.T, topic string) string {
 		m.produce(t, topic)
 		return "recreate the source"
 	case fault == 2:
-		m.next.run(t, 0, "connector", "pause", "mirror.old.topics")
+		ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
+		defer cancel()
+		_, _ = m.next.ops(ctx, "connector", "pause", "mirror.old.topics", "--stack", m.next.name) // a task cannot pause while it writes to a deleted copy
 		m.produce(t, topic)
 		m.produce(t, topic)
 		check(t, m.source.admin.DeleteRecords(topic, map[int32]int64{0: offsetIn(t, m.source, topic, 0.5+fraction/2)}))
