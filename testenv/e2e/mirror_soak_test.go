@@ -60,8 +60,11 @@ func (m *clusterPair) readDenied(t *testing.T) {
 	m.next.up(t, 0, strings.Replace(m.base, `read: ["orders*", `, `read: [`, 1))
 	kafkaEnd{shopClient: m.atNext}.send(t, numbers("orders-small", 1, 100))
 	stalled := regexp.MustCompile(`(?s)blocked_topics\{mirror="next"\} 2\n.*lag_records\{mirror="next"\} 100\n.*lag_seconds\{mirror="next"\} [1-9]`)
+	var metrics string
+	defer func() { t.Log(metrics) }()
 	eventuallyWithin(t, 4*time.Minute, "the lag in the metrics", func() bool {
-		return pace(t.Context(), 2*time.Second) && stalled.MatchString(on(t, m.old.machines[0], "cat /run/weir-connect.prom"))
+		metrics = on(t, m.old.machines[0], "cat /run/weir-connect.prom")
+		return pace(t.Context(), 2*time.Second) && stalled.MatchString(metrics)
 	})
 	wantAll(t, m.old.run(t, 10, "verify", "--only", "connect").all(), "mirror.next.topics")
 	logged, _ := strconv.Atoi(strings.TrimSpace(on(t, m.old.machines[0], "journalctl -u weir-connect | grep -c 'Failure during poll' || true")))

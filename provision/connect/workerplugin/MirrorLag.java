@@ -53,7 +53,13 @@ public final class MirrorLag implements MirrorLagMBean, AutoCloseable {
             if (passed == before && passed < ends.get(p)) idle.put(p, passed);
         }
         skipMarkers(idle, ends).forEach((p, offset) -> copies.get(p.topic()).passed.put(p.partition(), offset));
-        publish(known, copies, starts, ends);
+        // The passed offsets of a blocked topic do not advance.
+        Map<TopicPartition, Long> next = new HashMap<>(starts);
+        for (TopicPartition p : known) {
+            next.merge(p, Math.max(positions.getOrDefault(p, 0L), copies.get(p.topic()).passed.getOrDefault(p.partition(), 0L)), Math::max);
+        }
+        uncopied.keySet().removeIf(p -> !copies.containsKey(p.topic()));
+        publish(known, next, ends);
         blockedTopics = blocked(all, copies);
         if (known.size() == all.size()) measured = System.nanoTime();
     }
@@ -92,11 +98,10 @@ public final class MirrorLag implements MirrorLagMBean, AutoCloseable {
         return finished;
     }
 
-    private void publish(List<TopicPartition> partitions, Map<String, Copy> copies, Map<TopicPartition, Long> starts, Map<TopicPartition, Long> ends) {
+    private void publish(List<TopicPartition> partitions, Map<TopicPartition, Long> next, Map<TopicPartition, Long> ends) {
         long now = System.nanoTime(), records = 0, oldest = now;
-        uncopied.keySet().removeIf(p -> !copies.containsKey(p.topic()));
         for (TopicPartition p : partitions) {
-            long passed = Math.max(starts.get(p), copies.get(p.topic()).passed.getOrDefault(p.partition(), 0L)), end = ends.get(p);
+            long passed = next.get(p), end = ends.get(p);
             Deque<Sample> samples = uncopied.computeIfAbsent(p, unused -> new ArrayDeque<>());
             long since = samples.size() == MAX_SAMPLES ? samples.removeLast().nanos : now;
             if (samples.isEmpty() || samples.getLast().end < end) samples.add(new Sample(since, end));
