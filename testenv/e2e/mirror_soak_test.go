@@ -59,7 +59,8 @@ func (m *clusterPair) smallMessageLimit(t *testing.T) {
 func (m *clusterPair) readDenied(t *testing.T) {
 	m.next.up(t, 0, strings.Replace(m.base, `read: ["orders*", `, `read: [`, 1))
 	kafkaEnd{shopClient: m.atNext}.send(t, numbers("orders-small", 1, 100))
-	stalled := regexp.MustCompile(`(?s)blocked_topics\{mirror="next"\} 2\n.*lag_records\{mirror="next"\} 100\n.*lag_seconds\{mirror="next"\} [1-9]`)
+	// The lag can include the last transaction marker in each partition of orders.
+	stalled := regexp.MustCompile(`(?s)blocked_topics\{mirror="next"\} 2\n.*lag_records\{mirror="next"\} 10[0-3]\n.*lag_seconds\{mirror="next"\} [1-9]`)
 	var metrics string
 	defer func() { t.Log(metrics) }()
 	eventuallyWithin(t, 4*time.Minute, "the lag in the metrics", func() bool {
