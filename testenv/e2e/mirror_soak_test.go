@@ -30,11 +30,16 @@ func TestMirror_MigrateAndFailOver_Soak(t *testing.T) {
 	step(t, "fail over", m.failOver)
 }
 
+// fromNext returns the mirror of the secured cluster.
+func (m *clusterPair) fromNext(t *testing.T) string {
+	return fmt.Sprintf("  mirrors: [{name: next, from: {bootstrap: %q, user: shop, password: shop, caCertificate: %q}, topics: [\"orders.*\"], groups: [\"billing.*\"]}]\n",
+		m.atNext.brokers[0], m.next.ca(t, m.next.name).Certificate)
+}
+
 // reverse mirrors the secured cluster into the old one, which is refused while that would form a loop.
 func (m *clusterPair) reverse(t *testing.T) {
 	m.old.setSecret(t, "connect.shop", mirrorPassword)
-	fromNext := fmt.Sprintf("  mirrors: [{name: next, from: {bootstrap: %q, user: shop, password: shop, caCertificate: %q}, topics: [\"orders.*\"], groups: [\"billing.*\"]}]\n",
-		m.atNext.brokers[0], m.next.ca(t, m.next.name).Certificate)
+	fromNext := m.fromNext(t)
 	wantAll(t, m.old.up(t, 1, oldSections+workerSection+fromNext), "the source has the mirror old from this cluster for orders.*")
 	m.next.up(t, 0, m.base)
 	wantAll(t, m.old.up(t, 1, oldSections+workerSection+fromNext), "this cluster already has records in orders")
@@ -86,10 +91,7 @@ func (m *clusterPair) shareGroup(t *testing.T) {
 		"org.apache.kafka.tools.consumer.ConsoleShareConsumer --command-config /root/shop.properties --group billing-queue --topic orders-small "+
 		"--timeout-ms 10000 --bootstrap-server "+m.atNext.brokers[0]+" || true")
 	wantAll(t, m.old.run(t, 10, "mirror", "status", "--require-safe").stdout, "the share groups billing-queue")
-	eventuallyWithin(t, time.Minute, "the deletion of the share group", func() bool {
-		r, err := m.next.ops(t.Context(), "group", "delete", "billing-queue", "--yes", "--stack", m.next.name)
-		return err == nil && r.code == 0
-	})
+	m.old.up(t, 0, oldSections+workerSection+strings.Replace(m.fromNext(t), "billing.*", "billing", 1))
 }
 
 // failOver follows the procedure in docs/mirrors.md. It lets the mirror catch up first, so that no record is lost.
