@@ -114,7 +114,7 @@ race: setup ## run the unit tests of the concurrent packages with the race detec
 	CGO_ENABLED=1 $(TEST) -race -short $(RACE)
 
 # The latest release, and the packages that must stay source compatible with it.
-RELEASED := 0f5a0cca38688315dc137af0acdcd4ebbd7761db
+RELEASED := 35503eaf00ab0f50c862400546ee40afedebd6cb
 PUBLIC   := infra/weir infra/stack ops/testcluster testenv jobs/behavior jobs/popularity/snapshot
 
 apidiff: ## check that the public packages are compatible with the latest release
