@@ -189,11 +189,3 @@ func (k *KafkaArgs) certificateOf(ctx context.Context, e *Env, s *Server, issuer
 	}
 	return issuer.issue(ctx, s, names)
 }
-
-// root returns the project directory, or "" if there is no project initialized by ops.
-func (e *Env) root() string {
-	if e == nil || e.Runs == nil {
-		return ""
-	}
-	return e.Runs.Root
-}

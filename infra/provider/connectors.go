@@ -24,6 +24,7 @@ import (
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
+	"weir/provision/kafka/admins"
 	"weir/provision/kafka/cluster"
 	"weir/provision/machine"
 	"weir/provision/problem"
@@ -210,7 +211,7 @@ func (c Connectors) deployment(ctx context.Context, a ConnectorsArgs) (deploy.De
 	for _, w := range a.Workers {
 		log.redactHost(w.Connection.host(w.Machine))
 	}
-	admin, err := c.env.admin(kafka.VersionOrDefault(valueOr(a.KafkaVersion, kafka.DefaultVersion)), a.Brokers, nil, "")
+	admin, err := c.env.clients().Admin(kafka.VersionOrDefault(valueOr(a.KafkaVersion, kafka.DefaultVersion)), brokersAt(a.Brokers...), nil, "")
 	d := deploy.Deployment{
 		Cluster: a.Cluster, Name: a.Name, Set: a.Set(), Secrets: a.Secrets, Key: value(a.Secret),
 		Workers: c.env.connectClient(a.Workers, a.Port), Brokers: admin, Report: stepReporter(ctx), Warn: func(text string) { warn(ctx, text) },
@@ -237,7 +238,7 @@ func (c Connectors) plan(ctx context.Context, a ConnectorsArgs) (deploy.Deployme
 	if err != nil {
 		return d, nil, err
 	}
-	ctx, cancel := timeout.LimitTo(ctx, 4*describeTimeout, "the workers and brokers did not respond within")
+	ctx, cancel := timeout.LimitTo(ctx, 4*admins.DescribeTimeout, "the workers and brokers did not respond within")
 	defer cancel()
 	plan, err := d.Plan(ctx)
 	return d, plan, err
@@ -280,7 +281,7 @@ func (c Connectors) cleanReplaced(ctx context.Context, previous ConnectorsArgs, 
 	for _, old := range replacedWorkers(previous.Workers, current) {
 		host := old.Connection.host(old.Machine)
 		recorderFrom(ctx).redactHost(host)
-		readCtx, cancel := timeout.Limit(ctx, describeTimeout)
+		readCtx, cancel := timeout.Limit(ctx, admins.DescribeTimeout)
 		files, err := connector.ReadFiles(readCtx, c.env.Fleet.Pool.On(host))
 		cancel()
 		if err == nil && files.Orphaned(previous.Name) { // the old address may still lead to a current worker

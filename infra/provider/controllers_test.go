@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"weir/provision/kafka"
 	"weir/provision/kafka/policy"
 )
 
@@ -37,7 +38,7 @@ func TestDepartingControllers(t *testing.T) {
 		{"all removed", nil, nil, "cannot move the controller role to other nodes with Kafka 3.9.2"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			now, was := withControllers(c.now), specsOf([]*KafkaArgs{withControllers(three)})
+			now, was := withControllers(c.now), []kafka.Spec{withControllers(three).Spec()}
 			err := policy.CheckControllerMode(now.Spec(), was)
 			leaving, other := policy.DepartingControllers(now.Spec(), was)
 			if err == nil {

@@ -13,7 +13,6 @@ import (
 	"weir/provision/broker/login"
 	"weir/provision/job"
 	"weir/provision/properties"
-	"weir/provision/remote"
 )
 
 // Job is a static binary that runs on a machine as a systemd service.
@@ -157,8 +156,7 @@ func (l *JobLogin) certify(ctx context.Context, e *Env, was *JobLogin) error {
 // stays nil until the brokers exist.
 func (l *JobLogin) fetchIdentity(ctx context.Context, e *Env, was *JobLogin) error {
 	for _, b := range l.Brokers {
-		machine := []remote.Runner{e.Fleet.Pool.On(b.Connection.host(b.Machine))}
-		if id, err := login.NewOperator(credentialSources([]BrokerRef{b}, machine)...).Identity(ctx); err == nil {
+		if id, err := login.NewOperator(e.clients().CredentialSources(brokersAt(b))...).Identity(ctx); err == nil {
 			host, _, _ := net.SplitHostPort(b.Address) // an invalid address matches no certificate
 			text, err := id.PEM(host)
 			l.Identity = &text

@@ -2,21 +2,17 @@ package provider
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
 	"sync"
 
 	"weir/infra/internal/carry"
+	"weir/provision/fleet"
 	"weir/provision/kafka"
-	"weir/provision/kafka/cluster"
-	"weir/provision/kafka/encryption"
-	"weir/provision/kafka/storage"
+	"weir/provision/kafka/policy"
 	"weir/provision/machine"
-	"weir/provision/phrase"
-	"weir/provision/procedure"
-	"weir/provision/timeout"
+	"weir/provision/remote"
 	"weir/provision/zookeeper"
 )
 
@@ -33,11 +29,13 @@ func newKafka(env *Env) *Kafka {
 		state: func(a KafkaArgs, seen Seen) KafkaState {
 			return KafkaState{KafkaArgs: a, Seen: seen, Bootstrap: a.Spec().Bootstrap(), Trust: a.trust()}
 		},
-		args:        func(s *KafkaState) *KafkaArgs { return &s.KafkaArgs },
-		guard:       guardBrokers,
-		canLoseData: canLoseKafkaData,
-		hint:        unsecuredWarning,
-		inspect:     inspectBrokers,
+		args:  func(s *KafkaState) *KafkaArgs { return &s.KafkaArgs },
+		guard: guardBrokers,
+		spareGate: func(ctx context.Context, env *Env, k *KafkaArgs, machine string) (func(context.Context) error, error) {
+			return k.change(ctx, env).SpareGate(ctx, machine)
+		},
+		hint:    unsecuredWarning,
+		inspect: inspectBrokers,
 		done: func(ctx context.Context, env *Env, k *KafkaArgs) {
 			if err := env.syncCAFile(k); err != nil {
 				warn(ctx, err.Error())
@@ -242,34 +240,6 @@ func unsecuredWarning(k *KafkaArgs) string {
 	return "the broker listener is unencrypted and unauthenticated; expose its port only to a trusted network"
 }
 
-// versionSince returns the declared Kafka version, with its protocol capped at the oldest of the previous
-// versions. upgraded reports whether some brokers may still be running a different version.
-func versionSince(now kafka.Spec, previous []*KafkaArgs) (version kafka.Version, upgraded bool, err error) {
-	version, _ = kafka.LookUp(now.Version) // Validate has already rejected unknown versions
-	for _, before := range previous {
-		old := before.Spec()
-		if err := now.Moved(old); err != nil && len(old.Brokers) > 0 {
-			return version, true, err
-		}
-		if old.Version == now.Version {
-			continue
-		}
-		if old.Mode != now.Mode || (len(old.ZooKeeper) > 0) != (len(now.ZooKeeper) > 0) {
-			err = procedure.Check(procedure.Migration, procedure.Upgrade, "VERSION", old.Version)
-		} else if now.Mode == kafka.KRaft && len(now.ZooKeeper) > 0 {
-			err = procedure.Check(procedure.DualWrite, procedure.Upgrade, "VERSION", old.Version)
-		}
-		if err != nil {
-			return version, true, err
-		}
-		if v, _ := kafka.LookUp(old.Version); version.Protocol.IsAtLeast(v.Protocol) {
-			version.Protocol = v.Protocol
-		}
-		upgraded = true
-	}
-	return version, upgraded || len(previous) == 0, nil
-}
-
 // archiveClasses creates a class data sharing archive that speeds up the brokers' next start. It is only an
 // optimization, so failures are warnings.
 func archiveClasses(ctx context.Context, env *Env, k *KafkaArgs) {
@@ -285,114 +255,61 @@ func archiveClasses(ctx context.Context, env *Env, k *KafkaArgs) {
 	wg.Wait()
 }
 
-// disks returns the log directories of each server, keyed by machine.
-func (k *KafkaArgs) disks(env *Env) map[string]storage.Disk {
-	spec, all := k.Spec(), map[string]storage.Disk{}
-	for _, b := range k.all() {
-		all[b.Machine] = storage.BrokerDisk(env.Fleet.Pool.On(b.Connection.host(b.Machine)), spec.ConfigFile(), spec.LogDirs(b.Machine))
+func (k *KafkaArgs) between() []targets {
+	var all []targets
+	for _, states := range kafka.IntermediateStates(k.Spec()) {
+		ts, _ := targetsOf(k.servers(), states, nil)
+		all = append(all, ts)
 	}
 	return all
 }
 
-// BrokerRef holds a broker's client address, and the SSH connection to tunnel through if that address is not
-// directly reachable.
-type BrokerRef struct {
-	// The name of the machine, used in messages.
-	Machine string `pulumi:"machine"`
-	// The broker's address, as host:port. In a secured cluster, this is the address of the inter-broker
-	// listener.
-	Address string `pulumi:"address"`
-	// The SSH connection settings for the machine.
-	Connection Connection `pulumi:"connection"`
-	// The path of a properties file on the broker's machine with the inter-broker credentials, if the brokers
-	// require a certificate or a password. weir authenticates with the same credentials.
-	Properties *string `pulumi:"properties,optional"`
-}
-
-func brokerRefs(brokers []KafkaBroker, spec kafka.Spec) []BrokerRef {
-	refs := make([]BrokerRef, len(brokers))
-	for i, address := range spec.Bootstrap() {
-		refs[i] = BrokerRef{Machine: brokers[i].Machine, Address: address, Connection: brokers[i].Connection}
-		if file := spec.LoginFrom(); file != "" {
-			refs[i].Properties = &file
-		}
+func (k *KafkaArgs) declaration() kafka.Declaration {
+	d := kafka.Declaration{Spec: k.Spec(), Hosts: map[string]remote.Host{}}
+	for _, s := range k.all() {
+		d.Hosts[s.Machine] = s.Connection.host(s.Machine)
 	}
-	return refs
+	return d
 }
 
-// inspectBrokers records how the running brokers differ from their declaration.
+// change returns the change to these arguments, without any previous ones.
+func (k *KafkaArgs) change(ctx context.Context, env *Env) policy.Change {
+	return policy.Change{
+		Declaration: k.declaration(), NoReceipt: !valueOr(k.Receipt, true), Stack: recorderFrom(ctx).stack, Clients: env.clients(),
+		Consent: policy.Consent{
+			AssumeDrained: env.AssumeDrained, AcceptDataLoss: env.AcceptDataLoss, ConfirmIrreversible: env.ConfirmIrreversible,
+			RaiseLevels: value(k.RaiseLevels), ForceClosePorts: env.ForceClosePorts,
+		},
+		Warn: func(text string) { warn(ctx, text) }, OnEvent: stepReporter(ctx),
+	}
+}
+
+func guardBrokers(ctx context.Context, env *Env, k *KafkaArgs, previous []*KafkaArgs, leaving map[string]fleet.DepartingMachine) (guarded, error) {
+	change := k.change(ctx, env)
+	change.Leaving = leaving
+	for _, before := range previous {
+		change.Previous = append(change.Previous, before.declaration())
+	}
+	g, err := change.Guard(ctx)
+	return guarded{Guard: g.Guard, probe: g.Probe, notes: g.Notes}, err
+}
+
+// inspectBrokers records how the running brokers differ from their declaration. The program never declares Levels or
+// Security.Open, so the engine sees a diff in them and updates the cluster even if nothing else changed.
 func inspectBrokers(ctx context.Context, env *Env, k *KafkaArgs, seen *Seen) {
-	inspectDynamicConfigs(ctx, env, k, seen)
-	inspectLogLevels(ctx, env, k, seen)
-	inspectFeatureLevels(ctx, env, k)
-	inspectAnonymousClients(ctx, env, k) // must run last, because it may allow the unauthenticated ports to be closed
-}
-
-// inspectFeatureLevels records the feature levels that this run will raise. The program never declares Levels,
-// so the engine sees a diff and updates the cluster even if nothing else changed.
-func inspectFeatureLevels(ctx context.Context, env *Env, k *KafkaArgs) {
+	change := k.change(ctx, env)
+	unreachable := slices.DeleteFunc(slices.Sorted(maps.Keys(k.Machines)), func(name string) bool { return k.Machines[name].Unreachable == nil })
+	k.recordDrift(seen, change.Drift(ctx, unreachable))
 	k.Levels = nil
-	if !k.raisesLevels(env) {
-		return
-	}
-	roll, err := k.running(ctx, env, []*KafkaArgs{k})
-	if err != nil {
-		warn(ctx, err.Error())
-		return
-	}
-	ctx, cancel := timeout.LimitTo(ctx, describeTimeout, noBroker)
-	defer cancel()
-	levels, err := roll.Raises(ctx)
-	if err != nil {
-		warn(ctx, err.Error())
-	}
-	for _, l := range levels {
+	for _, l := range change.LevelsToRaise(ctx) {
 		if k.Levels == nil {
 			k.Levels = map[string]int{}
 		}
 		k.Levels[l.Feature] = int(l.Is)
 	}
-}
-
-// raisesLevels reports whether the user has agreed to raise the feature levels.
-func (k *KafkaArgs) raisesLevels(env *Env) bool {
-	return env.ConfirmIrreversible || value(k.RaiseLevels)
-}
-
-// inspectDynamicConfigs records the dynamic configs of running brokers that differ from server.properties. It
-// only queries brokers on reachable machines. A stopped broker is reported as service drift instead.
-func inspectDynamicConfigs(ctx context.Context, env *Env, k *KafkaArgs, seen *Seen) {
-	roll, err := k.running(ctx, env, nil)
-	if err != nil {
-		warn(ctx, err.Error())
-		return
+	if k.Security != nil && value(k.Security.Open) && change.MayClosePorts(ctx) {
+		k.Security.Open = new(false)
 	}
-	maps.DeleteFunc(roll.Brokers, func(name string, _ int32) bool { return k.Machines[name].Unreachable != nil })
-	if len(roll.Dynamic) == 0 || len(roll.Brokers) == 0 {
-		return
-	}
-	ctx, cancel := timeout.LimitTo(ctx, describeTimeout, noBroker)
-	defer cancel()
-	found, err := roll.Drift(ctx, k.Spec())
-	var unresponsive *cluster.UnreachableError
-	if err != nil && !errors.As(err, &unresponsive) {
-		warn(ctx, err.Error())
-	}
-	k.recordDrift(seen, found)
-}
-
-// inspectLogLevels records the log levels of running nodes that differ from the declared ones.
-func inspectLogLevels(ctx context.Context, env *Env, k *KafkaArgs, seen *Seen) {
-	roll, err := k.running(ctx, env, nil)
-	if err != nil {
-		return // inspectDynamicConfigs has reported it
-	}
-	unreachable := slices.DeleteFunc(slices.Collect(maps.Keys(k.Machines)), func(name string) bool { return k.Machines[name].Unreachable == nil })
-	found, err := roll.LogLevelDrift(ctx, unreachable)
-	if err != nil {
-		warn(ctx, err.Error())
-	}
-	k.recordDrift(seen, found)
 }
 
 // recordDrift adds differences of the running nodes to the machines' observed states, so that the engine updates
@@ -409,42 +326,4 @@ func (k *KafkaArgs) recordDrift(seen *Seen, found map[string][]machine.Differenc
 		}
 		k.Machines[name] = m
 	}
-}
-
-// maxListedClients limits how many anonymous clients a warning lists.
-const maxListedClients = 5
-
-// inspectAnonymousClients warns about clients that still use the unauthenticated ports of a cluster that is
-// being secured. Once they are gone, the next change closes those ports.
-func inspectAnonymousClients(ctx context.Context, env *Env, k *KafkaArgs) {
-	if k.Security == nil || !value(k.Security.Open) {
-		return
-	}
-	roll, err := k.running(ctx, env, []*KafkaArgs{k})
-	if err != nil {
-		warn(ctx, err.Error())
-		return
-	}
-	ctx, cancel := timeout.LimitTo(ctx, describeTimeout, "no machine responded within")
-	defer cancel()
-	remaining, err := encryption.Encryption{Spec: k.Spec(), Roll: roll}.UnauthenticatedClients(ctx)
-	if err != nil {
-		warn(ctx, err.Error())
-		return
-	}
-	if len(remaining) == 0 || env.ForceClosePorts {
-		no := false
-		k.Security.Open = &no
-		return
-	}
-	warn(ctx, "unauthenticated access is still enabled because clients without credentials may be connected: "+phrase.JoinTruncated(remaining, maxListedClients)+"; move them to the secured listeners and run `ops up` again, or pass --yes-disconnect-clients to disconnect them")
-}
-
-func (k *KafkaArgs) between() []targets {
-	var all []targets
-	for _, states := range kafka.IntermediateStates(k.Spec()) {
-		ts, _ := targetsOf(k.servers(), states, nil)
-		all = append(all, ts)
-	}
-	return all
 }

@@ -35,8 +35,9 @@ type lifecycle[A any, C interface {
 	guard func(ctx context.Context, env *Env, now *A, previous []*A, leaving map[string]fleet.DepartingMachine) (guarded, error)
 	// singleInstance is true if the component has no guard, but must not run on two machines concurrently.
 	singleInstance bool
-	// canLoseData, if not nil, returns an error if the running cluster depends on the data of a machine.
-	canLoseData func(ctx context.Context, env *Env, a *A, machine string) error
+	// spareGate returns the gate that passes once the cluster can lose a machine with its data. If it is nil, that is
+	// the guard's CanStop.
+	spareGate func(ctx context.Context, env *Env, a *A, machine string) (func(context.Context) error, error)
 	// hint, if not nil, returns a warning to show on every change, or "".
 	hint func(*A) string
 	// inspect, if not nil, inspects the cluster itself after the machines have been read.

@@ -10,13 +10,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cenkalti/backoff/v5"
 	p "github.com/pulumi/pulumi-go-provider"
 
 	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/machine"
-	"weir/provision/phrase"
 	"weir/provision/remote"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
@@ -186,61 +184,21 @@ func (l lifecycle[A, C, S]) awaitSpare(ctx context.Context, old oldInstance[A], 
 	if l.guard == nil || slices.Contains(l.env.ConfirmedReplacements, name) {
 		return nil
 	}
-	g, err := l.guard(ctx, l.env, old.args, []*A{old.args}, nil)
-	if err != nil || g.Guard == nil {
+	gate, err := l.gateFor(ctx, old.args, name)
+	if err != nil {
 		return err
 	}
-	delete(g.disks, name) // the machine will not restart, and may already be down
-	err = rollout.Wait(ctx, timeout.Scaled(ctx, limit), func(ctx context.Context) error {
-		if l.canLoseData != nil {
-			if err := l.canLoseData(ctx, l.env, old.args, name); err != nil {
-				return err
-			}
-		}
-		return g.Guard.CanStop(ctx, name)
-	}, func(err error) { p.GetLogger(ctx).InfoStatusf("%s: waiting to replace the machine: %v", name, err) })
+	err = rollout.Wait(ctx, timeout.Scaled(ctx, limit), gate, func(err error) { p.GetLogger(ctx).InfoStatusf("%s: waiting to replace the machine: %v", name, err) })
 	if err != nil {
 		return refusedReplacement(fmt.Errorf("cannot replace machine %s: %w", name, err), "keep the machine until the other machines have its data")
 	}
 	return nil
 }
 
-// maxListedPartitions limits how many partitions a refusal lists.
-const maxListedPartitions = 5
-
-// canLoseKafkaData returns an error if a machine has the only in-sync replica of a partition, or a vote that the quorum
-// needs. A restart gate only warns about these, because the data comes back after a restart.
-func canLoseKafkaData(ctx context.Context, env *Env, k *KafkaArgs, machine string) error {
-	roll, err := k.running(ctx, env, []*KafkaArgs{k})
-	if err != nil {
-		return backoff.Permanent(err)
+func (l lifecycle[A, C, S]) gateFor(ctx context.Context, a *A, machine string) (func(context.Context) error, error) {
+	if l.spareGate != nil {
+		return l.spareGate(ctx, l.env, a, machine)
 	}
-	v, err := roll.Admin.View(ctx)
-	if err != nil {
-		return err
-	}
-	for _, s := range k.all() {
-		if s.Machine != machine {
-			continue
-		}
-		id := int32(s.ID)
-		var only []string
-		var unreplicated bool
-		for _, partition := range v.Partitions {
-			if slices.Equal(partition.Electable(), []int32{id}) && !partition.OfReceipt() {
-				only, unreplicated = append(only, partition.String()), unreplicated || len(partition.Replicas) == 1
-			}
-		}
-		if len(only) > 0 {
-			err := fmt.Errorf("broker %d has the only in-sync replica of %s", id, phrase.JoinTruncated(only, maxListedPartitions))
-			if unreplicated { // no other replica can catch up
-				return backoff.Permanent(err)
-			}
-			return err
-		}
-		if v.Votes(id) && len(v.Quorum.Voters) < 3 {
-			return backoff.Permanent(fmt.Errorf("the quorum has %s, so it would have no majority without node %d", phrase.Count(len(v.Quorum.Voters), "voter"), id))
-		}
-	}
-	return nil
+	g, err := l.guard(ctx, l.env, a, []*A{a}, nil)
+	return func(ctx context.Context) error { return g.Guard.CanStop(ctx, machine) }, err
 }

@@ -1,16 +1,10 @@
 package provider
 
 import (
-	"context"
-	"fmt"
-	"slices"
-
 	"weir/infra/internal/carry"
 	"weir/provision/kafka"
-	"weir/provision/kafka/cluster"
 	"weir/provision/plugin"
 	"weir/provision/release"
-	"weir/provision/timeout"
 )
 
 // Plugin is a set of third-party JARs, which are installed in their own directory of the release.
@@ -52,23 +46,4 @@ func (s *software) withPlugins(plugins []plugin.Plugin) *software {
 		return kafka.WithPlugins(l, plugins, project)
 	}
 	return s
-}
-
-// checkDynamicClasses refuses to change or remove a plugin that a dynamic setting may depend on. An unresponsive
-// broker does not block the change, which may be what repairs it.
-func checkDynamicClasses(ctx context.Context, admin *cluster.Admin, spec kafka.Spec, previous []kafka.Spec) error {
-	if !slices.ContainsFunc(previous, spec.ReplacesPlugins) {
-		return nil
-	}
-	for _, b := range spec.Brokers {
-		ctx, cancel := timeout.LimitTo(ctx, describeTimeout, noBroker)
-		dynamic, err := admin.DynamicSettings(ctx, b.ID)
-		cancel()
-		if err != nil {
-			warn(ctx, fmt.Sprintf("cannot check whether a dynamic setting of broker %d needs a plugin: %v", b.ID, err))
-		} else if err := spec.CheckDynamicClasses(b, dynamic); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -65,7 +65,11 @@ func (e *Env) preview(ctx context.Context, c component, x previewContext) error 
 		err = errors.Join(err, plan.Script(ctx, e.Fleet.Holder, e.packs(c.software())))
 	}
 	plan.Machines = append(plan.Machines, e.planLost(ctx, ts, x.lost)...)
-	a.plan(runlog.Plan{Plan: plan, Note: strings.Join(slices.DeleteFunc([]string{g.notes(plan.Order, g.view(ctx, plan.Order)), retainedDataNote(x.leaving)}, func(note string) bool { return note == "" }), "; ")})
+	notes := []string{"", retainedDataNote(x.leaving)}
+	if g.notes != nil {
+		notes[0] = g.notes(ctx, plan.Order)
+	}
+	a.plan(runlog.Plan{Plan: plan, Note: strings.Join(slices.DeleteFunc(notes, func(note string) bool { return note == "" }), "; ")})
 	return err
 }
 

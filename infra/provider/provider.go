@@ -15,7 +15,6 @@ import (
 	"os"
 	"runtime/debug"
 	"strconv"
-	"sync"
 	"time"
 
 	p "github.com/pulumi/pulumi-go-provider"
@@ -28,7 +27,6 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/types/known/emptypb"
 
-	"weir/provision/certificate"
 	"weir/provision/fleet"
 	"weir/provision/programs"
 	"weir/provision/release"
@@ -45,27 +43,6 @@ var Version = programs.Version
 
 // timeUnit is the precision of durations in messages.
 const timeUnit = 10 * time.Millisecond
-
-// Env holds the dependencies shared by all resources.
-type Env struct {
-	Fleet *fleet.Fleet
-	Store *release.Store
-	// Runs records the provider's activity. If it is nil, nothing is recorded.
-	Runs *Runs
-	Options
-
-	admins     admins
-	containers containers
-	// clusters maps the names of the clusters to the names of their Cluster resources.
-	clusters sync.Map
-	// connectorLocks maps the names of the clusters to the mutexes of lockConnectors.
-	connectorLocks sync.Map
-}
-
-// dialer returns a dialer that fails fast for containers that are known not to be running.
-func (e *Env) dialer() remote.Dialer {
-	return remote.WithContainerCheck(&net.Dialer{}, e.containers.state)
-}
 
 // New builds the provider from env.
 func New(env *Env) (p.Provider, error) {
@@ -214,47 +191,6 @@ func orphaned() <-chan struct{} {
 		}
 	}()
 	return gone
-}
-
-// Options holds the settings of one ops run. When the pulumi CLI runs the provider, a few of them come from
-// environment variables, and the others are zero.
-type Options struct {
-	// Project is the project directory, which holds the lock files of releases that are not built into weir. It
-	// defaults to the directory of the Pulumi project that the engine is running.
-	Project string
-	// Log is the path of the run log, and Plans is the path that a preview writes its plans to. Either may be
-	// empty.
-	Log, Plans string
-	// Scripts includes the generated scripts in plans.
-	Scripts bool
-	// Pinned holds the connection settings from the current stack file. They override the last applied
-	// settings, which the engine uses for a refresh: a reinstalled machine has a new host key, and each user
-	// has different key files.
-	Pinned []remote.Host
-	// TimeoutFactor multiplies the timeouts for requests to machines and brokers. Zero means 1.
-	TimeoutFactor float64
-	// KeepData preserves data even if deleteData was applied.
-	KeepData bool
-	// SkipUnreachable skips unreachable machines with a warning during a removal, instead of failing.
-	SkipUnreachable bool
-	// DeferReassignment indicates that ops will change topic replication factors after this run.
-	DeferReassignment bool
-	// AssumeDrained lists brokers that a preview treats as empty, because up drains them before it plans.
-	AssumeDrained []int32
-	// AcceptDataLoss lists the topics whose last replicas may be lost along with a broker's data.
-	AcceptDataLoss []string
-	// Renew requests new keys and certificates for all nodes.
-	Renew bool
-	// CAPhase is the phase of a CA rotation that the user has confirmed. If it is empty, a rotation stays in its phase.
-	CAPhase certificate.Phase
-	// Rotate maps each user whose password should be rotated to the time of the request.
-	Rotate map[string]string
-	// ConfirmIrreversible indicates that the user confirmed the irreversible steps.
-	ConfirmIrreversible bool
-	// ForceClosePorts closes the unauthenticated ports even if anonymous clients are still connected.
-	ForceClosePorts bool
-	// ConfirmedReplacements lists the machines that may be replaced although their data has no other replica.
-	ConfirmedReplacements []string
 }
 
 // stringifyConfig converts the numbers and booleans in the config input to strings. Pulumi YAML programs, like

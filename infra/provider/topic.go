@@ -17,6 +17,7 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/kafka"
+	"weir/provision/kafka/admins"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/registry"
 	"weir/provision/machine"
@@ -88,13 +89,6 @@ var (
 // topicTimeout limits the wait for a new topic's replicas to join the ISR.
 const topicTimeout = 2 * time.Minute
 
-// describeTimeout limits a read-only request to the cluster. Running brokers respond within milliseconds, and
-// the user should find out quickly if the cluster is down.
-const describeTimeout = 8 * time.Second
-
-// noBroker is the prefix of the error returned when describeTimeout expires.
-const noBroker = "no broker responded within"
-
 // Annotate sets the type's token in the provider's schema.
 func (t *TopicShape) Annotate(a infer.Annotator) { a.SetToken("index", "TopicShape") }
 
@@ -120,7 +114,7 @@ func (t TopicArgs) topic() (declared kafka.Topic) {
 
 func (t TopicArgs) admin(e *Env) (*cluster.Admin, error) {
 	version, _ := kafka.LookUp(valueOr(t.KafkaVersion, kafka.DefaultVersion)) // Check has already rejected unknown versions
-	return e.admin(version, t.Brokers, t.ZooKeeper, value(t.Chroot))
+	return e.clients().Admin(version, brokersAt(t.Brokers...), t.ZooKeeper, value(t.Chroot))
 }
 
 // Check validates the topic.
@@ -248,7 +242,7 @@ func (t Topic) Read(ctx context.Context, req infer.ReadRequest[TopicArgs, TopicS
 	if err != nil {
 		return infer.ReadResponse[TopicArgs, TopicState]{}, err
 	}
-	describeCtx, cancel := timeout.LimitTo(ctx, describeTimeout, noBroker)
+	describeCtx, cancel := admins.LimitDescribe(ctx)
 	defer cancel()
 	current, err := admin.Describe(describeCtx, a.Name)
 	switch {
@@ -371,7 +365,7 @@ func (t Topic) describe(ctx context.Context, a TopicArgs) (kafka.Topic, error) {
 	if err != nil {
 		return kafka.Topic{}, err
 	}
-	describeCtx, cancel := timeout.LimitTo(ctx, describeTimeout, noBroker)
+	describeCtx, cancel := admins.LimitDescribe(ctx)
 	defer cancel()
 	return admin.Describe(describeCtx, a.Name)
 }

@@ -21,6 +21,7 @@ import (
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
+	"weir/provision/kafka/admins"
 	"weir/provision/kafka/cluster"
 	"weir/provision/machine"
 	"weir/provision/rollout"
@@ -206,7 +207,7 @@ func (u UserArgs) principal() string { return access.Principal(u.Name) }
 
 func (u UserArgs) admin(e *Env) (*cluster.Admin, error) {
 	version, _ := kafka.LookUp(valueOr(u.KafkaVersion, kafka.DefaultVersion)) // Check has already rejected unknown versions
-	return e.admin(version.In(kafka.KRaft), u.Brokers, nil, "")
+	return e.clients().Admin(version.In(kafka.KRaft), brokersAt(u.Brokers...), nil, "")
 }
 
 // Check validates the user, protects weir's own resources from its wildcards, and records any request to rotate the password.
@@ -260,7 +261,7 @@ func (u User) Read(ctx context.Context, req infer.ReadRequest[UserArgs, UserStat
 	if err != nil {
 		return infer.ReadResponse[UserArgs, UserState]{}, err
 	}
-	describeCtx, cancel := timeout.LimitTo(ctx, describeTimeout, noBroker)
+	describeCtx, cancel := admins.LimitDescribe(ctx)
 	defer cancel()
 	current, err := admin.User(describeCtx, a.Name)
 	switch {
@@ -440,7 +441,7 @@ func (u User) describe(ctx context.Context, a UserArgs) (access.User, error) {
 	if err != nil {
 		return access.User{}, err
 	}
-	describeCtx, cancel := timeout.LimitTo(ctx, describeTimeout, noBroker)
+	describeCtx, cancel := admins.LimitDescribe(ctx)
 	defer cancel()
 	return admin.User(describeCtx, a.Name)
 }
@@ -520,7 +521,7 @@ func (u User) authenticate(ctx context.Context, a UserArgs, l UserLogin) error {
 		return err
 	}
 	version := kafka.VersionOrDefault(valueOr(a.KafkaVersion, kafka.DefaultVersion))
-	client := broker.Access{Client: "weir", Version: version.Protocol, Negotiates: version.Negotiates, Dialer: u.env.brokerDialer(a.Brokers), Answer: describeTimeout}
+	client := broker.Access{Client: "weir", Version: version.Protocol, Negotiates: version.Negotiates, Dialer: u.env.clients().Dialer(brokersAt(a.Brokers...)), Answer: admins.DescribeTimeout}
 	for _, id := range slices.Sorted(maps.Keys(view.Brokers)) {
 		host, _, err := net.SplitHostPort(view.Brokers[id])
 		if err != nil {

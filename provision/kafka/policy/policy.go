@@ -1,5 +1,6 @@
 // Package policy assembles the guard for a change to a Kafka cluster from the gates of packages rolling, migration,
-// roles and encryption, and decides which changes can proceed while machines are unreachable.
+// roles and encryption. It also refuses unsafe changes, decides which changes can proceed while machines are
+// unreachable, and compares a running cluster with its declaration.
 //
 // This package is not part of weir's public API.
 package policy

@@ -1,4 +1,4 @@
-package provider
+package policy
 
 import (
 	"context"
@@ -30,25 +30,24 @@ func rollOf(t *testing.T, version string) rolling.Roll {
 
 func TestNotes_AnnouncesCanaryWrites(t *testing.T) {
 	restarts := fleet.Order{OneByOne: []rollout.Turn{{Machine: "a"}}}
-	off := false
-	probed := func(version string, receipt *bool) guarded {
-		return guarded{probe: (&KafkaArgs{Receipt: receipt}).probe(t.Context(), rollOf(t, version))}
+	probed := func(version string, disabled bool) Guarded {
+		return Guarded{Probe: Change{NoReceipt: disabled}.probe(rollOf(t, version))}
 	}
 	serving := map[int32]string{1: "a:9092", 2: "b:9092"}
 	for _, c := range []struct {
 		name    string
-		guard   guarded
+		guard   Guarded
 		order   fleet.Order
 		brokers map[int32]string
 		want    string
 	}{
-		{"brokers restart", probed("3.9.2", nil), restarts, serving, "a canary writes 10 records per second"},
-		{"the only restarting broker is down", probed("3.9.2", nil), restarts, map[int32]string{2: "b:9092"}, ""},
-		{"no restarts", probed("3.9.2", nil), fleet.Order{AtOnce: []string{"a"}}, serving, ""},
-		{"brokers unreachable", probed("3.9.2", nil), fleet.Order{OneByOne: restarts.OneByOne, Unknown: "no broker answers"}, nil, ""},
-		{"receipt disabled", probed("3.9.2", &off), restarts, serving, ""},
-		{"version without CreateTopics", probed("0.8.2.1", nil), restarts, serving, ""},
-		{"no guard", guarded{}, restarts, serving, ""},
+		{"brokers restart", probed("3.9.2", false), restarts, serving, "a canary writes 10 records per second"},
+		{"the only restarting broker is down", probed("3.9.2", false), restarts, map[int32]string{2: "b:9092"}, ""},
+		{"no restarts", probed("3.9.2", false), fleet.Order{AtOnce: []string{"a"}}, serving, ""},
+		{"brokers unreachable", probed("3.9.2", false), fleet.Order{OneByOne: restarts.OneByOne, Unknown: "no broker answers"}, nil, ""},
+		{"receipt disabled", probed("3.9.2", true), restarts, serving, ""},
+		{"version without CreateTopics", probed("0.8.2.1", false), restarts, serving, ""},
+		{"no guard", Guarded{}, restarts, serving, ""},
 	} {
 		if got := c.guard.notes(c.order, cluster.View{Brokers: c.brokers}); (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %q, want %q in it", c.name, got, c.want)
@@ -57,7 +56,7 @@ func TestNotes_AnnouncesCanaryWrites(t *testing.T) {
 }
 
 func TestNotes_ListsBrokersThatLoseLogDirs(t *testing.T) {
-	g := guarded{probe: new(KafkaArgs).probe(t.Context(), rollOf(t, "3.9.2")), emptied: emptied(map[string]storage.Disk{
+	g := Guarded{Probe: Change{}.probe(rollOf(t, "3.9.2")), emptied: emptied(map[string]storage.Disk{
 		"a": {Dir: "/new", PreviousDirs: []string{"/old", "/older"}}, "b": {Dir: "/old", ExtraDirs: []string{"/new"}, PreviousDirs: []string{"/old"}}, "c": {Dir: "/new"},
 	})}
 	if got := g.notes(fleet.Order{OneByOne: []rollout.Turn{{Machine: "a"}}}, cluster.View{Brokers: map[int32]string{1: "a:9092"}}); !strings.HasPrefix(got, "the brokers on a will restart with different log directories") || !strings.Contains(got, "; during the change, a canary writes 10 records") {
@@ -72,7 +71,7 @@ func TestProbe_AvoidsDepartingAndEmptiedBrokers(t *testing.T) {
 	r := rollOf(t, "3.9.2")
 	r.Leaving = map[string]rolling.DepartingBroker{"c": {ID: 3}}
 	r.Disks = map[string]storage.Disk{"a": {Dir: "/new", PreviousDirs: []string{"/old"}, RemovesDir: true}, "b": {Dir: "/old", PreviousDirs: []string{"/old"}}, "c": {Dir: "/old"}}
-	p := new(KafkaArgs).probe(t.Context(), r)
+	p := Change{}.probe(r)
 	if !slices.Equal(p.ExcludedBrokers, []int32{3}) || !slices.Equal(p.EmptyBrokers, []int32{1}) || p.Disabled {
 		t.Errorf("spare %v, bare %v, off %t; want [3], [1], false", p.ExcludedBrokers, p.EmptyBrokers, p.Disabled)
 	}
@@ -96,7 +95,7 @@ func TestNotes_NamesNewVoters(t *testing.T) {
 		"unfinished change": {[]kafka.Spec{brokers(6), brokers(3)}, grown},
 		"five brokers":      {[]kafka.Spec{brokers(5)}, ""},
 	} {
-		if got := (guarded{newVoters: newVoters(brokers(6), c.previous)}).notes(fleet.Order{}, cluster.View{}); got != c.want {
+		if got := (Guarded{newVoters: newVoters(brokers(6), c.previous)}).notes(fleet.Order{}, cluster.View{}); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

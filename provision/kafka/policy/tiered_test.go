@@ -1,4 +1,4 @@
-package provider
+package policy
 
 import (
 	"context"
@@ -50,7 +50,7 @@ func TestCheckTieredStorage(t *testing.T) {
 		"kept":                {set("rsm.config.chunk.size", "1"), []kafka.Spec{tiered}, nil, ""},
 		"never used":          {plain, []kafka.Spec{plain}, nil, ""},
 	} {
-		if err := checkTieredStorage(t.Context(), c.list, c.spec, c.previous); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+		if err := checkTieredStorage(t.Context(), c.list, c.spec, c.previous, func(string) {}); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}

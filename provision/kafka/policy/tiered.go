@@ -1,4 +1,4 @@
-package provider
+package policy
 
 import (
 	"context"
@@ -7,8 +7,8 @@ import (
 
 	"weir/provision/hint"
 	"weir/provision/kafka"
+	"weir/provision/kafka/admins"
 	"weir/provision/phrase"
-	"weir/provision/timeout"
 )
 
 // shownTieredTopics limits the topics in a message.
@@ -16,7 +16,7 @@ const shownTieredTopics = 10
 
 // checkTieredStorage refuses a change after which a broker could not read a tiered topic. Such a broker starts
 // normally, and serves only the local part of the log. previous is ordered newest first.
-func checkTieredStorage(ctx context.Context, list func(context.Context) ([]string, error), spec kafka.Spec, previous []kafka.Spec) error {
+func checkTieredStorage(ctx context.Context, list func(context.Context) ([]string, error), spec kafka.Spec, previous []kafka.Spec, warn func(string)) error {
 	gap, moved := spec.TieredStorageGap(), []string(nil)
 	// established is false if only an unfinished change enabled tiered storage, which may be why the brokers are down.
 	established := len(previous) > 0 && previous[len(previous)-1].UsesTieredStorage()
@@ -27,7 +27,7 @@ func checkTieredStorage(ctx context.Context, list func(context.Context) ([]strin
 	if gap == "" && len(moved) == 0 || !adopts && !slices.ContainsFunc(previous, kafka.Spec.UsesTieredStorage) {
 		return nil
 	}
-	limited, cancel := timeout.LimitTo(ctx, describeTimeout, noBroker)
+	limited, cancel := admins.LimitDescribe(ctx)
 	defer cancel()
 	topics, err := list(limited)
 	names := phrase.JoinTruncated(topics, shownTieredTopics)
@@ -36,12 +36,12 @@ func checkTieredStorage(ctx context.Context, list func(context.Context) ([]strin
 		return hint.Wrap(fmt.Errorf("cannot remove tiered storage without knowing whether a topic uses it: %w", err),
 			"restore its plugin and settings, and run `ops up` to start the brokers first")
 	case err != nil && !adopts:
-		warn(ctx, fmt.Sprintf("cannot check whether a topic uses tiered storage: %v", err))
+		warn(fmt.Sprintf("cannot check whether a topic uses tiered storage: %v", err))
 	case len(topics) > 0 && gap != "":
 		return hint.Wrap(fmt.Errorf("cannot remove tiered storage (%s): the offloaded records of %s would be unreadable: %s", gap, phrase.Count(len(topics), "topic"), names),
 			"restore its plugin and settings (docs/plugins.md#remove-tiered-storage)")
 	case len(topics) > 0:
-		warn(ctx, fmt.Sprintf("the offloaded records of %s become unreadable unless the new values of %s lead to the same remote data", names, phrase.JoinTruncated(moved, shownTieredTopics)))
+		warn(fmt.Sprintf("the offloaded records of %s become unreadable unless the new values of %s lead to the same remote data", names, phrase.JoinTruncated(moved, shownTieredTopics)))
 	}
 	return nil
 }

@@ -1,0 +1,27 @@
+package provider
+
+import (
+	"weir/provision/kafka/admins"
+)
+
+// BrokerRef holds a broker's client address, and the SSH connection to tunnel through if that address is not
+// directly reachable.
+type BrokerRef struct {
+	// The name of the machine, used in messages.
+	Machine string `pulumi:"machine"`
+	// The broker's address, as host:port. In a secured cluster, this is the address of the inter-broker
+	// listener.
+	Address string `pulumi:"address"`
+	// The SSH connection settings for the machine.
+	Connection Connection `pulumi:"connection"`
+	// The path of a properties file on the broker's machine with the inter-broker credentials, if the brokers
+	// require a certificate or a password. weir authenticates with the same credentials.
+	Properties *string `pulumi:"properties,optional"`
+}
+
+func brokersAt(refs ...BrokerRef) (all []admins.Broker) {
+	for _, b := range refs {
+		all = append(all, admins.Broker{Address: b.Address, Host: b.Connection.host(b.Machine), Properties: value(b.Properties)})
+	}
+	return all
+}

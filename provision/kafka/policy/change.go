@@ -1,0 +1,230 @@
+package policy
+
+import (
+	"context"
+	"crypto/rand"
+	"maps"
+	"slices"
+	"sync"
+
+	"weir/provision/broker/login"
+	"weir/provision/fleet"
+	"weir/provision/health"
+	"weir/provision/kafka"
+	"weir/provision/kafka/admins"
+	"weir/provision/kafka/encryption"
+	"weir/provision/kafka/migration"
+	"weir/provision/kafka/roles"
+	"weir/provision/kafka/rolling"
+	"weir/provision/kafka/storage"
+	"weir/provision/machine"
+	"weir/provision/parallel"
+	"weir/provision/receipt/probe"
+)
+
+// Change is a change to a Kafka cluster, from which its guard follows.
+type Change struct {
+	// Declaration is the desired cluster. Its spec must be valid.
+	kafka.Declaration
+	// Previous lists the declarations that the machines may reflect, newest first. It is empty for a new cluster.
+	Previous []kafka.Declaration
+	// Leaving holds the machines that Kafka is being removed from.
+	Leaving map[string]fleet.DepartingMachine
+	Consent
+	// NoReceipt disables the canary.
+	NoReceipt bool
+	// Stack is the stack name to use in suggested commands, if known.
+	Stack   string
+	Clients admins.Clients
+	// Warn is called with each warning, and OnEvent with each action that is not part of a machine's plan. Both are
+	// required.
+	Warn    func(string)
+	OnEvent func(machine.Event)
+}
+
+// Consent holds what the user has agreed to for one run.
+type Consent struct {
+	// AssumeDrained lists brokers that a preview treats as empty, because they are drained before the change.
+	AssumeDrained []int32
+	// AcceptDataLoss lists the topics whose last replicas may be lost along with a broker's data.
+	AcceptDataLoss []string
+	// ConfirmIrreversible confirms the irreversible steps, including raising the feature levels.
+	ConfirmIrreversible bool
+	// RaiseLevels confirms only raising the feature levels.
+	RaiseLevels bool
+	// ForceClosePorts closes the unauthenticated ports even if anonymous clients are still connected.
+	ForceClosePorts bool
+}
+
+func (c Consent) raisesLevels() bool { return c.ConfirmIrreversible || c.RaiseLevels }
+
+// Guard returns the guard for the change, or an error if the change is refused. Its checks query the cluster directly.
+func (c Change) Guard(ctx context.Context) (Guarded, error) {
+	roll, choose, err := c.roll()
+	if err != nil {
+		return Guarded{}, err
+	}
+	return c.guard(ctx, roll, choose)
+}
+
+func (c Change) guard(ctx context.Context, roll rolling.Roll, choose func(context.Context)) (Guarded, error) {
+	spec, previous := c.Spec, c.previousSpecs()
+	if err := checkDynamicClasses(ctx, roll.Admin, spec, previous, c.Warn); err != nil {
+		return Guarded{}, err
+	}
+	if err := checkTieredStorage(ctx, roll.Admin.TieredTopics, spec, previous, c.Warn); err != nil {
+		return Guarded{}, err
+	}
+	if err := c.checkStores(ctx); err != nil {
+		return Guarded{}, err
+	}
+	controllers, err := DepartingControllers(spec, previous)
+	if err != nil {
+		return Guarded{}, err
+	}
+	g := Guarded{emptied: emptied(roll.Disks), Probe: c.probe(roll), newVoters: newVoters(spec, previous)}
+	listeners := encryption.Encryption{Spec: spec, Previous: previous, SelectListener: choose, ForceClosePorts: c.ForceClosePorts}
+	change := roles.Change{Spec: spec, Previous: previous, Roll: roll}
+	if spec.HasDedicated() {
+		g.Guard = WithRoles(Dedicated(rolling.NewDedicated(spec, roll, controllers), listeners), change)
+		return g, nil
+	}
+	// A departing dedicated controller passes the same gates as a drained broker.
+	maps.DeleteFunc(controllers, func(name string, _ rolling.DepartingBroker) bool { return roll.Declares(name) })
+	maps.Copy(controllers, roll.Leaving)
+	roll.Leaving = controllers
+	migrator := migration.NewMigration(spec, roll)
+	migrator.ConfirmIrreversible, migrator.OnEvent = c.ConfirmIrreversible, c.OnEvent
+	g.Guard = WithRoles(Combined(migrator, listeners), change)
+	return g, nil
+}
+
+func (c Change) previousSpecs() (specs []kafka.Spec) {
+	for _, d := range c.Previous {
+		specs = append(specs, d.Spec)
+	}
+	return specs
+}
+
+// checkStores checks the key stores of the custom listeners on every broker's machine.
+func (c Change) checkStores(ctx context.Context) error {
+	custom := c.Spec.Endpoints().Custom().Of(kafka.OnBrokers)
+	if len(custom) == 0 {
+		return nil
+	}
+	return parallel.Each(c.Spec.Brokers, func(b kafka.Broker) error {
+		settings := c.Spec.On(c.Spec.BrokerNode(kafka.Broker{Machine: b.Machine})).Declared()
+		return login.CheckStores(ctx, c.Clients.Fleet.Pool.On(c.Hosts[b.Machine]), settings, custom.Listeners())
+	})
+}
+
+// roll returns the brokers' rolling restart gates, and a function that selects a listener available on all
+// brokers.
+func (c Change) roll() (rolling.Roll, func(context.Context), error) {
+	spec, previous := c.Spec, c.previousSpecs()
+	version, upgraded, err := versionSince(spec, previous)
+	if err == nil {
+		err = CheckControllerMode(spec, previous)
+	}
+	if err != nil {
+		return rolling.Roll{}, nil, err
+	}
+	mode := spec.Mode
+	if spec.Phase() == kafka.Migrated { // some brokers may still be in ZooKeeper mode
+		mode = kafka.ZooKeeper
+	}
+	admin, choose, err := c.Clients.ForChange(version.In(mode), c.Declaration, previous)
+	if err != nil {
+		return rolling.Roll{}, nil, err
+	}
+	brokers := map[string]int32{}
+	for _, b := range spec.Brokers {
+		brokers[b.Machine] = b.ID
+	}
+	leavers, withdrawn := map[string]rolling.DepartingBroker{}, kafka.ShadowingKeys(spec)
+	for _, old := range slices.Backward(previous) { // oldest first, so that the latest spec wins
+		for id, settings := range kafka.RemovedDynamic(old, spec) {
+			withdrawn[id] = slices.Compact(slices.Sorted(slices.Values(append(withdrawn[id], settings...))))
+		}
+		for _, b := range old.Brokers {
+			departs, replaced := LosesOnlyBroker(spec, b)
+			if l, ok := c.Leaving[b.Machine]; ok || departs {
+				leavers[b.Machine] = rolling.DepartingBroker{ID: b.ID, Address: old.ClientAddress(b), Replaced: l.Replaced || replaced, AssumeDrained: slices.Contains(c.AssumeDrained, b.ID)}
+			}
+		}
+	}
+	report := func(name string, all []machine.Step) {
+		for _, step := range all {
+			c.OnEvent(machine.Event{Machine: name, Step: step})
+		}
+	}
+	var warned sync.Map // deduplicates warnings, because gates are polled repeatedly
+	return rolling.Roll{
+		Admin: admin, Brokers: brokers, BrokerOnly: spec.BrokerOnly(), Leaving: leavers, Disks: c.disks(), AcceptDataLoss: c.AcceptDataLoss, Stack: c.Stack,
+		Warn: func(machine string, f health.Findings) {
+			text := machine + ": " + f.Err().Error()
+			if _, again := warned.LoadOrStore(text, true); !again {
+				c.Warn(text)
+			}
+		},
+		Formatting: storage.Formatting{Formats: storage.Formats(spec), Random: rand.Reader, Formatted: func(name, dir, cluster string) {
+			report(name, []machine.Step{{Phase: machine.Switch, Action: machine.Create, Kind: "metadata", Target: dir, Detail: "cluster id " + cluster}})
+		}},
+		Settings: rolling.Settings{
+			Dynamic: kafka.Dynamic(spec), Removed: withdrawn, Renewals: kafka.Renewals(spec),
+			Logging:            rolling.Logging{Declared: version.LogLevels(spec.LogLevels), Nodes: spec.LoggingNodes(), Applied: report},
+			Reconfigured:       func(name string, settings map[string]string) { report(name, rolling.SettingSteps(settings)) },
+			OnOverridesDeleted: func(name string, settings []string) { report(name, rolling.WithdrawalSteps(settings)) },
+		},
+		Levels: rolling.Levels{Upgraded: upgraded, Finalize: c.raisesLevels(), OnRaised: func(levels []kafka.Level) {
+			report("", rolling.LevelSteps(levels))
+			for _, l := range levels {
+				c.Warn("raised a feature level (irreversible): " + l.String())
+			}
+		}},
+	}, choose, nil
+}
+
+// disks returns each node's current and previous log directories.
+func (c Change) disks() map[string]storage.Disk {
+	here := c.disksOf(c.Declaration)
+	disks := maps.Clone(here)
+	for _, before := range slices.Backward(c.Previous) { // oldest first, so that the latest declaration wins
+		for name, d := range c.disksOf(before) {
+			if now, stays := here[name]; stays {
+				now.PreviousDirs = d.Dirs()
+				now.RemovesDir = disks[name].RemovesDir || slices.ContainsFunc(d.Dirs(), func(dir string) bool { return !slices.Contains(now.Dirs(), dir) })
+				d = now
+			}
+			disks[name] = d
+		}
+	}
+	return disks
+}
+
+// disksOf returns the log directories of each declared node, keyed by machine.
+func (c Change) disksOf(d kafka.Declaration) map[string]storage.Disk {
+	all := map[string]storage.Disk{}
+	for name, h := range d.Hosts {
+		all[name] = storage.BrokerDisk(c.Clients.Fleet.Pool.On(h), d.Spec.ConfigFile(), d.Spec.LogDirs(name))
+	}
+	return all
+}
+
+// probe returns a canary that exercises the remaining brokers during restarts, or nil if the Kafka version does
+// not support the required requests.
+func (c Change) probe(r rolling.Roll) *probe.Probe {
+	if !r.Admin.SupportsCanary() {
+		return nil
+	}
+	var spare, bare []int32
+	for _, l := range r.Leaving {
+		spare = append(spare, l.ID)
+	}
+	for name, d := range r.Disks {
+		if d.RemovesDir {
+			bare = append(bare, r.Brokers[name])
+		}
+	}
+	return &probe.Probe{Admin: r.Admin, Disabled: c.NoReceipt, ExcludedBrokers: spare, EmptyBrokers: bare, Brokers: r.Brokers, Warn: c.Warn}
+}

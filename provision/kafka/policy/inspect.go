@@ -1,0 +1,114 @@
+package policy
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"weir/provision/kafka"
+	"weir/provision/kafka/admins"
+	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/encryption"
+	"weir/provision/kafka/rolling"
+	"weir/provision/machine"
+	"weir/provision/phrase"
+	"weir/provision/timeout"
+)
+
+// The methods in this file compare a running cluster with its declaration. They report failures as warnings, because
+// a refresh must not fail while the cluster is down.
+
+// unchanged returns the change from the declaration to itself.
+func (c Change) unchanged() Change {
+	c.Previous, c.Leaving = []kafka.Declaration{c.Declaration}, nil
+	return c
+}
+
+// running returns the brokers' gates for use outside of a change.
+func (c Change) running() (rolling.Roll, error) {
+	roll, _, err := c.roll()
+	if err == nil && c.Spec.HasDedicated() {
+		roll = rolling.NewDedicated(c.Spec, roll, nil).Roll
+	}
+	return roll, err
+}
+
+// Drift returns the dynamic configs and log levels of the running nodes that differ from the declared ones, by machine.
+// It does not query the nodes on unreachable machines, and omits stopped ones.
+func (c Change) Drift(ctx context.Context, unreachable []string) map[string][]machine.Difference {
+	roll, err := c.running()
+	if err != nil {
+		c.Warn(err.Error())
+		return nil
+	}
+	all := map[string][]machine.Difference{}
+	maps.Copy(all, c.configDrift(ctx, roll, unreachable))
+	levels, err := roll.LogLevelDrift(ctx, unreachable)
+	if err != nil {
+		c.Warn(err.Error())
+	}
+	for name, differences := range levels {
+		all[name] = append(all[name], differences...)
+	}
+	return all
+}
+
+func (c Change) configDrift(ctx context.Context, roll rolling.Roll, unreachable []string) map[string][]machine.Difference {
+	roll.Brokers = maps.Clone(roll.Brokers)
+	maps.DeleteFunc(roll.Brokers, func(name string, _ int32) bool { return slices.Contains(unreachable, name) })
+	if len(roll.Dynamic) == 0 || len(roll.Brokers) == 0 {
+		return nil
+	}
+	ctx, cancel := admins.LimitDescribe(ctx)
+	defer cancel()
+	found, err := roll.Drift(ctx, c.Spec)
+	if _, unresponsive := errors.AsType[*cluster.UnreachableError](err); err != nil && !unresponsive {
+		c.Warn(err.Error())
+	}
+	return found
+}
+
+// LevelsToRaise returns the feature levels that an update would raise. It is empty without the user's consent.
+func (c Change) LevelsToRaise(ctx context.Context) []kafka.Level {
+	if !c.raisesLevels() {
+		return nil
+	}
+	roll, err := c.unchanged().running()
+	if err != nil {
+		c.Warn(err.Error())
+		return nil
+	}
+	ctx, cancel := admins.LimitDescribe(ctx)
+	defer cancel()
+	levels, err := roll.Raises(ctx)
+	if err != nil {
+		c.Warn(err.Error())
+	}
+	return levels
+}
+
+// maxListedClients limits how many anonymous clients a warning lists.
+const maxListedClients = 5
+
+// MayClosePorts reports whether the next update may close the unauthenticated ports of a cluster that is being secured.
+// It warns about the clients that still use them.
+func (c Change) MayClosePorts(ctx context.Context) bool {
+	roll, err := c.unchanged().running()
+	if err != nil {
+		c.Warn(err.Error())
+		return false
+	}
+	ctx, cancel := timeout.LimitTo(ctx, admins.DescribeTimeout, "no machine responded within")
+	defer cancel()
+	remaining, err := encryption.Encryption{Spec: c.Spec, Roll: roll}.UnauthenticatedClients(ctx)
+	if err != nil {
+		c.Warn(err.Error())
+		return false
+	}
+	if len(remaining) == 0 || c.ForceClosePorts {
+		return true
+	}
+	c.Warn("unauthenticated access is still enabled because clients without credentials may be connected: " + phrase.JoinTruncated(remaining, maxListedClients) + "; move them to the secured listeners and run `ops up` again, or pass --yes-disconnect-clients to disconnect them")
+	return false
+}

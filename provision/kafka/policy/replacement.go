@@ -1,0 +1,81 @@
+package policy
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/cenkalti/backoff/v5"
+
+	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/phrase"
+)
+
+// SpareGate returns a gate that passes once the declared cluster can lose a machine together with its data. The machine
+// may be down. The gate's error is a *backoff.PermanentError if waiting cannot help.
+func (c Change) SpareGate(ctx context.Context, machine string) (func(context.Context) error, error) {
+	c = c.unchanged()
+	roll, choose, err := c.roll()
+	if err != nil {
+		return nil, err
+	}
+	g, err := c.guard(ctx, roll, choose)
+	if err != nil {
+		return nil, err
+	}
+	delete(roll.Disks, machine) // the machine will not restart, so its data need not be found
+	return func(ctx context.Context) error {
+		v, err := roll.Admin.View(ctx)
+		if err != nil {
+			return err
+		}
+		for _, id := range nodesOn(c.Spec, machine) {
+			if err := canLoseData(v, id); err != nil {
+				return err
+			}
+		}
+		return g.Guard.CanStop(ctx, machine)
+	}, nil
+}
+
+// nodesOn returns the IDs of a machine's broker and dedicated controller.
+func nodesOn(s kafka.Spec, machine string) (ids []int32) {
+	for _, b := range s.Brokers {
+		if b.Machine == machine {
+			ids = append(ids, b.ID)
+		}
+	}
+	for _, c := range s.Controllers {
+		if c.Machine == machine {
+			ids = append(ids, c.ID)
+		}
+	}
+	return ids
+}
+
+// maxListedPartitions limits how many partitions a refusal lists.
+const maxListedPartitions = 5
+
+// canLoseData returns an error if a node has the only in-sync replica of a partition, or a vote that the quorum
+// needs. A restart gate only warns about these, because the data comes back after a restart.
+func canLoseData(v cluster.View, id int32) error {
+	var only []string
+	var unreplicated bool
+	for _, partition := range v.Partitions {
+		if slices.Equal(partition.Electable(), []int32{id}) && !partition.OfReceipt() {
+			only, unreplicated = append(only, partition.String()), unreplicated || len(partition.Replicas) == 1
+		}
+	}
+	if len(only) > 0 {
+		err := fmt.Errorf("broker %d has the only in-sync replica of %s", id, phrase.JoinTruncated(only, maxListedPartitions))
+		if unreplicated { // no other replica can catch up
+			return backoff.Permanent(err)
+		}
+		return err
+	}
+	if v.Votes(id) && len(v.Quorum.Voters) < 3 {
+		return backoff.Permanent(fmt.Errorf("the quorum has %s, so it would have no majority without node %d", phrase.Count(len(v.Quorum.Voters), "voter"), id))
+	}
+	return nil
+}
