@@ -108,20 +108,3 @@ func TestCertify_RecoversCertificatesFromMachines(t *testing.T) {
 		})
 	}
 }
-
-func TestCA_DeletedOnlyWithData(t *testing.T) {
-	for _, deletes := range []bool{false, true} {
-		e := &Env{Runs: &Runs{Root: t.TempDir()}}
-		k := KafkaArgs{Cluster: "test", Authority: &Certificate{"a certificate", "its key"}}
-		k.DeleteData = &deletes
-		if err := e.storeCA(k.Cluster, *k.Authority); err != nil {
-			t.Fatal(err)
-		}
-		if err := e.releaseCA(&k); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := os.Stat(e.caFile("test")); (err == nil) == deletes {
-			t.Errorf("data deleted: %t; the authority: %v", deletes, err)
-		}
-	}
-}

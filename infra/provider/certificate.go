@@ -2,16 +2,14 @@ package provider
 
 import (
 	"context"
-	"fmt"
-	"maps"
-	"slices"
 	"time"
 
+	"github.com/pulumi/pulumi-go-provider/infer"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/provision/certificate"
-	"weir/provision/hint"
 	"weir/provision/kafka"
+	"weir/provision/kafka/pki"
 )
 
 // KafkaTLS configures the TLS listeners and the CA that signs their certificates.
@@ -50,6 +48,8 @@ type Certificate struct {
 func (c Certificate) pair() certificate.Pair {
 	return certificate.Pair{Certificate: c.Certificate, Key: c.PrivateKey}
 }
+
+func certificateOf(p certificate.Pair) Certificate { return Certificate{p.Certificate, p.Key} }
 
 func (c Certificate) bundle() certificate.Bundle { return certificate.Bundle(c.Certificate) }
 
@@ -119,73 +119,63 @@ func (s *KafkaSecurity) keepOpen(was *KafkaArgs) {
 	}
 }
 
-// certified returns the servers that need a certificate.
-func (k *KafkaArgs) certified() servers {
-	if k.Security == nil {
-		return k.servers()
+// certificates returns the computed inputs that certify has set.
+func (k *KafkaArgs) certificates() pki.Certificates {
+	c := pki.Certificates{CA: convert(k.Authority, Certificate.pair), OldCA: convert(k.OldAuthority, Certificate.pair), Chain: value(k.Chain), Nodes: map[string]certificate.Pair{}}
+	for machine, issued := range k.Certificates {
+		c.Nodes[machine] = issued.pair()
 	}
-	return k.all()
+	return c
+}
+
+func (k *KafkaArgs) pki() pki.Cluster {
+	c := pki.Cluster{Declaration: k.declaration(), Certificates: k.certificates()}
+	if tls := value(k.TLS); tls.Authority != nil {
+		c.External = &pki.ExternalCA{File: *tls.Authority, Sign: value(tls.Sign)}
+	}
+	return c
 }
 
 func (k *KafkaArgs) certify(ctx context.Context, e *Env, inputs property.Map) error {
 	was, _ := decodePrevious[KafkaArgs](inputs)
-	// Keep the CA even if TLS is disabled, because clients trust it and TLS may be enabled again.
-	k.Authority, k.OldAuthority, k.Certificates = was.Authority, was.OldAuthority, nil
 	k.Security.keepOpen(&was)
-	if k.TLS == nil {
-		return nil
-	}
-	now := time.Now()
-	if err := k.chooseCA(ctx, e, &was, now); err != nil {
+	c, err := pki.Certify(ctx, pki.Change{
+		Now: k.pki(), Was: was.pki(), Unreachable: was.unreachable(), Phase: e.CAPhase, Renew: e.Renew, Root: e.root(), Time: time.Now(),
+		Fleet: e.Fleet, Warn: func(text string) { warn(ctx, text) },
+	})
+	k.Authority, k.OldAuthority, k.Certificates = convert(c.CA, certificateOf), convert(c.OldCA, certificateOf), nil
+	if err != nil || k.TLS == nil {
 		return err
 	}
-	issuer, err := k.nodeIssuer(ctx, e, &was, now)
-	if err != nil {
-		return err
+	if k.Chain = nil; c.Chain != "" || k.TLS.Authority != nil {
+		k.Chain = &c.Chain
 	}
 	k.Certificates = map[string]Certificate{}
-	for _, s := range k.certified() {
-		c, err := k.certificateOf(ctx, e, s, issuer)
-		if err != nil {
-			return err
-		}
-		k.Certificates[s.Machine] = c
+	for machine, issued := range c.Nodes {
+		k.Certificates[machine] = certificateOf(issued)
 	}
-	if e.Renew && len(k.ofOldCA()) > 0 {
-		return errRenewWhileRotating
-	}
-	k.warnOfOldCA(ctx, now)
 	return nil
 }
 
-// certificateOf returns the node's previous certificate if it can keep it, or a new one. Its machine may have been renamed.
-func (k *KafkaArgs) certificateOf(ctx context.Context, e *Env, s *Server, issuer nodeIssuer) (Certificate, error) {
-	bundle, was, now := k.Authority.bundle(), issuer.was, issuer.now
-	previous := append([]Certificate{was.Certificates[s.Machine]}, slices.Collect(maps.Values(was.Certificates))...)
-	if k.entersPhase(certificate.Reissued, was) {
-		previous = nil
-	}
-	names := k.Spec().ExternalNames(s.Machine)
-	// A broker refuses to reload a certificate that has lost a name, so names are dropped now, when it restarts anyway.
-	dropped := slices.ContainsFunc(was.Spec().ExternalNames(s.Machine), func(name string) bool { return !slices.Contains(names, name) })
-	for _, c := range previous {
-		if len(issuer.rejecting(s, c)) > 0 {
-			continue
-		}
-		missing := c.pair().MissingHosts(names)
-		if bundle.AwaitsReissue(c.pair(), s.Address, now) {
-			if len(missing) > 0 {
-				return c, hint.Wrap(fmt.Errorf("cannot add %s to the certificate for %s during a CA rotation, because clients may not trust the new CA yet", missing[0], s.Machine),
-					"revert kafka.externalListeners, finish the rotation (docs/clients.md#rotate-the-ca), then change it again")
-			}
-			if k.startsRotation(was) { // the node is about to restart, and an earlier version may have left an unloadable chain
-				c.Certificate = c.pair().Complete("")
-			}
-			return c, nil
-		}
-		if !e.Renew && !dropped && len(missing) == 0 && c.pair().Serves(bundle.Signer(), s.Address, now) && (k.Security == nil || c.pair().CheckClient(bundle.Signer(), now) == nil) {
-			return c, nil
+func (k *KafkaArgs) caStore(e *Env) pki.Store { return pki.Store{Root: e.root(), Cluster: k.Cluster} }
+
+// Read refreshes the brokers. An earlier version of weir did not store oldAuthority, so if it left step 1 of a rotation
+// unfinished, the old CA is taken from the arguments before that step.
+func (k *Kafka) Read(ctx context.Context, req infer.ReadRequest[KafkaArgs, KafkaState]) (infer.ReadResponse[KafkaArgs, KafkaState], error) {
+	known, _ := k.appliedArgs(&req.State) // lifecycle.Read reports the error
+	for _, was := range known[1:] {
+		if req.State.Authority != nil && req.State.OldAuthority == nil {
+			req.State.OldAuthority = convert(req.State.certificates().OldCAAfter(was.certificates()), certificateOf)
 		}
 	}
-	return issuer.issue(ctx, s, names)
+	return k.lifecycle.Read(ctx, req)
+}
+
+// Delete removes the brokers. Their CA is kept if their data is kept.
+func (k *Kafka) Delete(ctx context.Context, req infer.DeleteRequest[KafkaState]) (infer.DeleteResponse, error) {
+	res, err := k.lifecycle.Delete(ctx, req)
+	if a := &req.State.KafkaArgs; err == nil && a.Authority != nil {
+		err = a.caStore(k.env).Release(a.Authority.pair(), k.env.dataGoes(a))
+	}
+	return res, err
 }

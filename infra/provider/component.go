@@ -52,6 +52,17 @@ func (*onMachines) dataGoes() bool             { return false }
 func (*onMachines) nodeIDs() *nodeIDs          { return nil }
 func (*onMachines) software() *software        { return nil }
 
+// unreachable returns the reason for each machine that the last refresh could not reach.
+func (m *onMachines) unreachable() map[string]string {
+	all := map[string]string{}
+	for name, shown := range m.Machines {
+		if shown.Unreachable != nil {
+			all[name] = *shown.Unreachable
+		}
+	}
+	return all
+}
+
 // targetsOf pairs each node with its desired state. If stateErr is not nil, it is returned instead.
 func targetsOf[N interface{ place() (string, Connection) }](
 	nodes []N, states map[string]machine.State, stateErr error,

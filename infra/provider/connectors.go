@@ -20,6 +20,7 @@ import (
 	"weir/provision/connect/deploy"
 	"weir/provision/connect/mirror"
 	"weir/provision/connect/rest"
+	"weir/provision/departure"
 	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/kafka"
@@ -299,7 +300,7 @@ func replacedWorkers(previous, current []ConnectWorker) []ConnectWorker {
 	return slices.DeleteFunc(slices.Clone(previous), func(old ConnectWorker) bool {
 		return !slices.ContainsFunc(current, func(w ConnectWorker) bool { return w.Machine == old.Machine }) ||
 			slices.ContainsFunc(current, func(w ConnectWorker) bool {
-				return sameHost(w.Connection.host(w.Machine), old.Connection.host(old.Machine))
+				return departure.SameAddress(w.Connection.host(w.Machine), old.Connection.host(old.Machine))
 			})
 	})
 }

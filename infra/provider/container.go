@@ -18,6 +18,7 @@ import (
 	"github.com/pulumi/pulumi-go-provider/infer"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
+	"weir/provision/departure"
 	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/machine"
@@ -357,7 +358,7 @@ func checkImmutable[A any, C interface {
 		if !stays {
 			continue
 		}
-		if before, now := old.State.Cluster, has[name].State.Cluster; before != now && sameHost(old.Host, has[name].Host) && old.Host.InstanceID == has[name].Host.InstanceID {
+		if before, now := old.State.Cluster, has[name].State.Cluster; before != now && departure.SameAddress(old.Host, has[name].Host) && old.Host.InstanceID == has[name].Host.InstanceID {
 			problems.Add("cluster", "cannot be changed from %[1]s to %[2]s, because the machines record it; set the cluster's name to %[1]s (docs/pulumi-cluster.md#rename-or-move-the-cluster)", before, now)
 			break
 		}

@@ -143,20 +143,3 @@ func connectionOf(h remote.Host) Connection {
 	}
 	return c
 }
-
-// value returns the value that p points to, or the zero value if p is nil.
-func value[T any](p *T) T {
-	if p == nil {
-		var zero T
-		return zero
-	}
-	return *p
-}
-
-// valueOr returns the value that p points to, or fallback if p is nil.
-func valueOr[T any](p *T, fallback T) T {
-	if p == nil {
-		return fallback
-	}
-	return *p
-}

@@ -37,8 +37,10 @@ func newKafka(env *Env) *Kafka {
 		hint:    unsecuredWarning,
 		inspect: inspectBrokers,
 		done: func(ctx context.Context, env *Env, k *KafkaArgs) {
-			if err := env.syncCAFile(k); err != nil {
-				warn(ctx, err.Error())
+			if k.TLS != nil && k.Authority != nil {
+				if err := k.caStore(env).Sync(k.Authority.pair()); err != nil {
+					warn(ctx, err.Error())
+				}
 			}
 			archiveClasses(ctx, env, k)
 		},
@@ -298,8 +300,7 @@ func guardBrokers(ctx context.Context, env *Env, k *KafkaArgs, previous []*Kafka
 // Security.Open, so the engine sees a diff in them and updates the cluster even if nothing else changed.
 func inspectBrokers(ctx context.Context, env *Env, k *KafkaArgs, seen *Seen) {
 	change := k.change(ctx, env)
-	unreachable := slices.DeleteFunc(slices.Sorted(maps.Keys(k.Machines)), func(name string) bool { return k.Machines[name].Unreachable == nil })
-	k.recordDrift(seen, change.Drift(ctx, unreachable))
+	k.recordDrift(seen, change.Drift(ctx, slices.Sorted(maps.Keys(k.unreachable()))))
 	k.Levels = nil
 	for _, l := range change.LevelsToRaise(ctx) {
 		if k.Levels == nil {

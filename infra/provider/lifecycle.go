@@ -13,6 +13,7 @@ import (
 	"github.com/pulumi/pulumi-go-provider/infer"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/util/mapper"
 
+	"weir/provision/departure"
 	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/rollout"
@@ -336,7 +337,7 @@ func installedOn[A any, C interface {
 	current, _ := C(now).targets()
 	former, _ := allTargets(components[A, C](previous)) // leaving has already checked both errors
 	for name, t := range former {
-		all[name] = sameHost(current[name].Host, t.Host) && (t.Host.InstanceID == "" || t.Host.InstanceID == current[name].Host.InstanceID)
+		all[name] = departure.SameAddress(current[name].Host, t.Host) && (t.Host.InstanceID == "" || t.Host.InstanceID == current[name].Host.InstanceID)
 	}
 	return all
 }

@@ -12,6 +12,7 @@ import (
 
 	p "github.com/pulumi/pulumi-go-provider"
 
+	"weir/provision/departure"
 	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/machine"
@@ -76,7 +77,7 @@ func (l lifecycle[A, C, S]) replacedInstances(now *A, previous []*A) (all []oldI
 		}
 		for _, name := range slices.Sorted(maps.Keys(ts)) {
 			t := ts[name]
-			reused := slices.ContainsFunc(seen, func(h remote.Host) bool { return sameHost(h, t.Host) })
+			reused := slices.ContainsFunc(seen, func(h remote.Host) bool { return departure.SameAddress(h, t.Host) })
 			seen = append(seen, t.Host)
 			if id, stays := ids[name]; !stays || t.Host.InstanceID == "" || t.Host.InstanceID == id {
 				continue

@@ -27,6 +27,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/types/known/emptypb"
 
+	"weir/provision/certificate"
 	"weir/provision/fleet"
 	"weir/provision/programs"
 	"weir/provision/release"
@@ -216,4 +217,13 @@ func stringifyConfig(inputs property.Map) property.Map {
 // withTimeoutFactor multiplies the machine and broker timeouts of each request by factor.
 func withTimeoutFactor(provider p.Provider, factor float64) p.Provider {
 	return requests.Wrap(provider, func(ctx context.Context) context.Context { return timeout.With(ctx, factor) })
+}
+
+func caPhaseFromEnvironment() (certificate.Phase, error) {
+	switch phase := certificate.Phase(os.Getenv(certificate.PhaseVariable)); phase {
+	case "", certificate.Trusted, certificate.Reissued, certificate.Dropped:
+		return phase, nil
+	default:
+		return "", fmt.Errorf("invalid %s value %q: expected trusted, reissued or dropped", certificate.PhaseVariable, phase)
+	}
 }

@@ -1,16 +1,16 @@
 package provider
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
+	"github.com/pulumi/pulumi/sdk/v3/go/property"
+
+	"weir/provision/departure"
 	"weir/provision/fleet"
 	"weir/provision/nodeid"
 	"weir/provision/problem"
 	"weir/provision/remote"
-
-	"github.com/pulumi/pulumi/sdk/v3/go/property"
 )
 
 // Retired is a node ID that a removed machine used to have. It is stored with the resource, the only place that
@@ -106,15 +106,11 @@ func replaced(now component, previous []component, name string) bool {
 
 // containsHost reports whether any target in ts is the host h.
 func containsHost(ts targets, h remote.Host) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(ts)), func(t fleet.Target) bool { return sameHost(t.Host, h) })
+	return slices.ContainsFunc(slices.Collect(maps.Values(ts)), func(t fleet.Target) bool { return departure.SameAddress(t.Host, h) })
 }
 
 // dataGoes reports whether removing the components deletes their data. This requires that deleteData was
 // applied earlier and that the user confirmed the deletion.
 func (e *Env) dataGoes(cs ...component) bool {
 	return !e.KeepData && !slices.ContainsFunc(cs, func(c component) bool { return !c.dataGoes() })
-}
-
-func sameHost(a, b remote.Host) bool {
-	return a.Address == b.Address && cmp.Or(a.Port, remote.DefaultPort) == cmp.Or(b.Port, remote.DefaultPort)
 }

@@ -48,6 +48,9 @@ func (b Bundle) CAs() (all []string) {
 	return all
 }
 
+// Bundle returns the certificates of a CA as a bundle.
+func (p Pair) Bundle() Bundle { return Bundle(p.Certificate) }
+
 // Signer returns the CA that signs new certificates, or "" if the bundle is empty.
 func (b Bundle) Signer() string { return Pair{Certificate: string(b)}.First() }
 
