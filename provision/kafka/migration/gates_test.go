@@ -16,7 +16,7 @@ func TestGates_LostDepartingControllerDoesNotBlockRestart(t *testing.T) {
 	s.Brokers = s.Brokers[:2]
 	s.Brokers[0].ID, s.Brokers[1].ID = 1, 2
 	m := NewMigration(s, rolling.Roll{Admin: a, Brokers: map[string]int32{"m1": 1, "m2": 2}, Leaving: map[string]rolling.DepartingBroker{"m3": {ID: 3}}})
-	m.controllers.Formats = nil // skip inspecting the directories
+	m.controllers.Mode = rolling.FixedVoters // skip inspecting the directories
 	if err := fleet.MayStop(t.Context(), m.newCombinedGates(nil, nil), "m1"); err != nil || !slices.Equal(*removed, []int32{3003}) {
 		t.Errorf("got %v, and that %v lost their votes; want an open gate, and 3003", err, *removed)
 	}

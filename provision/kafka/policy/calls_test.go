@@ -83,7 +83,7 @@ func (c scenario) guard(t *testing.T) fleet.Guard {
 		mode = kafka.ZooKeeper
 	}
 	roll := rolling.Roll{
-		Admin: c.cluster.Start(t, kafka.VersionOrDefault(s.Version).In(mode)), Brokers: map[string]int32{}, Leaving: c.leaving,
+		Admin: c.cluster.Start(t, kafka.VersionOrDefault(s.Version).In(mode)), Mode: rolling.ModeFor(s), Brokers: map[string]int32{}, Leaving: c.leaving,
 		Formatting: storage.Formatting{Formats: storage.Formats(s), Random: rand.NewChaCha8([32]byte{})},
 		Settings:   rolling.Settings{Dynamic: map[int32]map[string]string{s.Brokers[0].ID: {kafka.MinISRKey: "1"}}},
 	}

@@ -160,7 +160,7 @@ func (c Change) roll() (rolling.Roll, func(context.Context), error) {
 	}
 	var warned sync.Map // deduplicates warnings, because gates are polled repeatedly
 	return rolling.Roll{
-		Admin: admin, Brokers: brokers, BrokerOnly: spec.BrokerOnly(), Leaving: leavers, Disks: c.disks(), AcceptDataLoss: c.AcceptDataLoss, Stack: c.Stack,
+		Admin: admin, Mode: rolling.ModeFor(spec), Brokers: brokers, BrokerOnly: spec.BrokerOnly(), Leaving: leavers, Disks: c.disks(), AcceptDataLoss: c.AcceptDataLoss, Stack: c.Stack,
 		Warn: func(machine string, f health.Findings) {
 			text := machine + ": " + f.Err().Error()
 			if _, again := warned.LoadOrStore(text, true); !again {

@@ -3,7 +3,6 @@ package roles
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
 
 	"weir/provision/kafka/cluster"
@@ -20,10 +19,7 @@ type gates struct {
 }
 
 func (c Change) newGates() gates {
-	r := c.Roll
-	r.Formats, r.Leaving = nil, nil
-	r.Controllers, r.BrokerOnly = map[string]int32{}, slices.Collect(maps.Keys(r.Brokers))
-	return gates{r, c}
+	return gates{c.Roll.DuringRoleChange(), c}
 }
 
 // Order puts the machines without a broker first, and the quorum leader's machine last.
@@ -106,7 +102,7 @@ type admitGates struct {
 
 func (c Change) newAdmitGates(cluster string, machines []string) admitGates {
 	brokers := c.Roll
-	brokers.Formats = storage.BrokerFormats(c.Spec)
+	brokers.Mode, brokers.Formats = rolling.ManagedVoters, storage.BrokerFormats(c.Spec)
 	voters, nodes := brokers, []storage.Nodes{brokers.Nodes()}
 	if c.Spec.HasDedicated() {
 		voters = rolling.ControllerGates(c.Spec, c.Roll)

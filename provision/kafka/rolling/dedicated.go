@@ -41,7 +41,7 @@ func NewDedicated(s kafka.Spec, r Roll, leaving map[string]DepartingBroker) Dedi
 			quorum.Disks[machine] = storage.ControllerDisk(s, r.Disks[machine].Machine)
 		}
 	}
-	r.Controllers, r.Formats, r.controllerFormats = quorum.Brokers, nil, quorum.Formats
+	r.Mode, r.Controllers, r.Formats = managedControllers, quorum.Brokers, quorum.Formats
 	return Dedicated{Roll: r, Quorum: NewControllers(quorum), formats: storage.BrokerFormats(s), stay: s.ControllerAddresses()}
 }
 

@@ -27,7 +27,7 @@ const (
 func newFakeRoll(t *testing.T, holds ...string) (Roll, map[string]*remotetest.Runner) {
 	t.Helper()
 	spec := kafkatest.Combined("4.4.0").WithDefaults()
-	r := Roll{Admin: kafkatest.RefusingAdmin(t, kafka.DefaultVersion), Brokers: map[string]int32{}, Disks: map[string]storage.Disk{},
+	r := Roll{Mode: ManagedVoters, Admin: kafkatest.RefusingAdmin(t, kafka.DefaultVersion), Brokers: map[string]int32{}, Disks: map[string]storage.Disk{},
 		Formatting: storage.Formatting{Formats: storage.Formats(spec), Random: bytes.NewReader(bytes.Repeat([]byte{7}, 16))}}
 	machines := map[string]*remotetest.Runner{}
 	for i, b := range spec.Brokers {

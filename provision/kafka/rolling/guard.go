@@ -61,7 +61,7 @@ func (r Roll) Repair(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if r.combined() && len(v.CheckQuorum(r.voters())) > 0 {
+	if r.Mode == ManagedVoters && len(v.CheckQuorum(r.voters())) > 0 {
 		_ = r.EnsureVoters(ctx, v) // best effort; CanStop deals with controllers that cannot be added yet
 	}
 	return r.RemoveLost(ctx, v)

@@ -55,8 +55,8 @@ func TestUpdateStaleControllers_ReregistersRemovedControllers(t *testing.T) {
 		t.Fatal(err)
 	}
 	leader := map[string]storage.Format{"m2": {Voter: "1@" + c.listen(t)}}
-	r := Roll{Admin: admin, Brokers: map[string]int32{"m1": 0, "m2": 1}, Formatting: storage.Formatting{Formats: leader}}
-	dedicated := Roll{Admin: admin, Brokers: map[string]int32{"m1": 5}, Controllers: map[string]int32{"m2": 1}, controllerFormats: leader}
+	r := Roll{Mode: ManagedVoters, Admin: admin, Brokers: map[string]int32{"m1": 0, "m2": 1}, Formatting: storage.Formatting{Formats: leader}}
+	dedicated := Roll{Admin: admin, Brokers: map[string]int32{"m1": 5}, Controllers: map[string]int32{"m2": 1}, Mode: managedControllers, Formatting: r.Formatting}
 	if at, _, err := dedicated.leaderEndpoint(cluster.View{Quorum: &broker.Quorum{Leader: 1}}); err != nil || !strings.HasPrefix(at, "127.0.0.1:") {
 		t.Errorf("a leader that is no broker: got %q, %v", at, err)
 	}

@@ -51,7 +51,7 @@ var errNoMetadata = hint.Wrap(errors.New("no reachable machine has the cluster m
 // MayStart extends [Roll.MayStart]. It also fails if the skipped machines may be the only ones with the
 // metadata.
 func (r Partial) MayStart(ctx context.Context, starts []rollout.Start) ([]string, error) {
-	if r.combined() {
+	if r.Mode == ManagedVoters {
 		dirs, err := r.Nodes().Dirs(ctx)
 		if err != nil {
 			return nil, err

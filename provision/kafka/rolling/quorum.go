@@ -127,7 +127,7 @@ func errNoVote(id int32, machine string) error {
 // given duration.
 func (r Roll) EnsureVoter(ctx context.Context, v cluster.View, machine string, within time.Duration) error {
 	disk, known := r.Disks[machine]
-	if v.Quorum == nil || !known || slices.Contains(r.BrokerOnly, machine) || r.Formats == nil && v.HasDedicated() {
+	if v.Quorum == nil || !known || slices.Contains(r.BrokerOnly, machine) || r.Mode != ManagedVoters && v.HasDedicated() {
 		return nil
 	}
 	n, err := disk.Metadata(ctx, r.Brokers[machine])
@@ -138,7 +138,7 @@ func (r Roll) EnsureVoter(ctx context.Context, v cluster.View, machine string, w
 	switch {
 	case err != nil || promote == nil && len(stale) == 0:
 		return err
-	case r.Formats == nil:
+	case r.Mode != ManagedVoters:
 		return backoff.Permanent(errNoVote(n.ID, machine))
 	}
 	for _, g := range stale {
@@ -196,7 +196,7 @@ func (r Roll) resign(ctx context.Context, v cluster.View, machine string) error 
 
 // SetVoters makes the voters exactly the declared controllers.
 func (r Roll) SetVoters(ctx context.Context) error {
-	if r.Formats == nil {
+	if r.Mode != ManagedVoters {
 		return nil
 	}
 	v, err := r.Admin.View(ctx)

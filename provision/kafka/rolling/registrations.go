@@ -19,7 +19,7 @@ import (
 // unregisterControllers unregisters the controllers that are neither declared nor voters, even if an
 // earlier change removed them. If the cluster does not support that, [Roll.updateStaleControllers] deals with them.
 func (r Roll) unregisterControllers(ctx context.Context) error {
-	if r.Formats == nil && r.controllerFormats == nil || !kafka.UnregisterController.SupportedBy(r.Admin.Version()) {
+	if !r.Mode.managesQuorum() || !kafka.UnregisterController.SupportedBy(r.Admin.Version()) {
 		return nil
 	}
 	v, err := r.Admin.View(ctx)
@@ -80,11 +80,7 @@ func (r Roll) updateStaleControllers(ctx context.Context, v cluster.View) error 
 
 // leaderEndpoint returns the quorum leader's host:port address and listener name.
 func (r Roll) leaderEndpoint(v cluster.View) (at, listener string, err error) {
-	formats := r.Formats
-	if r.controllerFormats != nil {
-		formats = r.controllerFormats
-	}
-	leader := formats[r.voters()[v.Quorum.Leader]]
+	leader := r.Formats[r.voters()[v.Quorum.Leader]]
 	host, port, err := leader.Endpoint()
 	if err != nil {
 		return "", "", fmt.Errorf("determining the endpoint of controller %d: %w", v.Quorum.Leader, err)

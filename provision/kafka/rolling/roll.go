@@ -28,10 +28,10 @@ import (
 // with Finish.
 type Roll struct {
 	Admin *cluster.Admin
+	Mode  Mode
 	// Brokers maps the machine names of all declared brokers to their IDs.
 	Brokers map[string]int32
-	// Controllers holds the IDs of the dedicated controllers, by machine. It is nil in combined mode and in
-	// ZooKeeper mode.
+	// Controllers holds the IDs of the dedicated controllers, by machine, in the modes that have them.
 	Controllers map[string]int32
 	// BrokerOnly lists the machines whose brokers are not voters, although there are no dedicated controllers.
 	BrokerOnly []string
@@ -43,7 +43,7 @@ type Roll struct {
 	// Disks holds the log directories of all brokers, including departing ones, by machine. A broker without an
 	// entry is assumed to have its data.
 	Disks map[string]storage.Disk
-	// Formatting configures how the log directories of combined-mode brokers are formatted.
+	// Formatting holds the format parameters of the nodes in Brokers or Controllers, in the modes that manage the quorum.
 	storage.Formatting
 	Settings
 	Levels
@@ -54,9 +54,6 @@ type Roll struct {
 	// Warn, if set, is called with disruptions that do not block the change.
 	Warn func(machine string, findings health.Findings)
 
-	// controllerFormats holds the format parameters of the dedicated controllers, which show whether the quorum
-	// is static.
-	controllerFormats map[string]storage.Format
 	// stalled holds the leaders that must restart before their followers can rejoin the ISR.
 	stalled map[int32]bool
 	// partial is true if the change skips some machines, which may be down.
@@ -65,7 +62,11 @@ type Roll struct {
 
 // Nodes returns the brokers as storage nodes, for inspecting and formatting their metadata directories.
 func (r Roll) Nodes() storage.Nodes {
-	return storage.Nodes{Admin: r.Admin, IDs: r.Brokers, Disks: r.Disks, Formatting: r.Formatting}
+	n := storage.Nodes{Admin: r.Admin, IDs: r.Brokers, Disks: r.Disks, Formatting: r.Formatting}
+	if r.Mode != ManagedVoters {
+		n.Formats = nil
+	}
+	return n
 }
 
 // ID returns the broker ID of a declared or departing machine.
@@ -85,14 +86,6 @@ func (r Roll) Declares(machine string) bool {
 
 // Machines returns the machine names of the declared brokers, by ID.
 func (r Roll) Machines() map[int32]string { return ByID(r.Brokers) }
-
-// voters returns the machine names of the declared voters, by ID.
-func (r Roll) voters() map[int32]string {
-	if r.Controllers != nil {
-		return ByID(r.Controllers)
-	}
-	return r.members()
-}
 
 // members returns the machine names of the nodes in Brokers that belong in the quorum, by ID.
 func (r Roll) members() map[int32]string {
@@ -114,9 +107,6 @@ func ByID(machines map[string]int32) map[int32]string {
 func errNoBroker(machine string) error {
 	return backoff.Permanent(fmt.Errorf("machine %s has no broker", machine))
 }
-
-// combined reports whether the brokers run in combined mode.
-func (r Roll) combined() bool { return r.Formats != nil }
 
 // viewAndElect returns the cluster's state, and triggers an election for each offline partition whose last
 // known leader is back. The controller would do so itself, but up to five minutes later

@@ -24,7 +24,7 @@ import (
 // later lists the machines that may start only after the others are serving. The cluster is queried only if a
 // broker will start without its data.
 func (r Roll) MayStart(ctx context.Context, starts []rollout.Start) (later []string, err error) {
-	if r.combined() {
+	if r.Mode == ManagedVoters {
 		later, err = r.mayForm(ctx, starts)
 	} else {
 		later, err = r.losses().MayStart(ctx, starts)
@@ -143,7 +143,7 @@ func (r Roll) losses() loss.Check {
 		}
 	}
 	return loss.Check{
-		Admin: r.Admin, Brokers: r.Brokers, Replaced: replaced, Disks: r.Disks, Elect: r.Controllers == nil && r.Admin.Version().UsesKRaft(), BrokerOnly: r.BrokerOnly,
+		Admin: r.Admin, Brokers: r.Brokers, Replaced: replaced, Disks: r.Disks, Elect: r.Mode.votersAreMembers() && r.Admin.Version().UsesKRaft(), BrokerOnly: r.BrokerOnly,
 		AcceptDataLoss: r.AcceptDataLoss, Stack: r.Stack, Warn: r.Warn,
 	}
 }

@@ -40,7 +40,7 @@ func TestPrepare_ClearsVoteOfReturningNode(t *testing.T) {
 				fake.Running.Brokers = spec.Brokers[:2]
 			}
 			r := Roll{Admin: fake.Start(t, kafka.VersionOrDefault(spec.Version).In(kafka.KRaft)), Brokers: map[string]int32{}, Disks: map[string]storage.Disk{}}
-			r.Formats = storage.Formats(spec)
+			r.Mode, r.Formats = ManagedVoters, storage.Formats(spec)
 			for _, n := range spec.Nodes() {
 				r.Disks[n.Machine] = storage.Disk{Machine: fake.Machine(n.Machine), Dir: spec.Layout.DataDir, Config: spec.ConfigFile()}
 				if n.IsBroker() {

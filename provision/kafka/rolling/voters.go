@@ -30,7 +30,7 @@ func (r Roll) clusterIsStatic(ctx context.Context, v cluster.View) (bool, error)
 
 // convertsQuorum reports whether the change converts a static quorum to a dynamic one.
 func (r Roll) convertsQuorum(ctx context.Context, v cluster.View) (bool, error) {
-	if r.Formats == nil && r.controllerFormats == nil || r.declaresStatic() {
+	if !r.Mode.managesQuorum() || r.declaresStatic() {
 		return false, nil
 	}
 	return r.clusterIsStatic(ctx, v)
@@ -58,7 +58,7 @@ func (r Roll) checkConversion(ctx context.Context, v cluster.View) (moves bool, 
 // CheckQuorumConversion returns, before any restart, the error that a disallowed quorum conversion would cause
 // later.
 func (r Roll) CheckQuorumConversion(ctx context.Context) error {
-	if r.Formats == nil && r.controllerFormats == nil || r.declaresStatic() {
+	if !r.Mode.managesQuorum() || r.declaresStatic() {
 		return nil
 	}
 	v, err := r.Admin.View(ctx)
@@ -124,5 +124,5 @@ func (r Roll) checkStaticRemoval(ctx context.Context, nodes []storage.MetadataDi
 
 // declaresStatic reports whether the desired configuration has a static voter list.
 func (r Roll) declaresStatic() bool {
-	return r.StaticQuorum() || storage.Formatting{Formats: r.controllerFormats}.StaticQuorum()
+	return r.Mode.managesQuorum() && r.StaticQuorum()
 }

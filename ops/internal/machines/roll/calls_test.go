@@ -32,7 +32,7 @@ func fakeBrokers(t *testing.T, fake *kafkatest.Fake) (*connection.Session, *Brok
 		gates.Disks[name] = storage.Disk{Machine: fake.Machine(name), Dir: fake.Running.Layout.DataDir, Config: fake.Running.ConfigFile()}
 	}
 	if spec.HasDedicated() {
-		gates.Controllers = map[string]int32{}
+		gates.Mode, gates.Controllers = rolling.FixedControllers, map[string]int32{}
 		k.Controllers = &inventory.Controllers{Members: gates.Controllers, Port: spec.ControllerPort, Unit: kafka.ControllerUnit, DataDir: spec.ControllerLayout().DataDir}
 	}
 	for _, c := range spec.Controllers {

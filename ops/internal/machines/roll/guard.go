@@ -39,7 +39,7 @@ func NewBrokers(s *connection.Session, allowUnderReplicated bool, warn func(mach
 	}
 	gates := rolling.Roll{Admin: admin, Brokers: k.Brokers, BrokerOnly: k.BrokerOnly, AllowUnderReplicated: allowUnderReplicated, Warn: warn, Disks: s.BrokerDisks()}
 	if k.Controllers != nil {
-		gates.Controllers = k.Controllers.Members
+		gates.Mode, gates.Controllers = rolling.FixedControllers, k.Controllers.Members
 	}
 	return &Brokers{gates, s}, nil
 }
