@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"cmp"
 	"errors"
 	"net"
 	"sync"
@@ -16,6 +17,8 @@ import (
 type Env struct {
 	Fleet *fleet.Fleet
 	Store *release.Store
+	// Direct dials from this host. If it is nil, a net.Dialer is used.
+	Direct remote.Dialer
 	// Runs records the provider's activity. If it is nil, nothing is recorded.
 	Runs *Runs
 	Options
@@ -71,7 +74,7 @@ type Options struct {
 
 // dialer returns a dialer that fails fast for containers that are known not to be running.
 func (e *Env) dialer() remote.Dialer {
-	return remote.WithContainerCheck(&net.Dialer{}, e.containers.state)
+	return remote.WithContainerCheck(cmp.Or[remote.Dialer](e.Direct, &net.Dialer{}), e.containers.state)
 }
 
 // root returns the project directory, or "" if there is no project initialized by ops.

@@ -53,7 +53,7 @@ func (e *Env) reachableAgain(ctx context.Context, lost []LostMachine) (reachable
 	defer cancel()
 	var mu sync.Mutex
 	_ = parallel.Each(lost, func(m LostMachine) error {
-		if _, err := e.Fleet.Pool.Get(ctx, m.target().Host); err == nil || isDifferentHost(err) {
+		if err := e.Fleet.Pool.Connect(ctx, m.target().Host); err == nil || isDifferentHost(err) {
 			mu.Lock()
 			defer mu.Unlock()
 			reachable = append(reachable, m)

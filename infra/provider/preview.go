@@ -173,6 +173,5 @@ func newContainer(s machine.State) *machine.Observed {
 func (e *Env) checkReachable(ctx context.Context, h remote.Host) error {
 	ctx, cancel := timeout.Limit(ctx, missingTimeout)
 	defer cancel()
-	_, err := e.Fleet.Pool.Get(ctx, h)
-	return err
+	return e.Fleet.Pool.Connect(ctx, h)
 }

@@ -83,7 +83,7 @@ func (f *Fleet) deferUnreachable(ctx context.Context, targets map[string]Target,
 	maps.DeleteFunc(had, func(name string, _ Target) bool { return !change.Installed[name] })
 	var mu sync.Mutex
 	_ = f.each(had, func(name string, t Target) error {
-		_, err := f.Pool.Get(ctx, t.Host)
+		err := f.Pool.Connect(ctx, t.Host)
 		if _, unreachable := errors.AsType[*remote.UnreachableError](err); unreachable && ctx.Err() == nil {
 			mu.Lock()
 			defer mu.Unlock()

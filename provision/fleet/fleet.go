@@ -22,7 +22,7 @@ import (
 // operation change a machine at a time.
 type Fleet struct {
 	// Pool provides one connection per machine.
-	Pool *remote.Pool
+	Pool remote.Machines
 	// Holder is the description of this run that others see while it holds a machine's lock.
 	Holder string
 
@@ -180,7 +180,7 @@ func (f *Fleet) observe(ctx context.Context, t Target) (machine.Observed, error)
 // serve runs batches for a machine until its queue is empty.
 func (f *Fleet) serve(ctx context.Context, digest remote.HostDigest, host remote.Host) {
 	for more := true; more; more = f.more(digest) {
-		_, err := f.Pool.Get(ctx, host)
+		err := f.Pool.Connect(ctx, host)
 		requests := f.take(digest)
 		var seen []machine.Observed
 		if err == nil {

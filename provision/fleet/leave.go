@@ -58,7 +58,7 @@ func (f *Fleet) splitByReachability(ctx context.Context, leaving map[string]Depa
 	}
 	var mu sync.Mutex
 	_ = f.each(all, func(name string, t Target) error {
-		_, err := f.Pool.Get(ctx, t.Host)
+		err := f.Pool.Connect(ctx, t.Host)
 		mu.Lock()
 		defer mu.Unlock()
 		if err != nil {

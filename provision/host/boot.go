@@ -47,7 +47,7 @@ esac
 
 // Boot waits for a new machine.
 type Boot struct {
-	Pool *remote.Pool
+	Pool remote.Machines
 	// TrustOnFirstUse accepts the host key that the machine presents, instead of verifying it.
 	TrustOnFirstUse bool
 	// Waiting, if not nil, is called with the reason after each failed attempt.

@@ -86,7 +86,13 @@ func (p *Pool) Get(ctx context.Context, h Host) (*Client, error) {
 // On returns a handle that dials the machine on first use and redials after the connection breaks. A script
 // that is interrupted by a broken connection is not retried, because only the caller knows whether that is
 // safe.
-func (p *Pool) On(h Host) *Lazy { return &Lazy{pool: p, host: h} }
+func (p *Pool) On(h Host) Connection { return &Lazy{pool: p, host: h} }
+
+// Connect is like Get, for a caller that only needs to know whether the machine is reachable.
+func (p *Pool) Connect(ctx context.Context, h Host) error {
+	_, err := p.Get(ctx, h)
+	return err
+}
 
 // Close closes all connections. Later calls to Get fail with ErrClosed.
 func (p *Pool) Close() error {
@@ -197,11 +203,6 @@ type Lazy struct {
 	pool *Pool
 	host Host
 }
-
-var (
-	_ Runner = (*Lazy)(nil)
-	_ Dialer = (*Lazy)(nil)
-)
 
 // Machine returns the machine's name for use in messages.
 func (l *Lazy) Machine() string { return l.host.label() }

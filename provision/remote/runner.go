@@ -8,6 +8,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"golang.org/x/crypto/ssh"
 )
 
 // Runner runs scripts on one machine. It is the project's only test seam; package remotetest provides a fake.
@@ -22,6 +24,23 @@ type Runner interface {
 // Dialer opens connections from a machine, tunneled through its SSH connection.
 type Dialer interface {
 	DialContext(ctx context.Context, network, address string) (net.Conn, error)
+}
+
+// Connection runs scripts on one machine and dials from it.
+type Connection interface {
+	Runner
+	Dialer
+}
+
+// Machines provides the connections to all machines. [Pool] implements it over SSH, and the simulator in memory.
+type Machines interface {
+	// On returns a connection that is opened on first use.
+	On(Host) Connection
+	// Connect opens the connection to a machine. It returns a *ConnectError if that fails.
+	Connect(context.Context, Host) error
+	// ScanKey returns the host key that a machine presents.
+	ScanKey(context.Context, Host) (ssh.PublicKey, error)
+	Close() error
 }
 
 // Script is a POSIX shell script with its input and options.

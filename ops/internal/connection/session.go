@@ -37,10 +37,7 @@ const (
 var errOnlySSH = errors.New("direct connections are disabled")
 
 // Connection is a connection to one machine. It runs scripts on the machine and dials from it.
-type Connection interface {
-	remote.Runner
-	remote.Dialer
-}
+type Connection = remote.Connection
 
 // Options configure how a Session connects. The zero value is suitable for interactive use.
 type Options struct {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"weir/infra/stack"
 	"weir/ops/internal/access/issued"
 	"weir/ops/internal/app"
 	"weir/ops/internal/connection"
@@ -34,7 +33,7 @@ func (a commands) rotateCA(ctx context.Context, to certificate.Phase, yes bool) 
 		return exit.Usage(errors.New("there is no CA to rotate because kafka.tls is not set in the stack file"))
 	}
 	current := s.State().CARotation(cluster, a.StackOption())
-	if err := checkRotationStep(current, to, *s.Config.Kafka.TLS, a.StackOption()); err != nil {
+	if err := state.CheckRotationStep(current, to, s.Config.Kafka.TLS.Authority, a.StackOption()); err != nil {
 		return exit.Usage(err)
 	}
 	if to == certificate.Dropped {
@@ -75,25 +74,6 @@ func (a commands) warnOfOldCertificates(ctx context.Context) {
 	if err != nil {
 		a.Console.Warn(err.Error())
 	}
-}
-
-// checkRotationStep returns an error unless a phase is the next one, or the current one and incomplete.
-func checkRotationStep(current *state.CARotation, to certificate.Phase, tls stack.TLS, option string) error {
-	switch {
-	case current == nil && tls.Authority != "":
-		return hint.Wrap(errors.New("no CA rotation is in progress, and the cluster uses your own CA"),
-			"to start a rotation, put the new CA in %s and run `ops up%s`", tls.Authority, option)
-	case current == nil && to != certificate.Trusted:
-		return hint.Wrap(errors.New("no CA rotation is in progress"), "to start one, run `ops certificate%s --rotate-ca`", option)
-	case current == nil,
-		!current.Complete && current.Phase == to,
-		current.Complete && current.Phase == certificate.Trusted && to == certificate.Reissued,
-		current.Complete && current.Phase == certificate.Reissued && to == certificate.Dropped:
-		return nil
-	case to == certificate.Trusted:
-		return hint.Wrap(fmt.Errorf("cannot create another CA while a rotation is in progress: %s", current), "%s", current.Next)
-	}
-	return hint.Wrap(fmt.Errorf("this is not the next step of the CA rotation: %s", current), "%s", current.Next)
 }
 
 // confirmClients has the user confirm that the clients are ready for a phase, which weir cannot check.

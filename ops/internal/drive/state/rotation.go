@@ -2,8 +2,11 @@ package state
 
 import (
 	"encoding/json"
+	"errors"
+	"fmt"
 
 	"weir/provision/certificate"
+	"weir/provision/hint"
 	"weir/provision/inventory"
 )
 
@@ -58,6 +61,26 @@ func (s State) CARotation(c inventory.Cluster, option string) *CARotation {
 		r.Next = "replace all client certificates signed by the old CA, then " + run(certificate.Dropped, "certificate"+option+" --drop-old-ca")
 	}
 	return &r
+}
+
+// CheckRotationStep returns an error unless a phase is the next one, or the current one and incomplete. ownCA is
+// the value of kafka.tls.authority.
+func CheckRotationStep(current *CARotation, to certificate.Phase, ownCA, option string) error {
+	switch {
+	case current == nil && ownCA != "":
+		return hint.Wrap(errors.New("no CA rotation is in progress, and the cluster uses your own CA"),
+			"to start a rotation, put the new CA in %s and run `ops up%s`", ownCA, option)
+	case current == nil && to != certificate.Trusted:
+		return hint.Wrap(errors.New("no CA rotation is in progress"), "to start one, run `ops certificate%s --rotate-ca`", option)
+	case current == nil,
+		!current.Complete && current.Phase == to,
+		current.Complete && current.Phase == certificate.Trusted && to == certificate.Reissued,
+		current.Complete && current.Phase == certificate.Reissued && to == certificate.Dropped:
+		return nil
+	case to == certificate.Trusted:
+		return hint.Wrap(fmt.Errorf("cannot create another CA while a rotation is in progress: %s", current), "%s", current.Next)
+	}
+	return hint.Wrap(fmt.Errorf("this is not the next step of the CA rotation: %s", current), "%s", current.Next)
 }
 
 // ClientBundle returns the CA certificates that clients of a cluster with TLS must trust. It has the new CA from the moment

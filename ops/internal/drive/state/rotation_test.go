@@ -70,3 +70,33 @@ func TestCARotation(t *testing.T) {
 		})
 	}
 }
+
+func TestCheckRotationStep(t *testing.T) {
+	const trusted, reissued, dropped = certificate.Trusted, certificate.Reissued, certificate.Dropped
+	at := func(phase certificate.Phase, complete bool) *CARotation {
+		return &CARotation{Phase: phase, Complete: complete}
+	}
+	for _, c := range []struct {
+		name      string
+		current   *CARotation
+		to        certificate.Phase
+		authority string
+		want      string
+	}{
+		{"start", nil, trusted, "", ""},
+		{"start with your own CA", nil, trusted, "issuer.pem", "put the new CA in issuer.pem"},
+		{"nothing to continue", nil, dropped, "", "--rotate-ca"},
+		{"resume", at(trusted, false), trusted, "", ""},
+		{"start twice", at(trusted, true), trusted, "", "cannot create another CA"},
+		{"reissue", at(trusted, true), reissued, "issuer.pem", ""},
+		{"reissue too early", at(trusted, false), reissued, "", "is incomplete"},
+		{"skip reissuing", at(trusted, true), dropped, "", "not the next step"},
+		{"drop too early", at(reissued, false), dropped, "", "is incomplete"},
+		{"drop", at(reissued, true), dropped, "", ""},
+	} {
+		err := CheckRotationStep(c.current, c.to, c.authority, "")
+		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: got error %v, want %q", c.name, err, c.want)
+		}
+	}
+}
