@@ -12,7 +12,7 @@ import (
 	"weir/provision/certificate"
 	"weir/provision/connect"
 	"weir/provision/connect/rest"
-	"weir/provision/fleet"
+	"weir/provision/departure"
 	"weir/provision/jvm"
 	"weir/provision/plugin"
 	"weir/provision/release"
@@ -153,7 +153,7 @@ func (c *ConnectArgs) nodeIDs() *nodeIDs { return &nodeIDs{at: "workers", retire
 // dataGoes returns true, because the workers keep their state in Kafka.
 func (c *ConnectArgs) dataGoes() bool { return true }
 
-func guardConnect(_ context.Context, env *Env, c *ConnectArgs, previous []*ConnectArgs, leaving map[string]fleet.DepartingMachine) (guarded, error) {
+func guardConnect(_ context.Context, env *Env, c *ConnectArgs, previous []*ConnectArgs, departures departure.List) (guarded, error) {
 	g := &connect.Workers{Client: env.connectClient(c.Workers, c.Port, previous...)}
 	g.ChangesCA = len(previous) == 0 // workers that already run have the CA of a lost state
 	for _, before := range previous {
@@ -166,7 +166,7 @@ func guardConnect(_ context.Context, env *Env, c *ConnectArgs, previous []*Conne
 			return !slices.ContainsFunc(c.Plugins, func(p Plugin) bool { return p.Name == old.Name })
 		})
 		for _, w := range before.Workers {
-			if _, leaves := leaving[w.Machine]; leaves {
+			if _, leaves := departures.Leaving()[w.Machine]; leaves {
 				g.Leaving = append(g.Leaving, env.Fleet.Pool.On(w.Connection.host(w.Machine)))
 			}
 		}

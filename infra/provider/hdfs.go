@@ -3,6 +3,7 @@ package provider
 import (
 	"context"
 
+	"weir/provision/departure"
 	"weir/provision/fleet"
 	"weir/provision/hdfs"
 	"weir/provision/jvm"
@@ -22,8 +23,8 @@ func newHdfs(env *Env) *Hdfs {
 			return HdfsState{HdfsArgs: a, Seen: seen, URI: a.Spec().URI()}
 		},
 		args: func(s *HdfsState) *HdfsArgs { return &s.HdfsArgs },
-		guard: func(_ context.Context, env *Env, h *HdfsArgs, was []*HdfsArgs, leaving map[string]fleet.DepartingMachine) (guarded, error) {
-			return guarded{Guard: h.fileSystem(env, was, leaving)}, nil
+		guard: func(_ context.Context, env *Env, h *HdfsArgs, was []*HdfsArgs, departures departure.List) (guarded, error) {
+			return guarded{Guard: h.fileSystem(env, was, departures.Leaving())}, nil
 		},
 	}}
 }

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"weir/infra/internal/unknown"
+	"weir/provision/departure"
 	"weir/provision/host"
 	"weir/provision/parallel"
 )
@@ -88,18 +89,22 @@ func (r Instances) Check(ctx context.Context, req infer.CheckRequest) (infer.Che
 		return infer.CheckResponse[InstancesArgs]{Inputs: a, Failures: failures}, err
 	}
 	previous, _ := decodePrevious[InstancesArgs](req.OldInputs)
-	var replaced []Instance
+	var replaced []string
+	data := map[string][]string{}
+	for _, was := range previous.Hosts {
+		data[was.Machine] = was.Data
+	}
 	for i, m := range a.Hosts {
 		identity := cmp.Or(value(m.InstanceID), m.Address)
 		switch was, existed := previous.predecessor(m); {
 		case existed && m.isSame(was):
 			identity = value(was.Identity)
 		case existed && len(was.Data) > 0:
-			replaced = append(replaced, was)
+			replaced = append(replaced, was.Machine)
 		}
 		a.Hosts[i].Identity = &identity
 	}
-	return infer.CheckResponse[InstancesArgs]{Inputs: a}, r.checkReplaced(previous, replaced)
+	return infer.CheckResponse[InstancesArgs]{Inputs: a}, departure.CheckData(replaced, data, r.env.ConfirmedReplacements)
 }
 
 // predecessor returns the machine that had the name of m, or else the one that m replaces.
@@ -119,27 +124,6 @@ func (m Instance) isSame(was Instance) bool {
 		return id == value(was.InstanceID)
 	}
 	return m.Address == was.Address
-}
-
-// checkReplaced returns an error unless the data of the replaced machines can be rebuilt from the others.
-func (r Instances) checkReplaced(previous InstancesArgs, replaced []Instance) error {
-	var names []string
-	for _, m := range replaced {
-		names = append(names, m.Machine)
-	}
-	if !slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(r.env.ConfirmedReplacements, name) }) {
-		return nil
-	}
-	if len(replaced) > 1 {
-		return errReplacedTogether(names)
-	}
-	for _, service := range replaced[0].Data {
-		if !slices.ContainsFunc(previous.Hosts, func(h Instance) bool { return h.Machine != names[0] && slices.Contains(h.Data, service) }) {
-			return refusedReplacement(fmt.Errorf("cannot replace machine %s: it is the only machine with the data of %s", names[0], service),
-				"keep the machine, or move its data volume to the new one")
-		}
-	}
-	return nil
 }
 
 // Create waits for all machines.

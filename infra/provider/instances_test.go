@@ -227,3 +227,25 @@ func TestReplacedInstance_RefusesSecondReplacement(t *testing.T) {
 		t.Errorf("got %v, want a refusal", err)
 	}
 }
+
+// The new machine's address and ID are unknown in the preview, after which Pulumi may delete the old machine.
+func TestReplacedInstance_PreviewRefusesOtherProcedures(t *testing.T) {
+	brokers := func(machine, address, id string, tls bool) property.Map {
+		inputs := map[string]any{"cluster": "test", "mode": "kraft", "release": map[string]any{"version": "4.4.0"}, "brokers": []any{map[string]any{
+			"machine": machine, "id": 1, "address": address, "connection": map[string]any{"address": address, "instanceId": id},
+		}}}
+		if tls {
+			inputs["tls"] = map[string]any{}
+		}
+		return placeholdersToUnknown(propertiesOf(inputs))
+	}
+	pending := unknown.Placeholder(0)
+	for _, machine := range []string{"m1", "m2"} {
+		_, err := serve(t).Update(p.UpdateRequest{
+			Urn: urn("Kafka"), ID: "kafka", State: stored("Kafka", brokers("m1", "127.0.0.1", "old", false)), Inputs: brokers(machine, pending, pending, true), DryRun: true,
+		})
+		if want := "cannot add or remove machines while the inter-broker listener is changing"; err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s replaces m1: got %v, want %q", machine, err, want)
+		}
+	}
+}

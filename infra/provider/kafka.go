@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"weir/infra/internal/carry"
-	"weir/provision/fleet"
+	"weir/provision/departure"
 	"weir/provision/kafka"
 	"weir/provision/kafka/policy"
 	"weir/provision/machine"
@@ -31,6 +31,9 @@ func newKafka(env *Env) *Kafka {
 		},
 		args:  func(s *KafkaState) *KafkaArgs { return &s.KafkaArgs },
 		guard: guardBrokers,
+		checkDeclared: func(k *KafkaArgs, previous []*KafkaArgs, departures departure.List) error {
+			return policy.CheckDeclaredReplacements(k.declaration(), kafkaDeclarations(previous), departures)
+		},
 		spareGate: func(ctx context.Context, env *Env, k *KafkaArgs, machine string) (func(context.Context) error, error) {
 			return k.change(ctx, env).SpareGate(ctx, machine)
 		},
@@ -274,6 +277,13 @@ func (k *KafkaArgs) declaration() kafka.Declaration {
 	return d
 }
 
+func kafkaDeclarations(args []*KafkaArgs) (all []kafka.Declaration) {
+	for _, k := range args {
+		all = append(all, k.declaration())
+	}
+	return all
+}
+
 // change returns the change to these arguments, without any previous ones.
 func (k *KafkaArgs) change(ctx context.Context, env *Env) policy.Change {
 	return policy.Change{
@@ -286,12 +296,9 @@ func (k *KafkaArgs) change(ctx context.Context, env *Env) policy.Change {
 	}
 }
 
-func guardBrokers(ctx context.Context, env *Env, k *KafkaArgs, previous []*KafkaArgs, leaving map[string]fleet.DepartingMachine) (guarded, error) {
+func guardBrokers(ctx context.Context, env *Env, k *KafkaArgs, previous []*KafkaArgs, departures departure.List) (guarded, error) {
 	change := k.change(ctx, env)
-	change.Leaving = leaving
-	for _, before := range previous {
-		change.Previous = append(change.Previous, before.declaration())
-	}
+	change.Previous, change.Departures = kafkaDeclarations(previous), departures
 	g, err := change.Guard(ctx)
 	return guarded{Guard: g.Guard, probe: g.Probe, notes: g.Notes}, err
 }

@@ -32,8 +32,10 @@ type lifecycle[A any, C interface {
 	state func(A, Seen) S
 	args  func(*S) *A
 	// guard returns the safety checks for a change. It receives the previous arguments, newest first, and the
-	// machines being removed. It is nil if the machines are independent of each other.
-	guard func(ctx context.Context, env *Env, now *A, previous []*A, leaving map[string]fleet.DepartingMachine) (guarded, error)
+	// machines that the change leaves. It is nil if the machines are independent of each other.
+	guard func(ctx context.Context, env *Env, now *A, previous []*A, departures departure.List) (guarded, error)
+	// checkDeclared, if not nil, replaces the guard in a preview whose inputs have unknown values.
+	checkDeclared func(now *A, previous []*A, departures departure.List) error
 	// singleInstance is true if the component has no guard, but must not run on two machines concurrently.
 	singleInstance bool
 	// spareGate returns the gate that passes once the cluster can lose a machine with its data. If it is nil, that is
@@ -86,9 +88,9 @@ func (l lifecycle[A, C, S]) Update(ctx context.Context, req infer.UpdateRequest[
 		return res, err
 	}
 	if req.DryRun {
-		return res, l.preview(ctx, &req.Inputs, previous, previewContext{anyMayBeMissing: true, known: *C(previous[0]).shown(), lost: req.State.seen().Lost})
+		return res, l.preview(ctx, &req.Inputs, previous, previewContext{anyMayBeMissing: true, known: *C(previous[0]).shown(), lost: req.State.seen().lost()})
 	}
-	begun, omitted, err := l.apply(ctx, &req.Inputs, previous, req.State.seen().Lost)
+	begun, omitted, err := l.apply(ctx, &req.Inputs, previous, req.State.seen().lost())
 	switch {
 	case begun && err != nil:
 		res.Output, err = l.partialFailure(req.Inputs, previous, err)
@@ -96,9 +98,7 @@ func (l lifecycle[A, C, S]) Update(ctx context.Context, req infer.UpdateRequest[
 		res.Output, err = l.deferredState(req.Inputs, previous, req.State.seen(), omitted.deferred)
 	}
 	seen := res.Output.seen()
-	if len(omitted.lost) > 0 { // an empty list would show up as a diff
-		seen.Lost = omitted.lost
-	}
+	seen.Lost = lostMachines(omitted.lost)
 	res.Output = l.state(req.Inputs, seen)
 	return res, err
 }
@@ -107,44 +107,62 @@ func (l lifecycle[A, C, S]) Update(ctx context.Context, req infer.UpdateRequest[
 // those that were removed while unreachable.
 type skipped struct {
 	deferred map[string]string
-	lost     []LostMachine
+	lost     []departure.Lost
 }
 
 func (l lifecycle[A, C, S]) preview(ctx context.Context, a *A, previous []*A, x previewContext) error {
-	if err := l.previewReplacements(ctx, a, previous); err != nil {
+	unknown := hasUnknowns(C(a)) || len(unknownInputs(ctx)) > 0
+	declare := declarationOf
+	if unknown {
+		declare = partialDeclaration
+	}
+	now, err := declare(C(a))
+	if err != nil {
 		return err
 	}
-	if hasUnknowns(C(a)) || len(unknownInputs(ctx)) > 0 {
+	departures, err := l.env.departures(ctx, now, components[A, C](previous))
+	if err == nil && unknown && l.checkDeclared != nil && !hasWhollyUnknownInput(ctx) {
+		err = l.checkDeclared(a, previous, departures)
+	}
+	if err == nil && l.stopsOldInstance() {
+		err = l.env.uninstaller(ctx).CheckInPlace(ctx, departures, l.spare(previous))
+	}
+	if err != nil {
+		return err
+	}
+	if unknown {
 		recorderFrom(ctx).plan(runlog.Plan{Unknown: unknownPlan})
 		return nil
 	}
-	var err error
-	if x.leaving, err = leaving[A, C](l.env, a, previous...); err != nil {
-		return err
-	}
+	x.leaving = departures.Leaving()
 	x.had = installedOn[A, C](a, previous)
 	if l.guard != nil {
-		x.guard = func(ctx context.Context) (guarded, error) { return l.guard(ctx, l.env, a, previous, x.leaving) }
+		x.guard = func(ctx context.Context) (guarded, error) { return l.guard(ctx, l.env, a, previous, departures) }
 	}
 	return l.env.preview(ctx, C(a), x)
 }
 
 // apply applies the change. begun reports whether it started to modify machines, even if it then failed. lost
 // lists the machines that were removed earlier while unreachable.
-func (l lifecycle[A, C, S]) apply(ctx context.Context, a *A, previous []*A, lost []LostMachine) (begun bool, omitted skipped, err error) {
+func (l lifecycle[A, C, S]) apply(ctx context.Context, a *A, previous []*A, lost []departure.Lost) (begun bool, omitted skipped, err error) {
 	omitted = skipped{map[string]string{}, lost}
-	leaving, err := leaving[A, C](l.env, a, previous...)
+	now, err := declarationOf(C(a))
 	if err != nil {
 		return false, omitted, err
 	}
-	if omitted.lost, err = l.env.removeLost(ctx, C(a), lost); err != nil {
+	departures, err := l.env.departures(ctx, now, components[A, C](previous))
+	if err != nil {
+		return false, omitted, err
+	}
+	leaving, uninstaller := departures.Leaving(), l.env.uninstaller(ctx)
+	if omitted.lost, err = uninstaller.RemoveLost(ctx, now.Targets, lost); err != nil {
 		return false, omitted, err
 	}
 	change := fleet.Change{
 		Leaving: leaving, OnStart: func() { begun = true },
 		Installed: installedOn[A, C](a, previous), OnDeferred: func(machine string, reason error) { omitted.deferred[machine] = reason.Error() },
 		OnLeftBehind: func(e *fleet.LeftBehindError) {
-			omitted.lost = append(without(omitted.lost, e.Machine), lostMachine(e, leaving[e.Machine].Target))
+			omitted.lost = departure.WithLost(omitted.lost, e, leaving[e.Machine].Target)
 		},
 	}
 	if l.hint != nil && l.hint(a) != "" {
@@ -152,12 +170,14 @@ func (l lifecycle[A, C, S]) apply(ctx context.Context, a *A, previous []*A, lost
 	}
 	var g guarded
 	if l.guard != nil {
-		if g, err = l.guard(ctx, l.env, a, previous, leaving); err != nil {
+		if g, err = l.guard(ctx, l.env, a, previous, departures); err != nil {
 			return false, omitted, err
 		}
 	}
-	if begun, err = l.stopReplaced(ctx, a, previous); err != nil {
-		return begun, omitted, err
+	if l.stopsOldInstance() {
+		if begun, err = uninstaller.StopInPlace(ctx, departures, l.spare(previous), now.Targets); err != nil {
+			return begun, omitted, err
+		}
 	}
 	change.Guard = g.Guard
 	err = l.env.applyWithProbe(ctx, C(a), change, g.probe)
@@ -181,8 +201,8 @@ func (l lifecycle[A, C, S]) Read(ctx context.Context, req infer.ReadRequest[A, S
 		a = *known[0]
 	}
 	last := req.State.seen()
-	back := make(chan []LostMachine, 1)
-	go func() { back <- l.env.reachableAgain(ctx, last.Lost) }()
+	back := make(chan []departure.Lost, 1)
+	go func() { back <- l.env.uninstaller(ctx).ReachableAgain(ctx, last.lost()) }()
 	seen, err := l.env.read(ctx, C(&a), components[A, C](known[1:])...)
 	if err == nil && l.inspect != nil && len(known) == 1 { // during an unfinished change, differences are not drift
 		l.inspect(ctx, l.env, &a, &seen)
@@ -206,14 +226,12 @@ func (l lifecycle[A, C, S]) Delete(ctx context.Context, req infer.DeleteRequest[
 	if err != nil {
 		return infer.DeleteResponse{}, err
 	}
-	unreachable, err := l.env.removeLost(ctx, C(known[0]), req.State.seen().Lost)
+	declared, err := C(known[0]).targets()
+	if err == nil {
+		err = l.env.uninstaller(ctx).Abandon(ctx, declared, req.State.seen().lost())
+	}
 	if err != nil {
 		return infer.DeleteResponse{}, err
-	}
-	for _, m := range unreachable {
-		if len(m.Services) > 0 {
-			warn(ctx, fmt.Sprintf("machine %s was removed while unreachable and is still unreachable, so weir will no longer track it%s", m.Machine, m.manualStopHint()))
-		}
 	}
 	return infer.DeleteResponse{}, l.env.remove(ctx, components[A, C](known)...)
 }
@@ -309,24 +327,6 @@ func components[A any, C interface {
 	return all
 }
 
-// allTargets returns every machine that the component may be installed on. Newer arguments come first and take
-// precedence, so a renamed machine appears under its new name.
-func allTargets(all []component) (targets, error) {
-	found := targets{}
-	for _, c := range all {
-		ts, err := c.targets()
-		if err != nil {
-			return nil, err
-		}
-		for name, t := range ts {
-			if _, known := found[name]; !known && !containsHost(found, t.Host) {
-				found[name] = t
-			}
-		}
-	}
-	return found, nil
-}
-
 // installedOn reports, for each machine that already has the component, whether its address and instance are
 // unchanged. A new address may be a mistake, and a new instance needs the component before the old one is deleted.
 func installedOn[A any, C interface {
@@ -335,9 +335,9 @@ func installedOn[A any, C interface {
 }](now *A, previous []*A) map[string]bool {
 	all := map[string]bool{}
 	current, _ := C(now).targets()
-	former, _ := allTargets(components[A, C](previous)) // leaving has already checked both errors
+	former, _ := allTargets(components[A, C](previous)) // the caller has already checked both errors
 	for name, t := range former {
-		all[name] = departure.SameAddress(current[name].Host, t.Host) && (t.Host.InstanceID == "" || t.Host.InstanceID == current[name].Host.InstanceID)
+		all[name] = departure.Unchanged(t.Host, current[name].Host)
 	}
 	return all
 }

@@ -10,13 +10,14 @@ import (
 	"sync"
 	"time"
 
+	p "github.com/pulumi/pulumi-go-provider"
+
+	"weir/provision/departure"
 	"weir/provision/fleet"
 	"weir/provision/machine"
 	"weir/provision/remote"
 	"weir/provision/runlog"
 	"weir/provision/timeout"
-
-	p "github.com/pulumi/pulumi-go-provider"
 )
 
 // previewContext holds a preview's assumptions about a component's machines.
@@ -34,7 +35,7 @@ type previewContext struct {
 	leaving map[string]fleet.DepartingMachine
 	had     map[string]bool
 	// lost lists the machines that were removed earlier while unreachable.
-	lost []LostMachine
+	lost []departure.Lost
 }
 
 // preview reports what apply would do, or why it would refuse, without changing anything.
@@ -64,7 +65,7 @@ func (e *Env) preview(ctx context.Context, c component, x previewContext) error 
 	if a.scripts && a.plans != nil {
 		err = errors.Join(err, plan.Script(ctx, e.Fleet.Holder, e.packs(c.software())))
 	}
-	plan.Machines = append(plan.Machines, e.planLost(ctx, ts, x.lost)...)
+	plan.Machines = append(plan.Machines, e.uninstaller(ctx).PlanLost(ctx, ts, x.lost)...)
 	notes := []string{"", retainedDataNote(x.leaving)}
 	if g.notes != nil {
 		notes[0] = g.notes(ctx, plan.Order)

@@ -15,6 +15,7 @@ import (
 	"os"
 	"runtime/debug"
 	"strconv"
+	"strings"
 	"time"
 
 	p "github.com/pulumi/pulumi-go-provider"
@@ -226,4 +227,12 @@ func caPhaseFromEnvironment() (certificate.Phase, error) {
 	default:
 		return "", fmt.Errorf("invalid %s value %q: expected trusted, reissued or dropped", certificate.PhaseVariable, phase)
 	}
+}
+
+// replacementsVariable lists the machines that may be replaced although their data has no other replica. An input
+// would stay in the program, and also allow the next replacement.
+const replacementsVariable = "WEIR_REPLACE_MACHINES"
+
+func replacementsFromEnvironment() []string {
+	return strings.FieldsFunc(os.Getenv(replacementsVariable), func(r rune) bool { return r == ',' || r == ' ' })
 }

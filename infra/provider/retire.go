@@ -1,16 +1,12 @@
 package provider
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
-	"weir/provision/departure"
-	"weir/provision/fleet"
 	"weir/provision/nodeid"
 	"weir/provision/problem"
-	"weir/provision/remote"
 )
 
 // Retired is a node ID that a removed machine used to have. It is stored with the resource, the only place that
@@ -41,6 +37,18 @@ func (r *nodeIDs) retiredNodes() []nodeid.Node {
 	return all
 }
 
+// byMachine returns the IDs. It returns nil if r is nil.
+func (r *nodeIDs) byMachine() map[string]int {
+	if r == nil {
+		return nil
+	}
+	all := map[string]int{}
+	for _, n := range r.nodes {
+		all[n.Machine] = n.ID
+	}
+	return all
+}
+
 // since returns the change from the previous ID assignment to r.
 func (r *nodeIDs) since(previous *nodeIDs) nodeid.Change {
 	return nodeid.Change{At: r.at, Was: previous.nodes, Retired: previous.retiredNodes(), Now: r.nodes}
@@ -67,46 +75,6 @@ func (r *nodeIDs) retire(change nodeid.Change) {
 	for _, s := range change.Retire() {
 		*r.retired = append(*r.retired, Retired{ID: s.ID, Machine: s.Machine})
 	}
-}
-
-// leaving returns the machines that the component is being removed from, excluding machines that were only
-// renamed. previous holds the previous arguments, newest first. Data is deleted only if all of them set
-// deleteData.
-func leaving[A any, C interface {
-	*A
-	component
-}](e *Env, now *A, previous ...*A) (map[string]fleet.DepartingMachine, error) {
-	all := map[string]fleet.DepartingMachine{}
-	if len(previous) == 0 {
-		return all, nil
-	}
-	current, err := C(now).targets()
-	if err != nil {
-		return nil, err
-	}
-	before := components[A, C](previous)
-	former, err := allTargets(before)
-	if err != nil {
-		return nil, err
-	}
-	for name, t := range former {
-		if _, stays := current[name]; !stays && !containsHost(current, t.Host) {
-			all[name] = fleet.DepartingMachine{Target: t, Replaced: replaced(C(now), before, name), DeleteData: e.dataGoes(before...)}
-		}
-	}
-	return all, nil
-}
-
-// replaced reports whether another machine replaces the named departing machine. It is always true for a
-// component without node IDs, which simply moves to the new machine.
-func replaced(now component, previous []component, name string) bool {
-	r := now.nodeIDs()
-	return r == nil || slices.ContainsFunc(previous, func(w component) bool { return r.since(w.nodeIDs()).Kept(name) })
-}
-
-// containsHost reports whether any target in ts is the host h.
-func containsHost(ts targets, h remote.Host) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(ts)), func(t fleet.Target) bool { return departure.SameAddress(t.Host, h) })
 }
 
 // dataGoes reports whether removing the components deletes their data. This requires that deleteData was

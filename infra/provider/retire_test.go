@@ -47,30 +47,3 @@ func TestCheck_RetiresIDOfRemovedMachine(t *testing.T) {
 		})
 	}
 }
-
-func TestLeaving_ReturnsRemovedMachines(t *testing.T) {
-	conn := func(address string) Connection { return Connection{Address: address} }
-	was := &KafkaArgs{Cluster: "test", ZooKeeper: []string{"10.0.0.1:2181"}, Brokers: []KafkaBroker{
-		{Server: Server{Machine: "m1", ID: 0, Address: "10.0.0.1", Connection: conn("10.0.0.1")}},
-		{Server: Server{Machine: "m2", ID: 1, Address: "10.0.0.2", Connection: conn("10.0.0.2")}},
-		{Server: Server{Machine: "m3", ID: 2, Address: "10.0.0.3", Connection: conn("10.0.0.3")}},
-	}}
-	yes, m2, port := true, "m2", 22
-	was.DeleteData = &yes
-	now := &KafkaArgs{Cluster: "test", ZooKeeper: was.ZooKeeper, Brokers: []KafkaBroker{
-		was.Brokers[0], {Server: Server{Machine: "m4", ID: 1, Address: "10.0.0.4", Connection: conn("10.0.0.4"), Replaces: &m2}},
-	}}
-	for _, keep := range []bool{true, false} {
-		got, err := leaving(&Env{Options: Options{KeepData: keep}}, now, was)
-		if err != nil || len(got) != 2 || !got["m2"].Replaced || got["m3"].Replaced {
-			t.Fatalf("got %+v, %v; want m2, which is replaced, and m3, which is not", got, err)
-		}
-		if got["m3"].DeleteData == keep {
-			t.Errorf("deleteData was applied, data is kept %t: got it deleted %t", keep, got["m3"].DeleteData)
-		}
-	}
-	now.Brokers[1].Connection, now.Brokers[1].Connection.Port = conn("10.0.0.2"), &port
-	if got, err := leaving(&Env{}, now, was); err != nil || len(got) != 1 {
-		t.Errorf("a machine with another name: got %+v, %v; want m3 alone to leave", got, err)
-	}
-}

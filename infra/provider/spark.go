@@ -7,7 +7,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/infra/internal/carry"
-	"weir/provision/fleet"
+	"weir/provision/departure"
 	"weir/provision/job"
 	"weir/provision/jvm"
 	"weir/provision/release"
@@ -118,7 +118,7 @@ func (s *SparkArgs) targets() (targets, error) {
 func (s *SparkArgs) dataGoes() bool { return true }
 
 // guardWorkers returns a guard that queries the master from the master's machine.
-func guardWorkers(_ context.Context, env *Env, s *SparkArgs, _ []*SparkArgs, _ map[string]fleet.DepartingMachine) (guarded, error) {
+func guardWorkers(_ context.Context, env *Env, s *SparkArgs, _ []*SparkArgs, _ departure.List) (guarded, error) {
 	var master remote.Host
 	for _, n := range s.Nodes {
 		if n.Machine == s.Master {

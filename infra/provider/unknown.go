@@ -67,17 +67,23 @@ func restoreUnknowns(given, checked property.Value) property.Value {
 type unknownInputsKey struct{}
 
 func withUnknownInputs(ctx context.Context, inputs property.Map) context.Context {
-	var names []string
-	for name, v := range inputs.All {
-		if v.HasComputed() {
-			names = append(names, name)
-		}
-	}
-	return context.WithValue(ctx, unknownInputsKey{}, names)
+	return context.WithValue(ctx, unknownInputsKey{}, inputs)
 }
 
 // unknownInputs returns the names of the request's top-level inputs that contain an unknown value.
-func unknownInputs(ctx context.Context) []string {
-	names, _ := ctx.Value(unknownInputsKey{}).([]string)
+func unknownInputs(ctx context.Context) []string { return inputsWith(ctx, property.Value.HasComputed) }
+
+// hasWhollyUnknownInput reports whether a top-level input is unknown as a whole, and so looks as if it were omitted.
+func hasWhollyUnknownInput(ctx context.Context) bool {
+	return len(inputsWith(ctx, property.Value.IsComputed)) > 0
+}
+
+func inputsWith(ctx context.Context, matches func(property.Value) bool) (names []string) {
+	inputs, _ := ctx.Value(unknownInputsKey{}).(property.Map)
+	for name, v := range inputs.All {
+		if matches(v) {
+			names = append(names, name)
+		}
+	}
 	return names
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"weir/infra/internal/carry"
-	"weir/provision/fleet"
+	"weir/provision/departure"
 	"weir/provision/remote"
 	"weir/provision/zookeeper"
 )
@@ -86,8 +86,8 @@ func (z *ZooKeeperArgs) targets() (targets, error) {
 }
 
 // guardEnsemble returns a guard that queries each member from that member's machine.
-func guardEnsemble(_ context.Context, env *Env, z *ZooKeeperArgs, was []*ZooKeeperArgs, leaving map[string]fleet.DepartingMachine) (guarded, error) {
-	spec := z.Spec()
+func guardEnsemble(_ context.Context, env *Env, z *ZooKeeperArgs, was []*ZooKeeperArgs, departures departure.List) (guarded, error) {
+	spec, leaving := z.Spec(), departures.Leaving()
 	hosts := map[string]remote.Host{}
 	for _, m := range z.Members {
 		hosts[m.Machine] = m.Connection.host(m.Machine)

@@ -107,13 +107,3 @@ func (c Change) Retire() []Node {
 	slices.SortFunc(gone, func(a, b Node) int { return cmp.Or(a.ID-b.ID, strings.Compare(a.Machine, b.Machine)) })
 	return slices.Compact(gone)
 }
-
-// Kept reports whether the ID of a removed machine is still in use by a declared node.
-func (c Change) Kept(machine string) bool {
-	for _, s := range c.Was {
-		if s.Machine == machine {
-			return slices.ContainsFunc(c.Now, func(n Node) bool { return n.ID == s.ID })
-		}
-	}
-	return false
-}

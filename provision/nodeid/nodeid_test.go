@@ -55,9 +55,6 @@ func TestRetire_RecordsRemovedNodes(t *testing.T) {
 	if got, want := first.Retire(), []Node{node(1, "b"), node(2, "c")}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	if !first.Kept("c") || first.Kept("b") {
-		t.Error("the id of c lives on, that of b does not")
-	}
 	back := Change{Was: first.Now, Retired: first.Retire(), Now: append(first.Now, node(1, "b"))}
 	if got, want := back.Retire(), []Node{node(2, "c")}; !slices.Equal(got, want) {
 		t.Errorf("once b is back: got %v, want %v", got, want)

@@ -16,6 +16,8 @@ type Layout struct {
 	KRaft, ZooKeeper bool
 	// Brokers and Voters map machines to node IDs. Voters is empty while the cluster uses ZooKeeper.
 	Brokers, Voters map[string]int32
+	// Instances maps machines to the IDs of their virtual machines, where those are known.
+	Instances map[string]string
 	// Dedicated is true if the voters are dedicated controllers.
 	Dedicated           bool
 	TLS, Authentication bool
@@ -28,7 +30,39 @@ func LayoutOf(c inventory.Cluster) Layout {
 	if l.ZooKeeper = !l.KRaft || c.ZooKeeper != nil; !l.ZooKeeper {
 		l.Voters, l.Dedicated = k.Voters(), k.Controllers != nil
 	}
+	for _, m := range c.Machines {
+		l.setInstance(m.Name, m.Host.InstanceID)
+	}
 	return l
+}
+
+// DeclaredLayout returns the layout of a declaration, whose addresses may be unknown.
+func DeclaredLayout(d kafka.Declaration) Layout {
+	s := d.Spec
+	l := Layout{
+		Version: s.Version, KRaft: s.Mode == kafka.KRaft, ZooKeeper: s.Mode != kafka.KRaft || len(s.ZooKeeper) > 0, Dedicated: len(s.Controllers) > 0,
+		Brokers: map[string]int32{}, Voters: map[string]int32{}, TLS: s.TLS != nil, Authentication: s.Security != nil,
+	}
+	for _, b := range s.Brokers {
+		l.Brokers[b.Machine] = b.ID
+		l.setInstance(b.Machine, d.Hosts[b.Machine].InstanceID)
+	}
+	for _, v := range s.ExpectedVoters() {
+		if !l.ZooKeeper {
+			l.Voters[v.Machine] = v.ID
+		}
+	}
+	return l
+}
+
+func (l *Layout) setInstance(machine, id string) {
+	if id == "" {
+		return
+	}
+	if l.Instances == nil {
+		l.Instances = map[string]string{}
+	}
+	l.Instances[machine] = id
 }
 
 // Between returns the procedures that lead from any of the earlier layouts to the target, in the order in which
@@ -70,11 +104,14 @@ func (l Layout) needs(kind Kind, from Layout) bool {
 	return false
 }
 
-// replacements returns the machines that take over the ID of another machine's broker.
+// replacements returns the machines that take over the ID of another machine's broker, under a new name or the same.
 func (l Layout) replacements(from Layout) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(l.Brokers)), func(machine string) bool {
-		_, existed := from.Brokers[machine]
-		return existed || !has(from.Brokers, l.Brokers[machine])
+		if _, existed := from.Brokers[machine]; existed {
+			was, now := from.Instances[machine], l.Instances[machine]
+			return was == "" || now == "" || was == now
+		}
+		return !has(from.Brokers, l.Brokers[machine])
 	})
 }
 

@@ -23,6 +23,8 @@ func edited(edit func(*Layout)) Layout {
 
 func dedicated(l *Layout) { l.Dedicated, l.Voters = true, map[string]int32{"m4": 3005} }
 
+func onInstance(id string) func(*Layout) { return func(l *Layout) { l.setInstance("m2", id) } }
+
 func quorum(voters ...int32) *broker.Quorum {
 	var q broker.Quorum
 	for _, id := range voters {
@@ -57,6 +59,8 @@ func TestObserve(t *testing.T) {
 		{"role change after the old voters leave", interrupted(quorum(3005), edited(dedicated)), []Kind{RoleChange}, "1. stop the former controllers"},
 		{"role change without a quorum", interrupted(nil, edited(dedicated)), []Kind{RoleChange}, "1. make the declared controllers the only voters"},
 		{"reverted role change", interrupted(quorum(0, 1, 2, 3005), same, edited(dedicated)), []Kind{RoleChange}, "move to combined mode has not finished"},
+		{"new instance", interrupted(old, edited(onInstance("new")), edited(onInstance("old"))), []Kind{Replacement}, "start the broker on m2 and wait"},
+		{"same instance", interrupted(old, edited(onInstance("old")), edited(onInstance("old"))), []Kind{Update}, "1. apply the remaining changes"},
 		{"fewer voters", interrupted(old, edited(func(l *Layout) { delete(l.Voters, "m3") })), []Kind{VoterChange}, "remove node 2 from the quorum"},
 		{"new broker", interrupted(old, edited(func(l *Layout) { l.Brokers["m4"], l.Voters["m4"] = 3, 3 })), []Kind{Expansion}, "1. start the brokers on m4\n  2. add the controllers on m4"},
 		{"removed broker", interrupted(old, edited(func(l *Layout) { delete(l.Brokers, "m3"); delete(l.Voters, "m3") })), []Kind{Removal}, "2. stop and unregister the brokers on m3"},

@@ -20,7 +20,8 @@ type Kind string
 const (
 	// Update is any change by ops up that no other kind describes, including every repair.
 	Update Kind = "update"
-	// Expansion adds brokers, Removal removes them, and Replacement moves a broker's ID to another machine.
+	// Expansion adds brokers, Removal removes them, and Replacement moves a broker's ID to another machine, which
+	// may have the same name.
 	Expansion   Kind = "expansion"
 	Removal     Kind = "removal"
 	Replacement Kind = "replacement"
@@ -65,7 +66,7 @@ func (k Kind) words() [2]string {
 		Update:               {"update of other settings", "repair the cluster or change other settings"},
 		Expansion:            {"addition of brokers", "add brokers"},
 		Removal:              {"removal of brokers", "remove brokers"},
-		Replacement:          {"replacement of a machine", "replace a machine under a new name"},
+		Replacement:          {"replacement of a machine", "replace a machine"},
 		RoleChange:           {"move to or from dedicated controllers", "move to or from dedicated controllers"},
 		VoterChange:          {"change of voters", "change the voters in combined mode"},
 		TLSSwitch:            {"TLS switch", "enable or disable TLS"},

@@ -140,7 +140,7 @@ func (c *Change) unreachable() map[string]string {
 		before := c.Was.Hosts[old.Machine]
 		for _, s := range c.Now.certified() {
 			now := c.Now.Hosts[s.Machine]
-			if down && !now.Container && departure.SameAddress(now, before) && (before.InstanceID == "" || now.InstanceID == before.InstanceID) {
+			if down && !now.Container && departure.Unchanged(before, now) {
 				all[s.Machine] = why
 			}
 		}

@@ -75,8 +75,8 @@ func scenarios(t *testing.T) []scenario {
 	}
 }
 
-// guard starts the cluster and returns the guard for the change.
-func (c scenario) guard(t *testing.T) fleet.Guard {
+// roll starts the cluster and returns the brokers' gates.
+func (c scenario) roll(t *testing.T) rolling.Roll {
 	s := c.want.WithDefaults()
 	mode := s.Mode
 	if s.Phase() == kafka.Migrated {
@@ -94,6 +94,12 @@ func (c scenario) guard(t *testing.T) fleet.Guard {
 	for _, b := range s.Brokers {
 		roll.Brokers[b.Machine] = b.ID
 	}
+	return roll
+}
+
+// guard starts the cluster and returns the guard for the change.
+func (c scenario) guard(t *testing.T) fleet.Guard {
+	s, roll := c.want.WithDefaults(), c.roll(t)
 	listeners := encryption.Encryption{Spec: s}
 	g := Combined(migration.NewMigration(s, roll), listeners)
 	if s.HasDedicated() {

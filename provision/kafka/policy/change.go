@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"weir/provision/broker/login"
+	"weir/provision/departure"
 	"weir/provision/fleet"
 	"weir/provision/health"
 	"weir/provision/kafka"
@@ -28,8 +29,8 @@ type Change struct {
 	kafka.Declaration
 	// Previous lists the declarations that the machines may reflect, newest first. It is empty for a new cluster.
 	Previous []kafka.Declaration
-	// Leaving holds the machines that Kafka is being removed from.
-	Leaving map[string]fleet.DepartingMachine
+	// Departures lists the machines that the change leaves.
+	Departures departure.List
 	Consent
 	// NoReceipt disables the canary.
 	NoReceipt bool
@@ -84,19 +85,29 @@ func (c Change) guard(ctx context.Context, roll rolling.Roll, choose func(contex
 	}
 	g := Guarded{emptied: emptied(roll.Disks), Probe: c.probe(roll), newVoters: newVoters(spec, previous)}
 	listeners := encryption.Encryption{Spec: spec, Previous: previous, SelectListener: choose, ForceClosePorts: c.ForceClosePorts}
+	roll.ReplacedInPlace = replacedInPlace(c.Previous, c.Departures)
 	change := roles.Change{Spec: spec, Previous: previous, Roll: roll}
-	if spec.HasDedicated() {
-		g.Guard = WithRoles(Dedicated(rolling.NewDedicated(spec, roll, controllers), listeners), change)
-		return g, nil
+	declared := c.declaredGuard(roll, controllers, listeners)
+	if err := checkReplacedInPlace(ctx, declared, change); err != nil {
+		return Guarded{}, err
+	}
+	g.Guard = WithRoles(declared, change)
+	return g, nil
+}
+
+// declaredGuard returns the guard that applies once the declared controllers are the voters. controllers holds the
+// dedicated controllers that are no longer declared.
+func (c Change) declaredGuard(roll rolling.Roll, controllers map[string]rolling.DepartingBroker, listeners encryption.Encryption) fleet.Guard {
+	if c.Spec.HasDedicated() {
+		return Dedicated(rolling.NewDedicated(c.Spec, roll, controllers), listeners)
 	}
 	// A departing dedicated controller passes the same gates as a drained broker.
 	maps.DeleteFunc(controllers, func(name string, _ rolling.DepartingBroker) bool { return roll.Declares(name) })
 	maps.Copy(controllers, roll.Leaving)
 	roll.Leaving = controllers
-	migrator := migration.NewMigration(spec, roll)
+	migrator := migration.NewMigration(c.Spec, roll)
 	migrator.ConfirmIrreversible, migrator.OnEvent = c.ConfirmIrreversible, c.OnEvent
-	g.Guard = WithRoles(Combined(migrator, listeners), change)
-	return g, nil
+	return Combined(migrator, listeners)
 }
 
 func (c Change) previousSpecs() (specs []kafka.Spec) {
@@ -141,6 +152,7 @@ func (c Change) roll() (rolling.Roll, func(context.Context), error) {
 	for _, b := range spec.Brokers {
 		brokers[b.Machine] = b.ID
 	}
+	leaving := c.Departures.Leaving()
 	leavers, withdrawn := map[string]rolling.DepartingBroker{}, kafka.ShadowingKeys(spec)
 	for _, old := range slices.Backward(previous) { // oldest first, so that the latest spec wins
 		for id, settings := range kafka.RemovedDynamic(old, spec) {
@@ -148,7 +160,7 @@ func (c Change) roll() (rolling.Roll, func(context.Context), error) {
 		}
 		for _, b := range old.Brokers {
 			departs, replaced := LosesOnlyBroker(spec, b)
-			if l, ok := c.Leaving[b.Machine]; ok || departs {
+			if l, ok := leaving[b.Machine]; ok || departs {
 				leavers[b.Machine] = rolling.DepartingBroker{ID: b.ID, Address: old.ClientAddress(b), Replaced: l.Replaced || replaced, AssumeDrained: slices.Contains(c.AssumeDrained, b.ID)}
 			}
 		}

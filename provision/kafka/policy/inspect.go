@@ -21,7 +21,7 @@ import (
 
 // unchanged returns the change from the declaration to itself.
 func (c Change) unchanged() Change {
-	c.Previous, c.Leaving = []kafka.Declaration{c.Declaration}, nil
+	c.Previous, c.Departures = []kafka.Declaration{c.Declaration}, nil
 	return c
 }
 

@@ -2,15 +2,64 @@ package policy
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/cenkalti/backoff/v5"
 
+	"weir/provision/departure"
+	"weir/provision/fleet"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/roles"
 	"weir/provision/phrase"
+	"weir/provision/procedure"
 )
+
+// CheckDeclaredReplacements refuses to replace a broker's machine in a run that also begins a procedure that the table
+// does not allow with it. It needs no addresses, so it can refuse a preview before the old machine is deleted. After an
+// unfinished change it refuses nothing, because only the running nodes show which procedures remain.
+func CheckDeclaredReplacements(now kafka.Declaration, previous []kafka.Declaration, departures departure.List) error {
+	replaces := slices.ContainsFunc(departures, func(d departure.Departure) bool { return replacesBroker(previous, d) })
+	if len(previous) != 1 || !replaces {
+		return nil
+	}
+	for _, kind := range procedure.Between(procedure.DeclaredLayout(now), procedure.DeclaredLayout(previous[0])) {
+		if err := procedure.Check(kind, procedure.Replacement); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// replacesBroker reports whether a departure is the replacement of a broker's machine that is subject to checks.
+func replacesBroker(previous []kafka.Declaration, d departure.Departure) bool {
+	return d.Replaced && !d.Confirmed && slices.ContainsFunc(previous[d.Declared].Spec.Brokers, func(b kafka.Broker) bool { return b.Machine == d.Machine })
+}
+
+// replacedInPlace returns the value for [rolling.Roll.ReplacedInPlace].
+func replacedInPlace(previous []kafka.Declaration, departures departure.List) (machines []string) {
+	for _, d := range departures {
+		if d.InPlace && replacesBroker(previous, d) {
+			machines = append(machines, d.Machine)
+		}
+	}
+	return machines
+}
+
+// checkReplacedInPlace returns the refusal that planning the steps would return later. By then, the broker would
+// already have been removed from the old machine.
+func checkReplacedInPlace(ctx context.Context, declared fleet.Guard, change roles.Change) error {
+	if len(change.Roll.ReplacedInPlace) == 0 {
+		return nil
+	}
+	_, err := (&reassigning{Guard: declared, change: change, absent: change.Roll.ReplacedInPlace}).Steps(ctx)
+	if _, refused := errors.AsType[*backoff.PermanentError](err); refused {
+		return departure.Refusal(err, "keep the old machine until the other change has finished")
+	}
+	return nil
+}
 
 // SpareGate returns a gate that passes once the declared cluster can lose a machine together with its data. The machine
 // may be down. The gate's error is a *backoff.PermanentError if waiting cannot help.

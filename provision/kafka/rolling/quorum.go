@@ -53,6 +53,9 @@ func (r Roll) RemoveLost(ctx context.Context, v cluster.View) error {
 // that.
 func (r Roll) CheckDepartures(during procedure.Kind) error {
 	var replaced, removed error
+	if len(r.ReplacedInPlace) > 0 {
+		replaced = procedure.Check(during, procedure.Replacement)
+	}
 	for _, l := range r.Leaving {
 		if l.Replaced {
 			replaced = procedure.Check(during, procedure.Replacement)

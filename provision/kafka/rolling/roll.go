@@ -37,6 +37,9 @@ type Roll struct {
 	BrokerOnly []string
 	// Leaving holds the brokers that are being removed from the cluster, by machine.
 	Leaving map[string]DepartingBroker
+	// ReplacedInPlace lists the brokers' machines that a new virtual machine replaces under the same name or address.
+	// Their brokers are stopped before the gates run, so only CheckDepartures needs them.
+	ReplacedInPlace []string
 	// AllowUnderReplicated lets a change proceed despite under-replicated partitions, as long as stopping the
 	// broker does not put them at risk.
 	AllowUnderReplicated bool

@@ -8,6 +8,7 @@ import (
 
 	"weir/provision/kafka"
 	"weir/provision/procedure"
+	"weir/provision/remote"
 )
 
 // Attempt returns the update that has begun but not finished, or nil if the state shows none. failed is true if the
@@ -75,6 +76,8 @@ type kafkaArgs struct {
 	Brokers, Controllers []struct {
 		Machine string
 		ID      int32
+		// InstanceID is not a string if the program has marked it as secret.
+		Connection struct{ InstanceID any }
 	}
 	Voters, ZooKeeper []string
 	Mode              kafka.Mode
@@ -84,22 +87,20 @@ type kafkaArgs struct {
 }
 
 func (k kafkaArgs) layout() procedure.Layout {
-	l := procedure.Layout{
-		Version: k.Release.Version, KRaft: k.Mode == kafka.KRaft, ZooKeeper: len(k.ZooKeeper) > 0, Dedicated: len(k.Controllers) > 0,
-		Brokers: map[string]int32{}, Voters: map[string]int32{}, TLS: k.TLS != nil, Authentication: k.Security != nil,
+	d := kafka.Declaration{Spec: kafka.Spec{Version: k.Release.Version, Mode: k.Mode, ZooKeeper: k.ZooKeeper}, Hosts: map[string]remote.Host{}}
+	d.Spec.Voters = k.Voters
+	if k.TLS != nil {
+		d.Spec.TLS = &kafka.TLS{}
 	}
-	var spec kafka.Spec
-	spec.Voters = k.Voters
+	if k.Security != nil {
+		d.Spec.Security = &kafka.Security{}
+	}
 	for _, b := range k.Brokers {
-		spec.Brokers, l.Brokers[b.Machine] = append(spec.Brokers, kafka.Broker{Machine: b.Machine, ID: b.ID}), b.ID
+		id, _ := b.Connection.InstanceID.(string)
+		d.Spec.Brokers, d.Hosts[b.Machine] = append(d.Spec.Brokers, kafka.Broker{Machine: b.Machine, ID: b.ID}), remote.Host{InstanceID: id}
 	}
 	for _, c := range k.Controllers {
-		spec.Controllers = append(spec.Controllers, kafka.Controller{Machine: c.Machine, ID: c.ID})
+		d.Spec.Controllers = append(d.Spec.Controllers, kafka.Controller{Machine: c.Machine, ID: c.ID})
 	}
-	for _, v := range spec.ExpectedVoters() {
-		if !l.ZooKeeper {
-			l.Voters[v.Machine] = v.ID
-		}
-	}
-	return l
+	return procedure.DeclaredLayout(d)
 }

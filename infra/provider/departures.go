@@ -1,0 +1,133 @@
+package provider
+
+import (
+	"context"
+
+	p "github.com/pulumi/pulumi-go-provider"
+	"github.com/pulumi/pulumi/sdk/v3/go/common/util/mapper"
+
+	"weir/provision/departure"
+	"weir/provision/fleet"
+)
+
+// LostMachine is a machine that was removed from the cluster while it was unreachable.
+type LostMachine struct {
+	// The name that the machine had.
+	Machine string `pulumi:"machine"`
+	// The SSH connection settings for the machine.
+	Connection Connection `pulumi:"connection"`
+	// The name of the cluster that the machine belonged to.
+	Cluster string `pulumi:"cluster"`
+	// The component that is still installed on the machine: kafka, zookeeper or monitoring.
+	Component string `pulumi:"component"`
+	// The systemd units that will start again when the machine boots.
+	Services []string `pulumi:"services,optional"`
+}
+
+// lost returns the machines that were removed while unreachable.
+func (s Seen) lost() (all []departure.Lost) {
+	for _, m := range s.Lost {
+		all = append(all, departure.Lost{Machine: m.Machine, Host: m.Connection.host(m.Machine), Cluster: m.Cluster, Component: m.Component, Services: m.Services})
+	}
+	return all
+}
+
+// lostMachines is the inverse of [Seen.lost]. It returns nil for no machines, because an empty list would show up as a diff.
+func lostMachines(lost []departure.Lost) (all []LostMachine) {
+	for _, m := range lost {
+		all = append(all, LostMachine{m.Machine, connectionOf(m.Host), m.Cluster, m.Component, m.Services})
+	}
+	return all
+}
+
+func (e *Env) uninstaller(ctx context.Context) departure.Uninstaller {
+	log := p.GetLogger(ctx)
+	return departure.Uninstaller{
+		Fleet: e.Fleet, Warn: func(text string) { warn(ctx, text) }, Info: log.Info, Status: log.InfoStatus,
+		OnStep: stepReporter(ctx), OnReplacedStep: labeledStepReporter(ctx, replacedLabel),
+	}
+}
+
+// declarationOf returns the machines of arguments that are all known.
+func declarationOf(c component) (departure.Declaration, error) {
+	ts, err := c.targets()
+	return departure.Declaration{Targets: ts, IDs: c.nodeIDs().byMachine()}, err
+}
+
+// declarations returns the machines of each of the arguments.
+func declarations(all ...component) (declared []departure.Declaration, err error) {
+	for _, c := range all {
+		d, err := declarationOf(c)
+		if err != nil {
+			return nil, err
+		}
+		declared = append(declared, d)
+	}
+	return declared, nil
+}
+
+// allTargets returns every machine that the component may be installed on. Newer arguments come first.
+func allTargets(all []component) (targets, error) {
+	declared, err := declarations(all...)
+	return departure.Union(declared), err
+}
+
+// departures returns the machines that a change leaves. previous is ordered newest first. Data is deleted only if all
+// of them set deleteData.
+func (e *Env) departures(ctx context.Context, now departure.Declaration, previous []component) (departure.List, error) {
+	before, err := declarations(previous...)
+	all := departure.Between(now, before, departure.Options{DeleteData: e.dataGoes(previous...), Confirmed: e.ConfirmedReplacements})
+	for _, d := range all {
+		recorderFrom(ctx).redact(targets{d.Machine: d.Target})
+	}
+	return all, err
+}
+
+// partialDeclaration returns the hosts of arguments that have unknown values, which targets would reject.
+func partialDeclaration(c component) (departure.Declaration, error) {
+	d := departure.Declaration{Targets: targets{}, IDs: c.nodeIDs().byMachine()}
+	encoded, err := mapper.New(&mapper.Opts{IgnoreMissing: true}).Encode(c)
+	if err != nil {
+		return d, err
+	}
+	collectHosts(encoded, d.Targets)
+	return d, nil
+}
+
+// collectHosts finds the machines in encoded arguments. An address or instance ID is "" if it is unknown.
+func collectHosts(v any, ts targets) {
+	switch v := v.(type) {
+	case []any:
+		for _, item := range v {
+			collectHosts(item, ts)
+		}
+	case map[string]any:
+		for _, item := range v {
+			collectHosts(item, ts)
+		}
+		name, _ := v["machine"].(string)
+		if connection, ok := v["connection"].(map[string]any); ok && name != "" {
+			var c Connection
+			_ = mapper.New(&mapper.Opts{IgnoreMissing: true}).Decode(connection, &c) // it was just encoded
+			ts[name] = fleet.Target{Host: c.host(name)}
+		}
+	}
+}
+
+// spare returns the gate for replacing a machine in place, or nil if the component has no guard.
+func (l lifecycle[A, C, S]) spare(previous []*A) departure.SpareGate {
+	if l.guard == nil {
+		return nil
+	}
+	return func(ctx context.Context, d departure.Departure) (func(context.Context) error, error) {
+		a := previous[d.Declared]
+		if l.spareGate != nil {
+			return l.spareGate(ctx, l.env, a, d.Machine)
+		}
+		g, err := l.guard(ctx, l.env, a, []*A{a}, nil)
+		return func(ctx context.Context) error { return g.Guard.CanStop(ctx, d.Machine) }, err
+	}
+}
+
+// stopsOldInstance reports whether the component must stop on a machine that is replaced in place.
+func (l lifecycle[A, C, S]) stopsOldInstance() bool { return l.guard != nil || l.singleInstance }
