@@ -2,6 +2,7 @@ package ui_test
 
 import (
 	"bytes"
+	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -11,6 +12,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/common/apitype"
 
 	"weir/ops/internal/ui"
+	"weir/provision/phrase"
 )
 
 // While a run is waiting, the heartbeat shows the reason for the wait instead of the previous step.
@@ -61,7 +63,7 @@ func TestBeat_PrintsOnlyWithoutTerminal(t *testing.T) {
 		live bool
 		want string
 	}{
-		{"in a log", false, "   5.0s                      looks\n  10.0s                      looks\n  15.0s weir-1               restart\n  20.0s weir-1               still waiting; last event 8s ago: restart\n"},
+		{"in a log", false, "   5.0s                      looks\n  15.0s weir-1               restart\n  45.0s weir-1               still waiting; last event 33s ago: restart\n"},
 		{"on a terminal, which shows every step", true, "  12.0s weir-1               restart\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -71,7 +73,7 @@ func TestBeat_PrintsOnlyWithoutTerminal(t *testing.T) {
 				end := p.StartHeartbeat("looks")
 				time.Sleep(12 * time.Second)
 				p.Step("weir-1", "restart")
-				time.Sleep(9 * time.Second)
+				time.Sleep(39 * time.Second)
 				end()
 				time.Sleep(time.Minute) // no further heartbeats are expected
 				if stderr.String() != c.want {
@@ -80,4 +82,32 @@ func TestBeat_PrintsOnlyWithoutTerminal(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestBeat_ShowsChangingFiguresEvery30Seconds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var stderr bytes.Buffer
+		p := (&ui.Console{Err: &stderr, Now: time.Now}).NewProgress()
+		end := p.StartHeartbeat("checking")
+		time.Sleep(time.Second / 2)
+		for second := range 72 {
+			show := p.RecordActivity
+			if second == 44 { // a long wait is also reported as a step
+				show = p.Step
+			}
+			show("weir-1", fmt.Sprintf("catch-up: %s left (%s elapsed)", phrase.Bytes(int64(1050-second)<<20), time.Duration(second)*time.Second))
+			time.Sleep(time.Second)
+		}
+		p.RecordActivity("weir-1", "machine weir-1 is unreachable")
+		time.Sleep(5 * time.Second)
+		end()
+		const want = `   5.0s weir-1               catch-up: 1.0 GiB left (4s elapsed)
+  35.0s weir-1               catch-up: 1016 MiB left (34s elapsed)
+   1m5s weir-1               catch-up: 986 MiB left (1m4s elapsed)
+  1m15s weir-1               machine weir-1 is unreachable
+`
+		if stderr.String() != want {
+			t.Errorf("got:\n%s\nwant:\n%s", stderr.String(), want)
+		}
+	})
 }

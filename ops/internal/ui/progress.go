@@ -2,6 +2,7 @@ package ui
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -236,9 +237,15 @@ func Summary(changes drive.Changes, took time.Duration) string {
 	return strings.Join(parts, ", ") + " in " + short(took)
 }
 
-// beatEvery is the heartbeat interval if Err is not a terminal. It is frequent enough for someone tailing a
-// log, and for CI systems that kill jobs without output.
-const beatEvery = 5 * time.Second
+// If Err is not a terminal, a heartbeat checks for a new event every beatEvery, and repeats an unchanged one every
+// repeatEvery. That is frequent enough for someone tailing a log, and for CI systems that kill jobs without output.
+const (
+	beatEvery   = 5 * time.Second
+	repeatEvery = 30 * time.Second
+)
+
+// figure matches a number, size or duration.
+var figure = regexp.MustCompile(`\b\d[\d.hms]*( ([KMGTPE]i)?B\b)?`)
 
 // lastEvent holds the most recent progress event, for use in heartbeat lines.
 type lastEvent struct {
@@ -261,6 +268,17 @@ func (n *lastEvent) begin(queries bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.begun, n.queries = true, queries
+}
+
+// identity returns a value that changes with the event. A wait whose figures have changed is still the same event,
+// because they change all the time.
+func (n *lastEvent) identity() string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.at.IsZero() || strings.HasSuffix(n.what, " elapsed)") {
+		return n.who + ": " + figure.ReplaceAllString(n.what, "")
+	}
+	return n.who + ": " + n.what
 }
 
 // beatLimit is the maximum length of a heartbeat message in characters. The final error has the full text.
@@ -288,8 +306,8 @@ func (n *lastEvent) get(now time.Time) (who, what string) {
 }
 
 // StartHeartbeat starts a heartbeat for a long-running operation and returns a function that stops it. If standard error
-// is not a terminal, the heartbeat prints the latest event every five seconds. Stopping it flushes any pending
-// warnings.
+// is not a terminal, the heartbeat prints the latest event if it is new, and otherwise every 30 seconds. Stopping it
+// flushes any pending warnings.
 func (p *Progress) StartHeartbeat(what string) (end func()) {
 	p.console.last.set("", what, time.Time{})
 	if p.console.Live {
@@ -299,10 +317,15 @@ func (p *Progress) StartHeartbeat(what string) (end func()) {
 	go func() {
 		defer close(ended)
 		defer tick.Stop()
+		shown, quiet := "", time.Duration(0)
 		for {
 			select {
 			case <-tick.C:
-				p.show(p.console.last.get(p.console.Now()))
+				quiet += beatEvery
+				if event := p.console.last.identity(); event != shown || quiet >= repeatEvery {
+					shown, quiet = event, 0
+					p.show(p.console.last.get(p.console.Now()))
+				}
 			case <-done:
 				return
 			}
