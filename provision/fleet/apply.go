@@ -203,7 +203,7 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 		Switch: func(ctx context.Context, name string) error {
 			return f.run(ctx, targets[name], plans[name], machine.Switch, change)
 		},
-		Observe: change.Gate,
+		Observe: change.Gate, Probe: f.reachability(hostsOf(targets)),
 	}
 	stay := maps.Clone(targets)
 	maps.DeleteFunc(stay, func(name string, _ Target) bool { _, leaves := change.Leaving[name]; return leaves })

@@ -137,7 +137,7 @@ func (m *fakeMachine) reboot(channel ssh.Channel, script string) {
 	m.server.DropConnections()
 }
 
-var progress = regexp.MustCompile(`(?m)^echo ((?:begin|done) [0-9]+)$`)
+var stepMarker = regexp.MustCompile(`(?m)^echo ((?:begin|done) [0-9]+)$`)
 
 // change reports progress for each step without executing it.
 func (m *fakeMachine) change(channel ssh.Channel, script string) {
@@ -145,7 +145,7 @@ func (m *fakeMachine) change(channel ssh.Channel, script string) {
 	broken := m.broken
 	m.mu.Unlock()
 	var lines strings.Builder
-	for _, line := range progress.FindAllStringSubmatch(script, -1) {
+	for _, line := range stepMarker.FindAllStringSubmatch(script, -1) {
 		lines.WriteString(line[1] + "\n")
 	}
 	what := "stage"

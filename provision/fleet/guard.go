@@ -14,7 +14,7 @@ import (
 // component and the fleet. To extend a guard, embed it in a named type and override methods; all others are
 // still forwarded. The files in testdata/calls show the order of the calls.
 //
-// Joined and the methods of [Restarter] are retried for several minutes until they return nil. Their error
+// Joined and the methods of [Restarter] are retried until they return nil or stall; see [rollout.Await]. Their error
 // describes the unmet condition, and is a *backoff.PermanentError if waiting cannot help. An error from
 // any other method aborts the change.
 type Guard interface {

@@ -28,8 +28,11 @@ type Restart struct {
 	Guard   Restarter
 	// Canary, if not nil, is a canary client that uses the cluster during the restart.
 	Canary Canary
-	// Timeout limits the wait at each gate. It defaults to rollout.DefaultTimeout.
+	// Timeout is how long a gate waits without progress, and how long a machine may take to boot. The defaults are
+	// progress.StallTimeout and rollout.DefaultTimeout.
 	Timeout time.Duration
+	// Unlocked has the component's other machines, which were unreachable. A gate that waits names them.
+	Unlocked map[string]remote.Host
 	// Step is called for each restart. Gate is called for ordering and health check events. Either may be nil.
 	Step func(machine.Event)
 	Gate func(rollout.Event)
@@ -64,9 +67,11 @@ func (f *Fleet) Locked(ctx context.Context, hosts map[string]remote.Host, do fun
 func (f *Fleet) restart(ctx context.Context, hosts map[string]remote.Host, r Restart) error {
 	g := r.Guard
 	mayStop, isBack := machineGates(g)
+	all := maps.Clone(hosts)
+	maps.Copy(all, r.Unlocked)
 	roll := rollout.Rollout{
 		Running: slices.Clone(r.Pending), Order: g.Order, Before: mayStop, After: isBack, Healthy: g.Healthy,
-		Timeout: r.Timeout, Observe: r.Gate,
+		Timeout: r.Timeout, Observe: r.Gate, Probe: f.reachability(all),
 		Switch: func(ctx context.Context, name string) error {
 			step := machine.Step{Phase: machine.Switch, Action: machine.Restart, Kind: "service", Target: r.Unit}
 			return f.RunSwitch(ctx, hosts[name], machine.Plan{Machine: name, Steps: []machine.Step{step}}, r.Step)
@@ -200,7 +205,7 @@ func (r Restart) untilBooted(ctx context.Context, name string, condition func(co
 	case errors.Is(err, errShuttingDown):
 		return fmt.Errorf("machine %s has not rebooted: %w; to see what is blocking the shutdown, run systemctl list-jobs on it", name, late)
 	}
-	return fmt.Errorf("machine %s did not come back after the reboot: %w; check its console for a BIOS or disk encryption prompt", name, late)
+	return ExplainUnreachable(fmt.Errorf("machine %s did not come back after the reboot: %w; check its console for a BIOS or disk encryption prompt", name, late))
 }
 
 // relock reacquires the locks that were lost with their connections: the rebooted machine's lock, and the locks

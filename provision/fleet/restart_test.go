@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"weir/provision/machine"
-	"weir/provision/remote"
 	"weir/provision/rollout"
 
 	"github.com/cenkalti/backoff/v5"
@@ -64,14 +63,6 @@ func (c *client) Holds(context.Context) error {
 		return backoff.Permanent(errors.New("a record is missing"))
 	}
 	return nil
-}
-
-func hostsOf(targets map[string]Target) map[string]remote.Host {
-	hosts := map[string]remote.Host{}
-	for name, t := range targets {
-		hosts[name] = t.Host
-	}
-	return hosts
 }
 
 func TestRestart(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"weir/provision/health"
 	"weir/provision/jvm"
 	"weir/provision/phrase"
+	"weir/provision/progress"
 	"weir/provision/remote"
 	"weir/provision/rollout"
 )
@@ -47,8 +48,9 @@ func (f FileSystem) Conditions() rollout.Conditions {
 	}
 }
 
-// View queries the NameNode.
+// View queries the NameNode. A gate that calls it waits for as long as blocks are being reported or replicated.
 func (f FileSystem) View(ctx context.Context) (View, error) {
+	progress.Track(ctx, "HDFS", f.measure)
 	return f.Ask(ctx, f.On(f.NameNode.Machine))
 }
 

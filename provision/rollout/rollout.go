@@ -23,12 +23,12 @@ import (
 	"github.com/cenkalti/backoff/v5"
 
 	"weir/provision/parallel"
+	"weir/provision/progress"
 	"weir/provision/timeout"
 )
 
-// DefaultTimeout is the longest wait at a gate. After an unclean shutdown, a broker has to recover its logs and
-// then catch up with its leaders, which takes minutes. Strimzi's five minutes have proved too short for large
-// disks.
+// DefaultTimeout is the timeout of a long wait whose progress cannot be measured, such as for a server with a lot of
+// memory to boot.
 const DefaultTimeout = 10 * time.Minute
 
 // Rollout describes one change to a cluster. A nil gate passes immediately.
@@ -55,8 +55,10 @@ type Rollout struct {
 	// change.
 	Joined func(ctx context.Context) error
 
-	// Timeout limits the wait at each gate. It defaults to DefaultTimeout.
+	// Timeout is how long a gate waits without progress; see [Await]. It defaults to [progress.StallTimeout].
 	Timeout time.Duration
+	// Probe, if not nil, is tracked at every gate, in addition to the probes of the gate's condition.
+	Probe progress.Probe
 	// Observe is called for every event. Calls are serialized.
 	Observe func(Event)
 }
@@ -94,7 +96,7 @@ const (
 // ProgressMessage returns the progress message for a step that is in progress.
 func (s Step) ProgressMessage() string {
 	if s == Switch {
-		return "applying changes and restarting services (shutdown can take 3 minutes)"
+		return "applying changes and restarting services (a shutdown can take minutes)"
 	}
 	return string(s)
 }
@@ -111,9 +113,20 @@ type Event struct {
 	Err error
 }
 
-// Reason returns a human-readable form of Err. A refused connection while waiting is reported as a startup in
-// progress, because servers refuse connections until they are ready.
+// Reason returns the measured progress of a waiting step if there is any, and otherwise the same as Cause.
 func (e Event) Reason() string {
+	if measured, ok := e.Err.(*progressError); ok {
+		return measured.summary
+	}
+	return e.Cause()
+}
+
+// Cause returns a human-readable form of the unmet condition or the failure. A refused connection while waiting is
+// reported as a startup in progress, because servers refuse connections until they are ready.
+func (e Event) Cause() string {
+	if measured, ok := e.Err.(*progressError); ok {
+		e.Err = measured.err
+	}
 	var cause interface {
 		error
 		Starting() bool
@@ -176,7 +189,7 @@ func (e *Error) Unwrap() error { return e.Err }
 func Run(ctx context.Context, r Rollout) error {
 	run := &run{Rollout: r, pending: slices.Sorted(slices.Values(slices.Concat(r.Fresh, r.Running)))}
 	if r.Timeout == 0 {
-		run.Timeout = timeout.Scaled(ctx, DefaultTimeout)
+		run.Timeout = timeout.Scaled(ctx, progress.StallTimeout)
 	}
 	if err := run.fresh(ctx); err != nil {
 		return err
@@ -303,7 +316,12 @@ func (r *run) gate(ctx context.Context, machine string, step Step, condition fun
 		return nil
 	}
 	err := r.step(machine, step, func(waiting func(error)) error {
-		return Wait(ctx, r.Timeout, condition, waiting)
+		return Await(ctx, r.Timeout, func(ctx context.Context) error {
+			if r.Probe != nil {
+				progress.Track(ctx, "", r.Probe)
+			}
+			return condition(ctx)
+		}, waiting)
 	})
 	if err != nil {
 		return r.fail(machine, step, err)

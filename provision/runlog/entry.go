@@ -129,10 +129,10 @@ func Gates(write func(Entry)) func(rollout.Event) {
 	return func(ev rollout.Event) {
 		g := Gate{Machine: ev.Machine, Gate: ev.Step, Phase: ev.Phase, Seconds: Seconds(ev.Took), Reason: ev.Reason()}
 		switch {
-		case ev.Step == rollout.Switch || ev.Phase == rollout.Started, ev.Phase == rollout.Waiting && g.Reason == reason:
+		case ev.Step == rollout.Switch || ev.Phase == rollout.Started, ev.Phase == rollout.Waiting && ev.Cause() == reason:
 			return
 		case ev.Phase == rollout.Waiting:
-			reason = g.Reason
+			reason = ev.Cause() // the figures of a catch-up would change every few seconds
 		default:
 			reason = "" // reset so that the next gate's first reason is logged
 		}

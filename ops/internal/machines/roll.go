@@ -8,7 +8,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -94,7 +93,7 @@ rolling reboot began are skipped.`,
 	flags.StringVar(&f.Reason, "reason", "", "reason for the restart, recorded in the run log")
 	flags.BoolVar(&f.StartOver, "no-resume", false, "start over instead of resuming an unfinished rolling restart")
 	flags.BoolVar(&f.underReplicated, "allow-under-replicated", false, "do not wait for under-replicated partitions that this restart does not put at risk")
-	flags.DurationVar(&f.Timeout, "timeout", rollout.DefaultTimeout, "how long to wait for each health check, and for a machine to boot")
+	flags.DurationVar(&f.Timeout, "timeout", 0, "how long a health check waits without progress (default 4m), and how long a machine may take to boot (default 10m)")
 	flags.BoolVar(&f.dry, "dry-run", false, "print the restart order and health checks without restarting anything")
 	flags.BoolVarP(&f.yes, "yes", "y", false, "skip the confirmation prompt")
 	f.format = app.OutputFlag(c)
@@ -124,7 +123,7 @@ func (f rollFlags) resumeCommand() string {
 		{f.IfRequired, "if-required"},
 		{len(f.Only) > 0, "only " + remote.Quote(strings.Join(f.Only, ","))},
 		{f.underReplicated, "allow-under-replicated"},
-		{f.Timeout != rollout.DefaultTimeout, "timeout " + f.Timeout.String()},
+		{f.Timeout != 0, "timeout " + f.Timeout.String()},
 	} {
 		if flag.set {
 			command += " --" + flag.text
@@ -264,6 +263,10 @@ func (a commands) runRoll(ctx context.Context, s *connection.Session, plan roll.
 // observe returns observers that print and log the steps of a rolling restart.
 func observe(progress *ui.Progress, w fleet.Canary, log *runlog.Log) roll.Observers {
 	gates, logStep := runlog.Gates(log.Write), app.LogSteps(log)
+	showWith := func(show func(who, what string)) func(machine, text string) {
+		return func(machine, text string) { show(cmp.Or(machine, "cluster"), table.Clean(text)) }
+	}
+	display := rollout.Display(showWith(progress.RecordActivity), showWith(progress.Step))
 	return roll.Observers{
 		Canary:  w,
 		Started: func(r runlog.Roll) { log.Write(runlog.Entry{Roll: &r}) },
@@ -273,15 +276,7 @@ func observe(progress *ui.Progress, w fleet.Canary, log *runlog.Log) roll.Observ
 		},
 		Gate: func(e rollout.Event) {
 			gates(e)
-			if e.Phase == rollout.Started {
-				progress.RecordActivity(cmp.Or(e.Machine, "cluster"), e.Step.ProgressMessage())
-			}
-			if e.Phase == rollout.Waiting {
-				progress.RecordActivity(cmp.Or(e.Machine, "cluster"), table.Clean(fmt.Sprintf("%s: %s", e.Step, e.Reason())))
-			}
-			if e.Phase == rollout.Finished && e.Step != rollout.Switch && e.Took > time.Second {
-				progress.Step(cmp.Or(e.Machine, "cluster"), fmt.Sprintf("%s [%s]", e.Step, table.Seconds(e.Took.Seconds())))
-			}
+			display(e)
 		},
 	}
 }

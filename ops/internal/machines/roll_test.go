@@ -1,12 +1,10 @@
 package machines
 
 import (
-	"cmp"
 	"testing"
 	"time"
 
 	"weir/ops/internal/machines/roll"
-	"weir/provision/rollout"
 )
 
 func TestResumeCommand_KeepsSelection(t *testing.T) {
@@ -18,7 +16,6 @@ func TestResumeCommand_KeepsSelection(t *testing.T) {
 		"ops roll --reboot --if-required":    {Options: roll.Options{Reboot: true, IfRequired: true}},
 		"ops roll --allow-under-replicated":  {underReplicated: true},
 	} {
-		f.Timeout = cmp.Or(f.Timeout, rollout.DefaultTimeout)
 		if got := f.resumeCommand(); got != want {
 			t.Errorf("%+v: got %q, want %q", f, got, want)
 		}

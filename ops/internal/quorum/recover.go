@@ -67,7 +67,7 @@ Requires Kafka ` + kafka.RecoverQuorum.Versions() + ` with a dynamic quorum.`,
 	_ = c.RegisterFlagCompletionFunc("lost", a.CompleteMachine) // the flag exists
 	f.Consent = app.ConsentFlags(c)
 	c.Flags().BoolVar(&f.acceptDataLoss, "accept-data-loss", false, "with --yes: accept the loss of records and metadata that are not on any surviving node")
-	c.Flags().DurationVar(&f.timeout, "timeout", rollout.DefaultTimeout, "how long to wait for the cluster at each step")
+	c.Flags().DurationVar(&f.timeout, "timeout", rollout.DefaultTimeout, "how long to wait for the cluster at each step; a broker's log recovery extends it")
 	return c
 }
 

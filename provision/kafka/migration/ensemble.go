@@ -29,9 +29,9 @@ type controllerZnode struct {
 
 func (h controllerZnode) kraft() bool { return h.Epoch != nil && *h.Epoch >= 0 }
 
-// progress is the content of /migration, in which the KRaft controllers record the metadata offset they have
+// checkpoint is the content of /migration, in which the KRaft controllers record the metadata offset they have
 // synchronized.
-type progress struct {
+type checkpoint struct {
 	Offset int64 `json:"kraft_metadata_offset"`
 }
 
@@ -67,7 +67,7 @@ func (e ensemble) checkCopied(ctx context.Context) error {
 		if !h.kraft() {
 			return fmt.Errorf("%w: broker %d remains the active controller until all brokers have registered with the KRaft controllers", errNotTakenOver, h.Broker)
 		}
-		p := progress{Offset: -1}
+		p := checkpoint{Offset: -1}
 		if err := e.Read(conn, &p, "migration"); err != nil {
 			return err
 		}

@@ -15,6 +15,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/rolling"
 	"weir/provision/machine"
+	"weir/provision/progress"
 	"weir/provision/remote"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
@@ -71,7 +72,7 @@ func (m Migration) stop(ctx context.Context) error {
 // retireControllers removes the migration controllers from the quorum and stops them, leaving the combined-mode
 // brokers as the only voters.
 func (m Migration) retireControllers(ctx context.Context) error {
-	if err := rollout.Wait(ctx, timeout.Scaled(ctx, rollout.DefaultTimeout), m.transferVotes, nil); err != nil {
+	if err := rollout.Await(ctx, timeout.Scaled(ctx, progress.StallTimeout), m.transferVotes, nil); err != nil {
 		return err
 	}
 	if err := m.stop(ctx); err != nil {
@@ -255,7 +256,7 @@ func (m Migration) awaitTakeover() func(context.Context) error {
 // restart restarts a broker, waiting for its health gates before and after.
 func (m Migration) restart(ctx context.Context, name string) error {
 	gate := func(holds func(context.Context) error) error {
-		return rollout.Wait(ctx, rollout.DefaultTimeout, holds, nil)
+		return rollout.Await(ctx, timeout.Scaled(ctx, progress.StallTimeout), holds, nil)
 	}
 	if err := gate(func(ctx context.Context) error { return fleet.MayStop(ctx, m.Roll, name) }); err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"weir/provision/address"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/internal/loss"
@@ -184,7 +185,8 @@ func (r *run) awaitReplicas(ctx context.Context) error {
 		return r.admin.Elect(ctx, expected.Unpreferred())
 	})
 	if _, timedOut := errors.AsType[*rollout.WaitError](err); timedOut {
-		r.Warn(err.Error() + "; replication continues in the background; check its progress with `ops status`")
+		cause, _ := hint.Split(hint.Message(err))
+		r.Warn(cause + "; replication continues in the background; check its progress with `ops status`")
 		return nil
 	}
 	if err != nil {

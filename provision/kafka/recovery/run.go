@@ -8,6 +8,7 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
+	"weir/provision/kafka/catchup"
 	"weir/provision/kafka/cluster"
 	"weir/provision/machine"
 	"weir/provision/parallel"
@@ -18,7 +19,7 @@ import (
 
 // Options configure a run. The callbacks are required, and may be called concurrently.
 type Options struct {
-	// Timeout bounds each wait for the cluster.
+	// Timeout is how long each wait for the cluster lasts without progress.
 	Timeout time.Duration
 	// Step is called after each completed step, and Waiting with the reason for a wait.
 	Step    func(machine, text string)
@@ -152,10 +153,21 @@ func (r *run) removeCheckpoints(ctx context.Context) error {
 	return parallel.Each(nodes, func(n *NodeState) error { return removeCheckpoint(ctx, n.Node) })
 }
 
-// wait polls condition until it returns nil. It fails early if one of the watched nodes is in a crash loop.
+// brokers returns the brokers that are part of the recovered cluster.
+func (r *run) brokers() catchup.Nodes {
+	nodes := catchup.Nodes{Admin: r.admin, Machines: map[int32]string{}, On: map[string]remote.Runner{}}
+	for _, n := range filter(r.members(), isBroker) {
+		nodes.Machines[n.ID], nodes.On[n.Machine] = n.Machine, n.disk.Machine
+	}
+	return nodes
+}
+
+// wait polls condition until it returns nil, and for as long as a broker recovers its logs. It fails early if one of
+// the watched nodes is in a crash loop.
 func (r *run) wait(ctx context.Context, what string, watched []*NodeState, condition func(context.Context) error) error {
 	r.Waiting("waiting for " + what)
-	err := rollout.Wait(ctx, r.Timeout, func(ctx context.Context) error {
+	err := rollout.Await(ctx, r.Timeout, func(ctx context.Context) error {
+		r.brokers().TrackRecovery(ctx)
 		err := condition(ctx)
 		if err == nil {
 			return nil

@@ -6,13 +6,15 @@ import (
 	"slices"
 
 	"weir/provision/kafka/cluster"
+	"weir/provision/progress"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 )
 
 // retire removes all former controllers from the quorum. Lagging ones go first, and the leader goes last.
 func (c Change) retire(ctx context.Context) error {
-	return rollout.Wait(ctx, timeout.Scaled(ctx, rollout.DefaultTimeout), func(ctx context.Context) error {
+	return rollout.Await(ctx, timeout.Scaled(ctx, progress.StallTimeout), func(ctx context.Context) error {
+		c.Roll.TrackCatchUp(ctx)
 		for {
 			v, err := c.Roll.Admin.View(ctx)
 			if err != nil {

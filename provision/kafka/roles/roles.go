@@ -34,6 +34,7 @@ import (
 	"weir/provision/machine"
 	"weir/provision/phrase"
 	"weir/provision/procedure"
+	"weir/provision/progress"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 )
@@ -203,7 +204,8 @@ func (c Change) steps(p plan) (steps []fleet.Step, err error) {
 
 // awaitBrokers waits for brokers that are still starting. No other broker can restart until they are back.
 func (c Change) awaitBrokers(ctx context.Context) error {
-	return rollout.Wait(ctx, timeout.Scaled(ctx, rollout.DefaultTimeout), func(ctx context.Context) error {
+	return rollout.Await(ctx, timeout.Scaled(ctx, progress.StallTimeout), func(ctx context.Context) error {
+		c.Roll.TrackCatchUp(ctx)
 		obs, err := c.observe(ctx)
 		if err != nil {
 			return err

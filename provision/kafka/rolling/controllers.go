@@ -80,6 +80,7 @@ func (c Controllers) Repair(ctx context.Context) error {
 
 // CanStop returns an error unless the quorum keeps a majority without the machine's controller.
 func (c Controllers) CanStop(ctx context.Context, machine string) error {
+	c.TrackCatchUp(ctx)
 	v, err := c.Admin.View(ctx)
 	if err != nil {
 		return err

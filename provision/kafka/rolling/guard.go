@@ -71,6 +71,7 @@ func (r Roll) Repair(ctx context.Context) error {
 // be stopped, because the change may be what repairs it. If no broker responds at all, stopping one is also
 // harmless, but that cannot be decided for a single machine, so the error is returned.
 func (r Roll) CanStop(ctx context.Context, machine string) error {
+	r.TrackCatchUp(ctx)
 	v, err := r.Admin.View(ctx)
 	if err != nil {
 		return err
@@ -234,6 +235,7 @@ func (r Roll) CheckView(v cluster.View) error {
 // Finish reconciles the voters, applies the dynamic settings and log levels, restores the preferred leaders and
 // checks that the cluster is healthy. If Finalise is set and Upgraded is not, it then raises the feature levels.
 func (r Roll) Finish(ctx context.Context) error {
+	r.TrackCatchUp(ctx)
 	if err := r.SetVoters(ctx); err != nil { // first, because some settings can be applied only to a healthy cluster
 		return err
 	}

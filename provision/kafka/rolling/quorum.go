@@ -78,6 +78,7 @@ func (r Roll) leavesForGood(id int32) bool {
 
 // CheckVoters returns an error unless the voters are exactly the declared controllers and all are caught up.
 func (r Roll) CheckVoters(ctx context.Context) error {
+	r.TrackCatchUp(ctx)
 	v, err := r.Admin.View(ctx)
 	if err != nil {
 		return err
@@ -129,6 +130,7 @@ func errNoVote(id int32, machine string) error {
 // reporting a stopped controller for a few seconds. The controller must have fetched from the leader within the
 // given duration.
 func (r Roll) EnsureVoter(ctx context.Context, v cluster.View, machine string, within time.Duration) error {
+	r.TrackCatchUp(ctx)
 	disk, known := r.Disks[machine]
 	if v.Quorum == nil || !known || slices.Contains(r.BrokerOnly, machine) || r.Mode != ManagedVoters && v.HasDedicated() {
 		return nil

@@ -116,6 +116,7 @@ func errNoBroker(machine string) error {
 // (leader.imbalance.check.interval.seconds) and regardless of what that broker has on disk. If the broker has
 // fewer records than another replica, the error is permanent.
 func (r Roll) viewAndElect(ctx context.Context) (cluster.View, error) {
+	r.TrackCatchUp(ctx)
 	v, err := r.Admin.View(ctx)
 	if err != nil {
 		return v, err
@@ -177,6 +178,7 @@ func (r Roll) IgnoreStalled(ctx context.Context) (Roll, error) {
 // rack by rack, so that an interrupted change affects as few racks as possible. Order is called again before
 // each restart, because the controller can move.
 func (r Roll) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {
+	r.TrackCatchUp(ctx)
 	v, err := r.Admin.View(ctx)
 	if err != nil {
 		return nil, err

@@ -47,7 +47,7 @@ type Options struct {
 	StartOver bool
 	// Reason is recorded in the run log.
 	Reason string
-	// Timeout bounds the wait for each gate. Zero means rollout.DefaultTimeout.
+	// Timeout is the same as in [fleet.Restart].
 	Timeout time.Duration
 }
 
@@ -71,6 +71,8 @@ type Part struct {
 	locked []string
 	// unreachable lists the machines that an interrupted run may have left booting.
 	unreachable []string
+	// unlocked lists the unreachable machines that are not restarted.
+	unlocked []string
 }
 
 // pending returns the machines that still need a restart.
@@ -222,6 +224,7 @@ func (p *Plan) inspect(ctx context.Context, s *connection.Session, part *Part, a
 		case chosen:
 			inspectErrs, part.unreachable = append(inspectErrs, err), append(part.unreachable, m)
 		default:
+			part.unlocked = append(part.unlocked, m)
 			p.Warnings = append(p.Warnings, fmt.Sprintf("%v; continuing without locking this machine", err))
 		}
 		if chosen {
@@ -237,7 +240,7 @@ func (p *Plan) inspect(ctx context.Context, s *connection.Session, part *Part, a
 	}
 	resumes := run != "" && !superseded && !o.StartOver
 	if err := errors.Join(inspectErrs...); err != nil && !(o.Reboot && resumes) {
-		return fmt.Errorf("nothing was restarted: %w", err)
+		return fleet.ExplainUnreachable(fmt.Errorf("nothing was restarted: %w", err))
 	}
 	if resumes {
 		p.Resumes, part.began.Since, part.began.Began = run, roll.Since, roll.Began
@@ -304,25 +307,36 @@ func Run(ctx context.Context, f *fleet.Fleet, s *connection.Session, p Plan, o O
 		observers.Started(part.began)
 	}
 	for _, part := range p.Parts {
-		hosts := map[string]remote.Host{}
-		for _, name := range slices.Concat(part.locked, part.unreachable) {
-			m, err := s.Cluster.Machine(name)
-			if err != nil {
-				return err
-			}
-			hosts[name] = m.Host
+		hosts, err := hostsOf(s, slices.Concat(part.locked, part.unreachable))
+		if err != nil {
+			return err
+		}
+		unlocked, err := hostsOf(s, part.unlocked)
+		if err != nil {
+			return err
 		}
 		r := fleet.Restart{
-			Unit: part.Unit, Pending: part.pending(), Guard: part.guard,
+			Unit: part.Unit, Pending: part.pending(), Guard: part.guard, Unlocked: unlocked,
 			Timeout: o.Timeout, Canary: observers.Canary, Step: observers.Step, Gate: observers.Gate,
 		}
 		if part.Component == Machines {
 			r.Reboots = &fleet.Reboots{Since: part.began.Began, Unreachable: part.unreachable, Start: starter(s)}
 		}
-		err := f.Restart(ctx, hosts, r)
-		if err != nil {
+		if err := f.Restart(ctx, hosts, r); err != nil {
 			return fmt.Errorf("rolling restart of %s: %w", part.Component, err)
 		}
 	}
 	return nil
+}
+
+func hostsOf(s *connection.Session, machines []string) (map[string]remote.Host, error) {
+	hosts := map[string]remote.Host{}
+	for _, name := range machines {
+		m, err := s.Cluster.Machine(name)
+		if err != nil {
+			return nil, err
+		}
+		hosts[name] = m.Host
+	}
+	return hosts, nil
 }

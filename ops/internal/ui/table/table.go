@@ -11,6 +11,8 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/term"
+
+	"weir/provision/phrase"
 )
 
 // Style describes the display capabilities of an output. The zero value is plain ASCII.
@@ -177,16 +179,4 @@ func Seconds(s float64) string {
 }
 
 // Bytes formats a size in binary units, such as "512 MiB" or "3.2 GiB".
-func Bytes(n int64) string {
-	const kib = 1024
-	size, units := float64(n), []string{"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"}
-	unit := 0
-	for size >= kib && unit < len(units)-1 {
-		size /= kib
-		unit++
-	}
-	if unit < 3 {
-		return fmt.Sprintf("%.0f %s", size, units[unit])
-	}
-	return fmt.Sprintf("%.1f %s", size, units[unit])
-}
+func Bytes(n int64) string { return phrase.Bytes(n) }

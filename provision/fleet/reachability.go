@@ -1,0 +1,50 @@
+package fleet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"weir/provision/hint"
+	"weir/provision/parallel"
+	"weir/provision/progress"
+	"weir/provision/remote"
+)
+
+// ExplainUnreachable adds the next step to err if it is caused by an unreachable machine.
+func ExplainUnreachable(err error) error {
+	if _, unreachable := errors.AsType[*remote.UnreachableError](err); !unreachable {
+		return err
+	}
+	return hint.Wrap(err, "start the machine; if it is lost, declare a new one with `replaces: OLD-NAME` and run `ops up` "+
+		"(docs/machines.md#add-replace-or-decommission-a-machine)")
+}
+
+// reachability returns a probe that reports the unreachable hosts. The cluster itself only reports that their servers
+// are missing.
+func (f *Fleet) reachability(hosts map[string]remote.Host) progress.Probe {
+	return func(ctx context.Context) (report progress.Report, _ error) {
+		names := slices.Sorted(maps.Keys(hosts))
+		for i, err := range parallel.Map(names, func(name string) error { return f.Pool.Connect(ctx, hosts[name]) }) {
+			cause, unreachable := errors.AsType[*remote.UnreachableError](err)
+			if !unreachable && errors.Is(err, context.DeadlineExceeded) {
+				cause, unreachable = &remote.UnreachableError{Err: errors.New("no response")}, true
+			}
+			if unreachable {
+				report.Obstacles = append(report.Obstacles, ExplainUnreachable(fmt.Errorf("machine %s is %w", names[i], cause)))
+			}
+		}
+		return report, nil
+	}
+}
+
+// hostsOf returns the hosts of targets.
+func hostsOf(targets map[string]Target) map[string]remote.Host {
+	hosts := make(map[string]remote.Host, len(targets))
+	for name, t := range targets {
+		hosts[name] = t.Host
+	}
+	return hosts
+}

@@ -1,0 +1,53 @@
+package fleet
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"weir/provision/hint"
+	"weir/provision/remote"
+	"weir/provision/remote/remotetest"
+	"weir/provision/rollout"
+)
+
+// missingServer is a guard that never lets a server stop.
+type missingServer struct{ permissive }
+
+func (missingServer) CanStop(context.Context, string) error { return errors.New("a server is missing") }
+
+func TestRestart_NamesUnreachableMachine(t *testing.T) {
+	t.Parallel()
+	f, targets := fleetOf(t, startFake(t, "a"))
+	lost, err := remotetest.Listen(remotetest.Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	lost.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	var waiting rollout.Event
+	_ = f.Restart(ctx, hostsOf(targets), Restart{
+		Pending: []string{"a"}, Guard: missingServer{}, Unlocked: map[string]remote.Host{"lost": lost.Host()},
+		Gate: func(e rollout.Event) {
+			if e.Phase == rollout.Waiting && e.Reason() != e.Cause() {
+				waiting = e
+				cancel()
+			}
+		},
+	})
+	if got := waiting.Reason(); !strings.HasPrefix(got, "machine lost is unreachable: ") || strings.Contains(got, "machine a") {
+		t.Errorf("the wait's reason is %q, want only the lost machine", got)
+	}
+}
+
+func TestExplainUnreachable_SuggestsReplacement(t *testing.T) {
+	if got := hint.All(ExplainUnreachable(&remote.UnreachableError{Err: errors.New("no route")})); len(got) != 1 || !strings.Contains(got[0], "replaces:") {
+		t.Errorf("got %q, want a hint about replaces", got)
+	}
+	if got := hint.All(ExplainUnreachable(remote.ErrSudoMissing)); len(got) > 0 {
+		t.Errorf("got %q for a machine that responds, want no hint", got)
+	}
+}

@@ -1,0 +1,39 @@
+package rollout
+
+import (
+	"fmt"
+	"time"
+)
+
+const (
+	// lineInterval is how long a gate may block before it is reported, and the interval between reports. A broker can
+	// take this long to start on a busy machine.
+	lineInterval = 30 * time.Second
+	// timeUnit is the precision of a finished step's duration.
+	timeUnit = 100 * time.Millisecond
+)
+
+// Display returns an observer that describes events to the user. status receives the current activity, which replaces
+// the previous one, and line receives text that stays visible. The machine is empty for a cluster-wide step.
+func Display(status, line func(machine, text string)) func(Event) {
+	reported := time.Duration(0)
+	return func(e Event) {
+		switch e.Phase {
+		case Started:
+			reported = 0
+			status(e.Machine, e.Step.ProgressMessage())
+		case Waiting:
+			show := status
+			if e.Took < reported || e.Took-reported > lineInterval { // a reboot has no Started event
+				show, reported = line, e.Took
+			}
+			show(e.Machine, fmt.Sprintf("%s: %s (%s elapsed)", e.Step, e.Reason(), e.Took.Round(time.Second)))
+		case Finished:
+			text := fmt.Sprintf("%s [%s]", e.Step, e.Took.Round(timeUnit))
+			status(e.Machine, text) // otherwise, the last reason for waiting would stay on display
+			if e.Step != Switch && e.Took > time.Second {
+				line(e.Machine, text)
+			}
+		}
+	}
+}
