@@ -38,8 +38,8 @@ func (r Run) DoDisks(ctx context.Context, moves []DiskMove) error {
 	return nil
 }
 
-// moveDiskBatch sets the throttles, starts the moves and waits for them. It removes the throttles regardless of
-// the outcome.
+// moveDiskBatch sets the throttles, starts the moves and waits for them. It removes the throttles unless the
+// moves stall.
 func (r Run) moveDiskBatch(ctx context.Context, name string, moves []DiskMove) error {
 	var record Record
 	for _, m := range moves {

@@ -2,28 +2,25 @@ package reassign
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"weir/ops/internal/topics/topic"
-	"weir/ops/internal/ui/table"
 	"weir/provision/broker"
 	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/kafka/cluster"
 	"weir/provision/phrase"
+	"weir/provision/progress"
 	"weir/provision/timeout"
 )
 
 const (
-	// rateWindow is the period over which write and copy rates are measured. Throttled replication comes in bursts, because
-	// Kafka enforces the quota over 11 seconds (replication.quota.window.num).
-	rateWindow = 30 * time.Second
-	// minCatchUp is the ratio of copy rate to write rate above which a replica counts as catching up.
-	minCatchUp = 1.05
 	// throttleHeadroom is the ratio of a suggested throttle to the traffic that new writes cause. The excess copies the backlog.
 	throttleHeadroom = 1.5
 	mebibyte         = 1 << 20
@@ -102,24 +99,32 @@ type batchStatus struct {
 	blocker string
 }
 
-// lagMonitor decides whether a batch makes progress: whether a move completes, or a replica is copied faster than its
-// leader is written. It sums the growth of logs instead of comparing sizes, because retention shrinks a leader's log too.
-type lagMonitor struct {
+// work returns the copies of a batch for a [progress.Meter], which decides whether they advance.
+func (s batchStatus) work() progress.Work {
+	sizes, items := logSizes(s.disks), map[string]progress.Item{}
+	for _, c := range s.copies {
+		total, known := sizes[c.from]
+		_, responded := s.disks[c.to.broker]
+		items[fmt.Sprint(c.to)] = progress.Item{Done: sizes[c.to], Total: total, Unknown: !known || !responded}
+	}
+	return progress.Work{Items: items}
+}
+
+// loadMonitor measures how much of the throttles new writes use up. It sums the growth of logs instead of comparing
+// sizes, because retention shrinks a leader's log too.
+type loadMonitor struct {
 	window time.Duration
-	// sizes and pending are those of the previous poll.
-	sizes   map[logKey]int64
-	pending int
+	// sizes are those of the previous poll.
+	sizes map[logKey]int64
 	// growth has the bytes appended to each log since windowStart.
-	growth       map[logKey]int64
-	windowStart  time.Time
-	lastProgress time.Time
-	// stalled is true if the last complete window had no progress.
-	stalled bool
-	// load is the highest rate, in bytes per second, that new writes counted against any quota during that window.
+	growth      map[logKey]int64
+	windowStart time.Time
+	// load is the highest rate, in bytes per second, that new writes counted against any quota during the last
+	// complete window.
 	load float64
 }
 
-func (m *lagMonitor) add(now time.Time, status batchStatus) {
+func (m *loadMonitor) add(now time.Time, status batchStatus) {
 	sizes := logSizes(status.disks)
 	if m.growth == nil {
 		m.growth, m.windowStart = map[logKey]int64{}, now
@@ -129,38 +134,22 @@ func (m *lagMonitor) add(now time.Time, status batchStatus) {
 			m.growth[log] += size - previous
 		}
 	}
-	if status.pending < m.pending {
-		m.lastProgress, m.stalled = now, false
-	}
-	m.sizes, m.pending = sizes, status.pending
+	m.sizes = sizes
 	elapsed := now.Sub(m.windowStart)
 	if elapsed < m.window {
 		return
-	}
-	if slices.ContainsFunc(status.copies, func(c replicaCopy) bool { return float64(m.growth[c.to]) > minCatchUp*float64(m.growth[c.from]) }) {
-		m.lastProgress = now
 	}
 	counted := map[quota]int64{}
 	for _, f := range status.flows {
 		counted[f.quota] += m.growth[f.source] * int64(f.readers)
 	}
 	m.load = float64(slices.Max(append(slices.Collect(maps.Values(counted)), 0))) / elapsed.Seconds()
-	m.stalled = !m.lastProgress.After(m.windowStart)
 	m.growth, m.windowStart = map[logKey]int64{}, now
-}
-
-// lag returns the bytes that remain to be copied, and the size of the logs that are being copied.
-func (m *lagMonitor) lag(copies []replicaCopy) (lag, size int64) {
-	for _, c := range copies {
-		lag += max(0, m.sizes[c.from]-m.sizes[c.to])
-		size += m.sizes[c.from]
-	}
-	return lag, size
 }
 
 // diagnose explains a stall under a throttle of rate bytes per second. throttle is a value for --throttle that would
 // work, or 0 if the throttle is not the cause.
-func (m *lagMonitor) diagnose(blocker string, rate int64) (cause string, throttle int) {
+func (m *loadMonitor) diagnose(blocker string, rate int64) (cause string, throttle int) {
 	needed := m.load * throttleHeadroom
 	switch {
 	case blocker != "":
@@ -174,35 +163,40 @@ func (m *lagMonitor) diagnose(blocker string, rate int64) (cause string, throttl
 
 const stallHint = "to check the brokers and their disks, run `ops doctor`"
 
-// await polls a batch until no move is pending. It warns when the batch stalls and fails after stallTimeout. rate is the
-// batch's throttle, or 0.
+// errStalled marks a batch whose moves are still in progress when the run gives up on them.
+var errStalled = errors.New("the lag has not decreased")
+
+// await polls a batch until no move is pending. It warns when the batch stalls and fails after [progress.StallTimeout].
+// rate is the batch's throttle, or 0.
 func (r Run) await(ctx context.Context, name string, rate int64, check func(context.Context) (batchStatus, error)) error {
-	began := time.Now()
-	monitor := lagMonitor{window: timeout.Scaled(ctx, rateWindow), lastProgress: began}
+	limit := timeout.Scaled(ctx, progress.StallTimeout)
+	meter := progress.NewMeter(time.Now(), limit)
+	writes := loadMonitor{window: meter.Window()}
 	warned := false
 	for {
 		status, err := check(ctx)
+		now := time.Now()
 		switch {
 		case err != nil: // retried, because a broker may be restarting
 			status.blocker = err.Error()
 		case status.pending == 0:
 			return nil
 		default:
-			monitor.add(time.Now(), status)
-			lag, size := monitor.lag(status.copies)
-			r.OnProgress(fmt.Sprintf("%s: %d of %s done, lag %s of %s, %s elapsed", name, status.total-status.pending, phrase.Count(status.total, "partition"),
-				table.Bytes(lag), table.Bytes(size), table.Seconds(time.Since(began).Seconds())))
+			work := status.work()
+			meter.Record(now, []progress.Work{work})
+			writes.add(now, status)
+			r.OnProgress(strings.TrimSuffix(fmt.Sprintf("%s: %d of %s done, %s", name, status.total-status.pending, phrase.Count(status.total, "partition"), meter.Figures(work)), ", "))
 		}
-		cause, throttle := monitor.diagnose(status.blocker, rate)
-		idle, next := time.Since(monitor.lastProgress), stallHint
-		stall := fmt.Errorf("the lag has not decreased for %s: %s", idle.Round(time.Second), cause)
+		cause, throttle := writes.diagnose(status.blocker, rate)
+		idle, next := meter.Idle(now), stallHint
+		stall := fmt.Errorf("%w for %s: %s", errStalled, idle.Round(time.Second), cause)
 		switch {
-		case idle > timeout.Scaled(ctx, stallTimeout):
+		case idle > limit:
 			if throttle > 0 {
 				next = fmt.Sprintf("rerun the command with --throttle %d", throttle)
 			}
-			return hint.Wrap(fmt.Errorf("%w; the current moves continue without a throttle", stall), "%s", next)
-		case !monitor.stalled:
+			return hint.Wrap(stall, "%s", next)
+		case !meter.Stalled():
 			warned = false
 		case !warned:
 			if throttle > 0 {

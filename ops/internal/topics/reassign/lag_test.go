@@ -7,9 +7,10 @@ import (
 	"weir/ops/internal/topics/topic"
 	"weir/provision/broker"
 	"weir/provision/inventory"
+	"weir/provision/progress"
 )
 
-func TestLagMonitor(t *testing.T) {
+func TestBatch_StallAndItsCause(t *testing.T) {
 	// The partition has three replicas, and a fourth while it moves. Broker 0 leads.
 	v := view(4, []int32{0, 1, 3, 2})
 	m := Move{Topic: "t", From: []int32{0, 1, 2}, To: []int32{0, 1, 3}}
@@ -29,7 +30,8 @@ func TestLagMonitor(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			start := time.Unix(0, 0)
-			monitor := lagMonitor{window: rateWindow, lastProgress: start}
+			meter := progress.NewMeter(start, progress.StallTimeout)
+			monitor := loadMonitor{window: meter.Window()}
 			disk := func(mib int64) topic.Disk {
 				return topic.Disk{Partitions: map[topic.Partition]topic.Replica{m.partition(): {Bytes: mib * mebibyte}}}
 			}
@@ -38,15 +40,17 @@ func TestLagMonitor(t *testing.T) {
 				if c.retention && second > 29 {
 					leader -= 500
 				}
-				monitor.add(start.Add(time.Duration(second)*time.Second), batchStatus{
+				now, status := start.Add(time.Duration(second)*time.Second), batchStatus{
 					pending: 1, disks: map[int32]topic.Disk{0: disk(leader), 3: disk(second * c.copied)},
 					copies: []replicaCopy{{logKey{m.partition(), 0, false}, logKey{m.partition(), 3, false}}},
 					flows:  throttledFlows(v, []Move{m}, nil),
-				})
+				}
+				meter.Record(now, []progress.Work{status.work()})
+				monitor.add(now, status)
 			}
 			cause, throttle := monitor.diagnose("", c.rate*mebibyte)
-			if monitor.stalled != c.stalled || throttle != c.throttle {
-				t.Errorf("stalled %t, throttle %d (%s); want %t, %d", monitor.stalled, throttle, cause, c.stalled, c.throttle)
+			if meter.Stalled() != c.stalled || throttle != c.throttle {
+				t.Errorf("stalled %t, throttle %d (%s); want %t, %d", meter.Stalled(), throttle, cause, c.stalled, c.throttle)
 			}
 		})
 	}

@@ -20,6 +20,8 @@ import (
 type Record struct {
 	Moves     []Move     `json:"moves"`
 	Throttles []Throttle `json:"throttles"`
+	// Stalled is true if the run gave up on the moves, so that the next run applies its own throttle to them.
+	Stalled bool `json:"stalled,omitempty"`
 }
 
 // empty reports whether the record has no moves or throttles.
@@ -87,7 +89,9 @@ func OpenLog(dir string) (*Log, Record, error) {
 func (l *Log) hold(released, held []Throttle) error {
 	isReleased := func(t Throttle) bool { return slices.Contains(released, t) }
 	l.held = append(slices.DeleteFunc(l.held, isReleased), held...)
-	return l.Write(Record{Moves: l.batch.Moves, Throttles: slices.DeleteFunc(slices.Clone(l.batch.Throttles), isReleased)})
+	rest := l.batch
+	rest.Throttles = slices.DeleteFunc(slices.Clone(rest.Throttles), isReleased)
+	return l.Write(rest)
 }
 
 func (l *Log) holds(t Throttle) bool { return slices.Contains(l.held, t) }

@@ -10,6 +10,7 @@ import (
 
 	"weir/provision/broker"
 	"weir/provision/hint"
+	"weir/provision/kafka/cluster"
 	"weir/provision/phrase"
 	"weir/provision/procedure"
 )
@@ -47,10 +48,44 @@ func (r Run) Resume(ctx context.Context, record Record, confirm func(action stri
 		return r.settle(ctx, record, func() error { return nil }, func() error { return nil })
 	}
 	r.OnResult(fmt.Sprintf("resuming an interrupted reassignment: %s in progress", phrase.Count(len(active), "partition")))
+	if record.Stalled && record.rate() != r.Rate {
+		if record, err = r.changeRate(ctx, record, o.view); err != nil {
+			return err
+		}
+	}
 	return r.settle(ctx, record, func() error {
 		_, err := r.waitMoves(ctx, "previous run", active, record.rate())
 		return err
 	}, func() error { return r.cancel(ctx, active) })
+}
+
+// changeRate replaces the rates on record with the run's own, because the earlier ones may have caused the stall. A
+// broker that is down keeps its rate.
+func (r Run) changeRate(ctx context.Context, record Record, view cluster.View) (Record, error) {
+	var earlier, changed, others []Throttle
+	for _, t := range record.Throttles {
+		if _, live := view.Brokers[t.Broker]; !live || t.Name != broker.LeaderRate && t.Name != broker.FollowerRate {
+			others = append(others, t)
+			continue
+		}
+		earlier = append(earlier, t)
+		if t.Value = strconv.FormatInt(r.Rate, 10); r.Rate > 0 {
+			changed = append(changed, t)
+		}
+	}
+	record.Throttles = slices.Concat(earlier, changed, others) // after a kill, a broker may have either value
+	if err := r.Log.Write(record); err != nil {
+		return record, err
+	}
+	err := set(ctx, r.Session, changed)
+	if r.Rate == 0 {
+		_, err = remove(ctx, r.Session, earlier)
+	}
+	if err != nil {
+		return record, err
+	}
+	record.Throttles = slices.Concat(changed, others)
+	return record, r.Log.Write(record)
 }
 
 // ResumeIfIdle removes the throttles and cordons of an earlier run if no reassignment is in progress.

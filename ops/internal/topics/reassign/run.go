@@ -17,6 +17,7 @@ import (
 	"weir/provision/kafka/cluster"
 	"weir/provision/machine"
 	"weir/provision/phrase"
+	"weir/provision/progress"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 )
@@ -24,8 +25,6 @@ import (
 const (
 	// poll is the interval at which a batch is checked; each check queries every broker.
 	poll = time.Second
-	// stallTimeout limits the time during which the lag of a batch does not decrease.
-	stallTimeout = 5 * time.Minute
 	// brokerDownTimeout is how long a target broker may be down before the moves to it are cancelled. It allows for a
 	// restart, because a cancelled move loses its progress.
 	brokerDownTimeout = time.Minute
@@ -72,7 +71,7 @@ func (r Run) Do(ctx context.Context, moves []Move) (completed []Move, err error)
 		completed = append(completed, moved...)
 		if err == nil && len(moved) > 0 {
 			r.Step(machine.Event{Step: stepOf(moved), Took: time.Since(started)})
-			err = rollout.Wait(ctx, timeout.Scaled(ctx, stallTimeout), r.Canary.Holds, nil)
+			err = rollout.Wait(ctx, timeout.Scaled(ctx, progress.StallTimeout), r.Canary.Holds, nil)
 		}
 		if err != nil {
 			return completed, batchError(name, err)
@@ -106,7 +105,7 @@ func names[T fmt.Stringer](items []T) (all []string) {
 	return all
 }
 
-// batch throttles, moves, waits, and removes the throttles however that ends.
+// batch throttles, moves, waits, and removes the throttles unless moves are still in progress.
 func (r Run) batch(ctx context.Context, name string, moves []Move) (completed []Move, err error) {
 	view, moves, err := r.prepare(ctx, moves)
 	if err != nil || len(moves) == 0 {
@@ -170,7 +169,8 @@ func downBrokers(v cluster.View, ids []int32) []int32 {
 
 var errInterrupted = errors.New("interrupted: cancelling the moves in progress")
 
-// settle runs wait, calls cancel after an interrupt, and removes the throttles in every case. Moves stay on record
+// settle runs wait, calls cancel after an interrupt, and removes the throttles. Moves that continue after a failure
+// keep their throttles, because they would otherwise saturate the network with nobody watching. Moves stay on record
 // only while they may be in progress, so that a later reassignment by another tool is not mistaken for ours.
 func (r Run) settle(ctx context.Context, record Record, wait, cancel func() error) error {
 	err := wait()
@@ -185,13 +185,19 @@ func (r Run) settle(ctx context.Context, record Record, wait, cancel func() erro
 	if ctx.Err() != nil {
 		err = errors.Join(errInterrupted, err)
 	}
+	stalled := errors.Is(err, errStalled)
+	betweenDisks := len(record.Moves) == 0 // such moves are not on record
+	if len(record.Throttles) > 0 && (len(rest.Moves) > 0 || stalled && betweenDisks) {
+		rest.Throttles, rest.Stalled = record.Throttles, stalled
+		return errors.Join(fmt.Errorf("%w; the current moves continue and keep their throttle", err), r.Log.Write(rest))
+	}
 	return errors.Join(err, r.release(ctx, record.Throttles), r.Log.Write(rest))
 }
 
 // view fetches the metadata and retries on errors: a busy cluster may need longer than one request
 // waits, which must not abort a move that has run for minutes.
 func (r Run) view(ctx context.Context) (view cluster.View, err error) {
-	err = rollout.Wait(ctx, timeout.Scaled(ctx, stallTimeout), func(ctx context.Context) error {
+	err = rollout.Wait(ctx, timeout.Scaled(ctx, progress.StallTimeout), func(ctx context.Context) error {
 		view, err = r.viewOnce(ctx)
 		return err
 	}, nil)
