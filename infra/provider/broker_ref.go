@@ -1,6 +1,8 @@
 package provider
 
 import (
+	"weir/infra/provider/internal/lifecycle"
+	"weir/infra/provider/internal/recorder"
 	"weir/provision/kafka/admins"
 )
 
@@ -13,7 +15,7 @@ type BrokerRef struct {
 	// listener.
 	Address string `pulumi:"address"`
 	// The SSH connection settings for the machine.
-	Connection Connection `pulumi:"connection"`
+	Connection lifecycle.Connection `pulumi:"connection"`
 	// The path of a properties file on the broker's machine with the inter-broker credentials, if the brokers
 	// require a certificate or a password. weir authenticates with the same credentials.
 	Properties *string `pulumi:"properties,optional"`
@@ -21,7 +23,13 @@ type BrokerRef struct {
 
 func brokersAt(refs ...BrokerRef) (all []admins.Broker) {
 	for _, b := range refs {
-		all = append(all, admins.Broker{Address: b.Address, Host: b.Connection.host(b.Machine), Properties: value(b.Properties)})
+		all = append(all, admins.Broker{Address: b.Address, Host: b.Connection.Host(b.Machine), Properties: value(b.Properties)})
 	}
 	return all
+}
+
+func redactBrokers(a recorder.Recorder, brokers []BrokerRef) {
+	for _, b := range brokers {
+		a.RedactHost(b.Connection.Host(b.Machine))
+	}
 }

@@ -9,6 +9,7 @@ import (
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
+	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/certificate"
 	"weir/provision/remote/remotetest"
 )
@@ -127,7 +128,7 @@ func TestCARotation_RepairsAReplacementThatOthersReject(t *testing.T) {
 		s.wantSigner(s.up(Options{}), trusted)
 
 		s.install(s.configDir, s.old)
-		outputs := s.state.Set("bootstrap", list()).Set("unfinished", text("interrupted")).Set("before", list(property.New(s.oldState.Delete(machinesKey))))
+		outputs := s.state.Set("bootstrap", list()).Set("unfinished", text("interrupted")).Set("before", list(property.New(s.oldState.Delete(lifecycle.MachinesKey))))
 		refreshed, _ := s.provider(Options{}).Read(p.ReadRequest{ID: "kafka", Urn: urn("Kafka"), Inputs: s.oldState, Properties: outputs}) // reports the unfinished change
 		s.state = refreshed.Inputs
 		s.wantSigner(s.up(Options{}), s.old)

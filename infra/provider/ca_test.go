@@ -13,6 +13,7 @@ import (
 	"github.com/pulumi/pulumi-go-provider/integration"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
+	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/certificate"
 	"weir/provision/fleet"
 	"weir/provision/release"
@@ -84,7 +85,7 @@ func (s *caStack) up(o Options) KafkaArgs {
 }
 
 func (s *caStack) args() KafkaArgs {
-	k, _ := decodePrevious[KafkaArgs](s.state)
+	k, _ := lifecycle.DecodePrevious[KafkaArgs](s.state)
 	return k
 }
 
@@ -97,8 +98,8 @@ func (s *caStack) wantRefusal(o Options, cause string) {
 
 // markUnreachable records that a refresh could not reach a machine.
 func (s *caStack) markUnreachable(name string) {
-	machines := s.state.Get(machinesKey).AsMap()
-	s.state = s.state.Set(machinesKey, property.New(machines.Set(name, property.New(machines.Get(name).AsMap().Set("unreachable", text("timeout"))))))
+	machines := s.state.Get(lifecycle.MachinesKey).AsMap()
+	s.state = s.state.Set(lifecycle.MachinesKey, property.New(machines.Set(name, property.New(machines.Get(name).AsMap().Set("unreachable", text("timeout"))))))
 }
 
 // install gives the node on m1 the stores of some arguments.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/pulumi/pulumi-go-provider/infer"
-	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
+	"weir/infra/provider/internal/recorder"
 	"weir/provision/certificate"
 	"weir/provision/kafka"
 	"weir/provision/kafka/pki"
@@ -81,19 +81,12 @@ func (k *KafkaArgs) trust() *string {
 	return &known
 }
 
-// The inputs that certify computes.
+// The inputs that Check computes.
 const (
 	authorityKey    = "authority"
 	oldAuthorityKey = "oldAuthority"
 	certificatesKey = "certificates"
 )
-
-// certified is implemented by components that need generated certificates or secrets.
-type certified interface {
-	// certify issues certificates that are missing or about to expire, and carries over the rest from the
-	// previous inputs.
-	certify(ctx context.Context, e *Env, before property.Map) error
-}
 
 // spec returns the brokers' security settings, or nil if the cluster is unauthenticated.
 func (s *KafkaSecurity) spec() *kafka.Security {
@@ -119,7 +112,7 @@ func (s *KafkaSecurity) keepOpen(was *KafkaArgs) {
 	}
 }
 
-// certificates returns the computed inputs that certify has set.
+// certificates returns the computed inputs that Check has set.
 func (k *KafkaArgs) certificates() pki.Certificates {
 	c := pki.Certificates{CA: convert(k.Authority, Certificate.pair), OldCA: convert(k.OldAuthority, Certificate.pair), Chain: value(k.Chain), Nodes: map[string]certificate.Pair{}}
 	for machine, issued := range k.Certificates {
@@ -136,12 +129,11 @@ func (k *KafkaArgs) pki() pki.Cluster {
 	return c
 }
 
-func (k *KafkaArgs) certify(ctx context.Context, e *Env, inputs property.Map) error {
-	was, _ := decodePrevious[KafkaArgs](inputs)
-	k.Security.keepOpen(&was)
+func (e *Env) certifyKafka(ctx context.Context, k, was *KafkaArgs) error {
+	k.Security.keepOpen(was)
 	c, err := pki.Certify(ctx, pki.Change{
-		Now: k.pki(), Was: was.pki(), Unreachable: was.unreachable(), Phase: e.CAPhase, Renew: e.Renew, Root: e.root(), Time: time.Now(),
-		Fleet: e.Fleet, Warn: func(text string) { warn(ctx, text) },
+		Now: k.pki(), Was: was.pki(), Unreachable: was.UnreachableMachines(), Phase: e.CAPhase, Renew: e.Renew, Root: e.root(), Time: time.Now(),
+		Fleet: e.Fleet, Warn: func(text string) { recorder.Warn(ctx, text) },
 	})
 	k.Authority, k.OldAuthority, k.Certificates = convert(c.CA, certificateOf), convert(c.OldCA, certificateOf), nil
 	if err != nil || k.TLS == nil {
@@ -162,20 +154,20 @@ func (k *KafkaArgs) caStore(e *Env) pki.Store { return pki.Store{Root: e.root(),
 // Read refreshes the brokers. An earlier version of weir did not store oldAuthority, so if it left step 1 of a rotation
 // unfinished, the old CA is taken from the arguments before that step.
 func (k *Kafka) Read(ctx context.Context, req infer.ReadRequest[KafkaArgs, KafkaState]) (infer.ReadResponse[KafkaArgs, KafkaState], error) {
-	known, _ := k.appliedArgs(&req.State) // lifecycle.Read reports the error
+	known, _ := k.AppliedArgs(&req.State) // Resource.Read reports the error
 	for _, was := range known[1:] {
 		if req.State.Authority != nil && req.State.OldAuthority == nil {
 			req.State.OldAuthority = convert(req.State.certificates().OldCAAfter(was.certificates()), certificateOf)
 		}
 	}
-	return k.lifecycle.Read(ctx, req)
+	return k.Resource.Read(ctx, req)
 }
 
 // Delete removes the brokers. Their CA is kept if their data is kept.
 func (k *Kafka) Delete(ctx context.Context, req infer.DeleteRequest[KafkaState]) (infer.DeleteResponse, error) {
-	res, err := k.lifecycle.Delete(ctx, req)
+	res, err := k.Resource.Delete(ctx, req)
 	if a := &req.State.KafkaArgs; err == nil && a.Authority != nil {
-		err = a.caStore(k.env).Release(a.Authority.pair(), k.env.dataGoes(a))
+		err = a.caStore(k.env).Release(a.Authority.pair(), k.Env().DeletesData(a))
 	}
 	return res, err
 }

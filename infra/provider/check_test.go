@@ -10,6 +10,8 @@ import (
 	"github.com/pulumi/pulumi-go-provider/integration"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
+
+	"weir/infra/provider/internal/lifecycle"
 )
 
 // object is shorthand for a map of input properties.
@@ -115,7 +117,7 @@ func TestCheck_ComputesDesiredMachineState(t *testing.T) {
 	} {
 		t.Run(c.kind, func(t *testing.T) {
 			inputs := mustCheck(t, c.kind, validInputs(t, c.kind), property.Map{})
-			machines := inputs.Get(machinesKey).AsMap()
+			machines := inputs.Get(lifecycle.MachinesKey).AsMap()
 			if machines.Len() != len(c.machines) {
 				t.Errorf("machines: got %v, want %q", machines, c.machines)
 			}
@@ -142,7 +144,7 @@ func TestCheck_DigestChangesWithBinary(t *testing.T) {
 		t.Fatal(err)
 	}
 	after := mustCheck(t, "Job", inputs, before)
-	if before.Get("digest").Equals(after.Get("digest")) || before.Get(machinesKey).Equals(after.Get(machinesKey)) {
+	if before.Get("digest").Equals(after.Get("digest")) || before.Get(lifecycle.MachinesKey).Equals(after.Get(lifecycle.MachinesKey)) {
 		t.Errorf("a changed binary must change the digest and what the machine should be, got %v twice", after.Get("digest"))
 	}
 }
@@ -190,11 +192,11 @@ func TestCheck_UnknownInputKeepsPreviousMachines(t *testing.T) {
 			if !after.Get("cluster").IsComputed() {
 				t.Errorf("cluster: got %v, want it to stay unknown", after.Get("cluster"))
 			}
-			if got, want := after.Get(machinesKey), before.Get(machinesKey); !got.Equals(want) {
+			if got, want := after.Get(lifecycle.MachinesKey), before.Get(lifecycle.MachinesKey); !got.Equals(want) {
 				t.Errorf("machines:\n got %v\nwant %v", got, want)
 			}
 			first := mustCheck(t, kind, inputs, property.Map{})
-			if machines := first.Get(machinesKey); !machines.IsNull() {
+			if machines := first.Get(lifecycle.MachinesKey); !machines.IsNull() {
 				t.Errorf("of a resource that is not there yet: got %v, want no machines", machines)
 			}
 		})

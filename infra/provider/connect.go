@@ -5,9 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/pulumi/pulumi/sdk/v3/go/property"
-
 	"weir/infra/internal/carry"
+	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/address"
 	"weir/provision/certificate"
 	"weir/provision/connect"
@@ -21,15 +20,16 @@ import (
 // Connect is a cluster of Kafka Connect workers. A change restarts them one at a time, and waits for their tasks.
 // The workers' internal topics and ACLs must exist.
 type Connect struct {
-	lifecycle[ConnectArgs, *ConnectArgs, ConnectState]
+	lifecycle.Resource[ConnectArgs, *ConnectArgs, ConnectState]
 }
 
 func newConnect(env *Env) *Connect {
-	return &Connect{lifecycle[ConnectArgs, *ConnectArgs, ConnectState]{
-		env:   env,
-		state: func(a ConnectArgs, seen Seen) ConnectState { return ConnectState{a, seen} },
-		args:  func(s *ConnectState) *ConnectArgs { return &s.ConnectArgs },
-		guard: guardConnect,
+	return &Connect{lifecycle.Resource[ConnectArgs, *ConnectArgs, ConnectState]{
+		Env:     env.lifecycle,
+		State:   func(a ConnectArgs, seen lifecycle.Seen) ConnectState { return ConnectState{a, seen} },
+		Args:    func(s *ConnectState) *ConnectArgs { return &s.ConnectArgs },
+		Certify: env.certifyConnect, Certified: []string{authorityKey, certificatesKey},
+		Guard: env.guardConnect,
 	}}
 }
 
@@ -40,10 +40,10 @@ type ConnectWorker struct {
 	// The address that the other workers use to reach it.
 	Address string `pulumi:"address"`
 	// The SSH connection settings for the machine.
-	Connection Connection `pulumi:"connection"`
+	Connection lifecycle.Connection `pulumi:"connection"`
 }
 
-func (w ConnectWorker) place() (string, Connection) { return w.Machine, w.Connection }
+func (w ConnectWorker) place() (string, lifecycle.Connection) { return w.Machine, w.Connection }
 
 // ConnectArgs holds the inputs of the Connect resource.
 type ConnectArgs struct {
@@ -73,20 +73,17 @@ type ConnectArgs struct {
 	Certificates map[string]Certificate `pulumi:"certificates,optional"`
 	// Computed: the digest of the release.
 	Digest *string `pulumi:"digest,optional"`
-	onMachines
+	lifecycle.OnMachines
 }
 
 // ConnectState holds the inputs of the Connect resource and the observed state of its machines.
 type ConnectState struct {
 	ConnectArgs
-	Seen
+	lifecycle.Seen
 }
 
-var _ certified = &ConnectArgs{}
-
-// certify issues the workers' Kafka certificate and their REST certificates, or keeps the previous ones.
-func (c *ConnectArgs) certify(ctx context.Context, e *Env, inputs property.Map) error {
-	was, _ := decodePrevious[ConnectArgs](inputs)
+// certifyConnect issues the workers' Kafka certificate and their REST certificates, or keeps the previous ones.
+func (e *Env) certifyConnect(ctx context.Context, c, was *ConnectArgs) error {
 	now := time.Now()
 	if c.Authority = was.Authority; c.Authority == nil {
 		ca, err := certificate.NewCA("Connect in "+c.Cluster, now)
@@ -109,10 +106,10 @@ func (c *ConnectArgs) certify(ctx context.Context, e *Env, inputs property.Map) 
 	return c.Login.certify(ctx, e, was.Login)
 }
 
-func (c *ConnectArgs) software() *software {
+func (c *ConnectArgs) Software() *lifecycle.Software {
 	s := c.Release.forComponent(connect.Component, &c.Digest)
-	base := s.lock
-	s.lock = func(project string) (release.Lock, error) {
+	base := s.Lock
+	s.Lock = func(project string) (release.Lock, error) {
 		l, err := base(project)
 		if err != nil {
 			return release.Lock{}, err
@@ -120,16 +117,16 @@ func (c *ConnectArgs) software() *software {
 		return connect.Release(l, pluginsOf(c.Plugins), project)
 	}
 	if len(c.Plugins) > 0 {
-		s.property = "plugins"
+		s.Property = "plugins"
 	}
 	return s
 }
 
 // Spec converts the arguments to the workers' spec.
 func (c *ConnectArgs) Spec() connect.Spec {
-	software := c.software().release()
+	installed := c.Software().Release()
 	s := connect.Spec{
-		KafkaVersion: software.Version, Release: software, Login: c.Login.properties(), Plugins: pluginsOf(c.Plugins),
+		KafkaVersion: installed.Version, Release: installed, Login: c.Login.properties(), Plugins: pluginsOf(c.Plugins),
 		CA: value(c.Authority).Certificate, Certificates: map[string]certificate.Pair{},
 	}
 	for _, w := range c.Workers {
@@ -142,23 +139,25 @@ func (c *ConnectArgs) Spec() connect.Spec {
 	return s.WithDefaults()
 }
 
-func (c *ConnectArgs) targets() (targets, error) {
+func (c *ConnectArgs) DesiredState() (lifecycle.Targets, error) {
 	states, err := connect.States(c.Spec())
 	return targetsOf(c.Workers, states, err)
 }
 
-// nodeIDs returns an empty set. Workers have no IDs, so no machine ever replaces another.
-func (c *ConnectArgs) nodeIDs() *nodeIDs { return &nodeIDs{at: "workers", retired: &[]Retired{}} }
+// NodeIDs returns an empty set. Workers have no IDs, so no machine ever replaces another.
+func (c *ConnectArgs) NodeIDs() *lifecycle.NodeIDs {
+	return &lifecycle.NodeIDs{At: "workers", Retired: &[]lifecycle.Retired{}}
+}
 
-// dataGoes returns true, because the workers keep their state in Kafka.
-func (c *ConnectArgs) dataGoes() bool { return true }
+// DeletesData returns true, because the workers keep their state in Kafka.
+func (c *ConnectArgs) DeletesData() bool { return true }
 
-func guardConnect(_ context.Context, env *Env, c *ConnectArgs, previous []*ConnectArgs, departures departure.List) (guarded, error) {
-	g := &connect.Workers{Client: env.connectClient(c.Workers, c.Port, previous...)}
+func (e *Env) guardConnect(_ context.Context, c *ConnectArgs, previous []*ConnectArgs, departures departure.List) (lifecycle.Guarded, error) {
+	g := &connect.Workers{Client: e.connectClient(c.Workers, c.Port, previous...)}
 	g.ChangesCA = len(previous) == 0 // workers that already run have the CA of a lost state
 	for _, before := range previous {
 		if err := connect.CheckExactlyOnce(before.Spec(), c.Spec()); err != nil {
-			return guarded{}, err
+			return lifecycle.Guarded{}, err
 		}
 		g.ChangesCA = g.ChangesCA || value(before.Authority).Certificate != value(c.Authority).Certificate
 		g.ChangesLoginKeys = g.ChangesLoginKeys || !connect.SameLoginKeys(before.Spec(), c.Spec())
@@ -167,18 +166,18 @@ func guardConnect(_ context.Context, env *Env, c *ConnectArgs, previous []*Conne
 		})
 		for _, w := range before.Workers {
 			if _, leaves := departures.Leaving()[w.Machine]; leaves {
-				g.Leaving = append(g.Leaving, env.Fleet.Pool.On(w.Connection.host(w.Machine)))
+				g.Leaving = append(g.Leaving, e.Fleet.Pool.On(w.Connection.Host(w.Machine)))
 			}
 		}
 	}
-	return guarded{Guard: g}, nil
+	return lifecycle.Guarded{Guard: g}, nil
 }
 
 // connectClient returns a client for the REST API of at least one worker. It falls back to the ports in previous.
 func (e *Env) connectClient(workers []ConnectWorker, port *int, previous ...*ConnectArgs) *rest.Client {
 	var all []rest.Worker
 	for _, w := range workers {
-		worker := rest.NewWorker(w.Machine, w.Address, valueOr(port, connect.DefaultPort), e.Fleet.Pool.On(w.Connection.host(w.Machine)))
+		worker := rest.NewWorker(w.Machine, w.Address, valueOr(port, connect.DefaultPort), e.Fleet.Pool.On(w.Connection.Host(w.Machine)))
 		for _, before := range previous {
 			if former := address.WithPort(w.Address, valueOr(before.Port, connect.DefaultPort)); former != worker.Address {
 				worker.FormerAddresses = append(worker.FormerAddresses, former)

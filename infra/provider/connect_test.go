@@ -8,6 +8,7 @@ import (
 
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
+	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/connect"
 	"weir/provision/fleet"
 	"weir/provision/remote"
@@ -70,7 +71,7 @@ func TestGuardConnect_DescribesChange(t *testing.T) {
 	env := &Env{Fleet: &fleet.Fleet{Pool: &remote.Pool{}}}
 	now := ConnectArgs{Workers: []ConnectWorker{{Machine: "m1", Address: "127.0.0.1"}}, Authority: &Certificate{Certificate: "current"}}
 	guard := func(previous ...*ConnectArgs) *connect.Workers {
-		g, err := guardConnect(t.Context(), env, &now, previous, nil)
+		g, err := env.guardConnect(t.Context(), &now, previous, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -91,7 +92,7 @@ func TestGuardConnect_DescribesChange(t *testing.T) {
 
 func TestReplacedWorkers(t *testing.T) {
 	on := func(machine, host string) ConnectWorker {
-		return ConnectWorker{Machine: machine, Connection: Connection{Address: host}}
+		return ConnectWorker{Machine: machine, Connection: lifecycle.Connection{Address: host}}
 	}
 	previous := []ConnectWorker{on("kept", "a"), on("replaced", "b"), on("removed", "c"), on("moved", "d")}
 	current := []ConnectWorker{on("kept", "a"), on("replaced", "e"), on("moved", "f"), on("new", "d")}

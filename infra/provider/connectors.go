@@ -16,6 +16,8 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/infra/internal/carry"
+	"weir/infra/provider/internal/lifecycle"
+	"weir/infra/provider/internal/recorder"
 	"weir/provision/connect/connector"
 	"weir/provision/connect/deploy"
 	"weir/provision/connect/mirror"
@@ -128,7 +130,7 @@ type ConnectorsArgs struct {
 // ConnectorsState holds the stored state of a set of connectors.
 type ConnectorsState struct {
 	ConnectorsArgs
-	Seen
+	lifecycle.Seen
 }
 
 var (
@@ -190,7 +192,7 @@ func (Connectors) Check(ctx context.Context, req infer.CheckRequest) (infer.Chec
 				if at != key || !v.IsMap() {
 					return v
 				}
-				return property.WithGoValue(v, stringifyConfig(v.AsMap()))
+				return property.WithGoValue(v, lifecycle.StringifyConfig(v.AsMap()))
 			}))
 		}
 	}
@@ -199,26 +201,26 @@ func (Connectors) Check(ctx context.Context, req infer.CheckRequest) (infer.Chec
 	if err != nil || len(failures) > 0 || property.New(inputs).HasComputed() {
 		return infer.CheckResponse[ConnectorsArgs]{Inputs: a, Failures: failures}, err
 	}
-	was, _ := decodePrevious[ConnectorsArgs](req.OldInputs)
+	was, _ := lifecycle.DecodePrevious[ConnectorsArgs](req.OldInputs)
 	a.Secret = new(valueOr(was.Secret, rand.Text()))
-	return infer.CheckResponse[ConnectorsArgs]{Inputs: a, Failures: checkFailures(a.validate())}, nil
+	return infer.CheckResponse[ConnectorsArgs]{Inputs: a, Failures: lifecycle.CheckFailures(a.validate())}, nil
 }
 
 // deployment connects the set to its cluster.
 func (c Connectors) deployment(ctx context.Context, a ConnectorsArgs) (deploy.Deployment, error) {
-	log := recorderFrom(ctx)
-	log.redactBrokers(a.Brokers)
-	log.redactStrings(append(slices.Collect(maps.Values(a.Secrets)), value(a.Secret))...)
+	log := recorder.From(ctx)
+	redactBrokers(log, a.Brokers)
+	log.RedactStrings(append(slices.Collect(maps.Values(a.Secrets)), value(a.Secret))...)
 	for _, w := range a.Workers {
-		log.redactHost(w.Connection.host(w.Machine))
+		log.RedactHost(w.Connection.Host(w.Machine))
 	}
 	admin, err := c.env.clients().Admin(kafka.VersionOrDefault(valueOr(a.KafkaVersion, kafka.DefaultVersion)), brokersAt(a.Brokers...), nil, "")
 	d := deploy.Deployment{
 		Cluster: a.Cluster, Name: a.Name, Set: a.Set(), Secrets: a.Secrets, Key: value(a.Secret),
-		Workers: c.env.connectClient(a.Workers, a.Port), Brokers: admin, Report: stepReporter(ctx), Warn: func(text string) { warn(ctx, text) },
+		Workers: c.env.connectClient(a.Workers, a.Port), Brokers: admin, Report: recorder.StepReporter(ctx), Warn: func(text string) { recorder.Warn(ctx, text) },
 		OpenTarget: func(ctx context.Context) (sarama.Client, error) { return admin.Client(ctx, mirror.ResponseTimeout) },
 		Machines: func(ctx context.Context, states map[string]machine.State) error {
-			return c.env.Fleet.Apply(ctx, a.targets(states), fleet.Change{Step: stepReporter(ctx), Gate: gateReporter(ctx)})
+			return c.env.Fleet.Apply(ctx, a.DesiredState(states), fleet.Change{Step: recorder.StepReporter(ctx), Gate: recorder.GateReporter(ctx)})
 		},
 	}
 	if a.User != nil {
@@ -228,7 +230,7 @@ func (c Connectors) deployment(ctx context.Context, a ConnectorsArgs) (deploy.De
 }
 
 // targets pairs the states with their machines.
-func (a ConnectorsArgs) targets(states map[string]machine.State) targets {
+func (a ConnectorsArgs) DesiredState(states map[string]machine.State) lifecycle.Targets {
 	ts, _ := targetsOf(slices.DeleteFunc(slices.Clone(a.Workers), func(w ConnectWorker) bool { return states[w.Machine].Machine == "" }), states, nil)
 	return ts
 }
@@ -253,7 +255,7 @@ func (c Connectors) Create(ctx context.Context, req infer.CreateRequest[Connecto
 	}
 	begun, err := c.apply(ctx, req.Inputs)
 	if begun && err != nil { // keep the resource in the state, so that a destroy removes its files
-		err = unfinishedError(hint.Message(err))
+		err = lifecycle.UnfinishedError(hint.Message(err))
 	}
 	return res, err
 }
@@ -273,24 +275,24 @@ func (c Connectors) Update(ctx context.Context, req infer.UpdateRequest[Connecto
 	former.Workers = slices.DeleteFunc(slices.Clone(former.Workers), func(old ConnectWorker) bool {
 		return slices.ContainsFunc(req.Inputs.Workers, func(w ConnectWorker) bool { return w.Machine == old.Machine })
 	})
-	return res, c.removeFiles(ctx, former, stepReporter(ctx))
+	return res, c.removeFiles(ctx, former, recorder.StepReporter(ctx))
 }
 
 // cleanReplaced removes the set's files from machines that were replaced under the same name. Such a machine is
 // usually gone, so a failure is only a warning.
 func (c Connectors) cleanReplaced(ctx context.Context, previous ConnectorsArgs, current []ConnectWorker) {
 	for _, old := range replacedWorkers(previous.Workers, current) {
-		host := old.Connection.host(old.Machine)
-		recorderFrom(ctx).redactHost(host)
+		host := old.Connection.Host(old.Machine)
+		recorder.From(ctx).RedactHost(host)
 		readCtx, cancel := timeout.Limit(ctx, admins.DescribeTimeout)
 		files, err := connector.ReadFiles(readCtx, c.env.Fleet.Pool.On(host))
 		cancel()
 		if err == nil && files.Orphaned(previous.Name) { // the old address may still lead to a current worker
 			previous.Workers = []ConnectWorker{old}
-			err = c.removeFiles(ctx, previous, labeledStepReporter(ctx, replacedLabel))
+			err = c.removeFiles(ctx, previous, recorder.ReplacedStepReporter(ctx))
 		}
 		if err != nil {
-			warn(ctx, fmt.Sprintf("%s: if the replaced machine at %s still exists, delete the connectors' secrets in %s there: %v", old.Machine, host.Address, connector.Dir, err))
+			recorder.Warn(ctx, fmt.Sprintf("%s: if the replaced machine at %s still exists, delete the connectors' secrets in %s there: %v", old.Machine, host.Address, connector.Dir, err))
 		}
 	}
 }
@@ -300,7 +302,7 @@ func replacedWorkers(previous, current []ConnectWorker) []ConnectWorker {
 	return slices.DeleteFunc(slices.Clone(previous), func(old ConnectWorker) bool {
 		return !slices.ContainsFunc(current, func(w ConnectWorker) bool { return w.Machine == old.Machine }) ||
 			slices.ContainsFunc(current, func(w ConnectWorker) bool {
-				return departure.SameAddress(w.Connection.host(w.Machine), old.Connection.host(old.Machine))
+				return departure.SameAddress(w.Connection.Host(w.Machine), old.Connection.Host(old.Machine))
 			})
 	})
 }
@@ -315,7 +317,7 @@ func (e *Env) lockConnectors(cluster string) (unlock func()) {
 
 // apply validates the set, and then changes it. begun is false if nothing was changed.
 func (c Connectors) apply(ctx context.Context, a ConnectorsArgs) (begun bool, err error) {
-	defer func() { recorderFrom(ctx).failed(err) }()
+	defer func() { recorder.From(ctx).Failed(err) }()
 	defer c.env.lockConnectors(a.Cluster)()
 	d, plan, err := c.plan(ctx, a)
 	if err != nil {
@@ -332,7 +334,7 @@ func (c Connectors) apply(ctx context.Context, a ConnectorsArgs) (begun bool, er
 func (c Connectors) preview(ctx context.Context, a ConnectorsArgs, previous *ConnectorsArgs) error {
 	const later = "a worker validates the connectors before any of them is changed"
 	if a.Secret == nil {
-		recorderFrom(ctx).plan(runlog.Plan{Unknown: "the plan for this resource depends on other resources that do not exist yet"})
+		recorder.From(ctx).Plan(runlog.Plan{Unknown: "the plan for this resource depends on other resources that do not exist yet"})
 		return nil
 	}
 	d, err := c.deployment(ctx, a)
@@ -348,7 +350,7 @@ func (c Connectors) preview(ctx context.Context, a ConnectorsArgs, previous *Con
 		planCluster(ctx, runlog.Plan{Note: later}, nil, d.Assume()...)
 		return ctx.Err()
 	case plan == nil || err != nil:
-		recorderFrom(ctx).plan(runlog.Plan{Unknown: "the plan is made once the workers are running; " + later})
+		recorder.From(ctx).Plan(runlog.Plan{Unknown: "the plan is made once the workers are running; " + later})
 		return ctx.Err()
 	}
 	notes, validates := plan.Warnings(), previous != nil && samePlugins(a.Plugins, previous.Plugins) && maps.Equal(a.WorkerConfig, previous.WorkerConfig)
@@ -365,16 +367,16 @@ func (c Connectors) preview(ctx context.Context, a ConnectorsArgs, previous *Con
 
 // Read compares the connectors, their ACLs and their files with the last applied inputs.
 func (c Connectors) Read(ctx context.Context, req infer.ReadRequest[ConnectorsArgs, ConnectorsState]) (infer.ReadResponse[ConnectorsArgs, ConnectorsState], error) {
-	a, seen := req.Inputs, Seen{}
+	a, seen := req.Inputs, lifecycle.Seen{}
 	a.Pending = nil
 	d, plan, err := c.plan(ctx, a)
 	switch {
 	case ctx.Err() != nil:
 		return infer.ReadResponse[ConnectorsArgs, ConnectorsState]{}, ctx.Err()
 	case err != nil:
-		warn(ctx, err.Error())
+		recorder.Warn(ctx, err.Error())
 		a.Pending = new(err.Error())
-		seen.addDrift(clusterWide, []machine.Difference{{Kind: "connectors", Target: a.Name, Found: "could not be inspected: " + err.Error(), Expected: "a response from a worker"}})
+		seen.AddDrift(clusterWide, []machine.Difference{{Kind: "connectors", Target: a.Name, Found: "could not be inspected: " + err.Error(), Expected: "a response from a worker"}})
 		planCluster(ctx, runlog.Plan{Removal: true}, a.Pending)
 	default:
 		c.inspect(ctx, a, d, plan, &seen)
@@ -382,7 +384,7 @@ func (c Connectors) Read(ctx context.Context, req infer.ReadRequest[ConnectorsAr
 			a.Pending = new("the connectors, their ACLs or their files differ from the declaration")
 		}
 		for _, name := range plan.Undeclared() { // reported, but not a reason for an update
-			seen.addDrift(clusterWide, []machine.Difference{{Kind: "connector", Target: name, Found: "exists", Expected: connector.Undeclared}})
+			seen.AddDrift(clusterWide, []machine.Difference{{Kind: "connector", Target: name, Found: "exists", Expected: connector.Undeclared}})
 		}
 		removal := plan.Removal()
 		planCluster(ctx, runlog.Plan{Removal: true, Note: strings.Join(removal.Warnings(), "; ")}, nil, removal.Steps()...)
@@ -390,12 +392,12 @@ func (c Connectors) Read(ctx context.Context, req infer.ReadRequest[ConnectorsAr
 	return infer.ReadResponse[ConnectorsArgs, ConnectorsState]{ID: req.ID, Inputs: a, State: ConnectorsState{a, seen}}, nil
 }
 
-func (c Connectors) inspect(ctx context.Context, a ConnectorsArgs, d deploy.Deployment, plan *deploy.Plan, seen *Seen) {
-	seen.addDrift(clusterWide, plan.Drift())
-	ts := a.targets(d.States(plan))
+func (c Connectors) inspect(ctx context.Context, a ConnectorsArgs, d deploy.Deployment, plan *deploy.Plan, seen *lifecycle.Seen) {
+	seen.AddDrift(clusterWide, plan.Drift())
+	ts := a.DesiredState(d.States(plan))
 	for name, observation := range c.env.Fleet.Observe(ctx, ts) {
 		if observation.Err == nil { // the Connect resource reports an unreachable machine
-			seen.addDrift(name, machine.Drift(ts[name].State, observation.Observed))
+			seen.AddDrift(name, machine.Drift(ts[name].State, observation.Observed))
 		}
 	}
 }
@@ -403,7 +405,7 @@ func (c Connectors) inspect(ctx context.Context, a ConnectorsArgs, d deploy.Depl
 // Delete deletes the connectors, their ACLs and their files. Their offsets and the topics that they wrote are kept.
 // Workers that are down do not prevent it, because they may be about to be removed.
 func (c Connectors) Delete(ctx context.Context, req infer.DeleteRequest[ConnectorsState]) (_ infer.DeleteResponse, err error) {
-	defer func() { recorderFrom(ctx).failed(err) }()
+	defer func() { recorder.From(ctx).Failed(err) }()
 	a := req.State.ConnectorsArgs
 	d, plan, err := c.plan(ctx, a)
 	switch {
@@ -416,21 +418,21 @@ func (c Connectors) Delete(ctx context.Context, req infer.DeleteRequest[Connecto
 			return infer.DeleteResponse{}, err
 		}
 	}
-	return infer.DeleteResponse{}, c.removeFiles(ctx, a, stepReporter(ctx))
+	return infer.DeleteResponse{}, c.removeFiles(ctx, a, recorder.StepReporter(ctx))
 }
 
 func (c Connectors) warnOfKept(ctx context.Context, a ConnectorsArgs, cause error) {
 	var found []connector.Files
 	for _, w := range a.Workers {
-		if files, err := connector.ReadFiles(ctx, c.env.Fleet.Pool.On(w.Connection.host(w.Machine))); err == nil { // removeFiles reports the others
+		if files, err := connector.ReadFiles(ctx, c.env.Fleet.Pool.On(w.Connection.Host(w.Machine))); err == nil { // removeFiles reports the others
 			found = append(found, files)
 		}
 	}
 	remaining := connector.Merge(found...).Outside(a.Name, nil)
 	for _, def := range a.Set().Definitions(a.Secrets, nil) {
-		warn(ctx, fmt.Sprintf("connector %s was not deleted, and starts again with the workers: %v", def.Name, cause))
+		recorder.Warn(ctx, fmt.Sprintf("connector %s was not deleted, and starts again with the workers: %v", def.Name, cause))
 		if text := def.SlotWarning(remaining); text != "" {
-			warn(ctx, text)
+			recorder.Warn(ctx, text)
 		}
 	}
 }
@@ -444,7 +446,7 @@ func (c Connectors) removeFiles(ctx context.Context, a ConnectorsArgs, report fu
 	if len(states) == 0 {
 		return nil
 	}
-	return c.env.Fleet.Remove(ctx, a.targets(states), false, report, func(left *fleet.LeftBehindError) {
-		warn(ctx, fmt.Sprintf("machine %s is unreachable, so the connectors' secrets remain in %s there", left.Machine, connector.Dir))
+	return c.env.Fleet.Remove(ctx, a.DesiredState(states), false, report, func(left *fleet.LeftBehindError) {
+		recorder.Warn(ctx, fmt.Sprintf("machine %s is unreachable, so the connectors' secrets remain in %s there", left.Machine, connector.Dir))
 	})
 }

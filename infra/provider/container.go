@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,11 +16,11 @@ import (
 	"github.com/pulumi/pulumi-go-provider/infer"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
-	"weir/provision/departure"
+	"weir/infra/provider/internal/lifecycle"
+	"weir/infra/provider/internal/recorder"
 	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/machine"
-	"weir/provision/problem"
 	"weir/provision/release"
 	"weir/provision/runlog"
 	"weir/testenv"
@@ -164,7 +162,7 @@ func (Machine) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckRe
 func (m Machine) Create(ctx context.Context, req infer.CreateRequest[MachineArgs]) (infer.CreateResponse[MachineState], error) {
 	res := infer.CreateResponse[MachineState]{ID: req.Name, Output: req.Inputs.state()}
 	if req.DryRun {
-		m.env.containers.setPlan(req.Inputs.Address, planCreate)
+		m.env.containers.setPlan(req.Inputs.Address, lifecycle.PlanCreate)
 		res.Output.identify(testenv.Machine{}) // infer marks the outputs as unknown
 	}
 	err := m.ensure(ctx, &res.Output, m.step(machine.Create, req.Inputs, "address "+req.Inputs.Address), req.DryRun)
@@ -176,7 +174,7 @@ func (m Machine) Update(ctx context.Context, req infer.UpdateRequest[MachineArgs
 	res := infer.UpdateResponse[MachineState]{Output: req.Inputs.state()}
 	res.Output.IP, res.Output.InstanceID, res.Output.HostKey = req.State.IP, req.State.InstanceID, req.State.HostKey
 	if req.DryRun {
-		m.env.containers.setPlan(req.Inputs.Address, planStart)
+		m.env.containers.setPlan(req.Inputs.Address, lifecycle.PlanStart)
 	}
 	err := m.ensure(ctx, &res.Output, m.step(machine.Start, req.Inputs, "currently "+value(req.State.Power)), req.DryRun)
 	return res, m.partialFailure(ctx, &res.Output, err)
@@ -196,7 +194,7 @@ func (Machine) partialFailure(ctx context.Context, s *MachineState, err error) e
 	}
 	power := unready
 	s.Power = &power
-	return unfinishedError(hint.Message(err))
+	return lifecycle.UnfinishedError(hint.Message(err))
 }
 
 func (m Machine) step(a machine.Action, args MachineArgs, detail string) machine.Step {
@@ -208,7 +206,7 @@ func (m Machine) plan(ctx context.Context, a MachineArgs, removal bool, step mac
 		Machines: []fleet.MachinePlan{{Plan: machine.Plan{Machine: a.Machine, Steps: []machine.Step{step}}}},
 		Order:    fleet.Order{AtOnce: []string{a.Machine}},
 	}}
-	recorderFrom(ctx).plan(plan)
+	recorder.From(ctx).Plan(plan)
 }
 
 // ensure runs the step that brings the machine up. In a preview, it only records the plan.
@@ -230,10 +228,10 @@ func (m Machine) ensure(ctx context.Context, s *MachineState, step machine.Step,
 // record writes the outcome of a step to the run log.
 func (Machine) record(ctx context.Context, a MachineArgs, step machine.Step, start time.Time, err error) {
 	if err != nil {
-		recorderFrom(ctx).failed(err)
+		recorder.From(ctx).Failed(err)
 		return
 	}
-	recorderFrom(ctx).step(machine.Event{Machine: a.Machine, Step: step, Took: time.Since(start)})
+	recorder.From(ctx).Step(machine.Event{Machine: a.Machine, Step: step, Took: time.Since(start)})
 }
 
 // Read queries the container engine. If the container does not exist, it returns an empty ID so that the next
@@ -246,7 +244,7 @@ func (m Machine) Read(ctx context.Context, req infer.ReadRequest[MachineArgs, Ma
 		return gone, err
 	}
 	if err := a.checkOwner(ctx); isForeign(err) {
-		warn(ctx, err.Error())
+		recorder.Warn(ctx, err.Error())
 		return gone, nil
 	} else if err != nil {
 		return gone, err
@@ -271,7 +269,7 @@ func (m Machine) Delete(ctx context.Context, req infer.DeleteRequest[MachineStat
 	defer cancel()
 	err := req.State.checkOwner(ctx)
 	if isForeign(err) { // our container was removed manually, and another project has reused its name
-		warn(ctx, err.Error())
+		recorder.Warn(ctx, err.Error())
 		return infer.DeleteResponse{}, nil
 	}
 	if err == nil {
@@ -279,7 +277,7 @@ func (m Machine) Delete(ctx context.Context, req infer.DeleteRequest[MachineStat
 	}
 	if err == nil {
 		if left := testenv.Unlist(ctx, req.State.spec()); left != nil {
-			warn(ctx, left.Error())
+			recorder.Warn(ctx, left.Error())
 		}
 	}
 	m.record(ctx, req.State.MachineArgs, m.removal(req.State.MachineArgs), start, err)
@@ -295,27 +293,19 @@ type containers struct {
 	mu sync.Mutex
 	// planned holds the action that a preview plans for each container. The engine previews containers before
 	// the components installed on them.
-	planned map[string]containerPlan
+	planned map[string]lifecycle.ContainerPlan
 }
 
-// containerPlan is the action that a preview plans for a container. The zero value means no change.
-type containerPlan int
-
-const (
-	planCreate containerPlan = iota + 1
-	planStart
-)
-
-func (c *containers) setPlan(address string, plan containerPlan) {
+func (c *containers) setPlan(address string, plan lifecycle.ContainerPlan) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.planned == nil {
-		c.planned = map[string]containerPlan{}
+		c.planned = map[string]lifecycle.ContainerPlan{}
 	}
 	c.planned[address] = plan
 }
 
-func (c *containers) plan(address string) containerPlan {
+func (c *containers) plan(address string) lifecycle.ContainerPlan {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.planned[address]
@@ -325,75 +315,17 @@ func (c *containers) plan(address string) containerPlan {
 // created. newCluster is true if that applies to all of them.
 func (e *Env) existingBrokers(brokers []BrokerRef) (existing []BrokerRef, newCluster bool) {
 	existing = slices.DeleteFunc(slices.Clone(brokers), func(b BrokerRef) bool {
-		return value(b.Connection.Container) && e.containers.plan(b.Connection.Address) == planCreate
+		return value(b.Connection.Container) && e.containers.plan(b.Connection.Address) == lifecycle.PlanCreate
 	})
 	return existing, len(existing) == 0 && len(brokers) > 0
 }
 
 // state returns the state of the container with the given address, for use with [remote.Present].
 func (c *containers) state(ctx context.Context, address string) string {
-	if c.plan(address) == planCreate {
+	if c.plan(address) == lifecycle.PlanCreate {
 		return "not created yet"
 	}
 	return containerAt(ctx, address)
-}
-
-// checkImmutable rejects two changes that inspecting the machines would not detect. The first is a container
-// that is no longer declared as one, which would be removed with all its data. The second is an immutable
-// setting that changes together with the location of its file, because the file with the old value would not be
-// inspected.
-func checkImmutable[A any, C interface {
-	*A
-	component
-}](now C, inputs property.Map) problem.List {
-	was, known := decodePrevious[A](inputs)
-	if !known {
-		return nil
-	}
-	had, _ := C(&was).targets()
-	has, _ := now.targets()
-	var problems problem.List
-	for _, name := range slices.Sorted(maps.Keys(has)) {
-		old, stays := had[name]
-		if !stays {
-			continue
-		}
-		if before, now := old.State.Cluster, has[name].State.Cluster; before != now && departure.SameAddress(old.Host, has[name].Host) && old.Host.InstanceID == has[name].Host.InstanceID {
-			problems.Add("cluster", "cannot be changed from %[1]s to %[2]s, because the machines record it; set the cluster's name to %[1]s (docs/pulumi-cluster.md#rename-or-move-the-cluster)", before, now)
-			break
-		}
-		if wasContainer := old.Host.Container; wasContainer != has[name].Host.Container {
-			problems.Add("connection.container", "cannot be changed for machine %[2]s (was %[1]t); revert the change, or declare the new machine under a different name", wasContainer, name)
-		}
-		if key := changedWhileMoved(has[name].State, old.State); key != "" {
-			problems.Add("configDir", "cannot be changed together with %s; apply the two changes in separate runs", key)
-			break
-		}
-	}
-	return problems
-}
-
-// changedWhileMoved returns the key of an immutable setting that changes together with the location of its
-// file, or "".
-func changedWhileMoved(now, was machine.State) string {
-	observed := machine.Observed{
-		Manifests: map[string]machine.Manifest{now.Component: {}}, Files: map[string]machine.ObservedFile{},
-		Services: map[string]machine.ObservedService{},
-	}
-	for _, v := range now.Services {
-		observed.Services[v.Unit] = machine.ObservedService{Active: "active", Sub: "running"}
-	}
-	for _, f := range now.Files {
-		for _, old := range was.Files {
-			if old.Path != f.Path && path.Base(old.Path) == path.Base(f.Path) {
-				observed.Files[f.Path] = machine.ObservedFile{Known: true, Content: old.Content}
-			}
-		}
-	}
-	for _, m := range machine.Moves(now, observed) {
-		return m.Key
-	}
-	return ""
 }
 
 // checkContainerImmutable rejects changes to settings that are fixed once a container has been created.

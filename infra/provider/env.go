@@ -6,6 +6,8 @@ import (
 	"net"
 	"sync"
 
+	"weir/infra/provider/internal/lifecycle"
+	"weir/infra/provider/internal/recorder"
 	"weir/provision/certificate"
 	"weir/provision/fleet"
 	"weir/provision/kafka/admins"
@@ -92,5 +94,16 @@ func (e *Env) clients() admins.Clients {
 
 // Close closes the connections to brokers and machines, and the run logs.
 func (e *Env) Close() error {
-	return errors.Join(e.admins.Close(), e.Fleet.Pool.Close(), e.Runs.close())
+	return errors.Join(e.admins.Close(), e.Fleet.Pool.Close(), e.Runs.Close())
+}
+
+// Runs records the provider's activity.
+type Runs = recorder.Runs
+
+// lifecycle returns the current settings for the operations on components.
+func (e *Env) lifecycle() *lifecycle.Env {
+	return &lifecycle.Env{
+		Fleet: e.Fleet, Store: e.Store, Project: e.Project, KeepData: e.KeepData, SkipUnreachable: e.SkipUnreachable,
+		ConfirmedReplacements: e.ConfirmedReplacements, ContainerPlan: e.containers.plan,
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
+	"weir/infra/provider/internal/recorder"
 	"weir/provision/remote"
 )
 
@@ -44,7 +45,7 @@ func withHandover(provider p.Provider) p.Provider {
 		for _, i := range installations(req.Urn, req.Properties) {
 			found, _ := owners.Load(i)
 			if o, declared := found.(owner); declared && (o.urn != req.Urn || o.created) {
-				warn(ctx, fmt.Sprintf("nothing is removed from the machines, because resource %s now manages it", o.urn.Name()))
+				recorder.Warn(ctx, fmt.Sprintf("nothing is removed from the machines, because resource %s now manages it", o.urn.Name()))
 				return nil
 			}
 		}

@@ -3,6 +3,7 @@ package provider
 import (
 	"context"
 
+	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/departure"
 	"weir/provision/fleet"
 	"weir/provision/hdfs"
@@ -13,18 +14,18 @@ import (
 
 // Hdfs is an HDFS cluster. A change restarts its servers one machine at a time, with the NameNode last.
 type Hdfs struct {
-	lifecycle[HdfsArgs, *HdfsArgs, HdfsState]
+	lifecycle.Resource[HdfsArgs, *HdfsArgs, HdfsState]
 }
 
 func newHdfs(env *Env) *Hdfs {
-	return &Hdfs{lifecycle[HdfsArgs, *HdfsArgs, HdfsState]{
-		env: env,
-		state: func(a HdfsArgs, seen Seen) HdfsState {
+	return &Hdfs{lifecycle.Resource[HdfsArgs, *HdfsArgs, HdfsState]{
+		Env: env.lifecycle,
+		State: func(a HdfsArgs, seen lifecycle.Seen) HdfsState {
 			return HdfsState{HdfsArgs: a, Seen: seen, URI: a.Spec().URI()}
 		},
-		args: func(s *HdfsState) *HdfsArgs { return &s.HdfsArgs },
-		guard: func(_ context.Context, env *Env, h *HdfsArgs, was []*HdfsArgs, departures departure.List) (guarded, error) {
-			return guarded{Guard: h.fileSystem(env, was, departures.Leaving())}, nil
+		Args: func(s *HdfsState) *HdfsArgs { return &s.HdfsArgs },
+		Guard: func(_ context.Context, h *HdfsArgs, was []*HdfsArgs, departures departure.List) (lifecycle.Guarded, error) {
+			return lifecycle.Guarded{Guard: h.fileSystem(env, was, departures.Leaving())}, nil
 		},
 	}}
 }
@@ -36,10 +37,10 @@ type HdfsServer struct {
 	// The address that other machines use to reach it.
 	Address string `pulumi:"address"`
 	// The SSH connection settings for the machine.
-	Connection Connection `pulumi:"connection"`
+	Connection lifecycle.Connection `pulumi:"connection"`
 }
 
-func (s HdfsServer) place() (string, Connection) { return s.Machine, s.Connection }
+func (s HdfsServer) place() (string, lifecycle.Connection) { return s.Machine, s.Connection }
 
 // HdfsArgs holds the inputs of the Hdfs resource.
 type HdfsArgs struct {
@@ -63,23 +64,25 @@ type HdfsArgs struct {
 	Digest *string `pulumi:"digest,optional"`
 	// Whether deleting the resource also deletes its data.
 	DeleteData *bool `pulumi:"deleteData,optional"`
-	onMachines
+	lifecycle.OnMachines
 }
 
 // HdfsState holds the inputs of the Hdfs resource and the observed state of its machines.
 type HdfsState struct {
 	HdfsArgs
-	Seen
+	lifecycle.Seen
 	// The file system URI for clients.
 	URI string `pulumi:"uri"`
 }
 
-// nodeIDs returns an empty set. HDFS machines have no IDs, so no machine ever replaces another.
-func (h *HdfsArgs) nodeIDs() *nodeIDs { return &nodeIDs{at: "dataNodes", retired: &[]Retired{}} }
+// NodeIDs returns an empty set. HDFS machines have no IDs, so no machine ever replaces another.
+func (h *HdfsArgs) NodeIDs() *lifecycle.NodeIDs {
+	return &lifecycle.NodeIDs{At: "dataNodes", Retired: &[]lifecycle.Retired{}}
+}
 
-func (h *HdfsArgs) software() *software {
-	return &software{
-		name: hdfs.ReleaseName, version: hdfs.Version, root: "/opt/weir/" + hdfs.Component, property: "dataNodes", digest: &h.Digest, lock: builtIn(hdfs.Release),
+func (h *HdfsArgs) Software() *lifecycle.Software {
+	return &lifecycle.Software{
+		Name: hdfs.ReleaseName, Version: hdfs.Version, Root: "/opt/weir/" + hdfs.Component, Property: "dataNodes", Digest: &h.Digest, Lock: builtIn(hdfs.Release),
 	}
 }
 
@@ -87,7 +90,7 @@ func (h *HdfsArgs) software() *software {
 func (h *HdfsArgs) Spec() hdfs.Spec {
 	s := hdfs.Spec{
 		Cluster: h.Cluster, NameNode: h.NameNode.server(), Clients: h.Clients, Replication: value(h.Replication), DataNodeHeap: value(h.DataNodeHeap),
-		Service: jvm.Service{Heap: value(h.NameNodeHeap), Release: h.software().release(), Layout: layout.Layout{}.On(h.DataDirs...)},
+		Service: jvm.Service{Heap: value(h.NameNodeHeap), Release: h.Software().Release(), Layout: layout.Layout{}.On(h.DataDirs...)},
 	}
 	for _, d := range h.DataNodes {
 		s.DataNodes = append(s.DataNodes, d.server())
@@ -101,18 +104,18 @@ func (s HdfsServer) server() jvm.Node { return jvm.Node{Machine: s.Machine, Addr
 // twice.
 func (h *HdfsArgs) servers() []HdfsServer { return append([]HdfsServer{h.NameNode}, h.DataNodes...) }
 
-func (h *HdfsArgs) targets() (targets, error) {
+func (h *HdfsArgs) DesiredState() (lifecycle.Targets, error) {
 	states, err := hdfs.States(h.Spec())
 	return targetsOf(h.servers(), states, err)
 }
 
-func (h *HdfsArgs) dataGoes() bool { return value(h.DeleteData) }
+func (h *HdfsArgs) DeletesData() bool { return value(h.DeleteData) }
 
 // fileSystem returns a handle that queries each server from that server's machine.
 func (h *HdfsArgs) fileSystem(env *Env, was []*HdfsArgs, leaving map[string]fleet.DepartingMachine) hdfs.FileSystem {
 	hosts := map[string]remote.Host{}
 	for _, s := range h.servers() {
-		hosts[s.Machine] = s.Connection.host(s.Machine)
+		hosts[s.Machine] = s.Connection.Host(s.Machine)
 	}
 	f := hdfs.FileSystem{Spec: h.Spec(), On: func(machine string) hdfs.Machine { return env.Fleet.Pool.On(hosts[machine]) }}
 	for _, before := range was {
@@ -120,7 +123,7 @@ func (h *HdfsArgs) fileSystem(env *Env, was []*HdfsArgs, leaving map[string]flee
 		for _, s := range before.servers() {
 			_, known := hosts[s.Machine] // true if newer arguments already list it
 			if _, leaves := leaving[s.Machine]; leaves && !known {
-				hosts[s.Machine] = s.Connection.host(s.Machine)
+				hosts[s.Machine] = s.Connection.Host(s.Machine)
 				f.Leaving = append(f.Leaving, s.server())
 			}
 		}

@@ -10,7 +10,7 @@ import (
 
 // withHintsLast formats the provider's errors with [hint.Message]. The engine receives only an error's text, in
 // which ops could no longer tell a hint from the text that a wrapping error appended to it. The reasons for a
-// partial failure are already strings at this point, so the callers of unfinishedError format them.
+// partial failure are already strings at this point, so the callers of UnfinishedError format them.
 func withHintsLast(provider p.Provider) p.Provider {
 	provider.Check, provider.Diff, provider.Read = hintsLast(provider.Check), hintsLast(provider.Diff), hintsLast(provider.Read)
 	provider.Create, provider.Update = hintsLast(provider.Create), hintsLast(provider.Update)

@@ -44,10 +44,3 @@ func TestWithHintsLast_FormatsErrorsOfAllRequests(t *testing.T) {
 		}
 	}
 }
-
-func TestUnfinishedReason_EndsWithHint(t *testing.T) {
-	want, cause := repeatedHint()
-	if got := unfinishedReason(cause); got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}

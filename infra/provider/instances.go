@@ -13,6 +13,8 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"weir/infra/internal/unknown"
+	"weir/infra/provider/internal/lifecycle"
+	"weir/infra/provider/internal/recorder"
 	"weir/provision/departure"
 	"weir/provision/host"
 	"weir/provision/parallel"
@@ -35,7 +37,7 @@ type Instance struct {
 	// The address that the other machines use to reach this one.
 	Address string `pulumi:"address"`
 	// The SSH connection settings for the machine.
-	Connection Connection `pulumi:"connection"`
+	Connection lifecycle.Connection `pulumi:"connection"`
 	// The ID of the virtual machine. If unset, the machine counts as replaced when its address changes.
 	InstanceID *string `pulumi:"instanceId,optional"`
 	// The name that the machine, or the one that it replaces, had before.
@@ -88,7 +90,7 @@ func (r Instances) Check(ctx context.Context, req infer.CheckRequest) (infer.Che
 	if err != nil || len(failures) > 0 {
 		return infer.CheckResponse[InstancesArgs]{Inputs: a, Failures: failures}, err
 	}
-	previous, _ := decodePrevious[InstancesArgs](req.OldInputs)
+	previous, _ := lifecycle.DecodePrevious[InstancesArgs](req.OldInputs)
 	var replaced []string
 	data := map[string][]string{}
 	for _, was := range previous.Hosts {
@@ -142,7 +144,7 @@ func (r Instances) identify(ctx context.Context, a InstancesArgs, previous Insta
 	state := InstancesState{InstancesArgs: a, Identities: map[string]InstanceIdentity{}}
 	var mu sync.Mutex
 	err := parallel.Each(a.Hosts, func(m Instance) (err error) {
-		recorderFrom(ctx).redactHost(m.Connection.host(m.Machine))
+		recorder.From(ctx).RedactHost(m.Connection.Host(m.Machine))
 		was, _ := previous.predecessor(m)
 		known, booted := previous.Identities[was.Machine]
 		is := InstanceIdentity{ID: value(m.Identity), HostKey: m.Connection.HostKey}
@@ -156,14 +158,14 @@ func (r Instances) identify(ctx context.Context, a InstancesArgs, previous Insta
 		state.Identities[m.Machine] = is
 		return err
 	})
-	recorderFrom(ctx).failed(err)
+	recorder.From(ctx).Failed(err)
 	return state, err
 }
 
 // boot waits for a machine, and pins its host key if it is trusted on first use. A preview does not connect. It reports
 // a new machine's ID as unknown, so that the previews of other resources do not connect either.
 func (r Instances) boot(ctx context.Context, m Instance, preview bool) (InstanceIdentity, error) {
-	is, h := InstanceIdentity{ID: value(m.Identity), HostKey: m.Connection.HostKey}, m.Connection.host(m.Machine)
+	is, h := InstanceIdentity{ID: value(m.Identity), HostKey: m.Connection.HostKey}, m.Connection.Host(m.Machine)
 	trusts := value(m.TrustOnFirstUse) && !h.KeyKnown()
 	if preview {
 		pending := unknown.Placeholder(0)
@@ -184,6 +186,6 @@ func (r Instances) boot(ctx context.Context, m Instance, preview bool) (Instance
 		return is, err
 	}
 	is.HostKey = &key
-	warn(ctx, fmt.Sprintf("%s: pinned the unverified host key %s %s on first use", m.Machine, parsed.Type(), ssh.FingerprintSHA256(parsed)))
+	recorder.Warn(ctx, fmt.Sprintf("%s: pinned the unverified host key %s %s on first use", m.Machine, parsed.Type(), ssh.FingerprintSHA256(parsed)))
 	return is, nil
 }

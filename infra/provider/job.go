@@ -7,9 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/pulumi/pulumi/sdk/v3/go/property"
-
 	"weir/infra/internal/carry"
+	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/broker/login"
 	"weir/provision/job"
 	"weir/provision/properties"
@@ -17,16 +16,17 @@ import (
 
 // Job is a static binary that runs on a machine as a systemd service.
 type Job struct {
-	lifecycle[JobArgs, *JobArgs, JobState]
+	lifecycle.Resource[JobArgs, *JobArgs, JobState]
 }
 
 func newJob(env *Env) *Job {
-	return &Job{lifecycle[JobArgs, *JobArgs, JobState]{
-		env: env, singleInstance: true,
-		state: func(a JobArgs, seen Seen) JobState {
+	return &Job{lifecycle.Resource[JobArgs, *JobArgs, JobState]{
+		Env: env.lifecycle, SingleInstance: true,
+		State: func(a JobArgs, seen lifecycle.Seen) JobState {
 			return JobState{JobArgs: a, Seen: seen, Unit: job.Spec{Name: a.Name}.Unit()}
 		},
-		args: func(s *JobState) *JobArgs { return &s.JobArgs },
+		Args:    func(s *JobState) *JobArgs { return &s.JobArgs },
+		Certify: env.certifyJob,
 	}}
 }
 
@@ -48,16 +48,16 @@ type program struct {
 	Digest *string `pulumi:"digest,optional"`
 	// Whether deleting the job also deletes its state directory on the machine.
 	DeleteData *bool `pulumi:"deleteData,optional"`
-	onMachines
+	lifecycle.OnMachines
 }
 
-func (p *program) dataGoes() bool { return value(p.DeleteData) }
+func (p *program) DeletesData() bool { return value(p.DeleteData) }
 
 // JobArgs holds the declared settings of a job.
 type JobArgs struct {
 	program
 	// The SSH connection settings for the machine.
-	Connection Connection `pulumi:"connection"`
+	Connection lifecycle.Connection `pulumi:"connection"`
 	// The local path of a static binary built for the machine's architecture.
 	Binary string `pulumi:"binary"`
 	// The systemd units on the same machine that must start before the job.
@@ -69,20 +69,23 @@ type JobArgs struct {
 // JobState holds the stored state of a job.
 type JobState struct {
 	JobArgs
-	Seen
+	lifecycle.Seen
 	// The name of the systemd service.
 	Unit string `pulumi:"unit"`
 }
 
-func (j *JobArgs) software() *software { return binary(j.Name, j.Binary, &j.Digest) }
+func (j *JobArgs) Software() *lifecycle.Software { return binary(j.Name, j.Binary, &j.Digest) }
 
 func (j *JobArgs) spec() job.Spec {
-	s := job.Spec{Release: j.software().release(), Binary: "bin/" + filepath.Base(j.Binary), Login: j.Login.text()}
+	s := job.Spec{Release: j.Software().Release(), Binary: "bin/" + filepath.Base(j.Binary), Login: j.Login.text()}
 	carry.Copy(&s, j)
 	return s.WithDefaults()
 }
 
-func (j *JobArgs) targets() (targets, error) { return j.Connection.singleTarget(job.State(j.spec())) }
+func (j *JobArgs) DesiredState() (lifecycle.Targets, error) {
+	state, err := job.State(j.spec())
+	return singleTarget(j.Connection, state, err)
+}
 
 // JobLogin holds the credentials that a job authenticates with.
 type JobLogin struct {
@@ -170,9 +173,6 @@ func (l *JobLogin) fetchIdentity(ctx context.Context, e *Env, was *JobLogin) err
 	return nil
 }
 
-func (j *JobArgs) certify(ctx context.Context, e *Env, inputs property.Map) error {
-	was, _ := decodePrevious[JobArgs](inputs)
+func (e *Env) certifyJob(ctx context.Context, j, was *JobArgs) error {
 	return j.Login.certify(ctx, e, was.Login)
 }
-
-var _ certified = &JobArgs{}

@@ -8,6 +8,8 @@ import (
 	"sync"
 
 	"weir/infra/internal/carry"
+	"weir/infra/provider/internal/lifecycle"
+	"weir/infra/provider/internal/recorder"
 	"weir/provision/departure"
 	"weir/provision/kafka"
 	"weir/provision/kafka/policy"
@@ -20,34 +22,36 @@ import (
 // the active controller last. They form a single resource because the order is only known at the time of the
 // change.
 type Kafka struct {
-	lifecycle[KafkaArgs, *KafkaArgs, KafkaState]
+	lifecycle.Resource[KafkaArgs, *KafkaArgs, KafkaState]
+	env *Env
 }
 
 func newKafka(env *Env) *Kafka {
-	return &Kafka{lifecycle[KafkaArgs, *KafkaArgs, KafkaState]{
-		env: env,
-		state: func(a KafkaArgs, seen Seen) KafkaState {
+	return &Kafka{lifecycle.Resource[KafkaArgs, *KafkaArgs, KafkaState]{
+		Env: env.lifecycle,
+		State: func(a KafkaArgs, seen lifecycle.Seen) KafkaState {
 			return KafkaState{KafkaArgs: a, Seen: seen, Bootstrap: a.Spec().Bootstrap(), Trust: a.trust()}
 		},
-		args:  func(s *KafkaState) *KafkaArgs { return &s.KafkaArgs },
-		guard: guardBrokers,
-		checkDeclared: func(k *KafkaArgs, previous []*KafkaArgs, departures departure.List) error {
+		Args:    func(s *KafkaState) *KafkaArgs { return &s.KafkaArgs },
+		Certify: env.certifyKafka, Certified: []string{authorityKey, oldAuthorityKey, certificatesKey},
+		Guard: env.guardBrokers,
+		CheckDeclared: func(k *KafkaArgs, previous []*KafkaArgs, departures departure.List) error {
 			return policy.CheckDeclaredReplacements(k.declaration(), kafkaDeclarations(previous), departures)
 		},
-		spareGate: func(ctx context.Context, env *Env, k *KafkaArgs, machine string) (func(context.Context) error, error) {
+		SpareGate: func(ctx context.Context, k *KafkaArgs, machine string) (func(context.Context) error, error) {
 			return k.change(ctx, env).SpareGate(ctx, machine)
 		},
-		hint:    unsecuredWarning,
-		inspect: inspectBrokers,
-		done: func(ctx context.Context, env *Env, k *KafkaArgs) {
+		Hint:    unsecuredWarning,
+		Inspect: env.inspectBrokers,
+		Done: func(ctx context.Context, k *KafkaArgs) {
 			if k.TLS != nil && k.Authority != nil {
 				if err := k.caStore(env).Sync(k.Authority.pair()); err != nil {
-					warn(ctx, err.Error())
+					recorder.Warn(ctx, err.Error())
 				}
 			}
 			archiveClasses(ctx, env, k)
 		},
-	}}
+	}, env}
 }
 
 // KafkaBroker is one broker and its machine.
@@ -152,7 +156,7 @@ type KafkaArgs struct {
 // KafkaState holds the stored state of the brokers and controllers.
 type KafkaState struct {
 	KafkaArgs
-	Seen
+	lifecycle.Seen
 	// The brokers' bootstrap addresses.
 	Bootstrap []string `pulumi:"bootstrap"`
 	// The CA certificate that clients use to verify the brokers over TLS.
@@ -175,15 +179,15 @@ func (k *KafkaArgs) all() servers {
 	return all
 }
 
-func (k *KafkaArgs) nodeIDs() *nodeIDs { return k.servers().nodeIDs("brokers", &k.Retired) }
+func (k *KafkaArgs) NodeIDs() *lifecycle.NodeIDs { return k.servers().numbered("brokers", &k.Retired) }
 
-func (k *KafkaArgs) software() *software {
-	return k.Release.forComponent(kafka.Component, &k.Digest).withPlugins(pluginsOf(k.Plugins))
+func (k *KafkaArgs) Software() *lifecycle.Software {
+	return withPlugins(k.Release.forComponent(kafka.Component, &k.Digest), pluginsOf(k.Plugins))
 }
 
 // Spec converts the arguments to a Kafka spec.
 func (k *KafkaArgs) Spec() kafka.Spec {
-	s := kafka.Spec{Version: k.software().version, Service: k.service(k.software().release())}
+	s := kafka.Spec{Version: k.Software().Version, Service: k.service(k.Software().Release())}
 	carry.Copy(&s, k)
 	s.Layout.MoreDataDirs = k.MoreDataDirs
 	if k.Port != nil {
@@ -223,7 +227,7 @@ func (k *KafkaArgs) after(b KafkaBroker) []string {
 	return nil
 }
 
-func (k *KafkaArgs) targets() (targets, error) {
+func (k *KafkaArgs) DesiredState() (lifecycle.Targets, error) {
 	states, err := kafka.States(k.Spec())
 	return targetsOf(k.all(), states, err)
 }
@@ -252,16 +256,16 @@ func archiveClasses(ctx context.Context, env *Env, k *KafkaArgs) {
 	var wg sync.WaitGroup
 	for i, b := range k.Brokers {
 		wg.Go(func() {
-			if err := spec.On(spec.BrokerNode(spec.Brokers[i])).KeepClasses(ctx, env.Fleet.Pool.On(b.Connection.host(b.Machine))); err != nil {
-				warn(ctx, err.Error())
+			if err := spec.On(spec.BrokerNode(spec.Brokers[i])).KeepClasses(ctx, env.Fleet.Pool.On(b.Connection.Host(b.Machine))); err != nil {
+				recorder.Warn(ctx, err.Error())
 			}
 		})
 	}
 	wg.Wait()
 }
 
-func (k *KafkaArgs) between() []targets {
-	var all []targets
+func (k *KafkaArgs) IntermediateStates() []lifecycle.Targets {
+	var all []lifecycle.Targets
 	for _, states := range kafka.IntermediateStates(k.Spec()) {
 		ts, _ := targetsOf(k.servers(), states, nil)
 		all = append(all, ts)
@@ -272,7 +276,7 @@ func (k *KafkaArgs) between() []targets {
 func (k *KafkaArgs) declaration() kafka.Declaration {
 	d := kafka.Declaration{Spec: k.Spec(), Hosts: map[string]remote.Host{}}
 	for _, s := range k.all() {
-		d.Hosts[s.Machine] = s.Connection.host(s.Machine)
+		d.Hosts[s.Machine] = s.Connection.Host(s.Machine)
 	}
 	return d
 }
@@ -287,27 +291,27 @@ func kafkaDeclarations(args []*KafkaArgs) (all []kafka.Declaration) {
 // change returns the change to these arguments, without any previous ones.
 func (k *KafkaArgs) change(ctx context.Context, env *Env) policy.Change {
 	return policy.Change{
-		Declaration: k.declaration(), NoReceipt: !valueOr(k.Receipt, true), Stack: recorderFrom(ctx).stack, Clients: env.clients(),
+		Declaration: k.declaration(), NoReceipt: !valueOr(k.Receipt, true), Stack: recorder.From(ctx).Stack(), Clients: env.clients(),
 		Consent: policy.Consent{
 			AssumeDrained: env.AssumeDrained, AcceptDataLoss: env.AcceptDataLoss, ConfirmIrreversible: env.ConfirmIrreversible,
 			RaiseLevels: value(k.RaiseLevels), ForceClosePorts: env.ForceClosePorts,
 		},
-		Warn: func(text string) { warn(ctx, text) }, OnEvent: stepReporter(ctx),
+		Warn: func(text string) { recorder.Warn(ctx, text) }, OnEvent: recorder.StepReporter(ctx),
 	}
 }
 
-func guardBrokers(ctx context.Context, env *Env, k *KafkaArgs, previous []*KafkaArgs, departures departure.List) (guarded, error) {
-	change := k.change(ctx, env)
+func (e *Env) guardBrokers(ctx context.Context, k *KafkaArgs, previous []*KafkaArgs, departures departure.List) (lifecycle.Guarded, error) {
+	change := k.change(ctx, e)
 	change.Previous, change.Departures = kafkaDeclarations(previous), departures
 	g, err := change.Guard(ctx)
-	return guarded{Guard: g.Guard, probe: g.Probe, notes: g.Notes}, err
+	return lifecycle.Guarded{Guard: g.Guard, Probe: g.Probe, Notes: g.Notes}, err
 }
 
 // inspectBrokers records how the running brokers differ from their declaration. The program never declares Levels or
 // Security.Open, so the engine sees a diff in them and updates the cluster even if nothing else changed.
-func inspectBrokers(ctx context.Context, env *Env, k *KafkaArgs, seen *Seen) {
-	change := k.change(ctx, env)
-	k.recordDrift(seen, change.Drift(ctx, slices.Sorted(maps.Keys(k.unreachable()))))
+func (e *Env) inspectBrokers(ctx context.Context, k *KafkaArgs, seen *lifecycle.Seen) {
+	change := k.change(ctx, e)
+	k.recordDrift(seen, change.Drift(ctx, slices.Sorted(maps.Keys(k.UnreachableMachines()))))
 	k.Levels = nil
 	for _, l := range change.LevelsToRaise(ctx) {
 		if k.Levels == nil {
@@ -322,9 +326,9 @@ func inspectBrokers(ctx context.Context, env *Env, k *KafkaArgs, seen *Seen) {
 
 // recordDrift adds differences of the running nodes to the machines' observed states, so that the engine updates
 // the cluster.
-func (k *KafkaArgs) recordDrift(seen *Seen, found map[string][]machine.Difference) {
+func (k *KafkaArgs) recordDrift(seen *lifecycle.Seen, found map[string][]machine.Difference) {
 	for name, differences := range found {
-		seen.addDrift(name, differences)
+		seen.AddDrift(name, differences)
 		m := k.Machines[name]
 		if m.Settings == nil {
 			m.Settings = map[string]string{}

@@ -4,20 +4,21 @@ import (
 	"time"
 
 	"weir/infra/internal/carry"
+	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/monitoring"
 )
 
 // Monitoring runs Prometheus with alerting rules on one machine and collects metrics from all machines. A
 // machine that cannot install the packages is skipped.
 type Monitoring struct {
-	lifecycle[MonitoringArgs, *MonitoringArgs, MonitoringState]
+	lifecycle.Resource[MonitoringArgs, *MonitoringArgs, MonitoringState]
 }
 
 func newMonitoring(env *Env) *Monitoring {
-	return &Monitoring{lifecycle[MonitoringArgs, *MonitoringArgs, MonitoringState]{
-		env:   env,
-		state: func(a MonitoringArgs, seen Seen) MonitoringState { return MonitoringState{a, seen} },
-		args:  func(s *MonitoringState) *MonitoringArgs { return &s.MonitoringArgs },
+	return &Monitoring{lifecycle.Resource[MonitoringArgs, *MonitoringArgs, MonitoringState]{
+		Env:   env.lifecycle,
+		State: func(a MonitoringArgs, seen lifecycle.Seen) MonitoringState { return MonitoringState{a, seen} },
+		Args:  func(s *MonitoringState) *MonitoringArgs { return &s.MonitoringArgs },
 	}}
 }
 
@@ -32,10 +33,10 @@ type WatchedMachine struct {
 	// The data directories on the machine.
 	Disks []string `pulumi:"disks,optional"`
 	// The SSH connection settings for the machine.
-	Connection Connection `pulumi:"connection"`
+	Connection lifecycle.Connection `pulumi:"connection"`
 }
 
-func (m WatchedMachine) place() (string, Connection) { return m.Machine, m.Connection }
+func (m WatchedMachine) place() (string, lifecycle.Connection) { return m.Machine, m.Connection }
 
 // ScrapeTarget is a metrics endpoint.
 type ScrapeTarget struct {
@@ -72,13 +73,13 @@ type MonitoringArgs struct {
 	Targets []ScrapeTarget `pulumi:"targets,optional"`
 	// Whether deleting the resource also deletes the stored metrics.
 	DeleteData *bool `pulumi:"deleteData,optional"`
-	onMachines
+	lifecycle.OnMachines
 }
 
 // MonitoringState holds the stored state of the Monitoring resource.
 type MonitoringState struct {
 	MonitoringArgs
-	Seen
+	lifecycle.Seen
 }
 
 // Spec converts the arguments to a monitoring spec.
@@ -94,7 +95,7 @@ func (m *MonitoringArgs) Spec() monitoring.Spec {
 	return s
 }
 
-func (m *MonitoringArgs) targets() (targets, error) {
+func (m *MonitoringArgs) DesiredState() (lifecycle.Targets, error) {
 	spec := m.Spec()
 	if err := monitoring.Validate(spec).Err(); err != nil {
 		return nil, err
@@ -102,19 +103,19 @@ func (m *MonitoringArgs) targets() (targets, error) {
 	return targetsOf(m.Nodes, spec.States(), nil)
 }
 
-func (m *MonitoringArgs) dataGoes() bool { return value(m.DeleteData) }
+func (m *MonitoringArgs) DeletesData() bool { return value(m.DeleteData) }
 
 // Metrics exposes broker and controller metrics to Prometheus. It never restarts a server, so the metrics
 // appear after the server's next restart.
 type Metrics struct {
-	lifecycle[MetricsArgs, *MetricsArgs, MetricsState]
+	lifecycle.Resource[MetricsArgs, *MetricsArgs, MetricsState]
 }
 
 func newMetrics(env *Env) *Metrics {
-	return &Metrics{lifecycle[MetricsArgs, *MetricsArgs, MetricsState]{
-		env:   env,
-		state: func(a MetricsArgs, seen Seen) MetricsState { return MetricsState{a, seen} },
-		args:  func(s *MetricsState) *MetricsArgs { return &s.MetricsArgs },
+	return &Metrics{lifecycle.Resource[MetricsArgs, *MetricsArgs, MetricsState]{
+		Env:   env.lifecycle,
+		State: func(a MetricsArgs, seen lifecycle.Seen) MetricsState { return MetricsState{a, seen} },
+		Args:  func(s *MetricsState) *MetricsArgs { return &s.MetricsArgs },
 	}}
 }
 
@@ -127,10 +128,10 @@ type MetricsNode struct {
 	// The systemd units of the machine's broker and controller.
 	Units []string `pulumi:"units"`
 	// The SSH connection settings for the machine.
-	Connection Connection `pulumi:"connection"`
+	Connection lifecycle.Connection `pulumi:"connection"`
 }
 
-func (n MetricsNode) place() (string, Connection) { return n.Machine, n.Connection }
+func (n MetricsNode) place() (string, lifecycle.Connection) { return n.Machine, n.Connection }
 
 // MetricsArgs holds the inputs of the Metrics resource.
 type MetricsArgs struct {
@@ -140,29 +141,29 @@ type MetricsArgs struct {
 	Nodes []MetricsNode `pulumi:"nodes"`
 	// Computed: the digest of the release.
 	Digest *string `pulumi:"digest,optional"`
-	onMachines
+	lifecycle.OnMachines
 }
 
 // MetricsState holds the stored state of the Metrics resource.
 type MetricsState struct {
 	MetricsArgs
-	Seen
+	lifecycle.Seen
 }
 
-func (m *MetricsArgs) software() *software {
-	return &software{
-		name: monitoring.AgentName, version: monitoring.AgentVersion, root: "/opt/weir/" + monitoring.AgentComponent, property: "nodes",
-		digest: &m.Digest, lock: builtIn(monitoring.AgentRelease),
+func (m *MetricsArgs) Software() *lifecycle.Software {
+	return &lifecycle.Software{
+		Name: monitoring.AgentName, Version: monitoring.AgentVersion, Root: "/opt/weir/" + monitoring.AgentComponent, Property: "nodes",
+		Digest: &m.Digest, Lock: builtIn(monitoring.AgentRelease),
 	}
 }
 
-func (m *MetricsArgs) targets() (targets, error) {
-	agents := monitoring.Agents{Cluster: m.Cluster, Release: m.software().release()}
+func (m *MetricsArgs) DesiredState() (lifecycle.Targets, error) {
+	agents := monitoring.Agents{Cluster: m.Cluster, Release: m.Software().Release()}
 	for _, n := range m.Nodes {
 		agents.Nodes = append(agents.Nodes, monitoring.Node{Machine: n.Machine, Listen: n.Listen, Units: n.Units})
 	}
 	return targetsOf(m.Nodes, agents.States(), nil)
 }
 
-// dataGoes returns true, because the metrics agent has no data to keep.
-func (m *MetricsArgs) dataGoes() bool { return true }
+// DeletesData returns true, because the metrics agent has no data to keep.
+func (m *MetricsArgs) DeletesData() bool { return true }

@@ -2,6 +2,7 @@ package provider
 
 import (
 	"weir/infra/internal/carry"
+	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/kafka"
 	"weir/provision/plugin"
 	"weir/provision/release"
@@ -33,12 +34,12 @@ func pluginsOf(inputs []Plugin) (plugins []plugin.Plugin) {
 }
 
 // withPlugins adds plugins to a Kafka release.
-func (s *software) withPlugins(plugins []plugin.Plugin) *software {
+func withPlugins(s *lifecycle.Software, plugins []plugin.Plugin) *lifecycle.Software {
 	if len(plugins) == 0 {
 		return s
 	}
-	base := s.lock
-	s.lock = func(project string) (release.Lock, error) {
+	base := s.Lock
+	s.Lock = func(project string) (release.Lock, error) {
 		l, err := base(project)
 		if err != nil {
 			return release.Lock{}, err

@@ -1,6 +1,7 @@
 // Package provider is the Pulumi provider "weir". It implements the lifecycle of the resources that
 // resources.go lists. It decodes the engine's requests, calls the provision packages and encodes the results;
-// the logic for changing machines lives in provision.
+// the logic for changing machines lives in provision. Resources that install a component on machines share the
+// operations of package lifecycle.
 //
 // This package is not part of weir's public API.
 package provider
@@ -14,7 +15,6 @@ import (
 	"net"
 	"os"
 	"runtime/debug"
-	"strconv"
 	"strings"
 	"time"
 
@@ -22,7 +22,6 @@ import (
 	"github.com/pulumi/pulumi-go-provider/infer"
 	requests "github.com/pulumi/pulumi-go-provider/middleware/context"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/tokens"
-	"github.com/pulumi/pulumi/sdk/v3/go/property"
 	pulumiprovider "github.com/pulumi/pulumi/sdk/v3/go/pulumi/provider"
 	pulumirpc "github.com/pulumi/pulumi/sdk/v3/proto/go"
 	"google.golang.org/grpc"
@@ -43,9 +42,6 @@ const Name = "weir"
 // Version is the provider's version.
 var Version = programs.Version
 
-// timeUnit is the precision of durations in messages.
-const timeUnit = 10 * time.Millisecond
-
 // New builds the provider from env.
 func New(env *Env) (p.Provider, error) {
 	provider, err := inferred(env)
@@ -64,7 +60,7 @@ func inferred(env *Env) (p.Provider, error) {
 		WithLanguageMap(map[string]any{"go": map[string]any{
 			"importBasePath": "weir/infra/weir", "respectSchemaVersion": true,
 		}}).
-		WithModuleMap(map[tokens.ModuleName]tokens.ModuleName{"provider": "index"}).
+		WithModuleMap(map[tokens.ModuleName]tokens.ModuleName{"provider": "index", "lifecycle": "index"}).
 		WithResources(resources(env)...).
 		Build()
 }
@@ -193,26 +189,6 @@ func orphaned() <-chan struct{} {
 		}
 	}()
 	return gone
-}
-
-// stringifyConfig converts the numbers and booleans in the config input to strings. Pulumi YAML programs, like
-// stack files, may use those types for settings.
-func stringifyConfig(inputs property.Map) property.Map {
-	const key = "config"
-	given, ok := inputs.GetOk(key)
-	if !ok || !given.IsMap() {
-		return inputs
-	}
-	settings := given.AsMap()
-	for name, v := range settings.All {
-		switch {
-		case v.IsNumber():
-			settings = settings.Set(name, property.WithGoValue(v, strconv.FormatFloat(v.AsNumber(), 'f', -1, 64)))
-		case v.IsBool():
-			settings = settings.Set(name, property.WithGoValue(v, strconv.FormatBool(v.AsBool())))
-		}
-	}
-	return inputs.Set(key, property.WithGoValue(given, settings))
 }
 
 // withTimeoutFactor multiplies the machine and broker timeouts of each request by factor.

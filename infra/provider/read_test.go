@@ -5,11 +5,11 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/remote/remotetest"
-
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
+	"weir/infra/provider/internal/lifecycle"
+	"weir/provision/remote/remotetest"
 	"weir/testenv/child"
 )
 
@@ -60,7 +60,7 @@ func TestRead_UnreachableMachineKeepsLastKnownState(t *testing.T) {
 			if res.ID != "it" {
 				t.Fatalf("ID: got %q, want it kept: without one the engine forgets the machine", res.ID)
 			}
-			known, now := inputs.Get(machinesKey).AsMap().Get("m1"), res.Inputs.Get(machinesKey).AsMap().Get("m1")
+			known, now := inputs.Get(lifecycle.MachinesKey).AsMap().Get("m1"), res.Inputs.Get(lifecycle.MachinesKey).AsMap().Get("m1")
 			reason := at(now, "unreachable")
 			if !reason.IsString() || !strings.Contains(reason.AsString(), "m1") {
 				t.Errorf("unreachable: got %v, want the reason with the machine's name", reason)
@@ -91,8 +91,8 @@ func TestRead_PreservesSecretMarkers(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			want := property.New(inputs.Delete(machinesKey))
-			if got := property.New(res.Inputs.Delete(machinesKey)); !got.Equals(want) {
+			want := property.New(inputs.Delete(lifecycle.MachinesKey))
+			if got := property.New(res.Inputs.Delete(lifecycle.MachinesKey)); !got.Equals(want) {
 				t.Errorf("inputs:\n got %v\nwant %v", got, want)
 			}
 			for key, value := range want.AsMap().All {
@@ -112,14 +112,14 @@ func TestRead_ClearsUnreachableWhenMachineRecovers(t *testing.T) {
 		"address": text(h.Address), "port": property.New(float64(h.Port)), "privateKey": text(h.PrivateKey), "hostKey": text(h.HostKey),
 	})
 	inputs := mustCheck(t, "Host", declaration, property.Map{})
-	was := inputs.Get(machinesKey).AsMap()
+	was := inputs.Get(lifecycle.MachinesKey).AsMap()
 	last := property.New(was.Get("m1").AsMap().Set("unreachable", text("it was off")))
-	inputs = inputs.Set(machinesKey, property.New(was.Set("m1", last)))
+	inputs = inputs.Set(lifecycle.MachinesKey, property.New(was.Set("m1", last)))
 	res, err := serve(t).Read(p.ReadRequest{ID: "it", Urn: urn("Host"), Properties: inputs, Inputs: inputs})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := at(res.Inputs.Get(machinesKey), "m1", "unreachable"); !got.IsNull() || res.ID != "it" {
+	if got := at(res.Inputs.Get(lifecycle.MachinesKey), "m1", "unreachable"); !got.IsNull() || res.ID != "it" {
 		t.Errorf("got ID %q, unreachable %v; want it read as it is", res.ID, got)
 	}
 	if len(server.Commands()) != 1 {

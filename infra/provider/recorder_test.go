@@ -9,15 +9,14 @@ import (
 	"testing"
 	"time"
 
-	"weir/provision/fleet"
-	"weir/provision/machine"
-	"weir/provision/remote/remotetest"
-	"weir/provision/rollout"
-	"weir/provision/runlog"
-
 	"github.com/IBM/sarama"
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
+
+	"weir/provision/fleet"
+	"weir/provision/machine"
+	"weir/provision/remote/remotetest"
+	"weir/provision/runlog"
 )
 
 // connectionTo returns the connection properties for a test SSH server, which gives read-only access to the
@@ -303,11 +302,11 @@ func TestRuns_MarksRunCutOffWhenEngineIsKilled(t *testing.T) {
 	root := t.TempDir()
 	runs := &Runs{Root: root}
 	ctx, cancel := context.WithCancel(t.Context())
-	runs.work(ctx, urn("Host"), machine.Create, false, func(ctx context.Context) (*p.InitializationFailed, error) {
+	runs.Work(ctx, urn("Host"), machine.Create, false, func(ctx context.Context) (*p.InitializationFailed, error) {
 		cancel() // simulate the engine disconnecting
 		return nil, ctx.Err()
 	})
-	if err := runs.close(); err != nil {
+	if err := runs.Close(); err != nil {
 		t.Fatal(err)
 	}
 	if run, _ := lastRun(t, runlog.In(root, "test")); run.Outcome != runlog.CutOff {
@@ -320,38 +319,6 @@ func TestRuns_UnwritableLogIsNotFatal(t *testing.T) {
 	inputs := mustCheck(t, "Host", bareHost(t, connectionTo(remotetest.Start(t, remotetest.Config{Name: "m1"}))), property.Map{})
 	_, err := s.Create(p.CreateRequest{Urn: urn("Host"), Properties: inputs, DryRun: true})
 	ignoreMissingSystemd(t, err)
-}
-
-func TestGates_LogsEachWaitReasonOnce(t *testing.T) {
-	log, err := runlog.Dir(t.TempDir()).Begin(runlog.Begin{}, time.Now)
-	if err != nil {
-		t.Fatal(err)
-	}
-	tell := runlog.Gates(recorder{log: log, resource: "Kafka kafka"}.write)
-	for _, ev := range []rollout.Event{
-		{Step: rollout.Switch, Phase: rollout.Finished, Machine: "m1"},
-		{Step: rollout.After, Phase: rollout.Started, Machine: "m1"},
-		{Step: rollout.After, Phase: rollout.Waiting, Machine: "m1", Err: os.ErrNotExist},
-		{Step: rollout.After, Phase: rollout.Waiting, Machine: "m1", Err: os.ErrNotExist},
-		{Step: rollout.After, Phase: rollout.Waiting, Machine: "m1", Err: os.ErrExist},
-		{Step: rollout.After, Phase: rollout.Finished, Machine: "m1"},
-		{Step: rollout.Healthy, Phase: rollout.Waiting, Err: os.ErrExist},
-		{Step: rollout.Healthy, Phase: rollout.Failed, Err: os.ErrExist},
-	} {
-		tell(ev)
-	}
-	entries, _, err := runlog.Read(log.Path())
-	if err != nil {
-		t.Fatal(err)
-	}
-	var got []string
-	for _, e := range entries[1:] {
-		got = append(got, string(e.Gate.Phase)+" "+e.Gate.Reason)
-	}
-	want := []string{"waiting file does not exist", "waiting file already exists", "finished ", "waiting file already exists", "failed file already exists"}
-	if !slices.Equal(got, want) {
-		t.Errorf("got  %q\nwant %q", got, want)
-	}
 }
 
 func TestPendingDeletionWarning_IncludesShellCommand(t *testing.T) {

@@ -1,9 +1,13 @@
 package provider
 
 import (
+	"context"
 	"slices"
 
+	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi-go-provider/infer"
+
+	"weir/infra/provider/internal/lifecycle"
 )
 
 // descriptor describes one of the provider's resource types. A test checks that the descriptors match the
@@ -55,7 +59,7 @@ func resources(env *Env) (all []infer.InferredResource) {
 
 // secretInputs returns the names of the inputs that are always secret.
 func secretInputs() []string {
-	keys := secretsOf[Connection]()
+	keys := secretsOf[lifecycle.Connection]()
 	for _, d := range descriptors() {
 		keys = append(keys, d.secrets...)
 	}
@@ -65,4 +69,15 @@ func secretInputs() []string {
 // isSingleInstance reports whether a resource must be deleted before its replacement is created.
 func isSingleInstance(kind string) bool {
 	return slices.ContainsFunc(descriptors(), func(d descriptor) bool { return d.kind == kind && d.singleInstance })
+}
+
+// withDeleteBeforeReplace makes the engine delete a single-instance resource before creating its replacement.
+func withDeleteBeforeReplace(provider p.Provider) p.Provider {
+	diff := provider.Diff
+	provider.Diff = func(ctx context.Context, req p.DiffRequest) (p.DiffResponse, error) {
+		res, err := diff(ctx, req)
+		res.DeleteBeforeReplace = isSingleInstance(req.Urn.Type().Name().String())
+		return res, err
+	}
+	return provider
 }

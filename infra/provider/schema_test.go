@@ -74,11 +74,13 @@ type commented struct {
 func readComments(t *testing.T) comments {
 	t.Helper()
 	all := comments{}
-	eachType(t, "*.go", func(doc *ast.CommentGroup, declared *ast.TypeSpec) {
-		if s, is := declared.Type.(*ast.StructType); is && all[declared.Name.Name] == nil {
-			all[declared.Name.Name] = commentsOf(doc, s)
-		}
-	})
+	for _, pattern := range []string{"*.go", "internal/lifecycle/*.go"} {
+		eachType(t, pattern, func(doc *ast.CommentGroup, declared *ast.TypeSpec) {
+			if s, is := declared.Type.(*ast.StructType); is && all[declared.Name.Name] == nil {
+				all[declared.Name.Name] = commentsOf(doc, s)
+			}
+		})
+	}
 	return all
 }
 

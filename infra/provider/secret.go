@@ -8,6 +8,8 @@ import (
 
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
+
+	"weir/infra/provider/internal/lifecycle"
 )
 
 // secretKeys are the properties that are always secret.
@@ -123,7 +125,7 @@ func markedByProgram(key string, v property.Value) bool {
 }
 
 // exemptKeys are the properties that are never copied elsewhere, or that the provider marks itself.
-var exemptKeys = []string{"connection", "login", "secrets", machinesKey, "drift", "before", "applied"}
+var exemptKeys = []string{"connection", "login", "secrets", lifecycle.MachinesKey, "drift", "before", "applied"}
 
 func stripSecretMarkers(m property.Map) property.Map {
 	return transform("", property.New(m), func(_ string, v property.Value) property.Value { return v.WithSecret(false) }).AsMap()
@@ -149,24 +151,4 @@ func ignoreLogins(provider p.Provider) p.Provider {
 		return diff(ctx, req)
 	}
 	return provider
-}
-
-// transform applies change to v and, recursively, to every nested value, passing each value's key. List items
-// get the key of their list.
-func transform(key string, v property.Value, change func(key string, v property.Value) property.Value) property.Value {
-	switch {
-	case v.IsMap():
-		m := v.AsMap()
-		for k, item := range m.All {
-			m = m.Set(k, transform(k, item, change))
-		}
-		v = property.WithGoValue(v, m)
-	case v.IsArray():
-		a := v.AsArray().AsSlice()
-		for i := range a {
-			a[i] = transform(key, a[i], change)
-		}
-		v = property.WithGoValue(v, property.NewArray(a))
-	}
-	return change(key, v)
 }

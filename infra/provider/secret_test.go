@@ -11,6 +11,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
+	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/weir"
 )
 
@@ -80,7 +81,7 @@ func TestSecrets_NeverStoredInPlaintext_WithPulumi(t *testing.T) {
 func TestSecrets_MachinesStayReadable(t *testing.T) {
 	declaration := validInputs(t, "Job")
 	declaration["args"] = list(text("--password=hunter2").WithSecret(true))
-	machine := mustCheck(t, "Job", declaration, property.Map{}).Get(machinesKey).AsMap().Get("m1")
+	machine := mustCheck(t, "Job", declaration, property.Map{}).Get(lifecycle.MachinesKey).AsMap().Get("m1")
 	if unit := at(machine, "files", "/etc/systemd/system/"+jobUnit, "content"); !unit.Secret() || !strings.Contains(unit.AsString(), "hunter2") {
 		t.Errorf("the unit is %v, want it secret", unit)
 	}

@@ -10,6 +10,7 @@ import (
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
+	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/remote/remotetest"
 )
 
@@ -60,7 +61,7 @@ func TestRead_ReportsDynamicConfigDrift(t *testing.T) {
 	if !maps.Equal(got, want) {
 		t.Errorf("drift: got  %v\nwant %v", got, want)
 	}
-	shown := at(res.Inputs.Get(machinesKey), "m1", "settings")
+	shown := at(res.Inputs.Get(lifecycle.MachinesKey), "m1", "settings")
 	if !shown.IsMap() || shown.AsMap().Len() != len(want) {
 		t.Errorf("got %v as input: the engine finds no change, and no up sets it back", shown)
 	}

@@ -4,9 +4,8 @@ import (
 	"context"
 	"crypto/rand"
 
-	"github.com/pulumi/pulumi/sdk/v3/go/property"
-
 	"weir/infra/internal/carry"
+	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/departure"
 	"weir/provision/job"
 	"weir/provision/jvm"
@@ -18,17 +17,18 @@ import (
 // Spark is a Spark master and the workers that run its executors. A change restarts one machine at a time,
 // starting with the master.
 type Spark struct {
-	lifecycle[SparkArgs, *SparkArgs, SparkState]
+	lifecycle.Resource[SparkArgs, *SparkArgs, SparkState]
 }
 
 func newSpark(env *Env) *Spark {
-	return &Spark{lifecycle[SparkArgs, *SparkArgs, SparkState]{
-		env: env,
-		state: func(a SparkArgs, seen Seen) SparkState {
+	return &Spark{lifecycle.Resource[SparkArgs, *SparkArgs, SparkState]{
+		Env: env.lifecycle,
+		State: func(a SparkArgs, seen lifecycle.Seen) SparkState {
 			return SparkState{SparkArgs: a, Seen: seen, URL: a.Spec().URL()}
 		},
-		args:  func(s *SparkState) *SparkArgs { return &s.SparkArgs },
-		guard: guardWorkers,
+		Args:    func(s *SparkState) *SparkArgs { return &s.SparkArgs },
+		Certify: certifySpark, Certified: []string{secretKey},
+		Guard: env.guardWorkers,
 	}}
 }
 
@@ -39,10 +39,10 @@ type SparkNode struct {
 	// The address that the master, workers and jobs use to reach it.
 	Address string `pulumi:"address"`
 	// The SSH connection settings for the machine.
-	Connection Connection `pulumi:"connection"`
+	Connection lifecycle.Connection `pulumi:"connection"`
 }
 
-func (n SparkNode) place() (string, Connection) { return n.Machine, n.Connection }
+func (n SparkNode) place() (string, lifecycle.Connection) { return n.Machine, n.Connection }
 
 // SparkArgs holds the inputs of the Spark resource.
 type SparkArgs struct {
@@ -66,25 +66,22 @@ type SparkArgs struct {
 	Secret *string `pulumi:"secret,optional" provider:"secret"`
 	// Computed: the digest of the release.
 	Digest *string `pulumi:"digest,optional"`
-	onMachines
+	lifecycle.OnMachines
 }
 
 // SparkState holds the outputs of the Spark resource.
 type SparkState struct {
 	SparkArgs
-	Seen
+	lifecycle.Seen
 	// The master URL for jobs and workers.
 	URL string `pulumi:"url"`
 }
 
-var _ certified = &SparkArgs{}
-
-// secretKey is the input that certify computes.
+// secretKey is the input that Check computes.
 const secretKey = "secret"
 
-// certify generates the shared secret once. Changing it would make the running processes unreachable.
-func (s *SparkArgs) certify(_ context.Context, _ *Env, inputs property.Map) error {
-	was, _ := decodePrevious[SparkArgs](inputs)
+// certifySpark generates the shared secret once. Changing it would make the running processes unreachable.
+func certifySpark(_ context.Context, s, was *SparkArgs) error {
 	if s.Secret = was.Secret; s.Secret == nil {
 		generated := rand.Text() + rand.Text()
 		s.Secret = &generated
@@ -92,16 +89,16 @@ func (s *SparkArgs) certify(_ context.Context, _ *Env, inputs property.Map) erro
 	return nil
 }
 
-func (s *SparkArgs) software() *software {
-	return &software{
-		name: spark.ReleaseName, version: spark.Version, root: "/opt/weir/" + spark.Component, property: "cluster",
-		digest: &s.Digest, lock: builtIn(spark.Release),
+func (s *SparkArgs) Software() *lifecycle.Software {
+	return &lifecycle.Software{
+		Name: spark.ReleaseName, Version: spark.Version, Root: "/opt/weir/" + spark.Component, Property: "cluster",
+		Digest: &s.Digest, Lock: builtIn(spark.Release),
 	}
 }
 
 // Spec converts the arguments to a Spark spec.
 func (s *SparkArgs) Spec() spark.Spec {
-	spec := spark.Spec{Service: jvm.Service{Release: s.software().release()}}
+	spec := spark.Spec{Service: jvm.Service{Release: s.Software().Release()}}
 	carry.Copy(&spec, s)
 	for _, n := range s.Nodes {
 		spec.Nodes = append(spec.Nodes, jvm.Node{Machine: n.Machine, Address: n.Address})
@@ -109,38 +106,39 @@ func (s *SparkArgs) Spec() spark.Spec {
 	return spec.WithDefaults()
 }
 
-func (s *SparkArgs) targets() (targets, error) {
+func (s *SparkArgs) DesiredState() (lifecycle.Targets, error) {
 	states, err := spark.States(s.Spec())
 	return targetsOf(s.Nodes, states, err)
 }
 
-// dataGoes returns true, because checkpoints are stored elsewhere.
-func (s *SparkArgs) dataGoes() bool { return true }
+// DeletesData returns true, because checkpoints are stored elsewhere.
+func (s *SparkArgs) DeletesData() bool { return true }
 
 // guardWorkers returns a guard that queries the master from the master's machine.
-func guardWorkers(_ context.Context, env *Env, s *SparkArgs, _ []*SparkArgs, _ departure.List) (guarded, error) {
+func (e *Env) guardWorkers(_ context.Context, s *SparkArgs, _ []*SparkArgs, _ departure.List) (lifecycle.Guarded, error) {
 	var master remote.Host
 	for _, n := range s.Nodes {
 		if n.Machine == s.Master {
-			master = n.Connection.host(n.Machine)
+			master = n.Connection.Host(n.Machine)
 		}
 	}
-	return guarded{Guard: spark.Workers{Spec: s.Spec(), Dialer: env.Fleet.Pool.On(master)}}, nil
+	return lifecycle.Guarded{Guard: spark.Workers{Spec: s.Spec(), Dialer: e.Fleet.Pool.On(master)}}, nil
 }
 
 // SparkJob is a Spark application. Its driver runs on one machine as a systemd service, and its executors run
 // on the workers.
 type SparkJob struct {
-	lifecycle[SparkJobArgs, *SparkJobArgs, SparkJobState]
+	lifecycle.Resource[SparkJobArgs, *SparkJobArgs, SparkJobState]
 }
 
 func newSparkJob(env *Env) *SparkJob {
-	return &SparkJob{lifecycle[SparkJobArgs, *SparkJobArgs, SparkJobState]{
-		env: env, singleInstance: true,
-		state: func(a SparkJobArgs, seen Seen) SparkJobState {
+	return &SparkJob{lifecycle.Resource[SparkJobArgs, *SparkJobArgs, SparkJobState]{
+		Env: env.lifecycle, SingleInstance: true,
+		State: func(a SparkJobArgs, seen lifecycle.Seen) SparkJobState {
 			return SparkJobState{SparkJobArgs: a, Seen: seen, Unit: job.Spec{Name: a.Name}.Unit()}
 		},
-		args: func(s *SparkJobState) *SparkJobArgs { return &s.SparkJobArgs },
+		Args:    func(s *SparkJobState) *SparkJobArgs { return &s.SparkJobArgs },
+		Certify: env.certifySparkJob,
 	}}
 }
 
@@ -150,7 +148,7 @@ type SparkJobArgs struct {
 	// The address that executors use to reach the driver's machine.
 	Address string `pulumi:"address"`
 	// The SSH connection settings for the machine.
-	Connection Connection `pulumi:"connection"`
+	Connection lifecycle.Connection `pulumi:"connection"`
 	// The Spark master URL, taken from the url output of the Spark resource.
 	Master string `pulumi:"master"`
 	// The local path of the application jar.
@@ -176,35 +174,33 @@ type SparkJobArgs struct {
 // SparkJobState holds the outputs of the SparkJob resource.
 type SparkJobState struct {
 	SparkJobArgs
-	Seen
+	lifecycle.Seen
 	// The name of the systemd service.
 	Unit string `pulumi:"unit"`
 }
 
-func (j *SparkJobArgs) software() *software {
+func (j *SparkJobArgs) Software() *lifecycle.Software {
 	s := binary(j.Name, j.Jar, &j.Digest)
-	s.property = "jar"
-	s.lock = func(string) (release.Lock, error) { return spark.JobRelease(j.Name, j.Jar, value(j.Packages)) }
+	s.Property = "jar"
+	s.Lock = func(string) (release.Lock, error) { return spark.JobRelease(j.Name, j.Jar, value(j.Packages)) }
 	return s
 }
 
 // Spec converts the arguments to the job spec for the driver's machine.
 func (j *SparkJobArgs) Spec() spark.Job {
 	spec := spark.Job{
-		Node: jvm.Node{Machine: j.Machine, Address: j.Address}, Software: spark.Software(), Release: j.software().release(),
+		Node: jvm.Node{Machine: j.Machine, Address: j.Address}, Software: spark.Software(), Release: j.Software().Release(),
 		Libraries: j.Packages != nil, Login: j.Login.properties(),
 	}
 	carry.Copy(&spec, j)
 	return spec.WithDefaults()
 }
 
-func (j *SparkJobArgs) targets() (targets, error) {
-	return j.Connection.singleTarget(spark.JobState(j.Spec()))
+func (j *SparkJobArgs) DesiredState() (lifecycle.Targets, error) {
+	state, err := spark.JobState(j.Spec())
+	return singleTarget(j.Connection, state, err)
 }
 
-func (j *SparkJobArgs) certify(ctx context.Context, e *Env, inputs property.Map) error {
-	was, _ := decodePrevious[SparkJobArgs](inputs)
+func (e *Env) certifySparkJob(ctx context.Context, j, was *SparkJobArgs) error {
 	return j.Login.certify(ctx, e, was.Login)
 }
-
-var _ certified = &SparkJobArgs{}

@@ -14,6 +14,8 @@ import (
 	"github.com/pulumi/pulumi-go-provider/infer"
 
 	"weir/infra/internal/carry"
+	"weir/infra/provider/internal/lifecycle"
+	"weir/infra/provider/internal/recorder"
 	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/kafka"
@@ -63,7 +65,7 @@ type TopicArgs struct {
 // TopicState holds the stored state of a topic.
 type TopicState struct {
 	TopicArgs
-	Seen
+	lifecycle.Seen
 	// The settings that were last applied to the topic. They are stored separately because a refresh replaces
 	// the inputs with the observed values.
 	Applied *TopicShape `pulumi:"applied,optional"`
@@ -119,9 +121,9 @@ func (t TopicArgs) admin(e *Env) (*cluster.Admin, error) {
 
 // Check validates the topic.
 func (Topic) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckResponse[TopicArgs], error) {
-	a, failures, err := infer.DefaultCheck[TopicArgs](ctx, stringifyConfig(req.NewInputs))
+	a, failures, err := infer.DefaultCheck[TopicArgs](ctx, lifecycle.StringifyConfig(req.NewInputs))
 	if err == nil && len(failures) == 0 && !req.NewInputs.Get("name").HasComputed() && !req.NewInputs.Get("config").HasComputed() {
-		failures = checkFailures(validateTopic(a))
+		failures = lifecycle.CheckFailures(validateTopic(a))
 	}
 	a.Unreachable = nil
 	return infer.CheckResponse[TopicArgs]{Inputs: a, Failures: failures}, err
@@ -161,9 +163,9 @@ func (t Topic) ensure(ctx context.Context, a TopicArgs, grows bool) (err error) 
 	t.redact(ctx, a)
 	begun := false
 	defer func() {
-		recorderFrom(ctx).failed(err)
+		recorder.From(ctx).Failed(err)
 		if err != nil && begun {
-			err = unfinishedError(hint.Message(err))
+			err = lifecycle.UnfinishedError(hint.Message(err))
 		}
 	}()
 	admin, err := a.admin(t.env)
@@ -252,14 +254,14 @@ func (t Topic) Read(ctx context.Context, req infer.ReadRequest[TopicArgs, TopicS
 		return infer.ReadResponse[TopicArgs, TopicState]{}, ctx.Err()
 	case err != nil:
 		reason := err.Error()
-		warn(ctx, reason)
+		recorder.Warn(ctx, reason)
 		a.Unreachable = &reason
 	default:
 		a.Unreachable = nil
 		if mark, err := admin.Mark(describeCtx, a.Name); err == nil && mark != "" {
-			warn(ctx, a.pendingDeletionWarning(mark))
+			recorder.Warn(ctx, a.pendingDeletionWarning(mark))
 		}
-		state.addDrift(a.Name, kafka.Drift(state.Applied.topic(a.Name), current))
+		state.AddDrift(a.Name, kafka.Drift(state.Applied.topic(a.Name), current))
 		a.Partitions, a.ReplicationFactor, a.Config = int(current.Partitions), int(current.ReplicationFactor), observedConfig(a.Config, current.Config)
 	}
 	t.planRemoval(ctx, a)
@@ -283,7 +285,7 @@ func observedConfig(declared, current map[string]string) map[string]string {
 func (t Topic) Delete(ctx context.Context, req infer.DeleteRequest[TopicState]) (infer.DeleteResponse, error) {
 	a := req.State.TopicArgs
 	if reason := t.retentionReason(a); reason != "" {
-		warn(ctx, fmt.Sprintf("topic %s is no longer declared but was not deleted, because %s; add it back to the stack "+
+		recorder.Warn(ctx, fmt.Sprintf("topic %s is no longer declared but was not deleted, because %s; add it back to the stack "+
 			"file to manage it again, or delete it and its records with `ops topic delete %s`", a.Name, reason, a.Name))
 		return infer.DeleteResponse{}, nil
 	}
@@ -294,7 +296,7 @@ func (t Topic) Delete(ctx context.Context, req infer.DeleteRequest[TopicState]) 
 	}
 	start := time.Now()
 	if err := admin.Delete(ctx, a.Name); err != nil {
-		recorderFrom(ctx).failed(err)
+		recorder.From(ctx).Failed(err)
 		return infer.DeleteResponse{}, err
 	}
 	reportSteps(ctx, start, topicDeleteStep(a.Name))
@@ -330,7 +332,7 @@ func topicDeleteStep(name string) machine.Step {
 // planCluster records a plan whose steps apply to the cluster rather than to a machine.
 func planCluster(ctx context.Context, plan runlog.Plan, unreachable *string, steps ...machine.Step) {
 	plan.Machines = []fleet.MachinePlan{{Plan: machine.Plan{Steps: steps}, Unreachable: value(unreachable)}}
-	recorderFrom(ctx).plan(plan)
+	recorder.From(ctx).Plan(plan)
 }
 
 // previewCreation records the plan for Create. The topic may already exist without being in the state, in which
@@ -354,7 +356,7 @@ func (t Topic) previewCreation(ctx context.Context, want TopicArgs) error {
 
 // describe fetches the topic from the cluster. It fails without a request if the brokers do not exist yet.
 func (t Topic) describe(ctx context.Context, a TopicArgs) (kafka.Topic, error) {
-	if slices.Contains(unknownInputs(ctx), "brokers") {
+	if slices.Contains(lifecycle.UnknownInputs(ctx), "brokers") {
 		return kafka.Topic{}, errors.New("the brokers are not known yet")
 	}
 	var newCluster bool
@@ -412,7 +414,7 @@ func (t Topic) retentionReason(a TopicArgs) string {
 	case !value(a.DeleteData):
 		return "deleteData was not set"
 	case t.env.KeepData && slices.ContainsFunc(a.Brokers, notContainer):
-		return unconfirmed
+		return lifecycle.Unconfirmed
 	}
 	return ""
 }
@@ -441,12 +443,12 @@ func (t TopicArgs) pendingDeletionWarning(mark string) string {
 }
 
 func (t Topic) redact(ctx context.Context, a TopicArgs) {
-	recorderFrom(ctx).redactBrokers(a.Brokers)
+	redactBrokers(recorder.From(ctx), a.Brokers)
 }
 
 // reportSteps reports completed cluster steps that started at the given time.
 func reportSteps(ctx context.Context, since time.Time, list ...machine.Step) {
-	report := stepReporter(ctx)
+	report := recorder.StepReporter(ctx)
 	for _, s := range list {
 		report(machine.Event{Step: s, Took: time.Since(since)})
 	}

@@ -1,8 +1,6 @@
 package provider
 
 import (
-	"context"
-	"errors"
 	"io"
 	"maps"
 	"regexp"
@@ -11,18 +9,15 @@ import (
 	"sync"
 	"testing"
 
+	p "github.com/pulumi/pulumi-go-provider"
+	"github.com/pulumi/pulumi/sdk/v3/go/property"
+	"golang.org/x/crypto/ssh"
+
+	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/fleet"
 	"weir/provision/machine"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
-	"weir/provision/rollout"
-
-	p "github.com/pulumi/pulumi-go-provider"
-	"github.com/pulumi/pulumi-go-provider/infer"
-	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
-	"github.com/pulumi/pulumi/sdk/v3/go/common/util/mapper"
-	"github.com/pulumi/pulumi/sdk/v3/go/property"
-	"golang.org/x/crypto/ssh"
 )
 
 const jobUnit = "weir-job-producer.service"
@@ -218,13 +213,13 @@ func TestCheck_RetiresIDsOfFailedChange(t *testing.T) {
 	was := mustCheck(t, "Kafka", old, property.Map{})
 	more := brokersOf(t, map[string]float64{"m1": 0, "m2": 1})
 	now := mustCheck(t, "Kafka", more, was)
-	e := &engine{t: t, kind: "Kafka", inputs: was, outputs: partialFailureState(t, was, now), unfinished: true}
+	e := &engine{t: t, kind: "Kafka", inputs: was, outputs: partialFailureState(was, now), unfinished: true}
 	e.refresh(serve(t))
 	if key := at(e.outputs.Get("before").AsArray().Get(0).AsMap().Get("brokers").AsArray().Get(0), "connection", "privateKey"); !key.Secret() {
 		t.Error("the keys of before are in the state in the clear")
 	}
 	back := mustCheck(t, "Kafka", old, e.inputs)
-	retired := back.Get(retiredKey)
+	retired := back.Get(lifecycle.RetiredKey)
 	if !retired.IsArray() || at(retired.AsArray().Get(0), "machine").AsString() != "m2" {
 		t.Fatalf("with the old declaration: got retired ids %v, want that of m2", retired)
 	}
@@ -235,36 +230,8 @@ func TestCheck_RetiresIDsOfFailedChange(t *testing.T) {
 }
 
 // partialFailureState returns the state that Update stores after a Kafka change fails partway.
-func partialFailureState(t *testing.T, was, now property.Map) property.Map {
-	t.Helper()
-	k := newKafka(&Env{})
-	before, _, err1 := infer.DefaultCheck[KafkaArgs](t.Context(), was)
-	after, _, err2 := infer.DefaultCheck[KafkaArgs](t.Context(), now)
-	state, err := k.partialFailure(after, []*KafkaArgs{&before}, errors.New("it fell"))
-	if err1 != nil || err2 != nil || !errors.As(err, &infer.ResourceInitFailedError{}) {
-		t.Fatal(err1, err2, err)
-	}
-	text, err := mapper.New(&mapper.Opts{IgnoreMissing: true}).Encode(state)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return resource.FromResourcePropertyValue(resource.NewProperty(resource.NewPropertyMapFromMap(text))).AsMap()
-}
-
-func TestUnfinishedReason_ListsPendingMachines(t *testing.T) {
-	stopped := &rollout.Error{Machine: "b", Pending: []string{"b", "c"}, Err: errors.Join(context.Canceled, errors.New("look: stopped"))}
-	for _, c := range []struct {
-		cause error
-		want  string
-	}{
-		{stopped, "the change was interrupted before it was applied to b, c"},
-		{context.Canceled, "the change was interrupted"},
-		{errors.New("the disk is full"), "the disk is full"},
-	} {
-		if got := unfinishedReason(c.cause); got != c.want {
-			t.Errorf("%v: got %q, want %q", c.cause, got, c.want)
-		}
-	}
+func partialFailureState(was, now property.Map) property.Map {
+	return stored("Kafka", now).Set("unfinished", text("interrupted")).Set("before", list(property.New(was.Delete(lifecycle.MachinesKey))))
 }
 
 // filesOf returns the observation of a machine that has the files, directories and services of s.
@@ -283,10 +250,10 @@ func filesOf(s machine.State) machine.Observed {
 }
 
 // driftFrom returns the manual drift of a machine that may be in any of the declared states.
-func driftFrom(is machine.Observed, declared ...component) []machine.Difference {
-	may := possibleStates(declared)
+func driftFrom(is machine.Observed, declared ...lifecycle.Component) []machine.Difference {
+	may := lifecycle.PossibleStates(declared)
 	seen := slices.Repeat([]map[string]fleet.Observation{{"m1": {Observed: is}}}, len(may))
-	return manualDrift("m1", may, seen)
+	return fleet.ManualDrift("m1", may, seen)
 }
 
 // An inspection only covers the resources it is given, so it must include those left from earlier states, and
@@ -296,14 +263,14 @@ func TestInspectEach_CoversPreviousStates(t *testing.T) {
 	pool := remote.NewPool()
 	t.Cleanup(func() { pool.Close() })
 	env := &Env{Fleet: &fleet.Fleet{Pool: pool}}
-	having := func(path string, host remote.Host) targets {
-		return targets{"m1": {Host: host, State: machine.State{
+	having := func(path string, host remote.Host) lifecycle.Targets {
+		return lifecycle.Targets{"m1": {Host: host, State: machine.State{
 			Cluster: "test", Component: "kafka", Machine: "m1",
 			Files: []machine.File{{Path: path, Owner: "root", Group: "root", Mode: 0o644}},
 		}}}
 	}
-	former := []targets{having("/etc/weir/before", remote.Host{Name: "m1"}), {}}
-	seen := env.inspectEach(t.Context(), having("/etc/weir/now", m.Host()), former)
+	former := []lifecycle.Targets{having("/etc/weir/before", remote.Host{Name: "m1"}), {}}
+	seen := env.Fleet.ObserveEach(t.Context(), having("/etc/weir/now", m.Host()), former)
 	if err := seen[0]["m1"].Err; err != nil || !strings.Contains(m.inspections, "/etc/weir/before") || len(seen[1]) > 0 {
 		t.Errorf("got %v, %d looks where it was not; it was asked\n%s", err, len(seen[1]), m.inspections)
 	}
@@ -315,11 +282,11 @@ func TestDrift_IgnoresMigrationPhases(t *testing.T) {
 	digest, kraft := strings.Repeat("0", 64), "kraft"
 	before := &KafkaArgs{
 		Cluster: "test", ZooKeeper: []string{"10.0.0.1:2181"}, JavaService: JavaService{Digest: &digest},
-		Brokers: []KafkaBroker{{Server: Server{Machine: "m1", Address: "10.0.0.1", Connection: Connection{Address: "10.0.0.1"}}}},
+		Brokers: []KafkaBroker{{Server: Server{Machine: "m1", Address: "10.0.0.1", Connection: lifecycle.Connection{Address: "10.0.0.1"}}}},
 	}
 	now := *before
 	now.Mode = &kraft
-	phases := now.between()
+	phases := now.IntermediateStates()
 	if len(phases) == 0 {
 		t.Fatal("a migration has no phases")
 	}
@@ -338,11 +305,11 @@ func TestDrift_IgnoresPreviousDeclaration(t *testing.T) {
 	declare := func(heap string) *KafkaArgs {
 		return &KafkaArgs{
 			Cluster: "test", ZooKeeper: []string{"10.0.0.1:2181"}, JavaService: JavaService{Heap: &heap, Digest: &digest},
-			Brokers: []KafkaBroker{{Server: Server{Machine: "m1", Address: "10.0.0.1", Connection: Connection{Address: "10.0.0.1"}}}},
+			Brokers: []KafkaBroker{{Server: Server{Machine: "m1", Address: "10.0.0.1", Connection: lifecycle.Connection{Address: "10.0.0.1"}}}},
 		}
 	}
 	now, before := declare("300m"), declare("200m")
-	ts, err := before.targets()
+	ts, err := before.DesiredState()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,10 +7,8 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/infra/internal/unknown"
+	"weir/infra/provider/internal/lifecycle"
 )
-
-// unknownPlan replaces the plan of a resource whose inputs are not all known.
-const unknownPlan = "the plan for this resource depends on other resources that do not exist yet"
 
 // withUnknowns turns the placeholders of a Cluster resource back into unknown values, before the engine diffs and
 // displays the inputs. It also tells a preview which inputs are unknown, because infer decodes them as zero values.
@@ -24,10 +22,10 @@ func withUnknowns(provider p.Provider) p.Provider {
 		return res, err
 	}
 	provider.Create = func(ctx context.Context, req p.CreateRequest) (p.CreateResponse, error) {
-		return create(withUnknownInputs(ctx, req.Properties), req)
+		return create(lifecycle.WithUnknownInputs(ctx, req.Properties), req)
 	}
 	provider.Update = func(ctx context.Context, req p.UpdateRequest) (p.UpdateResponse, error) {
-		return update(withUnknownInputs(ctx, req.Inputs), req)
+		return update(lifecycle.WithUnknownInputs(ctx, req.Inputs), req)
 	}
 	return provider
 }
@@ -62,28 +60,4 @@ func restoreUnknowns(given, checked property.Value) property.Value {
 		return property.WithGoValue(checked, property.NewArray(items))
 	}
 	return checked
-}
-
-type unknownInputsKey struct{}
-
-func withUnknownInputs(ctx context.Context, inputs property.Map) context.Context {
-	return context.WithValue(ctx, unknownInputsKey{}, inputs)
-}
-
-// unknownInputs returns the names of the request's top-level inputs that contain an unknown value.
-func unknownInputs(ctx context.Context) []string { return inputsWith(ctx, property.Value.HasComputed) }
-
-// hasWhollyUnknownInput reports whether a top-level input is unknown as a whole, and so looks as if it were omitted.
-func hasWhollyUnknownInput(ctx context.Context) bool {
-	return len(inputsWith(ctx, property.Value.IsComputed)) > 0
-}
-
-func inputsWith(ctx context.Context, matches func(property.Value) bool) (names []string) {
-	inputs, _ := ctx.Value(unknownInputsKey{}).(property.Map)
-	for name, v := range inputs.All {
-		if matches(v) {
-			names = append(names, name)
-		}
-	}
-	return names
 }

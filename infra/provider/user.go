@@ -17,6 +17,8 @@ import (
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi-go-provider/infer"
 
+	"weir/infra/provider/internal/lifecycle"
+	"weir/infra/provider/internal/recorder"
 	"weir/provision/broker"
 	"weir/provision/hint"
 	"weir/provision/kafka"
@@ -86,7 +88,7 @@ type Right struct {
 // UserState holds the stored state of a user.
 type UserState struct {
 	UserArgs
-	Seen
+	lifecycle.Seen
 	// The user's current password. It is absent for users that authenticate with a certificate.
 	Login *UserLogin `pulumi:"login,optional"`
 	// The ACLs and quotas that were last applied. They are stored separately because a refresh removes from the
@@ -269,11 +271,11 @@ func (u User) Read(ctx context.Context, req infer.ReadRequest[UserArgs, UserStat
 		return infer.ReadResponse[UserArgs, UserState]{}, ctx.Err()
 	case err != nil:
 		reason := err.Error()
-		warn(ctx, reason)
+		recorder.Warn(ctx, reason)
 		a.Unreachable = &reason
 	default:
 		a.Unreachable, a.Refused = nil, u.passwordProblem(describeCtx, a, state.Login, current)
-		state.addDrift(a.Name, a.drift(state.Applied, current))
+		state.AddDrift(a.Name, a.drift(state.Applied, current))
 		a.retainObserved(current)
 	}
 	planCluster(ctx, runlog.Plan{Removal: true}, a.Unreachable, userRemoval(a.Name, a.revocable(state, current))...)
@@ -310,10 +312,10 @@ func (u *UserArgs) retainObserved(current access.User) {
 }
 
 func (u User) redact(ctx context.Context, a UserArgs, l *UserLogin) {
-	recorderFrom(ctx).redactBrokers(a.Brokers)
-	recorderFrom(ctx).redactStrings(value(a.Password))
+	redactBrokers(recorder.From(ctx), a.Brokers)
+	recorder.From(ctx).RedactStrings(value(a.Password))
 	if l != nil {
-		recorderFrom(ctx).redactStrings(l.Password)
+		recorder.From(ctx).RedactStrings(l.Password)
 	}
 }
 
@@ -371,8 +373,8 @@ func userRemoval(name string, current access.User) (steps []machine.Step) {
 // unknown. Before the first ops up, the user is assumed to be new.
 func (u User) preview(ctx context.Context, a UserArgs, previous UserState) error {
 	u.redact(ctx, a, previous.Login)
-	if slices.Contains(unknownInputs(ctx), "brokers") {
-		planCluster(ctx, runlog.Plan{Unknown: unknownPlan}, nil)
+	if slices.Contains(lifecycle.UnknownInputs(ctx), "brokers") {
+		planCluster(ctx, runlog.Plan{Unknown: lifecycle.UnknownPlan}, nil)
 		return nil
 	}
 	current, note, unless := access.User{}, "if the user already exists, its passwords and manually added ACLs are kept", ""
@@ -501,7 +503,7 @@ func (u User) password(ctx context.Context, a UserArgs, previous UserState, curr
 	if next.Mechanism, err = access.FreeMechanism(taken); err != nil {
 		err = errTwoPasswords(a.Name, previous.Login != nil)
 		if previous.Login == nil && u.env.Rotate[a.Name] == "" { // clients keep using their existing passwords
-			warn(ctx, err.Error())
+			recorder.Warn(ctx, err.Error())
 			return nil, false, nil
 		}
 		return nil, false, err
@@ -563,10 +565,10 @@ func (u User) apply(ctx context.Context, a UserArgs, previous UserState) (state 
 	u.redact(ctx, a, previous.Login)
 	begun := false
 	defer func() {
-		recorderFrom(ctx).failed(err)
+		recorder.From(ctx).Failed(err)
 		if err != nil && begun {
 			state.Applied = previous.Applied.union(state.Applied)
-			err = unfinishedError(hint.Message(err))
+			err = lifecycle.UnfinishedError(hint.Message(err))
 		}
 	}()
 	admin, current, err := u.awaitUser(ctx, a)
@@ -660,13 +662,13 @@ func changeACLs(ctx context.Context, admin *cluster.Admin, name string, plan []a
 func (u User) Delete(ctx context.Context, req infer.DeleteRequest[UserState]) (_ infer.DeleteResponse, err error) {
 	a := req.State.UserArgs
 	u.redact(ctx, a, req.State.Login)
-	defer func() { recorderFrom(ctx).failed(err) }()
+	defer func() { recorder.From(ctx).Failed(err) }()
 	admin, current, err := u.awaitUser(ctx, a)
 	if err != nil && !errors.Is(err, cluster.ErrNoAuthorizer) { // disabling authentication has already deleted the ACLs
 		return infer.DeleteResponse{}, err
 	}
 	if err != nil && a.shared() && len(req.State.Applied.user().ACLs) > 0 {
-		warn(ctx, fmt.Sprintf("the ACLs of user %[1]s cannot be deleted without an authorizer, and apply again if authorizer.class.name is set; "+
+		recorder.Warn(ctx, fmt.Sprintf("the ACLs of user %[1]s cannot be deleted without an authorizer, and apply again if authorizer.class.name is set; "+
 			"in that case, run `ops acl delete %[1]s`", a.Name))
 	}
 	current = a.revocable(req.State, current)

@@ -1,7 +1,6 @@
 package provider
 
 import (
-	"context"
 	"errors"
 	"net"
 	"path/filepath"
@@ -15,13 +14,13 @@ import (
 	"github.com/pulumi/pulumi-go-provider/infer"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
+	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/broker"
 	"weir/provision/broker/brokertest"
 	"weir/provision/fleet"
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/remote"
-	"weir/provision/runlog"
 )
 
 // userFixture drives a User resource against a running secured broker, the way the engine would.
@@ -87,7 +86,7 @@ func TestUser_Lifecycle(t *testing.T) {
 	passwords, _ := strconv.Atoi(port)
 	version := "4.4.0"
 	u.args = UserArgs{
-		Brokers:      []BrokerRef{{Machine: "m1", Address: b.Open, Connection: Connection{Address: "127.0.0.1"}}},
+		Brokers:      []BrokerRef{{Machine: "m1", Address: b.Open, Connection: lifecycle.Connection{Address: "127.0.0.1"}}},
 		KafkaVersion: &version, Name: "shop", PasswordPort: &passwords, Authority: &b.CA,
 		Rights: []Right{right(access.Write, "orders"), right(access.Read, "prices")}, Quotas: map[string]float64{"producer_byte_rate": 1e6},
 	}
@@ -283,16 +282,13 @@ func TestUserPreview_MarksConditionalPasswordCreation(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			env := &Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}}
 			if !c.made {
-				env.containers.setPlan("127.0.0.1", planCreate)
+				env.containers.setPlan("127.0.0.1", lifecycle.PlanCreate)
 			}
 			hangsUp := brokertest.Listen(t, func([]byte) []byte { return nil })
 			file := filepath.Join(t.TempDir(), "plans")
-			plans, err := runlog.Open(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			ctx := context.WithValue(t.Context(), recorderKey{}, recorder{plans: plans, resource: "User shop"})
-			a := UserArgs{Name: "shop", PasswordPort: &port, Brokers: []BrokerRef{{Machine: "m1", Address: hangsUp, Connection: Connection{Address: "127.0.0.1", Container: &container}}}}
+			plans := &Runs{Plans: file}
+			ctx, _ := plans.Open(t.Context(), "urn:pulumi:test::weir::weir:index:User::shop", false)
+			a := UserArgs{Name: "shop", PasswordPort: &port, Brokers: []BrokerRef{{Machine: "m1", Address: hangsUp, Connection: lifecycle.Connection{Address: "127.0.0.1", Container: &container}}}}
 			if err := errors.Join((User{env}).preview(ctx, a, UserState{Login: c.login}), plans.Close()); err != nil {
 				t.Fatal(err)
 			}
@@ -308,17 +304,14 @@ func TestUserPreview_MarksConditionalPasswordCreation(t *testing.T) {
 func TestUserPreview_QueriesExistingBrokersWhileClusterGrows(t *testing.T) {
 	port, container := 9096, true
 	env := &Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}}
-	env.containers.setPlan("127.0.0.2", planCreate)
+	env.containers.setPlan("127.0.0.2", lifecycle.PlanCreate)
 	hangsUp := brokertest.Listen(t, func([]byte) []byte { return nil })
 	file := filepath.Join(t.TempDir(), "plans")
-	plans, err := runlog.Open(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx := context.WithValue(t.Context(), recorderKey{}, recorder{plans: plans, resource: "User shop"})
+	plans := &Runs{Plans: file}
+	ctx, _ := plans.Open(t.Context(), "urn:pulumi:test::weir::weir:index:User::shop", false)
 	a := UserArgs{Name: "shop", PasswordPort: &port, Brokers: []BrokerRef{
-		{Machine: "m1", Address: hangsUp, Connection: Connection{Address: "127.0.0.1", Container: &container}},
-		{Machine: "m2", Address: hangsUp, Connection: Connection{Address: "127.0.0.2", Container: &container}},
+		{Machine: "m1", Address: hangsUp, Connection: lifecycle.Connection{Address: "127.0.0.1", Container: &container}},
+		{Machine: "m2", Address: hangsUp, Connection: lifecycle.Connection{Address: "127.0.0.2", Container: &container}},
 	}}
 	if existing, newCluster := env.existingBrokers(a.Brokers); newCluster || len(existing) != 1 || existing[0].Machine != "m1" {
 		t.Fatalf("got %d brokers and new cluster %t, want only m1", len(existing), newCluster)

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"weir/infra/internal/carry"
+	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/departure"
 	"weir/provision/remote"
 	"weir/provision/zookeeper"
@@ -11,17 +12,17 @@ import (
 
 // ZooKeeper is a ZooKeeper ensemble. A change restarts one member at a time, with the leader last.
 type ZooKeeper struct {
-	lifecycle[ZooKeeperArgs, *ZooKeeperArgs, ZooKeeperState]
+	lifecycle.Resource[ZooKeeperArgs, *ZooKeeperArgs, ZooKeeperState]
 }
 
 func newZooKeeper(env *Env) *ZooKeeper {
-	return &ZooKeeper{lifecycle[ZooKeeperArgs, *ZooKeeperArgs, ZooKeeperState]{
-		env: env,
-		state: func(a ZooKeeperArgs, seen Seen) ZooKeeperState {
+	return &ZooKeeper{lifecycle.Resource[ZooKeeperArgs, *ZooKeeperArgs, ZooKeeperState]{
+		Env: env.lifecycle,
+		State: func(a ZooKeeperArgs, seen lifecycle.Seen) ZooKeeperState {
 			return ZooKeeperState{ZooKeeperArgs: a, Seen: seen, Connect: a.Spec().Connect()}
 		},
-		args:  func(s *ZooKeeperState) *ZooKeeperArgs { return &s.ZooKeeperArgs },
-		guard: guardEnsemble,
+		Args:  func(s *ZooKeeperState) *ZooKeeperArgs { return &s.ZooKeeperArgs },
+		Guard: env.guardEnsemble,
 	}}
 }
 
@@ -52,7 +53,7 @@ type ZooKeeperArgs struct {
 // ZooKeeperState holds the stored state of an ensemble.
 type ZooKeeperState struct {
 	ZooKeeperArgs
-	Seen
+	lifecycle.Seen
 	// The members' client addresses.
 	Connect []string `pulumi:"connect"`
 }
@@ -64,15 +65,17 @@ func (z *ZooKeeperArgs) servers() (all servers) {
 	return all
 }
 
-func (z *ZooKeeperArgs) nodeIDs() *nodeIDs { return z.servers().nodeIDs("members", &z.Retired) }
+func (z *ZooKeeperArgs) NodeIDs() *lifecycle.NodeIDs {
+	return z.servers().numbered("members", &z.Retired)
+}
 
-func (z *ZooKeeperArgs) software() *software {
+func (z *ZooKeeperArgs) Software() *lifecycle.Software {
 	return z.Release.forComponent(zookeeper.Component, &z.Digest)
 }
 
 // Spec converts the arguments to a ZooKeeper spec.
 func (z *ZooKeeperArgs) Spec() zookeeper.Spec {
-	s := zookeeper.Spec{Service: z.service(z.software().release())}
+	s := zookeeper.Spec{Service: z.service(z.Software().Release())}
 	carry.Copy(&s, z)
 	for _, m := range z.Members {
 		s.Members = append(s.Members, zookeeper.Member{Machine: m.Machine, ID: m.ID, Address: m.Address})
@@ -80,24 +83,24 @@ func (z *ZooKeeperArgs) Spec() zookeeper.Spec {
 	return s.WithDefaults()
 }
 
-func (z *ZooKeeperArgs) targets() (targets, error) {
+func (z *ZooKeeperArgs) DesiredState() (lifecycle.Targets, error) {
 	states, err := zookeeper.States(z.Spec())
 	return targetsOf(z.servers(), states, err)
 }
 
 // guardEnsemble returns a guard that queries each member from that member's machine.
-func guardEnsemble(_ context.Context, env *Env, z *ZooKeeperArgs, was []*ZooKeeperArgs, departures departure.List) (guarded, error) {
+func (env *Env) guardEnsemble(_ context.Context, z *ZooKeeperArgs, was []*ZooKeeperArgs, departures departure.List) (lifecycle.Guarded, error) {
 	spec, leaving := z.Spec(), departures.Leaving()
 	hosts := map[string]remote.Host{}
 	for _, m := range z.Members {
-		hosts[m.Machine] = m.Connection.host(m.Machine)
+		hosts[m.Machine] = m.Connection.Host(m.Machine)
 	}
 	var leavers []zookeeper.DepartingMember
 	for _, before := range was {
 		for _, m := range before.Members {
 			_, known := hosts[m.Machine] // true if newer arguments already list it
 			if l, ok := leaving[m.Machine]; ok && !known {
-				hosts[m.Machine] = m.Connection.host(m.Machine)
+				hosts[m.Machine] = m.Connection.Host(m.Machine)
 				leavers = append(leavers, zookeeper.DepartingMember{
 					Member: zookeeper.Member{Machine: m.Machine, ID: m.ID, Address: m.Address}, Replaced: l.Replaced,
 				})
@@ -109,5 +112,5 @@ func guardEnsemble(_ context.Context, env *Env, z *ZooKeeperArgs, was []*ZooKeep
 		Dialer: func(machine string) remote.Dialer { return env.Fleet.Pool.On(hosts[machine]) },
 		Spec:   spec, Runner: func(machine string) remote.Runner { return env.Fleet.Pool.On(hosts[machine]) },
 	}
-	return guarded{Guard: e}, nil
+	return lifecycle.Guarded{Guard: e}, nil
 }

@@ -186,7 +186,7 @@ func (r *run) refuseNewRemovals() error {
 }
 
 // change applies the plan. The plan includes the remainder of any interrupted run, because partial changes are
-// recorded in the stack's state (see infra/provider/lifecycle.go).
+// recorded in the stack's state (see infra/provider/internal/lifecycle).
 func (r *run) change(ctx context.Context) (err error) {
 	if !r.changes.Any() {
 		return nil

@@ -1,4 +1,4 @@
-package provider
+package lifecycle
 
 import (
 	"context"
@@ -6,6 +6,7 @@ import (
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/util/mapper"
 
+	"weir/infra/provider/internal/recorder"
 	"weir/provision/departure"
 	"weir/provision/fleet"
 )
@@ -27,7 +28,7 @@ type LostMachine struct {
 // lost returns the machines that were removed while unreachable.
 func (s Seen) lost() (all []departure.Lost) {
 	for _, m := range s.Lost {
-		all = append(all, departure.Lost{Machine: m.Machine, Host: m.Connection.host(m.Machine), Cluster: m.Cluster, Component: m.Component, Services: m.Services})
+		all = append(all, departure.Lost{Machine: m.Machine, Host: m.Connection.Host(m.Machine), Cluster: m.Cluster, Component: m.Component, Services: m.Services})
 	}
 	return all
 }
@@ -43,19 +44,19 @@ func lostMachines(lost []departure.Lost) (all []LostMachine) {
 func (e *Env) uninstaller(ctx context.Context) departure.Uninstaller {
 	log := p.GetLogger(ctx)
 	return departure.Uninstaller{
-		Fleet: e.Fleet, Warn: func(text string) { warn(ctx, text) }, Info: log.Info, Status: log.InfoStatus,
-		OnStep: stepReporter(ctx), OnReplacedStep: labeledStepReporter(ctx, replacedLabel),
+		Fleet: e.Fleet, Warn: func(text string) { recorder.Warn(ctx, text) }, Info: log.Info, Status: log.InfoStatus,
+		OnStep: recorder.StepReporter(ctx), OnReplacedStep: recorder.ReplacedStepReporter(ctx),
 	}
 }
 
 // declarationOf returns the machines of arguments that are all known.
-func declarationOf(c component) (departure.Declaration, error) {
-	ts, err := c.targets()
-	return departure.Declaration{Targets: ts, IDs: c.nodeIDs().byMachine()}, err
+func declarationOf(c Component) (departure.Declaration, error) {
+	ts, err := c.DesiredState()
+	return departure.Declaration{Targets: ts, IDs: c.NodeIDs().byMachine()}, err
 }
 
 // declarations returns the machines of each of the arguments.
-func declarations(all ...component) (declared []departure.Declaration, err error) {
+func declarations(all ...Component) (declared []departure.Declaration, err error) {
 	for _, c := range all {
 		d, err := declarationOf(c)
 		if err != nil {
@@ -67,25 +68,25 @@ func declarations(all ...component) (declared []departure.Declaration, err error
 }
 
 // allTargets returns every machine that the component may be installed on. Newer arguments come first.
-func allTargets(all []component) (targets, error) {
+func allTargets(all []Component) (Targets, error) {
 	declared, err := declarations(all...)
 	return departure.Union(declared), err
 }
 
 // departures returns the machines that a change leaves. previous is ordered newest first. Data is deleted only if all
 // of them set deleteData.
-func (e *Env) departures(ctx context.Context, now departure.Declaration, previous []component) (departure.List, error) {
+func (e *Env) departures(ctx context.Context, now departure.Declaration, previous []Component) (departure.List, error) {
 	before, err := declarations(previous...)
-	all := departure.Between(now, before, departure.Options{DeleteData: e.dataGoes(previous...), Confirmed: e.ConfirmedReplacements})
+	all := departure.Between(now, before, departure.Options{DeleteData: e.DeletesData(previous...), Confirmed: e.ConfirmedReplacements})
 	for _, d := range all {
-		recorderFrom(ctx).redact(targets{d.Machine: d.Target})
+		recorder.From(ctx).Redact(Targets{d.Machine: d.Target})
 	}
 	return all, err
 }
 
-// partialDeclaration returns the hosts of arguments that have unknown values, which targets would reject.
-func partialDeclaration(c component) (departure.Declaration, error) {
-	d := departure.Declaration{Targets: targets{}, IDs: c.nodeIDs().byMachine()}
+// partialDeclaration returns the hosts of arguments that have unknown values, which DesiredState would reject.
+func partialDeclaration(c Component) (departure.Declaration, error) {
+	d := departure.Declaration{Targets: Targets{}, IDs: c.NodeIDs().byMachine()}
 	encoded, err := mapper.New(&mapper.Opts{IgnoreMissing: true}).Encode(c)
 	if err != nil {
 		return d, err
@@ -95,7 +96,7 @@ func partialDeclaration(c component) (departure.Declaration, error) {
 }
 
 // collectHosts finds the machines in encoded arguments. An address or instance ID is "" if it is unknown.
-func collectHosts(v any, ts targets) {
+func collectHosts(v any, ts Targets) {
 	switch v := v.(type) {
 	case []any:
 		for _, item := range v {
@@ -109,25 +110,25 @@ func collectHosts(v any, ts targets) {
 		if connection, ok := v["connection"].(map[string]any); ok && name != "" {
 			var c Connection
 			_ = mapper.New(&mapper.Opts{IgnoreMissing: true}).Decode(connection, &c) // it was just encoded
-			ts[name] = fleet.Target{Host: c.host(name)}
+			ts[name] = fleet.Target{Host: c.Host(name)}
 		}
 	}
 }
 
 // spare returns the gate for replacing a machine in place, or nil if the component has no guard.
-func (l lifecycle[A, C, S]) spare(previous []*A) departure.SpareGate {
-	if l.guard == nil {
+func (l Resource[A, C, S]) spare(previous []*A) departure.SpareGate {
+	if l.Guard == nil {
 		return nil
 	}
 	return func(ctx context.Context, d departure.Departure) (func(context.Context) error, error) {
 		a := previous[d.Declared]
-		if l.spareGate != nil {
-			return l.spareGate(ctx, l.env, a, d.Machine)
+		if l.SpareGate != nil {
+			return l.SpareGate(ctx, a, d.Machine)
 		}
-		g, err := l.guard(ctx, l.env, a, []*A{a}, nil)
+		g, err := l.Guard(ctx, a, []*A{a}, nil)
 		return func(ctx context.Context) error { return g.Guard.CanStop(ctx, d.Machine) }, err
 	}
 }
 
 // stopsOldInstance reports whether the component must stop on a machine that is replaced in place.
-func (l lifecycle[A, C, S]) stopsOldInstance() bool { return l.guard != nil || l.singleInstance }
+func (l Resource[A, C, S]) stopsOldInstance() bool { return l.Guard != nil || l.SingleInstance }

@@ -1,4 +1,4 @@
-package provider
+package lifecycle
 
 import (
 	"cmp"
@@ -12,6 +12,7 @@ import (
 
 	p "github.com/pulumi/pulumi-go-provider"
 
+	"weir/infra/provider/internal/recorder"
 	"weir/provision/departure"
 	"weir/provision/fleet"
 	"weir/provision/machine"
@@ -29,7 +30,7 @@ type previewContext struct {
 	// or if this preview plans to create it.
 	known map[string]Shown
 	// guard determines the restart order. It is nil if the machines are independent of each other.
-	guard func(context.Context) (guarded, error)
+	guard func(context.Context) (Guarded, error)
 	// leaving holds the machines that the component is being removed from, and had the machines it was
 	// installed on.
 	leaving map[string]fleet.DepartingMachine
@@ -39,15 +40,15 @@ type previewContext struct {
 }
 
 // preview reports what apply would do, or why it would refuse, without changing anything.
-func (e *Env) preview(ctx context.Context, c component, x previewContext) error {
-	a := recorderFrom(ctx)
-	ts, err := c.targets()
+func (e *Env) preview(ctx context.Context, c Component, x previewContext) error {
+	a := recorder.From(ctx)
+	ts, err := c.DesiredState()
 	if err != nil {
 		return err
 	}
-	a.redact(ts)
+	a.Redact(ts)
 	change := fleet.Change{Leaving: x.leaving, Installed: x.had}
-	var g guarded
+	var g Guarded
 	if x.guard != nil {
 		var err error
 		if g, err = x.guard(ctx); err != nil {
@@ -62,15 +63,15 @@ func (e *Env) preview(ctx context.Context, c component, x previewContext) error 
 	if x.guard != nil && !refused && plan.AnyInspected() && (x.anyMayBeMissing || len(plan.Order.OneByOne) > 0) {
 		err = errors.Join(err, x.arrange(ctx, &plan, g.Guard))
 	}
-	if a.scripts && a.plans != nil {
-		err = errors.Join(err, plan.Script(ctx, e.Fleet.Holder, e.packs(c.software())))
+	if a.WantsScripts() {
+		err = errors.Join(err, plan.Script(ctx, e.Fleet.Holder, e.packs(c.Software())))
 	}
 	plan.Machines = append(plan.Machines, e.uninstaller(ctx).PlanLost(ctx, ts, x.lost)...)
 	notes := []string{"", retainedDataNote(x.leaving)}
-	if g.notes != nil {
-		notes[0] = g.notes(ctx, plan.Order)
+	if g.Notes != nil {
+		notes[0] = g.Notes(ctx, plan.Order)
 	}
-	a.plan(runlog.Plan{Plan: plan, Note: strings.Join(slices.DeleteFunc(notes, func(note string) bool { return note == "" }), "; ")})
+	a.Plan(runlog.Plan{Plan: plan, Note: strings.Join(slices.DeleteFunc(notes, func(note string) bool { return note == "" }), "; ")})
 	return err
 }
 
@@ -130,7 +131,7 @@ func orderText(o fleet.Order) string {
 const missingTimeout = 2 * time.Second
 
 // absent returns the machines that are unreachable and allowed to be missing, each with the reason.
-func (e *Env) absent(ctx context.Context, ts targets, x previewContext) map[string]fleet.Absent {
+func (e *Env) absent(ctx context.Context, ts Targets, x previewContext) map[string]fleet.Absent {
 	absent := map[string]fleet.Absent{}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -147,10 +148,10 @@ func (e *Env) absent(ctx context.Context, ts targets, x previewContext) map[stri
 			defer mu.Unlock()
 			last, seen := x.known[name]
 			absent[name] = fleet.Absent{Reason: cmp.Or(value(last.Unreachable), err.Error())}
-			switch plan := e.containers.plan(t.Host.Address); {
-			case plan == planStart:
+			switch plan := e.ContainerPlan(t.Host.Address); {
+			case plan == PlanStart:
 				absent[name] = fleet.Absent{Reason: "the container is stopped; `ops up` will start it and then check for other changes", Starts: true}
-			case t.Host.Container && (!seen || plan == planCreate):
+			case t.Host.Container && (!seen || plan == PlanCreate):
 				absent[name] = fleet.Absent{
 					Reason: "the container does not exist yet; the plan assumes a new container", Assumed: newContainer(t.State),
 				}

@@ -1,4 +1,4 @@
-package provider
+package lifecycle
 
 import (
 	"context"
@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strings"
 
-	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi-go-provider/infer"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/util/mapper"
 
+	"weir/infra/provider/internal/recorder"
 	"weir/provision/departure"
 	"weir/provision/fleet"
 	"weir/provision/hint"
@@ -20,52 +20,44 @@ import (
 	"weir/provision/runlog"
 )
 
-// lifecycle implements the resource operations shared by Host, ZooKeeper, Kafka and Job. A is the component's
-// argument type and S is its state type.
-type lifecycle[A any, C interface {
+// Resource implements the operations of a resource. A is the component's argument type and S is its state type, which
+// embeds A and [Seen]. Env, State and Args are required, and the other functions may be nil.
+type Resource[A any, C interface {
 	*A
-	component
+	Component
 }, S interface{ seen() Seen }] struct {
-	env *Env
-	// state builds the stored state from the arguments and observations. args extracts the arguments from a
+	Env func() *Env
+	// State builds the stored state from the arguments and observations. Args extracts the arguments from a
 	// stored state.
-	state func(A, Seen) S
-	args  func(*S) *A
-	// guard returns the safety checks for a change. It receives the previous arguments, newest first, and the
+	State func(A, Seen) S
+	Args  func(*S) *A
+	// Certify sets the inputs named in Certified. It issues certificates and secrets that are missing or about to expire,
+	// and carries over the rest from the previous arguments, which are zero for a new resource.
+	Certify   func(ctx context.Context, now, was *A) error
+	Certified []string
+	// Guard returns the safety checks for a change. It receives the previous arguments, newest first, and the
 	// machines that the change leaves. It is nil if the machines are independent of each other.
-	guard func(ctx context.Context, env *Env, now *A, previous []*A, departures departure.List) (guarded, error)
-	// checkDeclared, if not nil, replaces the guard in a preview whose inputs have unknown values.
-	checkDeclared func(now *A, previous []*A, departures departure.List) error
-	// singleInstance is true if the component has no guard, but must not run on two machines concurrently.
-	singleInstance bool
-	// spareGate returns the gate that passes once the cluster can lose a machine with its data. If it is nil, that is
+	Guard func(ctx context.Context, now *A, previous []*A, departures departure.List) (Guarded, error)
+	// CheckDeclared replaces the guard in a preview whose inputs have unknown values.
+	CheckDeclared func(now *A, previous []*A, departures departure.List) error
+	// SingleInstance is true if the component has no guard, but must not run on two machines concurrently.
+	SingleInstance bool
+	// SpareGate returns the gate that passes once the cluster can lose a machine with its data. By default, that is
 	// the guard's CanStop.
-	spareGate func(ctx context.Context, env *Env, a *A, machine string) (func(context.Context) error, error)
-	// hint, if not nil, returns a warning to show on every change, or "".
-	hint func(*A) string
-	// inspect, if not nil, inspects the cluster itself after the machines have been read.
-	inspect func(ctx context.Context, env *Env, a *A, seen *Seen)
-	// done, if not nil, runs after a successful change.
-	done func(ctx context.Context, env *Env, a *A)
-}
-
-var (
-	_ infer.CustomCheck[HostArgs]             = lifecycle[HostArgs, *HostArgs, HostState]{}
-	_ infer.CustomRead[HostArgs, HostState]   = lifecycle[HostArgs, *HostArgs, HostState]{}
-	_ infer.CustomUpdate[HostArgs, HostState] = lifecycle[HostArgs, *HostArgs, HostState]{}
-	_ infer.CustomDelete[HostState]           = lifecycle[HostArgs, *HostArgs, HostState]{}
-)
-
-// Check validates the arguments and computes the desired state of the machines.
-func (l lifecycle[A, C, S]) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckResponse[A], error) {
-	return check[A, C](ctx, l.env, req)
+	SpareGate func(ctx context.Context, a *A, machine string) (func(context.Context) error, error)
+	// Hint returns a warning to show on every change, or "".
+	Hint func(*A) string
+	// Inspect inspects the cluster itself after the machines have been read.
+	Inspect func(ctx context.Context, a *A, seen *Seen)
+	// Done runs after a successful change.
+	Done func(ctx context.Context, a *A)
 }
 
 // Create installs the component, or adopts the partial installation of a killed run. If it fails after changing
 // a machine, the resource stays in the state, so that the next run resumes the change and a destroy cleans it
 // up.
-func (l lifecycle[A, C, S]) Create(ctx context.Context, req infer.CreateRequest[A]) (infer.CreateResponse[S], error) {
-	res := infer.CreateResponse[S]{ID: req.Name, Output: l.state(req.Inputs, Seen{})}
+func (l Resource[A, C, S]) Create(ctx context.Context, req infer.CreateRequest[A]) (infer.CreateResponse[S], error) {
+	res := infer.CreateResponse[S]{ID: req.Name, Output: l.State(req.Inputs, Seen{})}
 	if req.DryRun {
 		return res, l.preview(ctx, &req.Inputs, nil, previewContext{})
 	}
@@ -78,12 +70,12 @@ func (l lifecycle[A, C, S]) Create(ctx context.Context, req infer.CreateRequest[
 
 // Update brings the machines to their desired state. A preview shows the plan for all machines, even if one is
 // unreachable. If it fails after changing a machine, the state keeps both the new and the previous arguments.
-func (l lifecycle[A, C, S]) Update(ctx context.Context, req infer.UpdateRequest[A, S]) (infer.UpdateResponse[S], error) {
-	previous, err := l.appliedArgs(&req.State)
+func (l Resource[A, C, S]) Update(ctx context.Context, req infer.UpdateRequest[A, S]) (infer.UpdateResponse[S], error) {
+	previous, err := l.AppliedArgs(&req.State)
 	if err == nil && !req.DryRun {
 		err = retireSinceApply[A, C](&req.Inputs, previous[0])
 	}
-	res := infer.UpdateResponse[S]{Output: l.state(req.Inputs, Seen{})}
+	res := infer.UpdateResponse[S]{Output: l.State(req.Inputs, Seen{})}
 	if err != nil {
 		return res, err
 	}
@@ -99,7 +91,7 @@ func (l lifecycle[A, C, S]) Update(ctx context.Context, req infer.UpdateRequest[
 	}
 	seen := res.Output.seen()
 	seen.Lost = lostMachines(omitted.lost)
-	res.Output = l.state(req.Inputs, seen)
+	res.Output = l.State(req.Inputs, seen)
 	return res, err
 }
 
@@ -110,8 +102,8 @@ type skipped struct {
 	lost     []departure.Lost
 }
 
-func (l lifecycle[A, C, S]) preview(ctx context.Context, a *A, previous []*A, x previewContext) error {
-	unknown := hasUnknowns(C(a)) || len(unknownInputs(ctx)) > 0
+func (l Resource[A, C, S]) preview(ctx context.Context, a *A, previous []*A, x previewContext) error {
+	unknown := hasUnknowns(C(a)) || len(UnknownInputs(ctx)) > 0
 	declare := declarationOf
 	if unknown {
 		declare = partialDeclaration
@@ -120,41 +112,41 @@ func (l lifecycle[A, C, S]) preview(ctx context.Context, a *A, previous []*A, x 
 	if err != nil {
 		return err
 	}
-	departures, err := l.env.departures(ctx, now, components[A, C](previous))
-	if err == nil && unknown && l.checkDeclared != nil && !hasWhollyUnknownInput(ctx) {
-		err = l.checkDeclared(a, previous, departures)
+	departures, err := l.Env().departures(ctx, now, components[A, C](previous))
+	if err == nil && unknown && l.CheckDeclared != nil && !hasWhollyUnknownInput(ctx) {
+		err = l.CheckDeclared(a, previous, departures)
 	}
 	if err == nil && l.stopsOldInstance() {
-		err = l.env.uninstaller(ctx).CheckInPlace(ctx, departures, l.spare(previous))
+		err = l.Env().uninstaller(ctx).CheckInPlace(ctx, departures, l.spare(previous))
 	}
 	if err != nil {
 		return err
 	}
 	if unknown {
-		recorderFrom(ctx).plan(runlog.Plan{Unknown: unknownPlan})
+		recorder.From(ctx).Plan(runlog.Plan{Unknown: UnknownPlan})
 		return nil
 	}
 	x.leaving = departures.Leaving()
 	x.had = installedOn[A, C](a, previous)
-	if l.guard != nil {
-		x.guard = func(ctx context.Context) (guarded, error) { return l.guard(ctx, l.env, a, previous, departures) }
+	if l.Guard != nil {
+		x.guard = func(ctx context.Context) (Guarded, error) { return l.Guard(ctx, a, previous, departures) }
 	}
-	return l.env.preview(ctx, C(a), x)
+	return l.Env().preview(ctx, C(a), x)
 }
 
 // apply applies the change. begun reports whether it started to modify machines, even if it then failed. lost
 // lists the machines that were removed earlier while unreachable.
-func (l lifecycle[A, C, S]) apply(ctx context.Context, a *A, previous []*A, lost []departure.Lost) (begun bool, omitted skipped, err error) {
+func (l Resource[A, C, S]) apply(ctx context.Context, a *A, previous []*A, lost []departure.Lost) (begun bool, omitted skipped, err error) {
 	omitted = skipped{map[string]string{}, lost}
 	now, err := declarationOf(C(a))
 	if err != nil {
 		return false, omitted, err
 	}
-	departures, err := l.env.departures(ctx, now, components[A, C](previous))
+	departures, err := l.Env().departures(ctx, now, components[A, C](previous))
 	if err != nil {
 		return false, omitted, err
 	}
-	leaving, uninstaller := departures.Leaving(), l.env.uninstaller(ctx)
+	leaving, uninstaller := departures.Leaving(), l.Env().uninstaller(ctx)
 	if omitted.lost, err = uninstaller.RemoveLost(ctx, now.Targets, lost); err != nil {
 		return false, omitted, err
 	}
@@ -165,12 +157,12 @@ func (l lifecycle[A, C, S]) apply(ctx context.Context, a *A, previous []*A, lost
 			omitted.lost = departure.WithLost(omitted.lost, e, leaving[e.Machine].Target)
 		},
 	}
-	if l.hint != nil && l.hint(a) != "" {
-		warn(ctx, l.hint(a))
+	if l.Hint != nil && l.Hint(a) != "" {
+		recorder.Warn(ctx, l.Hint(a))
 	}
-	var g guarded
-	if l.guard != nil {
-		if g, err = l.guard(ctx, l.env, a, previous, departures); err != nil {
+	var g Guarded
+	if l.Guard != nil {
+		if g, err = l.Guard(ctx, a, previous, departures); err != nil {
 			return false, omitted, err
 		}
 	}
@@ -180,17 +172,17 @@ func (l lifecycle[A, C, S]) apply(ctx context.Context, a *A, previous []*A, lost
 		}
 	}
 	change.Guard = g.Guard
-	err = l.env.applyWithProbe(ctx, C(a), change, g.probe)
-	if err == nil && l.done != nil && len(omitted.deferred) == 0 {
-		l.done(ctx, l.env, a)
+	err = l.Env().applyWithProbe(ctx, C(a), change, g.Probe)
+	if err == nil && l.Done != nil && len(omitted.deferred) == 0 {
+		l.Done(ctx, a)
 	}
 	return begun, omitted, err
 }
 
 // Read inspects the machines. If the last change failed partway, or a machine that missed a change is reachable
 // again, it returns an initialization error, so that the next ops up updates the resource even without a diff.
-func (l lifecycle[A, C, S]) Read(ctx context.Context, req infer.ReadRequest[A, S]) (infer.ReadResponse[A, S], error) {
-	known, err := l.appliedArgs(&req.State)
+func (l Resource[A, C, S]) Read(ctx context.Context, req infer.ReadRequest[A, S]) (infer.ReadResponse[A, S], error) {
+	known, err := l.AppliedArgs(&req.State)
 	if err != nil {
 		return infer.ReadResponse[A, S]{}, err
 	}
@@ -202,52 +194,52 @@ func (l lifecycle[A, C, S]) Read(ctx context.Context, req infer.ReadRequest[A, S
 	}
 	last := req.State.seen()
 	back := make(chan []departure.Lost, 1)
-	go func() { back <- l.env.uninstaller(ctx).ReachableAgain(ctx, last.lost()) }()
-	seen, err := l.env.read(ctx, C(&a), components[A, C](known[1:])...)
-	if err == nil && l.inspect != nil && len(known) == 1 { // during an unfinished change, differences are not drift
-		l.inspect(ctx, l.env, &a, &seen)
+	go func() { back <- l.Env().uninstaller(ctx).ReachableAgain(ctx, last.lost()) }()
+	seen, err := l.Env().read(ctx, C(&a), components[A, C](known[1:])...)
+	if err == nil && l.Inspect != nil && len(known) == 1 { // during an unfinished change, differences are not drift
+		l.Inspect(ctx, &a, &seen)
 	}
 	seen.Unfinished, seen.Before, seen.Waiting, seen.Lost = last.Unfinished, last.Before, last.Waiting, last.Lost
 	switch now, back := reachableDeferred(last, *C(&a).shown()), <-back; {
 	case err != nil:
 	case len(back) > 0:
-		err = unfinishedError(fmt.Sprintf("machine %s was removed while unreachable and is now reachable again, with cluster services still installed", back[0].Machine))
+		err = UnfinishedError(fmt.Sprintf("machine %s was removed while unreachable and is now reachable again, with cluster services still installed", back[0].Machine))
 	case last.Unfinished != nil:
-		err = unfinishedError(*last.Unfinished)
+		err = UnfinishedError(*last.Unfinished)
 	case len(now) > 0:
-		err = unfinishedError("an earlier change is still pending on " + strings.Join(now, ", "))
+		err = UnfinishedError("an earlier change is still pending on " + strings.Join(now, ", "))
 	}
-	return infer.ReadResponse[A, S]{ID: req.ID, Inputs: a, State: l.state(a, seen)}, err
+	return infer.ReadResponse[A, S]{ID: req.ID, Inputs: a, State: l.State(a, seen)}, err
 }
 
 // Delete stops the services and removes their files. Data is kept unless deleteData was set.
-func (l lifecycle[A, C, S]) Delete(ctx context.Context, req infer.DeleteRequest[S]) (infer.DeleteResponse, error) {
-	known, err := l.appliedArgs(&req.State)
+func (l Resource[A, C, S]) Delete(ctx context.Context, req infer.DeleteRequest[S]) (infer.DeleteResponse, error) {
+	known, err := l.AppliedArgs(&req.State)
 	if err != nil {
 		return infer.DeleteResponse{}, err
 	}
-	declared, err := C(known[0]).targets()
+	declared, err := C(known[0]).DesiredState()
 	if err == nil {
-		err = l.env.uninstaller(ctx).Abandon(ctx, declared, req.State.seen().lost())
+		err = l.Env().uninstaller(ctx).Abandon(ctx, declared, req.State.seen().lost())
 	}
 	if err != nil {
 		return infer.DeleteResponse{}, err
 	}
-	return infer.DeleteResponse{}, l.env.remove(ctx, components[A, C](known)...)
+	return infer.DeleteResponse{}, l.Env().remove(ctx, components[A, C](known)...)
 }
 
 // partialFailure returns the state to store after a change failed partway, and the error that makes the engine
 // store it. The state holds both the new and the previous arguments. The engine keeps the previous inputs (see
 // OnResourceStepPost in pulumi/pkg/v3/engine/update.go).
-func (l lifecycle[A, C, S]) partialFailure(now A, previous []*A, cause error) (S, error) {
+func (l Resource[A, C, S]) partialFailure(now A, previous []*A, cause error) (S, error) {
 	reason := unfinishedReason(cause)
 	seen := Seen{Unfinished: &reason}
 	all, err := encodeArgs[A, C](append([]*A{&now}, previous...))
 	if err != nil {
-		return l.state(now, seen), errors.Join(cause, err)
+		return l.State(now, seen), errors.Join(cause, err)
 	}
 	seen.Before = all[1:]
-	return l.state(now, seen), unfinishedError(reason)
+	return l.State(now, seen), UnfinishedError(reason)
 }
 
 // unfinishedReason returns the failure reason that each later refresh displays. If the user interrupted the
@@ -263,14 +255,15 @@ func unfinishedReason(cause error) string {
 	return reason
 }
 
-func unfinishedError(reason string) error {
+// UnfinishedError returns the error that makes the engine store a partial state, and update the resource in the next run.
+func UnfinishedError(reason string) error {
 	return infer.ResourceInitFailedError{Reasons: []string{reason}}
 }
 
-// appliedArgs returns all arguments that the component's machines may currently reflect: the last applied ones,
+// AppliedArgs returns all arguments that the component's machines may currently reflect: the last applied ones,
 // followed by earlier ones if that change did not finish.
-func (l lifecycle[A, C, S]) appliedArgs(s *S) ([]*A, error) {
-	all := []*A{l.args(s)}
+func (l Resource[A, C, S]) AppliedArgs(s *S) ([]*A, error) {
+	all := []*A{l.Args(s)}
 	for _, before := range (*s).seen().Before {
 		var a A
 		if err := mapper.New(&mapper.Opts{IgnoreMissing: true, IgnoreUnrecognized: true}).Decode(before, &a); err != nil {
@@ -285,7 +278,7 @@ func (l lifecycle[A, C, S]) appliedArgs(s *S) ([]*A, error) {
 // "machines".
 func encodeArgs[A any, C interface {
 	*A
-	component
+	Component
 }](args []*A) ([]map[string]any, error) {
 	var all []map[string]any
 	for _, a := range args {
@@ -293,7 +286,7 @@ func encodeArgs[A any, C interface {
 		if err != nil {
 			return nil, err
 		}
-		delete(text, machinesKey)
+		delete(text, MachinesKey)
 		if !slices.ContainsFunc(all, func(other map[string]any) bool { return reflect.DeepEqual(other, text) }) {
 			all = append(all, text)
 		}
@@ -305,22 +298,22 @@ func encodeArgs[A any, C interface {
 // inputs, which predate a failed change unless there has been a refresh.
 func retireSinceApply[A any, C interface {
 	*A
-	component
+	Component
 }](now, previous *A) error {
-	r := C(now).nodeIDs()
+	r := C(now).NodeIDs()
 	if r == nil {
 		return nil
 	}
-	change := r.since(C(previous).nodeIDs())
+	change := r.since(C(previous).NodeIDs())
 	r.retire(change)
 	return change.Check().Err()
 }
 
 func components[A any, C interface {
 	*A
-	component
-}](args []*A) []component {
-	all := make([]component, len(args))
+	Component
+}](args []*A) []Component {
+	all := make([]Component, len(args))
 	for i, a := range args {
 		all[i] = C(a)
 	}
@@ -331,10 +324,10 @@ func components[A any, C interface {
 // unchanged. A new address may be a mistake, and a new instance needs the component before the old one is deleted.
 func installedOn[A any, C interface {
 	*A
-	component
+	Component
 }](now *A, previous []*A) map[string]bool {
 	all := map[string]bool{}
-	current, _ := C(now).targets()
+	current, _ := C(now).DesiredState()
 	former, _ := allTargets(components[A, C](previous)) // the caller has already checked both errors
 	for name, t := range former {
 		all[name] = departure.Unchanged(t.Host, current[name].Host)
@@ -345,7 +338,7 @@ func installedOn[A any, C interface {
 // deferredState returns the state to store after a change that may have deferred some machines. The state
 // includes the previous arguments, which those machines may still reflect. last is the observed state from
 // before the change.
-func (l lifecycle[A, C, S]) deferredState(now A, previous []*A, last Seen, later map[string]string) (S, error) {
+func (l Resource[A, C, S]) deferredState(now A, previous []*A, last Seen, later map[string]string) (S, error) {
 	waited := func(name string) bool { _, waits := last.Waiting[name]; return waits }
 	if len(previous) == 1 { // with several previous versions, a machine may reflect any of them
 		maps.DeleteFunc(later, func(name, _ string) bool {
@@ -353,30 +346,19 @@ func (l lifecycle[A, C, S]) deferredState(now A, previous []*A, last Seen, later
 		})
 	}
 	if len(later) == 0 {
-		return l.state(now, Seen{}), nil
+		return l.State(now, Seen{}), nil
 	}
 	if last.Unfinished == nil && !slices.ContainsFunc(slices.Collect(maps.Keys(later)), func(name string) bool { return !waited(name) }) {
 		previous = previous[1:] // the previous change never reached these machines either
 	}
 	all, err := encodeArgs[A, C](append([]*A{&now}, previous...))
 	if err != nil {
-		return l.state(now, Seen{Waiting: later}), errors.Join(errors.New("cannot save the previous configuration of the machines in the state"), err)
+		return l.State(now, Seen{Waiting: later}), errors.Join(errors.New("cannot save the previous configuration of the machines in the state"), err)
 	}
-	return l.state(now, Seen{Before: all[1:], Waiting: later}), nil
+	return l.State(now, Seen{Before: all[1:], Waiting: later}), nil
 }
 
 // reachableDeferred returns the machines that missed an earlier change and are reachable again.
 func reachableDeferred(last Seen, machines map[string]Shown) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(last.Waiting)), func(name string) bool { return machines[name].Unreachable != nil })
-}
-
-// withDeleteBeforeReplace makes the engine delete a single-instance resource before creating its replacement.
-func withDeleteBeforeReplace(provider p.Provider) p.Provider {
-	diff := provider.Diff
-	provider.Diff = func(ctx context.Context, req p.DiffRequest) (p.DiffResponse, error) {
-		res, err := diff(ctx, req)
-		res.DeleteBeforeReplace = isSingleInstance(req.Urn.Type().Name().String())
-		return res, err
-	}
-	return provider
 }

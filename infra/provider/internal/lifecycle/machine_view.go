@@ -1,4 +1,4 @@
-package provider
+package lifecycle
 
 import (
 	"fmt"
@@ -229,8 +229,8 @@ type Difference struct {
 	Diff *string `pulumi:"diff,optional"`
 }
 
-// addDrift records the differences found on a machine.
-func (s *Seen) addDrift(machineName string, differences []machine.Difference) {
+// AddDrift records the differences found on a machine.
+func (s *Seen) AddDrift(machineName string, differences []machine.Difference) {
 	if len(differences) == 0 {
 		return
 	}
@@ -244,4 +244,13 @@ func (s *Seen) addDrift(machineName string, differences []machine.Difference) {
 		}
 		s.Drift[machineName] = append(s.Drift[machineName], shown)
 	}
+}
+
+// value returns the value that p points to, or the zero value if p is nil.
+func value[T any](p *T) T {
+	if p == nil {
+		var zero T
+		return zero
+	}
+	return *p
 }

@@ -1,0 +1,120 @@
+package lifecycle
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	p "github.com/pulumi/pulumi-go-provider"
+
+	"weir/infra/provider/internal/recorder"
+	"weir/provision/fleet"
+	"weir/provision/machine"
+	"weir/provision/receipt/probe"
+	"weir/provision/runlog"
+)
+
+// Guarded bundles the guard for a component's change with extra data needed for the plan and the receipt.
+type Guarded struct {
+	// Guard is nil if the machines are independent of each other.
+	Guard fleet.Guard
+	// Probe sends canary traffic to the cluster during the change. It is nil if the cluster cannot be probed.
+	Probe *probe.Probe
+	// Notes, if not nil, returns the remarks that accompany a plan, or "".
+	Notes func(context.Context, fleet.Order) string
+}
+
+// apply brings the machines to their desired state and reports each step.
+func (e *Env) apply(ctx context.Context, c Component, change fleet.Change) error {
+	ts, err := c.DesiredState()
+	if err != nil {
+		return err
+	}
+	a := recorder.From(ctx)
+	a.Redact(ts)
+	change.Step, change.Gate = recorder.StepReporter(ctx), recorder.GateReporter(ctx)
+	change.OnWarning = func(name, text string) { recorder.Warn(ctx, name+": "+text) }
+	left := change.OnLeftBehind
+	change.OnLeftBehind = func(l *fleet.LeftBehindError) {
+		if left == nil {
+			recorder.Warn(ctx, l.Error())
+			return
+		}
+		recorder.Warn(ctx, fmt.Sprintf("machine %s is being removed but is unreachable; once it is reachable, the next `ops up` will remove %s from it and keep its data", l.Machine, cmp.Or(strings.Join(l.Services, ", "), "weir's files")))
+		left(l)
+	}
+	change.Packs = e.packs(c.Software())
+	err = e.Fleet.Apply(ctx, ts, change)
+	a.Failed(err)
+	return err
+}
+
+// applyWithProbe is like apply, but also produces a receipt if the change interrupts running brokers.
+func (e *Env) applyWithProbe(ctx context.Context, c Component, change fleet.Change, w *probe.Probe) error {
+	if w == nil {
+		return e.apply(ctx, c, change)
+	}
+	if len(change.Leaving) > 0 { // canary data from a killed run may still be on the departing machines
+		_, _ = w.Clear(ctx) // best effort; the guard retries and reports unreachable brokers
+	}
+	change.Canary, w.Leaving = w, slices.Collect(maps.Keys(change.Leaving))
+	err := e.apply(ctx, c, change)
+	r, lost := w.End(context.WithoutCancel(ctx))
+	if r != nil {
+		recorder.From(ctx).Write(runlog.Entry{Receipt: r})
+		p.GetLogger(ctx).Info("receipt: " + r.String())
+	}
+	if err == nil && lost != nil {
+		err = lost
+		recorder.From(ctx).Failed(err)
+	}
+	return err
+}
+
+// remove uninstalls a component from every machine listed in its current or earlier arguments.
+func (e *Env) remove(ctx context.Context, all ...Component) error {
+	ts, err := allTargets(all)
+	if err != nil {
+		return err
+	}
+	a := recorder.From(ctx)
+	a.Redact(ts)
+	var left func(*fleet.LeftBehindError)
+	if e.SkipUnreachable {
+		left = func(l *fleet.LeftBehindError) { recorder.Warn(ctx, l.Error()) }
+	}
+	err = e.Fleet.Remove(ctx, ts, e.DeletesData(all...), recorder.StepReporter(ctx), left)
+	a.Failed(err)
+	return err
+}
+
+// Unconfirmed explains why data is kept even though deleteData was applied.
+const Unconfirmed = "deletion was not confirmed with --yes-delete-data"
+
+// dataNote returns a note explaining why a removal keeps the data, or "" if no data is kept.
+func (e *Env) dataNote(ts Targets, all []Component) string {
+	for _, t := range ts {
+		if !slices.ContainsFunc(t.State.Directories, func(d machine.Directory) bool { return d.Data }) {
+			continue
+		}
+		switch {
+		case slices.ContainsFunc(all, func(c Component) bool { return !c.DeletesData() }):
+			if strings.HasPrefix(t.State.Component, "job-") { // jobs have no deleteData key in the stack file
+				return "data is kept on machine " + t.State.Machine
+			}
+			return "data is kept: deleteData was not set"
+		case e.KeepData:
+			return "data is kept: " + Unconfirmed
+		}
+	}
+	return ""
+}
+
+// DeletesData reports whether removing the components deletes their data. This requires that deleteData was
+// applied earlier and that the user confirmed the deletion.
+func (e *Env) DeletesData(cs ...Component) bool {
+	return !e.KeepData && !slices.ContainsFunc(cs, func(c Component) bool { return !c.DeletesData() })
+}

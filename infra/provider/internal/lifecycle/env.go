@@ -1,0 +1,35 @@
+// Package lifecycle implements Pulumi's operations for any resource that installs a component on machines. A resource
+// supplies its arguments as a [Component], and its own checks as the hooks of a [Resource].
+//
+// The exported types with pulumi tags are part of the provider's schema, and their comments are its descriptions.
+package lifecycle
+
+import (
+	"weir/provision/fleet"
+	"weir/provision/release"
+)
+
+// Env holds what the operations need from the provider.
+type Env struct {
+	Fleet *fleet.Fleet
+	Store *release.Store
+	// Project is the project directory, which holds the lock files of releases that are not built into weir.
+	Project string
+	// KeepData preserves data even if deleteData was applied.
+	KeepData bool
+	// SkipUnreachable skips unreachable machines with a warning during a removal, instead of failing.
+	SkipUnreachable bool
+	// ConfirmedReplacements lists the machines that may be replaced in place without any check.
+	ConfirmedReplacements []string
+	// ContainerPlan returns what this preview plans for the container with an address.
+	ContainerPlan func(address string) ContainerPlan
+}
+
+// ContainerPlan is the action that a preview plans for a container. The zero value means no change.
+type ContainerPlan int
+
+// The actions.
+const (
+	PlanCreate ContainerPlan = iota + 1
+	PlanStart
+)
