@@ -2,6 +2,7 @@ package provider
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -84,25 +85,11 @@ type ConnectState struct {
 
 // certifyConnect issues the workers' Kafka certificate and their REST certificates, or keeps the previous ones.
 func (e *Env) certifyConnect(ctx context.Context, c, was *ConnectArgs) error {
-	now := time.Now()
-	if c.Authority = was.Authority; c.Authority == nil {
-		ca, err := certificate.NewCA("Connect in "+c.Cluster, now)
-		if err != nil {
-			return err
-		}
-		c.Authority = &Certificate{ca.Certificate, ca.Key}
+	ca, issued, err := connect.Certify(c.Spec(), convert(was.Authority, Certificate.pair), was.Spec().Certificates, time.Now())
+	if err != nil {
+		return err
 	}
-	c.Certificates = map[string]Certificate{}
-	for _, w := range c.Workers {
-		pair := was.Certificates[w.Machine].pair()
-		if !pair.Serves(c.Authority.Certificate, w.Address, now) {
-			var err error
-			if pair, err = c.Authority.pair().Issue(w.Address, now); err != nil {
-				return err
-			}
-		}
-		c.Certificates[w.Machine] = Certificate{pair.Certificate, pair.Key}
-	}
+	c.Authority, c.Certificates = new(certificateOf(ca)), certificatesOf(issued)
 	return c.Login.certify(ctx, e, was.Login)
 }
 
@@ -153,24 +140,12 @@ func (c *ConnectArgs) NodeIDs() *lifecycle.NodeIDs {
 func (c *ConnectArgs) DeletesData() bool { return true }
 
 func (e *Env) guardConnect(_ context.Context, c *ConnectArgs, previous []*ConnectArgs, departures departure.List) (lifecycle.Guarded, error) {
-	g := &connect.Workers{Client: e.connectClient(c.Workers, c.Port, previous...)}
-	g.ChangesCA = len(previous) == 0 // workers that already run have the CA of a lost state
-	for _, before := range previous {
-		if err := connect.CheckExactlyOnce(before.Spec(), c.Spec()); err != nil {
-			return lifecycle.Guarded{}, err
-		}
-		g.ChangesCA = g.ChangesCA || value(before.Authority).Certificate != value(c.Authority).Certificate
-		g.ChangesLoginKeys = g.ChangesLoginKeys || !connect.SameLoginKeys(before.Spec(), c.Spec())
-		g.RemovesPlugins = g.RemovesPlugins || slices.ContainsFunc(before.Plugins, func(old Plugin) bool {
-			return !slices.ContainsFunc(c.Plugins, func(p Plugin) bool { return p.Name == old.Name })
-		})
-		for _, w := range before.Workers {
-			if _, leaves := departures.Leaving()[w.Machine]; leaves {
-				g.Leaving = append(g.Leaving, e.Fleet.Pool.On(w.Connection.Host(w.Machine)))
-			}
-		}
+	change, err := connect.ChangeTo(c.Spec(), specsOf(previous))
+	leaving := departures.Leaving()
+	for _, name := range slices.Sorted(maps.Keys(leaving)) {
+		change.Leaving = append(change.Leaving, e.Fleet.Pool.On(leaving[name].Host))
 	}
-	return lifecycle.Guarded{Guard: g}, nil
+	return lifecycle.Guarded{Guard: &connect.Workers{Client: e.connectClient(c.Workers, c.Port, previous...), Change: change}}, err
 }
 
 // connectClient returns a client for the REST API of at least one worker. It falls back to the ports in previous.

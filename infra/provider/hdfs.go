@@ -5,11 +5,9 @@ import (
 
 	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/departure"
-	"weir/provision/fleet"
 	"weir/provision/hdfs"
 	"weir/provision/jvm"
 	"weir/provision/layout"
-	"weir/provision/remote"
 )
 
 // Hdfs is an HDFS cluster. A change restarts its servers one machine at a time, with the NameNode last.
@@ -25,7 +23,8 @@ func newHdfs(env *Env) *Hdfs {
 		},
 		Args: func(s *HdfsState) *HdfsArgs { return &s.HdfsArgs },
 		Guard: func(_ context.Context, h *HdfsArgs, was []*HdfsArgs, departures departure.List) (lifecycle.Guarded, error) {
-			return lifecycle.Guarded{Guard: h.fileSystem(env, was, departures.Leaving())}, nil
+			leaving := departures.Leaving()
+			return lifecycle.Guarded{Guard: hdfs.NewFileSystem(h.Spec(), specsOf(was), leaving, connections(env, h.servers(), leaving))}, nil
 		},
 	}}
 }
@@ -110,23 +109,3 @@ func (h *HdfsArgs) DesiredState() (lifecycle.Targets, error) {
 }
 
 func (h *HdfsArgs) DeletesData() bool { return value(h.DeleteData) }
-
-// fileSystem returns a handle that queries each server from that server's machine.
-func (h *HdfsArgs) fileSystem(env *Env, was []*HdfsArgs, leaving map[string]fleet.DepartingMachine) hdfs.FileSystem {
-	hosts := map[string]remote.Host{}
-	for _, s := range h.servers() {
-		hosts[s.Machine] = s.Connection.Host(s.Machine)
-	}
-	f := hdfs.FileSystem{Spec: h.Spec(), On: func(machine string) hdfs.Machine { return env.Fleet.Pool.On(hosts[machine]) }}
-	for _, before := range was {
-		f.PreviousDataDirs = append(f.PreviousDataDirs, before.Spec().Layout.DataDirs()...)
-		for _, s := range before.servers() {
-			_, known := hosts[s.Machine] // true if newer arguments already list it
-			if _, leaves := leaving[s.Machine]; leaves && !known {
-				hosts[s.Machine] = s.Connection.Host(s.Machine)
-				f.Leaving = append(f.Leaving, s.server())
-			}
-		}
-	}
-	return f
-}

@@ -273,6 +273,15 @@ func (k *KafkaArgs) IntermediateStates() []lifecycle.Targets {
 	return all
 }
 
+func (k *KafkaArgs) externalListeners() (all []kafka.ExternalListener) {
+	for _, l := range k.ExternalListeners {
+		var x kafka.ExternalListener
+		carry.Copy(&x, l)
+		all = append(all, x)
+	}
+	return all
+}
+
 func (k *KafkaArgs) declaration() kafka.Declaration {
 	d := kafka.Declaration{Spec: k.Spec(), Hosts: map[string]remote.Host{}}
 	for _, s := range k.all() {

@@ -47,15 +47,6 @@ type KafkaOAuth struct {
 	Scope *string `pulumi:"scope,optional"`
 }
 
-func (k *KafkaArgs) externalListeners() (all []kafka.ExternalListener) {
-	for _, l := range k.ExternalListeners {
-		var x kafka.ExternalListener
-		carry.Copy(&x, l)
-		all = append(all, x)
-	}
-	return all
-}
-
 func (o *KafkaOAuth) spec() *kafka.OAuth {
 	if o == nil {
 		return nil

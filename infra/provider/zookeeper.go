@@ -6,7 +6,6 @@ import (
 	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/provision/departure"
-	"weir/provision/remote"
 	"weir/provision/zookeeper"
 )
 
@@ -88,29 +87,7 @@ func (z *ZooKeeperArgs) DesiredState() (lifecycle.Targets, error) {
 	return targetsOf(z.servers(), states, err)
 }
 
-// guardEnsemble returns a guard that queries each member from that member's machine.
-func (env *Env) guardEnsemble(_ context.Context, z *ZooKeeperArgs, was []*ZooKeeperArgs, departures departure.List) (lifecycle.Guarded, error) {
-	spec, leaving := z.Spec(), departures.Leaving()
-	hosts := map[string]remote.Host{}
-	for _, m := range z.Members {
-		hosts[m.Machine] = m.Connection.Host(m.Machine)
-	}
-	var leavers []zookeeper.DepartingMember
-	for _, before := range was {
-		for _, m := range before.Members {
-			_, known := hosts[m.Machine] // true if newer arguments already list it
-			if l, ok := leaving[m.Machine]; ok && !known {
-				hosts[m.Machine] = m.Connection.Host(m.Machine)
-				leavers = append(leavers, zookeeper.DepartingMember{
-					Member: zookeeper.Member{Machine: m.Machine, ID: m.ID, Address: m.Address}, Replaced: l.Replaced,
-				})
-			}
-		}
-	}
-	e := zookeeper.Ensemble{
-		Members: spec.Members, ClientPort: spec.ClientPort, Leaving: leavers,
-		Dialer: func(machine string) remote.Dialer { return env.Fleet.Pool.On(hosts[machine]) },
-		Spec:   spec, Runner: func(machine string) remote.Runner { return env.Fleet.Pool.On(hosts[machine]) },
-	}
-	return lifecycle.Guarded{Guard: e}, nil
+func (e *Env) guardEnsemble(_ context.Context, z *ZooKeeperArgs, was []*ZooKeeperArgs, departures departure.List) (lifecycle.Guarded, error) {
+	leaving := departures.Leaving()
+	return lifecycle.Guarded{Guard: zookeeper.NewEnsemble(z.Spec(), specsOf(was), leaving, connections(e, z.servers(), leaving))}, nil
 }

@@ -17,6 +17,7 @@ import (
 	"weir/provision/health"
 	"weir/provision/hint"
 	"weir/provision/machine"
+	"weir/provision/plugin"
 	"weir/provision/properties"
 	"weir/provision/remote"
 	"weir/provision/rollout"
@@ -40,6 +41,22 @@ type Change struct {
 	ChangesCA bool
 	// Leaving holds the machines whose workers are being removed.
 	Leaving []remote.Runner
+}
+
+// ChangeTo returns the effects of a change to a spec, apart from Leaving, or an error if the change is unsafe.
+func ChangeTo(s Spec, previous []Spec) (Change, error) {
+	c := Change{ChangesCA: len(previous) == 0} // workers that already run have the CA of a lost state
+	for _, before := range previous {
+		if err := CheckExactlyOnce(before, s); err != nil {
+			return Change{}, err
+		}
+		c.ChangesCA = c.ChangesCA || before.CA != s.CA
+		c.ChangesLoginKeys = c.ChangesLoginKeys || !SameLoginKeys(before, s)
+		c.RemovesPlugins = c.RemovesPlugins || slices.ContainsFunc(before.Plugins, func(old plugin.Plugin) bool {
+			return !slices.ContainsFunc(s.Plugins, func(p plugin.Plugin) bool { return p.Name == old.Name })
+		})
+	}
+	return c, nil
 }
 
 // Workers is the [fleet.Guard] of a Connect cluster. A worker stops only while the others can take over its tasks,

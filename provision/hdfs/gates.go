@@ -39,6 +39,22 @@ type FileSystem struct {
 	fleet.NoHandover
 }
 
+// NewFileSystem returns the guard for a change to a spec. previous is ordered newest first, and on connects to a
+// declared or leaving machine.
+func NewFileSystem(s Spec, previous []Spec, leaving map[string]fleet.DepartingMachine, on func(machine string) remote.Connection) FileSystem {
+	f := FileSystem{Spec: s, On: func(machine string) Machine { return on(machine) }}
+	for _, before := range previous {
+		f.PreviousDataDirs = append(f.PreviousDataDirs, before.Layout.DataDirs()...)
+		for _, n := range append([]jvm.Node{before.NameNode}, before.DataNodes...) {
+			_, leaves := leaving[n.Machine]
+			if leaves && !slices.ContainsFunc(f.Leaving, func(newer jvm.Node) bool { return newer.Machine == n.Machine }) {
+				f.Leaving = append(f.Leaving, n)
+			}
+		}
+	}
+	return f
+}
+
 // Conditions describes the gates for display in a plan.
 func (f FileSystem) Conditions() rollout.Conditions {
 	return rollout.Conditions{

@@ -39,6 +39,24 @@ type Ensemble struct {
 	fleet.NoHandover
 }
 
+// NewEnsemble returns the guard for a change to a spec. previous is ordered newest first, and on connects to a declared
+// or leaving machine.
+func NewEnsemble(s Spec, previous []Spec, leaving map[string]fleet.DepartingMachine, on func(machine string) remote.Connection) Ensemble {
+	e := Ensemble{
+		Members: s.Members, ClientPort: s.ClientPort, Spec: s,
+		Dialer: func(machine string) remote.Dialer { return on(machine) }, Runner: func(machine string) remote.Runner { return on(machine) },
+	}
+	for _, before := range previous {
+		for _, m := range before.Members {
+			l, leaves := leaving[m.Machine]
+			if leaves && !slices.ContainsFunc(e.Leaving, func(newer DepartingMember) bool { return newer.Machine == m.Machine }) {
+				e.Leaving = append(e.Leaving, DepartingMember{Member: m, Replaced: l.Replaced})
+			}
+		}
+	}
+	return e
+}
+
 // ProbeResult holds one member's status, or the error from probing it.
 type ProbeResult struct {
 	Member Member

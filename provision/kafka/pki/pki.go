@@ -95,7 +95,7 @@ type Change struct {
 
 func (c *Change) store() Store { return Store{Root: c.Root, Cluster: c.Now.Spec.Cluster} }
 
-// Certify returns the certificates after the change. It issues those that are missing or about to expire, and keeps the
+// Certify returns the certificates after the change. It replaces missing and expiring certificates, and keeps the
 // rest. It changes no machine, but may save a generated CA in the project.
 func Certify(ctx context.Context, c Change) (Certificates, error) {
 	// Keep the CA even if TLS is disabled, because clients trust it and TLS may be enabled again.

@@ -20,7 +20,7 @@ type Store struct {
 	Cluster string
 }
 
-// file returns the path of the file, or "" if there is none.
+// file returns the path of the file, or "" if nothing is stored.
 func (s Store) file() string {
 	if s.Root == "" || s.Cluster == "" || strings.ContainsAny(s.Cluster, `/\`) || strings.HasPrefix(s.Cluster, ".") {
 		return ""
@@ -28,8 +28,7 @@ func (s Store) file() string {
 	return filepath.Join(s.Root, ".weir", s.Cluster, "authority.pem")
 }
 
-// Load returns the CA of an earlier cluster with the same data, or nil if
-// there is none.
+// Load returns the CA of an earlier cluster with the same data, or nil if the file does not exist.
 func (s Store) Load() (*certificate.Pair, error) {
 	file := s.file()
 	text, err := os.ReadFile(file)

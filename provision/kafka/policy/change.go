@@ -43,7 +43,7 @@ type Change struct {
 	OnEvent func(machine.Event)
 }
 
-// Consent holds what the user has agreed to for one run.
+// Consent holds the user's confirmations for one run.
 type Consent struct {
 	// AssumeDrained lists brokers that a preview treats as empty, because they are drained before the change.
 	AssumeDrained []int32
