@@ -8,7 +8,7 @@ FUZZTIME ?= 1m
 ROWS   ?=
 RESUME ?=
 # The end-to-end suites, longest first, so that the last two finish at about the same time.
-SUITES := cluster adopt package machines secured kraft component pulumi connect monitoring testenv hdfs testcluster browser spark
+SUITES := cluster procedures adopt package machines secured kraft component pulumi connect monitoring testenv hdfs testcluster browser spark
 SUITE  ?= $(SUITES)
 SCENARIO ?=
 ARCHS := amd64 arm64

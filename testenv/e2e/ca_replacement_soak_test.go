@@ -61,6 +61,9 @@ func (c *losable) at(port int) (all []string) {
 	return all
 }
 
+// restartTimeout bounds the time until a command has restarted one more broker.
+const restartTimeout = 3 * time.Minute
+
 // loseSecondToRestart runs a rolling restart, and kills both it and the second machine that it restarts. One survivor then
 // has the new stores and the other has the old ones. A new machine replaces the lost one in c.machines.
 func (c *losable) loseSecondToRestart(t *testing.T, cmd *exec.Cmd) (lost, replacement testenv.Machine) {

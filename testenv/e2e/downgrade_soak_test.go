@@ -38,6 +38,13 @@ func TestDowngrade_IncludesBrokerAddedDuringUpgrade_Soak(t *testing.T) {
 	k := newKraft(t, "3.9.2")
 	k.up(t, "--no-verify")
 	l := startLoad(t, "meanwhile", k.brokers)
+	step(t, "rolling restart of Kafka 3", func(t *testing.T) {
+		leader := k.leader(t)
+		k.mustOps(t, 0, "roll", "--stack", kraftStack, "--yes")
+		if order := k.startOrder(t); order[2] != leader {
+			t.Errorf("the brokers were restarted in the order %v, want the controllers' leader, %s, last", order, leader)
+		}
+	})
 	k.withFourth(t, kraftConfig, "4.3.2")
 	k.up(t, "--yes", "--no-verify")
 	joined := testenv.Machine{Stack: kraftStack, Name: "kraft-4"}

@@ -10,17 +10,6 @@ import (
 	"weir/testenv"
 )
 
-func TestKRaft_Kafka3_Soak(t *testing.T) {
-	k := newKraft(t, "3.9.2, tls: {}")
-	wantAll(t, k.up(t), "cluster "+kraftStack+" is healthy")
-	wantAll(t, k.up(t, "--no-verify"), "no changes, checked in")
-	leader := k.leader(t)
-	k.mustOps(t, 0, "roll", "--stack", kraftStack, "--yes")
-	if order := k.startOrder(t); order[2] != leader {
-		t.Errorf("the brokers were restarted in the order %v, want the controllers' leader, %s, last", order, leader)
-	}
-}
-
 // TLS is enabled and then disabled on a running cluster under load. Each time, a run is killed as soon as one
 // broker's listeners differ from the rest.
 func TestTLS_EnabledAndDisabledUnderLoad_Soak(t *testing.T) {

@@ -282,9 +282,14 @@ func bringUp(t *testing.T) error {
 
 // killUpWhen starts ops up and kills it, along with all its child processes, as soon as when returns true.
 func killUpWhen(t *testing.T, p project, stack string, when func(context.Context) bool, args ...string) error {
+	return killOpsWhen(t, p, when, append([]string{"up", "--stack", stack}, args...)...)
+}
+
+// killOpsWhen is like killUpWhen for any command.
+func killOpsWhen(t *testing.T, p project, when func(context.Context) bool, args ...string) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), opsTimeout)
 	defer cancel()
-	cmd := p.command(ctx, append([]string{"up", "--stack", stack}, args...)...)
+	cmd := p.command(ctx, args...)
 	var output bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &output, &output
 	if err := cmd.Start(); err != nil {
@@ -295,12 +300,13 @@ func killUpWhen(t *testing.T, p project, stack string, when func(context.Context
 	for {
 		select {
 		case err := <-ended:
-			return fmt.Errorf("ops up ended before it could be killed: %v\n%s", err, output.String())
+			return fmt.Errorf("ops %s ended before it could be killed: %v\n%s", args[0], err, output.String())
 		case <-time.After(200 * time.Millisecond):
 		}
 		if when(ctx) {
 			err := p.killAll()
 			<-ended
+			t.Logf("killed ops %s:\n%s", strings.Join(args, " "), output.String())
 			return err
 		}
 	}

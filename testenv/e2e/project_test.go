@@ -114,6 +114,10 @@ func (p project) environ() []string {
 	return append(os.Environ(), "WEIR_ROOT="+p.dir, "NO_COLOR=1", "PULUMI_STACK=")
 }
 
+// opsTimeout bounds a single ops command. On two busy cores, a rolling restart of three brokers can take three minutes, and a
+// role change or a security switch needs several.
+const opsTimeout = 20 * time.Minute
+
 // ops runs bin/ops to completion. A non-zero exit code is not an error.
 func (p project) ops(ctx context.Context, args ...string) (result, error) {
 	ctx, cancel := context.WithTimeout(ctx, opsTimeout)

@@ -134,8 +134,13 @@ func clientTLSConfig(t *testing.T, ca, own certificate.Pair) *tls.Config {
 // accepts a broker certificate.
 func (c securedCluster) wantAccessControl(t *testing.T, when string) {
 	t.Helper()
+	wantAccessControlAt(t, "172.30.130.11", c.ca(t), when)
+}
+
+// wantAccessControlAt is like wantAccessControl for the node at host, in a cluster with the CA own.
+func wantAccessControlAt(t *testing.T, host string, own certificate.Pair, when string) {
+	t.Helper()
 	now := time.Now()
-	own := c.ca(t)
 	otherCA, err := certificate.NewCA("stranger", now)
 	if err != nil {
 		t.Fatal(err)
@@ -144,7 +149,7 @@ func (c securedCluster) wantAccessControl(t *testing.T, when string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	broker, err := own.Issue("172.30.130.11", now)
+	broker, err := own.Issue(host, now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -173,7 +178,7 @@ func (c securedCluster) wantAccessControl(t *testing.T, when string) {
 	}
 	for _, row := range rows {
 		got := "let in"
-		if err := fetchMetadata(c.at(row.port)[0], row.tls); err != nil {
+		if err := fetchMetadata(fmt.Sprintf("%s:%d", host, row.port), row.tls); err != nil {
 			got = err.Error()
 		}
 		matches := false

@@ -123,6 +123,17 @@ func TestKRaft(t *testing.T) {
 	t.Run("PowerFailure_NothingIsLostSilently", testPowerFailure_NothingIsLostSilently)
 }
 
+// TestProcedures interrupts each multi-step procedure once, under load. Each scenario leaves the KRaft cluster as the next one
+// needs it; see [sharedProcedureCluster].
+func TestProcedures(t *testing.T) {
+	t.Cleanup(func() { removeSharedProcedureCluster(t) })
+	t.Run("Upgrade_ResumesAfterKill", testUpgrade_ResumesAfterKill)
+	t.Run("SecuritySwitch_ResumesAfterKill", testSecuritySwitch_ResumesAfterKill)
+	t.Run("CARotation_ResumesAfterKill", testCARotation_ResumesAfterKill)
+	t.Run("QuorumRecovery_ResumesAfterKill", testQuorumRecovery_ResumesAfterKill)
+	t.Run("Roles_MoveToDedicatedControllersResumesAfterKill", testRoles_MoveToDedicatedControllersResumesAfterKill)
+}
+
 // TestComponent uses a Pulumi program that creates its own machines and a Cluster resource.
 func TestComponent(t *testing.T) {
 	t.Run("Component_GoExampleSurvivesReplacedMachine", testComponent_GoExampleSurvivesReplacedMachine)

@@ -2,19 +2,13 @@
 
 package e2e
 
-import (
-	"testing"
-	"time"
-)
+import "testing"
 
 // thorough makes tests interrupt a run at every point instead of a sample, and enables slow cases.
 const thorough = true
 
 // victims is the number of brokers that the producer fault test kills.
 const victims = 2
-
-// opsTimeout bounds a single ops command. On two busy cores, a role change of seven machines takes over ten minutes.
-const opsTimeout = 20 * time.Minute
 
 // TestThorough_Soak repeats the suites' scenarios that cover more cases with the soak build tag, or that depend on
 // random timing.

@@ -10,20 +10,6 @@ import (
 	"testing"
 )
 
-// An upgrade is rolled back, then repeated and finalized.
-func TestUpgrade_RollbackThenFinalize_Soak(t *testing.T) {
-	k := newKraft(t, "3.9.2")
-	k.up(t, "--no-verify")
-	k.wantFeatureTable(t, "3.9.2")
-	l := startLoad(t, "back", k.brokers)
-	k.declare(t, "4.4.0")
-	k.up(t, "--yes", "--no-verify")
-	k.declare(t, "3.9.2")
-	wantNone(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes", "--no-verify").all(), "feature levels")
-	k.upgrade(t)
-	l.finish(t)
-}
-
 // An upgrade between two Kafka 4 releases is applied, rolled back, then repeated and finalized.
 func TestUpgrade_BetweenKafka4Releases_Soak(t *testing.T) {
 	k := newKraft(t, "4.3.2")
@@ -31,13 +17,17 @@ func TestUpgrade_BetweenKafka4Releases_Soak(t *testing.T) {
 	k.wantFeatureTable(t, "4.3.2")
 	l := startLoad(t, "next", k.brokers)
 	k.declare(t, "4.4.0")
+	leader := k.leader(t)
 	wantAll(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes").stderr, "metadata.version 30 of 33", "downgrade by setting kafka.version to 4.3.2.")
+	if order := k.startOrder(t); order[2] != leader {
+		t.Errorf("the brokers were changed in the order %v, want the controllers' leader, %s, last", order, leader)
+	}
 	k.declare(t, "4.3.2")
 	wantNone(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes", "--no-verify").all(), "feature levels")
 	k.declare(t, "4.4.0")
 	wantAll(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes-finalize", "--no-verify").stderr, "metadata.version 30 of 33", "an upgrade is never finalized in the run that installs it")
 	k.declare(t, "4.4.0, raiseLevels: true") // the non-interactive way to finalize, as used by Pulumi programs
-	k.wantFinalized(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes"))
+	k.wantFinalized(t, kraftStack, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes"))
 	l.finish(t)
 }
 
@@ -73,41 +63,4 @@ func (k kraft) leader(t *testing.T) string {
 	}
 	t.Fatalf("the controllers' leader is %d, want one of three", status.Kafka.Controller)
 	return ""
-}
-
-// upgrade upgrades the cluster from Kafka 3.9.2 to 4.4.0 and then finalizes the upgrade, which cannot be
-// undone.
-func (k kraft) upgrade(t *testing.T) {
-	t.Helper()
-	k.declare(t, "4.4.0")
-	leader := k.leader(t)
-	r := k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes", "--no-verify")
-	wantAll(t, r.stderr, "metadata.version 21 of 33", "downgrade by setting kafka.version to 3.9.2, 4.0.2, 4.1.2, 4.2.2 or 4.3.2.", "bin/ops up --stack "+kraftStack+" --yes-finalize")
-	if order := k.startOrder(t); order[2] != leader {
-		t.Errorf("the brokers were changed in the order %v, want the controllers' leader, %s, last", order, leader)
-	}
-	k.wantFeatureTable(t, "4.4.0")
-	wantAll(t, k.mustOps(t, 0, "status", "--stack", kraftStack).stdout, "metadata.version 21 of 33")
-
-	before := k.processes(t)
-	k.wantFinalized(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes-finalize", "--no-verify"))
-	k.declare(t, "3.9.2")
-	wantAll(t, k.mustOps(t, 1, "up", "--stack", kraftStack, "--yes").stderr, "metadata.version: level 33 is finalized, but Kafka 3.9.2 supports at most 21")
-	if after := k.processes(t); !slices.Equal(after, before) {
-		t.Errorf("raising levels, or a refusal, restarted brokers: processes %v, were %v", after, before)
-	}
-}
-
-// wantFinalized checks that a run finalized all feature levels and that nothing is left to do.
-func (k kraft) wantFinalized(t *testing.T, r result) {
-	t.Helper()
-	wantNone(t, r.stderr, "older feature levels")
-	f := k.features(t)
-	for name, levels := range f.Supported {
-		if f.Finalised[name] != levels.Max {
-			t.Errorf("%s is %d, want %d", name, f.Finalised[name], levels.Max)
-		}
-	}
-	wantAll(t, k.up(t, "--no-verify"), ": no changes")
-	k.mustOps(t, 0, "drift", "--stack", kraftStack)
 }

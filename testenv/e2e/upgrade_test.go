@@ -2,12 +2,40 @@ package e2e
 
 import (
 	"net"
+	"slices"
 	"testing"
 	"time"
 
 	"weir/provision/broker"
 	"weir/provision/kafka"
 )
+
+// A cluster is upgraded from Kafka 3.9.2 to 4.4.0 under load. The first run is killed after its first restart. Once the
+// upgrade is finalized, a downgrade is refused.
+func testUpgrade_ResumesAfterKill(t *testing.T) {
+	c := sharedProcedureCluster(t, kafka3Layout)
+	c.wantSettled(t)
+	k := c.nodes()
+	k.wantFeatureTable(t, "3.9.2")
+	l := startLoad(t, "upgraded", k.brokers)
+	c.declareLayout(t, tlsLayout)
+	c.killAfterFirstRestart(t, "up", "--yes", "--no-verify")
+	wantAll(t, c.run(t, "up", "--yes", "--no-verify"), "metadata.version 21 of 33",
+		"downgrade by setting kafka.version to 3.9.2, 4.0.2, 4.1.2, 4.2.2 or 4.3.2.", "bin/ops up --stack "+procedureStack+" --yes-finalize")
+	k.wantFeatureTable(t, "4.4.0")
+	wantAll(t, c.run(t, "status"), "metadata.version 21 of 33")
+
+	before := k.processes(t)
+	k.wantFinalized(t, procedureStack, c.mustOps(t, 0, "up", "--stack", procedureStack, "--yes-finalize", "--no-verify"))
+	c.declareLayout(t, kafka3Layout)
+	wantAll(t, c.expect(t, 1, "up", "--yes"), "metadata.version: level 33 is finalized, but Kafka 3.9.2 supports at most 21")
+	if after := k.processes(t); !slices.Equal(after, before) {
+		t.Errorf("finalizing, or a refusal, restarted brokers: processes %v, were %v", after, before)
+	}
+	l.finish(t)
+	c.declareLayout(t, tlsLayout)
+	c.wantSettled(t)
+}
 
 // features returns the features that a broker reports.
 func (k kraft) features(t *testing.T) broker.Features {
@@ -34,4 +62,22 @@ func (k kraft) wantFeatureTable(t *testing.T, version string) {
 	if len(supported) != len(v.Levels) {
 		t.Errorf("Kafka %s tells of %d features, the table of %d: %v", version, len(supported), len(v.Levels), supported)
 	}
+}
+
+// wantFinalized checks that a run finalized all feature levels and that nothing is left to do.
+func (k kraft) wantFinalized(t *testing.T, stack string, r result) {
+	t.Helper()
+	wantNone(t, r.stderr, "older feature levels")
+	eventually(t, "the first broker reports every feature at its highest level", func() bool {
+		f := k.features(t)
+		for name, levels := range f.Supported {
+			if f.Finalised[name] != levels.Max {
+				t.Logf("%s is %d, want %d", name, f.Finalised[name], levels.Max)
+				return false
+			}
+		}
+		return true
+	})
+	wantAll(t, k.mustOps(t, 0, "up", "--stack", stack, "--no-verify").stdout, ": no changes")
+	k.mustOps(t, 0, "drift", "--stack", stack)
 }
