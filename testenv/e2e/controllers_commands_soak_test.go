@@ -12,8 +12,7 @@ import (
 
 // Changing broker configs, reassigning partitions and describing groups must also work when no broker is a
 // controller.
-func TestDedicatedControllers_AdminCommands_Soak(t *testing.T) {
-	a := newDedicatedCluster(t)
+func (a dedicatedCluster) testAdminCommands(t *testing.T) {
 	ops := func(args ...string) string {
 		t.Helper()
 		return a.mustOps(t, 0, append(args, "--stack", dedicatedStack)...).all()

@@ -36,7 +36,11 @@ const dedicatedConfig = `config:
 // dedicatedCluster is the project of dedicatedStack.
 type dedicatedCluster struct{ project }
 
-const threeControllers = "apart-1: 3001, apart-4: 3004, apart-5: 3005"
+// The cluster starts with threeControllers, and ends with remainingControllers.
+const (
+	threeControllers     = "apart-1: 3001, apart-4: 3004, apart-5: 3005"
+	remainingControllers = "apart-2: 3002, apart-3: 3003, apart-5: 3005"
+)
 
 // newDedicatedCluster brings up dedicatedStack. Its machines are removed when the test ends.
 func newDedicatedCluster(t *testing.T) dedicatedCluster {
@@ -108,10 +112,18 @@ func (a dedicatedCluster) processes(t *testing.T, unit string, machines ...strin
 	return all
 }
 
+func TestDedicatedControllers_Lifecycle_Soak(t *testing.T) {
+	a := newDedicatedCluster(t)
+	step(t, "admin commands", a.testAdminCommands)
+	step(t, "rolling restart", a.testRollingRestart)
+	step(t, "disk loss", a.testDiskLoss)
+	step(t, "add, remove and replace", a.testAddRemoveAndReplace)
+	step(t, "broker setting", a.testBrokerSetting)
+}
+
 // Controllers are added and removed under load, and one is lost along with its disk. The brokers do not need a
 // restart until they would know too few of the remaining controllers.
-func TestDedicatedControllers_AddRemoveAndReplace_Soak(t *testing.T) {
-	a := newDedicatedCluster(t)
+func (a dedicatedCluster) testAddRemoveAndReplace(t *testing.T) {
 	wantAll(t, a.up(t, threeControllers, "--no-verify"), "no changes, checked in")
 	l := startLoad(t, "apart", []string{"172.30.102.11:9092", "172.30.102.12:9092", "172.30.102.13:9092"})
 	before := a.brokers(t)
@@ -120,8 +132,7 @@ func TestDedicatedControllers_AddRemoveAndReplace_Soak(t *testing.T) {
 	if err := testenv.Remove(t.Context(), dedicatedStack, "apart-5"); err != nil { // also deletes its disk
 		t.Fatal(err)
 	}
-	remaining := "apart-2: 3002, apart-3: 3003, apart-5: 3005"
-	if err := a.write(dedicatedStack, strings.Replace(dedicatedConfig, "CONTROLLERS", remaining, 1)); err != nil {
+	if err := a.write(dedicatedStack, strings.Replace(dedicatedConfig, "CONTROLLERS", remainingControllers, 1)); err != nil {
 		t.Fatal(err)
 	}
 	wantAll(t, a.mustOps(t, 1, "up", "--stack", dedicatedStack, "--yes", "--no-verify").all(), "is configured with only 1 of the remaining controllers", "run `bin/ops roll --stack "+dedicatedStack)
@@ -129,21 +140,20 @@ func TestDedicatedControllers_AddRemoveAndReplace_Soak(t *testing.T) {
 		t.Errorf("the brokers' processes are %v, were %v; want the same", after, before)
 	}
 	a.mustOps(t, 0, "roll", "--stack", dedicatedStack, "--yes")
-	a.up(t, remaining, "--no-verify")
+	a.up(t, remainingControllers, "--no-verify")
 
 	if err := a.write(dedicatedStack, strings.Replace(dedicatedConfig, "CONTROLLERS", "apart-1: 3011, apart-4: 3014", 1)); err != nil {
 		t.Fatal(err)
 	}
 	wantAll(t, a.mustOps(t, 1, "up", "--stack", dedicatedStack, "--yes").all(), "no changes were made", "keep at least 2 of them in kafka.controllers")
-	a.up(t, remaining, "--no-verify")
+	a.up(t, remainingControllers, "--no-verify")
 
 	wantAll(t, a.mustOps(t, 0, "verify", "--stack", dedicatedStack).stdout, "is healthy")
 	a.mustOps(t, 0, "drift", "--stack", dedicatedStack)
 	l.finish(t)
 }
 
-func TestDedicatedControllers_RollingRestart_Soak(t *testing.T) {
-	a := newDedicatedCluster(t)
+func (a dedicatedCluster) testRollingRestart(t *testing.T) {
 	wantAll(t, a.mustOps(t, 0, "describe", "controller", "apart-4", "--stack", dedicatedStack).stdout, "3004 on apart-4", "172.30.102.14:9093", "version", "4.4.0")
 	l := startLoad(t, "rolled", []string{"172.30.102.11:9092", "172.30.102.12:9092", "172.30.102.13:9092"})
 	wantAll(t, a.mustOps(t, 0, "roll", "--stack", dedicatedStack, "--controllers", "--yes").all(), "its controller is the quorum leader", "6 servers restarted")
@@ -157,8 +167,7 @@ func TestDedicatedControllers_RollingRestart_Soak(t *testing.T) {
 
 // A controller that has lost its disk goes into a crash loop. A single up must repair it, whether or not it
 // happens to be running at the time.
-func TestDedicatedControllers_RepairedAfterDiskLoss_Soak(t *testing.T) {
-	a := newDedicatedCluster(t)
+func (a dedicatedCluster) testDiskLoss(t *testing.T) {
 	before := a.brokers(t)
 	on(t, testenv.Machine{Stack: dedicatedStack, Name: "apart-4"}, `unit=weir-kafka-controller.service
 find /var/lib/weir/kafka-controller -mindepth 1 -delete
@@ -172,13 +181,12 @@ until [ $(systemctl show --property=NRestarts --value $unit) -ge 3 ]; do sleep 1
 }
 
 // Broker-only settings are also written to the controllers' files, but must not restart the controllers.
-func TestDedicatedControllers_NotRestartedForBrokerSetting_Soak(t *testing.T) {
-	a := newDedicatedCluster(t)
+func (a dedicatedCluster) testBrokerSetting(t *testing.T) {
 	controllers := func() map[string]string {
-		return a.processes(t, "weir-kafka-controller.service", "apart-1", "apart-4", "apart-5")
+		return a.processes(t, "weir-kafka-controller.service", "apart-2", "apart-3", "apart-5")
 	}
 	before, brokers := controllers(), a.brokers(t)
-	set := strings.NewReplacer("CONTROLLERS", threeControllers, "heap: 384m", "heap: 384m\n      config: {replica.fetch.wait.max.ms: 400}").Replace(dedicatedConfig)
+	set := strings.NewReplacer("CONTROLLERS", remainingControllers, "heap: 384m", "heap: 384m\n      config: {replica.fetch.wait.max.ms: 400}").Replace(dedicatedConfig)
 	if err := a.write(dedicatedStack, set); err != nil {
 		t.Fatal(err)
 	}
