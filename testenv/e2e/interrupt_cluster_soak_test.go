@@ -46,7 +46,7 @@ func TestRollingRestart_ResumesWithoutLossWhenInterrupted_Soak(t *testing.T) {
 		fault, moment string
 		when          func([]runlog.Entry) bool
 	}{
-		{"the provider is killed", "between the config of the first broker and its restart", stepDone("Kafka kafka", "/etc/weir/kafka/server.properties")},
+		{"ops is killed", "between the config of the first broker and its restart", stepDone("Kafka kafka", "/etc/weir/kafka/server.properties")},
 		{"a machine is rebooted", "once the second may change", gatePassed(rollout.Before, 2)},
 	} {
 		res, last, injected := g.interrupted(t, faultOf(t, c.fault), c.when, up...)
@@ -80,7 +80,7 @@ func TestAdopt_ResumesWhenInterrupted_Soak(t *testing.T) {
 		args          []string
 		when          func([]runlog.Entry) bool
 	}{
-		{"all processes are killed", "when ZooKeeper's old process has ended", slices.Concat([]string{"adopt", adoptStack}, h.flags(t), []string{"--yes"}),
+		{"ops is killed", "when ZooKeeper's old process has ended", slices.Concat([]string{"adopt", adoptStack}, h.flags(t), []string{"--yes"}),
 			func(entries []runlog.Entry) bool {
 				return slices.ContainsFunc(entries, func(e runlog.Entry) bool { return e.Step != nil && e.Step.Kind == "process" })
 			}},

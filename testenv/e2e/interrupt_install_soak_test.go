@@ -93,15 +93,16 @@ type fault struct {
 
 // faults lists all faults, starting with the most common in practice.
 var faults = []fault{
-	{"all processes are killed", func(t *testing.T, r *opsProcess) { r.kill(t, "") }},
-	{"the provider is killed", func(t *testing.T, r *opsProcess) { r.kill(t, "pulumi-resource-weir") }},
-	{"ops is killed", func(t *testing.T, r *opsProcess) { _ = r.cmd.Process.Kill() }},
+	{"ops is killed", func(t *testing.T, r *opsProcess) { // the engine and the provider run in the same process
+		if err := r.killAll(); err != nil {
+			t.Fatal(err)
+		}
+	}},
 	{"the connections are cut", func(t *testing.T, r *opsProcess) {
 		for _, m := range r.machines {
 			on(t, m, `for p in $(pgrep -f '^sshd: .*(@|\[priv)'); do kill -KILL "$p" 2>/dev/null || true; done`)
 		}
 	}},
-	{"the engine is killed", func(t *testing.T, r *opsProcess) { r.kill(t, "pulumi") }},
 	{"a machine is rebooted", func(t *testing.T, r *opsProcess) { reboot(t, r.at()) }},
 }
 
@@ -143,14 +144,6 @@ func reboot(t *testing.T, m testenv.Machine) {
 		_, err := m.Exec(t.Context(), "systemctl", "is-active", "ssh.service")
 		return err == nil
 	})
-}
-
-// kill kills the run's processes that have the given program name, or all of them if program is empty.
-func (r *opsProcess) kill(t *testing.T, program string) {
-	t.Helper()
-	if err := r.project.kill(program); err != nil {
-		t.Fatal(err)
-	}
 }
 
 // endTimeout bounds how long a run may continue after a fault. A run closes an unresponsive connection after
@@ -260,8 +253,7 @@ func stepDone(resource, target string) func([]runlog.Entry) bool {
 	}
 }
 
-// This test interrupts only at the riskiest moments. TestUp_ResumesWhenInterruptedAfterAnyStep_Soak covers
-// every step.
+// This test interrupts only at the riskiest moments. The tests in interrupt_soak_test.go cover every step.
 func TestInstall_ResumesWhenInterrupted_Soak(t *testing.T) {
 	whole := newSmall(t, 31)
 	whole.mustOps(t, 0, "up", "--stack", smallName, "--no-verify")
@@ -272,7 +264,7 @@ func TestInstall_ResumesWhenInterrupted_Soak(t *testing.T) {
 		fault, moment string
 		when          func([]runlog.Entry) bool
 	}{
-		{"the provider is killed", "while the release is sent", func([]runlog.Entry) bool {
+		{"ops is killed", "while the release is sent", func([]runlog.Entry) bool {
 			_, err := g.machines[0].Exec(t.Context(), "sh", "-c", "ls -d /opt/weir/releases/.new-kafka*")
 			return err == nil
 		}},

@@ -168,11 +168,8 @@ func wantNone(t *testing.T, text string, parts ...string) {
 }
 
 // killAll sends SIGKILL to every process started for this project.
-func (p project) killAll() error { return p.kill("") }
-
-// kill sends SIGKILL to this project's processes that have the given program name.
-func (p project) kill(program string) error {
-	pids, err := p.processes(program)
+func (p project) killAll() error {
+	pids, err := p.processes()
 	if err != nil {
 		return err
 	}
@@ -185,9 +182,8 @@ func (p project) kill(program string) error {
 }
 
 // processes returns the PIDs of the processes started for this project: ops, the Pulumi CLI and the provider
-// plugin. They are found by environment because each has its own process group. If program is not empty, only
-// processes with that executable name are returned.
-func (p project) processes(program string) ([]int, error) {
+// plugin. They are found by environment because each has its own process group.
+func (p project) processes() ([]int, error) {
 	files, err := filepath.Glob("/proc/[0-9]*/environ")
 	if err != nil {
 		return nil, err
@@ -198,11 +194,6 @@ func (p project) processes(program string) ([]int, error) {
 		environ, err := os.ReadFile(file)
 		if err != nil || !bytes.Contains(environ, mark) {
 			continue // already exited, or not one of ours
-		}
-		words, _ := os.ReadFile(filepath.Join(filepath.Dir(file), "cmdline"))
-		name, _, _ := strings.Cut(string(words), "\x00")
-		if program != "" && filepath.Base(name) != program {
-			continue
 		}
 		pid, err := strconv.Atoi(filepath.Base(filepath.Dir(file)))
 		if err != nil {
