@@ -42,7 +42,7 @@ slowest = echo "slowest tests:" && cat $(1:%=bin/times/%.json) | $(LINT) gotests
 delete = $(if $(DELETE_DATA),$(if $(filter $(STACK),$(DELETE_DATA)),--yes-delete-data,\
   $(error DELETE_DATA is "$(DELETE_DATA)"; to delete the data of stack $(STACK), set DELETE_DATA=$(STACK))))
 
-.PHONY: help build programs jobs prepare build-prefetch prefetch spark generate up down test e2e suites check static race apidiff actionlint install package bench soak clean
+.PHONY: help build programs jobs prepare build-prefetch prefetch spark generate up down test e2e suites check static race apidiff actionlint install package bench shards soak fixtures clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z0-9]*\):.*## /\1\t/p' Makefile | expand -t 10
@@ -121,7 +121,7 @@ apidiff: ## check that the public packages are compatible with the latest releas
 	go build -C .ci/tools/lint -o ../../../bin/apidiff ./apidiff
 	bin/apidiff $(RELEASED) $(PUBLIC:%=weir/%)
 
-actionlint: ## check the GitHub workflow
+actionlint: ## check the GitHub workflows
 	go tool -modfile=.ci/tools/actionlint/go.mod actionlint
 
 test: SETUP := --tests
@@ -198,11 +198,20 @@ bench: setup build ## run the benchmarks (ROWS=install,noop selects rows; RESUME
 	@go build -o bin/bench ./testenv/bench
 	@bin/bench $(if $(ROWS),-rows $(ROWS)) $(if $(RESUME),-resume) $(if $(WRITE),-write)
 
-soak: SETUP := --all
-soak: setup build spark ## run the long fault-injection tests (WEIR_SOAK_ROUNDS=20) and fuzz the parsers (FUZZTIME=1m each)
-	go test -timeout 26h -count 1 -v -tags soak -run Soak $(SOAKED)
-	@grep -roE '^func Fuzz[A-Za-z0-9]+' --include='*_test.go' . | sed -E 's|/[^/]*:func| |' | while read -r dir target; do \
-	  go test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) "$$dir" || exit 1; done
+# The shards are not prerequisites, so that only these targets read their list.
+SHARDS = $(shell sed -n 's/^\([a-z0-9-]*\):.*/\1/p' .ci/shards)
+SHARD ?= $(SHARDS)
+
+shards: ## list the shards of the soak tests
+	@printf '%s\n' $(SHARDS)
+
+soak: ## run the long fault-injection tests and fuzz the parsers (SHARD=roles selects shards; FUZZTIME=1m for each parser)
+	$(if $(filter-out $(SHARDS),$(SHARD)),$(error unknown shard "$(filter-out $(SHARDS),$(SHARD))"; `make shards` lists the shards))
+	@FUZZTIME=$(FUZZTIME) .ci/tools/soak.sh $(SHARD)
+
+# fixtures installs and builds what the shards with containers need.
+fixtures: ARCHS = $(USED_ARCHS)
+fixtures: setup prepare
 
 clean: ## remove build output, but keep stacks and their state
 	rm -rf bin/ops bin/pulumi-resource-weir bin/jobs bin/bench bin/imports bin/apidiff bin/prefetch bin/e2e.test bin/times coverage.out

@@ -8,7 +8,8 @@
 #   setup.sh --pulumi   also installs the Pulumi CLI, for interoperability tests
 #   setup.sh --browser  also installs Chromium and axe-core, for the tests of web pages
 #   setup.sh --clients  also installs confluent-kafka and kcat, for the soak tests with librdkafka clients
-#   setup.sh --all      combines --tests, --pulumi, --browser and --clients
+#   setup.sh --s3       also installs Python's venv module, for the soak test with an S3 mock server
+#   setup.sh --all      combines --tests, --pulumi, --browser, --clients and --s3
 #   setup.sh --spark    installs only the build tools for the Spark job: Maven and a JDK
 #   setup.sh --race     installs only a C compiler, for the race detector
 #   setup.sh --own      installs only Maven, for stacks on your own machines; also runs on macOS
@@ -117,6 +118,7 @@ survey() {
         librdkafka_missing=yes
         add "bin/python: confluent-kafka $confluent_kafka, to test a librdkafka client"
     fi
+    if [ -n "$s3" ] && ! python3 -c 'import ensurepip' 2>/dev/null; then need python3-venv "to install an S3 mock server"; fi
     if [ -n "$tests" ] && ! has promtool && [ ! -x "$root/bin/promtool" ]; then
         promtool_missing=yes
         add "bin/promtool: to test the alert rules; extracted from the prometheus package"
@@ -317,7 +319,7 @@ install_all() {
     if [ -n "${compiling-}" ]; then end_compiling; fi
 }
 
-check= tests= pulumi= browser= clients= own= spark= race= arguments=$*
+check= tests= pulumi= browser= clients= s3= own= spark= race= arguments=$*
 for flag; do
     case $flag in
     --check) check=yes ;;
@@ -325,11 +327,12 @@ for flag; do
     --pulumi) pulumi=yes ;;
     --browser) browser=yes ;;
     --clients) clients=yes ;;
-    --all) tests=yes pulumi=yes browser=yes clients=yes ;;
+    --s3) s3=yes ;;
+    --all) tests=yes pulumi=yes browser=yes clients=yes s3=yes ;;
     --own) own=yes ;;
     --spark) own=yes spark=yes ;;
     --race) own=yes race=yes ;;
-    *) fail "usage: setup.sh [--check] [--tests] [--pulumi] [--browser] [--clients] [--all|--own|--spark|--race]" ;;
+    *) fail "usage: setup.sh [--check] [--tests] [--pulumi] [--browser] [--clients] [--s3] [--all|--own|--spark|--race]" ;;
     esac
 done
 check_computer

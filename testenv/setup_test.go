@@ -174,6 +174,17 @@ func TestSetup_InstallsLibrdkafkaOnlyOnRequest(t *testing.T) {
 	}
 }
 
+func TestSetup_InstallsVenvOnlyForS3(t *testing.T) {
+	for flag, want := range map[string]bool{"--tests": false, "--s3": true, "--all": true} {
+		c := newFakeHost(t)
+		c.stub("apt-get", "")
+		c.stub("sudo", "")
+		if output, ok, _ := c.setup("--check", flag); !ok || strings.Contains(output, "python3-venv") != want {
+			t.Errorf("%s: got %t, %q, want python3-venv in the plan: %t", flag, ok, output, want)
+		}
+	}
+}
+
 func TestSetup_OwnFlagDoesNotRequireDocker(t *testing.T) {
 	for _, system := range []string{"Linux", "Darwin"} {
 		c := newFakeHost(t)

@@ -22,7 +22,7 @@ const soakFaults = 12
 // WEIR_SOAK_ROUNDS sets the number of rounds and WEIR_SOAK_SEED the random seed.
 func TestCalculator_ExactlyOnceUnderRandomFaults_Soak(t *testing.T) {
 	seed := faultSeed(t)
-	for i := range envInt(t, "WEIR_SOAK_ROUNDS", 20) {
+	for i := range envInt(t, "WEIR_SOAK_ROUNDS", 3) {
 		ok := t.Run(fmt.Sprintf("a directory, round %d", i+1), func(t *testing.T) { soakDirectory(t, seed+uint64(i), i) }) &&
 			t.Run(fmt.Sprintf("PostgreSQL, round %d", i+1), func(t *testing.T) { soakShared(t, seed+uint64(i), i) })
 		if !ok {

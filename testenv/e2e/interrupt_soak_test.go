@@ -24,19 +24,22 @@ type scenario struct {
 	check func(t *testing.T)
 }
 
-// A fault is injected after every step of an initial install, a config change and an adoption, cycling through
-// the kinds of fault. The next up must reach the same state as an uninterrupted run, with no leftovers.
-//
-// To run only part of the test, use WEIR_SOAK_STEPS (for example "10-19") to select the steps, and -run to
-// select the scenario.
-func TestUp_ResumesWhenInterruptedAfterAnyStep_Soak(t *testing.T) {
-	first, last := stepsToSoak(t)
-	for _, s := range []scenario{installScenario(), changeScenario(t), adoptScenario()} {
-		t.Run(s.name, func(t *testing.T) { s.soak(t, first, last) })
-	}
-}
+func TestInstall_ResumesAfterEarlySteps_Soak(t *testing.T) { installScenario().soak(t, 0, 2) }
+func TestInstall_ResumesAfterLateSteps_Soak(t *testing.T)  { installScenario().soak(t, 1, 2) }
 
-func (s scenario) soak(t *testing.T, first, last int) {
+func TestConfigChange_ResumesAfterAnyStep_Soak(t *testing.T) { changeScenario(t).soak(t, 0, 1) }
+
+func TestAdopt_ResumesAfterEarlySteps_Soak(t *testing.T)  { adoptScenario().soak(t, 0, 3) }
+func TestAdopt_ResumesAfterMiddleSteps_Soak(t *testing.T) { adoptScenario().soak(t, 1, 3) }
+func TestAdopt_ResumesAfterLateSteps_Soak(t *testing.T)   { adoptScenario().soak(t, 2, 3) }
+
+// soak injects a fault after every step, cycling through the kinds of fault. The next up must reach the same state as an
+// uninterrupted run, with no leftovers.
+//
+// All steps together take too long for one shard, so they are divided into equal parts, of which soak runs one. WEIR_SOAK_STEPS
+// (for example "10-19") narrows the part further.
+func (s scenario) soak(t *testing.T, part, parts int) {
+	first, last := stepsToSoak(t)
 	began := time.Now()
 	var ends [][]string
 	var whole []runlog.Entry
@@ -55,7 +58,7 @@ func (s scenario) soak(t *testing.T, first, last int) {
 		whole = interruptionPoints(entries)
 	}
 	injected, n := 0, s.ends
-	for k := first; k <= min(last, len(whole)-1); k++ {
+	for k := max(first, part*len(whole)/parts); k <= min(last, (part+1)*len(whole)/parts-1); k++ {
 		f := faults[k%len(faults)]
 		t.Run(fmt.Sprintf("%d of %d, %s", k, len(whole), f.name), func(t *testing.T) {
 			g, args := s.begin(t, n)

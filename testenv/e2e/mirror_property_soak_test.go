@@ -32,7 +32,7 @@ const modelGroup = "g-model"
 // Whenever the status is safe, no record is missing from the copies and the group would skip none. The printed commands always
 // lead back to that state. WEIR_SOAK_SEED reproduces the faults.
 func TestMirror_SafeIsTrue_Soak(t *testing.T) {
-	rounds, seed := envInt(t, "WEIR_SOAK_ROUNDS", 20), uint64(envInt(t, "WEIR_SOAK_SEED", int(time.Now().Unix())))
+	rounds, seed := envInt(t, "WEIR_SOAK_ROUNDS", 12), uint64(envInt(t, "WEIR_SOAK_SEED", int(time.Now().Unix())))
 	t.Logf("WEIR_SOAK_SEED=%d", seed)
 	m := &mirrorModel{mirrorLab: newMirrorLab(t), random: rand.New(rand.NewPCG(seed, 0)), acknowledged: map[string][]string{}, accepted: map[string]bool{}}
 	topics := []string{"m-plain", "m-transactional"}

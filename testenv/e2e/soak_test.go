@@ -41,7 +41,7 @@ const (
 // WEIR_SOAK_ROUNDS sets the number of clusters to create. WEIR_SOAK_SEED reproduces the kill timings of a
 // failed run.
 func TestUp_RecoversFromRandomKills_Soak(t *testing.T) {
-	rounds := envInt(t, "WEIR_SOAK_ROUNDS", 20)
+	rounds := envInt(t, "WEIR_SOAK_ROUNDS", 5)
 	seed := uint64(envInt(t, "WEIR_SOAK_SEED", int(time.Now().Unix())))
 	t.Logf("%d rounds; to have them again: WEIR_SOAK_SEED=%d", rounds, seed)
 	sweepSoak(t) // clean up after a killed run

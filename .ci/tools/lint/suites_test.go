@@ -58,26 +58,6 @@ func TestSuites_MatchMakefile(t *testing.T) {
 	}
 }
 
-// `make soak` selects its tests by name, so that it does not repeat the other tests of their packages.
-func TestSoakTests_AreNamedSoak(t *testing.T) {
-	found := 0
-	for _, path := range sourceFiles(t) {
-		text := read(t, path)
-		if !strings.HasPrefix(text, soakTag) {
-			continue
-		}
-		for _, name := range captures(testFunction, text) {
-			found++
-			if !strings.Contains(name, "Soak") {
-				t.Errorf("%s: `make soak` does not run Test%s; add the suffix _Soak", path, name)
-			}
-		}
-	}
-	if found == 0 {
-		t.Error("found no soak tests; the search is broken")
-	}
-}
-
 func read(t *testing.T, path string) string {
 	t.Helper()
 	content, err := os.ReadFile(path)

@@ -1,0 +1,103 @@
+package lint
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// maxShardMinutes keeps a shard short enough to repeat after a fix.
+const maxShardMinutes = 30
+
+var (
+	fuzzFunction = regexp.MustCompile(`(?m)^func (Fuzz\w*)\(\w+ \*testing\.F\)`)
+	shardHeader  = regexp.MustCompile(`^([a-z][a-z0-9-]*):( .*)?$`)
+	shardEntry   = regexp.MustCompile(`^ +~?(\d+) +(\S+) +((?:Test|Fuzz)\w*)$`)
+)
+
+// `make soak` runs only the shards, so a soak test or fuzz target outside them would never run.
+func TestShards_ListEverySoakTestAndFuzzTargetOnce(t *testing.T) {
+	var defined []string
+	for _, path := range sourceFiles(t) {
+		if !strings.HasSuffix(path, "_test.go") {
+			continue
+		}
+		text, dir := read(t, path), strings.TrimPrefix(filepath.Dir(path), "../../../")
+		for _, name := range captures(fuzzFunction, text) {
+			defined = append(defined, dir+" "+name)
+		}
+		if strings.HasPrefix(text, soakTag) {
+			for _, name := range captures(testFunction, text) {
+				defined = append(defined, dir+" Test"+name)
+			}
+		}
+	}
+	for _, problem := range shardProblems(read(t, "../../shards"), defined) {
+		t.Errorf(".ci/shards: %s", problem)
+	}
+}
+
+func TestShards_ProblemsAreReported(t *testing.T) {
+	const valid = "# comment\na: make fixtures\n  ~29  p  TestOne\n  1  p  FuzzTwo\n\nb: make simulate\n"
+	for _, c := range []struct{ name, list, want string }{
+		{"valid", valid, ""},
+		{"unlisted test", "a:\n  1  p  FuzzTwo\n", "p TestOne belongs to no shard"},
+		{"unlisted fuzz target", "a:\n  1  p  TestOne\n", "p FuzzTwo belongs to no shard"},
+		{"two shards", valid + "  1  p  TestOne\n", "p TestOne is listed 2 times, in [a b]"},
+		{"wrong package", valid + "  1  q  TestOne\n", "q TestOne is not a soak test or a fuzz target"},
+		{"too long", strings.Replace(valid, "29", "30", 1), "shard a takes 31 minutes, want at most 30"},
+		{"duplicate name", valid + "a:\n", "shard a is defined twice"},
+		{"no duration", valid + "  p  TestOne\n", `invalid line "  p  TestOne"`},
+		{"entry before the first shard", "  1  p  TestOne\n" + valid, `invalid line "  1  p  TestOne"`},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			if got := strings.Join(shardProblems(c.list, []string{"p TestOne", "p FuzzTwo"}), "\n"); got != c.want {
+				t.Errorf("got %q, want %q", got, c.want)
+			}
+		})
+	}
+}
+
+// shardProblems compares a list of shards with the defined tests, which have the form "PACKAGE NAME".
+func shardProblems(list string, defined []string) (problems []string) {
+	report := func(format string, args ...any) { problems = append(problems, fmt.Sprintf(format, args...)) }
+	shard, minutes, shardsOf := "", map[string]int{}, map[string][]string{}
+	for line := range strings.SplitSeq(list, "\n") {
+		switch header, entry := shardHeader.FindStringSubmatch(line), shardEntry.FindStringSubmatch(line); {
+		case header != nil:
+			shard = header[1]
+			if _, exists := minutes[shard]; exists {
+				report("shard %s is defined twice", shard)
+			}
+			minutes[shard] = 0
+		case entry != nil && shard != "":
+			duration, _ := strconv.Atoi(entry[1]) // the pattern allows only digits
+			test := entry[2] + " " + entry[3]
+			minutes[shard] += duration
+			shardsOf[test] = append(shardsOf[test], shard)
+			if !slices.Contains(defined, test) {
+				report("%s is not a soak test or a fuzz target", test)
+			}
+		case line != "" && !strings.HasPrefix(line, "#"):
+			report("invalid line %q", line)
+		}
+	}
+	for _, test := range defined {
+		if shards := shardsOf[test]; len(shards) == 0 {
+			report("%s belongs to no shard", test)
+		} else if len(shards) > 1 {
+			report("%s is listed %d times, in %v", test, len(shards), shards)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(minutes)) {
+		if minutes[name] > maxShardMinutes {
+			report("shard %s takes %d minutes, want at most %d", name, minutes[name], maxShardMinutes)
+		}
+	}
+	return problems
+}
