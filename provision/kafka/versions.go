@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/IBM/sarama"
 
@@ -220,13 +221,15 @@ func (v Version) Pattern() string {
 }
 
 // AllSeries returns the newest built-in version of each supported series, oldest first.
-func AllSeries() (all []Version) {
+func AllSeries() []Version { return slices.Clone(allSeries()) }
+
+var allSeries = sync.OnceValue(func() (all []Version) {
 	for _, name := range slices.SortedFunc(maps.Keys(series), CompareVersions) {
 		v, _ := LookUp(cmp.Or(NewestOf(name), name+".0")) // a series that is being added has no lock file yet
 		all = append(all, v)
 	}
 	return all
-}
+})
 
 // SupportedText lists the supported versions for a message, as in "0.8.2.1, 3.9.x, 4.0.x".
 func SupportedText() string { return patterns(AllSeries()) }

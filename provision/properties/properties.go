@@ -99,6 +99,9 @@ func escapeValue(v string) string {
 // escape escapes backslashes, control characters and non-ASCII characters for Properties.load. It also puts a
 // backslash before every character listed in also.
 func escape(s, also string) string {
+	if !strings.ContainsAny(s, also) && !strings.ContainsFunc(s, func(r rune) bool { return r == '\\' || r < 0x20 || r > 0x7e }) {
+		return s
+	}
 	var b strings.Builder
 	for _, r := range s {
 		switch {
@@ -167,13 +170,10 @@ var secretLine = regexp.MustCompile(`(?i)^(\s*[\w.-]*(?:` + SecretKeywords + `|\
 // Masked returns text with the value of every secret setting, including continuation lines, replaced by a short
 // digest. Equal values get equal digests, so a diff still detects changes.
 func Masked(text string) string {
-	if !secretWords.MatchString(text) {
-		return text
-	}
 	var out strings.Builder
 	lines := strings.SplitAfter(text, "\n")
 	for i := 0; i < len(lines); i++ {
-		found := secretLine.FindStringSubmatch(strings.TrimRight(lines[i], "\r\n"))
+		found := matchSecret(strings.TrimRight(lines[i], "\r\n"))
 		if found == nil {
 			out.WriteString(lines[i])
 			continue
@@ -194,12 +194,16 @@ func Masked(text string) string {
 // HasSecret reports whether text contains a value that Masked would hide. A JAAS login module without options
 // does not count as a secret.
 func HasSecret(text string) bool {
-	text = optionless.ReplaceAllString(text, "")
-	return Masked(text) != text
+	for line := range strings.SplitSeq(text, "\n") {
+		if matchSecret(strings.TrimRight(line, "\r")) != nil && !optionless.MatchString(line) {
+			return true
+		}
+	}
+	return false
 }
 
 // optionless matches a JAAS setting whose login module has no options, such as the broker's SCRAM module.
-var optionless = regexp.MustCompile(`(?m)^[\w.-]*jaas\.config=[\w.]+ \w+;$`)
+var optionless = regexp.MustCompile(`^[\w.-]*jaas\.config=[\w.]+ \w+;$`)
 
 // WithoutDigests removes the digests from the output of Masked so that it is safe to display. A digest could be
 // used to confirm a guessed password.
@@ -207,5 +211,19 @@ func WithoutDigests(text string) string { return digested.ReplaceAllString(text,
 
 var digested = regexp.MustCompile(`\[secret [0-9a-f]{8}\]`)
 
-// secretWords is a quick check for whether a text can contain anything to mask.
-var secretWords = regexp.MustCompile(`(?i)` + SecretKeywords + `|\.key|jaas\.config`)
+// secretEndings has the last two letters of each keyword of secretLine.
+var secretEndings = strings.Split("rd wd se et al ey en lt ig", " ")
+
+// matchSecret returns the submatches of secretLine. That expression is slow, and every plan masks every file, so the end
+// of the setting's name is checked first.
+func matchSecret(line string) []string {
+	end := strings.IndexAny(line, "=:")
+	if end < 0 {
+		return nil
+	}
+	name := strings.TrimSuffix(strings.ToLower(strings.TrimSpace(line[:end])), "s")
+	if !slices.Contains(secretEndings, name[max(0, len(name)-2):]) {
+		return nil
+	}
+	return secretLine.FindStringSubmatch(line)
+}

@@ -87,3 +87,13 @@ func TestOverrides_RoundTrip(t *testing.T) {
 		}
 	}
 }
+
+func TestMasked_MasksEveryKeyword(t *testing.T) {
+	for keyword := range strings.SplitSeq(strings.ReplaceAll(SecretKeywords, "[_-]?", "_")+"|.key|jaas.config", "|") {
+		for _, line := range []string{"a." + keyword + "=hidden", " A" + strings.ToUpper(keyword) + "S : hidden\r\n"} {
+			if got := Masked(line); strings.Contains(got, "hidden") {
+				t.Errorf("Masked(%q) = %q", line, got)
+			}
+		}
+	}
+}

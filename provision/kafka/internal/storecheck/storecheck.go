@@ -12,6 +12,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"weir/provision/raftcert"
 	"weir/provision/remote"
@@ -32,7 +33,9 @@ const NoCompiler = 4
 var sources embed.FS
 
 // Source returns the checker as one Java file.
-func Source() string {
+func Source() string { return source() }
+
+var source = sync.OnceValue(func() string {
 	var imports []string
 	var classes strings.Builder
 	names, _ := fs.Glob(sources, "*.java") // the pattern is valid
@@ -48,7 +51,7 @@ func Source() string {
 	}
 	slices.Sort(imports)
 	return "// Written by weir; changes by hand are undone.\n" + strings.Join(slices.Compact(imports), "") + classes.String()
-}
+})
 
 // Checker checks the nodes of one machine.
 type Checker struct {
