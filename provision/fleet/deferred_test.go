@@ -72,3 +72,19 @@ func TestDeferDependents_FollowsGuard(t *testing.T) {
 		}
 	}
 }
+
+// Another component's change on the same machine would otherwise wait forever.
+func TestApply_UnlocksDeferredMachines(t *testing.T) {
+	here := startFake(t, "here")
+	f, targets := fleetOf(t, here)
+	off := lost(t, here)
+	off.State = wanted()
+	targets["off"] = off
+	change := Change{Guard: deferring{waits: "here"}, Installed: map[string]bool{"here": true, "off": true}, OnDeferred: func(string, error) {}}
+	if err := f.Apply(t.Context(), targets, change); err != nil {
+		t.Fatal(err)
+	}
+	if !f.mutex("here").TryLock() || f.held["here"] != nil {
+		t.Error("the deferred machine is still locked")
+	}
+}

@@ -74,7 +74,7 @@ func (f *Fleet) lock(ctx context.Context, targets map[string]Target) (unlock fun
 		f.mutex(name).Lock()
 	}
 	unlock = func() {
-		_ = f.each(targets, func(name string, _ Target) error {
+		_ = parallel.Each(names, func(name string) error { // the caller may have changed targets since
 			f.release(name)
 			f.mutex(name).Unlock()
 			return nil
