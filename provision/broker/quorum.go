@@ -45,6 +45,8 @@ type Quorum struct {
 	// log, such as brokers. Both are sorted by ID.
 	Voters    []QuorumReplica `json:"voters"`
 	Observers []QuorumReplica `json:"observers,omitempty"`
+	// LeaderPorts holds the ports of the leader's controller listeners, by name. Kafka before 3.9 does not report them.
+	LeaderPorts map[string]uint16 `json:"-"`
 }
 
 // Has reports whether a node is a voter or an observer.
@@ -116,6 +118,14 @@ func quorumOf(p kmsg.DescribeQuorumResponseTopicPartition, nodes []kmsg.Describe
 		slices.Sort(listeners[n.NodeID])
 	}
 	q := Quorum{Leader: p.LeaderID, Epoch: p.LeaderEpoch}
+	for _, n := range nodes {
+		if n.NodeID == p.LeaderID {
+			q.LeaderPorts = map[string]uint16{}
+			for _, l := range n.Listeners {
+				q.LeaderPorts[l.Name] = l.Port
+			}
+		}
+	}
 	now := int64(-1)
 	for _, v := range p.CurrentVoters {
 		if v.ReplicaID == p.LeaderID {
@@ -155,12 +165,18 @@ func (v Voter) cluster() *string {
 	return &v.Cluster
 }
 
-// AddVoter promotes an observer to a voter. It returns once the quorum has committed the change.
-func (a Access) AddVoter(ctx context.Context, address string, v Voter) error {
+// AddVoter promotes an observer to a voter. It returns once the quorum has committed the change. otherPorts holds further
+// listeners on the voter's host, by name.
+func (a Access) AddVoter(ctx context.Context, address string, v Voter, otherPorts map[string]uint16) error {
 	request := kmsg.NewPtrAddRaftVoterRequest()
 	request.ClusterID, request.VoterID, request.VoterDirectoryID = v.cluster(), v.ID, v.Directory
 	request.TimeoutMillis = int32(dialer{ctx, a}.responseTimeout().Milliseconds())
 	request.Listeners = []kmsg.AddRaftVoterRequestListener{{Name: v.Listener, Host: v.Host, Port: v.Port}}
+	for _, name := range slices.Sorted(maps.Keys(otherPorts)) {
+		if name != v.Listener {
+			request.Listeners = append(request.Listeners, kmsg.AddRaftVoterRequestListener{Name: name, Host: v.Host, Port: otherPorts[name]})
+		}
+	}
 	raw, err := a.Exchange(ctx, address, request)
 	if err != nil {
 		return err

@@ -69,7 +69,7 @@ func TestAddVoter_SendsEndpoint(t *testing.T) {
 	why := "it is too far behind"
 	req := &kmsg.AddRaftVoterRequest{}
 	address := fakeBroker(t, req, &kmsg.AddRaftVoterResponse{ErrorCode: int16(sarama.ErrRequestTimedOut), ErrorMessage: &why})
-	err := plain.AddVoter(t.Context(), address, Voter{Cluster: "X", ID: 3, Directory: DirectoryID{9}, Listener: "CONTROLLER", Host: "10.0.0.3", Port: 9093})
+	err := plain.AddVoter(t.Context(), address, Voter{Cluster: "X", ID: 3, Directory: DirectoryID{9}, Listener: "CONTROLLER", Host: "10.0.0.3", Port: 9093}, nil)
 	if !errors.Is(err, sarama.ErrRequestTimedOut) || !strings.Contains(err.Error(), why) {
 		t.Errorf("got %v, want a timeout, as %s", err, why)
 	}

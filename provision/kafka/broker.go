@@ -172,11 +172,8 @@ func (s Spec) unit(n Node, server, logging string) systemd.Service {
 const formattedFile = "meta.properties"
 
 const (
-	hintStopAll = "revert the change, or stop the brokers on all machines (systemctl stop " + Unit + ") and try again, so that they all start with the new configuration"
-	NoRollback  = "cannot roll back to ZooKeeper because its metadata is out of date; set kafka.mode: kraft and remove the zookeeper section from the stack file"
-	// hintStartFirst applies to a stopped broker: controllers keep addressing each other by their previous
-	// listener, and learn a new one only from an active leader.
-	hintStartFirst    = "start the broker with its current configuration (systemctl start " + Unit + ") and try again; enabling or disabling authentication takes several rolling restarts and requires all brokers to be running"
+	hintStopAll       = "revert the change, or stop the brokers on all machines (systemctl stop " + Unit + ") and try again, so that they all start with the new configuration"
+	NoRollback        = "cannot roll back to ZooKeeper because its metadata is out of date; set kafka.mode: kraft and remove the zookeeper section from the stack file"
 	hintKeepZooKeeper = "restore the zookeeper section in the stack file and keep kafka.mode: kraft to start a reversible migration; then remove the section to finalize it"
 )
 
@@ -189,7 +186,6 @@ func (s Spec) fixed() []machine.Fixed {
 		port = "^" + Plaintext + "://[^,]*" + port
 	}
 	all := []machine.Fixed{
-		{Key: "kafka.security", Setting: "controller.listener.names", Part: `^(CONTROLLERS?)\b`, Both: true, Stopped: true, Next: hintStartFirst},
 		{Key: "kafka.port", Setting: "listeners", Part: port, Both: true, Running: true, Next: hintStopAll},
 		{Key: "kafka.port", Setting: "port", Part: `^(\d+)$`, Running: true, Next: hintStopAll}, // Kafka before 0.9
 	}

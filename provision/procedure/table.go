@@ -21,6 +21,7 @@ const (
 	votersChanged Condition = "once the voters have changed"
 	losesVoter    Condition = "if a voter would lose its role"
 	startsNode    Condition = "if it would start a node"
+	brokerRuns    Condition = "if the replaced broker is still running"
 	foreignMoves  Condition = "if another tool or host started the moves"
 )
 
@@ -77,15 +78,22 @@ func Decide(unfinished, request Kind) Rule {
 	return Rule{}
 }
 
+// AllowsRepair reports whether a machine whose broker is down can be replaced while a procedure is unfinished.
+func AllowsRepair(unfinished Kind) bool {
+	rule := Decide(unfinished, Replacement)
+	return rule.Verdict == Proceeds || rule.When == brokerRuns
+}
+
 // Row returns the entries for an unfinished procedure. Each row lists every request, so that a new procedure or
 // request needs a decision for each pair.
 //
 // An update cannot tell a procedure that it resumes from one that it begins, so the rules between the kinds in
 // [updates] are symmetric, and also apply to two changes in the same run.
 func Row(unfinished Kind) []Entry {
+	const revertNewer = "revert the newer of the two changes, run `ops up`, then apply it again"
 	separately := func(other string) Rule {
 		return refuse("cannot change the controllers and "+other+" in the same run",
-			"revert one of the two changes, run `ops up`, then apply it again (docs/machines.md#change-roles)")
+			revertNewer+" (docs/machines.md#change-roles)")
 	}
 	var (
 		proceed     = Rule{Verdict: Proceeds}
@@ -94,15 +102,13 @@ func Row(unfinished Kind) []Entry {
 		sameVoters = finishFirst.only(votersChanged)
 
 		rolesAndVersion     = separately("change kafka.version")
-		rolesAndReplacement = separately("replace a machine")
+		rolesAndReplacement = separately("replace a machine").only(brokerRuns)
 		rolesAndRemoval     = separately("remove brokers")
 		rolesAndListeners   = separately("change kafka.tls or kafka.security")
 
-		tlsAndMachines = refuse("cannot add or remove machines while the inter-broker listener is changing",
-			"revert kafka.tls, run `ops up`, then change it again")
-		securityAndMachines = refuse("cannot add or remove machines while kafka.security is changing",
-			"revert kafka.security, run `ops up`, then change it again")
-		expansionAndDrain = refuse("cannot drain brokers while other brokers are being added",
+		tlsAndMachines      = refuse("cannot add or remove machines while the inter-broker listener is changing", revertNewer)
+		securityAndMachines = refuse("cannot add or remove machines while kafka.security is changing", revertNewer)
+		expansionAndDrain   = refuse("cannot drain brokers while other brokers are being added",
 			"add the new machines and run `ops up` first, then remove the old ones from the stack file")
 
 		migrationAndRemoval = refuse("cannot remove machines while migrating between ZooKeeper and KRaft", "apply the two changes separately")
@@ -146,7 +152,8 @@ func Row(unfinished Kind) []Entry {
 		}
 	case Replacement:
 		return []Entry{
-			rolesAndReplacement.on(RoleChange, VoterChange), tlsAndMachines.on(TLSSwitch), securityAndMachines.on(AuthenticationSwitch),
+			rolesAndReplacement.on(RoleChange, VoterChange), tlsAndMachines.only(brokerRuns).on(TLSSwitch),
+			securityAndMachines.only(brokerRuns).on(AuthenticationSwitch),
 			migrationAndRemoval.on(Migration), sameVoters.on(RollingRestart),
 			proceed.on(Update, Expansion, Removal, Replacement, Upgrade, CARotation, Drain, ControllerRestart, Reassignment, Recovery),
 		}
@@ -164,13 +171,15 @@ func Row(unfinished Kind) []Entry {
 		}
 	case TLSSwitch:
 		return []Entry{
-			tlsAndMachines.on(Expansion, Removal, Replacement, Drain), rolesAndListeners.on(RoleChange, VoterChange), migrationAndTLS.on(Migration),
+			tlsAndMachines.on(Expansion, Removal, Drain), tlsAndMachines.only(brokerRuns).on(Replacement),
+			rolesAndListeners.on(RoleChange, VoterChange), migrationAndTLS.on(Migration),
 			sameVoters.on(RollingRestart),
 			proceed.on(Update, TLSSwitch, AuthenticationSwitch, Upgrade, CARotation, ControllerRestart, Reassignment, Recovery),
 		}
 	case AuthenticationSwitch:
 		return []Entry{
-			securityAndMachines.on(Expansion, Removal, Replacement, Drain), rolesAndListeners.on(RoleChange, VoterChange), migrationAndTLS.on(Migration),
+			securityAndMachines.on(Expansion, Removal, Drain), securityAndMachines.only(brokerRuns).on(Replacement),
+			rolesAndListeners.on(RoleChange, VoterChange), migrationAndTLS.on(Migration),
 			sameVoters.on(RollingRestart),
 			proceed.on(Update, TLSSwitch, AuthenticationSwitch, Upgrade, CARotation, ControllerRestart, Reassignment, Recovery),
 		}

@@ -125,7 +125,7 @@ func TestFacts_CheckDrain(t *testing.T) {
 		{"with both", healthy, func(l *Layout) { l.Version = "4.4.0"; delete(l.Voters, "m2") }, "and change kafka.version in the same run"},
 		{"with a new broker", healthy, func(l *Layout) { l.Brokers["m4"] = 3 }, "while other brokers are being added"},
 		{"with a role change", healthy, dedicated, "and remove brokers in the same run"},
-		{"with TLS", healthy, func(l *Layout) { l.TLS = true }, "revert kafka.tls"},
+		{"with TLS", healthy, func(l *Layout) { l.TLS = true }, "revert the newer"},
 		{"while reverting a role change", interrupted(nil, edited(dedicated)), func(*Layout) {}, "and remove brokers in the same run"},
 		{"while reverting an expansion", interrupted(nil, edited(func(l *Layout) { l.Brokers["m4"] = 3 })), func(*Layout) {}, ""},
 		{"in dual-write mode", dualWrite, func(l *Layout) { l.ZooKeeper = true }, ""},

@@ -9,8 +9,10 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
+	"maps"
 	"net"
 	"path"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -48,6 +50,8 @@ type Broker struct {
 type Cache struct {
 	mu   sync.Mutex
 	open map[[sha256.Size]byte]*cluster.Admin
+	// unshared holds the clients that each serve one change.
+	unshared []*cluster.Admin
 }
 
 // Close closes all clients.
@@ -55,7 +59,7 @@ func (c *Cache) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var errs []error
-	for _, a := range c.open {
+	for _, a := range slices.AppendSeq(c.unshared, maps.Values(c.open)) {
 		errs = append(errs, a.Close())
 	}
 	return errors.Join(errs...)
@@ -118,9 +122,14 @@ func (c Clients) ForChange(version kafka.Version, now kafka.Declaration, previou
 	for _, b := range spec.Brokers {
 		changing.Brokers = append(changing.Brokers, b.Address)
 	}
-	// The client is not cached, because the dialer tracks the progress of one change.
-	admin, err = c.newAdmin(version, brokersOf(now, secured), spec.ZooKeeper, spec.Chroot, changing)
-	return admin, changing.SelectListener, err
+	// The client is not shared, because the dialer tracks the progress of one change.
+	if admin, err = c.newAdmin(version, brokersOf(now, secured), spec.ZooKeeper, spec.Chroot, changing, c.controllerSources(now)...); err != nil {
+		return nil, nil, err
+	}
+	c.Cache.mu.Lock()
+	defer c.Cache.mu.Unlock()
+	c.Cache.unshared = append(c.Cache.unshared, admin)
+	return admin, changing.SelectListener, nil
 }
 
 // brokersOf returns the declared brokers, at the listener and with the credentials that they have in another spec.
@@ -131,7 +140,16 @@ func brokersOf(d kafka.Declaration, listeners kafka.Spec) (all []Broker) {
 	return all
 }
 
-func (c Clients) newAdmin(version kafka.Version, brokers []Broker, zookeeper []string, chroot string, changing *login.TransitionDialer) (*cluster.Admin, error) {
+// controllerSources returns the machines of the dedicated controllers, which get their certificates before any broker
+// does when authentication is enabled.
+func (c Clients) controllerSources(d kafka.Declaration) (all []login.Machine) {
+	for _, controller := range d.Spec.Controllers {
+		all = append(all, login.Machine{Runner: c.Fleet.Pool.On(d.Hosts[controller.Machine]), Config: d.Spec.ControllerFile()})
+	}
+	return all
+}
+
+func (c Clients) newAdmin(version kafka.Version, brokers []Broker, zookeeper []string, chroot string, changing *login.TransitionDialer, more ...login.Machine) (*cluster.Admin, error) {
 	var bootstrap []string
 	var machines []remote.Runner
 	for _, b := range brokers {
@@ -146,7 +164,7 @@ func (c Clients) newAdmin(version kafka.Version, brokers []Broker, zookeeper []s
 		if path.Base(sources[0].Config) == kafka.LoginFile {
 			return cluster.NewAdmin(bootstrap, version, login.NewCustomDialer(dialer, port, sources...), nil)
 		}
-		operator := login.Dialer{Dialer: dialer, Operator: login.NewOperator(sources...), Ports: []string{port, strconv.Itoa(kafka.DefaultControllersPort)}}
+		operator := login.Dialer{Dialer: dialer, Operator: login.NewOperator(append(sources, more...)...), Ports: []string{port, strconv.Itoa(kafka.DefaultControllersPort)}}
 		if dialer = operator; changing != nil {
 			changing.Dialer, dialer = operator, changing
 		}

@@ -127,11 +127,13 @@ func (a *Admin) RemoveVoter(ctx context.Context, v View, voter broker.QuorumRepl
 	return nil
 }
 
-// AddVoter promotes an observer to a voter. listener, host and port identify its controller endpoint.
+// AddVoter promotes an observer to a voter. listener, host and port identify its declared controller endpoint.
+// The request also has the leader's other listeners, because the leader requires the one that it uses itself, which differs
+// while authentication is being switched. The voter then reports its actual listeners.
 func (a *Admin) AddVoter(ctx context.Context, v View, observer broker.QuorumReplica, listener, host string, port uint16) error {
 	err := a.access.AddVoter(ctx, v.AnyBroker(observer.ID), broker.Voter{
 		Cluster: v.ClusterID, ID: observer.ID, Directory: observer.Directory, Listener: listener, Host: host, Port: port,
-	})
+	}, v.Quorum.LeaderPorts)
 	if err != nil {
 		return fmt.Errorf("adding controller %d as a voter: %w", observer.ID, err)
 	}

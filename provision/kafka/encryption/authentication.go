@@ -1,6 +1,7 @@
 package encryption
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/storage"
 	"weir/provision/phrase"
 	"weir/provision/procedure"
@@ -37,7 +39,10 @@ var (
 	}
 )
 
-const textAwaitVoterListeners = "wait for the controllers to register their new listeners with the quorum"
+const (
+	textAwaitVoterListeners = "wait for the controllers to register their new listeners with the quorum"
+	textStart               = "start the nodes with the listeners that they had when they stopped"
+)
 
 // textDropOAuth is appended to the first rolling restart that disables authentication. The intermediate stages are
 // rendered from the declared spec, which no longer has the identity provider.
@@ -54,6 +59,7 @@ func securityLevel(s *kafka.Security) int {
 // securitySteps returns the remaining rolling restarts to reach the declared security stage, or nil if the
 // running brokers have reached it.
 func (e Encryption) securitySteps(ctx context.Context, now map[string]kafka.Login, unreachable error) ([]fleet.Step, error) {
+	e.others = e.otherLevels(ctx, now)
 	steps, err := e.planStages(now)
 	if len(steps) == 0 || err != nil {
 		return nil, err
@@ -61,13 +67,19 @@ func (e Encryption) securitySteps(ctx context.Context, now map[string]kafka.Logi
 	if unreachable != nil {
 		return nil, fmt.Errorf("cannot change authentication while some brokers are unreachable; start them, or wait until they respond: %w", unreachable)
 	}
+	if len(now) == 0 { // the first step starts the nodes, and the next call checks the rest
+		return steps, nil
+	}
 	if steps, err = e.withRevocation(ctx, steps, now); err != nil {
 		return nil, err
 	}
-	if at := e.completedLevel(now); at > 0 && e.checkVoterListeners(ctx, order[at-1]) != nil {
-		return append([]fleet.Step{{Text: textAwaitVoterListeners, Do: func(ctx context.Context) error {
-			return rollout.Wait(ctx, timeout.Scaled(ctx, recordTimeout), func(ctx context.Context) error { return e.checkVoterListeners(ctx, order[at-1]) }, nil)
-		}}}, steps...), nil
+	if from, direction := e.origin(now); from > 0 {
+		next, _, _ := strings.Cut(controllerListeners()[from+direction], ",")
+		if check := func(ctx context.Context) error { return e.checkVoterListener(ctx, next) }; check(ctx) != nil {
+			return append([]fleet.Step{{Text: textAwaitVoterListeners, Do: func(ctx context.Context) error {
+				return rollout.Wait(ctx, timeout.Scaled(ctx, recordTimeout), check, nil)
+			}}}, steps...), nil
+		}
 	}
 	if steps[0].Text == toSecured[len(order)] && !e.ForceClosePorts {
 		return steps, e.checkPortsUnused(ctx)
@@ -78,22 +90,18 @@ func (e Encryption) securitySteps(ctx context.Context, now map[string]kafka.Logi
 	return steps, nil
 }
 
-// completedLevel returns the security level that all brokers have reached in the current direction of change.
-func (e Encryption) completedLevel(now map[string]kafka.Login) int {
-	low, high := levelRange(now)
-	if high > securityLevel(e.Spec.Security) {
-		return high
-	}
-	return low
+// levelRange returns the lowest and highest security level among the nodes.
+func (e Encryption) levelRange(now map[string]kafka.Login) (low, high int) {
+	return append(levelsOf(now), e.others...).bounds()
 }
 
-// levelRange returns the lowest and highest security level among the brokers.
-func levelRange(now map[string]kafka.Login) (low, high int) {
-	low = len(order)
-	for _, l := range now {
-		low, high = min(low, securityLevel(l.Security)), max(high, securityLevel(l.Security))
+// origin returns the security level that all nodes have reached, and the direction of the change: 1 or -1.
+func (e Encryption) origin(now map[string]kafka.Login) (from, direction int) {
+	low, high := e.levelRange(now)
+	if high > securityLevel(e.Spec.Security) {
+		return high, -1
 	}
-	return low, high
+	return low, 1
 }
 
 // planStages returns the rolling restarts that lead from the running brokers' security stage to the declared
@@ -103,11 +111,11 @@ func (e Encryption) planStages(now map[string]kafka.Login) ([]fleet.Step, error)
 		return nil, backoff.Permanent(errPhaseUnfinished)
 	}
 	goal := securityLevel(e.Spec.Security)
-	low, high := levelRange(now)
+	low, high := e.levelRange(now)
 	if len(now) > 0 && high > 1 && goal > 1 && e.usesOtherCA(now) {
 		return nil, backoff.Permanent(errUnknownCA)
 	}
-	if len(now) == 0 || low == goal && high == goal {
+	if low > high || low == goal && high == goal {
 		return nil, nil
 	}
 	if v, _ := kafka.LookUp(e.Spec.Version); !kafka.SwitchAuthentication.SupportedBy(v) {
@@ -118,22 +126,28 @@ func (e Encryption) planStages(now map[string]kafka.Login) ([]fleet.Step, error)
 		return nil, backoff.Permanent(errRemovesTLS)
 	}
 	// A broker that is down starts during the first rolling restart, as if it had been restarted.
-	joins := slices.ContainsFunc(e.Spec.Brokers, func(b kafka.Broker) bool { _, runs := now[b.Machine]; return !runs && !e.mayHaveBroker(b.Machine) })
+	joins := slices.ContainsFunc(e.Spec.Brokers, func(b kafka.Broker) bool { _, runs := now[b.Machine]; return !runs && !e.mayHaveBroker(b) })
 	if err := e.checkMachines(procedure.AuthenticationSwitch, joins); err != nil {
 		return nil, err
 	}
-	from, direction, texts := low, 1, toSecured
-	if high > goal {
-		from, direction, texts = high, -1, slices.Clone(toUnsecured)
+	from, direction := e.origin(now)
+	texts := toSecured
+	if direction < 0 {
+		texts = slices.Clone(toUnsecured)
 		if e.dropsOAuth() {
 			texts[len(order)-1] += textDropOAuth
 		}
 	}
 	var steps []fleet.Step
+	if len(now) == 0 && from > 0 && from < len(order) { // the checks before the next stage need a running cluster
+		steps = append(steps, fleet.Step{Text: textStart, States: e.Spec.StatesWith(e.logins(now, order[from-1])), Gates: e.IntermediateGates})
+	}
 	for at := from + direction; at != goal; at += direction {
 		steps = append(steps, fleet.Step{Text: texts[at], States: e.Spec.StatesWith(e.logins(now, order[at-1])), Gates: e.IntermediateGates})
 	}
-	if !e.usesOtherCA(now) {
+	// Authentication may have been enabled in the same run as TLS, which some brokers then do not use yet.
+	otherCA := e.usesOtherCA(now)
+	if !otherCA && (goal > 0 || !usesPlaintext(now)) {
 		return append(steps, fleet.Step{Text: texts[goal], Gates: e.FinalGates}), nil
 	}
 	logins := e.logins(now, kafka.Opened)
@@ -141,7 +155,20 @@ func (e Encryption) planStages(now map[string]kafka.Login) ([]fleet.Step, error)
 		logins[name] = kafka.Login{TLS: l.TLS}
 	}
 	steps = append(steps, fleet.Step{Text: texts[goal], States: e.Spec.StatesWith(logins), Gates: e.IntermediateGates})
-	return append(steps, fleet.Step{Text: textPlaintext}, fleet.Step{Text: textRenew}, fleet.Step{Text: textTLS}), nil
+	if otherCA {
+		steps = append(steps, fleet.Step{Text: textPlaintext}, fleet.Step{Text: textRenew})
+	}
+	return append(steps, fleet.Step{Text: textTLS}), nil
+}
+
+// usesPlaintext reports whether any broker connects to the others without TLS.
+func usesPlaintext(now map[string]kafka.Login) bool {
+	for _, l := range now {
+		if l.TLS == nil || l.TLS.PlainInterBroker {
+			return true
+		}
+	}
+	return false
 }
 
 // errRemovesTLS keeps the inter-broker TLS listener until the end of a run that disables authentication. The gates of that
@@ -175,19 +202,16 @@ func (e Encryption) usesOtherCA(now map[string]kafka.Login) bool {
 // so a few seconds after starting.
 const recordTimeout = time.Minute
 
-// checkVoterListeners returns an error unless the cluster metadata lists the stage's listeners for every voter
-// (KIP-853).
-func (e Encryption) checkVoterListeners(ctx context.Context, stage kafka.Stage) error {
+// checkVoterListener returns an error unless the cluster metadata lists a listener for every running voter (KIP-853).
+// A voter that is down reports its listeners when it starts.
+func (e Encryption) checkVoterListener(ctx context.Context, name string) error {
 	v, err := e.Roll.Admin.View(ctx)
 	if err != nil || v.Quorum == nil {
 		return err
 	}
-	want := kafka.Spec{Mode: kafka.KRaft, Security: &kafka.Security{Stage: stage}}.ControllerListeners()
 	for _, voter := range v.Quorum.Voters {
-		for _, name := range want {
-			if !slices.Contains(strings.Split(voter.Listeners, ","), name) {
-				return fmt.Errorf("controller %d is registered with listeners %s, but not yet with %s", voter.ID, voter.Listeners, name)
-			}
+		if cluster.CaughtUp(voter) && !slices.Contains(strings.Split(voter.Listeners, ","), name) {
+			return fmt.Errorf("controller %d is registered with listeners %s, but not yet with %s", voter.ID, voter.Listeners, name)
 		}
 	}
 	return nil
@@ -196,9 +220,8 @@ func (e Encryption) checkVoterListeners(ctx context.Context, stage kafka.Stage) 
 // logins returns each machine's encryption and authentication configuration for a stage, keeping the
 // certificates that are in use.
 func (e Encryption) logins(now map[string]kafka.Login, stage kafka.Stage) map[string]kafka.Login {
-	common, plain := kafka.Login{TLS: e.Spec.TLS, Security: e.Spec.Security}, false
+	common := kafka.Login{TLS: e.Spec.TLS, Security: e.Spec.Security}
 	for _, l := range now {
-		plain = plain || l.TLS == nil || l.TLS.PlainInterBroker
 		if l.TLS != nil && !e.canFollow(l.TLS) {
 			common.TLS = e.withKnownCertificates(l.TLS)
 		}
@@ -206,8 +229,11 @@ func (e Encryption) logins(now map[string]kafka.Login, stage kafka.Stage) map[st
 			common.Security = l.Security
 		}
 	}
-	tls, security := *common.TLS, *common.Security
-	tls.PlainInterBroker, security.Stage = plain && stage == kafka.Opened, stage
+	for _, was := range e.Previous { // no secured broker may be running
+		common.Security = cmp.Or(common.Security, was.Security)
+	}
+	tls, security := *common.TLS, *cmp.Or(common.Security, &kafka.Security{})
+	tls.PlainInterBroker, security.Stage = usesPlaintext(now) && stage == kafka.Opened, stage
 	security.Disabling = e.Spec.Security == nil
 	all := map[string]kafka.Login{}
 	for _, b := range e.Spec.Brokers {

@@ -42,6 +42,9 @@ type Encryption struct {
 	SelectListener func(ctx context.Context)
 	// ForceClosePorts closes the unauthenticated ports even if clients are connected to them.
 	ForceClosePorts bool
+
+	// others holds the result of otherLevels.
+	others levels
 }
 
 // Step descriptions shown to the user.
@@ -136,7 +139,7 @@ func (e Encryption) tlsSteps(now map[string]*kafka.TLS) ([]fleet.Step, error) {
 	leave, open := map[string]*kafka.TLS{}, map[string]*kafka.TLS{}
 	for _, b := range s.Brokers {
 		current, runs := now[b.Machine]
-		if err := e.checkMachines(procedure.TLSSwitch, !runs && !e.mayHaveBroker(b.Machine)); err != nil {
+		if err := e.checkMachines(procedure.TLSSwitch, !runs && !e.mayHaveBroker(b)); err != nil {
 			return nil, err
 		}
 		switch {
@@ -182,11 +185,11 @@ func (e Encryption) interBrokerChanges(now map[string]*kafka.TLS) bool {
 	return len(now) == 0 && slices.ContainsFunc(e.Previous, func(was kafka.Spec) bool { return (was.TLS == nil) != (e.Spec.TLS == nil) })
 }
 
-// mayHaveBroker reports whether a machine may already have a broker, because a previous spec lists it or there
-// is no previous spec.
-func (e Encryption) mayHaveBroker(name string) bool {
+// mayHaveBroker reports whether a broker may already exist, because a previous spec lists it, possibly on a machine that
+// has been replaced, or because there is no previous spec.
+func (e Encryption) mayHaveBroker(b kafka.Broker) bool {
 	return len(e.Previous) == 0 || slices.ContainsFunc(e.Previous, func(was kafka.Spec) bool {
-		return slices.ContainsFunc(was.Brokers, func(b kafka.Broker) bool { return b.Machine == name })
+		return slices.ContainsFunc(was.Brokers, func(before kafka.Broker) bool { return before.Machine == b.Machine || before.ID == b.ID })
 	})
 }
 

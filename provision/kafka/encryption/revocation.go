@@ -34,7 +34,7 @@ func (e Encryption) withRevocation(ctx context.Context, steps []fleet.Step, now 
 		text, before = textRevokeLeftovers, toSecured[2]
 	}
 	at := slices.IndexFunc(steps, func(s fleet.Step) bool { return s.Text == before })
-	if low, _ := levelRange(now); at < 0 || at == 0 && low == 0 || enabling && e.hadAuthorizer() {
+	if low, _ := e.levelRange(now); at < 0 || at == 0 && low == 0 || enabling && e.hadAuthorizer() {
 		return steps, nil
 	}
 	if at == 0 {

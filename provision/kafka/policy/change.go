@@ -85,7 +85,7 @@ func (c Change) guard(ctx context.Context, roll rolling.Roll, choose func(contex
 	}
 	g := Guarded{emptied: emptied(roll.Disks), Probe: c.probe(roll), newVoters: newVoters(spec, previous)}
 	listeners := encryption.Encryption{Spec: spec, Previous: previous, SelectListener: choose, ForceClosePorts: c.ForceClosePorts}
-	roll.ReplacedInPlace = replacedInPlace(c.Previous, c.Departures)
+	roll.Leaving, roll.ReplacedInPlace = markDown(ctx, roll), c.replacedInPlace(ctx, roll)
 	change := roles.Change{Spec: spec, Previous: previous, Roll: roll}
 	declared := c.declaredGuard(roll, controllers, listeners)
 	if err := checkReplacedInPlace(ctx, declared, change); err != nil {

@@ -89,9 +89,6 @@ func LosesOnlyBroker(now kafka.Spec, b kafka.Broker) (departs, replaced bool) {
 func DepartingControllers(now kafka.Spec, previous []kafka.Spec) (map[string]rolling.DepartingBroker, error) {
 	leaving := map[string]rolling.DepartingBroker{}
 	for _, before := range slices.Backward(previous) { // oldest first, so that the latest spec wins
-		if err := checkControllerOverlap(now, before); err != nil {
-			return nil, err
-		}
 		for _, c := range before.Controllers {
 			stays := false
 			for _, n := range now.Controllers {
@@ -108,20 +105,4 @@ func DepartingControllers(now kafka.Spec, previous []kafka.Spec) (map[string]rol
 		}
 	}
 	return leaving, nil
-}
-
-// checkControllerOverlap rejects replacing so many controllers in one change that running brokers could no
-// longer find the leader. Brokers keep using the old controller addresses until they restart.
-func checkControllerOverlap(now, before kafka.Spec) error {
-	retained := 0
-	for _, c := range before.Controllers {
-		if slices.ContainsFunc(now.Controllers, func(n kafka.Controller) bool { return n.Address == c.Address }) {
-			retained++
-		}
-	}
-	if need := min(rolling.KnownControllers, len(before.Controllers), len(now.Controllers)); retained < need {
-		return hint.Wrap(fmt.Errorf("only %d of the %d current controllers would remain, so running brokers could lose contact with the quorum; no changes were made", retained, len(before.Controllers)),
-			"keep at least %d of them in kafka.controllers, run `ops up`, then change the rest", need)
-	}
-	return nil
 }

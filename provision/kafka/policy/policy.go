@@ -58,8 +58,18 @@ func (g combined) Steps(ctx context.Context) ([]fleet.Step, error) {
 		return steps, err
 	}
 	listeners := g.listeners
-	listeners.Roll, listeners.IntermediateGates, listeners.FinalGates = g.Roll, g.Roll, g
+	listeners.Roll, listeners.IntermediateGates, listeners.FinalGates = g.Roll, repairing{g.Roll}, g
 	return listeners.Steps(ctx)
+}
+
+// repairing extends the gates of an intermediate step, in which a rebuilt node may be the only one that changes.
+type repairing struct{ rolling.Roll }
+
+func (g repairing) Healthy(ctx context.Context) error {
+	if err := g.Repair(ctx); err != nil {
+		return err
+	}
+	return g.Roll.Healthy(ctx)
 }
 
 // Without defers the brokers that cannot be restarted safely now.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/cenkalti/backoff/v5"
@@ -13,8 +14,11 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/roles"
+	"weir/provision/kafka/rolling"
 	"weir/provision/phrase"
 	"weir/provision/procedure"
+	"weir/provision/remote"
+	"weir/provision/unit"
 )
 
 // CheckDeclaredReplacements refuses to replace a broker's machine in a run that also begins a procedure that the table
@@ -35,17 +39,45 @@ func CheckDeclaredReplacements(now kafka.Declaration, previous []kafka.Declarati
 
 // replacesBroker reports whether a departure is the replacement of a broker's machine that is subject to checks.
 func replacesBroker(previous []kafka.Declaration, d departure.Departure) bool {
-	return d.Replaced && !d.Confirmed && slices.ContainsFunc(previous[d.Declared].Spec.Brokers, func(b kafka.Broker) bool { return b.Machine == d.Machine })
+	_, hasBroker := brokerOn(previous[d.Declared].Spec, d.Machine)
+	return d.Replaced && !d.Confirmed && hasBroker
 }
 
-// replacedInPlace returns the value for [rolling.Roll.ReplacedInPlace].
-func replacedInPlace(previous []kafka.Declaration, departures departure.List) (machines []string) {
-	for _, d := range departures {
-		if d.InPlace && replacesBroker(previous, d) {
+func brokerOn(s kafka.Spec, machine string) (id int32, found bool) {
+	for _, b := range s.Brokers {
+		if b.Machine == machine {
+			return b.ID, true
+		}
+	}
+	return 0, false
+}
+
+// replacedInPlace returns the value for [rolling.Roll.ReplacedInPlace]. It omits the machines that are being repaired: those
+// whose broker is down, and those that an unfinished update has already begun to replace.
+func (c Change) replacedInPlace(ctx context.Context, roll rolling.Roll) (machines []string) {
+	for _, d := range c.Departures {
+		id, _ := brokerOn(c.Previous[d.Declared].Spec, d.Machine)
+		if d.InPlace && replacesBroker(c.Previous, d) && d.Declared == 0 && roll.Admin.PingBroker(ctx, id) == nil {
 			machines = append(machines, d.Machine)
 		}
 	}
 	return machines
+}
+
+// markDown returns the departing brokers, with Down set for those whose replacement is a repair. It asks the machines,
+// because Kafka lists a lost broker until its session expires. [rolling.Roll.MayLeave] refuses a broker that stays
+// registered although its machine is unreachable.
+func markDown(ctx context.Context, roll rolling.Roll) map[string]rolling.DepartingBroker {
+	leaving := maps.Clone(roll.Leaving)
+	for _, name := range slices.Sorted(maps.Keys(leaving)) {
+		if l := leaving[name]; l.Replaced {
+			is, err := unit.Inspect(ctx, roll.Disks[name].Machine, kafka.Unit)
+			_, unreachable := errors.AsType[*remote.ConnectError](err)
+			l.Down = unreachable || err == nil && !is.Runs()
+			leaving[name] = l
+		}
+	}
+	return leaving
 }
 
 // checkReplacedInPlace returns the refusal that planning the steps would return later. By then, the broker would
@@ -90,10 +122,8 @@ func (c Change) SpareGate(ctx context.Context, machine string) (func(context.Con
 
 // nodesOn returns the IDs of a machine's broker and dedicated controller.
 func nodesOn(s kafka.Spec, machine string) (ids []int32) {
-	for _, b := range s.Brokers {
-		if b.Machine == machine {
-			ids = append(ids, b.ID)
-		}
+	if id, hasBroker := brokerOn(s, machine); hasBroker {
+		ids = append(ids, id)
 	}
 	for _, c := range s.Controllers {
 		if c.Machine == machine {

@@ -9,6 +9,7 @@ import (
 	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
 	"weir/provision/rollout"
+	"weir/provision/timeout"
 )
 
 // gates holds the brokers' health gates for a step in which the voters are not the declared ones. They never
@@ -199,4 +200,18 @@ func (g admitGates) Healthy(ctx context.Context) error {
 		return err
 	}
 	return g.gates.Healthy(ctx)
+}
+
+// restoreGates holds the health gates for a step that starts stopped brokers with their declared roles.
+type restoreGates struct{ admitGates }
+
+// Prepare first removes the machines' former controllers from the quorum, because a voter exits without that role.
+func (g restoreGates) Prepare(ctx context.Context, machines []string) error {
+	for _, machine := range machines {
+		release := func(ctx context.Context) error { return g.Release(ctx, machine) }
+		if err := rollout.Wait(ctx, timeout.Scaled(ctx, electionTimeout), release, nil); err != nil {
+			return err
+		}
+	}
+	return nil
 }

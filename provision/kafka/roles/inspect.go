@@ -12,6 +12,7 @@ import (
 	"weir/provision/kafka/cluster"
 	"weir/provision/parallel"
 	"weir/provision/remote"
+	"weir/provision/unit"
 )
 
 // installedScript prints the broker's roles, its bootstrap controllers, whether there is a separate controller, and
@@ -97,6 +98,8 @@ type observation struct {
 	cluster.View
 	// bootstrap holds the bootstrap controllers that each registered broker was started with, by machine.
 	bootstrap map[string][]string
+	// stopped lists the machines of the unregistered brokers that will not register by themselves.
+	stopped []string
 }
 
 func (c Change) observe(ctx context.Context) (obs observation, err error) {
@@ -107,6 +110,9 @@ func (c Change) observe(ctx context.Context) (obs observation, err error) {
 	for _, machine := range slices.Sorted(maps.Keys(c.Roll.Brokers)) {
 		id := c.Roll.Brokers[machine]
 		if _, registered := obs.Brokers[id]; !registered {
+			if is, err := unit.Inspect(ctx, c.Roll.Disks[machine].Machine, kafka.Unit); err == nil && (!is.Runs() || is.Restarts > 0) {
+				obs.stopped = append(obs.stopped, machine)
+			}
 			continue
 		}
 		settings, err := c.Roll.Admin.Settings(ctx, id, kafka.BootstrapControllersKey)

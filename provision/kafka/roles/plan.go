@@ -21,6 +21,9 @@ type plan struct {
 	// down lists the brokers to wait for. join and swap list the machines of the new controllers; those in swap have
 	// a former controller as well.
 	down, join, swap []string
+	// restore lists the machines whose brokers are stopped, crash-looping or new in place of a lost one. They get their
+	// declared roles first, because no other broker can restart without them.
+	restore []string
 	// refresh lists the brokers that must restart with the list in bootstrap.
 	refresh   []string
 	bootstrap map[string][]string
@@ -37,12 +40,12 @@ type voter struct {
 }
 
 // former returns the voters that are not declared as such. It omits departing brokers, which leave the quorum just
-// before they stop.
+// before they stop, unless they are already down.
 func (c Change) former(v cluster.View) (all []voter) {
 	for _, r := range v.Quorum.Voters {
 		stays := slices.ContainsFunc(c.Spec.ExpectedVoters(), func(declared kafka.Controller) bool { return declared.ID == r.ID })
 		for _, l := range c.Roll.Leaving {
-			stays = stays || l.ID == r.ID
+			stays = stays || l.ID == r.ID && !l.Down
 		}
 		if !stays {
 			all = append(all, c.locate(r))
@@ -77,9 +80,17 @@ func (c Change) plan(obs observation) plan {
 			p.addresses = append(p.addresses, c.Spec.ControllerAddress(host))
 		}
 	}
+	needed := func(id int32) bool {
+		return obs.Votes(id) || slices.ContainsFunc(obs.Partitions, func(part cluster.Partition) bool { return slices.Contains(part.Replicas, id) })
+	}
+	for _, b := range c.Spec.Brokers {
+		if slices.Contains(obs.stopped, b.Machine) && needed(b.ID) {
+			p.restore = append(p.restore, b.Machine)
+		}
+	}
 	for _, declared := range c.Spec.ExpectedVoters() {
 		switch {
-		case obs.Follows(declared.ID):
+		case obs.Follows(declared.ID), slices.Contains(p.restore, declared.Machine):
 		case slices.ContainsFunc(p.former, func(v voter) bool { return v.machine == declared.Machine }):
 			p.swap = append(p.swap, declared.Machine)
 		default:
@@ -91,9 +102,8 @@ func (c Change) plan(obs observation) plan {
 	for _, b := range c.Spec.Brokers {
 		n := c.Spec.BrokerNode(b)
 		known, registered := obs.bootstrap[b.Machine]
-		holds := slices.ContainsFunc(obs.Partitions, func(part cluster.Partition) bool { return slices.Contains(part.Replicas, b.ID) })
 		switch {
-		case !registered && !slices.Contains(p.join, b.Machine) && (holds || obs.Votes(b.ID)):
+		case !registered && !slices.Contains(p.join, b.Machine) && !slices.Contains(p.restore, b.Machine) && needed(b.ID):
 			p.down = append(p.down, b.Machine)
 		case registered && c.isStale(n, known, p):
 			p.refresh, p.bootstrap[b.Machine] = append(p.refresh, b.Machine), c.bootstrapFor(n, p)

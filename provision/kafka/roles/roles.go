@@ -69,8 +69,7 @@ func (c Change) Steps(ctx context.Context, absent []string) ([]fleet.Step, error
 	}, nil)
 	switch {
 	case err != nil && len(installed.mismatched) > 0:
-		return nil, hint.Wrap(fmt.Errorf("cannot change the roles on %s without an active controller: %w", phrase.List(installed.mismatched), err),
-			"start the stopped brokers and controllers as they are, with `ops exec --root -- systemctl start UNIT`, and try again")
+		return nil, rolling.NeedsQuorum(fmt.Errorf("cannot change the roles on %s without an active controller: %w", phrase.List(installed.mismatched), err))
 	case err != nil:
 		return nil, ctx.Err() // no node starts with other roles, so the change may be what repairs the cluster
 	}
@@ -96,15 +95,20 @@ func (c Change) differs(installed installation) bool {
 	return !installed.migrating && (switched || len(installed.mismatched) > 0)
 }
 
-// mayStrand reports whether departing brokers could be the only bootstrap controllers that a broker-only node knows.
+// mayStrand reports whether departing nodes could be the only bootstrap controllers that a broker-only node knows.
 // The nodes of a static quorum have no bootstrap controllers, and its voters cannot leave.
 func (c Change) mayStrand() bool {
-	return len(c.Spec.BrokerOnly()) > 0 && len(c.Roll.Leaving) > 0 && !c.replaces() && !c.Spec.StaticQuorum()
+	removes := slices.ContainsFunc(slices.Collect(maps.Values(c.Roll.Leaving)), func(l rolling.DepartingBroker) bool { return !l.Replaced })
+	return !c.Spec.StaticQuorum() && (len(c.Spec.BrokerOnly()) > 0 && removes || c.removesControllers())
 }
 
-// replaces reports whether a machine takes over the broker ID of a departing one.
-func (c Change) replaces() bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(c.Roll.Leaving)), func(l rolling.DepartingBroker) bool { return l.Replaced })
+// removesControllers reports whether a dedicated controller is no longer declared.
+func (c Change) removesControllers() bool {
+	return slices.ContainsFunc(c.Previous, func(was kafka.Spec) bool {
+		return slices.ContainsFunc(was.Controllers, func(before kafka.Controller) bool {
+			return !slices.ContainsFunc(c.Spec.Controllers, func(now kafka.Controller) bool { return now.ID == before.ID })
+		})
+	})
 }
 
 // Kind returns the kind of procedure that the declarations imply.
@@ -173,6 +177,11 @@ func (c Change) steps(p plan) (steps []fleet.Step, err error) {
 		}
 		return fleet.Step{Text: fmt.Sprintf(text, phrase.List(machines)), States: states, Gates: c.newAdmitGates(p.cluster, machines)}
 	}
+	if len(p.restore) > 0 {
+		step := admit("start the brokers on %s with their declared roles", p.restore)
+		step.Gates = restoreGates{c.newAdmitGates(p.cluster, p.restore)}
+		steps = append(steps, step)
+	}
 	if len(p.down) > 0 {
 		steps = append(steps, fleet.Step{Text: "wait for the brokers on " + phrase.List(p.down), Do: c.awaitBrokers})
 	}
@@ -192,7 +201,7 @@ func (c Change) steps(p plan) (steps []fleet.Step, err error) {
 	}
 	var ids []string
 	for _, v := range p.former {
-		if !slices.Contains(p.swap, v.machine) {
+		if !slices.Contains(p.swap, v.machine) && !slices.Contains(p.restore, v.machine) {
 			ids = append(ids, fmt.Sprint(v.ID))
 		}
 	}
@@ -211,7 +220,7 @@ func (c Change) awaitBrokers(ctx context.Context) error {
 			return err
 		}
 		if down := c.plan(obs).down; len(down) > 0 {
-			return fmt.Errorf("the broker on %[1]s is not registered; if it is stopped, start it with `ops exec %[1]s --root -- systemctl start %[2]s`", down[0], kafka.Unit)
+			return fmt.Errorf("the broker on %s is not registered", down[0])
 		}
 		return nil
 	}, nil)

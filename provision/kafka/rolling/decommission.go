@@ -27,6 +27,8 @@ type DepartingBroker struct {
 	Address string
 	// Replaced is true if another machine takes over the broker's ID and rebuilds its replicas.
 	Replaced bool
+	// Down is true if the broker is being replaced, and was not running when the change began.
+	Down bool
 	// AssumeDrained is true in a preview if the broker will be drained before the change.
 	AssumeDrained bool
 }
@@ -47,7 +49,7 @@ func (r Roll) MayLeave(ctx context.Context, unreachable, interrupted []string) e
 	return rollout.Wait(ctx, timeout.Scaled(ctx, sessionTimeout), func(ctx context.Context) error {
 		v, err := r.Admin.View(ctx)
 		if err != nil {
-			return err
+			return NeedsQuorum(fmt.Errorf("cannot remove or replace a machine without an active controller: %w", err))
 		}
 		if err := r.checkDrained(v, unreachable); err != nil {
 			return backoff.Permanent(err)

@@ -12,6 +12,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 
 	"weir/provision/broker"
+	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/storage"
 	"weir/provision/procedure"
@@ -49,18 +50,19 @@ func (r Roll) RemoveLost(ctx context.Context, v cluster.View) error {
 	return nil
 }
 
-// CheckDepartures returns an error if a broker is replaced or removed, and a procedure of the same run does not allow
-// that.
+// CheckDepartures returns an error if a broker is removed or a running one is replaced, and a procedure of the same run
+// does not allow that.
 func (r Roll) CheckDepartures(during procedure.Kind) error {
 	var replaced, removed error
 	if len(r.ReplacedInPlace) > 0 {
 		replaced = procedure.Check(during, procedure.Replacement)
 	}
 	for _, l := range r.Leaving {
-		if l.Replaced {
-			replaced = procedure.Check(during, procedure.Replacement)
-		} else {
+		switch {
+		case !l.Replaced:
 			removed = procedure.Check(during, procedure.Removal)
+		case !l.Down || !procedure.AllowsRepair(during):
+			replaced = procedure.Check(during, procedure.Replacement)
 		}
 	}
 	return cmp.Or(replaced, removed)
@@ -216,4 +218,10 @@ func (r Roll) SetVoters(ctx context.Context) error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// NeedsQuorum adds the next step to the error of a change that has to query the quorum before it starts any node.
+func NeedsQuorum(err error) error {
+	return hint.Wrap(err, "if nodes are stopped, start them as they are with `ops exec --root -- systemctl start --all 'weir-kafka*'`, and try again; "+
+		"if most controllers have lost their disks, see %s", storage.RecoveryManual)
 }

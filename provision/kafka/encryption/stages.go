@@ -1,0 +1,92 @@
+package encryption
+
+import (
+	"context"
+	"slices"
+
+	"github.com/IBM/sarama"
+
+	"weir/provision/broker"
+	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/listener"
+	"weir/provision/machine"
+	"weir/provision/parallel"
+	"weir/provision/properties"
+	"weir/provision/timeout"
+)
+
+// levels holds the security level of each node that has one; see [securityLevel].
+type levels []int
+
+// bounds returns the lowest and the highest level. low is greater than high if there are no nodes.
+func (l levels) bounds() (low, high int) {
+	low = len(order)
+	for _, level := range l {
+		low, high = min(low, level), max(high, level)
+	}
+	return low, high
+}
+
+func levelsOf(brokers map[string]kafka.Login) (all levels) {
+	for _, l := range brokers {
+		all = append(all, securityLevel(l.Security))
+	}
+	return all
+}
+
+// otherLevels returns the levels of the dedicated controllers, and of the brokers that are not among the running ones. A
+// node that does not respond counts with the level in its file, which it has once it is started.
+func (e Encryption) otherLevels(ctx context.Context, running map[string]kafka.Login) (all levels) {
+	if e.SelectListener == nil && len(e.Previous) > 0 { // all nodes have always had the declared level
+		return nil
+	}
+	stopped := slices.DeleteFunc(slices.Clone(e.Spec.Brokers), func(b kafka.Broker) bool { _, runs := running[b.Machine]; return runs })
+	names := parallel.Map(stopped, func(b kafka.Broker) string { return e.installedListeners(ctx, b.Machine, e.Spec.ConfigFile()) })
+	names = append(names, parallel.Map(e.Spec.Controllers, func(c kafka.Controller) string {
+		if names, err := e.runningListeners(ctx, c); err == nil {
+			return names
+		}
+		return e.installedListeners(ctx, c.Machine, e.Spec.ControllerFile())
+	})...)
+	for _, one := range names {
+		if level := slices.Index(controllerListeners(), one); level >= 0 {
+			all = append(all, level)
+		}
+	}
+	return all
+}
+
+// controllerListeners returns the value of controller.listener.names at each level.
+func controllerListeners() []string {
+	plain, secured := kafka.ControllerListener, kafka.ControllersListener
+	return []string{plain, plain + "," + secured, secured + "," + plain, secured}
+}
+
+func (e Encryption) runningListeners(ctx context.Context, c kafka.Controller) (string, error) {
+	ctx, cancel := timeout.Limit(ctx, cluster.ProbeTimeout)
+	defer cancel()
+	return broker.WithConn(ctx, e.Roll.Admin.Access().Config(ctx), e.Spec.ControllerAddress(c.Address), func(b *sarama.Broker) (string, error) {
+		settings, err := broker.SettingsOf(b, broker.OneBroker(c.ID), listener.ControllerNamesKey)
+		if err == nil && len(settings) != 1 {
+			err = sarama.ErrIncompleteResponse
+		}
+		if err != nil {
+			return "", err
+		}
+		return settings[0].Value, nil
+	})
+}
+
+// installedListeners returns "" if the machine has no such file. The plan reports a machine that is unreachable.
+func (e Encryption) installedListeners(ctx context.Context, name, file string) string {
+	disk, known := e.Roll.Disks[name]
+	if !known {
+		return ""
+	}
+	seen, _ := machine.Observe(ctx, disk.Machine, machine.State{
+		Cluster: e.Spec.Cluster, Component: kafka.Component, Files: []machine.File{{Path: file, Owner: "root", Group: "root"}},
+	})
+	settings, _ := properties.Parse(seen.Files[file].Content)
+	return settings[listener.ControllerNamesKey]
+}
