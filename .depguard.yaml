@@ -71,7 +71,12 @@ ops:
     weir/testenv: ops works with any kind of machine, and manages containers through infra
     weir/infra/weir: ops runs the Pulumi program, and only the program declares resources
 provider:
-  files: ["**/ops/**", "!**/ops/main.go", "!**/ops/internal/drive/*.go"]
+  files: ["**/ops/**", "!**/ops/main.go", "!**/ops/internal/drive/*.go", "!**/ops/internal/simulator/*.go"]
   listMode: lax
   deny:
-    weir/infra/provider: only ops/internal/drive and ops/main.go may embed the provider
+    weir/infra/provider: only ops/internal/drive, ops/main.go and the simulator may embed the provider
+simulator:
+  files: ["**/*.go", "!**/ops/internal/simulator/**", "!$test"]
+  listMode: lax
+  deny:
+    weir/ops/internal/simulator: the simulator imports package testing, and must not be linked into ops

@@ -1,0 +1,246 @@
+// A post-quantum key share would make each simulated TLS handshake a tenth slower.
+//
+//go:debug tlsmlkem=0
+package simulator
+
+import (
+	"flag"
+	"fmt"
+	"hash/fnv"
+	"maps"
+	"math/rand/v2"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"weir/ops/internal/simulator/model"
+)
+
+var (
+	scenario  = flag.String("scenario", "", "the actions for TestReplay, separated by spaces")
+	sample    = flag.Int("sample", 400, "TestInterruptions runs one in this many of its scenarios")
+	seeds     = flag.Int("seeds", 10, "the number of scenarios of TestRandom")
+	firstSeed = flag.Uint64("first-seed", 1, "the first seed of TestRandom, which also varies the sample of TestInterruptions")
+)
+
+// procedures lists the scenarios whose last command TestInterruptions interrupts.
+var procedures = map[string]string{
+	"restart":                 "plain heap up",
+	"restart-dedicated":       "vault heap up",
+	"roll":                    "secured roll",
+	"roll-dedicated":          "dedicated roll",
+	"upgrade":                 "plain upgrade up",
+	"upgrade-4.0":             "old upgrade up",
+	"finalize":                "dedicated upgrade up finalize",
+	"expansion":               "secured add up",
+	"removal":                 "plain add up remove up",
+	"replacement":             "secured replace:m2 up",
+	"replacement-lost":        "plain lose:m2 wait replace:m2 up",
+	"replacement-controller":  "dedicated replace:m5 up",
+	"rebuild":                 "secured wipe:m1 wait up",
+	"voters":                  "four voters up",
+	"to-dedicated":            "secured dedicated up",
+	"to-colocated":            "plain colocated up",
+	"to-combined":             "dedicated dedicated up",
+	"enable-tls":              "plain tls up",
+	"disable-tls":             "encrypted tls up",
+	"enable-security":         "plain security up",
+	"enable-security-split":   "dedicated security up",
+	"close-ports":             "encrypted security up up",
+	"disable-security":        "secured security up",
+	"renew":                   "secured renew",
+	"trust-new-ca":            "secured rotate-ca",
+	"reissue":                 "secured rotate-ca reissue",
+	"drop-old-ca":             "secured rotate-ca reissue drop-old-ca",
+	"reissue-dedicated":       "vault rotate-ca reissue",
+	"reissue-unauthenticated": "encrypted rotate-ca reissue",
+}
+
+// sequels returns what can follow a kill: a resume, a revert, the loss of each machine, and each other procedure.
+func (s *session) sequels() []string {
+	all := []string{"", "stop-all"}
+	all = append(all, slices.Sorted(maps.Keys(edits))...)
+	all = append(all, slices.DeleteFunc(slices.Sorted(maps.Keys(commands)), func(name string) bool { return name == "up" })...)
+	for _, n := range slices.Compact(slices.Sorted(slices.Values(append(s.file.machines(), s.applied.machines()...)))) {
+		all = append(all, "lose:"+model.Name(n)+" wait", "wipe:"+model.Name(n)+" wait")
+	}
+	return append(all, "replace:"+model.Name(s.file.machines()[0]))
+}
+
+// TestInterruptions kills each procedure after each of its mutations, and continues with each sequel.
+func TestInterruptions(t *testing.T) {
+	found := newFindings(t)
+	for _, name := range slices.Sorted(maps.Keys(procedures)) {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			actions := strings.Fields(procedures[name])
+			actions[0] += fmt.Sprint(":", *firstSeed)
+			for _, killed := range killedSessions(t, actions) {
+				for _, sequel := range killed.sequels() {
+					if sampled(killed.actions, sequel) {
+						s := killed.fork()
+						found.add(t, s, s.play(t, append(strings.Fields(sequel), "repair")))
+					}
+				}
+			}
+		})
+	}
+}
+
+// killedSessions runs a scenario, and returns what a kill after each mutation of its last command would have left.
+func killedSessions(t *testing.T, actions []string) (all []*session) {
+	last := actions[len(actions)-1]
+	s, err := play(t, actions[:len(actions)-1])
+	if err == nil {
+		err = s.execute(t, commands[last], interruption{}, func(n int, kill func() *session) {
+			killed := kill()
+			killed.actions = append(killed.actions, fmt.Sprint(last, "@", n))
+			killed.log("%s@%d", last, n)
+			killed.logEvents()
+			all = append(all, killed)
+		}).check()
+	}
+	if s.actions = append(s.actions, last); err != nil || s.last.message != "" || len(all) == 0 {
+		t.Fatalf("the procedure fails without an interruption: %v", failureOf(s, err))
+	}
+	return all
+}
+
+func sampled(actions []string, sequel string) bool {
+	h := fnv.New64a()
+	fmt.Fprint(h, actions, sequel)
+	return rand.New(rand.NewPCG(h.Sum64(), *firstSeed)).IntN(*sample) == 0
+}
+
+// TestRandom runs seeded sequences of edits, commands and faults.
+func TestRandom(t *testing.T) {
+	found := newFindings(t)
+	var next atomic.Uint64
+	for worker := range runtime.GOMAXPROCS(0) {
+		t.Run(fmt.Sprint(worker), func(t *testing.T) {
+			t.Parallel()
+			for n := next.Add(1); n <= uint64(*seeds); n = next.Add(1) {
+				s, err := playRandom(t, *firstSeed+n-1)
+				found.add(t, s, err)
+			}
+		})
+	}
+}
+
+// modelSeeds is the number of variants of each starting cluster. Creating one costs as much as a short scenario.
+const modelSeeds = 16
+
+func playRandom(t *testing.T, seed uint64) (*session, error) {
+	random := rand.New(rand.NewPCG(seed, 0))
+	s, err := create(t, fmt.Sprint(pick(random, clusters), ":", seed%modelSeeds))
+	for range 1 + random.IntN(3) {
+		if err == nil {
+			err = s.play(t, s.randomActions(random))
+		}
+	}
+	if err == nil {
+		err = s.do(t, "repair")
+	}
+	return s, err
+}
+
+func pick[V any](random *rand.Rand, from map[string]V) string {
+	return slices.Sorted(maps.Keys(from))[random.IntN(len(from))]
+}
+
+// randomActions returns up to two edits, a command that is usually interrupted, and possibly a fault.
+func (s *session) randomActions(random *rand.Rand) (actions []string) {
+	machines := s.file.machines()
+	machine := func() string { return ":" + model.Name(machines[random.IntN(len(machines))]) }
+	command := "up"
+	if random.IntN(3) == 0 {
+		command = pick(random, commands)
+	} else {
+		for range 1 + random.IntN(4)/3 {
+			actions = append(actions, pick(random, edits))
+		}
+	}
+	if point := 1 + random.IntN(1+random.IntN(120)); random.IntN(5) > 0 {
+		command += fmt.Sprint("@", point)
+		if random.IntN(5) == 0 {
+			command += machine()
+		}
+	}
+	actions = append(actions, command)
+	switch random.IntN(8) {
+	case 0, 1, 2:
+		actions = append(actions, pick(random, machineActions)+machine())
+	case 3:
+		actions = append(actions, "stop-all")
+	}
+	if random.IntN(2) == 0 {
+		actions = append(actions, "wait")
+	}
+	return actions
+}
+
+func TestRandom_SameSeedGivesSameTrace(t *testing.T) {
+	for seed := range uint64(4) {
+		first, _ := playRandom(t, seed)
+		second, _ := play(t, first.actions)
+		for i, line := range first.trace {
+			if i >= len(second.trace) || line != second.trace[i] && strings.HasPrefix(line, "    ") { // messages name any of the brokers
+				t.Fatalf("the replay of %q differs at line %d:\n%s\n\n%s", first.actions, i, strings.Join(first.trace, "\n"), strings.Join(second.trace, "\n"))
+			}
+		}
+	}
+}
+
+// TestReplay prints the trace of the scenario in the flag, or of an example.
+func TestReplay(t *testing.T) {
+	actions := strings.Fields(*scenario)
+	if len(actions) == 0 {
+		actions = strings.Fields("plain:1 heap up@5 lose:m2 repair")
+	}
+	s, err := play(t, actions)
+	t.Log(strings.Join(s.trace, "\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// findings shrinks the first failure of each kind, and reports them at the end of a test.
+type findings struct {
+	mu       sync.Mutex
+	runs     int
+	counts   map[string]int
+	shortest map[string]failure
+}
+
+func newFindings(t *testing.T) *findings {
+	f, began := &findings{counts: map[string]int{}, shortest: map[string]failure{}}, time.Now()
+	t.Cleanup(func() {
+		t.Logf("%d scenarios, %.0f per minute", f.runs, float64(f.runs)/time.Since(began).Minutes())
+		for _, kind := range slices.Sorted(maps.Keys(f.shortest)) {
+			t.Errorf("%d scenarios %v", f.counts[kind], f.shortest[kind])
+		}
+	})
+	return f
+}
+
+func (f *findings) add(t *testing.T, s *session, err error) {
+	f.mu.Lock()
+	if f.runs++; err == nil {
+		f.mu.Unlock()
+		return
+	}
+	found := failureOf(s, err)
+	f.counts[found.kind()]++
+	first := f.counts[found.kind()] == 1
+	f.mu.Unlock()
+	if first {
+		found = found.shrink(t)
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		f.shortest[found.kind()] = found
+	}
+}

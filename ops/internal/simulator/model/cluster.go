@@ -1,0 +1,123 @@
+package model
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"weir/provision/broker"
+)
+
+// cluster is the committed content of the metadata log, and the state of the active controller.
+type cluster struct {
+	// id is "" until the first voter has started.
+	id     string
+	levels map[string]int16
+	voters []voter
+	// committed is the end offset of the metadata log.
+	committed int64
+
+	// leader is the incarnation of the quorum's leader, or 0 since leaderless.
+	leader     int
+	epoch      int32
+	leaderless time.Time
+	// fetched holds the time at which each replica last fetched from this leader.
+	fetched map[replicaKey]time.Time
+
+	brokers     map[int32]*registration
+	controllers map[int32]*registration
+	partitions  []*partition
+	// configs holds the dynamic configs by resource: a broker ID, or "" for all brokers.
+	configs map[configKey]string
+	acls    []string
+}
+
+type configKey struct{ resource, name string }
+
+// replicaKey identifies a replica of the metadata log (KIP-853).
+type replicaKey struct {
+	id        int32
+	directory broker.DirectoryID
+}
+
+// voter is a member of the voter set.
+type voter struct {
+	replicaKey
+	endpoints []listener
+}
+
+// registration is what the controller knows about a broker or a controller.
+type registration struct {
+	incarnation int
+	version     string
+	endpoints   []listener
+	fenced      bool
+	heartbeat   time.Time
+}
+
+// logDir is a formatted log directory.
+type logDir struct {
+	cluster   string
+	node      int32
+	directory broker.DirectoryID
+	// initialVoters and levels are the bootstrap metadata.
+	initialVoters []voter
+	levels        map[string]int16
+	// metadataEnd is the end offset of the metadata log.
+	metadataEnd int64
+	// ownVote is true if the node voted for itself in the last election, and lost.
+	ownVote bool
+	// used is the time of the last high watermark checkpoint. cleanShutdown is the incarnation that shut down cleanly.
+	used          time.Time
+	cleanShutdown int
+	// logs holds the number of records of each partition.
+	logs map[string]int64
+}
+
+func newCluster() cluster {
+	return cluster{
+		fetched: map[replicaKey]time.Time{}, brokers: map[int32]*registration{}, controllers: map[int32]*registration{}, configs: map[configKey]string{},
+	}
+}
+
+func (c cluster) clone() cluster {
+	c.levels, c.voters, c.fetched, c.configs = maps.Clone(c.levels), slices.Clone(c.voters), maps.Clone(c.fetched), maps.Clone(c.configs)
+	c.brokers, c.controllers, c.acls = cloneMap(c.brokers), cloneMap(c.controllers), slices.Clone(c.acls)
+	c.partitions = cloneAll(c.partitions, (*partition).clone)
+	return c
+}
+
+// bootstrap starts the metadata log from a formatted directory.
+func (c *cluster) bootstrap(d *logDir, first *config) {
+	c.id, c.levels, c.voters = d.cluster, maps.Clone(d.levels), slices.Clone(d.initialVoters)
+	if c.tracksEligible() {
+		c.configs[configKey{"", minISRKey}] = first.settings[minISRKey]
+	}
+}
+
+// voter returns the voter with the given key, or nil.
+func (c *cluster) voter(key replicaKey) *voter {
+	if i := slices.IndexFunc(c.voters, func(v voter) bool { return v.replicaKey == key }); i >= 0 {
+		return &c.voters[i]
+	}
+	return nil
+}
+
+func (c *cluster) majority() int { return len(c.voters)/2 + 1 }
+
+// supportedBy reports whether a Kafka version can run with the finalized feature levels.
+func (c *cluster) supportedBy(version string) bool {
+	for name, level := range c.levels {
+		if !supportedLevels(version)[name].Has(level) {
+			return false
+		}
+	}
+	return true
+}
+
+// commit records a change to the metadata log.
+func (s *state) commit(format string, args ...any) {
+	s.cluster.committed++
+	s.replicateMetadata()
+	s.note(format, args...)
+}

@@ -1,0 +1,201 @@
+package model
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"weir/provision/remote"
+)
+
+// script is one of weir's scripts on a machine. The model recognizes it by its step, takes the arguments from its
+// text, and prints what the script would print, so that weir's own parsers run.
+type script struct {
+	*World
+	machine *machine
+	text    string
+	out     *strings.Builder
+}
+
+// queries holds the scripts that change nothing, and changes those that make one change, by step.
+var (
+	queries = map[string]func(script){
+		"observe":                                   script.observe,
+		"reach":                                     script.reach,
+		"read the broker's certificate":             script.readCertificate,
+		"find the running broker":                   script.printEnd,
+		"check key stores":                          script.printEnd,
+		"inspect the metadata directory":            script.inspectMetadata,
+		"inspect the broker's data directories":     script.lastUsed,
+		"check for empty data directories":          script.emptyDirs,
+		"read the high watermarks":                  script.highWatermarks,
+		"list the partitions on the broker's disks": script.listPartitions,
+		"read the node roles":                       script.readRoles,
+		"read the migration status":                 script.migrationStatus,
+		// These print nothing for valid files, and without clients.
+		"try": script.succeed, "validating the new files": script.succeed, "list client connections": script.succeed,
+		"read the topic ids": script.succeed, "measuring log recovery": script.succeed, "build the Java class data sharing archive": script.succeed,
+	}
+	changes = map[string]func(script) error{
+		"format the data directories":    script.format,
+		"replace the bootstrap metadata": script.replaceBootstrap,
+		"set the bootstrap controllers":  script.setBootstrapControllers,
+		"clear the former voter's vote":  script.clearOwnVote,
+	}
+)
+
+// Run runs a script.
+func (c connection) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
+	switch {
+	case ctx.Err() != nil:
+		return remote.Result{}, context.Cause(ctx)
+	case s.Step == "lock":
+		return remote.Result{}, c.lock(s)
+	case s.Step == "apply":
+		return remote.Result{}, c.apply(s)
+	}
+	var out strings.Builder
+	query, change := queries[s.Step], changes[s.Step]
+	if change != nil {
+		c.takeTurn()
+	}
+	err := c.with(s.Step, func(m *machine) (err error) {
+		run := script{c.world, m, s.Text, &out}
+		switch unit, inspects := strings.CutPrefix(s.Step, "inspecting "); {
+		case query != nil:
+			query(run)
+		case change != nil:
+			c.world.mutate(Mutation{Machine: m.name, Text: s.Step}, func() { err = change(run) })
+		case inspects:
+			run.inspectUnit(unit)
+		default:
+			c.world.violate(Unmodeled, "script %q", s.Step)
+			return errors.New("unknown script")
+		}
+		return err
+	})
+	return remote.Result{Stdout: []byte(out.String())}, err
+}
+
+// with calls do with the world locked, and reports its error as a failure of the script.
+func (c connection) with(step string, do func(*machine) error) error {
+	defer c.world.enter()()
+	m, err := c.world.reach(c.host)
+	if err != nil {
+		return err
+	}
+	if err := do(m); err != nil {
+		return &remote.CommandError{Machine: c.host.Name, Step: step, ExitCode: 1, Stderr: err.Error()}
+	}
+	return nil
+}
+
+// takeTurn orders the changes that weir makes concurrently, by giving each machine its own instant in every
+// millisecond. The trace would otherwise depend on the Go scheduler.
+func (c connection) takeTurn() {
+	leave := c.world.enter()
+	offset := time.Duration(0)
+	if m := c.world.machineAt(c.host.Address); m != nil {
+		offset = time.Duration(mix(c.world.seed, uint64(m.number))%1000)*time.Microsecond + time.Duration(m.number)
+	}
+	leave()
+	time.Sleep(time.Until(time.Now().Truncate(time.Millisecond).Add(time.Millisecond + offset)))
+}
+
+// lock always succeeds, because the simulator runs one command at a time.
+func (c connection) lock(s remote.Script) error {
+	if err := c.with(s.Step, func(*machine) error { return nil }); err != nil {
+		return err
+	}
+	s.Line("locked")
+	_, err := io.Copy(io.Discard, s.Stdin)
+	return err
+}
+
+// row prints a line of tab-separated fields.
+func (s script) row(fields ...any) {
+	for i, f := range fields {
+		if i > 0 {
+			s.out.WriteByte('\t')
+		}
+		if text, ok := f.(string); ok {
+			s.out.WriteString(text)
+		} else {
+			fmt.Fprint(s.out, f)
+		}
+	}
+	s.out.WriteByte('\n')
+}
+
+// argsAfter returns the shell words that follow the first occurrence of marker, up to the end of the command.
+func (s script) argsAfter(marker string) []string {
+	_, rest, _ := strings.Cut(s.text, marker)
+	return words(rest)
+}
+
+// words splits the first command of text into words. It understands only the quoting of [remote.Quote].
+func words(text string) (all []string) {
+	var word strings.Builder
+	inWord, quoted := false, false
+	for i := 0; i <= len(text); i++ {
+		c := byte('\n')
+		if i < len(text) {
+			c = text[i]
+		}
+		switch {
+		case c == '\'':
+			inWord, quoted = true, !quoted
+		case !quoted && c == '\\' && i+1 < len(text):
+			i++
+			word.WriteByte(text[i])
+		case quoted || c != ' ' && c != '\n' && c != ';':
+			inWord = true
+			word.WriteByte(c)
+		default:
+			if inWord {
+				all, inWord = append(all, word.String()), false
+				word.Reset()
+			}
+			if c != ' ' {
+				return all
+			}
+		}
+	}
+	return all
+}
+
+func (script) succeed() {}
+
+func (s script) printEnd() { s.row("end") }
+
+// reach reports every address as reachable, unless its machine is lost.
+func (s script) reach() {
+	s.row("tried")
+	for _, address := range s.argsAfter("wait' bash ") {
+		if m := s.machineAt(listenerAt("", address).host); m != nil && !m.lost {
+			s.row(address)
+		}
+	}
+}
+
+func (s script) readCertificate() {
+	config := s.argsAfter("\nconfig=")[0]
+	settings := parseConfig(s.machine.read(config)).settings
+	trustStore := settings["ssl.truststore.location"]
+	for _, path := range []string{config, settings["ssl.keystore.location"], trustStore, strings.TrimSuffix(trustStore, ".pem") + ".key"} {
+		if f := s.machine.files[path]; f != nil {
+			s.row(path, base64.StdEncoding.EncodeToString([]byte(f.content)))
+		}
+	}
+	s.printEnd()
+}
+
+func (s script) inspectUnit(name string) {
+	u := s.machine.unit(name)
+	active, sub := u.subState()
+	fmt.Fprintf(s.out, "InvocationID=%032x\nActiveState=%s\nSubState=%s\nNRestarts=%d\n\n%s\n", u.pid, active, sub, u.restarts, u.lastError)
+}

@@ -1,0 +1,239 @@
+// Package model simulates Linux machines and the Kafka cluster that runs on them, for weir's simulator.
+//
+// A machine has files and systemd units, and responds to weir's scripts. Starting a unit starts a Kafka node, which is
+// configured only by the files on its machine. The nodes form a quorum, register, replicate and serve the Kafka
+// protocol, so weir's code observes the consequences of its own changes. A producer writes to every partition
+// throughout. docs/design.md lists what the model leaves out.
+//
+// A [World] must be used inside a testing/synctest bubble. Requests take no virtual time, because sarama holds mutexes
+// while it waits for them, and a goroutine that waits for a mutex stops the virtual clock.
+package model
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+)
+
+// Speedup is the ratio of Kafka's delays to the model's. Dividing weir's timeouts by it saves polls.
+const Speedup = 16
+
+// Kafka's and systemd's default delays, scaled.
+const (
+	tick            = time.Second / Speedup
+	startupDelay    = 8 * time.Second / Speedup
+	electionDelay   = 2 * time.Second / Speedup
+	catchUpDelay    = 4 * time.Second / Speedup
+	sessionTimeout  = 9 * time.Second / Speedup
+	maxReplicaLag   = 30 * time.Second / Speedup
+	registerTimeout = 60 * time.Second / Speedup
+	restartDelay    = 5 * time.Second / Speedup
+	// longestDelay bounds the time until a cluster in which nothing has changed can change by itself.
+	longestDelay = registerTimeout + tick
+)
+
+// World is a set of machines and the cluster on them.
+type World struct {
+	// OnMutation, if set, is called after each change that weir makes to a machine or to the cluster. It may call
+	// [Mutation.Snapshot], but no method of the World.
+	OnMutation func(Mutation)
+
+	mu sync.Mutex
+	state
+}
+
+// state is everything that a snapshot copies.
+type state struct {
+	// seed varies the choices that Kafka leaves to timing, such as the winner of an election.
+	seed uint64
+	// now is the time up to which the cluster has been simulated, and changed is the time of its last change.
+	now, changed time.Time
+	machines     []*machine
+	cluster      cluster
+	// serial numbers processes and directories.
+	serial int
+	events []string
+	faults []Violation
+	// severed is true once weir has been killed, so that nothing that it sends arrives.
+	severed bool
+}
+
+// New returns a world of empty machines, which [Address] numbers from 1.
+func New(seed uint64) *World {
+	return &World{state: state{seed: seed, now: time.Now(), changed: time.Now(), cluster: newCluster()}}
+}
+
+const subnet = "10.0.0."
+
+// Name returns the name of machine n.
+func Name(n int) string { return fmt.Sprint("m", n) }
+
+// Address returns the IP address of machine n.
+func Address(n int) string { return fmt.Sprint(subnet, n) }
+
+// Now returns the time up to which the world has been simulated. A new bubble must sleep until then.
+func (w *World) Now() time.Time {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.now
+}
+
+// Clone returns an independent copy of the world.
+func (w *World) Clone() *World {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.clone()
+}
+
+func (s *state) clone() *World {
+	c := *s
+	c.machines = cloneAll(s.machines, (*machine).clone)
+	c.cluster, c.events, c.faults = s.cluster.clone(), slices.Clip(s.events), slices.Clip(s.faults)
+	return &World{state: c}
+}
+
+func cloneAll[T any](all []T, clone func(T) T) []T {
+	copies := make([]T, len(all))
+	for i, one := range all {
+		copies[i] = clone(one)
+	}
+	return copies
+}
+
+// cloneMap copies a map and the values that it points to.
+func cloneMap[K comparable, V any](all map[K]*V) map[K]*V {
+	copies := make(map[K]*V, len(all))
+	for k, v := range all {
+		c := *v
+		copies[k] = &c
+	}
+	return copies
+}
+
+// enter locks the world and simulates it up to the current time.
+func (w *World) enter() (leave func()) {
+	w.mu.Lock()
+	w.advance(time.Now())
+	return w.mu.Unlock
+}
+
+// Wait lets the cluster run on its own.
+func (w *World) Wait(d time.Duration) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.advance(w.now.Add(d))
+}
+
+func (s *state) advance(to time.Time) {
+	for next := s.now.Add(tick); !next.After(to); next = s.now.Add(tick) {
+		if s.now.Sub(s.changed) > longestDelay { // nothing can change, so only the last tick matters
+			next = s.now.Add(to.Sub(s.now).Truncate(tick))
+		}
+		s.now = next
+		s.superviseUnits()
+		nodes := s.nodes()
+		s.stepQuorum(nodes)
+		s.stepRegistrations(nodes)
+		s.stepPartitions(nodes)
+	}
+}
+
+// note records a change of the cluster in the trace.
+func (s *state) note(format string, args ...any) {
+	s.changed = s.now
+	s.events = append(s.events, fmt.Sprintf(format, args...))
+}
+
+// TakeEvents returns the changes since the last call, for a trace.
+func (w *World) TakeEvents() []string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	events := w.events
+	w.events = nil
+	return events
+}
+
+// Mutation is one change that weir has made.
+type Mutation struct {
+	// Machine is empty for a request to the cluster.
+	Machine, Text string
+	// Interrupts is true if the change stopped a running node.
+	Interrupts bool
+
+	world *World
+}
+
+// Snapshot returns a copy of the world as it would be if weir were killed now.
+func (m Mutation) Snapshot() *World { return m.world.clone() }
+
+// Sever cuts weir off from the world, as a kill would.
+func (m Mutation) Sever() { m.world.severed = true }
+
+// Lose is [World.Lose] at the moment of the mutation.
+func (m Mutation) Lose(machine string) { m.world.lose(machine) }
+
+// mutate makes a change on weir's behalf, and records a violation if it takes away a majority or the minimum ISR.
+func (w *World) mutate(m Mutation, change func()) {
+	hadMajority, writable := w.hasMajority(), w.writablePartitions()
+	w.note("weir: %s", describe(m))
+	change()
+	if hadMajority && !w.hasMajority() {
+		w.violate(Availability, "%s took the quorum below a majority", describe(m))
+	}
+	now := w.writablePartitions()
+	for _, p := range w.cluster.partitions {
+		if writable[p.name()] && !now[p.name()] {
+			w.violate(Availability, "%s took partition %s below its minimum ISR", describe(m), p.name())
+			break
+		}
+	}
+	if m.world = w; w.OnMutation != nil {
+		w.OnMutation(m)
+	}
+}
+
+func describe(m Mutation) string {
+	if m.Machine == "" {
+		return m.Text
+	}
+	return m.Machine + ": " + m.Text
+}
+
+// Invariant names a promise that weir makes.
+type Invariant string
+
+// The invariants that the model checks. Unmodeled means that weir sent something that the model does not know.
+const (
+	Durability   Invariant = "no acknowledged record is lost"
+	Availability Invariant = "weir keeps the minimum ISR and a majority"
+	Unmodeled    Invariant = "the model covers every script and request"
+)
+
+// Violation is a broken invariant.
+type Violation struct {
+	Invariant Invariant
+	Detail    string
+}
+
+func (v Violation) Error() string { return fmt.Sprintf("violated %q: %s", v.Invariant, v.Detail) }
+
+func (s *state) violate(i Invariant, format string, args ...any) {
+	v := Violation{i, fmt.Sprintf(format, args...)}
+	if !slices.Contains(s.faults, v) {
+		s.faults = append(s.faults, v)
+		s.note("%v", v)
+	}
+}
+
+// TakeViolations returns the violations since the last call.
+func (w *World) TakeViolations() []Violation {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	faults := w.faults
+	w.faults = nil
+	return faults
+}
+
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -1,0 +1,121 @@
+package simulator
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"weir/ops/internal/simulator/model"
+	"weir/provision/kafka/storage"
+)
+
+// maxRepairCommands is the number of commands within which the hints must lead to a healthy cluster.
+const maxRepairCommands = 5
+
+// remedy is what an operator does after reading a message. It edits the stack file, and returns the commands to run.
+type remedy struct {
+	message *regexp.Regexp
+	apply   func(s *session, match []string) (commands []string)
+}
+
+// edit returns a remedy that restores keys of the stack file and runs ops up.
+func edit(message string, restore func(f *stackFile, applied stackFile)) remedy {
+	return remedy{regexp.MustCompile(message), func(s *session, match []string) []string {
+		s.log("(the operator follows %q)", match[0])
+		s.revert(func(f *stackFile) { restore(f, s.applied) })
+		return []string{"up"}
+	}}
+}
+
+// remedies is the operator's reading of weir's hints. The first that matches applies. A hint that is missing here
+// shows up as a dead end, so a new hint needs an entry.
+var remedies = []remedy{
+	edit("revert kafka.security", func(f *stackFile, applied stackFile) { f.security = applied.security }),
+	edit("restore kafka.tls", func(f *stackFile, _ stackFile) { f.tls = true }),
+	edit("revert kafka.version|set kafka.version back", func(f *stackFile, applied stackFile) { f.version = applied.version }),
+	{regexp.MustCompile("revert (the newer of the two changes|this change)"), func(s *session, match []string) []string {
+		s.log("(the operator follows %q)", match[0])
+		s.undoEdits()
+		return []string{"up"}
+	}},
+	{regexp.MustCompile("`ops exec (m[0-9]+) --root -- systemctl start"), func(_ *session, match []string) []string {
+		return []string{"start:" + match[1], "up"}
+	}},
+	{regexp.MustCompile("systemctl start --all"), func(s *session, _ []string) []string {
+		return []string{"start-all", "up"}
+	}},
+}
+
+// undoEdits restores the stack file of the last update that began, or else of the last one that finished. It keeps the
+// replacements of lost machines.
+func (s *session) undoEdits() {
+	edited := s.file
+	if s.file = s.begun; edited.String() == s.begun.String() {
+		s.file = s.applied
+	}
+	for _, lost := range s.lost {
+		if successor := edited.successors[lost]; successor != 0 {
+			s.file = s.file.withSuccessor(lost, successor)
+		}
+	}
+}
+
+// unreachable matches the name of a machine in a failure to connect.
+var unreachable = regexp.MustCompile(`machine m([0-9]+) \([^)]*\): unreachable|machine m([0-9]+) is unreachable`)
+
+// nextCommands returns the commands that the last message leads to. Without a hint, an operator runs ops up, which
+// ops status suggests for every unfinished update.
+func (s *session) nextCommands() []string {
+	for _, match := range unreachable.FindAllStringSubmatch(s.last.message, -1) {
+		if n, _ := strconv.Atoi(match[1] + match[2]); slices.Contains(s.lost, n) && slices.Contains(s.file.machines(), n) {
+			s.file = s.file.withSuccessor(n, s.newMachine())
+			s.log("(the operator replaces %s with %s)", model.Name(n), model.Name(s.lastMachine))
+			return []string{"up"}
+		}
+	}
+	for _, r := range remedies {
+		if match := r.message.FindStringSubmatch(s.last.message); match != nil {
+			return r.apply(s, match)
+		}
+	}
+	return []string{"up"}
+}
+
+// repair follows the hints until an update has succeeded and the cluster is healthy.
+func (s *session) repair(t *testing.T) error {
+	actions := s.actions
+	defer func() { s.actions = actions }()
+	var pending []string
+	for range maxRepairCommands {
+		if s.last.succeeded && s.checkHealth() == nil {
+			return nil
+		}
+		if len(pending) == 0 {
+			pending = s.nextCommands()
+		}
+		before := s.last
+		if err := s.do(t, pending[0]); err != nil {
+			return err
+		}
+		if !s.world.MajoritySurvives(s.file.machines()) && strings.Contains(s.last.message, storage.RecoveryManual) {
+			return nil
+		}
+		if pending = pending[1:]; before.message != "" && s.last.message == before.message && s.last.mutations == 0 && !s.hasRemedy() {
+			break // repeating the command cannot help
+		}
+	}
+	if s.last.succeeded {
+		if err := s.checkHealth(); err != nil {
+			return violation(repairable, "ops up changes nothing, but %v", err)
+		}
+		return nil
+	}
+	first, _, _ := strings.Cut(s.last.message, "\n")
+	return violation(repairable, "%s", first)
+}
+
+func (s *session) hasRemedy() bool {
+	return slices.ContainsFunc(remedies, func(r remedy) bool { return r.message.MatchString(s.last.message) })
+}

@@ -1,0 +1,56 @@
+package simulator
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"weir/ops/internal/connection"
+	"weir/ops/internal/machines/roll"
+	"weir/provision/fleet"
+	"weir/provision/health"
+	"weir/provision/machine"
+	"weir/provision/procedure"
+	"weir/provision/remote"
+	"weir/provision/rollout"
+	"weir/provision/runlog"
+)
+
+// open connects to the cluster of the last finished update, as every command except up does.
+func (r *run) open(ctx context.Context) (*connection.Session, error) {
+	return connection.Open(ctx, r.cluster, connection.Options{
+		Direct: r.world,
+		Connect: func(ctx context.Context, h remote.Host) (connection.Connection, error) {
+			return r.world.On(h), r.world.Connect(ctx, h)
+		},
+	})
+}
+
+// unfinished observes the unfinished procedures.
+func (r *run) unfinished(ctx context.Context, s *connection.Session) procedure.Observation {
+	return procedure.Observe(procedure.Facts{Applied: r.cluster, Update: r.resource.state().Attempt(false), Quorum: s.Quorum(ctx).Quorum})
+}
+
+// rollingRestart is `ops roll --yes`, with --controllers if there are any. It never resumes an earlier run.
+func rollingRestart(ctx context.Context, r *run) error {
+	s, err := r.open(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	brokers, err := roll.NewBrokers(s, false, func(machine string, f health.Findings) { r.warn(machine + ": " + f.Err().Error()) })
+	if err != nil {
+		return err
+	}
+	defer brokers.Close()
+	options := roll.Options{Controllers: r.cluster.Kafka.Controllers != nil}
+	plan, err := roll.Prepare(ctx, s, brokers, options, nil, time.Now())
+	if err != nil {
+		return err
+	}
+	if plan.Consult(r.unfinished(ctx, s)); plan.Blocker() != "" {
+		return errors.New("nothing was restarted: " + plan.Blocker())
+	}
+	return roll.Run(ctx, &fleet.Fleet{Pool: r.world, Holder: "the simulator"}, s, plan, options,
+		roll.Observers{Started: func(runlog.Roll) {}, Step: func(machine.Event) {}, Gate: func(rollout.Event) {}})
+}

@@ -1,0 +1,174 @@
+// Package simulator runs weir's real planning, gates and procedures against package model, in virtual time. A scenario is
+// a list of actions: edits of the stack file, commands and faults. The simulator can kill a command after any of its
+// mutations, checks the invariants after every action, and finally follows the printed hints to a healthy cluster.
+//
+// Only tests use this package. CONTRIBUTING.md describes how to run it and how to extend it.
+package simulator
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rcrowley/go-metrics"
+
+	"weir/ops/internal/simulator/model"
+	"weir/provision/hint"
+	"weir/provision/inventory"
+	"weir/provision/timeout"
+)
+
+// session is a cluster and its operator's project at one moment. Copying it and cloning its world forks it.
+type session struct {
+	world *model.World
+	// file is the stack file. begun is the file of the last update that changed anything, and applied is that of the last
+	// one that finished. cluster is the latter's output.
+	file, begun, applied stackFile
+	cluster              inventory.Cluster
+	resource             stored
+
+	// lastMachine is the highest machine that has been used. lost lists the machines that never return.
+	lastMachine int
+	lost        []int
+	// degraded is true if a machine has lost its data since the cluster was last healthy.
+	degraded bool
+	// users counts the times that authentication was disabled, which removes the users of the stack file.
+	users int
+
+	// last is the outcome of the last command, unless a fault or an edit has followed it.
+	last outcome
+	// actions lists what has been done, and trace describes it.
+	actions, trace []string
+}
+
+// outcome is the result of a command.
+type outcome struct {
+	// succeeded is true if the command was an update that would exit with 0.
+	succeeded bool
+	// message holds the error or the deferred changes, with their hints.
+	message string
+	// mutations counts the command's mutations.
+	mutations int
+}
+
+func (s session) fork() *session {
+	s.world = s.world.Clone()
+	s.lost, s.actions, s.trace = slices.Clip(s.lost), slices.Clip(s.actions), slices.Clip(s.trace)
+	return &s
+}
+
+func (s *session) log(format string, args ...any) {
+	s.trace = append(s.trace, fmt.Sprintf(format, args...))
+}
+
+// logEvents adds the cluster's changes to the trace.
+func (s *session) logEvents() {
+	for _, event := range s.world.TakeEvents() {
+		s.trace = append(s.trace, "    "+event)
+	}
+}
+
+// setUp changes the process's globals once.
+var setUp = sync.OnceFunc(func() {
+	slog.SetDefault(slog.New(logHandler{}))
+	debug.SetGCPercent(800)      // the live heap is small
+	metrics.UseNilMetrics = true // sarama's meters would start a goroutine that outlives its bubble
+})
+
+// run is one command in progress.
+type run struct {
+	*session
+	output
+	// onKill returns the resource that a kill would leave in the state.
+	onKill func() stored
+	// applies is true if the command applies the stack file.
+	applies bool
+	// previewed is nil unless the command shows a plan first.
+	previewed *preview
+	// settled is true if the cluster was at rest when the command began. Otherwise, it may change after the preview.
+	settled bool
+	// interrupted counts the restarts and stops on each machine.
+	interrupted map[string]int
+}
+
+// command is the implementation of an ops command. It returns the command's error.
+type command func(context.Context, *run) error
+
+// interruption is what happens to a command after one of its mutations.
+type interruption struct {
+	// after numbers the mutation, from 1.
+	after int
+	// lose is the machine that is lost while the command continues, or 0 if the command is killed instead.
+	lose int
+}
+
+// startupTime is how long it takes to enter a command and to start ops.
+const startupTime = 4 * time.Second / model.Speedup
+
+// execute runs a command in a new bubble. If snapshot is not nil, it is called after each mutation with a function
+// that returns the session which a kill at that moment would leave.
+func (s *session) execute(t *testing.T, c command, at interruption, snapshot func(n int, killed func() *session)) *run {
+	setUp()
+	r := &run{session: s, onKill: func() stored { return s.resource }, interrupted: map[string]int{}}
+	var killed *session
+	s.file.declare()
+	s.last, r.settled = outcome{}, s.world.Settled()
+	synctest.Test(t, func(*testing.T) {
+		time.Sleep(time.Until(s.world.Now()) + startupTime)
+		ctx, cancel := context.WithCancel(context.WithValue(timeout.With(providerContext(), 1.0/model.Speedup), outputKey{}, &r.output))
+		defer cancel()
+		mutations := 0
+		s.world.OnMutation = func(m model.Mutation) {
+			if mutations++; m.Interrupts {
+				r.interrupted[m.Machine]++
+			}
+			if r.applies {
+				s.begun = s.file
+			}
+			kill := func() *session {
+				c := *s
+				c.world, c.resource, c.last = m.Snapshot(), r.onKill(), outcome{mutations: mutations}
+				return c.fork()
+			}
+			switch {
+			case snapshot != nil:
+				snapshot(mutations, kill)
+			case mutations == at.after && at.lose != 0:
+				m.Lose(model.Name(at.lose))
+				s.lost, s.degraded, r.previewed = append(s.lost, at.lose), true, nil
+			case mutations == at.after:
+				killed = kill()
+				m.Sever()
+				cancel()
+			}
+		}
+		err := c(ctx, r)
+		s.world.OnMutation, s.last.mutations = nil, mutations
+		if err != nil {
+			s.last = outcome{message: hint.Message(err), mutations: mutations}
+		}
+		cancel()
+		time.Sleep(time.Minute) // lets abandoned requests time out, because a bubble must end all its goroutines
+	})
+	if killed != nil {
+		*s = *killed
+	}
+	s.logEvents()
+	for _, warning := range slices.Compact(slices.Sorted(slices.Values(r.warnings))) {
+		s.log("  warning: %s", warning)
+	}
+	switch {
+	case killed != nil:
+		s.log("  killed")
+	case s.last.message != "":
+		s.log("  error: %s", strings.ReplaceAll(s.last.message, "\n", "\n  "))
+	}
+	return r
+}

@@ -1,0 +1,152 @@
+package simulator
+
+import (
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
+	"github.com/pulumi/pulumi/sdk/v3/go/property"
+	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
+
+	"weir/infra/stack"
+	"weir/ops/internal/simulator/model"
+	"weir/provision/inventory"
+)
+
+// stackFile holds the keys of a stack file that scenarios edit. Machines are numbers; see [model.Name]. Its slices and
+// maps are replaced, never modified.
+type stackFile struct {
+	version, heap string
+	tls, security bool
+	// brokers lists the brokers' original machines, whose numbers are also their IDs.
+	brokers, voters, controllers []int
+	// successors maps each replaced machine to its replacement.
+	successors map[int]int
+}
+
+// current returns the machine that has taken the place of another, and the one that it replaced directly, or 0.
+func (f stackFile) current(machine int) (now, replaces int) {
+	for f.successors[machine] != 0 {
+		machine, replaces = f.successors[machine], machine
+	}
+	return machine, replaces
+}
+
+// machines returns the declared machines in ascending order.
+func (f stackFile) machines() (all []int) {
+	for _, original := range slices.Concat(f.brokers, f.controllers) {
+		now, _ := f.current(original)
+		all = append(all, now)
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// withSuccessor returns the file after a machine is replaced as docs/machines.md describes.
+func (f stackFile) withSuccessor(old, successor int) stackFile {
+	f.successors = maps.Clone(f.successors)
+	if f.successors == nil {
+		f.successors = map[int]int{}
+	}
+	f.successors[old] = successor
+	return f
+}
+
+// firstControllerID is added to the number of a machine to give its dedicated controller an unused ID.
+const firstControllerID = 3000
+
+// String returns the value of weir:cluster.
+func (f stackFile) String() string {
+	type object = map[string]any
+	brokers, controllers, replaces := object{}, object{}, map[int]int{}
+	kafka := object{"mode": "kraft", "version": f.version, "heap": f.heap, "receipt": false, "brokers": brokers}
+	for _, id := range f.brokers {
+		now, replaced := f.current(id)
+		brokers[model.Name(now)], replaces[now] = id, replaced
+	}
+	for _, original := range f.controllers {
+		now, _ := f.current(original)
+		controllers[model.Name(now)], kafka["controllers"] = firstControllerID+now, controllers
+	}
+	var voters []string
+	for _, original := range f.voters {
+		now, _ := f.current(original)
+		voters = append(voters, model.Name(now))
+	}
+	if len(voters) > 0 && len(controllers) == 0 {
+		kafka["voters"] = voters
+	}
+	if f.tls {
+		kafka["tls"] = object{}
+	}
+	if f.security {
+		kafka["security"] = object{}
+	}
+	var machines []object
+	for _, n := range f.machines() {
+		m := object{"name": model.Name(n), "address": model.Address(n)}
+		if machines = append(machines, m); replaces[n] != 0 {
+			m["replaces"] = model.Name(replaces[n])
+		}
+	}
+	text, _ := json.Marshal(object{"machines": machines, "ssh": object{"agent": true, "insecureIgnoreHostKey": true}, "kafka": kafka})
+	return string(text)
+}
+
+// declaration is what weir's Pulumi program makes of a stack file.
+type declaration struct {
+	// inputs are those of the Kafka resource.
+	inputs    property.Map
+	inventory inventory.Cluster
+	err       error
+}
+
+// declarations caches the results of declare by the text of the file.
+var declarations sync.Map
+
+// declare runs the program. It must be called outside a bubble, because Pulumi's SDK leaves goroutines behind.
+func (f stackFile) declare() declaration {
+	text := f.String()
+	if d, known := declarations.Load(text); known {
+		return d.(declaration)
+	}
+	const root = "/project"
+	var d declaration
+	config, err := stack.Parse(stack.Source{Stack: stackName, Root: root, Cluster: []byte(text)})
+	if d.err = err; err == nil {
+		d.inventory = config.Inventory(root)
+		d.err = pulumi.RunErr(stack.ProgramIn(root), pulumi.WithMocks("weir", stackName, &d), func(info *pulumi.RunInfo) {
+			info.Config = map[string]string{"weir:cluster": text}
+		})
+	}
+	declarations.Store(text, d)
+	return d
+}
+
+// NewResource records the inputs of the Kafka resource.
+func (d *declaration) NewResource(r pulumi.MockResourceArgs) (string, resource.PropertyMap, error) {
+	if r.TypeToken == kafkaType {
+		d.inputs = resource.FromResourcePropertyMap(r.Inputs)
+	}
+	return r.Name, r.Inputs, nil
+}
+
+// Call fails, because the program calls no functions.
+func (*declaration) Call(pulumi.MockCallArgs) (resource.PropertyMap, error) {
+	return nil, errors.ErrUnsupported
+}
+
+// layoutOf returns the nodes that a cluster declares.
+func layoutOf(c inventory.Cluster) model.Layout {
+	l := model.Layout{Brokers: map[int32]string{}, Voters: map[int32]string{}}
+	for machine, id := range c.Kafka.Brokers {
+		l.Brokers[id] = machine
+	}
+	for machine, id := range c.Kafka.Voters() {
+		l.Voters[id] = machine
+	}
+	return l
+}

@@ -1,0 +1,153 @@
+package simulator
+
+import (
+	"context"
+	"errors"
+	"os"
+	"strings"
+
+	"github.com/pulumi/pulumi/sdk/v3/go/property"
+
+	"weir/infra/provider"
+	"weir/ops/internal/drive/state"
+	"weir/provision/certificate"
+	"weir/provision/fleet"
+	"weir/provision/inventory"
+	"weir/provision/release"
+	"weir/provision/runlog"
+)
+
+// up returns `ops up --yes` with the provider options that its other flags set.
+func up(options provider.Options) command {
+	return func(ctx context.Context, r *run) error {
+		declared := r.file.declare()
+		r.applies = true
+		if declared.err != nil {
+			return declared.err
+		}
+		plans, err := os.CreateTemp("", "weir-plans")
+		if err != nil {
+			return err
+		}
+		defer os.Remove(plans.Name())
+		defer plans.Close()
+		options.SkipUnreachable, options.KeepData = true, true
+		env := &provider.Env{
+			Fleet: &fleet.Fleet{Pool: r.world, Holder: "the simulator"}, Direct: r.world, Store: &release.Store{},
+			Runs: &provider.Runs{Plans: plans.Name()}, Options: options,
+		}
+		defer env.Close()
+		if err := r.update(ctx, env, declared.inputs); err != nil {
+			return err
+		}
+		r.applied, r.cluster = r.file, withOutputs(declared.inventory, r.resource.outputs)
+		return r.checkComplete()
+	}
+}
+
+// update refreshes the Kafka resource, previews its update and applies it.
+func (r *run) update(ctx context.Context, env *provider.Env, declared property.Map) error {
+	p, err := provider.New(env)
+	if err != nil {
+		return err
+	}
+	refreshed, err := r.resource.refresh(ctx, p)
+	if err != nil {
+		return err
+	}
+	inputs, changes, err := refreshed.check(ctx, p, declared)
+	if err != nil {
+		return err
+	}
+	if !changes {
+		r.resource = refreshed
+		return nil
+	}
+	if _, err := refreshed.update(ctx, p, inputs, true); err != nil {
+		return err
+	}
+	if r.previewed, err = readPreview(env.Runs.Plans); err != nil {
+		return err
+	}
+	var killed stored
+	r.onKill = func() stored {
+		if !killed.exists() {
+			killed = refreshed.killed(inputs)
+		}
+		return killed
+	}
+	r.resource, err = refreshed.update(ctx, p, inputs, false)
+	return err
+}
+
+// withOutputs adds the outputs of the Kafka resource to a cluster's description, as the program does.
+func withOutputs(c inventory.Cluster, outputs property.Map) inventory.Cluster {
+	if c.Kafka.TLS == nil {
+		return c
+	}
+	kafka, tls := *c.Kafka, *c.Kafka.TLS
+	tls.Authority = outputs.Get("trust").AsString()
+	if security := outputs.Get("security"); security.IsMap() {
+		tls.Open = security.AsMap().Get("open").Equals(property.New(true))
+	}
+	c.Kafka, kafka.TLS = &kafka, &tls
+	return c
+}
+
+// checkComplete returns the warnings of an update that skipped machines, which make it exit with an error.
+func (r *run) checkComplete() error {
+	var reasons []string
+	if r.resource.outputs.Get("waiting").IsMap() {
+		for _, w := range r.resource.state().Waiting() {
+			reasons = append(reasons, w.String())
+		}
+	}
+	for _, m := range r.resource.outputs.Get("machines").AsMap().AllStable {
+		if why := m.AsMap().Get("unreachable"); why.IsString() {
+			reasons = append(reasons, why.AsString())
+		}
+	}
+	if r.last.succeeded = len(reasons) == 0; r.last.succeeded {
+		return nil
+	}
+	return errors.New(strings.Join(reasons, "\n"))
+}
+
+// rotateCA returns the `ops certificate` command that takes a CA rotation to a phase.
+func rotateCA(to certificate.Phase) command {
+	return func(ctx context.Context, r *run) error {
+		if !r.file.tls || r.cluster.Kafka.TLS == nil {
+			return errors.New("there is no CA to rotate")
+		}
+		if err := state.CheckRotationStep(r.resource.state().CARotation(r.cluster, ""), to, "", ""); err != nil {
+			return err
+		}
+		return up(provider.Options{CAPhase: to})(ctx, r)
+	}
+}
+
+// preview holds what the plan of an update announces.
+type preview struct {
+	// steps lists the steps of a change that has several.
+	steps []string
+	// interrupts holds the machines on which a node stops or restarts.
+	interrupts map[string]bool
+}
+
+func readPreview(file string) (*preview, error) {
+	entries, _, err := runlog.Read(file)
+	p := &preview{interrupts: map[string]bool{}}
+	for _, e := range entries {
+		if e.Plan == nil || e.Plan.Removal {
+			continue
+		}
+		p.steps = e.Plan.Order.Steps
+		for _, turn := range e.Plan.Order.OneByOne {
+			p.interrupts[turn.Machine] = true
+		}
+		for _, machine := range e.Plan.Order.Replaced {
+			p.interrupts[machine] = true
+		}
+	}
+	return p, err
+}
