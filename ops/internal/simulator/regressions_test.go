@@ -1,0 +1,33 @@
+package simulator
+
+import (
+	"strings"
+	"testing"
+)
+
+// regressions holds a short scenario for each fault that the simulator has found, by the behavior that it requires.
+var regressions = map[string]string{
+	"a kill while the plaintext ports close can be resumed":       "encrypted:1 security up up@11 repair",
+	"authentication can be enabled with dedicated controllers":    "dedicated:1 security up repair",
+	"a lost machine can be replaced during a security switch":     "plain:1 security up@34 lose:m2 wait repair",
+	"a wiped voter rejoins during a security switch":              "plain:1 security up@44 wipe:m1 repair",
+	"a lost machine can be replaced during a role change":         "plain:1 colocated lose:m2 repair",
+	"a wiped broker is rebuilt during a role change":              "secured:1 dedicated wipe:m2 repair",
+	"enabling TLS and authentication together can be reverted":    "plain:1 security up@34 revert repair",
+	"authentication can be enabled while all nodes are stopped":   "dedicated:1 security stop-all repair",
+	"a controller can be lost while another one is replaced":      "dedicated:1 replace:m5 up@26 lose:m6 repair",
+	"a removal that needs the quorum says how to start it":        "dedicated:1 dedicated up@19 stop-all repair",
+	"a refusal of two changes leads back to the unfinished one":   "secured:1 security up@15 replace:m1 repair",
+	"machines that are deferred with a lost one are unlocked too": "vault:1 rotate-ca reissue@20 lose:m1 repair",
+}
+
+func TestRegressions(t *testing.T) {
+	for name, actions := range regressions {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			if s, err := play(t, strings.Fields(actions)); err != nil {
+				t.Fatal(failureOf(s, err))
+			}
+		})
+	}
+}
