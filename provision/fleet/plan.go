@@ -247,6 +247,10 @@ func (p *Plan) arrange(ctx context.Context, g Guard) error {
 		if err := p.planSteps(ctx, g); err != nil {
 			return err
 		}
+	} else if len(p.Order.AtOnce) > 0 { // later steps may restart the services that the first one starts
+		if err := p.planSteps(ctx, g); errors.As(err, new(*backoff.PermanentError)) {
+			return err
+		}
 	}
 	last, err := g.FinalSteps(ctx, pending)
 	for i, m := range p.Machines {

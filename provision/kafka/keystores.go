@@ -7,6 +7,7 @@ import (
 	"weir/provision/kafka/internal/storecheck"
 	"weir/provision/kafka/internal/storecopy"
 	"weir/provision/machine"
+	"weir/provision/raftcert"
 	"weir/provision/systemd"
 )
 
@@ -30,7 +31,7 @@ func (s Spec) addRenewalServices(states map[string]machine.State) {
 		storecopy.Service{
 			Layout: s.Layout, Checker: StoreChecker(s.Release.Link()), Nodes: nodes[name], ConfigCommand: s.configCommand(), SettingFiles: s.storeSettings(state),
 		}.AddTo(&state)
-		state.Precheck = s.storePrecheck(nodes[name])
+		state.Precheck, state.AuxiliaryUnits = s.storePrecheck(nodes[name]), []string{storecopy.Unit, raftcert.Unit}
 		states[name] = state
 	}
 }

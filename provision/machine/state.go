@@ -26,6 +26,9 @@ type State struct {
 	Services    []Service
 	Sysctls     []Sysctl
 
+	// AuxiliaryUnits lists the units that other states of the component declare as [Service.Auxiliary]. Removing one
+	// interrupts nothing.
+	AuxiliaryUnits []string
 	// Requires holds the preconditions that are checked before anything is changed.
 	Requires Requirements
 	// Precheck validates the new files before any service is touched; nil checks nothing.

@@ -1,6 +1,7 @@
 package login
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"slices"
@@ -23,20 +24,31 @@ type TransitionDialer struct {
 	Controllers [2]string
 
 	mu     sync.Mutex
-	chosen string // the port in use, or "" before the first connection
+	chosen string // the port in use, or "" until a broker has been found
 	plain  map[net.Conn]bool
 }
 
 // SelectListener selects the listener that all running brokers have. When it switches to the secured listener, it
-// closes the plaintext connections so that their users reconnect.
+// closes the plaintext connections so that their users reconnect. While no broker runs, each connection selects again.
 func (c *TransitionDialer) SelectListener(ctx context.Context) {
-	missing := parallel.Map(c.Brokers, func(host string) bool { return !c.listens(ctx, host, c.Secured) && c.listens(ctx, host, c.Open) })
+	ports := parallel.Map(c.Brokers, func(host string) string {
+		for _, port := range []string{c.Secured, c.Open} {
+			if c.listens(ctx, host, port) {
+				return port
+			}
+		}
+		return ""
+	})
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.chosen = c.Secured
-	if slices.Contains(missing, true) {
+	switch {
+	case slices.Contains(ports, c.Open):
 		c.chosen = c.Open
 		return
+	case slices.Contains(ports, c.Secured):
+		c.chosen = c.Secured
+	default:
+		c.chosen = ""
 	}
 	for conn := range c.plain {
 		_ = conn.Close()
@@ -80,14 +92,16 @@ func (c *TransitionDialer) DialContext(ctx context.Context, network, address str
 }
 
 func (c *TransitionDialer) port(ctx context.Context) string {
-	c.mu.Lock()
-	chosen := c.chosen
-	c.mu.Unlock()
-	if chosen == "" {
+	if c.selected() == "" {
 		c.SelectListener(ctx)
-		return c.port(ctx)
 	}
-	return chosen
+	return cmp.Or(c.selected(), c.Secured)
+}
+
+func (c *TransitionDialer) selected() string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.chosen
 }
 
 // controller connects to a controller, and tries its other listener if the connection is refused.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -288,11 +289,14 @@ func (e Encryption) checkExternalListenersUnused(ctx context.Context, now map[st
 // UnauthenticatedClients returns the clients, other than the cluster's own servers, that are connected to the
 // built-in ports which do not require authentication.
 func (e Encryption) UnauthenticatedClients(ctx context.Context) ([]string, error) {
-	s, own := e.Spec.WithDefaults(), map[string]bool{}
+	s, own, disks := e.Spec.WithDefaults(), map[string]bool{}, maps.Clone(e.Roll.Disks)
 	for _, b := range s.Brokers {
 		own[b.Address] = true
 	}
-	all, err := Connected(ctx, e.Roll.Disks, s.BaseListener().Port, s.TLS.Port)
+	maps.DeleteFunc(disks, func(name string, _ storage.Disk) bool { // a departing machine may be lost
+		return !slices.ContainsFunc(s.Brokers, func(b kafka.Broker) bool { return b.Machine == name })
+	})
+	all, err := Connected(ctx, disks, s.BaseListener().Port, s.TLS.Port)
 	var left []string
 	for _, c := range all {
 		switch {

@@ -51,6 +51,10 @@ type Cluster struct {
 	// External is nil if weir generates the CA.
 	External *ExternalCA
 	Certificates
+
+	// wasSecured gives the dedicated controllers certificates although they end up without TLS. One that is added or
+	// rebuilt while authentication is being disabled needs a certificate until then.
+	wasSecured bool
 }
 
 // node is a broker or a dedicated controller.
@@ -64,7 +68,7 @@ func (c Cluster) certified() (all []node) {
 	for _, b := range c.Spec.Brokers {
 		all = append(all, node{b.Machine, b.Address, b.ID})
 	}
-	if c.Spec.Security == nil {
+	if c.Spec.Security == nil && !c.wasSecured {
 		return all
 	}
 	for _, n := range c.Spec.Controllers {
@@ -110,6 +114,7 @@ func Certify(ctx context.Context, c Change) (Certificates, error) {
 	if err != nil {
 		return Certificates{}, err
 	}
+	c.Now.wasSecured = c.Was.Spec.Security != nil || len(c.Was.Nodes) > len(c.Was.Spec.Brokers)
 	c.Now.Nodes = map[string]certificate.Pair{}
 	for _, s := range c.Now.certified() {
 		if c.Now.Nodes[s.Machine], err = c.certificateOf(s, issuer); err != nil {

@@ -38,6 +38,10 @@ func (g *reassigning) roleSteps(ctx context.Context) ([]fleet.Step, error) {
 	}
 	others, err := g.Guard.Steps(ctx)
 	if err == nil && len(others) > 0 {
+		if g.change.OnlyRepairs(ctx, g.absent) { // the other steps restart every broker with the declared controllers
+			g.pending = false
+			return nil, nil
+		}
 		err = backoff.Permanent(cmp.Or(procedure.Check(g.change.Kind(), procedure.TLSSwitch), procedure.Check(g.change.Kind(), procedure.AuthenticationSwitch)))
 	}
 	g.begun = err == nil

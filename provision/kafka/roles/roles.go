@@ -30,6 +30,7 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/rolling"
 	"weir/provision/machine"
 	"weir/provision/phrase"
@@ -88,6 +89,12 @@ func (c Change) Steps(ctx context.Context, absent []string) ([]fleet.Step, error
 // not contact the machines in absent.
 func (c Change) Differs(ctx context.Context, absent []string) bool {
 	return c.differs(c.inspect(ctx, absent))
+}
+
+// OnlyRepairs reports whether all nodes keep their roles, and every voter that has to leave the quorum is down.
+func (c Change) OnlyRepairs(ctx context.Context, absent []string) bool {
+	v, err := c.Roll.Admin.View(ctx)
+	return err == nil && !c.Differs(ctx, absent) && !slices.ContainsFunc(c.former(v), func(f voter) bool { return cluster.CaughtUp(f.QuorumReplica) })
 }
 
 func (c Change) differs(installed installation) bool {

@@ -82,7 +82,7 @@ func (r Roll) mayReturn(ctx context.Context, starts []rollout.Start, unformatted
 	if err := r.checkMajority(starts, majority); err != nil {
 		return nil, err
 	}
-	return postponed(err, starts, unformatted, func() bool { return r.othersRun(ctx, starts) })
+	return postponed(err, starts, append(r.losses().WithoutData(ctx, starts), unformatted...), func() bool { return r.othersRun(ctx, starts) })
 }
 
 // checkMajority returns an error if the controllers certainly lack a majority, and warns if they may.
@@ -100,9 +100,9 @@ func (r Roll) checkMajority(starts []rollout.Start, majority func() (certain boo
 // postponed returns the brokers without data that must wait for other brokers that are starting with theirs or
 // are about to respond. It fails if brokers respond but have no quorum, because the waiting brokers cannot
 // provide the missing majority.
-func postponed(noResponse error, starts []rollout.Start, unformatted []string, othersRun func() bool) (later []string, err error) {
+func postponed(noResponse error, starts []rollout.Start, empty []string, othersRun func() bool) (later []string, err error) {
 	for _, s := range starts {
-		if s.New || slices.Contains(unformatted, s.Machine) {
+		if s.New || slices.Contains(empty, s.Machine) {
 			later = append(later, s.Machine)
 		}
 	}

@@ -126,6 +126,17 @@ func (c Check) findEmpty(ctx context.Context, starts []rollout.Start) (dataless,
 	return dataless, partly, c.checkRecreatedTopics(ctx, others)
 }
 
+// WithoutData returns the machines among starts whose broker will not find its data, even if its directories are
+// formatted. It omits those that cannot be inspected.
+func (c Check) WithoutData(ctx context.Context, starts []rollout.Start) (machines []string) {
+	for _, s := range starts {
+		if dataless, _, err := c.startsEmpty(ctx, s); dataless && err == nil {
+			machines = append(machines, s.Machine)
+		}
+	}
+	return machines
+}
+
 func (c Check) startsEmpty(ctx context.Context, s rollout.Start) (dataless, partly bool, err error) {
 	disk, known := c.Disks[s.Machine]
 	if s.New || !known {
