@@ -24,6 +24,7 @@ import (
 //	lose:m2     a fault or edit of one machine from machineActions
 //	wait        time passes
 //	stop-all    an administrator stops all nodes; start-all starts those that are enabled
+//	elect       the operator elects unclean leaders
 //	repair      the operator follows the hints
 
 // versions lists the Kafka versions, each of which can be upgraded to the next.
@@ -185,6 +186,8 @@ func (s *session) do(t *testing.T, action string) error {
 		for _, n := range slices.Concat(s.file.machines(), s.applied.machines()) {
 			s.world.Start(model.Name(n))
 		}
+	case name == "elect":
+		s.world.ElectUnclean()
 	case name == "wait":
 		s.world.Wait(pause)
 	default:

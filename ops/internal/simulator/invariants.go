@@ -62,13 +62,13 @@ func (s *session) checkHealth() error {
 
 // checkPreview requires that each previewed step has run, in order, and that no node restarted without notice.
 func (r *run) checkPreview() error {
-	if r.previewed == nil {
+	if r.previewed == nil || !r.settled {
 		return nil
 	}
 	lines := r.progress
 	for _, step := range r.previewed.steps[:max(0, len(r.previewed.steps)-1)] { // the last is not always announced again
 		i := slices.IndexFunc(lines, func(line string) bool { return strings.Contains(line, step) })
-		if i < 0 && !conditional(step) && r.settled {
+		if i < 0 && !conditional(step) && !r.degraded {
 			return violation(previewed, "the step %q did not run", step)
 		}
 		lines = lines[max(i, 0):]

@@ -29,10 +29,12 @@ func edit(message string, restore func(f *stackFile, applied stackFile)) remedy 
 	}}
 }
 
+var startHint = regexp.MustCompile("`ops exec (m[0-9]+) --root -- systemctl start")
+
 // remedies is the operator's reading of weir's hints. The first that matches applies. A hint that is missing here
 // shows up as a dead end, so a new hint needs an entry.
 var remedies = []remedy{
-	edit("revert kafka.security", func(f *stackFile, applied stackFile) { f.security = applied.security }),
+	edit("revert kafka.security", func(f *stackFile, _ stackFile) { f.security = !f.security }),
 	edit("restore kafka.tls", func(f *stackFile, _ stackFile) { f.tls = true }),
 	edit("revert kafka.version|set kafka.version back", func(f *stackFile, applied stackFile) { f.version = applied.version }),
 	{regexp.MustCompile("revert (the newer of the two changes|this change)"), func(s *session, match []string) []string {
@@ -40,9 +42,19 @@ var remedies = []remedy{
 		s.undoEdits()
 		return []string{"up"}
 	}},
-	{regexp.MustCompile("`ops exec (m[0-9]+) --root -- systemctl start"), func(_ *session, match []string) []string {
-		return []string{"start:" + match[1], "up"}
+	{regexp.MustCompile("add m([0-9]+) back to the stack file"), func(s *session, match []string) []string {
+		s.log("(the operator follows %q)", match[0])
+		old, _ := strconv.Atoi(match[1])
+		s.file = s.file.withSuccessor(old, 0)
+		return []string{"up"}
 	}},
+	{startHint, func(s *session, _ []string) (commands []string) {
+		for _, match := range startHint.FindAllStringSubmatch(s.last.message, -1) {
+			commands = append(commands, "start:"+match[1])
+		}
+		return append(commands, "up")
+	}},
+	{regexp.MustCompile("`ops topic elect --unclean"), func(*session, []string) []string { return []string{"elect", "up"} }},
 	{regexp.MustCompile("systemctl start --all"), func(s *session, _ []string) []string {
 		return []string{"start-all", "up"}
 	}},
@@ -68,11 +80,10 @@ var unreachable = regexp.MustCompile(`machine m([0-9]+) \([^)]*\): unreachable|m
 // nextCommands returns the commands that the last message leads to. Without a hint, an operator runs ops up, which
 // ops status suggests for every unfinished update.
 func (s *session) nextCommands() []string {
-	for _, match := range unreachable.FindAllStringSubmatch(s.last.message, -1) {
+	for _, match := range unreachable.FindAllStringSubmatch(s.last.message+s.last.warnings, -1) {
 		if n, _ := strconv.Atoi(match[1] + match[2]); slices.Contains(s.lost, n) && slices.Contains(s.file.machines(), n) {
 			s.file = s.file.withSuccessor(n, s.newMachine())
 			s.log("(the operator replaces %s with %s)", model.Name(n), model.Name(s.lastMachine))
-			return []string{"up"}
 		}
 	}
 	for _, r := range remedies {
@@ -88,6 +99,11 @@ func (s *session) repair(t *testing.T) error {
 	actions := s.actions
 	defer func() { s.actions = actions }()
 	var pending []string
+	if s.last.message == "" && !s.last.succeeded { // there is no hint yet
+		if err := s.do(t, "up"); err != nil {
+			return err
+		}
+	}
 	for range maxRepairCommands {
 		if s.last.succeeded && s.checkHealth() == nil {
 			return nil

@@ -19,6 +19,11 @@ var regressions = map[string]string{
 	"a removal that needs the quorum says how to start it":        "dedicated:1 dedicated up@19 stop-all repair",
 	"a refusal of two changes leads back to the unfinished one":   "secured:1 security up@15 replace:m1 repair",
 	"machines that are deferred with a lost one are unlocked too": "vault:1 rotate-ca reissue@20 lose:m1 repair",
+	"a formatted but unused broker starts after the others":       "secured:2 wipe:m1 up@11 stop-all repair",
+	"a lost controller can be replaced during a security switch":  "dedicated:2 security up@1 lose:m4 repair",
+	"closing the ports does not wait for a lost machine":          "encrypted:2 security up up@9 lose:m2 repair",
+	"a stopped broker with an obsolete helper unit is started":    "plain:2 security up@39 stop-all repair",
+	"a new controller gets a certificate while security ends":     "vault:0 security up@11:m5 repair",
 }
 
 func TestRegressions(t *testing.T) {

@@ -54,6 +54,8 @@ type outcome struct {
 	succeeded bool
 	// message holds the error or the deferred changes, with their hints.
 	message string
+	// warnings holds the warnings of a command that failed.
+	warnings string
 	// mutations counts the command's mutations.
 	mutations int
 }
@@ -152,7 +154,10 @@ func (s *session) execute(t *testing.T, c command, at interruption, snapshot fun
 		err := c(ctx, r)
 		s.world.OnMutation, s.last.mutations = nil, mutations
 		if err != nil {
-			s.last = outcome{message: hint.Message(err), mutations: mutations}
+			s.last = outcome{message: hint.Message(err), warnings: strings.Join(r.warnings, "\n"), mutations: mutations}
+		}
+		if at.lose != 0 && mutations >= at.after {
+			s.last.succeeded = false // the machine may have been lost after the last gate
 		}
 		cancel()
 		time.Sleep(time.Minute) // lets abandoned requests time out, because a bubble must end all its goroutines

@@ -141,6 +141,9 @@ func readPreview(file string) (*preview, error) {
 		if e.Plan == nil || e.Plan.Removal {
 			continue
 		}
+		if e.Plan.Order.Unknown != "" { // the plan says that it is incomplete
+			return nil, err
+		}
 		p.steps = e.Plan.Order.Steps
 		for _, turn := range e.Plan.Order.OneByOne {
 			p.interrupts[turn.Machine] = true

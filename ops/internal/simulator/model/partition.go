@@ -261,3 +261,24 @@ func (s *state) writablePartitions() map[string]bool {
 func (p *partition) String() string {
 	return fmt.Sprintf("partition %s has leader %d, replicas %v and ISR %v", p.name(), p.leader, p.replicas, p.isr)
 }
+
+// ElectUnclean stands in for `ops topic elect --unclean`, with which the user accepts the loss of records. It elects the
+// longest log of each offline partition.
+func (w *World) ElectUnclean() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	nodes := w.nodes()
+	for _, p := range w.cluster.partitions {
+		var best *node
+		for _, id := range p.replicas {
+			if n := w.broker(id, nodes); n != nil && w.unfenced(id) && (best == nil || n.disk().logs[p.name()] > best.disk().logs[p.name()]) {
+				best = n
+			}
+		}
+		if best != nil && p.leader == noLeader && w.leader() != nil {
+			p.acknowledged, p.isr, p.elr = min(p.acknowledged, best.disk().logs[p.name()]), nil, nil
+			w.makeLeader(p, best.id, nodes)
+			w.commit("broker %d leads %s after an unclean election", best.id, p.name())
+		}
+	}
+}

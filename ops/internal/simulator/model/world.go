@@ -56,6 +56,8 @@ type state struct {
 	serial int
 	events []string
 	faults []Violation
+	// unnoticed is the time until which weir is not to blame for an outage.
+	unnoticed time.Time
 	// severed is true once weir has been killed, so that nothing that it sends arrives.
 	severed bool
 }
@@ -172,11 +174,21 @@ func (m Mutation) Snapshot() *World { return m.world.clone() }
 func (m Mutation) Sever() { m.world.severed = true }
 
 // Lose is [World.Lose] at the moment of the mutation.
-func (m Mutation) Lose(machine string) { m.world.lose(machine) }
+func (m Mutation) Lose(machine string) {
+	m.world.lose(machine)
+	m.world.unnoticed = m.world.now.Add(detectionDelay)
+}
+
+// detectionDelay is how long weir cannot know that a machine is lost: its gate may just have passed, and a voter counts as
+// caught up for this long.
+const detectionDelay = 3 * time.Second / Speedup
 
 // mutate makes a change on weir's behalf, and records a violation if it takes away a majority or the minimum ISR.
 func (w *World) mutate(m Mutation, change func()) {
 	hadMajority, writable := w.hasMajority(), w.writablePartitions()
+	if !w.now.After(w.unnoticed) {
+		hadMajority, writable = false, nil
+	}
 	w.note("weir: %s", describe(m))
 	change()
 	if hadMajority && !w.hasMajority() {
