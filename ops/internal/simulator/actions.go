@@ -39,6 +39,7 @@ var clusters = map[string]stackFile{
 	"four":      {version: "4.4.0", brokers: []int{1, 2, 3, 4}, voters: []int{1, 2, 3}},
 	"dedicated": {version: "4.3.2", brokers: []int{1, 2, 3}, controllers: []int{4, 5, 6}},
 	"vault":     {version: "4.4.0", brokers: []int{1, 2, 3}, controllers: []int{4, 5, 6}, tls: true, security: true},
+	"zookeeper": {version: migrationVersion, brokers: []int{1, 2, 3}, metadata: inZooKeeper},
 }
 
 var commands = map[string]command{
@@ -77,7 +78,9 @@ var edits = map[string]func(*session){
 			s.file.brokers = s.file.brokers[:last]
 		}
 	},
-	"revert": func(s *session) { s.revert(func(f *stackFile) { *f = s.applied }) },
+	"migrate":        toggleMigration,
+	"drop-zookeeper": func(s *session) { s.file.metadata = inKRaft },
+	"revert":         func(s *session) { s.revert(func(f *stackFile) { *f = s.applied }) },
 }
 
 func (s *session) toggleControllers(machines func() []int) {
@@ -137,7 +140,7 @@ func create(t *testing.T, action string) (*session, error) {
 		return &session{}, fmt.Errorf("unknown cluster %q", name)
 	}
 	file.heap = "256m"
-	s := &session{file: file, lastMachine: max(4, slices.Max(file.machines()))}
+	s := &session{file: file, resource: stored{urn: kafkaURN}, ensemble: stored{urn: ensembleURN}, lastMachine: max(4, slices.Max(file.machines()))}
 	synctest.Test(t, func(*testing.T) { s.world = model.New(seed) })
 	if err := s.do(t, "up"); err != nil || !s.last.succeeded {
 		return s, errors.Join(errors.New("cannot create the cluster"), err)
@@ -160,6 +163,8 @@ func (s *session) do(t *testing.T, action string) error {
 	case err != nil:
 		return err
 	case machine != 0 && (slices.Contains(s.lost, machine) && name != "replace" || destroys && s.degraded):
+		return errInapplicable
+	case edits[name] != nil && !s.offers(name):
 		return errInapplicable
 	case name == "replace" && !slices.Contains(s.file.machines(), machine):
 		return errInapplicable

@@ -15,8 +15,8 @@ import (
 	"weir/ops/internal/drive/state"
 )
 
-// This file stands in for the Pulumi engine, for a stack whose only resource is the brokers. The real engine takes longer
-// to start than a whole simulated run.
+// This file stands in for the Pulumi engine, for a stack whose only resources are the brokers and ZooKeeper. The real
+// engine takes longer to start than a whole simulated run.
 
 const (
 	stackName = "sim"
@@ -34,8 +34,9 @@ var providerContext = sync.OnceValue(func() (captured context.Context) {
 	return captured
 })
 
-// stored is the Kafka resource in the stack's state. It is empty before the first update.
+// stored is a resource in the stack's state. It is empty before the first update.
 type stored struct {
+	urn             resource.URN
 	inputs, outputs property.Map
 	// failed is true if the resource has an initialization error, which makes the engine update it without a diff.
 	failed bool
@@ -48,48 +49,48 @@ func (s stored) refresh(ctx context.Context, weir p.Provider) (stored, error) {
 	if !s.exists() {
 		return s, nil
 	}
-	read, err := weir.Read(ctx, p.ReadRequest{ID: "kafka", Urn: kafkaURN, Properties: s.outputs, Inputs: s.inputs})
+	read, err := weir.Read(ctx, p.ReadRequest{ID: s.urn.Name(), Urn: s.urn, Properties: s.outputs, Inputs: s.inputs})
 	if err != nil && read.PartialState == nil {
 		return s, err
 	}
-	return stored{read.Inputs, read.Properties, read.PartialState != nil}, nil
+	return stored{s.urn, read.Inputs, read.Properties, read.PartialState != nil}, nil
 }
 
 // check returns the inputs of an update, and whether the engine would make it.
 func (s stored) check(ctx context.Context, weir p.Provider, declared property.Map) (inputs property.Map, changes bool, err error) {
-	checked, err := weir.Check(ctx, p.CheckRequest{Urn: kafkaURN, State: s.inputs, Inputs: declared})
+	checked, err := weir.Check(ctx, p.CheckRequest{Urn: s.urn, State: s.inputs, Inputs: declared})
 	for _, failure := range checked.Failures {
 		err = errors.Join(err, errors.New(failure.Property+": "+failure.Reason))
 	}
 	if err != nil || !s.exists() || s.failed {
 		return checked.Inputs, true, err
 	}
-	diff, err := weir.Diff(ctx, p.DiffRequest{ID: "kafka", Urn: kafkaURN, State: s.outputs, OldInputs: s.inputs, Inputs: checked.Inputs})
+	diff, err := weir.Diff(ctx, p.DiffRequest{ID: s.urn.Name(), Urn: s.urn, State: s.outputs, OldInputs: s.inputs, Inputs: checked.Inputs})
 	return checked.Inputs, diff.HasChanges, err
 }
 
 // update creates or updates the resource, and returns what the engine would store.
 func (s stored) update(ctx context.Context, weir p.Provider, inputs property.Map, preview bool) (stored, error) {
 	if !s.exists() {
-		created, err := weir.Create(ctx, p.CreateRequest{Urn: kafkaURN, Properties: inputs, DryRun: preview})
+		created, err := weir.Create(ctx, p.CreateRequest{Urn: s.urn, Properties: inputs, DryRun: preview})
 		if err != nil && created.PartialState == nil {
 			return s, err
 		}
-		return stored{inputs, created.Properties, err != nil}, err
+		return stored{s.urn, inputs, created.Properties, err != nil}, err
 	}
-	updated, err := weir.Update(ctx, p.UpdateRequest{ID: "kafka", Urn: kafkaURN, State: s.outputs, OldInputs: s.inputs, Inputs: inputs, DryRun: preview})
+	updated, err := weir.Update(ctx, p.UpdateRequest{ID: s.urn.Name(), Urn: s.urn, State: s.outputs, OldInputs: s.inputs, Inputs: inputs, DryRun: preview})
 	switch {
 	case err == nil:
-		return stored{inputs: inputs, outputs: updated.Properties}, nil
+		return stored{urn: s.urn, inputs: inputs, outputs: updated.Properties}, nil
 	case updated.PartialState != nil: // the engine keeps the previous inputs
-		return stored{s.inputs, updated.Properties, true}, errors.New(strings.Join(updated.PartialState.Reasons, "; "))
+		return stored{s.urn, s.inputs, updated.Properties, true}, errors.New(strings.Join(updated.PartialState.Reasons, "; "))
 	}
 	return s, err
 }
 
 // killed returns the resource that the next run finds if an update with these inputs is killed.
 func (s stored) killed(inputs property.Map) stored {
-	operation := state.Object{"type": "creating", "resource": state.Object{"urn": string(kafkaURN), "type": kafkaType, "inputs": plain(inputs)}}
+	operation := state.Object{"type": "creating", "resource": state.Object{"urn": string(s.urn), "type": string(s.urn.Type()), "inputs": plain(inputs)}}
 	deployment := state.Object{"pending_operations": []any{operation}}
 	if s.exists() {
 		operation["type"], deployment["resources"] = "updating", []any{s.object()}
@@ -103,7 +104,7 @@ func (s stored) killed(inputs property.Map) stored {
 }
 
 func (s stored) object() state.Object {
-	return state.Object{"urn": string(kafkaURN), "type": kafkaType, "inputs": plain(s.inputs), "outputs": plain(s.outputs)}
+	return state.Object{"urn": string(s.urn), "type": string(s.urn.Type()), "inputs": plain(s.inputs), "outputs": plain(s.outputs)}
 }
 
 // plain converts properties to the values of a state file, without marking the secrets.

@@ -63,7 +63,7 @@ var procedures = map[string]string{
 // sequels returns what can follow a kill: a resume, a revert, the loss of each machine, and each other procedure.
 func (s *session) sequels() []string {
 	all := []string{"", "stop-all"}
-	all = append(all, slices.Sorted(maps.Keys(edits))...)
+	all = append(all, slices.Sorted(maps.Keys(s.edits()))...)
 	all = append(all, slices.DeleteFunc(slices.Sorted(maps.Keys(commands)), func(name string) bool { return name == "up" })...)
 	for _, n := range slices.Compact(slices.Sorted(slices.Values(append(s.file.machines(), s.applied.machines()...)))) {
 		all = append(all, "lose:"+model.Name(n)+" wait", "wipe:"+model.Name(n)+" wait")
@@ -136,7 +136,9 @@ const modelSeeds = 16
 
 func playRandom(t *testing.T, seed uint64) (*session, error) {
 	random := rand.New(rand.NewPCG(seed, 0))
-	s, err := create(t, fmt.Sprint(pick(random, clusters), ":", seed%modelSeeds))
+	from := maps.Clone(clusters)
+	delete(from, "zookeeper") // the migration has dead ends
+	s, err := create(t, fmt.Sprint(pick(random, from), ":", seed%modelSeeds))
 	for range 1 + random.IntN(3) {
 		if err == nil {
 			err = s.play(t, s.randomActions(random))
@@ -161,7 +163,7 @@ func (s *session) randomActions(random *rand.Rand) (actions []string) {
 		command = pick(random, commands)
 	} else {
 		for range 1 + random.IntN(4)/3 {
-			actions = append(actions, pick(random, edits))
+			actions = append(actions, pick(random, s.edits()))
 		}
 	}
 	if point := 1 + random.IntN(1+random.IntN(120)); random.IntN(5) > 0 {

@@ -55,6 +55,7 @@ var remedies = []remedy{
 		return append(commands, "up")
 	}},
 	{regexp.MustCompile("`ops topic elect --unclean"), func(*session, []string) []string { return []string{"elect", "up"} }},
+	{regexp.MustCompile("is irreversible and was not confirmed"), func(*session, []string) []string { return []string{"finalize"} }},
 	{regexp.MustCompile("systemctl start --all"), func(s *session, _ []string) []string {
 		return []string{"start-all", "up"}
 	}},

@@ -24,6 +24,8 @@ var regressions = map[string]string{
 	"closing the ports does not wait for a lost machine":          "encrypted:2 security up up@9 lose:m2 repair",
 	"a stopped broker with an obsolete helper unit is started":    "plain:2 security up@39 stop-all repair",
 	"a new controller gets a certificate while security ends":     "vault:0 security up@11:m5 repair",
+
+	"a migration can be rolled back, repeated and finalized": "zookeeper:1 migrate up migrate up migrate up drop-zookeeper finalize upgrade up repair",
 }
 
 func TestRegressions(t *testing.T) {

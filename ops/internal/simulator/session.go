@@ -32,7 +32,8 @@ type session struct {
 	// one that finished. cluster is the latter's output.
 	file, begun, applied stackFile
 	cluster              inventory.Cluster
-	resource             stored
+	// resource is the Kafka resource, and ensemble the ZooKeeper resource.
+	resource, ensemble stored
 
 	// lastMachine is the highest machine that has been used. lost lists the machines that never return.
 	lastMachine int
@@ -88,8 +89,8 @@ var setUp = sync.OnceFunc(func() {
 type run struct {
 	*session
 	output
-	// onKill returns the resource that a kill would leave in the state.
-	onKill func() stored
+	// onKill changes a copy of the session to the state that a kill would leave.
+	onKill func(*session)
 	// applies is true if the command applies the stack file.
 	applies bool
 	// previewed is nil unless the command shows a plan first.
@@ -118,7 +119,7 @@ const startupTime = 4 * time.Second / model.Speedup
 // that returns the session which a kill at that moment would leave.
 func (s *session) execute(t *testing.T, c command, at interruption, snapshot func(n int, killed func() *session)) *run {
 	setUp()
-	r := &run{session: s, onKill: func() stored { return s.resource }, interrupted: map[string]int{}}
+	r := &run{session: s, onKill: func(*session) {}, interrupted: map[string]int{}}
 	var killed *session
 	s.file.declare()
 	s.last, r.settled = outcome{}, s.world.Settled()
@@ -136,7 +137,8 @@ func (s *session) execute(t *testing.T, c command, at interruption, snapshot fun
 			}
 			kill := func() *session {
 				c := *s
-				c.world, c.resource, c.last = m.Snapshot(), r.onKill(), outcome{mutations: mutations}
+				c.world, c.last = m.Snapshot(), outcome{mutations: mutations}
+				r.onKill(&c)
 				return c.fork()
 			}
 			switch {

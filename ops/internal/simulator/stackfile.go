@@ -14,6 +14,7 @@ import (
 	"weir/infra/stack"
 	"weir/ops/internal/simulator/model"
 	"weir/provision/inventory"
+	"weir/provision/kafka"
 )
 
 // stackFile holds the keys of a stack file that scenarios edit. Machines are numbers; see [model.Name]. Its slices and
@@ -21,6 +22,7 @@ import (
 type stackFile struct {
 	version, heap string
 	tls, security bool
+	metadata      metadataStore
 	// brokers lists the brokers' original machines, whose numbers are also their IDs.
 	brokers, voters, controllers []int
 	// successors maps each replaced machine to its replacement.
@@ -92,16 +94,23 @@ func (f stackFile) String() string {
 			m["replaces"] = model.Name(replaces[n])
 		}
 	}
-	text, _ := json.Marshal(object{"machines": machines, "ssh": object{"agent": true, "insecureIgnoreHostKey": true}, "kafka": kafka})
+	file := object{"machines": machines, "ssh": object{"agent": true, "insecureIgnoreHostKey": true}, "kafka": kafka}
+	if f.metadata != inKRaft {
+		file["zookeeper"] = object{"members": f.members()}
+	}
+	if f.metadata == inZooKeeper {
+		kafka["mode"] = "zookeeper"
+	}
+	text, _ := json.Marshal(file)
 	return string(text)
 }
 
 // declaration is what weir's Pulumi program makes of a stack file.
 type declaration struct {
-	// inputs are those of the Kafka resource.
-	inputs    property.Map
-	inventory inventory.Cluster
-	err       error
+	// inputs are those of the Kafka resource, and ensemble those of the ZooKeeper resource.
+	inputs, ensemble property.Map
+	inventory        inventory.Cluster
+	err              error
 }
 
 // declarations caches the results of declare by the text of the file.
@@ -126,10 +135,13 @@ func (f stackFile) declare() declaration {
 	return d
 }
 
-// NewResource records the inputs of the Kafka resource.
+// NewResource records the inputs of the Kafka and ZooKeeper resources.
 func (d *declaration) NewResource(r pulumi.MockResourceArgs) (string, resource.PropertyMap, error) {
-	if r.TypeToken == kafkaType {
+	switch r.TypeToken {
+	case kafkaType:
 		d.inputs = resource.FromResourcePropertyMap(r.Inputs)
+	case ensembleType:
+		d.ensemble = resource.FromResourcePropertyMap(r.Inputs)
 	}
 	return r.Name, r.Inputs, nil
 }
@@ -141,12 +153,14 @@ func (*declaration) Call(pulumi.MockCallArgs) (resource.PropertyMap, error) {
 
 // layoutOf returns the nodes that a cluster declares.
 func layoutOf(c inventory.Cluster) model.Layout {
-	l := model.Layout{Brokers: map[int32]string{}, Voters: map[int32]string{}}
+	l := model.Layout{Brokers: map[int32]string{}, Voters: map[int32]string{}, Members: membersOf(c)}
 	for machine, id := range c.Kafka.Brokers {
 		l.Brokers[id] = machine
 	}
 	for machine, id := range c.Kafka.Voters() {
-		l.Voters[id] = machine
+		if c.Kafka.Mode == string(kafka.KRaft) {
+			l.Voters[id] = machine
+		}
 	}
 	return l
 }

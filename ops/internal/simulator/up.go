@@ -5,7 +5,9 @@ import (
 	"errors"
 	"os"
 	"strings"
+	"sync"
 
+	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/infra/provider"
@@ -37,7 +39,7 @@ func up(options provider.Options) command {
 			Runs: &provider.Runs{Plans: plans.Name()}, Options: options,
 		}
 		defer env.Close()
-		if err := r.update(ctx, env, declared.inputs); err != nil {
+		if err := r.update(ctx, env, declared); err != nil {
 			return err
 		}
 		r.applied, r.cluster = r.file, withOutputs(declared.inventory, r.resource.outputs)
@@ -45,39 +47,55 @@ func up(options provider.Options) command {
 	}
 }
 
-// update refreshes the Kafka resource, previews its update and applies it.
-func (r *run) update(ctx context.Context, env *provider.Env, declared property.Map) error {
-	p, err := provider.New(env)
+// update previews the changes of the resources, and applies them in the engine's order.
+func (r *run) update(ctx context.Context, env *provider.Env, declared declaration) error {
+	weir, err := provider.New(env)
 	if err != nil {
 		return err
 	}
-	refreshed, err := r.resource.refresh(ctx, p)
+	ensemble, err := r.plan(ctx, weir, func(s *session) *stored { return &s.ensemble }, declared.ensemble)
 	if err != nil {
 		return err
 	}
-	inputs, changes, err := refreshed.check(ctx, p, declared)
+	brokers, err := r.plan(ctx, weir, func(s *session) *stored { return &s.resource }, declared.inputs)
 	if err != nil {
-		return err
-	}
-	if !changes {
-		r.resource = refreshed
-		return nil
-	}
-	if _, err := refreshed.update(ctx, p, inputs, true); err != nil {
 		return err
 	}
 	if r.previewed, err = readPreview(env.Runs.Plans); err != nil {
 		return err
 	}
-	var killed stored
-	r.onKill = func() stored {
-		if !killed.exists() {
-			killed = refreshed.killed(inputs)
-		}
-		return killed
+	if err := ensemble(); err != nil {
+		return err
 	}
-	r.resource, err = refreshed.update(ctx, p, inputs, false)
-	return err
+	if err := brokers(); err != nil || declared.ensemble.Len() > 0 {
+		return err
+	}
+	return r.deleteEnsemble(ctx, weir)
+}
+
+// plan refreshes one of a session's resources and previews its update. It returns the function that applies it.
+func (r *run) plan(ctx context.Context, weir p.Provider, of func(*session) *stored, declared property.Map) (apply func() error, err error) {
+	if declared.Len() == 0 {
+		return func() error { return nil }, nil
+	}
+	refreshed, err := of(r.session).refresh(ctx, weir)
+	if err != nil {
+		return nil, err
+	}
+	inputs, changes, err := refreshed.check(ctx, weir, declared)
+	if err == nil && changes {
+		_, err = refreshed.update(ctx, weir, inputs, true)
+	}
+	return func() (err error) {
+		if *of(r.session) = refreshed; !changes {
+			return nil
+		}
+		killed := sync.OnceValue(func() stored { return refreshed.killed(inputs) })
+		r.onKill = func(s *session) { *of(s) = killed() }
+		*of(r.session), err = refreshed.update(ctx, weir, inputs, false)
+		r.onKill = func(*session) {}
+		return err
+	}, err
 }
 
 // withOutputs adds the outputs of the Kafka resource to a cluster's description, as the program does.
@@ -136,7 +154,7 @@ type preview struct {
 
 func readPreview(file string) (*preview, error) {
 	entries, _, err := runlog.Read(file)
-	p := &preview{interrupts: map[string]bool{}}
+	v := &preview{interrupts: map[string]bool{}}
 	for _, e := range entries {
 		if e.Plan == nil || e.Plan.Removal {
 			continue
@@ -144,13 +162,13 @@ func readPreview(file string) (*preview, error) {
 		if e.Plan.Order.Unknown != "" { // the plan says that it is incomplete
 			return nil, err
 		}
-		p.steps = e.Plan.Order.Steps
+		v.steps = e.Plan.Order.Steps
 		for _, turn := range e.Plan.Order.OneByOne {
-			p.interrupts[turn.Machine] = true
+			v.interrupts[turn.Machine] = true
 		}
 		for _, machine := range e.Plan.Order.Replaced {
-			p.interrupts[machine] = true
+			v.interrupts[machine] = true
 		}
 	}
-	return p, err
+	return v, err
 }

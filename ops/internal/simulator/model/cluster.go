@@ -30,6 +30,10 @@ type cluster struct {
 	// configs holds the dynamic configs by resource: a broker ID, or "" for all brokers.
 	configs map[configKey]string
 	acls    []string
+
+	migration migrationState
+	// migrating lists the brokers in ZooKeeper mode that have registered for the migration.
+	migrating []int32
 }
 
 type configKey struct{ resource, name string }
@@ -60,6 +64,8 @@ type logDir struct {
 	cluster   string
 	node      int32
 	directory broker.DirectoryID
+	// fromZooKeeper is true if meta.properties has version 0, as a broker in ZooKeeper mode writes it.
+	fromZooKeeper bool
 	// initialVoters and levels are the bootstrap metadata.
 	initialVoters []voter
 	levels        map[string]int16
@@ -117,7 +123,14 @@ func (c *cluster) supportedBy(version string) bool {
 
 // commit records a change to the metadata log.
 func (s *state) commit(format string, args ...any) {
-	s.cluster.committed++
+	s.appendRecord()
 	s.replicateMetadata()
 	s.note(format, args...)
+}
+
+// appendRecord extends the metadata log, unless the change was made in ZooKeeper while there is no quorum.
+func (s *state) appendRecord() {
+	if s.changed = s.now; s.kraftControls() || s.cluster.leader != 0 {
+		s.cluster.committed++
+	}
 }

@@ -8,7 +8,11 @@ import (
 )
 
 // Layout lists the machines of a cluster's brokers and voters, by node ID.
-type Layout struct{ Brokers, Voters map[int32]string }
+type Layout struct {
+	Brokers, Voters map[int32]string
+	// Members holds the machines of the ZooKeeper ensemble, by myid.
+	Members map[int]string
+}
 
 // CheckHealth returns an error unless exactly the given nodes run, and all replicas have every record.
 func (w *World) CheckHealth(want Layout) error {
@@ -18,13 +22,16 @@ func (w *World) CheckHealth(want Layout) error {
 }
 
 func (s *state) checkHealth(want Layout) error {
-	if s.leader() == nil {
-		return errors.New("the quorum has no leader")
+	if err := s.checkMembers(want.Members); err != nil {
+		return err
 	}
-	got, nodes := Layout{map[int32]string{}, map[int32]string{}}, s.nodes()
+	if !s.controlled() {
+		return errors.New("there is no active controller")
+	}
+	got, nodes := Layout{Brokers: map[int32]string{}, Voters: map[int32]string{}}, s.nodes()
 	for _, n := range nodes {
-		if !s.inContact(n) {
-			return fmt.Errorf("%s cannot reach the quorum's leader", n)
+		if !s.reachesController(n) {
+			return fmt.Errorf("%s cannot reach the active controller", n)
 		}
 		if n.isBroker && s.unfenced(n.id) && s.broker(n.id, nodes) == n {
 			got.Brokers[n.id] = n.machine.name
@@ -107,7 +114,7 @@ func (w *World) MajoritySurvives(machines []int) bool {
 			}
 		}
 	}
-	return surviving >= w.cluster.majority()
+	return surviving >= w.cluster.majority() || !w.kraftControls()
 }
 
 // CreateACL grants a principal access.

@@ -22,6 +22,8 @@ type machine struct {
 	units map[string]*unit
 	// dirs holds the formatted log directories by path.
 	dirs map[string]*logDir
+	// memberEpoch is the currentEpoch of the ZooKeeper member, or 0 if it has no data.
+	memberEpoch int
 }
 
 // file is an entry of the file system. content is the target if it is a link.
@@ -51,6 +53,8 @@ type unit struct {
 	lastError string
 	// node is nil if the unit is not running Kafka.
 	node *node
+	// member is set if the unit runs ZooKeeper.
+	member *memberConfig
 }
 
 func newMachine(n int) *machine {
@@ -144,6 +148,8 @@ func (s *state) launch(m *machine, name string) {
 	command, _, _ = strings.Cut(command, "\n")
 	if home, config, isKafka := strings.Cut(command, "/bin/kafka-server-start.sh "); isKafka {
 		u.node = newNode(m, name, u.pid, m.read(home), m.read(config), s.now)
+	} else if _, config, isMember := strings.Cut(command, "/bin/zookeeper-server-start.sh "); isMember {
+		u.member = newMemberConfig(m, m.read(config))
 	}
 }
 

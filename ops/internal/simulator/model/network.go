@@ -76,6 +76,9 @@ func (w *World) DialContext(ctx context.Context, network, address string) (net.C
 	case w.severed || m == nil || m.lost:
 		return failed(syscall.EHOSTUNREACH)
 	case n == nil:
+		if conn := w.dialMember(address); conn != nil {
+			return conn, nil
+		}
 		return failed(syscall.ECONNREFUSED)
 	}
 	client, server := socketPair(address)

@@ -35,6 +35,8 @@ type node struct {
 	ready, serving bool
 	// following is the quorum epoch whose leader the node fetches from, or 0.
 	following int32
+	// stranded is true if the node has followed a quorum that no longer exists.
+	stranded bool
 }
 
 // config is a parsed properties file. It is immutable.
@@ -49,6 +51,9 @@ type config struct {
 	controllerNames []string
 	bootstrap       []string
 	dir             string
+	// zooKeeper is zookeeper.connect, and migrates is zookeeper.metadata.migration.enable.
+	zooKeeper []string
+	migrates  bool
 }
 
 // listener is an endpoint of a node.
@@ -79,12 +84,14 @@ func newConfig(text string) *config {
 	list := func(key string) []string {
 		return strings.FieldsFunc(settings[key], func(r rune) bool { return r == ',' })
 	}
-	id, _ := strconv.Atoi(settings["node.id"])
+	id, _ := strconv.Atoi(cmp.Or(settings["node.id"], settings["broker.id"]))
 	c := &config{
 		settings: settings, id: int32(id), protocols: map[string]string{}, interBroker: settings["inter.broker.listener.name"],
 		isBroker: slices.Contains(list("process.roles"), "broker"), controller: slices.Contains(list("process.roles"), "controller"),
 		controllerNames: list("controller.listener.names"), bootstrap: list(kafka.BootstrapControllersKey), dir: settings["log.dirs"],
 	}
+	c.zooKeeper, c.migrates = list("zookeeper.connect"), settings["zookeeper.metadata.migration.enable"] == "true"
+	c.isBroker = c.isBroker || c.inZooKeeperMode()
 	for _, entry := range list("listener.security.protocol.map") {
 		name, protocol, _ := strings.Cut(entry, ":")
 		c.protocols[name] = protocol
@@ -187,7 +194,7 @@ func (s *state) boot(n *node) {
 		return
 	}
 	n.ready, s.changed = true, s.now
-	if d := n.disk(); s.cluster.id == "" && len(d.initialVoters) > 0 {
+	if d := n.disk(); len(s.cluster.voters) == 0 && len(d.initialVoters) > 0 {
 		s.cluster.bootstrap(d, n.config)
 	}
 }
@@ -197,11 +204,13 @@ func (s *state) startupError(n *node) string {
 	switch {
 	case n.version == "" || len(n.listeners) == 0:
 		return "the release or the properties file is missing"
+	case n.inZooKeeperMode():
+		return s.joinEnsemble(n)
 	case d == nil:
 		return "No readable meta.properties files found"
 	case d.node != n.id || s.cluster.id != "" && d.cluster != s.cluster.id:
 		return "Invalid cluster.id or node.id in meta.properties"
-	case !supportedLevels(n.version)[kafka.MetadataVersion].Has(d.levels[kafka.MetadataVersion]):
+	case !d.fromZooKeeper && !supportedLevels(n.version)[kafka.MetadataVersion].Has(d.levels[kafka.MetadataVersion]):
 		return "the bootstrap metadata has an unknown metadata.version"
 	case d.ownVote && s.cluster.voter(n.key()) == nil:
 		return "a node that is not a voter cannot become a candidate"
@@ -213,7 +222,7 @@ func (s *state) startupError(n *node) string {
 			return fmt.Sprintf("Socket server failed to bind to %s: Address already in use", l.address())
 		}
 	}
-	return ""
+	return s.joinEnsemble(n)
 }
 
 // listening returns the node that accepts connections at an address, and its listener. A broker opens its listeners
@@ -268,9 +277,12 @@ func (s *state) shutDown(n *node) {
 	if !n.ready {
 		return
 	}
-	if r := s.cluster.brokers[n.id]; r != nil && r.incarnation == n.incarnation && s.inContact(n) {
+	if r := s.cluster.brokers[n.id]; r != nil && r.incarnation == n.incarnation && s.reachesController(n) {
 		s.fence(n.id, "shut down")
 		n.disk().cleanShutdown = n.incarnation
+	}
+	if s.hasSession(n) && s.serving() != nil {
+		s.closeSession(n.id)
 	}
 	if fetched, known := s.cluster.fetched[n.key()]; known { // a real shutdown takes time
 		s.cluster.fetched[n.key()] = fetched.Add(-tick)

@@ -77,7 +77,7 @@ func (s *state) stepRegistrations(nodes []*node) {
 	for _, n := range nodes {
 		switch {
 		case !n.isBroker || !n.ready:
-		case s.inContact(n):
+		case s.kraftControls() && s.reachesController(n):
 			s.heartbeat(n)
 		}
 		if n.isBroker && n.ready && !n.serving && s.now.Sub(n.started) > registerTimeout {
@@ -85,7 +85,7 @@ func (s *state) stepRegistrations(nodes []*node) {
 			n.ready = false
 		}
 	}
-	if s.leader() == nil {
+	if s.leader() == nil || !s.kraftControls() {
 		return
 	}
 	for _, id := range slices.Sorted(maps.Keys(s.cluster.brokers)) {
@@ -184,7 +184,7 @@ const defaultMinISR = 2
 
 // stepPartitions elects leaders, replicates, and writes one record to each partition that accepts it.
 func (s *state) stepPartitions(nodes []*node) {
-	controlled := s.leader() != nil
+	controlled := s.controlled()
 	for _, p := range s.cluster.partitions {
 		if p.leader == noLeader && controlled {
 			s.electLeader(p, nodes)
@@ -204,7 +204,7 @@ func (s *state) stepPartitions(nodes []*node) {
 }
 
 func (s *state) replicate(p *partition, leader *node, nodes []*node) {
-	name, controlled := p.name(), s.inContact(leader)
+	name, controlled := p.name(), s.reachesController(leader)
 	inSync := []*node{leader}
 	for _, id := range p.replicas {
 		if id == p.leader {
@@ -226,7 +226,7 @@ func (s *state) replicate(p *partition, leader *node, nodes []*node) {
 			if p.isr, p.elr, member = append(slices.Clip(p.isr), id), without(p.elr, id), true; len(p.isr) >= s.minISR(p) {
 				p.elr = nil
 			}
-			s.cluster.committed, s.changed = s.cluster.committed+1, s.now
+			s.appendRecord()
 		}
 		if fetches && member {
 			inSync = append(inSync, follower)

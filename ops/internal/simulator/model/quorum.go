@@ -67,7 +67,7 @@ func (s *state) stepQuorum(nodes []*node) {
 		leader = s.elect(nodes)
 	}
 	for _, n := range nodes {
-		follows := s.cluster.leader != 0 && s.findsLeader(n) && s.reachesVoter(n, leader)
+		follows := s.cluster.leader != 0 && !n.stranded && s.findsLeader(n) && s.reachesVoter(n, leader)
 		if follows != (n.following != 0) {
 			s.changed = s.now
 		}

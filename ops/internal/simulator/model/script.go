@@ -36,6 +36,7 @@ var (
 		"list the partitions on the broker's disks": script.listPartitions,
 		"read the node roles":                       script.readRoles,
 		"read the migration status":                 script.migrationStatus,
+		"inspect the ZooKeeper data directory":      script.inspectMember,
 		// These print nothing for valid files, and without clients.
 		"try": script.succeed, "validating the new files": script.succeed, "list client connections": script.succeed,
 		"read the topic ids": script.succeed, "measuring log recovery": script.succeed, "build the Java class data sharing archive": script.succeed,
@@ -45,6 +46,11 @@ var (
 		"replace the bootstrap metadata": script.replaceBootstrap,
 		"set the bootstrap controllers":  script.setBootstrapControllers,
 		"clear the former voter's vote":  script.clearOwnVote,
+
+		"stop the controller":                                script.stopController,
+		"restart the broker":                                 script.restartBroker,
+		"remove the controller's metadata":                   script.clearController,
+		"remove the broker's copy of the KRaft metadata log": script.forgetMetadata,
 	}
 )
 

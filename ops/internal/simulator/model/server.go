@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"io"
 	"net"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -67,6 +68,9 @@ var handlers = map[kmsg.Key]handler{
 	kmsg.DescribeUserSCRAMCredentials: handles(0, call.describePasswords),
 }
 
+// kraftRequests lists the requests on which a broker in ZooKeeper mode closes the connection.
+var kraftRequests = []kmsg.Key{kmsg.DescribeQuorum, kmsg.AddRaftVoter, kmsg.RemoveRaftVoter, kmsg.UnregisterBroker}
+
 // serve responds to the requests on a connection until the client closes it or the node's process ends.
 func (w *World) serve(conn net.Conn, n *node, l listener, s *stores) {
 	defer conn.Close()
@@ -99,6 +103,8 @@ func (c call) respond(request kmsg.Request) (response kmsg.Response) {
 	h, known := handlers[kmsg.Key(request.Key())]
 	switch u := c.node.machine.units[c.node.unit]; {
 	case c.severed || u == nil || u.node != c.node:
+		return nil
+	case c.node.inZooKeeperMode() && slices.Contains(kraftRequests, kmsg.Key(request.Key())):
 		return nil
 	case request.Key() == int16(kmsg.ApiVersions):
 		response = c.apiVersions()
@@ -153,9 +159,9 @@ func (c call) controllerError() int16 {
 	switch direct := c.node.forControllers(c.listener); {
 	case direct && c.leader() != c.node:
 		return notLeaderOrFollower
-	case !c.inContact(c.node):
+	case !direct && !c.reachesController(c.node):
 		return requestTimedOut
-	case !c.leader().isSuperUser(c.principal):
+	case c.kraftControls() && !c.leader().isSuperUser(c.principal):
 		return clusterAuthorizationFailed
 	}
 	return 0
@@ -171,7 +177,7 @@ func (c call) apiVersions() kmsg.Response {
 		response.SupportedFeatures = append(response.SupportedFeatures, kmsg.ApiVersionsResponseSupportedFeature{Name: name, MinVersion: l.Min, MaxVersion: l.Max})
 	}
 	for name, level := range c.cluster.levels {
-		if level > 0 {
+		if level > 0 && !c.node.inZooKeeperMode() {
 			response.FinalizedFeatures = append(response.FinalizedFeatures, kmsg.ApiVersionsResponseFinalizedFeature{Name: name, MinVersionLevel: level, MaxVersionLevel: level})
 		}
 	}

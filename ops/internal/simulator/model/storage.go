@@ -28,18 +28,23 @@ func (s script) voteDir() *logDir {
 }
 
 func (s script) inspectMetadata() {
+	installed := parseConfig(s.machine.read(s.argsAfter("\nconfig=")[0])).settings["process.roles"] != ""
 	if dir, d := s.logDir(); d != nil {
 		if d.ownVote {
 			s.row("voted")
 		}
-		s.row("formatted", dir, d.cluster, d.node, d.directory)
+		id := fmt.Sprint(d.node)
+		if d.fromZooKeeper && !installed {
+			id = ""
+		}
+		s.row("formatted", dir, d.cluster, id, d.directory)
 		if d.metadataEnd > 0 {
 			s.row("records", dir)
 		}
 		record := binary.BigEndian.AppendUint16([]byte(kafka.MetadataVersion), uint16(d.levels[kafka.MetadataVersion]))
 		s.row("bootstrap", dir, base64.StdEncoding.EncodeToString(record))
 	}
-	if parseConfig(s.machine.read(s.argsAfter("\nconfig=")[0])).settings["process.roles"] != "" {
+	if installed {
 		s.row("installed")
 	}
 }
@@ -98,13 +103,16 @@ func (s script) migrationStatus() {
 	settings := parseConfig(s.machine.read(config)).settings
 	_, d := s.logDir()
 	s.row("roles", settings["process.roles"])
+	s.row("copying", settings["zookeeper.metadata.migration.enable"])
+	bootstrap := settings[kafka.BootstrapControllersKey]
 	for word, holds := range map[string]bool{
 		"installed":  s.machine.files[config] != nil,
-		"moved":      settings[kafka.BootstrapControllersKey] != "",
+		"moved":      bootstrap != "" && !strings.Contains(bootstrap+",", fmt.Sprintf(":%d,", kafka.MigrationPort)),
+		"writes":     parseConfig(s.machine.read(controller)).migrates,
 		"controller": s.machine.files[controller] != nil,
-		"holds":      s.machine.dirs[controllerDir] != nil,
+		"holds":      s.machine.dirs[controllerDir] != nil || s.machine.unit(kafka.ControllerUnit).active,
 		"pending":    s.machine.unit(kafka.Unit).restartPending,
-		"stale":      d != nil,
+		"stale":      d != nil && d.metadataEnd > 0,
 	} {
 		if holds {
 			s.row(word)

@@ -30,6 +30,9 @@ func (c call) metadata(r *kmsg.MetadataRequest) kmsg.Response {
 	if !listed[c.node.id] && len(response.Brokers) > 0 {
 		response.ControllerID = response.Brokers[0].NodeID
 	}
+	if !c.kraftControls() && listed[c.registry.controller] {
+		response.ControllerID = c.registry.controller
+	}
 	for _, p := range c.cluster.partitions {
 		wanted := r.Topics == nil || slices.ContainsFunc(r.Topics, func(t kmsg.MetadataRequestTopic) bool { return t.Topic != nil && *t.Topic == p.topic })
 		if !wanted || !c.node.isSuperUser(c.principal) {

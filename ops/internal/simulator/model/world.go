@@ -52,6 +52,8 @@ type state struct {
 	now, changed time.Time
 	machines     []*machine
 	cluster      cluster
+	ensemble     ensemble
+	registry     registry
 	// serial numbers processes and directories.
 	serial int
 	events []string
@@ -93,6 +95,7 @@ func (s *state) clone() *World {
 	c := *s
 	c.machines = cloneAll(s.machines, (*machine).clone)
 	c.cluster, c.events, c.faults = s.cluster.clone(), slices.Clip(s.events), slices.Clip(s.faults)
+	c.registry.sessions = maps.Clone(s.registry.sessions)
 	return &World{state: c}
 }
 
@@ -137,6 +140,7 @@ func (s *state) advance(to time.Time) {
 		s.superviseUnits()
 		nodes := s.nodes()
 		s.stepQuorum(nodes)
+		s.stepZooKeeper(nodes)
 		s.stepRegistrations(nodes)
 		s.stepPartitions(nodes)
 	}
@@ -185,13 +189,13 @@ const detectionDelay = 3 * time.Second / Speedup
 
 // mutate makes a change on weir's behalf, and records a violation if it takes away a majority or the minimum ISR.
 func (w *World) mutate(m Mutation, change func()) {
-	hadMajority, writable := w.hasMajority(), w.writablePartitions()
+	hadMajority, writable := w.hasNeededMajorities(), w.writablePartitions()
 	if !w.now.After(w.unnoticed) {
 		hadMajority, writable = false, nil
 	}
 	w.note("weir: %s", describe(m))
 	change()
-	if hadMajority && !w.hasMajority() {
+	if hadMajority && !w.hasNeededMajorities() {
 		w.violate(Availability, "%s took the quorum below a majority", describe(m))
 	}
 	now := w.writablePartitions()

@@ -21,6 +21,8 @@ type Ensemble struct {
 	zxid  int64
 	// Created, if set, is called with the path of each znode that a client creates.
 	Created func(path string)
+	// Changed, if set, is called with the path of each znode that a client creates, sets or deletes.
+	Changed func(path string)
 }
 
 type node struct {
@@ -37,7 +39,10 @@ const (
 // DialContext implements remote.Dialer.
 func (e *Ensemble) DialContext(context.Context, string, string) (net.Conn, error) {
 	ours, theirs := net.Pipe()
-	go e.serve(ours)
+	go func() {
+		defer ours.Close()
+		e.Serve(ours, ours)
+	}()
 	return theirs, nil
 }
 
@@ -74,27 +79,31 @@ func (e *Ensemble) Has(path string) bool {
 	return ok
 }
 
-func (e *Ensemble) serve(conn net.Conn) {
-	defer conn.Close()
+// Serve serves one session, until the client closes it or the connection fails.
+func (e *Ensemble) Serve(requests io.Reader, responses io.Writer) {
 	hello := message{}
-	if _, err := hello.read(conn); err != nil {
+	if _, err := hello.read(requests); err != nil {
 		return
 	}
 	welcome := message{} // protocol version, timeout, session ID and password
 	welcome.int(0).int(10_000).long(1).text("0123456789abcdef")
-	for err := welcome.write(conn); err == nil; {
+	for err := welcome.write(responses); err == nil; {
 		var in message
-		if _, err = in.read(conn); err != nil {
+		if _, err = in.read(requests); err != nil {
 			return
 		}
 		xid, op := in.takeInt(), in.takeInt()
+		request := in
 		code, body := e.handle(op, &in)
+		if code == 0 && e.Changed != nil && (op == opCreate || op == opSet || op == opDelete) {
+			e.Changed(request.takeText())
+		}
 		out := message{}
 		out.int(xid).long(1).int(code)
 		if code == 0 {
 			out = append(out, body...)
 		}
-		if err = out.write(conn); op == opClose {
+		if err = out.write(responses); op == opClose {
 			return
 		}
 	}

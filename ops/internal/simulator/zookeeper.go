@@ -1,0 +1,88 @@
+package simulator
+
+import (
+	"context"
+	"maps"
+
+	p "github.com/pulumi/pulumi-go-provider"
+	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
+
+	"weir/ops/internal/simulator/model"
+	"weir/provision/inventory"
+)
+
+const (
+	ensembleType = "weir:index:ZooKeeper"
+	ensembleURN  = resource.URN("urn:pulumi:" + stackName + "::weir::" + ensembleType + "::zookeeper")
+	// migrationVersion is the Kafka version that supports both ZooKeeper and KRaft.
+	migrationVersion = "3.9.2"
+)
+
+// metadataStore stands for kafka.mode and the presence of the zookeeper section.
+type metadataStore int
+
+const (
+	inKRaft metadataStore = iota
+	inZooKeeper
+	inBoth
+)
+
+// members returns the value of zookeeper.members: the machines of the first three brokers.
+func (f stackFile) members() map[string]int {
+	all := map[string]int{}
+	for _, id := range f.brokers[:3] {
+		now, _ := f.current(id)
+		all[model.Name(now)] = id
+	}
+	return all
+}
+
+// toggleMigration begins the migration to KRaft, or rolls it back.
+func toggleMigration(s *session) {
+	s.file.metadata = map[metadataStore]metadataStore{inZooKeeper: inBoth, inBoth: inZooKeeper}[s.file.metadata]
+}
+
+// offers reports whether an edit applies to the cluster's mode and version.
+func (s *session) offers(edit string) bool {
+	switch edit {
+	case "heap", "add", "remove", "revert":
+		return true
+	case "migrate":
+		return s.file.metadata != inKRaft
+	case "drop-zookeeper":
+		return s.file.metadata == inBoth
+	case "upgrade":
+		return s.file.metadata == inKRaft && s.applied.metadata == inKRaft
+	}
+	return s.applied.version != migrationVersion
+}
+
+// edits returns the edits that apply to the cluster.
+func (s *session) edits() map[string]func(*session) {
+	offered := maps.Clone(edits)
+	maps.DeleteFunc(offered, func(name string, _ func(*session)) bool { return !s.offers(name) })
+	return offered
+}
+
+// deleteEnsemble deletes the ZooKeeper resource, if there is one.
+func (r *run) deleteEnsemble(ctx context.Context, weir p.Provider) error {
+	if !r.ensemble.exists() {
+		return nil
+	}
+	err := weir.Delete(ctx, p.DeleteRequest{ID: ensembleURN.Name(), Urn: ensembleURN, Properties: r.ensemble.outputs, OldInputs: r.ensemble.inputs})
+	if err == nil {
+		r.ensemble = stored{urn: ensembleURN}
+	}
+	return err
+}
+
+// membersOf returns the machines of a cluster's ZooKeeper members, by ID.
+func membersOf(c inventory.Cluster) map[int]string {
+	all := map[int]string{}
+	if c.ZooKeeper != nil {
+		for machine, id := range c.ZooKeeper.Members {
+			all[id] = machine
+		}
+	}
+	return all
+}
