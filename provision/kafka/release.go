@@ -157,30 +157,8 @@ var archivePattern = regexp.MustCompile(`(?:^|\s)-XX:SharedArchiveFile=(/\S+)`)
 // ArchiveOption returns the brokers' -XX:SharedArchiveFile option with a leading space, or "" if it is not set.
 func (s Spec) ArchiveOption() string { return archivePattern.FindString(" " + s.JVMOptions) }
 
-// archiveScript builds the class data sharing archive if it is missing or the JVM would reject it. That takes
-// up to twenty seconds, so systemd runs it in the background at low priority. If several machines share the
-// directory, only one builds the archive.
-const archiveScript = `set -u
-export LC_ALL=C PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
-archive=%s
-dir=${archive%%/*}
-libs=$(readlink -f %s)/libs
-if java -Xshare:on -XX:SharedArchiveFile="$archive" -cp "$libs/*" -version >/dev/null 2>&1 || ! mkdir -p "$dir"; then exit 0; fi
-new=$(mktemp -d "$dir/.new.XXXXXX") && gzip -dc >"$new/classes" || exit 1
-cat >"$new/make" <<'END'
-new=$1 archive=$2 libs=$3
-trap 'exit 1' TERM
-trap 'rm -rf "$new"' EXIT
-exec 9<"${archive%%/*}"
-flock -n 9 || exit 0
-for left in "${archive%%/*}"/.new.*; do [ "$left" = "$new" ] || rm -rf "$left"; done
-java -Xshare:dump -XX:SharedClassListFile="$new/classes" -XX:SharedArchiveFile="$new/archive" \
-  -XX:+UseSerialGC -Xmx256m -cp "$libs/*" >"$new/said" 2>&1 9<&- || { tail -n 3 "$new/said" >&2; exit 1; }
-chmod 644 "$new/archive" && mv -f "$new/archive" "$archive"
-END
-systemd-run --quiet --collect --description="Archive of Kafka's Java classes" --property=Nice=19 --property=RuntimeMaxSec=15min \
-  /bin/sh "$new/make" "$new" "$archive" "$libs" 2>/dev/null || /bin/sh "$new/make" "$new" "$archive" "$libs"
-`
+//go:embed archive.sh
+var archiveScript string
 
 // KeepClasses builds the class data sharing archive named in the JVM options if the machine does not
 // have it. The archive halves a server's startup time.
@@ -190,7 +168,7 @@ func (s Spec) KeepClasses(ctx context.Context, m remote.Runner) error {
 	if named == nil || err != nil { // the option is unset, or this version has no class list
 		return nil
 	}
-	text := fmt.Sprintf(archiveScript, remote.Quote(named[1]), remote.Quote(s.Release.Link()))
+	text := fmt.Sprintf("archive=%s\nlink=%s\n%s", remote.Quote(named[1]), remote.Quote(s.Release.Link()), archiveScript)
 	_, err = m.Run(ctx, remote.Script{Step: "build the Java class data sharing archive", Text: text, Root: true, Stdin: bytes.NewReader(list)})
 	return err
 }

@@ -2,6 +2,7 @@ package machine
 
 import (
 	"context"
+	_ "embed"
 	"fmt"
 	"io/fs"
 	"path"
@@ -40,131 +41,12 @@ exec 8>>/run/weir/applying
 flock --timeout 300 8 || { echo "a step from an earlier run is still running after 5 minutes; to find it, run: fuser -v /run/weir/applying" >&2; exit 1; }
 `
 
-// applyPrelude defines one idempotent shell function per kind of step. File contents are sent on stdin with
-// known lengths: `take` reads exactly that many bytes and leaves the rest for later steps.
-const applyPrelude = `set -eu
-export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin DEBIAN_FRONTEND=noninteractive
-tab=$(printf '\t')
-umask 022
-exec 3<&0 </dev/null # so that no command but take can read a content
-` + oneAtATime + `take() { dd bs=65536 count="$1" iflag=fullblock,count_bytes status=none <&3; } # head -c may read ahead
-aside() { # move what is not ours out of the way, never delete it; it keeps its path, below the time
-  if [ ! -e "$1" ] && [ ! -L "$1" ]; then return 0; fi
-  to=` + AsideDir + `/$(date +%Y%m%dT%H%M%S)-$$
-  (umask 077; mkdir -p "$to${1%/*}")
-  mv -T -- "$1" "$to$1"
-}
-at= # what is being written
-part= # a file that has not got its name yet
-full() { # tells once where the disk that is being written to is full: of what, what is left of it, where it is mounted
-  if [ -z "$at" ]; then return 1; fi
-  dir=${at%/*}
-  while [ ! -d "$dir" ]; do dir=${dir%/*}; dir=${dir:-/}; done
-  at=
-  mount=$(stat -c %m -- "$dir" 2>/dev/null) || mount=$dir
-  set -- $(stat -f -c '%a %S %d %c' -- "$dir")
-  if [ $# -ne 4 ]; then return 1; fi
-  if [ "$(($1 * $2))" -lt 1048576 ]; then printf 'full %d bytes %s\n' "$(($1 * $2))" "$mount"
-  elif [ "$4" -gt 0 ] && [ "$3" -eq 0 ]; then printf 'full 0 inodes %s\n' "$mount"
-  else return 1; fi
-}
-ended() { # whatever ended the script: what is in part is nobody's
-  status=$?
-  if [ "$status" -eq 0 ]; then return 0; fi
-  full || true
-  if [ -n "$part" ]; then rm -f -- "$part"; fi
-}
-trap ended EXIT
-put() { # PATH OWNER GROUP MODE SIZE SHA256 [TIME]: whole and on disk before it gets its name
-  at=$1
-  new=${1%/*}/` + newPrefix + `${1##*/}
-  [ -d "${1%/*}" ] || mkdir -p "${1%/*}"
-  part=$new
-  (umask 077; take "$5" >"$new")
-  sum=$(sha256sum <"$new")
-  if [ "${sum%% *}" != "$6" ]; then
-    echo "checksum mismatch in the uploaded file" >&2; return 1
-  fi
-  chown "$2:$3" "$new"
-  chmod "$4" "$new"
-  if [ -n "${7-}" ]; then touch -d "@$7" "$new"; fi
-  sync "$new"
-  if [ -d "$1" ] && [ ! -L "$1" ]; then aside "$1"; fi
-  mv -fT -- "$new" "$1"
-  part= at=
-}
-own() { chown -h "$2:$3" "$1"; chmod "$4" "$1"; } # PATH OWNER GROUP MODE
-directory() { # PATH OWNER GROUP MODE
-  at=$1
-  if [ -e "$1" ] && [ ! -d "$1" ]; then aside "$1"; fi
-  mkdir -p "$1"
-  chown "$2:$3" "$1"
-  chmod "$4" "$1"
-  at=
-}
-` + DeleteFunction + treeFunction + `intact() { # in a tree: every file has the digest that its SHA256SUMS says
-  command -v openssl >/dev/null && # several times as fast as most sha256sum; what it does not confirm is asked again
-    [ "$(sed -n 's,^[0-9a-f]\{64\}  ,./,p' SHA256SUMS | tr '\n' '\0' | xargs -0 -r openssl dgst -sha256 -r | sed 's, \*\./,  ,')" = \
-      "$(grep '^[0-9a-f]\{64\}  ' SHA256SUMS)" ] ||
-    sha256sum --check --strict --quiet SHA256SUMS >&2
-}
-damaged() { rm -f "$1"; echo "$1 was corrupt and has been removed; rerun the command" >&2; } # PACK: the next run sends it
-unpack() { # DIR SHA256 SIZE TARFLAGS fresh|resumed [PACK]: verified against its own SHA256SUMS before it gets its name
-  at=$1 new=${1%/*}/.new-${1##*/}
-  rm -rf "$1.old"
-  [ "$5" = resumed ] || rm -rf "$new"
-  mkdir -p "$new"
-  if ! take "$3" | tar "$4" "${6:--}" --blocking-factor=128 -C "$new" --no-same-owner; then
-    # What a stream that was cut off has brought is kept: the next run sends the rest. A full disk is given its room back.
-    if [ -n "${6-}" ]; then
-      rm -rf "$new"
-      if ! full; then damaged "$6"; return 1; fi
-    elif [ "$4" != -xf ] || [ "$(take 1 | wc -c)" -gt 0 ] || full; then rm -rf "$new"; fi
-    echo "the release upload is incomplete" >&2; return 1
-  fi
-  if [ "$(sha256sum <"$new/SHA256SUMS" | cut -c1-64)" != "$2" ] || ! (cd "$new" && intact); then
-    rm -rf "$new"
-    if [ -n "${6-}" ]; then damaged "$6"; return 1; fi
-    echo "the uploaded release does not match the checksums in the lock file" >&2; return 1
-  fi
-  find "$new" -type d -exec chmod 0755 {} + # tar sets modes at its end, which it did not reach where it was cut off
-  if [ -d "$1" ]; then mv -T "$1" "$1.old"; fi
-  mv -T "$new" "$1"
-  tree "$1" >"$1.tree.new"
-  mv -f "$1.tree.new" "$1.tree"
-  rm -rf "$1.old" # what runs from it keeps the files that it has opened
-  find "${1%/*}" -mindepth 1 -maxdepth 1 -name '.new-*' -mtime +7 -exec rm -rf {} + # given up
-  at=
-}
-link() { at=$1; mkdir -p "${1%/*}"; ln -sfn "$2" "$1.new"; mv -fT "$1.new" "$1"; at=; } # PATH TARGET
-mark() { mkdir -p /run/weir/restart; : >"/run/weir/restart/$1"; } # UNIT
-started() { # UNIT: what the journal says is the reason a person needs
-  if ! systemctl is-active --quiet "$1"; then
-    journalctl --unit "$1" --lines 20 --no-pager --output cat >&2 || true
-    return 1
-  fi
-  rm -f "/run/weir/restart/$1"
-}
-start() { systemctl reset-failed "$1" 2>/dev/null || true; systemctl start "$1" || true; started "$1"; }
-restart() { systemctl reset-failed "$1" 2>/dev/null || true; systemctl restart "$1" || true; started "$1"; }
-enabled() { # UNIT...: new ones. systemd reads one as it is asked about it; to read all again takes longer than all else here
-  for unit do
-    is=$(systemctl show --property=LoadState,UnitFileState,NeedDaemonReload -- "$unit") || is=
-    case $is in *LoadState=loaded*) ;; *) is= ;; esac
-    case $is in *UnitFileState=enabled*) ;; *) is= ;; esac
-    case $is in *NeedDaemonReload=no*) ;; *) systemctl daemon-reload; return ;; esac
-  done
-}
-stop() { # a unit that a run meant to write, and did not, is stopped too
-  systemctl disable --quiet --now "$1" 2>/dev/null || systemctl stop "$1" || [ "$(systemctl show --property=LoadState --value "$1")" = not-found ]
-  rm -f "/run/weir/restart/$1"
-}
-user() { # NAME HOME
-  at=/etc/passwd
-  useradd --system --user-group --home-dir "$2" --no-create-home --shell /usr/sbin/nologin "$1"
-  at=
-}
-`
+//go:embed apply.sh
+var applyFunctions string
+
+// applyPrelude defines one shell function per kind of step, and waits for the steps of earlier runs.
+var applyPrelude = "aside_dir=" + AsideDir + " new_prefix=" + newPrefix + " unit_dir=" + UnitDir + "\n" +
+	applyFunctions + DeleteFunction + treeFunction + oneAtATime
 
 // applyScript returns a script that runs the steps by calling the prelude's functions. It prints a progress
 // line before and after each step.
@@ -285,7 +167,7 @@ func (s Step) command(steps []Step, i int, size packSize) string {
 		if s.process != nil {
 			return s.finishCommand()
 		}
-		return s.service.unlessSkipped(serviceCommand(s.Action) + " " + target)
+		return s.service.unlessSkipped(string(s.Action) + " " + target)
 	}
 	panic("machine: no command for a step of kind " + s.Kind)
 }

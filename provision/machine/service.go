@@ -558,10 +558,3 @@ func (s ObservedService) Words(want Service) string {
 	}
 	return strings.Join(words, ", ")
 }
-
-func serviceCommand(a Action) string {
-	if a == Enable {
-		return "systemctl enable --quiet --no-reload"
-	}
-	return string(a)
-}

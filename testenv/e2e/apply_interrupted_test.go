@@ -179,7 +179,7 @@ func (p machineConn) scriptOf(t *testing.T, plan provision.Plan, phase provision
 }
 
 // A script can also die in the middle of a step, for example between writing a file and renaming it, or between
-// renaming a release directory and writing its file list.
+// writing a release's file list and renaming its directory.
 func testApply_RecoversWhenScriptDiesWithinStep(t *testing.T) {
 	died, all := 0, transitions(t)
 	if !thorough {
@@ -205,7 +205,7 @@ func testApply_RecoversWhenScriptDiesWithinStep(t *testing.T) {
 // isCriticalLine reports whether a crash before line could leave a file or directory written but not yet
 // renamed, or renamed but incomplete.
 func isCriticalLine(line string) bool {
-	return strings.HasPrefix(line, "sync ") || strings.HasPrefix(line, "mv ") || strings.HasPrefix(line, "tree ")
+	return line == `sync "$new"` || strings.HasPrefix(line, "mv ") || strings.HasPrefix(line, "tree ")
 }
 
 // die kills the phase's script before the given line and checks that the next run recovers. It returns 1 if the

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
+	_ "embed"
 	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
@@ -182,16 +183,8 @@ func (f Files) Declares(connector string) bool {
 	return false
 }
 
-const copyScript = `set -e
-umask 027
-mkdir -p -m 755 %s
-while read -r file content; do
-  [ ! -e "$file" ] || continue
-  printf '%%s' "$content" | base64 -d >"$file.new"
-  chgrp %s "$file.new"
-  mv "$file.new" "$file"
-done
-`
+//go:embed copy.sh
+var copyScript string
 
 // CopyTo creates the records and secrets files that are missing on another worker's machine.
 func (f Files) CopyTo(ctx context.Context, r remote.Runner) error {
@@ -202,7 +195,7 @@ func (f Files) CopyTo(ctx context.Context, r remote.Runner) error {
 	for _, file := range slices.Sorted(maps.Keys(f.contents)) {
 		lines.WriteString(file + " " + base64.StdEncoding.EncodeToString([]byte(f.contents[file])) + "\n")
 	}
-	text := fmt.Sprintf(copyScript, remote.Quote(Dir), remote.Quote(workerGroup))
+	text := fmt.Sprintf("dir=%s group=%s\n%s", remote.Quote(Dir), remote.Quote(workerGroup), copyScript)
 	_, err := r.Run(ctx, remote.Script{Step: "copy the connectors' files", Text: text, Root: true, Stdin: strings.NewReader(lines.String())})
 	return err
 }
