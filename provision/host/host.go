@@ -6,6 +6,7 @@ package host
 
 import (
 	"regexp"
+	"slices"
 
 	"weir/provision/machine"
 )
@@ -48,7 +49,7 @@ func State(s Spec) machine.State {
 		st.Packages = []machine.Package{{Name: JavaPackage, Provides: "java"}}
 	}
 	unit, services := s.OS.atBoot()
-	st.Files = append(s.OS.limits(), unit...)
+	st.Files = slices.Concat(s.OS.limits(), unit, []machine.File{needrestartExclusion()})
 	st.Services = services
 	return st
 }

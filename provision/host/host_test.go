@@ -30,7 +30,7 @@ func managedSettings(s machine.State) []string {
 
 func TestState_KeepSkipsSetting(t *testing.T) {
 	all := []string{
-		"/etc/security/limits.d/60-weir.conf", "/etc/systemd/system/weir-hugepages.service", "/etc/sysctl.d/60-weir-host.conf",
+		"/etc/security/limits.d/60-weir.conf", "/etc/systemd/system/weir-hugepages.service", "/etc/needrestart/conf.d/weir.conf", "/etc/sysctl.d/60-weir-host.conf",
 		"/sys/kernel/mm/transparent_hugepage/enabled=madvise", "vm.max_map_count=262144", "vm.swappiness=1", "weir-hugepages.service",
 	}
 	without := func(parts ...string) []string {
@@ -49,7 +49,7 @@ func TestState_KeepSkipsSetting(t *testing.T) {
 		{"swapping", OS{Swappiness: Keep}, without("swappiness")},
 		{"huge pages, with the unit that sets them at boot", OS{TransparentHugePages: Keep}, without("hugepage")},
 		{"both sysctls, leaving no empty file", OS{MaxMapCount: Keep, Swappiness: Keep}, without("max_map_count", "swappiness", "sysctl.d")},
-		{"everything", keepAll, nil},
+		{"everything", keepAll, []string{"/etc/needrestart/conf.d/weir.conf"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := State(Spec{Cluster: "test", OS: c.os})

@@ -28,6 +28,7 @@ const diffLimit = 16 << 10
 // Drift lists the differences between a machine and the state last applied to it, in the order of the plan that
 // would repair them. It is empty if that plan is empty.
 func Drift(want State, is Observed) []Difference {
+	want.Files = slices.DeleteFunc(slices.Clone(want.Files), func(f File) bool { return is.canWaitFor(f, want.Component) })
 	d := drift{want: want, is: is}
 	for _, p := range want.Packages {
 		if is.Packages[p.Name] == "" {
@@ -56,6 +57,17 @@ func Drift(want State, is Observed) []Difference {
 		d.service(v)
 	}
 	return d.all
+}
+
+// canWaitFor reports whether a file that the component has never installed is not needed yet; see [File.ReadBy]. Such a
+// file was added by a later version of weir, which must not make an untouched machine drift.
+func (o Observed) canWaitFor(f File, component string) bool {
+	manifest, installed := o.Manifests[component]
+	if f.ReadBy == "" || !installed || slices.Contains(manifest.Files, f.Path) {
+		return false
+	}
+	_, exists := o.Files[f.Path]
+	return exists || !slices.Contains(o.Readers, f.ReadBy)
 }
 
 type drift struct {

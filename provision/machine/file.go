@@ -36,6 +36,9 @@ type File struct {
 	// Early marks a file that, if missing, is created before any service is touched. A running service may need
 	// it to interoperate with the servers that are changed first.
 	Early bool
+	// ReadBy is the path of the only program that reads the file, if a machine need not have that program. Until
+	// weir has installed the file, it counts as drift only if the program exists and the file does not.
+	ReadBy string
 }
 
 // Directory is a managed directory with its owner and mode.
@@ -87,6 +90,9 @@ func observePaths(b *strings.Builder, s State) {
 	for _, f := range s.AllFiles() {
 		paths = append(paths, f.Path)
 		files = append(files, f.Path)
+		if f.ReadBy != "" {
+			paths = append(paths, f.ReadBy)
+		}
 	}
 	for _, r := range s.Releases { // needed for their modification times
 		paths = append(paths, r.Link(), fingerprint(r.Dir()))
@@ -137,6 +143,9 @@ func readPaths(s State, a scriptOutput, o *Observed) error {
 	for _, f := range s.AllFiles() {
 		if e, ok := entries[f.Path]; ok {
 			o.Files[f.Path] = ObservedFile{Entry: e, SHA256: sums[f.Path]}
+		}
+		if _, ok := entries[f.ReadBy]; ok && f.ReadBy != "" {
+			o.Readers = append(o.Readers, f.ReadBy)
 		}
 	}
 	return nil

@@ -25,6 +25,8 @@ type Observed struct {
 	Users       map[string]bool
 	Directories map[string]Entry
 	Files       map[string]ObservedFile
+	// Readers lists the programs in File.ReadBy that exist.
+	Readers []string
 	// Releases is keyed by Release.Dir.
 	Releases map[string]ObservedRelease
 	// Links maps symlinks (Release.Link) to their targets.
