@@ -42,7 +42,7 @@ slowest = echo "slowest tests:" && cat $(1:%=bin/times/%.json) | $(LINT) gotests
 delete = $(if $(DELETE_DATA),$(if $(filter $(STACK),$(DELETE_DATA)),--yes-delete-data,\
   $(error DELETE_DATA is "$(DELETE_DATA)"; to delete the data of stack $(STACK), set DELETE_DATA=$(STACK))))
 
-.PHONY: help build programs jobs prepare build-prefetch prefetch spark generate up down test e2e suites check static race apidiff actionlint install package bench shards soak fixtures clean
+.PHONY: help build programs jobs prepare build-prefetch prefetch spark generate up down test e2e suites check static shellcheck race apidiff actionlint install package bench shards soak fixtures clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z0-9]*\):.*## /\1\t/p' Makefile | expand -t 10
@@ -95,13 +95,25 @@ down: programs ## remove the stack and its resources (YES=1 skips the prompt; DE
 check: static ## run the fast checks: formatting, vet, linters, import rules and all but the slowest unit tests
 	$(TEST) -short $(UNIT)
 
-static:
+static: shellcheck
 	@files=$$(gofmt -l .); test -z "$$files" || { echo "unformatted files; run gofmt -w on:" $$files >&2; exit 1; }
 	go vet ./...
 	$(LINT) staticcheck $$(go list ./... | grep -v '^weir/infra/weir') # infra/weir is generated
 	go vet -tags soak $(SOAKED) && $(LINT) staticcheck -tags soak $(SOAKED)
 	go build -C .ci/tools/lint -o ../../../bin/imports ./imports && bin/imports ./...
 	cd .ci/tools/lint && go test -count 1 ./... # the test cache ignores changes outside that module
+
+# Scripts without a shebang are sent to /bin/sh. The installed ones must keep their bytes, because a change would restart
+# brokers, so they cannot have directives for the variables that they share with other files, or for word splitting.
+SHELLCHECK := PATH="$(CURDIR)/bin:$$PATH" shellcheck --severity=warning --exclude=SC1007
+SCRIPTS     = $(shell find .ci infra jobs ops provision testenv -name '*.sh' ! -path '*/testdata/*' ! -path '*/node_modules/*')
+IN_BASH     = $(shell grep -l '^.!/.*bash' $(SCRIPTS))
+INSTALLED  := provision/kafka/bin/% provision/raftcert/report.sh
+shellcheck: ## check the shell scripts
+	@testenv/setup.sh --lint
+	@$(SHELLCHECK) --shell=sh $(filter-out $(INSTALLED) $(IN_BASH),$(SCRIPTS))
+	@$(SHELLCHECK) --shell=sh --exclude=SC2034,SC2046,SC2154 $(filter $(INSTALLED),$(SCRIPTS))
+	@$(SHELLCHECK) $(IN_BASH) .ci/run provision/hdfs/bin/hdfs
 
 # The concurrent packages, slowest first. A race build recompiles every dependency, so packages that import Pulumi,
 # gRPC, Docker or Pebble are omitted.

@@ -12,6 +12,7 @@
 #   setup.sh --all      combines --tests, --pulumi, --browser, --clients and --s3
 #   setup.sh --spark    installs only the build tools for the Spark job: Maven and a JDK
 #   setup.sh --race     installs only a C compiler, for the race detector
+#   setup.sh --lint     installs only ShellCheck, for `make static`
 #   setup.sh --own      installs only Maven, for stacks on your own machines; also runs on macOS
 #   setup.sh --check    lists the missing prerequisites without installing them; accepts the other flags
 #
@@ -25,6 +26,7 @@ log=$root/.weir/setup.log
 pulumi_module=$root/.ci/tools/pulumi
 axe_module=$root/.ci/tools/axe
 confluent_kafka=2.16.2
+shellcheck=0.9.0 # as in Debian 12 and Ubuntu 24.04, on which CI runs
 dockerd_log=/var/log/weir-dockerd.log
 dockerd_pid=/run/weir-dockerd.pid
 
@@ -83,12 +85,16 @@ pulumi_version() { sed -n 's|^.*github.com/pulumi/pulumi/pkg/v3 \(v[0-9.]*\).*$|
 axe_version() { sed -n 's|.*"axe-core": "\([0-9.]*\)".*|\1|p' "$axe_module/package.json"; }
 
 # survey records the missing prerequisites in packages, engine_missing, pulumi_missing, axe_missing,
-# promtool_missing and librdkafka_missing, and sets plan to a description for the user.
+# promtool_missing, shellcheck_missing and librdkafka_missing, and sets plan to a description for the user.
 survey() {
-    packages= engine_missing= pulumi_missing= axe_missing= promtool_missing= librdkafka_missing= plan=
+    packages= engine_missing= pulumi_missing= axe_missing= promtool_missing= shellcheck_missing= librdkafka_missing= plan=
     mmdebstrap="mmdebstrap debian-archive-keyring"
     [ "$(id -u)" = 0 ] || mmdebstrap="$mmdebstrap uidmap"
 
+    if [ -n "$lint" ]; then
+        survey_shellcheck
+        return
+    fi
     if [ -n "$race" ]; then
         c_compiler_works || need "gcc libc6-dev" "to build the tests with the race detector"
         return
@@ -136,6 +142,16 @@ new_javac() { has javac && [ "$(javac -version 2>&1 | sed -n 's/^javac \([0-9]*\
 
 # gcc only recommends the C library's headers, so they can be missing.
 c_compiler_works() { echo '#include <stdlib.h>' | "${CC:-gcc}" -E - >/dev/null 2>&1; }
+
+survey_shellcheck() {
+    [ ! -x "$root/bin/shellcheck" ] || return 0
+    if ! has apt-get; then
+        has shellcheck || fail "ShellCheck is not installed" "install ShellCheck $shellcheck and put it in PATH"
+    elif ! shellcheck --version 2>/dev/null | grep -qxF "version: $shellcheck"; then
+        shellcheck_missing=yes
+        add "bin/shellcheck: ShellCheck $shellcheck, to check the shell scripts; extracted from its package"
+    fi
+}
 
 survey_browser() {
     if ! has chromium && grep -qs '^ID=ubuntu' /etc/os-release && ! apt-cache show chromium >/dev/null 2>&1; then
@@ -278,18 +294,26 @@ begin_progress() {
     trap 'exit 1' HUP INT TERM
 }
 
-# fetch_promtool extracts promtool from the prometheus package, because installing the package would start a server.
-fetch_promtool() {
-    fetched=$root/.weir/prometheus
+# extract PROGRAM PACKAGE[=VERSION] copies a program from a package into bin, without installing the package.
+extract() {
+    fetched=$root/.weir/$1
     rm -rf "$fetched"
     mkdir -p "$fetched" "$root/bin"
     cd "$fetched"
     # A fresh host has no package lists yet.
-    apt-get download prometheus >>"$log" 2>&1 </dev/null || { logged $as_root apt-get update && logged apt-get download prometheus; }
-    logged dpkg-deb --extract ./prometheus_*.deb .
+    apt-get download "$2" >>"$log" 2>&1 </dev/null || { logged $as_root apt-get update && logged apt-get download "$2"; }
+    logged dpkg-deb --extract ./"${2%%=*}"_*.deb .
     cd "$root"
-    mv "$fetched/usr/bin/promtool" "$root/bin/promtool"
+    mv "$fetched/usr/bin/$1" "$root/bin/$1"
     rm -rf "$fetched"
+}
+
+# fetch_shellcheck falls back to the distribution's version if that is not the pinned one. It may report other findings.
+fetch_shellcheck() {
+    pinned=$(apt-cache madison shellcheck | awk -v want="$shellcheck-" 'index($3, want) == 1 { print $3; exit }')
+    extract shellcheck "shellcheck${pinned:+=$pinned}"
+    "$root/bin/shellcheck" --version | grep -qxF "version: $shellcheck" ||
+        echo "this distribution does not have ShellCheck $shellcheck, so its findings can differ from those in CI"
 }
 
 # fetch_librdkafka downloads confluent-kafka for the Python of the machine image. Debian's librdkafka is too old to use SCRAM
@@ -314,12 +338,13 @@ install_all() {
         if [ -n "$packages" ]; then install_packages; fi
     fi
     if [ -n "$axe_missing" ]; then logged npm ci --prefix "$axe_module" --ignore-scripts --no-audit --no-fund; fi
-    if [ -n "$promtool_missing" ]; then fetch_promtool; fi
+    if [ -n "$promtool_missing" ]; then extract promtool prometheus; fi # installing it would start a server
+    if [ -n "$shellcheck_missing" ]; then fetch_shellcheck; fi
     if [ -n "$librdkafka_missing" ]; then fetch_librdkafka; fi
     if [ -n "${compiling-}" ]; then end_compiling; fi
 }
 
-check= tests= pulumi= browser= clients= s3= own= spark= race= arguments=$*
+check= tests= pulumi= browser= clients= s3= own= spark= race= lint= arguments=$*
 for flag; do
     case $flag in
     --check) check=yes ;;
@@ -332,7 +357,8 @@ for flag; do
     --own) own=yes ;;
     --spark) own=yes spark=yes ;;
     --race) own=yes race=yes ;;
-    *) fail "usage: setup.sh [--check] [--tests] [--pulumi] [--browser] [--clients] [--s3] [--all|--own|--spark|--race]" ;;
+    --lint) own=yes lint=yes ;;
+    *) fail "usage: setup.sh [--check] [--tests] [--pulumi] [--browser] [--clients] [--s3] [--all|--own|--spark|--race|--lint]" ;;
     esac
 done
 check_computer

@@ -25,11 +25,11 @@ rm "$dir/share/doc/weir/docs/"*_test.go
 
 # Man pages and completions are the same on every platform, so this host's ops generates them.
 bin/ops man "$dir/share/man/man1" >/dev/null
-complete() {
+write_completion() {
     mkdir -p "$dir/share/$2"
     bin/ops completion "$1" >"$dir/share/$2/$3"
 }
-complete bash bash-completion/completions ops
+write_completion bash bash-completion/completions ops
 printf '. "${BASH_SOURCE%%/*}/ops"\ncomplete -o default -F __start_ops weir\n' >"$dir/share/bash-completion/completions/weir"
-complete zsh zsh/site-functions _ops
-complete fish fish/vendor_completions.d ops.fish
+write_completion zsh zsh/site-functions _ops
+write_completion fish fish/vendor_completions.d ops.fish
