@@ -39,7 +39,7 @@ var descriptions = map[string]string{
 	"num.recovery.threads.per.data.dir":        "The number of threads per log directory that recover logs after a crash.",
 	"broker.id":                                "The broker id, from `kafka.brokers`.",
 	"zookeeper.connect":                        "The addresses of the ZooKeeper members.",
-	"controlled.shutdown.max.retries":          "How often a broker retries a controlled shutdown. systemd's stop timeout of 180 s allows for all attempts.",
+	"controlled.shutdown.max.retries":          "How often a broker retries a controlled shutdown. The default `shutdownTimeoutSeconds` allows for all attempts.",
 	"controlled.shutdown.retry.backoff.ms":     "The delay between attempts at a controlled shutdown.",
 	"zookeeper.connection.timeout.ms":          "How long a broker waits for a connection to ZooKeeper.",
 	"zookeeper.session.timeout.ms":             "The session timeout is long enough to outlast a garbage collection pause.",

@@ -137,6 +137,16 @@ func TestCheck_ComputesDesiredMachineState(t *testing.T) {
 	}
 }
 
+func TestCheck_ShutdownTimeoutReachesUnit(t *testing.T) {
+	inputs := validInputs(t, "Kafka")
+	inputs["shutdownTimeoutSeconds"], inputs["raiseLevels"] = property.New(900.0), property.New(true)
+	checked := mustCheck(t, "Kafka", object(mustCheck(t, "Kafka", inputs, property.Map{}).AsMap()), property.Map{}) // the result is decoded again
+	unit := at(checked.Get(lifecycle.MachinesKey), "m1", "files", "/etc/systemd/system/weir-kafka.service", "content")
+	if !unit.IsString() || !strings.Contains(unit.AsString(), "\nTimeoutStopSec=900s\n") {
+		t.Errorf("got %v, want a stop timeout of 900 s", unit)
+	}
+}
+
 func TestCheck_DigestChangesWithBinary(t *testing.T) {
 	inputs := validInputs(t, "Job")
 	before := mustCheck(t, "Job", inputs, property.Map{})

@@ -127,6 +127,8 @@ type KafkaArgs struct {
 	Overrides []KafkaOverride `pulumi:"overrides,optional"`
 	// The log levels of all brokers and controllers, keyed by logger name or root.
 	LogLevels map[string]string `pulumi:"logLevels,optional"`
+	// How long a broker may take to shut down before it is killed, in seconds. Defaults to 180.
+	ShutdownTimeoutSeconds *int `pulumi:"shutdownTimeoutSeconds,optional"`
 	// Additional log directories besides dataDir, typically on other disks (JBOD).
 	MoreDataDirs []string `pulumi:"moreDataDirs,optional"`
 	// Whether a change that restarts brokers produces numbered canary records to a dedicated topic and counts

@@ -98,6 +98,8 @@ type Kafka struct {
 	Secrets pulumi.StringMapOutput `pulumi:"secrets"`
 	// Enables authentication on every listener and enforces ACLs. If unset, any client can perform any operation.
 	Security KafkaSecurityPtrOutput `pulumi:"security"`
+	// How long a broker may take to shut down before it is killed, in seconds. Defaults to 180.
+	ShutdownTimeoutSeconds pulumi.IntPtrOutput `pulumi:"shutdownTimeoutSeconds"`
 	// Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.
 	Tls KafkaTLSPtrOutput `pulumi:"tls"`
 	// The CA certificate that clients use to verify the brokers over TLS.
@@ -241,6 +243,8 @@ type kafkaArgs struct {
 	Secrets map[string]string `pulumi:"secrets"`
 	// Enables authentication on every listener and enforces ACLs. If unset, any client can perform any operation.
 	Security *KafkaSecurity `pulumi:"security"`
+	// How long a broker may take to shut down before it is killed, in seconds. Defaults to 180.
+	ShutdownTimeoutSeconds *int `pulumi:"shutdownTimeoutSeconds"`
 	// Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.
 	Tls *KafkaTLS `pulumi:"tls"`
 	// The system user that runs the servers. Defaults to a dedicated user.
@@ -327,6 +331,8 @@ type KafkaArgs struct {
 	Secrets pulumi.StringMapInput
 	// Enables authentication on every listener and enforces ACLs. If unset, any client can perform any operation.
 	Security KafkaSecurityPtrInput
+	// How long a broker may take to shut down before it is killed, in seconds. Defaults to 180.
+	ShutdownTimeoutSeconds pulumi.IntPtrInput
 	// Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.
 	Tls KafkaTLSPtrInput
 	// The system user that runs the servers. Defaults to a dedicated user.
@@ -577,6 +583,11 @@ func (o KafkaOutput) Secrets() pulumi.StringMapOutput {
 // Enables authentication on every listener and enforces ACLs. If unset, any client can perform any operation.
 func (o KafkaOutput) Security() KafkaSecurityPtrOutput {
 	return o.ApplyT(func(v *Kafka) KafkaSecurityPtrOutput { return v.Security }).(KafkaSecurityPtrOutput)
+}
+
+// How long a broker may take to shut down before it is killed, in seconds. Defaults to 180.
+func (o KafkaOutput) ShutdownTimeoutSeconds() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v *Kafka) pulumi.IntPtrOutput { return v.ShutdownTimeoutSeconds }).(pulumi.IntPtrOutput)
 }
 
 // Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.

@@ -2315,6 +2315,8 @@ type ClusterKafka struct {
 	Secrets []string `pulumi:"secrets"`
 	// Enables authentication, by client certificate (mTLS) or password (SASL/SCRAM), and enforces ACLs. It requires `tls` and a cluster without ZooKeeper. Use `{}` for the default port. If omitted, anyone who can reach a broker can read and write.
 	Security *ClusterSecurity `pulumi:"security"`
+	// How long a broker may take to shut down. After that, it is killed, and has to recover its logs when it starts. Defaults to `180`.
+	ShutdownTimeoutSeconds *int `pulumi:"shutdownTimeoutSeconds"`
 	// Adds encrypted listeners for clients and for inter-broker traffic. Use `{}` for the default ports. If omitted, nothing is encrypted.
 	Tls *ClusterTLS `pulumi:"tls"`
 	// The system user that runs the brokers. A user that you name here is created if it does not exist, with the home directory /home/USER. Defaults to a dedicated user named `weir-kafka`.
@@ -2396,6 +2398,8 @@ type ClusterKafkaArgs struct {
 	Secrets pulumi.StringArrayInput `pulumi:"secrets"`
 	// Enables authentication, by client certificate (mTLS) or password (SASL/SCRAM), and enforces ACLs. It requires `tls` and a cluster without ZooKeeper. Use `{}` for the default port. If omitted, anyone who can reach a broker can read and write.
 	Security ClusterSecurityPtrInput `pulumi:"security"`
+	// How long a broker may take to shut down. After that, it is killed, and has to recover its logs when it starts. Defaults to `180`.
+	ShutdownTimeoutSeconds pulumi.IntPtrInput `pulumi:"shutdownTimeoutSeconds"`
 	// Adds encrypted listeners for clients and for inter-broker traffic. Use `{}` for the default ports. If omitted, nothing is encrypted.
 	Tls ClusterTLSPtrInput `pulumi:"tls"`
 	// The system user that runs the brokers. A user that you name here is created if it does not exist, with the home directory /home/USER. Defaults to a dedicated user named `weir-kafka`.
@@ -2627,6 +2631,11 @@ func (o ClusterKafkaOutput) Secrets() pulumi.StringArrayOutput {
 // Enables authentication, by client certificate (mTLS) or password (SASL/SCRAM), and enforces ACLs. It requires `tls` and a cluster without ZooKeeper. Use `{}` for the default port. If omitted, anyone who can reach a broker can read and write.
 func (o ClusterKafkaOutput) Security() ClusterSecurityPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *ClusterSecurity { return v.Security }).(ClusterSecurityPtrOutput)
+}
+
+// How long a broker may take to shut down. After that, it is killed, and has to recover its logs when it starts. Defaults to `180`.
+func (o ClusterKafkaOutput) ShutdownTimeoutSeconds() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v ClusterKafka) *int { return v.ShutdownTimeoutSeconds }).(pulumi.IntPtrOutput)
 }
 
 // Adds encrypted listeners for clients and for inter-broker traffic. Use `{}` for the default ports. If omitted, nothing is encrypted.
@@ -2961,6 +2970,16 @@ func (o ClusterKafkaPtrOutput) Security() ClusterSecurityPtrOutput {
 		}
 		return v.Security
 	}).(ClusterSecurityPtrOutput)
+}
+
+// How long a broker may take to shut down. After that, it is killed, and has to recover its logs when it starts. Defaults to `180`.
+func (o ClusterKafkaPtrOutput) ShutdownTimeoutSeconds() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v *ClusterKafka) *int {
+		if v == nil {
+			return nil
+		}
+		return v.ShutdownTimeoutSeconds
+	}).(pulumi.IntPtrOutput)
 }
 
 // Adds encrypted listeners for clients and for inter-broker traffic. Use `{}` for the default ports. If omitted, nothing is encrypted.

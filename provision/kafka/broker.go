@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"weir/provision/address"
 	"weir/provision/layout"
@@ -19,9 +18,6 @@ const (
 	freeBytes = 1 << 30
 	// OpenFiles is the minimum file descriptor limit that the Kafka documentation recommends.
 	OpenFiles = 100_000
-	// stopTimeout comfortably exceeds the worst case of a controlled shutdown: 3 attempts of up to 30 s
-	// (controller.socket.timeout.ms), 5 s apart, followed by closing the logs.
-	stopTimeout = 180 * time.Second
 )
 
 // baseState returns the user, directories, release and requirements of a machine whose first node is n. free is
@@ -57,7 +53,7 @@ func (s Spec) brokerState(n Node) machine.State {
 		Ports:    s.Endpoints().On(n).Ports(),
 		First:    s.prepareNote(),
 		Needs:    s.requiredFiles(),
-		Takeover: s.Takeover(takeover),
+		Takeover: s.Takeover(s.takeover()),
 		Trial:    s.trial(server),
 		// A broker's controlled shutdown blocks if no controller is available (BrokerServer.shutdown).
 		NeedsVoters: true, Votes: n.IsController() && s.Phase() != Doubled,
@@ -119,7 +115,13 @@ func (s Spec) prepareNote() string {
 
 // takeover describes how to adopt a manually started broker. It stops with a controlled shutdown like a managed
 // broker, so it gets the same timeout.
-var takeover = machine.Takeover{Main: Main, Starts: `kafka-server-start|kafka\.Kafka`, Keys: []string{"log.dirs", "log.dir"}, Timeout: stopTimeout}
+func (s Spec) takeover() machine.Takeover {
+	t := brokerTakeover
+	t.Timeout = s.shutdownTimeout()
+	return t
+}
+
+var brokerTakeover = machine.Takeover{Main: Main, Starts: `kafka-server-start|kafka\.Kafka`, Keys: []string{"log.dirs", "log.dir"}}
 
 // requiredFiles returns the file that marks a log directory as formatted. Without it, a KRaft node is in a
 // crash loop, and a status check might catch it while it is briefly running.
@@ -164,7 +166,7 @@ func (s Spec) unit(n Node, server, logging string) systemd.Service {
 	}
 	s.afterCertificates(&unit)
 	s.loadTokenValidator(&unit)
-	unit.OpenFiles, unit.StopTimeout = OpenFiles, stopTimeout
+	unit.OpenFiles, unit.StopTimeout = OpenFiles, s.shutdownTimeout()
 	return unit
 }
 

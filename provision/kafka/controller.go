@@ -88,7 +88,7 @@ func (s Spec) addCertificates(state *machine.State, n Node) (paths []string) {
 
 // controllerTakeover describes how to adopt a controller. It matches the broker's, except that the metadata log
 // may have a separate directory.
-var controllerTakeover = machine.Takeover{Main: Main, Starts: takeover.Starts, Keys: append([]string{"metadata.log.dir"}, takeover.Keys...), Timeout: controllerStopTimeout}
+var controllerTakeover = machine.Takeover{Main: Main, Starts: brokerTakeover.Starts, Keys: append([]string{"metadata.log.dir"}, brokerTakeover.Keys...), Timeout: controllerStopTimeout}
 
 func (s Spec) controllerUnit(n Node, config, logging string) systemd.Service {
 	s.JVMOptions = n.JVMOptions

@@ -39,6 +39,7 @@ func Read(texts map[string]string, version, address string) (s Spec, err error) 
 		return s, errorIn(file, err)
 	}
 	s.Heap, s.JVMOptions = unit.JVMSettings()
+	s.readShutdownTimeout(unit.StopTimeout)
 	s.Layout = layout.Layout{User: unit.User, ConfigDir: path.Dir(file)}.On(strings.Split(lines["log.dirs"], ",")...)
 	s.Plain = !strings.HasPrefix(texts[file], "#")
 	if lines["process.roles"] != "" {

@@ -75,6 +75,8 @@ type Spec struct {
 	Overrides []Override
 	// LogLevels maps logger names to their level on all brokers and controllers; see [Version.LogLevels].
 	LogLevels map[string]string
+	// ShutdownTimeoutSeconds is how long a broker may take to stop before it is killed. The default is 180.
+	ShutdownTimeoutSeconds int
 	// TLS, if not nil, adds two encrypted listeners.
 	TLS *TLS
 	// Security, if not nil, requires every client to authenticate with a certificate or password. It requires
@@ -98,7 +100,8 @@ type Spec struct {
 // Inputs holds the settings that are copied into a [Spec] unchanged from the kafka section of a stack file or
 // from the Kafka resource. Both embed it, so a new setting is declared only here, and its comment becomes the
 // user documentation. The string, boolean and number types are type parameters because Pulumi represents unset
-// values with pointers.
+// values with pointers. Pulumi's decoder also reads the json tags, and maps all unnamed ones to the same key, so a setting
+// that is not a boolean has to be declared separately.
 type Inputs[Text, Flag, Number any] struct {
 	// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka
 	// version. This happens on the next up after the one that upgrades the software, and cannot be undone.

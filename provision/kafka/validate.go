@@ -48,6 +48,7 @@ func Validate(s Spec) problem.List {
 	configdef.Of(s.Version).Validate(configdef.Broker, "config", s.Config, &p)
 	validatePluginClients(s, &p)
 	validateLogLevels(s, &p)
+	validateShutdownTimeout(s, &p)
 	validateOverrides(s, &p)
 	return p
 }

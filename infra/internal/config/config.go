@@ -318,6 +318,9 @@ type Kafka struct {
 	// LogLevels maps logger names, or `root`, to their level on all brokers and controllers: `TRACE`, `DEBUG`,
 	// `INFO`, `WARN`, `ERROR` or `FATAL`. See [Log levels](../troubleshooting.md#log-levels).
 	LogLevels Settings `yaml:"logLevels" json:",omitempty"`
+	// ShutdownTimeoutSeconds is how long a broker may take to shut down. After that, it is killed, and has to recover
+	// its logs when it starts. Defaults to `180`.
+	ShutdownTimeoutSeconds int `yaml:"shutdownTimeoutSeconds" json:",omitempty"`
 	// Adopt lets each broker take over from a manually started broker that uses the same `dataDir`. The
 	// existing broker is stopped and its data is reused. It has no effect if there is no such broker.
 	Adopt bool `yaml:"adopt"`
