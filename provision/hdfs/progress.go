@@ -17,8 +17,8 @@ func (f FileSystem) measure(ctx context.Context) (progress.Report, error) {
 	return progress.Report{Work: v.work()}, err
 }
 
-// work returns the block reports and the replication that the NameNode is waiting for. The under-replicated blocks
-// include those of a DataNode that is being decommissioned.
+// work returns the block reports and the replication that the NameNode is waiting for. The blocks of a DataNode that
+// is being decommissioned count as under-replicated.
 func (v View) work() (all []progress.Work) {
 	add := func(name string, done, total int64) {
 		all = append(all, progress.Work{

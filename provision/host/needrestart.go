@@ -3,7 +3,7 @@ package host
 import "weir/provision/machine"
 
 // needrestartExclusion returns the file that stops needrestart from restarting weir's services after a package upgrade,
-// which it does on all machines at once and without any gate. Ubuntu 24.04 enables that by default. Every machine gets
+// which it does on all machines concurrently and without any gate. Ubuntu 24.04 enables that by default. Every machine gets
 // the file, because needrestart can be installed later, such as by a distribution upgrade.
 func needrestartExclusion() machine.File {
 	return machine.File{

@@ -112,7 +112,7 @@ func (m *Monitor) latest() (all Report) {
 	return all
 }
 
-// Summary describes the obstacles and the measured operations in one line. It is empty if there are none.
+// Summary describes the obstacles and the measured operations in one line. It is empty if the probes found nothing.
 func (m *Monitor) Summary() string {
 	var parts []string
 	latest := m.latest()

@@ -61,8 +61,8 @@ func (e *progressError) Error() string { return e.summary }
 
 func (e *progressError) Unwrap() error { return e.err }
 
-// Await is like [Wait], but times out only after stall has passed without progress. The condition reports what it
-// waits for with [progress.Track]; otherwise, or if that cannot be measured, stall is a fixed timeout. The error that
+// Await is like [Wait], but times out only after stall has passed without progress. The condition registers its
+// probes with [progress.Track]. Without probes, or if they fail, stall is a fixed timeout. The error that
 // waiting receives describes the progress, if there is any to show. A timeout has a hint.
 func Await(ctx context.Context, stall time.Duration, condition func(context.Context) error, waiting func(error)) error {
 	bounded, cancel := context.WithCancelCause(ctx)

@@ -12,7 +12,7 @@ import (
 // second, so a node that is merely restarting stays below it.
 const minMetadataLag = 1000
 
-// metadata measures the nodes whose metadata log is far behind that of the quorum leader.
+// metadata measures the nodes whose metadata log is far behind the quorum leader's log.
 func (n Nodes) metadata(v cluster.View) (all []progress.Work) {
 	if v.Quorum == nil {
 		return nil

@@ -28,7 +28,7 @@ const (
 )
 
 // recovery measures the unregistered brokers that are loading their logs. It needs no response from the cluster,
-// because all brokers recover at once after a power failure.
+// because all brokers recover concurrently after a power failure.
 func (n Nodes) recovery(ctx context.Context) (report progress.Report, _ error) {
 	registered := n.registered(ctx)
 	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(n.Machines)), func(id int32) bool {
@@ -53,7 +53,7 @@ func (n Nodes) registered(ctx context.Context) map[int32]string {
 	return v.Brokers
 }
 
-// bytesRead returns the progress of the log recovery on a machine, or nil if there is none.
+// bytesRead returns the progress of the log recovery on a machine, or nil if the broker is not recovering.
 func bytesRead(ctx context.Context, on remote.Runner) map[string]progress.Item {
 	out, err := on.Run(ctx, remote.Script{
 		Step: "measuring log recovery", Text: "unit=" + remote.Quote(kafka.Unit) + "\n" + recoveryScript, Root: true, Limit: maxRecoveryOutput,

@@ -114,7 +114,7 @@ func (s batchStatus) work() progress.Work {
 // sizes, because retention shrinks a leader's log too.
 type loadMonitor struct {
 	window time.Duration
-	// sizes are those of the previous poll.
+	// sizes has the log sizes at the previous poll.
 	sizes map[logKey]int64
 	// growth has the bytes appended to each log since windowStart.
 	growth      map[logKey]int64

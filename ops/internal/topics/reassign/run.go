@@ -170,7 +170,7 @@ func downBrokers(v cluster.View, ids []int32) []int32 {
 var errInterrupted = errors.New("interrupted: cancelling the moves in progress")
 
 // settle runs wait, calls cancel after an interrupt, and removes the throttles. Moves that continue after a failure
-// keep their throttles, because they would otherwise saturate the network with nobody watching. Moves stay on record
+// keep their throttles, because they would otherwise saturate the network unattended. Moves stay on record
 // only while they may be in progress, so that a later reassignment by another tool is not mistaken for ours.
 func (r Run) settle(ctx context.Context, record Record, wait, cancel func() error) error {
 	err := wait()
