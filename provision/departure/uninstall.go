@@ -9,6 +9,7 @@ import (
 
 	"weir/provision/fleet"
 	"weir/provision/machine"
+	"weir/provision/progress"
 	"weir/provision/remote"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
@@ -38,7 +39,7 @@ func (u Uninstaller) CheckInPlace(ctx context.Context, l List, gate SpareGate) e
 	err := l.CheckOneAtATime()
 	for _, d := range l.reachableInPlace() {
 		if err == nil && d.Declared == 0 {
-			err = u.awaitSpare(ctx, d, gate, previewGateTimeout)
+			err = u.awaitSpare(ctx, d, gate, rollout.Wait, previewGateTimeout)
 		}
 	}
 	return err
@@ -61,7 +62,7 @@ func (u Uninstaller) StopInPlace(ctx context.Context, l List, gate SpareGate, cu
 			installed, err = u.hasComponent(ctx, d)
 		}
 		if err == nil && (installed || d.Declared == 0) {
-			err = u.awaitSpare(ctx, d, gate, rollout.DefaultTimeout)
+			err = u.awaitSpare(ctx, d, gate, rollout.Await, progress.StallTimeout)
 		}
 		if err == nil && installed {
 			begun = true
@@ -98,8 +99,11 @@ func (u Uninstaller) hasComponent(ctx context.Context, d Departure) (bool, error
 	return slices.ContainsFunc(t.State.Services, func(s machine.Service) bool { return seen.Observed.Services[s.Unit].Up() }), nil
 }
 
+// waitFunc is [rollout.Wait] or [rollout.Await].
+type waitFunc func(context.Context, time.Duration, func(context.Context) error, func(error)) error
+
 // awaitSpare waits until the cluster can lose a machine's server together with its data.
-func (u Uninstaller) awaitSpare(ctx context.Context, d Departure, gate SpareGate, limit time.Duration) error {
+func (u Uninstaller) awaitSpare(ctx context.Context, d Departure, gate SpareGate, wait waitFunc, limit time.Duration) error {
 	if gate == nil || d.Confirmed {
 		return nil
 	}
@@ -107,7 +111,7 @@ func (u Uninstaller) awaitSpare(ctx context.Context, d Departure, gate SpareGate
 	if err != nil {
 		return err
 	}
-	err = rollout.Wait(ctx, timeout.Scaled(ctx, limit), check, func(err error) { u.Status(fmt.Sprintf("%s: waiting to replace the machine: %v", d.Machine, err)) })
+	err = wait(ctx, timeout.Scaled(ctx, limit), check, func(err error) { u.Status(fmt.Sprintf("%s: waiting to replace the machine: %v", d.Machine, err)) })
 	if err != nil {
 		return Refusal(fmt.Errorf("cannot replace machine %s: %w", d.Machine, err), "keep the machine until the other machines have its data")
 	}
