@@ -43,31 +43,15 @@ func labeledStepReporter(ctx context.Context, label string) func(machine.Event) 
 // clusterLabel replaces the machine name in steps that affect the whole cluster.
 const clusterLabel = "cluster"
 
-// gateReportInterval is how long a gate may block before it is reported. A broker can take this long to start
-// on a busy machine.
-const gateReportInterval = 30 * time.Second
-
-// GateReporter returns a callback that reports the waits during a rolling restart. A wait is shown as a
-// transient status, and logged if it takes long. Gates that pass immediately are not logged.
+// GateReporter returns a callback that shows and records the waits during a rolling restart.
 func GateReporter(ctx context.Context) func(rollout.Event) {
-	log, logEvent := p.GetLogger(ctx), runlog.Gates(From(ctx).Write)
-	lastReported := time.Duration(0)
+	log, record := p.GetLogger(ctx), runlog.Gates(From(ctx).Write)
+	showWith := func(show func(string)) func(machine, text string) {
+		return func(machine, text string) { show(cmp.Or(machine, clusterLabel) + ": " + text) }
+	}
+	display := rollout.Display(showWith(log.InfoStatus), showWith(log.Info))
 	return func(ev rollout.Event) {
-		logEvent(ev)
-		subject := cmp.Or(ev.Machine, clusterLabel)
-		if ev.Phase == rollout.Started {
-			lastReported = 0
-		}
-		switch {
-		case ev.Phase == rollout.Started:
-			log.InfoStatus(fmt.Sprintf("%s: %s", subject, ev.Step.ProgressMessage()))
-		case ev.Phase == rollout.Waiting && ev.Took-lastReported > gateReportInterval:
-			lastReported = ev.Took
-			log.Info(fmt.Sprintf("%s: %s: %s [%s]", subject, ev.Step, ev.Reason(), ev.Took.Round(timeUnit)))
-		case ev.Phase == rollout.Waiting:
-			log.InfoStatus(fmt.Sprintf("%s: %s: %s", subject, ev.Step, ev.Reason()))
-		case ev.Phase == rollout.Finished && ev.Step != rollout.Switch && ev.Took > time.Second:
-			log.Info(fmt.Sprintf("%s: %s [%s]", subject, ev.Step, ev.Took.Round(timeUnit)))
-		}
+		record(ev)
+		display(ev)
 	}
 }
