@@ -70,6 +70,9 @@ func (c Change) Guard(ctx context.Context) (Guarded, error) {
 
 func (c Change) guard(ctx context.Context, roll rolling.Roll, choose func(context.Context)) (Guarded, error) {
 	spec, previous := c.Spec, c.previousSpecs()
+	if err := c.checkQuorumSurvives(ctx, roll); err != nil {
+		return Guarded{}, err
+	}
 	if err := checkDynamicClasses(ctx, roll.Admin, spec, previous, c.Warn); err != nil {
 		return Guarded{}, err
 	}

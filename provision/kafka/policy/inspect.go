@@ -34,8 +34,8 @@ func (c Change) running() (rolling.Roll, error) {
 	return roll, err
 }
 
-// Drift returns the dynamic configs and log levels of the running nodes that differ from the declared ones, by machine.
-// It does not query the nodes on unreachable machines, and omits stopped ones.
+// Drift returns the dynamic configs, log levels and quorum roles of the running nodes that differ from the declared ones,
+// by machine. It does not query the nodes on unreachable machines, and omits stopped ones.
 func (c Change) Drift(ctx context.Context, unreachable []string) map[string][]machine.Difference {
 	roll, err := c.running()
 	if err != nil {
@@ -48,8 +48,10 @@ func (c Change) Drift(ctx context.Context, unreachable []string) map[string][]ma
 	if err != nil {
 		c.Warn(err.Error())
 	}
-	for name, differences := range levels {
-		all[name] = append(all[name], differences...)
+	for _, found := range []map[string][]machine.Difference{levels, c.voterDrift(ctx, roll.Admin, unreachable)} {
+		for name, differences := range found {
+			all[name] = append(all[name], differences...)
+		}
 	}
 	return all
 }

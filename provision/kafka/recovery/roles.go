@@ -37,7 +37,7 @@ func (n *NodeState) setting(key string) string {
 }
 
 // useInstalledRoles gives each broker the roles in its properties file. It removes the nodes that an unfinished change
-// has yet to install or has already uninstalled, and returns them. An unreachable node stays unless the user declared it
+// has yet to start or has already uninstalled, and returns them. An unreachable node stays unless the user declared it
 // lost, because it may have become a voter after the last record in the surviving logs.
 func (p *Plan) useInstalledRoles() (absent []*NodeState) {
 	for _, n := range p.Nodes {
@@ -52,7 +52,9 @@ func (p *Plan) useInstalledRoles() (absent []*NodeState) {
 			return false
 		}
 		retired := p.changing && !n.Broker && n.HasMetadata() && !n.dir.Restored
-		return !n.Installed() && (n.planned || retired)
+		// The change may not have started this controller yet, because its machine's broker still has the port.
+		unstarted := n.planned && !n.Broker && n.dir.Formatted && !n.dir.Records
+		return unstarted || !n.Installed() && (n.planned || retired)
 	})
 	p.Nodes = filter(p.Nodes, func(n *NodeState) bool { return !slices.Contains(absent, n) })
 	return absent

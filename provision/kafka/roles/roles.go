@@ -78,6 +78,9 @@ func (c Change) Steps(ctx context.Context, absent []string) ([]fleet.Step, error
 	if p.empty() || !reassigned && (len(p.refresh) == 0 || !c.mayStrand()) {
 		return first, nil
 	}
+	if c.changesVersion() && c.OnlyRepairs(ctx, absent) { // the upgrade restarts every broker with the declared controllers
+		return first, nil
+	}
 	if err := c.check(ctx, p); err != nil {
 		return nil, err
 	}
@@ -126,9 +129,13 @@ func (c Change) Kind() procedure.Kind {
 	return procedure.VoterChange
 }
 
+func (c Change) changesVersion() bool {
+	return slices.ContainsFunc(c.Previous, func(s kafka.Spec) bool { return s.Version != c.Spec.Version })
+}
+
 // checkOthers returns an error if the same run makes another change that cannot be combined with this kind.
 func (c Change) checkOthers(kind procedure.Kind) (err error) {
-	if slices.ContainsFunc(c.Previous, func(s kafka.Spec) bool { return s.Version != c.Spec.Version }) {
+	if c.changesVersion() {
 		err = procedure.Check(kind, procedure.Upgrade)
 	}
 	return backoff.Permanent(cmp.Or(err, c.Roll.CheckDepartures(kind)))
@@ -146,7 +153,7 @@ func (c Change) check(ctx context.Context, p plan) error {
 	}
 	if len(p.swap) > 0 && p.peak == 1 {
 		return backoff.Permanent(hint.Wrap(fmt.Errorf("cannot replace the only controller with another one on %s, because both need port %d", p.swap[0], c.Spec.ControllerPort),
-			"declare a controller on another machine as well, and run `ops up`"))
+			"declare a controller on another machine as well, and run `ops up`; after a quorum recovery, revert this change until the lost nodes are rebuilt"))
 	}
 	operation := kafka.PromoteBroker
 	if dedicated || len(p.former) > 0 {

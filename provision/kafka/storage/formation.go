@@ -38,7 +38,7 @@ func formWith(nodes []MetadataDir, began func(cluster string) bool) (Formation, 
 	var lost []string
 	holders := map[string][]MetadataDir{} // keyed by cluster ID
 	for _, n := range nodes {
-		errs = append(errs, n.Check(), n.checkNoRecovery())
+		errs = append(errs, n.Check(), n.CheckNoRecovery())
 		f.HasMetadata = f.HasMetadata || n.Records
 		if cluster := cmp.Or(n.Cluster, n.removedDirCluster); cluster != "" {
 			if holders[cluster] == nil {

@@ -140,7 +140,7 @@ func (n Nodes) joining(ctx context.Context, cluster string, machines []string) (
 	}
 	var errs []error
 	for _, d := range dirs {
-		errs = append(errs, d.Check(), d.checkNoRecovery())
+		errs = append(errs, d.Check(), d.CheckNoRecovery())
 		if d.Cluster != "" && d.Cluster != cluster {
 			errs = append(errs, hint.Wrap(fmt.Errorf("machine %s: %s has data from cluster %s, not %s; nothing was formatted", d.Machine, d.data, remote.Plain(d.Cluster), remote.Plain(cluster)),
 				"check the address and the mounted disks; %s", foreignDataHint))

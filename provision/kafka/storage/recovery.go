@@ -32,8 +32,8 @@ func LostQuorumHint(lost []string) string {
 	return fmt.Sprintf("restore the disks of %s; if they are permanently lost, see %s and run `%s --dry-run`", strings.Join(lost, ", "), RecoveryManual, RecoverCommand(lost))
 }
 
-// checkNoRecovery returns an error while a quorum recovery is unfinished.
-func (n MetadataDir) checkNoRecovery() error {
+// CheckNoRecovery returns an error while a quorum recovery is unfinished.
+func (n MetadataDir) CheckNoRecovery() error {
 	if n.Recovering == "" {
 		return nil
 	}

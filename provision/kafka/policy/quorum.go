@@ -1,0 +1,147 @@
+package policy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"weir/provision/broker"
+	"weir/provision/hint"
+	"weir/provision/kafka"
+	"weir/provision/kafka/admins"
+	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/rolling"
+	"weir/provision/kafka/storage"
+	"weir/provision/machine"
+	"weir/provision/parallel"
+	"weir/provision/remote"
+)
+
+func usesOnlyKRaft(s kafka.Spec) bool { return s.Mode == kafka.KRaft && len(s.ZooKeeper) == 0 }
+
+// checkQuorumSurvives refuses every change to a cluster that has lost its quorum, because a recovery expects the nodes
+// and listeners of the last update. The quorum is lost if it has no leader, and in none of the previous declarations
+// does a majority of the controllers have the metadata.
+func (c Change) checkQuorumSurvives(ctx context.Context, roll rolling.Roll) error {
+	if len(c.Previous) == 0 || slices.ContainsFunc(c.previousSpecs(), func(s kafka.Spec) bool { return !usesOnlyKRaft(s) }) {
+		return nil
+	}
+	var controllers []storage.MetadataDir
+	var oldest kafka.Spec
+	for _, oldest = range c.previousSpecs() {
+		controllers = c.inspectNodes(ctx, roll, oldest, true)
+		if 2*len(withoutMetadata(controllers)) < len(controllers) {
+			return nil
+		}
+	}
+	all := slices.Concat(controllers, c.inspectNodes(ctx, roll, oldest, false))
+	for _, d := range all {
+		if err := d.CheckNoRecovery(); err != nil {
+			return err
+		}
+		if d.Restored {
+			return c.checkFinishesRecovery(oldest, d.Machine)
+		}
+	}
+	if !slices.ContainsFunc(all, func(d storage.MetadataDir) bool { return d.Formatted && d.Records }) {
+		return nil // the gates distinguish a new cluster from one without any metadata
+	}
+	ctx, cancel := admins.LimitDescribe(ctx)
+	defer cancel()
+	if _, err := roll.Admin.View(ctx); err == nil { // the quorum has been recovered without the lost machines
+		return nil
+	}
+	lost := withoutMetadata(controllers)
+	return hint.Wrap(fmt.Errorf("the quorum is lost: %d of %d controllers are unreachable or have no metadata (%s)", len(lost), len(controllers), strings.Join(lost, ", ")),
+		"%s", storage.LostQuorumHint(withoutMetadata(all)))
+}
+
+// checkFinishesRecovery refuses a change that needs an active controller before it would start the restored one.
+func (c Change) checkFinishesRecovery(was kafka.Spec, restoredOn string) error {
+	sameMachine := func(a, b kafka.Broker) bool { return a.Machine == b.Machine }
+	if slices.EqualFunc(was.Brokers, c.Spec.Brokers, sameMachine) && c.Spec.HasDedicated() && !c.switchesListeners(was) {
+		return nil
+	}
+	return hint.Wrap(fmt.Errorf("cannot change the brokers, roles or listeners until the controller that a quorum recovery restored on %s has started", restoredOn),
+		"revert this change, run `ops up`, then apply it again")
+}
+
+func (c Change) switchesListeners(was kafka.Spec) bool {
+	return (c.Spec.TLS == nil) != (was.TLS == nil) || (c.Spec.Security == nil) != (was.Security == nil)
+}
+
+// withoutMetadata returns the sorted machines of the directories that have no metadata log.
+func withoutMetadata(dirs []storage.MetadataDir) (machines []string) {
+	for _, d := range dirs {
+		if !d.Records {
+			machines = append(machines, d.Machine)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(machines)))
+}
+
+// inspectNodes returns the metadata directories of a previous declaration's controllers, or of its other nodes. A
+// machine that cannot be inspected is assumed to have its metadata, unless the change cannot wait for it to return:
+// because it removes the machine, or switches the listeners.
+func (c Change) inspectNodes(ctx context.Context, roll rolling.Roll, was kafka.Spec, controllers bool) []storage.MetadataDir {
+	type node struct {
+		machine   string
+		id        int32
+		dedicated bool
+	}
+	var nodes []node
+	for _, b := range was.Brokers {
+		if _, votes := votersOf(was)[b.Machine]; (votes && !was.HasDedicated()) == controllers {
+			nodes = append(nodes, node{b.Machine, b.ID, false})
+		}
+	}
+	for _, q := range was.Controllers {
+		if controllers {
+			nodes = append(nodes, node{q.Machine, q.ID, true})
+		}
+	}
+	return parallel.Map(nodes, func(n node) storage.MetadataDir {
+		_, stays := c.Hosts[n.machine]
+		disk := storage.BrokerDisk(roll.Disks[n.machine].Machine, was.ConfigFile(), was.LogDirs(n.machine))
+		if n.dedicated {
+			disk = storage.ControllerDisk(was, disk.Machine)
+		}
+		dir, err := disk.Metadata(ctx, n.id)
+		if _, unreachable := errors.AsType[*remote.ConnectError](err); err != nil {
+			return storage.MetadataDir{Machine: n.machine, Records: !unreachable || stays && !c.switchesListeners(was)}
+		}
+		return dir
+	})
+}
+
+// votersOf returns the IDs of the declared controllers, by machine.
+func votersOf(s kafka.Spec) map[string]int32 {
+	ids := map[string]int32{}
+	for _, q := range s.ExpectedVoters() {
+		ids[q.Machine] = q.ID
+	}
+	return ids
+}
+
+// voterDrift returns a difference for each declared controller that runs but does not vote, as after an interrupted
+// quorum recovery. The update that follows adds it to the quorum.
+func (c Change) voterDrift(ctx context.Context, admin *cluster.Admin, unreachable []string) map[string][]machine.Difference {
+	if !usesOnlyKRaft(c.Spec) || c.Spec.StaticQuorum() || len(unreachable) > 0 {
+		return nil
+	}
+	ctx, cancel := admins.LimitDescribe(ctx)
+	defer cancel()
+	v, err := admin.View(ctx)
+	if err != nil || v.Quorum == nil { // the services' states describe a cluster that is down
+		return nil
+	}
+	all := map[string][]machine.Difference{}
+	for name, id := range votersOf(c.Spec) {
+		if !v.Follows(id) && slices.ContainsFunc(v.Quorum.Observers, func(o broker.QuorumReplica) bool { return o.ID == id && cluster.CaughtUp(o) }) {
+			all[name] = []machine.Difference{{Kind: "setting", Target: "quorum role", Found: "observer", Expected: "voter"}}
+		}
+	}
+	return all
+}
