@@ -11,9 +11,11 @@ import (
 
 	"golang.org/x/term"
 
+	"weir/ops/internal/connection"
 	"weir/ops/internal/subnet"
 	"weir/ops/internal/ui"
 	"weir/ops/internal/ui/table"
+	"weir/provision/inventory"
 	"weir/provision/runlog"
 )
 
@@ -33,6 +35,10 @@ type App struct {
 	TimeoutFactor string
 	// Args holds the command-line arguments after "ops".
 	Args []string
+	// Network replaces the connections to the machines. Planned stands in for the stack file if Inventory is set. Only
+	// the simulator sets them.
+	Network connection.Options
+	Planned inventory.Cluster
 	// Routes returns the networks that the local host has routes to.
 	Routes func() (subnet.Routing, error)
 	// run is the ID of the run being logged, or "" if there is no such run.

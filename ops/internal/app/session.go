@@ -25,7 +25,8 @@ const (
 
 // Connection returns the options for connecting to the cluster.
 func (a *App) Connection() connection.Options {
-	o := connection.Options{Via: a.Via, Container: a.containerState()}
+	o := a.Network
+	o.Via, o.Container = a.Via, a.containerState()
 	if a.Inventory == "" { // an inventory file contains no user passwords
 		o.Logins = a.logins
 	}
@@ -146,7 +147,7 @@ func (a *App) PendingSession(ctx context.Context) (*connection.Session, inventor
 // pending returns the cluster that the stack file declares, or an empty one if the command uses an inventory file.
 func (a *App) pending(ctx context.Context) (inventory.Cluster, error) {
 	if a.Inventory != "" {
-		return inventory.Cluster{}, nil
+		return a.Planned, nil
 	}
 	p, err := a.Project()
 	if err != nil {

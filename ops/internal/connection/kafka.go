@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -157,8 +156,16 @@ func (s *Session) AnyMetadata(ctx context.Context) (*sarama.MetadataResponse, er
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	quorum := sync.OnceValue(func() QuorumStatus { return s.Quorum(ctx) })
-	go quorum()
+	var status QuorumStatus
+	described := make(chan struct{}) // not a sync.Once, because waiting for a mutex stops the simulator's clock
+	go func() {
+		defer close(described)
+		status = s.Quorum(ctx)
+	}()
+	quorum := func() QuorumStatus {
+		<-described
+		return status
+	}
 	response, err := s.firstMetadata(ctx, func(id int32) bool { return quorum().Quorum != nil && !quorum().Current(id) })
 	if err == nil {
 		response.ControllerID = quorum().Leader()

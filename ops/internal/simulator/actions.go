@@ -21,7 +21,7 @@ import (
 //	secured:7   the first word: a cluster from clusters, and the seed of the model
 //	tls         an edit from edits
 //	up          a command from commands; up@12 kills it after its 12th mutation, and up@12:m2 loses m2 at that point
-//	lose:m2     a fault or edit of one machine from machineActions
+//	lose:m2     a fault or edit of one machine from machineActions, or a fault from quorumLosses
 //	wait        time passes
 //	stop-all    an administrator stops all nodes; start-all starts those that are enabled
 //	elect       the operator elects unclean leaders
@@ -50,6 +50,9 @@ var commands = map[string]command{
 	"reissue":     rotateCA(certificate.Reissued),
 	"drop-old-ca": rotateCA(certificate.Dropped),
 	"roll":        rollingRestart,
+	"recover":     recoverQuorum,
+	"balance":     balance,
+	"drain":       drain,
 }
 
 // edits change the stack file. Most of them undo themselves when they are repeated.
@@ -72,9 +75,9 @@ var edits = map[string]func(*session){
 		}
 	},
 	"add": func(s *session) { s.file.brokers = append(slices.Clip(s.file.brokers), s.newMachine()) },
-	// remove drops a broker that scenarios have added, and which therefore has no replicas.
+	// remove drops the last broker, if three remain and it is not a declared voter.
 	"remove": func(s *session) {
-		if last := len(s.file.brokers) - 1; s.file.brokers[last] > 4 && !slices.Contains(s.file.voters, s.file.brokers[last]) {
+		if last := len(s.file.brokers) - 1; last >= 3 && !slices.Contains(slices.Concat(s.file.voters, s.file.controllers), s.file.brokers[last]) {
 			s.file.brokers = s.file.brokers[:last]
 		}
 	},
@@ -111,6 +114,10 @@ var machineActions = map[string]func(*session, int){
 	},
 	"wipe": func(s *session, m int) {
 		s.world.Wipe(model.Name(m))
+		s.degraded = true
+	},
+	"empty": func(s *session, m int) {
+		s.world.Empty(model.Name(m))
 		s.degraded = true
 	},
 	"crash":   func(s *session, m int) { s.world.Crash(model.Name(m)) },
@@ -158,7 +165,7 @@ func (s *session) do(t *testing.T, action string) error {
 	name, machine, err := parseMachine(action)
 	name, point, _ := strings.Cut(name, "@")
 	after, _ := strconv.Atoi(point)
-	destroys := name == "lose" || name == "wipe" || after > 0
+	destroys := name == "lose" || name == "wipe" || name == "empty" || quorumLosses[name] != nil || after > 0
 	switch {
 	case err != nil:
 		return err
@@ -183,6 +190,8 @@ func (s *session) do(t *testing.T, action string) error {
 		edits[name](s)
 	case machineActions[name] != nil && machine != 0:
 		machineActions[name](s, machine)
+	case quorumLosses[name] != nil && machine != 0:
+		quorumLosses[name](s, machine)
 	case name == "stop-all":
 		for n := 1; n <= s.lastMachine; n++ {
 			s.world.Stop(model.Name(n))

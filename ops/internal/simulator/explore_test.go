@@ -21,10 +21,11 @@ import (
 )
 
 var (
-	scenario  = flag.String("scenario", "", "the actions for TestReplay, separated by spaces")
-	sample    = flag.Int("sample", 400, "TestInterruptions runs one in this many of its scenarios")
-	seeds     = flag.Int("seeds", 10, "the number of scenarios of TestRandom")
-	firstSeed = flag.Uint64("first-seed", 1, "the first seed of TestRandom, which also varies the sample of TestInterruptions")
+	scenario   = flag.String("scenario", "", "the actions for TestReplay, separated by spaces")
+	sample     = flag.Int("sample", 400, "TestInterruptions runs one in this many of its scenarios")
+	onlySequel = flag.String("sequel", "", "TestInterruptions runs only the sequels that start with this text")
+	seeds      = flag.Int("seeds", 10, "the number of scenarios of TestRandom")
+	firstSeed  = flag.Uint64("first-seed", 1, "the first seed of TestRandom, which also varies the sample of TestInterruptions")
 )
 
 // procedures lists the scenarios whose last command TestInterruptions interrupts.
@@ -58,6 +59,17 @@ var procedures = map[string]string{
 	"drop-old-ca":             "secured rotate-ca reissue drop-old-ca",
 	"reissue-dedicated":       "vault rotate-ca reissue",
 	"reissue-unauthenticated": "encrypted rotate-ca reissue",
+	"recovery":                "secured empty-quorum:m1 wait recover",
+	"recovery-lost":           "plain lose-quorum:m2 recover",
+	"recovery-wiped":          "four wipe-quorum:m3 wait recover",
+	"recovery-lagging":        "four stop:m1 wait empty-quorum:m1 recover",
+	"recovery-dedicated":      "dedicated lose-quorum:m4 wait recover",
+	"recovery-from-broker":    "vault empty-quorum:m1 wait recover",
+	"recovery-reinstalled":    "dedicated wipe-quorum:m1 wait recover",
+	"rebalance":               "secured add up balance",
+	"drain":                   "four drain",
+	"drain-and-removal":       "four remove up",
+	"drain-lost":              "four lose:m4 wait remove up",
 }
 
 // sequels returns what can follow a kill: a resume, a revert, the loss of each machine, and each other procedure.
@@ -81,7 +93,7 @@ func TestInterruptions(t *testing.T) {
 			actions[0] += fmt.Sprint(":", *firstSeed)
 			for _, killed := range killedSessions(t, actions) {
 				for _, sequel := range killed.sequels() {
-					if sampled(killed.actions, sequel) {
+					if strings.HasPrefix(sequel, *onlySequel) && sampled(killed.actions, sequel) {
 						s := killed.fork()
 						found.add(t, s, s.play(t, append(strings.Fields(sequel), "repair")))
 					}
@@ -98,6 +110,7 @@ func killedSessions(t *testing.T, actions []string) (all []*session) {
 	if err == nil {
 		err = s.execute(t, commands[last], interruption{}, func(n int, kill func() *session) {
 			killed := kill()
+			killed.world.TakeViolations() // the uninterrupted run checks them against its warnings
 			killed.actions = append(killed.actions, fmt.Sprint(last, "@", n))
 			killed.log("%s@%d", last, n)
 			killed.logEvents()

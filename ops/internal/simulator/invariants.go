@@ -46,7 +46,7 @@ func (r *run) check() error {
 
 func (r *run) warnedOfOutage() bool {
 	return slices.ContainsFunc(r.warnings, func(w string) bool {
-		return strings.Contains(w, "it will reject writes while") || strings.Contains(w, "there will be no active controller while")
+		return strings.Contains(w, "it will reject writes while") || strings.Contains(w, "there will be no active controller while") || strings.Contains(w, soleVoter)
 	})
 }
 

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"weir/ops/internal/simulator/model"
-	"weir/provision/kafka/storage"
 )
 
 // maxRepairCommands is the number of commands within which the hints must lead to a healthy cluster.
@@ -35,6 +34,9 @@ var startHint = regexp.MustCompile("`ops exec (m[0-9]+) --root -- systemctl star
 // shows up as a dead end, so a new hint needs an entry.
 var remedies = []remedy{
 	edit("revert kafka.security", func(f *stackFile, _ stackFile) { f.security = !f.security }),
+	edit("keep the machines? in the stack file until", func(f *stackFile, applied stackFile) {
+		f.brokers = slices.Compact(slices.Sorted(slices.Values(slices.Concat(f.brokers, applied.brokers))))
+	}),
 	edit("restore kafka.tls", func(f *stackFile, _ stackFile) { f.tls = true }),
 	edit("revert kafka.version|set kafka.version back", func(f *stackFile, applied stackFile) { f.version = applied.version }),
 	{regexp.MustCompile("revert (the newer of the two changes|this change)"), func(s *session, match []string) []string {
@@ -81,6 +83,9 @@ var unreachable = regexp.MustCompile(`machine m([0-9]+) \([^)]*\): unreachable|m
 // nextCommands returns the commands that the last message leads to. Without a hint, an operator runs ops up, which
 // ops status suggests for every unfinished update.
 func (s *session) nextCommands() []string {
+	if s.followRecoveryHint() {
+		return []string{"recover"}
+	}
 	for _, match := range unreachable.FindAllStringSubmatch(s.last.message+s.last.warnings, -1) {
 		if n, _ := strconv.Atoi(match[1] + match[2]); slices.Contains(s.lost, n) && slices.Contains(s.file.machines(), n) {
 			s.file = s.file.withSuccessor(n, s.newMachine())
@@ -106,7 +111,7 @@ func (s *session) repair(t *testing.T) error {
 		}
 	}
 	for range maxRepairCommands {
-		if s.last.succeeded && s.checkHealth() == nil {
+		if s.last.succeeded && s.checkRepaired() == nil {
 			return nil
 		}
 		if len(pending) == 0 {
@@ -116,15 +121,12 @@ func (s *session) repair(t *testing.T) error {
 		if err := s.do(t, pending[0]); err != nil {
 			return err
 		}
-		if !s.world.MajoritySurvives(s.file.machines()) && strings.Contains(s.last.message, storage.RecoveryManual) {
-			return nil
-		}
 		if pending = pending[1:]; before.message != "" && s.last.message == before.message && s.last.mutations == 0 && !s.hasRemedy() {
 			break // repeating the command cannot help
 		}
 	}
 	if s.last.succeeded {
-		if err := s.checkHealth(); err != nil {
+		if err := s.checkRepaired(); err != nil {
 			return violation(repairable, "ops up changes nothing, but %v", err)
 		}
 		return nil

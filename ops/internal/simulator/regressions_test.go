@@ -26,6 +26,17 @@ var regressions = map[string]string{
 	"a new controller gets a certificate while security ends":     "vault:0 security up@11:m5 repair",
 
 	"a migration can be rolled back, repeated and finalized": "zookeeper:1 migrate up migrate up migrate up drop-zookeeper finalize upgrade up repair",
+
+	"up adds the voter that a killed recovery has not":      "plain:1 empty-quorum:m1 recover@13 repair",
+	"replacing lost brokers leads to a quorum recovery":     "plain:1 lose-quorum:m2 repair",
+	"replacing lost controllers leads to a quorum recovery": "dedicated:1 lose-quorum:m4 repair",
+	"the hint for a lost quorum omits a replacement":        "dedicated:1 wipe-quorum:m1 replace:m1 repair",
+	"a change of voters leads to a quorum recovery":         "four:1 wipe-quorum:m3 voters repair",
+	"listeners do not change while the quorum is lost":      "plain:1 lose-quorum:m2 recover@3 security repair",
+	"lost controllers can be replaced during an upgrade":    "dedicated:1 lose-quorum:m4 recover upgrade repair",
+	"a restored controller starts before a TLS switch":      "dedicated:1 wipe-quorum:m1 tls repair",
+	"lost voters are rebuilt before a role change":          "four:1 wipe-quorum:m3 colocated repair",
+	"a recovery leaves an unstarted controller to up":       "plain:1 colocated up@31 recover repair",
 }
 
 func TestRegressions(t *testing.T) {

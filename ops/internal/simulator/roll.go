@@ -18,12 +18,16 @@ import (
 
 // open connects to the cluster of the last finished update, as every command except up does.
 func (r *run) open(ctx context.Context) (*connection.Session, error) {
-	return connection.Open(ctx, r.cluster, connection.Options{
+	return connection.Open(ctx, r.cluster, r.network())
+}
+
+func (r *run) network() connection.Options {
+	return connection.Options{
 		Direct: r.world,
 		Connect: func(ctx context.Context, h remote.Host) (connection.Connection, error) {
 			return r.world.On(h), r.world.Connect(ctx, h)
 		},
-	})
+	}
 }
 
 // unfinished observes the unfinished procedures.

@@ -42,6 +42,10 @@ type session struct {
 	degraded bool
 	// users counts the times that authentication was disabled, which removes the users of the stack file.
 	users int
+	// namedLost lists the machines that the operator passes to a quorum recovery.
+	namedLost []string
+	// record is the content of the project's reassignment record. It is replaced, never modified.
+	record []byte
 
 	// last is the outcome of the last command, unless a fault or an edit has followed it.
 	last outcome
@@ -99,6 +103,8 @@ type run struct {
 	settled bool
 	// interrupted counts the restarts and stops on each machine.
 	interrupted map[string]int
+	// recordFile holds the session's record while the command uses it.
+	recordFile string
 }
 
 // command is the implementation of an ops command. It returns the command's error.
@@ -139,6 +145,7 @@ func (s *session) execute(t *testing.T, c command, at interruption, snapshot fun
 				c := *s
 				c.world, c.last = m.Snapshot(), outcome{mutations: mutations}
 				r.onKill(&c)
+				c.record = r.currentRecord()
 				return c.fork()
 			}
 			switch {

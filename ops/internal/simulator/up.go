@@ -27,6 +27,7 @@ func up(options provider.Options) command {
 		if declared.err != nil {
 			return declared.err
 		}
+		r.drainLeaving(ctx, declared.inventory)
 		plans, err := os.CreateTemp("", "weir-plans")
 		if err != nil {
 			return err
@@ -43,6 +44,7 @@ func up(options provider.Options) command {
 			return err
 		}
 		r.applied, r.cluster = r.file, withOutputs(declared.inventory, r.resource.outputs)
+		r.cleanUpReassignment(ctx)
 		return r.checkComplete()
 	}
 }

@@ -71,6 +71,11 @@ type logDir struct {
 	levels        map[string]int16
 	// metadataEnd is the end offset of the metadata log.
 	metadataEnd int64
+	// image is the content of the metadata log when the node last followed a leader. It is immutable.
+	image *cluster
+	// checkpoint is the file of an unfinished quorum recovery. restored is true if the recovery copied the log here.
+	checkpoint string
+	restored   bool
 	// ownVote is true if the node voted for itself in the last election, and lost.
 	ownVote bool
 	// used is the time of the last high watermark checkpoint. cleanShutdown is the incarnation that shut down cleanly.

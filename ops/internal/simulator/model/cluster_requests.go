@@ -21,7 +21,7 @@ func (c call) describeConfigs(r *kmsg.DescribeConfigsRequest) kmsg.Response {
 		case !c.node.isSuperUser(c.principal):
 			result.ErrorCode, names = clusterAuthorizationFailed, nil
 		case asked.ResourceType == kmsg.ConfigResourceTypeTopic:
-			names = []string{minISRKey}
+			result.Configs, names = c.topicConfigs(asked.ResourceName), []string{minISRKey}
 		case asked.ResourceType != kmsg.ConfigResourceTypeBroker: // loggers
 			names = nil
 		case asked.ResourceName != "" && asked.ResourceName != strconv.Itoa(int(c.node.id)):

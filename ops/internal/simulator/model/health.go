@@ -102,21 +102,6 @@ func (s *state) awaitHealth(want Layout) (err error) {
 	return err
 }
 
-// MajoritySurvives reports whether a majority of the voters have their metadata on the given machines.
-func (w *World) MajoritySurvives(machines []int) bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	surviving := 0
-	for _, n := range machines {
-		for _, d := range w.machineAt(Address(n)).dirs {
-			if w.cluster.voter(replicaKey{d.node, d.directory}) != nil {
-				surviving++
-			}
-		}
-	}
-	return surviving >= w.cluster.majority() || !w.kraftControls()
-}
-
 // CreateACL grants a principal access.
 func (w *World) CreateACL(principal string) {
 	w.mu.Lock()

@@ -19,6 +19,8 @@ type partition struct {
 	index              int32
 	leader             int32
 	replicas, isr, elr []int32
+	// adding and removing are the replicas that a reassignment in progress changes.
+	adding, removing []int32
 	// lastKnown holds the last leader while the partition has neither an ISR nor a leader (KIP-966).
 	lastKnown []int32
 	// since holds, for each follower, when it began to fetch if it is outside the ISR, or stopped to if it is inside.
@@ -192,6 +194,9 @@ func (s *state) stepPartitions(nodes []*node) {
 		if leader := s.broker(p.leader, nodes); leader != nil {
 			s.replicate(p, leader, nodes)
 		}
+		if controlled {
+			s.completeReassignment(p)
+		}
 	}
 	for _, n := range nodes {
 		if n.serving {
@@ -221,7 +226,7 @@ func (s *state) replicate(p *partition, leader *node, nodes []*node) {
 		case member && controlled && s.now.Sub(since) >= maxReplicaLag:
 			s.shrinkISR(p, id)
 			s.commit("broker %d leaves the ISR of %s", id, name)
-		case fetches && controlled && s.unfenced(id) && s.now.Sub(since) >= catchUpDelay:
+		case fetches && controlled && s.unfenced(id) && s.now.Sub(since) >= s.copyDelay(p, id):
 			delete(p.since, id)
 			if p.isr, p.elr, member = append(slices.Clip(p.isr), id), without(p.elr, id), true; len(p.isr) >= s.minISR(p) {
 				p.elr = nil

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/provision/kafka"
 	"weir/provision/remote"
 )
 
@@ -18,6 +19,7 @@ type script struct {
 	*World
 	machine *machine
 	text    string
+	stdin   io.Reader
 	out     *strings.Builder
 }
 
@@ -37,6 +39,14 @@ var (
 		"read the node roles":                       script.readRoles,
 		"read the migration status":                 script.migrationStatus,
 		"inspect the ZooKeeper data directory":      script.inspectMember,
+		"inspect the Kafka installation":            script.inspectInstallation,
+		"read the metadata log":                     script.dumpMetadata,
+		"download the metadata":                     script.downloadMetadata,
+		"look for a recovery checkpoint":            script.findCheckpoint,
+		"read the recovery checkpoint":              script.readCheckpoint,
+		"probe a lost controller":                   script.probeController,
+		"create the data directories":               script.succeed,
+		"upload the run history":                    script.succeed,
 		// These print nothing for valid files, and without clients.
 		"try": script.succeed, "validating the new files": script.succeed, "list client connections": script.succeed,
 		"read the topic ids": script.succeed, "measuring log recovery": script.succeed, "build the Java class data sharing archive": script.succeed,
@@ -51,6 +61,15 @@ var (
 		"restart the broker":                                 script.restartBroker,
 		"remove the controller's metadata":                   script.clearController,
 		"remove the broker's copy of the KRaft metadata log": script.forgetMetadata,
+
+		"back up the metadata":             script.backUpMetadata,
+		"upload the metadata":              script.uploadMetadata,
+		"replace the voter set":            script.replaceVoters,
+		"remove the recovery checkpoint":   script.removeCheckpoint,
+		"stopping " + kafka.Unit:           script.killUnit,
+		"stopping " + kafka.ControllerUnit: script.killUnit,
+		"start " + kafka.Unit:              script.startInactiveUnit,
+		"start " + kafka.ControllerUnit:    script.startInactiveUnit,
 	}
 )
 
@@ -70,7 +89,7 @@ func (c connection) Run(ctx context.Context, s remote.Script) (remote.Result, er
 		c.takeTurn()
 	}
 	err := c.with(s.Step, func(m *machine) (err error) {
-		run := script{c.world, m, s.Text, &out}
+		run := script{c.world, m, s.Text, s.Stdin, &out}
 		switch unit, inspects := strings.CutPrefix(s.Step, "inspecting "); {
 		case query != nil:
 			query(run)
@@ -84,6 +103,11 @@ func (c connection) Run(ctx context.Context, s remote.Script) (remote.Result, er
 		}
 		return err
 	})
+	if s.Line != nil {
+		for line := range strings.Lines(out.String()) {
+			s.Line(strings.TrimSuffix(line, "\n"))
+		}
+	}
 	return remote.Result{Stdout: []byte(out.String())}, err
 }
 

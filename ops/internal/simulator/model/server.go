@@ -53,6 +53,8 @@ var handlers = map[kmsg.Key]handler{
 	kmsg.DescribeTopicPartitions:      handles(0, call.describeTopicPartitions),
 	kmsg.ElectLeaders:                 handles(2, call.electLeaders),
 	kmsg.ListPartitionReassignments:   handles(0, call.listReassignments),
+	kmsg.AlterPartitionAssignments:    handles(0, call.alterReassignments),
+	kmsg.ListGroups:                   handles(4, call.listGroups),
 	kmsg.DescribeConfigs:              handles(4, call.describeConfigs),
 	kmsg.IncrementalAlterConfigs:      handles(1, call.alterConfigs),
 	kmsg.DescribeQuorum:               handles(2, call.describeQuorum),
@@ -90,6 +92,7 @@ func (w *World) serve(conn net.Conn, n *node, l listener, s *stores) {
 		if request == nil {
 			return
 		}
+		c.orderThrottles(request)
 		response := c.respond(request)
 		if response == nil || writeResponse(conn, correlation, response) != nil {
 			return

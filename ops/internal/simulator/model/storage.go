@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/binary"
 	"errors"
@@ -38,6 +39,12 @@ func (s script) inspectMetadata() {
 			id = ""
 		}
 		s.row("formatted", dir, d.cluster, id, d.directory)
+		if d.checkpoint != "" {
+			s.row("recovering", d.lostMachines())
+		}
+		if d.restored && !installed {
+			s.row("restored")
+		}
 		if d.metadataEnd > 0 {
 			s.row("records", dir)
 		}
@@ -170,7 +177,7 @@ func parseVoters(list string) (all []voter) {
 func (s script) toolHome() string { return path.Dir(path.Dir(s.argsAfter("--init-groups -- ")[0])) }
 
 func (s script) format() error {
-	dir, d := s.argsAfter("\nfor d in ")[0], s.formatOptions(versionOf(s.toolHome()))
+	dir, d := s.argsAfter("\nfor d in ")[0], s.formatOptions(versionOf(cmp.Or(s.machine.read(s.toolHome()), s.toolHome())))
 	if existing := s.machine.dirs[dir]; existing != nil && existing.cluster != d.cluster {
 		return errors.New("Invalid cluster.id in meta.properties") //lint:ignore ST1005 Kafka's message
 	} else if existing != nil {

@@ -111,17 +111,20 @@ func (c call) describeLogDirs(*kmsg.DescribeLogDirsRequest) kmsg.Response {
 	return &kmsg.DescribeLogDirsResponse{Dirs: []kmsg.DescribeLogDirsResponseDir{dir}}
 }
 
-// electLeaders runs preferred elections.
 func (c call) electLeaders(r *kmsg.ElectLeadersRequest) kmsg.Response {
 	response := kmsg.NewPtrElectLeadersResponse()
 	if response.ErrorCode = c.controllerError(); response.ErrorCode != 0 {
 		return response
 	}
-	c.mutate(Mutation{Text: "elect the preferred leaders"}, func() {
+	elect, kind := c.electPreferred, "preferred"
+	if r.ElectionType != 0 {
+		elect, kind = c.electUnclean, "unclean"
+	}
+	c.mutate(Mutation{Text: "elect the " + kind + " leaders"}, func() {
 		for _, t := range r.Topics {
 			topic := kmsg.ElectLeadersResponseTopic{Topic: t.Topic}
 			for _, index := range t.Partitions {
-				topic.Partitions = append(topic.Partitions, kmsg.ElectLeadersResponseTopicPartition{Partition: index, ErrorCode: c.electPreferred(c.partition(t.Topic, index))})
+				topic.Partitions = append(topic.Partitions, kmsg.ElectLeadersResponseTopicPartition{Partition: index, ErrorCode: elect(c.partition(t.Topic, index))})
 			}
 			response.Topics = append(response.Topics, topic)
 		}
@@ -140,8 +143,4 @@ func (s *state) electPreferred(p *partition) int16 {
 	}
 	s.makeLeader(p, p.replicas[0], s.nodes())
 	return 0
-}
-
-func (c call) listReassignments(*kmsg.ListPartitionReassignmentsRequest) kmsg.Response {
-	return &kmsg.ListPartitionReassignmentsResponse{ErrorCode: c.controllerError()}
 }

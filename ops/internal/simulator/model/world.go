@@ -54,6 +54,9 @@ type state struct {
 	cluster      cluster
 	ensemble     ensemble
 	registry     registry
+	// image is the latest copy of the cluster that nodes have, and archives holds the backups of quorum recoveries.
+	image    *cluster
+	archives []logDir
 	// serial numbers processes and directories.
 	serial int
 	events []string
@@ -143,6 +146,7 @@ func (s *state) advance(to time.Time) {
 		s.stepZooKeeper(nodes)
 		s.stepRegistrations(nodes)
 		s.stepPartitions(nodes)
+		s.saveImages(nodes)
 	}
 }
 

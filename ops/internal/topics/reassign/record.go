@@ -46,9 +46,12 @@ func (e *BusyError) Error() string {
 
 const recordName = "reassign.json"
 
+// RecordFile returns the path of the record in dir.
+func RecordFile(dir string) string { return filepath.Join(dir, recordName) }
+
 // HasRecord reports whether a run is in progress or has left a record behind.
 func HasRecord(dir string) bool {
-	_, err := os.Stat(filepath.Join(dir, recordName))
+	_, err := os.Stat(RecordFile(dir))
 	return err == nil
 }
 
@@ -58,7 +61,7 @@ func OpenLog(dir string) (*Log, Record, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, Record{}, err
 	}
-	path := filepath.Join(dir, recordName)
+	path := RecordFile(dir)
 	file, err := os.OpenFile(path+".lock", os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, Record{}, err
