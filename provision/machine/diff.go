@@ -82,7 +82,11 @@ func (d *differ) watchChanged(v Service) bool {
 func (d *differ) obsolete() {
 	now := d.want.manifest(d.old)
 	for _, u := range missing(d.old.Services, now.Services) {
-		d.add(Step{Phase: Switch, Action: Stop, Kind: "service", Target: u, Detail: "no longer declared", service: &Service{Unit: u, Stopped: true, Auxiliary: slices.Contains(d.want.AuxiliaryUnits, u)}})
+		is := d.is.Services[u] // an interrupted run may have claimed the unit without installing it
+		d.add(Step{
+			Phase: Switch, Action: Stop, Kind: "service", Target: u, Detail: "no longer declared", down: is.Load == "not-found" && !is.Up(),
+			service: &Service{Unit: u, Stopped: true, Auxiliary: slices.Contains(d.want.AuxiliaryUnits, u)},
+		})
 	}
 	left := missing(d.old.Data, now.Data)
 	for _, p := range missing(d.old.Files, now.Files) {

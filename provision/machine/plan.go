@@ -88,7 +88,7 @@ type Step struct {
 	process     *process.Java
 	former      *Former
 	// mayCrashLoop is true if a service that the step restarts may be crash-looping. down is true if that has
-	// been confirmed, in which case the step interrupts nothing.
+	// been confirmed, or if the service is not installed, in which case the step interrupts nothing.
 	mayCrashLoop, down bool
 }
 
@@ -132,7 +132,7 @@ func (p Plan) CrashLooping() (units []string) {
 func (p Plan) Down() Plan {
 	p.Steps = slices.Clone(p.Steps)
 	for i, s := range p.Steps {
-		p.Steps[i].down = s.mayCrashLoop
+		p.Steps[i].down = s.down || s.mayCrashLoop
 	}
 	return p
 }

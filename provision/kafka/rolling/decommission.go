@@ -57,8 +57,29 @@ func (r Roll) MayLeave(ctx context.Context, unreachable, interrupted []string) e
 		if err := r.checkReplacedStopped(v, unreachable); err != nil {
 			return err
 		}
-		return backoff.Permanent(rollout.OneByOne(r.replaced(v, interrupted)))
+		if err := rollout.OneByOne(r.replaced(v, interrupted)); err != nil {
+			return backoff.Permanent(err)
+		}
+		return r.checkOthersRun(v, interrupted)
 	}, nil)
+}
+
+// checkOthersRun returns an error if a running broker is replaced while another one is down. The replaced broker has to
+// stop before any other starts, and its gate would wait for that one.
+func (r Roll) checkOthersRun(v cluster.View, interrupted []string) error {
+	for _, old := range r.replaced(v, interrupted) {
+		if !old.OldRunning || !old.NewRunning { // NewRunning only means that its ID is registered
+			continue
+		}
+		for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
+			id := r.Brokers[machine]
+			if _, registered := v.Brokers[id]; !registered && len(v.CheckReplicas(id, machine)) > 0 {
+				return hint.Wrap(fmt.Errorf("cannot replace %s while the broker on %s is down", old.Machine, machine),
+					"add %s back to the stack file, run `ops up`, then replace it again", old.Machine)
+			}
+		}
+	}
+	return nil
 }
 
 // replaced returns the machines whose brokers move to other machines. Those listed in interrupted count as

@@ -100,7 +100,7 @@ func (s Dedicated) CanStop(ctx context.Context, machine string) error {
 		return nil
 	}
 	if !s.Quorum.Declares(machine) {
-		if err := s.canRemoveController(ctx); err != nil {
+		if err := s.canRemoveController(ctx, machine); err != nil {
 			return err
 		}
 	}
@@ -263,7 +263,10 @@ const KnownControllers = 2
 // canRemoveController returns an error if removing a controller could leave a broker unable to find the quorum.
 // A broker that loses the leader contacts only the bootstrap controllers that were configured when it started
 // (KafkaRaftClient.pollFollowerAsObserver).
-func (s Dedicated) canRemoveController(ctx context.Context) error {
+func (s Dedicated) canRemoveController(ctx context.Context, machine string) error {
+	if v, err := s.Quorum.Admin.View(ctx); err != nil || !v.Votes(s.Quorum.Leaving[machine].ID) {
+		return err
+	}
 	declared := s.Machines()
 	for _, id := range slices.Sorted(maps.Keys(declared)) {
 		is, err := s.Admin.Settings(ctx, id, kafka.BootstrapControllersKey)
@@ -272,7 +275,7 @@ func (s Dedicated) canRemoveController(ctx context.Context) error {
 		}
 		if known := strings.Split(strings.ReplaceAll(is[kafka.BootstrapControllersKey], " ", ""), ","); !KnowsEnough(known, s.stay) {
 			return backoff.Permanent(hint.Wrap(fmt.Errorf("broker %d on %s is configured with only %d of the remaining controllers because it has not restarted since new ones were added", id, declared[id], common(known, s.stay)),
-				"run `ops roll`, then `ops up`"))
+				"run `ops up` again, which restarts that broker first"))
 		}
 	}
 	return nil
