@@ -42,7 +42,7 @@ slowest = echo "slowest tests:" && cat $(1:%=bin/times/%.json) | $(LINT) gotests
 delete = $(if $(DELETE_DATA),$(if $(filter $(STACK),$(DELETE_DATA)),--yes-delete-data,\
   $(error DELETE_DATA is "$(DELETE_DATA)"; to delete the data of stack $(STACK), set DELETE_DATA=$(STACK))))
 
-.PHONY: help build programs jobs prepare build-prefetch prefetch spark generate up down test e2e suites check static shellcheck race apidiff actionlint install package bench shards soak fixtures clean
+.PHONY: help build programs jobs prepare build-prefetch prefetch spark generate up down test e2e suites check static shellcheck race simulate apidiff actionlint install package bench shards soak fixtures clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z0-9]*\):.*## /\1\t/p' Makefile | expand -t 10
@@ -128,6 +128,15 @@ race: setup ## run the unit tests of the concurrent packages with the race detec
 # The latest release, and the packages that must stay source compatible with it.
 RELEASED := 35503eaf00ab0f50c862400546ee40afedebd6cb
 PUBLIC   := infra/weir infra/stack ops/testcluster testenv jobs/behavior jobs/popularity/snapshot
+
+# The defaults are a sample that takes about two minutes on two cores. SAMPLE=1 runs every interruption.
+SAMPLE ?= 100
+SEEDS  ?= 300
+SEED   ?= 1
+
+simulate: ## interrupt the procedures in the simulator (one in SAMPLE=100 interruptions, SEEDS=300 random scenarios from SEED=1; SCENARIO replays one)
+	go test $(QUICK) -count 1 -timeout 0 -v ./ops/internal/simulator \
+	  $(if $(SCENARIO),-run TestReplay -scenario '$(SCENARIO)',-run '^Test(Interruptions|Random)$$' -sample $(SAMPLE) -seeds $(SEEDS) -first-seed $(SEED))
 
 apidiff: ## check that the public packages are compatible with the latest release
 	go build -C .ci/tools/lint -o ../../../bin/apidiff ./apidiff

@@ -26,7 +26,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test, race, apidiff, actionlint]
+        target: [test, race, simulate, apidiff, actionlint]
     steps:
       - uses: actions/checkout@v6
         with:

@@ -78,7 +78,7 @@ func (s *session) sequels() []string {
 	all = append(all, slices.Sorted(maps.Keys(s.edits()))...)
 	all = append(all, slices.DeleteFunc(slices.Sorted(maps.Keys(commands)), func(name string) bool { return name == "up" })...)
 	for _, n := range slices.Compact(slices.Sorted(slices.Values(append(s.file.machines(), s.applied.machines()...)))) {
-		all = append(all, "lose:"+model.Name(n)+" wait", "wipe:"+model.Name(n)+" wait")
+		all = append(all, "lose:"+model.Name(n)+" wait", "wipe:"+model.Name(n)+" wait", "stop-all wipe:"+model.Name(n))
 	}
 	return append(all, "replace:"+model.Name(s.file.machines()[0]))
 }
@@ -89,11 +89,14 @@ func TestInterruptions(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(procedures)) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+			if found.enough() {
+				return
+			}
 			actions := strings.Fields(procedures[name])
 			actions[0] += fmt.Sprint(":", *firstSeed)
 			for _, killed := range killedSessions(t, actions) {
 				for _, sequel := range killed.sequels() {
-					if strings.HasPrefix(sequel, *onlySequel) && sampled(killed.actions, sequel) {
+					if strings.HasPrefix(sequel, *onlySequel) && sampled(killed.actions, sequel) && !found.enough() {
 						s := killed.fork()
 						found.add(t, s, s.play(t, append(strings.Fields(sequel), "repair")))
 					}
@@ -136,7 +139,7 @@ func TestRandom(t *testing.T) {
 	for worker := range runtime.GOMAXPROCS(0) {
 		t.Run(fmt.Sprint(worker), func(t *testing.T) {
 			t.Parallel()
-			for n := next.Add(1); n <= uint64(*seeds); n = next.Add(1) {
+			for n := next.Add(1); n <= uint64(*seeds) && !found.enough(); n = next.Add(1) {
 				s, err := playRandom(t, *firstSeed+n-1)
 				found.add(t, s, err)
 			}
@@ -191,6 +194,8 @@ func (s *session) randomActions(random *rand.Rand) (actions []string) {
 		actions = append(actions, pick(random, machineActions)+machine())
 	case 3:
 		actions = append(actions, "stop-all")
+	case 4:
+		actions = append(actions, "stop-all", pick(random, machineActions)+machine())
 	}
 	if random.IntN(2) == 0 {
 		actions = append(actions, "wait")
@@ -240,6 +245,13 @@ func newFindings(t *testing.T) *findings {
 		}
 	})
 	return f
+}
+
+// enough reports whether a search can end, because -failfast asks only for the first failure.
+func (f *findings) enough() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return len(f.counts) > 0 && flag.Lookup("test.failfast").Value.String() == "true"
 }
 
 func (f *findings) add(t *testing.T, s *session, err error) {

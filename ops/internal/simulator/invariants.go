@@ -2,6 +2,7 @@ package simulator
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -67,7 +68,7 @@ func (r *run) checkPreview() error {
 	}
 	lines := r.progress
 	for _, step := range r.previewed.steps[:max(0, len(r.previewed.steps)-1)] { // the last is not always announced again
-		i := slices.IndexFunc(lines, func(line string) bool { return strings.Contains(line, step) })
+		i := slices.IndexFunc(lines, func(line string) bool { return strings.Contains(withoutNodes(line), withoutNodes(step)) })
 		if i < 0 && !conditional(step) && !r.degraded {
 			return violation(previewed, "the step %q did not run", step)
 		}
@@ -84,6 +85,11 @@ func (r *run) checkPreview() error {
 	}
 	return nil
 }
+
+// nodeList matches the machines or node IDs of a step. An earlier step may already have dealt with some of them.
+var nodeList = regexp.MustCompile(`m?[0-9]+(, m?[0-9]+)*`)
+
+func withoutNodes(text string) string { return nodeList.ReplaceAllString(text, "") }
 
 // conditional reports whether a step is skipped if it has nothing to do by then.
 func conditional(step string) bool {

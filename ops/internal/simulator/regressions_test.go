@@ -37,6 +37,10 @@ var regressions = map[string]string{
 	"a restored controller starts before a TLS switch":      "dedicated:1 wipe-quorum:m1 tls repair",
 	"lost voters are rebuilt before a role change":          "four:1 wipe-quorum:m3 colocated repair",
 	"a recovery leaves an unstarted controller to up":       "plain:1 colocated up@31 recover repair",
+
+	"a controller that has left the quorum can always be stopped": "dedicated:3 replace:m5 up@20 security repair",
+	"a replacement that never started can be taken back":          "secured:3 replace:m2 up@9 lose:m1 repair",
+	"a running machine is not replaced while a broker is down":    "encrypted:4 wipe:m1 replace:m2 repair",
 }
 
 func TestRegressions(t *testing.T) {

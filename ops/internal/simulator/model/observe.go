@@ -93,8 +93,9 @@ func releaseDigest(version string) string {
 
 func (s script) observeUnits() {
 	s.row("@services")
-	for name := range s.machine.files {
-		if name, isUnit := strings.CutPrefix(name, unitDir); isUnit {
+	_, asked, _ := strings.Cut(s.text, "shown=$(systemctl show ")
+	for _, name := range words(asked) {
+		if strings.HasPrefix(name, "weir-") {
 			s.machine.unit(name)
 		}
 	}
