@@ -41,7 +41,7 @@ var mutants = []mutant{
 }
 
 // replayLine matches the part of a failure that names its scenario.
-var replayLine = regexp.MustCompile(`SCENARIO='[^']*'`)
+var replayLine = regexp.MustCompile(`SCENARIO='([^']*)'`)
 
 // TestMutants_Soak requires the searches, which know nothing about the mutants, to find each of them.
 func TestMutants_Soak(t *testing.T) {
@@ -57,7 +57,11 @@ func TestMutants_Soak(t *testing.T) {
 			if err == nil || !replayLine.Match(out) {
 				t.Fatalf("the simulator did not find the fault: %v\n%s", err, out)
 			}
-			t.Logf("found by %s", replayLine.Find(out))
+			scenario := string(replayLine.FindSubmatch(out)[1])
+			if _, err := play(t, strings.Fields(scenario)); err != nil {
+				t.Fatalf("%q also fails without the mutant: %v", scenario, err)
+			}
+			t.Logf("found by %q", scenario)
 		})
 	}
 }
