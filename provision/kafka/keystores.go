@@ -31,7 +31,7 @@ func (s Spec) addRenewalServices(states map[string]machine.State) {
 		storecopy.Service{
 			Layout: s.Layout, Checker: StoreChecker(s.Release.Link()), Nodes: nodes[name], ConfigCommand: s.configCommand(), SettingFiles: s.storeSettings(state),
 		}.AddTo(&state)
-		state.Precheck, state.AuxiliaryUnits = s.storePrecheck(nodes[name]), []string{storecopy.Unit, raftcert.Unit}
+		state.Precheck, state.AuxiliaryUnits = s.storePrecheck(nodes[name]), append(state.AuxiliaryUnits, storecopy.Unit, raftcert.Unit)
 		states[name] = state
 	}
 }

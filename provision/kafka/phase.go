@@ -73,3 +73,12 @@ func (s Spec) CanMigrate() bool {
 	v, known := LookUp(s.Version)
 	return known && v.Runs(ZooKeeper) && v.Runs(KRaft)
 }
+
+// stoppedUnits returns the units that are no longer running by the time that a machine's state drops them. A migration
+// stops its controllers in a step of its own.
+func (s Spec) stoppedUnits() []string {
+	if s.CanMigrate() && !s.HasDedicated() {
+		return []string{ControllerUnit}
+	}
+	return nil
+}

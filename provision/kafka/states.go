@@ -29,6 +29,7 @@ func (s Spec) nodeStates() map[string]machine.State {
 		state := states[n.Machine]
 		if n.IsBroker() {
 			state = s.On(n).brokerState(n)
+			state.AuxiliaryUnits = s.stoppedUnits()
 		} else {
 			s.addController(&state, n)
 		}

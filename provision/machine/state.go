@@ -26,8 +26,8 @@ type State struct {
 	Services    []Service
 	Sysctls     []Sysctl
 
-	// AuxiliaryUnits lists the units that other states of the component declare as [Service.Auxiliary]. Removing one
-	// interrupts nothing.
+	// AuxiliaryUnits lists the units that other states of the component declare as [Service.Auxiliary], or that an
+	// earlier step has stopped. Removing one interrupts nothing.
 	AuxiliaryUnits []string
 	// Requires holds the preconditions that are checked before anything is changed.
 	Requires Requirements

@@ -111,7 +111,7 @@ func Row(unfinished Kind) []Entry {
 		expansionAndDrain   = refuse("cannot drain brokers while other brokers are being added",
 			"add the new machines and run `ops up` first, then remove the old ones from the stack file")
 
-		migrationAndRemoval = refuse("cannot remove machines while migrating between ZooKeeper and KRaft", "apply the two changes separately")
+		migrationAndRemoval = refuse("cannot remove machines while migrating between ZooKeeper and KRaft", revertNewer)
 		// Each of the two changes can be rolled back, but their combination cannot.
 		migrationAndVersion = refuse("cannot change kafka.version and the metadata mode (ZooKeeper or KRaft) in the same run; no changes were made",
 			"set kafka.version back to VERSION, run `ops up`, then change the version in a separate run")
@@ -154,7 +154,7 @@ func Row(unfinished Kind) []Entry {
 		return []Entry{
 			rolesAndReplacement.on(RoleChange, VoterChange), tlsAndMachines.only(brokerRuns).on(TLSSwitch),
 			securityAndMachines.only(brokerRuns).on(AuthenticationSwitch),
-			migrationAndRemoval.on(Migration), sameVoters.on(RollingRestart),
+			migrationAndRemoval.only(brokerRuns).on(Migration), sameVoters.on(RollingRestart),
 			proceed.on(Update, Expansion, Removal, Replacement, Upgrade, CARotation, Drain, ControllerRestart, Reassignment, Recovery),
 		}
 	case RoleChange:
@@ -190,7 +190,8 @@ func Row(unfinished Kind) []Entry {
 		}
 	case Migration:
 		return []Entry{
-			migrationAndRemoval.on(Removal, Replacement, Drain), migrationAndRoles.on(RoleChange), migrationAndVoters.on(VoterChange),
+			migrationAndRemoval.on(Removal, Drain), migrationAndRemoval.only(brokerRuns).on(Replacement),
+			migrationAndRoles.on(RoleChange), migrationAndVoters.on(VoterChange),
 			migrationAndTLS.on(TLSSwitch, AuthenticationSwitch), migrationAndVersion.on(Upgrade), sameVoters.on(RollingRestart, ControllerRestart),
 			migrationAndRecovery.on(Recovery),
 			proceed.on(Update, Expansion, Migration, CARotation, Reassignment),

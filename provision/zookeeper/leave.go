@@ -111,7 +111,8 @@ func (e Ensemble) checkReplacementCount() error {
 		"replace at most %d at a time", limit)
 }
 
-// oneByOne returns an error if a running member would be replaced together with another member.
+// oneByOne returns an error if a running member would be replaced together with another member, or while another is
+// down. A replaced member stops before any other starts, so its gate would never pass.
 func (e Ensemble) oneByOne(ctx context.Context, interrupted []string) error {
 	if !slices.ContainsFunc(e.Leaving, func(l DepartingMember) bool { return slices.Contains(interrupted, l.Machine) }) {
 		return nil
@@ -124,7 +125,16 @@ func (e Ensemble) oneByOne(ctx context.Context, interrupted []string) error {
 			replaced = append(replaced, rollout.Replaced{Machine: l.Machine, ID: l.ID, OldRunning: slices.Contains(interrupted, l.Machine), NewRunning: back})
 		}
 	}
-	return rollout.OneByOne(replaced)
+	if err := rollout.OneByOne(replaced); err != nil {
+		return err
+	}
+	for _, r := range replaced {
+		if i := slices.IndexFunc(results, func(a ProbeResult) bool { return a.Member.ID != r.ID && remote.Refused(a.Err) }); r.OldRunning && i >= 0 {
+			return hint.Wrap(fmt.Errorf("cannot replace the running ZooKeeper member on %s while the member on %s is down", r.Machine, results[i].Member.Machine),
+				"add %s back to the stack file, run `ops up`, then replace it", r.Machine)
+		}
+	}
+	return nil
 }
 
 // checkRestartQuorum checks, given the probe results of all members, that the quorum survives the restart of

@@ -171,6 +171,8 @@ func (s *session) do(t *testing.T, action string) error {
 		return err
 	case machine != 0 && (slices.Contains(s.lost, machine) && name != "replace" || destroys && s.degraded):
 		return errInapplicable
+	case machine != 0 && (destroys || name == "replace") && s.replacesMember(s.begun), machine != 0 && after > 0 && s.replacesMember(s.file):
+		return errInapplicable
 	case edits[name] != nil && !s.offers(name):
 		return errInapplicable
 	case name == "replace" && !slices.Contains(s.file.machines(), machine):

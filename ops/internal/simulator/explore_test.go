@@ -70,6 +70,11 @@ var procedures = map[string]string{
 	"drain":                   "four drain",
 	"drain-and-removal":       "four remove up",
 	"drain-lost":              "four lose:m4 wait remove up",
+	"restart-zookeeper":       "zookeeper heap up",
+	"replacement-zookeeper":   "zookeeper replace:m2 up",
+	"migration":               "zookeeper migrate up",
+	"migration-rollback":      "zookeeper migrate up migrate up",
+	"migration-finalization":  "zookeeper migrate up drop-zookeeper finalize",
 }
 
 // sequels returns what can follow a kill: a resume, a revert, the loss of each machine, and each other procedure.
@@ -152,9 +157,7 @@ const modelSeeds = 16
 
 func playRandom(t *testing.T, seed uint64) (*session, error) {
 	random := rand.New(rand.NewPCG(seed, 0))
-	from := maps.Clone(clusters)
-	delete(from, "zookeeper") // the migration has dead ends
-	s, err := create(t, fmt.Sprint(pick(random, from), ":", seed%modelSeeds))
+	s, err := create(t, fmt.Sprint(pick(random, clusters), ":", seed%modelSeeds))
 	for range 1 + random.IntN(3) {
 		if err == nil {
 			err = s.play(t, s.randomActions(random))

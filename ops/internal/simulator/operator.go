@@ -57,6 +57,9 @@ var remedies = []remedy{
 		return append(commands, "up")
 	}},
 	{regexp.MustCompile("`ops topic elect --unclean"), func(*session, []string) []string { return []string{"elect", "up"} }},
+	{regexp.MustCompile("replace at most 1 at a time"), replaceOneAtATime},
+	edit("restore the zookeeper section", func(f *stackFile, _ stackFile) { f.metadata = inBoth }),
+	edit("set kafka.mode: kraft and remove the zookeeper section", func(f *stackFile, _ stackFile) { f.metadata = inKRaft }),
 	{regexp.MustCompile("is irreversible and was not confirmed"), func(*session, []string) []string { return []string{"finalize"} }},
 	{regexp.MustCompile("systemctl start --all"), func(s *session, _ []string) []string {
 		return []string{"start-all", "up"}

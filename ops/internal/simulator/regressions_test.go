@@ -41,6 +41,20 @@ var regressions = map[string]string{
 	"a controller that has left the quorum can always be stopped": "dedicated:3 replace:m5 up@20 security repair",
 	"a replacement that never started can be taken back":          "secured:3 replace:m2 up@9 lose:m1 repair",
 	"a running machine is not replaced while a broker is down":    "encrypted:4 wipe:m1 replace:m2 repair",
+	"a lost machine can be replaced during a migration":           "zookeeper:1 migrate lose:m2 repair",
+	"a lost machine can be replaced in dual-write mode":           "zookeeper:1 migrate up lose:m2 repair",
+	"a lost machine can be replaced while the controllers start":  "zookeeper:1 migrate up@53 lose:m1 repair",
+	"a migration starts a stopped cluster":                        "zookeeper:1 migrate stop-all repair",
+	"the controllers can be formatted while no broker runs":       "zookeeper:1 migrate up@33 stop-all repair",
+	"a wiped controller rejoins during a rollback":                "zookeeper:1 migrate up migrate wipe:m3 repair",
+	"a rollback does not wait for a wiped broker":                 "zookeeper:1 migrate up migrate up@10 wipe:m2 repair",
+	"a broker that was rebuilt in dual-write mode can roll back":  "zookeeper:1 migrate up wipe:m2 wait up migrate up repair",
+	"an interrupted rollback can be reverted":                     "zookeeper:1 migrate up migrate up@16 revert repair",
+	"ZooKeeper stays while a finalization skips a machine":        "zookeeper:1 migrate up drop-zookeeper lose:m1 repair",
+	"a finalization starts a stopped cluster":                     "zookeeper:1 migrate up drop-zookeeper finalize@13 stop-all repair",
+	"a lost machine can be replaced during a finalization":        "zookeeper:1 migrate up drop-zookeeper finalize@13 lose:m1 repair",
+	"a broker can be added during a finalization":                 "zookeeper:1 migrate up drop-zookeeper finalize@14 add repair",
+	"a running member is not replaced while another is wiped":     "zookeeper:1 replace:m2 wipe:m3 repair",
 }
 
 func TestRegressions(t *testing.T) {

@@ -107,7 +107,7 @@ func (f stackFile) String() string {
 
 // declaration is what weir's Pulumi program makes of a stack file.
 type declaration struct {
-	// inputs are those of the Kafka resource, and ensemble those of the ZooKeeper resource.
+	// inputs and ensemble hold the inputs of the Kafka and ZooKeeper resources.
 	inputs, ensemble property.Map
 	inventory        inventory.Cluster
 	err              error

@@ -3,6 +3,7 @@ package simulator
 import (
 	"context"
 	"maps"
+	"slices"
 
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
@@ -62,6 +63,24 @@ func (s *session) edits() map[string]func(*session) {
 	offered := maps.Clone(edits)
 	maps.DeleteFunc(offered, func(name string, _ func(*session)) bool { return !s.offers(name) })
 	return offered
+}
+
+// replaceOneAtATime takes back the replacement of the lowest machine that is still in the cluster and is not lost.
+func replaceOneAtATime(s *session, match []string) []string {
+	s.log("(the operator follows %q)", match[0])
+	for _, old := range s.applied.machines() {
+		if s.file.successors[old] != 0 && !slices.Contains(s.lost, old) {
+			s.file = s.file.withSuccessor(old, 0)
+			break
+		}
+	}
+	return []string{"up"}
+}
+
+// replacesMember reports whether a stack file replaces a machine of the ensemble. The old member stops before the new one
+// has the data, so the ensemble cannot lose another until the update has finished.
+func (s *session) replacesMember(f stackFile) bool {
+	return s.applied.metadata != inKRaft && !maps.Equal(f.members(), s.applied.members())
 }
 
 // deleteEnsemble deletes the ZooKeeper resource, if there is one.

@@ -106,7 +106,7 @@ func (e ensemble) registered(ctx context.Context) (all map[int32]bool, err error
 const electionTimeout = time.Minute
 
 // release hands the cluster back to the ZooKeeper-mode brokers after the KRaft controllers have stopped, and
-// returns the broker that becomes the controller. It is idempotent.
+// returns the broker that becomes the controller, or -1 if no broker is running. It is idempotent.
 //
 // It deletes the /migration znode first. Otherwise, new controllers would treat their empty metadata as
 // authoritative and delete the cluster's topics (KAFKA-17146).
@@ -132,10 +132,14 @@ func (e ensemble) release(ctx context.Context) (controller int32, err error) {
 	err = rollout.Wait(ctx, timeout.Scaled(ctx, electionTimeout), func(ctx context.Context) error {
 		return e.WithSession(ctx, func(conn *zk.Conn) error {
 			h, err := e.readController(conn)
-			if err == nil && h.kraft() {
+			switch controller = h.Broker; {
+			case errors.Is(err, zk.ErrNoNode):
+				if v := (cluster.View{Brokers: map[int32]string{}}); e.Brokers(conn, &v) == nil && len(v.Brokers) == 0 {
+					controller, err = -1, nil
+				}
+			case err == nil && h.kraft():
 				err = errors.New("no broker has become the controller yet")
 			}
-			controller = h.Broker
 			return err
 		})
 	}, nil)

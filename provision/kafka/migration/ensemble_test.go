@@ -60,6 +60,8 @@ func TestEnsemble_ReleaseRestoresZooKeeperController(t *testing.T) {
 		e.Put("/kafka/controller", `{"brokerid":3001,"kraftControllerEpoch":4}`)
 		e.Put("/kafka/controller_epoch", "4")
 		e.Put("/kafka/migration", `{"kraft_metadata_offset":12}`)
+		e.Put("/kafka/brokers/ids", "")
+		e.Put("/kafka/brokers/ids/2", `{"host":"b2","port":9092}`)
 		go func() {
 			for e.Has("/kafka/controller") {
 				time.Sleep(time.Second)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"syscall"
 
@@ -80,8 +81,7 @@ func (c combinedGates) colocatedBroker(controller int32) int32 {
 	return controller
 }
 
-// Repair repairs the brokers' quorum, and then removes unresponsive migration controllers that are
-// leaving.
+// Repair repairs the brokers' quorum, and then that of the migration controllers.
 func (c combinedGates) Repair(ctx context.Context) error {
 	if c.ready != nil {
 		if err := c.ready(ctx); err != nil {
@@ -94,6 +94,9 @@ func (c combinedGates) Repair(ctx context.Context) error {
 	v, err := c.quorum(ctx)
 	if err != nil {
 		return err
+	}
+	if !c.Admin.Version().UsesKRaft() { // otherwise, the migration is being finalized, and they are about to leave
+		c.restoreVoters(ctx, v)
 	}
 	return c.controllers.RemoveLost(ctx, v)
 }
@@ -283,17 +286,66 @@ func (e *brokerDownError) Unwrap() error { return e.err }
 
 // finalizingGates holds the health gates for restarting the brokers in combined mode. Each becomes a voter after
 // its restart, in the same way as a node whose disk was replaced.
-type finalizingGates struct{ combinedGates }
+type finalizingGates struct {
+	combinedGates
+	statuses machineStatuses
+}
 
 // newFinalizingGates returns gates that wait until all brokers are in KRaft mode. A broker still in ZooKeeper
 // mode would be stranded as soon as a combined-mode broker became the quorum leader, and Kafka does not guard
 // against that (KAFKA-20960).
 func (m Migration) newFinalizingGates(all machineStatuses) finalizingGates {
 	ready := m.allInKRaft
-	if all.any(func(p machineStatus) bool { return p.phase() > kafka.Migrated }) { // finalization has started, and a stopped broker may be the next to restart
+	if all.any(finalizing) { // finalization has started, and a stopped broker may be the next to restart
 		ready = nil
 	}
-	return finalizingGates{m.newCombinedGates(ready, nil)}
+	return finalizingGates{m.newCombinedGates(ready, nil), all}
+}
+
+// Prepare formats the directory of the migration controller on each machine that has one. On the others, which are new
+// or have lost their disks, it formats the broker's.
+func (f finalizingGates) Prepare(ctx context.Context, machines []string) error {
+	var with, without []string
+	for _, name := range machines {
+		if f.statuses[name].controller {
+			with = append(with, name)
+		} else {
+			without = append(without, name)
+		}
+	}
+	if err := f.Roll.Prepare(ctx, without); err != nil {
+		return err
+	}
+	return f.combinedGates.Prepare(ctx, with)
+}
+
+// Release formats no migration controller on a machine that has none.
+func (f finalizingGates) Release(ctx context.Context, machine string) error {
+	if f.Declares(machine) && !f.statuses[machine].controller {
+		return f.Roll.Release(ctx, machine)
+	}
+	return f.combinedGates.Release(ctx, machine)
+}
+
+// Repair also removes the migration controllers that were lost with their machines from the quorum, because they count
+// toward the majority that every restart requires.
+func (f finalizingGates) Repair(ctx context.Context) error {
+	if err := f.combinedGates.Repair(ctx); err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(f.controllers.Brokers)) {
+		if f.statuses[name].controller {
+			continue
+		}
+		v, err := f.Admin.View(ctx)
+		if err == nil {
+			err = f.RemoveVoter(ctx, v, f.controllers.Brokers[name])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // CheckRejoined checks only the broker.
@@ -329,7 +381,8 @@ func onlyUnreachable(err error) bool {
 
 // CheckConfirmed returns an error if the run would finalize the migration without confirmation, because that
 // cannot be undone. It also rejects upgrading to a version without ZooKeeper support before the migration is
-// finalized. It ignores unreachable machines.
+// finalized. It ignores unreachable machines only once no controller writes to ZooKeeper, because an update that skips
+// them succeeds, and the ensemble would then be removed.
 func (m Migration) CheckConfirmed(ctx context.Context) error {
 	if m.Spec.Phase() != kafka.InKRaft {
 		return nil
@@ -341,6 +394,9 @@ func (m Migration) CheckConfirmed(ctx context.Context) error {
 	case !m.Spec.CanMigrate() && all.any(func(p machineStatus) bool { return p.controller && p.installed && !p.moved }):
 		return hint.Wrap(errors.New("the migration from ZooKeeper has not been finalized"),
 			"revert kafka.version, finalize the migration, then upgrade to Kafka %s", m.Spec.Version)
+	case err != nil && all.any(func(p machineStatus) bool { return p.writes }):
+		return hint.Wrap(fmt.Errorf("cannot finalize the migration from ZooKeeper while a machine is unreachable: %w", err),
+			"start the machine, or replace it if it is lost (docs/upgrades.md#from-zookeeper-to-kraft)")
 	case !m.ConfirmIrreversible && all.any(machineStatus.canRollBack):
 		return ErrNotConfirmed
 	}

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/cenkalti/backoff/v5"
 
@@ -63,6 +64,8 @@ const (
 	textCopy     = "start a KRaft controller on each broker's machine to migrate the metadata and take over; brokers restart only if they fail to register"
 	textMigrated = "rolling restart: switch the brokers to KRaft mode; the controllers still write to ZooKeeper, so you can roll back with `ops migrate rollback`"
 	textAgain    = "start the KRaft controllers"
+	textStart    = "start the nodes that are stopped"
+	textDiscard  = "remove the KRaft controllers of an interrupted run, which have no majority"
 	textReturn   = "rolling restart: switch the brokers back to ZooKeeper mode while the KRaft controllers are still running"
 	textRelease  = "stop the KRaft controllers so that a broker becomes the active controller again"
 	textReturned = "rolling restart: remove the KRaft controllers from the broker configuration"
@@ -89,6 +92,9 @@ func (m Migration) Steps(ctx context.Context) ([]fleet.Step, error) {
 	if err == nil && len(steps) > 1 {
 		err = backoff.Permanent(m.Roll.CheckDepartures(procedure.Migration))
 	}
+	for i := range steps { // a replaced machine's controller must stop before its successor starts
+		steps[i].Leaving = slices.Sorted(maps.Keys(m.Roll.Leaving))
+	}
 	return steps, err
 }
 
@@ -102,7 +108,7 @@ func (m Migration) stepsFrom(ctx context.Context, all machineStatuses) ([]fleet.
 		return m.rollbackSteps(observation{machineStatuses: all, hasLeader: err == nil, inKRaft: m.inKRaft(ctx, all)})
 	case kafka.Migrated:
 		_, err := m.controllers.Admin.View(ctx)
-		return m.forwardSteps(observation{machineStatuses: all, hasLeader: err == nil, copyErr: m.ensemble().checkCopied(ctx)})
+		return m.forwardSteps(observation{machineStatuses: all, hasLeader: err == nil, inKRaft: err != nil && m.inKRaft(ctx, all), copyErr: m.ensemble().checkCopied(ctx)})
 	}
 	return m.finalizeSteps(all)
 }
@@ -123,7 +129,7 @@ func (m Migration) Order(ctx context.Context, pending []string) ([]rollout.Turn,
 type observation struct {
 	machineStatuses
 	// hasLeader is true if the migration controllers have a leader. inKRaft is true if any broker gets its
-	// metadata from them.
+	// metadata from them; a migration to KRaft checks that only if they have no leader.
 	hasLeader, inKRaft bool
 	// copyErr explains why the controllers do not have the cluster's metadata yet. It is nil if they do.
 	copyErr error
@@ -148,7 +154,7 @@ func (m Migration) MayBegin(ctx context.Context, starts []rollout.Start) error {
 	switch {
 	case m.Spec.Phase() == kafka.InKRaft:
 		return m.mayFinish(ctx, all)
-	case all.any(func(p machineStatus) bool { return p.phase() > kafka.Migrated }):
+	case all.any(finalizing):
 		return errors.New(kafka.NoRollback)
 	case m.Spec.Phase() == kafka.InZooKeeper:
 		return nil
@@ -160,20 +166,20 @@ func (m Migration) MayBegin(ctx context.Context, starts []rollout.Start) error {
 	return nil
 }
 
-// mayFinish returns an error if the controllers are still in dual-write mode and a broker still depends on
+// mayFinish returns an error if the finalization has not begun, and a broker still depends on
 // ZooKeeper or could not become a controller.
 func (m Migration) mayFinish(ctx context.Context, all machineStatuses) error {
 	var err error
 	switch {
-	case !all.any(machineStatus.canRollBack):
+	case !all.any(machineStatus.canRollBack), all.any(finalizing):
 		return nil
-	case len(all) < len(m.Spec.Brokers) || all.any(func(p machineStatus) bool { return !p.installed }):
+	case len(all) < len(m.Spec.Brokers) || all.any(lacksBroker):
 		err = errors.New("some machines do not have a broker installed yet")
 	default:
 		err = m.allInKRaft(ctx)
 	}
 	if _, down := errors.AsType[*brokerDownError](err); down {
-		return err
+		return rolling.NeedsQuorum(err)
 	}
 	if err != nil {
 		return hint.Wrap(fmt.Errorf("cannot finalize the migration before all brokers are in KRaft mode: %w", err),
@@ -215,7 +221,7 @@ func (m Migration) forwardSteps(obs observation) ([]fleet.Step, error) {
 	switch {
 	case !obs.any(func(p machineStatus) bool { return p.installed }):
 		return nil, errNothingToMigrate
-	case obs.any(func(p machineStatus) bool { return p.phase() > kafka.Migrated }):
+	case obs.any(finalizing):
 		return nil, backoff.Permanent(errors.New(kafka.NoRollback))
 	case obs.copyErr != nil && obs.any(func(p machineStatus) bool { return p.phase() == kafka.Migrated }):
 		return nil, fmt.Errorf("some brokers are already in KRaft mode, but ZooKeeper does not confirm that the metadata was migrated: %w", obs.copyErr)
@@ -227,10 +233,15 @@ func (m Migration) forwardSteps(obs observation) ([]fleet.Step, error) {
 		return []fleet.Step{last}, nil
 	}
 	var steps []fleet.Step
-	if obs.copyErr == nil {
+	switch {
+	// While no broker is in KRaft mode, ZooKeeper has the metadata, so new controllers can take over from it. The old ones
+	// may have lost a voter, and stay inactive if a rollback has deleted /migration (KRaftMigrationDriver in 3.9).
+	case !obs.hasLeader && !obs.inKRaft && obs.any(holdsMetadata) && (obs.copyErr != nil || obs.any(lacksBroker)):
+		steps = append(steps, fleet.Step{Text: textDiscard, Do: m.release})
+	case obs.copyErr == nil:
 		return []fleet.Step{{Text: textAgain, States: m.states(atLeastCopying, obs.machineStatuses), Gates: m.newStartGates(nil)}, last}, nil
 	}
-	if obs.any(func(p machineStatus) bool { return p.phase() < kafka.Awaiting || p.pending }) {
+	if obs.any(func(p machineStatus) bool { return p.phase() < kafka.Awaiting || p.pending || p.stopped }) {
 		steps = append(steps, fleet.Step{Text: textAwait, States: m.states(atLeastAwaiting, obs.machineStatuses), Gates: awaitingGates{m.Roll}})
 	}
 	return append(steps, fleet.Step{Text: textCopy, States: m.states(fixedPhase(kafka.Copying), obs.machineStatuses), Gates: m.newStartGates(m.awaitTakeover())}, last), nil
@@ -242,9 +253,9 @@ var errNothingToMigrate = hint.Wrap(errors.New("there is no existing cluster to 
 func (m Migration) rollbackSteps(obs observation) ([]fleet.Step, error) {
 	last := fleet.Step{Text: textReturned, Gates: m.newRollbackGates()}
 	switch {
-	case obs.any(func(p machineStatus) bool { return p.phase() > kafka.Migrated }):
+	case obs.any(finalizing):
 		return nil, backoff.Permanent(errors.New(kafka.NoRollback))
-	case !obs.inKRaft && !obs.any(func(p machineStatus) bool { return p.holds }):
+	case !obs.inKRaft && !obs.any(holdsMetadata):
 		return []fleet.Step{last}, nil
 	}
 	var steps []fleet.Step
@@ -296,15 +307,32 @@ func (m Migration) finalizeSteps(all machineStatuses) ([]fleet.Step, error) {
 		}
 	}
 	var steps []fleet.Step
-	voters, others := m.states(fixedPhase(kafka.Doubled), all), m.states(fixedPhase(kafka.InKRaft), all)
-	maps.DeleteFunc(voters, func(name string, _ machine.State) bool { return all[name].brokerOnly })
+	others := m.states(fixedPhase(kafka.InKRaft), all)
 	maps.DeleteFunc(others, func(name string, _ machine.State) bool { return !all[name].brokerOnly })
+	double := fleet.Step{Text: textDouble, States: m.doubledStates(all), Gates: m.newFinalizingGates(all), Final: all.any(machineStatus.canRollBack)}
 	if all.any(func(p machineStatus) bool { return !p.brokerOnly && p.phase() < kafka.Doubled }) {
-		steps = append(steps, fleet.Step{Text: textDouble, States: voters, Gates: m.newFinalizingGates(all), Final: all.any(machineStatus.canRollBack)})
+		steps = append(steps, double)
+	} else if double.Text = textStart; all.any(func(p machineStatus) bool { return p.stopped }) {
+		steps = append(steps, double)
 	}
 	// A broker-only node finds the leader only through the controllers that it was started with.
 	if all.any(func(p machineStatus) bool { return p.brokerOnly && (p.phase() < kafka.InKRaft || p.pending) }) {
 		steps = append(steps, fleet.Step{Text: textRedirect, States: others, Gates: m.newFinalizingGates(all)})
 	}
 	return append(steps, fleet.Step{Text: textKRaft, Do: m.retireControllers}), nil
+}
+
+// doubledStates returns the states of the voters in combined mode, and of the other brokers that are not running. A
+// machine without a temporary controller gets none, but its broker must find the leader among them.
+func (m Migration) doubledStates(all machineStatuses) map[string]machine.State {
+	states, joining := map[string]machine.State{}, m.Spec.WithFormerControllers(m.controllers.Admin.Controllers())
+	for _, b := range m.Spec.Brokers {
+		switch p := all[b.Machine]; {
+		case p.controller && !p.brokerOnly:
+			states[b.Machine] = m.Spec.StateIn(kafka.Doubled, b)
+		case p.stopped, !p.brokerOnly:
+			states[b.Machine] = joining.StateIn(kafka.InKRaft, b)
+		}
+	}
+	return states
 }

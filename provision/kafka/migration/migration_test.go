@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -106,6 +107,9 @@ func TestSteps_ResumeFromCurrentPhase(t *testing.T) {
 		{"metadata copied, a controller not started", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": copying, "m2": awaiting}, hasLeader: true}, []string{textAgain, textMigrated}, ""},
 		{"metadata copied, controllers down", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": copying, "m2": migrated}}, []string{textAgain, textMigrated}, ""},
 		{"migrated, a controller down", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": migrated}, hasLeader: true}, []string{textMigrated}, ""},
+		{"a rollback has released the controllers", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": copying, "m2": awaiting}, copyErr: uncopied}, []string{textDiscard, textCopy, textMigrated}, ""},
+		{"a voter was lost before all had started", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": copying, "m2": {}}}, []string{textDiscard, textAwait, textCopy, textMigrated}, ""},
+		{"a voter was lost, and a broker needs the controllers", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": migrated, "m2": {}}, inKRaft: true}, []string{textAgain, textMigrated}, ""},
 		{"ZooKeeper unreachable", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": migrated, "m2": copying}, hasLeader: true, copyErr: uncopied}, nil, "not yet"},
 		{"dual-write mode already ended", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": severed, "m2": migrated}, hasLeader: true}, nil, "cannot roll back to ZooKeeper"},
 
@@ -247,6 +251,25 @@ func TestStatus_DetectsPhaseFromFiles(t *testing.T) {
 		}
 		if got.phase() != c.want || !got.stale || got.installed != (len(c.files) > 0) {
 			t.Errorf("%q: got %+v, %s; want %s", c.files, got, got.phase(), c.want)
+		}
+	}
+}
+
+func TestRelease_DowngradesMetaProperties(t *testing.T) {
+	const (
+		formatted = "cluster.id=c\nnode.id=2\ndirectory.id=d\nversion=1\n"
+		want      = "cluster.id=c\nbroker.id=2\ndirectory.id=d\nversion=0\n"
+	)
+	dir, m := filepath.Join(t.TempDir(), "it's"), migrationTo(t, kafka.InZooKeeper)
+	kafkatest.Write(t, dir, "new/meta.properties "+formatted, "old/meta.properties "+want)
+	runner := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Name: "m1"}))
+	m.Roll.Disks = map[string]storage.Disk{"m1": storage.BrokerDisk(runner, "", []string{dir + "/missing", dir + "/new", dir + "/old"})}
+	if err := m.run(t.Context(), "m1", "downgrade", m.downgradeScriptFor("m1")); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"new", "old"} {
+		if got, err := os.ReadFile(filepath.Join(dir, name, "meta.properties")); err != nil || string(got) != want {
+			t.Errorf("%s: got %q, %v; want %q", name, got, err, want)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package migration
 
 import (
 	"context"
+	_ "embed"
 	"errors"
 	"fmt"
 	"maps"
@@ -42,6 +43,12 @@ if grep -qE '^(process\.roles|zookeeper\.metadata\.migration\.enable)=' %s; then
 for d in %s; do rm -rf -- "$d/__cluster_metadata-0"; done
 `
 
+// downgradeScript lets a broker whose directories were formatted in dual-write mode start in ZooKeeper mode, which
+// requires version 0 of meta.properties (KafkaServer.startup in 3.9). A running broker does not read the file again.
+//
+//go:embed downgrade.sh
+var downgradeScript string
+
 // release hands the cluster back to the ZooKeeper-mode brokers. It stops all controllers in parallel to keep
 // the gap short, because no partition leader can be elected without an active controller.
 func (m Migration) release(ctx context.Context) error {
@@ -55,7 +62,14 @@ func (m Migration) release(ctx context.Context) error {
 	if err := rollout.Wait(ctx, timeout.Scaled(ctx, electionTimeout), m.brokersAgreeOn(controller), nil); err != nil {
 		return err
 	}
+	if err := m.onAll(ctx, "prepare meta.properties for ZooKeeper mode", m.downgradeScriptFor); err != nil {
+		return err
+	}
 	return m.onAll(ctx, "remove the controller's metadata", m.clearScriptFor)
+}
+
+func (m Migration) downgradeScriptFor(name string) string {
+	return "set -f -- " + remote.QuoteAll(m.Roll.Disks[name].Dirs()...) + "\n" + downgradeScript
 }
 
 // stop stops all migration controllers in parallel.
@@ -114,15 +128,18 @@ const (
 	agreementInterval = time.Second
 )
 
-// brokersAgreeOn returns a check that fails until all brokers report the given controller. A broker that is
-// stopped earlier waits minutes for its controlled shutdown to be approved, and then shuts down without
+// brokersAgreeOn returns a check that fails until all running brokers report the given controller. A broker
+// that is stopped earlier waits minutes for its controlled shutdown to be approved, and then shuts down without
 // approval.
 func (m Migration) brokersAgreeOn(controller int32) func(context.Context) error {
 	return func(ctx context.Context) error {
 		for range agreementRounds {
-			for _, address := range m.Spec.Bootstrap() {
+			for i, address := range m.Spec.Bootstrap() {
 				is, err := m.Roll.Admin.ControllerBy(ctx, address)
 				if err != nil {
+					if registered, failed := m.ensemble().registered(ctx); failed == nil && !registered[m.Spec.Brokers[i].ID] {
+						continue // a later step starts it
+					}
 					return err
 				}
 				if is != controller {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"weir/provision/fleet"
+	"weir/provision/kafka"
 	"weir/provision/kafka/rolling"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
@@ -94,10 +95,37 @@ func (b startGates) Order(ctx context.Context, pending []string) ([]rollout.Turn
 	return b.OrderBy(v, pending, "its broker is the active controller", b.combined.caughtUp(q))
 }
 
+// Repair adds replaced controllers to the quorum, if it has a leader.
+func (b startGates) Repair(ctx context.Context) error {
+	if v, err := b.combined.controllers.Admin.View(ctx); err == nil {
+		b.combined.restoreVoters(ctx, v)
+	}
+	return b.Roll.Repair(ctx)
+}
+
+// CanStop also requires a majority of the other controllers once they have a leader. A running controller restarts in
+// this step if another machine has been replaced.
+func (b startGates) CanStop(ctx context.Context, machine string) error {
+	if err := b.Roll.CanStop(ctx, machine); err != nil {
+		return err
+	}
+	v, err := b.combined.controllers.Admin.View(ctx)
+	if err != nil {
+		return nil
+	}
+	id, _ := b.ID(machine)
+	_, block := b.combined.controllers.CanStopController(v, kafka.ControllerID(id))
+	return block.Err()
+}
+
 // Healthy returns nil once all controllers are voters and the done check passes.
 func (b startGates) Healthy(ctx context.Context) error {
-	if err := b.combined.controllers.CheckVoters(ctx); err != nil || b.combined.done == nil {
+	if err := b.combined.controllers.CheckVoters(ctx); err != nil {
+		_ = b.combined.controllers.SetVoters(ctx) // a replaced controller joins as an observer; err names what is missing
 		return err
+	}
+	if b.combined.done == nil {
+		return nil
 	}
 	return b.combined.done(ctx)
 }

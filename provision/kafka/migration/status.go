@@ -26,6 +26,8 @@ type machineStatus struct {
 	// of the KRaft metadata log, which is useless in ZooKeeper mode. pending is true if the broker has not been
 	// restarted since its files changed.
 	holds, stale, pending bool
+	// stopped is true if the broker is not running.
+	stopped bool
 	// brokerOnly is true if the machine gets no controller. moved is true if its broker's bootstrap list names no
 	// migration controller.
 	brokerOnly, moved bool
@@ -55,6 +57,13 @@ func (p machineStatus) phase() kafka.Phase {
 // canRollBack reports whether the machine can still be rolled back to ZooKeeper.
 func (p machineStatus) canRollBack() bool { return p.writes && p.phase() <= kafka.Migrated }
 
+func holdsMetadata(p machineStatus) bool { return p.holds }
+
+func lacksBroker(p machineStatus) bool { return !p.installed }
+
+// finalizing reports whether the machine has passed the last phase that can be rolled back.
+func finalizing(p machineStatus) bool { return p.phase() > kafka.Migrated }
+
 // statusScript prints one keyword per line for each condition that holds, followed by a tab and a value if
 // there is one.
 const statusScript = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
@@ -69,6 +78,7 @@ if [ -f "$controller" ]; then echo controller; fi
 if [ "$(value 'zookeeper\.metadata\.migration\.enable' "$controller")" = true ]; then echo writes; fi
 if [ -e "$holds" ] && [ -n "$(ls -A "$holds")" ] || systemctl is-active --quiet %s; then echo holds; fi
 if [ -e %s ]; then echo pending; fi
+if ! systemctl is-active --quiet %s; then echo stopped; fi
 for d in "$@"; do
   if [ -d "$d/__cluster_metadata-0" ]; then echo stale; fi
 done
@@ -81,7 +91,7 @@ func (m Migration) status(ctx context.Context, name string) (machineStatus, erro
 	p, d := machineStatus{machine: name, brokerOnly: slices.Contains(m.Spec.BrokerOnly(), name)}, m.Roll.Disks[name]
 	s := m.Spec
 	text := fmt.Sprintf(statusScript, remote.Quote(d.Config), remote.Quote(s.ControllerFile()), remote.Quote(s.ControllerLayout().DataDir),
-		remote.QuoteAll(d.Dirs()...), kafka.MigrationPort, kafka.ControllerUnit, remote.Quote(machine.PendingPath(kafka.Unit)))
+		remote.QuoteAll(d.Dirs()...), kafka.MigrationPort, kafka.ControllerUnit, remote.Quote(machine.PendingPath(kafka.Unit)), kafka.Unit)
 	res, err := d.Machine.Run(ctx, remote.Script{Step: "read the migration status", Text: text, Root: true, Limit: maxStatusBytes})
 	if err != nil {
 		return p, err
@@ -107,6 +117,8 @@ func (m Migration) status(ctx context.Context, name string) (machineStatus, erro
 			p.moved = true
 		case "pending":
 			p.pending = true
+		case "stopped":
+			p.stopped = true
 		}
 	}
 	return p, nil

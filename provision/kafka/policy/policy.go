@@ -33,6 +33,10 @@ func (g combined) CheckConfirmed(ctx context.Context) error { return g.migrator.
 
 func (g combined) MayBeNew() error { return g.migrator.MayBeNew() }
 
+func (g combined) MayLeave(ctx context.Context, unreachable, interrupted []string) error {
+	return g.migrator.MayLeave(ctx, unreachable, interrupted)
+}
+
 func (g combined) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {
 	return g.migrator.Order(ctx, pending)
 }

@@ -105,16 +105,19 @@ func (s script) clearController() error {
 	return nil
 }
 
-// discardQuorum forgets the quorum once no voter has its metadata, so that another migration can form a new one. A
-// broker that has followed the old quorum has a later epoch than the new one, and cannot follow that until it restarts.
+// discardQuorum forgets the quorum once most voters have lost their metadata, so that another migration can form a new
+// one. A broker that has followed the old quorum has a later epoch, and cannot follow the new one until it restarts.
 func (s *state) discardQuorum() {
-	c := &s.cluster
+	c, surviving := &s.cluster, 0
 	for _, m := range s.machines {
 		for _, d := range m.dirs {
 			if c.voter(replicaKey{d.node, d.directory}) != nil {
-				return
+				surviving++
 			}
 		}
+	}
+	if surviving >= c.majority() {
+		return
 	}
 	if len(c.voters) > 0 && s.kraftControls() {
 		s.violate(Durability, "the metadata log is deleted while the brokers depend on it")
@@ -130,6 +133,13 @@ func (s script) forgetMetadata() error {
 	c := parseConfig(s.machine.read(s.argsAfter(`enable)=' `)[0]))
 	if d := s.machine.dirs[s.argsAfter("\nfor d in ")[0]]; d != nil && c.settings["process.roles"] == "" && !c.migrates {
 		d.metadataEnd = 0
+	}
+	return nil
+}
+
+func (s script) downgradeMetaProperties() error {
+	if _, d := s.logDir(); d != nil {
+		d.fromZooKeeper = true
 	}
 	return nil
 }

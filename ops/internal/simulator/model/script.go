@@ -57,6 +57,7 @@ var (
 		"set the bootstrap controllers":  script.setBootstrapControllers,
 		"clear the former voter's vote":  script.clearOwnVote,
 
+		"prepare meta.properties for ZooKeeper mode":         script.downgradeMetaProperties,
 		"stop the controller":                                script.stopController,
 		"restart the broker":                                 script.restartBroker,
 		"remove the controller's metadata":                   script.clearController,

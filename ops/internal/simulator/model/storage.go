@@ -119,6 +119,7 @@ func (s script) migrationStatus() {
 		"controller": s.machine.files[controller] != nil,
 		"holds":      s.machine.dirs[controllerDir] != nil || s.machine.unit(kafka.ControllerUnit).active,
 		"pending":    s.machine.unit(kafka.Unit).restartPending,
+		"stopped":    !s.machine.unit(kafka.Unit).active || !s.machine.unit(kafka.Unit).exited.IsZero(),
 		"stale":      d != nil && d.metadataEnd > 0,
 	} {
 		if holds {

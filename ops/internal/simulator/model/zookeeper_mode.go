@@ -121,7 +121,7 @@ func (s *state) stepZooKeeper(nodes []*node) {
 func (s *state) trackSessions(nodes []*node) {
 	for _, id := range slices.Sorted(maps.Keys(s.cluster.brokers)) {
 		if r := s.cluster.brokers[id]; !r.fenced && r.incarnation != s.registry.sessions[id].incarnation {
-			s.fence(id, "its ZooKeeper session has ended")
+			s.fence(id, "its ZooKeeper session has expired")
 		}
 	}
 	for _, n := range nodes {

@@ -1,0 +1,37 @@
+package migration
+
+import (
+	"context"
+	"maps"
+
+	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/rolling"
+)
+
+// MayLeave extends [rolling.Roll.MayLeave] for a machine that was lost while the controllers were starting or stopping.
+// Without their majority, nothing fences its broker, and only ZooKeeper shows that it is gone.
+func (m Migration) MayLeave(ctx context.Context, unreachable, interrupted []string) error {
+	refusal := m.Roll.MayLeave(ctx, unreachable, interrupted)
+	if refusal == nil || len(m.Spec.ZooKeeper) == 0 || !m.Spec.CanMigrate() {
+		return refusal
+	}
+	all, _ := m.statuses(ctx) // in a preview, the new machine may not exist yet
+	if _, err := m.controllers.Admin.View(ctx); err == nil || !all.any(holdsMetadata) || m.inKRaft(ctx, all) {
+		return refusal
+	}
+	registered, err := m.ensemble().registered(ctx)
+	if err != nil {
+		return refusal
+	}
+	m.Roll.Leaving = maps.Clone(m.Roll.Leaving)
+	maps.DeleteFunc(m.Roll.Leaving, func(_ string, l rolling.DepartingBroker) bool { return l.Down && !registered[l.ID] })
+	return m.Roll.MayLeave(ctx, unreachable, interrupted)
+}
+
+// restoreVoters adds the migration controllers back to the quorum after their disks or machines were replaced. It
+// ignores errors, because the gates report a controller that cannot be added yet.
+func (c combinedGates) restoreVoters(ctx context.Context, quorum cluster.View) {
+	if len(quorum.CheckQuorum(c.controllers.Machines())) > 0 {
+		_ = c.controllers.EnsureVoters(ctx, quorum)
+	}
+}
