@@ -41,14 +41,20 @@ func (e Encryption) otherLevels(ctx context.Context, running map[string]kafka.Lo
 	if e.SelectListener == nil && len(e.Previous) > 0 { // all nodes have always had the declared level
 		return nil
 	}
-	stopped := slices.DeleteFunc(slices.Clone(e.Spec.Brokers), func(b kafka.Broker) bool { _, runs := running[b.Machine]; return runs })
-	names := parallel.Map(stopped, func(b kafka.Broker) string { return e.installedListeners(ctx, b.Machine, e.Spec.ConfigFile()) })
-	names = append(names, parallel.Map(e.Spec.Controllers, func(c kafka.Controller) string {
-		if names, err := e.runningListeners(ctx, c); err == nil {
-			return names
+	type file struct{ machine, path string }
+	var files []file
+	for _, b := range e.Spec.Brokers {
+		if _, runs := running[b.Machine]; !runs {
+			files = append(files, file{b.Machine, e.Spec.ConfigFile()})
 		}
-		return e.installedListeners(ctx, c.Machine, e.Spec.ControllerFile())
-	})...)
+	}
+	names := parallel.Map(e.Spec.Controllers, func(c kafka.Controller) string { return e.runningListeners(ctx, c) })
+	for i, c := range e.Spec.Controllers {
+		if names[i] == "" {
+			files = append(files, file{c.Machine, e.Spec.ControllerFile()})
+		}
+	}
+	names = append(names, parallel.Map(files, func(f file) string { return e.installedListeners(ctx, f.machine, f.path) })...)
 	for _, one := range names {
 		if level := slices.Index(controllerListeners(), one); level >= 0 {
 			all = append(all, level)
@@ -63,10 +69,11 @@ func controllerListeners() []string {
 	return []string{plain, plain + "," + secured, secured + "," + plain, secured}
 }
 
-func (e Encryption) runningListeners(ctx context.Context, c kafka.Controller) (string, error) {
+// runningListeners returns "" if the controller does not respond.
+func (e Encryption) runningListeners(ctx context.Context, c kafka.Controller) string {
 	ctx, cancel := timeout.Limit(ctx, cluster.ProbeTimeout)
 	defer cancel()
-	return broker.WithConn(ctx, e.Roll.Admin.Access().Config(ctx), e.Spec.ControllerAddress(c.Address), func(b *sarama.Broker) (string, error) {
+	names, _ := broker.WithConn(ctx, e.Roll.Admin.Access().Config(ctx), e.Spec.ControllerAddress(c.Address), func(b *sarama.Broker) (string, error) {
 		settings, err := broker.SettingsOf(b, broker.OneBroker(c.ID), listener.ControllerNamesKey)
 		if err == nil && len(settings) != 1 {
 			err = sarama.ErrIncompleteResponse
@@ -76,6 +83,7 @@ func (e Encryption) runningListeners(ctx context.Context, c kafka.Controller) (s
 		}
 		return settings[0].Value, nil
 	})
+	return names
 }
 
 // installedListeners returns "" if the machine has no such file. The plan reports a machine that is unreachable.
