@@ -234,7 +234,9 @@ func (c Change) probe(r rolling.Roll) *probe.Probe {
 	}
 	var spare, bare []int32
 	for _, l := range r.Leaving {
-		spare = append(spare, l.ID)
+		if !l.Down { // otherwise the ID already belongs to the new machine
+			spare = append(spare, l.ID)
+		}
 	}
 	for name, d := range r.Disks {
 		if d.RemovesDir {

@@ -128,6 +128,17 @@ func TestCommonShape(t *testing.T) {
 	}
 }
 
+func TestShape_FewerReplicasTolerateAsManyFailures(t *testing.T) {
+	for _, c := range []struct {
+		like           shape
+		replicas, want int
+	}{{shape{3, 2}, 3, 2}, {shape{3, 2}, 2, 1}, {shape{3, 2}, 1, 1}, {shape{3, 3}, 2, 2}, {shape{5, 3}, 4, 2}, {shape{1, 2}, 1, 1}} {
+		if got := c.like.minISRFor(c.replicas); got != c.want {
+			t.Errorf("%+v with %d replicas: min ISR %d, want %d", c.like, c.replicas, got, c.want)
+		}
+	}
+}
+
 func TestAssign_OneLeaderPerBroker(t *testing.T) {
 	got := assign([]int32{1, 4, 7}, 2)
 	if want := [][]int32{{1, 4}, {4, 7}, {7, 1}}; !reflect.DeepEqual(got, want) {

@@ -40,6 +40,11 @@ func settings(minISR int) map[string]string {
 // shape holds a topic's replication factor and min.insync.replicas.
 type shape struct{ replicas, minISR int }
 
+// minISRFor returns the min.insync.replicas with which a topic that has fewer replicas tolerates as many failures.
+func (s shape) minISRFor(replicas int) int {
+	return max(1, min(replicas, s.minISR-(s.replicas-replicas)))
+}
+
 // commonShape returns the most common shape among the cluster's user topics, so that the canary stalls whenever
 // they do. Without any, it returns a shape that tolerates one broker being down.
 func commonShape(v cluster.View) shape {
@@ -84,7 +89,7 @@ func (p *Probe) create(ctx context.Context, v cluster.View) error {
 		return errors.New("no broker is eligible to host the canary topic")
 	}
 	assignment := assign(brokers, like.replicas)
-	if err := p.Admin.CreateAssigned(ctx, p.topic, assignment, settings(min(like.minISR, len(assignment[0])))); err != nil {
+	if err := p.Admin.CreateAssigned(ctx, p.topic, assignment, settings(like.minISRFor(len(assignment[0])))); err != nil {
 		return err
 	}
 	p.partitions = len(assignment)
