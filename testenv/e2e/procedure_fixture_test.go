@@ -94,7 +94,7 @@ func sharedProcedureCluster(t *testing.T, want layout) procedureCluster {
 	if c := currentProcedureCluster; c.declared != nil && *c.declared == want {
 		return c
 	}
-	removeSharedProcedureCluster(t) // also cleans up after a killed run
+	removeSharedProcedureCluster(t)           // also cleans up after a killed run
 	dir, err := os.MkdirTemp("", "weir-e2e-") // outlives the scenario, unlike t.TempDir
 	if err != nil {
 		t.Fatal(err)
