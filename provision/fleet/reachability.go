@@ -13,13 +13,18 @@ import (
 	"weir/provision/remote"
 )
 
+// ReplacementHint explains how to continue without an unreachable machine that will not come back.
+func ReplacementHint(name string) string {
+	return "if it is lost, declare a new one with `replaces: " + name + "` and run `ops up` " +
+		"(docs/machines.md#add-replace-or-decommission-a-machine)"
+}
+
 // ExplainUnreachable adds the next step to err if it is caused by an unreachable machine.
 func ExplainUnreachable(err error) error {
 	if _, unreachable := errors.AsType[*remote.UnreachableError](err); !unreachable {
 		return err
 	}
-	return hint.Wrap(err, "start the machine; if it is lost, declare a new one with `replaces: OLD-NAME` and run `ops up` "+
-		"(docs/machines.md#add-replace-or-decommission-a-machine)")
+	return hint.Wrap(err, "start the machine; %s", ReplacementHint("OLD-NAME"))
 }
 
 // reachability returns a probe that reports the unreachable hosts. The cluster itself only reports that their servers

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -94,6 +95,10 @@ func (d diagnosed) failover(t *testing.T, peers ...string) int {
 	})
 	doctor := d.run(t, 10, "doctor")
 	wantAll(t, doctor, fmt.Sprintf("node %d is the active controller", leader))
+	if len(peers) == 0 { // the machine may be lost, so doctor also explains how to replace it
+		wantAll(t, doctor, "replaces: "+d.machines[old].Name)
+		doctor = regexp.MustCompile(`if it is lost, .*`).ReplaceAllString(doctor, "")
+	}
 	wantNone(t, doctor+d.run(t, 10, "verify", "--only", "machines,brokers"), kafkacluster.NoLeader, "is unknown", "broker -1", "ops up", "the controller is down")
 	return leader
 }

@@ -24,6 +24,7 @@ import (
 	"weir/ops/internal/topics"
 	"weir/ops/internal/ui"
 	"weir/ops/internal/up/plan"
+	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/release"
@@ -304,9 +305,7 @@ func (r *run) warnDeferred(context.Context) error {
 		r.Console.Warn(r.ExpandCommands(m.String()))
 	}
 	for _, name := range r.planned.Away {
-		if !slices.ContainsFunc(r.waiting, func(m state.Waiting) bool { return m.Machine == name }) {
-			r.Console.Warn(name + " is unreachable; once it is back, rerun `ops up`")
-		}
+		r.Console.Warn(r.ExpandCommands(name + " is unreachable; once it is back, rerun `ops up`; " + fleet.ReplacementHint(name)))
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/ui/table"
+	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/parallel"
@@ -86,6 +87,9 @@ func (r *Report) machine(ctx context.Context, s *connection.Session, name string
 		var failed *remote.ConnectError
 		if errors.As(err, &failed) {
 			fix, why = failed.Hint, failed.Address+": "+failed.Err.Error()
+		}
+		if _, unreachable := errors.AsType[*remote.UnreachableError](err); unreachable && fix != "" {
+			fix += "; " + fleet.ReplacementHint(name)
 		}
 		if explain != nil {
 			if more := explain(ctx, name); more != "" {

@@ -79,7 +79,7 @@ func (r *Report) Advise(part, subject, found, fix string) { r.add(part, subject,
 // Unfinished recommends continuing each unfinished procedure.
 func (r *Report) Unfinished(o procedure.Observation) {
 	for _, u := range o.Unfinished {
-		r.Advise("stack", "run", u.String(), u.Next+" (remaining steps: "+strings.Join(u.Remaining, "; ")+")")
+		r.Advise("stack", "run", u.String()+"; remaining steps: "+strings.Join(u.Remaining, ", then "), u.Next)
 	}
 }
 

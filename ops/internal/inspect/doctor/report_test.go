@@ -16,6 +16,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/procedure"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 	"weir/testenv/golden"
@@ -154,5 +155,15 @@ func TestCluster_ReportsLeaderlessQuorum(t *testing.T) {
 		if bad := leader < 0; reported != bad || r.Conclude().Well == bad {
 			t.Errorf("%s: got %+v, want a problem: %t", name, r.Findings, bad)
 		}
+	}
+}
+
+func TestUnfinished_KeepsRemainingStepsOutOfFix(t *testing.T) {
+	var r Report
+	r.Unfinished(procedure.Observation{Unfinished: []procedure.Unfinished{
+		{Name: "CA rotation", Remaining: []string{"reissue", "drop"}, Next: "run `ops up`"},
+	}})
+	if f := r.Findings[0]; f.Found != "the CA rotation has not finished; remaining steps: reissue, then drop" || f.Fix != "run `ops up`" {
+		t.Errorf("found %q, fix %q", f.Found, f.Fix)
 	}
 }
