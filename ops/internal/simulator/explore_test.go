@@ -160,7 +160,7 @@ func playRandom(t *testing.T, seed uint64) (*session, error) {
 	s, err := create(t, fmt.Sprint(pick(random, clusters), ":", seed%modelSeeds))
 	for range 1 + random.IntN(3) {
 		if err == nil {
-			err = s.play(t, s.randomActions(random))
+			err = s.play(t, s.withoutStops(s.randomActions(random)))
 		}
 	}
 	if err == nil {

@@ -107,6 +107,9 @@ func (s *session) nextCommands() []string {
 func (s *session) repair(t *testing.T) error {
 	actions := s.actions
 	defer func() { s.actions = actions }()
+	if s.lostQuorumInMigration() {
+		return nil
+	}
 	var pending []string
 	if s.last.message == "" && !s.last.succeeded { // there is no hint yet
 		if err := s.do(t, "up"); err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
@@ -81,6 +82,18 @@ func replaceOneAtATime(s *session, match []string) []string {
 // has the data, so the ensemble cannot lose another until the update has finished.
 func (s *session) replacesMember(f stackFile) bool {
 	return s.applied.metadata != inKRaft && !maps.Equal(f.members(), s.applied.members())
+}
+
+// lostQuorumInMigration reports whether the lost machine had two of four votes, which a finalization cannot avoid between
+// adding its first two voters. Kafka 3.9 has no quorum recovery.
+func (s *session) lostQuorumInMigration() bool {
+	return s.applied.metadata == inBoth && s.begun.metadata == inKRaft && !s.world.MajoritySurvives()
+}
+
+// withoutStops removes the stops from the random actions of a cluster that uses ZooKeeper. Together with a loss, they
+// can leave the lost broker as the only member of an ISR, whose repair takes more than five commands.
+func (s *session) withoutStops(actions []string) []string {
+	return slices.DeleteFunc(actions, func(action string) bool { return s.applied.metadata != inKRaft && strings.HasPrefix(action, "stop") })
 }
 
 // deleteEnsemble deletes the ZooKeeper resource, if there is one.

@@ -284,8 +284,8 @@ func (e *brokerDownError) Error() string {
 
 func (e *brokerDownError) Unwrap() error { return e.err }
 
-// finalizingGates holds the health gates for restarting the brokers in combined mode. Each becomes a voter after
-// its restart, in the same way as a node whose disk was replaced.
+// finalizingGates holds the health gates for restarting the brokers in combined mode. They become voters after the
+// last restart, in the same way as a node whose disk was replaced.
 type finalizingGates struct {
 	combinedGates
 	statuses machineStatuses
@@ -353,10 +353,9 @@ func (f finalizingGates) CheckRejoined(ctx context.Context, machine string) erro
 	return f.Roll.CheckRejoined(ctx, machine)
 }
 
-// Admit makes the broker a voter, and does not wait for the machine's migration controller.
-func (f finalizingGates) Admit(ctx context.Context, machine string) error {
-	return f.Roll.Admit(ctx, machine)
-}
+// Admit leaves the broker an observer, so that Healthy adds all voters in quick succession. The machine of the first has
+// two of four votes until the second is added, so the quorum would not survive its loss.
+func (finalizingGates) Admit(context.Context, string) error { return nil }
 
 // Healthy returns nil once all brokers are voters alongside the migration controllers.
 func (f finalizingGates) Healthy(ctx context.Context) error {

@@ -310,7 +310,7 @@ func (m Migration) finalizeSteps(all machineStatuses) ([]fleet.Step, error) {
 	others := m.states(fixedPhase(kafka.InKRaft), all)
 	maps.DeleteFunc(others, func(name string, _ machine.State) bool { return !all[name].brokerOnly })
 	double := fleet.Step{Text: textDouble, States: m.doubledStates(all), Gates: m.newFinalizingGates(all), Final: all.any(machineStatus.canRollBack)}
-	if all.any(func(p machineStatus) bool { return !p.brokerOnly && p.phase() < kafka.Doubled }) {
+	if all.any(func(p machineStatus) bool { return !p.brokerOnly && (p.phase() < kafka.Doubled || p.pending) }) {
 		steps = append(steps, double)
 	} else if double.Text = textStart; all.any(func(p machineStatus) bool { return p.stopped }) {
 		steps = append(steps, double)

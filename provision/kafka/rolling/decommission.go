@@ -48,6 +48,13 @@ func (r Roll) MayLeave(ctx context.Context, unreachable, interrupted []string) e
 	}
 	return rollout.Wait(ctx, timeout.Scaled(ctx, sessionTimeout), func(ctx context.Context) error {
 		v, err := r.Admin.View(ctx)
+		if err != nil && !r.Admin.Version().UsesKRaft() { // only weir may start these brokers, because one without its data would start empty
+			if i := slices.IndexFunc(interrupted, func(machine string) bool { return !r.Declares(machine) }); i >= 0 {
+				return hint.Wrap(fmt.Errorf("cannot remove or replace a machine without an active controller: %w", err),
+					"add %s back to the stack file, and start the brokers with `ops up` first", interrupted[i])
+			}
+			v, err = r.Admin.LastKnown(ctx)
+		}
 		if err != nil {
 			return NeedsQuorum(fmt.Errorf("cannot remove or replace a machine without an active controller: %w", err))
 		}

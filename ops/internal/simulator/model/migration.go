@@ -108,15 +108,8 @@ func (s script) clearController() error {
 // discardQuorum forgets the quorum once most voters have lost their metadata, so that another migration can form a new
 // one. A broker that has followed the old quorum has a later epoch, and cannot follow the new one until it restarts.
 func (s *state) discardQuorum() {
-	c, surviving := &s.cluster, 0
-	for _, m := range s.machines {
-		for _, d := range m.dirs {
-			if c.voter(replicaKey{d.node, d.directory}) != nil {
-				surviving++
-			}
-		}
-	}
-	if surviving >= c.majority() {
+	c := &s.cluster
+	if s.majoritySurvives() {
 		return
 	}
 	if len(c.voters) > 0 && s.kraftControls() {
@@ -142,4 +135,23 @@ func (s script) downgradeMetaProperties() error {
 		d.fromZooKeeper = true
 	}
 	return nil
+}
+
+// MajoritySurvives reports whether most voters still have their metadata.
+func (w *World) MajoritySurvives() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.majoritySurvives()
+}
+
+func (s *state) majoritySurvives() bool {
+	surviving := 0
+	for _, m := range s.machines {
+		for _, d := range m.dirs {
+			if s.cluster.voter(replicaKey{d.node, d.directory}) != nil {
+				surviving++
+			}
+		}
+	}
+	return surviving >= s.cluster.majority()
 }

@@ -280,7 +280,7 @@ func (w *World) ElectUnclean() {
 				best = n
 			}
 		}
-		if best != nil && p.leader == noLeader && w.leader() != nil {
+		if best != nil && p.leader == noLeader && w.controlled() {
 			p.acknowledged, p.isr, p.elr = min(p.acknowledged, best.disk().logs[p.name()]), nil, nil
 			w.makeLeader(p, best.id, nodes)
 			w.commit("broker %d leads %s after an unclean election", best.id, p.name())
