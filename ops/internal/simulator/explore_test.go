@@ -66,6 +66,7 @@ var procedures = map[string]string{
 	"recovery-dedicated":      "dedicated lose-quorum:m4 wait recover",
 	"recovery-from-broker":    "vault empty-quorum:m1 wait recover",
 	"recovery-reinstalled":    "dedicated wipe-quorum:m1 wait recover",
+	"recovery-replaced":       "dedicated lose-controllers:m5 wait recover",
 	"rebalance":               "secured add up balance",
 	"drain":                   "four drain",
 	"drain-and-removal":       "four remove up",

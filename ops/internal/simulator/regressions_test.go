@@ -36,6 +36,8 @@ var regressions = map[string]string{
 	"lost controllers can be replaced during an upgrade":    "dedicated:1 lose-quorum:m4 recover upgrade repair",
 	"a restored controller starts before a TLS switch":      "dedicated:1 wipe-quorum:m1 tls repair",
 	"lost voters are rebuilt before a role change":          "four:1 wipe-quorum:m3 colocated repair",
+	"the sole voter stays until the others are rebuilt":     "four:3 empty-quorum:m1 recover@12 replace:m1 repair",
+	"a recovery leaves a partly installed broker to up":     "secured:1 add up@26 recover repair",
 	"a recovery leaves an unstarted controller to up":       "plain:1 colocated up@31 recover repair",
 
 	"a controller that has left the quorum can always be stopped": "dedicated:3 replace:m5 up@20 security repair",

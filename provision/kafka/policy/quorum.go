@@ -51,7 +51,7 @@ func (c Change) checkQuorumSurvives(ctx context.Context, roll rolling.Roll) erro
 	ctx, cancel := admins.LimitDescribe(ctx)
 	defer cancel()
 	if _, err := roll.Admin.View(ctx); err == nil { // the quorum has been recovered without the lost machines
-		return nil
+		return c.checkKeepsMetadata(controllers)
 	}
 	lost := withoutMetadata(controllers)
 	return hint.Wrap(fmt.Errorf("the quorum is lost: %d of %d controllers are unreachable or have no metadata (%s)", len(lost), len(controllers), strings.Join(lost, ", ")),
@@ -64,9 +64,19 @@ func (c Change) checkFinishesRecovery(was kafka.Spec, restoredOn string) error {
 	if slices.EqualFunc(was.Brokers, c.Spec.Brokers, sameMachine) && c.Spec.HasDedicated() && !c.switchesListeners(was) {
 		return nil
 	}
-	return hint.Wrap(fmt.Errorf("cannot change the brokers, roles or listeners until the controller that a quorum recovery restored on %s has started", restoredOn),
-		"revert this change, run `ops up`, then apply it again")
+	return hint.Wrap(fmt.Errorf("cannot change the brokers, roles or listeners until the controller that a quorum recovery restored on %s has started", restoredOn), revertFirst)
 }
+
+// checkKeepsMetadata refuses to remove the last controllers that have the metadata before the lost ones are rebuilt.
+func (c Change) checkKeepsMetadata(controllers []storage.MetadataDir) error {
+	holders := slices.DeleteFunc(slices.Clone(controllers), func(d storage.MetadataDir) bool { return !d.Records })
+	if len(holders) == 0 || slices.ContainsFunc(holders, func(d storage.MetadataDir) bool { _, stays := c.Hosts[d.Machine]; return stays }) {
+		return nil
+	}
+	return hint.Wrap(fmt.Errorf("cannot remove machine %s until the other controllers have the cluster metadata", holders[0].Machine), revertFirst)
+}
+
+const revertFirst = "revert this change, run `ops up`, then apply it again"
 
 func (c Change) switchesListeners(was kafka.Spec) bool {
 	return (c.Spec.TLS == nil) != (was.TLS == nil) || (c.Spec.Security == nil) != (was.Security == nil)

@@ -9,6 +9,7 @@ import (
 	"weir/provision/address"
 	"weir/provision/hint"
 	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/storage"
 	"weir/provision/parallel"
 	"weir/provision/properties"
@@ -52,8 +53,8 @@ func (p *Plan) useInstalledRoles() (absent []*NodeState) {
 			return false
 		}
 		retired := p.changing && !n.Broker && n.HasMetadata() && !n.dir.Restored
-		// The change may not have started this controller yet, because its machine's broker still has the port.
-		unstarted := n.planned && !n.Broker && n.dir.Formatted && !n.dir.Records
+		// A node that has never started may be only partly installed, or wait for its machine's broker to free the port.
+		unstarted := n.planned && !n.HasMetadata()
 		return unstarted || !n.Installed() && (n.planned || retired)
 	})
 	p.Nodes = filter(p.Nodes, func(n *NodeState) bool { return !slices.Contains(absent, n) })
@@ -61,14 +62,21 @@ func (p *Plan) useInstalledRoles() (absent []*NodeState) {
 }
 
 // includeVoters treats every voter in the metadata log as a controller, even if its machine is unreachable or was
-// reinstalled and so cannot confirm that role.
+// reinstalled and so cannot confirm that role. It also keeps the absent brokers that could start without their replicas.
 func (p *Plan) includeVoters(absent []*NodeState) error {
 	votes := func(n *NodeState) bool {
 		return slices.ContainsFunc(p.Source.Log.voters, func(v voterKey) bool { return v.ID == n.ID })
 	}
-	for _, n := range filter(absent, votes) {
+	hasReplicas := func(n *NodeState) bool {
+		return slices.ContainsFunc(p.Source.Log.partitions, func(c cluster.Partition) bool { return slices.Contains(c.Replicas, n.ID) })
+	}
+	for _, n := range filter(absent, func(n *NodeState) bool { return votes(n) || n.Installed() && hasReplicas(n) }) {
 		p.Nodes, p.changing = append(p.Nodes, n), true
 	}
+	position := func(n *NodeState) int {
+		return slices.IndexFunc(p.cluster.nodes, func(declared Node) bool { return declared.ID == n.ID })
+	}
+	slices.SortFunc(p.Nodes, func(a, b *NodeState) int { return position(a) - position(b) })
 	for _, n := range filter(p.Nodes, votes) {
 		if !n.Controller && !n.Installed() {
 			n.Controller, p.changing = true, true
