@@ -181,13 +181,18 @@ func (a commands) previewDrain(ctx context.Context, s *app.OpenedStack) *plan.Dr
 	return &plan.Drain{Brokers: leaving, Throttle: rate, Plan: d}
 }
 
-// rebalance reassigns partitions onto new brokers, if the user allows it.
-func (r *run) rebalance(ctx context.Context) error {
+// cleanUpReassignment removes the throttles and cordons of a killed run. It precedes the health checks, which fail on them.
+func (r *run) cleanUpReassignment(ctx context.Context) error {
 	if r.clusterErr != nil {
 		return nil
 	}
-	if len(r.joined) == 0 {
-		return r.warnIfMoveFailed(ctx, topics.CleanUpReassignment(ctx, r.App), "cleanup after an earlier reassignment failed; remove leftover throttles with `ops topic reassign --remove-throttles`")
+	return r.warnIfMoveFailed(ctx, topics.CleanUpReassignment(ctx, r.App), "cleanup after an earlier reassignment failed; remove leftover throttles with `ops topic reassign --remove-throttles`")
+}
+
+// rebalance reassigns partitions onto new brokers, if the user allows it.
+func (r *run) rebalance(ctx context.Context) error {
+	if r.clusterErr != nil || len(r.joined) == 0 {
+		return nil
 	}
 	if !r.mayMove() {
 		if r.balance() == stack.AskToBalance {

@@ -72,6 +72,7 @@ func (a commands) up(ctx context.Context, s *app.OpenedStack, confirmed, verifie
 		r.moveReplicas,
 		r.report,
 		r.warnDeferred,
+		r.cleanUpReassignment,
 		r.verify,
 		r.finish,
 		r.rebalance,
