@@ -25,11 +25,12 @@ func Check(unfinished, request Kind, details ...string) error {
 	return hint.Wrap(errors.New(fill(rule.Reason)), "%s", fill(rule.Next))
 }
 
-// Check returns an error unless a request may proceed despite every unfinished procedure.
+// Check returns an error unless a request may proceed despite every unfinished procedure. A request that waits may
+// begin, because its gates do the waiting. Only the record of a reassignment shows whose moves are in progress.
 func (o Observation) Check(request Kind) error {
 	for _, u := range o.Unfinished {
 		switch rule := Decide(u.Kind, request); {
-		case rule.Verdict == Proceeds, rule.When == votersChanged && !o.votersChanged:
+		case rule.Verdict != Refused, rule.When == foreignMoves, rule.When == votersChanged && !o.votersChanged:
 		case rule.Reason == "":
 			return hint.Wrap(errors.New(u.String()), "%s", u.Next)
 		default:

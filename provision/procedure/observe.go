@@ -20,6 +20,8 @@ type Facts struct {
 	Update *Attempt
 	// Quorum is the leader's description of the quorum, or nil.
 	Quorum *broker.Quorum
+	// Reassignments lists the partitions whose replicas are moving, whichever tool started them.
+	Reassignments []broker.Reassignment
 	// Recovery is the command that resumes an interrupted quorum recovery, or "".
 	Recovery string
 	// Rotation is the CA rotation in progress, or nil.
@@ -76,7 +78,21 @@ func Observe(f Facts) (o Observation) {
 			o.Unfinished = append(o.Unfinished, paused)
 		}
 	}
+	if len(f.Reassignments) > 0 {
+		o.Unfinished = append(o.Unfinished, f.reassigning())
+	}
 	return o
+}
+
+func (f Facts) reassigning() Unfinished {
+	const maxNamed = 5
+	var names []string
+	for _, r := range f.Reassignments {
+		names = append(names, r.String())
+	}
+	return Unfinished{Reassignment, Reassignment.Title(),
+		[]string{"copy the new replicas of " + phrase.JoinTruncated(names, maxNamed), "remove the throttles"},
+		"wait for it; if the command that started it was interrupted, run that command again"}
 }
 
 func (f Facts) votersChanged() bool {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"weir/provision/broker"
 	"weir/provision/inventory"
 )
 
@@ -89,6 +90,10 @@ func TestObservation_Check(t *testing.T) {
 	const finish = "the move to dedicated controllers has not finished\nhint: to finish it, run `ops up`"
 	halfway := interrupted(quorum(0, 1, 2, 3005), edited(dedicated))
 	recovering := Facts{Applied: combined(), Recovery: "ops quorum recover --lost m2"}
+	moving := Facts{Applied: combined(), Reassignments: []broker.Reassignment{{Topic: "orders", Partition: 3}}}
+	if got := Observe(moving).Unfinished; len(got) != 1 || got[0].Kind != Reassignment || !strings.Contains(got[0].Remaining[0], "orders-3") {
+		t.Errorf("got %v, want the reassignment of orders-3", got)
+	}
 	for _, c := range []struct {
 		name    string
 		facts   Facts
@@ -102,6 +107,8 @@ func TestObservation_Check(t *testing.T) {
 		{"roll before the voters change", interrupted(quorum(0, 1, 2), edited(dedicated)), RollingRestart, ""},
 		{"roll without a quorum", interrupted(nil, edited(dedicated)), RollingRestart, ""},
 		{"roll after a failed update", interrupted(quorum(0, 1, 2), LayoutOf(combined())), RollingRestart, ""},
+		{"roll waits for a reassignment in its gates", moving, RollingRestart, ""},
+		{"a reassignment can be resumed", moving, Reassignment, ""},
 		{"roll during a recovery", recovering, RollingRestart, "run `ops quorum recover --lost m2`"},
 		{"reassignment during a recovery", recovering, Reassignment, "the quorum recovery has not finished"},
 	} {

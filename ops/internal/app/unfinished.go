@@ -8,7 +8,6 @@ import (
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
-	"weir/provision/broker"
 	"weir/provision/certificate"
 	"weir/provision/inventory"
 	"weir/provision/kafka/recovery"
@@ -50,16 +49,23 @@ func (a *App) RecordedFacts(c inventory.Cluster) procedure.Facts {
 
 // Unfinished observes the unfinished procedures of a session's cluster.
 func (a *App) Unfinished(ctx context.Context, s *connection.Session) procedure.Observation {
-	return a.UnfinishedWith(ctx, s, func() *broker.Quorum { return s.Quorum(ctx).Quorum })
+	return a.UnfinishedWith(ctx, s, func(f *procedure.Facts) { QueryFacts(ctx, s, f) })
 }
 
-// UnfinishedWith is like Unfinished, for a caller that queries the quorum itself. It inspects the machines while
-// quorum runs.
-func (a *App) UnfinishedWith(ctx context.Context, s *connection.Session, quorum func() *broker.Quorum) procedure.Observation {
+// QueryFacts adds the quorum and the reassignments to f. It omits what the cluster does not report.
+func QueryFacts(ctx context.Context, s *connection.Session, f *procedure.Facts) {
+	if f.Quorum = s.Quorum(ctx).Quorum; s.RequireFeature(AdminFeatures) == nil && (f.Quorum != nil || !s.IsKRaft()) {
+		f.Reassignments, _ = s.Reassignments(ctx)
+	}
+}
+
+// UnfinishedWith is like Unfinished, for a caller that queries the cluster itself. It inspects the machines while
+// query runs.
+func (a *App) UnfinishedWith(ctx context.Context, s *connection.Session, query func(*procedure.Facts)) procedure.Observation {
 	resume := make(chan string, 1)
 	go func() { resume <- interruptedRecovery(ctx, s) }()
 	f := a.RecordedFacts(s.Cluster)
-	f.Quorum = quorum()
+	query(&f)
 	if command := <-resume; command != "" && a.RunInProgress("reassign", "balance") == "" {
 		f.Recovery = command
 	}

@@ -85,9 +85,7 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 		r.CrashLoops(ctx, s, found.Machines)
 		r.Services(found.Away, found.Starting(), run != "", found.Repairable())
 		r.Partitions(found)
-		if found.Kafka != nil {
-			facts.Quorum = found.Kafka.Quorum().Quorum
-		}
+		found.AddFacts(&facts)
 	}
 	r.Unfinished(procedure.Observe(facts))
 	return r.Conclude()

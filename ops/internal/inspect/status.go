@@ -14,8 +14,8 @@ import (
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/ui/table"
-	"weir/provision/broker"
 	"weir/provision/inventory"
+	"weir/provision/procedure"
 	"weir/provision/timeout"
 )
 
@@ -86,11 +86,9 @@ func (a commands) collectStatus(ctx context.Context, s *connection.Session, adde
 	machines := make(chan []status.Machine, 1)
 	go func() { machines <- added.Probe(ctx) }()
 	var found status.Status
-	unfinished := a.UnfinishedWith(ctx, s, func() *broker.Quorum {
-		if found = status.Collect(ctx, s); found.Kafka == nil {
-			return nil
-		}
-		return found.Kafka.Quorum().Quorum
+	unfinished := a.UnfinishedWith(ctx, s, func(f *procedure.Facts) {
+		found = status.Collect(ctx, s)
+		found.AddFacts(f)
 	})
 	found.AddUnfinished(unfinished, <-machines)
 	return found

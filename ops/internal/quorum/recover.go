@@ -22,6 +22,7 @@ import (
 	"weir/provision/machine"
 	"weir/provision/parallel"
 	"weir/provision/phrase"
+	"weir/provision/procedure"
 	"weir/provision/remote"
 	"weir/provision/rollout"
 	"weir/provision/runlog"
@@ -105,6 +106,9 @@ func (a commands) recover(ctx context.Context, f recoverFlags) error {
 		return err
 	}
 	defer s.Close() // all requests have completed
+	if err := procedure.Observe(a.RecordedFacts(s.Cluster)).Check(procedure.Recovery); err != nil {
+		return err
+	}
 	on := func(name string) remote.Runner { return s.On(name) }
 	cluster, err := recovery.New(s.Cluster, on, s)
 	if err != nil {

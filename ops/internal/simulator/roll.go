@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"weir/ops/internal/app"
 	"weir/ops/internal/connection"
 	"weir/ops/internal/machines/roll"
 	"weir/provision/fleet"
@@ -32,7 +33,9 @@ func (r *run) network() connection.Options {
 
 // unfinished observes the unfinished procedures.
 func (r *run) unfinished(ctx context.Context, s *connection.Session) procedure.Observation {
-	return procedure.Observe(procedure.Facts{Applied: r.cluster, Update: r.resource.state().Attempt(false), Quorum: s.Quorum(ctx).Quorum})
+	f := procedure.Facts{Applied: r.cluster, Update: r.resource.state().Attempt(false)}
+	app.QueryFacts(ctx, s, &f)
+	return procedure.Observe(f)
 }
 
 // rollingRestart is `ops roll --yes`, with --controllers if there are any. It never resumes an earlier run.

@@ -7,6 +7,7 @@ import (
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/ui/table"
+	"weir/provision/broker"
 	"weir/provision/inventory"
 	"weir/provision/parallel"
 	"weir/provision/procedure"
@@ -30,6 +31,16 @@ func (a Added) Close() error {
 		return nil
 	}
 	return a.Session.Close()
+}
+
+// AddFacts adds the quorum and the reassignments to f.
+func (s Status) AddFacts(f *procedure.Facts) {
+	if s.Kafka != nil {
+		f.Quorum = s.Kafka.Quorum().Quorum
+	}
+	for _, r := range s.Reassignments {
+		f.Reassignments = append(f.Reassignments, broker.Reassignment{Topic: r.Topic, Partition: r.Partition})
+	}
 }
 
 // AddUnfinished records the unfinished procedures and the machines that they have added. Those machines never count
