@@ -45,7 +45,7 @@ func (r *run) withApp(do func(*app.App) error) error {
 	return do(a)
 }
 
-// currentRecord returns the content of the reassignment record, or nil if there is none.
+// currentRecord returns the content of the reassignment record, or nil if the file is missing.
 func (r *run) currentRecord() []byte {
 	if r.recordFile == "" {
 		return r.record

@@ -4,6 +4,7 @@ import (
 	"context"
 	"regexp"
 	"slices"
+	"strings"
 
 	"weir/ops/internal/simulator/model"
 )
@@ -26,7 +27,7 @@ var quorumLosses = map[string]func(*session, int){
 }
 
 func (s *session) destroyVoters(survivor int, destroy func(*session, int)) {
-	s.namedLost = nil
+	s.namedLost, s.needsRecovery = nil, true
 	for _, m := range slices.DeleteFunc(s.world.Voters(), func(m int) bool { return m == survivor }) {
 		destroy(s, m)
 		s.namedLost = append(s.namedLost, model.Name(m))
@@ -42,7 +43,9 @@ func recoverQuorum(ctx context.Context, r *run) error {
 	for _, machine := range lost {
 		args = append(args, "--lost", machine)
 	}
-	return r.ops(ctx, args...)
+	err := r.ops(ctx, args...)
+	r.needsRecovery = r.needsRecovery && err != nil
+	return err
 }
 
 var (
@@ -59,8 +62,9 @@ func (s *session) followRecoveryHint() bool {
 		}
 		s.namedLost = slices.Concat(s.namedLost, machineName.FindAllString(match[0], -1))
 	}
-	if len(matches) > 0 {
+	suggested := len(matches) > 0 || s.needsRecovery && strings.Contains(s.last.message, "if most controllers have lost their disks")
+	if suggested {
 		s.log("(the operator recovers from the loss of %v)", s.namedLost)
 	}
-	return len(matches) > 0
+	return suggested
 }

@@ -42,8 +42,9 @@ type session struct {
 	degraded bool
 	// users counts the times that authentication was disabled, which removes the users of the stack file.
 	users int
-	// namedLost lists the machines that the operator passes to a quorum recovery.
-	namedLost []string
+	// namedLost lists the machines that the operator passes to a quorum recovery. needsRecovery is true until one succeeds.
+	namedLost     []string
+	needsRecovery bool
 	// record is the content of the project's reassignment record. It is replaced, never modified.
 	record []byte
 
