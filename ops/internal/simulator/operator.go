@@ -37,6 +37,8 @@ var remedies = []remedy{
 	edit("keep the machines? in the stack file until", func(f *stackFile, applied stackFile) {
 		f.brokers = slices.Compact(slices.Sorted(slices.Values(slices.Concat(f.brokers, applied.brokers))))
 	}),
+	// ops up runs the same drain, which has failed because brokers were still starting.
+	{regexp.MustCompile("or reassign its replicas with `ops topic reassign"), func(*session, []string) []string { return []string{"wait", "up"} }},
 	edit("restore kafka.tls", func(f *stackFile, _ stackFile) { f.tls = true }),
 	edit("revert kafka.version|set kafka.version back", func(f *stackFile, applied stackFile) { f.version = applied.version }),
 	{regexp.MustCompile("revert (the newer of the two changes|this change)"), func(s *session, match []string) []string {
