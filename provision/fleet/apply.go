@@ -207,7 +207,10 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 	}
 	stay := maps.Clone(targets)
 	maps.DeleteFunc(stay, func(name string, _ Target) bool { _, leaves := change.Leaving[name]; return leaves })
-	plans = f.markCrashLoops(ctx, stay, plans)
+	// A service that crashes now may have recovered by the time that a replaced machine has passed its gate.
+	if !slices.ContainsFunc(slices.Collect(maps.Keys(plans)), func(name string) bool { return change.Leaving[name].Replaced && plans[name].Interrupts() }) {
+		plans = f.markCrashLoops(ctx, stay, plans)
+	}
 	if g != nil {
 		bypass := f.crashBypass(stay)
 		mayStop, isBack := machineGates(g)

@@ -58,6 +58,7 @@ var regressions = map[string]string{
 	"the first combined broker can be lost while others restart":  "zookeeper:1 migrate up drop-zookeeper finalize@9 lose:m1 repair",
 	"a finalization restarts a broker that has its new files":     "zookeeper:4 migrate up drop-zookeeper finalize@8 repair",
 	"no hint starts an empty broker in ZooKeeper mode":            "zookeeper:0 stop-all replace:m1 empty:m3 repair",
+	"a broker that recovers from a crash restarts behind a gate":  "zookeeper:11 replace:m1 crash:m2 repair",
 	"a broker can be added during a finalization":                 "zookeeper:1 migrate up drop-zookeeper finalize@14 add repair",
 	"a running member is not replaced while another is wiped":     "zookeeper:1 replace:m2 wipe:m3 repair",
 }
