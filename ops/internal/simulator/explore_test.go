@@ -102,6 +102,9 @@ func TestInterruptions(t *testing.T) {
 			actions[0] += fmt.Sprint(":", *firstSeed)
 			for _, killed := range killedSessions(t, actions) {
 				for _, sequel := range killed.sequels() {
+					if killed.applied.metadata != inKRaft && strings.HasPrefix(sequel, "stop-all ") { // see withoutStops
+						continue
+					}
 					if strings.HasPrefix(sequel, *onlySequel) && sampled(killed.actions, sequel) && !found.enough() {
 						s := killed.fork()
 						found.add(t, s, s.play(t, append(strings.Fields(sequel), "repair")))
