@@ -30,7 +30,7 @@ import (
 // versions lists the Kafka versions, each of which can be upgraded to the next.
 var versions = []string{"4.0.2", "4.1.2", "4.3.2", "4.4.0"}
 
-// clusters holds the stack files that scenarios start from.
+// clusters holds the stack files that scenarios start from. The cluster "aged" also has [model.World.AddLeftovers].
 var clusters = map[string]stackFile{
 	"plain":     {version: "4.3.2", brokers: []int{1, 2, 3}},
 	"old":       {version: "4.0.2", brokers: []int{1, 2, 3}},
@@ -38,6 +38,7 @@ var clusters = map[string]stackFile{
 	"secured":   {version: "4.3.2", brokers: []int{1, 2, 3}, tls: true, security: true},
 	"four":      {version: "4.4.0", brokers: []int{1, 2, 3, 4}, voters: []int{1, 2, 3}},
 	"dedicated": {version: "4.3.2", brokers: []int{1, 2, 3}, controllers: []int{4, 5, 6}},
+	"aged":      {version: "4.3.2", brokers: []int{1, 2, 3}, controllers: []int{4, 5, 6}},
 	"vault":     {version: "4.4.0", brokers: []int{1, 2, 3}, controllers: []int{4, 5, 6}, tls: true, security: true},
 	"zookeeper": {version: migrationVersion, brokers: []int{1, 2, 3}, metadata: inZooKeeper},
 }
@@ -153,6 +154,9 @@ func create(t *testing.T, action string) (*session, error) {
 		return s, errors.Join(errors.New("cannot create the cluster"), err)
 	}
 	s.world.CreateTopic("orders", len(file.brokers))
+	if name == "aged" {
+		s.world.AddLeftovers(file.version)
+	}
 	s.world.Wait(pause)
 	s.world.TakeEvents()
 	s.actions, s.trace = []string{action}, []string{action + ": " + file.String()}

@@ -36,7 +36,7 @@ var procedures = map[string]string{
 	"roll-dedicated":          "dedicated roll",
 	"upgrade":                 "plain upgrade up",
 	"upgrade-4.0":             "old upgrade up",
-	"finalize":                "dedicated upgrade up finalize",
+	"finalize":                "aged upgrade up finalize",
 	"expansion":               "secured add up",
 	"removal":                 "plain add up remove up",
 	"replacement":             "secured replace:m2 up",
@@ -50,7 +50,7 @@ var procedures = map[string]string{
 	"enable-tls":              "plain tls up",
 	"disable-tls":             "encrypted tls up",
 	"enable-security":         "plain security up",
-	"enable-security-split":   "dedicated security up",
+	"enable-security-split":   "aged security up",
 	"close-ports":             "encrypted security up up",
 	"disable-security":        "secured security up",
 	"renew":                   "secured renew",
@@ -89,7 +89,8 @@ func (s *session) sequels() []string {
 	return append(all, "replace:"+model.Name(s.file.machines()[0]))
 }
 
-// TestInterruptions kills each procedure after each of its mutations, and continues with each sequel.
+// TestInterruptions kills each procedure after each of its mutations, and continues with each sequel. It also
+// loses each machine at that point, while the procedure goes on.
 func TestInterruptions(t *testing.T) {
 	found := newFindings(t)
 	for _, name := range slices.Sorted(maps.Keys(procedures)) {
@@ -101,13 +102,22 @@ func TestInterruptions(t *testing.T) {
 			actions := strings.Fields(procedures[name])
 			actions[0] += fmt.Sprint(":", *firstSeed)
 			for _, killed := range killedSessions(t, actions) {
+				selected := func(sequel string) bool {
+					return strings.HasPrefix(sequel, *onlySequel) && sampled(killed.actions, sequel) && !found.enough()
+				}
 				for _, sequel := range killed.sequels() {
 					if killed.applied.metadata != inKRaft && strings.HasPrefix(sequel, "stop-all ") { // see withoutStops
 						continue
 					}
-					if strings.HasPrefix(sequel, *onlySequel) && sampled(killed.actions, sequel) && !found.enough() {
+					if selected(sequel) {
 						s := killed.fork()
 						found.add(t, s, s.play(t, append(strings.Fields(sequel), "repair")))
+					}
+				}
+				for _, n := range killed.file.machines() {
+					if loss := ":" + model.Name(n); selected(loss) {
+						s, err := play(t, strings.Fields(strings.Join(killed.actions, " ")+loss+" repair"))
+						found.add(t, s, err)
 					}
 				}
 			}

@@ -56,7 +56,7 @@ var remedies = []remedy{
 		for _, match := range startHint.FindAllStringSubmatch(s.last.message, -1) {
 			commands = append(commands, "start:"+match[1])
 		}
-		return append(commands, "up")
+		return []string{strings.Join(commands, " "), "up"} // ops exec takes several machines
 	}},
 	{regexp.MustCompile("`ops topic elect --unclean"), func(*session, []string) []string { return []string{"elect", "up"} }},
 	{regexp.MustCompile("replace at most 1 at a time"), replaceOneAtATime},
@@ -126,8 +126,10 @@ func (s *session) repair(t *testing.T) error {
 			pending = s.nextCommands()
 		}
 		before := s.last
-		if err := s.do(t, pending[0]); err != nil {
-			return err
+		for action := range strings.FieldsSeq(pending[0]) {
+			if err := s.do(t, action); err != nil {
+				return err
+			}
 		}
 		if pending = pending[1:]; before.message != "" && s.last.message == before.message && s.last.mutations == 0 && !s.hasRemedy() {
 			break // repeating the command cannot help

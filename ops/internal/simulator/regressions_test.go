@@ -7,6 +7,7 @@ import (
 
 // regressions holds a short scenario for each fault that the simulator has found, by the behavior that it requires.
 var regressions = map[string]string{
+	"a stopped cluster that has lost a machine can be repaired":   "four:12 stop-all lose:m3 repair",
 	"a kill while the plaintext ports close can be resumed":       "encrypted:1 security up up@11 repair",
 	"authentication can be enabled with dedicated controllers":    "dedicated:1 security up repair",
 	"a lost machine can be replaced during a security switch":     "plain:1 security up@34 lose:m2 wait repair",

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"weir/provision/kafka"
 )
 
 // Layout lists the machines of a cluster's brokers and voters, by node ID.
@@ -109,6 +111,15 @@ func (w *World) CreateACL(principal string) {
 	if !slices.Contains(w.cluster.acls, principal) {
 		w.cluster.acls = append(w.cluster.acls, principal)
 	}
+}
+
+// AddLeftovers adds what stays in the metadata of a cluster with a history: the ACL of a removed user, and the
+// registration of a removed controller that ran the given version.
+func (w *World) AddLeftovers(version string) {
+	w.CreateACL("User:removed")
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.cluster.controllers[2900] = &registration{version: version, endpoints: []listener{{kafka.ControllerListener, "10.0.0.250", 9097}}}
 }
 
 // Principals returns the principals that can read data without a node's certificate, in sorted order.
