@@ -222,6 +222,6 @@ func (r Roll) SetVoters(ctx context.Context) error {
 
 // NeedsQuorum adds the next step to the error of a change that has to query the quorum before it starts any node.
 func NeedsQuorum(err error) error {
-	return hint.Wrap(err, "if nodes are stopped, start them as they are with `ops exec --root -- systemctl start --all 'weir-kafka*'`, and try again; "+
-		"if most controllers have lost their disks, see %s", storage.RecoveryManual)
+	return hint.Wrap(err, "if nodes are stopped, start them as they are with `ops exec --root -- systemctl start --all 'weir-kafka*'`; "+
+		"they can take minutes to start, so try again once `ops status` shows a serving broker; if most controllers have lost their disks, see %s", storage.RecoveryManual)
 }
