@@ -52,6 +52,13 @@ var remedies = []remedy{
 		s.file = s.file.withSuccessor(old, 0)
 		return []string{"up"}
 	}},
+	{regexp.MustCompile("set replaces: m([0-9]+) on machine m([0-9]+)"), func(s *session, match []string) []string {
+		s.log("(the operator follows %q)", match[0])
+		old, _ := strconv.Atoi(match[1])
+		successor, _ := strconv.Atoi(match[2])
+		s.file = s.file.withSuccessor(old, successor)
+		return []string{"up"}
+	}},
 	{startHint, func(s *session, _ []string) (commands []string) {
 		for _, match := range startHint.FindAllStringSubmatch(s.last.message, -1) {
 			commands = append(commands, "start:"+match[1])

@@ -7,6 +7,7 @@ import (
 
 // regressions holds a short scenario for each fault that the simulator has found, by the behavior that it requires.
 var regressions = map[string]string{
+	"a replacement can be changed before it is applied":           "old:11 add replace:m2 replace:m6 repair",
 	"a stopped cluster that has lost a machine can be repaired":   "four:12 stop-all lose:m3 repair",
 	"a kill while the plaintext ports close can be resumed":       "encrypted:1 security up up@11 repair",
 	"authentication can be enabled with dedicated controllers":    "dedicated:1 security up repair",
