@@ -29,6 +29,7 @@ type OnMachines struct {
 	Machines map[string]Shown `pulumi:"machines,optional"`
 }
 
+//lint:ignore U1000 The types that embed OnMachines need it to implement Component.
 func (m *OnMachines) shown() *map[string]Shown { return &m.Machines }
 
 // DeletesData returns false.
