@@ -68,6 +68,11 @@ func (f *Fleet) Apply(ctx context.Context, targets map[string]Target, change Cha
 	}
 	if len(later) > 0 {
 		change.Guard = deferDependents(ctx, change.Guard, plans, later)
+		for _, why := range later {
+			if _, refused := errors.AsType[NotDeferrable](why); refused {
+				return ExplainUnreachable(fmt.Errorf("no changes were made: %w", why))
+			}
+		}
 		for _, name := range slices.Sorted(maps.Keys(later)) {
 			delete(targets, name)
 			delete(all, name)

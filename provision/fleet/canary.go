@@ -109,6 +109,10 @@ func deferDependents(ctx context.Context, g Guard, plans map[string]machine.Plan
 	maps.DeleteFunc(changing, func(_ string, p machine.Plan) bool { return p.Empty() })
 	g, waits := g.Without(ctx, down, changing)
 	for name, why := range waits {
+		if _, refused := errors.AsType[NotDeferrable](why); refused {
+			later[name] = fmt.Errorf("%w: %w", why, later[down[0]])
+			continue
+		}
 		reason := why.Error()
 		if all, ok := errors.AsType[*health.Error](why); ok && len(all.Findings) > 1 { // abbreviate, because every machine has the same findings
 			reason = fmt.Sprintf("%v (and %d more)", all.Findings[0], len(all.Findings)-1)

@@ -36,6 +36,11 @@ type Prechecks interface {
 	MayLeave(ctx context.Context, unreachable, interrupted []string) error
 }
 
+// NotDeferrable is a reason from [Planner.Without] that fails the change instead of deferring it.
+type NotDeferrable struct{ Reason string }
+
+func (e NotDeferrable) Error() string { return e.Reason }
+
 // Planner decides how a change is carried out.
 type Planner interface {
 	// Without returns the guard for a change that skips the unreachable machines. plans holds the pending

@@ -33,7 +33,7 @@ func (c Change) checkQuorumSurvives(ctx context.Context, roll rolling.Roll) erro
 	for _, oldest = range c.previousSpecs() {
 		controllers = c.inspectNodes(ctx, roll, oldest, true)
 		if 2*len(withoutMetadata(controllers)) < len(controllers) {
-			return nil
+			return c.checkMajorityStarts(ctx, roll, controllers)
 		}
 	}
 	all := slices.Concat(controllers, c.inspectNodes(ctx, roll, oldest, false))
@@ -58,10 +58,28 @@ func (c Change) checkQuorumSurvives(ctx context.Context, roll rolling.Roll) erro
 		"%s", storage.LostQuorumHint(withoutMetadata(all)))
 }
 
+// checkMajorityStarts refuses a change if the quorum is down and needs a dedicated controller that the change removes,
+// and therefore would not start.
+func (c Change) checkMajorityStarts(ctx context.Context, roll rolling.Roll, controllers []storage.MetadataDir) error {
+	staying := slices.DeleteFunc(slices.Clone(controllers), func(d storage.MetadataDir) bool {
+		_, stays := c.Hosts[d.Machine]
+		return !stays || !d.Records
+	})
+	if !c.Spec.HasDedicated() || len(withoutMetadata(controllers)) == 0 || 2*len(staying) > len(controllers) {
+		return nil
+	}
+	ctx, cancel := admins.LimitDescribe(ctx)
+	defer cancel()
+	if _, err := roll.Admin.View(ctx); err != nil {
+		return rolling.NeedsQuorum(fmt.Errorf("cannot remove a controller without an active controller, because another one has no metadata: %w", err))
+	}
+	return nil
+}
+
 // checkFinishesRecovery refuses a change that needs an active controller before it would start the restored one.
 func (c Change) checkFinishesRecovery(was kafka.Spec, restoredOn string) error {
 	sameMachine := func(a, b kafka.Broker) bool { return a.Machine == b.Machine }
-	if slices.EqualFunc(was.Brokers, c.Spec.Brokers, sameMachine) && c.Spec.HasDedicated() && !c.switchesListeners(was) {
+	if slices.EqualFunc(was.Brokers, c.Spec.Brokers, sameMachine) && c.Spec.HasDedicated() && !switchesListeners(c.Spec, was) {
 		return nil
 	}
 	return hint.Wrap(fmt.Errorf("cannot change the brokers, roles or listeners until the controller that a quorum recovery restored on %s has started", restoredOn), revertFirst)
@@ -78,8 +96,8 @@ func (c Change) checkKeepsMetadata(controllers []storage.MetadataDir) error {
 
 const revertFirst = "revert this change, run `ops up`, then apply it again"
 
-func (c Change) switchesListeners(was kafka.Spec) bool {
-	return (c.Spec.TLS == nil) != (was.TLS == nil) || (c.Spec.Security == nil) != (was.Security == nil)
+func switchesListeners(now, was kafka.Spec) bool {
+	return (now.TLS == nil) != (was.TLS == nil) || (now.Security == nil) != (was.Security == nil)
 }
 
 // withoutMetadata returns the sorted machines of the directories that have no metadata log.
@@ -120,7 +138,7 @@ func (c Change) inspectNodes(ctx context.Context, roll rolling.Roll, was kafka.S
 		}
 		dir, err := disk.Metadata(ctx, n.id)
 		if _, unreachable := errors.AsType[*remote.ConnectError](err); err != nil {
-			return storage.MetadataDir{Machine: n.machine, Records: !unreachable || stays && !c.switchesListeners(was)}
+			return storage.MetadataDir{Machine: n.machine, Records: !unreachable || stays && !switchesListeners(c.Spec, was)}
 		}
 		return dir
 	})

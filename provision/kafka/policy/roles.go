@@ -91,14 +91,20 @@ func (g *reassigning) Steps(ctx context.Context) ([]fleet.Step, error) {
 	return []fleet.Step{{Gates: g.Guard}}, nil
 }
 
-// Without defers every machine while roles are changing.
+// Without defers every machine while roles are changing. It refuses a switch of TLS or authentication.
 func (g *reassigning) Without(ctx context.Context, unreachable []string, plans map[string]machine.Plan) (fleet.Guard, map[string]error) {
 	partial, deferred := g.Guard.Without(ctx, unreachable, plans)
-	if len(plans) == 0 || !g.change.Differs(ctx, unreachable) {
+	var why error
+	switch c := g.change; {
+	case len(plans) > 0 && len(c.Previous) > 0 && switchesListeners(c.Spec, c.Previous[0]):
+		why = errSwitch
+	case len(plans) > 0 && c.Differs(ctx, unreachable):
+		why = errMultiStep
+	default:
 		return partial, deferred
 	}
 	for name := range plans {
-		deferred[name] = errMultiStep
+		deferred[name] = why
 	}
 	return partial, deferred
 }

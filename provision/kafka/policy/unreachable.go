@@ -14,6 +14,10 @@ import (
 // errMultiStep prevents changes to the listeners, CA or metadata mode while a machine is down.
 var errMultiStep = errors.New("the change has several steps and requires all machines to be reachable")
 
+// errSwitch refuses a switch instead of deferring it, because the state would then describe listeners that do not exist.
+// Reverting a deferred removal of kafka.security would also open the plaintext ports.
+var errSwitch = fleet.NotDeferrable{Reason: "TLS and authentication can only be enabled or disabled while all machines are reachable"}
+
 // deferUnsafe returns the reason for each planned machine that must not change while another is unreachable. If
 // the change takes several steps, that is all of them. Otherwise check decides for each machine that would
 // start or stop a service.

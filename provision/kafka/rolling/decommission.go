@@ -120,6 +120,9 @@ func (r Roll) checkDrained(v cluster.View, unreachable []string) error {
 		}
 		if slices.Contains(unreachable, machine) {
 			next = fmt.Sprintf("the machine is unreachable; if it is lost, add a machine with replaces: %s, or reassign its replicas with `ops topic reassign --remove-broker %s`", machine, ids)
+			if i := slices.IndexFunc(held, cluster.Partition.Offline); i >= 0 {
+				next += fmt.Sprintf("; first give %s a leader: start the other brokers, or else run `ops topic elect --unclean %s`, which can lose records", held[i], held[i].Topic)
+			}
 		}
 		return hint.Wrap(fmt.Errorf("cannot remove broker %d on %s: it still has replicas of %s", l.ID, machine, phrase.List(names)),
 			"%s", next)
