@@ -211,7 +211,8 @@ func (c Change) steps(p plan) (steps []fleet.Step, err error) {
 		})
 	}
 	if len(p.swap) > 0 {
-		steps = append(steps, admit("rolling restart: on %s, replace the old controller with the new one, which takes over its port", p.swap))
+		steps = append(steps, admit("rolling restart: on %s, replace the old controller with the new one, which takes over its port; "+
+			"meanwhile the quorum has one voter fewer, and if that leaves two, it tolerates no failure", p.swap))
 	}
 	var ids []string
 	for _, v := range p.former {
