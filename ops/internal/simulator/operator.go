@@ -28,7 +28,7 @@ func edit(message string, restore func(f *stackFile, applied stackFile)) remedy 
 	}}
 }
 
-var startHint = regexp.MustCompile("`ops exec (m[0-9]+) --root -- systemctl start")
+var startHint = regexp.MustCompile("`ops exec (m[0-9]+)? ?--root -- systemctl start")
 
 // remedies is the operator's reading of weir's hints. The first that matches applies. A hint that is missing here
 // shows up as a dead end, so a new hint needs an entry.
@@ -37,15 +37,16 @@ var remedies = []remedy{
 	edit("keep the machines? in the stack file until", func(f *stackFile, applied stackFile) {
 		f.brokers = slices.Compact(slices.Sorted(slices.Values(slices.Concat(f.brokers, applied.brokers))))
 	}),
-	// ops up runs the same drain, which has failed because brokers were still starting.
-	{regexp.MustCompile("or reassign its replicas with `ops topic reassign"), func(*session, []string) []string { return []string{"wait", "up"} }},
-	edit("restore kafka.tls", func(f *stackFile, _ stackFile) { f.tls = true }),
-	edit("revert kafka.version|set kafka.version back", func(f *stackFile, applied stackFile) { f.version = applied.version }),
 	{regexp.MustCompile("revert (the newer of the two changes|this change)"), func(s *session, match []string) []string {
 		s.log("(the operator follows %q)", match[0])
 		s.undoEdits()
 		return []string{"up"}
 	}},
+	{regexp.MustCompile("`ops topic elect --unclean"), func(*session, []string) []string { return []string{"wait elect", "up"} }},
+	// ops up runs the same drain, which has failed because brokers were still starting.
+	{regexp.MustCompile("or reassign its replicas with `ops topic reassign"), func(*session, []string) []string { return []string{"wait up"} }},
+	edit("restore kafka.tls", func(f *stackFile, _ stackFile) { f.tls = true }),
+	edit("revert kafka.version|set kafka.version back", func(f *stackFile, applied stackFile) { f.version = applied.version }),
 	{regexp.MustCompile("add m([0-9]+) back to the stack file"), func(s *session, match []string) []string {
 		s.log("(the operator follows %q)", match[0])
 		old, _ := strconv.Atoi(match[1])
@@ -61,18 +62,18 @@ var remedies = []remedy{
 	}},
 	{startHint, func(s *session, _ []string) (commands []string) {
 		for _, match := range startHint.FindAllStringSubmatch(s.last.message, -1) {
-			commands = append(commands, "start:"+match[1])
+			if match[1] == "" {
+				commands = append(commands, "start-all")
+			} else {
+				commands = append(commands, "start:"+match[1])
+			}
 		}
-		return []string{strings.Join(commands, " "), "up"} // ops exec takes several machines
+		return []string{strings.Join(commands, " "), "wait up"} // ops exec takes several machines
 	}},
-	{regexp.MustCompile("`ops topic elect --unclean"), func(*session, []string) []string { return []string{"elect", "up"} }},
 	{regexp.MustCompile("replace at most 1 at a time"), replaceOneAtATime},
 	edit("restore the zookeeper section", func(f *stackFile, _ stackFile) { f.metadata = inBoth }),
 	edit("set kafka.mode: kraft and remove the zookeeper section", func(f *stackFile, _ stackFile) { f.metadata = inKRaft }),
 	{regexp.MustCompile("is irreversible and was not confirmed"), func(*session, []string) []string { return []string{"finalize"} }},
-	{regexp.MustCompile("systemctl start --all"), func(s *session, _ []string) []string {
-		return []string{"start-all", "up"}
-	}},
 }
 
 // undoEdits restores the stack file of the last update that began, or else of the last one that finished. It keeps the
@@ -104,8 +105,12 @@ func (s *session) nextCommands() []string {
 			s.log("(the operator replaces %s with %s)", model.Name(n), model.Name(s.lastMachine))
 		}
 	}
+	message := s.last.message
+	if strings.Contains(s.last.warnings, "revert the newer") { // a refused drain is only a warning
+		message += s.last.warnings
+	}
 	for _, r := range remedies {
-		if match := r.message.FindStringSubmatch(s.last.message); match != nil {
+		if match := r.message.FindStringSubmatch(message); match != nil {
 			return r.apply(s, match)
 		}
 	}
@@ -116,7 +121,7 @@ func (s *session) nextCommands() []string {
 func (s *session) repair(t *testing.T) error {
 	actions := s.actions
 	defer func() { s.actions = actions }()
-	if s.lostQuorumInMigration() {
+	if s.lostQuorumInMigration() || s.lostQuorumOfTwo() {
 		return nil
 	}
 	var pending []string
@@ -128,6 +133,9 @@ func (s *session) repair(t *testing.T) error {
 	for range maxRepairCommands {
 		if s.last.succeeded && s.checkRepaired() == nil {
 			return nil
+		}
+		if s.degraded && s.replacesRunning() && slices.Contains(s.actions, "start-all") && strings.Contains(s.last.message, "without an active controller") {
+			return nil // two of three machines are gone
 		}
 		if len(pending) == 0 {
 			pending = s.nextCommands()
@@ -150,6 +158,18 @@ func (s *session) repair(t *testing.T) error {
 	}
 	first, _, _ := strings.Cut(s.last.message, "\n")
 	return violation(repairable, "%s", first)
+}
+
+// lostQuorumOfTwo reports whether the loss of one machine took the majority, because a voter had left the quorum and its
+// successor had not joined yet.
+func (s *session) lostQuorumOfTwo() bool {
+	return s.applied.metadata == inKRaft && !s.needsRecovery && !s.world.MajoritySurvives()
+}
+
+// replacesRunning reports whether an unfinished update replaces a machine that is not lost. Kafka is removed from that
+// machine before its successor starts.
+func (s *session) replacesRunning() bool {
+	return slices.ContainsFunc(s.applied.machines(), func(n int) bool { return s.begun.successors[n] != 0 && !slices.Contains(s.lost, n) })
 }
 
 func (s *session) hasRemedy() bool {
