@@ -13,6 +13,10 @@ import (
 // maxRepairCommands is the number of commands within which the hints must lead to a healthy cluster.
 const maxRepairCommands = 5
 
+// outageCommands is the allowance for a cluster that has stopped as well as lost a machine or a disk: its nodes must be
+// started by hand, and an unclean election can be necessary, each followed by ops up.
+const outageCommands = 4
+
 // remedy is what an operator does after reading a message. It edits the stack file, and returns the commands to run.
 type remedy struct {
 	message *regexp.Regexp
@@ -130,7 +134,11 @@ func (s *session) repair(t *testing.T) error {
 			return err
 		}
 	}
-	for range maxRepairCommands {
+	limit := maxRepairCommands
+	if s.degraded && slices.Contains(actions, "stop-all") {
+		limit += outageCommands
+	}
+	for range limit {
 		if s.last.succeeded && s.checkRepaired() == nil {
 			return nil
 		}
