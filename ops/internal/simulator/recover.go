@@ -49,7 +49,7 @@ func recoverQuorum(ctx context.Context, r *run) error {
 }
 
 var (
-	recoveryHint = regexp.MustCompile("`ops quorum recover((?: --lost m[0-9]+)+)|add (--lost m[0-9]+)")
+	recoveryHint = regexp.MustCompile("quorum recover((?: --lost m[0-9]+)+)|add (--lost m[0-9]+)")
 	machineName  = regexp.MustCompile("m[0-9]+")
 )
 
