@@ -90,6 +90,8 @@ type Step struct {
 	// mayCrashLoop is true if a service that the step restarts may be crash-looping. down is true if that has
 	// been confirmed, or if the service is not installed, in which case the step interrupts nothing.
 	mayCrashLoop, down bool
+	// races is true if systemd may start the service with its old files before this step starts it.
+	races bool
 }
 
 func (s Step) String() string {

@@ -167,6 +167,9 @@ func (s Step) command(steps []Step, i int, size packSize) string {
 		if s.process != nil {
 			return s.finishCommand()
 		}
+		if s.races {
+			return s.service.unlessSkipped(string(Restart) + " " + target)
+		}
 		return s.service.unlessSkipped(string(s.Action) + " " + target)
 	}
 	panic("machine: no command for a step of kind " + s.Kind)

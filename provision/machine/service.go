@@ -398,6 +398,7 @@ func (d *differ) services() {
 			add(Start, "currently "+stateWord(is)+"; "+v.First)
 		case !is.Running():
 			add(Start, "currently "+stateWord(is))
+			d.steps[len(d.steps)-1].races = is.Sub == "auto-restart" && d.watchChanged(v)
 		case is.RestartPending:
 			add(Restart, "restart pending from an earlier change")
 		case d.watchChanged(v):

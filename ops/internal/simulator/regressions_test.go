@@ -7,6 +7,7 @@ import (
 
 // regressions holds a short scenario for each fault that the simulator has found, by the behavior that it requires.
 var regressions = map[string]string{
+	"a node that systemd restarts first still gets its new files":          "secured:15 security up@10 empty:m1 repair",
 	"a switch that was requested while a machine was lost can be reverted": "secured:13 dedicated up@33:m2 security repair",
 	"a lost broker that was the last in sync can be removed":               "four:10 lose:m4 remove stop-all repair",
 	"a stopped quorum that needs a departing controller can be started":    "dedicated:1 replace:m5 stop-all wipe:m4 repair",
