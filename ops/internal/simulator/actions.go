@@ -23,7 +23,7 @@ import (
 //	up          a command from commands; up@12 kills it after its 12th mutation, and up@12:m2 loses m2 at that point
 //	lose:m2     a fault or edit of one machine from machineActions, or a fault from quorumLosses
 //	wait        time passes
-//	stop-all    an administrator stops all nodes; start-all starts those that are enabled
+//	stop-all    an administrator stops all nodes; start-all starts the enabled nodes
 //	elect       the operator elects unclean leaders
 //	repair      the operator follows the hints
 
@@ -217,7 +217,7 @@ func (s *session) do(t *testing.T, action string) error {
 	return (&run{session: s}).check()
 }
 
-// parseMachine splits the machine off an action. It returns 0 if there is none.
+// parseMachine splits the machine off an action. It returns 0 if the action names no machine.
 func parseMachine(action string) (rest string, machine int, err error) {
 	rest, number, found := strings.Cut(action, ":m")
 	if found {

@@ -69,7 +69,7 @@ func (s stored) check(ctx context.Context, weir p.Provider, declared property.Ma
 	return checked.Inputs, diff.HasChanges, err
 }
 
-// update creates or updates the resource, and returns what the engine would store.
+// update creates or updates the resource, and returns the state that the engine would store.
 func (s stored) update(ctx context.Context, weir p.Provider, inputs property.Map, preview bool) (stored, error) {
 	if !s.exists() {
 		created, err := weir.Create(ctx, p.CreateRequest{Urn: s.urn, Properties: inputs, DryRun: preview})

@@ -78,7 +78,7 @@ var procedures = map[string]string{
 	"migration-finalization":  "zookeeper migrate up drop-zookeeper finalize",
 }
 
-// sequels returns what can follow a kill: a resume, a revert, the loss of each machine, and each other procedure.
+// sequels returns the actions that can follow a kill: a resume, a revert, the loss of each machine, and each other procedure.
 func (s *session) sequels() []string {
 	all := []string{"", "stop-all"}
 	all = append(all, slices.Sorted(maps.Keys(s.edits()))...)
@@ -90,7 +90,7 @@ func (s *session) sequels() []string {
 }
 
 // TestInterruptions kills each procedure after each of its mutations, and continues with each sequel. It also
-// loses each machine at that point, while the procedure goes on.
+// loses each machine at that point, while the procedure continues.
 func TestInterruptions(t *testing.T) {
 	found := newFindings(t)
 	for _, name := range slices.Sorted(maps.Keys(procedures)) {
@@ -125,7 +125,7 @@ func TestInterruptions(t *testing.T) {
 	}
 }
 
-// killedSessions runs a scenario, and returns what a kill after each mutation of its last command would have left.
+// killedSessions runs a scenario, and returns the session after a kill at each mutation of its last command.
 func killedSessions(t *testing.T, actions []string) (all []*session) {
 	last := actions[len(actions)-1]
 	s, err := play(t, actions[:len(actions)-1])

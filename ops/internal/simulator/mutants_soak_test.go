@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-// mutant undoes a safety fix, by replacing text in a file below provision/kafka. In new, OLD stands for the old text, and
+// mutant undoes a safety fix, by replacing text in a file below provision/kafka. In new, OLD represents the old text, and
 // MUTATED for a condition that is true while the mutant is selected, so that all mutants share one build.
 type mutant struct{ name, file, old, new string }
 

@@ -17,7 +17,7 @@ const maxRepairCommands = 5
 // started by hand, and an unclean election can be necessary, each followed by ops up.
 const outageCommands = 4
 
-// remedy is what an operator does after reading a message. It edits the stack file, and returns the commands to run.
+// remedy is an operator's response to a message. It edits the stack file, and returns the commands to run.
 type remedy struct {
 	message *regexp.Regexp
 	apply   func(s *session, match []string) (commands []string)

@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// output collects what one command prints besides its error.
+// output collects the output of one command, except its error.
 type output struct {
 	mu       sync.Mutex
 	warnings []string

@@ -11,7 +11,7 @@ import (
 	"weir/provision/remote"
 )
 
-// apply runs the steps of an apply script. Each is a mutation of its own, because a script whose client was killed
+// apply runs the steps of an apply script. Each is a separate mutation, because a script whose client was killed
 // exits at its next line of output.
 func (c connection) apply(s remote.Script) error {
 	for n, rest := 0, s.Text; ; n++ {

@@ -50,7 +50,7 @@ type voter struct {
 	endpoints []listener
 }
 
-// registration is what the controller knows about a broker or a controller.
+// registration is the controller's record of a broker or a controller.
 type registration struct {
 	incarnation int
 	version     string

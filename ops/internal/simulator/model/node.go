@@ -111,7 +111,7 @@ func listenerAt(name, address string) listener {
 
 func (c *config) forControllers(l listener) bool { return slices.Contains(c.controllerNames, l.name) }
 
-// endpoints returns the listeners of the controller, or those of the broker.
+// endpoints returns the listeners of the controller, or the broker's listeners.
 func (c *config) endpoints(controller bool) []listener {
 	return slices.DeleteFunc(slices.Clone(c.listeners), func(l listener) bool { return c.forControllers(l) != controller })
 }

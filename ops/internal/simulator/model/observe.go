@@ -14,7 +14,7 @@ import (
 // booted is when every machine booted, shortly before a synctest bubble's clock starts.
 var booted = time.Date(1999, 12, 31, 0, 0, 0, 0, time.UTC)
 
-// observe describes the whole machine, because weir ignores what it has not asked for.
+// observe describes the whole machine, because weir ignores entries that it has not asked for.
 func (s script) observe() {
 	m, now := s.machine, time.Now()
 	s.row("@facts\nID\tdebian\nVERSION_ID\t12\nmemory\t16777216\narch\tx86_64\nsystemd\tyes\npackages\tapt-get")

@@ -74,7 +74,7 @@ func (s *state) unfenced(id int32) bool {
 	return r != nil && !r.fenced
 }
 
-// stepRegistrations registers the brokers that reach the active controller, and fences those that do not.
+// stepRegistrations registers the brokers that reach the active controller, and fences the others.
 func (s *state) stepRegistrations(nodes []*node) {
 	for _, n := range nodes {
 		switch {

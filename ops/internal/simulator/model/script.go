@@ -14,7 +14,7 @@ import (
 )
 
 // script is one of weir's scripts on a machine. The model recognizes it by its step, takes the arguments from its
-// text, and prints what the script would print, so that weir's own parsers run.
+// text, and prints the script's output, so that weir's own parsers run.
 type script struct {
 	*World
 	machine *machine

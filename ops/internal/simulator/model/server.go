@@ -73,7 +73,7 @@ var handlers = map[kmsg.Key]handler{
 // kraftRequests lists the requests on which a broker in ZooKeeper mode closes the connection.
 var kraftRequests = []kmsg.Key{kmsg.DescribeQuorum, kmsg.AddRaftVoter, kmsg.RemoveRaftVoter, kmsg.UnregisterBroker}
 
-// serve responds to the requests on a connection until the client closes it or the node's process ends.
+// serve responds to the requests on a connection until the client closes it or the node's process exits.
 func (w *World) serve(conn net.Conn, n *node, l listener, s *stores) {
 	defer conn.Close()
 	c := call{w, n, l, anonymous}

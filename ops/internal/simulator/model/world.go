@@ -3,7 +3,7 @@
 // A machine has files and systemd units, and responds to weir's scripts. Starting a unit starts a Kafka node, which is
 // configured only by the files on its machine. The nodes form a quorum, register, replicate and serve the Kafka
 // protocol, so weir's code observes the consequences of its own changes. A producer writes to every partition
-// throughout. docs/design.md lists what the model leaves out.
+// throughout. docs/design.md lists the model's limits.
 //
 // A [World] must be used inside a testing/synctest bubble. Requests take no virtual time, because sarama holds mutexes
 // while it waits for them, and a goroutine that waits for a mutex stops the virtual clock.
@@ -30,7 +30,7 @@ const (
 	maxReplicaLag   = 30 * time.Second / Speedup
 	registerTimeout = 60 * time.Second / Speedup
 	restartDelay    = 5 * time.Second / Speedup
-	// longestDelay bounds the time until a cluster in which nothing has changed can change by itself.
+	// longestDelay bounds the time until a cluster in which nothing has changed can change spontaneously.
 	longestDelay = registerTimeout + tick
 )
 

@@ -13,7 +13,7 @@ import (
 	weirzookeeper "weir/provision/zookeeper"
 )
 
-// This file has the ZooKeeper ensemble. Its members elect a leader, and all that follow it have the same znodes.
+// This file has the ZooKeeper ensemble. Its members elect a leader, and all followers have the same znodes.
 
 // memberStartupDelay is the time that a member's JVM takes to start.
 const memberStartupDelay = 2 * time.Second / Speedup
@@ -32,7 +32,7 @@ type member struct {
 	settings map[string]string
 }
 
-// memberConfig is what a member reads when it starts. It is immutable.
+// memberConfig is the configuration that a member reads when it starts. It is immutable.
 type memberConfig struct {
 	myid     int
 	settings map[string]string
@@ -104,7 +104,7 @@ func (s *state) nextLeader() (winner member, found bool) {
 	return winner, found
 }
 
-// stepEnsemble elects a leader if there is none, and returns the members that serve requests.
+// stepEnsemble elects a leader if the ensemble has no leader, and returns the members that serve requests.
 func (s *state) stepEnsemble() []member {
 	serving := s.serving()
 	if serving == nil && s.ensemble.leader != 0 {
