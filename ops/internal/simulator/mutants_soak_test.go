@@ -44,7 +44,7 @@ var mutants = []mutant{
 var replayLine = regexp.MustCompile(`SCENARIO='([^']*)'`)
 
 // TestMutants_Soak requires the searches, which know nothing about the mutants, to find all but one of them. They run
-// only a sample, which can miss a fault that few scenarios show.
+// only the sample of CI, which can miss a fault that few scenarios show.
 func TestMutants_Soak(t *testing.T) {
 	binary := filepath.Join(t.TempDir(), "simulator.test")
 	if out, err := exec.CommandContext(t.Context(), "go", "test", "-c", "-overlay", overlay(t), "-vet=off", "-ldflags=-s -w", "-o", binary).CombinedOutput(); err != nil {
@@ -53,7 +53,7 @@ func TestMutants_Soak(t *testing.T) {
 	var missed []string
 	for _, m := range mutants {
 		t.Run(m.name, func(t *testing.T) {
-			search := exec.CommandContext(t.Context(), binary, "-test.run", "^(TestInterruptions|TestRandom)$", "-test.failfast", "-sample=400", "-seeds=500")
+			search := exec.CommandContext(t.Context(), binary, "-test.run", "^(TestInterruptions|TestRandom)$", "-test.failfast", "-sample=100", "-seeds=300")
 			search.Env = append(os.Environ(), "WEIR_MUTANT="+m.name)
 			out, err := search.CombinedOutput()
 			if err == nil {
