@@ -52,7 +52,7 @@ func (a *App) Unfinished(ctx context.Context, s *connection.Session) procedure.O
 	return a.UnfinishedWith(ctx, s, func(f *procedure.Facts) { QueryFacts(ctx, s, f) })
 }
 
-// QueryFacts adds the quorum and the reassignments to f. It omits what the cluster does not report.
+// QueryFacts adds the quorum and the reassignments to f. It omits facts that the cluster does not report.
 func QueryFacts(ctx context.Context, s *connection.Session, f *procedure.Facts) {
 	if f.Quorum = s.Quorum(ctx).Quorum; s.RequireFeature(AdminFeatures) == nil && (f.Quorum != nil || !s.IsKRaft()) {
 		f.Reassignments, _ = s.Reassignments(ctx)

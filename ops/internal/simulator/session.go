@@ -50,7 +50,7 @@ type session struct {
 
 	// last is the outcome of the last command, unless a fault or an edit has followed it.
 	last outcome
-	// actions lists what has been done, and trace describes it.
+	// actions lists the completed actions, and trace describes them.
 	actions, trace []string
 }
 

@@ -9,7 +9,7 @@ import (
 	"weir/provision/release"
 )
 
-// Env holds what the operations need from the provider.
+// Env holds the operations' dependencies on the provider.
 type Env struct {
 	Fleet *fleet.Fleet
 	Store *release.Store
@@ -21,7 +21,7 @@ type Env struct {
 	SkipUnreachable bool
 	// ConfirmedReplacements lists the machines that may be replaced in place without any check.
 	ConfirmedReplacements []string
-	// ContainerPlan returns what this preview plans for the container with an address.
+	// ContainerPlan returns this preview's plan for the container with an address.
 	ContainerPlan func(address string) ContainerPlan
 }
 

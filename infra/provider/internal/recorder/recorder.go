@@ -1,4 +1,4 @@
-// Package recorder reports what the provider does to the user, the run log and the file of plans.
+// Package recorder reports the provider's actions to the user, the run log and the file of plans.
 package recorder
 
 import (

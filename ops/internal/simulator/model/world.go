@@ -178,7 +178,7 @@ type Mutation struct {
 // Snapshot returns a copy of the world as it would be if weir were killed now.
 func (m Mutation) Snapshot() *World { return m.world.clone() }
 
-// Sever cuts weir off from the world, as a kill would.
+// Sever simulates a kill by closing weir's access to the world.
 func (m Mutation) Sever() { m.world.severed = true }
 
 // Lose is [World.Lose] at the moment of the mutation.
