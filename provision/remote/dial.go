@@ -79,7 +79,11 @@ func handshake(ctx context.Context, h Host, o *options, conn net.Conn, l *login)
 	_ = conn.SetDeadline(deadline)
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	defer stop()
-	sshConn, channels, requests, err := ssh.NewClientConn(conn, h.hostport(), l.config())
+	noticed := &noticeConn{Conn: conn}
+	sshConn, channels, requests, err := ssh.NewClientConn(noticed, h.hostport(), l.config())
+	if err != nil && noticed.dropped() {
+		return nil, unreachable(ctx, ErrDropped)
+	}
 	if err != nil {
 		return nil, l.cause(ctx, timeout.Cause(bounded, err))
 	}

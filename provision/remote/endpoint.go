@@ -105,6 +105,8 @@ func (h Host) hint(err error) string {
 		return "to create the network and start the containers, run `ops up`"
 	case errors.As(err, &gone):
 		return gone.hint(h.Name)
+	case errors.Is(err, ErrDropped):
+		return "wait and try again; after several failed logins, sshd blocks an address for up to 10 minutes (PerSourcePenalties; docs/ssh.md#sshd-requirements)"
 	case errors.As(err, &unreachable):
 		return "check that the machine is up and sshd is listening: " + h.SSHCommand("")
 	}

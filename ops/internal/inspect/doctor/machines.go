@@ -88,7 +88,7 @@ func (r *Report) machine(ctx context.Context, s *connection.Session, name string
 		if errors.As(err, &failed) {
 			fix, why = failed.Hint, failed.Address+": "+failed.Err.Error()
 		}
-		if _, unreachable := errors.AsType[*remote.UnreachableError](err); unreachable && fix != "" {
+		if _, unreachable := errors.AsType[*remote.UnreachableError](err); unreachable && fix != "" && !errors.Is(err, remote.ErrDropped) {
 			fix += "; " + fleet.ReplacementHint(name)
 		}
 		if explain != nil {
