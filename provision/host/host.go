@@ -28,8 +28,8 @@ type Spec struct {
 // Component is the name of this component in a machine's manifest.
 const Component = "host"
 
-// JavaPackage is the Debian package of the Java runtime. It is the oldest LTS release that is available in
-// every supported distribution and runs Kafka 0.8 through 4.
+// JavaPackage is the Debian 12 package of the Java runtime, the oldest LTS release that runs Kafka 0.8 through 4.
+// Package machine substitutes another name or a newer release on other distributions.
 const JavaPackage = "openjdk-17-jre-headless"
 
 // State returns the desired state of the machine.

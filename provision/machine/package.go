@@ -145,6 +145,15 @@ func (p Package) names(manager string) []string {
 	return []string{p.Name}
 }
 
+// alternatives lists the candidate names of the package for a plan, or returns "" if p.Name is the only one.
+func (p Package) alternatives(manager string) string {
+	names := p.names(manager)
+	if slices.Equal(names, []string{p.Name}) {
+		return ""
+	}
+	return "the first available of " + strings.Join(names, ", ")
+}
+
 // allNames returns the sorted candidate names of the package across all managers.
 func (p Package) allNames() []string {
 	var all []string
@@ -276,9 +285,10 @@ func readPackages(s State, a scriptOutput, o *Observed) error {
 }
 
 func (d *differ) packages() {
+	manager := d.is.Facts.PackageManager
 	for _, p := range d.want.Packages {
 		if d.is.Packages[p.Name] == "" {
-			d.add(Step{Phase: Stage, Action: Create, Kind: "package", Target: p.Name, pack: &p, manager: d.is.Facts.PackageManager})
+			d.add(Step{Phase: Stage, Action: Create, Kind: "package", Target: p.Name, Detail: p.alternatives(manager), pack: &p, manager: manager})
 		}
 	}
 }

@@ -206,3 +206,17 @@ func TestEveryManagerHasNamesForJava(t *testing.T) {
 		t.Errorf("a package with one name everywhere: got %q", got)
 	}
 }
+
+// Debian 13 has no openjdk-17-jre-headless, and other distributions name it differently.
+func TestDiff_NamesThePackagesThatMayBeInstalled(t *testing.T) {
+	for manager, want := range map[string]string{
+		"apt":    "the first available of openjdk-17-jre-headless, openjdk-21-jre-headless, default-jre-headless",
+		"zypper": "the first available of java-17-openjdk-headless, java-21-openjdk-headless",
+	} {
+		s := State{Cluster: "c", Component: "host", Packages: []Package{jre, {Name: "prometheus"}}}
+		steps := Diff("m", s, Observed{Facts: Facts{Systemd: true, PackageManager: manager}}).Steps
+		if steps[0].Detail != want || steps[1].Target != "prometheus" || steps[1].Detail != "" {
+			t.Errorf("%s: got the steps %q and %q, want only the first with the detail %q", manager, steps[0], steps[1], want)
+		}
+	}
+}

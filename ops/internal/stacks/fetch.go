@@ -15,6 +15,7 @@ import (
 	"weir/ops/internal/drive"
 	"weir/provision/catalog"
 	"weir/provision/hint"
+	"weir/provision/host"
 	"weir/provision/release"
 	"weir/provision/remote"
 )
@@ -106,6 +107,9 @@ func (a commands) fetch(ctx context.Context, p drive.Project, config stack.Confi
 	for _, s := range subjects {
 		for _, state := range s.States {
 			for _, one := range state.Packages {
+				if one.Name == host.JavaPackage { // Debian 13 does not have that one
+					one.Name += " or a newer Java"
+				}
 				packages[one.Name] = true
 			}
 		}

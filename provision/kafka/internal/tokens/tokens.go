@@ -66,7 +66,7 @@ func (v Validator) AddTo(unit *systemd.Service) {
 func (v Validator) Precheck() string {
 	return fmt.Sprintf(`if ! errors=$(sh "$staged"%s "$release" "$staged"%s "$staged/classes" 2>&1); then
   printf 'cannot compile the OAuth token validator: %%s\n' "$(printf '%%s\n' "$errors" | head -n 3 | tr '\n' ' ' | cut -c1-500)" >&2
-  echo 'hint: install a Java runtime that has the module jdk.compiler, such as openjdk-17-jre-headless (docs/listeners.md#oauth)' >&2
+  echo 'hint: install a Java runtime that has the module jdk.compiler, such as the one of the distribution (docs/listeners.md#oauth)' >&2
   exit 1
 fi
 `, remote.Quote(v.script()), remote.Quote(v.source()))
