@@ -8,7 +8,7 @@ import (
 	"weir/provision/monitoring"
 )
 
-// Monitoring runs Prometheus with alerting rules on one machine and collects metrics from all machines. A
+// Monitoring runs Prometheus with alerting rules on one or two machines and collects metrics from all machines. A
 // machine that cannot install the packages is skipped.
 type Monitoring struct {
 	lifecycle.Resource[MonitoringArgs, *MonitoringArgs, MonitoringState]
@@ -56,14 +56,18 @@ type MonitoringArgs struct {
 	Nodes []WatchedMachine `pulumi:"nodes"`
 	// The machine that runs Prometheus.
 	Home string `pulumi:"home"`
+	// A second machine that runs an identical Prometheus server, so that alerts survive the loss of either machine.
+	SecondHome *string `pulumi:"secondHome,optional"`
 	// Whether Prometheus runs externally. If true, only its configuration files are written to the machine.
 	Elsewhere *bool `pulumi:"elsewhere,optional"`
 	// How long metrics are retained. Defaults to 15d.
 	Retention *string `pulumi:"retention,optional"`
 	// The scrape interval in seconds. Defaults to 30.
 	IntervalSeconds *float64 `pulumi:"intervalSeconds,optional"`
-	// The address of the Alertmanager that receives the alerts, as host:port.
+	// The address of the Alertmanager that receives the alerts, as host:port. Separate several addresses with commas.
 	Alertmanager *string `pulumi:"alertmanager,optional"`
+	// Whether to install the alert Watchdog, which always fires, for a dead man's switch.
+	Watchdog *bool `pulumi:"watchdog,optional"`
 	// Overrides by alert name: how long the condition must hold before the alert fires, or off to disable the
 	// alert.
 	Alerts map[string]string `pulumi:"alerts,optional"`

@@ -71,6 +71,8 @@ func TestWithout_DoesNotRelocateServers(t *testing.T) {
 		{"DataNodes and workers", all + "    hdfs: {nameNode: a, dataNodes: [k, l]}\n    spark: {workers: [k, l]}\n", "k,l", "hdfs.dataNodes, spark.workers"},
 		{"NameNode on the first machine", all + "    hdfs: {}\n", "a", "hdfs.nameNode"},
 		{"Prometheus on the first machine", all + "    monitoring: {}\n", "a", "monitoring.prometheus"},
+		{"both monitoring machines", all + "    monitoring: {machines: [k, l]}\n", "k,l", "monitoring.machines"},
+		{"one monitoring machine remains", all + "    monitoring: {machines: [k, l]}\n", "l", ""},
 		{"one DataNode and one worker remain", all + "    hdfs: {dataNodes: [k, l]}\n    spark: {workers: [k, l]}\n", "l", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -12,11 +12,11 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Monitoring runs Prometheus with alerting rules on one machine and collects metrics from all machines. A machine that cannot install the packages is skipped.
+// Monitoring runs Prometheus with alerting rules on one or two machines and collects metrics from all machines. A machine that cannot install the packages is skipped.
 type Monitoring struct {
 	pulumi.CustomResourceState
 
-	// The address of the Alertmanager that receives the alerts, as host:port.
+	// The address of the Alertmanager that receives the alerts, as host:port. Separate several addresses with commas.
 	Alertmanager pulumi.StringPtrOutput `pulumi:"alertmanager"`
 	// Overrides by alert name: how long the condition must hold before the alert fires, or off to disable the alert.
 	Alerts pulumi.StringMapOutput `pulumi:"alerts"`
@@ -44,12 +44,16 @@ type Monitoring struct {
 	Parts pulumi.StringArrayOutput `pulumi:"parts"`
 	// How long metrics are retained. Defaults to 15d.
 	Retention pulumi.StringPtrOutput `pulumi:"retention"`
+	// A second machine that runs an identical Prometheus server, so that alerts survive the loss of either machine.
+	SecondHome pulumi.StringPtrOutput `pulumi:"secondHome"`
 	// Additional endpoints that Prometheus scrapes.
 	Targets ScrapeTargetArrayOutput `pulumi:"targets"`
 	// The reason that the last change did not finish. The next update resumes it.
 	Unfinished pulumi.StringPtrOutput `pulumi:"unfinished"`
 	// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 	Waiting pulumi.StringMapOutput `pulumi:"waiting"`
+	// Whether to install the alert Watchdog, which always fires, for a dead man's switch.
+	Watchdog pulumi.BoolPtrOutput `pulumi:"watchdog"`
 }
 
 // NewMonitoring registers a new resource with the given unique name, arguments, and options.
@@ -101,7 +105,7 @@ func (MonitoringState) ElementType() reflect.Type {
 }
 
 type monitoringArgs struct {
-	// The address of the Alertmanager that receives the alerts, as host:port.
+	// The address of the Alertmanager that receives the alerts, as host:port. Separate several addresses with commas.
 	Alertmanager *string `pulumi:"alertmanager"`
 	// Overrides by alert name: how long the condition must hold before the alert fires, or off to disable the alert.
 	Alerts map[string]string `pulumi:"alerts"`
@@ -123,13 +127,17 @@ type monitoringArgs struct {
 	Parts []string `pulumi:"parts"`
 	// How long metrics are retained. Defaults to 15d.
 	Retention *string `pulumi:"retention"`
+	// A second machine that runs an identical Prometheus server, so that alerts survive the loss of either machine.
+	SecondHome *string `pulumi:"secondHome"`
 	// Additional endpoints that Prometheus scrapes.
 	Targets []ScrapeTarget `pulumi:"targets"`
+	// Whether to install the alert Watchdog, which always fires, for a dead man's switch.
+	Watchdog *bool `pulumi:"watchdog"`
 }
 
 // The set of arguments for constructing a Monitoring resource.
 type MonitoringArgs struct {
-	// The address of the Alertmanager that receives the alerts, as host:port.
+	// The address of the Alertmanager that receives the alerts, as host:port. Separate several addresses with commas.
 	Alertmanager pulumi.StringPtrInput
 	// Overrides by alert name: how long the condition must hold before the alert fires, or off to disable the alert.
 	Alerts pulumi.StringMapInput
@@ -151,8 +159,12 @@ type MonitoringArgs struct {
 	Parts pulumi.StringArrayInput
 	// How long metrics are retained. Defaults to 15d.
 	Retention pulumi.StringPtrInput
+	// A second machine that runs an identical Prometheus server, so that alerts survive the loss of either machine.
+	SecondHome pulumi.StringPtrInput
 	// Additional endpoints that Prometheus scrapes.
 	Targets ScrapeTargetArrayInput
+	// Whether to install the alert Watchdog, which always fires, for a dead man's switch.
+	Watchdog pulumi.BoolPtrInput
 }
 
 func (MonitoringArgs) ElementType() reflect.Type {
@@ -192,7 +204,7 @@ func (o MonitoringOutput) ToMonitoringOutputWithContext(ctx context.Context) Mon
 	return o
 }
 
-// The address of the Alertmanager that receives the alerts, as host:port.
+// The address of the Alertmanager that receives the alerts, as host:port. Separate several addresses with commas.
 func (o MonitoringOutput) Alertmanager() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Monitoring) pulumi.StringPtrOutput { return v.Alertmanager }).(pulumi.StringPtrOutput)
 }
@@ -262,6 +274,11 @@ func (o MonitoringOutput) Retention() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Monitoring) pulumi.StringPtrOutput { return v.Retention }).(pulumi.StringPtrOutput)
 }
 
+// A second machine that runs an identical Prometheus server, so that alerts survive the loss of either machine.
+func (o MonitoringOutput) SecondHome() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *Monitoring) pulumi.StringPtrOutput { return v.SecondHome }).(pulumi.StringPtrOutput)
+}
+
 // Additional endpoints that Prometheus scrapes.
 func (o MonitoringOutput) Targets() ScrapeTargetArrayOutput {
 	return o.ApplyT(func(v *Monitoring) ScrapeTargetArrayOutput { return v.Targets }).(ScrapeTargetArrayOutput)
@@ -275,6 +292,11 @@ func (o MonitoringOutput) Unfinished() pulumi.StringPtrOutput {
 // The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 func (o MonitoringOutput) Waiting() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *Monitoring) pulumi.StringMapOutput { return v.Waiting }).(pulumi.StringMapOutput)
+}
+
+// Whether to install the alert Watchdog, which always fires, for a dead man's switch.
+func (o MonitoringOutput) Watchdog() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v *Monitoring) pulumi.BoolPtrOutput { return v.Watchdog }).(pulumi.BoolPtrOutput)
 }
 
 func init() {

@@ -3595,16 +3595,20 @@ func (o ClusterMirrorSourceOutput) User() pulumi.StringPtrOutput {
 
 // Monitoring configures metrics, the Prometheus server that collects them, and alerts.
 type ClusterMonitoring struct {
-	// The host:port address that alerts are sent to.
+	// The host:port address that alerts are sent to. For an Alertmanager cluster, list all members, separated by commas.
 	Alertmanager *string `pulumi:"alertmanager"`
 	// Overrides individual alerts by name. Each value is either how long the condition must hold before the alert fires, such as `10m`, or `off`.
 	Alerts map[string]string `pulumi:"alerts"`
 	// The scrape interval. Defaults to `30s`.
 	Interval *string `pulumi:"interval"`
-	// The machine that runs the Prometheus server. Set it to `none` to use an existing server; the configuration files for that server are then written to the first machine. Defaults to the first machine.
+	// Lists one or two machines that each run Prometheus and weir's exporter. With two, alerts survive the loss of any one machine. Defaults to the machine in `prometheus`.
+	Machines []string `pulumi:"machines"`
+	// The machine that runs the only Prometheus server, if `machines` is omitted. Set it to `none` to use an existing server; the configuration files for that server are then written to `machines`, or to the first machine. Defaults to the first machine.
 	Prometheus *string `pulumi:"prometheus"`
 	// The time for which metrics are kept, in hours, days or weeks. Defaults to `15d`.
 	Retention *string `pulumi:"retention"`
+	// Adds an alert that always fires, for a dead man's switch.
+	Watchdog *bool `pulumi:"watchdog"`
 }
 
 // ClusterMonitoringInput is an input type that accepts ClusterMonitoringArgs and ClusterMonitoringOutput values.
@@ -3620,16 +3624,20 @@ type ClusterMonitoringInput interface {
 
 // Monitoring configures metrics, the Prometheus server that collects them, and alerts.
 type ClusterMonitoringArgs struct {
-	// The host:port address that alerts are sent to.
+	// The host:port address that alerts are sent to. For an Alertmanager cluster, list all members, separated by commas.
 	Alertmanager pulumi.StringPtrInput `pulumi:"alertmanager"`
 	// Overrides individual alerts by name. Each value is either how long the condition must hold before the alert fires, such as `10m`, or `off`.
 	Alerts pulumi.StringMapInput `pulumi:"alerts"`
 	// The scrape interval. Defaults to `30s`.
 	Interval pulumi.StringPtrInput `pulumi:"interval"`
-	// The machine that runs the Prometheus server. Set it to `none` to use an existing server; the configuration files for that server are then written to the first machine. Defaults to the first machine.
+	// Lists one or two machines that each run Prometheus and weir's exporter. With two, alerts survive the loss of any one machine. Defaults to the machine in `prometheus`.
+	Machines pulumi.StringArrayInput `pulumi:"machines"`
+	// The machine that runs the only Prometheus server, if `machines` is omitted. Set it to `none` to use an existing server; the configuration files for that server are then written to `machines`, or to the first machine. Defaults to the first machine.
 	Prometheus pulumi.StringPtrInput `pulumi:"prometheus"`
 	// The time for which metrics are kept, in hours, days or weeks. Defaults to `15d`.
 	Retention pulumi.StringPtrInput `pulumi:"retention"`
+	// Adds an alert that always fires, for a dead man's switch.
+	Watchdog pulumi.BoolPtrInput `pulumi:"watchdog"`
 }
 
 func (ClusterMonitoringArgs) ElementType() reflect.Type {
@@ -3710,7 +3718,7 @@ func (o ClusterMonitoringOutput) ToClusterMonitoringPtrOutputWithContext(ctx con
 	}).(ClusterMonitoringPtrOutput)
 }
 
-// The host:port address that alerts are sent to.
+// The host:port address that alerts are sent to. For an Alertmanager cluster, list all members, separated by commas.
 func (o ClusterMonitoringOutput) Alertmanager() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterMonitoring) *string { return v.Alertmanager }).(pulumi.StringPtrOutput)
 }
@@ -3725,7 +3733,12 @@ func (o ClusterMonitoringOutput) Interval() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterMonitoring) *string { return v.Interval }).(pulumi.StringPtrOutput)
 }
 
-// The machine that runs the Prometheus server. Set it to `none` to use an existing server; the configuration files for that server are then written to the first machine. Defaults to the first machine.
+// Lists one or two machines that each run Prometheus and weir's exporter. With two, alerts survive the loss of any one machine. Defaults to the machine in `prometheus`.
+func (o ClusterMonitoringOutput) Machines() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v ClusterMonitoring) []string { return v.Machines }).(pulumi.StringArrayOutput)
+}
+
+// The machine that runs the only Prometheus server, if `machines` is omitted. Set it to `none` to use an existing server; the configuration files for that server are then written to `machines`, or to the first machine. Defaults to the first machine.
 func (o ClusterMonitoringOutput) Prometheus() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterMonitoring) *string { return v.Prometheus }).(pulumi.StringPtrOutput)
 }
@@ -3733,6 +3746,11 @@ func (o ClusterMonitoringOutput) Prometheus() pulumi.StringPtrOutput {
 // The time for which metrics are kept, in hours, days or weeks. Defaults to `15d`.
 func (o ClusterMonitoringOutput) Retention() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterMonitoring) *string { return v.Retention }).(pulumi.StringPtrOutput)
+}
+
+// Adds an alert that always fires, for a dead man's switch.
+func (o ClusterMonitoringOutput) Watchdog() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v ClusterMonitoring) *bool { return v.Watchdog }).(pulumi.BoolPtrOutput)
 }
 
 type ClusterMonitoringPtrOutput struct{ *pulumi.OutputState }
@@ -3759,7 +3777,7 @@ func (o ClusterMonitoringPtrOutput) Elem() ClusterMonitoringOutput {
 	}).(ClusterMonitoringOutput)
 }
 
-// The host:port address that alerts are sent to.
+// The host:port address that alerts are sent to. For an Alertmanager cluster, list all members, separated by commas.
 func (o ClusterMonitoringPtrOutput) Alertmanager() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ClusterMonitoring) *string {
 		if v == nil {
@@ -3789,7 +3807,17 @@ func (o ClusterMonitoringPtrOutput) Interval() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// The machine that runs the Prometheus server. Set it to `none` to use an existing server; the configuration files for that server are then written to the first machine. Defaults to the first machine.
+// Lists one or two machines that each run Prometheus and weir's exporter. With two, alerts survive the loss of any one machine. Defaults to the machine in `prometheus`.
+func (o ClusterMonitoringPtrOutput) Machines() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v *ClusterMonitoring) []string {
+		if v == nil {
+			return nil
+		}
+		return v.Machines
+	}).(pulumi.StringArrayOutput)
+}
+
+// The machine that runs the only Prometheus server, if `machines` is omitted. Set it to `none` to use an existing server; the configuration files for that server are then written to `machines`, or to the first machine. Defaults to the first machine.
 func (o ClusterMonitoringPtrOutput) Prometheus() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ClusterMonitoring) *string {
 		if v == nil {
@@ -3807,6 +3835,16 @@ func (o ClusterMonitoringPtrOutput) Retention() pulumi.StringPtrOutput {
 		}
 		return v.Retention
 	}).(pulumi.StringPtrOutput)
+}
+
+// Adds an alert that always fires, for a dead man's switch.
+func (o ClusterMonitoringPtrOutput) Watchdog() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v *ClusterMonitoring) *bool {
+		if v == nil {
+			return nil
+		}
+		return v.Watchdog
+	}).(pulumi.BoolPtrOutput)
 }
 
 // OAuth describes the OAuth 2.0 or OpenID Connect provider whose tokens the brokers accept.

@@ -15,7 +15,7 @@ type Alert struct {
 	// Expr is the PromQL condition, and For is how long it must hold.
 	Expr string
 	For  time.Duration
-	// Severity is Critical or Warning.
+	// Severity is Critical or Warning, except for the watchdog.
 	Severity string
 	// Description describes the problem, and Next is the command to run. Both are Prometheus templates.
 	Description, Next string

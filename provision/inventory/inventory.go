@@ -28,9 +28,9 @@ type Cluster struct {
 	Spark     *Spark     `json:"spark,omitempty"`
 	// Connect describes the Kafka Connect workers. It is omitted if the cluster has no workers.
 	Connect *Connect `json:"connect,omitempty"`
-	// Monitoring is the cluster's Prometheus server. It is omitted if the cluster does not run one.
+	// Monitoring is the cluster's first Prometheus server. It is omitted if the cluster does not run one.
 	Monitoring *Monitoring `json:"monitoring,omitempty"`
-	// Watchers are the remaining monitoring services on all machines.
+	// Watchers are the remaining monitoring services on all machines, including a second Prometheus server and exporter.
 	Watchers []Server `json:"watchers,omitempty"`
 	Topics   []Topic  `json:"topics,omitempty"`
 	Jobs     []Job    `json:"jobs,omitempty"`

@@ -16,6 +16,15 @@ type Alert = component.Alert
 // ClientCertificates is the entry of [Spec.Parts] for a cluster that has mTLS users.
 const ClientCertificates = "client-certificates"
 
+// The values of Alert.Component for the alerts that depend on [Spec.SecondHome] and on [Spec.Watchdog].
+const (
+	pairPart     = "pair"
+	watchdogPart = "watchdog"
+)
+
+// noSeverity is the severity of an alert that reports no problem. The console page has the same value.
+const noSeverity = "none"
+
 // idleThreads is the idle fraction of a broker's request handler threads. Before Kafka 4.2, a combined-mode
 // broker adds its controller's fraction, so the value can reach 2 (KAFKA-19606).
 const (
@@ -31,7 +40,7 @@ const usedSpace = `(1 - sum by (instance) (weir_disk_free_bytes) / sum by (insta
 //
 // The components are listed here because package catalog imports this package. A test there checks that none is
 // missing.
-var Alerts = slices.Concat(urgentAlerts, hdfs.Descriptor().Alerts, spark.Descriptor().Alerts, connect.Descriptor().Alerts, otherAlerts)
+var Alerts = slices.Concat(urgentAlerts, hdfs.Descriptor().Alerts, spark.Descriptor().Alerts, connect.Descriptor().Alerts, otherAlerts, selfAlerts)
 
 // urgentAlerts lists the critical Kafka alerts, and the warning that precedes a full disk.
 var urgentAlerts = []Alert{
@@ -64,6 +73,12 @@ var urgentAlerts = []Alert{
 		Name: "BrokerDown", Expr: `weir_broker_up == 0`, For: 2 * time.Minute, Severity: component.Critical,
 		Description: `The broker on {{ $labels.instance }} is not responding.`,
 		Next:        "ops logs --service kafka {{ $labels.instance }}",
+	},
+	{
+		// The delay allows for a reboot.
+		Name: "MachineDown", Component: pairPart, Expr: `max by (cluster, instance) (up and on (instance) up{job="machine"}) == 0`, For: 5 * time.Minute, Severity: component.Critical,
+		Description: `None of the metrics endpoints on {{ $labels.instance }} responds. The machine is down or unreachable.`,
+		Next:        "ops status",
 	},
 	{
 		// The delay covers the interval at which a restarted node is recorded.
@@ -144,6 +159,21 @@ var otherAlerts = []Alert{
 	{
 		Name: "MetricsMissing", Expr: `up == 0 unless on (instance) weir_broker_up == 0 or absent(up{job="weir"})`, For: 10 * time.Minute, Severity: component.Warning,
 		Description: "Prometheus cannot scrape {{ $labels.job }} metrics from {{ $labels.instance }}. Most alerts depend on the weir exporter. After monitoring is enabled, a broker exposes metrics only once it has been restarted with `ops roll`.",
+		Next:        "ops status",
+	},
+}
+
+// selfAlerts lists the alerts about monitoring itself.
+var selfAlerts = []Alert{
+	{
+		Name: "MonitoringDegraded", Component: pairPart, Severity: component.Warning, For: 5 * time.Minute,
+		Expr:        `max by (cluster, instance) (up{job=~"` + ExporterJob + `|` + serverJob + `"} == 0)`,
+		Description: `Prometheus or the weir exporter on {{ $labels.instance }} is not responding. Alerts now depend on the other monitoring machine.`,
+		Next:        "ops status",
+	},
+	{
+		Name: "Watchdog", Component: watchdogPart, Expr: `vector(1)`, Severity: noSeverity,
+		Description: `This alert always fires. If it stops arriving, Prometheus or Alertmanager is down, and no other alert arrives either.`,
 		Next:        "ops status",
 	},
 }

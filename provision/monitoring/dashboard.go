@@ -31,12 +31,13 @@ type lines struct {
 	Name string `json:"name,omitempty"`
 }
 
-// dashboard shows whether a cluster is healthy, how fast it is, and when it will run out of space.
+// dashboard shows whether a cluster is healthy, how fast it is, and when it will run out of space. Both
+// exporters of a pair report every weir_ series, so no expression may add them up.
 var dashboard = []row{
 	{"Health", []panel{
-		{"Brokers online", "short", []lines{{Expr: `sum(weir_broker_up)`, Name: "online"}, {Expr: `count(weir_broker_up)`, Name: "declared"}}},
+		{"Brokers online", "short", []lines{{Expr: `sum(max by (instance) (weir_broker_up))`, Name: "online"}, {Expr: `count(max by (instance) (weir_broker_up))`, Name: "declared"}}},
 		{"Unhealthy partitions", "short", []lines{
-			{Expr: `sum(weir_partitions_offline)`, Name: "offline"}, {Expr: `sum(weir_partitions_under_replicated)`, Name: "under-replicated"},
+			{Expr: `max(weir_partitions_offline)`, Name: "offline"}, {Expr: `max(weir_partitions_under_replicated)`, Name: "under-replicated"},
 			{Expr: `sum(kafka_server_replicamanager_underminisrpartitioncount)`, Name: "under min ISR"},
 		}},
 		{"Errors per second", "short", []lines{

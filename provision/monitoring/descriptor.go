@@ -30,14 +30,16 @@ func declaredServices(c inventory.Cluster, machine string) (all []inventory.Serv
 // savedInputs holds the inputs of both resources that locate their data.
 type savedInputs struct {
 	Nodes []component.Node `json:"nodes"`
-	// Home is the machine that runs Prometheus. It is empty for the Metrics resource, which has no data.
-	Home string `json:"home"`
+	// Home and SecondHome are the machines that run Prometheus. They are empty for the Metrics resource, which has
+	// no data.
+	Home       string `json:"home"`
+	SecondHome string `json:"secondHome"`
 }
 
 func (in savedInputs) placement() []component.Placement {
 	all := component.UniformPlacement(in.Nodes)
 	for i := range all {
-		if all[i].Machine == in.Home {
+		if all[i].Machine == in.Home || all[i].Machine == in.SecondHome {
 			all[i].DataDirs = []string{home}
 		}
 	}

@@ -31,8 +31,15 @@ type (
 	scrape struct {
 		Name string `yaml:"job_name"`
 		// HonorLabels preserves the exporter's instance labels, because it reports on other machines too.
-		HonorLabels   bool     `yaml:"honor_labels,omitempty"`
-		StaticConfigs []static `yaml:"static_configs"`
+		HonorLabels   bool      `yaml:"honor_labels,omitempty"`
+		StaticConfigs []static  `yaml:"static_configs"`
+		Relabeling    []relabel `yaml:"metric_relabel_configs,omitempty"`
+	}
+	relabel struct {
+		Action string   `yaml:"action"`
+		Source []string `yaml:"source_labels,omitempty,flow"`
+		Target string   `yaml:"target_label,omitempty"`
+		Regex  string   `yaml:"regex,omitempty"`
 	}
 	static struct {
 		Targets []string          `yaml:"targets"`
@@ -65,7 +72,8 @@ func encode(v any) string {
 	return b.String()
 }
 
-// Config returns the content of prometheus.yml.
+// Config returns the content of prometheus.yml. It is the same on both servers of a pair, and has no external label
+// that names the server, because Alertmanager deduplicates only alerts whose labels are equal.
 func (s Spec) Config() string {
 	interval := cmp.Or(s.Interval, DefaultInterval).String()
 	c := config{
@@ -73,7 +81,7 @@ func (s Spec) Config() string {
 		RuleFiles: []string{"alerts.yml"}, ScrapeConfigs: s.scrapes(),
 	}
 	if s.Alertmanager != "" {
-		c.Alerting = &alerting{[]group{{[]static{{Targets: []string{s.Alertmanager}}}}}}
+		c.Alerting = &alerting{[]group{{[]static{{Targets: s.alertmanagers()}}}}}
 	}
 	return encode(c)
 }
@@ -91,14 +99,46 @@ func (s Spec) scrapes() (all []scrape) {
 	for _, m := range s.Machines {
 		targets = append(targets, Target{"machine", m.Name, address.WithPort(m.Address, MachinePort)})
 	}
+	targets = append(targets, s.serverTargets()...)
 	for _, t := range targets {
 		i := slices.IndexFunc(all, func(one scrape) bool { return one.Name == t.Job })
 		if i < 0 {
-			i, all = len(all), append(all, scrape{Name: t.Job, HonorLabels: t.Job == ExporterJob})
+			i, all = len(all), append(all, s.scrapeJob(t.Job))
 		}
 		all[i].StaticConfigs = append(all[i].StaticConfigs, static{[]string{t.Address}, map[string]string{"instance": t.Machine, "cluster": s.Cluster}})
 	}
 	return all
+}
+
+// serverTargets returns the Prometheus servers of a pair, in order.
+func (s Spec) serverTargets() (all []Target) {
+	if !s.paired() || s.Elsewhere {
+		return nil
+	}
+	for _, name := range []string{s.Home, s.SecondHome} {
+		if i := slices.IndexFunc(s.Machines, func(m Machine) bool { return m.Name == name }); i >= 0 {
+			all = append(all, Target{serverJob, name, address.WithPort(s.Machines[i].Address, ServerPort)})
+		}
+	}
+	return all
+}
+
+// exporterLabel names the machine whose exporter reported a series. Only a pair has this label.
+const exporterLabel = "exporter"
+
+// scrapeJob returns a job's configuration without its targets.
+func (s Spec) scrapeJob(name string) scrape {
+	if name != ExporterJob || !s.paired() {
+		return scrape{Name: name, HonorLabels: name == ExporterJob}
+	}
+	// The series of the two exporters must differ in exporterLabel and in nothing else. With honor_labels, a series
+	// about the whole cluster would get its exporter's machine as the instance. Here it gets no instance.
+	const exported = "exported_instance"
+	return scrape{Name: name, Relabeling: []relabel{
+		{Action: "replace", Source: []string{"instance"}, Target: exporterLabel},
+		{Action: "replace", Source: []string{exported}, Target: "instance"},
+		{Action: "labeldrop", Regex: exported},
+	}}
 }
 
 // formatFor formats an alert's "for" duration. It returns "" if the alert fires immediately.
@@ -109,11 +149,24 @@ func formatFor(d time.Duration) string {
 	return d.Round(time.Second).String()
 }
 
+// installs reports whether an alert applies to the cluster.
+func (s Spec) installs(a Alert) bool {
+	switch a.Component {
+	case "":
+		return true
+	case pairPart:
+		return s.paired()
+	case watchdogPart:
+		return s.Watchdog
+	}
+	return slices.Contains(s.Parts, a.Component)
+}
+
 // Rules returns the content of alerts.yml.
 func (s Spec) Rules() string {
 	g := ruleGroup{Name: "weir"}
 	for _, a := range Alerts {
-		if a.Component != "" && !slices.Contains(s.Parts, a.Component) {
+		if !s.installs(a) {
 			continue
 		}
 		after := a.For
@@ -127,6 +180,12 @@ func (s Spec) Rules() string {
 			Annotations: map[string]string{"summary": a.Description, "next": a.Next},
 		}
 		r.For = formatFor(after)
+		switch {
+		case a.Component == watchdogPart: // otherwise, clusters that share an Alertmanager would hide each other's silence
+			r.Labels["cluster"] = s.Cluster
+		case s.paired(): // one alert if either exporter sees the condition, which keeps its labels if that exporter is lost
+			r.Expr = "max without (" + exporterLabel + ") (" + a.Expr + ")"
+		}
 		g.Rules = append(g.Rules, r)
 	}
 	return encode(rules{[]ruleGroup{g}})

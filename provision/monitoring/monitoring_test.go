@@ -24,6 +24,48 @@ func spec() Spec {
 	}
 }
 
+// pair returns a spec with two monitoring machines, which are not in the order of the machines.
+func pair() Spec {
+	s := spec()
+	s.Home, s.SecondHome, s.Watchdog, s.Alertmanager = "db-2", "db-1", true, "10.0.0.8:9093,10.0.0.9:9093"
+	s.Targets = append(s.Targets[:2], Target{ExporterJob, "db-2", "10.0.0.2:9393"}, Target{ExporterJob, "db-1", "10.0.0.1:9394"})
+	s.Alerts["MachineDown"] = Off
+	return s
+}
+
+func textsOf(state machine.State) map[string]string {
+	texts := map[string]string{}
+	for _, f := range state.Files {
+		texts[f.Path] = f.Content
+	}
+	return texts
+}
+
+// Alertmanager deduplicates the alerts of the two servers only if their labels are equal.
+func TestStates_PairHasIdenticalConfiguration(t *testing.T) {
+	states := pair().States()
+	for _, name := range []string{"prometheus.yml", "alerts.yml"} {
+		first, second := textsOf(states["db-2"])[configDir+"/"+name], textsOf(states["db-1"])[configDir+"/"+name]
+		if golden.Compare(t, "pair/"+name, first); first != second {
+			t.Errorf("%s differs between the servers:\n%s\n%s", name, first, second)
+		}
+	}
+}
+
+func TestRead_RecoversPairFromEitherMachine(t *testing.T) {
+	for _, external := range []bool{false, true} {
+		want := pair()
+		want.Elsewhere = external
+		for name, state := range want.States() {
+			got, home, err := Read(textsOf(state))
+			if err != nil || !home || got.Home != want.Home || got.SecondHome != want.SecondHome || got.Elsewhere != external ||
+				!got.Watchdog || !maps.Equal(got.Alerts, want.Alerts) || !external && got.Alertmanager != want.Alertmanager {
+				t.Errorf("%s: got %+v, %t, %v; want %+v", name, got, home, err, want)
+			}
+		}
+	}
+}
+
 func TestGeneratedFiles(t *testing.T) {
 	elsewhere := spec()
 	elsewhere.Elsewhere = true

@@ -1,6 +1,7 @@
 package monitoring
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -148,6 +149,12 @@ var causes = []cause{
 	{alert: "GarbageCollection", series: `jvm_gc_collection_seconds_sum{job="kafka",instance="a"}`, bad: 10, counter: true, labels: onA, lasts: 5 * time.Minute},
 	{alert: "LoginsFail", series: `kafka_server_socket_failed_authentication_total{instance="a"}`, bad: 100, counter: true, labels: onA, lasts: 5 * time.Minute},
 	{
+		alert: "MachineDown", series: `up{job="machine",instance="a"}`, good: 1, labels: onA,
+		others: []series{{`up{job="machine",instance="b"}`, "0x1000"}, {`up{job="kafka",instance="b"}`, "1x1000"}, {`up{job="unrelated",instance="c"}`, "0x1000"}},
+	},
+	{alert: "MonitoringDegraded", series: `up{job="weir",instance="a"}`, good: 1, labels: onA, others: []series{{`up{job="weir-prometheus",instance="a"}`, "1x1000"}}},
+	{alert: "MonitoringDegraded", series: `up{job="weir-prometheus",instance="a"}`, good: 1, labels: onA, others: []series{{`up{job="weir",instance="a"}`, "1x1000"}}},
+	{
 		alert: "MetricsMissing", series: `up{job="kafka",instance="a"}`, good: 1, others: []series{{`up{job="weir",instance="a"}`, "1x1000"}},
 		labels: map[string]string{"job": "kafka", "instance": "a"},
 	},
@@ -246,25 +253,103 @@ func alertOf(t *testing.T, name string) Alert {
 	return Alert{}
 }
 
+// A pair raises each alert once, and with the same labels and text as a single server.
 func TestAlerts_FireAndResolve(t *testing.T) {
-	var tests []ruleTest
-	caused := map[string]bool{}
+	for _, a := range Alerts {
+		if a.Component == watchdogPart { // see TestWatchdog_AlwaysFires
+			continue
+		}
+		t.Run(a.Name, func(t *testing.T) {
+			t.Parallel()
+			others := map[string]string{} // promtool would spend most of its time evaluating them
+			for _, name := range names() {
+				others[name] = Off
+			}
+			delete(others, a.Name)
+			tests := testsOf(a)
+			if len(tests) == 0 {
+				t.Fatalf("nothing causes %s", a.Name)
+			}
+			if a.Component != pairPart {
+				promtoolFor(t, Spec{Alerts: others}, tests)
+			}
+			for i := range tests {
+				tests[i].Series = fromBothExporters(tests[i].Series)
+			}
+			promtoolFor(t, Spec{Alerts: others, SecondHome: "b"}, tests)
+		})
+	}
+}
+
+// testsOf returns a test for each cause of an alert.
+func testsOf(a Alert) (all []ruleTest) {
 	for _, c := range causes {
-		a := alertOf(t, c.alert)
-		caused[c.alert] = true
+		if c.alert != a.Name {
+			continue
+		}
 		lasts := a.For + longer
-		tests = append(tests, ruleTest{Name: c.alert, Interval: step.String(), Series: append(c.others, series{c.series, c.values(healthyPeriod, lasts)}), Alerts: []expectedAt{
+		all = append(all, ruleTest{Name: c.alert, Interval: step.String(), Series: append(slices.Clip(c.others), series{c.series, c.values(healthyPeriod, lasts)}), Alerts: []expectedAt{
 			{At: (healthyPeriod - step).String(), Name: c.alert},
 			{At: (healthyPeriod + lasts - step).String(), Name: c.alert, Alerts: c.fires(a)},
 			{At: (healthyPeriod + lasts + c.lasts + after).String(), Name: c.alert},
 		}})
 	}
-	for _, a := range Alerts {
-		if !caused[a.Name] {
-			t.Errorf("nothing causes %s", a.Name)
+	return all
+}
+
+// fromBothExporters returns the series as a pair stores them, with two copies of each one that weir's exporter reports.
+func fromBothExporters(given []series) (all []series) {
+	for _, s := range given {
+		name, labels, _ := strings.Cut(strings.TrimSuffix(s.Series, "}"), "{")
+		if !strings.HasPrefix(name, "weir_") || strings.HasPrefix(name, "weir_connect_") || strings.HasPrefix(name, "weir_raft_") {
+			all = append(all, s)
+			continue
+		}
+		for _, machine := range []string{"a", "b"} {
+			all = append(all, series{fmt.Sprintf("%s{%s=%q,%s}", name, exporterLabel, machine, labels), s.Values})
 		}
 	}
-	promtool(t, tests)
+	return all
+}
+
+// The first exporter is lost while the alert is pending, which must not restart its timer.
+func TestAlerts_SurviveLossOfExporter(t *testing.T) {
+	a := alertOf(t, "ReplicasBehind")
+	promtoolFor(t, Spec{SecondHome: "b"}, []ruleTest{{Name: "lost", Interval: step.String(), Series: []series{
+		{`weir_replicas_behind{instance="c",exporter="a"}`, "7x4 stale"}, {`weir_replicas_behind{instance="c",exporter="b"}`, "_x3 7x20"},
+	}, Alerts: []expectedAt{{At: a.For.String(), Name: a.Name, Alerts: cause{value: "7", labels: map[string]string{"instance": "c"}}.fires(a)}}}})
+}
+
+func TestWatchdog_AlwaysFires(t *testing.T) {
+	a := alertOf(t, "Watchdog")
+	fires := cause{labels: map[string]string{"cluster": "prod"}}.fires(a)
+	for _, second := range []string{"", "b"} {
+		promtoolFor(t, Spec{Cluster: "prod", SecondHome: second, Watchdog: true}, []ruleTest{{Name: "no metrics", Interval: step.String(), Alerts: []expectedAt{
+			{At: "0s", Name: a.Name, Alerts: fires}, {At: "1h", Name: a.Name, Alerts: fires},
+		}}})
+	}
+}
+
+func TestDashboard_CountsPairOnce(t *testing.T) {
+	one := ruleTest{Name: "pair", Interval: step.String(), Series: fromBothExporters([]series{
+		{`weir_broker_up{instance="a"}`, "1"}, {`weir_broker_up{instance="b"}`, "1"}, {`weir_broker_up{instance="c"}`, "0"},
+		{`weir_partitions_offline`, "4"}, {`weir_partitions_under_replicated`, "5"}, {`weir_group_lag_seconds{group="g",topic="t"}`, "6"},
+		{`weir_disk_free_bytes{instance="a",directory="/1"}`, "1"}, {`weir_disk_size_bytes{instance="a",directory="/1"}`, "4"},
+	})}
+	want := map[string]sample{
+		"online": {"{}", 2}, "declared": {"{}", 3}, "offline": {"{}", 4}, "under-replicated": {"{}", 5},
+		"Consumer lag by group": {`{group="g"}`, 6}, "Free disk space": {`{instance="a"}`, 0.25},
+	}
+	for _, r := range dashboard {
+		for _, p := range r.Panels {
+			for _, l := range p.Lines {
+				if strings.Contains(l.Expr, "weir_") && l.Expr != untilFull {
+					one.Values = append(one.Values, valueAt{Expr: l.Expr, At: "0s", Samples: []sample{want[cmp.Or(l.Name, p.Title)]}})
+				}
+			}
+		}
+	}
+	promtool(t, []ruleTest{one})
 }
 
 // restart exceeds the longest broker downtime measured in a rolling restart on a busy host.
@@ -290,6 +375,8 @@ func TestAlerts_QuietDuringRollingRestart(t *testing.T) {
 		}
 	}
 	promtool(t, []ruleTest{one})
+	one.Series = fromBothExporters(one.Series)
+	promtoolFor(t, Spec{SecondHome: "b"}, []ruleTest{one})
 }
 
 // A disk that loses 1% of its initial free space every 15 minutes is full after 25 hours, so 20 hours remain
@@ -340,15 +427,22 @@ func TestDashboard_ExpressionsAreValid(t *testing.T) {
 	}
 }
 
-// promtool runs the rule tests with Prometheus's promtool.
+// promtool runs the rule tests with Prometheus's promtool, for a single server.
 func promtool(t *testing.T, tests []ruleTest) {
 	t.Helper()
+	promtoolFor(t, Spec{}, tests)
+}
+
+// promtoolFor runs the rule tests against the rules of a spec that has all components.
+func promtoolFor(t *testing.T, s Spec, tests []ruleTest) {
+	t.Helper()
+	s.Parts = []string{ClientCertificates, connect.Component, hdfs.Component, spark.Component}
 	dir := t.TempDir()
 	text, err := yaml.Marshal(ruleTests{[]string{"alerts.yml"}, step.String(), tests})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, content := range map[string]string{"alerts.yml": Spec{Parts: []string{ClientCertificates, connect.Component, hdfs.Component, spark.Component}}.Rules(), "test.yml": string(text)} {
+	for name, content := range map[string]string{"alerts.yml": s.Rules(), "test.yml": string(text)} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o644); err != nil {
 			t.Fatal(err)
 		}

@@ -2,6 +2,7 @@ package monitoring
 
 import (
 	"fmt"
+	"net"
 	"strings"
 	"time"
 
@@ -12,7 +13,8 @@ import (
 )
 
 // Read reconstructs the non-default settings from a machine's files; it is the inverse of [Spec.States]. texts
-// holds the files by path. home is false if the machine has no Prometheus files.
+// holds the files by path. home is false if the machine has no Prometheus files. Only for a pair, the result has
+// Home and SecondHome, and lists those two in Machines.
 func Read(texts map[string]string) (s Spec, home bool, err error) {
 	alerts, home := texts[configDir+"/alerts.yml"]
 	if !home {
@@ -22,14 +24,18 @@ func Read(texts map[string]string) (s Spec, home bool, err error) {
 	if err := yaml.Unmarshal([]byte(alerts), &r); err != nil {
 		return s, true, fmt.Errorf("read alerts.yml: %w", err)
 	}
-	s.Alerts = changed(r)
-	text, own := texts[configDir+"/prometheus.yml"]
-	if s.Elsewhere = !own; s.Elsewhere {
-		return s, true, nil
+	name := "prometheus.yml"
+	if _, own := texts[configDir+"/"+name]; !own {
+		s.Elsewhere, name = true, "scrape.yml"
 	}
 	var c config
-	if err := yaml.Unmarshal([]byte(text), &c); err != nil {
-		return s, true, fmt.Errorf("read prometheus.yml: %w", err)
+	if err := yaml.Unmarshal([]byte(texts[configDir+"/"+name]), &c); err != nil {
+		return s, true, fmt.Errorf("read %s: %w", name, err)
+	}
+	s.readPair(c)
+	s.readAlerts(r)
+	if s.Elsewhere {
+		return s, true, nil
 	}
 	if s.Interval, err = time.ParseDuration(c.Global["scrape_interval"]); err != nil {
 		return s, true, fmt.Errorf("read prometheus.yml: %w", err)
@@ -37,8 +43,8 @@ func Read(texts map[string]string) (s Spec, home bool, err error) {
 	if s.Interval == DefaultInterval {
 		s.Interval = 0
 	}
-	if c.Alerting != nil && len(c.Alerting.Alertmanagers) == 1 {
-		s.Alertmanager = strings.Join(c.Alerting.Alertmanagers[0].StaticConfigs[0].Targets, "")
+	if c.Alerting != nil && len(c.Alerting.Alertmanagers) == 1 && len(c.Alerting.Alertmanagers[0].StaticConfigs) == 1 {
+		s.Alertmanager = strings.Join(c.Alerting.Alertmanagers[0].StaticConfigs[0].Targets, ",")
 	}
 	unit, err := systemd.Read(texts[machine.UnitDir+"/"+ServerUnit])
 	for _, word := range unit.Command {
@@ -49,8 +55,23 @@ func Read(texts map[string]string) (s Spec, home bool, err error) {
 	return s, true, err
 }
 
-// changed returns the alerts that the user has disabled or given a different duration.
-func changed(r rules) map[string]string {
+// readPair sets the machines of a pair, which are the targets of the exporters' or the servers' job.
+func (s *Spec) readPair(c config) {
+	for _, job := range c.ScrapeConfigs {
+		if job.Name != ExporterJob && job.Name != serverJob || len(job.StaticConfigs) != 2 {
+			continue
+		}
+		for _, target := range job.StaticConfigs {
+			host, _, _ := net.SplitHostPort(strings.Join(target.Targets, ",")) // an invalid address matches no machine
+			s.Machines = append(s.Machines, Machine{Name: target.Labels["instance"], Address: host})
+		}
+		s.Home, s.SecondHome = s.Machines[0].Name, s.Machines[1].Name
+		return
+	}
+}
+
+// readAlerts sets Watchdog, and the alerts that the user has disabled or given a different duration.
+func (s *Spec) readAlerts(r rules) {
 	after := map[string]string{}
 	for _, g := range r.Groups {
 		for _, one := range g.Rules {
@@ -59,10 +80,12 @@ func changed(r rules) map[string]string {
 	}
 	changes := map[string]string{}
 	for _, a := range Alerts {
-		if _, present := after[a.Name]; a.Component != "" && !present {
-			continue // the cluster probably does not have this component
+		value, present := after[a.Name]
+		if a.Component == watchdogPart {
+			s.Watchdog = present
 		}
-		switch value, present := after[a.Name]; {
+		switch {
+		case !present && !s.installs(a): // the cluster probably does not have this component
 		case !present:
 			changes[a.Name] = Off
 		case value != formatFor(a.For):
@@ -72,8 +95,7 @@ func changed(r rules) map[string]string {
 			}
 		}
 	}
-	if len(changes) == 0 {
-		return nil
+	if len(changes) > 0 {
+		s.Alerts = changes
 	}
-	return changes
 }

@@ -11,7 +11,8 @@ import (
 func TestAlertsReference_IsUpToDate(t *testing.T) {
 	var b strings.Builder
 	b.WriteString("<!-- Generated from the alert definitions. Do not edit. To regenerate, run: go test ./provision/monitoring -run Reference -update -->\n\n" +
-		"# Alerts\n\n[Monitoring](../monitoring.md) describes how to receive them. A critical alert requires immediate action.\n\n" +
+		"# Alerts\n\n[Monitoring](../monitoring.md) describes how to receive them. A critical alert requires immediate action.\n" +
+		"MachineDown and MonitoringDegraded require [two monitoring machines](../monitoring.md#redundancy), and Watchdog requires `watchdog: true`.\n\n" +
 		"| Alert | Meaning | Next step | Condition and duration |\n|---|---|---|---|\n")
 	labels := strings.NewReplacer("{{ $value }}", "N", "{{ $value | humanizeDuration }}", "TIME", "{{ $labels.instance }}", "MACHINE", "{{ $labels.unit }}", "UNIT",
 		"{{ $labels.directory }}", "DIRECTORY", "{{ $labels.group }}", "GROUP", "{{ $labels.topic }}", "TOPIC", "{{ $labels.job }}", "JOB",

@@ -34,6 +34,30 @@ type Firing struct {
 	Next  string `json:"next"`
 	// Since is the time at which the condition became true.
 	Since time.Time `json:"since"`
+
+	// labels identifies the alert among those with the same name. Means does not, because it can include a value.
+	labels string
+}
+
+// Merge returns the alerts that fire in either report, each of them once. The servers of a pair differ for a while
+// after one of them was down, and Alertmanager also notifies of an alert that only one of them sends.
+func (r Report) Merge(other Report) Report {
+	merged := Report{Alerts: max(r.Alerts, other.Alerts), Firing: append([]Firing{}, r.Firing...)}
+	for _, f := range other.Firing {
+		i := slices.IndexFunc(merged.Firing, func(known Firing) bool { return known.Name == f.Name && known.labels == f.labels })
+		switch {
+		case i < 0:
+			merged.Firing = append(merged.Firing, f)
+		case f.Since.Before(merged.Firing[i].Since):
+			merged.Firing[i] = f
+		}
+	}
+	slices.SortStableFunc(merged.Firing, bySeverity)
+	return merged
+}
+
+func bySeverity(a, b Firing) int {
+	return cmp.Or(cmp.Compare(a.Severity, b.Severity), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Means, b.Means))
 }
 
 // UntilFull queries the Prometheus server at the given host:port for the number of days until each broker's
@@ -59,7 +83,7 @@ func UntilFull(ctx context.Context, d remote.Dialer, at string) (map[string]floa
 }
 
 // FetchAlerts returns the alerts that are firing on the Prometheus server at the given host:port, most severe
-// first.
+// first. It omits the watchdog, which reports no problem.
 func FetchAlerts(ctx context.Context, d remote.Dialer, at string) (Report, error) {
 	var resp struct {
 		Data struct {
@@ -83,14 +107,12 @@ func FetchAlerts(ctx context.Context, d remote.Dialer, at string) (Report, error
 		for _, r := range g.Rules {
 			report.Alerts++
 			for _, a := range r.Alerts {
-				if a.State == "firing" {
-					report.Firing = append(report.Firing, Firing{r.Name, a.Labels["severity"], a.Annotations["summary"], a.Annotations["next"], a.ActiveAt})
+				if a.State == "firing" && a.Labels["severity"] != noSeverity {
+					report.Firing = append(report.Firing, Firing{r.Name, a.Labels["severity"], a.Annotations["summary"], a.Annotations["next"], a.ActiveAt, fmt.Sprintf("%q", a.Labels)})
 				}
 			}
 		}
 	}
-	slices.SortStableFunc(report.Firing, func(a, b Firing) int {
-		return cmp.Or(cmp.Compare(a.Severity, b.Severity), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Means, b.Means))
-	})
+	slices.SortStableFunc(report.Firing, bySeverity)
 	return report, nil
 }

@@ -26,9 +26,14 @@ const (
 	ServerPort   = 9090
 	MachinePort  = 9390
 	ExporterPort = 9393
+	// SecondExporterPort is the port of a pair's second exporter. It differs from ExporterPort, so that either
+	// exporter can move to a machine that the other has not left yet.
+	SecondExporterPort = 9394
 
 	// ExporterJob is the Prometheus job name of weir's exporter, whose metrics cover the whole cluster.
 	ExporterJob = "weir"
+	// serverJob is the job in which the servers of a pair scrape each other.
+	serverJob = "weir-prometheus"
 
 	retentionFlag = "--storage.tsdb.retention.time="
 
@@ -43,14 +48,18 @@ type Spec struct {
 	Machines []Machine
 	// Home is the machine that runs Prometheus, or that only holds the files for an external one.
 	Home string
+	// SecondHome is an optional machine that has the same services and files as Home. The two form a pair.
+	SecondHome string
 	// Elsewhere is true if an external Prometheus scrapes the exporters.
 	Elsewhere bool
 	// Retention is how long Prometheus keeps metrics. The default is DefaultRetention.
 	Retention string
 	// Interval is the scrape interval. The default is DefaultInterval.
 	Interval time.Duration
-	// Alertmanager is the optional host:port address that alerts are sent to.
+	// Alertmanager holds the comma-separated host:port addresses that alerts are sent to. It may be empty.
 	Alertmanager string
+	// Watchdog installs the alert that always fires.
+	Watchdog bool
 	// Alerts overrides, by alert name, how long the condition must hold, such as "10m". The value Off disables
 	// the alert.
 	Alerts map[string]string
@@ -83,6 +92,23 @@ const (
 	DefaultInterval  = 30 * time.Second
 )
 
+// paired reports whether monitoring runs on two machines.
+func (s Spec) paired() bool { return s.SecondHome != "" }
+
+// isHome reports whether a machine runs Prometheus, or holds the files for an external one.
+func (s Spec) isHome(m Machine) bool { return m.Name == s.Home || m.Name == s.SecondHome }
+
+// alertmanagers returns the addresses that alerts are sent to.
+func (s Spec) alertmanagers() (all []string) {
+	if s.Alertmanager == "" {
+		return nil
+	}
+	for one := range strings.SplitSeq(s.Alertmanager, ",") {
+		all = append(all, strings.TrimSpace(one))
+	}
+	return all
+}
+
 // States returns the desired state of each machine, by machine name.
 func (s Spec) States() map[string]machine.State {
 	states := map[string]machine.State{}
@@ -93,7 +119,7 @@ func (s Spec) States() map[string]machine.State {
 			Directories: []machine.Directory{{Path: home, Owner: user, Group: user, Mode: 0o750, Data: true}},
 		}
 		add(&state, nodeExporter(), MachineUnit, MachinePort, s.exporter(m), nil)
-		if m.Name == s.Home {
+		if s.isHome(m) {
 			s.addServer(&state, m)
 		}
 		states[m.Name] = state
@@ -181,8 +207,10 @@ func Validate(s Spec) (p problem.List) {
 	if s.Interval != 0 && (s.Interval < time.Second || s.Interval > 2*time.Minute) {
 		p.Add("interval", "must be between 1s and 2m, got %s; Prometheus treats samples older than 5m as stale", s.Interval)
 	}
-	if s.Alertmanager != "" && !address.ValidWithPort(s.Alertmanager) {
-		p.Add("alertmanager", `invalid address %q: expected HOST:PORT, such as "10.0.0.9:9093"`, s.Alertmanager)
+	for _, one := range s.alertmanagers() {
+		if !address.ValidWithPort(one) {
+			p.Add("alertmanager", `invalid address %q: expected HOST:PORT, such as "10.0.0.9:9093"`, one)
+		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Alerts)) {
 		if !slices.ContainsFunc(Alerts, func(a Alert) bool { return a.Name == name }) {

@@ -95,7 +95,7 @@ func testMonitoring_AlertsFireAndResolve(t *testing.T) {
 	step(t, "add monitoring", func(t *testing.T) {
 		w.up(t, "")
 		before := w.processes(t)
-		const monitoring = "    monitoring: {interval: 5s, alerts: {BrokerDown: 5s, ReplicasBehind: 5s, LagGrows: 5s, QuorumMemberMissing: \"off\"}}\n"
+		const monitoring = "    monitoring: {machines: [watched-1, watched-2], watchdog: true, interval: 5s, alerts: {BrokerDown: 5s, ReplicasBehind: 5s, LagGrows: 5s, QuorumMemberMissing: \"off\"}}\n"
 		wantAll(t, w.up(t, monitoring), " alerts, 0 firing")
 		if after := w.processes(t); !slices.Equal(after, before) {
 			t.Errorf("monitoring has restarted brokers: processes %v, were %v", after, before)
@@ -118,6 +118,7 @@ func testMonitoring_AlertsFireAndResolve(t *testing.T) {
 		b := webtest.Open(t, 320, "172.30.137.11")
 		b.Navigate("http://172.30.137.11:9090/consoles/weir.html")
 		b.Await(settleTimeout, "document.querySelector('#alerts').textContent.includes('BrokerDown') && document.body.dataset.state === 'live'")
+		wantNone(t, b.Value("document.querySelector('#alerts').textContent"), "Watchdog", "unreachable")
 		if wide := b.Value("document.documentElement.scrollWidth"); wide != "320" {
 			t.Errorf("the page is %s wide in a window of 320", wide)
 		}

@@ -384,16 +384,22 @@ type Spark struct {
 
 // Monitoring configures metrics, the Prometheus server that collects them, and alerts.
 type Monitoring struct {
-	// Prometheus is the machine that runs the Prometheus server. Set it to `none` to use an existing server;
-	// the configuration files for that server are then written to the first machine. Defaults to the first
-	// machine.
+	// Machines lists one or two machines that each run Prometheus and weir's exporter. With two, alerts survive the
+	// loss of any one machine. Defaults to the machine in `prometheus`.
+	Machines []string `yaml:"machines" json:",omitempty"`
+	// Prometheus is the machine that runs the only Prometheus server, if `machines` is omitted. Set it to `none` to
+	// use an existing server; the configuration files for that server are then written to `machines`, or to the first
+	// machine. Defaults to the first machine.
 	Prometheus string `yaml:"prometheus"`
 	// Retention is the time for which metrics are kept, in hours, days or weeks. Defaults to `15d`.
 	Retention string `yaml:"retention" number:"text"`
 	// Interval is the scrape interval. Defaults to `30s`.
 	Interval Duration `yaml:"interval"`
-	// Alertmanager is the host:port address that alerts are sent to. Optional.
+	// Alertmanager is the host:port address that alerts are sent to. For an Alertmanager cluster, list all members,
+	// separated by commas. Optional.
 	Alertmanager string `yaml:"alertmanager"`
+	// Watchdog adds an alert that always fires, for a dead man's switch.
+	Watchdog bool `yaml:"watchdog" json:",omitempty"`
 	// Alerts overrides individual alerts by name. Each value is either how long the condition must hold before
 	// the alert fires, such as `10m`, or `off`.
 	Alerts Settings `yaml:"alerts"`

@@ -127,9 +127,12 @@ var legacySessionSettings = stack.Settings{"broker.heartbeat.interval.ms": "500"
 
 // matchEarlierVersion adjusts a freshly generated config to what an earlier version would have generated, based
 // on the settings present in the existing stack file.
-func matchEarlierVersion(c *stack.Config, existing stack.Kafka, monitored bool) {
-	if !monitored {
+func matchEarlierVersion(c *stack.Config, existing stack.Kafka, monitoring *stack.Monitoring) {
+	switch {
+	case monitoring == nil:
 		c.Monitoring = nil
+	case c.Monitoring != nil && len(monitoring.Machines) == 0:
+		c.Monitoring = &stack.Monitoring{Prometheus: c.Machines[0].Name}
 	}
 	if existing.TLS == nil {
 		c.Kafka.TLS = nil
@@ -172,7 +175,7 @@ func IsGenerated(p drive.Project, name string) bool {
 			generated, err1 := d.YAML(name)
 			was, err2 := app.ParseConfig(p, name, generated)
 			if err2 == nil && existing.Kafka != nil {
-				matchEarlierVersion(&was, *existing.Kafka, existing.Monitoring != nil)
+				matchEarlierVersion(&was, *existing.Kafka, existing.Monitoring)
 			}
 			return err1 == nil && err2 == nil && reflect.DeepEqual(existing, was)
 		})

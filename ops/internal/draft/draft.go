@@ -83,15 +83,17 @@ func (d Draft) YAML(name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	controllers, err := controllers(machines)
-	if err != nil {
-		return nil, err
+	names := make([]string, len(machines))
+	for i, m := range machines {
+		if names[i], err = scalar(m.Name); err != nil {
+			return nil, err
+		}
 	}
 	existing := d.Adopted != nil || d.Recovered != nil
 	var b bytes.Buffer
 	err = draftTemplate.Execute(&b, map[string]any{
 		"Stack": name, "Name": d.name(name), "Machines": machines, "SSH": d.SSH, "Own": d.Containers == 0, "There": existing, "Sections": sections,
-		"Article": d.Article, "KRaft": d.KRaft, "Presets": d.presets(existing), "Controllers": controllers, "Demo": !existing && (d.Demo || d.Article || d.Containers > 0), "Subnet": subnetKey(subnet),
+		"Article": d.Article, "KRaft": d.KRaft, "Presets": d.presets(names, existing), "Controllers": controllers(names), "Demo": !existing && (d.Demo || d.Article || d.Containers > 0), "Subnet": subnetKey(subnet),
 		"Page": d.Containers > 0 && !d.LocalWebPage, "First": machines[0].Name, "Second": machines[min(1, len(machines)-1)].Name, "Third": machines[min(2, len(machines)-1)].Name,
 	})
 	return b.Bytes(), err
@@ -102,19 +104,15 @@ const draftedControllers = 3
 
 // controllers returns the YAML entries that make the first machines dedicated controllers. It returns "" if
 // there are few enough brokers for combined mode.
-func controllers(machines []stack.Machine) (string, error) {
-	if len(machines) <= kafka.MaxControllers {
-		return "", nil
+func controllers(names []string) string {
+	if len(names) <= kafka.MaxControllers {
+		return ""
 	}
 	var all []string
-	for i, m := range machines[:draftedControllers] {
-		name, err := scalar(m.Name)
-		if err != nil {
-			return "", err
-		}
+	for i, name := range names[:draftedControllers] {
 		all = append(all, fmt.Sprintf("%s: %d", name, kafka.ControllerID(int32(i+1))))
 	}
-	return strings.Join(all, ", "), nil
+	return strings.Join(all, ", ")
 }
 
 // subnetKey returns the subnet value for the stack file, or "" if it is the default.

@@ -17,8 +17,8 @@ type presets struct {
 }
 
 // presets combines the presets of the default components and then of the requested components. existing is
-// true for an adopted or recovered cluster, which gets no defaults.
-func (d Draft) presets(existing bool) (all presets) {
+// true for an adopted or recovered cluster, which gets no defaults. machines holds the names as YAML values.
+func (d Draft) presets(machines []string, existing bool) (all presets) {
 	var defaults, requested []*descriptor.Preset
 	for _, c := range components.All() {
 		switch {
@@ -30,11 +30,7 @@ func (d Draft) presets(existing bool) (all presets) {
 		}
 	}
 	for _, p := range append(defaults, requested...) {
-		sections := p.Sections
-		if d.Containers > 0 {
-			sections = p.ContainerSections
-		}
-		for line := range strings.Lines(sections) {
+		for line := range strings.Lines(p.Sections(machines, d.Containers > 0)) {
 			all.Sections += "    " + line
 		}
 		if p.DemoJob != "" {

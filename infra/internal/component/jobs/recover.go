@@ -35,6 +35,10 @@ func (comp Component) Recover(r *survey.Survey) {
 				r.Add(m.Name, "job %s: %v", name, err)
 				continue
 			}
+			if slices.ContainsFunc(owned, func(implied ImpliedJob) bool { return implied.Job.Kind == j.Kind }) {
+				r.Note("job %s on %s is no longer needed; stop it on that machine and remove %s", name, m.Name, machine.ManifestPath(component))
+				continue
+			}
 			j.Machine = m.Name
 			all = append(all, listed{j, port})
 		}

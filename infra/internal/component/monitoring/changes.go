@@ -6,6 +6,7 @@ import "weir/infra/internal/config"
 func (Component) Changes() config.Changes {
 	return config.Changes{
 		"Config.monitoring":     {How: config.Live, Note: "brokers export metrics after their next restart; run `ops roll` to restart them now"},
+		"Monitoring.machines":   {How: config.Live, Note: "Prometheus starts on a new machine without the previous metrics"},
 		"Monitoring.prometheus": {How: config.Live, Note: "Prometheus starts on the new machine without its previous metrics"},
 	}.WithDefault(config.Change{How: config.Live}, config.Monitoring{})
 }

@@ -9,7 +9,6 @@ import (
 	"weir/infra/internal/component/jobs"
 	"weir/infra/internal/declare"
 	"weir/infra/weir"
-	"weir/provision/monitoring"
 )
 
 // declareAgents declares the metrics agents. It runs before the brokers are declared, so that they export metrics
@@ -33,7 +32,7 @@ func declareAgents(d *declare.Declaration) error {
 	return err
 }
 
-// declareServer declares Prometheus and the exporter. Prometheus does not need to wait for the brokers, because
+// declareServer declares Prometheus and the exporters. Prometheus does not need to wait for the brokers, because
 // alerts only fire after a grace period.
 func (comp Component) declareServer(d *declare.Declaration) error {
 	s := comp.Spec(d.Config)
@@ -61,5 +60,10 @@ func (comp Component) declareServer(d *declare.Declaration) error {
 	if d.Config.Kafka == nil {
 		return nil
 	}
-	return jobs.DeclareNative(d, exporter(d.Config), []int{monitoring.ExporterPort}, comp.exporterFlags(d.Config), append(slices.Clip(d.Entities), d.Brokers)...)
+	for _, e := range exporters(d.Config) {
+		if err := jobs.DeclareNative(d, e.Job, []int{e.port}, comp.exporterFlags(d.Config, e), append(slices.Clip(d.Entities), d.Brokers)...); err != nil {
+			return err
+		}
+	}
+	return nil
 }

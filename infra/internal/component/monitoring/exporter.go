@@ -12,50 +12,73 @@ import (
 	"weir/infra/internal/component/jobs"
 	"weir/infra/internal/config"
 	"weir/provision/address"
+	"weir/provision/job"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
 	"weir/provision/monitoring"
 )
 
-// probes returns the configured servers that an exporter on the given machine can query.
-func (comp Component) probes(c config.Config, from string) (all []component.Probe) {
+// probes returns the configured servers that an exporter on any of the given machines can query.
+func (comp Component) probes(c config.Config, from ...string) (all []component.Probe) {
 	for _, server := range comp.watched {
 		if !server.Configured(c) {
 			continue
 		}
-		if probe, reachable := server.Probe(c, from); reachable {
-			all = append(all, probe)
+		for _, machine := range from {
+			if probe, reachable := server.Probe(c, machine); reachable {
+				all = append(all, probe)
+				break
+			}
 		}
 	}
 	return all
 }
 
-// ImpliedJobs returns the exporter.
-func (Component) ImpliedJobs(c config.Config) []jobs.ImpliedJob {
-	return []jobs.ImpliedJob{{Job: exporter(c), Ports: []int{monitoring.ExporterPort}, Permissions: exporterPermissions(c)}}
+// ImpliedJobs returns the exporters.
+func (Component) ImpliedJobs(c config.Config) (all []jobs.ImpliedJob) {
+	for _, e := range exporters(c) {
+		all = append(all, jobs.ImpliedJob{Job: e.Job, Ports: []int{e.port}, Permissions: exporterPermissions(c)})
+	}
+	return all
 }
 
-// exporterJob is the name of the job that exports consumer group metrics. The name is reserved if monitoring is
-// enabled.
+// exporterJob is the kind of the jobs that export consumer group metrics, and the name of the first one.
 const exporterJob = "exporter"
 
-// exporter returns the metrics exporter as a Job, because it is deployed like one.
-func exporter(c config.Config) config.Job {
-	return config.Job{Name: exporterJob, Kind: exporterJob, Machine: homeMachine(c)}
+// exporter is a metrics exporter. It is deployed like a job, and its name is reserved.
+type exporter struct {
+	config.Job
+	port int
 }
 
-// exporterFlags returns the metrics exporter's command-line flags.
-func (comp Component) exporterFlags(c config.Config) []string {
+func (e exporter) unit() string { return job.Spec{Name: e.Name}.Unit() }
+
+// exporters returns the exporter of each monitoring machine. They are named by position instead of by machine, so that
+// replacing a machine updates a resource. Deleting the resource would fail if the machine is lost.
+func exporters(c config.Config) []exporter {
+	all := [maxHomes]exporter{
+		{config.Job{Name: exporterJob, Kind: exporterJob}, monitoring.ExporterPort},
+		{config.Job{Name: exporterJob + "-2", Kind: exporterJob}, monitoring.SecondExporterPort},
+	}
+	homes := homeMachines(c)
+	for i, machine := range homes {
+		all[i].Machine = machine
+	}
+	return all[:len(homes)]
+}
+
+// exporterFlags returns an exporter's command-line flags.
+func (comp Component) exporterFlags(c config.Config, e exporter) []string {
 	var brokers []string
 	spec := c.KafkaSpec().WithDefaults()
 	for _, b := range spec.Brokers {
 		brokers = append(brokers, b.Machine+"="+spec.ClientAddress(b))
 	}
-	home := config.Machine{Address: c.AddressOf(homeMachine(c))}
+	home := config.Machine{Address: c.AddressOf(e.Machine)}
 	flags := []string{
 		"--brokers=" + strings.Join(brokers, ","), "--members=" + strings.Join(quorumMembers(c, spec), ","),
 		"--interval=" + cmp.Or(time.Duration(c.Monitoring.Interval), monitoring.DefaultInterval).String(),
-		"--" + jobs.MetricsFlag + "=" + address.WithPort(metricsListenAddress(c, home), monitoring.ExporterPort),
+		"--" + jobs.MetricsFlag + "=" + address.WithPort(metricsListenAddress(c, home), e.port),
 	}
 	if spec.TLS != nil {
 		flags = append(flags, fmt.Sprintf("--tls-port=%d", spec.TLS.Port))
@@ -65,7 +88,7 @@ func (comp Component) exporterFlags(c config.Config) []string {
 	if users := certificateUsers(c); len(users) > 0 {
 		flags = append(flags, "--certificate-users="+strings.Join(users, ","))
 	}
-	for _, probe := range comp.probes(c, homeMachine(c)) {
+	for _, probe := range comp.probes(c, e.Machine) {
 		if probe.Address != "" { // otherwise, the server reports through the node exporter
 			flags = append(flags, "--"+probe.Component+"="+probe.Address)
 		}

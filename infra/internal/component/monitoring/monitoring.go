@@ -4,6 +4,7 @@ package monitoring
 
 import (
 	"fmt"
+	"slices"
 
 	"weir/infra/internal/component"
 	"weir/infra/internal/component/jobs"
@@ -13,7 +14,6 @@ import (
 	"weir/infra/internal/validate"
 	"weir/provision/address"
 	"weir/provision/inventory"
-	"weir/provision/job"
 	"weir/provision/monitoring"
 	"weir/provision/release"
 )
@@ -37,19 +37,43 @@ func New(servers []component.Server) Component {
 // Configured reports whether the config has a monitoring section.
 func (Component) Configured(c config.Config) bool { return c.Monitoring != nil }
 
-// Roles returns the machine that runs Prometheus.
+// Roles returns the machines that run Prometheus.
 func (Component) Roles(c config.Config) []component.Role {
+	if len(c.Monitoring.Machines) > 0 {
+		return []component.Role{{Key: "monitoring.machines", Machines: c.Monitoring.Machines}}
+	}
 	return []component.Role{{Key: "monitoring.prometheus", Machines: []string{c.Monitoring.Prometheus}}}
 }
 
-// Exclude does nothing, because the section has no list of machines.
-func (Component) Exclude(*config.Config, func(string) bool) {}
+// Exclude removes machines from the monitoring machines.
+func (Component) Exclude(c *config.Config, excluded func(string) bool) {
+	c.Monitoring.Machines = slices.DeleteFunc(c.Monitoring.Machines, excluded)
+}
 
 // Settings returns nothing, because the component has no pass-through settings.
 func (Component) Settings(config.Config) map[string]component.Settings { return nil }
 
-// Warn does nothing, because the component has no warnings.
-func (Component) Warn(config.Config, *component.Warnings) {}
+// Warn warns if notifications depend on one machine, unless the user has chosen that in monitoring.machines. A stack
+// without an Alertmanager sends none, and an external Prometheus reports the loss of the exporter.
+func (Component) Warn(c config.Config, w *component.Warnings) {
+	m := c.Monitoring
+	if len(m.Machines) > 0 || m.Alertmanager == "" || m.Prometheus == noPrometheus {
+		return
+	}
+	if other := otherMachine(c, m.Prometheus); other != "" {
+		w.Durability.Add("monitoring", "no alert is sent while %[1]s is down, because only that machine runs Prometheus; add machines: [%[1]s, %[2]s] to this section (docs/monitoring.md#redundancy)", m.Prometheus, other)
+	}
+}
+
+// otherMachine returns the first machine that is not among the given ones, or "".
+func otherMachine(c config.Config, taken ...string) string {
+	for _, m := range c.Machines {
+		if !slices.Contains(taken, m.Name) {
+			return m.Name
+		}
+	}
+	return ""
+}
 
 // Releases returns the release of the metrics agent, if there are brokers to load it.
 func (Component) Releases(c config.Config) ([]release.Lock, error) {
@@ -86,32 +110,48 @@ const noPrometheus = "none"
 
 // Validate implements [component.Component].
 func (comp Component) Validate(c *validate.Checker) {
+	validateMachines(c)
+	for _, p := range monitoring.Validate(comp.Spec(*c.Config)) {
+		c.Add("monitoring."+p.Path, "%s", p.Message)
+	}
+	for i, j := range c.Config.Jobs {
+		if slices.ContainsFunc(exporters(*c.Config), func(e exporter) bool { return e.Name == j.Name }) {
+			c.Add(fmt.Sprintf("jobs[%d].name", i), "job name %s is reserved when monitoring is enabled; choose a different name", j.Name)
+		}
+	}
+}
+
+// validateMachines checks the two keys that select the monitoring machines, and applies the default.
+func validateMachines(c *validate.Checker) {
 	m := c.Config.Monitoring
+	if len(m.Machines) > 0 {
+		c.MachinesOrAll("monitoring.machines", &m.Machines)
+		if len(m.Machines) > maxHomes {
+			c.Add("monitoring.machines", "must list one or two machines, got %d", len(m.Machines))
+		}
+		if m.Prometheus != "" && m.Prometheus != noPrometheus && !slices.Contains(m.Machines, m.Prometheus) {
+			c.Add("monitoring.prometheus", "machine %q is not listed in monitoring.machines; remove this key", m.Prometheus)
+		}
+		return
+	}
 	if m.Prometheus == "" && len(c.Config.Machines) > 0 && !c.Undecodable["monitoring.prometheus"] {
 		m.Prometheus = c.Config.Machines[0].Name
 	}
 	if m.Prometheus != noPrometheus {
 		c.MachineRef("monitoring.prometheus", m.Prometheus)
 	}
-	for _, p := range monitoring.Validate(comp.Spec(*c.Config)) {
-		c.Add("monitoring."+p.Path, "%s", p.Message)
-	}
-	for i, j := range c.Config.Jobs {
-		if j.Name == exporterJob {
-			c.Add(fmt.Sprintf("jobs[%d].name", i), "job name %s is reserved when monitoring is enabled; choose a different name", exporterJob)
-		}
-	}
 }
 
-// prometheus returns the inventory entry for the Prometheus server that weir manages, or nil.
+// prometheus returns the inventory entry for the first Prometheus server that weir manages, or nil.
 func prometheus(c config.Config) *inventory.Monitoring {
-	if c.Monitoring.Prometheus == noPrometheus {
+	all := exporters(c)
+	if c.Monitoring.Prometheus == noPrometheus || len(all) == 0 {
 		return nil
 	}
-	home := homeMachine(c)
-	m := inventory.Monitoring{Machine: home, Address: address.WithPort(c.AddressOf(home), monitoring.ServerPort), Unit: monitoring.ServerUnit}
+	first := all[0]
+	m := inventory.Monitoring{Machine: first.Machine, Address: address.WithPort(c.AddressOf(first.Machine), monitoring.ServerPort), Unit: monitoring.ServerUnit}
 	if c.Kafka != nil {
-		m.Exporter = job.Spec{Name: exporterJob}.Unit()
+		m.Exporter = first.unit()
 	}
 	return &m
 }
@@ -121,38 +161,14 @@ func watchers(c config.Config) (all []inventory.Server) {
 	for _, m := range c.Machines {
 		all = append(all, inventory.Server{Name: inventory.MachineMetrics, Machine: m.Name, Unit: monitoring.MachineUnit, Port: monitoring.MachinePort})
 	}
-	switch home := homeMachine(c); {
-	case c.Monitoring.Prometheus != noPrometheus:
-		all = append(all, inventory.Server{Name: inventory.PrometheusService, Machine: home, Unit: monitoring.ServerUnit, Port: monitoring.ServerPort})
-	case c.Kafka != nil:
-		all = append(all, inventory.Server{Name: inventory.ExporterService, Machine: home, Unit: job.Spec{Name: exporterJob}.Unit(), Port: monitoring.ExporterPort})
+	external := c.Monitoring.Prometheus == noPrometheus
+	for i, e := range exporters(c) {
+		if c.Kafka != nil && (external || i > 0) {
+			all = append(all, inventory.Server{Name: inventory.ExporterService, Machine: e.Machine, Unit: e.unit(), Port: e.port})
+		}
+		if !external {
+			all = append(all, inventory.Server{Name: inventory.PrometheusService, Machine: e.Machine, Unit: monitoring.ServerUnit, Port: monitoring.ServerPort})
+		}
 	}
 	return all
-}
-
-// Recover recovers the monitoring section. The exporter is not recovered as a job, because users do not
-// declare it.
-func (Component) Recover(r *survey.Survey) {
-	names := r.MachinesWith(monitoring.Component)
-	if len(names) == 0 {
-		return
-	}
-	found := &config.Monitoring{}
-	for _, name := range names {
-		s, home, err := monitoring.Read(r.Remains[name].Texts)
-		if err != nil {
-			r.Add(name, "%v", err)
-		}
-		if !home || err != nil {
-			continue
-		}
-		found.Retention, found.Interval, found.Alertmanager, found.Alerts = s.Retention, config.Duration(s.Interval), s.Alertmanager, s.Alerts
-		switch {
-		case s.Elsewhere:
-			found.Prometheus = noPrometheus
-		case r.Found.Config.Machines[0].Name != name:
-			found.Prometheus = name
-		}
-	}
-	r.Found.Config.Monitoring = found
 }

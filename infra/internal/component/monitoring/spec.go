@@ -24,22 +24,34 @@ func metricsListenAddress(c config.Config, m config.Machine) string {
 	return m.Address
 }
 
-// homeMachine returns the machine that runs Prometheus, or that holds the configuration files for an
-// external server.
-func homeMachine(c config.Config) string {
-	if c.Monitoring.Prometheus == noPrometheus {
-		return c.Machines[0].Name
+// homeMachines returns the machines that run the exporter and Prometheus, or that hold the configuration files
+// for an external server. There are at most maxHomes, even if the config is invalid.
+func homeMachines(c config.Config) []string {
+	switch m := c.Monitoring; {
+	case len(m.Machines) > 0:
+		return m.Machines[:min(len(m.Machines), maxHomes)]
+	case m.Prometheus != noPrometheus && m.Prometheus != "":
+		return []string{m.Prometheus}
+	case len(c.Machines) > 0:
+		return []string{c.Machines[0].Name}
 	}
-	return c.Monitoring.Prometheus
+	return nil
 }
+
+// maxHomes is the maximum length of monitoring.machines.
+const maxHomes = 2
 
 // Spec returns the monitoring spec. c.Monitoring must not be nil.
 func (comp Component) Spec(c config.Config) monitoring.Spec {
 	m := c.Monitoring
 	s := monitoring.Spec{Cluster: c.Name, Elsewhere: m.Prometheus == noPrometheus}
 	carry.Copy(&s, m)
-	if len(c.Machines) > 0 {
-		s.Home = homeMachine(c)
+	homes := homeMachines(c)
+	if len(homes) > 0 {
+		s.Home = homes[0]
+	}
+	if len(homes) > 1 {
+		s.SecondHome = homes[1]
 	}
 	var brokers map[string]int32
 	if c.Kafka != nil {
@@ -55,7 +67,7 @@ func (comp Component) Spec(c config.Config) monitoring.Spec {
 	if c.Kafka == nil {
 		return s
 	}
-	for _, probe := range comp.probes(c, s.Home) {
+	for _, probe := range comp.probes(c, homes...) {
 		s.Parts = append(s.Parts, probe.Component)
 	}
 	if len(certificateUsers(c)) > 0 {
@@ -67,7 +79,9 @@ func (comp Component) Spec(c config.Config) monitoring.Spec {
 			s.Targets = append(s.Targets, monitoring.Target{Job: job, Machine: n.Machine, Address: address.WithPort(c.AddressOf(n.Machine), port)})
 		}
 	}
-	s.Targets = append(s.Targets, monitoring.Target{Job: monitoring.ExporterJob, Machine: s.Home, Address: address.WithPort(c.AddressOf(s.Home), monitoring.ExporterPort)})
+	for _, e := range exporters(c) {
+		s.Targets = append(s.Targets, monitoring.Target{Job: monitoring.ExporterJob, Machine: e.Machine, Address: address.WithPort(c.AddressOf(e.Machine), e.port)})
+	}
 	return s
 }
 

@@ -60,8 +60,8 @@ type Preset struct {
 	// Usage describes the flag of ops init, which has the component's name. If it is empty, there is no flag, and
 	// every new stack except the article's includes the component.
 	Usage string
-	// Sections is the YAML for the user's own machines, and ContainerSections is the YAML for containers.
-	Sections, ContainerSections string
+	// Sections returns the YAML. machines holds at least one name, each encoded as a YAML value.
+	Sections func(machines []string, containers bool) string
 	// DemoJob is the kind and name of a job that reads the demo topic, or "".
 	DemoJob string
 	// OldestKafka is the oldest Kafka version that a component with a flag supports. It is newer than the
@@ -98,6 +98,6 @@ type Deployed struct {
 	StackOption string
 	// Open opens a session, which the caller must close.
 	Open func(context.Context) (*connection.Session, error)
-	// Failing reports whether a service on a machine is known to be stopped or crash-looping.
-	Failing func(ctx context.Context, s *connection.Session, machine, service string) bool
+	// Failing reports whether a service is stopped or crash-looping on all of its machines that are reachable.
+	Failing func(ctx context.Context, s *connection.Session, service string) bool
 }

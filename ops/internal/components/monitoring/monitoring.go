@@ -3,6 +3,7 @@ package monitoring
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"weir/ops/internal/components/descriptor"
@@ -11,15 +12,20 @@ import (
 	"weir/provision/timeout"
 )
 
-// section enables monitoring with its defaults.
-const section = "monitoring: {}\n"
+// section returns the monitoring section of a new stack file, which survives the loss of any one machine.
+func section(machines []string, _ bool) string {
+	if len(machines) < 2 {
+		return "monitoring: {watchdog: true}\n"
+	}
+	return fmt.Sprintf("monitoring: {machines: [%s, %s], watchdog: true}\n", machines[0], machines[1])
+}
 
 // Descriptor describes monitoring to the commands.
 func Descriptor() descriptor.Component {
 	return descriptor.Component{
 		Descriptor: monitoring.Descriptor(),
 		Declared:   func(c inventory.Cluster) bool { return c.Monitoring != nil },
-		Preset:     &descriptor.Preset{Sections: section, ContainerSections: section},
+		Preset:     &descriptor.Preset{Sections: section},
 		Next: func(ctx context.Context, d descriptor.Deployed) (string, string) {
 			return "monitoring", summary(ctx, d)
 		},
@@ -41,7 +47,8 @@ func summary(ctx context.Context, d descriptor.Deployed) string {
 	for {
 		found := Query(ctx, s)
 		if found.Error == "" {
-			found.ExporterDown = d.Failing(ctx, s, d.Cluster.Monitoring.Machine, inventory.ExporterService)
+			found.Unreachable = nil // the other server may still be starting
+			found.ExporterDown = d.Failing(ctx, s, inventory.ExporterService)
 			return found.String()
 		}
 		if timeout.Pause(ctx, prometheusStart/20) != nil {

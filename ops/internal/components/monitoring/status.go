@@ -3,35 +3,84 @@ package monitoring
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/ui/table"
+	"weir/provision/address"
+	"weir/provision/inventory"
 	"weir/provision/monitoring"
+	"weir/provision/parallel"
 	"weir/provision/phrase"
+	"weir/provision/remote"
 )
 
 // Status describes the firing alerts.
 type Status struct {
-	// Prometheus is the address of the Prometheus server, as host:port.
+	// Prometheus is the address of the first Prometheus server that responded, as host:port. If none did, it is
+	// the address of the first server.
 	Prometheus string `json:"prometheus"`
-	// Error explains why the query to Prometheus failed. If it is set, there is no alert data.
+	// Error explains why no Prometheus server could be queried. If it is set, there is no alert data.
 	Error string `json:"error,omitempty"`
-	// ExporterDown is true if the exporter is stopped or crash-looping. Most alerts depend on its
-	// metrics and cannot fire then.
+	// Unreachable lists the machines whose Prometheus server did not respond, if another server did.
+	Unreachable []string `json:"unreachable,omitempty"`
+	// ExporterDown is true if every exporter on a reachable machine is stopped or crash-looping. Most alerts depend
+	// on an exporter's metrics and cannot fire then.
 	ExporterDown bool `json:"exporterDown,omitempty"`
 	monitoring.Report
 }
 
-// Query queries the cluster's Prometheus server for alerts, and leaves ExporterDown unset. It returns nil if the
-// cluster has no monitoring.
-func Query(ctx context.Context, s *connection.Session) *Status {
-	if s.Cluster.Monitoring == nil {
+// server is a Prometheus server, with its address as host:port.
+type server struct{ machine, address string }
+
+// servers returns the cluster's Prometheus servers, in order.
+func servers(c inventory.Cluster) []server {
+	if c.Monitoring == nil {
 		return nil
 	}
-	m := &Status{Prometheus: s.Cluster.Monitoring.Address}
-	var err error
-	if m.Report, err = monitoring.FetchAlerts(ctx, s, m.Prometheus); err != nil {
-		m.Error = err.Error()
+	all := []server{{c.Monitoring.Machine, c.Monitoring.Address}}
+	for _, w := range c.Watchers {
+		if w.Name != inventory.PrometheusService || w.Machine == c.Monitoring.Machine {
+			continue
+		}
+		if m, err := c.Machine(w.Machine); err == nil {
+			all = append(all, server{m.Name, address.WithPort(m.Address, w.Port)})
+		}
+	}
+	return all
+}
+
+// Query queries the cluster's Prometheus servers for alerts, and leaves ExporterDown unset. It returns nil if the
+// cluster has no monitoring.
+func Query(ctx context.Context, s *connection.Session) *Status {
+	return query(ctx, s, servers(s.Cluster))
+}
+
+func query(ctx context.Context, d remote.Dialer, all []server) *Status {
+	if len(all) == 0 {
+		return nil
+	}
+	type response struct {
+		report monitoring.Report
+		err    error
+	}
+	responses := parallel.Map(all, func(one server) response {
+		report, err := monitoring.FetchAlerts(ctx, d, one.address)
+		return response{report, err}
+	})
+	m := &Status{}
+	var failures []string
+	for i, r := range responses {
+		if m.Report = m.Merge(r.report); r.err != nil {
+			m.Unreachable, failures = append(m.Unreachable, all[i].machine), append(failures, r.err.Error())
+		} else if m.Prometheus == "" {
+			m.Prometheus = all[i].address
+		}
+	}
+	if m.Prometheus == "" {
+		m.Prometheus, m.Unreachable, m.Error = all[0].address, nil, strings.Join(failures, "; ")
 	}
 	for i, f := range m.Firing { // mark the commands, so that every output format adds the stack to them
 		if f.Next != "" {
@@ -42,13 +91,17 @@ func Query(ctx context.Context, s *connection.Session) *Status {
 }
 
 // DaysUntilFull returns the number of days until each broker's first disk is full, by machine. It is empty if the
-// cluster has no Prometheus server or the query fails.
+// cluster has no Prometheus server or all queries fail.
 func DaysUntilFull(ctx context.Context, s *connection.Session) map[string]float64 {
-	if s.Cluster.Monitoring == nil {
-		return nil
+	forecasts := parallel.Map(servers(s.Cluster), func(one server) map[string]float64 {
+		days, _ := monitoring.UntilFull(ctx, s, one.address) // Query reports an unreachable Prometheus
+		return days
+	})
+	all := map[string]float64{}
+	for _, days := range slices.Backward(forecasts) { // the first server takes precedence, but a new one has no history
+		maps.Copy(all, days)
 	}
-	days, _ := monitoring.UntilFull(ctx, s, s.Cluster.Monitoring.Address) // Query reports an unreachable Prometheus
-	return days
+	return all
 }
 
 // String summarizes the alerts in one line.
@@ -56,10 +109,14 @@ func (m Status) String() string {
 	if m.Error != "" {
 		return "cannot query alerts: " + table.Clean(m.Error)
 	}
+	text := fmt.Sprintf("%s, %d firing", phrase.Count(m.Alerts, "alert"), len(m.Firing))
 	if m.ExporterDown {
-		return fmt.Sprintf("most alerts cannot fire because the exporter is stopped or crash-looping: http://%s%s", m.Prometheus, monitoring.ConsolePath)
+		text = "most alerts cannot fire because the exporter is stopped or crash-looping"
 	}
-	return fmt.Sprintf("%s, %d firing: http://%s%s", phrase.Count(m.Alerts, "alert"), len(m.Firing), m.Prometheus, monitoring.ConsolePath)
+	if len(m.Unreachable) > 0 {
+		text += " (Prometheus on " + strings.Join(m.Unreachable, ", ") + " is unreachable)"
+	}
+	return text + ": http://" + m.Prometheus + monitoring.ConsolePath
 }
 
 // Table lists the firing alerts. It returns nil if no alert is firing.

@@ -41,8 +41,8 @@ restarted once all others are registered and every job has executors.`,
 		},
 		Preset: &descriptor.Preset{
 			Usage:    "add HDFS and Spark; with --demo, also run the popularity calculator on Spark",
-			Sections: fileSystem + "spark: {}\n", ContainerSections: fileSystem + "spark: {cores: 2, memory: 1g}\n",
-			DemoJob: spark.JobKind, OldestKafka: "0.10", Unauthenticated: true,
+			Sections: sections,
+			DemoJob:  spark.JobKind, OldestKafka: "0.10", Unauthenticated: true,
 		},
 		WebUI: &descriptor.WebUI{
 			Help: `"ops open spark" forwards the Spark master's web UI in the same way. It links to the UIs of the
@@ -63,4 +63,12 @@ func restartGroup(service string) descriptor.Group {
 
 func next(_ context.Context, d descriptor.Deployed) (label, text string) {
 	return "Spark web UI", "`ops open spark" + d.StackOption + "`"
+}
+
+// sections returns the sections of a new stack file.
+func sections(_ []string, containers bool) string {
+	if containers {
+		return fileSystem + "spark: {cores: 2, memory: 1g}\n"
+	}
+	return fileSystem + "spark: {}\n"
 }

@@ -3,6 +3,7 @@ package status
 import (
 	"context"
 	"fmt"
+	"sync"
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/topics/topic"
@@ -29,8 +30,10 @@ func queryDiskUsage(ctx context.Context, s *connection.Session) (all diskUsage) 
 			addresses[id] = address
 		}
 	}
+	var wg sync.WaitGroup // a lost machine uses up the timeout of either query
+	wg.Go(func() { all.days = daysUntilFull(ctx, s) })
 	all.disks, _ = topic.Sizes(ctx, s, addresses) // unresponsive brokers are reported elsewhere
-	all.days = daysUntilFull(ctx, s)
+	wg.Wait()
 	return all
 }
 

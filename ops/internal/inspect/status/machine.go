@@ -3,6 +3,7 @@ package status
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -100,22 +101,29 @@ func Machines(ctx context.Context, s *connection.Session) []Machine {
 	return parallel.Map(s.Cluster.Machines, func(m inventory.Machine) Machine { return probeMachine(ctx, s, m) })
 }
 
-// Failing probes a machine, and reports whether a service on it is known to be stopped or crash-looping.
-func Failing(ctx context.Context, s *connection.Session, machine, service string) bool {
-	m, err := s.Cluster.Machine(machine)
-	return err == nil && failing([]Machine{probeMachine(ctx, s, m)}, service)
+// Failing probes the machines that have a service, and reports whether it is stopped or crash-looping on every
+// reachable one.
+func Failing(ctx context.Context, s *connection.Session, service string) bool {
+	machines := slices.DeleteFunc(slices.Clone(s.Cluster.Machines), func(m inventory.Machine) bool {
+		return !slices.ContainsFunc(catalog.Services(s.Cluster, m.Name), func(v inventory.Service) bool { return v.Name == service })
+	})
+	return failing(parallel.Map(machines, func(m inventory.Machine) Machine { return probeMachine(ctx, s, m) }), service)
 }
 
-// failing reports whether a service is known to be stopped or crash-looping on any of the machines.
-func failing(machines []Machine, service string) bool {
+// failing reports whether a service is known to be stopped or crash-looping on a machine, and is not known to work on
+// another.
+func failing(machines []Machine, service string) (failed bool) {
 	for _, m := range machines {
 		for _, v := range m.Services {
-			if v.Component == service && v.Known && (v.Down() || v.Restarting()) {
-				return true
+			if v.Component != service || !v.Known {
+				continue
+			}
+			if failed = v.Down() || v.Restarting(); !failed {
+				return false
 			}
 		}
 	}
-	return false
+	return failed
 }
 
 func probeMachine(ctx context.Context, s *connection.Session, m inventory.Machine) Machine {

@@ -71,6 +71,20 @@ func TestMonitoring_ExporterDown(t *testing.T) {
 	}
 }
 
+func TestMonitoring_OneExporterOfPairSuffices(t *testing.T) {
+	running := Service{Component: inventory.ExporterService, Known: true, Active: "active", Sub: "running", PID: 7}
+	stopped, unreachable := Service{Component: inventory.ExporterService, Known: true, Active: "inactive"}, Service{Component: inventory.ExporterService}
+	for pair, want := range map[[2]Service]bool{
+		{stopped, running}: false, {running, stopped}: false, {unreachable, running}: false, {stopped, stopped}: true, {stopped, unreachable}: true,
+	} {
+		m := &monitoring.Status{}
+		(&Components{Monitoring: m}).checkExporter([]Machine{{Services: pair[:1]}, {Services: pair[1:]}})
+		if m.ExporterDown != want {
+			t.Errorf("%+v: got ExporterDown %t, want %t", pair, m.ExporterDown, want)
+		}
+	}
+}
+
 func TestStatus_ListsVotersOfUnfinishedChange(t *testing.T) {
 	c := inventory.Cluster{
 		Machines: []inventory.Machine{{Name: "m1", Address: "10.0.0.1"}},

@@ -1,0 +1,61 @@
+package monitoring
+
+import (
+	"slices"
+
+	"weir/infra/internal/config"
+	"weir/infra/internal/survey"
+	"weir/provision/monitoring"
+)
+
+// Recover recovers the monitoring section. The exporters are not recovered as jobs, because users do not
+// declare them.
+func (Component) Recover(r *survey.Survey) {
+	names := r.MachinesWith(monitoring.Component)
+	if len(names) == 0 {
+		return
+	}
+	found := &config.Monitoring{}
+	var pair []monitoring.Machine
+	for _, name := range names {
+		s, home, err := monitoring.Read(r.Remains[name].Texts)
+		if err != nil {
+			r.Add(name, "%v", err)
+		}
+		if !home || err != nil || len(pair) > 0 { // after an interrupted change, only one machine may list the pair
+			continue
+		}
+		pair = s.Machines
+		found = &config.Monitoring{Retention: s.Retention, Interval: config.Duration(s.Interval), Alertmanager: s.Alertmanager, Watchdog: s.Watchdog, Alerts: s.Alerts}
+		switch {
+		case s.Elsewhere:
+			found.Prometheus = noPrometheus
+		case len(pair) == 0 && r.Found.Config.Machines[0].Name != name:
+			found.Prometheus = name
+		}
+	}
+	found.Machines = recoverPair(r, pair)
+	r.Found.Config.Monitoring = found
+}
+
+// recoverPair returns the current names of a pair's machines. A lost machine may have a new name, or may not be
+// among the recovered machines at all, in which case another machine takes its place.
+func recoverPair(r *survey.Survey, pair []monitoring.Machine) (names []string) {
+	c := r.Found.Config
+	for _, was := range pair {
+		i := r.MachineIndex(was.Name)
+		if i < 0 {
+			i = slices.IndexFunc(c.Machines, func(m config.Machine) bool { return m.Address == was.Address })
+		}
+		if names = append(names, ""); i >= 0 && !slices.Contains(names, c.Machines[i].Name) {
+			names[len(names)-1] = c.Machines[i].Name
+		}
+	}
+	for i, name := range names {
+		if name == "" {
+			names[i] = otherMachine(c, names...)
+			r.Note("monitoring also ran on %s, which is not among these machines; check monitoring.machines", pair[i].Name)
+		}
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
+}
