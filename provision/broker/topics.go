@@ -15,6 +15,16 @@ import (
 	"weir/provision/phrase"
 )
 
+// MetadataWithoutTopics returns a request for the brokers, the controller and the cluster ID, whose response does not grow
+// with the partitions. It names a topic that does not exist, because sarama sends an empty list as a request for all topics.
+// Before Kafka 1.0, that would create the topic, so the request is for all topics.
+func MetadataWithoutTopics(version sarama.KafkaVersion) *sarama.MetadataRequest {
+	if !version.IsAtLeast(sarama.V1_0_0_0) {
+		return sarama.NewMetadataRequest(version, nil)
+	}
+	return sarama.NewMetadataRequest(version, []string{"__weir-no-topic"})
+}
+
 // CreateTopics creates topics in one request. failed holds the per-topic errors by name. err is set if the
 // request failed as a whole.
 func CreateTopics(client sarama.Client, topics map[string]*sarama.TopicDetail) (failed map[string]error, err error) {

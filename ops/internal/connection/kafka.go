@@ -135,8 +135,19 @@ func (k *clients) close() (err error) {
 // knows of the cluster: its id, brokers, controller and all topics. In KRaft mode the controller
 // is -1, because brokers name a random broker instead; see [Session.Quorum].
 func (s *Session) Metadata(ctx context.Context, machine string) (*sarama.MetadataResponse, error) {
+	return s.metadata(ctx, machine, allTopics)
+}
+
+// metadataRequest returns a new request for a protocol version.
+type metadataRequest func(sarama.KafkaVersion) *sarama.MetadataRequest
+
+func allTopics(version sarama.KafkaVersion) *sarama.MetadataRequest {
+	return sarama.NewMetadataRequest(version, nil)
+}
+
+func (s *Session) metadata(ctx context.Context, machine string, request metadataRequest) (*sarama.MetadataResponse, error) {
 	resp, err := WithBroker(ctx, s, machine, func(broker *sarama.Broker) (*sarama.MetadataResponse, error) {
-		return broker.GetMetadata(sarama.NewMetadataRequest(s.Config().Version, nil))
+		return broker.GetMetadata(request(s.Config().Version))
 	})
 	if err != nil {
 		return nil, err
@@ -152,7 +163,7 @@ func (s *Session) Metadata(ctx context.Context, machine string) (*sarama.Metadat
 // brokers that are cut off from that controller.
 func (s *Session) AnyMetadata(ctx context.Context) (*sarama.MetadataResponse, error) {
 	if !s.IsKRaft() {
-		return s.firstMetadata(ctx, nil)
+		return s.firstMetadata(ctx, allTopics, nil)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -166,7 +177,7 @@ func (s *Session) AnyMetadata(ctx context.Context) (*sarama.MetadataResponse, er
 		<-described
 		return status
 	}
-	response, err := s.firstMetadata(ctx, func(id int32) bool { return quorum().Quorum != nil && !quorum().Current(id) })
+	response, err := s.firstMetadata(ctx, allTopics, func(id int32) bool { return quorum().Quorum != nil && !quorum().Current(id) })
 	if err == nil {
 		response.ControllerID = quorum().Leader()
 	}
@@ -175,7 +186,7 @@ func (s *Session) AnyMetadata(ctx context.Context) (*sarama.MetadataResponse, er
 
 // firstMetadata returns the first response of any declared broker. The response of a stale broker
 // is used only if no other broker responds; stale may be nil.
-func (s *Session) firstMetadata(ctx context.Context, stale func(id int32) bool) (*sarama.MetadataResponse, error) {
+func (s *Session) firstMetadata(ctx context.Context, request metadataRequest, stale func(id int32) bool) (*sarama.MetadataResponse, error) {
 	if s.Cluster.Kafka == nil {
 		return nil, ErrNoKafka
 	}
@@ -187,7 +198,7 @@ func (s *Session) firstMetadata(ctx context.Context, stale func(id int32) bool) 
 	outcomes := make(chan outcome, len(s.Cluster.Kafka.Brokers))
 	for machine, id := range s.Cluster.Kafka.Brokers {
 		go func() {
-			response, err := s.Metadata(ctx, machine)
+			response, err := s.metadata(ctx, machine, request)
 			outcomes <- outcome{id, response, err}
 		}()
 	}

@@ -260,7 +260,7 @@ func (s *Session) VerifyClusterID(ctx context.Context) (id string, err error) {
 	if s.Cluster.Kafka == nil {
 		return "", nil
 	}
-	resp, err := s.firstMetadata(ctx, nil)
+	resp, err := s.firstMetadata(ctx, broker.MetadataWithoutTopics, nil)
 	if err != nil {
 		return "", err
 	}

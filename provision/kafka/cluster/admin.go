@@ -14,6 +14,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -39,10 +40,14 @@ type Admin struct {
 	// controllers, if set, lists controller addresses to query instead of the brokers; see ForControllers.
 	controllers []string
 
-	// views, descriptions and creations coalesce concurrent calls into one request.
+	// These coalesce concurrent calls into one request.
 	views        batch[struct{}, View]
+	topicViews   batch[string, View]
 	descriptions batch[string, kafka.Topic]
 	creations    batch[kafka.Topic, struct{}]
+	// sentinel names a topic that existed in the last listing of all topics. A starting broker reports every topic as
+	// unknown, so that result is conclusive only in a response that also has an existing topic.
+	sentinel atomic.Pointer[string]
 
 	mu     sync.Mutex
 	client sarama.Client

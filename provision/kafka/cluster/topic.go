@@ -48,29 +48,31 @@ func (a *Admin) Topics(ctx context.Context, names ...string) ([]kafka.Topic, err
 func (a *Admin) describe(ctx context.Context, what string, names ...string) ([]kafka.Topic, []error) {
 	all, errs := make([]kafka.Topic, len(names)), make([]error, len(names))
 	err := a.do(ctx, what, func(client sarama.Client, admin sarama.ClusterAdmin) error {
-		b, resp, err := a.metadata(client, admin)
+		b, resp, err := a.topicMetadata(client, admin, names)
 		if err != nil {
 			return err
 		}
-		var found []string
-		for n, name := range names {
-			all[n], errs[n] = kafka.Topic{Name: name}, kafka.ErrNoTopic
-			for _, t := range resp.Topics {
-				if t.Name == name {
-					countPartitions(&all[n], t.Partitions)
-					found, errs[n] = append(found, name), nil
-				}
+		found := make([]string, len(resp.Topics))
+		for i, t := range resp.Topics {
+			found[i] = t.Name
+		}
+		overrides, err := broker.TopicOverrides(b, found...)
+		if err != nil {
+			return err
+		}
+		existing := map[string]kafka.Topic{}
+		for i, t := range resp.Topics {
+			topic := kafka.Topic{Name: t.Name, Config: overrides[i]}
+			countPartitions(&topic, t.Partitions)
+			existing[t.Name] = topic
+		}
+		for i, name := range names {
+			all[i], errs[i] = kafka.Topic{Name: name}, kafka.ErrNoTopic
+			if topic, exists := existing[name]; exists {
+				all[i], errs[i] = topic, nil
 			}
 		}
-		results, err := broker.TopicOverrides(b, found...)
-		for i, config := range results {
-			for n, name := range names {
-				if name == found[i] {
-					all[n].Config = config
-				}
-			}
-		}
-		return err
+		return nil
 	})
 	if err != nil { // do not return all or errs, which a late response may still write to
 		return make([]kafka.Topic, len(names)), slices.Repeat([]error{err}, len(names))
@@ -184,11 +186,10 @@ func (a *Admin) Delete(ctx context.Context, name string) error {
 // TopicReady is the health gate after a topic change. It checks that the topic has the desired partition count
 // and that its replicas on live brokers are in sync. A broker that is down catches up when it returns.
 func (a *Admin) TopicReady(ctx context.Context, t kafka.Topic) error {
-	v, err := a.View(ctx)
+	v, err := a.topicView(ctx, t.Name)
 	if err != nil {
 		return err
 	}
-	v.Partitions = v.Of(t.Name)
 	if n := len(v.Partitions); n != int(t.Partitions) {
 		return fmt.Errorf("topic %s has %d of %d partitions", t.Name, n, t.Partitions)
 	}
@@ -204,7 +205,7 @@ func (a *Admin) TopicReady(ctx context.Context, t kafka.Topic) error {
 // SpreadLeaders makes each offline broker the preferred leader of one partition of a new topic, if another
 // broker is the preferred leader of several. Kafka always puts offline brokers last in the replica list.
 func (a *Admin) SpreadLeaders(ctx context.Context, topic string) error {
-	v, err := a.View(ctx)
+	v, err := a.topicView(ctx, topic)
 	if err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ import (
 // ControllerBy returns the controller ID as reported by the broker at address (host:port).
 func (a *Admin) ControllerBy(ctx context.Context, address string) (int32, error) {
 	resp, err := broker.WithConn(ctx, a.config(ctx), address, func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
-		return b.GetMetadata(sarama.NewMetadataRequest(a.access.Version, nil))
+		return b.GetMetadata(broker.MetadataWithoutTopics(a.access.Version))
 	})
 	if err != nil {
 		return -1, err
@@ -41,7 +41,7 @@ func (a *Admin) ExcludeUnreachable(ctx context.Context, v View, id int32) (View,
 	for i, other := range others {
 		wg.Go(func() {
 			_, err := broker.WithConn(ctx, a.config(ctx), v.Brokers[other], func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
-				return b.GetMetadata(sarama.NewMetadataRequest(a.access.Version, []string{}))
+				return b.GetMetadata(broker.MetadataWithoutTopics(a.access.Version))
 			})
 			if err != nil {
 				errs[i] = fmt.Errorf("broker %d is unreachable: %w", other, timeout.Cause(ctx, err))
