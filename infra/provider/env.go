@@ -25,8 +25,9 @@ type Env struct {
 	Runs *Runs
 	Options
 
-	admins     admins.Cache
-	containers containers
+	admins        admins.Cache
+	containers    containers
+	newPartitions partitionLimit
 	// clusters maps the names of the clusters to the names of their Cluster resources.
 	clusters sync.Map
 	// connectorLocks maps the names of the clusters to the mutexes of lockConnectors.

@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"strings"
 	"time"
@@ -100,7 +101,7 @@ func open(o Options) (p.Provider, *Env, error) {
 	if len(o.Pinned) > 0 {
 		provider = ignoreLogins(provider)
 	}
-	return withTimeoutFactor(provider, max(o.TimeoutFactor, 1)), env, err
+	return withTimeoutFactor(withEqualInputsSkipped(provider), max(o.TimeoutFactor, 1)), env, err
 }
 
 // Run serves the provider to the engine that started this process, until the engine stops it or exits.
@@ -138,6 +139,7 @@ func Serve(ctx context.Context, o Options) (port int, stop func() error, err err
 	if err != nil {
 		return 0, nil, err
 	}
+	provider = withConcurrencyLimit(ctx, provider, 4*runtime.GOMAXPROCS(0)) // the Pulumi CLI's default parallelism
 	server, err := p.RawServer(Name, Version, provider)(nil)
 	if err != nil {
 		return 0, nil, errors.Join(err, env.Close())
@@ -189,6 +191,19 @@ func orphaned() <-chan struct{} {
 		}
 	}()
 	return gone
+}
+
+// withEqualInputsSkipped reports no changes for identical inputs without calling Diff, which compares only inputs. The engine
+// diffs every resource twice, and infer derives the resource's schema again each time.
+func withEqualInputsSkipped(provider p.Provider) p.Provider {
+	diff := provider.Diff
+	provider.Diff = func(ctx context.Context, req p.DiffRequest) (p.DiffResponse, error) {
+		if len(req.IgnoreChanges) == 0 && req.Inputs.Equals(req.OldInputs) {
+			return p.DiffResponse{}, nil
+		}
+		return diff(ctx, req)
+	}
+	return provider
 }
 
 // withTimeoutFactor multiplies the machine and broker timeouts of each request by factor.

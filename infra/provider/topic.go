@@ -172,6 +172,13 @@ func (t Topic) ensure(ctx context.Context, a TopicArgs, grows bool) (err error) 
 	if err != nil {
 		return err
 	}
+	if grows {
+		release, err := t.env.newPartitions.acquire(ctx, a.Partitions)
+		if err != nil {
+			return err
+		}
+		defer release()
+	}
 	err = rollout.Wait(ctx, timeout.Scaled(ctx, topicTimeout), func(ctx context.Context) error {
 		modified, err := t.createOrUpdate(ctx, admin, a)
 		begun = begun || modified

@@ -9,11 +9,11 @@ import (
 func transform(key string, v property.Value, change func(key string, v property.Value) property.Value) property.Value {
 	switch {
 	case v.IsMap():
-		m := v.AsMap()
-		for k, item := range m.All {
-			m = m.Set(k, transform(k, item, change))
+		m := v.AsMap().AsMap() // Set would copy the whole map for each key
+		for k, item := range m {
+			m[k] = transform(k, item, change)
 		}
-		v = property.WithGoValue(v, m)
+		v = property.WithGoValue(v, property.NewMap(m))
 	case v.IsArray():
 		a := v.AsArray().AsSlice()
 		for i := range a {

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -41,6 +40,14 @@ import (
 
 // organization is the fixed organization name that file backends use.
 const organization = "organization"
+
+// parallelSteps is the number of steps that run at a time. Concurrent topics share Kafka requests and writes of the
+// state, so it is far above the CLI's default. The provider limits the other resources.
+const parallelSteps = 128
+
+// gcPercent applies while the engine runs, because it copies each resource's properties many times. Compared with Go's
+// default, it saves a seventh of the CPU time and takes a third more memory.
+const gcPercent = 200
 
 // Stack holds everything that the engine needs to operate on a stack.
 type Stack struct {
@@ -73,6 +80,7 @@ func init() {
 // Run executes an operation. A dry run changes nothing. watch receives the engine's events from a single
 // goroutine. Canceling ctx interrupts the operation: running steps finish, and their results are saved.
 func (s Stack) Run(ctx context.Context, kind apitype.UpdateKind, dry bool, watch func(events.EngineEvent)) error {
+	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 	at, err := s.target(ctx)
 	if err != nil {
 		return err
@@ -100,8 +108,7 @@ func (s Stack) Run(ctx context.Context, kind apitype.UpdateKind, dry bool, watch
 	}
 	start := time.Now()
 	_, changes, err := operations[kind](at, with, engine.UpdateOptions{
-		Parallel: int32(4 * runtime.GOMAXPROCS(0)), // same as the CLI's default
-		Refresh:  true, SkipPluginPreInstall: true, HostFactory: s.host,
+		Parallel: parallelSteps, Refresh: true, SkipPluginPreInstall: true, HostFactory: s.host,
 	}, dry)
 	<-drained
 	if k == nil {

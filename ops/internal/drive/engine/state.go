@@ -134,15 +134,27 @@ type snapshotManager struct {
 
 	mu    sync.Mutex
 	steps engine.JournalEntries
-	saved bool
+
+	// saving is held while the file is written, and guards the fields below.
+	saving sync.Mutex
+	// savedSteps is the number of journal entries that the file includes.
+	savedSteps int
+	backedUp   bool
 }
 
-// add appends a journal entry for a step, and saves the state if save is true.
+// add appends a journal entry for a step. If save is true, it returns only when the state file includes the entry.
+// The entries that are added during one write share the next, because each write has the size of the whole state.
 func (k *snapshotManager) add(kind engine.TestJournalEntryKind, step deploy.Step, save bool) error {
 	k.mu.Lock()
-	defer k.mu.Unlock()
 	k.steps = append(k.steps, engine.TestJournalEntry{Kind: kind, Step: step})
+	position := len(k.steps)
+	k.mu.Unlock()
 	if !save {
+		return nil
+	}
+	k.saving.Lock()
+	defer k.saving.Unlock()
+	if k.savedSteps >= position {
 		return nil
 	}
 	return k.save()
@@ -181,32 +193,48 @@ func (*snapshotManager) SetSnippets([]resource.Snippet) error { return nil }
 
 // Close saves the state, including the results of read-only steps.
 func (k *snapshotManager) Close() error {
-	k.mu.Lock()
-	defer k.mu.Unlock()
+	k.saving.Lock()
+	defer k.saving.Unlock()
 	return k.save()
 }
 
 // save writes the state even if it fails its integrity check, because it is the only record of the steps taken.
 func (k *snapshotManager) save() error {
-	now, broken := k.steps.Snap(k.base)
+	k.mu.Lock()
+	steps := k.steps
+	k.mu.Unlock()
+	now, broken := steps.Snap(k.base)
 	now.Manifest = deploy.Manifest{Time: time.Now(), Version: version.Version}
 	now.Manifest.Magic = now.Manifest.NewMagic()
-	saved, err := stack.SerializeCheckpoint(k.name, now, false)
-	if err != nil {
-		return err
-	}
-	text, err := compact(saved)
+	text, err := encodeCheckpoint(k.name, now)
 	if err != nil {
 		return err
 	}
 	file := k.stack.State
-	if !k.saved { // back up the state from before this run
-		k.saved = true
+	if !k.backedUp { // back up the state from before this run
+		k.backedUp = true
 		if err := preserve(file, file+".bak"); err != nil {
 			return err
 		}
 	}
-	return errors.Join(broken, write(file, text))
+	if err := errors.Join(broken, write(file, text)); err != nil {
+		return err
+	}
+	k.savedSteps = len(steps)
+	return nil
+}
+
+// encodeCheckpoint returns the contents of a state file. The result is that of [stack.SerializeCheckpoint], which takes
+// several times as long, because its indented JSON has to be compacted again.
+func encodeCheckpoint(name tokens.QName, snapshot *deploy.Snapshot) ([]byte, error) {
+	deployment, schema, features, err := stack.SerializeDeploymentWithMetadata(context.Background(), snapshot, false)
+	if err != nil {
+		return nil, err
+	}
+	return compact(struct {
+		apitype.VersionedCheckpoint
+		Checkpoint apitype.CheckpointV3 `json:"checkpoint"`
+	}{apitype.VersionedCheckpoint{Version: schema, Features: features}, apitype.CheckpointV3{Stack: name, Latest: deployment}})
 }
 
 // preserve copies file to name. It uses a hard link if the file system supports it, which is safe because the

@@ -132,6 +132,7 @@ type items struct {
 	stack    Stack
 	mu       sync.Mutex
 	observed []string // the state file during each mutating call
+	values   []string // the value in each of those calls
 }
 
 // serveItems serves the provider on a loopback port, and makes the engine attach to it.
@@ -193,7 +194,7 @@ func (f *items) provider() p.Provider {
 func (f *items) mutate(value string) (*p.InitializationFailed, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.observed = append(f.observed, describeState(f.stack))
+	f.observed, f.values = append(f.observed, describeState(f.stack)), append(f.values, value)
 	switch value {
 	case "fail":
 		return nil, errors.New("failed")
@@ -207,6 +208,6 @@ func (f *items) takeObserved() string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	all := strings.Join(f.observed, "; ")
-	f.observed = nil
+	f.observed, f.values = nil, nil
 	return all
 }
