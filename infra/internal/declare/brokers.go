@@ -1,6 +1,7 @@
 package declare
 
 import (
+	"cmp"
 	"net"
 	"slices"
 	"strconv"
@@ -30,15 +31,53 @@ func (d *Declaration) Release() weir.ReleasePtrInput {
 }
 
 // BrokerRefs returns the input with which a resource reaches the brokers.
-func (d *Declaration) BrokerRefs() weir.BrokerRefArray {
-	var refs weir.BrokerRefArray
-	for _, m := range d.Cluster.Machines {
-		if _, ok := d.Cluster.Kafka.Brokers[m.Name]; ok {
-			refs = append(refs, weir.BrokerRefArgs{
-				Machine: pulumi.String(m.Name), Connection: d.Connection(m.Name),
-				Address: pulumi.String(net.JoinHostPort(m.Address, strconv.Itoa(d.Cluster.Kafka.Port))), Properties: OptionalString(d.Cluster.Kafka.LoginFrom()),
-			})
+func (d *Declaration) BrokerRefs() weir.BrokerRefArray { return d.refsOf(d.brokerMachines()) }
+
+// topicBootstrapBrokers is the number of brokers that a topic's inputs list, unless its replication factor is higher.
+// Clients discover the others. With all of them, the state and every run would grow with topics times brokers.
+const topicBootstrapBrokers = 5
+
+// TopicBrokerRefs is like BrokerRefs for a topic. It lists only a few brokers of a large cluster.
+func (d *Declaration) TopicBrokerRefs(replicationFactor int) weir.BrokerRefArray {
+	return d.refsOf(bootstrapMachines(d.brokerMachines(), max(topicBootstrapBrokers, replicationFactor)))
+}
+
+// bootstrapMachines returns at most limit of the machines, in their order, from as many racks as possible. It prefers
+// machines that are not containers, because deleting their data needs a confirmation.
+func bootstrapMachines(all []config.Machine, limit int) []config.Machine {
+	var candidates []config.Machine
+	for _, containers := range []bool{false, true} {
+		for _, m := range all {
+			if m.Container == containers {
+				candidates = append(candidates, m)
+			}
 		}
+	}
+	rank, inRack := map[string]int{}, map[string]int{}
+	for _, m := range candidates {
+		rank[m.Name] = inRack[m.Rack]
+		inRack[m.Rack]++
+	}
+	slices.SortStableFunc(candidates, func(a, b config.Machine) int { return cmp.Compare(rank[a.Name], rank[b.Name]) })
+	chosen := candidates[:min(limit, len(candidates))]
+	return slices.DeleteFunc(slices.Clone(all), func(m config.Machine) bool {
+		return !slices.ContainsFunc(chosen, func(c config.Machine) bool { return c.Name == m.Name })
+	})
+}
+
+func (d *Declaration) brokerMachines() []config.Machine {
+	return slices.DeleteFunc(slices.Clone(d.Config.Machines), func(m config.Machine) bool {
+		_, isBroker := d.Cluster.Kafka.Brokers[m.Name]
+		return !isBroker
+	})
+}
+
+func (d *Declaration) refsOf(machines []config.Machine) (refs weir.BrokerRefArray) {
+	for _, m := range machines {
+		refs = append(refs, weir.BrokerRefArgs{
+			Machine: pulumi.String(m.Name), Connection: d.Connection(m.Name),
+			Address: pulumi.String(net.JoinHostPort(m.Address, strconv.Itoa(d.Cluster.Kafka.Port))), Properties: OptionalString(d.Cluster.Kafka.LoginFrom()),
+		})
 	}
 	return refs
 }

@@ -52,7 +52,7 @@ func declareWorkers(d *declare.Declaration) error {
 func declarePrerequisites(d *declare.Declaration) error {
 	version, options := pulumi.String(d.Config.Kafka.Version), d.OptionsIn(d.Brokers)
 	for _, t := range impliedTopics(d.Config) {
-		args := &weir.TopicArgs{Brokers: d.BrokerRefs(), KafkaVersion: version, Chroot: declare.OptionalString(d.Config.Kafka.Chroot), DeleteData: pulumi.Bool(false)}
+		args := &weir.TopicArgs{Brokers: d.TopicBrokerRefs(int(t.ReplicationFactor)), KafkaVersion: version, Chroot: declare.OptionalString(d.Config.Kafka.Chroot), DeleteData: pulumi.Bool(false)}
 		carry.Copy(args, t)
 		topic, err := weir.NewTopic(d.Context, d.Name(t.Name), args, options...)
 		if err != nil {

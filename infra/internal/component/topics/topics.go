@@ -53,7 +53,7 @@ func (Component) Resources() map[string]declare.Func {
 func declareTopics(d *declare.Declaration) error {
 	for _, t := range d.Config.Topics {
 		args := &weir.TopicArgs{
-			Brokers: d.BrokerRefs(), KafkaVersion: pulumi.String(d.Config.Kafka.Version), Zookeeper: registry(d),
+			Brokers: d.TopicBrokerRefs(int(t.ReplicationFactor)), KafkaVersion: pulumi.String(d.Config.Kafka.Version), Zookeeper: registry(d),
 			Chroot: declare.OptionalString(d.Config.Kafka.Chroot), DeleteData: pulumi.Bool(t.DeleteData),
 		}
 		carry.Copy(args, t)
