@@ -103,23 +103,20 @@ func LineOf(n *yaml.Node, path string) (line int) {
 	for found := true; found && path != ""; {
 		n = ResolveAlias(n)
 		found = false
-		content := n.Content
-		if n.Kind == yaml.MappingNode {
-			content = Entries(n)
-		}
-		for i, value := range content {
-			name, at := fmt.Sprintf("[%d]", i), value.Line
-			if n.Kind == yaml.MappingNode {
-				if i%2 == 0 {
-					continue
-				}
-				name, at = config.JoinPath("", content[i-1].Value), content[i-1].Line
-			}
-			rest, leads := strings.CutPrefix(path, name)
-			if leads && (rest == "" || rest[0] == '.' || rest[0] == '[') {
+		enter := func(name string, value *yaml.Node, at int) {
+			if rest, leads := strings.CutPrefix(path, name); leads && (rest == "" || rest[0] == '.' || rest[0] == '[') {
 				n, path, line, found = value, strings.TrimPrefix(rest, "."), at, true
-				break
 			}
+		}
+		if n.Kind == yaml.MappingNode {
+			for entries := Entries(n); len(entries) >= 2 && !found; entries = entries[2:] {
+				enter(config.JoinPath("", entries[0].Value), entries[1], entries[0].Line)
+			}
+			continue
+		}
+		var i int
+		if _, err := fmt.Sscanf(path, "[%d]", &i); err == nil && i >= 0 && i < len(n.Content) {
+			enter(fmt.Sprintf("[%d]", i), n.Content[i], n.Content[i].Line)
 		}
 	}
 	return line

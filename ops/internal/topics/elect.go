@@ -183,11 +183,13 @@ func checkLeaders(ctx context.Context, admin *cluster.Admin, partitions []cluste
 	if err != nil {
 		return err
 	}
+	offline := map[string]bool{}
+	for _, p := range view.With(cluster.Partition.Offline) {
+		offline[p.String()] = true
+	}
 	for _, p := range partitions {
-		for _, current := range view.Of(p.Topic) {
-			if current.ID == p.ID && current.Offline() {
-				return fmt.Errorf("partition %s has no leader yet", p)
-			}
+		if offline[p.String()] {
+			return fmt.Errorf("partition %s has no leader yet", p)
 		}
 	}
 	return nil

@@ -78,7 +78,8 @@ func (s State) Of(cluster *Resource) State {
 // clusterName returns the name of the cluster that the resources are installed for, or "" if nothing is installed.
 func (s State) clusterName() string {
 	for _, r := range s.Resources {
-		if in, _ := r.inputs(); r.Type == "weir:index:Host" || r.Type == "weir:index:Kafka" {
+		if r.Type == "weir:index:Host" || r.Type == "weir:index:Kafka" {
+			in, _ := r.inputs()
 			return in.Cluster
 		}
 	}

@@ -3,12 +3,14 @@
 package state
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"maps"
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -40,13 +42,30 @@ type Resource struct {
 	} `json:"stackTrace"`
 }
 
-// Read reads a state file.
+// lastRead holds the last result of Read. A command reads the state up to twenty times, and parsing one with thousands of
+// topics takes a tenth of a second. The key is the file's content, so the result cannot be stale.
+var lastRead struct {
+	sync.Mutex
+	text  []byte
+	state State
+}
+
+// Read reads a state file. Results share their slices and maps, so callers must not modify them.
 func Read(file string) (State, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return State{}, err
 	}
-	return Parse(text)
+	lastRead.Lock()
+	defer lastRead.Unlock()
+	if len(text) > 0 && bytes.Equal(text, lastRead.text) {
+		return lastRead.state, nil
+	}
+	parsed, err := Parse(text)
+	if err == nil {
+		lastRead.text, lastRead.state = text, parsed
+	}
+	return parsed, err
 }
 
 // Parse parses the contents of a state file.
@@ -91,7 +110,10 @@ func (s State) Output(name string) json.RawMessage {
 func (s State) Machines(kind string) map[string]bool {
 	machines := map[string]bool{}
 	for _, r := range s.Resources {
-		if in, _ := r.inputs(); r.Kind() == kind && in.Machine != "" {
+		if r.Kind() != kind {
+			continue
+		}
+		if in, _ := r.inputs(); in.Machine != "" {
 			machines[in.Machine] = true
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"weir/ops/internal/connection"
 	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/migration"
 	"weir/provision/kafka/registry"
 	"weir/provision/parallel"
@@ -171,12 +172,14 @@ func fillElectable(ctx context.Context, s *connection.Session, topics []Topic) {
 	if err != nil {
 		return
 	}
+	offline := map[string][]cluster.Partition{}
+	for _, p := range view.With(cluster.Partition.Offline) {
+		offline[p.Topic] = append(offline[p.Topic], p)
+	}
 	for _, t := range topics {
-		for i := range t.Partitions {
-			for _, p := range view.Of(t.Name) {
-				if p.ID == t.Partitions[i].ID && p.Offline() {
-					t.Partitions[i].Electable = p.Electable()
-				}
+		for _, p := range offline[t.Name] {
+			if i, found := slices.BinarySearchFunc(t.Partitions, p.ID, func(p Partition, id int32) int { return cmp.Compare(p.ID, id) }); found {
+				t.Partitions[i].Electable = p.Electable()
 			}
 		}
 	}

@@ -65,7 +65,7 @@ func markNeedsAllReplicas(c inventory.Cluster, topics []Topic) []Topic {
 	for i, t := range topics {
 		config, known := declared[t.Name]
 		is := kafka.Topic{ReplicationFactor: int16(t.ReplicationFactor), Config: config}
-		topics[i].NeedsAllReplicas = known && t.Exists && !c.MeantToNeedAll(t.Name) && is.NeedsAll(kafka.VersionOrDefault(c.Kafka.Version), c.Kafka.MinInsyncReplicas)
+		topics[i].NeedsAllReplicas = known && t.Exists && is.NeedsAll(kafka.VersionOrDefault(c.Kafka.Version), c.Kafka.MinInsyncReplicas) && !c.MeantToNeedAll(t.Name)
 	}
 	return topics
 }

@@ -180,7 +180,7 @@ func evalMinISR(c inventory.Cluster, topics []status.Topic, s settings) (f []rep
 func needsAllWarnings(c inventory.Cluster, topics []status.Topic, s settings) (names, warnings []string) {
 	version := kafka.VersionOrDefault(c.Kafka.Version)
 	for _, t := range topics {
-		if len(t.Partitions) > 0 && !c.MeantToNeedAll(t.Name) && !strings.HasPrefix(t.Name, cluster.ReceiptPrefix) && version.NeedsAll(s.topics[t.Name].minISR(), t.ReplicationFactor) {
+		if len(t.Partitions) > 0 && !strings.HasPrefix(t.Name, cluster.ReceiptPrefix) && version.NeedsAll(s.topics[t.Name].minISR(), t.ReplicationFactor) && !c.MeantToNeedAll(t.Name) {
 			names, warnings = append(names, t.Name), append(warnings, "topic "+t.Name+" "+kafka.NeedsAllWarning(t.ReplicationFactor))
 		}
 	}

@@ -28,6 +28,10 @@ const (
 // is not worth a check's entire timeout.
 const adminLimit = 4 * time.Second
 
+// topicConfigSources is the number of brokers that are queried for the topics' configs. Every broker has all of them, and
+// each response takes kilobytes per topic, so further brokers only add redundancy.
+const topicConfigSources = 3
+
 // settings holds the effective configs and the reassignments in progress.
 type settings struct {
 	// topics holds each topic's configs: all of them for declared topics, and only the configs for writes and
@@ -67,12 +71,17 @@ func (c *checker) querySettings(a clusterMetadata) settings {
 	var mu sync.Mutex
 	var failed []error
 	var wg sync.WaitGroup
+	queried := 0
 	for _, b := range a.kafka.Brokers {
 		if !b.Answers {
 			continue
 		}
+		var topics []string
+		if queried++; queried <= topicConfigSources {
+			topics = names(a.topics)
+		}
 		wg.Go(func() {
-			found, err := c.queryBrokerSettings(b.Machine, names(a.topics))
+			found, err := c.queryBrokerSettings(b.Machine, topics)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
@@ -126,9 +135,13 @@ type brokerSettings struct {
 func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSettings, error) {
 	self := broker.OneBroker(c.cluster.Kafka.Brokers[machine])
 	queries := []broker.ConfigQuery{{Subject: self, Names: slices.Concat(broker.BrokerThrottles, []string{kafka.TieredStorageKey})}}
+	declared := map[string]bool{ProbeTopic: true}
+	for _, t := range c.cluster.Topics {
+		declared[t.Name] = true
+	}
 	for _, topic := range topics {
 		q := broker.ConfigQuery{Subject: broker.Topic(topic)}
-		if !c.declares(topic) && topic != ProbeTopic {
+		if !declared[topic] {
 			q.Names = slices.Concat([]string{minISRSetting, kafka.TieredTopicKey}, broker.TopicThrottles)
 		}
 		queries = append(queries, q)
@@ -162,14 +175,4 @@ func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSe
 		}
 	}
 	return out, nil
-}
-
-// declares reports whether the inventory lists the topic.
-func (c *checker) declares(topic string) bool {
-	for _, t := range c.cluster.Topics {
-		if t.Name == topic {
-			return true
-		}
-	}
-	return false
 }
