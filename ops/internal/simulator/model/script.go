@@ -76,6 +76,7 @@ var (
 
 // Run runs a script.
 func (c connection) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
+	c.world.Scripts.Add(1)
 	switch {
 	case ctx.Err() != nil:
 		return remote.Result{}, context.Cause(ctx)

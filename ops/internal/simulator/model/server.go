@@ -92,6 +92,7 @@ func (w *World) serve(conn net.Conn, n *node, l listener, s *stores) {
 		if request == nil {
 			return
 		}
+		w.Requests.Add(1)
 		c.orderThrottles(request)
 		response := c.respond(request)
 		if response == nil || writeResponse(conn, correlation, response) != nil {

@@ -14,6 +14,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -36,6 +37,9 @@ const (
 
 // World is a set of machines and the cluster on them.
 type World struct {
+	// Scripts and Requests count the scripts that the machines and the Kafka requests that the nodes have received.
+	Scripts, Requests atomic.Int64
+
 	// OnMutation, if set, is called after each change that weir makes to a machine or to the cluster. It may call
 	// [Mutation.Snapshot], but no method of the World.
 	OnMutation func(Mutation)
