@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/exec"
 	"slices"
-	"syscall"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -34,43 +33,30 @@ type checkRequest struct {
 // checkCommand is the subcommand that reads a checkRequest from standard input and runs it.
 const checkCommand = "look"
 
-// checkCost holds the resource usage of a check subprocess.
-type checkCost struct {
-	// took is the wall time of the process, and cpu its CPU time.
-	took, cpu time.Duration
-	// memory is the peak resident set size in bytes.
-	memory int64
-}
-
 // checkTimeout allows for checking up to a hundred machines.
 const checkTimeout = time.Minute
 
 // runCheck runs a check in a subprocess. This measures only the provisioner, including connection setup. Any
 // drift is an error, because the measurement would then include different work.
-func runCheck(ctx context.Context, q checkRequest) (checkCost, error) {
+func runCheck(ctx context.Context, q checkRequest) (cost, error) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	input, err := json.Marshal(q)
 	if err != nil {
-		return checkCost{}, err
+		return cost{}, err
 	}
 	self, err := os.Executable()
 	if err != nil {
-		return checkCost{}, err
+		return cost{}, err
 	}
 	var output bytes.Buffer
 	cmd := exec.CommandContext(ctx, self, checkCommand)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(input), &output, &output
-	start := time.Now()
-	err = cmd.Run()
-	g := checkCost{took: time.Since(start)}
+	used, err := runProcess(cmd)
 	if err != nil {
-		return g, fmt.Errorf("check %d components: %w\n%s", len(q.Components), err, output.String())
+		return used, fmt.Errorf("check %d components: %w\n%s", len(q.Components), err, output.String())
 	}
-	usage := cmd.ProcessState.SysUsage().(*syscall.Rusage)
-	g.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-	g.memory = usage.Maxrss << 10 // Linux reports Maxrss in KiB
-	return g, nil
+	return used, nil
 }
 
 // serveCheck reads a checkRequest and returns any differences from the declared state as an error.

@@ -47,15 +47,22 @@ func (c cluster) topic() kafka.Topic {
 // config returns the stack file for the existing machines.
 func (c cluster) config() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "config:\n  weir:cluster:\n    name: %s\n    machines:\n", stack)
-	for _, m := range c.machines {
-		fmt.Fprintf(&b, "      - {name: %s, address: %s, hostKey: %q}\n", m.Name, m.Address, m.HostKey)
-	}
-	fmt.Fprintf(&b, "    ssh: {user: root, privateKeyFile: %q}\n", c.machines[0].PrivateKeyFile)
+	b.WriteString(machinesConfig(c.machines))
 	fmt.Fprintf(&b, "    zookeeper: {heap: %s, jvmOptions: %q}\n", zooKeeperHeap, c.jvmOptions)
 	fmt.Fprintf(&b, "    kafka: {heap: %s, jvmOptions: %q, config: {%s: \"%d\"}}\n", kafkaHeap, c.jvmOptions, retentionKey, c.retention)
 	t := c.topic()
 	fmt.Fprintf(&b, "    topics:\n      - {name: %s, partitions: %d, replicationFactor: %d}\n", t.Name, t.Partitions, t.ReplicationFactor)
+	return b.String()
+}
+
+// machinesConfig returns the beginning of a stack file, up to the machines and their SSH settings.
+func machinesConfig(machines []testenv.Machine) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "config:\n  weir:cluster:\n    name: %s\n    machines:\n", stack)
+	for _, m := range machines {
+		fmt.Fprintf(&b, "      - {name: %s, address: %s, hostKey: %q}\n", m.Name, m.Address, m.HostKey)
+	}
+	fmt.Fprintf(&b, "    ssh: {user: root, privateKeyFile: %q}\n", machines[0].PrivateKeyFile)
 	return b.String()
 }
 

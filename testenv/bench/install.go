@@ -9,7 +9,8 @@ import (
 )
 
 // measureInstall has weir and Ansible install the same cluster on the same machines. They run in ABBA order, so
-// that drift affects both equally. Both must produce the same result for the comparison to be valid.
+// that drift affects both equally. Both must produce the same result for the comparison to be valid. The floor is
+// measured after each of weir's installations.
 func measureInstall(ctx context.Context, l *lab) (findings, error) {
 	s, err := l.site(ctx)
 	if err == nil {
@@ -21,16 +22,27 @@ func measureInstall(ctx context.Context, l *lab) (findings, error) {
 	ours := timing("Install ZooKeeper, Kafka and a topic on 3 machines: `ops up`", 0)
 	theirs := slower("… Ansible", ours, 3)
 	i := installs{lab: l, site: s}
+	floor, overFloor := floorRows("starting the installed services", ours)
 	turns := []turn{{ours, i.weir}, {theirs, i.ansible}, {theirs, i.ansible}, {ours, i.weir}}
 	if s.rival == nil {
-		turns = []turn{{ours, i.weir}, {ours, i.weir}}
+		turns = []turn{{ours, i.weir}, {ours, i.weir}, {ours, i.weir}}
 	}
 	for _, t := range turns {
 		if err := i.run(ctx, t); err != nil {
 			return findings{}, err
 		}
+		if t.m != ours {
+			continue
+		}
+		took, err := s.startFloor(ctx)
+		if err != nil {
+			return findings{}, fmt.Errorf("%s: %w", floor.work, err)
+		}
+		l.record(floor, took)
 	}
-	return s.compared([]*measurement{ours}, theirs), nil
+	found := s.compared([]*measurement{ours}, theirs)
+	found.rows = append(found.rows, floor, overFloor())
+	return found, s.reset(ctx) // the floor has replaced the cluster that the stack's state describes
 }
 
 // turn is one timed run of a task.

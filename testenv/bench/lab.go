@@ -76,7 +76,7 @@ func (l *lab) site(ctx context.Context) (*site, error) {
 	}
 	s := &site{project: p}
 	s.retention, s.jvmOptions = firstRetention, quickStart
-	if s.machines, err = makeMachines(ctx, "", filepath.Join(l.dir, "keys")); err != nil {
+	if s.machines, err = makeMachines(ctx, defaultMachines, "", filepath.Join(l.dir, "keys")); err != nil {
 		return nil, err
 	}
 	if err := s.fetch(ctx); err != nil {

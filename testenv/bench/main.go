@@ -108,10 +108,12 @@ func (f *findings) add(more findings) {
 }
 
 // sections lists all benchmarks in table order. To add rows, write a function that returns them and register it
-// here; ROWS=NAME runs only that section. The first section destroys its own cluster before the next one
+// here; ROWS=NAME runs only that section. The first three sections destroy their clusters before the next one
 // starts, and the others share machines.
 var sections = []section{
 	{"ops", measureOps},
+	{"topics", measureTopics},
+	{"machines", measureMachines},
 	{"install", measureInstall},
 	{"noop", measureNoop},
 	{"roll", measureRoll},

@@ -73,7 +73,7 @@ const noChanges = ": no changes"
 // run creates a cluster on fresh machines, measures it, and destroys it.
 func (r round) run(ctx context.Context, n repeats) error {
 	// Create the machines in advance; the stack adopts them.
-	if _, err := makeMachines(ctx, r.dir, filepath.Join(r.dir, ".weir", stack)); err != nil {
+	if _, err := makeMachines(ctx, defaultMachines, r.dir, filepath.Join(r.dir, ".weir", stack)); err != nil {
 		return err
 	}
 	output, took, err := r.ops(ctx, "up", "--no-verify")
@@ -102,10 +102,10 @@ func (r round) run(ctx context.Context, n repeats) error {
 const healthTimeout = 3 * time.Minute
 
 // untilHealthy repeats `ops verify` until it succeeds, and returns the elapsed time.
-func (r round) untilHealthy(ctx context.Context) (time.Duration, error) {
+func (p project) untilHealthy(ctx context.Context, flags ...string) (time.Duration, error) {
 	start := time.Now()
 	for {
-		_, _, err := r.ops(ctx, "verify")
+		_, _, err := p.ops(ctx, append([]string{"verify"}, flags...)...)
 		unhealthy := (*exitError)(nil)
 		if err == nil || !errors.As(err, &unhealthy) || time.Since(start) > healthTimeout {
 			return time.Since(start), err

@@ -8,7 +8,7 @@ import (
 )
 
 func TestProjectRun_ErrorIncludesCommandAndOutput(t *testing.T) {
-	p := project{t.TempDir()}
+	p := project{t.TempDir(), commandTimeout}
 	_, _, err := p.run(t.Context(), "sh", "-c", "echo out; echo err >&2; exit 10")
 	exit := (*exitError)(nil)
 	if !errors.As(err, &exit) || exit.code != 10 {
@@ -22,16 +22,16 @@ func TestProjectRun_ErrorIncludesCommandAndOutput(t *testing.T) {
 }
 
 func TestProjectRun_MeasuresDuration(t *testing.T) {
-	p := project{t.TempDir()}
-	output, took, err := p.run(t.Context(), "sh", "-c", "sleep 0.2; echo $WEIR_ROOT")
+	p := project{t.TempDir(), commandTimeout}
+	output, used, err := p.run(t.Context(), "sh", "-c", "sleep 0.2; echo $WEIR_ROOT")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if strings.TrimSpace(output) != p.dir {
 		t.Errorf("WEIR_ROOT: got %q, want %q", output, p.dir)
 	}
-	if took < 200*time.Millisecond || took > commandTimeout {
-		t.Errorf("got %s, want at least 200ms", took)
+	if used.took < 200*time.Millisecond || used.took > commandTimeout || used.cpu > used.took || used.memory < 1<<18 {
+		t.Errorf("got %s, want at least 200ms, less CPU time, and the memory of a shell", used)
 	}
 }
 

@@ -36,12 +36,13 @@ type savedSection struct {
 // savedRow is a serialized measurement. To is the index of the row in the same section that it is compared
 // with, or -1.
 type savedRow struct {
-	Work   string
-	Unit   unit
-	Most   float64
-	Values []float64
-	To     int
-	Least  float64
+	Work     string
+	Unit     unit
+	Most     float64
+	Values   []float64
+	To       int
+	Least    float64
+	MaxRatio float64
 }
 
 func (k *savedSection) put(f findings) {
@@ -49,7 +50,7 @@ func (k *savedSection) put(f findings) {
 	for _, m := range f.rows {
 		row := savedRow{Work: m.work, Unit: m.unit, Most: m.limit, Values: m.values, To: -1}
 		if m.ratio != nil {
-			row.To, row.Least = slices.Index(f.rows, m.ratio.to), m.ratio.minRatio
+			row.To, row.Least, row.MaxRatio = slices.Index(f.rows, m.ratio.to), m.ratio.minRatio, m.ratio.maxRatio
 		}
 		k.Rows = append(k.Rows, row)
 	}
@@ -63,7 +64,7 @@ func (k savedSection) findings() findings {
 	}
 	for i, row := range k.Rows {
 		if row.To >= 0 && row.To < len(f.rows) {
-			f.rows[i].ratio = &ratio{of: f.rows[i], to: f.rows[row.To], minRatio: row.Least}
+			f.rows[i].ratio = &ratio{of: f.rows[i], to: f.rows[row.To], minRatio: row.Least, maxRatio: row.MaxRatio}
 		}
 	}
 	return f

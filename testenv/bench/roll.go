@@ -12,7 +12,7 @@ import (
 )
 
 // measureRoll measures a rolling restart of three brokers that applies a one-line change to server.properties.
-// The tools take turns, each time with a new value.
+// The tools take turns, each time with a new value. The floor restarts the brokers without a change.
 func measureRoll(ctx context.Context, l *lab) (findings, error) {
 	s, err := l.ensureInstalled(ctx)
 	if err == nil {
@@ -24,16 +24,19 @@ func measureRoll(ctx context.Context, l *lab) (findings, error) {
 	ours := timing("Rolling restart of 3 brokers for a config change: `ops up`", 0)
 	theirs := slower("… Ansible (`serial: 1`, waiting for the ISR)", ours, 1)
 	r := roll{lab: l, site: s}
-	turns := []turn{{ours, r.weir}, {theirs, r.ansible}, {theirs, r.ansible}, {ours, r.weir}, {ours, r.weir}, {theirs, r.ansible}}
-	if s.rival == nil {
-		turns = []turn{{ours, r.weir}, {ours, r.weir}}
-	}
-	for _, t := range turns {
+	floor, overFloor := floorRows("restarting the brokers in turn", ours)
+	weir, ansible, bare := turn{ours, r.weir}, turn{theirs, r.ansible}, turn{floor, s.restartFloor}
+	for _, t := range []turn{weir, bare, ansible, ansible, bare, weir, weir, bare, ansible} {
+		if t.m == theirs && s.rival == nil {
+			continue
+		}
 		if err := r.run(ctx, t); err != nil {
 			return findings{}, err
 		}
 	}
-	return s.compared([]*measurement{ours}, theirs), nil
+	found := s.compared([]*measurement{ours}, theirs)
+	found.rows = append(found.rows, floor, overFloor())
+	return found, nil
 }
 
 type roll struct {
@@ -41,14 +44,13 @@ type roll struct {
 	site *site
 }
 
-// run changes the setting and lets one tool roll it out. Afterward every broker must have been restarted, have
-// the new setting, and be in sync.
+// run measures one rolling restart. Afterward every broker must have been restarted, have
+// the declared setting, and be in sync.
 func (r roll) run(ctx context.Context, t turn) error {
 	before, err := r.processes(ctx)
 	if err != nil {
 		return err
 	}
-	r.site.retention++
 	took, err := t.do(ctx)
 	if err != nil {
 		return err
@@ -100,10 +102,14 @@ func (r roll) verifyRolled(ctx context.Context) error {
 	return rollout.Wait(ctx, settleTimeout, rolling.Roll{Admin: admin, Brokers: brokers}.Healthy, nil)
 }
 
-func (r roll) weir(ctx context.Context) (time.Duration, error) { return r.site.up(ctx, true) }
+func (r roll) weir(ctx context.Context) (time.Duration, error) {
+	r.site.retention++
+	return r.site.up(ctx, true)
+}
 
 func (r roll) ansible(ctx context.Context) (time.Duration, error) {
 	s := r.site
+	s.retention++
 	if err := s.rival.declare(s.cluster, s.pack); err != nil {
 		return 0, err
 	}

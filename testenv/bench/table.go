@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -38,8 +39,8 @@ type measurement struct {
 // ratio is the quotient of the medians of two measurements from the same run.
 type ratio struct {
 	of, to *measurement
-	// minRatio is the target lower bound for the ratio, or 0 for no target.
-	minRatio float64
+	// minRatio and maxRatio are the target bounds for the ratio, or 0 for no target. At most one is set.
+	minRatio, maxRatio float64
 }
 
 // value returns the quotient.
@@ -65,6 +66,11 @@ func (m *measurement) against(ours *measurement, minRatio float64) *measurement 
 	return again
 }
 
+// atMost compares m with another measurement. The target is that it is at most maxRatio times as large.
+func (m *measurement) atMost(maxRatio float64, to *measurement) {
+	m.ratio = &ratio{of: m, to: to, maxRatio: maxRatio}
+}
+
 // add records a duration.
 func (m *measurement) add(d time.Duration) { m.values = append(m.values, d.Seconds()) }
 
@@ -85,21 +91,33 @@ func (m *measurement) median() float64 {
 const none = "–"
 
 func (m *measurement) target() string {
-	switch {
-	case m.limit > 0:
-		return "≤ " + m.unit.format(m.limit)
-	case m.ratio != nil && m.ratio.minRatio > 0:
-		return fmt.Sprintf("≥ %.4g ×", m.ratio.minRatio)
+	var targets []string
+	if m.limit > 0 {
+		targets = append(targets, "≤ "+m.unit.format(m.limit))
 	}
-	return none
+	if m.ratio != nil && m.ratio.minRatio > 0 {
+		targets = append(targets, fmt.Sprintf("≥ %.4g ×", m.ratio.minRatio))
+	}
+	if m.ratio != nil && m.ratio.maxRatio > 0 {
+		targets = append(targets, fmt.Sprintf("≤ %.4g ×", m.ratio.maxRatio))
+	}
+	return cmp.Or(strings.Join(targets, ", "), none)
 }
 
-// met reports whether the median meets the target and, if the runs disagree, how many of them did. A ratio has
-// no individual runs, so it only gets a yes or no.
+// met reports whether each target is met, in the order of target.
 func (m *measurement) met() string {
-	if m.limit == 0 {
-		return m.ratioMet()
+	var results []string
+	if m.limit > 0 {
+		results = append(results, m.limitMet())
 	}
+	if r := m.ratio; r != nil && r.minRatio+r.maxRatio > 0 {
+		results = append(results, yesNo(r.value() >= r.minRatio && (r.maxRatio == 0 || r.value() <= r.maxRatio)))
+	}
+	return cmp.Or(strings.Join(results, ", "), none)
+}
+
+// limitMet reports whether the median is within the limit and, if the runs disagree, how many of them were.
+func (m *measurement) limitMet() string {
 	within := 0
 	for _, value := range m.values {
 		if value <= m.limit {
@@ -115,13 +133,6 @@ func (m *measurement) met() string {
 		return yesNo(ok)
 	}
 	return fmt.Sprintf("%s (%d of %d runs on target)", yesNo(ok), within, len(m.values))
-}
-
-func (m *measurement) ratioMet() string {
-	if m.ratio == nil || m.ratio.minRatio == 0 {
-		return none
-	}
-	return yesNo(m.ratio.value() >= m.ratio.minRatio)
 }
 
 func yesNo(ok bool) string {

@@ -1,0 +1,131 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"time"
+
+	"weir/provision/kafka"
+	kafkacluster "weir/provision/kafka/cluster"
+	"weir/provision/remote"
+	"weir/provision/timeout"
+	"weir/provision/zookeeper"
+)
+
+// This file measures the floor of an installation and of a rolling restart: the time that the services themselves need.
+// It changes no file and checks nothing beforehand.
+
+const (
+	// floorTarget is the most that weir should take, as a multiple of the floor.
+	floorTarget = 1.3
+	// floorPoll is the interval between health checks. More frequent ones would take CPU time from the starting JVMs.
+	floorPoll = 100 * time.Millisecond
+	// floorTimeout limits each wait, which normally takes seconds.
+	floorTimeout = 3 * time.Minute
+)
+
+// floorRows returns the row of a floor, and a function that returns the row which compares weir with it once both are measured.
+func floorRows(work string, ours *measurement) (floor *measurement, compared func() *measurement) {
+	floor = timing("… floor: "+work, 0)
+	return floor, func() *measurement {
+		again := timing("… `ops up`, relative to the floor", 0)
+		again.values = ours.values
+		again.atMost(floorTarget, floor)
+		return again
+	}
+}
+
+// startFloor deletes the data of an installed cluster. It then starts all services at once and creates the topic, and returns
+// the time until the ensemble, the brokers and the topic are healthy.
+func (s *site) startFloor(ctx context.Context) (time.Duration, error) {
+	units := remote.QuoteAll(zookeeper.Unit, kafka.Unit)
+	dataDirs := remote.QuoteAll(s.ensemble().Layout.DataDir, s.brokers().Layout.DataDir)
+	if _, err := runOnAll(ctx, s.machines, "systemctl kill --signal KILL "+units+"; systemctl stop "+units+"; systemctl reset-failed; "+
+		"find "+dataDirs+" -mindepth 1 ! -name myid ! -name '.weir*' -delete; sync"); err != nil {
+		return 0, err
+	}
+	admin, err := newAdmin(s.brokers().Bootstrap())
+	if err != nil {
+		return 0, err
+	}
+	defer admin.Close()
+	spec := s.ensemble()
+	ensemble := zookeeper.Ensemble{Members: spec.Members, ClientPort: spec.ClientPort, Dialer: func(string) remote.Dialer { return &net.Dialer{} }}
+	start := time.Now()
+	if _, err := runOnAll(ctx, s.machines, "systemctl start "+units); err != nil {
+		return 0, err
+	}
+	if err := errors.Join(await(ctx, ensemble.Healthy), await(ctx, s.healthy(admin))); err != nil {
+		return 0, err
+	}
+	if err := admin.Create(ctx, s.topic()); err != nil {
+		return 0, err
+	}
+	err = await(ctx, func(ctx context.Context) error { return admin.TopicReady(ctx, s.topic()) })
+	return time.Since(start), err
+}
+
+// restartFloor restarts the brokers one at a time, the controller last. After each, it waits until the broker serves requests
+// and all replicas are in sync. At the end, it restores the preferred leaders.
+func (s *site) restartFloor(ctx context.Context) (time.Duration, error) {
+	admin, err := newAdmin(s.brokers().Bootstrap())
+	if err != nil {
+		return 0, err
+	}
+	defer admin.Close()
+	start := time.Now()
+	v, err := admin.View(ctx)
+	if err != nil {
+		return 0, err
+	}
+	var order []int32 // a broker's ID is the index of its machine
+	for i := range s.machines {
+		order = append(order, (v.Controller+1+int32(i))%int32(len(s.machines)))
+	}
+	for _, id := range order {
+		if _, err := s.machines[id].Exec(ctx, "systemctl", "restart", kafka.Unit); err != nil {
+			return 0, err
+		}
+		if err := await(ctx, s.healthy(admin)); err != nil {
+			return 0, err
+		}
+		if err := await(ctx, func(ctx context.Context) error { return admin.PingBroker(ctx, id) }); err != nil {
+			return 0, err
+		}
+	}
+	err = await(ctx, admin.ElectPreferred)
+	return time.Since(start), err
+}
+
+// healthy returns the condition that all brokers are registered and all replicas are in sync.
+func (s *site) healthy(admin *kafkacluster.Admin) func(context.Context) error {
+	machines := map[int32]string{}
+	for _, b := range s.brokers().Brokers {
+		machines[b.ID] = b.Machine
+	}
+	return func(ctx context.Context) error {
+		v, err := admin.View(ctx)
+		if err != nil {
+			return err
+		}
+		return slices.Concat(v.CheckBrokers(machines), v.CheckPartitions()).Err()
+	}
+}
+
+// await polls a condition until it holds. It does not use weir's own wait, whose pauses are part of the overhead.
+func await(ctx context.Context, condition func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, floorTimeout)
+	defer cancel()
+	for {
+		err := condition(ctx)
+		if err == nil {
+			return nil
+		}
+		if timeout.Pause(ctx, floorPoll) != nil {
+			return fmt.Errorf("the cluster did not become healthy: %w", err)
+		}
+	}
+}
