@@ -19,7 +19,7 @@ import (
 // It changes no file and checks nothing beforehand.
 
 const (
-	// floorTarget is the most that weir should take, as a multiple of the floor.
+	// floorTarget is the target upper bound for the ratio of weir to the floor.
 	floorTarget = 1.3
 	// floorPoll is the interval between health checks. More frequent ones would take CPU time from the starting JVMs.
 	floorPoll = 100 * time.Millisecond
@@ -38,7 +38,7 @@ func floorRows(work string, ours *measurement) (floor *measurement, compared fun
 	}
 }
 
-// startFloor deletes the data of an installed cluster. It then starts all services at once and creates the topic, and returns
+// startFloor deletes the data of an installed cluster. It then starts all services together and creates the topic, and returns
 // the time until the ensemble, the brokers and the topic are healthy.
 func (s *site) startFloor(ctx context.Context) (time.Duration, error) {
 	units := remote.QuoteAll(zookeeper.Unit, kafka.Unit)

@@ -61,7 +61,7 @@ func scaleCommands() []scaleCommand {
 // costRows holds the measurements of one command at one size.
 type costRows struct{ wall, cpu, memory *measurement }
 
-// newCostRows returns empty rows, which are compared with those of the previous size unless that is nil.
+// newCostRows returns empty rows, which are compared with the rows of the previous size unless that is nil.
 func newCostRows(c scaleCommand, at size, previous *costRows) *costRows {
 	r := &costRows{timing(c.name+": "+at.String(), 0), timing("… CPU time", 0), &measurement{work: "… peak RSS", unit: mebibytes}}
 	if at.topics >= 2000 {
@@ -107,7 +107,7 @@ func measureSizes(ctx context.Context, l *lab, sizes ...size) (found findings, e
 		found.rows = append(found.rows, ofCommand...)
 	}
 	found.notes = []string{fmt.Sprintf("In the rows with a number of topics, each machine runs a KRaft broker, and each topic has %d partitions with replication factor %d. "+
-		"A ratio compares a size with the one above it, which was measured before it. CPU time and RSS are those of `ops`.", partitionsPerTopic, scaleReplicas)}
+		"A ratio compares a size with the one above it, which was measured before it. CPU time and RSS cover only `ops`.", partitionsPerTopic, scaleReplicas)}
 	return found, nil
 }
 

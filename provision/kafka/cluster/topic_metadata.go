@@ -8,7 +8,7 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// topicMetadata is like metadata, but its response has only those of the named topics that exist. Its cost does not
+// topicMetadata is like metadata, but its response has only the named topics that exist. Its cost does not
 // depend on the number of other topics, except on the first call and after an inconclusive response.
 func (a *Admin) topicMetadata(client sarama.Client, admin sarama.ClusterAdmin, names []string) (*sarama.Broker, *sarama.MetadataResponse, error) {
 	b, resp, err := a.namedMetadata(client, names)

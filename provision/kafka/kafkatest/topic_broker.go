@@ -46,7 +46,7 @@ func (b *TopicBroker) Described() int {
 	return b.described
 }
 
-// Restart makes the broker report no topics although it has their logs, as it does before the controller has sent them.
+// Restart makes the broker report no topics although it has their logs, like a broker that is still starting.
 func (b *TopicBroker) Restart() {
 	b.mu.Lock()
 	defer b.mu.Unlock()

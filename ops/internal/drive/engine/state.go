@@ -224,7 +224,7 @@ func (k *snapshotManager) save() error {
 	return nil
 }
 
-// encodeCheckpoint returns the contents of a state file. The result is that of [stack.SerializeCheckpoint], which takes
+// encodeCheckpoint returns the contents of a state file. It matches [stack.SerializeCheckpoint], which takes
 // several times as long, because its indented JSON has to be compacted again.
 func encodeCheckpoint(name tokens.QName, snapshot *deploy.Snapshot) ([]byte, error) {
 	deployment, schema, features, err := stack.SerializeDeploymentWithMetadata(context.Background(), snapshot, false)
