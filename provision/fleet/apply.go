@@ -212,36 +212,36 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 	}
 	stay := maps.Clone(targets)
 	maps.DeleteFunc(stay, func(name string, _ Target) bool { _, leaves := change.Leaving[name]; return leaves })
-	// A service that crashes now may have recovered by the time that a replaced machine has passed its gate.
-	if !slices.ContainsFunc(slices.Collect(maps.Keys(plans)), func(name string) bool { return change.Leaving[name].Replaced && plans[name].Interrupts() }) {
-		plans = f.markCrashLoops(ctx, stay, plans)
-	}
 	if g != nil {
 		bypass := f.crashBypass(stay)
 		mayStop, isBack := machineGates(g)
-		r.Order, r.Before, r.After = bypass.order(g.Order), bypass.before(f.watchBefore(stay, mayStop)), f.watchAfter(stay, isBack)
+		r.Order, r.Before, r.After = bypass.order(g.Order), bypass.before(f.watchBefore(stay, mayStop)), f.watchAfter(stay, plans, isBack)
 	}
-	first := r
-	for _, name := range slices.Sorted(maps.Keys(targets)) {
-		p := plans[name]
-		switch {
-		case len(p.In(machine.Switch)) == 0:
-		case p.Interrupts() && change.Leaving[name].Replaced:
+	first, names := r, slices.Sorted(maps.Keys(targets))
+	for _, name := range names {
+		if plans[name].Interrupts() && change.Leaving[name].Replaced {
 			first.Running = append(first.Running, name)
+		}
+	}
+	if err := beforeFirst(ctx, g, len(first.Running) > 0); err != nil {
+		return err
+	}
+	attachWitness(ctx, &first, change.Canary)
+	if err := rollout.Run(ctx, first); err != nil {
+		return f.rollBackTakeover(ctx, targets, plans, err)
+	}
+	plans = f.markCrashLoops(ctx, stay, plans) // only now, because a service may recover while a replaced machine waits at its gate
+	for _, name := range names {
+		switch p := plans[name]; {
+		case len(p.In(machine.Switch)) == 0, slices.Contains(first.Running, name):
 		case p.Interrupts():
 			r.Running = append(r.Running, name)
 		default:
 			r.Fresh = append(r.Fresh, name)
 		}
 	}
-	if g != nil && len(first.Running)+len(r.Running) > 0 {
-		if err := g.BeforeFirst(ctx); err != nil {
-			return err
-		}
-	}
-	attachWitness(ctx, &first, change.Canary)
-	if err := rollout.Run(ctx, first); err != nil {
-		return f.rollBackTakeover(ctx, targets, plans, err)
+	if err := beforeFirst(ctx, g, len(first.Running) == 0 && len(r.Running) > 0); err != nil {
+		return err
 	}
 	if err := startFirstWave(ctx, &r, g, plans); err != nil {
 		return err
@@ -256,4 +256,12 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 	}
 	attachWitness(ctx, &r, change.Canary)
 	return f.rollBackTakeover(ctx, targets, plans, rollout.Run(ctx, r))
+}
+
+// beforeFirst calls g.BeforeFirst if the first interruption is next. g may be nil.
+func beforeFirst(ctx context.Context, g Gates, next bool) error {
+	if g == nil || !next {
+		return nil
+	}
+	return g.BeforeFirst(ctx)
 }

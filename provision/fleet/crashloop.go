@@ -35,19 +35,27 @@ func (f *Fleet) crashWatcher(targets map[string]Target) *crashWatcher {
 	return &crashWatcher{fleet: f, targets: targets, next: time.Now().Add(crashCheckInterval), baseline: map[string]int{}}
 }
 
-// watchAfter adds crash loop detection to the gate that follows a machine's change. The machine has just been
-// restarted, so all of its automatic restarts count.
-func (f *Fleet) watchAfter(targets map[string]Target, gate func(context.Context, string) error) func(context.Context, string) error {
+// watchAfter adds crash loop detection to the gate that follows a machine's change.
+func (f *Fleet) watchAfter(targets map[string]Target, plans map[string]machine.Plan, gate func(context.Context, string) error) func(context.Context, string) error {
 	watch := map[string]*crashWatcher{}
 	return func(ctx context.Context, name string) error {
 		if watch[name] == nil {
-			watch[name] = f.crashWatcher(map[string]Target{name: targets[name]})
-			for _, v := range targets[name].State.Services {
-				watch[name].baseline[name+v.Unit] = 0
-			}
+			watch[name] = f.watcherAfter(name, targets[name], plans[name])
 		}
 		return watch[name].check(ctx, gate(ctx, name))
 	}
+}
+
+// watcherAfter counts all automatic restarts of the services that a plan has started. The others may have crashed
+// earlier, for a reason that is now gone.
+func (f *Fleet) watcherAfter(name string, t Target, applied machine.Plan) *crashWatcher {
+	w := f.crashWatcher(map[string]Target{name: t})
+	for _, v := range t.State.Services {
+		if applied.StartsUnit(v.Unit) {
+			w.baseline[name+v.Unit] = 0
+		}
+	}
+	return w
 }
 
 // watchBefore adds crash loop detection to the gate that precedes a machine's change. That gate may be waiting
@@ -113,12 +121,15 @@ var errStillRunning = errors.New("service is still running")
 
 // markCrashLoops returns a copy of plans in which crash-looping services are treated as stopped. The change may
 // be what fixes them, and no other machine can change until it is applied, so waiting for a healthy cluster
-// first would deadlock.
+// first would deadlock. A service that has recovered since the plan was made is restarted behind the gates.
 func (f *Fleet) markCrashLoops(ctx context.Context, targets map[string]Target, plans map[string]machine.Plan) map[string]machine.Plan {
 	now := maps.Clone(plans)
+	for name := range targets {
+		now[name] = plans[name].Recovered()
+	}
 	var mu sync.Mutex
 	_ = f.each(targets, func(name string, t Target) error {
-		units := plans[name].CrashLooping()
+		units := plans[name].Recovered().CrashLooping()
 		if len(units) == 0 {
 			return nil
 		}

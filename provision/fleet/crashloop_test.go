@@ -60,7 +60,7 @@ func TestApply_FailsIfServerDoesNotRecover(t *testing.T) {
 	ended := make(chan error, 2)
 	go func() { ended <- f.Apply(ctx, targets, Change{Guard: blocked}) }()
 	go func() {
-		gate := f.watchAfter(targets, func(context.Context, string) error { return errors.New("it is missing") })
+		gate := f.watchAfter(targets, map[string]machine.Plan{"m": restarting("m", false)}, func(context.Context, string) error { return errors.New("it is missing") })
 		ended <- rollout.Wait(ctx, time.Minute, func(ctx context.Context) error { return gate(ctx, "m") }, nil)
 	}()
 	for range 2 {

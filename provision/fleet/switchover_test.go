@@ -119,3 +119,40 @@ func TestSwitchOver_FixesLateCrashInUnresponsiveCluster(t *testing.T) {
 		t.Errorf("got %v; the machine was asked to %s", err, m.requests())
 	}
 }
+
+func TestMarkCrashLoops_GatesServiceThatHasRecovered(t *testing.T) {
+	want, is := serving()
+	want.Files[0].Content = "c\n"
+	v := is.Services["weir-test.service"]
+	v.Active, v.Sub = "activating", "auto-restart"
+	is.Services["weir-test.service"] = v
+	for state, interrupts := range map[string]bool{"ActiveState=active\nSubState=running": true, "ActiveState=activating\nSubState=auto-restart": false} {
+		m := startFake(t, "m")
+		m.unit = state + "\nNRestarts=1\n\n"
+		f, targets := fleetOf(t, m)
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+		defer cancel()
+		if p := f.markCrashLoops(ctx, targets, map[string]machine.Plan{"m": machine.Diff("m", want, is)})["m"]; p.Interrupts() != interrupts {
+			t.Errorf("with %q, Interrupts() = %t, want %t: %v", state, p.Interrupts(), interrupts, p.Steps)
+		}
+	}
+}
+
+func TestWatchAfter_IgnoresEarlierCrashesOfUntouchedService(t *testing.T) {
+	want, _ := serving()
+	for name, c := range map[string]struct {
+		plan    machine.Plan
+		aborted bool
+	}{"restarted": {restarting("m", false), true}, "untouched": {machine.Plan{}, false}} {
+		m := startFake(t, "m")
+		m.unit = "ActiveState=active\nSubState=running\nNRestarts=25\n\n"
+		f, targets := fleetOf(t, m)
+		targets["m"] = Target{Host: targets["m"].Host, State: want}
+		w := f.watcherAfter("m", targets["m"], c.plan)
+		w.next = time.Time{}
+		_, aborted := errors.AsType[*crashLoopError](w.check(t.Context(), errors.New("not registered yet")))
+		if aborted != c.aborted {
+			t.Errorf("%s service: aborted = %t, want %t", name, aborted, c.aborted)
+		}
+	}
+}

@@ -62,7 +62,7 @@ func Noun(kind string) string {
 type Step struct {
 	Phase  Phase  `json:"phase"`  // Phase is stage, switch or finish, and determines when the step runs.
 	Action Action `json:"action"` // Action is create, change, remove, start, stop, restart or enable.
-	Kind   string `json:"kind"`   // Kind is one of "package", "user", "directory", "file", "release", "link", "sysctl", "service", "process", "mark", "stranger" (an unmanaged file), "manifest", "data", "container", "topic", "setting", "log level", "metadata" or "replicas".
+	Kind   string `json:"kind"`   // Kind is one of "package", "user", "directory", "file", "release", "link", "sysctl", "service", "process", "mark", "stranger" (an unmanaged file), "manifest", "data", "container", "topic", "setting", "log level", "metadata", "voter" or "replicas".
 	// Target is the path or name of the object that the step acts on.
 	Target string `json:"target"`
 	// Detail is a human-readable description of the difference. It never contains a secret.
@@ -129,7 +129,19 @@ func (p Plan) CrashLooping() (units []string) {
 	return units
 }
 
-// Down returns a copy of the plan in which the services from Falling are marked as crash-looping, so that
+// Recovered returns a copy of the plan that assumes that systemd has restarted its crashed services with their old
+// files in the meantime. Starting them with the new files then interrupts them.
+func (p Plan) Recovered() Plan {
+	p.Steps = slices.Clone(p.Steps)
+	for i, s := range p.Steps {
+		if s.races {
+			p.Steps[i].Action, p.Steps[i].Detail, p.Steps[i].mayCrashLoop = Restart, "it has recovered from a crash with its old files", true
+		}
+	}
+	return p
+}
+
+// Down returns a copy of the plan in which the services from [Plan.CrashLooping] are marked as crash-looping, so that
 // restarting them does not count as an interruption.
 func (p Plan) Down() Plan {
 	p.Steps = slices.Clone(p.Steps)
@@ -143,6 +155,13 @@ func (p Plan) Down() Plan {
 func (p Plan) Starts() bool {
 	return slices.ContainsFunc(p.Steps, func(s Step) bool {
 		return s.Kind == "service" && (s.Action == Restart || s.Action == Start) && !s.auxiliary()
+	})
+}
+
+// StartsUnit reports whether the plan starts or restarts a unit, which resets its count of automatic restarts.
+func (p Plan) StartsUnit(unit string) bool {
+	return slices.ContainsFunc(p.Steps, func(s Step) bool {
+		return s.Kind == "service" && s.Target == unit && (s.Action == Restart || s.Action == Start)
 	})
 }
 
