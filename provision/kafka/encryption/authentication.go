@@ -234,7 +234,9 @@ func (e Encryption) logins(now map[string]kafka.Login, stage kafka.Stage) map[st
 		common.Security = cmp.Or(common.Security, was.Security)
 	}
 	tls, security := *common.TLS, *cmp.Or(common.Security, &kafka.Security{})
-	tls.PlainInterBroker, security.Stage = usesPlaintext(now) && stage == kafka.Opened, stage
+	// A broker that still waits for the quorum does not respond, but keeps the listeners that it was started with.
+	mayUsePlaintext := usesPlaintext(now) || len(now) == 0 && slices.ContainsFunc(e.Previous, func(was kafka.Spec) bool { return was.TLS == nil })
+	tls.PlainInterBroker, security.Stage = mayUsePlaintext && stage == kafka.Opened, stage
 	security.Disabling = e.Spec.Security == nil
 	all := map[string]kafka.Login{}
 	for _, b := range e.Spec.Brokers {
