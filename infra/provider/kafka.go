@@ -315,6 +315,9 @@ func (e *Env) guardBrokers(ctx context.Context, k *KafkaArgs, previous []*KafkaA
 	change := k.change(ctx, e)
 	change.Previous, change.Departures = kafkaDeclarations(previous), departures
 	g, err := change.Guard(ctx)
+	if g.Startup != nil {
+		return lifecycle.Guarded{Prerequisite: g.Startup}, err
+	}
 	return lifecycle.Guarded{Guard: g.Guard, Probe: g.Probe, Notes: g.Notes}, err
 }
 

@@ -76,10 +76,10 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 	defer s.Close()
 	r.Machines(ctx, s, explain)
 	reached := r.Conclude().Well
-	r.LostQuorum(ctx, s)
-	r.Cluster(ctx, s)
 	facts := a.RecordedFacts(cluster) // LostQuorum reports an unfinished recovery
-	if reached {                      // otherwise these checks would repeat the same failures
+	a.checkQuorum(ctx, &r, s, facts.Update != nil)
+	r.Cluster(ctx, s)
+	if reached { // otherwise these checks would repeat the same failures
 		found := status.Collect(ctx, s)
 		r.Disks(found.Full(), found.LowOnSpace())
 		r.CrashLoops(ctx, s, found.Machines)
@@ -216,4 +216,16 @@ func (a commands) stateOf(ctx context.Context, r *doctor.Report, s *drive.Stack)
 		err = fmt.Errorf("read state: %w", err)
 	}
 	return c, r.Check("stack", "state", err, "readable", up)
+}
+
+// checkQuorum looks for a lost quorum. If an update is unfinished, the voters can include nodes that only the stack file has.
+func (a commands) checkQuorum(ctx context.Context, r *doctor.Report, s *connection.Session, unfinished bool) {
+	var declared inventory.Cluster
+	if unfinished && s.IsKRaft() {
+		if all, pending, err := a.PendingSession(ctx); err == nil {
+			defer all.Close() // all requests have completed
+			s, declared = all, pending
+		}
+	}
+	r.LostQuorum(ctx, s, declared)
 }

@@ -93,7 +93,7 @@ func withoutNodes(text string) string { return nodeList.ReplaceAllString(text, "
 
 // conditional reports whether a step is skipped if it has nothing to do by then.
 func conditional(step string) bool {
-	return strings.HasPrefix(step, "remove the former controllers") || strings.HasPrefix(step, "wait for") || strings.HasPrefix(step, "delete ")
+	return strings.HasPrefix(step, "wait for") || strings.HasPrefix(step, "delete ")
 }
 
 // checkAccess stands in for the users of the stack file: a secured cluster has one, and disabling authentication removes it.

@@ -84,12 +84,14 @@ var remedies = []remedy{
 // replacements of lost machines.
 func (s *session) undoEdits() {
 	edited := s.file
-	if s.file = s.begun; edited.String() == s.begun.String() {
-		s.file = s.applied
-	}
-	for _, lost := range s.lost {
-		if successor := edited.successors[lost]; successor != 0 {
-			s.file = s.file.withSuccessor(lost, successor)
+	for _, s.file = range []stackFile{s.begun, s.applied} {
+		for _, lost := range s.lost {
+			if successor := edited.successors[lost]; successor != 0 {
+				s.file = s.file.withSuccessor(lost, successor)
+			}
+		}
+		if s.file.String() != edited.String() {
+			return
 		}
 	}
 }
@@ -125,7 +127,7 @@ func (s *session) nextCommands() []string {
 func (s *session) repair(t *testing.T) error {
 	actions := s.actions
 	defer func() { s.actions = actions }()
-	if s.lostQuorumInMigration() || s.lostQuorumOfTwo() {
+	if s.lostQuorumInMigration() {
 		return nil
 	}
 	var pending []string
@@ -141,9 +143,6 @@ func (s *session) repair(t *testing.T) error {
 	for range limit {
 		if s.last.succeeded && s.checkRepaired() == nil {
 			return nil
-		}
-		if s.degraded && s.replacesRunning() && slices.Contains(s.actions, "start-all") && strings.Contains(s.last.message, "without an active controller") {
-			return nil // two of three machines are gone
 		}
 		if len(pending) == 0 {
 			pending = s.nextCommands()
@@ -166,18 +165,6 @@ func (s *session) repair(t *testing.T) error {
 	}
 	first, _, _ := strings.Cut(s.last.message, "\n")
 	return violation(repairable, "%s", first)
-}
-
-// lostQuorumOfTwo reports whether the loss of one machine took the majority, because a voter had left the quorum and its
-// successor had not joined yet.
-func (s *session) lostQuorumOfTwo() bool {
-	return s.applied.metadata == inKRaft && !s.needsRecovery && !s.world.MajoritySurvives()
-}
-
-// replacesRunning reports whether an unfinished update replaces a machine that is not lost. Kafka is removed from that
-// machine before its successor starts.
-func (s *session) replacesRunning() bool {
-	return slices.ContainsFunc(s.applied.machines(), func(n int) bool { return s.begun.successors[n] != 0 && !slices.Contains(s.lost, n) })
 }
 
 func (s *session) hasRemedy() bool {

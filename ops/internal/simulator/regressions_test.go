@@ -7,6 +7,11 @@ import (
 
 // regressions holds a short scenario for each fault that the simulator has found, by the behavior that it requires.
 var regressions = map[string]string{
+	"a loss between two voters leads to a quorum recovery":                 "plain:1 colocated up@37 lose:m2 repair",
+	"a role change is not recorded while a machine is lost":                "plain:1 colocated up@22 lose:m2 repair",
+	"a rebuilt broker can reach those that wait for the quorum":            "aged:0 stop-all replace:m6 security up@2 wipe:m1 repair",
+	"a loss during a replacement leads to a quorum recovery":               "secured:1 replace:m2 up@18 lose:m1 repair",
+	"replacing all controllers runs the previewed steps":                   "vault:8 dedicated dedicated up",
 	"a node that systemd restarts first still gets its new files":          "secured:15 security up@10 empty:m1 repair",
 	"a switch that was requested while a machine was lost can be reverted": "secured:13 dedicated up@33:m2 security repair",
 	"a lost broker that was the last in sync can be removed":               "four:10 lose:m4 remove stop-all repair",
@@ -22,7 +27,7 @@ var regressions = map[string]string{
 	"enabling TLS and authentication together can be reverted":             "plain:1 security up@34 revert repair",
 	"authentication can be enabled while all nodes are stopped":            "dedicated:1 security stop-all repair",
 	"a controller can be lost while another one is replaced":               "dedicated:1 replace:m5 up@26 lose:m6 repair",
-	"a removal that needs the quorum says how to start it":                 "dedicated:1 dedicated up@19 stop-all repair",
+	"a removal that needs the quorum starts the cluster":                   "dedicated:1 dedicated up@19 stop-all repair",
 	"a refusal of two changes leads back to the unfinished one":            "secured:1 security up@15 replace:m1 repair",
 	"machines that are deferred with a lost one are unlocked too":          "vault:1 rotate-ca reissue@20 lose:m1 repair",
 	"a formatted but unused broker starts after the others":                "secured:2 wipe:m1 up@11 stop-all repair",

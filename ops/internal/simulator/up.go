@@ -161,7 +161,7 @@ func readPreview(file string) (*preview, error) {
 		if e.Plan == nil || e.Plan.Removal {
 			continue
 		}
-		if e.Plan.Order.Unknown != "" { // the plan says that it is incomplete
+		if e.Plan.Unknown+e.Plan.Order.Unknown != "" { // the plan says that it is incomplete
 			return nil, err
 		}
 		v.steps = e.Plan.Order.Steps

@@ -115,7 +115,7 @@ func (m Migration) transferVotes(ctx context.Context) error {
 			return nil
 		}
 		next := max(0, slices.IndexFunc(voters, func(r broker.QuorumReplica) bool { return r.ID != v.Controller }))
-		if err := m.Roll.Admin.RemoveVoter(ctx, v, voters[next]); err != nil {
+		if err := m.Roll.RemoveReplica(ctx, v, voters[next]); err != nil {
 			return err
 		}
 	}

@@ -65,6 +65,9 @@ func (c Change) Guard(ctx context.Context) (Guarded, error) {
 	if err != nil {
 		return Guarded{}, err
 	}
+	if s := c.startup(ctx, roll, choose); s != nil {
+		return Guarded{Startup: s}, nil
+	}
 	return c.guard(ctx, roll, choose)
 }
 
@@ -182,6 +185,7 @@ func (c Change) roll() (rolling.Roll, func(context.Context), error) {
 				c.Warn(text)
 			}
 		},
+		OnVoterChanged: func(step machine.Step) { report("", []machine.Step{step}) },
 		Formatting: storage.Formatting{Formats: storage.Formats(spec), Random: rand.Reader, Formatted: func(name, dir, cluster string) {
 			report(name, []machine.Step{{Phase: machine.Switch, Action: machine.Create, Kind: "metadata", Target: dir, Detail: "cluster id " + cluster}})
 		}},

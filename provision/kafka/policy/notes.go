@@ -15,7 +15,9 @@ import (
 
 // Guarded is the guard for a change, with the canary and the notes that accompany it.
 type Guarded struct {
-	Guard fleet.Guard
+	// Startup is not nil if the cluster has to be started first. The other fields are then empty, so ask again afterwards.
+	Startup *Startup
+	Guard   fleet.Guard
 	// Probe sends canary traffic to the cluster during the change. It is nil if the cluster cannot be probed.
 	Probe *probe.Probe
 

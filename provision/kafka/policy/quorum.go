@@ -12,6 +12,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/admins"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/recovery"
 	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
 	"weir/provision/machine"
@@ -33,7 +34,7 @@ func (c Change) checkQuorumSurvives(ctx context.Context, roll rolling.Roll) erro
 	for _, oldest = range c.previousSpecs() {
 		controllers = c.inspectNodes(ctx, roll, oldest, true)
 		if 2*len(withoutMetadata(controllers)) < len(controllers) {
-			return c.checkMajorityStarts(ctx, roll, controllers)
+			return c.checkMajority(ctx, roll, controllers)
 		}
 	}
 	all := slices.Concat(controllers, c.inspectNodes(ctx, roll, oldest, false))
@@ -48,9 +49,7 @@ func (c Change) checkQuorumSurvives(ctx context.Context, roll rolling.Roll) erro
 	if !slices.ContainsFunc(all, func(d storage.MetadataDir) bool { return d.Formatted && d.Records }) {
 		return nil // the gates distinguish a new cluster from one without any metadata
 	}
-	ctx, cancel := admins.LimitDescribe(ctx)
-	defer cancel()
-	if _, err := roll.Admin.View(ctx); err == nil { // the quorum has been recovered without the lost machines
+	if hasLeader(ctx, roll) == nil { // the quorum has been recovered without the lost machines
 		return c.checkKeepsMetadata(controllers)
 	}
 	lost := withoutMetadata(controllers)
@@ -58,22 +57,37 @@ func (c Change) checkQuorumSurvives(ctx context.Context, roll rolling.Roll) erro
 		"%s", storage.LostQuorumHint(withoutMetadata(all)))
 }
 
-// checkMajorityStarts refuses a change if the quorum is down and needs a dedicated controller that the change removes,
-// and therefore would not start.
-func (c Change) checkMajorityStarts(ctx context.Context, roll rolling.Roll, controllers []storage.MetadataDir) error {
+// checkMajority refuses a change if the quorum is down and lacks a controller that it cannot do without. That is so if it
+// has fewer voters than declared controllers, or needs a dedicated controller that the change removes and would not start.
+func (c Change) checkMajority(ctx context.Context, roll rolling.Roll, controllers []storage.MetadataDir) error {
+	if len(withoutMetadata(controllers)) == 0 {
+		return nil
+	}
+	down := hasLeader(ctx, roll)
+	if down == nil {
+		return nil
+	}
+	if err := c.nodes().CheckVoters(ctx); err != nil {
+		return err
+	}
 	staying := slices.DeleteFunc(slices.Clone(controllers), func(d storage.MetadataDir) bool {
 		_, stays := c.Hosts[d.Machine]
 		return !stays || !d.Records
 	})
-	if !c.Spec.HasDedicated() || len(withoutMetadata(controllers)) == 0 || 2*len(staying) > len(controllers) {
-		return nil
-	}
-	ctx, cancel := admins.LimitDescribe(ctx)
-	defer cancel()
-	if _, err := roll.Admin.View(ctx); err != nil {
-		return rolling.NeedsQuorum(fmt.Errorf("cannot remove a controller without an active controller, because another one has no metadata: %w", err))
+	if c.Spec.HasDedicated() && 2*len(staying) <= len(controllers) {
+		return rolling.NeedsQuorum(fmt.Errorf("cannot remove a controller without an active controller, because another one has no metadata: %w", down))
 	}
 	return nil
+}
+
+// nodes returns the nodes of the last update that finished, and those that unfinished ones have added.
+func (c Change) nodes() recovery.Cluster {
+	last := len(c.Previous) - 1
+	all := recovery.Declared(c.Previous[last], c.Clients.Fleet.Pool)
+	for _, d := range slices.Backward(c.Previous[:last]) {
+		all = all.WithPlanned(recovery.Declared(d, c.Clients.Fleet.Pool))
+	}
+	return all
 }
 
 // checkFinishesRecovery refuses a change that needs an active controller before it would start the restored one.

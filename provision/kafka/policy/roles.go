@@ -91,7 +91,7 @@ func (g *reassigning) Steps(ctx context.Context) ([]fleet.Step, error) {
 	return []fleet.Step{{Gates: g.Guard}}, nil
 }
 
-// Without defers every machine while roles are changing. It refuses a switch of TLS or authentication.
+// Without refuses a role change, and a switch of TLS or authentication.
 func (g *reassigning) Without(ctx context.Context, unreachable []string, plans map[string]machine.Plan) (fleet.Guard, map[string]error) {
 	partial, deferred := g.Guard.Without(ctx, unreachable, plans)
 	var why error
@@ -99,7 +99,7 @@ func (g *reassigning) Without(ctx context.Context, unreachable []string, plans m
 	case len(plans) > 0 && len(c.Previous) > 0 && switchesListeners(c.Spec, c.Previous[0]):
 		why = errSwitch
 	case len(plans) > 0 && c.Differs(ctx, unreachable):
-		why = errMultiStep
+		why = errRoles
 	default:
 		return partial, deferred
 	}

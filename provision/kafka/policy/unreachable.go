@@ -18,6 +18,9 @@ var errMultiStep = errors.New("the change has several steps and requires all mac
 // Reverting a deferred removal of kafka.security would also open the plaintext ports.
 var errSwitch = fleet.NotDeferrable{Reason: "TLS and authentication can only be enabled or disabled while all machines are reachable"}
 
+// errRoles refuses a role change for the same reason. A quorum recovery would look for the controllers that the state describes.
+var errRoles = fleet.NotDeferrable{Reason: "the controllers can only be changed while all machines are reachable"}
+
 // deferUnsafe returns the reason for each planned machine that must not change while another is unreachable. If
 // the change takes several steps, that is all of them. Otherwise check decides for each machine that would
 // start or stop a service.

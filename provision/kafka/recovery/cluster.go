@@ -38,7 +38,9 @@ type Cluster struct {
 	home      string
 	backupDir string
 	nodes     []Node
-	dialer    remote.Dialer
+	// successors lists the nodes that an unfinished change puts in the place of others.
+	successors []Node
+	dialer     remote.Dialer
 }
 
 // Node is a Kafka process: a broker, a controller, or both.
@@ -102,6 +104,20 @@ func New(c inventory.Cluster, on func(machine string) remote.Runner, dialer remo
 		}
 	}
 	return out, nil
+}
+
+// Declared returns the nodes of a declaration in KRaft mode, for [Cluster.CheckVoters] and [Cluster.Stopped].
+func Declared(d kafka.Declaration, machines remote.Machines) Cluster {
+	out := Cluster{home: d.Spec.Release.Link()}
+	for _, n := range d.Spec.Nodes() {
+		disk := storage.ControllerDisk(d.Spec, machines.On(d.Hosts[n.Machine]))
+		if n.IsBroker() {
+			disk = storage.BrokerDisk(disk.Machine, d.Spec.ConfigFile(), d.Spec.LogDirs(n.Machine))
+			disk.Unit = n.Unit()
+		}
+		out.nodes = append(out.nodes, Node{Machine: n.Machine, ID: n.ID, Broker: n.IsBroker(), Controller: n.IsController(), host: n.Address, disk: disk})
+	}
+	return out
 }
 
 func checkVersion(version string) error {

@@ -25,7 +25,9 @@ type NodeState struct {
 	// Log is the node's copy of the metadata log. It is read only on survivors.
 	Log MetadataLog
 
-	dir storage.MetadataDir
+	// replaced is true if an unfinished change has taken the node out of service for its successor.
+	replaced bool
+	dir      storage.MetadataDir
 	installation
 }
 
@@ -39,6 +41,8 @@ func (n *NodeState) Installed() bool { return n.dir.Installed && n.user != "" }
 type installation struct {
 	// user runs the service, and userHome is that user's home directory.
 	user, userHome string
+	// enabled is true if the service starts at boot.
+	enabled bool
 	// release is the Kafka version that the service runs.
 	release string
 	// config is the content of the node's properties file.
@@ -67,6 +71,7 @@ const metadataLogDir = "__cluster_metadata-0"
 const installationScript = prelude + `unit=%s config=%s home=%s log=%s
 user=$(systemctl show --property=User --value "$unit" 2>/dev/null || true)
 if [ -n "$user" ]; then printf 'user %%s %%s\n' "$user" "$(getent passwd "$user" | cut -d: -f6)"; fi
+if [ "$(systemctl is-enabled "$unit" 2>/dev/null || true)" = enabled ]; then echo "unit enabled"; fi
 for jar in "$home"/libs/kafka-clients-[0-9]*.jar; do
   if [ -f "$jar" ]; then jar=${jar##*/kafka-clients-}; echo "release ${jar%%.jar}"; fi
 done
@@ -106,6 +111,8 @@ func (in *installation) parse(fields []string) error {
 	switch key, value, last := fields[0], fields[1], fields[len(fields)-1]; key {
 	case "user":
 		in.user, in.userHome = value, last
+	case "unit":
+		in.enabled = true
 	case "release":
 		in.release = value
 	case "config":
@@ -157,6 +164,9 @@ func (c Cluster) inspect(ctx context.Context) ([]*NodeState, error) {
 	return states, parallel.Each(states, func(n *NodeState) (err error) {
 		if n.dir, err = n.disk.Metadata(ctx, n.ID); err == nil {
 			n.installation, err = c.readInstallation(ctx, n.Node)
+		}
+		if err == nil && !n.enabled && c.hasSuccessor(n.Node) { // its data is kept, but the node never starts again
+			n.dir, n.installation, n.replaced = storage.MetadataDir{Machine: n.Machine, ID: n.ID}, installation{}, true
 		}
 		if _, unreachable := errors.AsType[*remote.ConnectError](err); unreachable && ctx.Err() == nil {
 			n.Unreachable = err

@@ -14,6 +14,7 @@ import (
 
 	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
+	"weir/provision/parallel"
 	"weir/provision/remote"
 )
 
@@ -55,6 +56,14 @@ END { flush() }'
 
 // maxDumpBytes allows for about two million partition records.
 const maxDumpBytes = 1 << 30
+
+// readLogs sets the Log of each node.
+func (c Cluster) readLogs(ctx context.Context, nodes []*NodeState) error {
+	return parallel.Each(nodes, func(n *NodeState) (err error) {
+		n.Log, err = c.readLog(ctx, n)
+		return err
+	})
+}
 
 // readLog decodes the node's latest snapshot and the segments that follow it.
 func (c Cluster) readLog(ctx context.Context, n *NodeState) (MetadataLog, error) {

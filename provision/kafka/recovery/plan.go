@@ -14,7 +14,6 @@ import (
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/storage"
-	"weir/provision/parallel"
 	"weir/provision/properties"
 	"weir/provision/remote"
 )
@@ -71,11 +70,7 @@ func (c Cluster) Plan(ctx context.Context, lost []string) (*Plan, error) {
 	if err := p.classify(); err != nil {
 		return nil, err
 	}
-	err = parallel.Each(p.survivors(), func(n *NodeState) (err error) {
-		n.Log, err = c.readLog(ctx, n)
-		return err
-	})
-	if err != nil {
+	if err := c.readLogs(ctx, p.survivors()); err != nil {
 		return nil, err
 	}
 	p.Source = slices.MaxFunc(p.survivors(), compareSources)

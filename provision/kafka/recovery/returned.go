@@ -50,7 +50,7 @@ func (p *Plan) checkLostAreDown(ctx context.Context) error {
 
 // checkStillLost returns an error if a lost node has come back since the inspection, for example during the prompt.
 func (p *Plan) checkStillLost(ctx context.Context) error {
-	err := parallel.Each(filter(p.Nodes, func(n *NodeState) bool { return n.Lost && n.Unreachable == nil }), func(n *NodeState) error {
+	err := parallel.Each(filter(p.Nodes, func(n *NodeState) bool { return n.Lost && n.Unreachable == nil && !n.replaced }), func(n *NodeState) error {
 		dir, err := n.disk.Metadata(ctx, n.ID)
 		if err == nil && dir.Formatted && dir.Records {
 			err = fmt.Errorf("%s has its metadata again, so it is not lost", n)

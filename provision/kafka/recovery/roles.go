@@ -21,14 +21,22 @@ import (
 
 // WithPlanned returns the cluster with the nodes that only next has. next is the cluster that the stack file declares.
 func (c Cluster) WithPlanned(next Cluster) Cluster {
-	c.nodes = slices.Clone(c.nodes)
+	c.nodes, c.successors = slices.Clone(c.nodes), slices.Clone(c.successors)
 	for _, n := range next.nodes {
-		if !slices.ContainsFunc(c.nodes, func(old Node) bool { return old.ID == n.ID || old.Machine == n.Machine && old.Broker == n.Broker }) {
-			n.planned = true
+		n.planned = true
+		switch {
+		case !slices.ContainsFunc(c.nodes, func(old Node) bool { return old.ID == n.ID || old.Machine == n.Machine && old.Broker == n.Broker }):
 			c.nodes = append(c.nodes, n)
+		case !slices.ContainsFunc(c.nodes, func(old Node) bool { return old.ID == n.ID && old.host == n.host }):
+			c.successors = append(c.successors, n)
 		}
 	}
 	return c
+}
+
+// hasSuccessor reports whether an unfinished change gives the node's ID to another machine.
+func (c Cluster) hasSuccessor(n Node) bool {
+	return slices.ContainsFunc(c.successors, func(next Node) bool { return next.ID == n.ID })
 }
 
 // setting returns a value from the node's properties file, or "" if it has no such file.

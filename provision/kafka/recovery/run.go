@@ -135,12 +135,8 @@ func (r *run) startSurvivors(ctx context.Context) error {
 
 func (r *run) start(ctx context.Context, nodes []*NodeState) error {
 	return parallel.Each(nodes, func(n *NodeState) error {
-		name := remote.Quote(n.disk.Unit)
-		res, err := n.disk.Machine.Run(ctx, remote.Script{
-			Step: "start " + n.disk.Unit, Root: true,
-			Text: prelude + fmt.Sprintf("if ! systemctl is-active --quiet %[1]s; then systemctl start %[1]s; echo started; fi\n", name),
-		})
-		if err == nil && len(res.Stdout) > 0 {
+		started, err := n.Start(ctx)
+		if started {
 			r.Step(n.Machine, fmt.Sprintf("started node %d", n.ID))
 		}
 		return err

@@ -55,5 +55,5 @@ func (c Change) remove(ctx context.Context, v cluster.View, leaving voter) error
 	if caughtUp <= remaining/2 {
 		return fmt.Errorf("cannot remove controller %d from the quorum: only %d of the %d other voters are caught up", leaving.ID, caughtUp, remaining)
 	}
-	return c.Roll.Admin.RemoveVoter(ctx, v, leaving.QuorumReplica)
+	return c.Roll.RemoveReplica(ctx, v, leaving.QuorumReplica)
 }

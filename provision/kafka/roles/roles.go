@@ -84,6 +84,9 @@ func (c Change) Steps(ctx context.Context, absent []string) ([]fleet.Step, error
 	if err := c.check(ctx, p); err != nil {
 		return nil, err
 	}
+	if !reassigned { // only departing controllers are left, and the last step removes each one just before it stops
+		p.former = nil
+	}
 	steps, err := c.steps(p)
 	return append(first, steps...), err
 }

@@ -140,7 +140,7 @@ func ControllerGates(s kafka.Spec, brokers Roll) Roll {
 	if !s.HasDedicated() {
 		s = s.At(max(s.Phase(), kafka.Copying))
 	}
-	r := Roll{Mode: ManagedVoters, Brokers: map[string]int32{}, Disks: map[string]storage.Disk{}, Formatting: brokers.Formatting, Warn: brokers.Warn}
+	r := Roll{Mode: ManagedVoters, Brokers: map[string]int32{}, Disks: map[string]storage.Disk{}, Formatting: brokers.Formatting, Warn: brokers.Warn, OnVoterChanged: brokers.OnVoterChanged}
 	r.Formats, r.ClusterID = map[string]storage.Format{}, nil
 	var reached []string
 	all, port := s.DedicatedControllers()

@@ -25,7 +25,7 @@ func (r Roll) RemoveVoter(ctx context.Context, v cluster.View, id int32) error {
 	}
 	for _, voter := range v.Quorum.Voters {
 		if voter.ID == id {
-			return r.Admin.RemoveVoter(ctx, v, voter)
+			return r.RemoveReplica(ctx, v, voter)
 		}
 	}
 	return nil
@@ -43,7 +43,7 @@ func (r Roll) RemoveLost(ctx context.Context, v cluster.View) error {
 		if cluster.CaughtUp(voter) || !r.leavesForGood(voter.ID) {
 			continue
 		}
-		if err := r.Admin.RemoveVoter(ctx, v, voter); err != nil {
+		if err := r.RemoveReplica(ctx, v, voter); err != nil {
 			return err
 		}
 	}
@@ -149,7 +149,7 @@ func (r Roll) EnsureVoter(ctx context.Context, v cluster.View, machine string, w
 		return backoff.Permanent(errNoVote(n.ID, machine))
 	}
 	for _, g := range stale {
-		if err := r.Admin.RemoveVoter(ctx, v, g); err != nil {
+		if err := r.RemoveReplica(ctx, v, g); err != nil {
 			return err
 		}
 	}
@@ -160,7 +160,11 @@ func (r Roll) EnsureVoter(ctx context.Context, v cluster.View, machine string, w
 	if err != nil {
 		return backoff.Permanent(err)
 	}
-	return r.Admin.AddVoter(ctx, v, *promote, r.Formats[machine].Listener, host, port)
+	if err := r.Admin.AddVoter(ctx, v, *promote, r.Formats[machine].Listener, host, port); err != nil {
+		return err
+	}
+	r.reportVoter(promote.ID, true)
+	return nil
 }
 
 // voterChanges returns the stale voters that have the node's ID but an old directory ID, and the observer to
@@ -214,7 +218,7 @@ func (r Roll) SetVoters(ctx context.Context) error {
 	errs := []error{r.EnsureVoters(ctx, v)}
 	for _, voter := range v.Quorum.Voters {
 		if _, stays := declared[voter.ID]; !stays {
-			errs = append(errs, r.Admin.RemoveVoter(ctx, v, voter))
+			errs = append(errs, r.RemoveReplica(ctx, v, voter))
 		}
 	}
 	return errors.Join(errs...)

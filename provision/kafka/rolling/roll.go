@@ -56,6 +56,8 @@ type Roll struct {
 	Stack string
 	// Warn, if set, is called with disruptions that do not block the change.
 	Warn func(machine string, findings health.Findings)
+	// OnVoterChanged, if set, is called after a voter has joined or left the quorum.
+	OnVoterChanged func(machine.Step)
 
 	// stalled holds the leaders that must restart before their followers can rejoin the ISR.
 	stalled map[int32]bool

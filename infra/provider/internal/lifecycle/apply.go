@@ -3,6 +3,7 @@ package lifecycle
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,6 +13,7 @@ import (
 
 	"weir/infra/provider/internal/recorder"
 	"weir/provision/fleet"
+	"weir/provision/hint"
 	"weir/provision/machine"
 	"weir/provision/receipt/probe"
 	"weir/provision/runlog"
@@ -19,12 +21,35 @@ import (
 
 // Guarded bundles the guard for a component's change with extra data needed for the plan and the receipt.
 type Guarded struct {
+	// Prerequisite, if not nil, has to run before the change can be checked or planned. The other fields are then empty.
+	Prerequisite Prerequisite
 	// Guard is nil if the machines are independent of each other.
 	Guard fleet.Guard
 	// Probe sends canary traffic to the cluster during the change. It is nil if the cluster cannot be probed.
 	Probe *probe.Probe
 	// Notes, if not nil, returns the remarks that accompany a plan, or "".
 	Notes func(context.Context, fleet.Order) string
+}
+
+// Prerequisite is an operation that precedes a change. A preview shows its description instead of a plan.
+type Prerequisite interface {
+	fmt.Stringer
+	Run(context.Context) error
+}
+
+// readyGuard returns a guard, after it has run the guard's prerequisite.
+func readyGuard(ctx context.Context, guard func() (Guarded, error)) (Guarded, error) {
+	g, err := guard()
+	if err != nil || g.Prerequisite == nil {
+		return g, err
+	}
+	if err := g.Prerequisite.Run(ctx); err != nil {
+		return g, err
+	}
+	if g, err = guard(); err == nil && g.Prerequisite != nil {
+		err = hint.Wrap(errors.New("servers were stopped again while the update was starting them"), "run `ops up` again")
+	}
+	return g, err
 }
 
 // apply brings the machines to their desired state and reports each step.

@@ -162,7 +162,7 @@ func (l Resource[A, C, S]) apply(ctx context.Context, a *A, previous []*A, lost 
 	}
 	var g Guarded
 	if l.Guard != nil {
-		if g, err = l.Guard(ctx, a, previous, departures); err != nil {
+		if g, err = readyGuard(ctx, func() (Guarded, error) { return l.Guard(ctx, a, previous, departures) }); err != nil {
 			return false, omitted, err
 		}
 	}

@@ -55,6 +55,10 @@ func (e *Env) preview(ctx context.Context, c Component, x previewContext) error 
 			return err
 		}
 	}
+	if g.Prerequisite != nil {
+		a.Plan(runlog.Plan{Unknown: g.Prerequisite.String()})
+		return nil
+	}
 	change.Guard = g.Guard
 	plan, err := e.Fleet.Plan(ctx, ts, e.absent(ctx, ts, x), change)
 	// A new or refused component has no restart order, and computing one would query a cluster that is not

@@ -3,20 +3,31 @@ package doctor
 import (
 	"context"
 	"slices"
+	"time"
 
 	"weir/ops/internal/connection"
+	"weir/provision/inventory"
 	"weir/provision/kafka/recovery"
 	"weir/provision/remote"
 	"weir/provision/timeout"
 )
 
-// LostQuorum reports that a majority of the controllers has no metadata, or that a recovery is unfinished.
-func (r *Report) LostQuorum(ctx context.Context, s *connection.Session) {
-	c, err := recovery.New(s.Cluster, func(name string) remote.Runner { return s.On(name) }, s)
+// decodeTimeout allows for decoding the metadata logs, which starts a JVM on each machine. That happens only if the
+// quorum has no leader and a node is missing.
+const decodeTimeout = time.Minute
+
+// LostQuorum reports that a majority of the voters has no metadata, or that a recovery is unfinished. declared is the
+// cluster in the stack file, or the zero value if no update is unfinished.
+func (r *Report) LostQuorum(ctx context.Context, s *connection.Session, declared inventory.Cluster) {
+	on := func(name string) remote.Runner { return s.On(name) }
+	c, err := recovery.New(s.Cluster, on, s)
 	if err != nil { // not a KRaft cluster
 		return
 	}
-	ctx, cancel := timeout.Limit(ctx, machineTimeout+clusterTimeout)
+	if next, err := recovery.New(declared, on, s); err == nil {
+		c = c.WithPlanned(next)
+	}
+	ctx, cancel := timeout.Limit(ctx, machineTimeout+clusterTimeout+decodeTimeout)
 	defer cancel()
 	if problem, fix := c.Diagnose(ctx); problem != "" {
 		r.add("cluster", "quorum", Bad, problem, fix)

@@ -32,6 +32,7 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 		if s.Kafka.Leaderless || s.Kafka.LeaderUnknown {
 			fmt.Fprintln(&out, style.Bad(s.Kafka.quorum.Problem()))
 			fmt.Fprintln(&out, "controllers on", table.Clean(s.Kafka.quorum.Details()))
+			fmt.Fprintln(&out, hint.Line("run `ops doctor` to find out whether the quorum is lost, and how to recover it"))
 		}
 		if len(s.Kafka.Behind) > 0 {
 			fmt.Fprintf(&out, "feature levels not finalized: %s; to finalize them (irreversible), set raiseLevels: true or run `ops up --yes-finalize`\n", levels(s.Kafka.Behind))

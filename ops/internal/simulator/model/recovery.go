@@ -81,6 +81,9 @@ func (s script) inspectInstallation() {
 	if _, rest, found := strings.Cut(s.machine.read(unitDir+v["unit"]), "\nUser="); found {
 		s.row("user", words(rest)[0], "/nonexistent")
 	}
+	if u := s.machine.units[v["unit"]]; u != nil && u.enabled {
+		s.row("unit", "enabled")
+	}
 	s.row("release", versionOf(s.machine.read(v["home"])))
 	s.row("config", base64.StdEncoding.EncodeToString([]byte(s.machine.read(v["config"]))))
 	if d := s.machine.dirs[path.Dir(v["log"])]; d != nil && d.metadataEnd > 0 {

@@ -1,0 +1,119 @@
+package policy
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"weir/provision/kafka"
+	"weir/provision/kafka/admins"
+	"weir/provision/kafka/recovery"
+	"weir/provision/kafka/roles"
+	"weir/provision/kafka/rolling"
+	"weir/provision/machine"
+	"weir/provision/parallel"
+	"weir/provision/phrase"
+	"weir/provision/progress"
+	"weir/provision/remote"
+	"weir/provision/rollout"
+	"weir/provision/timeout"
+)
+
+// Startup starts a stopped cluster with the settings that it has, because a change of its roles or machines is planned
+// from the running quorum.
+type Startup struct {
+	change Change
+	roll   rolling.Roll
+	// choose selects a listener that the running brokers have. It can be nil.
+	choose func(context.Context)
+	nodes  []recovery.Node
+}
+
+// startup returns nil unless the change needs the quorum, and starting the stopped nodes may restore it.
+func (c Change) startup(ctx context.Context, roll rolling.Roll, choose func(context.Context)) *Startup {
+	previous := c.previousSpecs()
+	otherVoters := slices.ContainsFunc(previous, func(was kafka.Spec) bool { return !maps.Equal(votersOf(was), votersOf(c.Spec)) })
+	if !otherVoters && len(c.Departures) == 0 || slices.ContainsFunc(append(previous, c.Spec), func(s kafka.Spec) bool { return !usesOnlyKRaft(s) }) {
+		return nil
+	}
+	if len(previous) == 0 || hasLeader(ctx, roll) == nil {
+		return nil
+	}
+	if len(c.Departures) == 0 && !(roles.Change{Spec: c.Spec, Previous: previous, Roll: roll}).Differs(ctx, nil) {
+		return nil
+	}
+	if nodes := c.nodes().Stopped(ctx); len(nodes) > 0 {
+		return &Startup{c, roll, choose, nodes}
+	}
+	return nil
+}
+
+// hasLeader returns an error if no broker reports an active controller within a few seconds.
+func hasLeader(ctx context.Context, roll rolling.Roll) error {
+	ctx, cancel := admins.LimitDescribe(ctx)
+	defer cancel()
+	_, err := roll.Admin.View(ctx)
+	return err
+}
+
+// String returns the note that takes the place of the plan.
+func (s *Startup) String() string {
+	return fmt.Sprintf("this change is planned from the running quorum, so the stopped nodes on %s first start with their current settings; the checks and steps follow from there",
+		phrase.List(slices.Sorted(maps.Keys(s.hosts()))))
+}
+
+func (s *Startup) hosts() map[string]remote.Host {
+	all := map[string]remote.Host{}
+	for _, n := range s.nodes {
+		for _, d := range s.change.Previous {
+			if h, declared := d.Hosts[n.Machine]; declared {
+				all[n.Machine] = h
+			}
+		}
+	}
+	return all
+}
+
+// Run starts the nodes, and waits until the quorum has a leader and their brokers have registered.
+func (s *Startup) Run(ctx context.Context) error {
+	return s.change.Clients.Fleet.Locked(ctx, s.hosts(), func() error {
+		nodes := s.change.nodes().Stopped(ctx) // a recovery may have run before the machines were locked
+		if err := parallel.Each(nodes, func(n recovery.Node) error { return s.start(ctx, n) }); err != nil {
+			return err
+		}
+		err := rollout.Await(ctx, timeout.Scaled(ctx, progress.StallTimeout), func(ctx context.Context) error { return s.checkServing(ctx, nodes) }, nil)
+		if err != nil {
+			return rolling.NeedsQuorum(fmt.Errorf("waiting for the nodes that were stopped: %w", err))
+		}
+		return nil
+	})
+}
+
+func (s *Startup) start(ctx context.Context, n recovery.Node) error {
+	started, err := n.Start(ctx)
+	if started {
+		s.change.OnEvent(machine.Event{Machine: n.Machine, Step: machine.Step{
+			Phase: machine.Switch, Action: machine.Start, Kind: "service", Target: n.Unit(), Detail: "with its current settings",
+		}})
+	}
+	return err
+}
+
+// checkServing does not wait for a broker that crashes, because the change may be what repairs it.
+func (s *Startup) checkServing(ctx context.Context, nodes []recovery.Node) error {
+	s.roll.TrackCatchUp(ctx)
+	if s.choose != nil {
+		s.choose(ctx)
+	}
+	v, err := s.roll.Admin.View(ctx)
+	if err != nil {
+		return err
+	}
+	for _, n := range nodes {
+		if _, registered := v.Brokers[n.ID]; n.Broker && !registered && !n.Crashed(ctx) {
+			return fmt.Errorf("%s is not registered", n)
+		}
+	}
+	return nil
+}

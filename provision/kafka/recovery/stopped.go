@@ -1,0 +1,51 @@
+package recovery
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"weir/provision/parallel"
+	"weir/provision/remote"
+	"weir/provision/unit"
+)
+
+// Stopped returns the nodes that are stopped although they start at boot. Starting them is as safe as a reboot, because
+// the result is empty if any node is unreachable or has lost its metadata, or if a recovery is unfinished.
+func (c Cluster) Stopped(ctx context.Context) []Node {
+	nodes, err := Cluster{nodes: slices.Concat(c.nodes, c.successors), home: c.home}.inspect(ctx)
+	if err != nil || slices.ContainsFunc(nodes, func(n *NodeState) bool {
+		return n.Unreachable != nil || hasCheckpoint(n) || n.dir.Restored || !n.HasMetadata() && !n.planned
+	}) {
+		return nil
+	}
+	nodes = filter(nodes, func(n *NodeState) bool { return n.enabled && n.HasMetadata() })
+	var stopped []Node
+	for i, inactive := range parallel.Map(nodes, func(n *NodeState) bool {
+		is, err := unit.Inspect(ctx, n.disk.Machine, n.disk.Unit)
+		return err == nil && is.Active == "inactive"
+	}) {
+		if inactive {
+			stopped = append(stopped, nodes[i].Node)
+		}
+	}
+	return stopped
+}
+
+// Start starts the node's service, unless it is running.
+func (n Node) Start(ctx context.Context) (started bool, err error) {
+	res, err := n.disk.Machine.Run(ctx, remote.Script{
+		Step: "start " + n.disk.Unit, Root: true,
+		Text: prelude + fmt.Sprintf("if ! systemctl is-active --quiet %[1]s; then systemctl start %[1]s; echo started; fi\n", remote.Quote(n.disk.Unit)),
+	})
+	return err == nil && len(res.Stdout) > 0, err
+}
+
+// Unit returns the name of the node's systemd unit.
+func (n Node) Unit() string { return n.disk.Unit }
+
+// Crashed reports whether the node's service has exited since it was started.
+func (n Node) Crashed(ctx context.Context) bool {
+	is, err := unit.Inspect(ctx, n.disk.Machine, n.disk.Unit)
+	return err == nil && (is.Restarts > 0 || !is.Runs())
+}
