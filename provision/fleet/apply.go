@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"weir/provision/machine"
+	"weir/provision/mount"
 	"weir/provision/rollout"
 )
 
@@ -196,6 +197,12 @@ func (f *Fleet) run(ctx context.Context, t Target, p machine.Plan, phase machine
 	}
 	if err := f.checkLock(p.Machine); err != nil {
 		return err
+	}
+	// A rolling restart can reach a machine hours after it was observed.
+	if dirs := t.State.DataDirs(); phase == machine.Switch && len(dirs) > 0 && p.Starts() {
+		if err := mount.Check(ctx, f.Pool.On(t.Host), dirs...); err != nil {
+			return err
+		}
 	}
 	return machine.Apply(ctx, f.Pool.On(t.Host), p, phase, change.Packs, change.Step)
 }

@@ -49,6 +49,10 @@ trap ended EXIT
 # make_dirs DIR creates a directory and its parents, and flushes the new entries.
 make_dirs() {
   if [ -d "${1:-/}" ]; then return 0; fi
+  if [ -L "$1" ]; then # a link to a directory on a disk that was replaced
+    set -- "$(readlink -m -- "$1")"
+    if [ -L "$1" ]; then echo "$1 is a loop of symbolic links" >&2; return 1; fi
+  fi
   make_dirs "${1%/*}"
   mkdir -p "$1"
   sync "${1%/*}/"

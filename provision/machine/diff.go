@@ -18,6 +18,7 @@ func Diff(name string, want State, is Observed) Plan {
 	d.claim()
 	d.users()
 	d.directories()
+	d.lostFound()
 	d.releases()
 	d.sysctls()
 	d.displace()
@@ -138,12 +139,13 @@ func (d *differ) shared(dir string) bool {
 }
 
 // claim adds a step that writes the union of the old and new manifests before any managed path is changed. If
-// the run then fails, the next one still knows everything that weir may own.
+// the run then fails, the next one still knows everything that weir may own. The step also records the mounts of
+// the data directories before any server uses them.
 func (d *differ) claim() {
 	claimed := d.old.union(d.owned())
 	_, known := d.is.Manifests[d.want.Component]
 	_, damaged := d.is.Damaged[d.want.Component]
-	step := Step{Phase: Stage, Action: Create, Kind: "manifest", Target: ManifestPath(d.want.Component), manifest: claimed.encode()}
+	step := Step{Phase: Stage, Action: Create, Kind: "manifest", Target: ManifestPath(d.want.Component), manifest: claimed.encode(), mounts: d.is.UnrecordedMounts()}
 	switch {
 	case d.want.empty():
 		return
@@ -154,6 +156,9 @@ func (d *differ) claim() {
 		if d.old.hasOtherName(d.want.Machine) {
 			step.Detail = "machine renamed from " + reply.Clip(d.old.Machine)
 		}
+		d.add(step)
+	case len(step.mounts) > 0:
+		step.Action, step.Detail = Change, describeRecording(step.mounts)
 		d.add(step)
 	}
 }
@@ -170,6 +175,7 @@ func (d *differ) manifest() {
 	now := d.owned()
 	claimed := d.old.union(now)
 	step := Step{Phase: Switch, Action: Change, Kind: "manifest", Target: ManifestPath(d.want.Component), manifest: now.encode()}
+	step.mounts = forgetMounts(missing(d.old.Data, now.Data))
 	switch {
 	case d.want.empty() && d.old.Component != "":
 		step.Action = Remove

@@ -44,6 +44,10 @@ func Drift(want State, is Observed) []Difference {
 		}
 	}
 	for _, dir := range want.Directories {
+		if m, misplaced := is.Misplaced(dir.Path); misplaced {
+			d.add("directory", dir.Path, m.Problem(), m.Expected())
+			continue
+		}
 		e, ok := is.Directories[dir.Path]
 		d.entry("directory", dir.Path, e, ok, ok && e.Kind == "directory", ownership(dir.Owner, dir.Group, dir.Mode))
 	}

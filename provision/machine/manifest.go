@@ -247,7 +247,7 @@ func Removal(name string, was State, is Observed, deleteData bool) (Plan, error)
 		}
 	}
 	if _, damaged := is.Damaged[was.Component]; valid || damaged {
-		d.add(Step{Phase: Switch, Action: Remove, Kind: "manifest", Target: ManifestPath(was.Component)})
+		d.add(Step{Phase: Switch, Action: Remove, Kind: "manifest", Target: ManifestPath(was.Component), mounts: forgetMounts(owned.Data)})
 	}
 	return Plan{Machine: name, Steps: slices.Clip(d.steps), desired: d.want}, nil
 }

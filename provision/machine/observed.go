@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/provision/mount"
 	"weir/provision/process"
 	"weir/provision/remote"
 )
@@ -52,6 +53,10 @@ type Observed struct {
 	MissingFiles []string
 	// Free holds the free bytes for each path in Requires.Space.
 	Free map[string]int64
+	// Mounts has the mount of each data directory, sorted by path.
+	Mounts []mount.Directory
+	// EmptyLostFound lists the empty lost+found directories in Requires.Logs.
+	EmptyLostFound []string
 	// Java is the runtime on the services' PATH. It is set only if Requires.Java is.
 	Java Java
 }
@@ -169,13 +174,14 @@ func (s State) with(t State) State {
 	}
 	s.Packages = union(s.Packages, t.Packages, func(p Package) string { return p.Name })
 	s.Users = union(s.Users, t.Users, func(u User) string { return u.Name })
-	s.Directories = union(s.Directories, t.Directories, func(d Directory) string { return fmt.Sprint(d.Path, d.Exclusive) })
+	s.Directories = union(s.Directories, t.Directories, func(d Directory) string { return fmt.Sprint(d.Path, d.Exclusive, d.Data) })
 	s.Files = union(s.Files, t.Files, func(f File) string { return f.Path })
 	s.Releases = union(s.Releases, t.Releases, func(r Release) string { return r.Dir() + r.Link() })
 	s.Services = union(s.Services, t.Services, func(v Service) string { return v.Unit })
 	s.Sysctls = union(s.Sysctls, t.Sysctls, func(c Sysctl) string { return c.Key })
 	s.Requires.Space = union(s.Requires.Space, t.Requires.Space, func(p Space) string { return p.Path })
 	s.Requires.Files = union(s.Requires.Files, t.Requires.Files, func(path string) string { return path })
+	s.Requires.Logs = union(s.Requires.Logs, t.Requires.Logs, func(path string) string { return path })
 	s.Requires.Java = max(s.Requires.Java, t.Requires.Java)
 	return s
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"weir/provision/mount"
 	"weir/provision/process"
 )
 
@@ -75,8 +76,9 @@ type Step struct {
 	Scheduled bool `json:"scheduled,omitempty"`
 
 	manifest    string
-	keepContent bool      // the content is already correct, so only the owner and mode are set
-	time        time.Time // mtime to give the file; zero means the current time
+	mounts      []mount.Directory // entries of the mount record, which is written with the manifest
+	keepContent bool              // the content is already correct, so only the owner and mode are set
+	time        time.Time         // mtime to give the file; zero means the current time
 	file        *File
 	release     *Release
 	dir         *Directory

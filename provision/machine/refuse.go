@@ -35,6 +35,7 @@ const (
 	CheckJava         = "java"
 	CheckPorts        = "ports"
 	CheckServers      = "servers"
+	CheckMounts       = "mounts"
 	CheckSpace        = "space"
 	CheckReach        = "reach"
 	CheckFixed        = "fixed"
@@ -94,7 +95,15 @@ func Refuse(name string, want State, is Observed) error {
 			}
 		}
 	}
+	for _, d := range is.Mounts {
+		if d.Misplaced() {
+			reject(CheckMounts, d.Expected(), d.Hint(name), "%s", d.Problem())
+		}
+	}
 	for _, s := range want.Requires.Space {
+		if _, misplaced := is.Misplaced(s.Path); misplaced {
+			continue // the free space is that of the wrong disk
+		}
 		if free, ok := is.Free[s.Path]; ok && free < s.Bytes && !alreadyInstalled(want, is, s.Path) {
 			reject(CheckSpace, "at least "+Size(s.Bytes), "free up space or mount a larger disk", "%s has only %s free", s.Path, Size(free))
 		}

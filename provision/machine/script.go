@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/provision/mount"
 	"weir/provision/properties"
 	"weir/provision/remote"
 )
@@ -56,13 +57,16 @@ func applyScript(steps []Step, sizes map[int]packSize) string {
 	if slices.ContainsFunc(steps, Step.takesOver) {
 		b.WriteString(takeoverFunctions)
 	}
+	if slices.ContainsFunc(steps, func(s Step) bool { return len(s.mounts) > 0 }) {
+		b.WriteString(mount.RecordFunction())
+	}
 	var u pendingReload
 	for i, s := range steps {
 		if s.Kind == "service" && (s.Action == Start || s.Action == Restart) {
 			b.WriteString(u.command())
 			u = pendingReload{}
 		}
-		fmt.Fprintf(&b, "echo begin %d\n%s\necho done %d\n", i, s.command(steps, i, sizes[i]), i)
+		fmt.Fprintf(&b, "echo begin %d\n%s\necho done %d\n", i, s.command(steps, i, sizes[i])+mount.RecordCommands(s.mounts), i)
 		u.note(s)
 	}
 	b.WriteString(u.command())

@@ -48,7 +48,7 @@ type Requirements struct {
 	// accepted.
 	Architecture string
 	// Logs lists Kafka log directories. A broker treats every subdirectory as a partition and fails to start if
-	// one has an unexpected name, such as lost+found.
+	// one has an unexpected name, so an empty lost+found is removed.
 	Logs []string
 	// Programs lists directories from which executables or libraries are loaded. They must not be on a file
 	// system that is mounted noexec.

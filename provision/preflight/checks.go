@@ -29,6 +29,7 @@ var checks = []check{
 	{"tools", "required tools are installed", false, eachReachable(checkTools)},
 	{machine.CheckJava, "Java is installed or available as a package", false, eachReachable(checkJava)},
 	{machine.CheckPorts, "required ports are available", false, reasons(machine.CheckPorts, nil)},
+	{machine.CheckMounts, "data disks are mounted", false, reasons(machine.CheckMounts, nil)},
 	{machine.CheckSpace, "enough free disk space", false, reasons(machine.CheckSpace, describeSpace)},
 	{"storage", "file systems are suitable for data", true, eachReachable(checkStorage)},
 	{"memory", "heaps fit in memory without swapping", true, checkMemory},

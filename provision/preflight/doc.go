@@ -17,12 +17,14 @@
 //   - java: Refused if Java is missing and cannot be installed, or if it is older than version 11 (17 for Kafka
 //     4).
 //   - ports: Refused if another process is listening on a required port.
+//   - mounts: Refused if /etc/fstab lists a disk for a data directory that is not mounted, or if a data directory
+//     is on another mount than the one that weir recorded.
 //   - space: Refused if there is not enough free disk space to start: 1 GiB for a broker's data, 512 MiB for
 //     ZooKeeper or a dedicated controller, 128 MiB for a job and 256 MiB for a new release.
 //   - storage: Refused if data would be stored in memory (tmpfs), on a network file system, on a read-only file
 //     system, or on an overlay file system outside a container. Also refused if programs would be on a file
-//     system mounted noexec, or if a broker's log directory contains a directory that is not a partition, such
-//     as lost+found. Advice if a data directory is not mounted with noatime.
+//     system mounted noexec, or if a broker's log directory contains a directory that is not a partition, other
+//     than an empty lost+found. Advice if a data directory is not mounted with noatime.
 //   - memory: Refused if the JVM heaps exceed the machine's memory; the heaps of all containers count together.
 //     Advice if the heaps take more than half of the memory, or if the machine has swap and vm.swappiness stays
 //     above 10.

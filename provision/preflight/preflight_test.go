@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"weir/provision/host"
 	"weir/provision/machine"
+	"weir/provision/mount"
 	"weir/provision/remote"
 )
 
@@ -55,7 +57,7 @@ func fit(name, address string, others ...string) observation {
 	s.probe = probeResult{
 		memory: 16 << 30, files: 1 << 20, java: "/usr/bin/java", javaVersion: "17.0.13", synchronised: "yes", timekeepers: []string{"chrony.service"},
 		addresses: []netip.Addr{netip.MustParseAddr("127.0.0.1"), netip.MustParseAddr(address)},
-		mounts:    []mount{{at: "/", kind: "ext4", source: "/dev/sda1", options: []string{"rw", "relatime"}}, {at: "/srv", kind: "xfs", source: "/dev/sdb1", options: []string{"rw", "noatime"}}},
+		mounts:    rootAndSrv(),
 		paths:     map[string]string{}, names: map[string][]netip.Addr{},
 	}
 	for _, p := range sorted(s.data(), s.programs(), s.written()) {
@@ -83,10 +85,18 @@ func evaluateAll(seen []observation) Report {
 	return r
 }
 
+func rootAndSrv() (t mount.Table) {
+	t.Add("1 0 8:1 / / rw,relatime - ext4 /dev/sda1 rw")
+	t.Add("2 1 8:17 / /srv rw,noatime - xfs /dev/sdb1 rw")
+	return t
+}
+
 // mounted returns a function that adds a mount to an observation.
 func mounted(at, kind string, options ...string) func(*observation) {
 	return func(s *observation) {
-		s.probe.mounts = append(s.probe.mounts, mount{at: at, kind: kind, source: "x", options: options})
+		under, _ := s.probe.mounts.Of(at)
+		parent := slices.IndexFunc(s.probe.mounts, func(m mount.Mount) bool { return m.Point == under.Point && m.Kind == under.Kind })
+		s.probe.mounts.Add(fmt.Sprintf("%d %d 0:9 / %s %s - %s x defaults", len(s.probe.mounts)+1, parent+1, at, strings.Join(append(options, "nodev"), ","), kind))
 	}
 }
 
@@ -268,7 +278,7 @@ func TestChecks_SuggestMachineLocalFixFirst(t *testing.T) {
 		change func(*observation)
 		first  string
 	}{
-		{"lost+found", extraDirs("lost+found"), "run rmdir /srv/kafka/lost+found on the machine ("},
+		{"lost+found with files", extraDirs("lost+found"), "move them out of the log directory on the machine"},
 		{"unrelated directories", extraDirs("lost+found", "thesis"), "move them out of the log directory on the machine"},
 		{"a network file system", mounted("/srv", "nfs4", "rw"), "mount a local disk at that path"},
 		{"a disk is read-only", mounted("/srv", "xfs", "ro", "noatime"), "mount a writable disk there, or run: mount -o remount,rw /srv"},

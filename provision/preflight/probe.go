@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"weir/provision/machine"
+	"weir/provision/mount"
 	"weir/provision/remote"
 	"weir/provision/reply"
 )
@@ -31,7 +32,7 @@ type probeResult struct {
 	java, javaVersion string
 	// missingTools lists the required tools that are not installed.
 	missingTools []string
-	mounts       []mount
+	mounts       mount.Table
 	addresses    []netip.Addr
 	// paths maps each requested path to its nearest existing directory, with symlinks resolved.
 	paths map[string]string
@@ -46,14 +47,6 @@ type probeResult struct {
 	// boot lists the sysctl.d files, in the order in which they were reported.
 	boot []bootFile
 }
-
-// mount is a mounted file system.
-type mount struct {
-	at, kind, source string
-	options          []string
-}
-
-func (m mount) has(option string) bool { return slices.Contains(m.options, option) }
 
 // parseProbe parses the output of the probe script for s.
 func parseProbe(output *reply.Recorder, s Subject) (probeResult, error) {
@@ -80,7 +73,7 @@ func parseProbe(output *reply.Recorder, s Subject) (probeResult, error) {
 		case f[0] == "lacks" && slices.Contains(tools, f[1]):
 			a.missingTools = append(a.missingTools, f[1])
 		case f[0] == "mount":
-			a.readMount(f[1])
+			a.mounts.Add(f[1])
 		case f[0] == "address":
 			a.addresses = append(a.addresses, addresses(f[1:])...)
 		case f[0] == "path" && len(f) == 3 && slices.Contains(requested, f[1]) && path.IsAbs(f[2]):
@@ -132,40 +125,11 @@ func (a *probeResult) readFiles(text string) {
 	}
 }
 
-// readMount parses a line of /proc/self/mountinfo; see proc(5). It merges the per-mount options with the file
-// system's options.
-func (a *probeResult) readMount(line string) {
-	before, after, ok := strings.Cut(line, " - ")
-	own, fs := strings.Fields(before), strings.Fields(after)
-	if !ok || len(own) < 6 || len(fs) < 3 {
-		return
-	}
-	a.mounts = append(a.mounts, mount{
-		at: unescape(own[4]), kind: reply.Clip(fs[0]), source: reply.Clip(unescape(fs[1])),
-		options: append(strings.Split(own[5], ","), strings.Split(fs[2], ",")...),
-	})
-}
-
-// unescape decodes the octal escapes for whitespace and backslashes.
-func unescape(field string) string {
-	for _, c := range []byte(" \t\n\\") {
-		field = strings.ReplaceAll(field, fmt.Sprintf(`\%03o`, c), string(c))
-	}
-	return field
-}
-
-// mountOf returns the file system that contains a requested path. If several are mounted at the same point, the
-// last one wins.
-func (a probeResult) mountOf(requested string) (mount, bool) {
-	dir, ok := a.paths[requested]
-	var best mount
-	for _, m := range a.mounts {
-		holds := m.at == "/" || dir == m.at || strings.HasPrefix(dir, m.at+"/")
-		if holds && len(m.at) >= len(best.at) {
-			best = m
-		}
-	}
-	return best, ok && best.at != ""
+// mountOf returns the file system that contains a requested path.
+func (a probeResult) mountOf(requested string) (mount.Mount, bool) {
+	dir, reported := a.paths[requested]
+	m, found := a.mounts.Of(dir)
+	return m, reported && found
 }
 
 func (a *probeResult) readSynchronised(fields []string) {

@@ -68,7 +68,7 @@ func TestProbeScript_RealShell(t *testing.T) {
 	if got := a.nonPartitionDirs[dir]; !slices.Equal(got, []string{"lost+found", ".snapshot"}) {
 		t.Errorf("directories that are no partition's: got %q", got)
 	}
-	if m, ok := a.mountOf(dir + "/not/yet/there"); !ok || m.kind == "" || m.has("ro") {
+	if m, ok := a.mountOf(dir + "/not/yet/there"); !ok || m.Kind == "" || m.Has("ro") {
 		t.Errorf("its file system: got %+v", m)
 	}
 	if odd := `/srv/it's "$(touch pwned)" für`; !strings.HasPrefix(odd, a.paths[odd]) || a.paths[odd] == "" {
@@ -134,7 +134,7 @@ func TestMountOf_PicksNearestAndTopmostMount(t *testing.T) {
 	const mounts = `clock	1700000000.5
 mount	22 1 8:1 / / rw,relatime shared:1 - ext4 /dev/sda1 rw
 mount	23 22 8:2 / /srv rw,noatime shared:2 - xfs /dev/sdb1 rw
-mount	24 22 8:3 / /srv/kafka\040data ro,noatime - xfs /dev/sdc1 rw
+mount	24 25 8:3 / /srv/kafka\040data ro,noatime - xfs /dev/sdc1 rw
 mount	25 23 0:4 / /srv rw - tmpfs none rw,size=1k
 mount	26 22 8:5 / /srvother rw - btrfs /dev/sdd1 rw
 path	/srv/kafka	`
@@ -142,7 +142,7 @@ path	/srv/kafka	`
 		"/srv/kafka": "tmpfs", "/srv": "tmpfs", "/srv/kafka data/x": "xfs", "/srvother": "btrfs", "/": "ext4", "/home": "ext4",
 	} {
 		a, err := parseLines(mounts + place + "\nend\n")
-		if m, ok := a.mountOf("/srv/kafka"); err != nil || !ok || m.kind != want {
+		if m, ok := a.mountOf("/srv/kafka"); err != nil || !ok || m.Kind != want {
 			t.Errorf("%s: got %+v, error %v; want %s", place, m, err, want)
 		}
 		if _, ok := a.mountOf("/not/asked"); ok {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/provision/remote"
+	"weir/provision/mount"
 )
 
 // File system types that can lose data or break a broker's assumptions.
@@ -25,64 +25,57 @@ var (
 func checkStorage(s observation, r *Result) {
 	refused := map[string]bool{} // report each mount only once
 	for _, path := range s.written() {
-		if m, ok := s.probe.mountOf(path); ok && m.has("ro") && !refused[m.at] {
-			refused[m.at] = true
-			r.refuse(s, path+" is on "+m.describe()+", which is mounted read-only", "a writable file system", "mount a writable disk there, or run: mount -o remount,rw "+m.at)
+		if m, ok := s.probe.mountOf(path); ok && m.Has("ro") && !refused[m.Point] {
+			refused[m.Point] = true
+			r.refuse(s, path+" is on "+describeMount(m)+", which is mounted read-only", "a writable file system", "mount a writable disk there, or run: mount -o remount,rw "+m.Point)
 		}
 	}
 	for _, path := range s.programs() {
-		if m, ok := s.probe.mountOf(path); ok && m.has("noexec") && !refused[m.at] {
-			refused[m.at] = true
-			r.refuse(s, path+" is on "+m.describe()+", which is mounted noexec", "a file system that allows execution", "mount -o remount,exec "+m.at)
+		if m, ok := s.probe.mountOf(path); ok && m.Has("noexec") && !refused[m.Point] {
+			refused[m.Point] = true
+			r.refuse(s, path+" is on "+describeMount(m)+", which is mounted noexec", "a file system that allows execution", "mount -o remount,exec "+m.Point)
 		}
 	}
 	for _, path := range s.data() {
-		if m, ok := s.probe.mountOf(path); ok && !refused[m.at] {
+		_, misplaced := s.observed.Misplaced(path) // then the file system is the wrong one
+		if m, ok := s.probe.mountOf(path); ok && !refused[m.Point] && !misplaced {
 			s.checkDataDir(path, m, r)
 		}
 	}
 	for _, path := range s.logs() {
-		if found := s.probe.nonPartitionDirs[path]; len(found) > 0 {
-			r.refuse(s, path+" contains directories that prevent the broker from starting: "+strings.Join(found, ", "), "only partition directories", removeDirsHint(path, found))
+		removed := func(name string) bool { return slices.Contains(s.observed.EmptyLostFound, path+"/"+name) }
+		if found := slices.DeleteFunc(slices.Clone(s.probe.nonPartitionDirs[path]), removed); len(found) > 0 {
+			// Another path in the stack file would make all brokers replicate their data again.
+			r.refuse(s, path+" contains directories that prevent the broker from starting: "+strings.Join(found, ", "), "only partition directories", "move them out of the log directory on the machine")
 		}
 	}
 }
 
-// removeDirsHint explains how to remove non-partition directories from a log directory on this machine. It does
-// not suggest a different path in the stack file, because that would apply to all brokers and force the running
-// ones to replicate all of their data again.
-func removeDirsHint(path string, found []string) string {
-	if slices.Equal(found, []string{"lost+found"}) {
-		return "run rmdir " + remote.Quote(path+"/lost+found") + " on the machine (a full fsck recreates it on ext4; XFS does not have one)"
-	}
-	return "move them out of the log directory on the machine"
-}
-
 // checkDataDir checks the file system of a data directory. The Kafka documentation ("Filesystem Selection")
 // recommends noatime, because otherwise reads cause writes for access times that Kafka never uses.
-func (s observation) checkDataDir(path string, m mount, r *Result) {
+func (s observation) checkDataDir(path string, m mount.Mount, r *Result) {
 	refuse := func(why string) {
-		r.refuse(s, path+" is on "+m.describe()+", "+why, "a file system on a local disk, such as XFS or ext4", "mount a local disk at that path")
+		r.refuse(s, path+" is on "+describeMount(m)+", "+why, "a file system on a local disk, such as XFS or ext4", "mount a local disk at that path")
 	}
 	switch {
-	case slices.Contains(volatile, m.kind):
+	case slices.Contains(volatile, m.Kind):
 		refuse("which does not persist across reboots")
-	case slices.Contains(remoteKinds, m.kind):
+	case slices.Contains(remoteKinds, m.Kind):
 		refuse("which is a network file system")
-	case slices.Contains(layered, m.kind) && !s.observed.Facts.Container:
+	case slices.Contains(layered, m.Kind) && !s.observed.Facts.Container:
 		refuse("which is a layered file system")
-	case slices.Contains(layered, m.kind), m.has("noatime"):
-		r.note(s, "%s on %s", path, m.describe())
+	case slices.Contains(layered, m.Kind), m.Has("noatime"):
+		r.note(s, "%s on %s", path, describeMount(m))
 	default:
-		r.advise(s, path+" is on "+m.describe()+", which is mounted without noatime", "the noatime mount option",
-			"add noatime to the entry for "+m.at+" in /etc/fstab, then run: mount -o remount,noatime "+m.at)
+		r.advise(s, path+" is on "+describeMount(m)+", which is mounted without noatime", "the noatime mount option",
+			"add noatime to the entry for "+m.Point+" in /etc/fstab, then run: mount -o remount,noatime "+m.Point)
 	}
 }
 
-func (m mount) describe() string {
-	kind := m.kind
-	if strings.HasPrefix(m.source, "/") {
-		kind += " " + m.source
+func describeMount(m mount.Mount) string {
+	kind := m.Kind
+	if strings.HasPrefix(m.Source, "/") {
+		kind += " " + m.Source
 	}
-	return fmt.Sprintf("%s (%s)", m.at, kind)
+	return fmt.Sprintf("%s (%s)", m.Point, kind)
 }

@@ -34,6 +34,7 @@ func (s Subject) combinedState() machine.State {
 		all.Services = append(all.Services, st.Services...)
 		all.Sysctls = append(all.Sysctls, st.Sysctls...)
 		all.Directories = append(all.Directories, dataDirectories(st)...)
+		all.Requires.Logs = append(all.Requires.Logs, st.Requires.Logs...)
 		for _, r := range st.Releases {
 			if r.Digest != "" { // without a digest, the release cannot be located on the machine
 				all.Releases = append(all.Releases, r)
@@ -72,12 +73,7 @@ func (s Subject) collect(of func(machine.State) []string) []string {
 }
 
 func (s Subject) data() []string {
-	return s.collect(func(st machine.State) (paths []string) {
-		for _, d := range dataDirectories(st) {
-			paths = append(paths, d.Path)
-		}
-		return paths
-	})
+	return s.collect(machine.State.DataDirs)
 }
 
 func (s Subject) logs() []string {

@@ -74,7 +74,7 @@ func testUp_RejectsMachineOfAnotherCluster(t *testing.T) {
 	wantUnchanged(t, free, before[0])
 	wantUnchanged(t, taken, before[1])
 	p.mustOps(t, 0, "down", "--stack", "first", "--yes")
-	if left := on(t, taken, "find /etc/weir /opt/weir /var/lib/weir /etc/sysctl.d/*weir* /etc/systemd/system/*weir* -not -type d 2>/dev/null || true"); left != "" {
+	if left := on(t, taken, "find /etc/weir* /opt/weir /var/lib/weir /etc/sysctl.d/*weir* /etc/systemd/system/*weir* -not -type d 2>/dev/null || true"); left != "" {
 		t.Errorf("down left on the machine:\n%s", left)
 	}
 }

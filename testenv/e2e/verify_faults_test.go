@@ -18,6 +18,7 @@ import (
 	"weir/jobs/behavior"
 	"weir/jobs/popularity/store"
 	"weir/jobs/popularity/store/disk"
+	"weir/provision/mount"
 )
 
 // Unit and topic names in the shared cluster.
@@ -179,11 +180,12 @@ func brokenDisks() []breakage {
 			breaks: func(t *testing.T, p project) {
 				upOnCleanup(t, p) // completes the run that fails in wantUpReportsFullDisk
 				const data = "/var/lib/weir/kafka"
-				undo(t, machine("weir-3"), "systemctl stop "+kafkaUnit+"; umount "+data+"; umount /mnt; systemctl start "+kafkaUnit)
-				on(t, machine("weir-3"), "systemctl stop "+kafkaUnit+"\nmount --bind "+data+" /mnt\n"+
+				undo(t, machine("weir-3"), "systemctl stop "+kafkaUnit+"; mv /root/mounts "+mount.RecordFile+"; umount "+data+"; umount /mnt; systemctl start "+kafkaUnit)
+				on(t, machine("weir-3"), "cp "+mount.RecordFile+" /root/mounts\nsystemctl stop "+kafkaUnit+"\nmount --bind "+data+" /mnt\n"+
 					"mount -t tmpfs -o size=64m,mode=0750,uid=$(id -u weir-kafka),gid=$(id -g weir-kafka) small "+data+"\n"+
 					"cp -a --sparse=always /mnt/. "+data+"/\nsystemctl start "+kafkaUnit)
 				eventually(t, "the broker is back", func() bool { return inSync(brokers) == nil })
+				p.mustOps(t, 0, "disk", "accept-mount", "weir-3", "--stack", stackName, "--yes")
 				on(t, machine("weir-3"), "head -c 64M /dev/zero >"+data+"/filler || true")
 			},
 			wants: []want{{check: "disk", machine: "weir-3", found: "/var/lib/weir/kafka has 0 B free of 64 MiB"}},

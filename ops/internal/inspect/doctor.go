@@ -76,6 +76,7 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 	defer s.Close()
 	r.Machines(ctx, s, explain)
 	reached := r.Conclude().Well
+	r.Mounts(ctx, s)
 	facts := a.RecordedFacts(cluster) // LostQuorum reports an unfinished recovery
 	a.checkQuorum(ctx, &r, s, facts.Update != nil)
 	r.Cluster(ctx, s)

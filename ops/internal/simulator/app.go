@@ -7,12 +7,14 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
+	"weir/ops/internal/machines"
 	"weir/ops/internal/quorum"
 	"weir/ops/internal/topics"
 	"weir/ops/internal/topics/reassign"
@@ -58,7 +60,7 @@ func (r *run) currentRecord() []byte {
 func (r *run) ops(ctx context.Context, args ...string) error {
 	return r.withApp(func(a *app.App) error {
 		root := &cobra.Command{SilenceErrors: true, SilenceUsage: true}
-		root.AddCommand(append(topics.Commands(a), quorum.Commands(a)...)...)
+		root.AddCommand(slices.Concat(topics.Commands(a), quorum.Commands(a), machines.Commands(a))...)
 		root.SetArgs(args)
 		a.Args = args
 		return root.ExecuteContext(ctx)

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"weir/provision/kafka/storage"
+	"weir/provision/mount"
 	"weir/provision/parallel"
 	"weir/provision/remote"
 )
@@ -173,6 +174,13 @@ func (c Cluster) inspect(ctx context.Context) ([]*NodeState, error) {
 			return nil
 		}
 		return err
+	})
+}
+
+// checkMounts returns an error if a node's disk is not mounted. Its metadata may then not be lost at all.
+func checkMounts(ctx context.Context, nodes []*NodeState) error {
+	return parallel.Each(filter(nodes, func(n *NodeState) bool { return n.Unreachable == nil }), func(n *NodeState) error {
+		return mount.Check(ctx, n.disk.Machine, n.disk.Dirs()...)
 	})
 }
 

@@ -65,6 +65,9 @@ func (c Cluster) Plan(ctx context.Context, lost []string) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := checkMounts(ctx, nodes); err != nil {
+		return nil, err
+	}
 	p := &Plan{cluster: c, Nodes: nodes, named: filter(c.Machines(), func(m string) bool { return slices.Contains(lost, m) })}
 	absent := p.useInstalledRoles()
 	if err := p.classify(); err != nil {

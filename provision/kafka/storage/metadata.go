@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"weir/provision/hint"
+	"weir/provision/machine"
 	"weir/provision/remote"
 )
 
@@ -113,8 +114,9 @@ func (d Disk) Metadata(ctx context.Context, id int32) (MetadataDir, error) {
 		case f[0] == "leaves" && len(f) == 3:
 			n.removedDirCluster, held = f[1], f[2]
 		case f[0] == "strange" && len(f) == 3 && f[1] == d.Dir:
-			n.unexpected = fmt.Sprintf("%s contains %s", d.Dir, strings.Join(strings.Fields(f[2]), ", "))
-			held = f[1]
+			if names := slices.DeleteFunc(strings.Fields(f[2]), func(name string) bool { return name == machine.LostFound }); len(names) > 0 {
+				n.unexpected, held = fmt.Sprintf("%s contains %s", d.Dir, strings.Join(names, ", ")), f[1]
+			}
 		case f[0] == "bootstrap" && len(f) == 3 && f[1] == d.Dir:
 			n.bootstrap = max(n.bootstrap, bootstrapLevel(f[2]))
 		case f[0] == "records" && len(f) == 2:

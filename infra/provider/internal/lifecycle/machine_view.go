@@ -91,6 +91,8 @@ func showObserved(s machine.State, o machine.Observed) Shown {
 	}
 	if fault := machine.ManifestProblem(s, o); fault != "" {
 		v.Manifest = &fault
+	} else if len(o.UnrecordedMounts()) > 0 {
+		v.Manifest = new("the mounts of the data directories are not recorded yet")
 	}
 	for _, p := range s.Packages {
 		if o.Packages[p.Name] != "" {
@@ -105,6 +107,9 @@ func showObserved(s machine.State, o machine.Observed) Shown {
 	for _, d := range s.Directories {
 		if e, ok := o.Directories[d.Path]; ok {
 			v.Directories[d.Path] = kind(e, "directory") + mode(e.Mode, e.Owner, e.Group)
+		}
+		if m, misplaced := o.Misplaced(d.Path); misplaced {
+			v.Directories[d.Path] = m.Problem()
 		}
 	}
 	for _, f := range s.AllFiles() {

@@ -19,6 +19,9 @@ const decodeTimeout = time.Minute
 // LostQuorum reports that a majority of the voters has no metadata, or that a recovery is unfinished. declared is the
 // cluster in the stack file, or the zero value if no update is unfinished.
 func (r *Report) LostQuorum(ctx context.Context, s *connection.Session, declared inventory.Cluster) {
+	if len(r.wrongMounts) > 0 { // the metadata may be on the missing disk
+		return
+	}
 	on := func(name string) remote.Runner { return s.On(name) }
 	c, err := recovery.New(s.Cluster, on, s)
 	if err != nil { // not a KRaft cluster

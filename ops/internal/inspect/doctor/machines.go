@@ -184,7 +184,7 @@ func (r *Report) Disks(full, tight map[string][]status.Disk) {
 func (r *Report) CrashLoops(ctx context.Context, s *connection.Session, machines []status.Machine) {
 	for _, m := range machines {
 		for _, v := range m.Services {
-			if !m.Reachable || !v.CrashLooping() {
+			if !m.Reachable || !v.CrashLooping() || slices.Contains(r.wrongMounts, m.Name) {
 				continue
 			}
 			why := fmt.Sprintf("restarted %d times by systemd", v.Restarts)
@@ -207,6 +207,8 @@ func (r *Report) Services(down, starting []string, changing, repairable bool) {
 	}
 	fix := "run `ops up` to start the stopped services"
 	switch {
+	case len(r.wrongMounts) > 0:
+		fix = "correct the mounts as described above, then run `ops up`"
 	case r.quorumLost():
 		fix = "restore the quorum first, as described above"
 	case len(starting) > 0:

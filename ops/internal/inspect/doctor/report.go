@@ -45,6 +45,9 @@ type Report struct {
 	// Well is true if no finding has the state "bad".
 	Well     bool      `json:"well"`
 	Findings []Finding `json:"findings"`
+
+	// wrongMounts lists the machines with a data directory that is not on its disk.
+	wrongMounts []string
 }
 
 // add records a finding. If found has hints, they become part of the fix. They come first, because they are

@@ -25,6 +25,8 @@ type Disk struct {
 	Path       string `json:"path"`
 	TotalBytes int64  `json:"totalBytes"`
 	FreeBytes  int64  `json:"freeBytes"`
+	// Mount is the mount point that holds the directory. For a bind mount, the source directory follows in brackets.
+	Mount string `json:"mount,omitempty"`
 
 	component string // the component that owns the directory
 }

@@ -11,6 +11,7 @@ import (
 	"weir/provision/catalog"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
+	"weir/provision/mount"
 	"weir/provision/parallel"
 	"weir/provision/remote"
 	"weir/provision/timeout"
@@ -20,8 +21,8 @@ import (
 const (
 	// machineTimeout bounds connecting to and probing one machine.
 	machineTimeout = 6 * time.Second
-	// maxOutputBytes limits the output of the probe script, which prints about 200 bytes per unit.
-	maxOutputBytes = 256 << 10
+	// maxOutputBytes limits the output of the probe script, which prints about 200 bytes per unit, and the mounts.
+	maxOutputBytes = 256<<10 + mount.MaxOutputBytes
 )
 
 // Machine is the status of one machine and the services declared on it.
@@ -36,6 +37,8 @@ type Machine struct {
 	Load          float64   `json:"load"`
 	Disks         []Disk    `json:"disks,omitempty"`
 	Services      []Service `json:"services"`
+	// WrongMounts lists the data directories whose disk is not mounted, or that are on an unexpected mount.
+	WrongMounts []WrongMount `json:"wrongMounts,omitempty"`
 	// MyID is the content of ZooKeeper's myid file. It is empty if there is no such file.
 	MyID string `json:"myid,omitempty"`
 	// KafkaVersion is the Kafka version that the machine's broker or controller runs, or the installed one if
@@ -181,9 +184,12 @@ func (q probe) script() string {
 		"read -r load rest </proc/loadavg && echo \"load $load\"\n" +
 		// A container reports its host's uptime, so also fetch the time at which its systemd started.
 		"echo \"booted $(systemctl show --value -p UserspaceTimestampMonotonic)\"\n")
+	var dirs []string
 	for i, d := range q.disks {
+		dirs = append(dirs, d.Path)
 		fmt.Fprintf(&b, "echo \"disk %d $(stat -f -c '%%S %%b %%a' %s 2>/dev/null)\"\n", i, remote.Quote(d.Path))
 	}
+	b.WriteString(mount.Script(dirs...))
 	if q.myid != "" {
 		fmt.Fprintf(&b, "echo \"myid $(head -c 16 %s 2>/dev/null | tr -cd '0-9A-Za-z')\"\n", remote.Quote(q.myid))
 	}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"weir/provision/mount"
 	"weir/provision/reply"
 	"weir/provision/unit"
 )
@@ -36,6 +37,7 @@ func (q probe) parse(out []byte, m *Machine) error {
 		switch {
 		case line == "":
 			flush()
+		case strings.HasPrefix(line, mount.Prefix):
 		case word == "uptime":
 			m.UptimeSeconds = number(rest)
 		case word == "booted":
@@ -61,6 +63,7 @@ func (q probe) parse(out []byte, m *Machine) error {
 		}
 	}
 	flush()
+	m.setMounts(mount.Parse(lines))
 	m.Services, m.UptimeSeconds = services, max(0, m.UptimeSeconds-booted)
 	m.KafkaVersion = cmp.Or(running, m.KafkaVersion)
 	for _, s := range services {

@@ -79,6 +79,11 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 	for _, d := range s.LittleSpace {
 		fmt.Fprintf(&out, "low disk space: %s\n", style.Bad(table.Clean(d)))
 	}
+	for _, m := range s.Machines {
+		for _, w := range m.WrongMounts {
+			fmt.Fprintf(&out, "wrong mount on %s: %s\n%s\n", m.Name, style.Bad(table.Clean(w.Problem)), hint.Line(table.Clean(w.Hint)))
+		}
+	}
 	for _, m := range s.Back {
 		fmt.Fprintf(&out, "back online: %s\n", style.Bad(table.Clean(m)))
 	}

@@ -15,6 +15,7 @@ import (
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/ui/table"
 	"weir/provision/broker"
+	"weir/provision/mount"
 	"weir/provision/parallel"
 	"weir/provision/phrase"
 	"weir/provision/remote"
@@ -24,16 +25,18 @@ import (
 const freeInodes = 5
 
 // checkDisk passes if each data directory has 10% of its space free (capped at 50 GiB), at least 1 GiB free
-// (512 MiB for ZooKeeper), and 5% of its inodes free. The directories must be writable and owned by the
-// service's user, and every broker must report its log directories as online.
+// (512 MiB for ZooKeeper), and 5% of its inodes free. The directories must be on their recorded mounts,
+// writable and owned by the service's user, and every broker must report its log directories as online.
 func checkDisk(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("querying disks and log directories")
 	var wg sync.WaitGroup
 	wg.Go(func() { r.fail(c.logDirs(ctx)...) })
+	mounts := make(chan map[string][]mount.Directory, 1)
+	go func() { mounts <- c.misplacedDirs(ctx) }()
 	states, err := c.states(ctx, time.Time{})
 	if err == nil {
 		r.fail(c.unprobedMachines(states)...)
-		c.evalDisks(states, r)
+		c.evalDisks(evalMounts(states, <-mounts, r), r)
 	}
 	wg.Wait()
 }

@@ -200,6 +200,7 @@ func Prepare(ctx context.Context, s *connection.Session, brokers *Brokers, o Opt
 				part.Hindrance = err.Error()
 			}
 		}
+		part.requireMounts(ctx, s)
 		p.Parts = append(p.Parts, part)
 	}
 	return p, nil

@@ -21,21 +21,24 @@ func (c connection) apply(s remote.Script) error {
 		}
 		c.takeTurn()
 		s.Line(fmt.Sprint("begin ", n))
-		if err := c.with(s.Step, func(m *machine) error { return c.world.applyStep(m, words(rest), s.Stdin) }); err != nil {
+		if err := c.with(s.Step, func(m *machine) error { return c.world.applyStep(m, rest, s.Stdin) }); err != nil {
 			return err
 		}
 		s.Line(fmt.Sprint("done ", n))
 	}
 }
 
-// applyStep runs one call of a function of the apply script.
-func (w *World) applyStep(m *machine, command []string, stdin io.Reader) (err error) {
+// applyStep runs the first step in the rest of an apply script: one call of a function, and any changes to the mount record.
+func (w *World) applyStep(m *machine, rest string, stdin io.Reader) (err error) {
+	step, _, _ := strings.Cut(rest, "\necho done ")
+	command := words(step)
 	verb, args := command[0], slices.DeleteFunc(command[1:], func(word string) bool { return strings.HasPrefix(word, "-") })
 	if verb == "systemctl" {
 		verb, args = args[0], args[1:]
 	}
 	target, running := args[0], m.units[args[0]] != nil && m.units[args[0]].node != nil
 	w.mutate(Mutation{Machine: m.name, Text: verb + " " + withoutDigest(target), Interrupts: running && (verb == "stop" || verb == "restart")}, func() {
+		m.recordMounts(step)
 		switch verb {
 		case "put":
 			err = m.put(args, stdin)

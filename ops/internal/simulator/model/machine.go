@@ -22,6 +22,7 @@ type machine struct {
 	units map[string]*unit
 	// dirs holds the formatted log directories by path.
 	dirs map[string]*logDir
+	disks
 	// memberEpoch is the currentEpoch of the ZooKeeper member, or 0 if it has no data.
 	memberEpoch int
 }

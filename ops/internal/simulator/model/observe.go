@@ -33,6 +33,8 @@ func (s script) observe() {
 	}
 	s.observeFiles()
 	s.observeUnits()
+	s.row("@mounts")
+	s.printMounts()
 	s.row("@end")
 }
 

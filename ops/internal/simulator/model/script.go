@@ -46,6 +46,8 @@ var (
 		"read the recovery checkpoint":              script.readCheckpoint,
 		"probe a lost controller":                   script.probeController,
 		"create the data directories":               script.succeed,
+		"inspect the mounts":                        script.inspectMounts,
+		"measure the free space":                    script.measureSpace,
 		"upload the run history":                    script.succeed,
 		// These print nothing for valid files, and without clients.
 		"try": script.succeed, "validating the new files": script.succeed, "list client connections": script.succeed,
@@ -55,6 +57,7 @@ var (
 		"format the data directories":    script.format,
 		"replace the bootstrap metadata": script.replaceBootstrap,
 		"set the bootstrap controllers":  script.setBootstrapControllers,
+		"record the mounts":              script.recordMounts,
 		"clear the former voter's vote":  script.clearOwnVote,
 
 		"prepare meta.properties for ZooKeeper mode":         script.downgradeMetaProperties,

@@ -61,6 +61,9 @@ func (c Check) assess(ctx context.Context, starts []rollout.Start) (assessment, 
 	if err := c.checkRemovedDirs(v, partly, held); err != nil {
 		return assessment{}, err
 	}
+	if err := c.checkFit(ctx, v, dataless, partly); err != nil {
+		return assessment{}, err
+	}
 	for id, h := range held {
 		if h.MissesElectable(v, id) {
 			dataless[id] = partly[id]

@@ -54,7 +54,7 @@ func (c Check) MayStart(ctx context.Context, starts []rollout.Start) (later []st
 }
 
 // warnEmptyDirs warns about brokers that will start without their partitions because their log directories are
-// empty, which may mean that a disk is not mounted.
+// empty, which may mean that the wrong disk is mounted.
 func (c Check) warnEmptyDirs(ctx context.Context, starts []rollout.Start, missing map[int32]int) error {
 	for _, s := range starts {
 		id := c.Brokers[s.Machine]

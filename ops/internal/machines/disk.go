@@ -1,0 +1,105 @@
+package machines
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"weir/ops/internal/app"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/exit"
+	"weir/provision/hint"
+	"weir/provision/inventory"
+	"weir/provision/machine"
+	"weir/provision/mount"
+	"weir/provision/remote"
+	"weir/provision/runlog"
+)
+
+func (a commands) diskCommand() *cobra.Command {
+	c := &cobra.Command{Use: "disk", Short: "Repair a machine's data disks"}
+	return app.Subcommands(c, a.acceptMountCommand())
+}
+
+func (a commands) acceptMountCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "accept-mount MACHINE",
+		Short: "Confirm that a machine's data directories are meant to be on other mounts",
+		Long: `weir records the mount of each data directory, and refuses to start a server if the directory is on
+another mount, because its disk may only be missing. This command records the current mounts instead.
+It moves no data and restarts nothing. If a directory is now empty, the next ops up treats its data
+as lost.
+
+A new disk at the same mount point needs no confirmation. The command fails if /etc/fstab lists a
+disk for one of the directories that is not mounted.`,
+		Example:           "  ops disk accept-mount db-3",
+		Args:              app.ExactlyOne,
+		ValidArgsFunction: a.CompleteMachine,
+	}
+	consent := app.ConsentFlags(c)
+	c.RunE = func(c *cobra.Command, args []string) error { return a.acceptMount(c.Context(), args[0], consent) }
+	return c
+}
+
+func (a commands) acceptMount(ctx context.Context, name string, consent *app.Consent) error {
+	s, err := a.Session(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	m, err := s.Cluster.Machine(name)
+	if err != nil {
+		return exit.Usage(err)
+	}
+	moved, err := movedDirs(ctx, s, name)
+	if err != nil {
+		return err
+	}
+	if len(moved) == 0 {
+		a.Println("no data directory on " + name + " has changed its mount")
+		return nil
+	}
+	for _, d := range moved {
+		a.Println(fmt.Sprintf("%s: %s was on %s, and is now on %s", name, d.Path, d.Recorded, d.Mount))
+	}
+	if yes, err := a.Confirm(consent, "record the new mounts of "+name+", and give up any data that is only on the previous ones"); !yes {
+		return err
+	}
+	return a.changeMachine(ctx, s, m, func(r remote.Runner, _ *runlog.Log) error {
+		if err := mount.Record(ctx, r, moved); err != nil {
+			return err
+		}
+		a.Println("recorded the mounts of " + name + "\n" + hint.Line("run `ops up` to start its servers"))
+		return nil
+	})
+}
+
+// movedDirs returns the data directories of a machine that are not on their recorded mounts.
+func movedDirs(ctx context.Context, s *connection.Session, name string) ([]mount.Directory, error) {
+	dirs, err := s.Mounts(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	inFstab := slices.DeleteFunc(slices.Clone(dirs), func(d mount.Directory) bool { return d.InFstab == "" })
+	return slices.DeleteFunc(dirs, func(d mount.Directory) bool { return !d.Moved() }), mount.Refuse(name, inFstab)
+}
+
+// changeMachine calls do with the machine's lock, and logs the run.
+func (a commands) changeMachine(ctx context.Context, s *connection.Session, m inventory.Machine, do func(remote.Runner, *runlog.Log) error) error {
+	logs, stack, err := a.RunLogs()
+	if err != nil {
+		return err
+	}
+	return a.LogRun(ctx, logs, stack, func(log *runlog.Log) error {
+		log.AddSecrets(s.Cluster.Secrets()...)
+		r := s.On(m.Name)
+		lock, err := machine.Acquire(ctx, r, runlog.Begin{}.WithCurrentProcess().Holder())
+		if err != nil {
+			return err
+		}
+		defer lock.Release()
+		return do(r, log)
+	})
+}

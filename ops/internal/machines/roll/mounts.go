@@ -1,0 +1,45 @@
+package roll
+
+import (
+	"context"
+	"strings"
+
+	"github.com/cenkalti/backoff/v5"
+
+	"weir/ops/internal/connection"
+	"weir/provision/fleet"
+	"weir/provision/hint"
+	"weir/provision/mount"
+	"weir/provision/parallel"
+)
+
+// checkMounts returns an error if a server on one of the machines would restart without its disk. A running server keeps a
+// disk that was unmounted in the meantime. A machine that cannot be inspected is left to the gates.
+func checkMounts(ctx context.Context, s *connection.Session, machines ...string) error {
+	return parallel.Each(machines, func(name string) error {
+		dirs, _ := s.Mounts(ctx, name)
+		return mount.Refuse(name, dirs)
+	})
+}
+
+// requireMounts blocks the part if one of its machines lacks a disk, and checks each machine again before it stops.
+func (p *Part) requireMounts(ctx context.Context, s *connection.Session) {
+	p.guard = mountGuard{p.guard, s}
+	if err := checkMounts(ctx, s, p.pending()...); err != nil {
+		cause, hints := hint.Split(hint.Message(err))
+		p.Hindrance = strings.Join(append([]string{cause}, hints...), "; ")
+	}
+}
+
+// mountGuard adds checkMounts to the gate before a restart.
+type mountGuard struct {
+	fleet.Restarter
+	session *connection.Session
+}
+
+func (g mountGuard) Release(ctx context.Context, machine string) error {
+	if err := checkMounts(ctx, g.session, machine); err != nil {
+		return backoff.Permanent(err)
+	}
+	return g.Restarter.Release(ctx, machine)
+}

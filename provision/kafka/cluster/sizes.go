@@ -1,0 +1,77 @@
+package cluster
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/IBM/sarama"
+
+	"weir/provision/broker"
+	"weir/provision/kafka"
+	"weir/provision/parallel"
+	"weir/provision/remote"
+	"weir/provision/reply"
+)
+
+// Logs describes the replicas of a broker that has responded.
+type Logs struct {
+	// Sizes is keyed by partition. A replica that the broker has not created yet is missing.
+	Sizes map[string]int64
+	// Offline lists the broker's failed log directories.
+	Offline []string
+}
+
+// LogSizes queries one broker for the sizes of some replicas in bytes. The result is zero if that fails.
+func (a *Admin) LogSizes(ctx context.Context, address string, partitions []Partition) Logs {
+	var topics []sarama.DescribeLogDirsRequestTopic
+	for _, p := range partitions { // a view is sorted by topic
+		if len(topics) == 0 || topics[len(topics)-1].Topic != p.Topic {
+			topics = append(topics, sarama.DescribeLogDirsRequestTopic{Topic: p.Topic})
+		}
+		last := &topics[len(topics)-1]
+		last.PartitionIDs = append(last.PartitionIDs, p.ID)
+	}
+	dirs, err := broker.WithConn(ctx, a.access.Config(ctx), address, func(b *sarama.Broker) ([]sarama.DescribeLogDirsResponseDirMetadata, error) {
+		return broker.LogDirs(b, topics...)
+	})
+	if err != nil {
+		return Logs{}
+	}
+	found := Logs{Sizes: map[string]int64{}}
+	for _, dir := range dirs {
+		if dir.ErrorCode == sarama.ErrKafkaStorageError {
+			found.Offline = append(found.Offline, remote.Plain(reply.Clip(dir.Path)))
+		}
+		for _, t := range dir.Topics {
+			for _, p := range t.Partitions {
+				if !p.IsTemporary {
+					found.Sizes[Partition{Topic: t.Topic, ID: p.PartitionID}.String()] = p.Size
+				}
+			}
+		}
+	}
+	return found
+}
+
+// LeaderSizes returns the size in bytes of each partition on its leader. It omits a partition whose leader does not report one.
+func (a *Admin) LeaderSizes(ctx context.Context, v View, partitions []Partition) map[string]int64 {
+	if !a.version.Features.Has(kafka.AdminProtocol) {
+		return nil
+	}
+	led, sizes := map[int32][]Partition{}, map[string]int64{}
+	for _, p := range partitions {
+		if _, registered := v.Brokers[p.Leader]; registered {
+			led[p.Leader] = append(led[p.Leader], p)
+		}
+	}
+	leaders := slices.Collect(maps.Keys(led))
+	for i, found := range parallel.Map(leaders, func(id int32) Logs { return a.LogSizes(ctx, v.Brokers[id], led[id]) }) {
+		for _, p := range led[leaders[i]] {
+			if size, known := found.Sizes[p.String()]; known {
+				sizes[p.String()] = size
+			}
+		}
+	}
+	return sizes
+}

@@ -1,0 +1,83 @@
+// Package mount determines which mount holds each data directory of a machine, and compares it with the machine's record
+// and with /etc/fstab. That distinguishes an unmounted disk, whose data still exists, from an empty replacement.
+//
+// This package is not part of weir's public API.
+package mount
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"weir/provision/hint"
+)
+
+// manual is the section that explains the problems of this package.
+const manual = "docs/data.md#an-unmounted-disk"
+
+// Directory is a data directory, which need not exist.
+type Directory struct {
+	Path string
+	// Mount names the mount that holds the directory now. Recorded names the one in the record, or is empty.
+	Mount, Recorded string
+	// InFstab is the mount point of an entry in /etc/fstab that would hold the directory but is not mounted, or empty.
+	InFstab string
+
+	// recordedIsMounted is true if anything is mounted at the recorded mount point.
+	recordedIsMounted bool
+}
+
+// Moved reports whether the directory is on another mount than the recorded one.
+func (d Directory) Moved() bool { return d.Recorded != "" && d.Recorded != d.Mount }
+
+// Misplaced reports whether a server must not use the directory, because its data may be on another disk.
+func (d Directory) Misplaced() bool { return d.InFstab != "" || d.Moved() }
+
+// Problem describes a misplaced directory.
+func (d Directory) Problem() string {
+	switch {
+	case d.InFstab != "":
+		return fmt.Sprintf("%s is in /etc/fstab but is not mounted, so %s is on %s", d.InFstab, d.Path, d.Mount)
+	case !d.recordedIsMounted:
+		return fmt.Sprintf("%s is not mounted, so %s is on %s", pointOf(d.Recorded), d.Path, d.Mount)
+	}
+	return fmt.Sprintf("%s is on the mount %s, but its data was on %s", d.Path, d.Mount, d.Recorded)
+}
+
+// Expected describes where a misplaced directory should be.
+func (d Directory) Expected() string {
+	if d.InFstab != "" {
+		return "a disk mounted at " + d.InFstab
+	}
+	return "the directory on the mount " + d.Recorded
+}
+
+// Hint returns the next step for a misplaced directory on a machine. An entry of /etc/fstab cannot be overridden, because
+// systemd would mount it before it starts the server.
+func (d Directory) Hint(machine string) string {
+	accept := fmt.Sprintf("if the change is intended, run `ops disk accept-mount %s` (%s)", machine, manual)
+	switch {
+	case d.InFstab != "":
+		return fmt.Sprintf("mount the disk or its replacement at %s, or remove the entry if it is obsolete (%s)", d.InFstab, manual)
+	case !d.recordedIsMounted:
+		return fmt.Sprintf("mount the disk or its replacement at %s; %s", pointOf(d.Recorded), accept)
+	}
+	return "restore the previous mount; " + accept
+}
+
+// pointOf returns the mount point in the name of a mount.
+func pointOf(name string) string {
+	point, _, _ := strings.Cut(name, "[")
+	return point
+}
+
+// Refuse returns an error that names each misplaced directory of a machine, or nil.
+func Refuse(machine string, dirs []Directory) error {
+	var errs []error
+	for _, d := range dirs {
+		if d.Misplaced() {
+			errs = append(errs, hint.Wrap(fmt.Errorf("machine %s: %s", machine, d.Problem()), "%s", d.Hint(machine)))
+		}
+	}
+	return errors.Join(errs...)
+}
