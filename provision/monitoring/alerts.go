@@ -90,7 +90,7 @@ var urgentAlerts = []Alert{
 		// The prediction requires at least three hours of history.
 		Name: "DiskFills", Severity: component.Critical, For: 10 * time.Minute,
 		Expr:        `weir_disk_free_bytes / weir_disk_size_bytes < 0.15 or (predict_linear(weir_disk_free_bytes[6h], 86400) < 0 and weir_disk_free_bytes offset 3h)`,
-		Description: `The disk that holds {{ $labels.directory }} on {{ $labels.instance }} is nearly full or will fill up within a day. A broker shuts down when it runs out of disk space.`,
+		Description: `The disk that holds {{ $labels.directory }} on {{ $labels.instance }} is nearly full or will fill up within a day. A broker shuts down when it runs out of disk space. Reduce the retention of the largest topics; if the broker has already stopped, then repair it with ops disk free {{ $labels.instance }}.`,
 		Next:        "ops topic list",
 	},
 	{

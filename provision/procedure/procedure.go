@@ -51,6 +51,8 @@ const (
 	// Reassignment moves replicas. Drain is the reassignment with which ops up begins a Removal.
 	Reassignment Kind = "reassignment"
 	Drain        Kind = "drain"
+	// DiskRepair deletes replicas from a full disk, and restarts their broker.
+	DiskRepair Kind = "disk-repair"
 	// Recovery restores a lost controller quorum.
 	Recovery Kind = "quorum-recovery"
 )
@@ -81,6 +83,7 @@ func (k Kind) words() [2]string {
 		ControllerRestart:    {"", "restart dedicated controllers with `ops roll`"},
 		Reassignment:         {"partition reassignment", "reassign partitions"},
 		Drain:                {"", "drain brokers in `ops up`"},
+		DiskRepair:           {"", "free a full disk with `ops disk free`"},
 		Recovery:             {"quorum recovery", "recover the quorum"},
 	}[k]
 }

@@ -60,7 +60,7 @@ func Procedures() []Kind {
 
 // Requests returns the columns of the table.
 func Requests() []Kind {
-	return append(updates(), Drain, RollingRestart, ControllerRestart, Reassignment, Recovery)
+	return append(updates(), Drain, RollingRestart, ControllerRestart, Reassignment, DiskRepair, Recovery)
 }
 
 // updates returns the requests that an update carries out.
@@ -137,56 +137,56 @@ func Row(unfinished Kind) []Entry {
 		return []Entry{
 			sameVoters.on(RollingRestart),
 			proceed.on(Update, Expansion, Removal, Replacement, RoleChange, VoterChange, TLSSwitch, AuthenticationSwitch, Upgrade, Migration, CARotation,
-				Drain, ControllerRestart, Reassignment, Recovery),
+				Drain, ControllerRestart, Reassignment, Recovery, DiskRepair),
 		}
 	case Expansion:
 		return []Entry{
 			tlsAndMachines.on(TLSSwitch), securityAndMachines.on(AuthenticationSwitch), expansionAndDrain.on(Drain), sameVoters.on(RollingRestart),
-			proceed.on(Update, Expansion, Removal, Replacement, RoleChange, VoterChange, Upgrade, Migration, CARotation, ControllerRestart, Reassignment, Recovery),
+			proceed.on(Update, Expansion, Removal, Replacement, RoleChange, VoterChange, Upgrade, Migration, CARotation, ControllerRestart, Reassignment, Recovery, DiskRepair),
 		}
 	case Removal:
 		return []Entry{
 			rolesAndRemoval.on(RoleChange), tlsAndMachines.on(TLSSwitch), securityAndMachines.on(AuthenticationSwitch), migrationAndRemoval.on(Migration),
 			sameVoters.on(RollingRestart),
-			proceed.on(Update, Expansion, Removal, Replacement, VoterChange, Upgrade, CARotation, Drain, ControllerRestart, Reassignment, Recovery),
+			proceed.on(Update, Expansion, Removal, Replacement, VoterChange, Upgrade, CARotation, Drain, ControllerRestart, Reassignment, Recovery, DiskRepair),
 		}
 	case Replacement:
 		return []Entry{
 			rolesAndReplacement.on(RoleChange, VoterChange), tlsAndMachines.only(brokerRuns).on(TLSSwitch),
 			securityAndMachines.only(brokerRuns).on(AuthenticationSwitch),
 			migrationAndRemoval.only(brokerRuns).on(Migration), sameVoters.on(RollingRestart),
-			proceed.on(Update, Expansion, Removal, Replacement, Upgrade, CARotation, Drain, ControllerRestart, Reassignment, Recovery),
+			proceed.on(Update, Expansion, Removal, Replacement, Upgrade, CARotation, Drain, ControllerRestart, Reassignment, Recovery, DiskRepair),
 		}
 	case RoleChange:
 		return []Entry{
 			rolesAndRemoval.on(Removal, Drain), rolesAndReplacement.on(Replacement), rolesAndListeners.on(TLSSwitch, AuthenticationSwitch),
 			rolesAndVersion.on(Upgrade), migrationAndRoles.on(Migration), sameVoters.on(RollingRestart, ControllerRestart),
-			proceed.on(Update, Expansion, RoleChange, VoterChange, CARotation, Reassignment, Recovery),
+			proceed.on(Update, Expansion, RoleChange, VoterChange, CARotation, Reassignment, Recovery, DiskRepair),
 		}
 	case VoterChange:
 		return []Entry{
 			rolesAndReplacement.on(Replacement), rolesAndListeners.on(TLSSwitch, AuthenticationSwitch), rolesAndVersion.on(Upgrade),
 			migrationAndVoters.on(Migration), sameVoters.on(RollingRestart, ControllerRestart),
-			proceed.on(Update, Expansion, Removal, RoleChange, VoterChange, CARotation, Drain, Reassignment, Recovery),
+			proceed.on(Update, Expansion, Removal, RoleChange, VoterChange, CARotation, Drain, Reassignment, Recovery, DiskRepair),
 		}
 	case TLSSwitch:
 		return []Entry{
 			tlsAndMachines.on(Expansion, Removal, Drain), tlsAndMachines.only(brokerRuns).on(Replacement),
 			rolesAndListeners.on(RoleChange, VoterChange), migrationAndTLS.on(Migration),
 			sameVoters.on(RollingRestart),
-			proceed.on(Update, TLSSwitch, AuthenticationSwitch, Upgrade, CARotation, ControllerRestart, Reassignment, Recovery),
+			proceed.on(Update, TLSSwitch, AuthenticationSwitch, Upgrade, CARotation, ControllerRestart, Reassignment, Recovery, DiskRepair),
 		}
 	case AuthenticationSwitch:
 		return []Entry{
 			securityAndMachines.on(Expansion, Removal, Drain), securityAndMachines.only(brokerRuns).on(Replacement),
 			rolesAndListeners.on(RoleChange, VoterChange), migrationAndTLS.on(Migration),
 			sameVoters.on(RollingRestart),
-			proceed.on(Update, TLSSwitch, AuthenticationSwitch, Upgrade, CARotation, ControllerRestart, Reassignment, Recovery),
+			proceed.on(Update, TLSSwitch, AuthenticationSwitch, Upgrade, CARotation, ControllerRestart, Reassignment, Recovery, DiskRepair),
 		}
 	case Upgrade:
 		return []Entry{
 			rolesAndVersion.on(RoleChange, VoterChange), migrationAndVersion.on(Migration), sameVoters.on(RollingRestart),
-			proceed.on(Update, Expansion, Removal, Replacement, TLSSwitch, AuthenticationSwitch, Upgrade, CARotation, Drain, ControllerRestart, Reassignment, Recovery),
+			proceed.on(Update, Expansion, Removal, Replacement, TLSSwitch, AuthenticationSwitch, Upgrade, CARotation, Drain, ControllerRestart, Reassignment, Recovery, DiskRepair),
 		}
 	case Migration:
 		return []Entry{
@@ -194,29 +194,29 @@ func Row(unfinished Kind) []Entry {
 			migrationAndRoles.on(RoleChange), migrationAndVoters.on(VoterChange),
 			migrationAndTLS.on(TLSSwitch, AuthenticationSwitch), migrationAndVersion.on(Upgrade), sameVoters.on(RollingRestart, ControllerRestart),
 			migrationAndRecovery.on(Recovery),
-			proceed.on(Update, Expansion, Migration, CARotation, Reassignment),
+			proceed.on(Update, Expansion, Migration, CARotation, Reassignment, DiskRepair),
 		}
 	case DualWrite:
 		return []Entry{
 			migrationAndRoles.on(RoleChange), migrationAndVoters.on(VoterChange), migrationAndTLS.on(TLSSwitch, AuthenticationSwitch),
 			dualWriteAndVersion.on(Upgrade), migrationAndRecovery.on(Recovery),
-			proceed.on(Update, Expansion, Removal, Replacement, Migration, CARotation, Drain, RollingRestart, ControllerRestart, Reassignment),
+			proceed.on(Update, Expansion, Removal, Replacement, Migration, CARotation, Drain, RollingRestart, ControllerRestart, Reassignment, DiskRepair),
 		}
 	case OpenAccess, CARotation, RollingRestart:
 		return []Entry{
 			proceed.on(Update, Expansion, Removal, Replacement, RoleChange, VoterChange, TLSSwitch, AuthenticationSwitch, Upgrade, Migration, CARotation,
-				Drain, RollingRestart, ControllerRestart, Reassignment, Recovery),
+				Drain, RollingRestart, ControllerRestart, Reassignment, Recovery, DiskRepair),
 		}
 	case Reassignment:
 		return []Entry{
 			afterMoves.on(RollingRestart), otherMoves.on(Drain, Reassignment),
 			proceed.on(Update, Expansion, Removal, Replacement, RoleChange, VoterChange, TLSSwitch, AuthenticationSwitch, Upgrade, Migration, CARotation,
-				ControllerRestart, Recovery),
+				ControllerRestart, Recovery, DiskRepair),
 		}
 	case Recovery:
 		return []Entry{
 			recoveryFirst.on(Update, Expansion, Removal, Replacement, RoleChange, VoterChange, TLSSwitch, AuthenticationSwitch, Upgrade, Migration, CARotation),
-			finishFirst.on(Drain, RollingRestart, ControllerRestart, Reassignment),
+			finishFirst.on(Drain, RollingRestart, ControllerRestart, Reassignment, DiskRepair),
 			proceed.on(Recovery),
 		}
 	}

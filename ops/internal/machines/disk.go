@@ -20,7 +20,7 @@ import (
 
 func (a commands) diskCommand() *cobra.Command {
 	c := &cobra.Command{Use: "disk", Short: "Repair a machine's data disks"}
-	return app.Subcommands(c, a.acceptMountCommand())
+	return app.Subcommands(c, a.freeCommand(), a.acceptMountCommand())
 }
 
 func (a commands) acceptMountCommand() *cobra.Command {

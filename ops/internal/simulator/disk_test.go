@@ -2,6 +2,7 @@ package simulator
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -118,4 +119,95 @@ func TestReplacedDisk_MustHoldTheReplicas(t *testing.T) {
 	}
 	s.world.Resize("m3", 1<<30)
 	s.wantUpToRepair()
+}
+
+const freeM3 = "disk free m3 --yes"
+
+// newFullDisk returns a cluster in which broker 3 has been crash-looping for a while.
+func newFullDisk(t *testing.T, cluster string) diskScenario {
+	s := newDiskScenario(t, cluster)
+	s.world.Fill("m3")
+	s.must("wait")
+	return s
+}
+
+func (s diskScenario) wantFreed() {
+	s.t.Helper()
+	if message := s.ops(freeM3, interruption{}); message != "" || s.checkRepaired() != nil {
+		s.fatalf("ops disk free did not repair the cluster: %s", message)
+	}
+}
+
+func TestFullDisk(t *testing.T) {
+	for _, cluster := range []string{"plain:1", "old:1", "secured:1", "dedicated:1", "zookeeper:1"} {
+		t.Run(cluster, func(t *testing.T) {
+			s := newFullDisk(t, cluster)
+			if s.checkHealth() == nil {
+				s.fatalf("the broker runs on a full disk")
+			}
+			s.wantFreed()
+			s.must("roll")
+			s.wantUpToRepair()
+		})
+	}
+}
+
+// The command stops the broker, deletes the replicas, and starts the broker.
+const freeMutations = 3
+
+func TestFullDisk_Interrupted(t *testing.T) {
+	for n := 1; n <= freeMutations; n++ {
+		t.Run(fmt.Sprint("killed after mutation ", n), func(t *testing.T) {
+			s := newFullDisk(t, "plain:1")
+			s.ops(freeM3, interruption{after: n})
+			if message := s.ops(freeM3, interruption{}); message != "" {
+				s.fatalf("the second run failed: %s", message)
+			}
+			s.wantUpToRepair()
+		})
+	}
+}
+
+// The other brokers are lost one after the other: the first before the command, and the second while it runs.
+func TestFullDisk_KeepsTheLastCopy(t *testing.T) {
+	s := newFullDisk(t, "dedicated:1")
+	s.must("stop:m1 wait")
+	if message := s.ops(freeM3, interruption{after: 1, lose: 2}); !strings.Contains(message, "nothing was deleted") {
+		s.fatalf("got %q, want the check after the stop to fail", message)
+	}
+}
+
+func TestFullDisk_KeepsAnEligibleReplica(t *testing.T) {
+	s := newDiskScenario(t, "dedicated:1")
+	s.must("stop:m1 wait")
+	s.world.Fill("m3")
+	s.must("wait")
+	s.ops(freeM3, interruption{})
+	s.wantRefusal("nothing was deleted")
+	s.must("start:m1 wait")
+	s.wantFreed()
+}
+
+func TestFullDisk_RightAfterTheCrash(t *testing.T) {
+	s := newDiskScenario(t, "dedicated:1")
+	s.world.Fill("m3")
+	if s.ops(freeM3, interruption{}) != "" { // a partition may not have its new leader yet
+		s.must("wait")
+	}
+	s.wantFreed()
+}
+
+func TestFullDisk_DuringOtherProcedures(t *testing.T) {
+	for _, actions := range []string{"heap up@6", "upgrade up@8", "add up balance@3", "tls up@12"} {
+		t.Run(actions, func(t *testing.T) {
+			s := newDiskScenario(t, "plain:1")
+			s.must(actions + " wait")
+			s.world.Fill("m3")
+			s.must("wait")
+			if message := s.ops(freeM3, interruption{}); message != "" {
+				s.fatalf("got %q", message)
+			}
+			s.must("repair")
+		})
+	}
 }

@@ -174,8 +174,11 @@ func (r *Report) Disks(full, tight map[string][]status.Disk) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(full)) {
 		for _, d := range full[name] {
-			r.add("machine", name, Bad, fmt.Sprintf("disk is full: %s has %s free of %s", d.Path, table.Bytes(d.FreeBytes), table.Bytes(d.TotalBytes)),
-				"enlarge the disk or free up space; see docs/data.md#a-full-disk")
+			fix := "enlarge the disk or free up space; see docs/data.md#a-full-disk"
+			if d.HasReplicas() {
+				fix = "enlarge the disk, or reduce a topic's retention and run `ops disk free " + name + "`; see docs/data.md#a-full-disk"
+			}
+			r.add("machine", name, Bad, fmt.Sprintf("disk is full: %s has %s free of %s", d.Path, table.Bytes(d.FreeBytes), table.Bytes(d.TotalBytes)), fix)
 		}
 	}
 }

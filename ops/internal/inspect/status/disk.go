@@ -16,8 +16,8 @@ const (
 	// enoughFree, because 10% of a large disk is more than is needed.
 	minFreePercent = 10
 	enoughFree     = 50 << 30
-	// minWritable is the free space, in bytes, that a broker needs to write at all.
-	minWritable = 16 << 20
+	// MinWritable is the free space, in bytes, that a broker needs to write at all.
+	MinWritable = 16 << 20
 )
 
 // Disk describes the capacity of the file system that holds a data directory.
@@ -42,13 +42,16 @@ func MinFree(component string, total int64) int64 {
 
 // Full returns the data directories that are out of space, by machine.
 func (s Status) Full() map[string][]Disk {
-	return s.disks(func(d Disk) bool { return d.FreeBytes < minWritable })
+	return s.disks(func(d Disk) bool { return d.FreeBytes < MinWritable })
 }
 
 // LowOnSpace returns the data directories that are low on space but not yet full, by machine.
 func (s Status) LowOnSpace() map[string][]Disk {
-	return s.disks(func(d Disk) bool { return d.FreeBytes >= minWritable && d.short() })
+	return s.disks(func(d Disk) bool { return d.FreeBytes >= MinWritable && d.short() })
 }
+
+// HasReplicas reports whether the directory is a broker's log directory.
+func (d Disk) HasReplicas() bool { return d.component == inventory.KafkaService }
 
 func (d Disk) short() bool { return d.FreeBytes < MinFree(d.component, d.TotalBytes) }
 

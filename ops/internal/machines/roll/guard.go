@@ -114,6 +114,11 @@ type failFast struct {
 	unit    string
 }
 
+// FailFast returns gates that fail as soon as the restarted unit has failed for good.
+func FailFast(g fleet.Restarter, s *connection.Session, unit string) fleet.Restarter {
+	return failFast{g, s, unit}
+}
+
 func (f failFast) CheckRejoined(ctx context.Context, machine string) error {
 	return f.diagnose(ctx, machine, f.Restarter.CheckRejoined(ctx, machine))
 }

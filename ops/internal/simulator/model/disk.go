@@ -2,11 +2,15 @@ package model
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
+	"weir/provision/kafka"
+	"weir/provision/layout"
 	"weir/provision/mount"
 )
 
@@ -23,6 +27,8 @@ type disks struct {
 	recorded map[string]string
 	// capacity is 0 for defaultCapacity.
 	capacity int64
+	// expired holds the bytes of each replica that exceed its retention.
+	expired map[string]int64
 }
 
 // Unmount makes a machine's data disks disappear, as after a reboot without them. Its nodes crash.
@@ -67,8 +73,8 @@ func (m *machine) space(dir string) (total, free int64) {
 	total = cmp.Or(m.capacity, defaultCapacity)
 	free = total
 	if d := m.dirs[dir]; d != nil {
-		for _, records := range d.logs {
-			free -= records * recordBytes
+		for name, records := range d.logs {
+			free -= records*recordBytes + m.expired[name]
 		}
 	}
 	return total, max(0, free)
@@ -115,4 +121,61 @@ func (m *machine) recordMounts(commands string) {
 		}
 		m.recorded = recorded
 	}
+}
+
+// Fill gives each replica on a machine old segments that the other brokers have deleted, and leaves no free space. The broker
+// crashes, and cannot start until a replica is deleted.
+func (w *World) Fill(machine string) {
+	const oldSegments = 1 << 28
+	w.Crash(machine)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	m := w.machineNamed(machine)
+	m.expired, m.capacity = map[string]int64{}, 0
+	for _, d := range m.dirs {
+		for name, records := range d.logs {
+			m.expired[name] = oldSegments
+			m.capacity += oldSegments + records*recordBytes
+		}
+	}
+	w.note("the disk of %s is full", machine)
+}
+
+// full reports whether Fill has left a directory without free space.
+func (m *machine) full(dir string) bool {
+	_, free := m.space(dir)
+	return len(m.expired) > 0 && free == 0
+}
+
+func (s script) measureReplicas() {
+	dir := s.argsAfter("set -- ")[0]
+	if d := s.machine.dirs[dir]; d != nil {
+		s.row(dir+"/__cluster_metadata-0", int64(defaultCapacity))
+		for name, records := range d.logs {
+			s.row(dir+"/"+name, records*recordBytes+s.machine.expired[name])
+		}
+	}
+}
+
+func (s script) deleteReplicas() error {
+	if s.machine.unit(kafka.Unit).active {
+		return errors.New("the broker is not stopped")
+	}
+	id := parseConfig(s.machine.read(layout.Default(kafka.Component).ConfigDir + "/server.properties")).id
+	s.machine.expired = maps.Clone(s.machine.expired)
+	for _, replica := range s.argsAfter("\nset -- ") {
+		name := path.Base(replica)
+		i := slices.IndexFunc(s.cluster.partitions, func(p *partition) bool { return p.name() == name })
+		if i < 0 || s.reliesOn(s.cluster.partitions[i], id) {
+			s.violate(Durability, "%s is deleted on %s, although the cluster relies on it", name, s.machine.name)
+		}
+		delete(s.machine.dirs[path.Dir(replica)].logs, name)
+		delete(s.machine.expired, name)
+	}
+	return nil
+}
+
+// reliesOn reports whether a broker can be elected for a partition, or whether the partition has no running leader.
+func (s *state) reliesOn(p *partition, id int32) bool {
+	return slices.Contains(slices.Concat(p.isr, p.elr, p.lastKnown), id) || s.broker(p.leader, s.nodes()) == nil
 }

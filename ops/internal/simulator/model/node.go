@@ -204,6 +204,8 @@ func (s *state) startupError(n *node) string {
 	switch {
 	case n.version == "" || len(n.listeners) == 0:
 		return "the release or the properties file is missing"
+	case n.machine.full(n.dir):
+		return "No space left on device"
 	case n.inZooKeeperMode():
 		return s.joinEnsemble(n)
 	case d == nil:

@@ -243,9 +243,12 @@ func (s script) probeController() {
 }
 
 // killUnit stops a unit without a controlled shutdown.
-func (s script) killUnit() error {
-	name := s.argsAfter("systemctl stop --no-block ")[0]
-	s.machine.unit(name).node = nil
+func (s script) stopOrKillUnit() error {
+	args := s.argsAfter("systemctl stop ")
+	name := args[len(args)-1]
+	if args[0] == "--no-block" { // SIGKILL follows
+		s.machine.unit(name).node = nil
+	}
 	s.stopUnit(s.machine, name)
 	return nil
 }

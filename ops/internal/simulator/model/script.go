@@ -48,6 +48,7 @@ var (
 		"create the data directories":               script.succeed,
 		"inspect the mounts":                        script.inspectMounts,
 		"measure the free space":                    script.measureSpace,
+		"measure the replicas":                      script.measureReplicas,
 		"upload the run history":                    script.succeed,
 		// These print nothing for valid files, and without clients.
 		"try": script.succeed, "validating the new files": script.succeed, "list client connections": script.succeed,
@@ -58,6 +59,7 @@ var (
 		"replace the bootstrap metadata": script.replaceBootstrap,
 		"set the bootstrap controllers":  script.setBootstrapControllers,
 		"record the mounts":              script.recordMounts,
+		"delete the replicas":            script.deleteReplicas,
 		"clear the former voter's vote":  script.clearOwnVote,
 
 		"prepare meta.properties for ZooKeeper mode":         script.downgradeMetaProperties,
@@ -70,8 +72,8 @@ var (
 		"upload the metadata":              script.uploadMetadata,
 		"replace the voter set":            script.replaceVoters,
 		"remove the recovery checkpoint":   script.removeCheckpoint,
-		"stopping " + kafka.Unit:           script.killUnit,
-		"stopping " + kafka.ControllerUnit: script.killUnit,
+		"stopping " + kafka.Unit:           script.stopOrKillUnit,
+		"stopping " + kafka.ControllerUnit: script.stopOrKillUnit,
 		"start " + kafka.Unit:              script.startInactiveUnit,
 		"start " + kafka.ControllerUnit:    script.startInactiveUnit,
 	}

@@ -1,0 +1,120 @@
+package machines
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"weir/ops/internal/app"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/exit"
+	"weir/ops/internal/machines/reclaim"
+	"weir/ops/internal/machines/roll"
+	"weir/provision/health"
+	"weir/provision/hint"
+	"weir/provision/inventory"
+	"weir/provision/phrase"
+	"weir/provision/procedure"
+	"weir/provision/remote"
+	"weir/provision/runlog"
+)
+
+func (a commands) freeCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "free MACHINE",
+		Short: "Repair a broker with a full disk by replicating its oversized replicas again",
+		Long: `A broker with a full disk cannot start, so it never applies a lower retention. Reduce the retention
+of a large topic first, and wait until the other brokers have deleted its old segments. This command
+then deletes the replicas that are larger than their leaders, starts the broker, and waits until it
+has replicated them again.
+
+It deletes a replica only if another in-sync replica responds and has all its committed records, and
+checks that again after the broker has stopped. It never deletes the last copy of a partition or the
+KRaft metadata log, and deletes nothing if the disk would be full again.
+
+You can interrupt the command at any time. Run it again to continue, or run ops up to start the broker.`,
+		Example: `  ops disk free db-3 --dry-run
+  ops disk free db-3`,
+		Args:              app.ExactlyOne,
+		ValidArgsFunction: a.CompleteMachine,
+	}
+	consent := app.ConsentFlags(c)
+	c.RunE = func(c *cobra.Command, args []string) error { return a.free(c.Context(), args[0], consent) }
+	return c
+}
+
+func (a commands) free(ctx context.Context, name string, consent *app.Consent) error {
+	s, err := a.Session(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	m, err := brokerMachine(s, name)
+	if err != nil {
+		return exit.Usage(err)
+	}
+	if err := s.RequireFeature(app.AdminFeatures); err != nil {
+		return err
+	}
+	if err := a.Unfinished(ctx, s).Check(procedure.DiskRepair); err != nil {
+		return err
+	}
+	gates, err := roll.NewBrokers(s, true, func(machine string, found health.Findings) { a.Console.Warn(machine + ": " + found.Err().Error()) })
+	if err != nil {
+		return err
+	}
+	defer gates.Close()
+	b := reclaim.Broker{Session: s, Gates: gates, Machine: name}
+	plan, err := b.Prepare(ctx)
+	if err != nil {
+		return err
+	}
+	if yes, err := a.confirmFree(name, plan, consent); !yes {
+		return err
+	}
+	return a.changeMachine(ctx, s, m, func(_ remote.Runner, log *runlog.Log) error { return a.runFree(ctx, b, plan, log) })
+}
+
+func brokerMachine(s *connection.Session, name string) (inventory.Machine, error) {
+	m, err := s.Cluster.Machine(name)
+	if _, known := s.BrokerDisks()[name]; err == nil && !known {
+		err = hint.Wrap(fmt.Errorf("machine %s has no broker, so it has no replicas to delete", name), "enlarge its disk (docs/data.md#a-full-disk)")
+	}
+	return m, err
+}
+
+// confirmFree shows the plan, and reports whether to carry it out.
+func (a commands) confirmFree(name string, plan reclaim.Plan, consent *app.Consent) (bool, error) {
+	if err := errors.Join(reclaim.Write(a.Console.Out, plan, a.Console.OutStyle), plan.Check()); err != nil {
+		return false, err
+	}
+	if len(plan.Deletions()) == 0 {
+		if a.Println("no replica on " + name + " needs to be deleted"); !plan.Running {
+			a.Println(hint.Line("run `ops up` to start the broker"))
+		}
+		return false, nil
+	}
+	if single := plan.SingleCopies(); len(single) > 0 {
+		a.Console.Warn("until the broker has caught up, only one other in-sync replica has the records of " + phrase.List(single))
+	}
+	return a.Confirm(consent, fmt.Sprintf("delete %s on %s and restart its broker", phrase.Count(len(plan.Deletions()), "replica"), name))
+}
+
+func (a commands) runFree(ctx context.Context, b reclaim.Broker, plan reclaim.Plan, log *runlog.Log) error {
+	progress := a.Console.NewProgress()
+	defer progress.StartHeartbeat("checking the replicas")()
+	err := b.Run(ctx, plan, observe(progress, nil, log))
+	for _, failed := range runlog.Failures(err) {
+		log.Write(runlog.Entry{Failure: &failed})
+	}
+	switch {
+	case err != nil && ctx.Err() != nil:
+		return hint.Wrap(errors.New("the repair was interrupted, and the broker may be stopped"), "to continue, rerun `ops disk free %s`", b.Machine)
+	case err != nil:
+		return hint.Wrap(err, "check the cluster with `ops doctor`, then rerun `ops disk free %s`", b.Machine)
+	}
+	a.Println("the broker on " + b.Machine + " is running and in sync")
+	return nil
+}

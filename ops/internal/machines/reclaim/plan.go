@@ -1,0 +1,189 @@
+// Package reclaim frees space on a broker that cannot start because its disk is full. Such a broker never applies a lower
+// retention, so the package deletes replicas whose leaders have shrunk, and lets the broker replicate them again.
+package reclaim
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"weir/ops/internal/connection"
+	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/machines/roll"
+	"weir/provision/hint"
+	"weir/provision/inventory"
+	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/storage"
+	"weir/provision/mount"
+	"weir/provision/phrase"
+)
+
+// minGain is the number of bytes by which a replica must exceed its leader to be worth replicating again.
+const minGain = 1 << 20
+
+// Broker is the broker whose disks are full.
+type Broker struct {
+	Session *connection.Session
+	Gates   *roll.Brokers
+	Machine string
+}
+
+func (b Broker) id() int32 { return b.Gates.Brokers[b.Machine] }
+
+func (b Broker) disk() storage.Disk {
+	d := b.Gates.Disks[b.Machine]
+	d.Unit = b.Session.Cluster.Kafka.Unit
+	return d
+}
+
+// Replica is a replica on one of the broker's disks, compared with the rest of the cluster.
+type Replica struct {
+	storage.Replica
+	// Final is the size that the replica would have if the broker replicated it again.
+	Final int64
+	// InSync lists the other brokers that have its records.
+	InSync []int32
+	// Kept is the reason why the replica must not be deleted, or nil.
+	Kept error
+}
+
+func (r Replica) gain() int64 { return r.Bytes - r.Final }
+
+// Disk is a file system that is low on space.
+type Disk struct {
+	storage.FileSystem
+	// Delete lists the replicas to delete, and Keep the others.
+	Delete, Keep []Replica
+	// FreeAfter is the free space once the broker has caught up. It is negative if the replicas do not fit.
+	FreeAfter int64
+}
+
+// Plan lists the replicas to delete from each disk that is low on space.
+type Plan struct {
+	Disks []Disk
+	// Running is true if the broker is registered.
+	Running bool
+}
+
+// Prepare compares the broker's replicas with their leaders, and chooses the ones to delete. It changes nothing.
+func (b Broker) Prepare(ctx context.Context) (Plan, error) {
+	disk := b.disk()
+	if err := mount.Check(ctx, disk.Machine, disk.Dirs()...); err != nil {
+		return Plan{}, err
+	}
+	systems, err := disk.FileSystems(ctx)
+	if err != nil {
+		return Plan{}, err
+	}
+	replicas, err := disk.Replicas(ctx)
+	if err != nil {
+		return Plan{}, err
+	}
+	c, err := b.queryCopies(ctx, replicas)
+	if err != nil {
+		return Plan{}, hint.Wrap(err, "if the other brokers are full too, enlarge their disks (docs/data.md#a-full-disk)")
+	}
+	assigned := c.view.With(func(p cluster.Partition) bool { return slices.Contains(p.Replicas, c.broker) })
+	return c.plan(systems, replicas, b.Gates.Admin.LeaderSizes(ctx, c.view, assigned)), nil
+}
+
+// plan is the part of Prepare without I/O. sizes holds the size of each assigned partition on its leader.
+func (c copies) plan(systems []storage.FileSystem, replicas []storage.Replica, sizes map[string]int64) (p Plan) {
+	_, p.Running = c.view.Brokers[c.broker]
+	missing := maps.Clone(sizes)
+	for _, r := range replicas {
+		delete(missing, r.Name)
+	}
+	roomiest := slices.MaxFunc(systems, func(a, b storage.FileSystem) int { return cmp.Compare(a.Free, b.Free) })
+	for _, fs := range systems {
+		d := Disk{FileSystem: fs, FreeAfter: fs.Free}
+		if fs.Free >= d.wanted() {
+			continue
+		}
+		if fs.Dirs[0] == roomiest.Dirs[0] {
+			for _, size := range missing {
+				d.FreeAfter -= size
+			}
+		}
+		for _, r := range replicas {
+			if slices.Contains(fs.Dirs, r.Dir) && !(r.Deleted && p.Running) { // a running broker completes a deletion
+				d.Keep = append(d.Keep, c.compare(r, sizes))
+			}
+		}
+		p.Disks = append(p.Disks, d.choose())
+	}
+	return p
+}
+
+func (c copies) compare(r storage.Replica, sizes map[string]int64) Replica {
+	if r.Deleted {
+		return Replica{Replica: r}
+	}
+	final, measured := sizes[r.Name]
+	if p, known := c.partitions[r.Name]; !measured && (!known || slices.Contains(p.Replicas, c.broker)) {
+		final = r.Bytes
+	}
+	return Replica{Replica: r, Final: final, InSync: c.inSync(r.Name), Kept: c.checkSpare(r.Name)}
+}
+
+// wanted returns the free space at which ops verify passes.
+func (d Disk) wanted() int64 { return status.MinFree(inventory.KafkaService, d.Total) }
+
+// choose moves replicas from Keep to Delete until enough space is free. It starts with those that free the most for each byte
+// that must be replicated again. The broker applies the retention to the others once it runs.
+func (d Disk) choose() Disk {
+	all := d.Keep
+	share := func(r Replica) float64 { return float64(r.gain()) / float64(r.Bytes+1) }
+	slices.SortStableFunc(all, func(a, b Replica) int { return cmp.Compare(share(b), share(a)) })
+	for _, r := range all {
+		d.FreeAfter += min(0, r.gain()) // a lagging replica grows
+	}
+	d.Keep = nil
+	for _, r := range all {
+		if r.Kept == nil && r.gain() >= minGain && d.FreeAfter < d.wanted() {
+			d.Delete, d.FreeAfter = append(d.Delete, r), d.FreeAfter+r.gain()
+		} else {
+			d.Keep = append(d.Keep, r)
+		}
+	}
+	return d
+}
+
+// Deletions returns the replicas to delete from all disks.
+func (p Plan) Deletions() (all []storage.Replica) {
+	for _, d := range p.Disks {
+		for _, r := range d.Delete {
+			all = append(all, r.Replica)
+		}
+	}
+	return all
+}
+
+// SingleCopies returns the partitions that have only one in-sync replica until the broker has replicated them again.
+func (p Plan) SingleCopies() (partitions []string) {
+	for _, d := range p.Disks {
+		for _, r := range d.Delete {
+			if len(r.InSync) == 1 {
+				partitions = append(partitions, r.Name)
+			}
+		}
+	}
+	return partitions
+}
+
+// Check returns an error if a disk would be full again once the broker has caught up.
+func (p Plan) Check() error {
+	var errs []error
+	for _, d := range p.Disks {
+		if d.FreeAfter < status.MinWritable {
+			errs = append(errs, fmt.Errorf("nothing was deleted: %s would still lack %s once the broker has caught up",
+				strings.Join(d.Dirs, ", "), phrase.Bytes(status.MinWritable-d.FreeAfter)))
+		}
+	}
+	return hint.Wrap(errors.Join(errs...),
+		"enlarge the disk, or reduce a topic's retention and try again after its leaders have deleted the old segments (docs/data.md#a-full-disk)")
+}

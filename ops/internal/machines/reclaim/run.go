@@ -1,0 +1,72 @@
+package reclaim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"weir/ops/internal/machines/roll"
+	"weir/provision/kafka/storage"
+	"weir/provision/machine"
+	"weir/provision/phrase"
+	"weir/provision/rollout"
+	"weir/provision/timeout"
+)
+
+// fenceTimeout is how long a stopped broker may stay registered. A crashed broker's session expires after 9 s in KRaft mode,
+// and after 18 s with ZooKeeper.
+const fenceTimeout = time.Minute
+
+// Run stops the broker, checks the other replicas again, deletes the planned ones, starts the broker, and waits until it is in
+// sync. The caller must hold the machine's lock. An interruption leaves a broker that is safe to start.
+func (b Broker) Run(ctx context.Context, p Plan, observers roll.Observers) error {
+	return rollout.Run(ctx, rollout.Rollout{
+		Running: []string{b.Machine},
+		Order: func(context.Context, []string) ([]rollout.Turn, error) {
+			return []rollout.Turn{{Machine: b.Machine}}, nil
+		},
+		// The gate of ops roll also waits for reassignments, which cannot finish while their target is full.
+		Before:  b.Gates.Roll.CanStop,
+		Switch:  func(ctx context.Context, _ string) error { return b.replace(ctx, p.Deletions(), observers.Step) },
+		After:   roll.FailFast(b.Gates, b.Session, b.disk().Unit).CheckRejoined,
+		Healthy: b.Gates.Admin.ElectPreferred,
+		Observe: observers.Gate,
+	})
+}
+
+// replace deletes the replicas while the broker is stopped. It starts the broker again even if the last check fails.
+func (b Broker) replace(ctx context.Context, replicas []storage.Replica, report func(machine.Event)) error {
+	disk := b.disk()
+	step := func(action machine.Action, kind, target string, do func() error) error {
+		began, err := time.Now(), do()
+		if err == nil {
+			report(machine.Event{Machine: b.Machine, Step: machine.Step{Phase: machine.Switch, Action: action, Kind: kind, Target: target}, Took: time.Since(began)})
+		}
+		return err
+	}
+	err := step(machine.Stop, "service", disk.Unit, func() error { return machine.StopUnit(ctx, disk.Machine, disk.Unit, false) })
+	if err != nil {
+		return err
+	}
+	if err = b.awaitDeletable(ctx, replicas); err == nil {
+		err = step(machine.Remove, "data", "of "+phrase.Count(len(replicas), "replica"), func() error { return disk.DeleteReplicas(ctx, replicas) })
+	}
+	start := machine.Plan{Machine: b.Machine, Steps: []machine.Step{{Phase: machine.Switch, Action: machine.Start, Kind: "service", Target: disk.Unit}}}
+	return errors.Join(err, machine.Apply(ctx, disk.Machine, start, machine.Switch, nil, report))
+}
+
+// awaitDeletable waits until the cluster has noticed that the broker is down, and has all its records elsewhere.
+func (b Broker) awaitDeletable(ctx context.Context, replicas []storage.Replica) error {
+	err := rollout.Wait(ctx, timeout.Scaled(ctx, fenceTimeout), func(ctx context.Context) error {
+		c, err := b.queryCopies(ctx, replicas)
+		if err != nil {
+			return err
+		}
+		return c.checkDeletable(replicas)
+	}, nil)
+	if err != nil {
+		return fmt.Errorf("machine %s: nothing was deleted: %w", b.Machine, err)
+	}
+	return nil
+}
