@@ -166,7 +166,7 @@ func (c disksCluster) freesFullDisk(t *testing.T) {
 	c.produce(t, "orders", 1000)
 	wantAll(t, c.run(t, 10, "doctor"), "disk is full: /data", "ops disk free k-3")
 	wantAll(t, c.run(t, 1, "disk free k-3 --yes"), "nothing was deleted", "keep: the leader's log is not smaller")
-	c.run(t, 0, "topic alter logs --config retention.bytes=10000000 --yes")
+	c.run(t, 0, "topic alter logs --config retention.bytes=10000000")
 	eventually(t, "the leader deletes its old segments", func() bool {
 		r, err := c.ops(t.Context(), "disk", "free", "k-3", "--dry-run", "--stack", c.stack)
 		return err == nil && r.code == 0
