@@ -35,6 +35,7 @@ func (n fakeNode) runner(name string, id int32, voters []int32) remote.Runner {
 	if n.unreachable {
 		return m.On(remotetest.Any(), remotetest.Unreachable(errors.New("no route to host")))
 	}
+	m.On(remotetest.Step("inspect the mounts"), remotetest.Stdout("end\n"))
 	const segment = "00000000000000000000.log"
 	var dir, installation, partitions string
 	if !n.uninstalled {
