@@ -76,6 +76,8 @@ func (m *jobHost) respond(script string) (output string, code uint32) {
 			service = "LoadState=loaded\nActiveState=active\nSubState=running\nUnitFileState=enabled\n"
 		}
 		return "@facts\nID\tdebian\narch\tx86_64\nsystemd\tyes\n@services\nId=" + jobUnit + "\n" + service + "@end\n", 0
+	case strings.Contains(script, "inspect_mounts"):
+		return "end\n", 0
 	}
 	m.changes = append(m.changes, script)
 	for _, line := range progress.FindAllStringSubmatch(script, -1) {
