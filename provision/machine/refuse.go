@@ -102,7 +102,7 @@ func Refuse(name string, want State, is Observed) error {
 	}
 	for _, s := range want.Requires.Space {
 		if _, misplaced := is.Misplaced(s.Path); misplaced {
-			continue // the free space is that of the wrong disk
+			continue // the free space was measured on the wrong disk
 		}
 		if free, ok := is.Free[s.Path]; ok && free < s.Bytes && !alreadyInstalled(want, is, s.Path) {
 			reject(CheckSpace, "at least "+Size(s.Bytes), "free up space or mount a larger disk", "%s has only %s free", s.Path, Size(free))

@@ -14,7 +14,7 @@ type WrongMount struct {
 	Hint    string `json:"hint"`
 }
 
-// setMounts adds the mounts to the machine's disks. It drops the capacity of a misplaced directory, which is that of
+// setMounts adds the mounts to the machine's disks. It drops the capacity of a misplaced directory, which would describe
 // another disk.
 func (m *Machine) setMounts(dirs []mount.Directory) {
 	for _, d := range dirs {

@@ -133,7 +133,7 @@ func (c copies) compare(r storage.Replica, sizes map[string]int64) Replica {
 // wanted returns the free space at which ops verify passes.
 func (d Disk) wanted() int64 { return status.MinFree(inventory.KafkaService, d.Total) }
 
-// choose moves replicas from Keep to Delete until enough space is free. It starts with those that free the most for each byte
+// choose moves replicas from Keep to Delete until enough space is free. It starts with the replicas that free the most for each byte
 // that must be replicated again. The broker applies the retention to the others once it runs.
 func (d Disk) choose() Disk {
 	all := d.Keep
@@ -180,7 +180,7 @@ func (p Plan) Check() error {
 	var errs []error
 	for _, d := range p.Disks {
 		if d.FreeAfter < status.MinWritable {
-			errs = append(errs, fmt.Errorf("nothing was deleted: %s would still lack %s once the broker has caught up",
+			errs = append(errs, fmt.Errorf("nothing was deleted: %s would still be %s short once the broker has caught up",
 				strings.Join(d.Dirs, ", "), phrase.Bytes(status.MinWritable-d.FreeAfter)))
 		}
 	}

@@ -22,7 +22,7 @@ func checkMounts(ctx context.Context, s *connection.Session, machines ...string)
 	})
 }
 
-// requireMounts blocks the part if one of its machines lacks a disk, and checks each machine again before it stops.
+// requireMounts blocks the part if a disk is missing on one of its machines, and checks each machine again before it stops.
 func (p *Part) requireMounts(ctx context.Context, s *connection.Session) {
 	p.guard = mountGuard{p.guard, s}
 	if err := checkMounts(ctx, s, p.pending()...); err != nil {
