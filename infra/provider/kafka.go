@@ -129,6 +129,8 @@ type KafkaArgs struct {
 	LogLevels map[string]string `pulumi:"logLevels,optional"`
 	// How long a broker may take to shut down before it is killed, in seconds. Defaults to 180.
 	ShutdownTimeoutSeconds *int `pulumi:"shutdownTimeoutSeconds,optional"`
+	// How many brokers may restart at the same time, if they are in the same rack and share no partition. Defaults to 1.
+	MaxConcurrentRestarts *int `pulumi:"maxConcurrentRestarts,optional"`
 	// Additional log directories besides dataDir, typically on other disks (JBOD).
 	MoreDataDirs []string `pulumi:"moreDataDirs,optional"`
 	// Whether a change that restarts brokers produces numbered canary records to a dedicated topic and counts

@@ -106,7 +106,7 @@ The last column of each table describes what ` + "`ops up`" + ` does when you ch
 | Effect | Meaning |
 |---|---|
 | live | The change is applied without restarting any broker or ZooKeeper server. |
-| rolls | The affected servers are restarted one at a time, with [health checks before and after each restart](../changes.md#when-a-broker-may-restart). |
+| rolls | The affected servers are restarted one at a time, or brokers [in batches](../changes.md#restart-in-batches) if you allow that, with [health checks before and after each restart](../changes.md#when-a-broker-may-restart). |
 | steps | The change is applied in several steps, in an order that preserves the data. |
 | refused | ` + "`ops preview` and `ops up`" + ` report an error and change nothing. The rest of the cell describes how to make the change manually. |
 `

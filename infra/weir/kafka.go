@@ -72,6 +72,8 @@ type Kafka struct {
 	Lost LostMachineArrayOutput `pulumi:"lost"`
 	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapOutput `pulumi:"machines"`
+	// How many brokers may restart at the same time, if they are in the same rack and share no partition. Defaults to 1.
+	MaxConcurrentRestarts pulumi.IntPtrOutput `pulumi:"maxConcurrentRestarts"`
 	// The metadata mode, zookeeper or kraft. Defaults to zookeeper.
 	Mode pulumi.StringPtrOutput `pulumi:"mode"`
 	// Additional log directories besides dataDir, typically on other disks (JBOD).
@@ -217,6 +219,8 @@ type kafkaArgs struct {
 	LogLevels map[string]string `pulumi:"logLevels"`
 	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines map[string]Shown `pulumi:"machines"`
+	// How many brokers may restart at the same time, if they are in the same rack and share no partition. Defaults to 1.
+	MaxConcurrentRestarts *int `pulumi:"maxConcurrentRestarts"`
 	// The metadata mode, zookeeper or kraft. Defaults to zookeeper.
 	Mode *string `pulumi:"mode"`
 	// Additional log directories besides dataDir, typically on other disks (JBOD).
@@ -305,6 +309,8 @@ type KafkaArgs struct {
 	LogLevels pulumi.StringMapInput
 	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapInput
+	// How many brokers may restart at the same time, if they are in the same rack and share no partition. Defaults to 1.
+	MaxConcurrentRestarts pulumi.IntPtrInput
 	// The metadata mode, zookeeper or kraft. Defaults to zookeeper.
 	Mode pulumi.StringPtrInput
 	// Additional log directories besides dataDir, typically on other disks (JBOD).
@@ -518,6 +524,11 @@ func (o KafkaOutput) Lost() LostMachineArrayOutput {
 // Computed: the desired state of each machine. A refresh replaces it with the observed state.
 func (o KafkaOutput) Machines() ShownMapOutput {
 	return o.ApplyT(func(v *Kafka) ShownMapOutput { return v.Machines }).(ShownMapOutput)
+}
+
+// How many brokers may restart at the same time, if they are in the same rack and share no partition. Defaults to 1.
+func (o KafkaOutput) MaxConcurrentRestarts() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v *Kafka) pulumi.IntPtrOutput { return v.MaxConcurrentRestarts }).(pulumi.IntPtrOutput)
 }
 
 // The metadata mode, zookeeper or kraft. Defaults to zookeeper.

@@ -2295,6 +2295,8 @@ type ClusterKafka struct {
 	Listeners []ClusterListener `pulumi:"listeners"`
 	// Maps logger names, or `root`, to their level on all brokers and controllers: `TRACE`, `DEBUG`, `INFO`, `WARN`, `ERROR` or `FATAL`. See [Log levels](docs/troubleshooting.md#log-levels).
 	LogLevels map[string]string `pulumi:"logLevels"`
+	// How many brokers may restart at the same time, if they are in the same rack and share no partition. See [Restart in batches](docs/changes.md#restart-in-batches). Defaults to `1`.
+	MaxConcurrentRestarts *int `pulumi:"maxConcurrentRestarts"`
 	// The metadata mode, `zookeeper` or `kraft`. Kafka 4 supports only `kraft`. Defaults to `zookeeper`.
 	Mode *string `pulumi:"mode"`
 	// Gives the brokers on some machines their own heap size, JVM options, log directories or settings. If several entries list a machine, the later ones take precedence. See [Settings per machine](docs/stack-file.md#settings-per-machine).
@@ -2378,6 +2380,8 @@ type ClusterKafkaArgs struct {
 	Listeners ClusterListenerArrayInput `pulumi:"listeners"`
 	// Maps logger names, or `root`, to their level on all brokers and controllers: `TRACE`, `DEBUG`, `INFO`, `WARN`, `ERROR` or `FATAL`. See [Log levels](docs/troubleshooting.md#log-levels).
 	LogLevels pulumi.StringMapInput `pulumi:"logLevels"`
+	// How many brokers may restart at the same time, if they are in the same rack and share no partition. See [Restart in batches](docs/changes.md#restart-in-batches). Defaults to `1`.
+	MaxConcurrentRestarts pulumi.IntPtrInput `pulumi:"maxConcurrentRestarts"`
 	// The metadata mode, `zookeeper` or `kraft`. Kafka 4 supports only `kraft`. Defaults to `zookeeper`.
 	Mode pulumi.StringPtrInput `pulumi:"mode"`
 	// Gives the brokers on some machines their own heap size, JVM options, log directories or settings. If several entries list a machine, the later ones take precedence. See [Settings per machine](docs/stack-file.md#settings-per-machine).
@@ -2581,6 +2585,11 @@ func (o ClusterKafkaOutput) Listeners() ClusterListenerArrayOutput {
 // Maps logger names, or `root`, to their level on all brokers and controllers: `TRACE`, `DEBUG`, `INFO`, `WARN`, `ERROR` or `FATAL`. See [Log levels](docs/troubleshooting.md#log-levels).
 func (o ClusterKafkaOutput) LogLevels() pulumi.StringMapOutput {
 	return o.ApplyT(func(v ClusterKafka) map[string]string { return v.LogLevels }).(pulumi.StringMapOutput)
+}
+
+// How many brokers may restart at the same time, if they are in the same rack and share no partition. See [Restart in batches](docs/changes.md#restart-in-batches). Defaults to `1`.
+func (o ClusterKafkaOutput) MaxConcurrentRestarts() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v ClusterKafka) *int { return v.MaxConcurrentRestarts }).(pulumi.IntPtrOutput)
 }
 
 // The metadata mode, `zookeeper` or `kraft`. Kafka 4 supports only `kraft`. Defaults to `zookeeper`.
@@ -2870,6 +2879,16 @@ func (o ClusterKafkaPtrOutput) LogLevels() pulumi.StringMapOutput {
 		}
 		return v.LogLevels
 	}).(pulumi.StringMapOutput)
+}
+
+// How many brokers may restart at the same time, if they are in the same rack and share no partition. See [Restart in batches](docs/changes.md#restart-in-batches). Defaults to `1`.
+func (o ClusterKafkaPtrOutput) MaxConcurrentRestarts() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v *ClusterKafka) *int {
+		if v == nil {
+			return nil
+		}
+		return v.MaxConcurrentRestarts
+	}).(pulumi.IntPtrOutput)
 }
 
 // The metadata mode, `zookeeper` or `kraft`. Kafka 4 supports only `kraft`. Defaults to `zookeeper`.

@@ -43,8 +43,8 @@ type Change struct {
 
 // Apply brings all targets to their declared states. It changes nothing unless every machine is reachable (or
 // can be deferred), is not locked by another run, and meets the requirements of its state. The stage phase runs
-// on all machines concurrently. Machines with running services are then switched one at a time, subject to
-// change.Guard.
+// on all machines concurrently. Machines with running services are then switched one at a time, or in the batches
+// of change.Guard, subject to its gates.
 //
 // Leaving machines take part in the same order and pass the same gates, except that machines being replaced go
 // first. If the guard returns steps, the change is applied in those steps.
@@ -208,8 +208,8 @@ func (f *Fleet) run(ctx context.Context, t Target, p machine.Plan, phase machine
 }
 
 // switchOver runs the switch phase. It first stops the machines that are being replaced. It then starts all
-// services that are stopped or crash-looping concurrently, and finally restarts the remaining machines one at a
-// time. g holds the gates of the current step, and is nil if the servers are independent.
+// services that are stopped or crash-looping concurrently, and finally restarts the remaining machines in
+// order. g holds the gates of the current step, and is nil if the servers are independent.
 func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans map[string]machine.Plan, g Gates, change Change) error {
 	r := rollout.Rollout{
 		Switch: func(ctx context.Context, name string) error {
@@ -222,7 +222,8 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 	if g != nil {
 		bypass := f.crashBypass(stay)
 		mayStop, isBack := machineGates(g)
-		r.Order, r.Before, r.After = bypass.order(g.Order), bypass.before(f.watchBefore(stay, mayStop)), f.watchAfter(stay, plans, isBack)
+		r.Order = bypass.order(orderFor(g, plansOf(plans, slices.Sorted(maps.Keys(plans)))))
+		r.Before, r.After = bypass.before(f.watchBefore(stay, mayStop)), f.watchAfter(stay, plans, isBack)
 	}
 	first, names := r, slices.Sorted(maps.Keys(targets))
 	for _, name := range names {

@@ -23,7 +23,7 @@ type Canary interface {
 	Begin(ctx context.Context, machine string) bool
 	// Mark is called for each rollout event.
 	Mark(rollout.Event)
-	// Holds is a gate that fails while clients are affected. It is checked after each disrupted machine, and
+	// Holds is a gate that fails while clients are affected. It is checked after each batch of machines, and
 	// once more at the end after the guard's cluster-wide gate has passed.
 	Holds(ctx context.Context) error
 }
@@ -33,7 +33,7 @@ func attachWitness(ctx context.Context, r *rollout.Rollout, w Canary) {
 	if w == nil || len(r.Running) == 0 {
 		return
 	}
-	before, after, observe := r.Before, r.After, r.Observe
+	before, observe := r.Before, r.Observe
 	if before == nil {
 		before = func(context.Context, string) error { return nil }
 	}
@@ -47,14 +47,7 @@ func attachWitness(ctx context.Context, r *rollout.Rollout, w Canary) {
 		}
 		return before(ctx, name) // check again, because starting the canary takes a few seconds
 	}
-	r.After = func(ctx context.Context, name string) error {
-		if after != nil {
-			if err := after(ctx, name); err != nil {
-				return err
-			}
-		}
-		return w.Holds(ctx)
-	}
+	r.AfterBatch = w.Holds
 	if healthy := r.Healthy; healthy != nil {
 		r.Healthy = func(ctx context.Context) error { // check once more, because leadership has moved back in the meantime
 			if err := healthy(ctx); err != nil {

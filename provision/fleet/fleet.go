@@ -1,5 +1,5 @@
 // Package fleet inspects and changes a group of machines together. Non-disruptive work runs in parallel, and
-// work that interrupts a running service runs on one machine at a time.
+// work that interrupts a running service runs on one machine, or one batch of machines, at a time.
 //
 // This package is not part of weir's public API.
 package fleet
@@ -122,6 +122,13 @@ func (f *Fleet) checkLock(name string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.held[name].Lost()
+}
+
+// holdsLock reports whether a machine's lock has been acquired, and has been neither released nor lost.
+func (f *Fleet) holdsLock(name string) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.held[name] != nil && f.held[name].Lost() == nil
 }
 
 func (f *Fleet) mutex(name string) *sync.Mutex {

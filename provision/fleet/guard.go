@@ -57,7 +57,7 @@ type Planner interface {
 }
 
 // Gates control one step of a change. Services that are not running, such as on new machines or after a crash,
-// are started before any other is stopped. The running ones are then changed one machine at a time.
+// are started before any other is stopped. The running ones are then changed in the order of the Restarter.
 type Gates interface {
 	Preparer
 	// Joined checks that the services that were just started have joined the cluster. It is used instead of
@@ -80,8 +80,9 @@ type Preparer interface {
 
 // Restarter controls a rolling restart. Call its per-machine methods through [MayStop] and [IsBack].
 type Restarter interface {
-	// Order sorts the pending machines into a safe order. It is called before each machine, because leadership
-	// may have moved.
+	// Order sorts the pending machines into a safe order. It is called before each batch, because leadership
+	// may have moved. It may put machines into one batch only if stopping one has no effect on the gates of the others;
+	// see [rollout.Rollout.Order].
 	Order(ctx context.Context, pending []string) ([]rollout.Turn, error)
 	// CanStop checks that a machine's service can be stopped safely.
 	CanStop(ctx context.Context, machine string) error

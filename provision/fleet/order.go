@@ -14,6 +14,15 @@ import (
 	"weir/provision/unit"
 )
 
+// orderFor returns the guard's order for a change. An adoption has no batches, because [Fleet.rollBackTakeover] restores
+// the original servers of only one machine.
+func orderFor(g Restarter, plans []MachinePlan) rollout.OrderFunc {
+	if slices.ContainsFunc(plans, func(p MachinePlan) bool { return len(machine.StoppedServers(p.Steps)) > 0 }) {
+		return rollout.Unbatched(g.Order)
+	}
+	return g.Order
+}
+
 // crashBypass lets a crash-looping machine skip the gates while the cluster is unresponsive. The change may be
 // what repairs it, and its services are not serving clients anyway. It covers services that run for a long time
 // before they crash, which [Fleet.markCrashLoops] misses.
@@ -34,7 +43,7 @@ func (f *Fleet) crashBypass(targets map[string]Target) *crashBypass {
 
 // order wraps the guard's Order method. If it fails and a pending machine is crash-looping, that machine
 // goes first.
-func (c *crashBypass) order(next func(context.Context, []string) ([]rollout.Turn, error)) func(context.Context, []string) ([]rollout.Turn, error) {
+func (c *crashBypass) order(next rollout.OrderFunc) rollout.OrderFunc {
 	return func(ctx context.Context, pending []string) ([]rollout.Turn, error) {
 		turns, orderErr := next(ctx, pending)
 		if orderErr == nil {

@@ -46,8 +46,8 @@ type Order struct {
 	// AtOnce lists the machines that are switched first, concurrently, because the change interrupts nothing on
 	// them.
 	AtOnce []string `json:"atOnce,omitempty"`
-	// OneByOne lists the machines whose services are interrupted, in the current order. The order is recomputed
-	// before each machine.
+	// OneByOne lists the machines whose services are interrupted, in the current order. Those with the same batch
+	// number restart together. The order is recomputed before each batch.
 	OneByOne []rollout.Turn `json:"oneByOne,omitempty"`
 	// Replaced lists the machines that are stopped first because other machines replace them.
 	Replaced []string `json:"replaced,omitempty"`
@@ -239,7 +239,7 @@ func (p *Plan) arrange(ctx context.Context, g Guard) error {
 	}
 	if len(pending) > 0 {
 		p.Order.Gates = g.Conditions()
-		turns, err := g.Order(ctx, pending)
+		turns, err := orderFor(g, p.Machines)(ctx, pending)
 		if err != nil {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"weir/provision/machine"
+	"weir/provision/rollout"
 )
 
 const firstBoot = "790dc28f-4fd3-4709-b307-0eac4f6d9369-15"
@@ -57,6 +58,33 @@ func TestRestart_RebootsSequentially(t *testing.T) {
 				t.Errorf("a was asked %q, want %q; b %q, want %q", a.requests(), c.a, b.requests(), c.b)
 			}
 		})
+	}
+}
+
+// together is a guard that puts all machines into one batch.
+type together struct{ backwards }
+
+func (together) Order(_ context.Context, pending []string) (turns []rollout.Turn, _ error) {
+	for _, name := range pending {
+		turns = append(turns, rollout.Turn{Machine: name, Batch: 1})
+	}
+	return turns, nil
+}
+
+func TestRestart_RelocksEachMachineOfBatchOnce(t *testing.T) {
+	a, b := startFake(t, "a"), startFake(t, "b")
+	a.boot, b.boot = firstBoot, firstBoot
+	f, targets := fleetOf(t, a, b)
+	var gates []string
+	err := f.Restart(t.Context(), hostsOf(targets), Restart{
+		Pending: []string{"a", "b"}, Guard: together{backwards{calls: &gates}}, Canary: &client{calls: &gates, lost: "neither"}, Timeout: time.Minute,
+		Reboots: &Reboots{Since: map[string]string{"a": firstBoot, "b": firstBoot}, Start: func(context.Context, string) error { return nil }},
+	})
+	if want := "lock reboot boot lock"; err != nil || a.requests() != want || b.requests() != want {
+		t.Errorf("got %v and the scripts %q and %q, want %q", err, a.requests(), b.requests(), want)
+	}
+	if got, want := strings.Join(gates, ", "), "before a, begin, before a, before b, after a, after b, use, healthy, use"; got != want {
+		t.Errorf("gates %q, want %q", got, want)
 	}
 }
 

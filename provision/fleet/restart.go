@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"weir/provision/machine"
@@ -38,16 +39,30 @@ type Restart struct {
 	Gate func(rollout.Event)
 }
 
-// Restart locks all hosts and restarts the pending ones, one at a time. It gets the order from the guard before
+// Restart locks all hosts and restarts the pending ones. It gets the order and the batches from the guard before
 // each restart and waits for the guard's gates before and after it. It waits for the cluster-wide gate even if
 // nothing is pending. Once the restart has started, errors are of type *rollout.Error.
 func (f *Fleet) Restart(ctx context.Context, hosts map[string]remote.Host, r Restart) error {
 	if r.Reboots != nil {
+		r.Gate = serialized(r.Gate)
 		if err := f.awaitUnreachable(ctx, hosts, r); err != nil {
 			return err
 		}
 	}
 	return f.Locked(ctx, hosts, func() error { return f.restart(ctx, hosts, r) })
+}
+
+// serialized returns an observer that machines which boot at the same time can share, or nil if observe is nil.
+func serialized(observe func(rollout.Event)) func(rollout.Event) {
+	if observe == nil {
+		return nil
+	}
+	var mu sync.Mutex
+	return func(e rollout.Event) {
+		mu.Lock()
+		defer mu.Unlock()
+		observe(e)
+	}
 }
 
 // Locked calls do while holding the locks of all hosts.
@@ -78,7 +93,8 @@ func (f *Fleet) restart(ctx context.Context, hosts map[string]remote.Host, r Res
 		},
 	}
 	if r.Reboots != nil {
-		roll.Switch = func(ctx context.Context, name string) error { return f.reboot(ctx, hosts, r, name) }
+		roll.Switch = func(ctx context.Context, name string) error { return f.reboot(ctx, hosts[name], r, name) }
+		roll.Switched = func(ctx context.Context) error { return f.relock(ctx, hosts) }
 	}
 	attachWitness(ctx, &roll, r.Canary)
 	return rollout.Run(ctx, roll)
@@ -156,12 +172,12 @@ func (f *Fleet) awaitUnreachable(ctx context.Context, hosts map[string]remote.Ho
 }
 
 // reboot reboots a machine, unless it has already rebooted since the rolling restart began. It returns once the
-// machine is reachable and locked again.
-func (f *Fleet) reboot(ctx context.Context, hosts map[string]remote.Host, r Restart, name string) error {
+// machine is reachable, and leaves a machine that it has rebooted unlocked.
+func (f *Fleet) reboot(ctx context.Context, host remote.Host, r Restart, name string) error {
 	if err := f.checkLock(name); err != nil {
 		return err
 	}
-	began, on, since := time.Now(), f.Pool.On(hosts[name]), r.Reboots.Since[name]
+	began, on, since := time.Now(), f.Pool.On(host), r.Reboots.Since[name]
 	requested, err := machine.Reboot(ctx, on, since)
 	if err != nil {
 		return err
@@ -187,7 +203,8 @@ func (f *Fleet) reboot(ctx context.Context, hosts map[string]remote.Host, r Rest
 		step := machine.Step{Phase: machine.Switch, Action: machine.Restart, Kind: "machine", Target: name}
 		r.Step(machine.Event{Machine: name, Step: step, Took: time.Since(began)})
 	}
-	return f.relock(ctx, hosts, name)
+	f.release(name) // its connection may not have noticed the reboot yet
+	return nil
 }
 
 // untilBooted polls condition until the machine has booted.
@@ -208,11 +225,11 @@ func (r Restart) untilBooted(ctx context.Context, name string, condition func(co
 	return ExplainUnreachable(fmt.Errorf("machine %s did not come back after the reboot: %w; check its console for a BIOS or disk encryption prompt", name, late))
 }
 
-// relock reacquires the locks that were lost with their connections: the rebooted machine's lock, and the locks
-// of machines that are reached through it.
-func (f *Fleet) relock(ctx context.Context, hosts map[string]remote.Host, rebooted string) error {
+// relock reacquires the locks that were lost with their connections, on the rebooted machines and on
+// machines that are reached through them.
+func (f *Fleet) relock(ctx context.Context, hosts map[string]remote.Host) error {
 	return parallel.Each(slices.Sorted(maps.Keys(hosts)), func(name string) error {
-		if name != rebooted && f.checkLock(name) == nil {
+		if f.holdsLock(name) {
 			return nil
 		}
 		return rollout.Wait(ctx, timeout.Scaled(ctx, relockTimeout), func(context.Context) error {

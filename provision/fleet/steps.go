@@ -22,7 +22,7 @@ type Step struct {
 	States map[string]machine.State
 	// Leaving are the machines that the step removes the component from.
 	Leaving []string
-	// Restart, if set, makes the step do nothing but restart this unit on the machines in On, one at a time.
+	// Restart, if set, makes the step do nothing but restart this unit on the machines in On, in the order of Gates.
 	Restart string
 	On      []string
 	// Gates is required unless Do is set.

@@ -132,6 +132,8 @@ type Kafka struct {
 	MinInsyncReplicas int `json:"minInsyncReplicas"`
 	// NoReceipt disables the canary records that weir writes to the cluster during a change.
 	NoReceipt bool `json:"noReceipt,omitempty"`
+	// MaxConcurrentRestarts is how many brokers may restart together. It is omitted if they restart one at a time.
+	MaxConcurrentRestarts int `json:"maxConcurrentRestarts,omitempty"`
 }
 
 // Listener describes a listener that every broker exposes.

@@ -130,6 +130,7 @@ func TestValidate_ReportsProblemPaths(t *testing.T) {
 		{"heap no larger than the log cleaner's buffer", func(s *kafka.Spec) { s.Heap = "128m" }, []string{"heap"}},
 		{"heap just below the minimum", func(s *kafka.Spec) { s.Heap = "145m" }, []string{"heap"}},
 		{"the smallest heap", func(s *kafka.Spec) { s.Heap = "150m" }, nil},
+		{"negative restart limit", func(s *kafka.Spec) { s.MaxConcurrentRestarts = -1 }, []string{"maxConcurrentRestarts"}},
 		{"shutdown timeout in minutes", func(s *kafka.Spec) { s.ShutdownTimeoutSeconds = 10 }, []string{"shutdownTimeoutSeconds"}},
 		{"old generation too small", func(s *kafka.Spec) { s.Heap, s.JVMOptions = "180m", "-XX:+UseSerialGC" }, []string{"heap"}},
 		{"a small heap with smaller buffers", func(s *kafka.Spec) {

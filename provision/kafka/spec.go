@@ -77,6 +77,8 @@ type Spec struct {
 	LogLevels map[string]string
 	// ShutdownTimeoutSeconds is how long a broker may take to stop before it is killed. The default is 180.
 	ShutdownTimeoutSeconds int
+	// MaxConcurrentRestarts is how many brokers may restart together. The default is 1. No file on a machine depends on it.
+	MaxConcurrentRestarts int
 	// TLS, if not nil, adds two encrypted listeners.
 	TLS *TLS
 	// Security, if not nil, requires every client to authenticate with a certificate or password. It requires

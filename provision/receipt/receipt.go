@@ -40,6 +40,8 @@ type Pause struct {
 	// cluster-wide step.
 	Machine string `json:"machine,omitempty"`
 	Step    string `json:"step,omitempty"`
+	// Batch lists the machines that were restarted together with Machine, including it. Any of them may be the cause.
+	Batch []string `json:"batch,omitempty"`
 }
 
 // Add adds one partition's tally to the receipt.
@@ -70,6 +72,9 @@ func (p Pause) String() string {
 	text := "longest pause " + p.length()
 	if p.Step == "" {
 		return text
+	}
+	if len(p.Batch) > 0 {
+		return text + " (" + strings.Join(p.Batch, ", ") + ": " + p.Step + ")"
 	}
 	if p.Machine != "" {
 		return text + " (" + p.Machine + ": " + p.Step + ")"

@@ -1,6 +1,9 @@
 package receipt
 
-import "testing"
+import (
+	"reflect"
+	"testing"
+)
 
 func TestReceipt_String(t *testing.T) {
 	for name, test := range map[string]struct {
@@ -15,6 +18,7 @@ func TestReceipt_String(t *testing.T) {
 			Receipt{Sent: 2, There: 2, Ordered: true, Doubled: 1, Pause: Pause{Seconds: 0.012, Step: "wait until the cluster is healthy"}},
 			"2 sent, 2 read back, in order, 1 duplicated by retries, longest pause 0.01 s (wait until the cluster is healthy)",
 		},
+		"a batch":          {Receipt{Sent: 1, There: 1, Ordered: true, Pause: Pause{Seconds: 2, Machine: "b", Batch: []string{"a", "b"}, Step: "restart"}}, "1 sent, 1 read back, in order, longest pause 2.0 s (a, b: restart)"},
 		"some are missing": {Receipt{Sent: 9, There: 7, Ordered: true, Pause: Pause{Seconds: 75}}, "9 sent, 7 read back, in order, longest pause 1m15s"},
 		"not all could be read": {
 			Receipt{Sent: 9, There: 4, Ordered: true, Unread: "broker at a:9092: connection refused"},
@@ -34,7 +38,7 @@ func TestReceipt_AddSumsPartitions(t *testing.T) {
 	got.Add(Tally{Sent: 3, Present: 3, Ordered: true})
 	got.Add(Tally{Sent: 4, Present: 2, Duplicates: 1})
 	got.Add(Tally{Ordered: true})
-	if want := (Receipt{Sent: 7, There: 5, Doubled: 1, Partitions: 3}); got != want {
+	if want := (Receipt{Sent: 7, There: 5, Doubled: 1, Partitions: 3}); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -16,16 +17,19 @@ const (
 // Display returns an observer that describes events to the user. status receives the current activity, which replaces
 // the previous one, and line receives text that stays visible. The machine is empty for a cluster-wide step.
 func Display(status, line func(machine, text string)) func(Event) {
-	reported := time.Duration(0)
+	reported := map[string]time.Duration{} // by machine, because several can be booting
 	return func(e Event) {
 		switch e.Phase {
 		case Started:
-			reported = 0
+			delete(reported, e.Machine)
+			if e.Step == Switch && len(e.Batch) > 0 && e.Machine == e.Batch[0] {
+				line("", "next batch: "+strings.Join(e.Batch, ", "))
+			}
 			status(e.Machine, e.Step.ProgressMessage())
 		case Waiting:
 			show := status
-			if e.Took < reported || e.Took-reported > lineInterval { // a reboot has no Started event
-				show, reported = line, e.Took
+			if last := reported[e.Machine]; e.Took < last || e.Took-last > lineInterval { // a reboot has no Started event
+				show, reported[e.Machine] = line, e.Took
 			}
 			show(e.Machine, fmt.Sprintf("%s: %s (%s elapsed)", e.Step, e.Reason(), e.Took.Round(time.Second)))
 		case Finished:

@@ -10,8 +10,11 @@ import (
 // Turn is a machine's position in the order of a change.
 type Turn struct {
 	Machine string `json:"machine"`
-	// Why explains why the machine goes first or last. It is empty otherwise.
+	// Why explains why the machine goes first, last or without a batch. It is empty otherwise.
 	Why string `json:"why,omitempty"`
+	// Batch is the same positive number for consecutive machines that change together. It is omitted for a machine that
+	// changes individually.
+	Batch int `json:"batch,omitempty"`
 	// First is true if no other machine can safely change before this one.
 	First bool `json:"-"`
 }
@@ -42,7 +45,7 @@ func Arrange(machines []string, place func(machine string) (p Priority, why stri
 	all := make([]placed, len(machines))
 	for i, m := range machines {
 		p, why := place(m)
-		all[i] = placed{Turn{m, why, p == First}, p}
+		all[i] = placed{Turn{Machine: m, Why: why, First: p == First}, p}
 	}
 	slices.SortStableFunc(all, func(a, b placed) int { return cmp.Compare(a.place, b.place) })
 	turns := make([]Turn, len(all))

@@ -1,8 +1,9 @@
 // Package rollout changes the machines of a cluster in a safe order.
 //
 // Machines without a running server, such as new ones, are switched concurrently. The others are switched one
-// at a time. The order is recomputed before each machine because leadership moves, and a gate must pass both
-// before and after each switch. The first failure stops the rollout before the next machine.
+// batch at a time, and a batch is one machine unless the order groups several. The order is recomputed before each batch
+// because leadership moves, and a gate must pass both before and after each switch. The first failure stops the rollout
+// before the next batch.
 //
 // The package knows nothing about the kind of cluster, and it never rolls back. The next run finds the changes
 // that are still pending and resumes from there.
@@ -41,14 +42,19 @@ type Rollout struct {
 	// Ready is the gate that must pass before the fresh machines are switched.
 	Ready func(ctx context.Context) error
 	// Order returns the pending machines in the order in which they should change, given the cluster's current
-	// state. Only the first one is used before Order is called again, because leadership moves. Errors are
-	// retried, because the cluster may still be settling after the previous change.
-	Order func(ctx context.Context, pending []string) ([]Turn, error)
-	// Before and After are the gates before and after the switch of a running machine.
+	// state. Only the first batch is used before Order is called again, because leadership moves. If that batch has
+	// several machines, Order is called once more with only those, after their Before gates, and has the last word. Errors
+	// are retried, because the cluster may still be settling after the previous change.
+	Order OrderFunc
+	// Before and After are the gates before and after the switch of a running machine. They are never called concurrently.
 	Before, After func(ctx context.Context, machine string) error
-	// Switch changes one machine. It is called once per machine, and concurrently for fresh machines. An error
-	// aborts the rollout and must name the machine.
+	// AfterBatch extends the After gate of each batch's last machine.
+	AfterBatch func(ctx context.Context) error
+	// Switch changes one machine. It is called once per machine, and concurrently for fresh machines and within a batch.
+	// An error aborts the rollout and must name the machine.
 	Switch func(ctx context.Context, machine string) error
+	// Switched, if not nil, completes the switch of a batch once Switch has succeeded for all its machines.
+	Switched func(ctx context.Context) error
 	// Healthy is the cluster-wide gate. It is checked after the fresh machines and at the end.
 	Healthy func(ctx context.Context) error
 	// Joined, if not nil, is used instead of Healthy after the fresh machines if running machines still have to
@@ -105,8 +111,11 @@ func (s Step) ProgressMessage() string {
 type Event struct {
 	// Machine is empty for a cluster-wide step.
 	Machine string
-	Step    Step
-	Phase   Phase
+	// Batch lists the machines that change together, including Machine, from their switch until all are back. It is nil
+	// for a machine that changes individually.
+	Batch []string
+	Step  Step
+	Phase Phase
 	// Took is the time elapsed since the step started.
 	Took time.Duration
 	// Err is the reason why the step failed or is still waiting.
@@ -163,9 +172,10 @@ type Error struct {
 	// Machine is empty for a cluster-wide step.
 	Machine string
 	Step    Step
-	// Done lists the machines that were changed successfully. Pending lists the rest, including Machine.
-	Done, Pending []string
-	Err           error
+	// Done lists the machines that were changed successfully. Unchecked lists the machines that were switched in the same batch
+	// as Machine, and have not passed their After gate. Pending lists the rest, including Machine.
+	Done, Unchecked, Pending []string
+	Err                      error
 }
 
 func (e *Error) Error() string {
@@ -177,6 +187,9 @@ func (e *Error) Error() string {
 		where = ""
 	}
 	s := fmt.Sprintf("%s%v", where, e.Err)
+	if len(e.Unchecked) > 0 {
+		s += "; changed in the same batch, but not checked: " + strings.Join(e.Unchecked, ", ")
+	}
 	if len(e.Pending) > 0 {
 		s += "; stopped with changes still pending on " + strings.Join(e.Pending, ", ")
 	}
@@ -207,8 +220,12 @@ func Run(ctx context.Context, r Rollout) error {
 // run holds the state of a rollout in progress.
 type run struct {
 	Rollout
-	mu            sync.Mutex
-	done, pending []string
+	// batch is the current value of [Event.Batch].
+	batch []string
+
+	mu sync.Mutex
+	// changed lists the running machines whose switch has succeeded.
+	done, changed, pending []string
 }
 
 // fresh switches all fresh machines concurrently and waits for all of them, even if one fails. It then waits
@@ -236,34 +253,33 @@ func (r *run) fresh(ctx context.Context) error {
 	return r.gate(ctx, "", Healthy, r.Healthy)
 }
 
-// rolling switches the running machines, one at a time.
+// rolling switches the running machines, one batch at a time.
 func (r *run) rolling(ctx context.Context) error {
 	for pending := slices.Clone(r.Running); len(pending) > 0; {
-		machine, err := r.awaitNext(ctx, pending)
+		batch, err := r.awaitNext(ctx, pending)
 		if err != nil {
 			return err
 		}
-		if err := r.switchOne(ctx, machine); err != nil {
+		if err := r.switchBatch(ctx, batch); err != nil {
 			return err
 		}
-		pending = slices.DeleteFunc(pending, func(m string) bool { return m == machine })
-		r.finished(machine)
+		pending = slices.DeleteFunc(pending, func(m string) bool { return slices.Contains(batch, m) })
 	}
 	return nil
 }
 
-// awaitNext returns the next machine once its Before gate has passed. While it waits, another machine may get
+// awaitNext returns the next machines once their Before gates have passed. While it waits, another machine may get
 // priority: a broker that has just stopped is noticed only after a delay, and no other machine can change until
 // it is back.
-func (r *run) awaitNext(ctx context.Context, pending []string) (string, error) {
+func (r *run) awaitNext(ctx context.Context, pending []string) (batch []string, err error) {
 	for {
-		turn, err := r.next(ctx, pending)
+		planned, err := r.next(ctx, pending)
 		if err != nil || r.Before == nil {
-			return turn.Machine, err
+			return planned.Machines(), err
 		}
-		passed := false
-		err = r.gate(ctx, turn.Machine, Before, func(ctx context.Context) error {
-			err := r.Before(ctx, turn.Machine)
+		turn, passed := planned[0], false
+		err = r.gate(ctx, turn.Machine, Before, func(ctx context.Context) (err error) {
+			batch, err = r.mayStop(ctx, planned.Machines())
 			if err == nil || turn.First || r.Order == nil || errors.As(err, new(*backoff.PermanentError)) {
 				return err
 			}
@@ -274,40 +290,118 @@ func (r *run) awaitNext(ctx context.Context, pending []string) (string, error) {
 			return err
 		})
 		if err != nil || !passed {
-			return turn.Machine, err
+			return batch, err
 		}
 	}
 }
 
-// switchOne switches one machine and waits until it is back.
-func (r *run) switchOne(ctx context.Context, machine string) error {
-	err := r.step(machine, Switch, func(func(error)) error { return r.Switch(ctx, machine) })
+// mayStop checks the Before gates of a planned batch, and returns the machines that can still change together.
+// That check comes last, because the cluster may have changed while the gates were waiting.
+func (r *run) mayStop(ctx context.Context, planned []string) ([]string, error) {
+	for i, machine := range planned {
+		if err := r.Before(ctx, machine); err != nil && i > 0 {
+			return nil, inSameBatch(machine, err)
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	if len(planned) == 1 {
+		return planned, nil
+	}
+	turns, err := r.Order(ctx, slices.Clone(planned))
 	if err != nil {
-		return r.fail(machine, Switch, err)
+		return nil, err
 	}
-	if r.After == nil {
-		return nil
-	}
-	return r.gate(ctx, machine, After, func(ctx context.Context) error { return r.After(ctx, machine) })
+	batch, err := firstBatch(turns, planned)
+	return batch.Machines(), backoff.Permanent(err)
 }
 
-// next returns the machine to change next. If Order is nil, that is the first pending machine.
-func (r *run) next(ctx context.Context, pending []string) (Turn, error) {
+// inSameBatch names a machine in the error of its Before gate, which is reported for the first machine of its batch.
+func inSameBatch(machine string, err error) error {
+	named := fmt.Errorf("machine %s in the same batch: %w", machine, err)
+	if errors.As(err, new(*backoff.PermanentError)) { // a wait returns only what its outermost permanent error wraps
+		return backoff.Permanent(named)
+	}
+	return named
+}
+
+// switchBatch switches machines concurrently, and waits until each of them is back. A failed switch does not cancel the
+// others, which would leave their services stopped.
+func (r *run) switchBatch(ctx context.Context, batch []string) error {
+	if len(batch) > 1 {
+		r.batch = batch
+		defer func() { r.batch = nil }()
+	}
+	failed := parallel.Map(batch, func(machine string) error {
+		err := r.step(machine, Switch, func(func(error)) error { return r.Switch(ctx, machine) })
+		if err == nil {
+			r.switched(machine)
+		}
+		return err
+	})
+	if i := slices.IndexFunc(failed, func(err error) bool { return err != nil }); i >= 0 {
+		if others := errors.Join(failed[i+1:]...); others != nil {
+			return r.fail(batch[i], Switch, errors.Join(failed[i], others))
+		}
+		return r.fail(batch[i], Switch, failed[i])
+	}
+	if r.Switched != nil {
+		if err := r.Switched(ctx); err != nil {
+			return r.fail(batch[0], Switch, err)
+		}
+	}
+	for i, machine := range batch {
+		if err := r.gate(ctx, machine, After, r.isBack(machine, i == len(batch)-1)); err != nil {
+			return err
+		}
+		r.finished(machine)
+	}
+	return nil
+}
+
+// isBack returns the condition of a machine's After gate, or nil without that gate.
+func (r *run) isBack(machine string, lastOfBatch bool) func(context.Context) error {
+	if r.After == nil && r.AfterBatch == nil {
+		return nil
+	}
+	return func(ctx context.Context) (err error) {
+		if r.After != nil {
+			err = r.After(ctx, machine)
+		}
+		if err == nil && lastOfBatch && r.AfterBatch != nil {
+			err = r.AfterBatch(ctx)
+		}
+		return err
+	}
+}
+
+// next returns the batch to change next. If Order is nil, that is the first pending machine.
+func (r *run) next(ctx context.Context, pending []string) (Batch, error) {
 	if r.Order == nil {
-		return Turn{Machine: pending[0]}, nil
+		return Batch{{Machine: pending[0]}}, nil
 	}
 	var turns []Turn
 	err := r.gate(ctx, "", Ordering, func(ctx context.Context) (err error) {
 		turns, err = r.Order(ctx, slices.Clone(pending))
 		return err
 	})
-	switch {
-	case err != nil:
-		return Turn{}, err
-	case len(turns) == 0 || !slices.Contains(pending, turns[0].Machine):
-		return Turn{}, r.fail("", Ordering, fmt.Errorf("restart order %v does not start with a pending machine (%s)", turns, strings.Join(pending, ", ")))
+	if err != nil {
+		return nil, err
 	}
-	return turns[0], nil
+	batch, err := firstBatch(turns, pending)
+	if err != nil {
+		return nil, r.fail("", Ordering, err)
+	}
+	return batch, nil
+}
+
+// firstBatch returns the first batch of an order, which must consist of pending machines.
+func firstBatch(turns []Turn, pending []string) (Batch, error) {
+	all := Batches(turns)
+	if len(all) == 0 || slices.ContainsFunc(all[0], func(t Turn) bool { return !slices.Contains(pending, t.Machine) }) {
+		return nil, fmt.Errorf("restart order %v does not start with a pending machine (%s)", turns, strings.Join(pending, ", "))
+	}
+	return all[0], nil
 }
 
 // gate waits until condition returns nil.
@@ -333,7 +427,7 @@ func (r *run) gate(ctx context.Context, machine string, step Step, condition fun
 func (r *run) step(machine string, step Step, do func(waiting func(error)) error) error {
 	began := time.Now()
 	emit := func(phase Phase, err error) {
-		r.observe(Event{Machine: machine, Step: step, Phase: phase, Took: time.Since(began), Err: err})
+		r.observe(Event{Machine: machine, Batch: r.batch, Step: step, Phase: phase, Took: time.Since(began), Err: err})
 	}
 	emit(Started, nil)
 	err := do(func(err error) { emit(Waiting, err) })
@@ -354,6 +448,12 @@ func (r *run) observe(e Event) {
 	r.Observe(e)
 }
 
+func (r *run) switched(machine string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.changed = append(r.changed, machine)
+}
+
 func (r *run) finished(machine string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -363,5 +463,13 @@ func (r *run) finished(machine string) {
 
 func (r *run) fail(machine string, step Step, err error) error {
 	slices.Sort(r.done)
-	return &Error{Machine: machine, Step: step, Done: r.done, Pending: r.pending, Err: err}
+	e := &Error{Machine: machine, Step: step, Done: r.done, Err: err}
+	for _, m := range r.pending {
+		if m != machine && slices.Contains(r.changed, m) {
+			e.Unchecked = append(e.Unchecked, m)
+		} else {
+			e.Pending = append(e.Pending, m)
+		}
+	}
+	return e
 }

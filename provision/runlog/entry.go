@@ -90,9 +90,11 @@ type Step struct {
 // reason changes.
 type Gate struct {
 	// Machine is empty for a cluster-wide gate.
-	Machine string        `json:"machine,omitempty"`
-	Gate    rollout.Step  `json:"gate"`
-	Phase   rollout.Phase `json:"phase"` // Phase is waiting, finished or failed.
+	Machine string `json:"machine,omitempty"`
+	// Batch lists the machines that were restarted together, including Machine. It is omitted if there was only one.
+	Batch []string      `json:"batch,omitempty"`
+	Gate  rollout.Step  `json:"gate"`
+	Phase rollout.Phase `json:"phase"` // Phase is waiting, finished or failed.
 	// Reason describes what the gate is waiting for, or why it failed.
 	Reason  string  `json:"reason,omitempty"`
 	Seconds float64 `json:"seconds"`
@@ -125,16 +127,16 @@ func Seconds(d time.Duration) float64 { return float64(d.Milliseconds()) / 1000 
 // Gates returns an observer that logs the notable events of a rolling restart: the end of each wait, and each
 // change in the reason for waiting.
 func Gates(write func(Entry)) func(rollout.Event) {
-	reason := ""
+	reasons := map[string]string{} // by machine, because several can be booting
 	return func(ev rollout.Event) {
-		g := Gate{Machine: ev.Machine, Gate: ev.Step, Phase: ev.Phase, Seconds: Seconds(ev.Took), Reason: ev.Reason()}
+		g := Gate{Machine: ev.Machine, Batch: ev.Batch, Gate: ev.Step, Phase: ev.Phase, Seconds: Seconds(ev.Took), Reason: ev.Reason()}
 		switch {
-		case ev.Step == rollout.Switch || ev.Phase == rollout.Started, ev.Phase == rollout.Waiting && ev.Cause() == reason:
+		case ev.Step == rollout.Switch || ev.Phase == rollout.Started, ev.Phase == rollout.Waiting && ev.Cause() == reasons[ev.Machine]:
 			return
 		case ev.Phase == rollout.Waiting:
-			reason = ev.Cause() // the figures of a catch-up would change every few seconds
+			reasons[ev.Machine] = ev.Cause() // the figures of a catch-up would change every few seconds
 		default:
-			reason = "" // reset so that the next gate's first reason is logged
+			delete(reasons, ev.Machine) // reset so that the next gate's first reason is logged
 		}
 		write(Entry{Gate: &g})
 	}

@@ -321,6 +321,9 @@ type Kafka struct {
 	// ShutdownTimeoutSeconds is how long a broker may take to shut down. After that, it is killed, and has to recover
 	// its logs when it starts. Defaults to `180`.
 	ShutdownTimeoutSeconds int `yaml:"shutdownTimeoutSeconds" json:",omitempty"`
+	// MaxConcurrentRestarts is how many brokers may restart at the same time, if they are in the same rack and share
+	// no partition. See [Restart in batches](../changes.md#restart-in-batches). Defaults to `1`.
+	MaxConcurrentRestarts int `yaml:"maxConcurrentRestarts" json:",omitempty"`
 	// Adopt lets each broker take over from a manually started broker that uses the same `dataDir`. The
 	// existing broker is stopped and its data is reused. It has no effect if there is no such broker.
 	Adopt bool `yaml:"adopt"`

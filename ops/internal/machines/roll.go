@@ -41,11 +41,14 @@ func (a commands) rollCommand() *cobra.Command {
 	instead := app.ComponentFlags{}
 	c := &cobra.Command{
 		Use:   "roll",
-		Short: "Restart the brokers one at a time, without losing or rejecting writes",
+		Short: "Restart the brokers in turn, without losing or rejecting writes",
 		Long: `Perform a rolling restart of the brokers. Before each restart, every partition must be fully
 replicated and no reassignment may be in progress. After each restart, the broker must register,
 respond to requests and rejoin every ISR. Brokers that are down are restarted first, and the active
 controller last. A preferred leader election runs at the end.
+
+Brokers restart one at a time. If the last ops up applied kafka.maxConcurrentRestarts, up to that
+many restart together, provided that they are in the same rack, share no partition and host no voter.
 
 If a broker does not recover, the rolling restart stops. To resume it, run the same command within
 24 hours: servers that were already restarted are skipped, unless you pass --no-resume. To review
@@ -57,7 +60,7 @@ controllers, pass their node ids to --only, or their machine names if those mach
 ` + componentHelp() + `With --reboot, the machines are rebooted in the same order, using the health checks of every server
 on each machine. Before the next reboot, the machine must be reachable over SSH, and all of its weir
 services must be running and have rejoined the cluster. Machines that have rebooted since the
-rolling reboot began are skipped.`,
+rolling reboot began are skipped. Only machines that run nothing but a broker reboot in batches.`,
 		Example: `  ops roll --dry-run
   ops roll --reason "new kernel" --yes
   ops roll --only weir-2
@@ -230,8 +233,8 @@ func (a commands) confirmRoll(plan roll.Plan, yes bool) error {
 	if plan.Reboots() {
 		action, noun = "reboot", "machine"
 	}
-	_, err := a.Confirm(&app.Consent{Yes: yes}, fmt.Sprintf("%s %s in cluster %s, one at a time",
-		action, phrase.Count(plan.Restarts(), noun), plan.Cluster))
+	_, err := a.Confirm(&app.Consent{Yes: yes}, fmt.Sprintf("%s %s in cluster %s, %s",
+		action, phrase.Count(plan.Restarts(), noun), plan.Cluster, plan.Pace()))
 	return err
 }
 

@@ -40,6 +40,11 @@ func (r *run) unfinished(ctx context.Context, s *connection.Session) procedure.O
 
 // rollingRestart is `ops roll --yes`, with --controllers if there are any. It never resumes an earlier run.
 func rollingRestart(ctx context.Context, r *run) error {
+	return r.roll(ctx, roll.Options{Controllers: r.cluster.Kafka.Controllers != nil}, nil, func(roll.Plan) {}, func(runlog.Roll) {})
+}
+
+// roll is `ops roll --yes` after the given earlier runs. It passes its plan to show, and the entries of its run log to log.
+func (r *run) roll(ctx context.Context, options roll.Options, earlier []runlog.Run, show func(roll.Plan), log func(runlog.Roll)) error {
 	s, err := r.open(ctx)
 	if err != nil {
 		return err
@@ -50,14 +55,14 @@ func rollingRestart(ctx context.Context, r *run) error {
 		return err
 	}
 	defer brokers.Close()
-	options := roll.Options{Controllers: r.cluster.Kafka.Controllers != nil}
-	plan, err := roll.Prepare(ctx, s, brokers, options, nil, time.Now())
+	plan, err := roll.Prepare(ctx, s, brokers, options, earlier, time.Now())
 	if err != nil {
 		return err
 	}
 	if plan.Consult(r.unfinished(ctx, s)); plan.Blocker() != "" {
 		return errors.New("nothing was restarted: " + plan.Blocker())
 	}
+	show(plan)
 	return roll.Run(ctx, &fleet.Fleet{Pool: r.world, Holder: "the simulator"}, s, plan, options,
-		roll.Observers{Started: func(runlog.Roll) {}, Step: func(machine.Event) {}, Gate: func(rollout.Event) {}})
+		roll.Observers{Started: log, Step: func(machine.Event) {}, Gate: func(rollout.Event) {}})
 }

@@ -25,6 +25,8 @@ type stackFile struct {
 	metadata      metadataStore
 	// brokers lists the brokers' original machines, whose numbers are also their IDs.
 	brokers, voters, controllers []int
+	// rackSize is the number of consecutive machines in each rack, or 0 without racks.
+	rackSize, maxConcurrentRestarts int
 	// successors maps each replaced machine to its replacement.
 	successors map[int]int
 }
@@ -81,6 +83,9 @@ func (f stackFile) String() string {
 	if len(voters) > 0 && len(controllers) == 0 {
 		kafka["voters"] = voters
 	}
+	if f.maxConcurrentRestarts > 0 {
+		kafka["maxConcurrentRestarts"] = f.maxConcurrentRestarts
+	}
 	if f.tls {
 		kafka["tls"] = object{}
 	}
@@ -90,6 +95,9 @@ func (f stackFile) String() string {
 	var machines []object
 	for _, n := range f.machines() {
 		m := object{"name": model.Name(n), "address": model.Address(n)}
+		if f.rackSize > 0 {
+			m["rack"] = string(rune('a' + (n-1)/f.rackSize))
+		}
 		if machines = append(machines, m); replaces[n] != 0 {
 			m["replaces"] = model.Name(replaces[n])
 		}

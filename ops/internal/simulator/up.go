@@ -16,6 +16,7 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/inventory"
 	"weir/provision/release"
+	"weir/provision/rollout"
 	"weir/provision/runlog"
 )
 
@@ -152,6 +153,8 @@ type preview struct {
 	steps []string
 	// interrupts holds the machines on which a node stops or restarts.
 	interrupts map[string]bool
+	// order is the restart order of the last resource that has one.
+	order []rollout.Turn
 }
 
 func readPreview(file string) (*preview, error) {
@@ -166,7 +169,7 @@ func readPreview(file string) (*preview, error) {
 		}
 		v.steps = e.Plan.Order.Steps
 		for _, turn := range e.Plan.Order.OneByOne {
-			v.interrupts[turn.Machine] = true
+			v.interrupts[turn.Machine], v.order = true, e.Plan.Order.OneByOne
 		}
 		for _, machine := range e.Plan.Order.Replaced {
 			v.interrupts[machine] = true

@@ -10,7 +10,7 @@ import (
 )
 
 // unknownKeys lists the stack file keys that cannot be recovered from the machines.
-const unknownKeys = "java.install, os.skipChecks, kafka.deleteData, kafka.receipt and each topic's deleteData"
+const unknownKeys = "java.install, os.skipChecks, kafka.deleteData, kafka.receipt, kafka.maxConcurrentRestarts and each topic's deleteData"
 
 // showRecovered prints the recovered cluster, any notes, and the commands to run next.
 func (a commands) showRecovered(p drive.Project, found stack.Recovered) error {

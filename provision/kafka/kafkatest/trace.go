@@ -78,7 +78,11 @@ func (t *Trace) Restart(ctx context.Context, g fleet.Restarter, machines ...stri
 	c := g.Conditions()
 	t.Returned("Conditions", nil, c.Before, c.After, c.Healthy)
 	turns, err := g.Order(ctx, slices.Clone(machines))
-	t.Returned("Order", err, turns)
+	var batches []string
+	for _, b := range rollout.Batches(turns) {
+		batches = append(batches, fmt.Sprintf("{%s %s %t}", strings.Join(b.Machines(), "+"), b[0].Why, b[0].First))
+	}
+	t.Returned("Order", err, batches)
 	for _, m := range machines {
 		t.Returned("MayStop "+m, fleet.MayStop(ctx, g, m))
 		t.Returned("IsBack "+m, fleet.IsBack(ctx, g, m))

@@ -179,6 +179,7 @@ func (c Change) roll() (rolling.Roll, func(context.Context), error) {
 	var warned sync.Map // deduplicates warnings, because gates are polled repeatedly
 	return rolling.Roll{
 		Admin: admin, Mode: rolling.ModeFor(spec), Brokers: brokers, BrokerOnly: spec.BrokerOnly(), Leaving: leavers, Disks: c.disks(), AcceptDataLoss: c.AcceptDataLoss, Stack: c.Stack,
+		Batching: batching(spec, previous),
 		Warn: func(machine string, f health.Findings) {
 			text := machine + ": " + f.Err().Error()
 			if _, again := warned.LoadOrStore(text, true); !again {
@@ -202,6 +203,15 @@ func (c Change) roll() (rolling.Roll, func(context.Context), error) {
 			}
 		}},
 	}, choose, nil
+}
+
+// batching returns the declared limit, except in a migration to KRaft, whose controllers share the brokers' machines
+// and are not always visible to the brokers.
+func batching(spec kafka.Spec, previous []kafka.Spec) rolling.Batching {
+	if migrates := func(s kafka.Spec) bool { return s.Phase() == kafka.Migrated }; migrates(spec) || slices.ContainsFunc(previous, migrates) {
+		return rolling.Batching{}
+	}
+	return rolling.Batching{Max: spec.MaxConcurrentRestarts}
 }
 
 // disks returns each node's current and previous log directories.

@@ -83,12 +83,19 @@ func (g *reassigning) Steps(ctx context.Context) ([]fleet.Step, error) {
 		return nil, err
 	}
 	if g.begun {
-		return append(steps, fleet.Step{Text: roles.FinalText, Gates: g.Guard}), nil
+		return append(steps, fleet.Step{Text: roles.FinalText, Gates: unbatched{g.Guard}}), nil
 	}
 	if steps, err = g.Guard.Steps(ctx); len(steps) > 0 || err != nil {
 		return steps, err
 	}
 	return []fleet.Step{{Gates: g.Guard}}, nil
+}
+
+// unbatched holds the gates of the last step of a role change, which restarts each broker individually like the other steps.
+type unbatched struct{ fleet.Gates }
+
+func (g unbatched) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {
+	return rollout.Unbatched(g.Gates.Order)(ctx, pending)
 }
 
 // Without refuses a role change, and a switch of TLS or authentication.

@@ -35,7 +35,9 @@ func NewDedicated(s kafka.Spec, r Roll, leaving map[string]DepartingBroker) Dedi
 	s = s.WithDefaults()
 	quorum := ControllerGates(s, r)
 	quorum.Leaving = leaving
+	r.Batching.Excluded = map[string]string{}
 	for machine, l := range leaving {
+		r.Batching.Excluded[machine] = hostsVoter
 		quorum.Admin = quorum.Admin.ForControllers(append(quorum.Admin.Controllers(), l.Address))
 		if _, stays := quorum.Disks[machine]; !stays && r.Disks[machine].Machine != nil {
 			quorum.Disks[machine] = storage.ControllerDisk(s, r.Disks[machine].Machine)
@@ -80,7 +82,7 @@ func (s Dedicated) Order(ctx context.Context, pending []string) ([]rollout.Turn,
 		}
 	}
 	more, err := s.OrderBy(brokers, slices.DeleteFunc(slices.Clone(pending), func(m string) bool { return !hasBroker(m) }), "its controller is the quorum leader", nil)
-	return append(turns, more...), err
+	return append(turns, s.inBatches(brokers, more)...), err
 }
 
 // CanStop returns an error unless the machine's broker, controller or both can be stopped safely.

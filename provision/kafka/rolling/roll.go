@@ -24,7 +24,7 @@ import (
 	"weir/provision/rollout"
 )
 
-// Roll provides the [fleet.Gates] for changing brokers one at a time. The final step of a change replaces Healthy
+// Roll provides the [fleet.Gates] for changing brokers one at a time, or in batches. The final step of a change replaces Healthy
 // with Finish.
 type Roll struct {
 	Admin *cluster.Admin
@@ -43,6 +43,8 @@ type Roll struct {
 	// AllowUnderReplicated lets a change proceed despite under-replicated partitions, as long as stopping the
 	// broker does not put them at risk.
 	AllowUnderReplicated bool
+	// Batching applies only to Order and [Dedicated.Order], so gates that have their own order restart each broker individually.
+	Batching Batching
 	// Disks holds the log directories of all brokers, including departing ones, by machine. A broker without an
 	// entry is assumed to have its data.
 	Disks map[string]storage.Disk
@@ -178,17 +180,18 @@ func (r Roll) IgnoreStalled(ctx context.Context) (Roll, error) {
 // Order returns the pending machines in restart order. Unregistered brokers go first, because stopping a
 // healthy one would make matters worse. The active controller goes last, to minimize elections. The rest go
 // rack by rack, so that an interrupted change affects as few racks as possible. Order is called again before
-// each restart, because the controller can move.
+// each batch, because the controller can move and the assignment can change.
 func (r Roll) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {
 	r.TrackCatchUp(ctx)
 	v, err := r.Admin.View(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return r.OrderBy(v, pending, "its broker is the active controller", nil)
+	turns, err := r.OrderBy(v, pending, "its broker is the active controller", nil)
+	return r.inBatches(v, turns), err
 }
 
-// OrderBy is like Order, but works on a given view. The machine of the view's controller goes last, with last
+// OrderBy is like Order, but works on a given view and forms no batches. The machine of the view's controller goes last, with last
 // as the reason. If follows is not nil, machines whose co-located controller is not caught up go first.
 func (r Roll) OrderBy(v cluster.View, pending []string, last string, follows func(machine string) bool) ([]rollout.Turn, error) {
 	known := slices.DeleteFunc(slices.Sorted(slices.Values(pending)), func(m string) bool {

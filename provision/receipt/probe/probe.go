@@ -165,7 +165,7 @@ func (p *Probe) Mark(e rollout.Event) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.doing = receipt.Pause{Machine: e.Machine, Step: step}
+	p.doing = receipt.Pause{Machine: e.Machine, Batch: e.Batch, Step: step}
 }
 
 func (p *Probe) now() receipt.Pause {
@@ -174,7 +174,7 @@ func (p *Probe) now() receipt.Pause {
 	return p.doing
 }
 
-// Holds is the health gate after each machine. It checks that every partition accepts a new record, and that
+// Holds is the health gate after each batch. It checks that every partition accepts a new record, and that
 // all acknowledged records are present and in order. Missing records are a permanent error.
 func (p *Probe) Holds(ctx context.Context) error {
 	if p.client == nil {

@@ -3,7 +3,6 @@ package probe
 import (
 	"context"
 	"errors"
-	"reflect"
 	"strconv"
 	"strings"
 	"testing"
@@ -136,16 +135,6 @@ func TestShape_FewerReplicasTolerateAsManyFailures(t *testing.T) {
 		if got := c.like.minISRFor(c.replicas); got != c.want {
 			t.Errorf("%+v with %d replicas: min ISR %d, want %d", c.like, c.replicas, got, c.want)
 		}
-	}
-}
-
-func TestAssign_OneLeaderPerBroker(t *testing.T) {
-	got := assign([]int32{1, 4, 7}, 2)
-	if want := [][]int32{{1, 4}, {4, 7}, {7, 1}}; !reflect.DeepEqual(got, want) {
-		t.Errorf("got %v, want %v", got, want)
-	}
-	if got := assign([]int32{5}, 3); !reflect.DeepEqual(got, [][]int32{{5}}) {
-		t.Errorf("of one broker: got %v", got)
 	}
 }
 

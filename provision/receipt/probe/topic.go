@@ -62,18 +62,6 @@ func commonShape(v cluster.View) shape {
 	})
 }
 
-// assign returns a replica assignment in which each broker leads one partition, with the next brokers as its
-// followers.
-func assign(brokers []int32, replicas int) [][]int32 {
-	all := make([][]int32, len(brokers))
-	for i := range brokers {
-		for j := range min(replicas, len(brokers)) {
-			all[i] = append(all[i], brokers[(i+j)%len(brokers)])
-		}
-	}
-	return all
-}
-
 // create creates the canary topic and waits until every partition has a leader.
 func (p *Probe) create(ctx context.Context, v cluster.View) error {
 	like := commonShape(v)
@@ -88,7 +76,7 @@ func (p *Probe) create(ctx context.Context, v cluster.View) error {
 	if len(brokers) == 0 {
 		return errors.New("no broker is eligible to host the canary topic")
 	}
-	assignment := assign(brokers, like.replicas)
+	assignment := v.Sharing().Assign(brokers, like.replicas)
 	if err := p.Admin.CreateAssigned(ctx, p.topic, assignment, settings(like.minISRFor(len(assignment[0])))); err != nil {
 		return err
 	}

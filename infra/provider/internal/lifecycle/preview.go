@@ -17,6 +17,7 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/machine"
 	"weir/provision/remote"
+	"weir/provision/rollout"
 	"weir/provision/runlog"
 	"weir/provision/timeout"
 )
@@ -116,10 +117,10 @@ func (x previewContext) arrange(ctx context.Context, plan *fleet.Plan, g fleet.G
 // orderText formats the restart order as one line, for output that omits the rest of the plan.
 func orderText(o fleet.Order) string {
 	var turns []string
-	for _, t := range o.OneByOne {
-		text := t.Machine
-		if t.Why != "" {
-			text += " (" + t.Why + ")"
+	for _, batch := range rollout.Batches(o.OneByOne) {
+		text := strings.Join(batch.Machines(), " + ")
+		if why := batch[0].Why; why != "" {
+			text += " (" + why + ")"
 		}
 		turns = append(turns, text)
 	}

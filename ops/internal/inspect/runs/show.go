@@ -79,6 +79,9 @@ func (s printer) took(seconds float64) string {
 func (s printer) gate(e runlog.Entry) {
 	g := e.Gate
 	text := string(g.Gate)
+	if len(g.Batch) > 0 {
+		text += fmt.Sprintf(" (batch of %d)", len(g.Batch))
+	}
 	switch g.Phase {
 	case rollout.Waiting:
 		text += ": " + table.Clean(g.Reason)

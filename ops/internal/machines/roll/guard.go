@@ -38,6 +38,7 @@ func NewBrokers(s *connection.Session, allowUnderReplicated bool, warn func(mach
 		return nil, err
 	}
 	gates := rolling.Roll{Admin: admin, Brokers: k.Brokers, BrokerOnly: k.BrokerOnly, AllowUnderReplicated: allowUnderReplicated, Warn: warn, Disks: s.BrokerDisks()}
+	gates.Batching.Max = k.MaxConcurrentRestarts
 	if k.Controllers != nil {
 		gates.Mode, gates.Controllers = rolling.FixedControllers, k.Controllers.Members
 	}

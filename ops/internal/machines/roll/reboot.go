@@ -12,10 +12,13 @@ import (
 	"weir/infra/stack"
 	"weir/ops/internal/components"
 	"weir/ops/internal/connection"
+	"weir/provision/catalog"
 	"weir/provision/fleet"
 	"weir/provision/health"
+	"weir/provision/inventory"
 	"weir/provision/machine"
 	"weir/provision/parallel"
+	"weir/provision/remote"
 	"weir/provision/rollout"
 	"weir/provision/unit"
 )
@@ -113,9 +116,33 @@ func guardReboots(s *connection.Session, brokers *Brokers, chosen []string) rebo
 		if controllers, separate := s.Controllers(brokers.Admin); separate {
 			add(Controllers, controllers, members(s, Controllers)...)
 		}
-		add(Kafka, brokers, members(s, Kafka)...)
+		rebooting := *brokers
+		rebooting.Batching.Excluded = unbatchedReboots(c)
+		add(Kafka, &rebooting, members(s, Kafka)...)
 	}
 	return r
+}
+
+// unbatchedReboots returns the reason for each machine that must not reboot in a batch. Only the brokers' gates allow for several
+// missing servers, and a jump host would cut the connections to the rest of its batch.
+func unbatchedReboots(c inventory.Cluster) map[string]string {
+	reasons := map[string]string{}
+	for _, m := range c.Machines {
+		if slices.ContainsFunc(c.Machines, func(other inventory.Machine) bool { return other.Name != m.Name && jumpsThrough(other.Host, m) }) {
+			reasons[m.Name] = "it is a jump host"
+		}
+		for _, service := range slices.Backward(catalog.Services(c, m.Name)) {
+			if service.Name != inventory.KafkaService && service.Name != inventory.MachineMetrics {
+				reasons[m.Name] = "it also runs " + service.Unit
+			}
+		}
+	}
+	return reasons
+}
+
+// jumpsThrough reports whether one of a host's jump hosts has an address of the machine.
+func jumpsThrough(h remote.Host, m inventory.Machine) bool {
+	return h.Jump != nil && (h.Jump.Address == m.Address || h.Jump.Address == m.Host.Address || jumpsThrough(*h.Jump, m))
 }
 
 // on returns the components that have a server on the machine.
@@ -138,7 +165,7 @@ func (r reboots) Conditions() rollout.Conditions {
 	}
 }
 
-// Order follows the brokers' order, because the position of the controller matters most. Machines without a
+// Order follows the brokers' order and batches, because the position of the controller matters most. Machines without a
 // broker come earlier. Machines with a failed server come first of all, because the gates of the others wait
 // for them.
 func (r reboots) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {

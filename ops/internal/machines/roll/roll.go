@@ -57,6 +57,8 @@ type Part struct {
 	Unit      string `json:"unit"` // Unit is the systemd unit to restart. It is empty for a rolling reboot.
 	// Order is the current restart order. It is recomputed before each restart.
 	Order []rollout.Turn `json:"order"`
+	// MaxConcurrentRestarts is the declared limit on the size of a batch, if one applies.
+	MaxConcurrentRestarts int `json:"maxConcurrentRestarts,omitempty"`
 	// Done lists the machines that were already restarted by the run that is being resumed.
 	Done []string `json:"done,omitempty"`
 	// Spared lists the machines that are skipped because their updates do not require a reboot.
@@ -101,6 +103,17 @@ func (p Plan) Restarts() int {
 		n += len(part.Order)
 	}
 	return n
+}
+
+// Pace describes how many servers may be down at the same time. It gives the limit rather than the size of the planned batches,
+// which can grow if the assignment changes.
+func (p Plan) Pace() string {
+	for _, part := range p.Parts {
+		if n := min(part.MaxConcurrentRestarts, len(part.Order)); n > 1 {
+			return fmt.Sprintf("up to %d at a time", n)
+		}
+	}
+	return "one at a time"
 }
 
 // Reboots reports whether the plan reboots whole machines.
@@ -192,10 +205,14 @@ func Prepare(ctx context.Context, s *connection.Session, brokers *Brokers, o Opt
 			part.guard = failFast{part.guard, s, part.Unit}
 		}
 		part.Gates = part.guard.Conditions()
+		hasBrokers := brokers != nil && (component == Kafka || component == Machines)
+		if hasBrokers {
+			part.MaxConcurrentRestarts = brokers.Batching.Max
+		}
 		if err := p.inspect(ctx, s, &part, all, o, earlier, now); err != nil {
 			return p, err
 		}
-		if brokers != nil && (component == Kafka || component == Machines) && len(part.Order) > 0 && len(part.unreachable) == 0 {
+		if hasBrokers && len(part.Order) > 0 && len(part.unreachable) == 0 {
 			if err := brokers.Settled(ctx); err != nil {
 				part.Hindrance = err.Error()
 			}
@@ -299,7 +316,7 @@ type Observers struct {
 	Canary fleet.Canary
 }
 
-// Run executes a plan. If a server does not come back, it stops before restarting the next one.
+// Run executes a plan. If a server does not come back, it stops before the next batch.
 func Run(ctx context.Context, f *fleet.Fleet, s *connection.Session, p Plan, o Options, observers Observers) error {
 	if err := checkKeyStores(ctx, s, p); err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"weir/ops/internal/ui/table"
+	"weir/provision/rollout"
 )
 
 // Write writes a plan as human-readable text, showing the current restart order and the gates.
@@ -39,10 +40,11 @@ func (p Part) write(out *strings.Builder, style table.Style) {
 	for _, m := range p.Spared {
 		fmt.Fprintf(out, "  -  %s  %s\n", m, style.Faint("(no reboot required)"))
 	}
-	for i, t := range p.Order {
-		fmt.Fprintf(out, "  %d. %s", i+1, t.Machine)
-		if t.Why != "" {
-			fmt.Fprintf(out, "  %s", style.Faint("("+t.Why+")"))
+	for i, batch := range rollout.Batches(p.Order) {
+		machines, remark := batch.Describe()
+		fmt.Fprintf(out, "  %d. %s", i+1, machines)
+		if remark != "" {
+			fmt.Fprintf(out, "  %s", style.Faint("("+table.Clean(remark)+")"))
 		}
 		out.WriteString("\n")
 	}

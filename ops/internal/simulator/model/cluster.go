@@ -54,6 +54,7 @@ type voter struct {
 type registration struct {
 	incarnation int
 	version     string
+	rack        string
 	endpoints   []listener
 	fenced      bool
 	heartbeat   time.Time

@@ -25,6 +25,8 @@ type machine struct {
 	disks
 	// memberEpoch is the currentEpoch of the ZooKeeper member, or 0 if it has no data.
 	memberEpoch int
+	// reboots is part of the boot ID.
+	reboots int
 }
 
 // file is an entry of the file system. content is the target if it is a link.

@@ -46,15 +46,45 @@ func (w *World) CreateTopic(name string, partitions int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	ids := slices.Sorted(maps.Keys(w.cluster.brokers))
+	assignment := make([][]int32, partitions)
 	for i := range partitions {
-		p := &partition{topic: name, index: int32(i), since: map[int32]time.Time{}}
 		for replica := range min(3, len(ids)) {
-			p.replicas = append(p.replicas, ids[(i+replica)%len(ids)])
+			assignment[i] = append(assignment[i], ids[(i+replica)%len(ids)])
 		}
-		p.leader, p.isr = p.replicas[0], p.replicas
-		w.cluster.partitions = append(w.cluster.partitions, p)
 	}
-	w.commit("topic %s is created", name)
+	w.createAssigned(name, assignment)
+}
+
+// CreateAssigned creates a topic with the given replicas for each partition. Their brokers must be running.
+func (w *World) CreateAssigned(name string, assignment ...[]int32) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.createAssigned(name, assignment)
+}
+
+// CreateAssigned is [World.CreateAssigned] at the moment of the mutation.
+func (m Mutation) CreateAssigned(name string, assignment ...[]int32) {
+	m.world.createAssigned(name, assignment)
+}
+
+func (s *state) createAssigned(name string, assignment [][]int32) {
+	for i, replicas := range assignment {
+		p := &partition{topic: name, index: int32(i), leader: replicas[0], replicas: replicas, isr: replicas, since: map[int32]time.Time{}}
+		s.cluster.partitions = append(s.cluster.partitions, p)
+	}
+	s.commit("topic %s is created", name)
+}
+
+// Starting returns the machines whose nodes have been started, but are not ready yet.
+func (m Mutation) Starting() (machines []string) {
+	for _, one := range m.world.machines {
+		for _, u := range one.units {
+			if n := u.node; n != nil && (!n.ready || n.isBroker && !n.serving) {
+				machines = append(machines, one.name)
+			}
+		}
+	}
+	return slices.Compact(machines)
 }
 
 // broker returns the process that holds a broker's registration, or nil.
@@ -108,7 +138,7 @@ func (s *state) heartbeat(n *node) {
 				p.elr = without(p.elr, n.id)
 			}
 		}
-		r = &registration{incarnation: n.incarnation, version: n.version, endpoints: n.endpoints(false), fenced: true}
+		r = &registration{incarnation: n.incarnation, version: n.version, rack: n.settings["broker.rack"], endpoints: n.endpoints(false), fenced: true}
 		s.cluster.brokers[n.id] = r
 	}
 	if r.heartbeat = s.now; r.fenced {

@@ -49,6 +49,8 @@ var (
 		"inspect the mounts":                        script.inspectMounts,
 		"measure the free space":                    script.measureSpace,
 		"measure the replicas":                      script.measureReplicas,
+		"reading the boot id":                       script.readBoot,
+		"listing services":                          script.listStoppedUnits,
 		"upload the run history":                    script.succeed,
 		// These print nothing for valid files, and without clients.
 		"try": script.succeed, "validating the new files": script.succeed, "list client connections": script.succeed,
@@ -67,6 +69,8 @@ var (
 		"restart the broker":                                 script.restartBroker,
 		"remove the controller's metadata":                   script.clearController,
 		"remove the broker's copy of the KRaft metadata log": script.forgetMetadata,
+
+		"reboot": script.reboot,
 
 		"back up the metadata":             script.backUpMetadata,
 		"upload the metadata":              script.uploadMetadata,

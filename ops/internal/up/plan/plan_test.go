@@ -260,6 +260,20 @@ func TestWriteSummary_DescribesUnmanagedProcesses(t *testing.T) {
 	}
 }
 
+func TestWrite_ShowsBatches(t *testing.T) {
+	e := entry("Kafka kafka", false, changed("m1"), changed("m2"), changed("m3"), changed("m4"))
+	e.Plan.Order = fleet.Order{OneByOne: []rollout.Turn{{Machine: "m1", Why: "it hosts a voter"}, {Machine: "m2", Batch: 1}, {Machine: "m4", Batch: 1}, {Machine: "m3"}}}
+	var text bytes.Buffer
+	if err := Write(&text, Compose("demo", []Operation{{"Kafka", "kafka", Change}}, []runlog.Entry{e}), table.Style{}, false); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{" on m1 (it hosts a voter), then m2, m4, then m3\n", "    2. m2, m4  (together, because they share no partition)\n    3. m3\n"} {
+		if !strings.Contains(text.String(), want) {
+			t.Errorf("got\n%s\nwant it to contain\n%s", text.String(), want)
+		}
+	}
+}
+
 // The summary of a multi-step change lists its stages instead of individual restarts.
 func TestWriteSummary_ListsStagesOfMultiStepChange(t *testing.T) {
 	steps := entry("Kafka kafka", false, changed("m1"))

@@ -132,7 +132,7 @@ type Interruption struct {
 	Action  machine.Action
 	Service string
 	// Machines lists the affected machines in order. In a rolling restart, the entries read like "m2, then m1
-	// (its broker is the controller)".
+	// (its broker is the controller)". Only the first machine of a batch has "then".
 	Machines []string
 }
 
@@ -222,7 +222,7 @@ func turn(o fleet.Order, name string, notFirst bool) string {
 	if why := o.OneByOne[i].Why; why != "" {
 		name += " (" + why + ")"
 	}
-	if notFirst {
+	if batch := o.OneByOne[i].Batch; notFirst && (i == 0 || batch == 0 || batch != o.OneByOne[i-1].Batch) {
 		name = "then " + name
 	}
 	return name

@@ -10,6 +10,7 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/provision/fleet"
 	"weir/provision/machine"
+	"weir/provision/rollout"
 )
 
 // Write writes the document in human-readable form: a summary, followed by each resource in execution order
@@ -213,10 +214,11 @@ func (w *writer) order(o fleet.Order) {
 	if len(o.AtOnce) > 0 {
 		w.line(2, "first, in parallel: "+table.Clean(strings.Join(o.AtOnce, ", ")))
 	}
-	for i, t := range o.OneByOne {
-		text := fmt.Sprintf("%d. %s", i+1, table.Clean(t.Machine))
-		if t.Why != "" {
-			text += "  (" + table.Clean(t.Why) + ")"
+	for i, batch := range rollout.Batches(o.OneByOne) {
+		machines, remark := batch.Describe()
+		text := fmt.Sprintf("%d. %s", i+1, table.Clean(machines))
+		if remark != "" {
+			text += "  (" + table.Clean(remark) + ")"
 		}
 		w.line(2, text)
 	}
