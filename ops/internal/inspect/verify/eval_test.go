@@ -575,24 +575,6 @@ func TestEvalProbe_BlamesLeader(t *testing.T) {
 	}
 }
 
-func TestAssign_OnePartitionPerBroker(t *testing.T) {
-	tests := []struct {
-		name    string
-		brokers []int32
-		want    [][]int32
-	}{
-		{"one broker", []int32{7}, [][]int32{{7}}},
-		{"three brokers", []int32{0, 1, 2}, [][]int32{{0, 1, 2}, {1, 2, 0}, {2, 0, 1}}},
-		{"four brokers with custom ids", []int32{1, 5, 8, 9}, [][]int32{{1, 5, 8}, {5, 8, 9}, {8, 9, 1}, {9, 1, 5}}},
-	}
-	for _, tt := range tests {
-		got := assign(tt.brokers)
-		if !slices.EqualFunc(got, tt.want, slices.Equal) {
-			t.Errorf("%s: got %v, want %v", tt.name, got, tt.want)
-		}
-	}
-}
-
 func TestIdleBrokers(t *testing.T) {
 	c := &checker{cluster: article()}
 	got := c.idleBrokers(map[int32]int32{0: 0, 1: 1, 2: 0})

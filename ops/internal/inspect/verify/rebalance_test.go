@@ -8,6 +8,7 @@ import (
 
 	"weir/ops/internal/inspect/status"
 	"weir/provision/inventory"
+	"weir/provision/kafka/cluster"
 )
 
 // grown returns the article's cluster with a fourth broker, and a topic with as many partitions as brokers.
@@ -44,11 +45,11 @@ func TestMissingAssignments_CoversEveryBroker(t *testing.T) {
 	for i, leader := range []int32{0, 1, 2, 0} {
 		found.Partitions = append(found.Partitions, &sarama.PartitionMetadata{ID: int32(i), Replicas: []int32{leader, (leader + 1) % 3}})
 	}
-	got := (&checker{cluster: c}).missingAssignments(found)
+	got := (&checker{cluster: c}).missingAssignments(found, cluster.Sharing{})
 	if len(got) != 1 || !slices.Equal(got[0], []int32{3, 0, 1}) {
 		t.Errorf("got %v, want a partition that broker 3 leads", got)
 	}
-	if got := (&checker{cluster: c}).missingAssignments(&sarama.TopicMetadata{}); len(got) != 4 {
+	if got := (&checker{cluster: c}).missingAssignments(&sarama.TopicMetadata{}, cluster.Sharing{}); len(got) != 4 {
 		t.Errorf("of no topic: got %v, want a partition for each broker", got)
 	}
 }

@@ -42,3 +42,10 @@ func (l *sharedQuery[T]) since(ctx context.Context, from time.Time, query func()
 		return zero, context.Cause(ctx)
 	}
 }
+
+// begun reports whether any check has run the query.
+func (l *sharedQuery[T]) begun() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.last != nil
+}

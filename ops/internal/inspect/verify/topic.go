@@ -77,12 +77,13 @@ func (c *checker) prepareTopic(ctx context.Context) (leaders map[int32]int32, re
 	changed := false // change the topic at most once per run; remaining problems become findings
 	want := len(c.cluster.Kafka.Brokers)
 	for {
-		found, err := c.describeTopic(ctx)
+		metadata, err := c.AnyMetadata(ctx)
 		if err != nil {
 			return nil, nil, err
 		}
+		found := probeTopicIn(metadata)
 		leaders, moved := leadersOf(found)
-		missing := c.missingAssignments(found)
+		missing := c.missingAssignments(found, c.sharing(metadata))
 		complete := len(found.Partitions) >= want && (len(missing) == 0 || changed)
 		switch {
 		case complete && len(leaders) == len(found.Partitions) && (len(moved) == 0 || changed):
@@ -141,18 +142,14 @@ func (c *checker) leadershipPropagated(ctx context.Context, leaders map[int32]in
 	return true
 }
 
-// describeTopic returns the probe topic's metadata, which has no partitions if the topic does not exist.
-func (c *checker) describeTopic(ctx context.Context) (*sarama.TopicMetadata, error) {
-	resp, err := c.AnyMetadata(ctx)
-	if err != nil {
-		return nil, err
-	}
+// probeTopicIn returns the probe topic's metadata, which has no partitions if the topic does not exist.
+func probeTopicIn(resp *sarama.MetadataResponse) *sarama.TopicMetadata {
 	for _, t := range resp.Topics {
 		if t.Name == ProbeTopic {
-			return t, nil
+			return t
 		}
 	}
-	return &sarama.TopicMetadata{Name: ProbeTopic}, nil
+	return &sarama.TopicMetadata{Name: ProbeTopic}
 }
 
 // leadersOf returns each partition's leader, and the partitions that are not led by their preferred leader even
@@ -175,8 +172,8 @@ func leadersOf(t *sarama.TopicMetadata) (leaders map[int32]int32, moved []int32)
 // missingAssignments returns the replica assignment of a new partition for each broker that is not the
 // preferred leader of any partition. This happens if a broker was added later, or was drained and lost its
 // partition.
-func (c *checker) missingAssignments(found *sarama.TopicMetadata) [][]int32 {
-	return slices.DeleteFunc(assign(slices.Sorted(maps.Values(c.cluster.Kafka.Brokers))), func(wanted []int32) bool {
+func (c *checker) missingAssignments(found *sarama.TopicMetadata, sharing cluster.Sharing) [][]int32 {
+	return slices.DeleteFunc(c.assignment(sharing), func(wanted []int32) bool {
 		return slices.ContainsFunc(found.Partitions, func(p *sarama.PartitionMetadata) bool {
 			return len(p.Replicas) > 0 && p.Replicas[0] == wanted[0]
 		})
@@ -204,19 +201,6 @@ func (c *checker) createOrExtendTopic(ctx context.Context, found *sarama.TopicMe
 		return nil
 	}
 	return fmt.Errorf("create topic %s with replicas %v: %w", ProbeTopic, assignment, err)
-}
-
-// assign returns one partition per broker, with that broker as the preferred leader and the next brokers as
-// followers.
-func assign(brokers []int32) [][]int32 {
-	replicas := min(probeReplicas, len(brokers))
-	assignment := make([][]int32, len(brokers))
-	for i := range brokers {
-		for j := range replicas {
-			assignment[i] = append(assignment[i], brokers[(i+j)%len(brokers)])
-		}
-	}
-	return assignment
 }
 
 // createOrExtendLegacyTopic is like createOrExtendTopic, but runs Kafka's own tool on a machine.

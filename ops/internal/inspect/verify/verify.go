@@ -207,7 +207,9 @@ func Run(ctx context.Context, s *connection.Session, o Options) report.Report {
 	case !c.anyResponded.Load():
 		found.Error = report.NothingResponded
 	}
-	found.Conclude()
+	if found.Conclude(); found.Healthy {
+		c.placeProbeTopic(limited)
+	}
 	return found
 }
 

@@ -1,0 +1,87 @@
+package verify
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/IBM/sarama"
+
+	"weir/provision/broker"
+	"weir/provision/kafka/cluster"
+	"weir/provision/rollout"
+)
+
+// moveTimeout bounds the wait for moved replicas of the probe topic, which hold a few kilobytes. Until they are in sync,
+// a rolling restart cannot begin.
+const moveTimeout = 15 * time.Second
+
+// assignment returns the preferred replicas of a probe partition for each declared broker.
+func (c *checker) assignment(sharing cluster.Sharing) [][]int32 {
+	return sharing.Assign(slices.Sorted(maps.Values(c.cluster.Kafka.Brokers)), probeReplicas)
+}
+
+// sharing returns which brokers share partitions of other topics. It is empty if the metadata is incomplete, because a
+// broker that is down reports no rack.
+func (c *checker) sharing(metadata *sarama.MetadataResponse) cluster.Sharing {
+	v, err := cluster.ViewOf(metadata)
+	if err != nil || len(v.Brokers) != len(c.cluster.Kafka.Brokers) {
+		return cluster.Sharing{}
+	}
+	v.Partitions = v.With(func(p cluster.Partition) bool { return p.Topic != ProbeTopic && !p.OfReceipt() })
+	return v.Sharing()
+}
+
+// misplaced returns new replicas for the probe partitions that restrict restarts in batches more than necessary.
+func (c *checker) misplaced(metadata *sarama.MetadataResponse) (moves []broker.Assignment) {
+	sharing := c.sharing(metadata)
+	wanted := c.assignment(sharing)
+	for _, p := range probeTopicIn(metadata).Partitions {
+		i := slices.IndexFunc(wanted, func(replicas []int32) bool { return len(replicas) == len(p.Replicas) && replicas[0] == p.Replicas[0] })
+		if i >= 0 && sharing.Cost(wanted[i]) < sharing.Cost(p.Replicas) {
+			moves = append(moves, broker.Assignment{Topic: ProbeTopic, Partition: p.ID, Replicas: wanted[i]})
+		}
+	}
+	return moves
+}
+
+// placeProbeTopic moves misplaced followers of the probe topic if the stack file allows batches. It runs after the checks,
+// which would report the moves, and only on a healthy cluster. A failure is left to the next run, because it only makes
+// batches smaller, and the plan of a rolling restart names the partition.
+func (c *checker) placeProbeTopic(ctx context.Context) {
+	if c.cluster.Kafka == nil || c.cluster.Kafka.MaxConcurrentRestarts < 2 || c.Registry() != nil || !c.probe.begun() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, c.scaled(moveTimeout))
+	defer cancel()
+	metadata, err := c.AnyMetadata(ctx)
+	if err != nil {
+		return
+	}
+	moves := c.misplaced(metadata)
+	if len(moves) == 0 {
+		return
+	}
+	if rejected, err := c.Reassign(ctx, moves); err != nil || rejected.Err() != nil {
+		return
+	}
+	_ = rollout.Wait(ctx, c.scaled(moveTimeout), func(ctx context.Context) error {
+		metadata, err := c.AnyMetadata(ctx)
+		if err != nil {
+			return err
+		}
+		return checkMoved(probeTopicIn(metadata), moves)
+	}, nil)
+}
+
+var errStillMoving = errors.New("replicas of the probe topic are still moving")
+
+func checkMoved(topic *sarama.TopicMetadata, moves []broker.Assignment) error {
+	replicas := replicasOf(topic)
+	if slices.ContainsFunc(moves, func(m broker.Assignment) bool { return !slices.Equal(replicas[m.Partition], m.Replicas) }) {
+		return errStillMoving
+	}
+	return nil
+}
