@@ -73,6 +73,26 @@ func TestRun_RepeatsAllGatesOfBatchWhileOneIsClosed(t *testing.T) {
 	})
 }
 
+func TestRun_PostponesMachineThatNoLongerFitsItsBatch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var d callLog
+		r := d.inPairs()
+		r.Running = r.Running[:2]
+		inPairs := r.Order
+		r.Order = func(ctx context.Context, pending []string) ([]Turn, error) {
+			if slices.Contains(d.lines, "before b") {
+				return Unbatched(inPairs)(ctx, pending)
+			}
+			return inPairs(ctx, pending)
+		}
+		if err := Run(t.Context(), r); err != nil {
+			t.Fatal(err)
+		}
+		d.expect(t, "order a,b", "before a", "before b", "order a,b", "switch a", "after a", "after the batch",
+			"order b", "before b", "switch b", "after b", "after the batch", "healthy")
+	})
+}
+
 func TestRun_FailureInBatchStopsRollout(t *testing.T) {
 	failing := func(machines string, step func(context.Context, string) error) func(context.Context, string) error {
 		return func(ctx context.Context, m string) error {
