@@ -12,6 +12,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 
 	"weir/provision/machine"
+	"weir/provision/mount"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 )
@@ -110,6 +111,9 @@ func (f *Fleet) Plan(ctx context.Context, targets map[string]Target, absent map[
 		m.Machine = name
 		all = append(all, m)
 	}
+	if missesDisk(observations) { // the guard would describe a rebuild on the wrong disk
+		return planOf(all), err
+	}
 	if (Plan{Machines: all}).AnyInspected() { // if no machine exists yet, there is no cluster to query
 		_, refused := mayStart(ctx, change.Guard, startsOf(all))
 		// Tolerate an unreachable ensemble, because a first installation has not created it yet when the
@@ -142,6 +146,16 @@ func (f *Fleet) Plan(ctx context.Context, targets map[string]Target, absent map[
 		return replaced
 	})
 	return p, errors.Join(err, mayLeave(ctx, change.Guard, unreachable, plans))
+}
+
+// missesDisk reports whether a data directory on any of the machines is not on its disk.
+func missesDisk(observations map[string]Observation) bool {
+	for _, o := range observations {
+		if slices.ContainsFunc(o.Observed.Mounts, mount.Directory.Misplaced) {
+			return true
+		}
+	}
+	return false
 }
 
 // PlanRemoval returns what Remove would do, based on the given observations of the targets.

@@ -117,7 +117,9 @@ func (c disksCluster) refusesUnmountedDisk(t *testing.T) {
 	on(t, m, stopBroker)
 	c.produce(t, "orders", 1000)
 	for command, code := range map[string]int{"preview": 1, "up --yes": 1, "status": 10, "doctor": 10, "verify --only disk": 10, "preflight": 10, "drift": 10, "disk free k-3 --yes": 1} {
-		wantAll(t, c.run(t, code, command), problem)
+		out := c.run(t, code, command)
+		wantAll(t, out, problem)
+		wantNone(t, out, "will be formatted")
 	}
 	on(t, m, "cp /etc/fstab /root; echo '/dev/sdb /data/ xfs noatime,nofail 0 2' >>/etc/fstab")
 	wantAll(t, c.run(t, 1, "disk accept-mount k-3 --yes"), "/data is in /etc/fstab but is not mounted")
@@ -164,9 +166,9 @@ func (c disksCluster) freesFullDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.produce(t, "orders", 1000)
-	wantAll(t, c.run(t, 10, "doctor"), "disk is full: /data", "ops disk free k-3")
+	wantAll(t, c.run(t, 10, "doctor"), "disk is full: /data", "ops disk free --stack "+c.stack+" k-3")
 	wantAll(t, c.run(t, 1, "disk free k-3 --yes"), "nothing was deleted", "keep: the leader's log is not smaller")
-	c.run(t, 0, "topic alter logs --config retention.bytes=10000000")
+	c.run(t, 0, "topic alter logs --config retention.bytes=10000000 --yes")
 	eventually(t, "the leader deletes its old segments", func() bool {
 		r, err := c.ops(t.Context(), "disk", "free", "k-3", "--dry-run", "--stack", c.stack)
 		return err == nil && r.code == 0

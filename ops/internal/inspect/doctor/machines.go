@@ -172,7 +172,8 @@ func (r *Report) Disks(full, tight map[string][]status.Disk) {
 			r.Advise("machine", name, fmt.Sprintf("%s has only %s free of %s", d.Path, table.Bytes(d.FreeBytes), table.Bytes(d.TotalBytes)), "enlarge the disk, or lower retention.ms or retention.bytes")
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(full)) {
+	r.fullDisks = slices.Sorted(maps.Keys(full))
+	for _, name := range r.fullDisks {
 		for _, d := range full[name] {
 			fix := "enlarge the disk or free up space; see docs/data.md#a-full-disk"
 			if d.HasReplicas() {
@@ -194,8 +195,11 @@ func (r *Report) CrashLoops(ctx context.Context, s *connection.Session, machines
 			if is, err := unit.Inspect(ctx, s.On(m.Name), v.Unit); err == nil {
 				why = is.DescribeState()
 			}
-			r.add("machine", m.Name, Bad, v.Unit+" is crash-looping: "+table.Clean(why),
-				"run `ops up` to repair the service's files and data directory; if it still crashes, check `ops logs --service "+v.Component+" "+m.Name+"`")
+			fix := "run `ops up` to repair the service's files and data directory"
+			if slices.Contains(r.fullDisks, m.Name) {
+				fix = "free the disk first, as described above"
+			}
+			r.add("machine", m.Name, Bad, v.Unit+" is crash-looping: "+table.Clean(why), fix+"; if it still crashes, check `ops logs --service "+v.Component+" "+m.Name+"`")
 		}
 	}
 }

@@ -46,8 +46,8 @@ type Report struct {
 	Well     bool      `json:"well"`
 	Findings []Finding `json:"findings"`
 
-	// wrongMounts lists the machines with a data directory that is not on its disk.
-	wrongMounts []string
+	// wrongMounts lists the machines with a data directory that is not on its disk, and fullDisks the machines with a full one.
+	wrongMounts, fullDisks []string
 }
 
 // add records a finding. If found has hints, they become part of the fix. They come first, because they are
