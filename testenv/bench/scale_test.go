@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -8,7 +9,11 @@ import (
 )
 
 func TestScaleConfig_IsValid(t *testing.T) {
-	_, section, _ := strings.Cut(scaleConfig(fakeCluster().machines, 2000), "  weir:cluster:\n")
+	machines := slices.Repeat(fakeCluster().machines[:1], 30)
+	for i := range machines {
+		machines[i].Name, machines[i].Address = machineAt(i)
+	}
+	_, section, _ := strings.Cut(scaleConfig(machines, 2000), "  weir:cluster:\n")
 	cfg, err := program.Parse(program.Source{Stack: stack, Root: t.TempDir(), Cluster: []byte(section), Exists: func(string) bool { return true }})
 	if err != nil || len(cfg.Topics) != 2000 {
 		t.Errorf("got %d topics and %v, want 2000", len(cfg.Topics), err)
