@@ -3,6 +3,7 @@ package testenv
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -19,15 +20,17 @@ type distribution struct {
 	options []string
 	// packages lists required packages that the minimal installation lacks.
 	packages []string
+	// java replaces the Java package of the package list, if the distribution does not have that one.
+	java string
 }
 
 // debian is the default distribution.
 var debian = distribution{name: "Debian", base: "debian:bookworm-slim", suite: "bookworm"}
 
-// distributions holds the other supported distributions, keyed by os-release ID. Ubuntu packages are verified
-// with the Ubuntu keyring, which is preinstalled on Ubuntu and provided by the ubuntu-keyring package
-// elsewhere.
+// distributions holds the other supported distributions. Ubuntu packages are verified with the Ubuntu keyring,
+// which is preinstalled on Ubuntu and provided by the ubuntu-keyring package elsewhere.
 var distributions = map[string]distribution{
+	"debian13": {name: "Debian 13", suffix: "-debian13", base: "debian:trixie-slim", suite: "trixie", java: "openjdk-21-jre-headless"},
 	"ubuntu": {
 		name: "Ubuntu", suffix: "-ubuntu", base: "ubuntu:24.04",
 		suite: "noble", packages: []string{"apt"},
@@ -41,14 +44,25 @@ func distributionOf(id string) (distribution, error) {
 	}
 	d, ok := distributions[id]
 	if !ok {
-		return d, fmt.Errorf("unsupported distribution %q: expected %s, or an empty value for Debian", id, strings.Join(slices.Sorted(maps.Keys(distributions)), ", "))
+		return d, fmt.Errorf("unsupported distribution %q: expected %s, or an empty value for Debian 12", id, strings.Join(slices.Sorted(maps.Keys(distributions)), ", "))
 	}
 	return d, nil
 }
 
+// javaPackage matches the Java runtime in the package list.
+var javaPackage = regexp.MustCompile(`(?m)^openjdk-.*$`)
+
+// recipeFile returns one of the image's source files, adapted to the distribution.
+func (d distribution) recipeFile(name string) []byte {
+	if name == "packages" && d.java != "" {
+		return javaPackage.ReplaceAllLiteral(recipeFile(name), []byte(d.java))
+	}
+	return recipeFile(name)
+}
+
 // arguments returns the mmdebstrap arguments that write the root filesystem to stdout.
 func (d distribution) arguments() []string {
-	packages := append(strings.Fields(string(recipeFile("packages"))), d.packages...)
+	packages := append(strings.Fields(string(d.recipeFile("packages"))), d.packages...)
 	return slices.Concat([]string{
 		"--variant=minbase", "--include=" + strings.Join(packages, ","),
 		// Exclude the same paths as the registry's slim image.

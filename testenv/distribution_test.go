@@ -33,3 +33,15 @@ func TestDistribution_HasSeparateImage(t *testing.T) {
 		t.Errorf("an unknown one: got %v, want an error that says which there are", err)
 	}
 }
+
+func TestDistribution_Debian13HasJava21(t *testing.T) {
+	d, err := distributionOf("debian13")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for build, packages := range map[string]string{"registry": string(d.recipeFile("packages")), "mmdebstrap": d.arguments()[1]} {
+		if !strings.Contains(packages, "openjdk-21-jre-headless") || strings.Contains(packages, "openjdk-17") {
+			t.Errorf("%s: got the packages %q, want Java 21 instead of 17", build, packages)
+		}
+	}
+}

@@ -92,7 +92,7 @@ func report(progress func(string), format string, args ...any) {
 func (d distribution) imageRef() string {
 	digest := sha256.New()
 	for _, name := range recipeFiles {
-		digest.Write(recipeFile(name))
+		digest.Write(d.recipeFile(name))
 	}
 	return imageRepository + d.suffix + ":" + hex.EncodeToString(digest.Sum(nil))[:12]
 }
@@ -128,7 +128,7 @@ func (e *engine) imageFromRegistry(ctx context.Context, d distribution, ref stri
 	var files bytes.Buffer
 	w := tar.NewWriter(&files)
 	for _, name := range recipeFiles {
-		data := recipeFile(name)
+		data := d.recipeFile(name)
 		if err := w.WriteHeader(&tar.Header{Name: name, Mode: 0o644, Size: int64(len(data))}); err != nil {
 			return err
 		}

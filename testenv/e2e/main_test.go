@@ -33,7 +33,7 @@ import (
 var (
 	stackName = cmp.Or(os.Getenv("WEIR_E2E_STACK"), "e2e")
 	bareStack = cmp.Or(os.Getenv("WEIR_E2E_BARE"), "e2e-bare")
-	// bareSystem is the Linux distribution of the bare machines, or "" for Debian. Set it together with a
+	// bareSystem is the Linux distribution of the bare machines, or "" for Debian 12. Set it together with a
 	// different bareStack to run their tests on another distribution.
 	bareSystem = os.Getenv("WEIR_E2E_SYSTEM")
 	bareSubnet = cmp.Or(os.Getenv("WEIR_E2E_BARE_SUBNET"), "172.30.79.0/24")
