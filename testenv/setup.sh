@@ -9,7 +9,8 @@
 #   setup.sh --browser  also installs Chromium and axe-core, for the tests of web pages
 #   setup.sh --clients  also installs confluent-kafka and kcat, for the soak tests with librdkafka clients
 #   setup.sh --s3       also installs Python's venv module, for the soak test with an S3 mock server
-#   setup.sh --all      combines --tests, --pulumi, --browser, --clients and --s3
+#   setup.sh --vm       also installs QEMU and the tools that build its disks, for the soak test with a virtual machine
+#   setup.sh --all      combines --tests, --pulumi, --browser, --clients, --s3 and --vm
 #   setup.sh --spark    installs only the build tools for the Spark job: Maven and a JDK
 #   setup.sh --race     installs only a C compiler, for the race detector
 #   setup.sh --lint     installs only ShellCheck, for `make static`
@@ -125,6 +126,7 @@ survey() {
         add "bin/python: confluent-kafka $confluent_kafka, to test a librdkafka client"
     fi
     if [ -n "$s3" ] && ! python3 -c 'import ensurepip' 2>/dev/null; then need python3-venv "to install an S3 mock server"; fi
+    [ -z "$vm" ] || survey_vm
     if [ -n "$tests" ] && ! has promtool && [ ! -x "$root/bin/promtool" ]; then
         promtool_missing=yes
         add "bin/promtool: to test the alert rules; extracted from the prometheus package"
@@ -164,6 +166,13 @@ survey_browser() {
         axe_missing=yes
         add "axe-core $(axe_version): to test the accessibility of the calculator's web page"
     fi
+}
+
+survey_vm() {
+    has qemu-system-x86_64 && has qemu-img || need "qemu-system-x86 qemu-utils" "to run a virtual machine"
+    has mmdebstrap && [ -e /usr/share/keyrings/debian-archive-keyring.gpg ] || need "$mmdebstrap" "to build the virtual machine's image"
+    has_server mkfs.xfs && has_server mkfs.ext4 || need "xfsprogs e2fsprogs" "to format the virtual machine's disks"
+    has_server ip && has ssh-keygen || need "iproute2 openssh-client" "to connect to the virtual machine"
 }
 
 need() {
@@ -344,7 +353,7 @@ install_all() {
     if [ -n "${compiling-}" ]; then end_compiling; fi
 }
 
-check= tests= pulumi= browser= clients= s3= own= spark= race= lint= arguments=$*
+check= tests= pulumi= browser= clients= s3= vm= own= spark= race= lint= arguments=$*
 for flag; do
     case $flag in
     --check) check=yes ;;
@@ -353,12 +362,13 @@ for flag; do
     --browser) browser=yes ;;
     --clients) clients=yes ;;
     --s3) s3=yes ;;
-    --all) tests=yes pulumi=yes browser=yes clients=yes s3=yes ;;
+    --vm) vm=yes ;;
+    --all) tests=yes pulumi=yes browser=yes clients=yes s3=yes vm=yes ;;
     --own) own=yes ;;
     --spark) own=yes spark=yes ;;
     --race) own=yes race=yes ;;
     --lint) own=yes lint=yes ;;
-    *) fail "usage: setup.sh [--check] [--tests] [--pulumi] [--browser] [--clients] [--s3] [--all|--own|--spark|--race|--lint]" ;;
+    *) fail "usage: setup.sh [--check] [--tests] [--pulumi] [--browser] [--clients] [--s3] [--vm] [--all|--own|--spark|--race|--lint]" ;;
     esac
 done
 check_computer

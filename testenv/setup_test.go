@@ -185,6 +185,17 @@ func TestSetup_InstallsVenvOnlyForS3(t *testing.T) {
 	}
 }
 
+func TestSetup_InstallsQEMUOnlyOnRequest(t *testing.T) {
+	for flag, want := range map[string]bool{"--tests": false, "--vm": true, "--all": true} {
+		c := newFakeHost(t)
+		c.stub("apt-get", "")
+		c.stub("sudo", "")
+		if output, ok, _ := c.setup("--check", flag); !ok || strings.Contains(output, "qemu-system-x86") != want {
+			t.Errorf("%s: got %t, %q, want QEMU in the plan: %t", flag, ok, output, want)
+		}
+	}
+}
+
 func TestSetup_OwnFlagDoesNotRequireDocker(t *testing.T) {
 	for _, system := range []string{"Linux", "Darwin"} {
 		c := newFakeHost(t)
