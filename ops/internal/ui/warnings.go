@@ -95,7 +95,9 @@ func mergeMessages(lines []string) []string {
 			first[words] = s
 			return false
 		}
-		first[words].others = append(first[words].others, s)
+		if seen := append(slices.Clip(first[words].others), first[words]); !slices.ContainsFunc(seen, func(o *machineMessage) bool { return o.machine == s.machine }) {
+			first[words].others = append(first[words].others, s)
+		}
 		return true
 	})
 	for _, s := range all {

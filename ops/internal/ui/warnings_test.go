@@ -25,6 +25,7 @@ func TestFail_MergesIdenticalMachineErrors(t *testing.T) {
 			"error: failed:\n  machine a, machine c: off\n  hint: start it\n  machine b: full\n  hint: free space\n"},
 		{"one hint after all errors", "machine a: off\nmachine b: off\nhint: start it", "error: machine a, machine b: off\nhint: start it\n"},
 		{"different hints", "machine a: off\nhint: start a\nmachine b: off\nhint: start b", "error: machine a, machine b: off\nhint: start a\nhint: start b\n"},
+		{"the same machine twice", "machine a: off\nmachine b: off\nmachine a: off\nmachine b: off", "error: machine a, machine b: off\n"},
 		{"two reasons", "machine a: off\nmachine b: on fire", "error: machine a: off\nmachine b: on fire\n"},
 		{"no machine", "off\noff", "error: off\noff\n"},
 	} {
