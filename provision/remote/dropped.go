@@ -10,7 +10,7 @@ import (
 // *UnreachableError.
 var ErrDropped = errors.New("sshd is not accepting connections from this address at the moment")
 
-// dropNotice is what OpenSSH 9.8 and later send instead of their version if a client has a penalty
+// dropNotice is the line that OpenSSH 9.8 and later send instead of their version if a client has a penalty
 // (PerSourcePenalties), or if too many clients are connecting (MaxStartups); see drop_connection in sshd.c.
 const dropNotice = "Not allowed at this time"
 

@@ -57,7 +57,7 @@ func (c Change) checkQuorumSurvives(ctx context.Context, roll rolling.Roll) erro
 		"%s", storage.LostQuorumHint(withoutMetadata(all)))
 }
 
-// checkMajority refuses a change if the quorum is down and lacks a controller that it cannot do without. That is so if it
+// checkMajority refuses a change if the quorum is down and a missing controller prevents a majority. That happens if the quorum
 // has fewer voters than declared controllers, or needs a dedicated controller that the change removes and would not start.
 func (c Change) checkMajority(ctx context.Context, roll rolling.Roll, controllers []storage.MetadataDir) error {
 	if len(withoutMetadata(controllers)) == 0 {
@@ -80,7 +80,7 @@ func (c Change) checkMajority(ctx context.Context, roll rolling.Roll, controller
 	return nil
 }
 
-// nodes returns the nodes of the last update that finished, and those that unfinished ones have added.
+// nodes returns the nodes of the last update that finished, and the nodes that unfinished updates have added.
 func (c Change) nodes() recovery.Cluster {
 	last := len(c.Previous) - 1
 	all := recovery.Declared(c.Previous[last], c.Clients.Fleet.Pool)

@@ -57,7 +57,7 @@ func hasLeader(ctx context.Context, roll rolling.Roll) error {
 	return err
 }
 
-// String returns the note that takes the place of the plan.
+// String returns the note that a preview shows instead of the plan.
 func (s *Startup) String() string {
 	return fmt.Sprintf("this change is planned from the running quorum, so the stopped nodes on %s first start with their current settings; the checks and steps follow from there",
 		phrase.List(slices.Sorted(maps.Keys(s.hosts()))))

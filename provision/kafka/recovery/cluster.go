@@ -38,7 +38,7 @@ type Cluster struct {
 	home      string
 	backupDir string
 	nodes     []Node
-	// successors lists the nodes that an unfinished change puts in the place of others.
+	// successors lists the nodes with which an unfinished change replaces others.
 	successors []Node
 	dialer     remote.Dialer
 }

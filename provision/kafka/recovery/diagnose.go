@@ -28,7 +28,7 @@ func (c Cluster) Diagnose(ctx context.Context) (problem, fix string) {
 	}
 	p := &Plan{cluster: c, Nodes: nodes}
 	p.useInstalledRoles()
-	missing := filter(p.Nodes, lacksMetadata)
+	missing := filter(p.Nodes, hasNoMetadata)
 	if len(missing) == 0 || len(missing) == len(p.Nodes) || c.quorum(ctx) != nil {
 		return "", ""
 	}
@@ -52,7 +52,7 @@ func (c Cluster) CheckVoters(ctx context.Context) error {
 	}
 	p := &Plan{cluster: c, Nodes: nodes}
 	p.useInstalledRoles()
-	if problem, fix := c.diagnoseVoters(ctx, nodes, filter(p.Nodes, lacksMetadata)); problem != "" {
+	if problem, fix := c.diagnoseVoters(ctx, nodes, filter(p.Nodes, hasNoMetadata)); problem != "" {
 		return hint.Wrap(errors.New(problem), "%s", fix)
 	}
 	return nil
@@ -83,7 +83,7 @@ func (c Cluster) diagnoseVoters(ctx context.Context, nodes, missing []*NodeState
 		storage.LostQuorumHint(machinesOf(missing))
 }
 
-func lacksMetadata(n *NodeState) bool { return !n.HasMetadata() }
+func hasNoMetadata(n *NodeState) bool { return !n.HasMetadata() }
 
 // ResumeCommand returns the command that resumes an interrupted recovery, or "" if no reachable machine has its
 // checkpoint.
