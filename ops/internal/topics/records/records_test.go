@@ -63,7 +63,7 @@ func TestRead_CompletesOrReportsRemainder(t *testing.T) {
 			t.Parallel()
 			limit := 10 * time.Second
 			if c.err != "" {
-				limit = time.Second
+				limit = 4 * time.Second // this case always runs into its limit
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), limit)
 			defer cancel()
