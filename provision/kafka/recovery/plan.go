@@ -255,12 +255,16 @@ func (p *Plan) choosePhase(ctx context.Context, live *broker.Quorum) error {
 }
 
 func (p *Plan) survivorsHaveMajority() bool {
-	voters := p.Source.Log.voters
-	surviving := filter(p.survivors(), func(n *NodeState) bool { return slices.Contains(voters, voterKey{n.ID, n.dir.Directory}) })
-	return 2*len(surviving) > len(voters)
+	return 2*len(filter(p.survivors(), p.votes)) > len(p.Source.Log.voters)
 }
 
-// chooseSeed picks the surviving controller with the best log, or else a lost one whose machine is reachable.
+// votes reports whether a node is a voter in the most complete log.
+func (p *Plan) votes(n *NodeState) bool {
+	return slices.Contains(p.Source.Log.voters, voterKey{n.ID, n.dir.Directory})
+}
+
+// chooseSeed picks the surviving controller with the best log, or else a lost one whose machine is reachable. It prefers a
+// voter, because the other surviving voters look for a leader only among the voters that they know.
 func (p *Plan) chooseSeed() error {
 	// On a machine without Kafka, ops up would have to start an empty broker together with the seed.
 	candidates := filter(p.Nodes, func(n *NodeState) bool {
@@ -276,7 +280,7 @@ func (p *Plan) chooseSeed() error {
 			"bring one controller's machine back at its old address, with an empty disk if necessary")
 	}
 	p.Seed = slices.MaxFunc(candidates, func(a, b *NodeState) int {
-		return cmp.Or(compareBool(!a.Lost, !b.Lost), a.Log.compare(b.Log), compareBool(a.Installed(), b.Installed()))
+		return cmp.Or(compareBool(!a.Lost, !b.Lost), compareBool(p.votes(a), p.votes(b)), a.Log.compare(b.Log), compareBool(a.Installed(), b.Installed()))
 	})
 	if !p.Seed.Installed() {
 		return nil
