@@ -25,6 +25,7 @@ import (
 	"weir/provision/procedure"
 	"weir/provision/remote"
 	"weir/provision/timeout"
+	"weir/provision/unit"
 )
 
 // Encryption plans the rolling restarts that move inter-broker traffic to TLS, back to plaintext, or to a
@@ -76,6 +77,9 @@ func (e Encryption) Steps(ctx context.Context) ([]fleet.Step, error) {
 	if steps, err := e.securitySteps(ctx, logins, unreachable); len(steps) > 0 || err != nil {
 		return steps, err
 	}
+	if len(now) == 0 {
+		now = e.waitingForQuorum(ctx)
+	}
 	steps, err := e.tlsSteps(now)
 	if err != nil || len(steps) == 0 && !e.interBrokerChanges(now) {
 		return steps, err
@@ -88,6 +92,21 @@ func (e Encryption) Steps(ctx context.Context) ([]fleet.Step, error) {
 	}
 	s := e.Spec.WithDefaults()
 	return steps, e.Roll.CheckReach(ctx, s.InterBrokerAddresses(), "the inter-broker TLS listener")
+}
+
+// waitingForQuorum returns the previous TLS configuration for each broker whose process runs although no broker responds,
+// if TLS is being enabled or disabled. Such a broker keeps its listeners when the others start.
+func (e Encryption) waitingForQuorum(ctx context.Context) map[string]*kafka.TLS {
+	all := map[string]*kafka.TLS{}
+	i := slices.IndexFunc(e.Previous, func(was kafka.Spec) bool { return (was.TLS == nil) != (e.Spec.TLS == nil) })
+	for _, b := range e.Spec.Brokers {
+		if disk, known := e.Roll.Disks[b.Machine]; known && i >= 0 {
+			if is, err := unit.Inspect(ctx, disk.Machine, kafka.Unit); err == nil && is.Runs() {
+				all[b.Machine] = e.Previous[i].TLS
+			}
+		}
+	}
+	return all
 }
 
 // checkPortsFree returns an error if another program is listening on a port that a running broker is about to
