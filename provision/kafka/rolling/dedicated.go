@@ -14,6 +14,7 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/storage"
 	"weir/provision/rollout"
 )
@@ -272,6 +273,9 @@ func (s Dedicated) canRemoveController(ctx context.Context, machine string) erro
 	declared := s.Machines()
 	for _, id := range slices.Sorted(maps.Keys(declared)) {
 		is, err := s.Admin.Settings(ctx, id, kafka.BootstrapControllersKey)
+		if err != nil && s.isUnused(ctx, id) { // a new broker starts later, with the declared controllers
+			continue
+		}
 		if err != nil {
 			return fmt.Errorf("reading the bootstrap controllers of broker %d: %w", id, err)
 		}
@@ -281,6 +285,13 @@ func (s Dedicated) canRemoveController(ctx context.Context, machine string) erro
 		}
 	}
 	return nil
+}
+
+// isUnused reports whether a broker is known to be neither registered nor assigned any replica.
+func (s Dedicated) isUnused(ctx context.Context, id int32) bool {
+	v, err := s.Admin.View(ctx)
+	_, registered := v.Brokers[id]
+	return err == nil && !registered && !slices.ContainsFunc(v.Partitions, func(p cluster.Partition) bool { return slices.Contains(p.Replicas, id) })
 }
 
 // KnowsEnough reports whether a broker that was started with the known bootstrap controllers can rely on finding
