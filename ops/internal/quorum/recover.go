@@ -143,6 +143,7 @@ func (a commands) recover(ctx context.Context, f recoverFlags) error {
 	}
 	a.Println(describe(plan, a.Console.OutStyle))
 	if f.DryRun {
+		a.Println(hint.Line("to carry out this plan, run `" + storage.RecoverCommand(f.lost) + "`"))
 		return nil
 	}
 	if err := a.confirm(f, s.Cluster.Name); err != nil {

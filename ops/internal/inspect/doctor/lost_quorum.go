@@ -33,7 +33,12 @@ func (r *Report) LostQuorum(ctx context.Context, s *connection.Session, declared
 	ctx, cancel := timeout.Limit(ctx, machineTimeout+clusterTimeout+decodeTimeout)
 	defer cancel()
 	if problem, fix := c.Diagnose(ctx); problem != "" {
-		r.add("cluster", "quorum", Bad, problem, fix)
+		// The fixes for the machines lead to ops up, which refuses to run without a quorum.
+		at := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.Part == "machine" && f.State == Bad })
+		if at < 0 {
+			at = len(r.Findings)
+		}
+		r.Findings = slices.Insert(r.Findings, at, Finding{"cluster", "quorum", Bad, problem, fix})
 	}
 }
 
