@@ -74,6 +74,11 @@ var remedies = []remedy{
 		}
 		return []string{strings.Join(commands, " "), "wait up"} // ops exec takes several machines
 	}},
+	{regexp.MustCompile("declare it again, as in the change that added it"), func(s *session, match []string) []string {
+		s.log("(the operator follows %q)", match[0])
+		s.revert(func(f *stackFile) { *f = s.begun })
+		return []string{"recover"}
+	}},
 	{regexp.MustCompile("replace at most 1 at a time"), replaceOneAtATime},
 	edit("restore the zookeeper section", func(f *stackFile, _ stackFile) { f.metadata = inBoth }),
 	edit("set kafka.mode: kraft and remove the zookeeper section", func(f *stackFile, _ stackFile) { f.metadata = inKRaft }),

@@ -47,8 +47,12 @@ func (s *state) reachesVoter(from, to *node) bool {
 }
 
 // findsLeader reports whether a node can learn who leads. A node that is not a voter asks only the bootstrap controllers
-// that it started with (KafkaRaftClient.pollFollowerAsObserver).
-func (s *state) findsLeader(n *node) bool {
+// that it started with (KafkaRaftClient.pollFollowerAsObserver). One that is a voter according to its own log asks only
+// the voters in that log.
+func (s *state) findsLeader(n, leader *node) bool {
+	if own := s.metadataOf(n.disk()); n.controller && own.voter(n.key()) != nil && s.cluster.voter(n.key()) == nil && own.voter(leader.key()) == nil {
+		return false
+	}
 	return n.following == s.cluster.epoch || s.votes(n) || slices.ContainsFunc(n.bootstrap, func(address string) bool {
 		other := s.connect(n, n.raftStores, n.controllerNames[0], address)
 		return other != nil && other.following == s.cluster.epoch
@@ -67,7 +71,7 @@ func (s *state) stepQuorum(nodes []*node) {
 		leader = s.elect(nodes)
 	}
 	for _, n := range nodes {
-		follows := s.cluster.leader != 0 && !n.stranded && s.findsLeader(n) && s.reachesVoter(n, leader)
+		follows := s.cluster.leader != 0 && !n.stranded && s.findsLeader(n, leader) && s.reachesVoter(n, leader)
 		if follows != (n.following != 0) {
 			s.changed = s.now
 		}
