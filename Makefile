@@ -126,7 +126,7 @@ race: setup ## run the unit tests of the concurrent packages with the race detec
 	CGO_ENABLED=1 $(TEST) -race -short $(RACE)
 
 # The latest release, and the packages that must stay source compatible with it.
-RELEASED := 482bc4427345bf029670c3038b7bd69d4ad77f70
+RELEASED := ea0bb0027d114921c9d67f16cc2dcebed6c31664
 PUBLIC   := infra/weir infra/stack ops/testcluster testenv jobs/behavior jobs/popularity/snapshot
 
 # The defaults are a sample that takes about two minutes on two cores. SAMPLE=1 runs every interruption.
