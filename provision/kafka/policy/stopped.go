@@ -43,7 +43,7 @@ func (c Change) startup(ctx context.Context, roll rolling.Roll, choose func(cont
 	if len(c.Departures) == 0 && !(roles.Change{Spec: c.Spec, Previous: previous, Roll: roll}).Differs(ctx, nil) {
 		return nil
 	}
-	if nodes := c.nodes().Stopped(ctx); len(nodes) > 0 {
+	if nodes := c.nodes().Stopped(ctx); len(nodes) > 0 && c.nodes().CheckVoters(ctx) == nil {
 		return &Startup{c, roll, choose, nodes}
 	}
 	return nil

@@ -125,6 +125,7 @@ func TestPlan(t *testing.T) {
 		{"only copy on another disk", nodes{ok, {partitionDir: "t-3"}, empty}, "m2 m3", "risk [t-1 t-3] give up [] "},
 		{"controller is up to date", nodes{ok, ok, ok, empty, ok, empty}, "m4 m6", "phase 0 source m5 seed m5 risk []"},
 		{"controller lags behind a broker", nodes{ok, {end: 60}, ok, empty, ok, empty}, "m4 m6", "source m2 seed m5"},
+		{"a voter beats a former one", nodes{ok, ok, ok, {end: 60, voters: []int32{5, 6}}, ok, empty}, "m6", "source m4 seed m5"},
 		{"epoch beats offset", nodes{{end: 40, epoch: 2}, {end: 60}, ok, empty, ok, empty}, "m4 m6", "source m1 seed m5"},
 		{"voter lags behind a broker-only node", nodes{ok, empty, empty, {end: 60, brokerOnly: true}}, "m2 m3", "phase 0 source m4 seed m1"},
 		{"broker-only node does not count as a voter", nodes{ok, ok, empty, {brokerOnly: true}}, "m3 m4", "the quorum is not lost"},

@@ -10,13 +10,11 @@ import (
 	"weir/provision/unit"
 )
 
-// Stopped returns the nodes that are stopped although they start at boot. Starting them is as safe as a reboot, because
-// the result is empty if any node is unreachable or has lost its metadata, or if a recovery is unfinished.
+// Stopped returns the nodes that have their metadata, and are stopped although they start at boot. Starting them is as
+// safe as a reboot. The result is empty if a recovery is unfinished.
 func (c Cluster) Stopped(ctx context.Context) []Node {
 	nodes, err := Cluster{nodes: slices.Concat(c.nodes, c.successors), home: c.home}.inspect(ctx)
-	if err != nil || slices.ContainsFunc(nodes, func(n *NodeState) bool {
-		return n.Unreachable != nil || hasCheckpoint(n) || n.dir.Restored || !n.HasMetadata() && !n.planned
-	}) {
+	if err != nil || slices.ContainsFunc(nodes, func(n *NodeState) bool { return hasCheckpoint(n) || n.dir.Restored }) {
 		return nil
 	}
 	nodes = filter(nodes, func(n *NodeState) bool { return n.enabled && n.HasMetadata() })

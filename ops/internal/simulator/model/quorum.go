@@ -283,6 +283,7 @@ func (s *state) replicateMetadata() {
 			n.disk().metadataEnd = s.cluster.committed
 		}
 	}
+	s.saveImages(s.nodes())
 }
 
 func (c *cluster) tracksEligible() bool { return c.levels[kafka.EligibleLeaders] > 0 }
