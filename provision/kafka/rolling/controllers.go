@@ -69,13 +69,13 @@ func (c Controllers) arrange(v cluster.View, pending []string) []rollout.Turn {
 	})
 }
 
-// Repair removes unresponsive controllers that are leaving from the quorum.
+// Repair is like [Roll.Repair], but elects no partition leaders.
 func (c Controllers) Repair(ctx context.Context) error {
 	v, err := c.Admin.View(ctx)
 	if err != nil {
 		return err
 	}
-	return c.RemoveLost(ctx, v)
+	return c.repairQuorum(ctx, v)
 }
 
 // CanStop returns an error unless the quorum keeps a majority without the machine's controller.

@@ -61,6 +61,10 @@ func (r Roll) Repair(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	return r.repairQuorum(ctx, v)
+}
+
+func (r Roll) repairQuorum(ctx context.Context, v cluster.View) error {
 	if r.Mode == ManagedVoters && len(v.CheckQuorum(r.voters())) > 0 {
 		_ = r.EnsureVoters(ctx, v) // best effort; CanStop deals with controllers that cannot be added yet
 	}
