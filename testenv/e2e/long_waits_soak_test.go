@@ -54,6 +54,7 @@ func TestLongWaits_Soak(t *testing.T) {
 		t.Fatal(err)
 	}
 	last := testenv.Machine{Stack: c.stack, Name: "k-3"}
+	t.Run("waits_for_a_catch-up_of_15_minutes", func(t *testing.T) { c.waitsForCatchUp(t, last) })
 	t.Run("follows_a_catch-up_until_it_stalls", func(t *testing.T) { c.followsCatchUp(t, last) })
 	t.Run("reports_log_recovery", func(t *testing.T) { c.reportsLogRecovery(t, last) })
 	t.Run("reports_an_unreachable_machine", func(t *testing.T) {
@@ -73,10 +74,25 @@ func (c reassignCluster) throttleLeaders(t *testing.T, bytesPerSecond int) {
 	}
 }
 
+const emptyDisk = "systemctl stop weir-kafka.service; find /var/lib/weir/kafka -mindepth 1 -delete"
+
+func (c reassignCluster) waitsForCatchUp(t *testing.T, m testenv.Machine) {
+	c.throttleLeaders(t, 310_000) // 16 minutes for the topic
+	on(t, m, emptyDisk)
+	up := c.start(t, "up --yes --no-verify")
+	select {
+	case <-up.done:
+		t.Fatalf("ops up exited after %s:\n%s", time.Since(up.began), up.output())
+	case <-time.After(15 * time.Minute):
+	}
+	up.wait(t, 0)
+	c.run(t, 0, "verify")
+}
+
 func (c reassignCluster) followsCatchUp(t *testing.T, m testenv.Machine) {
 	const cutReplication = "INPUT -p tcp --sport 9092 -j DROP"
 	c.throttleLeaders(t, 600_000) // eight minutes for the topic
-	on(t, m, "systemctl stop weir-kafka.service; find /var/lib/weir/kafka -mindepth 1 -delete")
+	on(t, m, emptyDisk)
 	up := c.start(t, "up --yes --no-verify")
 	figures := regexp.MustCompile(`catch-up of broker 3 on k-3: \d+ MiB left, \d+ KiB/s, about \d+ (min|s)`)
 	up.until(t, "it shows the progress", func() bool { return figures.MatchString(up.output()) })
