@@ -12,8 +12,8 @@ import (
 	"weir/provision/hint"
 )
 
-// manual is the section that explains the problems of this package.
-const manual = "docs/data.md#an-unmounted-disk"
+// Manual is the section that explains the problems of this package.
+const Manual = "docs/data.md#an-unmounted-disk"
 
 // Directory is a data directory, which need not exist.
 type Directory struct {
@@ -37,28 +37,43 @@ func (d Directory) Misplaced() bool { return d.InFstab != "" || d.Moved() }
 func (d Directory) Problem() string {
 	switch {
 	case d.InFstab != "":
-		return fmt.Sprintf("%s is in /etc/fstab but is not mounted, so %s is on %s", d.InFstab, d.Path, d.Mount)
+		return d.InFstab + " is in /etc/fstab but is not mounted, so " + d.fallback(d.InFstab)
 	case !d.recordedIsMounted:
-		return fmt.Sprintf("%s is not mounted, so %s is on %s", pointOf(d.Recorded), d.Path, d.Mount)
+		return pointOf(d.Recorded) + " is not mounted, so " + d.fallback(pointOf(d.Recorded))
 	}
 	return fmt.Sprintf("%s is on the mount %s, but its data was on %s", d.Path, d.Mount, d.Recorded)
+}
+
+// fallback says where the directory is while nothing is mounted at point.
+func (d Directory) fallback(point string) string {
+	if point == d.Path {
+		return "the directory is on " + d.Mount
+	}
+	return d.Path + " is on " + d.Mount
 }
 
 // Expected describes where a misplaced directory should be.
 func (d Directory) Expected() string {
 	if d.InFstab != "" {
-		return "a disk mounted at " + d.InFstab
+		return expectsDisk + d.InFstab
 	}
-	return "the directory on the mount " + d.Recorded
+	return expectsMount + d.Recorded
+}
+
+const expectsDisk, expectsMount = "a disk mounted at ", "the directory on the mount "
+
+// IsExpectation reports whether text is a result of [Directory.Expected], as a stored difference has it.
+func IsExpectation(text string) bool {
+	return strings.HasPrefix(text, expectsDisk) || strings.HasPrefix(text, expectsMount)
 }
 
 // Hint returns the next step for a misplaced directory on a machine. An entry of /etc/fstab cannot be overridden, because
 // systemd would mount it before it starts the server.
 func (d Directory) Hint(machine string) string {
-	accept := fmt.Sprintf("if the change is intended, run `ops disk accept-mount %s` (%s)", machine, manual)
+	accept := fmt.Sprintf("if the change is intended, run `ops disk accept-mount %s` (%s)", machine, Manual)
 	switch {
 	case d.InFstab != "":
-		return fmt.Sprintf("mount the disk or its replacement at %s, or remove the entry if it is obsolete (%s)", d.InFstab, manual)
+		return fmt.Sprintf("mount the disk or its replacement at %s, or remove the entry if it is obsolete (%s)", d.InFstab, Manual)
 	case !d.recordedIsMounted:
 		return fmt.Sprintf("mount the disk or its replacement at %s; %s", pointOf(d.Recorded), accept)
 	}

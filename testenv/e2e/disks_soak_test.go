@@ -110,7 +110,7 @@ func (c disksCluster) upgradeWeir(t *testing.T) {
 }
 
 func (c disksCluster) refusesUnmountedDisk(t *testing.T) {
-	const problem = "/data is not mounted, so /data is on /"
+	const problem = "/data is not mounted, so the directory is on /"
 	m := c.machine(3)
 	on(t, m, "umount --lazy /data")
 	wantAll(t, c.run(t, 1, "roll --yes"), "nothing was restarted", problem)

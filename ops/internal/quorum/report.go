@@ -2,6 +2,7 @@ package quorum
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -75,7 +76,11 @@ func steps(p *recovery.Plan) []string {
 	default:
 		all = append(all, "keep the current voter set, because a majority of the voters survived")
 	}
-	all = append(all, "format and start the lost nodes, add the controllers as voters, and wait for the replicas to catch up")
+	rejoin := "add the controllers as voters, and wait for the replicas to catch up"
+	if slices.ContainsFunc(p.Nodes, func(n *recovery.NodeState) bool { return n.Lost && !slices.Contains(p.Remaining(), n) }) {
+		rejoin = "format and start the lost nodes, " + rejoin
+	}
+	all = append(all, rejoin)
 	for _, n := range p.Remaining() {
 		all = append(all, fmt.Sprintf("defer %s to the next `ops up`: %v", n, n.CanRejoin()))
 	}

@@ -70,7 +70,7 @@ func TestUnmountedDisk(t *testing.T) {
 			s.must("stop:" + c.machine + " wait")
 			for _, command := range []string{"up", "roll"} {
 				s.must(command)
-				s.wantRefusal("is not mounted, so /var/lib/weir/")
+				s.wantRefusal("is not mounted, so ")
 			}
 			s.world.Mount(c.machine)
 			s.wantUpToRepair()

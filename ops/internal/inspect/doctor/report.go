@@ -8,6 +8,7 @@ package doctor
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"weir/ops/internal/ui/table"
@@ -97,6 +98,11 @@ func (r *Report) Conclude() Report {
 	return *r
 }
 
+// hasFixOf reports whether the fix of an earlier finding on the same subject ends with this one's.
+func (f Finding) hasFixOf(earlier Finding) bool {
+	return earlier.State != OK && earlier.Part == f.Part && earlier.Subject == f.Subject && strings.HasSuffix(earlier.Fix, f.Fix)
+}
+
 // Write writes a report as human-readable text. Findings keep their order, because later failures may be caused
 // by earlier ones.
 func Write(w io.Writer, r Report, style table.Style) error {
@@ -115,8 +121,8 @@ func Write(w io.Writer, r Report, style table.Style) error {
 		return err
 	}
 	out.WriteString("\n")
-	for _, f := range r.Findings {
-		if f.Fix != "" && f.State != OK {
+	for i, f := range r.Findings {
+		if f.Fix != "" && f.State != OK && !slices.ContainsFunc(r.Findings[:i], f.hasFixOf) {
 			fmt.Fprintf(&out, "%s %s: %s\n", f.Part, f.Subject, table.Clean(f.Fix))
 		}
 	}

@@ -167,3 +167,13 @@ func TestUnfinished_KeepsRemainingStepsOutOfFix(t *testing.T) {
 		t.Errorf("found %q, fix %q", f.Found, f.Fix)
 	}
 }
+
+func TestWrite_PrintsRepeatedFixOnce(t *testing.T) {
+	var r Report
+	r.Advise("stack", "run", "the last update has not finished", "to finish it, run `ops up`")
+	r.Advise("stack", "run", "the CA rotation has not finished", "run `ops up`")
+	var out strings.Builder
+	if err := Write(&out, r, table.Style{}); err != nil || strings.Count(out.String(), "ops up") != 1 {
+		t.Errorf("got %v, want one fix:\n%s", err, &out)
+	}
+}

@@ -44,6 +44,9 @@ func checkMachines(ctx context.Context, c *checker, r *recorder) {
 		}
 	}
 	failures := settle(ctx, machinesSettle, poll(evalMachine, false))
+	if len(failures) > 0 {
+		mountFirst(failures, c.misplacedDirs(ctx))
+	}
 	r.fail(failures...)
 	r.setActivity("waiting for recently started services to stabilize")
 	wait := unit.SteadyAfter

@@ -40,3 +40,13 @@ func evalMounts(states []observe.State, misplaced map[string][]mount.Directory, 
 	}
 	return others
 }
+
+// mountFirst replaces the next step of the findings on machines with a misplaced directory, because ops up refuses to start
+// their services.
+func mountFirst(findings []report.Finding, misplaced map[string][]mount.Directory) {
+	for i, f := range findings {
+		if dirs := misplaced[f.Machine]; len(dirs) > 0 && f.Next == "`ops up`" {
+			findings[i].Next = dirs[0].Hint(f.Machine) + "; then run `ops up`"
+		}
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"weir/ops/internal/indent"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
+	"weir/provision/mount"
 	"weir/testenv/golden"
 )
 
@@ -127,5 +128,13 @@ func TestSettings_ReturnsAppliedDynamicConfigs(t *testing.T) {
 	k := inventory.Kafka{Version: "4.4.0", Mode: "kraft", Brokers: map[string]int32{"weir-1": 4}}
 	if got := Settings([]drive.Resource{resource(t, "Kafka", "kafka", `{}`)}, k)[4]; got["log.segment.bytes"] == "" {
 		t.Errorf("got %v, want weir's own settings too", got)
+	}
+}
+
+func TestSummaryLine_NamesUnmountedDiskBeforeOpsUp(t *testing.T) {
+	d := mount.Directory{Path: "/data/kafka", Mount: "/", Recorded: "/data"}
+	r := Report{Stack: "prod", Drifted: true, Machines: []Machine{{Name: "m1", Differences: []Difference{{Found: d.Problem(), Expected: d.Expected()}}}}}
+	if got, want := summaryLine(r, table.Style{}), "1 difference; mount the data disks first"; !strings.Contains(got, want) {
+		t.Errorf("got %q, want %q in it", got, want)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/provision/connect/connector"
 	"weir/provision/machine"
+	"weir/provision/mount"
 	"weir/provision/phrase"
 )
 
@@ -72,6 +73,9 @@ func summaryLine(r Report, style table.Style) string {
 	}
 	name := "stack " + table.Clean(r.Stack)
 	hint := "to correct the drift, run `ops up --stack " + table.Clean(r.Stack) + "`"
+	if r.hasWrongMount() {
+		hint = "mount the data disks first (" + mount.Manual + "); then, " + hint
+	}
 	for _, d := range r.Cluster {
 		if text, ok := strings.CutSuffix(d.Found, " partitions"); ok && d.Kind == "topic" && greater(text, d.Expected) {
 			hint += fmt.Sprintf("; first declare %s partitions for topic %s in the stack file, because Kafka cannot remove partitions", text, table.Clean(d.Target))
@@ -105,6 +109,12 @@ func summaryLine(r Report, style table.Style) string {
 	default:
 		return fmt.Sprintf("%s: %s; %s", name, style.Bad(phrase.Count(n, "difference")), hint)
 	}
+}
+
+func (r Report) hasWrongMount() bool {
+	return slices.ContainsFunc(r.Machines, func(m Machine) bool {
+		return slices.ContainsFunc(m.Differences, func(d Difference) bool { return mount.IsExpectation(d.Expected) })
+	})
 }
 
 // greater reports whether the first number is greater than the second. It returns false if either is not an
