@@ -1,4 +1,4 @@
-// Package access implements the user and acl commands, which manage users and ACLs in a secured cluster.
+// Package access implements the user, acl and quota commands.
 package access
 
 import (
@@ -26,9 +26,11 @@ func Commands(a *app.App) []*cobra.Command {
 	c := commands{a}
 	user := &cobra.Command{Use: "user", Short: "Manage the users of a secured cluster and their credentials"}
 	acls := &cobra.Command{Use: "acl", Short: "List ACLs and delete undeclared ones"}
+	quotas := &cobra.Command{Use: "quota", Short: "Delete undeclared quotas"}
 	return []*cobra.Command{
 		app.Subcommands(user, c.listUsersCommand(), c.addUserCommand(), c.passwordCommand(), c.certificatesCommand(), c.deleteUserCommand()),
 		app.Subcommands(acls, c.listACLsCommand(), c.deleteACLsCommand()),
+		app.Subcommands(quotas, c.deleteQuotasCommand()),
 	}
 }
 

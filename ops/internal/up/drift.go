@@ -98,21 +98,10 @@ func (a commands) undeclared(ctx context.Context, s *drive.Stack, resources []dr
 }
 
 func limits(ctx context.Context, s *connection.Session, declared map[string]map[string]float64) (all []drift.Difference, err error) {
-	admin, err := s.Admin(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer admin.Close()
-	quotas := map[string]map[string]float64{}
-	for name, limits := range declared {
-		quotas[acl.KafkaName(s.Cluster, name)] = limits
-	}
-	there, err := admin.Quotas(ctx)
-	for _, l := range there {
+	found, err := acl.UndeclaredQuotas(ctx, s, declared)
+	for _, l := range found {
 		for _, name := range slices.Sorted(maps.Keys(l.Quotas)) {
-			if _, known := quotas[l.User][name]; !known {
-				all = append(all, drift.Difference{Component: "users", Kind: drift.Quota, Target: l.Entity, Found: access.QuotaText(name, l.Quotas[name]), Expected: drift.Unlimited})
-			}
+			all = append(all, drift.Difference{Component: "users", Kind: drift.Quota, Target: l.Entity, Found: access.QuotaText(name, l.Quotas[name]), Expected: drift.Unlimited})
 		}
 	}
 	return all, err

@@ -130,6 +130,23 @@ func limitsOf(e sarama.DescribeClientQuotasEntry) access.Limits {
 	return l
 }
 
+// RemoveQuotas removes the given quotas of an entity that [Admin.Quotas] has returned.
+func (a *Admin) RemoveQuotas(ctx context.Context, l access.Limits) error {
+	return a.change(ctx, "removing the quotas of "+l.Entity, func(_ sarama.Client, admin sarama.ClusterAdmin) error {
+		entries, err := admin.DescribeClientQuotas(nil, false)
+		entries = slices.DeleteFunc(entries, func(e sarama.DescribeClientQuotasEntry) bool {
+			found := limitsOf(e)
+			return found.Entity != l.Entity || found.User != l.User // a user can be named like another entity
+		})
+		for _, e := range entries {
+			for _, name := range slices.Sorted(maps.Keys(l.Quotas)) {
+				err = errors.Join(err, admin.AlterClientQuotas(e.Entity, sarama.ClientQuotasOp{Key: name, Remove: true}, false))
+			}
+		}
+		return err
+	})
+}
+
 // ChangeQuotas sets and removes a user's quotas.
 func (a *Admin) ChangeQuotas(ctx context.Context, user string, c access.QuotaChange) error {
 	entity := []sarama.QuotaEntityComponent{{EntityType: sarama.QuotaEntityUser, MatchType: sarama.QuotaMatchExact, Name: user}}

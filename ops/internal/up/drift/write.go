@@ -85,7 +85,7 @@ func summaryLine(r Report, style table.Style) string {
 	for _, one := range []struct{ expected, text string }{
 		{Undeclared, "remove undeclared ACLs with `ops acl delete --stack " + table.Clean(r.Stack) + "`"},
 		{Unknown, "remove undeclared users with `ops user delete NAME --stack " + table.Clean(r.Stack) + "`"},
-		{Unlimited, "remove undeclared quotas with kafka-configs.sh (docs/users.md)"},
+		{Unlimited, "remove undeclared quotas with `ops quota delete --stack " + table.Clean(r.Stack) + "`"},
 		{connector.Undeclared, "declare undeclared connectors, or remove them with `ops connector delete NAME --stack " + table.Clean(r.Stack) + "`"},
 		{UndeclaredSetting, "remove undeclared settings with `ops config set broker ID --unset SETTING --stack " + table.Clean(r.Stack) + "`"},
 	} {
