@@ -138,11 +138,11 @@ func (c *raftCluster) wantDeadline(t *testing.T, want time.Time) {
 	}
 }
 
-// restartsInTime checks that one up restarts every node and gives the reason, and that the next one has nothing to do.
-func (c *raftCluster) restartsInTime(t *testing.T, renewed certificate.Validity) {
+// restartsInTime checks that restart restarts every node, and that neither up nor roll has anything to do afterwards.
+func (c *raftCluster) restartsInTime(t *testing.T, renewed certificate.Validity, restart func()) {
 	t.Helper()
 	before := c.pids(t)
-	wantAll(t, c.run(t, 0, "up", "--yes", "--no-verify").all(), "restarts because the certificate that the node's Raft client loaded at startup")
+	restart()
 	for i, pid := range c.pids(t) {
 		if pid == before[i] {
 			t.Errorf("node %d was not restarted", c.nodes[i].id)
@@ -150,6 +150,7 @@ func (c *raftCluster) restartsInTime(t *testing.T, renewed certificate.Validity)
 	}
 	c.wantDeadline(t, renewed.NotAfter)
 	wantAll(t, c.run(t, 0, "up", "--yes", "--no-verify").all(), ": no changes")
+	wantAll(t, c.run(t, 0, "roll", "--if-required").all(), "no restart is required")
 	c.run(t, 0, "verify", "--slow", "3", "--only", "listeners")
 }
 
@@ -221,7 +222,9 @@ func TestSoakRaftCertificates_SigningCommand(t *testing.T) {
 
 	renewed := certificate.Validity{NotBefore: time.Now().Add(-time.Minute), NotAfter: time.Now().Add(renewedPeriod)}
 	signFor(renewed)
-	c.restartsInTime(t, renewed)
+	c.restartsInTime(t, renewed, func() {
+		wantAll(t, c.run(t, 0, "up", "--yes", "--no-verify").all(), "restarts because the certificate that the node's Raft client loaded at startup")
+	})
 	c.survivesFailovers(t, original)
 }
 
@@ -288,6 +291,6 @@ func TestSoakRaftCertificates_FilesRenewedUnattended(t *testing.T) {
 	wantAll(t, status.all(), "restart due", "RaftCertificateExpires")
 	const finding = ": the certificate that the node's Raft client loaded at startup expires"
 	wantAll(t, c.run(t, 10, "verify", "--slow", "3", "--only", "listeners").all(), kafka.Unit+finding, kafka.ControllerUnit+finding)
-	c.restartsInTime(t, renewed)
+	c.restartsInTime(t, renewed, func() { c.run(t, 0, "roll", "--if-required", "--yes") })
 	c.survivesFailovers(t, original)
 }

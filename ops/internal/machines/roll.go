@@ -65,14 +65,15 @@ rolling reboot began are skipped. Only machines that run nothing but a broker re
   ops roll --reason "new kernel" --yes
   ops roll --only weir-2
   ops roll --only 3004,3005,3006   # dedicated controllers
+  ops roll --if-required --yes     # only nodes that need a restart after a certificate renewal
   ops roll --reboot --if-required  # only machines that need a reboot after updates`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			if f.IfRequired && !f.Reboot {
-				return exit.Usage(errors.New("--if-required requires --reboot"))
-			}
 			if names := instead.Names(); len(names) > 0 {
 				f.Component = names[0] // the flags are mutually exclusive
+			}
+			if f.IfRequired && (f.Component != "" || f.ZooKeeper) {
+				return exit.Usage(errors.New("--if-required applies only to brokers, controllers and --reboot"))
 			}
 			return a.roll(c.Context(), f)
 		},
@@ -89,7 +90,7 @@ rolling reboot began are skipped. Only machines that run nothing but a broker re
 		exclusive = append(exclusive, one.Name)
 	}
 	flags.BoolVar(&f.Reboot, "reboot", false, "reboot the machines instead of restarting services")
-	flags.BoolVar(&f.IfRequired, "if-required", false, "with --reboot: only machines that are not running their newest installed kernel, or for which /run/reboot-required or needs-restarting requests a reboot")
+	flags.BoolVar(&f.IfRequired, "if-required", false, "only brokers and controllers that must load a renewed certificate or trust store; with --reboot, only machines that are not running their newest installed kernel, or for which /run/reboot-required or needs-restarting requests a reboot")
 	for _, other := range []string{"zookeeper", "controllers"} {
 		c.MarkFlagsMutuallyExclusive(slices.Concat(exclusive, []string{"reboot", other})...)
 	}
@@ -181,6 +182,10 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 	}
 	if f.dry {
 		return a.showRoll(plan, *f.format)
+	}
+	if f.IfRequired && !f.Reboot && plan.Restarts() == 0 && plan.Resumes == "" && plan.Blocker() == "" { // a scheduled run leaves no trace
+		_, err := fmt.Fprintf(a.Console.Out, "cluster %s: no restart is required\n", plan.Cluster)
+		return err
 	}
 	if err := a.CheckNoRun(); err != nil {
 		return err

@@ -122,7 +122,7 @@ func raftBlock(all []RaftCertificate, style table.Style) *table.Table {
 		case c.RestartReason != "":
 			state = "restart due: run `ops up`"
 		case c.report.TrustUnknown:
-			state = "trust store may have changed: run `ops roll`"
+			state = "trust store may have changed: run `ops roll --if-required`"
 		case c.report.Unreadable():
 			state = "unknown: cannot read the key store"
 		case c.report.Reached(certificate.RenewalThreshold()):

@@ -11,7 +11,7 @@ import (
 func TestRaftBlock_UnknownTrustStore(t *testing.T) {
 	c := NewRaftCertificate("m1", "kafka.service", raftcert.Report{TrustUnknown: true})
 	var out strings.Builder
-	if _, err := raftBlock([]RaftCertificate{c}, table.Style{}).WriteTo(&out); err != nil || c.Overdue || !strings.Contains(out.String(), "run `ops roll`") {
+	if _, err := raftBlock([]RaftCertificate{c}, table.Style{}).WriteTo(&out); err != nil || c.Overdue || !strings.Contains(out.String(), "run `ops roll --if-required`") {
 		t.Errorf("got %+v and %q (%v), want a warning that names ops roll", c, out.String(), err)
 	}
 }

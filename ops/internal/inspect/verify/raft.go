@@ -24,7 +24,7 @@ func checkRaftCertificate(k inventory.Kafka, node status.RaftCertificate, r *rec
 	raft := node.Report()
 	f := report.Finding{Machine: node.Machine, Expected: "a node that can reconnect after a controller failover", Next: "`ops up`"}
 	if raft.TrustUnknown && node.RestartReason == "" {
-		r.warn(fmt.Sprintf("%s on %s started before its trust store was replaced, so its Raft client may trust outdated CAs; restart it with `ops roll`", node.Unit, node.Machine))
+		r.warn(fmt.Sprintf("%s on %s started before its trust store was replaced, so its Raft client may trust outdated CAs; restart it with `ops roll --if-required`", node.Unit, node.Machine))
 	}
 	switch {
 	case raft.TrustChanged:

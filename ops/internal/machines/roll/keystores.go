@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"weir/ops/internal/connection"
+	"weir/ops/internal/inspect/status"
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/parallel"
@@ -46,4 +47,20 @@ func checkKeyStores(ctx context.Context, s *connection.Session, p Plan) error {
 			"fix the keystore or truststore reported by `ops verify --only keystores`")
 	}
 	return nil
+}
+
+// skipCurrent returns the pending machines whose nodes must restart to load a certificate or a trust store, and records the
+// others in Spared. That includes a trust store that may have changed, because the restart settles the question.
+func (p *Part) skipCurrent(pending []string, nodes []status.RaftCertificate) (left []string) {
+	for _, m := range pending {
+		due := func(n status.RaftCertificate) bool {
+			return n.Machine == m && n.Unit == p.Unit && (n.RestartReason != "" || n.Report().TrustUnknown)
+		}
+		if slices.ContainsFunc(nodes, due) {
+			left = append(left, m)
+		} else {
+			p.Spared = append(p.Spared, m)
+		}
+	}
+	return left
 }

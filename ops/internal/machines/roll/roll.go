@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"weir/ops/internal/connection"
+	"weir/ops/internal/inspect/status"
 	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/machine"
@@ -39,7 +40,7 @@ type Options struct {
 	Component string
 	// Reboot reboots whole machines, with all of their servers.
 	Reboot bool
-	// IfRequired skips machines whose updates do not require a reboot.
+	// IfRequired skips the nodes that have no certificate to load, or the machines whose updates do not require a reboot.
 	IfRequired bool
 	// Only lists machine names, broker IDs or controller IDs. If empty, all are selected.
 	Only []string
@@ -61,7 +62,7 @@ type Part struct {
 	MaxConcurrentRestarts int `json:"maxConcurrentRestarts,omitempty"`
 	// Done lists the machines that were already restarted by the run that is being resumed.
 	Done []string `json:"done,omitempty"`
-	// Spared lists the machines that are skipped because their updates do not require a reboot.
+	// Spared lists the machines that are skipped because they require no reboot or restart.
 	Spared []string           `json:"spared,omitempty"`
 	Gates  rollout.Conditions `json:"gates"`
 	// Hindrance explains why the rolling restart cannot start now.
@@ -272,7 +273,13 @@ func (p *Plan) inspect(ctx context.Context, s *connection.Session, part *Part, a
 	pending, part.Done = split(part.began.Began, begun)
 	if o.IfRequired {
 		var err error
-		if pending, err = part.skipUnneeded(pending, begun); err != nil {
+		if o.Reboot {
+			pending, err = part.skipUnneeded(pending, begun)
+		} else {
+			nodes, errs := status.RaftCertificates(ctx, s)
+			pending, err = part.skipCurrent(pending, nodes), errors.Join(errs...)
+		}
+		if err != nil {
 			return fmt.Errorf("nothing was restarted: %w", err)
 		}
 	}

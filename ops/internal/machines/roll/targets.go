@@ -50,7 +50,7 @@ func choose(s *connection.Session, o Options) (map[string][]string, error) {
 			"in combined mode, restarting a broker also restarts its controller")
 	}
 	all := map[string][]string{Kafka: members(s, Kafka)}
-	if o.Controllers {
+	if o.Controllers || o.IfRequired { // controllers have the same restart deadlines as brokers
 		all[Controllers] = members(s, Controllers)
 	}
 	if o.ZooKeeper {

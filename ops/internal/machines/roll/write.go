@@ -38,7 +38,7 @@ func (p Part) write(out *strings.Builder, style table.Style) {
 		fmt.Fprintf(out, "  -  %s  %s\n", m, style.Faint("(already "+done+")"))
 	}
 	for _, m := range p.Spared {
-		fmt.Fprintf(out, "  -  %s  %s\n", m, style.Faint("(no reboot required)"))
+		fmt.Fprintf(out, "  -  %s  %s\n", m, style.Faint("(no "+left+" required)"))
 	}
 	for i, batch := range rollout.Batches(p.Order) {
 		machines, remark := batch.Describe()
