@@ -11,6 +11,7 @@ import (
 	"weir/ops/internal/components"
 	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
@@ -34,7 +35,7 @@ func SettleTimeout(c inventory.Cluster) time.Duration {
 }
 
 // VerifySettled verifies a cluster after an up and prints the report. It elects preferred leaders and retries
-// failed checks until they pass or wait has elapsed.
+// failed checks until they pass or wait has elapsed. A cluster whose servers are still starting always gets its [SettleTimeout].
 func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, wait time.Duration) (report.Report, error) {
 	session, err := connection.Open(ctx, cluster, a.Connection())
 	if err != nil {
@@ -44,6 +45,9 @@ func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, w
 	end := time.Now().Add(timeout.Scaled(ctx, wait))
 	crashes := &verify.CrashHistory{}
 	found := verify.Run(ctx, session, verify.Options{Crashes: crashes})
+	if wait == 0 && found.MayRecover() && isStarting(status.Collect(ctx, session)) {
+		end = time.Now().Add(timeout.Scaled(ctx, SettleTimeout(cluster)))
+	}
 	var announced []string
 	for (found.ExitCode() == exit.Unhealthy && found.MayRecover() || found.TimedOut()) && ctx.Err() == nil {
 		moved := slices.Contains(found.Unhealthy(), verify.Topics) && electPreferredLeaders(ctx, session) == nil
@@ -79,6 +83,11 @@ func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, w
 	}
 	_, err = commands{a}.report(found, "table")
 	return found, err
+}
+
+// isStarting reports whether a server has just started, and waiting may make the cluster healthy.
+func isStarting(s status.Status) bool {
+	return len(s.Starting()) > 0 && !slices.ContainsFunc(s.Machines, func(m status.Machine) bool { return !m.Reachable })
 }
 
 // settlePause is the delay between retries, needed because a check may fail immediately.
