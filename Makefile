@@ -7,6 +7,7 @@ WRITE  ?=
 FUZZTIME ?= 1m
 ROWS   ?=
 RESUME ?=
+SYSTEMS ?=
 # The end-to-end suites, longest first, so that the last two finish at about the same time.
 SUITES := cluster procedures adopt package machines secured kraft component pulumi connect monitoring testenv hdfs testcluster browser spark
 SUITE  ?= $(SUITES)
@@ -24,7 +25,7 @@ QUICK := -vet=off -ldflags '-s -w'
 # Run two packages per CPU, because many tests spend their time waiting.
 TEST   = $(GOTEST) -- $(QUICK) -timeout 20m -p $$((2 * $$(getconf _NPROCESSORS_ONLN)))
 # Less frequent garbage collection saves the compiler a tenth of its CPU time.
-BUILD := GOGC=400 GOMEMLIMIT=1GiB go build -ldflags '-s -w'
+BUILD  = GOGC=400 GOMEMLIMIT=1GiB go build -ldflags '-s -w$(LDFLAGS_VERSION)'
 # Identical build settings let programs, linters and tests share Go's build cache. With -trimpath, separate clones
 # share it too. The compiler would spend another tenth of its time on DWARF data, which the linker then discards.
 export CGO_ENABLED := 0
@@ -42,12 +43,13 @@ slowest = echo "slowest tests:" && cat $(1:%=bin/times/%.json) | $(LINT) gotests
 delete = $(if $(DELETE_DATA),$(if $(filter $(STACK),$(DELETE_DATA)),--yes-delete-data,\
   $(error DELETE_DATA is "$(DELETE_DATA)"; to delete the data of stack $(STACK), set DELETE_DATA=$(STACK))))
 
-.PHONY: help build programs jobs prepare build-prefetch prefetch spark generate up down test e2e suites check static shellcheck race simulate apidiff actionlint install package bench shards soak fixtures clean
+.PHONY: help build programs jobs prepare build-prefetch prefetch spark generate up down test e2e suites check static shellcheck race simulate apidiff actionlint vulncheck install package bench shards soak fixtures clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z0-9]*\):.*## /\1\t/p' Makefile | expand -t 10
 
 # ops is also the Pulumi provider, which Pulumi looks up as pulumi-resource-weir.
+programs: LDFLAGS_VERSION = $(patsubst %, -X weir/provision/programs.Version=%,$(shell .ci/tools/package/version.sh))
 programs:
 	$(BUILD) -o bin/ ./ops
 	@ln -sf ops bin/pulumi-resource-weir
@@ -102,6 +104,7 @@ static: shellcheck
 	go vet -tags soak $(SOAKED) && $(LINT) staticcheck -tags soak $(SOAKED)
 	go build -C .ci/tools/lint -o ../../../bin/imports ./imports && bin/imports ./...
 	cd .ci/tools/lint && go test -count 1 ./... # the test cache ignores changes outside that module
+	go test -C .ci/tools/package $(QUICK) ./sbom
 
 # Scripts without a shebang are sent to /bin/sh. The installed ones must keep their bytes, because a change would restart
 # brokers, so they cannot have directives for the variables that they share with other files, or for word splitting.
@@ -144,6 +147,9 @@ apidiff: ## check that the public packages are compatible with the latest releas
 
 actionlint: ## check the GitHub workflows
 	go tool -modfile=.ci/tools/actionlint/go.mod actionlint
+
+vulncheck: ## check ops and the jobs for known vulnerabilities; needs access to Go's vulnerability database
+	go tool -modfile=.ci/tools/govulncheck/go.mod govulncheck ./ops $(JOBS)
 
 test: SETUP := --tests
 test: ARCHS = $(USED_ARCHS)
@@ -212,8 +218,8 @@ install: build ## install ops and its support files, for use in any directory (P
 	@echo "installed $(PREFIX)/bin/ops; the manual is in $(PREFIX)/share/doc/weir"
 	@case "$(DESTDIR):$$PATH:" in /* | *":$(PREFIX)/bin:"*) ;; *) echo 'to add it to your PATH, run: export PATH="$(PREFIX)/bin:$$PATH"' ;; esac
 
-package: build spark ## build the packages for Linux and macOS in dist/
-	@.ci/tools/package/package.sh dist
+package: build spark ## build the packages for Linux and macOS, and their SBOMs, in dist/ (SYSTEMS=linux-amd64 selects systems)
+	@.ci/tools/package/package.sh dist $(SYSTEMS)
 
 bench: setup build ## run the benchmarks (ROWS=install,noop selects rows; RESUME=1 resumes a run; WRITE=1 updates docs/reference/performance.md)
 	@go build -o bin/bench ./testenv/bench

@@ -30,7 +30,6 @@ import (
 
 	"weir/provision/certificate"
 	"weir/provision/fleet"
-	"weir/provision/programs"
 	"weir/provision/release"
 	"weir/provision/remote"
 	"weir/provision/runlog"
@@ -40,8 +39,9 @@ import (
 // Name is the name of the provider and the Pulumi package of its resources.
 const Name = "weir"
 
-// Version is the provider's version.
-var Version = programs.Version
+// Version is the provider's version. It does not follow weir's releases, because states and generated SDKs record it,
+// and Pulumi would look for another plugin and move every resource to a new default provider.
+const Version = "0.1.0"
 
 // New builds the provider from env.
 func New(env *Env) (p.Provider, error) {

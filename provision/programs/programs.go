@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 )
 
-// Version is the version of ops, the provider and the distribution packages. Any version can read resources
-// written by any other. Set WEIR_VERSION to build packages with a different version.
+// Version is the version of ops and the distribution packages. The build replaces it with the Git tag, if there is
+// one, or with WEIR_VERSION.
 var Version = "0.1.0"
 
 // Provider is the file name under which Pulumi looks up the provider.

@@ -31,7 +31,8 @@ func testPackage_WorksWithoutCheckout(t *testing.T) {
 	const in = "cd /root/our/kafka && export NO_COLOR=1 WEIR_FETCHED=/srv/fetched && "
 	step(t, "install the package", func(t *testing.T) {
 		d.install(t, first)
-		wantAll(t, d.run(t, "! command -v go; ops version; weir version --short"), "0.1.0")
+		built := newTestProject(t).mustOps(t, 0, "version", "--short").stdout
+		wantAll(t, d.run(t, "! command -v go; ops version; weir version --short"), built)
 		// ops must not query the terminal, because reading the reply would consume the user's typeahead.
 		wantNone(t, d.run(t, "TERM=xterm script -qec 'ops version --short' /dev/null | cat -v"), "^[")
 	})
@@ -120,8 +121,8 @@ func (d workstation) upload(t *testing.T, to, dir, name string) {
 	}
 }
 
-// buildPackages builds weir's packages and returns their directory. An empty version means the version in the
-// source tree.
+// buildPackages builds weir's packages and returns their directory. An empty version means the version of the
+// checkout.
 func buildPackages(t *testing.T, version, formats string) string {
 	t.Helper()
 	repo, err := repository()

@@ -13,6 +13,8 @@ contents:
     src: ${STAGED}/
     dst: /usr
     type: tree
+rpm:
+  buildhost: localhost # the real name would make the package depend on the host
 overrides:
   deb:
     recommends: [maven] # downloads the cluster software, unless it is available in a local directory

@@ -1,8 +1,9 @@
 #!/bin/sh
 # Usage: package.sh DIR [SYSTEM...]
 #
-# Builds weir's packages in DIR: archives for Linux and macOS, .deb and .rpm packages for Linux, and a
-# checksum file. SYSTEM is linux-amd64, linux-arm64, darwin-amd64 or darwin-arm64; the default is all four.
+# Builds weir's packages in DIR: archives for Linux and macOS, .deb and .rpm packages for Linux, a CycloneDX SBOM
+# for each system, and a checksum file. The same commit and compilers give the same bytes.
+# SYSTEM is linux-amd64, linux-arm64, darwin-amd64 or darwin-arm64; the default is all four.
 # WEIR_FORMATS selects the formats. Run `make build` first.
 set -eu
 
@@ -12,9 +13,12 @@ shift
 [ $# -gt 0 ] || set -- linux-amd64 linux-arm64 darwin-amd64 darwin-arm64
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../../.." && pwd)
-formats=${WEIR_FORMATS:-tar.gz deb rpm}
-# The version includes the commit time, so that package managers treat a later build as an upgrade.
-version=${WEIR_VERSION:-$("$root/bin/ops" version --short)+$(TZ=UTC git -C "$root" log -1 --date=format-local:%Y%m%d%H%M --format=%cd)}
+formats=${WEIR_FORMATS:-tar.gz deb rpm cdx.json}
+version=$(cd "$root" && "$here/version.sh")
+# Without a tag, the version includes the commit time, so that package managers treat a later build as an upgrade.
+: "${version:=$("$root/bin/ops" version --short)+$(TZ=UTC git -C "$root" log -1 --date=format-local:%Y%m%d%H%M --format=%cd)}"
+SOURCE_DATE_EPOCH=$(git -C "$root" log -1 --format=%ct)
+export SOURCE_DATE_EPOCH LC_ALL=C
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
@@ -22,12 +26,18 @@ for system; do
     os=${system%-*} arch=${system#*-}
     name=weir-$version-$system
     "$here/stage.sh" "$os" "$arch" "$work/$name"
+    # Otherwise, the modes would depend on the checkout's umask, and the timestamps on the time of the build.
+    chmod -R u=rwX,go=rX "$work/$name"
+    find "$work/$name" -exec touch --no-dereference --date="@$SOURCE_DATE_EPOCH" {} +
     for format in $formats; do
         case $format-$os in
-        tar.gz-*) # fix the order, owners and timestamps to make the archive reproducible
-            tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner --mtime="$(git -C "$root" log -1 --format=%cI)" \
-                -czf "$out/$name.tar.gz" "$name"
+        tar.gz-*)
+            tar -C "$work" --sort=name --format=gnu --owner=0 --group=0 --numeric-owner -czf "$out/$name.tar.gz" "$name"
             echo "$out/$name.tar.gz"
+            ;;
+        cdx.json-*)
+            go run -C "$here" ./sbom "$version" "$work/$name" >"$out/$name.cdx.json"
+            echo "$out/$name.cdx.json"
             ;;
         *-linux)
             (cd "$here" && VERSION=$version ARCH=$arch STAGED=$work/$name go tool nfpm package --packager "$format" --target "$out/")

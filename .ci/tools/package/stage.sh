@@ -2,8 +2,7 @@
 # Usage: stage.sh OS ARCH DIR
 #
 # Stages an installation in DIR, with the same layout as /usr: bin/ops, shell completions, man pages, and
-# lib/weir, which contains the programs that ops runs or uploads to machines. WEIR_VERSION overrides the
-# version in the source. Run `make build` first.
+# lib/weir, which contains the programs that ops runs or uploads to machines. Run `make build` first.
 set -eu
 umask 022 # the installation must be readable by all users
 
@@ -12,15 +11,14 @@ root=$(cd "$(dirname "$0")/../../.." && pwd)
 cd "$root"
 
 mkdir -p "$dir/bin" "$dir/lib/weir/jobs" "$dir/share/doc/weir"
-version=${WEIR_VERSION:+-X weir/provision/programs.Version=$WEIR_VERSION}
-build() { GOOS=$os GOARCH=$arch go build -ldflags "-s -w $version" -o "$1" "$2"; }
-build "$dir/bin/ops" ./ops
+version=$(.ci/tools/package/version.sh)
+GOOS=$os GOARCH=$arch go build -ldflags "-s -w${version:+ -X weir/provision/programs.Version=$version}" -o "$dir/bin/ops" ./ops
 ln -sf ops "$dir/bin/weir" # an alias, because an unrelated program is also called ops
 # Under these names, ops acts as the provider and as the program that the Pulumi CLI runs.
 ln -sf ../../bin/ops "$dir/lib/weir/pulumi-resource-weir"
 ln -sf ../../bin/ops "$dir/lib/weir/weir-stack"
 cp -R bin/jobs/. "$dir/lib/weir/jobs/"
-cp -R README.md LICENSE docs "$dir/share/doc/weir/"
+cp -R README.md CHANGELOG.md LICENSE docs "$dir/share/doc/weir/"
 rm "$dir/share/doc/weir/docs/"*_test.go
 
 # Man pages and completions are the same on every platform, so this host's ops generates them.
