@@ -19,6 +19,8 @@ type Alert struct {
 	Severity string
 	// Description describes the problem, and Next is the command to run. Both are Prometheus templates.
 	Description, Next string
+	// Runbook is the section of the manual to follow, in the form that messages use.
+	Runbook string
 }
 
 // Alert severities. Critical needs action now, and Warning needs action soon.

@@ -44,11 +44,13 @@ func alerts() []component.Alert {
 			Name: "HdfsBlocksMissing", Component: Component, Expr: `weir_hdfs_blocks_missing > 0`, For: time.Minute, Severity: component.Critical,
 			Description: `{{ $value }} HDFS blocks have no replica on a live DataNode. The affected files cannot be read.`,
 			Next:        "ops verify --only hdfs",
+			Runbook:     "docs/spark.md#hdfs-maintenance-and-recovery",
 		},
 		{
 			Name: "HdfsBlocksUnderReplicated", Component: Component, Expr: `weir_hdfs_blocks_under_replicated > 0 or absent(weir_hdfs_datanodes)`, For: 15 * time.Minute, Severity: component.Warning,
 			Description: `HDFS has been unreachable or has had under-replicated blocks for 15 minutes.`,
 			Next:        "ops verify --only hdfs",
+			Runbook:     "docs/spark.md#hdfs-maintenance-and-recovery",
 		},
 	}
 }

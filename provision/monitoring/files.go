@@ -177,7 +177,7 @@ func (s Spec) Rules() string {
 		}
 		r := rule{
 			Alert: a.Name, Expr: a.Expr, Labels: map[string]string{"severity": a.Severity},
-			Annotations: map[string]string{"summary": a.Description, "next": a.Next},
+			Annotations: map[string]string{"summary": a.Description, "next": a.Next, "runbook": a.Runbook},
 		}
 		r.For = formatFor(after)
 		switch {

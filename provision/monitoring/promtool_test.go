@@ -240,7 +240,7 @@ func (c cause) fires(a Alert) []expected {
 		texts = append(texts, "{{ $labels."+name+" }}", value)
 	}
 	text := strings.NewReplacer(texts...)
-	return []expected{{labels, map[string]string{"summary": text.Replace(a.Description), "next": text.Replace(a.Next)}}}
+	return []expected{{labels, map[string]string{"summary": text.Replace(a.Description), "next": text.Replace(a.Next), "runbook": a.Runbook}}}
 }
 
 func alertOf(t *testing.T, name string) Alert {

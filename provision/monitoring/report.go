@@ -32,6 +32,8 @@ type Firing struct {
 	// Means describes the problem, and Next is the command to run.
 	Means string `json:"means"`
 	Next  string `json:"next"`
+	// Runbook is the section of the manual to follow.
+	Runbook string `json:"runbook,omitempty"`
 	// Since is the time at which the condition became true.
 	Since time.Time `json:"since"`
 
@@ -108,7 +110,7 @@ func FetchAlerts(ctx context.Context, d remote.Dialer, at string) (Report, error
 			report.Alerts++
 			for _, a := range r.Alerts {
 				if a.State == "firing" && a.Labels["severity"] != noSeverity {
-					report.Firing = append(report.Firing, Firing{r.Name, a.Labels["severity"], a.Annotations["summary"], a.Annotations["next"], a.ActiveAt, fmt.Sprintf("%q", a.Labels)})
+					report.Firing = append(report.Firing, Firing{r.Name, a.Labels["severity"], a.Annotations["summary"], a.Annotations["next"], a.Annotations["runbook"], a.ActiveAt, fmt.Sprintf("%q", a.Labels)})
 				}
 			}
 		}

@@ -63,5 +63,6 @@ func alerts() []component.Alert {
 		Name: "SparkWorkerMissing", Component: Component, Expr: `weir_spark_workers < max_over_time(weir_spark_workers[1d]) or absent(weir_spark_workers)`, For: 5 * time.Minute, Severity: component.Warning,
 		Description: `The Spark master is unreachable or has lost workers in the last 24 hours.`,
 		Next:        "ops verify --only spark",
+		Runbook:     "docs/spark.md#operate-spark",
 	}}
 }

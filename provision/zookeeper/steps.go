@@ -214,7 +214,7 @@ func (e Ensemble) coldStartSteps(ctx context.Context) ([]fleet.Step, error) {
 	case len(holding) < quorum(len(e.Members)):
 		return nil, hint.Wrap(fmt.Errorf("ZooKeeper is down and only %s (of %d members) still has data; %s would start empty and overwrite it", names(holding), len(e.Members), names(empty)),
 			"start the members that have data first (systemctl start %s); if the other members' data is permanently lost, "+
-				"copy %s to %d of them, preserving ownership, and retry (docs/machines.md#restore-a-zookeeper-ensemble)", Unit, e.Spec.dataDirs()[0], quorum(len(e.Members))-len(holding))
+				"copy %s to %d of them, preserving ownership, and retry (docs/disaster-recovery.md#restore-a-zookeeper-ensemble)", Unit, e.Spec.dataDirs()[0], quorum(len(e.Members))-len(holding))
 	}
 	return e.steps([]move{
 		{text: "start the members that have data: " + names(holding), members: e.Members, only: holding},

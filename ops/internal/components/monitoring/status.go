@@ -125,9 +125,9 @@ func (m Status) Table(style table.Style) *table.Table {
 		return nil
 	}
 	t := &table.Table{Style: style}
-	t.Head("ALERT", "SEVERITY", "DESCRIPTION", "NEXT STEP")
+	t.Head("ALERT", "SEVERITY", "DESCRIPTION", "NEXT STEP", "RUNBOOK")
 	for _, f := range m.Firing {
-		t.BadRow(f.Name, f.Severity, f.Means, f.Next)
+		t.BadRow(f.Name, f.Severity, f.Means, f.Next, f.Runbook)
 	}
 	return t
 }
