@@ -43,7 +43,7 @@ slowest = echo "slowest tests:" && cat $(1:%=bin/times/%.json) | $(LINT) gotests
 delete = $(if $(DELETE_DATA),$(if $(filter $(STACK),$(DELETE_DATA)),--yes-delete-data,\
   $(error DELETE_DATA is "$(DELETE_DATA)"; to delete the data of stack $(STACK), set DELETE_DATA=$(STACK))))
 
-.PHONY: help build programs jobs prepare build-prefetch prefetch spark generate up down test e2e suites check static shellcheck race simulate apidiff actionlint vulncheck install package bench shards soak fixtures clean
+.PHONY: help build programs jobs prepare build-prefetch prefetch spark generate up down test e2e suites check static shellcheck race simulate apidiff actionlint vulncheck install package samples bench shards soak fixtures clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z0-9]*\):.*## /\1\t/p' Makefile | expand -t 10
@@ -224,6 +224,10 @@ package: build spark ## build the packages for Linux and macOS, and their SBOMs,
 bench: setup build ## run the benchmarks (ROWS=install,noop selects rows; RESUME=1 resumes a run; WRITE=1 updates docs/reference/performance.md)
 	@go build -o bin/bench ./testenv/bench
 	@bin/bench $(if $(ROWS),-rows $(ROWS)) $(if $(RESUME),-resume) $(if $(WRITE),-write)
+
+samples: SETUP := --browser
+samples: fixtures ## rewrite the output samples and pictures of the README and the manual from a real cluster
+	go test $(QUICK) -tags soak -count 1 -v -timeout 20m -run RealCluster ./testenv/samples -update
 
 # The shards are not prerequisites, so that only these targets read their list.
 SHARDS = $(shell sed -n 's/^\([a-z0-9-]*\):.*/\1/p' .ci/shards)
