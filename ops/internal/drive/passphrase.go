@@ -41,7 +41,8 @@ func (s *Stack) checkKeys() error {
 	if _, err := os.Stat(s.Project.PassphraseFile()); !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if file, _ := s.Project.encryption(s.Name); s.Project.Environment.Passphrase != "" && file.EncryptionSalt+s.stateSalt() != "" {
+	passphrase, _ := s.Project.Environment.Passphrase() // Prepare reports an unreadable file
+	if file, _ := s.Project.encryption(s.Name); passphrase != "" && file.EncryptionSalt+s.stateSalt() != "" {
 		if err := s.Project.Prepare(); err != nil {
 			return err
 		}

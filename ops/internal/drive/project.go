@@ -56,9 +56,20 @@ type Project struct {
 // Environment holds the backend from PULUMI_BACKEND_URL, and the passphrase from PULUMI_CONFIG_PASSPHRASE or
 // PULUMI_CONFIG_PASSPHRASE_FILE.
 type Environment struct {
-	Backend, Passphrase string
-	// readErr is the error from reading the passphrase file, if any.
-	readErr error
+	Backend                    string
+	passphrase, passphraseFile string
+}
+
+// Passphrase returns the passphrase, or "". The file is read only here, so that commands that need no secret read none.
+func (e Environment) Passphrase() (string, error) {
+	if e.passphrase != "" || e.passphraseFile == "" {
+		return e.passphrase, nil
+	}
+	text, err := os.ReadFile(e.passphraseFile)
+	if err != nil {
+		return "", fmt.Errorf("PULUMI_CONFIG_PASSPHRASE_FILE: %w", err)
+	}
+	return strings.TrimSpace(string(text)), nil
 }
 
 // environment reads the Pulumi environment variables, ignoring values that `ops env` printed for another
@@ -68,13 +79,9 @@ func environment() (e Environment) {
 	if url := os.Getenv("PULUMI_BACKEND_URL"); !ours(url) {
 		e.Backend = url
 	}
-	e.Passphrase = os.Getenv("PULUMI_CONFIG_PASSPHRASE")
-	if file := os.Getenv("PULUMI_CONFIG_PASSPHRASE_FILE"); e.Passphrase == "" && !ours(file) {
-		text, err := os.ReadFile(file)
-		e.Passphrase = strings.TrimSpace(string(text))
-		if err != nil && file != "" {
-			e.readErr = fmt.Errorf("PULUMI_CONFIG_PASSPHRASE_FILE: %w", err)
-		}
+	e.passphrase = os.Getenv("PULUMI_CONFIG_PASSPHRASE")
+	if file := os.Getenv("PULUMI_CONFIG_PASSPHRASE_FILE"); !ours(file) {
+		e.passphraseFile = file
 	}
 	return e
 }
@@ -217,9 +224,9 @@ To enable the logs, replace this file with a directory of the same name.
 // ensurePassphrase creates the passphrase file if it is missing, using the passphrase from the environment or a
 // random one. It never overwrites an existing file, because the secrets would be lost.
 func (p Project) ensurePassphrase() error {
-	text := p.Environment.Passphrase
-	if _, err := os.Lstat(p.PassphraseFile()); text == "" && err != nil && p.Environment.readErr != nil {
-		return p.Environment.readErr
+	text, readErr := p.Environment.Passphrase()
+	if _, err := os.Lstat(p.PassphraseFile()); err != nil && readErr != nil {
+		return readErr
 	}
 	if text == "" {
 		random := make([]byte, 32)
