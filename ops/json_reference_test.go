@@ -34,6 +34,7 @@ import (
 	"weir/ops/internal/machines/logs"
 	"weir/ops/internal/machines/roll"
 	"weir/ops/internal/root"
+	"weir/ops/internal/stacks/validate"
 	"weir/ops/internal/topics/config"
 	"weir/ops/internal/topics/group"
 	"weir/ops/internal/topics/reassign"
@@ -57,6 +58,7 @@ func TestJSONReferenceIsUpToDate(t *testing.T) {
 		command string
 		shape   any
 	}{
+		{"ops validate -o json", validate.Document{}},
 		{"ops preview -o json", plan.Document{}}, {"ops inventory", inventory.Cluster{}}, {"ops runs -o json (array)", runs.Detail{}.Run}, {"ops runs show RUN -o json", runs.Detail{}},
 		{"ops status -o json", status.Status{}}, {"ops verify -o json", report.Report{}},
 		{"ops roll --dry-run -o json", roll.Plan{}}, {"ops exec -o json (array)", exec.Outcome{}}, {"ops logs -o json (one object per line)", logs.Entry{}},

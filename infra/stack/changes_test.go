@@ -100,37 +100,6 @@ func statesOf(t *testing.T, file string) map[string]machine.State {
 	return states
 }
 
-// serving returns the observation of a machine that matches s and whose services are running.
-func serving(s machine.State) machine.Observed {
-	o := machine.Observed{
-		Facts: machine.Facts{Systemd: true}, Manifests: map[string]machine.Manifest{s.Component: s.Manifest()},
-		Packages: map[string]string{}, Users: map[string]bool{}, Directories: map[string]machine.Entry{}, Files: map[string]machine.ObservedFile{},
-		Releases: map[string]machine.ObservedRelease{}, Links: map[string]string{}, Services: map[string]machine.ObservedService{}, Sysctls: map[string]string{},
-	}
-	for _, p := range s.Packages {
-		o.Packages[p.Name] = "provided"
-	}
-	for _, u := range s.Users {
-		o.Users[u.Name] = true
-	}
-	for _, d := range s.Directories {
-		o.Directories[d.Path] = machine.Entry{Kind: "directory", Owner: d.Owner, Group: d.Group, Mode: d.Mode}
-	}
-	for _, f := range s.AllFiles() {
-		o.Files[f.Path] = machine.ObservedFile{
-			Entry:  machine.Entry{Kind: "regular file", Owner: f.Owner, Group: f.Group, Mode: f.Mode},
-			SHA256: machine.Digest(f.Content), Content: f.Content, Known: true,
-		}
-	}
-	for _, r := range s.Releases {
-		o.Releases[r.Dir()], o.Links[r.Link()] = machine.ObservedRelease{Digest: r.Digest}, r.Dir()
-	}
-	for _, v := range s.Services {
-		o.Services[v.Unit] = machine.ObservedService{Load: "loaded", Active: "active", Sub: "running", Enabled: true}
-	}
-	return o
-}
-
 // Brokers restarted in a different mode would come up without any topics.
 func TestModeChange_IsRefused(t *testing.T) {
 	with := statesOf(t, threeServers)
@@ -144,7 +113,7 @@ func TestModeChange_IsRefused(t *testing.T) {
 		{"from KRaft to ZooKeeper", without["a kafka"], with["a kafka"], "kafka.mode"},
 	} {
 		for _, running := range []bool{true, false} {
-			is := serving(c.was)
+			is := c.was.Applied()
 			if !running {
 				is.Services[kafka.Unit] = machine.ObservedService{Load: "loaded", Active: "inactive", Sub: "dead", Enabled: true}
 			}
@@ -163,7 +132,7 @@ func TestChanges_MatchesComponentBehavior(t *testing.T) {
 		got := stack.Live
 		now := statesOf(t, stacktest.Change(t, threeServers, map[string]string{key: value}))
 		for _, at := range slices.Sorted(maps.Keys(was)) {
-			is := serving(was[at])
+			is := was[at].Applied()
 			switch {
 			case len(machine.Moves(now[at], is)) > 0:
 				got = stack.Refused

@@ -40,7 +40,7 @@ func restarted(t *testing.T, from, to string) (all []string) {
 	t.Helper()
 	was := statesOf(t, from)
 	for at, state := range statesOf(t, to) {
-		if machine.Diff("m", state, serving(was[at])).Interrupts() {
+		if machine.Diff("m", state, was[at].Applied()).Interrupts() {
 			all = append(all, at)
 		}
 	}

@@ -29,7 +29,7 @@ func TestPlugins_RestartOnlyBrokers(t *testing.T) {
 	} {
 		was, now := statesOf(t, c.was), statesOf(t, c.now)
 		for at, want := range map[string]bool{"a kafka": c.restarts, "a zookeeper": false} {
-			is := serving(was[at])
+			is := was[at].Applied()
 			if moves, got := machine.Moves(now[at], is), machine.Diff("a", now[at], is).Interrupts(); got != want || len(moves) > 0 {
 				t.Errorf("%s: %s restarts: %t, want %t; refused: %v", c.name, at, got, want, moves)
 			}

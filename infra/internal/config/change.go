@@ -22,7 +22,27 @@ type Change struct {
 	How How
 	// Note explains how to make a refused change manually. For other changes, it describes side effects.
 	Note string
+	// Risks tells a reviewer what else the change can affect.
+	Risks Risk
 }
+
+// Risk is a set of consequences that the summary of a change points out.
+type Risk uint8
+
+// The risks of changing a key.
+const (
+	// Data means that any change can delete, expire or abandon data.
+	Data Risk = 1 << iota
+	// DataIfReduced is like Data, but only if the key or one of its entries is removed, or its number is lowered.
+	DataIfReduced
+	// DataIfEnabled is like Data, but only if the key becomes true.
+	DataIfEnabled
+	// Access means that the key, and every key below it, determines who can reach the cluster or its machines, or
+	// which code runs with their credentials.
+	Access
+	// Restart means that a Live change of the value restarts something other than a broker or ZooKeeper.
+	Restart
+)
 
 // Changes maps keys to the effect of changing them. A key is named by its type and its YAML name, such as
 // "ZooKeeper.clientPort".
@@ -37,6 +57,16 @@ func (rows Changes) WithDefault(change Change, sections ...any) Changes {
 				rows[key] = change
 			}
 		}
+	}
+	return rows
+}
+
+// WithRisk adds a risk to the rows of the keys, and returns the table.
+func (rows Changes) WithRisk(risk Risk, keys ...string) Changes {
+	for _, key := range keys {
+		row := rows[key]
+		row.Risks |= risk
+		rows[key] = row
 	}
 	return rows
 }

@@ -63,6 +63,8 @@ type Config struct {
 	ConnectSecrets map[string]Secret `yaml:"-" json:"-"`
 	// Root is the project directory, which holds the lock files of releases that are not built into weir.
 	Root string `yaml:"-" json:"-"`
+	// Offline is true if the config was parsed with [Source.Offline].
+	Offline bool `yaml:"-" json:"-"`
 }
 
 // Machine is either an existing host or a container that weir creates.

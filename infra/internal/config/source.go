@@ -21,6 +21,9 @@ type Source struct {
 	JobPorts map[string]int
 	// Exists reports whether a file is readable. If it is nil, every file is assumed to exist.
 	Exists func(path string) bool
+	// Offline parses a file that may not be trusted. The parser then opens no key, archive or lock file, and ignores
+	// ssh.config, which can run commands. The Config can be checked and compared, but not applied.
+	Offline bool
 	// Unpinned allows machines whose host keys are not known yet.
 	Unpinned bool
 	// Unknown lists the paths of the values that are placeholders, because a preview does not know them yet.

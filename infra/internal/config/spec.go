@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"errors"
 
 	"weir/infra/internal/carry"
 	"weir/provision/jvm"
@@ -125,6 +126,9 @@ func (c Config) software(component string) machine.Release {
 
 // KafkaRelease returns the lock file of the release that the brokers and ZooKeeper run.
 func (c Config) KafkaRelease() (release.Lock, error) {
+	if c.Offline {
+		return release.Lock{}, errors.New("an offline config has no release")
+	}
 	if r := c.Kafka.Release; r != nil {
 		return kafka.ReleaseFrom(c.Kafka.Version, r.Archive, r.SHA256)
 	}

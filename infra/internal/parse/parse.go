@@ -41,7 +41,7 @@ func parseNode(src config.Source, node *yaml.Node) (config.Config, problem.List)
 	if node.Kind == yaml.DocumentNode {
 		node = node.Content[0]
 	}
-	c := config.Config{Secrets: src.Secrets, Passwords: src.Passwords, KafkaSecrets: src.KafkaSecrets, Root: src.Root}
+	c := config.Config{Secrets: src.Secrets, Passwords: src.Passwords, KafkaSecrets: src.KafkaSecrets, Root: src.Root, Offline: src.Offline}
 	d := decoder{grouped: map[string]string{}}
 	d.value("", node, reflect.ValueOf(&c).Elem())
 	exclude(&c, src.Without)

@@ -48,6 +48,8 @@ type App struct {
 	// pauseTimeout suspends the command's timeout until the returned function is called. It is nil if no
 	// timeout is active.
 	pauseTimeout func() (resume func())
+	// Offline is set by a command that must not read the stack's state, even to render its messages.
+	Offline bool
 	// CommandStarted is set once a command starts running. Any earlier error is a usage error.
 	CommandStarted bool
 }

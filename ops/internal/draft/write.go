@@ -80,7 +80,7 @@ func Write(a *app.App, p drive.Project, name string, d Draft, force bool) error 
 		return err
 	}
 	first, rest, _ := strings.Cut(string(text), "\n") // the first line contains the next command to run
-	text = stack.ClusterLast(append([]byte(a.ExpandCommands(first)+"\n"+rest), others...))
+	text = stack.ClusterLast(append([]byte(a.ExpandCommands(first)+"\n"+schemaComment+rest), others...))
 	config, err := app.ParseConfig(p, name, text)
 	if err != nil {
 		return exit.Usage(fmt.Errorf("invalid stack configuration: %w", err))
@@ -103,9 +103,12 @@ func Write(a *app.App, p drive.Project, name string, d Draft, force bool) error 
 		return err
 	}
 	a.Console.Note("wrote " + app.Relative(file))
+	if err := writeSchema(a, p); err != nil {
+		return err
+	}
 	created, err := p.Create()
 	if created {
-		a.Console.Note("wrote Pulumi.yaml to make this directory a project; commit both files (the state and its secrets go in .weir, which Git ignores)")
+		a.Console.Note("wrote Pulumi.yaml to make this directory a project; commit these files (the state and its secrets go in .weir, which Git ignores)")
 	}
 	return err
 }

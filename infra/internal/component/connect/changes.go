@@ -15,5 +15,10 @@ func (Component) Changes() config.Changes {
 		"Connect.plugins":    rolls,
 		"Connector.name":     {How: config.Live, Note: "the connector is replaced by one that has no offsets"},
 		"Mirror.name":        {How: config.Live, Note: "the mirror is replaced by one that has no offsets, which is refused unless `merge` is set"},
-	}.WithDefault(config.Change{How: config.Live}, config.Connect{}, config.Connector{}, config.Mirror{}, config.MirrorSource{})
+	}.WithDefault(config.Change{How: config.Live}, config.Connect{}, config.Connector{}, config.Mirror{}, config.MirrorSource{}).
+		WithRisk(config.Data, "Mirror.from", "MirrorSource.bootstrap", "Mirror.config").
+		WithRisk(config.DataIfReduced, "Config.connect", "Connect.connectors", "Connect.mirrors", "Mirror.topics").
+		WithRisk(config.DataIfEnabled, "Mirror.merge").
+		WithRisk(config.Access, "Connect.plugins", "Connector.secrets", "Mirror.from").
+		WithRisk(config.Restart, "Connector.class", "Connector.tasks", "Connector.config", "Connector.secrets", "Mirror.topics", "Mirror.groups", "Mirror.tasks", "Mirror.config")
 }

@@ -14,5 +14,8 @@ func (Component) Changes() config.Changes {
 		"HDFS.dataDirs": {How: config.Rolls, Note: "each DataNode starts using an added directory, and the blocks of a removed directory are re-replicated from " +
 			"the other DataNodes. To replace all directories, list both the old and the new ones for one `ops up`"},
 		"HDFS.deleteData": {How: config.Live},
-	}
+	}.
+		WithRisk(config.Data, "HDFS.nameNode", "HDFS.dataDirs").
+		WithRisk(config.DataIfReduced, "Config.hdfs", "HDFS.dataNodes", "HDFS.replication").
+		WithRisk(config.DataIfEnabled, "HDFS.deleteData")
 }

@@ -8,5 +8,9 @@ func (Component) Changes() config.Changes {
 		"Config.jobs": {How: config.Live},
 		"Job.name":    {How: config.Live, Note: "a new name creates a new job, which starts from scratch"},
 		"Job.machine": {How: config.Live, Note: "the job moves to the new machine; its state directory stays on the old one"},
-	}.WithDefault(config.Change{How: config.Live, Note: "the job restarts"}, config.Job{}, config.HTTP{})
+	}.WithDefault(config.Change{How: config.Live, Note: "the job restarts", Risks: config.Restart}, config.Job{}, config.HTTP{}).
+		WithRisk(config.Data, "Job.machine").
+		WithRisk(config.DataIfReduced, "Config.jobs").
+		WithRisk(config.Access, "Job.http").
+		WithRisk(config.Restart, "Job.machine")
 }

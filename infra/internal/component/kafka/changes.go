@@ -49,5 +49,9 @@ func (Component) Changes() config.Changes {
 		"Kafka.balance":               {How: config.Live},
 		"Kafka.raiseLevels":           {How: config.Live, Note: "feature levels that have already been raised are not lowered"},
 		"Kafka.release":               {How: config.Rolls, Note: "ZooKeeper also restarts, because it runs from the same archive"},
-	}.WithDefault(config.Change{How: config.Rolls}, config.Kafka{}, config.Override{}, config.TLS{}, config.Security{}, config.ExternalListener{}, config.OAuth{}, config.Release{}, config.Plugin{})
+	}.WithDefault(config.Change{How: config.Rolls}, config.Kafka{}, config.Override{}, config.TLS{}, config.Security{}, config.ExternalListener{}, config.OAuth{}, config.Release{}, config.Plugin{}).
+		WithRisk(config.Data, "Kafka.mode", "Kafka.chroot", "Kafka.dataDir", "Kafka.dataDirs", "Kafka.controllerDataDir", "Kafka.plain", "Override.dataDirs").
+		WithRisk(config.DataIfReduced, "Config.kafka", "Kafka.brokers", "Kafka.controllers").
+		WithRisk(config.DataIfEnabled, "Kafka.deleteData").
+		WithRisk(config.Access, "Kafka.tls", "Kafka.security", "Kafka.listeners", "Kafka.externalListeners", "Kafka.bind", "Kafka.secrets", "Kafka.plugins", "Kafka.release")
 }

@@ -27,5 +27,8 @@ func (Component) Changes() config.Changes {
 		"Containers.subnet":    {How: config.Refused, Note: recreateContainer},
 		"Containers.memory":    {How: config.Refused, Note: recreateContainer},
 		"Java.install":         {How: config.Live, Note: "a Java runtime that is already installed is not removed"},
-	}.WithDefault(config.Change{How: config.Live}, config.SSH{}, config.Jump{}, config.OS{})
+	}.WithDefault(config.Change{How: config.Live}, config.SSH{}, config.Jump{}, config.OS{}).
+		WithRisk(config.Data, "Machine.address", "Machine.container", "Machine.replaces").
+		WithRisk(config.DataIfReduced, "Config.machines").
+		WithRisk(config.Access, "Config.ssh", "Machine.sshAddress", "Machine.port", "Machine.user", "Machine.hostKey")
 }

@@ -88,7 +88,7 @@ func sshPort(c *validate.Checker, general int) int {
 // readSSHConfig parses the file named by ssh.config, if it is readable.
 func readSSHConfig(c *validate.Checker) {
 	s := &c.Config.SSH
-	if s.Config == "" || c.Source.Exists != nil && !c.Source.Exists(s.Config) {
+	if s.Config == "" || c.Source.Offline || c.Source.Exists != nil && !c.Source.Exists(s.Config) {
 		return
 	}
 	file, err := remote.ReadSSHConfig(s.Config, c.Source.Home)
@@ -105,6 +105,7 @@ func checkAuthentication(c *validate.Checker) {
 	switch {
 	case c.Config.HasSSHConfig():
 		checkResolvedHosts(c)
+	case c.Source.Offline && s.Config != "": // the file may name a key
 	case s.PrivateKeyFile == "" && !s.Agent && !secrets.SSHPrivateKey.Set() && !secrets.SSHPassword.Set():
 		c.Add("ssh", "no authentication method is configured; set privateKeyFile (such as ~/.ssh/id_ed25519), agent: true, or the secret weir:sshPrivateKey or weir:sshPassword")
 	}

@@ -8,5 +8,7 @@ func (Component) Changes() config.Changes {
 		"Config.monitoring":     {How: config.Live, Note: "brokers export metrics after their next restart; run `ops roll` to restart them now"},
 		"Monitoring.machines":   {How: config.Live, Note: "Prometheus starts on a new machine without the previous metrics"},
 		"Monitoring.prometheus": {How: config.Live, Note: "Prometheus starts on the new machine without its previous metrics"},
-	}.WithDefault(config.Change{How: config.Live}, config.Monitoring{})
+	}.WithDefault(config.Change{How: config.Live}, config.Monitoring{}).
+		WithRisk(config.Data, "Monitoring.retention", "Monitoring.prometheus").
+		WithRisk(config.DataIfReduced, "Config.monitoring", "Monitoring.machines")
 }

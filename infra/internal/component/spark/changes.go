@@ -13,5 +13,7 @@ func (Component) Changes() config.Changes {
 		"Spark.memory":        {How: config.Live, Note: workersRestart},
 		"Spark.checkpointDir": {How: config.Live, Note: "copy the existing checkpoints to the new location first; otherwise the jobs start from scratch"},
 		"Spark.config":        {How: config.Live, Note: "the master and the workers restart one at a time"},
-	}
+	}.
+		WithRisk(config.Data, "Spark.checkpointDir").
+		WithRisk(config.Restart, "Spark.master", "Spark.cores", "Spark.memory", "Spark.config")
 }

@@ -12,5 +12,7 @@ func (Component) Changes() config.Changes {
 		"Topic.config":            {How: config.Live},
 		"Topic.deleteData":        {How: config.Live},
 		"Topic.needsAllReplicas":  {How: config.Live, Note: "nothing changes in the cluster"},
-	}
+	}.
+		WithRisk(config.DataIfReduced, "Config.topics", "Topic.replicationFactor").
+		WithRisk(config.DataIfEnabled, "Topic.deleteData")
 }

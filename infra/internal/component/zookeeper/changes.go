@@ -15,5 +15,7 @@ func (Component) Changes() config.Changes {
 		"ZooKeeper.configDir":    {How: config.Rolls, Note: "apply this change in a separate `ops up`"},
 		"ZooKeeper.dataDir":      {How: config.Rolls, Note: "each member resynchronizes its data from the others. With fewer than three members, the change is refused; mount the new disk at the existing path instead"},
 		"ZooKeeper.adopt":        {How: config.Live},
-	}.WithDefault(config.Change{How: config.Rolls}, config.ZooKeeper{})
+	}.WithDefault(config.Change{How: config.Rolls}, config.ZooKeeper{}).
+		WithRisk(config.Data, "ZooKeeper.dataDir").
+		WithRisk(config.DataIfReduced, "Config.zookeeper", "ZooKeeper.members")
 }

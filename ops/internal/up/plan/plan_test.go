@@ -12,6 +12,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/common/apitype"
 
 	"weir/ops/internal/indent"
+	"weir/ops/internal/ui/markdown"
 	"weir/ops/internal/ui/table"
 	"weir/provision/fleet"
 	"weir/provision/machine"
@@ -317,7 +318,7 @@ func TestWriteSummary_ListsACLChanges(t *testing.T) {
 // The Markdown comment must contain everything that the terminal output does, and no content may close its code
 // block.
 func TestWriteMarkdown_EscapesAndTruncates(t *testing.T) {
-	topic := entry("Topic ```", false, fleet.MachinePlan{Plan: machine.Plan{Steps: []machine.Step{{Action: machine.Create, Kind: "topic", Target: strings.Repeat("x", markdownLimit)}}}})
+	topic := entry("Topic ```", false, fleet.MachinePlan{Plan: machine.Plan{Steps: []machine.Step{{Action: machine.Create, Kind: "topic", Target: strings.Repeat("x", markdown.Limit)}}}})
 	d := Compose("demo", []Operation{{"Topic", "```", Create}}, []runlog.Entry{topic})
 	d.Error = "m1 has no flock"
 	var text bytes.Buffer

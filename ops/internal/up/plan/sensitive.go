@@ -4,18 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"weir/ops/internal/ui/table"
+	"weir/provision/configdef"
 	"weir/provision/machine"
 )
-
-// sensitiveSetting matches the broker settings that expire records or offsets, or that control access.
-var sensitiveSetting = regexp.MustCompile(`retention\.(ms|minutes|hours|bytes)$|cleanup\.policy$|compaction\.lag\.ms$|` +
-	`^super\.users$|^allow\.everyone\.if\.no\.acl\.found$|^authorizer\.class\.name$|` +
-	`sasl\.enabled\.mechanisms$|ssl\.client\.auth$|ssl\.principal\.mapping\.rules$`)
 
 // sensitiveChanges writes the changes of a resource that can expire records or revoke access. They are part of the
 // summary because the summary is all that an operator sees before confirming, or in a pipeline's log.
@@ -43,7 +38,7 @@ func changedSettings(diff string) []string {
 	changes := map[string]change{}
 	for line := range strings.Lines(diff) {
 		name, value, ok := strings.Cut(strings.TrimSpace(line[1:]), "=")
-		if !ok || !sensitiveSetting.MatchString(name) {
+		if !ok || !configdef.AffectsData(name) && !configdef.AffectsAccess(name) {
 			continue
 		}
 		switch c := changes[name]; line[0] {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/ops/internal/ui/markdown"
 	"weir/ops/internal/ui/table"
 	"weir/provision/fleet"
 	"weir/provision/machine"
@@ -32,9 +33,6 @@ func Write(to io.Writer, d Document, style table.Style, all bool) error {
 	return err
 }
 
-// markdownLimit limits the number of characters in a Markdown plan. GitHub allows 65,536 per comment.
-const markdownLimit = 60_000
-
 // WriteMarkdown writes the document as a pull request comment, with any error, the summary, and the full plan
 // in a collapsed section.
 func WriteMarkdown(to io.Writer, d Document, all bool) error {
@@ -45,32 +43,23 @@ func WriteMarkdown(to io.Writer, d Document, all bool) error {
 	var out strings.Builder
 	fmt.Fprintf(&out, "### Stack %s\n\n", d.Stack)
 	if d.Error != "" {
-		out.WriteString("`ops up` would fail without making any changes:\n\n" + fenced(d.Error))
+		out.WriteString("`ops up` would fail without making any changes:\n\n" + markdown.Fenced(d.Error))
 	}
 	if d.Error == "" || len(d.Resources) > 0 {
-		out.WriteString(fenced(d.Drain.text(table.Style{}) + short.String()))
+		out.WriteString(markdown.Fenced(d.Drain.text(table.Style{}) + short.String()))
 	}
 	for _, w := range d.Warnings {
-		out.WriteString(fenced("warning: " + w))
+		out.WriteString(markdown.Fenced("warning: " + w))
 	}
 	if len(d.Resources) > 0 {
 		text := long.String()
-		if runes := []rune(text); len(runes) > markdownLimit-out.Len() {
-			text = string(runes[:max(0, markdownLimit-out.Len())]) + "\n... truncated; run `ops preview` to see the full plan\n"
+		if runes := []rune(text); len(runes) > markdown.Limit-out.Len() {
+			text = string(runes[:max(0, markdown.Limit-out.Len())]) + "\n... truncated; run `ops preview` to see the full plan\n"
 		}
-		out.WriteString("<details><summary>Full plan</summary>\n\n" + fenced(text) + "</details>\n")
+		out.WriteString("<details><summary>Full plan</summary>\n\n" + markdown.Fenced(text) + "</details>\n")
 	}
 	_, err := io.WriteString(to, out.String())
 	return err
-}
-
-// fenced wraps text in a code block, using a fence that is longer than any in the text.
-func fenced(text string) string {
-	fence := "```"
-	for strings.Contains(text, fence) {
-		fence += "`"
-	}
-	return fence + "text\n" + strings.TrimRight(text, "\n") + "\n" + fence + "\n\n"
 }
 
 type writer struct {

@@ -1,0 +1,38 @@
+package review
+
+import (
+	"weir/infra/internal/catalog"
+	"weir/infra/internal/config"
+)
+
+// compareACLs returns the ACLs that each user gains or loses, including the users of jobs and Connect workers.
+func compareACLs(before, after config.Config) (all []Difference) {
+	old, current := acls(before), acls(after)
+	for _, user := range unionOfKeys(old, current) {
+		for _, acl := range unionOfKeys(old[user], current[user]) {
+			d := Difference{Key: "ACLs of " + user, Effect: config.Live, Access: true}
+			switch {
+			case !old[user][acl]:
+				d.Action, d.To = added, acl
+			case !current[user][acl]:
+				d.Action, d.From = removed, acl
+			default:
+				continue
+			}
+			all = append(all, d)
+		}
+	}
+	return all
+}
+
+// acls returns the set of each user's ACLs, as text.
+func acls(c config.Config) map[string]map[string]bool {
+	all := map[string]map[string]bool{}
+	for _, u := range catalog.Inventory(c, c.Root).Users {
+		all[u.Name] = map[string]bool{}
+		for _, acl := range u.ACLs {
+			all[u.Name][acl.String()] = true
+		}
+	}
+	return all
+}

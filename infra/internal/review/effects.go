@@ -1,0 +1,158 @@
+package review
+
+import (
+	"cmp"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+
+	"weir/infra/internal/config"
+	"weir/provision/configdef"
+)
+
+// difference returns a difference with the effect and the unconditional risks of its row.
+func (w *walker) difference(at position, action, from, to string) Difference {
+	row := w.rows[at.row]
+	return Difference{
+		Key: at.path, Action: action, From: w.relative(from), To: w.relative(to), Effect: row.How, Note: note(row.Note, action),
+		Restarts: row.How == config.Rolls || row.How == config.Steps || action == changed && w.has(at, config.Restart),
+		Data:     w.has(at, config.Data), Access: at.access,
+	}
+}
+
+func (w *walker) has(at position, risk config.Risk) bool { return w.rows[at.row].Risks&risk != 0 }
+
+// relative undoes the parser's resolution of paths, so that a summary is the same in every checkout.
+func (w *walker) relative(text string) string {
+	if len(w.root) <= 1 {
+		return text
+	}
+	return strings.ReplaceAll(text, w.root+"/", "")
+}
+
+func (w *walker) scalar(at position, was, now reflect.Value) {
+	from, to := plain(was), plain(now)
+	if at.row != "SSH.user" && at.row != "SSH.port" { // ssh.config takes precedence over these defaults
+		from, to = cmp.Or(from, w.defaults[at.row]), cmp.Or(to, w.defaults[at.row])
+	}
+	if from == to {
+		return
+	}
+	d := w.difference(at, changed, from, to)
+	d.Data = d.Data || w.has(at, config.DataIfReduced) && reduced(was, now) || w.has(at, config.DataIfEnabled) && to == "true"
+	switch at.row {
+	case "Topic.partitions":
+		if d.Note = "new records of a key can go to another partition, and the count cannot be lowered again"; reduced(was, now) {
+			d.Effect, d.Note = config.Refused, w.rows[at.row].Note
+		}
+	case "Kafka.brokers", "Kafka.controllers", "ZooKeeper.members":
+		d.Effect, d.Restarts, d.Data, d.Note = config.Refused, false, false, "a node's id cannot change; declare the ids explicitly"
+	case "Kafka.version":
+		if w.machines.refusedVersion != "" {
+			d.Effect, d.Note = config.Refused, w.machines.refusedVersion
+		}
+	}
+	w.found = append(w.found, d)
+}
+
+// reduced reports whether a number is lowered or a list loses an entry. An unset number has an unknown default.
+func reduced(was, now reflect.Value) bool {
+	if was.CanInt() {
+		return was.Int() == 0 || now.Int() < was.Int()
+	}
+	old, isList := was.Interface().([]string)
+	current, _ := now.Interface().([]string)
+	return !isList || len(old) == 0 || slices.ContainsFunc(old, func(item string) bool { return !slices.Contains(current, item) })
+}
+
+func (w *walker) addition(at position, now reflect.Value) {
+	d := w.difference(at, added, "", format(now))
+	switch now.Interface().(type) {
+	case config.Topic:
+		d.Note = "if the cluster already has this topic, its settings are replaced, which can expire records"
+	case config.Override:
+		w.addNestedRisks(&d, now)
+	}
+	w.found = append(w.found, d)
+}
+
+func (w *walker) removal(at position, was reflect.Value) {
+	d := w.difference(at, removed, format(was), "")
+	d.Data = d.Data || w.has(at, config.DataIfReduced)
+	switch old := was.Interface().(type) {
+	case config.Topic:
+		if d.Note = "the topic and its records are kept, unless the last `ops up` applied deleteData"; old.DeleteData {
+			d.Note = "deleteData is set, so the topic and all its records are deleted"
+		}
+	case config.Machine:
+		if old.Container {
+			d.Note = "the container is deleted with all its data; " + d.Note
+		}
+	case config.Override:
+		w.addNestedRisks(&d, was)
+	}
+	w.found = append(w.found, d)
+}
+
+func (w *walker) reordering(at position, from, to []string, list reflect.Value) {
+	d := w.difference(at, changed, strings.Join(from, "; "), strings.Join(to, "; "))
+	d.Note = "the order changes, which can affect defaults and precedence"
+	if list.Type().Elem() == reflect.TypeFor[config.Override]() {
+		for _, item := range list.Seq2() {
+			w.addNestedRisks(&d, item)
+		}
+	}
+	w.found = append(w.found, d)
+}
+
+// addNestedRisks adds the risks of the keys in a section that starts or ceases to apply to existing servers.
+func (w *walker) addNestedRisks(d *Difference, section reflect.Value) {
+	nested := *w
+	nested.found = nil
+	nested.section(position{}, section, reflect.Zero(section.Type()))
+	for _, n := range nested.found {
+		d.Data, d.Access = d.Data || n.Data, d.Access || n.Access
+	}
+}
+
+// securitySetting matches the settings of TLS and SASL, including those of one listener or client.
+var securitySetting = regexp.MustCompile(`(^|\.)(ssl|sasl|security)\.`)
+
+func (w *walker) settings(at position, was, now config.Settings) {
+	for _, name := range unionOfKeys(was, now) {
+		from, had := was[name]
+		to, has := now[name]
+		if from == to && had == has {
+			continue
+		}
+		d := w.difference(at, changed, settingText(name, from, had), settingText(name, to, has))
+		d.Key += "." + name
+		d.Access = d.Access || configdef.AffectsAccess(name) || securitySetting.MatchString(name)
+		if component, _, _ := strings.Cut(at.path, "."); d.Effect == config.Rolls && w.machines.keepsRunning(component) {
+			d.Effect, d.Restarts, d.Note = config.Live, false, "needs no restart"
+		}
+		if configdef.AffectsData(name) && !configdef.KeepsMore(name, from, to) {
+			if d.Data = true; !had || !has {
+				d.Note = strings.TrimSuffix("while it is unset, a default applies that may keep more or less data; "+d.Note, "; ")
+			}
+		}
+		w.found = append(w.found, d)
+	}
+}
+
+var (
+	// pageLink matches a link from the reference to a page of the manual.
+	pageLink = regexp.MustCompile(`\[([^\]]+)\]\(\.\./([^)]+)\)`)
+	// aboutRemoval matches a note that applies only to a removal.
+	aboutRemoval = regexp.MustCompile(`^(removing|an? \w+ is removed) `)
+)
+
+// note adapts a note of the reference to one difference.
+func note(text, action string) string {
+	text = strings.TrimPrefix(strings.TrimPrefix(text, "see the individual keys below"), "; ")
+	if action == added && aboutRemoval.MatchString(text) {
+		return ""
+	}
+	return pageLink.ReplaceAllString(text, "$1 (docs/$2)")
+}

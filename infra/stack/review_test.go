@@ -1,0 +1,166 @@
+package stack_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"weir/infra/stack"
+	"weir/infra/stack/stacktest"
+)
+
+const reviewed = `encryptionsalt: v1:salt
+config:
+  weir:password.shop: {secure: v1:one}
+  weir:cluster:
+    machines: [{name: a, address: 10.0.0.1}, {name: b, address: 10.0.0.2}, {name: c, address: 10.0.0.3}, {name: d, address: 10.0.0.4}]
+    ssh: {config: ssh_config}
+    kafka:
+      mode: kraft
+      version: 4.4.0
+      tls: {authority: ca.pem, sign: sh sign.sh}
+      security: {}
+      overrides: [{machines: [a], heap: 2g}, {machines: [b], config: {log.retention.hours: 500}}]
+      config: {log.retention.hours: 100, num.io.threads: 8}
+    connect: {machines: [a], connectors: [{name: sink, class: example.Sink, config: {topics: orders}}]}
+    topics:
+      - {name: orders, partitions: 6, config: {retention.ms: 1000000, cleanup.policy: delete}}
+      - {name: scratch, deleteData: true}
+      - {name: audit}
+    users:
+      shop: {write: [orders], groups: [g1, g2]}
+      report: {acls: [{deny: [Read], topics: [audit]}]}
+    jobs:
+      - {name: first, kind: producer, machine: a, topic: orders}
+      - {name: second, kind: producer, machine: a, topic: orders}
+`
+
+func revision(t *testing.T, file string) stack.Revision {
+	t.Helper()
+	src := source("test")
+	src.Offline = true
+	c, err := stack.ParseFile(src, []byte(file))
+	if err != nil {
+		t.Fatalf("%v\n%s", err, file)
+	}
+	return stack.Revision{Config: c, File: []byte(file)}
+}
+
+// outline returns a line for each difference with its effect and risks, and for each interrupted service.
+func outline(s stack.Summary) (lines []string) {
+	for _, d := range s.Differences {
+		line := fmt.Sprintf("%s %s: %s", d.Action, d.Key, d.Effect)
+		for i, set := range []bool{d.Restarts, d.Data, d.Access} {
+			if set {
+				line += []string{" restarts", " data", " access"}[i]
+			}
+		}
+		lines = append(lines, line)
+	}
+	for _, v := range s.Services {
+		lines = append(lines, fmt.Sprintf("%s %s on %s", v.Action, v.Unit, strings.Join(v.Machines, " ")))
+	}
+	return lines
+}
+
+func TestCompare(t *testing.T) {
+	const allBrokers = "restart weir-kafka.service on a b c d"
+	before := revision(t, reviewed)
+	for _, c := range []struct {
+		name, old, new string
+		// want lists the whole outline, unless its last line is "...".
+		want []string
+	}{
+		{"comment", "    topics:\n", "    topics: # all\n", nil},
+		{"order of topics", "      - {name: scratch, deleteData: true}\n      - {name: audit}\n", "      - {name: audit}\n      - {name: scratch, deleteData: true}\n", nil},
+		{"order of groups", "[g1, g2]", "[g2, g1]", nil},
+		{"explicit defaults", "      mode: kraft\n", "      mode: kraft\n      dataDir: /var/lib/weir/kafka\n      receipt: true\n      port: 9092\n", nil},
+
+		{"lower retention", "ms: 1000000", "ms: 999999", []string{"change topics[orders].config.retention.ms: live data"}},
+		{"higher retention", "ms: 1000000", "ms: 1000001", []string{"change topics[orders].config.retention.ms: live"}},
+		{"unlimited retention", "ms: 1000000", "ms: -1", []string{"change topics[orders].config.retention.ms: live"}},
+		{"unset retention", "retention.ms: 1000000, ", "", []string{"change topics[orders].config.retention.ms: live data"}},
+		{"new size limit", "{name: audit}", "{name: audit, config: {retention.bytes: 1000000000}}", []string{"change topics[audit].config.retention.bytes: live data"}},
+		{"cleanup policy", "policy: delete", `policy: "compact,delete"`, []string{"change topics[orders].config.cleanup.policy: live data"}},
+		{"removed topic", "      - {name: audit}\n", "", []string{"remove topics[audit]: live data"}},
+		{"renamed topic", "name: scratch", "name: scratch2", []string{"remove topics[scratch]: live data", "add topics[scratch2]: live"}},
+		{"deleteData on", "{name: audit}", "{name: audit, deleteData: true}", []string{"change topics[audit].deleteData: live data"}},
+		{"deleteData off", ", deleteData: true", "", []string{"change topics[scratch].deleteData: live"}},
+		{"fewer replicas", "{name: audit}", "{name: audit, replicationFactor: 2}", []string{"change topics[audit].replicationFactor: live data"}},
+		{"more partitions", "partitions: 6", "partitions: 7", []string{"change topics[orders].partitions: live"}},
+		{"fewer partitions", "partitions: 6", "partitions: 5", []string{"change topics[orders].partitions: refused"}},
+
+		{"dynamic setting", "threads: 8", "threads: 9", []string{"change kafka.config.num.io.threads: live"}},
+		{"static setting", "threads: 8", "threads: 8, queued.max.requests: 9", []string{"change kafka.config.queued.max.requests: rolls restarts", allBrokers}},
+		{"default retention", "hours: 100", "hours: 1", []string{"change kafka.config.log.retention.hours: rolls restarts data", "restart weir-kafka.service on a c d"}},
+		{"heap of one broker", "heap: 2g", "heap: 3g", []string{"change kafka.overrides[a].heap: rolls restarts", "restart weir-kafka.service on a"}},
+		{"retention of one broker", ", {machines: [b], config: {log.retention.hours: 500}}", "", []string{"remove kafka.overrides[b]: rolls restarts data", "restart weir-kafka.service on b"}},
+		{"data directory", "      mode: kraft\n", "      mode: kraft\n      dataDir: /srv/kafka\n", []string{"change kafka.dataDir: rolls restarts data", allBrokers}},
+		{"version", "4.4.0", "3.9.2", []string{"change kafka.version: steps restarts", "restart weir-connect.service on a", allBrokers}},
+		{"removed machine", ", {name: d, address: 10.0.0.4}", "", []string{"remove machines[d]: steps restarts data", "remove kafka.brokers.d: steps restarts data", "stop weir-kafka.service on d", "..."}},
+		{"renumbered broker", "{name: c, address: 10.0.0.3}, ", "", []string{"remove machines[c]: steps restarts data", "change kafka.brokers.d: refused", "..."}},
+
+		{"granted ACL", "[g1, g2]", "[g1, g2, g3]", []string{"add ACLs of shop: live access", "..."}},
+		{"removed denial", "topics: [audit]", "topics: [scratch]", []string{"remove ACLs of report: live access", "add ACLs of report: live access"}},
+		{"removed user", "      report: {acls: [{deny: [Read], topics: [audit]}]}\n", "", []string{"remove users.report: live access", "remove ACLs of report: live access"}},
+		{"authentication", "report: {", "report: {authentication: mtls, ", []string{"change users.report.authentication: live access"}},
+		{"password", "v1:one", "v1:two", []string{"change weir:password.shop: live access"}},
+		{"sign command", "sh sign.sh", "sh other.sh", []string{"change kafka.tls.sign: live access"}},
+		{"SSH configuration", "config: ssh_config", "config: other", []string{"change ssh.config: live access"}},
+		{"secrets provider", "encryptionsalt: v1:salt", "secretsprovider: other", []string{"remove encryptionsalt: live access", "add secretsprovider: live access"}},
+		{"Pulumi environment", "config:\n", "environment: [other]\nconfig:\n", []string{"add environment: unknown restarts data access"}},
+
+		{"connector's topics", "{topics: orders}", "{topics: audit}", []string{"change connect.connectors[sink].config.topics: live restarts", "add ACLs of job-connect: live access", "..."}},
+		{"job's flags", "{name: first,", "{name: first, interval: 1s,", []string{"change jobs[first].interval: live restarts"}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			if !strings.Contains(reviewed, c.old) {
+				t.Fatalf("the file does not contain %q", c.old)
+			}
+			got := outline(stack.Compare(before, revision(t, strings.Replace(reviewed, c.old, c.new, 1)), nil))
+			missing := slices.ContainsFunc(c.want, func(line string) bool { return line != "..." && !slices.Contains(got, line) })
+			if missing || !slices.Contains(c.want, "...") && len(got) != len(c.want) {
+				t.Errorf("got:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(c.want, "\n"))
+			}
+		})
+	}
+}
+
+func TestCompare_ReportsTheFilesThatARunUses(t *testing.T) {
+	same := revision(t, reviewed)
+	got := outline(stack.Compare(same, same, []string{"Pulumi.other.yaml", "Pulumi.yaml", "README.md", "ca.pem", "locks/kafka-4.4.1.yaml", "sign.sh", "ssh_config"}))
+	const unknown = ": unknown restarts data access"
+	want := []string{"change Pulumi.yaml" + unknown, "change ca.pem" + unknown, "change locks/kafka-4.4.1.yaml: rolls restarts access", "change sign.sh" + unknown, "change ssh_config" + unknown}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestCompare_HidesCredentials(t *testing.T) {
+	for _, edit := range [][2]string{
+		{"{topics: orders}", "{topics: orders, db.pw.key: hunter2}"},
+		{"connectors: [", "connectors: [{name: other, class: example.Sink, config: {topics: orders, api.key: hunter2}}, "},
+		{"v1:one", "v1:hunter2"},
+	} {
+		s := stack.Compare(revision(t, reviewed), revision(t, strings.Replace(reviewed, edit[0], edit[1], 1)), nil)
+		if text := fmt.Sprint(s); len(s.Differences) == 0 || strings.Contains(text, "hunter2") {
+			t.Errorf("%s: got %s", edit[1], text)
+		}
+	}
+}
+
+// Each server setting is reported with the effect in the reference, and no restart of a service is unexplained.
+func TestCompare_AgreesWithTheReference(t *testing.T) {
+	before := revision(t, threeServers)
+	for key, value := range stacktest.Others() {
+		s := stack.Compare(before, revision(t, stacktest.Change(t, threeServers, map[string]string{key: value})), nil)
+		want := stack.Changes()[key].How
+		if key == "Kafka.version" {
+			want = stack.Refused
+		}
+		if len(s.Differences) == 0 || s.Differences[0].Effect != want || want == stack.Live && len(s.Services) > 0 || want == stack.Rolls && len(s.Services) == 0 {
+			t.Errorf("%s: got %q, want the effect %s", key, outline(s), want)
+		}
+	}
+}

@@ -1,0 +1,31 @@
+package draft
+
+import (
+	"os"
+	"path/filepath"
+
+	"github.com/google/renameio/v2"
+
+	"weir/infra/stack"
+	"weir/ops/internal/app"
+	"weir/ops/internal/drive"
+)
+
+// SchemaFile is the name of the JSON Schema in the project directory.
+const SchemaFile = "weir.schema.json"
+
+// schemaComment makes YAML language servers check a stack file against the schema.
+const schemaComment = "# yaml-language-server: $schema=./" + SchemaFile + "\n"
+
+// writeSchema creates or updates the project's copy of the schema.
+func writeSchema(a *app.App, p drive.Project) error {
+	file := filepath.Join(p.Root, SchemaFile)
+	if text, err := os.ReadFile(file); err == nil && string(text) == stack.JSONSchema() {
+		return nil
+	}
+	if err := renameio.WriteFile(file, []byte(stack.JSONSchema()), 0o644, renameio.IgnoreUmask(), renameio.WithTempDir(p.Root)); err != nil {
+		return err
+	}
+	a.Console.Note("wrote " + app.Relative(file) + ", with which editors complete and check the stack file")
+	return nil
+}

@@ -1,0 +1,118 @@
+// Package validate checks a stack file offline, and compares it with its version in a Git commit.
+package validate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"weir/infra/stack"
+	"weir/ops/internal/drive"
+	"weir/ops/internal/exit"
+	"weir/ops/internal/ui/table"
+	"weir/provision/hint"
+	"weir/provision/problem"
+)
+
+// Document is the result of checking a stack file.
+type Document struct {
+	// Stack is the name of the stack.
+	Stack string `json:"stack"`
+	// Valid is true if the stack file has no problems.
+	Valid bool `json:"valid"`
+	// Error is the reason that the command failed, including any problems.
+	Error string `json:"error,omitempty"`
+	// Problems lists the errors in the stack file.
+	Problems []Problem `json:"problems,omitempty"`
+	// Warnings lists the settings that are valid but probably a mistake.
+	Warnings []Problem `json:"warnings,omitempty"`
+	// Against is the value of --against.
+	Against string `json:"against,omitempty"`
+	// Commit is the commit that against refers to.
+	Commit string `json:"commit,omitempty"`
+	// Summary describes the changes since the commit. It is omitted without --against, and after an error.
+	Summary *stack.Summary `json:"summary,omitempty"`
+}
+
+// Problem is an error or a warning.
+type Problem struct {
+	// File is the path of the file, relative to the project directory.
+	File string `json:"file"`
+	// Line is the line of the value, or of the enclosing section if the value is missing.
+	Line int `json:"line,omitempty"`
+	// Path identifies the value, such as machines[1].address.
+	Path string `json:"path,omitempty"`
+	// Message describes the problem and how to fix it.
+	Message string `json:"message"`
+}
+
+func (p Problem) String() string {
+	return table.Printable(p.File + ": " + problem.Problem{Path: p.Path, Line: p.Line, Message: p.Message}.String())
+}
+
+func problems(file string, list problem.List) (all []Problem) {
+	for _, p := range list {
+		all = append(all, Problem{File: file, Line: p.Line, Path: p.Path, Message: p.Message})
+	}
+	return all
+}
+
+// Run checks a stack's file and, unless against is "", compares it with that Git ref. After an error, the document holds
+// what is known.
+func Run(ctx context.Context, p drive.Project, name, against string) (Document, error) {
+	d, file := Document{Stack: name, Against: against}, filepath.Base(p.StackFile(name))
+	now, err := load(p, name, func(file string) ([]byte, error) { return os.ReadFile(filepath.Join(p.Root, file)) })
+	if errors.Is(err, fs.ErrNotExist) {
+		others, _ := p.Declared(name)
+		return d, exit.Usage(hint.Wrap(fmt.Errorf("stack %s has no stack file (%s)%s", name, file, others), "select a stack with --stack"))
+	}
+	if invalid, ok := errors.AsType[*problem.Error](err); ok {
+		d.Problems = problems(file, invalid.Problems)
+	}
+	if err != nil {
+		return d, exit.Usage(fmt.Errorf("%s: %w", file, err))
+	}
+	d.Valid, d.Warnings = true, problems(file, stack.Located(now.File, now.Config.Warnings()))
+	if against == "" {
+		return d, nil
+	}
+	err = d.compare(ctx, p, now)
+	return d, err
+}
+
+// load parses a stack file from the project's files.
+func load(p drive.Project, name string, read func(file string) ([]byte, error)) (r stack.Revision, err error) {
+	if r.File, err = read(filepath.Base(p.StackFile(name))); err != nil {
+		return stack.Revision{}, err
+	}
+	r.Config, err = stack.ParseFile(stack.Source{Stack: name, Root: p.Root, Home: "~", Offline: true}, r.File)
+	return r, err
+}
+
+func (d *Document) compare(ctx context.Context, p drive.Project, now stack.Revision) error {
+	base, err := openCommit(ctx, p.Root, d.Against)
+	if err != nil {
+		return exit.Usage(err)
+	}
+	d.Commit = base.id
+	touched, err := base.touched()
+	if err != nil {
+		return err
+	}
+	was, err := load(p, d.Stack, base.ReadFile)
+	invalid, isInvalid := errors.AsType[*problem.Error](err)
+	switch {
+	case base.failure != nil:
+		return base.failure
+	case isInvalid: // not an error, because the change may be the one that fixes the file
+		d.Summary = new(stack.Incomparable(filepath.Base(p.StackFile(d.Stack)), "the old version is invalid, so nothing was compared: "+invalid.Problems[0].String()))
+	case err == nil || errors.Is(err, fs.ErrNotExist):
+		d.Summary = new(stack.Compare(was, now, touched))
+	default:
+		return err
+	}
+	return nil
+}

@@ -1,0 +1,34 @@
+package validate
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"weir/infra/stack"
+	"weir/ops/internal/ui/table"
+)
+
+func TestMarkdown_KeepsTextFromTheFileInCodeBlocks(t *testing.T) {
+	const text = "x\n```\n# <b>@all</b>\x1b[2J"
+	d := Document{Stack: "prod", Summary: &stack.Summary{Differences: []stack.Difference{{Key: text, Action: "change", To: text, Note: text}}}}
+	got := Markdown(d)
+	_, rest, _ := strings.Cut(got, "````text\n")
+	if block, _, closed := strings.Cut(rest, "\n````\n"); !closed || strings.Count(block, "@all") != strings.Count(got, "@all") {
+		t.Errorf("text is outside the code block:\n%s", got)
+	}
+	if strings.Contains(got+Text(d, table.Style{}), "\x1b") {
+		t.Error("the output has an escape sequence")
+	}
+}
+
+func TestMarkdown_LongSectionHidesNoOther(t *testing.T) {
+	s := stack.Summary{Differences: []stack.Difference{{Key: "users.shop", Action: "add", Access: true}}}
+	for i := range 10_000 {
+		s.Differences = append(s.Differences, stack.Difference{Key: fmt.Sprintf("topics[t%d]", i), Action: "remove", Data: true})
+	}
+	const gitHubLimit = 65_536
+	if got := Markdown(Document{Stack: "prod", Summary: &s}); len(got) > gitHubLimit || !strings.Contains(got, "lines omitted") || !strings.Contains(got, "add users.shop") {
+		t.Errorf("got %d bytes, ending in:\n%s", len(got), got[len(got)-400:])
+	}
+}
