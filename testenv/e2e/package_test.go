@@ -58,7 +58,9 @@ func testPackage_WorksWithoutCheckout(t *testing.T) {
 	step(t, "shared run history", func(t *testing.T) { wantSharedRunHistory(t, d) })
 	step(t, "CI pipeline", func(t *testing.T) { wantPipeline(t, d) })
 
-	step(t, "tracked files", func(t *testing.T) { wantTracked(t, d, "/root/our/kafka", "Pulumi.shop.yaml", "Pulumi.yaml") })
+	step(t, "tracked files", func(t *testing.T) {
+		wantTracked(t, d, "/root/our/kafka", "Pulumi.shop.yaml", "Pulumi.yaml", "weir.schema.json")
+	})
 	step(t, "up without a machine", func(t *testing.T) { wantUpWithoutMachine(t, d, in) })
 
 	step(t, "upgrade the package", func(t *testing.T) {
@@ -208,25 +210,30 @@ func wantSharedRunHistory(t *testing.T, d workstation) {
 	wantAll(t, output, "up --yes", "done")
 }
 
-// wantPipeline runs the steps of the manual's GitHub Actions workflow the way a runner would: in a checkout
-// with no local state, without a terminal, and with two secrets. It does not post the pull request comment.
+// wantPipeline runs the steps of the manual's GitHub Actions workflows the way a runner would: in a checkout with no
+// local state, and without a terminal. Only the steps of the protected branch get the passphrase. The workstation has no
+// Git, so it omits --against.
 func wantPipeline(t *testing.T, d workstation) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(repositoryOf(t), "docs", "teams.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	steps := regexp.MustCompile("(?m)^        run: (ops .* --stack )prod(.*)$").FindAllStringSubmatch(string(text), -1)
-	if len(steps) != 2 {
-		t.Fatalf("the manual's workflow has %d steps of ops, want a plan and its application", len(steps))
+	var steps []string
+	for _, step := range regexp.MustCompile("(?m)^        run: (ops .* --stack )prod(.*)$").FindAllStringSubmatch(string(text), -1) {
+		steps = append(steps, step[1]+"shop"+strings.Replace(step[2], " --against HEAD^", "", 1))
 	}
-	const checkout = `rm -rf /root/runner && mkdir /root/runner && cd /root/runner && cp /root/our/kafka/Pulumi*.yaml . && export PULUMI_CONFIG_PASSPHRASE="$(cat /root/our/kafka/.weir/passphrase)" && `
+	if len(steps) != 3 {
+		t.Fatalf("the manual's workflows have %d steps of ops, want validate, preview and up", len(steps))
+	}
+	const checkout = `rm -rf /root/runner && mkdir /root/runner && cd /root/runner && cp /root/our/kafka/Pulumi*.yaml . && export GITHUB_STEP_SUMMARY=summary.md && `
+	const protected = checkout + `export PULUMI_CONFIG_PASSPHRASE="$(cat /root/our/kafka/.weir/passphrase)" && `
 	d.run(t, "install -d /srv/states; cd /root/our/kafka && ops state move file:///srv/states")
-	comment := d.run(t, checkout+steps[0][1]+"shop"+steps[0][2]+" && cat plan.md")
-	wantAll(t, comment, "### Stack shop", ": no changes")
-	wantAll(t, d.run(t, checkout+"WEIR_FETCHED=/srv/fetched "+steps[1][1]+"shop"+steps[1][2]), "no changes, checked in")
-	refused := d.run(t, checkout+"sed -i 's/^    ssh:/    unheard: of\\n&/' Pulumi.shop.yaml; ! "+steps[0][1]+"shop"+steps[0][2]+"; cat plan.md; rm -r /root/runner")
-	wantAll(t, refused, "would fail without making any changes", "unheard")
+	wantAll(t, d.run(t, checkout+steps[0]+" && cat summary.md"), "Pulumi.shop.yaml is valid")
+	wantAll(t, d.run(t, protected+steps[1]+" && cat summary.md"), "### Stack shop", ": no changes")
+	wantAll(t, d.run(t, protected+"WEIR_FETCHED=/srv/fetched "+steps[2]), "no changes, checked in")
+	refused := d.run(t, checkout+"sed -i 's/^    ssh:/    unheard: of\\n&/' Pulumi.shop.yaml; ! "+steps[0]+"; cat summary.md; rm -r /root/runner")
+	wantAll(t, refused, "Validation failed", "unheard")
 }
 
 // wantTracked checks which files Git would track in a directory on the workstation.
