@@ -2,6 +2,7 @@ package monitoring
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -189,8 +190,14 @@ func (s Spec) addServer(state *machine.State, m Machine) {
 	state.Files = append(state.Files, configFile("consoles/"+consoleName, s.Console()))
 	add(state, prometheus(), ServerUnit, ServerPort, service("Prometheus of cluster "+s.Cluster, prometheus().Provides,
 		"--config.file="+configDir+"/prometheus.yml", "--storage.tsdb.path="+home+"/prometheus", retentionFlag+cmp.Or(s.Retention, DefaultRetention),
-		"--web.console.templates="+configDir+"/consoles", "--web.listen-address="+address.WithPort(m.Listen, ServerPort)),
+		fmt.Sprintf("--query.lookback-delta=%.0fs", s.lookback().Seconds()), "--web.console.templates="+configDir+"/consoles", "--web.listen-address="+address.WithPort(m.Listen, ServerPort)),
 		[]machine.File{alerts, configFile("prometheus.yml", s.Config())})
+}
+
+// lookback returns how long a series counts after its last sample. A restart of Prometheus writes no staleness markers for the
+// targets that it removes, so the alerts of a replaced machine fire for that long. Prometheus's default is five minutes.
+func (s Spec) lookback() time.Duration {
+	return min(max(4*cmp.Or(s.Interval, DefaultInterval), time.Minute), 5*time.Minute)
 }
 
 // Off is the value that disables an alert.

@@ -78,9 +78,15 @@ func (w monitoredCluster) firing(t *testing.T, alerts ...string) {
 
 func (p project) alerts(t *testing.T, stack string, within time.Duration, alerts ...string) {
 	t.Helper()
+	var last string
+	defer func() {
+		if t.Failed() {
+			t.Log(last)
+		}
+	}()
 	eventuallyWithin(t, within, fmt.Sprintf("alerts %v in ops status", alerts), func() bool {
 		r, err := p.ops(t.Context(), "status", "--stack", stack)
-		if err != nil {
+		if last = r.all(); err != nil {
 			t.Fatal(err)
 		}
 		return !slices.ContainsFunc(alerts, func(name string) bool { return !strings.Contains(r.stdout, "\n"+name+" ") }) &&
