@@ -25,7 +25,7 @@ type object = map[string]any
 // tests in package docs check it against the manual's examples.
 func TestSchemaReferenceIsUpToDate(t *testing.T) {
 	s := readSchema(t)
-	definitions := object{"Secret": secretSchema()}
+	definitions := object{"Secret": secretSchema(), "IncludedFile": includedFileSchema(t)}
 	for _, name := range s.sections() {
 		definitions[name] = s.sectionSchema(t, name)
 	}
@@ -96,6 +96,20 @@ func (s *schema) configSchema() object {
 			{"enum": []string{config.Namespace + config.KeyCluster, config.KeyCluster}}, {"pattern": secrets},
 			{"pattern": ":", "not": object{"pattern": "^" + config.Namespace}},
 		}},
+	}
+}
+
+// includedFileSchema describes an included file. As in the parser, it must have a key, and each key a value.
+func includedFileSchema(t *testing.T) object {
+	s, properties := parseSchema(t, "../internal/config/config.go", "../internal/config/include.go"), object{}
+	for _, f := range s.keys("Declarations") {
+		property := s.typeSchema(t, f.Type, false)
+		property["type"], property["description"] = property["type"].([]string)[0], description(strings.TrimPrefix(commentOf(f), f.Names[0].Name+" "))
+		properties[key(f)] = property
+	}
+	return object{
+		"description": "A file that the stack file lists under `include`.", "type": "object",
+		"properties": properties, "additionalProperties": false, "minProperties": 1,
 	}
 }
 

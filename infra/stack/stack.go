@@ -81,6 +81,8 @@ type (
 	Monitoring = config.Monitoring
 	// Topic declares a Kafka topic.
 	Topic = config.Topic
+	// TopicRules restricts the declared topics.
+	TopicRules = config.TopicRules
 	// User holds the permissions of a user of a secured cluster. In its lists, a trailing * matches any suffix, as
 	// in "prices.*".
 	User = config.User

@@ -56,6 +56,8 @@ type clusterArgs struct {
 	Containers *ClusterContainers `pulumi:"containers"`
 	// Installs a Hadoop file system on the same machines. Use `{}` for a NameNode on the first machine and a DataNode on every machine.
 	Hdfs *ClusterHDFS `pulumi:"hdfs"`
+	// Lists files that declare more topics, users and connectors, by their paths in the project directory. The limits are 200 files and 4 MiB in total. See [Team files](docs/team-files.md).
+	Include []string `pulumi:"include"`
 	// Controls the installation of a Java runtime.
 	Java *ClusterJava `pulumi:"java"`
 	// Lists the programs that run on the machines.
@@ -76,6 +78,8 @@ type clusterArgs struct {
 	Spark *ClusterSpark `pulumi:"spark"`
 	// Configures how weir connects to machines other than containers.
 	Ssh *ClusterSSH `pulumi:"ssh"`
+	// Restricts the topics that the stack file and its included files may declare.
+	TopicRules *ClusterTopicRules `pulumi:"topicRules"`
 	// Lists the cluster's topics. The topics that jobs need are appended automatically.
 	Topics []ClusterTopic `pulumi:"topics"`
 	// Maps each username to its permissions in a secured cluster. weir generates a password for each user unless the secret `password.NAME` is set.
@@ -92,6 +96,8 @@ type ClusterArgs struct {
 	Containers ClusterContainersPtrInput
 	// Installs a Hadoop file system on the same machines. Use `{}` for a NameNode on the first machine and a DataNode on every machine.
 	Hdfs ClusterHDFSPtrInput
+	// Lists files that declare more topics, users and connectors, by their paths in the project directory. The limits are 200 files and 4 MiB in total. See [Team files](docs/team-files.md).
+	Include pulumi.StringArrayInput
 	// Controls the installation of a Java runtime.
 	Java ClusterJavaPtrInput
 	// Lists the programs that run on the machines.
@@ -112,6 +118,8 @@ type ClusterArgs struct {
 	Spark ClusterSparkPtrInput
 	// Configures how weir connects to machines other than containers.
 	Ssh ClusterSSHPtrInput
+	// Restricts the topics that the stack file and its included files may declare.
+	TopicRules ClusterTopicRulesPtrInput
 	// Lists the cluster's topics. The topics that jobs need are appended automatically.
 	Topics ClusterTopicArrayInput
 	// Maps each username to its permissions in a secured cluster. weir generates a password for each user unless the secret `password.NAME` is set.

@@ -5823,6 +5823,222 @@ func (o ClusterTopicArrayOutput) Index(i pulumi.IntInput) ClusterTopicOutput {
 	}).(ClusterTopicOutput)
 }
 
+// TopicRules restricts the declared topics. The rules do not apply to topics that jobs imply or that clients create.
+type ClusterTopicRules struct {
+	// Lists the topics to which no rule applies. A trailing * matches any suffix.
+	Exempt []string `pulumi:"exempt"`
+	// The highest allowed number of partitions of a topic.
+	MaxPartitions *int `pulumi:"maxPartitions"`
+	// The longest allowed retention in hours, days or weeks, such as `30d`. It applies to `retention.ms`, or to the brokers' default if a topic omits that. It also requires a `cleanup.policy` that contains `delete`.
+	MaxRetention *string `pulumi:"maxRetention"`
+	// The lowest allowed replication factor.
+	MinReplicationFactor *int `pulumi:"minReplicationFactor"`
+	// A regular expression in RE2 syntax that the whole name of each topic must match.
+	NamePattern *string `pulumi:"namePattern"`
+}
+
+// ClusterTopicRulesInput is an input type that accepts ClusterTopicRulesArgs and ClusterTopicRulesOutput values.
+// You can construct a concrete instance of `ClusterTopicRulesInput` via:
+//
+//	ClusterTopicRulesArgs{...}
+type ClusterTopicRulesInput interface {
+	pulumi.Input
+
+	ToClusterTopicRulesOutput() ClusterTopicRulesOutput
+	ToClusterTopicRulesOutputWithContext(context.Context) ClusterTopicRulesOutput
+}
+
+// TopicRules restricts the declared topics. The rules do not apply to topics that jobs imply or that clients create.
+type ClusterTopicRulesArgs struct {
+	// Lists the topics to which no rule applies. A trailing * matches any suffix.
+	Exempt pulumi.StringArrayInput `pulumi:"exempt"`
+	// The highest allowed number of partitions of a topic.
+	MaxPartitions pulumi.IntPtrInput `pulumi:"maxPartitions"`
+	// The longest allowed retention in hours, days or weeks, such as `30d`. It applies to `retention.ms`, or to the brokers' default if a topic omits that. It also requires a `cleanup.policy` that contains `delete`.
+	MaxRetention pulumi.StringPtrInput `pulumi:"maxRetention"`
+	// The lowest allowed replication factor.
+	MinReplicationFactor pulumi.IntPtrInput `pulumi:"minReplicationFactor"`
+	// A regular expression in RE2 syntax that the whole name of each topic must match.
+	NamePattern pulumi.StringPtrInput `pulumi:"namePattern"`
+}
+
+func (ClusterTopicRulesArgs) ElementType() reflect.Type {
+	return reflect.TypeOf((*ClusterTopicRules)(nil)).Elem()
+}
+
+func (i ClusterTopicRulesArgs) ToClusterTopicRulesOutput() ClusterTopicRulesOutput {
+	return i.ToClusterTopicRulesOutputWithContext(context.Background())
+}
+
+func (i ClusterTopicRulesArgs) ToClusterTopicRulesOutputWithContext(ctx context.Context) ClusterTopicRulesOutput {
+	return pulumi.ToOutputWithContext(ctx, i).(ClusterTopicRulesOutput)
+}
+
+func (i ClusterTopicRulesArgs) ToClusterTopicRulesPtrOutput() ClusterTopicRulesPtrOutput {
+	return i.ToClusterTopicRulesPtrOutputWithContext(context.Background())
+}
+
+func (i ClusterTopicRulesArgs) ToClusterTopicRulesPtrOutputWithContext(ctx context.Context) ClusterTopicRulesPtrOutput {
+	return pulumi.ToOutputWithContext(ctx, i).(ClusterTopicRulesOutput).ToClusterTopicRulesPtrOutputWithContext(ctx)
+}
+
+// ClusterTopicRulesPtrInput is an input type that accepts ClusterTopicRulesArgs, ClusterTopicRulesPtr and ClusterTopicRulesPtrOutput values.
+// You can construct a concrete instance of `ClusterTopicRulesPtrInput` via:
+//
+//	        ClusterTopicRulesArgs{...}
+//
+//	or:
+//
+//	        nil
+type ClusterTopicRulesPtrInput interface {
+	pulumi.Input
+
+	ToClusterTopicRulesPtrOutput() ClusterTopicRulesPtrOutput
+	ToClusterTopicRulesPtrOutputWithContext(context.Context) ClusterTopicRulesPtrOutput
+}
+
+type clusterTopicRulesPtrType ClusterTopicRulesArgs
+
+func ClusterTopicRulesPtr(v *ClusterTopicRulesArgs) ClusterTopicRulesPtrInput {
+	return (*clusterTopicRulesPtrType)(v)
+}
+
+func (*clusterTopicRulesPtrType) ElementType() reflect.Type {
+	return reflect.TypeOf((**ClusterTopicRules)(nil)).Elem()
+}
+
+func (i *clusterTopicRulesPtrType) ToClusterTopicRulesPtrOutput() ClusterTopicRulesPtrOutput {
+	return i.ToClusterTopicRulesPtrOutputWithContext(context.Background())
+}
+
+func (i *clusterTopicRulesPtrType) ToClusterTopicRulesPtrOutputWithContext(ctx context.Context) ClusterTopicRulesPtrOutput {
+	return pulumi.ToOutputWithContext(ctx, i).(ClusterTopicRulesPtrOutput)
+}
+
+// TopicRules restricts the declared topics. The rules do not apply to topics that jobs imply or that clients create.
+type ClusterTopicRulesOutput struct{ *pulumi.OutputState }
+
+func (ClusterTopicRulesOutput) ElementType() reflect.Type {
+	return reflect.TypeOf((*ClusterTopicRules)(nil)).Elem()
+}
+
+func (o ClusterTopicRulesOutput) ToClusterTopicRulesOutput() ClusterTopicRulesOutput {
+	return o
+}
+
+func (o ClusterTopicRulesOutput) ToClusterTopicRulesOutputWithContext(ctx context.Context) ClusterTopicRulesOutput {
+	return o
+}
+
+func (o ClusterTopicRulesOutput) ToClusterTopicRulesPtrOutput() ClusterTopicRulesPtrOutput {
+	return o.ToClusterTopicRulesPtrOutputWithContext(context.Background())
+}
+
+func (o ClusterTopicRulesOutput) ToClusterTopicRulesPtrOutputWithContext(ctx context.Context) ClusterTopicRulesPtrOutput {
+	return o.ApplyTWithContext(ctx, func(_ context.Context, v ClusterTopicRules) *ClusterTopicRules {
+		return &v
+	}).(ClusterTopicRulesPtrOutput)
+}
+
+// Lists the topics to which no rule applies. A trailing * matches any suffix.
+func (o ClusterTopicRulesOutput) Exempt() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v ClusterTopicRules) []string { return v.Exempt }).(pulumi.StringArrayOutput)
+}
+
+// The highest allowed number of partitions of a topic.
+func (o ClusterTopicRulesOutput) MaxPartitions() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v ClusterTopicRules) *int { return v.MaxPartitions }).(pulumi.IntPtrOutput)
+}
+
+// The longest allowed retention in hours, days or weeks, such as `30d`. It applies to `retention.ms`, or to the brokers' default if a topic omits that. It also requires a `cleanup.policy` that contains `delete`.
+func (o ClusterTopicRulesOutput) MaxRetention() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v ClusterTopicRules) *string { return v.MaxRetention }).(pulumi.StringPtrOutput)
+}
+
+// The lowest allowed replication factor.
+func (o ClusterTopicRulesOutput) MinReplicationFactor() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v ClusterTopicRules) *int { return v.MinReplicationFactor }).(pulumi.IntPtrOutput)
+}
+
+// A regular expression in RE2 syntax that the whole name of each topic must match.
+func (o ClusterTopicRulesOutput) NamePattern() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v ClusterTopicRules) *string { return v.NamePattern }).(pulumi.StringPtrOutput)
+}
+
+type ClusterTopicRulesPtrOutput struct{ *pulumi.OutputState }
+
+func (ClusterTopicRulesPtrOutput) ElementType() reflect.Type {
+	return reflect.TypeOf((**ClusterTopicRules)(nil)).Elem()
+}
+
+func (o ClusterTopicRulesPtrOutput) ToClusterTopicRulesPtrOutput() ClusterTopicRulesPtrOutput {
+	return o
+}
+
+func (o ClusterTopicRulesPtrOutput) ToClusterTopicRulesPtrOutputWithContext(ctx context.Context) ClusterTopicRulesPtrOutput {
+	return o
+}
+
+func (o ClusterTopicRulesPtrOutput) Elem() ClusterTopicRulesOutput {
+	return o.ApplyT(func(v *ClusterTopicRules) ClusterTopicRules {
+		if v != nil {
+			return *v
+		}
+		var ret ClusterTopicRules
+		return ret
+	}).(ClusterTopicRulesOutput)
+}
+
+// Lists the topics to which no rule applies. A trailing * matches any suffix.
+func (o ClusterTopicRulesPtrOutput) Exempt() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v *ClusterTopicRules) []string {
+		if v == nil {
+			return nil
+		}
+		return v.Exempt
+	}).(pulumi.StringArrayOutput)
+}
+
+// The highest allowed number of partitions of a topic.
+func (o ClusterTopicRulesPtrOutput) MaxPartitions() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v *ClusterTopicRules) *int {
+		if v == nil {
+			return nil
+		}
+		return v.MaxPartitions
+	}).(pulumi.IntPtrOutput)
+}
+
+// The longest allowed retention in hours, days or weeks, such as `30d`. It applies to `retention.ms`, or to the brokers' default if a topic omits that. It also requires a `cleanup.policy` that contains `delete`.
+func (o ClusterTopicRulesPtrOutput) MaxRetention() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *ClusterTopicRules) *string {
+		if v == nil {
+			return nil
+		}
+		return v.MaxRetention
+	}).(pulumi.StringPtrOutput)
+}
+
+// The lowest allowed replication factor.
+func (o ClusterTopicRulesPtrOutput) MinReplicationFactor() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v *ClusterTopicRules) *int {
+		if v == nil {
+			return nil
+		}
+		return v.MinReplicationFactor
+	}).(pulumi.IntPtrOutput)
+}
+
+// A regular expression in RE2 syntax that the whole name of each topic must match.
+func (o ClusterTopicRulesPtrOutput) NamePattern() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *ClusterTopicRules) *string {
+		if v == nil {
+			return nil
+		}
+		return v.NamePattern
+	}).(pulumi.StringPtrOutput)
+}
+
 // User holds the permissions of a user of a secured cluster. In its lists, a trailing * matches any suffix, as in "prices.*".
 type ClusterUser struct {
 	// Holds additional rules for permissions that the lists above do not cover.
@@ -11418,6 +11634,8 @@ func init() {
 	pulumi.RegisterInputType(reflect.TypeOf((*ClusterTLSPtrInput)(nil)).Elem(), ClusterTLSArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*ClusterTopicInput)(nil)).Elem(), ClusterTopicArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*ClusterTopicArrayInput)(nil)).Elem(), ClusterTopicArray{})
+	pulumi.RegisterInputType(reflect.TypeOf((*ClusterTopicRulesInput)(nil)).Elem(), ClusterTopicRulesArgs{})
+	pulumi.RegisterInputType(reflect.TypeOf((*ClusterTopicRulesPtrInput)(nil)).Elem(), ClusterTopicRulesArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*ClusterUserInput)(nil)).Elem(), ClusterUserArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*ClusterUserMapInput)(nil)).Elem(), ClusterUserMap{})
 	pulumi.RegisterInputType(reflect.TypeOf((*ClusterZooKeeperInput)(nil)).Elem(), ClusterZooKeeperArgs{})
@@ -11533,6 +11751,8 @@ func init() {
 	pulumi.RegisterOutputType(ClusterTLSPtrOutput{})
 	pulumi.RegisterOutputType(ClusterTopicOutput{})
 	pulumi.RegisterOutputType(ClusterTopicArrayOutput{})
+	pulumi.RegisterOutputType(ClusterTopicRulesOutput{})
+	pulumi.RegisterOutputType(ClusterTopicRulesPtrOutput{})
 	pulumi.RegisterOutputType(ClusterUserOutput{})
 	pulumi.RegisterOutputType(ClusterUserMapOutput{})
 	pulumi.RegisterOutputType(ClusterZooKeeperOutput{})

@@ -19,6 +19,8 @@ type Problem struct {
 	// Line is the line number of the value, or of the enclosing section if the value is missing. It is 0 if
 	// unknown.
 	Line int
+	// File is the included file that Path and Line refer to. It is empty for the main input.
+	File string
 }
 
 func (p Problem) String() string {
@@ -28,6 +30,9 @@ func (p Problem) String() string {
 	}
 	if p.Line > 0 {
 		text = fmt.Sprintf("line %d: %s", p.Line, text)
+	}
+	if p.File != "" {
+		text = p.File + ": " + text
 	}
 	return text
 }

@@ -6,6 +6,7 @@ import (
 	"weir/infra/internal/component"
 	"weir/infra/internal/config"
 	"weir/infra/internal/declare"
+	"weir/infra/internal/include"
 	shared "weir/provision/catalog"
 	"weir/provision/inventory"
 	"weir/provision/preflight"
@@ -28,7 +29,7 @@ func Warnings(c config.Config) problem.List {
 	for _, comp := range Configured(c) {
 		comp.Warn(c, &w)
 	}
-	return w.List()
+	return include.Locate(c.Included, w.List())
 }
 
 // Settings returns all pass-through settings, keyed by config path.

@@ -52,7 +52,14 @@ type Config struct {
 	Users map[string]User `yaml:"users" json:",omitempty"`
 	// Jobs lists the programs that run on the machines.
 	Jobs []Job `yaml:"jobs"`
+	// Include lists files that declare more topics, users and connectors, by their paths in the project directory.
+	// The limits are 200 files and 4 MiB in total. See [Team files](../team-files.md).
+	Include []string `yaml:"include" json:",omitempty"`
+	// TopicRules restricts the topics that the stack file and its included files may declare.
+	TopicRules TopicRules `yaml:"topicRules" json:",omitzero"`
 
+	// Included holds the files that Include lists. Topics, Users and Connect already contain their entries.
+	Included []IncludedFile `yaml:"-" json:"-"`
 	// Secrets holds the stack's secret config values, which are never part of weir:cluster.
 	Secrets Secrets `yaml:"-"`
 	// Passwords holds the password.NAME secrets, keyed by username.
@@ -647,6 +654,22 @@ type Topic struct {
 	NeedsAllReplicas bool `yaml:"needsAllReplicas" json:",omitempty"`
 	// ImpliedBy is the name of the job that needs the topic, if the topic was not declared explicitly.
 	ImpliedBy string `yaml:"-"`
+}
+
+// TopicRules restricts the declared topics. The rules do not apply to topics that jobs imply or that clients create.
+type TopicRules struct {
+	// NamePattern is a regular expression in RE2 syntax that the whole name of each topic must match. Optional.
+	NamePattern string `yaml:"namePattern"`
+	// MinReplicationFactor is the lowest allowed replication factor. Optional.
+	MinReplicationFactor int16 `yaml:"minReplicationFactor"`
+	// MaxPartitions is the highest allowed number of partitions of a topic. Optional.
+	MaxPartitions int32 `yaml:"maxPartitions"`
+	// MaxRetention is the longest allowed retention in hours, days or weeks, such as `30d`. It applies to
+	// `retention.ms`, or to the brokers' default if a topic omits that. It also requires a `cleanup.policy` that
+	// contains `delete`. Optional.
+	MaxRetention string `yaml:"maxRetention" number:"text"`
+	// Exempt lists the topics to which no rule applies. A trailing * matches any suffix.
+	Exempt []string `yaml:"exempt"`
 }
 
 // User holds the permissions of a user of a secured cluster. In its lists, a trailing * matches any suffix, as

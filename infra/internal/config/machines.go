@@ -56,5 +56,6 @@ func Numbered[N int | int32](machines []Machine, first N) map[string]N {
 func (c Config) Equal(other Config) bool {
 	c.SSH.file, other.SSH.file = nil, nil
 	c.Root, other.Root = "", ""
+	c.Included, other.Included = nil, nil
 	return reflect.DeepEqual(c, other)
 }

@@ -24,6 +24,9 @@ type Source struct {
 	// Offline parses a file that may not be trusted. The parser then opens no key, archive or lock file, and ignores
 	// ssh.config, which can run commands. The Config can be checked and compared, but not applied.
 	Offline bool
+	// ReadIncluded returns the content of an included file, given its clean, slash-separated path in the project. The
+	// error for a missing file wraps fs.ErrNotExist. If it is nil, the files are read from Root.
+	ReadIncluded func(name string) ([]byte, error)
 	// Unpinned allows machines whose host keys are not known yet.
 	Unpinned bool
 	// Unknown lists the paths of the values that are placeholders, because a preview does not know them yet.

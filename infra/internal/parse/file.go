@@ -9,6 +9,7 @@ import (
 
 	"weir/infra/internal/catalog"
 	"weir/infra/internal/config"
+	"weir/infra/internal/include"
 	"weir/infra/internal/stackfile"
 	"weir/provision/problem"
 )
@@ -66,15 +67,26 @@ func parseFile(src config.Source, file []byte) (config.Config, problem.List) {
 		}
 		return config.Config{}, append(problems, stackfile.CharacterProblems(file, false)...)
 	}
-	c, found := parseNode(src, cluster)
-	if len(found) == 0 {
-		c, found = roundTrip(src, c, file)
-	}
+	c, found := parseCluster(src, cluster, file)
 	for i, p := range found {
-		found[i].Line = stackfile.LineOf(cluster, p.Path)
+		if p.File == "" && p.Line == 0 {
+			found[i].Line = stackfile.LineOf(cluster, p.Path)
+		}
 	}
 	if problems = append(problems, found...); len(problems) > 0 {
 		problems = append(problems, stackfile.CharacterProblems(file, false)...)
+	}
+	return c, problems
+}
+
+// parseCluster parses the weir:cluster node of a file, and returns the config as the program will receive it.
+func parseCluster(src config.Source, cluster *yaml.Node, file []byte) (c config.Config, problems problem.List) {
+	if include.Listed(cluster) {
+		if c, problems = parseIncluding(src, cluster, "Pulumi."+src.Stack+".yaml"); len(problems) == 0 {
+			_, problems = passedCluster(src, file)
+		}
+	} else if c, problems = parseNode(src, cluster, nil); len(problems) == 0 {
+		c, problems = roundTrip(src, c, file)
 	}
 	return c, problems
 }

@@ -11,6 +11,7 @@ import (
 
 	"weir/infra/internal/catalog"
 	"weir/infra/internal/config"
+	"weir/infra/internal/include"
 	"weir/infra/internal/validate"
 	"weir/provision/problem"
 )
@@ -33,15 +34,19 @@ func parse(src config.Source) (config.Config, problem.List) {
 		problems.Add("weir:cluster", "cannot be parsed: %v", err)
 		return config.Config{}, problems
 	}
-	return parseNode(src, &node)
+	cluster := &node
+	if node.Kind == yaml.DocumentNode {
+		cluster = node.Content[0]
+	}
+	if include.Listed(cluster) {
+		return parseIncluding(src, cluster, "")
+	}
+	return parseNode(src, cluster, nil)
 }
 
-// parseNode is like parse, but takes an already parsed YAML node.
-func parseNode(src config.Source, node *yaml.Node) (config.Config, problem.List) {
-	if node.Kind == yaml.DocumentNode {
-		node = node.Content[0]
-	}
-	c := config.Config{Secrets: src.Secrets, Passwords: src.Passwords, KafkaSecrets: src.KafkaSecrets, Root: src.Root, Offline: src.Offline}
+// parseNode is like parse, but takes an already parsed YAML node, into which the given files have been merged.
+func parseNode(src config.Source, node *yaml.Node, included []config.IncludedFile) (config.Config, problem.List) {
+	c := config.Config{Secrets: src.Secrets, Passwords: src.Passwords, KafkaSecrets: src.KafkaSecrets, Root: src.Root, Offline: src.Offline, Included: included}
 	d := decoder{grouped: map[string]string{}}
 	d.value("", node, reflect.ValueOf(&c).Elem())
 	exclude(&c, src.Without)

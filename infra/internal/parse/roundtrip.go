@@ -22,17 +22,8 @@ import (
 // example 3.0 to 3, so the file is passed through Pulumi's own parser. Settings whose meaning would change are
 // reported as problems.
 func roundTrip(src config.Source, written config.Config, file []byte) (config.Config, problem.List) {
-	var problems problem.List
-	const name = "weir"
-	project := &workspace.Project{Name: name}
-	read, err := workspace.LoadProjectStackBytes(nil, project, file, src.Stack, encoding.YAML)
-	if err != nil {
-		problems.Add("", "Pulumi cannot parse Pulumi.%s.yaml: %v", src.Stack, err)
-		return written, problems
-	}
-	text, err := read.Config[pulumi.MustMakeKey(name, config.KeyCluster)].Value(pulumi.NopDecrypter)
-	if err != nil {
-		problems.Add(config.Namespace+config.KeyCluster, "cannot be parsed by Pulumi: %v", err)
+	text, problems := passedCluster(src, file)
+	if len(problems) > 0 {
 		return written, problems
 	}
 	src.Cluster = []byte(text)
@@ -51,6 +42,24 @@ func roundTrip(src config.Source, written config.Config, file []byte) (config.Co
 	}
 	slices.SortFunc(problems, func(a, b problem.Problem) int { return strings.Compare(a.Path, b.Path) })
 	return written, problems
+}
+
+// passedCluster returns the value of weir:cluster that Pulumi passes to the program.
+func passedCluster(src config.Source, file []byte) (string, problem.List) {
+	var problems problem.List
+	const name = "weir"
+	project := &workspace.Project{Name: name}
+	read, err := workspace.LoadProjectStackBytes(nil, project, file, src.Stack, encoding.YAML)
+	if err != nil {
+		problems.Add("", "Pulumi cannot parse Pulumi.%s.yaml: %v", src.Stack, err)
+		return "", problems
+	}
+	text, err := read.Config[pulumi.MustMakeKey(name, config.KeyCluster)].Value(pulumi.NopDecrypter)
+	if err != nil {
+		problems.Add(config.Namespace+config.KeyCluster, "cannot be parsed by Pulumi: %v", err)
+		return "", problems
+	}
+	return text, nil
 }
 
 // checkGrouped rejects digit separators in string settings. YAML parses them as numbers, so a rack named 1_0 would

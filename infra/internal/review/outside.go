@@ -75,6 +75,7 @@ func usedFiles(c config.Config, touched []string) (all []Difference) {
 		return nil
 	}
 	named := map[string]bool{}
+	c.Include = nil // compareKeys compares their entries
 	visitStrings(reflect.ValueOf(c), func(text string) {
 		for _, word := range append(strings.Fields(text), text) {
 			if word = strings.Trim(word, `"';`); !filepath.IsAbs(word) {

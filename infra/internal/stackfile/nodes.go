@@ -127,7 +127,7 @@ func Located(file []byte, found problem.List) problem.List {
 	cluster, _ := clusterIn(file) // line numbers stay 0 if the file cannot be parsed
 	located := slices.Clone(found)
 	for i := range located {
-		if cluster != nil && located[i].Line == 0 {
+		if cluster != nil && located[i].Line == 0 && located[i].File == "" {
 			located[i].Line = LineOf(cluster, located[i].Path)
 		}
 	}

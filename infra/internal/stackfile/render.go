@@ -20,6 +20,7 @@ import (
 // as zookeeper are kept.
 func Sections(c config.Config) ([]byte, error) {
 	c.Name, c.Machines, c.SSH, c.Containers = "", nil, config.SSH{}, config.Containers{}
+	c.Include = nil // the sections contain the included entries
 	n := toNode(reflect.ValueOf(c))
 	if len(n.Content) == 0 {
 		return nil, nil

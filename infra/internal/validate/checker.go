@@ -37,6 +37,26 @@ func (c *Checker) Add(path, format string, args ...any) {
 	c.Problems.Add(path, format, args...)
 }
 
+// InFile returns " in FILE" for the file that declares the value at a path, or "" if the stack includes no files.
+func (c *Checker) InFile(path string) string {
+	if file, _ := config.Origin(c.Config.Included, path); file != nil {
+		return " in " + file.Name
+	}
+	if len(c.Config.Included) > 0 {
+		return " in the stack file"
+	}
+	return ""
+}
+
+// SectionOrEntry returns the path at which to report that a section is not allowed: its first entry if that is in
+// an included file, because the stack file then has no such section.
+func (c *Checker) SectionOrEntry(section, first string) string {
+	if file, _ := config.Origin(c.Config.Included, first); file != nil {
+		return first
+	}
+	return section
+}
+
 // Port applies the default to an unset port and checks its range.
 func (c *Checker) Port(path string, port *int, defaultPort int) {
 	if *port == 0 && !c.Undecodable[path] {

@@ -26,15 +26,16 @@ const (
 // Validate implements [component.Component].
 func (Component) Validate(c *validate.Checker) {
 	if c.Config.Kafka == nil && len(c.Config.Topics) > 0 {
-		c.Add("topics", "requires a kafka section; add kafka: {}")
+		c.Add(c.SectionOrEntry("topics", "topics[0]"), "requires a kafka section; add kafka: {}")
 		return
 	}
-	seen := map[string]string{}
+	seen, rules := map[string]int{}, parseRules(c)
 	for i := range c.Config.Topics {
 		t, path := &c.Config.Topics[i], fmt.Sprintf("topics[%d]", i)
 		applyDefaults(c, path, t)
 		checkTopic(c, path, *t)
-		checkCollision(c, path+".name", t.Name, seen)
+		checkCollision(c, i, seen)
+		rules.check(c, path, *t)
 	}
 }
 
@@ -67,17 +68,18 @@ func checkTopic(c *validate.Checker, path string, t config.Topic) {
 
 // checkCollision rejects duplicate topic names, including names that differ only in . and _. Such names collide
 // in Kafka's metrics, and Kafka's tools reject them too.
-func checkCollision(c *validate.Checker, path, name string, seen map[string]string) {
+func checkCollision(c *validate.Checker, i int, seen map[string]int) {
+	path, name := fmt.Sprintf("topics[%d].name", i), c.Config.Topics[i].Name
 	folded := strings.ReplaceAll(name, ".", "_")
-	switch other, ok := seen[folded]; {
-	case ok && other == name:
+	switch first, ok := seen[folded]; {
+	case !ok:
+		seen[folded] = i
+	case c.Config.Topics[first].Name == name:
 		c.Add(path, "duplicate topic name %q", name)
-		return
-	case ok:
-		c.Add(path, "%q collides with topic %q because Kafka treats '.' and '_' as the same in metric names; choose a different name", name, other)
-		return
+	default:
+		c.Add(path, "%q collides with topic %q%s because Kafka treats '.' and '_' as the same in metric names; choose a different name",
+			name, c.Config.Topics[first].Name, c.InFile(fmt.Sprintf("topics[%d]", first)))
 	}
-	seen[folded] = name
 }
 
 // Warn warns about topics that cannot tolerate the loss of a broker.

@@ -18,7 +18,8 @@ import (
 // Validate validates the users. The rules for names and permissions are in package access.
 func (Component) Validate(c *validate.Checker) {
 	if len(c.Config.Users) > 0 && !secured(*c.Config) {
-		c.Add("users", "requires a secured cluster, but this cluster does not enforce ACLs; %s", enableAuthHint(c))
+		first := config.JoinPath("users", slices.Min(slices.Collect(maps.Keys(c.Config.Users))))
+		c.Add(c.SectionOrEntry("users", first), "requires a secured cluster, but this cluster does not enforce ACLs; %s", enableAuthHint(c))
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Config.Users)) {
@@ -71,7 +72,7 @@ func validateOAuth(c *validate.Checker, name string) {
 	}
 	for _, other := range slices.Sorted(maps.Keys(c.Config.Users)) {
 		if other < name && describe(*c.Config, other).Subject == u.Subject {
-			c.Add(path+".subject", "user %s has the same subject, %q; merge their permissions into one user", other, u.Subject)
+			c.Add(path+".subject", "user %s%s has the same subject, %q; merge their permissions into one user", other, c.InFile(config.JoinPath("users", other)), u.Subject)
 		}
 	}
 }

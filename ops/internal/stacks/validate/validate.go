@@ -2,6 +2,7 @@
 package validate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,7 +56,7 @@ func (p Problem) String() string {
 
 func problems(file string, list problem.List) (all []Problem) {
 	for _, p := range list {
-		all = append(all, Problem{File: file, Line: p.Line, Path: p.Path, Message: p.Message})
+		all = append(all, Problem{File: cmp.Or(p.File, file), Line: p.Line, Path: p.Path, Message: p.Message})
 	}
 	return all
 }
@@ -64,7 +65,7 @@ func problems(file string, list problem.List) (all []Problem) {
 // what is known.
 func Run(ctx context.Context, p drive.Project, name, against string) (Document, error) {
 	d, file := Document{Stack: name, Against: against}, filepath.Base(p.StackFile(name))
-	now, err := load(p, name, func(file string) ([]byte, error) { return os.ReadFile(filepath.Join(p.Root, file)) })
+	now, err := load(p, name, func(file string) ([]byte, error) { return os.ReadFile(filepath.Join(p.Root, file)) }, stack.FilesIn(p.Root))
 	if errors.Is(err, fs.ErrNotExist) {
 		others, _ := p.Declared(name)
 		return d, exit.Usage(hint.Wrap(fmt.Errorf("stack %s has no stack file (%s)%s", name, file, others), "select a stack with --stack"))
@@ -83,12 +84,12 @@ func Run(ctx context.Context, p drive.Project, name, against string) (Document, 
 	return d, err
 }
 
-// load parses a stack file from the project's files.
-func load(p drive.Project, name string, read func(file string) ([]byte, error)) (r stack.Revision, err error) {
+// load parses a stack file from the project's files. Unlike its included files, it may be a symbolic link.
+func load(p drive.Project, name string, read, included func(file string) ([]byte, error)) (r stack.Revision, err error) {
 	if r.File, err = read(filepath.Base(p.StackFile(name))); err != nil {
 		return stack.Revision{}, err
 	}
-	r.Config, err = stack.ParseFile(stack.Source{Stack: name, Root: p.Root, Home: "~", Offline: true}, r.File)
+	r.Config, err = stack.ParseFile(stack.Source{Stack: name, Root: p.Root, Home: "~", Offline: true, ReadIncluded: included}, r.File)
 	return r, err
 }
 
@@ -102,7 +103,7 @@ func (d *Document) compare(ctx context.Context, p drive.Project, now stack.Revis
 	if err != nil {
 		return err
 	}
-	was, err := load(p, d.Stack, base.ReadFile)
+	was, err := load(p, d.Stack, base.ReadFile, base.ReadFile)
 	invalid, isInvalid := errors.AsType[*problem.Error](err)
 	switch {
 	case base.failure != nil:
