@@ -101,7 +101,7 @@ func hasAll(s *jsonschema.Schema, keys []string) bool {
 	return !slices.ContainsFunc(keys, func(key string) bool { return s.Properties[key] == nil })
 }
 
-// An editor must flag what the parser rejects for its keys and types, and must not flag what the parser accepts.
+// An editor must flag the keys and types that the parser rejects, and no valid file.
 func TestSchema_AgreesWithTheParser(t *testing.T) {
 	const head = "config:\n  weir:cluster:\n    machines: [{name: a, address: 10.0.0.1}]\n    ssh: {agent: true, insecureIgnoreHostKey: true}\n"
 	const secured = "    kafka: {mode: kraft, version: 4.4.0, tls: {}, security: {}}\n"

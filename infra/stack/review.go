@@ -17,14 +17,14 @@ type (
 	Difference = review.Difference
 )
 
-// Revision is one version of a stack file. The zero value stands for a stack that does not exist.
+// Revision is one version of a stack file.
 type Revision struct {
 	// Config is the result of parsing File with [Source.Offline].
 	Config Config
 	File   []byte
 }
 
-// Compare summarizes a change from the files alone. touched lists the project's files that differ between the revisions,
+// Compare summarizes a change using only the files. touched lists the project's files that differ between the revisions,
 // relative to the project directory.
 func Compare(before, after Revision, touched []string) Summary {
 	return review.Compare(review.Revision{Config: config.Config(before.Config), File: before.File},

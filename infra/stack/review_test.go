@@ -112,6 +112,9 @@ func TestCompare(t *testing.T) {
 		{"Pulumi environment", "config:\n", "environment: [other]\nconfig:\n", []string{"add environment: unknown restarts data access"}},
 
 		{"connector's topics", "{topics: orders}", "{topics: audit}", []string{"change connect.connectors[sink].config.topics: live restarts", "add ACLs of job-connect: live access", "..."}},
+		{"connector with a secret", "connectors: [", "connectors: [{name: new, class: example.Sink, config: {topics: orders}, secrets: {pw: db}}, ", []string{"add connect.connectors[new]: live access", "..."}},
+		{"public page", "    jobs:\n", "    jobs:\n      - {name: top, kind: popularity, machine: a, topic: orders, http: {access: public}}\n", []string{"add jobs[top]: live access", "..."}},
+		{"worker setting", "connect: {", "connect: {config: {offset.flush.interval.ms: 100}, ", []string{"change connect.config.offset.flush.interval.ms: rolls restarts", "restart weir-connect.service on a"}},
 		{"job's flags", "{name: first,", "{name: first, interval: 1s,", []string{"change jobs[first].interval: live restarts"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -134,6 +137,15 @@ func TestCompare_ReportsTheFilesThatARunUses(t *testing.T) {
 	want := []string{"change Pulumi.yaml" + unknown, "change ca.pem" + unknown, "change locks/kafka-4.4.1.yaml: rolls restarts access", "change sign.sh" + unknown, "change ssh_config" + unknown}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// Without authentication, every user loses its ACLs, which must not read as if access were only revoked.
+func TestCompare_RemovingSecurityAdmitsEveryone(t *testing.T) {
+	file := strings.Replace(threeServers, "    zookeeper: {}\n    kafka: {}", "    kafka: {mode: kraft, version: 4.4.0, tls: {}, security: {}}", 1)
+	s := stack.Compare(revision(t, file), revision(t, strings.Replace(file, ", security: {}", "", 1)), nil)
+	if len(s.Differences) != 1 || !s.Differences[0].Access || !strings.Contains(s.Differences[0].Note, "anyone who can reach a broker") {
+		t.Errorf("got %+v", s)
 	}
 }
 

@@ -68,11 +68,9 @@ func reduced(was, now reflect.Value) bool {
 
 func (w *walker) addition(at position, now reflect.Value) {
 	d := w.difference(at, added, "", format(now))
-	switch now.Interface().(type) {
-	case config.Topic:
+	w.addNestedRisks(&d, now)
+	if _, isTopic := now.Interface().(config.Topic); isTopic {
 		d.Note = "if the cluster already has this topic, its settings are replaced, which can expire records"
-	case config.Override:
-		w.addNestedRisks(&d, now)
 	}
 	w.found = append(w.found, d)
 }
@@ -80,6 +78,7 @@ func (w *walker) addition(at position, now reflect.Value) {
 func (w *walker) removal(at position, was reflect.Value) {
 	d := w.difference(at, removed, format(was), "")
 	d.Data = d.Data || w.has(at, config.DataIfReduced)
+	w.addNestedRisks(&d, was)
 	switch old := was.Interface().(type) {
 	case config.Topic:
 		if d.Note = "the topic and its records are kept, unless the last `ops up` applied deleteData"; old.DeleteData {
@@ -89,8 +88,8 @@ func (w *walker) removal(at position, was reflect.Value) {
 		if old.Container {
 			d.Note = "the container is deleted with all its data; " + d.Note
 		}
-	case config.Override:
-		w.addNestedRisks(&d, was)
+	case config.Security:
+		d.Note = "anyone who can reach a broker can then read and write everything; the change takes three rolling restarts"
 	}
 	w.found = append(w.found, d)
 }
@@ -98,25 +97,26 @@ func (w *walker) removal(at position, was reflect.Value) {
 func (w *walker) reordering(at position, from, to []string, list reflect.Value) {
 	d := w.difference(at, changed, strings.Join(from, "; "), strings.Join(to, "; "))
 	d.Note = "the order changes, which can affect defaults and precedence"
-	if list.Type().Elem() == reflect.TypeFor[config.Override]() {
-		for _, item := range list.Seq2() {
-			w.addNestedRisks(&d, item)
-		}
+	for _, item := range list.Seq2() {
+		w.addNestedRisks(&d, item)
 	}
 	w.found = append(w.found, d)
 }
 
-// addNestedRisks adds the risks of the keys in a section that starts or ceases to apply to existing servers.
-func (w *walker) addNestedRisks(d *Difference, section reflect.Value) {
+// addNestedRisks adds the risks of the keys inside an entry. Only an override's keys concern existing data.
+func (w *walker) addNestedRisks(d *Difference, entry reflect.Value) {
+	if entry.Kind() != reflect.Struct {
+		return
+	}
 	nested := *w
 	nested.found = nil
-	nested.section(position{}, section, reflect.Zero(section.Type()))
+	nested.section(position{}, entry, reflect.Zero(entry.Type()))
 	for _, n := range nested.found {
-		d.Data, d.Access = d.Data || n.Data, d.Access || n.Access
+		d.Data, d.Access = d.Data || n.Data && entry.Type() == reflect.TypeFor[config.Override](), d.Access || n.Access
 	}
 }
 
-// securitySetting matches the settings of TLS and SASL, including those of one listener or client.
+// securitySetting matches the settings of TLS and SASL, also with a listener or client prefix.
 var securitySetting = regexp.MustCompile(`(^|\.)(ssl|sasl|security)\.`)
 
 func (w *walker) settings(at position, was, now config.Settings) {

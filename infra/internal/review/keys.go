@@ -77,7 +77,7 @@ func (w *walker) value(at position, was, now reflect.Value) {
 	}
 }
 
-// entry compares a section, or an entry of a list or map. An invalid value stands for a missing one.
+// entry compares a section, or an entry of a list or map. The zero Value represents a missing one.
 func (w *walker) entry(at position, was, now reflect.Value) {
 	switch {
 	case !was.IsValid():

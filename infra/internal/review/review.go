@@ -60,7 +60,7 @@ const (
 	changed = "change"
 )
 
-// Revision is one version of a stack file. The zero value stands for a stack that does not exist.
+// Revision is one version of a stack file.
 type Revision struct {
 	Config config.Config
 	File   []byte

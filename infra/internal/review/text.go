@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"weir/infra/internal/config"
@@ -47,6 +48,8 @@ func format(v reflect.Value) string {
 		for _, item := range v.Seq2() {
 			parts = append(parts, nested(item))
 		}
+	case reflect.Float64:
+		return strconv.FormatFloat(v.Float(), 'f', -1, 64)
 	default:
 		return fmt.Sprint(v.Interface())
 	}

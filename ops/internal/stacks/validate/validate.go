@@ -62,7 +62,7 @@ func problems(file string, list problem.List) (all []Problem) {
 }
 
 // Run checks a stack's file and, unless against is "", compares it with that Git ref. After an error, the document holds
-// what is known.
+// the partial result.
 func Run(ctx context.Context, p drive.Project, name, against string) (Document, error) {
 	d, file := Document{Stack: name, Against: against}, filepath.Base(p.StackFile(name))
 	now, err := load(p, name, func(file string) ([]byte, error) { return os.ReadFile(filepath.Join(p.Root, file)) }, stack.FilesIn(p.Root))
@@ -94,26 +94,29 @@ func load(p drive.Project, name string, read, included func(file string) ([]byte
 }
 
 func (d *Document) compare(ctx context.Context, p drive.Project, now stack.Revision) error {
+	ctx, cancel := context.WithTimeout(ctx, gitTimeout)
+	defer cancel()
 	base, err := openCommit(ctx, p.Root, d.Against)
 	if err != nil {
 		return exit.Usage(err)
 	}
+	defer base.close()
 	d.Commit = base.id
-	touched, err := base.touched()
+	touched, err := base.touched(ctx)
 	if err != nil {
 		return err
 	}
 	was, err := load(p, d.Stack, base.ReadFile, base.ReadFile)
 	invalid, isInvalid := errors.AsType[*problem.Error](err)
-	switch {
+	switch file := filepath.Base(p.StackFile(d.Stack)); {
 	case base.failure != nil:
 		return base.failure
 	case isInvalid: // not an error, because the change may be the one that fixes the file
-		d.Summary = new(stack.Incomparable(filepath.Base(p.StackFile(d.Stack)), "the old version is invalid, so nothing was compared: "+invalid.Problems[0].String()))
-	case err == nil || errors.Is(err, fs.ErrNotExist):
-		d.Summary = new(stack.Compare(was, now, touched))
+		d.Summary = new(stack.Incomparable(file, "the old version is invalid, so nothing was compared: "+invalid.Problems[0].String()))
+	case err != nil:
+		d.Summary = new(stack.Incomparable(file, "the commit does not have this file, so nothing was compared; it declares a new cluster, or was moved"))
 	default:
-		return err
+		d.Summary = new(stack.Compare(was, now, touched))
 	}
 	return nil
 }

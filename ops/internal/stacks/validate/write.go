@@ -136,7 +136,7 @@ func Markdown(d Document) string {
 	return text
 }
 
-// truncated joins as many lines as fit into limit bytes, and says how many it omits.
+// truncated joins as many lines as fit into limit bytes, followed by the number of omitted lines.
 func truncated(lines []string, limit int) string {
 	var text strings.Builder
 	for i, line := range lines {
