@@ -85,7 +85,7 @@ func TestShow_ExpandsCommandsInAllFormats(t *testing.T) {
 
 func TestExpandCommands_ClassifiesEveryCommand(t *testing.T) {
 	a := &app.App{Console: app.NewConsole(nil, io.Discard, io.Discard)}
-	none := []string{"init", "fetch", "test", "version", "man", "completion", "help"}
+	none := []string{"init", "schema", "fetch", "test", "version", "man", "completion", "help"}
 	for _, c := range New(a).Commands() {
 		if !slices.Contains(slices.Concat(clusterCommands, stackCommands, none), c.Name()) {
 			t.Errorf("%s is in neither list of render.go", strings.TrimSpace(c.CommandPath()))
