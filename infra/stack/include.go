@@ -3,6 +3,7 @@ package stack
 import (
 	"weir/infra/internal/config"
 	"weir/infra/internal/include"
+	"weir/infra/internal/stackfile"
 )
 
 // IncludedFile is a file that the stack file lists under include.
@@ -17,3 +18,10 @@ func FilesIn(root string) func(name string) ([]byte, error) { return include.Dir
 func Flatten(file []byte, read func(name string) ([]byte, error)) ([]byte, []IncludedFile, error) {
 	return include.Flatten(file, read)
 }
+
+// IncludedName returns the shortest form of a path in the project, or an error if a stack file cannot include it.
+func IncludedName(path string) (string, error) { return include.CleanName(path) }
+
+// WithInclude returns a copy of a Pulumi.<stack>.yaml with a name added under include. The rest of the file, including
+// comments, is preserved.
+func WithInclude(file []byte, name string) ([]byte, error) { return stackfile.WithInclude(file, name) }

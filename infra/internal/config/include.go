@@ -23,6 +23,9 @@ type IncludedFile struct {
 	Entries map[string]string
 }
 
+// DeclaresUser reports whether the file declares a user.
+func (f IncludedFile) DeclaresUser(name string) bool { return f.Entries[JoinPath("users", name)] != "" }
+
 // Origin returns the included file that declares the value at a path of the Config, and the value's path in that
 // file. The file is nil if the value belongs to the stack file.
 func Origin(files []IncludedFile, path string) (file *IncludedFile, local string) {

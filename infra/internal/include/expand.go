@@ -12,7 +12,7 @@ import (
 
 const (
 	// maxValues limits the nodes of all files after their aliases are expanded, because a few lines of aliases can
-	// stand for billions of values.
+	// expand to billions of values.
 	maxValues = 1_000_000
 	// maxDepth stops a recursive alias.
 	maxDepth = 4 * stackfile.MaxNesting

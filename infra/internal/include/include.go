@@ -62,7 +62,7 @@ func clusterOf(root *yaml.Node) (cluster *yaml.Node) {
 	return cluster
 }
 
-// Locate returns a copy of the problems in which those of included entries have their file, and their path and line in it.
+// Locate returns a copy of the problems, with the file, path and line set for each problem in an included entry.
 func Locate(files []config.IncludedFile, found problem.List) problem.List {
 	located, roots := slices.Clone(found), map[string]*yaml.Node{}
 	for i, p := range located {
@@ -296,7 +296,7 @@ func (m *merger) checkSection(k kind, value *yaml.Node) string {
 	}
 	switch {
 	case isNull(value): // the file may have been truncated
-		return fmt.Sprintf("has no value; restore its entries, or write %s: %s if there are none", k.key, none)
+		return fmt.Sprintf("has no value; restore its entries, or write %s: %s to leave it empty", k.key, none)
 	case value.Kind != k.node:
 		return "expected " + want
 	case len(value.Content) > 0 && m.parentOf(k) == nil:

@@ -92,7 +92,7 @@ func readError(name string, err error) string {
 	return fmt.Sprintf("cannot read %s: %v", name, err)
 }
 
-// document returns the only YAML document in a file, or nil if the file has none.
+// document returns the only YAML document in a file, or nil if the file is empty.
 func document(text []byte) (root *yaml.Node, problems problem.List) {
 	if problems = stackfile.Conflicts(text); len(problems) > 0 {
 		return nil, problems

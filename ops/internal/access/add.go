@@ -3,6 +3,7 @@ package access
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 
 	"github.com/google/renameio/v2"
 	"github.com/spf13/cobra"
@@ -44,8 +45,14 @@ func (a commands) addUser(name string, u stack.User) error {
 		return err
 	}
 	if _, declared := config.Users[name]; declared {
+		file := p.StackFile(a.Stack)
+		for _, included := range config.Included {
+			if included.DeclaresUser(name) {
+				file = filepath.Join(p.Root, included.Name)
+			}
+		}
 		return exit.Usage(hint.Wrap(fmt.Errorf("user %s is already declared", name),
-			"to change the user's ACLs, edit %s", app.Relative(p.StackFile(a.Stack))))
+			"to change the user's ACLs, edit %s", app.Relative(file)))
 	}
 	file := p.StackFile(a.Stack)
 	text, err := os.ReadFile(file)

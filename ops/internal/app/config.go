@@ -91,7 +91,7 @@ func asPlanned(program pulumi.RunFunc, file string) pulumi.RunFunc {
 		if ctx.DryRun() {
 			planned.Store(&config)
 		} else if was := planned.Load(); was != nil && *was != config {
-			return fmt.Errorf("%s was edited after the plan was computed, so no further changes were made; rerun `ops up`", file)
+			return fmt.Errorf("%s or an included file was edited after the plan was computed, so no further changes were made; rerun `ops up`", file)
 		}
 		return program(ctx)
 	}

@@ -40,7 +40,7 @@ func TestAsPlanned_RejectsConfigEditedAfterPlan(t *testing.T) {
 	} {
 		before := ran
 		err := run(c.plan, c.config)
-		if edited := err != nil && strings.Contains(err.Error(), "Pulumi.demo.yaml was edited after the plan was computed"); edited != c.edited || (ran == before) != c.edited {
+		if edited := err != nil && strings.Contains(err.Error(), "Pulumi.demo.yaml or an included file was edited after the plan was computed"); edited != c.edited || (ran == before) != c.edited {
 			t.Errorf("run %d: error %v, the program ran: %t; want edited: %t", i, err, ran > before, c.edited)
 		}
 	}

@@ -1,8 +1,10 @@
 package draft
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/google/renameio/v2"
 
@@ -16,6 +18,14 @@ const SchemaFile = "weir.schema.json"
 
 // schemaComment makes YAML language servers check a stack file against the schema.
 const schemaComment = "# yaml-language-server: $schema=./" + SchemaFile + "\n"
+
+// IncludedSchemaComment is like schemaComment for an included file. It is empty if the project has no schema.
+func IncludedSchemaComment(p drive.Project, name string) string {
+	if !exists(filepath.Join(p.Root, SchemaFile)) {
+		return ""
+	}
+	return "# yaml-language-server: $schema=" + cmp.Or(strings.Repeat("../", strings.Count(name, "/")), "./") + SchemaFile + "#/definitions/IncludedFile\n"
+}
 
 // writeSchema creates or updates the project's copy of the schema.
 func writeSchema(a *app.App, p drive.Project) error {

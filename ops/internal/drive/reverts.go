@@ -23,7 +23,7 @@ const (
 func (s *Stack) Reverts(ctx context.Context) ([]revert.Revert, error) {
 	ctx, cancel := timeout.Limit(ctx, revertsTimeout)
 	defer cancel()
-	return revert.Find(ctx, s.file(), func() ([]revert.Update, error) { return s.updates(ctx) })
+	return revert.Find(ctx, s.Project.Root, s.file(), func() ([]revert.Update, error) { return s.updates(ctx) })
 }
 
 // updates returns the updates since the stack was last destroyed, newest first. Failed updates count, because they

@@ -139,6 +139,11 @@ var engineMutex sync.Mutex
 
 // operate runs an operation on the engine, with the provider served from this process.
 func (s *Stack) operate(ctx context.Context, salt string, op operation, watch Observer) error {
+	file, remove, err := s.configFile(op)
+	if err != nil {
+		return err
+	}
+	defer remove()
 	options := s.Options
 	options.Project = s.Project.Root
 	port, end, err := provider.Serve(ctx, options)
@@ -149,12 +154,18 @@ func (s *Stack) operate(ctx context.Context, salt string, op operation, watch Ob
 	// This variable makes the engine attach to a running provider instead of starting one.
 	attached := cli.Variable{Name: "PULUMI_DEBUG_PROVIDERS", Value: fmt.Sprintf("%s:%d", provider.Name, port)}
 	if s.needsCLI() {
-		return s.cli.With(attached).Operate(ctx, s.Name, s.program, op.kind, op.dry, watch)
+		run := s.cli.With(attached)
+		if file != s.Project.StackFile(s.Name) {
+			run.ConfigFile = file
+		}
+		return run.Operate(ctx, s.Name, s.program, op.kind, op.dry, watch)
 	}
 	engineMutex.Lock()
 	defer engineMutex.Unlock()
 	defer isolateEnvironment(attached)()
-	return s.engine(salt).Run(ctx, op.kind, op.dry, watch)
+	run := s.engine(salt)
+	run.File = file
+	return run.Run(ctx, op.kind, op.dry, watch)
 }
 
 // isolateEnvironment sets one Pulumi environment variable and unsets all others, which may be meant for other

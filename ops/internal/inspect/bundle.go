@@ -28,9 +28,9 @@ func (a commands) bundleCommand() *cobra.Command {
 		Short: "Collect versions, configs, logs, metrics and a verify report into an archive",
 		Long: `Write diagnostic data to a tar.gz archive that only your user can read.
 
-The archive contains versions, the stack file, each machine's systemd units, configuration and
-system information, recent service logs, job metrics, the cluster status, a verify report and the
-logs of recent runs. Anything that could not be collected is listed in missing.txt.
+The archive contains versions, the stack file and its included files, each machine's systemd units,
+configuration and system information, recent service logs, job metrics, the cluster status, a verify
+report and the logs of recent runs. Anything that could not be collected is listed in missing.txt.
 
 Key stores and secrets files are omitted. The secrets of the stack and the machines are redacted, as are
 passwords in URLs and values whose names end in password, secret, token or key.

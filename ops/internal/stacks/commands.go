@@ -24,7 +24,7 @@ func (a commands) projectStack() (*drive.Stack, error) {
 func Commands(a *app.App) []*cobra.Command {
 	c := commands{a}
 	return []*cobra.Command{
-		c.initCommand(), c.validateCommand(), c.schemaCommand(), c.adoptCommand(), c.recoverCommand(), c.secretCommand(), c.fetchCommand(),
+		c.initCommand(), c.validateCommand(), c.schemaCommand(), c.adoptCommand(), c.exportCommand(), c.recoverCommand(), c.secretCommand(), c.fetchCommand(),
 		c.inventoryCommand(), c.certificateCommand(), c.envCommand(), c.stateCommand(),
 	}
 }

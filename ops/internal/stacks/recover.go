@@ -238,6 +238,11 @@ func (a commands) queryLiveState(ctx context.Context, p drive.Project, d draft.D
 		return live, err
 	}
 	defer admin.Close()
+	return readLiveState(ctx, admin, session.Cluster.Kafka.Closed())
+}
+
+// readLiveState reads the cluster metadata, the topics that are not internal and, if withUsers is true, the users.
+func readLiveState(ctx context.Context, admin *cluster.Admin, withUsers bool) (live liveState, err error) {
 	if live.view, err = admin.View(ctx); err != nil {
 		return live, err
 	}
@@ -247,7 +252,7 @@ func (a commands) queryLiveState(ctx context.Context, p drive.Project, d draft.D
 			names = append(names, partition.Topic)
 		}
 	}
-	if live.topics, err = admin.Topics(ctx, slices.Compact(names)...); err != nil || !session.Cluster.Kafka.Closed() {
+	if live.topics, err = admin.Topics(ctx, slices.Compact(names)...); err != nil || !withUsers {
 		return live, err
 	}
 	if live.rules, err = admin.Rules(ctx, ""); err != nil {

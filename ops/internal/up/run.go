@@ -340,7 +340,7 @@ func (r *run) finish(ctx context.Context) error {
 func (a commands) noteEdited(s *app.OpenedStack) {
 	now, err := a.ReadConfig(s.Project)
 	if err != nil || !now.Equal(s.Config) {
-		a.Console.Warn(filepath.Base(s.Project.StackFile(s.Name)) + " was edited after the plan was computed; to apply the edits, rerun `ops up`")
+		a.Console.Warn(filepath.Base(s.Project.StackFile(s.Name)) + " or an included file was edited after the plan was computed; to apply the edits, rerun `ops up`")
 	}
 }
 

@@ -26,12 +26,7 @@ func With(c config.Config, found []kafka.Topic) (_ config.Config, missing []stri
 	defaults := int16(min(defaultReplication, brokers))
 	c.Topics = nil
 	for _, t := range found {
-		declared := config.Topic{Name: t.Name, Partitions: t.Partitions, ReplicationFactor: t.ReplicationFactor, Config: config.Settings{}}
-		for key, value := range t.Config {
-			if !strings.HasSuffix(key, ".replication.throttled.replicas") { // temporary config of a reassignment in progress
-				declared.Config[key] = value
-			}
-		}
+		declared := declaration(t)
 		if implied(c, declared, found) || c.ConnectCreates(t, defaults) {
 			continue
 		}
@@ -51,6 +46,17 @@ func With(c config.Config, found []kafka.Topic) (_ config.Config, missing []stri
 	}
 	slices.SortFunc(c.Topics, func(a, b config.Topic) int { return cmp.Compare(a.Name, b.Name) })
 	return c, missing
+}
+
+// declaration returns the declaration of an existing topic.
+func declaration(t kafka.Topic) config.Topic {
+	declared := config.Topic{Name: t.Name, Partitions: t.Partitions, ReplicationFactor: t.ReplicationFactor, Config: config.Settings{}}
+	for key, value := range t.Config {
+		if !strings.HasSuffix(key, ".replication.throttled.replicas") { // temporary config of a reassignment in progress
+			declared.Config[key] = value
+		}
+	}
+	return declared
 }
 
 // implied reports whether t is a calculator's output topic with exactly the settings that weir would generate.

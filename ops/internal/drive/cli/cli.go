@@ -34,6 +34,8 @@ type CLI struct {
 	Grace time.Duration
 	// Variables are added to the user's environment, from which all Pulumi variables are removed first.
 	Variables []Variable
+	// ConfigFile, if set, replaces the stack file in previews, updates and refreshes.
+	ConfigFile string
 	// Notify receives progress messages while the CLI is being installed.
 	Notify func(string)
 

@@ -36,15 +36,15 @@ func (c *CLI) Operate(ctx context.Context, stack string, program pulumi.RunFunc,
 	switch {
 	case kind == apitype.UpdateUpdate && dry:
 		_, err = s.Preview(ctx, optpreview.Refresh(), optpreview.EventStreams(stream), optpreview.ErrorProgressStreams(&stderr),
-			optpreview.Color("never"), optpreview.SuppressOutputs(), optpreview.SuppressProgress())
+			optpreview.ConfigFile(c.ConfigFile), optpreview.Color("never"), optpreview.SuppressOutputs(), optpreview.SuppressProgress())
 	case kind == apitype.UpdateUpdate:
 		_, err = s.Up(ctx, optup.Refresh(), optup.EventStreams(stream), optup.ErrorProgressStreams(&stderr),
-			optup.Color("never"), optup.SuppressOutputs(), optup.SuppressProgress())
+			optup.ConfigFile(c.ConfigFile), optup.Color("never"), optup.SuppressOutputs(), optup.SuppressProgress())
 	case kind == apitype.DestroyUpdate:
 		_, err = s.Destroy(ctx, optdestroy.Refresh(), optdestroy.EventStreams(stream), optdestroy.ErrorProgressStreams(&stderr),
 			optdestroy.Color("never"), optdestroy.SuppressOutputs(), optdestroy.SuppressProgress())
 	default:
-		options := []optrefresh.Option{optrefresh.EventStreams(stream), optrefresh.ErrorProgressStreams(&stderr), optrefresh.Color("never"), optrefresh.SuppressProgress()}
+		options := []optrefresh.Option{optrefresh.EventStreams(stream), optrefresh.ErrorProgressStreams(&stderr), optrefresh.ConfigFile(c.ConfigFile), optrefresh.Color("never"), optrefresh.SuppressProgress()}
 		if dry {
 			_, err = s.PreviewRefresh(ctx, options...)
 		} else {

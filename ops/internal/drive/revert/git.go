@@ -16,6 +16,9 @@ type repository struct {
 	ancestors map[string]bool
 	versions  map[string]settings
 	recent    map[time.Time][]string
+	// included lists the files that the stack file now includes, relative to root.
+	root     string
+	included []string
 }
 
 // open returns nil if the file is not tracked by Git, or if the clone is shallow and so cannot tell ancestors.
@@ -59,20 +62,25 @@ func (r *repository) at(ctx context.Context, commit string) settings {
 	s, cached := r.versions[commit]
 	if !cached {
 		if text, err := r.git(ctx, "show", commit+":"+r.name); err == nil {
-			s, _ = parseFile([]byte(text))
+			s, _, _ = parseIncluding([]byte(text), r.reader(ctx, commit))
 		}
 		r.versions[commit] = s
 	}
 	return s
 }
 
-// since returns the commit that was the tip of the branch at a given time, and the later commits that changed the file.
+// since returns the commit that was the tip of the branch at a given time, and the later commits that changed the file
+// or its included files.
 func (r *repository) since(ctx context.Context, t time.Time) []string {
 	commits, cached := r.recent[t]
 	if !cached {
 		seconds := strconv.FormatInt(t.Unix(), 10)
 		tip, _ := r.git(ctx, "rev-list", "-1", "--first-parent", "--min-age="+seconds, "HEAD")
 		later, _ := r.git(ctx, "rev-list", "--max-age="+seconds, "HEAD", "--", r.name)
+		if len(r.included) > 0 {
+			more, _ := r.git(ctx, append([]string{"-C", r.root, "--literal-pathspecs", "rev-list", "--max-age=" + seconds, "HEAD", "--"}, r.included...)...)
+			later += more
+		}
 		commits = strings.Fields(tip + later)
 		r.recent[t] = commits
 	}

@@ -15,6 +15,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"weir/infra/stack"
 )
 
 // Update is an entry in a stack's history.
@@ -46,7 +48,8 @@ type Revert struct {
 
 // Find returns the applied changes that the stack file would undo, sorted by setting. history returns the stack's
 // updates, newest first. Without a complete Git history of the file, Find cannot tell and returns nothing.
-func Find(ctx context.Context, file string, history func() ([]Update, error)) ([]Revert, error) {
+// The included files are read from root, the project directory.
+func Find(ctx context.Context, root, file string, history func() ([]Update, error)) ([]Revert, error) {
 	repo := open(ctx, file)
 	if repo == nil {
 		return nil, ctx.Err()
@@ -58,7 +61,8 @@ func Find(ctx context.Context, file string, history func() ([]Update, error)) ([
 	c := comparison{repo: repo, updates: updates}
 	text, err := os.ReadFile(file)
 	if err == nil {
-		c.file, err = parseFile(text)
+		repo.root = root
+		c.file, repo.included, err = parseIncluding(text, stack.FilesIn(root))
 	}
 	if err != nil {
 		return nil, err
@@ -69,6 +73,9 @@ func Find(ctx context.Context, file string, history func() ([]Update, error)) ([
 			return nil, fmt.Errorf("parse the configuration %v: %w", u, err)
 		}
 		c.applied = append(c.applied, applied)
+	}
+	if reverts, err := c.resolveIncluded(ctx); reverts != nil || err != nil {
+		return reverts, err
 	}
 	reverts := c.reverts(ctx)
 	if err := ctx.Err(); err != nil { // a cancelled Git command looks like a missing commit

@@ -174,7 +174,7 @@ func TestFind(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			c := newCheckout(t, retention(7))
 			tc.run(c)
-			reverts, err := revert.Find(t.Context(), c.file(), func() ([]revert.Update, error) { return c.history, nil })
+			reverts, err := revert.Find(t.Context(), c.dir, c.file(), func() ([]revert.Update, error) { return c.history, nil })
 			var got []string
 			for _, r := range reverts {
 				got = append(got, r.Change)

@@ -75,7 +75,10 @@ func leaky(t *testing.T) *connection.Session {
 func TestCollect_RedactsSecrets(t *testing.T) {
 	dir := t.TempDir()
 	stackFile := filepath.Join(dir, "Pulumi.test.yaml")
-	config := "encryptionsalt: v1:c2FsdHNhbHQ=:v1:abcdef\nconfig:\n  weir:sshPassword:\n    secure: v1:Q2lwaGVydGV4dA==\n  weir:cluster:\n    note: " + secrets[0] + "\n"
+	config := "encryptionsalt: v1:c2FsdHNhbHQ=:v1:abcdef\nconfig:\n  weir:sshPassword:\n    secure: v1:Q2lwaGVydGV4dA==\n  weir:cluster:\n    include: [shop.yaml]\n    note: " + secrets[0] + "\n"
+	if err := os.WriteFile(filepath.Join(dir, "shop.yaml"), []byte("topics: [] # "+secrets[0]+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	if err := os.WriteFile(stackFile, []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -116,7 +119,7 @@ func TestCollect_RedactsSecrets(t *testing.T) {
 			}
 		}
 	}
-	for _, want := range []string{"versions.txt", "inventory.json", "stack.yaml", "status.json", "machines/a.txt", "logs/a/weir-kafka.log", "runs.json", "missing.txt"} {
+	for _, want := range []string{"versions.txt", "inventory.json", "stack.yaml", "included/shop.yaml", "status.json", "machines/a.txt", "logs/a/weir-kafka.log", "runs.json", "missing.txt"} {
 		if files["b/"+want] == "" {
 			t.Errorf("there is no %s, or nothing in it", want)
 		}

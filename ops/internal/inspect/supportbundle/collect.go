@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"weir/infra/stack"
 	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/runs"
 	"weir/ops/internal/inspect/status"
@@ -116,7 +118,15 @@ func (s Source) stackFile(a *Archive) error {
 		a.RecordMissing("stack file", err)
 		return nil
 	}
-	return a.Add("stack.yaml", withoutSecure(string(text)))
+	errs := []error{a.Add("stack.yaml", withoutSecure(string(text)))}
+	_, included, err := stack.Flatten(text, stack.FilesIn(filepath.Dir(s.StackFile)))
+	if err != nil {
+		a.RecordMissing("included files", err)
+	}
+	for _, file := range included {
+		errs = append(errs, a.Add("included/"+file.Name, withoutSecure(string(file.Text))))
+	}
+	return errors.Join(errs...)
 }
 
 // withoutSecure removes the encrypted values from a stack file, because their passphrase could be brute-forced.

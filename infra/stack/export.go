@@ -1,0 +1,47 @@
+package stack
+
+import (
+	"slices"
+	"strings"
+
+	"weir/infra/internal/component/topics"
+	"weir/infra/internal/component/users"
+	"weir/infra/internal/config"
+	"weir/infra/internal/stackfile"
+	"weir/provision/kafka"
+	"weir/provision/kafka/access"
+)
+
+// Existing holds the topics and users of a running cluster.
+type Existing struct {
+	// Topics omits the internal topics.
+	Topics []kafka.Topic
+	Rules  []access.Rule
+	// Passwords maps usernames to their SCRAM mechanisms.
+	Passwords map[string][]string
+	Quotas    []access.Limits
+}
+
+// Exported is an included file that declares existing topics and users.
+type Exported struct {
+	// Text is the content of the file. It is nil if there are no topics and no users.
+	Text          []byte
+	Topics, Users int
+	// Notes describes the ACLs that cannot be declared, and anything that applying the file would change.
+	Notes []string
+}
+
+// Export declares the existing topics and users that a parsed config neither declares nor implies. If there are prefixes,
+// their names must start with one of them. c.Kafka must not be nil.
+func (c Config) Export(found Existing, prefixes ...string) (e Exported, err error) {
+	selected := func(name string) bool {
+		return len(prefixes) == 0 || slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+	}
+	var d config.Declarations
+	d.Topics = slices.DeleteFunc(topics.Undeclared(config.Config(c), found.Topics), func(t Topic) bool { return !selected(t.Name) })
+	d.Users, e.Notes = users.Undeclared(config.Config(c), c.Inventory(c.Root).Users, users.Found{Rules: found.Rules, Passwords: found.Passwords, Quotas: found.Quotas}, selected)
+	if e.Topics, e.Users = len(d.Topics), len(d.Users); e.Topics+e.Users > 0 {
+		e.Text, err = stackfile.IncludedFile(d)
+	}
+	return e, err
+}

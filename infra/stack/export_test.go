@@ -1,0 +1,67 @@
+package stack_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"weir/infra/stack"
+	"weir/provision/kafka"
+	"weir/provision/kafka/access"
+)
+
+func TestExport(t *testing.T) {
+	file := securedFile + "    topics: [{name: own}]\n    users: {shop: {read: [own]}}\n"
+	c, err := stack.ParseFile(source("prod"), []byte(file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	rule := func(user, operation, topic string) access.Rule {
+		return access.Rule{Principal: "User:" + user, ACL: access.ACL{Resource: access.Topic, Name: topic, Operation: operation, Host: access.Anywhere}}
+	}
+	found := stack.Existing{
+		Topics: []kafka.Topic{
+			{Name: "own", Partitions: 1, ReplicationFactor: 3}, {Name: "weir-connect-offsets", Partitions: 1, ReplicationFactor: 3},
+			{Name: "b", Partitions: 2, ReplicationFactor: 2, Config: map[string]string{
+				"cleanup.policy": "compact,delete", "min.cleanable.dirty.ratio": "0.50", "retention.ms": "9223372036854775807", "leader.replication.throttled.replicas": "*",
+			}},
+			{Name: "007", Partitions: 1, ReplicationFactor: 3},
+		},
+		Rules: []access.Rule{
+			rule("shop", "Read", "own"), rule("shop", "Write", "own"), rule("CN=x", "Read", "b"), rule("*", "Read", "b"),
+			rule("billing", "Read", "b"), rule("billing", "Read", "literal*"), rule("audit", "Read", "*"),
+		},
+		Passwords: map[string][]string{"shop": {access.SCRAM512}, "billing": {access.SCRAM512}},
+		Quotas:    []access.Limits{{User: "billing", Quotas: map[string]float64{"producer_byte_rate": 1048576}}},
+	}
+	got, err := c.Export(found)
+	const want = `topics:
+  - {name: "007", partitions: 1, replicationFactor: 3}
+  - {name: b, partitions: 2, replicationFactor: 2, config: {cleanup.policy: 'compact,delete', min.cleanable.dirty.ratio: "0.50", retention.ms: "9223372036854775807"}}
+users:
+  audit: {authentication: mtls, read: ['*']}
+  billing: {read: [b], quotas: {producer_byte_rate: 1048576}}
+`
+	if err != nil || string(got.Text) != want {
+		t.Fatalf("got %s, %v; want %s", got.Text, err, want)
+	}
+	notes := []string{`"User:*", because it is not a valid`, `"User:CN=x"`, `"User:billing", because a stack file cannot express`,
+		`1 ACL of "User:shop", because the user is already declared`, "deny ACLs to user audit", "second password to user billing"}
+	if !slices.EqualFunc(got.Notes, notes, strings.Contains) {
+		t.Errorf("got the notes %q, want %q", got.Notes, notes)
+	}
+	if some, err := c.Export(found, "b"); err != nil || some.Topics != 1 || some.Users != 1 {
+		t.Errorf("with a prefix: got %s, %v", some.Text, err)
+	}
+
+	including, err := stack.WithInclude([]byte(file), "a.yaml")
+	if err == nil {
+		c, err = stack.ParseFile(withFiles("a.yaml", string(got.Text)), including)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if again, err := c.Export(found); err != nil || again.Text != nil {
+		t.Errorf("after including the file: got %s, %v; want nothing", again.Text, err)
+	}
+}
