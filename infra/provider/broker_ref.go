@@ -30,6 +30,8 @@ func brokersAt(refs ...BrokerRef) (all []admins.Broker) {
 
 func redactBrokers(a recorder.Recorder, brokers []BrokerRef) {
 	for _, b := range brokers {
-		a.RedactHost(b.Connection.Host(b.Machine))
+		h := b.Connection.Host(b.Machine)
+		a.OnHosts(h)
+		a.RedactHost(h)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"strings"
+	"sync"
 	"time"
 
 	p "github.com/pulumi/pulumi-go-provider"
@@ -30,6 +31,7 @@ import (
 
 	"weir/provision/certificate"
 	"weir/provision/fleet"
+	"weir/provision/journal"
 	"weir/provision/release"
 	"weir/provision/remote"
 	"weir/provision/runlog"
@@ -97,6 +99,7 @@ func open(o Options) (p.Provider, *Env, error) {
 	}
 	env := &Env{Store: &release.Store{Dir: dir, Sources: release.DefaultSources()}, Runs: newRuns(o), Options: o}
 	env.Fleet = &fleet.Fleet{Pool: remote.NewPool(remote.WithDialer(env.dialer()), remote.WithPinned(o.Pinned)), Holder: runlog.Begin{}.WithCurrentProcess().Holder()}
+	env.Runs.Machines, env.Runs.Commit = env.Fleet.Pool, sync.OnceValue(func() string { return journal.Commit(o.Project) })
 	provider, err := New(env)
 	if len(o.Pinned) > 0 {
 		provider = ignoreLogins(provider)

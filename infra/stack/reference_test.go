@@ -278,8 +278,9 @@ var inBrackets = regexp.MustCompile(`^\w+ \((weir:\w+)\) (.*)$`)
 func (s *schema) secrets(t *testing.T) string {
 	t.Helper()
 	var b strings.Builder
-	b.WriteString("\n## Secrets\n\nSecrets are stored next to `weir:cluster`, not under it, and must be encrypted. Set one with `ops secret set`,\n" +
-		"omitting the `weir:` prefix, or with `pulumi config set --secret`. See [SSH access](../ssh.md#secrets).\n\n" +
+	b.WriteString("\n## Secrets\n\nSecrets are stored next to `weir:cluster`, not under it, and must be encrypted or be\n" +
+		"[references](../ssh.md#secret-references). Encrypt one with `ops secret set`, omitting the `weir:` prefix, or with\n" +
+		"`pulumi config set --secret`.\n\n" +
 		"| Key | Type | Default | Description |\n|---|---|---|---|\n")
 	for _, f := range s.structs["Secrets"].Fields.List {
 		parts := inBrackets.FindStringSubmatch(oneLine(f.Doc))

@@ -15,6 +15,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
 	"weir/provision/preflight"
+	"weir/provision/secretref"
 	"weir/testenv/golden"
 )
 
@@ -115,8 +116,14 @@ func includedFileSchema(t *testing.T) object {
 
 func secretSchema() object {
 	return object{
-		"description": "A secret. Set it with `ops secret set`.", "type": "object", "additionalProperties": false, "required": []string{"secure"},
-		"properties": object{"secure": object{"type": "string", "description": "The encrypted value."}},
+		"description": "A secret: encrypted with `ops secret set`, or a reference (docs/ssh.md#secret-references).",
+		"type":        "object", "additionalProperties": false, "minProperties": 1, "maxProperties": 1,
+		"properties": object{
+			"secure":          object{"type": "string", "description": "The encrypted value."},
+			secretref.Env:     object{"type": "string", "pattern": secretref.VariablePattern, "description": "The name of an environment variable that holds the value."},
+			secretref.File:    object{"type": "string", "pattern": `\S`, "description": "The path of a file that holds the value, relative to the project directory."},
+			secretref.Command: object{"type": "string", "pattern": `\S`, "description": "A shell command that prints the value. It runs in the project directory."},
+		},
 	}
 }
 

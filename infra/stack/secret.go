@@ -19,3 +19,7 @@ func PasswordOf(key string) string { return config.PasswordOf(key) }
 
 // SettingOf returns the Kafka setting in a kafka.SETTING key, or "" for any other key.
 func SettingOf(key string) string { return config.SettingOf(key) }
+
+// UsedSecrets returns the sorted keys of the secrets that an update reads, without their namespace. A user's password is
+// listed even if it is not set.
+func (c Config) UsedSecrets() []string { return config.Config(c).UsedSecrets() }

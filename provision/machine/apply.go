@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/provision/journal"
 	"weir/provision/phrase"
 	"weir/provision/remote"
 	"weir/provision/reply"
@@ -19,6 +20,8 @@ type Event struct {
 	Machine string
 	Step    Step
 	Took    time.Duration
+	// Journaled is true if the step was passed to package journal before it ran.
+	Journaled bool
 }
 
 // StepError reports the step at which Apply failed. Earlier steps have completed and later steps have not
@@ -60,7 +63,8 @@ func (e *StepError) Error() string {
 func (e *StepError) Unwrap() error { return e.Err }
 
 // Apply runs the steps of one phase in order, in a single round trip. Before uploading a large release, it uses
-// one more round trip to check which parts the machine already has. Releases are streamed from disk, so memory
+// one more round trip to check which parts the machine already has, and another one records the steps in the
+// machine's journal if ctx has a [journal.Writer]. Releases are streamed from disk, so memory
 // use does not depend on their size. observe, if not nil, is called after each step.
 func Apply(ctx context.Context, r remote.Runner, p Plan, phase Phase, packs Packs, observe func(Event)) error {
 	steps := p.In(phase)
@@ -72,6 +76,7 @@ func Apply(ctx context.Context, r remote.Runner, p Plan, phase Phase, packs Pack
 		return fmt.Errorf("machine %s: %w", p.Machine, err)
 	}
 	defer payload.Close()
+	journal.Record(ctx, r, actions(steps)...)
 	t := tracker{machine: p.Machine, steps: steps, observe: observe, begun: time.Now(), current: -1}
 	_, err = r.Run(ctx, remote.Script{
 		Step: "apply", Text: applyScript(steps, payload.sizes), Root: true, Stdin: payload, Line: t.line,
@@ -80,6 +85,15 @@ func Apply(ctx context.Context, r remote.Runner, p Plan, phase Phase, packs Pack
 		return &StepError{Machine: p.Machine, Step: steps[t.current], Done: steps[:t.current], Full: t.full, Err: err}
 	}
 	return err
+}
+
+// actions describes steps for the journal. It omits their details, which may quote the settings of a service.
+func actions(steps []Step) (all []string) {
+	for _, s := range steps {
+		s.Detail = ""
+		all = append(all, s.String())
+	}
+	return all
 }
 
 // tracker follows the progress of the apply script through its output: "begin N" and "done N" around each step,
@@ -112,7 +126,7 @@ func (t *tracker) line(line string) {
 	case "done":
 		t.current = n + 1
 		if t.observe != nil {
-			t.observe(Event{Machine: t.machine, Step: t.steps[n], Took: time.Since(t.begun)})
+			t.observe(Event{Machine: t.machine, Step: t.steps[n], Took: time.Since(t.begun), Journaled: true})
 		}
 	}
 }

@@ -62,7 +62,7 @@ func Noun(kind string) string {
 // Step is one action of a plan.
 type Step struct {
 	Phase  Phase  `json:"phase"`  // Phase is stage, switch or finish, and determines when the step runs.
-	Action Action `json:"action"` // Action is create, change, remove, start, stop, restart or enable.
+	Action Action `json:"action"` // Action is create, change, remove, start, stop, restart or enable. In the log of a session, it is run or write.
 	Kind   string `json:"kind"`   // Kind is one of "package", "user", "directory", "file", "release", "link", "sysctl", "service", "process", "mark", "stranger" (an unmanaged file), "manifest", "data", "container", "topic", "setting", "log level", "metadata", "voter" or "replicas".
 	// Target is the path or name of the object that the step acts on.
 	Target string `json:"target"`

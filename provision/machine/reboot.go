@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/provision/journal"
 	"weir/provision/remote"
 	"weir/provision/timeout"
 )
@@ -99,6 +100,7 @@ func ThisBoot() string {
 // Reboot requests a reboot and returns without waiting for it. If the machine's boot ID is no longer since, it
 // has already rebooted, so Reboot does nothing and returns false.
 func Reboot(ctx context.Context, r remote.Runner, since string) (requested bool, err error) {
+	journal.Record(ctx, r, "reboot")
 	out, err := r.Run(ctx, remote.Script{Step: "reboot", Root: true, Text: bootText +
 		"if [ \"$boot\" = " + remote.Quote(since) + " ]; then systemctl reboot; else echo " + rebooted + "; fi\n"})
 	// If the script was killed or lost its connection, assume that the reboot caused it.

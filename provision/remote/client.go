@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -332,13 +333,15 @@ func (h Host) CanReadKey() bool {
 	return err == nil
 }
 
-// WithLogin returns h with the user, keys, agent and host key settings of other, to the extent that other sets
-// them. The passwords of h are kept.
+// WithLogin returns h with the user, keys, agent, passwords and host key settings of other, to the extent that other
+// sets them.
 func (h Host) WithLogin(other Host) Host {
 	if other.PrivateKey != "" || other.PrivateKeyFile != "" || other.Agent {
 		h.User, h.PrivateKey, h.PrivateKeyFile, h.PassphraseFile = other.User, other.PrivateKey, other.PrivateKeyFile, other.PassphraseFile
 		h.Agent, h.AgentSocket, h.IdentitiesOnly = other.Agent, other.AgentSocket, other.IdentitiesOnly
 	}
+	h.Passphrase, h.Password = cmp.Or(other.Passphrase, h.Passphrase), cmp.Or(other.Password, h.Password)
+	h.SudoPassword = cmp.Or(other.SudoPassword, h.SudoPassword)
 	if other.HostKey != "" {
 		h.HostKey = other.HostKey
 	}

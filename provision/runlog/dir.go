@@ -33,6 +33,10 @@ type Dir string
 // In returns the run log directory of a stack in the project at root.
 func In(root, stack string) Dir { return Dir(filepath.Join(root, ".weir", stack, "runs")) }
 
+// Sessions returns the directory for the logs of shells, remote commands and console clients. They are kept apart, so that
+// an open shell does not count as a change in progress, and frequent commands do not displace the logs of changes.
+func (d Dir) Sessions() Dir { return Dir(filepath.Join(string(d), "sessions")) }
+
 // idTime is the format of the timestamp that starts a run ID. It has millisecond precision so that runs within
 // the same second sort in order.
 const idTime = "20060102T150405.000Z"
@@ -112,13 +116,17 @@ func (d Dir) Runs() ([]Run, error) {
 // Last is an alias for the ID of the most recent run.
 const Last = "last"
 
-// Find returns the run whose ID starts with prefix, along with its entries. It returns an error unless exactly
-// one run matches.
+// Find returns the run or session whose ID starts with prefix, along with its entries. It returns an error unless
+// exactly one matches.
 func (d Dir) Find(prefix string) (Run, []Entry, error) {
-	ids, err := d.ids()
-	if err != nil {
+	runs, runsErr := d.ids()
+	sessions, sessionsErr := d.Sessions().ids()
+	if err := errors.Join(runsErr, sessionsErr); err != nil {
 		return Run{}, nil, err
 	}
+	ids := slices.Concat(runs, sessions)
+	slices.Sort(ids)
+	slices.Reverse(ids)
 	found := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !strings.HasPrefix(id, prefix) })
 	if prefix == Last && len(ids) > 0 {
 		found = ids[:1]
@@ -129,6 +137,9 @@ func (d Dir) Find(prefix string) (Run, []Entry, error) {
 		return Run{}, nil, fmt.Errorf("run %s does not exist", prefix)
 	default:
 		return Run{}, nil, fmt.Errorf("ambiguous run id: %d runs start with %s: %s", len(found), prefix, strings.Join(found, ", "))
+	}
+	if slices.Contains(sessions, found[0]) {
+		d = d.Sessions()
 	}
 	entries, running, err := Read(d.file(found[0]))
 	return runOf(found[0], entries, running), entries, err

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/user"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -37,6 +38,14 @@ func Open(path string) (*Log, error) {
 
 // Path returns the path of the log file.
 func (l *Log) Path() string { return l.file.Name() }
+
+// ID returns the id of the run, or "" for a nil Log.
+func (l *Log) ID() string {
+	if l == nil {
+		return ""
+	}
+	return strings.TrimSuffix(filepath.Base(l.Path()), suffix)
+}
 
 // AddSecrets masks secrets in all subsequent entries. Each line of a multi-line secret, such as a private key, is
 // also masked on its own.

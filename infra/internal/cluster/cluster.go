@@ -74,7 +74,7 @@ func New(ctx *pulumi.Context, root, name string, given property.Map, owners *syn
 
 // declaration validates the inputs like a stack file.
 func (in *inputs) declaration(ctx *pulumi.Context, root, name string) (*declare.Declaration, error) {
-	secrets := &secretSource{inputs: in.secrets, stack: program.StackConfig(ctx)}
+	secrets := &secretSource{inputs: in.secrets, stack: program.StackSecrets(ctx, root)}
 	cfg, err := program.Parse(config.Source{
 		// The default name includes the stack, because the name also identifies the CA file in the project.
 		Stack: strings.ToLower(name + "-" + ctx.Stack()),

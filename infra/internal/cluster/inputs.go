@@ -10,6 +10,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/infra/internal/config"
+	"weir/infra/internal/program"
 	"weir/infra/internal/unknown"
 	"weir/provision/problem"
 )
@@ -131,14 +132,22 @@ func (in *inputs) plain(path string, v property.Value) any {
 // secretSource looks up a secret in the resource's inputs, and then in the stack's config.
 type secretSource struct {
 	inputs map[string]string
-	stack  interface{ Get(key string) string }
+	stack  program.Secrets
 	used   []string
 }
 
-func (s *secretSource) Get(key string) string {
+func (s *secretSource) Has(key string) bool {
 	s.used = append(s.used, key)
 	if value, set := s.inputs[key]; set {
-		return value
+		return value != ""
+	}
+	return s.stack.Has(key)
+}
+
+func (s *secretSource) Get(key string) (string, error) {
+	s.used = append(s.used, key)
+	if value, set := s.inputs[key]; set {
+		return value, nil
 	}
 	return s.stack.Get(key)
 }

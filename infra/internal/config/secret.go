@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -96,4 +97,33 @@ func (s *Secrets) Put(key string, value Secret) bool {
 		return false
 	}
 	return true
+}
+
+// UsedSecrets returns the keys of the secrets that an update reads. A user's password is listed even if it is not set.
+func (c Config) UsedSecrets() (keys []string) {
+	if c.ContainerCount() < len(c.Machines) { // containers have generated keys
+		for key, used := range map[string]bool{
+			keySSHPrivateKey: c.Secrets.SSHPrivateKey.Set() && c.SSH.PrivateKeyFile == "",
+			keySSHPassphrase: c.Secrets.SSHPassphrase.Set(),
+			keySSHPassword:   c.Secrets.SSHPassword.Set(),
+			keySudoPassword:  c.Secrets.SudoPassword.Set(),
+		} {
+			if used {
+				keys = append(keys, key)
+			}
+		}
+	}
+	if c.Kafka != nil {
+		for _, name := range c.Kafka.Secrets {
+			keys = append(keys, KeyKafka+name)
+		}
+	}
+	for name := range c.Users {
+		keys = append(keys, KeyPassword+name)
+	}
+	for _, name := range c.ConnectorSet().SecretNames() {
+		keys = append(keys, KeyConnect+name)
+	}
+	slices.Sort(keys)
+	return keys
 }

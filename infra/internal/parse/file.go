@@ -12,6 +12,7 @@ import (
 	"weir/infra/internal/include"
 	"weir/infra/internal/stackfile"
 	"weir/provision/problem"
+	"weir/provision/secretref"
 )
 
 // File parses and validates a complete Pulumi.<stack>.yaml. It checks weir:cluster as Cluster does, and also
@@ -106,14 +107,21 @@ func misspeltConfig(file []byte) (problems problem.List) {
 	return problems
 }
 
-// checkSecret rejects a secret that is stored in plaintext.
+// checkSecret accepts an encrypted secret or a reference, which it does not resolve.
 func checkSecret(key string, value *yaml.Node) problem.List {
 	var problems problem.List
-	if value.Kind == yaml.MappingNode && len(value.Content) > 2 && value.Content[0].Value == "secure" {
+	value = stackfile.ResolveAlias(value)
+	var mapping map[string]any
+	switch {
+	case value.Kind != yaml.MappingNode || len(value.Content) == 0:
+		problems.Add(config.Namespace+key, "is not encrypted; remove it from the stack file and run `ops secret set %s`, or replace it with a reference (docs/ssh.md#secret-references)", key)
+	case value.Content[0].Value == "secure" && len(value.Content) > 2:
 		return problem.List{{Path: config.Namespace + key, Line: value.Content[2].Line, Message: "unexpected key under a secret; move this line and the following ones to the end of " + config.Namespace + config.KeyCluster}}
-	}
-	if value.Kind != yaml.MappingNode || len(value.Content) != 2 || value.Content[0].Value != "secure" {
-		problems.Add(config.Namespace+key, "is not encrypted; remove it from the stack file and run `ops secret set %s`", key)
+	case value.Content[0].Value != "secure":
+		_ = value.Decode(&mapping) // a mapping with duplicate keys stays empty, and is therefore rejected
+		if _, err := secretref.FromMapping(mapping); err != nil {
+			return problem.List{{Path: config.Namespace + key, Line: value.Line, Message: err.Error()}}
+		}
 	}
 	return problems
 }

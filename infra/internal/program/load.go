@@ -5,7 +5,6 @@ import (
 	"os"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
-	pulumiconfig "github.com/pulumi/pulumi/sdk/v3/go/pulumi/config"
 
 	"weir/infra/internal/catalog"
 	"weir/infra/internal/component/jobs"
@@ -15,17 +14,11 @@ import (
 	"weir/infra/internal/validate"
 )
 
-// Secrets returns the value of a secret by its key, without the namespace, or "" if it is not set.
-type Secrets interface{ Get(key string) string }
-
-// StackConfig returns weir's part of the stack's config. The namespace does not depend on the project's name.
-func StackConfig(ctx *pulumi.Context) *pulumiconfig.Config { return pulumiconfig.New(ctx, "weir") }
-
 // load reads the stack's config through the Pulumi SDK, so that `pulumi up` and `ops up` see the same values.
 func load(ctx *pulumi.Context, root, state string, without []string) (config.Config, error) {
-	c := StackConfig(ctx)
+	cluster, _ := ctx.GetConfig(config.Namespace + config.KeyCluster)
 	ports := catalog.Jobs().PortsIn(cmp.Or(state, jobs.LocalStateFile(root, ctx.Project(), ctx.Stack())))
-	return Parse(config.Source{Stack: ctx.Stack(), Root: root, Cluster: []byte(c.Get(config.KeyCluster)), JobPorts: ports, Without: without}, c)
+	return Parse(config.Source{Stack: ctx.Stack(), Root: root, Cluster: []byte(cluster), JobPorts: ports, Without: without}, StackSecrets(ctx, root))
 }
 
 // Parse parses and validates a cluster's config on this host, and adds the secrets that it needs from c.
@@ -33,18 +26,25 @@ func Parse(src config.Source, c Secrets) (config.Config, error) {
 	src.Exists = config.Readable
 	src.Home, _ = os.UserHomeDir() // if there is no home directory, the parser reports any path that uses ~
 	for _, key := range config.SecretKeys() {
-		if v := c.Get(key); v != "" {
-			src.Secrets.Put(key, config.NewSecret(v))
+		if c.Has(key) { // only the parsed config shows whether the value is needed
+			src.Secrets.Put(key, config.NewSecret(config.Redacted))
 		}
 	}
 	parsed, err := parse.Cluster(src)
 	if err != nil {
 		return parsed, err
 	}
+	values := map[string]string{}
+	for _, key := range parsed.UsedSecrets() {
+		if values[key], err = c.Get(key); err != nil {
+			return parsed, err
+		}
+		parsed.Secrets.Put(key, config.NewSecret(values[key]))
+	}
 	if parsed.Kafka != nil {
 		parsed.KafkaSecrets = map[string]config.Secret{}
 		for _, name := range parsed.Kafka.Secrets {
-			parsed.KafkaSecrets[name] = config.NewSecret(c.Get(config.KeyKafka + name))
+			parsed.KafkaSecrets[name] = config.NewSecret(values[config.KeyKafka+name])
 		}
 		check := validate.Checker{Config: &parsed}
 		kafka.CheckSecrets(&check, parsed.Kafka)
@@ -54,10 +54,10 @@ func Parse(src config.Source, c Secrets) (config.Config, error) {
 	}
 	parsed.Passwords = map[string]config.Secret{}
 	for name := range parsed.Users {
-		if v := c.Get(config.KeyPassword + name); v != "" {
+		if v := values[config.KeyPassword+name]; v != "" {
 			parsed.Passwords[name] = config.NewSecret(v)
 		}
 	}
-	err = parsed.LoadConnectSecrets(c.Get)
+	err = parsed.LoadConnectSecrets(func(key string) string { return values[key] })
 	return parsed, err
 }

@@ -1,15 +1,17 @@
 package review
 
 import (
-	"fmt"
+	"maps"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 
 	"gopkg.in/yaml.v3"
 
 	"weir/infra/internal/config"
 	"weir/provision/release"
+	"weir/provision/secretref"
 )
 
 // compareOutsideCluster returns the differences in the secrets and in Pulumi's own keys, without their values.
@@ -20,11 +22,11 @@ func compareOutsideCluster(before, after []byte) (all []Difference) {
 		now, has := current[key]
 		switch {
 		case !had:
-			all = append(all, outsideDifference(key, added))
+			all = append(all, withReference(outsideDifference(key, added), now))
 		case !has:
 			all = append(all, outsideDifference(key, removed))
 		case !reflect.DeepEqual(was, now):
-			all = append(all, outsideDifference(key, changed))
+			all = append(all, withReference(outsideDifference(key, changed), now))
 		}
 	}
 	return all
@@ -68,22 +70,45 @@ func outsideDifference(key, action string) Difference {
 	return d
 }
 
+// reference returns the secret reference in a value outside weir:cluster, or the zero Reference.
+func reference(value any) secretref.Reference {
+	mapping, _ := value.(map[string]any)
+	ref, _ := secretref.FromMapping(mapping) // fails for an encrypted secret
+	return ref
+}
+
+// withReference explains what the new value of a secret reads or runs, if it is a reference.
+func withReference(d Difference, value any) Difference {
+	switch reference(value).Kind {
+	case secretref.Command:
+		d.Note = "runs a command on the host that applies the stack file"
+	case secretref.Env, secretref.File:
+		d.Note = "reads the value on the host that applies the stack file"
+	}
+	return d
+}
+
 // usedFiles returns a difference for each touched file that a run uses: the project file, the lock files, and the files
-// that the config names, also as a word of a command.
-func usedFiles(c config.Config, touched []string) (all []Difference) {
+// that the config or a secret reference names, also as a word of a command.
+func usedFiles(c config.Config, stackFile []byte, touched []string) (all []Difference) {
 	if len(touched) == 0 {
 		return nil
 	}
-	named := map[string]bool{}
-	c.Include = nil // compareKeys compares their entries
-	visitStrings(reflect.ValueOf(c), func(text string) {
+	named := map[string]string{} // the key that names each path
+	addWords := func(key, text string) {
 		for _, word := range append(strings.Fields(text), text) {
-			if word = strings.Trim(word, `"';`); !filepath.IsAbs(word) {
+			if word = strings.Trim(word, `"';<`); !filepath.IsAbs(word) {
 				word = filepath.Join(c.Root, word)
 			}
-			named[word] = true
+			named[word] = key
 		}
-	})
+	}
+	outside := outsideCluster(stackFile)
+	for _, key := range slices.Sorted(maps.Keys(outside)) {
+		addWords(key, reference(outside[key]).Source)
+	}
+	c.Include = nil // compareKeys compares their entries
+	visitStrings(reflect.ValueOf(c), func(text string) { addWords(config.Namespace+config.KeyCluster, text) })
 	for _, file := range touched {
 		switch {
 		case file == "Pulumi.yaml":
@@ -91,8 +116,8 @@ func usedFiles(c config.Config, touched []string) (all []Difference) {
 		case filepath.Dir(file) == release.LocksDir:
 			all = append(all, Difference{Key: file, Action: changed, Effect: config.Rolls, Restarts: true, Access: true,
 				Note: "if this stack uses the lock file, its servers restart with other software"})
-		case named[filepath.Join(c.Root, file)]:
-			all = append(all, unknown(file, changed, fmt.Sprintf("%s%s names this file", config.Namespace, config.KeyCluster)))
+		case named[filepath.Join(c.Root, file)] != "":
+			all = append(all, unknown(file, changed, named[filepath.Join(c.Root, file)]+" names this file"))
 		}
 	}
 	return all

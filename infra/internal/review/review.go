@@ -70,7 +70,7 @@ type Revision struct {
 func Compare(before, after Revision, touched []string) Summary {
 	machines := compareMachines(before.Config, after.Config)
 	all := slices.Concat(compareKeys(before.Config, after.Config, machines), compareACLs(before.Config, after.Config),
-		compareOutsideCluster(before.File, after.File), usedFiles(after.Config, touched))
+		compareOutsideCluster(before.File, after.File), usedFiles(after.Config, after.File, touched))
 	return Summary{Differences: append([]Difference{}, all...), Services: machines.services}
 }
 

@@ -41,7 +41,7 @@ one. In that case, name its mechanism, as in --revoke-old=SCRAM-SHA-256.`,
 	c.Flags().Lookup("revoke-old").NoOptDefVal = oldPassword
 	app.Selects(c.Flags(), "revoke-old")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		s, err := a.Open()
+		s, err := a.Open(c.Context())
 		if err != nil {
 			return err
 		}

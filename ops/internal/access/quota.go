@@ -32,7 +32,7 @@ To delete a declared quota, remove it from the stack file and run ops up.`,
 	}
 	k := app.ConsentFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		stack, err := a.Open()
+		stack, err := a.Open(c.Context())
 		if err != nil {
 			return err
 		}

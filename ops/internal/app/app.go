@@ -17,6 +17,7 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
 	"weir/provision/runlog"
+	"weir/provision/secretref"
 )
 
 // App holds the state shared by all commands.
@@ -41,6 +42,10 @@ type App struct {
 	Planned inventory.Cluster
 	// Routes returns the networks that the local host has routes to.
 	Routes func() (subnet.Routing, error)
+	// Resolver reads each secret reference once for the whole command. If it is nil, each handle on the stack has its own.
+	Resolver *secretref.Resolver
+	// completing is true during shell completion, which must not run the commands of secret references.
+	completing bool
 	// run is the ID of the run being logged, or "" if there is no such run.
 	run string
 	// log is the current run's log, or nil.

@@ -39,11 +39,15 @@ func (a *App) Cluster(ctx context.Context) (inventory.Cluster, error) {
 	if err != nil {
 		return inventory.Cluster{}, err
 	}
-	if config, err := a.readUnpinned(p); err == nil {
+	if config, err := a.readUnpinned(p); err == nil && a.completing {
 		s = WithHostKeys(s, config)
+	} else if err == nil {
+		if s, err = WithLogins(ctx, s, config); err != nil {
+			return inventory.Cluster{}, err
+		}
 	}
 	cluster, err := s.Cluster(ctx)
-	if errors.Is(err, drive.ErrUnfinished) { // the first ops up did not finish, so only the stack file describes the cluster
+	if errors.Is(err, drive.ErrUnfinished) && !a.completing { // the first ops up did not finish, so only the stack file describes the cluster
 		if cluster, err = a.declared(ctx, p, s); err == nil {
 			a.Console.Note(fmt.Sprintf("stack %s %v; using the cluster description from the stack file", a.Stack, drive.ErrUnfinished))
 		}
@@ -111,6 +115,7 @@ func (a *App) Complete(ctx context.Context, query func(context.Context, *connect
 	ctx, cancel := timeout.Limit(ctx, completionTimeout)
 	defer cancel()
 	a.Console.Interactive, a.Console.Err = false, io.Discard // suppress prompts and messages
+	a.completing = true
 	words, _ := timeout.Bounded(ctx, func() ([]string, error) {
 		cluster, err := a.Cluster(ctx)
 		if err != nil {

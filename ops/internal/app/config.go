@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
@@ -30,8 +30,8 @@ type OpenedStack struct {
 // Using returns a copy of s with the same config and a different stack handle.
 func (s *OpenedStack) Using(stack *drive.Stack) *OpenedStack { return &OpenedStack{stack, s.Config} }
 
-// Open reads and validates the stack's config, and prompts for any key passphrases.
-func (a *App) Open() (*OpenedStack, error) {
+// Open reads and validates the stack's config, resolves its SSH secrets, and prompts for any key passphrases.
+func (a *App) Open(ctx context.Context) (*OpenedStack, error) {
 	p, err := a.Project()
 	if err != nil {
 		return nil, err
@@ -44,33 +44,14 @@ func (a *App) Open() (*OpenedStack, error) {
 	if err != nil {
 		return nil, err
 	}
+	if s, err = WithLogins(ctx, s, config); err != nil {
+		return nil, err
+	}
 	if err := a.Unlock(config.Inventory(p.Root).Machines); err != nil {
 		return nil, err
 	}
-	return &OpenedStack{WithHostKeys(s, config), config}, nil
+	return &OpenedStack{s, config}, nil
 }
-
-// WithHostKeys returns a copy of the stack that uses the current SSH settings from the stack file.
-func WithHostKeys(s *drive.Stack, config stack.Config) *drive.Stack {
-	if config.Secrets.SSHPrivateKey.Set() && config.SSH.PrivateKeyFile == "" {
-		ctx, cancel := context.WithTimeout(context.Background(), secretTimeout)
-		defer cancel()
-		if opened, err := WithSecrets(ctx, s, config); err == nil { // on failure, the error is reported when the key is needed
-			config = opened
-		}
-	}
-	var hosts []remote.Host
-	for _, m := range config.Inventory(s.Project.Root).Machines {
-		if !m.Host.Container {
-			hosts = append(hosts, m.Host)
-		}
-	}
-	return s.With(func(o *drive.Options) { o.Pinned = hosts })
-}
-
-// secretTimeout limits the decryption of the SSH key secret. Deriving a key from the passphrase takes a second,
-// and a cloud KMS takes a little longer.
-const secretTimeout = 20 * time.Second
 
 // Engine returns a handle for running Pulumi operations on the stack.
 func (a *App) Engine(p drive.Project) (*drive.Stack, error) {
@@ -78,6 +59,7 @@ func (a *App) Engine(p drive.Project) (*drive.Stack, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.Resolver = cmp.Or(a.Resolver, s.Resolver)
 	slow, err := timeout.Parse(a.TimeoutFactor)
 	return s.With(func(o *drive.Options) { o.TimeoutFactor = slow }), err
 }
@@ -148,19 +130,32 @@ func (a *App) readUnpinned(p drive.Project) (config stack.Config, err error) {
 	return ParseUnpinned(p, a.Stack, text)
 }
 
-// Unconfirmed returns the machines whose host keys have not been confirmed yet. It returns nil if the config is
-// invalid; [App.ReadConfig] reports the error.
-func (a *App) Unconfirmed(p drive.Project) (all []remote.Host) {
+// Unconfirmed returns the machines whose host keys have not been confirmed yet, with the credentials for their jump
+// hosts. It returns nil if the config is invalid; [App.ReadConfig] reports the error.
+func (a *App) Unconfirmed(ctx context.Context, p drive.Project) ([]remote.Host, error) {
 	config, err := a.readUnpinned(p)
 	if err != nil {
-		return nil
+		return nil, nil
 	}
-	for _, m := range config.Machines {
-		if h := config.Host(p.Root, m); !m.Container && !slices.Contains(a.ExcludedMachines, m.Name) && !h.KeyKnown() {
-			all = append(all, h)
+	unconfirmed := func() (all []remote.Host) {
+		for _, m := range config.Machines {
+			if h := config.Host(p.Root, m); !m.Container && !slices.Contains(a.ExcludedMachines, m.Name) && !h.KeyKnown() {
+				all = append(all, h)
+			}
 		}
+		return all
 	}
-	return all
+	if all := unconfirmed(); !slices.ContainsFunc(all, func(h remote.Host) bool { return h.Jump != nil }) {
+		return all, nil
+	}
+	s, err := a.Engine(p)
+	if err == nil {
+		config, err = WithSecrets(ctx, s, config)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return unconfirmed(), a.Unlock(config.Inventory(p.Root).Machines)
 }
 
 func source(p drive.Project, name string) stack.Source {
@@ -168,8 +163,8 @@ func source(p drive.Project, name string) stack.Source {
 	return stack.Source{Stack: name, Root: p.Root, Home: home, Exists: stack.Readable, JobPorts: stack.PortsIn(p.StateFile(name))}
 }
 
-// Review prints the warnings for a stack's config. It fails if a job rejects its flags or if the containers
-// belong to another project.
+// Review prints the warnings for a stack's config. It fails if a job rejects its flags, if the containers
+// belong to another project, or if a secret reference cannot be resolved.
 func (a *App) Review(ctx context.Context, s *OpenedStack) error {
 	if s.Config.ContainerCount() > 0 {
 		if foreign := (*stack.ForeignError)(nil); errors.As(a.CheckOwner(ctx, s.Config.Name), &foreign) {
@@ -182,7 +177,7 @@ func (a *App) Review(ctx context.Context, s *OpenedStack) error {
 	if err := stack.Located(text, s.Config.CheckJobs(ctx, s.Project.Root)).Err(); err != nil {
 		return exit.Usage(fmt.Errorf("%s: %w", file, err))
 	}
-	return nil
+	return s.Resolve(ctx, s.Config.UsedSecrets())
 }
 
 // WarnOfConfig prints a config's warnings with their line numbers in the stack file.
@@ -191,21 +186,6 @@ func (a *App) WarnOfConfig(config stack.Config, file string) {
 	for _, w := range stack.Located(text, config.Warnings()) {
 		a.Console.Warn(w.String())
 	}
-}
-
-// WithSecrets returns the config with its secrets decrypted. The result must not be logged.
-func WithSecrets(ctx context.Context, s *drive.Stack, config stack.Config) (stack.Config, error) {
-	if config.Secrets == (stack.Secrets{}) {
-		return config, nil
-	}
-	values, err := s.Secrets(ctx)
-	if err != nil {
-		return config, err
-	}
-	for key, value := range values {
-		config.Secrets.Put(key, stack.NewSecret(value))
-	}
-	return config, nil
 }
 
 // HasExistingMachines reports whether the stack has machines that weir did not create.

@@ -72,9 +72,11 @@ func (a *App) CheckNoRun() error {
 	return nil
 }
 
-// LogEngineRun runs a Pulumi operation and logs it as a run. A failure to log is only a warning.
+// LogEngineRun runs a Pulumi operation and logs it as a run. A failure to log is only a warning. The provider
+// records the changes in the machines' journals.
 func (a *App) LogEngineRun(ctx context.Context, s *drive.Stack, do func(*drive.Stack) error) error {
-	return a.LogRun(ctx, s.Project.Runs(s.Name), s.Name, func(log *runlog.Log) error {
+	a.Console.IgnoreBrokenPipe()
+	return a.logRun(ctx, s.Project.Runs(s.Name), s.Name, func(log *runlog.Log) error {
 		if log == nil {
 			return do(s)
 		}
@@ -82,10 +84,37 @@ func (a *App) LogEngineRun(ctx context.Context, s *drive.Stack, do func(*drive.S
 	})
 }
 
-// LogRun calls do and logs it as a run. The log passed to do is nil if it could not be created. An error
-// returned after ctx is canceled is logged as an interruption.
+// LogRun calls do, logs it as a run, and records the command in the cluster's journals. The log passed to do is nil if it
+// could not be created. An error returned after ctx is canceled is logged as an interruption.
 func (a *App) LogRun(ctx context.Context, logs runlog.Dir, name string, do func(*runlog.Log) error) error {
 	a.Console.IgnoreBrokenPipe()
+	return a.logRun(ctx, logs, name, func(log *runlog.Log) error {
+		defer a.Journal(ctx, a.CommandLine())()
+		return do(log)
+	})
+}
+
+// LogSession calls do, and logs it as a session: a shell, a remote command or a console client.
+func (a *App) LogSession(ctx context.Context, do func(*runlog.Log) error) (err error) {
+	logs, name, err := a.RunLogs()
+	if err != nil {
+		return err
+	}
+	_ = a.logRun(ctx, logs.Sessions(), name, func(log *runlog.Log) error {
+		err = do(log)
+		if code, ok := errors.AsType[exit.Code](err); ok { // for a run, a bare exit code means that a check failed
+			return fmt.Errorf("exit code %d", int(code))
+		}
+		return err
+	})
+	return err
+}
+
+// CommandLine returns the command as it is logged.
+func (a *App) CommandLine() string { return "ops " + strings.Join(a.Args, " ") }
+
+// logRun is like LogRun, but writes to no journal.
+func (a *App) logRun(ctx context.Context, logs runlog.Dir, name string, do func(*runlog.Log) error) error {
 	start := a.Console.Now()
 	log, err := logs.Begin(runlog.Begin{
 		Stack: name, Command: strings.Join(a.Args, " "), Version: Revision(),
@@ -93,10 +122,7 @@ func (a *App) LogRun(ctx context.Context, logs runlog.Dir, name string, do func(
 	if err != nil {
 		a.Console.Warn("the run log will be incomplete: " + err.Error())
 	}
-	if log != nil {
-		a.run = strings.TrimSuffix(filepath.Base(log.Path()), filepath.Ext(log.Path()))
-	}
-	a.log = log
+	a.run, a.log = log.ID(), log
 	err = do(log)
 	log.Write(runlog.Entry{End: endOf(err, ctx.Err() != nil, a.Console.Now().Sub(start))})
 	if err := log.Close(); err != nil {
@@ -116,11 +142,20 @@ func (a *App) Change(ctx context.Context, k *Consent, what string, do func() err
 
 // LogChange applies a manual change and logs it as a run.
 func (a *App) LogChange(ctx context.Context, what string, do func() error) error {
+	return a.LogLocalChange(ctx, what, func() error {
+		defer a.Journal(ctx, a.CommandLine())()
+		return do()
+	})
+}
+
+// LogLocalChange is like LogChange for a change on this host, which is not recorded in the machines' journals.
+func (a *App) LogLocalChange(ctx context.Context, what string, do func() error) error {
 	logs, name, err := a.RunLogs()
 	if err != nil {
 		return err
 	}
-	return a.LogRun(ctx, logs, name, func(log *runlog.Log) error {
+	a.Console.IgnoreBrokenPipe()
+	return a.logRun(ctx, logs, name, func(log *runlog.Log) error {
 		err := do()
 		if err == nil {
 			log.Write(runlog.Entry{Resource: what, Work: &runlog.Work{Action: machine.Change, Ended: true}})
@@ -132,7 +167,7 @@ func (a *App) LogChange(ctx context.Context, what string, do func() error) error
 // LogDone logs a change that has already been made. Logging it beforehand would create the stack's directory,
 // which would defeat the check for a stack that belongs to another host.
 func (a *App) LogDone(ctx context.Context, what string) error {
-	return a.LogChange(ctx, what, func() error { return nil })
+	return a.LogLocalChange(ctx, what, func() error { return nil })
 }
 
 // Redact redacts a secret from the command line that is written to the run log.

@@ -2,8 +2,10 @@ package app
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -39,7 +41,7 @@ func (a *App) shareRuns(ctx context.Context, logs runlog.Dir) {
 		_, _ = s.Run(ctx, machine, remote.Script{Step: "upload the run history", Root: true, Stdin: bytes.NewReader(lines()), Text: `set -e
 umask 077
 mkdir -p /var/log/weir
-file=/var/log/weir/` + remote.Quote("runs-"+s.Cluster.Name+".jsonl") + `
+file=` + historyFile(logs, s.Cluster.Name) + `
 exec 9>>"$file.lock"
 flock -w 3 9
 touch "$file"
@@ -47,6 +49,11 @@ sort -u - "$file" | tail -n 300 >"$file.new"
 mv "$file.new" "$file"
 `}) // best effort; the next run uploads it again
 	})
+}
+
+// historyFile returns the quoted path on the machines that holds the summaries of a directory's logs.
+func historyFile(logs runlog.Dir, cluster string) string {
+	return remote.Quote("/var/log/weir/" + filepath.Base(string(logs)) + "-" + cluster + ".jsonl")
 }
 
 // newestRuns returns the most recent finished runs as JSON lines.
@@ -63,7 +70,7 @@ func newestRuns(logs runlog.Dir) []byte {
 	return lines.Bytes()
 }
 
-// Runs returns the runs of all operators, newest first. It merges the local logs with the history stored on the
+// Runs returns the runs and sessions of all operators, newest first. It merges the local logs with the history stored on the
 // machines.
 func (a *App) Runs(ctx context.Context) ([]runlog.Run, error) {
 	logs, _, err := a.RunLogs()
@@ -74,10 +81,15 @@ func (a *App) Runs(ctx context.Context) ([]runlog.Run, error) {
 	if err != nil {
 		return nil, err
 	}
+	sessions, err := logs.Sessions().Runs()
+	if err != nil {
+		return nil, err
+	}
+	all = append(all, sessions...)
 	results := make(chan []runlog.Run, sharedOn)
 	a.onSharingMachines(ctx, func(ctx context.Context, s *connection.Session, machine string) {
 		r, err := s.Run(ctx, machine, remote.Script{Step: "read the run history", Root: true, Limit: maxHistoryBytes,
-			Text: "cat /var/log/weir/" + remote.Quote("runs-"+s.Cluster.Name+".jsonl") + " 2>/dev/null || true"})
+			Text: "cat " + historyFile(logs, s.Cluster.Name) + " " + historyFile(logs.Sessions(), s.Cluster.Name) + " 2>/dev/null || true"})
 		if err == nil {
 			results <- readRuns(r.Stdout)
 		}
@@ -148,6 +160,7 @@ func (a *App) knownCluster(ctx context.Context) (inventory.Cluster, error) {
 	if err != nil {
 		return inventory.Cluster{}, err
 	}
+	s.Resolver = cmp.Or(a.Resolver, s.Resolver)
 	if config, err := a.ReadConfig(p); err == nil {
 		s = WithHostKeys(s, config)
 	}

@@ -164,7 +164,7 @@ config:
 	{{- if .SSH.KnownHosts}}
       knownHosts: {{yaml .SSH.KnownHosts}}{{end}}
 	{{- with .SSH.Jump}}
-      jump: {address: {{yaml .Address}}{{if .User}}, user: {{yaml .User}}{{end}}{{if .Port}}, port: {{.Port}}{{end -}} }
+      jump: {address: {{yaml .Address}}{{if .User}}, user: {{yaml .User}}{{end}}{{if .Port}}, port: {{.Port}}{{end}}{{if .HostKey}}, hostKey: {{yaml .HostKey}}{{end -}} }
 	{{- end}}
 {{- end}}
 {{end -}}

@@ -1,12 +1,8 @@
 package draft
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"net"
-	"strconv"
 	"strings"
 	"time"
 
@@ -47,30 +43,12 @@ func ConfirmKeys(console *ui.Console, offers []OfferedKey) (bool, error) {
 // scanTimeout limits a host key scan. It allows for a lost packet or two.
 const scanTimeout = 10 * time.Second
 
-// errSeen aborts the handshake once the host key has been received.
-var errSeen = errors.New("host key received")
-
-// ScanKey fetches a machine's host key. A port of 0 means the default SSH port.
-func ScanKey(ctx context.Context, name, host string, port int) (OfferedKey, error) {
+// ScanKey fetches a machine's host key, through its jump hosts if it has any. The error names the machine.
+func ScanKey(ctx context.Context, h remote.Host) (OfferedKey, error) {
 	ctx, cancel := timeout.Limit(ctx, scanTimeout)
 	defer cancel()
-	offer, address := OfferedKey{Name: name, Address: host}, net.JoinHostPort(host, strconv.Itoa(cmp.Or(port, remote.DefaultPort)))
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-	if err != nil {
-		return offer, err
-	}
-	defer conn.Close()
-	stop := context.AfterFunc(ctx, func() { conn.Close() })
-	defer stop()
-	_, _, _, err = ssh.NewClientConn(conn, address, &ssh.ClientConfig{
-		HostKeyAlgorithms: []string{ssh.KeyAlgoED25519, ssh.KeyAlgoECDSA256, ssh.KeyAlgoRSASHA512},
-		HostKeyCallback: func(_ string, _ net.Addr, key ssh.PublicKey) error {
-			offer.key = key
-			return errSeen
-		},
-	})
-	if offer.key == nil {
-		return offer, err
-	}
-	return offer, nil
+	pool := remote.NewPool()
+	defer pool.Close()
+	key, err := pool.ScanKey(ctx, h)
+	return OfferedKey{Name: h.Name, Address: h.Address, key: key}, err
 }

@@ -99,6 +99,7 @@ func (s *Stack) run(ctx context.Context, op operation, watch Observer) (Changes,
 			return err
 		}
 		return s.operate(ctx, salt, op, func(e Event) {
+			e = s.masked(e)
 			rec.add(e)
 			if watch != nil {
 				watch(e)
@@ -158,7 +159,7 @@ func (s *Stack) operate(ctx context.Context, salt string, op operation, watch Ob
 		if file != s.Project.StackFile(s.Name) {
 			run.ConfigFile = file
 		}
-		return run.Operate(ctx, s.Name, s.program, op.kind, op.dry, watch)
+		return run.Operate(ctx, s.Name, s.resolvingProgram(), op.kind, op.dry, watch)
 	}
 	engineMutex.Lock()
 	defer engineMutex.Unlock()
@@ -192,7 +193,7 @@ func (s *Stack) engine(salt string) engine.Stack {
 	p := s.Project
 	return engine.Stack{
 		Name: s.Name, Project: p.file(), File: p.StackFile(s.Name), State: s.Store.StateFile(), History: s.Store.HistoryDir(), Backups: s.Store.BackupDir(),
-		Keys: s.keys(), Salt: salt, Program: s.program, Grace: interruptGrace,
+		Keys: s.keys(), Salt: salt, Program: s.resolvingProgram(), Grace: interruptGrace,
 	}
 }
 

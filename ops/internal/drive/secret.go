@@ -26,8 +26,12 @@ import (
 )
 
 // SetSecret encrypts a value and stores it in the stack's config. key must not include the namespace. The stack
-// is created if it does not exist, because its state and its config share a salt.
+// is created if it does not exist, because its state and its config share a salt. It returns a ReferenceError
+// instead of replacing a reference.
 func (s *Stack) SetSecret(ctx context.Context, key, value string) error {
+	if _, referenced := s.references()[key]; referenced {
+		return &ReferenceError{key}
+	}
 	salt, release, err := s.open(ctx, true)
 	if err != nil {
 		return err

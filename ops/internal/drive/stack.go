@@ -15,6 +15,7 @@ import (
 	"weir/ops/internal/drive/cli"
 	"weir/ops/internal/drive/state"
 	"weir/ops/internal/drive/statestore"
+	"weir/provision/secretref"
 )
 
 // Options holds the provider's settings for a run.
@@ -35,6 +36,8 @@ type Stack struct {
 	ReadOnly bool
 	// Options are passed to the provider.
 	Options Options
+	// Resolver reads the stack's secret references.
+	Resolver *secretref.Resolver
 
 	// Store is the backend that stores the stack's state.
 	Store statestore.Store
@@ -100,7 +103,7 @@ func known(p Project, name string, program pulumi.RunFunc, notify func(string)) 
 	url := p.BackendURL(name)
 	return &Stack{
 		Project: p, Name: name, program: program, notify: notify, Store: p.storeAt(url, name, notify), cli: p.cli(url, notify),
-		planned: new([]byte), generatedKeys: new(sync.Map),
+		planned: new([]byte), generatedKeys: new(sync.Map), Resolver: new(secretref.Resolver),
 	}, nil
 }
 

@@ -115,6 +115,9 @@ func (a commands) loadCluster(ctx context.Context, r *doctor.Report) (c inventor
 		return c, nil, err
 	}
 	if s != nil {
+		if _, err := app.WithLogins(ctx, s, config); err != nil { // continue with the secrets of the last update
+			r.Check("stack", "secret references", err, "", "fix the source or the reference in the stack file (docs/ssh.md#secret-references)")
+		}
 		s = app.WithHostKeys(s, config)
 	}
 	var sealed *drive.DecryptError

@@ -21,8 +21,9 @@ func (a commands) runsCommand() *cobra.Command {
 		Short: "List the stack's run history",
 		Long: `List the runs that changed the stack or could have changed it: ops up, down, refresh and roll;
 changes to topics, groups, configs, users, secrets and jobs; and changes made directly with the
-Pulumi CLI. The last 300 runs are retained, even after the stack is removed. A run that was killed
-is shown as "cut off".
+Pulumi CLI. The list also has the sessions of ops exec, ssh and console. The last 300 runs and the
+last 300 sessions are retained, even after the stack is removed. A run that was killed is shown as
+"cut off".
 
 The list includes other users' runs, because the history is also stored on the cluster's first
 three machines. The full log of a run is stored only on the host that started it. To print it, use

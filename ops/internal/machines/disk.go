@@ -12,6 +12,7 @@ import (
 	"weir/ops/internal/exit"
 	"weir/provision/hint"
 	"weir/provision/inventory"
+	"weir/provision/journal"
 	"weir/provision/machine"
 	"weir/provision/mount"
 	"weir/provision/remote"
@@ -100,6 +101,7 @@ func (a commands) changeMachine(ctx context.Context, s *connection.Session, m in
 			return err
 		}
 		defer lock.Release()
+		journal.Record(ctx, r, a.CommandLine())
 		return do(r, log)
 	})
 }

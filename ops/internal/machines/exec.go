@@ -13,6 +13,7 @@ import (
 	"weir/ops/internal/exit"
 	"weir/ops/internal/machines/exec"
 	"weir/provision/hint"
+	"weir/provision/runlog"
 )
 
 // execTimeout is the default for --timeout.
@@ -31,7 +32,9 @@ grouped by machine.
 A single argument is interpreted by the remote shell. Multiple arguments are treated as a program
 and its arguments, and are passed unchanged. Standard input is empty.
 
-Exits with status 1 if the command fails on any machine or a machine is unreachable.`,
+Exits with status 1 if the command fails on any machine or a machine is unreachable.
+
+The command line is recorded in the run log and in each machine's journal; the output is not.`,
 		Example: `  ops exec -- df -h /var/lib/weir
   ops exec weir-1 weir-2 --root -- 'ss -ltnp | grep :9092'`,
 		Args: app.AtLeast(1),
@@ -93,7 +96,18 @@ func (a commands) exec(ctx context.Context, names, words []string, dash int, o e
 	if err != nil {
 		return exit.Usage(err)
 	}
-	outcomes := exec.Run(ctx, s, machines, o)
+	a.redactArgs(s.Cluster)
+	o.Action = a.CommandLine()
+	return a.LogSession(ctx, func(log *runlog.Log) error {
+		outcomes := exec.Run(ctx, s, machines, o)
+		for _, outcome := range outcomes {
+			logCommand(log, "command", outcome)
+		}
+		return a.showOutcomes(outcomes, f)
+	})
+}
+
+func (a commands) showOutcomes(outcomes []exec.Outcome, f app.Format) (err error) {
 	if f == app.Table {
 		err = exec.Write(a.Console.Out, outcomes, a.Console.OutStyle)
 	} else {

@@ -3,13 +3,17 @@ package machines
 import (
 	"context"
 	"os"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
+	"weir/ops/internal/machines/exec"
+	"weir/provision/journal"
 	"weir/provision/remote"
+	"weir/provision/runlog"
 )
 
 func (a commands) sshCommand() *cobra.Command {
@@ -21,7 +25,9 @@ The exit status is that of the remote shell or command.
 
 Like all other commands, this one uses the built-in SSH client. Keys and passwords stored as stack
 secrets therefore work, and no key is written to disk. Port forwarding, agent forwarding and ~ escape
-sequences are not supported.`,
+sequences are not supported.
+
+The command line is recorded in the run log and in the machine's journal; input and output are not.`,
 		Example: `  ops ssh weir-1
   ops ssh weir-1 -- df -h /var/lib/weir`,
 		Args:              app.AtLeast(1),
@@ -41,22 +47,36 @@ func (a commands) ssh(ctx context.Context, name string, command []string) error 
 	if err != nil {
 		return exit.Usage(err)
 	}
+	a.redactArgs(cluster)
+	return a.LogSession(ctx, func(log *runlog.Log) error {
+		began, kind := time.Now(), "command"
+		if len(command) == 0 {
+			kind = "shell"
+		}
+		code, err := a.shell(ctx, m.Host, commandLine(command))
+		if err != nil {
+			return err
+		}
+		logCommand(log, kind, exec.Outcome{Machine: m.Name, ExitCode: code, Seconds: time.Since(began).Seconds()})
+		return exit.Code(code).Err()
+	})
+}
+
+// shell runs a command line, or a shell if it is empty, and returns its exit code.
+func (a commands) shell(ctx context.Context, host remote.Host, line string) (int, error) {
 	pool := connection.NewPool(nil)
 	defer pool.Close() // the shell has exited, so a close error is harmless
-	client, err := pool.Get(ctx, m.Host)
+	client, err := pool.Get(ctx, host)
 	if err != nil {
-		return err
+		return 0, err
 	}
+	journal.Record(ctx, client, a.CommandLine())
 	terminal, restore, err := a.Console.EnterRawMode(os.Getenv)
 	if err != nil {
-		return err
+		return 0, err
 	}
-	code, err := client.Shell(ctx, commandLine(command), terminal)
-	restore()
-	if err != nil {
-		return err
-	}
-	return exit.Code(code).Err()
+	defer restore()
+	return client.Shell(ctx, line, terminal)
 }
 
 // commandLine returns the command line for the remote shell. A single word is passed as is, for the shell to

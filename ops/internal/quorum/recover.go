@@ -16,6 +16,7 @@ import (
 	"weir/ops/internal/topics/group"
 	"weir/ops/internal/ui/table"
 	"weir/provision/hint"
+	"weir/provision/journal"
 	"weir/provision/kafka"
 	"weir/provision/kafka/recovery"
 	"weir/provision/kafka/storage"
@@ -181,6 +182,9 @@ func (a commands) run(ctx context.Context, s *connection.Session, plan *recovery
 		Step: func(name, text string) { // printed in full without a terminal too: the steps are the record of the incident
 			log.Write(runlog.Entry{Resource: name + ": " + text, Work: &runlog.Work{Action: machine.Change, Ended: true}})
 			a.Println(name + ": " + text)
+			if _, err := s.Cluster.Machine(name); err == nil {
+				journal.Record(ctx, s.On(name), "recover the quorum: "+text)
+			}
 		},
 	})
 	if _, offline := errors.AsType[*recovery.OfflineError](err); err != nil && !offline {

@@ -18,17 +18,18 @@ import (
 	"weir/ops/internal/subnet"
 	"weir/provision/broker"
 	"weir/provision/hint"
+	"weir/provision/secretref"
 	"weir/provision/timeout"
 )
 
 // Execute runs a command line and returns its exit code.
 func Execute(ctx context.Context, args []string, routes func() (subnet.Routing, error), in io.Reader, out, errOut io.Writer) exit.Code {
-	a := &app.App{Console: app.NewConsole(in, out, errOut), Args: args, Routes: routes}
+	a := &app.App{Console: app.NewConsole(in, out, errOut), Args: args, Routes: routes, Resolver: new(secretref.Resolver)}
 	root := New(a)
 	root.SetArgs(args)
 	root.SetOut(out)
 	root.SetErr(errOut)
-	err := root.ExecuteContext(ctx)
+	err := root.ExecuteContext(a.WithJournal(ctx))
 	var code exit.Code
 	switch {
 	case err == nil:

@@ -63,7 +63,7 @@ func (r *run) ops(ctx context.Context, args ...string) error {
 		root.AddCommand(slices.Concat(topics.Commands(a), quorum.Commands(a), machines.Commands(a))...)
 		root.SetArgs(args)
 		a.Args = args
-		return root.ExecuteContext(ctx)
+		return root.ExecuteContext(a.WithJournal(ctx))
 	})
 }
 

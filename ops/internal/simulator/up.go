@@ -38,7 +38,7 @@ func up(options provider.Options) command {
 		options.SkipUnreachable, options.KeepData = true, true
 		env := &provider.Env{
 			Fleet: &fleet.Fleet{Pool: r.world, Holder: "the simulator"}, Direct: r.world, Store: &release.Store{},
-			Runs: &provider.Runs{Plans: plans.Name()}, Options: options,
+			Runs: &provider.Runs{Plans: plans.Name(), Machines: r.world, Commit: func() string { return "" }}, Options: options,
 		}
 		defer env.Close()
 		if err := r.update(ctx, env, declared); err != nil {

@@ -150,7 +150,9 @@ func (a commands) storeSecrets(ctx context.Context, p drive.Project, settings ma
 		if stack.ConnectSecretOf(name) == "" {
 			key = "kafka." + name
 		}
-		if err := s.SetSecret(ctx, key, settings[name]); err != nil {
+		if err := s.SetSecret(ctx, key, settings[name]); errors.As(err, new(*drive.ReferenceError)) {
+			a.Console.Warn(err.Error() + "; make sure that its source has the value that the cluster uses")
+		} else if err != nil {
 			return err
 		}
 	}
@@ -162,7 +164,7 @@ const readTimeout = time.Minute
 
 // discover inspects the machines and sets each machine's address to the one that its servers use.
 func (a commands) discover(ctx context.Context, p drive.Project, d *draft.Draft) (adopt.Found, error) {
-	config, err := a.connectionConfig(ctx, p, *d)
+	config, err := a.connectionConfig(ctx, p, *d, app.ParseConfig)
 	if err != nil {
 		return adopt.Found{}, err
 	}
@@ -193,12 +195,15 @@ func (a commands) discover(ctx context.Context, p drive.Project, d *draft.Draft)
 			m.Rack = found.Kafka.Brokers[b].Rack
 		}
 	}
-	return found, nil
+	return found, detectArchitectures(ctx, d, config, p.Root)
 }
+
+// parser is app.ParseConfig or app.ParseUnpinned.
+type parser = func(drive.Project, string, []byte) (stack.Config, error)
 
 // connectionConfig returns a config that contains only the machines and SSH settings, with any secrets that are
 // already set.
-func (a commands) connectionConfig(ctx context.Context, p drive.Project, d draft.Draft) (stack.Config, error) {
+func (a commands) connectionConfig(ctx context.Context, p drive.Project, d draft.Draft, parse parser) (stack.Config, error) {
 	text, err := d.ReachYAML()
 	if err != nil {
 		return stack.Config{}, err
@@ -207,12 +212,12 @@ func (a commands) connectionConfig(ctx context.Context, p drive.Project, d draft
 	if err != nil {
 		return stack.Config{}, err
 	}
-	return a.loadDraftConfig(ctx, p, append(text, others...), app.ParseConfig)
+	return a.loadDraftConfig(ctx, p, append(text, others...), parse)
 }
 
 // loadDraftConfig parses and validates a stack file that has not been written yet. It resolves secrets and
 // prompts for key passphrases.
-func (a commands) loadDraftConfig(ctx context.Context, p drive.Project, text []byte, parse func(drive.Project, string, []byte) (stack.Config, error)) (stack.Config, error) {
+func (a commands) loadDraftConfig(ctx context.Context, p drive.Project, text []byte, parse parser) (stack.Config, error) {
 	config, err := parse(p, a.Stack, text)
 	if err != nil {
 		return config, exit.Usage(fmt.Errorf("invalid stack configuration: %w", err))

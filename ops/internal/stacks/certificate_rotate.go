@@ -25,7 +25,7 @@ func (a commands) rotateCA(ctx context.Context, to certificate.Phase, yes bool) 
 	if err != nil {
 		return err
 	}
-	s, err := a.Open()
+	s, err := a.Open(ctx)
 	if err != nil {
 		return err
 	}
@@ -102,7 +102,7 @@ func (a commands) confirmClients(to certificate.Phase) error {
 // newCA implements --new-authority. On a secured cluster it starts a rotation. On an unauthenticated one it takes
 // all three steps, because scripts rely on the old keys being useless when it returns.
 func (a commands) newCA(ctx context.Context, yes bool) error {
-	s, err := a.Open()
+	s, err := a.Open(ctx)
 	if err != nil {
 		return err
 	}

@@ -41,7 +41,7 @@ func (a commands) addCertificate(ctx context.Context, c *client.Client, f client
 	if err != nil {
 		return nil, exit.Usage(err)
 	}
-	s, err := a.openForSigning()
+	s, err := a.openForSigning(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -68,8 +68,8 @@ func (a commands) addCertificate(ctx context.Context, c *client.Client, f client
 
 // openForSigning opens the stack. A Cluster resource has no stack file, so its config then holds only the CA's settings
 // from the state.
-func (a commands) openForSigning() (*app.OpenedStack, error) {
-	opened, err := a.Open()
+func (a commands) openForSigning(ctx context.Context) (*app.OpenedStack, error) {
+	opened, err := a.Open(ctx)
 	if !errors.As(err, new(*drive.ComponentError)) {
 		return opened, err
 	}

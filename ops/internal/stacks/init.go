@@ -73,6 +73,15 @@ up to five brokers run in combined mode, and larger ones get three dedicated con
 			if err != nil {
 				return err
 			}
+			if f.scan && f.containers == 0 { // without --scan, the command does not connect to the machines
+				config, err := a.connectionConfig(c.Context(), p, d, app.ParseConfig)
+				if err == nil {
+					err = detectArchitectures(c.Context(), &d, config, p.Root)
+				}
+				if err != nil {
+					a.Console.Warn("cannot detect the CPU architecture, so it defaults to this host's architecture: " + err.Error())
+				}
+			}
 			return draft.Write(a.App, p, a.Stack, d, f.force)
 		},
 	}
@@ -130,7 +139,7 @@ func (a commands) draft(ctx context.Context, p drive.Project, f initFlags) (draf
 		d.Machines = append(d.Machines, machineFlag(i, a.Stack, text))
 	}
 	if f.scan {
-		return d, a.pin(ctx, &d)
+		return d, a.pin(ctx, p, &d)
 	}
 	return d, nil
 }

@@ -154,7 +154,7 @@ func lostMachines(texts []string) ([]stack.Machine, error) {
 // readMachines reads the files that weir wrote on each machine. typed holds the machines as given on the
 // command line.
 func (a commands) readMachines(ctx context.Context, p drive.Project, d draft.Draft, typed []string) ([]stack.Remains, error) {
-	config, err := a.connectionConfig(ctx, p, d)
+	config, err := a.connectionConfig(ctx, p, d, app.ParseConfig)
 	if err != nil {
 		return nil, err
 	}

@@ -5,36 +5,62 @@ import (
 	"errors"
 	"fmt"
 
+	"weir/infra/stack"
+	"weir/ops/internal/app"
 	"weir/ops/internal/draft"
+	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/provision/hint"
+	"weir/provision/remote"
 )
 
-// pin fetches each machine's host key, shows the fingerprints, and pins the keys if the user confirms them.
-func (a commands) pin(ctx context.Context, d *draft.Draft) error {
-	if d.SSH.Jump != nil {
-		return exit.Usage(hint.Wrap(errors.New("--scan is not supported with a jump host"), "use --known-hosts instead"))
-	}
+// pin fetches each machine's host key, shows the fingerprints, and pins the keys if the user confirms them. A jump
+// host's key is confirmed first, because the other keys can only be fetched after logging in to it.
+func (a commands) pin(ctx context.Context, p drive.Project, d *draft.Draft) error {
 	if !a.Console.Interactive {
 		return exit.Usage(hint.Wrap(errors.New("--scan requires a terminal to confirm the fingerprints"),
 			"pass --known-hosts with a file of verified host keys in ssh-keyscan format"))
 	}
-	var offers []draft.OfferedKey
-	for i := range d.Machines {
-		m := &d.Machines[i]
-		offer, err := draft.ScanKey(ctx, m.Name, m.Address, m.Port)
+	var jump *remote.Host
+	if j := d.SSH.Jump; j != nil {
+		keys, err := a.confirmedKeys(ctx, remote.Host{Name: "jump host", Address: j.Address, Port: j.Port})
 		if err != nil {
-			return fmt.Errorf("machine %s (%s): fetch host key: %w", m.Name, m.Address, err)
+			return err
 		}
-		m.HostKey = offer.Line()
-		offers = append(offers, offer)
+		j.HostKey = keys[0]
+		config, err := a.connectionConfig(ctx, p, *d, app.ParseUnpinned)
+		if err != nil {
+			return err
+		}
+		jump = config.Host(p.Root, stack.Machine{}).Jump
+	}
+	var hosts []remote.Host
+	for _, m := range d.Machines {
+		hosts = append(hosts, remote.Host{Name: m.Name, Address: m.Address, Port: m.Port, Jump: jump})
+	}
+	keys, err := a.confirmedKeys(ctx, hosts...)
+	for i, key := range keys {
+		d.Machines[i].HostKey = key
+	}
+	return err
+}
+
+// confirmedKeys returns the keys of the hosts in the same order, if the user confirms them.
+func (a commands) confirmedKeys(ctx context.Context, hosts ...remote.Host) (keys []string, _ error) {
+	var offers []draft.OfferedKey
+	for _, h := range hosts {
+		offer, err := draft.ScanKey(ctx, h)
+		if err != nil {
+			return nil, fmt.Errorf("fetch the host key: %w", err)
+		}
+		offers, keys = append(offers, offer), append(keys, offer.Line())
 	}
 	yes, err := draft.ConfirmKeys(a.Console, offers)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if !yes {
-		return errors.New("the host keys were not confirmed; no file was written")
+		return nil, errors.New("the host keys were not confirmed; no file was written")
 	}
-	return nil
+	return keys, nil
 }

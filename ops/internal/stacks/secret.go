@@ -11,15 +11,14 @@ import (
 
 	"weir/infra/stack"
 	"weir/ops/internal/app"
+	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/provision/hint"
+	"weir/provision/secretref"
 )
 
 // privateKey names the only multi-line secret.
 const privateKey = "sshPrivateKey"
-
-// maxSecret is the maximum size of a secret in bytes. It is larger than any private key.
-const maxSecret = 64 << 10
 
 func (a commands) secretCommand() *cobra.Command {
 	return app.Subcommands(&cobra.Command{Use: "secret", Short: "Manage the encrypted passwords and keys in the stack file"}, a.setSecretCommand(), a.resetSecretsCommand())
@@ -81,7 +80,10 @@ You can set secrets before the stack file exists, because ops init and ops adopt
 
 Valid names: ` + names + `,
 password.USER for a user's password in a secured cluster, kafka.SETTING for a setting that is
-listed in kafka.secrets, and connect.NAME for a secret that a connector or mirror refers to.`,
+listed in kafka.secrets, and connect.NAME for a secret that a connector or mirror refers to.
+
+A secret can also be a reference to an environment variable, a file or a command. Write such a
+reference in the stack file (docs/ssh.md#secret-references).`,
 		Example: `  ops secret set sudoPassword --stack prod
   ops secret set sshPrivateKey --stack prod < key.pem`,
 		Args:      app.ExactlyOne,
@@ -100,7 +102,9 @@ listed in kafka.secrets, and connect.NAME for a secret that a connector or mirro
 			if err != nil {
 				return err
 			}
-			if err := s.SetSecret(c.Context(), name, value); err != nil {
+			if err := s.SetSecret(c.Context(), name, value); errors.As(err, new(*drive.ReferenceError)) {
+				return exit.Usage(hint.Wrap(err, "change the value at its source, or remove weir:%s from the stack file first", name))
+			} else if err != nil {
 				return err
 			}
 			if err := a.LogDone(c.Context(), "secret "+name); err != nil {
@@ -122,19 +126,14 @@ func (a commands) readSecret(name string) (value string, err error) {
 		value, err = a.Console.PromptHidden("Enter " + name + " for stack " + a.Stack + ":")
 	default:
 		var text []byte
-		text, err = io.ReadAll(io.LimitReader(a.Console.In, maxSecret+1))
+		text, err = io.ReadAll(io.LimitReader(a.Console.In, secretref.MaxBytes+1))
 		value = string(text)
 	}
-	if name != privateKey { // strip the trailing newline and any byte order mark added on Windows
-		value = strings.TrimRight(strings.TrimPrefix(value, "\ufeff"), "\r\n")
-	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return "", err
-	case strings.TrimSpace(value) == "":
-		return "", exit.Usage(errors.New("the secret must not be empty"))
-	case len(value) > maxSecret:
-		return "", exit.Usage(fmt.Errorf("the secret must not be longer than %d bytes", maxSecret))
+	}
+	if value, err = secretref.Text([]byte(value)); err != nil {
+		return "", exit.Usage(err)
 	}
 	return value, nil
 }

@@ -52,7 +52,7 @@ The machine's data is preserved. Faults can be injected only into containers tha
 			if err := a.CheckOwner(c.Context(), cluster.Name); err != nil {
 				return err
 			}
-			return a.LogChange(c.Context(), args[0]+" on "+args[1], func() error { return stack.Fault(c.Context(), cluster.Name, args[1], args[0]) })
+			return a.LogLocalChange(c.Context(), args[0]+" on "+args[1], func() error { return stack.Fault(c.Context(), cluster.Name, args[1], args[0]) })
 		},
 	}
 }

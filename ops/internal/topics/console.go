@@ -20,7 +20,9 @@ import (
 	"weir/ops/internal/date"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/topics/console"
+	machinestep "weir/provision/machine"
 	"weir/provision/phrase"
+	"weir/provision/runlog"
 )
 
 func (a commands) consoleCommand() *cobra.Command {
@@ -116,7 +118,7 @@ The consumer does not join a group or commit offsets. It skips records from abor
 			return err
 		}
 		defer s.Close()
-		return a.consume(c.Context(), s, r, jvm, machine)
+		return a.LogSession(c.Context(), func(*runlog.Log) error { return a.consume(c.Context(), s, r, jvm, machine) })
 	}
 	return c
 }
@@ -210,7 +212,7 @@ ops console consumer, kcat -J and rpk is accepted as input.`,
 			return err
 		}
 		defer s.Close()
-		return a.produce(c.Context(), s, w, jvm, machine)
+		return a.LogSession(c.Context(), func(*runlog.Log) error { return a.produce(c.Context(), s, w, jvm, machine) })
 	}
 	return c
 }
@@ -231,6 +233,8 @@ func (a commands) produce(ctx context.Context, s *connection.Session, w console.
 	if done.Failed > 0 {
 		text += fmt.Sprintf(", %d unacknowledged", done.Failed)
 	}
+	step := machinestep.Step{Phase: machinestep.Switch, Action: "write", Kind: "topic", Target: w.Topic, Detail: text}
+	a.Log().Write(runlog.Entry{Step: &runlog.Step{Step: step}})
 	if err != nil {
 		return fmt.Errorf("%s: %w", text, err)
 	}

@@ -34,6 +34,7 @@ func (a commands) move(ctx context.Context, run reassign.Run, moves []reassign.M
 		return err
 	}
 	defer admin.Close()
+	defer a.Journal(ctx, "move "+phrase.Count(len(moves), "partition"))() // ops up also moves replicas, outside the provider
 	return a.WithReceipt(ctx, run.Session.Cluster.Kafka, admin, run.Drain, log, run.OnResult, func(w *probe.Probe) error {
 		run.Canary, run.Step = w, app.LogSteps(log)
 		passes := func() error { return movePasses(ctx, admin, run, moves, remaining) }

@@ -42,6 +42,11 @@ data is kept, the CA that TLS clients trust also stays in .weir on this host.`,
 			if err := t.CheckCustomProgram(); err != nil {
 				return err
 			}
+			if !forget && len(t.config.Machines) > 0 {
+				if t.Stack, err = app.WithLogins(c.Context(), t.Stack, t.config); err != nil {
+					return err
+				}
+			}
 			if run := a.RunInProgress(); run != "" {
 				a.Console.Warn(run)
 			}

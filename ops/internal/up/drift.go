@@ -33,7 +33,7 @@ The exit code is 0 if there is no drift, and 10 if there is drift or a machine c
 inspected.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			s, err := a.Open()
+			s, err := a.Open(c.Context())
 			if err != nil {
 				return err
 			}

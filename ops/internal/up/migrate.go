@@ -61,7 +61,7 @@ rollback. A rollback is possible until the migration is finalized by removing th
 
 // migrationStatus prints each machine's migration phase and the next command to run.
 func (a commands) migrationStatus(ctx context.Context) error {
-	s, err := a.Open()
+	s, err := a.Open(ctx)
 	if err != nil {
 		return err
 	}
@@ -155,7 +155,7 @@ func (a commands) noteMigration(s *app.OpenedStack) {
 // rollBack sets the mode back to ZooKeeper in the stack file and runs ops up. If the run fails without changing
 // anything, it restores the file.
 func (a commands) rollBack(ctx context.Context, yes bool) error {
-	s, err := a.Open()
+	s, err := a.Open(ctx)
 	if err != nil {
 		return err
 	}
@@ -174,6 +174,9 @@ func (a commands) rollBack(ctx context.Context, yes bool) error {
 		fmt.Fprintln(a.Console.Out, "nothing to roll back: the cluster is in ZooKeeper mode")
 		return nil
 	}
+	if err := s.Resolve(ctx, s.Config.UsedSecrets()); err != nil {
+		return err
+	}
 	file := s.Project.StackFile(s.Name)
 	was, err := os.ReadFile(file)
 	if err != nil {
@@ -188,7 +191,7 @@ func (a commands) rollBack(ctx context.Context, yes bool) error {
 			return err
 		}
 		a.Console.Note("set kafka.mode: zookeeper in " + app.Relative(file))
-		if s, err = a.Open(); err != nil {
+		if s, err = a.Open(ctx); err != nil {
 			return err
 		}
 	}

@@ -30,7 +30,7 @@ func TestOpen_PassesPinnedKeysAndTimeoutFactor(t *testing.T) {
 		}
 	}
 	a := commands{&app.App{Console: &ui.Console{Out: &strings.Builder{}, Err: &strings.Builder{}}, Stack: "prod", TimeoutFactor: "3"}}
-	opened, err := a.Open()
+	opened, err := a.Open(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -219,14 +219,15 @@ func (a commands) confirmHostKeys(ctx context.Context, accepted []string) error 
 	}
 	var pending, required []draft.OfferedKey
 	keys := map[string]string{}
-	for _, h := range a.Unconfirmed(p) {
-		if h.Jump != nil { // a key fetched through a jump host is only as trustworthy as that host
-			continue
-		}
-		offer, err := draft.ScanKey(ctx, h.Name, h.Address, h.Port)
+	unconfirmed, err := a.Unconfirmed(ctx, p)
+	if err != nil {
+		return err
+	}
+	for _, h := range unconfirmed {
+		offer, err := draft.ScanKey(ctx, h)
 		switch {
 		case err != nil:
-			a.Console.Warn(fmt.Sprintf("cannot fetch the host key of machine %s (%s): %v", h.Name, h.Address, err))
+			a.Console.Warn("cannot fetch the host key of " + err.Error())
 		case slices.Contains(accepted, offer.Fingerprint()):
 			keys[h.Name] = offer.Line()
 		default:

@@ -42,7 +42,7 @@ Use -o markdown to format the plan, including any error, as a GitHub or GitLab c
 					_ = plan.WriteMarkdown(a.Console.Out, plan.Document{Stack: a.Stack, Error: a.ExpandCommands(err.Error())}, lines)
 				}
 			}()
-			s, err := a.open()
+			s, err := a.open(c.Context())
 			if err != nil {
 				return err
 			}

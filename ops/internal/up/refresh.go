@@ -19,7 +19,7 @@ func (a commands) refreshCommand() *cobra.Command {
 and save them in the stack's state. The machines are not changed; run ops up to correct the drift.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			s, err := a.Open()
+			s, err := a.Open(c.Context())
 			if err != nil {
 				return err
 			}

@@ -22,7 +22,7 @@ import (
 // With runs ops up with additional provider options. It does not verify the cluster afterwards.
 func With(ctx context.Context, a *app.App, confirmed bool, more func(*drive.Options)) error {
 	c := commands{a}
-	s, err := c.open()
+	s, err := c.open(ctx)
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ to finalize the upgrade.`,
 			if err := a.confirmHostKeys(c.Context(), acceptKeys); err != nil {
 				return err
 			}
-			s, err := a.open()
+			s, err := a.open(c.Context())
 			if err != nil {
 				return err
 			}
@@ -116,7 +116,7 @@ func Commands(a *app.App) []*cobra.Command {
 // confirmation, and runs ops up.
 func TakeOver(ctx context.Context, shared *app.App, yes bool, found func()) error {
 	a := commands{shared}
-	s, err := a.Open()
+	s, err := a.Open(ctx)
 	if err != nil {
 		return err
 	}
@@ -147,10 +147,10 @@ func (a commands) withoutFlag(c *cobra.Command) {
 
 // open opens the stack, excluding the machines named by --without. They must be new, because excluding an
 // existing machine would remove it from the cluster.
-func (a commands) open() (*app.OpenedStack, error) {
+func (a commands) open(ctx context.Context) (*app.OpenedStack, error) {
 	without := a.ExcludedMachines
 	a.ExcludedMachines = nil
-	s, err := a.Open()
+	s, err := a.Open(ctx)
 	if err != nil || len(without) == 0 {
 		return s, err
 	}
@@ -161,7 +161,7 @@ func (a commands) open() (*app.OpenedStack, error) {
 		}
 	}
 	a.ExcludedMachines = without
-	return a.Open()
+	return a.Open(ctx)
 }
 
 // canExclude reports whether the stack file is still valid without the given machines.

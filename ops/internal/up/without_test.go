@@ -81,7 +81,7 @@ func TestOpen_WithoutRejectsProvisionedMachines(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			a, _ := lab(t, c.state, "    kafka: {mode: kraft}\n")
 			a.ExcludedMachines = []string{"d"}
-			s, err := a.open()
+			s, err := a.open(t.Context())
 			if c.want == "" && (err != nil || len(s.Config.Machines) != 3) || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
 				t.Errorf("got %v, want an error that says %q", err, c.want)
 			}

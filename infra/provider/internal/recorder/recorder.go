@@ -28,6 +28,13 @@ type Runs struct {
 	// Root is the project directory, used when running under the pulumi CLI. If it is empty, no run log is
 	// created.
 	Root string
+	// Machines connects to the machines whose journals record the changes. If it is nil, nothing is written to them.
+	Machines remote.Machines
+	// Commit returns the project's commit for the journals.
+	Commit func() string
+
+	// batches maps a cluster's first machine to its *batch.
+	batches sync.Map
 
 	mu         sync.Mutex
 	log, plans *runlog.Log
@@ -82,6 +89,7 @@ type Recorder struct {
 	scripts  bool
 	resource string
 	stack    string
+	steps    *unjournaled
 }
 
 type recorderKey struct{}
@@ -105,7 +113,11 @@ func (r *Runs) Open(ctx context.Context, urn resource.URN, changes bool) (contex
 	if err != nil {
 		p.GetLogger(ctx).Warning("cannot open the run log, so this run will not be logged: " + err.Error())
 	}
-	return context.WithValue(ctx, recorderKey{}, a), a
+	if !changes || r == nil || r.Machines == nil {
+		return context.WithValue(ctx, recorderKey{}, a), a
+	}
+	a.steps = new(unjournaled)
+	return r.withJournal(context.WithValue(ctx, recorderKey{}, a), a), a
 }
 
 // Work logs the start and end of an engine request. If the engine was killed, the end is not logged, because
@@ -116,6 +128,7 @@ func (r *Runs) Work(ctx context.Context, urn resource.URN, action machine.Action
 	start := time.Now()
 	a.Write(runlog.Entry{Work: &runlog.Work{Action: action}})
 	partial, err := do(ctx)
+	r.journalSteps(context.WithoutCancel(ctx), a.steps)
 	if request.Err() != nil {
 		return
 	}
@@ -151,6 +164,9 @@ func (a Recorder) Plan(plan runlog.Plan) {
 
 // Step logs a completed step.
 func (a Recorder) Step(ev machine.Event) {
+	if !ev.Journaled {
+		a.steps.update(func() { a.steps.events = append(a.steps.events, ev) })
+	}
 	a.Write(runlog.Entry{Step: &runlog.Step{Machine: ev.Machine, Step: ev.Step, Seconds: runlog.Seconds(ev.Took)}})
 }
 
@@ -161,14 +177,14 @@ func (a Recorder) Failed(err error) {
 	}
 }
 
-// Redact masks the targets' secrets in everything logged after this call.
+// Redact masks the targets' secrets in everything logged after this call, and adds their hosts as in OnHosts.
 func (a Recorder) Redact(ts map[string]fleet.Target) {
 	for _, t := range ts {
+		a.OnHosts(t.Host)
 		a.RedactHost(t.Host)
 		for _, f := range t.State.Files {
 			if f.Secret {
-				a.log.AddSecrets(f.Content)
-				a.plans.AddSecrets(f.Content)
+				a.RedactStrings(f.Content)
 			}
 		}
 	}
@@ -186,4 +202,5 @@ func (a Recorder) RedactHost(h remote.Host) {
 func (a Recorder) RedactStrings(secrets ...string) {
 	a.log.AddSecrets(secrets...)
 	a.plans.AddSecrets(secrets...)
+	a.steps.update(func() { a.steps.masker.AddSecrets(secrets...) })
 }

@@ -77,7 +77,11 @@ var (
 // Masked returns text with all secrets redacted.
 func (a *Archive) Masked(text string) string {
 	// Keys go first. All keys share their first line, so masking a known key would hide the start of the others from keyBlock.
-	text = a.masker.Text(keyBlock.ReplaceAllString(text, hidden))
+	return MaskedByName(a.masker.Text(keyBlock.ReplaceAllString(text, hidden)))
+}
+
+// MaskedByName redacts the passwords in URLs, and the values of flags and settings whose names suggest a secret.
+func MaskedByName(text string) string {
 	text = xmlProperty.ReplaceAllString(text, "${1}"+hidden)
 	var out strings.Builder
 	for lines := strings.SplitAfter(text, "\n"); len(lines) > 0; {

@@ -11,6 +11,7 @@ import (
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/ui/table"
+	"weir/provision/journal"
 	"weir/provision/parallel"
 	"weir/provision/phrase"
 	"weir/provision/remote"
@@ -42,6 +43,8 @@ type Outcome struct {
 type Options struct {
 	// Line is the command line for the machine's shell.
 	Line string
+	// Action describes the command in the machines' journals.
+	Action string
 	// Root runs the command as root instead of as the SSH user.
 	Root bool
 	// Timeout bounds the command on each machine.
@@ -54,6 +57,7 @@ func Run(ctx context.Context, s *connection.Session, machines []string, o Option
 }
 
 func runOne(ctx context.Context, s *connection.Session, machine string, o Options) Outcome {
+	journal.Record(ctx, s.On(machine), o.Action)
 	began := time.Now()
 	ctx, cancel := context.WithTimeoutCause(ctx, o.Timeout, fmt.Errorf("timed out after %v", o.Timeout))
 	defer cancel()

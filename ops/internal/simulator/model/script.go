@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/provision/journal"
 	"weir/provision/kafka"
 	"weir/provision/remote"
 )
@@ -51,6 +52,7 @@ var (
 		"measure the replicas":                      script.measureReplicas,
 		"reading the boot id":                       script.readBoot,
 		"listing services":                          script.listStoppedUnits,
+		journal.Step:                                script.succeed,
 		"upload the run history":                    script.succeed,
 		// These print nothing for valid files, and without clients.
 		"try": script.succeed, "validating the new files": script.succeed, "list client connections": script.succeed,

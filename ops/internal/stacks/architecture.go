@@ -1,0 +1,42 @@
+package stacks
+
+import (
+	"context"
+	_ "embed"
+	"runtime"
+	"strings"
+	"time"
+
+	"weir/infra/stack"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/draft"
+	"weir/provision/parallel"
+	"weir/provision/remote"
+	"weir/provision/timeout"
+)
+
+//go:embed architecture.sh
+var architectureScript string
+
+// architectureTimeout allows for a login through a jump host.
+const architectureTimeout = 15 * time.Second
+
+// detectArchitectures declares the architecture of each machine that differs from the default, which is this host's
+// architecture. config describes how to connect to the draft's machines. The preflight checks report an unsupported architecture.
+func detectArchitectures(ctx context.Context, d *draft.Draft, config stack.Config, root string) error {
+	ctx, cancel := timeout.Limit(ctx, architectureTimeout)
+	defer cancel()
+	pool := connection.NewPool(nil)
+	defer pool.Close()
+	var indexes []int
+	for i := range d.Machines {
+		indexes = append(indexes, i)
+	}
+	return parallel.Each(indexes, func(i int) error {
+		out, err := pool.On(config.Host(root, config.Machines[i])).Run(ctx, remote.Script{Step: "read the architecture", Text: architectureScript})
+		if found := strings.TrimSpace(string(out.Stdout)); (found == "amd64" || found == "arm64") && found != runtime.GOARCH {
+			d.Machines[i].Architecture = found
+		}
+		return err
+	})
+}
