@@ -13,6 +13,7 @@ import (
 // repository reads the Git history of one stack file. It caches results, because many settings share a commit.
 type repository struct {
 	dir, name string
+	shallow   bool
 	ancestors map[string]bool
 	versions  map[string]settings
 	recent    map[time.Time][]string
@@ -21,15 +22,17 @@ type repository struct {
 	included []string
 }
 
-// open returns nil if the file is not tracked by Git, or if the clone is shallow and so cannot tell ancestors.
+// open returns nil if the file is not tracked by Git.
 func open(ctx context.Context, file string) *repository {
 	r := &repository{
 		dir: filepath.Dir(file), name: "./" + filepath.Base(file),
 		ancestors: map[string]bool{}, versions: map[string]settings{}, recent: map[time.Time][]string{},
 	}
-	if shallow, err := r.git(ctx, "rev-parse", "--is-shallow-repository"); err != nil || strings.TrimSpace(shallow) != "false" {
+	shallow, err := r.git(ctx, "rev-parse", "--is-shallow-repository")
+	if err != nil {
 		return nil
 	}
+	r.shallow = strings.TrimSpace(shallow) != "false"
 	if _, err := r.git(ctx, "cat-file", "-e", "HEAD:"+r.name); err != nil {
 		return nil
 	}
@@ -69,19 +72,29 @@ func (r *repository) at(ctx context.Context, commit string) settings {
 	return s
 }
 
+// reaches reports whether the history goes back to a given time. A shallow clone's history may not.
+func (r *repository) reaches(ctx context.Context, t time.Time) bool {
+	return !r.shallow || r.tipAt(ctx, t) != ""
+}
+
+// tipAt returns the commit that was the tip of the branch at a given time, or "".
+func (r *repository) tipAt(ctx context.Context, t time.Time) string {
+	tip, _ := r.git(ctx, "rev-list", "-1", "--first-parent", "--min-age="+strconv.FormatInt(t.Unix(), 10), "HEAD")
+	return tip
+}
+
 // since returns the commit that was the tip of the branch at a given time, and the later commits that changed the file
 // or its included files.
 func (r *repository) since(ctx context.Context, t time.Time) []string {
 	commits, cached := r.recent[t]
 	if !cached {
 		seconds := strconv.FormatInt(t.Unix(), 10)
-		tip, _ := r.git(ctx, "rev-list", "-1", "--first-parent", "--min-age="+seconds, "HEAD")
 		later, _ := r.git(ctx, "rev-list", "--max-age="+seconds, "HEAD", "--", r.name)
 		if len(r.included) > 0 {
 			more, _ := r.git(ctx, append([]string{"-C", r.root, "--literal-pathspecs", "rev-list", "--max-age=" + seconds, "HEAD", "--"}, r.included...)...)
 			later += more
 		}
-		commits = strings.Fields(tip + later)
+		commits = strings.Fields(r.tipAt(ctx, t) + later)
 		r.recent[t] = commits
 	}
 	return commits

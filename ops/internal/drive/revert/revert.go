@@ -9,6 +9,7 @@ package revert
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -46,9 +47,12 @@ type Revert struct {
 	Update Update
 }
 
+// ErrShallow indicates that a shallow clone cannot tell a deliberate revert from an outdated stack file.
+var ErrShallow = errors.New("the stack file undoes an applied change, and this shallow clone lacks the commits to tell whether that is deliberate; run git fetch --unshallow")
+
 // Find returns the applied changes that the stack file would undo, sorted by setting. history returns the stack's
-// updates, newest first. Without a complete Git history of the file, Find cannot tell and returns nothing.
-// The included files are read from root, the project directory.
+// updates, newest first. If Git does not track the file, Find cannot tell and returns nothing. It returns ErrShallow
+// if only older commits could tell. The included files are read from root, the project directory.
 func Find(ctx context.Context, root, file string, history func() ([]Update, error)) ([]Revert, error) {
 	repo := open(ctx, file)
 	if repo == nil {
@@ -77,9 +81,13 @@ func Find(ctx context.Context, root, file string, history func() ([]Update, erro
 	if reverts, err := c.resolveIncluded(ctx); reverts != nil || err != nil {
 		return reverts, err
 	}
-	reverts := c.reverts(ctx)
+	candidates := c.reverts(ctx)
+	reverts := slices.DeleteFunc(slices.Clone(candidates), func(r Revert) bool { return !repo.reaches(ctx, r.Update.Started) })
 	if err := ctx.Err(); err != nil { // a cancelled Git command looks like a missing commit
 		return nil, err
+	}
+	if len(reverts) == 0 && len(candidates) > 0 {
+		return nil, ErrShallow
 	}
 	return reverts, nil
 }

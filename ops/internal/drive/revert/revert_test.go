@@ -2,6 +2,7 @@ package revert_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -161,10 +162,8 @@ func TestFind(t *testing.T) {
 		{"shallow clone", func(c *checkout) {
 			c.commit(retention(7))
 			c.apply(unfetched, retention(30))
-			origin := c.dir
-			c.dir = c.t.TempDir()
-			c.git("clone", "--quiet", "--depth=1", "file://"+origin, ".")
-		}, nil},
+			c.cloneShallow()
+		}, []string{"topics[orders].config.retention.ms would change from 2592000000 to 604800000"}},
 		{"untracked file", func(c *checkout) {
 			c.apply(unfetched, retention(30))
 			c.git("rm", "--quiet", "--cached", c.file())
@@ -183,5 +182,22 @@ func TestFind(t *testing.T) {
 				t.Errorf("got %q, %v; want %q", got, err, tc.want)
 			}
 		})
+	}
+}
+
+// cloneShallow continues in a clone that has only the last commit.
+func (c *checkout) cloneShallow() {
+	origin := c.dir
+	c.dir = c.t.TempDir()
+	c.git("clone", "--quiet", "--depth=1", "file://"+origin, ".")
+}
+
+func TestFind_ShallowCloneWithLaterCommitCannotTell(t *testing.T) {
+	c := newCheckout(t, retention(7))
+	c.apply(c.commit(retention(30)), retention(30))
+	c.commit(retention(7))
+	c.cloneShallow()
+	if got, err := revert.Find(t.Context(), c.dir, c.file(), func() ([]revert.Update, error) { return c.history, nil }); len(got) > 0 || !errors.Is(err, revert.ErrShallow) {
+		t.Errorf("got %v, %v; want ErrShallow", got, err)
 	}
 }
