@@ -44,7 +44,10 @@ func (p *pipeline) survivesOutage(t *testing.T) {
 	p.underLoad(t, func() {
 		p.sink.Crash()
 		p.alerts(t, p.name, 4*time.Minute, "ConnectTaskFailed")
-		wantAll(t, p.run(t, 0, "connector", "list").stdout, "copy")
+		eventually(t, "the list to report the failed connector", func() bool { // the timer keeps restarting it
+			r, err := p.ops(t.Context(), "connector", "list", "--stack", p.name)
+			return err == nil && r.code == 10 && strings.Contains(r.stdout, "copy")
+		})
 		p.source.Crash()
 		for _, db := range []shopDatabase{p.sink, p.source} {
 			if err := db.Resume(); err != nil {

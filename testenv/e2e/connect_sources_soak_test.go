@@ -38,6 +38,9 @@ func (p *pipeline) redactsFailure(t *testing.T) {
 	}
 	wantNone(t, r.all(), "-marker")
 	const redacted = "Unknown field: [secret]"
-	eventuallyWithin(t, 2*time.Minute, "the task to fail", func() bool { return strings.Contains(p.run(t, 0, "connector", "list").stdout, redacted) })
+	eventuallyWithin(t, 2*time.Minute, "the task to fail", func() bool {
+		r, err := p.ops(t.Context(), "connector", "list", "--stack", p.name)
+		return err == nil && r.code == 10 && strings.Contains(r.stdout, redacted)
+	})
 	wantNone(t, p.run(t, 0, "connector", "describe", "failing", "-o", "json").all()+p.run(t, 0, "status", "-o", "json").all()+p.run(t, 10, "verify", "--only", "connect").all(), "-marker")
 }
