@@ -60,7 +60,7 @@ func (c *comparison) resolveIncluded(ctx context.Context) ([]Revert, error) {
 			c.applied[i] = applied
 		case i > 0:
 			c.updates, c.applied = slices.Delete(slices.Clone(c.updates), i, i+1), slices.Delete(c.applied, i, i+1)
-		case c.repo.isMissing(ctx, u.Commit) && ctx.Err() == nil:
+		case c.repo.isMissing(ctx, u.Commit) && c.repo.reaches(ctx, u.Started) && ctx.Err() == nil: // a shallow clone lacks even its ancestors
 			return []Revert{{"the included files may be outdated, because the applied commit is missing from this clone", u}}, nil
 		default:
 			return nil, fmt.Errorf("read the included files that the Pulumi CLI %v: %w", u, err)

@@ -48,7 +48,7 @@ type Revert struct {
 }
 
 // ErrShallow indicates that a shallow clone cannot tell a deliberate revert from an outdated stack file.
-var ErrShallow = errors.New("the stack file undoes an applied change, and this shallow clone lacks the commits to tell whether that is deliberate; run git fetch --unshallow")
+var ErrShallow = errors.New("the stack file undoes an applied change, and this shallow clone has too little history to tell whether that is deliberate; run git fetch --unshallow")
 
 // Find returns the applied changes that the stack file would undo, sorted by setting. history returns the stack's
 // updates, newest first. If Git does not track the file, Find cannot tell and returns nothing. It returns ErrShallow
