@@ -77,7 +77,7 @@ func (c reassignCluster) throttleLeaders(t *testing.T, bytesPerSecond int) {
 const emptyDisk = "systemctl stop weir-kafka.service; find /var/lib/weir/kafka -mindepth 1 -delete"
 
 func (c reassignCluster) waitsForCatchUp(t *testing.T, m testenv.Machine) {
-	c.throttleLeaders(t, 310_000) // 16 minutes for the topic
+	c.throttleLeaders(t, 265_000) // 16 minutes for the topic
 	on(t, m, emptyDisk)
 	up := c.start(t, "up --yes --no-verify")
 	select {
