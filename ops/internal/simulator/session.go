@@ -139,7 +139,7 @@ func (s *session) execute(t *testing.T, c command, at interruption, snapshot fun
 			if mutations++; m.Interrupts {
 				r.interrupted[m.Machine]++
 			}
-			if r.applies {
+			if r.applies && !strings.HasPrefix(m.Text, "start ") { // a refused update may have started a stopped cluster
 				s.begun = s.file
 			}
 			kill := func() *session {

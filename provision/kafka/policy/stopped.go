@@ -43,10 +43,14 @@ func (c Change) startup(ctx context.Context, roll rolling.Roll, choose func(cont
 	if len(c.Departures) == 0 && !(roles.Change{Spec: c.Spec, Previous: previous, Roll: roll}).Differs(ctx, nil) {
 		return nil
 	}
-	if nodes := c.nodes().Stopped(ctx); len(nodes) > 0 && c.nodes().CheckVoters(ctx) == nil {
+	if nodes := c.stopped(ctx); len(nodes) > 0 && c.nodes().CheckVoters(ctx) == nil {
 		return &Startup{c, roll, choose, nodes}
 	}
 	return nil
+}
+
+func (c Change) stopped(ctx context.Context) []recovery.Node {
+	return c.nodes().Stopped(ctx, slices.Collect(maps.Keys(c.Departures.Leaving())))
 }
 
 // hasLeader returns an error if no broker reports an active controller within a few seconds.
@@ -78,7 +82,7 @@ func (s *Startup) hosts() map[string]remote.Host {
 // Run starts the nodes, and waits until the quorum has a leader and their brokers have registered.
 func (s *Startup) Run(ctx context.Context) error {
 	return s.change.Clients.Fleet.Locked(ctx, s.hosts(), func() error {
-		nodes := s.change.nodes().Stopped(ctx) // a recovery may have run before the machines were locked
+		nodes := s.change.stopped(ctx) // a recovery may have run before the machines were locked
 		if err := parallel.Each(nodes, func(n recovery.Node) error { return s.start(ctx, n) }); err != nil {
 			return err
 		}

@@ -10,11 +10,15 @@ import (
 	"weir/provision/unit"
 )
 
-// Stopped returns the nodes that have their metadata, and are stopped although they start at boot. Starting them is as
-// safe as a reboot. The result is empty if a recovery is unfinished.
-func (c Cluster) Stopped(ctx context.Context) []Node {
+// Stopped returns the nodes that are stopped although they start at boot. Starting them is as safe as a reboot, because the
+// result is empty if a recovery is unfinished, or if a node whose data is missing or unreachable may return with newer records.
+// The nodes on the departing machines do not return.
+func (c Cluster) Stopped(ctx context.Context, departing []string) []Node {
 	nodes, err := Cluster{nodes: slices.Concat(c.nodes, c.successors), home: c.home}.inspect(ctx)
-	if err != nil || slices.ContainsFunc(nodes, func(n *NodeState) bool { return hasCheckpoint(n) || n.dir.Restored }) {
+	if err != nil || slices.ContainsFunc(nodes, func(n *NodeState) bool {
+		missing := n.Unreachable != nil || !n.HasMetadata() && !n.planned
+		return hasCheckpoint(n) || n.dir.Restored || missing && !slices.Contains(departing, n.Machine)
+	}) {
 		return nil
 	}
 	nodes = filter(nodes, func(n *NodeState) bool { return n.enabled && n.HasMetadata() })

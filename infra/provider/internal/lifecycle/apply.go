@@ -37,8 +37,9 @@ type Prerequisite interface {
 	Run(context.Context) error
 }
 
-// readyGuard returns a guard, after it has run the guard's prerequisite.
-func readyGuard(ctx context.Context, guard func() (Guarded, error)) (Guarded, error) {
+// readyGuard returns a guard, after it has run the guard's prerequisite. The preview of such a change could not check it, so
+// check does that before any machine is modified.
+func readyGuard(ctx context.Context, guard func() (Guarded, error), check func(fleet.Guard) error) (Guarded, error) {
 	g, err := guard()
 	if err != nil || g.Prerequisite == nil {
 		return g, err
@@ -49,7 +50,10 @@ func readyGuard(ctx context.Context, guard func() (Guarded, error)) (Guarded, er
 	if g, err = guard(); err == nil && g.Prerequisite != nil {
 		err = hint.Wrap(errors.New("servers were stopped again while the update was starting them"), "run `ops up` again")
 	}
-	return g, err
+	if err != nil {
+		return g, err
+	}
+	return g, check(g.Guard)
 }
 
 // apply brings the machines to their desired state and reports each step.

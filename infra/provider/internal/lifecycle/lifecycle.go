@@ -162,7 +162,11 @@ func (l Resource[A, C, S]) apply(ctx context.Context, a *A, previous []*A, lost 
 	}
 	var g Guarded
 	if l.Guard != nil {
-		if g, err = readyGuard(ctx, func() (Guarded, error) { return l.Guard(ctx, a, previous, departures) }); err != nil {
+		check := func(guard fleet.Guard) error {
+			_, err := l.Env().plan(ctx, now.Targets, previewContext{anyMayBeMissing: true, leaving: leaving, had: change.Installed}, guard)
+			return err
+		}
+		if g, err = readyGuard(ctx, func() (Guarded, error) { return l.Guard(ctx, a, previous, departures) }, check); err != nil {
 			return false, omitted, err
 		}
 	}

@@ -48,7 +48,6 @@ func (e *Env) preview(ctx context.Context, c Component, x previewContext) error 
 		return err
 	}
 	a.Redact(ts)
-	change := fleet.Change{Leaving: x.leaving, Installed: x.had}
 	var g Guarded
 	if x.guard != nil {
 		var err error
@@ -60,14 +59,7 @@ func (e *Env) preview(ctx context.Context, c Component, x previewContext) error 
 		a.Plan(runlog.Plan{Unknown: g.Prerequisite.String()})
 		return nil
 	}
-	change.Guard = g.Guard
-	plan, err := e.Fleet.Plan(ctx, ts, e.absent(ctx, ts, x), change)
-	// A new or refused component has no restart order, and computing one would query a cluster that is not
-	// there. A plan without steps may still involve dynamic updates to the cluster.
-	_, refused := errors.AsType[*machine.Refusal](err)
-	if x.guard != nil && !refused && plan.AnyInspected() && (x.anyMayBeMissing || len(plan.Order.OneByOne) > 0) {
-		err = errors.Join(err, x.arrange(ctx, &plan, g.Guard))
-	}
+	plan, err := e.plan(ctx, ts, x, g.Guard)
 	if a.WantsScripts() {
 		err = errors.Join(err, plan.Script(ctx, e.Fleet.Holder, e.packs(c.Software())))
 	}
@@ -78,6 +70,21 @@ func (e *Env) preview(ctx context.Context, c Component, x previewContext) error 
 	}
 	a.Plan(runlog.Plan{Plan: plan, Note: strings.Join(slices.DeleteFunc(notes, func(note string) bool { return note == "" }), "; ")})
 	return err
+}
+
+// plan returns the steps of a change and their order, with an error if the change would be refused. g can be nil.
+func (e *Env) plan(ctx context.Context, ts Targets, x previewContext, g fleet.Guard) (fleet.Plan, error) {
+	plan, err := e.Fleet.Plan(ctx, ts, e.absent(ctx, ts, x), fleet.Change{Leaving: x.leaving, Installed: x.had, Guard: g})
+	// A new or refused component has no restart order, and computing one would query a cluster that is not
+	// there. A plan without steps may still involve dynamic updates to the cluster.
+	_, refused := errors.AsType[*machine.Refusal](err)
+	if g != nil && !refused && plan.AnyInspected() && (x.anyMayBeMissing || len(plan.Order.OneByOne) > 0) {
+		// A guard can refuse both the starts and the order for the same reason.
+		if unordered := x.arrange(ctx, &plan, g); unordered != nil && (err == nil || !strings.Contains(err.Error(), unordered.Error())) {
+			err = errors.Join(err, unordered)
+		}
+	}
+	return plan, err
 }
 
 // retainedDataNote returns a note listing the data directories that are kept on departing machines, or "".
