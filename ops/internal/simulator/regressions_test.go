@@ -78,6 +78,9 @@ var regressions = map[string]string{
 	"a reverted role change starts the controllers that it added":  "encrypted:3 dedicated up@41:m1 stop-all revert repair",
 	"a rebuilt dedicated controller votes before the next restart": "plain:0 colocated renew empty:m3 security up@14 repair",
 	"a former voter follows the recovered quorum":                  "four:10 colocated up@29 wipe:m1 revert repair",
+	"a recovery locates a voter whose machine was replaced":        "secured:7 colocated up@47:m3 repair",
+	"a recovery stops the successor of a replaced node":            "plain:9 replace:m2 up@25:m1 repair",
+	"a refused change only starts a stopped cluster":               "secured:10 add up@25 stop-all remove security repair",
 }
 
 func TestRegressions(t *testing.T) {

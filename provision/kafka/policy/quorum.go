@@ -31,9 +31,12 @@ func (c Change) checkQuorumSurvives(ctx context.Context, roll rolling.Roll) erro
 	}
 	var controllers []storage.MetadataDir
 	var oldest kafka.Spec
-	for _, oldest = range c.previousSpecs() {
-		controllers = c.inspectNodes(ctx, roll, oldest, true)
-		if 2*len(withoutMetadata(controllers)) < len(controllers) {
+	for i, was := range c.previousSpecs() {
+		oldest, controllers = was, c.inspectNodes(ctx, roll, was, true)
+		switch missing := len(withoutMetadata(controllers)); {
+		case missing == 0 && i == 0:
+			return nil
+		case 2*missing < len(controllers): // a controller that only a newer declaration has may be a voter too
 			return c.checkMajority(ctx, roll, controllers)
 		}
 	}
@@ -60,9 +63,6 @@ func (c Change) checkQuorumSurvives(ctx context.Context, roll rolling.Roll) erro
 // checkMajority refuses a change if the quorum is down and a missing controller prevents a majority. That happens if the quorum
 // has fewer voters than declared controllers, or needs a dedicated controller that the change removes and would not start.
 func (c Change) checkMajority(ctx context.Context, roll rolling.Roll, controllers []storage.MetadataDir) error {
-	if len(withoutMetadata(controllers)) == 0 {
-		return nil
-	}
 	down := hasLeader(ctx, roll)
 	if down == nil {
 		return nil
@@ -74,7 +74,7 @@ func (c Change) checkMajority(ctx context.Context, roll rolling.Roll, controller
 		_, stays := c.Hosts[d.Machine]
 		return !stays || !d.Records
 	})
-	if c.Spec.HasDedicated() && 2*len(staying) <= len(controllers) {
+	if c.Spec.HasDedicated() && len(withoutMetadata(controllers)) > 0 && 2*len(staying) <= len(controllers) {
 		return rolling.NeedsQuorum(fmt.Errorf("cannot remove a controller without an active controller, because another one has no metadata: %w", down))
 	}
 	return nil

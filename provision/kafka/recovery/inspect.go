@@ -28,7 +28,9 @@ type NodeState struct {
 
 	// replaced is true if an unfinished change has taken the node out of service for its successor.
 	replaced bool
-	dir      storage.MetadataDir
+	// predecessor is the machine that had the node before that change, if the node is a successor.
+	predecessor string
+	dir         storage.MetadataDir
 	installation
 }
 

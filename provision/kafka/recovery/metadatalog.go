@@ -27,7 +27,9 @@ type MetadataLog struct {
 	// validBytes is the length of the active segment without a partially written batch at its end.
 	validBytes int64
 	// voters is the latest voter set. It is empty for a static quorum.
-	voters     []voterKey
+	voters []voterKey
+	// hosts has the host of each voter's first endpoint.
+	hosts      map[int32]string
 	partitions []cluster.Partition
 }
 
@@ -146,12 +148,26 @@ func (d *decoder) decode(line string) error {
 	case err != nil || !inSnapshot && offset < d.snapshot.offset:
 		return err
 	case m[2] == "KRaftVoters":
-		var record struct{ Voters []voterKey }
-		err := json.Unmarshal([]byte(m[3]), &record)
-		d.log.voters = record.Voters
-		return err
+		return d.setVoters(m[3])
 	}
 	return d.replay(m[3])
+}
+
+func (d *decoder) setVoters(text string) error {
+	var record struct {
+		Voters []struct {
+			voterKey
+			Endpoints []struct{ Host string }
+		}
+	}
+	err := json.Unmarshal([]byte(text), &record)
+	d.log.voters, d.log.hosts = nil, map[int32]string{}
+	for _, v := range record.Voters {
+		if d.log.voters = append(d.log.voters, v.voterKey); len(v.Endpoints) > 0 {
+			d.log.hosts[v.ID] = v.Endpoints[0].Host
+		}
+	}
+	return err
 }
 
 // lastBatch records the end of a segment, given the batch's last offset, epoch, position and size.

@@ -65,6 +65,9 @@ func (c Cluster) Plan(ctx context.Context, lost []string) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := c.useSuccessors(ctx, nodes); err != nil {
+		return nil, err
+	}
 	if err := checkMounts(ctx, nodes); err != nil {
 		return nil, err
 	}
@@ -106,7 +109,10 @@ func (c Cluster) Plan(ctx context.Context, lost []string) (*Plan, error) {
 
 func (p *Plan) survivors() []*NodeState { return filter(p.Nodes, isSurvivor) }
 
-func (p *Plan) isNamed(n *NodeState) bool { return slices.Contains(p.named, n.Machine) }
+// isNamed reports whether the user declared the node lost. A successor without metadata is as lost as the node that it replaces.
+func (p *Plan) isNamed(n *NodeState) bool {
+	return slices.Contains(p.named, n.Machine) || !n.HasMetadata() && slices.Contains(p.named, n.predecessor)
+}
 
 // Partitions returns the number of partitions in the most complete metadata log.
 func (p *Plan) Partitions() int { return len(p.Source.Log.partitions) }

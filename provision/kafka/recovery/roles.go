@@ -39,6 +39,17 @@ func (c Cluster) hasSuccessor(n Node) bool {
 	return slices.ContainsFunc(c.successors, func(next Node) bool { return next.ID == n.ID })
 }
 
+// useSuccessors exchanges each replaced node for its successor, if that is installed and so may register with the node's ID.
+func (c Cluster) useSuccessors(ctx context.Context, nodes []*NodeState) error {
+	successors, err := Cluster{nodes: c.successors, home: c.home}.inspect(ctx)
+	for _, next := range filter(successors, (*NodeState).Installed) {
+		if i := slices.IndexFunc(nodes, func(n *NodeState) bool { return n.ID == next.ID && n.replaced }); i >= 0 {
+			next.predecessor, nodes[i] = nodes[i].Machine, next
+		}
+	}
+	return err
+}
+
 // setting returns a value from the node's properties file, or "" if it has no such file.
 func (n *NodeState) setting(key string) string {
 	config, _ := properties.Parse(n.config) // an unparsable file has no settings
@@ -93,10 +104,14 @@ func (p *Plan) includeVoters(absent []*NodeState) error {
 	return p.classify()
 }
 
-// checkVotersKnown returns an error if a voter is on no known machine, because it may still have newer metadata.
+// checkVotersKnown returns an error if an undeclared voter may still have newer metadata. It has none if its endpoint is on a lost
+// machine that was reinstalled, or is unreachable and is probed as a controller.
 func (p *Plan) checkVotersKnown() error {
 	for _, v := range p.Source.Log.voters {
-		if !slices.Contains(idsOf(p.Nodes), v.ID) {
+		tookVoter := func(n *NodeState) bool {
+			return n.host == p.Source.Log.hosts[v.ID] && n.Lost && !n.replaced && !n.Installed() && (n.Unreachable == nil || n.Controller)
+		}
+		if !slices.Contains(idsOf(p.Nodes), v.ID) && !slices.ContainsFunc(p.Nodes, tookVoter) {
 			return hint.Wrap(fmt.Errorf("node %d is a voter and may have newer metadata, but it is not in the stack file", v.ID),
 				"declare it again, as in the change that added it (%s#during-a-role-change)", storage.RecoveryManual)
 		}

@@ -104,7 +104,7 @@ func (s script) dumpMetadata() {
 	s.row("Dumping " + segmentName)
 	var voters []object
 	for _, v := range c.voters {
-		voters = append(voters, object{"voterId": v.id, "voterDirectoryId": v.directory.String()})
+		voters = append(voters, object{"voterId": v.id, "voterDirectoryId": v.directory.String(), "endpoints": []object{{"host": v.endpoints[0].host}}})
 	}
 	record("KRaftVoters", object{"voters": voters})
 	for _, p := range c.partitions {
