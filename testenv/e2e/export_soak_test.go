@@ -65,7 +65,9 @@ func TestExport_UpChangesNothing_Soak(t *testing.T) {
 		wantAll(t, ops(t, 0, "export teams/others.yaml"), "250 topics and 1 user", `skipped 2 ACLs of "User:CN=x"`)
 		wantAll(t, ops(t, 2, "export teams/others.yaml"), "already exists")
 		wantAll(t, ops(t, 0, "export teams/none.yaml"), "no file was written")
-		ops(t, 0, "up --yes --no-verify")
+		if n := strings.Count(ops(t, 0, "up --yes --no-verify"), "(state update only)"); n != 502 {
+			t.Errorf("the plan only updates the state of %d resources, want 500 topics and 2 users", n)
+		}
 	})
 	step(t, "move", func(t *testing.T) {
 		shop, others := filepath.Join(p.dir, "teams/shop.yaml"), filepath.Join(p.dir, "teams/others.yaml")
@@ -121,4 +123,7 @@ func createUndeclared(t *testing.T, p project, stack string) {
 	if err := admin.CreateACLs([]*sarama.ResourceAcls{{Resource: prefix, Acls: acls}}); err != nil {
 		t.Fatal(err)
 	}
+	eventually(t, "the broker creates the partitions and then loads the ACLs", func() bool {
+		return strings.Count(p.mustOps(t, 0, "acl", "list", "--stack", stack).stdout, "192.0.2.7") == len(acls)/2
+	})
 }

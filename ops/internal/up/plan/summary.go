@@ -20,9 +20,10 @@ func WriteSummary(to io.Writer, d Document, style table.Style) error {
 	w.summary(d)
 	for _, r := range d.Resources {
 		text := fmt.Sprintf("%s %s %s", w.action(string(r.Action)), r.Type, table.Clean(r.Name))
+		adopted := r.Action == Create && len(r.Machines) > 0 && r.Plan.Empty() // for example, a topic that already exists
 		if t := (Document{Resources: []Resource{r}}).Tally(); t.Steps > 0 && len(t.Machines) > 0 {
 			text += fmt.Sprintf(" (%s on %s)", phrase.Count(t.Steps, "step"), phrase.Count(len(t.Machines), "machine"))
-		} else if t.Steps == 0 && r.Action == Change && r.Unknown+r.Note == "" && !stepsUnknown(r.Machines) {
+		} else if t.Steps == 0 && (r.Action == Change || adopted) && r.Unknown+r.Note == "" && !stepsUnknown(r.Machines) {
 			text += " (state update only)"
 		}
 		w.line(1, text)
