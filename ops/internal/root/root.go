@@ -70,7 +70,7 @@ Exit codes:
 			if err := checkClusterFlag(a, c); err != nil {
 				return err
 			}
-			a.CommandStarted = true
+			a.CommandStarted, a.Args = true, commandFirst(a.Args, strings.Fields(c.CommandPath())[1:])
 			return resolveStack(a, c)
 		},
 	}
@@ -170,4 +170,17 @@ func resolveStack(a *app.App, c *cobra.Command) error {
 		}
 	}
 	return nil
+}
+
+// commandFirst moves the words of a command before its flags, because readers of the run log identify it by its first words.
+func commandFirst(args, command []string) []string {
+	rest := slices.Clone(args)
+	for _, word := range command {
+		i := slices.Index(rest, word)
+		if i < 0 { // an alias
+			return args
+		}
+		rest = slices.Delete(rest, i, i+1)
+	}
+	return slices.Concat(command, rest)
 }

@@ -120,3 +120,17 @@ func TestResolveStack_RejectsAmbiguousStack(t *testing.T) {
 		}
 	}
 }
+
+func TestCommandFirst(t *testing.T) {
+	for _, c := range []struct{ args, command, want string }{
+		{"up --yes", "up", "up --yes"},
+		{"--stack prod up --yes", "up", "up --stack prod --yes"},
+		{"-s up up", "up", "up -s up"},
+		{"migrate -s prod rollback", "migrate rollback", "migrate rollback -s prod"},
+		{"-s prod topic ls", "topic list", "-s prod topic ls"},
+	} {
+		if got := strings.Join(commandFirst(strings.Fields(c.args), strings.Fields(c.command)), " "); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.args, got, c.want)
+		}
+	}
+}
