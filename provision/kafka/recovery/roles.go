@@ -39,10 +39,10 @@ func (c Cluster) hasSuccessor(n Node) bool {
 	return slices.ContainsFunc(c.successors, func(next Node) bool { return next.ID == n.ID })
 }
 
-// useSuccessors exchanges each replaced node for its successor, if that is installed and so may register with the node's ID.
+// useSuccessors exchanges each replaced node for its successor, if that is fully installed and so may register with the node's ID.
 func (c Cluster) useSuccessors(ctx context.Context, nodes []*NodeState) error {
 	successors, err := Cluster{nodes: c.successors, home: c.home}.inspect(ctx)
-	for _, next := range filter(successors, (*NodeState).Installed) {
+	for _, next := range filter(successors, func(n *NodeState) bool { return n.Installed() && n.release != "" }) {
 		if i := slices.IndexFunc(nodes, func(n *NodeState) bool { return n.ID == next.ID && n.replaced }); i >= 0 {
 			next.predecessor, nodes[i] = nodes[i].Machine, next
 		}
