@@ -37,7 +37,9 @@ const longWaitsConfig = `config:
 
 const longWaitsNet = "172.30.20"
 
-func TestLongWaits_Soak(t *testing.T) {
+// newLongWaitsCluster returns a cluster with 300 MB in one partition, and its last machine.
+func newLongWaitsCluster(t *testing.T) (reassignCluster, testenv.Machine) {
+	t.Helper()
 	c := reassignCluster{project: newTestProject(t), stack: stackName + "-waits", brokers: []string{longWaitsNet + ".11:9092", longWaitsNet + ".12:9092"}}
 	sweep := func() {
 		if _, err := testenv.Sweep(cleanupContext(t), c.stack); err != nil {
@@ -53,8 +55,11 @@ func TestLongWaits_Soak(t *testing.T) {
 	if err := c.producer(t).SendMessages(filler("big", 3000)); err != nil {
 		t.Fatal(err)
 	}
-	last := testenv.Machine{Stack: c.stack, Name: "k-3"}
-	t.Run("waits_for_a_catch-up_of_15_minutes", func(t *testing.T) { c.waitsForCatchUp(t, last) })
+	return c, testenv.Machine{Stack: c.stack, Name: "k-3"}
+}
+
+func TestLongWaits_Soak(t *testing.T) {
+	c, last := newLongWaitsCluster(t)
 	t.Run("follows_a_catch-up_until_it_stalls", func(t *testing.T) { c.followsCatchUp(t, last) })
 	t.Run("reports_log_recovery", func(t *testing.T) { c.reportsLogRecovery(t, last) })
 	t.Run("reports_an_unreachable_machine", func(t *testing.T) {
@@ -76,8 +81,9 @@ func (c reassignCluster) throttleLeaders(t *testing.T, bytesPerSecond int) {
 
 const emptyDisk = "systemctl stop weir-kafka.service; find /var/lib/weir/kafka -mindepth 1 -delete"
 
-func (c reassignCluster) waitsForCatchUp(t *testing.T, m testenv.Machine) {
-	c.throttleLeaders(t, 265_000) // 16 minutes for the topic
+func TestCatchUp_SucceedsAfter15Minutes_Soak(t *testing.T) {
+	c, m := newLongWaitsCluster(t)
+	c.throttleLeaders(t, 265_000) // 19 minutes for the topic
 	on(t, m, emptyDisk)
 	up := c.start(t, "up --yes --no-verify")
 	select {
@@ -86,7 +92,7 @@ func (c reassignCluster) waitsForCatchUp(t *testing.T, m testenv.Machine) {
 	case <-time.After(15 * time.Minute):
 	}
 	up.wait(t, 0)
-	c.run(t, 0, "verify")
+	c.run(t, 0, "verify --only brokers,partitions,replicas") // the topics check would report the throttle
 }
 
 func (c reassignCluster) followsCatchUp(t *testing.T, m testenv.Machine) {
