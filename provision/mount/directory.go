@@ -44,7 +44,7 @@ func (d Directory) Problem() string {
 	return fmt.Sprintf("%s is on the mount %s, but its data was on %s", d.Path, d.Mount, d.Recorded)
 }
 
-// fallback says where the directory is while nothing is mounted at point.
+// fallback describes the directory's location while nothing is mounted at point.
 func (d Directory) fallback(point string) string {
 	if point == d.Path {
 		return "the directory is on " + d.Mount
@@ -62,7 +62,7 @@ func (d Directory) Expected() string {
 
 const expectsDisk, expectsMount = "a disk mounted at ", "the directory on the mount "
 
-// IsExpectation reports whether text is a result of [Directory.Expected], as a stored difference has it.
+// IsExpectation reports whether text is a result of [Directory.Expected]. A stored difference has only that text.
 func IsExpectation(text string) bool {
 	return strings.HasPrefix(text, expectsDisk) || strings.HasPrefix(text, expectsMount)
 }

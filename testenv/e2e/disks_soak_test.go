@@ -132,7 +132,7 @@ func (c disksCluster) refusesUnmountedDisk(t *testing.T) {
 	})
 	wantNone(t, c.run(t, 0, "up --yes --no-verify"), "will be formatted")
 	c.wantAllRecords(t)
-	// systemd starts the broker by itself once its disk is back, so ops up may have nothing to do but wait.
+	// systemd starts the broker automatically once its disk is back, so ops up may have nothing to do but wait.
 	on(t, m, "systemctl restart "+kafkaUnit+"; systemctl kill --signal=STOP "+kafkaUnit+"; systemd-run --on-active=30 --timer-property=AccuracySec=1 systemctl kill --signal=CONT "+kafkaUnit)
 	wantAll(t, c.run(t, 0, "up --yes"), "no changes", "not healthy yet")
 }

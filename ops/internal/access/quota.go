@@ -22,7 +22,7 @@ func (a commands) deleteQuotasCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "delete [ENTITY]",
 		Short: "Delete quotas that are not declared in the stack file",
-		Long: `Delete the undeclared quotas that ops drift lists, or only those of one entity.
+		Long: `Delete the undeclared quotas that ops drift lists, or only the quotas of one entity.
 
 To delete a declared quota, remove it from the stack file and run ops up.`,
 		Example: `  ops quota delete --dry-run

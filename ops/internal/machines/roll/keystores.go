@@ -50,7 +50,7 @@ func checkKeyStores(ctx context.Context, s *connection.Session, p Plan) error {
 }
 
 // skipCurrent returns the pending machines whose nodes must restart to load a certificate or a trust store, and records the
-// others in Spared. That includes a trust store that may have changed, because the restart settles the question.
+// others in Spared. That includes a trust store that may have changed, because only a restart makes its state known.
 func (p *Part) skipCurrent(pending []string, nodes []status.RaftCertificate) (left []string) {
 	for _, m := range pending {
 		due := func(n status.RaftCertificate) bool {
