@@ -24,6 +24,8 @@ type Facts struct {
 	Reassignments []broker.Reassignment
 	// Recovery is the command that resumes an interrupted quorum recovery, or "".
 	Recovery string
+	// Roll is the command that resumes an interrupted rolling restart, or "".
+	Roll string
 	// Rotation is the CA rotation in progress, or nil.
 	Rotation *Rotation
 	// Up is the command that applies the declaration, formatted for messages. It defaults to `ops up`.
@@ -80,6 +82,10 @@ func Observe(f Facts) (o Observation) {
 	}
 	if len(f.Reassignments) > 0 {
 		o.Unfinished = append(o.Unfinished, f.reassigning())
+	}
+	if f.Roll != "" {
+		o.Unfinished = append(o.Unfinished, Unfinished{RollingRestart, RollingRestart.Title(),
+			[]string{"restart the remaining servers"}, "once the cluster is healthy, resume it with `" + f.Roll + "`"})
 	}
 	return o
 }

@@ -156,7 +156,13 @@ type Roll struct {
 	Since time.Time `json:"since"`
 	// Reason is the reason for the restart, if the operator gave one.
 	Reason string `json:"reason,omitempty"`
+	// Resume is the command that resumes the rolling restart.
+	Resume string `json:"resume,omitempty"`
 }
+
+// Resumable is how long an interrupted rolling restart can be resumed. A user who runs ops roll is unlikely to
+// want to skip servers that were restarted more than a day ago.
+const Resumable = 24 * time.Hour
 
 // Failure describes why an operation on a resource failed on one machine.
 type Failure struct {

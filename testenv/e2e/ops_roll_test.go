@@ -57,6 +57,7 @@ func testRollingRestart_StopsAtFailedBrokerAndResumes(t *testing.T) {
 	if forMachine(stopped, first) == forMachine(began, first) || forMachine(stopped, last) != forMachine(began, last) {
 		t.Errorf("processes %v, were %v: want %s restarted, and %s not", stopped, began, first, last)
 	}
+	wantAll(t, p.mustOps(t, 10, "status", "--stack", stackName).stdout, "the rolling restart has not finished", "ops roll --stack "+stackName)
 	repair()
 	wantAll(t, p.mustOps(t, 0, "roll", "--stack", stackName, "--dry-run").stdout,
 		"resuming unfinished run ", "-  "+first+"  (already restarted)", "1. "+broken+"  (its broker is not registered)")

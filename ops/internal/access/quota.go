@@ -12,8 +12,10 @@ import (
 	"weir/ops/internal/access/acl"
 	"weir/ops/internal/app"
 	"weir/ops/internal/connection"
+	"weir/ops/internal/exit"
 	"weir/ops/internal/ui/table"
 	"weir/ops/internal/up/drift"
+	"weir/provision/hint"
 	"weir/provision/kafka/access"
 	"weir/provision/phrase"
 )
@@ -45,8 +47,13 @@ To delete a declared quota, remove it from the stack file and run ops up.`,
 			if err != nil {
 				return err
 			}
-			entity := acl.KafkaName(s.Cluster, first(args))
-			return a.deleteQuotas(ctx, s, k, slices.DeleteFunc(all, func(l access.Limits) bool { return len(args) > 0 && l.Entity != entity }))
+			if len(args) > 0 {
+				entity := acl.KafkaName(s.Cluster, args[0])
+				if all = slices.DeleteFunc(all, func(l access.Limits) bool { return l.Entity != entity }); len(all) == 0 {
+					return exit.Usage(hint.Wrap(fmt.Errorf("%q has no undeclared quota", args[0]), "to list the entities, run `ops quota delete --dry-run`"))
+				}
+			}
+			return a.deleteQuotas(ctx, s, k, all)
 		})
 	}
 	return c

@@ -13,6 +13,7 @@ import (
 	"weir/provision/kafka/recovery"
 	"weir/provision/procedure"
 	"weir/provision/remote"
+	"weir/provision/runlog"
 	"weir/provision/timeout"
 )
 
@@ -37,6 +38,7 @@ func (a *App) RecordedFacts(c inventory.Cluster) procedure.Facts {
 	if f.Update != nil && a.SelectsClusterResource() {
 		f.Up = "pulumi up"
 	}
+	f.Roll = interruptedRoll(logs, a.Console.Now())
 	if r := saved.CARotation(c, ""); r != nil {
 		f.Rotation = &procedure.Rotation{Next: r.Next}
 		f.Rotation.Completed = max(0, slices.Index([]certificate.Phase{certificate.Trusted, certificate.Reissued, certificate.Dropped}, r.Phase))
@@ -45,6 +47,16 @@ func (a *App) RecordedFacts(c inventory.Cluster) procedure.Facts {
 		}
 	}
 	return f
+}
+
+// interruptedRoll returns the command that resumes the last rolling restart, or "" if that has finished, is running or is too old.
+func interruptedRoll(logs runlog.Dir, now time.Time) string {
+	runs, _ := logs.Runs() // without logs, nothing can be resumed
+	i := slices.IndexFunc(runs, func(r runlog.Run) bool { return len(r.Rolls) > 0 })
+	if i < 0 || runs[i].Outcome == runlog.Done || runs[i].Outcome == runlog.Running || now.Sub(runs[i].Rolls[0].Since) > runlog.Resumable {
+		return ""
+	}
+	return runs[i].Rolls[0].Resume
 }
 
 // Unfinished observes the unfinished procedures of a session's cluster.

@@ -31,9 +31,9 @@ type Draft struct {
 	KRaft bool
 	// With names the optional components to add. If the demo jobs are included, each may add a job too.
 	With []string
-	// Demo adds a topic, a producer and a calculator. Container stacks and the article's cluster always include
-	// them.
-	Demo bool
+	// Demo adds a topic, a producer and a calculator. The article's cluster always includes them, and container stacks do
+	// unless NoDemo is set.
+	Demo, NoDemo bool
 	// LocalWebPage keeps the calculator's web page local to its machine, as the first release did.
 	LocalWebPage bool
 
@@ -93,7 +93,7 @@ func (d Draft) YAML(name string) ([]byte, error) {
 	var b bytes.Buffer
 	err = draftTemplate.Execute(&b, map[string]any{
 		"Stack": name, "Name": d.name(name), "Machines": machines, "SSH": d.SSH, "Own": d.Containers == 0, "There": existing, "Sections": sections,
-		"Article": d.Article, "KRaft": d.KRaft, "Presets": d.presets(names, existing), "Controllers": controllers(names), "Demo": !existing && (d.Demo || d.Article || d.Containers > 0), "Subnet": subnetKey(subnet),
+		"Article": d.Article, "KRaft": d.KRaft, "Presets": d.presets(names, existing), "Controllers": controllers(names), "Demo": !existing && (d.Demo || d.Article || d.Containers > 0 && !d.NoDemo), "Subnet": subnetKey(subnet),
 		"Page": d.Containers > 0 && !d.LocalWebPage, "First": machines[0].Name, "Second": machines[min(1, len(machines)-1)].Name, "Third": machines[min(2, len(machines)-1)].Name,
 	})
 	return b.Bytes(), err

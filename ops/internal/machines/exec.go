@@ -27,7 +27,7 @@ func (a commands) execCommand() *cobra.Command {
 		Use:   "exec [MACHINE...] -- COMMAND...",
 		Short: "Run a command on all machines in parallel",
 		Long: `Run a command in parallel on all machines, or on the machines named before --, and print the output
-grouped by machine.
+grouped by machine. Only 1 MiB of each machine's output is kept; for more, use ops ssh.
 
 A single argument is interpreted by the remote shell. Multiple arguments are treated as a program
 and its arguments, and are passed unchanged. Standard input is empty.
@@ -112,6 +112,11 @@ func (a commands) showOutcomes(outcomes []exec.Outcome, f app.Format) (err error
 		err = exec.Write(a.Console.Out, outcomes, a.Console.OutStyle)
 	} else {
 		err = a.ShowRaw(f, outcomes)
+	}
+	for _, o := range outcomes {
+		if o.Dropped > 0 {
+			a.Console.Warn(fmt.Sprintf("the output of %[1]s is incomplete; to get all of it, use `ops ssh %[1]s -- COMMAND`", o.Machine))
+		}
 	}
 	if err == nil && exec.Failed(outcomes) > 0 {
 		err = exit.Failed

@@ -23,6 +23,7 @@ import (
 	"weir/provision/hint"
 	"weir/provision/machine"
 	"weir/provision/phrase"
+	"weir/provision/procedure"
 	"weir/provision/receipt/probe"
 	"weir/provision/remote"
 	"weir/provision/rollout"
@@ -167,6 +168,8 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 		defer brokers.Close()
 	}
 	unfinished := a.Unfinished(ctx, s)
+	// The plan shows which rolling restart is resumed.
+	unfinished.Unfinished = slices.DeleteFunc(unfinished.Unfinished, func(u procedure.Unfinished) bool { return u.Kind == procedure.RollingRestart })
 	a.NoteUnfinished(unfinished)
 	plan, err := roll.Prepare(ctx, s, brokers, f.Options, earlier, a.Console.Now())
 	var rejected roll.Rejected
@@ -253,7 +256,7 @@ func (a commands) runRoll(ctx context.Context, s *connection.Session, plan roll.
 	if plan.Reboots() {
 		done = phrase.Count(plan.Restarts(), "machine") + " rebooted"
 	}
-	err := roll.Run(ctx, &fleet.Fleet{Pool: pool, Holder: runlog.Begin{}.WithCurrentProcess().Holder()}, s, plan, f.Options, observe(progress, w, log))
+	err := roll.Run(ctx, &fleet.Fleet{Pool: pool, Holder: runlog.Begin{}.WithCurrentProcess().Holder()}, s, plan, f.Options, observe(progress, w, log, f.resumeCommand()))
 	for _, failed := range runlog.Failures(err) {
 		log.Write(runlog.Entry{Failure: &failed})
 	}
@@ -269,15 +272,18 @@ func (a commands) runRoll(ctx context.Context, s *connection.Session, plan roll.
 }
 
 // observe returns observers that print and log the steps of a rolling restart.
-func observe(progress *ui.Progress, w fleet.Canary, log *runlog.Log) roll.Observers {
+func observe(progress *ui.Progress, w fleet.Canary, log *runlog.Log, resume string) roll.Observers {
 	gates, logStep := runlog.Gates(log.Write), app.LogSteps(log)
 	showWith := func(show func(who, what string)) func(machine, text string) {
 		return func(machine, text string) { show(cmp.Or(machine, "cluster"), table.Clean(text)) }
 	}
 	display := rollout.Display(showWith(progress.RecordActivity), showWith(progress.Step))
 	return roll.Observers{
-		Canary:  w,
-		Started: func(r runlog.Roll) { log.Write(runlog.Entry{Roll: &r}) },
+		Canary: w,
+		Started: func(r runlog.Roll) {
+			r.Resume = resume
+			log.Write(runlog.Entry{Roll: &r})
+		},
 		Step: func(e machine.Event) {
 			logStep(e)
 			progress.Step(e.Machine, e.Step.String())

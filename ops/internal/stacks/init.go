@@ -29,6 +29,8 @@ type initFlags struct {
 	article, demo      bool
 	zookeeper          bool
 	with               app.ComponentFlags
+	// noDemo is true if --demo=false was given explicitly.
+	noDemo bool
 	// noZooKeeper is true if --zookeeper=false was given explicitly. Container stacks use ZooKeeper otherwise.
 	noZooKeeper bool
 }
@@ -68,6 +70,7 @@ up to five brokers run in combined mode, and larger ones get three dedicated con
 				return exit.Usage(hint.Wrap(fmt.Errorf("stack %s already exists, but its stack file is missing", a.Stack),
 					"restore the file with `ops recover --stack %s`, or pass --force to create a new one", a.Stack))
 			}
+			f.noDemo = c.Flags().Changed("demo") && !f.demo
 			f.noZooKeeper = c.Flags().Changed("zookeeper") && !f.zookeeper
 			d, err := a.draft(c.Context(), p, f)
 			if err != nil {
@@ -86,7 +89,7 @@ up to five brokers run in combined mode, and larger ones get three dedicated con
 		},
 	}
 	c.Flags().BoolVar(&f.article, "article", false, "reproduce the article's cluster exactly: Kafka 0.8.2.1, user fams and the original properties files")
-	c.Flags().BoolVar(&f.demo, "demo", false, "add a demo topic, a user behavior producer and a page popularity calculator; implied by --containers and --article")
+	c.Flags().BoolVar(&f.demo, "demo", false, "add a demo topic, a user behavior producer and a page popularity calculator; implied by --article, and by --containers unless set to false")
 	c.Flags().BoolVar(&f.zookeeper, "zookeeper", false, "use Kafka 3.9 with ZooKeeper instead of KRaft; implied by --article, and by --containers unless set to false")
 	c.Flags().IntVar(&f.containers, "containers", 0, "number of containers to create on this host and use as machines")
 	f.with = app.ComponentFlags{}
@@ -122,7 +125,7 @@ func (a commands) draft(ctx context.Context, p drive.Project, f initFlags) (draf
 	case f.containers > 0 && len(f.machines) > 0:
 		return draft.Draft{}, exit.Usage(errors.New("--containers and --machine cannot be combined"))
 	case f.containers > 0:
-		return draft.Draft{Containers: f.containers, Article: f.article, KRaft: len(with) > 0 || f.noZooKeeper, With: f.with.Names()}, nil
+		return draft.Draft{Containers: f.containers, Article: f.article, NoDemo: f.noDemo, KRaft: len(with) > 0 || f.noZooKeeper, With: f.with.Names()}, nil
 	}
 	if len(f.machines) == 0 {
 		if err := a.promptMachines(&f); err != nil {

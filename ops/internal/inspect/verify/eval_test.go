@@ -606,3 +606,19 @@ func TestRunningVersions(t *testing.T) {
 		t.Errorf("got %q, want the versions that run", got)
 	}
 }
+
+func TestEvalLeaders_AcceptsKafkasPlacementOnUnevenRacks(t *testing.T) {
+	topic := status.Topic{Name: "t"}
+	for id, leader := range []int32{0, 1, 0} {
+		topic.Partitions = append(topic.Partitions, status.Partition{ID: int32(id), Leader: leader, Replicas: []int32{leader, 2}})
+	}
+	for racks, want := range map[string]int{"abb": 0, "abc": 1, "aaa": 1} {
+		var k status.Kafka
+		for _, rack := range racks {
+			k.Brokers = append(k.Brokers, status.Broker{Rack: string(rack)})
+		}
+		if got := evalLeaders(article(), topic, hasUnevenRacks(k)); len(got) != want {
+			t.Errorf("racks %s: got %+v, want %d findings", racks, got, want)
+		}
+	}
+}

@@ -44,7 +44,9 @@ type settings struct {
 	// moving holds the partitions that are being reassigned, by topic. It is nil if the controller did not
 	// report them.
 	moving map[string][]int32
-	err    error
+	// unevenRacks is true if the racks have different numbers of brokers.
+	unevenRacks bool
+	err         error
 }
 
 // topicSettings holds a topic's effective configs and the subset that is overridden at the topic level.

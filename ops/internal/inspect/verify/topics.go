@@ -27,8 +27,8 @@ const (
 
 // checkTopics passes if every declared topic has exactly the declared partitions, replication factor and
 // configs. Each partition must be led by its preferred replica, and every broker that holds replicas must lead
-// at least one partition. The check also reports leftover throttles, tiered topics without tiered storage and new
-// brokers without replicas, each with the command that fixes it.
+// at least one partition, unless the racks differ in size. The check also reports leftover throttles, tiered topics without tiered
+// storage and new brokers without replicas, each with the command that fixes it.
 func checkTopics(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for a broker to describe the topics")
 	var topics []status.Topic
@@ -38,6 +38,7 @@ func checkTopics(ctx context.Context, c *checker, r *recorder) {
 		if err == nil {
 			topics = a.topics
 			s, err = c.settings(ctx, from, a)
+			s.unevenRacks = hasUnevenRacks(*a.kafka)
 		}
 		if err = errors.Join(err, s.err); err != nil {
 			return []report.Finding{noBroker(c.cluster, err)}
@@ -78,7 +79,7 @@ func evalTopics(c inventory.Cluster, topics []status.Topic, s settings) []report
 			f = append(f, evalDeclared(t, want, everywhere)...)
 			if t.Exists {
 				f = append(f, evalConfig(c, want, s.topics[t.Name])...)
-				f = append(f, evalLeaders(c, t)...)
+				f = append(f, evalLeaders(c, t, s.unevenRacks)...)
 			}
 		}
 		if t.Error != "" {
@@ -148,8 +149,9 @@ func evalConfig(c inventory.Cluster, want inventory.Topic, actual topicSettings)
 }
 
 // evalLeaders checks that each partition is led by its preferred replica, so that load is spread as assigned,
-// and that every broker with replicas is the preferred leader of some partition.
-func evalLeaders(c inventory.Cluster, t status.Topic) (f []report.Finding) {
+// and that every broker with replicas is the preferred leader of some partition. Kafka spreads a new topic's leaders over the
+// racks rather than the brokers, so the latter is not required if the racks are uneven.
+func evalLeaders(c inventory.Cluster, t status.Topic, unevenRacks bool) (f []report.Finding) {
 	displaced := map[int32][]string{}
 	for _, p := range unpreferred(t) {
 		displaced[p.Replicas[0]] = append(displaced[p.Replicas[0]], fmt.Sprintf("%s-%d", t.Name, p.ID))
@@ -161,7 +163,7 @@ func evalLeaders(c inventory.Cluster, t status.Topic) (f []report.Finding) {
 			Next:     "`ops topic elect " + t.Name + "`",
 		})
 	}
-	if len(t.Partitions) < len(c.Kafka.Brokers) {
+	if len(t.Partitions) < len(c.Kafka.Brokers) || unevenRacks {
 		return f
 	}
 	first, hasReplica := map[int32]bool{}, map[int32]bool{}
@@ -181,6 +183,14 @@ func evalLeaders(c inventory.Cluster, t status.Topic) (f []report.Finding) {
 		}
 	}
 	return f
+}
+
+func hasUnevenRacks(k status.Kafka) bool {
+	sizes := map[string]int{}
+	for _, b := range k.Brokers {
+		sizes[b.Rack]++
+	}
+	return len(slices.Compact(slices.Sorted(maps.Values(sizes)))) > 1
 }
 
 // unpreferred returns the partitions that are led by another broker even though the preferred leader is in

@@ -19,10 +19,6 @@ import (
 	"weir/provision/runlog"
 )
 
-// resumable is how long an interrupted rolling restart can be resumed. A user who runs ops roll is unlikely to
-// want to skip servers that were restarted more than a day ago.
-const resumable = 24 * time.Hour
-
 // Components, in restart order. The metadata store comes first because a broker needs it to start.
 const (
 	ZooKeeper   = "zookeeper"
@@ -305,7 +301,7 @@ func unfinished(earlier []runlog.Run, want runlog.Roll, now time.Time) (run stri
 				continue
 			}
 			ended := r.Outcome == runlog.Done || r.Outcome == runlog.Running
-			if ended || now.Sub(roll.Since) > resumable {
+			if ended || now.Sub(roll.Since) > runlog.Resumable {
 				return "", runlog.Roll{}, false
 			}
 			return r.ID, roll, superseded
