@@ -80,6 +80,7 @@ var regressions = map[string]string{
 	"a former voter follows the recovered quorum":                  "four:10 colocated up@29 wipe:m1 revert repair",
 	"a recovery locates a voter whose machine was replaced":        "secured:7 colocated up@47:m3 repair",
 	"a recovery stops the successor of a replaced node":            "plain:9 replace:m2 up@25:m1 repair",
+	"a recovery clears the vote of a former voter":                 "encrypted:15 tls tls colocated up@14 wipe:m2 stop-all repair",
 	"a recovery leaves a half-installed successor to ops up":       "secured:1 replace:m2 up@43 lose:m1 repair",
 	"a refused change only starts a stopped cluster":               "secured:10 add up@25 stop-all remove security repair",
 }

@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -119,13 +120,17 @@ func (r *run) startSurvivors(ctx context.Context) error {
 	// Other survivors may have been crash-looping for lack of a quorum, so only the seed's restarts mean failure.
 	seed := filter(nodes, func(n *NodeState) bool { return n == r.Seed })
 	err := r.wait(ctx, "the surviving brokers to reach a controller", seed, func(ctx context.Context) error {
+		v, err := r.admin.View(ctx)
+		if err != nil {
+			return err
+		}
 		for _, n := range filter(nodes, isBroker) {
 			if err := r.admin.PingBroker(ctx, n.ID); err != nil {
-				return err
+				// A former voter cannot start if it stood for election while the quorum was lost.
+				return errors.Join(err, n.disk.ClearOwnVote(ctx, v, n.ID))
 			}
 		}
-		_, err := r.admin.View(ctx)
-		return err
+		return nil
 	})
 	if err == nil {
 		r.Step("cluster", "the quorum has a leader")
