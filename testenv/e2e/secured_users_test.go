@@ -120,7 +120,7 @@ func (c securedCluster) testUsers(t *testing.T) broker.Login {
 	if err := c.authenticateAll(t.Context(), till); !errors.Is(err, broker.ErrWrongPassword) {
 		t.Errorf("the password of a user that changed to mTLS: got %v, want it to be rejected", err)
 	}
-	on(t, c.machines[0], "/opt/weir/kafka/current/bin/kafka-run-class.sh kafka.admin.ConfigCommand --bootstrap-server 172.30.130.11:9091 --command-config /etc/weir/kafka/login.properties --alter --entity-type clients --entity-default --add-config producer_byte_rate=9000000")
+	on(t, c.machines[0], "/opt/weir/kafka/current/bin/kafka-configs.sh --bootstrap-server 172.30.130.11:9091 --command-config /etc/weir/kafka/login.properties --alter --entity-type clients --entity-default --add-config producer_byte_rate=9000000")
 	wantAll(t, c.mustOps(t, 10, "drift", "--stack", securedStack).stdout, "right mallory: Read on topic orders", "quota default client-id")
 	wantAll(t, c.mustOps(t, 0, "quota", "delete", "--yes", "--stack", securedStack).stdout, "1 quota deleted")
 	wantAll(t, c.mustOps(t, 2, "quota", "delete", "default client-id", "--stack", securedStack).all(), "has no undeclared quota")
