@@ -187,6 +187,9 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 		return a.showRoll(plan, *f.format)
 	}
 	if f.IfRequired && !f.Reboot && plan.Restarts() == 0 && plan.Resumes == "" && plan.Blocker() == "" { // a scheduled run leaves no trace
+		if len(plan.Warnings) > 0 {
+			return hint.Wrap(errors.New("nothing was restarted: "+strings.Join(plan.Warnings, "; ")), "for details, run `ops verify`")
+		}
 		_, err := fmt.Fprintf(a.Console.Out, "cluster %s: no restart is required\n", plan.Cluster)
 		return err
 	}

@@ -64,3 +64,17 @@ func (p *Part) skipCurrent(pending []string, nodes []status.RaftCertificate) (le
 	}
 	return left
 }
+
+// unresolved describes the skipped nodes whose restart deadline is unknown, or is close although no renewed certificate is installed.
+func (p *Part) unresolved(nodes []status.RaftCertificate) (warnings []string) {
+	for _, n := range nodes {
+		switch {
+		case n.Unit != p.Unit || !slices.Contains(p.Spared, n.Machine):
+		case n.Report().Unreadable():
+			warnings = append(warnings, fmt.Sprintf("cannot read the key store of %s on %s", n.Unit, n.Machine))
+		case n.Overdue:
+			warnings = append(warnings, fmt.Sprintf("the certificate of %s on %s has not been renewed: %s", n.Unit, n.Machine, n.Report().Expiry()))
+		}
+	}
+	return warnings
+}

@@ -3,8 +3,10 @@ package roll
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"weir/ops/internal/inspect/status"
+	"weir/provision/certificate"
 	"weir/provision/kafka"
 	"weir/provision/raftcert"
 )
@@ -19,5 +21,22 @@ func TestSkipCurrent_KeepsNodesThatMustLoadStores(t *testing.T) {
 	})
 	if !slices.Equal(left, []string{"changed", "unknown"}) || !slices.Equal(p.Spared, []string{"current", "controller", "stopped"}) {
 		t.Errorf("got %v to restart and %v to skip", left, p.Spared)
+	}
+}
+
+func TestUnresolved_NamesUnreadableAndOverdueCertificates(t *testing.T) {
+	now := time.Now()
+	expiring := func(in time.Duration) raftcert.Report {
+		return raftcert.Report{Now: now, Validity: certificate.Validity{NotBefore: now.Add(-1000 * time.Hour), NotAfter: now.Add(in)}}
+	}
+	for name, c := range map[string]struct {
+		report raftcert.Report
+		want   int
+	}{"unreadable": {raftcert.Report{KeyStore: "/k"}, 1}, "overdue": {expiring(time.Hour), 1}, "current": {expiring(9000 * time.Hour), 0}} {
+		p, nodes := Part{Unit: kafka.Unit}, []status.RaftCertificate{status.NewRaftCertificate("m1", kafka.Unit, c.report)}
+		p.skipCurrent([]string{"m1"}, nodes)
+		if got := p.unresolved(nodes); len(got) != c.want {
+			t.Errorf("%s: got %q, want %d warnings", name, got, c.want)
+		}
 	}
 }

@@ -274,6 +274,7 @@ func (p *Plan) inspect(ctx context.Context, s *connection.Session, part *Part, a
 		} else {
 			nodes, errs := status.RaftCertificates(ctx, s)
 			pending, err = part.skipCurrent(pending, nodes), errors.Join(errs...)
+			p.Warnings = append(p.Warnings, part.unresolved(nodes)...)
 		}
 		if err != nil {
 			return fmt.Errorf("nothing was restarted: %w", err)
