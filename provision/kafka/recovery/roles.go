@@ -104,8 +104,8 @@ func (p *Plan) includeVoters(absent []*NodeState) error {
 	return p.classify()
 }
 
-// checkVotersKnown returns an error if an undeclared voter may still have newer metadata. It has none if its endpoint is on a lost
-// machine that was reinstalled, or is unreachable and is probed as a controller.
+// checkVotersKnown returns an error if an undeclared voter may still have newer metadata. A voter counts as lost if its endpoint is on
+// a lost machine that was reinstalled, or that is unreachable and is probed as a controller.
 func (p *Plan) checkVotersKnown() error {
 	for _, v := range p.Source.Log.voters {
 		tookVoter := func(n *NodeState) bool {
