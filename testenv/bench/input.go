@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -34,6 +35,16 @@ var (
 	millions = setting("WEIR_BENCH_MILLIONS", 40)
 	numRuns  = setting("WEIR_BENCH_RUNS", 5)
 )
+
+// alternate repeats the turns numRuns times. It reverses every other round, so that a host that gets slower or faster favors no turn.
+func alternate[T any](turns ...T) (all []T) {
+	turns = slices.Clone(turns)
+	for range numRuns {
+		all = append(all, turns...)
+		slices.Reverse(turns)
+	}
+	return all
+}
 
 func setting(name string, fallback int64) int64 {
 	n, err := strconv.ParseInt(cmp.Or(os.Getenv(name), "-"), 10, 64)

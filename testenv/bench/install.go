@@ -23,11 +23,10 @@ func measureInstall(ctx context.Context, l *lab) (findings, error) {
 	theirs := slower("… Ansible", ours, 3)
 	i := installs{lab: l, site: s}
 	floor, overFloor := floorRows("starting the installed services", ours)
-	turns := []turn{{ours, i.weir}, {theirs, i.ansible}, {theirs, i.ansible}, {ours, i.weir}}
-	if s.rival == nil {
-		turns = []turn{{ours, i.weir}, {ours, i.weir}, {ours, i.weir}}
-	}
-	for _, t := range turns {
+	for _, t := range alternate(turn{ours, i.weir}, turn{theirs, i.ansible}) {
+		if t.m == theirs && s.rival == nil {
+			continue
+		}
 		if err := i.run(ctx, t); err != nil {
 			return findings{}, err
 		}

@@ -19,47 +19,72 @@ const (
 	minPauseRatio = 1 / 1.5
 )
 
-// measureKRaft compares the installation and rolling restart of KRaft and ZooKeeper clusters, and then migrates
-// a ZooKeeper cluster to KRaft.
+// measureKRaft compares an installation and a rolling restart in the two modes.
 func measureKRaft(ctx context.Context, l *lab) (findings, error) {
 	s, err := l.site(ctx)
 	if err != nil {
 		return findings{}, err
 	}
 	k := kraftBench{lab: l, site: s}
-	installs := timing("Install Kafka and a topic on 3 machines: KRaft", 0)
-	installsMore := slower("… ZooKeeper", installs, 0)
-	rolls := timing("Rolling restart of 3 brokers for a config change: KRaft", 0)
-	rollsMore := slower("… ZooKeeper", rolls, 0)
-	migration := timing("Migrate from ZooKeeper to KRaft and finalize", migrationTarget)
-	waits := timing("… longest write pause during the migration", 0)
-	waitsLess := slower("… longest write pause during a rolling restart", waits, minPauseRatio)
-	var longest time.Duration
-	for _, turn := range []struct {
-		of              metadataMode
-		installs, rolls *measurement
-	}{{modeKRaft, installs, rolls}, {modeZooKeeper, installsMore, rollsMore}, {modeKRaft, installs, rolls}, {modeZooKeeper, installsMore, rollsMore}} {
-		if err := s.reset(ctx); err != nil {
-			return findings{}, err
-		}
-		if _, err := k.up(ctx, turn.of, turn.installs); err != nil {
-			return findings{}, err
-		}
-		s.retention++
-		pause, err := k.up(ctx, turn.of, turn.rolls)
-		if err != nil {
-			return findings{}, err
-		}
-		if pause == 0 {
-			return findings{}, errNoPause
-		}
-		longest = max(longest, pause)
+	kraft := modeRows{mode: modeKRaft,
+		installs: timing("Install Kafka and a topic on 3 machines: KRaft", 0),
+		rolls:    timing("Rolling restart of 3 brokers for a config change: KRaft", 0),
+		pauses:   timing("Longest write pause during that restart: KRaft", 0),
 	}
-	waitsLess.add(longest)
-	if err := k.migrate(ctx, migration, waits); err != nil {
+	zk := modeRows{modeZooKeeper, slower("… ZooKeeper", kraft.installs, 0), slower("… ZooKeeper", kraft.rolls, 0), slower("… ZooKeeper", kraft.pauses, 0)}
+	for _, rows := range alternate(kraft, zk) {
+		if err := k.installAndRoll(ctx, rows); err != nil {
+			return findings{}, err
+		}
+	}
+	return findings{rows: []*measurement{kraft.installs, zk.installs, kraft.rolls, zk.rolls, kraft.pauses, zk.pauses}}, s.reset(ctx)
+}
+
+// measureMigration migrates clusters from ZooKeeper, and compares the longest write pause with that of a rolling restart.
+func measureMigration(ctx context.Context, l *lab) (findings, error) {
+	s, err := l.site(ctx)
+	if err != nil {
 		return findings{}, err
 	}
-	return findings{rows: []*measurement{installs, installsMore, rolls, rollsMore, migration, waits, waitsLess}}, s.reset(ctx)
+	k := kraftBench{lab: l, site: s}
+	migration := timing("Migrate from ZooKeeper to KRaft and finalize", migrationTarget)
+	pauses := timing("… longest write pause during the migration", 0)
+	before := modeRows{modeZooKeeper, timing("", 0), timing("", 0), slower("… longest write pause during a rolling restart", pauses, minPauseRatio)}
+	for range numRuns {
+		if err := k.installAndRoll(ctx, before); err != nil {
+			return findings{}, err
+		}
+		if err := k.migrate(ctx, migration, pauses); err != nil {
+			return findings{}, err
+		}
+	}
+	return findings{rows: []*measurement{migration, pauses, before.pauses}}, s.reset(ctx)
+}
+
+// modeRows holds the measurements of one mode.
+type modeRows struct {
+	mode                    metadataMode
+	installs, rolls, pauses *measurement
+}
+
+// installAndRoll installs a cluster on wiped machines, and then restarts its brokers with a changed setting.
+func (k kraftBench) installAndRoll(ctx context.Context, into modeRows) error {
+	if err := k.site.reset(ctx); err != nil {
+		return err
+	}
+	if _, err := k.up(ctx, into.mode, into.installs); err != nil {
+		return err
+	}
+	k.site.retention++
+	pause, err := k.up(ctx, into.mode, into.rolls)
+	if err != nil {
+		return err
+	}
+	if pause == 0 {
+		return errNoPause
+	}
+	into.pauses.add(pause)
+	return nil
 }
 
 // metadataMode is where a cluster stores its metadata.

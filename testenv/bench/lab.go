@@ -19,7 +19,6 @@ import (
 type lab struct {
 	// dir is a temporary directory that is removed when the run ends.
 	dir      string
-	rounds   int
 	progress io.Writer
 	// build is the digest of the measured binaries. warning, if set, explains why the results are unreliable.
 	build, warning string

@@ -43,7 +43,6 @@ const document = "docs/reference/performance.md"
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	flags := flag.NewFlagSet("bench", flag.ContinueOnError)
 	flags.SetOutput(stderr)
-	rounds := flags.Int("rounds", 2, "number of times to create and measure the cluster in the ops section")
 	rows := flags.String("rows", "all", "comma-separated list of sections to run: "+names(sections))
 	write := flags.Bool("write", false, "write the results to "+document)
 	resume := flags.Bool("resume", false, "reuse results measured with the same build in the last "+resumeMaxAge.String()+" and run only the remaining sections")
@@ -52,8 +51,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		return nil
 	case err != nil:
 		return err
-	case *rounds < 1 || flags.NArg() > 0:
-		return errors.New("-rounds must be at least 1, and positional arguments are not accepted")
+	case flags.NArg() > 0:
+		return errors.New("positional arguments are not accepted")
 	}
 	chosen, err := choose(sections, *rows)
 	if err != nil {
@@ -66,7 +65,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if warning := here.warning(); warning != "" {
 		fmt.Fprintln(stderr, warning)
 	}
-	l := &lab{rounds: *rounds, progress: stderr, warning: here.warning()}
+	l := &lab{progress: stderr, warning: here.warning()}
 	found, err := measure(ctx, chosen, l, *resume)
 	if err != nil {
 		return fmt.Errorf("%w\ncompleted sections were saved; continue with -resume (make bench RESUME=1)", err)
@@ -118,6 +117,7 @@ var sections = []section{
 	{"noop", measureNoop},
 	{"roll", measureRoll},
 	{"kraft", measureKRaft},
+	{"migration", measureMigration},
 	{"metrics", measureMetrics},
 	{"producer", measureProducer},
 	{"pages", measurePages},

@@ -26,9 +26,9 @@ func measureNoop(ctx context.Context, l *lab) (findings, error) {
 	provisioner := timing("No-op check of 3 machines: weir provisioner only", 0)
 	check := n.check(up, provisioner)
 	ansible, withMitogen := n.play(theirs, linear), n.play(faster, mitogen)
-	steps := []step{check, ansible, withMitogen, withMitogen, ansible, check, check, ansible, withMitogen}
+	steps := alternate(check, ansible, withMitogen)
 	if s.rival == nil {
-		steps = []step{check, check}
+		steps = alternate(check)
 	} else if err := s.rival.declare(s.cluster, s.pack); err != nil {
 		return findings{}, err
 	}

@@ -43,8 +43,8 @@ func measureOps(ctx context.Context, l *lab) (findings, error) {
 		return findings{}, err
 	}
 	rows := newOpsRows()
-	for i := range l.rounds {
-		fmt.Fprintf(l.progress, "  round %d of %d\n", i+1, l.rounds)
+	for i := range numRuns {
+		fmt.Fprintf(l.progress, "  round %d of %d\n", i+1, numRuns)
 		if err := (round{lab: l, project: p, rows: rows}).run(ctx, often); err != nil {
 			return findings{}, err
 		}
@@ -64,7 +64,7 @@ type repeats struct{ up, status, verify int }
 
 var (
 	once  = repeats{1, 1, 1}
-	often = repeats{up: 5, status: 5, verify: 3}
+	often = repeats{up: 2, status: 2, verify: 1}
 )
 
 // noChanges is the message that `ops up` prints if it changed nothing.

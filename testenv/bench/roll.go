@@ -26,7 +26,7 @@ func measureRoll(ctx context.Context, l *lab) (findings, error) {
 	r := roll{lab: l, site: s}
 	floor, overFloor := floorRows("restarting the brokers in turn", ours)
 	weir, ansible, bare := turn{ours, r.weir}, turn{theirs, r.ansible}, turn{floor, s.restartFloor}
-	for _, t := range []turn{weir, bare, ansible, ansible, bare, weir, weir, bare, ansible} {
+	for _, t := range alternate(weir, bare, ansible) {
 		if t.m == theirs && s.rival == nil {
 			continue
 		}

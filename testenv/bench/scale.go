@@ -36,9 +36,9 @@ func measureTopics(ctx context.Context, l *lab) (findings, error) {
 	return measureSizes(ctx, l, size{3, 200}, size{3, 2000})
 }
 
-// measureMachines compares 3 and 30 machines, and then 200 and 2,000 topics on the 30.
+// measureMachines compares 3 and 30 machines, with 200 declared topics.
 func measureMachines(ctx context.Context, l *lab) (findings, error) {
-	return measureSizes(ctx, l, size{3, 200}, size{30, 200}, size{30, 2000})
+	return measureSizes(ctx, l, size{3, 200}, size{30, 200})
 }
 
 // scaleCommand is a measured command line, and the target for its duration with 2,000 topics.
