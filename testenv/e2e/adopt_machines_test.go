@@ -34,6 +34,8 @@ type adoptCase struct {
 	then func(t *testing.T, p project, stack string, h existingCluster)
 	// fails is true if the new server is expected to fail to start, so that the old one is restarted.
 	fails bool
+	// long is true if only the soak tests run the case.
+	long bool
 }
 
 // singleBrokerSettings are settings for a single-broker cluster, as in Kafka's sample configuration.
@@ -75,7 +77,7 @@ const kraftID = "iInmDtGlRV287r7LFor6mg"
 // adoptCases lists the installations that the adopt suite covers. `make soak` adds more.
 var adoptCases = []adoptCase{
 	{
-		name:     "supervisord with another program",
+		name: "supervisord with another program", long: true,
 		settings: "broker.id=3\nlog.dirs=/srv/kafka/logs\n",
 		script: `apt-get install -qq -y supervisor >/dev/null 2>&1 || { apt-get update -qq && apt-get install -qq -y supervisor >/dev/null; }
 cat >/etc/supervisor/conf.d/kafka.conf <<END
@@ -149,6 +151,9 @@ func testAdopt_TypicalManualInstallations(t *testing.T) {
 	}
 	tree[true] = packRelease(t, newest)
 	for i, s := range adoptCases {
+		if s.long && !thorough {
+			continue
+		}
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
 			s.run(t, tree[s.kraft], firstAdoptMachine+i)

@@ -190,14 +190,16 @@ func testKRaft_Lifecycle(t *testing.T) {
 	})
 
 	const twoVoters = ", voters: [kraft-1, kraft-2]"
-	step(t, "voter becomes a broker only", func(t *testing.T) {
-		k.declare(t, twoDisks+twoVoters+", plugins: ["+quotaPlugin+"]", settings, quotaSettings(k.brokers[0]))
-		on(t, k.machines[2], loseElection)
-		wantOnlyRestarted(t, k.project, kraftStack, k.machines, "kraft-3")
-		t.Log(k.mustOps(t, 0, "runs", "show", "last", "--stack", kraftStack).stdout)
-		wantAll(t, on(t, k.machines[2], "cat /etc/weir/kafka/server.properties"), "\nprocess.roles=broker\n")
-		wantNone(t, k.mustOps(t, 0, "status", "--stack", kraftStack).stdout, "unfinished change")
-	})
+	if thorough { // the suite procedures has a role change too
+		step(t, "voter becomes a broker only", func(t *testing.T) {
+			k.declare(t, twoDisks+twoVoters+", plugins: ["+quotaPlugin+"]", settings, quotaSettings(k.brokers[0]))
+			on(t, k.machines[2], loseElection)
+			wantOnlyRestarted(t, k.project, kraftStack, k.machines, "kraft-3")
+			t.Log(k.mustOps(t, 0, "runs", "show", "last", "--stack", kraftStack).stdout)
+			wantAll(t, on(t, k.machines[2], "cat /etc/weir/kafka/server.properties"), "\nprocess.roles=broker\n")
+			wantNone(t, k.mustOps(t, 0, "status", "--stack", kraftStack).stdout, "unfinished change")
+		})
+	}
 	l.finish(t)
 
 	step(t, "plugin", func(t *testing.T) { wantThrottled(t, k.brokers, "throttled", true) })

@@ -32,6 +32,10 @@ func TestThorough_Machines_Soak(t *testing.T) {
 	t.Run("Up_RejectsMachinesThatAreNotFit", testUp_RejectsMachinesThatAreNotFit)
 }
 
+func TestThorough_Secured_Soak(t *testing.T) {
+	t.Run("SecuredCluster_EnforcesAccessControl", testSecuredCluster_EnforcesAccessControl)
+}
+
 func TestThorough_KRaft_Soak(t *testing.T) {
 	t.Run("KRaft_Lifecycle", testKRaft_Lifecycle)
 }

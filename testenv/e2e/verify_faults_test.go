@@ -68,7 +68,7 @@ func brokenProcesses() []breakage {
 			},
 		},
 		{
-			name: "service in a crash loop", quick: true, only: []string{"machines"},
+			name: "service in a crash loop", only: []string{"machines"},
 			breaks: func(t *testing.T, _ project) {
 				undo(t, machine("weir-1"), "systemctl restart "+producerUnit)
 				dropIn(t, "weir-1", producerUnit, "RuntimeMaxSec=3")
@@ -248,7 +248,7 @@ func brokenSettings() []breakage {
 			wants: []want{{check: "zookeeper", machine: "weir-1", found: `myid contains "7"`}},
 		},
 		{
-			name: "ZooKeeper member with a different server list", quick: true, only: []string{"zookeeper"},
+			name: "ZooKeeper member with a different server list", only: []string{"zookeeper"},
 			breaks: func(t *testing.T, _ project) {
 				edit(t, "weir-1", zookeeperUnit, "/etc/weir/zookeeper/zookeeper.properties", "s|^server.3=[^:]*|server.3=172.30.78.99|")
 			},
