@@ -53,16 +53,13 @@ func (comp Component) PortsOfCluster(state, resource, cluster string) map[string
 	}
 	var saved struct {
 		Checkpoint struct {
-			Latest struct{ Resources []json.RawMessage }
+			Latest struct{ Resources []Stored }
 		}
 	}
-	_ = json.Unmarshal(text, &saved) // a corrupt state is reported by the commands that modify it
+	// Inputs of other types are skipped. A corrupt state is reported by the commands that modify it.
+	_ = json.Unmarshal(text, &saved)
 	ports := map[string]int{}
-	for _, raw := range saved.Checkpoint.Latest.Resources {
-		var r Stored
-		if json.Unmarshal(raw, &r) != nil {
-			continue
-		}
+	for _, r := range saved.Checkpoint.Latest.Resources {
 		if _, parent, _ := strings.Cut(r.Parent, shared.ClusterType+"::"); parent != resource && (cluster == "" || r.Inputs.Cluster != cluster) {
 			continue
 		}
