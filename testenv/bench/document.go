@@ -1,61 +1,81 @@
 package main
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
+	"slices"
+	"strconv"
 	"strings"
-	"time"
 )
 
-// formatResults formats the results of a run that was started with command.
-func formatResults(c hostInfo, found findings, command string, at time.Time) string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "Measured on %s with `%s` on %s.\n", at.UTC().Format(time.DateOnly), command, c)
-	if warning := c.warning(); warning != "" {
-		fmt.Fprintf(&b, "\n%s\n", warning)
+// minRuns is the number of runs that a figure in the manual needs.
+const minRuns = 5
+
+// The document has a block for each section, which -write replaces. The rest is maintained manually.
+const closing = "<!-- end of generated figures -->\n"
+
+func opening(section string) string { return "<!-- make bench WRITE=1 ROWS=" + section + " -->\n" }
+
+// publish replaces the blocks of the measured sections in a file. It changes nothing if a result is unreliable.
+func publish(path string, host hostInfo, results []savedSection) error {
+	content, err := os.ReadFile(path)
+	if err != nil {
+		return err
 	}
-	fmt.Fprintf(&b, "\n%s", table(found.rows))
-	for i, note := range found.notes {
-		if i == 0 {
-			b.WriteString("\n")
+	text := string(content)
+	for _, result := range results {
+		if err := result.checkReliable(); err != nil {
+			return fmt.Errorf("%s was not updated: %w", path, err)
 		}
-		fmt.Fprintf(&b, "- %s\n", note)
+		before, rest, opened := strings.Cut(text, opening(result.Section))
+		_, after, closed := strings.Cut(rest, closing)
+		if !opened || !closed {
+			return fmt.Errorf("%s has no place for the figures; add these two lines:\n%s%s", path, opening(result.Section), closing)
+		}
+		text = before + opening(result.Section) + figures(host, result) + closing + after
+	}
+	return os.WriteFile(path, []byte(text), 0o644)
+}
+
+func (k savedSection) checkReliable() error {
+	if k.Warning != "" {
+		return fmt.Errorf("section %s was measured on a busy host", k.Section)
+	}
+	for _, row := range k.Rows {
+		if n := len(row.Values); n > 0 && n < minRuns {
+			return fmt.Errorf("section %s measured %q %d times, and a figure needs %d runs", k.Section, row.Work, n, minRuns)
+		}
+	}
+	return nil
+}
+
+// figures formats a section for the manual: without targets, and with no more digits than repeated runs confirm.
+func figures(host hostInfo, result savedSection) string {
+	found := result.findings()
+	rows := [][]string{{"Measurement", "Median", "Range", "Ratio"}}
+	for _, m := range found.rows {
+		if len(m.values) == 0 {
+			continue
+		}
+		quotient := none
+		if m.ratio != nil {
+			quotient = twoDigits(m.ratio.value()) + " ×"
+		}
+		spread := twoDigits(slices.Min(m.values)) + " to " + twoDigits(slices.Max(m.values))
+		rows = append(rows, []string{m.work, twoDigits(m.median()) + " " + string(m.unit), spread, quotient})
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "\n%s\n`make bench ROWS=%s` on %s.\n", markdown(rows), result.Section, host.hardware())
+	for _, note := range found.notes {
+		fmt.Fprintln(&b, note)
 	}
 	return b.String()
 }
 
-// -write replaces everything between these two marker lines. The rest of the document is maintained manually.
-const (
-	opening = "<!-- what follows is written by: make bench WRITE=1 -->"
-	closing = "<!-- end of what is written by: make bench WRITE=1 -->"
-)
-
-// newDocument is the initial content of the document.
-const newDocument = "# Performance\n\n" + opening + "\n" + closing + "\n"
-
-// replaceResults replaces the text between the marker lines of a file, creating the file if necessary.
-func replaceResults(path, text string) error {
-	current, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		current, err = []byte(newDocument), nil
-	}
-	if err != nil {
-		return err
-	}
-	updated, err := replaceBetweenMarkers(string(current), text)
-	if err != nil {
-		return fmt.Errorf("%s: %w", path, err)
-	}
-	return os.WriteFile(path, []byte(updated), 0o644)
-}
-
-func replaceBetweenMarkers(whole, text string) (string, error) {
-	before, rest, opened := strings.Cut(whole, opening+"\n")
-	_, after, closed := strings.Cut(rest, closing+"\n")
-	if !opened || !closed {
-		return "", fmt.Errorf("result markers not found; add these two lines:\n%s\n%s", opening, closing)
-	}
-	return before + opening + "\n" + strings.TrimRight(text, "\n") + "\n" + closing + "\n" + after, nil
+// twoDigits rounds a value to two significant digits, and formats it without an exponent.
+func twoDigits(value float64) string {
+	scientific := strconv.FormatFloat(value, 'e', 1, 64)
+	_, power, _ := strings.Cut(scientific, "e")
+	exponent, _ := strconv.Atoi(power)
+	return strconv.FormatFloat(number(scientific), 'f', max(0, 1-exponent), 64)
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -103,12 +104,11 @@ func ticks(stat string) (all, idle float64) {
 }
 
 func (c hostInfo) String() string {
-	cpuModel := c.cpuModel
-	if cpuModel == "" { // /proc/cpuinfo has no model name on arm64
-		cpuModel = runtime.GOARCH
-	}
-	return fmt.Sprintf("%d cores (%s), %d GiB RAM, Linux %s, initial load average %.2f",
-		c.cores, cpuModel, (c.memory+1<<29)>>30, c.kernel, c.load)
+	return fmt.Sprintf("%s, %d GiB RAM, Linux %s, initial load average %.2f", c.hardware(), (c.memory+1<<29)>>30, c.kernel, c.load)
+}
+
+func (c hostInfo) hardware() string {
+	return fmt.Sprintf("%d cores (%s)", c.cores, cmp.Or(c.cpuModel, runtime.GOARCH)) // /proc/cpuinfo has no model name on arm64
 }
 
 // maxBackgroundLoad is the fraction of CPU time that other programs, such as a desktop clock, may use.

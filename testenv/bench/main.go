@@ -66,14 +66,13 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		fmt.Fprintln(stderr, warning)
 	}
 	l := &lab{progress: stderr, warning: here.warning()}
-	found, err := measure(ctx, chosen, l, *resume)
+	found, results, err := measure(ctx, chosen, l, *resume)
 	if err != nil {
 		return fmt.Errorf("%w\ncompleted sections were saved; continue with -resume (make bench RESUME=1)", err)
 	}
-	text := formatResults(here, found, commandLine(*rows, *resume), time.Now())
-	fmt.Fprint(stdout, text)
+	fmt.Fprint(stdout, formatResults(here, found, commandLine(*rows, *resume), time.Now()))
 	if *write {
-		return replaceResults(document, text)
+		return publish(document, here, results)
 	}
 	return nil
 }
@@ -107,7 +106,7 @@ func (f *findings) add(more findings) {
 }
 
 // sections lists all benchmarks in table order. To add rows, write a function that returns them and register it
-// here; ROWS=NAME runs only that section. The first three sections destroy their clusters before the next one
+// here, and add its block to the document; ROWS=NAME runs only that section. The first three sections destroy their clusters before the next one
 // starts, and the others share machines.
 var sections = []section{
 	{"ops", measureOps},
@@ -160,16 +159,16 @@ func choose(all []section, list string) ([]section, error) {
 
 // measure runs the sections in order and removes all machines at the end. Each section's results are saved for
 // -resume.
-func measure(ctx context.Context, chosen []section, l *lab, resume bool) (found findings, err error) {
+func measure(ctx context.Context, chosen []section, l *lab, resume bool) (found findings, results []savedSection, err error) {
 	if l.build, err = buildDigest(); err != nil {
-		return found, err
+		return found, results, err
 	}
 	if l.dir, err = os.MkdirTemp("", "weir-bench-"); err != nil {
-		return found, err
+		return found, results, err
 	}
 	defer os.RemoveAll(l.dir)
 	if err := sweep(ctx); err != nil { // clean up after a killed run
-		return found, err
+		return found, results, err
 	}
 	defer func() { err = errors.Join(err, sweep(context.WithoutCancel(ctx))) }()
 	var versions []string
@@ -177,16 +176,17 @@ func measure(ctx context.Context, chosen []section, l *lab, resume bool) (found 
 	for _, s := range chosen {
 		k, ok, err := load(cache, s.name, l.build, time.Now())
 		if err != nil {
-			return found, err
+			return found, results, err
 		}
 		more := k.findings()
 		if ok && resume {
 			fmt.Fprintf(l.progress, "%s: reusing the results from %s\n", s.name, k.At.Format(time.TimeOnly))
 			reused = append(reused, k)
 		} else if more, k, err = l.measure(ctx, s); err != nil {
-			return found, fmt.Errorf("%s: %w", s.name, err)
+			return found, results, fmt.Errorf("%s: %w", s.name, err)
 		}
 		found.add(more)
+		results = append(results, k)
 		versions = append(versions, k.Versions...)
 	}
 	slices.Sort(versions)
@@ -194,7 +194,7 @@ func measure(ctx context.Context, chosen []section, l *lab, resume bool) (found 
 	if len(reused) > 0 {
 		found.notes = append(found.notes, resumedNote(reused))
 	}
-	return found, nil
+	return found, results, nil
 }
 
 // measure runs one section and saves its results.

@@ -67,7 +67,7 @@ func measureMirror(ctx context.Context, l *lab) (findings, error) {
 	defer m.client.Close()
 	ours := timing("Mirror 1M records of 104 bytes: weir, at least once", 0)
 	exact, theirs := slower("… weir, exactly once (the default)", ours, 0), slower("… stand-alone MirrorMaker 2, at least once", ours, 1)
-	for i := range 3 * int(min(numRuns, 3)) {
+	for i := range 3 * int(numRuns) {
 		name := fmt.Sprintf("run%d", i)
 		row, run := theirs, func() (time.Duration, error) { return m.standAlone(ctx, name) }
 		switch i % 3 {

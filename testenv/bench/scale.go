@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,6 +22,9 @@ const (
 	scaleTimeout = 15 * time.Minute
 	// scaleSlowness is the timeout factor, because all brokers share the cores of one host.
 	scaleSlowness = "5"
+	// idleBrokers are settings with which brokers poll less. By default, thirty idle ones saturate two cores.
+	idleBrokers = ", replica.fetch.wait.max.ms: 15000, metadata.max.idle.interval.ms: 10000, broker.heartbeat.interval.ms: 8000, " +
+		"broker.session.timeout.ms: 60000"
 )
 
 // scaleReplicas is the topics' replication factor. A lower one shortens the setup on a slow host.
@@ -36,12 +40,12 @@ func measureTopics(ctx context.Context, l *lab) (findings, error) {
 	return measureSizes(ctx, l, size{3, 200}, size{3, 2000})
 }
 
-// measureMachines compares 3 and 30 machines, with 200 declared topics.
+// measureMachines compares 3 and 30 machines. They have few topics, whose cost would hide that of the machines.
 func measureMachines(ctx context.Context, l *lab) (findings, error) {
-	return measureSizes(ctx, l, size{3, 200}, size{30, 200})
+	return measureSizes(ctx, l, size{3, 20}, size{30, 20})
 }
 
-// scaleCommand is a measured command line, and the target for its duration with 2,000 topics.
+// scaleCommand is a measured command line, and the target for its duration at the larger size.
 type scaleCommand struct {
 	name   string
 	args   []string
@@ -61,26 +65,24 @@ func scaleCommands() []scaleCommand {
 // costRows holds the measurements of one command at one size.
 type costRows struct{ wall, cpu, memory *measurement }
 
-// newCostRows returns empty rows, which are compared with the rows of the previous size unless that is nil.
-func newCostRows(c scaleCommand, at size, previous *costRows) *costRows {
+// newCostRows returns empty rows, which are compared with the rows of the base size unless that is nil.
+func newCostRows(c scaleCommand, at size, base *costRows) *costRows {
 	r := &costRows{timing(c.name+": "+at.String(), 0), timing("… CPU time", 0), &measurement{work: "… peak RSS", unit: mebibytes}}
-	if at.topics >= 2000 {
+	if base != nil {
 		r.wall.limit = c.target.Seconds()
-	}
-	if previous != nil {
-		r.wall.atMost(growthTarget, previous.wall)
-		r.cpu.atMost(growthTarget, previous.cpu)
-		r.memory.atMost(growthTarget, previous.memory)
+		r.wall.atMost(growthTarget, base.wall)
+		r.cpu.atMost(growthTarget, base.cpu)
+		r.memory.atMost(growthTarget, base.memory)
 	}
 	return r
 }
 
-// measureSizes measures the commands at each size, and compares them with the size before. Each size must be ten times the
-// previous one in one dimension.
+// measureSizes measures the commands at each size, and compares them with the first one.
 func measureSizes(ctx context.Context, l *lab, sizes ...size) (found findings, err error) {
 	defer func() { err = errors.Join(err, sweep(context.WithoutCancel(ctx))) }()
 	commands := scaleCommands()
-	previous, rows := make([]*costRows, len(commands)), make([][]*measurement, len(commands))
+	base, current := make([]*costRows, len(commands)), make([]*costRows, len(commands))
+	rows := make([][]*measurement, len(commands))
 	var c *scaleCluster
 	for _, at := range sizes {
 		if c == nil || len(c.machines) != at.machines {
@@ -92,12 +94,12 @@ func measureSizes(ctx context.Context, l *lab, sizes ...size) (found findings, e
 			return found, err
 		}
 		for i, command := range commands {
-			r := newCostRows(command, at, previous[i])
-			previous[i], rows[i] = r, append(rows[i], r.wall, r.cpu, r.memory)
+			r := newCostRows(command, at, base[i])
+			base[i], current[i], rows[i] = cmp.Or(base[i], r), r, append(rows[i], r.wall, r.cpu, r.memory)
 		}
 		for range numRuns {
 			for i, command := range commands {
-				if err := c.measure(ctx, command, previous[i]); err != nil {
+				if err := c.measure(ctx, command, current[i]); err != nil {
 					return found, err
 				}
 			}
@@ -106,8 +108,8 @@ func measureSizes(ctx context.Context, l *lab, sizes ...size) (found findings, e
 	for _, ofCommand := range rows {
 		found.rows = append(found.rows, ofCommand...)
 	}
-	found.notes = []string{fmt.Sprintf("In the rows with a number of topics, each machine runs a KRaft broker, and each topic has %d partitions with replication factor %d. "+
-		"A ratio compares a size with the one above it, which was measured before it. CPU time and RSS cover only `ops`.", partitionsPerTopic, scaleReplicas)}
+	found.notes = []string{fmt.Sprintf("Each machine runs a KRaft broker, and each topic has %d partitions with replication factor %d. "+
+		"A ratio compares a size with the smaller one. CPU time and RSS cover only `ops`.", partitionsPerTopic, scaleReplicas)}
 	return found, nil
 }
 
@@ -169,13 +171,13 @@ func (c *scaleCluster) measure(ctx context.Context, command scaleCommand, into *
 
 // scaleConfig returns the stack file for the machines and a number of topics.
 func scaleConfig(machines []testenv.Machine, topics int) string {
-	heap := "1g" // for a replica of every partition
+	heap, settings := "1g", "" // for a replica of every partition
 	if len(machines) > 3 {
-		heap = "320m"
+		heap, settings = "320m", idleBrokers
 	}
 	var b strings.Builder
 	b.WriteString(machinesConfig(machines))
-	fmt.Fprintf(&b, "    kafka: {mode: kraft, heap: %s, jvmOptions: %q, logLevels: {root: WARN}, config: {log.cleaner.dedupe.buffer.size: \"8388608\"}}\n    topics:\n", heap, quickStart)
+	fmt.Fprintf(&b, "    kafka: {mode: kraft, heap: %s, jvmOptions: %q, logLevels: {root: WARN}, config: {log.cleaner.dedupe.buffer.size: \"8388608\"%s}}\n    topics:\n", heap, quickStart, settings)
 	for i := range topics {
 		fmt.Fprintf(&b, "      - {name: topic-%04d, partitions: %d, replicationFactor: %d, config: {min.insync.replicas: \"%d\"}}\n",
 			i, partitionsPerTopic, scaleReplicas, max(1, scaleReplicas-1))

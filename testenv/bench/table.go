@@ -154,6 +154,23 @@ func (m *measurement) row() []string {
 	}
 }
 
+// formatResults formats the results of a run that was started with command.
+func formatResults(c hostInfo, found findings, command string, at time.Time) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "Measured on %s with `%s` on %s.\n", at.UTC().Format(time.DateOnly), command, c)
+	if warning := c.warning(); warning != "" {
+		fmt.Fprintf(&b, "\n%s\n", warning)
+	}
+	fmt.Fprintf(&b, "\n%s", table(found.rows))
+	for i, note := range found.notes {
+		if i == 0 {
+			b.WriteString("\n")
+		}
+		fmt.Fprintf(&b, "- %s\n", note)
+	}
+	return b.String()
+}
+
 // table formats measurements as an aligned Markdown table. Measurements without values are omitted.
 func table(all []*measurement) string {
 	rows := [][]string{{"benchmark", "runs", "median", "min", "max", "ratio", "target", "met"}}
@@ -162,6 +179,11 @@ func table(all []*measurement) string {
 			rows = append(rows, m.row())
 		}
 	}
+	return markdown(rows)
+}
+
+// markdown formats a header and its rows as an aligned table.
+func markdown(rows [][]string) string {
 	widths := make([]int, len(rows[0]))
 	for _, row := range rows {
 		for i, cell := range row {
