@@ -47,8 +47,7 @@ var remedies = []remedy{
 		return []string{"up"}
 	}},
 	{regexp.MustCompile("`ops topic elect --unclean"), func(*session, []string) []string { return []string{"wait elect", "up"} }},
-	// ops up runs the same drain, which has failed because brokers were still starting.
-	{regexp.MustCompile("or reassign its replicas with `ops topic reassign"), func(*session, []string) []string { return []string{"wait up"} }},
+	{regexp.MustCompile("declare the broker on m([0-9]+) again|add a machine with replaces: m([0-9]+), or"), (*session).keepMachine},
 	edit("restore kafka.tls", func(f *stackFile, _ stackFile) { f.tls = true }),
 	edit("revert kafka.version|set kafka.version back", func(f *stackFile, applied stackFile) { f.version = applied.version }),
 	{regexp.MustCompile("add m([0-9]+) back to the stack file"), func(s *session, match []string) []string {
@@ -83,6 +82,17 @@ var remedies = []remedy{
 	edit("restore the zookeeper section", func(f *stackFile, _ stackFile) { f.metadata = inBoth }),
 	edit("set kafka.mode: kraft and remove the zookeeper section", func(f *stackFile, _ stackFile) { f.metadata = inKRaft }),
 	{regexp.MustCompile("is irreversible and was not confirmed"), func(*session, []string) []string { return []string{"finalize"} }},
+}
+
+// keepMachine declares a removed broker again. If its machine is lost, the next run of ops up leads to its replacement.
+func (s *session) keepMachine(match []string) []string {
+	n, _ := strconv.Atoi(match[1] + match[2])
+	if match[1] == "" && !strings.Contains(s.last.warnings, "cannot drain brokers") {
+		return []string{"wait up"} // ops up runs the drain, which has failed because brokers were still starting
+	}
+	s.log("(the operator follows %q)", match[0])
+	s.file.brokers = slices.Compact(slices.Sorted(slices.Values(append(slices.Clone(s.file.brokers), n))))
+	return []string{"up"}
 }
 
 // undoEdits restores the stack file of the last update that began, or else of the last one that finished. It keeps the

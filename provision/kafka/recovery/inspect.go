@@ -28,6 +28,8 @@ type NodeState struct {
 
 	// replaced is true if an unfinished change has taken the node out of service for its successor.
 	replaced bool
+	// promoted is true if an unfinished change has added the controller role to the broker's file.
+	promoted bool
 	// predecessor is the machine that had the node before that change, if the node is a successor.
 	predecessor string
 	dir         storage.MetadataDir

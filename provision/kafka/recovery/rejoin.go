@@ -141,7 +141,8 @@ func (r *run) format(ctx context.Context, n *NodeState) error {
 
 // addVoters adds every running controller to the quorum. That includes survivors other than the seed.
 func (r *run) addVoters(ctx context.Context) error {
-	controllers := r.storageNodes(filter(r.members(), isController))
+	voters := filter(r.members(), func(n *NodeState) bool { return n.Controller && !r.mayLackRole(n) })
+	controllers := r.storageNodes(voters)
 	roll := rolling.Roll{Admin: r.admin, Mode: rolling.ManagedVoters, Brokers: controllers.IDs, Disks: controllers.Disks, Formatting: controllers.Formatting}
 	err := r.wait(ctx, "the controllers to become voters", filter(r.rejoining(), isLost), func(ctx context.Context) error {
 		v, err := r.admin.View(ctx)
@@ -151,7 +152,7 @@ func (r *run) addVoters(ctx context.Context) error {
 		if err := roll.EnsureVoters(ctx, v); err != nil {
 			return err
 		}
-		for _, n := range filter(r.members(), isController) {
+		for _, n := range voters {
 			if !v.Follows(n.ID) {
 				return fmt.Errorf("%s is not a voter yet", n)
 			}

@@ -63,6 +63,7 @@ func (p *Plan) useInstalledRoles() (absent []*NodeState) {
 	for _, n := range p.Nodes {
 		if roles := n.setting("process.roles"); n.Broker && roles != "" {
 			installed := strings.Contains(roles, kafka.ControllerRole.String())
+			n.promoted = installed && !n.Controller
 			p.changing, n.Controller = p.changing || installed != n.Controller, installed
 		}
 		p.changing = p.changing || n.planned && n.Installed()
@@ -78,6 +79,12 @@ func (p *Plan) useInstalledRoles() (absent []*NodeState) {
 	})
 	p.Nodes = filter(p.Nodes, func(n *NodeState) bool { return !slices.Contains(absent, n) })
 	return absent
+}
+
+// mayLackRole reports whether the node's process may be older than the controller role in its file, so that it cannot become a
+// voter. ops up restarts it, and adds it to the quorum.
+func (p *Plan) mayLackRole(n *NodeState) bool {
+	return n.promoted && !n.Lost && n != p.Seed && !p.votes(n)
 }
 
 // includeVoters treats every voter in the metadata log as a controller, even if its machine is unreachable or was

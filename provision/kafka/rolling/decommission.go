@@ -14,10 +14,12 @@ import (
 
 	"weir/provision/health"
 	"weir/provision/hint"
+	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/phrase"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
+	"weir/provision/unit"
 )
 
 // DepartingBroker is a broker whose machine is no longer declared.
@@ -39,6 +41,24 @@ const (
 	sessionTimeout = 30 * time.Second
 )
 
+// needsLeaving is [NeedsQuorum] for a change that removes machines. `ops exec` cannot start a broker that only an interrupted
+// update has declared, although it may be a voter on which the quorum depends.
+func (r Roll) needsLeaving(ctx context.Context, err error) error {
+	for _, machine := range slices.Sorted(maps.Keys(r.Leaving)) {
+		disk, known := r.Disks[machine]
+		if !known || disk.Unit == kafka.ControllerUnit || r.Leaving[machine].Replaced {
+			continue
+		}
+		if n, failed := disk.Metadata(ctx, r.Leaving[machine].ID); failed != nil || !n.Installed || !n.Records {
+			continue
+		}
+		if is, failed := unit.Inspect(ctx, disk.Machine, kafka.Unit); failed == nil && is.Active == "inactive" {
+			return hint.Wrap(err, "declare the broker on %s again, start the cluster with `ops up`, then remove it", machine)
+		}
+	}
+	return NeedsQuorum(err)
+}
+
 // MayLeave returns an error if the departing brokers cannot be removed: one still holds replicas, one is still
 // running on an unreachable machine while another machine takes over its ID, or several are being replaced at
 // once.
@@ -56,7 +76,7 @@ func (r Roll) MayLeave(ctx context.Context, unreachable, interrupted []string) e
 			v, err = r.Admin.LastKnown(ctx)
 		}
 		if err != nil {
-			return NeedsQuorum(fmt.Errorf("cannot remove or replace a machine without an active controller: %w", err))
+			return r.needsLeaving(ctx, fmt.Errorf("cannot remove or replace a machine without an active controller: %w", err))
 		}
 		if err := r.checkDrained(v, unreachable); err != nil {
 			return backoff.Permanent(err)

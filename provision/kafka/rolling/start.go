@@ -64,8 +64,11 @@ func (r Roll) mayBegin(ctx context.Context) error {
 			continue
 		}
 		if n, err := disk.Metadata(ctx, r.Leaving[machine].ID); err != nil || n.Records {
-			return hint.Wrap(fmt.Errorf("cannot remove machine %s: none of the remaining machines has the cluster metadata", machine),
-				"keep it in the stack file with the new machines (without replaces), run `ops up`, reassign its replicas, then remove it")
+			next := "keep it in the stack file with the new machines (without replaces), run `ops up`, reassign its replicas, then remove it"
+			if disk.Unit == kafka.ControllerUnit { // only a running quorum can hand its metadata over to other dedicated controllers
+				next = "revert this change, start the cluster with `ops up`, then apply the change again"
+			}
+			return hint.Wrap(fmt.Errorf("cannot remove machine %s: none of the remaining machines has the cluster metadata", machine), "%s", next)
 		}
 	}
 	return nil
