@@ -1,7 +1,6 @@
 package machine
 
 import (
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,22 +11,21 @@ import (
 // exporter is an optional package whose program runs under one of weir's units.
 var exporter = Package{Name: "prometheus-node-exporter", Provides: "prometheus-node-exporter", Unit: "prometheus-node-exporter.service", Optional: true}
 
-func TestOptionalPackage_SkippedIfUnavailable(t *testing.T) {
-	const unit = "weir-node-exporter.service"
-	s := State{Packages: []Package{exporter}, Services: []Service{{Unit: unit, Package: exporter.Name}}}
-	for _, c := range []struct {
-		name, known, wantOut, starts, version string
-	}{
-		{"available", exporter.Name, "", "start", ""},
-		{"unavailable", "", "without 0 apt-get could not install " + exporter.Name + "; " + exporter.Advice() + "\n", "", versionSkipped},
+func TestOptionalPackage_RetriedByNextRun(t *testing.T) {
+	s := State{Packages: []Package{exporter}, Services: []Service{{Unit: "weir-node-exporter.service", Package: exporter.Name}}}
+	s.Packages[0].Provides = "weir-test-exporter"
+	skipped := "without 0 apt-get could not install " + exporter.Name + "; " + s.Packages[0].Advice() + "\n"
+	for name, repair := range map[string]map[string]string{
+		"the repository is back": {"known": exporter.Name},
+		"installed manually":     {s.Packages[0].Provides: "#!/bin/sh\n"},
 	} {
-		t.Run(c.name, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
-			files := map[string]string{"apt-get": fakeManager, "known": c.known, "systemctl": "#!/bin/sh\n[ \"$1\" != start ] || printf start\n"}
-			maps.Copy(files, aptHelpers)
-			for name, text := range files {
-				if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o755); err != nil {
-					t.Fatal(err)
+			write := func(files map[string]string) {
+				for name, text := range files {
+					if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o755); err != nil {
+						t.Fatal(err)
+					}
 				}
 			}
 			run := func(script string) string {
@@ -39,22 +37,28 @@ func TestOptionalPackage_SkippedIfUnavailable(t *testing.T) {
 				}
 				return string(out)
 			}
-			install := Step{Action: Create, Kind: "package", pack: &exporter, manager: "apt"}
-			if got := run(install.command(nil, 0, packSize{})); got != c.wantOut {
-				t.Errorf("installing says %q, want %q", got, c.wantOut)
+			up := func() (output string) {
+				var observe strings.Builder
+				observePackages(&observe, s)
+				o := observed(t, s, strings.TrimSpace(run("set +e\nrow() { printf '%s' \"$1\"; shift; printf '\\t%s' \"$@\"; printf '\\n'; }\n"+observe.String()+"true\n")))
+				o.Facts.PackageManager = "apt"
+				for _, step := range Diff("m1", s, o).Steps {
+					if step.Kind == "package" || step.Action == Start {
+						output += run("start() { printf start; }\n" + step.command(nil, 0, packSize{}))
+					}
+				}
+				return output
 			}
-			start := Step{Action: Start, Kind: "service", Target: unit, service: &s.Services[0]}
-			if got := run("start() { systemctl start \"$1\"; }\n" + start.command(nil, 0, packSize{})); got != c.starts {
-				t.Errorf("starting does %q, want %q", got, c.starts)
+			write(aptHelpers)
+			write(map[string]string{"apt-get": fakeManager, "known": "", "systemctl": "#!/bin/sh\n", "dpkg-query": "#!/bin/sh\n"})
+			for range 2 {
+				if got := up(); got != skipped {
+					t.Errorf("while the package is unavailable: got %q, want %q", got, skipped)
+				}
 			}
-			var observe strings.Builder
-			observePackages(&observe, s)
-			o := observed(t, s, strings.TrimSpace(run("set +e\nrow() { printf '%s' \"$1\"; shift; printf '\\t%s' \"$@\"; printf '\\n'; }\n"+observe.String()+"true\n")))
-			if got := o.Packages[exporter.Name]; got != c.version {
-				t.Errorf("the version is %q, want %q", got, c.version)
-			}
-			if left := o.Services[unit].Running(); left != (c.version == versionSkipped) {
-				t.Errorf("a service that is not there counts as it should be: %v", left)
+			write(repair)
+			if got := up(); got != "start" {
+				t.Errorf("after the repair: got %q, want the service started", got)
 			}
 		})
 	}

@@ -258,7 +258,7 @@ func observePackages(b *strings.Builder, s State) {
 			continue
 		}
 		// Include /usr/local/bin, which is on the PATH of systemd units.
-		fmt.Fprintf(b, "if PATH=/usr/local/bin:$PATH command -v %s >/dev/null; then row %s provided; else lacking=yes%s; fi\n", remote.Quote(p.Provides), remote.Quote(p.Name), p.checkSkipped())
+		fmt.Fprintf(b, "if PATH=/usr/local/bin:$PATH command -v %s >/dev/null; then row %s provided; else lacking=yes; fi\n", remote.Quote(p.Provides), remote.Quote(p.Name))
 	}
 	fmt.Fprintf(b, "if [ -z \"$lacking\" ]; then :; elif command -v dpkg-query >/dev/null; then dpkg-query -W -f='${Package}\\t${Version}\\t${db:Status-Status}\\n' %s 2>/dev/null\n"+
 		"elif command -v rpm >/dev/null; then rpm -q --qf '%%{NAME}\\t%%{VERSION}\\tinstalled\\n' %s 2>/dev/null; fi\n",
@@ -342,40 +342,19 @@ echo cannot
 `
 }
 
-// skippedDir records the optional packages that could not be installed. They are not retried until the next
-// boot clears the directory.
+// skippedDir records the optional packages that could not be installed, for the later steps of the same run. The next
+// run tries again.
 const skippedDir = "/run/weir/without"
-
-// versionSkipped is the version reported for a skipped optional package.
-const versionSkipped = "without"
 
 // leftOut is the step detail for an optional package that could not be installed.
 const leftOut = "skipped"
 
 // orSkip wraps install so that a failure marks the package as skipped instead of failing the script.
 func (p Package) orSkip(install string) string {
-	return "if ! why=$( (\n" + install + "\n) 2>&1 ); then\n" +
-		"  mkdir -p " + skippedDir + "\n  : >" + remote.Quote(skippedDir+"/"+p.Name) + "\n" +
+	mark := remote.Quote(skippedDir + "/" + p.Name)
+	return "rm -f " + mark + "\nif ! why=$( (\n" + install + "\n) 2>&1 ); then\n" +
+		"  mkdir -p " + skippedDir + "\n  : >" + mark + "\n" +
 		`  printf 'without %s %s\n' "$step" "$(printf '%s\n' "$why" | tail -n 1)"` + "\nfi"
-}
-
-// checkSkipped returns the shell code that reports a missing optional package as skipped, if it has been
-// marked.
-func (p Package) checkSkipped() string {
-	if !p.Optional {
-		return ""
-	}
-	return fmt.Sprintf("; [ ! -e %s ] || row %s %s", remote.Quote(skippedDir+"/"+p.Name), remote.Quote(p.Name), versionSkipped)
-}
-
-// readSkipped treats the services of skipped packages as being in their desired state.
-func readSkipped(s State, _ scriptOutput, o *Observed) error {
-	for _, v := range s.Services {
-		if v.Package != "" && o.Packages[v.Package] == versionSkipped {
-			o.Services[v.Unit] = ObservedService{Load: "loaded", Active: "active", Sub: "running", Enabled: true}
-		}
-	}
-	return nil
 }
 
 // unlessSkipped guards a service's command so that it does not run if the service's package was skipped.

@@ -371,6 +371,9 @@ func parseListener(line string) (port int, holder string, pid int) {
 func (d *differ) services() {
 	for _, v := range d.want.Services {
 		is := d.is.Services[v.Unit]
+		if d.is.Packages[v.Package] != "" {
+			v.Package = "" // an earlier run may have marked it as skipped before it was installed manually
+		}
 		add := func(a Action, detail string) {
 			d.add(Step{Phase: Switch, Action: a, Kind: "service", Target: v.Unit, Detail: detail, service: &v, mayCrashLoop: a == Restart && is.CrashLooping})
 		}
