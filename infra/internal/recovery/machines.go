@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -91,9 +90,7 @@ func order(r *survey.Survey) {
 	}
 	for _, name := range names {
 		m := config.Machine{Name: name, Address: cmp.Or(r.Addresses[name], r.Found.Reached[name]), Rack: r.Racks[name]}
-		if a := r.Remains[name].Facts.Architecture; a != runtime.GOARCH {
-			m.Architecture = a // empty for a lost machine
-		}
+		m.Architecture = r.Remains[name].Facts.Architecture // empty for a lost machine
 		r.Found.Config.Machines = append(r.Found.Config.Machines, m)
 	}
 }

@@ -3,7 +3,6 @@ package stacks
 import (
 	"context"
 	_ "embed"
-	"runtime"
 	"strings"
 	"time"
 
@@ -21,8 +20,8 @@ var architectureScript string
 // architectureTimeout allows for a login through a jump host.
 const architectureTimeout = 15 * time.Second
 
-// detectArchitectures declares the architecture of each machine that differs from the default, which is this host's
-// architecture. config describes how to connect to the draft's machines. The preflight checks report an unsupported architecture.
+// detectArchitectures declares the architecture of each machine. It does not rely on the default, which depends on the
+// workstation. config describes how to connect to the draft's machines. The preflight checks report an unsupported architecture.
 func detectArchitectures(ctx context.Context, d *draft.Draft, config stack.Config, root string) error {
 	ctx, cancel := timeout.Limit(ctx, architectureTimeout)
 	defer cancel()
@@ -34,7 +33,7 @@ func detectArchitectures(ctx context.Context, d *draft.Draft, config stack.Confi
 	}
 	return parallel.Each(indexes, func(i int) error {
 		out, err := pool.On(config.Host(root, config.Machines[i])).Run(ctx, remote.Script{Step: "read the architecture", Text: architectureScript})
-		if found := strings.TrimSpace(string(out.Stdout)); (found == "amd64" || found == "arm64") && found != runtime.GOARCH {
+		if found := strings.TrimSpace(string(out.Stdout)); found == "amd64" || found == "arm64" {
 			d.Machines[i].Architecture = found
 		}
 		return err

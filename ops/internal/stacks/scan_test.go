@@ -3,7 +3,6 @@ package stacks
 import (
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 
@@ -50,7 +49,7 @@ func TestPin_ScansThroughJumpHost(t *testing.T) {
 	}
 }
 
-func TestDetectArchitectures_OmitsDefault(t *testing.T) {
+func TestDetectArchitectures_DoesNotDependOnWorkstation(t *testing.T) {
 	for uname, want := range map[string]string{"x86_64": "amd64", "aarch64": "arm64", "sparc": ""} {
 		bin := t.TempDir()
 		if err := os.WriteFile(filepath.Join(bin, "uname"), []byte("#!/bin/sh\necho "+uname+"\n"), 0o755); err != nil {
@@ -59,9 +58,6 @@ func TestDetectArchitectures_OmitsDefault(t *testing.T) {
 		s := remotetest.Start(t, remotetest.Config{Env: []string{"PATH=" + bin + ":" + os.Getenv("PATH")}})
 		d := draft.Draft{Machines: []stack.Machine{{Name: "a", Address: "127.0.0.1", Port: s.Host().Port, HostKey: s.Host().HostKey}}}
 		config := stack.Config{Machines: d.Machines, SSH: stack.SSH{PrivateKeyFile: keyFile(t, s)}}
-		if want == runtime.GOARCH {
-			want = ""
-		}
 		if err := detectArchitectures(t.Context(), &d, config, ""); err != nil || d.Machines[0].Architecture != want {
 			t.Errorf("%s: got %q, %v; want %q", uname, d.Machines[0].Architecture, err, want)
 		}
