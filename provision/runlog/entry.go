@@ -87,14 +87,14 @@ type Step struct {
 }
 
 // Gate records a wait for a health check. While the check is not passing, an entry is written whenever the
-// reason changes.
+// reason changes. The gate "switch" records that a machine has begun to change or restart its services.
 type Gate struct {
 	// Machine is empty for a cluster-wide gate.
 	Machine string `json:"machine,omitempty"`
 	// Batch lists the machines that were restarted together, including Machine. It is omitted if there was only one.
 	Batch []string      `json:"batch,omitempty"`
 	Gate  rollout.Step  `json:"gate"`
-	Phase rollout.Phase `json:"phase"` // Phase is waiting, finished or failed.
+	Phase rollout.Phase `json:"phase"` // Phase is waiting, finished or failed, or started for a switch.
 	// Reason describes what the gate is waiting for, or why it failed.
 	Reason  string  `json:"reason,omitempty"`
 	Seconds float64 `json:"seconds"`
@@ -124,13 +124,15 @@ const (
 // Seconds converts d to seconds with millisecond precision, as stored in entries.
 func Seconds(d time.Duration) float64 { return float64(d.Milliseconds()) / 1000 }
 
-// Gates returns an observer that logs the notable events of a rolling restart: the end of each wait, and each
-// change in the reason for waiting.
+// Gates returns an observer that logs the notable events of a rolling restart: the end of each wait, each change in
+// the reason for waiting, and the start of each switch. Steps are logged when they complete, so only that last entry shows
+// which restarts were in progress when a run was killed.
 func Gates(write func(Entry)) func(rollout.Event) {
 	reasons := map[string]string{} // by machine, because several can be booting
 	return func(ev rollout.Event) {
 		g := Gate{Machine: ev.Machine, Batch: ev.Batch, Gate: ev.Step, Phase: ev.Phase, Seconds: Seconds(ev.Took), Reason: ev.Reason()}
 		switch {
+		case ev.Step == rollout.Switch && ev.Phase == rollout.Started:
 		case ev.Step == rollout.Switch || ev.Phase == rollout.Started, ev.Phase == rollout.Waiting && ev.Cause() == reasons[ev.Machine]:
 			return
 		case ev.Phase == rollout.Waiting:

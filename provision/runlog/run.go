@@ -2,10 +2,12 @@ package runlog
 
 import (
 	"cmp"
+	"maps"
 	"time"
 
 	"weir/provision/machine"
 	"weir/provision/receipt"
+	"weir/provision/rollout"
 )
 
 // Run summarizes the log of a run.
@@ -31,7 +33,8 @@ type Changed struct {
 	Created int `json:"created"`
 	Changed int `json:"changed"`
 	Removed int `json:"removed"`
-	// Steps is the number of completed steps, and Machines is the number of machines that they ran on.
+	// Steps is the number of completed steps, and Machines is the number of machines that they ran on. If the run was
+	// cut off, Machines also counts those on which a change had begun.
 	Steps    int `json:"steps"`
 	Machines int `json:"machines"`
 }
@@ -41,7 +44,7 @@ type Changed struct {
 func runOf(id string, entries []Entry, running bool) Run {
 	r := Run{ID: id}
 	open := map[string]bool{} // resources with an operation in progress
-	machines := map[string]bool{}
+	machines, begun := map[string]bool{}, map[string]bool{}
 	for _, e := range entries {
 		switch {
 		case e.Begin != nil:
@@ -54,6 +57,8 @@ func runOf(id string, entries []Entry, running bool) Run {
 			if e.Step.Machine != "" {
 				machines[e.Step.Machine] = true
 			}
+		case e.Gate != nil && e.Gate.Gate == rollout.Switch:
+			begun[e.Gate.Machine] = true
 		case e.Roll != nil:
 			r.Rolls = append(r.Rolls, *e.Roll)
 		case e.Receipt != nil:
@@ -62,7 +67,6 @@ func runOf(id string, entries []Entry, running bool) Run {
 			r.Outcome, r.Seconds, r.Errors = e.End.Outcome, e.End.Seconds, e.End.Errors
 		}
 	}
-	r.Changed.Machines = len(machines)
 	if len(entries) > 0 && r.Outcome == "" {
 		r.Seconds = Seconds(entries[len(entries)-1].At.Sub(r.Started))
 	}
@@ -72,6 +76,10 @@ func runOf(id string, entries []Entry, running bool) Run {
 		}
 	}
 	r.Outcome = cmp.Or(r.Outcome, r.inferOutcome(running, len(open)))
+	if r.Outcome == CutOff {
+		maps.Copy(machines, begun)
+	}
+	r.Changed.Machines = len(machines)
 	if r.Outcome == Running {
 		r.Seconds = Seconds(time.Since(r.Started))
 	}

@@ -2,6 +2,7 @@ package runs
 
 import (
 	"bytes"
+	"regexp"
 	"testing"
 	"time"
 
@@ -74,5 +75,33 @@ func TestWrite_TextAndJSON(t *testing.T) {
 			}
 			golden.Compare(t, name, b.String())
 		})
+	}
+}
+
+func TestWrite_KilledRunShowsRestartsInProgress(t *testing.T) {
+	dir := runlog.Dir(t.TempDir())
+	log, err := dir.Begin(runlog.Begin{Stack: "demo", Command: "roll"}, time.Now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	batch, record := []string{"m1", "m2"}, runlog.Gates(log.Write)
+	for _, name := range batch {
+		record(rollout.Event{Machine: name, Batch: batch, Step: rollout.Switch, Phase: rollout.Started})
+	}
+	if err := log.Close(); err != nil {
+		t.Fatal(err)
+	}
+	var d Detail
+	if d.Run, d.Entries, err = dir.Find(runlog.Last); err != nil {
+		t.Fatal(err)
+	}
+	var out bytes.Buffer
+	if err := Write(&out, d, false, time.UTC, table.Style{}); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{`cut off after .*: changes begun on 2 machines`, `m1 +switch \(batch of 2\): started`, `m2 +switch`} {
+		if !regexp.MustCompile(want).Match(out.Bytes()) {
+			t.Errorf("no match for %q in:\n%s", want, &out)
+		}
 	}
 }

@@ -83,6 +83,9 @@ func (s printer) gate(e runlog.Entry) {
 		text += fmt.Sprintf(" (batch of %d)", len(g.Batch))
 	}
 	switch g.Phase {
+	case rollout.Started:
+		s.line(e.At, g.Machine, text+": started to change or restart services")
+		return
 	case rollout.Waiting:
 		text += ": " + table.Clean(g.Reason)
 	case rollout.Failed:

@@ -62,6 +62,8 @@ func Changed(c runlog.Changed) string {
 	text := strings.Join(parts, ", ")
 	if c.Steps > 0 {
 		text += "; " + phrase.Count(c.Steps, "step")
+	} else if c.Machines > 0 {
+		text += "; changes begun"
 	}
 	if c.Machines > 0 {
 		text += " on " + phrase.Count(c.Machines, "machine")
