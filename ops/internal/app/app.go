@@ -4,6 +4,7 @@ package app
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"runtime/debug"
@@ -16,6 +17,7 @@ import (
 	"weir/ops/internal/ui"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
+	"weir/provision/programs"
 	"weir/provision/runlog"
 	"weir/provision/secretref"
 )
@@ -74,18 +76,16 @@ func IsTerminal(stream any) bool {
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 
-// Revision returns the commit that ops was built from.
-func Revision() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return "unknown"
-	}
-	for _, s := range info.Settings {
-		if s.Key == "vcs.revision" {
-			return s.Value[:min(12, len(s.Value))]
+// Version returns the version of ops, followed by the commit that it was built from if the build has recorded one.
+func Version() string {
+	if info, ok := debug.ReadBuildInfo(); ok {
+		for _, s := range info.Settings {
+			if s.Key == "vcs.revision" {
+				return fmt.Sprintf("%s, commit %.12s", programs.Version, s.Value)
+			}
 		}
 	}
-	return info.Main.Version
+	return programs.Version
 }
 
 // ErrUnmanagedPasswords indicates that weir does not manage the cluster's passwords, because the cluster uses custom

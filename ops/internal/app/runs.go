@@ -117,7 +117,7 @@ func (a *App) CommandLine() string { return "ops " + strings.Join(a.Args, " ") }
 func (a *App) logRun(ctx context.Context, logs runlog.Dir, name string, do func(*runlog.Log) error) error {
 	start := a.Console.Now()
 	log, err := logs.Begin(runlog.Begin{
-		Stack: name, Command: strings.Join(a.Args, " "), Version: Revision(),
+		Stack: name, Command: strings.Join(a.Args, " "), Version: Version(),
 	}.WithCurrentProcess(), a.Console.Now)
 	if err != nil {
 		a.Console.Warn("the run log will be incomplete: " + err.Error())

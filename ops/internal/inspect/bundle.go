@@ -49,7 +49,7 @@ func (a commands) bundle(ctx context.Context, file string, verify bool) error {
 		return err
 	}
 	defer s.Close()
-	source := supportbundle.Source{Session: s, Version: app.Revision(), Verify: verify}
+	source := supportbundle.Source{Session: s, Version: app.Version(), Verify: verify}
 	secrets, err := a.secrets(ctx, &source)
 	if err != nil {
 		return err

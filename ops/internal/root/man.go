@@ -30,7 +30,7 @@ func manCommand() *cobra.Command {
 			root.Long += commandList(root)
 			// Use a fixed date, so that the pages are reproducible.
 			day := time.Unix(0, 0)
-			if err := doc.GenManTree(root, &doc.GenManHeader{Section: "1", Source: "weir " + app.Revision(), Manual: "weir", Date: &day}, args[0]); err != nil {
+			if err := doc.GenManTree(root, &doc.GenManHeader{Section: "1", Source: "weir " + app.Version(), Manual: "weir", Date: &day}, args[0]); err != nil {
 				return fmt.Errorf("write the man pages: %w", err)
 			}
 			return nil

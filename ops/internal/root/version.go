@@ -32,7 +32,7 @@ func versionCommand(a *app.App) *cobra.Command {
 				fmt.Fprintln(a.Console.Out, programs.Version)
 				return nil
 			}
-			fmt.Fprintf(a.Console.Out, "ops %s, commit %s, Pulumi %s, built with %s\n", programs.Version, app.Revision(), sdk.Version, runtime.Version())
+			fmt.Fprintf(a.Console.Out, "ops %s, Pulumi %s, built with %s\n", app.Version(), sdk.Version, runtime.Version())
 			return nil
 		},
 	}
