@@ -144,7 +144,7 @@ func (a commands) configHint(p drive.Project) string {
 	if _, err := os.Stat(p.StackFile(a.Stack)); err == nil {
 		return "fix the stack file; see docs/reference/config.md for the available keys"
 	}
-	if known, _ := p.Resources(a.Stack); known == 0 && a.Stack == app.LocalStack {
+	if known, _ := p.Resources(a.Stack); known == 0 && a.Stack == app.LocalStack && p.Checkout() {
 		return "to create the stack file and deploy the stack, run: make up"
 	}
 	return p.WriteFile(a.Stack)
@@ -178,7 +178,7 @@ func (a commands) containers(ctx context.Context, r *doctor.Report, config stack
 		return nil
 	}
 	_, err := stack.ContainerState(ctx, config.Name, first)
-	if !r.Check("computer", "docker", err, "container engine is running", "to set up the container engine, run: make setup") {
+	if !r.Check("computer", "docker", err, "container engine is running", "start or install Docker; in a source checkout, run: make setup") {
 		return nil
 	}
 	if foreign := (*stack.ForeignError)(nil); errors.As(a.CheckOwner(ctx, config.Name), &foreign) {

@@ -81,6 +81,7 @@ func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, w
 	if ctx.Err() != nil {
 		return found, app.ErrUnverified
 	}
+	found = found.AfterUp()
 	_, err = commands{a}.report(found, "table")
 	return found, err
 }

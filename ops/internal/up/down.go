@@ -281,7 +281,7 @@ func (a commands) remove(ctx context.Context, t *target, forget bool) error {
 	}
 	if !forget && draft.IsGenerated(t.Project, t.Name) {
 		errs = append(errs, os.Remove(t.Project.StackFile(t.Name)))
-		a.Console.Note("also removed " + app.Relative(t.Project.StackFile(t.Name)) + " because it was never edited; make up will regenerate it")
+		a.Console.Note("also removed " + app.Relative(t.Project.StackFile(t.Name)) + " because it was never edited; `ops up` will regenerate it")
 	}
 	if err := errors.Join(append(errs, t.Project.RemoveSharedFiles())...); err != nil {
 		return fmt.Errorf("remove the state of stack %s: %w", t.Name, err)

@@ -72,7 +72,7 @@ func (a commands) printNext(ctx context.Context, s *drive.Stack, c inventory.Clu
 	}
 	fmt.Fprintf(out, "status              `ops status%s`\n", option)
 	fmt.Fprintf(out, "health check        `ops verify%s`\n", option)
-	if _, ok := draft.Builtin(s.Name); ok {
+	if _, ok := draft.Builtin(s.Name); ok && s.Project.Checkout() {
 		fmt.Fprintf(out, "tear down           make down%s\n", strings.ReplaceAll(option, " --stack ", " STACK="))
 		return
 	}

@@ -138,7 +138,7 @@ func (r *run) drain(ctx context.Context) error {
 			return err == nil, err
 		}
 		return r.progress.Confirm(fmt.Sprintf("Drain %s by moving all replicas to the remaining brokers before removal?", named(leaving)))
-	}), "the drain did not complete")
+	}), "the drain did not complete; if the cluster needs a repair with `ops up`, first add the removed machines back to the stack file")
 }
 
 // showMoves prints a plan of moves with its warnings.

@@ -168,6 +168,21 @@ func (r Report) Reasons() string {
 	return strings.Join(all, ", ")
 }
 
+// AfterUp returns a copy of the report for the end of ops up. A finding that only suggests ops up has just survived that
+// command, so it suggests a diagnosis instead.
+func (r Report) AfterUp() Report {
+	r.Checks = slices.Clone(r.Checks)
+	for i, c := range r.Checks {
+		r.Checks[i].Findings = slices.Clone(c.Findings)
+		for j, f := range c.Findings {
+			if f.Next == "`ops up`" {
+				r.Checks[i].Findings[j].Next = "this run did not repair it; to find the cause, run `ops doctor` and `ops logs`"
+			}
+		}
+	}
+	return r
+}
+
 // persistentChecks lists the checks whose failures do not resolve over time.
 var persistentChecks = []string{"disk", "clock", "limits"}
 

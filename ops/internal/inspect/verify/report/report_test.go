@@ -2,6 +2,7 @@ package report
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"weir/ops/internal/exit"
@@ -32,5 +33,14 @@ func TestWith_UnreachableRerunKeepsResult(t *testing.T) {
 	}
 	if got := again.With(again); got.ExitCode() != exit.Failed {
 		t.Errorf("nobody answered either time: got %+v, want an error", got)
+	}
+}
+
+func TestAfterUp_ReplacesCircularHint(t *testing.T) {
+	const withStep = "mount the disk; then run `ops up`"
+	before := Report{Checks: []Result{{Findings: []Finding{{Next: "`ops up`"}, {Next: withStep}}}}}
+	got := before.AfterUp().Checks[0].Findings
+	if strings.Contains(got[0].Next, "ops up") || got[1].Next != withStep || before.Checks[0].Findings[0].Next != "`ops up`" {
+		t.Errorf("got %+v from %+v; want only the first suggestion replaced, in a copy", got, before.Checks[0].Findings)
 	}
 }
