@@ -47,7 +47,7 @@ func (s *Stack) updates(ctx context.Context) (updates []revert.Update, err error
 		}
 		if c.Kind == apitype.UpdateUpdate && c.Config != nil {
 			updates = append(updates, revert.Update{
-				Started: c.Started, Commit: c.Environment.Head, Author: c.Environment.Author, Config: c.Config,
+				Started: c.Started, Commit: c.Environment.Head, Author: c.Environment.Author, Config: c.Config, Hidden: c.Hidden, Message: c.Message,
 				Local: !shared || slices.ContainsFunc(runs, func(r runlog.Run) bool { return covers(r, c.Started) }),
 			})
 		}

@@ -17,6 +17,7 @@ import (
 	"weir/infra/provider"
 	"weir/ops/internal/drive/cli"
 	"weir/ops/internal/drive/engine"
+	"weir/ops/internal/drive/revert"
 	"weir/ops/internal/drive/statestore"
 	"weir/provision/hint"
 )
@@ -158,6 +159,10 @@ func (s *Stack) operate(ctx context.Context, salt string, op operation, watch Ob
 		run := s.cli.With(attached)
 		if file != s.Project.StackFile(s.Name) {
 			run.ConfigFile = file
+		}
+		if s.Store.OnlyCLI() {
+			text, _ := os.ReadFile(file) // the CLI reports an unreadable file
+			run.Message = revert.Message(text)
 		}
 		return run.Operate(ctx, s.Name, s.resolvingProgram(), op.kind, op.dry, watch)
 	}

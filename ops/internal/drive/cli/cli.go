@@ -36,6 +36,8 @@ type CLI struct {
 	Variables []Variable
 	// ConfigFile, if set, replaces the stack file in previews, updates and refreshes.
 	ConfigFile string
+	// Message, if set, replaces the Git commit's subject as the message of an update in the stack's history.
+	Message string
 	// Notify receives progress messages while the CLI is being installed.
 	Notify func(string)
 

@@ -39,7 +39,7 @@ func (c *CLI) Operate(ctx context.Context, stack string, program pulumi.RunFunc,
 			optpreview.ConfigFile(c.ConfigFile), optpreview.Color("never"), optpreview.SuppressOutputs(), optpreview.SuppressProgress())
 	case kind == apitype.UpdateUpdate:
 		_, err = s.Up(ctx, optup.Refresh(), optup.EventStreams(stream), optup.ErrorProgressStreams(&stderr),
-			optup.ConfigFile(c.ConfigFile), optup.Color("never"), optup.SuppressOutputs(), optup.SuppressProgress())
+			optup.ConfigFile(c.ConfigFile), optup.Message(c.Message), optup.Color("never"), optup.SuppressOutputs(), optup.SuppressProgress())
 	case kind == apitype.DestroyUpdate:
 		_, err = s.Destroy(ctx, optdestroy.Refresh(), optdestroy.EventStreams(stream), optdestroy.ErrorProgressStreams(&stderr),
 			optdestroy.Color("never"), optdestroy.SuppressOutputs(), optdestroy.SuppressProgress())

@@ -27,6 +27,9 @@ type Update struct {
 	Commit, Author string
 	// Config is the applied configuration, as Pulumi stores it.
 	Config json.RawMessage
+	// Hidden lists the keys of the secrets that are omitted from Config. Message may hold their fingerprints; see [Message].
+	Hidden  []string
+	Message string
 	// Local is true if the update ran in this checkout.
 	Local bool
 }
@@ -81,6 +84,9 @@ func Find(ctx context.Context, root, file string, history func() ([]Update, erro
 	if reverts, err := c.resolveIncluded(ctx); reverts != nil || err != nil {
 		return reverts, err
 	}
+	for i, u := range c.updates {
+		c.applied[i].addHidden(u)
+	}
 	candidates := c.reverts(ctx)
 	reverts := slices.DeleteFunc(slices.Clone(candidates), func(r Revert) bool { return !repo.reaches(ctx, r.Update.Started) })
 	if err := ctx.Err(); err != nil { // a cancelled Git command looks like a missing commit
@@ -106,7 +112,7 @@ func (c comparison) reverts(ctx context.Context) []Revert {
 	var all []Revert
 	reported := map[string]bool{}
 	for _, path := range slices.Sorted(maps.Keys(paths)) {
-		if !c.file.differs(c.applied[0], path) || within(path, reported) {
+		if !c.file.differs(c.applied[0], path) || c.applied[0][path] == unknownSecret || within(path, reported) {
 			continue
 		}
 		if update, ok := c.undoes(ctx, path); ok {

@@ -81,6 +81,19 @@ func (c *checkout) apply(commit, cluster string) {
 	c.history = slices.Insert(c.history, 0, revert.Update{Started: c.now, Commit: commit, Config: config})
 }
 
+func withSecret(ciphertext string) string {
+	return "{}\n  weir:sshPassword: {secure: 'v1:" + ciphertext + "'}"
+}
+
+// applyHidden records an update with a secret as a cloud backend does. Only ops adds the fingerprints.
+func (c *checkout) applyHidden(commit, ciphertext string, byOps bool) {
+	c.apply(commit, "{}")
+	c.history[0].Hidden = []string{"weir:sshPassword"}
+	if byOps {
+		c.history[0].Message = revert.Message([]byte(stackFile(withSecret(ciphertext))))
+	}
+}
+
 // unfetched is a commit that only exists in another clone.
 var unfetched = strings.Repeat("a", 40)
 
@@ -159,6 +172,28 @@ func TestFind(t *testing.T) {
 			c.apply(c.commit(old), old)
 			c.apply(unfetched, "{}\n  weir:sshPassword: {secure: 'v1:new'}")
 		}, []string{"weir:sshPassword would revert to its previous value"}},
+		{"hidden secret not pulled", func(c *checkout) {
+			c.applyHidden(c.commit(withSecret("old")), "old", true)
+			c.applyHidden(unfetched, "new", true)
+		}, []string{"weir:sshPassword would revert to its previous value"}},
+		{"added hidden secret not pulled", func(c *checkout) {
+			c.applyHidden(unfetched, "new", true)
+			c.edit(stackFile("{}"))
+		}, []string{"weir:sshPassword would be removed"}},
+		{"hidden secret changed", func(c *checkout) {
+			c.applyHidden(c.commit(withSecret("old")), "old", false)
+			c.applyHidden(unfetched, "old", true)
+			c.edit(stackFile(withSecret("new")))
+		}, nil},
+		{"hidden secret reverted in a commit", func(c *checkout) {
+			c.applyHidden(c.commit(withSecret("old")), "old", true)
+			c.applyHidden(c.commit(withSecret("new")), "new", true)
+			c.commit(withSecret("old"))
+		}, nil},
+		{"hidden secret last applied without a fingerprint", func(c *checkout) {
+			c.applyHidden(c.commit(withSecret("old")), "old", true)
+			c.applyHidden(unfetched, "old", false)
+		}, nil},
 		{"shallow clone", func(c *checkout) {
 			c.commit(retention(7))
 			c.apply(unfetched, retention(30))

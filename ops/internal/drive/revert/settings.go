@@ -53,7 +53,7 @@ func (s settings) add(path string, value any) {
 	switch v := value.(type) {
 	case map[string]any:
 		if ciphertext, ok := v["secure"].(string); ok && len(v) == 1 {
-			s[path] = secretPrefix + ciphertext
+			s[path] = secretPrefix + fingerprint(ciphertext)
 			return
 		}
 		s[path] = present
@@ -75,9 +75,6 @@ func (s settings) add(path string, value any) {
 		s[path] = scalar(v)
 	}
 }
-
-// secretPrefix marks an encrypted value, which is compared but never printed.
-const secretPrefix = "\x00secret:"
 
 func scalar(value any) string {
 	switch v := value.(type) {

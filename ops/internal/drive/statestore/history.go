@@ -23,6 +23,9 @@ type Change struct {
 	}
 	// Config is the stack file's configuration as a JSON object. Secrets are encrypted, or omitted by cloud backends.
 	Config json.RawMessage
+	// Hidden lists the keys of the omitted secrets.
+	Hidden  []string `json:"-"`
+	Message string
 }
 
 func (d directory) History(_ context.Context, limit int) ([]Change, error) {
@@ -78,6 +81,7 @@ func parseCLIHistory(out []byte) ([]Change, error) {
 		for key, v := range entry.Config {
 			switch {
 			case v.Secret:
+				entry.Hidden = append(entry.Hidden, key)
 			case v.ObjectValue != nil:
 				config[key] = v.ObjectValue
 			default:
