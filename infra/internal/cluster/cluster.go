@@ -58,7 +58,7 @@ func New(ctx *pulumi.Context, root, name string, given property.Map, owners *syn
 	if err := ctx.RegisterComponentResource(component.ClusterType, name, c, opts); err != nil {
 		return nil, err
 	}
-	for _, w := range catalog.Warnings(d.Config) {
+	for _, w := range append(catalog.Warnings(d.Config), in.warnings(d.Config.Machines)...) {
 		if !unknown.In(w.Message) {
 			_ = ctx.Log.Warn(w.String(), &pulumi.LogArgs{Resource: c}) // a lost engine also fails the next registration
 		}

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
@@ -64,6 +65,21 @@ func readInputs(given property.Map) (*inputs, error) {
 		return nil, err
 	}
 	return in, in.problems.Err()
+}
+
+// warnings reports the machines without an instance id. Requiring one would break existing programs.
+func (in *inputs) warnings(machines []config.Machine) (warnings problem.List) {
+	var names []string
+	for _, m := range machines {
+		if !m.Container && in.instanceIDs[m.Name] == "" {
+			names = append(names, m.Name)
+		}
+	}
+	if len(names) > 0 {
+		warnings.Add("machines", "%s is not set for %s, so a new VM at the same address would bypass the checks for a replacement; "+
+			"set it to the VM's id, or to any constant for a physical machine (docs/pulumi-cluster.md#replace-a-machine)", InstanceIDKey, strings.Join(names, ", "))
+	}
+	return warnings
 }
 
 func (in *inputs) readSecrets(v property.Value) {

@@ -16,6 +16,7 @@ import (
 	"weir/ops/internal/exit"
 	"weir/ops/internal/up"
 	"weir/provision/hint"
+	"weir/provision/inventory"
 	"weir/provision/kafka/access"
 )
 
@@ -41,6 +42,9 @@ one. In that case, name its mechanism, as in --revoke-old=SCRAM-SHA-256.`,
 	c.Flags().Lookup("revoke-old").NoOptDefVal = oldPassword
 	app.Selects(c.Flags(), "revoke-old")
 	c.RunE = func(c *cobra.Command, args []string) error {
+		if a.SelectsClusterResource() {
+			return a.resourcePassword(c.Context(), k, args[0], endOld)
+		}
 		s, err := a.Open(c.Context())
 		if err != nil {
 			return err
@@ -56,11 +60,36 @@ one. In that case, name its mechanism, as in --revoke-old=SCRAM-SHA-256.`,
 				"to get its credentials, run `ops env --client %s`", args[0]))
 		}
 		if endOld != "" {
-			return a.revokeOldPassword(c.Context(), s, k, args[0], endOld)
+			return a.revokeOldPassword(c.Context(), s.Stack, k, args[0], endOld)
 		}
 		return a.newPassword(c.Context(), s, k, args[0])
 	}
 	return c
+}
+
+// resourcePassword revokes the old password of a Cluster resource's user. Only the program can add a password.
+func (a commands) resourcePassword(ctx context.Context, k *app.Consent, name, which string) error {
+	cluster, err := a.Cluster(ctx)
+	switch {
+	case err != nil:
+		return err
+	case cluster.Kafka != nil && len(cluster.Kafka.Listeners) > 0:
+		return exit.Usage(app.ErrUnmanagedPasswords)
+	case !slices.ContainsFunc(cluster.Users, func(u inventory.User) bool { return u.Name == name && u.Password }):
+		return exit.Usage(fmt.Errorf("the Pulumi program declares no user %s with a password", name))
+	case which == "":
+		return exit.Usage(hint.Wrap(errors.New("cannot generate a password for a cluster that a Pulumi program declares"),
+			"set password.%s in the resource's secrets and run pulumi up; later, run `ops user password %[1]s --revoke-old`", name))
+	}
+	p, err := a.Project()
+	if err != nil {
+		return err
+	}
+	s, err := a.Engine(p)
+	if err != nil {
+		return err
+	}
+	return a.revokeOldPassword(ctx, s, k, name, which)
 }
 
 func (a commands) newPassword(ctx context.Context, s *app.OpenedStack, k *app.Consent, name string) error {
@@ -101,7 +130,7 @@ func (a commands) newPassword(ctx context.Context, s *app.OpenedStack, k *app.Co
 // oldPassword is the default value of --revoke-old. It selects the password that is not in the stack's state.
 const oldPassword = "old"
 
-func (a commands) revokeOldPassword(ctx context.Context, s *app.OpenedStack, k *app.Consent, name, which string) error {
+func (a commands) revokeOldPassword(ctx context.Context, s *drive.Stack, k *app.Consent, name, which string) error {
 	if which != oldPassword && !slices.Contains(access.Mechanisms(), which) {
 		return exit.Usage(fmt.Errorf("invalid value %q for --revoke-old: omit the value or use one of %s", which, strings.Join(access.Mechanisms(), ", ")))
 	}

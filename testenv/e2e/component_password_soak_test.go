@@ -1,0 +1,60 @@
+//go:build soak
+
+package e2e
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/pulumi/pulumi/sdk/v3/go/auto"
+	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
+
+	"weir/infra/weir"
+)
+
+// A user can have two passwords, so the second rotation succeeds only if the first password was revoked.
+func TestComponent_RotatesPassword_Soak(t *testing.T) {
+	s := newSSHStack(t, "rotation", 1)
+	m, password := s.machines[0], ""
+	program := func(ctx *pulumi.Context) error {
+		_, err := weir.NewCluster(ctx, "events", &weir.ClusterArgs{
+			Machines: weir.ClusterMachineArray{weir.ClusterMachineArgs{Name: pulumi.String(m.Name), Address: pulumi.String(m.Address), HostKey: pulumi.String(m.HostKey)}},
+			Ssh:      weir.ClusterSSHArgs{PrivateKeyFile: pulumi.String(m.PrivateKeyFile)},
+			Kafka: weir.ClusterKafkaArgs{
+				Version: pulumi.String("4.4.0"), Mode: pulumi.String("kraft"), Heap: pulumi.String("320m"), JvmOptions: pulumi.String(componentJVM),
+				Config: pulumi.ToStringMap(componentConfig), Tls: weir.ClusterTLSArgs{}, Security: weir.ClusterSecurityArgs{},
+			},
+			Users:   weir.ClusterUserMap{"shop": weir.ClusterUserArgs{Read: pulumi.ToStringArray([]string{"orders"})}},
+			Secrets: pulumi.StringMap{"password.shop": pulumi.String(password)},
+		})
+		return err
+	}
+	env := map[string]string{}
+	for line := range strings.Lines(s.run(t, 0, "env").stdout) {
+		if name, value, _ := strings.Cut(strings.TrimPrefix(line, "export "), "="); strings.HasPrefix(name, "PULUMI_") {
+			env[name] = strings.Trim(value, "'\n")
+		}
+	}
+	cli, err := auto.NewPulumiCommand(&auto.PulumiCommandOptions{Root: filepath.Dir(filepath.Dir(findPulumi(t))), SkipVersionCheck: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	stack, err := auto.UpsertStackInlineSource(t.Context(), s.name, "weir", program, auto.WorkDir(s.dir), auto.Pulumi(cli), auto.EnvVars(env))
+	if err != nil {
+		t.Fatal(err)
+	}
+	up := func(next string) string {
+		password = next
+		res, err := stack.Up(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return res.StdOut
+	}
+	wantAll(t, up("the-first-password"), "instanceId is not set for "+m.Name)
+	up("the-second-password")
+	wantAll(t, s.run(t, 0, "user", "password", "shop", "--revoke-old", "--yes").stdout, "revoked the old password")
+	wantAll(t, s.run(t, 0, "verify", "--only", "access").stdout, "1 password tested")
+	up("the-third-password")
+}
