@@ -18,7 +18,7 @@ func TestManual_GoExampleRuns_Soak(t *testing.T) {
 	const stack = "e2e-ours"
 	s := inProject(t, stack, map[string]string{
 		"main.go":                   fromManual(t, "pulumi.md", "go"),
-		"Pulumi.yaml":               "name: ours\nruntime: go\nplugins: {providers: [{name: weir, path: ../weir/bin}]}\n",
+		"Pulumi.yaml":               "name: ours\nruntime: go\nplugins: {providers: [{name: weir, path: /usr/lib/weir}]}\n",
 		"Pulumi." + stack + ".yaml": strings.ReplaceAll(pulumiCLIConfig, "172.30.80", "172.30.91"),
 	})
 	s.must(t, 0, "go mod init ours && go mod edit -require weir@v0.0.0 -replace weir="+repositoryOf(t)+" && go mod tidy")
