@@ -82,7 +82,7 @@ func (c *checker) keyStoresOf(ctx context.Context, machine string, r *recorder) 
 		r.fail(report.Finding{Machine: machine, Found: "the node would fail to rejoin the cluster after a restart: " + cause, Expected: "key stores and trust stores that Kafka can use", Next: next})
 	}
 	for _, cause := range found.Rejected {
-		r.fail(report.Finding{Machine: machine, Found: "a renewed file was rejected, and the previous copy will be lost at the next reboot: " + cause, Expected: "key stores and trust stores that Kafka can use", Next: correct})
+		r.fail(report.Finding{Machine: machine, Found: "a renewed file was rejected, so the node keeps the previous copy: " + cause, Expected: "key stores and trust stores that Kafka can use", Next: correct})
 	}
 	return !found.Unsupported
 }

@@ -34,7 +34,7 @@ func checkKeyStores(ctx context.Context, s *connection.Session, p Plan) error {
 		}
 		found, _ := kafka.StoreChecker(k.Home).Verify(ctx, s.On(name))
 		causes := found.Installed
-		if reboots { // a reboot discards the last good copies
+		if reboots { // the machine may not have noticed the file yet, and so not have saved the good copies
 			causes = append(causes, found.Rejected...)
 		}
 		if len(causes) == 0 {

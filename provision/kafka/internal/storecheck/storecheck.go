@@ -81,14 +81,14 @@ store_check() { # MODE SOURCE: prints the findings, and fails only if it could n
     fi
     mv -T "$work/classes" "$classes" 2>/dev/null || true # a concurrent run was faster
   fi
-  if systemctl is-active --quiet %[3]s 2>/dev/null; then running=true; else running=false; fi
+  if systemctl is-active --quiet %[3]s 2>/dev/null || [ -n "${peers_run:-}" ]; then running=true; else running=false; fi
   raft_loaded "$work" %[3]s
   $jvm -cp "$jars$classes" StoreCheck "$1" "$work" %[4]s "$running" %[5]s 2>"$work/errors" || { grep -v '^SLF4J' "$work/errors" | head -n 2 >&2; return 1; }
 }
 `
 
 // Function returns shell code that creates the private directory $work, and defines store_check MODE SOURCE-FILE. StoreCheck.java
-// describes the modes and the output.
+// describes the modes and the output. If $peers_run is set, new stores must work with the old ones even while the nodes are stopped.
 func (c Checker) Function() string { return c.function(remote.Quote(c.Home)) }
 
 // function takes the directory of the release as a shell word.
@@ -122,7 +122,7 @@ exit 1
 type Report struct {
 	// Installed has the reasons why a node would not start, or not rejoin the cluster, with the stores that it is configured with.
 	Installed []string
-	// Rejected has the reasons why renewed files have not replaced their copies. The copies do not survive a reboot.
+	// Rejected has the reasons why renewed files have not replaced their copies.
 	Rejected []string
 	// Unsupported is true if nothing was checked because Java has no compiler.
 	Unsupported bool

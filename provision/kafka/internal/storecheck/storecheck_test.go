@@ -17,6 +17,7 @@ import (
 	"weir/provision/certificate"
 	"weir/provision/kafka"
 	"weir/provision/kafka/internal/storecheck"
+	"weir/provision/kafka/internal/storecopy"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/machine"
 	"weir/provision/raftcert"
@@ -66,7 +67,7 @@ func TestStoreCheck(t *testing.T) {
 			h.spec.Config = map[string]string{"ssl.keystore.location": h.pair("peer"), "ssl.truststore.location": h.dir + "/trust.pem", "ssl.client.auth": "required"}
 			h.spec.Secrets = map[string]string{}
 			h.paths = strings.NewReplacer(
-				storecheck.CacheDir, cache, "/run/weir/try", h.dir+"/try", "/run/weir-kafka", h.dir+"/copies", "/etc/weir/kafka", h.dir+"/etc", machine.UnitDir, h.dir+"/units",
+				storecheck.CacheDir, cache, "/run/weir/try", h.dir+"/try", "/run/weir-kafka", h.dir+"/copies", storecopy.SavedDir, h.dir+"/saved", "/etc/weir/kafka", h.dir+"/etc", machine.UnitDir, h.dir+"/units",
 				h.spec.Release.Link(), homes[c.version], h.spec.Release.Dir(), homes[c.version],
 				"chown weir-kafka:", "chown "+strconv.Itoa(os.Getuid()), "if systemctl is-active --quiet", "if true", // the nodes count as running
 				"systemctl show --property=InvocationID --value", "cat "+h.dir+"/invocation; :",
@@ -269,6 +270,12 @@ func keepsWorkingCopies(h *host) {
 	h.must(os.RemoveAll(h.dir + "/copies")) // as by a reboot
 	installed, _ = h.verify()
 	h.want(installed, faults["mismatch"][1], faults["order"][1], faults["peer"][1])
+	h.renew()
+	for name := range faults {
+		if h.copyOf(h.pair(name)) != before[name] {
+			h.Errorf("%s: the good copy did not survive the reboot", name)
+		}
+	}
 }
 
 func trustInBothDirections(h *host) {
@@ -279,6 +286,10 @@ func trustInBothDirections(h *host) {
 	if h.copyOf(h.pair("peer")) != key || h.copyOf(h.dir+"/trust.pem") != trust {
 		h.Error("a copy was replaced with a file of a CA that the other nodes do not trust")
 	}
+	h.shell(`rm -r copies; sed 's/if true/if false/' etc/certificates.sh >boot.sh; sh boot.sh copy`) // no node runs yet
+	if h.copyOf(h.pair("peer")) != key || h.copyOf(h.dir+"/trust.pem") != trust {
+		h.Error("a reboot replaced a copy with a rejected file")
+	}
 	h.shell("cat root.crt >>trust.pem")
 	h.renew()
 	if h.copyOf(h.pair("peer")) != key || h.copyOf(h.dir+"/trust.pem") == trust {
@@ -286,6 +297,9 @@ func trustInBothDirections(h *host) {
 	}
 	if h.want(h.renew()); h.copyOf(h.pair("peer")) == key {
 		h.Error("the second run did not take the key store")
+	}
+	if _, err := os.Stat(h.dir + "/saved"); !errors.Is(err, os.ErrNotExist) {
+		h.Errorf("keys stay on disk although no file is rejected: %v", err)
 	}
 }
 

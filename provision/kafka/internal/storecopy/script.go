@@ -1,5 +1,10 @@
 package storecopy
 
+import _ "embed"
+
+//go:embed saved.sh
+var savedFunctions string
+
 // renewalScript copies key stores that are new and valid, and has the running servers read them: Kafka reloads a store
 // when its location is set again. The dynamic setting is then deleted, because it would override server.properties.
 const renewalScript = `#!/bin/sh
@@ -9,8 +14,8 @@ const renewalScript = `#!/bin/sh
 set -u
 export LC_ALL=C PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin KAFKA_HEAP_OPTS=-Xmx128m
 umask 022
-mode=${1:-} status=0 unchecked=
-mkdir -p %[2]s
+mode=${1:-} status=0 unchecked= rejected= saved=%[6]s
+%[7]smkdir -p %[2]s
 exec 9<%[2]s
 flock 9
 %[4]svalidate() { # SOURCE FILE...: puts the accepted stores below $work/accepted. Java runs only if one of the files has changed
@@ -22,6 +27,7 @@ flock 9
   %[5]d) unchecked=yes; echo 'Java has no module jdk.compiler: the stores are copied without validation' >&2; return ;;
   esac
   sed 's/^new./rejected: /' "$work/findings" >&2
+  rejected=yes
   [ "$mode" = copy ] || status=1
 }
 take() { # COPY FILE...
@@ -65,6 +71,7 @@ RuntimeDirectoryPreserve=restart
 ExecStartPre=%[1]s copy
 TimeoutStartSec=300
 ExecStart=/bin/sh -c 'while sleep 300; do %[1]s; done'
+ExecStopPost=-%[1]s stopped
 Restart=always
 RestartSec=30
 PrivateTmp=yes

@@ -22,6 +22,9 @@ const Unit = "weir-kafka-certificates.service"
 // The directory is in memory, so that keys are not written to another disk.
 const Dir = "/run/weir-kafka"
 
+// SavedDir keeps the copies across a reboot. It exists only while a renewed file is rejected, and only root can read it.
+const SavedDir = "/var/lib/weir/saved-stores"
+
 // IsCopy reports whether a setting's value is the path of a copy.
 func IsCopy(value string) bool { return strings.HasPrefix(value, Dir+"/") }
 
@@ -89,14 +92,16 @@ func (s Service) AddTo(state *machine.State) {
 	inputs := append([]string{checker.Path}, s.SettingFiles...)
 	watches := slices.Clone(inputs)
 	var takes string
-	for _, file := range slices.Sorted(maps.Keys(copies)) {
+	files := slices.Sorted(maps.Keys(copies))
+	for _, file := range files {
 		sources := strings.Split(strings.TrimPrefix(file, Dir), ",")
 		takes += "take " + remote.QuoteAll(append([]string{file}, sources...)...) + "\n"
 		inputs = append(append(inputs, file), sources...)
 		state.Requires.Files = append(state.Requires.Files, sources...)
 	}
-	script := fmt.Sprintf(renewalScript, s.Layout.User, Dir, s.ConfigCommand, s.Checker.Function(), storecheck.NoCompiler) +
-		"validate " + remote.QuoteAll(inputs...) + "\n" + takes + notifications + "exit $status\n"
+	script := fmt.Sprintf(renewalScript, s.Layout.User, Dir, s.ConfigCommand, s.Checker.Function(), storecheck.NoCompiler, SavedDir, savedFunctions) +
+		"restore " + remote.QuoteAll(files...) + "\nvalidate " + remote.QuoteAll(inputs...) + "\n" + takes +
+		"save " + remote.QuoteAll(files...) + "\n" + notifications + "exit $status\n"
 	program := machine.File{Path: s.Layout.ConfigDir + "/certificates.sh", Owner: "root", Group: "root", Mode: 0o755, Content: script}
 	unit := machine.File{Path: machine.UnitDir + "/" + Unit, Owner: "root", Group: "root", Mode: 0o644, Content: fmt.Sprintf(unitFile, program.Path)}
 	state.Files = append(state.Files, checker, program, unit)
