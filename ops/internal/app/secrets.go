@@ -2,16 +2,19 @@ package app
 
 import (
 	"context"
+	"io"
 	"maps"
 	"slices"
 	"time"
 
 	"weir/infra/stack"
 	"weir/ops/internal/drive"
+	"weir/ops/internal/exit"
 	"weir/provision/remote"
+	"weir/provision/secretref"
 )
 
-// secretTimeout limits the decryption of the SSH key secret. Deriving a key from the passphrase takes a second,
+// secretTimeout limits the decryption of the SSH secrets. Deriving a key from the passphrase takes a second,
 // and a cloud KMS takes a little longer.
 const secretTimeout = 20 * time.Second
 
@@ -30,10 +33,11 @@ func WithHostKeys(s *drive.Stack, config stack.Config) *drive.Stack {
 	if config.Secrets != (stack.Secrets{}) {
 		values = s.Resolved()
 	}
-	if _, referenced := values["sshPrivateKey"]; !referenced && config.Secrets.SSHPrivateKey.Set() && config.SSH.PrivateKeyFile == "" {
+	encrypted := func(key string) bool { _, referenced := values[key]; return !referenced }
+	if slices.ContainsFunc(sshSecrets(config), encrypted) {
 		ctx, cancel := context.WithTimeout(context.Background(), secretTimeout)
 		defer cancel()
-		decrypted, _ := s.Secrets(ctx) // on failure, the error is reported when the key is needed
+		decrypted, _ := s.Secrets(ctx) // on failure, the error is reported when a secret is needed
 		maps.Copy(values, decrypted)
 	}
 	for key, value := range values {
@@ -87,4 +91,22 @@ func WithSecrets(ctx context.Context, s *drive.Stack, config stack.Config) (stac
 // sshSecrets returns the keys of the secrets that are needed to connect to the machines.
 func sshSecrets(config stack.Config) []string {
 	return slices.DeleteFunc(config.UsedSecrets(), func(key string) bool { return !slices.Contains(stack.SecretKeys(), key) })
+}
+
+// ReadSecret prompts for a value without echoing it. Without a terminal, it reads standard input.
+func (a *App) ReadSecret(prompt string) (value string, err error) {
+	if a.Console.Interactive {
+		value, err = a.Console.PromptHidden(prompt)
+	} else {
+		var text []byte
+		text, err = io.ReadAll(io.LimitReader(a.Console.In, secretref.MaxBytes+1))
+		value = string(text)
+	}
+	if err != nil {
+		return "", err
+	}
+	if value, err = secretref.Text([]byte(value)); err != nil {
+		return "", exit.Usage(err)
+	}
+	return value, nil
 }

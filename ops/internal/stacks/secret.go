@@ -3,7 +3,6 @@ package stacks
 import (
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -14,7 +13,6 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/provision/hint"
-	"weir/provision/secretref"
 )
 
 // privateKey names the only multi-line secret.
@@ -117,23 +115,10 @@ reference in the stack file (docs/ssh.md#secret-references).`,
 }
 
 // readSecret prompts for a secret or reads it from standard input.
-func (a commands) readSecret(name string) (value string, err error) {
-	switch {
-	case a.Console.Interactive && name == privateKey:
+func (a commands) readSecret(name string) (string, error) {
+	if a.Console.Interactive && name == privateKey {
 		return "", exit.Usage(hint.Wrap(errors.New("a private key cannot be entered at a prompt"),
 			"read it from a file with `ops secret set %s < FILE`", name))
-	case a.Console.Interactive:
-		value, err = a.Console.PromptHidden("Enter " + name + " for stack " + a.Stack + ":")
-	default:
-		var text []byte
-		text, err = io.ReadAll(io.LimitReader(a.Console.In, secretref.MaxBytes+1))
-		value = string(text)
 	}
-	if err != nil {
-		return "", err
-	}
-	if value, err = secretref.Text([]byte(value)); err != nil {
-		return "", exit.Usage(err)
-	}
-	return value, nil
+	return a.ReadSecret("Enter " + name + " for stack " + a.Stack + ":")
 }

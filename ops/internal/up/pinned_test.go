@@ -45,3 +45,34 @@ func TestOpen_PassesPinnedKeysAndTimeoutFactor(t *testing.T) {
 		t.Errorf("the provider waits %v times as long, want 3", opened.Options.TimeoutFactor)
 	}
 }
+
+// A refresh connects with the inputs of the last update, which has the previous passwords.
+func TestOpen_PinsCurrentSSHSecrets(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("WEIR_ROOT", dir)
+	t.Setenv("HOME", dir)
+	for file, text := range map[string]string{
+		"Pulumi.yaml":      "name: weir\nruntime: go\n",
+		"Pulumi.prod.yaml": "config:\n  weir:cluster:\n    machines: [{name: a, address: 10.0.0.1}]\n    ssh: {user: admin, agent: true, insecureIgnoreHostKey: true}\n    kafka: {mode: kraft}\n",
+	} {
+		if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	a := commands{&app.App{Console: &ui.Console{Out: &strings.Builder{}, Err: &strings.Builder{}}, Stack: "prod"}}
+	opened, err := a.Open(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for key, value := range map[string]string{"sudoPassword": "for sudo", "sshPassword": "for sshd"} {
+		if err := opened.SetSecret(t.Context(), key, value); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if opened, err = a.Open(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if h := opened.Options.Pinned[0]; h.SudoPassword != "for sudo" || h.Password != "for sshd" {
+		t.Errorf("got the sudo password %q and the SSH password %q, want those of the stack file", h.SudoPassword, h.Password)
+	}
+}
