@@ -176,3 +176,13 @@ func TestCompare_AgreesWithTheReference(t *testing.T) {
 		}
 	}
 }
+
+func TestCompare_FirstSaltIsNoChange(t *testing.T) {
+	salted := func(salt string) stack.Revision { return revision(t, "encryptionsalt: "+salt+"\n"+threeServers) }
+	if s := stack.Compare(revision(t, threeServers), salted("v1:one"), nil); len(s.Differences) > 0 {
+		t.Errorf("adding the salt: got %q, want no difference", outline(s))
+	}
+	if got := outline(stack.Compare(salted("v1:one"), salted("v1:two"), nil)); !slices.Equal(got, []string{"change encryptionsalt: live access"}) {
+		t.Errorf("replacing the salt: got %q, want an access change", got)
+	}
+}

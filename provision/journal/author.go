@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -45,7 +46,8 @@ func field(value string) string {
 const gitTimeout = 10 * time.Second
 
 // Commit returns the commit that is checked out in a project, or "" if the project is not in a Git repository. It appends
-// "-dirty" if the project has uncommitted changes, or an untracked YAML file, which may be a stack file.
+// "-dirty" if the project has uncommitted changes, or an untracked YAML file, which may be a stack file. The salt
+// that a run adds to a stack file is not a change.
 func Commit(project string) string {
 	if project == "" {
 		return ""
@@ -67,7 +69,12 @@ func Commit(project string) string {
 			if ext := filepath.Ext(rest); ext == ".yaml" || ext == ".yml" {
 				suffix = "-dirty"
 			}
-		case "1", "u":
+		case "1":
+			const pathField = 8 // see "Changed Tracked Entries" in git-status(1)
+			if fields := strings.SplitN(rest, " ", pathField); suffix == "" && !onlyGainedSalt(ctx, project, fields[len(fields)-1]) {
+				suffix = "-dirty"
+			}
+		case "u":
 			suffix = "-dirty"
 		}
 	}
@@ -75,4 +82,14 @@ func Commit(project string) string {
 		return ""
 	}
 	return commit + suffix
+}
+
+// addedSalt matches the hunks of a diff that only adds the line with the salt.
+var addedSalt = regexp.MustCompile(`^-\d+,0 \+\d+ @@.*\n\+encryptionsalt: \S+\r?\n$`)
+
+// onlyGainedSalt reports whether a file, named relative to the repository, differs from its commit only by a new salt.
+func onlyGainedSalt(ctx context.Context, project, file string) bool {
+	diff, err := exec.CommandContext(ctx, "git", "-C", project, "--no-optional-locks", "diff-index", "--unified=0", "HEAD", "--", ":(top,literal)"+file).Output()
+	_, hunks, _ := strings.Cut(string(diff), "\n@@ ")
+	return err == nil && addedSalt.MatchString(hunks)
 }

@@ -81,6 +81,9 @@ func TestCommit(t *testing.T) {
 		{"echo b >other; echo b >project/plan.md", head},
 		{"echo b >project/Pulumi.b.yaml", head + "-dirty"},
 		{"rm project/Pulumi.b.yaml; echo b >project/Pulumi.a.yaml", head + "-dirty"},
+		{`printf 'encryptionsalt: v1:x\na\n' >project/Pulumi.a.yaml`, head},
+		{"echo b >>project/Pulumi.a.yaml", head + "-dirty"},
+		{"echo 'encryptionsalt: v1:x' >project/Pulumi.a.yaml", head + "-dirty"},
 	} {
 		sh(c.line)
 		if got := Commit(dir + "/project"); got != c.want {

@@ -21,6 +21,7 @@ func compareOutsideCluster(before, after []byte) (all []Difference) {
 		was, had := old[key]
 		now, has := current[key]
 		switch {
+		case !had && key == "encryptionsalt": // the first run adds it, and it only works with the project's passphrase
 		case !had:
 			all = append(all, withReference(outsideDifference(key, added), now))
 		case !has:
