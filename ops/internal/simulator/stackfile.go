@@ -23,6 +23,8 @@ type stackFile struct {
 	version, heap string
 	tls, security bool
 	metadata      metadataStore
+	// oauth adds an identity provider to security.
+	oauth bool
 	// brokers lists the brokers' original machines, whose numbers are also their IDs.
 	brokers, voters, controllers []int
 	// rackSize is the number of consecutive machines in each rack, or 0 without racks.
@@ -91,6 +93,9 @@ func (f stackFile) String() string {
 	}
 	if f.security {
 		kafka["security"] = object{}
+	}
+	if f.security && f.oauth {
+		kafka["security"] = object{"oauth": object{"issuer": "https://idp.example", "jwksUrl": "https://idp.example/keys", "audience": "kafka"}}
 	}
 	var machines []object
 	for _, n := range f.machines() {

@@ -45,10 +45,6 @@ const (
 	textStart               = "start the nodes with the listeners that they had when they stopped"
 )
 
-// textDropOAuth is appended to the first rolling restart that disables authentication. The intermediate stages are
-// rendered from the declared spec, which no longer has the identity provider.
-const textDropOAuth = "; OAuth tokens are no longer accepted"
-
 // securityLevel returns a broker's position in order, from 0 (unauthenticated) to 3 (fully secured).
 func securityLevel(s *kafka.Security) int {
 	if s == nil {
@@ -134,10 +130,7 @@ func (e Encryption) planStages(now map[string]kafka.Login) ([]fleet.Step, error)
 	from, direction := e.origin(now)
 	texts := toSecured
 	if direction < 0 {
-		texts = slices.Clone(toUnsecured)
-		if e.dropsOAuth() {
-			texts[len(order)-1] += textDropOAuth
-		}
+		texts = toUnsecured
 	}
 	var steps []fleet.Step
 	if len(now) == 0 && from > 0 && from < len(order) { // the checks before the next stage need a running cluster
@@ -177,9 +170,14 @@ func usesPlaintext(now map[string]kafka.Login) bool {
 var errRemovesTLS = hint.Wrap(errors.New("cannot remove kafka.security and kafka.tls in the same run"),
 	"restore kafka.tls and run `ops up`, then remove it and run `ops up` again")
 
-// dropsOAuth reports whether authentication is being disabled in a cluster that had an identity provider.
-func (e Encryption) dropsOAuth() bool {
-	return e.Spec.Security == nil && slices.ContainsFunc(e.Previous, func(was kafka.Spec) bool { return was.Security != nil && was.Security.OAuth != nil })
+// previousOAuth returns the identity provider of the last secured spec, or nil. Running brokers do not report it.
+func (e Encryption) previousOAuth() *kafka.OAuth {
+	for _, was := range e.Previous {
+		if was.Security != nil {
+			return was.Security.OAuth
+		}
+	}
+	return nil
 }
 
 // errUnknownCA prevents a switch to an unrelated CA, during which brokers that require client certificates
@@ -237,7 +235,9 @@ func (e Encryption) logins(now map[string]kafka.Login, stage kafka.Stage) map[st
 	// A broker that still waits for the quorum does not respond, but keeps the listeners that it was started with.
 	mayUsePlaintext := usesPlaintext(now) || len(now) == 0 && slices.ContainsFunc(e.Previous, func(was kafka.Spec) bool { return was.TLS == nil })
 	tls.PlainInterBroker, security.Stage = mayUsePlaintext && stage == kafka.Opened, stage
-	security.Disabling = e.Spec.Security == nil
+	if security.Disabling = e.Spec.Security == nil; security.Disabling { // tokens work for as long as passwords
+		security.OAuth = e.previousOAuth()
+	}
 	all := map[string]kafka.Login{}
 	for _, b := range e.Spec.Brokers {
 		all[b.Machine] = kafka.Login{TLS: &tls, Security: &security}

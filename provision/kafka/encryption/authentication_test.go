@@ -13,6 +13,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/kafka/storage"
+	"weir/provision/machine"
 	"weir/provision/remote/remotetest"
 )
 
@@ -230,18 +231,32 @@ func TestSecuritySteps_GuardsClientsOfExternalListeners(t *testing.T) {
 	}
 }
 
-func TestPlanStages_SaysWhenOAuthEnds(t *testing.T) {
+func TestPlanStages_AcceptsTokensUntilLastRestart(t *testing.T) {
 	ca := newCA(t)
 	was := kafkatest.Secured(ca.Certificate)
 	running := kafka.Login{TLS: was.TLS, Security: kafkatest.Secured(ca.Certificate).Security}
 	was.Security.OAuth = &kafka.OAuth{Issuer: "https://idp.example", JWKSURL: "https://idp.example/keys", Audience: "kafka"}
 	e := Encryption{Spec: kafkatest.Encrypted(ca.Certificate).WithDefaults(), Previous: []kafka.Spec{was}}
 	steps, err := e.planStages(map[string]kafka.Login{"m1": running, "m2": running, "m3": running})
-	var got []string
-	for _, s := range steps {
-		got = append(got, s.Text)
+	if err != nil || len(steps) != 3 {
+		t.Fatalf("got %d steps and %v, want three rolling restarts", len(steps), err)
 	}
-	if want := []string{toUnsecured[2] + textDropOAuth, toUnsecured[1], toUnsecured[0]}; err != nil || !slices.Equal(got, want) {
-		t.Errorf("got %q, %v; want %q", got, err, want)
+	oauthSettings := func(s machine.State) []string {
+		lines := strings.Split(kafkatest.File(t, s, "server.properties").Content, "\n")
+		return slices.DeleteFunc(lines, func(line string) bool { return !strings.Contains(strings.ToLower(line), "oauth") })
+	}
+	before, err := kafka.States(was)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, s := range steps[:2] {
+		if got, want := oauthSettings(s.States["m1"]), oauthSettings(before["m1"]); len(want) == 0 || !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, want %q", s.Text, got, want)
+		}
+		for _, name := range []string{"TokenValidator.java", kafka.Unit} {
+			if kafkatest.File(t, s.States["m1"], name).Content != kafkatest.File(t, before["m1"], name).Content {
+				t.Errorf("%s: %s changes", s.Text, name)
+			}
+		}
 	}
 }
