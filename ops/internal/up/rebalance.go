@@ -258,6 +258,7 @@ func (a commands) previewRebalance(ctx context.Context, s *app.OpenedStack) {
 	if len(ids) == 0 || s.Config.Kafka.Balance == stack.NeverBalance {
 		return
 	}
+	a.noteInternalReplicas(s, ids)
 	racks, declared := map[int32]string{}, s.Config.Inventory(s.Project.Root).Kafka.Brokers
 	for _, m := range s.Config.Machines {
 		if id, isBroker := declared[m.Name]; isBroker && slices.Contains(ids, id) {

@@ -70,6 +70,7 @@ func (a commands) up(ctx context.Context, s *app.OpenedStack, confirmed, verifie
 		r.change,
 		r.updateDescription,
 		r.moveReplicas,
+		r.replicateInternal,
 		r.report,
 		r.warnDeferred,
 		r.cleanUpReassignment,
@@ -132,6 +133,7 @@ func (r *run) confirmPlan(ctx context.Context) (err error) {
 	if err := r.refuseFinal(r.stack, r.confirmed, r.planned); err != nil {
 		return err
 	}
+	r.noteInternalReplicas(r.stack, r.joined)
 	if err := r.confirmChanges(r.stack, r.confirmed, r.planned, r.progress); err != nil {
 		return err
 	}

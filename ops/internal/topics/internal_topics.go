@@ -1,0 +1,44 @@
+package topics
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"weir/jobs/clientcert"
+	"weir/ops/internal/app"
+	"weir/ops/internal/topics/reassign"
+	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+)
+
+// InternalReplicas is the replication factor of the internal topics in a cluster that has enough brokers.
+const InternalReplicas = 3
+
+// ReplicateInternal adds the replicas that Kafka's internal topics and the list of client certificates lack, because they were
+// created in a smaller cluster. It removes no replica. Its steps are logged as part of the current run.
+func ReplicateInternal(ctx context.Context, a *app.App) error {
+	confirmed := func(reassign.Document, int64) (bool, error) { return true, nil }
+	return planAndMove(ctx, a, nil, confirmed, func(_ commands, run reassign.Run) (moves []reassign.Move, d reassign.Document, err error) {
+		view, err := fullView(ctx, run.Session)
+		if err != nil {
+			return nil, d, err
+		}
+		metadata, err := run.Session.AnyMetadata(ctx)
+		if err != nil {
+			return nil, d, err
+		}
+		k := run.Session.Cluster.Kafka
+		wish := reassign.Request{Replicas: min(InternalReplicas, len(k.Brokers)), Kafka: kafka.VersionOrDefault(k.Version), Declared: slices.Collect(maps.Values(k.Brokers))}
+		for _, t := range metadata.Topics {
+			if (t.IsInternal || t.Name == clientcert.Topic) && slices.ContainsFunc(view.Of(t.Name), func(p cluster.Partition) bool { return len(p.Replicas) < wish.Replicas }) {
+				wish.Topics = append(wish.Topics, t.Name)
+			}
+		}
+		if len(wish.Topics) == 0 {
+			return nil, d, nil
+		}
+		moves, err = reassign.Plan(view, wish)
+		return slices.DeleteFunc(moves, func(m reassign.Move) bool { return len(m.To) <= len(m.From) }), d, err
+	})
+}
