@@ -31,7 +31,11 @@ with ops env --client NAME. When no client uses the old password, revoke it with
 
 A user can have one password for SCRAM-SHA-512 and one for SCRAM-SHA-256, so each rotation switches
 to the other mechanism. If the stack's state was lost, weir cannot tell which password is the old
-one. In that case, name its mechanism, as in --revoke-old=SCRAM-SHA-256.`,
+one. In that case, name its mechanism, as in --revoke-old=SCRAM-SHA-256.
+
+With custom kafka.listeners, weir neither generates nor stores passwords. The command then prompts
+for a password, or reads it from standard input, and sets it for the SCRAM mechanisms that the
+listeners enable. It replaces the old password immediately. The user does not have to be declared.`,
 		Example: `  ops user password shop
   ops env --client shop
   ops user password shop --revoke-old`,
@@ -49,11 +53,14 @@ one. In that case, name its mechanism, as in --revoke-old=SCRAM-SHA-256.`,
 		if err != nil {
 			return err
 		}
+		if s.Config.Kafka != nil && len(s.Config.Kafka.Listeners) > 0 {
+			if endOld != "" {
+				return exit.Usage(app.ErrUnmanagedPasswords)
+			}
+			return a.setPassword(c.Context(), k, args[0], scramMechanisms(*s.Config.Kafka))
+		}
 		if _, declared := s.Config.Users[args[0]]; !declared {
 			return exit.Usage(fmt.Errorf("user %s is not declared in the stack file", args[0]))
-		}
-		if s.Config.Kafka != nil && len(s.Config.Kafka.Listeners) > 0 {
-			return exit.Usage(app.ErrUnmanagedPasswords)
 		}
 		if method := s.Config.Users[args[0]].Authentication; method != "" && method != access.SCRAM {
 			return exit.Usage(hint.Wrap(fmt.Errorf("user %s authenticates with %s, and has no password", args[0], method),

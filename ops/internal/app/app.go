@@ -91,4 +91,4 @@ func Version() string {
 // ErrUnmanagedPasswords indicates that weir does not manage the cluster's passwords, because the cluster uses custom
 // listeners.
 var ErrUnmanagedPasswords = errors.New("passwords are not managed by weir because the cluster uses custom kafka.listeners; set SCRAM passwords " +
-	"with kafka-configs.sh on a broker, and PLAIN passwords in kafka.secrets (docs/adopt.md)")
+	"with `ops user password NAME`, and PLAIN passwords in kafka.secrets (docs/adopt.md#secured-clusters)")
