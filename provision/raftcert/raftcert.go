@@ -107,6 +107,11 @@ func (r Report) Renewed() bool {
 	return r.loaded != nil && r.onDisk != nil && (r.Estimated || !r.loaded.Equal(r.onDisk))
 }
 
+// Stale reports whether the loaded certificate has expired, and a restart would load a renewed one.
+func (r Report) Stale() bool {
+	return r.Renewed() && r.Now.After(r.Validity.NotAfter) && !r.Unreadable()
+}
+
 // RestartReason returns why the node should restart now, or "" if it need not or a restart would not help.
 // A new issuer counts immediately, because the old one may be dropped from the controllers' trust stores next.
 func (r Report) RestartReason() string {

@@ -6,16 +6,19 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math/big"
 	"net"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"weir/provision/broker"
 	"weir/provision/certificate"
 	"weir/provision/kafka"
 	"weir/testenv"
@@ -241,6 +244,21 @@ openssl pkcs12 -export -in node.pem -out node.p12 -passout pass:example`, c.ca.C
 	}
 }
 
+// renew installs new files, and runs the script that each machine runs every five minutes.
+func (c *raftCluster) renew(t *testing.T, v certificate.Validity) {
+	t.Helper()
+	c.install(t, v)
+	var wg sync.WaitGroup
+	for _, m := range c.machines {
+		wg.Go(func() {
+			if out, err := m.Exec(t.Context(), "/etc/weir/kafka/certificates.sh"); err != nil {
+				t.Errorf("%s: %v\n%s", m.Name, err, out)
+			}
+		})
+	}
+	wg.Wait()
+}
+
 func TestSoakRaftCertificates_FilesRenewedUnattended(t *testing.T) {
 	c := newRaftCluster(t)
 	c.nodes = []raftNode{{c.machines[0], 1, kafka.Unit, "/var/lib/weir/kafka"}}
@@ -272,16 +290,7 @@ func TestSoakRaftCertificates_FilesRenewedUnattended(t *testing.T) {
 	c.run(t, 0, "up", "--yes", "--no-verify")
 
 	renewed := certificate.Validity{NotBefore: time.Now().Add(-time.Minute), NotAfter: time.Now().Add(renewedPeriod)}
-	c.install(t, renewed)
-	var wg sync.WaitGroup
-	for _, m := range c.machines {
-		wg.Go(func() {
-			if out, err := m.Exec(t.Context(), "/etc/weir/kafka/certificates.sh"); err != nil { // the timer runs this every five minutes
-				t.Errorf("%s: %v\n%s", m.Name, err, out)
-			}
-		})
-	}
-	wg.Wait()
+	c.renew(t, renewed)
 	if now := c.pids(t); !slices.Equal(now, started) {
 		t.Errorf("the renewal restarted nodes: PIDs are %q, were %q", now, started)
 	}
@@ -293,4 +302,74 @@ func TestSoakRaftCertificates_FilesRenewedUnattended(t *testing.T) {
 	wantAll(t, c.run(t, 10, "verify", "--slow", "3", "--only", "listeners").all(), kafka.Unit+finding, kafka.ControllerUnit+finding)
 	c.restartsInTime(t, renewed, func() { c.run(t, 0, "roll", "--if-required", "--yes") })
 	c.survivesFailovers(t, original)
+}
+
+func TestSoakRaftCertificates_MissedDeadline(t *testing.T) {
+	c := newRaftCluster(t)
+	c.declare(t, `        ssl.keystore.location: /etc/company/node.pem
+        ssl.truststore.location: /etc/company/ca.pem
+        ssl.client.auth: required
+        listener.name.apps.sasl.enabled.mechanisms: SCRAM-SHA-512
+        listener.name.apps.scram-sha-512.sasl.jaas.config: org.apache.kafka.common.security.scram.ScramLoginModule required;
+      listeners:
+        - {name: BROKERS, port: 9092, protocol: SSL}
+        - {name: APPS, port: 9094, protocol: SASL_SSL}
+        - {name: CONTROLLER, port: 9093, protocol: SSL}
+    topics: [{name: orders, partitions: 3}]
+`)
+	wantAll(t, c.run(t, 1, "up", "--yes", "--no-verify").all(), "/etc/company") // creates the machines
+	const remaining = 140 * time.Second
+	original := certificate.Validity{NotBefore: time.Now().Add(-originalAge), NotAfter: time.Now().Add(remaining)}
+	c.install(t, original)
+	if c.run(t, 0, "up", "--yes", "--no-verify"); t.Failed() {
+		return
+	}
+	c.renew(t, certificate.Validity{NotBefore: time.Now().Add(-time.Minute), NotAfter: time.Now().Add(renewedPeriod)})
+	c.pipe(t, "one\ntwo\nthree\n", "console", "producer", "orders")
+
+	t.Run("sets a password", func(t *testing.T) {
+		c.pipe(t, "example\n", "user", "password", "shop", "--yes")
+		client := broker.Access{Client: "test", Version: kafka.VersionOrDefault("4.4.0").Protocol, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
+		eventually(t, "the user authenticates", func() bool {
+			return client.LogIn(t.Context(), "172.30.140.11:9094", broker.Login{User: "shop", Password: "example", Mechanism: "SCRAM-SHA-512", Authority: c.ca.Certificate}) == nil
+		})
+	})
+	t.Run("restores the quorum", func(t *testing.T) {
+		eventuallyWithin(t, 2*remaining, "the original certificates expire", func() bool { return time.Since(original.NotAfter) > time.Second })
+		suspensions := 0
+		eventuallyWithin(t, 2*time.Minute, "suspending the nodes in turn breaks the quorum", func() bool {
+			on(t, c.machines[suspensions%3], "systemctl kill --signal=STOP "+kafka.Unit+"; sleep 6; systemctl kill --signal=CONT "+kafka.Unit)
+			suspensions++
+			r, _ := c.ops(t.Context(), "roll", "--if-required", "--stack", c.stack) // without --yes, it restarts nothing
+			t.Log(r.all())
+			return r.code == 1 && strings.Contains(r.stderr, "--yes-outage")
+		})
+		c.run(t, 0, "roll", "--if-required", "--yes-outage")
+		wantAll(t, c.run(t, 0, "console", "consumer", "orders", "--from-beginning", "--to-end", "--slow", "3").stdout, "one", "two", "three")
+		wantAll(t, c.run(t, 0, "roll", "--if-required").all(), "no restart is required")
+	})
+	t.Run("keeps the good copy across a reboot", func(t *testing.T) {
+		m, sum := c.machines[2], "sha256sum /run/weir-kafka/etc/company/node.pem"
+		good := on(t, m, sum)
+		wantAll(t, on(t, m, "echo damaged >/etc/company/node.pem; /etc/weir/kafka/certificates.sh 2>&1 || touch /run/before-reboot"), "rejected")
+		if err := errors.Join(m.Stop(t.Context()), m.Start(t.Context())); err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, "the broker runs after the reboot", func() bool {
+			_, err := m.Exec(t.Context(), "sh", "-c", "[ ! -e /run/before-reboot ] && systemctl is-active "+kafka.Unit)
+			return err == nil
+		})
+		wantAll(t, on(t, m, sum), good)
+		on(t, m, "systemctl is-system-running --wait || true; systemctl stop weir-kafka-certificates.service; [ ! -e /var/lib/weir/saved-stores ]")
+	})
+}
+
+// pipe runs ops with standard input, and expects it to succeed.
+func (c *raftCluster) pipe(t *testing.T, input string, args ...string) {
+	t.Helper()
+	command := c.command(t.Context(), append(args, "--slow", "3", "--stack", c.stack)...)
+	command.Stdin = strings.NewReader(input)
+	if out, err := command.CombinedOutput(); err != nil {
+		t.Errorf("ops %s: %v\n%s", args, err, out)
+	}
 }

@@ -33,8 +33,8 @@ import (
 // rollFlags holds the flags of the roll command.
 type rollFlags struct {
 	roll.Options
-	underReplicated, dry, yes bool
-	format                    *app.Format
+	underReplicated, dry, yes, outage bool
+	format                            *app.Format
 }
 
 func (a commands) rollCommand() *cobra.Command {
@@ -76,6 +76,9 @@ rolling reboot began are skipped. Only machines that run nothing but a broker re
 			if f.IfRequired && (f.Component != "" || f.ZooKeeper) {
 				return exit.Usage(errors.New("--if-required applies only to brokers, controllers and --reboot"))
 			}
+			if f.outage && (!f.IfRequired || f.Reboot || f.dry || len(f.Only) > 0) {
+				return exit.Usage(errors.New("--yes-outage requires --if-required, and excludes --reboot, --only and --dry-run"))
+			}
 			return a.roll(c.Context(), f)
 		},
 	}
@@ -101,6 +104,7 @@ rolling reboot began are skipped. Only machines that run nothing but a broker re
 	flags.DurationVar(&f.Timeout, "timeout", 0, "how long a health check waits without progress (default 4m), and how long a machine may take to boot (default 10m)")
 	flags.BoolVar(&f.dry, "dry-run", false, "print the restart order and health checks without restarting anything")
 	flags.BoolVarP(&f.yes, "yes", "y", false, "skip the confirmation prompt")
+	flags.BoolVar(&f.outage, "yes-outage", false, "with --if-required, if expired certificates have left the quorum without a leader, restart those nodes all at once")
 	f.format = app.OutputFlag(c)
 	return c
 }
@@ -171,6 +175,18 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 	// The plan shows which rolling restart is resumed.
 	unfinished.Unfinished = slices.DeleteFunc(unfinished.Unfinished, func(u procedure.Unfinished) bool { return u.Kind == procedure.RollingRestart })
 	a.NoteUnfinished(unfinished)
+	if f.IfRequired && !f.Reboot && !f.dry && len(f.Only) == 0 {
+		if plan, needed := roll.PlanOutage(ctx, s, brokers); needed {
+			if err := cmp.Or(unfinished.Check(procedure.RollingRestart), a.CheckNoRun(), confirmOutage(plan, f)); err != nil {
+				return err
+			}
+			return a.LogRun(ctx, logs, name, func(l *runlog.Log) error {
+				log = l
+				log.AddSecrets(s.Cluster.Secrets()...)
+				return a.runRoll(ctx, s, plan, f, nil, log)
+			})
+		}
+	}
 	plan, err := roll.Prepare(ctx, s, brokers, f.Options, earlier, a.Console.Now())
 	var rejected roll.Rejected
 	if errors.As(err, &rejected) {
@@ -209,6 +225,15 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 			return a.runRoll(ctx, s, plan, f, w, log)
 		})
 	})
+}
+
+// confirmOutage does not accept --yes, because a scheduled run must not stop brokers that still serve their clients.
+func confirmOutage(plan roll.Plan, f rollFlags) error {
+	if f.outage {
+		return nil
+	}
+	return hint.Wrap(fmt.Errorf("nothing was restarted: the quorum has no leader, because the certificates that the nodes on %s loaded at startup have expired", phrase.List(plan.Machines())),
+		"to restart these nodes at once, which interrupts all clients, run `ops roll --if-required --yes-outage` (docs/clients.md#after-a-missed-deadline)")
 }
 
 // withRun annotates err with any other run that is currently changing the cluster, because that run may be the

@@ -117,6 +117,8 @@ func raftBlock(all []RaftCertificate, style table.Style) *table.Table {
 			}
 		}
 		switch {
+		case c.report.Stale():
+			state = "expired: run `ops roll --if-required`"
 		case c.report.TrustChanged:
 			state = "trust store changed: run `ops up`"
 		case c.RestartReason != "":

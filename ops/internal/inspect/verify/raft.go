@@ -23,6 +23,9 @@ func (c *checker) raftCertificates(ctx context.Context, r *recorder) {
 func checkRaftCertificate(k inventory.Kafka, node status.RaftCertificate, r *recorder) {
 	raft := node.Report()
 	f := report.Finding{Machine: node.Machine, Expected: "a node that can reconnect after a controller failover", Next: "`ops up`"}
+	if raft.Stale() {
+		f.Next = "`ops roll --if-required`"
+	}
 	if raft.TrustUnknown && node.RestartReason == "" {
 		r.warn(fmt.Sprintf("%s on %s started before its trust store was replaced, so its Raft client may trust outdated CAs; restart it with `ops roll --if-required`", node.Unit, node.Machine))
 	}

@@ -91,6 +91,9 @@ type Plan struct {
 	Parts   []Part `json:"parts"`
 	// Warnings lists problems that do not prevent the rolling restart.
 	Warnings []string `json:"warnings,omitempty"`
+
+	// outage is true for a plan from [PlanOutage], which has a part for each node.
+	outage bool
 }
 
 // Restarts returns the number of servers to restart.
@@ -324,6 +327,9 @@ type Observers struct {
 func Run(ctx context.Context, f *fleet.Fleet, s *connection.Session, p Plan, o Options, observers Observers) error {
 	if err := checkKeyStores(ctx, s, p); err != nil {
 		return err
+	}
+	if p.outage {
+		return runOutage(ctx, f, s, p, o, observers)
 	}
 	for _, part := range p.Parts { // log all parts before the first restart, because the run may be killed at any time
 		observers.Started(part.began)
