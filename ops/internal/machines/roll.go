@@ -104,7 +104,7 @@ rolling reboot began are skipped. Only machines that run nothing but a broker re
 	flags.DurationVar(&f.Timeout, "timeout", 0, "how long a health check waits without progress (default 4m), and how long a machine may take to boot (default 10m)")
 	flags.BoolVar(&f.dry, "dry-run", false, "print the restart order and health checks without restarting anything")
 	flags.BoolVarP(&f.yes, "yes", "y", false, "skip the confirmation prompt")
-	flags.BoolVar(&f.outage, "yes-outage", false, "with --if-required, if expired certificates have left the quorum without a leader, restart those nodes all at once")
+	flags.BoolVar(&f.outage, "yes-outage", false, "with --if-required, if expired certificates have left the quorum without a leader, restart those nodes concurrently")
 	f.format = app.OutputFlag(c)
 	return c
 }
@@ -233,7 +233,7 @@ func confirmOutage(plan roll.Plan, f rollFlags) error {
 		return nil
 	}
 	return hint.Wrap(fmt.Errorf("nothing was restarted: the quorum has no leader, because the certificates that the nodes on %s loaded at startup have expired", phrase.List(plan.Machines())),
-		"to restart these nodes at once, which interrupts all clients, run `ops roll --if-required --yes-outage` (docs/clients.md#after-a-missed-deadline)")
+		"to restart these nodes concurrently, which interrupts all clients, run `ops roll --if-required --yes-outage` (docs/clients.md#after-a-missed-deadline)")
 }
 
 // withRun annotates err with any other run that is currently changing the cluster, because that run may be the

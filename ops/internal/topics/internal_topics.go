@@ -15,7 +15,7 @@ import (
 // InternalReplicas is the replication factor of the internal topics in a cluster that has enough brokers.
 const InternalReplicas = 3
 
-// ReplicateInternal adds the replicas that Kafka's internal topics and the list of client certificates lack, because they were
+// ReplicateInternal adds replicas to Kafka's internal topics and to the list of client certificates if they were
 // created in a smaller cluster. It removes no replica. Its steps are logged as part of the current run.
 func ReplicateInternal(ctx context.Context, a *app.App) error {
 	confirmed := func(reassign.Document, int64) (bool, error) { return true, nil }

@@ -16,7 +16,7 @@ import (
 	"weir/provision/rollout"
 )
 
-// PlanOutage returns a plan that restarts all nodes with an expired certificate at once, if those certificates have left the
+// PlanOutage returns a plan that restarts all nodes with an expired certificate concurrently, if those certificates have left the
 // quorum without a leader. No gate can pass then, and brokers that kept running would be fenced by the restored quorum, because
 // they cannot fetch its metadata. needed is false in any other situation.
 func PlanOutage(ctx context.Context, s *connection.Session, brokers *Brokers) (p Plan, needed bool) {
