@@ -11,5 +11,5 @@ func TestSoakInternalTopics_GainReplicasWithBrokers(t *testing.T) {
 		return
 	}
 	c.declare(t, "      brokers: {raft-1: 1, raft-2: 2}\n      voters: [raft-1]\n")
-	wantAll(t, c.run(t, 0, "up", "--yes", "--slow", "3").all(), "internal topics is raised to 2", "__consumer_offsets")
+	wantAll(t, c.run(t, 0, "up", "--yes", "--slow", "3").all(), "internal topics is raised to 2", "adding replicas to the internal topics")
 }

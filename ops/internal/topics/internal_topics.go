@@ -15,10 +15,17 @@ import (
 // InternalReplicas is the replication factor of the internal topics in a cluster that has enough brokers.
 const InternalReplicas = 3
 
+// InternalWritePause is the effect of [ReplicateInternal] on clients. Kafka caps min.insync.replicas at the number of replicas,
+// which includes those that are being added.
+const InternalWritePause = "if a partition has fewer than min.insync.replicas, it will reject writes while it is copied, which delays offset commits"
+
 // ReplicateInternal adds replicas to Kafka's internal topics and to the list of client certificates if they were
 // created in a smaller cluster. It removes no replica. Its steps are logged as part of the current run.
 func ReplicateInternal(ctx context.Context, a *app.App) error {
-	confirmed := func(reassign.Document, int64) (bool, error) { return true, nil }
+	confirmed := func(reassign.Document, int64) (bool, error) { // only called if there are moves
+		a.Console.Warn("adding replicas to the internal topics; " + InternalWritePause)
+		return true, nil
+	}
 	return planAndMove(ctx, a, nil, confirmed, func(_ commands, run reassign.Run) (moves []reassign.Move, d reassign.Document, err error) {
 		view, err := fullView(ctx, run.Session)
 		if err != nil {

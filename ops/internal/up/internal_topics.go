@@ -25,7 +25,7 @@ func internalReplicas(s *app.OpenedStack, joined []int32) int {
 // noteInternalReplicas adds the step of [run.replicateInternal] to a plan.
 func (a commands) noteInternalReplicas(s *app.OpenedStack, joined []int32) {
 	if n := internalReplicas(s, joined); n > 0 {
-		a.Console.Note(fmt.Sprintf("once the new brokers have joined, the replication factor of the internal topics is raised to %d", n))
+		a.Console.Note(fmt.Sprintf("once the new brokers have joined, the replication factor of the internal topics is raised to %d; %s", n, topics.InternalWritePause))
 	}
 }
 
