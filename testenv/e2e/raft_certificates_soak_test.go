@@ -141,7 +141,7 @@ func (c *raftCluster) wantDeadline(t *testing.T, want time.Time) {
 	}
 }
 
-// restartsInTime checks that restart restarts every node, and that neither up nor roll has anything to do afterwards.
+// restartsInTime checks that restart restarts every node, and that neither up nor roll restarts one afterwards.
 func (c *raftCluster) restartsInTime(t *testing.T, renewed certificate.Validity, restart func()) {
 	t.Helper()
 	before := c.pids(t)
@@ -152,7 +152,7 @@ func (c *raftCluster) restartsInTime(t *testing.T, renewed certificate.Validity,
 		}
 	}
 	c.wantDeadline(t, renewed.NotAfter)
-	wantAll(t, c.run(t, 0, "up", "--yes", "--no-verify").all(), ": no changes")
+	wantNone(t, c.run(t, 0, "up", "--yes", "--no-verify").all(), "change Kafka") // it may give the exporter the renewed certificate
 	wantAll(t, c.run(t, 0, "roll", "--if-required").all(), "no restart is required")
 	c.run(t, 0, "verify", "--slow", "3", "--only", "listeners")
 }
@@ -318,11 +318,16 @@ func TestSoakRaftCertificates_MissedDeadline(t *testing.T) {
     topics: [{name: orders, partitions: 3}]
 `)
 	wantAll(t, c.run(t, 1, "up", "--yes", "--no-verify").all(), "/etc/company") // creates the machines
-	const remaining = 140 * time.Second
+	const remaining = 70 * time.Second
 	original := certificate.Validity{NotBefore: time.Now().Add(-originalAge), NotAfter: time.Now().Add(remaining)}
 	c.install(t, original)
 	if c.run(t, 0, "up", "--yes", "--no-verify"); t.Failed() {
 		return
+	}
+	for _, m := range c.machines {
+		eventually(t, "the loaded certificate is recorded", func() bool {
+			return strings.Contains(on(t, m, "ls /run/weir-kafka-raft"), "loaded-chain")
+		})
 	}
 	c.renew(t, certificate.Validity{NotBefore: time.Now().Add(-time.Minute), NotAfter: time.Now().Add(renewedPeriod)})
 	c.pipe(t, "one\ntwo\nthree\n", "console", "producer", "orders")
