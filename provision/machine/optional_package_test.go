@@ -99,7 +99,7 @@ func TestTracker_ReportsWhyPackageWasSkipped(t *testing.T) {
 	for _, line := range []string{"begin 0", "without 0 apt-get could not install it", "without 7 nothing", "done 0"} {
 		follow.line(line)
 	}
-	if want := "create package prometheus-node-exporter (skipped: apt-get could not install it)"; got != want {
+	if want := "create package prometheus-node-exporter (skipped: apt-get could not install it)"; got != want || !follow.steps[0].SkippedPackage() {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

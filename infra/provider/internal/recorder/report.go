@@ -36,6 +36,10 @@ func labeledStepReporter(ctx context.Context, label string) func(machine.Event) 
 	log, a := p.GetLogger(ctx), From(ctx)
 	return func(ev machine.Event) {
 		a.Step(ev)
+		if ev.Step.SkippedPackage() { // without a terminal, ops does not print every step
+			Warn(ctx, fmt.Sprintf("%s: %s; the next run tries again", ev.Machine, ev.Step))
+			return
+		}
 		log.Info(fmt.Sprintf("%s%s: %s [%s]", cmp.Or(ev.Machine, clusterLabel), label, ev.Step, ev.Took.Round(timeUnit)))
 	}
 }
