@@ -81,7 +81,8 @@ func (a commands) resourcePassword(ctx context.Context, k *app.Consent, name, wh
 	case err != nil:
 		return err
 	case cluster.Kafka != nil && len(cluster.Kafka.Listeners) > 0:
-		return exit.Usage(app.ErrUnmanagedPasswords)
+		return exit.Usage(hint.Wrap(errors.New("cannot set a password for custom listeners that a Pulumi program declares"),
+			"use kafka-configs.sh on a broker's machine, with --command-config /etc/weir/kafka/login.properties"))
 	case !slices.ContainsFunc(cluster.Users, func(u inventory.User) bool { return u.Name == name && u.Password }):
 		return exit.Usage(fmt.Errorf("the Pulumi program declares no user %s with a password", name))
 	case which == "":
