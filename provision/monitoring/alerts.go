@@ -121,6 +121,12 @@ var otherAlerts = []Alert{
 		Runbook:     "docs/runbooks.md#a-certificate-expires",
 	},
 	{
+		Name: "JobCertificateExpires", Expr: component.ExpiresSoon("weir_job_certificate"), Severity: component.Warning,
+		Description: `The certificate with which monitoring authenticates expires in {{ $value | humanizeDuration }}. After that, it cannot check the brokers. Jobs can have the same certificate.`,
+		Next:        "ops up",
+		Runbook:     "docs/runbooks.md#a-certificate-expires",
+	},
+	{
 		Name: "ClientCertificateExpires", Component: ClientCertificates, Expr: component.ExpiresSoon("weir_client_certificate"), For: 0, Severity: component.Warning,
 		Description: `Client certificate {{ $labels.serial }} of user {{ $labels.user }} expires in {{ $value | humanizeDuration }} and has not been replaced. After that, its clients cannot connect.`,
 		Next:        "ops env --client {{ $labels.user }}",

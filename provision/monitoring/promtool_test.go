@@ -131,6 +131,10 @@ var causes = []cause{
 		alert: "ClientCertificateExpires", series: `weir_client_certificate_end_timestamp_seconds{user="shop",serial="0A"}`, good: 22 * 86400, bad: 20 * 86400, value: "19d 23h 30m 30s",
 		others: []series{{`weir_client_certificate_start_timestamp_seconds{user="shop",serial="0A"}`, "-29800000x1000"}}, labels: map[string]string{"user": "shop", "serial": "0A"},
 	},
+	{
+		alert: "JobCertificateExpires", series: `weir_job_certificate_end_timestamp_seconds`, good: 22 * 86400, bad: 20 * 86400, value: "19d 23h 30m 30s",
+		others: []series{{`weir_job_certificate_start_timestamp_seconds`, "-29800000x1000"}},
+	},
 	{alert: "RaftTrustStoreChanged", series: `weir_raft_truststore_changed{instance="a",unit="u"}`, bad: 1, labels: map[string]string{"instance": "a", "unit": "u"}},
 	{alert: "ReplicasBehind", series: `weir_replicas_behind{instance="a"}`, bad: 7, value: "7", labels: onA},
 	{alert: "QuorumMemberMissing", series: `weir_quorum_member_up{instance="a"}`, good: 1, labels: onA},

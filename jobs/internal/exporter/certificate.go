@@ -49,3 +49,13 @@ func serverCertificate(address string) (leaf *x509.Certificate) {
 	}
 	return leaf
 }
+
+// loginCertificate returns the client certificate in a TLS configuration, or nil if it has none. With custom listeners, it is
+// a copy of a broker's certificate, which keeps its expiry time when the broker's is renewed.
+func loginCertificate(config *tls.Config) *x509.Certificate {
+	if config == nil || len(config.Certificates) == 0 || len(config.Certificates[0].Certificate) == 0 {
+		return nil
+	}
+	leaf, _ := x509.ParseCertificate(config.Certificates[0].Certificate[0]) // the brokers reject an invalid one
+	return leaf
+}

@@ -1,6 +1,7 @@
 package exporter
 
 import (
+	"crypto/tls"
 	"net/http"
 	"net/http/httptest"
 	"testing"
@@ -14,5 +15,16 @@ func TestCertificateExpiry_ReadsUntrustedCertificate(t *testing.T) {
 	}
 	if got := serverCertificate("127.0.0.1:1"); got != nil {
 		t.Errorf("no server has a certificate until %s", got.NotAfter)
+	}
+}
+
+func TestLoginCertificate(t *testing.T) {
+	s := httptest.NewTLSServer(http.NotFoundHandler())
+	defer s.Close()
+	if got := loginCertificate(s.TLS); !got.Equal(s.Certificate()) {
+		t.Errorf("got %v, want the configured certificate", got)
+	}
+	if loginCertificate(nil) != nil || loginCertificate(&tls.Config{}) != nil {
+		t.Error("got a certificate for a client without one")
 	}
 }

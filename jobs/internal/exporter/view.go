@@ -22,6 +22,8 @@ type View struct {
 	Certificates map[string]*x509.Certificate
 	// ClientCertificates holds the users' certificates that have not been replaced.
 	ClientCertificates []clientcert.Record
+	// Login is the certificate with which the exporter authenticates, if any.
+	Login *x509.Certificate
 	// Cluster is nil if no broker is reachable.
 	Cluster *Cluster
 	Lags    []Lag
@@ -70,6 +72,8 @@ var (
 	certificateEnd   = metric("certificate_end_timestamp_seconds", "Expiry time of the broker's certificate, as a Unix timestamp.", "instance")
 	clientStart      = metric("client_certificate_start_timestamp_seconds", "Start of the validity period of a user's certificate, as a Unix timestamp.", "user", "serial")
 	clientEnd        = metric("client_certificate_end_timestamp_seconds", "Expiry time of a user's certificate, as a Unix timestamp.", "user", "serial")
+	loginStart       = metric("job_certificate_start_timestamp_seconds", "Start of the validity period of the certificate with which the exporter authenticates, as a Unix timestamp.")
+	loginEnd         = metric("job_certificate_end_timestamp_seconds", "Expiry time of the certificate with which the exporter authenticates, as a Unix timestamp.")
 	controllerKnown  = metric("controller_known", "Whether the cluster has an active controller (1) or not (0).")
 	lagRecords       = metric("group_lag_records", "Consumer group lag in records.", "group", "topic")
 	lagSeconds       = metric("group_lag_seconds", "Age in seconds of the oldest record that the consumer group has not consumed.", "group", "topic")
@@ -105,6 +109,10 @@ func (s collector) Collect(out chan<- prometheus.Metric) {
 	for _, c := range v.ClientCertificates {
 		gauge(clientStart, float64(c.NotBefore.Unix()), c.User, c.Serial)
 		gauge(clientEnd, float64(c.NotAfter.Unix()), c.User, c.Serial)
+	}
+	if c := v.Login; c != nil {
+		gauge(loginStart, float64(c.NotBefore.Unix()))
+		gauge(loginEnd, float64(c.NotAfter.Unix()))
 	}
 	if c := v.Cluster; c != nil {
 		gauge(partitions, float64(c.Partitions))

@@ -133,7 +133,7 @@ func (w *watcher) poll(now time.Time) *View {
 		w.pollClientCertificates(alive, metadata)
 	}
 	w.checkMembers(v, alive)
-	v.Certificates, v.ClientCertificates = w.certificates(), w.clientCertificates
+	v.Certificates, v.ClientCertificates, v.Login = w.certificates(), w.clientCertificates, loginCertificate(w.config.Net.TLS.Config)
 	v.Gauges = querySources(w.settings.Sources)
 	return v
 }
