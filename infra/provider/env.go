@@ -32,6 +32,8 @@ type Env struct {
 	clusters sync.Map
 	// connectorLocks maps the names of the clusters to the mutexes of lockConnectors.
 	connectorLocks sync.Map
+	// workerLogins maps the name of a cluster to the settings of its Connect workers' login, if this run changes their names.
+	workerLogins sync.Map
 }
 
 // Options holds the settings of one ops run. When the pulumi CLI runs the provider, a few of them come from
@@ -49,6 +51,8 @@ type Options struct {
 	// settings, which the engine uses for a refresh: a reinstalled machine has a new host key, and each user
 	// has different key files.
 	Pinned []remote.Host
+	// Hosts holds all machines of the current stack file, including containers.
+	Hosts []remote.Host
 	// TimeoutFactor multiplies the timeouts for requests to machines and brokers. Zero means 1.
 	TimeoutFactor float64
 	// KeepData preserves data even if deleteData was applied.
@@ -91,6 +95,14 @@ func (e *Env) root() string {
 // clients returns the source of the clusters' admin clients.
 func (e *Env) clients() admins.Clients {
 	return admins.Clients{Fleet: e.Fleet, Direct: e.dialer(), Cache: &e.admins}
+}
+
+// machines returns the machines in Hosts, without connecting to them.
+func (e *Env) machines() (all []remote.Runner) {
+	for _, h := range e.Hosts {
+		all = append(all, e.Fleet.Pool.On(h))
+	}
+	return all
 }
 
 // Close closes the connections to brokers and machines, and the run logs.

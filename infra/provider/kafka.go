@@ -304,7 +304,7 @@ func kafkaDeclarations(args []*KafkaArgs) (all []kafka.Declaration) {
 // change returns the change to these arguments, without any previous ones.
 func (k *KafkaArgs) change(ctx context.Context, env *Env) policy.Change {
 	return policy.Change{
-		Declaration: k.declaration(), NoReceipt: !valueOr(k.Receipt, true), Stack: recorder.From(ctx).Stack(), Clients: env.clients(),
+		Declaration: k.declaration(), NoReceipt: !valueOr(k.Receipt, true), Stack: recorder.From(ctx).Stack(), Clients: env.clients(), Machines: env.machines(),
 		Consent: policy.Consent{
 			AssumeDrained: env.AssumeDrained, AcceptDataLoss: env.AcceptDataLoss, ConfirmIrreversible: env.ConfirmIrreversible,
 			RaiseLevels: value(k.RaiseLevels), ForceClosePorts: env.ForceClosePorts,

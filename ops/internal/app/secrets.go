@@ -45,13 +45,14 @@ func WithHostKeys(s *drive.Stack, config stack.Config) *drive.Stack {
 			config.Secrets.Put(key, stack.NewSecret(value))
 		}
 	}
-	var hosts []remote.Host
+	var all, hosts []remote.Host
 	for _, m := range config.Inventory(s.Project.Root).Machines {
+		all = append(all, withoutPlaceholders(m.Host))
 		if !m.Host.Container {
 			hosts = append(hosts, withoutPlaceholders(m.Host))
 		}
 	}
-	return s.With(func(o *drive.Options) { o.Pinned = hosts })
+	return s.With(func(o *drive.Options) { o.Pinned, o.Hosts = hosts, all })
 }
 
 // withoutPlaceholders removes the values that a parsed stack file has instead of its secrets.

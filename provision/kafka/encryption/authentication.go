@@ -288,7 +288,7 @@ func (e Encryption) checkExternalListenersUnused(ctx context.Context, now map[st
 		"stop these clients until they have credentials and run `ops up` again, or disconnect them with `ops up --yes-disconnect-clients`"))
 }
 
-// UnauthenticatedClients returns the clients, other than the cluster's own servers, that are connected to the
+// UnauthenticatedClients returns the clients, other than the cluster's own services, that are connected to the
 // built-in ports which do not require authentication.
 func (e Encryption) UnauthenticatedClients(ctx context.Context) ([]string, error) {
 	s, own, disks := e.Spec.WithDefaults(), map[string]bool{}, maps.Clone(e.Roll.Disks)
@@ -298,13 +298,19 @@ func (e Encryption) UnauthenticatedClients(ctx context.Context) ([]string, error
 	maps.DeleteFunc(disks, func(name string, _ storage.Disk) bool { // a departing machine may be lost
 		return !slices.ContainsFunc(s.Brokers, func(b kafka.Broker) bool { return b.Machine == name })
 	})
-	all, err := Connected(ctx, disks, s.BaseListener().Port, s.TLS.Port)
+	all, err := connections(ctx, disks, s.BaseListener().Port, s.TLS.Port)
+	encrypted := func(c connection) bool { return c.Port == s.TLS.Port }
+	// The cluster's own jobs and Connect workers have client certificates.
+	all = slices.DeleteFunc(all, func(c connection) bool { return encrypted(c) && own[c.Address.String()] })
+	if slices.ContainsFunc(all, encrypted) {
+		services := ownConnections(ctx, e.Machines)
+		all = slices.DeleteFunc(all, func(c connection) bool { return encrypted(c) && slices.Contains(services, c) })
+	}
 	var left []string
-	for _, c := range all {
-		switch {
-		case c.Port == s.BaseListener().Port:
+	for _, c := range clientsOf(all) {
+		if c.Port == s.BaseListener().Port {
 			left = append(left, c.String())
-		case !own[c.Address.String()]: // the cluster's own jobs have client certificates
+		} else {
 			left = append(left, c.String()+" (may be using a client certificate)")
 		}
 	}

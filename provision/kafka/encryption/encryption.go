@@ -43,6 +43,8 @@ type Encryption struct {
 	SelectListener func(ctx context.Context)
 	// ForceClosePorts closes the unauthenticated ports even if clients are connected to them.
 	ForceClosePorts bool
+	// Machines lists the machines on which weir's own jobs and Connect workers may run.
+	Machines []remote.Runner
 
 	// others holds the result of otherLevels.
 	others levels

@@ -21,6 +21,7 @@ import (
 	"weir/provision/machine"
 	"weir/provision/parallel"
 	"weir/provision/receipt/probe"
+	"weir/provision/remote"
 )
 
 // Change is a change to a Kafka cluster, from which its guard follows.
@@ -37,6 +38,8 @@ type Change struct {
 	// Stack is the stack name to use in suggested commands, if known.
 	Stack   string
 	Clients admins.Clients
+	// Machines lists all machines of the stack, if they are known.
+	Machines []remote.Runner
 	// Warn is called with each warning, and OnEvent with each action that is not part of a machine's plan. Both are
 	// required.
 	Warn    func(string)
@@ -90,7 +93,7 @@ func (c Change) guard(ctx context.Context, roll rolling.Roll, choose func(contex
 		return Guarded{}, err
 	}
 	g := Guarded{emptied: emptied(roll.Disks), Probe: c.probe(roll), newVoters: newVoters(spec, previous)}
-	listeners := encryption.Encryption{Spec: spec, Previous: previous, SelectListener: choose, ForceClosePorts: c.ForceClosePorts}
+	listeners := encryption.Encryption{Spec: spec, Previous: previous, SelectListener: choose, ForceClosePorts: c.ForceClosePorts, Machines: c.Machines}
 	roll.Leaving, roll.ReplacedInPlace = markDown(ctx, roll), c.replacedInPlace(ctx, roll)
 	change := roles.Change{Spec: spec, Previous: previous, Roll: roll}
 	declared := c.declaredGuard(roll, controllers, listeners)

@@ -103,7 +103,7 @@ func (c Change) MayClosePorts(ctx context.Context) bool {
 	}
 	ctx, cancel := timeout.LimitTo(ctx, admins.DescribeTimeout, "no machine responded within")
 	defer cancel()
-	remaining, err := encryption.Encryption{Spec: c.Spec, Roll: roll}.UnauthenticatedClients(ctx)
+	remaining, err := encryption.Encryption{Spec: c.Spec, Roll: roll, Machines: c.Machines}.UnauthenticatedClients(ctx)
 	if err != nil {
 		c.Warn(err.Error())
 		return false
