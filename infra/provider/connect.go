@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"weir/infra/internal/carry"
@@ -14,8 +15,10 @@ import (
 	"weir/provision/connect/rest"
 	"weir/provision/departure"
 	"weir/provision/jvm"
+	"weir/provision/kafka/admins"
 	"weir/provision/plugin"
 	"weir/provision/release"
+	"weir/provision/timeout"
 )
 
 // Connect is a cluster of Kafka Connect workers. A change restarts them one at a time, and waits for their tasks.
@@ -52,7 +55,8 @@ type ConnectArgs struct {
 	Cluster string `pulumi:"cluster"`
 	// The machines that run a worker.
 	Workers []ConnectWorker `pulumi:"workers"`
-	// The brokers' client addresses, as host:port.
+	// The brokers' client addresses, as host:port. If the list only grows and already had three entries, the workers keep
+	// the previous one and do not restart.
 	Bootstrap []string `pulumi:"bootstrap"`
 	// The workers' credentials for a secured cluster. Omit them for an unauthenticated cluster.
 	Login *JobLogin `pulumi:"login,optional"`
@@ -83,13 +87,21 @@ type ConnectState struct {
 	lifecycle.Seen
 }
 
-// certifyConnect issues the workers' Kafka certificate and their REST certificates, or keeps the previous ones.
+// certifyConnect issues the workers' Kafka certificate and their REST certificates, or keeps the previous ones. It also
+// keeps the previous bootstrap servers if possible.
 func (e *Env) certifyConnect(ctx context.Context, c, was *ConnectArgs) error {
-	ca, issued, err := connect.Certify(c.Spec(), convert(was.Authority, Certificate.pair), was.Spec().Certificates, time.Now())
+	previousCA, previous := convert(was.Authority, Certificate.pair), was.Spec().Certificates
+	if previousCA == nil {
+		readCtx, cancel := timeout.Limit(ctx, admins.DescribeTimeout)
+		defer cancel()
+		previousCA, previous = connect.InstalledCertificates(readCtx, c.Spec(), e.connectClient(c.Workers, c.Port).Workers())
+	}
+	ca, issued, err := connect.Certify(c.Spec(), previousCA, previous, time.Now())
 	if err != nil {
 		return err
 	}
 	c.Authority, c.Certificates = new(certificateOf(ca)), certificatesOf(issued)
+	c.Bootstrap = connect.Bootstrap(was.Bootstrap, c.Bootstrap)
 	return c.Login.certify(ctx, e, was.Login)
 }
 
@@ -114,7 +126,7 @@ func (c *ConnectArgs) Spec() connect.Spec {
 	installed := c.Software().Release()
 	s := connect.Spec{
 		KafkaVersion: installed.Version, Release: installed, Login: c.Login.properties(), Plugins: pluginsOf(c.Plugins),
-		CA: value(c.Authority).Certificate, Certificates: map[string]certificate.Pair{},
+		CA: value(c.Authority).Certificate, CAKey: value(c.Authority).PrivateKey, Certificates: map[string]certificate.Pair{},
 	}
 	for _, w := range c.Workers {
 		s.Workers = append(s.Workers, jvm.Node{Machine: w.Machine, Address: w.Address})
@@ -141,6 +153,9 @@ func (c *ConnectArgs) DeletesData() bool { return true }
 
 func (e *Env) guardConnect(_ context.Context, c *ConnectArgs, previous []*ConnectArgs, departures departure.List) (lifecycle.Guarded, error) {
 	change, err := connect.ChangeTo(c.Spec(), specsOf(previous))
+	if change.ChangesLoginKeys && len(previous) > 0 {
+		e.workerLogins.Store(c.Cluster, strings.Join(c.Spec().LoginKeys(), ", "))
+	}
 	leaving := departures.Leaving()
 	for _, name := range slices.Sorted(maps.Keys(leaving)) {
 		change.Leaving = append(change.Leaving, e.Fleet.Pool.On(leaving[name].Host))

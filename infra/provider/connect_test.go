@@ -6,9 +6,12 @@ import (
 	"strings"
 	"testing"
 
+	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/infra/provider/internal/lifecycle"
+	"weir/provision/broker"
+	"weir/provision/broker/login"
 	"weir/provision/connect"
 	"weir/provision/fleet"
 	"weir/provision/remote"
@@ -23,8 +26,8 @@ func TestConnect_KeepsCertificatesWhenWorkerIsAdded(t *testing.T) {
 	first := property.New(mustCheck(t, "Connect", inputs, property.Map{}))
 	inputs["workers"] = list(worker("m1", "10.0.0.1"), worker("m2", "10.0.0.2"))
 	second := property.New(mustCheck(t, "Connect", inputs, first.AsMap()))
-	if !at(first, "machines", "m1").Equals(at(second, "machines", "m1")) {
-		t.Error("adding a worker changes the first one")
+	if !at(first, "certificates", "m1").Equals(at(second, "certificates", "m1")) || !at(first, "authority").Equals(at(second, "authority")) {
+		t.Error("adding a worker changes the certificates of the first one")
 	}
 	for _, key := range []property.Value{at(second, "authority", "privateKey"), at(second, "certificates", "m2", "privateKey")} {
 		if !key.Secret() {
@@ -33,6 +36,45 @@ func TestConnect_KeepsCertificatesWhenWorkerIsAdded(t *testing.T) {
 	}
 	if shown := fmt.Sprint(at(second, "machines")); strings.Contains(shown, "PRIVATE KEY") {
 		t.Error("the machines' files show a private key")
+	}
+}
+
+func TestConnect_AddedBrokerChangesNoWorker(t *testing.T) {
+	brokers := []property.Value{text("10.0.0.1:9092"), text("10.0.0.2:9092"), text("10.0.0.3:9092"), text("10.0.0.4:9092")}
+	inputs := object{"cluster": text("shop"), "bootstrap": list(brokers[:3]...), "workers": list(worker("m1", "10.0.0.1"))}
+	first := mustCheck(t, "Connect", inputs, property.Map{})
+	inputs["bootstrap"] = list(brokers...)
+	if added := mustCheck(t, "Connect", inputs, first); !property.New(added).Equals(property.New(first)) {
+		t.Error("adding a broker changes the workers")
+	}
+	inputs["bootstrap"] = list(brokers[1:]...)
+	if removed := mustCheck(t, "Connect", inputs, first); removed.Get("machines").Equals(first.Get("machines")) {
+		t.Error("the workers keep a removed broker's address")
+	}
+}
+
+// With custom listeners, a change from SSL to SASL_SSL changes none of the set's inputs.
+func TestConnectors_FollowWorkersLoginInSameRun(t *testing.T) {
+	env := &Env{Fleet: &fleet.Fleet{Pool: &remote.Pool{}}}
+	server := serveEnv(t.Context(), t, env)
+	inputs := connectorsInputs(object{"db": text("one")})
+	inputs["mirrors"] = list(property.New(object{"name": text("old"), "topics": list(text("orders")), "from": property.New(object{"bootstrap": text("10.0.0.5:9092")})}))
+	applied := checkedBy(t, server, "Connectors", inputs, property.Map{}).Inputs
+	workers := func(mechanism string) *ConnectArgs {
+		identity, err := login.Identity{Password: broker.Login{Mechanism: mechanism, User: "broker", Password: "x"}}.PEM("10.0.0.1")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return &ConnectArgs{Cluster: "shop", Workers: []ConnectWorker{{Machine: "m1", Address: "10.0.0.1"}}, Login: &JobLogin{Identity: &identity}}
+	}
+	for _, mechanism := range []string{"", "PLAIN"} {
+		if _, err := env.guardConnect(t.Context(), workers(mechanism), []*ConnectArgs{workers("")}, nil); err != nil {
+			t.Fatal(err)
+		}
+		diff, err := server.Diff(p.DiffRequest{ID: "it", Urn: urn("Connectors"), State: applied, Inputs: checkedBy(t, server, "Connectors", inputs, applied).Inputs})
+		if err != nil || diff.HasChanges != (mechanism != "") {
+			t.Errorf("mechanism %q: got %+v, %v", mechanism, diff, err)
+		}
 	}
 }
 
@@ -77,15 +119,12 @@ func TestGuardConnect_DescribesChange(t *testing.T) {
 		}
 		return g.Guard.(*connect.Workers)
 	}
-	if g := guard(&now); g.ChangesCA || g.ChangesLoginKeys || len(g.Client.Workers()[0].FormerAddresses) > 0 {
+	if g := guard(&now); g.CA != "current" || g.ChangesLoginKeys || len(g.Client.Workers()[0].FormerAddresses) > 0 {
 		t.Errorf("an unchanged cluster gives %+v", g.Change)
-	}
-	if !guard().ChangesCA {
-		t.Error("a lost state keeps the CA")
 	}
 	old := &Certificate{Certificate: "old"}
 	g := guard(&ConnectArgs{Workers: now.Workers, Authority: old, Port: new(8084), Login: &JobLogin{Certificate: old, Authority: *old}})
-	if former := g.Client.Workers()[0].FormerAddresses; !g.ChangesCA || !g.ChangesLoginKeys || !slices.Equal(former, []string{"127.0.0.1:8084"}) {
+	if former := g.Client.Workers()[0].FormerAddresses; !g.ChangesLoginKeys || !slices.Equal(former, []string{"127.0.0.1:8084"}) {
 		t.Errorf("got %+v and %v", g.Change, former)
 	}
 }

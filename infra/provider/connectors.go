@@ -184,7 +184,7 @@ func (a ConnectorsArgs) validate() problem.List {
 
 // Check validates the set as far as that is possible without a worker. It leaves Secret empty while an input is
 // unknown.
-func (Connectors) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckResponse[ConnectorsArgs], error) {
+func (c Connectors) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckResponse[ConnectorsArgs], error) {
 	inputs := req.NewInputs
 	for _, key := range []string{"connectors", "mirrors"} {
 		if list := inputs.Get(key); list.IsArray() {
@@ -203,6 +203,10 @@ func (Connectors) Check(ctx context.Context, req infer.CheckRequest) (infer.Chec
 	}
 	was, _ := lifecycle.DecodePrevious[ConnectorsArgs](req.OldInputs)
 	a.Secret = new(valueOr(was.Secret, rand.Text()))
+	// Mirrors refer to each setting of the workers' login, which no input reveals. The workers are updated before this check.
+	if keys, changed := c.env.workerLogins.Load(a.Cluster); changed && len(a.Mirrors) > 0 {
+		a.Pending = new(fmt.Sprintf("the workers' login now has these settings: %s", keys))
+	}
 	return infer.CheckResponse[ConnectorsArgs]{Inputs: a, Failures: lifecycle.CheckFailures(a.validate())}, nil
 }
 
@@ -264,6 +268,7 @@ func (c Connectors) Create(ctx context.Context, req infer.CreateRequest[Connecto
 // trace of a failed update.
 func (c Connectors) Update(ctx context.Context, req infer.UpdateRequest[ConnectorsArgs, ConnectorsState]) (infer.UpdateResponse[ConnectorsState], error) {
 	res := infer.UpdateResponse[ConnectorsState]{Output: ConnectorsState{ConnectorsArgs: req.Inputs}}
+	res.Output.Pending = nil
 	if req.DryRun {
 		return res, c.preview(ctx, req.Inputs, &req.State.ConnectorsArgs)
 	}

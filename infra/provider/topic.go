@@ -54,6 +54,9 @@ type TopicArgs struct {
 	// The replication factor. `ops up` changes it with a throttled reassignment; a plain Pulumi update rejects
 	// the change.
 	ReplicationFactor int `pulumi:"replicationFactor"`
+	// Whether an existing topic with another replication factor causes a warning instead of an error in a plain Pulumi
+	// update.
+	KeepReplicationFactor *bool `pulumi:"keepReplicationFactor,optional"`
 	// The topic-level config overrides. Overrides that are not listed are reset to their defaults.
 	Config map[string]string `pulumi:"config,optional"`
 	// Whether deleting the resource also deletes the topic and its messages.
@@ -209,7 +212,7 @@ func (t Topic) createOrUpdate(ctx context.Context, admin *cluster.Admin, a Topic
 	start := time.Now()
 	err = admin.Create(ctx, a.topic())
 	if errors.Is(err, sarama.ErrTopicAlreadyExists) {
-		return t.change(ctx, admin, a.topic(), a.KafkaVersion)
+		return t.change(ctx, admin, a)
 	}
 	if err == nil {
 		reportSteps(ctx, start, topicCreateStep(a.topic()))
@@ -217,12 +220,13 @@ func (t Topic) createOrUpdate(ctx context.Context, admin *cluster.Admin, a Topic
 	return err == nil || errors.Is(err, sarama.ErrRequestTimedOut), err // the controller continues after a timeout
 }
 
-func (t Topic) change(ctx context.Context, admin *cluster.Admin, want kafka.Topic, version *string) (modified bool, err error) {
+func (t Topic) change(ctx context.Context, admin *cluster.Admin, a TopicArgs) (modified bool, err error) {
+	want := a.topic()
 	current, err := admin.Describe(ctx, want.Name)
 	if err != nil {
 		return false, err
 	}
-	if t.reassignsLater(version) {
+	if t.reassignsLater(a.KafkaVersion) || a.keepsFactor(ctx, current) {
 		want.ReplicationFactor = current.ReplicationFactor
 	}
 	c := kafka.Compare(want, current)
@@ -391,6 +395,8 @@ func (t Topic) previewChange(ctx context.Context, want, current TopicArgs) error
 			Detail: fmt.Sprintf("replication factor %d to %d, by a throttled reassignment after all other changes", found.ReplicationFactor, declared.ReplicationFactor),
 		})
 		declared.ReplicationFactor = found.ReplicationFactor
+	} else if want.keepsFactor(ctx, found) {
+		declared.ReplicationFactor = found.ReplicationFactor
 	}
 	c := kafka.Compare(declared, found)
 	var plan runlog.Plan
@@ -405,6 +411,15 @@ func (t Topic) previewChange(ctx context.Context, want, current TopicArgs) error
 		return errors.New(strings.Join(c.Refused, "; "))
 	}
 	return nil
+}
+
+// keepsFactor reports whether the topic keeps a replication factor other than the declared one, and warns if so.
+func (t TopicArgs) keepsFactor(ctx context.Context, current kafka.Topic) bool {
+	keeps := value(t.KeepReplicationFactor) && int(current.ReplicationFactor) != t.ReplicationFactor
+	if keeps {
+		recorder.Warn(ctx, fmt.Sprintf("topic %s keeps replication factor %d until you run `ops topic reassign %[1]s --replication-factor %[3]d`", t.Name, current.ReplicationFactor, t.ReplicationFactor))
+	}
+	return keeps
 }
 
 // reassignsLater reports whether ops will change the replication factor after this run. This requires a Kafka

@@ -70,7 +70,12 @@ func serveUntil(ctx context.Context, t *testing.T) integration.Server {
 	t.Helper()
 	pool := remote.NewPool()
 	t.Cleanup(func() { _ = pool.Close() })
-	provider, err := New(&Env{Fleet: &fleet.Fleet{Pool: pool}})
+	return serveEnv(ctx, t, &Env{Fleet: &fleet.Fleet{Pool: pool}})
+}
+
+func serveEnv(ctx context.Context, t *testing.T, env *Env) integration.Server {
+	t.Helper()
+	provider, err := New(env)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,6 +84,17 @@ func serveUntil(ctx context.Context, t *testing.T) integration.Server {
 		t.Fatal(err)
 	}
 	return server
+}
+
+func TestTopicUpdate_KeepsReplicationFactorOnRequest(t *testing.T) {
+	current := topicAt(mockCreateTopics(t, sarama.ErrNoError))
+	for _, keep := range []bool{false, true} {
+		grown := current.Set("replicationFactor", property.New(3.0)).Set("keepReplicationFactor", property.New(keep))
+		_, err := serveUntil(t.Context(), t).Update(p.UpdateRequest{ID: "t", Urn: urn("Topic"), State: current, Inputs: grown, DryRun: true})
+		if (err == nil) != keep {
+			t.Errorf("keepReplicationFactor %t: got %v", keep, err)
+		}
+	}
 }
 
 // After an interrupted update, the brokers are already in the state but may still be starting.

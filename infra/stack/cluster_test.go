@@ -144,6 +144,9 @@ func TestCluster_DeclaresSameResourcesAsStackFile(t *testing.T) {
 				t.Fatalf("the resource declares %q, and the stack file %q", a, b)
 			}
 			for key, inputs := range want {
+				if strings.HasPrefix(key, "weir:index:Topic weir-connect-") { // the only difference: a Cluster reassigns no partitions
+					inputs = inputs.Set("keepReplicationFactor", property.New(true))
+				}
 				if !property.New(got[key]).Equals(property.New(inputs), property.EqualRelaxComputed) {
 					t.Errorf("%s has the inputs %#v, want %#v", key, got[key], inputs)
 				}

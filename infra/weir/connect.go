@@ -20,7 +20,7 @@ type Connect struct {
 	Authority CertificatePtrOutput `pulumi:"authority"`
 	// The arguments from before an unfinished change, which some machines may still reflect.
 	Before pulumi.MapArrayOutput `pulumi:"before"`
-	// The brokers' client addresses, as host:port.
+	// The brokers' client addresses, as host:port. If the list only grows and already had three entries, the workers keep the previous one and do not restart.
 	Bootstrap pulumi.StringArrayOutput `pulumi:"bootstrap"`
 	// Computed: the certificate of each worker's REST API, by machine.
 	Certificates CertificateMapOutput `pulumi:"certificates"`
@@ -107,7 +107,7 @@ func (ConnectState) ElementType() reflect.Type {
 type connectArgs struct {
 	// Computed: the CA of the REST API, which signs only the workers' certificates.
 	Authority *Certificate `pulumi:"authority"`
-	// The brokers' client addresses, as host:port.
+	// The brokers' client addresses, as host:port. If the list only grows and already had three entries, the workers keep the previous one and do not restart.
 	Bootstrap []string `pulumi:"bootstrap"`
 	// Computed: the certificate of each worker's REST API, by machine.
 	Certificates map[string]Certificate `pulumi:"certificates"`
@@ -139,7 +139,7 @@ type connectArgs struct {
 type ConnectArgs struct {
 	// Computed: the CA of the REST API, which signs only the workers' certificates.
 	Authority CertificatePtrInput
-	// The brokers' client addresses, as host:port.
+	// The brokers' client addresses, as host:port. If the list only grows and already had three entries, the workers keep the previous one and do not restart.
 	Bootstrap pulumi.StringArrayInput
 	// Computed: the certificate of each worker's REST API, by machine.
 	Certificates CertificateMapInput
@@ -214,7 +214,7 @@ func (o ConnectOutput) Before() pulumi.MapArrayOutput {
 	return o.ApplyT(func(v *Connect) pulumi.MapArrayOutput { return v.Before }).(pulumi.MapArrayOutput)
 }
 
-// The brokers' client addresses, as host:port.
+// The brokers' client addresses, as host:port. If the list only grows and already had three entries, the workers keep the previous one and do not restart.
 func (o ConnectOutput) Bootstrap() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v *Connect) pulumi.StringArrayOutput { return v.Bootstrap }).(pulumi.StringArrayOutput)
 }

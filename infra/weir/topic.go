@@ -32,6 +32,8 @@ type Topic struct {
 	Drift DifferenceArrayMapOutput `pulumi:"drift"`
 	// The Kafka version. Defaults to 3.9.2.
 	KafkaVersion pulumi.StringPtrOutput `pulumi:"kafkaVersion"`
+	// Whether an existing topic with another replication factor causes a warning instead of an error in a plain Pulumi update.
+	KeepReplicationFactor pulumi.BoolPtrOutput `pulumi:"keepReplicationFactor"`
 	// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 	Lost LostMachineArrayOutput `pulumi:"lost"`
 	// The name of the topic. Changing it creates a new topic; the old topic and its messages are kept unless deleteData was already set.
@@ -116,6 +118,8 @@ type topicArgs struct {
 	DeleteData *bool `pulumi:"deleteData"`
 	// The Kafka version. Defaults to 3.9.2.
 	KafkaVersion *string `pulumi:"kafkaVersion"`
+	// Whether an existing topic with another replication factor causes a warning instead of an error in a plain Pulumi update.
+	KeepReplicationFactor *bool `pulumi:"keepReplicationFactor"`
 	// The name of the topic. Changing it creates a new topic; the old topic and its messages are kept unless deleteData was already set.
 	Name string `pulumi:"name"`
 	// The number of partitions. It can be increased but not decreased.
@@ -140,6 +144,8 @@ type TopicArgs struct {
 	DeleteData pulumi.BoolPtrInput
 	// The Kafka version. Defaults to 3.9.2.
 	KafkaVersion pulumi.StringPtrInput
+	// Whether an existing topic with another replication factor causes a warning instead of an error in a plain Pulumi update.
+	KeepReplicationFactor pulumi.BoolPtrInput
 	// The name of the topic. Changing it creates a new topic; the old topic and its messages are kept unless deleteData was already set.
 	Name pulumi.StringInput
 	// The number of partitions. It can be increased but not decreased.
@@ -227,6 +233,11 @@ func (o TopicOutput) Drift() DifferenceArrayMapOutput {
 // The Kafka version. Defaults to 3.9.2.
 func (o TopicOutput) KafkaVersion() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Topic) pulumi.StringPtrOutput { return v.KafkaVersion }).(pulumi.StringPtrOutput)
+}
+
+// Whether an existing topic with another replication factor causes a warning instead of an error in a plain Pulumi update.
+func (o TopicOutput) KeepReplicationFactor() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v *Topic) pulumi.BoolPtrOutput { return v.KeepReplicationFactor }).(pulumi.BoolPtrOutput)
 }
 
 // The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.

@@ -1,6 +1,6 @@
 // Managed by weir. Restarts the failed connectors and tasks of one Kafka Connect worker, and prints their states,
 // the worker's metrics and the validity of its certificates as Prometheus metrics.
-// Usage: Supervisor CONFIG_DIR STATE_FILE HOST:PORT
+// Usage: Supervisor CONFIG_DIR WORK_DIR RELEASE HOST:PORT
 import java.io.*;
 import java.net.*;
 import java.nio.charset.StandardCharsets;
@@ -49,8 +49,8 @@ public final class Supervisor {
     }
 
     public static void main(String[] args) throws Exception {
-        Supervisor s = new Supervisor(Path.of(args[0]), args[2]);
-        Path state = Path.of(args[1]);
+        Supervisor s = new Supervisor(Path.of(args[0]), args[3]);
+        Path work = Path.of(args[1]), state = work.resolve("restarts.properties");
         if (Files.exists(state)) load(state, s.restarts);
         s.restarts.values().removeIf(entry -> !entry.toString().matches("\\d{1,9} \\d{1,18}")
             || s.now - Long.parseLong(entry.toString().split(" ")[1]) > FORGET_SECONDS);
@@ -62,6 +62,7 @@ public final class Supervisor {
             }
             up = true;
             s.copyMetrics();
+            Fence.save(s, work, Path.of(args[2]));
         } catch (IOException e) {
             System.err.println("the worker is unavailable: " + e);
         }

@@ -13,19 +13,14 @@ import (
 	"weir/provision/remote"
 )
 
-// maxCredentialsBytes limits a file with a key and its certificates, which has a few kilobytes.
-const maxCredentialsBytes = 1 << 20
-
 // CheckCertificates returns an error if a worker's REST certificate, or its certificate for the brokers, should have
 // been renewed by now.
 func CheckCertificates(ctx context.Context, r remote.Runner, now time.Time) error {
 	for _, path := range []string{rest.IdentityFile, connector.ClientFile} {
-		script := fmt.Sprintf("[ ! -e %[1]s ] || cat %[1]s\n", remote.Quote(path))
-		res, err := r.Run(ctx, remote.Script{Step: "read the Connect worker's certificates", Text: script, Root: true, Limit: maxCredentialsBytes})
+		text, err := readCredentials(ctx, r, path)
 		if err != nil {
 			return err
 		}
-		text := res.Stdout
 		if path == connector.ClientFile {
 			settings, err := properties.Parse(string(text))
 			if err != nil {

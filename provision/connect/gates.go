@@ -2,10 +2,10 @@ package connect
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -36,27 +36,27 @@ type Change struct {
 	// ChangesLoginKeys is true if the workers' login gains or loses settings. Mirrors refer to each setting by its
 	// key, so they fail until they are updated, which also happens after the workers have been changed.
 	ChangesLoginKeys bool
-	// ChangesCA is true if the REST API gets a new CA. Old and new workers reject each other's requests, so tasks can
-	// fail until the last worker has restarted.
-	ChangesCA bool
+	// CA is the certificate of the REST API's CA after the change, or "" if it stays the same.
+	CA string
 	// Leaving holds the machines whose workers are being removed.
 	Leaving []remote.Runner
+
+	// preparing holds the result of preparingStates.
+	preparing map[string]machine.State
 }
 
-// ChangeTo returns the effects of a change to a spec, apart from Leaving, or an error if the change is unsafe.
-func ChangeTo(s Spec, previous []Spec) (Change, error) {
-	c := Change{ChangesCA: len(previous) == 0} // workers that already run have the CA of a lost state
+// ChangeTo returns the effects of a change to a spec, apart from Leaving. previous is empty for new workers, and after the
+// loss of the state.
+func ChangeTo(s Spec, previous []Spec) (c Change, err error) {
+	c = Change{CA: s.CA, RemovesPlugins: len(previous) == 0, ChangesLoginKeys: len(previous) == 0}
 	for _, before := range previous {
-		if err := CheckExactlyOnce(before, s); err != nil {
-			return Change{}, err
-		}
-		c.ChangesCA = c.ChangesCA || before.CA != s.CA
-		c.ChangesLoginKeys = c.ChangesLoginKeys || !SameLoginKeys(before, s)
+		c.ChangesLoginKeys = c.ChangesLoginKeys || !slices.Equal(before.LoginKeys(), s.LoginKeys())
 		c.RemovesPlugins = c.RemovesPlugins || slices.ContainsFunc(before.Plugins, func(old plugin.Plugin) bool {
 			return !slices.ContainsFunc(s.Plugins, func(p plugin.Plugin) bool { return p.Name == old.Name })
 		})
 	}
-	return c, nil
+	c.preparing, err = preparingStates(s, previous)
+	return c, err
 }
 
 // Workers is the [fleet.Guard] of a Connect cluster. A worker stops only while the others can take over its tasks,
@@ -76,6 +76,9 @@ type Workers struct {
 	working map[string]bool
 	// failingSince is the time at which one of them was first seen to have failed.
 	failingSince time.Time
+	// changesCA is true if a worker then had another CA. Old and new workers reject each other's requests, so tasks can
+	// fail until the last worker has restarted.
+	changesCA bool
 }
 
 // Conditions describes the gates for display in a plan.
@@ -108,25 +111,30 @@ func (w *Workers) Order(ctx context.Context, pending []string) ([]rollout.Turn, 
 	}), nil
 }
 
-// Prepare copies the connectors' records and secrets to workers that are about to start. A new worker is assigned tasks as
-// soon as it joins, which is before the resource that owns these files is updated.
+// Prepare copies the connectors' records and secrets to workers that are about to start, and lifts their fence. A worker is
+// assigned tasks as soon as it joins, which is before the resource that owns these files is updated.
 func (w *Workers) Prepare(ctx context.Context, machines []string) error {
 	var files connector.Files
-	var holders []remote.Runner
+	var running, starting []remote.Runner
 	for _, worker := range w.Client.Workers() {
-		holders = append(holders, worker.On)
+		if slices.Contains(machines, worker.Machine) {
+			starting = append(starting, worker.On)
+		} else {
+			running = append(running, worker.On)
+		}
 	}
-	for _, holder := range append(holders, w.Leaving...) {
+	for _, holder := range slices.Concat(running, w.Leaving, starting) { // a stopped worker may have missed a change
 		if found, err := connector.ReadFiles(ctx, holder); err == nil && len(found.Records) > 0 {
 			files = found
 			break
 		}
 	}
-	for _, worker := range w.Client.Workers() {
-		if slices.Contains(machines, worker.Machine) {
-			if err := files.CopyTo(ctx, worker.On); err != nil {
-				return err
-			}
+	for _, on := range starting {
+		if err := files.CopyTo(ctx, on); err != nil {
+			return err
+		}
+		if err := admit(ctx, on); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -145,12 +153,20 @@ func (w *Workers) CanStop(ctx context.Context, machine string) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.working == nil {
-		w.working = map[string]bool{}
+		w.working, w.changesCA = map[string]bool{}, w.hasOtherCA(ctx)
 		for _, c := range v.Connectors {
 			w.working[c.Name] = c.Failure() == ""
 		}
 	}
 	return nil
+}
+
+// hasOtherCA reports whether a worker is known to have a CA that the change replaces.
+func (w *Workers) hasOtherCA(ctx context.Context) bool {
+	return w.CA != "" && slices.ContainsFunc(w.Client.Workers(), func(worker rest.Worker) bool {
+		identity, err := readCredentials(ctx, worker.On, rest.IdentityFile)
+		return err == nil && len(identity) > 0 && !strings.Contains(string(identity), w.CA)
+	})
 }
 
 // CheckRejoined returns nil once the machine's worker is healthy, all tasks are assigned, and none has failed that
@@ -192,15 +208,14 @@ func (w *Workers) checkNewFailures(ctx context.Context, v rest.View) error {
 }
 
 // explainsFailure reports whether a connector is expected to fail during the change.
-func (ch Change) explainsFailure(c rest.Connector) bool {
-	return ch.ChangesCA || ch.ChangesLoginKeys && connector.IsMirror(c.Name) || ch.RemovesPlugins && c.ClassMissing()
+func (w *Workers) explainsFailure(c rest.Connector) bool {
+	return w.changesCA || w.ChangesLoginKeys && connector.IsMirror(c.Name) || w.RemovesPlugins && c.ClassMissing()
 }
 
-// SameLoginKeys reports whether two logins have the same settings, regardless of their values.
-func SameLoginKeys(a, b Spec) bool {
-	first, _ := properties.Parse(a.Login) // States rejects an invalid login
-	second, _ := properties.Parse(b.Login)
-	return maps.EqualFunc(first, second, func(string, string) bool { return true })
+// LoginKeys returns the sorted names of the login's settings.
+func (s Spec) LoginKeys() []string {
+	settings, _ := properties.Parse(s.Login) // States rejects an invalid login
+	return slices.Sorted(maps.Keys(settings))
 }
 
 // evaluate returns an error if a selected worker is unhealthy, or if a connector or task is between workers.
@@ -223,14 +238,4 @@ func evaluate(v rest.View, selected func(machine string) bool) error {
 		}
 	}
 	return found.Err()
-}
-
-// CheckExactlyOnce refuses to enable transactions in one step. Workers that still write without them could not be
-// fenced, so Kafka requires an intermediate rolling restart (KIP-618).
-func CheckExactlyOnce(previous, next Spec) error {
-	if mode := next.Config[ExactlyOnceKey]; previous.Config[ExactlyOnceKey] == "disabled" && (mode == "" || mode == "enabled") {
-		return hint.Wrap(errors.New("exactly-once delivery cannot be enabled in one rolling restart"),
-			"set %s to preparing in connect.config, run `ops up`, and then remove the setting", ExactlyOnceKey)
-	}
-	return nil
 }

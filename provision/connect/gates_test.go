@@ -8,9 +8,12 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
+	"weir/provision/connect/connector"
 	"weir/provision/connect/rest"
 	"weir/provision/connect/rest/resttest"
 	"weir/provision/machine"
+	"weir/provision/remote"
+	"weir/provision/remote/remotetest"
 )
 
 // twoWorkers returns a guard, and two workers that share their connectors.
@@ -73,13 +76,6 @@ func TestWorkers_LastingFailureEndsRestart(t *testing.T) {
 	}
 }
 
-func TestCheckExactlyOnce(t *testing.T) {
-	mode := func(value string) Spec { return Spec{Config: map[string]string{ExactlyOnceKey: value}} }
-	wantError(t, CheckExactlyOnce(mode("disabled"), Spec{}), "one rolling restart")
-	wantError(t, CheckExactlyOnce(mode("disabled"), mode("preparing")), "")
-	wantError(t, CheckExactlyOnce(mode("preparing"), Spec{}), "")
-}
-
 func TestWorkers_ToleratesExpectedFailures(t *testing.T) {
 	const failed = "failed during the restart"
 	for _, c := range []struct {
@@ -90,7 +86,8 @@ func TestWorkers_ToleratesExpectedFailures(t *testing.T) {
 		{"mirror", "mirror.old.topics", Change{}, failed},
 		{"mirror with a new login", "mirror.old.topics", Change{ChangesLoginKeys: true}, ""},
 		{"connector with a new login", "orders", Change{ChangesLoginKeys: true}, failed},
-		{"new CA", "orders", Change{ChangesCA: true}, ""},
+		{"new CA", "orders", Change{CA: "another CA"}, ""},
+		{"same CA", "orders", Change{CA: "-----BEGIN CERTIFICATE-----"}, failed},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			g, a, _ := twoWorkers(t)
@@ -129,8 +126,36 @@ func TestWorkers_ReachesFormerPort(t *testing.T) {
 	}
 }
 
-func TestSameLoginKeys(t *testing.T) {
-	if one := (Spec{Login: "a=1\n"}); !SameLoginKeys(one, Spec{Login: "a=2\n"}) || !SameLoginKeys(Spec{}, Spec{}) || SameLoginKeys(one, Spec{}) {
-		t.Error("the result does not depend on exactly the keys")
+func TestChangeTo_ComparesOnlyLoginKeys(t *testing.T) {
+	for login, want := range map[string]bool{"a=2\n": false, "a=1\nb=1\n": true, "": true} {
+		if c, err := ChangeTo(Spec{Login: login}, []Spec{{Login: "a=1\n"}}); err != nil || c.ChangesLoginKeys != want {
+			t.Errorf("login %q: got %+v, %v", login, c, err)
+		}
 	}
+}
+
+func TestWorkers_PrepareTakesSecretsFromRunningWorker(t *testing.T) {
+	holding := func(name, file string) *remotetest.Runner {
+		return remotetest.New(name).On(remotetest.Any(), remotetest.Stdout(connector.Dir+"/stack.json e30=\n"+connector.Dir+"/"+file+" eA==\n"))
+	}
+	returned, running := holding("a", "old.properties"), holding("b", "new.properties")
+	if err := workersOn(Change{}, returned, running).Prepare(t.Context(), []string{"a"}); err != nil {
+		t.Fatal(err)
+	}
+	scripts := returned.Scripts()
+	if len(scripts) != 2 || !strings.Contains(string(scripts[0].Stdin), "new.properties") || !strings.Contains(scripts[1].Text, admittedFile) {
+		t.Errorf("the returning worker got %+v, want the new secrets and then its admission", scripts)
+	}
+}
+
+// workersOn returns a guard for workers whose machines only run scripts.
+func workersOn(change Change, machines ...*remotetest.Runner) *Workers {
+	var all []rest.Worker
+	for _, m := range machines {
+		all = append(all, rest.Worker{Machine: m.Machine(), On: struct {
+			remote.Runner
+			remote.Dialer
+		}{Runner: m}})
+	}
+	return &Workers{Client: rest.NewClient(all), Change: change}
 }

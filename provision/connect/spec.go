@@ -58,9 +58,9 @@ type Spec struct {
 	// Config is merged into worker.properties.
 	Config  map[string]string
 	Plugins []plugin.Plugin
-	// CA is the certificate of the REST API's CA, and Certificates holds each worker's certificate by machine. It
+	// CA and CAKey belong to the REST API's CA, and Certificates holds each worker's certificate by machine. It
 	// is not the cluster's CA, because Connect accepts every certificate that its CA has signed.
-	CA           string
+	CA, CAKey    string
 	Certificates map[string]certificate.Pair
 }
 

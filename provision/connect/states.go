@@ -79,8 +79,9 @@ func (s Spec) state(on jvm.Node) (machine.State, error) {
 	state.Files = append(stores, dirs().ConfigFile(workerFile, s.settings(on, client).String()), s.clientFile(client), s.logging())
 	s.ownPlugin().AddTo(&state)
 	on.Serve(&state, []jvm.Server{{Service: s.unit(), Unit: Unit, Heap: s.Heap, Ports: []int{s.Port}}})
-	state.Files = append(state.Files, plugin.Files(dirs(), s.Plugins)...)
+	state.Files = slices.Concat(state.Files, plugin.Files(dirs(), s.Plugins), s.caFiles())
 	s.addSupervisor(&state, on)
+	s.addFence(&state, on)
 	return state, nil
 }
 

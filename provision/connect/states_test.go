@@ -30,7 +30,7 @@ func validSpec(t *testing.T) Spec {
 	return Spec{
 		Cluster: "shop", Workers: []jvm.Node{{Machine: "m1", Address: "10.0.0.1"}}, KafkaVersion: "4.4.0", Bootstrap: []string{"10.0.0.1:9094", "10.0.0.2:9094"},
 		Release: machine.Release{Name: "kafka", Version: "4.4.0", Root: "/opt/weir/connect", Digest: strings.Repeat("a", 64)},
-		Login:   "security.protocol=SSL\nssl.keystore.key=a private key\n", CA: ca.Certificate, Certificates: map[string]certificate.Pair{"m1": own},
+		Login:   "security.protocol=SSL\nssl.keystore.key=a private key\n", CA: ca.Certificate, CAKey: ca.Key, Certificates: map[string]certificate.Pair{"m1": own},
 	}
 }
 
@@ -71,8 +71,8 @@ func TestStates_AnotherWorkerRestartsNone(t *testing.T) {
 	s := validSpec(t)
 	before := stateOf(t, s)
 	s.Workers = append(s.Workers, jvm.Node{Machine: "m2", Address: "10.0.0.2"})
-	if !reflect.DeepEqual(before, stateOf(t, s)) {
-		t.Error("adding a worker changes the first one")
+	if plan := machine.Diff("m1", stateOf(t, s), before.Applied()); plan.Interrupts() || len(plan.Steps) == 0 {
+		t.Errorf("got the steps %v, want only a change of the fence", plan.Steps)
 	}
 }
 
@@ -115,5 +115,18 @@ func TestRelease_EverySeriesHasMirrorMaker(t *testing.T) {
 		if err != nil || !slices.ContainsFunc(lock.Items, func(i release.Item) bool { return strings.HasPrefix(i.Place, "plugins/mirror/connect-mirror-client-") }) {
 			t.Errorf("Kafka %s: %v; run go generate ./provision/connect", v.Name, err)
 		}
+	}
+}
+
+// Workers of an earlier weir have neither the fence nor the CA's key, and another supervisor.
+func TestStates_AuxiliaryFilesRestartNoWorker(t *testing.T) {
+	want := stateOf(t, validSpec(t))
+	earlier := want
+	earlier.Files = slices.DeleteFunc(slices.Clone(want.Files), func(f machine.File) bool {
+		name := strings.ToLower(path.Base(f.Path))
+		return f.Path == caFile || strings.Contains(name, "fence") || strings.Contains(name, "supervis")
+	})
+	if plan := machine.Diff("m1", want, earlier.Applied()); plan.Interrupts() || len(plan.Steps) == 0 {
+		t.Errorf("got the steps %v, want new files without a restart", plan.Steps)
 	}
 }

@@ -58,16 +58,25 @@ func sourceFile(name, content string) machine.File {
 	return machine.File{Path: dirs().ConfigDir + "/" + name, Owner: "root", Group: "root", Mode: 0o644, Content: content, NoDiff: true}
 }
 
+func public(path, content string) machine.File {
+	return machine.File{Path: path, Owner: "root", Group: "root", Mode: 0o644, Content: content}
+}
+
+const supervisorScriptName = "supervise.sh"
+
+// supervisorCommand returns the command that runs the supervisor's script in one of its modes.
+func (s Spec) supervisorCommand(mode string, args ...string) []string {
+	l := dirs()
+	return append([]string{"/bin/sh", l.ConfigDir + "/" + supervisorScriptName, l.User, s.Release.Link(), l.ConfigDir, l.TempDir, mode}, args...)
+}
+
 // addSupervisor adds the supervisor's files and its timer. The worker does not watch them.
 func (s Spec) addSupervisor(state *machine.State, on jvm.Node) {
-	public := func(path, content string) machine.File {
-		return machine.File{Path: path, Owner: "root", Group: "root", Mode: 0o644, Content: content}
-	}
-	l := dirs()
-	source, script := sourceFile("Supervisor.java", supervisorSource), sourceFile("supervise.sh", supervisorScript)
-	command := []string{"/bin/sh", script.Path, l.User, s.Release.Link(), l.ConfigDir, l.TempDir, metricsFile, address.WithPort(on.Address, s.Port)}
+	command := s.supervisorCommand("supervise", metricsFile, admittedFile, address.WithPort(on.Address, s.Port))
 	timer := public(machine.UnitDir+"/"+Timer, supervisorTimer)
-	state.Files = append(state.Files, source, script, public(machine.UnitDir+"/"+supervisorUnit, fmt.Sprintf(supervisorService, systemd.CommandLine(command))), timer)
+	state.Files = append(state.Files,
+		sourceFile("Fence.java", fenceSource), sourceFile("Supervisor.java", supervisorSource), sourceFile(supervisorScriptName, supervisorScript),
+		public(machine.UnitDir+"/"+supervisorUnit, fmt.Sprintf(supervisorService, systemd.CommandLine(command))), timer)
 	state.Services = append(state.Services, machine.Service{Unit: Timer, Watches: []string{timer.Path}, Auxiliary: true})
 }
 

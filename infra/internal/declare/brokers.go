@@ -42,6 +42,11 @@ func (d *Declaration) TopicBrokerRefs(replicationFactor int) weir.BrokerRefArray
 	return d.refsOf(bootstrapMachines(d.brokerMachines(), max(topicBootstrapBrokers, replicationFactor)))
 }
 
+// KeepImpliedFactor returns the input keepReplicationFactor for a topic that weir adds to the declared ones. Its
+// replication factor follows the number of brokers, and a Cluster resource, which reassigns no partitions, could
+// otherwise not grow.
+func (d *Declaration) KeepImpliedFactor() pulumi.BoolPtrInput { return OptionalBool(d.Parent != nil) }
+
 // bootstrapMachines returns at most limit of the machines, in their order, from as many racks as possible. It prefers
 // machines that are not containers, because deleting their data needs a confirmation.
 func bootstrapMachines(all []config.Machine, limit int) []config.Machine {

@@ -54,6 +54,7 @@ func declarePrerequisites(d *declare.Declaration) error {
 	for _, t := range impliedTopics(d.Config) {
 		args := &weir.TopicArgs{Brokers: d.TopicBrokerRefs(int(t.ReplicationFactor)), KafkaVersion: version, Chroot: declare.OptionalString(d.Config.Kafka.Chroot), DeleteData: pulumi.Bool(false)}
 		carry.Copy(args, t)
+		args.KeepReplicationFactor = d.KeepImpliedFactor()
 		topic, err := weir.NewTopic(d.Context, d.Name(t.Name), args, options...)
 		if err != nil {
 			return err

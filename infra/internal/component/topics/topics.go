@@ -57,6 +57,9 @@ func declareTopics(d *declare.Declaration) error {
 			Chroot: declare.OptionalString(d.Config.Kafka.Chroot), DeleteData: pulumi.Bool(t.DeleteData),
 		}
 		carry.Copy(args, t)
+		if t.ImpliedBy != "" {
+			args.KeepReplicationFactor = d.KeepImpliedFactor()
+		}
 		topic, err := weir.NewTopic(d.Context, d.Name(t.Name), args, d.OptionsIn(d.Brokers)...)
 		if err != nil {
 			return err
