@@ -21,7 +21,7 @@ connect:
   connectors:
     - name: beat
       class: org.apache.kafka.connect.mirror.MirrorHeartbeatConnector
-      config: {source.cluster.alias: a, target.cluster.alias: b, target.cluster.bootstrap.servers: "127.0.0.1:41099", admin.timeout.ms: 500, admin.reconnect.backoff.max.ms: 60000}
+      config: {source.cluster.alias: a, target.cluster.alias: b, target.cluster.bootstrap.servers: "127.0.0.1:41099", admin.timeout.ms: 500, admin.reconnect.backoff.max.ms: 60000, target.cluster.metadata.recovery.strategy: none}
       secrets: {api.token: token}
       write: [heartbeats]
 `
@@ -52,7 +52,7 @@ func TestConnect_WorkerChanges_Soak(t *testing.T) {
 		}
 	})
 	t.Run("lost state", p.survivesLostState)
-	t.Run("missed plugin", p.fencesMissedPlugin)
+	step(t, "missed plugin", p.fencesMissedPlugin)
 	t.Run("missed secret", p.fencesMissedSecret)
 	t.Run("authentication", p.switchesAuthentication)
 }
@@ -88,13 +88,9 @@ func (p *workerPair) fencesMissedPlugin(t *testing.T) {
 	}
 	p.sections += "  plugins: [{name: postgres, maven: [\"io.debezium:debezium-connector-postgres:" + debezium + "\"]}]\n"
 	p.setSecret(t, "connect.token", "second")
-	p.declare(t, p.sections)
-	r, err := p.ops(t.Context(), "up", "--yes", "--no-verify", "--stack", p.name)
+	wantAll(t, p.up(t, 10, p.sections), "1 of 2 workers healthy, 1 of 1 connector running")
 	if err := away.Start(t.Context()); err != nil {
 		t.Fatal(err)
-	}
-	if err != nil || r.code != 0 {
-		t.Fatalf("ops up without %s: %v\n%s", away.Name, err, r.all())
 	}
 	p.wantFenced(t, "has other plugins")
 	wantAll(t, p.up(t, 0, p.sections), "2 of 2 workers", "1 of 1 connector running")
