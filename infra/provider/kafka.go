@@ -41,8 +41,9 @@ func newKafka(env *Env) *Kafka {
 		SpareGate: func(ctx context.Context, k *KafkaArgs, machine string) (func(context.Context) error, error) {
 			return k.change(ctx, env).SpareGate(ctx, machine)
 		},
-		Hint:    unsecuredWarning,
-		Inspect: env.inspectBrokers,
+		CheckReturned: env.checkReturnedBroker,
+		Hint:          unsecuredWarning,
+		Inspect:       env.inspectBrokers,
 		Done: func(ctx context.Context, k *KafkaArgs) {
 			if k.TLS != nil && k.Authority != nil {
 				if err := k.caStore(env).Sync(k.Authority.pair()); err != nil {
@@ -321,6 +322,20 @@ func (e *Env) guardBrokers(ctx context.Context, k *KafkaArgs, previous []*KafkaA
 		return lifecycle.Guarded{Prerequisite: g.Startup}, err
 	}
 	return lifecycle.Guarded{Guard: g.Guard, Probe: g.Probe, Notes: g.Notes}, err
+}
+
+func (e *Env) checkReturnedBroker(ctx context.Context, k *KafkaArgs, previous []*KafkaArgs, machine string) error {
+	change := k.change(ctx, e)
+	change.Previous = kafkaDeclarations(previous)
+	for _, r := range k.Retired {
+		if r.Machine != machine {
+			continue
+		}
+		if err := change.CheckReturned(ctx, int32(r.ID)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // inspectBrokers records how the running brokers differ from their declaration. The program never declares Levels or

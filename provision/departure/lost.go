@@ -13,6 +13,7 @@ import (
 	"weir/provision/machine"
 	"weir/provision/parallel"
 	"weir/provision/remote"
+	"weir/provision/rollout"
 )
 
 // Lost is a machine that was removed from the cluster while it was unreachable.
@@ -60,13 +61,37 @@ func (u Uninstaller) ReachableAgain(ctx context.Context, lost []Lost) (reachable
 	return reachable
 }
 
+// removable returns the lost machines that are reachable again, or an error if the cluster depends on one. If the cluster
+// cannot be queried, it omits the machine with a warning, because the change may be the one that starts the cluster.
+func (u Uninstaller) removable(ctx context.Context, lost []Lost) (all []Lost, err error) {
+	for _, m := range u.ReachableAgain(ctx, lost) {
+		var err error
+		if u.CheckReturned != nil && !isDifferentHost(u.Fleet.Pool.Connect(ctx, m.Host)) {
+			err = u.CheckReturned(ctx, m.Machine)
+		}
+		switch _, unknown := errors.AsType[*rollout.QueryError](err); {
+		case unknown:
+			u.Warn(fmt.Sprintf("removed machine %s is back online, and a later `ops up` will uninstall it: %v", m.Machine, err))
+		case err != nil:
+			return nil, fmt.Errorf("removed machine %s is back online, and cannot be uninstalled: %w", m.Machine, err)
+		default:
+			all = append(all, m)
+		}
+	}
+	return all, nil
+}
+
 // RemoveLost uninstalls the component from lost machines that are reachable again, because a stale broker could
 // accept records meant for its replacement. Their data is kept, because no plan has announced its deletion.
 // Machines that have been declared again, or that now belong to another cluster, are not touched. It returns
 // the machines that still need cleanup.
 func (u Uninstaller) RemoveLost(ctx context.Context, declared map[string]fleet.Target, lost []Lost) (pending []Lost, err error) {
 	pending = undeclared(declared, lost)
-	for _, m := range u.ReachableAgain(ctx, pending) {
+	returned, err := u.removable(ctx, pending)
+	if err != nil {
+		return pending, err
+	}
+	for _, m := range returned {
 		err := u.Fleet.Remove(ctx, map[string]fleet.Target{m.Machine: m.target()}, false, u.OnStep, nil)
 		if ctx.Err() != nil {
 			return pending, err
@@ -109,14 +134,18 @@ func undeclared(declared map[string]fleet.Target, lost []Lost) []Lost {
 	return slices.DeleteFunc(slices.Clone(lost), func(m Lost) bool { return ContainsHost(declared, m.Host) })
 }
 
-// PlanLost returns the plans that RemoveLost would execute.
-func (u Uninstaller) PlanLost(ctx context.Context, declared map[string]fleet.Target, lost []Lost) []fleet.MachinePlan {
+// PlanLost returns the plans that RemoveLost would execute, or its refusal.
+func (u Uninstaller) PlanLost(ctx context.Context, declared map[string]fleet.Target, lost []Lost) ([]fleet.MachinePlan, error) {
+	returned, err := u.removable(ctx, undeclared(declared, lost))
+	if err != nil {
+		return nil, err
+	}
 	reachable := map[string]fleet.Target{}
-	for _, m := range u.ReachableAgain(ctx, undeclared(declared, lost)) {
+	for _, m := range returned {
 		reachable[m.Machine] = m.target()
 	}
 	all := fleet.PlanRemoval(reachable, u.Fleet.Observe(ctx, reachable), false).Machines
-	return slices.DeleteFunc(all, func(m fleet.MachinePlan) bool { return m.Refused+m.Unreachable != "" })
+	return slices.DeleteFunc(all, func(m fleet.MachinePlan) bool { return m.Refused+m.Unreachable != "" }), nil
 }
 
 func without(lost []Lost, name string) []Lost {

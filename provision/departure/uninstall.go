@@ -16,13 +16,16 @@ import (
 )
 
 // Uninstaller removes a component from the machines that [fleet.Fleet.Apply] does not reach. It keeps their data. All
-// fields are required.
+// fields but CheckReturned are required.
 type Uninstaller struct {
 	Fleet *fleet.Fleet
 	// Warn and Info are called with messages, and Status with the reason for a wait.
 	Warn, Info, Status func(string)
 	// OnStep is called for each completed step, and OnReplacedStep instead on a machine that is replaced in place.
 	OnStep, OnReplacedStep func(machine.Event)
+	// CheckReturned returns an error if the cluster depends on a lost machine that has come back, or a
+	// *rollout.QueryError if that is unknown.
+	CheckReturned func(ctx context.Context, machine string) error
 }
 
 // SpareGate returns a gate that passes once the cluster can lose a machine's server together with its data.

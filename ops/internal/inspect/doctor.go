@@ -79,10 +79,12 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 	r.Mounts(ctx, s)
 	facts := a.RecordedFacts(cluster) // LostQuorum reports an unfinished recovery
 	a.checkQuorum(ctx, &r, s, facts.Update != nil)
-	r.Cluster(ctx, s)
-	if reached { // otherwise these checks would repeat the same failures
+	if !reached { // the other checks would repeat the same failures
+		r.Cluster(ctx, s)
+	} else {
 		found := status.Collect(ctx, s)
-		r.Disks(found.Full(), found.LowOnSpace())
+		r.Disks(found.Full(), found.LowOnSpace()) // first, because a full disk can cause all the other problems
+		r.Cluster(ctx, s)
 		r.CrashLoops(ctx, s, found.Machines)
 		r.Services(found.Away, found.Starting(), run != "", found.Repairable())
 		r.Partitions(found)
@@ -127,7 +129,7 @@ func (a commands) loadCluster(ctx context.Context, r *doctor.Report) (c inventor
 	explain = a.containers(ctx, r, config)
 	c = config.Inventory(p.Root)
 	up, known := a.stateOf(ctx, r, s)
-	for _, m := range returnedMachines(ctx, p.State(a.Stack).Lost()) {
+	for _, m := range app.ReturnedMachines(ctx, p.State(a.Stack).Lost()) {
 		r.Check("machines", "left", errors.New(m), "", "run `ops up --stack "+a.Stack+"`")
 	}
 	if known {

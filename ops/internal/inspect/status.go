@@ -98,7 +98,7 @@ func (a commands) collectStatus(ctx context.Context, s *connection.Session, adde
 func (a commands) showStatus(ctx context.Context, c inventory.Cluster, found status.Status, f app.Format) error {
 	if p, err := a.Project(); err == nil { // an inventory does not contain this information
 		stack := p.State(a.Stack)
-		found.Waiting, found.Back = stack.Waiting(), returnedMachines(ctx, stack.Lost())
+		found.Waiting, found.Back = stack.Waiting(), app.ReturnedMachines(ctx, stack.Lost())
 		found.CARotation = stack.CARotation(c, a.StackOption())
 	}
 	err := a.Show(f, found, func(w io.Writer, style table.Style) error { return status.WriteTable(w, found, style) })

@@ -209,7 +209,7 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 		_, err := fmt.Fprintf(a.Console.Out, "cluster %s: no restart is required\n", plan.Cluster)
 		return err
 	}
-	if err := a.CheckNoRun(); err != nil {
+	if err := cmp.Or(a.CheckNoRun(), a.checkNoneReturned(ctx)); err != nil {
 		return err
 	}
 	if err := a.confirmRoll(plan, f.yes); err != nil {
@@ -234,6 +234,17 @@ func confirmOutage(plan roll.Plan, f rollFlags) error {
 	}
 	return hint.Wrap(fmt.Errorf("nothing was restarted: the quorum has no leader, because the certificates that the nodes on %s loaded at startup have expired", phrase.List(plan.Machines())),
 		"to restart these nodes concurrently, which interrupts all clients, run `ops roll --if-required --yes-outage` (docs/clients.md#after-a-missed-deadline)")
+}
+
+// checkNoneReturned returns an error if a removed machine is running again. Its server would take over the node ID of its
+// replacement as soon as that one stops.
+func (a commands) checkNoneReturned(ctx context.Context) error {
+	if p, err := a.Project(); err == nil { // an inventory does not list the removed machines
+		if back := app.ReturnedMachines(ctx, p.State(a.Stack).Lost()); len(back) > 0 {
+			return errors.New("nothing was restarted: " + strings.Join(back, "; "))
+		}
+	}
+	return nil
 }
 
 // withRun annotates err with any other run that is currently changing the cluster, because that run may be the

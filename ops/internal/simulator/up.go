@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 
@@ -64,7 +65,7 @@ func (r *run) update(ctx context.Context, env *provider.Env, declared declaratio
 	if err != nil {
 		return err
 	}
-	if r.previewed, err = readPreview(env.Runs.Plans); err != nil {
+	if r.previewed, err = readPreview(env.Runs.Plans, r.resource.state().Lost()); err != nil {
 		return err
 	}
 	if err := ensemble(); err != nil {
@@ -157,7 +158,7 @@ type preview struct {
 	order []rollout.Turn
 }
 
-func readPreview(file string) (*preview, error) {
+func readPreview(file string, lost []state.Lost) (*preview, error) {
 	entries, _, err := runlog.Read(file)
 	v := &preview{interrupts: map[string]bool{}}
 	for _, e := range entries {
@@ -170,6 +171,11 @@ func readPreview(file string) (*preview, error) {
 		v.steps = e.Plan.Order.Steps
 		for _, turn := range e.Plan.Order.OneByOne {
 			v.interrupts[turn.Machine], v.order = true, e.Plan.Order.OneByOne
+		}
+		for _, m := range e.Plan.Machines { // the cleanup of a lost machine is not part of the order
+			if slices.ContainsFunc(lost, func(l state.Lost) bool { return l.Machine == m.Machine }) {
+				v.interrupts[m.Machine] = true
+			}
 		}
 		for _, machine := range e.Plan.Order.Replaced {
 			v.interrupts[machine] = true

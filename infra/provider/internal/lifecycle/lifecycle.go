@@ -45,6 +45,9 @@ type Resource[A any, C interface {
 	// SpareGate returns the gate that passes once the cluster can lose a machine with its data. By default, that is
 	// the guard's CanStop.
 	SpareGate func(ctx context.Context, a *A, machine string) (func(context.Context) error, error)
+	// CheckReturned is the check of [departure.Uninstaller] for a machine that was removed while it was unreachable, and
+	// has come back.
+	CheckReturned func(ctx context.Context, now *A, previous []*A, machine string) error
 	// Hint returns a warning to show on every change, or "".
 	Hint func(*A) string
 	// Inspect inspects the cluster itself after the machines have been read.
@@ -126,12 +129,21 @@ func (l Resource[A, C, S]) preview(ctx context.Context, a *A, previous []*A, x p
 		recorder.From(ctx).Plan(runlog.Plan{Unknown: UnknownPlan})
 		return nil
 	}
-	x.leaving = departures.Leaving()
+	x.leaving, x.uninstaller = departures.Leaving(), l.uninstaller(ctx, a, previous)
 	x.had = installedOn[A, C](a, previous)
 	if l.Guard != nil {
 		x.guard = func(ctx context.Context) (Guarded, error) { return l.Guard(ctx, a, previous, departures) }
 	}
 	return l.Env().preview(ctx, C(a), x)
+}
+
+// uninstaller returns the uninstaller for a change.
+func (l Resource[A, C, S]) uninstaller(ctx context.Context, a *A, previous []*A) departure.Uninstaller {
+	u := l.Env().uninstaller(ctx)
+	if l.CheckReturned != nil {
+		u.CheckReturned = func(ctx context.Context, machine string) error { return l.CheckReturned(ctx, a, previous, machine) }
+	}
+	return u
 }
 
 // apply applies the change. begun reports whether it started to modify machines, even if it then failed. lost
@@ -146,7 +158,7 @@ func (l Resource[A, C, S]) apply(ctx context.Context, a *A, previous []*A, lost 
 	if err != nil {
 		return false, omitted, err
 	}
-	leaving, uninstaller := departures.Leaving(), l.Env().uninstaller(ctx)
+	leaving, uninstaller := departures.Leaving(), l.uninstaller(ctx, a, previous)
 	if omitted.lost, err = uninstaller.RemoveLost(ctx, now.Targets, lost); err != nil {
 		return false, omitted, err
 	}

@@ -36,8 +36,9 @@ type previewContext struct {
 	// installed on.
 	leaving map[string]fleet.DepartingMachine
 	had     map[string]bool
-	// lost lists the machines that were removed earlier while unreachable.
-	lost []departure.Lost
+	// lost lists the machines that were removed earlier while unreachable, and uninstaller plans their cleanup.
+	lost        []departure.Lost
+	uninstaller departure.Uninstaller
 }
 
 // preview reports what apply would do, or why it would refuse, without changing anything.
@@ -48,6 +49,10 @@ func (e *Env) preview(ctx context.Context, c Component, x previewContext) error 
 		return err
 	}
 	a.Redact(ts)
+	cleanup, err := x.uninstaller.PlanLost(ctx, ts, x.lost)
+	if err != nil {
+		return err
+	}
 	var g Guarded
 	if x.guard != nil {
 		var err error
@@ -63,7 +68,7 @@ func (e *Env) preview(ctx context.Context, c Component, x previewContext) error 
 	if a.WantsScripts() {
 		err = errors.Join(err, plan.Script(ctx, e.Fleet.Holder, e.packs(c.Software())))
 	}
-	plan.Machines = append(plan.Machines, e.uninstaller(ctx).PlanLost(ctx, ts, x.lost)...)
+	plan.Machines = append(plan.Machines, cleanup...)
 	notes := []string{"", retainedDataNote(x.leaving)}
 	if g.Notes != nil {
 		notes[0] = g.Notes(ctx, plan.Order)

@@ -14,7 +14,7 @@ import (
 type machine struct {
 	number        int
 	name, address string
-	// lost is true if the machine is off, and never returns.
+	// lost is true if the machine is off.
 	lost bool
 	// files holds regular files, directories and links by path. Entries are replaced, never modified.
 	files map[string]*file
@@ -202,6 +202,22 @@ func (w *World) Lose(machine string) {
 func (s *state) lose(name string) {
 	s.wipe(name).lost = true
 	s.note("%s is lost", name)
+}
+
+// PowerOff turns a machine off until [World.PowerOn], and keeps its disks.
+func (w *World) PowerOff(machine string) {
+	w.Stop(machine)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.machineNamed(machine).lost = true
+}
+
+// PowerOn boots a machine, which starts its enabled nodes.
+func (w *World) PowerOn(machine string) {
+	w.mu.Lock()
+	w.machineNamed(machine).lost = false
+	w.mu.Unlock()
+	w.Start(machine)
 }
 
 // Wipe reinstalls a machine's operating system on empty disks.

@@ -1,4 +1,4 @@
-package inspect
+package app
 
 import (
 	"cmp"
@@ -17,10 +17,10 @@ import (
 // lostDialTimeout is short because a lost machine may never respond again.
 const lostDialTimeout = time.Second
 
-// returnedMachines returns a warning for each machine that was removed from the stack while it was down and is
+// ReturnedMachines returns a warning for each machine that was removed from the stack while it was down and is
 // now reachable again. Its leftover servers interfere with the cluster until the next up. Machines behind a
 // jump host are not checked.
-func returnedMachines(ctx context.Context, lost []state.Lost) []string {
+func ReturnedMachines(ctx context.Context, lost []state.Lost) []string {
 	all := parallel.Map(lost, func(m state.Lost) string {
 		if len(m.Connection.Jump) > 0 {
 			return ""
