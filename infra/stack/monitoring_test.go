@@ -2,6 +2,7 @@ package stack_test
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -76,5 +77,35 @@ func TestRecover_MonitoringPairWithLostMachine(t *testing.T) {
 		if fmt.Sprint(got) != fmt.Sprint(want) || len(found.Config.Jobs) != len(before.Jobs) {
 			t.Errorf("%s: got %+v and the jobs %+v, want %+v and only the declared jobs", section, got, found.Config.Jobs, want)
 		}
+	}
+}
+
+func TestRecover_DisabledAlertsOfComponents(t *testing.T) {
+	const (
+		kraft = "kafka: {mode: kraft, version: 4.4.0, tls: {}, security: {}}\n    "
+		users = "users: {shop: {authentication: mtls}}"
+	)
+	for _, c := range []struct{ sections, alerts string }{
+		{"hdfs: {}", "{HdfsBlocksMissing: off, HdfsBlocksUnderReplicated: off}"},
+		{"spark: {}", "{SparkWorkerMissing: off}"},
+		{"spark: {master: c}", "{}"}, // no exporter reaches that master, so its alert is not installed
+		{"connect: {}", "{ConnectWorkerDown: off, MirrorStalled: 20m0s}"},
+		{users, "{ClientCertificateExpires: off}"},
+	} {
+		t.Run(c.sections, func(t *testing.T) {
+			file := strings.Replace(monitored("{alerts: "+c.alerts+"}"), "zookeeper: {}\n    kafka: {}", kraft+c.sections, 1)
+			root, declared := projectWithJobs(t), recoverableCluster(t, file)
+			before, err := stack.Parse(stack.Source{Stack: "test", Root: root, Cluster: []byte(declared)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			found, problems := stack.Recover(installed(t, before, rendered(t, root, declared)), nil)
+			if len(problems) > 0 {
+				t.Fatal(problems.Err())
+			}
+			if got, want := found.Config.Monitoring.Alerts, before.Monitoring.Alerts; !maps.Equal(got, want) {
+				t.Errorf("got the alerts %v, want %v", got, want)
+			}
+		})
 	}
 }

@@ -57,7 +57,7 @@ func TestRead_RecoversPairFromEitherMachine(t *testing.T) {
 		want := pair()
 		want.Elsewhere = external
 		for name, state := range want.States() {
-			got, home, err := Read(textsOf(state))
+			got, home, err := Read(textsOf(state), want.Parts)
 			if err != nil || !home || got.Home != want.Home || got.SecondHome != want.SecondHome || got.Elsewhere != external ||
 				!got.Watchdog || !maps.Equal(got.Alerts, want.Alerts) || !external && got.Alertmanager != want.Alertmanager {
 				t.Errorf("%s: got %+v, %t, %v; want %+v", name, got, home, err, want)

@@ -13,9 +13,10 @@ import (
 )
 
 // Read reconstructs the non-default settings from a machine's files; it is the inverse of [Spec.States]. texts
-// holds the files by path. home is false if the machine has no Prometheus files. Only for a pair, the result has
-// Home and SecondHome, and lists those two in Machines.
-func Read(texts map[string]string) (s Spec, home bool, err error) {
+// holds the files by path, and parts is the value of [Spec.Parts]. home is false if the machine has no Prometheus files.
+// Only for a pair, the result has Home and SecondHome, and lists those two in Machines.
+func Read(texts map[string]string, parts []string) (s Spec, home bool, err error) {
+	s.Parts = parts
 	alerts, home := texts[configDir+"/alerts.yml"]
 	if !home {
 		return s, false, nil
@@ -85,7 +86,7 @@ func (s *Spec) readAlerts(r rules) {
 			s.Watchdog = present
 		}
 		switch {
-		case !present && !s.installs(a): // the cluster probably does not have this component
+		case !present && !s.installs(a): // the cluster does not have this component
 		case !present:
 			changes[a.Name] = Off
 		case value != formatFor(a.For):

@@ -2,15 +2,19 @@ package stacks
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"weir/infra/stack"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/ui/table"
+	"weir/provision/monitoring"
 )
 
 // unknownKeys lists the stack file keys that cannot be recovered from the machines.
-const unknownKeys = "java.install, os.skipChecks, kafka.deleteData, kafka.receipt, kafka.maxConcurrentRestarts and each topic's deleteData"
+const unknownKeys = "java.install, os.skipChecks, include, topicRules, every deleteData, and under kafka: receipt, balance, raiseLevels, " +
+	"maxConcurrentRestarts, tls.authority and tls.sign"
 
 // showRecovered prints the recovered cluster, any notes, and the commands to run next.
 func (a commands) showRecovered(p drive.Project, found stack.Recovered) error {
@@ -45,7 +49,10 @@ func (a commands) showRecovered(p drive.Project, found stack.Recovered) error {
 	for _, note := range found.Notes {
 		printLine("- %s", note)
 	}
-	printLine("- %s cannot be recovered from the machines; set them again if you did not use the defaults", unknownKeys)
+	if off := disabledAlerts(config); len(off) > 0 {
+		printLine("- monitoring.alerts disables %s; remove any that were missing only because an earlier version of weir did not have them", strings.Join(off, ", "))
+	}
+	printLine("- these keys cannot be recovered from the machines, so set them again if you did not use the defaults: %s", unknownKeys)
 	printLine("- manually created topics are included too; remove any that weir should not manage from the stack file")
 	fmt.Fprint(a.Console.Out, a.ExpandCommands(fmt.Sprintf("\nreview differences  `ops preview --stack %s`\nrebuild the state   `ops up --stack %[1]s`\n", a.Stack)))
 	return nil
@@ -61,4 +68,13 @@ func nodesOn(k stack.Kafka, machine string) string {
 		nodes = append(nodes, fmt.Sprintf("controller %d", id))
 	}
 	return strings.Join(nodes, ", ")
+}
+
+// disabledAlerts returns the sorted names of the alerts that a config disables.
+func disabledAlerts(c stack.Config) []string {
+	if c.Monitoring == nil {
+		return nil
+	}
+	alerts := c.Monitoring.Alerts
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(alerts)), func(name string) bool { return alerts[name] != monitoring.Off })
 }

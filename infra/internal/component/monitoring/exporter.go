@@ -56,16 +56,23 @@ func (e exporter) unit() string { return job.Spec{Name: e.Name}.Unit() }
 // exporters returns the exporter of each monitoring machine. They are named by position instead of by machine, so that
 // replacing a machine updates a resource. Deleting the resource would fail if the machine is lost.
 func exporters(c config.Config) []exporter {
-	all := [maxHomes]exporter{
-		{config.Job{Name: exporterJob, Kind: exporterJob}, monitoring.ExporterPort},
-		{config.Job{Name: exporterJob + "-2", Kind: exporterJob}, monitoring.SecondExporterPort},
-	}
-	homes := homeMachines(c)
+	all, homes := allExporters(), homeMachines(c)
 	for i, machine := range homes {
 		all[i].Machine = machine
 	}
 	return all[:len(homes)]
 }
+
+// allExporters returns the exporters of a pair, without their machines.
+func allExporters() []exporter {
+	return []exporter{
+		{config.Job{Name: exporterJob, Kind: exporterJob}, monitoring.ExporterPort},
+		{config.Job{Name: exporterJob + "-2", Kind: exporterJob}, monitoring.SecondExporterPort},
+	}
+}
+
+// certificateUsersFlag is the exporter's flag that lists the mTLS users.
+const certificateUsersFlag = "certificate-users"
 
 // exporterFlags returns an exporter's command-line flags.
 func (comp Component) exporterFlags(c config.Config, e exporter) []string {
@@ -86,7 +93,7 @@ func (comp Component) exporterFlags(c config.Config, e exporter) []string {
 		flags = append(flags, fmt.Sprintf("--tls-port=%d", encrypted[0].Port))
 	}
 	if users := certificateUsers(c); len(users) > 0 {
-		flags = append(flags, "--certificate-users="+strings.Join(users, ","))
+		flags = append(flags, "--"+certificateUsersFlag+"="+strings.Join(users, ","))
 	}
 	for _, probe := range comp.probes(c, e.Machine) {
 		if probe.Address != "" { // otherwise, the server reports through the node exporter

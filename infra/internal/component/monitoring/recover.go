@@ -2,10 +2,15 @@ package monitoring
 
 import (
 	"slices"
+	"strings"
 
 	"weir/infra/internal/config"
 	"weir/infra/internal/survey"
+	"weir/provision/connect"
+	"weir/provision/hdfs"
+	"weir/provision/machine"
 	"weir/provision/monitoring"
+	"weir/provision/spark"
 )
 
 // Recover recovers the monitoring section. The exporters are not recovered as jobs, because users do not
@@ -18,7 +23,7 @@ func (Component) Recover(r *survey.Survey) {
 	found := &config.Monitoring{}
 	var pair []monitoring.Machine
 	for _, name := range names {
-		s, home, err := monitoring.Read(r.Remains[name].Texts)
+		s, home, err := monitoring.Read(r.Remains[name].Texts, recoverParts(r))
 		if err != nil {
 			r.Add(name, "%v", err)
 		}
@@ -36,6 +41,30 @@ func (Component) Recover(r *survey.Survey) {
 	}
 	found.Machines = recoverPair(r, pair)
 	r.Found.Config.Monitoring = found
+}
+
+// recoverParts returns the optional components whose alerts were installed, unless they were disabled. An exporter has a
+// flag for each component that it queries.
+func recoverParts(r *survey.Survey) (parts []string) {
+	exporterHas := func(flag string) bool {
+		return slices.ContainsFunc(r.Names, func(name string) bool {
+			return slices.ContainsFunc(allExporters(), func(e exporter) bool {
+				return strings.Contains(r.Remains[name].Texts[machine.UnitDir+"/"+e.unit()], "--"+flag+"=")
+			})
+		})
+	}
+	for _, part := range []string{hdfs.Component, spark.Component} {
+		if exporterHas(part) {
+			parts = append(parts, part)
+		}
+	}
+	if len(r.MachinesWith(connect.Component)) > 0 { // its workers report through the node exporter
+		parts = append(parts, connect.Component)
+	}
+	if exporterHas(certificateUsersFlag) {
+		parts = append(parts, monitoring.ClientCertificates)
+	}
+	return parts
 }
 
 // recoverPair returns the current names of a pair's machines. A lost machine may have a new name, or may not be
