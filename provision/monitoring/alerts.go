@@ -32,6 +32,15 @@ const (
 	idleThreads = `(kafka_server_kafkarequesthandlerpool_brokerrequesthandleravgidlepercent or ` + bothIdle + ` - (max_over_time(` + bothIdle + `[1d]) > bool 1.1))`
 )
 
+// recentUncleanElections counts the unclean elections of the last hour, or only of the last five minutes while that hour
+// includes a quorum recovery. Kafka counts a recovery's elections as unclean even if the new leader has every record. Both
+// limits allow three or more minutes for the scrape.
+const (
+	uncleanElections       = `kafka_controller_controllerstats_uncleanleaderelections_total`
+	unlessRecoveredWithin  = ` unless on (cluster) time() - weir_quorum_recovery_timestamp_seconds < `
+	recentUncleanElections = `(increase(` + uncleanElections + `[1h])` + unlessRecoveredWithin + `3900) or (increase(` + uncleanElections + `[5m])` + unlessRecoveredWithin + `480)`
+)
+
 // usedSpace is the used fraction of each broker's disks.
 const usedSpace = `(1 - sum by (instance) (weir_disk_free_bytes) / sum by (instance) (weir_disk_size_bytes))`
 
@@ -69,7 +78,7 @@ var urgentAlerts = []Alert{
 		Runbook:     "docs/data.md#a-lost-disk",
 	},
 	{
-		Name: "UncleanElection", Expr: `sum(increase(kafka_controller_controllerstats_uncleanleaderelections_total[1h])) > 0`, For: 0, Severity: component.Critical,
+		Name: "UncleanElection", Expr: `sum(` + recentUncleanElections + `) > 0`, For: 0, Severity: component.Critical,
 		Description: `An out-of-sync replica was elected leader. Acknowledged records may have been lost.`,
 		Next:        "ops logs --service kafka --since 1h",
 		Runbook:     "docs/runbooks.md#an-unclean-election",

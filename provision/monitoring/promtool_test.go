@@ -324,6 +324,25 @@ func TestAlerts_SurviveLossOfExporter(t *testing.T) {
 	}, Alerts: []expectedAt{{At: a.For.String(), Name: a.Name, Alerts: cause{value: "7", labels: map[string]string{"instance": "c"}}.fires(a)}}}})
 }
 
+// A recovery elects leaders after 10 minutes, and another unclean election follows after 30 minutes.
+func TestAlerts_IgnoreElectionsOfQuorumRecovery(t *testing.T) {
+	a := alertOf(t, "UncleanElection")
+	fires := cause{}.fires(a)
+	input := func(recovered string) []series {
+		return []series{
+			{uncleanElections + `{instance="a",cluster="prod"}`, "0x20 50x39 51x200"},
+			{`weir_quorum_recovery_timestamp_seconds{instance="b",cluster="` + recovered + `"}`, "_x19 600x250"},
+		}
+	}
+	at := func(when string, alerts ...expected) expectedAt {
+		return expectedAt{At: when, Name: a.Name, Alerts: alerts}
+	}
+	promtool(t, []ruleTest{
+		{Name: "recovered", Interval: step.String(), Series: input("prod"), Alerts: []expectedAt{at("11m"), at("15m"), at("19m"), at("29m"), at("31m", fires...), at("100m")}},
+		{Name: "another cluster", Interval: step.String(), Series: input("test"), Alerts: []expectedAt{at("11m", fires...), at("29m", fires...)}},
+	})
+}
+
 func TestWatchdog_AlwaysFires(t *testing.T) {
 	a := alertOf(t, "Watchdog")
 	fires := cause{labels: map[string]string{"cluster": "prod"}}.fires(a)

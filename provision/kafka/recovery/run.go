@@ -59,6 +59,9 @@ func (p *Plan) Run(ctx context.Context, o Options) error {
 		if err := o.Locked(); err != nil {
 			return err
 		}
+		if p.Phase != Abandon { // before every step, so that Prometheus has the time before it sees an election
+			_ = writeMetric(ctx, p.Source.disk.Machine, metricFile) // best effort; without it, the alert fires
+		}
 		if err := step(ctx); err != nil {
 			return err
 		}

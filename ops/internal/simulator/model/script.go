@@ -53,6 +53,7 @@ var (
 		"reading the boot id":                       script.readBoot,
 		"listing services":                          script.listStoppedUnits,
 		journal.Step:                                script.succeed,
+		"record the time of the recovery":           script.succeed,
 		"upload the run history":                    script.succeed,
 		// These print nothing for valid files, and without clients.
 		"try": script.succeed, "validating the new files": script.succeed, "list client connections": script.succeed,
