@@ -86,6 +86,14 @@ func (f recoverFlags) validate(interactive bool) error {
 		"use --dry-run to list the partitions at risk")
 }
 
+// stepTimeout returns the value of --timeout. Only its default follows --slow.
+func (f recoverFlags) stepTimeout(ctx context.Context) time.Duration {
+	if f.timeout == rollout.DefaultTimeout {
+		return timeout.Scaled(ctx, f.timeout)
+	}
+	return f.timeout
+}
+
 // resumeCommand returns the command that continues this recovery with the same flags.
 func (f recoverFlags) resumeCommand() string {
 	command := storage.RecoverCommand(f.lost)
@@ -177,7 +185,7 @@ func (a commands) run(ctx context.Context, s *connection.Session, plan *recovery
 		a.Console.Warn(text)
 	}
 	err := plan.Run(ctx, recovery.Options{
-		Timeout: f.timeout, Warn: warn, Locked: held.check,
+		Timeout: f.stepTimeout(ctx), Warn: warn, Locked: held.check,
 		Waiting: func(reason string) { progress.RecordActivity("cluster", table.Clean(reason)) },
 		Step: func(name, text string) { // printed in full without a terminal too: the steps are the record of the incident
 			log.Write(runlog.Entry{Resource: name + ": " + text, Work: &runlog.Work{Action: machine.Change, Ended: true}})

@@ -6,6 +6,7 @@ import (
 
 	"weir/ops/internal/app"
 	"weir/provision/rollout"
+	"weir/provision/timeout"
 )
 
 func TestResumeCommand_KeepsFlags(t *testing.T) {
@@ -16,6 +17,14 @@ func TestResumeCommand_KeepsFlags(t *testing.T) {
 	} {
 		if got, want := f.resumeCommand(), "ops quorum recover --lost b --lost c"+want; got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestStepTimeout_DefaultFollowsSlow(t *testing.T) {
+	for given, want := range map[time.Duration]time.Duration{rollout.DefaultTimeout: 3 * rollout.DefaultTimeout, time.Minute: time.Minute} {
+		if got := (recoverFlags{timeout: given}).stepTimeout(timeout.With(t.Context(), 3)); got != want {
+			t.Errorf("--timeout %s with --slow 3: got %s, want %s", given, got, want)
 		}
 	}
 }
