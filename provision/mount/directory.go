@@ -22,6 +22,8 @@ type Directory struct {
 	Mount, Recorded string
 	// InFstab is the mount point of an entry in /etc/fstab that would hold the directory but is not mounted, or empty.
 	InFstab string
+	// Holder is the mount that holds the directory now.
+	Holder Mount
 
 	// recordedIsMounted is true if anything is mounted at the recorded mount point.
 	recordedIsMounted bool

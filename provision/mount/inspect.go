@@ -87,7 +87,7 @@ func (a *facts) add(f []string) {
 }
 
 func (a facts) directory(dir string, m Mount) Directory {
-	d := Directory{Path: dir, Mount: m.name(), Recorded: a.recorded[dir], InFstab: a.unmounted(a.resolved[dir], m)}
+	d := Directory{Path: dir, Mount: m.name(), Recorded: a.recorded[dir], InFstab: a.unmounted(a.resolved[dir], m), Holder: m}
 	previous, _ := a.table.Of(pointOf(d.Recorded))
 	d.recordedIsMounted = previous.Point == pointOf(d.Recorded)
 	// The source of a bind mount may itself be the empty mount point of a missing disk.

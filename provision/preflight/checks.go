@@ -31,7 +31,7 @@ var checks = []check{
 	{machine.CheckPorts, "required ports are available", false, reasons(machine.CheckPorts, nil)},
 	{machine.CheckMounts, "data disks are mounted", false, reasons(machine.CheckMounts, nil)},
 	{machine.CheckSpace, "enough free disk space", false, reasons(machine.CheckSpace, describeSpace)},
-	{"storage", "file systems are suitable for data", true, eachReachable(checkStorage)},
+	{StorageCheck, "file systems are suitable for data", true, eachReachable(checkStorage)},
 	{"memory", "heaps fit in memory without swapping", true, checkMemory},
 	{"kernel", "kernel settings", true, eachReachable(checkKernel)},
 	{"limits", "open file limit is high enough", true, eachReachable(checkLimits)},

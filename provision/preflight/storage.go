@@ -54,22 +54,35 @@ func checkStorage(s observation, r *Result) {
 // checkDataDir checks the file system of a data directory. The Kafka documentation ("Filesystem Selection")
 // recommends noatime, because otherwise reads cause writes for access times that Kafka never uses.
 func (s observation) checkDataDir(path string, m mount.Mount, r *Result) {
-	refuse := func(why string) {
-		r.refuse(s, path+" is on "+describeMount(m)+", "+why, "a file system on a local disk, such as XFS or ext4", "mount a local disk at that path")
-	}
-	switch {
-	case slices.Contains(volatile, m.Kind):
-		refuse("which does not persist across reboots")
-	case slices.Contains(remoteKinds, m.Kind):
-		refuse("which is a network file system")
-	case slices.Contains(layered, m.Kind) && !s.observed.Facts.Container:
-		refuse("which is a layered file system")
+	switch problem := DataMountProblem(path, m, s.observed.Facts.Container); {
+	case problem != "":
+		r.refuse(s, problem, "a file system on a local disk, such as XFS or ext4", "mount a local disk at that path")
 	case slices.Contains(layered, m.Kind), m.Has("noatime"):
 		r.note(s, "%s on %s", path, describeMount(m))
 	default:
 		r.advise(s, path+" is on "+describeMount(m)+", which is mounted without noatime", "the noatime mount option",
 			"add noatime to the entry for "+m.Point+" in /etc/fstab, then run: mount -o remount,noatime "+m.Point)
 	}
+}
+
+// StorageCheck is the name of the check that refuses unsuitable file systems.
+const StorageCheck = "storage"
+
+// DataMountProblem returns the reason why a mount must not hold a data directory, or "". container is true if the machine is
+// a container.
+func DataMountProblem(path string, m mount.Mount, container bool) string {
+	on := path + " is on " + describeMount(m)
+	switch {
+	case m.Has("ro"):
+		return on + ", which is mounted read-only"
+	case slices.Contains(volatile, m.Kind):
+		return on + ", which does not persist across reboots"
+	case slices.Contains(remoteKinds, m.Kind):
+		return on + ", which is a network file system"
+	case slices.Contains(layered, m.Kind) && !container:
+		return on + ", which is a layered file system"
+	}
+	return ""
 }
 
 func describeMount(m mount.Mount) string {

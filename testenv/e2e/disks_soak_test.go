@@ -169,7 +169,9 @@ func (c disksCluster) freesFullDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.produce(t, "orders", 1000)
-	wantAll(t, c.run(t, 10, "doctor"), "disk is full: /data", "ops disk free --stack "+c.stack+" k-3")
+	diagnosis := c.run(t, 10, "doctor")
+	wantAll(t, diagnosis, "disk is full: /data", "ops disk free --stack "+c.stack+" k-3")
+	wantNone(t, diagnosis, "check the connections", "network")
 	wantAll(t, c.run(t, 1, "disk free k-3 --yes"), "nothing was deleted", "keep: the leader's log is not smaller")
 	c.run(t, 0, "topic alter logs --config retention.bytes=10000000 --yes")
 	eventually(t, "the leader deletes its old segments", func() bool {
@@ -187,9 +189,15 @@ func (c disksCluster) freesFullDisk(t *testing.T) {
 }
 
 func (c disksCluster) acceptsAnotherMount(t *testing.T) {
-	on(t, c.machine(2), stopBroker+"umount /data")
+	on(t, c.machine(2), stopBroker+"umount /data; mkdir /mnt/disk/other; mount --bind /mnt/disk/other /data")
+	checked := strings.Replace(disksMachines, "[storage]", "[]", 1) + disksKafka
+	if err := c.write(c.stack, strings.ReplaceAll(checked, "NET", disksNet)); err != nil {
+		t.Fatal(err)
+	}
+	wantAll(t, c.run(t, 1, "disk accept-mount k-2 --yes"), "nothing was recorded", "(tmpfs), which does not persist across reboots")
+	on(t, c.machine(2), "umount /data")
 	wantAll(t, c.run(t, 0, "disk accept-mount k-2 --yes"), "/data was on /data, and is now on /")
-	c.run(t, 0, "up --yes --no-verify")
+	c.apply(t, disksMachines+disksKafka)
 }
 
 // produce appends numbered records to a topic.

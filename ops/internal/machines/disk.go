@@ -2,8 +2,10 @@ package machines
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -15,6 +17,7 @@ import (
 	"weir/provision/journal"
 	"weir/provision/machine"
 	"weir/provision/mount"
+	"weir/provision/preflight"
 	"weir/provision/remote"
 	"weir/provision/runlog"
 )
@@ -34,7 +37,7 @@ It moves no data and restarts nothing. If a directory is now empty, the next ops
 as lost.
 
 A new disk at the same mount point needs no confirmation. The command fails if /etc/fstab lists a
-disk for one of the directories that is not mounted.`,
+disk for one of the directories that is not mounted, or if ops up would refuse the new file system.`,
 		Example:           "  ops disk accept-mount db-3",
 		Args:              app.ExactlyOne,
 		ValidArgsFunction: a.CompleteMachine,
@@ -62,6 +65,9 @@ func (a commands) acceptMount(ctx context.Context, name string, consent *app.Con
 		a.Println("no data directory on " + name + " has changed its mount")
 		return nil
 	}
+	if err := a.checkFileSystems(ctx, s.On(name), moved); err != nil {
+		return err
+	}
 	for _, d := range moved {
 		a.Println(fmt.Sprintf("%s: %s was on %s, and is now on %s", name, d.Path, d.Recorded, d.Mount))
 	}
@@ -85,6 +91,40 @@ func movedDirs(ctx context.Context, s *connection.Session, name string) ([]mount
 	}
 	inFstab := slices.DeleteFunc(slices.Clone(dirs), func(d mount.Directory) bool { return d.InFstab == "" })
 	return slices.DeleteFunc(dirs, func(d mount.Directory) bool { return !d.Moved() }), mount.Refuse(name, inFstab)
+}
+
+// checkFileSystems returns an error if the preflight checks of ops up would refuse one of the directories' mounts. Without a
+// stack file there are no such checks, so it only warns.
+func (a commands) checkFileSystems(ctx context.Context, r remote.Runner, dirs []mount.Directory) error {
+	observed, err := machine.Observe(ctx, r, machine.State{Cluster: "any", Component: "any"}) // only for the facts
+	if err != nil {
+		return err
+	}
+	var problems []string
+	for _, d := range dirs {
+		if problem := preflight.DataMountProblem(d.Path, d.Holder, observed.Facts.Container); problem != "" {
+			problems = append(problems, problem)
+		}
+	}
+	if len(problems) == 0 {
+		return nil
+	}
+	found := "machine " + r.Machine() + ": " + strings.Join(problems, "; ")
+	if !a.checksStorage() {
+		a.Console.Warn(found)
+		return nil
+	}
+	return hint.Wrap(errors.New("nothing was recorded: "+found), "mount a writable local disk there, or add %s to os.skipChecks", preflight.StorageCheck)
+}
+
+// checksStorage reports whether there is a stack file that does not skip the storage check.
+func (a commands) checksStorage() bool {
+	p, err := a.Project()
+	if err != nil {
+		return false
+	}
+	config, err := a.ReadConfig(p)
+	return err == nil && !slices.Contains(config.OS.SkipChecks, preflight.StorageCheck)
 }
 
 // changeMachine calls do with the machine's lock, and logs the run.
