@@ -2,6 +2,7 @@ package reclaim
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"weir/provision/kafka/cluster"
@@ -69,5 +70,22 @@ func TestPlan(t *testing.T) {
 				t.Errorf("got deletions %v and %v, want %d deletions, fits %t", p.Deletions(), p.Check(), c.deletes, c.fits)
 			}
 		})
+	}
+}
+
+func TestWhyKept(t *testing.T) {
+	const mib = 1 << 20
+	c, sizes := oneCopy(func(*cluster.Partition, map[int32]cluster.Copy) {}), map[string]int64{"t-0": 5 * mib}
+	for want, replicas := range map[string][]storage.Replica{
+		"marked for deletion":             {{Name: "t-0.0-delete", Bytes: 100, Deleted: true}, {Name: "t-0.0-delete", Bytes: 50 * mib, Deleted: true}},
+		"too small":                       {{Name: "t-0", Bytes: 100}},
+		"the leader's log is not smaller": {{Name: "t-0", Bytes: 5 * mib}},
+		"enough space is freed":           {{Name: "t-0", Bytes: 50 * mib}},
+	} {
+		for _, r := range replicas {
+			if got := c.compare(r, sizes).whyKept(); !strings.Contains(got, want) {
+				t.Errorf("%+v: got %q, want %q", r, got, want)
+			}
+		}
 	}
 }

@@ -49,6 +49,10 @@ func (r Replica) whyKept() string {
 	switch {
 	case r.Kept != nil:
 		return r.Kept.Error()
+	case r.Deleted:
+		return "it is marked for deletion, which the broker completes once it runs"
+	case r.Bytes < minGain:
+		return "it is too small to free any significant space"
 	case r.gain() < minGain:
 		return "the leader's log is not smaller"
 	}
