@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"weir/ops/internal/connection"
+	"weir/ops/internal/inspect/status"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/remote"
 )
@@ -65,6 +66,25 @@ func TestReport_LostQuorumOverridesOtherAdvice(t *testing.T) {
 	for _, f := range r.Findings {
 		if f.Subject == "controllers" || f.Subject == "services" && !strings.HasPrefix(f.Fix, "restore the quorum first") {
 			t.Errorf("got %+v, which contradicts the lost quorum", f)
+		}
+	}
+}
+
+func TestReport_FullDiskOverridesNetworkAdvice(t *testing.T) {
+	n := kafkatest.NewNetwork(t, kafkatest.Follower, kafkatest.Follower, kafkatest.Follower)
+	noSSH := func(context.Context, remote.Host) (connection.Connection, error) { return nil, os.ErrDeadlineExceeded }
+	s, err := connection.Open(t.Context(), n.Cluster, connection.Options{Direct: n, Connect: noSSH})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	var r Report
+	r.Disks(map[string][]status.Disk{"m1": {{Path: "/data", TotalBytes: 1 << 30}}}, nil)
+	r.Cluster(t.Context(), s)
+	r.Services([]string{"broker 1 on m1"}, nil, false, false)
+	for _, f := range r.Findings[len(r.Findings)-2:] {
+		if f.State != Bad || !strings.Contains(f.Fix, freeDiskFirst) || strings.Contains(f.Fix, "ops verify") {
+			t.Errorf("got %+v, want only the advice to free the disk", f)
 		}
 	}
 }

@@ -131,6 +131,9 @@ func (r *Report) Cluster(ctx context.Context, s *connection.Session) {
 	switch {
 	case errors.As(err, &wrong):
 		r.add("cluster", "id", Bad, hint.Message(err), "check that the addresses belong to this cluster; if it was recreated on purpose, record its new id with `ops up`")
+	case err != nil && len(r.fullDisks) > 0:
+		found, _ := hint.Split(hint.Message(err))
+		r.add("cluster", "brokers", Bad, found, freeDiskFirst)
 	case err != nil:
 		r.add("cluster", "brokers", Bad, hint.Message(err), "check which services are running with `ops status`, then look for errors with `ops logs`")
 	default:
@@ -156,6 +159,8 @@ func (r *Report) controllers(ctx context.Context, s *connection.Session) {
 	}
 	fix := "check that the controllers can reach each other with `ops verify --only listeners`"
 	switch {
+	case len(r.fullDisks) > 0:
+		fix = freeDiskFirst
 	case q.Leaderless && len(q.Down) > 0:
 		fix = "find out why the controller is down with `ops logs " + strings.Join(q.Down, " ") + "`"
 	case !q.Leaderless:
@@ -163,6 +168,9 @@ func (r *Report) controllers(ctx context.Context, s *connection.Session) {
 	}
 	r.add("cluster", "controllers", Bad, q.Problem(), q.Details()+"; "+fix)
 }
+
+// freeDiskFirst is the fix of a problem that a full disk may have caused.
+const freeDiskFirst = "free the disk first, as described above"
 
 // Disks records a problem for each full data directory and advice for each nearly full one. Both maps are keyed
 // by machine.
@@ -197,7 +205,7 @@ func (r *Report) CrashLoops(ctx context.Context, s *connection.Session, machines
 			}
 			fix := "run `ops up` to repair the service's files and data directory"
 			if slices.Contains(r.fullDisks, m.Name) {
-				fix = "free the disk first, as described above"
+				fix = freeDiskFirst
 			}
 			r.add("machine", m.Name, Bad, v.Unit+" is crash-looping: "+table.Clean(why), fix+"; if it still crashes, check `ops logs --service "+v.Component+" "+m.Name+"`")
 		}
@@ -218,6 +226,8 @@ func (r *Report) Services(down, starting []string, changing, repairable bool) {
 		fix = "correct the mounts as described above, then run `ops up`"
 	case r.quorumLost():
 		fix = "restore the quorum first, as described above"
+	case len(r.fullDisks) > 0: // a server in a crash loop can appear to be starting or running
+		fix = freeDiskFirst + ", then run `ops up`"
 	case len(starting) > 0:
 		fix = strings.Join(starting, ", ") + "; wait for startup to finish, then check again"
 	case !repairable:
