@@ -53,6 +53,16 @@ func TestRun_SwitchesBatchesConcurrently(t *testing.T) {
 	})
 }
 
+func TestDisplay_NamesEveryMachineOfBatch(t *testing.T) {
+	for _, phase := range []Phase{Started, Waiting, Finished} {
+		var status string
+		Display(func(_, text string) { status = text }, func(_, _ string) {})(Event{Machine: "b", Batch: []string{"a", "b"}, Step: After, Phase: phase})
+		if !strings.HasSuffix(status, "; batch: a, b") {
+			t.Errorf("%s: got the status %q, want both machines", phase, status)
+		}
+	}
+}
+
 func TestRun_RepeatsAllGatesOfBatchWhileOneIsClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var d callLog

@@ -19,22 +19,26 @@ const (
 func Display(status, line func(machine, text string)) func(Event) {
 	reported := map[string]time.Duration{} // by machine, because several can be booting
 	return func(e Event) {
+		batch := "" // a status replaces those of the batch's other machines, so it names them
+		if len(e.Batch) > 0 {
+			batch = "; batch: " + strings.Join(e.Batch, ", ")
+		}
 		switch e.Phase {
 		case Started:
 			delete(reported, e.Machine)
 			if e.Step == Switch && len(e.Batch) > 0 && e.Machine == e.Batch[0] {
 				line("", "next batch: "+strings.Join(e.Batch, ", "))
 			}
-			status(e.Machine, e.Step.ProgressMessage())
+			status(e.Machine, e.Step.ProgressMessage()+batch)
 		case Waiting:
 			show := status
 			if last := reported[e.Machine]; e.Took < last || e.Took-last > lineInterval { // a reboot has no Started event
 				show, reported[e.Machine] = line, e.Took
 			}
-			show(e.Machine, fmt.Sprintf("%s: %s (%s elapsed)", e.Step, e.Reason(), e.Took.Round(time.Second)))
+			show(e.Machine, fmt.Sprintf("%s: %s (%s elapsed)%s", e.Step, e.Reason(), e.Took.Round(time.Second), batch))
 		case Finished:
 			text := fmt.Sprintf("%s [%s]", e.Step, e.Took.Round(timeUnit))
-			status(e.Machine, text) // otherwise, the last reason for waiting would stay on display
+			status(e.Machine, text+batch) // otherwise, the last reason for waiting would stay on display
 			if e.Step != Switch && e.Took > time.Second {
 				line(e.Machine, text)
 			}
