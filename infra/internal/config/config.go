@@ -224,7 +224,7 @@ type ZooKeeper struct {
 	// 1 GB.
 	Heap string `yaml:"heap" number:"text"`
 	// JVMOptions replaces the start script's garbage collector and compiler settings. For example,
-	// `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` halves the startup time at the cost of peak performance. It
+	// `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It
 	// can also contain system properties (`-Dname=value`). Optional.
 	JVMOptions string `yaml:"jvmOptions"`
 	// User is the system user that runs the ZooKeeper servers. A user that you name here is created if it does
@@ -265,8 +265,7 @@ type Kafka struct {
 	// ControllerDataDir is the metadata directory of dedicated controllers.
 	// Defaults to `/var/lib/weir/kafka-controller`.
 	ControllerDataDir string `yaml:"controllerDataDir" json:",omitempty"`
-	// ControllerHeap is the heap size (-Xmx) of dedicated controllers. The default is enough for tens of
-	// thousands of partitions. Defaults to `192m`.
+	// ControllerHeap is the heap size (-Xmx) of dedicated controllers. Defaults to `192m`.
 	ControllerHeap string `yaml:"controllerHeap" number:"text" json:",omitempty"`
 	// Port is the port of the plaintext listener. Defaults to `9092`.
 	Port int `yaml:"port"`
@@ -297,7 +296,7 @@ type Kafka struct {
 	// 6 GB.
 	Heap string `yaml:"heap" number:"text"`
 	// JVMOptions replaces the start script's garbage collector and compiler settings. For example,
-	// `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` halves the startup time at the cost of peak performance. It
+	// `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It
 	// can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data
 	// sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an `ops up` that
 	// changes the brokers creates a missing archive in the background. Optional.
