@@ -2275,7 +2275,7 @@ type ClusterKafka struct {
 	ControllerConfig map[string]string `pulumi:"controllerConfig"`
 	// The metadata directory of dedicated controllers. Defaults to `/var/lib/weir/kafka-controller`.
 	ControllerDataDir *string `pulumi:"controllerDataDir"`
-	// The heap size (-Xmx) of dedicated controllers. The default is enough for tens of thousands of partitions. Defaults to `192m`.
+	// The heap size (-Xmx) of dedicated controllers. Defaults to `192m`.
 	ControllerHeap *string `pulumi:"controllerHeap"`
 	// Maps machine names to the node IDs of dedicated controllers, such as 3001. The IDs must differ from all broker IDs. A controller can share its machine with a broker. If omitted in KRaft mode, the brokers in `voters` are also the controllers (combined mode).
 	Controllers map[string]int `pulumi:"controllers"`
@@ -2289,7 +2289,7 @@ type ClusterKafka struct {
 	ExternalListeners []ClusterExternalListener `pulumi:"externalListeners"`
 	// The JVM heap size (-Xmx), such as `512m`. Defaults to a quarter of the machine's memory, at most 6 GB.
 	Heap *string `pulumi:"heap"`
-	// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` halves the startup time at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an `ops up` that changes the brokers creates a missing archive in the background.
+	// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an `ops up` that changes the brokers creates a missing archive in the background.
 	JvmOptions *string `pulumi:"jvmOptions"`
 	// Defines custom listeners, which replace `port`, `tls` and `security`. They require a cluster without ZooKeeper. The first one is the inter-broker listener. Configure their authentication and encryption under `config`, using Kafka's own settings.
 	Listeners []ClusterListener `pulumi:"listeners"`
@@ -2360,7 +2360,7 @@ type ClusterKafkaArgs struct {
 	ControllerConfig pulumi.StringMapInput `pulumi:"controllerConfig"`
 	// The metadata directory of dedicated controllers. Defaults to `/var/lib/weir/kafka-controller`.
 	ControllerDataDir pulumi.StringPtrInput `pulumi:"controllerDataDir"`
-	// The heap size (-Xmx) of dedicated controllers. The default is enough for tens of thousands of partitions. Defaults to `192m`.
+	// The heap size (-Xmx) of dedicated controllers. Defaults to `192m`.
 	ControllerHeap pulumi.StringPtrInput `pulumi:"controllerHeap"`
 	// Maps machine names to the node IDs of dedicated controllers, such as 3001. The IDs must differ from all broker IDs. A controller can share its machine with a broker. If omitted in KRaft mode, the brokers in `voters` are also the controllers (combined mode).
 	Controllers pulumi.IntMapInput `pulumi:"controllers"`
@@ -2374,7 +2374,7 @@ type ClusterKafkaArgs struct {
 	ExternalListeners ClusterExternalListenerArrayInput `pulumi:"externalListeners"`
 	// The JVM heap size (-Xmx), such as `512m`. Defaults to a quarter of the machine's memory, at most 6 GB.
 	Heap pulumi.StringPtrInput `pulumi:"heap"`
-	// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` halves the startup time at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an `ops up` that changes the brokers creates a missing archive in the background.
+	// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an `ops up` that changes the brokers creates a missing archive in the background.
 	JvmOptions pulumi.StringPtrInput `pulumi:"jvmOptions"`
 	// Defines custom listeners, which replace `port`, `tls` and `security`. They require a cluster without ZooKeeper. The first one is the inter-broker listener. Configure their authentication and encryption under `config`, using Kafka's own settings.
 	Listeners ClusterListenerArrayInput `pulumi:"listeners"`
@@ -2537,7 +2537,7 @@ func (o ClusterKafkaOutput) ControllerDataDir() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *string { return v.ControllerDataDir }).(pulumi.StringPtrOutput)
 }
 
-// The heap size (-Xmx) of dedicated controllers. The default is enough for tens of thousands of partitions. Defaults to `192m`.
+// The heap size (-Xmx) of dedicated controllers. Defaults to `192m`.
 func (o ClusterKafkaOutput) ControllerHeap() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *string { return v.ControllerHeap }).(pulumi.StringPtrOutput)
 }
@@ -2572,7 +2572,7 @@ func (o ClusterKafkaOutput) Heap() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *string { return v.Heap }).(pulumi.StringPtrOutput)
 }
 
-// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` halves the startup time at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an `ops up` that changes the brokers creates a missing archive in the background.
+// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an `ops up` that changes the brokers creates a missing archive in the background.
 func (o ClusterKafkaOutput) JvmOptions() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *string { return v.JvmOptions }).(pulumi.StringPtrOutput)
 }
@@ -2781,7 +2781,7 @@ func (o ClusterKafkaPtrOutput) ControllerDataDir() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// The heap size (-Xmx) of dedicated controllers. The default is enough for tens of thousands of partitions. Defaults to `192m`.
+// The heap size (-Xmx) of dedicated controllers. Defaults to `192m`.
 func (o ClusterKafkaPtrOutput) ControllerHeap() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ClusterKafka) *string {
 		if v == nil {
@@ -2851,7 +2851,7 @@ func (o ClusterKafkaPtrOutput) Heap() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` halves the startup time at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an `ops up` that changes the brokers creates a missing archive in the background.
+// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`). `-XX:SharedArchiveFile=PATH` names a class data sharing archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an `ops up` that changes the brokers creates a missing archive in the background.
 func (o ClusterKafkaPtrOutput) JvmOptions() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ClusterKafka) *string {
 		if v == nil {
@@ -6211,7 +6211,7 @@ type ClusterZooKeeper struct {
 	Heap *string `pulumi:"heap"`
 	// The number of ticks that a follower may take to connect and sync with the leader. Defaults to `5`.
 	InitLimit *int `pulumi:"initLimit"`
-	// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` halves the startup time at the cost of peak performance. It can also contain system properties (`-Dname=value`).
+	// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`).
 	JvmOptions *string `pulumi:"jvmOptions"`
 	// Maps machine names to their myid, from 1 to 255. Defaults to all machines, numbered in order from 1.
 	Members map[string]int `pulumi:"members"`
@@ -6256,7 +6256,7 @@ type ClusterZooKeeperArgs struct {
 	Heap pulumi.StringPtrInput `pulumi:"heap"`
 	// The number of ticks that a follower may take to connect and sync with the leader. Defaults to `5`.
 	InitLimit pulumi.IntPtrInput `pulumi:"initLimit"`
-	// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` halves the startup time at the cost of peak performance. It can also contain system properties (`-Dname=value`).
+	// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`).
 	JvmOptions pulumi.StringPtrInput `pulumi:"jvmOptions"`
 	// Maps machine names to their myid, from 1 to 255. Defaults to all machines, numbered in order from 1.
 	Members pulumi.IntMapInput `pulumi:"members"`
@@ -6390,7 +6390,7 @@ func (o ClusterZooKeeperOutput) InitLimit() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v ClusterZooKeeper) *int { return v.InitLimit }).(pulumi.IntPtrOutput)
 }
 
-// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` halves the startup time at the cost of peak performance. It can also contain system properties (`-Dname=value`).
+// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`).
 func (o ClusterZooKeeperOutput) JvmOptions() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterZooKeeper) *string { return v.JvmOptions }).(pulumi.StringPtrOutput)
 }
@@ -6529,7 +6529,7 @@ func (o ClusterZooKeeperPtrOutput) InitLimit() pulumi.IntPtrOutput {
 	}).(pulumi.IntPtrOutput)
 }
 
-// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` halves the startup time at the cost of peak performance. It can also contain system properties (`-Dname=value`).
+// Replaces the start script's garbage collector and compiler settings. For example, `-XX:+UseSerialGC -XX:TieredStopAtLevel=1` shortens the startup at the cost of peak performance. It can also contain system properties (`-Dname=value`).
 func (o ClusterZooKeeperPtrOutput) JvmOptions() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ClusterZooKeeper) *string {
 		if v == nil {
