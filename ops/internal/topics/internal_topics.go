@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"weir/jobs/clientcert"
+	jobs "weir/jobs/cluster"
 	"weir/ops/internal/app"
 	"weir/ops/internal/topics/reassign"
 	"weir/provision/kafka"
@@ -19,7 +20,7 @@ const InternalReplicas = 3
 // which includes those that are being added.
 const InternalWritePause = "if a partition has fewer than min.insync.replicas, it will reject writes while it is copied, which delays offset commits"
 
-// ReplicateInternal adds replicas to Kafka's internal topics and to the list of client certificates if they were
+// ReplicateInternal adds replicas to Kafka's internal topics, the list of client certificates and the probe topic, if they were
 // created in a smaller cluster. It removes no replica. Its steps are logged as part of the current run.
 func ReplicateInternal(ctx context.Context, a *app.App) error {
 	confirmed := func(reassign.Document, int64) (bool, error) { // only called if there are moves
@@ -38,7 +39,7 @@ func ReplicateInternal(ctx context.Context, a *app.App) error {
 		k := run.Session.Cluster.Kafka
 		wish := reassign.Request{Replicas: min(InternalReplicas, len(k.Brokers)), Kafka: kafka.VersionOrDefault(k.Version), Declared: slices.Collect(maps.Values(k.Brokers))}
 		for _, t := range metadata.Topics {
-			if (t.IsInternal || t.Name == clientcert.Topic) && slices.ContainsFunc(view.Of(t.Name), func(p cluster.Partition) bool { return len(p.Replicas) < wish.Replicas }) {
+			if (t.IsInternal || t.Name == clientcert.Topic || t.Name == jobs.CheckTopic) && slices.ContainsFunc(view.Of(t.Name), func(p cluster.Partition) bool { return len(p.Replicas) < wish.Replicas }) {
 				wish.Topics = append(wish.Topics, t.Name)
 			}
 		}

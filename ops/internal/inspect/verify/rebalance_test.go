@@ -46,8 +46,8 @@ func TestMissingAssignments_CoversEveryBroker(t *testing.T) {
 		found.Partitions = append(found.Partitions, &sarama.PartitionMetadata{ID: int32(i), Replicas: []int32{leader, (leader + 1) % 3}})
 	}
 	got := (&checker{cluster: c}).missingAssignments(found, cluster.Sharing{})
-	if len(got) != 1 || !slices.Equal(got[0], []int32{3, 0, 1}) {
-		t.Errorf("got %v, want a partition that broker 3 leads", got)
+	if len(got) != 1 || !slices.Equal(got[0], []int32{3, 0}) {
+		t.Errorf("got %v, want a partition that broker 3 leads, with the topic's two replicas", got)
 	}
 	if got := (&checker{cluster: c}).missingAssignments(&sarama.TopicMetadata{}, cluster.Sharing{}); len(got) != 4 {
 		t.Errorf("of no topic: got %v, want a partition for each broker", got)

@@ -171,13 +171,19 @@ func leadersOf(t *sarama.TopicMetadata) (leaders map[int32]int32, moved []int32)
 
 // missingAssignments returns the replica assignment of a new partition for each broker that is not the
 // preferred leader of any partition. This happens if a broker was added later, or was drained and lost its
-// partition.
+// partition. Kafka requires the replication factor of the first partition, which may come from a smaller cluster.
 func (c *checker) missingAssignments(found *sarama.TopicMetadata, sharing cluster.Sharing) [][]int32 {
-	return slices.DeleteFunc(c.assignment(sharing), func(wanted []int32) bool {
+	missing := slices.DeleteFunc(c.assignment(sharing), func(wanted []int32) bool {
 		return slices.ContainsFunc(found.Partitions, func(p *sarama.PartitionMetadata) bool {
 			return len(p.Replicas) > 0 && p.Replicas[0] == wanted[0]
 		})
 	})
+	if factor := len(replicasOf(found)[0]); factor > 0 {
+		for i, replicas := range missing {
+			missing[i] = replicas[:min(len(replicas), factor)]
+		}
+	}
+	return missing
 }
 
 // createOrExtendTopic creates the topic with the given assignment, or adds those partitions if it exists.
