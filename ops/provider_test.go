@@ -5,6 +5,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -20,8 +21,9 @@ func TestProvider_ExitsWithEngine(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer engine.Close()
+	output := filepath.Join(t.TempDir(), "port")
 	// The shell plays the engine: it starts the provider, prints its PID and waits.
-	cmd := exec.Command("sh", "-c", `"$0" "$1" >/dev/null & echo $!; wait`, programs.Provider, engine.Addr().String())
+	cmd := exec.Command("sh", "-c", `"$0" "$1" >"$2" & echo $!; wait`, programs.Provider, engine.Addr().String(), output)
 	cmd.Env = append(os.Environ(), "HOME="+t.TempDir())
 	stdout, err := cmd.StdoutPipe()
 	if err != nil {
@@ -40,6 +42,13 @@ func TestProvider_ExitsWithEngine(t *testing.T) {
 		return err == nil && !strings.Contains(string(stat), ") Z ")
 	}
 	t.Cleanup(func() { _ = syscall.Kill(pid, syscall.SIGKILL) })
+	for end := time.Now().Add(time.Minute); running(); time.Sleep(100 * time.Millisecond) { // the provider prints its port once it serves
+		if port, _ := os.ReadFile(output); len(port) > 0 {
+			break
+		} else if time.Now().After(end) {
+			t.Fatal("the provider did not start within a minute")
+		}
+	}
 	time.Sleep(1500 * time.Millisecond) // the provider must not exit before its engine
 	if !running() {
 		t.Fatal("the provider ended before its engine")
