@@ -40,7 +40,7 @@ func measureKRaft(ctx context.Context, l *lab) (findings, error) {
 	return findings{rows: []*measurement{kraft.installs, zk.installs, kraft.rolls, zk.rolls, kraft.pauses, zk.pauses}}, s.reset(ctx)
 }
 
-// measureMigration migrates clusters from ZooKeeper, and compares the longest write pause with that of a rolling restart.
+// measureMigration migrates clusters from ZooKeeper, and compares the longest write pause with the pause in a rolling restart.
 func measureMigration(ctx context.Context, l *lab) (findings, error) {
 	s, err := l.site(ctx)
 	if err != nil {

@@ -40,7 +40,7 @@ func measureTopics(ctx context.Context, l *lab) (findings, error) {
 	return measureSizes(ctx, l, size{3, 200}, size{3, 2000})
 }
 
-// measureMachines compares 3 and 30 machines. They have few topics, whose cost would hide that of the machines.
+// measureMachines compares 3 and 30 machines. They have few topics, whose cost would hide the machines' cost.
 func measureMachines(ctx context.Context, l *lab) (findings, error) {
 	return measureSizes(ctx, l, size{3, 20}, size{30, 20})
 }

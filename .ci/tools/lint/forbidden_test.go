@@ -28,6 +28,7 @@ var (
 var exempt = []string{
 	"Additional Commands",                            // printed by cobra
 	"Seq Scan",                                       // printed by PostgreSQL
+	"change Kafka",                                   // an action and a resource type in a plan
 	"remove data", "remove directory", "remove file", // a step's action and kind, which are stable JSON values
 }
 

@@ -141,7 +141,7 @@ func (r *run) format(ctx context.Context, n *NodeState) error {
 
 // addVoters adds every running controller to the quorum. That includes survivors other than the seed.
 func (r *run) addVoters(ctx context.Context) error {
-	voters := filter(r.members(), func(n *NodeState) bool { return n.Controller && !r.mayLackRole(n) })
+	voters := filter(r.members(), func(n *NodeState) bool { return n.Controller && !r.rolePending(n) })
 	controllers := r.storageNodes(voters)
 	roll := rolling.Roll{Admin: r.admin, Mode: rolling.ManagedVoters, Brokers: controllers.IDs, Disks: controllers.Disks, Formatting: controllers.Formatting}
 	err := r.wait(ctx, "the controllers to become voters", filter(r.rejoining(), isLost), func(ctx context.Context) error {

@@ -81,9 +81,9 @@ func (p *Plan) useInstalledRoles() (absent []*NodeState) {
 	return absent
 }
 
-// mayLackRole reports whether the node's process may be older than the controller role in its file, so that it cannot become a
+// rolePending reports whether the node's process may be older than the controller role in its file, so that it cannot become a
 // voter. ops up restarts it, and adds it to the quorum.
-func (p *Plan) mayLackRole(n *NodeState) bool {
+func (p *Plan) rolePending(n *NodeState) bool {
 	return n.promoted && !n.Lost && n != p.Seed && !p.votes(n)
 }
 
