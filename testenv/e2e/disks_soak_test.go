@@ -90,7 +90,7 @@ func (c disksCluster) pids(t *testing.T) (all []string) {
 }
 
 func (c disksCluster) upgradeWeir(t *testing.T) {
-	c.usePrograms(t, releasedPrograms(t))
+	c.usePrograms(t, programsAt(t, "0f5a0cca")) // a release that did not record mounts
 	c.apply(t, disksMachines)
 	for n := 1; n <= 3; n++ {
 		on(t, c.machine(n), fmt.Sprintf(newDisk, "2g"))

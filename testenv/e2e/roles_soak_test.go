@@ -36,10 +36,16 @@ func (c procedureCluster) onFirst(t *testing.T, machines int, script string) (al
 // WEIR_E2E_RELEASED names a checkout in which it has been built.
 func releasedPrograms(t *testing.T) string {
 	t.Helper()
+	return programsAt(t, "")
+}
+
+// programsAt is like releasedPrograms, but builds the given commit unless that is empty.
+func programsAt(t *testing.T, commit string) string {
+	t.Helper()
 	dir := os.Getenv("WEIR_E2E_RELEASED")
 	if dir == "" {
 		dir = t.TempDir()
-		build := exec.CommandContext(t.Context(), "sh", "-ec", `git archive "$(sed -n 's/^RELEASED := //p' Makefile)" | tar -x -C "$0"; make -C "$0" build`, dir)
+		build := exec.CommandContext(t.Context(), "sh", "-ec", `git archive "${1:-$(sed -n 's/^RELEASED := //p' Makefile)}" | tar -x -C "$0"; make -C "$0" build`, dir, commit)
 		build.Dir = repositoryOf(t)
 		if out, err := build.CombinedOutput(); err != nil {
 			t.Fatalf("building the released version: %v\n%s", err, out)
