@@ -13,7 +13,7 @@ SUITES := cluster procedures adopt package machines secured kraft component pulu
 SUITE  ?= $(SUITES)
 SCENARIO ?=
 ARCHS := amd64 arm64
-JOBS  := ./jobs/cmd/weir-producer ./jobs/cmd/weir-popularity ./jobs/cmd/weir-exporter
+JOBS  := ./jobs/cmd/...
 SPARK_JOB := bin/jobs/weir-popularity-spark.jar
 LINT  := go tool -modfile=.ci/tools/lint/go.mod
 # All packages except those whose tests need containers.

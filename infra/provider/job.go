@@ -64,6 +64,12 @@ type JobArgs struct {
 	After []string `pulumi:"after,optional"`
 	// The TCP ports that the job listens on.
 	Ports []int `pulumi:"ports,optional"`
+	// The system user that runs the job. It defaults to weir-job.
+	User *string `pulumi:"user,optional"`
+	// A value that the program reads from the file "secret" in $CREDENTIALS_DIRECTORY.
+	Secret *string `pulumi:"secret,optional" provider:"secret"`
+	// Further directories that the job owns and writes to. They are deleted only with deleteData.
+	DataDirs []string `pulumi:"dataDirs,optional"`
 }
 
 // JobState holds the stored state of a job.

@@ -1,6 +1,9 @@
 package stack
 
-import "weir/infra/internal/config"
+import (
+	"weir/infra/internal/catalog"
+	"weir/infra/internal/config"
+)
 
 // Secret is a string that is redacted when it is formatted, encoded or logged. Use Reveal to get its value.
 type Secret = config.Secret
@@ -22,4 +25,10 @@ func SettingOf(key string) string { return config.SettingOf(key) }
 
 // UsedSecrets returns the sorted keys of the secrets that an update reads, without their namespace. A user's password is
 // listed even if it is not set.
-func (c Config) UsedSecrets() []string { return config.Config(c).UsedSecrets() }
+func (c Config) UsedSecrets() []string { return catalog.UsedSecrets(config.Config(c)) }
+
+// ComponentSecretPrefixes returns the key prefixes of the optional components' secrets, such as "connect.".
+func ComponentSecretPrefixes() []string { return catalog.SecretPrefixes() }
+
+// IsComponentSecret reports whether a key consists of one of the [ComponentSecretPrefixes] and a name.
+func IsComponentSecret(key string) bool { return catalog.IsComponentSecret(key) }

@@ -100,7 +100,7 @@ type (
 	Settings = config.Settings
 	// Tunable is either a value or `keep`, which leaves the machine's current value unchanged.
 	Tunable = config.Tunable
-	// Duration is a length of time in Go syntax, such as "5s" or "250ms".
+	// Duration is a length of time in Go syntax, such as "5s" or "250ms", or in days, such as "30d".
 	Duration = config.Duration
 	// Bytes is an amount of memory, given in bytes or with a unit, such as "512m" or "2g".
 	Bytes = config.Bytes

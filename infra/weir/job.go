@@ -28,6 +28,8 @@ type Job struct {
 	Cluster pulumi.StringOutput `pulumi:"cluster"`
 	// The SSH connection settings for the machine.
 	Connection ConnectionOutput `pulumi:"connection"`
+	// Further directories that the job owns and writes to. They are deleted only with deleteData.
+	DataDirs pulumi.StringArrayOutput `pulumi:"dataDirs"`
 	// Whether deleting the job also deletes its state directory on the machine.
 	DeleteData pulumi.BoolPtrOutput `pulumi:"deleteData"`
 	// Computed: the digest of the release.
@@ -46,10 +48,14 @@ type Job struct {
 	Name pulumi.StringOutput `pulumi:"name"`
 	// The TCP ports that the job listens on.
 	Ports pulumi.IntArrayOutput `pulumi:"ports"`
+	// A value that the program reads from the file "secret" in $CREDENTIALS_DIRECTORY.
+	Secret pulumi.StringPtrOutput `pulumi:"secret"`
 	// The reason that the last change did not finish. The next update resumes it.
 	Unfinished pulumi.StringPtrOutput `pulumi:"unfinished"`
 	// The name of the systemd service.
 	Unit pulumi.StringOutput `pulumi:"unit"`
+	// The system user that runs the job. It defaults to weir-job.
+	User pulumi.StringPtrOutput `pulumi:"user"`
 	// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 	Waiting pulumi.StringMapOutput `pulumi:"waiting"`
 }
@@ -76,6 +82,13 @@ func NewJob(ctx *pulumi.Context,
 	if args.Name == nil {
 		return nil, errors.New("invalid value for required argument 'Name'")
 	}
+	if args.Secret != nil {
+		args.Secret = pulumi.ToSecret(args.Secret).(pulumi.StringPtrInput)
+	}
+	secrets := pulumi.AdditionalSecretOutputs([]string{
+		"secret",
+	})
+	opts = append(opts, secrets)
 	replaceOnChanges := pulumi.ReplaceOnChanges([]string{
 		"name",
 	})
@@ -123,6 +136,8 @@ type jobArgs struct {
 	Cluster string `pulumi:"cluster"`
 	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
+	// Further directories that the job owns and writes to. They are deleted only with deleteData.
+	DataDirs []string `pulumi:"dataDirs"`
 	// Whether deleting the job also deletes its state directory on the machine.
 	DeleteData *bool `pulumi:"deleteData"`
 	// Computed: the digest of the release.
@@ -137,6 +152,10 @@ type jobArgs struct {
 	Name string `pulumi:"name"`
 	// The TCP ports that the job listens on.
 	Ports []int `pulumi:"ports"`
+	// A value that the program reads from the file "secret" in $CREDENTIALS_DIRECTORY.
+	Secret *string `pulumi:"secret"`
+	// The system user that runs the job. It defaults to weir-job.
+	User *string `pulumi:"user"`
 }
 
 // The set of arguments for constructing a Job resource.
@@ -151,6 +170,8 @@ type JobArgs struct {
 	Cluster pulumi.StringInput
 	// The SSH connection settings for the machine.
 	Connection ConnectionInput
+	// Further directories that the job owns and writes to. They are deleted only with deleteData.
+	DataDirs pulumi.StringArrayInput
 	// Whether deleting the job also deletes its state directory on the machine.
 	DeleteData pulumi.BoolPtrInput
 	// Computed: the digest of the release.
@@ -165,6 +186,10 @@ type JobArgs struct {
 	Name pulumi.StringInput
 	// The TCP ports that the job listens on.
 	Ports pulumi.IntArrayInput
+	// A value that the program reads from the file "secret" in $CREDENTIALS_DIRECTORY.
+	Secret pulumi.StringPtrInput
+	// The system user that runs the job. It defaults to weir-job.
+	User pulumi.StringPtrInput
 }
 
 func (JobArgs) ElementType() reflect.Type {
@@ -234,6 +259,11 @@ func (o JobOutput) Connection() ConnectionOutput {
 	return o.ApplyT(func(v *Job) ConnectionOutput { return v.Connection }).(ConnectionOutput)
 }
 
+// Further directories that the job owns and writes to. They are deleted only with deleteData.
+func (o JobOutput) DataDirs() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v *Job) pulumi.StringArrayOutput { return v.DataDirs }).(pulumi.StringArrayOutput)
+}
+
 // Whether deleting the job also deletes its state directory on the machine.
 func (o JobOutput) DeleteData() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Job) pulumi.BoolPtrOutput { return v.DeleteData }).(pulumi.BoolPtrOutput)
@@ -279,6 +309,11 @@ func (o JobOutput) Ports() pulumi.IntArrayOutput {
 	return o.ApplyT(func(v *Job) pulumi.IntArrayOutput { return v.Ports }).(pulumi.IntArrayOutput)
 }
 
+// A value that the program reads from the file "secret" in $CREDENTIALS_DIRECTORY.
+func (o JobOutput) Secret() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *Job) pulumi.StringPtrOutput { return v.Secret }).(pulumi.StringPtrOutput)
+}
+
 // The reason that the last change did not finish. The next update resumes it.
 func (o JobOutput) Unfinished() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Job) pulumi.StringPtrOutput { return v.Unfinished }).(pulumi.StringPtrOutput)
@@ -287,6 +322,11 @@ func (o JobOutput) Unfinished() pulumi.StringPtrOutput {
 // The name of the systemd service.
 func (o JobOutput) Unit() pulumi.StringOutput {
 	return o.ApplyT(func(v *Job) pulumi.StringOutput { return v.Unit }).(pulumi.StringOutput)
+}
+
+// The system user that runs the job. It defaults to weir-job.
+func (o JobOutput) User() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *Job) pulumi.StringPtrOutput { return v.User }).(pulumi.StringPtrOutput)
 }
 
 // The machines that missed the last change, each with the reason. The next update that can reach them applies it.

@@ -28,9 +28,10 @@ func declaredServices(c inventory.Cluster, machine string) (all []inventory.Serv
 // savedInputs holds the resource's inputs that locate its data.
 type savedInputs struct {
 	component.Node
-	Name string `json:"name"`
+	Name     string   `json:"name"`
+	DataDirs []string `json:"dataDirs"`
 }
 
 func (in savedInputs) placement() []component.Placement {
-	return []component.Placement{{Node: in.Node, DataDirs: []string{Spec{Name: in.Name}.WithDefaults().StateDir}}}
+	return []component.Placement{{Node: in.Node, DataDirs: append([]string{Spec{Name: in.Name}.WithDefaults().StateDir}, in.DataDirs...)}}
 }

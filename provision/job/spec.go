@@ -56,6 +56,10 @@ type Spec struct {
 	// certificate and the brokers' CA certificate. The format is PEM, or Java client properties if JVM is set.
 	// It is empty for an unauthenticated cluster.
 	Login string
+	// Secret is passed to the program as the systemd credential "secret".
+	Secret string
+	// DataDirs are further directories that the job owns and writes to. They are treated like StateDir.
+	DataDirs []string
 }
 
 // User returns the Kafka user name of a job in a secured cluster.
@@ -68,6 +72,19 @@ func (s Spec) credentialsFile() string {
 		name = "kafka.properties"
 	}
 	return "/etc/weir/job-" + s.Name + "/" + name
+}
+
+// SecretFile returns the path of the file that holds s.Secret.
+func (s Spec) SecretFile() string { return path.Dir(s.credentialsFile()) + "/secret" }
+
+// credentials returns the files that systemd passes to the program.
+func (s Spec) credentials() (files []machine.File) {
+	for _, f := range [][2]string{{s.credentialsFile(), s.Login}, {s.SecretFile(), s.Secret}} {
+		if f[1] != "" {
+			files = append(files, machine.File{Path: f[0], Owner: "root", Group: "root", Mode: 0o400, Content: f[1], Secret: true})
+		}
+	}
+	return files
 }
 
 // Unit returns the name of the job's systemd unit.
@@ -125,6 +142,9 @@ func Validate(s Spec) problem.List {
 	if s.Name != "" {
 		layout.CheckPath("stateDir", s.StateDir, &p)
 	}
+	for i, dir := range s.DataDirs {
+		layout.CheckPath(fmt.Sprintf("dataDirs[%d]", i), dir, &p)
+	}
 	return p
 }
 
@@ -148,10 +168,13 @@ func State(s Spec) (machine.State, error) {
 	}
 	s = s.WithDefaults()
 	unit := s.service().File(s.Unit())
-	directories := []machine.Directory{{Path: s.StateDir, Owner: s.User, Group: s.User, Mode: 0o750, Data: true}}
-	if s.Login != "" {
+	var directories []machine.Directory
+	for _, dir := range append([]string{s.StateDir}, s.DataDirs...) {
+		directories = append(directories, machine.Directory{Path: dir, Owner: s.User, Group: s.User, Mode: 0o750, Data: true})
+	}
+	if credentials := s.credentials(); len(credentials) > 0 {
 		directories = append(directories, machine.Directory{Path: path.Dir(s.credentialsFile()), Owner: "root", Group: "root", Mode: 0o700})
-		s.Files = append(slices.Clip(s.Files), machine.File{Path: s.credentialsFile(), Owner: "root", Group: "root", Mode: 0o400, Content: s.Login, Secret: true})
+		s.Files = slices.Concat(s.Files, credentials)
 	}
 	watches := []string{unit.Path, s.Release.Link()}
 	for _, f := range s.Files {
@@ -184,8 +207,8 @@ func (s Spec) service() systemd.Service {
 		command = []string{s.Release.Link() + "/" + s.Binary}
 	}
 	var credentials []systemd.Credential
-	if s.Login != "" {
-		credentials = append(credentials, systemd.Credential{Name: path.Base(s.credentialsFile()), Path: s.credentialsFile()})
+	for _, f := range s.credentials() {
+		credentials = append(credentials, systemd.Credential{Name: path.Base(f.Path), Path: f.Path})
 	}
 	return systemd.Service{
 		Credentials:  credentials,
@@ -196,7 +219,7 @@ func (s Spec) service() systemd.Service {
 		Environment:  s.Environment,
 		Directory:    s.StateDir,
 		Reads:        append([]string{s.Release.Root}, s.Reads...),
-		Writes:       append([]string{s.StateDir}, s.Writes...),
+		Writes:       slices.Concat([]string{s.StateDir}, s.DataDirs, s.Writes),
 		OpenFiles:    openFiles,
 		StopTimeout:  stopTimeout,
 		RestartDelay: restartDelay,

@@ -89,15 +89,15 @@ func Subjects(c config.Config, root string) ([]preflight.Subject, error) {
 // Declarations returns the functions that declare the config's resources. They are in the order of the resource
 // types, so that each resource is declared after its dependencies.
 func Declarations(c config.Config) []declare.Func {
-	byKind := map[string]declare.Func{}
+	byKind := map[string][]declare.Func{}
 	for _, comp := range Configured(c) {
-		maps.Copy(byKind, comp.Resources())
+		for kind, f := range comp.Resources() {
+			byKind[kind] = append(byKind[kind], f)
+		}
 	}
 	var all []declare.Func
 	for _, r := range shared.Resources() {
-		if f, configured := byKind[r.Kind]; configured {
-			all = append(all, f)
-		}
+		all = append(all, byKind[r.Kind]...)
 	}
 	return all
 }

@@ -791,7 +791,7 @@ type Settings map[string]string
 // Tunable is either a value or `keep`, which leaves the machine's current value unchanged.
 type Tunable string
 
-// Duration is a length of time in Go syntax, such as "5s" or "250ms".
+// Duration is a length of time in Go syntax, such as "5s" or "250ms", or in days, such as "30d".
 type Duration time.Duration
 
 // Bytes is an amount of memory, given in bytes or with a unit, such as "512m" or "2g".

@@ -8,7 +8,6 @@ import (
 	"weir/provision/connect"
 	"weir/provision/connect/connector"
 	"weir/provision/kafka"
-	"weir/provision/problem"
 )
 
 // KeyConnect is the key prefix for the secrets of connectors and mirrors, such as connect.ordersDb.
@@ -33,20 +32,6 @@ func (c Config) ConnectorSet() (s connector.Set) {
 		s.Mirrors = append(s.Mirrors, one)
 	}
 	return s
-}
-
-// LoadConnectSecrets fills ConnectSecrets. get returns the value of a secret by its key, or "" if it is not set.
-func (c *Config) LoadConnectSecrets(get func(key string) string) error {
-	var problems problem.List
-	for _, name := range c.ConnectorSet().SecretNames() {
-		if c.ConnectSecrets == nil {
-			c.ConnectSecrets = map[string]Secret{}
-		}
-		if c.ConnectSecrets[name] = NewSecret(get(KeyConnect + name)); !c.ConnectSecrets[name].Set() {
-			problems.Add("connect", "secret %s is not set; run `ops secret set %s%[1]s`", name, KeyConnect)
-		}
-	}
-	return problems.Err()
 }
 
 // ConnectCreates reports whether the connect section implies a topic that was found in the cluster. Declaring a

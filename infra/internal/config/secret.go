@@ -2,7 +2,6 @@ package config
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 )
 
@@ -99,8 +98,8 @@ func (s *Secrets) Put(key string, value Secret) bool {
 	return true
 }
 
-// UsedSecrets returns the keys of the secrets that an update reads. A user's password is listed even if it is not set.
-func (c Config) UsedSecrets() (keys []string) {
+// CoreSecrets returns the keys of the secrets for SSH, Kafka and the users. A user's password is listed even if it is not set.
+func (c Config) CoreSecrets() (keys []string) {
 	if c.ContainerCount() < len(c.Machines) { // containers have generated keys
 		for key, used := range map[string]bool{
 			keySSHPrivateKey: c.Secrets.SSHPrivateKey.Set() && c.SSH.PrivateKeyFile == "",
@@ -121,9 +120,5 @@ func (c Config) UsedSecrets() (keys []string) {
 	for name := range c.Users {
 		keys = append(keys, KeyPassword+name)
 	}
-	for _, name := range c.ConnectorSet().SecretNames() {
-		keys = append(keys, KeyConnect+name)
-	}
-	slices.Sort(keys)
 	return keys
 }

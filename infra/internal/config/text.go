@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -17,8 +18,15 @@ func (t *Tunable) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// UnmarshalText parses a duration in Go syntax.
+const day = Duration(24 * time.Hour)
+
+// UnmarshalText parses a duration in Go syntax, or a whole number of days.
 func (d *Duration) UnmarshalText(text []byte) error {
+	number, inDays := strings.CutSuffix(string(text), "d")
+	if days, err := strconv.ParseUint(number, 10, 16); inDays && err == nil {
+		*d = Duration(days) * day
+		return nil
+	}
 	v, err := time.ParseDuration(string(text))
 	if err != nil {
 		return fmt.Errorf(`invalid duration %q; use a number with a unit, such as "5s" or "250ms"`, text)
@@ -28,7 +36,12 @@ func (d *Duration) UnmarshalText(text []byte) error {
 }
 
 // MarshalText is the inverse of UnmarshalText.
-func (d Duration) MarshalText() ([]byte, error) { return []byte(time.Duration(d).String()), nil }
+func (d Duration) MarshalText() ([]byte, error) {
+	if d > 0 && d%day == 0 && d/day <= math.MaxUint16 {
+		return fmt.Appendf(nil, "%dd", d/day), nil
+	}
+	return []byte(time.Duration(d).String()), nil
+}
 
 // UnmarshalText parses a number of bytes with an optional k, m or g suffix for powers of 1024.
 func (b *Bytes) UnmarshalText(text []byte) error {

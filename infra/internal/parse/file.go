@@ -53,7 +53,7 @@ func parseFile(src config.Source, file []byte) (config.Config, problem.List) {
 		case config.SettingOf(key) != "":
 			problems = append(problems, checkSecret(key, value)...)
 			src.KafkaSecrets[config.SettingOf(key)] = config.NewSecret(config.Redacted)
-		case config.ConnectSecretOf(key) != "":
+		case catalog.IsComponentSecret(key):
 			problems = append(problems, checkSecret(key, value)...)
 		default:
 			problems = append(problems, UnknownKeys(key)...)

@@ -35,7 +35,7 @@ func Parse(src config.Source, c Secrets) (config.Config, error) {
 		return parsed, err
 	}
 	values := map[string]string{}
-	for _, key := range parsed.UsedSecrets() {
+	for _, key := range catalog.UsedSecrets(parsed) {
 		if values[key], err = c.Get(key); err != nil {
 			return parsed, err
 		}
@@ -58,6 +58,6 @@ func Parse(src config.Source, c Secrets) (config.Config, error) {
 			parsed.Passwords[name] = config.NewSecret(v)
 		}
 	}
-	err = parsed.LoadConnectSecrets(func(key string) string { return values[key] })
+	err = catalog.LoadSecrets(&parsed, values)
 	return parsed, err
 }

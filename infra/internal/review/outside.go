@@ -9,6 +9,7 @@ import (
 
 	"gopkg.in/yaml.v3"
 
+	"weir/infra/internal/catalog"
 	"weir/infra/internal/config"
 	"weir/provision/release"
 	"weir/provision/secretref"
@@ -65,7 +66,7 @@ func outsideDifference(key, action string) Difference {
 		return unknown(key, action, "Pulumi interprets this key")
 	case config.SettingOf(name) != "":
 		d.Effect, d.Restarts = config.Rolls, true
-	case config.ConnectSecretOf(name) != "":
+	case catalog.IsComponentSecret(name):
 		d.Restarts = true
 	}
 	return d

@@ -3,6 +3,7 @@
 package components
 
 import (
+	"context"
 	"slices"
 
 	"weir/ops/internal/components/connect"
@@ -10,6 +11,7 @@ import (
 	"weir/ops/internal/components/hdfs"
 	"weir/ops/internal/components/monitoring"
 	"weir/ops/internal/components/spark"
+	"weir/ops/internal/connection"
 )
 
 // All returns the optional components in dependency order.
@@ -35,4 +37,19 @@ func JobsOf(kind string) *descriptor.Jobs {
 		}
 	}
 	return nil
+}
+
+// DeletionNotes returns the notes of the cluster's components about topics that are about to be deleted.
+func DeletionNotes(ctx context.Context, s *connection.Session, topics ...string) (notes []string) {
+	for _, c := range All() {
+		if c.DeletionNotes != nil && c.Declared(s.Cluster) {
+			notes = append(notes, c.DeletionNotes(ctx, s, topics)...)
+		}
+	}
+	return notes
+}
+
+// WithCommand returns the components that define a command.
+func WithCommand() []descriptor.Component {
+	return slices.DeleteFunc(All(), func(c descriptor.Component) bool { return c.Command == nil })
 }

@@ -8,6 +8,7 @@ import (
 
 	"weir/ops/internal/access"
 	"weir/ops/internal/app"
+	"weir/ops/internal/components"
 	"weir/ops/internal/connectors"
 	"weir/ops/internal/inspect"
 	"weir/ops/internal/machines"
@@ -33,7 +34,7 @@ func addCommands(root *cobra.Command, a *app.App) {
 		{"Stack configuration", stacks.Commands(a)},
 		{"Cluster changes", append(up.Commands(a), quorum.Commands(a)...)},
 		{"Cluster status and diagnostics", inspect.Commands(a)},
-		{"Topics, consumer groups, records and configs", topics.Commands(a)},
+		{"Topics, consumer groups, records and configs", append(topics.Commands(a), componentCommands(a)...)},
 		{"Connectors and mirrors", connectors.Commands(a)},
 		{"Users and ACLs", access.Commands(a)},
 		{"Machines and services", machines.Commands(a)},
@@ -52,6 +53,20 @@ func addCommands(root *cobra.Command, a *app.App) {
 	root.ValidArgsFunction = func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		return nil, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveKeepOrder
 	}
+}
+
+func componentCommands(a *app.App) (all []*cobra.Command) {
+	for _, c := range components.WithCommand() {
+		all = append(all, c.Command(a))
+	}
+	return all
+}
+
+func componentCommandNames() (all []string) {
+	for _, c := range components.WithCommand() {
+		all = append(all, c.Name)
+	}
+	return all
 }
 
 // commandList returns the grouped list of commands as Markdown, for the ops man page.

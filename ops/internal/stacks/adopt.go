@@ -147,7 +147,7 @@ func (a commands) storeSecrets(ctx context.Context, p drive.Project, settings ma
 	}
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
 		key := name
-		if stack.ConnectSecretOf(name) == "" {
+		if !stack.IsComponentSecret(name) {
 			key = "kafka." + name
 		}
 		if err := s.SetSecret(ctx, key, settings[name]); errors.As(err, new(*drive.ReferenceError)) {

@@ -69,6 +69,7 @@ Afterwards, set the secrets again and run ops up, which rebuilds the state from 
 
 func (a commands) setSecretCommand() *cobra.Command {
 	names := strings.Join(stack.SecretKeys(), ", ")
+	ofComponents := strings.Join(stack.ComponentSecretPrefixes(), "NAME or ") + "NAME"
 	return &cobra.Command{
 		Use:   "set NAME",
 		Short: "Set a secret from a prompt or from standard input",
@@ -78,7 +79,7 @@ You can set secrets before the stack file exists, because ops init and ops adopt
 
 Valid names: ` + names + `,
 password.USER for a user's password in a secured cluster, kafka.SETTING for a setting that is
-listed in kafka.secrets, and connect.NAME for a secret that a connector or mirror refers to.
+listed in kafka.secrets, and ` + ofComponents + ` for a secret of that component.
 
 A secret can also be a reference to an environment variable, a file or a command. Write such a
 reference in the stack file (docs/ssh.md#secret-references).`,
@@ -88,9 +89,9 @@ reference in the stack file (docs/ssh.md#secret-references).`,
 		ValidArgs: stack.SecretKeys(),
 		RunE: func(c *cobra.Command, args []string) error {
 			name := strings.TrimPrefix(args[0], "weir:")
-			if !slices.Contains(stack.SecretKeys(), name) && stack.PasswordOf(name)+stack.SettingOf(name)+stack.ConnectSecretOf(name) == "" {
+			if !slices.Contains(stack.SecretKeys(), name) && stack.PasswordOf(name)+stack.SettingOf(name) == "" && !stack.IsComponentSecret(name) {
 				return exit.Usage(hint.Wrap(fmt.Errorf("unknown secret %q", name),
-					"the valid names are %s, password.USER, kafka.SETTING and connect.NAME", names))
+					"the valid names are %s, password.USER, kafka.SETTING and %s", names, ofComponents))
 			}
 			s, err := a.projectStack()
 			if err != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
+	"weir/ops/internal/components"
 	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/topics/topic"
@@ -47,6 +48,9 @@ func (a commands) deleteTopic(ctx context.Context, s *connection.Session, k *app
 		phrase.Count(len(d.Partitions), "partition"), phrase.Count(int(records), "offset"), table.Bytes(bytes))
 	for _, j := range jobsOf(s.Cluster, name) {
 		a.Console.Warn(fmt.Sprintf("job %s on %s uses this topic", j.Name, j.Machine))
+	}
+	for _, note := range components.DeletionNotes(ctx, s, name) {
+		a.Console.Note(note)
 	}
 	err = a.ConfirmDeclared(k, s.Cluster, name, "if you delete it manually, the next `ops up` recreates it empty; to delete it permanently, set deleteData: "+
 		"true on the topic and run `ops up`, then remove the topic from the stack file and run `ops up` again")

@@ -122,3 +122,12 @@ func impliedTopics(c config.Config) (all []kafka.Topic) {
 	}
 	return all
 }
+
+// Secrets implements [component.SecretHolder].
+func (Component) Secrets() component.Secrets {
+	return component.Secrets{
+		Prefix: config.KeyConnect, Section: "connect",
+		Names:  func(c config.Config) []string { return c.ConnectorSet().SecretNames() },
+		Values: func(c *config.Config) *map[string]config.Secret { return &c.ConnectSecrets },
+	}
+}

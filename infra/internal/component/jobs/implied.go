@@ -1,8 +1,10 @@
 package jobs
 
 import (
+	"weir/infra/internal/carry"
 	"weir/infra/internal/component"
 	"weir/infra/internal/config"
+	"weir/provision/job"
 	"weir/provision/kafka/access"
 )
 
@@ -20,6 +22,14 @@ type ImpliedJob struct {
 	Ports []int
 	// Permissions holds the access that the job needs in a secured cluster.
 	Permissions access.Permissions
+	// Extra holds the settings that declared jobs do not have, such as a secret.
+	Extra job.Spec
+}
+
+func (j ImpliedJob) spec(c config.Config) job.Spec {
+	s := specOf(c, j.Job, j.Ports)
+	carry.Copy(&s, j.Extra)
+	return s
 }
 
 // Implied returns the implied jobs that run on the cluster. Like all jobs, they require Kafka.

@@ -74,7 +74,7 @@ func (comp Component) States(c config.Config) (all []component.States, _ error) 
 		all = append(all, component.States{j.Machine: state})
 	}
 	for _, implied := range comp.Implied(c) {
-		state, err := job.State(specOf(c, implied.Job, implied.Ports))
+		state, err := job.State(implied.spec(c))
 		if err != nil {
 			return nil, err
 		}

@@ -125,16 +125,18 @@ func specOf(c config.Config, j config.Job, ports []int) job.Spec {
 // declareNativeJobs declares the native jobs in the jobs section.
 func declareNativeJobs(d *declare.Declaration) error {
 	return DeclareEach(d, native{}, func(index int, flags []string) error {
-		return DeclareNative(d, d.Config.Jobs[index], portsOf(d.Config, index), flags, d.Entities...)
+		return DeclareNative(d, ImpliedJob{Job: d.Config.Jobs[index], Ports: portsOf(d.Config, index)}, flags, d.Entities...)
 	})
 }
 
 // DeclareNative declares a built-in job with the given flags.
-func DeclareNative(d *declare.Declaration, j config.Job, ports []int, flags []string, depends ...pulumi.Resource) error {
+func DeclareNative(d *declare.Declaration, of ImpliedJob, flags []string, depends ...pulumi.Resource) error {
+	j := of.Job
 	args := &weir.JobArgs{
 		Connection: d.Connection(j.Machine), Binary: pulumi.String(binaryPath(d.Config, d.Root, j)), Args: pulumi.ToStringArray(flags), Login: d.Login(j),
+		Secret: declare.Secret(of.Extra.Secret),
 	}
-	carry.Copy(args, specOf(d.Config, j, ports))
+	carry.Copy(args, of.spec(d.Config))
 	program, err := weir.NewJob(d.Context, d.Name(j.Name), args, d.Options(j.Machine, depends...)...)
 	if err == nil {
 		d.OutputDependencies = append(d.OutputDependencies, program.URN())

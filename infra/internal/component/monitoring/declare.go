@@ -61,7 +61,7 @@ func (comp Component) declareServer(d *declare.Declaration) error {
 		return nil
 	}
 	for _, e := range exporters(d.Config) {
-		if err := jobs.DeclareNative(d, e.Job, []int{e.port}, comp.exporterFlags(d.Config, e), append(slices.Clip(d.Entities), d.Brokers)...); err != nil {
+		if err := jobs.DeclareNative(d, jobs.ImpliedJob{Job: e.Job, Ports: []int{e.port}}, comp.exporterFlags(d.Config, e), append(slices.Clip(d.Entities), d.Brokers)...); err != nil {
 			return err
 		}
 	}

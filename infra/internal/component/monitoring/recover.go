@@ -15,7 +15,7 @@ import (
 
 // Recover recovers the monitoring section. The exporters are not recovered as jobs, because users do not
 // declare them.
-func (Component) Recover(r *survey.Survey) {
+func (comp Component) Recover(r *survey.Survey) {
 	names := r.MachinesWith(monitoring.Component)
 	if len(names) == 0 {
 		return
@@ -23,7 +23,7 @@ func (Component) Recover(r *survey.Survey) {
 	found := &config.Monitoring{}
 	var pair []monitoring.Machine
 	for _, name := range names {
-		s, home, err := monitoring.Read(r.Remains[name].Texts, recoverParts(r))
+		s, home, err := monitoring.Read(r.Remains[name].Texts, comp.recoverParts(r))
 		if err != nil {
 			r.Add(name, "%v", err)
 		}
@@ -45,7 +45,7 @@ func (Component) Recover(r *survey.Survey) {
 
 // recoverParts returns the optional components whose alerts were installed, unless they were disabled. An exporter has a
 // flag for each component that it queries.
-func recoverParts(r *survey.Survey) (parts []string) {
+func (comp Component) recoverParts(r *survey.Survey) (parts []string) {
 	exporterHas := func(flag string) bool {
 		return slices.ContainsFunc(r.Names, func(name string) bool {
 			return slices.ContainsFunc(allExporters(), func(e exporter) bool {
@@ -60,6 +60,9 @@ func recoverParts(r *survey.Survey) (parts []string) {
 	}
 	if len(r.MachinesWith(connect.Component)) > 0 { // its workers report through the node exporter
 		parts = append(parts, connect.Component)
+	}
+	for _, j := range comp.scrapedJobs(r.Found.Config) {
+		parts = append(parts, j.Job.Kind)
 	}
 	if exporterHas(certificateUsersFlag) {
 		parts = append(parts, monitoring.ClientCertificates)

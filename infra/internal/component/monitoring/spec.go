@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"weir/infra/internal/carry"
+	"weir/infra/internal/component/jobs"
 	"weir/infra/internal/config"
 	"weir/provision/address"
 	"weir/provision/kafka"
@@ -82,7 +83,21 @@ func (comp Component) Spec(c config.Config) monitoring.Spec {
 	for _, e := range exporters(c) {
 		s.Targets = append(s.Targets, monitoring.Target{Job: monitoring.ExporterJob, Machine: e.Machine, Address: address.WithPort(c.AddressOf(e.Machine), e.port)})
 	}
+	for _, j := range comp.scrapedJobs(c) {
+		s.Targets = append(s.Targets, monitoring.Target{Job: j.Job.Name, Machine: j.Job.Machine, Address: address.WithPort(c.AddressOf(j.Job.Machine), j.Ports[0])})
+	}
 	return s
+}
+
+// scrapedJobs returns the implied jobs of the monitored servers. Each serves metrics on its first port, and its kind is the name
+// of its component.
+func (comp Component) scrapedJobs(c config.Config) (all []jobs.ImpliedJob) {
+	for _, server := range comp.watched {
+		if owner, ok := server.(jobs.Owner); ok && owner.Configured(c) {
+			all = append(all, owner.ImpliedJobs(c)...)
+		}
+	}
+	return all
 }
 
 // homeDisks returns the log directories of a machine's broker that are under /home. All other directories are

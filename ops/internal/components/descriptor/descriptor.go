@@ -7,6 +7,9 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/spf13/cobra"
+
+	"weir/ops/internal/app"
 	"weir/ops/internal/connection"
 	"weir/provision/component"
 	"weir/provision/fleet"
@@ -27,6 +30,10 @@ type Component struct {
 	Jobs    *Jobs
 	// Next returns the line that ops up prints about a running component.
 	Next func(context.Context, Deployed) (label, text string)
+	// Command returns the command that has the component's name. It accepts --stack, --cluster and --inventory.
+	Command func(*app.App) *cobra.Command
+	// DeletionNotes returns what a user should know before the topics are deleted.
+	DeletionNotes func(ctx context.Context, s *connection.Session, topics []string) []string
 }
 
 // Restart describes a component's rolling restart. ops roll gets a flag with the component's name, and a rolling

@@ -1,0 +1,19 @@
+package component
+
+import "weir/infra/internal/config"
+
+// SecretHolder is a server whose section needs secrets with keys of the form PREFIX.NAME.
+type SecretHolder interface {
+	Server
+	Secrets() Secrets
+}
+
+// Secrets describes the secrets of a [SecretHolder]. Changing one restarts what uses it.
+type Secrets struct {
+	// Prefix includes the dot. Section is the config path at which a missing secret is reported.
+	Prefix, Section string
+	// Names returns the names of the secrets that a config needs.
+	Names func(c config.Config) []string
+	// Values returns the field that the Pulumi program loads them into.
+	Values func(c *config.Config) *map[string]config.Secret
+}
