@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -141,7 +142,8 @@ func TestAKilledRunLeavesAReadableLog(t *testing.T) {
 		}
 		l.Write(step("m1"))
 		fmt.Println("written")
-		select {} // block until killed
+		time.Sleep(time.Hour) // until it is killed; the runtime would report select {} as a deadlock, and exit
+		runtime.KeepAlive(l)
 	}
 	d := Dir(t.TempDir())
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestAKilledRunLeavesAReadableLog$")
