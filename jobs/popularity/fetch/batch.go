@@ -111,7 +111,7 @@ func (b *batch) next(r *Record) error {
 	switch {
 	case b.is(logAppendTime):
 		r.Time = max(b.latest, NoTime)
-	case b.first < 0:
+	case b.latest < 0:
 		r.Time = NoTime
 	default:
 		r.Time = max(b.first+time, NoTime)

@@ -1,0 +1,29 @@
+package archive
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// ownTopics matches weir's probe topic and the state of Connect, which includes secrets and is recreated by ops up.
+var ownTopics = regexp.MustCompile(`^weir-(verify|connect-(configs|status))$`)
+
+// Matcher returns a function that reports whether a whole topic name matches one of the regular expressions. Internal topics
+// never match.
+func Matcher(patterns []string) (func(topic string) bool, error) {
+	var all []*regexp.Regexp
+	for _, pattern := range patterns {
+		re, err := regexp.Compile(pattern)
+		if err != nil {
+			return nil, fmt.Errorf("invalid topic pattern %q: expected a regular expression, such as orders.*", pattern)
+		}
+		re.Longest()
+		all = append(all, re)
+	}
+	return func(topic string) bool {
+		return !strings.HasPrefix(topic, "__") && !ownTopics.MatchString(topic) &&
+			slices.ContainsFunc(all, func(re *regexp.Regexp) bool { return re.FindString(topic) == topic })
+	}, nil
+}

@@ -1,0 +1,161 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/IBM/sarama"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"weir/jobs/backup/archive"
+	"weir/jobs/backup/client"
+)
+
+const unlimited = "-1"
+
+// overrides holds the settings with which a topic accepts every stored record unchanged, and keeps it until the restore is done.
+var overrides = map[string]string{
+	"cleanup.policy":                  "delete",
+	"retention.ms":                    unlimited,
+	"retention.bytes":                 unlimited,
+	"message.timestamp.type":          "CreateTime",
+	"message.timestamp.before.max.ms": strconv.FormatInt(math.MaxInt64, 10),
+	"message.timestamp.after.max.ms":  strconv.FormatInt(math.MaxInt64, 10),
+	"max.message.bytes":               strconv.Itoa(100 << 20),
+	"segment.bytes":                   strconv.Itoa(1 << 30),
+}
+
+// Run restores the planned topics, and calls progress after each segment with the fraction of the topic that is done. After an
+// error, a new plan resumes the restore.
+func (r Request) Run(ctx context.Context, plan []*Topic, progress func(t *Topic, done float64)) error {
+	copies := map[*Topic]*topicCopy{}
+	for _, step := range []func(context.Context, *Topic) error{
+		r.prepare,
+		func(ctx context.Context, t *Topic) (err error) {
+			copies[t], err = r.copy(ctx, t, progress)
+			return err
+		},
+		func(ctx context.Context, t *Topic) error { return r.commitGroups(ctx, t, copies[t]) },
+		func(ctx context.Context, t *Topic) error { return r.restoreSettings(ctx, t, copies[t].positions()) },
+		func(ctx context.Context, t *Topic) error { return r.Client.DeleteGroup(ctx, markerGroup(t.Target)) },
+	} {
+		for _, t := range plan {
+			if err := step(ctx, t); err != nil {
+				return fmt.Errorf("topic %s: %w", t.Target, err)
+			}
+		}
+	}
+	return nil
+}
+
+// prepare records the topic's settings before it overrides them.
+func (r Request) prepare(ctx context.Context, t *Topic) error {
+	if t.Action == Create {
+		_, err := client.Retry(ctx, func() (map[string]string, error) { return r.Client.Create(ctx, t.create, false) })
+		if err != nil && !errors.Is(err, sarama.ErrTopicAlreadyExists) { // begin checks that it is empty
+			return err
+		}
+	}
+	if t.Action != Resume {
+		if err := r.begin(ctx, t); err != nil {
+			return err
+		}
+	}
+	settings := map[string]*string{}
+	for name, value := range overrides {
+		settings[name] = &value
+	}
+	return r.Client.Alter(ctx, t.Target, settings)
+}
+
+func (r Request) begin(ctx context.Context, t *Topic) error {
+	m := t.marker
+	skipped, err := r.Archive.Before(ctx, t.point.source, t.point.from)
+	if err != nil {
+		return err
+	}
+	if m.Segment = t.point.source.FirstSegment; skipped != nil {
+		m.Segment = skipped.Number + 1
+	}
+	bases, err := r.emptyOffsets(ctx, t)
+	if err != nil {
+		return err
+	}
+	for _, base := range bases {
+		m.positions = append(m.positions, position{Base: base, Next: base, Oldest: math.MaxInt64})
+	}
+	if _, err := client.Retry(ctx, func() (any, error) { return nil, r.describeTarget(ctx, t) }); err != nil {
+		return err
+	}
+	return m.save(ctx, r.Client, t.Target)
+}
+
+// describeTarget completes a new marker.
+func (r Request) describeTarget(ctx context.Context, t *Topic) error {
+	target, err := r.Client.Topic(ctx, t.Target)
+	settings := r.Client.Settings(ctx, t.Target)[t.Target]
+	if err := cmp.Or(err, settings.Err); err != nil {
+		return err
+	}
+	m := t.marker
+	m.TargetID, m.Previous, m.Limits = target.ID(), map[string]*string{}, map[string]string{}
+	for name := range overrides {
+		m.Previous[name], m.Limits[name] = nil, settings.Effective[name]
+		if value, own := settings.Own[name]; own {
+			m.Previous[name] = &value
+		}
+	}
+	id, err := client.SendAny[*kmsg.InitProducerIDResponse](ctx, r.Client, &kmsg.InitProducerIDRequest{Version: 4, ProducerID: -1, ProducerEpoch: -1})
+	if err != nil {
+		return err
+	}
+	m.Producer, m.ProducerEpoch = id.ProducerID, id.ProducerEpoch
+	return client.Error(id.ErrorCode, nil)
+}
+
+func (r Request) commitGroups(ctx context.Context, t *Topic, c *topicCopy) error {
+	offsets, ahead := map[string][]archive.GroupOffset{}, map[string]bool{}
+	for _, p := range c.partitions {
+		for _, o := range p.waiting {
+			ahead[o.Group] = ahead[o.Group] || o.Offset > p.until
+		}
+		p.translate(math.MaxInt64, p.Next)
+		for _, o := range p.translated {
+			offsets[o.Group] = append(offsets[o.Group], o)
+		}
+	}
+	for _, group := range t.Groups {
+		if err := r.Client.Commit(ctx, group, t.Target, offsets[group]); errors.Is(err, sarama.ErrUnknownMemberId) {
+			return activeGroup(group)
+		} else if err != nil {
+			return fmt.Errorf("commit the offsets of group %q: %w", group, err)
+		}
+		if ahead[group] {
+			t.Warnings = append(t.Warnings, fmt.Sprintf("group %q had read beyond the restored records, and continues at their end", group))
+		}
+	}
+	return nil
+}
+
+// restoreSettings reverts the overrides, except for a retention limit that would delete restored records at once.
+func (r Request) restoreSettings(ctx context.Context, t *Topic, positions []position) error {
+	settings, used := maps.Clone(t.marker.Previous), map[string]int64{}
+	for _, p := range positions {
+		used["retention.ms"], used["retention.bytes"] = max(used["retention.ms"], r.Now().UnixMilli()-p.Oldest), max(used["retention.bytes"], p.Bytes)
+	}
+	for _, name := range slices.Sorted(maps.Keys(used)) {
+		limit, err := strconv.ParseInt(t.marker.Limits[name], 10, 64)
+		if err == nil && limit >= 0 && used[name] > limit && strings.Contains(t.marker.Limits["cleanup.policy"], "delete") {
+			settings[name] = new(unlimited)
+			t.Held = append(t.Held, name+"="+t.marker.Limits[name])
+		}
+	}
+	return r.Client.Alter(ctx, t.Target, settings)
+}

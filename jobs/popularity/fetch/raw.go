@@ -1,0 +1,86 @@
+package fetch
+
+import (
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Raw holds the batches of a fetch response that a read_committed consumer sees, as the broker encoded them.
+type Raw struct {
+	// Batches alias the response. The first one can have records before the fetch offset.
+	Batches [][]byte
+	Records int64
+	// Next is the offset to fetch next, and LeaderEpoch is the leader epoch of the offset before it.
+	Next        int64
+	LeaderEpoch int32
+}
+
+// Committed selects the committed batches in the response to a fetch at offset from. It checks their CRCs, but does
+// not decompress them.
+func Committed(p *kmsg.FetchResponseTopicPartition, from int64) (Raw, error) {
+	raw := Raw{Next: from, LeaderEpoch: noEpoch}
+	transactions := newTransactions(p.AbortedTransactions)
+	for data := p.RecordBatches; ; {
+		b, rest, complete, err := nextBatch(data)
+		if !complete {
+			return raw, err
+		}
+		visible, err := transactions.visible(b) // control batches are never compressed
+		if err != nil {
+			return raw, err
+		}
+		if b.last >= from {
+			raw.Next, raw.LeaderEpoch = b.last+1, b.leaderEpoch
+			if visible && b.count > 0 {
+				raw.Batches, raw.Records = append(raw.Batches, data[:len(data)-len(rest)]), raw.Records+int64(b.count)
+			}
+		}
+		data = rest
+	}
+}
+
+// Decoder decodes one batch at a time, and reuses its memory. The zero value is ready for use.
+type Decoder struct {
+	decompressor decompressor
+	scratch      []byte
+}
+
+// Next returns the records of the first batch in data, and the data after it. The records are valid until the next call.
+func (d *Decoder) Next(data []byte) (records Cursor, rest []byte, err error) {
+	b, rest, complete, err := nextBatch(data)
+	if err != nil {
+		return Cursor{}, nil, err
+	} else if !complete {
+		return Cursor{}, nil, fmt.Errorf("batch is truncated after %d bytes", len(data))
+	}
+	if codec := b.attributes & codecMask; codec != codecNone {
+		if d.scratch, err = d.decompressor.decompress(d.scratch[:0], codec, b.records); err != nil {
+			return Cursor{}, nil, fmt.Errorf("batch at offset %d: %w", b.base, err)
+		}
+		b.records = d.scratch
+	}
+	return Cursor{batch: b}, rest, nil
+}
+
+// Each calls visit for each record of the batches in data, with the compression type of its batch.
+func (d *Decoder) Each(data []byte, visit func(r *Record, codec int16) error) (err error) {
+	var records Cursor
+	for len(data) > 0 {
+		if records, data, err = d.Next(data); err != nil {
+			return err
+		}
+		for records.Next() {
+			if err := visit(&records.Record, records.batch.attributes&codecMask); err != nil {
+				return err
+			}
+		}
+		if records.Err() != nil {
+			return records.Err()
+		}
+	}
+	return nil
+}
+
+// EncodedHeaders returns the record's header count and headers in the wire format.
+func (r *Record) EncodedHeaders() []byte { return r.headers }
