@@ -78,6 +78,9 @@ type Topic struct {
 	Observed
 }
 
+// UnknownOffset is the first offset of a partition that has had no leader since its copy began.
+const UnknownOffset = -1
+
 // Stored describes the records that a generation holds.
 type Stored struct {
 	// The generation consists of the segments [FirstSegment, NextSegment).

@@ -65,11 +65,12 @@ func (r Request) copy(ctx context.Context, t *Topic, progress func(*Topic, float
 	for s, err := range r.Archive.Segments(ctx, t.point.source, t.marker.Segment, t.point.source.NextSegment) {
 		switch {
 		case archive.IsDamaged(err) && !r.SkipDamaged:
-			return nil, refuse("replace the object and run the command again, or add --skip-damaged to omit its records (docs/backups.md#a-damaged-object)", "%v", err)
+			return nil, refuse("repair the backup (docs/backups.md#a-damaged-object), or add --skip-damaged to omit the object's records", "%v", err)
 		case archive.IsDamaged(err) && damaged < archive.MaxDamaged:
 			t.Warnings, damaged = append(t.Warnings, fmt.Sprintf("records are missing, because %v", err)), damaged+1
 			continue
 		case err == nil:
+			t.point.uncommitted.remove(s)
 			err = c.writeSegment(ctx, s, workers)
 		}
 		if err == nil && damaged == 0 && r.Now().Sub(savedAt) >= saveInterval {
@@ -172,7 +173,7 @@ func (c *topicCopy) writePartition(ctx context.Context, p *partitionCopy, batche
 	at := c.topic.point.at.UnixMilli()
 	err := w.decoder.Each(batches, func(r *fetch.Record, codec int16) error {
 		switch {
-		case r.Offset < p.from:
+		case r.Offset < max(p.from, p.Source): // a segment that was damaged for a while overlaps with the next
 			return nil
 		case r.Offset >= p.until:
 			return errEnd
@@ -185,6 +186,7 @@ func (c *topicCopy) writePartition(ctx context.Context, p *partitionCopy, batche
 			}
 		}
 		p.translate(r.Offset, p.Next+int64(w.batch.count))
+		p.Source = r.Offset + 1
 		if w.batch.add(r, codec); r.Time >= 0 {
 			p.Oldest = min(p.Oldest, r.Time)
 		}

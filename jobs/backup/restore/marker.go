@@ -29,6 +29,7 @@ type marker struct {
 type selection struct {
 	SourceID       string    `json:"sourceId"`
 	Head           int64     `json:"head"`
+	HeadTime       time.Time `json:"headTime"`
 	At             time.Time `json:"at,omitzero"`
 	IncludeExpired bool      `json:"includeExpired,omitempty"`
 }
@@ -49,6 +50,8 @@ type position struct {
 	Base  int64 `json:"base"`
 	Next  int64 `json:"-"`
 	Bytes int64 `json:"bytes"`
+	// Source is the offset in the backup after the last restored record.
+	Source int64 `json:"source"`
 	// Oldest is the lowest timestamp.
 	Oldest int64 `json:"oldest"`
 }

@@ -88,6 +88,9 @@ func (r Request) Plan(ctx context.Context) (plan []*Topic, _ error) {
 		return nil, err
 	}
 	names, err := r.selected(v)
+	if len(names) == 1 { // otherwise it is a warning, because --time would also turn back the other topics
+		err = refuseEmpty(v, names[0])
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +138,7 @@ func (r Request) selected(v view) ([]string, error) {
 		}
 		found := false
 		for _, t := range v.head.Topics {
-			if matches(t.Name) && v.generation(t.Name) == t && !v.endedBefore(t) {
+			if matches(t.Name) && v.generation(t.Name) == t && !v.gone(t) {
 				names[t.Name], found = true, true
 			}
 		}
@@ -168,7 +171,7 @@ func (r Request) planTopic(ctx context.Context, t *Topic, v view, cluster *clien
 	if err := r.planRecords(ctx, t, v); err != nil || t.Action == Resume {
 		return err
 	}
-	t.marker = &marker{selection: selection{t.point.source.ID, v.head.Number, r.At, r.IncludeExpired}}
+	t.marker = &marker{selection: selection{t.point.source.ID, v.head.Number, v.head.Time, r.At, r.IncludeExpired}}
 	if existing == nil {
 		return r.planCreation(ctx, t, len(cluster.Brokers))
 	}
@@ -203,7 +206,7 @@ func (r Request) resumedView(ctx context.Context, t *Topic, v view) (view, error
 			return v, err
 		}
 	}
-	if source := v.generation(t.Source); source == nil || source.ID != m.SourceID {
+	if source := v.generation(t.Source); source == nil || source.ID != m.SourceID || !v.head.Time.Equal(m.HeadTime) {
 		return v, errOtherSource
 	}
 	return v, nil
@@ -211,14 +214,18 @@ func (r Request) resumedView(ctx context.Context, t *Topic, v view) (view, error
 
 var errOtherSource = refuse("repeat the original command; to start over, delete the topic first", "an interrupted restore used another topic or backup, or its checkpoint has expired")
 
-func (r Request) planRecords(ctx context.Context, t *Topic, v view) (err error) {
-	source := v.generation(t.Source)
-	all := v.generations(t.Source)
-	for _, earlier := range slices.Backward(all) {
-		if v.at.IsZero() && source.Bytes == 0 && earlier.Bytes > 0 && earlier.State != archive.Superseded {
-			return refuse("to restore its earlier records, add --time "+FormatTime(earlier.SeenAt), "the topic was %s, and has been empty since", earlier.State)
+// refuseEmpty refuses a topic that was recreated and is still empty, because the user almost certainly wants its predecessor.
+func refuseEmpty(v view, name string) error {
+	for _, earlier := range slices.Backward(v.generations(name)) {
+		if v.at.IsZero() && v.generation(name).Bytes == 0 && earlier.Bytes > 0 && earlier.State != archive.Superseded {
+			return refuse("to restore its earlier records, add --time "+FormatTime(earlier.SeenAt), "topic %s was %s, and has been empty since", name, earlier.State)
 		}
 	}
+	return nil
+}
+
+func (r Request) planRecords(ctx context.Context, t *Topic, v view) (err error) {
+	source := v.generation(t.Source)
 	if t.point, err = v.point(ctx, source, r.IncludeExpired); err != nil {
 		return err
 	}
@@ -227,7 +234,7 @@ func (r Request) planRecords(ctx context.Context, t *Topic, v view) (err error) 
 		t.Time = source.SeenAt
 	}
 	for i, from := range p.from {
-		t.Offsets, expired = t.Offsets+p.until[i]-from, expired+min(from, source.Next[i])-source.First[i]
+		t.Offsets, expired = t.Offsets+p.until[i]-from, expired+min(from, source.Next[i])-max(0, source.First[i])
 	}
 	if expired > 0 {
 		p.warn("Kafka had already deleted %d older offsets by then; --include-expired also restores those that the backup has", expired)

@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
 	"weir/jobs/backup/archive"
-	"weir/jobs/popularity/fetch"
 )
 
 // view is a backup as one checkpoint describes it, with the checkpoints around the time to restore.
@@ -23,9 +21,22 @@ type view struct {
 func newView(ctx context.Context, a archive.Archive, head *archive.Checkpoint, at time.Time) (v view, err error) {
 	v = view{archive: a, head: head, before: head, at: at}
 	if !at.IsZero() && at.Before(head.Time) {
-		v.before, v.after, err = a.Around(ctx, head, at)
+		v.before, v.after, err = around(ctx, a, head, at)
 	}
 	return v, err
+}
+
+// maxUnobserved limits the search for a checkpoint that has observed the cluster.
+const maxUnobserved = 10
+
+// around is like [archive.Archive.Around], but skips later checkpoints that only repeat an observation from before the time.
+func around(ctx context.Context, a archive.Archive, head *archive.Checkpoint, at time.Time) (before, after *archive.Checkpoint, err error) {
+	before, after, err = a.Around(ctx, head, at)
+	observed := func(t *archive.Topic) bool { return !t.ObservedAt.Before(at) }
+	for i := 0; i < maxUnobserved && after != nil && after.Number < head.Number && !slices.ContainsFunc(after.Topics, observed); i++ {
+		_, after, err = a.Around(ctx, head, after.Time)
+	}
+	return before, after, err
 }
 
 // generations returns the generations that have been the active copy of a topic, oldest first.
@@ -50,16 +61,28 @@ func (v view) endedBefore(t *archive.Topic) bool {
 	return !t.Live() && t.State != archive.Superseded && (v.at.IsZero() || v.at.After(t.SeenAt))
 }
 
+// hasAll reports whether all stored records of a generation were fetched by the view's time.
+func (v view) hasAll(t *archive.Topic) bool {
+	return v.at.IsZero() || !v.at.Before(t.SeenAt) && !t.Live()
+}
+
+// gone reports whether a topic was known to be deleted or excluded at the view's time.
+func (v view) gone(t *archive.Topic) bool {
+	was := v.before.Find(t)
+	return was != nil && (was.State == archive.Deleted || was.State == archive.Excluded)
+}
+
 // point selects the records and group offsets of a topic at one time.
 //
 // A checkpoint shows exactly which offsets existed, whatever their timestamps are. Only between two checkpoints does the timestamp
-// decide: a partition ends before its first later record, so the result is always a contiguous part of the log.
+// decide: a partition ends before its first later record, and a transaction counts only if its commit marker is not later.
 type point struct {
 	source *archive.Topic
 	archive.Observed
 	// The offsets [from, certain) are restored, and [certain, until) depending on their timestamps.
 	from, certain, until []int64
 	at                   time.Time
+	uncommitted          uncommitted
 	warnings             []string
 }
 
@@ -82,12 +105,9 @@ func (v view) point(ctx context.Context, t *archive.Topic, includeExpired bool) 
 		partitions = min(partitions, len(after.End))
 	}
 	for i := range partitions {
-		from, certain, until := t.First[i], archive.At(p.End, i), t.Next[i]
+		from, certain, until := max(0, t.First[i]), archive.At(p.End, i), t.Next[i]
 		switch {
-		case v.at.IsZero():
-			certain = until
-		case before != nil && v.before.Time.Equal(v.at):
-			until = min(until, max(certain, archive.At(before.Next, i)))
+		case v.hasAll(t):
 			certain = until
 		case observedAfter:
 			until = min(until, after.End[i])
@@ -99,8 +119,27 @@ func (v view) point(ctx context.Context, t *archive.Topic, includeExpired bool) 
 	}
 	v.addWarnings(p)
 	err := v.replayCommits(ctx, p)
-	p.source = v.intactCopy(p)
+	p.Groups = slices.DeleteFunc(slices.Clone(p.Groups), func(o archive.GroupOffset) bool { return o.Offset < 0 || int(o.Partition) >= partitions })
+	if p.source = v.intactCopy(p); p.source.Damaged {
+		p.warn("this copy of the topic has a damaged object, at which the restore can stop")
+	}
+	if err != nil || v.hasAll(t) {
+		return p, err
+	}
+	first, err := firstSegment(ctx, v.archive, p.source, p.certain)
+	if err == nil {
+		p.uncommitted, err = findUncommitted(ctx, v.archive, p.source, first, p.certain, p.until, v.at)
+	}
 	return p, err
+}
+
+// firstSegment returns the first segment that can have one of the offsets, or a later one.
+func firstSegment(ctx context.Context, a archive.Archive, t *archive.Topic, offsets []int64) (int64, error) {
+	skipped, err := a.Before(ctx, t, offsets)
+	if skipped == nil {
+		return t.FirstSegment, err
+	}
+	return skipped.Number + 1, nil
 }
 
 // intactCopy returns a later generation instead of a damaged one, if it has the same records.
@@ -134,6 +173,9 @@ func (v view) addWarnings(p *point) {
 	if v.before == nil || !v.at.IsZero() && v.after.Find(t) == nil && v.before.Find(t) == nil {
 		p.warn("no checkpoint has the topic at that time, so only timestamps select the records, and group offsets and overwritten values can be missing")
 	}
+	if after := v.after.Find(t); v.before != nil && after != nil && after.Live() && (v.at.After(v.before.LeaseUntil) || t.Compacted() && after.CompleteAt.Before(v.before.Time)) {
+		p.warn("the backup was stopped or lagging at that time, so compaction may have removed some values or offset commits before they were copied")
+	}
 	for _, g := range t.Gaps {
 		if g.Until > archive.At(p.from, int(g.Partition)) && g.From < archive.At(p.until, int(g.Partition)) {
 			p.warn("the backup has a gap at %s", g)
@@ -141,86 +183,7 @@ func (v view) addWarnings(p *point) {
 	}
 	for _, earlier := range v.generations(t.Name) {
 		if v.at.IsZero() && earlier != t && earlier.State != archive.Superseded {
-			p.warn("an earlier log of this topic was %s; to restore that one instead, pass --time %s", earlier.State, FormatTime(earlier.SeenAt))
+			p.warn("an earlier log of this topic was %s; to restore that one instead, select only this topic and pass --time %s", earlier.State, FormatTime(earlier.SeenAt))
 		}
 	}
-}
-
-// replayCommits advances the group offsets from the checkpoint to the exact time.
-func (v view) replayCommits(ctx context.Context, p *point) error {
-	log := v.head.In(archive.Active, archive.OffsetsTopic)
-	if log == nil {
-		return nil
-	}
-	r, after := newReplay(p, v.at), v.after
-	if v.endedBefore(p.source) { // later commits belong to a new topic with the same name
-		var err error
-		r.until = p.source.SeenAt
-		if _, after, err = v.archive.Around(ctx, v.head, r.until); err != nil {
-			return err
-		}
-	}
-	var decoder fetch.Decoder
-	end, damaged := after.Find(log), 0
-	for s, err := range v.archive.Segments(ctx, log, max(log.FirstSegment, p.CommitsFrom), log.NextSegment) {
-		if archive.IsDamaged(err) && damaged < archive.MaxDamaged {
-			if damaged++; damaged == 1 {
-				p.warn("%v; groups may repeat the records since the previous checkpoint", err)
-			}
-			continue
-		}
-		r.passed = false
-		for i := 0; err == nil && i < len(s.Batches); i++ {
-			err = decoder.Each(s.Batches[i], r.apply)
-		}
-		if err != nil {
-			return err
-		} else if end != nil && s.Number >= end.NextSegment && s.Reached(end.End) && r.passed {
-			break
-		}
-	}
-	p.Groups = slices.DeleteFunc(slices.Collect(maps.Values(r.offsets)), func(o archive.GroupOffset) bool {
-		return o.Offset < 0 || int(o.Partition) >= len(p.from)
-	})
-	return nil
-}
-
-type groupPartition struct {
-	group     string
-	partition int32
-}
-
-// replay applies the commits for one topic.
-type replay struct {
-	topic            string
-	until            time.Time
-	initial, offsets map[groupPartition]archive.GroupOffset
-	// passed is true if a commit was later than until.
-	passed bool
-}
-
-func newReplay(p *point, until time.Time) *replay {
-	initial := map[groupPartition]archive.GroupOffset{}
-	for _, o := range p.Groups {
-		initial[groupPartition{o.Group, o.Partition}] = o
-	}
-	return &replay{topic: p.source.Name, until: until, initial: initial, offsets: maps.Clone(initial)}
-}
-
-func (r *replay) apply(record *fetch.Record, _ int16) (err error) {
-	key, ok := archive.CommitKey(record)
-	at := groupPartition{key.Group, key.Partition}
-	initial, known := r.initial[at]
-	switch {
-	case !r.until.IsZero() && record.Time > r.until.UnixMilli():
-		r.passed = true
-	case !ok || key.Topic != r.topic:
-	case record.Value != nil:
-		r.offsets[at], err = archive.CommitValue(key, record)
-	case known: // with a clock skew, the tombstone can come from the very deletion that is being undone
-		r.offsets[at] = initial
-	default:
-		delete(r.offsets, at)
-	}
-	return err
 }

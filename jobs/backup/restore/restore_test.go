@@ -138,6 +138,48 @@ func TestRestore(t *testing.T) {
 			log.Append(fetchtest.Values(4, 1, "e"), false)
 			f.Checkpoint(f.t)
 		}, "=a|bcd []"},
+		{"open transaction", func(f *fixture) {
+			f.request.At = f.Now.Add(time.Second / 2)
+			key, value := kmsg.OffsetCommitKey{Version: 1, Group: "shop", Topic: "orders"}, kmsg.OffsetCommitValue{Version: 3, Offset: 3}
+			for topic, r := range map[string]fetchtest.Record{"orders": {Value: []byte("x")}, archive.OffsetsTopic: {Key: key.AppendTo(nil), Value: value.AppendTo(nil)}} {
+				b := fetchtest.Values(3, f.Now.UnixMilli(), "")
+				b.Records[0].Key, b.Records[0].Value = r.Key, r.Value
+				b.Attributes, b.Producer, b.LatestTime = fetchtest.Transactional, 7, b.FirstTime+900 // also the time of the marker
+				f.Topics[topic].Partitions[0].Append(b, false)
+			}
+			f.Produce("orders", "d")
+			f.Checkpoint(f.t)
+		}, "=a|bcd []"},
+		{"future timestamp before the deletion", func(f *fixture) {
+			f.Topics["orders"].Partitions[0].Append(fetchtest.Values(3, f.Now.Add(time.Hour).UnixMilli(), "d"), false)
+			_, _ = f.Writer.Copy(f.t.Context())
+			f.request.At = f.Now
+			f.Sleep(time.Second)
+			f.recreate()
+		}, "=a|bcd []"},
+		{"pattern while the service was down", func(f *fixture) {
+			f.request.At, f.request.Topics = f.Now.Add(time.Minute), []string{".*"}
+			f.Sleep(time.Hour)
+			f.recreate()
+		}, "=a|bc [the topic was deleted"},
+		{"one of several topics is empty", func(f *fixture) { f.Create("other", 1, nil); f.recreate(); f.request.Topics = []string{".*"} }, "= [an earlier log"},
+		{"segments overlap", func(f *fixture) {
+			const last = "topics/orders/1/0000000/002"
+			delete(f.Store.Objects, archive.Key(archive.Checkpoints, f.Head(f.t).Number))
+			f.Store.Damage(last)
+			f.Writer, f.request.At = nil, f.Now
+			f.Topics["orders"].Settings["cleanup.policy"] = "compact" // so that the second copy is not used
+			f.Checkpoint(f.t)
+			f.Store.Damage(last)
+		}, "=a|bc ["},
+		{"resumed from another backup", func(f *fixture) {
+			f.interrupt()
+			clear(f.Store.Objects)
+			f.Writer = nil
+			for range 4 {
+				f.Checkpoint(f.t)
+			}
+		}, "another topic or backup"},
 		{"later than the backup", func(f *fixture) { f.request.At = f.Now }, "=a|bc [the backup is complete only up to"},
 		{"damaged", func(f *fixture) { f.Store.Damage(secondSegment) }, secondSegment + " is damaged"},
 		{"damage is skipped", func(f *fixture) { f.Store.Damage(secondSegment); f.request.SkipDamaged = true }, "=a|c [records are missing"},

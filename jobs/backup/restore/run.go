@@ -29,6 +29,7 @@ var overrides = map[string]string{
 	"message.timestamp.before.max.ms": strconv.FormatInt(math.MaxInt64, 10),
 	"message.timestamp.after.max.ms":  strconv.FormatInt(math.MaxInt64, 10),
 	"max.message.bytes":               strconv.Itoa(100 << 20),
+	"segment.ms":                      strconv.FormatInt(math.MaxInt64, 10), // segments roll by the records' timestamps
 	"segment.bytes":                   strconv.Itoa(1 << 30),
 }
 
@@ -75,14 +76,10 @@ func (r Request) prepare(ctx context.Context, t *Topic) error {
 	return r.Client.Alter(ctx, t.Target, settings)
 }
 
-func (r Request) begin(ctx context.Context, t *Topic) error {
+func (r Request) begin(ctx context.Context, t *Topic) (err error) {
 	m := t.marker
-	skipped, err := r.Archive.Before(ctx, t.point.source, t.point.from)
-	if err != nil {
+	if m.Segment, err = firstSegment(ctx, r.Archive, t.point.source, t.point.from); err != nil {
 		return err
-	}
-	if m.Segment = t.point.source.FirstSegment; skipped != nil {
-		m.Segment = skipped.Number + 1
 	}
 	bases, err := r.emptyOffsets(ctx, t)
 	if err != nil {

@@ -160,8 +160,13 @@ func (p *partition) advance(next, highWatermark int64, at time.Time) {
 	}
 }
 
-// unrelated reports whether a batch of the offsets topic has no commit for a topic of the backup.
+// unrelated reports whether a batch of the offsets topic is neither a marker nor a commit for a topic of the backup.
 func (w *Writer) unrelated(batch []byte) bool {
+	for b := range fetch.Batches(batch) {
+		if b.Control {
+			return false
+		}
+	}
 	records, _, err := w.decoder.Next(batch)
 	for previous := ""; records.Next(); {
 		if key, ok := archive.CommitKey(&records.Record); ok && key.Topic != previous {

@@ -69,7 +69,10 @@ func (w *Writer) expireTopic(ctx context.Context, t *archive.Topic) (err error) 
 	}
 	w.discard(t.Sequence(), &t.FirstSegment, last.Number+1)
 	t.ExpiredBytes = last.Bytes
-	copy(t.First, last.Next)
+	for p := range t.First {
+		t.First[p] = max(t.First[p], archive.At(last.Next, p))
+	}
+	t.Damaged = t.Damaged && t.Name != archive.OffsetsTopic // it is never copied again, but the damage may have expired
 	t.Gaps = slices.DeleteFunc(t.Gaps, func(g archive.Gap) bool { return g.Until <= t.First[g.Partition] })
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -17,7 +18,7 @@ import (
 const maxGaps = 100
 
 // inherited lists the settings that are stored even if they come from the brokers, because another cluster may differ.
-var inherited = []string{"cleanup.policy", "retention.ms", "retention.bytes", "message.timestamp.type", "max.message.bytes"}
+var inherited = []string{"cleanup.policy", "retention.ms", "retention.bytes", "message.timestamp.type", "max.message.bytes", "delete.retention.ms"}
 
 // observation holds what the cluster reported about the topics, by their names.
 type observation struct {
@@ -145,6 +146,9 @@ func (w *Writer) track(ctx context.Context, source *client.Topic, o observation)
 		w.start(source, o, archive.Active, slices.Equal(w.state.Patterns, w.Patterns))
 	case !active.Live():
 		w.start(source, o, archive.Active, false)
+	case recopy == nil && w.missedTombstones(active):
+		w.incident("topic %s was not copied for longer than its delete.retention.ms, so it is copied again; until then, a restore can bring back deleted keys", active.Name)
+		w.start(source, o, archive.Recopying, false)
 	case recopy == nil && w.needsRecopy(active):
 		w.start(source, o, archive.Recopying, false)
 	}
@@ -172,6 +176,16 @@ func (w *Writer) needsRecopy(t *archive.Topic) bool {
 	return t.Name != archive.OffsetsTopic && (t.Damaged || t.Compacted() && w.Keep > 0 && w.Now().Sub(t.Since) > w.Keep && !t.CompleteAt.IsZero())
 }
 
+// missedTombstones reports whether compaction can have removed a tombstone before it was copied. A short lag never counts, or a very
+// low delete.retention.ms would cause one copy after another.
+func (w *Writer) missedTombstones(t *archive.Topic) bool {
+	const name, minIntervals = "delete.retention.ms", 10
+	retention, err := strconv.ParseInt(cmp.Or(t.Settings[name], t.Inherited[name]), 10, 64)
+	lag := w.Now().Sub(t.CompleteAt)
+	return err == nil && t.Name != archive.OffsetsTopic && t.Compacted() && !t.CompleteAt.IsZero() && !t.Reached(t.End) &&
+		lag.Milliseconds() > retention && lag > minIntervals*w.Interval
+}
+
 // start adds a generation. If the backup has covered the topic since its creation, the records before its log start are a gap.
 func (w *Writer) start(source *client.Topic, o observation, state archive.State, covered bool) {
 	t := &archive.Topic{Name: source.Name, ID: source.ID(), Generation: w.state.Number + 1, State: state, Since: o.at}
@@ -182,6 +196,11 @@ func (w *Writer) start(source *client.Topic, o observation, state archive.State,
 			copy(t.First, t.End)
 		}
 		copy(t.Next, t.First)
+		for p, start := range o.start[t.Name] {
+			if cmp.Or(start.Err, o.end[t.Name][p].Err) != nil {
+				t.First[p] = archive.UnknownOffset
+			}
+		}
 	}
 	w.resolveRejections(t, o)
 	w.state.Topics = append(w.state.Topics, t)
@@ -248,6 +267,11 @@ func (w *Writer) update(t *archive.Topic, source *client.Topic, o observation) {
 func (w *Writer) resolveRejections(t *archive.Topic, o observation) {
 	for p, start := range o.start[t.Name] {
 		rejected := &w.buffer(t).partitions[p].rejected
+		if t.First[p] == archive.UnknownOffset && start.Err == nil {
+			if t.First[p] = 0; t.Next[p] == 0 {
+				t.First[p], t.Next[p], *rejected = start.Offset, start.Offset, false
+			}
+		}
 		switch {
 		case start.Err != nil || start.Offset <= t.Next[p] && !*rejected:
 			continue
@@ -266,7 +290,7 @@ func (w *Writer) resolveRejections(t *archive.Topic, o observation) {
 }
 
 func (w *Writer) addGap(t *archive.Topic, gap archive.Gap) {
-	if t.State == archive.Recopying && t.Next[gap.Partition] == t.First[gap.Partition] { // the active generation has those records
+	if t.State == archive.Recopying { // the active generation has those records, or reports the gap
 		t.First[gap.Partition] = gap.Until
 		return
 	}

@@ -71,13 +71,17 @@ func Open(ctx context.Context, o Options) (w *Writer, err error) {
 	if err := w.load(ctx); err != nil {
 		return nil, err
 	}
+	_ = w.deleteGarbage(ctx) // a full destination never reaches the maintenance, which also reports any error
 	if err := store.CheckExclusive(ctx, o.Store); err != nil {
-		return nil, cmp.Or(w.deleteGarbage(ctx), err) // that may be what a full destination needs
+		return nil, err
 	}
 	for _, t := range w.live() {
 		if err := w.adoptSegments(ctx, t); err != nil {
 			return nil, err
 		}
+	}
+	if known := len(w.state.Garbage); w.expire(ctx) == nil && len(w.state.Garbage) > known { // a checkpoint may fit although no segment does
+		return w, w.commit(ctx, leaseIntervals)
 	}
 	return w, nil
 }
@@ -196,7 +200,7 @@ type Status struct {
 	Problem error
 }
 
-// Status is valid directly after Open or Checkpoint, when nothing is buffered.
+// Status is valid directly after Checkpoint, when nothing is buffered.
 func (w *Writer) Status() Status {
 	s := Status{Problem: w.problem}
 	s.CompleteAt, _ = w.state.CompleteAt()

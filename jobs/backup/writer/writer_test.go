@@ -180,3 +180,43 @@ func TestOpen_Refuses(t *testing.T) {
 	_, err = writer.Open(t.Context(), b.Options)
 	wantText(t, err, "another cluster")
 }
+
+func TestCheckpoint_CopiesAgainIfTombstonesMayBeGone(t *testing.T) {
+	b, log := newBackup(t, "compact")
+	b.Topics["orders"].Settings["delete.retention.ms"] = "20000"
+	b.Produce("orders", "tombstone")
+	b.Produce("orders", "c")
+	b.Sleep(30 * time.Second)
+	log.Remove(1, 3)
+	want(t, b, 0, "superseded:abc active:ac")
+	wantText(t, b.Head(t).Incidents, "delete.retention.ms")
+}
+
+func TestCheckpoint_RecordsNoGapIfLogStartWasUnknown(t *testing.T) {
+	b, log := newBackup(t, "delete")
+	clear(b.Store.Objects)
+	log.Start, b.Writer, b.Before = 1, nil, func(r kmsg.Request) error {
+		if r.Key() == int16(kmsg.ListOffsets) {
+			return errors.New("unreachable")
+		}
+		return nil
+	}
+	b.Checkpoint(t)
+	b.Before = nil
+	want(t, b, 0, "active:b")
+	wantText(t, b.Head(t).Incidents, "[]")
+}
+
+// A writer whose destination is full fails at its first segment, and is opened again.
+func TestOpen_FreesSpace(t *testing.T) {
+	b, _ := newBackup(t, "delete")
+	b.Delete("orders")
+	b.Checkpoint(t)
+	for range 2 {
+		b.Sleep(2 * time.Minute)
+		_, err := writer.Open(t.Context(), b.Options)
+		wantText(t, err, "<nil>")
+	}
+	left, _ := b.Store.List(t.Context(), "topics/orders")
+	wantText(t, left, "[]")
+}

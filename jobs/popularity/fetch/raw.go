@@ -2,15 +2,15 @@ package fetch
 
 import (
 	"fmt"
+	"iter"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Raw holds the batches of a fetch response that a read_committed consumer sees, as the broker encoded them.
+// Raw holds the batches of a fetch response that a read_committed consumer sees, and the transaction markers, as the broker encoded them.
 type Raw struct {
 	// Batches alias the response. The first one can have records before the fetch offset.
 	Batches [][]byte
-	Records int64
 	// Next is the offset to fetch next, and LeaderEpoch is the leader epoch of the offset before it.
 	Next        int64
 	LeaderEpoch int32
@@ -32,11 +32,31 @@ func Committed(p *kmsg.FetchResponseTopicPartition, from int64) (Raw, error) {
 		}
 		if b.last >= from {
 			raw.Next, raw.LeaderEpoch = b.last+1, b.leaderEpoch
-			if visible && b.count > 0 {
-				raw.Batches, raw.Records = append(raw.Batches, data[:len(data)-len(rest)]), raw.Records+int64(b.count)
+			if (visible || b.is(control)) && b.count > 0 {
+				raw.Batches = append(raw.Batches, data[:len(data)-len(rest)])
 			}
 		}
 		data = rest
+	}
+}
+
+// Encoded is a batch with some fields of its header.
+type Encoded struct {
+	Data                      []byte
+	Offset, Producer, MaxTime int64
+	Transactional, Control    bool
+}
+
+// Batches splits data into batches. An invalid remainder is the last one, and has only Data.
+func Batches(data []byte) iter.Seq[Encoded] {
+	return func(yield func(Encoded) bool) {
+		for len(data) > 0 {
+			b, rest, _, _ := nextBatch(data) // decoding the remainder reports the error
+			if !yield(Encoded{data[:len(data)-len(rest)], b.base, b.producer, b.latest, b.is(transactional), b.is(control)}) {
+				return
+			}
+			data = rest
+		}
 	}
 }
 
@@ -47,12 +67,15 @@ type Decoder struct {
 }
 
 // Next returns the records of the first batch in data, and the data after it. The records are valid until the next call.
+// A transaction marker has none.
 func (d *Decoder) Next(data []byte) (records Cursor, rest []byte, err error) {
 	b, rest, complete, err := nextBatch(data)
 	if err != nil {
 		return Cursor{}, nil, err
 	} else if !complete {
 		return Cursor{}, nil, fmt.Errorf("batch is truncated after %d bytes", len(data))
+	} else if b.is(control) {
+		return Cursor{}, rest, nil
 	}
 	if codec := b.attributes & codecMask; codec != codecNone {
 		if d.scratch, err = d.decompressor.decompress(d.scratch[:0], codec, b.records); err != nil {
