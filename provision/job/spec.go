@@ -58,7 +58,7 @@ type Spec struct {
 	Login string
 	// Secret is passed to the program as the systemd credential "secret".
 	Secret string
-	// DataDirs are further directories that the job owns and writes to. They are treated like StateDir.
+	// DataDirs are further directories that the job owns and writes to. They are treated like StateDir, but may be on NFS.
 	DataDirs []string
 }
 
@@ -195,6 +195,7 @@ func State(s Spec) (machine.State, error) {
 		}},
 		Requires: machine.Requirements{
 			Space:     []machine.Space{{Path: s.StateDir, Bytes: freeBytes}},
+			Shared:    s.DataDirs,
 			Programs:  []string{s.Release.Root},
 			OpenFiles: openFiles,
 		},

@@ -50,6 +50,8 @@ type Requirements struct {
 	// Logs lists Kafka log directories. A broker treats every subdirectory as a partition and fails to start if
 	// one has an unexpected name, so an empty lost+found is removed.
 	Logs []string
+	// Shared lists the data directories that may be on a network file system.
+	Shared []string `json:",omitempty"`
 	// Programs lists directories from which executables or libraries are loaded. They must not be on a file
 	// system that is mounted noexec.
 	Programs []string

@@ -135,6 +135,10 @@ func TestChecks_AttributeEachFault(t *testing.T) {
 			mounted("/srv", "tmpfs", "rw")(s)
 		}, "storage", Refuse, "does not persist across reboots"},
 		{"data on NFS", mounted("/srv", "nfs4", "rw"), "storage", Refuse, "which is a network file system"},
+		{"a shared directory on NFS", func(s *observation) {
+			s.States[0].Requires.Shared = []string{"/srv/kafka"}
+			mounted("/srv/kafka", "nfs4", "rw")(s)
+		}, "", "", ""},
 		{"data on overlayfs", mounted("/srv", "overlay", "rw"), "storage", Refuse, "which is a layered file system"},
 		{"data on overlayfs in a container", func(s *observation) {
 			s.observed.Facts.Container = true

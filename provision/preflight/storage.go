@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/provision/machine"
 	"weir/provision/mount"
 )
 
@@ -54,10 +55,11 @@ func checkStorage(s observation, r *Result) {
 // checkDataDir checks the file system of a data directory. The Kafka documentation ("Filesystem Selection")
 // recommends noatime, because otherwise reads cause writes for access times that Kafka never uses.
 func (s observation) checkDataDir(path string, m mount.Mount, r *Result) {
-	switch problem := DataMountProblem(path, m, s.observed.Facts.Container); {
+	shared := slices.Contains(s.collect(func(st machine.State) []string { return st.Requires.Shared }), path)
+	switch problem := DataMountProblem(path, m, s.observed.Facts.Container, shared); {
 	case problem != "":
 		r.refuse(s, problem, "a file system on a local disk, such as XFS or ext4", "mount a local disk at that path")
-	case slices.Contains(layered, m.Kind), m.Has("noatime"):
+	case shared, slices.Contains(layered, m.Kind), m.Has("noatime"):
 		r.note(s, "%s on %s", path, describeMount(m))
 	default:
 		r.advise(s, path+" is on "+describeMount(m)+", which is mounted without noatime", "the noatime mount option",
@@ -69,15 +71,15 @@ func (s observation) checkDataDir(path string, m mount.Mount, r *Result) {
 const StorageCheck = "storage"
 
 // DataMountProblem returns the reason why a mount must not hold a data directory, or "". container is true if the machine is
-// a container.
-func DataMountProblem(path string, m mount.Mount, container bool) string {
+// a container, and shared if the directory may be on a network file system.
+func DataMountProblem(path string, m mount.Mount, container, shared bool) string {
 	on := path + " is on " + describeMount(m)
 	switch {
 	case m.Has("ro"):
 		return on + ", which is mounted read-only"
 	case slices.Contains(volatile, m.Kind):
 		return on + ", which does not persist across reboots"
-	case slices.Contains(remoteKinds, m.Kind):
+	case slices.Contains(remoteKinds, m.Kind) && !shared:
 		return on + ", which is a network file system"
 	case slices.Contains(layered, m.Kind) && !container:
 		return on + ", which is a layered file system"
