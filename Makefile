@@ -9,7 +9,7 @@ ROWS   ?=
 RESUME ?=
 SYSTEMS ?=
 # The end-to-end suites, longest first, so that the last two finish at about the same time.
-SUITES := cluster procedures adopt package machines secured kraft component pulumi connect monitoring testenv hdfs testcluster browser spark
+SUITES := cluster procedures adopt package machines secured kraft component pulumi connect monitoring backup testenv hdfs testcluster browser spark
 SUITE  ?= $(SUITES)
 SCENARIO ?=
 ARCHS := amd64 arm64
@@ -121,7 +121,7 @@ shellcheck: ## check the shell scripts
 # The concurrent packages, slowest first. A race build recompiles every dependency, so packages that import Pulumi,
 # gRPC, Docker or Pebble are omitted.
 RACE := $(addprefix ./provision/,remote machine fleet rollout parallel timeout kafka/cluster kafka/registry receipt/probe) \
-  $(addprefix ./jobs/,producer producer/internal/send popularity/fetch internal/exporter) \
+  $(addprefix ./jobs/,producer producer/internal/send popularity/fetch internal/exporter backup/writer) \
   $(addprefix ./ops/internal/,connection inspect/verify inspect/status)
 
 race: SETUP := --race
@@ -243,6 +243,11 @@ soak: ## run the long fault-injection tests and fuzz the parsers (SHARD=roles se
 # fixtures installs and builds what the shards with containers need.
 fixtures: ARCHS = $(USED_ARCHS)
 fixtures: setup prepare
+
+# An S3 server that checks signatures. Debian has no package for it.
+CONDA = $(or $(shell command -v micromamba || command -v conda),$(error installing SeaweedFS requires micromamba or conda))
+bin/seaweedfs:
+	$(CONDA) create --quiet --yes --prefix "$(CURDIR)/$@" --override-channels --channel conda-forge seaweedfs=4.18
 
 clean: ## remove build output, but keep stacks and their state
 	rm -rf bin/ops bin/pulumi-resource-weir bin/jobs bin/bench bin/imports bin/apidiff bin/prefetch bin/e2e.test bin/times coverage.out

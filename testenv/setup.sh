@@ -4,7 +4,7 @@
 #
 #   setup.sh            lists and installs the missing prerequisites
 #   setup.sh --tests    also installs the test dependencies: PostgreSQL for the calculator's
-#                       state, promtool for the alert rules, age, Python and a JDK
+#                       state, promtool for the alert rules, age, kcat, Python and a JDK
 #   setup.sh --pulumi   also installs the Pulumi CLI, for interoperability tests
 #   setup.sh --browser  also installs Chromium and axe-core, for the tests of web pages
 #   setup.sh --clients  also installs confluent-kafka and kcat, for the soak tests with librdkafka clients
@@ -120,7 +120,7 @@ survey() {
     if [ -n "$tests" ] && ! has python3; then need python3 "to test the Python examples"; fi
     if [ -n "$tests" ] && ! has age; then need age "to test secret references"; fi
     [ -z "$browser" ] || survey_browser
-    if [ -n "$clients" ] && ! has kcat; then need kcat "to read mirrored topics independently"; fi
+    if [ -n "$tests$clients" ] && ! has kcat; then need kcat "to read mirrored and restored topics independently"; fi
     if [ -n "$clients" ] && [ ! -d "$root/bin/python/confluent_kafka-$confluent_kafka.dist-info" ]; then
         python3 -m pip --version >/dev/null 2>&1 || need python3-pip "to download confluent-kafka"
         librdkafka_missing=yes

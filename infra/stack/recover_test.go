@@ -62,7 +62,7 @@ func projectWithJobs(t *testing.T) string {
 	t.Helper()
 	root := t.TempDir()
 	for _, place := range []string{
-		"bin/jobs/linux-amd64/weir-producer", "bin/jobs/linux-amd64/weir-popularity",
+		"bin/jobs/linux-amd64/weir-backup", "bin/jobs/linux-arm64/weir-backup", "bin/jobs/linux-amd64/weir-producer", "bin/jobs/linux-amd64/weir-popularity",
 		"bin/jobs/linux-amd64/weir-exporter", "bin/jobs/linux-arm64/weir-exporter", "bin/jobs/linux-arm64/weir-producer", "bin/jobs/linux-arm64/weir-popularity", "bin/jobs/weir-popularity-spark.jar",
 	} {
 		file := filepath.Join(root, place)

@@ -43,7 +43,7 @@ var defaultsTemplates = []string{
 	`{machines: [{name: a, address: 10.0.0.1}], containers: {<Containers>}, java: {<Java>}, os: {<OS>},
   ssh: {<SSH> agent: true, insecureIgnoreHostKey: true, jump: {<Jump> address: 10.0.0.9}},
   zookeeper: {<ZooKeeper>}, kafka: {<Kafka>}, hdfs: {<HDFS>}, spark: {<Spark>}, connect: {<Connect>}, monitoring: {<Monitoring>},
-  topics: [{<Topic> name: t}],
+  topics: [{<Topic> name: t}], backups: [{<Backup> name: b, topics: [t], to: /backup}],
   jobs: [{<Job> name: s, kind: spark, machine: a, topic: t},
     {name: p, kind: popularity, machine: a, topic: t, http: {<HTTP> access: public}}]}`,
 	`{machines: [{name: a, address: 10.0.0.1}], ssh: {agent: true, insecureIgnoreHostKey: true},

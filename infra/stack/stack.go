@@ -77,6 +77,8 @@ type (
 	Mirror = config.Mirror
 	// MirrorSource describes how the workers reach the source of a mirror.
 	MirrorSource = config.MirrorSource
+	// Backup continuously copies topics to S3 or to a directory.
+	Backup = config.Backup
 	// Monitoring configures metrics, the Prometheus server that collects them, and alerts.
 	Monitoring = config.Monitoring
 	// Topic declares a Kafka topic.

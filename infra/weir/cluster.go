@@ -50,6 +50,8 @@ func NewCluster(ctx *pulumi.Context,
 }
 
 type clusterArgs struct {
+	// Lists continuous backups of topics and their consumer group offsets. See [Backups](docs/backups.md).
+	Backups []ClusterBackup `pulumi:"backups"`
 	// Runs Kafka Connect workers, with their connectors and mirrors. See [Kafka Connect](docs/connect.md). If omitted, no workers are installed.
 	Connect *ClusterConnect `pulumi:"connect"`
 	// Configures the container machines that weir creates.
@@ -90,6 +92,8 @@ type clusterArgs struct {
 
 // The set of arguments for constructing a Cluster resource.
 type ClusterArgs struct {
+	// Lists continuous backups of topics and their consumer group offsets. See [Backups](docs/backups.md).
+	Backups ClusterBackupArrayInput
 	// Runs Kafka Connect workers, with their connectors and mirrors. See [Kafka Connect](docs/connect.md). If omitted, no workers are installed.
 	Connect ClusterConnectPtrInput
 	// Configures the container machines that weir creates.

@@ -492,6 +492,169 @@ func (o ClusterACLArrayOutput) Index(i pulumi.IntInput) ClusterACLOutput {
 	}).(ClusterACLOutput)
 }
 
+// Backup continuously copies topics to S3 or to a directory.
+type ClusterBackup struct {
+	// The access key that an S3 destination needs. Its secret key is the secret `backup.NAME`.
+	AccessKeyId *string `pulumi:"accessKeyId"`
+	// The time between checkpoints, from 1s to 1h. Newer records are not stored yet. Defaults to `30s`.
+	Interval *string `pulumi:"interval"`
+	// How far back a restore can go, such as `30d`. A record is removed that long after Kafka has deleted it. Defaults to no limit.
+	Keep *string `pulumi:"keep"`
+	// Runs the service. Defaults to the first machine.
+	Machine *string `pulumi:"machine"`
+	// Identifies the backup: up to 20 lowercase letters, digits and hyphens.
+	Name string `pulumi:"name"`
+	// Serves the metrics. Defaults to a port from 9500 to 9599 that depends on the name.
+	Port *int `pulumi:"port"`
+	// The destination: an absolute directory on `machine`, or `s3://BUCKET/PREFIX` with the optional parameters `endpoint` and `region`.
+	To string `pulumi:"to"`
+	// Lists regular expressions for the topics to copy, such as `orders.*`. Each must match a whole name.
+	Topics []string `pulumi:"topics"`
+}
+
+// ClusterBackupInput is an input type that accepts ClusterBackupArgs and ClusterBackupOutput values.
+// You can construct a concrete instance of `ClusterBackupInput` via:
+//
+//	ClusterBackupArgs{...}
+type ClusterBackupInput interface {
+	pulumi.Input
+
+	ToClusterBackupOutput() ClusterBackupOutput
+	ToClusterBackupOutputWithContext(context.Context) ClusterBackupOutput
+}
+
+// Backup continuously copies topics to S3 or to a directory.
+type ClusterBackupArgs struct {
+	// The access key that an S3 destination needs. Its secret key is the secret `backup.NAME`.
+	AccessKeyId pulumi.StringPtrInput `pulumi:"accessKeyId"`
+	// The time between checkpoints, from 1s to 1h. Newer records are not stored yet. Defaults to `30s`.
+	Interval pulumi.StringPtrInput `pulumi:"interval"`
+	// How far back a restore can go, such as `30d`. A record is removed that long after Kafka has deleted it. Defaults to no limit.
+	Keep pulumi.StringPtrInput `pulumi:"keep"`
+	// Runs the service. Defaults to the first machine.
+	Machine pulumi.StringPtrInput `pulumi:"machine"`
+	// Identifies the backup: up to 20 lowercase letters, digits and hyphens.
+	Name pulumi.StringInput `pulumi:"name"`
+	// Serves the metrics. Defaults to a port from 9500 to 9599 that depends on the name.
+	Port pulumi.IntPtrInput `pulumi:"port"`
+	// The destination: an absolute directory on `machine`, or `s3://BUCKET/PREFIX` with the optional parameters `endpoint` and `region`.
+	To pulumi.StringInput `pulumi:"to"`
+	// Lists regular expressions for the topics to copy, such as `orders.*`. Each must match a whole name.
+	Topics pulumi.StringArrayInput `pulumi:"topics"`
+}
+
+func (ClusterBackupArgs) ElementType() reflect.Type {
+	return reflect.TypeOf((*ClusterBackup)(nil)).Elem()
+}
+
+func (i ClusterBackupArgs) ToClusterBackupOutput() ClusterBackupOutput {
+	return i.ToClusterBackupOutputWithContext(context.Background())
+}
+
+func (i ClusterBackupArgs) ToClusterBackupOutputWithContext(ctx context.Context) ClusterBackupOutput {
+	return pulumi.ToOutputWithContext(ctx, i).(ClusterBackupOutput)
+}
+
+// ClusterBackupArrayInput is an input type that accepts ClusterBackupArray and ClusterBackupArrayOutput values.
+// You can construct a concrete instance of `ClusterBackupArrayInput` via:
+//
+//	ClusterBackupArray{ ClusterBackupArgs{...} }
+type ClusterBackupArrayInput interface {
+	pulumi.Input
+
+	ToClusterBackupArrayOutput() ClusterBackupArrayOutput
+	ToClusterBackupArrayOutputWithContext(context.Context) ClusterBackupArrayOutput
+}
+
+type ClusterBackupArray []ClusterBackupInput
+
+func (ClusterBackupArray) ElementType() reflect.Type {
+	return reflect.TypeOf((*[]ClusterBackup)(nil)).Elem()
+}
+
+func (i ClusterBackupArray) ToClusterBackupArrayOutput() ClusterBackupArrayOutput {
+	return i.ToClusterBackupArrayOutputWithContext(context.Background())
+}
+
+func (i ClusterBackupArray) ToClusterBackupArrayOutputWithContext(ctx context.Context) ClusterBackupArrayOutput {
+	return pulumi.ToOutputWithContext(ctx, i).(ClusterBackupArrayOutput)
+}
+
+// Backup continuously copies topics to S3 or to a directory.
+type ClusterBackupOutput struct{ *pulumi.OutputState }
+
+func (ClusterBackupOutput) ElementType() reflect.Type {
+	return reflect.TypeOf((*ClusterBackup)(nil)).Elem()
+}
+
+func (o ClusterBackupOutput) ToClusterBackupOutput() ClusterBackupOutput {
+	return o
+}
+
+func (o ClusterBackupOutput) ToClusterBackupOutputWithContext(ctx context.Context) ClusterBackupOutput {
+	return o
+}
+
+// The access key that an S3 destination needs. Its secret key is the secret `backup.NAME`.
+func (o ClusterBackupOutput) AccessKeyId() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v ClusterBackup) *string { return v.AccessKeyId }).(pulumi.StringPtrOutput)
+}
+
+// The time between checkpoints, from 1s to 1h. Newer records are not stored yet. Defaults to `30s`.
+func (o ClusterBackupOutput) Interval() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v ClusterBackup) *string { return v.Interval }).(pulumi.StringPtrOutput)
+}
+
+// How far back a restore can go, such as `30d`. A record is removed that long after Kafka has deleted it. Defaults to no limit.
+func (o ClusterBackupOutput) Keep() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v ClusterBackup) *string { return v.Keep }).(pulumi.StringPtrOutput)
+}
+
+// Runs the service. Defaults to the first machine.
+func (o ClusterBackupOutput) Machine() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v ClusterBackup) *string { return v.Machine }).(pulumi.StringPtrOutput)
+}
+
+// Identifies the backup: up to 20 lowercase letters, digits and hyphens.
+func (o ClusterBackupOutput) Name() pulumi.StringOutput {
+	return o.ApplyT(func(v ClusterBackup) string { return v.Name }).(pulumi.StringOutput)
+}
+
+// Serves the metrics. Defaults to a port from 9500 to 9599 that depends on the name.
+func (o ClusterBackupOutput) Port() pulumi.IntPtrOutput {
+	return o.ApplyT(func(v ClusterBackup) *int { return v.Port }).(pulumi.IntPtrOutput)
+}
+
+// The destination: an absolute directory on `machine`, or `s3://BUCKET/PREFIX` with the optional parameters `endpoint` and `region`.
+func (o ClusterBackupOutput) To() pulumi.StringOutput {
+	return o.ApplyT(func(v ClusterBackup) string { return v.To }).(pulumi.StringOutput)
+}
+
+// Lists regular expressions for the topics to copy, such as `orders.*`. Each must match a whole name.
+func (o ClusterBackupOutput) Topics() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v ClusterBackup) []string { return v.Topics }).(pulumi.StringArrayOutput)
+}
+
+type ClusterBackupArrayOutput struct{ *pulumi.OutputState }
+
+func (ClusterBackupArrayOutput) ElementType() reflect.Type {
+	return reflect.TypeOf((*[]ClusterBackup)(nil)).Elem()
+}
+
+func (o ClusterBackupArrayOutput) ToClusterBackupArrayOutput() ClusterBackupArrayOutput {
+	return o
+}
+
+func (o ClusterBackupArrayOutput) ToClusterBackupArrayOutputWithContext(ctx context.Context) ClusterBackupArrayOutput {
+	return o
+}
+
+func (o ClusterBackupArrayOutput) Index(i pulumi.IntInput) ClusterBackupOutput {
+	return pulumi.All(o, i).ApplyT(func(vs []interface{}) ClusterBackup {
+		return vs[0].([]ClusterBackup)[vs[1].(int)]
+	}).(ClusterBackupOutput)
+}
+
 // Connect configures Kafka Connect workers and what runs on them.
 type ClusterConnect struct {
 	// Holds additional settings for worker.properties, such as `value.converter`.
@@ -11585,6 +11748,8 @@ func init() {
 	pulumi.RegisterInputType(reflect.TypeOf((*CertificateMapInput)(nil)).Elem(), CertificateMap{})
 	pulumi.RegisterInputType(reflect.TypeOf((*ClusterACLInput)(nil)).Elem(), ClusterACLArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*ClusterACLArrayInput)(nil)).Elem(), ClusterACLArray{})
+	pulumi.RegisterInputType(reflect.TypeOf((*ClusterBackupInput)(nil)).Elem(), ClusterBackupArgs{})
+	pulumi.RegisterInputType(reflect.TypeOf((*ClusterBackupArrayInput)(nil)).Elem(), ClusterBackupArray{})
 	pulumi.RegisterInputType(reflect.TypeOf((*ClusterConnectInput)(nil)).Elem(), ClusterConnectArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*ClusterConnectPtrInput)(nil)).Elem(), ClusterConnectArgs{})
 	pulumi.RegisterInputType(reflect.TypeOf((*ClusterConnectorInput)(nil)).Elem(), ClusterConnectorArgs{})
@@ -11702,6 +11867,8 @@ func init() {
 	pulumi.RegisterOutputType(CertificateMapOutput{})
 	pulumi.RegisterOutputType(ClusterACLOutput{})
 	pulumi.RegisterOutputType(ClusterACLArrayOutput{})
+	pulumi.RegisterOutputType(ClusterBackupOutput{})
+	pulumi.RegisterOutputType(ClusterBackupArrayOutput{})
 	pulumi.RegisterOutputType(ClusterConnectOutput{})
 	pulumi.RegisterOutputType(ClusterConnectPtrOutput{})
 	pulumi.RegisterOutputType(ClusterConnectorOutput{})

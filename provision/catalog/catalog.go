@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"slices"
 
+	"weir/provision/backup"
 	"weir/provision/component"
 	"weir/provision/connect"
 	"weir/provision/hdfs"
@@ -28,6 +29,7 @@ func Components() []component.Descriptor {
 		hdfs.Descriptor(),
 		spark.Descriptor(),
 		connect.Descriptor(),
+		backup.Descriptor(),
 		monitoring.Descriptor(),
 		job.Descriptor(),
 	}

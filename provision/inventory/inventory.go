@@ -28,6 +28,7 @@ type Cluster struct {
 	Spark     *Spark     `json:"spark,omitempty"`
 	// Connect describes the Kafka Connect workers. It is omitted if the cluster has no workers.
 	Connect *Connect `json:"connect,omitempty"`
+	Backups []Backup `json:"backups,omitempty"`
 	// Monitoring is the cluster's first Prometheus server. It is omitted if the cluster does not run one.
 	Monitoring *Monitoring `json:"monitoring,omitempty"`
 	// Watchers are the remaining monitoring services on all machines, including a second Prometheus server and exporter.
@@ -36,6 +37,20 @@ type Cluster struct {
 	Jobs     []Job    `json:"jobs,omitempty"`
 	// Users lists the Kafka users of a secured cluster, including the users of jobs.
 	Users []User `json:"users,omitempty"`
+}
+
+// Backup is a declared backup.
+type Backup struct {
+	Name    string `json:"name"`
+	Machine string `json:"machine"`
+	// Topics holds regular expressions.
+	Topics []string `json:"topics"`
+	// To is an s3:// URL, or a directory on the machine.
+	To              string  `json:"to"`
+	AccessKeyID     string  `json:"accessKeyId,omitempty"`
+	IntervalSeconds float64 `json:"intervalSeconds"`
+	// MetricsAddress is the host:port of the service, as seen from its machine.
+	MetricsAddress string `json:"metricsAddress"`
 }
 
 // User is a declared Kafka user.

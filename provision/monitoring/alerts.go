@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"weir/provision/backup"
 	"weir/provision/component"
 	"weir/provision/connect"
 	"weir/provision/hdfs"
@@ -49,7 +50,7 @@ const usedSpace = `(1 - sum by (instance) (weir_disk_free_bytes) / sum by (insta
 //
 // The components are listed here because package catalog imports this package. A test there checks that none is
 // missing.
-var Alerts = slices.Concat(urgentAlerts, hdfs.Descriptor().Alerts, spark.Descriptor().Alerts, connect.Descriptor().Alerts, otherAlerts, selfAlerts)
+var Alerts = slices.Concat(urgentAlerts, hdfs.Descriptor().Alerts, spark.Descriptor().Alerts, connect.Descriptor().Alerts, backup.Descriptor().Alerts, otherAlerts, selfAlerts)
 
 // urgentAlerts lists the critical Kafka alerts, and the warning that precedes a full disk.
 var urgentAlerts = []Alert{

@@ -14,6 +14,7 @@ import (
 
 	"gopkg.in/yaml.v3"
 
+	"weir/provision/backup"
 	"weir/provision/connect"
 	"weir/provision/hdfs"
 	"weir/provision/spark"
@@ -114,6 +115,13 @@ var causes = []cause{
 		others: append([]series{{`weir_connect_certificate_start_timestamp_seconds{instance="a",certificate="rest"}`, "-29800000x1000"}}, supervised...),
 		labels: map[string]string{"instance": "a", "certificate": "rest"},
 	},
+	{
+		alert: "BackupStale", series: `weir_backup_complete_timestamp_seconds{job="backup-b"}`, good: 86400,
+		others: []series{{`weir_backup_interval_seconds{job="backup-b"}`, "30x1000"}}, labels: map[string]string{"job": "backup-b"},
+	},
+	{alert: "BackupStale", series: `up{job="backup-b"}`, good: 1, labels: map[string]string{"job": "backup-b"}},
+	{alert: "BackupFailing", series: `weir_backup_failing{backup="b"}`, bad: 1, labels: map[string]string{"backup": "b"}},
+	{alert: "BackupIncomplete", series: `weir_backup_incident_timestamp_seconds{backup="b"}`, good: -86400, bad: 1, labels: map[string]string{"backup": "b"}},
 	{alert: "SparkWorkerMissing", series: `weir_spark_workers`, good: 3, bad: 2},
 	{ // valid for five years
 		alert: "CertificateExpires", series: `weir_certificate_end_timestamp_seconds{instance="a"}`, good: 22 * 86400, bad: 20 * 86400, value: "19d 23h 30m 30s", labels: onA,
@@ -459,7 +467,7 @@ func promtool(t *testing.T, tests []ruleTest) {
 // promtoolFor runs the rule tests against the rules of a spec that has all components.
 func promtoolFor(t *testing.T, s Spec, tests []ruleTest) {
 	t.Helper()
-	s.Parts = []string{ClientCertificates, connect.Component, hdfs.Component, spark.Component}
+	s.Parts = []string{ClientCertificates, backup.Component, connect.Component, hdfs.Component, spark.Component}
 	dir := t.TempDir()
 	text, err := yaml.Marshal(ruleTests{[]string{"alerts.yml"}, step.String(), tests})
 	if err != nil {

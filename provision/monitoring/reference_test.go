@@ -18,7 +18,7 @@ func TestAlertsReference_IsUpToDate(t *testing.T) {
 		"| Alert | Meaning | Next step | Condition and duration |\n|---|---|---|---|\n")
 	labels := strings.NewReplacer("{{ $value }}", "N", "{{ $value | humanizeDuration }}", "TIME", "{{ $labels.instance }}", "MACHINE", "{{ $labels.unit }}", "UNIT",
 		"{{ $labels.directory }}", "DIRECTORY", "{{ $labels.group }}", "GROUP", "{{ $labels.topic }}", "TOPIC", "{{ $labels.job }}", "JOB",
-		"{{ $labels.mirror }}", "MIRROR", "{{ $labels.certificate }}", "KIND",
+		"{{ $labels.mirror }}", "MIRROR", "{{ $labels.backup }}", "BACKUP", "{{ $labels.certificate }}", "KIND",
 		"{{ $labels.connector }}", "CONNECTOR", "{{ $labels.user }}", "USER", "{{ $labels.serial }}", "SERIAL", "{{ $labels.listener }}", "LISTENER", "{{ $value | humanizePercentage }}", "PERCENT")
 	for _, a := range Alerts {
 		condition := "`" + strings.ReplaceAll(a.Expr, "|", "\\|") + "`"

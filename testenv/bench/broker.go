@@ -53,6 +53,8 @@ log.dirs=%s/data
 offsets.topic.replication.factor=1
 transaction.state.log.replication.factor=1
 transaction.state.log.min.isr=1
+group.initial.rebalance.delay.ms=0
+log.segment.delete.delay.ms=1000
 %s`, clients, secured, controllers, dir, security)
 	if err := os.WriteFile(settings, []byte(text), 0o644); err != nil {
 		return nil, err

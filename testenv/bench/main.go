@@ -125,6 +125,7 @@ var sections = []section{
 	{"spark", measureSpark},
 	{"security", measureSecurity},
 	{"mirror", measureMirror},
+	{"backup", measureBackup},
 }
 
 func names(all []section) string {

@@ -144,6 +144,11 @@ func TestMonitoring(t *testing.T) {
 	t.Run("Monitoring_AlertsFireAndResolve", testMonitoring_AlertsFireAndResolve)
 }
 
+// TestBackup uses a secured cluster with one broker.
+func TestBackup(t *testing.T) {
+	t.Run("Backup_RestoresDeletedTopicAndGroup", testBackup_RestoresDeletedTopicAndGroup)
+}
+
 // TestConnect uses small clusters with Connect workers on bare machines, and two PostgreSQL servers.
 func TestConnect(t *testing.T) {
 	t.Run("Connect_CopiesTableBetweenDatabases", testConnect_CopiesTableBetweenDatabases)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"weir/infra/internal/component"
+	"weir/infra/internal/component/backup"
 	"weir/infra/internal/component/connect"
 	"weir/infra/internal/component/hdfs"
 	"weir/infra/internal/component/jobs"
@@ -21,7 +22,7 @@ import (
 
 // Servers returns the components that install servers. Each follows the components that it depends on.
 func Servers() []component.Server {
-	servers := []component.Server{zookeeper.Component{}, kafka.Component{}, hdfs.Component{}, spark.Component{}, connect.Component{}}
+	servers := []component.Server{zookeeper.Component{}, kafka.Component{}, hdfs.Component{}, spark.Component{}, connect.Component{}, backup.Component{}}
 	return append(servers, monitoring.New(servers))
 }
 

@@ -17,6 +17,7 @@ func TestAll_DeclaresEveryResourceTypeOnce(t *testing.T) {
 	for _, comp := range All() {
 		got = slices.AppendSeq(got, maps.Keys(comp.Resources()))
 	}
+	want = append(want, "Job") // the backups are jobs too
 	for _, r := range shared.Resources() {
 		want = append(want, r.Kind)
 	}

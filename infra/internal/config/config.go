@@ -42,6 +42,8 @@ type Config struct {
 	// Connect runs Kafka Connect workers, with their connectors and mirrors. See [Kafka Connect](../connect.md).
 	// If omitted, no workers are installed.
 	Connect *Connect `yaml:"connect" json:",omitempty"`
+	// Backups lists continuous backups of topics and their consumer group offsets. See [Backups](../backups.md).
+	Backups []Backup `yaml:"backups" json:",omitempty"`
 	// Monitoring enables metrics and alerts. Use `{}` to collect metrics from all machines and run Prometheus
 	// on the first one. If omitted, monitoring is disabled.
 	Monitoring *Monitoring `yaml:"monitoring" json:",omitempty"`
@@ -68,6 +70,8 @@ type Config struct {
 	KafkaSecrets map[string]Secret `yaml:"-" json:"-"`
 	// ConnectSecrets holds the connect.NAME secrets, keyed by name. Only the Pulumi program loads them.
 	ConnectSecrets map[string]Secret `yaml:"-" json:"-"`
+	// BackupSecrets holds the backup.NAME secrets, keyed by name. Only the Pulumi program loads them.
+	BackupSecrets map[string]Secret `yaml:"-" json:"-"`
 	// Root is the project directory, which holds the lock files of releases that are not built into weir.
 	Root string `yaml:"-" json:"-"`
 	// Offline is true if the config was parsed with [Source.Offline].
@@ -391,6 +395,29 @@ type Spark struct {
 	CheckpointDir string `yaml:"checkpointDir"`
 	// Config holds additional settings for spark-defaults.conf, which the master, workers and jobs read.
 	Config Settings `yaml:"config"`
+}
+
+// Backup continuously copies topics to S3 or to a directory.
+type Backup struct {
+	// Name identifies the backup: up to 20 lowercase letters, digits and hyphens. Required.
+	Name string `yaml:"name"`
+	// Topics lists regular expressions for the topics to copy, such as `orders.*`. Each must match a whole name.
+	// Required.
+	Topics []string `yaml:"topics"`
+	// To is the destination: an absolute directory on `machine`, or `s3://BUCKET/PREFIX` with the optional parameters
+	// `endpoint` and `region`. Required.
+	To string `yaml:"to"`
+	// AccessKeyID is the access key that an S3 destination needs. Its secret key is the secret `backup.NAME`. Optional.
+	AccessKeyID string `yaml:"accessKeyId"`
+	// Keep is how far back a restore can go, such as `30d`. A record is removed that long after Kafka has deleted it.
+	// Defaults to no limit.
+	Keep Duration `yaml:"keep"`
+	// Interval is the time between checkpoints, from 1s to 1h. Newer records are not stored yet. Defaults to `30s`.
+	Interval Duration `yaml:"interval"`
+	// Machine runs the service. Defaults to the first machine.
+	Machine string `yaml:"machine"`
+	// Port serves the metrics. Defaults to a port from 9500 to 9599 that depends on the name.
+	Port int `yaml:"port"`
 }
 
 // Monitoring configures metrics, the Prometheus server that collects them, and alerts.

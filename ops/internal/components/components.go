@@ -6,6 +6,7 @@ import (
 	"context"
 	"slices"
 
+	"weir/ops/internal/components/backup"
 	"weir/ops/internal/components/connect"
 	"weir/ops/internal/components/descriptor"
 	"weir/ops/internal/components/hdfs"
@@ -20,6 +21,7 @@ func All() []descriptor.Component {
 		hdfs.Descriptor(),
 		spark.Descriptor(),
 		connect.Descriptor(),
+		backup.Descriptor(),
 		monitoring.Descriptor(),
 	}
 }

@@ -65,7 +65,7 @@ func (a commands) acceptMount(ctx context.Context, name string, consent *app.Con
 		a.Println("no data directory on " + name + " has changed its mount")
 		return nil
 	}
-	if err := a.checkFileSystems(ctx, s.On(name), moved); err != nil {
+	if err := a.checkFileSystems(ctx, s.On(name), moved, s.Cluster.Backups...); err != nil {
 		return err
 	}
 	for _, d := range moved {
@@ -95,14 +95,15 @@ func movedDirs(ctx context.Context, s *connection.Session, name string) ([]mount
 
 // checkFileSystems returns an error if the preflight checks of ops up would refuse one of the directories' mounts. Without a
 // stack file there are no such checks, so it only warns.
-func (a commands) checkFileSystems(ctx context.Context, r remote.Runner, dirs []mount.Directory) error {
+func (a commands) checkFileSystems(ctx context.Context, r remote.Runner, dirs []mount.Directory, backups ...inventory.Backup) error {
 	observed, err := machine.Observe(ctx, r, machine.State{Cluster: "any", Component: "any"}) // only for the facts
 	if err != nil {
 		return err
 	}
 	var problems []string
 	for _, d := range dirs {
-		if problem := preflight.DataMountProblem(d.Path, d.Holder, observed.Facts.Container); problem != "" {
+		shared := slices.ContainsFunc(backups, func(b inventory.Backup) bool { return b.Machine == r.Machine() && b.To == d.Path })
+		if problem := preflight.DataMountProblem(d.Path, d.Holder, observed.Facts.Container, shared); problem != "" {
 			problems = append(problems, problem)
 		}
 	}

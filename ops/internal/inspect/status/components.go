@@ -3,6 +3,7 @@ package status
 import (
 	"context"
 
+	"weir/ops/internal/components/backup"
 	"weir/ops/internal/components/connect"
 	"weir/ops/internal/components/hdfs"
 	"weir/ops/internal/components/monitoring"
@@ -19,6 +20,7 @@ type Components struct {
 	Spark *spark.Status `json:"spark,omitempty"`
 	// Connect describes the Kafka Connect workers and their connectors.
 	Connect *connect.Status `json:"connect,omitempty"`
+	Backup  *backup.Status  `json:"backup,omitempty"`
 	// Monitoring holds the firing alerts. It is omitted if the cluster has no Prometheus server.
 	Monitoring *monitoring.Status `json:"monitoring,omitempty"`
 }
@@ -29,6 +31,7 @@ func (c *Components) sections() []section {
 		sectionOf(&c.HDFS, hdfs.Query),
 		sectionOf(&c.Spark, spark.Query),
 		sectionOf(&c.Connect, connect.Query),
+		sectionOf(&c.Backup, backup.Query),
 		sectionOf(&c.Monitoring, monitoring.Query),
 	}
 }

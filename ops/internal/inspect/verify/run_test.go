@@ -23,7 +23,7 @@ func TestOptions_InvalidReturnUsageError(t *testing.T) {
 		o    Options
 		want string
 	}{
-		{"an unknown check", Options{Only: []string{"everything"}}, `unknown check "everything" (available: machines, zookeeper, brokers, listeners, access, keystores, partitions, topics, console, probe, replicas, groups, hdfs, disk, clock, limits, spark, connect, jobs)`},
+		{"an unknown check", Options{Only: []string{"everything"}}, `unknown check "everything" (available: machines, zookeeper, brokers, listeners, access, keystores, partitions, topics, console, probe, replicas, groups, hdfs, disk, clock, limits, spark, connect, backup, jobs)`},
 		{"an unknown check to skip", Options{Skip: []string{"x"}}, `unknown check "x"`},
 		{"all checks excluded", Options{Only: []string{"jobs"}, Skip: []string{"jobs"}}, "exclude all checks"},
 		{"a negative timeout", Options{Timeout: -time.Second}, "-1s"},
@@ -55,6 +55,7 @@ func dead(t *testing.T) *connection.Session {
 	}
 	c.Kafka.Port, c.ZooKeeper.ClientPort = 1, 1
 	c.Kafka.TLS = &inventory.TLS{Port: 1, BrokersPort: 1, PasswordsPort: 1}
+	c.Backups = []inventory.Backup{{Name: "main", Machine: "node1", To: "/backup", MetricsAddress: "127.0.0.1:9500"}}
 	c.Connect = &inventory.Connect{Workers: []string{"node1"}, Port: 8083}
 	c.HDFS = &inventory.HDFS{Servers: []inventory.Server{{Name: hdfs.NameNode, Machine: "node1", Unit: hdfs.NameNodeUnit}, {Name: hdfs.DataNode, Machine: "node2", Unit: hdfs.DataNodeUnit}}}
 	c.Spark = &inventory.Spark{Master: c.Machines[0].Name, Workers: []string{c.Machines[1].Name}, Console: "127.0.0.1:1"}

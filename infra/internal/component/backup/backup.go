@@ -1,0 +1,177 @@
+// Package backup is the component for the backups section of the stack file. Each backup is an implied job.
+package backup
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/infra/internal/component"
+	"weir/infra/internal/component/jobs"
+	"weir/infra/internal/config"
+	"weir/infra/internal/declare"
+	"weir/infra/internal/survey"
+	"weir/infra/internal/validate"
+	"weir/provision/address"
+	"weir/provision/backup"
+	"weir/provision/inventory"
+	"weir/provision/kafka/access"
+	"weir/provision/release"
+)
+
+const secretPrefix = backup.Component + "."
+
+// Component is the descriptor of the backups section.
+type Component struct{}
+
+var _ interface {
+	jobs.Owner
+	component.Monitored
+	component.SecretHolder
+} = Component{}
+
+// Configured reports whether the config declares a backup.
+func (Component) Configured(c config.Config) bool { return len(c.Backups) > 0 }
+
+// Changes implements [component.Component].
+func (Component) Changes() config.Changes {
+	return config.Changes{
+		"Config.backups": {How: config.Live, Note: "a removed backup stops, and its objects stay", Risks: config.DataIfReduced},
+		"Backup.topics":  {How: config.Live, Note: "a topic that no longer matches expires after `keep`"},
+		"Backup.to":      {How: config.Live, Note: "an empty destination gets a new copy of all topics; the old one stays"},
+		"Backup.machine": {How: config.Live, Note: "the service moves; a directory does not move with it"},
+	}.WithDefault(config.Change{How: config.Live, Note: "the service restarts", Risks: config.Restart}, config.Backup{}).
+		WithRisk(config.Restart, "Backup.topics", "Backup.to", "Backup.machine").
+		WithRisk(config.Data, "Backup.keep", "Backup.to", "Backup.machine").
+		WithRisk(config.DataIfReduced, "Backup.topics").
+		WithRisk(config.Access, "Backup.topics", "Backup.to")
+}
+
+// Secrets returns the secret access keys, which are named after their backups.
+func (Component) Secrets() component.Secrets {
+	return component.Secrets{
+		Prefix: secretPrefix, Section: "backups",
+		Values: func(c *config.Config) *map[string]config.Secret { return &c.BackupSecrets },
+		Names: func(c config.Config) (names []string) {
+			for _, b := range c.Backups {
+				if b.AccessKeyID != "" {
+					names = append(names, b.Name)
+				}
+			}
+			return names
+		},
+	}
+}
+
+// Roles returns the machines of the services.
+func (Component) Roles(c config.Config) (all []component.Role) {
+	for i, b := range c.Backups {
+		all = append(all, component.Role{Key: pathOf(i) + ".machine", Machines: []string{b.Machine}})
+	}
+	return all
+}
+
+// Exclude does nothing, because a backup needs its machine.
+func (Component) Exclude(*config.Config, func(string) bool) {}
+
+// Settings returns nothing, because the component has no pass-through settings.
+func (Component) Settings(config.Config) map[string]component.Settings { return nil }
+
+// Releases returns nothing, because the service is one of weir's programs.
+func (Component) Releases(config.Config) ([]release.Lock, error) { return nil, nil }
+
+// States returns nothing, because the services are among the jobs.
+func (Component) States(config.Config) ([]component.States, error) { return nil, nil }
+
+// ValidateSpec does nothing, because the component has no spec.
+func (Component) ValidateSpec(*validate.Checker) {}
+
+// Discover does nothing, because Recover recovers the whole section.
+func (Component) Discover(*survey.Survey) (complete func()) { return nil }
+
+// Probe has no address, because Prometheus scrapes the services itself.
+func (Component) Probe(config.Config, string) (component.Probe, bool) {
+	return component.Probe{Component: backup.Component}, true
+}
+
+// Describe adds the backups to the inventory.
+func (Component) Describe(c config.Config, _ string, inv *inventory.Cluster) {
+	for _, b := range c.Backups {
+		inv.Backups = append(inv.Backups, inventory.Backup{
+			Name: b.Name, Machine: b.Machine, Topics: b.Topics, To: b.To, AccessKeyID: b.AccessKeyID,
+			IntervalSeconds: time.Duration(b.Interval).Seconds(), MetricsAddress: metricsAddress(c, b),
+		})
+	}
+}
+
+// metricsAddress is on the loopback interface unless Prometheus needs it.
+func metricsAddress(c config.Config, b config.Backup) string {
+	if c.Monitoring == nil || c.Kafka == nil {
+		return address.WithPort("127.0.0.1", b.Port)
+	}
+	return address.WithPort(cmp.Or(c.Kafka.Bind, c.AddressOf(b.Machine)), b.Port)
+}
+
+// ImpliedJobs returns a job for each backup.
+func (Component) ImpliedJobs(c config.Config) (all []jobs.ImpliedJob) {
+	for _, b := range c.Backups {
+		extra := backup.Job(b.Name)
+		if extra.Secret = c.BackupSecrets[b.Name].Reveal(); inDirectory(b) {
+			extra.DataDirs = []string{b.To}
+		}
+		all = append(all, jobs.ImpliedJob{
+			Job: config.Job{Name: extra.Name, Kind: backup.Component, Machine: b.Machine}, Ports: []int{b.Port}, Permissions: permissions(b), Extra: extra,
+		})
+	}
+	return all
+}
+
+func inDirectory(b config.Backup) bool { return strings.HasPrefix(b.To, "/") }
+
+// permissions covers the literal prefix of each pattern, because ACLs have no regular expressions.
+func permissions(b config.Backup) access.Permissions {
+	topics := []string{"__consumer_offsets"}
+	for _, pattern := range b.Topics {
+		if re, err := regexp.Compile(strings.TrimPrefix(pattern, "^")); err == nil { // Validate reports the error
+			prefix, complete := re.LiteralPrefix()
+			if !complete {
+				prefix += "*"
+			}
+			topics = append(topics, prefix)
+		}
+	}
+	return access.Permissions{Rules: []access.Rules{
+		{Allow: []string{access.Read, "DescribeConfigs"}, Topics: topics},
+		{Allow: []string{access.Describe}, Groups: []string{"*"}},
+		{Deny: []string{access.Read}, Topics: []string{"weir-connect-configs", "weir-connect-status"}}, // they can contain secrets
+	}}
+}
+
+// Resources returns the function that declares the jobs.
+func (comp Component) Resources() map[string]declare.Func {
+	return map[string]declare.Func{"Job": func(d *declare.Declaration) error {
+		for i, j := range comp.ImpliedJobs(d.Config) {
+			if err := jobs.DeclareNative(d, j, flags(d, d.Config.Backups[i]), append(slices.Clip(d.Entities), d.Brokers)...); err != nil {
+				return err
+			}
+		}
+		return nil
+	}}
+}
+
+func flags(d *declare.Declaration, b config.Backup) []string {
+	all := []string{
+		"--name=" + b.Name, "--machine=" + b.Machine, "--brokers=" + strings.Join(d.Cluster.Bootstrap(), ","), "--to=" + b.To,
+		"--interval=" + time.Duration(b.Interval).String(), "--keep=" + time.Duration(b.Keep).String(),
+		"--" + jobs.MetricsFlag + "=" + metricsAddress(d.Config, b),
+	}
+	for _, pattern := range b.Topics {
+		all = append(all, "--topic="+pattern)
+	}
+	if b.AccessKeyID != "" {
+		all = append(all, "--access-key-id="+b.AccessKeyID)
+	}
+	return all
+}

@@ -1,0 +1,196 @@
+// Package audit reads every object of a backup, and can compare its records with the cluster.
+package audit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"weir/jobs/backup/archive"
+	"weir/jobs/backup/client"
+	"weir/jobs/popularity/fetch"
+)
+
+const (
+	// maxProblems is the number of problems after which a sequence is given up, because it could claim billions of objects.
+	maxProblems = 100
+	// maxRequests is the number of checkpoints that are read concurrently. sshd allows ten sessions by default.
+	maxRequests = 8
+)
+
+// Request describes a verification.
+type Request struct {
+	Archive archive.Archive
+	Head    *archive.Checkpoint
+	// Newest is the number of the newest checkpoint, which is after Head if it is damaged.
+	Newest int64
+	// Topics holds regular expressions. If it is empty, the whole backup is read.
+	Topics []string
+	// Live is the cluster to compare with, or nil.
+	Live *client.Client
+	// StaleBefore is the time up to which a topic of that cluster must be stored.
+	StaleBefore time.Time
+	Progress    func(text string)
+}
+
+// Result is the outcome of a verification.
+type Result struct {
+	// Intact is true if there is no problem, except in generations that have been copied again.
+	Intact bool `json:"intact"`
+	// Checkpoints is the number of checkpoints that were read.
+	Checkpoints int64 `json:"checkpoints"`
+	// Problems lists the damaged checkpoints, and the cluster's topics that the backup lacks.
+	Problems []string `json:"problems,omitempty"`
+	Topics   []*Topic `json:"topics"`
+}
+
+// Topic is the result for one generation of a topic.
+type Topic struct {
+	Name       string `json:"name"`
+	Generation int64  `json:"generation"`
+	State      string `json:"state"`
+	Segments   int64  `json:"segments"`
+	// Records counts the stored records, and Compared those that the cluster has too.
+	Records  int64    `json:"records"`
+	Compared int64    `json:"compared"`
+	Problems []string `json:"problems,omitempty"`
+	// Replaced is true if the generation is damaged, and a later one has the records that Kafka still had.
+	Replaced bool `json:"replaced,omitempty"`
+	// Unreported is a damaged segment that the service does not know about.
+	Unreported *Segment `json:"-"`
+}
+
+// Segment identifies a segment.
+type Segment struct {
+	Sequence string
+	Number   int64
+}
+
+// Run returns an error only if it cannot reach a result.
+func (r Request) Run(ctx context.Context) (result Result, _ error) {
+	selected, err := archive.Matcher(r.Topics)
+	if len(r.Topics) == 0 {
+		selected, err = func(string) bool { return true }, r.readCheckpoints(ctx, &result)
+	}
+	cluster := &client.Metadata{}
+	if err == nil && r.Live != nil {
+		cluster, err = r.checkCoverage(ctx, selected, &result)
+	}
+	if err != nil {
+		return result, err
+	}
+	result.Intact, result.Topics = len(result.Problems) == 0, []*Topic{}
+	for _, t := range r.Head.Topics {
+		if !selected(t.Name) {
+			continue
+		}
+		one, err := r.readTopic(ctx, t, newComparison(r.Live, t, cluster.Topics[t.Name]))
+		if err != nil {
+			return result, fmt.Errorf("topic %s: %w", t.Name, err)
+		}
+		result.Topics, result.Intact = append(result.Topics, one), result.Intact && (len(one.Problems) == 0 || one.Replaced)
+	}
+	if len(r.Topics) > 0 && len(result.Topics) == 0 && result.Intact {
+		return result, fmt.Errorf("no topic in the backup matches %q", r.Topics)
+	}
+	return result, nil
+}
+
+func (r Request) readCheckpoints(ctx context.Context, result *Result) error {
+	g, failed := errgroup.WithContext(ctx)
+	g.SetLimit(maxRequests)
+	var mu sync.Mutex
+	for n := r.Head.Oldest; n <= r.Newest && failed.Err() == nil; n++ {
+		r.Progress(fmt.Sprintf("reading the checkpoints: %d%%", 100*(n-r.Head.Oldest)/(r.Newest+1-r.Head.Oldest)))
+		g.Go(func() error {
+			_, err := r.Archive.Checkpoint(failed, n)
+			mu.Lock()
+			defer mu.Unlock()
+			if result.Checkpoints++; archive.IsDamaged(err) && len(result.Problems) < maxProblems {
+				result.Problems, err = append(result.Problems, err.Error()), nil
+			}
+			return err
+		})
+	}
+	err := g.Wait()
+	if slices.Sort(result.Problems); archive.IsDamaged(err) {
+		return nil
+	}
+	return errors.Join(err, context.Cause(ctx))
+}
+
+// checkCoverage reports the topics that match the backup's patterns, but have no complete and recent copy.
+func (r Request) checkCoverage(ctx context.Context, selected func(string) bool, result *Result) (*client.Metadata, error) {
+	cluster, err := r.Live.Metadata(ctx)
+	covered, invalid := archive.Matcher(r.Head.Patterns)
+	if err := errors.Join(err, invalid); err != nil {
+		return nil, err
+	} else if cluster.ClusterID != r.Head.ClusterID {
+		return nil, fmt.Errorf("--live needs the cluster that the backup was made from, %q, because offsets differ in others", r.Head.ClusterID)
+	}
+	for _, name := range slices.Sorted(maps.Keys(cluster.Topics)) {
+		switch t := r.Head.In(archive.Active, name); {
+		case !covered(name) || !selected(name):
+		case t == nil || t.ID != cluster.Topics[name].ID() || t.CompleteAt.IsZero() || len(t.Next) < len(cluster.Topics[name].Leaders):
+			result.Problems = append(result.Problems, fmt.Sprintf("the backup does not have a complete copy of topic %s yet", name))
+		case t.CompleteAt.Before(r.StaleBefore):
+			result.Problems = append(result.Problems, fmt.Sprintf("the backup has topic %s only up to %s", name, t.CompleteAt.Format(time.RFC3339)))
+		}
+	}
+	return cluster, nil
+}
+
+func (r Request) readTopic(ctx context.Context, t *archive.Topic, live *comparison) (*Topic, error) {
+	result := &Topic{Name: t.Name, Generation: t.Generation, State: string(t.State)}
+	var decoder fetch.Decoder
+	for s, err := range r.Archive.Segments(ctx, t, t.FirstSegment, t.NextSegment) {
+		r.Progress(fmt.Sprintf("reading %s: %d%%", t.Name, 100*result.Segments/(t.NextSegment-t.FirstSegment)))
+		if result.Segments++; err == nil {
+			err = result.decode(&decoder, t, s)
+		}
+		if err == nil {
+			err = live.compare(ctx, s, result)
+		}
+		if archive.IsDamaged(err) {
+			if result.Problems, live = append(result.Problems, err.Error()), nil; !t.Damaged {
+				result.Unreported = &Segment{t.Sequence(), s.Number}
+			}
+		} else if err != nil {
+			return nil, err
+		}
+		if len(result.Problems) >= maxProblems {
+			return result, nil
+		}
+	}
+	result.Replaced = len(result.Problems) > 0 && len(t.Gaps) == 0 && t.Damaged && (t.State == archive.Superseded || t.State == archive.Abandoned)
+	if result.Replaced && t.State == archive.Superseded {
+		result.Problems = append(result.Problems, "a restore to a time before "+t.SeenAt.Format(time.RFC3339)+" can lack records that Kafka had deleted or compacted by then")
+	}
+	for _, gap := range t.Gaps {
+		result.Problems = append(result.Problems, fmt.Sprintf("Kafka deleted %s before they were copied", gap))
+	}
+	// The offsets after the last segment must not have committed records.
+	return result, live.compare(ctx, &archive.Segment{Progress: t.Progress, Batches: make([][]byte, len(t.Next))}, result)
+}
+
+func (result *Topic) decode(decoder *fetch.Decoder, t *archive.Topic, s *archive.Segment) error {
+	for p, batches := range s.Batches {
+		previous := int64(-1)
+		if err := decoder.Each(batches, func(r *fetch.Record, _ int16) error {
+			if r.Offset <= previous || r.Offset >= s.Next[p] {
+				return fmt.Errorf("offset %d of partition %d is out of order", r.Offset, p)
+			}
+			previous, result.Records = r.Offset, result.Records+1
+			return nil
+		}); err != nil {
+			return &archive.DamagedError{Key: archive.Key(t.Sequence(), s.Number), Cause: err}
+		}
+	}
+	return nil
+}

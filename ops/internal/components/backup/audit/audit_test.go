@@ -1,0 +1,68 @@
+package audit
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"weir/jobs/backup/backuptest"
+	"weir/jobs/popularity/fetch/fetchtest"
+)
+
+func TestRun(t *testing.T) {
+	const segment = "topics/orders/1/0000000/000"
+	type log = *backuptest.Log
+	for _, c := range []struct {
+		name, policy string
+		change       func(b *backuptest.Backup, l log)
+		intact       bool
+		want         string
+	}{
+		{"equal", "delete", func(*backuptest.Backup, log) {}, true, "3 of 3 []"},
+		{"newer records", "delete", func(b *backuptest.Backup, _ log) { b.Produce("orders", "d") }, true, "3 of 3 []"},
+		{"several chunks", "delete", func(b *backuptest.Backup, _ log) {
+			for range 3 {
+				b.Produce("orders", slices.Repeat([]string{"x"}, chunkRecords)...)
+			}
+			b.Checkpoint(t)
+		}, true, "30003 of 30003 []"},
+		{"expired", "delete", func(_ *backuptest.Backup, l log) { l.Start = 2 }, true, "1 of 3 []"},
+		{"compacted", "compact", func(_ *backuptest.Backup, l log) { l.Remove(1, 2) }, true, "2 of 3 []"},
+		{"additional record", "delete", func(_ *backuptest.Backup, l log) { l.Remove(1, 2) }, false, "the cluster lacks the record at offset 1"},
+		{"different record", "compact", func(_ *backuptest.Backup, l log) {
+			l.Remove(2, 3)
+			l.Append(fetchtest.Values(2, 1, "c"), false)
+		}, false, "the backup lacks the record at offset 2"},
+		{"missing topic", "delete", func(b *backuptest.Backup, _ log) { b.Create("new", 1, nil) }, false, "complete copy of topic new"},
+		{"stopped service", "delete", func(b *backuptest.Backup, _ log) { b.Sleep(time.Hour) }, false, "has topic orders only up to"},
+		{"gap", "delete", func(b *backuptest.Backup, l log) { l.Start, l.End = 5, 5; b.Checkpoint(t) }, false, "offsets 3 to 4"},
+		{"missing segment", "delete", func(b *backuptest.Backup, _ log) { delete(b.Store.Objects, segment) }, false, segment + " is damaged"},
+		{"damaged checkpoint", "delete", func(b *backuptest.Backup, _ log) { b.Store.Damage("checkpoints/0000000/001") }, false, "checksum mismatch"},
+		{"repaired segment", "delete", func(b *backuptest.Backup, _ log) {
+			b.Store.Damage(segment)
+			for range 10 {
+				b.Checkpoint(t)
+			}
+		}, true, "compacted by then] 3 of 3 []"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			b := backuptest.New()
+			l := b.Create("orders", 2, map[string]string{"cleanup.policy": c.policy}).Partitions[0]
+			for _, value := range []string{"a", "b", "c"} {
+				b.Produce("orders", value)
+				b.Checkpoint(t)
+			}
+			c.change(b, l)
+			result, err := Request{Archive: b.Archive, Head: b.Head(t), Newest: b.Head(t).Number, Live: b.Client(), StaleBefore: b.Now.Add(-time.Minute), Progress: func(string) {}}.Run(t.Context())
+			got := fmt.Sprint(result.Problems)
+			for _, topic := range result.Topics {
+				got += fmt.Sprintf(" %d of %d %v", topic.Compared, topic.Records, topic.Problems)
+			}
+			if err != nil || result.Intact != c.intact || !strings.Contains(got, c.want) {
+				t.Errorf("got %t, %q, %v; want %t, %q", result.Intact, got, err, c.intact, c.want)
+			}
+		})
+	}
+}

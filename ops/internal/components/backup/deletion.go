@@ -1,0 +1,74 @@
+package backup
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"weir/jobs/backup/archive"
+	"weir/jobs/backup/restore"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/ui/table"
+	"weir/provision/hint"
+	"weir/provision/timeout"
+)
+
+// deletionNotes states how recent each backup of the topics is.
+func deletionNotes(ctx context.Context, s *connection.Session, topics []string) (notes []string) {
+	ctx, cancel := timeout.Limit(ctx, 2*queryTimeout)
+	defer cancel()
+	for _, topic := range topics {
+		notes = append(notes, "no backup covers topic "+topic)
+	}
+	covered := map[int]bool{}
+	for _, b := range s.Cluster.Backups {
+		matches, err := archive.Matcher(b.Topics)
+		open := sync.OnceValues(func() (opened, error) { return openDeclared(ctx, s, b) })
+		for i, topic := range topics {
+			if err != nil || !matches(topic) {
+				continue
+			}
+			if note := "backup " + b.Name + " " + recencyOf(ctx, s, open, topic); covered[i] {
+				notes = append(notes, note)
+			} else {
+				notes[i], covered[i] = note, true
+			}
+		}
+	}
+	return notes
+}
+
+// recencyOf compares the topic's id, because the backup may have an earlier topic with that name, or belong to another cluster.
+func recencyOf(ctx context.Context, s *connection.Session, open func() (opened, error), topic string) string {
+	o, err := open()
+	id := ""
+	if err == nil {
+		id, err = topicID(ctx, s, topic)
+	}
+	t := o.head.In(archive.Active, topic)
+	switch {
+	case err != nil:
+		return fmt.Sprintf("covers topic %s, but cannot be checked: %s", topic, table.Clean(hint.Message(err)))
+	case t == nil || t.ID != id || t.CompleteAt.IsZero():
+		return fmt.Sprintf("does not have a complete copy of topic %s yet", topic)
+	}
+	text := fmt.Sprintf("has topic %s up to %s (%s)", topic, restore.FormatTime(t.CompleteAt), ago(t.CompleteAt, time.Now()))
+	if t.Damaged || len(t.Gaps) > 0 {
+		text += ", but with gaps or damage"
+	}
+	return text
+}
+
+func topicID(ctx context.Context, s *connection.Session, name string) (string, error) {
+	c, closePool, err := kafkaClient(ctx, s)
+	if err != nil {
+		return "", err
+	}
+	defer closePool()
+	t, err := c.Topic(ctx, name)
+	if err != nil {
+		return "", err
+	}
+	return t.ID(), nil
+}

@@ -1,0 +1,112 @@
+package backup
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+
+	"github.com/spf13/cobra"
+
+	"weir/ops/internal/app"
+	"weir/ops/internal/components/backup/audit"
+	"weir/ops/internal/exit"
+	"weir/ops/internal/ui/table"
+	"weir/provision/hint"
+	"weir/provision/phrase"
+)
+
+func (a commands) verifyCommand() *cobra.Command {
+	var live bool
+	var r audit.Request
+	c := &cobra.Command{
+		Use: "verify [BACKUP]", Short: "Read every object of a backup, and optionally compare it with the cluster", Args: cobra.MaximumNArgs(1),
+		Long: `Read every object, check its checksums, and decode its records. With --live, also compare the keys,
+values, headers, timestamps and order with the records that the cluster still has.
+
+If a declared backup has a damaged segment, its service then copies that topic again.
+
+The exit code is 10 if there is a damaged object, a gap or a difference, or if --live finds that the
+backup is minutes behind.`,
+		Example: `  ops backup verify
+  ops backup verify main --live --topic orders`,
+	}
+	format := app.OutputFlag(c)
+	c.Flags().BoolVar(&live, "live", false, "compare the records with the topics in the cluster")
+	c.Flags().StringSliceVar(&r.Topics, "topic", nil, "read only the segments of these topics, given as names or regular expressions")
+	app.Selects(c.Flags(), "topic")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		return a.withBackup(c.Context(), args, live, func(o opened) error {
+			result, err := a.verify(c.Context(), o, r, live)
+			if err != nil {
+				return err
+			}
+			err = a.Show(*format, result, func(w io.Writer, style table.Style) error { return writeVerification(w, style, result) })
+			if a.requestRepairs(c.Context(), o, result); err == nil && !result.Intact {
+				return exit.Unhealthy
+			}
+			return err
+		})
+	}
+	return c
+}
+
+func (a commands) verify(ctx context.Context, o opened, r audit.Request, live bool) (audit.Result, error) {
+	if live {
+		c, closePool, err := kafkaClient(ctx, o.session)
+		if err != nil {
+			return audit.Result{}, err
+		}
+		defer closePool()
+		r.Live, r.StaleBefore = c, a.Console.Now().Add(-staleAfter-o.head.LeaseUntil.Sub(o.head.Time))
+	}
+	report, end := a.startProgress("reading the backup")
+	defer end()
+	r.Archive, r.Head, r.Newest, r.Progress = o.Archive, o.head, o.head.Number+int64(len(o.damaged)), report
+	return r.Run(ctx)
+}
+
+func (a commands) requestRepairs(ctx context.Context, o opened, result audit.Result) {
+	for _, t := range result.Topics {
+		if t.Unreported == nil || o.declared == nil {
+			continue
+		}
+		query := url.Values{"sequence": {t.Unreported.Sequence}, "number": {fmt.Sprint(t.Unreported.Number)}}
+		if err := callService(ctx, o.session, *o.declared, http.MethodPost, "/check?"+query.Encode()); err != nil {
+			a.Console.Warn(fmt.Sprintf("cannot report the damage of %s: %s", t.Name, table.Clean(err.Error())))
+		} else {
+			a.Console.Note(fmt.Sprintf("reported the damage of %s to the service; `ops backup list %s` shows its repair", t.Name, o.declared.Name))
+		}
+	}
+}
+
+func writeVerification(w io.Writer, style table.Style, r audit.Result) error {
+	t := &table.Table{Style: style}
+	t.Head("TOPIC", "GENERATION", "STATE", "OBJECTS", "RECORDS", "COMPARED", "RESULT")
+	problems, objects := r.Problems, r.Checkpoints
+	for _, one := range r.Topics {
+		row, outcome := t.Row, "ok"
+		if objects += one.Segments; len(one.Problems) > 0 {
+			row, outcome = t.BadRow, "FAILED"
+		}
+		if one.Replaced {
+			row, outcome = t.Row, "damaged, but copied again"
+		}
+		row(one.Name, fmt.Sprint(one.Generation), one.State, fmt.Sprint(one.Segments), fmt.Sprint(one.Records), fmt.Sprint(one.Compared), outcome)
+		for _, problem := range one.Problems {
+			problems = append(problems, one.Name+": "+problem)
+		}
+	}
+	_, err := t.WriteTo(w)
+	fmt.Fprintln(w)
+	for _, problem := range problems {
+		fmt.Fprintln(w, table.Clean(problem))
+	}
+	if r.Intact {
+		fmt.Fprintf(w, "the backup passed: %s read\n", phrase.Count(objects, "object"))
+	} else {
+		fmt.Fprintf(w, "the backup FAILED: %s read\n%s\n", phrase.Count(objects, "object"), hint.Line("see docs/backups.md#gaps-and-damage"))
+	}
+	return err
+}

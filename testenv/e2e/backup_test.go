@@ -1,0 +1,43 @@
+package e2e
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/IBM/sarama"
+)
+
+func testBackup_RestoresDeletedTopicAndGroup(t *testing.T) {
+	c := newBackupCluster(t, stackName, "172.30.150", 1)
+	c.up(t, `backups: [{name: main, topics: ["orders.*"], to: /srv/backup, keep: 30d, interval: 3s}]`)
+	c.createTopics(t)
+	c.run(t, 0, "topic alter orders.table --config min.compaction.lag.ms=86400000 --yes")
+	c.mustTransact(t, 0)
+	on(t, c.machine("m1"), "systemctl kill --signal KILL weir-job-backup-main")
+	c.mustTransact(t, 4)
+	c.await(t, 0, "backup verify --live --topic orders -o json", `"compared": 160`)
+	state := c.snapshot(t)
+	c.mustTransact(t, 1)
+	c.await(t, 0, "backup verify --live --topic orders -o json", `"compared": 240`)
+	c.await(t, 0, "verify --only backup", "main: 2 topics, up to")
+
+	step(t, "the service cannot write", func(t *testing.T) {
+		producer, err := sarama.NewSyncProducerFromClient(c.client(t, "job-backup-main", func(*sarama.Config) {}))
+		if err == nil {
+			defer producer.Close()
+			_, _, err = producer.SendMessage(&sarama.ProducerMessage{Topic: "orders"})
+		}
+		if !errors.Is(err, sarama.ErrTopicAuthorizationFailed) {
+			t.Errorf("got %v", err)
+		}
+	})
+	step(t, "restore", func(t *testing.T) {
+		restore := "backup restore --topic orders.* --rename orders.table=copy --yes --time " + state.at
+		wantAll(t, c.run(t, 1, restore), "already has records")
+		wantAll(t, c.run(t, 0, "topic delete orders --yes"), "backup main has topic orders up to")
+		wantAll(t, c.run(t, 0, restore), "restored orders: 160 records, 1 consumer group")
+		c.wantState(t, state, "orders", "orders")
+		c.wantState(t, state, "orders.table", "copy")
+		wantAll(t, c.run(t, 0, "config get topic copy"), "compact", "LogAppendTime")
+	})
+}
