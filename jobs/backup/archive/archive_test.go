@@ -91,7 +91,7 @@ func TestCheckpoint_RejectsPathsOutsideTheBackup(t *testing.T) {
 		b := sample(t)
 		c := b.Head(t)
 		change(c)
-		b.Store.Objects[checkpointKey], _ = archive.Encode(checkpointKey, c)
+		b.Store.Objects[checkpointKey], _ = archive.Append(nil, checkpointKey, c)
 		if _, err := b.Archive.Checkpoint(t.Context(), c.Number); !archive.IsDamaged(err) || !strings.Contains(err.Error(), "invalid") {
 			t.Errorf("%s: got %v", name, err)
 		}
@@ -122,7 +122,7 @@ func FuzzRead(f *testing.F) {
 		own.Store.Objects = maps.Clone(intact)
 		for key, data := range map[string][]byte{checkpointKey: checkpoint, segmentKey: index} {
 			if own.Store.Objects[key] = data; json.Valid(data) {
-				own.Store.Objects[key], _ = archive.Encode(key, json.RawMessage(data), payload)
+				own.Store.Objects[key], _ = archive.Append(nil, key, json.RawMessage(data), payload)
 			}
 		}
 		for _, at := range []time.Time{{}, b.Now.Add(-1500 * time.Millisecond)} {

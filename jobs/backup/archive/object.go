@@ -72,8 +72,8 @@ func checkDocumentSize(text []byte) error {
 	return nil
 }
 
-// Encode returns the object that holds a document and the concatenated payload.
-func Encode(key string, document any, payload ...[]byte) ([]byte, error) {
+// Append appends the object that holds a document and the concatenated payload to dst.
+func Append(dst []byte, key string, document any, payload ...[]byte) ([]byte, error) {
 	text, err := json.Marshal(document)
 	if err := errors.Join(err, checkDocumentSize(text)); err != nil {
 		return nil, err
@@ -86,10 +86,12 @@ func Encode(key string, document any, payload ...[]byte) ([]byte, error) {
 	if err := errors.Join(err, w.Close()); err != nil {
 		return nil, err
 	}
-	prefix := binary.BigEndian.AppendUint32(append([]byte(magic), version), uint32(compressed.Len()))
-	data := bytes.Join(append(append([][]byte{prefix, compressed.Bytes()}, payload...), make([]byte, crc32.Size)), nil)
-	body := data[:len(data)-crc32.Size]
-	return binary.BigEndian.AppendUint32(body, checksum(key, body)), nil
+	start := len(dst)
+	dst = append(binary.BigEndian.AppendUint32(append(append(dst, magic...), version), uint32(compressed.Len())), compressed.Bytes()...)
+	for _, part := range payload {
+		dst = append(dst, part...)
+	}
+	return binary.BigEndian.AppendUint32(dst, checksum(key, dst[start:])), nil
 }
 
 // decode fills document, and returns the payload.

@@ -51,7 +51,7 @@ func (s *Store) Create(_ context.Context, key string, data []byte) error {
 	if s.Objects[key] != nil {
 		return fs.ErrExist
 	}
-	s.Objects[key] = data
+	s.Objects[key] = slices.Clone(data)
 	return nil
 }
 

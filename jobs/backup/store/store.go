@@ -34,7 +34,7 @@ type Reader interface {
 type Store interface {
 	Reader
 	// Create stores an object atomically and durably. The error wraps [fs.ErrExist] if the key is taken. After any other
-	// error, the object may exist.
+	// error, the object may exist. After a success, the caller can reuse data.
 	Create(ctx context.Context, key string, data []byte) error
 	// Delete succeeds if there is no such object.
 	Delete(ctx context.Context, key string) error

@@ -1,7 +1,6 @@
 package writer
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -24,6 +23,8 @@ const (
 	refreshInterval = time.Second
 	// maxRequests is the number of concurrent requests to the store.
 	maxRequests = 16
+	// pageBytes is small, because every partition can have a partly filled page.
+	pageBytes = 4 << 10
 )
 
 // copier holds the batches on their way from Kafka to the store.
@@ -31,6 +32,9 @@ type copier struct {
 	fetcher client.Fetcher
 	decoder fetch.Decoder
 	buffers map[*archive.Topic]*buffer
+	// freePages and objects are reused, because page faults on new memory would dominate the CPU time.
+	freePages [][]byte
+	objects   []byte
 	// uploads receives the result of the running uploads. It is nil if there are none.
 	uploads chan error
 	// fetchErr is the first error of the last fetch.
@@ -49,7 +53,8 @@ type buffer struct {
 }
 
 type partition struct {
-	batches [][]byte
+	// pages holds the concatenated batches.
+	pages [][]byte
 	// Once the copy reaches the high watermark target, it is complete up to targetAt.
 	target               int64
 	targetAt, completeAt time.Time
@@ -140,14 +145,35 @@ func (w *Writer) receive(t *archive.Topic, r *client.Read, at time.Time) error {
 	if t.Name == archive.OffsetsTopic {
 		raw.Batches = slices.DeleteFunc(raw.Batches, w.unrelated)
 	}
-	if data := bytes.Join(raw.Batches, nil); len(data) > 0 {
-		p.batches, b.bytes, t.Bytes = append(p.batches, data), b.bytes+len(data), t.Bytes+int64(len(data))
+	for _, data := range raw.Batches {
+		p.pages, b.bytes, t.Bytes = w.appendPages(p.pages, data), b.bytes+len(data), t.Bytes+int64(len(data))
 	}
 	if t.SeenAt = at; raw.Next > r.Offset {
 		t.Next[r.Partition], t.Epochs[r.Partition] = raw.Next, raw.LeaderEpoch
 	}
 	p.advance(raw.Next, r.Response.HighWatermark, at)
 	return nil
+}
+
+func (c *copier) appendPages(pages [][]byte, data []byte) [][]byte {
+	for len(data) > 0 {
+		if len(pages) == 0 || len(pages[len(pages)-1]) == pageBytes {
+			pages = append(pages, c.emptyPage())
+		}
+		last := &pages[len(pages)-1]
+		n := min(len(data), pageBytes-len(*last))
+		*last, data = append(*last, data[:n]...), data[n:]
+	}
+	return pages
+}
+
+func (c *copier) emptyPage() (page []byte) {
+	last := len(c.freePages) - 1
+	if last < 0 {
+		return make([]byte, 0, pageBytes)
+	}
+	page, c.freePages = c.freePages[last], c.freePages[:last]
+	return page[:0]
 }
 
 // advance measures against the high watermark, because an open transaction also holds back the acknowledged records after it.
@@ -194,6 +220,7 @@ func (w *Writer) flush(ctx context.Context, leave int) error {
 	topics := slices.SortedStableFunc(slices.Values(w.state.Topics), func(a, b *archive.Topic) int { return w.buffer(b).bytes - w.buffer(a).bytes })
 	var keys []string
 	var objects [][]byte
+	w.objects = slices.Grow(w.objects[:0], w.buffered()+w.buffered()/8) // with room for the documents
 	for left := w.buffered(); left > leave; topics = topics[1:] {
 		left -= w.buffer(topics[0]).bytes
 		key, data, err := w.seal(topics[0])
@@ -210,20 +237,24 @@ func (w *Writer) flush(ctx context.Context, leave int) error {
 	return nil
 }
 
-// seal empties a generation's buffer into its next segment.
+// seal empties a generation's buffer into its next segment, which is valid until the next flush.
 func (w *Writer) seal(t *archive.Topic) (key string, data []byte, err error) {
 	b, s := w.buffer(t), archive.Segment{Progress: t.Progress, Sizes: make([]int, len(t.Next))}
 	var payload [][]byte
 	for i := range b.partitions {
-		for _, data := range b.partitions[i].batches {
+		for _, data := range b.partitions[i].pages {
 			payload, s.Sizes[i] = append(payload, data), s.Sizes[i]+len(data)
 		}
-		b.partitions[i].batches = nil
+		b.partitions[i].pages = nil
 	}
 	key = archive.Key(t.Sequence(), t.NextSegment)
 	b.bytes, t.NextSegment = 0, t.NextSegment+1
-	data, err = archive.Encode(key, s, payload...)
-	return key, data, err
+	start := len(w.objects)
+	if w.objects, err = archive.Append(w.objects, key, s, payload...); err != nil {
+		return "", nil, err
+	}
+	w.freePages = append(w.freePages, payload...)
+	return key, w.objects[start:], nil
 }
 
 func (w *Writer) awaitUploads() error {

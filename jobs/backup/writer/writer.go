@@ -176,7 +176,7 @@ func (w *Writer) commit(ctx context.Context, lease time.Duration) error {
 	c.Number, c.Writer, c.Time = c.Number+1, w.Machine, later(w.now().Add(time.Millisecond), c.Time.Add(time.Millisecond))
 	c.LeaseUntil = w.now().Add(lease * w.Interval)
 	key := archive.Key(archive.Checkpoints, c.Number)
-	data, err := archive.Encode(key, c)
+	data, err := archive.Append(nil, key, c)
 	if err != nil {
 		return err
 	}
