@@ -45,7 +45,7 @@ type Garbage struct {
 	After    time.Time `json:"after"`
 }
 
-// State tells whether a generation is being copied, or why it has ended.
+// State indicates whether a generation is being copied, or why it has ended.
 type State string
 
 // The states of a generation.

@@ -1,4 +1,4 @@
-// Package client sends the Kafka requests of a backup and a restore, for many partitions at once and with batches that stay
+// Package client sends the Kafka requests of a backup and a restore, for many partitions per request and with batches that stay
 // encoded. It uses request versions that Kafka 3.9 and later support.
 //
 // This package is not part of weir's public API.

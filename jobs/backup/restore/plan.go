@@ -46,7 +46,7 @@ func refuse(hint, format string, args ...any) error {
 	return &Refusal{fmt.Sprintf(format, args...), hint}
 }
 
-// Action tells how a restore begins.
+// Action specifies how a restore begins.
 type Action string
 
 // The actions of a restore.

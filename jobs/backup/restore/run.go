@@ -141,7 +141,7 @@ func (r Request) commitGroups(ctx context.Context, t *Topic, c *topicCopy) error
 	return nil
 }
 
-// restoreSettings reverts the overrides, except for a retention limit that would delete restored records at once.
+// restoreSettings reverts the overrides, except for a retention limit that would delete restored records immediately.
 func (r Request) restoreSettings(ctx context.Context, t *Topic, positions []position) error {
 	settings, used := maps.Clone(t.marker.Previous), map[string]int64{}
 	for _, p := range positions {
