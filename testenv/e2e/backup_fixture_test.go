@@ -181,17 +181,6 @@ func (c backupCluster) remaining(t *testing.T, topic string) []string {
 	return c.kcat(t, "-G", "shop", topic)
 }
 
-// awaitCompaction waits until the log has gaps, and then stops the cleaner, so that the topic can be compared.
-func (c backupCluster) awaitCompaction(t *testing.T) {
-	round := 0
-	eventuallyWithin(t, 3*time.Minute, "the table is compacted", func() bool {
-		round++
-		c.mustTransact(t, round)
-		return len(c.records(t, "orders.table")) < 80*round-20
-	})
-	c.run(t, 0, "topic alter orders.table --config min.compaction.lag.ms=86400000 --unset segment.ms --yes")
-}
-
 // backupState holds the records of each topic, and those that the group has not read.
 type backupState struct {
 	at                 string

@@ -139,6 +139,17 @@ func TestBackup_Acceptance_Soak(t *testing.T) {
 	wantLines(t, "after a rolling restart", next.records(t, "s3"), state.records["orders"])
 }
 
+// awaitCompaction waits until the log has gaps, and then stops the cleaner, so that the topic can be compared.
+func (c backupCluster) awaitCompaction(t *testing.T) {
+	round := 0
+	eventuallyWithin(t, 3*time.Minute, "the table is compacted", func() bool {
+		round++
+		c.mustTransact(t, round)
+		return len(c.records(t, "orders.table")) < 80*round-20
+	})
+	c.run(t, 0, "topic alter orders.table --config min.compaction.lag.ms=86400000 --unset segment.ms --yes")
+}
+
 // killBackupsUnderLoad also adds enough data for a restore to take several seconds.
 func killBackupsUnderLoad(t *testing.T, c backupCluster) {
 	ctx, stop := context.WithTimeout(t.Context(), 5*time.Minute)

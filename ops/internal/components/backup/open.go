@@ -106,7 +106,7 @@ func openByName(ctx context.Context, s *connection.Session, name string) (opened
 	case name == "" && len(names) == 1:
 		i = 0
 	case len(names) == 0:
-		return opened{}, exit.Usage(hint.Wrap(errors.New("the cluster has no backup"), "declare one, or pass a location such as s3://BUCKET/PREFIX or ./DIRECTORY (docs/backups.md)"))
+		return opened{}, exit.Usage(hint.Wrap(errors.New("the cluster has no backup"), "declare one and run `ops up`, or pass a location such as s3://BUCKET/PREFIX or ./DIRECTORY (docs/backups.md)"))
 	case i < 0:
 		return opened{}, exit.Usage(hint.Wrap(errors.New("expected the name or the location of a backup"), "the cluster has %s", phrase.List(names)))
 	}
