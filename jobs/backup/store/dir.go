@@ -74,7 +74,9 @@ func (d Dir) Create(ctx context.Context, key string, data []byte) error {
 		return err
 	}
 	defer os.Remove(f.Name())
-	_, err = f.Write(data)
+	if data, err = writeDirect(f, data); err == nil {
+		_, err = f.Write(data)
+	}
 	if err := cmp.Or(err, f.Sync(), f.Close()); err != nil {
 		if cause, ok := errors.AsType[*fs.PathError](err); ok {
 			cause.Path = string(d) // the temporary name would make every failure look new

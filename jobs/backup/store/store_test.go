@@ -1,9 +1,11 @@
 package store
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
+	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -35,6 +37,19 @@ func TestDir_OnlyOneWriterCreatesAnObject(t *testing.T) {
 	err := errors.Join(d.Delete(t.Context(), "a/b/c"), d.Delete(t.Context(), "a/b/c"))
 	if names, _ := d.List(t.Context(), "."); err != nil || fmt.Sprint(names) != "[tmp]" {
 		t.Errorf("after the deletion: got %v, %v", names, err)
+	}
+}
+
+// Large objects are written in aligned chunks, followed by the rest.
+func TestDir_StoresObjectsOfAnySize(t *testing.T) {
+	d, data := Dir(t.TempDir()), make([]byte, 9<<20)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(data)
+	for _, size := range []int{0, 1, 1<<20 - 1, 1 << 20, 4<<20 - 1, 4 << 20, 4<<20 + 1, 8<<20 + 4097} {
+		key, want := fmt.Sprint(size), data[1:1+size]
+		err := d.Create(t.Context(), key, want)
+		if got, _ := d.Get(t.Context(), key); err != nil || !bytes.Equal(got, want) {
+			t.Errorf("%d bytes: read %d other bytes, %v", size, len(got), err)
+		}
 	}
 }
 
