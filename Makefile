@@ -112,10 +112,13 @@ SHELLCHECK := PATH="$(CURDIR)/bin:$$PATH" shellcheck --severity=warning --exclud
 SCRIPTS     = $(shell find .ci infra jobs ops provision testenv -name '*.sh' ! -path '*/testdata/*' ! -path '*/node_modules/*')
 IN_BASH     = $(shell grep -l '^.!/.*bash' $(SCRIPTS))
 INSTALLED  := provision/kafka/bin/% provision/raftcert/report.sh
+# The golden files cover the scripts that Go assembles. Those have constant lists, unused definitions, and calls to omitted functions.
+ASSEMBLED   = $(shell find ops provision -name '*.sh.golden')
 shellcheck: ## check the shell scripts
 	@testenv/setup.sh --lint
 	@$(SHELLCHECK) --shell=sh $(filter-out $(INSTALLED) $(IN_BASH),$(SCRIPTS))
 	@$(SHELLCHECK) --shell=sh --exclude=SC2034,SC2046,SC2154 $(filter $(INSTALLED),$(SCRIPTS))
+	@$(SHELLCHECK) --shell=sh --exclude=SC1010,SC2034,SC2043,SC2046,SC2154,SC2194,SC3044 $(ASSEMBLED)
 	@$(SHELLCHECK) $(IN_BASH) .ci/run provision/hdfs/bin/hdfs
 
 # The concurrent packages, slowest first. A race build recompiles every dependency, so packages that import Pulumi,
@@ -129,7 +132,7 @@ race: setup ## run the unit tests of the concurrent packages with the race detec
 	CGO_ENABLED=1 $(TEST) -race -short $(RACE)
 
 # The latest release, and the packages that must stay source compatible with it.
-RELEASED := ea0bb0027d114921c9d67f16cc2dcebed6c31664
+RELEASED := ff5bda16cd576ae2a2238ac740aa98dd7aa4c199
 PUBLIC   := infra/weir infra/stack ops/testcluster testenv jobs/behavior jobs/popularity/snapshot
 
 # The defaults are a sample that takes about two minutes on two cores. SAMPLE=1 runs every interruption.

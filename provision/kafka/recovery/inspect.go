@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"context"
+	_ "embed"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -73,19 +74,8 @@ const prelude = "set -eu\nexport LC_ALL=C PATH=/usr/local/bin:/usr/sbin:/usr/bin
 // metadataLogDir is the directory of the metadata log within a node's first data directory.
 const metadataLogDir = "__cluster_metadata-0"
 
-const installationScript = prelude + `unit=%s config=%s home=%s log=%s
-user=$(systemctl show --property=User --value "$unit" 2>/dev/null || true)
-if [ -n "$user" ]; then printf 'user %%s %%s\n' "$user" "$(getent passwd "$user" | cut -d: -f6)"; fi
-if [ "$(systemctl is-enabled "$unit" 2>/dev/null || true)" = enabled ]; then echo "unit enabled"; fi
-for jar in "$home"/libs/kafka-clients-[0-9]*.jar; do
-  if [ -f "$jar" ]; then jar=${jar##*/kafka-clients-}; echo "release ${jar%%.jar}"; fi
-done
-if [ -f "$config" ]; then echo "config $(base64 -w 0 -- "$config")"; fi
-for f in "$log"/*.log "$log"/*.checkpoint; do
-  if [ -f "$f" ]; then echo "file ${f##*/} $(stat -c %%s -- "$f")"; fi
-done
-if [ -f "$log/quorum-state" ]; then echo "epoch $(sed -n 's/.*"leaderEpoch":\([0-9]*\).*/\1/p' "$log/quorum-state")"; fi
-`
+//go:embed installation.sh
+var installationScript string
 
 // maxInstallationBytes is enough for a properties file and thousands of file names.
 const maxInstallationBytes = 4 << 20
@@ -95,8 +85,8 @@ var logFileName = regexp.MustCompile(`^(\d{20})(?:\.log|-(\d{10})\.checkpoint)$`
 func (n Node) logDir() string { return n.disk.Dir + "/" + metadataLogDir }
 
 func (c Cluster) readInstallation(ctx context.Context, n Node) (installation, error) {
-	text := fmt.Sprintf(installationScript, remote.Quote(n.disk.Unit), remote.Quote(n.disk.Config), remote.Quote(c.home), remote.Quote(n.logDir()))
-	res, err := n.disk.Machine.Run(ctx, remote.Script{Step: "inspect the Kafka installation", Text: text, Root: true, Limit: maxInstallationBytes})
+	text := prelude + fmt.Sprintf("unit=%s config=%s home=%s log=%s\n", remote.Quote(n.disk.Unit), remote.Quote(n.disk.Config), remote.Quote(c.home), remote.Quote(n.logDir()))
+	res, err := n.disk.Machine.Run(ctx, remote.Script{Step: "inspect the Kafka installation", Text: text + installationScript, Root: true, Limit: maxInstallationBytes})
 	if err != nil {
 		return installation{}, err
 	}

@@ -2,7 +2,7 @@ package recovery
 
 import (
 	"context"
-	"fmt"
+	_ "embed"
 	"slices"
 
 	"weir/provision/parallel"
@@ -34,11 +34,14 @@ func (c Cluster) Stopped(ctx context.Context, departing []string) []Node {
 	return stopped
 }
 
+//go:embed start.sh
+var startScript string
+
 // Start starts the node's service, unless it is running.
 func (n Node) Start(ctx context.Context) (started bool, err error) {
 	res, err := n.disk.Machine.Run(ctx, remote.Script{
 		Step: "start " + n.disk.Unit, Root: true,
-		Text: prelude + fmt.Sprintf("if ! systemctl is-active --quiet %[1]s; then systemctl start %[1]s; echo started; fi\n", remote.Quote(n.disk.Unit)),
+		Text: prelude + "unit=" + remote.Quote(n.disk.Unit) + "\n" + startScript,
 	})
 	return err == nil && len(res.Stdout) > 0, err
 }

@@ -254,7 +254,7 @@ func (s script) stopOrKillUnit() error {
 }
 
 func (s script) startInactiveUnit() error {
-	name := s.argsAfter("then systemctl start ")[0]
+	name := s.assignments("unit")["unit"]
 	if _, sub := s.machine.unit(name).subState(); sub != "running" {
 		s.startUnit(s.machine, name)
 		s.row("started")
