@@ -69,6 +69,8 @@ func ineffectiveSettingWarnings(k *config.Kafka, section string, settings config
 			warnings.Add(at, "has no effect because no listener uses TLS; enable TLS with kafka.tls: {}")
 		case secures && k.TLS == nil:
 			warnings.Add(at, "has no effect because weir does not configure TLS listeners in ZooKeeper mode")
+		case name == "broker.session.timeout.ms" && settings[name] == "5000" && settings["broker.heartbeat.interval.ms"] == "500": // as earlier versions of ops init wrote
+			warnings.Add(at, "can expire the sessions of running brokers on a busy host, which stalls writes; remove it and broker.heartbeat.interval.ms")
 		case release.Defines(configdef.Broker, name):
 		case strings.HasSuffix(name, ".replication.throttled.rate"):
 			warnings.Add(at, "has no effect in server.properties; to throttle a reassignment, use `ops topic reassign --throttle`")
