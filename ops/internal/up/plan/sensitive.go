@@ -19,7 +19,7 @@ func (w *writer) sensitiveChanges(depth int, r Resource) {
 	for _, m := range r.Machines {
 		for _, s := range m.Steps {
 			switch {
-			case r.Type == "User" && r.Action == Change, s.Kind == "topic" && s.Action == machine.Change:
+			case r.Type == "User" && r.Action == Change, s.Kind == "topic" && s.Action != machine.Create:
 				w.step(depth, "", s)
 			case r.Type == "Kafka" && s.Kind == "file" && s.Action == machine.Change && strings.HasSuffix(s.Target, ".properties"):
 				settings = append(settings, changedSettings(s.Diff)...)

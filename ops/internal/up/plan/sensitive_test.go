@@ -22,6 +22,7 @@ func TestWriteSummary_ShowsSensitiveChanges(t *testing.T) {
 	d := Document{Stack: "prod", Changes: true, Resources: []Resource{
 		resource("Kafka", machine.Step{Action: machine.Change, Kind: "file", Target: "/etc/weir/kafka/server.properties", Diff: diff}, "m1", "m2"),
 		resource("Topic", machine.Step{Action: machine.Change, Kind: "topic", Target: "orders", Detail: "set retention.ms=1, was 2"}, ""),
+		resource("Topic", machine.Step{Action: machine.Remove, Kind: "topic", Target: "orders", Detail: "including all its records"}, ""),
 		resource("User", machine.Step{Action: machine.Remove, Kind: "right", Target: "shop", Detail: "read refunds"}, ""),
 	}}
 	var out strings.Builder
@@ -32,6 +33,7 @@ func TestWriteSummary_ShowsSensitiveChanges(t *testing.T) {
 		"log.retention.hours changes from 720 to 168":        1,
 		"super.users changes from User:admin to the default": 1,
 		"set retention.ms=1, was 2":                          1,
+		"including all its records":                          1,
 		"read refunds":                                       1,
 		"log.retention.bytes":                                0,
 		"num.io.threads":                                     0,
