@@ -133,9 +133,10 @@ func AsWritten(want, actual map[string]string) map[string]string {
 }
 
 // Drift lists the differences between a topic and its last applied state. It ignores throttles, which belong to
-// an in-progress partition reassignment.
+// an in-progress partition reassignment, and the settings of an unfinished restore.
 func Drift(applied, actual Topic) []machine.Difference {
 	var all []machine.Difference
+	applied = applied.KeepingRestore(actual)
 	actual.Config = AsWritten(applied.Config, actual.Config)
 	add := func(target, found, expected string) {
 		all = append(all, machine.Difference{Kind: "topic", Target: target, Found: machine.Printable(found), Expected: expected})

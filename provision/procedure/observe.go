@@ -22,6 +22,8 @@ type Facts struct {
 	Quorum *broker.Quorum
 	// Reassignments lists the partitions whose replicas are moving, whichever tool started them.
 	Reassignments []broker.Reassignment
+	// Restoring lists the topics into which a restore is running or was interrupted.
+	Restoring []string
 	// Recovery is the command that resumes an interrupted quorum recovery, or "".
 	Recovery string
 	// Roll is the command that resumes an interrupted rolling restart, or "".
@@ -87,11 +89,23 @@ func Observe(f Facts) (o Observation) {
 		o.Unfinished = append(o.Unfinished, Unfinished{RollingRestart, RollingRestart.Title(),
 			[]string{"restart the remaining servers"}, "once the cluster is healthy, resume it with `" + f.Roll + "`"})
 	}
+	if len(f.Restoring) > 0 {
+		o.Unfinished = append(o.Unfinished, Restoring(f.Restoring...))
+	}
 	return o
 }
 
+// maxNamed limits the topics or partitions in a message.
+const maxNamed = 5
+
+// Restoring describes an unfinished restore into the topics.
+func Restoring(topics ...string) Unfinished {
+	return Unfinished{Restore, "restore of " + either(len(topics) == 1, "topic ", "topics ") + phrase.JoinTruncated(topics, maxNamed),
+		[]string{"write the remaining records", "set the offsets of the consumer groups", "revert the temporary topic settings"},
+		"if it was interrupted, run the same command again (docs/backups.md#resume-a-restore)"}
+}
+
 func (f Facts) reassigning() Unfinished {
-	const maxNamed = 5
 	var names []string
 	for _, r := range f.Reassignments {
 		names = append(names, r.String())

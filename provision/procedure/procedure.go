@@ -55,6 +55,8 @@ const (
 	DiskRepair Kind = "disk-repair"
 	// Recovery restores a lost controller quorum.
 	Recovery Kind = "quorum-recovery"
+	// Restore writes topics from a backup.
+	Restore Kind = "restore"
 )
 
 // Title names the procedure. It is empty for a kind that is only a request.
@@ -85,6 +87,7 @@ func (k Kind) words() [2]string {
 		Drain:                {"", "drain brokers in `ops up`"},
 		DiskRepair:           {"", "free a full disk with `ops disk free`"},
 		Recovery:             {"quorum recovery", "recover the quorum"},
+		Restore:              {"restore from a backup", ""},
 	}[k]
 }
 

@@ -54,7 +54,7 @@ func (r Rule) only(when Condition) Rule {
 func Procedures() []Kind {
 	return []Kind{
 		Update, Expansion, Removal, Replacement, RoleChange, VoterChange, TLSSwitch, AuthenticationSwitch, OpenAccess, Upgrade,
-		Migration, DualWrite, CARotation, Adoption, RollingRestart, Reassignment, Recovery,
+		Migration, DualWrite, CARotation, Adoption, RollingRestart, Reassignment, Recovery, Restore,
 	}
 }
 
@@ -202,7 +202,7 @@ func Row(unfinished Kind) []Entry {
 			dualWriteAndVersion.on(Upgrade), migrationAndRecovery.on(Recovery),
 			proceed.on(Update, Expansion, Removal, Replacement, Migration, CARotation, Drain, RollingRestart, ControllerRestart, Reassignment, DiskRepair),
 		}
-	case OpenAccess, CARotation, RollingRestart:
+	case OpenAccess, CARotation, RollingRestart, Restore:
 		return []Entry{
 			proceed.on(Update, Expansion, Removal, Replacement, RoleChange, VoterChange, TLSSwitch, AuthenticationSwitch, Upgrade, Migration, CARotation,
 				Drain, RollingRestart, ControllerRestart, Reassignment, Recovery, DiskRepair),

@@ -22,6 +22,7 @@ type backupCluster struct {
 	project
 	stack, network string
 	brokers        int
+	version        string
 }
 
 // backupTopics have three partitions each, of which the last stays empty. The second one is compacted.
@@ -35,7 +36,7 @@ func newBackupCluster(t *testing.T, stack, network string, brokers int) backupCl
 	}
 	sweep()
 	t.Cleanup(sweep)
-	return backupCluster{newTestProject(t), stack, network, brokers}
+	return backupCluster{newTestProject(t), stack, network, brokers, "4.4.0"}
 }
 
 // up applies the cluster with more sections. Secrets can follow them, with an indentation of two spaces.
@@ -48,7 +49,7 @@ func (c backupCluster) up(t *testing.T, sections string) string {
 	text += fmt.Sprintf(`    containers: {subnet: %s.0/24}
     kafka:
       mode: kraft
-      version: 4.4.0
+      version: %s
       heap: 384m
       jvmOptions: %q
       config: {log.cleaner.dedupe.buffer.size: 4194304, log.cleaner.backoff.ms: 1000, offsets.topic.num.partitions: 3, transaction.state.log.num.partitions: 1, group.initial.rebalance.delay.ms: 0}
@@ -56,7 +57,7 @@ func (c backupCluster) up(t *testing.T, sections string) string {
       security: {}
     users: {app: {authentication: mtls, acls: [{allow: [All], topics: ["*"], groups: ["*"], transactionalIds: ["*"]}]}}
     %s
-`, c.network, quickJVM, sections)
+`, c.network, c.version, quickJVM, sections)
 	if err := c.write(c.stack, text); err != nil {
 		t.Fatal(err)
 	}

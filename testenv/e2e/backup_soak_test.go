@@ -200,3 +200,9 @@ func restoreWithKill(t *testing.T, c backupCluster, state backupState, name, loc
 	c.wantState(t, state, "orders", name)
 	c.wantState(t, state, "orders.table", name+".table")
 }
+
+func TestBackup_OldestKafka_Soak(t *testing.T) {
+	c := newBackupCluster(t, stackName, "172.30.150", 1)
+	c.version = "3.9.2"
+	restoreDeletedTopic(t, c)
+}

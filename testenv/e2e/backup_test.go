@@ -8,8 +8,12 @@ import (
 )
 
 func testBackup_RestoresDeletedTopicAndGroup(t *testing.T) {
-	c := newBackupCluster(t, stackName, "172.30.150", 1)
-	c.up(t, `backups: [{name: main, topics: ["orders.*"], to: /srv/backup, keep: 30d, interval: 3s}]`)
+	restoreDeletedTopic(t, newBackupCluster(t, stackName, "172.30.150", 1))
+}
+
+func restoreDeletedTopic(t *testing.T, c backupCluster) {
+	const backups = `backups: [{name: main, topics: ["orders.*"], to: /srv/backup, keep: 30d, interval: 3s}]`
+	c.up(t, backups)
 	c.createTopics(t)
 	c.run(t, 0, "topic alter orders.table --config min.compaction.lag.ms=86400000 --yes")
 	c.mustTransact(t, 0)
@@ -39,5 +43,22 @@ func testBackup_RestoresDeletedTopicAndGroup(t *testing.T) {
 		c.wantState(t, state, "orders", "orders")
 		c.wantState(t, state, "orders.table", "copy")
 		wantAll(t, c.run(t, 0, "config get topic copy"), "compact", "LogAppendTime")
+	})
+	step(t, "an unfinished restore into a declared topic", func(t *testing.T) {
+		c.run(t, 0, "topic delete orders --yes")
+		declared := backups + "\n    topics: [{name: orders, partitions: 3, replicationFactor: 1, config: {retention.ms: 7777777}}]"
+		wantAll(t, c.up(t, declared), "backup main has its earlier records")
+		restore := "backup restore --topic orders --yes --time " + state.at
+		on(t, c.machine("m1"), "systemctl stop weir-job-backup-main && cd /srv/backup && mv topics ../topics")
+		wantAll(t, c.run(t, 1, restore), "damaged")
+		on(t, c.machine("m1"), "mv /srv/topics /srv/backup/topics && systemctl start weir-job-backup-main")
+		const unfinished = "the restore of topic orders has not finished"
+		wantAll(t, c.up(t, declared), unfinished)
+		c.await(t, 0, "status", unfinished)
+		wantAll(t, c.run(t, 0, "topic describe orders"), "unfinished restore", "retention.ms=-1")
+		wantAll(t, c.run(t, 0, restore), "resume", "restored orders: 160 records")
+		wantAll(t, c.run(t, 0, "topic describe orders"), "matches the stack file")
+		c.wantState(t, state, "orders", "orders")
+		wantAll(t, c.up(t, backups), "note: backup main")
 	})
 }

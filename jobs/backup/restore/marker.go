@@ -34,15 +34,18 @@ type selection struct {
 	IncludeExpired bool      `json:"includeExpired,omitempty"`
 }
 
-func (s selection) flags() string {
+// flags describes how the options of a request must change to match the selection.
+func (s selection) flags(r Request) string {
 	text := "without --time"
 	if !s.At.IsZero() {
 		text = "with --time " + FormatTime(s.At)
 	}
 	if s.IncludeExpired {
-		return text + " and with --include-expired"
+		text += " and with --include-expired"
+	} else if r.IncludeExpired {
+		text += " and without --include-expired"
 	}
-	return text + " and without --include-expired"
+	return text
 }
 
 // position describes the restored part of a partition, which has the offsets [Base, Next).

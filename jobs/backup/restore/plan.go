@@ -192,7 +192,7 @@ func (r Request) planTopic(ctx context.Context, t *Topic, v view, cluster *clien
 func (r Request) resumedView(ctx context.Context, t *Topic, v view) (view, error) {
 	m := t.marker
 	if !m.At.Equal(r.At) || m.IncludeExpired != r.IncludeExpired {
-		return v, refuse(fmt.Sprintf("to resume it, run the command %s; to start over, delete the topic first", m.flags()), "an interrupted restore has other options")
+		return v, refuse(fmt.Sprintf("to resume it, run the command %s; to start over, delete the topic first", m.flags(r)), "an interrupted restore has other options")
 	}
 	if m.Head != v.head.Number {
 		head, err := r.Archive.Checkpoint(ctx, m.Head)

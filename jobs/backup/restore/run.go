@@ -20,8 +20,8 @@ import (
 
 const unlimited = "-1"
 
-// overrides holds the settings with which a topic accepts every stored record unchanged, and keeps it until the restore is done.
-var overrides = map[string]string{
+// Overrides holds the settings with which a topic accepts every stored record unchanged, and keeps it until the restore is done.
+var Overrides = map[string]string{
 	"cleanup.policy":                  "delete",
 	"retention.ms":                    unlimited,
 	"retention.bytes":                 unlimited,
@@ -70,7 +70,7 @@ func (r Request) prepare(ctx context.Context, t *Topic) error {
 		}
 	}
 	settings := map[string]*string{}
-	for name, value := range overrides {
+	for name, value := range Overrides {
 		settings[name] = &value
 	}
 	return r.Client.Alter(ctx, t.Target, settings)
@@ -103,7 +103,7 @@ func (r Request) describeTarget(ctx context.Context, t *Topic) error {
 	}
 	m := t.marker
 	m.TargetID, m.Previous, m.Limits = target.ID(), map[string]*string{}, map[string]string{}
-	for name := range overrides {
+	for name := range Overrides {
 		m.Previous[name], m.Limits[name] = nil, settings.Effective[name]
 		if value, own := settings.Own[name]; own {
 			m.Previous[name] = &value
@@ -144,6 +144,10 @@ func (r Request) commitGroups(ctx context.Context, t *Topic, c *topicCopy) error
 // restoreSettings reverts the overrides, except for a retention limit that would delete restored records immediately.
 func (r Request) restoreSettings(ctx context.Context, t *Topic, positions []position) error {
 	settings, used := maps.Clone(t.marker.Previous), map[string]int64{}
+	if maps.Equal(t.marker.Limits, Overrides) { // otherwise the restore would never count as finished
+		settings["segment.ms"] = nil
+		t.Warnings = append(t.Warnings, "the topic has the settings of an earlier, unfinished restore; check its records, retention and cleanup policy")
+	}
 	for _, p := range positions {
 		used["retention.ms"], used["retention.bytes"] = max(used["retention.ms"], r.Now().UnixMilli()-p.Oldest), max(used["retention.bytes"], p.Bytes)
 	}

@@ -64,11 +64,25 @@ func (a *App) Unfinished(ctx context.Context, s *connection.Session) procedure.O
 	return a.UnfinishedWith(ctx, s, func(f *procedure.Facts) { QueryFacts(ctx, s, f) })
 }
 
-// QueryFacts adds the quorum and the reassignments to f. It omits facts that the cluster does not report.
+// QueryFacts adds the quorum, the reassignments and the restores to f. It omits facts that the cluster does not report.
 func QueryFacts(ctx context.Context, s *connection.Session, f *procedure.Facts) {
 	if f.Quorum = s.Quorum(ctx).Quorum; s.RequireFeature(AdminFeatures) == nil && (f.Quorum != nil || !s.IsKRaft()) {
 		f.Reassignments, _ = s.Reassignments(ctx)
+		f.Restoring = restoring(ctx, s)
 	}
+}
+
+func restoring(ctx context.Context, s *connection.Session) (topics []string) {
+	metadata, err := s.AnyMetadata(ctx)
+	if err != nil || len(metadata.Brokers) == 0 {
+		return nil
+	}
+	for _, t := range metadata.Topics {
+		topics = append(topics, t.Name)
+	}
+	slices.Sort(topics)
+	topics, _ = s.Restoring(ctx, metadata.Brokers[0].Addr(), topics)
+	return topics
 }
 
 // UnfinishedWith is like Unfinished, for a caller that queries the cluster itself. It inspects the machines while

@@ -41,11 +41,11 @@ func JobsOf(kind string) *descriptor.Jobs {
 	return nil
 }
 
-// DeletionNotes returns the notes of the cluster's components about topics that are about to be deleted.
-func DeletionNotes(ctx context.Context, s *connection.Session, topics ...string) (notes []string) {
+// TopicNotes returns the notes of the cluster's components about topics that are about to be removed or created.
+func TopicNotes(ctx context.Context, s *connection.Session, removed, created []string) (notes []string) {
 	for _, c := range All() {
-		if c.DeletionNotes != nil && c.Declared(s.Cluster) {
-			notes = append(notes, c.DeletionNotes(ctx, s, topics)...)
+		if c.TopicNotes != nil && c.Declared(s.Cluster) {
+			notes = append(notes, c.TopicNotes(ctx, s, removed, created)...)
 		}
 	}
 	return notes

@@ -49,11 +49,11 @@ func (a commands) deleteTopic(ctx context.Context, s *connection.Session, k *app
 	for _, j := range jobsOf(s.Cluster, name) {
 		a.Console.Warn(fmt.Sprintf("job %s on %s uses this topic", j.Name, j.Machine))
 	}
-	for _, note := range components.DeletionNotes(ctx, s, name) {
+	for _, note := range components.TopicNotes(ctx, s, []string{name}, nil) {
 		a.Console.Note(note)
 	}
 	err = a.ConfirmDeclared(k, s.Cluster, name, "if you delete it manually, the next `ops up` recreates it empty; to delete it permanently, set deleteData: "+
-		"true on the topic and run `ops up`, then remove the topic from the stack file and run `ops up` again")
+		"true on the topic and run `ops up`, then remove the topic from the stack file and run `ops up --yes-delete-data`")
 	if err != nil {
 		return err
 	}

@@ -64,6 +64,7 @@ Use -o markdown to format the plan, including any error, as a GitHub or GitLab c
 			}
 			err = errors.Join(a.showPlan(d, planFlags{*format, scripts, lines}), err)
 			if err == nil && *format == app.Table && !scripts {
+				a.noteTopics(c.Context(), d)
 				a.previewRebalance(c.Context(), s)
 			}
 			if final := d.Final(); final != "" {

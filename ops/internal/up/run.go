@@ -134,7 +134,7 @@ func (r *run) confirmPlan(ctx context.Context) (err error) {
 		return err
 	}
 	r.noteInternalReplicas(r.stack, r.joined)
-	r.noteRemovedTopics(ctx)
+	r.noteTopics(ctx, r.planned)
 	if err := r.confirmChanges(r.stack, r.confirmed, r.planned, r.progress); err != nil {
 		return err
 	}

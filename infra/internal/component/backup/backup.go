@@ -38,7 +38,7 @@ func (Component) Configured(c config.Config) bool { return len(c.Backups) > 0 }
 // Changes implements [component.Component].
 func (Component) Changes() config.Changes {
 	return config.Changes{
-		"Config.backups": {How: config.Live, Note: "a removed backup stops, and its objects stay", Risks: config.DataIfReduced},
+		"Config.backups": {How: config.Live, Note: "the service starts or stops; stored objects always stay", Risks: config.DataIfReduced},
 		"Backup.topics":  {How: config.Live, Note: "a topic that no longer matches expires after `keep`"},
 		"Backup.to":      {How: config.Live, Note: "an empty destination gets a new copy of all topics; the old one stays"},
 		"Backup.machine": {How: config.Live, Note: "the service moves; a directory does not move with it"},

@@ -32,8 +32,8 @@ type Component struct {
 	Next func(context.Context, Deployed) (label, text string)
 	// Command returns the command that has the component's name. It accepts --stack, --cluster and --inventory.
 	Command func(*app.App) *cobra.Command
-	// DeletionNotes returns what a user should know before the topics are deleted.
-	DeletionNotes func(ctx context.Context, s *connection.Session, topics []string) []string
+	// TopicNotes returns what a user should know before topics are removed or created.
+	TopicNotes func(ctx context.Context, s *connection.Session, removed, created []string) []string
 }
 
 // Restart describes a component's rolling restart. ops roll gets a flag with the component's name, and a rolling

@@ -44,13 +44,13 @@ func (s State) Attempt(failed bool) *procedure.Attempt {
 			break
 		}
 		a.Layouts = append(a.Layouts, k.layout())
-		a.Adopts = k.Adopt && !s.described()
+		a.Adopts = k.Adopt && !s.Deployed()
 	}
 	return &a
 }
 
-// described reports whether an update has finished, which gives the stack its outputs.
-func (s State) described() bool {
+// Deployed reports whether an update has finished, which gives the stack its outputs.
+func (s State) Deployed() bool {
 	return slices.ContainsFunc(s.Resources, func(r Resource) bool { return r.Type == StackType && len(r.Outputs) > 0 })
 }
 

@@ -48,6 +48,8 @@ type Status struct {
 	CARotation *state.CARotation `json:"caRotation,omitempty"`
 	// Unfinished lists the procedures that have begun but not finished, in the order in which to continue them.
 	Unfinished []procedure.Unfinished `json:"unfinished,omitempty"`
+
+	restoring []string
 }
 
 // Collect queries all components concurrently. It returns within eight seconds or when ctx is done, even if
@@ -63,6 +65,7 @@ func Collect(ctx context.Context, s *connection.Session) Status {
 	var reassignments []broker.Reassignment
 	wg.Go(func() {
 		st.Kafka, st.Topics = Brokers(ctx, s)
+		wg.Go(func() { st.restoring = listRestores(ctx, s, st.Kafka, st.Topics) })
 		reassignments = listReassignments(ctx, s, st.Kafka, st.Topics)
 	})
 	wg.Go(func() { st.RaftCertificates, _ = RaftCertificates(ctx, s) }) // Machines reports unreachable machines

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/ui/table"
@@ -33,8 +34,25 @@ func (a Added) Close() error {
 	return a.Session.Close()
 }
 
-// AddFacts adds the quorum and the reassignments to f.
+// listRestores returns the topics with an unfinished restore, or nothing if the query fails.
+func listRestores(ctx context.Context, s *connection.Session, k *Kafka, topics []Topic) (names []string) {
+	if k == nil {
+		return nil
+	}
+	i := slices.IndexFunc(k.Brokers, func(b Broker) bool { return b.Answers })
+	if i < 0 {
+		return nil
+	}
+	for _, t := range topics {
+		names = append(names, t.Name)
+	}
+	names, _ = s.Restoring(ctx, k.Brokers[i].Address, names)
+	return names
+}
+
+// AddFacts adds the quorum, the reassignments and the restores to f.
 func (s Status) AddFacts(f *procedure.Facts) {
+	f.Restoring = s.restoring
 	if s.Kafka != nil {
 		f.Quorum = s.Kafka.Quorum().Quorum
 	}

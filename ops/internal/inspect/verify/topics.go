@@ -16,6 +16,7 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/phrase"
+	"weir/provision/procedure"
 )
 
 const (
@@ -130,9 +131,12 @@ func evalConfig(c inventory.Cluster, want inventory.Topic, actual topicSettings)
 	add := func(expected, found string) {
 		f = append(f, report.Finding{Topic: want.Name, Machine: everywhere, Found: "topic " + want.Name + ": " + observe.Sanitize(found), Expected: expected, Next: "`ops up`"})
 	}
-	change := kafka.Compare(
-		kafka.Topic{Name: want.Name, Config: want.Config}, kafka.Topic{Name: want.Name, Config: actual.overrides},
-	)
+	found := kafka.Topic{Name: want.Name, Config: actual.overrides}
+	if found.Restoring() {
+		u := procedure.Restoring(want.Name)
+		return []report.Finding{{Topic: want.Name, Machine: everywhere, Found: u.String(), Expected: "all of its records, and the declared settings", Next: u.Next}}
+	}
+	change := kafka.Compare(kafka.Topic{Name: want.Name, Config: want.Config}, found)
 	for _, k := range slices.Sorted(maps.Keys(change.Set)) {
 		add(k+"="+change.Set[k], k+"="+actual.effective[k])
 	}

@@ -132,6 +132,8 @@ func Write(w io.Writer, d Description, style table.Style) error {
 	var out strings.Builder
 	fmt.Fprintf(&out, "topic %s: %s, %s", d.Name, phrase.Count(len(d.Partitions), "partition"), phrase.Count(d.ReplicationFactor, "replica"))
 	switch {
+	case kafka.Topic{Config: d.Config}.Restoring():
+		out.WriteString(", with an unfinished restore (docs/backups.md#resume-a-restore)\n")
 	case d.Internal:
 		out.WriteString(", internal\n")
 	case d.Declared && len(d.Drift) == 0:

@@ -2,9 +2,13 @@ package backup
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
+
+	"github.com/IBM/sarama"
 
 	"weir/jobs/backup/archive"
 	"weir/jobs/backup/restore"
@@ -14,18 +18,18 @@ import (
 	"weir/provision/timeout"
 )
 
-// deletionNotes states how recent each backup of the topics is.
-func deletionNotes(ctx context.Context, s *connection.Session, topics []string) (notes []string) {
+// topicNotes states how recent each backup of the removed topics is, and which created topics have earlier records in a backup.
+func topicNotes(ctx context.Context, s *connection.Session, removed, created []string) (notes []string) {
 	ctx, cancel := timeout.Limit(ctx, 2*queryTimeout)
 	defer cancel()
-	for _, topic := range topics {
+	for _, topic := range removed {
 		notes = append(notes, "no backup covers topic "+topic)
 	}
 	covered := map[int]bool{}
 	for _, b := range s.Cluster.Backups {
 		matches, err := archive.Matcher(b.Topics)
 		open := sync.OnceValues(func() (opened, error) { return openDeclared(ctx, s, b) })
-		for i, topic := range topics {
+		for i, topic := range removed {
 			if err != nil || !matches(topic) {
 				continue
 			}
@@ -35,8 +39,24 @@ func deletionNotes(ctx context.Context, s *connection.Session, topics []string) 
 				notes[i], covered[i] = note, true
 			}
 		}
+		for _, topic := range created {
+			if err == nil && matches(topic) && hasLostRecords(ctx, s, open, topic) {
+				notes = append(notes, fmt.Sprintf("topic %s will be created empty, but backup %s has its earlier records; to keep them, restore it before clients write to it "+
+					"(docs/disaster-recovery.md#a-topic-was-deleted)", topic, b.Name))
+			}
+		}
 	}
 	return notes
+}
+
+// hasLostRecords reports whether the backup has records of a topic that the cluster does not have.
+func hasLostRecords(ctx context.Context, s *connection.Session, open func() (opened, error), topic string) bool {
+	o, err := open()
+	if err != nil || !slices.ContainsFunc(o.head.Topics, func(t *archive.Topic) bool { return t.Name == topic && t.Bytes > 0 }) {
+		return false
+	}
+	_, err = topicID(ctx, s, topic)
+	return errors.Is(err, sarama.ErrUnknownTopicOrPartition)
 }
 
 // recencyOf compares the topic's id, because the backup may have an earlier topic with that name, or belong to another cluster.

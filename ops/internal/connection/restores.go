@@ -1,0 +1,46 @@
+package connection
+
+import (
+	"context"
+	"slices"
+
+	"github.com/IBM/sarama"
+
+	"weir/provision/broker"
+	"weir/provision/kafka"
+)
+
+// Restoring returns the topics, among the given ones, that have an unfinished restore according to the broker at address.
+func (s *Session) Restoring(ctx context.Context, address string, topics []string) ([]string, error) {
+	if len(topics) == 0 || s.RequireFeature(kafka.AdminProtocol) != nil {
+		return nil, nil
+	}
+	return Query(ctx, s, address, func(b *sarama.Broker) (restoring []string, _ error) {
+		marked, err := withRestoreMarker(b, topics)
+		if err != nil {
+			return nil, err
+		}
+		overrides, err := broker.TopicOverrides(b, marked...)
+		for i, config := range overrides {
+			if (kafka.Topic{Config: config}).Restoring() {
+				restoring = append(restoring, marked[i])
+			}
+		}
+		return restoring, err
+	})
+}
+
+// withRestoreMarker reads a single setting, which keeps the response small with thousands of topics.
+func withRestoreMarker(b *sarama.Broker, topics []string) (marked []string, _ error) {
+	var queries []broker.ConfigQuery
+	for _, name := range topics {
+		queries = append(queries, broker.ConfigQuery{Subject: broker.Topic(name), Names: []string{kafka.RestoreMarker}})
+	}
+	results, err := broker.Settings(b, queries...)
+	for _, r := range results {
+		if slices.ContainsFunc(r.Settings, func(e *sarama.ConfigEntry) bool { return e.Value == kafka.RestoreSettings[kafka.RestoreMarker] }) {
+			marked = append(marked, r.Subject.Name)
+		}
+	}
+	return marked, err
+}
