@@ -4,13 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/IBM/sarama"
-	"github.com/cenkalti/backoff/v5"
 	"github.com/pulumi/pulumi-go-provider/infer"
 
 	"weir/infra/internal/carry"
@@ -22,13 +18,12 @@ import (
 	"weir/provision/kafka/admins"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/registry"
+	"weir/provision/kafka/topics"
 	"weir/provision/machine"
-	"weir/provision/phrase"
 	"weir/provision/problem"
+	"weir/provision/procedure"
 	"weir/provision/remote"
-	"weir/provision/rollout"
 	"weir/provision/runlog"
-	"weir/provision/timeout"
 )
 
 // Topic is a Kafka topic. Deleting the resource deletes the topic and its messages only if deleteData was
@@ -90,9 +85,6 @@ var (
 	_ infer.CustomUpdate[TopicArgs, TopicState] = Topic{}
 	_ infer.CustomDelete[TopicState]            = Topic{}
 )
-
-// topicTimeout limits the wait for a new topic's replicas to join the ISR.
-const topicTimeout = 2 * time.Minute
 
 // Annotate sets the type's token in the provider's schema.
 func (t *TopicShape) Annotate(a infer.Annotator) { a.SetToken("index", "TopicShape") }
@@ -159,9 +151,17 @@ func (t Topic) Update(ctx context.Context, req infer.UpdateRequest[TopicArgs, To
 	return res, t.ensure(ctx, req.Inputs, req.Inputs.Partitions != req.State.Partitions)
 }
 
-// ensure creates or updates the topic. It waits for the replicas of new partitions to be in sync; config
-// changes take effect immediately, even if a broker is down. If it fails after modifying the cluster, the
-// declared arguments stay in the state, because the topic now reflects them.
+// declared converts the inputs. ops reassigns a topic only if the Kafka version supports that.
+func (t Topic) declared(ctx context.Context, a TopicArgs) topics.Topic {
+	return topics.Topic{
+		Topic: a.topic(), KeepsFactor: value(a.KeepReplicationFactor),
+		ReassignsLater: t.env.DeferReassignment && kafka.VersionOrDefault(valueOr(a.KafkaVersion, kafka.DefaultVersion)).Features.Has(kafka.ReplicaMoves),
+		Report:         recorder.StepReporter(ctx), Warn: func(text string) { recorder.Warn(ctx, text) },
+	}
+}
+
+// ensure creates or updates the topic. If it fails after modifying the cluster, the declared arguments stay in the state,
+// because the topic now reflects them.
 func (t Topic) ensure(ctx context.Context, a TopicArgs, grows bool) (err error) {
 	t.redact(ctx, a)
 	begun := false
@@ -182,66 +182,8 @@ func (t Topic) ensure(ctx context.Context, a TopicArgs, grows bool) (err error) 
 		}
 		defer release()
 	}
-	err = rollout.Wait(ctx, timeout.Scaled(ctx, topicTimeout), func(ctx context.Context) error {
-		modified, err := t.createOrUpdate(ctx, admin, a)
-		begun = begun || modified
-		if err != nil && !brokersStarting(err) {
-			return backoff.Permanent(err)
-		}
-		return err
-	}, nil)
-	if err != nil || !grows {
-		return err
-	}
-	err = rollout.Wait(ctx, timeout.Scaled(ctx, topicTimeout), func(ctx context.Context) error { return admin.TopicReady(ctx, a.topic()) }, nil)
-	if err != nil {
-		return err
-	}
-	return admin.SpreadLeaders(ctx, a.Name)
-}
-
-// brokersStarting reports whether err may be caused by brokers that are still starting: either none is
-// reachable, or fewer are up than the replication factor requires, although enough are declared.
-func brokersStarting(err error) bool {
-	return errors.Is(err, sarama.ErrOutOfBrokers) || errors.Is(err, sarama.ErrInvalidReplicationFactor)
-}
-
-// createOrUpdate creates the topic, or updates it if it exists. modified reports whether the cluster was, or
-// may have been, modified.
-func (t Topic) createOrUpdate(ctx context.Context, admin *cluster.Admin, a TopicArgs) (modified bool, err error) {
-	start := time.Now()
-	err = admin.Create(ctx, a.topic())
-	if errors.Is(err, sarama.ErrTopicAlreadyExists) {
-		return t.change(ctx, admin, a)
-	}
-	if err == nil {
-		reportSteps(ctx, start, topicCreateStep(a.topic()))
-	}
-	return err == nil || errors.Is(err, sarama.ErrRequestTimedOut), err // the controller continues after a timeout
-}
-
-func (t Topic) change(ctx context.Context, admin *cluster.Admin, a TopicArgs) (modified bool, err error) {
-	want := a.topic()
-	current, err := admin.Describe(ctx, want.Name)
-	if err != nil {
-		return false, err
-	}
-	if t.reassignsLater(a.KafkaVersion) || a.keepsFactor(ctx, current) {
-		want.ReplicationFactor = current.ReplicationFactor
-	}
-	c := kafka.Compare(want, current)
-	if len(c.Refused) > 0 {
-		return false, problem.List{{Message: c.String()}}.Err()
-	}
-	if c.Empty() {
-		return false, nil
-	}
-	start := time.Now()
-	if err := admin.Change(ctx, want.Name, c); err != nil {
-		return true, err
-	}
-	reportSteps(ctx, start, topicChangeSteps(current, c)...)
-	return true, nil
+	begun, err = t.declared(ctx, a).Apply(ctx, admin, grows)
+	return err
 }
 
 // Read describes the topic. If no broker is reachable, it keeps the last known state.
@@ -271,6 +213,10 @@ func (t Topic) Read(ctx context.Context, req infer.ReadRequest[TopicArgs, TopicS
 		a.Unreachable = nil
 		if mark, err := admin.Mark(describeCtx, a.Name); err == nil && mark != "" {
 			recorder.Warn(ctx, a.pendingDeletionWarning(mark))
+		}
+		if current.Restoring() {
+			u := procedure.Restoring(a.Name)
+			recorder.Warn(ctx, u.String()+", so its temporary settings are kept; "+u.Next)
 		}
 		state.AddDrift(a.Name, kafka.Drift(state.Applied.topic(a.Name), current))
 		a.Partitions, a.ReplicationFactor, a.Config = int(current.Partitions), int(current.ReplicationFactor), observedConfig(a.Config, current.Config)
@@ -305,39 +251,9 @@ func (t Topic) Delete(ctx context.Context, req infer.DeleteRequest[TopicState]) 
 	if err != nil {
 		return infer.DeleteResponse{}, err
 	}
-	start := time.Now()
-	if err := admin.Delete(ctx, a.Name); err != nil {
-		recorder.From(ctx).Failed(err)
-		return infer.DeleteResponse{}, err
-	}
-	reportSteps(ctx, start, topicDeleteStep(a.Name))
-	return infer.DeleteResponse{}, nil
-}
-
-// topicStep returns a cluster-level step for a topic.
-func topicStep(a machine.Action, name, detail string) machine.Step {
-	return machine.Step{Phase: machine.Switch, Action: a, Kind: "topic", Target: name, Detail: detail}
-}
-
-func topicCreateStep(t kafka.Topic) machine.Step {
-	parts := []string{phrase.Count(int(t.Partitions), "partition"), fmt.Sprintf("replication factor %d", t.ReplicationFactor)}
-	for _, k := range slices.Sorted(maps.Keys(t.Config)) {
-		parts = append(parts, k+"="+t.Config[k])
-	}
-	return topicStep(machine.Create, t.Name, strings.Join(parts, ", "))
-}
-
-// topicChangeSteps returns the steps of a topic change in execution order.
-func topicChangeSteps(current kafka.Topic, c kafka.TopicChange) []machine.Step {
-	var steps []machine.Step
-	for _, part := range c.Parts(current.Config) {
-		steps = append(steps, topicStep(machine.Change, current.Name, part))
-	}
-	return steps
-}
-
-func topicDeleteStep(name string) machine.Step {
-	return topicStep(machine.Remove, name, "including all its records")
+	err = t.declared(ctx, a).Delete(ctx, admin)
+	recorder.From(ctx).Failed(err)
+	return infer.DeleteResponse{}, err
 }
 
 // planCluster records a plan whose steps apply to the cluster rather than to a machine.
@@ -361,7 +277,7 @@ func (t Topic) previewCreation(ctx context.Context, want TopicArgs) error {
 	if !errors.Is(err, kafka.ErrNoTopic) {
 		plan.Note = "if the topic already exists, it will be adopted"
 	}
-	planCluster(ctx, plan, nil, topicCreateStep(want.topic()))
+	planCluster(ctx, plan, nil, t.declared(ctx, want).CreateStep())
 	return ctx.Err()
 }
 
@@ -387,18 +303,7 @@ func (t Topic) describe(ctx context.Context, a TopicArgs) (kafka.Topic, error) {
 // Update would reject the change.
 func (t Topic) previewChange(ctx context.Context, want, current TopicArgs) error {
 	t.redact(ctx, want)
-	declared, found := want.topic(), current.topic()
-	var moved []machine.Step
-	if declared.ReplicationFactor != found.ReplicationFactor && t.reassignsLater(want.KafkaVersion) {
-		moved = append(moved, machine.Step{
-			Phase: machine.Finish, Action: machine.Change, Kind: machine.Replicas, Target: want.Name,
-			Detail: fmt.Sprintf("replication factor %d to %d, by a throttled reassignment after all other changes", found.ReplicationFactor, declared.ReplicationFactor),
-		})
-		declared.ReplicationFactor = found.ReplicationFactor
-	} else if want.keepsFactor(ctx, found) {
-		declared.ReplicationFactor = found.ReplicationFactor
-	}
-	c := kafka.Compare(declared, found)
+	c := t.declared(ctx, want).Plan(current.topic())
 	var plan runlog.Plan
 	if c.Partitions > 0 {
 		plan.Note = kafka.KeyRemappingWarning
@@ -406,26 +311,11 @@ func (t Topic) previewChange(ctx context.Context, want, current TopicArgs) error
 	if len(c.Refused) > 0 {
 		plan.Unknown = "the declared change cannot be applied to this topic; see the error for details"
 	}
-	planCluster(ctx, plan, current.Unreachable, append(topicChangeSteps(found, c), moved...)...)
+	planCluster(ctx, plan, current.Unreachable, append(c.Steps, c.Later...)...)
 	if len(c.Refused) > 0 {
 		return errors.New(strings.Join(c.Refused, "; "))
 	}
 	return nil
-}
-
-// keepsFactor reports whether the topic keeps a replication factor other than the declared one, and warns if so.
-func (t TopicArgs) keepsFactor(ctx context.Context, current kafka.Topic) bool {
-	keeps := value(t.KeepReplicationFactor) && int(current.ReplicationFactor) != t.ReplicationFactor
-	if keeps {
-		recorder.Warn(ctx, fmt.Sprintf("topic %s keeps replication factor %d until you run `ops topic reassign %[1]s --replication-factor %[3]d`", t.Name, current.ReplicationFactor, t.ReplicationFactor))
-	}
-	return keeps
-}
-
-// reassignsLater reports whether ops will change the replication factor after this run. This requires a Kafka
-// version that supports partition reassignment.
-func (t Topic) reassignsLater(version *string) bool {
-	return t.env.DeferReassignment && kafka.VersionOrDefault(valueOr(version, kafka.DefaultVersion)).Features.Has(kafka.ReplicaMoves)
 }
 
 // retentionReason returns the reason for keeping a topic that is no longer declared, or "" if the topic and its
@@ -452,7 +342,7 @@ func (t Topic) planRemoval(ctx context.Context, a TopicArgs) {
 	if v := kafka.VersionOrDefault(valueOr(a.KafkaVersion, kafka.DefaultVersion)); !v.Features.Has(kafka.TopicDeletion) {
 		plan.Note = "Kafka " + v.Name + " deletes topics only if delete.topic.enable is true"
 	}
-	planCluster(ctx, plan, a.Unreachable, topicDeleteStep(a.Name))
+	planCluster(ctx, plan, a.Unreachable, t.declared(ctx, a).DeleteStep())
 }
 
 // pendingDeletionWarning returns a warning for a topic that was marked for deletion before it was declared. The
@@ -466,12 +356,4 @@ func (t TopicArgs) pendingDeletionWarning(mark string) string {
 
 func (t Topic) redact(ctx context.Context, a TopicArgs) {
 	redactBrokers(recorder.From(ctx), a.Brokers)
-}
-
-// reportSteps reports completed cluster steps that started at the given time.
-func reportSteps(ctx context.Context, since time.Time, list ...machine.Step) {
-	report := recorder.StepReporter(ctx)
-	for _, s := range list {
-		report(machine.Event{Step: s, Took: time.Since(since)})
-	}
 }

@@ -1,19 +1,12 @@
 package provider
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"path"
 	"slices"
-	"strconv"
-	"strings"
-	"time"
 
-	"github.com/cenkalti/backoff/v5"
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi-go-provider/infer"
 
@@ -24,11 +17,8 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
 	"weir/provision/kafka/admins"
-	"weir/provision/kafka/cluster"
-	"weir/provision/machine"
-	"weir/provision/rollout"
+	"weir/provision/kafka/users"
 	"weir/provision/runlog"
-	"weir/provision/timeout"
 )
 
 // User is a user of a secured cluster, with its password and ACLs. Manually added ACLs are kept until the user
@@ -168,48 +158,32 @@ func (g *UserGrant) union(other *UserGrant) *UserGrant {
 	return &both
 }
 
-// shared reports whether the cluster uses custom listeners, in which case ACLs and passwords may also be
-// managed outside of weir.
-func (u UserArgs) shared() bool {
-	return slices.ContainsFunc(u.Brokers, func(b BrokerRef) bool { return path.Base(value(b.Properties)) == kafka.LoginFile })
+// within returns the grant's ACLs that are also in owned, with the quotas of owned.
+func (g UserGrant) within(owned access.User) *UserGrant {
+	return &UserGrant{slices.DeleteFunc(slices.Clone(g.Rights), func(r Right) bool { return !slices.Contains(owned.ACLs, r.acl()) }), owned.Quotas}
 }
 
-// ownedGrant returns the ACLs and quotas that weir owns after a change. In a shared cluster, this excludes any
-// that already existed and were not created by weir.
-func (u UserArgs) ownedGrant(previous *UserGrant, current access.User) *UserGrant {
-	all, before := u.grant(), previous.user()
-	if !u.shared() {
-		return all
+func (s UserState) stored() users.Stored {
+	return users.Stored{Grant: s.Applied.user(), Login: (*users.Login)(s.Login), Refused: s.Refused != nil}
+}
+
+// declared converts the inputs. A cluster is shared if it uses custom listeners.
+func (u User) declared(ctx context.Context, a UserArgs) users.User {
+	return users.User{
+		Name: a.Name, Grant: a.grant().user(), Authority: value(a.Authority),
+		Shared:       slices.ContainsFunc(a.Brokers, func(b BrokerRef) bool { return path.Base(value(b.Properties)) == kafka.LoginFile }),
+		PasswordPort: a.PasswordPort, Passwordless: value(a.Passwordless), Password: a.Password, Rotated: value(a.Rotated), Rotates: u.env.Rotate[a.Name] != "",
+		Report: recorder.StepReporter(ctx), Warn: func(text string) { recorder.Warn(ctx, text) },
 	}
-	all.Rights = slices.DeleteFunc(slices.Clone(all.Rights), func(r Right) bool {
-		return slices.Contains(current.ACLs, r.acl()) && !slices.Contains(before.ACLs, r.acl())
-	})
-	all.Quotas = maps.Clone(all.Quotas)
-	maps.DeleteFunc(all.Quotas, func(name string, limit float64) bool {
-		_, ours := before.Quotas[name]
-		return current.Quotas[name] == limit && !ours
-	})
-	return all
 }
 
-// revocable returns the ACLs, quotas and passwords to remove when the user is no longer declared. In a shared
-// cluster, these are only the ACLs and quotas that weir created.
-func (u UserArgs) revocable(s UserState, current access.User) access.User {
-	if !u.shared() {
-		return current
-	}
-	given := s.Applied.user()
-	current.ACLs = slices.DeleteFunc(slices.Clone(current.ACLs), func(a access.ACL) bool { return !slices.Contains(given.ACLs, a) })
-	current.Quotas, current.Passwords = maps.Clone(current.Quotas), nil
-	maps.DeleteFunc(current.Quotas, func(name string, _ float64) bool { _, ours := given.Quotas[name]; return !ours })
-	return current
-}
-
-func (u UserArgs) principal() string { return access.Principal(u.Name) }
-
-func (u UserArgs) admin(e *Env) (*cluster.Admin, error) {
-	version, _ := kafka.LookUp(valueOr(u.KafkaVersion, kafka.DefaultVersion)) // Check has already rejected unknown versions
-	return e.clients().Admin(version.In(kafka.KRaft), brokersAt(u.Brokers...), nil, "")
+// connected is like declared, and adds the clients for an existing cluster.
+func (u User) connected(ctx context.Context, a UserArgs) (user users.User, err error) {
+	user = u.declared(ctx, a)
+	version, brokers := kafka.VersionOrDefault(valueOr(a.KafkaVersion, kafka.DefaultVersion)), brokersAt(a.Brokers...)
+	user.Client = broker.Access{Client: "weir", Version: version.Protocol, Negotiates: version.Negotiates, Dialer: u.env.clients().Dialer(brokers), Answer: admins.DescribeTimeout}
+	user.Admin, err = u.env.clients().Admin(version.In(kafka.KRaft), brokers, nil, "")
+	return user, err
 }
 
 // Check validates the user, protects weir's own resources from its wildcards, and records any request to rotate the password.
@@ -259,13 +233,13 @@ func (u User) Read(ctx context.Context, req infer.ReadRequest[UserArgs, UserStat
 		state.Applied = a.grant()
 	}
 	u.redact(ctx, a, state.Login)
-	admin, err := a.admin(u.env)
+	user, err := u.connected(ctx, a)
 	if err != nil {
 		return infer.ReadResponse[UserArgs, UserState]{}, err
 	}
 	describeCtx, cancel := admins.LimitDescribe(ctx)
 	defer cancel()
-	current, err := admin.User(describeCtx, a.Name)
+	current, err := user.Admin.User(describeCtx, a.Name)
 	switch {
 	case ctx.Err() != nil:
 		return infer.ReadResponse[UserArgs, UserState]{}, ctx.Err()
@@ -274,26 +248,14 @@ func (u User) Read(ctx context.Context, req infer.ReadRequest[UserArgs, UserStat
 		recorder.Warn(ctx, reason)
 		a.Unreachable = &reason
 	default:
-		a.Unreachable, a.Refused = nil, u.passwordProblem(describeCtx, a, state.Login, current)
-		state.AddDrift(a.Name, a.drift(state.Applied, current))
+		drift, refused := user.Drift(describeCtx, state.stored(), current)
+		a.Unreachable, a.Refused = nil, refused
+		state.AddDrift(a.Name, drift)
 		a.retainObserved(current)
 	}
-	planCluster(ctx, runlog.Plan{Removal: true}, a.Unreachable, userRemoval(a.Name, a.revocable(state, current))...)
+	planCluster(ctx, runlog.Plan{Removal: true}, a.Unreachable, user.PlanRemoval(state.stored(), current).Steps()...)
 	state.UserArgs = a
 	return infer.ReadResponse[UserArgs, UserState]{ID: req.ID, Inputs: a, State: state}, nil
-}
-
-// drift returns the differences from the last applied grant, including a rejected password.
-func (u UserArgs) drift(applied *UserGrant, current access.User) []machine.Difference {
-	all := access.Missing(u.Name, applied.user(), current)
-	if u.Refused != nil {
-		expected := "a valid password"
-		if value(u.Passwordless) {
-			expected = "no password"
-		}
-		all = append(all, machine.Difference{Kind: "password", Target: u.Name, Found: *u.Refused, Expected: expected})
-	}
-	return all
 }
 
 // retainObserved drops the declared ACLs and quotas that are missing from the cluster and takes on the observed
@@ -319,56 +281,6 @@ func (u User) redact(ctx context.Context, a UserArgs, l *UserLogin) {
 	}
 }
 
-// userStep returns a cluster-level step for a user.
-func userStep(a machine.Action, kind, name, detail string) machine.Step {
-	return machine.Step{Phase: machine.Switch, Action: a, Kind: kind, Target: name, Detail: detail}
-}
-
-func aclSteps(name string, b access.Batch) []machine.Step {
-	action, steps := machine.Create, []machine.Step(nil)
-	if b.Delete {
-		action = machine.Remove
-	}
-	for _, a := range b.ACLs {
-		steps = append(steps, userStep(action, "right", name, a.String()))
-	}
-	return steps
-}
-
-func quotaSteps(name string, c access.QuotaChange) (steps []machine.Step) {
-	for _, quota := range slices.Sorted(maps.Keys(c.Set)) {
-		steps = append(steps, userStep(machine.Change, "quota", name, access.QuotaText(quota, c.Set[quota])))
-	}
-	for _, quota := range c.Remove {
-		steps = append(steps, userStep(machine.Remove, "quota", name, quota))
-	}
-	return steps
-}
-
-func revocationSteps(name string, mechanisms ...string) (steps []machine.Step) {
-	for _, mechanism := range mechanisms {
-		steps = append(steps, userStep(machine.Remove, "password", name, mechanism))
-	}
-	return steps
-}
-
-// unwantedPasswords returns the mechanisms of the passwords that must be revoked.
-func (u UserArgs) unwantedPasswords(current access.User) []string {
-	if value(u.Passwordless) {
-		return current.Passwords
-	}
-	return nil
-}
-
-// userRemoval returns the steps that remove a user, starting with the ACLs.
-func userRemoval(name string, current access.User) (steps []machine.Step) {
-	for _, b := range access.Removal(current.ACLs) {
-		steps = append(steps, aclSteps(name, b)...)
-	}
-	steps = append(steps, revocationSteps(name, current.Passwords...)...)
-	return append(steps, quotaSteps(name, access.PlanQuotas(current.Quotas, current.Quotas, nil))...)
-}
-
 // preview records the plan for apply. If the cluster cannot be queried, the plan for an existing user is
 // unknown. Before the first ops up, the user is assumed to be new.
 func (u User) preview(ctx context.Context, a UserArgs, previous UserState) error {
@@ -378,17 +290,17 @@ func (u User) preview(ctx context.Context, a UserArgs, previous UserState) error
 		return nil
 	}
 	current, note, unless := access.User{}, "if the user already exists, its passwords and manually added ACLs are kept", ""
-	var newCluster bool
+	user, newCluster := u.declared(ctx, a), false
 	if a.Brokers, newCluster = u.env.existingBrokers(a.Brokers); !newCluster {
-		found, err := u.describe(ctx, a)
+		connected, found, err := u.describe(ctx, a)
 		if err != nil && previous.Applied != nil {
 			reason := err.Error()
 			planCluster(ctx, runlog.Plan{}, &reason)
 			return ctx.Err()
 		}
 		if err == nil {
-			current, note = found, ""
-			if err := u.checkSubnetACLs(ctx, a, current); err != nil && !u.env.ConfirmIrreversible { // Finish raises the feature levels first
+			user, current, note = connected, found, ""
+			if err := user.CheckSubnets(ctx, current); err != nil && !u.env.ConfirmIrreversible { // Finish raises the feature levels first
 				return err
 			}
 		} else if previous.Login != nil || a.Password != nil { // the data kept by ops down still contains the passwords
@@ -397,55 +309,30 @@ func (u User) preview(ctx context.Context, a UserArgs, previous UserState) error
 			unless = "unless the user already has two passwords"
 		}
 	}
-	var steps []machine.Step
-	next, mustSet, err := u.password(ctx, a, previous, current)
+	plan, err := user.Plan(ctx, previous.stored(), current)
 	if err != nil {
 		return err
 	}
-	if mustSet {
-		steps = append(steps, userStep(machine.Create, "password", a.Name, cmp.Or(unless, next.Mechanism)))
+	steps := plan.Steps()
+	if unless != "" && plan.Login != nil { // the first step sets the password
+		steps[0].Detail = unless
 	}
-	steps = append(steps, revocationSteps(a.Name, a.unwantedPasswords(current)...)...)
 	if value(previous.Passwordless) && a.PasswordPort != nil {
 		note = "its client certificates stay valid until they expire (docs/users.md#revoke-a-client-certificate)"
-	}
-	before, want := previous.Applied.user(), a.grant().user()
-	steps = append(steps, quotaSteps(a.Name, access.PlanQuotas(current.Quotas, before.Quotas, want.Quotas))...)
-	for _, b := range access.Plan(current.ACLs, before.ACLs, want.ACLs) {
-		steps = append(steps, aclSteps(a.Name, b)...)
 	}
 	planCluster(ctx, runlog.Plan{Note: note}, previous.Unreachable, steps...)
 	return ctx.Err()
 }
 
-// checkSubnetACLs returns an error if a new ACL uses a subnet as its host and the cluster's feature level does
-// not support that yet.
-func (u User) checkSubnetACLs(ctx context.Context, a UserArgs, current access.User) error {
-	fresh := slices.DeleteFunc(a.grant().user().ACLs, func(acl access.ACL) bool { return !acl.IsNetwork() || slices.Contains(current.ACLs, acl) })
-	if len(fresh) == 0 {
-		return nil
-	}
-	admin, err := a.admin(u.env)
-	if err != nil {
-		return err
-	}
-	levels, err := admin.FinalizedLevels(ctx)
-	if current := levels["metadata.version"]; err == nil && current < kafka.HostNetworksLevel {
-		err = hint.Wrap(fmt.Errorf("user %s: ACLs with a subnet as the host, such as %s, require metadata.version %d (Kafka 4.4), but the cluster is at %d", a.Name, fresh[0].Host, kafka.HostNetworksLevel, current),
-			"list individual addresses under hosts until you have finalized the upgrade with `ops up --yes-finalize`")
-	}
-	return err
-}
-
-// describe fetches the user's ACLs, quotas and password mechanisms from the cluster.
-func (u User) describe(ctx context.Context, a UserArgs) (access.User, error) {
-	admin, err := a.admin(u.env)
-	if err != nil {
-		return access.User{}, err
+// describe also fetches the user's ACLs, quotas and password mechanisms from the cluster.
+func (u User) describe(ctx context.Context, a UserArgs) (user users.User, current access.User, err error) {
+	if user, err = u.connected(ctx, a); err != nil {
+		return user, current, err
 	}
 	describeCtx, cancel := admins.LimitDescribe(ctx)
 	defer cancel()
-	return admin.User(describeCtx, a.Name)
+	current, err = user.Admin.User(describeCtx, a.Name)
+	return user, current, err
 }
 
 // Create creates the user, or adopts an existing user with the same name.
@@ -468,96 +355,6 @@ func (u User) Update(ctx context.Context, req infer.UpdateRequest[UserArgs, User
 	return infer.UpdateResponse[UserState]{Output: state}, err
 }
 
-// userTimeout limits the wait for a change to propagate to all brokers, which normally takes less than a
-// second.
-const userTimeout = time.Minute
-
-// errTwoPasswords wraps access.ErrTwoPasswords with a suggested fix. known is true if one of the two passwords
-// is in the state.
-func errTwoPasswords(name string, known bool) error {
-	if !known {
-		return fmt.Errorf("the state has no password for user %s and a new one cannot be added: %w; both remain valid; to get a new password, %s", name, access.ErrTwoPasswords, access.RevokeUnusedHint(name))
-	}
-	return fmt.Errorf("cannot set a new password for user %s: %w; once no client uses the old password, revoke it with `ops user password %[1]s --revoke-old`", name, access.ErrTwoPasswords)
-}
-
-// password returns the user's next credentials, and whether they must be written to the cluster. A new password
-// does not revoke the old one.
-func (u User) password(ctx context.Context, a UserArgs, previous UserState, current access.User) (next *UserLogin, mustSet bool, err error) {
-	if a.PasswordPort == nil {
-		return nil, false, nil
-	}
-	if l := previous.Login; l != nil && (a.Password == nil || *a.Password == l.Password) && (a.Password != nil || value(a.Rotated) <= l.Since) {
-		return l, previous.Refused != nil || !slices.Contains(current.Passwords, l.Mechanism), nil
-	}
-	next = &UserLogin{Password: valueOr(a.Password, access.NewPassword()), Since: valueOr(a.Rotated, time.Now().UTC().Format(time.RFC3339))}
-	for _, next.Mechanism = range current.Passwords { // may have been set by a run whose result was not saved
-		if a.Password != nil && u.authenticate(ctx, a, *next) == nil {
-			return next, false, nil
-		}
-	}
-	taken := current.Passwords
-	if previous.Login != nil { // even if the queried broker no longer lists it
-		taken = append(slices.Clone(taken), previous.Login.Mechanism)
-	}
-	if next.Mechanism, err = access.FreeMechanism(taken); err != nil {
-		err = errTwoPasswords(a.Name, previous.Login != nil)
-		if previous.Login == nil && u.env.Rotate[a.Name] == "" { // clients keep using their existing passwords
-			recorder.Warn(ctx, err.Error())
-			return nil, false, nil
-		}
-		return nil, false, err
-	}
-	return next, true, nil
-}
-
-// authenticate logs in as the user on every live broker. A broker that is down catches up on the password
-// before it serves clients again.
-func (u User) authenticate(ctx context.Context, a UserArgs, l UserLogin) error {
-	admin, err := a.admin(u.env)
-	if err != nil {
-		return err
-	}
-	view, err := admin.View(ctx)
-	if err != nil {
-		return err
-	}
-	version := kafka.VersionOrDefault(valueOr(a.KafkaVersion, kafka.DefaultVersion))
-	client := broker.Access{Client: "weir", Version: version.Protocol, Negotiates: version.Negotiates, Dialer: u.env.clients().Dialer(brokersAt(a.Brokers...)), Answer: admins.DescribeTimeout}
-	for _, id := range slices.Sorted(maps.Keys(view.Brokers)) {
-		host, _, err := net.SplitHostPort(view.Brokers[id])
-		if err != nil {
-			return err
-		}
-		address := net.JoinHostPort(host, strconv.Itoa(value(a.PasswordPort)))
-		if err := client.LogIn(ctx, address, broker.Login{User: a.Name, Password: l.Password, Mechanism: l.Mechanism, Authority: value(a.Authority)}); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// passwordProblem returns the reason that the user needs a new password: either the cluster rejects the stored
-// one, or none is stored and the user has no credential for one of the two SCRAM mechanisms.
-// For a passwordless user, any password is a problem. It returns nil if the cluster cannot be queried.
-func (u User) passwordProblem(ctx context.Context, a UserArgs, l *UserLogin, current access.User) *string {
-	reason := "rejected by the cluster"
-	switch {
-	case len(a.unwantedPasswords(current)) > 0:
-		reason = "set for " + strings.Join(current.Passwords, " and ")
-	case a.PasswordPort == nil:
-		return nil
-	case l == nil:
-		if _, err := access.FreeMechanism(current.Passwords); err != nil {
-			return nil
-		}
-		reason = "missing from the state"
-	case !errors.Is(u.authenticate(ctx, a, *l), broker.ErrWrongPassword):
-		return nil
-	}
-	return &reason
-}
-
 // apply brings the user to the declared state and waits for the change to reach every broker. If it fails after
 // modifying the cluster, the state keeps both the declared grant and the entries that were due to be removed.
 func (u User) apply(ctx context.Context, a UserArgs, previous UserState) (state UserState, err error) {
@@ -571,112 +368,34 @@ func (u User) apply(ctx context.Context, a UserArgs, previous UserState) (state 
 			err = lifecycle.UnfinishedError(hint.Message(err))
 		}
 	}()
-	admin, current, err := u.awaitUser(ctx, a)
+	user, err := u.connected(ctx, a)
 	if err != nil {
 		return state, err
 	}
-	state.Applied = a.ownedGrant(previous.Applied, current)
-	if err := u.checkSubnetACLs(ctx, a, current); err != nil {
-		return state, err
-	}
-	next, mustSet, err := u.password(ctx, a, previous, current)
+	current, err := user.Await(ctx)
 	if err != nil {
 		return state, err
 	}
-	u.redact(ctx, a, next)
-	begun, state.Login = true, next
-	if mustSet {
-		start := time.Now()
-		if err := admin.SetPassword(ctx, a.Name, access.Password{Mechanism: next.Mechanism, Text: next.Password}); err != nil {
-			return state, err
-		}
-		reportSteps(ctx, start, userStep(machine.Create, "password", a.Name, next.Mechanism))
-	}
-	if err := revokePasswords(ctx, admin, a.Name, a.unwantedPasswords(current)); err != nil {
+	state.Applied = a.grant().within(user.Owned(previous.Applied.user(), current))
+	if err := user.CheckSubnets(ctx, current); err != nil {
 		return state, err
 	}
-	before, want := previous.Applied.user(), a.grant().user()
-	if err := changeQuotas(ctx, admin, a.Name, access.PlanQuotas(current.Quotas, before.Quotas, want.Quotas)); err != nil {
+	plan, err := user.Plan(ctx, previous.stored(), current)
+	if err != nil {
 		return state, err
 	}
-	if err := changeACLs(ctx, admin, a.Name, access.Plan(current.ACLs, before.ACLs, want.ACLs)); err != nil {
-		return state, err
-	}
-	return state, rollout.Wait(ctx, timeout.Scaled(ctx, userTimeout), func(ctx context.Context) error {
-		if err := admin.CheckACLsPropagated(ctx, a.principal(), want.ACLs); err != nil || next == nil {
-			return err
-		}
-		return u.authenticate(ctx, a, *next)
-	}, nil)
+	begun, state.Login = true, (*UserLogin)(plan.Login)
+	u.redact(ctx, a, state.Login)
+	return state, user.Apply(ctx, plan)
 }
 
-// awaitUser describes the user, retrying while the brokers are starting.
-func (u User) awaitUser(ctx context.Context, a UserArgs) (admin *cluster.Admin, current access.User, err error) {
-	if admin, err = a.admin(u.env); err != nil {
-		return nil, current, err
+// Delete removes the user's ACLs, passwords and quotas.
+func (u User) Delete(ctx context.Context, req infer.DeleteRequest[UserState]) (infer.DeleteResponse, error) {
+	u.redact(ctx, req.State.UserArgs, req.State.Login)
+	user, err := u.connected(ctx, req.State.UserArgs)
+	if err == nil {
+		err = user.Remove(ctx, req.State.stored())
 	}
-	err = rollout.Wait(ctx, timeout.Scaled(ctx, userTimeout), func(ctx context.Context) (err error) {
-		if current, err = admin.User(ctx, a.Name); err != nil && !brokersStarting(err) {
-			return backoff.Permanent(err)
-		}
-		return err
-	}, nil)
-	return admin, current, err
-}
-
-func revokePasswords(ctx context.Context, admin *cluster.Admin, name string, mechanisms []string) error {
-	for _, mechanism := range mechanisms {
-		start := time.Now()
-		if err := admin.RevokePassword(ctx, name, mechanism); err != nil {
-			return err
-		}
-		reportSteps(ctx, start, revocationSteps(name, mechanism)...)
-	}
-	return nil
-}
-
-func changeQuotas(ctx context.Context, admin *cluster.Admin, name string, c access.QuotaChange) error {
-	if c.Empty() {
-		return nil
-	}
-	start := time.Now()
-	if err := admin.ChangeQuotas(ctx, name, c); err != nil {
-		return err
-	}
-	reportSteps(ctx, start, quotaSteps(name, c)...)
-	return nil
-}
-
-func changeACLs(ctx context.Context, admin *cluster.Admin, name string, plan []access.Batch) error {
-	for _, b := range plan {
-		start := time.Now()
-		if err := admin.ChangeRules(ctx, access.Principal(name), b); err != nil {
-			return err
-		}
-		reportSteps(ctx, start, aclSteps(name, b)...)
-	}
-	return nil
-}
-
-// Delete removes the ACLs first, so that existing connections lose access, and then the passwords.
-func (u User) Delete(ctx context.Context, req infer.DeleteRequest[UserState]) (_ infer.DeleteResponse, err error) {
-	a := req.State.UserArgs
-	u.redact(ctx, a, req.State.Login)
-	defer func() { recorder.From(ctx).Failed(err) }()
-	admin, current, err := u.awaitUser(ctx, a)
-	if err != nil && !errors.Is(err, cluster.ErrNoAuthorizer) { // disabling authentication has already deleted the ACLs
-		return infer.DeleteResponse{}, err
-	}
-	if err != nil && a.shared() && len(req.State.Applied.user().ACLs) > 0 {
-		recorder.Warn(ctx, fmt.Sprintf("the ACLs of user %[1]s cannot be deleted without an authorizer, and apply again if authorizer.class.name is set; "+
-			"in that case, run `ops acl delete %[1]s`", a.Name))
-	}
-	current = a.revocable(req.State, current)
-	if err := changeACLs(ctx, admin, a.Name, access.Removal(current.ACLs)); err != nil {
-		return infer.DeleteResponse{}, err
-	}
-	if err := revokePasswords(ctx, admin, a.Name, current.Passwords); err != nil {
-		return infer.DeleteResponse{}, err
-	}
-	return infer.DeleteResponse{}, changeQuotas(ctx, admin, a.Name, access.PlanQuotas(current.Quotas, current.Quotas, nil))
+	recorder.From(ctx).Failed(err)
+	return infer.DeleteResponse{}, err
 }

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -200,36 +199,6 @@ func TestUserCheck_RejectsMissingInputs(t *testing.T) {
 	}
 }
 
-// If the stack's state is lost, clients that use the old password must keep working.
-func TestUser_KeepsExistingPassword(t *testing.T) {
-	port := 1
-	a := UserArgs{Name: "shop", PasswordPort: &port}
-	is := access.User{Passwords: []string{access.SCRAM512}}
-	if next, mustSet, err := (User{&Env{}}).password(t.Context(), a, UserState{}, is); err != nil || !mustSet || next.Mechanism != access.SCRAM256 {
-		t.Errorf("with one password: got %+v, %v", next, err)
-	}
-	if why := (User{&Env{}}).passwordProblem(t.Context(), a, nil, is); why == nil {
-		t.Error("once there is place for a password, the next up makes none")
-	}
-	is.Passwords = access.Mechanisms()
-	if next, mustSet, err := (User{&Env{}}).password(t.Context(), a, UserState{}, is); err != nil || mustSet || next != nil {
-		t.Errorf("with two passwords: got %+v, %v, want that both stay", next, err)
-	}
-	if why := (User{&Env{}}).passwordProblem(t.Context(), a, nil, is); why != nil {
-		t.Errorf("with two passwords, each up would change the user: %s", *why)
-	}
-	declared, text := a, "a password of the stack file"
-	declared.Password = &text
-	env := &Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}}
-	if next, mustSet, err := (User{env}).password(t.Context(), declared, UserState{}, is); err != nil || mustSet || next != nil {
-		t.Errorf("with two passwords and a declared one: got %+v, %v, want that both stay", next, err)
-	}
-	asked := User{&Env{Options: Options{Rotate: map[string]string{"shop": "2999-01-01T00:00:00Z"}}}}
-	if _, _, err := asked.password(t.Context(), a, UserState{}, is); !errors.Is(err, access.ErrTwoPasswords) {
-		t.Errorf("a third password that was asked for: got %v", err)
-	}
-}
-
 func TestUserCheck_DeniesReservedTopicsToWildcards(t *testing.T) {
 	checked, err := (User{&Env{}}).Check(t.Context(), infer.CheckRequest{NewInputs: property.NewMap(object{
 		"name": text("ingest"), "brokers": list(),
@@ -257,13 +226,6 @@ func TestUserCheck_NormalizesACLHosts(t *testing.T) {
 		if refused != (c.want == "") || !refused && *checked.Inputs.Rights[0].Host != c.want {
 			t.Errorf("Kafka %s, %s: got %+v, %v; want %q", c.version, c.host, checked.Inputs.Rights, checked.Failures, c.want)
 		}
-	}
-}
-
-func TestErrTwoPasswords_SuggestsRevokeCommand(t *testing.T) {
-	const want = "`ops user password shop --revoke-old=SCRAM-SHA-256` (or =SCRAM-SHA-512), then run `ops up`"
-	if got := errTwoPasswords("shop", false).Error(); !strings.HasSuffix(got, want) {
-		t.Errorf("got %q, want the command %q", got, want)
 	}
 }
 

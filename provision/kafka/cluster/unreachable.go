@@ -206,3 +206,10 @@ func (v View) IgnoreStalled(leaders map[int32]bool) View {
 	}
 	return v
 }
+
+// Starting reports whether err may be caused by brokers that are still starting: either none is
+// reachable, or fewer are up than the replication factor requires, although enough are declared.
+func Starting(err error) bool {
+	return errors.Is(err, sarama.ErrOutOfBrokers) || errors.Is(err, sarama.ErrInvalidReplicationFactor)
+}
+

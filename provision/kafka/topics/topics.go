@@ -1,0 +1,135 @@
+// Package topics brings a topic to its declared state.
+//
+// This package is not part of weir's public API.
+package topics
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/IBM/sarama"
+	"github.com/cenkalti/backoff/v5"
+
+	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/machine"
+	"weir/provision/phrase"
+	"weir/provision/problem"
+	"weir/provision/rollout"
+	"weir/provision/timeout"
+)
+
+// readyTimeout limits the wait for starting brokers, and for a new topic's replicas to join the ISR.
+const readyTimeout = 2 * time.Minute
+
+// Topic is a declared topic.
+type Topic struct {
+	kafka.Topic
+	// Another replication factor is refused, unless ops reassigns the topic after this run, or KeepsFactor accepts it with a warning.
+	ReassignsLater, KeepsFactor bool
+	Report                      func(machine.Event)
+	Warn                        func(string)
+}
+
+// Plan is the change of an existing topic.
+type Plan struct {
+	kafka.TopicChange
+	// Steps describes the change, and Later the reassignment that follows the run.
+	Steps, Later []machine.Step
+}
+
+// Plan returns the changes from the current to the declared state.
+func (t Topic) Plan(current kafka.Topic) (p Plan) {
+	want := t.KeepingRestore(current)
+	switch from, to := current.ReplicationFactor, want.ReplicationFactor; {
+	case from == to:
+	case t.ReassignsLater:
+		want.ReplicationFactor, p.Later = from, []machine.Step{{
+			Phase: machine.Finish, Action: machine.Change, Kind: machine.Replicas, Target: t.Name,
+			Detail: fmt.Sprintf("replication factor %d to %d, by a throttled reassignment after all other changes", from, to),
+		}}
+	case t.KeepsFactor:
+		want.ReplicationFactor = from
+		t.Warn(fmt.Sprintf("topic %s keeps replication factor %d until you run `ops topic reassign %[1]s --replication-factor %[3]d`", t.Name, from, to))
+	}
+	p.TopicChange = kafka.Compare(want, current)
+	for _, part := range p.Parts(current.Config) {
+		p.Steps = append(p.Steps, t.step(machine.Change, part))
+	}
+	return p
+}
+
+// CreateStep describes the creation of the topic.
+func (t Topic) CreateStep() machine.Step {
+	parts := []string{phrase.Count(int(t.Partitions), "partition"), fmt.Sprintf("replication factor %d", t.ReplicationFactor)}
+	for _, k := range slices.Sorted(maps.Keys(t.Config)) {
+		parts = append(parts, k+"="+t.Config[k])
+	}
+	return t.step(machine.Create, strings.Join(parts, ", "))
+}
+
+// DeleteStep describes [Topic.Delete].
+func (t Topic) DeleteStep() machine.Step { return t.step(machine.Remove, "including all its records") }
+
+func (t Topic) step(a machine.Action, detail string) machine.Step {
+	return machine.Step{Phase: machine.Switch, Action: a, Kind: "topic", Target: t.Name, Detail: detail}
+}
+
+// Apply creates or updates the topic. If it grows, Apply waits for the new replicas to be in sync; config changes take effect
+// immediately, even if a broker is down. modified reports whether the cluster was, or may have been, modified.
+func (t Topic) Apply(ctx context.Context, admin *cluster.Admin, grows bool) (modified bool, err error) {
+	err = rollout.Wait(ctx, timeout.Scaled(ctx, readyTimeout), func(ctx context.Context) error {
+		attempted, err := t.createOrUpdate(ctx, admin)
+		if modified = modified || attempted; err != nil && !cluster.Starting(err) {
+			return backoff.Permanent(err)
+		}
+		return err
+	}, nil)
+	if err != nil || !grows {
+		return modified, err
+	}
+	if err := rollout.Wait(ctx, timeout.Scaled(ctx, readyTimeout), func(ctx context.Context) error { return admin.TopicReady(ctx, t.Topic) }, nil); err != nil {
+		return modified, err
+	}
+	return modified, admin.SpreadLeaders(ctx, t.Name)
+}
+
+func (t Topic) createOrUpdate(ctx context.Context, admin *cluster.Admin) (modified bool, err error) {
+	err = t.run(func() error { return admin.Create(ctx, t.Topic) }, t.CreateStep())
+	if !errors.Is(err, sarama.ErrTopicAlreadyExists) {
+		return err == nil || errors.Is(err, sarama.ErrRequestTimedOut), err // the controller continues after a timeout
+	}
+	current, err := admin.Describe(ctx, t.Name)
+	if err != nil {
+		return false, err
+	}
+	p := t.Plan(current)
+	if len(p.Refused) > 0 {
+		return false, problem.List{{Message: p.String()}}.Err()
+	} else if p.Empty() {
+		return false, nil
+	}
+	return true, t.run(func() error { return admin.Change(ctx, t.Name, p.TopicChange) }, p.Steps...)
+}
+
+// Delete deletes the topic and its records.
+func (t Topic) Delete(ctx context.Context, admin *cluster.Admin) error {
+	return t.run(func() error { return admin.Delete(ctx, t.Name) }, t.DeleteStep())
+}
+
+// run reports the steps if the request succeeds.
+func (t Topic) run(request func() error, steps ...machine.Step) error {
+	start := time.Now()
+	if err := request(); err != nil {
+		return err
+	}
+	for _, s := range steps {
+		t.Report(machine.Event{Step: s, Took: time.Since(start)})
+	}
+	return nil
+}
