@@ -160,15 +160,23 @@ func (f *Fleet) compare(ctx context.Context, targets, leaving map[string]Target,
 
 // checkConnectivity verifies that a machine can reach its peers before a component is first installed on it.
 func (f *Fleet) checkConnectivity(ctx context.Context, targets map[string]Target, observations map[string]Observation) error {
+	installed := func(name string) bool {
+		_, found := observations[name].Observed.Manifests[targets[name].State.Component]
+		return found
+	}
 	return f.each(targets, func(name string, t Target) error {
-		if _, installed := observations[name].Observed.Manifests[t.State.Component]; installed {
+		if installed(name) {
 			return nil
 		}
 		unreachable, err := machine.Unreachable(ctx, f.Pool.On(t.Host), t.State.Requires.Reach)
 		if err != nil || len(unreachable) == 0 {
 			return err
 		}
-		return &machine.Refusal{Machine: name, Reasons: []machine.Reason{machine.UnreachableReason(unreachable)}}
+		reason := machine.UnreachableReason(unreachable)
+		if slices.ContainsFunc(slices.Collect(maps.Keys(targets)), installed) {
+			reason.Next += "; if that machine is down, start it; " + ReplacementHint("OLD-NAME")
+		}
+		return &machine.Refusal{Machine: name, Reasons: []machine.Reason{reason}}
 	})
 }
 

@@ -112,7 +112,7 @@ func (s *session) undoEdits() {
 }
 
 // unreachable matches the name of a machine in a failure to connect.
-var unreachable = regexp.MustCompile(`machine m([0-9]+) \([^)]*\): unreachable|machine m([0-9]+) is unreachable`)
+var unreachable = regexp.MustCompile(`machine m([0-9]+) \([^)]*\): unreachable|machine m([0-9]+) is unreachable|no response from 10\.0\.0\.([0-9]+):.*replaces`)
 
 // nextCommands returns the commands that the last message leads to. Without a hint, an operator runs ops up, which
 // ops status suggests for every unfinished update.
@@ -121,7 +121,7 @@ func (s *session) nextCommands() []string {
 		return []string{"recover"}
 	}
 	for _, match := range unreachable.FindAllStringSubmatch(s.last.message+s.last.warnings, -1) {
-		if n, _ := strconv.Atoi(match[1] + match[2]); slices.Contains(s.lost, n) && slices.Contains(s.file.machines(), n) {
+		if n, _ := strconv.Atoi(match[1] + match[2] + match[3]); slices.Contains(s.lost, n) && slices.Contains(s.file.machines(), n) {
 			s.file = s.file.withSuccessor(n, s.newMachine())
 			s.log("(the operator replaces %s with %s)", model.Name(n), model.Name(s.lastMachine))
 		}
