@@ -152,10 +152,10 @@ const (
 	features0_8 = ZooKeeperMode
 	features3_9 = ZooKeeperMode | KRaftMode | Listeners | NamedListeners | BrokerClients | Compaction |
 		AdminProtocol | Transactions | IncrementalConfig | ElectLeaders | TopicDeletion | CappedMinISR | Racks
-	features4_0 = features3_9&^ZooKeeperMode | MovedTools | OAuthAllowList
+	features4_0 = features3_9&^ZooKeeperMode | MovedTools | OAuthAllowList | QuorumRecovery
 	features4_1 = features4_0 | ClusterMinISR | StaticQuorumUpgrade | MovableControllers
 	features4_2 = features4_1
-	features4_3 = features4_2 | MovedDumpLog | ControllerConfigs | CordonedLogDirs | QuorumRecovery | RoleChanges
+	features4_3 = features4_2 | MovedDumpLog | ControllerConfigs | CordonedLogDirs | RoleChanges
 	features4_4 = features4_3 | MovedConfigCommand | HostNetworks | OAuthClaims | ControllerUnregistration
 )
 

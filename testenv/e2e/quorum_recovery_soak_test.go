@@ -10,10 +10,17 @@ import (
 	"weir/testenv"
 )
 
-// The only survivor was stopped before the last records were written. The earlier records must remain.
+// A recovery writes to the metadata log, so each series is tested. The suite procedures covers the newest one.
 func TestSoakQuorumRecovery_Combined(t *testing.T) {
+	for _, version := range []string{"4.0.2", "4.1.2", "4.2.2", "4.3.2"} {
+		t.Run(version, func(t *testing.T) { recoverFromStoppedSurvivor(t, version) })
+	}
+}
+
+// The only survivor was stopped before the last records were written. The earlier records must remain.
+func recoverFromStoppedSurvivor(t *testing.T, version string) {
 	c := newProcedureCluster(t)
-	c.install(t, securedLayout)
+	c.install(t, layout{strings.ReplaceAll(securedLayout.keys, "4.4.0", version), securedLayout.users})
 	orders := newLedger("orders", c.addresses(3, kafka.DefaultTLSPort), c.clientConfig(t, procedureUser))
 	orders.mustWrite(t)
 	on(t, c.machine(2), "systemctl stop "+kafka.Unit)
@@ -28,7 +35,7 @@ func TestSoakQuorumRecovery_Combined(t *testing.T) {
 
 func TestSoakQuorumRecovery_Dedicated(t *testing.T) {
 	c := newProcedureCluster(t)
-	c.declare(t, 4, `mode: kraft, version: 4.3.2, jvmOptions: "`+quickJVM+` -XX:SharedArchiveFile=/var/cache/weir/kafka-4.3.2.jsa", `+
+	c.declare(t, 4, `mode: kraft, version: 4.0.2, jvmOptions: "`+quickJVM+` -XX:SharedArchiveFile=/var/cache/weir/kafka-4.0.2.jsa", `+
 		"brokers: {node-1: 1, node-2: 2}, controllers: {node-1: 3001, node-2: 3002, node-3: 3003, node-4: 3004}")
 	c.run(t, "up", "--yes", "--no-verify")
 	brokers := c.addresses(2, 9092)

@@ -87,6 +87,8 @@ var regressions = map[string]string{
 	"a stopped quorum that needs a removed voter can be started":         "plain:5 add up@25 remove stop-all wipe:m3 repair",
 	"a lost broker can be replaced instead of being removed":             "four:8 remove up@2:m4 add repair",
 	"the controllers of a stopped cluster with an empty broker can move": "aged:9 colocated colocated stop-all empty:m2 repair",
+	"a new node that cannot reach a lost one leads to its replacement":   "vault:14 dedicated up@28:m6 revert repair",
+	"a quorum is recovered on Kafka 4.0":                                 "old:8 replace:m2 up@34:m1 stop-all repair",
 }
 
 func TestRegressions(t *testing.T) {

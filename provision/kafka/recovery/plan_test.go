@@ -152,7 +152,7 @@ func TestPlan(t *testing.T) {
 		{"minority lost", nodes{ok, ok, empty}, "m3", "the quorum is not lost"},
 		{"everything lost", nodes{empty, empty, empty}, "m1 m2 m3", "no broker has its data"},
 		{"no controller reachable", nodes{ok, ok, ok, gone, gone, gone}, "m4 m5 m6", "cannot restore the metadata: every controller is either unreachable"},
-		{"survivor runs an old release", nodes{{end: 50, release: "3.9.2"}, empty, empty}, "m2 m3", "supports Kafka 4.3 or later, not 3.9.2"},
+		{"survivor runs an old release", nodes{{end: 50, release: "3.9.2"}, empty, empty}, "m2 m3", "supports Kafka 4.0 or later, not 3.9.2"},
 		{"static quorum in the file", nodes{{end: 50, config: "controller.quorum.voters=1@h:9093"}, empty, empty}, "m2 m3", "requires a dynamic quorum"},
 		{"no voter set in the log", nodes{{end: 50, voters: []int32{}}, empty, empty}, "m2 m3", "requires a dynamic quorum"},
 	} {
