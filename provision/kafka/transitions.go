@@ -6,9 +6,16 @@ import (
 )
 
 // StatesWithPlainInterBroker returns the machine states in which each broker has the given TLS listeners but
-// still uses plaintext for inter-broker traffic.
+// still uses plaintext for inter-broker traffic. Dedicated controllers that do not use TLS get their declared state,
+// because the gates wait for a new or rebuilt one.
 func (s Spec) StatesWithPlainInterBroker(tls map[string]*TLS) map[string]machine.State {
 	states := map[string]machine.State{}
+	if s.Security == nil && len(s.Controllers) > 0 {
+		states = s.WithDefaults().states()
+		for _, b := range s.Brokers {
+			delete(states, b.Machine)
+		}
+	}
 	for name, t := range tls {
 		if s.TLS = t; t != nil {
 			now := *t

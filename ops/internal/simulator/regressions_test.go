@@ -89,6 +89,7 @@ var regressions = map[string]string{
 	"the controllers of a stopped cluster with an empty broker can move": "aged:9 colocated colocated stop-all empty:m2 repair",
 	"a new node that cannot reach a lost one leads to its replacement":   "vault:14 dedicated up@28:m6 revert repair",
 	"a quorum is recovered on Kafka 4.0":                                 "old:8 replace:m2 up@34:m1 stop-all repair",
+	"a controller is replaced while TLS is enabled":                      "dedicated:3 security up@24 stop-all replace:m4 security up@23 start:m2 repair",
 }
 
 func TestRegressions(t *testing.T) {
@@ -99,5 +100,14 @@ func TestRegressions(t *testing.T) {
 				t.Fatal(failureOf(s, err))
 			}
 		})
+	}
+}
+
+func TestTLSSwitch_StartsNewControllerInOneRun(t *testing.T) {
+	for _, actions := range []string{"replace:m4", "lose:m4 wait replace:m4", "wipe:m4 wait"} {
+		s, err := play(t, strings.Fields("dedicated:3 tls "+actions+" up"))
+		if err != nil || !s.last.succeeded || s.checkRepaired() != nil {
+			t.Error(failureOf(s, err))
+		}
 	}
 }

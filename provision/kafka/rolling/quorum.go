@@ -205,7 +205,7 @@ func (r Roll) resign(ctx context.Context, v cluster.View, machine string) error 
 	return r.RemoveVoter(ctx, v, r.Leaving[machine].ID)
 }
 
-// SetVoters makes the voters exactly the declared controllers.
+// SetVoters makes the voters exactly the declared controllers. A working voter stays until all of those have joined.
 func (r Roll) SetVoters(ctx context.Context) error {
 	if r.Mode != ManagedVoters {
 		return nil
@@ -217,7 +217,7 @@ func (r Roll) SetVoters(ctx context.Context) error {
 	declared := r.members()
 	errs := []error{r.EnsureVoters(ctx, v)}
 	for _, voter := range v.Quorum.Voters {
-		if _, stays := declared[voter.ID]; !stays {
+		if _, stays := declared[voter.ID]; !stays && (errs[0] == nil || !cluster.CaughtUp(voter)) {
 			errs = append(errs, r.RemoveReplica(ctx, v, voter))
 		}
 	}
