@@ -237,7 +237,7 @@ func (r Request) planRecords(ctx context.Context, t *Topic, v view) (err error) 
 		t.Offsets, expired = t.Offsets+p.until[i]-from, expired+min(from, source.Next[i])-max(0, source.First[i])
 	}
 	if expired > 0 {
-		p.warn("Kafka had already deleted %d older offsets by then; --include-expired also restores those that the backup has", expired)
+		p.warn("Kafka had already deleted %d older offsets by then; --include-expired also restores any of them in the backup", expired)
 	}
 	for _, o := range p.Groups {
 		if !r.NoGroups && !slices.Contains(t.Groups, o.Group) {

@@ -49,6 +49,7 @@ var procedures = map[string]string{
 	"to-combined":             "dedicated dedicated up",
 	"enable-tls":              "plain tls up",
 	"disable-tls":             "encrypted tls up",
+	"enable-tls-dedicated":    "dedicated tls up",
 	"enable-security":         "plain security up",
 	"enable-security-split":   "aged security up",
 	"close-ports":             "encrypted security up up",

@@ -212,4 +212,3 @@ func (v View) IgnoreStalled(leaders map[int32]bool) View {
 func Starting(err error) bool {
 	return errors.Is(err, sarama.ErrOutOfBrokers) || errors.Is(err, sarama.ErrInvalidReplicationFactor)
 }
-

@@ -32,7 +32,7 @@ type Component struct {
 	Next func(context.Context, Deployed) (label, text string)
 	// Command returns the command that has the component's name. It accepts --stack, --cluster and --inventory.
 	Command func(*app.App) *cobra.Command
-	// TopicNotes returns what a user should know before topics are removed or created.
+	// TopicNotes returns notes about topics that are about to be removed or created.
 	TopicNotes func(ctx context.Context, s *connection.Session, removed, created []string) []string
 }
 

@@ -45,7 +45,7 @@ type Result struct {
 	Intact bool `json:"intact"`
 	// Checkpoints is the number of checkpoints that were read.
 	Checkpoints int64 `json:"checkpoints"`
-	// Problems lists the damaged checkpoints, and the cluster's topics that the backup lacks.
+	// Problems lists the damaged checkpoints, and the cluster's topics that are missing from the backup.
 	Problems []string `json:"problems,omitempty"`
 	Topics   []*Topic `json:"topics"`
 }
@@ -56,7 +56,7 @@ type Topic struct {
 	Generation int64  `json:"generation"`
 	State      string `json:"state"`
 	Segments   int64  `json:"segments"`
-	// Records counts the stored records, and Compared those that the cluster has too.
+	// Records counts the stored records, and Compared the records that the cluster also has.
 	Records  int64    `json:"records"`
 	Compared int64    `json:"compared"`
 	Problems []string `json:"problems,omitempty"`
@@ -170,7 +170,7 @@ func (r Request) readTopic(ctx context.Context, t *archive.Topic, live *comparis
 	}
 	result.Replaced = len(result.Problems) > 0 && len(t.Gaps) == 0 && t.Damaged && (t.State == archive.Superseded || t.State == archive.Abandoned)
 	if result.Replaced && t.State == archive.Superseded {
-		result.Problems = append(result.Problems, "a restore to a time before "+t.SeenAt.Format(time.RFC3339)+" can lack records that Kafka had deleted or compacted by then")
+		result.Problems = append(result.Problems, "a restore to a time before "+t.SeenAt.Format(time.RFC3339)+" can miss records that Kafka had deleted or compacted by then")
 	}
 	for _, gap := range t.Gaps {
 		result.Problems = append(result.Problems, fmt.Sprintf("Kafka deleted %s before they were copied", gap))
