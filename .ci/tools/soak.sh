@@ -21,7 +21,8 @@ run_shard() {
         go test -vet=off -ldflags '-s -w' -tags soak -count 1 -v -timeout "$timeout" -run "$name" "./$package" </dev/null || status=1
     done < <(tests "$1")
     while read -r package name; do
-        go test -vet=off -run '^$' -fuzz "^$name\$" -fuzztime "$FUZZTIME" "./$package" </dev/null || status=1
+        # By default, minimizing one large input can take the whole time.
+        go test -vet=off -run '^$' -fuzz "^$name\$" -fuzztime "$FUZZTIME" -fuzzminimizetime 10x "./$package" </dev/null || status=1
     done < <(entries "$1" | grep ' Fuzz')
     return $status
 }
