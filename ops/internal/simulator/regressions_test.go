@@ -90,6 +90,8 @@ var regressions = map[string]string{
 	"a new node that cannot reach a lost one leads to its replacement":   "vault:14 dedicated up@28:m6 revert repair",
 	"a quorum is recovered on Kafka 4.0":                                 "old:8 replace:m2 up@34:m1 stop-all repair",
 	"a controller is replaced while TLS is enabled":                      "dedicated:3 security up@24 stop-all replace:m4 security up@23 start:m2 repair",
+	"controllers that a killed update never created can be reverted":     "encrypted:8 security up stop-all dedicated up@1 repair",
+	"a broker that a killed update never created can be reverted":        "aged:15 security up@51 colocated stop-all add up@1 repair",
 }
 
 func TestRegressions(t *testing.T) {

@@ -95,6 +95,8 @@ func (c Change) guard(ctx context.Context, roll rolling.Roll, choose func(contex
 	g := Guarded{emptied: emptied(roll.Disks), Probe: c.probe(roll), newVoters: newVoters(spec, previous)}
 	listeners := encryption.Encryption{Spec: spec, Previous: previous, SelectListener: choose, ForceClosePorts: c.ForceClosePorts, Machines: c.Machines}
 	roll.Leaving, roll.ReplacedInPlace = markDown(ctx, roll), c.replacedInPlace(ctx, roll)
+	c.markNeverCreated(ctx, roll.Leaving, func(name string) storage.Disk { return roll.Disks[name] })
+	c.markNeverCreated(ctx, controllers, func(name string) storage.Disk { return storage.ControllerDisk(previous[0], roll.Disks[name].Machine) })
 	change := roles.Change{Spec: spec, Previous: previous, Roll: roll}
 	declared := c.declaredGuard(roll, controllers, listeners)
 	if err := checkReplacedInPlace(ctx, declared, change); err != nil {

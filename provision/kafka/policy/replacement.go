@@ -15,6 +15,7 @@ import (
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/roles"
 	"weir/provision/kafka/rolling"
+	"weir/provision/kafka/storage"
 	"weir/provision/phrase"
 	"weir/provision/procedure"
 	"weir/provision/remote"
@@ -157,4 +158,17 @@ func canLoseData(v cluster.View, id int32) error {
 		return backoff.Permanent(fmt.Errorf("the quorum has %s, so it would have no majority without node %d", phrase.Count(len(v.Quorum.Voters), "voter"), id))
 	}
 	return nil
+}
+
+// markNeverCreated sets NeverCreated for the departing nodes. An update can be killed before it refuses to add a node, and
+// reverting that must not be refused in turn.
+func (c Change) markNeverCreated(ctx context.Context, leaving map[string]rolling.DepartingBroker, disk func(machine string) storage.Disk) {
+	for _, name := range slices.Sorted(maps.Keys(leaving)) {
+		_, applied := c.Previous[len(c.Previous)-1].Hosts[name]
+		if l := leaving[name]; !applied && !l.Replaced && usesOnlyKRaft(c.Spec) {
+			dir, err := disk(name).Metadata(ctx, l.ID)
+			l.NeverCreated = err == nil && !dir.Formatted && !dir.Installed
+			leaving[name] = l
+		}
+	}
 }

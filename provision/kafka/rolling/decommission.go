@@ -31,6 +31,8 @@ type DepartingBroker struct {
 	Replaced bool
 	// Down is true if the broker is being replaced, and was not running when the change began.
 	Down bool
+	// NeverCreated is true if only an interrupted update declared the node, and its machine has no trace of it.
+	NeverCreated bool
 	// AssumeDrained is true in a preview if the broker will be drained before the change.
 	AssumeDrained bool
 }

@@ -59,6 +59,7 @@ func (r Roll) CheckDepartures(during procedure.Kind) error {
 	}
 	for _, l := range r.Leaving {
 		switch {
+		case l.NeverCreated:
 		case !l.Replaced:
 			removed = procedure.Check(during, procedure.Removal)
 		case !l.Down || !procedure.AllowsRepair(during):
