@@ -102,7 +102,7 @@ const maxNamed = 5
 func Restoring(topics ...string) Unfinished {
 	return Unfinished{Restore, "restore of " + either(len(topics) == 1, "topic ", "topics ") + phrase.JoinTruncated(topics, maxNamed),
 		[]string{"write the remaining records", "set the offsets of the consumer groups", "revert the temporary topic settings"},
-		"if it was interrupted, run the same command again (docs/backups.md#resume-a-restore)"}
+		"if it was interrupted, repeat its command; `ops runs -o json` shows it in full (docs/backups.md#resume-a-restore)"}
 }
 
 func (f Facts) reassigning() Unfinished {

@@ -37,6 +37,8 @@ type Changed struct {
 	// cut off, Machines also counts those on which a change had begun.
 	Steps    int `json:"steps"`
 	Machines int `json:"machines"`
+	// Begun is true if the counts are zero, but an operation was started and may have made changes.
+	Begun bool `json:"begun,omitempty"`
 }
 
 // runOf summarizes a log. A log without any valid entry belongs to a run that was killed before its first
@@ -79,7 +81,7 @@ func runOf(id string, entries []Entry, running bool) Run {
 	if r.Outcome == CutOff {
 		maps.Copy(machines, begun)
 	}
-	r.Changed.Machines = len(machines)
+	r.Changed.Machines, r.Changed.Begun = len(machines), len(open) > 0 && r.Changed == Changed{} && len(machines) == 0
 	if r.Outcome == Running {
 		r.Seconds = Seconds(time.Since(r.Started))
 	}

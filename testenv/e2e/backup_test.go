@@ -55,6 +55,9 @@ func restoreDeletedTopic(t *testing.T, c backupCluster) {
 		const unfinished = "the restore of topic orders has not finished"
 		wantAll(t, c.up(t, declared), unfinished)
 		c.await(t, 0, "status", unfinished)
+		wantAll(t, c.run(t, 10, "doctor"), unfinished)
+		wantAll(t, c.run(t, 0, "runs"), "changes begun")
+		wantAll(t, c.run(t, 0, "runs -o json"), state.at)
 		wantAll(t, c.run(t, 0, "topic describe orders"), "unfinished restore", "retention.ms=-1")
 		wantAll(t, c.run(t, 0, restore), "resume", "restored orders: 160 records")
 		wantAll(t, c.run(t, 0, "topic describe orders"), "matches the stack file")

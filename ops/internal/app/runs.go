@@ -156,6 +156,7 @@ func (a *App) LogLocalChange(ctx context.Context, what string, do func() error) 
 	}
 	a.Console.IgnoreBrokenPipe()
 	return a.logRun(ctx, logs, name, func(log *runlog.Log) error {
+		log.Write(runlog.Entry{Resource: what, Work: &runlog.Work{Action: machine.Change}})
 		err := do()
 		if err == nil {
 			log.Write(runlog.Entry{Resource: what, Work: &runlog.Work{Action: machine.Change, Ended: true}})

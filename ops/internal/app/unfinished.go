@@ -42,7 +42,7 @@ func (a *App) RecordedFacts(c inventory.Cluster) procedure.Facts {
 	if r := saved.CARotation(c, ""); r != nil {
 		f.Rotation = &procedure.Rotation{Next: r.Next}
 		f.Rotation.Completed = max(0, slices.Index([]certificate.Phase{certificate.Trusted, certificate.Reissued, certificate.Dropped}, r.Phase))
-		if r.Complete {
+		if r.Applied {
 			f.Rotation.Completed++
 		}
 	}

@@ -74,10 +74,11 @@ func (a commands) acceptMount(ctx context.Context, name string, consent *app.Con
 	if yes, err := a.Confirm(consent, "record the new mounts of "+name+", and give up any data that is only on the previous ones"); !yes {
 		return err
 	}
-	return a.changeMachine(ctx, s, m, func(r remote.Runner, _ *runlog.Log) error {
+	return a.changeMachine(ctx, s, m, func(r remote.Runner, log *runlog.Log) error {
 		if err := mount.Record(ctx, r, moved); err != nil {
 			return err
 		}
+		log.Write(runlog.Entry{Resource: "mounts of " + name, Work: &runlog.Work{Action: machine.Change, Ended: true}})
 		a.Println("recorded the mounts of " + name + "\n" + hint.Line("run `ops up` to start its servers"))
 		return nil
 	})

@@ -15,8 +15,10 @@ type CARotation struct {
 	// Phase is the current step: "trusted" (nodes and jobs trust the old and the new CA), "reissued" (they have
 	// certificates of the new CA), or "dropped" (they no longer trust the old CA).
 	Phase certificate.Phase `json:"phase"`
-	// Complete is false if the step has not reached every node and job yet.
+	// Complete is false if the step has not reached every node and job yet, or a later update has not finished.
 	Complete bool `json:"complete"`
+	// Applied is like Complete, but ignores later updates.
+	Applied bool `json:"-"`
 	// Next is the step that the user has to take next.
 	Next string `json:"next"`
 }
@@ -30,6 +32,8 @@ func (r CARotation) String() string {
 	}[r.Phase]
 	if r.Complete {
 		return step + " is complete"
+	} else if r.Applied {
+		return step + " was applied, but a later update has not finished"
 	}
 	return step + " is incomplete"
 }
@@ -43,7 +47,8 @@ func (s State) CARotation(c inventory.Cluster, option string) *CARotation {
 		return nil
 	}
 	clients := c.Kafka.TLS.Authority
-	r := CARotation{Phase: bundle.Phase(), Complete: applied && bundle.AppliedIn(clients) && len(s.Waiting()) == 0}
+	r := CARotation{Phase: bundle.Phase(), Applied: bundle.AppliedIn(clients) && len(s.Waiting()) == 0}
+	r.Complete = r.Applied && applied
 	run := func(phase certificate.Phase, command string) string {
 		if declared.inComponent {
 			return "run pulumi up with " + certificate.PhaseVariable + "=" + string(phase)

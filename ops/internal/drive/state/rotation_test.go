@@ -40,6 +40,7 @@ func TestCARotation(t *testing.T) {
 		{name: "deferred machine", saved: trusted, finished: trusted, outputs: `, "waiting": {"m1": "off"}`, step: "step 1", want: resume},
 		{name: "step 2 not applied to jobs", saved: reissued, finished: trusted, step: "step 2", want: resume},
 		{name: "step 2", saved: reissued, finished: reissued, step: "step 2", want: "`ops certificate --stack lab --drop-old-ca`"},
+		{name: "a later update killed", saved: reissued, pending: reissued, finished: reissued, step: "step 2", want: "a later update has not finished; run `ops up --stack lab`"},
 		{name: "step 3 failed", saved: dropped, finished: reissued, outputs: `, "unfinished": "x"`, step: "step 3", want: resume},
 		{name: "step 3", saved: dropped, finished: dropped},
 	} {

@@ -83,7 +83,11 @@ func (r *Report) Advise(part, subject, found, fix string) { r.add(part, subject,
 // Unfinished recommends continuing each unfinished procedure.
 func (r *Report) Unfinished(o procedure.Observation) {
 	for _, u := range o.Unfinished {
-		r.Advise("stack", "run", u.String()+"; remaining steps: "+strings.Join(u.Remaining, ", then "), u.Next)
+		state := Advice
+		if u.Kind == procedure.Restore { // clients would miss records
+			state = Bad
+		}
+		r.add("stack", "run", state, u.String()+"; remaining steps: "+strings.Join(u.Remaining, ", then "), u.Next)
 	}
 }
 

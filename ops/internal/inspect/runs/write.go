@@ -62,7 +62,7 @@ func Changed(c runlog.Changed) string {
 	text := strings.Join(parts, ", ")
 	if c.Steps > 0 {
 		text += "; " + phrase.Count(c.Steps, "step")
-	} else if c.Machines > 0 {
+	} else if c.Machines > 0 || c.Begun {
 		text += "; changes begun"
 	}
 	if c.Machines > 0 {

@@ -95,7 +95,7 @@ func TestStatus_ListsVotersOfUnfinishedChange(t *testing.T) {
 	if err := WriteTable(&out, Status{Kafka: &Kafka{UndeclaredVoters: undeclaredVoters(c, quorum)}}, table.Style{}); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"the quorum has 2 voters from an unfinished change", "3001 m1 leader", "3007 - follower"} {
+	for _, want := range []string{"the quorum includes 2 voters from an unfinished change", "3001 m1 leader", "3007 - follower"} {
 		if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
 			t.Errorf("want %q in\n%s", want, &out)
 		}

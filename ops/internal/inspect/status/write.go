@@ -38,7 +38,7 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 			fmt.Fprintf(&out, "feature levels not finalized: %s; to finalize them (irreversible), set raiseLevels: true or run `ops up --yes-finalize`\n", levels(s.Kafka.Behind))
 		}
 		if len(s.Kafka.UndeclaredVoters) > 0 {
-			fmt.Fprintf(&out, "the quorum has %s from an unfinished change\n", phrase.Count(len(s.Kafka.UndeclaredVoters), "voter"))
+			fmt.Fprintf(&out, "the quorum includes %s from an unfinished change\n", phrase.Count(len(s.Kafka.UndeclaredVoters), "voter"))
 			if len(s.Unfinished) == 0 {
 				fmt.Fprintln(&out, hint.Line("to finish it, run `ops up`"))
 			}

@@ -134,7 +134,7 @@ func evalConfig(c inventory.Cluster, want inventory.Topic, actual topicSettings)
 	found := kafka.Topic{Name: want.Name, Config: actual.overrides}
 	if found.Restoring() {
 		u := procedure.Restoring(want.Name)
-		return []report.Finding{{Topic: want.Name, Machine: everywhere, Found: u.String(), Expected: "all of its records, and the declared settings", Next: u.Next}}
+		return []report.Finding{{Topic: want.Name, Machine: everywhere, Found: u.String(), Expected: "all of its records, and the declared settings", Next: u.Next, Persistent: true}}
 	}
 	change := kafka.Compare(kafka.Topic{Name: want.Name, Config: want.Config}, found)
 	for _, k := range slices.Sorted(maps.Keys(change.Set)) {

@@ -108,6 +108,8 @@ type Finding struct {
 	Asked bool `json:"-"`
 	// Cause is true if the finding is a root cause, which is never attributed to another finding.
 	Cause bool `json:"-"`
+	// Persistent is true if waiting cannot resolve the finding.
+	Persistent bool `json:"-"`
 	// Follows is a comma-separated list of the machines whose failure caused this finding, and From describes
 	// that failure.
 	Follows string `json:"-"`
@@ -189,6 +191,9 @@ var persistentChecks = []string{"disk", "clock", "limits"}
 // MayRecover reports whether any failure may resolve without intervention.
 func (r Report) MayRecover() bool {
 	return slices.ContainsFunc(r.Checks, func(c Result) bool {
+		if len(c.Findings) > 0 && !slices.ContainsFunc(c.Findings, func(f Finding) bool { return !f.Persistent }) {
+			return false
+		}
 		return c.Outcome == Failed && (!slices.Contains(persistentChecks, c.Name) || slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.Asked }))
 	})
 }

@@ -44,3 +44,12 @@ func TestAfterUp_ReplacesCircularHint(t *testing.T) {
 		t.Errorf("got %+v from %+v; want only the first suggestion replaced, in a copy", got, before.Checks[0].Findings)
 	}
 }
+
+func TestMayRecover_IsFalseIfAllFindingsArePersistent(t *testing.T) {
+	for _, persistent := range []bool{false, true} {
+		r := Report{Checks: []Result{{Name: "topics", Outcome: Failed, Findings: []Finding{{Persistent: true}, {Persistent: persistent}}}}}
+		if r.MayRecover() == persistent {
+			t.Errorf("%+v: got %t", r.Checks, persistent)
+		}
+	}
+}
