@@ -67,7 +67,7 @@ func TestSoakQuorumRecovery_Dedicated(t *testing.T) {
 
 	run("all_lost", func(t *testing.T) {
 		c.loseDisks(t, kafka.ControllerUnit, all...)
-		wantAll(t, c.expect(t, 1, "up", "--yes"), "brokers have a copy", "--lost node-1 --lost node-2 --lost node-3 --lost node-4")
+		wantAll(t, c.expect(t, 1, "up", "--yes"), "the quorum is lost", "--lost node-1 --lost node-2 --lost node-3 --lost node-4")
 		c.killRecovery(t, "formatted", all...)
 		wantAll(t, c.run(t, c.recoverArgs(all...)...), "the quorum has 4 voters")
 		late.check(t)
