@@ -170,7 +170,7 @@ func (s UserState) stored() users.Stored {
 // declared converts the inputs. A cluster is shared if it uses custom listeners.
 func (u User) declared(ctx context.Context, a UserArgs) users.User {
 	return users.User{
-		Name: a.Name, Grant: a.grant().user(), Authority: value(a.Authority),
+		Name: a.Name, Grant: a.grant().user(), CACertificate: value(a.Authority),
 		Shared:       slices.ContainsFunc(a.Brokers, func(b BrokerRef) bool { return path.Base(value(b.Properties)) == kafka.LoginFile }),
 		PasswordPort: a.PasswordPort, Passwordless: value(a.Passwordless), Password: a.Password, Rotated: value(a.Rotated), Rotates: u.env.Rotate[a.Name] != "",
 		Report: recorder.StepReporter(ctx), Warn: func(text string) { recorder.Warn(ctx, text) },

@@ -6,11 +6,11 @@ import (
 	"strconv"
 )
 
-// RestoreMarker is the one of [RestoreSettings] to check first, and to remove in order to abandon a restore.
+// RestoreMarker is the key in [RestoreSettings] that is queried first. Removing it abandons a restore.
 const RestoreMarker = "segment.ms"
 
 // RestoreSettings holds the settings that a topic has while a backup is restored into it. Together they mark the restore as unfinished.
-// They repeat those of jobs/backup/restore, which this layer cannot import; a test in ops compares the two.
+// They repeat the overrides in jobs/backup/restore, which this layer cannot import; a test in ops compares the two.
 var RestoreSettings = map[string]string{
 	"cleanup.policy":                  "delete",
 	"retention.ms":                    "-1",

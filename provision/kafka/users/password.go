@@ -71,7 +71,7 @@ func (u User) authenticate(ctx context.Context, l Login) error {
 			return err
 		}
 		address := net.JoinHostPort(host, strconv.Itoa(*u.PasswordPort))
-		if err := u.Client.LogIn(ctx, address, broker.Login{User: u.Name, Password: l.Password, Mechanism: l.Mechanism, Authority: u.Authority}); err != nil {
+		if err := u.Client.LogIn(ctx, address, broker.Login{User: u.Name, Password: l.Password, Mechanism: l.Mechanism, Authority: u.CACertificate}); err != nil {
 			return err
 		}
 	}

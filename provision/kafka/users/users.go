@@ -32,8 +32,8 @@ type User struct {
 	// Rotated is the time of the last request for a rotation, and Rotates is true if this run makes that request.
 	Rotated string
 	Rotates bool
-	// Authority is the CA certificate of the brokers.
-	Authority string
+	// CACertificate verifies the brokers.
+	CACertificate string
 
 	// Admin and Client are needed only if the cluster exists. Client connects to the password port.
 	Admin  *cluster.Admin

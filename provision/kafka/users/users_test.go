@@ -40,7 +40,7 @@ func TestPassword_KeepsExistingPassword(t *testing.T) {
 	}
 }
 
-func TestPlanRemoval_KeepsWhatOthersCreatedInSharedCluster(t *testing.T) {
+func TestPlanRemoval_KeepsUnmanagedACLsInSharedCluster(t *testing.T) {
 	acls := access.Permissions{Write: []string{"earlier", "orders"}}.ACLs()
 	for shared, want := range map[bool][]string{true: {"right"}, false: {"right", "right", "password"}} {
 		u := User{Name: "shop", Shared: shared, Grant: access.User{ACLs: acls}}
