@@ -104,6 +104,24 @@ func TestDebian13_SecuredCluster_Soak(t *testing.T) {
 		wantAll(t, ops(t, 0, "logs", "--lines", "5"), first.Name)
 	})
 
+	step(t, "needrestart skips the services", func(t *testing.T) {
+		const invocations = "systemctl show --property InvocationID 'weir-kafka.service'"
+		const upgradeLibrary = `f=$(readlink -f /usr/lib/*/libstdc++.so.6) && cp -p "$f" "$f.new" && mv "$f.new" "$f"`
+		const exclusion, aside = "/etc/needrestart/conf.d/weir.conf", "/root/weir.conf"
+		before := on(t, second, invocations)
+		on(t, second, "apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends needrestart")
+		on(t, second, upgradeLibrary)
+		_, deferred, _ := strings.Cut(on(t, second, "needrestart -l -r a 2>&1"), "Service restarts being deferred")
+		wantAll(t, deferred, "weir-kafka.service")
+		if on(t, second, invocations) != before {
+			t.Fatal("needrestart restarted the broker")
+		}
+		on(t, second, fmt.Sprintf("mv %[1]s %[2]s && needrestart -l -r a && mv %[2]s %[1]s", exclusion, aside))
+		if on(t, second, invocations) == before {
+			t.Error("needrestart does not restart the broker without the exclusion either")
+		}
+	})
+
 	step(t, "remove", func(t *testing.T) {
 		ops(t, 0, "down", "--yes")
 		if units := on(t, first, "systemctl list-units --no-legend --state=running 'weir-*'"); units != "" {
