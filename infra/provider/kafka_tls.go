@@ -108,6 +108,9 @@ func (k *KafkaArgs) pki() pki.Cluster {
 
 func (e *Env) certifyKafka(ctx context.Context, k, was *KafkaArgs) error {
 	k.Security.keepOpen(was)
+	if k.Security != nil && was.Security == nil && was.TLS != nil && was.change(ctx, e).PortsAreClosed(ctx) {
+		k.Security.Open = nil
+	}
 	c, err := pki.Certify(ctx, pki.Change{
 		Now: k.pki(), Was: was.pki(), Unreachable: was.UnreachableMachines(), Phase: e.CAPhase, Renew: e.Renew, Root: e.root(), Time: time.Now(),
 		Fleet: e.Fleet, Warn: func(text string) { recorder.Warn(ctx, text) },

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 
@@ -22,10 +23,10 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/rolling"
+	"weir/provision/parallel"
 	"weir/provision/procedure"
 	"weir/provision/remote"
 	"weir/provision/timeout"
-	"weir/provision/unit"
 )
 
 // Encryption plans the rolling restarts that move inter-broker traffic to TLS, back to plaintext, or to a
@@ -79,9 +80,7 @@ func (e Encryption) Steps(ctx context.Context) ([]fleet.Step, error) {
 	if steps, err := e.securitySteps(ctx, logins, unreachable); len(steps) > 0 || err != nil {
 		return steps, err
 	}
-	if len(now) == 0 {
-		now = e.waitingForQuorum(ctx)
-	}
+	maps.Copy(now, e.installedTLS(ctx, logins))
 	steps, err := e.tlsSteps(now)
 	if err != nil || len(steps) == 0 && !e.interBrokerChanges(now) {
 		return steps, err
@@ -96,19 +95,27 @@ func (e Encryption) Steps(ctx context.Context) ([]fleet.Step, error) {
 	return steps, e.Roll.CheckReach(ctx, s.InterBrokerAddresses(), "the inter-broker TLS listener")
 }
 
-// waitingForQuorum returns the previous TLS configuration for each broker whose process runs although no broker responds,
-// if TLS is being enabled or disabled. Such a broker keeps its listeners when the others start.
-func (e Encryption) waitingForQuorum(ctx context.Context) map[string]*kafka.TLS {
+// installedTLS returns the TLS configuration in the file of each broker that is not among the running ones, if TLS is being
+// enabled or disabled. Such a broker may be starting with that file, or be started with it after this run is killed.
+func (e Encryption) installedTLS(ctx context.Context, running map[string]kafka.Login) map[string]*kafka.TLS {
+	if !e.switchesTLS() {
+		return nil
+	}
+	others := slices.DeleteFunc(slices.Clone(e.Spec.Brokers), func(b kafka.Broker) bool {
+		_, runs := running[b.Machine]
+		return runs || !e.mayHaveBroker(b)
+	})
 	all := map[string]*kafka.TLS{}
-	i := slices.IndexFunc(e.Previous, func(was kafka.Spec) bool { return (was.TLS == nil) != (e.Spec.TLS == nil) })
-	for _, b := range e.Spec.Brokers {
-		if disk, known := e.Roll.Disks[b.Machine]; known && i >= 0 {
-			if is, err := unit.Inspect(ctx, disk.Machine, kafka.Unit); err == nil && is.Runs() {
-				all[b.Machine] = e.Previous[i].TLS
-			}
+	for i, settings := range parallel.Map(others, func(b kafka.Broker) map[string]string { return e.installed(ctx, b.Machine, e.Spec.ConfigFile()) }) {
+		if len(settings) > 0 {
+			all[others[i].Machine] = kafka.ReadTLS(settings)
 		}
 	}
 	return all
+}
+
+func (e Encryption) switchesTLS() bool {
+	return slices.ContainsFunc(e.Previous, func(was kafka.Spec) bool { return (was.TLS == nil) != (e.Spec.TLS == nil) })
 }
 
 // checkPortsFree returns an error if another program is listening on a port that a running broker is about to
@@ -203,7 +210,7 @@ func (e Encryption) interBrokerChanges(now map[string]*kafka.TLS) bool {
 			return true
 		}
 	}
-	return len(now) == 0 && slices.ContainsFunc(e.Previous, func(was kafka.Spec) bool { return (was.TLS == nil) != (e.Spec.TLS == nil) })
+	return len(now) == 0 && e.switchesTLS()
 }
 
 // mayHaveBroker reports whether a broker may already exist, because a previous spec lists it, possibly on a machine that

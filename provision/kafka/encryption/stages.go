@@ -54,7 +54,7 @@ func (e Encryption) otherLevels(ctx context.Context, running map[string]kafka.Lo
 			files = append(files, file{c.Machine, e.Spec.ControllerFile()})
 		}
 	}
-	names = append(names, parallel.Map(files, func(f file) string { return e.installedListeners(ctx, f.machine, f.path) })...)
+	names = append(names, parallel.Map(files, func(f file) string { return e.installed(ctx, f.machine, f.path)[listener.ControllerNamesKey] })...)
 	for _, one := range names {
 		if level := slices.Index(controllerListeners(), one); level >= 0 {
 			all = append(all, level)
@@ -86,15 +86,25 @@ func (e Encryption) runningListeners(ctx context.Context, c kafka.Controller) st
 	return names
 }
 
-// installedListeners returns "" if the machine has no such file. The plan reports a machine that is unreachable.
-func (e Encryption) installedListeners(ctx context.Context, name, file string) string {
+// installed returns the settings in a node's file, or none if the machine has no such file. The plan reports a machine that
+// is unreachable.
+func (e Encryption) installed(ctx context.Context, name, file string) map[string]string {
 	disk, known := e.Roll.Disks[name]
 	if !known {
-		return ""
+		return nil
 	}
 	seen, _ := machine.Observe(ctx, disk.Machine, machine.State{
 		Cluster: e.Spec.Cluster, Component: kafka.Component, Files: []machine.File{{Path: file, Owner: "root", Group: "root"}},
 	})
 	settings, _ := properties.Parse(seen.Files[file].Content)
-	return settings[listener.ControllerNamesKey]
+	return settings
+}
+
+// PortsAreClosed reports whether there are brokers' files to read, and all of them reject unauthenticated clients.
+func (e Encryption) PortsAreClosed(ctx context.Context) bool {
+	names := parallel.Map(e.Spec.Brokers, func(b kafka.Broker) string {
+		return e.installed(ctx, b.Machine, e.Spec.ConfigFile())[listener.ControllerNamesKey]
+	})
+	names = slices.DeleteFunc(names, func(one string) bool { return one == "" })
+	return slices.Equal(slices.Compact(names), controllerListeners()[len(order):])
 }

@@ -114,3 +114,11 @@ func (c Change) MayClosePorts(ctx context.Context) bool {
 	c.Warn("unauthenticated access is still enabled because clients without credentials may be connected: " + phrase.JoinTruncated(remaining, maxListedClients) + "; move them to the secured listeners and run `ops up` again, or pass --yes-disconnect-clients to disconnect them")
 	return false
 }
+
+// PortsAreClosed reports whether the brokers require authentication, whatever the declaration says. An update that removes
+// kafka.security can end before it has changed a broker, and reverting it must not open the plaintext ports.
+func (c Change) PortsAreClosed(ctx context.Context) bool {
+	ctx, cancel := admins.LimitDescribe(ctx)
+	defer cancel()
+	return encryption.Encryption{Spec: c.Spec, Roll: rolling.Roll{Disks: c.disks()}}.PortsAreClosed(ctx)
+}
