@@ -179,7 +179,9 @@ func (m Migration) mayFinish(ctx context.Context, all machineStatuses) error {
 		err = m.allInKRaft(ctx)
 	}
 	if _, down := errors.AsType[*brokerDownError](err); down {
-		return rolling.NeedsQuorum(err)
+		if _, stopped := m.Roll.Admin.View(ctx); stopped != nil { // otherwise the broker may need more than a start
+			return rolling.NeedsQuorum(err)
+		}
 	}
 	if err != nil {
 		return hint.Wrap(fmt.Errorf("cannot finalize the migration before all brokers are in KRaft mode: %w", err),

@@ -8,6 +8,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 
 	"weir/provision/fleet"
+	"weir/provision/kafka"
 	"weir/provision/kafka/roles"
 	"weir/provision/machine"
 	"weir/provision/procedure"
@@ -103,7 +104,7 @@ func (g *reassigning) Without(ctx context.Context, unreachable []string, plans m
 	partial, deferred := g.Guard.Without(ctx, unreachable, plans)
 	var why error
 	switch c := g.change; {
-	case len(plans) > 0 && len(c.Previous) > 0 && switchesListeners(c.Spec, c.Previous[0]):
+	case len(plans) > 0 && slices.ContainsFunc(c.Previous, func(was kafka.Spec) bool { return switchesListeners(c.Spec, was) }):
 		why = errSwitch
 	case len(plans) > 0 && c.Differs(ctx, unreachable):
 		why = errRoles

@@ -72,7 +72,7 @@ func (p *Plan) useInstalledRoles() (absent []*NodeState) {
 		if n.Unreachable != nil && !p.isNamed(n) {
 			return false
 		}
-		retired := p.changing && !n.Broker && n.HasMetadata() && !n.dir.Restored
+		retired := (p.changing || len(p.cluster.successors) > 0) && !n.Broker && n.HasMetadata() && !n.dir.Restored
 		// A node that has never started may be only partly installed, or wait for its machine's broker to free the port.
 		unstarted := n.planned && !n.HasMetadata()
 		return unstarted || !n.Installed() && (n.planned || retired)

@@ -87,6 +87,9 @@ func (c Change) Steps(ctx context.Context, absent []string) ([]fleet.Step, error
 	if !reassigned { // only departing controllers are left, and the last step removes each one just before it stops
 		p.former = nil
 	}
+	if stranded := c.stranded(ctx, obs.View); len(stranded) > 0 {
+		first = append(first, c.stopStep(stranded))
+	}
 	steps, err := c.steps(p)
 	return append(first, steps...), err
 }
@@ -97,10 +100,11 @@ func (c Change) Differs(ctx context.Context, absent []string) bool {
 	return c.differs(c.inspect(ctx, absent))
 }
 
-// OnlyRepairs reports whether all nodes keep their roles, and every voter that has to leave the quorum is down.
+// OnlyRepairs reports whether all nodes keep their roles, and every voter that has to leave the quorum is down. It
+// ignores the previous specs, because an update can be killed before it has changed any role.
 func (c Change) OnlyRepairs(ctx context.Context, absent []string) bool {
 	v, err := c.Roll.Admin.View(ctx)
-	return err == nil && !c.Differs(ctx, absent) && !slices.ContainsFunc(c.former(v), func(f voter) bool { return cluster.CaughtUp(f.QuorumReplica) })
+	return err == nil && len(c.inspect(ctx, absent).mismatched) == 0 && !slices.ContainsFunc(c.former(v), func(f voter) bool { return cluster.CaughtUp(f.QuorumReplica) })
 }
 
 func (c Change) differs(installed installation) bool {

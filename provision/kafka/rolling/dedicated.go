@@ -82,7 +82,8 @@ func (s Dedicated) Order(ctx context.Context, pending []string) ([]rollout.Turn,
 			brokers.Controller = broker
 		}
 	}
-	more, err := s.OrderBy(brokers, slices.DeleteFunc(slices.Clone(pending), func(m string) bool { return !hasBroker(m) }), "its controller is the quorum leader", nil)
+	follows := func(machine string) bool { return !s.Quorum.Declares(machine) || v.Follows(s.Quorum.Brokers[machine]) }
+	more, err := s.OrderBy(brokers, slices.DeleteFunc(slices.Clone(pending), func(m string) bool { return !hasBroker(m) }), "its controller is the quorum leader", follows)
 	return append(turns, s.inBatches(brokers, more)...), err
 }
 
@@ -273,7 +274,7 @@ func (s Dedicated) canRemoveController(ctx context.Context, machine string) erro
 	declared := s.Machines()
 	for _, id := range slices.Sorted(maps.Keys(declared)) {
 		is, err := s.Admin.Settings(ctx, id, kafka.BootstrapControllersKey)
-		if err != nil && s.isUnused(ctx, id) { // a new broker starts later, with the declared controllers
+		if err != nil && (s.isReplaced(id) || s.isUnused(ctx, id)) { // a new broker starts later, with the declared controllers
 			continue
 		}
 		if err != nil {
@@ -285,6 +286,11 @@ func (s Dedicated) canRemoveController(ctx context.Context, machine string) erro
 		}
 	}
 	return nil
+}
+
+// isReplaced reports whether another machine takes over a broker's ID.
+func (s Dedicated) isReplaced(id int32) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(s.Leaving)), func(l DepartingBroker) bool { return l.ID == id && l.Replaced })
 }
 
 // isUnused reports whether a broker is known to be neither registered nor assigned any replica.

@@ -71,8 +71,8 @@ func (r Roll) repairQuorum(ctx context.Context, v cluster.View) error {
 	return r.RemoveLost(ctx, v)
 }
 
-// CanStop returns an error unless the machine's broker can be stopped safely. An unregistered broker can always
-// be stopped, because the change may be what repairs it. If no broker responds at all, stopping one is also
+// CanStop returns an error unless the machine's broker can be stopped safely. An unregistered broker can be stopped
+// unless the quorum needs its vote, because the change may be what repairs it. If no broker responds at all, stopping one is also
 // harmless, but that cannot be decided for a single machine, so the error is returned.
 func (r Roll) CanStop(ctx context.Context, machine string) error {
 	r.TrackCatchUp(ctx)
@@ -111,7 +111,11 @@ func (r Roll) evaluateStop(v cluster.View, machine string) (warn health.Findings
 		}
 	}
 	if _, registered := v.Brokers[id]; !registered {
-		return nil, nil
+		if !v.Follows(id) {
+			return nil, nil
+		}
+		warn, block := v.CanStopController(id) // a node votes even while its broker is fenced
+		return warn, block.Err()
 	}
 	warn, block := v.CanStop(id)
 	quorumWarn, quorumBlock := r.CanStopController(v, id)

@@ -291,19 +291,23 @@ func (l Resource[A, C, S]) AppliedArgs(s *S) ([]*A, error) {
 }
 
 // encodeArgs converts the arguments to their stored form, dropping duplicates and the computed input
-// "machines".
+// "machines". The last arguments stay last, because they are those of the last update that finished.
 func encodeArgs[A any, C interface {
 	*A
 	Component
 }](args []*A) ([]map[string]any, error) {
 	var all []map[string]any
-	for _, a := range args {
+	for i, a := range args {
 		text, err := mapper.New(&mapper.Opts{IgnoreMissing: true}).Encode(a)
 		if err != nil {
 			return nil, err
 		}
 		delete(text, MachinesKey)
-		if !slices.ContainsFunc(all, func(other map[string]any) bool { return reflect.DeepEqual(other, text) }) {
+		earlier := all
+		if i == len(args)-1 {
+			earlier = all[max(0, len(all)-1):]
+		}
+		if !slices.ContainsFunc(earlier, func(other map[string]any) bool { return reflect.DeepEqual(other, text) }) {
 			all = append(all, text)
 		}
 	}
