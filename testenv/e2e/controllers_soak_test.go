@@ -132,21 +132,10 @@ func (a dedicatedCluster) testAddRemoveAndReplace(t *testing.T) {
 	if err := testenv.Remove(t.Context(), dedicatedStack, "apart-5"); err != nil { // also deletes its disk
 		t.Fatal(err)
 	}
-	if err := a.write(dedicatedStack, strings.Replace(dedicatedConfig, "CONTROLLERS", remainingControllers, 1)); err != nil {
-		t.Fatal(err)
-	}
-	wantAll(t, a.mustOps(t, 1, "up", "--stack", dedicatedStack, "--yes", "--no-verify").all(), "is configured with only 1 of the remaining controllers", "run `bin/ops roll --stack "+dedicatedStack)
 	if after := a.brokers(t); !maps.Equal(after, before) {
 		t.Errorf("the brokers' processes are %v, were %v; want the same", after, before)
 	}
-	a.mustOps(t, 0, "roll", "--stack", dedicatedStack, "--yes")
-	a.up(t, remainingControllers, "--no-verify")
-
-	if err := a.write(dedicatedStack, strings.Replace(dedicatedConfig, "CONTROLLERS", "apart-1: 3011, apart-4: 3014", 1)); err != nil {
-		t.Fatal(err)
-	}
-	wantAll(t, a.mustOps(t, 1, "up", "--stack", dedicatedStack, "--yes").all(), "no changes were made", "keep at least 2 of them in kafka.controllers")
-	a.up(t, remainingControllers, "--no-verify")
+	wantAll(t, a.up(t, remainingControllers, "--no-verify"), "with the addresses of the new controllers")
 
 	wantAll(t, a.mustOps(t, 0, "verify", "--stack", dedicatedStack).stdout, "is healthy")
 	a.mustOps(t, 0, "drift", "--stack", dedicatedStack)

@@ -1,0 +1,102 @@
+//go:build soak
+
+package e2e
+
+import (
+	"context"
+	"net"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/IBM/sarama"
+
+	"weir/provision/broker"
+	"weir/provision/kafka"
+)
+
+// These tests replay scenarios of the simulator on real nodes. In the model, one update repairs each of them.
+
+// newReplay creates a plaintext cluster whose first three machines have brokers, and writes records to it.
+func newReplay(t *testing.T, machines int, keys string) procedureCluster {
+	t.Helper()
+	c := newProcedureCluster(t)
+	c.declare(t, machines, keys)
+	c.run(t, "up", "--yes", "--no-verify")
+	existingCluster{brokers: c.addresses(3, 9092)}.seedTopic(t, "kept", keptMessages)
+	return c
+}
+
+// wantRepaired requires one update to leave a healthy cluster with all records.
+func (c procedureCluster) wantRepaired(t *testing.T) {
+	t.Helper()
+	out := c.run(t, "up", "--yes")
+	wantAll(t, out, "is healthy")
+	existingCluster{brokers: c.addresses(1, 9092)}.wantMessages(t, "kept", keptMessages)
+}
+
+// plain stop-all tls up@N start-all repair
+func TestReplay_TLSSwitchOfStoppedCluster_Soak(t *testing.T) {
+	c := newReplay(t, 3, newestKafka)
+	c.onFirst(t, 3, "systemctl stop --no-block "+kafka.Unit+"; systemctl kill --signal=KILL "+kafka.Unit+"; systemctl stop "+kafka.Unit)
+	c.declare(t, 3, tlsLayout.keys)
+	c.killWhen(t, func(ctx context.Context) bool {
+		_, err := c.machine(1).Exec(ctx, "systemctl", "is-active", kafka.Unit)
+		return err == nil
+	}, "up", "--yes")
+	c.onFirst(t, 3, "systemctl start "+kafka.Unit)
+	c.wantRepaired(t)
+}
+
+// dedicated dedicated up@N revert repair, killed when the last dedicated controller has left the quorum
+func TestReplay_RevertAfterControllersLeft_Soak(t *testing.T) {
+	const (
+		combined  = newestKafka + ", brokers: {node-1: 1, node-2: 2, node-3: 3}"
+		dedicated = combined + ", controllers: {node-4: 3004, node-5: 3005, node-6: 3006}"
+	)
+	c := newReplay(t, 6, dedicated)
+	access := broker.Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
+	c.declare(t, 6, combined)
+	c.killWhen(t, func(ctx context.Context) bool {
+		ids, err := voters(ctx, access, c.address(1, 9092))
+		return err == nil && slices.Equal(ids, []int32{1, 2, 3})
+	}, "up", "--yes")
+	c.declare(t, 6, dedicated)
+	c.wantRepaired(t)
+}
+
+// plain colocated up empty:m3 replace:m3 repair
+func TestReplay_ReplacesEmptyMachineWithBothRoles_Soak(t *testing.T) {
+	const keys = newestKafka + ", brokers: {node-1: 1, node-2: 2, node-3: 3}, " + dedicatedControllers
+	c := newReplay(t, 3, keys)
+	c.loseDisks(t, kafka.Unit, 3)
+	c.loseDisks(t, kafka.ControllerUnit, 3)
+	replace := strings.NewReplacer("node-3", "node-4", procedureSubnet+"13", procedureSubnet+"14, replaces: node-3", "3003", "3004")
+	if err := c.write(procedureStack, replace.Replace(procedureStackFile(3, keys))); err != nil {
+		t.Fatal(err)
+	}
+	c.wantRepaired(t)
+}
+
+// secured security up@1 revert repair
+func TestReplay_RevertKeepsPortsClosed_Soak(t *testing.T) {
+	c := newProcedureCluster(t)
+	c.declare(t, 3, securedRoles)
+	c.run(t, "up", "--yes", "--no-verify")
+	before := c.nodes().processes(t)
+	c.declare(t, 3, tlsLayout.keys)
+	c.killWhen(t, func(ctx context.Context) bool { // the state lists the update as pending
+		return exec.CommandContext(ctx, "grep", "-rqs", `"updating"`, filepath.Join(c.dir, ".weir")).Run() == nil
+	}, "up", "--yes")
+	wantAll(t, c.run(t, "status"), "has not finished")
+	c.declare(t, 3, securedRoles)
+	out := c.run(t, "up", "--yes")
+	wantAll(t, out, "is healthy")
+	wantNone(t, out, "unauthenticated clients")
+	if after := c.nodes().processes(t); !slices.Equal(after, before) {
+		t.Errorf("the brokers' processes are %v, were %v; want the same", after, before)
+	}
+}
