@@ -104,22 +104,21 @@ func TestDebian13_SecuredCluster_Soak(t *testing.T) {
 		wantAll(t, ops(t, 0, "logs", "--lines", "5"), first.Name)
 	})
 
-	step(t, "needrestart skips the services", func(t *testing.T) {
-		const invocations = "systemctl show --property InvocationID 'weir-kafka.service'"
-		const upgradeLibrary = `f=$(readlink -f /usr/lib/*/libstdc++.so.6) && cp -p "$f" "$f.new" && mv "$f.new" "$f"`
-		const exclusion, aside = "/etc/needrestart/conf.d/weir.conf", "/root/weir.conf"
-		before := on(t, second, invocations)
-		on(t, second, "apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends needrestart")
-		on(t, second, upgradeLibrary)
-		_, deferred, _ := strings.Cut(on(t, second, "needrestart -l -r a 2>&1"), "Service restarts being deferred")
-		wantAll(t, deferred, "weir-kafka.service")
-		if on(t, second, invocations) != before {
-			t.Fatal("needrestart restarted the broker")
+	// In a container, root cannot read the memory maps of other users' processes, so a unit of root stands in for the broker's.
+	step(t, "needrestart skips weir's units", func(t *testing.T) {
+		invocation := func(unit string) string { return on(t, second, "systemctl show --property InvocationID "+unit) }
+		on(t, second, `set -e
+apt-get update -q
+DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends needrestart
+cp /usr/bin/sleep /usr/bin/outdated
+for unit in weir-outdated other-outdated; do systemd-run --service-type=exec --unit $unit /usr/bin/outdated 600; done
+cp --remove-destination /usr/bin/sleep /usr/bin/outdated`)
+		own, other := invocation("weir-outdated"), invocation("other-outdated")
+		out := on(t, second, "needrestart -l -r a 2>&1")
+		if invocation("weir-outdated") != own || invocation("other-outdated") == other {
+			t.Errorf("needrestart must restart only other-outdated.service:\n%s", out)
 		}
-		on(t, second, fmt.Sprintf("mv %[1]s %[2]s && needrestart -l -r a && mv %[2]s %[1]s", exclusion, aside))
-		if on(t, second, invocations) == before {
-			t.Error("needrestart does not restart the broker without the exclusion either")
-		}
+		on(t, second, "systemctl stop weir-outdated other-outdated")
 	})
 
 	step(t, "remove", func(t *testing.T) {
