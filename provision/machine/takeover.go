@@ -159,6 +159,11 @@ func (o Observed) Displaced(v Service) []process.Java {
 	})
 }
 
+// HasOriginalServer reports whether a server that the service will replace is running, or has a unit that would start it.
+func (o Observed) HasOriginalServer(v Service) bool {
+	return len(o.Displaced(v))+len(o.starters(v)) > 0
+}
+
 // starters returns the units that would restart a server that the service replaces, but that currently have no
 // running server.
 func (o Observed) starters(v Service) []process.Java {

@@ -22,6 +22,7 @@ const (
 	losesVoter    Condition = "if a voter would lose its role"
 	startsNode    Condition = "if it would start a node"
 	brokerRuns    Condition = "if the replaced broker is still running"
+	notAdopted    Condition = "if the machine still has its original server"
 	foreignMoves  Condition = "if another tool or host started the moves"
 )
 
@@ -125,6 +126,9 @@ func Row(unfinished Kind) []Entry {
 			"remove kafka.tls from the stack file, run `ops up`, then add it again")
 		migrationAndRecovery = refuse("quorum recovery is not supported during a migration from ZooKeeper", "see docs/disaster-recovery.md")
 
+		adoptionFirst = refuse("cannot change the controllers or remove a machine until the servers on MACHINES have been adopted",
+			"revert this change, run `ops up`, then apply it again")
+
 		// Replicas copy their data from the brokers that would restart.
 		afterMoves = Rule{Verdict: Waits, Reason: "a partition reassignment is in progress: PARTITIONS", Next: "to see its progress, run `ops status`"}
 		otherMoves = refuse("another tool, or ops on another host, is reassigning PARTITIONS",
@@ -133,7 +137,12 @@ func Row(unfinished Kind) []Entry {
 		recoveryFirst = refuse("the quorum recovery on MACHINES has not finished, so no node was started", "resume it with `COMMAND`").only(startsNode)
 	)
 	switch unfinished {
-	case Update, Adoption:
+	case Adoption:
+		return []Entry{
+			adoptionFirst.on(RoleChange, VoterChange), adoptionFirst.only(notAdopted).on(Removal, Replacement), sameVoters.on(RollingRestart),
+			proceed.on(Update, Expansion, TLSSwitch, AuthenticationSwitch, Upgrade, Migration, CARotation, Drain, ControllerRestart, Reassignment, Recovery, DiskRepair),
+		}
+	case Update:
 		return []Entry{
 			sameVoters.on(RollingRestart),
 			proceed.on(Update, Expansion, Removal, Replacement, RoleChange, VoterChange, TLSSwitch, AuthenticationSwitch, Upgrade, Migration, CARotation,

@@ -68,6 +68,9 @@ func (c Change) Guard(ctx context.Context) (Guarded, error) {
 	if err != nil {
 		return Guarded{}, err
 	}
+	if err := c.checkAdoption(ctx, roll); err != nil {
+		return Guarded{}, err
+	}
 	if s := c.startup(ctx, roll, choose); s != nil {
 		return Guarded{Startup: s}, nil
 	}

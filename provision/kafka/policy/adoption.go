@@ -1,0 +1,90 @@
+package policy
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"weir/provision/hint"
+	"weir/provision/kafka"
+	"weir/provision/kafka/rolling"
+	"weir/provision/kafka/storage"
+	"weir/provision/machine"
+	"weir/provision/parallel"
+	"weir/provision/phrase"
+	"weir/provision/procedure"
+)
+
+// checkAdoption refuses the changes that need weir's own services on machines where an adoption has not installed them yet.
+// Removing weir from such a machine would leave its original server running, and a role change would edit files that it lacks.
+func (c Change) checkAdoption(ctx context.Context, roll rolling.Roll) error {
+	if len(c.Previous) == 0 {
+		return nil
+	}
+	first, leaving := c.Previous[len(c.Previous)-1], c.Departures.Leaving()
+	requests := slices.DeleteFunc(procedure.Between(procedure.DeclaredLayout(c.Declaration), procedure.DeclaredLayout(first)), func(k procedure.Kind) bool {
+		return k != procedure.RoleChange && k != procedure.VoterChange
+	})
+	if !first.Spec.Adopt || len(requests)+len(leaving) == 0 {
+		return nil
+	}
+	pending, stopped, err := c.unadopted(ctx, first)
+	if err != nil || len(pending) == 0 {
+		return err
+	}
+	for _, name := range pending {
+		if l, leaves := leaving[name]; leaves && l.Replaced {
+			requests = append(requests, procedure.Replacement)
+		} else if leaves {
+			requests = append(requests, procedure.Removal)
+		}
+	}
+	for _, request := range requests {
+		if err := procedure.Check(procedure.Adoption, request, "MACHINES", phrase.List(pending)); err != nil {
+			return err
+		}
+	}
+	if len(stopped) > 0 && usesOnlyKRaft(first.Spec) && hasLeader(ctx, roll) != nil {
+		return hint.Wrap(fmt.Errorf("cannot remove or replace a machine without an active controller, and the stopped nodes on %s have not been adopted yet", phrase.List(stopped)),
+			"give the data directories back to the original user, start the original servers on %s, then run `ops up` again (docs/adopt.md#roll-back-an-adoption)", phrase.List(stopped))
+	}
+	return nil
+}
+
+// unadopted returns the reachable machines that still have an original server, and those where it is stopped. Both
+// include a machine on which an update was killed between disabling that server and enabling weir's.
+func (c Change) unadopted(ctx context.Context, d kafka.Declaration) (pending, stopped []string, err error) {
+	states, err := kafka.States(d.Spec)
+	if err != nil {
+		return nil, nil, err
+	}
+	nodes := d.Spec.Nodes()
+	type server struct{ exists, runs bool }
+	for i, s := range parallel.Map(nodes, func(n kafka.Node) server {
+		on, state := c.Clients.Fleet.Pool.On(d.Hosts[n.Machine]), states[n.Machine]
+		seen, err := machine.Observe(ctx, on, state)
+		at := slices.IndexFunc(state.Services, func(v machine.Service) bool { return v.Unit == n.Unit() && v.Takeover != nil })
+		if err != nil || at < 0 { // the plan reports an unreachable machine
+			return server{}
+		}
+		v := state.Services[at]
+		if seen.HasOriginalServer(v) {
+			return server{true, len(seen.Displaced(v)) > 0}
+		}
+		// weir also disables the service of a node that it removes.
+		stays := slices.ContainsFunc(c.Spec.Nodes(), func(now kafka.Node) bool { return now.ID == n.ID && now.Machine == n.Machine })
+		if !stays || seen.Services[v.Unit].Enabled {
+			return server{}
+		}
+		dir, err := storage.BrokerDisk(on, d.Spec.ConfigFile(), []string{v.Takeover.Data}).Metadata(ctx, n.ID)
+		return server{exists: err == nil && dir.Records}
+	}) {
+		if s.exists {
+			pending = append(pending, nodes[i].Machine)
+		}
+		if s.exists && !s.runs {
+			stopped = append(stopped, nodes[i].Machine)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(pending))), slices.Compact(slices.Sorted(slices.Values(stopped))), nil
+}
