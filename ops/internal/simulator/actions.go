@@ -24,6 +24,7 @@ import (
 //	lose:m2     a fault or edit of one machine from machineActions, or a fault from quorumLosses
 //	wait        time passes
 //	stop-all    an administrator stops all nodes; start-all starts the enabled nodes
+//	unmanage    the nodes were installed without weir, and the stack file adopts them; start-original:m2 starts one
 //	elect       the operator elects unclean leaders
 //	repair      the operator follows the hints
 
@@ -177,6 +178,8 @@ func (s *session) do(t *testing.T, action string) error {
 		return errInapplicable
 	case machine != 0 && (destroys || name == "replace") && s.replacesMember(s.begun), machine != 0 && after > 0 && s.replacesMember(s.file):
 		return errInapplicable
+	case s.adopting && commands[name] != nil && name != "up": // the stack has no outputs yet
+		return errInapplicable
 	case edits[name] != nil && !s.offers(name):
 		return errInapplicable
 	case name == "replace" && !slices.Contains(s.file.machines(), machine):
@@ -206,6 +209,12 @@ func (s *session) do(t *testing.T, action string) error {
 		for _, n := range slices.Concat(s.file.machines(), s.applied.machines()) {
 			s.world.Start(model.Name(n))
 		}
+	case name == "unmanage":
+		s.world.Unmanage()
+		s.file.adopt = true
+		s.begun, s.applied, s.resource, s.adopting = s.file, s.file, stored{urn: kafkaURN}, true
+	case name == "start-original":
+		s.world.StartOriginal(model.Name(machine))
 	case name == "elect":
 		s.world.ElectUnclean()
 	case name == "wait":

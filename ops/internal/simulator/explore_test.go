@@ -72,11 +72,14 @@ var procedures = map[string]string{
 	"drain":                   "four drain",
 	"drain-and-removal":       "four remove up",
 	"drain-lost":              "four lose:m4 wait remove up",
-	"restart-zookeeper":       "zookeeper heap up",
-	"replacement-zookeeper":   "zookeeper replace:m2 up",
-	"migration":               "zookeeper migrate up",
-	"migration-rollback":      "zookeeper migrate up migrate up",
-	"migration-finalization":  "zookeeper migrate up drop-zookeeper finalize",
+	"adoption":                "plain unmanage up",
+	"adoption-dedicated":      "dedicated unmanage up",
+
+	"restart-zookeeper":      "zookeeper heap up",
+	"replacement-zookeeper":  "zookeeper replace:m2 up",
+	"migration":              "zookeeper migrate up",
+	"migration-rollback":     "zookeeper migrate up migrate up",
+	"migration-finalization": "zookeeper migrate up drop-zookeeper finalize",
 }
 
 // sequels returns the actions that can follow a kill: a resume, a revert, the loss of each machine, and each other procedure.
@@ -284,6 +287,7 @@ func (f *findings) add(t *testing.T, s *session, err error) {
 	f.mu.Unlock()
 	if first {
 		found = found.shrink(t)
+		t.Logf("found: %s", strings.Join(found.actions, " ")) // a long search may be stopped before its report
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		f.shortest[found.kind()] = found

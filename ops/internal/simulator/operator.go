@@ -63,6 +63,9 @@ var remedies = []remedy{
 		s.file = s.file.withSuccessor(old, successor)
 		return []string{"up"}
 	}},
+	{regexp.MustCompile("start the original servers on .*, then"), func(_ *session, match []string) []string {
+		return []string{"start-original:" + strings.Join(machineName.FindAllString(match[0], -1), " start-original:"), "wait up"}
+	}},
 	{startHint, func(s *session, _ []string) (commands []string) {
 		for _, match := range startHint.FindAllStringSubmatch(s.last.message, -1) {
 			if match[1] == "" {
@@ -73,11 +76,7 @@ var remedies = []remedy{
 		}
 		return []string{strings.Join(commands, " "), "wait up"} // ops exec takes several machines
 	}},
-	{regexp.MustCompile("declare it again, as in the change that added it"), func(s *session, match []string) []string {
-		s.log("(the operator follows %q)", match[0])
-		s.revert(func(f *stackFile) { *f = s.begun })
-		return []string{"recover"}
-	}},
+	{regexp.MustCompile("(?s)node ([0-9]+) is a voter.*(declare it again, as in the change that added it)"), (*session).declareVoter},
 	{regexp.MustCompile("replace at most 1 at a time"), replaceOneAtATime},
 	edit("restore the zookeeper section", func(f *stackFile, _ stackFile) { f.metadata = inBoth }),
 	edit("set kafka.mode: kraft and remove the zookeeper section", func(f *stackFile, _ stackFile) { f.metadata = inKRaft }),
@@ -95,17 +94,35 @@ func (s *session) keepMachine(match []string) []string {
 	return []string{"up"}
 }
 
+// declareVoter restores the latest stack file with which an update began and that has a node.
+func (s *session) declareVoter(match []string) []string {
+	s.log("(the operator follows %q)", match[2])
+	id, _ := strconv.Atoi(match[1])
+	for _, f := range slices.Backward(s.history) {
+		if layoutOf(f.declare().inventory).Voters[int32(id)] != "" {
+			s.file = s.withRepairs(f, s.file)
+			break
+		}
+	}
+	return []string{"recover"}
+}
+
+// withRepairs returns f with the replacements of lost machines that edited has.
+func (s *session) withRepairs(f, edited stackFile) stackFile {
+	for _, lost := range s.lost {
+		if successor := edited.successors[lost]; successor != 0 {
+			f = f.withSuccessor(lost, successor)
+		}
+	}
+	return f
+}
+
 // undoEdits restores the stack file of the last update that began, or else of the last one that finished. It keeps the
 // replacements of lost machines.
 func (s *session) undoEdits() {
 	edited := s.file
-	for _, s.file = range []stackFile{s.begun, s.applied} {
-		for _, lost := range s.lost {
-			if successor := edited.successors[lost]; successor != 0 {
-				s.file = s.file.withSuccessor(lost, successor)
-			}
-		}
-		if s.file.String() != edited.String() {
+	for _, earlier := range []stackFile{s.begun, s.applied} {
+		if s.file = s.withRepairs(earlier, edited); s.file.String() != edited.String() {
 			return
 		}
 	}

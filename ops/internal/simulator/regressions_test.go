@@ -1,6 +1,7 @@
 package simulator
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -92,6 +93,25 @@ var regressions = map[string]string{
 	"a controller is replaced while TLS is enabled":                      "dedicated:3 security up@24 stop-all replace:m4 security up@23 start:m2 repair",
 	"controllers that a killed update never created can be reverted":     "encrypted:8 security up stop-all dedicated up@1 repair",
 	"a broker that a killed update never created can be reverted":        "aged:15 security up@51 colocated stop-all add up@1 repair",
+
+	"a fenced broker's vote counts before it stops":                   "old:0 stop-all up@1 replace:m3 up@3 crash:m2 repair",
+	"starting a running node keeps its pending restart":               "encrypted:13 dedicated up@58 start:m1 repair",
+	"a finalization leads to the repair of an empty broker":           "zookeeper:1 migrate up empty:m1 drop-zookeeper repair",
+	"a recovery ignores the controller of a replaced machine":         "encrypted:10 colocated up replace:m2 up@17 wipe:m3 repair",
+	"an empty machine with a broker and a controller can be replaced": "encrypted:10 colocated up empty:m2 replace:m2 repair",
+	"a killed start of a stopped cluster can be reverted":             "secured:6 colocated up@44 security stop-all up@5 repair",
+	"a role change that never began does not block an upgrade":        "secured:1 dedicated up@7 empty:m3 upgrade dedicated up@43 repair",
+	"a recovery asks for a voter whose machine is being replaced":     "encrypted:5 colocated up@41 lose:m2 replace:m3 repair",
+	"a TLS switch includes a broker that is starting":                 "dedicated:5 tls up@15:m6 crash:m3 repair",
+	"a stopped cluster switches to TLS in two steps":                  "aged:13 stop-all wipe:m2 tls up@15 dedicated repair",
+	"a revert restarts the controllers that have left the quorum":     "dedicated:4 dedicated up@26 lose:m4 revert repair",
+	"a failed revert remembers the last finished update":              "plain:13 colocated up@31 colocated up@4:m1 roll repair",
+	"the only survivor is not replaced together with the lost nodes":  "secured:13 replace:m2 up@19:m1 replace:m3 recover repair",
+	"a role change that never began does not block a security switch": "dedicated:3 security up@83:m4 stop-all dedicated up@3 repair",
+
+	"a machine is not replaced before it is adopted":         "plain:1 unmanage up@7 replace:m1 repair",
+	"roles do not change during an adoption":                 "plain:1 unmanage up@21 dedicated repair",
+	"a loss between two servers of one node can be repaired": "plain:1 unmanage up@23 lose:m3 repair",
 }
 
 func TestRegressions(t *testing.T) {
@@ -111,5 +131,12 @@ func TestTLSSwitch_StartsNewControllerInOneRun(t *testing.T) {
 		if err != nil || !s.last.succeeded || s.checkRepaired() != nil {
 			t.Error(failureOf(s, err))
 		}
+	}
+}
+
+func TestSecuritySwitch_EarlyRevertKeepsPortsClosed(t *testing.T) {
+	s, err := play(t, strings.Fields("secured:1 security up@1 revert up"))
+	if err != nil || !s.last.succeeded || slices.Contains(s.world.Principals(), "User:ANONYMOUS") {
+		t.Error(failureOf(s, err))
 	}
 }

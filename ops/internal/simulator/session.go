@@ -32,6 +32,8 @@ type session struct {
 	// one that finished. cluster is the latter's output.
 	file, begun, applied stackFile
 	cluster              inventory.Cluster
+	// history lists the values that begun has had, oldest first. It is replaced, never modified.
+	history []stackFile
 	// resource is the Kafka resource, and ensemble the ZooKeeper resource.
 	resource, ensemble stored
 
@@ -40,6 +42,8 @@ type session struct {
 	lost        []int
 	// degraded is true if a machine has lost its data since the cluster was last healthy.
 	degraded bool
+	// adopting is true until the first update of a manually installed cluster has finished.
+	adopting bool
 	// users counts the times that authentication was disabled, which removes the users of the stack file.
 	users int
 	// namedLost lists the machines that the operator passes to a quorum recovery. needsRecovery is true until one succeeds.
@@ -134,13 +138,13 @@ func (s *session) execute(t *testing.T, c command, at interruption, snapshot fun
 		time.Sleep(time.Until(s.world.Now()) + startupTime)
 		ctx, cancel := context.WithCancel(context.WithValue(timeout.With(providerContext(), 1.0/model.Speedup), outputKey{}, &r.output))
 		defer cancel()
-		mutations := 0
+		mutations, history := 0, append(slices.Clip(s.history), s.file)
 		s.world.OnMutation = func(m model.Mutation) {
 			if mutations++; m.Interrupts {
 				r.interrupted[m.Machine]++
 			}
 			if r.applies && !strings.HasPrefix(m.Text, "start ") { // a refused update may have started a stopped cluster
-				s.begun = s.file
+				s.begun, s.history = s.file, history
 			}
 			kill := func() *session {
 				c := *s

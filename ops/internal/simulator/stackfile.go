@@ -22,6 +22,7 @@ import (
 type stackFile struct {
 	version, heap string
 	tls, security bool
+	adopt         bool
 	metadata      metadataStore
 	// oauth adds an identity provider to security.
 	oauth bool
@@ -87,6 +88,9 @@ func (f stackFile) String() string {
 	}
 	if f.maxConcurrentRestarts > 0 {
 		kafka["maxConcurrentRestarts"] = f.maxConcurrentRestarts
+	}
+	if f.adopt {
+		kafka["adopt"] = true
 	}
 	if f.tls {
 		kafka["tls"] = object{}

@@ -29,7 +29,9 @@ func up(options provider.Options) command {
 		if declared.err != nil {
 			return declared.err
 		}
-		r.drainLeaving(ctx, declared.inventory)
+		if !r.adopting {
+			r.drainLeaving(ctx, declared.inventory)
+		}
 		plans, err := os.CreateTemp("", "weir-plans")
 		if err != nil {
 			return err
@@ -46,6 +48,7 @@ func up(options provider.Options) command {
 			return err
 		}
 		r.applied, r.cluster = r.file, withOutputs(declared.inventory, r.resource.outputs)
+		r.adopting = false
 		r.cleanUpReassignment(ctx)
 		return r.checkComplete()
 	}

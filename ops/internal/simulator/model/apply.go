@@ -36,13 +36,16 @@ func (w *World) applyStep(m *machine, rest string, stdin io.Reader) (err error) 
 	if verb == "systemctl" {
 		verb, args = args[0], args[1:]
 	}
+	if verb == "finish" { // PID STARTED SECONDS UNIT
+		verb, args = "stop", args[3:]
+	}
 	target, running := args[0], m.units[args[0]] != nil && m.units[args[0]].node != nil
 	w.mutate(Mutation{Machine: m.name, Text: verb + " " + withoutDigest(target), Interrupts: running && (verb == "stop" || verb == "restart")}, func() {
 		m.recordMounts(step)
 		switch verb {
 		case "put":
 			err = m.put(args, stdin)
-		case "own":
+		case "own", "hand", "give_back":
 			f := *m.files[target]
 			f.owner, f.group, f.mode = args[1], args[2], args[3]
 			m.files[target] = &f
@@ -61,8 +64,7 @@ func (w *World) applyStep(m *machine, rest string, stdin io.Reader) (err error) 
 		case "enable":
 			m.unit(target).enabled = true
 		case "stop":
-			w.stopUnit(m, target)
-			m.units[target].enabled, m.units[target].restartPending = false, false
+			w.disable(m, target)
 		case "restart":
 			w.stopUnit(m, target)
 			w.startUnit(m, target)

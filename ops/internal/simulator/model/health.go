@@ -32,6 +32,9 @@ func (s *state) checkHealth(want Layout) error {
 	}
 	got, nodes := Layout{Brokers: map[int32]string{}, Voters: map[int32]string{}}, s.nodes()
 	for _, n := range nodes {
+		if u := n.machine.units[manualUnit]; u != nil && (u.enabled || u.active) {
+			return fmt.Errorf("%s on %s has not been disabled", manualUnit, n.machine.name)
+		}
 		if !s.reachesController(n) {
 			return fmt.Errorf("%s cannot reach the active controller", n)
 		}

@@ -147,13 +147,28 @@ func (s *state) launch(m *machine, name string) {
 	s.serial++
 	u := m.unit(name)
 	u.active, u.exited, u.pid, u.started, s.changed = true, time.Time{}, 1000+s.serial, s.now, s.now
-	_, command, _ := strings.Cut(m.read(unitDir+name), "\nExecStart=")
-	command, _, _ = strings.Cut(command, "\n")
-	if home, config, isKafka := strings.Cut(command, "/bin/kafka-server-start.sh "); isKafka {
+	command := m.command(name)
+	if home, config, isKafka := strings.Cut(command, kafkaScript); isKafka {
 		u.node = newNode(m, name, u.pid, m.read(home), m.read(config), s.now)
 	} else if _, config, isMember := strings.Cut(command, "/bin/zookeeper-server-start.sh "); isMember {
 		u.member = newMemberConfig(m, m.read(config))
 	}
+}
+
+// kafkaScript separates the release from the properties file in a node's command.
+const kafkaScript = "/bin/kafka-server-start.sh "
+
+// command returns a unit's ExecStart.
+func (m *machine) command(unit string) string {
+	_, command, _ := strings.Cut(m.read(unitDir+unit), "\nExecStart=")
+	command, _, _ = strings.Cut(command, "\n")
+	return command
+}
+
+// disable stops a unit, and keeps it from starting at boot.
+func (s *state) disable(m *machine, name string) {
+	s.stopUnit(m, name)
+	m.units[name].enabled, m.units[name].restartPending = false, false
 }
 
 // stopUnit stops a unit gracefully.
@@ -256,13 +271,13 @@ func (w *World) Stop(machine string) {
 	w.note("the nodes on %s are stopped", machine)
 }
 
-// Start starts the enabled nodes on a machine, as an administrator would.
+// Start starts weir's enabled nodes on a machine, as an administrator would.
 func (w *World) Start(machine string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	m := w.machineNamed(machine)
 	for _, u := range nodeUnits {
-		if m.files[unitDir+u] != nil && m.unit(u).enabled {
+		if u != manualUnit && m.files[unitDir+u] != nil && m.unit(u).enabled && m.unit(u).node == nil {
 			w.startUnit(m, u)
 		}
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 // nodeUnits lists the units that can run Kafka.
-var nodeUnits = []string{kafka.Unit, kafka.ControllerUnit}
+var nodeUnits = []string{kafka.Unit, kafka.ControllerUnit, manualUnit}
 
 // node is a running Kafka process.
 type node struct {

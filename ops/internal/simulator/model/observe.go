@@ -33,6 +33,7 @@ func (s script) observe() {
 	}
 	s.observeFiles()
 	s.observeUnits()
+	s.observeServers()
 	s.row("@mounts")
 	s.printMounts()
 	s.row("@end")
@@ -118,7 +119,7 @@ func (s script) observeUnits() {
 	}
 	s.row("@processes")
 	for _, u := range s.machine.units {
-		s.row(u.pid, strings.Repeat("0 ", 19)+fmt.Sprint(u.started.Sub(booted).Milliseconds()/10))
+		s.row(u.pid, u.stat())
 	}
 	s.row("@pending")
 	for name, u := range s.machine.units {
@@ -132,4 +133,9 @@ func (s script) observeUnits() {
 			fmt.Fprintf(s.out, "LISTEN 0 50 %s *:* users:((\"java\",pid=%d,fd=1))\n", u.node.listeners[i].address(), u.pid)
 		}
 	}
+}
+
+// stat returns the fields of /proc/PID/stat between the name and the start time.
+func (u *unit) stat() string {
+	return strings.Repeat("0 ", 19) + fmt.Sprint(u.started.Sub(booted).Milliseconds()/10)
 }

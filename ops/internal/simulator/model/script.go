@@ -73,7 +73,8 @@ var (
 		"remove the controller's metadata":                   script.clearController,
 		"remove the broker's copy of the KRaft metadata log": script.forgetMetadata,
 
-		"reboot": script.reboot,
+		"reboot":                         script.reboot,
+		"restarting the original server": script.restoreServer,
 
 		"back up the metadata":             script.backUpMetadata,
 		"upload the metadata":              script.uploadMetadata,

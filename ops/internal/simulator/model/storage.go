@@ -138,6 +138,9 @@ func (s script) clearOwnVote() error {
 func (s script) setBootstrapControllers() error {
 	args := s.argsAfter("\nsed -i ")
 	line, config := strings.Split(args[0], "|")[2], args[2]
+	if s.machine.files[config] == nil {
+		return errors.New("sed: no such file: " + config)
+	}
 	s.machine.write(config, bootstrapLine.ReplaceAllLiteralString(s.machine.read(config), line), s.now)
 	return nil
 }
