@@ -109,6 +109,7 @@ var regressions = map[string]string{
 	"the only survivor is not replaced together with the lost nodes":  "secured:13 replace:m2 up@19:m1 replace:m3 recover repair",
 	"a role change that never began does not block a security switch": "dedicated:3 security up@83:m4 stop-all dedicated up@3 repair",
 
+	"a stopped broker in ZooKeeper mode can be restarted":    "zookeeper:1 stop:m2 wait roll repair",
 	"a machine is not replaced before it is adopted":         "plain:1 unmanage up@7 replace:m1 repair",
 	"roles do not change during an adoption":                 "plain:1 unmanage up@21 dedicated repair",
 	"a loss between two servers of one node can be repaired": "plain:1 unmanage up@23 lose:m3 repair",

@@ -179,6 +179,9 @@ func (v *View) SetRack(id int32, rack string) {
 
 // Follows reports whether node id is a voter that has nearly all of the metadata.
 func (v View) Follows(id int32) bool {
+	if v.Quorum == nil {
+		return false
+	}
 	for _, r := range v.Quorum.Voters {
 		if r.ID == id {
 			return CaughtUp(r)
