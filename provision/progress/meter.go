@@ -153,11 +153,14 @@ func (m *Meter) closeWindow(now time.Time) {
 }
 
 // Figures describes the latest measurement of an operation, as in "104 MiB left, 400 KiB/s, about 4m30s". It returns
-// "" if no amount is known.
+// "" if no amount has been known. A node that stops responding keeps its last amounts, so that a timeout names the operation.
 func (m *Meter) Figures(w Work) string {
 	var done, left int64
 	known, bounded := false, false
-	for _, item := range w.Items {
+	for name, item := range w.Items {
+		if last, seen := m.items[itemKey{w.Name, name}]; seen && item.Unknown {
+			item = last
+		}
 		if !item.Unknown {
 			known, bounded = true, bounded || item.Total != NoTotal
 			done, left = done+item.Done, left+max(0, item.Total-item.Done)

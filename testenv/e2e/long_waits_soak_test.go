@@ -128,5 +128,5 @@ func (c reassignCluster) reportsLogRecovery(t *testing.T, m testenv.Machine) {
 pid=$(systemctl show --property=MainPID --value weir-kafka.service)
 timeout 120 sh -c "until grep -qs '^log-rec' /proc/$pid/task/*/comm; do sleep 0.02; done"
 kill -STOP "$pid"`)
-	wantAll(t, c.run(t, 1, "roll --only k-1 --timeout 40s --yes"), "no progress for 40s: log recovery of broker 3 on k-3: ", "MiB so far")
+	wantAll(t, c.run(t, 1, "roll --only k-1 --timeout 40s --yes"), "no progress for 40s: log recovery of broker 3 on k-3: ", "B so far") // it may be suspended before its first 16 MiB
 }
