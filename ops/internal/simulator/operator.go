@@ -48,6 +48,7 @@ var remedies = []remedy{
 	}},
 	{regexp.MustCompile("`ops topic elect --unclean"), func(*session, []string) []string { return []string{"wait elect", "up"} }},
 	{regexp.MustCompile("declare the broker on m([0-9]+) again|add a machine with replaces: m([0-9]+), or"), (*session).keepMachine},
+	edit("restore the zookeeper section", func(f *stackFile, _ stackFile) { f.metadata = inBoth }),
 	edit("restore kafka.tls", func(f *stackFile, _ stackFile) { f.tls = true }),
 	edit("revert kafka.version|set kafka.version back", func(f *stackFile, applied stackFile) { f.version = applied.version }),
 	{regexp.MustCompile("add m([0-9]+) back to the stack file"), func(s *session, match []string) []string {
@@ -78,7 +79,6 @@ var remedies = []remedy{
 	}},
 	{regexp.MustCompile("(?s)node ([0-9]+) is a voter.*(declare it again, as in the change that added it)"), (*session).declareVoter},
 	{regexp.MustCompile("replace at most 1 at a time"), replaceOneAtATime},
-	edit("restore the zookeeper section", func(f *stackFile, _ stackFile) { f.metadata = inBoth }),
 	edit("set kafka.mode: kraft and remove the zookeeper section", func(f *stackFile, _ stackFile) { f.metadata = inKRaft }),
 	{regexp.MustCompile("is irreversible and was not confirmed"), func(*session, []string) []string { return []string{"finalize"} }},
 }

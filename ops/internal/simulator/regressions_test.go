@@ -113,6 +113,11 @@ var regressions = map[string]string{
 	"a machine is not replaced before it is adopted":         "plain:1 unmanage up@7 replace:m1 repair",
 	"roles do not change during an adoption":                 "plain:1 unmanage up@21 dedicated repair",
 	"a loss between two servers of one node can be repaired": "plain:1 unmanage up@23 lose:m3 repair",
+
+	"a stopped quorum with old and new controllers can be started": "aged:11 colocated colocated up@36 stop-all wipe:m3 repair",
+	"a skipped migration leads back to the zookeeper section":      "zookeeper:7 migrate drop-zookeeper replace:m2 lose:m3 repair",
+	"authentication can be disabled without a quorum":              "secured:11 wipe:m2 security stop:m1 repair",
+	"the ports can close after the quorum has stopped":             "encrypted:11 security up wipe:m2 stop:m1 repair",
 }
 
 func TestRegressions(t *testing.T) {

@@ -17,6 +17,7 @@ import (
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
 	"weir/provision/phrase"
 	"weir/provision/procedure"
@@ -70,11 +71,15 @@ func (e Encryption) securitySteps(ctx context.Context, now map[string]kafka.Logi
 	if steps, err = e.withRevocation(ctx, steps, now); err != nil {
 		return nil, err
 	}
-	if from, direction := e.origin(now); from > 0 {
+	if from, direction := e.origin(now); from > 0 && from < len(order) { // reopening the ports keeps the controllers' listener
 		next, _, _ := strings.Cut(controllerListeners()[from+direction], ",")
 		if check := func(ctx context.Context) error { return e.checkVoterListener(ctx, next) }; check(ctx) != nil {
 			return append([]fleet.Step{{Text: textAwaitVoterListeners, Do: func(ctx context.Context) error {
-				return rollout.Wait(ctx, timeout.Scaled(ctx, recordTimeout), check, nil)
+				err := rollout.Wait(ctx, timeout.Scaled(ctx, recordTimeout), check, nil)
+				if _, down := e.Roll.Admin.View(ctx); err != nil && down != nil {
+					return rolling.NeedsQuorum(err)
+				}
+				return err
 			}}}, steps...), nil
 		}
 	}

@@ -74,7 +74,13 @@ func (c Change) checkMajority(ctx context.Context, roll rolling.Roll, controller
 		_, stays := c.Hosts[d.Machine]
 		return !stays || !d.Records
 	})
-	if c.Spec.HasDedicated() && len(withoutMetadata(controllers)) > 0 && 2*len(staying) <= len(controllers) {
+	possible := map[int32]bool{} // halfway through a change, the controllers of several declarations vote
+	for _, was := range c.previousSpecs() {
+		for _, id := range votersOf(was) {
+			possible[id] = true
+		}
+	}
+	if c.Spec.HasDedicated() && len(withoutMetadata(controllers)) > 0 && 2*len(staying) <= len(possible) {
 		return rolling.NeedsQuorum(fmt.Errorf("cannot remove a controller without an active controller, because another one has no metadata: %w", down))
 	}
 	return nil
