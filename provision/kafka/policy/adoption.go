@@ -16,7 +16,7 @@ import (
 )
 
 // checkAdoption refuses the changes that need weir's own services on machines where an adoption has not installed them yet.
-// Removing weir from such a machine would leave its original server running, and a role change would edit files that it lacks.
+// Removing weir from such a machine would leave its original server running, and a role change would edit files that do not exist.
 func (c Change) checkAdoption(ctx context.Context, roll rolling.Roll) error {
 	if len(c.Previous) == 0 {
 		return nil
@@ -51,7 +51,7 @@ func (c Change) checkAdoption(ctx context.Context, roll rolling.Roll) error {
 	return nil
 }
 
-// unadopted returns the reachable machines that still have an original server, and those where it is stopped. Both
+// unadopted returns the reachable machines that still have an original server, and the subset whose server is stopped. Both
 // include a machine on which an update was killed between disabling that server and enabling weir's.
 func (c Change) unadopted(ctx context.Context, d kafka.Declaration) (pending, stopped []string, err error) {
 	states, err := kafka.States(d.Spec)

@@ -291,7 +291,7 @@ func (l Resource[A, C, S]) AppliedArgs(s *S) ([]*A, error) {
 }
 
 // encodeArgs converts the arguments to their stored form, dropping duplicates and the computed input
-// "machines". The last arguments stay last, because they are those of the last update that finished.
+// "machines". The last arguments stay last, because they belong to the last update that finished.
 func encodeArgs[A any, C interface {
 	*A
 	Component
