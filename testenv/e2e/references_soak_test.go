@@ -130,7 +130,7 @@ func TestSecretReferencesAndJournal_Soak(t *testing.T) {
 		on(t, m, "echo anna:"+rotated+" | "+setPasswords)
 		t.Setenv("WEIR_TEST_SUDO", rotated)
 		wantAll(t, ops(t, 0, "exec --root -- id -un"), "root")
-		wantAll(t, ops(t, 3, "ssh ref-1 -- exit 3")+ops(t, 0, "console consumer orders --to-end")+ops(t, 0, "runs"), "--root -- id -un", "ref-1 -- exit 3", "console consumer")
+		wantAll(t, ops(t, 3, "ssh ref-1 -- exit 3")+ops(t, 0, "console consumer orders --to-end")+ops(t, 0, "runs"), "exec --stack secrefs --root -- id -un", "ssh --stack secrefs ref-1 -- exit 3", "console consumer")
 		ops(t, 0, "topic create extra --partitions 1 --yes")
 		for _, command := range []string{"exec --stack secrefs --root -- id -un", "ssh --stack secrefs ref-1 -- exit 3", "topic create --stack secrefs extra"} {
 			wantLine(t, commit, "ops "+command)
