@@ -122,11 +122,12 @@ func (c reassignCluster) followsCatchUp(t *testing.T, m testenv.Machine) {
 	c.run(t, 0, "up --yes --no-verify")
 }
 
-// reportsLogRecovery suspends a broker while it recovers its logs after a crash.
+// reportsLogRecovery suspends a broker while it recovers its logs after a crash, once it has read the 16 MiB that weir can measure.
 func (c reassignCluster) reportsLogRecovery(t *testing.T, m testenv.Machine) {
 	on(t, m, `systemctl kill --signal=KILL weir-kafka.service; systemctl restart weir-kafka.service
 pid=$(systemctl show --property=MainPID --value weir-kafka.service)
 timeout 120 sh -c "until grep -qs '^log-rec' /proc/$pid/task/*/comm; do sleep 0.02; done"
+timeout 120 runuser -u weir-kafka -- sh -c "until read -r _ n </proc/$pid/io && [ \$n -ge 16777216 ]; do sleep 0.005; done"
 kill -STOP "$pid"`)
-	wantAll(t, c.run(t, 1, "roll --only k-1 --timeout 40s --yes"), "no progress for 40s: log recovery of broker 3 on k-3: ", "B so far") // it may be suspended before its first 16 MiB
+	wantAll(t, c.run(t, 1, "roll --only k-1 --timeout 40s --yes"), "no progress for 40s: log recovery of broker 3 on k-3: ", "MiB so far")
 }
