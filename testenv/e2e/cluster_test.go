@@ -9,7 +9,7 @@ import (
 
 func testUp_SecondRunChangesNothing(t *testing.T) {
 	p := cluster(t)
-	p.mustOps(t, 0, "verify", "--stack", stackName)
+	p.mustOps(t, 0, "verify", "--stack", stackName, "--slow", busyHost)
 	r := p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
 	wantAll(t, r.stdout, "no changes, checked in", "popular pages       "+pageAddress+"\n")
 	// With -Xshare:on, Java fails if the class data sharing archive does not match. The machines share the

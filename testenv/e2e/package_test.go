@@ -28,7 +28,7 @@ func testPackage_WorksWithoutCheckout(t *testing.T) {
 	d := newWorkstation(t, tempMachine(t, 41))
 	brokers := []testenv.Machine{tempMachine(t, 42), tempMachine(t, 43), tempMachine(t, 44)}
 	first := buildPackages(t, "", "tar.gz deb rpm")
-	const in = "cd /root/our/kafka && export NO_COLOR=1 WEIR_FETCHED=/srv/fetched && "
+	const in = "cd /root/our/kafka && export NO_COLOR=1 WEIR_FETCHED=/srv/fetched WEIR_SLOW=" + busyHost + " && "
 	step(t, "install the package", func(t *testing.T) {
 		d.install(t, first)
 		built := newTestProject(t).mustOps(t, 0, "version", "--short").stdout

@@ -102,7 +102,7 @@ func testPreview_MatchesUp(t *testing.T) {
 			}
 		})
 	}
-	p.mustOps(t, 0, "verify", "--stack", stackName)
+	p.mustOps(t, 0, "verify", "--stack", stackName, "--slow", busyHost)
 }
 
 // decode runs an ops command with -o json and unmarshals its output.

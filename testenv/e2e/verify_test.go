@@ -160,7 +160,7 @@ func (p project) staysHealthy(t *testing.T, runs int) {
 	began := time.Now().Unix()
 	for i := range runs {
 		began := time.Now()
-		r := p.mustOps(t, 0, "verify", "--stack", stackName, "-o", "wide")
+		r := p.mustOps(t, 0, "verify", "--stack", stackName, "-o", "wide", "--slow", busyHost)
 		t.Logf("run %d of %d: healthy in %s", i+1, runs, time.Since(began).Round(time.Millisecond))
 		if i == 0 {
 			// Each run must clean up everything except its topic.
