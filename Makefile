@@ -12,6 +12,8 @@ SYSTEMS ?=
 SUITES := cluster procedures adopt package machines secured kraft component pulumi connect monitoring backup testenv hdfs testcluster browser spark
 SUITE  ?= $(SUITES)
 SCENARIO ?=
+# A time in seconds since the epoch. If it is set, suites that have not started by then are skipped and listed.
+START_BY ?=
 ARCHS := amd64 arm64
 JOBS  := ./jobs/cmd/...
 SPARK_JOB := bin/jobs/weir-popularity-spark.jar
@@ -174,9 +176,12 @@ e2e: SETUP = --tests $(if $(call selected,cluster adopt package machines compone
   $(if $(call selected,cluster monitoring browser),--browser) \
   $(if $(unknown),$(error unknown suite "$(unknown)"; `make suites` lists the suites))
 e2e: setup prepare $(if $(call selected,package spark),spark) ## run the end-to-end suites (SUITE=secured selects suites; SCENARIO=KRaft_Lifecycle selects scenarios)
+	@mkdir -p bin/times && : >$(SKIPPED)
 	@$(MAKE) --keep-going --jobs=2 concurrent-suites; status=$$?; \
 	  $(MAKE) solo-suites || status=$$?; \
-	  $(call slowest,$(SUITE:%=suite-%)); exit $$status
+	  $(call slowest,$(SUITE:%=suite-%)); \
+	  test ! -s $(SKIPPED) || echo "warning: some suites were SKIPPED for lack of time; run: make e2e SUITE='$$(xargs <$(SKIPPED))'"; \
+	  exit $$status
 	@grep -h '"Test":' $(SUITE:%=bin/times/suite-%.json) | grep -qvi $(SUITE:%=-e '"Test":"Test%"') || \
 	  { echo 'no scenario matches SCENARIO; testenv/e2e/suites_test.go lists the scenarios' >&2; exit 1; }
 
@@ -189,6 +194,13 @@ solo-suites: $(patsubst %,suite-%,$(filter spark,$(SUITE))) ; @:
 bin/e2e.test:
 	go test -c $(QUICK) -o $@ ./testenv/e2e
 
+# start begins the command line of a suite. The two longest suites start first, and are never skipped.
+SKIPPED := bin/times/skipped
+start = if [ -n "$(START_BY)" ] && [ "$$(date +%s)" -gt "$(START_BY)" ]; then \
+  echo "SKIP suite $(@:suite-%=%): out of time"; echo $(@:suite-%=%) >>$(SKIPPED); : >bin/times/$@.json; exit; fi; \
+  echo "starting suite $(@:suite-%=%)";
+suite-cluster suite-procedures: override START_BY :=
+
 # Each process locks and cleans up its stacks, so every suite has its own, and also its own subnet if it uses bare machines.
 suite-%: E2E_STACK = e2e-$*
 suite-cluster: E2E_STACK := e2e
@@ -198,8 +210,7 @@ suite-package: export WEIR_E2E_BARE_SUBNET := 172.30.76.0/24
 suite-connect: export WEIR_E2E_BARE_SUBNET := 172.30.120.0/24
 suite-machines: export WEIR_E2E_BARE_SUBNET := 172.30.79.0/24
 suite-%: bin/e2e.test
-	@echo "starting suite $*"
-	@WEIR_E2E_STACK=$(E2E_STACK) WEIR_E2E_BARE=e2e-$*-bare $(GOTEST) --format testname --raw-command -- \
+	@$(start) WEIR_E2E_STACK=$(E2E_STACK) WEIR_E2E_BARE=e2e-$*-bare $(GOTEST) --format testname --raw-command -- \
 	  go -C testenv/e2e tool test2json -t -p e2e ../../bin/e2e.test -test.v=test2json -test.timeout 60m -test.run '(?i)^Test$*$$/($(SCENARIO))'
 
 # These suites consist of other packages' tests, which need containers, the Pulumi CLI or Chromium.
@@ -208,8 +219,7 @@ suite-pulumi: TESTS = -run '($(SCENARIO)).*_WithPulumi$$' $(call packages,^func 
 suite-browser: TESTS = -run '($(SCENARIO)).*_WithChromium$$' $(call packages,^func Test.*_WithChromium)
 suite-testenv suite-pulumi suite-browser: $(if $(filter-out testenv pulumi browser,$(SUITE)),bin/e2e.test)
 suite-testenv suite-pulumi suite-browser:
-	@echo "starting suite $(@:suite-%=%)"
-	@$(GOTEST) --format testname -- $(QUICK) -timeout 20m -count 1 $(TESTS)
+	@$(start) $(GOTEST) --format testname -- $(QUICK) -timeout 20m -count 1 $(TESTS)
 
 PREFIX ?= /usr/local
 # Expand a leading ~/, because some shells do not expand it in an argument such as PREFIX=~/.local.
