@@ -40,9 +40,8 @@ func (s sample) read(t *testing.T) string {
 	return text
 }
 
-// varying matches the parts that differ between runs: a cluster id, the cause of the longest pause, and any word with a
-// digit, with its unit.
-var varying = regexp.MustCompile(`cluster id \S+|\(db-\d: .*\)$|\S*\d\S*( (ms|s|min|[kKMG]?i?B)\b)?`)
+// varying matches the parts that differ between runs: a cluster id, and any word with a digit, with its unit.
+var varying = regexp.MustCompile(`cluster id \S+|\S*\d\S*( (ms|s|min|[kKMG]?i?B)\b)?`)
 
 // shape returns a line without its alignment and its varying parts.
 func shape(line string) string {
@@ -59,12 +58,12 @@ func unmatched(a, b string) []string {
 }
 
 func TestUnmatched(t *testing.T) {
-	const shown = "db-1  up   1.5 GiB free\nreceipt: 412 sent, longest pause 0.35 s (db-2: restart)"
+	const shown = "db-1  up   1.5 GiB free\nreceipt: 412 sent, longest pause 0.35 s"
 	for _, c := range []struct {
 		name, output string
 		want         int
 	}{
-		{"other figures", "receipt: 97 sent, longest pause 1.20 s (db-3: wait)\ndb-3 up 900 MiB free", 0},
+		{"other figures", "receipt: 97 sent, longest pause 1.20 s\ndb-3 up 900 MiB free", 0},
 		{"a reworded line", "db-1  running   1.5 GiB free\nreceipt: 412 sent, longest pause 0.35 s", 1},
 		{"no output", "", 2},
 	} {

@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"image"
@@ -87,6 +88,10 @@ func (s sample) check(t *testing.T, output string) {
 	before, shown, after := s.split(t)
 	if *update {
 		write(t, s.page, before+output+after)
+	} else if s == receipt {
+		if err := errors.Join(checkReceipt(shown), checkReceipt(output)); err != nil {
+			t.Error(err)
+		}
 	} else if stale := unmatched(shown, output); len(stale) > 0 {
 		t.Errorf("the sample %q has lines that ops does not print; run `make samples`:\n%s", s.name, strings.Join(stale, "\n"))
 	}
