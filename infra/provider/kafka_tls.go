@@ -108,8 +108,12 @@ func (k *KafkaArgs) pki() pki.Cluster {
 
 func (e *Env) certifyKafka(ctx context.Context, k, was *KafkaArgs) error {
 	k.Security.keepOpen(was)
-	if k.Security != nil && was.Security == nil && was.TLS != nil && was.change(ctx, e).PortsAreClosed(ctx) {
-		k.Security.Open = nil
+	if k.Security != nil && was.Security == nil && was.TLS != nil {
+		if closed, err := was.change(ctx, e).PortsAreClosed(ctx); err != nil {
+			return err
+		} else if closed {
+			k.Security.Open = nil
+		}
 	}
 	c, err := pki.Certify(ctx, pki.Change{
 		Now: k.pki(), Was: was.pki(), Unreachable: was.UnreachableMachines(), Phase: e.CAPhase, Renew: e.Renew, Root: e.root(), Time: time.Now(),

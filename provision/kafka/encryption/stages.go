@@ -2,6 +2,7 @@ package encryption
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/IBM/sarama"
@@ -100,11 +101,15 @@ func (e Encryption) installed(ctx context.Context, name, file string) map[string
 	return settings
 }
 
-// PortsAreClosed reports whether there are brokers' files to read, and all of them reject unauthenticated clients.
-func (e Encryption) PortsAreClosed(ctx context.Context) bool {
+// PortsAreClosed reports whether there are brokers' files to read, and all of them reject unauthenticated clients. It fails
+// if ctx ends before it has read a file, because a slow machine can still be changed afterward.
+func (e Encryption) PortsAreClosed(ctx context.Context) (bool, error) {
 	names := parallel.Map(e.Spec.Brokers, func(b kafka.Broker) string {
 		return e.installed(ctx, b.Machine, e.Spec.ConfigFile())[listener.ControllerNamesKey]
 	})
 	names = slices.DeleteFunc(names, func(one string) bool { return one == "" })
-	return slices.Equal(slices.Compact(names), controllerListeners()[len(order):])
+	if len(names) == 0 && ctx.Err() != nil {
+		return false, fmt.Errorf("cannot determine whether the brokers already require authentication: %w", context.Cause(ctx))
+	}
+	return slices.Equal(slices.Compact(names), controllerListeners()[len(order):]), nil
 }

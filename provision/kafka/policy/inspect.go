@@ -117,7 +117,7 @@ func (c Change) MayClosePorts(ctx context.Context) bool {
 
 // PortsAreClosed reports whether the brokers require authentication, whatever the declaration says. An update that removes
 // kafka.security can end before it has changed a broker, and reverting it must not open the plaintext ports.
-func (c Change) PortsAreClosed(ctx context.Context) bool {
+func (c Change) PortsAreClosed(ctx context.Context) (bool, error) {
 	ctx, cancel := admins.LimitDescribe(ctx)
 	defer cancel()
 	return encryption.Encryption{Spec: c.Spec, Roll: rolling.Roll{Disks: c.disks()}}.PortsAreClosed(ctx)
