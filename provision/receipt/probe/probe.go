@@ -54,7 +54,7 @@ type Probe struct {
 	Leaving []string
 	// Disabled disables the canary. The probe then only deletes topics left behind by killed runs.
 	Disabled bool
-	// Warn is called with the reason if there will be no receipt. The change continues.
+	// Warn is called with the reason if there will be no receipt, for this run or for a killed one. The change continues.
 	Warn func(string)
 
 	begun  bool

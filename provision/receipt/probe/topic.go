@@ -144,5 +144,8 @@ func (p *Probe) Clear(ctx context.Context) (cluster.View, error) {
 	if len(names) == 0 {
 		return v, nil
 	}
+	if p.Warn != nil {
+		p.Warn("deleting the canary topic that an earlier run left behind; this run's receipt does not cover that run")
+	}
 	return v, p.remove(ctx, names...)
 }
