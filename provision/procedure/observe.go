@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"weir/provision/broker"
 	"weir/provision/inventory"
@@ -169,7 +170,8 @@ func (f Facts) updating() (all []Unfinished) {
 	case len(f.Update.Deferred) > 0:
 		all = []Unfinished{{Update, "last update", rest, next}}
 	default:
-		all = []Unfinished{{Update, "last update", append(rest, "apply the remaining changes"), next}}
+		preview := strings.Replace(f.Up, " up", " preview", 1)
+		all = []Unfinished{{Update, "last update", append(rest, "apply the remaining changes, which "+preview+" lists by machine"), next}}
 	}
 	if len(f.Update.Deferred) > 0 {
 		last := &all[len(all)-1]

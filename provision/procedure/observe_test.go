@@ -51,7 +51,7 @@ func TestObserve(t *testing.T) {
 	}{
 		{"healthy", Facts{Applied: combined(), Quorum: old}, nil, ""},
 		{"no Kafka", Facts{}, nil, ""},
-		{"unknown update", interrupted(old), []Kind{Update}, "the last update has not finished; remaining steps:\n  1. apply the remaining changes\nhint: to finish it, run `ops up`"},
+		{"unknown update", interrupted(old), []Kind{Update}, "the last update has not finished; remaining steps:\n  1. apply the remaining changes, which `ops preview` lists by machine\nhint: to finish it, run `ops up`"},
 		{"changed setting", interrupted(old, same, same), []Kind{Update}, "1. apply the remaining changes"},
 		{"role change before the controller joins", interrupted(old, edited(dedicated)), []Kind{RoleChange}, "1. add the controllers on m4 to the quorum"},
 		{"role change after it joins", interrupted(quorum(0, 1, 2, 3005), edited(dedicated)), []Kind{RoleChange},

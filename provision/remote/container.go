@@ -26,15 +26,15 @@ func Unpause(machine string) string {
 	return "resume it with: docker unpause $(docker ps -q -f " + Quote("name=-"+machine+"$") + ")"
 }
 
-// hint returns the suggested next step.
+// hint returns the suggested next step. It is a statement, because ops up prints it too.
 func (e *NoContainerError) hint(machine string) string {
 	if e.State == "paused" {
 		return Unpause(machine)
 	}
 	if e.State == "stopped" {
-		return "to start it, run `ops up`"
+		return "`ops up` starts it"
 	}
-	return "to create and start it, run `ops up`"
+	return "`ops up` creates and starts it"
 }
 
 // WithContainerCheck wraps d so that [Direct] checks whether a container is running before dialing it. state returns a

@@ -194,6 +194,8 @@ func (a commands) containers(ctx context.Context, r *doctor.Report, config stack
 			return ""
 		case state == "paused":
 			return "the container is paused; " + remote.Unpause(machine)
+		case state == "stopped":
+			return "the container is stopped; to start it, run `ops up`"
 		}
 		return "the container is " + state + "; to create and start it, run `ops up --stack " + a.Stack + "`"
 	}

@@ -49,10 +49,18 @@ func summary(ctx context.Context, d descriptor.Deployed) string {
 		if found.Error == "" {
 			found.Unreachable = nil // the other server may still be starting
 			found.ExporterDown = d.Failing(ctx, s, inventory.ExporterService)
-			return found.String()
+			return found.afterUpdate()
 		}
 		if timeout.Pause(ctx, prometheusStart/20) != nil {
 			return found.String()
 		}
 	}
+}
+
+// afterUpdate is like String, and explains why alerts can fire although the update has repaired their cause.
+func (m Status) afterUpdate() string {
+	if len(m.Firing) == 0 {
+		return m.String()
+	}
+	return m.String() + " (alerts can take a few minutes to resolve after a repair; `ops status` lists them)"
 }

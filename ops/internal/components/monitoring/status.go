@@ -125,9 +125,13 @@ func (m Status) Table(style table.Style) *table.Table {
 		return nil
 	}
 	t := &table.Table{Style: style}
-	t.Head("ALERT", "SEVERITY", "DESCRIPTION", "NEXT STEP", "RUNBOOK")
+	// The command is last, because it grows when the stack is added to it, after the columns are aligned.
+	t.Head("ALERT", "SEVERITY", "DESCRIPTION", "RUNBOOK", "NEXT STEP")
 	for _, f := range m.Firing {
-		t.BadRow(f.Name, f.Severity, f.Means, f.Next, f.Runbook)
+		if f.Next == "`ops status`" { // the reader has just run it
+			f.Next = "`ops doctor`"
+		}
+		t.BadRow(f.Name, f.Severity, f.Means, f.Runbook, f.Next)
 	}
 	return t
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"weir/ops/internal/ui/table"
 )
 
 // prometheus starts a server on which the watchdog fires, and BrokerDown for the given machines. Each server
@@ -56,5 +57,17 @@ func TestQuery_Pair(t *testing.T) {
 				t.Errorf("got %q from %s with %q; want %q from %s with %q", got, got.Prometheus, firing, c.summary, c.servers[c.shown].address, c.firing)
 			}
 		})
+	}
+}
+
+func TestStatus_ExplainsFiringAlerts(t *testing.T) {
+	m := query(t.Context(), &net.Dialer{}, []server{prometheus(t, "a", "x")})
+	if got := m.afterUpdate(); !strings.Contains(got, "1 firing") || !strings.Contains(got, "to resolve after a repair") {
+		t.Errorf("got the summary %q, want the count and an explanation", got)
+	}
+	m.Firing[0].Next = "`ops status`"
+	var out strings.Builder
+	if _, err := m.Table(table.Style{}).WriteTo(&out); err != nil || !strings.HasSuffix(out.String(), "`ops doctor`\n") {
+		t.Errorf("got %v and\n%swant ops doctor in the last column", err, &out)
 	}
 }

@@ -156,7 +156,7 @@ func (b *Broker) service(machines []status.Machine) {
 			continue
 		}
 		if !m.Reachable {
-			b.Problems = append(b.Problems, fmt.Sprintf("machine %s is unreachable: %s", m.Name, m.Error))
+			b.Problems = append(b.Problems, fmt.Sprintf("machine %s is unreachable: %s", m.Name, m.Cause()))
 		}
 		for _, one := range m.Services {
 			if one.Component == kafka.Component {

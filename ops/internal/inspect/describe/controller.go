@@ -87,7 +87,7 @@ func controllerOf(found status.Status, machine string, port int, dir string) Con
 			}
 		}
 		if !m.Reachable {
-			c.Problems = append(c.Problems, fmt.Sprintf("machine %s is unreachable: %s", m.Name, m.Error))
+			c.Problems = append(c.Problems, fmt.Sprintf("machine %s is unreachable: %s", m.Name, m.Cause()))
 		}
 	}
 	if !c.Works && len(c.Problems) == 0 {

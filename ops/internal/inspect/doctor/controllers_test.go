@@ -8,6 +8,7 @@ import (
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
+	"weir/provision/inventory"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/remote"
 )
@@ -86,5 +87,22 @@ func TestReport_FullDiskOverridesNetworkAdvice(t *testing.T) {
 		if f.State != Bad || !strings.Contains(f.Fix, freeDiskFirst) || strings.Contains(f.Fix, "ops verify") {
 			t.Errorf("got %+v, want only the advice to free the disk", f)
 		}
+	}
+}
+
+func TestCluster_NamesMissingBrokers(t *testing.T) {
+	n := kafkatest.NewNetwork(t, kafkatest.Leader, kafkatest.Follower, kafkatest.Follower)
+	n.Cluster.Machines = append(n.Cluster.Machines, inventory.Machine{Name: "m3", Address: "m3.invalid"})
+	n.Cluster.Kafka.Brokers["m3"] = 3
+	noSSH := func(context.Context, remote.Host) (connection.Connection, error) { return nil, os.ErrDeadlineExceeded }
+	s, err := connection.Open(t.Context(), n.Cluster, connection.Options{Direct: n, Connect: noSSH})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	var r Report
+	r.Cluster(t.Context(), s)
+	if got, want := r.Findings[0], "3 of 4 responding; no broker on m3"; got.State != Advice || got.Found != want {
+		t.Errorf("got %+v, want the advice %q", got, want)
 	}
 }

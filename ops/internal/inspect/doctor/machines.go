@@ -18,6 +18,7 @@ import (
 	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/parallel"
+	"weir/provision/phrase"
 	"weir/provision/remote"
 	"weir/provision/timeout"
 	"weir/provision/unit"
@@ -137,12 +138,27 @@ func (r *Report) Cluster(ctx context.Context, s *connection.Session) {
 	case err != nil:
 		r.add("cluster", "brokers", Bad, hint.Message(err), "check which services are running with `ops status`, then look for errors with `ops logs`")
 	default:
-		found := "responding"
-		if id != "" { // brokers before 0.10.1 have no cluster ID
-			found += "; cluster id " + id
-		}
-		r.add("cluster", "brokers", OK, found, "")
+		r.brokers(ctx, s, id)
 		r.controllers(ctx, s)
+	}
+}
+
+// brokers reports that the cluster responds, and which brokers it lacks. The checks of the machines and the services
+// report the cause of a missing broker.
+func (r *Report) brokers(ctx context.Context, s *connection.Session, id string) {
+	found := "responding"
+	if id != "" { // brokers before 0.10.1 have no cluster ID
+		found += "; cluster id " + id
+	}
+	switch missing, err := s.MissingBrokers(ctx); {
+	case err != nil:
+		r.Advise("cluster", "brokers", found+"; cannot list the brokers: "+hint.Message(err), "run `ops status`")
+	case len(missing) > 0:
+		all := len(s.Cluster.Kafka.Brokers)
+		r.Advise("cluster", "brokers", fmt.Sprintf("%d of %d %s; no broker on %s", all-len(missing), all, found, phrase.List(missing)),
+			"to see the affected topics, run `ops status`")
+	default:
+		r.add("cluster", "brokers", OK, found, "")
 	}
 }
 

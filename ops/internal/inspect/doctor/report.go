@@ -130,10 +130,13 @@ func Write(w io.Writer, r Report, style table.Style) error {
 			fmt.Fprintf(&out, "%s %s: %s\n", f.Part, f.Subject, table.Clean(f.Fix))
 		}
 	}
-	if bad == 0 {
-		out.WriteString("no problems found\n")
-	} else {
+	switch {
+	case bad > 0:
 		fmt.Fprintf(&out, "%s found; apply the fixes in the order listed\n", phrase.Count(bad, "problem"))
+	case slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Part == "stack" && f.Subject == "run" }):
+		out.WriteString("no check failed, but a change has not finished; see above\n")
+	default:
+		out.WriteString("no problems found\n")
 	}
 	_, err := io.WriteString(w, out.String())
 	return err

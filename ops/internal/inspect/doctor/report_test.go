@@ -177,3 +177,12 @@ func TestWrite_PrintsRepeatedFixOnce(t *testing.T) {
 		t.Errorf("got %v, want one fix:\n%s", err, &out)
 	}
 }
+
+func TestWrite_EndsWithUnfinishedChange(t *testing.T) {
+	var r Report
+	r.Unfinished(procedure.Observe(procedure.Facts{Update: &procedure.Attempt{}}))
+	var out strings.Builder
+	if err := Write(&out, r, table.Style{}); err != nil || !strings.HasSuffix(out.String(), "a change has not finished; see above\n") {
+		t.Errorf("got %v and\n%s", err, &out)
+	}
+}

@@ -212,3 +212,6 @@ func (q probe) script() string {
 	b.WriteString("echo end\n")
 	return b.String()
 }
+
+// Cause returns Error for a message that already calls the machine unreachable.
+func (m Machine) Cause() string { return strings.Replace(m.Error, ": unreachable: ", ": ", 1) }

@@ -343,3 +343,14 @@ func TestTopicBlock_CollapsesManyTopics(t *testing.T) {
 		}
 	}
 }
+
+func TestMachineBlock_SaysUnreachableOnce(t *testing.T) {
+	err := &remote.ConnectError{Machine: "a", Address: "a:22", Err: &remote.UnreachableError{Err: remote.ErrNoNetwork}}
+	var out strings.Builder
+	if _, err := machineBlock(Status{Machines: []Machine{{Name: "a", Error: err.Error()}}}, table.Style{}).WriteTo(&out); err != nil {
+		t.Fatal(err)
+	}
+	if strings.Count(out.String(), "unreachable") != 1 || !strings.Contains(out.String(), remote.ErrNoNetwork.Error()) {
+		t.Errorf("got\n%s", &out)
+	}
+}
