@@ -152,7 +152,7 @@ func (c batchesCluster) resumesUp(t *testing.T) {
 	check(t, c.killAll())
 	<-up.done
 	wantAll(t, up.output(), "restarts weir-kafka.service on k-1, k-2, then k-3, k-4")
-	c.run(t, 0, "up --yes --no-verify")
+	wantAll(t, c.run(t, 0, "up --yes --no-verify"), "this run's receipt does not cover that run")
 	c.wantReceipt(t, c.stack)
 	for i, pid := range c.pids(t) {
 		if restarted := pid != before[i]; restarted != (i < 4) {
