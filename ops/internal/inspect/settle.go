@@ -35,7 +35,8 @@ func SettleTimeout(c inventory.Cluster) time.Duration {
 }
 
 // VerifySettled verifies a cluster after an up and prints the report. It elects preferred leaders and retries
-// failed checks until they pass or wait has elapsed. A cluster whose servers are still starting always gets its [SettleTimeout].
+// failed checks until they pass or wait has elapsed. A cluster whose servers are still starting, or whose checks merely
+// timed out, always gets its [SettleTimeout].
 func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, wait time.Duration) (report.Report, error) {
 	session, err := connection.Open(ctx, cluster, a.Connection())
 	if err != nil {
@@ -45,7 +46,7 @@ func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, w
 	end := time.Now().Add(timeout.Scaled(ctx, wait))
 	crashes := &verify.CrashHistory{}
 	found := verify.Run(ctx, session, verify.Options{Crashes: crashes})
-	if wait == 0 && found.MayRecover() && isStarting(status.Collect(ctx, session)) {
+	if wait == 0 && (found.TimedOut() || found.MayRecover() && isStarting(status.Collect(ctx, session))) {
 		end = time.Now().Add(timeout.Scaled(ctx, SettleTimeout(cluster)))
 	}
 	var announced []string
