@@ -14,10 +14,20 @@ const (
 	timeUnit = 100 * time.Millisecond
 )
 
+// stopping is the status of a switch that had to pass a gate, because it interrupts a server.
+const stopping = "stopping the service (a shutdown can take minutes)"
+
+// IsMilestone reports whether a status of [Display] marks the start or the end of a server's downtime. It takes text,
+// because statuses pass through the Pulumi engine.
+func IsMilestone(status string) bool {
+	return strings.HasPrefix(status, stopping) || strings.HasPrefix(status, string(After)+" [")
+}
+
 // Display returns an observer that describes events to the user. status receives the current activity, which replaces
 // the previous one, and line receives text that stays visible. The machine is empty for a cluster-wide step.
 func Display(status, line func(machine, text string)) func(Event) {
 	reported := map[string]time.Duration{} // by machine, because several can be booting
+	gated := map[string]bool{}
 	return func(e Event) {
 		batch := "" // a status replaces those of the batch's other machines, so it names them
 		if len(e.Batch) > 0 {
@@ -29,7 +39,12 @@ func Display(status, line func(machine, text string)) func(Event) {
 			if e.Step == Switch && len(e.Batch) > 0 && e.Machine == e.Batch[0] {
 				line("", "next batch: "+strings.Join(e.Batch, ", "))
 			}
-			status(e.Machine, e.Step.ProgressMessage()+batch)
+			text := e.Step.ProgressMessage()
+			if e.Step == Switch && gated[e.Machine] {
+				text = stopping
+			}
+			gated[e.Machine] = e.Step == Before
+			status(e.Machine, text+batch)
 		case Waiting:
 			show := status
 			if last := reported[e.Machine]; e.Took < last || e.Took-last > lineInterval { // a reboot has no Started event

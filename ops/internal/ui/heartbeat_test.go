@@ -2,6 +2,7 @@ package ui_test
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 
 	"weir/ops/internal/ui"
 	"weir/provision/phrase"
+	"weir/provision/rollout"
 )
 
 // While a run is waiting, the heartbeat shows the reason for the wait instead of the previous step.
@@ -108,6 +110,28 @@ func TestBeat_ShowsChangingFiguresEvery30Seconds(t *testing.T) {
 `
 		if stderr.String() != want {
 			t.Errorf("got:\n%s\nwant:\n%s", stderr.String(), want)
+		}
+	})
+}
+
+func TestBeat_LogShowsEachRestartImmediatelyAndOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var stderr bytes.Buffer
+		p := (&ui.Console{Err: &stderr, Now: time.Now}).NewProgress()
+		end := p.StartHeartbeat("checking")
+		takes := func(d time.Duration) func(context.Context, string) error {
+			return func(context.Context, string) error { time.Sleep(d); return nil }
+		}
+		err := rollout.Run(t.Context(), rollout.Rollout{
+			Running: []string{"m1"}, Before: takes(time.Second), Switch: takes(6 * time.Second), After: takes(2 * time.Second),
+			Observe: rollout.Display(p.RecordActivity, p.Step),
+		})
+		end()
+		const want = `   1.0s m1                   stopping the service (a shutdown can take minutes)
+   9.0s m1                   wait until it is back [2s]
+`
+		if err != nil || stderr.String() != want {
+			t.Errorf("got %v and:\n%s\nwant:\n%s", err, stderr.String(), want)
 		}
 	})
 }

@@ -14,6 +14,7 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/ui/table"
 	"weir/provision/machine"
+	"weir/provision/rollout"
 )
 
 // Progress prints the engine's events as lines. Each line shows the elapsed time, the machine or resource, and
@@ -198,9 +199,13 @@ const nameWidth = 20
 // Step records a completed step, and prints it if standard error is a terminal.
 func (p *Progress) Step(who, what string) { p.step(who, what) }
 
-// RecordActivity records the current activity. It is printed only in heartbeat lines.
+// RecordActivity records the current activity. It is printed only in heartbeat lines, except that a log gets each
+// milestone immediately, so that it shows which servers were down when a run was killed.
 func (p *Progress) RecordActivity(who, what string) {
 	p.console.last.set(who, p.console.typed(what), time.Time{})
+	if !p.console.Live && rollout.IsMilestone(what) {
+		p.show(who, what)
+	}
 }
 
 func (p *Progress) step(who, what string) {
@@ -322,9 +327,14 @@ func (p *Progress) StartHeartbeat(what string) (end func()) {
 			select {
 			case <-tick.C:
 				quiet += beatEvery
-				if event := p.console.last.identity(); event != shown || quiet >= repeatEvery {
+				event := p.console.last.identity()
+				who, what := p.console.last.get(p.console.Now())
+				if event != shown && rollout.IsMilestone(what) { // RecordActivity has printed it
+					shown, quiet = event, beatEvery
+				}
+				if event != shown || quiet >= repeatEvery {
 					shown, quiet = event, 0
-					p.show(p.console.last.get(p.console.Now()))
+					p.show(who, what)
 				}
 			case <-done:
 				return
