@@ -155,6 +155,7 @@ func (c disksCluster) rebuildsReplacedDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	on(t, m, stopBroker+"umount /data /mnt/disk\n"+fmt.Sprintf(newDisk, "40m")+"mkdir -m 700 /data/lost+found")
+	wantAll(t, c.run(t, 10, "doctor"), "the log directory /data is empty or missing")
 	wantAll(t, c.run(t, 1, "up --yes"), "broker 3 on k-3 must replicate 57 MiB", "only 40 MiB is free in /data")
 	on(t, m, "mount -o remount,size=100m /mnt/disk")
 	c.run(t, 0, "up --yes --no-verify")

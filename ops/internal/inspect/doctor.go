@@ -84,6 +84,7 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 	} else {
 		found := status.Collect(ctx, s)
 		r.Disks(found.Full(), found.LowOnSpace()) // first, because a full disk can cause all the other problems
+		r.EmptyDirs(ctx, s, found.Machines)
 		r.Cluster(ctx, s)
 		r.CrashLoops(ctx, s, found.Machines)
 		r.Services(found.Away, found.Starting(), run != "", found.Repairable())

@@ -143,7 +143,7 @@ func (r *Report) Cluster(ctx context.Context, s *connection.Session) {
 	}
 }
 
-// brokers reports that the cluster responds, and which brokers it lacks. The checks of the machines and the services
+// brokers reports that the cluster responds, and which brokers are missing. The checks of the machines and the services
 // report the cause of a missing broker.
 func (r *Report) brokers(ctx context.Context, s *connection.Session, id string) {
 	found := "responding"

@@ -1,0 +1,6 @@
+# Prints each argument that is missing, or is a directory with nothing but lost+found.
+for dir do
+  if [ ! -e "$dir" ] || { entry=$(find "$dir/" -mindepth 1 -maxdepth 1 ! -name lost+found -print -quit) && [ -z "$entry" ]; }; then
+    printf '%s\n' "$dir"
+  fi
+done
