@@ -358,6 +358,10 @@ func (a commands) removeThrottles(ctx context.Context, dir string, run reassign.
 		run.OnResult(fmt.Sprintf("%s: %s", t, table.Clean(t.Value)))
 	}
 	return a.Change(ctx, k, "remove "+phrase.Count(len(all), "throttle"), func() error {
-		return reassign.Remove(ctx, run.Session, all)
+		if err := reassign.Remove(ctx, run.Session, all); err != nil {
+			return err
+		}
+		run.OnResult("removed " + phrase.Count(len(all), "throttle"))
+		return nil
 	})
 }

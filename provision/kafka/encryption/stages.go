@@ -102,7 +102,7 @@ func (e Encryption) installed(ctx context.Context, name, file string) map[string
 }
 
 // PortsAreClosed reports whether there are brokers' files to read, and all of them reject unauthenticated clients. It fails
-// if ctx ends before it has read a file, because a slow machine can still be changed afterward.
+// if ctx expires before it has read a file, because a slow machine can still be changed afterward.
 func (e Encryption) PortsAreClosed(ctx context.Context) (bool, error) {
 	names := parallel.Map(e.Spec.Brokers, func(b kafka.Broker) string {
 		return e.installed(ctx, b.Machine, e.Spec.ConfigFile())[listener.ControllerNamesKey]

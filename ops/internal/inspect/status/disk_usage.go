@@ -58,7 +58,7 @@ func (b Broker) data() string {
 	default:
 		return "-"
 	}
-	return fmt.Sprintf("%s, %.0f %%", table.Bytes(b.DataBytes), 100*float64(b.DataBytes)/float64(b.DiskBytes))
+	return fmt.Sprintf("%s, %.0f%% of disk", table.Bytes(b.DataBytes), 100*float64(b.DataBytes)/float64(b.DiskBytes))
 }
 
 // fullIn formats the time until the broker's disks are full.

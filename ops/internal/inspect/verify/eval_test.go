@@ -458,6 +458,13 @@ func TestEvalTopics(t *testing.T) {
 	}
 }
 
+func TestEvalThrottles_IsNotRetried(t *testing.T) {
+	s := settings{throttled: map[string][]string{"node3": {"leader.replication.throttled.rate=1000"}}, moving: map[string][]int32{}}
+	if got := evalThrottles(article(), s); len(got) != 1 || !got[0].Persistent {
+		t.Errorf("got %+v, want one persistent finding", got)
+	}
+}
+
 func TestEvalClocks_ComparesWithMedian(t *testing.T) {
 	at := func(machine, name string, skew, uncertainty time.Duration) clockSample {
 		return clockSample{machine, name, observe.Offset{Min: skew - uncertainty, Max: skew + uncertainty, Known: true}}

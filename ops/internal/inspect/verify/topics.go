@@ -220,7 +220,7 @@ func evalThrottles(c inventory.Cluster, s settings) (f []report.Finding) {
 		}
 		f = append(f, report.Finding{
 			Machine: machines, Found: fmt.Sprintf("%s has a leftover throttle: %s", of, setting),
-			Expected: expected, Next: "`ops topic reassign --remove-throttles`",
+			Expected: expected, Next: "`ops topic reassign --remove-throttles`", Persistent: true,
 		})
 	}
 	for _, topic := range slices.Sorted(maps.Keys(s.topics)) {
