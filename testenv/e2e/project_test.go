@@ -118,7 +118,7 @@ func (p project) environ() []string {
 // role change or a security switch needs several.
 const opsTimeout = 20 * time.Minute
 
-// busyHost is the timeout factor for a full health check, which starts several JVMs while another suite uses the same CPUs.
+// busyHost is the timeout factor for commands that start several JVMs or reload key stores while another suite uses the same CPUs.
 const busyHost = "3"
 
 // ops runs bin/ops to completion. A non-zero exit code is not an error.

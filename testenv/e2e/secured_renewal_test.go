@@ -12,7 +12,7 @@ import (
 // testRenewal renews the brokers' keys and certificates and checks that they take effect without a restart.
 func (c securedCluster) testRenewal(t *testing.T) {
 	before, ran := c.servedCerts(t), c.processes(t)
-	wantNone(t, c.mustOps(t, 0, "certificate", "--renew", "--yes", "--stack", securedStack).all(), "old certificate")
+	wantNone(t, c.mustOps(t, 0, "certificate", "--renew", "--yes", "--stack", securedStack, "--slow", busyHost).all(), "old certificate")
 	for address, certificate := range c.servedCerts(t) {
 		if certificate == before[address] {
 			t.Errorf("%s shows the same certificate as before", address)
