@@ -211,7 +211,7 @@ suite-connect: export WEIR_E2E_BARE_SUBNET := 172.30.120.0/24
 suite-machines: export WEIR_E2E_BARE_SUBNET := 172.30.79.0/24
 suite-%: bin/e2e.test
 	@$(start) WEIR_E2E_STACK=$(E2E_STACK) WEIR_E2E_BARE=e2e-$*-bare $(GOTEST) --format testname --raw-command -- \
-	  go -C testenv/e2e tool test2json -t -p e2e ../../bin/e2e.test -test.v=test2json -test.timeout 60m -test.run '(?i)^Test$*$$/($(SCENARIO))'
+	  go -C testenv/e2e tool test2json -t -p e2e ../../bin/e2e.test -test.v=test2json -test.timeout 60m -test.run '(?i)^Test$*$$/(${subst /,)/(,${SCENARIO}})'
 
 # These suites consist of other packages' tests, which need containers, the Pulumi CLI or Chromium.
 suite-testenv: TESTS = -run '$(SCENARIO)' $(shell go list ./testenv/... | grep -v '^weir/testenv/e2e')
