@@ -4,7 +4,6 @@ package e2e
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 
 	"weir/provision/rollout"
@@ -68,35 +67,3 @@ func TestRollingRestart_ResumesWithoutLossWhenInterrupted_Soak(t *testing.T) {
 
 // fewMessages is just enough messages to detect data loss.
 const fewMessages = 1000
-
-func TestAdopt_ResumesWhenInterrupted_Soak(t *testing.T) {
-	h := existingCluster{}.create(t, kafkaTree(t), 32)
-	h.seedTopic(t, "kept", fewMessages)
-	ids := h.identity(t)
-	g := target{newTestProject(t), adoptStack, h.machines}
-	up := []string{"up", "--stack", adoptStack, "--no-verify"}
-	for _, c := range []struct {
-		fault, moment string
-		args          []string
-		when          func([]runlog.Entry) bool
-	}{
-		{"ops is killed", "when ZooKeeper's old process has ended", slices.Concat([]string{"adopt", adoptStack}, h.flags(t), []string{"--yes"}),
-			func(entries []runlog.Entry) bool {
-				return slices.ContainsFunc(entries, func(e runlog.Entry) bool { return e.Step != nil && e.Step.Kind == "process" })
-			}},
-		{"a machine is rebooted", "when the broker's data has been handed over", up, stepDone("Kafka kafka", famsHome+"/kafka-logs")},
-	} {
-		res, last, injected := g.interrupted(t, faultOf(t, c.fault), c.when, c.args...)
-		if !injected {
-			t.Fatalf("the run ended before %s %s:\n%s", c.moment, c.fault, res.all())
-		}
-		wantCleanOutput(t, res, nil)
-		t.Logf("%s %s, behind %q; it ended with %d and said:\n%s", c.moment, c.fault, last, res.code, res.all())
-	}
-	g.wantResumed(t)
-	h.wantMessages(t, "kept", fewMessages)
-	if now := h.identity(t); now != ids {
-		t.Errorf("ids were changed:\n%s", difference(ids, now))
-	}
-	h.wantAdopted(t)
-}

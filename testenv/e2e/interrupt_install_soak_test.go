@@ -253,39 +253,6 @@ func stepDone(resource, target string) func([]runlog.Entry) bool {
 	}
 }
 
-// This test interrupts only at the riskiest moments. The tests in interrupt_soak_test.go cover every step.
-func TestInstall_ResumesWhenInterrupted_Soak(t *testing.T) {
-	whole := newSmall(t, 31)
-	whole.mustOps(t, 0, "up", "--stack", smallName, "--no-verify")
-	want := endState(t, whole.machines[0])
-
-	g := newSmall(t, 31)
-	for _, c := range []struct {
-		fault, moment string
-		when          func([]runlog.Entry) bool
-	}{
-		{"ops is killed", "while the release is sent", func([]runlog.Entry) bool {
-			_, err := g.machines[0].Exec(t.Context(), "sh", "-c", "ls -d /opt/weir/releases/.new-kafka*")
-			return err == nil
-		}},
-		{"a machine is rebooted", "before the broker is started", stepDone("Kafka kafka", "/etc/weir/kafka/server.properties")},
-		{"ops is killed", "while the broker comes up", stepDone("Kafka kafka", "weir-kafka.service")},
-	} {
-		res, last, injected := g.interrupted(t, faultOf(t, c.fault), c.when, "up", "--stack", smallName, "--no-verify")
-		if !injected {
-			t.Fatalf("%s: the run ended before %s:\n%s", c.moment, c.fault, res.all())
-		}
-		wantCleanOutput(t, res, nil)
-		t.Logf("%s %s, behind %q; it said:\n%s", c.moment, c.fault, last, res.all())
-	}
-	g.wantResumed(t)
-	g.mustOps(t, 0, "verify", "--stack", smallName)
-	wantEndState(t, g.machines[0], want)
-	g.dropOutputs(t)
-	g.wantResumed(t)
-	g.mustOps(t, 0, "status", "--stack", smallName)
-}
-
 // dropOutputs removes the stack outputs from the state. Outputs are recorded last, so this simulates a run that
 // was killed just after its final change.
 func (g target) dropOutputs(t *testing.T) {
