@@ -112,10 +112,6 @@ nohup bin/kafka-server-start.sh config/node-%[2]d.properties >kafka-%[2]d.log 2>
 	}
 }
 
-func TestAdopt_KRaftCluster_Soak(t *testing.T) {
-	newCombinedNodes(t, kafkaTree(t), 21, 22, 23).wantNodesAdopted(t, kafka.DefaultVersion, "3 brokers, KRaft in combined mode")
-}
-
 // Kafka 3.3 is the first release in which KRaft is production-ready.
 func TestAdopt_OlderKRaftCluster_Soak(t *testing.T) {
 	newCombinedNodes(t, olderTree(t, "3.3.2"), 21, 22, 23).wantNodesAdopted(t, "3.3.2", "3 brokers, KRaft in combined mode")

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"context"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -40,7 +41,7 @@ func TestBroker_LeavesClusterOnlyAfterDrain_Soak(t *testing.T) {
 	if err := p.write(stackName, fourBrokers); err != nil {
 		t.Fatal(err)
 	}
-	p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
+	wantNewBrokerFilled(t, p)
 	l := startLoad(t, "moved-away", brokers)
 	reassign(t, map[string][]int32{"moved-away": {3, 0, 1}})
 
@@ -48,7 +49,7 @@ func TestBroker_LeavesClusterOnlyAfterDrain_Soak(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := p.mustOps(t, 1, "up", "--stack", stackName, "--no-verify")
-	wantAll(t, r.all(), "cannot remove broker 3 on weir-4: it still has replicas of moved-away-0", "ops topic reassign --stack "+stackName+" --remove-broker 3")
+	wantAll(t, r.all(), "cannot remove broker 3 on weir-4: it still has replicas of ", "moved-away-0", "ops topic reassign --stack "+stackName+" --remove-broker 3")
 	if pid := mainPID(t, "weir-4", "weir-kafka.service"); pid == "0" {
 		t.Error("the broker that was refused to leave does not run any more")
 	}
@@ -66,6 +67,21 @@ func TestBroker_LeavesClusterOnlyAfterDrain_Soak(t *testing.T) {
 	}
 	r = p.mustOps(t, 1, "up", "--stack", stackName, "--no-verify")
 	wantAll(t, r.all(), "id 3 previously belonged to weir-4", "replaces: weir-4")
+}
+
+// reassignHint matches the command that verify suggests for a broker with no replicas.
+var reassignHint = regexp.MustCompile("broker 3 has no replicas of .* yet; next: `bin/ops (topic reassign [^`]*)`")
+
+// wantNewBrokerFilled adds the fourth broker, and gives it replicas with the command that verify suggests.
+func wantNewBrokerFilled(t *testing.T, p project) {
+	t.Helper()
+	r := p.mustOps(t, 0, "up", "--stack", stackName)
+	hint := reassignHint.FindStringSubmatch(r.stdout)
+	if hint == nil || strings.Contains(r.all(), "retrying checks: topics") {
+		t.Fatalf("want a healthy cluster without retries, and a command that moves replicas to broker 3; got\n%s", r.all())
+	}
+	p.mustOps(t, 0, append(strings.Fields(hint[1]), "--yes")...)
+	wantNone(t, p.mustOps(t, 0, "verify", "--stack", stackName).stdout, "no replicas of")
 }
 
 // reassign moves every partition of each topic to the given brokers and waits for the reassignment to finish.

@@ -39,7 +39,7 @@ func TestDowngrade_IncludesBrokerAddedDuringUpgrade_Soak(t *testing.T) {
 	k.up(t, "--no-verify")
 	l := startLoad(t, "meanwhile", k.brokers)
 	step(t, "rolling restart of Kafka 3", func(t *testing.T) {
-		leader := k.leader(t)
+		leader := k.leader(t, kraftStack)
 		k.mustOps(t, 0, "roll", "--stack", kraftStack, "--yes")
 		if order := k.startOrder(t); order[2] != leader {
 			t.Errorf("the brokers were restarted in the order %v, want the controllers' leader, %s, last", order, leader)

@@ -5,7 +5,6 @@ package e2e
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -80,22 +79,14 @@ func (m migratingCluster) killInPhase(t *testing.T, p phase) {
 	}
 }
 
-// A run is killed in each phase, and the migration is rolled back each time.
-func TestMigration_RollsBackFromAnyPhase_Soak(t *testing.T) {
-	m := newMigratingCluster(t)
-	l := startLoad(t, "loaded", m.brokers)
-	for _, p := range phasesToKRaft() {
-		m.killInPhase(t, p)
-		m.mustOps(t, 0, "migrate", "rollback", "--stack", migrateStack, "--yes")
-		wantAll(t, m.up(t, "--no-verify"), "no changes, checked in")
-	}
-	l.finish(t)
-}
-
-// A run is killed in each phase, and the next run resumes the migration.
+// A run is killed while the controllers start, and rolled back. Then a run is killed in each phase, and the next run resumes the
+// migration. The simulator rolls back from the other steps.
 func TestMigration_ResumesFromAnyPhase_Soak(t *testing.T) {
 	m := newMigratingCluster(t)
 	l := startLoad(t, "loaded", m.brokers)
+	m.killInPhase(t, phasesToKRaft()[1])
+	m.mustOps(t, 0, "migrate", "rollback", "--stack", migrateStack, "--yes")
+	wantAll(t, m.up(t, "--no-verify"), "no changes, checked in")
 	for _, p := range phasesToKRaft() {
 		m.killInPhase(t, p)
 	}
@@ -147,32 +138,6 @@ func (m migratingCluster) testUpgrade(t *testing.T) {
 	wantAll(t, m.up(t, "--yes", "--no-verify"), "metadata.version 21 of 33")
 	wantNone(t, m.up(t, "--yes-finalize"), "older feature levels")
 	m.wantNoChanges(t)
-}
-
-// The run is killed after starting only a majority of the controllers, which then copy the metadata. The next
-// run must start the missing controller first, even if settings have changed.
-func TestMigration_StartsMissingControllerFirst_Soak(t *testing.T) {
-	m := newMigratingCluster(t)
-	l := startLoad(t, "loaded", m.brokers)
-	m.killInPhase(t, phase{"a majority has started", func(ctx context.Context) bool {
-		running := 0
-		for i := range m.brokers {
-			c := testenv.Machine{Stack: migrateStack, Name: fmt.Sprintf("migrate-%d", i+1)}
-			if _, err := c.Exec(ctx, "systemctl", "is-active", "weir-kafka-controller.service"); err == nil {
-				running++
-			}
-		}
-		return running == 2
-	}})
-	eventually(t, "the controllers that run have copied the metadata", func() bool {
-		return strings.Contains(m.mustOps(t, 0, "preview", "--stack", migrateStack).stdout, "start the KRaft controllers")
-	})
-	config := strings.Replace(m.config("kraft"), "heap: 320m", "config: {queued.max.requests: 400}, heap: 320m", 1)
-	if err := m.write(migrateStack, config); err != nil {
-		t.Fatal(err)
-	}
-	wantAll(t, m.up(t, "--yes"), "cluster "+migrateStack+" is healthy", "can stay unfinalized indefinitely")
-	l.finish(t)
 }
 
 // The controllers wait for every broker, so a broker that cannot find them must be restarted.

@@ -138,13 +138,11 @@ func TestUp_AppliesChangesWhileMachineIsDown_Soak(t *testing.T) {
 	}
 	wantAll(t, ops(0, "up", "--yes"), "no changes, checked in")
 	wantNone(t, ops(0, "status"), "pending:")
+	t.Run("replaced machine returns", a.testReplacedMachineReturns)
 }
 
 // When the replaced machine boots again, its broker has the same ID as the replacement's.
-func TestUp_CleansUpReplacedMachineThatReturns_Soak(t *testing.T) {
-	a := newOutageCluster(t)
-	a.declare(t, "", "    topics:\n      - {name: orders, partitions: 3}\n")
-	a.ops(t, 0, "up", "--yes", "--no-verify")
+func (a outageCluster) testReplacedMachineReturns(t *testing.T) {
 	off, name, replacement := a.machines[2], outageStack+"-3", tempMachine(t, 44)
 	if err := off.Stop(t.Context()); err != nil {
 		t.Fatal(err)

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -89,7 +90,11 @@ func TestVersions_UpgradeUnderLoad_Soak(t *testing.T) {
 	wantNone(t, v.install(t, "4.1.2"), "feature levels")
 	v.wantFeatureTable(t, "4.1.2")
 	l := startLoad(t, "versions", v.brokers)
+	leader := v.leader(t, v.stack)
 	wantAll(t, v.install(t, "4.4.0"), "metadata.version 27 of 33", "downgrade by setting kafka.version to 4.1.2, 4.2.2 or 4.3.2.")
+	if order := v.startOrder(t); order[2] != leader {
+		t.Errorf("the brokers restarted in the order %v, want the quorum leader, %s, last", order, leader)
+	}
 	l.finish(t)
 
 	l = startLoad(t, "rollback", v.brokers)
@@ -99,9 +104,11 @@ func TestVersions_UpgradeUnderLoad_Soak(t *testing.T) {
 	l.finish(t)
 
 	l = startLoad(t, "finalize", v.brokers)
-	v.install(t, "4.4.0")
+	wantAll(t, v.run(t, "4.4.0", 0, "up", "--yes-finalize", "--no-verify"), "metadata.version 27 of 33", "an upgrade is never finalized in the run that installs it")
 	before := v.processes(t)
-	wantAll(t, v.run(t, "4.4.0", 0, "up", "--yes-finalize", "--no-verify"), finalized)
+	out = v.run(t, "4.4.0, raiseLevels: true", 0, "up", "--yes") // the way to finalize in a Pulumi program
+	wantAll(t, out, finalized)
+	v.wantFinalized(t, v.stack, result{stderr: out})
 	v.wantFeatureTable(t, "4.4.0")
 	wantAll(t, v.run(t, "4.1.1", 1, "up", "--yes"), "metadata.version: level 33 is finalized, but Kafka 4.1.1 supports at most 27")
 	wantAll(t, v.run(t, "4.4.99", 1, "up", "--yes"), "cannot resolve kafka 4.4.99")
@@ -139,4 +146,38 @@ func TestVersions_SecuredNode_Soak(t *testing.T) {
 			}
 		})
 	}
+}
+
+// startOrder returns the machines ordered by the most recent start time of their brokers.
+func (k kraft) startOrder(t *testing.T) []string {
+	t.Helper()
+	var all []string
+	for _, m := range k.machines {
+		at := strings.TrimSpace(on(t, m, "systemctl show --property=ExecMainStartTimestampMonotonic --value weir-kafka.service"))
+		all = append(all, fmt.Sprintf("%020s %s", at, m.Name))
+	}
+	slices.Sort(all)
+	for i, line := range all {
+		_, all[i], _ = strings.Cut(line, " ")
+	}
+	return all
+}
+
+// leader returns the machine that hosts the active controller.
+func (k kraft) leader(t *testing.T, stack string) string {
+	t.Helper()
+	var status struct {
+		Kafka struct {
+			Controller int `json:"controller"`
+		} `json:"kafka"`
+	}
+	r := k.mustOps(t, 0, "status", "--stack", stack, "-o", "json")
+	if err := json.Unmarshal([]byte(r.stdout), &status); err != nil {
+		t.Fatal(err)
+	}
+	if id := status.Kafka.Controller; id >= 0 && id < len(k.machines) {
+		return k.machines[id].Name
+	}
+	t.Fatalf("the controllers' leader is %d, want one of three", status.Kafka.Controller)
+	return ""
 }
