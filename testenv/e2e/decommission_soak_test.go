@@ -70,7 +70,7 @@ func TestBroker_LeavesClusterOnlyAfterDrain_Soak(t *testing.T) {
 }
 
 // reassignHint matches the command that verify suggests for a broker with no replicas.
-var reassignHint = regexp.MustCompile("broker 3 has no replicas of .* yet; next: `bin/ops (topic reassign [^`]*)`")
+var reassignHint = regexp.MustCompile(`broker 3 has no replicas of .* yet; next: bin/ops (topic reassign .*)`)
 
 // wantNewBrokerFilled adds the fourth broker, and gives it replicas with the command that verify suggests.
 func wantNewBrokerFilled(t *testing.T, p project) {

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/IBM/sarama"
 
@@ -181,7 +180,7 @@ func brokenDisks() []breakage {
 				upOnCleanup(t, p) // completes the run that fails in wantUpReportsFullDisk
 				const data = "/var/lib/weir/kafka"
 				undo(t, machine("weir-3"), "systemctl stop "+kafkaUnit+"; mv /root/mounts "+mount.RecordFile+"; umount "+data+"; umount /mnt; systemctl start "+kafkaUnit)
-				on(t, machine("weir-3"), "cp "+mount.RecordFile+" /root/mounts\nsystemctl stop "+kafkaUnit+"\nmount --bind "+data+" /mnt\n"+
+				on(t, machine("weir-3"), "cp "+mount.RecordFile+" /root/mounts\nsystemctl stop "+kafkaUnit+"\nmount --bind "+data+" /mnt\nmount --make-private /mnt\n"+
 					"mount -t tmpfs -o size=64m,mode=0750,uid=$(id -u weir-kafka),gid=$(id -g weir-kafka) small "+data+"\n"+
 					"cp -a --sparse=always /mnt/. "+data+"/\nsystemctl start "+kafkaUnit)
 				eventually(t, "the broker is back", func() bool { return inSync(brokers) == nil })
@@ -269,10 +268,10 @@ func brokenSettings() []breakage {
 				on(t, machine("weir-3"), "ls /usr/lib/*/faketime/libfaketime.so.1 2>/dev/null || { apt-get update && apt-get install -y --no-install-recommends libfaketime; } >/dev/null 2>&1")
 				library := strings.TrimSpace(on(t, machine("weir-3"), "ls /usr/lib/*/faketime/libfaketime.so.1"))
 				undo(t, machine("weir-3"), "systemctl restart "+kafkaUnit)
-				dropIn(t, "weir-3", kafkaUnit, "Environment=LD_PRELOAD="+library+" FAKETIME=+60s FAKETIME_DONT_FAKE_MONOTONIC=1")
+				// With libfaketime's monotonic fix, the JVM's timed waits return immediately, and its threads spin.
+				dropIn(t, "weir-3", kafkaUnit, "Environment=LD_PRELOAD="+library+" FAKETIME=+60s FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0")
 				on(t, machine("weir-3"), "systemctl restart "+kafkaUnit)
-				// libfaketime makes broker startup several times slower.
-				eventuallyWithin(t, 3*time.Minute, "the broker is back", func() bool { return inSync(brokers) == nil })
+				eventually(t, "the broker is back", func() bool { return inSync(brokers) == nil })
 				elect(t, brokers)
 			},
 			wants: []want{{check: "clock", machine: "weir-3", found: "the clock of broker 2 is 1m0s ahead"}},
