@@ -62,6 +62,33 @@ func (r *opsProcess) entries() []runlog.Entry {
 	return entries
 }
 
+// await waits until when returns true or the run exits. In the first case, it describes the run's last log entry.
+func (r *opsProcess) await(t *testing.T, when func([]runlog.Entry) bool) (last string, running bool) {
+	t.Helper()
+	for deadline := time.After(opsTimeout); ; {
+		select {
+		case <-r.ended:
+			return "", false
+		case <-deadline:
+			_ = r.killAll()
+			<-r.ended
+			t.Fatalf("ops was still running after %v:\n%s", opsTimeout, r.res.String())
+		case <-time.After(logPoll):
+		}
+		if entries := r.entries(); when(entries) {
+			if all := interruptionPoints(entries); len(all) > 0 {
+				last = describe(all[len(all)-1])
+			}
+			return last, true
+		}
+	}
+}
+
+// result returns the output and exit code of a run that has exited.
+func (r *opsProcess) result() result {
+	return result{stdout: r.res.String(), code: r.cmd.ProcessState.ExitCode()}
+}
+
 // interruptionPoints returns the log entries between which a run can be interrupted: work, steps and passed
 // gates.
 func interruptionPoints(entries []runlog.Entry) []runlog.Entry {
@@ -155,22 +182,12 @@ const endTimeout = 3 * time.Minute
 func (g target) interrupted(t *testing.T, f fault, when func([]runlog.Entry) bool, args ...string) (res result, last string, injected bool) {
 	t.Helper()
 	r := g.begin(t, args...)
-	for {
-		entries := r.entries()
-		if when(entries) {
-			if all := interruptionPoints(entries); len(all) > 0 {
-				last = describe(all[len(all)-1])
-			}
-			break
+	last, running := r.await(t, when)
+	if !running {
+		if res = r.result(); res.code != 0 {
+			t.Fatalf("ops %s exited with %d before %s:\n%s", strings.Join(args, " "), res.code, f.name, res.all())
 		}
-		select {
-		case err := <-r.ended:
-			if err != nil {
-				t.Fatalf("ops %s ended before %s: %v\n%s", strings.Join(args, " "), f.name, err, r.res.String())
-			}
-			return result{stdout: r.res.String()}, "", false
-		case <-time.After(logPoll):
-		}
+		return res, "", false
 	}
 	f.inject(t, r)
 	select {
@@ -180,7 +197,7 @@ func (g target) interrupted(t *testing.T, f fault, when func([]runlog.Entry) boo
 		<-r.ended
 		t.Fatalf("%v after that %s behind %q, ops was still at work:\n%s", endTimeout, f.name, last, r.res.String())
 	}
-	return result{stdout: r.res.String(), code: r.cmd.ProcessState.ExitCode()}, last, true
+	return r.result(), last, true
 }
 
 // wantResumed runs up to complete an interrupted run, then checks that there is nothing left to do.

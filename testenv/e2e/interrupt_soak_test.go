@@ -65,8 +65,8 @@ func TestAdopt_ResumesAfterEveryStep_Soak(t *testing.T) {
 // maxInterruptions is several times the number of steps of an installation.
 const maxInterruptions = 200
 
-// interruptAtEveryStep runs a command, and then resumes it with up until a run finishes. Each run is interrupted as soon as it
-// logs a step that no earlier run has logged. The kinds of fault take turns, and WEIR_SOAK_SEED selects the first one.
+// interruptAtEveryStep runs a command, and then resumes it with up until a run finishes. It injects a fault whenever a step
+// is logged for the first time. The kinds of fault take turns, and WEIR_SOAK_SEED selects the first one.
 func (g target) interruptAtEveryStep(t *testing.T, args ...string) {
 	t.Helper()
 	seed := envInt(t, "WEIR_SOAK_SEED", int(time.Now().Unix()))
@@ -79,20 +79,27 @@ func (g target) interruptAtEveryStep(t *testing.T, args ...string) {
 		}
 		return len(seen) > before
 	}
-	for n := range maxInterruptions {
-		f := faults[(seed+n)%len(faults)]
-		res, last, injected := g.interrupted(t, f, advanced, args...)
+	r := g.begin(t, args...)
+	for n, injected := 0, false; n < maxInterruptions; {
+		if last, running := r.await(t, advanced); running { // a run may survive a fault by reconnecting
+			f := faults[(seed+n)%len(faults)]
+			f.inject(t, r)
+			n, injected = n+1, true
+			t.Logf("fault %d: %s after %q", n, f.name, last)
+			advanced(r.entries()) // these steps preceded the fault
+			continue
+		}
+		res := r.result()
 		wantCleanOutput(t, res, nil)
 		if !injected {
-			if n == 0 {
-				t.Fatalf("the command logged no step:\n%s", res.all())
+			if n == 0 || res.code != 0 {
+				t.Fatalf("after %d faults, an uninterrupted run exited with %d:\n%s", n, res.code, res.all())
 			}
 			g.wantResumed(t)
 			g.mustOps(t, 0, "verify", "--stack", g.stack, "--exit-when-healthy")
 			return
 		}
-		t.Logf("run %d: %s after %q, exit code %d", n+1, f.name, last, res.code)
-		args = []string{"up", "--stack", g.stack, "--no-verify"}
+		r, injected = g.begin(t, "up", "--stack", g.stack, "--no-verify"), false
 	}
 	t.Fatalf("the runs still log new steps after %d interruptions", maxInterruptions)
 }
