@@ -427,7 +427,7 @@ systemctl enable --quiet --now by-hand.service || true`
 func testAdopt_DisablesCrashLoopingUnit(t *testing.T) {
 	p := connect(t)
 	want := adoptingState(t, p)
-	undo(t, p.at, "systemctl disable --quiet --now by-hand.service || true; rm -f /etc/systemd/system/by-hand.service; systemctl daemon-reload")
+	undo(t, p.at, "systemctl disable --quiet --now by-hand.service || true; rm -rf /etc/systemd/system/by-hand*; systemctl daemon-reload")
 	on(t, p.at, fakeServerFiles+crashLoopUnit)
 	plan := p.install(t, want)
 	if !hasStep(plan, provision.Change, "service", "by-hand.service") || !hasStep(plan, provision.Change, "data", fakeServerData) || plan.Interrupts() {
@@ -484,7 +484,7 @@ systemctl start by-hand by-hand-Requires by-hand-PartOf by-hand-BindsTo`
 func testAdopt_LeavesDependentUnitsRunning(t *testing.T) {
 	p := connect(t)
 	want := adoptingState(t, p)
-	undo(t, p.at, "systemctl stop 'by-hand*'; rm -f /etc/systemd/system/by-hand*.service; systemctl daemon-reload")
+	undo(t, p.at, "systemctl stop 'by-hand*'; rm -rf /etc/systemd/system/by-hand*; systemctl daemon-reload")
 	on(t, p.at, dependentUnits)
 	eventually(t, "the server by hand is ready", func() bool {
 		return strings.TrimSpace(on(t, p.at, "ls /home/fams/taken/ready 2>/dev/null || true")) != ""
@@ -504,6 +504,14 @@ func testAdopt_LeavesDependentUnitsRunning(t *testing.T) {
 	}
 	if states := on(t, p.at, "systemctl is-active by-hand by-hand-Requires by-hand-PartOf by-hand-BindsTo weir-taken || true"); states != "inactive\nactive\nactive\nactive\nactive\n" {
 		t.Errorf("after the take-over the units are\n%swant all but the first active", states)
+	}
+	const restartDependent = "systemctl restart by-hand-Requires; systemctl is-active by-hand by-hand-Requires || true"
+	if states := on(t, p.at, restartDependent); states != "inactive\nactive\n" {
+		t.Errorf("after a restart of a dependent unit, the original unit and that unit are\n%swant inactive and active", states)
+	}
+	on(t, p.at, "systemctl disable --quiet --now weir-taken; chown -R fams: "+fakeServerData)
+	if states := on(t, p.at, restartDependent); states != "active\nactive\n" {
+		t.Errorf("after a manual rollback, the original unit and the dependent unit are\n%swant both active", states)
 	}
 }
 
