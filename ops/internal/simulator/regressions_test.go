@@ -118,6 +118,7 @@ var regressions = map[string]string{
 	"a skipped migration leads back to the zookeeper section":      "zookeeper:7 migrate drop-zookeeper replace:m2 lose:m3 repair",
 	"authentication can be disabled without a quorum":              "secured:11 wipe:m2 security stop:m1 repair",
 	"the ports can close after the quorum has stopped":             "encrypted:11 security up wipe:m2 stop:m1 repair",
+	"a quorum that is lost early in a role change is reported":     "dedicated:7 stop:m6 dedicated up@2 empty:m5 repair",
 }
 
 func TestRegressions(t *testing.T) {

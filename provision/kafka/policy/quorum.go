@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -34,9 +35,9 @@ func (c Change) checkQuorumSurvives(ctx context.Context, roll rolling.Roll) erro
 	for i, was := range c.previousSpecs() {
 		oldest, controllers = was, c.inspectNodes(ctx, roll, was, true)
 		switch missing := len(withoutMetadata(controllers)); {
-		case missing == 0 && i == 0:
+		case missing == 0 && i == 0 && !c.hadOtherVoters(was):
 			return nil
-		case 2*missing < len(controllers): // a controller that only a newer declaration has may be a voter too
+		case 2*missing < len(controllers): // a controller that only another declaration has may be a voter too
 			return c.checkMajority(ctx, roll, controllers)
 		}
 	}
@@ -171,6 +172,11 @@ func votersOf(s kafka.Spec) map[string]int32 {
 		ids[q.Machine] = q.ID
 	}
 	return ids
+}
+
+// hadOtherVoters reports whether a previous declaration has other controllers than s.
+func (c Change) hadOtherVoters(s kafka.Spec) bool {
+	return slices.ContainsFunc(c.previousSpecs(), func(was kafka.Spec) bool { return !maps.Equal(votersOf(was), votersOf(s)) })
 }
 
 // voterDrift returns a difference for each declared controller that runs but does not vote, as after an interrupted

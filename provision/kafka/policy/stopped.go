@@ -33,8 +33,7 @@ type Startup struct {
 // startup returns nil unless the change needs the quorum, and starting the stopped nodes may restore it.
 func (c Change) startup(ctx context.Context, roll rolling.Roll, choose func(context.Context)) *Startup {
 	previous := c.previousSpecs()
-	otherVoters := slices.ContainsFunc(previous, func(was kafka.Spec) bool { return !maps.Equal(votersOf(was), votersOf(c.Spec)) })
-	if !otherVoters && len(c.Departures) == 0 || slices.ContainsFunc(append(previous, c.Spec), func(s kafka.Spec) bool { return !usesOnlyKRaft(s) }) {
+	if !c.hadOtherVoters(c.Spec) && len(c.Departures) == 0 || slices.ContainsFunc(append(previous, c.Spec), func(s kafka.Spec) bool { return !usesOnlyKRaft(s) }) {
 		return nil
 	}
 	if len(previous) == 0 || hasLeader(ctx, roll) == nil {
