@@ -74,7 +74,7 @@ func TestRoles_GrowSwitchAndShrink_Soak(t *testing.T) {
 		dedicated = secured + ", brokers: {node-1: 0, node-2: 1, node-3: 2, node-4: 3, node-5: 4, node-6: 5}, controllers: {node-1: 3001, node-6: 3006, node-7: 3007}"
 		mainPID   = "systemctl show --property=MainPID --value " + kafka.Unit
 		// Reformatting changes the directory ID, and moving a partition changes the inode of its directory.
-		storage = "cd /var/lib/weir/kafka; grep directory.id meta.properties; find . -maxdepth 1 -name 'roles-*' -printf '%i %f\n' | sort"
+		storage = "cd /var/lib/weir/kafka; grep directory.id meta.properties; find . -maxdepth 1 -name 'roles-*' ! -name '*-delete' -printf '%i %f\n' | sort"
 	)
 	c := newProcedureCluster(t)
 	step(t, "create with the released version", func(t *testing.T) {
