@@ -119,6 +119,7 @@ var regressions = map[string]string{
 	"authentication can be disabled without a quorum":              "secured:11 wipe:m2 security stop:m1 repair",
 	"the ports can close after the quorum has stopped":             "encrypted:11 security up wipe:m2 stop:m1 repair",
 	"a quorum that is lost early in a role change is reported":     "dedicated:7 stop:m6 dedicated up@2 empty:m5 repair",
+	"the machines with the metadata are replaced one at a time":    "plain:9 replace:m2 replace:m1 wipe:m3 repair",
 }
 
 func TestRegressions(t *testing.T) {

@@ -67,6 +67,8 @@ func (r Roll) mayBegin(ctx context.Context) error {
 			next := "keep it in the stack file with the new machines (without replaces), run `ops up`, reassign its replicas, then remove it"
 			if disk.Unit == kafka.ControllerUnit { // only a running quorum can hand its metadata over to other dedicated controllers
 				next = "revert this change, start the cluster with `ops up`, then apply the change again"
+			} else if voters := len(r.Brokers) - len(r.BrokerOnly); err == nil && r.Leaving[machine].Replaced && voters > 2 { // a majority survives one replacement
+				next = "add " + machine + " back to the stack file, run `ops up`, then replace one machine at a time"
 			}
 			return hint.Wrap(fmt.Errorf("cannot remove machine %s: none of the remaining machines has the cluster metadata", machine), "%s", next)
 		}
