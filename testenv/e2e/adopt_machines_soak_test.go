@@ -116,7 +116,7 @@ systemctl start all
 // respond to the safety check.
 func repairsCrashLoopingBroker(t *testing.T, p project, stack string, h existingCluster) {
 	const key = "authorizer.class.name"
-	editStackFile(t, p, stack, func(_, k map[string]any) { k["config"].(map[string]any)[key] = "no.such.Authorizer" })
+	editStackFile(t, p, stack, func(_, k map[string]any) { k["config"].(map[string]any)[key] = "java.lang.Object" })
 	wantAll(t, p.mustOps(t, 1, "up", "--stack", stack, "--yes", "--no-verify").all(), "weir-kafka.service failed to start")
 	editStackFile(t, p, stack, func(_, k map[string]any) { delete(k["config"].(map[string]any), key) })
 	eventually(t, "the broker runs, until it falls again", func() bool {

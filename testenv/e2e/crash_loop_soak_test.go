@@ -21,9 +21,9 @@ func TestUp_RepairsCrashLoopingBroker_Soak(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	declare("{authorizer.class.name: no.such.Authorizer}")
+	declare("{authorizer.class.name: java.lang.Object}")
 	r := p.mustOps(t, 1, "up", "--stack", stackName, "--no-verify")
-	wantAll(t, r.all(), "weir-kafka.service failed to start", "no.such.Authorizer", "changes still pending on")
+	wantAll(t, r.all(), "weir-kafka.service failed to start", "java.lang.Object", "changes still pending on")
 
 	declare("{queued.max.requests: 400}")
 	p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
