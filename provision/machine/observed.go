@@ -3,6 +3,7 @@ package machine
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -143,7 +144,36 @@ func ObserveTogether(ctx context.Context, r remote.Runner, states ...State) ([]O
 		}
 	}
 	share(seen)
+	for i, s := range states {
+		if err := observeObsolete(ctx, r, s, seen[i]); err != nil {
+			return nil, err
+		}
+	}
 	return seen, nil
+}
+
+// observeObsolete adds the units that only the component's manifest lists, so that a plan can tell whether stopping them
+// interrupts anything. If there are any, it needs another round trip.
+func observeObsolete(ctx context.Context, r remote.Runner, s State, is Observed) error {
+	var obsolete State
+	for _, u := range is.Manifests[s.Component].Services {
+		if !slices.ContainsFunc(s.Services, func(v Service) bool { return v.Unit == u }) {
+			obsolete.Services = append(obsolete.Services, Service{Unit: u})
+		}
+	}
+	if len(s.Services) == 0 || len(obsolete.Services) == 0 {
+		return nil
+	}
+	res, err := r.Run(ctx, remote.Script{Step: "observe", Text: ObserveScript(obsolete), Root: true})
+	if err != nil {
+		return err
+	}
+	units, err := parseObserved(obsolete, res.Stdout)
+	if err != nil {
+		return fmt.Errorf("machine %s: observe: %w", r.Machine(), err)
+	}
+	maps.Copy(is.Services, units.Services)
+	return nil
 }
 
 // share copies known file contents between observations. The machine does not send a file whose content matches

@@ -120,6 +120,7 @@ var regressions = map[string]string{
 	"the ports can close after the quorum has stopped":             "encrypted:11 security up wipe:m2 stop:m1 repair",
 	"a quorum that is lost early in a role change is reported":     "dedicated:7 stop:m6 dedicated up@2 empty:m5 repair",
 	"the machines with the metadata are replaced one at a time":    "plain:9 replace:m2 replace:m1 wipe:m3 repair",
+	"a unit that was never installed does not count as running":    "plain:6 colocated up@6 wipe:m2 dedicated stop-all repair",
 }
 
 func TestRegressions(t *testing.T) {
