@@ -178,6 +178,7 @@ func brokenDisks() []breakage {
 			name: "full disk", only: []string{"disk", "machines"},
 			breaks: func(t *testing.T, p project) {
 				upOnCleanup(t, p) // completes the run that fails in wantUpReportsFullDisk
+				skipStorageCheck(t, p)
 				const data = "/var/lib/weir/kafka"
 				undo(t, machine("weir-3"), "systemctl stop "+kafkaUnit+"; mv /root/mounts "+mount.RecordFile+"; umount "+data+"; umount /mnt; systemctl start "+kafkaUnit)
 				on(t, machine("weir-3"), "cp "+mount.RecordFile+" /root/mounts\nsystemctl stop "+kafkaUnit+"\nmount --bind "+data+" /mnt\nmount --make-private /mnt\n"+
@@ -201,6 +202,19 @@ func brokenDisks() []breakage {
 	}
 }
 
+// skipStorageCheck lets ops accept tmpfs mounts until the test ends.
+func skipStorageCheck(t *testing.T, p project) {
+	t.Helper()
+	t.Cleanup(func() {
+		if err := p.write(stackName, stackConfig); err != nil {
+			t.Error(err)
+		}
+	})
+	if err := p.write(stackName, stackConfig+"    os: {skipChecks: [storage]}\n"); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // wantUpReportsFullDisk checks that a failed ops up names the full data directory on weir-3. The run fails on an
 // unwritable limits file, because waiting for the broker to crash would be slow and unreliable.
 func wantUpReportsFullDisk(t *testing.T, p project) {
@@ -208,15 +222,6 @@ func wantUpReportsFullDisk(t *testing.T, p project) {
 	const limits = "/etc/security/limits.d"
 	undo(t, machine("weir-3"), "umount "+limits)
 	on(t, machine("weir-3"), "mount -t tmpfs -o ro,mode=0755 empty "+limits)
-	t.Cleanup(func() {
-		if err := p.write(stackName, stackConfig); err != nil {
-			t.Error(err)
-		}
-	})
-	// The storage check would reject both tmpfs mounts before the run applies anything.
-	if err := p.write(stackName, stackConfig+"    os: {skipChecks: [storage]}\n"); err != nil {
-		t.Fatal(err)
-	}
 	r := p.mustOps(t, 1, "up", "--stack", stackName, "--yes", "--no-verify")
 	wantAll(t, r.stderr, "machine weir-3: disk is full: /var/lib/weir/kafka has ")
 	wantNone(t, r.stderr, "machine weir-1: disk is full", "machine weir-2: disk is full")
