@@ -123,7 +123,8 @@ func TestUp_AppliesChangesWhileMachineIsDown_Soak(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		wantAll(t, r.all(), "if its disk is intact, start it with")
+		wantAll(t, r.all(), "the quorum is lost", "first start or reconnect "+name+", and")
+		on(t, a.machines[1], `! systemctl is-active weir-kafka.service && test -z "$(ls /var/lib/weir/kafka)"`)
 		if took := time.Since(began); r.code == 0 || took > 5*time.Minute {
 			t.Errorf("up ended with %d after %s, want that it says soon what is missing\n%s", r.code, took, r.all())
 		}

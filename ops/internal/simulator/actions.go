@@ -22,6 +22,7 @@ import (
 //	tls         an edit from edits
 //	up          a command from commands; up@12 kills it after its 12th mutation, and up@12:m2 loses m2 at that point
 //	lose:m2     a fault or edit of one machine from machineActions, or a fault from quorumLosses
+//	off:m2      a machine is unreachable and keeps its disks, until on:m2
 //	wait        time passes
 //	stop-all    an administrator stops all nodes; start-all starts the enabled nodes
 //	unmanage    the nodes were installed without weir, and the stack file adopts them; start-original:m2 starts one
@@ -197,6 +198,10 @@ func (s *session) do(t *testing.T, action string) error {
 	switch {
 	case edits[name] != nil:
 		edits[name](s)
+	case name == "off" && machine != 0:
+		s.world.PowerOff(model.Name(machine))
+	case name == "on" && machine != 0:
+		s.world.PowerOn(model.Name(machine))
 	case machineActions[name] != nil && machine != 0:
 		machineActions[name](s, machine)
 	case quorumLosses[name] != nil && machine != 0:

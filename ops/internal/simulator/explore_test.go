@@ -82,13 +82,15 @@ var procedures = map[string]string{
 	"migration-finalization": "zookeeper migrate up drop-zookeeper finalize",
 }
 
-// sequels returns the actions that can follow a kill: a resume, a revert, the loss of each machine, and each other procedure.
+// sequels returns the actions that can follow a kill: a resume, a revert, the loss of each machine, a resume while it is
+// off, and each other procedure.
 func (s *session) sequels() []string {
 	all := []string{"", "stop-all"}
 	all = append(all, slices.Sorted(maps.Keys(s.edits()))...)
 	all = append(all, slices.DeleteFunc(slices.Sorted(maps.Keys(commands)), func(name string) bool { return name == "up" })...)
 	for _, n := range slices.Compact(slices.Sorted(slices.Values(append(s.file.machines(), s.applied.machines()...)))) {
 		all = append(all, "lose:"+model.Name(n)+" wait", "wipe:"+model.Name(n)+" wait", "stop-all wipe:"+model.Name(n))
+		all = append(all, fmt.Sprintf("off:%s wait up on:%[1]s wait", model.Name(n)))
 	}
 	return append(all, "replace:"+model.Name(s.file.machines()[0]))
 }

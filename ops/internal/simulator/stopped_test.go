@@ -31,3 +31,14 @@ func TestUp_DoesNotStartClusterWhileMachineMayHaveNewerData(t *testing.T) {
 		t.Fatalf("the update must start no broker: %v", failureOf(s, err))
 	}
 }
+
+func TestUp_SuggestsStartingMachineBeforeQuorumRecovery(t *testing.T) {
+	for _, change := range []string{"heap up", "tls"} {
+		t.Run(change, func(t *testing.T) {
+			s := newDiskScenario(t, "plain:1")
+			s.must("off:m3 wait " + change + " empty:m2 wait up")
+			s.wantRefusal("first start or reconnect m3, and")
+			s.must("on:m3 wait repair")
+		})
+	}
+}

@@ -57,8 +57,9 @@ func (c Change) checkQuorumSurvives(ctx context.Context, roll rolling.Roll) erro
 		return c.checkKeepsMetadata(controllers)
 	}
 	lost := withoutMetadata(controllers)
+	unreachable := slices.DeleteFunc(controllers, func(d storage.MetadataDir) bool { return !d.Unreachable })
 	return hint.Wrap(fmt.Errorf("the quorum is lost: %d of %d controllers are unreachable or have no metadata (%s)", len(lost), len(controllers), strings.Join(lost, ", ")),
-		"%s", storage.LostQuorumHint(withoutMetadata(all)))
+		"%s", storage.UnreachableQuorumHint(withoutMetadata(unreachable), withoutMetadata(all)))
 }
 
 // checkMajority refuses a change if the quorum is down and a missing controller prevents a majority. That happens if the quorum
@@ -159,7 +160,7 @@ func (c Change) inspectNodes(ctx context.Context, roll rolling.Roll, was kafka.S
 		}
 		dir, err := disk.Metadata(ctx, n.id)
 		if _, unreachable := errors.AsType[*remote.ConnectError](err); err != nil {
-			return storage.MetadataDir{Machine: n.machine, Records: !unreachable || stays && !switchesListeners(c.Spec, was)}
+			return storage.MetadataDir{Machine: n.machine, Unreachable: unreachable, Records: !unreachable || stays && !switchesListeners(c.Spec, was)}
 		}
 		return dir
 	})

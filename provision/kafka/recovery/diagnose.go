@@ -38,7 +38,7 @@ func (c Cluster) Diagnose(ctx context.Context) (problem, fix string) {
 	lost, controllers := filter(missing, isController), filter(p.Nodes, isController)
 	if !p.changing && 2*len(lost) >= len(controllers) {
 		return fmt.Sprintf("the quorum is lost: %d of %d controllers are unreachable or have no metadata (%s)", len(lost), len(controllers), strings.Join(machinesOf(lost), ", ")),
-			storage.LostQuorumHint(machinesOf(missing))
+			lostQuorumHint(missing)
 	}
 	return c.diagnoseVoters(ctx, nodes, missing)
 }
@@ -80,7 +80,12 @@ func (c Cluster) diagnoseVoters(ctx context.Context, nodes, missing []*NodeState
 		return "", ""
 	}
 	return fmt.Sprintf("the quorum is lost: it has %s, and no majority without %s", phrase.Count(len(voters), "voter"), phrase.List(lost)),
-		storage.LostQuorumHint(machinesOf(missing))
+		lostQuorumHint(missing)
+}
+
+func lostQuorumHint(missing []*NodeState) string {
+	unreachable := filter(missing, func(n *NodeState) bool { return n.Unreachable != nil })
+	return storage.UnreachableQuorumHint(machinesOf(unreachable), machinesOf(missing))
 }
 
 func hasNoMetadata(n *NodeState) bool { return !n.HasMetadata() }

@@ -190,6 +190,7 @@ func TestDiagnose(t *testing.T) {
 		{"one disk lost", []fakeNode{ok, ok, empty}, ""},
 		{"never installed", []fakeNode{empty, empty, empty}, ""},
 		{"majority lost", []fakeNode{ok, empty, {unreachable: true}}, "ops quorum recover --lost m2 --lost m3 --dry-run"},
+		{"machine may only be down", []fakeNode{ok, empty, {unreachable: true}}, "first start or reconnect m3, and"},
 		{"unfinished recovery", []fakeNode{{end: 50, checkpoint: "{}"}, empty, empty}, "resume it with `ops quorum recover --lost m2 --lost m3`"},
 	} {
 		if _, fix := fakeCluster(t, "4.4.0", c.nodes...).Diagnose(t.Context()); !strings.Contains(fix, c.want) || (fix == "") != (c.want == "") {

@@ -16,6 +16,8 @@ import (
 type MetadataDir struct {
 	Machine string
 	ID      int32
+	// Unreachable is true if the directory could not be inspected because its machine does not respond.
+	Unreachable bool
 	// data is a comma-separated list of the directories that hold cluster data or unexpected files.
 	data string
 	// Formatted is true if the first directory belongs to a cluster. Cluster, nodeID and Directory are then the

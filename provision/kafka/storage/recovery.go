@@ -32,6 +32,15 @@ func LostQuorumHint(lost []string) string {
 	return fmt.Sprintf("restore the disks of %s; if they are permanently lost, see %s and run `%s --dry-run`", strings.Join(lost, ", "), RecoveryManual, RecoverCommand(lost))
 }
 
+// UnreachableQuorumHint is [LostQuorumHint] for lost machines of which some are unreachable. Those may only be down,
+// and a recovery would give up their data.
+func UnreachableQuorumHint(unreachable, lost []string) string {
+	if len(unreachable) == 0 {
+		return LostQuorumHint(lost)
+	}
+	return fmt.Sprintf("first start or reconnect %s, and run `ops up`; if that is not possible, %s", strings.Join(unreachable, ", "), LostQuorumHint(lost))
+}
+
 // CheckNoRecovery returns an error while a quorum recovery is unfinished.
 func (n MetadataDir) CheckNoRecovery() error {
 	if n.Recovering == "" {
