@@ -4,11 +4,12 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"net"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"weir/testenv/child"
 
 	"github.com/IBM/sarama"
 )
@@ -55,18 +56,11 @@ func TestProducerConfig_RetriesCoverTimeout(t *testing.T) {
 }
 
 func TestAwait_HonorsContext(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := listener.Addr().String()
-	if err := listener.Close(); err != nil { // connections to address are now refused
-		t.Fatal(err)
-	}
+	address := child.Address(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	var log strings.Builder
 	time.AfterFunc(50*time.Millisecond, cancel)
-	err = Await(ctx, slog.New(slog.NewTextHandler(&log, nil)), Config("test", Version{}), []string{address}, RequiredTopic{Topic: "t"})
+	err := Await(ctx, slog.New(slog.NewTextHandler(&log, nil)), Config("test", Version{}), []string{address}, RequiredTopic{Topic: "t"})
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want that it was cancelled", err)
 	}

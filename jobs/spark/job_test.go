@@ -14,6 +14,7 @@ import (
 
 	"weir/jobs/popularity"
 	"weir/jobs/popularity/store/postgres/postgrestest"
+	"weir/testenv/child"
 )
 
 // job describes the built Spark job and its launch settings.
@@ -54,7 +55,7 @@ spark.ui.enabled false
 spark.driver.host 127.0.0.1
 spark.driver.port %d
 spark.blockManager.port %d
-`, port(t), port(t)))
+`, child.Port(t), child.Port(t)))
 	args = append([]string{"-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dlog4j2.configurationFile=" + logging,
 		"-Djava.io.tmpdir=" + j.dir, "-cp", j.home + "/jars/*", "org.apache.spark.deploy.SparkSubmit", "--properties-file", settings,
 		"--class", "weir.popularity.WebPagePopularityValueCalculator", j.jar,
@@ -97,14 +98,14 @@ func (j job) checkUsageErrors(t *testing.T) {
 func calculate(ctx context.Context, t *testing.T, brokers string, stdout, stderr io.Writer, args ...string) (code int) {
 	return popularity.Main(ctx, append([]string{
 		"--bootstrap-server", brokers, "--topic", topic, "--snapshot-topic", "go.popularity", "--dead-letter-topic", "go.dead-letter",
-		"--interval", "500ms", "--metrics-address", "127.0.0.1:" + strconv.Itoa(port(t)),
+		"--interval", "500ms", "--metrics-address", "127.0.0.1:" + strconv.Itoa(child.Port(t)),
 	}, args...), stdout, stderr)
 }
 
 // startCalculator runs the Go calculator until the test ends and returns its HTTP address.
 func startCalculator(t *testing.T, j job) (page string) {
 	t.Helper()
-	page = "127.0.0.1:" + strconv.Itoa(port(t))
+	page = "127.0.0.1:" + strconv.Itoa(child.Port(t))
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan int)
 	out := file(t, filepath.Join(j.dir, "go.stdout"))

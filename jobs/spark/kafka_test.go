@@ -3,7 +3,6 @@ package spark
 import (
 	"bytes"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -71,29 +70,12 @@ func (p process) exitCode(t *testing.T) int {
 	}
 }
 
-// port returns a free loopback port.
-func port(t *testing.T) int {
-	t.Helper()
-	for p := firstPort; p < firstPort+100; p++ {
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", p))
-		if err == nil {
-			firstPort = p + 1
-			_ = l.Close()
-			return p
-		}
-	}
-	t.Fatal("there is no free port from 21000 to 21099")
-	return 0
-}
-
-var firstPort = 21000
-
 // broker starts a Kafka broker and returns its address.
 func broker(t *testing.T) string {
 	t.Helper()
 	software := run(t, "go", "run", "../../provision/release/linked", "kafka", "4.4.0")
 	dir := t.TempDir()
-	clients, controllers := port(t), port(t)
+	clients, controllers := child.Port(t), child.Port(t)
 	settings := filepath.Join(dir, "server.properties")
 	write(t, settings, fmt.Sprintf(`process.roles=broker,controller
 node.id=1

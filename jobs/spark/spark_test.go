@@ -17,6 +17,7 @@ import (
 	"weir/jobs/behavior"
 	"weir/jobs/popularity/snapshot"
 	"weir/jobs/popularity/store/postgres/postgrestest"
+	"weir/testenv/child"
 )
 
 const (
@@ -62,7 +63,7 @@ type fixture struct {
 
 func newFixture(t *testing.T) fixture {
 	t.Helper()
-	tr := fixture{random: rand.New(rand.NewPCG(seed, seed)), database: &postgrestest.Server{Port: port(t)}}
+	tr := fixture{random: rand.New(rand.NewPCG(seed, seed)), database: &postgrestest.Server{Port: child.Port(t)}}
 	t.Cleanup(tr.database.Stop)
 	tr.results = tr.database.URL(t)
 	tr.dir = t.TempDir()

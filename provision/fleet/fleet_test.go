@@ -2,7 +2,6 @@ package fleet
 
 import (
 	"errors"
-	"net"
 	"runtime"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"weir/provision/machine"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
+	"weir/testenv/child"
 )
 
 func TestFleet_OneUnsuitableMachineBlocksAll(t *testing.T) {
@@ -120,14 +120,7 @@ func TestApply_StageFailurePreventsSwitch(t *testing.T) {
 func TestObserve_ToleratesUnreachableMachine(t *testing.T) {
 	there := remotetest.Start(t, remotetest.Config{Name: "there"}) // runs the real observe script on this host
 	gone := there.Host()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	gone.Name, gone.Port = "gone", l.Addr().(*net.TCPAddr).Port
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
+	gone.Name, gone.Port = "gone", child.Port(t)
 	f, _ := fleetOf(t)
 	observations := f.Observe(t.Context(), map[string]Target{
 		"there": {Host: there.Host(), State: wanted()}, "gone": {Host: gone, State: wanted()},

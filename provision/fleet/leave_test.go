@@ -3,7 +3,6 @@ package fleet
 import (
 	"context"
 	"errors"
-	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -11,20 +10,14 @@ import (
 
 	"weir/provision/machine"
 	"weir/provision/remote"
+	"weir/testenv/child"
 )
 
 // lost returns a target that has a service but refuses connections.
 func lost(t *testing.T, like *fakeMachine) Target {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
 	h := like.server.Host()
-	h.Name, h.Port = "lost", l.Addr().(*net.TCPAddr).Port
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
+	h.Name, h.Port = "lost", child.Port(t)
 	want, _ := serving()
 	return Target{Host: h, State: want}
 }

@@ -9,8 +9,8 @@ import (
 
 	"weir/provision/hint"
 	"weir/provision/remote"
-	"weir/provision/remote/remotetest"
 	"weir/provision/rollout"
+	"weir/testenv/child"
 )
 
 // missingServer is a guard that never lets a server stop.
@@ -21,16 +21,13 @@ func (missingServer) CanStop(context.Context, string) error { return errors.New(
 func TestRestart_NamesUnreachableMachine(t *testing.T) {
 	t.Parallel()
 	f, targets := fleetOf(t, startFake(t, "a"))
-	lost, err := remotetest.Listen(remotetest.Config{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	lost.Close()
+	lost := hostsOf(targets)["a"]
+	lost.Name, lost.Port = "lost", child.Port(t)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	var waiting rollout.Event
 	_ = f.Restart(ctx, hostsOf(targets), Restart{
-		Pending: []string{"a"}, Guard: missingServer{}, Unlocked: map[string]remote.Host{"lost": lost.Host()},
+		Pending: []string{"a"}, Guard: missingServer{}, Unlocked: map[string]remote.Host{"lost": lost},
 		Gate: func(e rollout.Event) {
 			if e.Phase == rollout.Waiting && e.Reason() != e.Cause() {
 				waiting = e

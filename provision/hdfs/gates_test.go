@@ -18,6 +18,7 @@ import (
 	"weir/provision/jvm"
 	"weir/provision/remote/remotetest"
 	"weir/provision/rollout"
+	"weir/testenv/child"
 )
 
 // nameNode is a fake NameNode. It also serves the requests to every DataNode.
@@ -90,7 +91,8 @@ func running(t *testing.T) (*nameNode, FileSystem) {
 	t.Helper()
 	n := &nameNode{Runner: remotetest.New("m1").On(remotetest.Step("create the NameNode directories"), remotetest.Stdout("")).
 		On(remotetest.Step("inspect HDFS storage directories"), remotetest.Stdout("end\n")), reports: 1, nodes: map[string]Node{}}
-	n.server = httptest.NewServer(http.HandlerFunc(n.serve))
+	n.server = child.HTTPServer(t, http.HandlerFunc(n.serve))
+	n.server.Start()
 	t.Cleanup(n.server.Close)
 	f := FileSystem{Spec: three().WithDefaults(), On: func(string) Machine { return n }}
 	for _, d := range f.DataNodes {

@@ -7,18 +7,12 @@ import (
 	"time"
 
 	"weir/provision/rollout"
+	"weir/testenv/child"
 )
 
 func TestRequest_ConnectionRefusedMeansStarting(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := l.Addr().String()
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
-	err = Request(t.Context(), &net.Dialer{}, time.Minute, "GET", "http://"+address+"/jmx?qry=a", nil)
+	address := child.Address(t)
+	err := Request(t.Context(), &net.Dialer{}, time.Minute, "GET", "http://"+address+"/jmx?qry=a", nil)
 	unreachable, ok := errors.AsType[*UnreachableError](err)
 	if want := address + " is unreachable: connection refused"; !ok || err.Error() != want || !unreachable.Starting() {
 		t.Errorf("got %v, want %s", err, want)

@@ -4,27 +4,25 @@ import (
 	"net"
 	"slices"
 	"testing"
+
+	"weir/testenv/child"
 )
 
-// port returns a local address. It accepts connections if open is set, and refuses them otherwise.
-func port(t *testing.T, network, host string, open bool) string {
+// port returns a local address that accepts connections.
+func port(t *testing.T, network, host string) string {
 	t.Helper()
 	l, err := net.Listen(network, net.JoinHostPort(host, "0"))
 	if err != nil {
 		t.Skipf("this computer has no %s: %v", network, err)
 	}
-	if open {
-		t.Cleanup(func() { _ = l.Close() })
-	} else if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
+	t.Cleanup(func() { _ = l.Close() })
 	return l.Addr().String()
 }
 
 func TestUnreachable_TreatsRefusalAsReachable(t *testing.T) {
 	const unknown, odd = "no-such-machine.invalid:9092", "it's; touch /tmp/pwned:1"
 	addresses := []string{
-		port(t, "tcp4", "127.0.0.1", true), port(t, "tcp4", "127.0.0.1", false), port(t, "tcp6", "::1", true), unknown, odd,
+		port(t, "tcp4", "127.0.0.1"), child.Address(t), port(t, "tcp6", "::1"), unknown, odd,
 	}
 	unreachable, err := Unreachable(t.Context(), localRunner{}, addresses)
 	if err != nil || !slices.Equal(unreachable, []string{odd, unknown}) {

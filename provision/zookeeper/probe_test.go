@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"weir/testenv/child"
 )
 
 // Responses from ZooKeeper 3.8.4.
@@ -155,12 +157,7 @@ func TestProbe_HonorsContextDeadline(t *testing.T) {
 }
 
 func TestProbe_ConnectionRefused(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := l.Addr().String()
-	l.Close()
+	address := child.Address(t)
 	if _, err := Probe(t.Context(), &net.Dialer{}, address); err == nil || !strings.Contains(err.Error(), address) {
 		t.Errorf("got %v, want an error that names %s", err, address)
 	}

@@ -5,6 +5,8 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"testing"
 )
 
@@ -42,4 +44,24 @@ func Port(t testing.TB) int {
 	}
 	t.Cleanup(func() { _ = reservation.Close() })
 	return port
+}
+
+// Address returns the loopback address of a [Port]. It refuses connections unless the test listens on it, whereas
+// another test can take the ephemeral port of a closed listener.
+func Address(t testing.TB) string {
+	t.Helper()
+	return fmt.Sprintf("127.0.0.1:%d", Port(t))
+}
+
+// HTTPServer returns an unstarted server on an [Address], for a test that closes it and expects refused connections.
+func HTTPServer(t testing.TB, handler http.Handler) *httptest.Server {
+	t.Helper()
+	listener, err := net.Listen("tcp", Address(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := httptest.NewUnstartedServer(handler)
+	_ = server.Listener.Close()
+	server.Listener = listener
+	return server
 }

@@ -12,6 +12,7 @@ import (
 	"weir/provision/certificate"
 	"weir/provision/inventory"
 	"weir/provision/remote/remotetest"
+	"weir/testenv/child"
 )
 
 func TestDialContext_UsesTLSWhenAvailable(t *testing.T) {
@@ -42,7 +43,7 @@ func TestDialContext_UsesTLSWhenAvailable(t *testing.T) {
 	}{
 		{"client address", ca.Certificate, secured, plain, "secured"},
 		{"inter-broker address", ca.Certificate, secured, secured, "secured"},
-		{"TLS listener closed, as during its removal", ca.Certificate, closedPort(t), plain, "plain"},
+		{"TLS listener closed, as during its removal", ca.Certificate, child.Port(t), plain, "plain"},
 		{"no certificates, as during the first deployment", "", secured, plain, "plain"},
 		{"server certificate from an untrusted CA", otherCA.Certificate, secured, plain, "unknown authority"},
 	} {
@@ -82,15 +83,4 @@ func portOf(t *testing.T, address string) int {
 		t.Fatal(err)
 	}
 	return n
-}
-
-// closedPort returns a port that no process listens on.
-func closedPort(t *testing.T) int {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close() // no client has connected, so a close error is harmless
-	return l.Addr().(*net.TCPAddr).Port
 }

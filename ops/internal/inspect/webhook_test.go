@@ -17,6 +17,7 @@ import (
 	"weir/ops/internal/inspect/verify"
 	"weir/provision/inventory"
 	"weir/provision/remote"
+	"weir/testenv/child"
 )
 
 func TestPost_SendsJSON(t *testing.T) {
@@ -25,12 +26,13 @@ func TestPost_SendsJSON(t *testing.T) {
 		Healthy bool
 	}
 	status := http.StatusAccepted
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := child.HTTPServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if err := json.NewDecoder(r.Body).Decode(&got); err != nil || r.Method != http.MethodPost || r.Header.Get("Content-Type") != "application/json" {
 			t.Errorf("%s %v: %v", r.Method, r.Header, err)
 		}
 		w.WriteHeader(status)
 	}))
+	server.Start()
 	defer server.Close()
 	to := server.URL + "/token-of-somebody"
 	if err := post(t.Context(), to, []byte(`{"cluster": "prod", "healthy": false}`)); err != nil || got.Cluster != "prod" || got.Healthy {

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,6 +19,7 @@ import (
 	"weir/provision/kafka/storage"
 	"weir/provision/remote/remotetest"
 	"weir/provision/rollout"
+	"weir/testenv/child"
 )
 
 // migrationTo returns a Migration of the article's cluster to phase p, which must be a phase that users can
@@ -204,12 +204,7 @@ func TestFinalize_RequiresAllBrokersInstalled(t *testing.T) {
 // The cluster is already in KRaft mode and only a broker is down, so the error must not suggest restoring the
 // zookeeper section.
 func TestFinalize_FailsWhileBrokerIsDown(t *testing.T) {
-	closed, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	port := closed.Addr().(*net.TCPAddr).Port
-	closed.Close()
+	port := child.Port(t)
 	admin, err := cluster.NewAdmin(nil, kafka.VersionOrDefault(kafka.DefaultVersion).In(kafka.ZooKeeper), nil, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -1,11 +1,11 @@
 package rolling
 
 import (
-	"net"
 	"strings"
 	"testing"
 
 	"weir/provision/kafka/kafkatest"
+	"weir/testenv/child"
 )
 
 // A killed broker stays registered and in the ISR until its session expires.
@@ -25,14 +25,7 @@ func TestCanStop_BlockedWhileAnotherBrokerIsUnreachable(t *testing.T) {
 	if unreachable, refused := check("m1"); unreachable != nil || refused != nil {
 		t.Fatalf("all answer: got %v, %v", unreachable, refused)
 	}
-	closed, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	v.Brokers[3] = closed.Addr().String()
-	if err := closed.Close(); err != nil {
-		t.Fatal(err)
-	}
+	v.Brokers[3] = child.Address(t)
 	if unreachable, refused := check("m1"); refused == nil || unreachable == nil || !strings.Contains(unreachable.Error(), "broker 3 is unreachable") {
 		t.Errorf("broker 3 was killed, and broker 1 may stop: %v, %v", unreachable, refused)
 	}

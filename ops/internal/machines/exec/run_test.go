@@ -2,7 +2,6 @@ package exec
 
 import (
 	"errors"
-	"net"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
+	"weir/testenv/child"
 	"weir/testenv/golden"
 )
 
@@ -19,18 +19,12 @@ import (
 // unreachable.
 func threeMachines(t *testing.T) *connection.Session {
 	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	closed := listener.Addr().(*net.TCPAddr).Port
-	listener.Close()
 	c := inventory.Cluster{Name: "test"}
 	for _, name := range []string{"a", "b"} {
 		c.Machines = append(c.Machines, inventory.Machine{Name: name, Host: remotetest.Start(t, remotetest.Config{Name: name}).Host()})
 	}
 	gone := c.Machines[1].Host
-	gone.Name, gone.Port = "gone", closed
+	gone.Name, gone.Port = "gone", child.Port(t)
 	c.Machines = append(c.Machines, inventory.Machine{Name: "gone", Host: gone})
 	s, err := connection.Open(t.Context(), c, connection.Options{})
 	if err != nil {

@@ -23,6 +23,7 @@ import (
 	"weir/provision/certificate"
 	"weir/provision/connect/rest"
 	"weir/provision/remote"
+	"weir/testenv/child"
 )
 
 // Connector is a connector with one task.
@@ -71,7 +72,7 @@ func NewWorker(t *testing.T) *Worker {
 		t.Fatal(err)
 	}
 	w := &Worker{Connectors: map[string]Connector{}, Files: map[string]string{}, identity: own.Key + own.Certificate + ca.Certificate}
-	w.server = httptest.NewUnstartedServer(w)
+	w.server = child.HTTPServer(t, w)
 	w.server.TLS = &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: x509.NewCertPool()}
 	w.server.TLS.ClientCAs.AppendCertsFromPEM([]byte(ca.Certificate))
 	w.server.Config.ErrorLog = log.New(io.Discard, "", 0)
