@@ -194,6 +194,7 @@ func (s *session) do(t *testing.T, action string) error {
 	if c := commands[name]; c != nil {
 		return s.execute(t, c, interruption{after, machine}, nil).check()
 	}
+	warnings := s.last.warnings
 	s.last = outcome{}
 	switch {
 	case edits[name] != nil:
@@ -201,7 +202,7 @@ func (s *session) do(t *testing.T, action string) error {
 	case name == "off" && machine != 0:
 		s.world.PowerOff(model.Name(machine))
 	case name == "on" && machine != 0:
-		s.world.PowerOn(model.Name(machine))
+		s.powerOn(model.Name(machine), warnings)
 	case machineActions[name] != nil && machine != 0:
 		machineActions[name](s, machine)
 	case quorumLosses[name] != nil && machine != 0:

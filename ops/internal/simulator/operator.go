@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"weir/ops/internal/simulator/model"
+	"weir/provision/zookeeper"
 )
 
 // maxRepairCommands is the number of commands within which the hints must lead to a healthy cluster.
@@ -125,6 +126,16 @@ func (s *session) undoEdits() {
 		if s.file = s.withRepairs(earlier, edited); s.file.String() != edited.String() {
 			return
 		}
+	}
+}
+
+// powerOn boots a machine. If the ensemble was deleted without it, no resource is left to uninstall its member, and
+// the operator runs the command in the warning.
+func (s *session) powerOn(machine, warnings string) {
+	s.world.PowerOn(machine)
+	if !s.ensemble.exists() && strings.Contains(warnings, "systemctl disable --now "+zookeeper.Unit) {
+		s.log("(the operator disables ZooKeeper on %s)", machine)
+		s.world.Disable(machine, zookeeper.Unit)
 	}
 }
 

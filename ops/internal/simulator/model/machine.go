@@ -271,6 +271,13 @@ func (w *World) Stop(machine string) {
 	w.note("the nodes on %s are stopped", machine)
 }
 
+// Disable stops and disables a unit, as an administrator would.
+func (w *World) Disable(machine, unit string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.disable(w.machineNamed(machine), unit)
+}
+
 // Start starts weir's enabled nodes on a machine, as an administrator would.
 func (w *World) Start(machine string) {
 	w.mu.Lock()

@@ -47,7 +47,7 @@ func newMemberConfig(m *machine, properties string) *memberConfig {
 // members returns the members whose JVM has started.
 func (s *state) members() (all []member) {
 	for _, m := range s.machines {
-		if u := m.units[weirzookeeper.Unit]; u != nil && u.active && u.member != nil && s.now.Sub(u.started) >= memberStartupDelay {
+		if u := m.units[weirzookeeper.Unit]; !m.lost && u != nil && u.active && u.member != nil && s.now.Sub(u.started) >= memberStartupDelay {
 			all = append(all, member{m, u, u.member.myid, u.member.settings})
 		}
 	}
