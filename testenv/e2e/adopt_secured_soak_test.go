@@ -154,6 +154,11 @@ func TestCertificateFiles_ReloadedAfterRenewal_Soak(t *testing.T) {
 	if after := on(t, s.machines[0], brokers); after != pids {
 		t.Errorf("the broker was restarted for it: it was process %s, and is %s", pids, after)
 	}
+	// Only a restart replaces the certificate of the Raft client.
+	verdict := p.mustOps(t, 10, "verify", "--stack", stack).stdout
+	wantAll(t, verdict, "Raft client loaded at startup", " 1 failed")
+	wantNone(t, verdict, "the certificate of listener")
+	p.mustOps(t, 0, "up", "--stack", stack, "--yes", "--no-verify")
 	p.mustOps(t, 0, "verify", "--stack", stack)
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--no-verify").stdout, "no changes, checked in")
 }
