@@ -41,9 +41,10 @@ func newKafka(env *Env) *Kafka {
 		SpareGate: func(ctx context.Context, k *KafkaArgs, machine string) (func(context.Context) error, error) {
 			return k.change(ctx, env).SpareGate(ctx, machine)
 		},
-		CheckReturned: env.checkReturnedBroker,
-		Hint:          unsecuredWarning,
-		Inspect:       env.inspectBrokers,
+		CheckReturned:      env.forReturnedNodes(policy.Change.CheckReturned),
+		UnregisterReturned: env.forReturnedNodes(policy.Change.UnregisterReturned),
+		Hint:               unsecuredWarning,
+		Inspect:            env.inspectBrokers,
 		Done: func(ctx context.Context, k *KafkaArgs) {
 			if k.TLS != nil && k.Authority != nil {
 				if err := k.caStore(env).Sync(k.Authority.pair()); err != nil {
@@ -324,18 +325,21 @@ func (e *Env) guardBrokers(ctx context.Context, k *KafkaArgs, previous []*KafkaA
 	return lifecycle.Guarded{Guard: g.Guard, Probe: g.Probe, Notes: g.Notes}, err
 }
 
-func (e *Env) checkReturnedBroker(ctx context.Context, k *KafkaArgs, previous []*KafkaArgs, machine string) error {
-	change := k.change(ctx, e)
-	change.Previous = kafkaDeclarations(previous)
-	for _, r := range k.Retired {
-		if r.Machine != machine {
-			continue
+// forReturnedNodes returns a hook that calls step for each node that a removed machine had.
+func (e *Env) forReturnedNodes(step func(policy.Change, context.Context, int32) error) func(context.Context, *KafkaArgs, []*KafkaArgs, string) error {
+	return func(ctx context.Context, k *KafkaArgs, previous []*KafkaArgs, machine string) error {
+		change := k.change(ctx, e)
+		change.Previous = kafkaDeclarations(previous)
+		for _, r := range k.Retired {
+			if r.Machine != machine {
+				continue
+			}
+			if err := step(change, ctx, int32(r.ID)); err != nil {
+				return err
+			}
 		}
-		if err := change.CheckReturned(ctx, int32(r.ID)); err != nil {
-			return err
-		}
+		return nil
 	}
-	return nil
 }
 
 // inspectBrokers records how the running brokers differ from their declaration. The program never declares Levels or

@@ -93,6 +93,9 @@ func (u Uninstaller) RemoveLost(ctx context.Context, declared map[string]fleet.T
 	}
 	for _, m := range returned {
 		err := u.Fleet.Remove(ctx, map[string]fleet.Target{m.Machine: m.target()}, false, u.OnStep, nil)
+		if err == nil && u.UnregisterReturned != nil {
+			err = u.UnregisterReturned(ctx, m.Machine)
+		}
 		if ctx.Err() != nil {
 			return pending, err
 		}

@@ -16,7 +16,7 @@ import (
 )
 
 // Uninstaller removes a component from the machines that [fleet.Fleet.Apply] does not reach. It keeps their data. All
-// fields but CheckReturned are required.
+// fields but CheckReturned and UnregisterReturned are required.
 type Uninstaller struct {
 	Fleet *fleet.Fleet
 	// Warn and Info are called with messages, and Status with the reason for a wait.
@@ -26,6 +26,8 @@ type Uninstaller struct {
 	// CheckReturned returns an error if the cluster depends on a lost machine that has come back, or a
 	// *rollout.QueryError if that is unknown.
 	CheckReturned func(ctx context.Context, machine string) error
+	// UnregisterReturned removes such a machine from the cluster after it has been uninstalled.
+	UnregisterReturned func(ctx context.Context, machine string) error
 }
 
 // SpareGate returns a gate that passes once the cluster can lose a machine's server together with its data.

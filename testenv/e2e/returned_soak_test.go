@@ -73,5 +73,8 @@ func TestUp_KeepsReturnedBrokerUntilDrained_Soak(t *testing.T) {
 	if state := on(t, last, "systemctl is-active "+kafkaUnit+" || true"); state != "inactive\n" {
 		t.Errorf("the broker on k-2 is %s", state)
 	}
+	if err := c.admin(t).CreateTopic("later", &onReturned, true); err == nil || !strings.Contains(err.Error(), "no such broker is registered") {
+		t.Errorf("assigning a replica to the uninstalled broker: got %v, want it to be unregistered", err)
+	}
 	wantAll(t, c.run(t, 0, "console consumer late --from-beginning --count 500"), "\n499\n")
 }

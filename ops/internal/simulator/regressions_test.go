@@ -121,6 +121,8 @@ var regressions = map[string]string{
 	"a quorum that is lost early in a role change is reported":     "dedicated:7 stop:m6 dedicated up@2 empty:m5 repair",
 	"the machines with the metadata are replaced one at a time":    "plain:9 replace:m2 replace:m1 wipe:m3 repair",
 	"a unit that was never installed does not count as running":    "plain:6 colocated up@6 wipe:m2 dedicated stop-all repair",
+	"a removed broker returns and registers again":                 "four:1 remove up@4 off:m4 up on:m4 wait repair",
+	"the ensemble is deleted while a member is off":                "zookeeper:1 migrate up drop-zookeeper finalize@32 off:m1 up on:m1 repair",
 }
 
 func TestRegressions(t *testing.T) {

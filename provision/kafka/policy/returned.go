@@ -17,7 +17,7 @@ import (
 // Kafka cannot ban a node ID, so a broker registers again when its machine boots, and then gets replicas of new partitions.
 // If another machine has taken over the ID, the replicas belong to that machine.
 func (c Change) CheckReturned(ctx context.Context, id int32) error {
-	if slices.ContainsFunc(c.Spec.Nodes(), func(n kafka.Node) bool { return n.ID == id }) {
+	if c.declaresNode(id) {
 		return nil
 	}
 	roll, choose, err := c.roll()
@@ -42,4 +42,23 @@ func (c Change) CheckReturned(ctx context.Context, id int32) error {
 	}
 	return hint.Wrap(fmt.Errorf("broker %d has replicas of %s", id, phrase.JoinTruncated(held, maxListedPartitions)),
 		"drain it with `ops topic reassign --remove-broker %d`, or add the machine back to the stack file", id)
+}
+
+// UnregisterReturned unregisters such a node after it has been uninstalled. Kafka can assign replicas to a fenced broker.
+func (c Change) UnregisterReturned(ctx context.Context, id int32) error {
+	if c.declaresNode(id) {
+		return nil
+	}
+	roll, choose, err := c.roll()
+	if err != nil {
+		return err
+	}
+	if choose != nil {
+		choose(ctx)
+	}
+	return roll.UnregisterStopped(ctx, id)
+}
+
+func (c Change) declaresNode(id int32) bool {
+	return slices.ContainsFunc(c.Spec.Nodes(), func(n kafka.Node) bool { return n.ID == id })
 }

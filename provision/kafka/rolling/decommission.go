@@ -214,6 +214,24 @@ func (r Roll) unregisterLeft(ctx context.Context) error {
 	return r.unregister(ctx, v, left)
 }
 
+// UnregisterStopped waits until the cluster has fenced an undeclared broker that was just stopped, and unregisters it
+// unless it holds replicas.
+func (r Roll) UnregisterStopped(ctx context.Context, id int32) error {
+	if !r.Admin.Version().UsesKRaft() {
+		return nil
+	}
+	return rollout.Wait(ctx, timeout.Scaled(ctx, sessionTimeout), func(ctx context.Context) error {
+		v, err := r.Admin.View(ctx)
+		if err != nil {
+			return err
+		}
+		if at, serves := v.Brokers[id]; serves {
+			return fmt.Errorf("broker %d is still registered at %s", id, at)
+		}
+		return r.unregister(ctx, v, []int32{id})
+	}, nil)
+}
+
 // unregisterFenced unregisters brokers that were removed by earlier changes.
 func (r Roll) unregisterFenced(ctx context.Context, v cluster.View) error {
 	const noBroker = -1

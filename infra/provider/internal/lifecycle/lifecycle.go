@@ -45,9 +45,9 @@ type Resource[A any, C interface {
 	// SpareGate returns the gate that passes once the cluster can lose a machine with its data. By default, that is
 	// the guard's CanStop.
 	SpareGate func(ctx context.Context, a *A, machine string) (func(context.Context) error, error)
-	// CheckReturned is the check of [departure.Uninstaller] for a machine that was removed while it was unreachable, and
-	// has come back.
-	CheckReturned func(ctx context.Context, now *A, previous []*A, machine string) error
+	// CheckReturned and UnregisterReturned are the hooks of [departure.Uninstaller] for a machine that was removed while
+	// it was unreachable, and has come back.
+	CheckReturned, UnregisterReturned func(ctx context.Context, now *A, previous []*A, machine string) error
 	// Hint returns a warning to show on every change, or "".
 	Hint func(*A) string
 	// Inspect inspects the cluster itself after the machines have been read.
@@ -142,6 +142,11 @@ func (l Resource[A, C, S]) uninstaller(ctx context.Context, a *A, previous []*A)
 	u := l.Env().uninstaller(ctx)
 	if l.CheckReturned != nil {
 		u.CheckReturned = func(ctx context.Context, machine string) error { return l.CheckReturned(ctx, a, previous, machine) }
+	}
+	if l.UnregisterReturned != nil {
+		u.UnregisterReturned = func(ctx context.Context, machine string) error {
+			return l.UnregisterReturned(ctx, a, previous, machine)
+		}
 	}
 	return u
 }
