@@ -123,6 +123,7 @@ var regressions = map[string]string{
 	"a unit that was never installed does not count as running":    "plain:6 colocated up@6 wipe:m2 dedicated stop-all repair",
 	"a removed broker returns and registers again":                 "four:1 remove up@4 off:m4 up on:m4 wait repair",
 	"the ensemble is deleted while a member is off":                "zookeeper:1 migrate up drop-zookeeper finalize@32 off:m1 up on:m1 repair",
+	"a stopped broker is the last member of every ISR":             "old:13 stop-all replace:m1 up@2 wait repair",
 }
 
 func TestRegressions(t *testing.T) {

@@ -106,7 +106,7 @@ func (r Roll) checkOthersRun(v cluster.View, interrupted []string) error {
 		}
 		for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
 			id := r.Brokers[machine]
-			if _, registered := v.Brokers[id]; !registered && len(v.CheckReplicas(id, machine)) > 0 {
+			if _, registered := v.Brokers[id]; !registered && holdsReplicas(v, id) {
 				return hint.Wrap(fmt.Errorf("cannot replace %s while the broker on %s is down", old.Machine, machine),
 					"add %s back to the stack file, run `ops up`, then replace it again", old.Machine)
 			}
@@ -163,8 +163,7 @@ func (r Roll) brokersToDrain(v cluster.View) string {
 	for _, machine := range slices.Sorted(maps.Keys(r.Leaving)) {
 		l := r.Leaving[machine]
 		_, registered := v.Brokers[l.ID]
-		holds := slices.ContainsFunc(v.Partitions, func(p cluster.Partition) bool { return slices.Contains(p.Replicas, l.ID) })
-		if !l.Replaced && (registered || holds) { // a departing dedicated controller is neither
+		if !l.Replaced && (registered || holdsReplicas(v, l.ID)) { // a departing dedicated controller is neither
 			ids = append(ids, fmt.Sprint(l.ID))
 		}
 	}
@@ -251,8 +250,7 @@ func (r Roll) unregister(ctx context.Context, v cluster.View, ids []int32) error
 	for _, id := range ids {
 		_, stays := declared[id]
 		_, serves := v.Brokers[id]
-		holds := slices.ContainsFunc(v.Partitions, func(p cluster.Partition) bool { return slices.Contains(p.Replicas, id) })
-		if stays || serves || holds {
+		if stays || serves || holdsReplicas(v, id) {
 			continue
 		}
 		if err := r.Admin.Access().Unregister(ctx, v.AnyBroker(id), id); err != nil {
@@ -260,4 +258,8 @@ func (r Roll) unregister(ctx context.Context, v cluster.View, ids []int32) error
 		}
 	}
 	return nil
+}
+
+func holdsReplicas(v cluster.View, id int32) bool {
+	return slices.ContainsFunc(v.Partitions, func(p cluster.Partition) bool { return slices.Contains(p.Replicas, id) })
 }
