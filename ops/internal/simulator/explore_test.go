@@ -219,6 +219,10 @@ func (s *session) randomActions(random *rand.Rand) (actions []string) {
 		actions = append(actions, "stop-all")
 	case 4:
 		actions = append(actions, "stop-all", pick(random, machineActions)+machine())
+	case 5:
+		if off := machine(); !s.degraded && !strings.Contains(command, ":") {
+			actions = slices.Concat([]string{"off" + off, "wait"}, actions, []string{"on" + off})
+		}
 	}
 	if random.IntN(2) == 0 {
 		actions = append(actions, "wait")

@@ -56,6 +56,9 @@ func (f failure) String() string {
 // shrink removes actions, and lets interrupted commands finish, for as long as the scenario fails in the same way.
 func (f failure) shrink(t *testing.T) failure {
 	for i := 1; i < len(f.actions); i++ {
+		if machine, boots := strings.CutPrefix(f.actions[i], "on:"); boots && slices.Contains(f.actions, "off:"+machine) {
+			continue // the operator would neither start nor replace it
+		}
 		simpler := [][]string{slices.Delete(slices.Clone(f.actions), i, i+1)}
 		if name, _, interrupted := strings.Cut(f.actions[i], "@"); interrupted {
 			simpler = append(simpler, slices.Replace(slices.Clone(f.actions), i, i+1, name))
