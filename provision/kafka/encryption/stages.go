@@ -64,6 +64,23 @@ func (e Encryption) otherLevels(ctx context.Context, running map[string]kafka.Lo
 	return all
 }
 
+// CheckKeepsTLS refuses to remove kafka.tls while the controllers' connections depend on it. It reads the nodes' files,
+// because the steps cannot be planned without a quorum, and an update that has begun no longer has the CA.
+func (e Encryption) CheckKeepsTLS(ctx context.Context) error {
+	if e.Spec.TLS != nil || !slices.ContainsFunc(e.Previous, func(was kafka.Spec) bool { return was.Security != nil }) {
+		return nil
+	}
+	secured := func(machine, path string) bool {
+		return slices.Index(controllerListeners(), e.installed(ctx, machine, path)[listener.ControllerNamesKey]) > 1
+	}
+	brokers := parallel.Map(e.Spec.Brokers, func(b kafka.Broker) bool { return secured(b.Machine, e.Spec.ConfigFile()) })
+	controllers := parallel.Map(e.Spec.Controllers, func(c kafka.Controller) bool { return secured(c.Machine, e.Spec.ControllerFile()) })
+	if slices.Contains(slices.Concat(brokers, controllers), true) && kafka.SwitchAuthentication.SupportedBy(kafka.VersionOrDefault(e.Spec.Version)) {
+		return errRemovesTLS
+	}
+	return nil
+}
+
 // controllerListeners returns the value of controller.listener.names at each level.
 func controllerListeners() []string {
 	plain, secured := kafka.ControllerListener, kafka.ControllersListener

@@ -96,7 +96,10 @@ func (c Change) guard(ctx context.Context, roll rolling.Roll, choose func(contex
 		return Guarded{}, err
 	}
 	g := Guarded{emptied: emptied(roll.Disks), Probe: c.probe(roll), newVoters: newVoters(spec, previous)}
-	listeners := encryption.Encryption{Spec: spec, Previous: previous, SelectListener: choose, ForceClosePorts: c.ForceClosePorts, Machines: c.Machines}
+	listeners := encryption.Encryption{Spec: spec, Previous: previous, Roll: roll, SelectListener: choose, ForceClosePorts: c.ForceClosePorts, Machines: c.Machines}
+	if err := listeners.CheckKeepsTLS(ctx); err != nil {
+		return Guarded{}, err
+	}
 	roll.Leaving, roll.ReplacedInPlace = markDown(ctx, roll), c.replacedInPlace(ctx, roll)
 	c.markNeverCreated(ctx, roll.Leaving, func(name string) storage.Disk { return roll.Disks[name] })
 	c.markNeverCreated(ctx, controllers, func(name string) storage.Disk { return storage.ControllerDisk(previous[0], roll.Disks[name].Machine) })
