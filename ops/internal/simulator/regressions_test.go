@@ -125,6 +125,7 @@ var regressions = map[string]string{
 	"the ensemble is deleted while a member is off":                "zookeeper:1 migrate up drop-zookeeper finalize@32 off:m1 up on:m1 repair",
 	"a stopped broker is the last member of every ISR":             "old:13 stop-all replace:m1 up@2 wait repair",
 	"a refused removal of TLS keeps the CA":                        "vault:1 security up@25 wipe:m6 tls repair",
+	"a reformatted former controller is swapped first":             "plain:11 empty:m3 colocated up@14 wait repair",
 }
 
 func TestRegressions(t *testing.T) {

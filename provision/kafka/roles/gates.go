@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"weir/provision/broker"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
@@ -46,7 +47,21 @@ func (c Change) Order(ctx context.Context, pending []string) (turns []rollout.Tu
 		}
 	}
 	more, err := c.Roll.OrderBy(v, brokers, "its controller is the quorum leader", nil)
-	return append(turns, more...), err
+	return append(turns, c.reformattedFirst(v, more)...), err
+}
+
+// reformattedFirst moves a former controller that has lost its disk to the front. It runs as an observer while its old
+// directory is still a voter, so the quorum cannot spare another one.
+func (c Change) reformattedFirst(v cluster.View, turns []rollout.Turn) []rollout.Turn {
+	for _, former := range c.former(v) {
+		observes := slices.ContainsFunc(v.Quorum.Observers, func(r broker.QuorumReplica) bool { return r.ID == former.ID })
+		i := slices.IndexFunc(turns, func(t rollout.Turn) bool { return t.Machine == former.machine })
+		if i > 0 && !turns[0].First && observes && !cluster.CaughtUp(former.QuorumReplica) {
+			first := rollout.Turn{Machine: former.machine, Why: "its controller has lost its disk", First: true}
+			turns = slices.Concat([]rollout.Turn{first}, turns[:i], turns[i+1:])
+		}
+	}
+	return turns
 }
 
 // MayStart returns an error if the brokers among starts cannot start safely with the data on their machines.
