@@ -81,6 +81,22 @@ func TestReplay_ReplacesEmptyMachineWithBothRoles_Soak(t *testing.T) {
 	c.wantRepaired(t)
 }
 
+// plain empty:m3 colocated up@N wait repair, killed when the broker's disk has been formatted
+func TestReplay_RoleChangeWithReformattedVoter_Soak(t *testing.T) {
+	const combined = newestKafka + ", brokers: {node-1: 1, node-2: 2, node-3: 3}"
+	c := newReplay(t, 3, combined)
+	c.loseDisks(t, kafka.Unit, 3)
+	c.declare(t, 3, combined+", "+dedicatedControllers)
+	c.killWhen(t, func(ctx context.Context) bool {
+		_, err := c.machine(3).Exec(ctx, "test", "-s", "/var/lib/weir/kafka/meta.properties")
+		return err == nil
+	}, "up", "--yes")
+	eventually(t, "systemd restarts the broker with both roles", func() bool {
+		return strings.Contains(on(t, c.machine(3), "ls /var/lib/weir/kafka"), "kept-0")
+	})
+	c.wantRepaired(t)
+}
+
 // secured security up@1 revert repair
 func TestReplay_RevertKeepsPortsClosed_Soak(t *testing.T) {
 	c := newProcedureCluster(t)
