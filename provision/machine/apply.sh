@@ -176,6 +176,7 @@ enabled() {
 # stop UNIT also accepts a unit that an interrupted run did not install.
 stop() {
   systemctl disable --quiet --now "$1" 2>/dev/null || systemctl stop "$1" || [ "$(systemctl show --property=LoadState --value "$1")" = not-found ]
+  systemctl reset-failed "$1" 2>/dev/null || true # systemd keeps a failed unit even after its file is removed
   flush_units
   rm -f "/run/weir/restart/$1"
 }

@@ -221,6 +221,16 @@ systemctl daemon-reload; systemctl start weir-stale.service; sleep 0.5; systemct
 	}
 }
 
+func testApply_RemovesFailedUnitCompletely(t *testing.T) {
+	p := connect(t)
+	t.Run("install, fail and remove", func(t *testing.T) {
+		p.install(t, sleeper("broken"))
+		on(t, p.at, "systemctl kill --kill-who=main --signal=KILL weir-broken.service")
+		eventually(t, "the unit fails", func() bool { return on(t, p.at, "systemctl is-active weir-broken.service || true") == "failed\n" })
+	})
+	wantNone(t, on(t, p.at, "systemctl list-units --failed"), "weir-broken")
+}
+
 func testApply_CompletesPendingRestart(t *testing.T) {
 	p := connect(t)
 	want := sleeper("owed")

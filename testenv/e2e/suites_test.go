@@ -89,6 +89,7 @@ func TestMachines(t *testing.T) {
 	t.Run("Apply_PreservesSpecialCharacters", testApply_PreservesSpecialCharacters)
 	t.Run("Apply_RestartsOnlyServicesWatchingChangedFile", testApply_RestartsOnlyServicesWatchingChangedFile)
 	t.Run("Apply_EnablesBootUnitWithoutDaemonReload", testApply_EnablesBootUnitWithoutDaemonReload)
+	t.Run("Apply_RemovesFailedUnitCompletely", testApply_RemovesFailedUnitCompletely)
 	t.Run("Apply_CompletesPendingRestart", testApply_CompletesPendingRestart)
 	t.Run("Drift_DetectsAndRepairsManualChanges", testDrift_DetectsAndRepairsManualChanges)
 	t.Run("Drift_IgnoresGlobalDropIns", testDrift_IgnoresGlobalDropIns)
