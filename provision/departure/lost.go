@@ -94,7 +94,10 @@ func (u Uninstaller) RemoveLost(ctx context.Context, declared map[string]fleet.T
 	for _, m := range returned {
 		err := u.Fleet.Remove(ctx, map[string]fleet.Target{m.Machine: m.target()}, false, u.OnStep, nil)
 		if err == nil && u.UnregisterReturned != nil {
-			err = u.UnregisterReturned(ctx, m.Machine)
+			if err = u.UnregisterReturned(ctx, m.Machine); err != nil && ctx.Err() == nil {
+				u.Warn(fmt.Sprintf("removed machine %s has been uninstalled, and a later `ops up` will unregister it: %v", m.Machine, err))
+				continue
+			}
 		}
 		if ctx.Err() != nil {
 			return pending, err

@@ -24,6 +24,19 @@ func TestReturnedMachine_IsUninstalled(t *testing.T) {
 	}
 }
 
+func TestReturnedMachine_IsUnregisteredOnceQuorumIsBack(t *testing.T) {
+	s := removedWhileOff(t)
+	s.must("stop:m1 wait up@1:m2")
+	if w := s.last.warnings; !strings.Contains(w, "a later `ops up` will unregister it") || strings.Contains(w, "systemctl disable") {
+		s.fatalf("got the warnings %q", w)
+	}
+	earlier := len(s.trace)
+	s.must("repair")
+	if s.wantUpToRepair(); len(s.resource.state().Lost()) > 0 || !strings.Contains(strings.Join(s.trace[earlier:], "\n"), "unregister broker 4") {
+		s.fatalf("broker 4 was not unregistered")
+	}
+}
+
 func TestReturnedMachine_StaysUntilDrained(t *testing.T) {
 	s := removedWhileOff(t)
 	s.world.CreateAssigned("late", []int32{4, 1, 2})
