@@ -42,6 +42,7 @@ var clusters = map[string]stackFile{
 	"dedicated": {version: "4.3.2", brokers: []int{1, 2, 3}, controllers: []int{4, 5, 6}},
 	"aged":      {version: "4.3.2", brokers: []int{1, 2, 3}, controllers: []int{4, 5, 6}},
 	"vault":     {version: "4.4.0", brokers: []int{1, 2, 3}, controllers: []int{4, 5, 6}, tls: true, security: true},
+	"old-vault": {version: "4.0.2", brokers: []int{1, 2, 3}, controllers: []int{4, 5, 6}, tls: true, security: true},
 	"zookeeper": {version: migrationVersion, brokers: []int{1, 2, 3}, metadata: inZooKeeper},
 }
 

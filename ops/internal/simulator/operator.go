@@ -38,6 +38,7 @@ var startHint = regexp.MustCompile("`ops exec (m[0-9]+)? ?--root -- systemctl st
 // remedies is the operator's reading of weir's hints. The first that matches applies. A hint that is missing here
 // shows up as a dead end, so a new hint needs an entry.
 var remedies = []remedy{
+	edit("revert kafka.tls and kafka.security", func(f *stackFile, _ stackFile) { f.tls, f.security = true, true }),
 	edit("revert kafka.security", func(f *stackFile, _ stackFile) { f.security = !f.security }),
 	edit("keep the machines? in the stack file until", func(f *stackFile, applied stackFile) {
 		f.brokers = slices.Compact(slices.Sorted(slices.Values(slices.Concat(f.brokers, applied.brokers))))

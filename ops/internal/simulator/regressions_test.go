@@ -126,6 +126,7 @@ var regressions = map[string]string{
 	"a stopped broker is the last member of every ISR":             "old:13 stop-all replace:m1 up@2 wait repair",
 	"a refused removal of TLS keeps the CA":                        "vault:1 security up@25 wipe:m6 tls repair",
 	"a reformatted former controller is swapped first":             "plain:11 empty:m3 colocated up@14 wait repair",
+	"an older version names both keys that it cannot remove":       "old-vault:1 stop:m4 wipe:m6 security tls repair",
 }
 
 func TestRegressions(t *testing.T) {

@@ -120,12 +120,8 @@ func (e Encryption) planStages(now map[string]kafka.Login) ([]fleet.Step, error)
 	if low > high || low == goal && high == goal {
 		return nil, nil
 	}
-	if v, _ := kafka.LookUp(e.Spec.Version); !kafka.SwitchAuthentication.SupportedBy(v) {
-		return nil, backoff.Permanent(hint.Wrap(fmt.Errorf("cannot enable or disable authentication on a running Kafka %s cluster: its controllers cannot change ports", e.Spec.Version),
-			"revert kafka.security, upgrade to Kafka %s (docs/upgrades.md), then change it again", kafka.SwitchAuthentication.Versions()))
-	}
-	if e.Spec.TLS == nil {
-		return nil, backoff.Permanent(errRemovesTLS)
+	if err := e.checkCanSwitch(); err != nil {
+		return nil, backoff.Permanent(err)
 	}
 	// A broker that is down starts during the first rolling restart, as if it had been restarted.
 	joins := slices.ContainsFunc(e.Spec.Brokers, func(b kafka.Broker) bool { _, runs := now[b.Machine]; return !runs && !e.mayHaveBroker(b) })
@@ -168,6 +164,22 @@ func usesPlaintext(now map[string]kafka.Login) bool {
 		}
 	}
 	return false
+}
+
+// checkCanSwitch returns an error if the spec does not allow a running cluster to enable or disable authentication.
+func (e Encryption) checkCanSwitch() error {
+	if v, _ := kafka.LookUp(e.Spec.Version); !kafka.SwitchAuthentication.SupportedBy(v) {
+		keys := "kafka.security"
+		if e.Spec.TLS == nil {
+			keys = "kafka.tls and kafka.security"
+		}
+		return hint.Wrap(fmt.Errorf("cannot enable or disable authentication on a running Kafka %s cluster: its controllers cannot change ports", e.Spec.Version),
+			"revert %s, upgrade to Kafka %s (docs/upgrades.md), then change it again", keys, kafka.SwitchAuthentication.Versions())
+	}
+	if e.Spec.TLS == nil {
+		return errRemovesTLS
+	}
+	return nil
 }
 
 // errRemovesTLS keeps the inter-broker TLS listener until the end of a run that disables authentication. The gates of that

@@ -75,8 +75,8 @@ func (e Encryption) CheckKeepsTLS(ctx context.Context) error {
 	}
 	brokers := parallel.Map(e.Spec.Brokers, func(b kafka.Broker) bool { return secured(b.Machine, e.Spec.ConfigFile()) })
 	controllers := parallel.Map(e.Spec.Controllers, func(c kafka.Controller) bool { return secured(c.Machine, e.Spec.ControllerFile()) })
-	if slices.Contains(slices.Concat(brokers, controllers), true) && kafka.SwitchAuthentication.SupportedBy(kafka.VersionOrDefault(e.Spec.Version)) {
-		return errRemovesTLS
+	if slices.Contains(slices.Concat(brokers, controllers), true) {
+		return e.checkCanSwitch()
 	}
 	return nil
 }
