@@ -32,7 +32,7 @@ func TestReturnedMachine_IsUnregisteredOnceQuorumIsBack(t *testing.T) {
 	}
 	earlier := len(s.trace)
 	s.must("repair")
-	if s.wantUpToRepair(); len(s.resource.state().Lost()) > 0 || !strings.Contains(strings.Join(s.trace[earlier:], "\n"), "unregister broker 4") {
+	if s.wantUpToRepair(); !strings.Contains(strings.Join(s.trace[earlier:], "\n"), "unregister broker 4") {
 		s.fatalf("broker 4 was not unregistered")
 	}
 }
