@@ -95,10 +95,11 @@ func (s *Session) Client(ctx context.Context) (sarama.Client, error) {
 			return s.clients.client, nil
 		}
 		client, err := sarama.NewClient(s.Cluster.Bootstrap(), s.config(timeout.Factor(ctx)))
-		if err == nil {
-			s.clients.client = client
+		if err != nil {
+			return nil, err
 		}
-		return client, err
+		s.clients.client = sharedClient{client, s.ctx}
+		return s.clients.client, nil
 	})
 	if err != nil {
 		return nil, fmt.Errorf("cannot connect to any of the brokers %v: %w", s.Cluster.Bootstrap(), err)
