@@ -11,7 +11,7 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// pausingLog makes Broker.Open pause before it takes its lock, as it may on a busy host. At that point, sarama validates
+// pausingLog makes Broker.Open pause before it takes its lock, to imitate a busy host. At that point, sarama validates
 // the config, and logs if it has an unused SASL user.
 type pausingLog struct{ sarama.StdLogger }
 
