@@ -134,7 +134,7 @@ race: setup ## run the unit tests of the concurrent packages with the race detec
 	CGO_ENABLED=1 $(TEST) -race -short $(RACE)
 
 # The latest release, and the packages that must stay source compatible with it.
-RELEASED := ceacece28855668f21dc60eea41c046e1f1d50a9
+RELEASED := d1e01e1a6a195ed808ba687158c7792865781d89
 PUBLIC   := infra/weir infra/stack ops/testcluster testenv jobs/behavior jobs/popularity/snapshot
 
 # The defaults are a sample that takes about two minutes on two cores. SAMPLE=1 runs every interruption.
