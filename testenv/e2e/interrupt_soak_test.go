@@ -21,6 +21,19 @@ func TestUp_ResumesAfterEveryStep_Soak(t *testing.T) {
 	reference.mustOps(t, 0, up...)
 	changed := endState(t, reference.machines[0])
 
+	step(t, "upload", func(t *testing.T) { // the log has no entry for an upload in progress
+		g := newSmall(t, 31)
+		uploading := func([]runlog.Entry) bool {
+			_, err := g.machines[0].Exec(t.Context(), "sh", "-c", "ls -d /opt/weir/releases/.new-kafka*")
+			return err == nil
+		}
+		if res, _, injected := g.interrupted(t, faultOf(t, "ops is killed"), uploading, up...); !injected {
+			t.Fatalf("the run ended without an upload:\n%s", res.all())
+		}
+		g.wantResumed(t)
+		wantEndState(t, g.machines[0], installed)
+	})
+
 	g := newSmall(t, 31)
 	step(t, "install", func(t *testing.T) {
 		g.interruptAtEveryStep(t, up...)
@@ -96,7 +109,7 @@ func (g target) interruptAtEveryStep(t *testing.T, args ...string) {
 				t.Fatalf("after %d faults, an uninterrupted run exited with %d:\n%s", n, res.code, res.all())
 			}
 			g.wantResumed(t)
-			g.mustOps(t, 0, "verify", "--stack", g.stack, "--exit-when-healthy")
+			g.mustOps(t, 0, "verify", "--stack", g.stack)
 			return
 		}
 		r, injected = g.begin(t, "up", "--stack", g.stack, "--no-verify"), false
