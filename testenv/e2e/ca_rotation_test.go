@@ -40,7 +40,7 @@ func testCARotation_ResumesAfterKill(t *testing.T) {
 	c.killAfterFirstRestart(t, "certificate", "--reissue", "--yes")
 	wantAll(t, c.expect(t, 2, "certificate", "--drop-old-ca", "--yes"), "step 2 of 3", "is incomplete")
 	c.run(t, "up", "--no-verify")
-	wantAll(t, c.run(t, "status"), "step 2 of 3", "is complete", "--drop-old-ca")
+	wantAll(t, c.run(t, "status"), "step 2 of 3", "is complete", "remaining steps:\n  1. drop the old CA\n", "--drop-old-ca")
 	c.wantConnects(t, "a client with the old certificate", client.config(), true)
 	c.wantConnects(t, "a client with only the old CA", clientTLSConfig(t, certificate.Pair{Certificate: oldCA}, oldCertificate), false)
 	newCertificate := issue()

@@ -75,13 +75,13 @@ func (s *Status) AddUnfinished(o procedure.Observation, added []Machine) {
 	}
 }
 
-// writeUnfinished describes each unfinished procedure, except for a CA rotation, which has its own section.
-func writeUnfinished(w io.Writer, all []procedure.Unfinished) {
-	for _, u := range all {
-		if u.Kind == procedure.CARotation {
-			continue
-		}
+// writeUnfinished describes each unfinished procedure.
+func writeUnfinished(w io.Writer, s Status) {
+	for _, u := range s.Unfinished {
 		fmt.Fprintln(w)
+		if u.Kind == procedure.CARotation && s.CARotation != nil {
+			fmt.Fprintf(w, "CA rotation: %s\n", s.CARotation)
+		}
 		for _, line := range u.Lines() {
 			fmt.Fprintln(w, table.Printable(line))
 		}

@@ -90,10 +90,7 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 	for _, m := range s.Waiting {
 		fmt.Fprintf(&out, "pending: %s\n", table.Clean(m.String()))
 	}
-	writeUnfinished(&out, s.Unfinished)
-	if r := s.CARotation; r != nil {
-		fmt.Fprintf(&out, "\nCA rotation: %s\nnext: %s\n", r, table.Clean(r.Next))
-	}
+	writeUnfinished(&out, s)
 	_, err := io.WriteString(w, out.String())
 	return err
 }
