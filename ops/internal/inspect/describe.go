@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"maps"
 	"slices"
@@ -16,6 +17,8 @@ import (
 	"weir/ops/internal/topics"
 	"weir/ops/internal/topics/group"
 	"weir/ops/internal/ui/table"
+	"weir/provision/hint"
+	"weir/provision/procedure"
 )
 
 func (a commands) describeCommand() *cobra.Command {
@@ -34,6 +37,10 @@ func (a commands) describeCommand() *cobra.Command {
 			func(ctx context.Context, s *connection.Session, name string) (page, error) {
 				machine, err := describe.FindController(s, name)
 				if err != nil {
+					if o := a.Unfinished(ctx, s); o.Has(procedure.RoleChange) {
+						a.NoteUnfinished(o)
+						err = hint.Wrap(fmt.Errorf("controller %q is not part of the last finished update", name), "to see the current voters, run `ops status`")
+					}
 					return page{}, exit.Usage(err)
 				}
 				c := describe.InspectController(ctx, s, machine)

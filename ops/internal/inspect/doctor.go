@@ -8,6 +8,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -23,6 +25,7 @@ import (
 	"weir/provision/phrase"
 	"weir/provision/procedure"
 	"weir/provision/remote"
+	"weir/provision/timeout"
 )
 
 func (a commands) doctorCommand() *cobra.Command {
@@ -49,6 +52,9 @@ problems are found, and with 10 otherwise.`,
 	return c
 }
 
+// factsTimeout bounds the queries for unfinished procedures while a machine is unreachable.
+const factsTimeout = 8 * time.Second
+
 // diagnose runs the checks in order and records those that have to be skipped.
 func (a commands) diagnose(ctx context.Context) doctor.Report {
 	var r doctor.Report
@@ -74,13 +80,21 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 		return r.Conclude()
 	}
 	defer s.Close()
-	r.Machines(ctx, s, explain)
+	r.Machines(ctx, s, s.Cluster.Machines, explain)
 	reached := r.Conclude().Well
+	if run == "" { // a run in progress may still be creating its machines
+		a.checkAddedMachines(ctx, &r, cluster, explain)
+	}
 	r.Mounts(ctx, s)
 	facts := a.RecordedFacts(cluster) // LostQuorum reports an unfinished recovery
 	a.checkQuorum(ctx, &r, s, facts.Update != nil)
 	if !reached { // the other checks would repeat the same failures
-		r.Cluster(ctx, s)
+		var wg sync.WaitGroup
+		wg.Go(func() { r.Cluster(ctx, s) })
+		limited, cancel := timeout.Limit(ctx, factsTimeout)
+		defer cancel()
+		app.QueryFacts(limited, s, &facts)
+		wg.Wait()
 	} else {
 		found := status.Collect(ctx, s)
 		r.Disks(found.Full(), found.LowOnSpace()) // first, because a full disk can cause all the other problems
@@ -225,6 +239,17 @@ func (a commands) stateOf(ctx context.Context, r *doctor.Report, s *drive.Stack)
 		err = fmt.Errorf("read state: %w", err)
 	}
 	return c, r.Check("stack", "state", err, "readable", up)
+}
+
+// checkAddedMachines checks the machines that an unfinished update has added to a cluster.
+func (a commands) checkAddedMachines(ctx context.Context, r *doctor.Report, c inventory.Cluster, explain func(context.Context, string) string) {
+	added, err := a.addedSession(ctx, c)
+	if err != nil {
+		r.Check("cluster", "description", err, "", "fix the stack file")
+		return
+	}
+	defer added.Close()
+	r.Machines(ctx, added.Session, added.Machines, explain)
 }
 
 // checkQuorum looks for a lost quorum. If an update is unfinished, the voters can include nodes that only the stack file has.

@@ -65,10 +65,10 @@ func (r *Report) readable(what, path, fix string) {
 	r.Check("computer", what, err, path, fix)
 }
 
-// Machines checks all machines concurrently and records the findings in inventory order. If explain is not nil,
+// Machines checks machines of the session concurrently and records the findings in order. If explain is not nil,
 // it supplies the hint for an unreachable machine.
-func (r *Report) Machines(ctx context.Context, s *connection.Session, explain func(ctx context.Context, machine string) string) {
-	found := parallel.Map(s.Cluster.Machines, func(m inventory.Machine) (found Report) {
+func (r *Report) Machines(ctx context.Context, s *connection.Session, machines []inventory.Machine, explain func(ctx context.Context, machine string) string) {
+	found := parallel.Map(machines, func(m inventory.Machine) (found Report) {
 		ctx, cancel := timeout.Limit(ctx, machineTimeout)
 		defer cancel()
 		found.machine(ctx, s, m.Name, explain)
