@@ -63,7 +63,7 @@ func (e Encryption) securitySteps(ctx context.Context, now map[string]kafka.Logi
 		return nil, err
 	}
 	if unreachable != nil {
-		return nil, fmt.Errorf("cannot change authentication while some brokers are unreachable; start them, or wait until they respond: %w", unreachable)
+		return steps, fmt.Errorf("cannot change authentication while some brokers are unreachable; start them, or wait until they respond: %w", unreachable)
 	}
 	if len(now) == 0 { // the first step starts the nodes, and the next call checks the rest
 		return steps, nil

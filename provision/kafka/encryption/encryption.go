@@ -60,7 +60,8 @@ const (
 	textClose     = "rolling restart: remove the TLS listeners"
 )
 
-// Steps returns the remaining rolling restarts, or nil if one ordinary rolling restart is enough.
+// Steps returns the remaining rolling restarts, or nil if one ordinary rolling restart is enough. If an unreachable broker
+// blocks them, it returns them together with the error.
 func (e Encryption) Steps(ctx context.Context) ([]fleet.Step, error) {
 	e.Spec = e.Spec.WithDefaults()
 	if e.Spec.Phase() < kafka.Severed || e.Spec.Endpoints().AreCustom() { // TLS is unsupported with ZooKeeper, and user-managed with custom listeners
@@ -86,7 +87,7 @@ func (e Encryption) Steps(ctx context.Context) ([]fleet.Step, error) {
 		return steps, err
 	}
 	if unreachable != nil { // an unreachable broker may depend on the listener that is being removed
-		return nil, fmt.Errorf("cannot change the inter-broker listener while some brokers are unresponsive; stop them, or wait until they respond: %w", unreachable)
+		return steps, fmt.Errorf("cannot change the inter-broker listener while some brokers are unresponsive; stop them, or wait until they respond: %w", unreachable)
 	}
 	if e.Spec.TLS == nil {
 		return steps, nil

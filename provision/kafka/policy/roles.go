@@ -38,7 +38,7 @@ func (g *reassigning) roleSteps(ctx context.Context) ([]fleet.Step, error) {
 		return steps, err
 	}
 	others, err := g.Guard.Steps(ctx)
-	if err == nil && len(others) > 0 {
+	if len(others) > 0 { // even if they are blocked, because unblocking them would not resolve the conflict
 		if g.change.OnlyRepairs(ctx, g.absent) { // the other steps restart every broker with the declared controllers
 			g.pending = false
 			return nil, nil
