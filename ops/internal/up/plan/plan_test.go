@@ -330,3 +330,11 @@ func TestWriteMarkdown_EscapesAndTruncates(t *testing.T) {
 		t.Errorf("got %d characters:\n%.400s ... %s\nwant them to begin with\n%s", len(got), got, got[max(0, len(got)-200):], want)
 	}
 }
+
+func TestOrder_PrintsHintOnItsOwnLine(t *testing.T) {
+	var w writer
+	w.order(fleet.Order{OneByOne: []rollout.Turn{{Machine: "m1"}}, Unknown: "refused\nhint: revert it"})
+	if got, want := w.out.String(), "cannot determine the order yet: refused\n    hint: revert it\n"; !strings.HasSuffix(got, want) {
+		t.Errorf("got %q, want the suffix %q", got, want)
+	}
+}

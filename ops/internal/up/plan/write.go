@@ -10,6 +10,7 @@ import (
 	"weir/ops/internal/ui/markdown"
 	"weir/ops/internal/ui/table"
 	"weir/provision/fleet"
+	"weir/provision/hint"
 	"weir/provision/machine"
 	"weir/provision/rollout"
 )
@@ -212,7 +213,11 @@ func (w *writer) order(o fleet.Order) {
 		w.line(2, text)
 	}
 	if o.Unknown != "" {
-		w.line(2, w.style.Bad("cannot determine the order yet: ")+table.Clean(o.Unknown))
+		cause, hints := hint.Split(o.Unknown)
+		w.line(2, w.style.Bad("cannot determine the order yet: ")+table.Clean(cause))
+		for _, next := range hints {
+			w.line(2, hint.Line(table.Clean(next)))
+		}
 	}
 	for _, gate := range [][2]string{{"before each", o.Gates.Before}, {"after each", o.Gates.After}, {"at the end", o.Gates.Healthy}} {
 		if gate[1] != "" {
