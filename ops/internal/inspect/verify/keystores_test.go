@@ -2,9 +2,11 @@ package verify
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/ui/table"
 )
 
 func TestKeyStoresSummary_CountsOnlyValidatedMachines(t *testing.T) {
@@ -32,6 +34,10 @@ func TestPartialResult_PassesAndIsReplacedByRerun(t *testing.T) {
 	first := reportOf(func(r *recorder) { r.warnPartial("timed out") })
 	if !first.Healthy || !slices.Equal(first.Partial(), []string{"keystores"}) {
 		t.Errorf("got %+v, want a healthy report with one partial check", first)
+	}
+	var out strings.Builder
+	if err := report.WriteTable(&out, first, table.Style{}); err != nil || !strings.HasPrefix(out.String(), "partial  keystores") || !strings.Contains(out.String(), "1 partial, 0 ok") {
+		t.Errorf("got %v and\n%s\nwant the check shown as partial", err, &out)
 	}
 	if again := first.With(reportOf(func(*recorder) {})); !again.Healthy || len(again.Partial())+len(again.Checks[0].Warnings) > 0 {
 		t.Errorf("after the rerun: got %+v, want no partial check and no warning", again)

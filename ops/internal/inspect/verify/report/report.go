@@ -19,13 +19,19 @@ const (
 	Skipped Outcome = "skipped"
 )
 
-// unknown is the outcome displayed for a check that did not finish.
-const unknown Outcome = "unknown"
+// The outcomes displayed for a check that did not finish, and for one that passed without covering every machine.
+const (
+	unknown Outcome = "unknown"
+	partial Outcome = "partial"
+)
 
 // displayOutcome returns the outcome to show in tables and JUnit reports.
 func (r Result) displayOutcome() Outcome {
 	if r.Unknown {
 		return unknown
+	}
+	if r.Partial && r.Outcome == OK {
+		return partial
 	}
 	return r.Outcome
 }

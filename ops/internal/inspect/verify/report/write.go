@@ -162,9 +162,9 @@ func writeFinding(out *strings.Builder, f Finding, style table.Style) {
 }
 
 func sign(o Outcome, style table.Style) string {
-	plain := map[Outcome]string{OK: "ok     ", Failed: "FAILED ", Skipped: "skipped", unknown: "unknown"}[o]
+	plain := map[Outcome]string{OK: "ok     ", Failed: "FAILED ", Skipped: "skipped", unknown: "unknown", partial: "partial"}[o]
 	if style.Unicode {
-		plain = map[Outcome]string{OK: "✓", Failed: "✗", Skipped: "-", unknown: "?"}[o]
+		plain = map[Outcome]string{OK: "✓", Failed: "✗", Skipped: "-", unknown: "?", partial: "~"}[o]
 	}
 	switch o {
 	case OK:
@@ -182,8 +182,10 @@ func summaryLine(r Report, style table.Style) string {
 		counts[c.displayOutcome()]++
 	}
 	took := fmt.Sprintf("%d ok, %d failed, %d skipped in %s", counts[OK], counts[Failed], counts[Skipped], table.Seconds(r.Seconds))
-	if n := counts[unknown]; n > 0 {
-		took = fmt.Sprintf("%d unknown, %s", n, took)
+	for _, o := range []Outcome{partial, unknown} {
+		if n := counts[o]; n > 0 {
+			took = fmt.Sprintf("%d %s, %s", n, o, took)
+		}
 	}
 	name := "cluster " + table.Clean(r.Cluster)
 	switch {
