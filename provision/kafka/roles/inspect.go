@@ -102,7 +102,8 @@ type observation struct {
 	stopped []string
 }
 
-func (c Change) observe(ctx context.Context) (obs observation, err error) {
+// observe queries the cluster. A broker on an absent machine counts as stopped, as it will be once that machine exists.
+func (c Change) observe(ctx context.Context, absent []string) (obs observation, err error) {
 	if obs.View, err = c.Roll.Admin.View(ctx); err != nil {
 		return obs, err
 	}
@@ -110,7 +111,7 @@ func (c Change) observe(ctx context.Context) (obs observation, err error) {
 	for _, machine := range slices.Sorted(maps.Keys(c.Roll.Brokers)) {
 		id := c.Roll.Brokers[machine]
 		if _, registered := obs.Brokers[id]; !registered {
-			if is, err := unit.Inspect(ctx, c.Roll.Disks[machine].Machine, kafka.Unit); err == nil && (!is.Runs() || is.Restarts > 0) {
+			if slices.Contains(absent, machine) || c.brokerStopped(ctx, machine) {
 				obs.stopped = append(obs.stopped, machine)
 			}
 			continue
@@ -122,4 +123,9 @@ func (c Change) observe(ctx context.Context) (obs observation, err error) {
 		obs.bootstrap[machine] = strings.Split(strings.ReplaceAll(settings[kafka.BootstrapControllersKey], " ", ""), ",")
 	}
 	return obs, nil
+}
+
+func (c Change) brokerStopped(ctx context.Context, machine string) bool {
+	is, err := unit.Inspect(ctx, c.Roll.Disks[machine].Machine, kafka.Unit)
+	return err == nil && (!is.Runs() || is.Restarts > 0)
 }

@@ -65,7 +65,7 @@ func (c Change) Steps(ctx context.Context, absent []string) ([]fleet.Step, error
 	}
 	var obs observation
 	err := rollout.Wait(ctx, timeout.Scaled(ctx, electionTimeout), func(ctx context.Context) (err error) {
-		obs, err = c.observe(ctx)
+		obs, err = c.observe(ctx, absent)
 		return err
 	}, nil)
 	switch {
@@ -237,7 +237,7 @@ func (c Change) steps(p plan) (steps []fleet.Step, err error) {
 func (c Change) awaitBrokers(ctx context.Context) error {
 	return rollout.Await(ctx, timeout.Scaled(ctx, progress.StallTimeout), func(ctx context.Context) error {
 		c.Roll.TrackCatchUp(ctx)
-		obs, err := c.observe(ctx)
+		obs, err := c.observe(ctx, nil)
 		if err != nil {
 			return err
 		}
