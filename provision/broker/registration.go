@@ -12,14 +12,8 @@ import (
 // Controllers returns every controller that has ever registered, because Kafka never unregisters one
 // automatically. address must be a controller's host:port.
 func (a Access) Controllers(ctx context.Context, address string) ([]Voter, error) {
-	request := kmsg.NewPtrDescribeClusterRequest()
-	request.Version, request.EndpointType = controllersVersion, controllerEndpoints
-	raw, err := a.Exchange(ctx, address, request)
+	response, err := a.describeControllers(ctx, address)
 	if err != nil {
-		return nil, err
-	}
-	response := raw.(*kmsg.DescribeClusterResponse)
-	if err := responseError(response.ErrorCode, response.ErrorMessage); err != nil {
 		return nil, err
 	}
 	var all []Voter
@@ -27,6 +21,27 @@ func (a Access) Controllers(ctx context.Context, address string) ([]Voter, error
 		all = append(all, Voter{ID: c.NodeID, Host: c.Host, Port: uint16(c.Port)})
 	}
 	return all, nil
+}
+
+// KnownLeader returns the ID of the leader that the controller at address (host:port) follows, or -1 if it knows none.
+// That node may have failed since.
+func (a Access) KnownLeader(ctx context.Context, address string) (int32, error) {
+	response, err := a.describeControllers(ctx, address)
+	if err != nil {
+		return -1, err
+	}
+	return response.ControllerID, nil
+}
+
+func (a Access) describeControllers(ctx context.Context, address string) (*kmsg.DescribeClusterResponse, error) {
+	request := kmsg.NewPtrDescribeClusterRequest()
+	request.Version, request.EndpointType = controllersVersion, controllerEndpoints
+	raw, err := a.Exchange(ctx, address, request)
+	if err != nil {
+		return nil, err
+	}
+	response := raw.(*kmsg.DescribeClusterResponse)
+	return response, responseError(response.ErrorCode, response.ErrorMessage)
 }
 
 // Fenced returns the IDs of the fenced brokers, as reported by the broker at address (host:port). Kafka never

@@ -12,6 +12,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/provision/broker"
+	"weir/provision/kafka"
 	"weir/testenv"
 )
 
@@ -37,7 +38,13 @@ func TestProcedures_ResumeWithMissingContainer_Soak(t *testing.T) {
 		c.declare(t, 6, dedicated)
 		c.killWhen(t, joined, "up", "--yes")
 		lose(t, 1)
-		eventually(t, "the quorum has a leader", func() bool { return joined(t.Context()) })
+		for n := 2; n <= 3; n++ { // at least one of them is a follower
+			eventually(t, "a former controller knows the leader", func() bool {
+				q, err := access.DescribeQuorum(t.Context(), c.address(n, 9092))
+				known, _ := access.KnownLeader(t.Context(), c.address(n, kafka.DefaultControllerPort))
+				return err == nil && known == q.Leader
+			})
+		}
 
 		const remaining = "remove nodes 1, 2, 3 from the quorum"
 		wantAll(t, c.expect(t, 10, "doctor", "--slow", "3"), remaining, "machine   node-6")
@@ -47,6 +54,7 @@ func TestProcedures_ResumeWithMissingContainer_Soak(t *testing.T) {
 			wantAll(t, c.expect(t, 1, "up", "--yes"), "revert the newer of the two changes")
 		}
 		c.declare(t, 6, dedicated)
+		wantAll(t, c.run(t, "preview", "--slow", "3"), "start the brokers on node-1 with their declared roles")
 		c.wantRepaired(t)
 	})
 	step(t, "security switch", func(t *testing.T) {

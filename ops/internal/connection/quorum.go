@@ -15,6 +15,7 @@ import (
 	"weir/provision/broker"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/parallel"
 	"weir/provision/remote"
 	"weir/provision/timeout"
 )
@@ -35,6 +36,8 @@ type QuorumStatus struct {
 	NotLeading, Down, Unresponsive []string
 	// Err holds the errors of the unresponsive controllers.
 	Err error
+	// FollowsUndeclared is true if a controller follows a node that is not a declared voter, as during a role change.
+	FollowsUndeclared bool
 }
 
 // Leader returns the active controller's id, or -1 if none was found.
@@ -61,6 +64,8 @@ func (q QuorumStatus) Problem() string {
 		return ""
 	case q.Leaderless:
 		return cluster.NoLeader
+	case q.FollowsUndeclared:
+		return "the active controller is unknown: it may be a voter that an unfinished change has added"
 	}
 	return "the active controller is unknown: it may be on a machine that did not respond"
 }
@@ -88,7 +93,7 @@ type quorumResponse struct {
 	err    error
 }
 
-// Quorum finds the active controller of a KRaft cluster, within six seconds.
+// Quorum finds the active controller of a KRaft cluster, within seven seconds.
 //
 // It queries all brokers, and if they are slow, all controllers too. Brokers are not enough: when the
 // active controller is cut off, they keep forwarding to it until their request times out, long after
@@ -97,6 +102,28 @@ func (s *Session) Quorum(ctx context.Context) QuorumStatus {
 	if !s.IsKRaft() {
 		return QuorumStatus{}
 	}
+	ctx, cancel := timeout.Limit(ctx, queryTimeout+time.Second) // the search may use all of its own time
+	defer cancel()
+	found := s.searchLeader(ctx)
+	if found.Leaderless && s.followUndeclared(ctx, found.NotLeading) {
+		found.Leaderless, found.FollowsUndeclared = false, true
+	}
+	return found
+}
+
+// followUndeclared reports whether a controller on one of the machines names a leader that is not a declared voter.
+func (s *Session) followUndeclared(ctx context.Context, machines []string) bool {
+	_, port := s.voters()
+	declared := slices.Collect(maps.Values(s.Cluster.Kafka.Voters()))
+	return slices.Contains(parallel.Map(machines, func(machine string) bool {
+		m, _ := s.Cluster.Machine(machine) // Open has checked the name
+		id, err := s.access().KnownLeader(ctx, address.WithPort(m.Address, port))
+		return err == nil && id >= 0 && !slices.Contains(declared, id)
+	}), true)
+}
+
+// searchLeader queries the brokers and the declared controllers.
+func (s *Session) searchLeader(ctx context.Context) QuorumStatus {
 	ctx, cancel := timeout.Limit(ctx, queryTimeout)
 	defer cancel()
 	responses := make(chan quorumResponse)

@@ -38,6 +38,7 @@ func TestQuorum(t *testing.T) {
 		{"old leader is cut off", []kafkatest.Role{unreachable, follower, leader}, 2, false, nil, nil},
 		{"old leader has not resigned", []kafkatest.Role{deposed, leader, follower}, 1, false, nil, nil},
 		{"all deny leading", []kafkatest.Role{follower, follower, follower}, -1, true, nil, nil},
+		{"an undeclared voter leads", []kafkatest.Role{stopped, follower, kafkatest.FollowerOfUndeclared}, -1, false, []string{"m0"}, nil},
 		{"majority is stopped", []kafkatest.Role{follower, stopped, stopped}, -1, true, []string{"m1", "m2"}, nil},
 		{"majority is stopped and the rest unreachable", []kafkatest.Role{unreachable, stopped, stopped}, -1, true, []string{"m1", "m2"}, []string{"m0"}},
 		{"majority is unreachable", []kafkatest.Role{follower, unreachable, unreachable}, -1, false, nil, []string{"m1", "m2"}},

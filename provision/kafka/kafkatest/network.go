@@ -33,6 +33,8 @@ const (
 	Stopped
 	// CutOff drops packets.
 	CutOff
+	// FollowerOfUndeclared follows a leader that is not among the network's nodes.
+	FollowerOfUndeclared
 )
 
 // Network is a KRaft cluster in combined mode whose brokers cannot forward requests to the active
@@ -72,7 +74,8 @@ func NewNetwork(t *testing.T, roles ...Role) *Network {
 			"MetadataRequest":    metadata,
 		})
 		n.targets[fmt.Sprintf("%s:%d", host, brokerPort)] = remotetest.Serve(t, func(conn net.Conn) { route(conn, mock.Addr(), forwarding) })
-		n.targets[fmt.Sprintf("%s:%d", host, kafka.DefaultControllerPort)] = describeQuorum(t, quorumAccordingTo(id, roles))
+		registry, quorum := describeCluster(t, role), describeQuorum(t, quorumAccordingTo(id, roles))
+		n.targets[fmt.Sprintf("%s:%d", host, kafka.DefaultControllerPort)] = remotetest.Serve(t, func(conn net.Conn) { route(conn, registry, quorum) })
 	}
 	return n
 }
@@ -101,6 +104,15 @@ func describeQuorum(t *testing.T, p kmsg.DescribeQuorumResponseTopicPartition) (
 		response := &kmsg.DescribeQuorumResponse{Version: 2, Topics: []kmsg.DescribeQuorumResponseTopic{{Partitions: []kmsg.DescribeQuorumResponseTopicPartition{p}}}}
 		return response.AppendTo([]byte{0, 0, 0, 1, 0})
 	})
+}
+
+func describeCluster(t *testing.T, role Role) (address string) {
+	t.Helper()
+	response := &kmsg.DescribeClusterResponse{Version: 1, ControllerID: -1}
+	if role == FollowerOfUndeclared {
+		response.ControllerID = 3000
+	}
+	return brokertest.Listen(t, func([]byte) []byte { return response.AppendTo([]byte{0, 0, 0, 1, 0}) })
 }
 
 // DialContext connects to a node's broker or controller listener.

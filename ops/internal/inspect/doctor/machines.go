@@ -179,6 +179,8 @@ func (r *Report) controllers(ctx context.Context, s *connection.Session) {
 		fix = freeDiskFirst
 	case q.Leaderless && len(q.Down) > 0:
 		fix = "find out why the controller is down with `ops logs " + strings.Join(q.Down, " ") + "`"
+	case q.FollowsUndeclared:
+		fix = "to finish the change, run `ops up`"
 	case !q.Leaderless:
 		fix = "check the network path to " + strings.Join(q.Unresponsive, ", ") + ", then rerun `ops doctor`"
 	}
