@@ -61,6 +61,7 @@ func TestProcedures_ResumeWithMissingContainer_Soak(t *testing.T) {
 		c.declare(t, 6, secured)
 		c.killAfterFirstRestart(t, "up", "--yes")
 		lose(t, 2)
+		wantAll(t, c.run(t, "preview", "--slow", "3"), "2. delete any ACLs")
 		c.wantRepaired(t)
 	})
 }

@@ -62,13 +62,16 @@ func (e Encryption) securitySteps(ctx context.Context, now map[string]kafka.Logi
 	if len(steps) == 0 || err != nil {
 		return nil, err
 	}
+	if len(now) > 0 {
+		steps, err = e.withRevocation(ctx, steps, now)
+	}
 	if unreachable != nil {
 		return steps, fmt.Errorf("cannot change authentication while some brokers are unreachable; start them, or wait until they respond: %w", unreachable)
 	}
 	if len(now) == 0 { // the first step starts the nodes, and the next call checks the rest
 		return steps, nil
 	}
-	if steps, err = e.withRevocation(ctx, steps, now); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	if from, direction := e.origin(now); from > 0 && from < len(order) { // reopening the ports keeps the controllers' listener
