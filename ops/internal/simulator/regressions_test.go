@@ -127,6 +127,8 @@ var regressions = map[string]string{
 	"a refused removal of TLS keeps the CA":                        "vault:1 security up@25 wipe:m6 tls repair",
 	"a reformatted former controller is swapped first":             "plain:11 empty:m3 colocated up@14 wait repair",
 	"an older version names both keys that it cannot remove":       "old-vault:1 stop:m4 wipe:m6 security tls repair",
+	"stopped controllers start before an empty broker":             "dedicated:7 wipe:m1 stop:m5 stop:m6 repair",
+	"a stopped controller starts before a new broker":              "old-vault:7 add stop:m5 wipe:m6 repair",
 }
 
 func TestRegressions(t *testing.T) {

@@ -195,7 +195,10 @@ func (s Dedicated) MayStart(ctx context.Context, starts []rollout.Start) (later 
 	if err := s.mayUpgrade(ctx); err != nil {
 		return nil, err
 	}
-	return s.mayReturn(ctx, s.brokerStarts(starts), storage.Unformatted(brokers), majority)
+	returning := slices.DeleteFunc(slices.Clone(starts), func(start rollout.Start) bool { // stopped controllers that have their metadata
+		return s.Declares(start.Machine) || start.Runs || start.New || slices.Contains(all.Unformatted, start.Machine)
+	})
+	return s.mayReturn(ctx, s.brokerStarts(starts), returning, storage.Unformatted(brokers), majority)
 }
 
 // stoppedBrokers returns the machines among starts whose broker is not running.

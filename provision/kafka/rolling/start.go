@@ -52,7 +52,7 @@ func (r Roll) mayForm(ctx context.Context, starts []rollout.Start) (later []stri
 	if err := errors.Join(r.checkStaticRemoval(ctx, nodes, starts), r.mayUpgrade(ctx)); err != nil {
 		return nil, err
 	}
-	return r.mayReturn(ctx, starts, f.Unformatted, func() (bool, error) { return r.Nodes().CheckMajority(nodes) })
+	return r.mayReturn(ctx, starts, nil, f.Unformatted, func() (bool, error) { return r.Nodes().CheckMajority(nodes) })
 }
 
 // mayBegin returns an error if a new cluster would be formed because the only machines with the existing
@@ -78,8 +78,9 @@ func (r Roll) mayBegin(ctx context.Context) error {
 
 // mayReturn is [loss.Check.MayStart] for a cluster that has metadata. If the cluster's state is unavailable,
 // brokers without their data are deferred until the others can report it. It fails instead if majority, which
-// is [storage.Nodes.CheckMajority] for the controllers, is certain that no quorum can form.
-func (r Roll) mayReturn(ctx context.Context, starts []rollout.Start, unformatted []string, majority func() (certain bool, err error)) (later []string, err error) {
+// is [storage.Nodes.CheckMajority] for the controllers, is certain that no quorum can form. controllers holds
+// the other starts that may restore the quorum.
+func (r Roll) mayReturn(ctx context.Context, starts, controllers []rollout.Start, unformatted []string, majority func() (certain bool, err error)) (later []string, err error) {
 	later, err = r.losses().MayStart(ctx, starts)
 	if _, noResponse := errors.AsType[*rollout.QueryError](err); !noResponse {
 		return later, err
@@ -87,7 +88,7 @@ func (r Roll) mayReturn(ctx context.Context, starts []rollout.Start, unformatted
 	if err := r.checkMajority(starts, majority); err != nil {
 		return nil, err
 	}
-	return postponed(err, starts, append(r.losses().WithoutData(ctx, starts), unformatted...), func() bool { return r.othersRun(ctx, starts) })
+	return postponed(err, slices.Concat(starts, controllers), append(r.losses().WithoutData(ctx, starts), unformatted...), func() bool { return r.othersRun(ctx, starts) })
 }
 
 // checkMajority returns an error if the controllers certainly lack a majority, and warns if they may.
@@ -102,7 +103,7 @@ func (r Roll) checkMajority(starts []rollout.Start, majority func() (certain boo
 	return nil
 }
 
-// postponed returns the brokers without data that must wait for other brokers that are starting with theirs or
+// postponed returns the brokers without data that must wait for other nodes that are starting with theirs or
 // are about to respond. It fails if brokers respond but have no quorum, because the waiting brokers cannot
 // provide the missing majority.
 func postponed(noResponse error, starts []rollout.Start, empty []string, othersRun func() bool) (later []string, err error) {
