@@ -144,7 +144,7 @@ SEED   ?= 1
 
 simulate: ## interrupt the procedures in the simulator (one in SAMPLE=100 interruptions, SEEDS=300 random scenarios from SEED=1; SCENARIO replays one)
 	go test $(QUICK) -count 1 -timeout 0 -v ./ops/internal/simulator \
-	  $(if $(SCENARIO),-run TestReplay -scenario '$(SCENARIO)',-run '^Test(Interruptions|Random)$$' -sample $(SAMPLE) -seeds $(SEEDS) -first-seed $(SEED))
+	  $(if $(SCENARIO),-run TestReplay -scenario '$(SCENARIO)',-run '^Test(Interruptions|Outages|Random)$$' -sample $(SAMPLE) -seeds $(SEEDS) -first-seed $(SEED))
 
 apidiff: ## check that the public packages are compatible with the latest release
 	go build -C .ci/tools/lint -o ../../../bin/apidiff ./apidiff

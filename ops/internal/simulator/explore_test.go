@@ -83,7 +83,7 @@ var procedures = map[string]string{
 }
 
 // sequels returns the actions that can follow a kill: a resume, a revert, the loss of each machine, a resume while it is
-// off, and each other procedure.
+// off, a stop of two controllers, and each other procedure.
 func (s *session) sequels() []string {
 	all := []string{"", "stop-all"}
 	all = append(all, slices.Sorted(maps.Keys(s.edits()))...)
@@ -91,6 +91,9 @@ func (s *session) sequels() []string {
 	for _, n := range slices.Compact(slices.Sorted(slices.Values(append(s.file.machines(), s.applied.machines()...)))) {
 		all = append(all, "lose:"+model.Name(n)+" wait", "wipe:"+model.Name(n)+" wait", "stop-all wipe:"+model.Name(n))
 		all = append(all, fmt.Sprintf("off:%s wait up on:%[1]s wait", model.Name(n)))
+	}
+	if first := slices.Concat(s.applied.controllers, s.applied.brokers); s.applied.metadata == inKRaft && len(first) > 1 {
+		all = append(all, fmt.Sprintf("stop:%s stop:%s", model.Name(first[0]), model.Name(first[1])))
 	}
 	return append(all, "replace:"+model.Name(s.file.machines()[0]))
 }
