@@ -102,7 +102,7 @@ type observation struct {
 	stopped []string
 }
 
-// observe queries the cluster. A broker on an absent machine counts as stopped, as it will be once that machine exists.
+// observe queries the cluster. A broker on an absent machine counts as stopped, because that machine is created empty.
 func (c Change) observe(ctx context.Context, absent []string) (obs observation, err error) {
 	if obs.View, err = c.Roll.Admin.View(ctx); err != nil {
 		return obs, err
