@@ -62,6 +62,7 @@ func (x *trial) soak(faults []func()) {
 		x.awaitRecords(5_000)
 		faults[x.random.IntN(len(faults))]()
 	}
+	x.awaitRecords(5_000) // a producer that the last fault has restarted does not handle SIGTERM yet
 }
 
 func soakDirectory(t *testing.T, seed uint64, round int) {

@@ -109,7 +109,7 @@ func (g target) interruptAtEveryStep(t *testing.T, args ...string) {
 				t.Fatalf("after %d faults, an uninterrupted run exited with %d:\n%s", n, res.code, res.all())
 			}
 			g.wantResumed(t)
-			g.mustOps(t, 0, "verify", "--stack", g.stack)
+			g.mustOps(t, 0, "verify", "--stack", g.stack, "--exit-when-healthy") // after a reboot, verify reports the broker's recent exits
 			return
 		}
 		r, injected = g.begin(t, "up", "--stack", g.stack, "--no-verify"), false
