@@ -41,7 +41,9 @@ func read(t *testing.T, file string) string {
 var (
 	link    = regexp.MustCompile(`\]\(([^)\s]*)\)`)
 	heading = regexp.MustCompile(`(?m)^#+ +(.*)$`)
-	fence   = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$")
+	// rowAnchor matches the anchor of a table row.
+	rowAnchor = regexp.MustCompile(`<a id="([^"]+)"></a>`)
+	fence     = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$")
 )
 
 func TestDocs_LinksResolve(t *testing.T) {
@@ -58,7 +60,7 @@ func TestDocs_LinksResolve(t *testing.T) {
 			if _, err := os.Stat(target); err != nil {
 				t.Errorf("%s links to %s, which does not exist", page, found[1])
 			} else if anchor != "" && !slices.Contains(anchors(read(t, target)), anchor) {
-				t.Errorf("%s links to %s, and %s has no such heading", page, found[1], target)
+				t.Errorf("%s links to %s, and %s has no such heading or row", page, found[1], target)
 			}
 		}
 	}
@@ -84,9 +86,12 @@ func TestDocs_MentionedIdentifiersExist(t *testing.T) {
 	}
 }
 
-// anchors returns the anchor names that Markdown renderers generate for the headings in text.
+// anchors returns the anchor names that Markdown renderers generate for the headings in text, and those of its table rows.
 func anchors(text string) []string {
 	var names []string
+	for _, row := range rowAnchor.FindAllStringSubmatch(text, -1) {
+		names = append(names, row[1])
+	}
 	for _, h := range heading.FindAllStringSubmatch(fence.ReplaceAllString(text, ""), -1) {
 		plain := regexp.MustCompile("[^a-z0-9 -]").ReplaceAllString(strings.ToLower(h[1]), "")
 		names = append(names, strings.ReplaceAll(plain, " ", "-"))
