@@ -61,8 +61,12 @@ func figures(host hostInfo, result savedSection) string {
 		if m.ratio != nil {
 			quotient = twoDigits(m.ratio.value()) + " ×"
 		}
-		spread := twoDigits(slices.Min(m.values)) + " to " + twoDigits(slices.Max(m.values))
-		rows = append(rows, []string{m.work, twoDigits(m.median()) + " " + string(m.unit), spread, quotient})
+		median, spread := none, none
+		if !m.ratioOnly {
+			median = twoDigits(m.median()) + " " + string(m.unit)
+			spread = twoDigits(slices.Min(m.values)) + " to " + twoDigits(slices.Max(m.values))
+		}
+		rows = append(rows, []string{m.work, median, spread, quotient})
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "\n%s\n`make bench ROWS=%s` on %s.\n", markdown(rows), result.Section, host.hardware())

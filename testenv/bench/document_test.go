@@ -54,6 +54,21 @@ func TestPublish(t *testing.T) {
 	}
 }
 
+func TestFigures_DoNotRepeatMeasurements(t *testing.T) {
+	ours, part := timing("whole", 0), timing("part", 0)
+	theirs := slower("… Ansible", ours, 0)
+	floor, overFloor := floorRows("start", ours)
+	ours.values, part.values, theirs.values, floor.values = []float64{12}, []float64{0.5}, []float64{36}, []float64{6}
+	var result savedSection
+	result.put(findings{rows: []*measurement{ours, theirs, floor, overFloor(), part, theirs.against(part, 0)}})
+	text := figures(hostInfo{}, result)
+	for _, want := range []string{"12 s", "36 s", "3.0 ×", "2.0 ×", "72 ×"} {
+		if n := strings.Count(text, want); n != 1 {
+			t.Errorf("got %q %d times, want once:\n%s", want, n, text)
+		}
+	}
+}
+
 func TestTwoDigits(t *testing.T) {
 	for value, want := range map[float64]string{0: "0.0", 0.0412: "0.041", 0.996: "1.0", 2: "2.0", 9.96: "10", 16.01: "16", 776: "780"} {
 		if got := twoDigits(value); got != want {

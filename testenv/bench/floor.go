@@ -32,7 +32,7 @@ func floorRows(work string, ours *measurement) (floor *measurement, compared fun
 	floor = timing("… floor: "+work, 0)
 	return floor, func() *measurement {
 		again := timing("… `ops up`, relative to the floor", 0)
-		again.values = ours.values
+		again.values, again.ratioOnly = ours.values, true
 		again.atMost(floorTarget, floor)
 		return again
 	}

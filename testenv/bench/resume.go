@@ -36,19 +36,20 @@ type savedSection struct {
 // savedRow is a serialized measurement. To is the index of the row in the same section that it is compared
 // with, or -1.
 type savedRow struct {
-	Work     string
-	Unit     unit
-	Most     float64
-	Values   []float64
-	To       int
-	Least    float64
-	MaxRatio float64
+	Work      string
+	Unit      unit
+	Most      float64
+	Values    []float64
+	To        int
+	Least     float64
+	MaxRatio  float64
+	RatioOnly bool
 }
 
 func (k *savedSection) put(f findings) {
 	k.Notes = f.notes
 	for _, m := range f.rows {
-		row := savedRow{Work: m.work, Unit: m.unit, Most: m.limit, Values: m.values, To: -1}
+		row := savedRow{Work: m.work, Unit: m.unit, Most: m.limit, Values: m.values, To: -1, RatioOnly: m.ratioOnly}
 		if m.ratio != nil {
 			row.To, row.Least, row.MaxRatio = slices.Index(f.rows, m.ratio.to), m.ratio.minRatio, m.ratio.maxRatio
 		}
@@ -60,7 +61,7 @@ func (k *savedSection) put(f findings) {
 func (k savedSection) findings() findings {
 	f := findings{notes: slices.Clone(k.Notes)}
 	for _, row := range k.Rows {
-		f.rows = append(f.rows, &measurement{work: row.Work, unit: row.Unit, limit: row.Most, values: row.Values})
+		f.rows = append(f.rows, &measurement{work: row.Work, unit: row.Unit, limit: row.Most, values: row.Values, ratioOnly: row.RatioOnly})
 	}
 	for i, row := range k.Rows {
 		if row.To >= 0 && row.To < len(f.rows) {

@@ -34,6 +34,8 @@ type measurement struct {
 	values []float64
 	// ratio optionally compares this measurement with another one from the same run.
 	ratio *ratio
+	// ratioOnly limits the row in the manual to its ratio, because another row has the figures for the same work.
+	ratioOnly bool
 }
 
 // ratio is the quotient of the medians of two measurements from the same run.
@@ -62,7 +64,7 @@ func slower(work string, ours *measurement, minRatio float64) *measurement {
 // against returns a copy of a finished baseline measurement that is compared with a different measurement.
 func (m *measurement) against(ours *measurement, minRatio float64) *measurement {
 	again := slower(m.work, ours, minRatio)
-	again.values = m.values
+	again.values, again.ratioOnly = m.values, true
 	return again
 }
 
