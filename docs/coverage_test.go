@@ -15,7 +15,7 @@ func submatches(pattern, text string) (words []string) {
 	return words
 }
 
-// suites returns the suites of `make e2e` in lower case: those in the Makefile, and those that other targets run.
+// suites returns the Makefile's suites, and the test functions of suites_test.go, which include the suite of `make test`.
 func suites(t *testing.T) []string {
 	t.Helper()
 	return append(submatches(`(?m)^SUITES +:= (.*)$`, read(t, "../Makefile")),

@@ -86,7 +86,7 @@ func TestDocs_MentionedIdentifiersExist(t *testing.T) {
 	}
 }
 
-// anchors returns the anchor names that Markdown renderers generate for the headings in text, and those of its table rows.
+// anchors returns the anchors of the table rows in text, and the names that Markdown renderers generate for its headings.
 func anchors(text string) []string {
 	var names []string
 	for _, row := range rowAnchor.FindAllStringSubmatch(text, -1) {
