@@ -41,6 +41,12 @@ func HugeStderr(size int) Fault {
 	}
 }
 
+// Hang prints the line "started", and then runs until the client closes the session.
+func Hang(channel ssh.Channel, gone <-chan struct{}) {
+	_, _ = io.WriteString(channel, "started\n")
+	<-gone
+}
+
 // NoStatus closes the session without sending an exit status.
 func NoStatus(ssh.Channel, <-chan struct{}) {}
 

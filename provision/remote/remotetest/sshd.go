@@ -2,6 +2,7 @@ package remotetest
 
 import (
 	"net"
+	"strconv"
 	"sync"
 	"testing"
 	"time"
@@ -18,6 +19,9 @@ type Config struct {
 	// Address is the address to listen on. It defaults to 127.0.0.1. Any other address gives access to everyone
 	// who can reach it and has a key.
 	Address string
+	// Listener replaces the TCP listener at Address. In a synctest bubble, the server must run a Fault instead of
+	// real commands.
+	Listener *Listener
 	// User is the user that may log in. It defaults to root. Commands always run as the current user.
 	User string
 	// HostKeys are the server's host keys. If empty, an ed25519 key is generated.
@@ -74,6 +78,9 @@ func Start(t testing.TB, config Config) *Server {
 // Dial returns a client for s that is closed when the test ends.
 func Dial(t testing.TB, s *Server, opts ...remote.Option) *remote.Client {
 	t.Helper()
+	if s.config.Listener != nil {
+		opts = append(opts, remote.WithDialer(s.config.Listener))
+	}
 	client, err := remote.Dial(t.Context(), s.Host(), opts...)
 	if err != nil {
 		t.Fatalf("dial %s: %v", s.Host().Name, err)
@@ -89,7 +96,9 @@ func Listen(config Config) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{config: config, key: key, ssh: config.server(), conns: make(map[*gatedConn]bool), closing: make(chan struct{})}
-	if s.listener, err = net.Listen("tcp", net.JoinHostPort(config.Address, "0")); err != nil {
+	if config.Listener != nil {
+		s.listener = config.Listener
+	} else if s.listener, err = net.Listen("tcp", net.JoinHostPort(config.Address, "0")); err != nil {
 		return nil, err
 	}
 	s.serving.Go(s.accept)
@@ -98,9 +107,10 @@ func Listen(config Config) (*Server, error) {
 
 // Host returns a remote.Host with the server's address, host keys and credentials.
 func (s *Server) Host() remote.Host {
-	addr := s.listener.Addr().(*net.TCPAddr)
+	host, port, _ := net.SplitHostPort(s.listener.Addr().String())
+	number, _ := strconv.Atoi(port)
 	h := remote.Host{
-		Name: s.config.Name, Address: addr.IP.String(), Port: addr.Port,
+		Name: s.config.Name, Address: host, Port: number,
 		User: s.config.User, HostKey: AuthorizedKeys(s.config.HostKeys...),
 	}
 	if s.config.Password != "" {
