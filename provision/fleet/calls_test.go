@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"weir/provision/machine"
 	"weir/testenv/golden"
@@ -123,11 +124,13 @@ func TestGuard_CallOrder(t *testing.T) {
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := newStage(t, c.running...)
-			if err := c.run(t, s); err != nil {
-				t.Fatal(err)
-			}
-			golden.Compare(t, "calls/"+c.name, strings.Join(s.log.lines, "\n")+"\n")
+			synctest.Test(t, func(t *testing.T) {
+				s := newStage(t, c.running...)
+				if err := c.run(t, s); err != nil {
+					t.Fatal(err)
+				}
+				golden.Compare(t, "calls/"+c.name, strings.Join(s.log.lines, "\n")+"\n")
+			})
 		})
 	}
 }

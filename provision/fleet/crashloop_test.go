@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/provision/machine"
@@ -47,25 +48,26 @@ func TestCrashWatcher_AbortsWait(t *testing.T) {
 }
 
 func TestApply_FailsIfServerDoesNotRecover(t *testing.T) {
-	t.Parallel()
-	m := startFake(t, "m")
-	m.unit = "ActiveState=failed\nSubState=failed\nNRestarts=0\n\nno such option\n"
-	f, targets := fleetOf(t, m)
-	target := targets["m"]
-	target.State.Services = []machine.Service{{Unit: "weir-test.service"}}
-	targets["m"] = target
-	ctx, cancel := context.WithTimeout(t.Context(), 6*crashCheckInterval)
-	defer cancel()
-	blocked := &needsAll{missing: "it"}
-	ended := make(chan error, 2)
-	go func() { ended <- f.Apply(ctx, targets, Change{Guard: blocked}) }()
-	go func() {
-		gate := f.watchAfter(targets, map[string]machine.Plan{"m": restarting("m", false)}, func(context.Context, string) error { return errors.New("it is missing") })
-		ended <- rollout.Wait(ctx, time.Minute, func(ctx context.Context) error { return gate(ctx, "m") }, nil)
-	}()
-	for range 2 {
-		if err := <-ended; err == nil || !strings.Contains(err.Error(), "failed to start") || !strings.Contains(err.Error(), "no such option") {
-			t.Errorf("got %v, want the wait ended with the server's last words", err)
+	synctest.Test(t, func(t *testing.T) {
+		m := startFake(t, "m")
+		m.unit = "ActiveState=failed\nSubState=failed\nNRestarts=0\n\nno such option\n"
+		f, targets := fleetOf(t, m)
+		target := targets["m"]
+		target.State.Services = []machine.Service{{Unit: "weir-test.service"}}
+		targets["m"] = target
+		ctx, cancel := context.WithTimeout(t.Context(), 6*crashCheckInterval)
+		defer cancel()
+		blocked := &needsAll{missing: "it"}
+		ended := make(chan error, 2)
+		go func() { ended <- f.Apply(ctx, targets, Change{Guard: blocked}) }()
+		go func() {
+			gate := f.watchAfter(targets, map[string]machine.Plan{"m": restarting("m", false)}, func(context.Context, string) error { return errors.New("it is missing") })
+			ended <- rollout.Wait(ctx, time.Minute, func(ctx context.Context) error { return gate(ctx, "m") }, nil)
+		}()
+		for range 2 {
+			if err := <-ended; err == nil || !strings.Contains(err.Error(), "failed to start") || !strings.Contains(err.Error(), "no such option") {
+				t.Errorf("got %v, want the wait ended with the server's last words", err)
+			}
 		}
-	}
+	})
 }

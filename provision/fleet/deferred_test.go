@@ -7,32 +7,35 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"weir/provision/machine"
 )
 
 func TestApply_DefersUnreachableMachine(t *testing.T) {
-	here := startFake(t, "here")
-	f, targets := fleetOf(t, here)
-	off := lost(t, here)
-	off.State = wanted()
-	targets["off"] = off
-	deferred := map[string]error{}
-	change := Change{OnDeferred: func(name string, why error) { deferred[name] = why }}
-	if err := f.Apply(t.Context(), targets, change); err == nil || len(deferred) > 0 || strings.Contains(here.requests(), "stage") {
-		t.Errorf("a new machine is off: got %v, told %v, asked %s; want an error, and nothing changed", err, deferred, here.requests())
-	}
-	change.Installed = map[string]bool{"here": true, "off": true}
-	if err := f.Apply(t.Context(), targets, change); err != nil {
-		t.Fatal(err)
-	}
-	if len(deferred) != 1 || deferred["off"] == nil || !strings.HasSuffix(here.requests(), "stage switch") {
-		t.Errorf("told %v, asked %s; want the other one changed, and that off has to wait", deferred, here.requests())
-	}
-	deferred = map[string]error{}
-	if err := f.Apply(t.Context(), map[string]Target{"off": off}, change); err != nil || deferred["off"] == nil {
-		t.Errorf("nothing else is to change: got %v, told %v; want that off has to wait", err, deferred)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		here := startFake(t, "here")
+		f, targets := fleetOf(t, here)
+		off := lost(t, here)
+		off.State = wanted()
+		targets["off"] = off
+		deferred := map[string]error{}
+		change := Change{OnDeferred: func(name string, why error) { deferred[name] = why }}
+		if err := f.Apply(t.Context(), targets, change); err == nil || len(deferred) > 0 || strings.Contains(here.requests(), "stage") {
+			t.Errorf("a new machine is off: got %v, told %v, asked %s; want an error, and nothing changed", err, deferred, here.requests())
+		}
+		change.Installed = map[string]bool{"here": true, "off": true}
+		if err := f.Apply(t.Context(), targets, change); err != nil {
+			t.Fatal(err)
+		}
+		if len(deferred) != 1 || deferred["off"] == nil || !strings.HasSuffix(here.requests(), "stage switch") {
+			t.Errorf("told %v, asked %s; want the other one changed, and that off has to wait", deferred, here.requests())
+		}
+		deferred = map[string]error{}
+		if err := f.Apply(t.Context(), map[string]Target{"off": off}, change); err != nil || deferred["off"] == nil {
+			t.Errorf("nothing else is to change: got %v, told %v; want that off has to wait", err, deferred)
+		}
+	})
 }
 
 // deferring is a guard that defers one machine while others are down.
@@ -75,16 +78,25 @@ func TestDeferDependents_FollowsGuard(t *testing.T) {
 
 // Another component's change on the same machine would otherwise wait forever.
 func TestApply_UnlocksDeferredMachines(t *testing.T) {
-	here := startFake(t, "here")
-	f, targets := fleetOf(t, here)
-	off := lost(t, here)
-	off.State = wanted()
-	targets["off"] = off
-	change := Change{Guard: deferring{waits: "here"}, Installed: map[string]bool{"here": true, "off": true}, OnDeferred: func(string, error) {}}
-	if err := f.Apply(t.Context(), targets, change); err != nil {
-		t.Fatal(err)
-	}
-	if !f.mutex("here").TryLock() || f.held["here"] != nil {
-		t.Error("the deferred machine is still locked")
-	}
+	synctest.Test(t, func(t *testing.T) {
+		here := startFake(t, "here")
+		f, targets := fleetOf(t, here)
+		off := lost(t, here)
+		off.State = wanted()
+		targets["off"] = off
+		deferred := map[string]error{}
+		change := Change{
+			Guard: deferring{waits: "here"}, Installed: map[string]bool{"here": true, "off": true},
+			OnDeferred: func(name string, why error) { deferred[name] = why },
+		}
+		if err := f.Apply(t.Context(), targets, change); err != nil {
+			t.Fatal(err)
+		}
+		if deferred["here"] == nil || here.requests() != "lock observe" {
+			t.Fatalf("deferred %v after the scripts %q, want that here was locked and then deferred without a change", deferred, here.requests())
+		}
+		if !f.mutex("here").TryLock() || f.held["here"] != nil {
+			t.Error("the deferred machine is still locked")
+		}
+	})
 }

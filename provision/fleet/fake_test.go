@@ -20,7 +20,8 @@ import (
 // fakeMachine is an SSH server that does not run scripts. It recognizes and records each kind of script and
 // returns a plausible response.
 type fakeMachine struct {
-	server *remotetest.Server
+	server   *remotetest.Server
+	listener *remotetest.Listener
 
 	mu sync.Mutex
 	// holder is the current holder of the machine's lock, or empty if it is free.
@@ -39,10 +40,12 @@ type fakeMachine struct {
 	log      func(what string)
 }
 
-// startFake starts a fake x86_64 machine with the given name.
+// startFake starts a fake x86_64 machine with the given name. It listens in memory, so it also works with
+// the fake clock of testing/synctest.
 func startFake(t *testing.T, name string) *fakeMachine {
 	t.Helper()
-	m := &fakeMachine{server: remotetest.Start(t, remotetest.Config{Name: name}), arch: "x86_64"}
+	m := &fakeMachine{listener: remotetest.NewListener(name + ".invalid:22"), arch: "x86_64"}
+	m.server = remotetest.Start(t, remotetest.Config{Name: name, Listener: m.listener})
 	m.server.InjectFault(m.handle)
 	return m
 }
@@ -191,14 +194,20 @@ func wanted() machine.State {
 // fleetOf returns a Fleet and a target with the same desired state for each machine.
 func fleetOf(t *testing.T, machines ...*fakeMachine) (*Fleet, map[string]Target) {
 	t.Helper()
-	pool := remote.NewPool()
-	t.Cleanup(func() { _ = pool.Close() })
+	var network remotetest.Network
 	targets := map[string]Target{}
 	for _, m := range machines {
 		h := m.server.Host()
-		targets[h.Name] = Target{Host: h, State: wanted()}
+		targets[h.Name], network = Target{Host: h, State: wanted()}, append(network, m.listener)
 	}
-	return &Fleet{Pool: pool, Holder: "a test"}, targets
+	return fleetOn(t, network), targets
+}
+
+// fleetOn returns a Fleet that connects through dialer.
+func fleetOn(t *testing.T, dialer remote.Dialer) *Fleet {
+	pool := remote.NewPool(remote.WithDialer(dialer))
+	t.Cleanup(func() { _ = pool.Close() })
+	return &Fleet{Pool: pool, Holder: "a test"}
 }
 
 // permissive is a guard that allows everything. Tests embed it and override the methods that they examine.

@@ -1,12 +1,17 @@
 package fleet
 
 import (
+	"context"
 	"errors"
+	"net"
 	"runtime"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
+
+	"golang.org/x/crypto/ssh"
 
 	"weir/provision/machine"
 	"weir/provision/remote"
@@ -121,7 +126,7 @@ func TestObserve_ToleratesUnreachableMachine(t *testing.T) {
 	there := remotetest.Start(t, remotetest.Config{Name: "there"}) // runs the real observe script on this host
 	gone := there.Host()
 	gone.Name, gone.Port = "gone", child.Port(t)
-	f, _ := fleetOf(t)
+	f := fleetOn(t, remotetest.LoopbackDialer{})
 	observations := f.Observe(t.Context(), map[string]Target{
 		"there": {Host: there.Host(), State: wanted()}, "gone": {Host: gone, State: wanted()},
 	})
@@ -134,28 +139,51 @@ func TestObserve_ToleratesUnreachableMachine(t *testing.T) {
 }
 
 func TestObserve_BatchesConcurrentRequests(t *testing.T) {
-	m := startFake(t, "m")
-	f, targets := fleetOf(t, m)
-	const components = 8
-	var wg sync.WaitGroup
-	for i := range components {
-		target := targets["m"]
-		target.State.Component = "test-" + strings.Repeat("x", i)
-		wg.Go(func() {
-			for name, s := range f.Observe(t.Context(), map[string]Target{"m": target}) {
-				if s.Err != nil || s.Observed.Facts.OS != "debian" {
-					t.Errorf("%s: got %+v, want what the machine said", name, s)
-				}
-			}
+	synctest.Test(t, func(t *testing.T) {
+		m := startFake(t, "m")
+		connect, respond := make(chan struct{}), make(chan struct{})
+		m.server.InjectFault(func(channel ssh.Channel, gone <-chan struct{}) {
+			<-respond
+			m.handle(channel, gone)
 		})
-	}
-	wg.Wait()
-	// All requests are queued during the dial, unless a goroutine is slow to start.
-	if asked := strings.Count(m.requests(), "observe"); asked < 1 || asked > 2 {
-		t.Errorf("%d components asked the machine %d times, want once or twice: %s", components, asked, m.requests())
-	}
-	_ = f.Observe(t.Context(), targets)
-	if again := strings.Count(m.requests(), "observe"); again < 2 {
-		t.Errorf("a later look was answered from an older one: %s", m.requests())
-	}
+		f := fleetOn(t, gatedDialer{m.listener, connect})
+		var wg sync.WaitGroup
+		observe := func(components ...string) {
+			for _, component := range components {
+				target := Target{Host: m.server.Host(), State: wanted()}
+				target.State.Component = component
+				wg.Go(func() {
+					if s := f.Observe(t.Context(), map[string]Target{"m": target})["m"]; s.Err != nil || s.Observed.Facts.OS != "debian" {
+						t.Errorf("%s: got %+v, want the machine's facts", component, s)
+					}
+				})
+			}
+			synctest.Wait()
+		}
+		observe("a", "b", "c", "d") // queued during the dial
+		close(connect)
+		synctest.Wait()
+		observe("e", "f", "g", "h") // queued while the first script runs
+		close(respond)
+		wg.Wait()
+		if got := m.requests(); got != "observe observe" {
+			t.Errorf("got the scripts %q, want one for each batch", got)
+		}
+		observe("a")
+		wg.Wait()
+		if got := m.requests(); got != "observe observe observe" {
+			t.Errorf("got the scripts %q, want a new one for a later request", got)
+		}
+	})
+}
+
+// gatedDialer dials once open is closed.
+type gatedDialer struct {
+	remote.Dialer
+	open <-chan struct{}
+}
+
+func (d gatedDialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+	<-d.open
+	return d.Dialer.DialContext(ctx, network, address)
 }

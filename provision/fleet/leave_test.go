@@ -7,17 +7,17 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 
 	"weir/provision/machine"
 	"weir/provision/remote"
-	"weir/testenv/child"
 )
 
 // lost returns a target that has a service but refuses connections.
 func lost(t *testing.T, like *fakeMachine) Target {
 	t.Helper()
 	h := like.server.Host()
-	h.Name, h.Port = "lost", child.Port(t)
+	h.Name, h.Address = "lost", "lost.invalid"
 	want, _ := serving()
 	return Target{Host: h, State: want}
 }
@@ -95,46 +95,50 @@ func TestCheckIdentity_RejectsOneMachineUnderTwoNames(t *testing.T) {
 }
 
 func TestApply_ReportsAndSkipsUnreachableLeaver(t *testing.T) {
-	stays := startFake(t, "stays")
-	f, targets := fleetOf(t, stays)
-	k := &leaveGuard{}
-	var reported []*LeftBehindError
-	change := Change{
-		Guard: k, Leaving: map[string]DepartingMachine{"lost": {Target: lost(t, stays)}}, OnLeftBehind: func(l *LeftBehindError) { reported = append(reported, l) },
-	}
-	p, err := f.Plan(t.Context(), targets, nil, change)
-	if err != nil || len(p.Machines) != 2 || !strings.Contains(p.Machines[0].Unreachable, "left on the machine: weir-test.service, /etc/weir") {
-		t.Errorf("plan: got %+v, %v; want lost, and what stays there", p.Machines, err)
-	}
-	if err := f.Apply(t.Context(), targets, change); err != nil {
-		t.Fatal(err)
-	}
-	if len(reported) != 1 || !strings.Contains(reported[0].Error(), "systemctl disable --now weir-test.service") || !slices.Equal(k.unreachable, []string{"lost"}) {
-		t.Errorf("told %v, the guard of %q; want both told of lost", reported, k.unreachable)
-	}
-	if _, ok := errors.AsType[*remote.ConnectError](reported[0]); !ok {
-		t.Errorf("got %v, want the reason kept", reported[0])
-	}
-	if got := stays.requests(); !strings.HasSuffix(got, "stage switch") {
-		t.Errorf("the machine that stays was asked to %s, want it changed", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		stays := startFake(t, "stays")
+		f, targets := fleetOf(t, stays)
+		k := &leaveGuard{}
+		var reported []*LeftBehindError
+		change := Change{
+			Guard: k, Leaving: map[string]DepartingMachine{"lost": {Target: lost(t, stays)}}, OnLeftBehind: func(l *LeftBehindError) { reported = append(reported, l) },
+		}
+		p, err := f.Plan(t.Context(), targets, nil, change)
+		if err != nil || len(p.Machines) != 2 || !strings.Contains(p.Machines[0].Unreachable, "left on the machine: weir-test.service, /etc/weir") {
+			t.Errorf("plan: got %+v, %v; want lost, and what stays there", p.Machines, err)
+		}
+		if err := f.Apply(t.Context(), targets, change); err != nil {
+			t.Fatal(err)
+		}
+		if len(reported) != 1 || !strings.Contains(reported[0].Error(), "systemctl disable --now weir-test.service") || !slices.Equal(k.unreachable, []string{"lost"}) {
+			t.Errorf("told %v, the guard of %q; want both told of lost", reported, k.unreachable)
+		}
+		if _, ok := errors.AsType[*remote.ConnectError](reported[0]); !ok {
+			t.Errorf("got %v, want the reason kept", reported[0])
+		}
+		if got := stays.requests(); !strings.HasSuffix(got, "stage switch") {
+			t.Errorf("the machine that stays was asked to %s, want it changed", got)
+		}
+	})
 }
 
 func TestRemove_UnreachableMachineRequiresCallback(t *testing.T) {
-	there := startFake(t, "there")
-	f, targets := fleetOf(t, there)
-	targets["lost"] = lost(t, there)
-	if err := f.Remove(t.Context(), targets, false, nil, nil); err == nil {
-		t.Error("a machine that was not reached counts as removed")
-	}
-	var mu sync.Mutex
-	var reported []string
-	err := f.Remove(t.Context(), targets, false, func(machine.Event) {}, func(l *LeftBehindError) {
-		mu.Lock()
-		defer mu.Unlock()
-		reported = append(reported, l.Machine)
+	synctest.Test(t, func(t *testing.T) {
+		there := startFake(t, "there")
+		f, targets := fleetOf(t, there)
+		targets["lost"] = lost(t, there)
+		if err := f.Remove(t.Context(), targets, false, nil, nil); err == nil {
+			t.Error("a machine that was not reached counts as removed")
+		}
+		var mu sync.Mutex
+		var reported []string
+		err := f.Remove(t.Context(), targets, false, func(machine.Event) {}, func(l *LeftBehindError) {
+			mu.Lock()
+			defer mu.Unlock()
+			reported = append(reported, l.Machine)
+		})
+		if err != nil || !slices.Equal(reported, []string{"lost"}) {
+			t.Errorf("got %v, told of %q; want lost told of", err, reported)
+		}
 	})
-	if err != nil || !slices.Equal(reported, []string{"lost"}) {
-		t.Errorf("got %v, told of %q; want lost told of", err, reported)
-	}
 }

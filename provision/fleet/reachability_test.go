@@ -5,12 +5,12 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/provision/hint"
 	"weir/provision/remote"
 	"weir/provision/rollout"
-	"weir/testenv/child"
 )
 
 // missingServer is a guard that never lets a server stop.
@@ -19,25 +19,26 @@ type missingServer struct{ permissive }
 func (missingServer) CanStop(context.Context, string) error { return errors.New("a server is missing") }
 
 func TestRestart_NamesUnreachableMachine(t *testing.T) {
-	t.Parallel()
-	f, targets := fleetOf(t, startFake(t, "a"))
-	lost := hostsOf(targets)["a"]
-	lost.Name, lost.Port = "lost", child.Port(t)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	var waiting rollout.Event
-	_ = f.Restart(ctx, hostsOf(targets), Restart{
-		Pending: []string{"a"}, Guard: missingServer{}, Unlocked: map[string]remote.Host{"lost": lost},
-		Gate: func(e rollout.Event) {
-			if e.Phase == rollout.Waiting && e.Reason() != e.Cause() {
-				waiting = e
-				cancel()
-			}
-		},
+	synctest.Test(t, func(t *testing.T) {
+		f, targets := fleetOf(t, startFake(t, "a"))
+		lost := hostsOf(targets)["a"]
+		lost.Name, lost.Address = "lost", "lost.invalid"
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		var waiting rollout.Event
+		_ = f.Restart(ctx, hostsOf(targets), Restart{
+			Pending: []string{"a"}, Guard: missingServer{}, Unlocked: map[string]remote.Host{"lost": lost},
+			Gate: func(e rollout.Event) {
+				if e.Phase == rollout.Waiting && e.Reason() != e.Cause() {
+					waiting = e
+					cancel()
+				}
+			},
+		})
+		if got := waiting.Reason(); !strings.HasPrefix(got, "machine lost is unreachable: ") || strings.Contains(got, "machine a") {
+			t.Errorf("the wait's reason is %q, want only the lost machine", got)
+		}
 	})
-	if got := waiting.Reason(); !strings.HasPrefix(got, "machine lost is unreachable: ") || strings.Contains(got, "machine a") {
-		t.Errorf("the wait's reason is %q, want only the lost machine", got)
-	}
 }
 
 func TestExplainUnreachable_SuggestsReplacement(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/provision/machine"
@@ -30,33 +31,35 @@ func TestRestart_RebootsSequentially(t *testing.T) {
 			"lock", "lock reboot", "machine b did not come back after the reboot: timed out after 1s: "},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			a, b := startFake(t, "a"), startFake(t, "b")
-			f, targets := fleetOf(t, a, b)
-			since := map[string]string{}
-			for name, m := range map[string]*fakeMachine{"a": a, "b": b} {
-				since[name], m.boot, m.stuck = firstBoot, firstBoot, name == c.stuck
-				if name == c.rebooted {
-					m.boot = "790dc28f-4fd3-4709-b307-0eac4f6d9369-99"
+			synctest.Test(t, func(t *testing.T) {
+				a, b := startFake(t, "a"), startFake(t, "b")
+				f, targets := fleetOf(t, a, b)
+				since := map[string]string{}
+				for name, m := range map[string]*fakeMachine{"a": a, "b": b} {
+					since[name], m.boot, m.stuck = firstBoot, firstBoot, name == c.stuck
+					if name == c.rebooted {
+						m.boot = "790dc28f-4fd3-4709-b307-0eac4f6d9369-99"
+					}
 				}
-			}
-			var gates, steps []string
-			err := f.Restart(t.Context(), hostsOf(targets), Restart{
-				Pending: []string{"a", "b"}, Guard: backwards{calls: &gates}, Timeout: timeoutWith(c.stuck),
-				Reboots: &Reboots{Since: since, Start: func(context.Context, string) error { return nil }},
-				Step:    func(e machine.Event) { steps = append(steps, e.Machine) },
+				var gates, steps []string
+				err := f.Restart(t.Context(), hostsOf(targets), Restart{
+					Pending: []string{"a", "b"}, Guard: backwards{calls: &gates}, Timeout: timeoutWith(c.stuck),
+					Reboots: &Reboots{Since: since, Start: func(context.Context, string) error { return nil }},
+					Step:    func(e machine.Event) { steps = append(steps, e.Machine) },
+				})
+				if (err == nil) != (c.wantErr == "") || err != nil && !strings.Contains(err.Error(), c.wantErr) {
+					t.Errorf("got %v, want %q", err, c.wantErr)
+				}
+				if got := strings.Join(gates, ", "); got != c.gates {
+					t.Errorf("gates %q, want %q", got, c.gates)
+				}
+				if got := strings.Join(steps, " "); got != c.steps {
+					t.Errorf("rebooted %q, want %q", got, c.steps)
+				}
+				if a.requests() != c.a || b.requests() != c.b {
+					t.Errorf("a was asked %q, want %q; b %q, want %q", a.requests(), c.a, b.requests(), c.b)
+				}
 			})
-			if (err == nil) != (c.wantErr == "") || err != nil && !strings.Contains(err.Error(), c.wantErr) {
-				t.Errorf("got %v, want %q", err, c.wantErr)
-			}
-			if got := strings.Join(gates, ", "); got != c.gates {
-				t.Errorf("gates %q, want %q", got, c.gates)
-			}
-			if got := strings.Join(steps, " "); got != c.steps {
-				t.Errorf("rebooted %q, want %q", got, c.steps)
-			}
-			if a.requests() != c.a || b.requests() != c.b {
-				t.Errorf("a was asked %q, want %q; b %q, want %q", a.requests(), c.a, b.requests(), c.b)
-			}
 		})
 	}
 }
@@ -72,20 +75,22 @@ func (together) Order(_ context.Context, pending []string) (turns []rollout.Turn
 }
 
 func TestRestart_RelocksEachMachineOfBatchOnce(t *testing.T) {
-	a, b := startFake(t, "a"), startFake(t, "b")
-	a.boot, b.boot = firstBoot, firstBoot
-	f, targets := fleetOf(t, a, b)
-	var gates []string
-	err := f.Restart(t.Context(), hostsOf(targets), Restart{
-		Pending: []string{"a", "b"}, Guard: together{backwards{calls: &gates}}, Canary: &client{calls: &gates, lost: "neither"}, Timeout: time.Minute,
-		Reboots: &Reboots{Since: map[string]string{"a": firstBoot, "b": firstBoot}, Start: func(context.Context, string) error { return nil }},
+	synctest.Test(t, func(t *testing.T) {
+		a, b := startFake(t, "a"), startFake(t, "b")
+		a.boot, b.boot = firstBoot, firstBoot
+		f, targets := fleetOf(t, a, b)
+		var gates []string
+		err := f.Restart(t.Context(), hostsOf(targets), Restart{
+			Pending: []string{"a", "b"}, Guard: together{backwards{calls: &gates}}, Canary: &client{calls: &gates, lost: "neither"}, Timeout: time.Minute,
+			Reboots: &Reboots{Since: map[string]string{"a": firstBoot, "b": firstBoot}, Start: func(context.Context, string) error { return nil }},
+		})
+		if want := "lock reboot boot lock"; err != nil || a.requests() != want || b.requests() != want {
+			t.Errorf("got %v and the scripts %q and %q, want %q", err, a.requests(), b.requests(), want)
+		}
+		if got, want := strings.Join(gates, ", "), "before a, begin, before a, before b, after a, after b, use, healthy, use"; got != want {
+			t.Errorf("gates %q, want %q", got, want)
+		}
 	})
-	if want := "lock reboot boot lock"; err != nil || a.requests() != want || b.requests() != want {
-		t.Errorf("got %v and the scripts %q and %q, want %q", err, a.requests(), b.requests(), want)
-	}
-	if got, want := strings.Join(gates, ", "), "before a, begin, before a, before b, after a, after b, use, healthy, use"; got != want {
-		t.Errorf("gates %q, want %q", got, want)
-	}
 }
 
 // timeoutWith returns a short timeout if a machine is stuck, and a long one otherwise.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/provision/machine"
@@ -58,84 +59,92 @@ func (g *needsAll) whole() error {
 
 // The guard waits for m1, which only recovers once its change is applied.
 func TestSwitchOver_FixesCrashLoopBeforeGates(t *testing.T) {
-	m1, m2 := startFake(t, "m1"), startFake(t, "m2")
-	m1.unit = "ActiveState=activating\nSubState=auto-restart\nNRestarts=7\n\n"
-	f, targets := fleetOf(t, m1, m2)
-	g := &needsAll{missing: "m1"}
-	change := Change{Step: func(e machine.Event) {
-		g.mu.Lock()
-		defer g.mu.Unlock()
-		if e.Machine == g.missing {
-			g.missing = ""
+	synctest.Test(t, func(t *testing.T) {
+		m1, m2 := startFake(t, "m1"), startFake(t, "m2")
+		m1.unit = "ActiveState=activating\nSubState=auto-restart\nNRestarts=7\n\n"
+		f, targets := fleetOf(t, m1, m2)
+		g := &needsAll{missing: "m1"}
+		change := Change{Step: func(e machine.Event) {
+			g.mu.Lock()
+			defer g.mu.Unlock()
+			if e.Machine == g.missing {
+				g.missing = ""
+			}
+		}}
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		defer cancel()
+		unlock, err := f.lock(ctx, targets)
+		if err != nil {
+			t.Fatal(err)
 		}
-	}}
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-	defer cancel()
-	unlock, err := f.lock(ctx, targets)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer unlock()
-	if err := f.switchOver(ctx, targets, map[string]machine.Plan{"m1": restarting("m1", true), "m2": restarting("m2", false)}, g, change); err != nil {
-		t.Fatal(err)
-	}
-	if !slices.Equal(g.asked, []string{"m2"}) || !strings.Contains(m1.requests(), "switch") {
-		t.Errorf("the gate was asked for %q, want m2 alone; m1 was asked to %s", g.asked, m1.requests())
-	}
+		defer unlock()
+		if err := f.switchOver(ctx, targets, map[string]machine.Plan{"m1": restarting("m1", true), "m2": restarting("m2", false)}, g, change); err != nil {
+			t.Fatal(err)
+		}
+		if !slices.Equal(g.asked, []string{"m2"}) || !strings.Contains(m1.requests(), "switch") {
+			t.Errorf("the gate was asked for %q, want m2 alone; m1 was asked to %s", g.asked, m1.requests())
+		}
+	})
 }
 
 func TestMarkCrashLoops_IgnoresStableService(t *testing.T) {
-	m := startFake(t, "m")
-	m.unit = "ActiveState=active\nSubState=running\nNRestarts=7\n\n"
-	f, targets := fleetOf(t, m)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-	defer cancel()
-	if p := f.markCrashLoops(ctx, targets, map[string]machine.Plan{"m": restarting("m", true)})["m"]; !p.Interrupts() {
-		t.Errorf("it would be changed like one that does not run: %v", p.Steps)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		m := startFake(t, "m")
+		m.unit = "ActiveState=active\nSubState=running\nNRestarts=7\n\n"
+		f, targets := fleetOf(t, m)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if p := f.markCrashLoops(ctx, targets, map[string]machine.Plan{"m": restarting("m", true)})["m"]; !p.Interrupts() {
+			t.Errorf("it would be changed like one that does not run: %v", p.Steps)
+		}
+	})
 }
 
 func TestSwitchOver_FixesLateCrashInUnresponsiveCluster(t *testing.T) {
-	m := startFake(t, "m")
-	m.unit = "ActiveState=activating\nSubState=auto-restart\nNRestarts=2\n\n"
-	f, targets := fleetOf(t, m)
-	serving, _ := serving()
-	targets["m"] = Target{Host: targets["m"].Host, State: serving}
-	g := &needsAll{missing: "m"}
-	mute := ordering{Guard: g, err: errors.New("no broker answers")} // the cluster is unresponsive until its only machine is changed
-	change := Change{Step: func(machine.Event) {
-		g.mu.Lock()
-		defer g.mu.Unlock()
-		g.missing = ""
-	}}
-	ctx, cancel := context.WithTimeout(t.Context(), 4*crashCheckInterval)
-	defer cancel()
-	unlock, err := f.lock(ctx, targets)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer unlock()
-	if err := f.switchOver(ctx, targets, map[string]machine.Plan{"m": restarting("m", false)}, mute, change); err != nil || !strings.Contains(m.requests(), "switch") {
-		t.Errorf("got %v; the machine was asked to %s", err, m.requests())
-	}
+	synctest.Test(t, func(t *testing.T) {
+		m := startFake(t, "m")
+		m.unit = "ActiveState=activating\nSubState=auto-restart\nNRestarts=2\n\n"
+		f, targets := fleetOf(t, m)
+		serving, _ := serving()
+		targets["m"] = Target{Host: targets["m"].Host, State: serving}
+		g := &needsAll{missing: "m"}
+		mute := ordering{Guard: g, err: errors.New("no broker answers")} // the cluster is unresponsive until its only machine is changed
+		change := Change{Step: func(machine.Event) {
+			g.mu.Lock()
+			defer g.mu.Unlock()
+			g.missing = ""
+		}}
+		ctx, cancel := context.WithTimeout(t.Context(), 4*crashCheckInterval)
+		defer cancel()
+		unlock, err := f.lock(ctx, targets)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer unlock()
+		if err := f.switchOver(ctx, targets, map[string]machine.Plan{"m": restarting("m", false)}, mute, change); err != nil || !strings.Contains(m.requests(), "switch") {
+			t.Errorf("got %v; the machine was asked to %s", err, m.requests())
+		}
+	})
 }
 
 func TestMarkCrashLoops_GatesServiceThatHasRecovered(t *testing.T) {
-	want, is := serving()
-	want.Files[0].Content = "c\n"
-	v := is.Services["weir-test.service"]
-	v.Active, v.Sub = "activating", "auto-restart"
-	is.Services["weir-test.service"] = v
-	for state, interrupts := range map[string]bool{"ActiveState=active\nSubState=running": true, "ActiveState=activating\nSubState=auto-restart": false} {
-		m := startFake(t, "m")
-		m.unit = state + "\nNRestarts=1\n\n"
-		f, targets := fleetOf(t, m)
-		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
-		defer cancel()
-		if p := f.markCrashLoops(ctx, targets, map[string]machine.Plan{"m": machine.Diff("m", want, is)})["m"]; p.Interrupts() != interrupts {
-			t.Errorf("with %q, Interrupts() = %t, want %t: %v", state, p.Interrupts(), interrupts, p.Steps)
+	synctest.Test(t, func(t *testing.T) {
+		want, is := serving()
+		want.Files[0].Content = "c\n"
+		v := is.Services["weir-test.service"]
+		v.Active, v.Sub = "activating", "auto-restart"
+		is.Services["weir-test.service"] = v
+		for state, interrupts := range map[string]bool{"ActiveState=active\nSubState=running": true, "ActiveState=activating\nSubState=auto-restart": false} {
+			m := startFake(t, "m")
+			m.unit = state + "\nNRestarts=1\n\n"
+			f, targets := fleetOf(t, m)
+			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+			defer cancel()
+			if p := f.markCrashLoops(ctx, targets, map[string]machine.Plan{"m": machine.Diff("m", want, is)})["m"]; p.Interrupts() != interrupts {
+				t.Errorf("with %q, Interrupts() = %t, want %t: %v", state, p.Interrupts(), interrupts, p.Steps)
+			}
 		}
-	}
+	})
 }
 
 func TestWatchAfter_IgnoresEarlierCrashesOfUntouchedService(t *testing.T) {
