@@ -2,52 +2,56 @@ package broker
 
 import (
 	"errors"
-	"net"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/IBM/sarama"
 
+	"weir/provision/broker/brokertest"
 	"weir/provision/timeout"
 )
 
-// slowBroker returns a mock broker that delays every response.
-func slowBroker(t *testing.T, after time.Duration) *sarama.MockBroker {
-	t.Helper()
-	b := sarama.NewMockBroker(t, 1)
-	t.Cleanup(b.Close)
-	b.SetLatency(after)
-	b.SetHandlerByMap(map[string]sarama.MockResponse{
-		"ApiVersionsRequest": sarama.NewMockApiVersionsResponse(t).SetApiKeys([]sarama.ApiVersionsResponseKey{
-			{ApiKey: 3, MinVersion: 0, MaxVersion: 11}, // Metadata
-		}),
-		"MetadataRequest": sarama.NewMockMetadataResponse(t).SetBroker(b.Addr(), 1).SetController(1),
-	})
-	return b
+// getMetadata sends a metadata request on a new connection.
+func getMetadata(c *sarama.Config, address string) error {
+	b := sarama.NewBroker(address)
+	defer b.Close()
+	if err := b.Open(c); err != nil {
+		return err
+	}
+	_, err := b.GetMetadata(sarama.NewMetadataRequest(c.Version, nil))
+	return err
 }
 
 func TestAccess_TimeoutErrorNamesBrokerAndHint(t *testing.T) {
-	const limit = 100 * time.Millisecond
-	slow := slowBroker(t, 3*limit)
-	request := func(factor float64) error {
-		c := Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: limit}.Config(timeout.With(t.Context(), factor))
-		b := sarama.NewBroker(slow.Addr())
-		defer b.Close()
-		if err := b.Open(c); err != nil {
-			return err
-		}
-		_, err := b.GetMetadata(sarama.NewMetadataRequest(c.Version, nil))
-		return err
+	mute := brokertest.InMemory()
+	broker := sarama.NewMockBrokerListener(t, 1, mute)
+	defer broker.Close()
+	broker.SetHandlerByMap(nil)
+	access := Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: mute, Answer: 10 * time.Millisecond}
+	err := getMetadata(access.Config(t.Context()), broker.Addr())
+	if late, ok := errors.AsType[*TimeoutError](err); !ok || late.Address != broker.Addr() {
+		t.Errorf("got %#v, want that %s is late", err, broker.Addr())
 	}
-	err := request(1)
-	if late, ok := errors.AsType[*TimeoutError](err); !ok || late.Address != slow.Addr() {
-		t.Errorf("got %#v, want that %s is late", err, slow.Addr())
-	}
-	if want := "broker at " + slow.Addr() + ": no response within 100ms; to wait longer, pass --slow 3 or set WEIR_SLOW=3"; err == nil || !strings.Contains(err.Error(), want) {
+	if want := "broker at " + broker.Addr() + ": no response within 10ms; to wait longer, pass --slow 3 or set WEIR_SLOW=3"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %q", err, want)
 	}
-	if err := request(50); err != nil {
-		t.Errorf("with a longer timeout: %v", err)
-	}
+}
+
+func TestAccess_ScalesResponseTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		listener := brokertest.InMemory()
+		slow := sarama.NewMockBrokerListener(t, 1, listener)
+		defer slow.Close()
+		slow.SetLatency(3 * time.Second)
+		slow.SetHandlerByMap(map[string]sarama.MockResponse{"MetadataRequest": sarama.NewMockMetadataResponse(t)})
+		access := Access{Client: "test", Version: sarama.V3_9_2_0, Dialer: listener, Answer: time.Second}
+		for factor, late := range map[float64]bool{1: true, 2: true, 4: false} {
+			err := getMetadata(access.Config(timeout.With(t.Context(), factor)), slow.Addr())
+			if _, timedOut := errors.AsType[*TimeoutError](err); timedOut != late || !late && err != nil {
+				t.Errorf("factor %g: got %v, want a timeout: %t", factor, err, late)
+			}
+		}
+	})
 }

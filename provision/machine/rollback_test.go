@@ -32,7 +32,8 @@ func TestReturnScript(t *testing.T) {
 // directory.
 func TestReturn_RestartsServerWithSameEnvironment(t *testing.T) {
 	dir := t.TempDir()
-	cmd := exec.Command("sh", "-c", `echo "$WORD $1 $(pwd)" >>said; exec sleep 97531`, "sh", "it's $(one) word")
+	seconds := "97531." + strconv.Itoa(os.Getpid()) // distinguishes the process from those of other test runs
+	cmd := exec.Command("sh", "-c", `echo "$WORD $1 $(pwd)" >>said; exec sleep `+seconds, "sh", "it's $(one) word")
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "WORD=two\nlines")
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -48,12 +49,12 @@ remember `+pid+` "$(started_at `+pid+`)"
 tr '\0' '\n' <"$former/command" | grep -E '^(lines|WORD|97531|-f)'
 cat "$former/dir"
 (by_hand)
-sleep 0.2
-new=$(pgrep -n -f '/sleep 97531$')
+tries=0
+until new=$(pgrep -f '^/[^ ]*/sleep `+seconds+`$'); do [ $((tries += 1)) -lt 6000 ]; sleep 0.01; done
 readlink "/proc/$new/cwd"
 kill "$new"`).CombinedOutput()
 	real, _ := filepath.EvalSymlinks(dir)
-	if want := "WORD=two\nlines\n-f\n97531\n" + real + "\n" + real + "\n"; err != nil || string(out) != want {
+	if want := "WORD=two\nlines\n-f\n" + seconds + "\n" + real + "\n" + real + "\n"; err != nil || string(out) != want {
 		t.Errorf("got %q, %v; want %q", out, err, want)
 	}
 }

@@ -253,13 +253,13 @@ func TestFinish_SendsSIGTERMButNeverSIGKILL(t *testing.T) {
 	if err := cmd.Process.Signal(syscall.Signal(0)); err != nil || startOf(t, pid) != started {
 		t.Fatalf("another process than the one that was seen was ended (%v)", err)
 	}
-	if err := call(t, "finish "+pid+" "+started+" 5 ''"); err != nil {
+	if err := call(t, "finish "+pid+" "+started+" 60 ''"); err != nil {
 		t.Errorf("a server that ends: %v", err)
 	}
 	if err := cmd.Wait(); err == nil || !strings.Contains(err.Error(), "terminated") {
 		t.Errorf("it ended with %v, want SIGTERM", err)
 	}
-	if err := call(t, "finish "+pid+" "+started+" 5 ''"); err != nil {
+	if err := call(t, "finish "+pid+" "+started+" 60 ''"); err != nil {
 		t.Errorf("a server that has ended: %v", err)
 	}
 	_, pid, started = victim(t, "trap '' TERM; echo; while :; do sleep 1; done")

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/provision/machine"
@@ -65,15 +66,17 @@ func TestRun_HealthyMachinesPass(t *testing.T) {
 }
 
 func TestRun_ScalesTimeoutsBySlowFactor(t *testing.T) {
-	given := map[float64]time.Duration{}
-	for _, factor := range []float64{1, 3} {
-		_ = Run(timeout.With(t.Context(), factor), func(h remote.Host) remote.Runner {
-			return deadline{h.Name, func(left time.Duration) { given[factor] = left }}
-		}, "test", two()[:1], Options{})
-	}
-	if given[1] > loginTimeout || given[1] < loginTimeout/2 || given[3] < 2*loginTimeout {
-		t.Errorf("a machine has %s to let us in, and %s where it may take 3 times as long; want 15s and 45s", given[1], given[3])
-	}
+	synctest.Test(t, func(t *testing.T) {
+		given := map[float64]time.Duration{}
+		for _, factor := range []float64{1, 3} {
+			_ = Run(timeout.With(t.Context(), factor), func(h remote.Host) remote.Runner {
+				return deadline{h.Name, func(left time.Duration) { given[factor] = left }}
+			}, "test", two()[:1], Options{})
+		}
+		if given[1] != loginTimeout || given[3] != 3*loginTimeout {
+			t.Errorf("a machine has %s to let us in, and %s where it may take 3 times as long; want 15s and 45s", given[1], given[3])
+		}
+	})
 }
 
 // deadline is a fake machine that reports the time left on the context and then fails.

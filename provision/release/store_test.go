@@ -19,6 +19,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/provision/release"
@@ -142,12 +143,14 @@ func TestFetch_LockWaitHonorsContext(t *testing.T) {
 	done := make(chan error)
 	go func() { done <- s.Fetch(ctx, webLock(server.URL, []byte("x"))) }()
 	<-inside
-	short, stop := context.WithTimeout(t.Context(), 250*time.Millisecond)
-	defer stop()
-	err := (&release.Store{Dir: s.Dir}).Fetch(short, webLock(server.URL, []byte("y")))
-	if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "another process") {
-		t.Errorf("the second got %v, want a deadline that names the other process", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		short, stop := context.WithTimeout(t.Context(), 250*time.Millisecond)
+		defer stop()
+		err := (&release.Store{Dir: s.Dir}).Fetch(short, webLock(server.URL, []byte("y")))
+		if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "another process") {
+			t.Errorf("the second got %v, want a deadline that names the other process", err)
+		}
+	})
 	cancel()
 	if err := <-done; !errors.Is(err, context.Canceled) {
 		t.Errorf("the first got %v, want context.Canceled", err)

@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/skeema/knownhosts"
@@ -307,36 +308,52 @@ func TestDial_Errors(t *testing.T) {
 }
 
 func TestDial_Timeouts(t *testing.T) {
-	mute := remotetest.Start(t, remotetest.Config{Unresponsive: true}).Host()
 	t.Run("handshake timeout", func(t *testing.T) {
-		_, err := remote.Dial(t.Context(), mute, remote.WithTimeouts(time.Second, 50*time.Millisecond))
-		if !as[*remote.UnreachableError](err) || !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("got %v, want an UnreachableError with a deadline", err)
-		}
+		synctest.Test(t, func(t *testing.T) {
+			mute, dialer := startInMemory(t, remotetest.Config{Unresponsive: true})
+			_, err := remote.Dial(t.Context(), mute.Host(), dialer, remote.WithTimeouts(time.Second, 50*time.Millisecond))
+			if !as[*remote.UnreachableError](err) || !errors.Is(err, os.ErrDeadlineExceeded) {
+				t.Errorf("got %v, want an UnreachableError with a deadline", err)
+			}
+		})
 	})
 	t.Run("context deadline", func(t *testing.T) {
-		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
-		defer cancel()
-		_, err := remote.Dial(ctx, mute)
-		if !errors.Is(err, context.DeadlineExceeded) || as[*remote.UnreachableError](err) {
-			t.Errorf("got %v, want the context's error alone", err)
-		}
+		synctest.Test(t, func(t *testing.T) {
+			mute, dialer := startInMemory(t, remotetest.Config{Unresponsive: true})
+			ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+			defer cancel()
+			_, err := remote.Dial(ctx, mute.Host(), dialer)
+			if !errors.Is(err, context.DeadlineExceeded) || as[*remote.UnreachableError](err) {
+				t.Errorf("got %v, want the context's error alone", err)
+			}
+		})
 	})
 }
 
+// startInMemory starts a server for a synctest bubble, and returns the option that dials it. Its commands hang.
+func startInMemory(t *testing.T, config remotetest.Config) (*remotetest.Server, remote.Option) {
+	config.Listener = remotetest.NewListener("machine.invalid:22")
+	server := remotetest.Start(t, config)
+	server.InjectFault(remotetest.Hang)
+	return server, remote.WithDialer(config.Listener)
+}
+
 func TestDial_TimeoutSuggestsSlowFlag(t *testing.T) {
-	const limit = 100 * time.Millisecond
-	slow := remotetest.Start(t, remotetest.Config{Name: "kafka-1", HandshakeDelay: 3 * limit}).Host()
-	_, err := remote.Dial(t.Context(), slow, remote.WithTimeouts(time.Second, limit))
-	want := fmt.Sprintf("machine kafka-1 (%s:%d): unreachable: no response within 100ms; to wait longer, pass --slow 3 or set WEIR_SLOW=3; ", slow.Address, slow.Port)
-	if err == nil || !strings.HasPrefix(err.Error(), want) {
-		t.Errorf("got  %v\nwant %s", err, want)
-	}
-	client, err := remote.Dial(slower.With(t.Context(), 50), slow, remote.WithTimeouts(time.Second, limit))
-	if err != nil {
-		t.Fatalf("with a longer timeout: %v", err)
-	}
-	_ = client.Close()
+	synctest.Test(t, func(t *testing.T) {
+		const limit = 100 * time.Millisecond
+		server, dialer := startInMemory(t, remotetest.Config{Name: "kafka-1", HandshakeDelay: 3 * limit})
+		slow := server.Host()
+		_, err := remote.Dial(t.Context(), slow, dialer, remote.WithTimeouts(time.Second, limit))
+		want := fmt.Sprintf("machine kafka-1 (%s:%d): unreachable: no response within 100ms; to wait longer, pass --slow 3 or set WEIR_SLOW=3; ", slow.Address, slow.Port)
+		if err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("got  %v\nwant %s", err, want)
+		}
+		client, err := remote.Dial(slower.With(t.Context(), 4), slow, dialer, remote.WithTimeouts(time.Second, limit))
+		if err != nil {
+			t.Fatalf("with a longer timeout: %v", err)
+		}
+		_ = client.Close()
+	})
 }
 
 func TestInsecureWarnsOnEveryConnection(t *testing.T) {

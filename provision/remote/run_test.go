@@ -16,7 +16,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"golang.org/x/crypto/ssh"
 
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
@@ -331,21 +334,30 @@ func TestRun_DetectsLostConnection(t *testing.T) {
 			t.Errorf("got %v, want that the connection was lost", err)
 		}
 	})
+	const interval, lost = time.Second, 10 * time.Second
 	t.Run("unresponsive machine", func(t *testing.T) {
-		server := remotetest.Start(t, remotetest.Config{})
-		client := remotetest.Dial(t, server, remote.WithKeepalive(10*time.Millisecond, 100*time.Millisecond))
-		mustEnd(t, func() {
-			_, err := client.Run(t.Context(), remote.Script{Text: "echo started; sleep 60", Line: func(string) { server.Pause() }})
-			if !as[*remote.LostError](err) {
-				t.Errorf("got %v", err)
+		synctest.Test(t, func(t *testing.T) {
+			server, _ := startInMemory(t, remotetest.Config{})
+			client := remotetest.Dial(t, server, remote.WithKeepalive(interval, lost))
+			began := time.Now()
+			_, err := client.Run(t.Context(), remote.Script{Line: func(string) { server.Pause() }})
+			if took := time.Since(began); !as[*remote.LostError](err) || took < lost || took > lost+2*interval {
+				t.Errorf("got %v after %s, want a LostError after about %s", err, took, lost)
 			}
 		})
 	})
 	t.Run("a long-running script is not a lost connection", func(t *testing.T) {
-		client := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{}), remote.WithKeepalive(20*time.Millisecond, 200*time.Millisecond))
-		if _, err := client.Run(t.Context(), remote.Script{Text: "sleep 1"}); err != nil {
-			t.Error(err)
-		}
+		synctest.Test(t, func(t *testing.T) {
+			server, _ := startInMemory(t, remotetest.Config{})
+			server.InjectFault(func(channel ssh.Channel, gone <-chan struct{}) {
+				time.Sleep(5 * lost)
+				remotetest.ExitStatus(0)(channel, gone)
+			})
+			client := remotetest.Dial(t, server, remote.WithKeepalive(interval, lost))
+			if _, err := client.Run(t.Context(), remote.Script{}); err != nil {
+				t.Error(err)
+			}
+		})
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/provision/remote"
@@ -22,23 +23,28 @@ func TestShell_ForwardsStreamsAndExitCode(t *testing.T) {
 }
 
 func TestShell_ReturnsWhenContextEnds(t *testing.T) {
-	client := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{}))
-	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
-	defer cancel()
-	began := time.Now()
-	code, err := client.Shell(ctx, "sleep 60", remote.Terminal{Stdin: strings.NewReader(""), Stdout: new(bytes.Buffer), Stderr: new(bytes.Buffer)})
-	if code != -1 || !errors.Is(err, context.DeadlineExceeded) || time.Since(began) > 10*time.Second {
-		t.Errorf("got %d, %v after %s", code, err, time.Since(began))
-	}
+	synctest.Test(t, func(t *testing.T) {
+		server, _ := startInMemory(t, remotetest.Config{})
+		client := remotetest.Dial(t, server)
+		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+		defer cancel()
+		began := time.Now()
+		code, err := client.Shell(ctx, "sleep 60", remote.Terminal{Stdin: strings.NewReader(""), Stdout: new(bytes.Buffer), Stderr: new(bytes.Buffer)})
+		if code != -1 || !errors.Is(err, context.DeadlineExceeded) || time.Since(began) != 200*time.Millisecond {
+			t.Errorf("got %d, %v after %s", code, err, time.Since(began))
+		}
+	})
 }
 
 func TestShell_ReturnsWhenConnectionBreaks(t *testing.T) {
-	server := remotetest.Start(t, remotetest.Config{})
-	client := remotetest.Dial(t, server)
-	cut := time.AfterFunc(200*time.Millisecond, server.DropConnections)
-	defer cut.Stop()
-	code, err := client.Shell(t.Context(), "sleep 60", remote.Terminal{Stdin: strings.NewReader(""), Stdout: new(bytes.Buffer), Stderr: new(bytes.Buffer)})
-	if code != -1 || err == nil {
-		t.Errorf("got %d, %v, want an error", code, err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		server, _ := startInMemory(t, remotetest.Config{})
+		client := remotetest.Dial(t, server)
+		cut := time.AfterFunc(200*time.Millisecond, server.DropConnections)
+		defer cut.Stop()
+		code, err := client.Shell(t.Context(), "sleep 60", remote.Terminal{Stdin: strings.NewReader(""), Stdout: new(bytes.Buffer), Stderr: new(bytes.Buffer)})
+		if code != -1 || err == nil {
+			t.Errorf("got %d, %v, want an error", code, err)
+		}
+	})
 }

@@ -122,18 +122,18 @@ func TestResolve_StopsAtDeadline(t *testing.T) {
 	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { // release the blocked reader
+	t.Cleanup(func() { // release the blocked readers
 		if f, err := os.OpenFile(pipe, os.O_WRONLY|syscall.O_NONBLOCK, 0); err == nil {
 			f.Close()
 		}
 	})
-	for _, ref := range []Reference{{File, "pipe"}, {Command, "sleep 15 & wait"}} {
+	// Both block until the test ends, so a call that waited for them would never return.
+	for _, ref := range []Reference{{File, "pipe"}, {Command, "cat '" + pipe + "' & wait"}} {
 		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
-		began := time.Now()
 		_, err := new(Resolver).Resolve(ctx, root, "sudoPassword", ref)
 		cancel()
-		if took := time.Since(began); !errors.Is(err, context.DeadlineExceeded) || took > 10*time.Second {
-			t.Errorf("%v: got %v after %v, want a timeout", ref, err, took)
+		if !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("%v: got %v, want a timeout", ref, err)
 		}
 	}
 }

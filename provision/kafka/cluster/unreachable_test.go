@@ -14,6 +14,7 @@ import (
 
 	"weir/provision/kafka"
 	"weir/provision/rollout"
+	"weir/provision/timeout"
 )
 
 // During a first installation, all connections are refused until the brokers have started.
@@ -71,7 +72,7 @@ func TestConnect_DoesNotWaitForOfflineMachines(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer admin.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Second) // shorter than the 10 s dial timeout
+	ctx, cancel := context.WithTimeout(timeout.With(t.Context(), 100), time.Minute) // ends long before the dial timeout
 	defer cancel()
 	if err := admin.do(ctx, "connecting", func(sarama.Client, sarama.ClusterAdmin) error { return nil }); err != nil {
 		t.Error(err)

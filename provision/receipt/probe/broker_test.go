@@ -9,13 +9,15 @@ import (
 
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"weir/provision/broker/brokertest"
+	"weir/provision/remote/remotetest"
 )
 
 // fakeBroker is a single-partition broker on a local port. It implements only the requests that a probe sends.
 type fakeBroker struct {
 	t             *testing.T
-	host          string
-	port          int32
+	listener      *remotetest.Listener
 	mu            sync.Mutex
 	log           [][]byte // single-record batches, indexed by offset
 	start         int64
@@ -25,12 +27,8 @@ type fakeBroker struct {
 }
 
 func startFakeBroker(t *testing.T) *fakeBroker {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	at := listener.Addr().(*net.TCPAddr)
-	k := &fakeBroker{t: t, host: at.IP.String(), port: int32(at.Port)}
+	listener := brokertest.InMemory()
+	k := &fakeBroker{t: t, listener: listener}
 	var serving sync.WaitGroup
 	serving.Go(func() {
 		for {
@@ -64,7 +62,8 @@ func startFakeBroker(t *testing.T) *fakeBroker {
 func (k *fakeBroker) client() sarama.Client {
 	c := sarama.NewConfig()
 	c.Version, c.ApiVersionsRequest, c.Metadata.Retry.Max = sarama.V2_1_0_0, false, 0
-	client, err := sarama.NewClient([]string{net.JoinHostPort(k.host, itoa(k.port))}, c)
+	c.Net.Proxy.Enable, c.Net.Proxy.Dialer = true, k.listener
+	client, err := sarama.NewClient([]string{k.listener.Addr().String()}, c)
 	if err != nil {
 		k.t.Fatal(err)
 	}
@@ -120,7 +119,7 @@ func (k *fakeBroker) handle(request kmsg.Request) kmsg.Response {
 
 func (k *fakeBroker) metadata(r *kmsg.MetadataRequest) kmsg.Response {
 	resp := r.ResponseKind().(*kmsg.MetadataResponse)
-	resp.Brokers = []kmsg.MetadataResponseBroker{{NodeID: 1, Host: k.host, Port: k.port}}
+	resp.Brokers = []kmsg.MetadataResponseBroker{{NodeID: 1, Host: brokertest.Host, Port: brokertest.Port}}
 	name := "kept"
 	resp.Topics = []kmsg.MetadataResponseTopic{{Topic: &name, Partitions: []kmsg.MetadataResponseTopicPartition{{Leader: 1, Replicas: []int32{1}, ISR: []int32{1}}}}}
 	return resp

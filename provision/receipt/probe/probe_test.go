@@ -3,9 +3,9 @@ package probe
 import (
 	"context"
 	"errors"
-	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -14,8 +14,6 @@ import (
 	"weir/provision/kafka/cluster"
 	"weir/provision/rollout"
 )
-
-func itoa(n int32) string { return strconv.Itoa(int(n)) }
 
 // watch starts a probe that produces to the fake broker.
 func watch(t *testing.T, k *fakeBroker) *Probe {
@@ -49,51 +47,55 @@ func TestHolds_DetectsLostRecords(t *testing.T) {
 		{"all records are deleted", func(k *fakeBroker) { k.start = int64(len(k.log)) }, "partition kept-0 (offsets 0 to "},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			k := startFakeBroker(t)
-			p := watch(t, k)
-			k.mu.Lock()
-			c.happens(k)
-			k.mu.Unlock()
-			err := p.Holds(t.Context())
-			lost, found := errors.AsType[*LostError](err)
-			if _, ends := errors.AsType[*backoff.PermanentError](err); ends != found {
-				t.Errorf("got %#v, want a missing record, and nothing else, to end the wait", err)
-			}
-			if found != (c.lost != "") || found && !strings.Contains(lost.Error(), c.lost) {
-				t.Errorf("got %v, want it to say %q", err, c.lost)
-			}
-			r, err := p.finish(t.Context())
-			if r == nil || (err != nil) != found || r.Sent < 20 || (r.Sent == r.There) == found || r.Unread != "" {
-				t.Errorf("the receipt is %+v, %v", r, err)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				k := startFakeBroker(t)
+				p := watch(t, k)
+				k.mu.Lock()
+				c.happens(k)
+				k.mu.Unlock()
+				err := p.Holds(t.Context())
+				lost, found := errors.AsType[*LostError](err)
+				if _, ends := errors.AsType[*backoff.PermanentError](err); ends != found {
+					t.Errorf("got %#v, want a missing record, and nothing else, to end the wait", err)
+				}
+				if found != (c.lost != "") || found && !strings.Contains(lost.Error(), c.lost) {
+					t.Errorf("got %v, want it to say %q", err, c.lost)
+				}
+				r, err := p.finish(t.Context())
+				if r == nil || (err != nil) != found || r.Sent < 20 || (r.Sent == r.There) == found || r.Unread != "" {
+					t.Errorf("the receipt is %+v, %v", r, err)
+				}
+			})
 		})
 	}
 }
 
 func TestProbe_AttributesStallToCurrentStep(t *testing.T) {
-	k := startFakeBroker(t)
-	p := watch(t, k)
-	k.mu.Lock()
-	k.produceErr = sarama.ErrNotEnoughReplicas
-	k.mu.Unlock()
-	p.Mark(rollout.Event{Machine: "m2", Step: rollout.Switch, Phase: rollout.Started})
-	ctx, cancel := context.WithTimeout(t.Context(), 700*time.Millisecond)
-	defer cancel()
-	err := p.Holds(ctx)
-	if _, ends := errors.AsType[*backoff.PermanentError](err); ends || !errors.Is(err, sarama.ErrNotEnoughReplicas) {
-		t.Errorf("got %v, want the reason, and the gate to look again", err)
-	}
-	p.Mark(rollout.Event{Machine: "m2", Step: rollout.After, Phase: rollout.Started})
-	k.mu.Lock()
-	k.produceErr = nil
-	k.mu.Unlock()
-	if err := p.Holds(t.Context()); err != nil {
-		t.Error(err)
-	}
-	r, err := p.finish(t.Context())
-	if err != nil || r.Pause.Machine != "m2" || r.Pause.Step != restart || r.Pause.Seconds < 0.5 {
-		t.Errorf("got %+v, %v; want a pause of half a second at least, in the restart of m2", r, err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		k := startFakeBroker(t)
+		p := watch(t, k)
+		k.mu.Lock()
+		k.produceErr = sarama.ErrNotEnoughReplicas
+		k.mu.Unlock()
+		p.Mark(rollout.Event{Machine: "m2", Step: rollout.Switch, Phase: rollout.Started})
+		ctx, cancel := context.WithTimeout(t.Context(), 700*time.Millisecond)
+		defer cancel()
+		err := p.Holds(ctx)
+		if _, ends := errors.AsType[*backoff.PermanentError](err); ends || !errors.Is(err, sarama.ErrNotEnoughReplicas) {
+			t.Errorf("got %v, want the reason, and the gate to look again", err)
+		}
+		p.Mark(rollout.Event{Machine: "m2", Step: rollout.After, Phase: rollout.Started})
+		k.mu.Lock()
+		k.produceErr = nil
+		k.mu.Unlock()
+		if err := p.Holds(t.Context()); err != nil {
+			t.Error(err)
+		}
+		r, err := p.finish(t.Context())
+		if err != nil || r.Pause.Machine != "m2" || r.Pause.Step != restart || r.Pause.Seconds < 0.5 {
+			t.Errorf("got %+v, %v; want a pause of half a second at least, in the restart of m2", r, err)
+		}
+	})
 }
 
 func TestMark_DistinguishesRemovalFromRestart(t *testing.T) {
