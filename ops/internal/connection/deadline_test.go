@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -15,7 +16,11 @@ import (
 )
 
 // countingDialer dials directly and counts open and total connections.
-type countingDialer struct{ open, made atomic.Int32 }
+type countingDialer struct {
+	open, made atomic.Int32
+	// dialed is called before a connection is returned.
+	dialed func()
+}
 
 func (c *countingDialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, network, address)
@@ -24,6 +29,7 @@ func (c *countingDialer) DialContext(ctx context.Context, network, address strin
 	}
 	c.open.Add(1)
 	c.made.Add(1)
+	c.dialed()
 	return &countedConn{Conn: conn, count: c}, nil
 }
 
@@ -38,21 +44,16 @@ func (c *countedConn) Close() error {
 	return c.Conn.Close()
 }
 
-// slowBrokerSession returns a session whose broker delays each response by latency.
-func slowBrokerSession(t *testing.T, latency time.Duration) (*Session, *countingDialer) {
+// lateSession returns a context that is canceled while the session dials its broker. The dial ends once resume is called.
+func lateSession(t *testing.T) (ctx context.Context, s *Session, dials *countingDialer, resume func()) {
 	t.Helper()
-	broker := sarama.NewMockBroker(t, 2)
-	t.Cleanup(broker.Close)
-	broker.SetLatency(latency)
-	broker.SetHandlerByMap(map[string]sarama.MockResponse{
-		"ApiVersionsRequest": sarama.NewMockApiVersionsResponse(t).SetApiKeys([]sarama.ApiVersionsResponseKey{{ApiKey: 3, MinVersion: 0, MaxVersion: 11}}),
-		"MetadataRequest":    sarama.NewMockMetadataResponse(t).SetController(2).SetBroker(broker.Addr(), 2),
-	})
 	c := twoMachines()
 	c.Machines, c.Kafka.Brokers = c.Machines[1:], map[string]int32{"node2": 2}
-	c.Machines[0].Address, c.Kafka.Port = "127.0.0.1", int(broker.Port())
-	dials := &countingDialer{}
-	return open(t, c, Options{Direct: dials}), dials
+	c.Machines[0].Address, c.Kafka.Port = "127.0.0.1", startMockBroker(t)
+	ctx, cancel := context.WithCancel(t.Context())
+	resumed := make(chan struct{})
+	dials = &countingDialer{dialed: func() { cancel(); <-resumed }}
+	return ctx, open(t, c, Options{Direct: dials}), dials, func() { close(resumed) }
 }
 
 // waitAllClosed waits until at least one connection has been opened and all have been closed.
@@ -65,40 +66,41 @@ func (c *countingDialer) waitAllClosed(t *testing.T) {
 	}
 }
 
-func TestClient_ClosedIfCreatedAfterDeadline(t *testing.T) {
-	const late = 200 * time.Millisecond
+func TestClient_ClosedIfCreatedAfterContextEnds(t *testing.T) {
 	t.Run("caller's client", func(t *testing.T) {
-		s, dials := slowBrokerSession(t, late)
-		ctx, cancel := context.WithTimeout(t.Context(), late/4)
-		defer cancel()
+		ctx, s, dials, resume := lateSession(t)
 		made := make(chan struct{})
 		_, err := timeout.Bounded(ctx, func() (sarama.Client, error) {
 			defer close(made)
 			return sarama.NewClient(s.Cluster.Bootstrap(), s.Config())
 		})
-		if !errors.Is(err, context.DeadlineExceeded) {
-			t.Fatalf("got %v, want that time ran out", err)
+		if !errors.Is(err, context.Canceled) {
+			t.Fatalf("got %v, want the context's error", err)
 		}
+		resume()
 		<-made
 		dials.waitAllClosed(t)
 	})
 	t.Run("client of a closed session", func(t *testing.T) {
-		s, dials := slowBrokerSession(t, late)
-		ctx, cancel := context.WithTimeout(t.Context(), late/4)
-		defer cancel()
-		if _, err := s.Client(ctx); !errors.Is(err, context.DeadlineExceeded) {
-			t.Fatalf("got %v, want that time ran out", err)
+		ctx, s, dials, resume := lateSession(t)
+		if _, err := s.Client(ctx); !errors.Is(err, context.Canceled) {
+			t.Fatalf("got %v, want the context's error", err)
 		}
 		if err := s.Close(); err != nil {
 			t.Error(err)
 		}
+		resume()
 		dials.waitAllClosed(t)
 	})
 }
 
 func TestMetadata_HonorsTimeoutFactor(t *testing.T) {
-	s, _ := slowBrokerSession(t, kafkaTimeout+kafkaTimeout/10)
-	if _, err := s.Metadata(timeout.With(t.Context(), 3), "node2"); err != nil {
-		t.Errorf("with three times the timeout: %v", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s, broker := openInMemory(t)
+		broker.SetNotifier(func(int, int) { broker.SetLatency(2 * kafkaTimeout) }) // after ApiVersions; see brokertest.InMemory
+		began := time.Now()
+		if _, err := s.Metadata(timeout.With(t.Context(), 3), "node2"); err != nil || time.Since(began) != 2*kafkaTimeout {
+			t.Errorf("got %v after %s, want the response after %s", err, time.Since(began), 2*kafkaTimeout)
+		}
+	})
 }

@@ -2,6 +2,7 @@ package connection
 
 import (
 	"context"
+	"errors"
 	"net"
 	"strings"
 	"testing"
@@ -9,13 +10,27 @@ import (
 
 	"github.com/IBM/sarama"
 
+	"weir/provision/broker/brokertest"
 	"weir/provision/inventory"
+	"weir/provision/timeout"
 )
 
 // startMockBroker starts a mock broker that serves metadata requests and returns its port.
 func startMockBroker(t *testing.T) int {
 	t.Helper()
-	broker := sarama.NewMockBroker(t, 2)
+	return int(serveMetadata(t, sarama.NewMockBroker(t, 2)).Port())
+}
+
+// openInMemory returns a session for a synctest bubble, in which both machines have the address of one mock broker.
+func openInMemory(t *testing.T) (*Session, *sarama.MockBroker) {
+	t.Helper()
+	listener, c := brokertest.InMemory(), twoMachines()
+	c.Machines[0].Address, c.Machines[1].Address, c.Kafka.Port = brokertest.Host, brokertest.Host, brokertest.Port
+	broker := serveMetadata(t, sarama.NewMockBrokerListener(t, 2, listener))
+	return open(t, c, Options{Direct: listener}), broker
+}
+
+func serveMetadata(t *testing.T, broker *sarama.MockBroker) *sarama.MockBroker {
 	t.Cleanup(broker.Close)
 	broker.SetHandlerByMap(map[string]sarama.MockResponse{
 		"ApiVersionsRequest": sarama.NewMockApiVersionsResponse(t).SetApiKeys([]sarama.ApiVersionsResponseKey{
@@ -24,12 +39,15 @@ func startMockBroker(t *testing.T) int {
 		"MetadataRequest": sarama.NewMockMetadataResponse(t).SetController(2).
 			SetBroker(broker.Addr(), 2).SetLeader("user-behavior-topic", 0, 2),
 	})
-	_, port, _ := net.SplitHostPort(broker.Addr())
-	n, err := net.LookupPort("tcp", port)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return n
+	return broker
+}
+
+// withoutTimeouts returns a context that ends long before any request in it times out. If a call returns while the
+// context is alive, it did not wait for a timeout.
+func withoutTimeouts(t *testing.T) context.Context {
+	ctx, cancel := context.WithTimeout(timeout.With(t.Context(), 100), 20*kafkaTimeout)
+	t.Cleanup(cancel)
+	return ctx
 }
 
 // clusterWithHungBroker returns a cluster in which node2 works, while node1 accepts connections but never
@@ -49,29 +67,26 @@ func clusterWithHungBroker(t *testing.T) inventory.Cluster {
 
 func TestAnyMetadata_DoesNotWaitForHungBroker(t *testing.T) {
 	s := open(t, clusterWithHungBroker(t), Options{})
-	started := time.Now()
-	resp, err := s.AnyMetadata(t.Context())
+	ctx := withoutTimeouts(t)
+	resp, err := s.AnyMetadata(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if resp.ControllerID != 2 || len(resp.Topics) != 1 {
 		t.Errorf("got controller %d and %d topics, want 2 and 1", resp.ControllerID, len(resp.Topics))
 	}
-	if took := time.Since(started); took > kafkaTimeout {
-		t.Errorf("took %s: waited for the silent broker", took)
+	if ctx.Err() != nil {
+		t.Error("it waited for the hung broker")
 	}
 }
 
 func TestMetadata_HonorsContextDeadline(t *testing.T) {
 	s := open(t, clusterWithHungBroker(t), Options{})
-	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	expired := errors.New("the caller's deadline")
+	ctx, cancel := context.WithTimeoutCause(withoutTimeouts(t), 10*time.Millisecond, expired)
 	defer cancel()
-	started := time.Now()
-	if _, err := s.Metadata(ctx, "node1"); err == nil {
-		t.Error("a broker that says nothing gave an answer")
-	}
-	if took := time.Since(started); took > time.Second {
-		t.Errorf("took %s, want about 50 ms", took)
+	if _, err := s.Metadata(ctx, "node1"); !errors.Is(err, expired) {
+		t.Errorf("got %v, want %v", err, expired)
 	}
 }
 

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"net"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -15,29 +17,35 @@ import (
 )
 
 func TestQuery_ToleratesUnresponsiveBroker(t *testing.T) {
-	c := clusterWithHungBroker(t)
-	s := open(t, c, Options{})
-	brokers := map[int32]string{1: c.Bootstrap()[0], 2: c.Bootstrap()[1]}
-	query := func(_ int32, b *sarama.Broker) (int32, error) {
-		resp, err := b.GetMetadata(sarama.NewMetadataRequest(s.Config().Version, nil))
-		if err != nil {
-			return 0, err
+	synctest.Test(t, func(t *testing.T) {
+		s, broker := openInMemory(t)
+		brokers := map[int32]string{1: broker.Addr(), 2: broker.Addr()}
+		query := func(id int32, b *sarama.Broker) (int32, error) {
+			if id == 1 {
+				<-t.Context().Done()
+				return 0, t.Context().Err()
+			}
+			resp, err := b.GetMetadata(sarama.NewMetadataRequest(s.Config().Version, nil))
+			if err != nil {
+				return 0, err
+			}
+			return resp.ControllerID, nil
 		}
-		return resp.ControllerID, nil
-	}
-	began := time.Now()
-	responses, failed := QueryAll(t.Context(), s, brokers, query)
-	if responses[2] != 2 || len(responses) != 1 || failed[1] == nil || !strings.Contains(failed[1].Error(), brokers[1]) {
-		t.Errorf("got %v and %v, want the answer of broker 2, and why broker 1 at %s says none", responses, failed, brokers[1])
-	}
-	if took := time.Since(began); took > queryTimeout+time.Second {
-		t.Errorf("took %s, want at most %s", took, queryTimeout)
-	}
-	began = time.Now()
-	first, err := QueryAny(t.Context(), s, brokers, func(b *sarama.Broker) (int32, error) { return query(0, b) })
-	if took := time.Since(began); first != 2 || err != nil || took > kafkaTimeout {
-		t.Errorf("any: got %d, %v after %s; want 2 before the silent one's %s are over", first, err, took, kafkaTimeout)
-	}
+		began := time.Now()
+		responses, failed := QueryAll(t.Context(), s, brokers, query)
+		if responses[2] != 2 || len(responses) != 1 || failed[1] == nil || !strings.Contains(failed[1].Error(), brokers[1]) {
+			t.Errorf("got %v and %v, want the answer of broker 2, and why broker 1 at %s says none", responses, failed, brokers[1])
+		}
+		if took := time.Since(began); took != queryTimeout {
+			t.Errorf("took %s, want %s", took, queryTimeout)
+		}
+		began = time.Now()
+		var queries atomic.Int32 // the first one hangs
+		first, err := QueryAny(t.Context(), s, brokers, func(b *sarama.Broker) (int32, error) { return query(queries.Add(1), b) })
+		if took := time.Since(began); first != 2 || err != nil || took != 0 {
+			t.Errorf("any: got %d, %v after %s; want 2 without a wait", first, err, took)
+		}
+	})
 }
 
 func TestVia_TunnelsAllConnections(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 	"os"
 	"slices"
 	"testing"
-	"time"
 
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/remote"
@@ -46,13 +45,13 @@ func TestQuorum(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			s, started := openNetwork(t, c.roles...), time.Now()
-			got := s.Quorum(t.Context())
+			s, ctx := openNetwork(t, c.roles...), withoutTimeouts(t)
+			got := s.Quorum(ctx)
 			if got.Leader() != c.leader || got.Leaderless != c.leaderless || !slices.Equal(got.Down, c.down) || !slices.Equal(got.Unresponsive, c.silent) {
 				t.Errorf("got leader %d and %+v, want %+v", got.Leader(), got, c)
 			}
-			if took := time.Since(started); took >= kafkaTimeout {
-				t.Errorf("took %s: it waited for a forwarded request", took)
+			if ctx.Err() != nil {
+				t.Error("it waited for a forwarded request")
 			}
 		})
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/provision/inventory"
@@ -98,20 +99,22 @@ func TestMachine_CachesConnectFailure(t *testing.T) {
 }
 
 func TestRun_HonorsDeadlineWhileConnecting(t *testing.T) {
-	s := open(t, twoMachines(), Options{Connect: func(ctx context.Context, _ remote.Host) (Connection, error) {
-		<-ctx.Done()
-		return nil, ctx.Err()
-	}})
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
-	defer cancel()
-	started := time.Now()
-	_, err := s.Run(ctx, "node1", remote.Script{Text: "true"})
-	if err == nil || time.Since(started) > 5*time.Second {
-		t.Errorf("got %v after %s, want an error at once", err, time.Since(started))
-	}
-	if !strings.Contains(err.Error(), "node1") {
-		t.Errorf("error %q does not name the machine", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := open(t, twoMachines(), Options{Connect: func(ctx context.Context, _ remote.Host) (Connection, error) {
+			<-ctx.Done()
+			return nil, ctx.Err()
+		}})
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
+		defer cancel()
+		started := time.Now()
+		_, err := s.Run(ctx, "node1", remote.Script{Text: "true"})
+		if err == nil || time.Since(started) != 20*time.Millisecond {
+			t.Errorf("got %v after %s, want an error at the deadline", err, time.Since(started))
+		}
+		if !strings.Contains(err.Error(), "node1") {
+			t.Errorf("error %q does not name the machine", err)
+		}
+	})
 }
 
 func TestMachine_RejectsUnknownName(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/ops/internal/app/apptest"
@@ -57,7 +58,8 @@ func TestVerifyUntil_PostsOnceWhenItGivesUp(t *testing.T) {
 	}{{"timeout", false, 1, exit.Unhealthy}, {"interrupt", true, 0, exit.Failed}} {
 		t.Run(c.name, func(t *testing.T) {
 			var posts atomic.Int32
-			server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				w.Header().Set("Connection", "close") // an idle connection would outlive the bubble
 				posts.Add(1)
 				var got map[string]any
 				if err := json.NewDecoder(r.Body).Decode(&got); err != nil || got["cluster"] != "prod" || got["healthy"] != false {
@@ -65,27 +67,29 @@ func TestVerifyUntil_PostsOnceWhenItGivesUp(t *testing.T) {
 				}
 			}))
 			defer server.Close()
-			ctx, interrupt := context.WithCancel(t.Context())
-			defer interrupt()
-			cluster := inventory.Cluster{Name: "prod", Machines: []inventory.Machine{{Name: "a", Address: "127.0.0.1"}}}
-			session, err := connection.Open(ctx, cluster, connection.Options{Connect: func(context.Context, remote.Host) (connection.Connection, error) {
-				return nil, errors.New("the machine is down")
-			}})
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer session.Close()
-			if c.interrupted {
-				interrupt()
-			}
-			a, stderr := apptest.WithInput("")
-			code, err := commands{a}.verifyUntil(ctx, session, verifyFlags{
-				options: verify.Options{Only: []string{"machines"}, Timeout: 200 * time.Millisecond},
-				format:  "table", interval: 20 * time.Millisecond, webhook: webhook(server.URL),
+			synctest.Test(t, func(t *testing.T) {
+				ctx, interrupt := context.WithCancel(t.Context())
+				defer interrupt()
+				cluster := inventory.Cluster{Name: "prod", Machines: []inventory.Machine{{Name: "a", Address: "127.0.0.1"}}}
+				session, err := connection.Open(ctx, cluster, connection.Options{Connect: func(context.Context, remote.Host) (connection.Connection, error) {
+					return nil, errors.New("the machine is down")
+				}})
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer session.Close()
+				if c.interrupted {
+					interrupt()
+				}
+				a, stderr := apptest.WithInput("")
+				code, err := commands{a}.verifyUntil(ctx, session, verifyFlags{
+					options: verify.Options{Only: []string{"machines"}, Timeout: 200 * time.Millisecond},
+					format:  "table", interval: 20 * time.Millisecond, webhook: webhook(server.URL),
+				})
+				if err != nil || code != c.code || posts.Load() != c.posts || strings.Contains(stderr.String(), "webhook") {
+					t.Errorf("got exit code %d, %d posts and %v; want %d and %d posts\n%s", code, posts.Load(), err, c.code, c.posts, stderr)
+				}
 			})
-			if err != nil || code != c.code || posts.Load() != c.posts || strings.Contains(stderr.String(), "webhook") {
-				t.Errorf("got exit code %d, %d posts and %v; want %d and %d posts\n%s", code, posts.Load(), err, c.code, c.posts, stderr)
-			}
 		})
 	}
 }

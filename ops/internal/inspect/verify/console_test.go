@@ -42,7 +42,7 @@ func tools(t *testing.T, producer, consumer string) *checker {
 
 func sh(t *testing.T, script, stdin string) (stdout, stderr string, err error) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	var out, errs strings.Builder
 	cmd := exec.CommandContext(ctx, "sh", "-c", script)
@@ -54,15 +54,12 @@ func sh(t *testing.T, script, stdin string) (stdout, stderr string, err error) {
 
 func TestConsumerScript_StopsAfterLastMessage(t *testing.T) {
 	// The fake consumer mixes in unrelated lines and then keeps running, like the real one.
-	c := tools(t, "", `i=0; while [ $i -lt 30 ]; do echo "another run"; echo "console me $i"; i=$((i+1)); done; exec sleep 60`)
+	c := tools(t, "", `i=0; while [ $i -lt 30 ]; do echo "another run"; echo "console me $i"; i=$((i+1)); done; exec sleep 600`)
+	c.timeoutFactor = 100 // unless the script stops the consumer, it outlasts the deadline of sh
 	trip := &trip{prefix: "console me ", received: newTally(consoleMessages)}
-	started := time.Now()
 	out, errs, err := sh(t, trip.consumerScript(c), "")
 	if err != nil {
 		t.Fatalf("%v: %s", err, errs)
-	}
-	if took := time.Since(started); took > 5*time.Second {
-		t.Errorf("took %s: waited for the consumer to end by itself", took)
 	}
 	if got := strings.Count(out, "console me "); got != consoleMessages || strings.Contains(out, "another") {
 		t.Errorf("got %d of %d messages:\n%s", got, consoleMessages, out)

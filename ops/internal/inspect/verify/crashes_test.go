@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/ops/internal/connection"
@@ -77,23 +78,25 @@ func (m *exporterMachine) Run(_ context.Context, s remote.Script) (remote.Result
 }
 
 func TestRun_RetryBetweenTwoCrashesFails(t *testing.T) {
-	t.Parallel()
-	m := &exporterMachine{}
-	s, err := connection.Open(t.Context(), inventory.Cluster{
-		Machines: []inventory.Machine{{Name: "a"}}, Monitoring: &inventory.Monitoring{Machine: "a", Exporter: "exporter.service"},
-	}, connection.Options{Connect: func(context.Context, remote.Host) (connection.Connection, error) { return m, nil }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer s.Close()
-	o := Options{Only: []string{Machines}, Timeout: time.Second, Crashes: &CrashHistory{}}
-	for _, attempt := range []struct{ properties, want string }{
-		{"ActiveState=activating SubState=auto-restart NRestarts=4", "auto-restart"},
-		{"ActiveState=active SubState=running MainPID=7 NRestarts=5", "restarted 5 times"},
-	} {
-		m.properties = attempt.properties
-		if got := Run(t.Context(), s, o); got.Healthy || !strings.Contains(got.Reasons(), attempt.want) {
-			t.Errorf("%s: got healthy %t and %q, want %q", attempt.properties, got.Healthy, got.Reasons(), attempt.want)
+	synctest.Test(t, func(t *testing.T) {
+		m := &exporterMachine{}
+		s, err := connection.Open(t.Context(), inventory.Cluster{
+			Machines: []inventory.Machine{{Name: "a"}}, Monitoring: &inventory.Monitoring{Machine: "a", Exporter: "exporter.service"},
+		}, connection.Options{Connect: func(context.Context, remote.Host) (connection.Connection, error) { return m, nil }})
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
+		defer s.Close()
+		o := Options{Only: []string{Machines}, Timeout: time.Second, Crashes: &CrashHistory{}}
+		for _, attempt := range []struct{ properties, want string }{
+			{"ActiveState=activating SubState=auto-restart NRestarts=4", "auto-restart"},
+			{"ActiveState=active SubState=running MainPID=7 NRestarts=5", "restarted 5 times"},
+		} {
+			time.Sleep(time.Second)
+			m.properties = attempt.properties
+			if got := Run(t.Context(), s, o); got.Healthy || !strings.Contains(got.Reasons(), attempt.want) {
+				t.Errorf("%s: got healthy %t and %q, want %q", attempt.properties, got.Healthy, got.Reasons(), attempt.want)
+			}
+		}
+	})
 }

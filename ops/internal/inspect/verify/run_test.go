@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/ops/internal/connection"
@@ -15,6 +16,7 @@ import (
 	"weir/provision/hdfs"
 	"weir/provision/inventory"
 	"weir/provision/remote"
+	"weir/provision/remote/remotetest"
 )
 
 func TestOptions_InvalidReturnUsageError(t *testing.T) {
@@ -59,7 +61,7 @@ func dead(t *testing.T) *connection.Session {
 	c.Connect = &inventory.Connect{Workers: []string{"node1"}, Port: 8083}
 	c.HDFS = &inventory.HDFS{Servers: []inventory.Server{{Name: hdfs.NameNode, Machine: "node1", Unit: hdfs.NameNodeUnit}, {Name: hdfs.DataNode, Machine: "node2", Unit: hdfs.DataNodeUnit}}}
 	c.Spark = &inventory.Spark{Master: c.Machines[0].Name, Workers: []string{c.Machines[1].Name}, Console: "127.0.0.1:1"}
-	s, err := connection.Open(t.Context(), c, connection.Options{Connect: func(_ context.Context, h remote.Host) (connection.Connection, error) {
+	s, err := connection.Open(t.Context(), c, connection.Options{Direct: remotetest.Network{}, Connect: func(_ context.Context, h remote.Host) (connection.Connection, error) {
 		return nil, &remote.ConnectError{Machine: h.Name, Address: h.Address + ":22", Err: errors.New("no route to host")}
 	}})
 	if err != nil {
@@ -70,45 +72,47 @@ func dead(t *testing.T) *connection.Session {
 }
 
 func TestRun_UnreachableCluster(t *testing.T) {
-	t.Parallel()
-	started := time.Now()
-	r := Run(t.Context(), dead(t), Options{})
-	if r.ExitCode() != exit.Failed || r.Healthy || r.Error == "" {
-		t.Errorf("got exit %d, healthy %v, error %q; want 1, false and why", r.ExitCode(), r.Healthy, r.Error)
-	}
-	if took := time.Since(started); took > RunLimit {
-		t.Errorf("took %s, want at most %s", took, RunLimit)
-	}
-	if len(r.Checks) != len(Names()) {
-		t.Fatalf("got %d checks, want all %d", len(r.Checks), len(Names()))
-	}
-	for _, c := range r.Checks {
-		if c.Outcome != report.Failed {
-			t.Errorf("check %s is %s, want failed", c.Name, c.Outcome)
+	synctest.Test(t, func(t *testing.T) {
+		started := time.Now()
+		r := Run(t.Context(), dead(t), Options{})
+		if r.ExitCode() != exit.Failed || r.Healthy || r.Error == "" {
+			t.Errorf("got exit %d, healthy %v, error %q; want 1, false and why", r.ExitCode(), r.Healthy, r.Error)
 		}
-		for _, f := range c.Findings {
-			if f.Machine == "" || f.Found == "" || f.Expected == "" || f.Next == "" {
-				t.Errorf("check %s: finding %+v lacks machine, found, expected or next", c.Name, f)
+		if took := time.Since(started); took > RunLimit {
+			t.Errorf("took %s, want at most %s", took, RunLimit)
+		}
+		if len(r.Checks) != len(Names()) {
+			t.Fatalf("got %d checks, want all %d", len(r.Checks), len(Names()))
+		}
+		for _, c := range r.Checks {
+			if c.Outcome != report.Failed {
+				t.Errorf("check %s is %s, want failed", c.Name, c.Outcome)
+			}
+			for _, f := range c.Findings {
+				if f.Machine == "" || f.Found == "" || f.Expected == "" || f.Next == "" {
+					t.Errorf("check %s: finding %+v lacks machine, found, expected or next", c.Name, f)
+				}
 			}
 		}
-	}
-	if got := r.Checks[0].Findings; len(got) < 3 || got[0].Machine != "node1" || !strings.Contains(got[0].Found, "no route to host") {
-		t.Errorf("machines: got %+v, want node1 unreachable first", got)
-	}
+		if got := r.Checks[0].Findings; len(got) < 3 || got[0].Machine != "node1" || !strings.Contains(got[0].Found, "no route to host") {
+			t.Errorf("machines: got %+v, want node1 unreachable first", got)
+		}
+	})
 }
 
 func TestRun_SkipsUnselectedChecks(t *testing.T) {
-	t.Parallel()
-	r := Run(t.Context(), dead(t), Options{Only: []string{"topics"}})
-	for _, c := range r.Checks {
-		want := report.Skipped
-		if c.Name == "topics" {
-			want = report.Failed
+	synctest.Test(t, func(t *testing.T) {
+		r := Run(t.Context(), dead(t), Options{Only: []string{"topics"}})
+		for _, c := range r.Checks {
+			want := report.Skipped
+			if c.Name == "topics" {
+				want = report.Failed
+			}
+			if c.Outcome != want {
+				t.Errorf("%s is %s, want %s", c.Name, c.Outcome, want)
+			}
 		}
-		if c.Outcome != want {
-			t.Errorf("%s is %s, want %s", c.Name, c.Outcome, want)
-		}
-	}
+	})
 }
 
 func TestRunAll_SkipsUndeclaredComponents(t *testing.T) {
@@ -134,40 +138,44 @@ func TestRunAll_SkipsUndeclaredComponents(t *testing.T) {
 }
 
 func TestCheck_KeepsEvidenceOnTimeout(t *testing.T) {
-	release := make(chan struct{})
-	defer close(release)
-	slow := check{"slow", "a slow one", 20 * time.Millisecond, ofMachines, func(_ context.Context, _ *checker, r *recorder) {
-		r.note("the first half is fine")
-		r.setActivity("waiting for node3")
-		<-release
-		r.note("too late")
-	}}
-	got := slow.do(t.Context(), &checker{cluster: article()})
-	if got.Outcome != report.Failed || len(got.Findings) != 1 || !strings.Contains(got.Findings[0].Found, "waiting for node3") {
-		t.Errorf("got %+v, want a failure that says what was waited for", got)
-	}
-	if len(got.Evidence) != 1 {
-		t.Errorf("evidence: got %q, want what was found in time", got.Evidence)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		release := make(chan struct{})
+		defer close(release)
+		slow := check{"slow", "a slow one", 20 * time.Millisecond, ofMachines, func(_ context.Context, _ *checker, r *recorder) {
+			r.note("the first half is fine")
+			r.setActivity("waiting for node3")
+			<-release
+			r.note("too late")
+		}}
+		got := slow.do(t.Context(), &checker{cluster: article()})
+		if got.Outcome != report.Failed || len(got.Findings) != 1 || !strings.Contains(got.Findings[0].Found, "waiting for node3") {
+			t.Errorf("got %+v, want a failure that says what was waited for", got)
+		}
+		if len(got.Evidence) != 1 {
+			t.Errorf("evidence: got %q, want what was found in time", got.Evidence)
+		}
+	})
 }
 
 func TestCheck_ScalesTimeouts(t *testing.T) {
-	limit := 40 * time.Millisecond
-	slow := check{"slow", "a slow one", limit, ofMachines, func(ctx context.Context, _ *checker, _ *recorder) {
-		select {
-		case <-ctx.Done():
-		case <-time.After(5 * limit):
+	synctest.Test(t, func(t *testing.T) {
+		limit := 40 * time.Millisecond
+		slow := check{"slow", "a slow one", limit, ofMachines, func(ctx context.Context, _ *checker, _ *recorder) {
+			select {
+			case <-ctx.Done():
+			case <-time.After(5 * limit):
+			}
+		}}
+		for factor, want := range map[float64]report.Outcome{0: report.Failed, 0.5: report.Failed, 1: report.Failed, 100: report.OK} {
+			if got := slow.do(t.Context(), &checker{cluster: article(), timeoutFactor: factor}); got.Outcome != want {
+				t.Errorf("stretched %v times: got %+v, want %s", factor, got, want)
+			}
 		}
-	}}
-	for factor, want := range map[float64]report.Outcome{0: report.Failed, 0.5: report.Failed, 1: report.Failed, 100: report.OK} {
-		if got := slow.do(t.Context(), &checker{cluster: article(), timeoutFactor: factor}); got.Outcome != want {
-			t.Errorf("stretched %v times: got %+v, want %s", factor, got, want)
+		twice := &checker{cluster: article(), timeoutFactor: 2}
+		if script := (&trip{}).producerScript(twice); !strings.Contains(script, "\ntimeout -k 2 44 ") {
+			t.Errorf("a console tool is given 22 s where it should have twice as much:\n%s", script)
 		}
-	}
-	twice := &checker{cluster: article(), timeoutFactor: 2}
-	if script := (&trip{}).producerScript(twice); !strings.Contains(script, "\ntimeout -k 2 44 ") {
-		t.Errorf("a console tool is given 22 s where it should have twice as much:\n%s", script)
-	}
+	})
 }
 
 func TestSettle_RetriesTransientFailures(t *testing.T) {
@@ -211,15 +219,17 @@ func TestWaitForRise(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			i := 0
-			before, after, _, err := waitForRise(t.Context(), tt.limit, func() (float64, error) {
-				v := tt.values[min(i, len(tt.values)-1)]
-				i++
-				return v, nil
+			synctest.Test(t, func(t *testing.T) {
+				i := 0
+				before, after, _, err := waitForRise(t.Context(), tt.limit, func() (float64, error) {
+					v := tt.values[min(i, len(tt.values)-1)]
+					i++
+					return v, nil
+				})
+				if err != nil || (after > before) != tt.rises {
+					t.Errorf("got %v to %v, %v; want rising %v", before, after, err, tt.rises)
+				}
 			})
-			if err != nil || (after > before) != tt.rises {
-				t.Errorf("got %v to %v, %v; want rising %v", before, after, err, tt.rises)
-			}
 		})
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"net"
 	"strconv"
 	"testing"
-	"time"
 
 	"github.com/IBM/sarama"
 
@@ -15,7 +14,7 @@ import (
 	"weir/provision/remote"
 )
 
-func TestQuerySettings_FindsReassignmentWithSlowController(t *testing.T) {
+func TestQuerySettings_FindsReassignmentInOneRequest(t *testing.T) {
 	server := sarama.NewMockBroker(t, 1)
 	defer server.Close()
 	a := clusterMetadata{kafka: &status.Kafka{}}
@@ -27,7 +26,6 @@ func TestQuerySettings_FindsReassignmentWithSlowController(t *testing.T) {
 	}
 	moves := &sarama.ListPartitionReassignmentsResponse{}
 	moves.AddBlock("topic-99", 0, []int32{1, 2}, []int32{2}, []int32{1})
-	server.SetLatency(50 * time.Millisecond)
 	server.SetHandlerByMap(map[string]sarama.MockResponse{
 		"ApiVersionsRequest":                sarama.NewMockApiVersionsResponse(t).SetApiKeys([]sarama.ApiVersionsResponseKey{{ApiKey: 3, MaxVersion: 7}, {ApiKey: 46}}),
 		"MetadataRequest":                   metadata,
@@ -48,5 +46,14 @@ func TestQuerySettings_FindsReassignmentWithSlowController(t *testing.T) {
 	c := &checker{Session: s, cluster: cluster, ctx: t.Context()}
 	if got := c.querySettings(a).moving; len(got["topic-99"]) != 1 {
 		t.Errorf("got the moves %v, want that of topic-99", got)
+	}
+	requests := 0
+	for _, exchange := range server.History() {
+		if _, is := exchange.Request.(*sarama.ListPartitionReassignmentsRequest); is {
+			requests++
+		}
+	}
+	if requests != 1 {
+		t.Errorf("got %d requests for 100 topics, want 1", requests)
 	}
 }

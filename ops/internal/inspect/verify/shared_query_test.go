@@ -6,35 +6,39 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/ops/internal/inspect/verify/report"
 )
 
 func TestSharedQuery_DeduplicatesConcurrentCalls(t *testing.T) {
-	var l sharedQuery[int32]
-	var taken atomic.Int32
-	release := make(chan struct{})
-	query := func() int32 {
-		<-release
-		return taken.Add(1)
-	}
-	var wg sync.WaitGroup
-	for range 5 {
-		wg.Go(func() {
-			if n, err := l.since(t.Context(), time.Time{}, query); n != 1 || err != nil {
-				t.Errorf("got %d, %v, want the first look", n, err)
-			}
-		})
-	}
-	close(release)
-	wg.Wait()
-	if n, _ := l.since(t.Context(), time.Time{}, query); n != 1 {
-		t.Errorf("an old look is good enough: got look %d", n)
-	}
-	if n, _ := l.since(t.Context(), time.Now(), query); n != 2 {
-		t.Errorf("a new look was asked for: got look %d", n)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		var l sharedQuery[int32]
+		var taken atomic.Int32
+		release := make(chan struct{})
+		query := func() int32 {
+			<-release
+			return taken.Add(1)
+		}
+		var wg sync.WaitGroup
+		for range 5 {
+			wg.Go(func() {
+				if n, err := l.since(t.Context(), time.Time{}, query); n != 1 || err != nil {
+					t.Errorf("got %d, %v, want the first look", n, err)
+				}
+			})
+		}
+		time.Sleep(time.Second) // all callers wait for the first query
+		close(release)
+		wg.Wait()
+		if n, _ := l.since(t.Context(), time.Time{}, query); n != 1 {
+			t.Errorf("an old look is good enough: got look %d", n)
+		}
+		if n, _ := l.since(t.Context(), time.Now(), query); n != 2 {
+			t.Errorf("a new look was asked for: got look %d", n)
+		}
+	})
 }
 
 func TestSharedQuery_SurvivesCallerCancellation(t *testing.T) {
@@ -72,11 +76,13 @@ func TestSettle_KeepsFindingsWhenCanceled(t *testing.T) {
 }
 
 func TestCheck_FailsOnTimeout(t *testing.T) {
-	idle := check{"idle", "one that waits", 20 * time.Millisecond, ofMachines, func(ctx context.Context, _ *checker, r *recorder) {
-		r.setActivity("waiting for node2")
-		<-ctx.Done()
-	}}
-	if got := idle.do(t.Context(), &checker{cluster: article()}); got.Outcome != report.Failed {
-		t.Errorf("got %+v, want a failure", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		idle := check{"idle", "one that waits", 20 * time.Millisecond, ofMachines, func(ctx context.Context, _ *checker, r *recorder) {
+			r.setActivity("waiting for node2")
+			<-ctx.Done()
+		}}
+		if got := idle.do(t.Context(), &checker{cluster: article()}); got.Outcome != report.Failed {
+			t.Errorf("got %+v, want a failure", got)
+		}
+	})
 }

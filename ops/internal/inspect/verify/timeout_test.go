@@ -8,6 +8,7 @@ import (
 	"net"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/ops/internal/connection"
@@ -64,23 +65,24 @@ func TestRun_SlowMachineIsUnknownNotFailed(t *testing.T) {
 		{"the run is interrupted", "node3", 100 * time.Millisecond, true, exit.Failed, "could not be checked: interrupted: "},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			t.Parallel()
-			ctx := t.Context()
-			if c.stop > 0 {
-				limited, cancel := context.WithTimeout(ctx, c.stop)
-				defer cancel()
-				ctx = limited
-			}
-			r := Run(ctx, busyCluster(t, c.silent), Options{Only: []string{"machines", "limits"}, Timeout: 300 * time.Millisecond})
-			for _, one := range r.Checks {
-				if one.Outcome != report.Skipped && (one.Outcome != report.Failed || one.Unknown != c.unknown) {
-					t.Errorf("%s is %s, unknown: %t, want unknown: %t; %+v", one.Name, one.Outcome, one.Unknown, c.unknown, one.Findings)
+			synctest.Test(t, func(t *testing.T) {
+				ctx := t.Context()
+				if c.stop > 0 {
+					limited, cancel := context.WithTimeout(ctx, c.stop)
+					defer cancel()
+					ctx = limited
 				}
-			}
-			var out bytes.Buffer
-			if err := report.WriteTable(&out, r, table.Style{}); err != nil || r.ExitCode() != c.code || !strings.Contains(out.String(), c.text) {
-				t.Errorf("got exit code %d, want %d and %q\n%s", r.ExitCode(), c.code, c.text, out.String())
-			}
+				r := Run(ctx, busyCluster(t, c.silent), Options{Only: []string{"machines", "limits"}, Timeout: 300 * time.Millisecond})
+				for _, one := range r.Checks {
+					if one.Outcome != report.Skipped && (one.Outcome != report.Failed || one.Unknown != c.unknown) {
+						t.Errorf("%s is %s, unknown: %t, want unknown: %t; %+v", one.Name, one.Outcome, one.Unknown, c.unknown, one.Findings)
+					}
+				}
+				var out bytes.Buffer
+				if err := report.WriteTable(&out, r, table.Style{}); err != nil || r.ExitCode() != c.code || !strings.Contains(out.String(), c.text) {
+					t.Errorf("got exit code %d, want %d and %q\n%s", r.ExitCode(), c.code, c.text, out.String())
+				}
+			})
 		})
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/ops/internal/connection"
@@ -139,26 +140,28 @@ func TestFollow_NamesMachineWhoseJournalEnded(t *testing.T) {
 }
 
 func TestMerge_SortsByTime(t *testing.T) {
-	entries, ends := make(chan Entry), make(chan Failure)
-	var shown []string
-	var lost []string
-	done := make(chan error)
-	go func() {
-		done <- merge(t.Context(), 2, entries, ends,
-			func(e Entry) { shown = append(shown, e.Message) }, func(f Failure) { lost = append(lost, f.Machine) })
-	}()
-	for _, at := range []int64{2, 1} {
-		entries <- Entry{At: time.Unix(at, 0), Message: time.Unix(at, 0).UTC().Format("05")}
-	}
-	ends <- Failure{"a", errors.New("gone")} // also flushes the buffered entries
-	entries <- Entry{At: time.Unix(3, 0), Message: "03"}
-	ends <- Failure{"b", errors.New("gone")}
-	if err := <-done; !errors.Is(err, ErrNoMachinesLeft) {
-		t.Errorf("got %v, want that nobody is left", err)
-	}
-	if !slices.Equal(shown, []string{"01", "02", "03"}) || !slices.Equal(lost, []string{"a", "b"}) {
-		t.Errorf("shown %q, lost %q", shown, lost)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		entries, ends := make(chan Entry), make(chan Failure)
+		var shown []string
+		var lost []string
+		done := make(chan error)
+		go func() {
+			done <- merge(t.Context(), 2, entries, ends,
+				func(e Entry) { shown = append(shown, e.Message) }, func(f Failure) { lost = append(lost, f.Machine) })
+		}()
+		for _, at := range []int64{2, 1} {
+			entries <- Entry{At: time.Unix(at, 0), Message: time.Unix(at, 0).UTC().Format("05")}
+		}
+		ends <- Failure{"a", errors.New("gone")} // also flushes the buffered entries
+		entries <- Entry{At: time.Unix(3, 0), Message: "03"}
+		ends <- Failure{"b", errors.New("gone")}
+		if err := <-done; !errors.Is(err, ErrNoMachinesLeft) {
+			t.Errorf("got %v, want that nobody is left", err)
+		}
+		if !slices.Equal(shown, []string{"01", "02", "03"}) || !slices.Equal(lost, []string{"a", "b"}) {
+			t.Errorf("shown %q, lost %q", shown, lost)
+		}
+	})
 }
 
 // A journal that ends because of an interrupt must not be reported as a lost machine.

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/topics/records/recordstest"
+	"weir/provision/broker/brokertest"
 	"weir/provision/inventory"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
@@ -24,9 +26,9 @@ type fakeMachine struct {
 func toolSession(t *testing.T, l recordstest.Log, tool remotetest.Responder) *connection.Session {
 	t.Helper()
 	s, err := connection.Open(t.Context(), inventory.Cluster{
-		Name: "c", Machines: []inventory.Machine{{Name: "m", Address: "127.0.0.1"}},
-		Kafka: &inventory.Kafka{Version: "3.9.2", Port: recordstest.Serve(t, l), Brokers: map[string]int32{"m": 1}},
-	}, connection.Options{Connect: func(context.Context, remote.Host) (connection.Connection, error) {
+		Name: "c", Machines: []inventory.Machine{{Name: "m", Address: brokertest.Host}},
+		Kafka: &inventory.Kafka{Version: "3.9.2", Port: brokertest.Port, Brokers: map[string]int32{"m": 1}},
+	}, connection.Options{Direct: recordstest.ServeInMemory(t, l), Connect: func(context.Context, remote.Host) (connection.Connection, error) {
 		return fakeMachine{remotetest.New("m").On(remotetest.Any(), tool), nil}, nil
 	}})
 	if err != nil {
@@ -38,19 +40,21 @@ func toolSession(t *testing.T, l recordstest.Log, tool remotetest.Responder) *co
 
 // Kafka's console consumer exits 0 on an idle timeout, even if records remain.
 func TestConsumeJVM_ReportsIncompleteRead(t *testing.T) {
-	s := toolSession(t, recordstest.Log{}, remotetest.Stdout("a\nb\n"))
-	for _, c := range []struct {
-		reading ConsumeOptions
-		err     string
-	}{
-		{ConsumeOptions{Topic: "t", Timeout: time.Second}, "no records received for 1s: 2 records read"},
-		{ConsumeOptions{Topic: "t", Timeout: time.Second, Count: 2}, ""},
-		{ConsumeOptions{Topic: "t", Timeout: time.Second, Count: 3}, "the console consumer exited after 2 of 3 records"},
-	} {
-		var out bytes.Buffer
-		read, err := ConsumeJVM(t.Context(), s, "m", c.reading, &out)
-		if read != 2 || out.String() != "a\nb\n" || (err == nil) != (c.err == "") || err != nil && err.Error() != c.err {
-			t.Errorf("%+v: got %d, %v; want 2, %q", c.reading, read, err, c.err)
+	synctest.Test(t, func(t *testing.T) {
+		s := toolSession(t, recordstest.Log{}, remotetest.Stdout("a\nb\n"))
+		for _, c := range []struct {
+			reading ConsumeOptions
+			err     string
+		}{
+			{ConsumeOptions{Topic: "t", Timeout: time.Second}, "no records received for 1s: 2 records read"},
+			{ConsumeOptions{Topic: "t", Timeout: time.Second, Count: 2}, ""},
+			{ConsumeOptions{Topic: "t", Timeout: time.Second, Count: 3}, "the console consumer exited after 2 of 3 records"},
+		} {
+			var out bytes.Buffer
+			read, err := ConsumeJVM(t.Context(), s, "m", c.reading, &out)
+			if read != 2 || out.String() != "a\nb\n" || (err == nil) != (c.err == "") || err != nil && err.Error() != c.err {
+				t.Errorf("%+v: got %d, %v; want 2, %q", c.reading, read, err, c.err)
+			}
 		}
-	}
+	})
 }

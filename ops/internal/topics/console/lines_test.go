@@ -4,6 +4,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"unicode/utf16"
 
 	"github.com/IBM/sarama"
@@ -102,17 +103,19 @@ func TestLines_DoesNotBlockOnShortLine(t *testing.T) {
 }
 
 func TestProduceJVM_StripsByteOrderMark(t *testing.T) {
-	var got string
-	s := toolSession(t, recordstest.Log{}, func(_ remote.Script, stdin []byte) (remote.Result, error) {
-		got = string(stdin)
-		return remote.Result{}, nil
+	synctest.Test(t, func(t *testing.T) {
+		var got string
+		s := toolSession(t, recordstest.Log{}, func(_ remote.Script, stdin []byte) (remote.Result, error) {
+			got = string(stdin)
+			return remote.Result{}, nil
+		})
+		if _, err := ProduceJVM(t.Context(), s, "m", ProduceOptions{Topic: recordstest.Topic}, strings.NewReader("\ufeffpage1\n")); err == nil {
+			t.Error("a topic that did not grow was written to")
+		}
+		if got != "page1\n" {
+			t.Errorf("the tool was given %q", got)
+		}
 	})
-	if _, err := ProduceJVM(t.Context(), s, "m", ProduceOptions{Topic: recordstest.Topic}, strings.NewReader("\ufeffpage1\n")); err == nil {
-		t.Error("a topic that did not grow was written to")
-	}
-	if got != "page1\n" {
-		t.Errorf("the tool was given %q", got)
-	}
 }
 
 func TestWriter_ReportsLineOfOversizedRecord(t *testing.T) {

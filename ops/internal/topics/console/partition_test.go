@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/jobs/popularity/fetch/fetchtest"
@@ -40,20 +41,21 @@ func TestConsume_ToEndReadsAllOrFails(t *testing.T) {
 			"no records received for 1s: 700 records read; incomplete partitions: t-0 from offset 700 to 900 (an open transaction at offset 700 blocks reading the remaining 200 offsets)"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			t.Parallel()
-			var warned []string
-			out := slowWriter{wait: c.wait}
-			r := ConsumeOptions{Topic: recordstest.Topic, Start: Start{Beginning: true}, ToEnd: true, Timeout: c.timeout, Warn: func(w string) { warned = append(warned, w) }}
-			read, err := Consume(t.Context(), toolSession(t, c.log, nil), r, &out)
-			if lines := strings.Count(out.String(), "\n"); read != c.lines || lines != c.lines {
-				t.Errorf("%d records and %d lines, want %d", read, lines, c.lines)
-			}
-			if (err == nil) != (c.err == "") || err != nil && err.Error() != c.err {
-				t.Errorf("got error %v, want %q", err, c.err)
-			}
-			if len(warned) > 1 || (err != nil) != (len(warned) == 1) {
-				t.Errorf("warned of %q", warned)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				var warned []string
+				out := slowWriter{wait: c.wait}
+				r := ConsumeOptions{Topic: recordstest.Topic, Start: Start{Beginning: true}, ToEnd: true, Timeout: c.timeout, Warn: func(w string) { warned = append(warned, w) }}
+				read, err := Consume(t.Context(), toolSession(t, c.log, nil), r, &out)
+				if lines := strings.Count(out.String(), "\n"); read != c.lines || lines != c.lines {
+					t.Errorf("%d records and %d lines, want %d", read, lines, c.lines)
+				}
+				if (err == nil) != (c.err == "") || err != nil && err.Error() != c.err {
+					t.Errorf("got error %v, want %q", err, c.err)
+				}
+				if len(warned) > 1 || (err != nil) != (len(warned) == 1) {
+					t.Errorf("warned of %q", warned)
+				}
+			})
 		})
 	}
 }

@@ -3,9 +3,9 @@ package records
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -18,7 +18,9 @@ func clientOf(t *testing.T, l recordstest.Log) sarama.Client {
 	t.Helper()
 	config := sarama.NewConfig()
 	config.Version, config.Consumer.IsolationLevel, config.Consumer.Return.Errors = sarama.V3_9_0_0, sarama.ReadCommitted, true
-	client, err := sarama.NewClient([]string{fmt.Sprintf("127.0.0.1:%d", recordstest.Serve(t, l))}, config)
+	listener := recordstest.ServeInMemory(t, l)
+	config.Net.Proxy.Enable, config.Net.Proxy.Dialer = true, listener
+	client, err := sarama.NewClient([]string{listener.Addr().String()}, config)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,27 +62,24 @@ func TestRead_CompletesOrReportsRemainder(t *testing.T) {
 			"reading t-0 stopped at offset 30 of 40: context deadline exceeded: an open transaction at offset 30 blocks reading the remaining 10 offsets"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			t.Parallel()
-			limit := 10 * time.Second
-			if c.err != "" {
-				limit = 4 * time.Second // this case always runs into its limit
-			}
-			ctx, cancel := context.WithTimeout(t.Context(), limit)
-			defer cancel()
-			read, next := 0, int64(0)
-			err := Range{recordstest.Topic, 0, 0, c.to}.Read(ctx, clientOf(t, c.log), func(m *sarama.ConsumerMessage) {
-				if m.Offset != next {
-					t.Errorf("offset %d came, want %d", m.Offset, next)
+			synctest.Test(t, func(t *testing.T) {
+				ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+				defer cancel()
+				read, next := 0, int64(0)
+				err := Range{recordstest.Topic, 0, 0, c.to}.Read(ctx, clientOf(t, c.log), func(m *sarama.ConsumerMessage) {
+					if m.Offset != next {
+						t.Errorf("offset %d came, want %d", m.Offset, next)
+					}
+					read, next = read+1, m.Offset+1
+				})
+				if read != c.read || (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
+					t.Errorf("got %d records, %v; want %d, %q", read, err, c.read, c.err)
 				}
-				read, next = read+1, m.Offset+1
+				var open *OpenTransactionError
+				if errors.As(err, &open) != (c.err != "") {
+					t.Errorf("got %v: that a transaction is open is to be told by its type", err)
+				}
 			})
-			if read != c.read || (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
-				t.Errorf("got %d records, %v; want %d, %q", read, err, c.read, c.err)
-			}
-			var open *OpenTransactionError
-			if errors.As(err, &open) != (c.err != "") {
-				t.Errorf("got %v: that a transaction is open is to be told by its type", err)
-			}
 		})
 	}
 }

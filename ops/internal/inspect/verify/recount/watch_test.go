@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -83,49 +84,57 @@ func TestWatch_WaitsForConclusiveSnapshots(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			w := watchOf(tt.fed, tt.end)
-			var records []*sarama.ConsumerMessage
-			old := 0
-			for i, p := range slices.Concat(tt.old, tt.new) {
-				records = append(records, messages(t, int64(len(records)), p)...)
-				if i < len(tt.old) {
-					old = len(records)
+			synctest.Test(t, func(t *testing.T) {
+				w := watchOf(tt.fed, tt.end)
+				var records []*sarama.ConsumerMessage
+				old := 0
+				for i, p := range slices.Concat(tt.old, tt.new) {
+					records = append(records, messages(t, int64(len(records)), p)...)
+					if i < len(tt.old) {
+						old = len(records)
+					}
 				}
-			}
-			if err := foldAll(t, w, old, records...); err != nil {
-				t.Fatal(err)
-			}
-			got := w.Unproven(time.Second)
-			switch {
-			case tt.want == "" && len(got) > 0:
-				t.Errorf("got %+v, want nothing wrong", got)
-			case tt.want != "" && (len(got) != 1 || !strings.Contains(got[0], tt.want)):
-				t.Errorf("got %+v, want one reason that says %q", got, tt.want)
-			}
+				if err := foldAll(t, w, old, records...); err != nil {
+					t.Fatal(err)
+				}
+				got := w.Unproven(time.Second)
+				switch {
+				case tt.want == "" && len(got) > 0:
+					t.Errorf("got %+v, want nothing wrong", got)
+				case tt.want != "" && (len(got) != 1 || !strings.Contains(got[0], tt.want)):
+					t.Errorf("got %+v, want one reason that says %q", got, tt.want)
+				}
+			})
 		})
 	}
 }
 
 // If the existing tail was not read in time, nothing can be concluded about the calculator.
 func TestWatch_TimesOutReadingTail(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
-	defer cancel()
-	if err := watchOf(true, 10).fold(ctx, 1, nil, nil, nil); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("got %v, want that the time was over", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
+		defer cancel()
+		if err := watchOf(true, 10).fold(ctx, 1, nil, nil, nil); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("got %v, want that the time was over", err)
+		}
+	})
 }
 
 func TestWatch_RejectsMalformedSnapshot(t *testing.T) {
-	w := watchOf(true, 10)
-	err := foldAll(t, w, 1, &sarama.ConsumerMessage{Topic: "popularity-snapshots", Key: []byte("0"), Value: []byte(`{"changes":-1}`)})
-	if err == nil || !strings.Contains(err.Error(), "popularity-snapshots-0, offset 0") {
-		t.Errorf("got %v, want an error that names the record", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		w := watchOf(true, 10)
+		err := foldAll(t, w, 1, &sarama.ConsumerMessage{Topic: "popularity-snapshots", Key: []byte("0"), Value: []byte(`{"changes":-1}`)})
+		if err == nil || !strings.Contains(err.Error(), "popularity-snapshots-0, offset 0") {
+			t.Errorf("got %v, want an error that names the record", err)
+		}
+	})
 }
 
 func TestWatch_IgnoresTombstones(t *testing.T) {
-	w := watchOf(false, 0)
-	if err := foldAll(t, w, 1, &sarama.ConsumerMessage{Topic: "popularity-snapshots"}); err != nil {
-		t.Error(err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		w := watchOf(false, 0)
+		if err := foldAll(t, w, 1, &sarama.ConsumerMessage{Topic: "popularity-snapshots"}); err != nil {
+			t.Error(err)
+		}
+	})
 }

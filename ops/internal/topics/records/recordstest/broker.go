@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"weir/jobs/popularity/fetch/fetchtest"
+	"weir/provision/broker/brokertest"
+	"weir/provision/remote/remotetest"
 )
 
 // Topic is the name of the topic whose partition 0 is served.
@@ -45,8 +47,10 @@ func Values(batches, records int) (all []fetchtest.Batch) {
 // broker is a fake broker that leads the partition.
 type broker struct {
 	Log
-	port  int
-	pause sync.Mutex // held while the broker is paused
+	host string
+	port int
+	// pause has an element while the broker is paused. Waiting for a mutex would stop the clock of a synctest bubble.
+	pause chan struct{}
 }
 
 // Serve serves the log on 127.0.0.1 until the test ends, and returns the port.
@@ -56,10 +60,24 @@ func Serve(t *testing.T, l Log) (port int) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	port = listener.Addr().(*net.TCPAddr).Port
+	start(t, l, listener, "127.0.0.1", port)
+	return port
+}
+
+// ServeInMemory is like Serve, for a synctest bubble. The broker's address is brokertest.Host and brokertest.Port.
+func ServeInMemory(t *testing.T, l Log) *remotetest.Listener {
+	listener := brokertest.InMemory()
+	t.Cleanup(func() { time.Sleep(time.Minute) }) // sarama's consumers end in the background, after a backoff
+	start(t, l, listener, brokertest.Host, brokertest.Port)
+	return listener
+}
+
+func start(t *testing.T, l Log, listener net.Listener, host string, port int) {
 	if l.Stable == 0 {
 		l.Stable = l.End
 	}
-	b := &broker{Log: l, port: listener.Addr().(*net.TCPAddr).Port}
+	b := &broker{Log: l, host: host, port: port, pause: make(chan struct{}, 1)}
 	var wg sync.WaitGroup
 	var open sync.Map
 	t.Cleanup(func() {
@@ -77,13 +95,12 @@ func Serve(t *testing.T, l Log) (port int) {
 			wg.Go(func() { b.serve(c) })
 		}
 	})
-	return b.port
 }
 
 // maybePause pauses the broker once offset reaches PauseAt. All connections block during the pause.
 func (b *broker) maybePause(offset int64) {
-	b.pause.Lock()
-	defer b.pause.Unlock()
+	b.pause <- struct{}{}
+	defer func() { <-b.pause }()
 	if b.Pause > 0 && offset >= b.PauseAt {
 		time.Sleep(b.Pause)
 		b.Pause = 0

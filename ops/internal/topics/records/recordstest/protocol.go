@@ -46,7 +46,9 @@ func (b *broker) serve(c net.Conn) {
 		case fetchKey:
 			resp = b.fetch(resp, r)
 		}
-		b.maybePause(-1)
+		if key != versionsKey { // see brokertest.InMemory
+			b.maybePause(-1)
+		}
 		if _, err := c.Write(append(be.AppendUint32(nil, uint32(len(resp))), resp...)); err != nil {
 			return
 		}
@@ -81,7 +83,7 @@ func versions(a []byte, version int16) []byte {
 }
 
 func (b *broker) metadata(a []byte) []byte {
-	a = text(be.AppendUint32(be.AppendUint32(a, 1), 1), "127.0.0.1") // one broker, with ID 1
+	a = text(be.AppendUint32(be.AppendUint32(a, 1), 1), b.host) // one broker, with ID 1
 	a = be.AppendUint32(a, uint32(b.port))
 	a = be.AppendUint16(a, 0xffff)                   // null rack
 	a = be.AppendUint32(a, 1)                        // controller ID
