@@ -3,6 +3,7 @@ package provider
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	p "github.com/pulumi/pulumi-go-provider"
@@ -45,29 +46,30 @@ func TestRead_UnreachableMachineKeepsLastKnownState(t *testing.T) {
 		},
 	} {
 		t.Run(kind, func(t *testing.T) {
-			t.Parallel()
-			declaration := validInputs(t, kind)
-			address(t, declaration)
-			inputs := mustCheck(t, kind, declaration, property.Map{})
-			began := time.Now()
-			res, err := serve(t).Read(p.ReadRequest{ID: "it", Urn: urn(kind), Properties: stored(kind, inputs), Inputs: inputs})
-			if err != nil {
-				t.Fatal(err)
-			}
-			if took := time.Since(began); took > readTimeout {
-				t.Errorf("took %s, want at most %s", took, readTimeout)
-			}
-			if res.ID != "it" {
-				t.Fatalf("ID: got %q, want it kept: without one the engine forgets the machine", res.ID)
-			}
-			known, now := inputs.Get(lifecycle.MachinesKey).AsMap().Get("m1"), res.Inputs.Get(lifecycle.MachinesKey).AsMap().Get("m1")
-			reason := at(now, "unreachable")
-			if !reason.IsString() || !strings.Contains(reason.AsString(), "m1") {
-				t.Errorf("unreachable: got %v, want the reason with the machine's name", reason)
-			}
-			if without := property.New(now.AsMap().Delete("unreachable")); !without.Equals(known) {
-				t.Errorf("what else is shown:\n got %v\nwant %v", without, known)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				declaration := validInputs(t, kind)
+				address(t, declaration)
+				inputs := mustCheck(t, kind, declaration, property.Map{})
+				began := time.Now()
+				res, err := serve(t).Read(p.ReadRequest{ID: "it", Urn: urn(kind), Properties: stored(kind, inputs), Inputs: inputs})
+				if err != nil {
+					t.Fatal(err)
+				}
+				if took := time.Since(began); took > readTimeout {
+					t.Errorf("took %s, want at most %s", took, readTimeout)
+				}
+				if res.ID != "it" {
+					t.Fatalf("ID: got %q, want it kept: without one the engine forgets the machine", res.ID)
+				}
+				known, now := inputs.Get(lifecycle.MachinesKey).AsMap().Get("m1"), res.Inputs.Get(lifecycle.MachinesKey).AsMap().Get("m1")
+				reason := at(now, "unreachable")
+				if !reason.IsString() || !strings.Contains(reason.AsString(), "m1") {
+					t.Errorf("unreachable: got %v, want the reason with the machine's name", reason)
+				}
+				if without := property.New(now.AsMap().Delete("unreachable")); !without.Equals(known) {
+					t.Errorf("what else is shown:\n got %v\nwant %v", without, known)
+				}
+			})
 		})
 	}
 }

@@ -2,6 +2,7 @@ package provider
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"time"
 
@@ -27,9 +28,12 @@ func TestTopicCreate_KeepsUnreadyTopicInState(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-			defer cancel()
-			res, err := serveUntil(ctx, t).Create(p.CreateRequest{Urn: urn("Topic"), Properties: topicAt(mockCreateTopics(t, c.code))})
+			broker := mockCreateTopics(t, c.code)
+			ctx := cancelOnce(t, func() bool { // the provider has gone on to wait for the replicas
+				history := broker.History()
+				return slices.ContainsFunc(history[:max(0, len(history)-1)], isCreation)
+			})
+			res, err := serveUntil(ctx, t).Create(p.CreateRequest{Urn: urn("Topic"), Properties: topicAt(broker)})
 			if err == nil || (res.PartialState != nil) != c.kept {
 				t.Fatalf("got %v and a state %v, want an error, and the topic kept: %t", err, res.PartialState, c.kept)
 			}
@@ -100,22 +104,34 @@ func TestTopicUpdate_KeepsReplicationFactorOnRequest(t *testing.T) {
 // After an interrupted update, the brokers are already in the state but may still be starting.
 func TestTopicCreate_RetriesWhileBrokersStart(t *testing.T) {
 	for code, again := range map[sarama.KError]bool{sarama.ErrInvalidReplicationFactor: true, sarama.ErrInvalidConfig: false} {
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		broker := mockCreateTopics(t, code)
-		if _, err := serveUntil(ctx, t).Create(p.CreateRequest{Urn: urn("Topic"), Properties: topicAt(broker)}); err == nil {
+		retried := func() bool {
+			return len(slices.DeleteFunc(broker.History(), func(r sarama.RequestResponse) bool { return !isCreation(r) })) > 1
+		}
+		if _, err := serveUntil(cancelOnce(t, retried), t).Create(p.CreateRequest{Urn: urn("Topic"), Properties: topicAt(broker)}); err == nil {
 			t.Errorf("%v: the topic was made", code)
 		}
-		cancel()
-		requests := 0
-		for _, exchange := range broker.History() {
-			if _, creation := exchange.Request.(*sarama.CreateTopicsRequest); creation {
-				requests++
-			}
-		}
-		if (requests > 1) != again {
-			t.Errorf("%v: asked %d times, want more than once: %t", code, requests, again)
+		if got := retried(); got != again {
+			t.Errorf("%v: retried is %t, want %t", code, got, again)
 		}
 	}
+}
+
+func isCreation(r sarama.RequestResponse) bool {
+	_, is := r.Request.(*sarama.CreateTopicsRequest)
+	return is
+}
+
+// cancelOnce returns a context that is canceled once the condition holds, or after a minute.
+func cancelOnce(t *testing.T, holds func() bool) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	go func() {
+		defer cancel()
+		for ctx.Err() == nil && !holds() {
+			time.Sleep(time.Millisecond)
+		}
+	}()
+	return ctx
 }
 
 // Neither a blanket confirmation of all changes nor a non-interactive run counts as consent to delete data.

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"os"
+	"runtime"
 	"testing"
 	"time"
 
@@ -18,9 +19,8 @@ const crashMillion = "WEIR_TEST_CRASH_MILLION"
 // million is the number of pages in the state.
 const million = 1_000_000
 
-// maxRestoreTime is the time allowed for loading a million pages on a busy machine. BenchmarkRestore measures
-// it on an idle one.
-const maxRestoreTime = 30 * time.Second
+// maxRestoreAllocs is the number of allocations allowed for loading a million pages. BenchmarkRestore measures the time.
+const maxRestoreAllocs = million / 10
 
 // millionRecord returns the record at an offset of a synthetic partition with a million pages. Any million
 // consecutive offsets contain each page exactly once.
@@ -57,20 +57,22 @@ func countMillionForever(dir string) {
 	panic(err)
 }
 
-// killMillion repeatedly kills a calculator with a million pages. After each kill, the state must load within
-// maxRestoreTime and every page must match a recount up to the stored offset.
+// killMillion repeatedly kills a calculator with a million pages. After each kill, the state must load with at most
+// maxRestoreAllocs, and every page must match a recount up to the stored offset.
 func killMillion(t *testing.T, kills int) {
 	dir := t.TempDir()
 	want, counted := map[string]behavior.Sums{}, int64(0)
-	var slowest time.Duration
+	var allocs uint64
 	for kill := range kills {
 		countAndKill(t, dir, rand.N(300*time.Millisecond), crashMillion+"=1")
-		started := time.Now()
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
 		l, err := openKeeping(dir, Retention{}, testNow, 0)
 		if err != nil {
 			t.Fatal(err)
 		}
-		slowest = max(slowest, time.Since(started))
+		runtime.ReadMemStats(&after)
+		allocs = max(allocs, after.Mallocs-before.Mallocs)
 		next := l.Position(0).Next
 		if next <= counted {
 			t.Fatalf("kill %d: it went from offset %d to %d", kill, counted, next)
@@ -98,9 +100,9 @@ func killMillion(t *testing.T, kills int) {
 			t.Fatal(err)
 		}
 	}
-	t.Logf("%d kills, counted to offset %d; %d pages were back in memory within %s", kills, counted, million, slowest.Round(time.Millisecond))
-	if slowest > maxRestoreTime {
-		t.Errorf("a state of %d pages took %s to be loaded, want at most %s", million, slowest, maxRestoreTime)
+	t.Logf("%d kills, counted to offset %d; %d pages were loaded with up to %d allocations", kills, counted, million, allocs)
+	if allocs > maxRestoreAllocs {
+		t.Errorf("a state of %d pages took %d allocations to load, want at most %d", million, allocs, maxRestoreAllocs)
 	}
 }
 

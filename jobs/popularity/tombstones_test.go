@@ -2,9 +2,10 @@ package popularity
 
 import (
 	"context"
+	"log/slog"
 	"maps"
+	"strings"
 	"testing"
-	"time"
 
 	"github.com/IBM/sarama"
 
@@ -171,14 +172,17 @@ func TestTombstones_CanceledWhenPartitionIsReleased(t *testing.T) {
 			defer o.close()
 			sent := &recordingProducer{SyncProducer: o.producer}
 			o.producer = sent
-			e := &engine{publisher: o, log: discardLogger()}
+			var log strings.Builder
+			e := &engine{publisher: o, log: slog.New(slog.NewTextHandler(&log, nil))}
 			pubs := []publication{{first: true, marker: snapshot.Marker{Position: snapshot.Position{State: "2"}}}}
 			if c.more > 0 {
-				time.AfterFunc(50*time.Millisecond, e.cancelTombstones)
+				b.SetNotifier(func(int, int) { e.cancelTombstones() }) // at the first request of the scan
 			}
-			start := time.Now()
-			if err := e.tombstonesOnce(t.Context(), pubs); err != nil || pubs[0].first || time.Since(start) > tombstonesTimeout/2 {
-				t.Errorf("%v after %s, to be tried again: %v; want that it is done with at once", err, time.Since(start), pubs[0].first)
+			if err := e.tombstonesOnce(t.Context(), pubs); err != nil || pubs[0].first {
+				t.Errorf("got %v, to be tried again: %t; want no error and no retry", err, pubs[0].first)
+			}
+			if canceled := strings.Contains(log.String(), context.Canceled.Error()); canceled != (c.more > 0) {
+				t.Errorf("logged %q, want a canceled scan: %t", &log, c.more > 0)
 			}
 			if len(sent.messages) != c.deleted {
 				t.Errorf("%d pages are deleted, want %d", len(sent.messages), c.deleted)

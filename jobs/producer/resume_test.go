@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/jobs/producer/internal/send"
@@ -92,34 +93,34 @@ func TestResume_CountsAllExistingMessagesAfterEarlyStop(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	stopped, stop := context.WithCancel(t.Context())
-	stop()
-	soon, end := context.WithTimeout(t.Context(), 50*time.Millisecond)
-	defer end()
 	for _, c := range []struct {
-		name   string
-		ctx    context.Context
-		change func(*Settings)
-		held   []int
+		name      string
+		stopAfter time.Duration
+		change    func(*Settings)
+		held      []int
 	}{
-		{"lower message limit", t.Context(), func(s *Settings) { s.Records = 100 }, []int{200, 200, 200}},
-		{"message limit below one partition's count", t.Context(), func(s *Settings) { s.Records = 100 }, []int{20, 200, 0}},
-		{"lower round limit", t.Context(), func(s *Settings) { s.Rounds = 3 }, []int{200, 200, 200}},
-		{"canceled", stopped, func(*Settings) {}, []int{200, 200, 200}},
-		{"canceled while a generated message is pending", soon, func(s *Settings) { s.Throughput = throughput(t, "1") }, []int{0, 200, 200}},
+		{"lower message limit", time.Hour, func(s *Settings) { s.Records = 100 }, []int{200, 200, 200}},
+		{"message limit below one partition's count", time.Hour, func(s *Settings) { s.Records = 100 }, []int{20, 200, 0}},
+		{"lower round limit", time.Hour, func(s *Settings) { s.Rounds = 3 }, []int{200, 200, 200}},
+		{"canceled", 0, func(*Settings) {}, []int{200, 200, 200}},
+		{"canceled while a generated message is pending", 50 * time.Millisecond, func(s *Settings) { s.Throughput = throughput(t, "1") }, []int{0, 200, 200}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r, counted := partialRun(t, all, c.held...)
-			s := s
-			c.change(&s)
-			p := newProduction(s, newFeeder([]*fakeWriter{{}, {}, {}}, s.Linger, func(int) {}), r, func(time.Time) {}, nil)
-			_ = p.produce(c.ctx)
-			if err := p.countRest(t.Context()); err != nil {
-				t.Fatal(err)
-			}
-			if want := c.held[0] + c.held[1] + c.held[2]; len(*counted) != want {
-				t.Errorf("counted %d messages, the topic has %d", len(*counted), want)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				r, counted := partialRun(t, all, c.held...)
+				s := s
+				c.change(&s)
+				p := newProduction(s, newFeeder([]*fakeWriter{{}, {}, {}}, s.Linger, func(int) {}), r, func(time.Time) {}, nil)
+				ctx, stop := context.WithTimeout(t.Context(), c.stopAfter)
+				defer stop()
+				_ = p.produce(ctx)
+				if err := p.countRest(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+				if want := c.held[0] + c.held[1] + c.held[2]; len(*counted) != want {
+					t.Errorf("counted %d messages, the topic has %d", len(*counted), want)
+				}
+			})
 		})
 	}
 	r, _ := partialRun(t, all, 200, 200, 200)

@@ -38,6 +38,11 @@ func mockBroker(t *testing.T, code sarama.KError) *sarama.MockBroker {
 	return b
 }
 
+func isProduce(r sarama.RequestResponse) bool {
+	_, is := r.Request.(*sarama.ProduceRequest)
+	return is
+}
+
 func readJSON(t *testing.T, path string, value any) {
 	t.Helper()
 	text, err := os.ReadFile(path)
@@ -88,7 +93,12 @@ func TestRun_WritesManifestOnShutdown(t *testing.T) {
 	b, dir := mockBroker(t, sarama.ErrNoError), t.TempDir()
 	s := parse(t, "--topic t --metrics-address 127.0.0.1:0 --throughput 1000 --bootstrap-server "+b.Addr()+" --manifest "+dir+"/m.json")
 	ctx, stop := context.WithCancel(t.Context())
-	time.AfterFunc(300*time.Millisecond, stop)
+	go func() { // stop once the first batch has reached the broker
+		defer stop()
+		for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline) && !slices.ContainsFunc(b.History(), isProduce); {
+			time.Sleep(time.Millisecond)
+		}
+	}()
 	var out bytes.Buffer
 	if err := Run(ctx, s, &out, slog.New(slog.DiscardHandler)); err != nil {
 		t.Fatal(err)

@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/fstest"
 	"time"
@@ -59,7 +60,10 @@ func TestCompareTotals_DetectsDifferences(t *testing.T) {
 }
 
 func TestCPUTime_IsPositive(t *testing.T) {
-	for start := time.Now(); time.Since(start) < 50*time.Millisecond; { // burn some CPU time
+	for usage := (syscall.Rusage{}); time.Duration(usage.Utime.Nano()) < 50*time.Millisecond; { // burn some CPU time
+		if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
+			t.Fatal(err)
+		}
 	}
 	if used, err := cpuTime(os.Getpid()); err != nil || used <= 0 {
 		t.Errorf("got %s, %v; want that this process has used some", used, err)

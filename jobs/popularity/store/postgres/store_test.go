@@ -426,12 +426,12 @@ func TestShare_NotBlockedBySuspendedTransaction(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			started := time.Now()
+			var limit time.Duration // after which the server ends the transaction
+			if err := tx.QueryRow(t.Context(), `SELECT current_setting('idle_in_transaction_session_timeout')::interval`).Scan(&limit); err != nil || limit != lease {
+				t.Errorf("a transaction may be idle for %s (%v), want %s", limit, err, lease)
+			}
 			if got := share(t, b, 0, 1); got != "[0 1]" {
 				t.Errorf("b has %s, want both", got)
-			}
-			if took := time.Since(started); took > 3*lease {
-				t.Errorf("that took %s", took)
 			}
 			if err := tx.Commit(t.Context()); err == nil {
 				t.Error("what was suspended could be committed")
