@@ -66,7 +66,7 @@ func (c *countingDialer) waitAllClosed(t *testing.T) {
 	}
 }
 
-func TestClient_ClosedIfCreatedAfterContextEnds(t *testing.T) {
+func TestClient_ClosedIfCreatedAfterCancellation(t *testing.T) {
 	t.Run("caller's client", func(t *testing.T) {
 		ctx, s, dials, resume := lateSession(t)
 		made := make(chan struct{})

@@ -56,7 +56,7 @@ func (l *Listener) Dial(network, to string) (net.Conn, error) {
 // Network is a dialer for several listeners.
 type Network []*Listener
 
-// DialContext connects to the listener at the given address, and refuses the connection if there is none.
+// DialContext connects to the listener at the given address, and refuses unknown addresses.
 func (n Network) DialContext(ctx context.Context, network, to string) (net.Conn, error) {
 	for _, l := range n {
 		if l.address != address(to) {
