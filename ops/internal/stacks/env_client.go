@@ -12,11 +12,13 @@ import (
 
 	"weir/infra/stack"
 	"weir/ops/internal/app"
+	"weir/ops/internal/connection"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/stacks/client"
 	"weir/provision/hint"
 	"weir/provision/inventory"
+	"weir/provision/kafka"
 	"weir/provision/kafka/access"
 )
 
@@ -73,8 +75,10 @@ func (a commands) writeClient(ctx context.Context, f clientFlags) error {
 			topics = append(topics, t.Name)
 		}
 	}
-	c.Topic, c.Writes = example(user.ACLs, topics)
-	c.Group = allowedName(user.ACLs, access.Group, access.Read, nil)
+	c.Topic, c.Writes, c.Reads = example(user.ACLs, topics)
+	if groups := allowedNames(user.ACLs, access.Group, access.Read, nil); len(groups) > 0 {
+		c.Group = groups[0]
+	}
 	var notes []string
 	switch user.Method() {
 	case access.MTLS:
@@ -92,13 +96,39 @@ func (a commands) writeClient(ctx context.Context, f clientFlags) error {
 		return err
 	}
 	a.Console.Note(fmt.Sprintf("wrote %[2]s to %[1]s; keep the directory private, because it contains the credentials of user %[3]s", app.Relative(c.Dir), strings.Join(files, ", "), user.Name))
-	if configErr == nil && c.Topic != "" && !slices.Contains(topics, c.Topic) {
-		notes = append(notes, fmt.Sprintf("the example uses topic %s, which is not declared in the stack file; clients will block until it exists, so create it with `ops topic create %[1]s`", c.Topic))
+	if c.Topic != "" && !slices.ContainsFunc(cluster.Topics, func(t inventory.Topic) bool { return t.Name == c.Topic }) {
+		notes = append(notes, topicNotes(c.Topic, slices.Contains(topics, c.Topic), a.describeTopic(ctx, c.Topic))...)
 	}
 	for _, note := range notes {
 		a.Console.Note(note)
 	}
 	return nil
+}
+
+// describeTopic returns nil if the topic exists, and [kafka.ErrNoTopic] if it does not.
+func (a commands) describeTopic(ctx context.Context, topic string) error {
+	return a.WithSession(ctx, app.GuardTimeout, func(ctx context.Context, s *connection.Session) error {
+		admin, err := s.Admin(ctx)
+		if err != nil {
+			return err
+		}
+		defer admin.Close()
+		_, err = admin.Describe(ctx, topic)
+		return err
+	})
+}
+
+// topicNotes returns the notes about the examples' topic, given the result of describeTopic.
+func topicNotes(topic string, declared bool, err error) []string {
+	switch {
+	case err == nil:
+		return nil
+	case !errors.Is(err, kafka.ErrNoTopic):
+		return []string{fmt.Sprintf("could not check whether the examples' topic %s exists; check it with `ops topic describe %[1]s`", topic)}
+	case declared:
+		return []string{fmt.Sprintf("the examples use topic %s, which is declared but has not been created yet; run `ops up`", topic)}
+	}
+	return []string{fmt.Sprintf("the examples use topic %s, which does not exist; declare it under topics in the stack file and run `ops up`, or run `ops topic create %[1]s`", topic)}
 }
 
 // clientUser returns a user of the running cluster. A SCRAM user that the stack file already declares for mTLS counts as an
@@ -164,30 +194,61 @@ func addOAuth(c *client.Client, provider *inventory.OAuth, user inventory.User, 
 	return notes, nil
 }
 
-// example returns a topic that the user may access, preferably a declared one, and whether the user may write
-// to it.
-func example(acls []access.ACL, declared []string) (topic string, writes bool) {
-	if topic = allowedName(acls, access.Topic, access.Write, declared); topic != "" {
-		return topic, true
+// example returns the topic of the examples, and whether they write and read it. It prefers a topic for which the user has
+// both permissions, so that the examples can read their record back. Without any, they read a topic that the user must name.
+func example(acls []access.ACL, declared []string) (topic string, writes, reads bool) {
+	writable, readable := allowedNames(acls, access.Topic, access.Write, declared), allowedNames(acls, access.Topic, access.Read, declared)
+	for _, name := range slices.Concat(writable, readable) {
+		if allows(acls, access.Topic, access.Write, name) && allows(acls, access.Topic, access.Read, name) {
+			return name, true, true
+		}
 	}
-	return allowedName(acls, access.Topic, access.Read, declared), false
+	switch {
+	case len(writable) > 0:
+		return writable[0], true, false
+	case len(readable) > 0:
+		return readable[0], false, true
+	}
+	return "", false, true
 }
 
-// allowedName returns a resource name on which the ACLs allow operation, or "" if there is no such name. For a
-// wildcard or prefix ACL, it prefers one of the known names.
-func allowedName(acls []access.ACL, resource, operation string, known []string) string {
+// allowedNames returns resource names on which the ACLs allow operation. For a wildcard or prefix ACL, it returns the known
+// names that match, or an invented name if none does.
+func allowedNames(acls []access.ACL, resource, operation string, known []string) (names []string) {
 	for _, a := range acls {
-		if a.Deny || a.Resource != resource || a.Operation != operation && a.Operation != "All" {
+		if a.Deny || !covers(a, resource, operation) {
 			continue
 		}
-		if a.Name != "*" && !a.Prefix {
-			return a.Name
+		prefix, pattern := strings.CutSuffix(a.Pattern(), "*")
+		matching := slices.DeleteFunc(slices.Clone(known), func(name string) bool { return !strings.HasPrefix(name, prefix) })
+		switch {
+		case !pattern:
+			names = append(names, a.Name)
+		case len(matching) > 0:
+			names = append(names, matching...)
+		default:
+			names = append(names, prefix+"example")
 		}
-		prefix := strings.TrimSuffix(a.Name, "*")
-		if i := slices.IndexFunc(known, func(name string) bool { return strings.HasPrefix(name, prefix) }); i >= 0 {
-			return known[i]
-		}
-		return prefix + "example"
 	}
-	return ""
+	return slices.DeleteFunc(names, func(name string) bool { return !allows(acls, resource, operation, name) })
+}
+
+// allows reports whether an ACL allows operation on the named resource, and no ACL denies it from every host.
+func allows(acls []access.ACL, resource, operation, name string) (allowed bool) {
+	for _, a := range acls {
+		prefix, pattern := strings.CutSuffix(a.Pattern(), "*")
+		if !covers(a, resource, operation) || name != a.Name && !(pattern && strings.HasPrefix(name, prefix)) {
+			continue
+		}
+		if a.Deny && a.Host == access.Anywhere {
+			return false
+		}
+		allowed = allowed || !a.Deny
+	}
+	return allowed
+}
+
+// covers reports whether an ACL applies to operation on the resource type.
+func covers(a access.ACL, resource, operation string) bool {
+	return a.Resource == resource && (a.Operation == operation || a.Operation == "All")
 }

@@ -1,6 +1,7 @@
 package stacks
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -8,27 +9,53 @@ import (
 	"weir/infra/stack"
 	"weir/ops/internal/stacks/client"
 	"weir/provision/inventory"
+	"weir/provision/kafka"
 	"weir/provision/kafka/access"
 )
 
-func TestExample_PrefersDeclaredTopic(t *testing.T) {
-	for _, c := range []struct {
-		rights access.Permissions
-		want   string
-		writes bool
+func TestExample_PrefersDeclaredTopicThatCanBeReadBack(t *testing.T) {
+	type names = []string
+	acls := func(write, read names, more ...access.ACL) []access.ACL {
+		return append(access.Permissions{Write: write, Read: read}.ACLs(), more...)
+	}
+	denyClicks := access.ACL{Resource: access.Topic, Name: "clicks", Operation: access.Read, Deny: true, Host: access.Anywhere}
+	for name, c := range map[string]struct {
+		acls          []access.ACL
+		want          string
+		writes, reads bool
 	}{
-		{access.Permissions{Write: []string{"ord*"}}, "orders", true},
-		{access.Permissions{Read: []string{"*"}}, "clicks", false},
-		{access.Permissions{Read: []string{"prices"}}, "prices", false},
-		{access.Permissions{Write: []string{"new.*"}}, "new.example", true},
+		"write by prefix":        {acls(names{"ord*"}, nil), "orders", true, false},
+		"read everything":        {acls(nil, names{"*"}), "clicks", false, true},
+		"undeclared topic":       {acls(nil, names{"prices"}), "prices", false, true},
+		"prefix without a topic": {acls(names{"new.*"}, nil), "new.example", true, false},
+		"different topics":       {acls(names{"orders"}, names{"clicks"}), "orders", true, false},
+		"second topic has both":  {acls(names{"clicks", "orders"}, names{"ord*"}), "orders", true, true},
+		"wildcard and a name":    {acls(names{"*"}, names{"prices"}), "prices", true, true},
+		"denied topic":           {acls(names{"*"}, names{"*"}, denyClicks), "orders", true, true},
+		"all operations":         {[]access.ACL{{Resource: access.Topic, Name: "orders", Operation: "All"}}, "orders", true, true},
+		"no topic":               {nil, "", false, true},
 	} {
-		if topic, writes := example(c.rights.ACLs(), []string{"clicks", "orders"}); topic != c.want || writes != c.writes {
-			t.Errorf("%+v: got %q, %t; want %q, %t", c.rights, topic, writes, c.want, c.writes)
+		if topic, writes, reads := example(c.acls, names{"clicks", "orders"}); topic != c.want || writes != c.writes || reads != c.reads {
+			t.Errorf("%s: got %q, writes %t, reads %t; want %q, %t, %t", name, topic, writes, reads, c.want, c.writes, c.reads)
 		}
 	}
-	all := []access.ACL{{Resource: access.Topic, Name: "orders", Operation: "All"}}
-	if topic, writes := example(all, nil); topic != "orders" || !writes {
-		t.Errorf("of a user who may do everything with orders: got %q, %t; want orders, which it writes", topic, writes)
+}
+
+func TestTopicNotes_ReportMissingTopicOnlyIfConfirmed(t *testing.T) {
+	missing := fmt.Errorf("describing topic orders: %w", kafka.ErrNoTopic)
+	for name, c := range map[string]struct {
+		declared bool
+		err      error
+		want     string
+	}{
+		"exists but is undeclared": {false, nil, "[]"},
+		"missing":                  {false, missing, "does not exist; declare it"},
+		"missing but declared":     {true, missing, "has not been created yet; run `ops up`"},
+		"unreachable cluster":      {false, context.DeadlineExceeded, "could not check"},
+	} {
+		if got := fmt.Sprint(topicNotes("orders", c.declared, c.err)); !strings.Contains(got, c.want) {
+			t.Errorf("%s: got %s, want %q", name, got, c.want)
+		}
 	}
 }
 

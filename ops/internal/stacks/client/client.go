@@ -30,10 +30,11 @@ type Client struct {
 	Bootstrap []string
 	// Authority is the PEM-encoded CA certificate that signed the brokers' certificates.
 	Authority string
-	// Topic is a topic that the user may read, or write if Writes is set. Group is a consumer group that
-	// the user may join.
-	Topic, Group string
-	Writes       bool
+	// Topic is the topic of the examples. They write a record to it if Writes is set, and read one if Reads is set.
+	Topic         string
+	Writes, Reads bool
+	// Group is a consumer group that the user may join. It is empty if the user has no such group.
+	Group string
 	// Dir is the absolute path of the output directory.
 	Dir string
 }

@@ -26,9 +26,10 @@ func TestWrite_Golden(t *testing.T) {
 	own := *issued.Certificate
 	for name, c := range map[string]Client{
 		"writes": {User: "shop", Password: `p"a\s s`, Mechanism: access.SCRAM512, Topic: "orders", Writes: true},
-		"reads":  {User: "shop", Password: "x", Mechanism: access.SCRAM256, Topic: "prices.eu", Group: "shop.a"},
-		"mtls":   {User: "shop", Certificate: &own, Topic: "orders", Writes: true},
-		"csr":    {User: "shop", Certificate: &certificate.Pair{Certificate: own.Certificate}, Topic: "prices.eu", Group: "shop.a"},
+		"reads":  {User: "shop", Password: "x", Mechanism: access.SCRAM256, Topic: "prices.eu", Reads: true, Group: "shop.a"},
+		"both":   {User: "shop", Password: "x", Mechanism: access.SCRAM512, Topic: "orders", Writes: true, Reads: true, Group: "shop"},
+		"mtls":   {User: "shop", Certificate: &own, Topic: "orders", Writes: true, Reads: true},
+		"csr":    {User: "shop", Certificate: &certificate.Pair{Certificate: own.Certificate}, Topic: "prices.eu", Reads: true},
 		"oauth": {
 			User: "shop", Password: `s"e\c`, Topic: "orders", Writes: true,
 			OAuth: &inventory.OAuth{TokenURL: "https://idp.example/token", Scope: "kafka write", CACertificate: "-----BEGIN CERTIFICATE-----\n"},
@@ -65,6 +66,26 @@ func TestWrite_Golden(t *testing.T) {
 	}
 }
 
+func TestShellExample_NamesOldLibrdkafkaAfterFailure(t *testing.T) {
+	c := Client{Dir: t.TempDir(), Mechanism: access.SCRAM512, Topic: "orders", Writes: true, Reads: true}
+	must(c.Write())(t)
+	const kcat = `#!/bin/sh
+[ "$1" = -V ] || exit 1
+echo "Version 1.7.1 (JSON, Transactions, IncrementalAssign, librdkafka $LIBRDKAFKA builtin.features=gzip,sasl_scram)"
+`
+	if err := os.WriteFile(filepath.Join(c.Dir, "kcat"), []byte(kcat), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for version, old := range map[string]bool{"1.8.0": true, "2.0.2": true, "2.6.0": true, "2.6.1": false, "2.10.0": false, "3.0.0": false} {
+		cmd := exec.CommandContext(t.Context(), "sh", filepath.Join(c.Dir, "example.sh"))
+		cmd.Env = append(os.Environ(), "PATH="+c.Dir+":"+os.Getenv("PATH"), "LIBRDKAFKA="+version)
+		out, err := cmd.CombinedOutput()
+		if named := strings.Contains(string(out), "kcat uses librdkafka "+version+","); err == nil || named != old {
+			t.Errorf("librdkafka %s: got %v and %q; want a failure, and the version as its cause: %t", version, err, out, old)
+		}
+	}
+}
+
 // exampleTimeout allows for compiling and starting a program on a busy host.
 const exampleTimeout = 5 * time.Minute
 
@@ -73,7 +94,7 @@ func TestExamples_CompileForOAuth(t *testing.T) {
 		t.Skip("compiles programs")
 	}
 	for _, c := range []Client{
-		{Dir: t.TempDir(), OAuth: &inventory.OAuth{}},
+		{Dir: t.TempDir(), OAuth: &inventory.OAuth{}, Reads: true},
 		{Dir: t.TempDir(), OAuth: &inventory.OAuth{Scope: "kafka", CACertificate: "x"}, Writes: true},
 	} {
 		must(c.Write())(t)
@@ -95,15 +116,17 @@ func TestExamples_RunAgainstSecuredBroker(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	must(b.Admin.Create(t.Context(), kafka.Topic{Name: "orders", Partitions: 1, ReplicationFactor: 1}))
+	must(b.Admin.Create(t.Context(), kafka.Topic{Name: "orders", Partitions: 3, ReplicationFactor: 1}))
 	perms := access.Permissions{Write: []string{"orders"}, Read: []string{"orders"}, Groups: []string{"shop"}}
 	must(b.Admin.ChangeRules(t.Context(), "User:shop", access.Batch{ACLs: perms.ACLs()}))
 	must(b.Admin.ChangeRules(t.Context(), "User:CN=shop,OU=users", access.Batch{ACLs: perms.ACLs()})) // this broker maps no principals
 	own, err := b.Issuer.IssueUser("shop", time.Now())
 	must(err)
 	for _, c := range []Client{
-		{Mechanism: access.SCRAM512, Password: `p"a\s s`, Writes: true}, {Mechanism: access.SCRAM256, Password: "x", Group: "shop"},
-		{Certificate: &own, Writes: true},
+		{Mechanism: access.SCRAM512, Password: `p"a\s s`, Writes: true},
+		{Mechanism: access.SCRAM256, Password: "x", Reads: true, Group: "shop"},
+		{Certificate: &own, Writes: true, Reads: true},
+		{Certificate: &own, Reads: true},
 	} {
 		c.User, c.Topic, c.Bootstrap, c.Authority, c.Dir = "shop", "orders", []string{b.Certificates}, b.CA, t.TempDir()
 		if c.Certificate == nil {
@@ -115,16 +138,19 @@ func TestExamples_RunAgainstSecuredBroker(t *testing.T) {
 		}
 		_, err := c.Write()
 		must(err)
-		want := "hello"
+		var want []string
 		if c.Writes {
-			want = "written: orders-0@"
+			want = append(want, "written: orders-")
+		}
+		if c.Reads {
+			want = append(want, "read: hello\n")
 		}
 		for _, program := range [][]string{{"go", "run", c.Dir + "/example.go"}, {"java", "-cp", b.Software + "/libs/*", c.Dir + "/Example.java"}} {
 			ctx, cancel := context.WithTimeout(t.Context(), exampleTimeout)
 			out, err := exec.CommandContext(ctx, program[0], program[1:]...).CombinedOutput()
 			cancel()
-			if err != nil || !strings.Contains(string(out), want) {
-				t.Errorf("%v: %v\n%s\nwant %s", program, err, out, want)
+			if err != nil || slices.ContainsFunc(want, func(line string) bool { return !strings.Contains(string(out), line) }) {
+				t.Errorf("%v: %v\n%s\nwant %q", program, err, out, want)
 			}
 		}
 	}
