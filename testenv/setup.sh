@@ -4,7 +4,7 @@
 #
 #   setup.sh            lists and installs the missing prerequisites
 #   setup.sh --tests    also installs the test dependencies: PostgreSQL for the calculator's
-#                       state, promtool for the alert rules, age, kcat, Python and a JDK
+#                       state, promtool for the alert rules, age, kcat, ssh, Python and a JDK
 #   setup.sh --pulumi   also installs the Pulumi CLI, for interoperability tests
 #   setup.sh --browser  also installs Chromium and axe-core, for the tests of web pages
 #   setup.sh --clients  also installs confluent-kafka and kcat, for the soak tests with librdkafka clients
@@ -13,7 +13,7 @@
 #   setup.sh --all      combines --tests, --pulumi, --browser, --clients, --s3 and --vm
 #   setup.sh --spark    installs only the build tools for the Spark job: Maven and a JDK
 #   setup.sh --race     installs only a C compiler, for the race detector
-#   setup.sh --lint     installs only ShellCheck, for `make static`
+#   setup.sh --lint     installs only ShellCheck, for `make check`
 #   setup.sh --own      installs only Maven, for stacks on your own machines; also runs on macOS
 #   setup.sh --check    lists the missing prerequisites without installing them; accepts the other flags
 #
@@ -27,7 +27,7 @@ log=$root/.weir/setup.log
 pulumi_module=$root/.ci/tools/pulumi
 axe_module=$root/.ci/tools/axe
 confluent_kafka=2.16.2
-shellcheck=0.9.0 # as in Debian 12 and Ubuntu 24.04, on which CI runs
+shellcheck=0.9.0 # as in Debian 12 and Ubuntu 24.04, which the workflows use
 dockerd_log=/var/log/weir-dockerd.log
 dockerd_pid=/run/weir-dockerd.pid
 
@@ -119,6 +119,7 @@ survey() {
     fi
     if [ -n "$tests" ] && ! has python3; then need python3 "to test the Python examples"; fi
     if [ -n "$tests" ] && ! has age; then need age "to test secret references"; fi
+    if [ -n "$tests" ] && ! has ssh; then need openssh-client "to compare weir's SSH settings with OpenSSH's"; fi
     [ -z "$browser" ] || survey_browser
     if [ -n "$tests$clients" ] && ! has kcat; then need kcat "to read mirrored and restored topics independently"; fi
     if [ -n "$clients" ] && [ ! -d "$root/bin/python/confluent_kafka-$confluent_kafka.dist-info" ]; then
@@ -269,8 +270,9 @@ engine_is_down() {
 install_pulumi() {
     version=$(pulumi_version)
     echo "building the Pulumi CLI $version"
-    # Set the version at link time; otherwise the binary cannot report it.
-    (cd "$pulumi_module" && GOWORK=off logged go build -o "$root/bin/pulumi.new" \
+    # Set the version at link time; otherwise the binary cannot report it. The tag omits 135 packages that only
+    # Google Cloud Storage's gRPC API needs, which Pulumi does not use.
+    (cd "$pulumi_module" && GOWORK=off logged go build -tags disable_grpc_modules -o "$root/bin/pulumi.new" \
         -ldflags "-s -w -X github.com/pulumi/pulumi/sdk/v3/go/common/version.Version=$version" \
         github.com/pulumi/pulumi/pkg/v3/cmd/pulumi)
     mv "$root/bin/pulumi.new" "$root/bin/pulumi"

@@ -163,35 +163,20 @@ func TestSetup_InstallsPulumiAndChromiumOnlyOnRequest(t *testing.T) {
 	}
 }
 
-func TestSetup_InstallsLibrdkafkaOnlyOnRequest(t *testing.T) {
-	for flag, want := range map[string]bool{"--tests": false, "--clients": true, "--all": true} {
-		c := newFakeHost(t)
-		c.stub("apt-get", "")
-		c.stub("sudo", "")
-		if output, ok, _ := c.setup("--check", flag); !ok || strings.Contains(output, "bin/python: confluent-kafka") != want {
-			t.Errorf("%s: got %t, %q, want confluent-kafka in the plan: %t", flag, ok, output, want)
-		}
-	}
-}
-
-func TestSetup_InstallsVenvOnlyForS3(t *testing.T) {
-	for flag, want := range map[string]bool{"--tests": false, "--s3": true, "--all": true} {
-		c := newFakeHost(t)
-		c.stub("apt-get", "")
-		c.stub("sudo", "")
-		if output, ok, _ := c.setup("--check", flag); !ok || strings.Contains(output, "python3-venv") != want {
-			t.Errorf("%s: got %t, %q, want python3-venv in the plan: %t", flag, ok, output, want)
-		}
-	}
-}
-
-func TestSetup_InstallsQEMUOnlyOnRequest(t *testing.T) {
-	for flag, want := range map[string]bool{"--tests": false, "--vm": true, "--all": true} {
-		c := newFakeHost(t)
-		c.stub("apt-get", "")
-		c.stub("sudo", "")
-		if output, ok, _ := c.setup("--check", flag); !ok || strings.Contains(output, "qemu-system-x86") != want {
-			t.Errorf("%s: got %t, %q, want QEMU in the plan: %t", flag, ok, output, want)
+func TestSetup_InstallsTestToolsOnlyOnRequest(t *testing.T) {
+	for tool, flags := range map[string]struct{ without, with string }{
+		"openssh-client":              {"--own", "--tests"},
+		"bin/python: confluent-kafka": {"--tests", "--clients"},
+		"python3-venv":                {"--tests", "--s3"},
+		"qemu-system-x86":             {"--tests", "--vm"},
+	} {
+		for flag, want := range map[string]bool{flags.without: false, flags.with: true, "--all": true} {
+			c := newFakeHost(t)
+			c.stub("apt-get", "")
+			c.stub("sudo", "")
+			if output, ok, _ := c.setup("--check", flag); !ok || strings.Contains(output, tool) != want {
+				t.Errorf("%s: got %t, %q, want %s in the plan: %t", flag, ok, output, tool, want)
+			}
 		}
 	}
 }

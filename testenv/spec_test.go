@@ -14,6 +14,8 @@ import (
 
 	"github.com/moby/moby/api/types/container"
 	"golang.org/x/crypto/ssh"
+
+	"weir/testenv/child"
 )
 
 func TestSpec_Validation(t *testing.T) {
@@ -115,10 +117,7 @@ func TestPrepareKeys_GeneratesKeysOnceAndWritesSSHConfig(t *testing.T) {
 		t.Errorf("client key %q: %v", one.client.authorized, err)
 	}
 	t.Run("ssh accepts the configuration", func(t *testing.T) {
-		out, err := exec.Command("ssh", "-G", "-F", filepath.Join(dir, sshConfigFile), "m2").CombinedOutput()
-		if errors.Is(err, exec.ErrNotFound) {
-			t.Skip("no ssh client here")
-		}
+		out, err := exec.Command(child.Program(t, "ssh"), "-G", "-F", filepath.Join(dir, sshConfigFile), "m2").CombinedOutput()
 		for _, want := range []string{"hostname 10.89.7.12\n", "user root\n", "hostkeyalias m2\n", "identityfile " + dir + "/" + clientKeyFile + "\n", "stricthostkeychecking true\n"} {
 			if !strings.Contains(string(out), want) {
 				t.Errorf("got %s, %v, want %q in it", out, err, want)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"weir/provision/remote"
+	"weir/testenv/child"
 )
 
 // complexConfig is a realistic configuration that only ssh itself can resolve. HOME is replaced with the home
@@ -50,9 +51,7 @@ Host two
 
 func readWithOpenSSH(t *testing.T, config string) (*remote.SSHConfig, string) {
 	t.Helper()
-	if _, err := exec.LookPath("ssh"); err != nil {
-		t.Skip("OpenSSH's client is not installed")
-	}
+	child.Program(t, "ssh")
 	dir, file := home(t, config)
 	for name, text := range map[string]string{
 		".ssh/known hosts": "", ".ssh/prod key.pub": "", ".ssh/two-cert.pub": "", "known/system": "",
@@ -106,10 +105,7 @@ func TestComplete_AppliesMatchUserBlock(t *testing.T) {
 
 // TestSSHCommand_ParsedByOpenSSH checks that OpenSSH correctly parses the ssh command shown in messages.
 func TestSSHCommand_ParsedByOpenSSH(t *testing.T) {
-	ssh, err := exec.LookPath("ssh")
-	if err != nil {
-		t.Skip("OpenSSH's client is not installed")
-	}
+	ssh := child.Program(t, "ssh")
 	dir := t.TempDir()
 	for _, key := range []string{"a b", "c"} { // ssh skips key files that do not exist
 		writeTo(t, filepath.Join(dir, key), "")

@@ -9,14 +9,12 @@ import (
 
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
+	"weir/testenv/child"
 )
 
 // The suggested command is run by a real shell and OpenSSH client, through two jump hosts.
 func TestSSHCommand_JumpHosts(t *testing.T) {
-	ssh, err := exec.LookPath("ssh")
-	if err != nil {
-		t.Fatal("install openssh-client: ", err)
-	}
+	ssh := child.Program(t, "ssh")
 	// Every hop runs this wrapper, which ignores the user's configuration and never prompts.
 	bin := t.TempDir()
 	writeTo(t, filepath.Join(bin, "ssh"), "#!/bin/sh\nexec "+remote.Quote(ssh)+" -F none -o BatchMode=yes -o IdentityAgent=none \"$@\"\n")

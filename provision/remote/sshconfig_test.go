@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"weir/provision/remote"
+	"weir/testenv/child"
 )
 
 // typicalConfig is a realistic ssh_config. HOME is replaced with the home directory.
@@ -193,10 +194,7 @@ func TestComplete_BuildsJumpHostChain(t *testing.T) {
 
 // TestComplete_MatchesOpenSSH compares the resolved settings with the settings that OpenSSH derives from the same file.
 func TestComplete_MatchesOpenSSH(t *testing.T) {
-	ssh, err := exec.LookPath("ssh")
-	if err != nil {
-		t.Skip("OpenSSH's client is not installed")
-	}
+	ssh := child.Program(t, "ssh")
 	c, dir := read(t, typicalConfig)
 	for _, alias := range []string{"unknown", "db-1", "db-2", "quoted", "10.0.0.1", "10.0.0.9", "gate", "far", "direct", "matched.org"} {
 		t.Run(alias, func(t *testing.T) {

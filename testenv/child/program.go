@@ -9,7 +9,7 @@ import (
 
 // Program returns the path of a program that a test needs. It searches the checkout's bin directory, PATH, and
 // Debian's PostgreSQL directory. `make test` and `make e2e` install the programs that their tests need, so a
-// missing one fails the test. With -short, as in `make check`, the test is skipped instead.
+// missing one fails the test. With -short, as in `make race`, the test is skipped instead.
 func Program(t testing.TB, name string) string {
 	t.Helper()
 	if path := find(name); path != "" {
