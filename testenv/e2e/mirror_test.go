@@ -178,10 +178,15 @@ func newClusterPair(t *testing.T) *clusterPair {
 	m.old.up(t, 0, oldSections+"topics: [{name: orders, partitions: 3}]\n")
 	m.atOld = newShopClient(t, m.old.machines[0].Address+":9092", nil)
 	m.base = fmt.Sprintf(securedBroker, m.next.machines[0].Name) + shopUser + workerSection
-	m.fromOld = fmt.Sprintf("  mirrors: [{name: old, from: {bootstrap: %q}, topics: [\"orders.*\"], groups: [\".*\"]}]\n", m.atOld.brokers[0])
+	m.fromOld = mirrorOf(m.atOld)
 	m.next.declare(t, m.base)
 	m.next.setSecret(t, "password.shop", mirrorPassword)
 	return m
+}
+
+// mirrorOf returns the key of the connect section that mirrors the source's orders and all of its groups.
+func mirrorOf(source shopClient) string {
+	return fmt.Sprintf("  mirrors: [{name: old, from: {bootstrap: %q}, topics: [\"orders.*\"], groups: [\".*\"]}]\n", source.brokers[0])
 }
 
 // migrate follows the procedure in docs/mirrors.md under load.

@@ -10,6 +10,12 @@ func TestArticle(t *testing.T) {
 	t.Run("Article_ClusterMatchesToTheLetter", testArticle_ClusterMatchesToTheLetter)
 }
 
+// TestSmoke starts every component once, on as few clusters as possible. It is the suite that .ci/run adds to `make test`.
+func TestSmoke(t *testing.T) {
+	t.Run("Smoke_MigratesAndOperatesSecuredCluster", testSmoke_MigratesAndOperatesSecuredCluster)
+	t.Run("Smoke_SparkCountsWithCheckpointsOnHDFS", testSmoke_SparkCountsWithCheckpointsOnHDFS)
+}
+
 // TestCluster uses the shared cluster, which runs ZooKeeper, Kafka and the demo. Every scenario gets it from
 // [cluster] and must leave it healthy.
 func TestCluster(t *testing.T) {
