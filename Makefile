@@ -5,24 +5,26 @@ DELETE_DATA ?=
 SETUP  :=
 WRITE  ?=
 FUZZTIME ?= 1m
+COUNT  ?= 100
 ROWS   ?=
 RESUME ?=
 SYSTEMS ?=
 # The end-to-end suites, longest first, so that the last two finish at about the same time.
-SUITES := cluster procedures adopt package machines secured kraft component pulumi connect monitoring backup testenv hdfs testcluster browser spark
+SUITES := cluster procedures smoke adopt package machines secured kraft component pulumi connect jvm monitoring backup testenv hdfs testcluster browser spark
 SUITE  ?= $(SUITES)
 SCENARIO ?=
-# A time in seconds since the epoch. If it is set, suites that have not started by then are skipped and listed.
-START_BY ?=
-ARCHS := amd64 arm64
+ALL_ARCHS := amd64 arm64
+ARCHS := $(ALL_ARCHS)
 JOBS  := ./jobs/cmd/...
 SPARK_JOB := bin/jobs/weir-popularity-spark.jar
 LINT  := go tool -modfile=.ci/tools/lint/go.mod
 # All packages except those whose tests need containers.
 UNIT   = $(shell go list ./... | grep -v '^weir/testenv')
+# The tests among them that the suites pulumi, browser and jvm run.
+IN_SUITES := _With(Pulumi|Chromium|JVM)$$
 # gotestsum lists the skipped tests with their reasons, and records test durations in bin/times.
 GOTEST = $(LINT) gotestsum --format-hide-empty-pkg --jsonfile-timing-events bin/times/$@.json
-# The static target already runs go vet. Omitting debug symbols halves the link time.
+# The check target runs go vet. Omitting debug symbols halves the link time.
 QUICK := -vet=off -ldflags '-s -w'
 # Run two packages per CPU, because many tests spend their time waiting.
 TEST   = $(GOTEST) -- $(QUICK) -timeout 20m -p $$((2 * $$(getconf _NPROCESSORS_ONLN)))
@@ -38,14 +40,13 @@ MAKEFLAGS += --no-print-directory
 USED_ARCHS = $(sort $(shell go env GOHOSTARCH; { cat Pulumi.*.yaml; ls bin/jobs; } 2>/dev/null | grep -oE 'amd64|arm64'))
 # $(call packages,PATTERN) lists the packages with a test file that matches PATTERN.
 packages = $(sort $(dir $(shell grep -rl '$(1)' --include='*_test.go' ./infra ./provision ./jobs ./ops ./testenv)))
-SOAKED   = $(call packages,^//go:build soak)
 slowest = echo "slowest tests:" && cat $(1:%=bin/times/%.json) | $(LINT) gotestsum tool slowest --threshold 10s --num 25
 # DELETE_DATA must name the stack, so that a value left in the environment or in the
 # shell history cannot delete another stack's data.
 delete = $(if $(DELETE_DATA),$(if $(filter $(STACK),$(DELETE_DATA)),--yes-delete-data,\
   $(error DELETE_DATA is "$(DELETE_DATA)"; to delete the data of stack $(STACK), set DELETE_DATA=$(STACK))))
 
-.PHONY: help build programs jobs prepare build-prefetch prefetch spark generate up down test e2e suites check static shellcheck race simulate apidiff actionlint vulncheck install package samples bench shards soak fixtures clean
+.PHONY: help build programs jobs prepare build-prefetch prefetch spark generate up down test e2e suites check shellcheck race stress simulate apidiff actionlint vulncheck install package samples bench shards soak fixtures clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z0-9]*\):.*## /\1\t/p' Makefile | expand -t 10
@@ -96,14 +97,10 @@ up: setup prepare $(if $(filter spark,$(STACK)),spark) ## deploy and verify the 
 down: programs ## remove the stack and its resources (YES=1 skips the prompt; DELETE_DATA=<stack> skips it and allows data deletion)
 	@bin/ops down --stack $(STACK) $(if $(YES),--yes) $(delete)
 
-check: static ## run the fast checks: formatting, vet, linters, import rules and all but the slowest unit tests
-	$(TEST) -short $(UNIT)
-
-static: shellcheck
+check: shellcheck ## run the linters: formatting, vet, staticcheck, ShellCheck and the import rules
 	@files=$$(gofmt -l .); test -z "$$files" || { echo "unformatted files; run gofmt -w on:" $$files >&2; exit 1; }
-	go vet ./...
-	$(LINT) staticcheck $$(go list ./... | grep -v '^weir/infra/weir') # infra/weir is generated
-	go vet -tags soak $(SOAKED) && $(LINT) staticcheck -tags soak $(SOAKED)
+	go vet -tags soak ./...
+	$(LINT) staticcheck -tags soak $$(go list ./... | grep -v '^weir/infra/weir') # infra/weir is generated
 	go build -C .ci/tools/lint -o ../../../bin/imports ./imports && bin/imports ./...
 	cd .ci/tools/lint && go test -count 1 ./... # the test cache ignores changes outside that module
 	go test -C .ci/tools/package $(QUICK) ./sbom
@@ -131,20 +128,25 @@ RACE := $(addprefix ./provision/,remote machine fleet rollout parallel timeout k
 
 race: SETUP := --race
 race: setup ## run the unit tests of the concurrent packages with the race detector
-	CGO_ENABLED=1 $(TEST) -race -short $(RACE)
+	CGO_ENABLED=1 $(TEST) -race -short -skip '$(IN_SUITES)' $(RACE)
+
+stress: SETUP := --tests
+stress: setup ## repeat the unit tests that use goroutines or timers while four busy processes compete for the CPUs (COUNT=100)
+	@COUNT=$(COUNT) .ci/tools/stress.sh
 
 # The latest release, and the packages that must stay source compatible with it.
-RELEASED := d1e01e1a6a195ed808ba687158c7792865781d89
+RELEASED := 302d0d0ad4760894e8344441f7daed746f3b8bc6
 PUBLIC   := infra/weir infra/stack ops/testcluster testenv jobs/behavior jobs/popularity/snapshot
 
 # The defaults are a sample that takes about two minutes on two cores. SAMPLE=1 runs every interruption.
 SAMPLE ?= 100
 SEEDS  ?= 300
 SEED   ?= 1
+SEARCHES := ^Test(Interruptions|Outages|Random)$$
 
 simulate: ## interrupt the procedures in the simulator (one in SAMPLE=100 interruptions, SEEDS=300 random scenarios from SEED=1; SCENARIO replays one)
 	go test $(QUICK) -count 1 -timeout 0 -v ./ops/internal/simulator \
-	  $(if $(SCENARIO),-run TestReplay -scenario '$(SCENARIO)',-run '^Test(Interruptions|Outages|Random)$$' -sample $(SAMPLE) -seeds $(SEEDS) -first-seed $(SEED))
+	  $(if $(SCENARIO),-run TestReplay -scenario '$(SCENARIO)',-run '$(SEARCHES)' -sample $(SAMPLE) -seeds $(SEEDS) -first-seed $(SEED))
 
 apidiff: ## check that the public packages are compatible with the latest release
 	go build -C .ci/tools/lint -o ../../../bin/apidiff ./apidiff
@@ -158,10 +160,14 @@ vulncheck: ## check ops and the jobs for known vulnerabilities; needs access to 
 
 test: SETUP := --tests
 test: ARCHS = $(USED_ARCHS)
-test: setup prepare static ## run the linters, the unit tests, and the end-to-end test of the article's cluster in containers
-	$(TEST) -skip '_With(Pulumi|Chromium)$$' $(UNIT)
-	@$(MAKE) suite-article
-	@$(call slowest,test suite-article)
+test: setup prepare ## run the unit tests, and the end-to-end test of the article's cluster in containers
+	@$(MAKE) --keep-going --jobs=2 unit suite-article
+	@$(call slowest,unit suite-article)
+
+# The target simulate runs a superset of the searches' default sample.
+.PHONY: unit
+unit:
+	$(TEST) -skip '$(IN_SUITES)|$(SEARCHES)' $(UNIT)
 
 suites: ## list the end-to-end suites
 	@printf '%s\n' $(SUITES)
@@ -172,15 +178,14 @@ unknown  = $(filter-out article $(SUITES),$(SUITE))
 
 # Two suites run at a time. More parallelism increases the total time, because clusters keep polling while they compete
 # for the CPUs. Spark saturates two CPUs, so it runs alone.
-e2e: SETUP = --tests $(if $(call selected,cluster adopt package machines component pulumi),--pulumi) \
+e2e: SETUP = --tests $(if $(call selected,cluster smoke adopt package machines component pulumi),--pulumi) \
   $(if $(call selected,cluster monitoring browser),--browser) \
   $(if $(unknown),$(error unknown suite "$(unknown)"; `make suites` lists the suites))
-e2e: setup prepare $(if $(call selected,package spark),spark) ## run the end-to-end suites (SUITE=secured selects suites; SCENARIO=KRaft_Lifecycle selects scenarios)
-	@mkdir -p bin/times && : >$(SKIPPED)
+e2e: ARCHS = $(if $(call selected,package),$(ALL_ARCHS),$(USED_ARCHS))
+e2e: setup prepare $(if $(call selected,smoke package spark),spark) ## run the end-to-end suites (SUITE=secured selects suites; SCENARIO=KRaft_Lifecycle selects scenarios)
 	@$(MAKE) --keep-going --jobs=2 concurrent-suites; status=$$?; \
 	  $(MAKE) solo-suites || status=$$?; \
 	  $(call slowest,$(SUITE:%=suite-%)); \
-	  test ! -s $(SKIPPED) || echo "warning: some suites were SKIPPED for lack of time; run: make e2e SUITE='$$(xargs <$(SKIPPED))'"; \
 	  exit $$status
 	@grep -h '"Test":' $(SUITE:%=bin/times/suite-%.json) | grep -qvi $(SUITE:%=-e '"Test":"Test%"') || \
 	  { echo 'no scenario matches SCENARIO; testenv/e2e/suites_test.go lists the scenarios' >&2; exit 1; }
@@ -194,17 +199,13 @@ solo-suites: $(patsubst %,suite-%,$(filter spark,$(SUITE))) ; @:
 bin/e2e.test:
 	go test -c $(QUICK) -o $@ ./testenv/e2e
 
-# start begins the command line of a suite. The two longest suites start first, and are never skipped.
-SKIPPED := bin/times/skipped
-start = if [ -n "$(START_BY)" ] && [ "$$(date +%s)" -gt "$(START_BY)" ]; then \
-  echo "SKIP suite $(@:suite-%=%): out of time"; echo $(@:suite-%=%) >>$(SKIPPED); : >bin/times/$@.json; exit; fi; \
-  echo "starting suite $(@:suite-%=%)";
-suite-cluster suite-procedures: override START_BY :=
+start = echo "starting suite $(@:suite-%=%)";
 
 # Each process locks and cleans up its stacks, so every suite has its own, and also its own subnet if it uses bare machines.
 suite-%: E2E_STACK = e2e-$*
 suite-cluster: E2E_STACK := e2e
 suite-article: export WEIR_E2E_BARE_SUBNET := 172.30.73.0/24
+suite-smoke: export WEIR_E2E_BARE_SUBNET := 172.30.121.0/24
 suite-adopt: export WEIR_E2E_BARE_SUBNET := 172.30.74.0/24
 suite-package: export WEIR_E2E_BARE_SUBNET := 172.30.76.0/24
 suite-connect: export WEIR_E2E_BARE_SUBNET := 172.30.120.0/24
@@ -213,12 +214,13 @@ suite-%: bin/e2e.test
 	@$(start) WEIR_E2E_STACK=$(E2E_STACK) WEIR_E2E_BARE=e2e-$*-bare $(GOTEST) --format testname --raw-command -- \
 	  go -C testenv/e2e tool test2json -t -p e2e ../../bin/e2e.test -test.v=test2json -test.timeout 60m -test.run '(?i)^Test$*$$/(${subst /,)/(,${SCENARIO}})'
 
-# These suites consist of other packages' tests, which need containers, the Pulumi CLI or Chromium.
+# These suites consist of other packages' tests, which need containers, the Pulumi CLI, Chromium or a JVM.
 suite-testenv: TESTS = -run '$(SCENARIO)' $(shell go list ./testenv/... | grep -v '^weir/testenv/e2e')
 suite-pulumi: TESTS = -run '($(SCENARIO)).*_WithPulumi$$' $(call packages,^func Test.*_WithPulumi)
 suite-browser: TESTS = -run '($(SCENARIO)).*_WithChromium$$' $(call packages,^func Test.*_WithChromium)
-suite-testenv suite-pulumi suite-browser: $(if $(filter-out testenv pulumi browser,$(SUITE)),bin/e2e.test)
-suite-testenv suite-pulumi suite-browser:
+suite-jvm: TESTS = -run '($(SCENARIO)).*_WithJVM$$' $(call packages,^func Test.*_WithJVM)
+suite-testenv suite-pulumi suite-browser suite-jvm: $(if $(filter-out testenv pulumi browser jvm,$(SUITE)),bin/e2e.test)
+suite-testenv suite-pulumi suite-browser suite-jvm:
 	@$(start) $(GOTEST) --format testname -- $(QUICK) -timeout 20m -count 1 $(TESTS)
 
 PREFIX ?= /usr/local

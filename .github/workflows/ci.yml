@@ -1,4 +1,4 @@
-# Runs the same targets as .ci/run, each on its own runner. The targets install the tools that they need.
+# Runs the targets of .ci/run and every suite, each on its own runner. The targets install the tools that they need.
 name: CI
 
 on:
@@ -26,7 +26,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test, race, simulate, apidiff, actionlint]
+        target: [check, test, race, simulate, apidiff, actionlint]
     steps:
       - uses: actions/checkout@v6
         with:

@@ -24,9 +24,6 @@ func newStack(t *testing.T, declare pulumi.RunFunc) auto.Stack {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if testing.Short() {
-		t.Skip("takes the provider in bin, which `make test` builds")
-	}
 	for _, program := range []string{"pulumi", "pulumi-resource-weir"} {
 		child.Program(t, program)
 	}

@@ -73,10 +73,7 @@ func right(operation, topic string) Right {
 	return Right{Resource: access.Topic, Name: topic, Operation: operation}
 }
 
-func TestUser_Lifecycle(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a broker")
-	}
+func TestUser_Lifecycle_WithJVM(t *testing.T) {
 	b := kafkatest.StartSecured(t)
 	pool := remote.NewPool()
 	t.Cleanup(func() { _ = pool.Close() })

@@ -28,10 +28,7 @@ const (
 
 // The job is killed while it is counting. After a restart, its printed, published and stored results must match
 // the Go calculator exactly.
-func TestSparkJob_MatchesGoCalculator(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it starts Spark twice, and Kafka: a minute")
-	}
+func TestSparkJob_MatchesGoCalculator_WithJVM(t *testing.T) {
 	tr := newFixture(t)
 	tr.checkUsageErrors(t)
 	tr.send(t, 20_000)

@@ -80,10 +80,7 @@ func classFile(name, super string, java byte) []byte {
 }
 
 // The check runs in a real shell and JVM, with Kafka's JARs.
-func TestClassCheck(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Java and the Kafka release")
-	}
+func TestClassCheck_WithJVM(t *testing.T) {
 	software := kafkatest.Software(t, "4.4.0")
 	const object, reporter = "java/lang/Object", "org/apache/kafka/common/metrics/JmxReporter"
 	jars := map[string]map[string][]byte{

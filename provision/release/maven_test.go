@@ -29,7 +29,7 @@ func small(t *testing.T) release.Lock {
 	return l
 }
 
-func TestMaven_FetchesLockedItems(t *testing.T) {
+func TestMaven_FetchesLockedItems_WithJVM(t *testing.T) {
 	s, l := newStore(t), small(t)
 	var progress []string
 	s.Progress = func(p release.Progress) { progress = append(progress, p.String()) }
@@ -44,7 +44,7 @@ func TestMaven_FetchesLockedItems(t *testing.T) {
 	}
 }
 
-func TestMaven_VerifiesChecksums(t *testing.T) {
+func TestMaven_VerifiesChecksums_WithJVM(t *testing.T) {
 	s, l := newStore(t), small(t)
 	l.Items[1].SHA256 = hash
 	err := s.Fetch(t.Context(), l)
@@ -57,7 +57,7 @@ func TestMaven_VerifiesChecksums(t *testing.T) {
 	}
 }
 
-func TestMaven_ReportsMissingArtifacts(t *testing.T) {
+func TestMaven_ReportsMissingArtifacts_WithJVM(t *testing.T) {
 	s, l := newStore(t), small(t)
 	l.Items[1].Maven = "org.slf4j:slf4j-reload4j:0.0.0-none"
 	err := s.Fetch(t.Context(), l)
@@ -131,7 +131,7 @@ func TestMaven_CancelStopsProcess(t *testing.T) {
 	}
 }
 
-func TestLockMaven_LocksTransitiveDependencies(t *testing.T) {
+func TestLockMaven_LocksTransitiveDependencies_WithJVM(t *testing.T) {
 	s := newStore(t)
 	l, err := s.LockMaven(t.Context(), "logging", "1", "libs", "org.slf4j:slf4j-reload4j:1.7.36")
 	if err != nil {

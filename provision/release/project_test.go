@@ -142,7 +142,7 @@ func TestWithLocks_ExplainsFailures(t *testing.T) {
 	}
 }
 
-func TestWithLocks_OmitsExcludedDependencies(t *testing.T) {
+func TestWithLocks_OmitsExcludedDependencies_WithJVM(t *testing.T) {
 	c := release.Coordinates{Name: "logging", Dir: "libs", Roots: []string{"org.slf4j:slf4j-reload4j:1.7.36"}, Exclude: []string{"ch.qos.reload4j:*"}}
 	l, _, err := lockIn(t, newStore(t), t.TempDir(), c)
 	if err != nil {

@@ -45,9 +45,6 @@ func standingOf(pages ...string) *Standing {
 }
 
 func newFixture(t *testing.T, pages ...string) *fixture {
-	if testing.Short() {
-		t.Skip("starts a browser")
-	}
 	s := &fixture{Server: server(), address: "127.0.0.1:0"}
 	s.standing.Store(standingOf(pages...))
 	s.Rank = func(_ context.Context, v view.View) (Standing, error) {

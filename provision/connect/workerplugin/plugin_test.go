@@ -19,10 +19,7 @@ import (
 	"weir/testenv/golden"
 )
 
-func TestPlugin_Compiles(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs Java with Kafka's jars")
-	}
+func TestPlugin_Compiles_WithJVM(t *testing.T) {
 	for _, version := range []string{kafka.DefaultVersion, kafka.Newest} {
 		t.Run(version, func(t *testing.T) { compile(t, version) })
 	}

@@ -114,10 +114,7 @@ func mutate(random *rand.Rand, text string) string {
 	return string(runes)
 }
 
-func TestMatchesJava(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs Java with Kafka's jars")
-	}
+func TestMatchesJava_WithJVM(t *testing.T) {
 	const mutations = 1500
 	const module = `a.B required u="x \"y\\ z" /* c */ v=w-1 "k l"="${phrase}, ${{b}} c" ;`
 	random := rand.New(rand.NewPCG(1, 2))

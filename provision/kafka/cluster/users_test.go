@@ -57,10 +57,7 @@ func (c securedFixture) eventually(holds func(context.Context) error) {
 	c.must(rollout.Wait(c.t.Context(), 30*time.Second, holds, nil))
 }
 
-func TestSecuredCluster_Users(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a broker")
-	}
+func TestSecuredCluster_Users_WithJVM(t *testing.T) {
 	c := securedFixture{kafkatest.StartSecured(t), t}
 	for _, name := range kafkatest.ShopTopics {
 		c.must(c.Admin.Create(t.Context(), kafka.Topic{Name: name, Partitions: 1, ReplicationFactor: 1}))

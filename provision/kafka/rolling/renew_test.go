@@ -16,10 +16,7 @@ import (
 	"weir/provision/rollout"
 )
 
-func TestRenew_ReloadsCertificateWithoutRestart(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a broker")
-	}
+func TestRenew_ReloadsCertificateWithoutRestart_WithJVM(t *testing.T) {
 	b := kafkatest.StartSecured(t)
 	issued, err := b.Issuer.Issue("127.0.0.1", time.Now())
 	if err != nil {

@@ -8,9 +8,6 @@ import (
 )
 
 func TestViolations_DetectsUnnamedButton_WithChromium(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a browser")
-	}
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/html")
 		_, _ = w.Write([]byte(`<html lang="en"><title>a page</title><button></button>`))

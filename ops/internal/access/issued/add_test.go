@@ -13,10 +13,7 @@ import (
 	"weir/provision/kafka/kafkatest"
 )
 
-func TestAdd_CreatesTopicAndRecordsRenewals(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a broker")
-	}
+func TestAdd_CreatesTopicAndRecordsRenewals_WithJVM(t *testing.T) {
 	must := func(err error) {
 		t.Helper()
 		if err != nil {

@@ -89,10 +89,7 @@ echo "Version 1.7.1 (JSON, Transactions, IncrementalAssign, librdkafka $LIBRDKAF
 // exampleTimeout allows for compiling and starting a program on a busy host.
 const exampleTimeout = 5 * time.Minute
 
-func TestExamples_CompileForOAuth(t *testing.T) {
-	if testing.Short() {
-		t.Skip("compiles programs")
-	}
+func TestExamples_CompileForOAuth_WithJVM(t *testing.T) {
 	for _, c := range []Client{
 		{Dir: t.TempDir(), OAuth: &inventory.OAuth{}, Reads: true},
 		{Dir: t.TempDir(), OAuth: &inventory.OAuth{Scope: "kafka", CACertificate: "x"}, Writes: true},
@@ -105,10 +102,7 @@ func TestExamples_CompileForOAuth(t *testing.T) {
 }
 
 // Users copy the examples, so they must work unmodified.
-func TestExamples_RunAgainstSecuredBroker(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a broker")
-	}
+func TestExamples_RunAgainstSecuredBroker_WithJVM(t *testing.T) {
 	b := kafkatest.StartSecured(t)
 	must := func(err error) {
 		t.Helper()

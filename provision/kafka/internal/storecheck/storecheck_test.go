@@ -47,7 +47,7 @@ type host struct {
 	paths *strings.Replacer
 }
 
-func TestStoreCheck(t *testing.T) {
+func TestStoreCheck_WithJVM(t *testing.T) {
 	cache := t.TempDir() // so that the checker is compiled once
 	homes := map[string]string{"4.4.0": kafkatest.Software(t, "4.4.0"), "3.9.2": kafkatest.Software(t, "3.9.2")}
 	for name, c := range map[string]struct {

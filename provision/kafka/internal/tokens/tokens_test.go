@@ -75,10 +75,7 @@ func eventually(t *testing.T, what string, done func() bool) {
 	}
 }
 
-func TestValidator(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs Java with Kafka's jars")
-	}
+func TestValidator_WithJVM(t *testing.T) {
 	for _, version := range []string{kafka.DefaultVersion, kafka.Newest} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
