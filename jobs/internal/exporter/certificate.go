@@ -7,6 +7,8 @@ import (
 	"net"
 	"strconv"
 	"sync"
+
+	"weir/provision/wire"
 )
 
 // certificates returns the expiry time of each broker's TLS certificate, by machine. No application data is
@@ -32,21 +34,15 @@ func (w *watcher) certificates() map[string]*x509.Certificate {
 	return all
 }
 
-// serverCertificate returns the certificate of a server, or nil if it presents none. One that wants a
-// certificate from its clients shows its own first.
-func serverCertificate(address string) (leaf *x509.Certificate) {
+// serverCertificate returns the certificate of a server, or nil if it presents none.
+func serverCertificate(address string) *x509.Certificate {
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	dialer := tls.Dialer{Config: &tls.Config{
-		InsecureSkipVerify: true, // expired certificates must be readable too
-		VerifyConnection: func(s tls.ConnectionState) error {
-			leaf = s.PeerCertificates[0]
-			return nil
-		},
-	}}
-	if conn, err := dialer.DialContext(ctx, "tcp", address); err == nil {
-		_ = conn.Close()
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil
 	}
+	leaf, _ := wire.PeerCertificate(ctx, conn) // nil after an error
 	return leaf
 }
 

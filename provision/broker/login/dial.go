@@ -15,6 +15,7 @@ import (
 	"weir/provision/certificate"
 	"weir/provision/kafka"
 	"weir/provision/remote"
+	"weir/provision/wire"
 )
 
 // Dialer connects and authenticates to the brokers and controllers of a secured cluster.
@@ -117,22 +118,10 @@ func Secure(ctx context.Context, conn net.Conn, host string, config *tls.Config)
 }
 
 // PeerCertificate returns the certificate that the server at address presents, without verifying it.
-func PeerCertificate(ctx context.Context, d remote.Dialer, address string) (cert *x509.Certificate, err error) {
+func PeerCertificate(ctx context.Context, d remote.Dialer, address string) (*x509.Certificate, error) {
 	conn, err := d.DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
-	defer conn.Close()
-	err = tls.Client(conn, &tls.Config{
-		InsecureSkipVerify: true, // no data is sent, and the certificate is not trusted
-		MinVersion:         tls.VersionTLS12,
-		VerifyConnection: func(s tls.ConnectionState) error {
-			cert = s.PeerCertificates[0]
-			return nil
-		},
-	}).HandshakeContext(ctx)
-	if cert != nil { // a server that requires a client certificate may abort after presenting its own
-		return cert, nil
-	}
-	return nil, err
+	return wire.PeerCertificate(ctx, conn)
 }
