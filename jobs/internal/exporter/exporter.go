@@ -3,7 +3,7 @@
 // ensemble.
 //
 // It polls each broker directly at a fixed interval and serves the latest results, so a dead broker delays
-// neither the other brokers' polls nor a scrape.
+// neither the other brokers' polls nor a scrape. Between polls, it pings the brokers to detect short outages.
 package exporter
 
 import (
@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -41,7 +42,8 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 func Run(ctx context.Context, s Settings, log *slog.Logger) error {
 	var latest atomic.Pointer[View]
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(collector{&latest})
+	recent := newRecentHealth(s.Interval)
+	registry.MustRegister(collector{&latest, recent})
 	page, err := program.Serve(s.MetricsAddress, registry, func() error { return health(latest.Load(), s.Interval) }, log)
 	if err != nil {
 		return err
@@ -52,13 +54,31 @@ func Run(ctx context.Context, s Settings, log *slog.Logger) error {
 		return err
 	}
 	defer w.close()
-	ticker := time.NewTicker(s.Interval)
+	pinged, err := newWatcher(s)
+	if err != nil {
+		return err
+	}
+	defer pinged.close()
+	var pinging sync.WaitGroup
+	defer pinging.Wait()
+	pinging.Go(func() { every(ctx, pingInterval, newPinger(pinged, recent).pingAll) })
+	every(ctx, s.Interval, func(now time.Time) {
+		v := w.poll(now)
+		recent.addPartitions(now, v.Cluster)
+		latest.Store(v)
+	})
+	return nil
+}
+
+// every calls f immediately, and then at each interval until ctx is canceled.
+func every(ctx context.Context, interval time.Duration, f func(now time.Time)) {
+	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
 	for {
-		latest.Store(w.poll(time.Now()))
+		f(time.Now())
 		select {
 		case <-ctx.Done():
-			return nil
+			return
 		case <-ticker.C:
 		}
 	}

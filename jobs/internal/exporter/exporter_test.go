@@ -168,7 +168,8 @@ func TestRun_ServesMetricsAfterFirstPoll(t *testing.T) {
 			resp.Body.Close()
 			text = string(body)
 		}
-		if strings.Contains(text, `weir_broker_up{instance="b"} 0`) && strings.Contains(text, `weir_group_lag_records{group="billing",topic="orders"} 80`) {
+		if strings.Contains(text, `weir_broker_up{instance="b"} 0`) && strings.Contains(text, `weir_group_lag_records{group="billing",topic="orders"} 80`) &&
+			strings.Contains(text, "\nweir_brokers_up_min 1\n") && strings.Contains(text, "\nweir_partitions_offline_max 1\n") {
 			return
 		}
 		if time.Now().After(deadline) {

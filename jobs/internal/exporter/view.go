@@ -54,31 +54,37 @@ type Disk struct {
 	Size, Free         int64
 }
 
-// collector is a prometheus.Collector that exposes the latest View.
-type collector struct{ latest *atomic.Pointer[View] }
+// collector is a prometheus.Collector that exposes the latest View, and the worst recent health.
+type collector struct {
+	latest *atomic.Pointer[View]
+	recent recentHealth
+}
 
 func metric(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc("weir_"+name, help, labels, nil)
 }
 
 var (
-	brokerUp         = metric("broker_up", "Whether the broker is reachable (1) or not (0).", "instance")
-	memberUp         = metric("quorum_member_up", "Whether the ZooKeeper server or controller is participating in the quorum (1) or not (0).", "instance")
-	partitions       = metric("partitions", "Total number of partitions across all topics.")
-	offline          = metric("partitions_offline", "Number of partitions without a leader.")
-	underReplicated  = metric("partitions_under_replicated", "Number of under-replicated partitions.")
-	replicasBehind   = metric("replicas_behind", "Number of replicas on the broker that are not in the ISR.", "instance")
-	certificateStart = metric("certificate_start_timestamp_seconds", "Start of the validity period of the broker's certificate, as a Unix timestamp.", "instance")
-	certificateEnd   = metric("certificate_end_timestamp_seconds", "Expiry time of the broker's certificate, as a Unix timestamp.", "instance")
-	clientStart      = metric("client_certificate_start_timestamp_seconds", "Start of the validity period of a user's certificate, as a Unix timestamp.", "user", "serial")
-	clientEnd        = metric("client_certificate_end_timestamp_seconds", "Expiry time of a user's certificate, as a Unix timestamp.", "user", "serial")
-	loginStart       = metric("job_certificate_start_timestamp_seconds", "Start of the validity period of the certificate with which the exporter authenticates, as a Unix timestamp.")
-	loginEnd         = metric("job_certificate_end_timestamp_seconds", "Expiry time of the certificate with which the exporter authenticates, as a Unix timestamp.")
-	controllerKnown  = metric("controller_known", "Whether the cluster has an active controller (1) or not (0).")
-	lagRecords       = metric("group_lag_records", "Consumer group lag in records.", "group", "topic")
-	lagSeconds       = metric("group_lag_seconds", "Age in seconds of the oldest record that the consumer group has not consumed.", "group", "topic")
-	diskSize         = metric("disk_size_bytes", "Size in bytes of the file system that holds the log directory.", "instance", "directory")
-	diskFree         = metric("disk_free_bytes", "Usable space in bytes on the file system that holds the log directory.", "instance", "directory")
+	brokerUp           = metric("broker_up", "Whether the broker is reachable (1) or not (0).", "instance")
+	memberUp           = metric("quorum_member_up", "Whether the ZooKeeper server or controller is participating in the quorum (1) or not (0).", "instance")
+	partitions         = metric("partitions", "Total number of partitions across all topics.")
+	offline            = metric("partitions_offline", "Number of partitions without a leader.")
+	underReplicated    = metric("partitions_under_replicated", "Number of under-replicated partitions.")
+	minBrokersUp       = metric("brokers_up_min", "Lowest number of brokers that were reachable at once during the last two poll intervals.")
+	maxOffline         = metric("partitions_offline_max", "Highest number of partitions without a leader during the last two poll intervals.")
+	maxUnderReplicated = metric("partitions_under_replicated_max", "Highest number of under-replicated partitions during the last two poll intervals.")
+	replicasBehind     = metric("replicas_behind", "Number of replicas on the broker that are not in the ISR.", "instance")
+	certificateStart   = metric("certificate_start_timestamp_seconds", "Start of the validity period of the broker's certificate, as a Unix timestamp.", "instance")
+	certificateEnd     = metric("certificate_end_timestamp_seconds", "Expiry time of the broker's certificate, as a Unix timestamp.", "instance")
+	clientStart        = metric("client_certificate_start_timestamp_seconds", "Start of the validity period of a user's certificate, as a Unix timestamp.", "user", "serial")
+	clientEnd          = metric("client_certificate_end_timestamp_seconds", "Expiry time of a user's certificate, as a Unix timestamp.", "user", "serial")
+	loginStart         = metric("job_certificate_start_timestamp_seconds", "Start of the validity period of the certificate with which the exporter authenticates, as a Unix timestamp.")
+	loginEnd           = metric("job_certificate_end_timestamp_seconds", "Expiry time of the certificate with which the exporter authenticates, as a Unix timestamp.")
+	controllerKnown    = metric("controller_known", "Whether the cluster has an active controller (1) or not (0).")
+	lagRecords         = metric("group_lag_records", "Consumer group lag in records.", "group", "topic")
+	lagSeconds         = metric("group_lag_seconds", "Age in seconds of the oldest record that the consumer group has not consumed.", "group", "topic")
+	diskSize           = metric("disk_size_bytes", "Size in bytes of the file system that holds the log directory.", "instance", "directory")
+	diskFree           = metric("disk_free_bytes", "Usable space in bytes on the file system that holds the log directory.", "instance", "directory")
 )
 
 // Describe sends no descriptors, because the set of series depends on the cluster.
@@ -95,6 +101,9 @@ func (s collector) Collect(out chan<- prometheus.Metric) {
 	}
 	for machine, up := range v.Brokers {
 		gauge(brokerUp, boolToFloat(up), machine)
+	}
+	if lowest, _, ok := s.recent.brokersUp.bounds(); ok {
+		gauge(minBrokersUp, float64(lowest))
 	}
 	for machine, up := range v.Members {
 		gauge(memberUp, boolToFloat(up), machine)
@@ -119,6 +128,11 @@ func (s collector) Collect(out chan<- prometheus.Metric) {
 		gauge(offline, float64(c.Offline))
 		gauge(underReplicated, float64(c.UnderReplicated))
 		gauge(controllerKnown, boolToFloat(c.Controller))
+		for d, values := range map[*prometheus.Desc]*recentValues{maxOffline: s.recent.offline, maxUnderReplicated: s.recent.underReplicated} {
+			if _, highest, ok := values.bounds(); ok {
+				gauge(d, float64(highest))
+			}
+		}
 	}
 	for _, g := range v.Gauges {
 		gauge(metric(g.Name, g.Help), g.Value)

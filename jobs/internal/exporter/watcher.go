@@ -106,11 +106,16 @@ func queryAll[T any](w *watcher, brokers []*broker, f func(*broker, *sarama.Brok
 	return responses
 }
 
+// metadata returns a broker's metadata for all topics.
+func (w *watcher) metadata(conn *sarama.Broker) (*sarama.MetadataResponse, error) {
+	return conn.GetMetadata(sarama.NewMetadataRequest(w.config.Version, nil))
+}
+
 // poll collects a View of the whole cluster.
 func (w *watcher) poll(now time.Time) *View {
 	v := &View{CollectedAt: now, Brokers: map[string]bool{}}
 	responses := queryAll(w, w.brokers, func(_ *broker, conn *sarama.Broker) (*sarama.MetadataResponse, error) {
-		return conn.GetMetadata(sarama.NewMetadataRequest(w.config.Version, nil))
+		return w.metadata(conn)
 	})
 	var alive []*broker
 	var metadata *sarama.MetadataResponse
