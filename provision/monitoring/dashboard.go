@@ -1,11 +1,14 @@
 package monitoring
 
 import (
+	"cmp"
 	"crypto/sha256"
 	_ "embed"
 	"encoding/json"
 	"fmt"
+	"math"
 	"regexp"
+	"strconv"
 	"strings"
 )
 
@@ -31,29 +34,58 @@ type lines struct {
 	Name string `json:"name,omitempty"`
 }
 
+// stepVariable stands for the time between two points of a graph. Grafana and the console page both replace it.
+const stepVariable = "$__interval"
+
+// stepSeconds returns the scrape interval in whole seconds, which is the shortest step of a graph.
+func (s Spec) stepSeconds() int {
+	return int(math.Ceil(cmp.Or(s.Interval, DefaultInterval).Seconds()))
+}
+
 // dashboard shows whether a cluster is healthy, how fast it is, and when it will run out of space. Both
-// exporters of a pair report every weir_ series, so no expression may add them up.
-var dashboard = []row{
-	{"Health", []panel{
-		{"Brokers online", "short", []lines{{Expr: `sum(max by (instance) (weir_broker_up))`, Name: "online"}, {Expr: `count(max by (instance) (weir_broker_up))`, Name: "declared"}}},
+// exporters of a pair report every weir_ series, so no expression may add them up. Every expression drops all
+// labels but the one in its legend; otherwise, a change of another label would repeat the legend's entry.
+func (s Spec) dashboard() []row {
+	return append([]row{s.healthRow()}, otherRows...)
+}
+
+// healthRow shows the worst value of each step, because a plain query skips everything between two points, which is
+// 42 minutes in a graph of a week. As in the alerts, a fault counts if either exporter observes it. The metrics without
+// _min and _max cover the history from before an exporter had those.
+func (s Spec) healthRow() row {
+	overStep := func(function, expr string) string {
+		return fmt.Sprintf("%s((%s)[%s:%ds])", function, expr, stepVariable, s.stepSeconds())
+	}
+	lowest := func(expr string) string { return overStep("min_over_time", expr) }
+	highest := func(expr string) string { return overStep("max_over_time", expr) }
+	return row{"Health", []panel{
+		{"Brokers online", "short", []lines{
+			{Expr: lowest(`min(weir_brokers_up_min) or sum(min by (instance) (weir_broker_up))`), Name: "online"},
+			{Expr: lowest(`count(max by (instance) (weir_broker_up))`), Name: "declared"},
+		}},
 		{"Unhealthy partitions", "short", []lines{
-			{Expr: `max(weir_partitions_offline)`, Name: "offline"}, {Expr: `max(weir_partitions_under_replicated)`, Name: "under-replicated"},
-			{Expr: `sum(kafka_server_replicamanager_underminisrpartitioncount)`, Name: "under min ISR"},
+			{Expr: highest(`max(weir_partitions_offline_max or weir_partitions_offline)`), Name: "offline"},
+			{Expr: highest(`max(weir_partitions_under_replicated_max or weir_partitions_under_replicated)`), Name: "under-replicated"},
+			{Expr: highest(`sum(kafka_server_replicamanager_underminisrpartitioncount)`), Name: "under min ISR"},
 		}},
 		{"Errors per second", "short", []lines{
-			{Expr: `sum(rate(kafka_server_brokertopicmetrics_failedproducerequests_total[5m]))`, Name: "failed produce requests"},
-			{Expr: `sum(rate(kafka_server_brokertopicmetrics_failedfetchrequests_total[5m]))`, Name: "failed fetch requests"},
-			{Expr: `sum(rate(kafka_server_socket_failed_authentication_total[5m]))`, Name: "failed authentications"},
+			{Expr: highest(`sum(rate(kafka_server_brokertopicmetrics_failedproducerequests_total[5m]))`), Name: "failed produce requests"},
+			{Expr: highest(`sum(rate(kafka_server_brokertopicmetrics_failedfetchrequests_total[5m]))`), Name: "failed fetch requests"},
+			{Expr: highest(`sum(rate(kafka_server_socket_failed_authentication_total[5m]))`), Name: "failed authentications"},
 		}},
-		{"GC time", "percentunit", []lines{{Expr: `sum by (instance) (rate(jvm_gc_collection_seconds_sum{job="kafka"}[5m]))`, By: "instance"}}},
-	}},
+		{"GC time", "percentunit", []lines{{Expr: highest(`sum by (instance) (rate(jvm_gc_collection_seconds_sum{job="kafka"}[5m]))`), By: "instance"}}},
+	}}
+}
+
+var otherRows = []row{
 	{"Performance", []panel{
-		{"Produce latency (p99)", "ms", []lines{{Expr: `kafka_network_requestmetrics_totaltimems{request="Produce",quantile="0.99"}`, By: "instance"}}},
+		{"Produce latency (p99)", "ms", []lines{{Expr: `max by (instance) (kafka_network_requestmetrics_totaltimems{request="Produce",quantile="0.99"})`, By: "instance"}}},
 		{"Consumer lag by group", "s", []lines{{Expr: `topk(10, max by (group) (weir_group_lag_seconds))`, By: "group"}}},
 		{"Throughput", "Bps", []lines{
 			{Expr: `sum(rate(kafka_server_brokertopicmetrics_bytesin_total[5m]))`, Name: "in"}, {Expr: `sum(rate(kafka_server_brokertopicmetrics_bytesout_total[5m]))`, Name: "out"},
 		}},
-		{"Request handler idle ratio", "percentunit", []lines{{Expr: idleThreads, By: "instance"}}},
+		// After a start, Kafka reports 0 until it first computes this moving average.
+		{"Request handler idle ratio", "percentunit", []lines{{Expr: `min by (instance) (` + idleThreads + ` > 0)`, By: "instance"}}},
 	}},
 	{"Capacity", []panel{
 		{"Free disk space", "percentunit", []lines{{Expr: `min by (instance) (weir_disk_free_bytes / weir_disk_size_bytes)`, By: "instance"}}},
@@ -61,7 +93,7 @@ var dashboard = []row{
 		{"Data written per day", "bytes", []lines{{Expr: `sum by (instance) (rate(kafka_server_brokertopicmetrics_bytesin_total[1h]) + rate(kafka_server_brokertopicmetrics_replicationbytesin_total[1h])) * 86400`, By: "instance"}}},
 	}},
 	{"Machines", []panel{
-		{"Available memory", "percentunit", []lines{{Expr: `node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes`, By: "instance"}}},
+		{"Available memory", "percentunit", []lines{{Expr: `min by (instance) (node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes)`, By: "instance"}}},
 		{"CPU usage", "percentunit", []lines{{Expr: `1 - avg by (instance) (rate(node_cpu_seconds_total{mode="idle"}[5m]))`, By: "instance"}}},
 	}},
 }
@@ -84,11 +116,11 @@ var page string
 
 // Console returns the dashboard page that Prometheus serves.
 func (s Spec) Console() string {
-	data, err := json.Marshal(dashboard)
+	data, err := json.Marshal(s.dashboard())
 	if err != nil {
 		panic(err) // marshaling these types cannot fail
 	}
-	return strings.NewReplacer("CLUSTER", s.Cluster, "DASHBOARD", string(data)).Replace(page)
+	return strings.NewReplacer("CLUSTER", s.Cluster, "DASHBOARD", string(data), "MIN_STEP", strconv.Itoa(s.stepSeconds())).Replace(page)
 }
 
 const (
@@ -119,7 +151,7 @@ func (s Spec) Grafana() string {
 		p["id"], p["gridPos"] = id, map[string]int{"x": x, "y": y, "w": width, "h": height}
 		panels = append(panels, p)
 	}
-	for _, r := range dashboard {
+	for _, r := range s.dashboard() {
 		add(map[string]any{"type": "row", "title": r.Question, "collapsed": false, "panels": []any{}}, 0, columns, 1)
 		y++
 		width := columns / len(r.Panels)
@@ -133,7 +165,7 @@ func (s Spec) Grafana() string {
 				targets = append(targets, map[string]any{"refId": string(rune('A' + n)), "expr": l.Expr, "legendFormat": legend, "datasource": source})
 			}
 			add(map[string]any{
-				"type": "timeseries", "title": p.Title, "datasource": source, "targets": targets,
+				"type": "timeseries", "title": p.Title, "datasource": source, "targets": targets, "interval": fmt.Sprintf("%ds", s.stepSeconds()),
 				"fieldConfig": map[string]any{"defaults": map[string]any{"unit": p.Unit, "min": 0}, "overrides": []any{}},
 			}, i*width, width, panelHeight)
 		}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -273,10 +274,7 @@ func TestAlerts_FireAndResolve(t *testing.T) {
 		}
 		t.Run(a.Name, func(t *testing.T) {
 			t.Parallel()
-			others := map[string]string{} // promtool would spend most of its time evaluating them
-			for _, name := range names() {
-				others[name] = Off
-			}
+			others := allOff()
 			delete(others, a.Name)
 			tests := testsOf(a)
 			if len(tests) == 0 {
@@ -371,16 +369,99 @@ func TestDashboard_CountsPairOnce(t *testing.T) {
 		"online": {"{}", 2}, "declared": {"{}", 3}, "offline": {"{}", 4}, "under-replicated": {"{}", 5},
 		"Consumer lag by group": {`{group="g"}`, 6}, "Free disk space": {`{instance="a"}`, 0.25},
 	}
-	for _, r := range dashboard {
-		for _, p := range r.Panels {
-			for _, l := range p.Lines {
-				if strings.Contains(l.Expr, "weir_") && l.Expr != untilFull {
-					one.Values = append(one.Values, valueAt{Expr: l.Expr, At: "0s", Samples: []sample{want[cmp.Or(l.Name, p.Title)]}})
-				}
-			}
+	for name, l := range dashboardLines(step) {
+		if strings.Contains(l.Expr, "weir_") && l.Expr != untilFull {
+			one.Values = append(one.Values, valueAt{Expr: l.Expr, At: "0s", Samples: []sample{want[name]}})
 		}
 	}
 	promtool(t, []ruleTest{one})
+}
+
+// dashboardLines returns the lines of a graph with the given step, by their name or else their panel's title.
+func dashboardLines(graphStep time.Duration) map[string]lines {
+	all := map[string]lines{}
+	for _, r := range (Spec{}).dashboard() {
+		for _, p := range r.Panels {
+			for _, l := range p.Lines {
+				l.Expr = strings.ReplaceAll(l.Expr, stepVariable, graphStep.String())
+				all[cmp.Or(l.Name, p.Title)] = l
+			}
+		}
+	}
+	return all
+}
+
+// A single scrape shows a fault, and only one exporter of the pair observes it. The steps are those of the console's ranges.
+func TestDashboard_ShowsShortFaultInEveryRange(t *testing.T) {
+	const fault = 10*time.Minute + step
+	gauge := func(good, bad int) string { return fmt.Sprintf("%dx20 %d %[1]dx200", good, bad) }
+	const counter = "0x20 300x200"
+	one := ruleTest{Name: "fault", Interval: step.String(), Series: []series{
+		{`weir_brokers_up_min{exporter="a"}`, gauge(3, 2)}, {`weir_brokers_up_min{exporter="b"}`, gauge(3, 3)},
+		{`weir_partitions_offline_max{exporter="a"}`, gauge(0, 4)}, {`weir_partitions_offline{exporter="a"}`, gauge(0, 0)},
+		{`weir_partitions_under_replicated_max{exporter="a"}`, gauge(0, 5)}, {`weir_partitions_under_replicated_max{exporter="b"}`, gauge(0, 0)},
+		{`kafka_server_replicamanager_underminisrpartitioncount`, gauge(0, 6)},
+		{`kafka_server_brokertopicmetrics_failedproducerequests_total`, counter}, {`kafka_server_brokertopicmetrics_failedfetchrequests_total`, counter},
+		{`kafka_server_socket_failed_authentication_total`, counter}, {`jvm_gc_collection_seconds_sum{job="kafka"}`, counter},
+	}}
+	want := map[string]float64{
+		"online": 2, "offline": 4, "under-replicated": 5, "under min ISR": 6,
+		"failed produce requests": 1, "failed fetch requests": 1, "failed authentications": 1, "GC time": 1,
+	}
+	for _, graphStep := range []time.Duration{step, 90 * time.Second, 6 * time.Minute, 42 * time.Minute} {
+		next := (fault + graphStep - 1).Truncate(graphStep) // the first point that is not before the fault
+		all := dashboardLines(graphStep)
+		for name, value := range want {
+			one.Values = append(one.Values, valueAt{Expr: "round(" + all[name].Expr + ")", At: next.String(), Samples: []sample{{"{}", value}}})
+		}
+		one.Values = append(one.Values, valueAt{Expr: all["online"].Expr, At: (next + 2*graphStep).String(), Samples: []sample{{"{}", 3}}})
+	}
+	promtoolFor(t, Spec{Alerts: allOff()}, []ruleTest{one})
+}
+
+// allOff disables all alerts, which promtool would spend most of its time evaluating.
+func allOff() map[string]string {
+	off := map[string]string{}
+	for _, name := range names() {
+		off[name] = Off
+	}
+	return off
+}
+
+// A combined node starts its controller's threads first. The broker's average then appears, and is 0 at first.
+func TestDashboard_IdleRatioThroughRestart(t *testing.T) {
+	one := ruleTest{Name: "restart", Interval: step.String(), Series: []series{
+		{`kafka_server_kafkarequesthandlerpool_brokerrequesthandleravgidlepercent{instance="a",job="kafka"}`, "0.5 stale _ 0 0.25"},
+		{bothIdle + `{instance="a",job="kafka"}`, "0.75 stale 1 0.5 0.75"},
+	}}
+	on := func(value float64) []sample { return []sample{{`{instance="a"}`, value}} }
+	for i, want := range [][]sample{on(0.5), nil, on(1), nil, on(0.25)} {
+		one.Values = append(one.Values, valueAt{Expr: dashboardLines(step)["Request handler idle ratio"].Expr, At: (time.Duration(i) * step).String(), Samples: want})
+	}
+	promtool(t, []ruleTest{one})
+}
+
+// Every metric has two series for one machine and group. A line must merge them, and keep no label that its legend lacks.
+func TestDashboard_OneLegendEntryPerName(t *testing.T) {
+	one := ruleTest{Name: "legends", Interval: "1m"}
+	metrics := map[string]bool{}
+	for _, l := range dashboardLines(step) {
+		for _, name := range regexp.MustCompile(`\b(weir|kafka|jvm|node)_\w+`).FindAllString(l.Expr, -1) {
+			metrics[name] = true
+		}
+		want := sample{"{}", 1}
+		if l.By != "" {
+			want.Labels = "{" + l.By + `="a"}`
+		}
+		one.Values = append(one.Values, valueAt{Expr: "(" + l.Expr + ") * 0 + 1", At: "3h", Samples: []sample{want}})
+	}
+	for name := range metrics {
+		for _, other := range []string{"1", "2"} {
+			labels := `{instance="a",group="a",job="kafka",request="Produce",quantile="0.99",mode="idle",other="` + other + `"}`
+			one.Series = append(one.Series, series{name + labels, "1+1x180"})
+		}
+	}
+	promtoolFor(t, Spec{Alerts: allOff()}, []ruleTest{one})
 }
 
 // restart exceeds the longest broker downtime measured in a rolling restart on a busy host.
@@ -435,12 +516,8 @@ func TestDashboard_ExpressionsAreValid(t *testing.T) {
 		Expr   string `yaml:"expr"`
 	}
 	var all []record
-	for _, r := range dashboard {
-		for _, p := range r.Panels {
-			for _, l := range p.Lines {
-				all = append(all, record{fmt.Sprintf("line_%d", len(all)), l.Expr})
-			}
-		}
+	for _, l := range dashboardLines(step) {
+		all = append(all, record{fmt.Sprintf("line_%d", len(all)), l.Expr})
 	}
 	file := filepath.Join(t.TempDir(), "rules.yml")
 	text, err := yaml.Marshal(map[string]any{"groups": []map[string]any{{"name": "dashboard", "rules": all}}})
