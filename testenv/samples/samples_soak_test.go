@@ -59,7 +59,7 @@ func TestSamples_MatchRealCluster_Soak(t *testing.T) {
 	changed := forOneHost.Replace(stackFile.read(t))
 	w := newWorkstation(t, changed)
 	w.declare(t, strings.Replace(changed, newSetting, oldSetting, 1))
-	w.ops(t, 0, "up", "--yes")
+	w.ops(t, 0, "up", "--yes", "--no-verify") // its check `access` would cause failed authentications
 	installed := time.Now()
 	stopTraffic := w.traffic(t)
 
@@ -67,12 +67,14 @@ func TestSamples_MatchRealCluster_Soak(t *testing.T) {
 	plan.check(t, otherMachines.ReplaceAllString(text(w.ops(t, 0, "preview")), "  ...\n"))
 	up := w.ops(t, 0, "up", "--yes", "--no-verify")
 	receipt.check(t, regexp.MustCompile(`(?m)^receipt: .*\n`).FindString(text(up)))
-	verify.check(t, text(w.ops(t, 0, "verify")))
 	if *update {
 		write(t, recordingFile, animate("ops up restarts three brokers, one at a time", up))
 		time.Sleep(time.Until(installed.Add(history)))
 		t.Run("dashboard", func(t *testing.T) { write(t, dashboardFile, dashboard(t, w.machines[0].Address)) })
 	}
+	w.checkRestartMetrics(t)
+	verify.check(t, text(w.ops(t, 0, "verify")))
+	w.checkRejectionsAreCounted(t)
 	stopTraffic()
 
 	if _, err := w.machines[2].Exec(t.Context(), "systemctl", "stop", "weir-kafka.service"); err != nil {
@@ -249,8 +251,12 @@ func (w workstation) traffic(t *testing.T) (stop func()) {
 // dashboard returns a PNG image of the first two rows. The others need hours of data.
 func dashboard(t *testing.T, address string) string {
 	b := webtest.Open(t, 1360, address)
-	b.Navigate("http://" + address + ":9090/consoles/weir.html#5m")
-	b.Await(pageTimeout, "document.body.dataset.state === 'live'")
+	for _, timeRange := range []string{"7d", "1d", "6h", "1h", "5m"} {
+		b.Navigate("about:blank") // a new fragment would reload the page in the background
+		b.Navigate("http://" + address + ":9090/consoles/weir.html#" + timeRange)
+		b.Await(pageTimeout, "document.body.dataset.state === 'live'")
+		checkGraphs(t, b, timeRange)
+	}
 	height, err := strconv.Atoi(b.Value("document.querySelectorAll('section')[2].offsetTop"))
 	if err != nil {
 		t.Fatal(err)
