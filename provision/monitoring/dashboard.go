@@ -34,7 +34,7 @@ type lines struct {
 	Name string `json:"name,omitempty"`
 }
 
-// stepVariable stands for the time between two points of a graph. Grafana and the console page both replace it.
+// stepVariable represents the time between two points of a graph. Grafana and the console page both replace it.
 const stepVariable = "$__interval"
 
 // stepSeconds returns the scrape interval in whole seconds, which is the shortest step of a graph.

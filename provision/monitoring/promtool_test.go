@@ -391,7 +391,7 @@ func dashboardLines(graphStep time.Duration) map[string]lines {
 	return all
 }
 
-// A single scrape shows a fault, and only one exporter of the pair observes it. The steps are those of the console's ranges.
+// A single scrape shows a fault, and only one exporter of the pair observes it. The steps match the console's ranges.
 func TestDashboard_ShowsShortFaultInEveryRange(t *testing.T) {
 	const fault = 10*time.Minute + step
 	gauge := func(good, bad int) string { return fmt.Sprintf("%dx20 %d %[1]dx200", good, bad) }
@@ -441,7 +441,7 @@ func TestDashboard_IdleRatioThroughRestart(t *testing.T) {
 	promtool(t, []ruleTest{one})
 }
 
-// Every metric has two series for one machine and group. A line must merge them, and keep no label that its legend lacks.
+// Every metric has two series for one machine and group. A line must merge them, and keep only the label in its legend.
 func TestDashboard_OneLegendEntryPerName(t *testing.T) {
 	one := ruleTest{Name: "legends", Interval: "1m"}
 	metrics := map[string]bool{}

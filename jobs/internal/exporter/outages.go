@@ -67,7 +67,7 @@ func (h recentHealth) addPartitions(now time.Time, c *Cluster) {
 	}
 }
 
-// pinger detects the outages between polls. It needs a watcher of its own, because a poll can block a connection for seconds.
+// pinger detects the outages between polls. It needs a separate watcher, because a poll can block a connection for seconds.
 type pinger struct {
 	watcher *watcher
 	health  recentHealth

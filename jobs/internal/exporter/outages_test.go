@@ -104,7 +104,7 @@ func TestPinger_KeepsShortOutageForTwoIntervals(t *testing.T) {
 	c.want(3, 0)
 }
 
-func TestPinger_RollingRestartLacksOneBroker(t *testing.T) {
+func TestPinger_RollingRestartCountsOneBrokerDown(t *testing.T) {
 	c := newPingedCluster(t)
 	for id := range c.mocks {
 		c.fail(id, errRefused, 5*time.Second)

@@ -70,7 +70,7 @@ var (
 	partitions         = metric("partitions", "Total number of partitions across all topics.")
 	offline            = metric("partitions_offline", "Number of partitions without a leader.")
 	underReplicated    = metric("partitions_under_replicated", "Number of under-replicated partitions.")
-	minBrokersUp       = metric("brokers_up_min", "Lowest number of brokers that were reachable at once during the last two poll intervals.")
+	minBrokersUp       = metric("brokers_up_min", "Lowest number of brokers that were reachable at the same time during the last two poll intervals.")
 	maxOffline         = metric("partitions_offline_max", "Highest number of partitions without a leader during the last two poll intervals.")
 	maxUnderReplicated = metric("partitions_under_replicated_max", "Highest number of under-replicated partitions during the last two poll intervals.")
 	replicasBehind     = metric("replicas_behind", "Number of replicas on the broker that are not in the ISR.", "instance")
