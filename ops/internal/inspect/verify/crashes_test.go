@@ -68,6 +68,9 @@ type exporterMachine struct {
 }
 
 func (m *exporterMachine) Run(_ context.Context, s remote.Script) (remote.Result, error) {
+	if s.Step == "inspect the mounts" { // follows a failure, unless the run has timed out first
+		return remote.Result{Stdout: []byte("end\n")}, nil
+	}
 	s.Line("uptime\t3600")
 	for property := range strings.FieldsSeq("Id=exporter.service LoadState=loaded ActiveEnterTimestampMonotonic=1 " + m.properties) {
 		s.Line("unit\t" + property)
