@@ -70,6 +70,7 @@ func TestAdopt(t *testing.T) {
 // TestPackage uses a workstation that has only weir's package, and three bare machines.
 func TestPackage(t *testing.T) {
 	t.Run("Package_WorksWithoutCheckout", testPackage_WorksWithoutCheckout)
+	t.Run("GettingStarted_RoundTrip", testGettingStarted_RoundTrip)
 }
 
 // TestSecured uses a KRaft cluster that requires authentication.
