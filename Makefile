@@ -179,7 +179,7 @@ unknown  = $(filter-out article $(SUITES),$(SUITE))
 # Two suites run at a time. More parallelism increases the total time, because clusters keep polling while they compete
 # for the CPUs. Spark saturates two CPUs, so it runs alone.
 e2e: SETUP = --tests $(if $(call selected,cluster smoke adopt package machines component pulumi),--pulumi) \
-  $(if $(call selected,cluster monitoring browser),--browser) \
+  $(if $(call selected,cluster monitoring browser),--browser) $(if $(call selected,package),--clients) \
   $(if $(unknown),$(error unknown suite "$(unknown)"; `make suites` lists the suites))
 e2e: ARCHS = $(if $(call selected,package),$(ALL_ARCHS),$(USED_ARCHS))
 e2e: setup prepare $(if $(call selected,smoke package spark),spark) ## run the end-to-end suites (SUITE=secured selects suites; SCENARIO=KRaft_Lifecycle selects scenarios)

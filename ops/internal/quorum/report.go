@@ -45,7 +45,7 @@ func describeRisk(out *strings.Builder, p *recovery.Plan, style table.Style) {
 		risk := "no surviving replica: all records will be lost"
 		switch {
 		case len(d.Surviving) > 0:
-			risk = "the surviving replicas " + cluster.IDs(d.Surviving) + " were not in the ISR: the latest records will be lost"
+			risk = "the surviving replicas " + cluster.IDs(d.Surviving) + " were not in the ISR: the latest records may be lost"
 		case len(d.CopyOn) > 0:
 			risk = "the only copies are on " + strings.Join(d.CopyOn, ", ")
 		}
