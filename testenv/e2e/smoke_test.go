@@ -93,7 +93,8 @@ func (s *smoke) restore(t *testing.T) {
 func (s *smoke) repairStoppedBroker(t *testing.T) {
 	on(t, s.next.machines[2], "systemctl stop weir-kafka.service")
 	s.next.alerts(t, s.next.name, 4*time.Minute, "BrokerDown")
-	wantAll(t, s.next.run(t, 0, "up", "--yes", "--no-verify").stdout, "weir-kafka.service")
+	wantAll(t, s.next.run(t, 0, "up", "--yes", "--no-verify").stdout, "1 changed")
+	on(t, s.next.machines[2], "systemctl is-active weir-kafka.service")
 }
 
 func (s *smoke) roll(t *testing.T) {
