@@ -3,6 +3,7 @@
 #
 # It selects the tests in files that use goroutines, timers or sleeps, and runs them once to measure them. Those that
 # take at most QUICK_SECONDS then run COUNT times, shuffled, while busy processes compete for the CPUs.
+# shellcheck disable=SC2317 # xargs calls the functions
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -38,14 +39,14 @@ measure() {
     sed "s|^|not repeated, slower than $QUICK_SECONDS s: $dir |" "$out/slow"
 }
 
-# repeat DIR runs the quick tests of a package COUNT times. Each run is a new process, because Go shuffles only once.
+# repeat DIR runs the quick tests of a package COUNT times. Go shuffles only once in a process, so there are ten.
 repeat() {
-    local out=$LOGS/$1 status=0 run
+    local out=$LOGS/$1 status=0 left count
     [ -s "$out/quick" ] || return 0
-    for ((run = 0; run < COUNT; run++)); do
-        run_tests "$1" "$out/quick" -test.shuffle on >>"$out/stress.log" 2>&1 || status=1
+    for ((left = COUNT, count = (COUNT + 9) / 10; left > 0; left -= count)); do
+        run_tests "$1" "$out/quick" -test.shuffle on -test.count $((count < left ? count : left)) >>"$out/stress.log" 2>&1 || status=1
     done
-    [ $status = 0 ] || report "$1" "$out/stress.log" || return 1
+    [ "$status" = 0 ] || report "$1" "$out/stress.log" || return 1
     echo "ok   $1 ($(wc -l <"$out/quick") tests, $SECONDS s)"
 }
 export -f run_tests report measure repeat
