@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -36,9 +37,11 @@ func (c sharedClient) GetOffset(topic string, partition int32, at int64) (int64,
 }
 
 func (c sharedClient) lostRace(err error, topic string, partition int32) bool {
-	if errors.Is(err, sarama.ErrLeaderNotAvailable) { // sarama forgets a broker on which a metadata request has failed
-		_, err := c.Leader(topic, partition)
-		return err == nil
+	// Sarama also reports a missing leader if it has forgotten that broker, after a failed metadata request. Calling Leader
+	// again could lose the same race, so check whether the cluster's metadata names a leader.
+	if errors.Is(err, sarama.ErrLeaderNotAvailable) {
+		withLeader, _ := c.WritablePartitions(topic)
+		return slices.Contains(withLeader, partition)
 	}
 	return errors.Is(err, sarama.ErrNotConnected) || errors.Is(err, net.ErrClosed)
 }

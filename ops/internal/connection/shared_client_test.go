@@ -1,11 +1,13 @@
 package connection
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -39,8 +41,12 @@ func TestClient_GetOffsetWhileAnotherGoroutineConnects(t *testing.T) {
 	c.Kafka.Port = int(other.Port())
 	c.Machines[0].Address, c.Machines[1].Address = "127.0.0.1", "127.0.0.1"
 	for range 20 {
-		s := open(t, c, Options{})
-		client, err := s.Client(t.Context())
+		ctx := withoutTimeouts(t)
+		s, err := Open(ctx, c, Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		client, err := s.Client(ctx)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -57,4 +63,31 @@ func TestClient_GetOffsetWhileAnotherGoroutineConnects(t *testing.T) {
 		wg.Wait()
 		_ = s.Close()
 	}
+}
+
+// forgetfulClient reports a missing leader for the first three requests, as sarama does if it has forgotten a broker.
+// Only partition 0 has a leader.
+type forgetfulClient struct {
+	sarama.Client
+	requests int
+}
+
+func (c *forgetfulClient) GetOffset(string, int32, int64) (int64, error) {
+	if c.requests++; c.requests <= 3 {
+		return -1, sarama.ErrLeaderNotAvailable
+	}
+	return 40, nil
+}
+
+func (*forgetfulClient) WritablePartitions(string) ([]int32, error) { return []int32{0}, nil }
+
+func TestClient_GetOffsetRetriesOnlyIfPartitionHasLeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for partition, want := range []error{nil, sarama.ErrLeaderNotAvailable} {
+			client := sharedClient{&forgetfulClient{}, t.Context()}
+			if _, err := client.GetOffset("orders", int32(partition), sarama.OffsetNewest); !errors.Is(err, want) {
+				t.Errorf("partition %d: got %v, want %v", partition, err, want)
+			}
+		}
+	})
 }
