@@ -6,6 +6,7 @@ SETUP  :=
 WRITE  ?=
 FUZZTIME ?= 1m
 COUNT  ?= 100
+PACKAGES ?=
 ROWS   ?=
 RESUME ?=
 SYSTEMS ?=
@@ -101,7 +102,7 @@ check: shellcheck ## run the linters: formatting, vet, staticcheck, ShellCheck a
 	@files=$$(gofmt -l .); test -z "$$files" || { echo "unformatted files; run gofmt -w on:" $$files >&2; exit 1; }
 	go vet -tags soak ./...
 	$(LINT) staticcheck -tags soak $$(go list ./... | grep -v '^weir/infra/weir') # infra/weir is generated
-	go build -C .ci/tools/lint -o ../../../bin/imports ./imports && bin/imports ./...
+	go build -C .ci/tools/lint -o ../../../bin/imports ./imports && GOFLAGS="$(GOFLAGS) -tags=soak" bin/imports ./...
 	cd .ci/tools/lint && go test -count 1 ./... # the test cache ignores changes outside that module
 	go test -C .ci/tools/package $(QUICK) ./sbom
 
@@ -131,8 +132,8 @@ race: setup ## run the unit tests of the concurrent packages with the race detec
 	CGO_ENABLED=1 $(TEST) -race -short -skip '$(IN_SUITES)' $(RACE)
 
 stress: SETUP := --tests
-stress: setup ## repeat the unit tests that use goroutines or timers while four busy processes compete for the CPUs (COUNT=100)
-	@COUNT=$(COUNT) .ci/tools/stress.sh
+stress: setup ## repeat the unit tests that use goroutines or timers while four busy processes compete for the CPUs (COUNT=100; PACKAGES=./jobs/... selects packages)
+	@COUNT=$(COUNT) .ci/tools/stress.sh $(PACKAGES)
 
 # The latest release, and the packages that must stay source compatible with it.
 RELEASED := 302d0d0ad4760894e8344441f7daed746f3b8bc6

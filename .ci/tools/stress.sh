@@ -28,7 +28,7 @@ report() {
 measure() {
     local dir=$1 out=$LOGS/$1 selected
     selected=$(cd "$dir" && grep -lE "$CONCURRENT" "${@:2}" | xargs -r sed -n 's/^func \(Test[^(]*\)(t \*testing\.T).*/\1/p' |
-        grep -vE '_With(Pulumi|Chromium|Kafka|Spark)$') || return 0
+        grep -vE '_With(Pulumi|Chromium|JVM)$') || return 0
     mkdir -p "$out" && echo "$selected" >"$out/selected"
     go test -c -vet=off -ldflags '-s -w' -o "$out/test" "./$dir" || return 1
     run_tests "$dir" "$out/selected" >"$out/first.log" 2>&1 || report "$dir" "$out/first.log" || return 1
