@@ -409,10 +409,8 @@ func (s *confluentCluster) wantAdopted(t *testing.T, then func(p project, stack 
 		wantAll(t, on(t, s.machines[0], "cat /etc/weir/kafka/secrets.properties; stat -c '%U %a' /etc/weir/kafka/secrets.properties"), adminPassword, "weir-kafka 400")
 	}
 
-	if thorough { // this restarts every server again
-		editStackFile(t, p, stack, func(_, k map[string]any) { k["config"].(map[string]any)["socket.request.max.bytes"] = 104857601 })
-		wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--yes").stdout, "is healthy")
-	}
+	editStackFile(t, p, stack, func(_, k map[string]any) { k["config"].(map[string]any)["socket.request.max.bytes"] = 104857601 })
+	wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--yes").stdout, "is healthy")
 
 	if s.mechanism == "SCRAM-SHA-512" {
 		wantAll(t, p.mustOps(t, 2, "user", "delete", "admin", "--stack", stack, "--yes").stderr, "cannot delete user admin: the brokers and ops authenticate as this user")

@@ -10,6 +10,34 @@ import (
 	"weir/testenv"
 )
 
+// An adopted override can be changed, and the original installation still works after ops down.
+func TestAdopt_ThenChangeOverrideAndRollBack_Soak(t *testing.T) {
+	h := existingCluster{different: "bare-22"}.create(t, kafkaTree(t), 21, 22, 23)
+	h.seedTopic(t, "kept", keptMessages)
+	h.requireSudoPassword(t)
+	before := h.identity(t)
+	l := startLoad(t, "meanwhile", h.brokers)
+	p := newTestProject(t)
+	p.pulumi(t, "", "stack", "init", "--no-select", adoptStack)
+	p.secrets(t, adoptStack, map[string]string{"sudoPassword": usersPassword})
+	p.mustOps(t, 0, slices.Concat([]string{"adopt", adoptStack, "--yes"}, h.flags(t))...)
+
+	editStackFile(t, p, adoptStack, func(_, k map[string]any) { k["overrides"].([]any)[0].(map[string]any)["heap"] = "300m" })
+	wantOnlyRestarted(t, p, adoptStack, h.machines, h.different)
+	l.finish(t)
+	h.wantMessages(t, "kept", keptMessages)
+
+	p.mustOps(t, 0, "down", "--stack", adoptStack, "--yes")
+	h.each(func(i int, m testenv.Machine) { h.start(t, i, m) })
+	eventuallyWithin(t, 2*settleTimeout, "the original servers serve all records again", func() bool {
+		found, _, err := (&load{topic: "kept", brokers: h.brokers, config: loadConfig()}).read(t.Context())
+		return err == nil && len(found) == keptMessages
+	})
+	if after := h.identity(t); after != before {
+		t.Errorf("ids were changed:\n%s", difference(before, after))
+	}
+}
+
 func TestAdopt_ThenMigrateUpgradeAndReplaceMachine_Soak(t *testing.T) {
 	h, replacement := existingCluster{}.create(t, kafkaTree(t), 21, 22, 23), tempMachine(t, 24)
 	h.seedTopic(t, "kept", keptMessages)

@@ -28,8 +28,31 @@ END
 }
 `
 
-func init() {
-	adoptCases = append(adoptCases, adoptCase{
+func TestAdopt_OtherManualInstallations_Soak(t *testing.T) { runAdoptCases(t, otherAdoptCases) }
+
+// otherAdoptCases lists the installations that the adopt suite has no time for.
+var otherAdoptCases = []adoptCase{
+	{
+		name:     "supervisord with another program",
+		settings: "broker.id=3\nlog.dirs=/srv/kafka/logs\n",
+		script: `apt-get install -qq -y supervisor >/dev/null 2>&1 || { apt-get update -qq && apt-get install -qq -y supervisor >/dev/null; }
+cat >/etc/supervisor/conf.d/kafka.conf <<END
+[program:kafka]
+command=/opt/kafka/bin/kafka-server-start.sh /opt/kafka/config/server.properties
+environment=KAFKA_HEAP_OPTS="$KAFKA_HEAP_OPTS",KAFKA_JVM_PERFORMANCE_OPTS="$KAFKA_JVM_PERFORMANCE_OPTS"
+user=kafka
+autorestart=true
+[program:shop]
+command=/usr/bin/sleep infinity
+END
+by_hand zookeeper zookeeper
+systemctl restart supervisor
+`,
+		wantOutput: []string{"prevent supervisord from restarting it"},
+		after:      "supervisorctl status | awk '{ print $1, $2 }'; systemctl restart supervisor; timeout 60 sh -c 'until supervisorctl status shop | grep -q RUNNING; do sleep 1; done'; supervisorctl status | awk '{ print $1, $2 }'",
+		wantAfter:  "kafka STOPPED\nshop RUNNING\nkafka STOPPED\nshop RUNNING\n",
+	},
+	{
 		name:     "tutorial units and a generated broker ID",
 		settings: "log.dirs=/srv/kafka/logs\n",
 		script: tutorialUnit + `unit zookeeper zookeeper network.target
@@ -40,7 +63,8 @@ systemctl enable --quiet --now zookeeper kafka
 		wantOutput: []string{"stop and disable kafka.service"},
 		after:      "grep -E '^broker.id' /etc/weir/kafka/server.properties; systemctl is-enabled kafka zookeeper || true",
 		wantAfter:  "broker.id=1001\nbroker.id.generation.enable=false\ndisabled\ndisabled\n",
-	}, adoptCase{
+	},
+	{
 		name:     "runit",
 		settings: "broker.id=3\nlog.dirs=/srv/kafka/logs,\n",
 		script: `apt-get install -qq -y runit runit-systemd >/dev/null 2>&1 || { apt-get update -qq && apt-get install -qq -y runit runit-systemd >/dev/null; }
@@ -59,7 +83,8 @@ systemctl restart runit
 		wantOutput: []string{"prevent runit from restarting it"},
 		after:      "sv status /etc/sv/kafka /etc/sv/shop | cut -d: -f1; ls /etc/sv/kafka/down",
 		wantAfter:  "down\nrun\n/etc/sv/kafka/down\n",
-	}, adoptCase{
+	},
+	{
 		name: "ineffective settings, a chroot after each host, and Debian hostnames", hosts: "kafka1",
 		settings: `broker.id=1
 log.dirs=/kafka-logs
@@ -83,7 +108,8 @@ by_hand kafka server
 		wantOutput: []string{"settings that have no effect are omitted (sasl.enabled.mechanisms, ssl.client.auth, ssl.endpoint.identification.algorithm, super.users)"},
 		after:      "ps -C java -o args= | grep -c -- -Duser.timezone=Europe/Berlin; grep zookeeper.connect= /etc/weir/kafka/server.properties",
 		wantAfter:  "2\nzookeeper.connect=ADDRESS:2181/kafka,ADDRESS:2181/kafka\n",
-	}, adoptCase{
+	},
+	{
 		name:     "Confluent's package",
 		settings: "broker.id=1\nlog.dirs=/srv/kafka/logs\nconfluent.support.metrics.enable=true\n",
 		script: `mv /opt/kafka/libs/kafka_2.13-` + kafka.DefaultVersion + `.jar /opt/kafka/libs/kafka_2.13-7.9.2-ccs.jar
@@ -92,7 +118,8 @@ by_hand kafka server
 `,
 		wantOutput: []string{"Confluent Platform 7.9.2 (Kafka 3.9)"},
 		then:       repairsCrashLoopingBroker,
-	}, adoptCase{
+	},
+	{
 		name: "unit that also runs another process", kraft: true,
 		settings: "log.dirs=/srv/kafka/logs\n",
 		script: format + `cat >/opt/start-all.sh <<'END'
@@ -108,7 +135,7 @@ systemctl daemon-reload
 systemctl start all
 `,
 		refused: []string{"stopping all.service would also stop sleep (", "run the server in a dedicated systemd unit"},
-	})
+	},
 }
 
 // repairsCrashLoopingBroker gives the only broker a setting that crashes it a few seconds after each start,

@@ -34,8 +34,6 @@ type adoptCase struct {
 	then func(t *testing.T, p project, stack string, h existingCluster)
 	// fails is true if the new server is expected to fail to start, so that the old one is restarted.
 	fails bool
-	// long is true if only the soak tests run the case.
-	long bool
 }
 
 // singleBrokerSettings are settings for a single-broker cluster, as in Kafka's sample configuration.
@@ -74,28 +72,8 @@ const format = "su kafka -c '/opt/kafka/bin/kafka-storage.sh format --standalone
 // kraftID is the cluster ID used to format unmanaged KRaft clusters.
 const kraftID = "iInmDtGlRV287r7LFor6mg"
 
-// adoptCases lists the installations that the adopt suite covers. `make soak` adds more.
+// adoptCases lists the installations that the adopt suite covers.
 var adoptCases = []adoptCase{
-	{
-		name: "supervisord with another program", long: true,
-		settings: "broker.id=3\nlog.dirs=/srv/kafka/logs\n",
-		script: `apt-get install -qq -y supervisor >/dev/null 2>&1 || { apt-get update -qq && apt-get install -qq -y supervisor >/dev/null; }
-cat >/etc/supervisor/conf.d/kafka.conf <<END
-[program:kafka]
-command=/opt/kafka/bin/kafka-server-start.sh /opt/kafka/config/server.properties
-environment=KAFKA_HEAP_OPTS="$KAFKA_HEAP_OPTS",KAFKA_JVM_PERFORMANCE_OPTS="$KAFKA_JVM_PERFORMANCE_OPTS"
-user=kafka
-autorestart=true
-[program:shop]
-command=/usr/bin/sleep infinity
-END
-by_hand zookeeper zookeeper
-systemctl restart supervisor
-`,
-		wantOutput: []string{"prevent supervisord from restarting it"},
-		after:      "supervisorctl status | awk '{ print $1, $2 }'; systemctl restart supervisor; timeout 60 sh -c 'until supervisorctl status shop | grep -q RUNNING; do sleep 1; done'; supervisorctl status | awk '{ print $1, $2 }'",
-		wantAfter:  "kafka STOPPED\nshop RUNNING\nkafka STOPPED\nshop RUNNING\n",
-	},
 	{
 		name: "background process started by cloud-init", kraft: true,
 		settings: "log.dirs=/data\n",
@@ -140,20 +118,19 @@ chmod +x /usr/local/bin/java
 	},
 }
 
-// firstAdoptMachine is the machine number of the first entry in adoptCases.
+// firstAdoptMachine is the machine number of the first case.
 const firstAdoptMachine = 31
 
-func testAdopt_TypicalManualInstallations(t *testing.T) {
+func testAdopt_TypicalManualInstallations(t *testing.T) { runAdoptCases(t, adoptCases) }
+
+func runAdoptCases(t *testing.T, cases []adoptCase) {
 	tree := map[bool]release.Pack{false: kafkaTree(t)}
 	newest, err := kafka.Release(kafka.Newest)
 	if err != nil {
 		t.Fatal(err)
 	}
 	tree[true] = packRelease(t, newest)
-	for i, s := range adoptCases {
-		if s.long && !thorough {
-			continue
-		}
+	for i, s := range cases {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
 			s.run(t, tree[s.kraft], firstAdoptMachine+i)

@@ -312,28 +312,10 @@ func testAdopt_PreservesDataAndIDs(t *testing.T) {
 	h.wantAdopted(t)
 	h.wantOneServerAtATime(t)
 	wantLogLevelsApplied(t, p, adoptStack, h.machines, "0")
-	if thorough {
-		editStackFile(t, p, adoptStack, func(_, k map[string]any) { k["overrides"].([]any)[0].(map[string]any)["heap"] = "300m" })
-		wantOnlyRestarted(t, p, adoptStack, h.machines, h.different)
-	}
 
-	if !thorough { // the migration restarts every server twice more
-		migrateToKRaft(t, p)
-	}
+	migrateToKRaft(t, p)
 	l.finish(t)
 	h.wantMessages(t, "kept", keptMessages)
-	if !thorough {
-		return
-	}
-	p.mustOps(t, 0, "down", "--stack", adoptStack, "--yes")
-	h.each(func(i int, m testenv.Machine) { h.start(t, i, m) })
-	eventuallyWithin(t, 2*settleTimeout, "the cluster serves again as it did before it was taken over", func() bool {
-		found, _, err := (&load{topic: "kept", brokers: h.brokers, config: loadConfig()}).read(t.Context())
-		return err == nil && len(found) == keptMessages
-	})
-	if after := h.identity(t); after != before {
-		t.Errorf("ids were changed:\n%s", difference(before, after))
-	}
 }
 
 // wantOneServerAtATime checks that a broker whose unit requires the ZooKeeper unit kept running while ZooKeeper

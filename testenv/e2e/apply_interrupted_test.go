@@ -102,7 +102,12 @@ func transitions(t *testing.T) []transition {
 
 // A run may stop after any number of steps. The next run must reach the same state as an uninterrupted one,
 // with no leftovers.
-func testApply_RecoversWhenCutOffAfterAnyStep(t *testing.T) {
+func testApply_RecoversWhenCutOffAfterAnyStep(t *testing.T) { cutOffAfterSteps(t, isSampledStep) }
+
+// isSampledStep reports whether the suite cuts off a run after this many steps. A soak test covers the other counts.
+func isSampledStep(done int) bool { return done%4 == 1 }
+
+func cutOffAfterSteps(t *testing.T, selected func(done int) bool) {
 	for _, g := range transitions(t) {
 		t.Run(g.name, func(t *testing.T) {
 			steps := len(g.begin(t).Steps)
@@ -110,7 +115,7 @@ func testApply_RecoversWhenCutOffAfterAnyStep(t *testing.T) {
 				t.Fatalf("the plan has only %d steps: that proves little", steps)
 			}
 			for done := range steps {
-				if !thorough && done%4 != 1 {
+				if !selected(done) {
 					continue
 				}
 				cut := g.begin(t)
@@ -180,17 +185,20 @@ func (p machineConn) scriptOf(t *testing.T, plan provision.Plan, phase provision
 
 // A script can also die in the middle of a step, for example between writing a file and renaming it, or between
 // writing a release's file list and renaming its directory.
-func testApply_RecoversWhenScriptDiesWithinStep(t *testing.T) {
-	died, all := 0, transitions(t)
-	if !thorough {
-		all = all[1:] // the update covers every kind of step in the installation
-	}
-	for _, g := range all {
+func testApply_RecoversWhenScriptDiesWithinStep(t *testing.T) { dieWithinSteps(t, isSampledLine) }
+
+// isSampledLine reports whether the suite kills a script before line. It uses only the update, which has every kind of
+// step in the installation. A soak test covers the other lines.
+func isSampledLine(g transition, line string) bool { return g.was != nil && isCriticalLine(line) }
+
+func dieWithinSteps(t *testing.T, selected func(g transition, line string) bool) {
+	died := 0
+	for _, g := range transitions(t) {
 		for _, phase := range []provision.Phase{provision.Stage, provision.Switch} {
 			script := g.p.scriptOf(t, g.begin(t), phase)
 			lines := crashPoints(script)
 			for line := range strings.Count(script, "\n") {
-				if text, may := lines[line]; may && (thorough || isCriticalLine(text)) {
+				if text, may := lines[line]; may && selected(g, text) {
 					died += g.die(t, phase, line, text)
 				}
 			}

@@ -26,9 +26,6 @@ func testCalculator_NothingIsLostOrCountedTwiceUnderFaults(t *testing.T) {
 	x.produce()
 	x.awaitRecords(20_000)
 	x.killAndRestart(0)
-	for i := 0; thorough && i < 2; i++ {
-		x.killAndRestart(0)
-	}
 	x.awaitRecords(5_000)
 	if limited {
 		x.fullDisk(dir)

@@ -1,16 +1,12 @@
 package e2e
 
 import (
-	"fmt"
 	"strings"
 	"testing"
-	"time"
-
-	"weir/testenv"
 )
 
 // errata uses the article's software versions to demonstrate which of its instructions do not work as printed.
-// docs/demo.md lists them.
+// docs/demo.md lists them. TestArticle_SlowOperations_Soak covers the one that takes several elections.
 func (f articleCluster) errata(t *testing.T) {
 	m := f.machines[0]
 	bin := tools
@@ -50,10 +46,6 @@ kill "$pid"; wait; rm -rf /tmp/shipped*`)
 		}
 	})
 
-	if thorough { // slow, because it takes several elections
-		t.Run("server.2 with the address of server.3: member 2 never leads", f.testDuplicateAddress)
-	}
-
 	t.Run("--partition is accepted by 0.8.2.1", func(t *testing.T) {
 		out := on(t, m, java+bin+"kafka-topics.sh --create --zookeeper "+m.Address+":2181 --replication-factor 3 --partition 3 --topic abbreviated 2>&1")
 		wantAll(t, out, `Created topic "abbreviated"`)
@@ -77,42 +69,4 @@ kill "$pid"; wait; rm -rf /tmp/shipped*`)
 			"END\ntimeout 30 "+bin+"zookeeper-server-start.sh /tmp/beside.properties 2>&1 && exit 1 || true; rm -rf /tmp/beside*")
 		wantAll(t, out, "myid file is missing")
 	})
-}
-
-// testDuplicateAddress runs a second ensemble with the article's misprint, which gives member 2 the address of
-// member 3. Member 2 cannot bind to that address, so no member can follow it and it can never be the leader.
-// Whether it joins as a follower, and whether members 1 and 2 keep serving without member 3, depends on the
-// outcome of the election and is not checked.
-func (f articleCluster) testDuplicateAddress(t *testing.T) {
-	file := f.addresses("tickTime=2000\ndataDir=/tmp/two\nclientPort=2191\ninitLimit=5\nsyncLimit=2\n" +
-		"server.1=192.168.1.1:2898:3898\nserver.2=192.168.1.3:2898:3898\nserver.3=192.168.1.3:2898:3898\n")
-	f.each(func(i int, m testenv.Machine) {
-		on(t, m, fmt.Sprintf("mkdir -p /tmp/two; echo %d >/tmp/two/myid\ncat >/tmp/two.properties <<'END'\n%sEND\n", i+1, file)+
-			"export KAFKA_HEAP_OPTS=-Xmx128m KAFKA_JVM_PERFORMANCE_OPTS='"+quickJVM+"'\n"+
-			"setsid nohup timeout 180 "+tools+"zookeeper-server-start.sh /tmp/two.properties >/tmp/two.log 2>&1 </dev/null &")
-	})
-	t.Cleanup(func() {
-		for _, m := range f.machines {
-			if out, err := m.Exec(cleanupContext(t), "sh", "-c", "pkill -9 -f '[t]wo.properties'; rm -rf /tmp/two*"); err != nil {
-				t.Errorf("on %s: %v\n%s", m.Name, err, out)
-			}
-		}
-	})
-	mode := func(i int) string {
-		output := on(t, f.machines[i], `timeout 5 bash -c 'exec 3<>/dev/tcp/127.0.0.1/2191 && echo srvr >&3 && cat <&3' 2>&1 || true`)
-		_, after, _ := strings.Cut(output, "Mode: ")
-		word, _, _ := strings.Cut(after, "\n")
-		return word
-	}
-	eventually(t, "members 1 and 3 serve", func() bool { return mode(0) != "" && mode(2) != "" })
-	wantAll(t, on(t, f.machines[1], "grep -h 'Cannot assign requested address' /tmp/two.log | head -n 1"), "Cannot assign requested address")
-	on(t, f.machines[2], "pkill -9 -f '[t]wo.properties'")
-	for range 5 { // a healthy ensemble elects a leader within one iteration
-		time.Sleep(2 * time.Second)
-		first, second := mode(0), mode(1)
-		t.Logf("without member 3, members 1 and 2 are: %q, %q", first, second)
-		if second == "leader" {
-			t.Error("member 2 leads: then the misprint does no harm")
-		}
-	}
 }

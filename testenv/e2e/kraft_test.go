@@ -29,13 +29,6 @@ const kraftConfig = `config:
       - {name: popularity, kind: popularity, machine: kraft-2, topic: user-behavior-topic}
 `
 
-// loseElection records that a node voted for itself in the current epoch. Kafka does not start such a node once it has left
-// the quorum. Nodes read the file only at startup.
-const loseElection = `cd /var/lib/weir/kafka
-id=$(sed -n 's/^node.id=//p' meta.properties) directory=$(sed -n 's/^directory.id=//p' meta.properties)
-sed -i -E 's/"votedId":[^,]*,"votedDirectoryId":"[^"]*"/"votedId":'$id',"votedDirectoryId":"'$directory'"/' __cluster_metadata-0/quorum-state
-grep -F -e "$directory" __cluster_metadata-0/quorum-state`
-
 // kraft is the project and machines of kraftStack.
 type kraft struct {
 	project
@@ -98,7 +91,7 @@ func (k kraft) formatted(ctx context.Context) bool {
 }
 
 // This test covers the lifecycle of a KRaft cluster under load: an interrupted install, config changes, the
-// loss of a machine and role changes.
+// loss of a machine, a new disk and a plugin.
 func testKRaft_Lifecycle(t *testing.T) {
 	k := newKraft(t, "4.4.0, tls: {}")
 	step(t, "interrupted install", func(t *testing.T) {
@@ -144,22 +137,6 @@ func testKRaft_Lifecycle(t *testing.T) {
 	})
 
 	const settings = "min.insync.replicas: 1, queued.max.requests: 400, "
-	if thorough { // this restarts every broker at least twice
-		step(t, "dedicated controllers and back", func(t *testing.T) {
-			// The controllers take over the brokers' port and hand it back. TestRoles_GrowSwitchAndShrink_Soak covers the rest.
-			k.declare(t, "4.4.0, tls: {}, controllers: {kraft-1: 3001, kraft-2: 3002, kraft-3: 3003}", settings)
-			for _, m := range k.machines {
-				on(t, m, loseElection)
-			}
-			wantAll(t, k.mustOps(t, 0, "preview", "--stack", kraftStack).all(), "replace the old controller with the new one")
-			k.up(t, "--no-verify")
-			wantAll(t, k.mustOps(t, 0, "status", "--stack", kraftStack).stdout, "3001", "3002", "3003")
-			k.declare(t, "4.4.0, tls: {}", settings)
-			wantAll(t, k.up(t), "cluster "+kraftStack+" is healthy")
-			l.logPause(t)
-		})
-	}
-
 	const twoDisks = "4.4.0, tls: {}, dataDirs: [/var/lib/weir/kafka, /var/lib/weir/second]"
 	step(t, "new log directory", func(t *testing.T) {
 		// Kafka does not start with an unformatted log directory, so a new disk must be formatted first. The same
@@ -189,26 +166,12 @@ func testKRaft_Lifecycle(t *testing.T) {
 		wantAll(t, k.mustOps(t, 0, "config", "get", "broker", "0", broker.DiskRate, "--stack", kraftStack).stdout, "default")
 	})
 
-	const twoVoters = ", voters: [kraft-1, kraft-2]"
-	if thorough { // the suite procedures has a role change too
-		step(t, "voter becomes a broker only", func(t *testing.T) {
-			k.declare(t, twoDisks+twoVoters+", plugins: ["+quotaPlugin+"]", settings, quotaSettings(k.brokers[0]))
-			on(t, k.machines[2], loseElection)
-			wantOnlyRestarted(t, k.project, kraftStack, k.machines, "kraft-3")
-			t.Log(k.mustOps(t, 0, "runs", "show", "last", "--stack", kraftStack).stdout)
-			wantAll(t, on(t, k.machines[2], "cat /etc/weir/kafka/server.properties"), "\nprocess.roles=broker\n")
-			wantNone(t, k.mustOps(t, 0, "status", "--stack", kraftStack).stdout, "unfinished change")
-		})
-	}
 	l.finish(t)
 
 	step(t, "plugin", func(t *testing.T) { wantThrottled(t, k.brokers, "throttled", true) })
-	if !thorough {
-		return
-	}
 
 	step(t, "plugin that is still in use", func(t *testing.T) {
-		k.declare(t, twoDisks+twoVoters, settings, quotaSettings(k.brokers[0]))
+		k.declare(t, twoDisks, settings, quotaSettings(k.brokers[0]))
 		k.wantRefused(t, kraftStack, "client.quota.callback.class: class "+quotaCallback+" was not found")
 	})
 }

@@ -199,9 +199,14 @@ func (l *floodTopic) compareAndCount(p *producerProcess, seed uint64, run string
 }
 
 func testProducer_ExactlyOnceAcrossBrokerKillsAndLeaderChanges(t *testing.T) {
+	produceAcrossBrokerKills(t, "weir-2")
+}
+
+// produceAcrossBrokerKills kills the brokers on the given machines in turn, and moves the leaders after each kill.
+func produceAcrossBrokerKills(t *testing.T, victims ...string) {
 	l := newFloodTopic(t, "flood-faults")
 	p := l.start("--seed", "11")
-	for _, victim := range []string{"weir-2", "weir-3"}[:victims] {
+	for _, victim := range victims {
 		l.awaitRecords(50_000)
 		pid := mainPID(t, victim, "weir-kafka.service")
 		inside(t, victim, "kill", "-KILL", pid)

@@ -12,7 +12,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -74,24 +73,16 @@ func testRelease_InstalledFromAnArchiveOnlyIfValid(t *testing.T) {
 	}
 	wantUnchanged(t, m, before)
 
-	for _, c := range []struct {
-		name, release, notice string
-		long                  bool
-	}{
-		{"from a file", fmt.Sprintf("release: {archive: %s, sha256: %s}", local, fileSum(t, local)), "from a file", true},
-		{"from the web", web.named("good", sum), "from the web", false},
-	} {
-		if c.long && !thorough {
-			continue // local and downloaded archives are unpacked by the same code
-		}
-		t.Run(c.name, func(t *testing.T) {
-			p.writeRelease(t, m, c.release)
-			p.mustOps(t, 0, "up", "--stack", "sources", "--no-verify") // the gates still check the broker
-			const current = "/opt/weir/kafka/current/"
-			wantAll(t, on(t, m, "systemctl is-active weir-kafka; cat "+current+"NOTICE; "+current+"bin/kafka-topics.sh --version"),
-				"active\n", c.notice, "3.9.2")
-		})
-	}
+	t.Run("from the web", func(t *testing.T) { p.wantReleaseInstalled(t, m, web.named("good", sum), "from the web") })
+}
+
+// wantReleaseInstalled installs a release from an archive that has the given NOTICE, and checks that the broker runs it.
+func (p project) wantReleaseInstalled(t *testing.T, m testenv.Machine, release, notice string) {
+	t.Helper()
+	p.writeRelease(t, m, release)
+	p.mustOps(t, 0, "up", "--stack", "sources", "--no-verify") // the gates still check the broker
+	const current = "/opt/weir/kafka/current/"
+	wantAll(t, on(t, m, "systemctl is-active weir-kafka; cat "+current+"NOTICE; "+current+"bin/kafka-topics.sh --version"), "active\n", notice, "3.9.2")
 }
 
 // archiveServer is an HTTPS server for release archives. Programs started by the test trust its certificate.
@@ -133,15 +124,6 @@ func (a archiveServer) add(name string, data []byte) string {
 // named returns the stack file setting that selects a file on this server with the given checksum.
 func (a archiveServer) named(name, sum string) string {
 	return fmt.Sprintf("release: {archive: %s/%s, sha256: %s}", a.URL, name, sum)
-}
-
-func fileSum(t *testing.T, path string) string {
-	t.Helper()
-	data, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return archiveServer{files: map[string][]byte{}}.add("", data)
 }
 
 // archive returns a Kafka distribution with Apache's layout: the same jars as weir's release, but different

@@ -1,15 +1,12 @@
 package e2e
 
 import (
-	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"weir/provision/broker"
 )
 
 // testCommands checks that ops commands, and Kafka's tools on a machine, work against a secured cluster without
@@ -78,26 +75,4 @@ func (c securedCluster) wantNoKeyLeaks(t *testing.T) {
 	for whose, key := range keys {
 		on(t, c.machines[0], "! journalctl --no-pager | grep -qF '"+key+"' && ! ps -ewwo args | grep -v grep | grep -qF '"+key+"' # "+whose)
 	}
-}
-
-// testRecover recovers the stack from its machines after the stack file, state and keys have been lost. The
-// machines have no copy of the CA key, as if an earlier version of weir had set them up. Existing client
-// credentials must keep working.
-func (c securedCluster) testRecover(t *testing.T, client broker.Login, balancerPort int) {
-	t.Helper()
-	for _, m := range c.machines {
-		on(t, m, "rm /etc/weir/kafka/authority-*.key")
-	}
-	p := newTestProject(t)
-	p.mustOps(t, 0, append([]string{"recover", "anew"}, authorizeNewKey(t, c.machines)...)...)
-	text, err := os.ReadFile(filepath.Join(p.dir, "Pulumi.anew.yaml"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	wantAll(t, string(text), "name: "+securedStack+"\n", "jwksUrl:", fmt.Sprintf("{%d+id}", balancerPort), "- {name: orders, partitions: 3}", tillWithCertificate)
-	wantAll(t, p.mustOps(t, 0, "up", "--stack", "anew", "--yes", "--no-verify").all(), "the private key of the cluster's CA is missing", "starts a CA rotation")
-	wantAll(t, p.mustOps(t, 0, "verify", "--stack", "anew", "--only", "access").stdout, "unauthenticated connections rejected")
-	wantAll(t, p.mustOps(t, 0, "user", "certificates", "--stack", "anew").stdout, "till ", "valid until the old CA is dropped")
-	c.connect(t, client).AssertShopPermissions(t)
-	c.wantAccessControl(t, "managed from another computer")
 }

@@ -256,7 +256,4 @@ func testSecuredCluster_EnforcesAccessControl(t *testing.T) {
 		c.wantAccessControl(t, "after a reboot and an up")
 		external.wantSavedKeysUsed(t)
 	})
-	if thorough { // the suite cluster covers the recovery of a stack file without security
-		step(t, "recover", func(t *testing.T) { c.testRecover(t, seller, external.firstPort) })
-	}
 }

@@ -30,8 +30,6 @@ type refusal struct {
 	wantErr []string
 	// check is the preflight check that should fail for the second machine. The default is "ssh".
 	check string
-	// long cases run only in the soak tests, because they wait for a timeout or nearly duplicate another case.
-	long bool
 }
 
 // Fragments of a valid config.
@@ -57,19 +55,9 @@ const setPasswords = "chpasswd --crypt-method SHA512 --sha-rounds 1000"
 
 var refusals = []refusal{
 	{
-		name: "unreachable machine", long: true,
-		second:  "{name: bare-2, address: {{.nobody}}, hostKey: {{.second.HostKey}}}",
-		wantErr: []string{"machine bare-2 ({{.nobody}}:22)", "unreachable", "check that the machine is up"},
-	},
-	{
 		name:    "host key mismatch",
 		second:  "{name: bare-2, address: {{.second.Address}}, hostKey: {{.first.HostKey}}}",
 		wantErr: []string{"machine bare-2 ({{.second.Address}}:22)", "host key mismatch: got ", "expected ", "ssh-keyscan"},
-	},
-	{
-		name: "host missing from known_hosts", long: true,
-		ssh: "{privateKeyFile: {{.second.PrivateKeyFile}}, knownHosts: {{.empty}}}", second: "{name: bare-2, address: {{.second.Address}}}",
-		wantErr: []string{"machine bare-2", "unknown host key", "{{.empty}}", "ssh-keyscan"},
 	},
 	{
 		name:    "unauthorized private key",
@@ -77,36 +65,9 @@ var refusals = []refusal{
 		wantErr: []string{"machine bare-1", "machine bare-2", "authentication failed for user root", "tried publickey", "authorized_keys"},
 	},
 	{
-		name: "wrong SSH password", long: true, ssh: "{}",
-		second:  "{name: bare-2, address: {{.second.Address}}, hostKey: {{.second.HostKey}}, user: anna}",
-		secrets: map[string]string{"sshPassword": "wrong-password-of-anna"},
-		wantErr: []string{"machine bare-2", "authentication failed for user anna", "password", "check the user name and password"},
-	},
-	{
-		name: "user not in sudoers", long: true,
-		second:  "{name: bare-2, address: {{.second.Address}}, hostKey: {{.second.HostKey}}, user: bert}",
-		secrets: map[string]string{"sudoPassword": usersPassword},
-		wantErr: []string{"machine bare-2", "user bert cannot become root", "the user is not allowed to use sudo", "sudo group"},
-	},
-	{
 		name:    "missing sudo password",
 		second:  "{name: bare-2, address: {{.second.Address}}, hostKey: {{.second.HostKey}}, user: anna}",
 		wantErr: []string{"machine bare-2", "user anna cannot become root", "sudo requires a password", "ops secret set --stack refused sudoPassword"},
-	},
-	{
-		name: "wrong sudo password", long: true,
-		second:  "{name: bare-2, address: {{.second.Address}}, hostKey: {{.second.HostKey}}, user: anna}",
-		secrets: map[string]string{"sudoPassword": "wrong-password-of-anna"},
-		wantErr: []string{"machine bare-2", "user anna cannot become root", "sudo rejected the password", "ops secret set --stack refused sudoPassword"},
-	},
-	{
-		name: "sudo not installed", long: true,
-		second: "{name: bare-2, address: {{.second.Address}}, hostKey: {{.second.HostKey}}, user: anna}",
-		arrange: func(t *testing.T, _, second testenv.Machine) {
-			undo(t, second, "mv /usr/bin/sudo.away /usr/bin/sudo")
-			on(t, second, "mv /usr/bin/sudo /usr/bin/sudo.away")
-		},
-		wantErr: []string{"machine bare-2", "user anna cannot become root", "sudo is not installed", "install sudo"},
 	},
 	{
 		name:    "no Java and no package repository",
@@ -149,6 +110,10 @@ var refusals = []refusal{
 
 func testUp_RejectsMachinesThatAreNotFit(t *testing.T) {
 	t.Parallel() // this test uses dedicated machines
+	wantRefusals(t, refusals)
+}
+
+func wantRefusals(t *testing.T, cases []refusal) {
 	machines := bareMachines(t, 1, 2)
 	first, second := machines[0], machines[1]
 	newUsers(t, second)
@@ -159,10 +124,7 @@ func testUp_RejectsMachinesThatAreNotFit(t *testing.T) {
 	// All cases can share one stack, because a rejected run adds nothing to its state.
 	p := newTestProject(t)
 	p.pulumi(t, "", "stack", "init", "--no-select", "refused")
-	for _, c := range refusals {
-		if c.long && !thorough {
-			continue
-		}
+	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			c.write(t, p, values)
 			if c.arrange != nil {
