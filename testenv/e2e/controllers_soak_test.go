@@ -28,7 +28,7 @@ const dedicatedConfig = `config:
       mode: kraft
       version: 4.4.0
       heap: 384m
-      jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"
+      jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=/var/cache/weir/kafka-4.4.0.jsa"
       brokers: {apart-1: 1, apart-2: 2, apart-3: 3}
       controllers: {CONTROLLERS}
 `

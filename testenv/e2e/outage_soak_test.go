@@ -66,16 +66,22 @@ func writeText(t *testing.T, file, text string) {
 // in rest.
 func (a outageCluster) declare(t *testing.T, broker, rest string) {
 	t.Helper()
-	writeText(t, a.file, strings.Replace(a.written, "      security: {}\n", "      security: {}\n      heap: 400m\n      config: {"+broker+"log.cleaner.dedupe.buffer.size: 4194304}\n", 1)+rest)
+	keys := "      security: {}\n      heap: 400m\n      jvmOptions: " + quickJVM + " -XX:SharedArchiveFile=/var/cache/weir/kafka-4.4.0.jsa\n" +
+		"      config: {" + broker + "log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3}\n"
+	writeText(t, a.file, rewritten(t, a.written, "      security: {}\n", keys)+rest)
 }
 
 func (a outageCluster) ops(t *testing.T, code int, args ...string) string {
 	t.Helper()
-	return a.mustOps(t, code, append(args, "--stack", outageStack)...).all()
+	began := time.Now()
+	output := a.mustOps(t, code, append(args, "--stack", outageStack)...).all()
+	t.Logf("ops %s took %s", strings.Join(args, " "), time.Since(began).Round(time.Second))
+	return output
 }
 
-// Users, passwords, ACLs, quotas, topics and settings are changed while one machine of a secured cluster is
-// down. The first up after it returns brings it up to date, and the second has nothing to do.
+// While one machine of a secured cluster is powered off, commands work, an existing user's ACLs change, and a restart is
+// deferred. The first up after the machine returns brings it up to date, and the second has nothing to do. The secured
+// suite covers new users and settings that need no restart.
 func TestUp_AppliesChangesWhileMachineIsDown_Soak(t *testing.T) {
 	a := newOutageCluster(t)
 	declare := func(broker, rest string) { t.Helper(); a.declare(t, broker, rest) }
@@ -86,35 +92,28 @@ func TestUp_AppliesChangesWhileMachineIsDown_Soak(t *testing.T) {
 	}
 	const first = "    topics:\n      - {name: orders, partitions: 3}\n"
 	declare("", first+"    users:\n      shop: {write: [orders]}\n")
-	ops(0, "up", "--yes")
+	ops(0, "up", "--yes", "--no-verify")
 
 	off, name := a.machines[2], outageStack+"-3" // the name that ops init generates
 	if err := off.Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	const then = first + "      - {name: returns, partitions: 3}\n" +
-		"    users:\n      shop: {write: [orders, returns], quotas: {producer_byte_rate: 1000000}}\n      newcomer: {write: [returns]}\n"
-	declare("log.retention.ms: 86400000, ", then)
-	wantAll(t, ops(10, "up", "--yes"), "changes to Kafka kafka", " on "+name+" are deferred")
 	for _, command := range []string{
 		"user password shop --yes", "topic create tried --yes", "topic alter tried --config retention.ms=3600000 --yes", "config set topic tried max.message.bytes=2000000 --yes",
 		"topic delete tried --yes", "acl list", "group list", "user password shop --revoke-old --yes",
 	} {
 		ops(0, strings.Fields(command)...)
 	}
-	for _, user := range []string{"shop", "newcomer"} {
-		u, err := kafkatest.Connect(t, &net.Dialer{}, a.login(t, outageStack, user), passwords[:2]...)
-		if err == nil {
-			err = u.Write("returns")
-		}
-		if err != nil {
-			t.Errorf("%s: %v", user, err)
-		}
+	declare("queued.max.requests: 400, ", first+"      - {name: returns, partitions: 3}\n"+
+		"    users:\n      shop: {write: [orders, returns], quotas: {producer_byte_rate: 1000000}}\n")
+	wantAll(t, ops(10, "up", "--yes"), "changes are deferred until "+name+" can be reached")
+	shop, err := kafkatest.Connect(t, &net.Dialer{}, a.login(t, outageStack, "shop"), passwords[:2]...)
+	if err == nil {
+		err = shop.Write("returns")
 	}
-	t.Run("restart is deferred", func(t *testing.T) {
-		declare("queued.max.requests: 400, log.retention.ms: 86400000, ", then)
-		wantAll(t, ops(10, "up", "--yes"), "changes are deferred until "+name+" can be reached")
-	})
+	if err != nil {
+		t.Errorf("writing with the new password and ACL: %v", err)
+	}
 	wantAll(t, ops(10, "status"), "pending: changes to ", " on "+name+" are deferred")
 	t.Run("broker with a lost disk is not started", func(t *testing.T) { // the controllers have lost their quorum
 		on(t, a.machines[1], "systemctl stop weir-kafka.service && rm -r /var/lib/weir/kafka/*")

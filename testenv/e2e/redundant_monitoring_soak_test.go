@@ -128,8 +128,7 @@ func TestAlerts_SurviveLossOfFirstMachine_Soak(t *testing.T) {
 	first, third := outageStack+"-1", outageStack+"-3"
 	a.written = rewritten(t, a.written, "watchdog: true}", fmt.Sprintf("watchdog: true, alertmanager: %q, interval: 5s, "+
 		"alerts: {BrokerDown: 5s, PartitionsOffline: 5s, MachineDown: 10s, MonitoringDegraded: 30s, DiskFills: 1h}}", receiver.address()))
-	a.written = rewritten(t, a.written, "      tls: {}\n", "      tls: {}\n      jvmOptions: "+quickJVM+" -XX:SharedArchiveFile=/var/cache/weir/kafka-4.4.0.jsa\n")
-	declare := func(t *testing.T) { a.declare(t, "offsets.topic.num.partitions: 3, ", "") }
+	declare := func(t *testing.T) { a.declare(t, "", "") }
 
 	step(t, "watchdog is not a problem", func(t *testing.T) {
 		declare(t)
