@@ -85,13 +85,9 @@ func (m migratingCluster) migrate(t *testing.T) {
 	wantAll(t, m.mustOps(t, 0, "migrate", "--stack", migrateStack).stdout, "KRaft, dual-write mode (rollback possible)")
 }
 
-// finish completes the migration, which cannot be undone.
-func (m migratingCluster) finish(t *testing.T) {
+// wantFinalized checks that the migration is complete, and that ZooKeeper and the temporary controllers are gone.
+func (m migratingCluster) wantFinalized(t *testing.T) {
 	t.Helper()
-	m.declare(t, "finished")
-	wantAll(t, m.mustOps(t, 1, "up", "--stack", migrateStack, "--yes").all(), "no changes were made", "--yes-finalize")
-	wantAll(t, m.up(t, "--yes-finalize"), "cluster "+migrateStack+" is healthy")
-	m.wantReceipt(t, migrateStack)
 	m.wantNoChanges(t)
 	wantAll(t, m.mustOps(t, 0, "migrate", "--stack", migrateStack).stdout, "  KRaft\n", "nothing to migrate")
 	for _, name := range []string{"migrate-1", "migrate-2", "migrate-3"} {

@@ -23,20 +23,6 @@ func configHasLine(file, line string) func(context.Context) bool {
 	}
 }
 
-// The cluster migrates to KRaft, rolls back, then migrates again and finalizes.
-func TestMigration_RollbackThenFinalize_Soak(t *testing.T) {
-	m := newMigratingCluster(t)
-	l := startLoad(t, "loaded", m.brokers)
-	m.migrate(t)
-	m.testDynamicSetting(t, "kraft")
-	m.mustOps(t, 0, "migrate", "rollback", "--stack", migrateStack, "--yes")
-	wantAll(t, m.mustOps(t, 0, "migrate", "--stack", migrateStack).stdout, "  ZooKeeper\n")
-	m.wantNoChanges(t)
-	m.migrate(t)
-	m.finish(t)
-	l.finish(t)
-}
-
 // testDynamicSetting applies a setting to the running brokers and then reverts it.
 func (m migratingCluster) testDynamicSetting(t *testing.T, mode string) {
 	t.Helper()
@@ -79,20 +65,29 @@ func (m migratingCluster) killInPhase(t *testing.T, p phase) {
 	}
 }
 
-// A run is killed while the controllers start, and rolled back. Then a run is killed in each phase, and the next run resumes the
-// migration. The simulator rolls back from the other steps.
-func TestMigration_ResumesFromAnyPhase_Soak(t *testing.T) {
+// A run is killed while the controllers start, and rolled back. A complete migration is rolled back too. Then a run is killed in
+// each phase, and the next run resumes the migration. The simulator rolls back from the other steps.
+func TestMigration_RollsBackAndResumesFromAnyPhase_Soak(t *testing.T) {
 	m := newMigratingCluster(t)
 	l := startLoad(t, "loaded", m.brokers)
 	m.killInPhase(t, phasesToKRaft()[1])
 	m.mustOps(t, 0, "migrate", "rollback", "--stack", migrateStack, "--yes")
 	wantAll(t, m.up(t, "--no-verify"), "no changes, checked in")
+
+	m.migrate(t)
+	m.testDynamicSetting(t, "kraft")
+	m.mustOps(t, 0, "migrate", "rollback", "--stack", migrateStack, "--yes")
+	wantAll(t, m.mustOps(t, 0, "migrate", "--stack", migrateStack).stdout, "  ZooKeeper\n")
+	m.wantNoChanges(t)
+
 	for _, p := range phasesToKRaft() {
 		m.killInPhase(t, p)
 	}
 	m.wantSameController(t)
 	wantAll(t, m.up(t), "can stay unfinalized indefinitely")
+
 	m.declare(t, "finished")
+	wantAll(t, m.mustOps(t, 1, "up", "--stack", migrateStack, "--yes").all(), "no changes were made", "--yes-finalize")
 	for _, when := range []func(context.Context) bool{
 		configHasLine("server.properties", "^process.roles=broker,controller$"),
 		func(ctx context.Context) bool { return !configHasLine("controller.properties", "^process.roles=")(ctx) },
@@ -102,7 +97,7 @@ func TestMigration_ResumesFromAnyPhase_Soak(t *testing.T) {
 		}
 	}
 	wantAll(t, m.up(t, "--yes-finalize"), "cluster "+migrateStack+" is healthy")
-	m.wantNoChanges(t)
+	m.wantFinalized(t)
 	m.testUpgrade(t)
 	l.finish(t)
 }

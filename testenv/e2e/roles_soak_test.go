@@ -185,6 +185,7 @@ func TestMigration_SixBrokers_Soak(t *testing.T) {
 	wantAll(t, c.run(t, "up", "--yes"), "is healthy")
 	c.declare(t, 6, jvm+", mode: kraft")
 	wantAll(t, c.run(t, "up", "--yes", "--yes-finalize"), "configure the remaining brokers", "is healthy")
+	c.wantReceipt(t, procedureStack)
 	access := broker.Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
 	if got, err := voters(t.Context(), access, c.address(6, 9092)); err != nil || !slices.Equal(got, []int32{0, 1, 2, 3, 4}) {
 		t.Errorf("the voters are %v (%v), want the first five brokers", got, err)
