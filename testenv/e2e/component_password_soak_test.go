@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
 	"weir/infra/weir"
+	"weir/provision/broker"
 )
 
 // A user can have two passwords, so the second rotation succeeds only if the first password was revoked.
@@ -53,8 +55,23 @@ func TestComponent_RotatesPassword_Soak(t *testing.T) {
 		return res.StdOut
 	}
 	wantAll(t, up("the-first-password"), "instanceId is not set for "+m.Name)
+	first := s.login(t, s.name, "shop")
 	up("the-second-password")
+	second := s.login(t, s.name, "shop")
 	wantAll(t, s.run(t, 0, "user", "password", "shop", "--revoke-old", "--yes").stdout, "revoked the old password")
 	wantAll(t, s.run(t, 0, "verify", "--only", "access").stdout, "1 password tested")
 	up("the-third-password")
+	third := s.login(t, s.name, "shop")
+	for _, c := range []struct {
+		login    broker.Login
+		password string
+		want     error
+	}{{first, "the-first-password", broker.ErrWrongPassword}, {second, "the-second-password", nil}, {third, "the-third-password", nil}} {
+		if c.login.Password != c.password {
+			t.Errorf("ops env exported the password %q, want %q", c.login.Password, c.password)
+		}
+		if err := authenticateAll(t.Context(), c.login, []string{m.Address + ":9096"}); !errors.Is(err, c.want) {
+			t.Errorf("authenticating with %s: got %v, want %v", c.password, err, c.want)
+		}
+	}
 }
