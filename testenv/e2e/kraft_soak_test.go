@@ -4,18 +4,22 @@ package e2e
 
 import (
 	"context"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"weir/testenv"
 )
 
-// TLS is enabled and then disabled on a running cluster under load. Each time, a run is killed as soon as one
-// broker's listeners differ from the rest.
-func TestTLS_EnabledAndDisabledUnderLoad_Soak(t *testing.T) {
-	k := newKraft(t, "4.4.0")
-	k.up(t, "--no-verify")
-	l := startLoad(t, "secured", k.brokers)
+// Authentication and then TLS are disabled on a running cluster, and TLS is enabled again, all under load. Each run that
+// switches TLS is killed as soon as one broker's listeners differ from the rest.
+func TestSecurity_DisabledThenTLSSwitchedUnderLoad_Soak(t *testing.T) {
+	k := newKraft(t, "4.4.0, tls: {}, security: {}")
+	step(t, "disable authentication", k.testDisableAuthentication)
+	l := startLoad(t, "switched", k.brokers)
 	changed := func(to string) func(context.Context) bool {
 		return func(ctx context.Context) bool {
 			return slices.ContainsFunc(k.machines, func(m testenv.Machine) bool {
@@ -24,23 +28,58 @@ func TestTLS_EnabledAndDisabledUnderLoad_Soak(t *testing.T) {
 			})
 		}
 	}
-	k.declare(t, "4.4.0, tls: {}")
-	if err := killUpWhen(t, k.project, kraftStack, changed("BROKERS://"), "--yes"); err != nil {
-		t.Fatal(err)
+	switchTo := func(t *testing.T, keys, killAt string) {
+		if changed(killAt)(t.Context()) {
+			t.Fatalf("a broker has %q before the switch, so the run would be killed too early", killAt)
+		}
+		k.declare(t, keys)
+		if err := killUpWhen(t, k.project, kraftStack, changed(killAt), "--yes"); err != nil {
+			t.Fatal(err)
+		}
+		wantAll(t, k.up(t, "--yes"), "cluster "+kraftStack+" is healthy")
 	}
-	wantAll(t, k.up(t, "--yes"), "cluster "+kraftStack+" is healthy")
-	k.wantTLSWrites(t)
-	wantAll(t, k.up(t, "--no-verify"), "no changes, checked in")
 
-	k.declare(t, "4.4.0")
-	if err := killUpWhen(t, k.project, kraftStack, changed("listener.name=PLAINTEXT"), "--yes"); err != nil {
-		t.Fatal(err)
-	}
-	wantAll(t, k.up(t, "--yes"), "cluster "+kraftStack+" is healthy")
-	if changed("ssl")(t.Context()) {
-		t.Error("a broker still has settings of TLS")
+	step(t, "disable TLS", func(t *testing.T) {
+		switchTo(t, "4.4.0", "listener.name=PLAINTEXT")
+		if changed("ssl")(t.Context()) {
+			t.Error("a broker still has settings of TLS")
+		}
+	})
+
+	step(t, "enable TLS", func(t *testing.T) {
+		// Without the old CA, the run must generate one, as for a cluster that never had TLS.
+		if err := os.Remove(filepath.Join(k.dir, ".weir", kraftStack, "authority.pem")); err != nil {
+			t.Fatal(err)
+		}
+		switchTo(t, "4.4.0, tls: {}", "BROKERS://")
+		k.wantTLSWrites(t)
+		wantAll(t, k.up(t, "--no-verify"), "no changes, checked in")
+	})
+	l.finish(t)
+}
+
+// testDisableAuthentication installs the secured cluster and disables authentication. That must not interrupt mTLS clients,
+// although their ACLs are deleted.
+func (k kraft) testDisableAuthentication(t *testing.T) {
+	editStackFile(t, k.project, kraftStack, func(cluster, _ map[string]any) {
+		acl := map[string]any{"allow": []string{"All"}, "topics": []string{"opened"}}
+		cluster["users"] = map[string]any{"shop": map[string]any{"authentication": "mtls", "acls": []any{acl}}}
+	})
+	k.up(t, "--no-verify")
+	config := loadConfig()
+	config.Net.TLS.Enable, config.Net.TLS.Config = true, userTLSConfig(t, k.ca(t, kraftStack), "shop", time.Now())
+	l := startLoadAs(t, "opened", k.tlsBrokers(), config)
+	k.declare(t, "4.4.0, tls: {}")
+	wantNone(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--no-verify").all(), "may be using a client certificate", anonymousAccessNotice)
+	if err := fetchMetadata(k.brokers[0], nil); err != nil {
+		t.Errorf("an anonymous client is rejected: %v", err)
 	}
 	l.finish(t)
+	// Without an authorizer, only the metadata log shows the ACLs.
+	log := on(t, k.machines[0], `/opt/weir/kafka/current/bin/kafka-dump-log.sh --cluster-metadata-decoder --files "$(find /var/lib/weir -path '*/__cluster_metadata-0/*.log' | paste -sd,)" | grep -o '"[A-Z_]*ACCESS_CONTROL_ENTRY_RECORD"'`)
+	if created, deleted := strings.Count(log, `"ACCESS_CONTROL`), strings.Count(log, `"REMOVE_ACCESS_CONTROL`); created == 0 || deleted != created {
+		t.Errorf("%d ACLs were created and %d deleted, want all to be deleted", created, deleted)
+	}
 }
 
 // loseElection records that a node voted for itself in the current epoch. Kafka does not start such a node once it has left

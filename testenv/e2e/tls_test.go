@@ -28,15 +28,19 @@ func (k kraft) wantTLSWrites(t *testing.T) {
 		if !config.Net.TLS.Config.RootCAs.AppendCertsFromPEM([]byte(c.caPEM)) {
 			t.Fatalf("no certificate: %q", c.caPEM)
 		}
-		var tlsBrokers []string
-		for _, b := range k.brokers {
-			tlsBrokers = append(tlsBrokers, strings.Replace(b, ":9092", ":9094", 1))
-		}
-		err := writeTo(tlsBrokers, config)
+		err := writeTo(k.tlsBrokers(), config)
 		if (err != nil) != (c.wantErr != "") || err != nil && !strings.Contains(err.Error(), c.wantErr) {
 			t.Errorf("got %v, want %q", err, c.wantErr)
 		}
 	}
+}
+
+// tlsBrokers returns the addresses of the brokers' TLS listeners.
+func (k kraft) tlsBrokers() (all []string) {
+	for _, b := range k.brokers {
+		all = append(all, strings.Replace(b, ":9092", ":9094", 1))
+	}
+	return all
 }
 
 func writeTo(brokers []string, config *sarama.Config) error {
