@@ -104,6 +104,9 @@ func TestConnectors_Check(t *testing.T) {
 	if failures := checked(t, "Connectors", connectorsInputs(object{}), first).Failures; len(failures) != 1 || failures[0].Reason != "has no value for db" {
 		t.Errorf("a missing secret gives %v", failures)
 	}
+	if failures := checked(t, "Connectors", connectorsInputs(object{"db": text("${file:/a:b}")}), first).Failures; len(failures) != 1 || !strings.HasPrefix(failures[0].Reason, "the value of db has a variable") {
+		t.Errorf("a secret with a variable gives %v", failures)
+	}
 	if unknown := mustCheck(t, "Connectors", connectorsInputs(object{"db": property.New(property.Computed)}), first); !unknown.Get(secretKey).IsNull() {
 		t.Error("a preview would validate the connectors with an unknown secret")
 	}

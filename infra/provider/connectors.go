@@ -177,6 +177,8 @@ func (a ConnectorsArgs) validate() problem.List {
 	for _, name := range a.Set().SecretNames() {
 		if a.Secrets[name] == "" {
 			problems.Add("secrets", "has no value for %s", name)
+		} else if connector.ReadsWorkerFiles(a.Secrets[name]) { // a worker resolves variables when it validates the value
+			problems.Add("secrets", "the value of %s has a variable that could read the workers' credentials; set the secret to the value itself", name)
 		}
 	}
 	return problems

@@ -163,6 +163,7 @@ func (s Set) Validate() (p problem.List) {
 			p.Add(at+".name", "duplicate connector %s", c.Name)
 		}
 		c.validate(at, &p)
+		validateVariables(at, Set{Connectors: []Connector{c}}, &p)
 	}
 	for i, m := range s.Mirrors {
 		at := fmt.Sprintf("mirrors[%d]", i)
@@ -170,6 +171,7 @@ func (s Set) Validate() (p problem.List) {
 			p.Add(at+".name", "duplicate mirror %s", m.Name)
 		}
 		m.validate(at, &p)
+		validateVariables(at, Set{Mirrors: []Mirror{m}}, &p)
 	}
 	s.validateConflicts(&p)
 	return p
