@@ -6,6 +6,23 @@ import (
 	"weir/infra/stack"
 )
 
+func TestSchema_AgreesWithTheParserOnIncludeEntries(t *testing.T) {
+	const head = "config:\n  weir:cluster:\n    machines: [{name: a, address: 10.0.0.1}]\n    ssh: {agent: true, insecureIgnoreHostKey: true}\n"
+	schema := compileSchema(t, stack.JSONSchema(), "")
+	src := stack.Source{Stack: "prod", Offline: true, ReadIncluded: func(string) ([]byte, error) { return []byte("topics: []"), nil }}
+	for entry, valid := range map[string]bool{
+		"a.yaml": true, "{file: a.yaml, prefixes: [a.]}": true,
+		"{file: a.yaml}": false, "{file: a.yaml, prefixes: []}": false, "{file: a.yaml, prefixes: a.}": false, "{file: a.yaml, prefix: [a.]}": false,
+		"{prefixes: [a.]}": false, "{file: a.yaml, prefixes: [1]}": false, "{file: a.yaml, prefixes: [a.], other: 1}": false,
+	} {
+		file := head + "    include: [" + entry + "]\n"
+		_, parseErr := stack.ParseFile(src, []byte(file))
+		if schemaErr := schema.Validate(decodeYAML(t, file)); (schemaErr == nil) != valid || (parseErr == nil) != valid {
+			t.Errorf("%s: want valid: %t\nschema: %v\nparser: %v", entry, valid, schemaErr, parseErr)
+		}
+	}
+}
+
 func TestSchema_AgreesWithTheParserOnIncludedFiles(t *testing.T) {
 	const file = `config:
   weir:cluster:

@@ -114,6 +114,20 @@ func includedFileSchema(t *testing.T) object {
 	}
 }
 
+// confinedFileSchema describes the other form of an entry under include. Config.Include holds only its path.
+func confinedFileSchema() object {
+	return object{
+		"type": "object", "additionalProperties": false, "required": []string{"file", "prefixes"},
+		"properties": object{
+			"file": object{"type": "string", "description": "The path of the file in the project directory."},
+			"prefixes": object{
+				"type": "array", "items": object{"type": "string"}, "minItems": 1,
+				"description": "The prefixes of the names that the file may use (docs/team-files.md#confine-a-file).",
+			},
+		},
+	}
+}
+
 func secretSchema() object {
 	return object{
 		"description": "A secret: encrypted with `ops secret set`, or a reference (docs/ssh.md#secret-references).",
@@ -162,6 +176,9 @@ func (s *schema) keySchema(t *testing.T, name string, f *ast.Field) object {
 			t.Errorf("the default of %s: %v", name, err)
 		}
 		property["default"] = value
+	}
+	if name == "Config.include" {
+		property["items"] = object{"anyOf": []any{property["items"], confinedFileSchema()}}
 	}
 	if values := enumerations()[name]; values != nil {
 		if items, isList := property["items"].(object); isList {

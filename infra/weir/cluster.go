@@ -58,7 +58,7 @@ type clusterArgs struct {
 	Containers *ClusterContainers `pulumi:"containers"`
 	// Installs a Hadoop file system on the same machines. Use `{}` for a NameNode on the first machine and a DataNode on every machine.
 	Hdfs *ClusterHDFS `pulumi:"hdfs"`
-	// Lists files that declare more topics, users and connectors, by their paths in the project directory. The limits are 200 files and 4 MiB in total. See [Team files](docs/team-files.md).
+	// Lists files that declare more topics, users and connectors, by their paths in the project directory. In a stack file, an entry of the form `{file: PATH, prefixes: [PREFIX]}` confines the file to names with those prefixes. The limits are 200 files and 4 MiB in total. See [Team files](docs/team-files.md).
 	Include []string `pulumi:"include"`
 	// Controls the installation of a Java runtime.
 	Java *ClusterJava `pulumi:"java"`
@@ -100,7 +100,7 @@ type ClusterArgs struct {
 	Containers ClusterContainersPtrInput
 	// Installs a Hadoop file system on the same machines. Use `{}` for a NameNode on the first machine and a DataNode on every machine.
 	Hdfs ClusterHDFSPtrInput
-	// Lists files that declare more topics, users and connectors, by their paths in the project directory. The limits are 200 files and 4 MiB in total. See [Team files](docs/team-files.md).
+	// Lists files that declare more topics, users and connectors, by their paths in the project directory. In a stack file, an entry of the form `{file: PATH, prefixes: [PREFIX]}` confines the file to names with those prefixes. The limits are 200 files and 4 MiB in total. See [Team files](docs/team-files.md).
 	Include pulumi.StringArrayInput
 	// Controls the installation of a Java runtime.
 	Java ClusterJavaPtrInput

@@ -55,7 +55,8 @@ type Config struct {
 	// Jobs lists the programs that run on the machines.
 	Jobs []Job `yaml:"jobs"`
 	// Include lists files that declare more topics, users and connectors, by their paths in the project directory.
-	// The limits are 200 files and 4 MiB in total. See [Team files](../team-files.md).
+	// In a stack file, an entry of the form `{file: PATH, prefixes: [PREFIX]}` confines the file to names with those
+	// prefixes. The limits are 200 files and 4 MiB in total. See [Team files](../team-files.md).
 	Include []string `yaml:"include" json:",omitempty"`
 	// TopicRules restricts the topics that the stack file and its included files may declare.
 	TopicRules TopicRules `yaml:"topicRules" json:",omitzero"`

@@ -16,6 +16,8 @@ type Declarations struct {
 type IncludedFile struct {
 	// Name is the path relative to the project directory, with forward slashes.
 	Name string
+	// Prefixes confines the names that the file may use. It is empty if the file is not confined.
+	Prefixes []string
 	// Text is the content that was parsed.
 	Text []byte
 	// Entries maps the path of each topic, user and connector in the Config to its path in the file, such as

@@ -76,6 +76,8 @@ func expanded(n *yaml.Node) *yaml.Node {
 
 func isNull(n *yaml.Node) bool { return n.ShortTag() == "!!null" }
 
+func isString(n *yaml.Node) bool { return n.ShortTag() == "!!str" }
+
 // child returns the value of a key in a mapping, or nil.
 func child(of *yaml.Node, key string) *yaml.Node {
 	if of = stackfile.ResolveAlias(of); of.Kind != yaml.MappingNode {

@@ -146,7 +146,7 @@ func (m *merger) merge(cluster *yaml.Node) {
 		report := func(format string, args ...any) {
 			m.problems = append(m.problems, m.inStackFile(fmt.Sprintf("%s[%d]", key, i), item.Line, fmt.Sprintf(format, args...)))
 		}
-		name, err := CleanName(item.Value)
+		name, prefixes, err := m.readItem(item)
 		if err != nil {
 			report("%v", err)
 			continue
@@ -164,7 +164,7 @@ func (m *merger) merge(cluster *yaml.Node) {
 			report("with %s, the included files exceed the limit of %d MiB in total", name, MaxBytes>>20)
 			return
 		}
-		file := config.IncludedFile{Name: name, Text: text, Entries: map[string]string{}}
+		file := config.IncludedFile{Name: name, Prefixes: prefixes, Text: text, Entries: map[string]string{}}
 		for _, p := range m.add(file) {
 			p.File = name
 			m.problems = append(m.problems, p)
@@ -201,7 +201,7 @@ func (m *merger) takeList() []*yaml.Node {
 		message = "duplicate key"
 	case isNull(list):
 		return nil
-	case list.Kind != yaml.SequenceNode || slices.ContainsFunc(list.Content, func(n *yaml.Node) bool { return n.ShortTag() != "!!str" }):
+	case list.Kind != yaml.SequenceNode || slices.ContainsFunc(list.Content, func(n *yaml.Node) bool { return !isString(n) && n.Kind != yaml.MappingNode }):
 		message = "expected a list of file names, such as [teams/shop.yaml]"
 	case len(list.Content) > MaxFiles:
 		message = fmt.Sprintf("lists %d files, but the limit is %d", len(list.Content), MaxFiles)

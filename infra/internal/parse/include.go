@@ -31,7 +31,10 @@ func parseIncluding(src config.Source, cluster *yaml.Node, stackFile string) (co
 		}
 		c, problems = roundTrip(src, c, flat)
 	}
-	c.Included, problems = files, include.Locate(files, problems)
+	if c.Included = files; len(problems) == 0 {
+		problems = include.CheckConfined(c)
+	}
+	problems = include.Locate(files, problems)
 	for _, file := range files {
 		c.Include = append(c.Include, file.Name)
 		if slices.ContainsFunc(problems, func(p problem.Problem) bool { return p.File == file.Name }) {

@@ -58,7 +58,11 @@ func WithInclude(file []byte, name string) ([]byte, error) {
 	case list.ShortTag() == "!!null" && list.Value == "":
 		return after(list, cluster.Column+1), nil
 	case list.Kind == yaml.SequenceNode && list.Style != yaml.FlowStyle:
-		return after(list.Content[len(list.Content)-1], list.Column-1), nil
+		last := list
+		for len(last.Content) > 0 { // a confined file's entry can span several lines
+			last = last.Content[len(last.Content)-1]
+		}
+		return after(last, list.Column-1), nil
 	case list.Kind == yaml.SequenceNode:
 		if len(list.Content) > 0 {
 			name += ", "

@@ -9,6 +9,7 @@ func TestWithInclude(t *testing.T) {
 		{"b.yaml", "    include: # teams\n    topics: []\n", "    include: # teams\n      - b.yaml\n    topics: []\n"},
 		{"b.yaml", "    include:\n    - a.yaml # first", "    include:\n    - a.yaml # first\n    - b.yaml\n"},
 		{"b.yaml", "    include:\r\n      - a.yaml\r\n", "    include:\r\n      - a.yaml\r\n      - b.yaml\r\n"},
+		{"b.yaml", "    include:\n    - file: a.yaml\n      prefixes:\n      - a.\n", "    include:\n    - file: a.yaml\n      prefixes:\n      - a.\n    - b.yaml\n"},
 		{"b, c.yaml", "    include: [a.yaml]\n", "    include: [\"b, c.yaml\", a.yaml]\n"},
 		{"b.yaml", "    include: []\n", "    include: [b.yaml]\n"},
 		{"b.yaml", "    <<: {include: [a.yaml]}\n", ""}, // a new key would hide the merged list
