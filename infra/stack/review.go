@@ -24,8 +24,8 @@ type Revision struct {
 	File   []byte
 }
 
-// Compare summarizes a change using only the files. touched lists the project's files that differ between the revisions,
-// relative to the project directory.
+// Compare summarizes a change using only the files. touched lists the repository's files that differ between the revisions,
+// relative to the project directory, such as ../sign.sh.
 func Compare(before, after Revision, touched []string) Summary {
 	return review.Compare(review.Revision{Config: config.Config(before.Config), File: before.File},
 		review.Revision{Config: config.Config(after.Config), File: after.File}, touched)

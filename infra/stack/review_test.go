@@ -1,7 +1,10 @@
 package stack_test
 
 import (
+	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -84,7 +87,7 @@ func TestCompare(t *testing.T) {
 		{"new size limit", "{name: audit}", "{name: audit, config: {retention.bytes: 1000000000}}", []string{"change topics[audit].config.retention.bytes: live data"}},
 		{"cleanup policy", "policy: delete", `policy: "compact,delete"`, []string{"change topics[orders].config.cleanup.policy: live data"}},
 		{"removed topic", "      - {name: audit}\n", "", []string{"remove topics[audit]: live data"}},
-		{"renamed topic", "name: scratch", "name: scratch2", []string{"remove topics[scratch]: live data", "add topics[scratch2]: live"}},
+		{"renamed topic", "name: scratch", "name: scratch2", []string{"remove topics[scratch]: live data", "add topics[scratch2]: live data"}},
 		{"deleteData on", "{name: audit}", "{name: audit, deleteData: true}", []string{"change topics[audit].deleteData: live data"}},
 		{"deleteData off", ", deleteData: true", "", []string{"change topics[scratch].deleteData: live"}},
 		{"fewer replicas", "{name: audit}", "{name: audit, replicationFactor: 2}", []string{"change topics[audit].replicationFactor: live data"}},
@@ -93,13 +96,19 @@ func TestCompare(t *testing.T) {
 
 		{"dynamic setting", "threads: 8", "threads: 9", []string{"change kafka.config.num.io.threads: live"}},
 		{"static setting", "threads: 8", "threads: 8, queued.max.requests: 9", []string{"change kafka.config.queued.max.requests: rolls restarts", allBrokers}},
+		{"plugin's setting", "threads: 8", "threads: 8, audit.threads: 2", []string{"change kafka.config.audit.threads: rolls restarts data access", allBrokers}},
+		{"plugin's retention", "threads: 8", "threads: 8, audit.retention.ms: 2", []string{"change kafka.config.audit.retention.ms: rolls restarts data access", allBrokers}},
+		{"unclassified setting", "threads: 8", "threads: 8, kafka.metrics.reporters: a.B", []string{"change kafka.config.kafka.metrics.reporters: rolls restarts data access", allBrokers}},
+		{"plugin's setting in a new override", "overrides: [", "overrides: [{machines: [c], config: {audit.url: x}}, ", []string{"add kafka.overrides[c]: rolls restarts data access", "restart weir-kafka.service on c"}},
+		{"heap in a new override", "overrides: [", "overrides: [{machines: [c], heap: 1g}, ", []string{"add kafka.overrides[c]: rolls restarts", "restart weir-kafka.service on c"}},
+		{"compression", "{name: audit}", "{name: audit, config: {compression.type: zstd}}", []string{"change topics[audit].config.compression.type: live"}},
 		{"default retention", "hours: 100", "hours: 1", []string{"change kafka.config.log.retention.hours: rolls restarts data", "restart weir-kafka.service on a c d"}},
 		{"heap of one broker", "heap: 2g", "heap: 3g", []string{"change kafka.overrides[a].heap: rolls restarts", "restart weir-kafka.service on a"}},
 		{"retention of one broker", ", {machines: [b], config: {log.retention.hours: 500}}", "", []string{"remove kafka.overrides[b]: rolls restarts data", "restart weir-kafka.service on b"}},
 		{"data directory", "      mode: kraft\n", "      mode: kraft\n      dataDir: /srv/kafka\n", []string{"change kafka.dataDir: rolls restarts data", allBrokers}},
-		{"version", "4.4.0", "3.9.2", []string{"change kafka.version: steps restarts", "restart weir-connect.service on a", allBrokers}},
-		{"removed machine", ", {name: d, address: 10.0.0.4}", "", []string{"remove machines[d]: steps restarts data", "remove kafka.brokers.d: steps restarts data", "stop weir-kafka.service on d", "..."}},
-		{"renumbered broker", "{name: c, address: 10.0.0.3}, ", "", []string{"remove machines[c]: steps restarts data", "change kafka.brokers.d: refused", "..."}},
+		{"version", "4.4.0", "3.9.2", []string{"change kafka.version: steps restarts access", "restart weir-connect.service on a", allBrokers}},
+		{"removed machine", ", {name: d, address: 10.0.0.4}", "", []string{"remove machines[d]: steps restarts data access", "remove kafka.brokers.d: steps restarts data", "stop weir-kafka.service on d", "..."}},
+		{"renumbered broker", "{name: c, address: 10.0.0.3}, ", "", []string{"remove machines[c]: steps restarts data access", "change kafka.brokers.d: refused", "..."}},
 
 		{"granted ACL", "[g1, g2]", "[g1, g2, g3]", []string{"add ACLs of shop: live access", "..."}},
 		{"removed denial", "topics: [audit]", "topics: [scratch]", []string{"remove ACLs of report: live access", "add ACLs of report: live access"}},
@@ -111,10 +120,10 @@ func TestCompare(t *testing.T) {
 		{"secrets provider", "encryptionsalt: v1:salt", "secretsprovider: other", []string{"remove encryptionsalt: live access", "add secretsprovider: live access"}},
 		{"Pulumi environment", "config:\n", "environment: [other]\nconfig:\n", []string{"add environment: unknown restarts data access"}},
 
-		{"connector's topics", "{topics: orders}", "{topics: audit}", []string{"change connect.connectors[sink].config.topics: live restarts", "add ACLs of job-connect: live access", "..."}},
-		{"connector with a secret", "connectors: [", "connectors: [{name: new, class: example.Sink, config: {topics: orders}, secrets: {pw: db}}, ", []string{"add connect.connectors[new]: live access", "..."}},
+		{"connector's topics", "{topics: orders}", "{topics: audit}", []string{"change connect.connectors[sink].config.topics: live restarts data access", "add ACLs of job-connect: live access", "..."}},
+		{"connector with a secret", "connectors: [", "connectors: [{name: new, class: example.Sink, config: {topics: orders}, secrets: {pw: db}}, ", []string{"add connect.connectors[new]: live data access", "..."}},
 		{"public page", "    jobs:\n", "    jobs:\n      - {name: top, kind: popularity, machine: a, topic: orders, http: {access: public}}\n", []string{"add jobs[top]: live access", "..."}},
-		{"worker setting", "connect: {", "connect: {config: {offset.flush.interval.ms: 100}, ", []string{"change connect.config.offset.flush.interval.ms: rolls restarts", "restart weir-connect.service on a"}},
+		{"worker setting", "connect: {", "connect: {config: {offset.flush.interval.ms: 100}, ", []string{"change connect.config.offset.flush.interval.ms: rolls restarts data access", "restart weir-connect.service on a"}},
 		{"job's flags", "{name: first,", "{name: first, interval: 1s,", []string{"change jobs[first].interval: live restarts"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -140,6 +149,44 @@ func TestCompare_ReportsTheFilesThatARunUses(t *testing.T) {
 	}
 }
 
+func TestCompare_FindsNamedFilesAnywhere(t *testing.T) {
+	for _, c := range []struct {
+		sign, touched string
+		want          bool
+	}{
+		{"sh ../tools/sign.sh", "../tools/sign.sh", true},
+		{"cd .. && sh sign.sh|cat", "../sign.sh", true},
+		{`sh "$(git rev-parse --show-toplevel)/tools/sign.sh"`, "../tools/sign.sh", true},
+		{"signer --profile=../profile.json", "../profile.json", true},
+		{"make -C ../tools", "../tools/rules/Makefile", true},
+		{"sh ../submodule/sign.sh", "../submodule", true},
+		{"sh link.sh", "../target.sh", true},
+		{"sh ../tools/sign.sh", "../tools/other.sh", false},
+		{"cd .. && . ./sign.sh", "../README.md", false},
+		{"sh sign.sh", "../orders/main.go", false}, // named like a topic
+		{"sh sign.sh", "../Pulumi.yaml", false},
+	} {
+		same := revision(t, strings.Replace(reviewed, "sh sign.sh", "'"+c.sign+"'", 1))
+		repository := t.TempDir()
+		same.Config.Root = filepath.Join(repository, "project")
+		if err := errors.Join(os.Mkdir(same.Config.Root, 0o755), os.WriteFile(filepath.Join(repository, "target.sh"), nil, 0o644),
+			os.Symlink("../target.sh", filepath.Join(same.Config.Root, "link.sh"))); err != nil {
+			t.Fatal(err)
+		}
+		if got := outline(stack.Compare(same, same, []string{c.touched})); (len(got) > 0) != c.want {
+			t.Errorf("%s, after a change of %s: got %q, want a difference: %t", c.sign, c.touched, got, c.want)
+		}
+	}
+}
+
+func TestCompare_ListsWithTheSameText(t *testing.T) {
+	before, after := revision(t, reviewed), revision(t, reviewed)
+	before.Config.Jobs[0].Arguments, after.Config.Jobs[0].Arguments = []string{"a", "b"}, []string{"a, b"}
+	if got, want := outline(stack.Compare(before, after, nil)), []string{"change jobs[first].arguments: live restarts data access"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 // Without authentication, every user loses its ACLs, which must not read as if access were only revoked.
 func TestCompare_RemovingSecurityAdmitsEveryone(t *testing.T) {
 	file := strings.Replace(threeServers, "    zookeeper: {}\n    kafka: {}", "    kafka: {mode: kraft, version: 4.4.0, tls: {}, security: {}}", 1)
@@ -153,6 +200,14 @@ func TestCompare_HidesCredentials(t *testing.T) {
 	for _, edit := range [][2]string{
 		{"{topics: orders}", "{topics: orders, db.pw.key: hunter2}"},
 		{"connectors: [", "connectors: [{name: other, class: example.Sink, config: {topics: orders, api.key: hunter2}}, "},
+		{"{topics: orders}", "{topics: orders, db.pwd: hunter2}"},
+		{"{topics: orders}", `{topics: orders, url: "postgres://shop:hunter2@db/shop"}`},
+		{"{topics: orders}", `{topics: orders, url: "jdbc:sqlserver://db;user=shop;password=hunter2"}`},
+		{"{topics: orders}", `{topics: orders, login: 'Module required password="a hunter2";'}`},
+		{"{topics: orders}", `{topics: orders, headers: "Authorization: Bearer hunter2"}`},
+		{"{topics: orders}", `{topics: orders, pem: "-----BEGIN PRIVATE KEY-----\nhunter2\n-----END PRIVATE KEY-----"}`},
+		{"heap: 2g", "jvmOptions: -Dstore.secretKey=hunter2"},
+		{"sh sign.sh", "sh sign.sh --token hunter2"},
 		{"v1:one", "v1:hunter2"},
 	} {
 		s := stack.Compare(revision(t, reviewed), revision(t, strings.Replace(reviewed, edit[0], edit[1], 1)), nil)

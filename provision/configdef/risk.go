@@ -15,6 +15,9 @@ var (
 		`^remote\.(log\.)?storage\.(system\.)?enable$|^remote\.log\.(delete\.on\.disable|copy\.disable)$|^min\.cleanable\.dirty\.ratio$|^log\.cleaner\.(enable|min\.cleanable\.ratio)$`)
 	accessSettings = regexp.MustCompile(`^super\.users$|^allow\.everyone\.if\.no\.acl\.found$|^authorizer\.class\.name$|principal\.builder\.class$|` +
 		`sasl\.enabled\.mechanisms$|ssl\.client\.auth$|ssl\.principal\.mapping\.rules$`)
+	tuningSettings = regexp.MustCompile(`(^|\.)(threads|thread\.pool\.size|compression|backoff)(\.|$)|buffer\.(bytes|size)$|^queued\.max\.|` +
+		`fetch\.(response\.)?(min|max)\.bytes$|^(max\.message|message\.max|socket\.request\.max)\.bytes$|^(log\.)?(preallocate|index\.interval\.bytes)$|` +
+		`^num\.(partitions|replica\.fetchers)$|^group\.initial\.rebalance\.delay\.ms$|^auto\.leader\.rebalance\.enable$`)
 )
 
 // AffectsData reports whether a broker or topic setting decides when records or offsets expire, or whether they can be
@@ -25,6 +28,9 @@ func AffectsData(name string) bool {
 
 // AffectsAccess reports whether a broker setting decides who is authenticated or authorized.
 func AffectsAccess(name string) bool { return accessSettings.MatchString(name) }
+
+// IsTuning reports whether a setting that Kafka defines is known to affect only performance or the size of requests.
+func IsTuning(name string) bool { return tuningSettings.MatchString(name) }
 
 // KeepsMore reports whether changing a setting certainly keeps at least as much data as before. It is false if either
 // value is unset, because the effective value is then known only to the cluster.

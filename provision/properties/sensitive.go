@@ -17,3 +17,19 @@ func Sensitive(name, value string) bool {
 
 // ContainsSecret reports whether a value embeds a secret, such as the password in a URL.
 func ContainsSecret(value string) bool { return sensitiveValue.MatchString(value) }
+
+// embeddedSecrets match the secrets inside a text. The groups of each hold the text before and after the secret.
+var embeddedSecrets = []*regexp.Regexp{
+	regexp.MustCompile(`(://[^/@\s:]*:)[^/@\s]+(@)`),
+	regexp.MustCompile(`(?i)((?:` + SecretKeywords + `|pwd)\w*=|--[\w-]*(?:` + SecretKeywords + `),? |authorization: ?\w+ )(?:"(?:[^"\\]|\\.)*"|'[^']*'|[^\s&;,]+)`),
+	regexp.MustCompile(`(PRIVATE KEY-----)[^-]+(-----END)`),
+}
+
+// MaskEmbedded replaces the passwords of URLs, the values of secret options and private keys with mask, and keeps the rest
+// of the text.
+func MaskEmbedded(text, mask string) string {
+	for _, re := range embeddedSecrets {
+		text = re.ReplaceAllString(text, "${1}"+mask+"${2}")
+	}
+	return text
+}

@@ -26,7 +26,8 @@ type Change struct {
 	Risks Risk
 }
 
-// Risk is a set of consequences that the summary of a change points out.
+// Risk is a set of consequences that the summary of a change points out. A key that has no risk other than Restart, and
+// is not below a key with Access, has unknown consequences. Changing it always needs review.
 type Risk uint8
 
 // The risks of changing a key.
@@ -42,6 +43,8 @@ const (
 	Access
 	// Restart means that a Live change of the value restarts something other than a broker or ZooKeeper.
 	Restart
+	// Harmless means that no value of the key affects data or access. The keys below it have their own risks.
+	Harmless
 )
 
 // Changes maps keys to the effect of changing them. A key is named by its type and its YAML name, such as

@@ -1,6 +1,9 @@
 package review
 
 import (
+	"slices"
+	"strings"
+
 	"weir/infra/internal/catalog"
 	"weir/infra/internal/config"
 )
@@ -33,6 +36,26 @@ func acls(c config.Config) map[string]map[string]bool {
 		for _, acl := range u.ACLs {
 			all[u.Name][acl.String()] = true
 		}
+	}
+	return all
+}
+
+// comparePrefixes returns a difference for each included file whose prefixes change.
+func comparePrefixes(before, after config.Config) (all []Difference) {
+	old, current := prefixes(before), prefixes(after)
+	for _, file := range unionOfKeys(old, current) {
+		if old[file] != current[file] {
+			all = append(all, Difference{Key: "include[" + file + "].prefixes", Action: changed, From: old[file], To: current[file], Effect: config.Live, Access: true,
+				Note: "an included file without prefixes can use any name"})
+		}
+	}
+	return all
+}
+
+func prefixes(c config.Config) map[string]string {
+	all := map[string]string{}
+	for _, file := range c.Included {
+		all[file.Name] = strings.Join(slices.Sorted(slices.Values(file.Prefixes)), ", ")
 	}
 	return all
 }

@@ -9,26 +9,38 @@ import (
 
 	"weir/infra/internal/config"
 	"weir/provision/configdef"
+	"weir/provision/properties"
 )
 
 // difference returns a difference with the effect and the unconditional risks of its row.
 func (w *walker) difference(at position, action, from, to string) Difference {
 	row := w.rows[at.row]
 	return Difference{
-		Key: at.path, Action: action, From: w.relative(from), To: w.relative(to), Effect: row.How, Note: note(row.Note, action),
+		Key: at.path, Action: action, From: w.shown(from), To: w.shown(to), Effect: row.How, Note: note(row.Note, action),
 		Restarts: row.How == config.Rolls || row.How == config.Steps || action == changed && w.has(at, config.Restart),
-		Data:     w.has(at, config.Data), Access: at.access,
+		Data:     w.has(at, config.Data), Access: at.access, Unknown: row.Risks&^config.Restart == 0 && !at.access,
 	}
+}
+
+// withUnknownRisks gives a difference the risks that scripts test for, and explains why.
+func withUnknownRisks(d Difference) Difference {
+	reason := "weir does not know that this is harmless"
+	if strings.HasPrefix(d.Key, "connect.connectors[") {
+		reason = "weir cannot tell which topics and servers this connector reaches; its plugin has the ACLs and secrets of all connectors"
+	}
+	d.Data, d.Access, d.Note = true, true, strings.TrimSuffix(reason+"; "+d.Note, "; ")
+	return d
 }
 
 func (w *walker) has(at position, risk config.Risk) bool { return w.rows[at.row].Risks&risk != 0 }
 
-// relative undoes the parser's resolution of paths, so that a summary is the same in every checkout.
-func (w *walker) relative(text string) string {
-	if len(w.root) <= 1 {
-		return text
+// shown hides the secrets inside a value. It also undoes the parser's resolution of paths, so that a summary is the same
+// in every checkout.
+func (w *walker) shown(text string) string {
+	if len(w.root) > 1 {
+		text = strings.ReplaceAll(text, w.root+"/", "")
 	}
-	return strings.ReplaceAll(text, w.root+"/", "")
+	return properties.MaskEmbedded(text, config.Redacted)
 }
 
 func (w *walker) scalar(at position, was, now reflect.Value) {
@@ -36,7 +48,7 @@ func (w *walker) scalar(at position, was, now reflect.Value) {
 	if at.row != "SSH.user" && at.row != "SSH.port" { // ssh.config takes precedence over these defaults
 		from, to = cmp.Or(from, w.defaults[at.row]), cmp.Or(to, w.defaults[at.row])
 	}
-	if from == to {
+	if lists := was.Kind() == reflect.Slice && was.Len()+now.Len() > 0; from == to && !lists { // [a, b] and ["a, b"] have the same text
 		return
 	}
 	d := w.difference(at, changed, from, to)
@@ -69,8 +81,12 @@ func reduced(was, now reflect.Value) bool {
 func (w *walker) addition(at position, now reflect.Value) {
 	d := w.difference(at, added, "", format(now))
 	w.addNestedRisks(&d, now)
-	if _, isTopic := now.Interface().(config.Topic); isTopic {
-		d.Note = "if the cluster already has this topic, its settings are replaced, which can expire records"
+	switch now.Interface().(type) {
+	case config.Topic:
+		d.Data, d.Note = true, "if the cluster already has this topic, its settings are replaced, which can expire records"
+	case config.Override: // it only changes keys of existing brokers
+	default: // any other section adds a machine, a program or a principal
+		d.Access = d.Access || now.Kind() == reflect.Struct
 	}
 	w.found = append(w.found, d)
 }
@@ -103,21 +119,29 @@ func (w *walker) reordering(at position, from, to []string, list reflect.Value) 
 	w.found = append(w.found, d)
 }
 
-// addNestedRisks adds the risks of the keys inside an entry. Only an override's keys concern existing data.
+// addNestedRisks adds the risks of the keys inside an entry. Only an override's keys concern existing data, and only they
+// are replaced by other values when the entry is removed.
 func (w *walker) addNestedRisks(d *Difference, entry reflect.Value) {
 	if entry.Kind() != reflect.Struct {
 		return
 	}
 	nested := *w
 	nested.found = nil
-	nested.section(position{}, entry, reflect.Zero(entry.Type()))
+	nested.section(position{access: d.Access}, entry, reflect.Zero(entry.Type()))
+	override := entry.Type() == reflect.TypeFor[config.Override]()
 	for _, n := range nested.found {
-		d.Data, d.Access = d.Data || n.Data && entry.Type() == reflect.TypeFor[config.Override](), d.Access || n.Access
+		d.Data, d.Access = d.Data || n.Data && override, d.Access || n.Access
+		d.Unknown = d.Unknown || n.Unknown && (override || d.Action != removed)
 	}
 }
 
 // securitySetting matches the settings of TLS and SASL, also with a listener or client prefix.
 var securitySetting = regexp.MustCompile(`(^|\.)(ssl|sasl|security)\.`)
+
+// kafkaScopes lists the keys that hold Kafka's own settings, some of which weir interprets.
+var kafkaScopes = map[string]configdef.Scope{
+	"Topic.config": configdef.Topic, "Kafka.config": configdef.Broker, "Kafka.controllerConfig": configdef.Broker, "Override.config": configdef.Broker,
+}
 
 func (w *walker) settings(at position, was, now config.Settings) {
 	for _, name := range unionOfKeys(was, now) {
@@ -129,6 +153,9 @@ func (w *walker) settings(at position, was, now config.Settings) {
 		d := w.difference(at, changed, settingText(name, from, had), settingText(name, to, has))
 		d.Key += "." + name
 		d.Access = d.Access || configdef.AffectsAccess(name) || securitySetting.MatchString(name)
+		if scope, ok := kafkaScopes[at.row]; ok && w.kafka.Defines(scope, name) {
+			d.Unknown = !d.Access && !configdef.AffectsData(name) && !configdef.IsTuning(name)
+		}
 		if component, _, _ := strings.Cut(at.path, "."); d.Effect == config.Rolls && w.machines.keepsRunning(component) {
 			d.Effect, d.Restarts, d.Note = config.Live, false, "needs no restart"
 		}

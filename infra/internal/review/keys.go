@@ -9,12 +9,21 @@ import (
 	"weir/infra/internal/catalog"
 	"weir/infra/internal/config"
 	"weir/infra/internal/schema"
+	"weir/provision/configdef"
 )
 
 // compareKeys returns the differences under weir:cluster.
 func compareKeys(before, after config.Config, machines machineChanges) []Difference {
 	w := walker{rows: catalog.Changes(), defaults: schema.Defaults(), machines: machines, root: after.Root}
+	if after.Kafka != nil {
+		w.kafka = configdef.Of(after.Kafka.Version)
+	}
 	w.section(position{}, reflect.ValueOf(before), reflect.ValueOf(after))
+	for i, d := range w.found {
+		if d.Unknown {
+			w.found[i] = withUnknownRisks(d)
+		}
+	}
 	return w.found
 }
 
@@ -23,6 +32,7 @@ type walker struct {
 	rows     config.Changes
 	defaults map[string]string
 	machines machineChanges
+	kafka    configdef.Release
 	root     string
 	found    []Difference
 }

@@ -1,17 +1,13 @@
 package review
 
 import (
-	"maps"
-	"path/filepath"
 	"reflect"
-	"slices"
 	"strings"
 
 	"gopkg.in/yaml.v3"
 
 	"weir/infra/internal/catalog"
 	"weir/infra/internal/config"
-	"weir/provision/release"
 	"weir/provision/secretref"
 )
 
@@ -88,55 +84,4 @@ func withReference(d Difference, value any) Difference {
 		d.Note = "reads the value on the host that applies the stack file"
 	}
 	return d
-}
-
-// usedFiles returns a difference for each touched file that a run uses: the project file, the lock files, and the files
-// that the config or a secret reference names, also as a word of a command.
-func usedFiles(c config.Config, stackFile []byte, touched []string) (all []Difference) {
-	if len(touched) == 0 {
-		return nil
-	}
-	named := map[string]string{} // the key that names each path
-	addWords := func(key, text string) {
-		for _, word := range append(strings.Fields(text), text) {
-			if word = strings.Trim(word, `"';<`); !filepath.IsAbs(word) {
-				word = filepath.Join(c.Root, word)
-			}
-			named[word] = key
-		}
-	}
-	outside := outsideCluster(stackFile)
-	for _, key := range slices.Sorted(maps.Keys(outside)) {
-		addWords(key, reference(outside[key]).Source)
-	}
-	c.Include = nil // compareKeys compares their entries
-	visitStrings(reflect.ValueOf(c), func(text string) { addWords(config.Namespace+config.KeyCluster, text) })
-	for _, file := range touched {
-		switch {
-		case file == "Pulumi.yaml":
-			all = append(all, unknown(file, changed, "the project file selects the state backend and the program"))
-		case filepath.Dir(file) == release.LocksDir:
-			all = append(all, Difference{Key: file, Action: changed, Effect: config.Rolls, Restarts: true, Access: true,
-				Note: "if this stack uses the lock file, its servers restart with other software"})
-		case named[filepath.Join(c.Root, file)] != "":
-			all = append(all, unknown(file, changed, named[filepath.Join(c.Root, file)]+" names this file"))
-		}
-	}
-	return all
-}
-
-// visitStrings calls visit for each string in a section.
-func visitStrings(v reflect.Value, visit func(string)) {
-	switch v = reflect.Indirect(v); v.Kind() {
-	case reflect.String:
-		visit(v.String())
-	case reflect.Struct:
-		for _, f := range config.Fields(v.Type()) {
-			visitStrings(v.FieldByIndex(f.Index), visit)
-		}
-	case reflect.Slice, reflect.Map:
-		for _, item := range v.Seq2() {
-			visitStrings(item, visit)
-		}
-	}
 }

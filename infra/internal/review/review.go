@@ -2,7 +2,7 @@
 //
 // The effect and the risks of each key come from the components' tables of changes, and the restarts from the same
 // comparison of desired states that a plan uses. Every difference is listed, and a risk is dropped only if the two
-// files prove that it does not apply.
+// files prove that it does not apply. A change that weir cannot interpret has every risk.
 package review
 
 import (
@@ -39,9 +39,15 @@ type Difference struct {
 	Data bool `json:"data"`
 	// Access is true if the change can affect who has access, or which code runs with weir's credentials.
 	Access bool `json:"access"`
+	// Unknown is true if weir cannot interpret the change, as for a connector's setting or a script. The fields data
+	// and access are then true.
+	Unknown bool `json:"unknown"`
 	// Note explains the effect.
 	Note string `json:"note,omitempty"`
 }
+
+// NeedsReview reports whether the change is refused, or is not known to leave data and access as they are.
+func (d Difference) NeedsReview() bool { return d.Data || d.Access || d.Effect == config.Refused }
 
 // Service is a systemd unit that a change interrupts.
 type Service struct {
@@ -66,11 +72,11 @@ type Revision struct {
 	File   []byte
 }
 
-// Compare summarizes a change. touched lists the project's files that differ, relative to the project directory.
+// Compare summarizes a change. touched lists the repository's files that differ, relative to the project directory.
 func Compare(before, after Revision, touched []string) Summary {
 	machines := compareMachines(before.Config, after.Config)
 	all := slices.Concat(compareKeys(before.Config, after.Config, machines), compareACLs(before.Config, after.Config),
-		compareOutsideCluster(before.File, after.File), usedFiles(after.Config, after.File, touched))
+		comparePrefixes(before.Config, after.Config), compareOutsideCluster(before.File, after.File), usedFiles(after.Config, after.File, touched))
 	return Summary{Differences: append([]Difference{}, all...), Services: machines.services}
 }
 
@@ -81,5 +87,5 @@ func Incomparable(file, reason string) Summary {
 
 // unknown returns a difference that has every risk, so that a script that checks only one of them does not pass it.
 func unknown(key, action, note string) Difference {
-	return Difference{Key: key, Action: action, Effect: "unknown", Restarts: true, Data: true, Access: true, Note: note}
+	return Difference{Key: key, Action: action, Effect: "unknown", Restarts: true, Data: true, Access: true, Unknown: true, Note: note}
 }

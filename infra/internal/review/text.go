@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"weir/infra/internal/config"
+	"weir/provision/properties"
 )
 
 // plain formats a value on one line, without its unset keys and its name. An unset value yields "".
@@ -80,7 +81,7 @@ func settingText(name, value string, set bool) string {
 	switch {
 	case !set:
 		return ""
-	case credentialSetting.MatchString(name):
+	case credentialSetting.MatchString(name) || properties.Sensitive(name, ""):
 		return config.Redacted
 	}
 	return cmp.Or(value, `""`)

@@ -11,6 +11,7 @@ const (
 	Failed       Code = 1
 	InvalidUsage Code = 2  // invalid command line or stack config; nothing was changed
 	Unhealthy    Code = 10 // the cluster is unhealthy or has drifted
+	NeedsReview  Code = 11 // a change of the stack file is not known to be harmless
 )
 
 // Error returns "", because the command has already reported the problem.

@@ -59,7 +59,8 @@ Exit codes:
   0   the command succeeded, or the cluster is healthy
   1   the command failed
   2   the command line or the stack file is invalid; no changes were made
-  10  the cluster is unhealthy, is not fully running, or has drifted`,
+  10  the cluster is unhealthy, is not fully running, or has drifted
+  11  ops validate --require-harmless found a change that needs review`,
 		SilenceErrors: true, SilenceUsage: true,
 		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
 			factor, err := timeout.Parse(a.TimeoutFactor)

@@ -11,11 +11,13 @@ import (
 	"weir/ops/internal/exit"
 	"weir/ops/internal/stacks/validate"
 	"weir/provision/hint"
+	"weir/provision/phrase"
 )
 
 func (a commands) validateCommand() *cobra.Command {
 	var format *app.Format
 	var against string
+	var requireHarmless bool
 	c := &cobra.Command{
 		Use:   "validate",
 		Short: "Check the stack file offline, and summarize its changes since a Git commit",
@@ -23,24 +25,33 @@ func (a commands) validateCommand() *cobra.Command {
 file names, and opens no key or archive, so it is suitable for pull requests.
 
 With --against, it also summarizes the change since a Git commit: what ops up refuses, what can
-delete or expire data, whose access changes, and what restarts. It compares files, so it does not see
-drift or changes that were never applied. ops preview checks the cluster.
+delete or expire data, whose access changes, what restarts, and which effects are unknown. It compares
+files, so it does not see drift or changes that were never applied. ops preview checks the cluster.
 
-The exit code is 0 if the file is valid, whatever the summary says, and 2 if it is invalid or the
-commit does not exist.`,
+The exit code is 0 if the file is valid, and 2 if it is invalid or the commit does not exist. With
+--require-harmless, it is 11 if a change is refused, can affect data or access, or has an unknown effect.`,
 		Example: `  ops validate --stack prod
-  ops validate --stack prod --against origin/main -o markdown`,
+  ops validate --stack prod --against origin/main -o markdown
+  ops validate --stack prod --against origin/main --require-harmless`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
+			if requireHarmless && !c.Flags().Changed("against") {
+				return exit.Usage(errors.New("--require-harmless needs --against"))
+			}
 			a.Offline = true
 			d, err := a.validate(c.Context(), against, c.Flags().Changed("against"))
 			if err != nil {
 				d.Error = a.ExpandCommands(hint.Message(err))
 			}
-			return errors.Join(err, a.showValidation(d, *format))
+			if err = errors.Join(err, a.showValidation(d, *format)); err == nil && requireHarmless && d.NeedingReview() > 0 {
+				a.Console.Fail("a review is required for " + phrase.Count(d.NeedingReview(), "change"))
+				return exit.NeedsReview
+			}
+			return err
 		},
 	}
 	c.Flags().StringVar(&against, "against", "", "summarize the changes since this Git branch, tag or commit (`ref`)")
+	c.Flags().BoolVar(&requireHarmless, "require-harmless", false, "exit with 11 unless every change since --against is known to be harmless")
 	format = app.OutputIn(c, app.Table, app.JSON, app.YAML, app.Markdown)
 	return c
 }

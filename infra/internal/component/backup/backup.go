@@ -46,7 +46,8 @@ func (Component) Changes() config.Changes {
 		WithRisk(config.Restart, "Backup.topics", "Backup.to", "Backup.machine").
 		WithRisk(config.Data, "Backup.keep", "Backup.to", "Backup.machine").
 		WithRisk(config.DataIfReduced, "Backup.topics").
-		WithRisk(config.Access, "Backup.topics", "Backup.to")
+		WithRisk(config.Access, "Backup.topics", "Backup.to", "Backup.accessKeyId", "Backup.port").
+		WithRisk(config.Harmless, "Backup.name", "Backup.interval")
 }
 
 // Secrets returns the secret access keys, which are named after their backups.

@@ -16,9 +16,10 @@ func (Component) Changes() config.Changes {
 		"Connector.name":     {How: config.Live, Note: "the connector is replaced by one that has no offsets"},
 		"Mirror.name":        {How: config.Live, Note: "the mirror is replaced by one that has no offsets, which is refused unless `merge` is set"},
 	}.WithDefault(config.Change{How: config.Live}, config.Connect{}, config.Connector{}, config.Mirror{}, config.MirrorSource{}).
-		WithRisk(config.Data, "Mirror.from", "MirrorSource.bootstrap", "Mirror.config").
+		WithRisk(config.Data, "Mirror.from", "MirrorSource.bootstrap", "Mirror.groups").
 		WithRisk(config.DataIfReduced, "Config.connect", "Connect.connectors", "Connect.mirrors", "Mirror.topics").
 		WithRisk(config.DataIfEnabled, "Mirror.merge").
-		WithRisk(config.Access, "Connect.plugins", "Connector.secrets", "Mirror.from").
-		WithRisk(config.Restart, "Connector.class", "Connector.tasks", "Connector.config", "Connector.secrets", "Mirror.topics", "Mirror.groups", "Mirror.tasks", "Mirror.config")
+		WithRisk(config.Access, "Connect.plugins", "Connector.secrets", "Mirror.from", "Connect.port", "Connector.read", "Connector.write", "Mirror.topics").
+		WithRisk(config.Restart, "Connector.class", "Connector.tasks", "Connector.config", "Connector.secrets", "Mirror.topics", "Mirror.groups", "Mirror.tasks", "Mirror.config").
+		WithRisk(config.Harmless, "Connect.machines", "Connect.heap", "Connector.name", "Connector.tasks", "Mirror.name", "Mirror.tasks")
 }

@@ -17,5 +17,6 @@ func (Component) Changes() config.Changes {
 	}.
 		WithRisk(config.Data, "HDFS.nameNode", "HDFS.dataDirs").
 		WithRisk(config.DataIfReduced, "Config.hdfs", "HDFS.dataNodes", "HDFS.replication").
-		WithRisk(config.DataIfEnabled, "HDFS.deleteData")
+		WithRisk(config.DataIfEnabled, "HDFS.deleteData").
+		WithRisk(config.Harmless, "HDFS.nameNodeHeap", "HDFS.dataNodeHeap")
 }

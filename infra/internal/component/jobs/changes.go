@@ -11,6 +11,7 @@ func (Component) Changes() config.Changes {
 	}.WithDefault(config.Change{How: config.Live, Note: "the job restarts", Risks: config.Restart}, config.Job{}, config.HTTP{}).
 		WithRisk(config.Data, "Job.machine").
 		WithRisk(config.DataIfReduced, "Config.jobs").
-		WithRisk(config.Access, "Job.http").
-		WithRisk(config.Restart, "Job.machine")
+		WithRisk(config.Access, "Job.http", "Job.kind", "Job.topic", "Job.jar", "Job.class", "Job.packages").
+		WithRisk(config.Restart, "Job.machine").
+		WithRisk(config.Harmless, "Job.name", "Job.interval", "Job.cores", "Job.memory", "Job.driverMemory")
 }

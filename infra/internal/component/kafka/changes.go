@@ -50,8 +50,11 @@ func (Component) Changes() config.Changes {
 		"Kafka.raiseLevels":           {How: config.Live, Note: "feature levels that have already been raised are not lowered"},
 		"Kafka.release":               {How: config.Rolls, Note: "ZooKeeper also restarts, because it runs from the same archive"},
 	}.WithDefault(config.Change{How: config.Rolls}, config.Kafka{}, config.Override{}, config.TLS{}, config.Security{}, config.ExternalListener{}, config.OAuth{}, config.Release{}, config.Plugin{}).
-		WithRisk(config.Data, "Kafka.mode", "Kafka.chroot", "Kafka.dataDir", "Kafka.dataDirs", "Kafka.controllerDataDir", "Kafka.plain", "Override.dataDirs").
-		WithRisk(config.DataIfReduced, "Config.kafka", "Kafka.brokers", "Kafka.controllers").
-		WithRisk(config.DataIfEnabled, "Kafka.deleteData").
-		WithRisk(config.Access, "Kafka.tls", "Kafka.security", "Kafka.listeners", "Kafka.externalListeners", "Kafka.bind", "Kafka.secrets", "Kafka.plugins", "Kafka.release")
+		WithRisk(config.Data, "Kafka.mode", "Kafka.chroot", "Kafka.dataDir", "Kafka.dataDirs", "Kafka.controllerDataDir", "Kafka.plain", "Override.dataDirs", "Kafka.adopt").
+		WithRisk(config.DataIfReduced, "Config.kafka", "Kafka.brokers", "Kafka.controllers", "Kafka.voters").
+		WithRisk(config.DataIfEnabled, "Kafka.deleteData", "Kafka.raiseLevels").
+		WithRisk(config.Access, "Kafka.tls", "Kafka.security", "Kafka.listeners", "Kafka.externalListeners", "Kafka.bind", "Kafka.secrets", "Kafka.plugins", "Kafka.release",
+			"Kafka.version", "Kafka.port", "Kafka.user", "Kafka.configDir").
+		WithRisk(config.Harmless, "Kafka.heap", "Kafka.controllerHeap", "Kafka.overrides", "Override.machines", "Override.heap", "Kafka.logLevels",
+			"Kafka.shutdownTimeoutSeconds", "Kafka.maxConcurrentRestarts", "Kafka.receipt", "Kafka.balance")
 }

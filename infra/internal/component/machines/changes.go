@@ -28,7 +28,8 @@ func (Component) Changes() config.Changes {
 		"Containers.memory":    {How: config.Refused, Note: recreateContainer},
 		"Java.install":         {How: config.Live, Note: "a Java runtime that is already installed is not removed"},
 	}.WithDefault(config.Change{How: config.Live}, config.SSH{}, config.Jump{}, config.OS{}).
-		WithRisk(config.Data, "Machine.address", "Machine.container", "Machine.replaces").
+		WithRisk(config.Data, "Machine.address", "Machine.container", "Machine.replaces", "Config.name", "Containers.subnet", "Containers.memory", "OS.skipChecks").
 		WithRisk(config.DataIfReduced, "Config.machines").
-		WithRisk(config.Access, "Config.ssh", "Machine.sshAddress", "Machine.port", "Machine.user", "Machine.hostKey")
+		WithRisk(config.Access, "Config.ssh", "Machine.sshAddress", "Machine.port", "Machine.user", "Machine.hostKey", "Machine.address").
+		WithRisk(config.Harmless, "Machine.name", "Machine.architecture", "Machine.rack", "Java.install", "OS.openFiles", "OS.maxMapCount", "OS.swappiness", "OS.transparentHugePages")
 }

@@ -10,5 +10,7 @@ func (Component) Changes() config.Changes {
 		"Monitoring.prometheus": {How: config.Live, Note: "Prometheus starts on the new machine without its previous metrics"},
 	}.WithDefault(config.Change{How: config.Live}, config.Monitoring{}).
 		WithRisk(config.Data, "Monitoring.retention", "Monitoring.prometheus").
-		WithRisk(config.DataIfReduced, "Config.monitoring", "Monitoring.machines")
+		WithRisk(config.DataIfReduced, "Config.monitoring", "Monitoring.machines").
+		WithRisk(config.Access, "Monitoring.alertmanager").
+		WithRisk(config.Harmless, "Monitoring.interval", "Monitoring.watchdog", "Monitoring.alerts")
 }

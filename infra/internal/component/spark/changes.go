@@ -15,5 +15,7 @@ func (Component) Changes() config.Changes {
 		"Spark.config":        {How: config.Live, Note: "the master and the workers restart one at a time"},
 	}.
 		WithRisk(config.Data, "Spark.checkpointDir").
-		WithRisk(config.Restart, "Spark.master", "Spark.cores", "Spark.memory", "Spark.config")
+		WithRisk(config.Restart, "Spark.master", "Spark.cores", "Spark.memory", "Spark.config").
+		WithRisk(config.DataIfReduced, "Config.spark").
+		WithRisk(config.Harmless, "Spark.master", "Spark.workers", "Spark.cores", "Spark.memory")
 }

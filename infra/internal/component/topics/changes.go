@@ -17,5 +17,7 @@ func (Component) Changes() config.Changes {
 		"Topic.needsAllReplicas":  unapplied,
 	}.WithDefault(unapplied, config.TopicRules{}).
 		WithRisk(config.DataIfReduced, "Config.topics", "Topic.replicationFactor").
-		WithRisk(config.DataIfEnabled, "Topic.deleteData")
+		WithRisk(config.DataIfEnabled, "Topic.deleteData").
+		WithRisk(config.Access, "Config.topicRules").
+		WithRisk(config.Harmless, "Config.include", "Topic.name", "Topic.partitions", "Topic.needsAllReplicas")
 }

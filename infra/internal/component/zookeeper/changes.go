@@ -16,6 +16,8 @@ func (Component) Changes() config.Changes {
 		"ZooKeeper.dataDir":      {How: config.Rolls, Note: "each member resynchronizes its data from the others. With fewer than three members, the change is refused; mount the new disk at the existing path instead"},
 		"ZooKeeper.adopt":        {How: config.Live},
 	}.WithDefault(config.Change{How: config.Rolls}, config.ZooKeeper{}).
-		WithRisk(config.Data, "ZooKeeper.dataDir").
-		WithRisk(config.DataIfReduced, "Config.zookeeper", "ZooKeeper.members")
+		WithRisk(config.Data, "ZooKeeper.dataDir", "ZooKeeper.plain", "ZooKeeper.adopt").
+		WithRisk(config.DataIfReduced, "Config.zookeeper", "ZooKeeper.members").
+		WithRisk(config.Access, "ZooKeeper.clientPort", "ZooKeeper.peerPort", "ZooKeeper.electionPort", "ZooKeeper.user", "ZooKeeper.configDir").
+		WithRisk(config.Harmless, "ZooKeeper.tickTime", "ZooKeeper.initLimit", "ZooKeeper.syncLimit", "ZooKeeper.heap")
 }

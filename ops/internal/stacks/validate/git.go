@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -68,7 +69,7 @@ func (c *commit) close() {
 
 // command returns a Git command that opens no connection. A partial clone would otherwise fetch missing objects.
 func (c *commit) command(ctx context.Context, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, "git", append([]string{"-c", "core.fsmonitor=false"}, args...)...)
+	cmd := exec.CommandContext(ctx, "git", append([]string{"-c", "core.fsmonitor=false", "-c", "diff.relative=false"}, args...)...)
 	cmd.Dir, cmd.Env = c.dir, append(os.Environ(), "GIT_NO_LAZY_FETCH=1", "GIT_ALLOW_PROTOCOL=", "GIT_OPTIONAL_LOCKS=0")
 	return cmd
 }
@@ -81,10 +82,14 @@ func (c *commit) output(ctx context.Context, args ...string) (string, error) {
 	return string(out), err
 }
 
-// touched returns the project's tracked files that differ from the commit.
+// touched returns the repository's tracked files and submodules that differ from the commit, relative to the project directory.
 func (c *commit) touched(ctx context.Context) ([]string, error) {
-	out, err := c.output(ctx, "diff", "--name-only", "--no-renames", "--no-ext-diff", "--ignore-submodules", "--relative", "-z", c.id, "--")
-	return strings.FieldsFunc(out, func(r rune) bool { return r == 0 }), err
+	out, err := c.output(ctx, "diff", "--name-only", "--no-renames", "--no-ext-diff", "--ignore-submodules=dirty", "-z", c.id, "--")
+	files := strings.FieldsFunc(out, func(r rune) bool { return r == 0 })
+	for i, file := range files {
+		files[i], _ = filepath.Rel("/"+c.prefix, "/"+file) // both are absolute
+	}
+	return files, err
 }
 
 // ReadFile returns a file by its slash-separated path in the project, or [fs.ErrNotExist].

@@ -38,6 +38,19 @@ type Document struct {
 	Summary *stack.Summary `json:"summary,omitempty"`
 }
 
+// NeedingReview returns the number of changes that are not known to be harmless.
+func (d Document) NeedingReview() (n int) {
+	if d.Summary == nil {
+		return 0
+	}
+	for _, change := range d.Summary.Differences {
+		if change.NeedsReview() {
+			n++
+		}
+	}
+	return n
+}
+
 // Problem is an error or a warning.
 type Problem struct {
 	// File is the path of the file, relative to the project directory.

@@ -15,9 +15,6 @@ import (
 // caveat ends every summary.
 const caveat = "Only files were compared. `ops preview` shows the plan for the running cluster."
 
-// maxValue limits the characters of a value, such as a certificate, in the text formats.
-const maxValue = 160
-
 // section is one heading of a summary. A difference appears under every heading that applies.
 type section struct {
 	title string
@@ -26,18 +23,17 @@ type section struct {
 
 // sections returns the headings that have entries, the most serious first.
 func sections(s stack.Summary) (all []section) {
-	known := func(d stack.Difference) bool { return d.Effect != "unknown" }
 	for _, heading := range []struct {
 		title    string
 		includes func(d stack.Difference) bool
 		first    []string
 	}{
-		{"Unknown effect", func(d stack.Difference) bool { return !known(d) }, nil},
+		{"Unknown effect", func(d stack.Difference) bool { return d.Unknown }, nil},
 		{"Refused on a running cluster", func(d stack.Difference) bool { return d.Effect == stack.Refused }, nil},
-		{"Can delete or expire data", func(d stack.Difference) bool { return known(d) && d.Data }, nil},
-		{"Access", func(d stack.Difference) bool { return known(d) && d.Access }, nil},
-		{"Restarts", func(d stack.Difference) bool { return known(d) && d.Restarts }, serviceLines(s)},
-		{"Other changes", func(d stack.Difference) bool { return d.Effect != stack.Refused && !d.Data && !d.Access && !d.Restarts }, nil},
+		{"Can delete or expire data", func(d stack.Difference) bool { return !d.Unknown && d.Data }, nil},
+		{"Access", func(d stack.Difference) bool { return !d.Unknown && d.Access }, nil},
+		{"Restarts", func(d stack.Difference) bool { return d.Effect != "unknown" && d.Restarts }, serviceLines(s)},
+		{"Other changes", func(d stack.Difference) bool { return !d.NeedsReview() && !d.Restarts }, nil},
 	} {
 		included := slices.DeleteFunc(slices.Clone(s.Differences), func(d stack.Difference) bool { return !heading.includes(d) })
 		if lines := append(heading.first, differenceLines(included)...); len(lines) > 0 {
@@ -73,12 +69,8 @@ func differenceLines(all []stack.Difference) (lines []string) {
 	return lines
 }
 
-func value(text string) string {
-	if runes := []rune(table.Clean(text)); len(runes) > maxValue {
-		return string(runes[:maxValue]) + "..."
-	}
-	return cmp.Or(table.Clean(text), "(unset)")
-}
+// value is never shortened, because the change may be at its end.
+func value(text string) string { return cmp.Or(table.Clean(text), "(unset)") }
 
 // headline describes a document that has no error. It contains no text from the files or from the ref.
 func headline(d Document) string {
@@ -136,14 +128,20 @@ func Markdown(d Document) string {
 	return text
 }
 
-// truncated joins as many lines as fit into limit bytes, followed by the number of omitted lines.
+// truncated joins the lines that fit into limit bytes, followed by the number of omitted lines. It never shortens a line,
+// and a long one does not hide those after it.
 func truncated(lines []string, limit int) string {
 	var text strings.Builder
-	for i, line := range lines {
+	omitted := 0
+	for _, line := range lines {
 		if text.Len()+len(line) >= limit {
-			return fmt.Sprintf("%s... %s omitted; run `ops validate` to see all", text.String(), phrase.Count(len(lines)-i, "line"))
+			omitted++
+		} else {
+			text.WriteString(table.Printable(line) + "\n")
 		}
-		text.WriteString(table.Printable(line) + "\n")
+	}
+	if omitted > 0 {
+		fmt.Fprintf(&text, "... %s omitted; run `ops validate` to see all", phrase.Count(omitted, "line"))
 	}
 	return text.String()
 }

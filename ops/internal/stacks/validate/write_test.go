@@ -22,6 +22,19 @@ func TestMarkdown_KeepsTextFromTheFileInCodeBlocks(t *testing.T) {
 	}
 }
 
+func TestText_ShowsWholeValues(t *testing.T) {
+	long := strings.Repeat("shop.orders,", 100) + "bank.cards"
+	d := Document{Stack: "prod", Summary: &stack.Summary{Differences: []stack.Difference{
+		{Key: "huge", Action: "add", To: strings.Repeat("x", 100_000), Access: true}, {Key: "topics", Action: "add", To: long, Access: true},
+	}}}
+	if got := Text(d, table.Style{}); !strings.Contains(got, long) || !strings.Contains(got, d.Summary.Differences[0].To) {
+		t.Error("the text lacks a part of a value")
+	}
+	if got := Markdown(d); !strings.Contains(got, long) || !strings.Contains(got, "1 line omitted") {
+		t.Errorf("got:\n%s", got)
+	}
+}
+
 func TestMarkdown_LongSectionHidesNoOther(t *testing.T) {
 	s := stack.Summary{Differences: []stack.Difference{{Key: "users.shop", Action: "add", Access: true}}}
 	for i := range 10_000 {
