@@ -92,21 +92,21 @@ func TestUp_AppliesChangesWhileMachineIsDown_Soak(t *testing.T) {
 	}
 	const first = "    topics:\n      - {name: orders, partitions: 3}\n"
 	declare("", first+"    users:\n      shop: {write: [orders]}\n")
-	ops(0, "up", "--yes", "--no-verify")
+	ops(0, "up", "--yes")
 
 	off, name := a.machines[2], outageStack+"-3" // the name that ops init generates
 	if err := off.Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}
+	declare("queued.max.requests: 400, ", first+"      - {name: returns, partitions: 3}\n"+
+		"    users:\n      shop: {write: [orders, returns], quotas: {producer_byte_rate: 1000000}}\n")
+	wantAll(t, ops(10, "up", "--yes"), "changes are deferred until "+name+" can be reached")
 	for _, command := range []string{
 		"user password shop --yes", "topic create tried --yes", "topic alter tried --config retention.ms=3600000 --yes", "config set topic tried max.message.bytes=2000000 --yes",
 		"topic delete tried --yes", "acl list", "group list", "user password shop --revoke-old --yes",
 	} {
 		ops(0, strings.Fields(command)...)
 	}
-	declare("queued.max.requests: 400, ", first+"      - {name: returns, partitions: 3}\n"+
-		"    users:\n      shop: {write: [orders, returns], quotas: {producer_byte_rate: 1000000}}\n")
-	wantAll(t, ops(10, "up", "--yes"), "changes are deferred until "+name+" can be reached")
 	shop, err := kafkatest.Connect(t, &net.Dialer{}, a.login(t, outageStack, "shop"), passwords[:2]...)
 	if err == nil {
 		err = shop.Write("returns")

@@ -10,7 +10,7 @@ func TestArticle(t *testing.T) {
 	t.Run("Article_ClusterMatchesToTheLetter", testArticle_ClusterMatchesToTheLetter)
 }
 
-// TestSmoke starts every component once, on as few clusters as possible. It is the suite that .ci/run adds to `make test`.
+// TestSmoke starts every component once, on as few clusters as possible. .ci/run runs it and TestArticle.
 func TestSmoke(t *testing.T) {
 	t.Run("Smoke_MigratesAndOperatesSecuredCluster", testSmoke_MigratesAndOperatesSecuredCluster)
 	t.Run("Smoke_SparkCountsWithCheckpointsOnHDFS", testSmoke_SparkCountsWithCheckpointsOnHDFS)

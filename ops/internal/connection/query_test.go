@@ -12,14 +12,19 @@ import (
 
 	"github.com/IBM/sarama"
 
+	"weir/provision/broker/brokertest"
 	"weir/provision/kafka"
 	"weir/provision/remote"
+	"weir/provision/remote/remotetest"
 )
 
 func TestQuery_ToleratesUnresponsiveBroker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, broker := openInMemory(t)
-		brokers := map[int32]string{1: broker.Addr(), 2: broker.Addr()}
+		network, brokers := remotetest.Network{remotetest.NewListener("hung.invalid:9092"), brokertest.InMemory()}, map[int32]string{}
+		for i, listener := range network {
+			brokers[int32(i+1)] = serveMetadata(t, sarama.NewMockBrokerListener(t, int32(i+1), listener)).Addr()
+		}
+		s := open(t, twoMachines(), Options{Direct: network})
 		query := func(id int32, b *sarama.Broker) (int32, error) {
 			if id == 1 {
 				<-t.Context().Done()
