@@ -161,6 +161,12 @@ func TestCompare_FindsNamedFilesAnywhere(t *testing.T) {
 		{"make -C ../tools", "../tools/rules/Makefile", true},
 		{"sh ../submodule/sign.sh", "../submodule", true},
 		{"sh link.sh", "../target.sh", true},
+		{`sh "scripts/sign csr.sh"`, "scripts/sign csr.sh", true},
+		{`sh sign\ csr.sh`, "sign csr.sh", true},
+		{`sh "sign csr.sh"`, "sign other.sh", false},
+		{"sh scripts/s*.sh", "scripts/sign.sh", true},
+		{"sh sign.sh", "weir-stack", true},
+		{"sh sign.sh", "Pulumi.json", true},
 		{"sh ../tools/sign.sh", "../tools/other.sh", false},
 		{"cd .. && . ./sign.sh", "../README.md", false},
 		{"sh sign.sh", "../orders/main.go", false}, // named like a topic

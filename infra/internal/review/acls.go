@@ -40,13 +40,15 @@ func acls(c config.Config) map[string]map[string]bool {
 	return all
 }
 
-// comparePrefixes returns a difference for each included file whose prefixes change.
+// comparePrefixes returns a difference for each included file whose prefixes change, and for a new file without prefixes
+// next to confined ones, because their entries could move there.
 func comparePrefixes(before, after config.Config) (all []Difference) {
 	old, current := prefixes(before), prefixes(after)
+	confined := slices.ContainsFunc(before.Included, func(f config.IncludedFile) bool { return len(f.Prefixes) > 0 })
 	for _, file := range unionOfKeys(old, current) {
-		if old[file] != current[file] {
+		if _, existed := old[file]; old[file] != current[file] || confined && !existed {
 			all = append(all, Difference{Key: "include[" + file + "].prefixes", Action: changed, From: old[file], To: current[file], Effect: config.Live, Access: true,
-				Note: "an included file without prefixes can use any name"})
+				Note: "the prefixes limit the names that the file can use; without any, it can use all names"})
 		}
 	}
 	return all

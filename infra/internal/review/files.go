@@ -13,7 +13,11 @@ import (
 	"weir/provision/secretref"
 )
 
-const projectFile = "Pulumi.yaml"
+// projectFiles select the state backend and the program. Pulumi looks for the program in the project directory before the PATH.
+var projectFiles = []string{"Pulumi.yaml", "Pulumi.yml", "Pulumi.json", "weir-stack"}
+
+// separators end a word in a command or a setting.
+const separators = " \t\n\"'`;&|<>()=:,"
 
 // usedFiles returns a difference for each touched file that a run uses: the project file, the lock files, and the files
 // that the config or a secret reference names.
@@ -24,8 +28,8 @@ func usedFiles(c config.Config, stackFile []byte, touched []string) (all []Diffe
 	named := namedFiles(c, stackFile)
 	for _, file := range touched {
 		switch key := named.keyOf(file); {
-		case named.resolve(file) == named.resolve(projectFile):
-			all = append(all, unknown(file, changed, "the project file selects the state backend and the program"))
+		case slices.ContainsFunc(projectFiles, func(name string) bool { return named.resolve(file) == named.resolve(name) }):
+			all = append(all, unknown(file, changed, "this file selects the state backend or the program"))
 		case named.resolve(filepath.Dir(file)) == named.resolve(release.LocksDir) || file == release.LocksDir:
 			all = append(all, Difference{Key: file, Action: changed, Effect: config.Rolls, Restarts: true, Access: true,
 				Note: "if this stack uses the lock file, its servers restart with other software"})
@@ -44,10 +48,12 @@ type fileNames struct {
 	// inCommands holds the last element of each word of a command. A command can change its directory or build a path from
 	// variables, so these match in any directory.
 	inCommands map[string]string
+	// commands holds each whole command without its quotes and backslashes, for names that contain a separator.
+	commands map[string]string
 }
 
 func namedFiles(c config.Config, stackFile []byte) fileNames {
-	n := fileNames{root: c.Root, paths: map[string]string{}, parents: map[string]string{}, inCommands: map[string]string{}}
+	n := fileNames{root: c.Root, paths: map[string]string{}, parents: map[string]string{}, inCommands: map[string]string{}, commands: map[string]string{}}
 	outside := outsideCluster(stackFile)
 	for _, key := range slices.Sorted(maps.Keys(outside)) {
 		ref := reference(outside[key])
@@ -63,7 +69,10 @@ func namedFiles(c config.Config, stackFile []byte) fileNames {
 }
 
 func (n fileNames) add(key, text string, command bool) {
-	separates := func(r rune) bool { return strings.ContainsRune(" \t\n\"'`;&|<>()=:,", r) }
+	if command {
+		n.commands[unquoted(text)] = key
+	}
+	separates := func(r rune) bool { return strings.ContainsRune(separators, r) }
 	for _, word := range append(strings.FieldsFunc(text, separates), text) {
 		if base := filepath.Base(word); command && base != "." && base != ".." {
 			n.inCommands[base] = key
@@ -83,9 +92,28 @@ func (n fileNames) add(key, text string, command bool) {
 func (n fileNames) keyOf(file string) string {
 	key := cmp.Or(n.paths[n.absolute(file)], n.paths[n.resolve(file)], n.parents[n.absolute(file)], n.parents[n.resolve(file)])
 	for element := range strings.SplitSeq(file, "/") { // a command can also name a directory
-		key = cmp.Or(key, n.inCommands[element])
+		key = cmp.Or(key, n.inCommands[element], n.keyOfPattern(element))
 	}
 	return key
+}
+
+// keyOfPattern returns the key of a command that matches a name with a wildcard or as a quoted word, or "".
+func (n fileNames) keyOfPattern(name string) string {
+	for _, word := range slices.Sorted(maps.Keys(n.inCommands)) {
+		if matches, _ := filepath.Match(word, name); matches { // a malformed pattern matches nothing
+			return n.inCommands[word]
+		}
+	}
+	for _, command := range slices.Sorted(maps.Keys(n.commands)) {
+		if strings.ContainsAny(name, separators) && strings.Contains(command, unquoted(name)) {
+			return n.commands[command]
+		}
+	}
+	return ""
+}
+
+func unquoted(text string) string {
+	return strings.NewReplacer(`"`, "", "'", "", `\`, "").Replace(text)
 }
 
 func (n fileNames) absolute(path string) string {
