@@ -26,10 +26,14 @@ const (
 	s3Attempts        = 3
 )
 
+// ErrArchived means that S3 has an object, but must restore it before it can be read.
+var ErrArchived = errors.New("is in an archive storage class")
+
 // S3Options holds what an s3:// URL omits.
 type S3Options struct {
-	// Without an AccessKeyID, the credentials come from AWS's environment variables or shared credentials file.
+	// Without an AccessKeyID or a Role, the credentials come from AWS's environment variables or shared credentials file.
 	AccessKeyID, SecretAccessKey string
+	Role                         *Role
 	// Dial, if it is not nil, opens the connections.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
@@ -69,6 +73,9 @@ func openS3(location string, o S3Options) (*s3, error) {
 }
 
 func (o S3Options) credentials() *credentials.Credentials {
+	if o.Role != nil {
+		return credentials.New(&roleProvider{Role: *o.Role})
+	}
 	if o.AccessKeyID != "" {
 		return credentials.NewStaticV4(o.AccessKeyID, o.SecretAccessKey, "")
 	}
@@ -79,6 +86,9 @@ func (s *s3) Get(ctx context.Context, key string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, s3Timeout)
 	defer cancel()
 	body, info, _, err := s.client.GetObject(ctx, s.bucket, path.Join(s.prefix, key), minio.GetObjectOptions{})
+	if minio.ToErrorResponse(err).Code == "InvalidObjectState" {
+		err = fmt.Errorf("object %s %w", key, ErrArchived)
+	}
 	if err != nil {
 		return nil, s.wrap("read from", err)
 	}
@@ -128,6 +138,8 @@ func (s *s3) wrap(action string, err error) error {
 		err = fs.ErrNotExist
 	case r.StatusCode == http.StatusPreconditionFailed:
 		err = fs.ErrExist
+	case r.Code == "RequestTimeTooSkewed": // also has status 403
+		err = errors.New("this host's clock differs too much from the server's")
 	case r.StatusCode == http.StatusForbidden:
 		err = fmt.Errorf("%w: the credentials are wrong or lack a permission (%.100s)", fs.ErrPermission, r.Code)
 	}
