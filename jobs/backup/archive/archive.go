@@ -30,7 +30,7 @@ func (a Archive) read(ctx context.Context, key string, document any, check func(
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return &DamagedError{key, fs.ErrNotExist}
-	case errors.Is(err, store.ErrTooLarge):
+	case errors.Is(err, store.ErrTooLarge), errors.Is(err, store.ErrCorrupt):
 		return &DamagedError{key, err}
 	case err != nil:
 		return err

@@ -24,6 +24,7 @@ type Checkpoint struct {
 	Writer     string    `json:"writer"`
 	LeaseUntil time.Time `json:"leaseUntil,omitzero"`
 	Patterns   []string  `json:"patterns"`
+	Exclude    []string  `json:"exclude,omitempty"`
 	// Topics lists the generations in the order of their creation.
 	Topics  []*Topic  `json:"topics"`
 	Garbage []Garbage `json:"garbage,omitempty"`

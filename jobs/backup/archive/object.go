@@ -15,6 +15,8 @@ import (
 	"sync"
 
 	"github.com/klauspost/compress/gzip"
+
+	"weir/jobs/backup/store"
 )
 
 const (
@@ -28,10 +30,7 @@ const (
 	maxDocumentObjects = 1_000_000
 )
 
-var (
-	castagnoli  = crc32.MakeTable(crc32.Castagnoli)
-	compressors = sync.Pool{New: func() any { return gzip.NewWriter(nil) }}
-)
+var compressors = sync.Pool{New: func() any { return gzip.NewWriter(nil) }}
 
 // ErrVersion means that an intact object has a newer format.
 var ErrVersion = errors.New("the backup has a newer format; upgrade weir")
@@ -60,11 +59,6 @@ const (
 	maxNumber     = 1e10
 )
 
-// checksum includes the key, so that an object under another's name is damaged.
-func checksum(key string, data []byte) uint32 {
-	return crc32.Update(crc32.Checksum([]byte(key), castagnoli), castagnoli, data)
-}
-
 func checkDocumentSize(text []byte) error {
 	if len(text) > maxDocumentBytes || bytes.Count(text, []byte("{")) > maxDocumentObjects || bytes.Count(text, []byte(",")) > 4*maxDocumentObjects {
 		return fmt.Errorf("the metadata exceeds %d MiB or %d partitions and group offsets", maxDocumentBytes>>20, maxDocumentObjects)
@@ -91,7 +85,7 @@ func Append(dst []byte, key string, document any, payload ...[]byte) ([]byte, er
 	for _, part := range payload {
 		dst = append(dst, part...)
 	}
-	return binary.BigEndian.AppendUint32(dst, checksum(key, dst[start:])), nil
+	return binary.BigEndian.AppendUint32(dst, store.Checksum(key, dst[start:])), nil
 }
 
 // decode fills document, and returns the payload.
@@ -100,7 +94,7 @@ func decode(key string, data []byte, document any) ([]byte, error) {
 		return nil, errors.New("invalid header")
 	}
 	body := data[:len(data)-crc32.Size]
-	if binary.BigEndian.Uint32(data[len(body):]) != checksum(key, body) {
+	if binary.BigEndian.Uint32(data[len(body):]) != store.Checksum(key, body) {
 		return nil, errors.New("checksum mismatch")
 	}
 	if body[len(magic)] != version {

@@ -10,11 +10,11 @@ import (
 // ownTopics matches weir's probe topic and the state of Connect, which includes secrets and is recreated by ops up.
 var ownTopics = regexp.MustCompile(`^weir-(verify|connect-(configs|status))$`)
 
-// Matcher returns a function that reports whether a whole topic name matches one of the regular expressions. Internal topics
-// never match.
-func Matcher(patterns []string) (func(topic string) bool, error) {
+// Matcher returns a function that reports whether a whole topic name matches one of the regular expressions in patterns,
+// and none in exclude. Internal topics never match.
+func Matcher(patterns []string, exclude ...string) (func(topic string) bool, error) {
 	var all []*regexp.Regexp
-	for _, pattern := range patterns {
+	for _, pattern := range slices.Concat(patterns, exclude) {
 		re, err := regexp.Compile(pattern)
 		if err != nil {
 			return nil, fmt.Errorf("invalid topic pattern %q: expected a regular expression, such as orders.*", pattern)
@@ -23,7 +23,8 @@ func Matcher(patterns []string) (func(topic string) bool, error) {
 		all = append(all, re)
 	}
 	return func(topic string) bool {
+		matches := func(re *regexp.Regexp) bool { return re.FindString(topic) == topic }
 		return !strings.HasPrefix(topic, "__") && !ownTopics.MatchString(topic) &&
-			slices.ContainsFunc(all, func(re *regexp.Regexp) bool { return re.FindString(topic) == topic })
+			slices.ContainsFunc(all[:len(patterns)], matches) && !slices.ContainsFunc(all[len(patterns):], matches)
 	}, nil
 }

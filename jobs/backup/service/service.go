@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"weir/jobs/backup/client"
+	"weir/jobs/backup/store"
 	"weir/jobs/backup/writer"
 	"weir/jobs/cluster"
 	"weir/jobs/internal/program"
@@ -50,6 +51,10 @@ func run(ctx context.Context, s settings, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
+	keys, err := store.LoadKeys(s.keyIDs, credential)
+	if err != nil {
+		return err
+	}
 	config := cluster.Config("weir-backup", cluster.Version{})
 	if err := cluster.ConfigureAuth(config); err != nil {
 		return err
@@ -63,12 +68,13 @@ func run(ctx context.Context, s settings, log *slog.Logger) error {
 	}
 	defer server.Close()
 	o := writer.Options{
-		Store: destination, Client: client.New(pool, s.brokers), Machine: s.machine, Patterns: s.topics, Interval: s.interval, Keep: s.keep,
+		Client: client.New(pool, s.brokers), Machine: s.machine, Patterns: s.topics, Exclude: s.exclude, Interval: s.interval, Keep: s.keep,
 		BufferBytes: bufferBytes, Now: time.Now, Rand: rand.New(rand.NewPCG(rand.Uint64(), 0)), Log: log,
 	}
 	for ; ctx.Err() == nil; sleep(ctx, retryPause) {
+		o.Store = store.Encrypt(destination, keys...) // each writer checks the wrapped keys again
 		if err := write(ctx, o, h); err != nil {
-			h.fail(err)
+			h.fail(withKeyAdvice(err))
 		}
 	}
 	return nil

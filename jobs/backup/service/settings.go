@@ -3,6 +3,7 @@ package service
 import (
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"time"
@@ -20,6 +21,8 @@ type settings struct {
 	name, machine   string
 	brokers, topics []string
 	to, accessKeyID string
+	exclude, keyIDs []string
+	instanceRole    bool
 	interval, keep  time.Duration
 	metricsAddress  string
 }
@@ -29,10 +32,10 @@ func (s *settings) flags(f *program.Flags) (check func() error) {
 	brokers := f.String("brokers", "", "bootstrap servers, as `host:port,...`")
 	f.StringVar(&s.name, "name", "main", "`name` of the backup in the metrics")
 	f.StringVar(&s.machine, "machine", host, "`name` of this writer")
-	f.Func("topic", "copy the topics that match this regular `expression`; can be repeated", func(pattern string) error {
-		s.topics = append(s.topics, pattern)
-		return nil
-	})
+	f.Func("topic", "copy the topics that match this regular `expression`; can be repeated", appendTo(&s.topics))
+	f.Func("exclude", "omit the topics that match this regular `expression`; can be repeated", appendTo(&s.exclude))
+	f.Func("encryption-key", "encrypt with the key in the systemd credential with this `id`; repeat it for earlier keys", appendTo(&s.keyIDs))
+	f.BoolVar(&s.instanceRole, "instance-role", false, "get the S3 credentials from EC2's instance metadata service")
 	f.StringVar(&s.to, "to", "", "destination: an existing directory, or an s3:// `URL`")
 	f.StringVar(&s.accessKeyID, "access-key-id", "", "S3 access key `id`, whose secret is the systemd credential "+secretFile)
 	f.DurationVar(&s.interval, "interval", 30*time.Second, "time between checkpoints")
@@ -48,15 +51,36 @@ func (s *settings) flags(f *program.Flags) (check func() error) {
 		case s.interval < time.Second || s.keep < 0:
 			return errors.New("--interval must be at least 1s, and --keep must not be negative")
 		}
-		_, err := archive.Matcher(s.topics)
+		_, err := archive.Matcher(s.topics, s.exclude...)
 		return err
 	}
 }
 
+func appendTo(list *[]string) func(string) error {
+	return func(value string) error {
+		*list = append(*list, value)
+		return nil
+	}
+}
+
+func credential(name string) ([]byte, error) {
+	return os.ReadFile(filepath.Join(os.Getenv("CREDENTIALS_DIRECTORY"), name))
+}
+
+// withKeyAdvice names the setting that resolves a missing key.
+func withKeyAdvice(err error) error {
+	if missing, ok := errors.AsType[*store.KeyError](err); ok {
+		return fmt.Errorf("%w; append %q to the backup's encryptionKeys, or choose another destination", err, missing.Needed)
+	}
+	return err
+}
+
 func (s settings) store() (store.Store, error) {
 	o := store.S3Options{AccessKeyID: s.accessKeyID}
-	if s.accessKeyID != "" {
-		secret, err := os.ReadFile(filepath.Join(os.Getenv("CREDENTIALS_DIRECTORY"), secretFile))
+	if s.instanceRole {
+		o.Role = &store.Role{Endpoint: store.MetadataEndpoint, Dial: new(net.Dialer).DialContext}
+	} else if s.accessKeyID != "" {
+		secret, err := credential(secretFile)
 		if err != nil {
 			return nil, fmt.Errorf("read the secret access key: %w", err)
 		}

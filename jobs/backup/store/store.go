@@ -1,4 +1,4 @@
-// Package store keeps the immutable objects of a backup in a directory or in S3.
+// Package store keeps the immutable objects of a backup in a directory or in S3, and encrypts them.
 //
 // This package is not part of weir's public API.
 package store
@@ -17,6 +17,8 @@ const (
 	MaxObjectBytes = 256 << 20
 	// MaxEntries limits a listing. A backup adds one directory for every 1,000 objects.
 	MaxEntries = 100_000
+	// markerName is the object with which conditional writes are tested.
+	markerName = "weir-backup"
 )
 
 // ErrTooLarge means that an object or a listing exceeds its limit.
@@ -55,7 +57,7 @@ func Open(location string, o S3Options) (Store, error) {
 // ignore the condition.
 func CheckExclusive(ctx context.Context, s Store) error {
 	for range 2 {
-		if err := s.Create(ctx, "weir-backup", []byte("This is a backup of Kafka topics. Read it with ops backup.\n")); errors.Is(err, fs.ErrExist) {
+		if err := s.Create(ctx, markerName, []byte("This is a backup of Kafka topics. Read it with ops backup.\n")); errors.Is(err, fs.ErrExist) {
 			return nil
 		} else if err != nil {
 			return err

@@ -78,7 +78,7 @@ func (w *Writer) observe(ctx context.Context) error {
 			}
 		}
 	}
-	w.state.Patterns = w.Patterns
+	w.state.Patterns, w.state.Exclude = w.Patterns, w.Exclude
 	return nil
 }
 
@@ -143,7 +143,7 @@ func (w *Writer) track(ctx context.Context, source *client.Topic, o observation)
 	}
 	switch {
 	case active == nil:
-		w.start(source, o, archive.Active, slices.Equal(w.state.Patterns, w.Patterns))
+		w.start(source, o, archive.Active, slices.Equal(w.state.Patterns, w.Patterns) && slices.Equal(w.state.Exclude, w.Exclude))
 	case !active.Live():
 		w.start(source, o, archive.Active, false)
 	case recopy == nil && w.missedTombstones(active):

@@ -36,6 +36,7 @@ type Options struct {
 	// Machine identifies the writer.
 	Machine  string
 	Patterns []string
+	Exclude  []string
 	// Interval is the time between checkpoints. Keep is how far back a restore can go, or 0 for no limit.
 	Interval, Keep time.Duration
 	// BufferBytes is the amount of batches at which segments are written before the next checkpoint.
@@ -62,7 +63,7 @@ type Writer struct {
 // Open continues the backup in the store, or starts one.
 func Open(ctx context.Context, o Options) (w *Writer, err error) {
 	w = &Writer{Options: o, archive: archive.Archive{Store: o.Store}, copier: newCopier(o.Client)}
-	if w.matches, err = archive.Matcher(o.Patterns); err != nil {
+	if w.matches, err = archive.Matcher(o.Patterns, o.Exclude...); err != nil {
 		return nil, err
 	}
 	if w.metadata, err = o.Client.Metadata(ctx); err != nil {
