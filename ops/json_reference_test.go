@@ -25,6 +25,7 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/components/backup"
 	"weir/ops/internal/components/backup/audit"
+	"weir/ops/internal/components/backup/drill"
 	"weir/ops/internal/components/connect"
 	"weir/ops/internal/connectors"
 	"weir/ops/internal/inspect/bench"
@@ -73,6 +74,7 @@ func TestJSONReferenceIsUpToDate(t *testing.T) {
 		{"ops connector list -o json", connect.Status{}}, {"ops connector describe CONNECTOR -o json", connectors.Description{}},
 		{"ops mirror status -o json (array)", mirror.Status{}}, {"ops mirror verify -o json (array)", mirror.Verification{}},
 		{"ops backup list -o json", backup.Listing{}}, {"ops backup verify -o json", audit.Result{}}, {"ops backup restore -o json (array)", restore.Topic{}},
+		{"ops backup drill -o json", drill.Result{}},
 		{"ops group list -o json", group.List{}}, {"ops group describe GROUP -o json", group.Description{}},
 		{"ops group lag -o json (array)", group.Description{}}, {"ops group reset GROUP -o json (array)", group.Move{}},
 		{"ops config get -o json (array)", config.Setting{}},

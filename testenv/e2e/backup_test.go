@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/IBM/sarama"
@@ -35,11 +36,14 @@ func restoreDeletedTopic(t *testing.T, c backupCluster) {
 			t.Errorf("got %v", err)
 		}
 	})
+	step(t, "drill", c.drill)
 	step(t, "restore", func(t *testing.T) {
 		restore := "backup restore --topic orders.* --rename orders.table=copy --yes --time " + state.at
 		wantAll(t, c.run(t, 1, restore), "already has records")
 		wantAll(t, c.run(t, 0, "topic delete orders --yes"), "backup main has topic orders up to")
-		wantAll(t, c.run(t, 0, restore), "restored orders: 160 records, 1 consumer group")
+		out := c.run(t, 0, restore)
+		wantAll(t, out, "restored orders: 160 records, 1 consumer group; read back, and complete up to")
+		wantNone(t, out, "warning")
 		c.wantState(t, state, "orders", "orders")
 		c.wantState(t, state, "orders.table", "copy")
 		wantAll(t, c.run(t, 0, "config get topic copy"), "compact", "LogAppendTime")
@@ -49,9 +53,9 @@ func restoreDeletedTopic(t *testing.T, c backupCluster) {
 		declared := backups + "\n    topics: [{name: orders, partitions: 3, replicationFactor: 1, config: {retention.ms: 7777777}}]"
 		wantAll(t, c.up(t, declared), "backup main has its earlier records")
 		restore := "backup restore --topic orders --yes --time " + state.at
-		on(t, c.machine("m1"), "systemctl stop weir-job-backup-main && cd /srv/backup && mv topics ../topics")
+		on(t, c.machine("m1"), "systemctl stop weir-job-backup-main && cd /srv/backup && mv topics/orders ../orders")
 		wantAll(t, c.run(t, 1, restore), "damaged")
-		on(t, c.machine("m1"), "mv /srv/topics /srv/backup/topics && systemctl start weir-job-backup-main")
+		on(t, c.machine("m1"), "mv /srv/orders /srv/backup/topics/ && systemctl start weir-job-backup-main")
 		const unfinished = "the restore of topic orders has not finished"
 		wantAll(t, c.up(t, declared), unfinished)
 		c.await(t, 0, "status", unfinished)
@@ -63,5 +67,17 @@ func restoreDeletedTopic(t *testing.T, c backupCluster) {
 		wantAll(t, c.run(t, 0, "topic describe orders"), "matches the stack file")
 		c.wantState(t, state, "orders", "orders")
 		wantAll(t, c.up(t, backups), "note: backup main")
+	})
+}
+
+func (c backupCluster) drill(t *testing.T) {
+	out := c.run(t, 0, "backup drill")
+	t.Log(out)
+	wantAll(t, out, "the drill passed", "would take about")
+	client := c.client(t, "app", func(*sarama.Config) {})
+	eventually(t, "the temporary topics are gone", func() bool {
+		refreshed := client.RefreshMetadata()
+		topics, err := client.Topics()
+		return errors.Join(refreshed, err) == nil && !strings.Contains(strings.Join(topics, " "), "drill")
 	})
 }

@@ -95,13 +95,27 @@ func (a Archive) numbers(ctx context.Context, dir string, digits int) (all []int
 
 // Around returns the last intact checkpoint up to a time, and the first one after it. Either can be nil.
 func (a Archive) Around(ctx context.Context, head *Checkpoint, at time.Time) (before, after *Checkpoint, _ error) {
-	return search(head.Oldest, head.Number+1, func(n int64) (*Checkpoint, error) { return a.Checkpoint(ctx, n) },
-		func(c *Checkpoint) bool { return !c.Time.After(at) })
+	return a.Search(ctx, head, head.Oldest, func(c *Checkpoint) bool { return !c.Time.After(at) })
+}
+
+// Search returns the last intact checkpoint from a number on that satisfies early, and the first one that does not. Either can be
+// nil. Their times include the corrections in head.
+func (a Archive) Search(ctx context.Context, head *Checkpoint, from int64, early func(*Checkpoint) bool) (last, next *Checkpoint, _ error) {
+	return search(from, head.Number+1, func(n int64) (*Checkpoint, error) {
+		c, err := a.Checkpoint(ctx, n)
+		if err == nil {
+			c.correct(head.Corrections)
+		}
+		return c, err
+	}, early)
 }
 
 // search bisects the objects [low, high), of which a prefix satisfies early. It returns the last intact object of that prefix,
 // and the first intact one after it. It tries the first object first, because expiry usually ends there.
-func search[T any](low, high int64, read func(int64) (*T, error), early func(*T) bool) (last, next *T, _ error) {
+//
+// A lifecycle rule archives the oldest objects, so an archived one counts as early. Its error is returned, with next, only if it
+// is the last of the prefix.
+func search[T any](low, high int64, read func(int64) (*T, error), early func(*T) bool) (last, next *T, unreadable error) {
 	for middle := low; low < high; middle = low + (high-low)/2 {
 		n := middle
 		object, err := read(n)
@@ -112,13 +126,15 @@ func search[T any](low, high int64, read func(int64) (*T, error), early func(*T)
 		switch {
 		case IsDamaged(err) && n+1 == high:
 			high = middle
+		case errors.Is(err, store.ErrArchived):
+			last, low, unreadable = nil, n+1, err
 		case err != nil:
 			return nil, nil, err
 		case early(object):
-			last, low = object, n+1
+			last, low, unreadable = object, n+1, nil
 		default:
 			next, high = object, middle
 		}
 	}
-	return last, next, nil
+	return last, next, unreadable
 }

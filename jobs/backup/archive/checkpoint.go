@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -17,9 +18,10 @@ type Checkpoint struct {
 	// Number counts from 1. Oldest is the first checkpoint that has not expired.
 	Number int64 `json:"number"`
 	Oldest int64 `json:"oldest"`
-	// Time increases with Number. Everything that the checkpoint observed happened before it.
-	Time      time.Time `json:"time"`
-	ClusterID string    `json:"clusterId"`
+	// Time increases with Number, once the corrections are applied. Everything that the checkpoint observed happened before it.
+	Time time.Time `json:"time"`
+	Clock
+	ClusterID string `json:"clusterId"`
 	// Writer is the machine of the service. Others wait until LeaseUntil before they write.
 	Writer     string    `json:"writer"`
 	LeaseUntil time.Time `json:"leaseUntil,omitzero"`
@@ -104,10 +106,16 @@ type Progress struct {
 	Epochs []int32 `json:"epochs"`
 	// Bytes is the size of all batches that have been copied.
 	Bytes int64 `json:"bytes"`
-	Gaps  []Gap `json:"gaps,omitempty"`
+	// Gaps lists the offsets that Kafka deleted before they were copied.
+	Gaps []Gap `json:"gaps,omitempty"`
+	// Overwritten lists the ranges in which compaction removed records before they were copied. A range includes the records
+	// that replaced them, so only a restore that ends inside it can lack a value.
+	Overwritten []Gap `json:"overwritten,omitempty"`
+	// LostTombstones has the first such range of each partition in which a tombstone can have expired.
+	LostTombstones []Gap `json:"lostTombstones,omitempty"`
 }
 
-// Gap is a range [From, Until) of offsets in which Kafka deleted records before they were copied.
+// Gap is a range [From, Until) of offsets from which records are missing.
 type Gap struct {
 	Partition int32 `json:"partition"`
 	From      int64 `json:"from"`
@@ -121,10 +129,12 @@ func (g Gap) String() string {
 // Observed describes a topic in the cluster. It keeps its values if the cluster cannot be queried.
 type Observed struct {
 	// Start and End hold the log start offset and last stable offset of each partition, which were requested after ObservedAt.
-	ObservedAt        time.Time `json:"observedAt"`
-	Start             []int64   `json:"start"`
-	End               []int64   `json:"end"`
-	ReplicationFactor int16     `json:"replicationFactor"`
+	ObservedAt time.Time `json:"observedAt"`
+	Start      []int64   `json:"start"`
+	End        []int64   `json:"end"`
+	// HighWatermarks also covers the records behind an open transaction. Earlier releases did not write it.
+	HighWatermarks    []int64 `json:"highWatermarks,omitempty"`
+	ReplicationFactor int16   `json:"replicationFactor"`
 	// Settings holds the topic's own settings, and Inherited the brokers' defaults that determine which records it keeps.
 	Settings  map[string]string `json:"settings,omitempty"`
 	Inherited map[string]string `json:"inherited,omitempty"`
@@ -144,13 +154,24 @@ type GroupOffset struct {
 // Sequence returns the prefix of the keys of the generation's segments.
 func (t *Topic) Sequence() string { return fmt.Sprintf("topics/%s/%d", t.Name, t.Generation) }
 
+// Offsets returns the number of stored offsets, which is an upper bound for the number of records.
+func (t *Topic) Offsets() (n int64) {
+	for p, next := range t.Next {
+		n += next - max(0, t.First[p])
+	}
+	return n
+}
+
 // Live reports whether records are still added to the generation.
 func (t *Topic) Live() bool { return t.State == Active || t.State == Recopying }
 
 // Compacted reports whether Kafka compacts the topic.
 func (o Observed) Compacted() bool {
-	return strings.Contains(o.Settings["cleanup.policy"]+o.Inherited["cleanup.policy"], "compact")
+	return strings.Contains(o.Setting("cleanup.policy"), "compact")
 }
+
+// Setting returns the topic's own or inherited value of a setting, or "" if none is stored.
+func (o Observed) Setting(name string) string { return cmp.Or(o.Settings[name], o.Inherited[name]) }
 
 // Find returns the generation of t as this checkpoint has it, or nil. The checkpoint may be nil.
 func (c *Checkpoint) Find(t *Topic) *Topic {
@@ -230,5 +251,5 @@ func (t *Topic) valid() bool {
 
 func (p Progress) valid() bool {
 	return len(p.Next) > 0 && len(p.Epochs) == len(p.Next) && slices.Min(p.Next) >= 0 &&
-		!slices.ContainsFunc(p.Gaps, func(g Gap) bool { return g.Partition < 0 || int(g.Partition) >= len(p.Next) })
+		!slices.ContainsFunc(slices.Concat(p.Gaps, p.Overwritten, p.LostTombstones), func(g Gap) bool { return g.Partition < 0 || int(g.Partition) >= len(p.Next) })
 }

@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"slices"
+
+	"weir/jobs/popularity/fetch"
 )
 
 // Segment holds consecutive record batches from the partitions of one generation.
@@ -79,15 +82,42 @@ func (a Archive) Segments(ctx context.Context, t *Topic, from, until int64) iter
 
 // Before returns the last segment whose records are all before the given offsets of their partitions, or nil.
 func (a Archive) Before(ctx context.Context, t *Topic, offsets []int64) (*Segment, error) {
-	last, _, err := search(t.FirstSegment, t.NextSegment, func(n int64) (*Segment, error) { return a.Segment(ctx, t, n) }, func(s *Segment) bool {
-		for p, next := range s.Next {
-			if next > At(offsets, p) {
-				return false
-			}
-		}
-		return true
-	})
+	last, _, err := a.SearchSegments(ctx, t, func(s *Segment) bool { return Progress{Next: offsets}.Reached(s.Next) })
 	return last, err
+}
+
+// SearchSegments is like [Archive.Search] for the segments of a generation.
+func (a Archive) SearchSegments(ctx context.Context, t *Topic, early func(*Segment) bool) (last, next *Segment, _ error) {
+	return search(t.FirstSegment, t.NextSegment, func(n int64) (*Segment, error) { return a.Segment(ctx, t, n) }, early)
+}
+
+// Seek returns the number of the first segment that can have one of the offsets, or a later offset. The segments before it need
+// not be readable.
+func (a Archive) Seek(ctx context.Context, t *Topic, offsets []int64) (int64, error) {
+	skipped := Progress{Next: offsets}
+	if skipped.Reached(t.Next) {
+		return t.NextSegment, nil
+	}
+	switch last, next, err := a.SearchSegments(ctx, t, func(s *Segment) bool { return skipped.Reached(s.Next) }); {
+	case next != nil && skipped.Reached(next.First()):
+		return next.Number, nil
+	case last == nil:
+		return t.FirstSegment, err
+	default:
+		return last.Number + 1, nil
+	}
+}
+
+// First returns the offset of each partition's first batch, or its next offset if the segment has none.
+func (s *Segment) First() []int64 {
+	first := slices.Clone(s.Next)
+	for p, batches := range s.Batches {
+		for b := range fetch.Batches(batches) {
+			first[p] = b.Offset
+			break
+		}
+	}
+	return first
 }
 
 // Reached reports whether the progress has reached the given offsets in all partitions.

@@ -78,15 +78,21 @@ type Backup struct {
 	Options writer.Options
 	// Writer is opened by the next checkpoint if it is nil.
 	Writer *writer.Writer
+	// Skew is the error of the writer's clock.
+	Skew time.Duration
 }
 
 // New returns an empty backup.
 func New() *Backup {
 	c, s := NewCluster("source"), &Store{Objects: map[string][]byte{}}
-	return &Backup{Cluster: c, Store: s, Archive: archive.Archive{Store: s}, Options: writer.Options{
+	b := &Backup{Cluster: c, Store: s, Archive: archive.Archive{Store: s}, Options: writer.Options{
 		Store: s, Client: c.Client(), Machine: "a", Patterns: []string{".*"}, Interval: time.Second, BufferBytes: 1 << 20,
-		Now: c.Clock, Rand: rand.New(rand.NewPCG(1, 1)), Log: slog.New(slog.DiscardHandler),
+		Rand: rand.New(rand.NewPCG(1, 1)), Log: slog.New(slog.DiscardHandler),
 	}}
+	started := c.Now
+	b.Options.Now = func() time.Time { return c.Now.Add(b.Skew) }
+	b.Options.Steady = &writer.SteadyClock{Uptime: func() time.Duration { return c.Now.Sub(started) }}
+	return b
 }
 
 // Checkpoint writes a checkpoint, and returns it.

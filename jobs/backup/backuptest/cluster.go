@@ -45,18 +45,20 @@ type Topic struct {
 // Log is a partition.
 type Log struct {
 	Start, End int64
-	// Open is the number of offsets after End that an open transaction hides.
-	Open    int64
+	// Unreplicated is the number of offsets between the high watermark and End.
+	Unreplicated int64
+	// expired is the offset before which the producers' state has expired.
+	expired int64
 	batches []batch
 }
 
 type batch struct {
 	first, last int64
 	data        []byte
-	// producer and sequence are set for a produced batch, and producer also for an aborted one.
-	producer         int64
-	sequence         int32
-	aborted, control bool
+	// producer and sequence are set for a produced batch, and producer also for a transactional one.
+	producer               int64
+	sequence               int32
+	open, aborted, control bool
 }
 
 // NewCluster returns a cluster that has only the offsets topic.
@@ -126,17 +128,41 @@ func (c *Cluster) Produce(topic string, values ...string) {
 
 // Append appends a batch. A transactional one is followed by its commit or abort marker.
 func (l *Log) Append(b fetchtest.Batch, abort bool) {
-	transactional := b.Attributes&fetchtest.Transactional != 0
-	l.add(batch{first: b.First, last: b.Last, data: b.Bytes(), producer: b.Producer, aborted: transactional && abort})
-	if transactional {
-		marker := fetchtest.Values(l.End, b.LatestTime, "")
-		marker.Attributes, marker.Producer, marker.Records[0].Key = fetchtest.Transactional|fetchtest.Control, b.Producer, []byte{0, 0, 0, 1}
-		if abort {
-			marker.Records[0].Key[3] = 0
-		}
-		l.add(batch{first: l.End, last: l.End, data: marker.Bytes(), control: true})
+	if l.Write(b); b.Attributes&fetchtest.Transactional != 0 {
+		l.EndTransaction(b.Producer, b.LatestTime, abort)
 	}
 }
+
+// Write appends a batch, and leaves its transaction open.
+func (l *Log) Write(b fetchtest.Batch) {
+	l.add(batch{first: b.First, last: b.Last, data: b.Bytes(), producer: b.Producer, open: b.Attributes&fetchtest.Transactional != 0})
+}
+
+// EndTransaction appends a producer's commit or abort marker.
+func (l *Log) EndTransaction(producer, timestamp int64, abort bool) {
+	for i, b := range l.batches {
+		if b.open && b.producer == producer {
+			l.batches[i].open, l.batches[i].aborted = false, abort
+		}
+	}
+	marker := fetchtest.Values(l.End, timestamp, "")
+	marker.Attributes, marker.Producer, marker.Records[0].Key = fetchtest.Transactional|fetchtest.Control, producer, []byte{0, 0, 0, 1}
+	if abort {
+		marker.Records[0].Key[3] = 0
+	}
+	l.add(batch{first: l.End, last: l.End, data: marker.Bytes(), control: true})
+}
+
+// Stable returns the last stable offset.
+func (l *Log) Stable() int64 {
+	if i := slices.IndexFunc(l.batches, func(b batch) bool { return b.open }); i >= 0 {
+		return max(l.Start, l.batches[i].first)
+	}
+	return l.End - l.Unreplicated
+}
+
+// ExpireProducers forgets all sequence numbers, as Kafka does if a producer's last record has an old timestamp.
+func (l *Log) ExpireProducers() { l.expired = l.End }
 
 func (l *Log) add(b batch) { l.batches, l.End = append(l.batches, b), b.last+1 }
 
@@ -148,7 +174,7 @@ func (l *Log) Remove(from, until int64) {
 // Read describes each committed record from an offset on, without its offset.
 func (l *Log) Read(from int64) (records []string) {
 	for _, b := range l.batches {
-		if b.aborted || b.control || b.last < from {
+		if b.open || b.aborted || b.control || b.last < from {
 			continue
 		}
 		if err := new(fetch.Decoder).Each(b.data, func(r *fetch.Record, _ int16) error {

@@ -15,7 +15,7 @@ import (
 
 const unknownTopic = int16(sarama.ErrUnknownTopicOrPartition)
 
-var defaults = map[string]string{"cleanup.policy": "delete", "retention.ms": "604800000", "retention.bytes": "-1"}
+var defaults = map[string]string{"cleanup.policy": "delete", "retention.ms": "604800000", "retention.bytes": "-1", "delete.retention.ms": "86400000"}
 
 // Exchange implements [weir/jobs/backup/client.Transport].
 func (c *Cluster) Exchange(ctx context.Context, _ string, request kmsg.Request, _ *[]byte) (response kmsg.Response, err error) {
@@ -52,6 +52,12 @@ func (c *Cluster) handle(request kmsg.Request) kmsg.Response {
 		return c.describeConfigs(r)
 	case *kmsg.CreateTopicsRequest:
 		return c.createTopic(r.Topics[0], r.ValidateOnly)
+	case *kmsg.DeleteTopicsRequest:
+		if c.Topics[r.TopicNames[0]] == nil {
+			return &kmsg.DeleteTopicsResponse{Topics: []kmsg.DeleteTopicsResponseTopic{{ErrorCode: unknownTopic}}}
+		}
+		c.Delete(r.TopicNames[0])
+		return &kmsg.DeleteTopicsResponse{Topics: []kmsg.DeleteTopicsResponseTopic{{}}}
 	case *kmsg.IncrementalAlterConfigsRequest:
 		settings := c.Topics[r.Resources[0].ResourceName].Settings
 		for _, config := range r.Resources[0].Configs {
@@ -90,14 +96,26 @@ func (c *Cluster) listOffsets(r *kmsg.ListOffsetsRequest) kmsg.Response {
 			result := kmsg.ListOffsetsResponseTopicPartition{Partition: p.Partition}
 			if found := c.Topics[t.Topic]; found == nil {
 				result.ErrorCode = unknownTopic
-			} else if result.Offset = found.Partitions[p.Partition].End; p.Timestamp == sarama.OffsetOldest {
-				result.Offset = found.Partitions[p.Partition].Start
+			} else {
+				result.Offset = found.Partitions[p.Partition].offset(r, p.Timestamp)
 			}
 			topic.Partitions = append(topic.Partitions, result)
 		}
 		response.Topics = append(response.Topics, topic)
 	}
 	return response
+}
+
+func (l *Log) offset(r *kmsg.ListOffsetsRequest, timestamp int64) int64 {
+	switch {
+	case timestamp == sarama.OffsetOldest:
+		return l.Start
+	case r.ReplicaID != -1:
+		return l.End
+	case r.IsolationLevel == int8(sarama.ReadCommitted):
+		return l.Stable()
+	}
+	return l.End - l.Unreplicated
 }
 
 func (c *Cluster) fetch(r *kmsg.FetchRequest) kmsg.Response {
@@ -124,9 +142,9 @@ func (l *Log) fetch(from int64, budget *int, result *kmsg.FetchResponseTopicPart
 		result.ErrorCode = int16(sarama.ErrOffsetOutOfRange)
 		return
 	}
-	result.LastStableOffset, result.HighWatermark = l.End, l.End+l.Open
+	result.LastStableOffset, result.HighWatermark = l.Stable(), l.End-l.Unreplicated
 	for _, b := range l.batches {
-		if b.last < from {
+		if b.last < from || b.first >= result.LastStableOffset {
 			continue
 		} else if *budget <= 0 {
 			result.RecordBatches = append(result.RecordBatches, b.data[:len(b.data)/2]...)
@@ -144,11 +162,11 @@ func (l *Log) produce(data []byte) (result kmsg.ProduceResponseTopicPartition) {
 	if err := b.ReadFrom(data); err != nil || b.LastOffsetDelta+1 != b.NumRecords {
 		panic(fmt.Sprint("invalid batch: ", err))
 	}
-	expected := int32(0)
+	expected := b.FirstSequence // an unknown producer can start anywhere
 	for _, earlier := range l.batches {
-		if earlier.producer != b.ProducerID {
+		if earlier.producer != b.ProducerID || earlier.first < l.expired {
 			continue
-		} else if expected += int32(earlier.last - earlier.first + 1); earlier.sequence == b.FirstSequence && expected == b.FirstSequence+b.NumRecords {
+		} else if expected = earlier.sequence + int32(earlier.last-earlier.first+1); earlier.sequence == b.FirstSequence && expected == b.FirstSequence+b.NumRecords {
 			return kmsg.ProduceResponseTopicPartition{BaseOffset: earlier.first}
 		}
 	}
@@ -186,6 +204,10 @@ func (c *Cluster) createTopic(t kmsg.CreateTopicsRequestTopic, validateOnly bool
 	}
 	if c.Topics[t.Topic] != nil {
 		result.ErrorCode = int16(sarama.ErrTopicAlreadyExists)
+	} else if slices.ContainsFunc(t.Configs, func(c kmsg.CreateTopicsRequestTopicConfig) bool {
+		return c.Name == "message.timestamp.difference.max.ms"
+	}) {
+		result.ErrorCode = int16(sarama.ErrInvalidConfig) // as in Kafka 4
 	} else if !validateOnly {
 		created := c.Create(t.Topic, int(t.NumPartitions), nil)
 		for _, config := range t.Configs {

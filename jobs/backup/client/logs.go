@@ -19,7 +19,12 @@ const (
 	LogStart Bound = iota
 	LastStable
 	HighWatermark
+	// LogEnd includes the leader's records that have not been replicated yet.
+	LogEnd
 )
+
+// The replica ids of a client. A broker reports its log end offset only to the second one.
+const consumerID, debuggingID = -1, -2
 
 // Offset is the result for one partition.
 type Offset struct {
@@ -29,10 +34,12 @@ type Offset struct {
 
 // Offsets returns an end of each partition, by topic name.
 func (c *Client) Offsets(ctx context.Context, bound Bound, topics ...*Topic) map[string][]Offset {
-	timestamp, isolation := sarama.OffsetNewest, sarama.ReadUncommitted
+	timestamp, isolation, replica := sarama.OffsetNewest, sarama.ReadUncommitted, int32(consumerID)
 	switch bound {
 	case LogStart:
 		timestamp = sarama.OffsetOldest
+	case LogEnd:
+		replica = debuggingID
 	case LastStable:
 		isolation = sarama.ReadCommitted
 	}
@@ -49,7 +56,7 @@ func (c *Client) Offsets(ctx context.Context, bound Bound, topics ...*Topic) map
 	}
 	delete(requests, "")
 	eachBroker(requests, func(address string, topics []kmsg.ListOffsetsRequestTopic) {
-		response, err := Send[*kmsg.ListOffsetsResponse](ctx, c, address, &kmsg.ListOffsetsRequest{Version: 7, ReplicaID: -1, IsolationLevel: int8(isolation), Topics: topics})
+		response, err := Send[*kmsg.ListOffsetsResponse](ctx, c, address, &kmsg.ListOffsetsRequest{Version: 7, ReplicaID: replica, IsolationLevel: int8(isolation), Topics: topics})
 		if err != nil {
 			return // the partitions count as having no leader
 		}

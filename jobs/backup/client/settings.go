@@ -132,3 +132,18 @@ func (c *Client) Create(ctx context.Context, t NewTopic, validateOnly bool) (eff
 	}
 	return effective, Error(response.Topics[0].ErrorCode, response.Topics[0].ErrorMessage)
 }
+
+// Delete deletes a topic if it exists, with retries.
+func (c *Client) Delete(ctx context.Context, topic string) error {
+	request := &kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: controllerTimeoutMillis, TopicNames: []string{topic}}
+	_, err := Retry(ctx, func() (any, error) {
+		response, err := SendAny[*kmsg.DeleteTopicsResponse](ctx, c, request)
+		if err != nil || len(response.Topics) != 1 {
+			return nil, cmp.Or(err, sarama.ErrIncompleteResponse)
+		} else if t := response.Topics[0]; sarama.KError(t.ErrorCode) != sarama.ErrUnknownTopicOrPartition {
+			return nil, Error(t.ErrorCode, t.ErrorMessage)
+		}
+		return nil, nil
+	})
+	return err
+}

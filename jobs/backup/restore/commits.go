@@ -5,58 +5,65 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"time"
 
 	"weir/jobs/backup/archive"
 	"weir/jobs/popularity/fetch"
 )
 
+const withoutGroups = "choose another --time, or add --no-groups"
+
 // replayCommits advances the group offsets from the checkpoint to the exact time.
-func (v view) replayCommits(ctx context.Context, p *point) error {
+func (v view) replayCommits(ctx context.Context, p *point) (err error) {
 	log := v.head.In(archive.Active, archive.OffsetsTopic)
 	if log == nil {
 		return nil
 	}
+	exact := !v.at.IsZero() && !v.endedBefore(p.source)
+	if exact && !v.complete(log) {
+		p.lose(lagging, withoutGroups, "the offset commits are stored only up to %s", FormatTime(cmp.Or(log.CompleteAt, log.Since)))
+	}
 	if log.CompleteAt.Before(p.ObservedAt) { // its last commits would be older than the checkpoint's offsets
-		p.warn("the copy of the offset commits lags, so groups continue where they were at the previous checkpoint")
 		return nil
 	}
-	r, after := newReplay(p, v.at), v.after
 	if v.endedBefore(p.source) { // later commits belong to a new topic with the same name
-		var err error
-		r.until = p.source.SeenAt
-		if _, after, err = around(ctx, v.archive, v.head, r.until); err != nil {
+		if v, err = newView(ctx, v.archive, v.head, p.source.SeenAt); err != nil {
 			return err
 		}
+	}
+	w, err := v.window(ctx, log, log)
+	if err != nil {
+		return err
+	}
+	r := newReplay(p, w)
+	err = r.run(ctx, v.archive, log, max(log.FirstSegment, p.CommitsFrom))
+	if p.Groups = slices.Collect(maps.Values(r.offsets)); exact && w.overwritten(log) && len(p.Groups)+len(p.source.Groups) > 0 {
+		p.lose(permanent, withoutGroups, "Kafka compacted the offset commits of that time before they were copied, so groups can repeat records")
+	}
+	return p.damaged(err)
+}
+
+// run applies the segments from number first on. It continues after a damaged one, and returns its error.
+func (r *replay) run(ctx context.Context, a archive.Archive, log *archive.Topic, first int64) error {
+	late, damage := findUncommitted(ctx, a, log, first, r.window)
+	if damage != nil && !archive.IsDamaged(damage) {
+		return damage
 	}
 	var decoder fetch.Decoder
-	end, damaged, first := after.Find(log), 0, max(log.FirstSegment, p.CommitsFrom)
-	var late uncommitted
-	if !r.until.IsZero() {
-		var err error
-		if late, err = findUncommitted(ctx, v.archive, log, first, nil, cmp.Or(end, log).End, r.until); err != nil {
-			return err
-		}
-	}
-	for s, err := range v.archive.Segments(ctx, log, first, log.NextSegment) {
+	damaged := 0
+	for s, err := range a.Segments(ctx, log, first, log.NextSegment) {
 		if archive.IsDamaged(err) && damaged < archive.MaxDamaged {
-			if damaged++; damaged == 1 {
-				p.warn("%v; groups may repeat the records since the previous checkpoint", err)
-			}
+			damage, damaged = err, damaged+1
 			continue
 		}
 		late.remove(s)
 		for i := 0; err == nil && i < len(s.Batches); i++ {
-			err = decoder.Each(s.Batches[i], r.apply)
+			err = decoder.Each(s.Batches[i], func(record *fetch.Record, _ int16) error { return r.apply(i, record) })
 		}
-		if err != nil {
-			return err
-		} else if end != nil && s.Number >= end.NextSegment && s.Reached(end.End) && !end.ObservedAt.Before(r.until) {
-			break
+		if err != nil || s.Reached(r.until) {
+			return cmp.Or(err, damage)
 		}
 	}
-	p.Groups = slices.Collect(maps.Values(r.offsets))
-	return nil
+	return damage
 }
 
 type groupPartition struct {
@@ -66,25 +73,25 @@ type groupPartition struct {
 
 // replay applies the commits for one topic.
 type replay struct {
-	topic            string
-	until            time.Time
+	topic string
+	window
 	initial, offsets map[groupPartition]archive.GroupOffset
 }
 
-func newReplay(p *point, until time.Time) *replay {
+func newReplay(p *point, w window) *replay {
 	initial := map[groupPartition]archive.GroupOffset{}
 	for _, o := range p.Groups {
 		initial[groupPartition{o.Group, o.Partition}] = o
 	}
-	return &replay{topic: p.source.Name, until: until, initial: initial, offsets: maps.Clone(initial)}
+	return &replay{topic: p.source.Name, window: w, initial: initial, offsets: maps.Clone(initial)}
 }
 
-func (r *replay) apply(record *fetch.Record, _ int16) (err error) {
+func (r *replay) apply(partition int, record *fetch.Record) (err error) {
 	key, ok := archive.CommitKey(record)
 	at := groupPartition{key.Group, key.Partition}
 	initial, known := r.initial[at]
 	switch {
-	case !r.until.IsZero() && record.Time > r.until.UnixMilli():
+	case r.later(partition, record.Offset, record.Time):
 	case !ok || key.Topic != r.topic:
 	case record.Value != nil:
 		r.offsets[at], err = archive.CommitValue(key, record)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -24,7 +23,7 @@ const (
 )
 
 var errModified = refuse("stop its producers, and restore it under another name or delete it first (docs/backups.md#resume-a-restore)",
-	"the topic's records differ from what this restore has written; another client or a change of its settings has modified it")
+	"the topic's records differ from what this restore has written; another client, a change of its settings or a broker's failure can cause this")
 
 // topicCopy writes the records of one topic.
 type topicCopy struct {
@@ -37,7 +36,7 @@ type topicCopy struct {
 type partitionCopy struct {
 	id int32
 	position
-	from, certain, until int64
+	from, until int64
 	// written is the end of the records that earlier attempts have written.
 	written int64
 	// waiting holds the group offsets that the copy has not reached, in ascending order.
@@ -48,11 +47,12 @@ type partitionCopy struct {
 
 // worker holds the memory for writing one partition.
 type worker struct {
-	decoder fetch.Decoder
-	batch   builder
+	decoder  fetch.Decoder
+	batch    builder
+	checksum checksum
 }
 
-func (r Request) copy(ctx context.Context, t *Topic, progress func(*Topic, float64)) (*topicCopy, error) {
+func (r Request) copy(ctx context.Context, t *Topic, progress func(done float64)) (*topicCopy, error) {
 	c, err := r.newCopy(ctx, t)
 	if err != nil {
 		return nil, err
@@ -61,13 +61,16 @@ func (r Request) copy(ctx context.Context, t *Topic, progress func(*Topic, float
 	for range min(maxWorkers, t.Partitions) {
 		workers <- new(worker)
 	}
+	progress(0)
 	savedAt, damaged := r.Now(), 0
 	for s, err := range r.Archive.Segments(ctx, t.point.source, t.marker.Segment, t.point.source.NextSegment) {
 		switch {
 		case archive.IsDamaged(err) && !r.SkipDamaged:
-			return nil, refuse("repair the backup (docs/backups.md#a-damaged-object), or add --skip-damaged to omit the object's records", "%v", err)
+			return nil, refuse(repairBackup+", or add --skip-damaged to omit the object's records", "%v", err)
 		case archive.IsDamaged(err) && damaged < archive.MaxDamaged:
-			t.Warnings, damaged = append(t.Warnings, fmt.Sprintf("records are missing, because %v", err)), damaged+1
+			t.point.lose(damage, repairBackup, "%v", err)
+			t.warn("records are missing, because %v", err)
+			t.Losses, damaged = t.point.losses, damaged+1
 			continue
 		case err == nil:
 			t.point.uncommitted.remove(s)
@@ -80,7 +83,7 @@ func (r Request) copy(ctx context.Context, t *Topic, progress func(*Topic, float
 			return nil, err
 		}
 		left := c.count(s.Next)
-		if progress(t, 1-float64(left)/float64(max(1, t.Offsets))); left == 0 {
+		if progress(1 - float64(left)/float64(max(1, t.Offsets))); left == 0 {
 			break
 		}
 	}
@@ -90,14 +93,14 @@ func (r Request) copy(ctx context.Context, t *Topic, progress func(*Topic, float
 
 func (r Request) newCopy(ctx context.Context, t *Topic) (*topicCopy, error) {
 	c, source := &topicCopy{client: r.Client, topic: t}, t.point
-	written, err := r.Client.TopicOffsets(ctx, client.HighWatermark, t.Target)
+	written, err := client.Retry(ctx, func() ([]int64, error) { return c.replicatedEnds(ctx) })
 	if err != nil {
 		return nil, err
 	} else if len(t.marker.positions) != t.Partitions || len(written) < t.Partitions {
 		return nil, errModified
 	}
 	for i, at := range t.marker.positions {
-		c.partitions = append(c.partitions, &partitionCopy{id: int32(i), position: at, from: source.from[i], certain: source.certain[i], until: source.until[i], written: written[i]})
+		c.partitions = append(c.partitions, &partitionCopy{id: int32(i), position: at, from: source.from[i], until: source.until[i], written: written[i]})
 	}
 	slices.SortFunc(source.Groups, func(a, b archive.GroupOffset) int { return cmp.Compare(a.Offset, b.Offset) })
 	for _, o := range source.Groups {
@@ -107,8 +110,7 @@ func (r Request) newCopy(ctx context.Context, t *Topic) (*topicCopy, error) {
 		p.translate(p.from, p.Base)
 		p.unsaved = false // every attempt repeats this translation
 	}
-	_, err = client.Retry(ctx, func() (any, error) { return nil, c.refresh(ctx) })
-	return c, err
+	return c, nil
 }
 
 // count updates the number of restored records, and returns the number of source offsets that are left after next.
@@ -144,9 +146,6 @@ func (r Request) checkBounds(ctx context.Context, c *topicCopy) error {
 			return errModified
 		}
 	}
-	if current := r.Client.Settings(ctx, c.topic.Target)[c.topic.Target]; current.Effective["message.timestamp.type"] == "LogAppendTime" {
-		return errModified // the brokers may have replaced timestamps
-	}
 	return err
 }
 
@@ -170,14 +169,13 @@ var errEnd = errors.New("end of the partition")
 
 // writePartition ends its last batch with the segment, so that the batches do not depend on where an attempt started.
 func (c *topicCopy) writePartition(ctx context.Context, p *partitionCopy, batches []byte, w *worker) error {
-	at := c.topic.point.at.UnixMilli()
 	err := w.decoder.Each(batches, func(r *fetch.Record, codec int16) error {
 		switch {
 		case r.Offset < max(p.from, p.Source): // a segment that was damaged for a while overlaps with the next
 			return nil
 		case r.Offset >= p.until:
 			return errEnd
-		case r.Offset >= p.certain && r.Time > at:
+		case c.topic.point.later(int(p.id), r.Offset, r.Time):
 			p.until, p.unsaved = r.Offset, true
 			return errEnd
 		case !w.batch.fits(r):
@@ -186,7 +184,7 @@ func (c *topicCopy) writePartition(ctx context.Context, p *partitionCopy, batche
 			}
 		}
 		p.translate(r.Offset, p.Next+int64(w.batch.count))
-		p.Source = r.Offset + 1
+		p.Source, p.Checksum = r.Offset+1, w.checksum.add(p.Checksum, r)
 		if w.batch.add(r, codec); r.Time >= 0 {
 			p.Oldest = min(p.Oldest, r.Time)
 		}

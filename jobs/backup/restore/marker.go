@@ -23,6 +23,18 @@ type marker struct {
 	// Segment is the first segment that a resumed restore must read, and positions holds the state before it.
 	Segment   int64 `json:"segment"`
 	positions []position
+	// Checksums is true if the positions have checksums. ReadBack is true once they have been compared with the topic, after which
+	// its final settings can remove records.
+	Checksums bool `json:"checksums,omitempty"`
+	ReadBack  bool `json:"readBack,omitempty"`
+}
+
+// remember records the topic's own value of a setting, or that it has none.
+func (m *marker) remember(name string, settings client.Settings) {
+	m.Previous[name] = nil
+	if value, own := settings.Own[name]; own {
+		m.Previous[name] = &value
+	}
 }
 
 // selection determines the records of a restore.
@@ -57,6 +69,8 @@ type position struct {
 	Source int64 `json:"source"`
 	// Oldest is the lowest timestamp.
 	Oldest int64 `json:"oldest"`
+	// Checksum covers the records in their order.
+	Checksum uint32 `json:"checksum"`
 }
 
 // markerMetadata is the metadata of a committed offset. Only the first partition has the marker.

@@ -2,6 +2,7 @@
 //
 // A restored partition has no gaps, so its end offset shows how many records have been written. Every attempt builds the same
 // batches, with the same producer id and sequence numbers, so Kafka discards a batch that a killed attempt still had in flight.
+// At the end, the records are read back and compared.
 //
 // This package is not part of weir's public API.
 package restore
@@ -9,11 +10,10 @@ package restore
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
-	"strconv"
 	"time"
 
 	"weir/jobs/backup/archive"
@@ -24,6 +24,8 @@ import (
 type Request struct {
 	Archive archive.Archive
 	Head    *archive.Checkpoint
+	// Damaged has an error for each checkpoint after Head.
+	Damaged []error
 	Client  *client.Client
 	// Topics holds names or regular expressions. Rename maps names in the backup to names in the cluster.
 	Topics []string
@@ -33,8 +35,9 @@ type Request struct {
 	// IncludeExpired adds the stored records that Kafka had already deleted by then.
 	IncludeExpired bool
 	NoGroups       bool
-	SkipDamaged    bool
-	Now            func() time.Time
+	// SkipDamaged accepts the losses from damaged objects, and AcceptDataLoss all others.
+	SkipDamaged, AcceptDataLoss bool
+	Now                         func() time.Time
 }
 
 // Refusal is an error that the user can resolve.
@@ -64,14 +67,21 @@ type Topic struct {
 	// Action is "create", "fill" for an existing empty topic, or "resume".
 	Action     Action `json:"action"`
 	Partitions int    `json:"partitions"`
-	// Time is the time to which the topic is restored.
+	// Time is the time up to which the restored topic is complete, unless there are losses.
 	Time time.Time `json:"time"`
 	// Offsets is an upper bound for the number of records, and Records is the number that has been restored.
 	Offsets int64 `json:"offsets"`
 	Records int64 `json:"records"`
 	// Groups lists the consumer groups whose offsets are restored.
-	Groups   []string `json:"groups"`
+	Groups []string `json:"groups"`
+	// Losses lists the reasons why the restore is incomplete. It is refused unless a flag accepts them.
+	Losses   []Loss   `json:"losses,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
+	Notes    []string `json:"notes,omitempty"`
+	// Verified is true once the records and the groups' offsets have been read back and compared.
+	Verified bool `json:"verified"`
+	// Expiries lists the final settings that would remove restored records.
+	Expiries []Expiry `json:"expiries,omitempty"`
 	// Held lists the retention limits, as NAME=VALUE, that stay at -1 because they would delete restored records.
 	Held []string `json:"held,omitempty"`
 
@@ -80,7 +90,7 @@ type Topic struct {
 	marker *marker
 }
 
-// Plan checks a restore without changing the cluster.
+// Plan describes a restore without changing the cluster. See also [Request.Check].
 func (r Request) Plan(ctx context.Context) (plan []*Topic, _ error) {
 	r.At = r.At.UTC().Truncate(time.Millisecond)
 	v, err := newView(ctx, r.Archive, r.Head, r.At)
@@ -88,9 +98,6 @@ func (r Request) Plan(ctx context.Context) (plan []*Topic, _ error) {
 		return nil, err
 	}
 	names, err := r.selected(v)
-	if len(names) == 1 { // otherwise it is a warning, because --time would also turn back the other topics
-		err = refuseEmpty(v, names[0])
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -109,13 +116,19 @@ func (r Request) Plan(ctx context.Context) (plan []*Topic, _ error) {
 		if !archive.ValidName(t.Target) || slices.ContainsFunc(plan, func(other *Topic) bool { return other.Target == t.Target }) {
 			return nil, refuse("correct --rename", "the new name %q is invalid or used twice", t.Target)
 		}
-		if err := r.planTopic(ctx, t, v, cluster); err != nil {
+		if err = r.planTopic(ctx, t, v, cluster); err == nil {
+			err = r.planExpiry(ctx, t)
+		}
+		if err != nil {
 			return nil, fmt.Errorf("topic %s: %w", t.Target, err)
 		}
 		if i := slices.IndexFunc(t.Groups, func(name string) bool { return groups[name] }); i >= 0 {
 			return nil, activeGroup(t.Groups[i])
 		}
-		plan = append(plan, t)
+		t.Losses, plan = t.point.losses, append(plan, t)
+	}
+	if len(plan) == 1 { // otherwise it is a warning, because --time would also turn back the other topics
+		return plan, refuseEmpty(v, plan[0])
 	}
 	return plan, nil
 }
@@ -124,7 +137,10 @@ func activeGroup(name string) error {
 	return refuse("stop its consumers and run the command again, or pass --no-groups", "cannot set the offsets of consumer group %q while it has members", name)
 }
 
-// selected returns the sorted names of the topics. A topic that no longer existed at the time must be given by name.
+// mirrorOffsets matches the topics in which MirrorMaker maps offsets. A restore changes the offsets that they refer to.
+var mirrorOffsets = regexp.MustCompile(`^(mm2-offset-syncs\..+|.+\.checkpoints)\.internal$`)
+
+// selected returns the sorted names of the topics. A pattern omits the topics that did not exist at the time, and a mirror's offsets.
 func (r Request) selected(v view) ([]string, error) {
 	names := map[string]bool{}
 	for _, pattern := range r.Topics {
@@ -138,7 +154,7 @@ func (r Request) selected(v view) ([]string, error) {
 		}
 		found := false
 		for _, t := range v.head.Topics {
-			if matches(t.Name) && v.generation(t.Name) == t && !v.gone(t) {
+			if matches(t.Name) && v.generation(t.Name) == t && !v.gone(t) && !v.createdLater(t) && !mirrorOffsets.MatchString(t.Name) {
 				names[t.Name], found = true, true
 			}
 		}
@@ -175,17 +191,7 @@ func (r Request) planTopic(ctx context.Context, t *Topic, v view, cluster *clien
 	if existing == nil {
 		return r.planCreation(ctx, t, len(cluster.Brokers))
 	}
-	if _, err := r.emptyOffsets(ctx, t); err != nil {
-		return err
-	}
-	settings := r.Client.Settings(ctx, t.Target)[t.Target]
-	for _, name := range slices.Sorted(maps.Keys(t.point.Settings)) {
-		if was, is := t.point.Settings[name], settings.Effective[name]; was != is && !slices.Contains(clusterSpecific, name) {
-			t.Warnings = append(t.Warnings, fmt.Sprintf("the existing topic keeps %s=%s, whereas the backup has %q", name, is, was))
-		}
-	}
-	t.Action = Fill
-	return settings.Err
+	return r.planFill(ctx, t, existing)
 }
 
 // resumedView returns the view of an interrupted restore, so that newer data in the backup does not change it.
@@ -215,87 +221,83 @@ func (r Request) resumedView(ctx context.Context, t *Topic, v view) (view, error
 var errOtherSource = refuse("repeat the original command; to start over, delete the topic first", "an interrupted restore used another topic or backup, or its checkpoint has expired")
 
 // refuseEmpty refuses a topic that was recreated and is still empty, because the user almost certainly wants its predecessor.
-func refuseEmpty(v view, name string) error {
-	for _, earlier := range slices.Backward(v.generations(name)) {
-		if v.at.IsZero() && v.generation(name).Bytes == 0 && earlier.Bytes > 0 && earlier.State != archive.Superseded {
-			return refuse("to restore its earlier records, add --time "+FormatTime(earlier.SeenAt), "topic %s was %s, and has been empty since", name, earlier.State)
-		}
+func refuseEmpty(v view, t *Topic) error {
+	if earlier := v.earlierLog(t.point.source); t.Action != Resume && v.at.IsZero() && t.point.source.Bytes == 0 && earlier != nil {
+		return refuse("to restore its earlier records, add "+lastTime(earlier), "topic %s was %s, and has been empty since", t.Source, earlier.State)
 	}
 	return nil
 }
 
 func (r Request) planRecords(ctx context.Context, t *Topic, v view) (err error) {
-	source := v.generation(t.Source)
-	if t.point, err = v.point(ctx, source, r.IncludeExpired); err != nil {
+	generation := v.generation(t.Source)
+	if t.point, err = v.point(ctx, generation, r.IncludeExpired); err != nil {
 		return err
 	}
-	p, expired := t.point, int64(0)
-	if t.Partitions, t.Time, t.Groups = len(p.from), cmp.Or(v.at, source.CompleteAt, source.Since), []string{}; v.endedBefore(source) {
-		t.Time = source.SeenAt
+	v.checkRange(t.point, generation)
+	v.checkClock(t.point, r.Now())
+	v.checkRestoring(t.point)
+	v.checkGaps(t.point)
+	if len(r.Damaged) > 0 && v.after == nil {
+		t.point.lose(damage, repairBackup, "%v", r.Damaged[0])
 	}
-	for i, from := range p.from {
-		t.Offsets, expired = t.Offsets+p.until[i]-from, expired+min(from, source.Next[i])-max(0, source.First[i])
+	t.describe(v)
+	if err := v.checkDamage(ctx, t.point); err != nil {
+		return err
 	}
-	if expired > 0 {
-		p.warn("Kafka had already deleted %d older offsets by then; --include-expired also restores any of them in the backup", expired)
+	return r.planGroups(ctx, t, v)
+}
+
+func (r Request) planGroups(ctx context.Context, t *Topic, v view) error {
+	p := t.point
+	if t.Groups = []string{}; r.NoGroups {
+		p.Groups = nil
+		return nil
 	}
+	err := v.replayCommits(ctx, p)
+	p.Groups = slices.DeleteFunc(slices.Clone(p.Groups), func(o archive.GroupOffset) bool { return o.Offset < 0 || int(o.Partition) >= t.Partitions })
 	for _, o := range p.Groups {
-		if !r.NoGroups && !slices.Contains(t.Groups, o.Group) {
-			t.Groups = append(t.Groups, o.Group)
-		}
+		t.Groups = append(t.Groups, o.Group)
 	}
 	slices.Sort(t.Groups)
-	t.Warnings = p.warnings
-	return nil
+	t.Groups = slices.Compact(t.Groups)
+	return err
 }
 
-// clusterSpecific lists the settings that name brokers.
-var clusterSpecific = []string{"leader.replication.throttled.replicas", "follower.replication.throttled.replicas"}
+// maxLag is the lag of a healthy backup while a transaction is open for its default timeout.
+const maxLag = time.Minute
 
-func (r Request) planCreation(ctx context.Context, t *Topic, brokers int) error {
-	settings := map[string]string{}
-	maps.Copy(settings, t.point.Settings)
-	maps.DeleteFunc(settings, func(name, _ string) bool { return slices.Contains(clusterSpecific, name) })
-	replicas := min(int(t.point.ReplicationFactor), brokers)
-	if replicas < int(t.point.ReplicationFactor) {
-		t.Warnings = append(t.Warnings, fmt.Sprintf("the replication factor is %d instead of %d, because no more brokers are running", replicas, t.point.ReplicationFactor))
+func (t *Topic) describe(v view) {
+	p, source, expired := t.point, t.point.source, int64(0)
+	if t.Partitions, t.Time = len(p.from), v.at; v.at.IsZero() || !v.complete(source) {
+		t.Time = cmp.Or(source.CompleteAt, source.Since)
 	}
-	t.Action, t.create = Create, client.NewTopic{Name: t.Target, Partitions: t.Partitions, Replicas: int16(replicas), Settings: settings}
-	effective, err := r.Client.Create(ctx, t.create, true)
-	if err != nil {
-		return refuse(fmt.Sprintf("create it with `ops topic create %s --partitions %d`, and run the restore again", t.Target, t.Partitions), "cannot create the topic with its stored settings: %v", err)
+	for i, from := range p.from {
+		t.Offsets, expired = t.Offsets+p.until[i]-from, expired+min(from, archive.At(source.Next, i))-max(0, archive.At(source.First, i))
 	}
-	for name, value := range t.point.Inherited {
-		if effective[name] != value {
-			settings[name] = value
-		}
+	if expired > 0 {
+		t.note("Kafka had already deleted %d older offsets by then; --include-expired also restores any of them in the backup", expired)
 	}
-	if minISR, _ := strconv.Atoi(effective["min.insync.replicas"]); minISR > replicas {
-		settings["min.insync.replicas"] = strconv.Itoa(max(1, replicas-1))
+	if mirrorOffsets.MatchString(t.Source) {
+		t.warn("a mirror uses this topic to translate offsets, and its records do not apply to restored topics")
 	}
-	return nil
+	if !v.at.IsZero() {
+		return
+	}
+	if !source.Live() {
+		t.note("the topic was %s after %s, so it is restored as it was then", source.State, FormatTime(source.SeenAt))
+	}
+	if lag := source.SeenAt.Sub(t.Time); lag > maxLag {
+		t.warn("the copy lagged by %v, so records after %s can be missing", lag.Round(time.Second), FormatTime(t.Time))
+	}
+	if earlier := v.earlierLog(source); earlier != nil {
+		t.warn("an earlier log of this topic was %s; to restore that one instead, select only this topic and pass %s", earlier.State, lastTime(earlier))
+	}
 }
 
-// emptyOffsets returns the offsets at which the restored partitions begin.
-func (r Request) emptyOffsets(ctx context.Context, t *Topic) ([]int64, error) {
-	start, end, err := r.bounds(ctx, t)
-	switch rename := fmt.Sprintf("restore it under another name with --rename %s=NAME (docs/backups.md#restore)", t.Source); {
-	case err != nil:
-		return nil, err
-	case !slices.Equal(start, end):
-		return nil, refuse(rename, "the topic already has records")
-	case len(end) < t.Partitions:
-		return nil, refuse("add partitions, or "+rename, "the topic has %d partitions, but the backup has %d", len(end), t.Partitions)
-	}
-	return end[:t.Partitions], nil
+func (t *Topic) warn(format string, args ...any) {
+	t.Warnings = append(t.Warnings, fmt.Sprintf(format, args...))
 }
 
-func (r Request) bounds(ctx context.Context, t *Topic) (start, end []int64, err error) {
-	if start, err = r.Client.TopicOffsets(ctx, client.LogStart, t.Target); err != nil {
-		return nil, nil, err
-	}
-	if end, err = r.Client.TopicOffsets(ctx, client.HighWatermark, t.Target); err == nil && len(start) != len(end) {
-		err = errors.New("the number of partitions has changed")
-	}
-	return start, end, err
+func (t *Topic) note(format string, args ...any) {
+	t.Notes = append(t.Notes, fmt.Sprintf(format, args...))
 }

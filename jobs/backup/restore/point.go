@@ -3,187 +3,138 @@ package restore
 import (
 	"cmp"
 	"context"
-	"fmt"
+	"math"
 	"slices"
 	"time"
 
 	"weir/jobs/backup/archive"
 )
 
-// view is a backup as one checkpoint describes it, with the checkpoints around the time to restore.
-type view struct {
-	archive             archive.Archive
-	head, before, after *archive.Checkpoint
-	// at is zero for the newest data.
-	at time.Time
+// maxSkew is the difference between two clocks above which one of them counts as wrong.
+const maxSkew = time.Minute
+
+// window is the part of a log that was written between the checkpoints around a time.
+//
+// A checkpoint shows exactly which offsets existed, whatever their timestamps are. Only inside the window does the timestamp
+// decide: a partition ends before its first later record, and a transaction counts only if its commit marker is not later.
+type window struct {
+	// At that time, no transaction was open before stable, the offsets before certain existed, and those from until did not.
+	stable, certain, until []int64
+	// at is that time, and latest is the highest timestamp that a correct clock can have produced, in Unix milliseconds.
+	at, latest int64
+	// next is the checkpoint that ends the window, or nil.
+	next *archive.Checkpoint
 }
 
-func newView(ctx context.Context, a archive.Archive, head *archive.Checkpoint, at time.Time) (v view, err error) {
-	v = view{archive: a, head: head, before: head, at: at}
-	if !at.IsZero() && at.Before(head.Time) {
-		v.before, v.after, err = around(ctx, a, head, at)
+// later reports whether a record or marker was written after the time. A timestamp from the future is no evidence of that.
+func (w *window) later(partition int, offset, timestamp int64) bool {
+	return offset >= archive.At(w.until, partition) || offset >= archive.At(w.certain, partition) && timestamp > w.at && timestamp <= w.latest
+}
+
+// window locates the view's time in the log of t, of which source is a copy.
+func (v view) window(ctx context.Context, t, source *archive.Topic) (w window, err error) {
+	if v.at.IsZero() || v.endedBefore(source) || !source.Live() && v.at.Equal(source.SeenAt) {
+		return window{stable: source.Next, certain: source.Next, until: slices.Clone(source.Next)}, nil
 	}
-	return v, err
-}
-
-// maxUnobserved limits the search for a checkpoint that has observed the cluster.
-const maxUnobserved = 10
-
-// around is like [archive.Archive.Around], but skips later checkpoints that only repeat an observation from before the time.
-func around(ctx context.Context, a archive.Archive, head *archive.Checkpoint, at time.Time) (before, after *archive.Checkpoint, err error) {
-	before, after, err = a.Around(ctx, head, at)
-	observed := func(t *archive.Topic) bool { return !t.ObservedAt.Before(at) }
-	for i := 0; i < maxUnobserved && after != nil && after.Number < head.Number && !slices.ContainsFunc(after.Topics, observed); i++ {
-		_, after, err = a.Around(ctx, head, after.Time)
+	w.at, w.latest = v.at.UnixMilli(), math.MaxInt64
+	end := source.Next
+	if w.next, err = v.firstAfter(ctx, func(c *archive.Checkpoint) bool { return v.endOf(v.log(c, t)) != nil }); w.next != nil {
+		end, w.latest = v.endOf(v.log(w.next, t)), w.next.Time.Add(maxSkew).UnixMilli()
 	}
-	return before, after, err
-}
-
-// generations returns the generations that have been the active copy of a topic, oldest first.
-func (v view) generations(name string) []*archive.Topic {
-	return slices.DeleteFunc(slices.Clone(v.head.Topics), func(t *archive.Topic) bool {
-		return t.Name != name || t.State == archive.Recopying || t.State == archive.Abandoned
-	})
-}
-
-// generation returns the copy of a topic that was active at the view's time, or otherwise its oldest one. It can be nil.
-func (v view) generation(name string) (found *archive.Topic) {
-	for _, t := range v.generations(name) {
-		if found == nil || v.at.IsZero() || t.Since.Before(v.at) {
-			found = t
-		}
+	before := cmp.Or(v.before.Find(t), new(archive.Topic))
+	for i := range min(len(end), len(source.Next)) {
+		stable := max(archive.At(before.End, i), archive.At(before.Next, i))
+		w.stable, w.certain = append(w.stable, stable), append(w.certain, max(stable, archive.At(before.HighWatermarks, i)))
+		w.until = append(w.until, min(end[i], source.Next[i]))
 	}
-	return found
+	return w, err
 }
 
-// endedBefore reports whether a generation had stopped receiving records by the view's time.
-func (v view) endedBefore(t *archive.Topic) bool {
-	return !t.Live() && t.State != archive.Superseded && (v.at.IsZero() || v.at.After(t.SeenAt))
+// endOf returns offsets that a log had not passed at the view's time, or nil if this state of it does not show them.
+func (v view) endOf(t *archive.Topic) []int64 {
+	switch {
+	case t == nil:
+	case !t.ObservedAt.Before(v.at) && len(t.HighWatermarks) > 0:
+		return t.HighWatermarks
+	case !t.ObservedAt.Before(v.at) && !t.CompleteAt.Before(v.at):
+		return t.Next
+	}
+	return nil
 }
 
-// hasAll reports whether all stored records of a generation were fetched by the view's time.
-func (v view) hasAll(t *archive.Topic) bool {
-	return v.at.IsZero() || !v.at.Before(t.SeenAt) && !t.Live()
+// overwritten reports whether compaction removed records before they were copied that can have been current in the window.
+func (w *window) overwritten(t *archive.Topic) bool {
+	return w.at != 0 && slices.ContainsFunc(t.Overwritten, overlaps(w.stable, w.until))
 }
 
-// gone reports whether a topic was known to be deleted or excluded at the view's time.
-func (v view) gone(t *archive.Topic) bool {
-	was := v.before.Find(t)
-	return was != nil && (was.State == archive.Deleted || was.State == archive.Excluded)
+func overlaps(from, until []int64) func(archive.Gap) bool {
+	return func(g archive.Gap) bool {
+		return g.Until > archive.At(from, int(g.Partition)) && g.From < archive.At(until, int(g.Partition))
+	}
 }
 
 // point selects the records and group offsets of a topic at one time.
-//
-// A checkpoint shows exactly which offsets existed, whatever their timestamps are. Only between two checkpoints does the timestamp
-// decide: a partition ends before its first later record, and a transaction counts only if its commit marker is not later.
 type point struct {
 	source *archive.Topic
 	archive.Observed
-	// The offsets [from, certain) are restored, and [certain, until) depending on their timestamps.
-	from, certain, until []int64
-	at                   time.Time
-	uncommitted          uncommitted
-	warnings             []string
+	// The records start at the offsets from, and end in the window.
+	from []int64
+	window
+	uncommitted uncommitted
+	losses      []Loss
 }
 
-func (p *point) warn(format string, args ...any) {
-	p.warnings = append(p.warnings, fmt.Sprintf(format, args...))
-}
-
-func (v view) point(ctx context.Context, t *archive.Topic, includeExpired bool) (*point, error) {
-	before, after := v.before.Find(t), v.after.Find(t)
-	p := &point{source: t, Observed: cmp.Or(before, after, t).Observed, at: v.at}
-	if before == nil {
-		p.Start, p.End, p.Groups = nil, nil, nil
-		if commits := v.before.In(archive.Active, archive.OffsetsTopic); commits != nil {
-			p.CommitsFrom = commits.CommitsFrom
-		}
+func (v view) point(ctx context.Context, t *archive.Topic, includeExpired bool) (p *point, err error) {
+	p = &point{source: t, Observed: v.observed(t)}
+	for !v.complete(p.source) && v.successor(p.source) != nil { // it was superseded while a transaction was open
+		p.source = v.successor(p.source)
 	}
-	observedAfter := after != nil && !after.ObservedAt.Before(v.at)
-	partitions := len(t.Next)
-	if observedAfter {
-		partitions = min(partitions, len(after.End))
+	if p.window, err = v.window(ctx, t, p.source); err != nil {
+		return nil, err
 	}
-	for i := range partitions {
-		from, certain, until := max(0, t.First[i]), archive.At(p.End, i), t.Next[i]
-		switch {
-		case v.hasAll(t):
-			certain = until
-		case observedAfter:
-			until = min(until, after.End[i])
-		}
+	for i, until := range p.until {
+		from := max(0, archive.At(t.First, i))
 		if !includeExpired {
 			from = max(from, archive.At(p.Start, i))
 		}
-		p.from, p.certain, p.until = append(p.from, from), append(p.certain, certain), append(p.until, max(from, until))
+		p.from, p.until[i] = append(p.from, from), max(from, until)
 	}
-	v.addWarnings(p)
-	err := v.replayCommits(ctx, p)
-	p.Groups = slices.DeleteFunc(slices.Clone(p.Groups), func(o archive.GroupOffset) bool { return o.Offset < 0 || int(o.Partition) >= partitions })
-	if p.source = v.intactCopy(p); p.source.Damaged {
-		p.warn("this copy of the topic has a damaged object, at which the restore can stop")
-	}
-	if err != nil || v.hasAll(t) {
-		return p, err
-	}
-	first, err := firstSegment(ctx, v.archive, p.source, p.certain)
-	if err == nil {
-		p.uncommitted, err = findUncommitted(ctx, v.archive, p.source, first, p.certain, p.until, v.at)
-	}
-	return p, err
+	p.source = v.intactCopy(p)
+	return p, p.findUncommitted(ctx, v.archive)
 }
 
-// firstSegment returns the first segment that can have one of the offsets, or a later one.
-func firstSegment(ctx context.Context, a archive.Archive, t *archive.Topic, offsets []int64) (int64, error) {
-	skipped, err := a.Before(ctx, t, offsets)
-	if skipped == nil {
-		return t.FirstSegment, err
+// observed returns the last observation of a topic up to the view's time. A newer topic has only its first settings.
+func (v view) observed(t *archive.Topic) archive.Observed {
+	if before := v.before.Find(t); before != nil {
+		return before.Observed
 	}
-	return skipped.Number + 1, nil
+	o := cmp.Or(v.after.Find(t), t).Observed
+	o.Start, o.Groups = nil, nil
+	if v.before != nil {
+		o.CommitsFrom = cmp.Or(v.before.In(archive.Active, archive.OffsetsTopic), new(archive.Topic)).CommitsFrom
+	}
+	return o
+}
+
+func (p *point) findUncommitted(ctx context.Context, a archive.Archive) error {
+	if (archive.Progress{Next: p.stable}).Reached(p.until) {
+		return nil
+	}
+	first, err := a.Seek(ctx, p.source, p.stable)
+	if err == nil {
+		p.uncommitted, err = findUncommitted(ctx, a, p.source, first, p.window)
+	}
+	return p.damaged(err)
 }
 
 // intactCopy returns a later generation instead of a damaged one, if it has the same records.
 func (v view) intactCopy(p *point) *archive.Topic {
 	t := p.source
-	for _, next := range v.generations(t.Name) {
-		if next.Generation <= t.Generation {
-			continue
-		} else if !t.Damaged || t.State != archive.Superseded || t.Compacted() || len(next.Gaps) > 0 || !(archive.Progress{Next: p.from}).Reached(next.First) {
+	for next := v.successor(t); next != nil && t.Damaged && !t.Compacted(); next = v.successor(t) {
+		if len(next.Gaps) > 0 || !(archive.Progress{Next: p.from}).Reached(next.First) {
 			break
 		}
 		t = next
 	}
 	return t
-}
-
-// FormatTime formats a time with the precision that identifies a checkpoint.
-func FormatTime(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
-
-func (v view) addWarnings(p *point) {
-	t := p.source
-	if v.endedBefore(t) {
-		p.warn("the topic was %s after %s, so it is restored as it was then", t.State, FormatTime(t.SeenAt))
-	}
-	switch wanted := cmp.Or(v.at, t.ObservedAt); {
-	case t.CompleteAt.IsZero():
-		p.warn("the first copy of the topic has not completed, so newer records are missing")
-	case t.CompleteAt.Before(wanted) && (t.Live() || t.CompleteAt.Before(t.SeenAt)):
-		p.warn("the backup is complete only up to %s, so later records can be missing", FormatTime(t.CompleteAt))
-	}
-	if v.before == nil || !v.at.IsZero() && v.after.Find(t) == nil && v.before.Find(t) == nil {
-		p.warn("no checkpoint has the topic at that time, so only timestamps select the records, and group offsets and overwritten values can be missing")
-	}
-	if after := v.after.Find(t); v.before != nil && after != nil && after.Live() && (v.at.After(v.before.LeaseUntil) || t.Compacted() && after.CompleteAt.Before(v.before.Time)) {
-		p.warn("the backup was stopped or lagging at that time, so compaction may have removed some values or offset commits before they were copied")
-	}
-	for _, g := range t.Gaps {
-		if g.Until > archive.At(p.from, int(g.Partition)) && g.From < archive.At(p.until, int(g.Partition)) {
-			p.warn("the backup has a gap at %s", g)
-		}
-	}
-	for _, earlier := range v.generations(t.Name) {
-		if v.at.IsZero() && earlier != t && earlier.State != archive.Superseded {
-			p.warn("an earlier log of this topic was %s; to restore that one instead, select only this topic and pass --time %s", earlier.State, FormatTime(earlier.SeenAt))
-		}
-	}
 }

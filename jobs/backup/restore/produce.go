@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/IBM/sarama"
 	"github.com/cenkalti/backoff/v5"
@@ -29,8 +30,8 @@ func (c *topicCopy) send(ctx context.Context, p *partitionCopy, b *builder) erro
 	switch {
 	case err != nil:
 	case p.Next >= p.written:
-		_, err = client.Retry(ctx, func() (any, error) { return nil, c.produce(ctx, p, batch) })
-	case end >= p.written:
+		err = c.produceOnce(ctx, p, batch, end)
+	case end >= p.written && !m.ReadBack:
 		err = c.checkLast(ctx, p, b)
 	}
 	if err != nil {
@@ -52,6 +53,42 @@ func (c *topicCopy) refresh(ctx context.Context) error {
 	return nil
 }
 
+// replicatedEnds returns the end offsets of the topic. It fails while one of the partitions, by default any, has records that are
+// not replicated yet, because those can still be either committed or truncated.
+func (c *topicCopy) replicatedEnds(ctx context.Context, partitions ...int32) (ends []int64, _ error) {
+	if err := c.refresh(ctx); err != nil {
+		return nil, err
+	}
+	t := c.target.Load()
+	replicated := c.client.Offsets(ctx, client.HighWatermark, t)[t.Name]
+	for i, end := range c.client.Offsets(ctx, client.LogEnd, t)[t.Name] {
+		if (len(partitions) == 0 || slices.Contains(partitions, int32(i))) && (end.Err != nil || end != replicated[i]) {
+			c.client.SwitchBroker()
+			return nil, cmp.Or(end.Err, replicated[i].Err, error(sarama.ErrNotEnoughReplicasAfterAppend))
+		}
+		ends = append(ends, end.Offset)
+	}
+	return ends, nil
+}
+
+// produceOnce sends a batch again only if the log does not have it. Sequence numbers are not enough, because Kafka expires a
+// producer by the timestamps of its records, which can be years old.
+func (c *topicCopy) produceOnce(ctx context.Context, p *partitionCopy, batch []byte, end int64) error {
+	sent := false
+	_, err := client.Retry(ctx, func() (any, error) {
+		if sent {
+			if ends, err := c.replicatedEnds(ctx, p.id); err != nil || ends[p.id] == end {
+				return nil, err
+			} else if ends[p.id] != p.Next {
+				return nil, backoff.Permanent(errModified)
+			}
+		}
+		sent = true
+		return nil, c.produce(ctx, p, batch)
+	})
+	return err
+}
+
 func (c *topicCopy) produce(ctx context.Context, p *partitionCopy, batch []byte) error {
 	result, err := c.request(ctx, p.id, batch)
 	switch {
@@ -59,7 +96,7 @@ func (c *topicCopy) produce(ctx context.Context, p *partitionCopy, batch []byte)
 		return backoff.Permanent(refuse("let that restore finish, or stop it and run the command again", "another restore is writing to the topic"))
 	case err != nil:
 		c.client.SwitchBroker()
-		return cmp.Or(c.refresh(ctx), err)
+		return err
 	case result.BaseOffset != p.Next:
 		return backoff.Permanent(errModified)
 	}

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -52,11 +53,13 @@ func (c crashing) Delete(ctx context.Context, key string) error {
 	return c.write(key, func() error { return c.Store.Delete(ctx, key) })
 }
 
-// history is a random workload with two competing writers.
+// history is a random workload with two competing writers, long transactions, and a clock that can jump and return.
 type history struct {
 	*backuptest.Backup
 	*rand.Rand
 	writers [2]*writer.Writer
+	// The checkpoints after wrongFrom and before wrongUntil can have a wrong time.
+	wrongFrom, wrongUntil time.Time
 }
 
 type snapshot struct {
@@ -72,15 +75,28 @@ func TestRestore_EqualsSourceAtAnyTime(t *testing.T) {
 				h := &history{Backup: backuptest.New(), Rand: rand.New(rand.NewPCG(seed, 0))}
 				h.Options.BufferBytes, h.Options.Keep = 200+h.IntN(2000), time.Duration(h.IntN(2))*40*time.Second
 				h.Create("log", 3, nil)
-				h.Create("table", 2, map[string]string{"cleanup.policy": "compact"})
+				h.Create("table", 2, map[string]string{"cleanup.policy": "compact", "delete.retention.ms": "99999999999"})
 				h.Checkpoint(t)
 				var snapshots []snapshot
+				jumpAt, jump := h.IntN(120), []time.Duration{0, 0, 5 * time.Minute, 9000 * time.Hour, -5 * time.Minute, -9000 * time.Hour}[h.IntN(6)]
 				for i := range 150 {
+					if jump != 0 && i == jumpAt {
+						h.wrongFrom, h.Skew = h.Head(t).In(archive.Active, "log").ObservedAt, jump
+					} else if jump != 0 && i == jumpAt+20 {
+						h.Skew = 0
+						h.settle(t)
+						h.wrongUntil = h.Now
+					}
 					topic := []string{"log", "table"}[h.IntN(2)]
 					if h.step(t, topic); i%15 == 14 {
 						h.Sleep(100 * time.Millisecond)
 						snapshots = append(snapshots, snapshot{topic, h.Now, h.Topics[topic].Contents()})
 					}
+				}
+				h.Sleep(time.Second)
+				for _, log := range slices.Concat(h.Topics["log"].Partitions, h.Topics["table"].Partitions) {
+					log.EndTransaction(0, h.Now.UnixMilli(), false)
+					log.EndTransaction(1, h.Now.UnixMilli(), true)
 				}
 				h.settle(t)
 				for _, s := range append(snapshots, snapshot{topic: "log", contents: h.Topics["log"].Contents()}, snapshot{topic: "table", contents: h.Topics["table"].Contents()}) {
@@ -104,25 +120,30 @@ func (h *history) step(t *testing.T, name string) {
 	topic := h.Topics[name]
 	p := h.IntN(len(topic.Partitions) - 1) // the last one stays empty
 	switch log, n := topic.Partitions[p], h.IntN(100); {
+	case n < 15:
+		log.Write(h.batch(log.End, name == "table"))
 	case n < 40:
-		log.Append(h.batch(log.End), h.IntN(2) == 0)
+		log.Append(h.batch(log.End, name == "table"), h.IntN(2) == 0)
 	case n < 55:
 		h.Commit(name, archive.GroupOffset{Group: fmt.Sprint("g", h.IntN(2)), Partition: int32(p), Offset: h.Int64N(log.End + 1), Metadata: fmt.Sprint(n)})
 	case n < 57:
 		topic.Partitions = append(topic.Partitions, new(backuptest.Log))
 	case n < 61 && name == "log":
 		h.settle(t)
-		log.Start += h.Int64N(log.End - log.Start + 1)
+		log.Start += h.Int64N(log.Stable() - log.Start + 1)
 		h.settle(t)
 	default:
 		h.write(t, &h.writers[h.IntN(8)/7])
 	}
 }
 
-// batch has gaps as compaction leaves them: before it, in it and at its end. It can be empty.
-func (h *history) batch(end int64) fetchtest.Batch {
+// batch can have gaps as compaction leaves them: before it, in it and at its end. It can be empty.
+func (h *history) batch(end int64, compacted bool) fetchtest.Batch {
 	field := func() []byte { return [][]byte{nil, {}, fmt.Append(nil, h.Int())}[min(2, h.IntN(6))] }
-	b := fetchtest.Batch{First: end + h.Int64N(2), FirstTime: h.Now.UnixMilli(), LatestTime: h.Now.UnixMilli(), Producer: h.Int64N(2)}
+	b := fetchtest.Batch{First: end, FirstTime: h.Now.UnixMilli(), LatestTime: h.Now.UnixMilli(), Producer: h.Int64N(2)}
+	if compacted {
+		b.First += h.Int64N(2)
+	}
 	b.Last, b.Attributes = b.First+h.Int64N(5), int16(h.IntN(2)*fetchtest.Transactional|h.IntN(2)*fetchtest.LogAppendTime)
 	if h.IntN(12) == 0 {
 		b.Attributes |= int16(1 + h.IntN(4))
@@ -132,7 +153,7 @@ func (h *history) batch(end int64) fetchtest.Batch {
 		if len(b.Records) > 0 && h.IntN(4) == 0 {
 			r.Time = []int64{-1, r.Time - 3_600_000}[h.IntN(2)]
 		}
-		if h.IntN(4) > 0 {
+		if !compacted || h.IntN(4) > 0 {
 			b.Records = append(b.Records, r)
 		}
 	}
@@ -169,23 +190,27 @@ func (h *history) check(t *testing.T, s snapshot) {
 	target := backuptest.NewCluster("target")
 	for attempt := 0; ; attempt++ {
 		ctx, kill := context.WithCancel(t.Context())
-		left := h.IntN(30 + 20*attempt)
+		left, lost := h.IntN(30+20*attempt), rand.New(rand.NewPCG(h.Uint64(), 0))
 		target.After = func(r kmsg.Request) error {
 			if _, last := r.(*kmsg.DeleteGroupsRequest); !last && left == 0 {
 				kill()
 			}
-			if left--; r.Key() == int16(kmsg.Produce) && left%5 == 0 {
+			if left--; r.Key() == int16(kmsg.Produce) && lost.IntN(5) == 0 {
+				target.Topics["new"].Partitions[0].ExpireProducers()
 				return errCrash
 			}
 			return ctx.Err()
 		}
 		now := h.Now
-		_, err := run(ctx, restore.Request{
-			Archive: h.Archive, Head: h.Head(t), Client: target.Client(), Topics: []string{s.topic}, Rename: map[string]string{s.topic: "new"}, At: s.at,
+		plan, err := run(ctx, restore.Request{
+			Archive: h.Archive, Head: h.Head(t), Client: target.Client(), Topics: []string{s.topic}, Rename: map[string]string{s.topic: "new"}, At: s.at, AcceptDataLoss: true,
 			Now: func() time.Time { now = now.Add(3 * time.Second); return now },
 		})
 		killed := ctx.Err() != nil
 		if kill(); err == nil {
+			if !h.comparable(t, s, plan[0].Losses) {
+				return
+			}
 			break
 		} else if !killed {
 			t.Fatalf("%s at %v, attempt %d: %v", s.topic, s.at, attempt, err)
@@ -197,4 +222,17 @@ func (h *history) check(t *testing.T, s snapshot) {
 	if got, want := target.Topics["new"].Settings, h.Topics[s.topic].Settings; !maps.Equal(got, want) {
 		t.Errorf("%s has the settings %v, want %v", s.topic, got, want)
 	}
+}
+
+// comparable fails on a loss that the history does not explain, and reports whether the restore must equal the snapshot. The gaps
+// in the table were never records, so they change nothing.
+func (h *history) comparable(t *testing.T, s snapshot, losses []restore.Loss) bool {
+	for _, l := range losses {
+		if strings.Contains(l.Cause, "clock") && !s.at.Before(h.wrongFrom) && s.at.Before(h.wrongUntil) {
+			return false
+		} else if s.topic != "table" || !strings.Contains(l.Cause, "compaction") {
+			t.Fatalf("%s at %v: %s", s.topic, s.at, l.Cause)
+		}
+	}
+	return true
 }

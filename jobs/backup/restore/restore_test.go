@@ -79,7 +79,7 @@ func (f *fixture) outcome() string {
 	if o, ok := topic.Groups["shop"][0]; ok {
 		values = slices.Insert(values, int(o.Offset-topic.Partitions[0].Start), "|")
 	}
-	return fmt.Sprint("=", strings.Join(values, ""), " ", plan[0].Warnings, plan[0].Held, topic.Settings)
+	return fmt.Sprint("=", strings.Join(values, ""), " ", plan[0].Warnings, plan[0].Held, topic.Settings, plan[0].Notes)
 }
 
 func (f *fixture) recreate(values ...string) {
@@ -93,11 +93,7 @@ func (f *fixture) recreate(values ...string) {
 }
 
 func TestRestore(t *testing.T) {
-	for _, c := range []struct {
-		name    string
-		prepare func(f *fixture)
-		want    string
-	}{
+	check(t, []scenario{
 		{"new topic", func(*fixture) {}, "=a|bc [] [] map[]"},
 		{"topic with records", func(f *fixture) { f.target.Create("orders", 2, nil); f.target.Produce("orders", "x") }, "already has records"},
 		{"emptied topic", func(f *fixture) {
@@ -118,18 +114,18 @@ func TestRestore(t *testing.T) {
 			f.Sleep(time.Second)
 			f.Delete("orders")
 			f.Checkpoint(f.t)
-		}, "=abc|d [the topic was deleted"},
+		}, "=abc|d [] [] map[] [the topic was deleted"},
 		{"pattern omits a deleted topic", func(f *fixture) { f.Delete("orders"); f.Checkpoint(f.t); f.request.Topics = []string{".*"} }, "no topic in the backup matches"},
 		{"recreated and empty", func(f *fixture) { f.recreate() }, "add --time 2026-01-01T00:00:05.060Z"},
 		{"recreated with records", func(f *fixture) { f.recreate("x") }, "=|x [an earlier log of this topic was deleted"},
 		{"before the recreation", func(f *fixture) { f.recreate("x"); f.request.At = f.Head(f.t).In(archive.Deleted, "orders").SeenAt }, "=a|bc []"},
-		{"deleted by retention", func(f *fixture) { f.Topics["orders"].Partitions[0].Start = 2; f.Checkpoint(f.t) }, "=|c [Kafka had already deleted 2"},
+		{"deleted by retention", func(f *fixture) { f.Topics["orders"].Partitions[0].Start = 2; f.Checkpoint(f.t) }, "=|c [] [] map[] [Kafka had already deleted 2"},
 		{"gap", func(f *fixture) {
 			f.Produce("orders", "d")
 			f.Produce("orders", "e")
 			f.Topics["orders"].Partitions[0].Start, f.request.IncludeExpired = 4, true
 			f.Checkpoint(f.t)
-		}, "=a|bce [the backup has a gap at offsets 3 to 3"},
+		}, "completely: the backup has a gap at offsets 3 to 3"},
 		{"misleading timestamps", func(f *fixture) {
 			log := f.Topics["orders"].Partitions[0]
 			log.Append(fetchtest.Values(3, f.Now.Add(time.Hour).UnixMilli(), "d"), false)
@@ -161,7 +157,7 @@ func TestRestore(t *testing.T) {
 			f.request.At, f.request.Topics = f.Now.Add(time.Minute), []string{".*"}
 			f.Sleep(time.Hour)
 			f.recreate()
-		}, "=a|bc [the topic was deleted"},
+		}, "deleted, and its backup is complete only up to"},
 		{"one of several topics is empty", func(f *fixture) { f.Create("other", 1, nil); f.recreate(); f.request.Topics = []string{".*"} }, "= [an earlier log"},
 		{"segments overlap", func(f *fixture) {
 			const last = "topics/orders/1/0000000/002"
@@ -180,7 +176,7 @@ func TestRestore(t *testing.T) {
 				f.Checkpoint(f.t)
 			}
 		}, "another topic or backup"},
-		{"later than the backup", func(f *fixture) { f.request.At = f.Now }, "=a|bc [the backup is complete only up to"},
+		{"later than the backup", func(f *fixture) { f.request.At = f.Now }, "completely: the backup is complete only up to"},
 		{"damaged", func(f *fixture) { f.Store.Damage(secondSegment) }, secondSegment + " is damaged"},
 		{"damage is skipped", func(f *fixture) { f.Store.Damage(secondSegment); f.request.SkipDamaged = true }, "=a|c [records are missing"},
 		{"damage was repaired later", func(f *fixture) {
@@ -199,7 +195,18 @@ func TestRestore(t *testing.T) {
 			f.interrupt()
 			f.Store.Damage(secondSegment)
 		}, "records differ"},
-	} {
+	})
+}
+
+// scenario changes the fixture. Its outcome must then contain want.
+type scenario struct {
+	name    string
+	prepare func(f *fixture)
+	want    string
+}
+
+func check(t *testing.T, scenarios []scenario) {
+	for _, c := range scenarios {
 		t.Run(c.name, func(t *testing.T) {
 			f := newFixture(t)
 			c.prepare(f)

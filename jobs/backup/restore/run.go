@@ -9,7 +9,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -18,7 +17,12 @@ import (
 	"weir/jobs/backup/client"
 )
 
-const unlimited = "-1"
+const (
+	unlimited = "-1"
+	never     = "9223372036854775807"
+	// timestampDifference applies in Kafka 3.9 whenever the two settings that replace it have their highest value.
+	timestampDifference = "message.timestamp.difference.max.ms"
+)
 
 // Overrides holds the settings with which a topic accepts every stored record unchanged, and keeps it until the restore is done.
 var Overrides = map[string]string{
@@ -26,22 +30,37 @@ var Overrides = map[string]string{
 	"retention.ms":                    unlimited,
 	"retention.bytes":                 unlimited,
 	"message.timestamp.type":          "CreateTime",
-	"message.timestamp.before.max.ms": strconv.FormatInt(math.MaxInt64, 10),
-	"message.timestamp.after.max.ms":  strconv.FormatInt(math.MaxInt64, 10),
+	"message.timestamp.before.max.ms": never,
+	"message.timestamp.after.max.ms":  never,
 	"max.message.bytes":               strconv.Itoa(100 << 20),
-	"segment.ms":                      strconv.FormatInt(math.MaxInt64, 10), // segments roll by the records' timestamps
+	"segment.ms":                      never, // segments roll by the records' timestamps
 	"segment.bytes":                   strconv.Itoa(1 << 30),
 }
 
-// Run restores the planned topics, and calls progress after each segment with the fraction of the topic that is done. After an
-// error, a new plan resumes the restore.
+// restoring reports whether a topic's settings indicate an unfinished restore.
+func restoring(settings map[string]string) bool {
+	for name, value := range Overrides {
+		if settings[name] != value {
+			return false
+		}
+	}
+	return true
+}
+
+// Run restores the planned topics, and calls progress with the fraction of a topic that is done, of which writing and reading back
+// are one half each. After an error, a new plan resumes the restore.
 func (r Request) Run(ctx context.Context, plan []*Topic, progress func(t *Topic, done float64)) error {
+	if err := r.Check(plan); err != nil {
+		return err
+	}
 	copies := map[*Topic]*topicCopy{}
 	for _, step := range []func(context.Context, *Topic) error{
 		r.prepare,
 		func(ctx context.Context, t *Topic) (err error) {
-			copies[t], err = r.copy(ctx, t, progress)
-			return err
+			if copies[t], err = r.copy(ctx, t, func(done float64) { progress(t, done/2) }); err != nil {
+				return err
+			}
+			return copies[t].readBack(ctx, func(done float64) { progress(t, (1+done)/2) })
 		},
 		func(ctx context.Context, t *Topic) error { return r.commitGroups(ctx, t, copies[t]) },
 		func(ctx context.Context, t *Topic) error { return r.restoreSettings(ctx, t, copies[t].positions()) },
@@ -69,29 +88,59 @@ func (r Request) prepare(ctx context.Context, t *Topic) error {
 			return err
 		}
 	}
+	if !t.marker.Checksums {
+		if err := r.rewind(ctx, t); err != nil {
+			return err
+		}
+	}
 	settings := map[string]*string{}
 	for name, value := range Overrides {
 		settings[name] = &value
 	}
+	if _, limited := t.marker.Previous[timestampDifference]; limited {
+		settings[timestampDifference] = new(never)
+	}
 	return r.Client.Alter(ctx, t.Target, settings)
+}
+
+// rewind saves a marker that starts at the first record. If an earlier release began the restore, its records are read from the
+// backup again for their checksums, but not written again.
+func (r Request) rewind(ctx context.Context, t *Topic) (err error) {
+	m := t.marker
+	if m.Segment, err = r.Archive.Seek(ctx, t.point.source, t.point.from); err != nil {
+		return err
+	}
+	for i, p := range m.positions {
+		m.positions[i] = position{Base: p.Base, Next: p.Base, Oldest: math.MaxInt64}
+	}
+	m.Checksums = true
+	settings, err := r.settings(ctx, t)
+	if err != nil {
+		return err
+	} else if cmp.Or(settings.Effective[timestampDifference], never) != never {
+		m.remember(timestampDifference, settings)
+	}
+	return m.save(ctx, r.Client, t.Target)
+}
+
+func (r Request) settings(ctx context.Context, t *Topic) (client.Settings, error) {
+	return client.Retry(ctx, func() (client.Settings, error) {
+		s := r.Client.Settings(ctx, t.Target)[t.Target]
+		return s, s.Err
+	})
 }
 
 func (r Request) begin(ctx context.Context, t *Topic) (err error) {
 	m := t.marker
-	if m.Segment, err = firstSegment(ctx, r.Archive, t.point.source, t.point.from); err != nil {
-		return err
-	}
 	bases, err := r.emptyOffsets(ctx, t)
 	if err != nil {
 		return err
 	}
 	for _, base := range bases {
-		m.positions = append(m.positions, position{Base: base, Next: base, Oldest: math.MaxInt64})
+		m.positions = append(m.positions, position{Base: base})
 	}
-	if _, err := client.Retry(ctx, func() (any, error) { return nil, r.describeTarget(ctx, t) }); err != nil {
-		return err
-	}
-	return m.save(ctx, r.Client, t.Target)
+	_, err = client.Retry(ctx, func() (any, error) { return nil, r.describeTarget(ctx, t) })
+	return err
 }
 
 // describeTarget completes a new marker.
@@ -104,10 +153,8 @@ func (r Request) describeTarget(ctx context.Context, t *Topic) error {
 	m := t.marker
 	m.TargetID, m.Previous, m.Limits = target.ID(), map[string]*string{}, map[string]string{}
 	for name := range Overrides {
-		m.Previous[name], m.Limits[name] = nil, settings.Effective[name]
-		if value, own := settings.Own[name]; own {
-			m.Previous[name] = &value
-		}
+		m.Limits[name] = settings.Effective[name]
+		m.remember(name, settings)
 	}
 	id, err := client.SendAny[*kmsg.InitProducerIDResponse](ctx, r.Client, &kmsg.InitProducerIDRequest{Version: 4, ProducerID: -1, ProducerEpoch: -1})
 	if err != nil {
@@ -138,13 +185,13 @@ func (r Request) commitGroups(ctx context.Context, t *Topic, c *topicCopy) error
 			t.Warnings = append(t.Warnings, fmt.Sprintf("group %q had read beyond the restored records, and continues at their end", group))
 		}
 	}
-	return nil
+	return c.readGroupsBack(ctx)
 }
 
 // restoreSettings reverts the overrides, except for a retention limit that would delete restored records immediately.
 func (r Request) restoreSettings(ctx context.Context, t *Topic, positions []position) error {
 	settings, used := maps.Clone(t.marker.Previous), map[string]int64{}
-	if maps.Equal(t.marker.Limits, Overrides) { // otherwise the restore would never count as finished
+	if restoring(t.marker.Limits) { // otherwise the restore would never count as finished
 		settings["segment.ms"] = nil
 		t.Warnings = append(t.Warnings, "the topic has the settings of an earlier, unfinished restore; check its records, retention and cleanup policy")
 	}
@@ -152,8 +199,7 @@ func (r Request) restoreSettings(ctx context.Context, t *Topic, positions []posi
 		used["retention.ms"], used["retention.bytes"] = max(used["retention.ms"], r.Now().UnixMilli()-p.Oldest), max(used["retention.bytes"], p.Bytes)
 	}
 	for _, name := range slices.Sorted(maps.Keys(used)) {
-		limit, err := strconv.ParseInt(t.marker.Limits[name], 10, 64)
-		if err == nil && limit >= 0 && used[name] > limit && strings.Contains(t.marker.Limits["cleanup.policy"], "delete") {
+		if limit, ok := retentionLimit(t.marker.Limits, name); ok && used[name] > limit {
 			settings[name] = new(unlimited)
 			t.Held = append(t.Held, name+"="+t.marker.Limits[name])
 		}

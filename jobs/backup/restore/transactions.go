@@ -2,7 +2,6 @@ package restore
 
 import (
 	"context"
-	"time"
 
 	"weir/jobs/backup/archive"
 	"weir/jobs/popularity/fetch"
@@ -17,37 +16,41 @@ type producerPartition struct {
 // the output of an exactly-once application consistent with its input offsets.
 type uncommitted map[producerPartition]int64
 
-// findUncommitted inspects the transactions that have records in [from, until), starting at the segment first.
-func findUncommitted(ctx context.Context, a archive.Archive, t *archive.Topic, first int64, from, until []int64, at time.Time) (uncommitted, error) {
-	open, late, damaged := uncommitted{}, uncommitted{}, 0
+// findUncommitted inspects the transactions in a window, starting at the segment first. If a damaged segment can have the marker of
+// one, that transaction counts as committed, and the result comes with the segment's error.
+func findUncommitted(ctx context.Context, a archive.Archive, t *archive.Topic, first int64, w window) (_ uncommitted, damage error) {
+	open, damaged := uncommitted{}, 0
 	for s, err := range a.Segments(ctx, t, first, t.NextSegment) {
-		if archive.IsDamaged(err) && damaged < archive.MaxDamaged { // the restore reports it
-			damaged++
+		if archive.IsDamaged(err) && damaged < archive.MaxDamaged {
+			if damaged++; len(open) > 0 {
+				damage = err
+			}
 			clear(open)
 			continue
 		} else if err != nil {
 			return nil, err
 		}
-		for p, batches := range s.Batches {
-			for b := range fetch.Batches(batches) {
-				key := producerPartition{b.Producer, p}
-				start, isOpen := open[key]
-				switch _, isLate := late[key]; {
-				case !b.Transactional || isLate:
-				case b.Control:
-					if delete(open, key); isOpen && b.MaxTime > at.UnixMilli() {
-						late[key] = start
-					}
-				case !isOpen && b.Offset >= archive.At(from, p) && b.Offset < archive.At(until, p):
-					open[key] = b.Offset
-				}
-			}
-		}
-		if len(open) == 0 && s.Reached(until) {
+		if open.track(s, w); s.Reached(w.until) {
 			break
 		}
 	}
-	return late, nil
+	return open, damage
+}
+
+// track adds the transactions that begin in a segment, and removes the ones that ended in time.
+func (u uncommitted) track(s *archive.Segment, w window) {
+	for p, batches := range s.Batches {
+		for b := range fetch.Batches(batches) {
+			key := producerPartition{b.Producer, p}
+			switch _, open := u[key]; {
+			case !b.Transactional || b.Offset < archive.At(w.stable, p) || b.Offset >= archive.At(w.until, p):
+			case b.Control && !w.later(p, b.Offset, b.MaxTime):
+				delete(u, key)
+			case !b.Control && !open:
+				u[key] = b.Offset
+			}
+		}
+	}
 }
 
 // remove deletes the batches of these and all later transactions of their producers from a segment.

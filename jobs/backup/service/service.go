@@ -67,9 +67,11 @@ func run(ctx context.Context, s settings, log *slog.Logger) error {
 		return err
 	}
 	defer server.Close()
+	started := time.Now()
 	o := writer.Options{
 		Client: client.New(pool, s.brokers), Machine: s.machine, Patterns: s.topics, Exclude: s.exclude, Interval: s.interval, Keep: s.keep,
 		BufferBytes: bufferBytes, Now: time.Now, Rand: rand.New(rand.NewPCG(rand.Uint64(), 0)), Log: log,
+		Steady: &writer.SteadyClock{Uptime: func() time.Duration { return time.Since(started) }},
 	}
 	for ; ctx.Err() == nil; sleep(ctx, retryPause) {
 		o.Store = store.Encrypt(destination, keys...) // each writer checks the wrapped keys again

@@ -58,6 +58,7 @@ type partition struct {
 	// Once the copy reaches the high watermark target, it is complete up to targetAt.
 	target               int64
 	targetAt, completeAt time.Time
+	fetchedAt            time.Time
 	// rejected is true if the leader's log does not continue the copy.
 	rejected bool
 }
@@ -68,7 +69,7 @@ func (w *Writer) buffer(t *archive.Topic) *buffer {
 	}
 	b := w.buffers[t]
 	for len(b.partitions) < len(t.Next) {
-		b.partitions = append(b.partitions, partition{completeAt: t.CompleteAt})
+		b.partitions = append(b.partitions, partition{completeAt: t.CompleteAt, fetchedAt: t.SeenAt})
 	}
 	return b
 }
@@ -113,15 +114,20 @@ func (w *Writer) fetch(ctx context.Context, topics []*archive.Topic) (more bool)
 			reads = append(reads, &client.Read{Topic: source, Partition: int32(p), Offset: t.Next[p], Epoch: t.Epochs[p]})
 		}
 	}
-	at, advanced, lagging := w.now(), false, false
+	at, _ := w.readClocks()
+	advanced, lagging := false, false
 	w.fetcher.Fetch(ctx, w.BufferBytes/2, reads...)
 	for _, t := range topics {
+		wasEmpty := archive.Progress{Next: t.Start}.Reached(t.Next) && t.Reached(t.End)
 		for _, r := range reads[:len(t.Next)] {
 			if err := w.receive(t, r, at); err != nil {
 				w.fetchErr = cmp.Or(w.fetchErr, fmt.Errorf("read %s-%d: %w", t.Name, r.Partition, err))
 			} else if next := t.Next[r.Partition]; r.Response != nil {
 				advanced, lagging = advanced || next > r.Offset, lagging || next < r.Response.LastStableOffset
 			}
+		}
+		if wasEmpty && !(archive.Progress{Next: t.Start}).Reached(t.Next) { // the settings reveal a restore, even if it is abandoned before the next checkpoint
+			updateSettings(t, w.Client.Settings(ctx, t.Name)[t.Name])
 		}
 		reads = reads[len(t.Next):]
 		t.CompleteAt = slices.MinFunc(w.buffer(t).partitions, func(a, b partition) int { return a.completeAt.Compare(b.completeAt) }).completeAt
@@ -142,13 +148,16 @@ func (w *Writer) receive(t *archive.Topic, r *client.Read, at time.Time) error {
 	if err != nil {
 		return err
 	}
+	if raw.Compacted {
+		w.recordCompaction(t, p, archive.Gap{Partition: r.Partition, From: r.Offset, Until: max(raw.Next, r.Response.LastStableOffset)})
+	}
 	if t.Name == archive.OffsetsTopic {
 		raw.Batches = slices.DeleteFunc(raw.Batches, w.unrelated)
 	}
 	for _, data := range raw.Batches {
 		p.pages, b.bytes, t.Bytes = w.appendPages(p.pages, data), b.bytes+len(data), t.Bytes+int64(len(data))
 	}
-	if t.SeenAt = at; raw.Next > r.Offset {
+	if t.SeenAt, p.fetchedAt = at, at; raw.Next > r.Offset {
 		t.Next[r.Partition], t.Epochs[r.Partition] = raw.Next, raw.LeaderEpoch
 	}
 	p.advance(raw.Next, r.Response.HighWatermark, at)

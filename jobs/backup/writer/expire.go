@@ -36,11 +36,12 @@ func (w *Writer) expire(ctx context.Context) (err error) {
 	if w.Keep == 0 {
 		return nil
 	}
-	if len(w.expiring) == 0 && w.Now().Sub(w.expiredAt) >= min(w.Keep/4, maxExpiryInterval) {
-		if w.horizon, _, err = w.archive.Around(ctx, w.state, w.Now().Add(-w.Keep)); err != nil {
+	if now := w.Steady.now(); len(w.expiring) == 0 && now.Sub(w.expiredAt) >= min(w.Keep/4, maxExpiryInterval) {
+		old := func(c *archive.Checkpoint) bool { return now.Sub(c.Steady()) >= w.Keep }
+		if w.horizon, _, err = w.archive.Search(ctx, w.state, w.state.Oldest, old); err != nil {
 			return err
 		}
-		if w.expiredAt = w.Now(); w.horizon != nil {
+		if w.expiredAt = now; w.horizon != nil {
 			w.discard(archive.Checkpoints, &w.state.Oldest, w.horizon.Number)
 			w.expiring = slices.Clone(w.state.Topics)
 		}
@@ -53,7 +54,9 @@ func (w *Writer) expire(ctx context.Context) (err error) {
 
 func (w *Writer) expireTopic(ctx context.Context, t *archive.Topic) (err error) {
 	var last *archive.Segment
-	switch was := w.horizon.Find(t); {
+	was := w.horizon.Find(t)
+	t.Overwritten = slices.DeleteFunc(t.Overwritten, func(g archive.Gap) bool { return was != nil && g.Until <= archive.At(was.End, int(g.Partition)) })
+	switch {
 	case was == nil:
 	case !was.Live() && !t.Live() && was.SeenAt.Equal(t.SeenAt):
 		w.discard(t.Sequence(), &t.FirstSegment, t.NextSegment)
@@ -93,7 +96,7 @@ func (w *Writer) lastUnusedCommits(ctx context.Context, commits *archive.Topic, 
 // discard advances the first number of a sequence.
 func (w *Writer) discard(sequence string, first *int64, until int64) {
 	if *first < until {
-		w.state.Garbage = append(w.state.Garbage, archive.Garbage{Sequence: sequence, From: *first, Until: until, After: w.now().Add(min(w.Keep/4, maxDeletionDelay))})
+		w.state.Garbage = append(w.state.Garbage, archive.Garbage{Sequence: sequence, From: *first, Until: until, After: w.Steady.now().Add(min(w.Keep/4, maxDeletionDelay))})
 		*first = until
 	}
 }
@@ -101,7 +104,7 @@ func (w *Writer) discard(sequence string, first *int64, until int64) {
 // deleteGarbage deletes the objects that are due, for about a quarter of an interval.
 func (w *Writer) deleteGarbage(ctx context.Context) error {
 	for end := w.Now().Add(w.Interval / 4); !w.Now().After(end); {
-		i := slices.IndexFunc(w.state.Garbage, func(g archive.Garbage) bool { return w.Now().After(g.After) })
+		i := slices.IndexFunc(w.state.Garbage, func(g archive.Garbage) bool { return w.Steady.now().After(g.After) })
 		if i < 0 {
 			break
 		}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -24,10 +23,10 @@ var inherited = []string{"cleanup.policy", "retention.ms", "retention.bytes", "m
 type observation struct {
 	at time.Time
 	// groups is nil if a coordinator did not respond.
-	groups      map[string][]archive.GroupOffset
-	commitsFrom int64
-	start, end  map[string][]client.Offset
-	settings    map[string]client.Settings
+	groups           map[string][]archive.GroupOffset
+	commitsFrom      int64
+	start, end, high map[string][]client.Offset
+	settings         map[string]client.Settings
 }
 
 func (w *Writer) refresh(ctx context.Context) error {
@@ -47,6 +46,7 @@ func (w *Writer) covers(topic string) bool { return topic == archive.OffsetsTopi
 // observe updates the generations from the cluster. An error from Kafka only sets w.problem, so that the buffered batches are
 // stored even if the cluster is gone.
 func (w *Writer) observe(ctx context.Context) error {
+	o := observation{at: w.now()}
 	w.Client.SwitchBroker()
 	if w.problem = w.refresh(ctx); w.problem != nil {
 		return nil
@@ -56,7 +56,6 @@ func (w *Writer) observe(ctx context.Context) error {
 	for _, name := range names {
 		topics = append(topics, w.metadata.Topics[name])
 	}
-	o := observation{at: w.now()}
 	if commits := w.state.In(archive.Active, archive.OffsetsTopic); commits != nil {
 		o.commitsFrom = commits.NextSegment
 	}
@@ -65,6 +64,7 @@ func (w *Writer) observe(ctx context.Context) error {
 	o.groups, w.problem = w.groupOffsets(ctx)
 	o.settings = w.Client.Settings(ctx, names...)
 	o.start, o.end = w.Client.Offsets(ctx, client.LogStart, topics...), w.Client.Offsets(ctx, client.LastStable, topics...)
+	o.high = w.Client.Offsets(ctx, client.HighWatermark, topics...)
 	maps.Copy(o.end, commitsEnd)
 	if err := w.refresh(ctx); err != nil { // those requests go by name, so a topic may have been recreated in between
 		w.problem = err
@@ -138,7 +138,7 @@ func (w *Writer) track(ctx context.Context, source *client.Topic, o observation)
 			w.resolveRejections(t, o)
 		}
 	}
-	if recopy != nil && recopy.Live() && (recopy.Damaged || active == nil || !active.Live()) {
+	if recopy != nil && recopy.Live() && (recopy.Damaged || len(recopy.LostTombstones) > 0 || active == nil || !active.Live()) {
 		w.end(recopy, archive.Abandoned)
 	}
 	switch {
@@ -146,8 +146,8 @@ func (w *Writer) track(ctx context.Context, source *client.Topic, o observation)
 		w.start(source, o, archive.Active, slices.Equal(w.state.Patterns, w.Patterns) && slices.Equal(w.state.Exclude, w.Exclude))
 	case !active.Live():
 		w.start(source, o, archive.Active, false)
-	case recopy == nil && w.missedTombstones(active):
-		w.incident("topic %s was not copied for longer than its delete.retention.ms, so it is copied again; until then, a restore can bring back deleted keys", active.Name)
+	case recopy == nil && len(active.LostTombstones) > 0:
+		w.incident("topic %s was not copied for longer than its delete.retention.ms, so it is copied again; until then, it cannot be restored without deleted keys returning", active.Name)
 		w.start(source, o, archive.Recopying, false)
 	case recopy == nil && w.needsRecopy(active):
 		w.start(source, o, archive.Recopying, false)
@@ -176,16 +176,6 @@ func (w *Writer) needsRecopy(t *archive.Topic) bool {
 	return t.Name != archive.OffsetsTopic && (t.Damaged || t.Compacted() && w.Keep > 0 && w.Now().Sub(t.Since) > w.Keep && !t.CompleteAt.IsZero())
 }
 
-// missedTombstones reports whether compaction can have removed a tombstone before it was copied. A short lag never counts, or a very
-// low delete.retention.ms would cause one copy after another.
-func (w *Writer) missedTombstones(t *archive.Topic) bool {
-	const name, minIntervals = "delete.retention.ms", 10
-	retention, err := strconv.ParseInt(cmp.Or(t.Settings[name], t.Inherited[name]), 10, 64)
-	lag := w.Now().Sub(t.CompleteAt)
-	return err == nil && t.Name != archive.OffsetsTopic && t.Compacted() && !t.CompleteAt.IsZero() && !t.Reached(t.End) &&
-		lag.Milliseconds() > retention && lag > minIntervals*w.Interval
-}
-
 // start adds a generation. If the backup has covered the topic since its creation, the records before its log start are a gap.
 func (w *Writer) start(source *client.Topic, o observation, state archive.State, covered bool) {
 	t := &archive.Topic{Name: source.Name, ID: source.ID(), Generation: w.state.Number + 1, State: state, Since: o.at}
@@ -210,7 +200,7 @@ func (w *Writer) start(source *client.Topic, o observation, state archive.State,
 // promote replaces each active generation whose second copy has caught up with it.
 func (w *Writer) promote() {
 	for _, t := range w.live() {
-		if t.State != archive.Recopying || t.Damaged || t.CompleteAt.IsZero() {
+		if t.State != archive.Recopying || t.Damaged || len(t.LostTombstones) > 0 || t.CompleteAt.IsZero() {
 			continue
 		}
 		if old := w.state.In(archive.Active, t.Name); old != nil && t.Reached(old.Next) {
@@ -221,6 +211,9 @@ func (w *Writer) promote() {
 }
 
 func grow(t *archive.Topic, partitions int) {
+	if partitions > len(t.Next) && t.CompleteAt.After(t.ObservedAt) { // the new partitions can have had records since then
+		t.CompleteAt = t.ObservedAt
+	}
 	for _, offsets := range []*[]int64{&t.First, &t.Next, &t.Start, &t.End} {
 		*offsets = append(*offsets, make([]int64, max(0, partitions-len(*offsets)))...)
 	}
@@ -234,31 +227,38 @@ func (w *Writer) update(t *archive.Topic, source *client.Topic, o observation) {
 	grow(t, len(source.Leaders))
 	t.ReplicationFactor = source.Replicas
 	s := o.settings[t.Name]
-	if s.Err == nil {
-		t.Settings, t.Inherited = s.Own, map[string]string{}
-		for _, name := range inherited {
-			if _, own := s.Own[name]; !own && s.Effective[name] != "" {
-				t.Inherited[name] = s.Effective[name]
-			}
-		}
-	}
+	updateSettings(t, s)
+	var highWatermarks []int64
 	var failed error
 	for p, start := range o.start[t.Name] {
-		end := o.end[t.Name][p]
-		if err := cmp.Or(start.Err, end.Err); err != nil {
+		end, high := o.end[t.Name][p], o.high[t.Name][p]
+		highWatermarks = append(highWatermarks, max(high.Offset, t.Next[p])) // Kafka can have lost copied records
+		if err := cmp.Or(start.Err, end.Err, high.Err); err != nil {
 			failed = err
 		} else {
 			t.Start[p], t.End[p] = start.Offset, max(t.End[p], end.Offset)
 		}
 	}
 	if failed == nil {
-		t.ObservedAt = o.at
+		t.ObservedAt, t.HighWatermarks = o.at, highWatermarks
 	}
 	if failed == nil && o.groups != nil { // Kafka removes the offsets of a deleted topic, whose leaders would have failed
 		t.Groups, t.CommitsFrom = o.groups[t.Name], o.commitsFrom
 	}
 	if err := cmp.Or(failed, s.Err); err != nil {
 		w.problem = cmp.Or(w.problem, fmt.Errorf("describe topic %s: %w", t.Name, err))
+	}
+}
+
+func updateSettings(t *archive.Topic, s client.Settings) {
+	if s.Err != nil {
+		return
+	}
+	t.Settings, t.Inherited = s.Own, map[string]string{}
+	for _, name := range inherited {
+		if _, own := s.Own[name]; !own && s.Effective[name] != "" {
+			t.Inherited[name] = s.Effective[name]
+		}
 	}
 }
 
@@ -295,13 +295,17 @@ func (w *Writer) addGap(t *archive.Topic, gap archive.Gap) {
 		return
 	}
 	w.reportGap(t, gap)
-	for i, last := range slices.Backward(t.Gaps) {
-		if last.Partition == gap.Partition && (last.Until == gap.From || len(t.Gaps) >= maxGaps) {
-			t.Gaps[i].Until = gap.Until
-			return
+	t.Gaps = mergeGap(t.Gaps, gap)
+}
+
+func mergeGap(gaps []archive.Gap, gap archive.Gap) []archive.Gap {
+	for i, last := range slices.Backward(gaps) {
+		if last.Partition == gap.Partition && (last.Until >= gap.From || len(gaps) >= maxGaps) {
+			gaps[i].Until = max(last.Until, gap.Until)
+			return gaps
 		}
 	}
-	t.Gaps = append(t.Gaps, gap)
+	return append(gaps, gap)
 }
 
 func (w *Writer) reportGap(t *archive.Topic, gap archive.Gap) {

@@ -42,6 +42,7 @@ type Options struct {
 	// BufferBytes is the amount of batches at which segments are written before the next checkpoint.
 	BufferBytes int
 	Now         func() time.Time
+	Steady      *SteadyClock
 	Rand        *rand.Rand
 	Log         *slog.Logger
 }
@@ -58,6 +59,8 @@ type Writer struct {
 	maintenance
 	// problem is the first error from Kafka during the last checkpoint.
 	problem error
+	// skew is the difference between the machine's clock and the steady clock, when they were last read.
+	skew time.Duration
 }
 
 // Open continues the backup in the store, or starts one.
@@ -72,6 +75,7 @@ func Open(ctx context.Context, o Options) (w *Writer, err error) {
 	if err := w.load(ctx); err != nil {
 		return nil, err
 	}
+	w.startClock()
 	_ = w.deleteGarbage(ctx) // a full destination never reaches the maintenance, which also reports any error
 	if err := store.CheckExclusive(ctx, o.Store); err != nil {
 		return nil, err
@@ -174,14 +178,18 @@ func (w *Writer) commit(ctx context.Context, lease time.Duration) error {
 			return fmt.Errorf("the destination has lost the last checkpoint: %w", err)
 		}
 	}
-	c.Number, c.Writer, c.Time = c.Number+1, w.Machine, later(w.now().Add(time.Millisecond), c.Time.Add(time.Millisecond))
+	c.Number, c.Writer = c.Number+1, w.Machine
+	w.stamp(c)
 	c.LeaseUntil = w.now().Add(lease * w.Interval)
 	key := archive.Key(archive.Checkpoints, c.Number)
 	data, err := archive.Append(nil, key, c)
 	if err != nil {
 		return err
 	}
-	return w.create(ctx, key, data)
+	if err = w.create(ctx, key, data); err == nil {
+		w.Steady.continues = c.SteadyTime
+	}
+	return err
 }
 
 func (w *Writer) create(ctx context.Context, key string, data []byte) error {

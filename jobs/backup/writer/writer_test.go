@@ -13,6 +13,7 @@ import (
 	"weir/jobs/backup/backuptest"
 	"weir/jobs/backup/writer"
 	"weir/jobs/popularity/fetch"
+	"weir/jobs/popularity/fetch/fetchtest"
 )
 
 // newBackup has the records a and b in one segment each.
@@ -153,7 +154,9 @@ func TestCheckpoint_StartsOverInEmptiedDestination(t *testing.T) {
 
 func TestStatus_AgesWhileTransactionIsOpen(t *testing.T) {
 	b, log := newBackup(t, "delete")
-	log.Open = 1
+	open := fetchtest.Values(log.End, b.Now.UnixMilli(), "c")
+	open.Attributes = fetchtest.Transactional
+	log.Write(open)
 	want(t, b, time.Minute, "active:ab")
 	if age := b.Now.Sub(b.Writer.Status().CompleteAt); age < time.Minute {
 		t.Errorf("got the age %v, want at least a minute", age)
@@ -188,7 +191,7 @@ func TestCheckpoint_CopiesAgainIfTombstonesMayBeGone(t *testing.T) {
 	b.Produce("orders", "c")
 	b.Sleep(30 * time.Second)
 	log.Remove(1, 3)
-	want(t, b, 0, "superseded:abc active:ac")
+	want(t, b, time.Second, "superseded:abc active:ac")
 	wantText(t, b.Head(t).Incidents, "delete.retention.ms")
 }
 
@@ -219,4 +222,21 @@ func TestOpen_FreesSpace(t *testing.T) {
 	}
 	left, _ := b.Store.List(t.Context(), "topics/orders")
 	wantText(t, left, "[]")
+}
+
+func TestKeep_IgnoresClockJump(t *testing.T) {
+	for _, restart := range []bool{false, true} {
+		b, _ := newBackup(t, "delete")
+		b.Delete("orders")
+		b.Checkpoint(t)
+		if b.Skew = 365 * 24 * time.Hour; restart {
+			b.Writer, b.Options.Steady = nil, &writer.SteadyClock{Uptime: b.Options.Steady.Uptime}
+		}
+		want(t, b, 40*time.Second, "deleted:ab")
+		b.Skew = 0
+		want(t, b, time.Minute, "")
+		if head := b.Head(t); head.Time.After(b.Now) || b.Writer.Status().CompleteAt.After(b.Now) {
+			t.Errorf("at %v, the checkpoint has the time %v, and is complete up to %v", b.Now, head.Time, b.Writer.Status().CompleteAt)
+		}
+	}
 }

@@ -14,6 +14,8 @@ type Raw struct {
 	// Next is the offset to fetch next, and LeaderEpoch is the leader epoch of the offset before it.
 	Next        int64
 	LeaderEpoch int32
+	// Compacted is true if an offset before Next has no record, because the log cleaner has removed it.
+	Compacted bool
 }
 
 // Committed selects the committed batches in the response to a fetch at offset from. It checks their CRCs, but does
@@ -31,6 +33,7 @@ func Committed(p *kmsg.FetchResponseTopicPartition, from int64) (Raw, error) {
 			return raw, err
 		}
 		if b.last >= from {
+			raw.Compacted = raw.Compacted || b.base > raw.Next || int64(b.count) <= b.last-b.base
 			raw.Next, raw.LeaderEpoch = b.last+1, b.leaderEpoch
 			if (visible || b.is(control)) && b.count > 0 {
 				raw.Batches = append(raw.Batches, data[:len(data)-len(rest)])

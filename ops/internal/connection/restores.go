@@ -3,6 +3,7 @@ package connection
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/IBM/sarama"
 
@@ -10,7 +11,11 @@ import (
 	"weir/provision/kafka"
 )
 
+// DrillTopicPrefix starts the names of the temporary topics of ops backup drill. Backups and mirrors skip them, like all internal topics.
+const DrillTopicPrefix = "__weir-drill-"
+
 // Restoring returns the topics, among the given ones, that have an unfinished restore according to the broker at address.
+// A drill does not count.
 func (s *Session) Restoring(ctx context.Context, address string, topics []string) ([]string, error) {
 	if len(topics) == 0 || s.RequireFeature(kafka.AdminProtocol) != nil {
 		return nil, nil
@@ -22,7 +27,7 @@ func (s *Session) Restoring(ctx context.Context, address string, topics []string
 		}
 		overrides, err := broker.TopicOverrides(b, marked...)
 		for i, config := range overrides {
-			if (kafka.Topic{Config: config}).Restoring() {
+			if (kafka.Topic{Config: config}).Restoring() && !strings.HasPrefix(marked[i], DrillTopicPrefix) {
 				restoring = append(restoring, marked[i])
 			}
 		}

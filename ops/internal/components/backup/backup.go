@@ -37,7 +37,7 @@ func command(application *app.App) *cobra.Command {
 BACKUP is the name of a declared backup, and can be omitted if there is only one. It can also be a
 location: an s3:// URL, the path of a directory on this host, or MACHINE:/PATH. For a URL, the
 credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials.`,
-	}, a.listCommand(), a.verifyCommand(), a.restoreCommand())
+	}, a.listCommand(), a.verifyCommand(), a.restoreCommand(), a.drillCommand())
 }
 
 // requestTimeout limits a request to Kafka. The commands have no overall timeout, because they can transfer terabytes.

@@ -3,6 +3,7 @@ package backup
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -13,6 +14,7 @@ import (
 
 	"weir/jobs/backup/archive"
 	"weir/jobs/backup/restore"
+	"weir/jobs/backup/store"
 	"weir/ops/internal/app"
 	"weir/ops/internal/ui/table"
 )
@@ -67,6 +69,9 @@ func (a commands) listCommand() *cobra.Command {
 
 func list(ctx context.Context, o opened) (Listing, error) {
 	_, oldest, err := o.Around(ctx, o.head, time.Time{})
+	if errors.Is(err, store.ErrArchived) { // the restorable range starts after those checkpoints
+		err = nil
+	}
 	l := Listing{o.location, o.head.ClusterID, cmp.Or(oldest, o.head).Time, o.head.Time, []Generation{}, o.head.Incidents}
 	for _, t := range o.head.Topics {
 		if t.Name != archive.OffsetsTopic {
@@ -80,10 +85,7 @@ func list(ctx context.Context, o opened) (Listing, error) {
 func describe(t *archive.Topic) Generation {
 	g := Generation{
 		Name: t.Name, Generation: t.Generation, State: string(t.State), Damaged: t.Damaged, Partitions: len(t.Next),
-		Bytes: t.Bytes - t.ExpiredBytes, CompleteAt: t.CompleteAt, Gaps: t.Gaps,
-	}
-	for p, next := range t.Next {
-		g.Offsets += next - max(0, t.First[p])
+		Offsets: t.Offsets(), Bytes: t.Bytes - t.ExpiredBytes, CompleteAt: t.CompleteAt, Gaps: t.Gaps,
 	}
 	for _, o := range t.Groups {
 		g.Groups = append(g.Groups, o.Group)

@@ -7,7 +7,6 @@ import (
 	"io"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -30,6 +29,10 @@ func (a commands) restoreCommand() *cobra.Command {
 A topic is created with its stored settings; an existing one must be empty, and keeps its settings.
 Each consumer group continues at the record that it would have read next.
 
+The plan shows the time up to which each topic is complete. The restore is refused if that is before
+--time, if the backup has a gap or damage, or if an existing topic would discard or redistribute
+records. At the end, all records and group offsets are read back and compared.
+
 Stop the topics' producers and consumers first. If the restore is interrupted, run the same command
 again; no record is duplicated.`,
 		Example: `  ops backup restore --topic orders
@@ -43,6 +46,7 @@ again; no record is duplicated.`,
 	c.Flags().BoolVar(&r.NoGroups, "no-groups", false, "do not restore the offsets of consumer groups")
 	c.Flags().BoolVar(&r.IncludeExpired, "include-expired", false, "also restore the stored records that Kafka had deleted by that time")
 	c.Flags().BoolVar(&r.SkipDamaged, "skip-damaged", false, "omit the records of damaged objects instead of stopping")
+	c.Flags().BoolVar(&r.AcceptDataLoss, "accept-data-loss", false, "restore a topic although the plan shows that it will be incomplete")
 	app.Selects(c.Flags(), "topic", "time")
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if len(r.Topics) == 0 {
@@ -66,11 +70,8 @@ func (a commands) restore(ctx context.Context, o opened, r restore.Request, k *a
 		return err
 	}
 	defer closePool()
-	if err := a.awaitCheckpoint(ctx, &o, r.At); err != nil {
-		return err
-	}
-	r.Archive, r.Head, r.Client = o.Archive, o.head, c
-	plan, err := r.Plan(ctx)
+	r.Archive, r.Client = o.Archive, c
+	plan, err := a.plan(ctx, o, &r)
 	if err != nil {
 		return withHint(err, "no changes were made; check the cluster with `ops status`")
 	}
@@ -84,6 +85,9 @@ func (a commands) restore(ctx context.Context, o opened, r restore.Request, k *a
 	}
 	shown := map[*restore.Topic]int{}
 	a.warn(plan, shown)
+	if err := r.Check(plan); err != nil {
+		return withHint(err, "")
+	}
 	return a.Change(ctx, k, "restore "+phrase.Count(len(plan), "topic"), func() error {
 		if err := a.run(ctx, r, plan); err != nil {
 			return withHint(err, "run the same command again to resume the restore")
@@ -94,25 +98,19 @@ func (a commands) restore(ctx context.Context, o opened, r restore.Request, k *a
 	})
 }
 
-// maxCheckpointWait is the longest interval for which a restore waits.
-const maxCheckpointWait = 2 * time.Minute
-
-// awaitCheckpoint lets a running service store what it has buffered, such as the last records of a topic that was just deleted.
-func (a commands) awaitCheckpoint(ctx context.Context, o *opened, at time.Time) (err error) {
-	lease, deadline := o.head.LeaseUntil.Sub(o.head.Time), o.head.LeaseUntil
-	if !at.IsZero() && !at.After(o.head.Time) || lease > 3*maxCheckpointWait || time.Until(deadline) <= 0 || time.Until(deadline) > 2*lease {
-		return nil
+// plan lets a running service store what the restore needs, such as the last records of a topic that was just deleted.
+func (a commands) plan(ctx context.Context, o opened, r *restore.Request) (plan []*restore.Topic, err error) {
+	await := a.awaiter(ctx, &o)
+	if r.At.IsZero() || r.At.After(o.head.Time) {
+		_, err = await()
 	}
-	a.Console.Note("waiting for the backup's next checkpoint, which has the newest records")
-	for known := o.head.Number; err == nil && o.head.Number == known && time.Now().Before(deadline); {
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-time.After(time.Second):
-			o.head, _, err = o.Head(ctx)
+	for newer := true; newer && err == nil; newer, err = await() {
+		r.Head, r.Damaged = o.head, o.damaged
+		if plan, err = r.Plan(ctx); err != nil || !slices.ContainsFunc(plan, (*restore.Topic).Lagging) {
+			break
 		}
 	}
-	return err
+	return plan, err
 }
 
 func (a commands) run(ctx context.Context, r restore.Request, plan []*restore.Topic) error {
@@ -154,21 +152,48 @@ func (a commands) warnHeld(c inventory.Cluster, plan []*restore.Topic) {
 
 func writePlan(w io.Writer, style table.Style, plan []*restore.Topic) error {
 	t := &table.Table{Style: style}
-	t.Head("TOPIC", "RESTORE AS", "ACTION", "PARTITIONS", "RECORDS", "AS OF", "GROUPS")
+	t.Head("TOPIC", "RESTORE AS", "ACTION", "PARTITIONS", "RECORDS", "COMPLETE UP TO", "GROUPS")
 	for _, one := range plan {
 		groups := "none"
 		if len(one.Groups) > 0 {
 			groups = table.Clean(phrase.List(one.Groups))
 		}
-		t.Row(one.Source, one.Target, string(one.Action), strconv.Itoa(one.Partitions), fmt.Sprint("up to ", one.Offsets), restore.FormatTime(one.Time), groups)
+		row, complete := t.Row, restore.FormatTime(one.Time)
+		if len(one.Losses) > 0 {
+			row, complete = t.BadRow, "incomplete"
+		}
+		row(one.Source, one.Target, string(one.Action), strconv.Itoa(one.Partitions), fmt.Sprint("up to ", one.Offsets), complete, groups)
 	}
 	_, err := t.WriteTo(w)
+	for _, one := range plan {
+		for _, line := range details(one) {
+			fmt.Fprintf(w, "%s: %s\n", one.Target, table.Clean(line))
+		}
+	}
 	return err
+}
+
+func details(t *restore.Topic) (lines []string) {
+	for _, l := range t.Losses {
+		lines = append(lines, "incomplete: "+l.Cause)
+	}
+	for _, e := range t.Expiries {
+		if e.Held {
+			lines = append(lines, fmt.Sprintf("%s would expire about %d of %s (%s) immediately, so the restore sets it to -1", e.Setting, e.Records, phrase.Count(t.Offsets, "record"), table.Bytes(e.Bytes)))
+		} else {
+			lines = append(lines, fmt.Sprintf("%s keeps only the last value of each key among up to %s (%s)", e.Setting, phrase.Count(e.Records, "record"), table.Bytes(e.Bytes)))
+		}
+	}
+	return append(lines, t.Notes...)
 }
 
 func writeResult(w io.Writer, plan []*restore.Topic) (err error) {
 	for _, t := range plan {
-		_, err = fmt.Fprintf(w, "restored %s: %s, %s\n", t.Target, phrase.Count(t.Records, "record"), phrase.Count(len(t.Groups), "consumer group"))
+		outcome := "complete up to " + restore.FormatTime(t.Time)
+		if len(t.Losses) > 0 {
+			outcome = "INCOMPLETE"
+		}
+		_, err = fmt.Fprintf(w, "restored %s: %s, %s; read back, and %s\n", t.Target, phrase.Count(t.Records, "record"), phrase.Count(len(t.Groups), "consumer group"), outcome)
 	}
 	return err
 }

@@ -6,9 +6,11 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"time"
 
 	"github.com/spf13/cobra"
 
+	"weir/jobs/backup/archive"
 	"weir/ops/internal/app"
 	"weir/ops/internal/components/backup/audit"
 	"weir/ops/internal/exit"
@@ -28,7 +30,7 @@ values, headers, timestamps and order with the records that the cluster still ha
 If a declared backup has a damaged segment, its service then copies that topic again.
 
 The exit code is 10 if there is a damaged object, a gap or a difference, or if --live finds that the
-backup is minutes behind.`,
+backup is minutes behind. A topic whose first copy is running is listed, but is not a failure.`,
 		Example: `  ops backup verify
   ops backup verify main --live --topic orders`,
 	}
@@ -59,12 +61,27 @@ func (a commands) verify(ctx context.Context, o opened, r audit.Request, live bo
 			return audit.Result{}, err
 		}
 		defer closePool()
-		r.Live, r.StaleBefore = c, a.Console.Now().Add(-staleAfter-o.head.LeaseUntil.Sub(o.head.Time))
+		r.Live, r.StaleBefore, r.NextHead = c, a.staleBefore(o), a.nextHead(ctx, o)
 	}
 	report, end := a.startProgress("reading the backup")
 	defer end()
 	r.Archive, r.Head, r.Newest, r.Progress = o.Archive, o.head, o.head.Number+int64(len(o.damaged)), report
 	return r.Run(ctx)
+}
+
+// staleBefore returns the time up to which a running service must have stored each topic.
+func (a commands) staleBefore(o opened) time.Time {
+	return a.Console.Now().Add(-staleAfter - o.head.LeaseUntil.Sub(o.head.Time))
+}
+
+func (a commands) nextHead(ctx context.Context, o opened) func() (*archive.Checkpoint, error) {
+	await := a.awaiter(ctx, &o)
+	return func() (*archive.Checkpoint, error) {
+		if newer, err := await(); !newer {
+			return nil, err
+		}
+		return o.head, nil
+	}
 }
 
 func (a commands) requestRepairs(ctx context.Context, o opened, result audit.Result) {
@@ -102,6 +119,9 @@ func writeVerification(w io.Writer, style table.Style, r audit.Result) error {
 	fmt.Fprintln(w)
 	for _, problem := range problems {
 		fmt.Fprintln(w, table.Clean(problem))
+	}
+	for _, name := range r.Copying {
+		fmt.Fprintf(w, "%s: still being copied, so only its stored part was verified\n", table.Clean(name))
 	}
 	if r.Intact {
 		fmt.Fprintf(w, "the backup passed: %s read\n", phrase.Count(objects, "object"))

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -36,7 +35,9 @@ type Request struct {
 	Live *client.Client
 	// StaleBefore is the time up to which a topic of that cluster must be stored.
 	StaleBefore time.Time
-	Progress    func(text string)
+	// NextHead waits for a newer checkpoint, and returns nil if there is none. It can be nil.
+	NextHead func() (*archive.Checkpoint, error)
+	Progress func(text string)
 }
 
 // Result is the outcome of a verification.
@@ -47,7 +48,9 @@ type Result struct {
 	Checkpoints int64 `json:"checkpoints"`
 	// Problems lists the damaged checkpoints, and the cluster's topics that are missing from the backup.
 	Problems []string `json:"problems,omitempty"`
-	Topics   []*Topic `json:"topics"`
+	// Copying lists the topics whose first copy is running. Only their stored part was verified.
+	Copying []string `json:"copying,omitempty"`
+	Topics  []*Topic `json:"topics"`
 }
 
 // Topic is the result for one generation of a topic.
@@ -76,11 +79,14 @@ type Segment struct {
 func (r Request) Run(ctx context.Context) (result Result, _ error) {
 	selected, err := archive.Matcher(r.Topics)
 	if len(r.Topics) == 0 {
-		selected, err = func(string) bool { return true }, r.readCheckpoints(ctx, &result)
+		selected = func(string) bool { return true }
 	}
 	cluster := &client.Metadata{}
 	if err == nil && r.Live != nil {
 		cluster, err = r.checkCoverage(ctx, selected, &result)
+	}
+	if err == nil && len(r.Topics) == 0 {
+		err = r.readCheckpoints(ctx, &result)
 	}
 	if err != nil {
 		return result, err
@@ -96,7 +102,7 @@ func (r Request) Run(ctx context.Context) (result Result, _ error) {
 		}
 		result.Topics, result.Intact = append(result.Topics, one), result.Intact && (len(one.Problems) == 0 || one.Replaced)
 	}
-	if len(r.Topics) > 0 && len(result.Topics) == 0 && result.Intact {
+	if len(r.Topics) > 0 && len(result.Topics)+len(result.Copying) == 0 && result.Intact {
 		return result, fmt.Errorf("no topic in the backup matches %q", r.Topics)
 	}
 	return result, nil
@@ -123,27 +129,6 @@ func (r Request) readCheckpoints(ctx context.Context, result *Result) error {
 		return nil
 	}
 	return errors.Join(err, context.Cause(ctx))
-}
-
-// checkCoverage reports the topics that match the backup's patterns, but have no complete and recent copy.
-func (r Request) checkCoverage(ctx context.Context, selected func(string) bool, result *Result) (*client.Metadata, error) {
-	cluster, err := r.Live.Metadata(ctx)
-	covered, invalid := archive.Matcher(r.Head.Patterns)
-	if err := errors.Join(err, invalid); err != nil {
-		return nil, err
-	} else if cluster.ClusterID != r.Head.ClusterID {
-		return nil, fmt.Errorf("--live needs the cluster that the backup was made from, %q, because offsets differ in others", r.Head.ClusterID)
-	}
-	for _, name := range slices.Sorted(maps.Keys(cluster.Topics)) {
-		switch t := r.Head.In(archive.Active, name); {
-		case !covered(name) || !selected(name):
-		case t == nil || t.ID != cluster.Topics[name].ID() || t.CompleteAt.IsZero() || len(t.Next) < len(cluster.Topics[name].Leaders):
-			result.Problems = append(result.Problems, fmt.Sprintf("the backup does not have a complete copy of topic %s yet", name))
-		case t.CompleteAt.Before(r.StaleBefore):
-			result.Problems = append(result.Problems, fmt.Sprintf("the backup has topic %s only up to %s", name, t.CompleteAt.Format(time.RFC3339)))
-		}
-	}
-	return cluster, nil
 }
 
 func (r Request) readTopic(ctx context.Context, t *archive.Topic, live *comparison) (*Topic, error) {
@@ -174,6 +159,9 @@ func (r Request) readTopic(ctx context.Context, t *archive.Topic, live *comparis
 	}
 	for _, gap := range t.Gaps {
 		result.Problems = append(result.Problems, fmt.Sprintf("Kafka deleted %s before they were copied", gap))
+	}
+	if len(t.LostTombstones) > 0 && t.State != archive.Superseded && t.State != archive.Abandoned {
+		result.Problems = append(result.Problems, "tombstones can have expired before they were copied, and the topic has not been copied again")
 	}
 	// The offsets after the last segment must not have committed records.
 	return result, live.compare(ctx, &archive.Segment{Progress: t.Progress, Batches: make([][]byte, len(t.Next))}, result)

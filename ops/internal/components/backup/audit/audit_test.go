@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/jobs/backup/archive"
 	"weir/jobs/backup/backuptest"
 	"weir/jobs/popularity/fetch/fetchtest"
 )
@@ -36,6 +37,13 @@ func TestRun(t *testing.T) {
 			l.Append(fetchtest.Values(2, 1, "c"), false)
 		}, false, "the backup lacks the record at offset 2"},
 		{"missing topic", "delete", func(b *backuptest.Backup, _ log) { b.Create("new", 1, nil) }, false, "complete copy of topic new"},
+		{"expired tombstone", "compact", func(b *backuptest.Backup, l log) {
+			b.Produce("orders", "tombstone")
+			b.Produce("orders", "d")
+			b.Sleep(48 * time.Hour)
+			l.Remove(2, 4)
+			b.Checkpoint(t)
+		}, false, "tombstones can have expired"},
 		{"stopped service", "delete", func(b *backuptest.Backup, _ log) { b.Sleep(time.Hour) }, false, "has topic orders only up to"},
 		{"gap", "delete", func(b *backuptest.Backup, l log) { l.Start, l.End = 5, 5; b.Checkpoint(t) }, false, "offsets 3 to 4"},
 		{"missing segment", "delete", func(b *backuptest.Backup, _ log) { delete(b.Store.Objects, segment) }, false, segment + " is damaged"},
@@ -64,5 +72,24 @@ func TestRun(t *testing.T) {
 				t.Errorf("got %t, %q, %v; want %t, %q", result.Intact, got, err, c.intact, c.want)
 			}
 		})
+	}
+}
+
+func TestRun_PassesWhileFirstCopyAdvances(t *testing.T) {
+	b := backuptest.New()
+	b.Checkpoint(t)
+	open := fetchtest.Values(0, 1, "a")
+	open.Attributes = fetchtest.Transactional
+	b.Create("new", 1, nil).Partitions[0].Write(open)
+	for i, want := range []string{"true [new]", "true [new]", "false []"} { // undiscovered, recently begun, and stuck
+		result, err := Request{
+			Archive: b.Archive, Head: b.Head(t), Topics: []string{"new"}, Live: b.Client(), StaleBefore: b.Now.Add(-time.Minute), Progress: func(string) {},
+			NextHead: func() (*archive.Checkpoint, error) { return b.Checkpoint(t), nil },
+		}.Run(t.Context())
+		if got := fmt.Sprint(result.Intact, result.Copying); err != nil || got != want {
+			t.Errorf("run %d: got %s, %v; want %s", i, got, err, want)
+		}
+		b.Sleep(40 * time.Second)
+		b.Checkpoint(t)
 	}
 }
