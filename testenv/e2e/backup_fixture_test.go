@@ -52,7 +52,8 @@ func (c backupCluster) up(t *testing.T, sections string) string {
       version: %s
       heap: 384m
       jvmOptions: %q
-      config: {log.cleaner.dedupe.buffer.size: 4194304, log.cleaner.backoff.ms: 1000, offsets.topic.num.partitions: 3, transaction.state.log.num.partitions: 1, group.initial.rebalance.delay.ms: 0}
+      config: {log.cleaner.dedupe.buffer.size: 4194304, log.cleaner.backoff.ms: 1000, offsets.topic.num.partitions: 3, transaction.state.log.num.partitions: 1, group.initial.rebalance.delay.ms: 0,
+        producer.id.expiration.check.interval.ms: 100}
       tls: {}
       security: {}
     users: {app: {authentication: mtls, acls: [{allow: [All], topics: ["*"], groups: ["*"], transactionalIds: ["*"]}]}}
