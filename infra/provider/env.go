@@ -11,6 +11,7 @@ import (
 	"weir/provision/certificate"
 	"weir/provision/fleet"
 	"weir/provision/kafka/admins"
+	"weir/provision/kafka/expiry"
 	"weir/provision/release"
 	"weir/provision/remote"
 )
@@ -25,9 +26,10 @@ type Env struct {
 	Runs *Runs
 	Options
 
-	admins        admins.Cache
-	containers    containers
-	newPartitions partitionLimit
+	admins           admins.Cache
+	containers       containers
+	newPartitions    partitionLimit
+	plannedRetention expiry.Planned
 	// clusters maps the names of the clusters to the names of their Cluster resources.
 	clusters sync.Map
 	// connectorLocks maps the names of the clusters to the mutexes of lockConnectors.
@@ -65,6 +67,8 @@ type Options struct {
 	AssumeDrained []int32
 	// AcceptDataLoss lists the topics whose last replicas may be lost along with a broker's data.
 	AcceptDataLoss []string
+	// ExpireRecords lists the topics whose records a change of settings may expire.
+	ExpireRecords expiry.Consent
 	// Renew requests new keys and certificates for all nodes.
 	Renew bool
 	// CAPhase is the phase of a CA rotation that the user has confirmed. If it is empty, a rotation stays in its phase.

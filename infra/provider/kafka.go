@@ -138,6 +138,8 @@ type KafkaArgs struct {
 	// Whether a change that restarts brokers produces numbered canary records to a dedicated topic and counts
 	// them at the end. Defaults to true.
 	Receipt *bool `pulumi:"receipt,optional"`
+	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
+	RequireConfirmation *bool `pulumi:"requireConfirmation,optional"`
 	// Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.
 	TLS *KafkaTLS `pulumi:"tls,optional"`
 	// Computed: the cluster's CA, which signs the brokers' certificates.
@@ -309,7 +311,7 @@ func (k *KafkaArgs) change(ctx context.Context, env *Env) policy.Change {
 		Declaration: k.declaration(), NoReceipt: !valueOr(k.Receipt, true), Stack: recorder.From(ctx).Stack(), Clients: env.clients(), Machines: env.machines(),
 		Consent: policy.Consent{
 			AssumeDrained: env.AssumeDrained, AcceptDataLoss: env.AcceptDataLoss, ConfirmIrreversible: env.ConfirmIrreversible,
-			RaiseLevels: value(k.RaiseLevels), ForceClosePorts: env.ForceClosePorts,
+			RaiseLevels: value(k.RaiseLevels), ForceClosePorts: env.ForceClosePorts, ExpireRecords: env.ExpireRecords,
 		},
 		Warn: func(text string) { recorder.Warn(ctx, text) }, OnEvent: recorder.StepReporter(ctx),
 	}
@@ -318,11 +320,13 @@ func (k *KafkaArgs) change(ctx context.Context, env *Env) policy.Change {
 func (e *Env) guardBrokers(ctx context.Context, k *KafkaArgs, previous []*KafkaArgs, departures departure.List) (lifecycle.Guarded, error) {
 	change := k.change(ctx, e)
 	change.Previous, change.Departures = kafkaDeclarations(previous), departures
+	change.Planned = &e.plannedRetention
+	change.RequireConfirmation = slices.ContainsFunc(append([]*KafkaArgs{k}, previous...), func(a *KafkaArgs) bool { return value(a.RequireConfirmation) })
 	g, err := change.Guard(ctx)
 	if g.Startup != nil {
 		return lifecycle.Guarded{Prerequisite: g.Startup}, err
 	}
-	return lifecycle.Guarded{Guard: g.Guard, Probe: g.Probe, Notes: g.Notes}, err
+	return lifecycle.Guarded{Guard: g.Guard, Probe: g.Probe, Expiries: g.Expiries, Notes: g.Notes}, err
 }
 
 // forReturnedNodes returns a hook that calls step for each node that a removed machine had.

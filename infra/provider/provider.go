@@ -32,6 +32,7 @@ import (
 	"weir/provision/certificate"
 	"weir/provision/fleet"
 	"weir/provision/journal"
+	"weir/provision/kafka/expiry"
 	"weir/provision/release"
 	"weir/provision/remote"
 	"weir/provision/runlog"
@@ -117,7 +118,7 @@ func Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	provider, env, err := open(Options{TimeoutFactor: slow, CAPhase: phase, ConfirmedReplacements: replacementsFromEnvironment()})
+	provider, env, err := open(Options{TimeoutFactor: slow, CAPhase: phase, ConfirmedReplacements: listFromEnvironment(replacementsVariable), ExpireRecords: listFromEnvironment(expiry.Variable)})
 	if err != nil {
 		return err
 	}
@@ -227,6 +228,6 @@ func caPhaseFromEnvironment() (certificate.Phase, error) {
 // would stay in the program, and also allow the next replacement.
 const replacementsVariable = "WEIR_REPLACE_MACHINES"
 
-func replacementsFromEnvironment() []string {
-	return strings.FieldsFunc(os.Getenv(replacementsVariable), func(r rune) bool { return r == ',' || r == ' ' })
+func listFromEnvironment(name string) []string {
+	return strings.FieldsFunc(os.Getenv(name), func(r rune) bool { return r == ',' || r == ' ' })
 }

@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/admins"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/expiry"
 	"weir/provision/kafka/registry"
 	"weir/provision/kafka/topics"
 	"weir/provision/machine"
@@ -56,6 +58,8 @@ type TopicArgs struct {
 	Config map[string]string `pulumi:"config,optional"`
 	// Whether deleting the resource also deletes the topic and its messages.
 	DeleteData *bool `pulumi:"deleteData,optional"`
+	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
+	RequireConfirmation *bool `pulumi:"requireConfirmation,optional"`
 	// Computed: normally empty. If a refresh cannot reach any broker, it stores the reason here.
 	Unreachable *string `pulumi:"unreachable,optional"`
 }
@@ -139,22 +143,25 @@ func (t Topic) Create(ctx context.Context, req infer.CreateRequest[TopicArgs]) (
 	if req.DryRun {
 		return res, t.previewCreation(ctx, req.Inputs)
 	}
-	return res, t.ensure(ctx, req.Inputs, true)
+	return res, t.ensure(ctx, req.Inputs, t.declared(ctx, req.Inputs), true)
 }
 
 // Update increases the partition count and changes the topic's configs.
 func (t Topic) Update(ctx context.Context, req infer.UpdateRequest[TopicArgs, TopicState]) (infer.UpdateResponse[TopicState], error) {
 	res := infer.UpdateResponse[TopicState]{Output: req.Inputs.applied()}
+	declared := t.declared(ctx, req.Inputs)
+	declared.Applied = new(cmp.Or(req.State.Applied, req.State.shape()).topic(req.Inputs.Name))
+	declared.RequireConfirmation = declared.RequireConfirmation || value(req.State.RequireConfirmation) // one edit cannot also lift the protection
 	if req.DryRun {
-		return res, t.previewChange(ctx, req.Inputs, req.State.TopicArgs)
+		return res, t.previewChange(ctx, req.Inputs, declared, req.State.TopicArgs)
 	}
-	return res, t.ensure(ctx, req.Inputs, req.Inputs.Partitions != req.State.Partitions)
+	return res, t.ensure(ctx, req.Inputs, declared, req.Inputs.Partitions != req.State.Partitions)
 }
 
 // declared converts the inputs. ops reassigns a topic only if the Kafka version supports that.
 func (t Topic) declared(ctx context.Context, a TopicArgs) topics.Topic {
 	return topics.Topic{
-		Topic: a.topic(), KeepsFactor: value(a.KeepReplicationFactor),
+		Topic: a.topic(), KeepsFactor: value(a.KeepReplicationFactor), RequireConfirmation: value(a.RequireConfirmation), ExpireRecords: t.env.ExpireRecords,
 		ReassignsLater: t.env.DeferReassignment && kafka.VersionOrDefault(valueOr(a.KafkaVersion, kafka.DefaultVersion)).Features.Has(kafka.ReplicaMoves),
 		Report:         recorder.StepReporter(ctx), Warn: func(text string) { recorder.Warn(ctx, text) },
 	}
@@ -162,7 +169,7 @@ func (t Topic) declared(ctx context.Context, a TopicArgs) topics.Topic {
 
 // ensure creates or updates the topic. If it fails after modifying the cluster, the declared arguments stay in the state,
 // because the topic now reflects them.
-func (t Topic) ensure(ctx context.Context, a TopicArgs, grows bool) (err error) {
+func (t Topic) ensure(ctx context.Context, a TopicArgs, declared topics.Topic, grows bool) (err error) {
 	t.redact(ctx, a)
 	begun := false
 	defer func() {
@@ -182,7 +189,7 @@ func (t Topic) ensure(ctx context.Context, a TopicArgs, grows bool) (err error) 
 		}
 		defer release()
 	}
-	begun, err = t.declared(ctx, a).Apply(ctx, admin, grows)
+	begun, err = declared.Apply(ctx, admin, grows)
 	return err
 }
 
@@ -270,7 +277,7 @@ func (t Topic) previewCreation(ctx context.Context, want TopicArgs) error {
 	if err == nil {
 		found := want
 		found.Partitions, found.ReplicationFactor, found.Config = int(current.Partitions), int(current.ReplicationFactor), current.Config
-		return t.previewChange(ctx, want, found)
+		return t.previewChange(ctx, want, t.declared(ctx, want), found)
 	}
 	t.redact(ctx, want)
 	var plan runlog.Plan
@@ -301,10 +308,11 @@ func (t Topic) describe(ctx context.Context, a TopicArgs) (kafka.Topic, error) {
 
 // previewChange records the plan for Update, given the topic's freshly observed state. It returns an error if
 // Update would reject the change.
-func (t Topic) previewChange(ctx context.Context, want, current TopicArgs) error {
+func (t Topic) previewChange(ctx context.Context, want TopicArgs, declared topics.Topic, current TopicArgs) error {
 	t.redact(ctx, want)
-	c := t.declared(ctx, want).Plan(current.topic())
-	var plan runlog.Plan
+	c := declared.Plan(current.topic())
+	expiries, err := t.previewExpiry(ctx, declared, current)
+	plan := runlog.Plan{Expiries: expiries}
 	if c.Partitions > 0 {
 		plan.Note = kafka.KeyRemappingWarning
 	}
@@ -315,7 +323,26 @@ func (t Topic) previewChange(ctx context.Context, want, current TopicArgs) error
 	if len(c.Refused) > 0 {
 		return errors.New(strings.Join(c.Refused, "; "))
 	}
-	return nil
+	return err
+}
+
+// previewExpiry queries the brokers as they are before the update. If that fails, it only warns, because the update may be
+// what starts them, and checks again.
+func (t Topic) previewExpiry(ctx context.Context, declared topics.Topic, current TopicArgs) ([]expiry.Expiry, error) {
+	if current.Unreachable != nil || slices.Contains(lifecycle.UnknownInputs(ctx), "config") {
+		return nil, nil
+	}
+	current.Brokers, _ = t.env.existingBrokers(current.Brokers)
+	var all []expiry.Expiry
+	admin, err := current.admin(t.env)
+	if err == nil {
+		all, err = declared.CheckExpiry(ctx, admin, current.topic(), &t.env.plannedRetention)
+	}
+	if err != nil && len(all) == 0 {
+		recorder.Warn(ctx, err.Error())
+		return nil, ctx.Err()
+	}
+	return all, err
 }
 
 // retentionReason returns the reason for keeping a topic that is no longer declared, or "" if the topic and its

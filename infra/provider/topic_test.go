@@ -3,6 +3,7 @@ package provider
 import (
 	"context"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,6 +14,8 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
 	"weir/provision/fleet"
+	"weir/provision/kafka/expiry"
+	"weir/provision/kafka/kafkatest"
 	"weir/provision/remote"
 )
 
@@ -156,5 +159,43 @@ func TestTopicDelete_RequiresDeleteDataAndConfirmation(t *testing.T) {
 		if why := (Topic{&Env{Options: Options{KeepData: c.keep}}}).retentionReason(a); (why != "") != c.stays {
 			t.Errorf("%s: got %q, want that it stays %t", c.name, why, c.stays)
 		}
+	}
+}
+
+// The state is stale, as in an update without a refresh, or after a change that followed the plan.
+func TestTopic_ChecksExpiryInTheCluster(t *testing.T) {
+	b := kafkatest.StartTopicBroker(t)
+	b.Put("t", kafkatest.Log{Config: map[string]string{"retention.ms": "-1"}, Ages: []time.Duration{1000 * time.Hour}})
+	bare := property.NewMap(object{
+		"name": text("t"), "partitions": property.New(1.0), "replicationFactor": property.New(1.0),
+		"brokers": list(property.New(object{"machine": text("m1"), "address": text(b.Address), "connection": connectionAt("127.0.0.1")})),
+	})
+	edited := bare.Set("config", property.New(object{"retention.ms": text("1000")}))
+	for name, c := range map[string]struct {
+		state, inputs    property.Map
+		consent          expiry.Consent
+		preview, refused bool
+	}{
+		"preview of a first declaration": {inputs: bare, preview: true, refused: true},
+		"first declaration":              {inputs: bare, refused: true},
+		"consent":                        {inputs: bare, consent: expiry.Consent{"t"}},
+		"consent for another topic":      {inputs: bare, consent: expiry.Consent{"u"}, refused: true},
+		"drift":                          {state: edited, inputs: edited, refused: true},
+		"edit":                           {state: bare, inputs: edited},
+		"edit that lifts the protection": {state: bare.Set("requireConfirmation", property.New(true)), inputs: edited, refused: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			env := &Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}, Options: Options{ExpireRecords: c.consent}}
+			defer env.Close()
+			var err error
+			if s := serveEnv(t.Context(), t, env); c.state.Len() == 0 {
+				_, err = s.Create(p.CreateRequest{Urn: urn("Topic"), Properties: c.inputs, DryRun: c.preview})
+			} else {
+				_, err = s.Update(p.UpdateRequest{ID: "t", Urn: urn("Topic"), State: c.state, Inputs: c.inputs})
+			}
+			if (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "retention.ms: -1") {
+				t.Errorf("got %v, want refused: %t", err, c.refused)
+			}
+		})
 	}
 }

@@ -27,7 +27,7 @@ type Exported struct {
 	// Text is the content of the file. It is nil if there are no topics and no users.
 	Text          []byte
 	Topics, Users int
-	// Notes describes the ACLs that cannot be declared, and anything that applying the file would change.
+	// Notes describes the topics and ACLs that cannot be declared, and anything that applying the file would change.
 	Notes []string
 }
 
@@ -38,8 +38,16 @@ func (c Config) Export(found Existing, prefixes ...string) (e Exported, err erro
 		return len(prefixes) == 0 || slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 	}
 	var d config.Declarations
-	d.Topics = slices.DeleteFunc(topics.Undeclared(config.Config(c), found.Topics), func(t Topic) bool { return !selected(t.Name) })
 	d.Users, e.Notes = users.Undeclared(config.Config(c), c.Inventory(c.Root).Users, users.Found{Rules: found.Rules, Passwords: found.Passwords, Quotas: found.Quotas}, selected)
+	for _, t := range topics.Undeclared(config.Config(c), found.Topics) {
+		switch {
+		case !selected(t.Name):
+		case kafka.Topic{Config: t.Config}.Restoring():
+			e.Notes = append(e.Notes, "skipped topic "+t.Name+", because it has the temporary settings of an unfinished restore")
+		default:
+			d.Topics = append(d.Topics, t)
+		}
+	}
 	if e.Topics, e.Users = len(d.Topics), len(d.Users); e.Topics+e.Users > 0 {
 		e.Text, err = stackfile.IncludedFile(d)
 	}

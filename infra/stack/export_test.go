@@ -1,10 +1,13 @@
 package stack_test
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
+	"weir/infra/internal/catalog"
+	"weir/infra/internal/config"
 	"weir/infra/stack"
 	"weir/provision/kafka"
 	"weir/provision/kafka/access"
@@ -63,5 +66,40 @@ users:
 	}
 	if again, err := c.Export(found); err != nil || again.Text != nil {
 		t.Errorf("after including the file: got %s, %v; want nothing", again.Text, err)
+	}
+}
+
+func TestExport_SkipsUnfinishedRestore(t *testing.T) {
+	c, err := stack.ParseFile(source("prod"), []byte(securedFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := c.Export(stack.Existing{Topics: []kafka.Topic{{Name: "t", Partitions: 1, ReplicationFactor: 3, Config: kafka.RestoreSettings}}})
+	if err != nil || got.Topics != 0 || len(got.Notes) != 1 {
+		t.Errorf("got %+v, %v; want only a note", got, err)
+	}
+}
+
+func TestExport_UserWithoutPasswordChangesNoService(t *testing.T) {
+	file := securedFile + "    monitoring: {}\n"
+	before, err := stack.ParseFile(source("prod"), []byte(file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	acl := access.ACL{Resource: access.Topic, Name: "t", Operation: "Read", Host: access.Anywhere}
+	got, err := before.Export(stack.Existing{Rules: []access.Rule{{Principal: "User:audit", ACL: acl}}})
+	if err != nil || got.Users != 1 {
+		t.Fatalf("got %+v, %v; want one user", got, err)
+	}
+	for text, same := range map[string]bool{string(got.Text): true, strings.Replace(string(got.Text), "unmonitored: true", "unmonitored: false", 1): false} {
+		after, err := stack.ParseFile(withFiles("a.yaml", text), []byte(file+"    include: [a.yaml]\n"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		was, errWas := catalog.Monitoring().States(config.Config(before))
+		now, errNow := catalog.Monitoring().States(config.Config(after))
+		if errWas != nil || errNow != nil || reflect.DeepEqual(was, now) != same {
+			t.Errorf("%s: errors %v, %v; want equal machine states: %t", text, errWas, errNow, same)
+		}
 	}
 }

@@ -74,6 +74,8 @@ type clusterArgs struct {
 	Name *string `pulumi:"name"`
 	// Holds the operating system settings of every machine.
 	Os *ClusterOS `pulumi:"os"`
+	// Makes every change that [expires records](docs/data.md#changes-that-expire-records) require `--yes-delete-data`, and makes `ops up` require `--yes` without a terminal. `ops init` and `ops adopt` set it.
+	RequireConfirmation *bool `pulumi:"requireConfirmation"`
 	// The cluster's secrets, with the same keys as a stack's secrets, such as `sshPassphrase`, `sshPassword`, `sshPrivateKey`, `sudoPassword`, `password.USER` and `kafka.SETTING`. A key that is not listed here is looked up in the stack's config, under `weir:KEY`.
 	Secrets map[string]string `pulumi:"secrets"`
 	// Installs the Spark cluster that runs jobs of kind `spark`. If omitted, Spark is not installed.
@@ -116,6 +118,8 @@ type ClusterArgs struct {
 	Name pulumi.StringPtrInput
 	// Holds the operating system settings of every machine.
 	Os ClusterOSPtrInput
+	// Makes every change that [expires records](docs/data.md#changes-that-expire-records) require `--yes-delete-data`, and makes `ops up` require `--yes` without a terminal. `ops init` and `ops adopt` set it.
+	RequireConfirmation pulumi.BoolPtrInput
 	// The cluster's secrets, with the same keys as a stack's secrets, such as `sshPassphrase`, `sshPassword`, `sshPrivateKey`, `sudoPassword`, `password.USER` and `kafka.SETTING`. A key that is not listed here is looked up in the stack's config, under `weir:KEY`.
 	Secrets pulumi.StringMapInput
 	// Installs the Spark cluster that runs jobs of kind `spark`. If omitted, Spark is not installed.

@@ -94,6 +94,8 @@ type Kafka struct {
 	Receipt pulumi.BoolPtrOutput `pulumi:"receipt"`
 	// The Kafka release to install, which also includes ZooKeeper.
 	Release ReleasePtrOutput `pulumi:"release"`
+	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
+	RequireConfirmation pulumi.BoolPtrOutput `pulumi:"requireConfirmation"`
 	// Computed: the IDs of removed machines. Another machine can reuse one only by naming the old machine in replaces.
 	Retired RetiredArrayOutput `pulumi:"retired"`
 	// Server settings with secret values, such as ssl.keystore.password.
@@ -241,6 +243,8 @@ type kafkaArgs struct {
 	Receipt *bool `pulumi:"receipt"`
 	// The Kafka release to install, which also includes ZooKeeper.
 	Release *Release `pulumi:"release"`
+	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
+	RequireConfirmation *bool `pulumi:"requireConfirmation"`
 	// Computed: the IDs of removed machines. Another machine can reuse one only by naming the old machine in replaces.
 	Retired []Retired `pulumi:"retired"`
 	// Server settings with secret values, such as ssl.keystore.password.
@@ -331,6 +335,8 @@ type KafkaArgs struct {
 	Receipt pulumi.BoolPtrInput
 	// The Kafka release to install, which also includes ZooKeeper.
 	Release ReleasePtrInput
+	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
+	RequireConfirmation pulumi.BoolPtrInput
 	// Computed: the IDs of removed machines. Another machine can reuse one only by naming the old machine in replaces.
 	Retired RetiredArrayInput
 	// Server settings with secret values, such as ssl.keystore.password.
@@ -579,6 +585,11 @@ func (o KafkaOutput) Receipt() pulumi.BoolPtrOutput {
 // The Kafka release to install, which also includes ZooKeeper.
 func (o KafkaOutput) Release() ReleasePtrOutput {
 	return o.ApplyT(func(v *Kafka) ReleasePtrOutput { return v.Release }).(ReleasePtrOutput)
+}
+
+// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
+func (o KafkaOutput) RequireConfirmation() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v *Kafka) pulumi.BoolPtrOutput { return v.RequireConfirmation }).(pulumi.BoolPtrOutput)
 }
 
 // Computed: the IDs of removed machines. Another machine can reuse one only by naming the old machine in replaces.

@@ -6216,6 +6216,8 @@ type ClusterUser struct {
 	Read []string `pulumi:"read"`
 	// The value of the principal claim in the tokens of a user with `authentication: oauth`. Defaults to the user's name.
 	Subject *string `pulumi:"subject"`
+	// Excludes the client certificates of a user with `authentication: mtls` from the expiry metrics and alerts. `ops export` sets it, because monitoring covers only the certificates from `ops env --client`.
+	Unmonitored *bool `pulumi:"unmonitored"`
 	// Lists the topics that the user may produce to.
 	Write []string `pulumi:"write"`
 }
@@ -6245,6 +6247,8 @@ type ClusterUserArgs struct {
 	Read pulumi.StringArrayInput `pulumi:"read"`
 	// The value of the principal claim in the tokens of a user with `authentication: oauth`. Defaults to the user's name.
 	Subject pulumi.StringPtrInput `pulumi:"subject"`
+	// Excludes the client certificates of a user with `authentication: mtls` from the expiry metrics and alerts. `ops export` sets it, because monitoring covers only the certificates from `ops env --client`.
+	Unmonitored pulumi.BoolPtrInput `pulumi:"unmonitored"`
 	// Lists the topics that the user may produce to.
 	Write pulumi.StringArrayInput `pulumi:"write"`
 }
@@ -6329,6 +6333,11 @@ func (o ClusterUserOutput) Read() pulumi.StringArrayOutput {
 // The value of the principal claim in the tokens of a user with `authentication: oauth`. Defaults to the user's name.
 func (o ClusterUserOutput) Subject() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterUser) *string { return v.Subject }).(pulumi.StringPtrOutput)
+}
+
+// Excludes the client certificates of a user with `authentication: mtls` from the expiry metrics and alerts. `ops export` sets it, because monitoring covers only the certificates from `ops env --client`.
+func (o ClusterUserOutput) Unmonitored() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v ClusterUser) *bool { return v.Unmonitored }).(pulumi.BoolPtrOutput)
 }
 
 // Lists the topics that the user may produce to.

@@ -42,6 +42,8 @@ type Topic struct {
 	Partitions pulumi.IntOutput `pulumi:"partitions"`
 	// The replication factor. `ops up` changes it with a throttled reassignment; a plain Pulumi update rejects the change.
 	ReplicationFactor pulumi.IntOutput `pulumi:"replicationFactor"`
+	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
+	RequireConfirmation pulumi.BoolPtrOutput `pulumi:"requireConfirmation"`
 	// The reason that the last change did not finish. The next update resumes it.
 	Unfinished pulumi.StringPtrOutput `pulumi:"unfinished"`
 	// Computed: normally empty. If a refresh cannot reach any broker, it stores the reason here.
@@ -126,6 +128,8 @@ type topicArgs struct {
 	Partitions int `pulumi:"partitions"`
 	// The replication factor. `ops up` changes it with a throttled reassignment; a plain Pulumi update rejects the change.
 	ReplicationFactor int `pulumi:"replicationFactor"`
+	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
+	RequireConfirmation *bool `pulumi:"requireConfirmation"`
 	// Computed: normally empty. If a refresh cannot reach any broker, it stores the reason here.
 	Unreachable *string `pulumi:"unreachable"`
 	// The ZooKeeper ensemble's client addresses, as host:port. Kafka versions before 0.10.1 create topics through ZooKeeper.
@@ -152,6 +156,8 @@ type TopicArgs struct {
 	Partitions pulumi.IntInput
 	// The replication factor. `ops up` changes it with a throttled reassignment; a plain Pulumi update rejects the change.
 	ReplicationFactor pulumi.IntInput
+	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
+	RequireConfirmation pulumi.BoolPtrInput
 	// Computed: normally empty. If a refresh cannot reach any broker, it stores the reason here.
 	Unreachable pulumi.StringPtrInput
 	// The ZooKeeper ensemble's client addresses, as host:port. Kafka versions before 0.10.1 create topics through ZooKeeper.
@@ -258,6 +264,11 @@ func (o TopicOutput) Partitions() pulumi.IntOutput {
 // The replication factor. `ops up` changes it with a throttled reassignment; a plain Pulumi update rejects the change.
 func (o TopicOutput) ReplicationFactor() pulumi.IntOutput {
 	return o.ApplyT(func(v *Topic) pulumi.IntOutput { return v.ReplicationFactor }).(pulumi.IntOutput)
+}
+
+// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
+func (o TopicOutput) RequireConfirmation() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v *Topic) pulumi.BoolPtrOutput { return v.RequireConfirmation }).(pulumi.BoolPtrOutput)
 }
 
 // The reason that the last change did not finish. The next update resumes it.

@@ -37,6 +37,8 @@ type Cluster struct {
 	Jobs     []Job    `json:"jobs,omitempty"`
 	// Users lists the Kafka users of a secured cluster, including the users of jobs.
 	Users []User `json:"users,omitempty"`
+	// RequireConfirmation is true if every change that expires records needs --yes-delete-data.
+	RequireConfirmation bool `json:"requireConfirmation,omitempty"`
 }
 
 // Backup is a declared backup.

@@ -85,6 +85,16 @@ func Dynamic(s Spec) map[int32]map[string]string {
 	return all
 }
 
+// BrokerFiles returns, by broker ID, all settings in server.properties.
+func BrokerFiles(s Spec) map[int32]map[string]string {
+	s = s.WithDefaults()
+	all := make(map[int32]map[string]string, len(s.Brokers))
+	for _, b := range s.Brokers {
+		all[b.ID] = s.lines(b)
+	}
+	return all
+}
+
 // RemovedDynamic returns, by broker ID, the sorted dynamic settings that are in spec was but not in spec now.
 // Running brokers may still have them.
 func RemovedDynamic(was, now Spec) map[int32][]string {

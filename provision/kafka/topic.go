@@ -30,7 +30,7 @@ var ErrNoTopic = errors.New("no such topic")
 type Topic struct {
 	Name       string `json:"name"`
 	Partitions int32  `json:"partitions"`
-	// ReplicationFactor is the lowest replica count among the topic's partitions.
+	// ReplicationFactor is the lowest replica count among the topic's partitions. A moving partition counts with its target replicas.
 	ReplicationFactor int16 `json:"replicationFactor"`
 	// Config holds the settings that are set on the topic. It does not include defaults.
 	Config map[string]string `json:"config,omitempty"`

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"weir/provision/fleet"
+	"weir/provision/kafka/expiry"
 	"weir/provision/machine"
 	"weir/provision/receipt"
 	"weir/provision/remote"
@@ -66,6 +67,8 @@ type Plan struct {
 	Unknown string `json:"unknown,omitempty"`
 	// Note is additional human-readable information.
 	Note string `json:"note,omitempty"`
+	// Expiries lists the records that the change expires.
+	Expiries []expiry.Expiry `json:"expiries,omitempty"`
 	fleet.Plan
 }
 

@@ -149,7 +149,7 @@ func (s *site) up(ctx context.Context, changes bool) (time.Duration, error) {
 	if err := os.WriteFile(filepath.Join(s.project.dir, "Pulumi."+stack+".yaml"), []byte(s.config()), 0o644); err != nil {
 		return 0, err
 	}
-	output, took, err := s.ops(ctx, "up", "--no-verify")
+	output, took, err := s.ops(ctx, "up", "--yes", "--no-verify")
 	if err != nil {
 		return 0, err
 	}

@@ -76,7 +76,7 @@ func (r round) run(ctx context.Context, n repeats) error {
 	if _, err := makeMachines(ctx, defaultMachines, r.dir, filepath.Join(r.dir, ".weir", stack)); err != nil {
 		return err
 	}
-	output, took, err := r.ops(ctx, "up", "--no-verify")
+	output, took, err := r.ops(ctx, "up", "--yes", "--no-verify")
 	if err != nil {
 		return err
 	}

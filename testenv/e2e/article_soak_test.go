@@ -16,7 +16,7 @@ import (
 // These steps take several ZooKeeper elections, or restart every broker.
 func TestArticle_SlowOperations_Soak(t *testing.T) {
 	f := newArticleCluster(t)
-	f.mustOps(t, 0, "up", "--stack", articleStack, "--no-verify")
+	f.mustOps(t, 0, "up", "--yes", "--stack", articleStack, "--no-verify")
 	t.Run("server.2 with the address of server.3: member 2 never leads", f.testDuplicateAddress)
 	step(t, "rolling restart", func(t *testing.T) {
 		before := f.processes(t)
@@ -49,13 +49,13 @@ func (f articleCluster) wantReplacement(t *testing.T) {
 	if err := f.write(articleStack, elsewhere); err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, f.mustOps(t, 1, "up", "--stack", articleStack, "--no-verify").all(), "give the new machine the address "+lost.Address)
+	wantAll(t, f.mustOps(t, 1, "up", "--yes", "--stack", articleStack, "--no-verify").all(), "give the new machine the address "+lost.Address)
 
 	addFams(t, bareMachine(t, 31))
 	if err := f.write(articleStack, string(was)); err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, f.mustOps(t, 0, "up", "--stack", articleStack).stdout, "cluster "+articleStack+" is healthy")
+	wantAll(t, f.mustOps(t, 0, "up", "--yes", "--stack", articleStack).stdout, "cluster "+articleStack+" is healthy")
 }
 
 // wantDeletion tries to remove a topic while topic deletion is disabled on the brokers, then checks that it is

@@ -66,7 +66,7 @@ func (f articleCluster) addresses(text string) string {
 func testArticle_ClusterMatchesToTheLetter(t *testing.T) {
 	f := newArticleCluster(t)
 	step(t, "install", func(t *testing.T) {
-		r := f.mustOps(t, 0, "up", "--stack", articleStack)
+		r := f.mustOps(t, 0, "up", "--yes", "--stack", articleStack)
 		wantAll(t, r.stdout, "cluster "+articleStack+" is healthy")
 		wantAll(t, f.mustOps(t, 0, "up", "--stack", articleStack, "--no-verify").stdout, "no changes, checked in")
 		f.wantConfigFiles(t)
@@ -79,7 +79,7 @@ func testArticle_ClusterMatchesToTheLetter(t *testing.T) {
 		before := f.processes(t)
 		on(t, f.machines[2], "echo num.io.threads=3 >>"+articleConfig+"/server.properties")
 		wantAll(t, f.mustOps(t, 10, "drift", "--stack", articleStack).stdout, f.machines[2].Name, "num.io.threads=3")
-		f.mustOps(t, 0, "up", "--stack", articleStack)
+		f.mustOps(t, 0, "up", "--yes", "--stack", articleStack)
 		for i, now := range f.processes(t) {
 			if (now != before[i]) != (i == 2) {
 				t.Errorf("the broker of %s is process %s, was %s; want that of %s alone to be another", f.machines[i].Name, now, before[i], f.machines[2].Name)

@@ -203,8 +203,8 @@ func (g target) interrupted(t *testing.T, f fault, when func([]runlog.Entry) boo
 // wantResumed runs up to complete an interrupted run, then checks that there is nothing left to do.
 func (g target) wantResumed(t *testing.T) {
 	t.Helper()
-	first := g.mustOps(t, 0, "up", "--stack", g.stack, "--no-verify")
-	r := g.mustOps(t, 0, "up", "--stack", g.stack, "--no-verify")
+	first := g.mustOps(t, 0, "up", "--yes", "--stack", g.stack, "--no-verify")
+	r := g.mustOps(t, 0, "up", "--yes", "--stack", g.stack, "--no-verify")
 	wantAll(t, r.stdout, "no changes, checked in")
 	if t.Failed() {
 		t.Logf("the up before that said:\n%s", first.all())

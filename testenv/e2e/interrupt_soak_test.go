@@ -112,7 +112,7 @@ func (g target) interruptAtEveryStep(t *testing.T, args ...string) {
 			g.mustOps(t, 0, "verify", "--stack", g.stack, "--exit-when-healthy") // after a reboot, verify reports the broker's recent exits
 			return
 		}
-		r, injected = g.begin(t, "up", "--stack", g.stack, "--no-verify"), false
+		r, injected = g.begin(t, "up", "--yes", "--stack", g.stack, "--no-verify"), false
 	}
 	t.Fatalf("the runs still log new steps after %d interruptions", maxInterruptions)
 }

@@ -60,6 +60,9 @@ type Config struct {
 	Include []string `yaml:"include" json:",omitempty"`
 	// TopicRules restricts the topics that the stack file and its included files may declare.
 	TopicRules TopicRules `yaml:"topicRules" json:",omitzero"`
+	// RequireConfirmation makes every change that [expires records](../data.md#changes-that-expire-records) require
+	// `--yes-delete-data`, and makes `ops up` require `--yes` without a terminal. `ops init` and `ops adopt` set it.
+	RequireConfirmation bool `yaml:"requireConfirmation" json:",omitempty"`
 
 	// Included holds the files that Include lists. Topics, Users and Connect already contain their entries.
 	Included []IncludedFile `yaml:"-" json:"-"`
@@ -708,6 +711,9 @@ type User struct {
 	// Subject is the value of the principal claim in the tokens of a user with `authentication: oauth`. Defaults to the
 	// user's name.
 	Subject string `yaml:"subject" json:",omitempty"`
+	// Unmonitored excludes the client certificates of a user with `authentication: mtls` from the expiry metrics and alerts.
+	// `ops export` sets it, because monitoring covers only the certificates from `ops env --client`.
+	Unmonitored bool `yaml:"unmonitored" json:",omitempty"`
 	// Write lists the topics that the user may produce to.
 	Write []string `yaml:"write"`
 	// Read lists the topics that the user may consume from.

@@ -9,6 +9,7 @@ import (
 
 	"weir/infra/internal/config"
 	"weir/provision/configdef"
+	"weir/provision/kafka/expiry"
 	"weir/provision/properties"
 )
 
@@ -81,14 +82,30 @@ func reduced(was, now reflect.Value) bool {
 func (w *walker) addition(at position, now reflect.Value) {
 	d := w.difference(at, added, "", format(now))
 	w.addNestedRisks(&d, now)
-	switch now.Interface().(type) {
+	switch entry := now.Interface().(type) {
 	case config.Topic:
-		d.Data, d.Note = true, "if the cluster already has this topic, its settings are replaced, which can expire records"
+		if w.endangersExisting(entry) {
+			d.Data, d.Note = true, "if the cluster already has this topic, these settings can cause the loss of its records"
+		}
 	case config.Override: // it only changes keys of existing brokers
 	default: // any other section adds a machine, a program or a principal
 		d.Access = d.Access || now.Kind() == reflect.Struct
 	}
 	w.found = append(w.found, d)
+}
+
+// safeReplicas is the default replication factor of a cluster with enough brokers.
+const safeReplicas = 3
+
+// endangersExisting reports whether a new declaration has a value that an update would apply to an existing topic at the risk of
+// its records. An update refuses an expiry that results from omitted settings.
+func (w *walker) endangersExisting(t config.Topic) bool {
+	for name := range t.Config {
+		if configdef.AffectsData(name) && !(w.guardsExpiry && expiry.Covers(name)) {
+			return true
+		}
+	}
+	return t.DeleteData || int(t.ReplicationFactor) < w.replicas
 }
 
 func (w *walker) removal(at position, was reflect.Value) {

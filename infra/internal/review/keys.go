@@ -14,9 +14,10 @@ import (
 
 // compareKeys returns the differences under weir:cluster.
 func compareKeys(before, after config.Config, machines machineChanges) []Difference {
-	w := walker{rows: catalog.Changes(), defaults: schema.Defaults(), machines: machines, root: after.Root}
+	w := walker{rows: catalog.Changes(), defaults: schema.Defaults(), machines: machines, root: after.Root, guardsExpiry: after.RequireConfirmation}
 	if after.Kafka != nil {
 		w.kafka = configdef.Of(after.Kafka.Version)
+		w.replicas = min(safeReplicas, len(after.Kafka.Brokers))
 	}
 	w.section(position{}, reflect.ValueOf(before), reflect.ValueOf(after))
 	for i, d := range w.found {
@@ -35,6 +36,10 @@ type walker struct {
 	kafka    configdef.Release
 	root     string
 	found    []Difference
+	// replicas is the lowest replication factor of a harmless new topic.
+	replicas int
+	// guardsExpiry is true if an update refuses even a written expiry.
+	guardsExpiry bool
 }
 
 // position identifies a value in a config.

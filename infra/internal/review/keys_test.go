@@ -22,12 +22,12 @@ var classes = map[string][]string{
 		"Backup: interval", "Monitoring: interval watchdog alerts", "Topic: needsAllReplicas", "Job: interval cores memory driverMemory",
 	},
 	"data": {
-		"Config: name topics", "Machine: container replaces", "Containers: subnet memory", "OS: skipChecks", "ZooKeeper: dataDir plain adopt",
+		"Config: name requireConfirmation", "Machine: container replaces", "Containers: subnet memory", "OS: skipChecks", "ZooKeeper: dataDir plain adopt",
 		"Kafka: mode chroot dataDir dataDirs controllerDataDir plain adopt", "Override: dataDirs", "HDFS: nameNode dataDirs", "Spark: checkpointDir",
 		"Mirror: groups", "Backup: keep machine", "Monitoring: prometheus retention", "Topic: name", "Job: machine",
 	},
 	"data, harmless":    {"Kafka: deleteData raiseLevels", "HDFS: deleteData", "Mirror: merge", "Topic: deleteData"},
-	"harmless, data":    {"ZooKeeper: members", "Kafka: brokers controllers voters", "HDFS: dataNodes replication", "Monitoring: machines", "Topic: replicationFactor"},
+	"harmless, data":    {"Config: topics", "ZooKeeper: members", "Kafka: brokers controllers voters", "HDFS: dataNodes replication", "Monitoring: machines", "Topic: replicationFactor"},
 	"harmless, refused": {"Topic: partitions"},
 	"access": {
 		"Config: users", "Machine: sshAddress port user hostKey",
@@ -39,7 +39,7 @@ var classes = map[string][]string{
 		"Release: archive sha256", "Plugin: name maven archive sha256 exclude isolated",
 		"Connect: port plugins", "Connector: secrets read write", "MirrorSource: tls caCertificate user password mechanism certificate",
 		"Backup: accessKeyId port", "Monitoring: alertmanager", "TopicRules: namePattern minReplicationFactor maxPartitions maxRetention exempt",
-		"User: authentication subject write read groups acls quotas", "ACL: allow deny topics groups transactionalIds cluster hosts",
+		"User: authentication subject unmonitored write read groups acls quotas", "ACL: allow deny topics groups transactionalIds cluster hosts",
 		"Job: kind topic http jar class packages", "HTTP: port access",
 	},
 	"access, data":        {"Config: zookeeper kafka hdfs spark connect monitoring", "Connect: connectors mirrors", "Config: machines backups jobs"},

@@ -17,7 +17,7 @@ import (
 
 // Consent holds the flags that confirm a change.
 type Consent struct {
-	Yes, DryRun, Declared bool
+	Yes, DryRun, Declared, DeleteData bool
 }
 
 // ConsentFlags adds the --yes and --dry-run flags to c.
@@ -31,6 +31,12 @@ func ConsentFlags(c *cobra.Command) *Consent {
 // DeclaredFlag adds the --allow-declared flag to c.
 func (k *Consent) DeclaredFlag(c *cobra.Command) {
 	c.Flags().BoolVar(&k.Declared, "allow-declared", false, "allow a manual change to a topic that is declared in the stack file")
+}
+
+// ExpiryFlag adds the --yes-delete-data flag, which implies --yes, to a command that changes settings.
+func (k *Consent) ExpiryFlag(c *cobra.Command) {
+	c.Flags().BoolVar(&k.DeleteData, "yes-delete-data", false, "skip the confirmation prompt and let records expire even if the stack sets requireConfirmation")
+	c.PreRun = func(*cobra.Command, []string) { k.Yes = k.Yes || k.DeleteData }
 }
 
 // ErrNothingChanged is returned when the user declines a confirmation prompt.

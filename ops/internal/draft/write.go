@@ -70,6 +70,9 @@ func Write(a *app.App, p drive.Project, name string, d Draft, force bool) error 
 	if err := chooseSubnet(a, p, name, &d); err != nil {
 		return err
 	}
+	_, builtin := Builtin(name)
+	disposable := builtin && d.Containers > 0
+	d.requireConfirmation = !disposable && d.Recovered == nil // a recovered stack may have scripts that predate the key
 	text, err := d.YAML(name)
 	if err != nil {
 		return err

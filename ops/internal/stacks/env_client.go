@@ -83,6 +83,9 @@ func (a commands) writeClient(ctx context.Context, f clientFlags) error {
 	switch user.Method() {
 	case access.MTLS:
 		notes, err = a.addCertificate(ctx, &c, f)
+		if config.Users[user.Name].Unmonitored {
+			notes = append(notes, "no alert reports the expiry of this certificate until you remove unmonitored from user "+user.Name+" and run `ops up`")
+		}
 	case access.OAuth:
 		notes, err = addOAuth(&c, cluster.Kafka.OAuth, user, f)
 	default:

@@ -15,6 +15,7 @@ import (
 	"weir/ops/internal/topics/config"
 	"weir/ops/internal/topics/topic"
 	"weir/provision/kafka"
+	"weir/provision/kafka/expiry"
 )
 
 func (a commands) alterTopicCommand() *cobra.Command {
@@ -24,7 +25,7 @@ func (a commands) alterTopicCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "alter TOPIC",
 		Short: "Add partitions to a topic or change its settings",
-		Long: `Show the changes, prompt for confirmation, and alter the topic.
+		Long: `Show the changes and the records that they expire, prompt for confirmation, and alter the topic.
 
 The partition count can only be increased, and increasing it changes which partition a key maps to.
 To change the replicas, use ops topic reassign.`,
@@ -34,6 +35,7 @@ To change the replicas, use ops topic reassign.`,
 	}
 	k := app.ConsentFlags(c)
 	k.DeclaredFlag(c)
+	k.ExpiryFlag(c)
 	c.Flags().Int32Var(&partitions, "partitions", 0, "increase the partition count to this number")
 	c.Flags().StringToStringVar(&set, "config", nil, "settings to change, as `name=value` pairs")
 	c.Flags().StringSliceVar(&unset, "unset", nil, "settings to reset to their defaults")
@@ -104,7 +106,10 @@ func (a commands) alterTopic(ctx context.Context, s *connection.Session, k *app.
 	if err != nil {
 		return err
 	}
-	return a.Change(ctx, k, "alter topic "+name, func() error {
+	predict := func() ([]expiry.Expiry, error) {
+		return expiry.OfTopic(ctx, admin, current, want.Config, s.Cluster.RequireConfirmation)
+	}
+	return a.changeSettings(ctx, k, "alter topic "+name, predict, func() error {
 		if err := admin.Change(ctx, name, change); err != nil {
 			return err
 		}

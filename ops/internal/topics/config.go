@@ -16,6 +16,7 @@ import (
 	"weir/ops/internal/exit"
 	"weir/ops/internal/topics/config"
 	"weir/ops/internal/ui/table"
+	"weir/provision/kafka/expiry"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 )
@@ -102,7 +103,8 @@ func (a commands) setConfigCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "set broker ID|topic NAME|loggers ID [SETTING=VALUE...]",
 		Short: "Change dynamic broker settings, topic settings or log levels",
-		Long: `Show the changes, validate them with the broker, prompt for confirmation, and apply them.
+		Long: `Show the changes and the records that they expire, validate them with the broker, prompt for
+confirmation, and apply them.
 
 Settings that require a restart are rejected. Add them to kafka.config in the stack file instead,
 and ops up applies them with a rolling restart.
@@ -122,6 +124,7 @@ until the node restarts or ops up runs.`,
 	}
 	k := app.ConsentFlags(c)
 	k.DeclaredFlag(c)
+	k.ExpiryFlag(c)
 	c.Flags().StringSliceVar(&unset, "unset", nil, "settings to reset to their defaults")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		change, err := parseChange(args[2:], unset)
@@ -189,7 +192,8 @@ func (a commands) setBroker(ctx context.Context, s *connection.Session, k *app.C
 	if err := config.Alter(ctx, s, target, change, true); err != nil {
 		return err
 	}
-	return a.Change(ctx, k, "change the settings of "+target.String(), func() error {
+	predict := func() ([]expiry.Expiry, error) { return brokerExpiries(ctx, s, view, target, change) }
+	return a.changeSettings(ctx, k, "change the settings of "+target.String(), predict, func() error {
 		if err := config.Alter(ctx, s, target, change, false); err != nil {
 			return err
 		}

@@ -6,18 +6,25 @@ import (
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
+	"weir/ops/internal/exit"
 	"weir/ops/internal/ui"
 	"weir/ops/internal/up/plan"
 	"weir/provision/hint"
 )
 
 // confirmChanges shows a summary of the plan, and prompts before changing machines that weir did not create.
-// Without a terminal, it warns and continues, because scripts that predate the prompt rely on that.
+// Without a terminal, it warns and continues unless requireConfirmation is set, because scripts that predate the prompt rely on that.
 func (a commands) confirmChanges(s *app.OpenedStack, confirmed bool, d plan.Document, progress *ui.Progress) error {
 	if !d.Changes { // only the stored state differs
 		return nil
 	}
 	if err := plan.WriteSummary(a.Console.Err, d, a.Console.ErrStyle); err != nil {
+		return err
+	}
+	if err := s.Options.ExpireRecords.Check(d.Expiries); err != nil {
+		return fmt.Errorf("no changes were made: %w", err)
+	}
+	if err := a.refuseUnattended(s, confirmed); err != nil {
 		return err
 	}
 	switch {
@@ -36,6 +43,15 @@ func (a commands) confirmChanges(s *app.OpenedStack, confirmed bool, d plan.Docu
 		return app.ErrNothingChanged
 	}
 	return nil
+}
+
+// refuseUnattended returns an error if the stack file requires a confirmation and the user cannot be prompted.
+func (a commands) refuseUnattended(s *app.OpenedStack, confirmed bool) error {
+	if confirmed || a.Console.Interactive || !s.Config.RequireConfirmation {
+		return nil
+	}
+	return exit.Usage(hint.Wrap(errors.New("no changes were made: requireConfirmation is set, but stdin is not a terminal"),
+		"review the plan with `ops preview`, then pass --yes to confirm"))
 }
 
 // errNotFinished is returned if an irreversible step was not confirmed.

@@ -15,6 +15,7 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/up/plan"
 	"weir/provision/fleet"
+	"weir/provision/kafka/expiry"
 )
 
 // hangUpPort returns the port of a test server that closes every connection immediately.
@@ -133,6 +134,30 @@ func TestConfirmFinal_RequiresTypingFinalize_WithPulumi(t *testing.T) {
 		}
 		if !errors.Is(err, c.refused) {
 			t.Errorf("%s: got %v, want %v", c.name, err, c.refused)
+		}
+	}
+}
+
+func TestConfirmChanges_WithoutTerminal(t *testing.T) {
+	for name, c := range map[string]struct {
+		required, yes, needsConsent, deleteData bool
+		refusal                                 string
+	}{
+		"existing stack":       {},
+		"new stack":            {required: true, refusal: "pass --yes"},
+		"new stack with --yes": {required: true, yes: true},
+		"expiry with --yes":    {yes: true, needsConsent: true, refusal: "--yes-delete-data"},
+		"expiry with consent":  {yes: true, needsConsent: true, deleteData: true},
+	} {
+		a, stderr := apptest.WithInput("")
+		s := stackWithMachine(t, drive.Project{Root: t.TempDir()}, "{name: a, address: 127.0.0.1}", new(bool))
+		a.Console.Interactive, s.Config.RequireConfirmation, s.Options.ExpireRecords = false, c.required, expiry.ConsentToAll(c.deleteData)
+		d := plan.Document{Changes: true, Expiries: []expiry.Expiry{{Topic: "t", Records: 1, TotalRecords: 2, NeedsConsent: c.needsConsent}}}
+		if err := (commands{a}).confirmChanges(s, c.yes, d, nil); (err == nil) != (c.refusal == "") || !strings.Contains(fmt.Sprint(err), c.refusal) {
+			t.Errorf("%s: got %v, want %q", name, err, c.refusal)
+		}
+		if !strings.Contains(stderr.String(), "expires up to 1 of 2 records in topic t") {
+			t.Errorf("%s: the summary omits the expiry:\n%s", name, stderr)
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/ui"
 	"weir/ops/internal/up/plan"
+	"weir/provision/kafka/expiry"
 	"weir/provision/runlog"
 )
 
@@ -23,10 +24,11 @@ func (a commands) previewCommand() *cobra.Command {
 		Short: "Show the changes that ops up would make, including file diffs",
 		Long: `Inspect every machine and show the changes that ops up would make, without applying them.
 
-The output starts with a summary of the changes and the restart order. It then lists the steps in
-execution order: file diffs, units, users, packages, directories, releases, links, kernel settings,
-topics and jobs, along with the order of the machines and the health checks for each restart. On a
-first installation, file contents are shown only with --diff. Secrets are masked.
+The output starts with a summary of the changes, the records that they expire and the restart order.
+It then lists the steps in execution order: file diffs, units, users, packages, directories,
+releases, links, kernel settings, topics and jobs, along with the order of the machines and the
+health checks for each restart. On a first installation, file contents are shown only with --diff.
+Secrets are masked.
 
 If another run is changing the stack, the command warns that the plan may change.
 
@@ -94,6 +96,11 @@ func (a commands) preview(ctx context.Context, s *drive.Stack, scripts bool, wat
 	s = s.With()
 	s.ReadOnly = true
 	d, changes, err := a.plan(ctx, s, progress, scripts, watch)
+	if refused := s.Options.ExpireRecords.Check(d.Expiries); refused != nil {
+		warning := a.ExpandCommands(refused.Error())
+		a.Console.Warn(warning)
+		d.Warnings = append(d.Warnings, warning)
+	}
 	if changes.Any() {
 		if warning := a.ExpandCommands(revertWarning(ctx, s)); warning != "" {
 			a.Console.Warn(warning)
@@ -113,7 +120,8 @@ func (a commands) plan(ctx context.Context, s *drive.Stack, progress *ui.Progres
 	defer os.RemoveAll(dir) // best effort; it is a temporary directory
 	file := filepath.Join(dir, "plans")
 	var collector plan.Collector
-	changes, planErr := s.With(func(o *drive.Options) { o.Plans, o.Scripts = file, scripts }).Plan(ctx, func(e drive.Event) {
+	// A refused expiry would end the preview early, so the caller checks the complete plan instead.
+	changes, planErr := s.With(func(o *drive.Options) { o.Plans, o.Scripts, o.ExpireRecords = file, scripts, expiry.ConsentToAll(true) }).Plan(ctx, func(e drive.Event) {
 		collector.Event(e)
 		progress.Warning(e)
 		watch(e)

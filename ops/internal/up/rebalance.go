@@ -133,6 +133,9 @@ func (r *run) drain(ctx context.Context) error {
 	if err := r.refuseReverts(ctx); err != nil {
 		return err
 	}
+	if err := r.refuseUnattended(r.stack, r.confirmed); err != nil {
+		return err
+	}
 	return r.warnIfMoveFailed(ctx, topics.Drain(ctx, r.App, leaving, func(d reassign.Document, rate int64) (bool, error) {
 		if err := r.showMoves(d, rate); err != nil || !r.canPrompt() {
 			return err == nil, err

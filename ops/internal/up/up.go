@@ -16,6 +16,7 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/provision/hint"
+	"weir/provision/kafka/expiry"
 	"weir/provision/preflight"
 )
 
@@ -44,8 +45,12 @@ func (a commands) upCommand() *cobra.Command {
 can interrupt the command and run it again at any time.
 
 The command first shows a summary of the changes and the restart order, and prompts for confirmation
-before changing your own machines. Without a terminal, it prints a warning and continues. Containers
-on this host are changed without confirmation.
+before changing your own machines. Without a terminal, it requires --yes if the stack file sets
+requireConfirmation, and otherwise prints a warning and continues. There is no prompt for containers
+on this host.
+
+A change that expires records requires --yes-delete-data if it resets settings that were made outside
+the stack file, or if requireConfirmation is set.
 
 Preflight checks run before any change. If one machine fails them, no machine is changed. You are
 also prompted to confirm the host keys of new machines.
@@ -81,6 +86,7 @@ to finalize the upgrade.`,
 			s.DeleteData, s.AllowRevert = yesDeleteData, allowRevert
 			s.Stack = s.With(func(o *drive.Options) {
 				o.AcceptDataLoss, o.ConfirmIrreversible, o.ForceClosePorts = giveUp, yesFinish, yesClose
+				o.ExpireRecords = expiry.ConsentToAll(yesDeleteData)
 			})
 			return a.LogEngineRun(c.Context(), s.Stack, func(stack *drive.Stack) error {
 				return a.up(c.Context(), s.Using(stack), yes || yesDeleteData || yesFinish || yesClose, !skipVerify)
@@ -88,7 +94,7 @@ to finalize the upgrade.`,
 		},
 	}
 	c.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
-	c.Flags().BoolVar(&yesDeleteData, "yes-delete-data", false, "skip the confirmation prompt and delete the data of resources removed from the stack file, if deleteData was applied earlier")
+	c.Flags().BoolVar(&yesDeleteData, "yes-delete-data", false, "skip the confirmation prompt, let changed settings expire records, and delete the data of resources removed from the stack file, if deleteData was applied earlier")
 	c.Flags().BoolVar(&yesFinish, "yes-finalize", false, "skip the confirmation prompt and run irreversible steps, such as finalizing an upgrade or a migration")
 	c.Flags().BoolVar(&yesClose, "yes-disconnect-clients", false, "skip the confirmation prompt and close the unauthenticated ports for kafka.security even if anonymous clients are connected")
 	c.Flags().StringSliceVar(&giveUp, "accept-data-loss", nil, "`topics` that may start empty if a broker lost its data and no other replica exists; their records are lost")

@@ -67,7 +67,7 @@ func TestDescribe_IgnoresLateResponse(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), latency/2)
 		defer cancel()
-		_, errs := admin.describe(ctx, "describing a topic", "clicks", "none")
+		_, errs := admin.describe(ctx, "describing a topic", false, "clicks", "none")
 		time.Sleep(time.Minute) // all late responses arrive
 		if !slices.ContainsFunc(b.History(), func(r sarama.RequestResponse) bool {
 			_, is := r.Request.(*sarama.DescribeConfigsRequest)

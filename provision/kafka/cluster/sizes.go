@@ -59,19 +59,24 @@ func (a *Admin) LeaderSizes(ctx context.Context, v View, partitions []Partition)
 	if !a.version.Features.Has(kafka.AdminProtocol) {
 		return nil
 	}
-	led, sizes := map[int32][]Partition{}, map[string]int64{}
+	return fromLeaders(v, partitions, func(address string, led []Partition) map[string]int64 { return a.LogSizes(ctx, address, led).Sizes })
+}
+
+// fromLeaders queries the leaders concurrently, and returns the value that each reports for the partitions that it leads.
+func fromLeaders(v View, partitions []Partition, query func(address string, led []Partition) map[string]int64) map[string]int64 {
+	led, values := map[int32][]Partition{}, map[string]int64{}
 	for _, p := range partitions {
 		if _, registered := v.Brokers[p.Leader]; registered {
 			led[p.Leader] = append(led[p.Leader], p)
 		}
 	}
 	leaders := slices.Collect(maps.Keys(led))
-	for i, found := range parallel.Map(leaders, func(id int32) Logs { return a.LogSizes(ctx, v.Brokers[id], led[id]) }) {
+	for i, found := range parallel.Map(leaders, func(id int32) map[string]int64 { return query(v.Brokers[id], led[id]) }) {
 		for _, p := range led[leaders[i]] {
-			if size, known := found.Sizes[p.String()]; known {
-				sizes[p.String()] = size
+			if value, known := found[p.String()]; known {
+				values[p.String()] = value
 			}
 		}
 	}
-	return sizes
+	return values
 }

@@ -8,11 +8,13 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/IBM/sarama"
 
 	"weir/provision/broker"
 	"weir/provision/kafka"
+	"weir/provision/timeout"
 )
 
 // Describe returns the current state of a topic, or ErrNoTopic if it does not exist.
@@ -21,16 +23,16 @@ func (a *Admin) Describe(ctx context.Context, name string) (kafka.Topic, error) 
 		return a.registry.Describe(ctx, name)
 	}
 	return a.descriptions.do(ctx, name, func(ctx context.Context, names []string) ([]kafka.Topic, []error) {
-		found, errs := a.describe(ctx, "describing topic "+name, names...)
+		found, errs := a.describe(ctx, "describing topic "+name, false, names...)
 		return found, errs
 	})
 }
 
-// Topics returns the current state of the named topics, in the given order. It needs two requests in total, or
+// Topics returns the current state of the named topics, in the given order. It needs a few requests in total, or
 // one lookup per topic before Kafka 0.10.1. A missing topic results in ErrNoTopic.
 func (a *Admin) Topics(ctx context.Context, names ...string) ([]kafka.Topic, error) {
 	if a.registry == nil {
-		all, errs := a.describe(ctx, "describing topics", names...)
+		all, errs := a.describe(ctx, "describing topics", true, names...)
 		return all, errors.Join(errs...)
 	}
 	var all []kafka.Topic
@@ -44,13 +46,23 @@ func (a *Admin) Topics(ctx context.Context, names ...string) ([]kafka.Topic, err
 	return all, nil
 }
 
-// describe returns a topic and an error for each name, in the same order.
-func (a *Admin) describe(ctx context.Context, what string, names ...string) ([]kafka.Topic, []error) {
+// describe returns a topic and an error for each name, in the same order. Unless exact is set, it tolerates a controller that
+// does not list the reassignments.
+func (a *Admin) describe(ctx context.Context, what string, exact bool, names ...string) ([]kafka.Topic, []error) {
 	all, errs := make([]kafka.Topic, len(names)), make([]error, len(names))
 	err := a.do(ctx, what, func(client sarama.Client, admin sarama.ClusterAdmin) error {
 		b, resp, err := a.topicMetadata(client, admin, names)
 		if err != nil {
 			return err
+		}
+		var targets map[string][]int32
+		if slices.ContainsFunc(resp.Topics, mayBeMoving) {
+			if targets, err = a.reassignmentTargets(ctx, b); err != nil && exact {
+				return err
+			}
+			if b, resp, err = a.topicMetadata(client, admin, names); err != nil { // a reassignment may have just finished
+				return err
+			}
 		}
 		found := make([]string, len(resp.Topics))
 		for i, t := range resp.Topics {
@@ -63,7 +75,7 @@ func (a *Admin) describe(ctx context.Context, what string, names ...string) ([]k
 		existing := map[string]kafka.Topic{}
 		for i, t := range resp.Topics {
 			topic := kafka.Topic{Name: t.Name, Config: overrides[i]}
-			countPartitions(&topic, t.Partitions)
+			countPartitions(&topic, t.Partitions, targets)
 			existing[t.Name] = topic
 		}
 		for i, name := range names {
@@ -80,11 +92,32 @@ func (a *Admin) describe(ctx context.Context, what string, names ...string) ([]k
 	return all, errs
 }
 
-// countPartitions sets the topic's partition count and replication factor.
-func countPartitions(t *kafka.Topic, partitions []*sarama.PartitionMetadata) {
+// mayBeMoving reports whether a reassignment can inflate the topic's lowest replica count. A moving partition lists its old and
+// new replicas, and some of them are not in sync.
+func mayBeMoving(t *sarama.TopicMetadata) bool {
+	return slices.ContainsFunc(t.Partitions, func(p *sarama.PartitionMetadata) bool { return len(p.Isr) < len(p.Replicas) })
+}
+
+// reassignmentsTimeout leaves time to describe a topic while the quorum has no leader.
+const reassignmentsTimeout = 3 * time.Second
+
+// reassignmentTargets returns the final replicas of the moving partitions.
+func (a *Admin) reassignmentTargets(ctx context.Context, controller *sarama.Broker) (map[string][]int32, error) {
+	ctx, cancel := timeout.Limit(ctx, reassignmentsTimeout)
+	defer cancel()
+	moving, err := a.access.Reassignments(ctx, controller.Addr())
+	targets := map[string][]int32{}
+	for _, r := range moving {
+		targets[r.String()] = r.Target()
+	}
+	return targets, err
+}
+
+// countPartitions sets the topic's partition count and the replication factor that it has after any reassignments.
+func countPartitions(t *kafka.Topic, partitions []*sarama.PartitionMetadata, targets map[string][]int32) {
 	t.Partitions = int32(len(partitions))
 	for i, p := range partitions {
-		if n := int16(len(p.Replicas)); i == 0 || n < t.ReplicationFactor {
+		if n := int16(cmp.Or(len(targets[Partition{Topic: t.Name, ID: p.ID}.String()]), len(p.Replicas))); i == 0 || n < t.ReplicationFactor {
 			t.ReplicationFactor = n
 		}
 	}
@@ -186,7 +219,7 @@ func (a *Admin) Delete(ctx context.Context, name string) error {
 // TopicReady is the health gate after a topic change. It checks that the topic has the desired partition count
 // and that its replicas on live brokers are in sync. A broker that is down catches up when it returns.
 func (a *Admin) TopicReady(ctx context.Context, t kafka.Topic) error {
-	v, err := a.topicView(ctx, t.Name)
+	v, err := a.TopicView(ctx, t.Name)
 	if err != nil {
 		return err
 	}
@@ -205,7 +238,7 @@ func (a *Admin) TopicReady(ctx context.Context, t kafka.Topic) error {
 // SpreadLeaders makes each offline broker the preferred leader of one partition of a new topic, if another
 // broker is the preferred leader of several. Kafka always puts offline brokers last in the replica list.
 func (a *Admin) SpreadLeaders(ctx context.Context, topic string) error {
-	v, err := a.topicView(ctx, topic)
+	v, err := a.TopicView(ctx, topic)
 	if err != nil {
 		return err
 	}

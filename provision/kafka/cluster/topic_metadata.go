@@ -62,8 +62,8 @@ func isUnknown(t *sarama.TopicMetadata) bool {
 	return errors.Is(t.Err, sarama.ErrUnknownTopicOrPartition)
 }
 
-// topicView is like [Admin.View], but has only the partitions of one topic, and no quorum.
-func (a *Admin) topicView(ctx context.Context, name string) (View, error) {
+// TopicView is like [Admin.View], but has only the partitions of one topic, and no quorum.
+func (a *Admin) TopicView(ctx context.Context, name string) (View, error) {
 	if a.registry != nil {
 		v, err := a.registry.View(ctx)
 		v.Partitions = v.Of(name)

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
 	"weir/provision/remote/remotetest"
 )
 
@@ -22,6 +23,8 @@ type TopicBroker struct {
 
 	mu         sync.Mutex
 	partitions map[string]int32
+	logs       map[string]Log
+	settings   cluster.SettingSources
 	starting   bool
 	described  int
 }
@@ -32,7 +35,7 @@ const maxRecords = 10_000
 // StartTopicBroker starts a broker without topics.
 func StartTopicBroker(t *testing.T) *TopicBroker {
 	t.Helper()
-	b := &TopicBroker{partitions: map[string]int32{}}
+	b := &TopicBroker{partitions: map[string]int32{}, logs: map[string]Log{}}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.Address = remotetest.Serve(t, func(conn net.Conn) { serveRequests(conn, b.respond) })
@@ -59,7 +62,7 @@ func (b *TopicBroker) respond(request kmsg.Request) kmsg.Response {
 	response := request.ResponseKind()
 	switch r := response.(type) {
 	case *kmsg.ApiVersionsResponse:
-		for key, version := range map[kmsg.Key]int16{kmsg.Metadata: 10, kmsg.CreateTopics: 5, kmsg.DescribeConfigs: 2, kmsg.DescribeLogDirs: 1} {
+		for key, version := range map[kmsg.Key]int16{kmsg.Metadata: 10, kmsg.CreateTopics: 5, kmsg.DescribeConfigs: 2, kmsg.DescribeLogDirs: 1, kmsg.ListOffsets: 4, kmsg.IncrementalAlterConfigs: 1} {
 			r.ApiKeys = append(r.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: key.Int16(), MaxVersion: version})
 		}
 	case *kmsg.MetadataResponse:
@@ -71,13 +74,19 @@ func (b *TopicBroker) respond(request kmsg.Request) kmsg.Response {
 			b.described++
 			r.Resources = append(r.Resources, kmsg.DescribeConfigsResponseResource{
 				ResourceType: resource.ResourceType, ResourceName: resource.ResourceName,
-				Configs: []kmsg.DescribeConfigsResponseResourceConfig{{Name: kafka.MinISRKey, Value: kmsg.StringPtr("1"), Source: kmsg.ConfigSourceDefaultConfig}},
+				Configs: append(b.configs(resource), kmsg.DescribeConfigsResponseResourceConfig{Name: kafka.MinISRKey, Value: kmsg.StringPtr("1"), Source: kmsg.ConfigSourceDefaultConfig}),
 			})
 		}
+	case *kmsg.ListOffsetsResponse:
+		b.listOffsets(request.(*kmsg.ListOffsetsRequest), r)
+	case *kmsg.ListPartitionReassignmentsResponse:
+		b.listReassignments(r)
 	case *kmsg.DescribeLogDirsResponse:
 		r.Dirs = make([]kmsg.DescribeLogDirsResponseDir, 1)
 		for name := range b.partitions {
-			r.Dirs[0].Topics = append(r.Dirs[0].Topics, kmsg.DescribeLogDirsResponseDirTopic{Topic: name})
+			r.Dirs[0].Topics = append(r.Dirs[0].Topics, kmsg.DescribeLogDirsResponseDirTopic{
+				Topic: name, Partitions: []kmsg.DescribeLogDirsResponseDirTopicPartition{{Size: int64(len(b.logs[name].Ages)) * recordBytes}},
+			})
 		}
 	}
 	return response
@@ -102,7 +111,7 @@ func (b *TopicBroker) metadata(request *kmsg.MetadataRequest, r *kmsg.MetadataRe
 		}
 		for id := int32(0); id < b.partitions[name] && !b.starting; id++ {
 			t.ErrorCode = 0
-			t.Partitions = append(t.Partitions, kmsg.MetadataResponseTopicPartition{Partition: id, Leader: 1, Replicas: []int32{1}, ISR: []int32{1}})
+			t.Partitions = append(t.Partitions, kmsg.MetadataResponseTopicPartition{Partition: id, Leader: 1, Replicas: append([]int32{1}, b.logs[name].MovingTo...), ISR: []int32{1}})
 		}
 		r.Topics = append(r.Topics, t)
 	}

@@ -14,6 +14,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/admins"
 	"weir/provision/kafka/encryption"
+	"weir/provision/kafka/expiry"
 	"weir/provision/kafka/migration"
 	"weir/provision/kafka/roles"
 	"weir/provision/kafka/rolling"
@@ -33,6 +34,10 @@ type Change struct {
 	// Departures lists the machines that the change leaves.
 	Departures departure.List
 	Consent
+	// RequireConfirmation requires consent for every expiry of records, and not only for an unwritten one.
+	RequireConfirmation bool
+	// Planned, if not nil, receives the brokers' new retention for the preview of the topics.
+	Planned *expiry.Planned
 	// NoReceipt disables the canary.
 	NoReceipt bool
 	// Stack is the stack name to use in suggested commands, if known.
@@ -52,6 +57,8 @@ type Consent struct {
 	AssumeDrained []int32
 	// AcceptDataLoss lists the topics whose last replicas may be lost along with a broker's data.
 	AcceptDataLoss []string
+	// ExpireRecords lists the topics whose records the change may expire.
+	ExpireRecords expiry.Consent
 	// ConfirmIrreversible confirms the irreversible steps, including raising the feature levels.
 	ConfirmIrreversible bool
 	// RaiseLevels confirms only raising the feature levels.
@@ -96,6 +103,10 @@ func (c Change) guard(ctx context.Context, roll rolling.Roll, choose func(contex
 		return Guarded{}, err
 	}
 	g := Guarded{emptied: emptied(roll.Disks), Probe: c.probe(roll), newVoters: newVoters(spec, previous)}
+	g.Expiries, roll.MayReconfigure = c.expiries(ctx, roll), c.expiryGate(roll)
+	if err := c.ExpireRecords.Check(g.Expiries); err != nil {
+		return Guarded{}, err
+	}
 	listeners := encryption.Encryption{Spec: spec, Previous: previous, Roll: roll, SelectListener: choose, ForceClosePorts: c.ForceClosePorts, Machines: c.Machines}
 	if err := listeners.CheckKeepsTLS(ctx); err != nil {
 		return Guarded{}, err

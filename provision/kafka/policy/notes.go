@@ -9,6 +9,7 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/expiry"
 	"weir/provision/kafka/storage"
 	"weir/provision/receipt/probe"
 )
@@ -20,6 +21,8 @@ type Guarded struct {
 	Guard   fleet.Guard
 	// Probe sends canary traffic to the cluster during the change. It is nil if the cluster cannot be probed.
 	Probe *probe.Probe
+	// Expiries lists the records that the change expires.
+	Expiries []expiry.Expiry
 
 	// emptied lists the machines whose brokers will lose all their current log directories.
 	emptied []string

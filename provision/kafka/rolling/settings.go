@@ -32,6 +32,8 @@ type Settings struct {
 	// Renewals holds the certificates that the running brokers should present; see [kafka.Renewals].
 	Renewals map[int32]kafka.Renewal
 	Logging  Logging
+	// MayReconfigure, if set, is called before the dynamic settings of a running broker are changed or deleted.
+	MayReconfigure func(ctx context.Context, id int32) error
 	// Reconfigured and OnOverridesDeleted, if set, are called with the settings that were changed or deleted on a
 	// running broker.
 	Reconfigured       func(machine string, settings map[string]string)
@@ -121,6 +123,11 @@ func (r Roll) checkSurvived(ctx context.Context, id int32) error {
 // reconfigure sets one broker's declared dynamic settings and deletes the withdrawn ones.
 func (r Roll) reconfigure(ctx context.Context, machine string) (changed bool, err error) {
 	id := r.Brokers[machine]
+	if r.MayReconfigure != nil && len(r.Dynamic[id])+len(r.Removed[id]) > 0 {
+		if err := r.MayReconfigure(ctx, id); err != nil {
+			return false, err
+		}
+	}
 	if len(r.Dynamic[id]) > 0 {
 		applied, err := r.Admin.Reconfigure(ctx, id, r.Dynamic[id])
 		if err != nil {

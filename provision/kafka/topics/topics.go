@@ -17,6 +17,7 @@ import (
 
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/expiry"
 	"weir/provision/machine"
 	"weir/provision/phrase"
 	"weir/provision/problem"
@@ -32,8 +33,13 @@ type Topic struct {
 	kafka.Topic
 	// Another replication factor is refused, unless ops reassigns the topic after this run, or KeepsFactor accepts it with a warning.
 	ReassignsLater, KeepsFactor bool
-	Report                      func(machine.Event)
-	Warn                        func(string)
+	// Applied is the previous declaration, or nil for the first one.
+	Applied *kafka.Topic
+	// RequireConfirmation requires consent for every expiry of records, and not only for an unwritten one.
+	RequireConfirmation bool
+	ExpireRecords       expiry.Consent
+	Report              func(machine.Event)
+	Warn                func(string)
 }
 
 // Plan is the change of an existing topic.
@@ -62,6 +68,16 @@ func (t Topic) Plan(current kafka.Topic) (p Plan) {
 		p.Steps = append(p.Steps, t.step(machine.Change, part))
 	}
 	return p
+}
+
+// CheckExpiry returns the records that the declared settings expire, and an error if consent is missing. planned can be nil.
+func (t Topic) CheckExpiry(ctx context.Context, admin *cluster.Admin, current kafka.Topic, planned *expiry.Planned) ([]expiry.Expiry, error) {
+	change := expiry.TopicChange{Current: current, Config: t.KeepingRestore(current).Config, Applied: t.Applied, Strict: t.RequireConfirmation, Planned: planned}
+	all, err := change.Predict(ctx, admin)
+	if err != nil {
+		return nil, err
+	}
+	return all, t.ExpireRecords.Check(all)
 }
 
 // CreateStep describes the creation of the topic.
@@ -113,6 +129,9 @@ func (t Topic) createOrUpdate(ctx context.Context, admin *cluster.Admin) (modifi
 		return false, problem.List{{Message: p.String()}}.Err()
 	} else if p.Empty() {
 		return false, nil
+	}
+	if _, err := t.CheckExpiry(ctx, admin, current, nil); err != nil {
+		return false, err
 	}
 	return true, t.run(func() error { return admin.Change(ctx, t.Name, p.TopicChange) }, p.Steps...)
 }

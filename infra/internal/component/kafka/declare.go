@@ -30,7 +30,7 @@ func declareBrokers(d *declare.Declaration) (err error) {
 	args := &weir.KafkaArgs{
 		Cluster: pulumi.String(s.Cluster), Brokers: brokers, Port: pulumi.Int(s.BaseListener().Port), Bind: declare.OptionalString(s.Brokers[0].Bind),
 		Release: d.Release(), DeleteData: pulumi.Bool(d.DeleteData()), Receipt: receipt(d), Overrides: overridesInput(s.Overrides),
-		Plugins: declare.Plugins(s.Plugins),
+		Plugins: declare.Plugins(s.Plugins), RequireConfirmation: declare.OptionalBool(d.Config.RequireConfirmation),
 	}
 	if len(controllers) > 0 {
 		args.Controllers = controllers

@@ -127,9 +127,11 @@ func quorumMembers(c config.Config, spec kafka.Spec) (all []string) {
 	return all
 }
 
-// certificateUsers returns the sorted names of the mTLS users.
+// certificateUsers returns the sorted names of the mTLS users whose certificates are monitored.
 func certificateUsers(c config.Config) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.Users)), func(name string) bool { return c.Users[name].Authentication != access.MTLS })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.Users)), func(name string) bool {
+		return c.Users[name].Authentication != access.MTLS || c.Users[name].Unmonitored
+	})
 }
 
 // exporterPermissions allows the metrics exporter to describe everything. The only topic that it may read is the list of

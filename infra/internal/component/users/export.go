@@ -53,6 +53,10 @@ func Undeclared(c config.Config, known []inventory.User, found Found, selected f
 	maps.DeleteFunc(passwords, func(name string, _ []string) bool { return !selected(name) || e.obstacle(access.Principal(name)) != "" })
 	with := WithQuotas(With(c, rules, passwords), found.Quotas)
 	with.Users = renamed(with.Users, c.Users)
+	for name, u := range with.Users { // the exporters would restart to watch another user
+		u.Unmonitored = u.Authentication == access.MTLS && c.Monitoring != nil
+		with.Users[name] = u
+	}
 	return with.Users, append(notes, pendingChanges(with, found)...)
 }
 

@@ -14,6 +14,7 @@ import (
 	"weir/infra/provider/internal/recorder"
 	"weir/provision/fleet"
 	"weir/provision/hint"
+	"weir/provision/kafka/expiry"
 	"weir/provision/machine"
 	"weir/provision/receipt/probe"
 	"weir/provision/runlog"
@@ -27,6 +28,8 @@ type Guarded struct {
 	Guard fleet.Guard
 	// Probe sends canary traffic to the cluster during the change. It is nil if the cluster cannot be probed.
 	Probe *probe.Probe
+	// Expiries lists the records that the change expires.
+	Expiries []expiry.Expiry
 	// Notes, if not nil, returns the remarks that accompany a plan, or "".
 	Notes func(context.Context, fleet.Order) string
 }

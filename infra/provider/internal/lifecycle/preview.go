@@ -73,7 +73,7 @@ func (e *Env) preview(ctx context.Context, c Component, x previewContext) error 
 	if g.Notes != nil {
 		notes[0] = g.Notes(ctx, plan.Order)
 	}
-	a.Plan(runlog.Plan{Plan: plan, Note: strings.Join(slices.DeleteFunc(notes, func(note string) bool { return note == "" }), "; ")})
+	a.Plan(runlog.Plan{Plan: plan, Expiries: g.Expiries, Note: strings.Join(slices.DeleteFunc(notes, func(note string) bool { return note == "" }), "; ")})
 	return err
 }
 

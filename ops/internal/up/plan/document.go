@@ -15,6 +15,7 @@ import (
 	"weir/provision/catalog"
 	"weir/provision/component"
 	"weir/provision/fleet"
+	"weir/provision/kafka/expiry"
 	"weir/provision/machine"
 	"weir/provision/runlog"
 )
@@ -29,6 +30,8 @@ type Document struct {
 	Resources []Resource `json:"resources"`
 	// Drain is set if up first moves the replicas off brokers that leave.
 	Drain *Drain `json:"drain,omitempty"`
+	// Expiries lists the topics with records whose retention the changes shorten.
+	Expiries []expiry.Expiry `json:"expiries,omitempty"`
 	// Away lists the cluster's unreachable machines. It is unknown whether they need changes.
 	Away []string `json:"away,omitempty"`
 	// Warnings lists non-fatal problems found during planning, such as an unreachable machine.
@@ -112,8 +115,12 @@ func Compose(stack string, operations []Operation, entries []runlog.Entry) Docum
 		if plan.Machines == nil {
 			plan.Machines = []fleet.MachinePlan{}
 		}
+		d.Expiries = append(d.Expiries, plan.Expiries...)
 		d.Resources = append(d.Resources, Resource{o.Type, o.Name, o.Action, plan.Unknown, plan.Note, plan.Plan})
 	}
+	slices.SortFunc(d.Expiries, func(a, b expiry.Expiry) int {
+		return cmp.Or(cmp.Compare(b.Records, a.Records), strings.Compare(a.Topic, b.Topic), strings.Compare(a.String(), b.String()))
+	})
 	d.Away = unreachableHosts(operations, entries)
 	d.dropUnchanged()
 	d.dropGone()

@@ -89,6 +89,7 @@ func (w *writer) summary(d Document) {
 		text = strings.TrimPrefix(text+"; cluster-level changes are unknown because the cluster did not respond", "; ")
 	}
 	w.line(0, "stack "+d.Stack+": "+text)
+	w.expiries(1, d.Expiries)
 	for _, r := range d.Resources {
 		w.steps(1, r)
 	}

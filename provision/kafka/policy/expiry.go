@@ -1,0 +1,59 @@
+package policy
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/cenkalti/backoff/v5"
+
+	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/expiry"
+	"weir/provision/kafka/rolling"
+)
+
+// retentionChange describes how the brokers' files and dynamic settings change; see [rolling.Settings].
+func (c Change) retentionChange(s rolling.Settings) expiry.BrokerChange {
+	files, applied := kafka.BrokerFiles(c.Spec), map[int32]map[string]string{}
+	for _, d := range c.Previous { // newest first, so that the last finished change wins
+		maps.Copy(applied, kafka.BrokerFiles(d.Spec))
+	}
+	return expiry.BrokerChange{
+		Brokers: slices.Sorted(maps.Keys(files)), Applied: applied, Strict: c.RequireConfirmation, Planned: c.Planned,
+		Edit: func(id int32, next *cluster.SettingSources) {
+			next.File = files[id]
+			maps.Copy(next.PerBroker, s.Dynamic[id])
+			for _, name := range s.Removed[id] {
+				if delete(next.PerBroker, name); kafka.HasSynonyms(name) {
+					delete(next.ClusterWide, name)
+				}
+			}
+		},
+	}
+}
+
+// expiries predicts the records that the change expires. A new cluster has no records.
+func (c Change) expiries(ctx context.Context, roll rolling.Roll) []expiry.Expiry {
+	if len(c.Previous) == 0 && !c.Spec.Adopt {
+		return nil
+	}
+	return c.retentionChange(roll.Settings).Predict(ctx, roll.Admin)
+}
+
+// expiryGate repeats the check before a broker's dynamic settings change. The broker may have been down when the change
+// began, and a rolling restart can take hours.
+func (c Change) expiryGate(roll rolling.Roll) func(context.Context, int32) error {
+	change := c.retentionChange(roll.Settings)
+	return func(ctx context.Context, id int32) error {
+		all, err := change.PredictOn(ctx, roll.Admin, id)
+		if err != nil {
+			return err
+		}
+		err = c.ExpireRecords.Check(all)
+		if slices.ContainsFunc(c.ExpireRecords.Missing(all), func(e expiry.Expiry) bool { return e.Unknown == "" }) {
+			return backoff.Permanent(err)
+		}
+		return err // a partition may get a leader
+	}
+}
