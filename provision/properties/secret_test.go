@@ -23,3 +23,21 @@ func TestMasked_HidesEntireValue(t *testing.T) {
 		t.Error("a change of a password cannot be seen")
 	}
 }
+
+func TestMaskEmbedded_KeepsDestinations(t *testing.T) {
+	for text, want := range map[string]string{
+		`{"client_secret": "a\"b", "token_uri": "https://idp", "secretAccessKey":"c"}`: `{"client_secret": *, "token_uri": "https://idp", "secretAccessKey":*}`,
+		`{'Authorization': 'Bearer a', 'password': 1234}`:                              `{'Authorization': *, 'password': *}`,
+		"AccountName=shop;AccountKey=a+b/c==;EndpointSuffix=example":                   "AccountName=shop;AccountKey=*;EndpointSuffix=example",
+		"SharedAccessKeyName=send;SharedAccessKey=a=":                                  "SharedAccessKeyName=send;SharedAccessKey=*",
+		"https://blob.example/c?sig=a%2B&sp=r":                                         "https://blob.example/c?sig=*&sp=r",
+		"jdbc:oracle:thin:scott/tiger@db:1521/orcl":                                    "jdbc:oracle:thin:scott/*@db:1521/orcl",
+		`jdbc:oracle:thin:scott/"a@b"@//db/orcl`:                                       "jdbc:oracle:thin:scott/*@//db/orcl",
+		"jdbc:oracle:thin:@//db:1521/orcl":                                             "jdbc:oracle:thin:@//db:1521/orcl",
+		"jdbc:sqlserver://db;password={a;b}}c};encrypt=false":                          "jdbc:sqlserver://db;password=*;encrypt=false",
+	} {
+		if got := MaskEmbedded(text, "*"); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}

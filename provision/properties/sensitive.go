@@ -18,10 +18,16 @@ func Sensitive(name, value string) bool {
 // ContainsSecret reports whether a value embeds a secret, such as the password in a URL.
 func ContainsSecret(value string) bool { return sensitiveValue.MatchString(value) }
 
+// optionKeywords matches the names of secrets in connection strings and JSON.
+const optionKeywords = SecretKeywords + `|pwd|(?:account|access|secret|shared|master)[_.-]?key\b|signature\b|\bsig\b|\bpass\b`
+
 // embeddedSecrets match the secrets inside a text. The groups of each hold the text before and after the secret.
 var embeddedSecrets = []*regexp.Regexp{
 	regexp.MustCompile(`(://[^/@\s:]*:)[^/@\s]+(@)`),
-	regexp.MustCompile(`(?i)((?:` + SecretKeywords + `|pwd)\w*=|--[\w-]*(?:` + SecretKeywords + `),? |authorization: ?\w+ )(?:"(?:[^"\\]|\\.)*"|'[^']*'|[^\s&;,]+)`),
+	regexp.MustCompile(`(?i)(jdbc:oracle:\w+:[^/@\s]+/)(?:"[^"]*"|[^@\s]+)(@)`),
+	// A JSON key must end with the keyword, so that a destination such as token_uri stays visible.
+	regexp.MustCompile(`(?i)((?:` + optionKeywords + `|authorization)s?["']\s*:\s*)(?:"(?:[^"\\]|\\.)*"|'[^']*'|\d+)`),
+	regexp.MustCompile(`(?i)((?:` + optionKeywords + `)\w*=|--[\w-]*(?:` + SecretKeywords + `),? |authorization: ?\w+ )(?:"(?:[^"\\]|\\.)*"|'[^']*'|\{(?:[^}]|\}\})*\}|[^\s&;,]+)`),
 	regexp.MustCompile(`(PRIVATE KEY-----)[^-]+(-----END)`),
 }
 

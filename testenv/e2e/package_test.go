@@ -212,7 +212,7 @@ func wantSharedRunHistory(t *testing.T, d workstation) {
 
 // wantPipeline runs the steps of the manual's GitHub Actions workflows the way a runner would: in a checkout with no
 // local state, and without a terminal. Only the steps of the protected branch get the passphrase. The workstation has no
-// Git, so it omits --against.
+// Git, so it omits the comparison.
 func wantPipeline(t *testing.T, d workstation) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(repositoryOf(t), "docs", "teams.md"))
@@ -221,7 +221,7 @@ func wantPipeline(t *testing.T, d workstation) {
 	}
 	var steps []string
 	for _, step := range regexp.MustCompile("(?m)^        run: (ops .* --stack )prod(.*)$").FindAllStringSubmatch(string(text), -1) {
-		steps = append(steps, step[1]+"shop"+strings.Replace(step[2], " --against HEAD^", "", 1))
+		steps = append(steps, step[1]+"shop"+strings.Replace(step[2], " --against HEAD^ --require-harmless", "", 1))
 	}
 	if len(steps) != 3 {
 		t.Fatalf("the manual's workflows have %d steps of ops, want validate, preview and up", len(steps))

@@ -75,7 +75,8 @@ type Revision struct {
 // Compare summarizes a change. touched lists the repository's files that differ, relative to the project directory.
 func Compare(before, after Revision, touched []string) Summary {
 	machines := compareMachines(before.Config, after.Config)
-	all := slices.Concat(compareKeys(before.Config, after.Config, machines), compareACLs(before.Config, after.Config),
+	was, now := withoutUnsetSecrets(before, after)
+	all := slices.Concat(compareKeys(was, now, machines), compareACLs(before.Config, after.Config),
 		comparePrefixes(before.Config, after.Config), compareOutsideCluster(before.File, after.File), usedFiles(after.Config, after.File, touched))
 	return Summary{Differences: append([]Difference{}, all...), Services: machines.services}
 }
