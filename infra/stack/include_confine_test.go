@@ -26,6 +26,8 @@ func TestInclude_Confined(t *testing.T) {
 		{"topic", "topics:\n  - name: shop.orders\n  - name: bank.cards\n", `a.yaml: line 3: topics[1].name: "bank.cards"` + outside},
 		{"longer name", "topics: [{name: shopping}]", `"shopping"` + outside},
 
+		{"encoded path", setting(`url: "file:///%65tc%252Fweir/x?100%"`), notAllowed},
+
 		{"own permissions", user(`read: ["shop.*"], write: [shop.a], groups: [shop], acls: [{allow: [All], transactionalIds: ["shop-*"]}]`), valid},
 		{"denial", user(`acls: [{deny: [All], topics: ["*"], cluster: true}]`), valid},
 		{"user", "users: {bank.app: {}}", `users["bank.app"]: "bank.app"` + outside},
@@ -87,6 +89,10 @@ func TestInclude_Prefixes(t *testing.T) {
 	for _, c := range []struct{ a, b, want string }{
 		{"shop.", "shopping.", "<nil>"},
 		{"shop., shop-", "shop-, shop.", "<nil>"},
+		{"shop., shop-", "shop.", "<nil>"},
+		{"shop.", "shop., shop-", "<nil>"},
+		{"shop., shop-", "shop., shop-eu.", "overlaps the prefix shop-"},
+		{"shop., shop", "shop.", "overlaps the prefix shop "},
 		{"shop", "shopping.", "line 6: include[1]: the prefix shopping. overlaps the prefix shop of a.yaml"},
 		{"shop.eu.", "shop.", "overlaps the prefix shop.eu."},
 		{"shop.", "shop-", "overlaps the prefix shop."},

@@ -27,13 +27,16 @@ func (p prefixes) allow(name string) bool {
 	return slices.ContainsFunc(p, func(prefix string) bool { return strings.HasPrefix(name, prefix) || name == stem(prefix) })
 }
 
-// overlap returns two prefixes that allow a common name, or "". It skips pairs that both lists have, because a team can have
-// several files.
+// overlap returns two prefixes that allow a common name, or "". It skips the names of the prefixes that both lists have, because
+// a team can have several files.
 func (p prefixes) overlap(other prefixes) (ours, theirs string) {
-	covers := func(outer prefixes, inner string) bool { return outer.allow(inner) || outer.allow(stem(inner)) }
+	shared := slices.DeleteFunc(slices.Clone(p), func(prefix string) bool { return !slices.Contains(other, prefix) })
+	covers := func(outer, inner string) bool {
+		return strings.HasPrefix(inner, outer) && !shared.allow(outer+"*") || prefixes{outer}.allow(stem(inner)) && !shared.allow(stem(inner))
+	}
 	for _, a := range p {
 		for _, b := range other {
-			if shared := slices.Contains(other, a) && slices.Contains(p, b); !shared && (covers(prefixes{a}, b) || covers(prefixes{b}, a)) {
+			if covers(a, b) || covers(b, a) {
 				return a, b
 			}
 		}

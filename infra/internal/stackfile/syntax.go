@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"golang.org/x/text/encoding/unicode"
 	"gopkg.in/yaml.v3"
 
 	"weir/provision/problem"
@@ -22,8 +23,17 @@ var syntaxHints = map[string]string{
 	"mapping values are not allowed in this context": "a colon, or the space after it, is missing on this line or the previous one",
 }
 
+// asUTF8 returns the text that the YAML parser reads: it skips a byte-order mark, and decodes UTF-16 that has one.
+func asUTF8(file []byte) []byte {
+	if text, err := unicode.UTF16(unicode.LittleEndian, unicode.ExpectBOM).NewDecoder().Bytes(file); err == nil {
+		return text
+	}
+	return bytes.TrimPrefix(file, []byte("\ufeff"))
+}
+
 // ExplainSyntaxError adds a hint and the actual line number to a yaml.v3 error message.
 func ExplainSyntaxError(file []byte, msg string) string {
+	file = asUTF8(file)
 	for mistake, cause := range syntaxHints {
 		switch {
 		case !strings.HasSuffix(msg, mistake):
@@ -79,8 +89,12 @@ const maxCharacters = 5
 // syntax errors are skipped unless unreadable is true.
 func CharacterProblems(file []byte, unreadable bool) problem.List {
 	var problems problem.List
+	if file = asUTF8(file); bytes.IndexByte(file, 0) >= 0 {
+		problems.Add("", "the file contains NUL bytes, as in UTF-16 without a byte-order mark; save it with UTF-8 encoding")
+		return problems
+	}
 	number := 0
-	for line := range bytes.Lines(bytes.TrimPrefix(file, []byte("\ufeff"))) { // YAML allows a leading byte order mark
+	for line := range bytes.Lines(file) {
 		number++
 		if what := characterProblem(line, unreadable); what != "" {
 			problems.Add("", "line %d contains %s", number, what)
@@ -124,7 +138,7 @@ func characterProblem(line []byte, unreadable bool) string {
 // Conflicts reports the line ranges of unresolved Git merge conflicts.
 func Conflicts(file []byte) (problems problem.List) {
 	number, begins := 0, 0
-	for line := range bytes.Lines(file) {
+	for line := range bytes.Lines(asUTF8(file)) {
 		number++
 		switch {
 		case bytes.HasPrefix(line, []byte("<<<<<<< ")):

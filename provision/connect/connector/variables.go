@@ -3,6 +3,7 @@ package connector
 import (
 	"fmt"
 	"maps"
+	"net/url"
 	"path"
 	"regexp"
 	"slices"
@@ -25,8 +26,19 @@ func ReadsWorkerFiles(value string) bool {
 	})
 }
 
-// namesWorkerFiles reports whether a text contains the parent directory of [Dir] and [ClientFile].
+var percentEscape = regexp.MustCompile(`%[0-9A-Fa-f]{2}`)
+
+// maxURLNesting allows for a URL in a parameter of another URL, which is encoded again.
+const maxURLNesting = 4
+
+// namesWorkerFiles reports whether a text contains the parent directory of [Dir] and [ClientFile], also in a URL.
 func namesWorkerFiles(text string) bool {
+	for range maxURLNesting {
+		text = percentEscape.ReplaceAllStringFunc(text, func(escape string) string {
+			decoded, _ := url.PathUnescape(escape) // the pattern matches only valid escapes
+			return decoded
+		})
+	}
 	return strings.Contains(path.Clean(text), strings.TrimPrefix(path.Dir(Dir), "/"))
 }
 
