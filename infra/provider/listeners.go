@@ -45,6 +45,10 @@ type KafkaOAuth struct {
 	TokenURL *string `pulumi:"tokenUrl,optional"`
 	// The scope that clients request.
 	Scope *string `pulumi:"scope,optional"`
+	// The claim that must contain the audience. Defaults to aud.
+	AudienceClaim *string `pulumi:"audienceClaim,optional"`
+	// Whether clients send the audience as a parameter of their token requests.
+	RequestAudience *bool `pulumi:"requestAudience,optional"`
 }
 
 func (o *KafkaOAuth) spec() *kafka.OAuth {

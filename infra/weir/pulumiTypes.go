@@ -4031,8 +4031,10 @@ func (o ClusterMonitoringPtrOutput) Watchdog() pulumi.BoolPtrOutput {
 
 // OAuth describes the OAuth 2.0 or OpenID Connect provider whose tokens the brokers accept.
 type ClusterOAuth struct {
-	// A value that the `aud` claim of a token must contain.
+	// A value that the `aud` claim of a token, or its `audienceClaim`, must contain.
 	Audience string `pulumi:"audience"`
+	// The claim that must contain `audience`, such as `scope` for Amazon Cognito, whose access tokens have no `aud`. Defaults to `aud`.
+	AudienceClaim *string `pulumi:"audienceClaim"`
 	// The PEM text of the CA that signs the provider's HTTPS certificate. Defaults to the public CAs that Java trusts.
 	CaCertificate *string `pulumi:"caCertificate"`
 	// The exact value of the `iss` claim of the provider's tokens.
@@ -4041,6 +4043,8 @@ type ClusterOAuth struct {
 	JwksUrl string `pulumi:"jwksUrl"`
 	// The claim whose value is the username. Defaults to `sub`.
 	PrincipalClaim *string `pulumi:"principalClaim"`
+	// Makes the clients of `ops env --client` send `audience` as a parameter of their token requests, which Auth0 requires. Defaults to `false`.
+	RequestAudience *bool `pulumi:"requestAudience"`
 	// The scope that clients request, which `ops env --client` also writes.
 	Scope *string `pulumi:"scope"`
 	// The provider's token endpoint, which `ops env --client` writes into the client's settings.
@@ -4060,8 +4064,10 @@ type ClusterOAuthInput interface {
 
 // OAuth describes the OAuth 2.0 or OpenID Connect provider whose tokens the brokers accept.
 type ClusterOAuthArgs struct {
-	// A value that the `aud` claim of a token must contain.
+	// A value that the `aud` claim of a token, or its `audienceClaim`, must contain.
 	Audience pulumi.StringInput `pulumi:"audience"`
+	// The claim that must contain `audience`, such as `scope` for Amazon Cognito, whose access tokens have no `aud`. Defaults to `aud`.
+	AudienceClaim pulumi.StringPtrInput `pulumi:"audienceClaim"`
 	// The PEM text of the CA that signs the provider's HTTPS certificate. Defaults to the public CAs that Java trusts.
 	CaCertificate pulumi.StringPtrInput `pulumi:"caCertificate"`
 	// The exact value of the `iss` claim of the provider's tokens.
@@ -4070,6 +4076,8 @@ type ClusterOAuthArgs struct {
 	JwksUrl pulumi.StringInput `pulumi:"jwksUrl"`
 	// The claim whose value is the username. Defaults to `sub`.
 	PrincipalClaim pulumi.StringPtrInput `pulumi:"principalClaim"`
+	// Makes the clients of `ops env --client` send `audience` as a parameter of their token requests, which Auth0 requires. Defaults to `false`.
+	RequestAudience pulumi.BoolPtrInput `pulumi:"requestAudience"`
 	// The scope that clients request, which `ops env --client` also writes.
 	Scope pulumi.StringPtrInput `pulumi:"scope"`
 	// The provider's token endpoint, which `ops env --client` writes into the client's settings.
@@ -4154,9 +4162,14 @@ func (o ClusterOAuthOutput) ToClusterOAuthPtrOutputWithContext(ctx context.Conte
 	}).(ClusterOAuthPtrOutput)
 }
 
-// A value that the `aud` claim of a token must contain.
+// A value that the `aud` claim of a token, or its `audienceClaim`, must contain.
 func (o ClusterOAuthOutput) Audience() pulumi.StringOutput {
 	return o.ApplyT(func(v ClusterOAuth) string { return v.Audience }).(pulumi.StringOutput)
+}
+
+// The claim that must contain `audience`, such as `scope` for Amazon Cognito, whose access tokens have no `aud`. Defaults to `aud`.
+func (o ClusterOAuthOutput) AudienceClaim() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v ClusterOAuth) *string { return v.AudienceClaim }).(pulumi.StringPtrOutput)
 }
 
 // The PEM text of the CA that signs the provider's HTTPS certificate. Defaults to the public CAs that Java trusts.
@@ -4177,6 +4190,11 @@ func (o ClusterOAuthOutput) JwksUrl() pulumi.StringOutput {
 // The claim whose value is the username. Defaults to `sub`.
 func (o ClusterOAuthOutput) PrincipalClaim() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterOAuth) *string { return v.PrincipalClaim }).(pulumi.StringPtrOutput)
+}
+
+// Makes the clients of `ops env --client` send `audience` as a parameter of their token requests, which Auth0 requires. Defaults to `false`.
+func (o ClusterOAuthOutput) RequestAudience() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v ClusterOAuth) *bool { return v.RequestAudience }).(pulumi.BoolPtrOutput)
 }
 
 // The scope that clients request, which `ops env --client` also writes.
@@ -4213,13 +4231,23 @@ func (o ClusterOAuthPtrOutput) Elem() ClusterOAuthOutput {
 	}).(ClusterOAuthOutput)
 }
 
-// A value that the `aud` claim of a token must contain.
+// A value that the `aud` claim of a token, or its `audienceClaim`, must contain.
 func (o ClusterOAuthPtrOutput) Audience() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ClusterOAuth) *string {
 		if v == nil {
 			return nil
 		}
 		return &v.Audience
+	}).(pulumi.StringPtrOutput)
+}
+
+// The claim that must contain `audience`, such as `scope` for Amazon Cognito, whose access tokens have no `aud`. Defaults to `aud`.
+func (o ClusterOAuthPtrOutput) AudienceClaim() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *ClusterOAuth) *string {
+		if v == nil {
+			return nil
+		}
+		return v.AudienceClaim
 	}).(pulumi.StringPtrOutput)
 }
 
@@ -4261,6 +4289,16 @@ func (o ClusterOAuthPtrOutput) PrincipalClaim() pulumi.StringPtrOutput {
 		}
 		return v.PrincipalClaim
 	}).(pulumi.StringPtrOutput)
+}
+
+// Makes the clients of `ops env --client` send `audience` as a parameter of their token requests, which Auth0 requires. Defaults to `false`.
+func (o ClusterOAuthPtrOutput) RequestAudience() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v *ClusterOAuth) *bool {
+		if v == nil {
+			return nil
+		}
+		return v.RequestAudience
+	}).(pulumi.BoolPtrOutput)
 }
 
 // The scope that clients request, which `ops env --client` also writes.
@@ -8893,6 +8931,8 @@ func (o KafkaListenerArrayOutput) Index(i pulumi.IntInput) KafkaListenerOutput {
 type KafkaOAuth struct {
 	// A value that the aud claim must contain.
 	Audience string `pulumi:"audience"`
+	// The claim that must contain the audience. Defaults to aud.
+	AudienceClaim *string `pulumi:"audienceClaim"`
 	// The PEM text of the CA that signs the provider's HTTPS certificate. Defaults to the CAs that Java trusts.
 	CaCertificate *string `pulumi:"caCertificate"`
 	// The exact value of the iss claim.
@@ -8901,6 +8941,8 @@ type KafkaOAuth struct {
 	JwksUrl string `pulumi:"jwksUrl"`
 	// The claim whose value is the username. Defaults to sub.
 	PrincipalClaim *string `pulumi:"principalClaim"`
+	// Whether clients send the audience as a parameter of their token requests.
+	RequestAudience *bool `pulumi:"requestAudience"`
 	// The scope that clients request.
 	Scope *string `pulumi:"scope"`
 	// The provider's token endpoint, for clients.
@@ -8921,6 +8963,8 @@ type KafkaOAuthInput interface {
 type KafkaOAuthArgs struct {
 	// A value that the aud claim must contain.
 	Audience pulumi.StringInput `pulumi:"audience"`
+	// The claim that must contain the audience. Defaults to aud.
+	AudienceClaim pulumi.StringPtrInput `pulumi:"audienceClaim"`
 	// The PEM text of the CA that signs the provider's HTTPS certificate. Defaults to the CAs that Java trusts.
 	CaCertificate pulumi.StringPtrInput `pulumi:"caCertificate"`
 	// The exact value of the iss claim.
@@ -8929,6 +8973,8 @@ type KafkaOAuthArgs struct {
 	JwksUrl pulumi.StringInput `pulumi:"jwksUrl"`
 	// The claim whose value is the username. Defaults to sub.
 	PrincipalClaim pulumi.StringPtrInput `pulumi:"principalClaim"`
+	// Whether clients send the audience as a parameter of their token requests.
+	RequestAudience pulumi.BoolPtrInput `pulumi:"requestAudience"`
 	// The scope that clients request.
 	Scope pulumi.StringPtrInput `pulumi:"scope"`
 	// The provider's token endpoint, for clients.
@@ -9017,6 +9063,11 @@ func (o KafkaOAuthOutput) Audience() pulumi.StringOutput {
 	return o.ApplyT(func(v KafkaOAuth) string { return v.Audience }).(pulumi.StringOutput)
 }
 
+// The claim that must contain the audience. Defaults to aud.
+func (o KafkaOAuthOutput) AudienceClaim() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v KafkaOAuth) *string { return v.AudienceClaim }).(pulumi.StringPtrOutput)
+}
+
 // The PEM text of the CA that signs the provider's HTTPS certificate. Defaults to the CAs that Java trusts.
 func (o KafkaOAuthOutput) CaCertificate() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v KafkaOAuth) *string { return v.CaCertificate }).(pulumi.StringPtrOutput)
@@ -9035,6 +9086,11 @@ func (o KafkaOAuthOutput) JwksUrl() pulumi.StringOutput {
 // The claim whose value is the username. Defaults to sub.
 func (o KafkaOAuthOutput) PrincipalClaim() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v KafkaOAuth) *string { return v.PrincipalClaim }).(pulumi.StringPtrOutput)
+}
+
+// Whether clients send the audience as a parameter of their token requests.
+func (o KafkaOAuthOutput) RequestAudience() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v KafkaOAuth) *bool { return v.RequestAudience }).(pulumi.BoolPtrOutput)
 }
 
 // The scope that clients request.
@@ -9081,6 +9137,16 @@ func (o KafkaOAuthPtrOutput) Audience() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
+// The claim that must contain the audience. Defaults to aud.
+func (o KafkaOAuthPtrOutput) AudienceClaim() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *KafkaOAuth) *string {
+		if v == nil {
+			return nil
+		}
+		return v.AudienceClaim
+	}).(pulumi.StringPtrOutput)
+}
+
 // The PEM text of the CA that signs the provider's HTTPS certificate. Defaults to the CAs that Java trusts.
 func (o KafkaOAuthPtrOutput) CaCertificate() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *KafkaOAuth) *string {
@@ -9119,6 +9185,16 @@ func (o KafkaOAuthPtrOutput) PrincipalClaim() pulumi.StringPtrOutput {
 		}
 		return v.PrincipalClaim
 	}).(pulumi.StringPtrOutput)
+}
+
+// Whether clients send the audience as a parameter of their token requests.
+func (o KafkaOAuthPtrOutput) RequestAudience() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v *KafkaOAuth) *bool {
+		if v == nil {
+			return nil
+		}
+		return v.RequestAudience
+	}).(pulumi.BoolPtrOutput)
 }
 
 // The scope that clients request.

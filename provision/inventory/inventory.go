@@ -130,6 +130,8 @@ type Kafka struct {
 	Login     string     `json:"login,omitempty"`
 	// ExternalListeners lists the listeners from kafka.externalListeners.
 	ExternalListeners []ExternalListener `json:"externalListeners,omitempty"`
+	// OwnKeyStores names the listeners of a cluster with TLS for which kafka.config sets a separate key store.
+	OwnKeyStores []string `json:"ownKeyStores,omitempty"`
 	// OAuth describes the identity provider. It is omitted if the brokers accept no tokens.
 	OAuth *OAuth `json:"oauth,omitempty"`
 	Unit  string `json:"unit"`

@@ -30,6 +30,8 @@ type OAuth struct {
 	// Clients use TokenURL and Scope to request a token. They are omitted if they are not declared.
 	TokenURL string `json:"tokenUrl,omitempty"`
 	Scope    string `json:"scope,omitempty"`
+	// RequestAudience is true if clients must send Audience as a parameter of the request.
+	RequestAudience bool `json:"requestAudience,omitempty"`
 	// CACertificate holds the CAs of the provider's HTTPS server in PEM format, unless a public CA signs for it.
 	CACertificate string `json:"caCertificate,omitempty"`
 	// KeysFile is the file in which each broker saves the provider's signing keys.

@@ -162,3 +162,21 @@ func TestExternalListeners_Validation(t *testing.T) {
 		}
 	}
 }
+
+// Brokers already run with this setting, so supporting its renewal must change none of the files that they watch.
+func TestOwnKeyStore_IsReloadedInPlace(t *testing.T) {
+	const key, file = "listener.name.external.ssl.keystore.location", "/etc/ssl/public.pem"
+	s := exposed()
+	before := mustStates(t, s)["m3"]
+	s.Config = map[string]string{key: file}
+	state := mustStates(t, s)["m3"]
+	if !strings.Contains(kafkatest.File(t, state, "server.properties").Content, key+"="+file) || kafkatest.File(t, state, kafka.Unit).Content != kafkatest.File(t, before, kafka.Unit).Content {
+		t.Error("the broker's location setting or unit changed")
+	}
+	for _, v := range state.Services {
+		if v.Unit == kafka.Unit && (v.OwnCertificates == nil || !slices.Equal(v.Watches, before.Services[0].Watches)) {
+			t.Errorf("the broker has the certificates %v, and watches %v", v.OwnCertificates, v.Watches)
+		}
+	}
+	golden.Compare(t, "external/certificates.sh", kafkatest.File(t, state, "kafka/certificates.sh").Content)
+}

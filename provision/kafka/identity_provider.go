@@ -21,7 +21,7 @@ func (s Spec) SigningKeysFile() string {
 func (s Spec) providerCAFile() string { return s.Layout.ConfigDir + "/oauth-ca.pem" }
 
 func (s Spec) tokenValidator() tokens.Validator {
-	return tokens.Validator{Home: s.Release.Link(), SourceDir: s.Layout.ConfigDir, ClassDir: s.Layout.TempDir + "/oauth"}
+	return tokens.Validator{Home: s.Release.Link(), SourceDir: s.Layout.ConfigDir, ClassDir: s.Layout.TempDir + "/oauth", OtherAudienceClaim: s.oauth().OtherAudienceClaim() != ""}
 }
 
 // tokenSettings returns the settings that the token validator reads.
@@ -39,6 +39,9 @@ func (s Spec) tokenSettings() []setting {
 	}
 	if o.CACertificate != "" {
 		rows = append(rows, setting{key: tokens.CAFileSetting, value: s.providerCAFile()})
+	}
+	if claim := o.OtherAudienceClaim(); claim != "" {
+		rows = append(rows, setting{key: tokens.AudienceClaimSetting, value: claim})
 	}
 	return rows
 }

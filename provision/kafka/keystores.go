@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"maps"
+	"path"
 	"slices"
 
 	"weir/provision/kafka/internal/storecheck"
@@ -25,6 +26,7 @@ func (s Spec) addRenewalServices(states map[string]machine.State) {
 	for _, n := range s.Nodes() {
 		if !n.Temporary {
 			nodes[n.Machine] = append(nodes[n.Machine], s.storeNode(n))
+			s.trackServedCertificates(n, states[n.Machine].Services)
 		}
 	}
 	for name, state := range states {
@@ -36,11 +38,47 @@ func (s Spec) addRenewalServices(states map[string]machine.State) {
 	}
 }
 
+// OwnKeyStores returns the brokers' listeners for which the user has set a separate key store, on any broker.
+func (s Spec) OwnKeyStores() Endpoints {
+	return s.Endpoints().Of(OnBrokers).Encrypted().filter(func(e Endpoint) bool {
+		return slices.ContainsFunc(s.Nodes(), func(n Node) bool { return s.On(n).Config[keySetting(e.Listener)] != "" })
+	})
+}
+
+// trackServedCertificates marks a node with the user's own key stores for a restart if it cannot reload a renewed one.
+func (s Spec) trackServedCertificates(n Node, services []machine.Service) {
+	own := func(e Endpoint) bool { return e.Custom || s.On(n).Config[keySetting(e.Listener)] != "" }
+	at := slices.IndexFunc(services, func(v machine.Service) bool { return v.Unit == n.Unit() })
+	if at >= 0 && slices.ContainsFunc(s.Endpoints().On(n).Encrypted(), own) {
+		services[at].OwnCertificates = &machine.OwnCertificates{Config: s.configFiles()[n.Unit()], Address: n.Address}
+	}
+}
+
+// configFiles returns the properties file of each node's unit.
+func (s Spec) configFiles() map[string]string {
+	return map[string]string{Unit: s.ConfigFile(), ControllerUnit: s.ControllerFile()}
+}
+
+// inPlaceStores returns the user's key stores that a broker with TLS reads directly. Pointing it at copies would restart
+// the brokers that already run with them.
+func (s Spec) inPlaceStores(n storecopy.Node) (files []string) {
+	for _, l := range n.Listeners {
+		if file := n.Settings[keySetting(l)]; s.TLS != nil && l.Encrypted() && path.IsAbs(file) && !storecopy.IsCopy(file) && file != s.keyFile() {
+			files = append(files, file)
+		}
+	}
+	return files
+}
+
 // storeNode describes a node for the renewal service.
 func (s Spec) storeNode(n Node) storecopy.Node {
 	out := storecopy.Node{Unit: n.Unit(), ID: n.ID, Address: s.adminAddress(n), Listeners: s.Endpoints().On(n).Listeners()}
 	if n.IsBroker() {
 		out.Role, out.Login, out.Settings = BrokerRole.String(), s.loginFile(), linesOf(s.serverProperties(n))
+		out.InPlace = s.inPlaceStores(out)
+		if s.TLS != nil && s.Security == nil {
+			out.Login = "/dev/null" // the admin listener is in plaintext
+		}
 	} else {
 		out.Role, out.Login, out.Settings = ControllerRole.String(), s.controllerLogin(), linesOf(s.controllerProperties(n))
 	}

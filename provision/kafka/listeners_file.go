@@ -24,9 +24,12 @@ func (s Spec) listenersFiles() []machine.File {
 		return nil
 	}
 	record := listenersRecord{s.ExternalListeners, s.oauth()}
-	if record.OAuth != nil && record.OAuth.PrincipalClaim == tokens.DefaultClaim { // stating the default changes no file
+	if record.OAuth != nil { // stating a default changes no file
 		oauth := *record.OAuth
-		oauth.PrincipalClaim, record.OAuth = "", &oauth
+		if oauth.PrincipalClaim == tokens.DefaultClaim {
+			oauth.PrincipalClaim = ""
+		}
+		oauth.AudienceClaim, record.OAuth = oauth.OtherAudienceClaim(), &oauth
 	}
 	text, _ := json.MarshalIndent(record, "", "  ") // it has only strings and numbers
 	return []machine.File{s.Layout.ConfigFile(listenersFile, string(text)+"\n")}

@@ -16,7 +16,7 @@ func (s Spec) trackRaftCertificates(states map[string]machine.State) {
 	if s.Mode != KRaft || !s.ControllerListener().Encrypted() {
 		return
 	}
-	configs := map[string]string{Unit: s.ConfigFile(), ControllerUnit: s.ControllerFile()}
+	configs := s.configFiles()
 	for name, state := range states {
 		for i, v := range state.Services {
 			state.Services[i].RaftConfig = configs[v.Unit]

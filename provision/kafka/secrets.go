@@ -27,20 +27,16 @@ func (s Spec) secretsFile() string { return s.Layout.ConfigDir + "/" + SecretsFi
 // keystore paths point at copies that the service user can read.
 func (s Spec) externalize(all map[string]string) map[string]string {
 	custom := s.Endpoints().AreCustom()
-	if len(s.Secrets) == 0 && !custom {
-		return all
-	}
 	all = maps.Clone(all)
 	if all == nil {
 		all = map[string]string{}
 	}
-	if custom {
-		for key, value := range all {
-			if listener.NamesStore(key) && value != "" {
-				all[key] = storecopy.Dir + value
-				if kind := strings.TrimSuffix(key, "location") + "type"; all[kind] == "" && isPEM.MatchString(value) {
-					all[kind] = "PEM"
-				}
+	for key, value := range all {
+		// Kafka cannot read a store that is in two files.
+		if listener.NamesStore(key) && value != "" && (custom || s.TLS != nil && strings.Contains(value, ",/")) {
+			all[key] = storecopy.Dir + value
+			if kind := strings.TrimSuffix(key, "location") + "type"; all[kind] == "" && isPEM.MatchString(value) {
+				all[kind] = "PEM"
 			}
 		}
 	}

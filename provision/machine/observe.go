@@ -71,6 +71,7 @@ func ObserveScript(s State) string {
 	observeServices(&b, s)
 	observeDropIns(&b, s)
 	observeRaft(&b, s)
+	observeServed(&b, s)
 	observeServers(&b, s)
 	observeSysctls(&b, s)
 	observeSpace(&b, s)

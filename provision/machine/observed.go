@@ -145,6 +145,7 @@ func ObserveTogether(ctx context.Context, r remote.Runner, states ...State) ([]O
 	}
 	share(seen)
 	for i, s := range states {
+		probeServed(ctx, r, s, seen[i])
 		if err := observeObsolete(ctx, r, s, seen[i]); err != nil {
 			return nil, err
 		}

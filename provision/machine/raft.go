@@ -33,13 +33,13 @@ func readRaft(s State, a scriptOutput, o *Observed) error {
 	return nil
 }
 
-// raftRestartReason includes a key store that this plan replaces, so that renewal and restart happen in the same run.
-func (d *differ) raftRestartReason(v Service) string {
-	report := d.is.Services[v.Unit].Raft
+// certificateRestartReason includes a key store that this plan replaces, so that renewal and restart happen in the same run.
+func (d *differ) certificateRestartReason(v Service) string {
+	is := d.is.Services[v.Unit]
 	for _, f := range d.want.Files {
-		if f.Path == report.KeyStore && d.changed[f.Path] {
-			report = report.WithKeyStore(f.Content)
+		if f.Path == is.Raft.KeyStore && d.changed[f.Path] {
+			is.Raft = is.Raft.WithKeyStore(f.Content)
 		}
 	}
-	return report.RestartReason()
+	return is.restartReason()
 }

@@ -14,6 +14,7 @@ import (
 	"weir/provision/raftcert"
 	"weir/provision/remote"
 	"weir/provision/reply"
+	"weir/provision/servedcert"
 )
 
 // Service is a systemd unit that should be enabled and running. Its unit file is one of the state's Files.
@@ -51,6 +52,8 @@ type Service struct {
 	// RaftConfig is the properties file of a Kafka node whose controller listener uses TLS. The node is restarted before
 	// the certificate that its Raft client loaded expires.
 	RaftConfig string
+	// OwnCertificates is set for a Kafka node that is restarted if a listener cannot reload its renewed certificate.
+	OwnCertificates *OwnCertificates
 	// Auxiliary marks a helper that serves no clients. Gates ignore it, and it starts and restarts without them.
 	Auxiliary bool
 }
@@ -92,6 +95,8 @@ type ObservedService struct {
 	DropInRead bool
 	// Raft is set for a running service with RaftConfig.
 	Raft raftcert.Report
+	// renewed lists the listeners of a service with OwnCertificates whose key stores were replaced after it started.
+	renewed []servedcert.Listener
 }
 
 // Up reports whether the unit is active, activating or reloading.
@@ -412,8 +417,8 @@ func (d *differ) services() {
 			add(Restart, strings.Join(is.Outdated, ", ")+" changed after the service started")
 		case is.DropInRead:
 			add(Restart, "to unload removed drop-ins")
-		case d.raftRestartReason(v) != "":
-			add(Restart, d.raftRestartReason(v))
+		case d.certificateRestartReason(v) != "":
+			add(Restart, d.certificateRestartReason(v))
 			d.steps[len(d.steps)-1].Scheduled = true
 		}
 	}
@@ -548,7 +553,7 @@ func (s ObservedService) Words(want Service) string {
 	if s.RestartPending || len(s.Outdated) > 0 {
 		words = append(words, "restart pending")
 	}
-	if reason := s.Raft.RestartReason(); reason != "" {
+	if reason := s.restartReason(); reason != "" {
 		words = append(words, "restart due: "+reason)
 	}
 	if s.NeedReload {

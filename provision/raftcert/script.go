@@ -33,10 +33,15 @@ var functions string
 // listener. It must run as root, and works without the recorder.
 func Script(nodes []Node) string { return script(nodes, false) }
 
-func script(nodes []Node, save bool) string {
+// Prelude returns the variables and shell functions of [Script], for a subshell. With save, they record their results.
+func Prelude(save bool) string {
 	overdue := certificate.OverdueThreshold()
-	text := fmt.Sprintf("(\nset +eu\nrecords=/run/%s save=%s client_auth_file=%s overdue_divisor=%d overdue_max=%d\n%s\n",
+	return fmt.Sprintf("set +eu\nrecords=/run/%s save=%s client_auth_file=%s overdue_divisor=%d overdue_max=%d\n%s\n",
 		runtimeDir, map[bool]string{true: "yes"}[save], ClientAuthFile, overdue.Divisor, overdue.Max/time.Second, functions)
+}
+
+func script(nodes []Node, save bool) string {
+	text := "(\n" + Prelude(save)
 	for _, n := range nodes {
 		text += "report " + remote.QuoteAll(n.Unit, n.Config) + " 2>/dev/null\n"
 	}

@@ -516,7 +516,7 @@ type OAuth struct {
 	Issuer string `yaml:"issuer"`
 	// JWKSURL is the URL from which the brokers fetch the provider's signing keys. Required.
 	JWKSURL string `yaml:"jwksUrl"`
-	// Audience is a value that the `aud` claim of a token must contain. Required.
+	// Audience is a value that the `aud` claim of a token, or its `audienceClaim`, must contain. Required.
 	Audience string `yaml:"audience" number:"text"`
 	// PrincipalClaim is the claim whose value is the username. Defaults to `sub`.
 	PrincipalClaim string `yaml:"principalClaim"`
@@ -528,6 +528,12 @@ type OAuth struct {
 	TokenURL string `yaml:"tokenUrl"`
 	// Scope is the scope that clients request, which `ops env --client` also writes. Optional.
 	Scope string `yaml:"scope"`
+	// AudienceClaim is the claim that must contain `audience`, such as `scope` for Amazon Cognito, whose access tokens
+	// have no `aud`. Defaults to `aud`.
+	AudienceClaim string `yaml:"audienceClaim" json:",omitempty"`
+	// RequestAudience makes the clients of `ops env --client` send `audience` as a parameter of their token requests,
+	// which Auth0 requires. Defaults to `false`.
+	RequestAudience bool `yaml:"requestAudience" json:",omitempty"`
 }
 
 // Release identifies a Kafka distribution by its location and checksum.

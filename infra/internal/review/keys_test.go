@@ -35,7 +35,7 @@ var classes = map[string][]string{
 		"ZooKeeper: clientPort peerPort electionPort user configDir",
 		"Kafka: version port listeners externalListeners secrets tls security bind user configDir release plugins",
 		"Listener: name protocol port", "ExternalListener: name port advertised machines bootstrap authentication protocol bind",
-		"TLS: port brokersPort authority sign", "Security: port oauth", "OAuth: issuer jwksUrl audience principalClaim caCertificate tokenUrl scope",
+		"TLS: port brokersPort authority sign", "Security: port oauth", "OAuth: issuer jwksUrl audience principalClaim caCertificate tokenUrl scope audienceClaim requestAudience",
 		"Release: archive sha256", "Plugin: name maven archive sha256 exclude isolated",
 		"Connect: port plugins", "Connector: secrets read write", "MirrorSource: tls caCertificate user password mechanism certificate",
 		"Backup: accessKeyId port", "Monitoring: alertmanager", "TopicRules: namePattern minReplicationFactor maxPartitions maxRetention exempt",

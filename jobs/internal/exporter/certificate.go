@@ -11,24 +11,24 @@ import (
 	"weir/provision/wire"
 )
 
-// certificates returns the expiry time of each broker's TLS certificate, by machine. No application data is
+// certificates returns, by machine, the certificate of each broker that expires first. No application data is
 // sent, so it is safe to accept any certificate.
 func (w *watcher) certificates() map[string]*x509.Certificate {
 	all := map[string]*x509.Certificate{}
-	if w.settings.TLSPort == 0 {
-		return all
-	}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for _, b := range w.brokers {
-		wg.Go(func() {
-			host, _, _ := net.SplitHostPort(b.Is)
-			if c := serverCertificate(net.JoinHostPort(host, strconv.Itoa(w.settings.TLSPort))); c != nil {
+		host, _, _ := net.SplitHostPort(b.Is)
+		for _, port := range w.settings.TLSPorts {
+			wg.Go(func() {
+				c := serverCertificate(net.JoinHostPort(host, strconv.Itoa(port)))
 				mu.Lock()
 				defer mu.Unlock()
-				all[b.Machine] = c
-			}
-		})
+				if first := all[b.Machine]; c != nil && (first == nil || c.NotAfter.Before(first.NotAfter)) {
+					all[b.Machine] = c
+				}
+			})
+		}
 	}
 	wg.Wait()
 	return all

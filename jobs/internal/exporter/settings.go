@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strconv"
 	"strings"
 	"time"
 
@@ -17,9 +18,8 @@ type Settings struct {
 	Brokers []Server
 	// Members lists the metadata quorum: ZooKeeper servers by address, or controllers by node ID.
 	Members []Server
-	// TLSPort is the brokers' TLS port, on which their certificates are checked. It is 0 if they have no TLS
-	// listener.
-	TLSPort int
+	// TLSPorts lists the brokers' ports on which their certificates are checked.
+	TLSPorts []int
 	// CertificateUsers lists the users whose client certificates are reported.
 	CertificateUsers []string
 	Interval         time.Duration
@@ -42,7 +42,13 @@ func (s *Settings) flags(f *program.Flags) (check func() error) {
 	f.StringVar(&brokers, "brokers", "", "brokers to monitor, as `machine=host:port,...`")
 	f.StringVar(&members, "members", "", "metadata quorum members, as `machine=host:port,...` for ZooKeeper servers or machine=ID,... for controllers")
 	f.StringVar(&version, "kafka-version", "", "Kafka `version` of the brokers, such as 0.8.2.1; only required before 0.10")
-	f.IntVar(&s.TLSPort, "tls-port", 0, "broker TLS `port` on which to check certificates; 0 disables the check")
+	f.Func("tls-port", "broker TLS `port` on which to check certificates; can be repeated, and 0 is ignored", func(text string) error {
+		port, err := strconv.Atoi(text)
+		if port != 0 {
+			s.TLSPorts = append(s.TLSPorts, port)
+		}
+		return err
+	})
 	f.Func("certificate-users", "report the expiry of the client certificates of these `users`, separated by commas", func(list string) error {
 		s.CertificateUsers = strings.Split(list, ",")
 		return nil

@@ -79,6 +79,10 @@ func (a commands) writeClient(ctx context.Context, f clientFlags) error {
 	if groups := allowedNames(user.ACLs, access.Group, access.Read, nil); len(groups) > 0 {
 		c.Group = groups[0]
 	}
+	roots, rootNotes, err := a.listenerRoots(ctx, cluster.Kafka, f.listener, user.Method())
+	if err != nil {
+		return err
+	}
 	var notes []string
 	switch user.Method() {
 	case access.MTLS:
@@ -94,6 +98,7 @@ func (a commands) writeClient(ctx context.Context, f clientFlags) error {
 	if err != nil {
 		return err
 	}
+	c.Authority, notes = roots+c.Authority, append(notes, rootNotes...)
 	files, err := c.Write()
 	if err != nil {
 		return err

@@ -36,6 +36,9 @@ type OAuthClient struct {
 	// Subject and Lifetime describe its tokens.
 	Subject  string
 	Lifetime time.Duration
+	// Audience is the parameter that its requests must have. Claims changes its tokens, as for [IdentityProvider.Token].
+	Audience string
+	Claims   map[string]any
 }
 
 // NewIdentityProvider returns a provider that has not been started. It is stopped when the test ends.
@@ -88,8 +91,12 @@ func (p *IdentityProvider) clientCredentialsGrant(t *testing.T) func(http.Handle
 				next.ServeHTTP(w, r)
 			case id != p.Client.ID || secret != p.Client.Secret || r.FormValue("scope") != p.Client.Scope:
 				http.Error(w, `{"error":"invalid_client"}`, http.StatusUnauthorized)
+			case r.PostFormValue("audience") != p.Client.Audience:
+				http.Error(w, `{"error":"access_denied"}`, http.StatusForbidden)
 			default:
-				token := p.Token(t, p.Client.Subject, map[string]any{"exp": time.Now().Add(p.Client.Lifetime).Unix()})
+				claims := map[string]any{"exp": time.Now().Add(p.Client.Lifetime).Unix()}
+				maps.Copy(claims, p.Client.Claims)
+				token := p.Token(t, p.Client.Subject, claims)
 				w.Header().Set("Content-Type", "application/json")
 				_ = json.NewEncoder(w).Encode(map[string]any{"access_token": token, "token_type": "Bearer"}) // the client reports a broken response
 			}

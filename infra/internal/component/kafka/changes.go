@@ -21,6 +21,7 @@ func (Component) Changes() config.Changes {
 		"ExternalListener.advertised": {How: config.Rolls, Note: "keep both the old and the new addresses working until the restart has finished"},
 		"ExternalListener.machines":   {How: config.Rolls, Note: "only the brokers whose address changes restart"},
 		"OAuth.tokenUrl":              {How: config.Live},
+		"OAuth.requestAudience":       {How: config.Live},
 		"OAuth.scope":                 {How: config.Live},
 		"Listener.name":               {How: config.Refused, Note: "add a listener with the new name, then remove the old one once clients have moved"},
 		"Listener.port":               {How: config.Refused, Note: "add a listener with a different name and the new port, then remove the old one once clients have moved"},

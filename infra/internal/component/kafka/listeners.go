@@ -60,6 +60,9 @@ func describeListeners(inv *inventory.Kafka, s kafka.Spec) {
 	if s.TLS == nil {
 		return
 	}
+	for _, e := range s.OwnKeyStores() {
+		inv.OwnKeyStores = append(inv.OwnKeyStores, e.Name)
+	}
 	inv.TLS = &inventory.TLS{Port: s.TLS.Port, BrokersPort: s.TLS.BrokersPort}
 	if s.Security == nil {
 		return

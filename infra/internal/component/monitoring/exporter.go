@@ -92,6 +92,11 @@ func (comp Component) exporterFlags(c config.Config, e exporter) []string {
 	} else if encrypted := spec.WithDefaults().Endpoints().Of(kafka.OnBrokers).Encrypted(); len(encrypted) > 0 {
 		flags = append(flags, fmt.Sprintf("--tls-port=%d", encrypted[0].Port))
 	}
+	for _, e := range spec.OwnKeyStores() {
+		if flag := fmt.Sprintf("--tls-port=%d", e.Port); !slices.Contains(flags, flag) {
+			flags = append(flags, flag)
+		}
+	}
 	if users := certificateUsers(c); len(users) > 0 {
 		flags = append(flags, "--"+certificateUsersFlag+"="+strings.Join(users, ","))
 	}

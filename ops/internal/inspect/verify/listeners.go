@@ -29,8 +29,9 @@ const (
 )
 
 // checkListeners passes if brokers advertise the declared addresses, and each can be reached from
-// this host and from every broker's machine. No certificate is overdue for renewal, including
-// the certificates that the Raft clients loaded at startup. Each address of an external listener that
+// this host and from every broker's machine. No certificate that a listener serves, or that a Raft client
+// loaded at startup, is overdue for renewal, and no listener has failed to reload a renewed one.
+// Each address of an external listener that
 // this host can reach leads to the right broker, with a valid certificate; the others are listed in a
 // warning. With OAuth, every broker has the identity provider's signing keys.
 func checkListeners(ctx context.Context, c *checker, r *recorder) {

@@ -11,6 +11,7 @@ import (
 	"weir/provision/certificate"
 	"weir/provision/inventory"
 	"weir/provision/raftcert"
+	"weir/provision/servedcert"
 )
 
 func TestCertificates_ThresholdScales(t *testing.T) {
@@ -25,7 +26,7 @@ func TestCertificates_ThresholdScales(t *testing.T) {
 	} {
 		t.Run(fmt.Sprint(c.left, " left of ", c.period), func(t *testing.T) {
 			cert := &x509.Certificate{NotBefore: now.Add(c.left - c.period), NotAfter: now.Add(c.left)}
-			if got := overdue(cert); got != c.overdue {
+			if got := (servedcert.Listener{Served: cert, Now: now}).Overdue(); got != c.overdue {
 				t.Errorf("listener: overdue is %t, want %t", got, c.overdue)
 			}
 			var r recorder

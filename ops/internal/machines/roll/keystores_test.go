@@ -1,7 +1,9 @@
 package roll
 
 import (
+	"crypto/x509"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -9,6 +11,7 @@ import (
 	"weir/provision/certificate"
 	"weir/provision/kafka"
 	"weir/provision/raftcert"
+	"weir/provision/servedcert"
 )
 
 func TestSkipCurrent_KeepsNodesThatMustLoadStores(t *testing.T) {
@@ -18,7 +21,7 @@ func TestSkipCurrent_KeepsNodesThatMustLoadStores(t *testing.T) {
 		status.NewRaftCertificate("unknown", kafka.Unit, raftcert.Report{TrustUnknown: true}),
 		status.NewRaftCertificate("current", kafka.Unit, raftcert.Report{}),
 		status.NewRaftCertificate("controller", kafka.ControllerUnit, raftcert.Report{TrustChanged: true}),
-	})
+	}, nil)
 	if !slices.Equal(left, []string{"changed", "unknown"}) || !slices.Equal(p.Spared, []string{"current", "controller", "stopped"}) {
 		t.Errorf("got %v to restart and %v to skip", left, p.Spared)
 	}
@@ -34,9 +37,25 @@ func TestUnresolved_NamesUnreadableAndOverdueCertificates(t *testing.T) {
 		want   int
 	}{"unreadable": {raftcert.Report{KeyStore: "/k"}, 1}, "overdue": {expiring(time.Hour), 1}, "current": {expiring(9000 * time.Hour), 0}} {
 		p, nodes := Part{Unit: kafka.Unit}, []status.RaftCertificate{status.NewRaftCertificate("m1", kafka.Unit, c.report)}
-		p.skipCurrent([]string{"m1"}, nodes)
+		p.skipCurrent([]string{"m1"}, nodes, nil)
 		if got := p.unresolved(nodes); len(got) != c.want {
 			t.Errorf("%s: got %q, want %d warnings", name, got, c.want)
 		}
+	}
+}
+
+func TestSkipCurrent_RestartsOnlyForRenewedListeners(t *testing.T) {
+	now := time.Now()
+	old := &x509.Certificate{Raw: []byte("old"), NotBefore: now.AddDate(0, 0, -88), NotAfter: now.AddDate(0, 0, 2)}
+	next := &x509.Certificate{Raw: []byte("next"), NotBefore: now, NotAfter: now.AddDate(0, 0, 90)}
+	p, listeners := Part{Unit: kafka.Unit}, []status.TLSListener{}
+	p.began.Wanted = []string{"renewed", "expiring", "current"}
+	for i, pair := range [][]*x509.Certificate{{old, next}, {old, old}, {next, next}} {
+		store := servedcert.Store{Own: true, Replaced: true, Certificates: pair[1:]}
+		listeners = append(listeners, status.TLSListener{Machine: p.began.Wanted[i], Listener: servedcert.Listener{Unit: kafka.Unit, Now: now, Served: pair[0], Store: store}})
+	}
+	left, warnings := p.skipCurrent(p.began.Wanted, nil, listeners), p.unresolvedListeners(listeners)
+	if !slices.Equal(left, []string{"renewed"}) || len(warnings) != 1 || !strings.HasPrefix(warnings[0], "expiring: ") {
+		t.Errorf("got %v to restart, and the warnings %q", left, warnings)
 	}
 }

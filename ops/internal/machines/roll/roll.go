@@ -276,8 +276,9 @@ func (p *Plan) inspect(ctx context.Context, s *connection.Session, part *Part, a
 			pending, err = part.skipUnneeded(pending, begun)
 		} else {
 			nodes, errs := status.RaftCertificates(ctx, s)
-			pending, err = part.skipCurrent(pending, nodes), errors.Join(errs...)
-			p.Warnings = append(p.Warnings, part.unresolved(nodes)...)
+			listeners, more := status.TLSListeners(ctx, s, false)
+			pending, err = part.skipCurrent(pending, nodes, listeners), errors.Join(append(errs, more...)...)
+			p.Warnings = slices.Concat(p.Warnings, part.unresolved(nodes), part.unresolvedListeners(listeners))
 		}
 		if err != nil {
 			return fmt.Errorf("nothing was restarted: %w", err)

@@ -5,6 +5,7 @@ import (
 	"embed"
 	"fmt"
 	"maps"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -41,6 +42,15 @@ type Client struct {
 
 // Brokers returns the bootstrap addresses as a comma-separated list.
 func (c Client) Brokers() string { return strings.Join(c.Bootstrap, ",") }
+
+// ScopeSetting returns the scope for librdkafka and Java. Neither has a setting for the audience, but both append the
+// scope to the request's form without encoding it. An empty scope counts as omitted (RFC 6749, 3.2).
+func (c Client) ScopeSetting() string {
+	if !c.OAuth.RequestAudience {
+		return c.OAuth.Scope
+	}
+	return url.QueryEscape(c.OAuth.Scope) + "&audience=" + url.QueryEscape(c.OAuth.Audience)
+}
 
 //go:embed files
 var files embed.FS

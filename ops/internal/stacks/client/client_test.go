@@ -149,3 +149,10 @@ func TestExamples_RunAgainstSecuredBroker_WithJVM(t *testing.T) {
 		}
 	}
 }
+
+func TestScopeSetting_CarriesEncodedAudience(t *testing.T) {
+	c := Client{OAuth: &inventory.OAuth{Scope: "read write", Audience: "https://k/?a&b", RequestAudience: true}}
+	if got, want := c.ScopeSetting(), "read+write&audience=https%3A%2F%2Fk%2F%3Fa%26b"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

@@ -5,6 +5,9 @@ import _ "embed"
 //go:embed saved.sh
 var savedFunctions string
 
+//go:embed watch.sh
+var watchFunction string
+
 // renewalScript copies key stores that are new and valid, and has the running servers read them: Kafka reloads a store
 // when its location is set again. The dynamic setting is then deleted, because it would override server.properties.
 const renewalScript = `#!/bin/sh

@@ -13,14 +13,15 @@ import (
 	"weir/provision/layout"
 	"weir/provision/machine"
 	"weir/provision/remote"
+	"weir/provision/servedcert"
 )
 
 // Unit is the systemd unit of the service.
-const Unit = "weir-kafka-certificates.service"
+const Unit = servedcert.RenewalUnit
 
 // Dir holds the copies, under their original paths. The originals are often readable only by root, as with certbot.
 // The directory is in memory, so that keys are not written to another disk.
-const Dir = "/run/weir-kafka"
+const Dir = servedcert.CopyDir
 
 // SavedDir keeps the copies across a reboot. It exists only while a renewed file is rejected, and only root can read it.
 const SavedDir = "/var/lib/weir/saved-stores"
@@ -38,15 +39,17 @@ type Node struct {
 	Address, Login string
 	Settings       map[string]string
 	Listeners      []listener.Listener
+	// InPlace lists the user's key stores that a broker reads directly. They are reloaded, but not copied.
+	InPlace []string
 }
 
-// notification returns the script's line that makes the node reload its copies, or "" if it has no copies.
+// notification returns the script's line that makes the node reload the user's stores, or "" if it uses no such store.
 func (n Node) notification() string {
 	var settings []string
 	for _, l := range n.Listeners {
 		client := listener.ClientSettings(n.Settings, l)
 		for _, store := range []string{"ssl.keystore.location", "ssl.truststore.location"} {
-			if file := client[store]; l.Encrypted() && IsCopy(file) {
+			if file := client[store]; l.Encrypted() && (IsCopy(file) || slices.Contains(n.InPlace, file)) {
 				settings = append(settings, l.Prefix()+store+"="+file)
 			}
 		}
@@ -61,6 +64,14 @@ func (n Node) notification() string {
 	return "tell " + remote.QuoteAll(append([]string{n.Role, n.Unit, fmt.Sprint(n.ID), n.Login, flag, n.Address}, settings...)...) + "\n"
 }
 
+// watch returns the script's lines that detect a renewal of the stores in InPlace. source is the checker's source file.
+func (n Node) watch(source string) string {
+	if len(n.InPlace) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("no_compiler=%d\n%swatch_stores %s %s\n", storecheck.NoCompiler, watchFunction, remote.QuoteAll(Dir, n.Unit, source), remote.QuoteAll(n.InPlace...))
+}
+
 // Service describes the service on one machine.
 type Service struct {
 	Layout  layout.Layout
@@ -72,8 +83,9 @@ type Service struct {
 	SettingFiles []string
 }
 
-// AddTo adds the service to a machine's state, if any of its nodes uses a copy.
+// AddTo adds the service to a machine's state, if any of its nodes uses one of the user's stores.
 func (s Service) AddTo(state *machine.State) {
+	source := s.Layout.ConfigDir + "/" + storecheck.SourceFile
 	copies := map[string]bool{}
 	var notifications string
 	for _, n := range s.Nodes {
@@ -82,12 +94,12 @@ func (s Service) AddTo(state *machine.State) {
 				copies[value] = true
 			}
 		}
-		notifications += n.notification()
+		notifications += n.watch(source) + n.notification()
 	}
-	if len(copies) == 0 {
+	if len(copies) == 0 && notifications == "" {
 		return
 	}
-	checker := machine.File{Path: s.Layout.ConfigDir + "/" + storecheck.SourceFile, Owner: "root", Group: "root", Mode: 0o644, Content: storecheck.Source(), NoDiff: true}
+	checker := machine.File{Path: source, Owner: "root", Group: "root", Mode: 0o644, Content: storecheck.Source(), NoDiff: true}
 	// A new password or store type changes the content of the copies, so they are refreshed before a node restarts with it.
 	inputs := append([]string{checker.Path}, s.SettingFiles...)
 	watches := slices.Clone(inputs)
@@ -99,9 +111,11 @@ func (s Service) AddTo(state *machine.State) {
 		inputs = append(append(inputs, file), sources...)
 		state.Requires.Files = append(state.Requires.Files, sources...)
 	}
-	script := fmt.Sprintf(renewalScript, s.Layout.User, Dir, s.ConfigCommand, s.Checker.Function(), storecheck.NoCompiler, SavedDir, savedFunctions) +
-		"restore " + remote.QuoteAll(files...) + "\nvalidate " + remote.QuoteAll(inputs...) + "\n" + takes +
-		"save " + remote.QuoteAll(files...) + "\n" + notifications + "exit $status\n"
+	script := fmt.Sprintf(renewalScript, s.Layout.User, Dir, s.ConfigCommand, s.Checker.Function(), storecheck.NoCompiler, SavedDir, savedFunctions)
+	if len(files) > 0 {
+		script += "restore " + remote.QuoteAll(files...) + "\nvalidate " + remote.QuoteAll(inputs...) + "\n" + takes + "save " + remote.QuoteAll(files...) + "\n"
+	}
+	script += notifications + "exit $status\n"
 	program := machine.File{Path: s.Layout.ConfigDir + "/certificates.sh", Owner: "root", Group: "root", Mode: 0o755, Content: script}
 	unit := machine.File{Path: machine.UnitDir + "/" + Unit, Owner: "root", Group: "root", Mode: 0o644, Content: fmt.Sprintf(unitFile, program.Path)}
 	state.Files = append(state.Files, checker, program, unit)

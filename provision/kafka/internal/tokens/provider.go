@@ -24,6 +24,18 @@ type Provider struct {
 	// TokenURL and Scope are for clients; the brokers do not use them.
 	TokenURL string `json:"tokenUrl,omitempty"`
 	Scope    string `json:"scope,omitempty"`
+	// AudienceClaim is the claim that must contain Audience. The default is aud.
+	AudienceClaim string `json:"audienceClaim,omitempty"`
+	// RequestAudience makes clients send Audience as a parameter of their token requests.
+	RequestAudience bool `json:"requestAudience,omitempty"`
+}
+
+// OtherAudienceClaim returns the claim that replaces aud, or "".
+func (o *Provider) OtherAudienceClaim() string {
+	if o.AudienceClaim == "aud" {
+		return ""
+	}
+	return o.AudienceClaim
 }
 
 // DefaultClaim is the default of [Provider.PrincipalClaim].
@@ -50,7 +62,8 @@ func (o *Provider) Validate(p *problem.List) {
 	}{
 		{"issuer", o.Issuer, "the iss claim of your tokens", false},
 		{"jwksUrl", o.JWKSURL, "the jwks_uri in the provider's /.well-known/openid-configuration", true},
-		{"audience", o.Audience, "the aud claim of your tokens", false},
+		{"audience", o.Audience, "the aud claim of your tokens, or see audienceClaim if they omit it (docs/listeners.md#auth0-and-amazon-cognito)", false},
+		{"audienceClaim", o.AudienceClaim, "", false},
 		{"principalClaim", o.PrincipalClaim, "", false},
 		{"tokenUrl", o.TokenURL, "", true},
 	} {

@@ -12,6 +12,7 @@ package tokens
 import (
 	_ "embed"
 	"fmt"
+	"strings"
 
 	"weir/provision/machine"
 	"weir/provision/remote"
@@ -23,13 +24,28 @@ const Class = "weir.TokenValidator"
 
 // The validator's own settings. It also reads the issuer, audience, claim and URL from Kafka's usual settings.
 const (
-	SettingPrefix   = "weir.oauth."
-	KeysFileSetting = SettingPrefix + "keys.file"
-	CAFileSetting   = SettingPrefix + "ca.file"
+	SettingPrefix        = "weir.oauth."
+	KeysFileSetting      = SettingPrefix + "keys.file"
+	CAFileSetting        = SettingPrefix + "ca.file"
+	AudienceClaimSetting = SettingPrefix + "audience.claim"
 )
 
 //go:embed TokenValidator.java
 var source string
+
+// claimCheck replaces audCheck in the source only if it is needed, because a new source restarts the brokers.
+const (
+	audCheck   = ".setExpectedAudience(true, audiences.toArray(new String[0]))"
+	claimCheck = `.setSkipDefaultAudienceValidation()
+        .registerValidator((org.jose4j.jwt.consumer.Validator) context -> {
+          String name = (String) configs.get("` + AudienceClaimSetting + `");
+          Object claim = context.getJwtClaims().getClaimValue(name);
+          if (claim instanceof String) { // only scopes are separated by spaces (RFC 8693, 4.2)
+            claim = Set.of("scope", "scp").contains(name) ? List.of(((String) claim).split(" ")) : List.of(claim);
+          }
+          return claim instanceof List && ((List<?>) claim).contains(audiences.get(0)) ? null : "the claim " + name + " does not contain " + audiences.get(0);
+        })`
+)
 
 //go:embed compile.sh
 var compileScript string
@@ -40,6 +56,8 @@ type Validator struct {
 	Home string
 	// SourceDir holds the source and the script that compiles it. The broker's user must be able to create ClassDir.
 	SourceDir, ClassDir string
+	// OtherAudienceClaim selects the variant that reads [AudienceClaimSetting].
+	OtherAudienceClaim bool
 }
 
 func (v Validator) source() string { return v.SourceDir + "/TokenValidator.java" }
@@ -48,8 +66,12 @@ func (v Validator) script() string { return v.SourceDir + "/compile-token-valida
 
 // Files returns the source and the script.
 func (v Validator) Files() []machine.File {
+	text := source
+	if v.OtherAudienceClaim {
+		text = strings.Replace(source, audCheck, claimCheck, 1)
+	}
 	return []machine.File{
-		{Path: v.source(), Owner: "root", Group: "root", Mode: 0o644, Content: source, NoDiff: true},
+		{Path: v.source(), Owner: "root", Group: "root", Mode: 0o644, Content: text, NoDiff: true},
 		{Path: v.script(), Owner: "root", Group: "root", Mode: 0o644, Content: compileScript, NoDiff: true},
 	}
 }

@@ -13,13 +13,14 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/internal/tokens"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/machine"
 	"weir/testenv/child"
 )
 
 // validator compiles the validator for a Kafka version, and returns the class path.
-func validator(t *testing.T, version string) string {
+func validator(t *testing.T, version string, otherClaim bool) string {
 	t.Helper()
-	v := tokens.Validator{Home: kafkatest.Software(t, version), SourceDir: t.TempDir(), ClassDir: t.TempDir()}
+	v := tokens.Validator{Home: kafkatest.Software(t, version), SourceDir: t.TempDir(), ClassDir: t.TempDir(), OtherAudienceClaim: otherClaim}
 	files := v.Files()
 	for _, f := range files {
 		if err := os.WriteFile(f.Path, []byte(f.Content), f.Mode); err != nil {
@@ -43,7 +44,7 @@ func start(t *testing.T, classPath string, o kafka.OAuth, dir string) (authentic
 	}
 	c := exec.CommandContext(t.Context(), "java", "-Xmx96m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", classPath, "testdata/Authenticate.java",
 		"sasl.oauthbearer.expected.issuer="+o.Issuer, "sasl.oauthbearer.expected.audience="+o.Audience, "sasl.oauthbearer.jwks.endpoint.url="+o.JWKSURL,
-		tokens.KeysFileSetting+"="+dir+"/keys.json", tokens.CAFileSetting+"="+ca)
+		tokens.KeysFileSetting+"="+dir+"/keys.json", tokens.CAFileSetting+"="+ca, tokens.AudienceClaimSetting+"="+o.AudienceClaim)
 	var stderr strings.Builder
 	c.Stderr = &stderr
 	in, _ := c.StdinPipe()   // fails only after Start
@@ -79,7 +80,7 @@ func TestValidator_WithJVM(t *testing.T) {
 	for _, version := range []string{kafka.DefaultVersion, kafka.Newest} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
-			classPath, dir := validator(t, version), t.TempDir()
+			classPath, dir := validator(t, version, false), t.TempDir()
 			idp := kafkatest.NewIdentityProvider(t, "127.0.0.1", child.Port(t))
 			authenticate := start(t, classPath, idp.OAuth, dir)
 			accepts := func() bool { return authenticate(idp.Token(t, "shop", nil)) == "oauth:shop" }
@@ -126,6 +127,38 @@ func wantRejected(t *testing.T, idp *kafkatest.IdentityProvider, authenticate fu
 	for name, token := range all {
 		if got := authenticate(token); got != "rejected" {
 			t.Errorf("%s: authenticated as %q", name, got)
+		}
+	}
+}
+
+func TestValidator_AudienceClaim_WithJVM(t *testing.T) {
+	classPath := validator(t, kafka.Newest, true)
+	idp := kafkatest.NewIdentityProvider(t, "127.0.0.1", child.Port(t))
+	idp.Start(t)
+	for _, claim := range []string{"scope", "client_id"} {
+		idp.OAuth.AudienceClaim = claim
+		authenticate := start(t, classPath, idp.OAuth, t.TempDir())
+		accepts := func(claims map[string]any) bool { return authenticate(idp.Token(t, "shop", claims)) == "oauth:shop" }
+		eventually(t, "a token without aud", func() bool { return accepts(map[string]any{"aud": nil, claim: "kafka"}) })
+		for _, c := range []struct {
+			value any
+			want  bool
+		}{{"mail kafka", claim == "scope"}, {[]string{"mail", "kafka"}, true}, {[]string{"mail"}, false}, {"kafka/admin", false}, {"", false}, {7, false}, {nil, false}} {
+			if got := accepts(map[string]any{claim: c.value}); got != c.want {
+				t.Errorf("%s=%v: accepted is %t", claim, c.value, got)
+			}
+		}
+		if accepts(map[string]any{claim: "kafka", "iss": "https://other.example"}) {
+			t.Errorf("%s: another issuer was accepted", claim)
+		}
+	}
+}
+
+func TestFiles_ReleasedSourceIsUnchanged(t *testing.T) {
+	const released = "b3bb908b2184ae8a361ce79604c275124e4dc8b46b1eb4edd49734c713212718"
+	for _, other := range []bool{false, true} {
+		if got := machine.Digest(tokens.Validator{OtherAudienceClaim: other}.Files()[0].Content); (got != released) != other {
+			t.Errorf("other claim %t: got digest %s; only the variant may differ, because a new source restarts the brokers", other, got)
 		}
 	}
 }
