@@ -20,10 +20,14 @@ type Options struct {
 	Shared bool
 	// IgnoreTime is for a copy that assigns its own timestamps.
 	IgnoreTime bool
-	// Sample, if it is not 0, ends the comparison once that many different records have matched.
-	Sample int
-	// Budget, if it is not 0, limits the bytes that are read from each log. See [ErrUndecided].
-	Budget int64
+	// RetainedSince, if it is not 0, is the timestamp from which the retention of a compacted source has deleted
+	// nothing. The copy may have only older keys in addition.
+	RetainedSince int64
+	// NeedsTombstones requires that the copy of a compacted source still has the source's tombstones.
+	NeedsTombstones bool
+	// Marks come from an earlier comparison of the same logs, with the same Shared and IgnoreTime. The records between
+	// them are not read again, so neither log may have been compacted since.
+	Marks []Mark
 }
 
 // Result is the outcome of a comparison.
@@ -33,6 +37,12 @@ type Result struct {
 	// Missing is the first record of the source that the copy does not have. If there is none, Extra is the first
 	// record of the copy that the source does not have at that position.
 	Missing, Extra *Record
+	// Marks cover the part of the logs that is equal, even after an error. Compacted logs have no marks.
+	Marks []Mark
+	// Resumed is true if the records between [Options.Marks] were skipped.
+	Resumed bool
+	// Copiers holds the producers of the copy's matching records, if the logs are compacted.
+	Copiers map[int64]bool
 }
 
 // Compare checks that the copy has the source's records in the same order. If the source's range does not start at
@@ -46,11 +56,19 @@ func Compare(ctx context.Context, source, copied Range, o Options) (Result, erro
 	}
 	switch {
 	case err != nil:
-		return Result{}, err
+		return Result{Marks: o.Marks}, err
 	case o.Compacted:
 		return o.compareKeys(ctx, source, copied)
 	}
-	return o.compareInOrder(ctx, source, copied)
+	r, err := o.resume(ctx, source, copied)
+	if err != nil {
+		return Result{Marks: o.Marks}, err
+	}
+	if r.Resumed {
+		last := r.Marks[len(r.Marks)-1]
+		source.Start, copied.Start = last.Source+1, last.Copied+1
+	}
+	return o.compareInOrder(ctx, source, copied, r)
 }
 
 func (o Options) equal(a, b *Record) bool {
@@ -63,7 +81,7 @@ func (o Options) seek(ctx context.Context, r Range, wanted *Record) *cursor {
 	if !o.IgnoreTime {
 		r, err = r.since(ctx, wanted.Time)
 	}
-	c := newCursor(ctx, r, o.Budget)
+	c := newCursor(ctx, r)
 	c.err = err
 	return c
 }
@@ -85,11 +103,11 @@ func (o Options) skipTrimmed(ctx context.Context, source, copied Range) (Range, 
 	return source, c.err
 }
 
-// compareInOrder checks that the source is a subsequence of the copy.
-func (o Options) compareInOrder(ctx context.Context, source, copied Range) (r Result, _ error) {
-	s, c := newCursor(ctx, source, o.Budget), newCursor(ctx, copied, o.Budget)
+// compareInOrder checks that the source is a subsequence of the copy, and adds the outcome to r.
+func (o Options) compareInOrder(ctx context.Context, source, copied Range, r Result) (Result, error) {
+	s, c := newCursor(ctx, source), newCursor(ctx, copied)
 	// The copy's older records can include some that equal the source's first one, so it has to be passed too.
-	first, leading := s.peek(), source.Start > 0
+	first, leading := s.peek(), source.Start > 0 && !r.Resumed
 	if first == nil && leading {
 		return r, s.err
 	} else if leading {
@@ -101,14 +119,14 @@ func (o Options) compareInOrder(ctx context.Context, source, copied Range) (r Re
 		}
 		c.advance()
 	}
-	for matched := 0; s.peek() != nil; s.advance() {
+	for ; s.peek() != nil; s.advance() {
 		wanted := s.peek()
 		for c.peek() != nil && !o.equal(c.peek(), wanted) {
 			skip()
 		}
 		switch {
 		case c.peek() != nil:
-		case c.err != nil && (!errors.Is(c.err, ErrUndecided) || c.last.Time <= wanted.Time):
+		case c.err != nil:
 			return r, c.err
 		case wanted.Offset >= o.Required:
 			return r, nil
@@ -116,13 +134,11 @@ func (o Options) compareInOrder(ctx context.Context, source, copied Range) (r Re
 			r.Missing, r.Extra = new(*wanted), nil
 			return r, nil
 		}
-		if r.Records == 0 || !o.equal(wanted, &s.last) {
-			matched++
-		}
 		r.Records, r.Bytes, leading = r.Records+1, r.Bytes+int64(wanted.Size), leading && o.equal(wanted, first)
-		if c.advance(); matched == o.Sample {
-			return r, nil
+		if !leading && r.Extra == nil {
+			r.mark(Mark{wanted.Offset, c.peek().Offset, wanted.Time})
 		}
+		c.advance()
 	}
 	for s.err == nil && !o.Shared && r.Extra == nil && c.peek() != nil {
 		leading = leading && o.equal(c.peek(), first)

@@ -2,7 +2,6 @@ package logcompare
 
 import (
 	"context"
-	"errors"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -85,9 +84,6 @@ func TestCompare_InOrder(t *testing.T) {
 		"a size limit and a hole":      {"abcde", ".bce", 0, Options{TrimmedBySize: true}, 3, -1},
 		"a size limit, an older copy":  {"..cde", ".bce", 2, Options{TrimmedBySize: true}, 3, -1},
 		"records after the start":      {"abcd", "ab", 0, Options{Required: 2}, -1, -1},
-		"a sample before a hole":       {"abcd", "abd", 0, Options{Sample: 2}, -1, -1},
-		"a sample of equal records":    {"aaab", "aab", 0, Options{Sample: 2}, 2, -1},
-		"a budget, past the timestamp": {"abcdefgh", "bcdefgh", 0, Options{Budget: 1}, 0, -1},
 	} {
 		if c.options.Required == 0 {
 			c.options.Required = math.MaxInt64
@@ -96,12 +92,6 @@ func TestCompare_InOrder(t *testing.T) {
 		if err != nil || offsetOf(r.Missing) != c.missing || offsetOf(r.Extra) != c.extra {
 			t.Errorf("%s: got missing %d, extra %d, %v; want %d and %d", name, offsetOf(r.Missing), offsetOf(r.Extra), err, c.missing, c.extra)
 		}
-	}
-}
-
-func TestCompare_UndecidedBeforeTheTimestamp(t *testing.T) {
-	if _, err := Compare(t.Context(), logOf("z").from(0), logOf("abcdefz").from(0), Options{Budget: 1, Required: 1}); !errors.Is(err, ErrUndecided) {
-		t.Errorf("got %v", err)
 	}
 }
 
@@ -165,7 +155,7 @@ func TestCompare_CompactedProperty(t *testing.T) {
 }
 
 // A reader that starts in the copy skips nothing exactly if it starts at or before its position in the source.
-func TestCompare_SampleProperty(t *testing.T) {
+func TestCompare_ReaderProperty(t *testing.T) {
 	for seed := range uint64(3000) {
 		random := rand.New(rand.NewPCG(seed, 2))
 		l := randomHistory(random)
@@ -173,9 +163,50 @@ func TestCompare_SampleProperty(t *testing.T) {
 			continue
 		}
 		there, here := random.Int64N(int64(len(l))), random.Int64N(int64(len(l))+1)
-		r, err := Compare(t.Context(), l.from(there), l.from(here), Options{Sample: 10, Shared: true, Required: math.MaxInt64})
+		r, err := Compare(t.Context(), l.from(there), l.from(here), Options{Shared: true, Required: math.MaxInt64})
 		if err != nil || (r.Missing != nil) != (here > there) {
 			t.Fatalf("seed %d: at %d in the source and %d in the copy, got %+v, %v", seed, there, here, r, err)
 		}
+	}
+}
+
+// After either log has been trimmed, truncated or extended, a resumed comparison agrees with a complete one.
+func TestCompare_ResumedProperty(t *testing.T) {
+	resumed, differing := 0, 0
+	for seed := range uint64(3000) {
+		random := rand.New(rand.NewPCG(seed, 3))
+		history := logOf("abcdefghijklmnopqrstuvwxyz")
+		for i := range history {
+			history[i].Offset *= markInterval / 3
+		}
+		o, compared := Options{Required: math.MaxInt64}, history[:random.IntN(len(history))]
+		earlier, _ := Compare(t.Context(), compared.from(0), compared.from(0), o)
+		change := func() Range {
+			l := slices.Clone(history)
+			if random.IntN(4) == 0 { // the records after a truncation take the offsets of the lost ones
+				lost := random.IntN(len(l))
+				l = slices.Delete(l, lost, lost+1)
+				for i := range l {
+					l[i].Offset = history[i].Offset
+				}
+			}
+			return l.from(l[random.IntN(2)*random.IntN(len(l))].Offset)
+		}
+		source, copied := change(), change()
+		want, _ := Compare(t.Context(), source, copied, o)
+		o.Marks = earlier.Marks
+		got, err := Compare(t.Context(), source, copied, o)
+		if err != nil || offsetOf(got.Missing) != offsetOf(want.Missing) || want.Extra != nil && offsetOf(got.Extra) != want.Extra.Offset || got.Extra != nil && len(source.Log.(memoryLog)) == len(history) {
+			t.Fatalf("seed %d: got %+v, %v; want %+v", seed, got, err, want)
+		}
+		if got.Records < want.Records {
+			resumed++
+		}
+		if got.Missing != nil {
+			differing++
+		}
+	}
+	if resumed < 300 || differing < 300 {
+		t.Errorf("only %d cases skipped records, and %d differ", resumed, differing)
 	}
 }

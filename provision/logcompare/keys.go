@@ -7,7 +7,7 @@ import (
 	"math"
 )
 
-// maxKeys limits the unmatched keys in memory, which take about 150 bytes each. If the logs are compacted so
+// maxKeys limits the unmatched keys in memory, which take about 170 bytes each. If the logs are compacted so
 // differently that there are more, the comparison takes several passes over parts of the key space.
 const maxKeys = 100_000
 
@@ -22,9 +22,9 @@ type keyPass struct {
 	keys      map[uint64]versions
 	// confirming keeps the given keys, and ignores all others.
 	confirming bool
-	// unmatched counts the keys that have a record in the source. firstMatch is the copy's offset of the first match.
-	unmatched  int
+	// firstMatch is the copy's offset of the first match.
 	firstMatch int64
+	copiers    map[int64]bool
 }
 
 func (o Options) compareKeys(ctx context.Context, source, copied Range) (Result, error) {
@@ -32,20 +32,14 @@ func (o Options) compareKeys(ctx context.Context, source, copied Range) (Result,
 }
 
 func (o Options) compareKeysWithin(ctx context.Context, source, copied Range, limit int) (r Result, err error) {
-	likely := copied // the part of the copy that has the source's records, unless timestamps are out of order
-	if source.Start > 0 {
-		first, err := source.First(ctx)
-		if err == nil && first != nil && !o.IgnoreTime {
-			likely, err = copied.since(ctx, first.Time)
-		}
-		if err != nil || first == nil {
-			return r, err
-		}
+	likely, err := o.withoutExpired(ctx, source, copied)
+	if err != nil {
+		return r, err
 	}
+	r.Copiers = map[int64]bool{}
 	for low := uint64(0); ; {
-		p := &keyPass{Options: o, low: low, high: math.MaxUint64, limit: limit, keys: map[uint64]versions{}, firstMatch: math.MaxInt64}
-		sampled := false
-		if r.Records, r.Bytes, sampled, err = p.run(ctx, source, likely); err != nil || sampled {
+		p := &keyPass{Options: o, low: low, high: math.MaxUint64, limit: limit, keys: map[uint64]versions{}, firstMatch: math.MaxInt64, copiers: r.Copiers}
+		if r.Records, r.Bytes, err = p.run(ctx, source, likely); err != nil {
 			return r, err
 		}
 		if err := p.confirm(ctx, source, copied); err != nil {
@@ -58,13 +52,29 @@ func (o Options) compareKeysWithin(ctx context.Context, source, copied Range, li
 	}
 }
 
+// withoutExpired returns the part of the copy that has the source's records, unless timestamps are out of order.
+func (o Options) withoutExpired(ctx context.Context, source, copied Range) (Range, error) {
+	if source.Start == 0 || o.IgnoreTime {
+		return copied, nil
+	}
+	first, err := source.First(ctx)
+	switch {
+	case err != nil:
+	case first != nil:
+		return copied.since(ctx, min(first.Time, cmp.Or(o.RetainedSince, first.Time)))
+	case o.RetainedSince != 0:
+		return copied.since(ctx, o.RetainedSince)
+	}
+	return Range{copied.Log, copied.End, copied.End}, err
+}
+
 // run reads both logs in the order of their timestamps, so that most keys match soon and are forgotten.
-func (p *keyPass) run(ctx context.Context, source, copied Range) (records, bytes int64, sampled bool, _ error) {
-	s, c := newCursor(ctx, source, p.Budget), newCursor(ctx, copied, p.Budget)
+func (p *keyPass) run(ctx context.Context, source, copied Range) (records, bytes int64, _ error) {
+	s, c := newCursor(ctx, source), newCursor(ctx, copied)
 	for {
 		a, b := s.peek(), c.peek()
 		if err := cmp.Or(s.err, c.err); err != nil || a == nil && b == nil {
-			return records, bytes, false, err
+			return records, bytes, err
 		}
 		both := a != nil && b != nil && p.equal(a, b)
 		fromSource := a != nil && (b == nil || both || a.Time < b.Time || a.Time == b.Time && p.keys[b.Key].source.Content != b.Content)
@@ -76,9 +86,6 @@ func (p *keyPass) run(ctx context.Context, source, copied Range) (records, bytes
 		if both || !fromSource {
 			p.add(nil, b)
 			c.advance()
-		}
-		if p.Sample > 0 && !p.confirming && p.firstMatch < math.MaxInt64 && p.unmatched == 0 && p.high-p.low == math.MaxUint64 {
-			return records, bytes, true, nil
 		}
 	}
 }
@@ -96,13 +103,12 @@ func (p *keyPass) add(source, copied *Record) {
 	if copied != nil {
 		v.copied = *copied
 	} else {
-		if v.source.Offset < 0 {
-			p.unmatched++
-		}
 		v.source = *source
 	}
 	if p.matches(v) && !p.confirming {
-		p.unmatched, p.firstMatch = p.unmatched-1, min(p.firstMatch, v.copied.Offset)
+		if p.firstMatch = min(p.firstMatch, v.copied.Offset); v.copied.Producer != 0 {
+			p.copiers[v.copied.Producer] = true
+		}
 		delete(p.keys, key)
 		return
 	}
@@ -131,7 +137,7 @@ func (p *keyPass) confirm(ctx context.Context, source, copied Range) (err error)
 		source.End, err = source.Log.End(ctx)
 	}
 	if p.confirming = true; err == nil {
-		_, _, _, err = p.run(ctx, source, copied)
+		_, _, err = p.run(ctx, source, copied)
 	}
 	return err
 }
@@ -141,11 +147,12 @@ func (p *keyPass) evaluate(v versions, mayHaveOlder bool) (missing, extra bool) 
 	hasValue := v.copied.Offset >= 0 && !v.copied.Tombstone
 	switch {
 	case v.source.Offset < 0:
-		return false, hasValue && !p.Shared && (!mayHaveOlder || v.copied.Offset > p.firstMatch)
+		expired := mayHaveOlder && v.copied.Offset < p.firstMatch && (p.RetainedSince == 0 || v.copied.Time < p.RetainedSince)
+		return false, hasValue && !p.Shared && !expired
 	case p.matches(v), v.source.Offset >= p.Required, v.source.Time < p.Since, p.Shared && v.copied.Offset >= 0 && v.copied.Time > v.source.Time:
 		return false, false
 	}
-	return hasValue || !v.source.Tombstone, false
+	return hasValue || !v.source.Tombstone || p.NeedsTombstones, false
 }
 
 // report keeps the earliest differences of all passes.

@@ -4,10 +4,7 @@
 // This package is not part of weir's public API.
 package logcompare
 
-import (
-	"context"
-	"errors"
-)
+import "context"
 
 // Record identifies a committed record by hashes of its parts.
 type Record struct {
@@ -16,6 +13,8 @@ type Record struct {
 	Time int64
 	// Key is a hash of the key. Content is a hash of the key, the value and the headers.
 	Key, Content uint64
+	// Producer identifies the transactional producer that wrote the record. It is 0 for any other record.
+	Producer int64
 	// Size is the uncompressed size in bytes.
 	Size      int32
 	Tombstone bool
@@ -53,28 +52,18 @@ func (r Range) since(ctx context.Context, time int64) (Range, error) {
 
 // First returns the first committed record in the range, or nil if there is none.
 func (r Range) First(ctx context.Context) (*Record, error) {
-	c := newCursor(ctx, r, 0)
+	c := newCursor(ctx, r)
 	return c.peek(), c.err
 }
-
-// ErrUndecided means that a comparison read [Options.Budget] bytes without reaching a result.
-var ErrUndecided = errors.New("the comparison reached its limit")
-
-// recordOverhead makes empty records count towards a budget.
-const recordOverhead = 32
 
 // cursor iterates over a range. Once it has read two chunks, it fetches the next one in the background.
 type cursor struct {
 	ctx     context.Context
 	rest    Range
-	budget  int64
 	records []Record
 	ahead   chan chunk
 	chunks  int
-	// last is the record that was consumed last, and bytes is the size of all consumed records.
-	last  Record
-	bytes int64
-	err   error
+	err     error
 }
 
 type chunk struct {
@@ -83,18 +72,14 @@ type chunk struct {
 	err     error
 }
 
-func newCursor(ctx context.Context, r Range, budget int64) *cursor {
-	return &cursor{ctx: ctx, rest: r, budget: budget}
+func newCursor(ctx context.Context, r Range) *cursor {
+	return &cursor{ctx: ctx, rest: r}
 }
 
 // peek returns the next record, or nil at the end of the range or after an error.
 func (c *cursor) peek() *Record {
 	for len(c.records) == 0 {
 		if c.err != nil || c.rest.Start >= c.rest.End {
-			return nil
-		}
-		if c.budget > 0 && c.bytes >= c.budget {
-			c.err = ErrUndecided
 			return nil
 		}
 		if c.ahead == nil {
@@ -119,7 +104,4 @@ func (c *cursor) fetch() {
 }
 
 // advance consumes the record that peek returned.
-func (c *cursor) advance() {
-	c.last, c.records = c.records[0], c.records[1:]
-	c.bytes += int64(c.last.Size) + recordOverhead
-}
+func (c *cursor) advance() { c.records = c.records[1:] }

@@ -63,7 +63,7 @@ func (m *mirrorLab) ordinaryData(t *testing.T) {
 	m.source.send(t, rows)
 	m.source.commit(t, "g-audit", "m-ledger", 0, 500)
 	m.source.commit(t, "g-devices", "m-device-heartbeats", 0, 10)
-	m.base = "topics: [{name: m-declared, partitions: 1, config: {retention.ms: \"86400000\"}}]\n" + m.base
+	m.base = "topics: [{name: m-declared, partitions: 1, config: {retention.ms: \"17280000000\"}}]\n" + m.base
 
 	wantAll(t, m.next.up(t, 1, m.with(m.all(), m.mirrorOf("twin", "topics: [m-ledger]"))), "the mirrors old and twin would both write to topic m-ledger")
 	m.next.declare(t, m.with(m.all()))
@@ -71,11 +71,10 @@ func (m *mirrorLab) ordinaryData(t *testing.T) {
 	m.next.up(t, 0, m.with(m.all()))
 	m.awaitSafe(t)
 	m.next.run(t, 0, "topic", "alter", "m-segments", "--config", "retention.ms=-1", "--yes")
-	check(t, m.source.admin.IncrementalAlterConfig(sarama.TopicResource, "m-bookings",
-		map[string]sarama.IncrementalAlterConfigsEntry{"retention.ms": {Operation: sarama.IncrementalAlterConfigsOperationSet, Value: new("8640000000")}}, false))
+	m.source.alter(t, "m-bookings", "retention.ms", "8640000000")
 	m.next.run(t, 0, "connector", "restart", "mirror.old.topics")
 	m.awaitSafe(t)
-	for topic, want := range map[string]string{"m-ledger": "7776000000", "m-segments": "-1", "m-declared": "86400000", "m-bookings": "8640000000"} {
+	for topic, want := range map[string]string{"m-ledger": "7776000000", "m-segments": "-1", "m-declared": "17280000000", "m-bookings": "8640000000"} {
 		if got := m.target.setting(t, topic, "retention.ms"); got != want {
 			t.Errorf("%s has retention.ms=%s, want %s", topic, got, want)
 		}
@@ -85,7 +84,7 @@ func (m *mirrorLab) ordinaryData(t *testing.T) {
 	}
 	m.source.send(t, numbers("m-declared", 1, 10))
 	m.next.run(t, 0, "mirror", "recopy", "old", "m-declared", "--yes")
-	if got := m.target.setting(t, "m-declared", "retention.ms"); got != "86400000" {
+	if got := m.target.setting(t, "m-declared", "retention.ms"); got != "17280000000" {
 		t.Errorf("the declared topic has retention.ms=%s after it was copied again", got)
 	}
 	m.awaitSafe(t)
@@ -135,12 +134,11 @@ func (m *mirrorLab) twoWriters(t *testing.T) {
 
 func (m *mirrorLab) deletedCopy(t *testing.T) {
 	m.source.create(t, "m-visits", 1)
+	m.awaitSafe(t)
+	m.target.transact(t, numbers("m-visits", 1, 10000), false) // the copy's offsets are now higher than the source's
 	m.source.send(t, numbers("m-visits", 1, 10000))
 	m.source.commit(t, "g-stats", "m-visits", 0, 9000)
 	m.awaitSafe(t)
-	m.next.run(t, 0, "connector", "reset", "mirror.old.topics", "--yes") // the copy's offsets are now higher than the source's
-	m.awaitSafe(t)
-	wantAll(t, m.next.run(t, 10, "mirror", "verify", "--topic", "m-visits").stdout, "is a duplicate")
 	m.target.delete(t, "m-visits")
 	m.source.send(t, numbers("m-visits", 10001, 10001))
 	m.awaitBlockers(t, "the copy of m-visits was deleted")

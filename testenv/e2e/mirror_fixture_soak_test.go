@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -87,6 +88,13 @@ func (e kafkaEnd) setting(t *testing.T, topic, key string) string {
 	return must(describeSetting(e.admin, sarama.TopicResource, topic, key))(t)
 }
 
+func (e kafkaEnd) alter(t *testing.T, topic, key, value string) {
+	t.Helper()
+	change := map[string]sarama.IncrementalAlterConfigsEntry{key: {Operation: sarama.IncrementalAlterConfigsOperationSet, Value: &value}}
+	check(t, e.admin.IncrementalAlterConfig(sarama.TopicResource, topic, change, false))
+	eventuallyWithin(t, time.Minute, key+" of "+topic, func() bool { return e.setting(t, topic, key) == value })
+}
+
 // describeSetting returns one setting of a topic or broker, or "" if it has no such setting.
 func describeSetting(admin sarama.ClusterAdmin, kind sarama.ConfigResourceType, name, key string) (string, error) {
 	found, err := admin.DescribeConfigs([]*sarama.ConfigResource{{Type: kind, Name: name, ConfigNames: []string{key}}}, sarama.DescribeConfigsOptions{})
@@ -107,6 +115,32 @@ func numbers(topic string, first, last int) (all []*sarama.ProducerMessage) {
 		all = append(all, &sarama.ProducerMessage{Topic: topic, Value: sarama.StringEncoder(strconv.Itoa(n))})
 	}
 	return all
+}
+
+// keyed gives each record its value as its key.
+func keyed(records []*sarama.ProducerMessage) []*sarama.ProducerMessage {
+	for _, r := range records {
+		r.Key = r.Value
+	}
+	return records
+}
+
+// join starts a member of a group that commits nothing.
+func (e kafkaEnd) join(t *testing.T, group, topic string) (leave func()) {
+	t.Helper()
+	member := exec.CommandContext(t.Context(), "kcat", "-b", e.brokers[0], "-q", "-X", "enable.auto.offset.store=false", "-G", group, topic)
+	check(t, member.Start())
+	await := func(state ...string) {
+		eventuallyWithin(t, time.Minute, group+" to be "+state[0], func() bool {
+			found, err := e.admin.DescribeConsumerGroups([]string{group})
+			return err == nil && slices.Contains(state, found[0].State)
+		})
+	}
+	await("Stable")
+	return func() {
+		check(t, errors.Join(member.Process.Signal(os.Interrupt), member.Wait()))
+		await("Empty", "Dead")
+	}
 }
 
 // send writes records, with changes to the producer's settings.
@@ -182,9 +216,9 @@ type mirrorLab struct {
 
 func newMirrorLab(t *testing.T) *mirrorLab {
 	m := &mirrorLab{old: newSSHStack(t, "old", 4), next: newSSHStack(t, "next", 5)}
-	m.old.up(t, 0, strings.Replace(oldSections, "config: {", "config: {log.retention.hours: 2160, message.max.bytes: 5000000, ", 1))
+	m.old.up(t, 0, strings.Replace(oldSections, "config: {", "config: {log.cleaner.backoff.ms: 1000, log.retention.hours: 2160, message.max.bytes: 5000000, ", 1))
 	m.base = strings.Replace(fmt.Sprintf(securedBroker, m.next.machines[0].Name), "config: {", "config: {log.retention.check.interval.ms: 5000, ", 1) +
-		"users:\n  shop: {acls: [{allow: [All], topics: [\"*\"], groups: [\"*\"]}]}\n  auditor: {authentication: mtls, read: [\"*\"]}\nconnect:\n  jvmOptions: \"" + quickJVM + "\"\n"
+		"users:\n  shop: {acls: [{allow: [All], topics: [\"*\"], groups: [\"*\"]}, {allow: [All], transactionalIds: [shop]}]}\n  auditor: {authentication: mtls, read: [\"*\"]}\nconnect:\n  jvmOptions: \"" + quickJVM + "\"\n"
 	m.next.declare(t, m.base)
 	m.next.setSecret(t, "password.shop", mirrorPassword)
 	m.next.up(t, 0, m.base)
@@ -204,14 +238,14 @@ func (m *mirrorLab) with(mirrors ...string) string {
 	return m.base + "  mirrors:\n" + strings.Join(mirrors, "")
 }
 
-func (m *mirrorLab) copied(t *testing.T, topic string, from int64) []string {
+func (m *mirrorLab) copied(t *testing.T, topic string, from int64, flags ...string) []string {
 	t.Helper()
-	return kcatValues(t, topic, from, "-F", filepath.Join(m.next.dir, "client-auditor", "librdkafka.conf"))
+	return kcatValues(t, topic, from, append(flags, "-F", filepath.Join(m.next.dir, "client-auditor", "librdkafka.conf"))...)
 }
 
-func (m *mirrorLab) original(t *testing.T, topic string, from int64) []string {
+func (m *mirrorLab) original(t *testing.T, topic string, from int64, flags ...string) []string {
 	t.Helper()
-	return kcatValues(t, topic, from, "-b", m.source.brokers[0])
+	return kcatValues(t, topic, from, append(flags, "-b", m.source.brokers[0])...)
 }
 
 func (m *mirrorLab) awaitSafe(t *testing.T) {
@@ -237,4 +271,22 @@ func (m *mirrorLab) wantEqual(t *testing.T, topic string, count int) {
 	if there, here := m.original(t, topic, start), m.copied(t, topic, 0); len(there) != count || !slices.Equal(there, here) {
 		t.Errorf("topic %s has %d records in the source and %d here, want %d equal ones", topic, len(there), len(here), count)
 	}
+}
+
+// createTable creates a topic in the source whose tombstones expire within seconds.
+func (m *mirrorLab) createTable(t *testing.T, topic, policy string) {
+	t.Helper()
+	m.source.create(t, topic, 1, "cleanup.policy="+policy, "delete.retention.ms=500", "segment.ms=500", "min.cleanable.dirty.ratio=0")
+}
+
+// expireTombstone deletes a key while the mirror is paused, and calls produce until the source has dropped the tombstone.
+func (m *mirrorLab) expireTombstone(t *testing.T, topic, key string, produce func()) {
+	t.Helper()
+	pace(t.Context(), 2*time.Second) // the broker holds the task's last fetch for 500 ms
+	m.source.send(t, []*sarama.ProducerMessage{{Topic: topic, Key: sarama.StringEncoder(key)}})
+	eventuallyWithin(t, 2*time.Minute, "the expiry of the tombstone", func() bool {
+		produce() // the cleaner skips the active segment
+		start, _ := m.source.bounds(t, topic)
+		return pace(t.Context(), time.Second) && !slices.Contains(m.original(t, topic, start, "-f", "%k\n"), key)
+	})
 }

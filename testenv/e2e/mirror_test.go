@@ -142,12 +142,12 @@ func (c shopClient) consume(t *testing.T, into *tally, initial int64) (stop func
 }
 
 // awaitMirror polls ops mirror status until the condition holds.
-func (s sshStack) awaitMirror(t *testing.T, what string, holds func(mirror.Status) bool) (status mirror.Status) {
+func (s sshStack) awaitMirror(t *testing.T, what string, holds func(mirror.Status) bool, flags ...string) (status mirror.Status) {
 	t.Helper()
 	defer func() { t.Logf("%s: %+v", what, status) }()
 	eventuallyWithin(t, 3*time.Minute, what, func() bool {
 		var all []mirror.Status
-		r, err := s.ops(t.Context(), "mirror", "status", "--stack", s.name, "-o", "json")
+		r, err := s.ops(t.Context(), append([]string{"mirror", "status", "--stack", s.name, "-o", "json"}, flags...)...)
 		if err != nil || json.Unmarshal([]byte(r.stdout), &all) != nil || len(all) != 1 {
 			status.Error = r.all()
 			return !pace(t.Context(), time.Second)
@@ -209,6 +209,7 @@ func (m *clusterPair) migrate(t *testing.T) {
 	m.next.run(t, 0, "verify", "--only", "connect")
 	m.sent = stopProducer()
 	m.next.awaitMirror(t, "a safe cutover", func(s mirror.Status) bool { return s.Safe })
+	wantAll(t, m.next.run(t, 1, "connector", "reset", "mirror.old.topics", "--yes").all(), "mirror recopy")
 	t.Log(m.next.run(t, 0, "mirror", "status", "--require-safe").stdout)
 	wantAll(t, m.next.run(t, 0, "mirror", "verify").stdout, strconv.Itoa(m.sent), "the copies equal their source")
 	if after := m.old.run(t, 0, "topic", "list", "--internal", "-o", "json").stdout; strings.Count(after, `"name"`) != strings.Count(topics, `"name"`) {

@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/components/connect"
+	"weir/provision/connect/connector"
 	"weir/provision/connect/deploy"
 	"weir/provision/connect/rest"
 	"weir/provision/hint"
@@ -92,9 +94,12 @@ failed tasks automatically, with increasing delays.`
 func (a commands) resetCommand() *cobra.Command {
 	var k *app.Consent
 	const long = `Stop a connector, delete its committed offsets and return it to its previous state. A source connector
-or mirror then copies its input again, which duplicates records; ops mirror recopy avoids that. A sink
-reads its topics from the beginning.`
+then copies its input again, which duplicates records. A sink reads its topics from the beginning.
+The connectors of a mirror are refused; use ops mirror recopy instead.`
 	command := a.changeCommand("reset", "Delete a connector's offsets, so that it starts from the beginning", long, func(ctx context.Context, w workers, c rest.Connector) error {
+		if err := checkResettable(c.Name); err != nil {
+			return err
+		}
 		offsets, err := w.client.Offsets(ctx, c.Name)
 		if err != nil {
 			return err
@@ -109,6 +114,16 @@ reads its topics from the beginning.`
 	})
 	k = app.ConsentFlags(command)
 	return command
+}
+
+// checkResettable refuses a mirror's connectors, whose offsets must be deleted together with the copies.
+func checkResettable(name string) error {
+	if !connector.IsMirror(name) {
+		return nil
+	}
+	mirror := strings.Split(name, ".")[1]
+	return hint.Wrap(fmt.Errorf("connector %s belongs to mirror %s, and resetting a mirror would duplicate the records in its copies", name, mirror),
+		"see docs/mirrors.md#repair-a-copy, and then run `ops mirror recopy %s TOPIC`", mirror)
 }
 
 // reset deletes the offsets, which requires a stopped connector. It restores the previous state even if that fails.

@@ -7,7 +7,6 @@ import (
 	"io"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -21,32 +20,35 @@ import (
 	"weir/provision/parallel"
 )
 
-// mirrorTimeout limits ops mirror status, which makes a few requests for each partition and each group.
-const mirrorTimeout = 10 * time.Minute
-
 func (a commands) mirrorStatusCommand() *cobra.Command {
-	var requireSafe bool
+	var requireSafe, noCompare bool
 	c := &cobra.Command{
 		Use:   "status [MIRROR]",
 		Short: "Show the lag of mirrored topics and groups, and whether it is safe to cut over",
 		Long: `Show how many records of each topic have not been copied yet, and the lag of each consumer group in
 both clusters. The source is queried from a worker's machine, with the mirror's credentials.
 
-It is safe to cut over once the source's topics have received nothing for three seconds, each has
-a copy without a gap that starts and ends with the same records, and the groups have no members in
-the source and would skip no record in this cluster. ops mirror verify compares all records.
+A mirror has caught up once the source's topics have received nothing for three seconds, each has a
+copy without a gap that keeps records at least as long, and the groups have no members in the source.
+The command then compares all records, as ops mirror verify does. It is safe to cut over if they are
+equal, and no group would skip a record in this cluster.
 
-The exit code is 1 if a lag is unknown. With --require-safe, it is 10 unless it is safe to cut over.`,
+The exit code is 1 if a cluster cannot be read. With --require-safe, it is 10 unless it is safe to cut over.`,
+		Example: `  ops mirror status --no-compare
+  ops mirror status old --require-safe --resume-file compared.json`,
 		Args: cobra.MaximumNArgs(1),
 	}
-	format := app.OutputFlag(c)
+	format, resumeFile := app.OutputFlag(c), resumeFlag(c)
 	c.Flags().BoolVar(&requireSafe, "require-safe", false, "exit with code 10 unless it is safe to cut over")
+	c.Flags().BoolVar(&noCompare, "no-compare", false, "do not compare the records, and report at most that the mirror has caught up")
+	c.MarkFlagsMutuallyExclusive("no-compare", "require-safe")
+	c.MarkFlagsMutuallyExclusive("no-compare", "resume-file")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		return a.withWorkers(c.Context(), mirrorTimeout, func(ctx context.Context, w workers) error {
+		return a.withWorkers(c.Context(), verifyTimeout, func(ctx context.Context, w workers) error {
 			a.Console.Progress("querying both clusters, which takes at least three seconds")
-			all, err := mirrorStatuses(ctx, w, args)
+			all, err := a.mirrorStatuses(ctx, w, args, noCompare, *resumeFile)
 			if err == nil {
-				err = a.Show(*format, all, func(out io.Writer, style table.Style) error { return writeMirrors(out, all, style) })
+				err = a.Show(*format, all, func(out io.Writer, style table.Style) error { return writeMirrors(out, all, noCompare, style) })
 			}
 			if err != nil {
 				return err
@@ -85,18 +87,36 @@ func selectMirrors(ctx context.Context, w workers, names []string) (connect.Decl
 }
 
 // mirrorStatuses returns the status of the named mirrors, or of all.
-func mirrorStatuses(ctx context.Context, w workers, names []string) ([]mirror.Status, error) {
+func (a commands) mirrorStatuses(ctx context.Context, w workers, names []string, noCompare bool, resumeFile string) (all []mirror.Status, _ error) {
 	declared, mirrors, err := selectMirrors(ctx, w, names)
 	if err != nil {
 		return nil, err
+	} else if noCompare {
+		return w.checkCutovers(ctx, declared, mirrors, nil), nil
 	}
-	return parallel.Map(mirrors, func(m connector.Mirror) mirror.Status {
-		s := mirror.NewStatus(m, w.view)
-		if err := w.withClusters(ctx, declared, m, func(c mirror.Clusters) error { return s.Collect(ctx, m, c) }); err != nil {
-			s.Fail(err)
+	err = a.withComparison(resumeFile, len(mirrors), func(comparison *mirror.Comparison) error {
+		all = w.checkCutovers(ctx, declared, mirrors, comparison)
+		return nil
+	})
+	return all, err
+}
+
+func (w workers) checkCutovers(ctx context.Context, declared connect.Declarations, mirrors []connector.Mirror, comparison *mirror.Comparison) []mirror.Status {
+	check := func(cutover *mirror.Cutover) *mirror.Cutover {
+		if err := w.withClusters(ctx, declared, cutover.Mirror, func(c mirror.Clusters) error { return cutover.Check(ctx, c) }); err != nil {
+			cutover.Status.Fail(err)
 		}
-		return s
-	}), nil
+		return cutover
+	}
+	cutovers := parallel.Map(mirrors, func(m connector.Mirror) *mirror.Cutover {
+		return check(mirror.NewCutover(m, mirror.NewStatus(m, w.view), comparison))
+	})
+	return parallel.Map(cutovers, func(cutover *mirror.Cutover) mirror.Status {
+		if cutover.Status.Safe && len(cutovers) > 1 { // another mirror's comparison may have taken hours longer
+			check(cutover)
+		}
+		return cutover.Status
+	})
 }
 
 // withClusters connects to both ends of a mirror.
@@ -113,7 +133,7 @@ func (w workers) withClusters(ctx context.Context, declared connect.Declarations
 	return do(mirror.Clusters{Source: source, Target: target, Workers: w.client})
 }
 
-func writeMirrors(out io.Writer, all []mirror.Status, style table.Style) error {
+func writeMirrors(out io.Writer, all []mirror.Status, noCompare bool, style table.Style) error {
 	for i, s := range all {
 		if i > 0 {
 			fmt.Fprintln(out)
@@ -130,6 +150,10 @@ func writeMirrors(out io.Writer, all []mirror.Status, style table.Style) error {
 		}
 		if s.Safe {
 			fmt.Fprintln(out, style.Good("safe to cut over"))
+			continue
+		}
+		if s.CaughtUp && noCompare {
+			fmt.Fprintln(out, "caught up; the records were not compared")
 			continue
 		}
 		fmt.Fprintln(out, style.Bad("not safe to cut over:"))

@@ -4,10 +4,8 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"runtime/debug"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -16,13 +14,6 @@ import (
 	"weir/ops/internal/exit"
 	"weir/ops/internal/ui/table"
 	"weir/provision/connect/mirror"
-)
-
-const (
-	// verifyTimeout allows for terabytes. Each request has its own, short timeout.
-	verifyTimeout = 7 * 24 * time.Hour
-	// verifyMemory is the heap size at which the garbage collector runs, however little is in use.
-	verifyMemory = 128 << 20
 )
 
 func (a commands) mirrorVerifyCommand() *cobra.Command {
@@ -40,23 +31,27 @@ last record of each key is compared.
 
 The exit code is 10 if there is a difference, or if a topic is not copied.`,
 		Example: `  ops mirror verify
-  ops mirror verify old --topic orders --since 2h`,
+  ops mirror verify old --topic orders --since 2h
+  ops mirror verify --resume-file compared.json`,
 		Args: cobra.MaximumNArgs(1),
 	}
-	format := app.OutputFlag(c)
+	format, resumeFile := app.OutputFlag(c), resumeFlag(c)
 	c.Flags().StringSliceVar(&only.Topics, "topic", nil, "compare only these topics")
 	app.Selects(c.Flags(), "topic")
 	c.Flags().StringVar(&since, "since", "", "start at the first record at or after this `time` (2006-01-02T15:04:05Z, or 90m for 90 minutes ago)")
+	c.MarkFlagsMutuallyExclusive("since", "resume-file")
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if c.Flags().Changed("since") {
 			if only.Since, err = date.ParsePast(since, a.Console.Now()); err != nil {
 				return exit.Usage(err)
 			}
 		}
-		defer debug.SetMemoryLimit(debug.SetMemoryLimit(verifyMemory))
-		defer debug.SetGCPercent(debug.SetGCPercent(-1))
 		return a.withWorkers(c.Context(), verifyTimeout, func(ctx context.Context, w workers) error {
-			all, err := a.verifyMirrors(ctx, w, args, only)
+			var all []mirror.Verification
+			err := a.withComparison(*resumeFile, 1, func(comparison *mirror.Comparison) (err error) {
+				all, err = a.verifyMirrors(ctx, w, args, only, comparison)
+				return err
+			})
 			if err == nil {
 				err = a.Show(*format, all, func(out io.Writer, style table.Style) error { return writeVerifications(out, all, style) })
 			}
@@ -69,7 +64,7 @@ The exit code is 10 if there is a difference, or if a topic is not copied.`,
 	return c
 }
 
-func (a commands) verifyMirrors(ctx context.Context, w workers, names []string, only mirror.Selection) (all []mirror.Verification, _ error) {
+func (a commands) verifyMirrors(ctx context.Context, w workers, names []string, only mirror.Selection, comparison *mirror.Comparison) (all []mirror.Verification, _ error) {
 	declared, mirrors, err := selectMirrors(ctx, w, names)
 	if err != nil {
 		return nil, err
@@ -77,7 +72,7 @@ func (a commands) verifyMirrors(ctx context.Context, w workers, names []string, 
 	for _, m := range mirrors {
 		a.Console.Progress("comparing the topics of mirror " + m.Name)
 		err := w.withClusters(ctx, declared, m, func(c mirror.Clusters) error {
-			v, err := mirror.Verify(ctx, m, c, only, func(done, total int) { a.Console.Progress(fmt.Sprintf("compared %d of %d partitions", done, total)) })
+			v, err := mirror.Verify(ctx, m, c, only, comparison)
 			all = append(all, v)
 			return err
 		})
@@ -121,6 +116,8 @@ func verdict(t mirror.VerifiedTopic) string {
 		return "differs"
 	case t.Blocked:
 		return "incomplete"
+	case t.Resumed:
+		return "equal (resumed)"
 	case t.Compacted:
 		return "equal by key"
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/cenkalti/backoff/v5"
 
+	"weir/provision/broker"
 	"weir/provision/logcompare"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
@@ -90,6 +91,9 @@ func (l *Log) summarize(offset int64, batch *sarama.RecordBatch, r *sarama.Recor
 		at = batch.MaxTimestamp
 	}
 	s := logcompare.Record{Offset: offset, Time: at.UnixMilli(), Tombstone: r.Value == nil}
+	if batch.IsTransactional {
+		s.Producer = batch.ProducerID + 1 // ids start at 0
+	}
 	add := func(part []byte) {
 		const oddMultiplier = 0x9e3779b97f4a7c15
 		if s.Content = s.Content*oddMultiplier + 1; part != nil { // null differs from empty
@@ -122,3 +126,23 @@ func (l *Log) OffsetAt(ctx context.Context, time int64) (offset int64, _ error) 
 
 // End implements [logcompare.Log].
 func (l *Log) End(ctx context.Context) (int64, error) { return l.OffsetAt(ctx, sarama.OffsetNewest) }
+
+// Size returns the bytes on the leader's disk, to which retention.bytes applies.
+func (l *Log) Size(ctx context.Context) (size int64, _ error) {
+	err := l.retry(ctx, func() error {
+		leader, err := l.client.Leader(l.p.Topic, l.p.ID)
+		if err != nil {
+			return err
+		}
+		dirs, err := broker.LogDirs(leader, sarama.DescribeLogDirsRequestTopic{Topic: l.p.Topic, PartitionIDs: []int32{l.p.ID}})
+		for _, dir := range dirs {
+			for _, topic := range dir.Topics {
+				for _, replica := range topic.Partitions {
+					size = max(size, replica.Size)
+				}
+			}
+		}
+		return err
+	})
+	return size, err
+}

@@ -14,9 +14,8 @@ import (
 	"weir/provision/remote"
 )
 
-// groupOffset holds a group's committed offsets in one partition of both clusters.
-type groupOffset struct {
-	group string
+// position holds a group's committed offsets in one partition of both clusters.
+type position struct {
 	lag.Partition
 	source, target int64
 }
@@ -27,9 +26,9 @@ func resetHint(group, topic string) string {
 	return fmt.Sprintf("`ops group reset %s --topic %s --to-earliest`", remote.Quote(group), topic)
 }
 
-// addGroups adds the selected groups that have offsets in the mirrored topics. It returns the translated offsets
-// after which the source has unread records.
-func (s *Status) addGroups(o observation) (unread []groupOffset, _ error) {
+// addGroups adds the selected groups that have members, or offsets in the mirrored topics. It returns the groups at
+// each translated offset after which the source has unread records.
+func (s *Status) addGroups(o observation) (map[position][]string, error) {
 	if len(o.Groups) == 0 {
 		return nil, nil
 	}
@@ -40,6 +39,7 @@ func (s *Status) addGroups(o observation) (unread []groupOffset, _ error) {
 	s.blockOn(unmatched(o.Groups, slices.AppendSeq(slices.Clone(shareGroups), maps.Keys(active))), "no group that the mirror may describe in the source matches %s")
 	s.blockOn(shareGroups, "MirrorMaker cannot translate the state of the share groups %s; let them finish, and exclude them (docs/mirrors.md#groups)")
 	var problems []string
+	unread := map[position][]string{}
 	for _, name := range slices.Sorted(maps.Keys(active)) {
 		there, sourceErr := committed(o.source.client, name, o.source.ranges)
 		here, targetErr := committed(o.target.client, name, o.target.ranges)
@@ -52,12 +52,13 @@ func (s *Status) addGroups(o observation) (unread []groupOffset, _ error) {
 			return nil, err
 		}
 		untranslated, found := o.checkOffsets(name, there, here)
-		if problems = append(problems, found...); len(there) > 0 {
+		if problems = append(problems, found...); len(there) > 0 || active[name] {
 			s.Groups = append(s.Groups, Group{Name: name, Active: active[name], SourceLag: sum(sourceLags), TargetLag: sum(targetLags), Untranslated: untranslated})
 		}
 		for p, n := range sourceLags {
 			if offset, translated := here[p]; translated && n > 0 {
-				unread = append(unread, groupOffset{name, p, there[p], offset})
+				at := position{p, there[p], offset}
+				unread[at] = append(unread[at], name)
 			}
 		}
 	}
@@ -128,7 +129,8 @@ func listGroups(client sarama.Client, selected func(string) bool) (active map[st
 			if err != nil {
 				return nil, nil, err
 			}
-			active[name] = state != "Empty" && state != "Dead"
+			// Connect workers and Schema Registry use their groups only for coordination.
+			active[name] = state != "Empty" && state != "Dead" && protocol != "connect" && protocol != "sr"
 		}
 	}
 	slices.Sort(shareGroups)

@@ -169,8 +169,8 @@ func TestDecide(t *testing.T) {
 		"records of t":       {Topics: []Topic{{Name: "t", Lag: 1}}},
 		"consumers of g":     {Topics: idle, Groups: []Group{{Name: "g", Active: true}}},
 	} {
-		if s.decide(); s.Safe != (want == "") || !strings.Contains(strings.Join(s.Blockers, ";"), want) {
-			t.Errorf("got safe=%t because of %q, want %q", s.Safe, s.Blockers, want)
+		if s.decide(); s.CaughtUp != (want == "") || !strings.Contains(strings.Join(s.Blockers, ";"), want) {
+			t.Errorf("got caughtUp=%t because of %q, want %q", s.CaughtUp, s.Blockers, want)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
+	"hash/maphash"
 	"maps"
 	"slices"
 	"time"
@@ -12,6 +13,7 @@ import (
 
 	"weir/provision/connect/connector"
 	"weir/provision/connect/lag"
+	"weir/provision/logcompare"
 )
 
 // side holds the selected topics in one of a mirror's clusters.
@@ -19,6 +21,13 @@ type side struct {
 	client sarama.Client
 	topics map[string]topic
 	ranges map[lag.Partition]lag.Range
+	open   func(lag.Partition, maphash.Seed) partitionLog
+}
+
+// partitionLog is implemented by [lag.Log].
+type partitionLog interface {
+	logcompare.Log
+	Size(context.Context) (int64, error)
 }
 
 // topic describes a topic in one cluster.
@@ -37,6 +46,8 @@ type observation struct {
 	registry
 	// copied holds the mirror's committed offsets, which were read before everything else.
 	copied lag.Positions
+	// unread holds the groups that have not read all records, by their offsets. Only the status sets it.
+	unread map[position][]string
 	now    time.Time
 }
 
@@ -67,6 +78,7 @@ func observeWithOffsets(ctx context.Context, m connector.Mirror, c Clusters) (ob
 
 func observeSide(client sarama.Client, selected func(string) bool) (s side, err error) {
 	s.client, s.topics = client, map[string]topic{}
+	s.open = func(p lag.Partition, seed maphash.Seed) partitionLog { return lag.NewLog(client, p, seed) }
 	if s.ranges, err = lag.Ranges(client, selected); err != nil {
 		return s, err
 	}

@@ -105,12 +105,19 @@ func (r Repair) hasForeignRecords(ctx context.Context) (bool, error) {
 }
 
 // hasOwnRecords reads a whole partition, and reports whether the copy has a record that the source does not have,
-// other than ones that are older than the source's log.
+// other than ones that are older than the source's log, and keys that the mirror copied before they were deleted.
 func (o observation) hasOwnRecords(ctx context.Context, p lag.Partition) (bool, error) {
 	c := o.pair(p)
 	oldest, err := c.source.First(ctx)
 	if err != nil {
 		return false, err
+	}
+	if truncated := o.copied[p] > o.source.ranges[p].High; c.Compacted && !truncated {
+		forward, err := c.compare(ctx)
+		if err != nil {
+			return false, err
+		}
+		c.copied.Log = withoutProducers{c.copied.Log, forward.Copiers}
 	}
 	reverse := logcompare.Options{Compacted: c.Compacted, IgnoreTime: c.IgnoreTime, Shared: true, Required: c.copied.End}
 	if oldest != nil && c.source.Start > 0 {
@@ -118,6 +125,17 @@ func (o observation) hasOwnRecords(ctx context.Context, p lag.Partition) (bool, 
 	}
 	result, err := logcompare.Compare(ctx, c.copied, c.source, reverse)
 	return result.Missing != nil, err
+}
+
+// withoutProducers is a log that omits the records of some producers.
+type withoutProducers struct {
+	logcompare.Log
+	omitted map[int64]bool
+}
+
+func (l withoutProducers) Read(ctx context.Context, from, until int64) ([]logcompare.Record, int64, error) {
+	records, next, err := l.Log.Read(ctx, from, until)
+	return slices.DeleteFunc(records, func(r logcompare.Record) bool { return l.omitted[r.Producer] }), next, err
 }
 
 // Forget makes the mirror treat the topic as a new one. Its connectors must be stopped, and the copy must have been

@@ -29,16 +29,49 @@ func (s settings) value(key string) string {
 
 func (s settings) compacts() bool { return strings.Contains(s.value("cleanup.policy"), "compact") }
 
+func (s settings) assignsTime() bool { return s.value("message.timestamp.type") == "LogAppendTime" }
+
 // unlimited is the retention of a topic that keeps its records.
 const unlimited = math.MaxInt64
 
-// retention returns the value of retention.ms or retention.bytes, if it is in effect.
+// cleanupPolicy returns the policy under which a retention or compaction setting is in effect.
+func cleanupPolicy(key string) string {
+	if strings.HasPrefix(key, "retention.") {
+		return "delete"
+	}
+	return "compact"
+}
+
+// retention returns the value of a retention or compaction setting, if it is in effect.
 func (s settings) retention(key string) int64 {
 	n, err := strconv.ParseInt(s.value(key), 10, 64)
-	if err != nil || n < 0 || !strings.Contains(s.value("cleanup.policy"), "delete") {
+	if err != nil || n < 0 || !strings.Contains(s.value("cleanup.policy"), cleanupPolicy(key)) {
 		return unlimited
 	}
 	return n
+}
+
+// retentionProblems describes the settings with which a copy deletes, now or later, what its source keeps.
+func (o observation) retentionProblems() (all []string) {
+	for name, source := range o.source.topics {
+		here := o.target.topics[name].settings
+		if o.copies[name].TargetID == "" || o.topicProblem(name) != "" {
+			continue
+		} else if here == nil {
+			all = append(all, fmt.Sprintf("the settings of %s in this cluster are unknown", name))
+		}
+		for _, key := range []string{"retention.ms", "retention.bytes", "delete.retention.ms", "min.compaction.lag.ms"} {
+			needed := source.settings.retention(key)
+			if here.retention(key) >= needed {
+				continue
+			} else if needed == unlimited && cleanupPolicy(key) == "delete" {
+				needed = -1
+			}
+			all = append(all, fmt.Sprintf("topic %s has %s=%s in this cluster, so it deletes records that the source keeps; "+
+				"raise it in the topic's declaration, or run `ops topic alter %[1]s --config %[2]s=%[4]d`", name, key, here.value(key), needed))
+		}
+	}
+	return all
 }
 
 // describeSettings omits the topics whose settings the client may not describe.

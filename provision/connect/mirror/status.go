@@ -20,10 +20,13 @@ import (
 type Status struct {
 	Name   string `json:"name"`
 	Source string `json:"source"`
-	// Safe is true if clients can move to this cluster without skipping a record. Otherwise, Blockers lists the reasons.
+	// Safe is true if all records were compared, and clients can move to this cluster without skipping one. Otherwise,
+	// Blockers lists the reasons.
 	Safe     bool     `json:"safeToCutOver"`
 	Blockers []string `json:"blockers"`
-	// Error explains why the lag is unknown.
+	// CaughtUp is true if nothing blocks the cutover, apart from the comparison of the records.
+	CaughtUp bool `json:"caughtUp"`
+	// Error explains why the lag is unknown, or why the comparison did not finish.
 	Error  string  `json:"error,omitempty"`
 	Topics []Topic `json:"topics"`
 	Groups []Group `json:"groups"`
@@ -85,49 +88,44 @@ func NewStatus(m connector.Mirror, v rest.View) Status {
 // Fail records that the clusters could not be queried.
 func (s *Status) Fail(err error) {
 	s.Error, s.Safe = err.Error(), false
-	s.block("the lag is unknown: %v", err)
+	if s.CaughtUp {
+		s.block("the comparison did not finish: %v", err)
+	} else {
+		s.block("the lag is unknown: %v", err)
+	}
 }
 
 func (s *Status) block(format string, args ...any) {
 	s.Blockers = append(s.Blockers, fmt.Sprintf(format, args...))
 }
 
-// Collect measures the lag of the mirror's topics and groups, and decides whether it is safe to cut over. It takes
-// at least three seconds.
-func (s *Status) Collect(ctx context.Context, m connector.Mirror, c Clusters) error {
+// inspect runs the checks that compare no records. Producers count as active if the source has grown since before.
+// If before is nil, inspect watches the source for the quiet period.
+func (s *Status) inspect(ctx context.Context, m connector.Mirror, c Clusters, before map[lag.Partition]lag.Range) (o observation, _ error) {
 	// The offsets come first: records that arrive later must count as lag, and the copies must be visible.
 	offsets, err := c.Workers.Offsets(ctx, m.TopicsConnector())
-	if err != nil {
-		return err
-	}
-	before, err := lag.Ranges(c.Source, m.TopicFilter())
-	if err == nil {
-		err = timeout.Pause(ctx, quietPeriod)
+	if err == nil && before == nil {
+		if before, err = lag.Ranges(c.Source, m.TopicFilter()); err == nil {
+			err = timeout.Pause(ctx, quietPeriod)
+		}
 	}
 	if err != nil {
-		return err
+		return o, err
 	}
-	o, err := observe(m, c)
-	if err != nil {
-		return err
+	if o, err = observe(m, c); err != nil {
+		return o, err
 	}
 	o.copied = lag.MirrorPositions(offsets)
 	lags, err := lag.ByTopic(c.Source, o.source.ranges, o.validOffsets())
 	if err != nil {
-		return err
+		return o, err
 	}
 	s.addTopics(before, o.source.ranges, lags)
 	s.checkTopics(o)
-	unread, err := s.addGroups(o)
-	if err != nil {
-		return err
+	if o.unread, err = s.addGroups(o); err == nil {
+		s.decide()
 	}
-	if s.decide(); !s.Safe { // reading records takes the longest, so it comes last
-		return nil
-	}
-	err = s.checkRecords(ctx, o, unread)
-	s.Safe = len(s.Blockers) == 0
-	return err
+	return o, err
 }
 
 func (s *Status) addTopics(before, now map[lag.Partition]lag.Range, lags map[string]int64) {
@@ -176,5 +174,5 @@ func (s *Status) decide() {
 	s.blockOn(written, "producers are still writing to %s in the source, or have left a transaction open")
 	s.blockOn(lagging, "records of %s have not been copied yet")
 	s.blockOn(active, "consumers of %s are still running in the source")
-	s.Safe = len(s.Blockers) == 0
+	s.CaughtUp = len(s.Blockers) == 0
 }

@@ -8,13 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/IBM/sarama"
 	"github.com/cenkalti/backoff/v5"
-	"golang.org/x/sync/errgroup"
 
 	"weir/provision/connect/connector"
 	"weir/provision/connect/lag"
-	"weir/provision/logcompare"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 )
@@ -41,6 +38,8 @@ type VerifiedTopic struct {
 	// Records and Bytes count the source's committed records that were compared, without compression.
 	Records int64 `json:"records"`
 	Bytes   int64 `json:"bytes"`
+	// Resumed is true if the records that an earlier comparison found equal were skipped, and are not counted.
+	Resumed bool `json:"resumed"`
 	// Differences describes the first difference in each partition that has one.
 	Differences []string `json:"differences"`
 }
@@ -57,15 +56,10 @@ const (
 	catchUpTimeout = 30 * time.Second
 	// markerDelay allows for the copies' transaction markers, which may be written after the mirror's offsets are visible.
 	markerDelay = time.Second
-	// concurrentPartitions bounds the memory, which is about 20 MB for each.
-	concurrentPartitions = 3
-	// attempts limits the restarts of a partition whose retention overtakes the comparison.
-	attempts = 3
 )
 
-// Verify reads both sides of a mirror, and compares the records that the source had committed at the start. It calls
-// progress after each partition.
-func Verify(ctx context.Context, m connector.Mirror, c Clusters, only Selection, progress func(done, total int)) (Verification, error) {
+// Verify reads both sides of a mirror, and compares the records that the source had committed at the start.
+func Verify(ctx context.Context, m connector.Mirror, c Clusters, only Selection, comparison *Comparison) (Verification, error) {
 	v := Verification{Name: m.Name, Problems: []string{}, Topics: []VerifiedTopic{}}
 	selected := m.TopicFilter()
 	required, err := lag.Ranges(c.Source, func(name string) bool {
@@ -95,7 +89,7 @@ func Verify(ctx context.Context, m connector.Mirror, c Clusters, only Selection,
 	}
 	v.Problems = append(v.Problems, o.problems()...)
 	began := time.Now()
-	v.Topics, err = o.verifyTopics(ctx, required, only.Since, progress)
+	v.Topics, err = comparison.topics(ctx, o, required, only.Since)
 	v.Seconds = time.Since(began).Round(time.Millisecond).Seconds()
 	v.Equal = err == nil && len(v.Problems) == 0 && !slices.ContainsFunc(v.Topics, func(t VerifiedTopic) bool { return len(t.Differences) > 0 })
 	return v, err
@@ -131,59 +125,4 @@ func awaitCopies(ctx context.Context, m connector.Mirror, c Clusters, required m
 		return nil
 	}, nil)
 	return copied, errors.Join(failure, timeout.Pause(ctx, markerDelay))
-}
-
-func (o observation) verifyTopics(ctx context.Context, required map[lag.Partition]lag.Range, since time.Time, progress func(done, total int)) ([]VerifiedTopic, error) {
-	partitions := slices.SortedFunc(maps.Keys(required), lag.Partition.Compare)
-	type outcome struct {
-		records, bytes int64
-		difference     string
-	}
-	outcomes, done := make([]outcome, len(partitions)), make(chan struct{}, len(partitions))
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(concurrentPartitions)
-	for i, p := range partitions {
-		group.Go(func() error {
-			r, err := o.verifyPartition(ctx, p, required[p].End, since)
-			outcomes[i] = outcome{r.Records, r.Bytes, o.describe(p, r)}
-			if r.Missing != nil && r.Missing.Offset >= o.copied[p] {
-				outcomes[i].difference = fmt.Sprintf("the record at offset %d of %s in the source has not been copied yet", r.Missing.Offset, p)
-			}
-			done <- struct{}{}
-			progress(len(done), len(partitions))
-			return err
-		})
-	}
-	topics, err := []VerifiedTopic{}, group.Wait()
-	for i, p := range partitions {
-		if p.ID == 0 {
-			topics = append(topics, VerifiedTopic{Name: p.Topic, Compacted: o.source.topics[p.Topic].settings.compacts(), Blocked: o.fault(p.Topic) != "", Differences: []string{}})
-		}
-		t := &topics[len(topics)-1]
-		if t.Records, t.Bytes = t.Records+outcomes[i].records, t.Bytes+outcomes[i].bytes; outcomes[i].difference != "" {
-			t.Differences = append(t.Differences, outcomes[i].difference)
-		}
-	}
-	return topics, err
-}
-
-// verifyPartition starts again if retention has deleted records since the observation, which may be hours old.
-func (o observation) verifyPartition(ctx context.Context, p lag.Partition, required int64, since time.Time) (r logcompare.Result, err error) {
-	for range attempts {
-		c := o.pair(p)
-		if c.Required = required; !since.IsZero() {
-			c.Since = max(c.Since, since.UnixMilli())
-		}
-		if r, err = c.compare(ctx); !errors.Is(err, sarama.ErrOffsetOutOfRange) {
-			break
-		}
-		var targetErr, sourceErr error
-		same := func(name string) bool { return name == p.Topic }
-		o.target.ranges, targetErr = lag.Ranges(o.target.client, same)
-		o.source.ranges, sourceErr = lag.Ranges(o.source.client, same)
-		if o.now = time.Now(); targetErr != nil || sourceErr != nil {
-			return r, errors.Join(targetErr, sourceErr)
-		}
-	}
-	return r, err
 }
