@@ -22,7 +22,7 @@ var readScript string
 // readTimeout allows for a large segment at 100 kB/s.
 const readTimeout = 5 * time.Minute
 
-// machineDir reads a directory of a machine as root.
+// machineDir reads a directory of a machine as root, or as its owner if root is denied.
 type machineDir struct {
 	machine remote.Runner
 	dir     string
