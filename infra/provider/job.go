@@ -68,6 +68,8 @@ type JobArgs struct {
 	User *string `pulumi:"user,optional"`
 	// A value that the program reads from the file "secret" in $CREDENTIALS_DIRECTORY.
 	Secret *string `pulumi:"secret,optional" provider:"secret"`
+	// Further values that the program reads from $CREDENTIALS_DIRECTORY, keyed by file name.
+	Secrets map[string]string `pulumi:"secrets,optional" provider:"secret"`
 	// Further directories that the job owns and writes to. They are deleted only with deleteData.
 	DataDirs []string `pulumi:"dataDirs,optional"`
 }

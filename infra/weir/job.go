@@ -50,6 +50,8 @@ type Job struct {
 	Ports pulumi.IntArrayOutput `pulumi:"ports"`
 	// A value that the program reads from the file "secret" in $CREDENTIALS_DIRECTORY.
 	Secret pulumi.StringPtrOutput `pulumi:"secret"`
+	// Further values that the program reads from $CREDENTIALS_DIRECTORY, keyed by file name.
+	Secrets pulumi.StringMapOutput `pulumi:"secrets"`
 	// The reason that the last change did not finish. The next update resumes it.
 	Unfinished pulumi.StringPtrOutput `pulumi:"unfinished"`
 	// The name of the systemd service.
@@ -85,8 +87,12 @@ func NewJob(ctx *pulumi.Context,
 	if args.Secret != nil {
 		args.Secret = pulumi.ToSecret(args.Secret).(pulumi.StringPtrInput)
 	}
+	if args.Secrets != nil {
+		args.Secrets = pulumi.ToSecret(args.Secrets).(pulumi.StringMapInput)
+	}
 	secrets := pulumi.AdditionalSecretOutputs([]string{
 		"secret",
+		"secrets",
 	})
 	opts = append(opts, secrets)
 	replaceOnChanges := pulumi.ReplaceOnChanges([]string{
@@ -154,6 +160,8 @@ type jobArgs struct {
 	Ports []int `pulumi:"ports"`
 	// A value that the program reads from the file "secret" in $CREDENTIALS_DIRECTORY.
 	Secret *string `pulumi:"secret"`
+	// Further values that the program reads from $CREDENTIALS_DIRECTORY, keyed by file name.
+	Secrets map[string]string `pulumi:"secrets"`
 	// The system user that runs the job. It defaults to weir-job.
 	User *string `pulumi:"user"`
 }
@@ -188,6 +196,8 @@ type JobArgs struct {
 	Ports pulumi.IntArrayInput
 	// A value that the program reads from the file "secret" in $CREDENTIALS_DIRECTORY.
 	Secret pulumi.StringPtrInput
+	// Further values that the program reads from $CREDENTIALS_DIRECTORY, keyed by file name.
+	Secrets pulumi.StringMapInput
 	// The system user that runs the job. It defaults to weir-job.
 	User pulumi.StringPtrInput
 }
@@ -312,6 +322,11 @@ func (o JobOutput) Ports() pulumi.IntArrayOutput {
 // A value that the program reads from the file "secret" in $CREDENTIALS_DIRECTORY.
 func (o JobOutput) Secret() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Job) pulumi.StringPtrOutput { return v.Secret }).(pulumi.StringPtrOutput)
+}
+
+// Further values that the program reads from $CREDENTIALS_DIRECTORY, keyed by file name.
+func (o JobOutput) Secrets() pulumi.StringMapOutput {
+	return o.ApplyT(func(v *Job) pulumi.StringMapOutput { return v.Secrets }).(pulumi.StringMapOutput)
 }
 
 // The reason that the last change did not finish. The next update resumes it.

@@ -494,8 +494,14 @@ func (o ClusterACLArrayOutput) Index(i pulumi.IntInput) ClusterACLOutput {
 
 // Backup continuously copies topics to S3 or to a directory.
 type ClusterBackup struct {
-	// The access key that an S3 destination needs. Its secret key is the secret `backup.NAME`.
+	// The access key for an S3 destination. Its secret key is the secret `backup.NAME`.
 	AccessKeyId *string `pulumi:"accessKeyId"`
+	// Lists ids from `ops backup keygen`, whose keys are the secrets `backup.ID`. The first key encrypts new objects. During a rotation, the previous key follows it, or `none` if the backup was unencrypted.
+	EncryptionKeys []string `pulumi:"encryptionKeys"`
+	// Lists regular expressions for topics that are not copied although they match `topics`, such as `.*-repartition`.
+	Exclude []string `pulumi:"exclude"`
+	// Takes the S3 credentials from the IAM role of the EC2 instance `machine`, instead of `accessKeyId`.
+	InstanceRole *bool `pulumi:"instanceRole"`
 	// The time between checkpoints, from 1s to 1h. Newer records are not stored yet. Defaults to `30s`.
 	Interval *string `pulumi:"interval"`
 	// How far back a restore can go, such as `30d`. A record is removed that long after Kafka has deleted it. Defaults to no limit.
@@ -504,7 +510,7 @@ type ClusterBackup struct {
 	Machine *string `pulumi:"machine"`
 	// Identifies the backup: up to 20 lowercase letters, digits and hyphens.
 	Name string `pulumi:"name"`
-	// Serves the metrics. Defaults to a port from 9500 to 9599 that depends on the name.
+	// Serves the metrics. Defaults to a port from 9500 to 9599 that depends on the name, plus 100 while another backup uses it.
 	Port *int `pulumi:"port"`
 	// The destination: an absolute directory on `machine`, or `s3://BUCKET/PREFIX` with the optional parameters `endpoint` and `region`.
 	To string `pulumi:"to"`
@@ -525,8 +531,14 @@ type ClusterBackupInput interface {
 
 // Backup continuously copies topics to S3 or to a directory.
 type ClusterBackupArgs struct {
-	// The access key that an S3 destination needs. Its secret key is the secret `backup.NAME`.
+	// The access key for an S3 destination. Its secret key is the secret `backup.NAME`.
 	AccessKeyId pulumi.StringPtrInput `pulumi:"accessKeyId"`
+	// Lists ids from `ops backup keygen`, whose keys are the secrets `backup.ID`. The first key encrypts new objects. During a rotation, the previous key follows it, or `none` if the backup was unencrypted.
+	EncryptionKeys pulumi.StringArrayInput `pulumi:"encryptionKeys"`
+	// Lists regular expressions for topics that are not copied although they match `topics`, such as `.*-repartition`.
+	Exclude pulumi.StringArrayInput `pulumi:"exclude"`
+	// Takes the S3 credentials from the IAM role of the EC2 instance `machine`, instead of `accessKeyId`.
+	InstanceRole pulumi.BoolPtrInput `pulumi:"instanceRole"`
 	// The time between checkpoints, from 1s to 1h. Newer records are not stored yet. Defaults to `30s`.
 	Interval pulumi.StringPtrInput `pulumi:"interval"`
 	// How far back a restore can go, such as `30d`. A record is removed that long after Kafka has deleted it. Defaults to no limit.
@@ -535,7 +547,7 @@ type ClusterBackupArgs struct {
 	Machine pulumi.StringPtrInput `pulumi:"machine"`
 	// Identifies the backup: up to 20 lowercase letters, digits and hyphens.
 	Name pulumi.StringInput `pulumi:"name"`
-	// Serves the metrics. Defaults to a port from 9500 to 9599 that depends on the name.
+	// Serves the metrics. Defaults to a port from 9500 to 9599 that depends on the name, plus 100 while another backup uses it.
 	Port pulumi.IntPtrInput `pulumi:"port"`
 	// The destination: an absolute directory on `machine`, or `s3://BUCKET/PREFIX` with the optional parameters `endpoint` and `region`.
 	To pulumi.StringInput `pulumi:"to"`
@@ -595,9 +607,24 @@ func (o ClusterBackupOutput) ToClusterBackupOutputWithContext(ctx context.Contex
 	return o
 }
 
-// The access key that an S3 destination needs. Its secret key is the secret `backup.NAME`.
+// The access key for an S3 destination. Its secret key is the secret `backup.NAME`.
 func (o ClusterBackupOutput) AccessKeyId() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterBackup) *string { return v.AccessKeyId }).(pulumi.StringPtrOutput)
+}
+
+// Lists ids from `ops backup keygen`, whose keys are the secrets `backup.ID`. The first key encrypts new objects. During a rotation, the previous key follows it, or `none` if the backup was unencrypted.
+func (o ClusterBackupOutput) EncryptionKeys() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v ClusterBackup) []string { return v.EncryptionKeys }).(pulumi.StringArrayOutput)
+}
+
+// Lists regular expressions for topics that are not copied although they match `topics`, such as `.*-repartition`.
+func (o ClusterBackupOutput) Exclude() pulumi.StringArrayOutput {
+	return o.ApplyT(func(v ClusterBackup) []string { return v.Exclude }).(pulumi.StringArrayOutput)
+}
+
+// Takes the S3 credentials from the IAM role of the EC2 instance `machine`, instead of `accessKeyId`.
+func (o ClusterBackupOutput) InstanceRole() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v ClusterBackup) *bool { return v.InstanceRole }).(pulumi.BoolPtrOutput)
 }
 
 // The time between checkpoints, from 1s to 1h. Newer records are not stored yet. Defaults to `30s`.
@@ -620,7 +647,7 @@ func (o ClusterBackupOutput) Name() pulumi.StringOutput {
 	return o.ApplyT(func(v ClusterBackup) string { return v.Name }).(pulumi.StringOutput)
 }
 
-// Serves the metrics. Defaults to a port from 9500 to 9599 that depends on the name.
+// Serves the metrics. Defaults to a port from 9500 to 9599 that depends on the name, plus 100 while another backup uses it.
 func (o ClusterBackupOutput) Port() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v ClusterBackup) *int { return v.Port }).(pulumi.IntPtrOutput)
 }

@@ -45,11 +45,15 @@ type Cluster struct {
 type Backup struct {
 	Name    string `json:"name"`
 	Machine string `json:"machine"`
-	// Topics holds regular expressions.
-	Topics []string `json:"topics"`
+	// Topics and Exclude hold regular expressions.
+	Topics  []string `json:"topics"`
+	Exclude []string `json:"exclude,omitempty"`
+	// EncryptionKeys holds the ids of the keys, newest first.
+	EncryptionKeys []string `json:"encryptionKeys,omitempty"`
 	// To is an s3:// URL, or a directory on the machine.
 	To              string  `json:"to"`
 	AccessKeyID     string  `json:"accessKeyId,omitempty"`
+	InstanceRole    bool    `json:"instanceRole,omitempty"`
 	IntervalSeconds float64 `json:"intervalSeconds"`
 	// MetricsAddress is the host:port of the service, as seen from its machine.
 	MetricsAddress string `json:"metricsAddress"`

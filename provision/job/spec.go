@@ -6,6 +6,7 @@ package job
 
 import (
 	"fmt"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -58,6 +59,8 @@ type Spec struct {
 	Login string
 	// Secret is passed to the program as the systemd credential "secret".
 	Secret string
+	// Secrets holds further systemd credentials by name.
+	Secrets map[string]string
 	// DataDirs are further directories that the job owns and writes to. They are treated like StateDir, but may be on NFS.
 	DataDirs []string
 }
@@ -75,11 +78,18 @@ func (s Spec) credentialsFile() string {
 }
 
 // SecretFile returns the path of the file that holds s.Secret.
-func (s Spec) SecretFile() string { return path.Dir(s.credentialsFile()) + "/secret" }
+func (s Spec) SecretFile() string { return s.FileOf("secret") }
+
+// FileOf returns the path of the file that holds one of s.Secrets.
+func (s Spec) FileOf(secret string) string { return path.Dir(s.credentialsFile()) + "/" + secret }
 
 // credentials returns the files that systemd passes to the program.
 func (s Spec) credentials() (files []machine.File) {
-	for _, f := range [][2]string{{s.credentialsFile(), s.Login}, {s.SecretFile(), s.Secret}} {
+	all := [][2]string{{s.credentialsFile(), s.Login}, {s.SecretFile(), s.Secret}}
+	for _, name := range slices.Sorted(maps.Keys(s.Secrets)) {
+		all = append(all, [2]string{s.FileOf(name), s.Secrets[name]})
+	}
+	for _, f := range all {
 		if f[1] != "" {
 			files = append(files, machine.File{Path: f[0], Owner: "root", Group: "root", Mode: 0o400, Content: f[1], Secret: true})
 		}
@@ -141,6 +151,11 @@ func Validate(s Spec) problem.List {
 	}
 	if s.Name != "" {
 		layout.CheckPath("stateDir", s.StateDir, &p)
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Secrets)) {
+		if !namePattern.MatchString(name) || s.FileOf(name) == s.SecretFile() {
+			p.Add("secrets", `invalid name %q: must have the form of a job name, and differ from "secret"`, name)
+		}
 	}
 	for i, dir := range s.DataDirs {
 		layout.CheckPath(fmt.Sprintf("dataDirs[%d]", i), dir, &p)

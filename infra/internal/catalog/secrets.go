@@ -43,7 +43,7 @@ func UsedSecrets(c config.Config) []string {
 	return keys
 }
 
-// LoadSecrets adds the components' secrets to the config, from their values by key. It reports those that are not set.
+// LoadSecrets adds the components' secrets to the config, from their values by key. It reports missing and invalid values.
 func LoadSecrets(c *config.Config, values map[string]string) error {
 	var problems problem.List
 	for _, s := range secrets() {
@@ -54,6 +54,10 @@ func LoadSecrets(c *config.Config, values map[string]string) error {
 			}
 			if (*into)[name] = config.NewSecret(values[s.Prefix+name]); !(*into)[name].Set() {
 				problems.Add(s.Section, "secret %s is not set; run `ops secret set %s%[1]s`", name, s.Prefix)
+			} else if s.Check != nil {
+				if err := s.Check(s.Prefix+name, values[s.Prefix+name]); err != nil {
+					problems.Add(s.Section, "%v", err)
+				}
 			}
 		}
 	}

@@ -14,6 +14,8 @@ type Secrets struct {
 	Prefix, Section string
 	// Names returns the names of the secrets that a config needs.
 	Names func(c config.Config) []string
+	// Check, if it is not nil, validates the value of the secret with the given key.
+	Check func(key, value string) error
 	// Values returns the field that the Pulumi program loads them into.
 	Values func(c *config.Config) *map[string]config.Secret
 }

@@ -408,11 +408,19 @@ type Backup struct {
 	// Topics lists regular expressions for the topics to copy, such as `orders.*`. Each must match a whole name.
 	// Required.
 	Topics []string `yaml:"topics"`
+	// Exclude lists regular expressions for topics that are not copied although they match `topics`, such as
+	// `.*-repartition`. Optional.
+	Exclude []string `yaml:"exclude" json:",omitempty"`
 	// To is the destination: an absolute directory on `machine`, or `s3://BUCKET/PREFIX` with the optional parameters
 	// `endpoint` and `region`. Required.
 	To string `yaml:"to"`
-	// AccessKeyID is the access key that an S3 destination needs. Its secret key is the secret `backup.NAME`. Optional.
+	// AccessKeyID is the access key for an S3 destination. Its secret key is the secret `backup.NAME`. Optional.
 	AccessKeyID string `yaml:"accessKeyId"`
+	// InstanceRole takes the S3 credentials from the IAM role of the EC2 instance `machine`, instead of `accessKeyId`.
+	InstanceRole bool `yaml:"instanceRole" json:",omitempty"`
+	// EncryptionKeys lists ids from `ops backup keygen`, whose keys are the secrets `backup.ID`. The first key encrypts
+	// new objects. During a rotation, the previous key follows it, or `none` if the backup was unencrypted. Optional.
+	EncryptionKeys []string `yaml:"encryptionKeys" json:",omitempty"`
 	// Keep is how far back a restore can go, such as `30d`. A record is removed that long after Kafka has deleted it.
 	// Defaults to no limit.
 	Keep Duration `yaml:"keep"`
@@ -420,7 +428,8 @@ type Backup struct {
 	Interval Duration `yaml:"interval"`
 	// Machine runs the service. Defaults to the first machine.
 	Machine string `yaml:"machine"`
-	// Port serves the metrics. Defaults to a port from 9500 to 9599 that depends on the name.
+	// Port serves the metrics. Defaults to a port from 9500 to 9599 that depends on the name, plus 100 while another
+	// backup uses it.
 	Port int `yaml:"port"`
 }
 

@@ -38,14 +38,14 @@ var classes = map[string][]string{
 		"TLS: port brokersPort authority sign", "Security: port oauth", "OAuth: issuer jwksUrl audience principalClaim caCertificate tokenUrl scope audienceClaim requestAudience",
 		"Release: archive sha256", "Plugin: name maven archive sha256 exclude isolated",
 		"Connect: port plugins", "Connector: secrets read write", "MirrorSource: tls caCertificate user password mechanism certificate",
-		"Backup: accessKeyId port", "Monitoring: alertmanager", "TopicRules: namePattern minReplicationFactor maxPartitions maxRetention exempt",
+		"Backup: accessKeyId instanceRole port", "Monitoring: alertmanager", "TopicRules: namePattern minReplicationFactor maxPartitions maxRetention exempt",
 		"User: authentication subject unmonitored write read groups acls quotas", "ACL: allow deny topics groups transactionalIds cluster hosts",
 		"Job: kind topic http jar class packages", "HTTP: port access",
 	},
 	"access, data":        {"Config: zookeeper kafka hdfs spark connect monitoring", "Connect: connectors mirrors", "Config: machines backups jobs"},
 	"access, data access": {"Mirror: topics", "Backup: topics"},
 	"data access": {
-		"Machine: name address", "MirrorSource: bootstrap", "Backup: name to", "Connector: name", "Mirror: name", "Job: name",
+		"Machine: name address", "MirrorSource: bootstrap", "Backup: name to exclude encryptionKeys", "Connector: name", "Mirror: name", "Job: name",
 	},
 	"unknown": {
 		"ZooKeeper: jvmOptions config", "Kafka: jvmOptions config controllerConfig", "Override: jvmOptions config", "Spark: config",

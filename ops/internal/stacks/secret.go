@@ -12,6 +12,7 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
+	"weir/provision/backup"
 	"weir/provision/hint"
 )
 
@@ -54,6 +55,10 @@ Afterwards, set the secrets again and run ops up, which rebuilds the state from 
 				return err
 			}
 			for _, name := range names {
+				if id := backup.KeyOf(name); id != "" {
+					a.Console.Warn(fmt.Sprintf("no new key can replace the backup encryption key %s; use your copy of it, or %s on the machine of backup NAME",
+						id, backup.Job("NAME").FileOf(id)))
+				}
 				a.Console.Note("set this secret again: `ops secret set " + name + "`")
 			}
 			for _, file := range kept {
@@ -100,6 +105,9 @@ reference in the stack file (docs/ssh.md#secret-references).`,
 			value, err := a.readSecret(name)
 			if err != nil {
 				return err
+			}
+			if err := backup.CheckSecret(name, value); err != nil {
+				return exit.Usage(err)
 			}
 			if err := s.SetSecret(c.Context(), name, value); errors.As(err, new(*drive.ReferenceError)) {
 				return exit.Usage(hint.Wrap(err, "change the value at its source, or remove weir:%s from the stack file first", name))

@@ -13,6 +13,7 @@ import (
 	"weir/infra/internal/config"
 	"weir/infra/internal/declare"
 	"weir/infra/internal/survey"
+	"weir/infra/internal/unknown"
 	"weir/infra/internal/validate"
 	"weir/provision/address"
 	"weir/provision/backup"
@@ -20,8 +21,6 @@ import (
 	"weir/provision/kafka/access"
 	"weir/provision/release"
 )
-
-const secretPrefix = backup.Component + "."
 
 // Component is the descriptor of the backups section.
 type Component struct{}
@@ -38,32 +37,60 @@ func (Component) Configured(c config.Config) bool { return len(c.Backups) > 0 }
 // Changes implements [component.Component].
 func (Component) Changes() config.Changes {
 	return config.Changes{
-		"Config.backups": {How: config.Live, Note: "the service starts or stops; stored objects always stay", Risks: config.DataIfReduced},
-		"Backup.topics":  {How: config.Live, Note: "a topic that no longer matches expires after `keep`"},
-		"Backup.to":      {How: config.Live, Note: "an empty destination gets a new copy of all topics; the old one stays"},
-		"Backup.machine": {How: config.Live, Note: "the service moves; a directory does not move with it"},
+		"Config.backups":        {How: config.Live, Note: "the service starts or stops; stored objects always stay", Risks: config.DataIfReduced},
+		"Backup.topics":         {How: config.Live, Note: "a topic that no longer matches expires after `keep`"},
+		"Backup.exclude":        {How: config.Live, Note: "an excluded topic expires after `keep`"},
+		"Backup.encryptionKeys": {How: config.Live, Note: "the service restarts; stored objects are not encrypted again"},
+		"Backup.to":             {How: config.Live, Note: "an empty destination gets a new copy of all topics; the old one stays"},
+		"Backup.machine":        {How: config.Live, Note: "the service moves; a directory does not move with it"},
 	}.WithDefault(config.Change{How: config.Live, Note: "the service restarts", Risks: config.Restart}, config.Backup{}).
 		WithRisk(config.Restart, "Backup.topics", "Backup.to", "Backup.machine").
 		WithRisk(config.Data, "Backup.keep", "Backup.to", "Backup.machine").
+		WithRisk(config.Restart|config.Data|config.Access, "Backup.exclude", "Backup.encryptionKeys").
 		WithRisk(config.DataIfReduced, "Backup.topics").
-		WithRisk(config.Access, "Backup.topics", "Backup.to", "Backup.accessKeyId", "Backup.port").
+		WithRisk(config.Access, "Backup.topics", "Backup.to", "Backup.accessKeyId", "Backup.instanceRole", "Backup.port").
 		WithRisk(config.Harmless, "Backup.name", "Backup.interval")
 }
 
-// Secrets returns the secret access keys, which are named after their backups.
+// Secrets returns the secret access keys, which are named after their backups, and the encryption keys.
 func (Component) Secrets() component.Secrets {
 	return component.Secrets{
-		Prefix: secretPrefix, Section: "backups",
+		Prefix: backup.SecretPrefix, Section: "backups", Check: checkSecret,
 		Values: func(c *config.Config) *map[string]config.Secret { return &c.BackupSecrets },
 		Names: func(c config.Config) (names []string) {
 			for _, b := range c.Backups {
 				if b.AccessKeyID != "" {
 					names = append(names, b.Name)
 				}
+				names = append(names, keyIDs(b)...)
 			}
-			return names
+			return slices.Compact(slices.Sorted(slices.Values(names)))
 		},
 	}
+}
+
+func checkSecret(key, value string) error {
+	if unknown.In(value) {
+		return nil
+	}
+	return backup.CheckSecret(key, value)
+}
+
+// keyIDs returns the entries of encryptionKeys that have a secret.
+func keyIDs(b config.Backup) []string {
+	return slices.DeleteFunc(slices.Clone(b.EncryptionKeys), func(id string) bool { return !backup.IsKeyID(id) })
+}
+
+// keysOf returns the encryption keys by id, or nil.
+func keysOf(c config.Config, b config.Backup) map[string]string {
+	if len(b.EncryptionKeys) == 0 {
+		return nil
+	}
+	keys := map[string]string{}
+	for _, id := range keyIDs(b) {
+		keys[id] = c.BackupSecrets[id].Reveal()
+	}
+	return keys
 }
 
 // Roles returns the machines of the services.
@@ -101,7 +128,8 @@ func (Component) Probe(config.Config, string) (component.Probe, bool) {
 func (Component) Describe(c config.Config, _ string, inv *inventory.Cluster) {
 	for _, b := range c.Backups {
 		inv.Backups = append(inv.Backups, inventory.Backup{
-			Name: b.Name, Machine: b.Machine, Topics: b.Topics, To: b.To, AccessKeyID: b.AccessKeyID,
+			Name: b.Name, Machine: b.Machine, Topics: b.Topics, Exclude: b.Exclude,
+			To: b.To, AccessKeyID: b.AccessKeyID, InstanceRole: b.InstanceRole, EncryptionKeys: b.EncryptionKeys,
 			IntervalSeconds: time.Duration(b.Interval).Seconds(), MetricsAddress: metricsAddress(c, b),
 		})
 	}
@@ -119,7 +147,7 @@ func metricsAddress(c config.Config, b config.Backup) string {
 func (Component) ImpliedJobs(c config.Config) (all []jobs.ImpliedJob) {
 	for _, b := range c.Backups {
 		extra := backup.Job(b.Name)
-		if extra.Secret = c.BackupSecrets[b.Name].Reveal(); inDirectory(b) {
+		if extra.Secret, extra.Secrets = c.BackupSecrets[b.Name].Reveal(), keysOf(c, b); inDirectory(b) {
 			extra.DataDirs = []string{b.To}
 		}
 		all = append(all, jobs.ImpliedJob{
@@ -170,6 +198,15 @@ func flags(d *declare.Declaration, b config.Backup) []string {
 	}
 	for _, pattern := range b.Topics {
 		all = append(all, "--topic="+pattern)
+	}
+	for _, pattern := range b.Exclude {
+		all = append(all, "--exclude="+pattern)
+	}
+	for _, id := range b.EncryptionKeys {
+		all = append(all, "--encryption-key="+id)
+	}
+	if b.InstanceRole {
+		all = append(all, "--instance-role")
 	}
 	if b.AccessKeyID != "" {
 		all = append(all, "--access-key-id="+b.AccessKeyID)

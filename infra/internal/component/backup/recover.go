@@ -44,11 +44,18 @@ func recoverBackup(r *survey.Survey, b config.Backup) {
 		r.Add(b.Machine, "backup %s: %v", b.Name, err)
 	}
 	r.Found.Config.Backups = append(r.Found.Config.Backups, survey.OmitDefaults(b, config.Backup{Interval: defaultInterval, Port: defaultPort(b.Name)}))
-	if secret := texts[job.SecretFile()]; secret != "" {
+	recoverSecret(r, b.Name, texts[job.SecretFile()])
+	for _, id := range keyIDs(b) {
+		recoverSecret(r, id, texts[job.FileOf(id)])
+	}
+}
+
+func recoverSecret(r *survey.Survey, name, secret string) {
+	if secret != "" {
 		if r.Found.Secrets == nil {
 			r.Found.Secrets = map[string]string{}
 		}
-		r.Found.Secrets[secretPrefix+b.Name] = secret
+		r.Found.Secrets[backup.SecretPrefix+name] = secret
 	}
 }
 
@@ -58,6 +65,12 @@ func readFlag(b *config.Backup, flag string) (err error) {
 		b.To = value
 	case "topic":
 		b.Topics = append(b.Topics, value)
+	case "exclude":
+		b.Exclude = append(b.Exclude, value)
+	case "encryption-key":
+		b.EncryptionKeys = append(b.EncryptionKeys, value)
+	case "instance-role":
+		b.InstanceRole = true
 	case "access-key-id":
 		b.AccessKeyID = value
 	case "interval":

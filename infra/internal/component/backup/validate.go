@@ -2,7 +2,6 @@ package backup
 
 import (
 	"fmt"
-	"hash/crc32"
 	"net/url"
 	"path"
 	"regexp"
@@ -30,9 +29,6 @@ var (
 
 func pathOf(index int) string { return fmt.Sprintf("backups[%d]", index) }
 
-// defaultPort depends only on the name, so that removing a backup does not change the others.
-func defaultPort(name string) int { return 9500 + int(crc32.ChecksumIEEE([]byte(name))%100) }
-
 // Validate implements [component.Component].
 func (Component) Validate(c *validate.Checker) {
 	if c.Config.Kafka == nil {
@@ -42,17 +38,21 @@ func (Component) Validate(c *validate.Checker) {
 	if v, known := kafka.LookUp(c.Config.Kafka.Version); known && !v.Negotiates {
 		c.Add("backups", "requires Kafka 3.9 or later")
 	}
+	for i, b := range c.Config.Backups {
+		if b.Machine == "" && len(c.Config.Machines) > 0 {
+			c.Config.Backups[i].Machine = c.Config.Machines[0].Name
+		}
+	}
+	assignPorts(c.Config.Backups, c.Source.JobPorts)
 	for i := range c.Config.Backups {
 		b, at := &c.Config.Backups[i], pathOf(i)
 		if !nameForm.MatchString(b.Name) {
 			c.Add(at+".name", "must be up to 20 lowercase letters, digits and hyphens, starting with a letter, got %q", b.Name)
 		}
-		if b.Machine == "" && len(c.Config.Machines) > 0 {
-			b.Machine = c.Config.Machines[0].Name
-		}
 		c.MachineRef(at+".machine", b.Machine)
 		c.Port(at+".port", &b.Port, defaultPort(b.Name))
-		checkTopics(c, at+".topics", b.Topics)
+		checkTopics(c, at, *b)
+		checkKeys(c, at+".encryptionKeys", b.EncryptionKeys)
 		checkPeriods(c, at, b)
 		if inDirectory(*b) {
 			checkDirectory(c, at, b)
@@ -63,13 +63,32 @@ func (Component) Validate(c *validate.Checker) {
 	}
 }
 
-func checkTopics(c *validate.Checker, at string, patterns []string) {
-	if len(patterns) == 0 {
-		c.Add(at, `is required; use [".*"] for all topics`)
+func checkTopics(c *validate.Checker, at string, b config.Backup) {
+	if len(b.Topics) == 0 {
+		c.Add(at+".topics", `is required; use [".*"] for all topics`)
 	}
+	checkPatterns(c, at+".topics", b.Topics, `"orders.*", or ".*" for all topics`)
+	checkPatterns(c, at+".exclude", b.Exclude, `".*-repartition"`)
+}
+
+func checkPatterns(c *validate.Checker, at string, patterns []string, examples string) {
 	for i, pattern := range patterns {
 		if _, err := regexp.Compile(pattern); err != nil || strings.Trim(pattern, "^$") == "" || strings.ContainsAny(pattern, " \n\x00") {
-			c.Add(fmt.Sprintf("%s[%d]", at, i), `must be a regular expression, such as "orders.*", or ".*" for all topics, got %q`, pattern)
+			c.Add(fmt.Sprintf("%s[%d]", at, i), "must be a regular expression, such as %s, got %q", examples, pattern)
+		}
+	}
+}
+
+// checkKeys does not quote an invalid id, which may be the key itself.
+func checkKeys(c *validate.Checker, at string, ids []string) {
+	for i, id := range ids {
+		switch at := fmt.Sprintf("%s[%d]", at, i); {
+		case id == backup.NoKey && i == 0:
+			c.Add(at, "must be a key id; to stop encrypting, omit encryptionKeys and choose another destination")
+		case id != backup.NoKey && !backup.IsKeyID(id):
+			c.Add(at, "must be the id that `ops backup keygen FILE` prints: key- followed by 20 hexadecimal digits")
+		case slices.Contains(ids[:i], id):
+			c.Add(at, "duplicate key %s", id)
 		}
 	}
 }
@@ -95,6 +114,9 @@ func checkDirectory(c *validate.Checker, at string, b *config.Backup) {
 	if b.AccessKeyID != "" {
 		c.Add(at+".accessKeyId", "applies only to an s3:// destination")
 	}
+	if b.InstanceRole {
+		c.Add(at+".instanceRole", "applies only to an s3:// destination")
+	}
 }
 
 func overlap(a, b string) bool {
@@ -116,8 +138,10 @@ func checkURL(c *validate.Checker, at string, b config.Backup) {
 	if query.Del("region"); err != nil || len(query) > 0 {
 		c.Add(at+".to", "supports only the parameters endpoint and region")
 	}
-	if b.AccessKeyID == "" {
-		c.Add(at+".accessKeyId", "is required for S3; store its secret with `ops secret set %s%s`", secretPrefix, b.Name)
+	if b.InstanceRole && b.AccessKeyID != "" {
+		c.Add(at+".instanceRole", "cannot be combined with accessKeyId")
+	} else if !b.InstanceRole && b.AccessKeyID == "" {
+		c.Add(at+".accessKeyId", "is required for S3 without instanceRole; store its secret with `ops secret set %s%s`", backup.SecretPrefix, b.Name)
 	}
 }
 
@@ -148,14 +172,19 @@ func location(b config.Backup) string {
 // globForm matches a pattern such as orders*, in which the star repeats only the last character.
 var globForm = regexp.MustCompile(`[\w-]\*$`)
 
+func warnAboutGlobs(w *component.Warnings, at string, patterns []string) {
+	for _, pattern := range patterns {
+		if globForm.MatchString(pattern) {
+			w.Durability.Add(at, "%q is a regular expression; to match a prefix, write %q", pattern, strings.TrimSuffix(pattern, "*")+".*")
+		}
+	}
+}
+
 // Warn implements [component.Component].
 func (Component) Warn(c config.Config, w *component.Warnings) {
 	for i, b := range c.Backups {
-		for _, pattern := range b.Topics {
-			if globForm.MatchString(pattern) {
-				w.Durability.Add(pathOf(i)+".topics", "%q is a regular expression; to match a prefix, write %q", pattern, strings.TrimSuffix(pattern, "*")+".*")
-			}
-		}
+		warnAboutGlobs(w, pathOf(i)+".topics", b.Topics)
+		warnAboutGlobs(w, pathOf(i)+".exclude", b.Exclude)
 		if keep := time.Duration(b.Keep); keep != 0 && keep < time.Hour {
 			w.Durability.Add(pathOf(i)+".keep", "a deleted topic can be restored for only %v; for a month, write 30d", keep)
 		}

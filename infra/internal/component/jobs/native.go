@@ -136,6 +136,9 @@ func DeclareNative(d *declare.Declaration, of ImpliedJob, flags []string, depend
 		Connection: d.Connection(j.Machine), Binary: pulumi.String(binaryPath(d.Config, d.Root, j)), Args: pulumi.ToStringArray(flags), Login: d.Login(j),
 		Secret: declare.Secret(of.Extra.Secret),
 	}
+	if len(of.Extra.Secrets) > 0 {
+		args.Secrets = pulumi.ToSecret(pulumi.ToStringMap(of.Extra.Secrets)).(pulumi.StringMapOutput)
+	}
 	carry.Copy(args, of.spec(d.Config))
 	program, err := weir.NewJob(d.Context, d.Name(j.Name), args, d.Options(j.Machine, depends...)...)
 	if err == nil {

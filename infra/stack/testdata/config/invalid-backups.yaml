@@ -12,3 +12,5 @@ config:
       - {name: three, topics: [t], to: "s3://bucket/a?endpoint=host:9000&disableSSL=true"}
       - {name: four, topics: [t], to: "s3://bucket/b", accessKeyId: id}
       - {name: five, topics: [t], to: "s3://bucket/b/c", accessKeyId: id}
+      - {name: six, topics: [t], exclude: ["*-x"], to: "s3://bucket/d", accessKeyId: id, instanceRole: true}
+      - {name: seven, topics: [t], to: /seven, instanceRole: true, encryptionKeys: [none, WEIR-BACKUP-KEY-0, none]}

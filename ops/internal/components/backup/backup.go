@@ -26,18 +26,25 @@ func Descriptor() descriptor.Component {
 	}
 }
 
-type commands struct{ *app.App }
+type commands struct {
+	*app.App
+	keys *keyFiles
+}
 
 func command(application *app.App) *cobra.Command {
-	a := commands{application}
-	return app.Subcommands(&cobra.Command{
+	a := commands{application, new(keyFiles)}
+	c := app.Subcommands(&cobra.Command{
 		Use: "backup", Short: "List, verify and restore the backups of topics",
 		Long: `List, verify and restore the backups of topics (docs/backups.md).
 
 BACKUP is the name of a declared backup, and can be omitted if there is only one. It can also be a
 location: an s3:// URL, the path of a directory on this host, or MACHINE:/PATH. For a URL, the
-credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials.`,
+credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials. The
+location of an encrypted backup also needs --key-file.`,
 	}, a.listCommand(), a.verifyCommand(), a.restoreCommand(), a.drillCommand())
+	a.keys.addTo(c.Commands())
+	c.AddCommand(a.keygenCommand())
+	return c
 }
 
 // requestTimeout limits a request to Kafka. The commands have no overall timeout, because they can transfer terabytes.

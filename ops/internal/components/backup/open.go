@@ -47,26 +47,44 @@ func openStore(ctx context.Context, s *connection.Session, location string, from
 	return o, err
 }
 
-// openDeclared uses the credentials of the service, and also its machine's network if this host cannot reach S3.
-func openDeclared(ctx context.Context, s *connection.Session, b inventory.Backup) (opened, error) {
-	var from store.Reader = machineDir{s.On(b.Machine), b.To}
-	if store.IsURL(b.To) {
-		secret, err := machineDir{machine: s.On(b.Machine)}.Get(ctx, backup.Job(b.Name).SecretFile())
-		if err != nil {
-			return opened{}, fmt.Errorf("read the S3 credentials: %w", err)
-		}
-		o := store.S3Options{AccessKeyID: b.AccessKeyID, SecretAccessKey: string(secret), Dial: remote.Via(new(net.Dialer), s.On(b.Machine)).DialContext}
-		if from, err = store.Open(b.To, o); err != nil {
-			return opened{}, err
-		}
+// openDeclared uses the encryption keys of the service, unless others are given.
+func openDeclared(ctx context.Context, s *connection.Session, b inventory.Backup, keys ...store.Key) (opened, error) {
+	from, err := declaredStore(ctx, s, b)
+	if err == nil && len(keys) == 0 {
+		keys, err = store.LoadKeys(b.EncryptionKeys, func(id string) ([]byte, error) {
+			return machineDir{machine: s.On(b.Machine)}.Get(ctx, backup.Job(b.Name).FileOf(id))
+		})
 	}
-	o, err := openStore(ctx, s, locationOf(b), from)
+	if err != nil {
+		return opened{}, err
+	}
+	o, err := openStore(ctx, s, locationOf(b), store.Decrypt(from, keys...))
 	o.declared = &b
 	return o, err
 }
 
+// declaredStore uses the credentials of the service, and also its machine's network if this host cannot reach S3.
+func declaredStore(ctx context.Context, s *connection.Session, b inventory.Backup) (store.Reader, error) {
+	machine := s.On(b.Machine)
+	if !store.IsURL(b.To) {
+		return machineDir{machine, b.To}, nil
+	}
+	o := store.S3Options{AccessKeyID: b.AccessKeyID, Dial: remote.Via(new(net.Dialer), machine).DialContext}
+	if b.InstanceRole { // always through the tunnel, because this host may have a role of its own
+		o.Role = &store.Role{Endpoint: store.MetadataEndpoint, Dial: machine.DialContext}
+		return store.Open(b.To, o)
+	}
+	secret, err := machineDir{machine: machine}.Get(ctx, backup.Job(b.Name).SecretFile())
+	if err != nil {
+		return nil, fmt.Errorf("read the S3 credentials: %w", err)
+	}
+	o.SecretAccessKey = string(secret)
+	return store.Open(b.To, o)
+}
+
 // withBackup opens the backup that a command's argument selects. It connects to the cluster only if that is needed.
 func (a commands) withBackup(ctx context.Context, args []string, needsCluster bool, do func(opened) error) (err error) {
+	defer func() { err = withStoreHint(err) }()
 	selected := strings.Join(args, "")
 	machine, dir, onMachine := strings.Cut(selected, ":/")
 	onMachine = onMachine && !store.IsURL(selected) && !strings.Contains(machine, "/")
@@ -81,11 +99,11 @@ func (a commands) withBackup(ctx context.Context, args []string, needsCluster bo
 	var o opened
 	switch {
 	case byName:
-		o, err = openByName(ctx, s, selected)
+		o, err = openByName(ctx, s, selected, *a.keys)
 	case onMachine:
-		o, err = openStore(ctx, s, selected, machineDir{s.On(machine), "/" + dir})
+		o, err = openStore(ctx, s, selected, store.Decrypt(machineDir{s.On(machine), "/" + dir}, *a.keys...))
 	default:
-		o, err = openLocation(ctx, s, selected)
+		o, err = openLocation(ctx, s, selected, *a.keys)
 	}
 	if err != nil {
 		return err
@@ -96,7 +114,7 @@ func (a commands) withBackup(ctx context.Context, args []string, needsCluster bo
 	return do(o)
 }
 
-func openByName(ctx context.Context, s *connection.Session, name string) (opened, error) {
+func openByName(ctx context.Context, s *connection.Session, name string, keys []store.Key) (opened, error) {
 	var names []string
 	for _, b := range s.Cluster.Backups {
 		names = append(names, b.Name)
@@ -111,19 +129,19 @@ func openByName(ctx context.Context, s *connection.Session, name string) (opened
 		return opened{}, exit.Usage(hint.Wrap(errors.New("expected the name or the location of a backup"), "the cluster has %s", phrase.List(names)))
 	}
 	b := s.Cluster.Backups[i]
-	o, err := openDeclared(ctx, s, b)
+	o, err := openDeclared(ctx, s, b, keys...)
 	if errors.As(err, new(*remote.ConnectError)) && store.IsURL(b.To) {
 		err = hint.Wrap(err, "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and pass %s instead of the backup's name", remote.Quote(b.To))
 	}
 	return o, err
 }
 
-func openLocation(ctx context.Context, s *connection.Session, location string) (opened, error) {
+func openLocation(ctx context.Context, s *connection.Session, location string, keys []store.Key) (opened, error) {
 	from, err := store.Open(location, store.S3Options{})
 	if err != nil {
 		return opened{}, exit.Usage(err)
 	}
-	o, err := openStore(ctx, s, location, from)
+	o, err := openStore(ctx, s, location, store.Decrypt(from, keys...))
 	if errors.Is(err, fs.ErrPermission) && store.IsURL(location) {
 		err = hint.Wrap(err, "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
 	}

@@ -27,7 +27,7 @@ func topicNotes(ctx context.Context, s *connection.Session, removed, created []s
 	}
 	covered := map[int]bool{}
 	for _, b := range s.Cluster.Backups {
-		matches, err := archive.Matcher(b.Topics)
+		matches, err := archive.Matcher(b.Topics, b.Exclude...)
 		open := sync.OnceValues(func() (opened, error) { return openDeclared(ctx, s, b) })
 		for i, topic := range removed {
 			if err != nil || !matches(topic) {

@@ -157,7 +157,7 @@ func (r Request) readTopic(ctx context.Context, t *archive.Topic, live *comparis
 	if result.Replaced && t.State == archive.Superseded {
 		result.Problems = append(result.Problems, "a restore to a time before "+t.SeenAt.Format(time.RFC3339)+" can miss records that Kafka had deleted or compacted by then")
 	}
-	for _, gap := range t.Gaps {
+	for _, gap := range r.relevantGaps(t) {
 		result.Problems = append(result.Problems, fmt.Sprintf("Kafka deleted %s before they were copied", gap))
 	}
 	if len(t.LostTombstones) > 0 && t.State != archive.Superseded && t.State != archive.Abandoned {

@@ -46,6 +46,12 @@ func TestRun(t *testing.T) {
 		}, false, "tombstones can have expired"},
 		{"stopped service", "delete", func(b *backuptest.Backup, _ log) { b.Sleep(time.Hour) }, false, "has topic orders only up to"},
 		{"gap", "delete", func(b *backuptest.Backup, l log) { l.Start, l.End = 5, 5; b.Checkpoint(t) }, false, "offsets 3 to 4"},
+		{"excluded after a gap", "delete", func(b *backuptest.Backup, l log) {
+			l.Start, l.End = 5, 5
+			b.Checkpoint(t)
+			b.Options.Exclude, b.Writer = []string{"ord.*"}, nil
+			b.Checkpoint(t)
+		}, true, "of 3 []"},
 		{"missing segment", "delete", func(b *backuptest.Backup, _ log) { delete(b.Store.Objects, segment) }, false, segment + " is damaged"},
 		{"damaged checkpoint", "delete", func(b *backuptest.Backup, _ log) { b.Store.Damage("checkpoints/0000000/001") }, false, "checksum mismatch"},
 		{"repaired segment", "delete", func(b *backuptest.Backup, _ log) {

@@ -15,7 +15,7 @@ import (
 // checkCoverage reports the topics that match the backup's patterns, but have no complete and recent copy.
 func (r Request) checkCoverage(ctx context.Context, selected func(string) bool, result *Result) (*client.Metadata, error) {
 	cluster, err := r.Live.Metadata(ctx)
-	covered, invalid := archive.Matcher(r.Head.Patterns)
+	covered, invalid := archive.Matcher(r.Head.Patterns, r.Head.Exclude...)
 	if err := errors.Join(err, invalid); err != nil {
 		return nil, err
 	} else if cluster.ClusterID != r.Head.ClusterID {
@@ -62,4 +62,12 @@ func (r Request) discovered(head *archive.Checkpoint, live *client.Topic) (*arch
 		head = next
 	}
 	return head, nil
+}
+
+// relevantGaps is empty for a topic that exclude matches, because that setting is the remedy for a topic whose records are purged.
+func (r Request) relevantGaps(t *archive.Topic) []archive.Gap {
+	if excluded, err := archive.Matcher(r.Head.Exclude); err == nil && excluded(t.Name) {
+		return nil
+	}
+	return t.Gaps
 }
