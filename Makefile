@@ -261,9 +261,12 @@ fixtures: ARCHS = $(USED_ARCHS)
 fixtures: setup prepare
 
 # An S3 server that checks signatures. Debian has no package for it.
-CONDA = $(or $(shell command -v micromamba || command -v conda),$(error installing SeaweedFS requires micromamba or conda))
+CONDA = $(or $(shell command -v micromamba || command -v conda),$(error installing $@ requires micromamba or conda))
 bin/seaweedfs:
 	$(CONDA) create --quiet --yes --prefix "$(CURDIR)/$@" --override-channels --channel conda-forge seaweedfs=4.18
+
+bin/rclone:
+	$(CONDA) create --quiet --yes --prefix "$(CURDIR)/$@" --override-channels --channel conda-forge rclone=1.73.3
 
 clean: ## remove build output, but keep stacks and their state
 	rm -rf bin/ops bin/pulumi-resource-weir bin/jobs bin/bench bin/imports bin/apidiff bin/prefetch bin/e2e.test bin/times coverage.out

@@ -35,6 +35,8 @@ type backupLab struct {
 	*lab
 	software string
 	admin    sarama.ClusterAdmin
+	// keys holds the key of an encrypted backup.
+	keys []store.Key
 }
 
 // processCost is the cost of a whole process, including its start.
@@ -87,6 +89,7 @@ func (b backupLab) file(name string) string { return filepath.Join(b.dir, "backu
 func (b backupLab) measureSpeed(ctx context.Context) ([]*measurement, error) {
 	backup, backupCPU, restore := timing("Back up 2 GB to a directory: `weir-backup`", 0), timing("… CPU time, `weir-backup`", 0), timing("Restore 2 GB: `ops backup restore`", 0)
 	consumer, consumerCPU := slower("… kafka-consumer-perf-test.sh", backup, 0.8), slower("… CPU time, kafka-consumer-perf-test.sh", backupCPU, 2)
+	encrypted := timing("Back up 2 GB with encryption", 0)
 	producer := slower("… kafka-producer-perf-test.sh", restore, 1)
 	for i := range int(numRuns) {
 		topic := fmt.Sprint("run", i)
@@ -94,7 +97,7 @@ func (b backupLab) measureSpeed(ctx context.Context) ([]*measurement, error) {
 		for _, step := range []struct {
 			run       func(ctx context.Context, topic string) (processCost, error)
 			wall, cpu *measurement
-		}{{b.produce, producer, nil}, {b.consume, consumer, consumerCPU}, {b.backUp, backup, backupCPU}, {b.restore, restore, nil}} {
+		}{{b.produce, producer, nil}, {b.consume, consumer, consumerCPU}, {b.backUpEncrypted, encrypted, nil}, {b.backUp, backup, backupCPU}, {b.restore, restore, nil}} {
 			syscall.Sync() // the previous step's writes must not count
 			cost, failed := step.run(ctx, topic)
 			if err = cmp.Or(err, failed); err != nil {
@@ -108,20 +111,26 @@ func (b backupLab) measureSpeed(ctx context.Context) ([]*measurement, error) {
 			return nil, err
 		}
 	}
-	return []*measurement{backup, consumer, backupCPU, consumerCPU, restore, producer}, nil
+	unencrypted := backup.against(encrypted, 0.8)
+	unencrypted.work = "… without encryption"
+	return []*measurement{backup, consumer, backupCPU, consumerCPU, encrypted, unencrypted, restore, producer}, nil
 }
 
 func (b backupLab) measureMemory(ctx context.Context) (rows []*measurement, _ error) {
 	defer os.RemoveAll(b.file("objects"))
 	err := b.create("wide", 1000)
-	for _, size := range []string{"2 GB", "4 GB"} {
-		row := &measurement{work: "Peak RSS of `weir-backup`: 1,000 partitions, " + size, unit: mebibytes, limit: 256e6 / (1 << 20)}
-		if rows = append(rows, row); err == nil {
+	for _, c := range []struct {
+		size   string
+		grow   bool
+		backUp func(ctx context.Context, topic string) (processCost, error)
+	}{{"2 GB", true, b.backUp}, {"4 GB", true, b.backUp}, {"4 GB, encrypted", false, b.backUpEncrypted}} {
+		row := &measurement{work: "Peak RSS of `weir-backup`: 1,000 partitions, " + c.size, unit: mebibytes, limit: 256e6 / (1 << 20)}
+		if rows = append(rows, row); err == nil && c.grow {
 			_, err = b.produce(ctx, "wide")
 		}
 		for i := 0; err == nil && i < int(numRuns); i++ {
 			var cost processCost
-			cost, err = b.backUp(ctx, "wide")
+			cost, err = c.backUp(ctx, "wide")
 			row.values = append(row.values, cost.rssMiB)
 		}
 	}
@@ -166,6 +175,15 @@ func costOf(p *os.ProcessState, began time.Time) processCost {
 	return processCost{time.Since(began), p.UserTime() + p.SystemTime(), float64(p.SysUsage().(*syscall.Rusage).Maxrss) / 1024}
 }
 
+func (b backupLab) backUpEncrypted(ctx context.Context, topic string) (processCost, error) {
+	key := store.NewKey()
+	if err := os.WriteFile(filepath.Join(b.dir, key.ID()), []byte(key), 0o600); err != nil {
+		return processCost{}, err
+	}
+	b.keys = []store.Key{key}
+	return b.backUp(ctx, topic)
+}
+
 // backUp runs the service with an empty directory, until a checkpoint has the whole topic.
 func (b backupLab) backUp(ctx context.Context, topic string) (processCost, error) {
 	ctx, cancel := context.WithTimeout(ctx, backupTimeout)
@@ -175,12 +193,16 @@ func (b backupLab) backUp(ctx context.Context, topic string) (processCost, error
 		return processCost{}, err
 	}
 	process, began := exec.CommandContext(ctx, job("backup"), "--brokers", b.broker, "--topic", topic, "--to", dir, "--interval", "1s", "--metrics-address", "127.0.0.1:0"), time.Now()
+	for _, key := range b.keys {
+		process.Args = append(process.Args, "--encryption-key", key.ID())
+	}
+	process.Env = append(os.Environ(), "CREDENTIALS_DIRECTORY="+b.dir)
 	process.SysProcAttr = child.Bound(syscall.SysProcAttr{})
 	if err := process.Start(); err != nil {
 		return processCost{}, err
 	}
 	for tick := time.Tick(100 * time.Millisecond); ctx.Err() == nil; <-tick {
-		head, _, _ := archive.Archive{Store: store.Dir(dir)}.Head(ctx) // there is none at first
+		head, _, _ := archive.Archive{Store: store.Decrypt(store.Dir(dir), b.keys...)}.Head(ctx) // there is none at first
 		if t := head.In(archive.Active, topic); t != nil && !t.CompleteAt.IsZero() && t.Bytes > 1000*backupRecords {
 			break
 		}

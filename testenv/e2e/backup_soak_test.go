@@ -30,14 +30,17 @@ const (
 	s3Gateway = "172.30.151.1:18433"
 )
 
-// startSeaweedFS starts an S3 server that checks signatures, with the bucket "backups".
-func startSeaweedFS(t *testing.T) {
+// startSeaweedFS starts an S3 server that checks signatures, with the bucket "backups". It uses eight ports from firstPort, of which
+// the fourth serves S3.
+func startSeaweedFS(t *testing.T, firstPort int) *minio.Client {
 	identities := fmt.Sprintf(`{"identities": [{"name": "test", "credentials": [{"accessKey": %q, "secretKey": %q}], "actions": ["Admin"]}]}`, s3AccessKey, s3SecretKey)
 	server := exec.CommandContext(t.Context(), filepath.Join(repositoryOf(t), "bin/seaweedfs/bin/weed"), "server", "-dir", t.TempDir(), "-ip", "127.0.0.1",
-		"-master.port", "18430", "-volume.port", "18431", "-filer.port", "18432", "-s3.port", "18433", "-s3.port.iceberg", "0",
-		"-master.volumeSizeLimitMB", "256", "-volume.max", "32", "-s3", "-s3.config", newFile(t, "s3.json", identities))
+		"-s3.port.iceberg", "0", "-master.volumeSizeLimitMB", "256", "-volume.max", "32", "-s3", "-s3.config", newFile(t, "s3.json", identities))
+	for i, part := range []string{"master", "volume", "filer", "s3"} {
+		server.Args = append(server.Args, fmt.Sprintf("-%s.port=%d", part, firstPort+i), fmt.Sprintf("-%s.port.grpc=%d", part, firstPort+4+i))
+	}
 	server.Dir, server.SysProcAttr = t.TempDir(), child.Bound(syscall.SysProcAttr{})
-	client, err := minio.New(s3Address, &minio.Options{Creds: credentials.NewStaticV4(s3AccessKey, s3SecretKey, "")})
+	client, err := minio.New(fmt.Sprint("127.0.0.1:", firstPort+3), &minio.Options{Creds: credentials.NewStaticV4(s3AccessKey, s3SecretKey, "")})
 	if err == nil {
 		err = server.Start()
 	}
@@ -49,6 +52,7 @@ func startSeaweedFS(t *testing.T) {
 	for name, value := range map[string]string{"AWS_EC2_METADATA_DISABLED": "true", "AWS_ACCESS_KEY_ID": s3AccessKey, "AWS_SECRET_ACCESS_KEY": s3SecretKey} {
 		t.Setenv(name, value)
 	}
+	return client
 }
 
 // exposeS3 makes the server reachable from the machines, until stop is called.
@@ -72,7 +76,7 @@ func backupSections(s3Machine string) string {
 }
 
 func TestBackup_Acceptance_Soak(t *testing.T) {
-	startSeaweedFS(t)
+	startSeaweedFS(t, 18430)
 	c := newBackupCluster(t, "e2e-backup-source", "172.30.151", 3)
 	c.up(t, "")
 	c.createTopics(t)
