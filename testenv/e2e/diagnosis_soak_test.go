@@ -99,7 +99,7 @@ func (d diagnosed) failover(t *testing.T, peers ...string) int {
 		wantAll(t, doctor, "replaces: "+d.machines[old].Name)
 		doctor = regexp.MustCompile(`if it is lost, .*`).ReplaceAllString(doctor, "")
 	}
-	wantNone(t, doctor+d.run(t, 10, "verify", "--only", "machines,brokers"), kafkacluster.NoLeader, "is unknown", "broker -1", "ops up", "the controller is down")
+	wantNone(t, doctor+d.run(t, 10, "verify", "--only", "machines,brokers"), kafkacluster.NoLeader, "is unknown", "broker -1", "ops up", "ops repair", "the controller is down")
 	return leader
 }
 

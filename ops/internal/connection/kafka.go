@@ -185,18 +185,6 @@ func (s *Session) AnyMetadata(ctx context.Context) (*sarama.MetadataResponse, er
 	return response, err
 }
 
-// MissingBrokers returns the machines whose declared brokers are absent from the metadata of the first broker to respond.
-func (s *Session) MissingBrokers(ctx context.Context) ([]string, error) {
-	response, err := s.firstMetadata(ctx, broker.MetadataWithoutTopics, nil)
-	if err != nil {
-		return nil, err
-	}
-	declared := s.Cluster.Kafka.Brokers
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(declared)), func(machine string) bool {
-		return slices.ContainsFunc(response.Brokers, func(b *sarama.Broker) bool { return b.ID() == declared[machine] })
-	}), nil
-}
-
 // firstMetadata returns the first response of any declared broker. The response of a stale broker
 // is used only if no other broker responds; stale may be nil.
 func (s *Session) firstMetadata(ctx context.Context, request metadataRequest, stale func(id int32) bool) (*sarama.MetadataResponse, error) {

@@ -7,6 +7,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"sync"
 
 	"weir/provision/broker"
 	"weir/provision/inventory"
@@ -23,20 +24,30 @@ const (
 // PasswordRejection identifies a broker that rejected the password of a user it should know.
 type PasswordRejection struct{ Machine, User string }
 
-// TryPasswords authenticates to each broker of a secured cluster as each user whose password is known. It
-// returns the rejected attempts and the number of users tried. A broker can lose credentials that other brokers
-// still have; see [cluster.Admin.RevokePassword].
-func (s *Session) TryPasswords(ctx context.Context) (refused []PasswordRejection, tried int, err error) {
+// PasswordResults is the outcome of [Session.TryPasswords].
+type PasswordResults struct {
+	// Users is the number of users tried.
+	Users   int
+	Refused []PasswordRejection
+	// Failed holds, by machine, the error of an attempt that the broker neither accepted nor rejected.
+	Failed map[string]error
+}
+
+// TryPasswords authenticates to each broker of a secured cluster as each user whose password is known.
+// A broker can lose credentials that other brokers still have; see [cluster.Admin.RevokePassword].
+func (s *Session) TryPasswords(ctx context.Context) (PasswordResults, error) {
 	k := s.Cluster.Kafka
 	if s.opts.Logins == nil || len(s.Cluster.BootstrapPasswords()) == 0 {
-		return nil, 0, nil
+		return PasswordResults{}, nil
 	}
 	known, err := s.opts.Logins(ctx)
 	if err != nil {
-		return nil, 0, err
+		return PasswordResults{}, err
 	}
 	names := slices.Sorted(maps.Keys(known))
 	names = names[:min(len(names), maxLogins)]
+	var mu sync.Mutex
+	failed := map[string]error{}
 	found := parallel.Map(s.Cluster.Machines, func(m inventory.Machine) (refused []PasswordRejection) {
 		if _, is := k.Brokers[m.Name]; !is {
 			return nil
@@ -51,12 +62,16 @@ func (s *Session) TryPasswords(ctx context.Context) (refused []PasswordRejection
 			for i, err := range errs {
 				if errors.Is(err, broker.ErrWrongPassword) {
 					refused = append(refused, PasswordRejection{m.Name, batch[i]})
+				} else if err != nil {
+					mu.Lock()
+					failed[m.Name] = err
+					mu.Unlock()
 				}
 			}
 		}
 		return refused
 	})
-	return slices.Concat(found...), len(names), ctx.Err()
+	return PasswordResults{len(names), slices.Concat(found...), failed}, ctx.Err()
 }
 
 func (s *Session) logIn(ctx context.Context, address string, l broker.Login) error {

@@ -113,7 +113,7 @@ func (s *Session) Quorum(ctx context.Context) QuorumStatus {
 
 // followUndeclared reports whether a controller on one of the machines names a leader that is not a declared voter.
 func (s *Session) followUndeclared(ctx context.Context, machines []string) bool {
-	_, port := s.voters()
+	_, port := s.Voters()
 	declared := slices.Collect(maps.Values(s.Cluster.Kafka.Voters()))
 	return slices.Contains(parallel.Map(machines, func(machine string) bool {
 		m, _ := s.Cluster.Machine(machine) // Open has checked the name
@@ -143,7 +143,7 @@ func (s *Session) searchLeader(ctx context.Context) QuorumStatus {
 		}
 	}
 	k := s.Cluster.Kafka
-	voters, port := s.voters()
+	voters, port := s.Voters()
 	search := quorumSearch{voters: voters, combined: k.Controllers == nil, brokers: map[string]error{}, controllers: map[string]error{}}
 	for machine := range k.Brokers {
 		go query(machine, k.Port, false)
@@ -170,8 +170,8 @@ func (s *Session) searchLeader(ctx context.Context) QuorumStatus {
 // from ZooKeeper it may have none.
 func (s *Session) ExpectsLeader() bool { return s.IsKRaft() && s.Cluster.ZooKeeper == nil }
 
-// voters returns the machines of the declared controllers, sorted, and their listener's port.
-func (s *Session) voters() (machines []string, port int) {
+// Voters returns the machines of the declared controllers, sorted, and their listener's port.
+func (s *Session) Voters() (machines []string, port int) {
 	k := s.Cluster.Kafka
 	if k.Controllers != nil {
 		return slices.Sorted(maps.Keys(k.Controllers.Members)), k.Controllers.Port

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,13 +18,12 @@ import (
 	"weir/ops/internal/drive"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/doctor"
-	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/inspect/verify"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
 	"weir/provision/phrase"
 	"weir/provision/procedure"
 	"weir/provision/remote"
-	"weir/provision/timeout"
 )
 
 func (a commands) doctorCommand() *cobra.Command {
@@ -33,8 +31,9 @@ func (a commands) doctorCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "doctor",
 		Short: "Diagnose problems with this host, the stack, the machines and the brokers",
-		Long: `Check this host, the stack, and the connections to each machine and to the brokers. Problems are
-listed in the order in which to fix them, each with a suggested fix.
+		Long: `Check this host, the stack, and the connections to each machine and to the brokers, and run the
+read-only checks of "ops verify". Problems are listed in the order in which to fix them, each with a
+suggested fix.
 
 This command makes no changes and works even when other commands fail. It exits with 0 if no
 problems are found, and with 10 otherwise.`,
@@ -51,9 +50,6 @@ problems are found, and with 10 otherwise.`,
 	format = app.OutputFlag(c)
 	return c
 }
-
-// factsTimeout bounds the queries for unfinished procedures while a machine is unreachable.
-const factsTimeout = 8 * time.Second
 
 // diagnose runs the checks in order and records those that have to be skipped.
 func (a commands) diagnose(ctx context.Context) doctor.Report {
@@ -74,6 +70,7 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 		r.Advise("stack", "run", run, "wait for the run to finish, then check again; follow its progress with `ops runs show last`")
 	} else if logs, _, err := a.RunLogs(); err == nil && app.UnfinishedCommand(logs) == "down" {
 		r.Advise("stack", "run", "the last `ops down` did not finish", "run `ops up` to restore the cluster, or `ops down` to finish removing it")
+		r.RequireUpdate()
 	}
 	s, err := connection.Open(ctx, cluster, a.Connection())
 	if !r.Check("cluster", "description", err, phrase.Count(len(cluster.Machines), "machine"), "fix the stack file or the inventory") {
@@ -81,32 +78,39 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 	}
 	defer s.Close()
 	r.Machines(ctx, s, s.Cluster.Machines, explain)
-	reached := r.Conclude().Well
 	if run == "" { // a run in progress may still be creating its machines
 		a.checkAddedMachines(ctx, &r, cluster, explain)
 	}
-	r.Mounts(ctx, s)
-	facts := a.RecordedFacts(cluster) // LostQuorum reports an unfinished recovery
-	a.checkQuorum(ctx, &r, s, facts.Update != nil)
-	if !reached { // the other checks would repeat the same failures
-		var wg sync.WaitGroup
-		wg.Go(func() { r.Cluster(ctx, s) })
-		limited, cancel := timeout.Limit(ctx, factsTimeout)
-		defer cancel()
-		app.QueryFacts(limited, s, &facts)
-		wg.Wait()
-	} else {
-		found := status.Collect(ctx, s)
-		r.Disks(found.Full(), found.LowOnSpace()) // first, because a full disk can cause all the other problems
-		r.EmptyDirs(ctx, s, found.Machines)
-		r.Cluster(ctx, s)
-		r.CrashLoops(ctx, s, found.Machines)
-		r.Services(found.Away, found.Starting(), run != "", found.Repairable())
-		r.Partitions(found)
-		found.AddFacts(&facts)
-	}
-	r.Unfinished(procedure.Observe(facts))
+	a.diagnoseCluster(ctx, &r, s, run != "")
 	return r.Conclude()
+}
+
+// doctorGrace allows for a leader election, or for a controller that lags for a moment.
+const doctorGrace = 3 * time.Second
+
+// diagnoseCluster runs the read-only checks of ops verify, and lists the causes of their findings before the rest.
+func (a commands) diagnoseCluster(ctx context.Context, r *doctor.Report, s *connection.Session, changing bool) {
+	facts := a.RecordedFacts(s.Cluster) // LostQuorum reports an unfinished recovery
+	if facts.Update != nil {
+		r.RequireUpdate()
+	}
+	var grace time.Duration
+	if r.Conclude().Well { // otherwise, waiting cannot change the exit code
+		grace = doctorGrace
+	}
+	found, checks := verify.Assess(ctx, s, verify.Options{}.With(facts), grace)
+	r.Mounts(found.Machines)
+	a.checkQuorum(ctx, r, s, facts.Update != nil)
+	r.Disks(found) // a full disk can cause all the following problems
+	r.Causes(checks)
+	r.EmptyDirs(ctx, s, found.Machines)
+	r.Cluster(ctx, s, found.Kafka)
+	r.CrashLoops(ctx, s, found.Machines)
+	r.Services(found, changing)
+	r.Partitions(found)
+	found.AddFacts(&facts)
+	r.Unfinished(procedure.Observe(facts))
+	r.Remaining(checks, found.Health)
 }
 
 // loadCluster returns the cluster description from the inventory file, the stack's state or the stack file, in
@@ -152,6 +156,8 @@ func (a commands) loadCluster(ctx context.Context, r *doctor.Report) (c inventor
 		if c.Kafka != nil {
 			c.Kafka.ClusterID = p.ClusterID(a.Stack)
 		}
+	} else {
+		r.RequireUpdate()
 	}
 	return c, explain, nil
 }
@@ -210,9 +216,9 @@ func (a commands) containers(ctx context.Context, r *doctor.Report, config stack
 		case state == "paused":
 			return "the container is paused; " + remote.Unpause(machine)
 		case state == "stopped":
-			return "the container is stopped; to start it, run `ops up`"
+			return "the container is stopped; to start it, run `ops repair`"
 		}
-		return "the container is " + state + "; to create and start it, run `ops up --stack " + a.Stack + "`"
+		return "the container is " + state + "; to create and start it, run `ops repair`"
 	}
 }
 

@@ -35,8 +35,8 @@ func SettleTimeout(c inventory.Cluster) time.Duration {
 }
 
 // VerifySettled verifies a cluster after an up and prints the report. It elects preferred leaders and retries
-// failed checks until they pass or wait has elapsed. A cluster whose servers are still starting, or whose checks merely
-// timed out, always gets its [SettleTimeout].
+// failed checks until they pass or wait has elapsed. A cluster whose servers are still starting, or whose checks did not
+// complete, always gets its [SettleTimeout].
 func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, wait time.Duration) (report.Report, error) {
 	session, err := connection.Open(ctx, cluster, a.Connection())
 	if err != nil {
@@ -45,12 +45,12 @@ func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, w
 	defer session.Close()
 	end := time.Now().Add(timeout.Scaled(ctx, wait))
 	crashes := &verify.CrashHistory{}
-	found := verify.Run(ctx, session, verify.Options{Crashes: crashes})
-	if wait == 0 && (found.TimedOut() || found.MayRecover() && isStarting(status.Collect(ctx, session))) {
+	found := verify.Run(ctx, session, verify.Options{Crashes: crashes, AfterChange: true})
+	if wait == 0 && (found.Incomplete() || found.MayRecover() && isStarting(status.Collect(ctx, session))) {
 		end = time.Now().Add(timeout.Scaled(ctx, SettleTimeout(cluster)))
 	}
 	var announced []string
-	for (found.ExitCode() == exit.Unhealthy && found.MayRecover() || found.TimedOut()) && ctx.Err() == nil {
+	for (found.ExitCode() == exit.Unhealthy && found.MayRecover() || found.Incomplete()) && ctx.Err() == nil {
 		moved := slices.Contains(found.Unhealthy(), verify.Topics) && electPreferredLeaders(ctx, session) == nil
 		expired := time.Now().After(end)
 		if expired && !moved {
@@ -70,14 +70,10 @@ func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, w
 		left := max(timeout.Scaled(ctx, verify.RunLimit), time.Until(end))
 		// The machines are always checked again, because a service may start crashing during the retries.
 		only := append(slices.Clone(retry), verify.Machines)
-		found = found.With(verify.Run(ctx, session, verify.Options{Only: only, Timeout: left, Crashes: crashes}))
+		found = found.With(verify.Run(ctx, session, verify.Options{Only: only, Timeout: left, Crashes: crashes, AfterChange: true}))
 		if expired {
 			break
 		}
-	}
-	// Checks that start a JVM on every machine can starve each other if the machines share a host.
-	if only := found.Partial(); found.Healthy && len(only) > 0 {
-		found = found.With(verify.Run(ctx, session, verify.Options{Only: only, Timeout: timeout.Scaled(ctx, settleTimeout)}))
 	}
 	if ctx.Err() != nil {
 		return found, app.ErrUnverified

@@ -13,6 +13,7 @@ import (
 	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/inspect/verify"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
 	"weir/provision/procedure"
@@ -29,8 +30,9 @@ func (a commands) statusCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Show machines, services, versions, leaders, topics and jobs",
-		Long: `Show the current state of machines, services, versions, leaders, topics and jobs. To check that they
-work correctly, use "ops verify".
+		Long: `Show the current state of machines, services, versions, leaders, topics and jobs. The output ends
+with the cluster's health according to the read-only checks of "ops verify". That result does not
+affect the exit code.
 
 Exits with 0 if everything declared is running. Exits with 10, and names the cause, if a machine,
 ZooKeeper member, broker or job does not respond, a unit is not running, a topic is missing, or a
@@ -41,7 +43,7 @@ The output also lists data directories that are low on space (which makes "ops v
 with its remaining steps.
 
 With --watch, the command keeps running regardless of problems, and the last poll determines the
-exit code.`,
+exit code. It omits the "listeners" check, which opens many connections.`,
 		Args: cobra.NoArgs,
 	}
 	format := app.OutputFlag(c)
@@ -82,12 +84,12 @@ func (a commands) addedSession(ctx context.Context, c inventory.Cluster) (status
 
 // collectStatus returns the status of the cluster, including its unfinished procedures and the machines that they
 // have added.
-func (a commands) collectStatus(ctx context.Context, s *connection.Session, added status.Added) status.Status {
+func (a commands) collectStatus(ctx context.Context, s *connection.Session, added status.Added, skip ...string) status.Status {
 	machines := make(chan []status.Machine, 1)
 	go func() { machines <- added.Probe(ctx) }()
 	var found status.Status
 	unfinished := a.UnfinishedWith(ctx, s, func(f *procedure.Facts) {
-		found = status.Collect(ctx, s)
+		found, _ = verify.Assess(ctx, s, verify.Options{Skip: skip}.With(*f), 0)
 		found.AddFacts(f)
 	})
 	found.AddUnfinished(unfinished, <-machines)
@@ -114,7 +116,7 @@ const clearScreen = "\x1b[H\x1b[2J"
 // watchStatus prints the status repeatedly. On a terminal, it redraws in place.
 func (a commands) watchStatus(ctx context.Context, s *connection.Session, added status.Added, interval time.Duration, f app.Format) (last error) {
 	for ctx.Err() == nil {
-		found := a.collectStatus(ctx, s, added)
+		found := a.collectStatus(ctx, s, added, verify.Listeners)
 		if ctx.Err() != nil { // discard the incomplete status
 			break
 		}

@@ -60,8 +60,8 @@ func (a commands) verifyCommand() *cobra.Command {
 them back from every replica, and recount the results that the calculator published. A failed check
 reports what was found, what was expected and what to run next.
 
-Exits with 0 if the cluster is healthy, 10 if it is unhealthy, and 1 if it could not be checked or
-some checks timed out.
+Exits with 0 if every selected check completed and passed, 10 if the cluster is unhealthy, and 1 if
+it could not be checked or some checks did not complete.
 
 Available checks: ` + strings.Join(verify.Names(), ", ") + `.`,
 		Args: cobra.NoArgs,
@@ -107,7 +107,7 @@ func (a commands) runVerify(ctx context.Context, cluster inventory.Cluster, f ve
 	if err := a.Guard(ctx, session); err != nil {
 		return exit.Failed, err
 	}
-	f.options.Unfinished = procedure.Observe(a.RecordedFacts(cluster))
+	f.options = f.options.With(a.RecordedFacts(cluster))
 	observed := make(chan procedure.Observation, 1)
 	go func() { observed <- a.Unfinished(ctx, session) }() // concurrently, because it is slow without a quorum
 	if f.until || f.watch {

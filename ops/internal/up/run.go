@@ -229,7 +229,7 @@ func (r *run) diskStatus(ctx context.Context) *status.Status {
 // file error.
 func (a commands) warnFullDisks(s status.Status) {
 	var found doctor.Report
-	found.Disks(s.Full(), nil)
+	found.Disks(s)
 	for _, f := range found.Findings {
 		a.Console.Warn(f.Part + " " + f.Subject + ": " + f.Found + "; " + f.Fix)
 	}

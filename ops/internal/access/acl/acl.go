@@ -143,8 +143,8 @@ func Users(ctx context.Context, s *connection.Session) ([]User, error) {
 
 // CheckPasswords tries each known password on every broker and returns the users with RefusedBy filled in.
 func CheckPasswords(ctx context.Context, s *connection.Session, all []User) ([]User, error) {
-	refused, _, err := s.TryPasswords(ctx)
-	for _, r := range refused {
+	results, err := s.TryPasswords(ctx)
+	for _, r := range results.Refused {
 		if i := slices.IndexFunc(all, func(u User) bool { return u.Name == r.User }); i >= 0 {
 			all[i].RefusedBy = append(all[i].RefusedBy, r.Machine)
 		}

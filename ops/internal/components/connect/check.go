@@ -40,7 +40,13 @@ func check(ctx context.Context, c descriptor.Checker) {
 		return evaluate(cluster, view)
 	})
 	c.Fail(findings...)
-	if view.Err == nil {
+	switch {
+	case view.Err != nil:
+	case c.Passive():
+		sources := watchSources(view)
+		c.Fail(sources.poll(ctx, client)...)
+		c.Fail(unmeasured(sources.view)...)
+	default:
 		c.SetActivity("waiting for the connectors to commit offsets")
 		view = checkProgress(ctx, c, client, view)
 	}
@@ -48,11 +54,12 @@ func check(ctx context.Context, c descriptor.Checker) {
 }
 
 // checkMachines warns about machines on which failed tasks would not be restarted, or a certificate is about to
-// expire. It skips unreachable ones, which the workers' health reveals.
+// expire.
 func checkMachines(ctx context.Context, c descriptor.Checker) {
 	for _, warning := range slices.Concat(parallel.Map(c.Cluster().Connect.Workers, func(name string) (warnings []string) {
 		conn, err := c.Connect(ctx, name)
 		if err != nil {
+			c.Fail(report.Unchecked(name, "the Connect supervisor and certificates", err))
 			return nil
 		}
 		if err := connect.CheckSupervisor(ctx, conn); err != nil {

@@ -62,7 +62,7 @@ func checkProgress(ctx context.Context, c descriptor.Checker, workers *rest.Clie
 		}
 		return all
 	})...)
-	c.Warn(unmeasured(sources.view)...)
+	c.Fail(unmeasured(sources.view)...)
 	return sources.view
 }
 

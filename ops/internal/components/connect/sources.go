@@ -3,7 +3,6 @@ package connect
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -50,14 +49,15 @@ func connected(v rest.View, name string) bool {
 	})
 }
 
-// unmeasured returns a warning for each worker that did not report the connections of its source tasks.
-func unmeasured(v rest.View) (warnings []string) {
+// unmeasured returns a finding for each worker that did not report the connections of its source tasks.
+func unmeasured(v rest.View) (all []report.Finding) {
 	for _, name := range slices.Sorted(maps.Keys(v.Unmeasured)) {
-		next := "see `ops logs " + name + " --service connect`"
+		f := report.Unchecked(name, "whether the Connect worker's sources are connected", v.Unmeasured[name])
+		f.Next = "`ops logs " + name + " --service connect`"
 		if errors.Is(v.Unmeasured[name], rest.ErrNoMetrics) {
-			next = "run `ops up`"
+			f.Next, f.Persistent = report.Repair, true
 		}
-		warnings = append(warnings, fmt.Sprintf("the Connect worker on %s does not report whether its sources are connected: %v; %s", name, v.Unmeasured[name], next))
+		all = append(all, f)
 	}
-	return warnings
+	return all
 }

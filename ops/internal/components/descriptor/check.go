@@ -37,13 +37,17 @@ type Checker interface {
 	Session() *connection.Session
 	// Connect returns the shared connection to a machine.
 	Connect(ctx context.Context, machine string) (connection.Connection, error)
+	// Passive reports whether the check runs for ops status or ops doctor. It must then neither write nor wait for
+	// progress, and Settle may poll only once.
+	Passive() bool
 	// Settle calls poll until it returns no findings or limit elapses, and returns the last findings.
 	Settle(ctx context.Context, limit time.Duration, poll func() []report.Finding) []report.Finding
 	// Stopped returns the findings about a job whose unit was stopped cleanly. It returns nil for any other job,
 	// and if the unit's state is unknown.
 	Stopped(ctx context.Context, job inventory.Job) []report.Finding
 
-	// Fail adds findings, and Warn adds warnings, which do not fail the check.
+	// Fail adds findings, and Warn adds warnings, which do not fail the check. Pass [report.Unchecked] to Fail for any
+	// part of the check that could not run.
 	Fail(...report.Finding)
 	Warn(...string)
 	// Note records evidence, and Summarize sets the summary that is shown if the check passes.

@@ -94,7 +94,10 @@ func checkDriver(ctx context.Context, c descriptor.Checker, v spark.View, job in
 		Gauges map[string]struct{ Value any }
 	}
 	if err := spark.Get(ctx, conn, "http://"+job.Console+"/metrics/json/", &metrics); err != nil {
-		return // the driver responded above, so this is not a failure
+		f := report.Unchecked(job.Machine, "the batches of job "+job.Name, err)
+		f.Persistent = !report.IsTimeout(err) // a program can disable its metrics
+		c.Fail(f)
+		return
 	}
 	last := map[string]time.Duration{}
 	for name, gauge := range metrics.Gauges {
@@ -108,6 +111,7 @@ func checkDriver(ctx context.Context, c descriptor.Checker, v spark.View, job in
 	}
 	running, err := spark.Running(ctx, conn, job.Console, id)
 	if err != nil {
+		c.Fail(report.Unchecked(job.Machine, "the running batch of job "+job.Name, err))
 		return
 	}
 	evalQueries(c, job, last, running, time.Now())

@@ -13,6 +13,11 @@ import (
 	"weir/provision/remote"
 )
 
+func checkCluster(t *testing.T, r *Report, s *connection.Session) {
+	k, _ := status.Brokers(t.Context(), s)
+	r.Cluster(t.Context(), s, k)
+}
+
 func TestCluster_NeverAdvisesStartingHealthyControllers(t *testing.T) {
 	for _, c := range []struct {
 		name       string
@@ -22,7 +27,7 @@ func TestCluster_NeverAdvisesStartingHealthyControllers(t *testing.T) {
 	}{
 		{"new leader", []kafkatest.Role{kafkatest.CutOff, kafkatest.Follower, kafkatest.Leader}, OK, "node 2 is the active controller", ""},
 		{"unknown leader", []kafkatest.Role{kafkatest.Follower, kafkatest.CutOff, kafkatest.CutOff}, Bad, "is unknown", "network path to m1, m2"},
-		{"all are running", []kafkatest.Role{kafkatest.Follower, kafkatest.Follower, kafkatest.Follower}, Bad, "no leader", "can reach each other"},
+		{"all are running", []kafkatest.Role{kafkatest.Follower, kafkatest.Follower, kafkatest.Follower}, Bad, "no leader", "wins the election"},
 		{"two are stopped", []kafkatest.Role{kafkatest.Follower, kafkatest.Stopped, kafkatest.Stopped}, Bad, "no leader", "ops logs m1 m2"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -35,20 +40,12 @@ func TestCluster_NeverAdvisesStartingHealthyControllers(t *testing.T) {
 			}
 			defer s.Close()
 			var r Report
-			r.Cluster(t.Context(), s)
+			checkCluster(t, &r, s)
 			got := r.Findings[len(r.Findings)-1]
 			if got.State != c.state || !strings.Contains(got.Found, c.found) || !strings.Contains(got.Fix, c.fix) || strings.Contains(got.Fix, "start") {
 				t.Errorf("got %+v, want %s, %q and %q", got, c.state, c.found, c.fix)
 			}
 		})
-	}
-}
-
-func TestServices_RunningButCutOff(t *testing.T) {
-	var r Report
-	r.Services([]string{"broker 1 on a"}, nil, false, false)
-	if got := r.Findings[0]; got.State != Bad || strings.Contains(got.Fix, "ops up") || strings.Contains(got.Found, "not running") {
-		t.Errorf("got %+v, want no advice to start a running broker", got)
 	}
 }
 
@@ -62,8 +59,8 @@ func TestReport_LostQuorumOverridesOtherAdvice(t *testing.T) {
 	defer s.Close()
 	var r Report
 	r.add("cluster", "quorum", Bad, "the quorum is lost", "")
-	r.Cluster(t.Context(), s)
-	r.Services([]string{"broker 1 on a"}, nil, true, true)
+	checkCluster(t, &r, s)
+	r.Services(justStarted(stopBroker), true)
 	for _, f := range r.Findings {
 		if f.Subject == "controllers" || f.Subject == "services" && !strings.HasPrefix(f.Fix, "restore the quorum first") {
 			t.Errorf("got %+v, which contradicts the lost quorum", f)
@@ -80,9 +77,9 @@ func TestReport_FullDiskOverridesNetworkAdvice(t *testing.T) {
 	}
 	defer s.Close()
 	var r Report
-	r.Disks(map[string][]status.Disk{"m1": {{Path: "/data", TotalBytes: 1 << 30}}}, nil)
-	r.Cluster(t.Context(), s)
-	r.Services([]string{"broker 1 on m1"}, nil, false, false)
+	r.Disks(status.Status{Machines: []status.Machine{{Name: "m1", Disks: []status.Disk{{Path: "/data", TotalBytes: 1 << 30}}}}})
+	checkCluster(t, &r, s)
+	r.Services(justStarted(silenceBroker), false)
 	for _, f := range r.Findings[len(r.Findings)-2:] {
 		if f.State != Bad || !strings.Contains(f.Fix, freeDiskFirst) || strings.Contains(f.Fix, "ops verify") {
 			t.Errorf("got %+v, want only the advice to free the disk", f)
@@ -101,7 +98,7 @@ func TestCluster_NamesMissingBrokers(t *testing.T) {
 	}
 	defer s.Close()
 	var r Report
-	r.Cluster(t.Context(), s)
+	checkCluster(t, &r, s)
 	if got, want := r.Findings[0], "3 of 4 responding; no broker on m3"; got.State != Advice || got.Found != want {
 		t.Errorf("got %+v, want the advice %q", got, want)
 	}

@@ -37,7 +37,7 @@ func (r *Report) EmptyDirs(ctx context.Context, s *connection.Session, machines 
 	for i, m := range machines {
 		for _, dir := range found[i] {
 			r.add("machine", m.Name, Bad, "the log directory "+dir+" is empty or missing",
-				"run `ops preview` to see which replicas `ops up` will rebuild (docs/data.md#a-lost-disk)")
+				"run `ops repair`, which shows the replicas that it will rebuild and prompts (docs/data.md#a-lost-disk)")
 		}
 	}
 }

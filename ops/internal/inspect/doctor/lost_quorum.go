@@ -33,7 +33,7 @@ func (r *Report) LostQuorum(ctx context.Context, s *connection.Session, declared
 	ctx, cancel := timeout.Limit(ctx, machineTimeout+clusterTimeout+decodeTimeout)
 	defer cancel()
 	if problem, fix := c.Diagnose(ctx); problem != "" {
-		// The fixes for the machines lead to ops up, which refuses to run without a quorum.
+		// The fixes for the machines lead to ops repair, which refuses to run without a quorum.
 		at := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.Part == "machine" && f.State == Bad })
 		if at < 0 {
 			at = len(r.Findings)
@@ -43,6 +43,4 @@ func (r *Report) LostQuorum(ctx context.Context, s *connection.Session, declared
 }
 
 // quorumLost reports whether LostQuorum found a problem. Starting an empty node is then unsafe.
-func (r *Report) quorumLost() bool {
-	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Part == "cluster" && f.Subject == "quorum" })
-}
+func (r *Report) quorumLost() bool { return r.failed("cluster", "quorum") }

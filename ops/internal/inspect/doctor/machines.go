@@ -120,8 +120,8 @@ func (r *Report) machine(ctx context.Context, s *connection.Session, name string
 }
 
 // Cluster checks that the brokers respond, have the expected cluster ID and have an active controller.
-func (r *Report) Cluster(ctx context.Context, s *connection.Session) {
-	if s.Cluster.Kafka == nil {
+func (r *Report) Cluster(ctx context.Context, s *connection.Session, k *status.Kafka) {
+	if k == nil {
 		r.add("cluster", "brokers", Skipped, "no brokers are declared", "")
 		return
 	}
@@ -138,47 +138,50 @@ func (r *Report) Cluster(ctx context.Context, s *connection.Session) {
 	case err != nil:
 		r.add("cluster", "brokers", Bad, hint.Message(err), "check which services are running with `ops status`, then look for errors with `ops logs`")
 	default:
-		r.brokers(ctx, s, id)
-		r.controllers(ctx, s)
+		r.brokers(*k, id)
+		r.controllers(s, k.Quorum())
 	}
 }
 
 // brokers reports that the cluster responds, and which brokers are missing. The checks of the machines and the services
 // report the cause of a missing broker.
-func (r *Report) brokers(ctx context.Context, s *connection.Session, id string) {
+func (r *Report) brokers(k status.Kafka, id string) {
 	found := "responding"
 	if id != "" { // brokers before 0.10.1 have no cluster ID
 		found += "; cluster id " + id
 	}
-	switch missing, err := s.MissingBrokers(ctx); {
-	case err != nil:
-		r.Advise("cluster", "brokers", found+"; cannot list the brokers: "+hint.Message(err), "run `ops status`")
-	case len(missing) > 0:
-		all := len(s.Cluster.Kafka.Brokers)
-		r.Advise("cluster", "brokers", fmt.Sprintf("%d of %d %s; no broker on %s", all-len(missing), all, found, phrase.List(missing)),
-			"to see the affected topics, run `ops status`")
-	default:
-		r.add("cluster", "brokers", OK, found, "")
+	var missing []string
+	for _, b := range k.Brokers {
+		if !b.Answers || !b.Registered {
+			missing = append(missing, b.Machine)
+		}
 	}
+	if len(missing) == 0 {
+		r.add("cluster", "brokers", OK, found, "")
+		return
+	}
+	r.Advise("cluster", "brokers", fmt.Sprintf("%d of %d %s; no broker on %s", len(k.Brokers)-len(missing), len(k.Brokers), found, phrase.List(missing)),
+		"to see the affected topics, run `ops status`")
 }
 
 // controllers reports the active controller, or why none was found. It never suggests starting a
 // controller that is running or whose state is unknown.
-func (r *Report) controllers(ctx context.Context, s *connection.Session) {
+func (r *Report) controllers(s *connection.Session, q connection.QuorumStatus) {
 	if !s.ExpectsLeader() || r.quorumLost() { // a leader without a majority takes a few seconds to resign
 		return
 	}
-	q := s.Quorum(ctx)
 	if q.Quorum != nil {
 		r.add("cluster", "controllers", OK, fmt.Sprintf("node %d is the active controller", q.Leader()), "")
 		return
 	}
-	fix := "check that the controllers can reach each other with `ops verify --only listeners`"
+	fix := "find out why no controller wins the election with `ops logs`"
 	switch {
 	case len(r.fullDisks) > 0:
 		fix = freeDiskFirst
 	case q.Leaderless && len(q.Down) > 0:
 		fix = "find out why the controller is down with `ops logs " + strings.Join(q.Down, " ") + "`"
+	case r.blocked != "":
+		fix = r.blocked
 	case q.FollowsUndeclared:
 		fix = "to finish the change, run `ops up`"
 	case !q.Leaderless:
@@ -190,19 +193,14 @@ func (r *Report) controllers(ctx context.Context, s *connection.Session) {
 // freeDiskFirst is the fix of a problem that a full disk may have caused.
 const freeDiskFirst = "free the disk first, as described above"
 
-// Disks records a problem for each full data directory and advice for each nearly full one. Both maps are keyed
-// by machine.
-func (r *Report) Disks(full, tight map[string][]status.Disk) {
-	for _, name := range slices.Sorted(maps.Keys(tight)) {
-		for _, d := range tight[name] {
-			r.Advise("machine", name, fmt.Sprintf("%s has only %s free of %s", d.Path, table.Bytes(d.FreeBytes), table.Bytes(d.TotalBytes)), "enlarge the disk, or lower retention.ms or retention.bytes")
-		}
-	}
+// Disks records a problem for each full data directory.
+func (r *Report) Disks(found status.Status) {
+	full := found.Full()
 	r.fullDisks = slices.Sorted(maps.Keys(full))
 	for _, name := range r.fullDisks {
 		for _, d := range full[name] {
-			fix := "enlarge the disk or free up space; see docs/data.md#a-full-disk"
-			if d.HasReplicas() {
+			fix := "enlarge the disk or delete unrelated files from it; see docs/data.md#a-full-disk"
+			if d.HasReplicas() && found.CanShrinkTopics() {
 				fix = "enlarge the disk, or reduce a topic's retention and run `ops disk free " + name + "`; see docs/data.md#a-full-disk"
 			}
 			r.add("machine", name, Bad, fmt.Sprintf("disk is full: %s has %s free of %s", d.Path, table.Bytes(d.FreeBytes), table.Bytes(d.TotalBytes)), fix)
@@ -221,39 +219,11 @@ func (r *Report) CrashLoops(ctx context.Context, s *connection.Session, machines
 			if is, err := unit.Inspect(ctx, s.On(m.Name), v.Unit); err == nil {
 				why = is.DescribeState()
 			}
-			fix := "run `ops up` to repair the service's files and data directory"
+			fix := "run `ops repair` to restore the service's files and data directory"
 			if slices.Contains(r.fullDisks, m.Name) {
 				fix = freeDiskFirst
 			}
 			r.add("machine", m.Name, Bad, v.Unit+" is crash-looping: "+table.Clean(why), fix+"; if it still crashes, check `ops logs --service "+v.Component+" "+m.Name+"`")
 		}
 	}
-}
-
-// Services reports the unavailable services that ops status found. starting names the services that
-// started a moment ago, changing is true if a run is in progress, and repairable is
-// [status.Status.Repairable].
-func (r *Report) Services(down, starting []string, changing, repairable bool) {
-	if len(down) == 0 {
-		r.add("cluster", "services", OK, "all declared services are running", "")
-		return
-	}
-	fix := "run `ops up` to start the stopped services"
-	switch {
-	case len(r.wrongMounts) > 0:
-		fix = "correct the mounts as described above, then run `ops up`"
-	case r.quorumLost():
-		fix = "restore the quorum first, as described above"
-	case len(r.fullDisks) > 0: // a server in a crash loop can appear to be starting or running
-		fix = freeDiskFirst + ", then run `ops up`"
-	case len(starting) > 0:
-		fix = strings.Join(starting, ", ") + "; wait for startup to finish, then check again"
-	case !repairable:
-		r.add("cluster", "services", Bad, "unavailable although no service is stopped: "+strings.Join(down, ", "),
-			"check the connections between the machines with `ops verify`, then look for errors with `ops logs`")
-		return
-	case changing:
-		fix = "if the services were stopped manually, start them with systemctl, because the current run may be waiting for them"
-	}
-	r.add("cluster", "services", Bad, "missing or not running: "+strings.Join(down, ", "), fix+"; to find out why a service exited, run `ops logs`")
 }

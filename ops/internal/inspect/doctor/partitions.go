@@ -30,6 +30,8 @@ func (r *Report) Partitions(found status.Status) {
 	switch {
 	case r.quorumLost():
 		fix = "restore the quorum first, as described above"
+	case r.blocked != "":
+		fix = r.blocked
 	case len(found.Away) > 0:
 		fix = "restore the services listed above first; find the brokers that hold the replicas with `ops topic describe " + topic + "`"
 	case kafka.VersionOrDefault(found.Kafka.Version).Features.Has(kafka.ElectLeaders):

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/ui/table"
 	"weir/provision/hint"
 	"weir/provision/phrase"
@@ -46,9 +47,17 @@ type Report struct {
 	// Well is true if no finding has the state "bad".
 	Well     bool      `json:"well"`
 	Findings []Finding `json:"findings"`
+	// Health is the result of the read-only checks of ops verify. It is omitted if the cluster is unknown.
+	Health *report.Health `json:"health,omitempty"`
 
 	// wrongMounts lists the machines with a data directory that is not on its disk, and fullDisks the machines with a full one.
 	wrongMounts, fullDisks []string
+	// inactive lists the machines with a service that is stopped or still starting.
+	inactive []string
+	// blocked is the fix for the consequences of a broken connection or a frozen process. It is empty if there is neither.
+	blocked string
+	// needsUpdate is true if there is no finished update to return to.
+	needsUpdate bool
 }
 
 // add records a finding. If found has hints, they become part of the fix. They come first, because they are
@@ -91,10 +100,21 @@ func (r *Report) Unfinished(o procedure.Observation) {
 	}
 }
 
+// RequireUpdate makes the fixes suggest ops up instead of ops repair, which needs a finished update.
+func (r *Report) RequireUpdate() { r.needsUpdate = true }
+
+// failed reports whether a problem was recorded for one of the subjects.
+func (r *Report) failed(part string, subjects ...string) bool {
+	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.State == Bad && f.Part == part && slices.Contains(subjects, f.Subject) })
+}
+
 // Conclude sets Well from the findings and returns the report.
 func (r *Report) Conclude() Report {
 	r.Well = true
-	for _, f := range r.Findings {
+	for i, f := range r.Findings {
+		if r.needsUpdate {
+			r.Findings[i].Fix = report.DuringUpdate(f.Fix)
+		}
 		if f.State == Bad {
 			r.Well = false
 		}
@@ -129,6 +149,9 @@ func Write(w io.Writer, r Report, style table.Style) error {
 		if f.Fix != "" && f.State != OK && !slices.ContainsFunc(r.Findings[:i], f.hasFixOf) {
 			fmt.Fprintf(&out, "%s %s: %s\n", f.Part, f.Subject, table.Clean(f.Fix))
 		}
+	}
+	if r.Health != nil {
+		fmt.Fprintln(&out, r.Health.Line(style))
 	}
 	switch {
 	case bad > 0:

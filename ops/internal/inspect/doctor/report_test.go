@@ -83,18 +83,6 @@ func TestConclude_AdviceIsNotFailure(t *testing.T) {
 	}
 }
 
-func TestServices_ReportsStoppedService(t *testing.T) {
-	for _, c := range []struct {
-		down    []string
-		healthy bool
-	}{{nil, true}, {[]string{"weir-kafka.service on weir-3"}, false}} {
-		var r Report
-		if r.Services(c.down, nil, false, true); r.Conclude().Well != c.healthy {
-			t.Errorf("away %q: got %+v, want well %v", c.down, r, c.healthy)
-		}
-	}
-}
-
 func TestCrashLoops_IncludesLastError(t *testing.T) {
 	journal := "InvocationID=\nActiveState=active\nSubState=running\nNRestarts=2\n" +
 		"Error=[now] ERROR Exiting Kafka due to fatal exception (kafka.Kafka$)\nError=java.lang.RuntimeException: No readable meta.properties files found.\n\n" +
@@ -124,16 +112,8 @@ func TestCrashLoops_IncludesLastError(t *testing.T) {
 			t.Errorf("got %q, want %q", got.Found, want)
 		}
 	}
-	if !strings.Contains(got.Fix, "run `ops up` to repair") || !strings.Contains(got.Fix, "ops logs --service kafka a") {
+	if !strings.Contains(got.Fix, "run `ops repair` to restore") || !strings.Contains(got.Fix, "ops logs --service kafka a") {
 		t.Errorf("got %q, want what repairs it", got.Fix)
-	}
-}
-
-func TestServices_AdvisesWaitingDuringStartup(t *testing.T) {
-	var r Report
-	r.Services([]string{"broker 1 on a"}, []string{"weir-kafka.service on a started 9 s ago"}, false, true)
-	if fix := r.Findings[0].Fix; !strings.Contains(fix, "started 9 s ago; wait") || strings.Contains(fix, "ops up") {
-		t.Errorf("got %q, want to wait for what starts", fix)
 	}
 }
 
@@ -150,7 +130,7 @@ func TestCluster_ReportsLeaderlessQuorum(t *testing.T) {
 		}
 		defer s.Close()
 		var r Report
-		r.Cluster(t.Context(), s)
+		checkCluster(t, &r, s)
 		reported := slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.State == Bad && f.Found == cluster.NoLeader })
 		if bad := leader < 0; reported != bad || r.Conclude().Well == bad {
 			t.Errorf("%s: got %+v, want a problem: %t", name, r.Findings, bad)

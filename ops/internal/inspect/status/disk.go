@@ -2,6 +2,7 @@ package status
 
 import (
 	"fmt"
+	"slices"
 
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
@@ -45,9 +46,14 @@ func (s Status) Full() map[string][]Disk {
 	return s.disks(func(d Disk) bool { return d.FreeBytes < MinWritable })
 }
 
-// LowOnSpace returns the data directories that are low on space but not yet full, by machine.
-func (s Status) LowOnSpace() map[string][]Disk {
-	return s.disks(func(d Disk) bool { return d.FreeBytes >= MinWritable && d.short() })
+// CanShrinkTopics reports whether the cluster can still apply a shorter retention. That needs a controller, and a broker
+// with free space. If the brokers were not queried, it requires most of their machines to have free space.
+func (s Status) CanShrinkTopics() bool {
+	full := s.Full()
+	if s.Kafka == nil {
+		return 2*len(full) < len(s.disks(Disk.HasReplicas))
+	}
+	return s.Kafka.Controller >= 0 && slices.ContainsFunc(s.Kafka.Brokers, func(b Broker) bool { return b.Answers && b.Registered && full[b.Machine] == nil })
 }
 
 // HasReplicas reports whether the directory is a broker's log directory.

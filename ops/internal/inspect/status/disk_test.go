@@ -27,7 +27,34 @@ func TestLowSpace_ReportedButNotAsOutage(t *testing.T) {
 	if len(s.Away) > 0 { // Away determines the exit code
 		t.Errorf("got %q as what does not run", s.Away)
 	}
-	if full, tight := s.Full(), s.LowOnSpace(); len(full["a"]) != 1 || len(full["b"]) != 0 || len(tight["a"]) != 0 || len(tight["b"]) != 1 {
-		t.Errorf("full: %v, tight: %v", full, tight)
+	if full := s.Full(); len(full["a"]) != 1 || len(full["b"]) != 0 {
+		t.Errorf("full: %v", full)
+	}
+}
+
+func TestCanShrinkTopics(t *testing.T) {
+	serving := []Broker{{Machine: "a", Answers: true, Registered: true}, {Machine: "b"}, {Machine: "c", Answers: true, Registered: true}}
+	for name, c := range map[string]struct {
+		full  string
+		kafka *Kafka
+		want  bool
+	}{
+		"one disk is full":       {"b", &Kafka{Brokers: serving}, true},
+		"all disks are full":     {"abc", &Kafka{Brokers: serving}, false},
+		"no controller":          {"ab", &Kafka{Brokers: serving, Controller: -1}, false},
+		"not queried, one full":  {"b", nil, true},
+		"not queried, most full": {"ab", nil, false},
+	} {
+		s := Status{Kafka: c.kafka}
+		for _, b := range serving {
+			d := Disk{TotalBytes: 1 << 40, FreeBytes: 1 << 39, component: "kafka"}
+			if strings.Contains(c.full, b.Machine) {
+				d.FreeBytes = 0
+			}
+			s.Machines = append(s.Machines, Machine{Name: b.Machine, Disks: []Disk{d}})
+		}
+		if got := s.CanShrinkTopics(); got != c.want {
+			t.Errorf("%s: got %t", name, got)
+		}
 	}
 }

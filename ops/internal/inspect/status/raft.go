@@ -37,7 +37,7 @@ type RaftCertificate struct {
 func (c RaftCertificate) Report() raftcert.Report { return c.report }
 
 // RaftCertificates inspects all running nodes whose controller listener uses TLS, in the order of the inventory. The
-// second result holds the error of each machine that could not be inspected.
+// second result is empty without TLS, and otherwise holds an error or nil for each machine.
 func RaftCertificates(ctx context.Context, s *connection.Session) (all []RaftCertificate, errs []error) {
 	k := s.Cluster.Kafka
 	encrypted := func(l inventory.Listener) bool {
@@ -54,10 +54,7 @@ func RaftCertificates(ctx context.Context, s *connection.Session) (all []RaftCer
 		r.found, r.err = raftCertificatesOn(ctx, s, m.Name)
 		return r
 	}) {
-		all = append(all, r.found...)
-		if r.err != nil {
-			errs = append(errs, r.err)
-		}
+		all, errs = append(all, r.found...), append(errs, r.err)
 	}
 	return all, errs
 }
@@ -120,9 +117,9 @@ func raftBlock(all []RaftCertificate, style table.Style) *table.Table {
 		case c.report.Stale():
 			state = "expired: run `ops roll --if-required`"
 		case c.report.TrustChanged:
-			state = "trust store changed: run `ops up`"
+			state = "trust store changed: run `ops repair`"
 		case c.RestartReason != "":
-			state = "restart due: run `ops up`"
+			state = "restart due: run `ops repair`"
 		case c.report.TrustUnknown:
 			state = "trust store may have changed: run `ops roll --if-required`"
 		case c.report.Unreadable():

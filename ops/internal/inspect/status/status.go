@@ -2,11 +2,13 @@ package status
 
 import (
 	"context"
+	"strings"
 	"sync"
 	"time"
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/drive/state"
+	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/broker"
 	"weir/provision/procedure"
 	"weir/provision/timeout"
@@ -48,13 +50,18 @@ type Status struct {
 	CARotation *state.CARotation `json:"caRotation,omitempty"`
 	// Unfinished lists the procedures that have begun but not finished, in the order in which to continue them.
 	Unfinished []procedure.Unfinished `json:"unfinished,omitempty"`
+	// Health is the result of the read-only checks of ops verify. It does not affect the exit code.
+	Health *report.Health `json:"health,omitempty"`
 
 	restoring []string
 }
 
 // Collect queries all components concurrently. It returns within eight seconds or when ctx is done, even if
 // some components do not respond.
-func Collect(ctx context.Context, s *connection.Session) Status {
+func Collect(ctx context.Context, s *connection.Session) Status { return CollectWith(ctx, s, Brokers) }
+
+// CollectWith is like Collect, with a replacement for [Brokers].
+func CollectWith(ctx context.Context, s *connection.Session, brokers func(context.Context, *connection.Session) (*Kafka, []Topic)) Status {
 	ctx, cancel := timeout.Limit(ctx, collectTimeout)
 	defer cancel()
 	started := time.Now()
@@ -64,7 +71,7 @@ func Collect(ctx context.Context, s *connection.Session) Status {
 	wg.Go(func() { st.ZooKeeper = Ensemble(ctx, s) })
 	var reassignments []broker.Reassignment
 	wg.Go(func() {
-		st.Kafka, st.Topics = Brokers(ctx, s)
+		st.Kafka, st.Topics = brokers(ctx, s)
 		wg.Go(func() { st.restoring = listRestores(ctx, s, st.Kafka, st.Topics) })
 		reassignments = listReassignments(ctx, s, st.Kafka, st.Topics)
 	})
@@ -91,4 +98,12 @@ func Collect(ctx context.Context, s *connection.Session) Status {
 	st.WrongVersions = st.wrongVersions()
 	st.Seconds = time.Since(started).Seconds()
 	return st
+}
+
+// SetHealth records the result of the checks. The cluster is also unhealthy if the status found something missing that they
+// did not, such as a job that does not respond.
+func (s *Status) SetHealth(checks report.Report) {
+	if s.Health = checks.Health(); checks.Healthy && len(s.Away) > 0 {
+		s.Health.State, s.Health.Summary = report.Unhealthy, "no response from "+strings.Join(s.Away, ", ")
+	}
 }

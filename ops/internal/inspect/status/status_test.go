@@ -15,6 +15,7 @@ import (
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/indent"
+	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
@@ -206,7 +207,17 @@ func sample() Status {
 		{Name: "popularity", Kind: "popularity", Machine: "node3", Service: Service{Component: "popularity", Unit: "weir-popularity.service"}, Error: "no route to host"},
 	}
 	s.Away = s.unavailable()
+	s.SetHealth(report.Report{Cluster: s.Cluster, Checks: []report.Result{
+		{Name: "machines", Outcome: report.Failed, Findings: []report.Finding{{Machine: "node3", Found: "no route to host", Expected: "a response over SSH"}}},
+	}})
 	return s
+}
+
+func TestSetHealth_UnhealthyIfAnythingIsMissing(t *testing.T) {
+	s := Status{Away: []string{"job producer on node1"}}
+	if s.SetHealth(report.Report{Healthy: true}); s.Health.State != report.Unhealthy {
+		t.Errorf("got %+v", s.Health)
+	}
 }
 
 func TestWriteTable_Golden(t *testing.T) {

@@ -70,6 +70,12 @@ func (s Status) unavailable() []string {
 	return away
 }
 
+// UnavailableServices returns the entries of Away that are not topics.
+func (s Status) UnavailableServices() []string {
+	s.Topics = nil
+	return s.unavailable()
+}
+
 // startLimit is how long a server may take to respond after it or its machine has started. A broker must
 // recover its logs first after an unclean shutdown.
 const startLimit = 2 * time.Minute
@@ -101,14 +107,6 @@ func (s Status) Starting() (starting []string) {
 		}
 	}
 	return starting
-}
-
-// Repairable reports whether something is missing that ops up restores: a service that is not running
-// on a reachable machine, or a declared topic. Everything else in Away is running or unknown.
-func (s Status) Repairable() bool {
-	stopped := func(m Machine) bool { return m.Reachable && slices.ContainsFunc(m.Services, Service.Down) }
-	missing := func(t Topic) bool { return t.Declared && !t.Exists && !s.noBrokerResponded() }
-	return slices.ContainsFunc(s.Machines, stopped) || slices.ContainsFunc(s.Topics, missing)
 }
 
 // noBrokerResponded reports whether all brokers failed to respond, in which case the state of the topics is

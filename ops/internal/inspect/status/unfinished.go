@@ -39,15 +39,20 @@ func listRestores(ctx context.Context, s *connection.Session, k *Kafka, topics [
 	if k == nil {
 		return nil
 	}
-	i := slices.IndexFunc(k.Brokers, func(b Broker) bool { return b.Answers })
-	if i < 0 {
-		return nil
-	}
 	for _, t := range topics {
 		names = append(names, t.Name)
 	}
-	names, _ = s.Restoring(ctx, k.Brokers[i].Address, names)
+	names, _ = k.Restoring(ctx, s, names)
 	return names
+}
+
+// Restoring returns which of the topics have an unfinished restore, according to a broker that has responded.
+func (k Kafka) Restoring(ctx context.Context, s *connection.Session, topics []string) ([]string, error) {
+	i := slices.IndexFunc(k.Brokers, func(b Broker) bool { return b.Answers })
+	if i < 0 {
+		return nil, k.Err()
+	}
+	return s.Restoring(ctx, k.Brokers[i].Address, topics)
 }
 
 // AddFacts adds the quorum, the reassignments and the restores to f.

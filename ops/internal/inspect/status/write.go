@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/ui/table"
 	"weir/provision/hint"
 	"weir/provision/kafka"
@@ -71,7 +72,6 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 	}
 	if len(s.Away) > 0 {
 		fmt.Fprintf(&out, "\nmissing or not running: %s\n", style.Bad(table.Clean(strings.Join(s.Away, ", "))))
-		fmt.Fprintln(&out, hint.Line("to find the cause, run `ops doctor`"))
 	}
 	if len(s.Away) == 0 && len(s.LittleSpace) > 0 {
 		out.WriteString("\n")
@@ -91,8 +91,19 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 		fmt.Fprintf(&out, "pending: %s\n", table.Clean(m.String()))
 	}
 	writeUnfinished(&out, s)
+	writeHealth(&out, s, style)
 	_, err := io.WriteString(w, out.String())
 	return err
+}
+
+func writeHealth(w io.Writer, s Status, style table.Style) {
+	if s.Health == nil {
+		return
+	}
+	fmt.Fprintf(w, "\n%s\n", s.Health.Line(style))
+	if s.Health.State != report.Healthy {
+		fmt.Fprintln(w, hint.Line("to find the cause, run `ops doctor`"))
+	}
 }
 
 func levels(behind []kafka.Level) string {

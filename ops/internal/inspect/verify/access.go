@@ -5,7 +5,9 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -31,7 +33,7 @@ type attempt struct {
 }
 
 // checkAccess passes if every broker of a secured cluster rejects clients that have no certificate, no password
-// or a certificate from another CA, and accepts users with their passwords. No removed user may have both a valid
+// or a certificate from another CA, and accepts the passwords of the first 200 users. No removed user may have both a valid
 // certificate and ACLs.
 func checkAccess(ctx context.Context, c *checker, r *recorder) {
 	t := c.cluster.Kafka.TLS
@@ -41,7 +43,7 @@ func checkAccess(ctx context.Context, c *checker, r *recorder) {
 	}
 	untrusted, err := untrustedCertificate()
 	if err != nil {
-		r.note("cannot generate an untrusted certificate for the test: %v", err)
+		r.fail(report.Unchecked("", "the rejection of untrusted certificates", err))
 		return
 	}
 	attempts := []attempt{
@@ -60,6 +62,7 @@ func checkAccess(ctx context.Context, c *checker, r *recorder) {
 	names := brokerMachines(c.cluster)
 	r.addMachines(names...)
 	for _, name := range names {
+		var once sync.Once
 		for _, a := range attempts {
 			wg.Go(func() {
 				address := net.JoinHostPort(c.machine(name).Address, strconv.Itoa(a.port))
@@ -70,6 +73,7 @@ func checkAccess(ctx context.Context, c *checker, r *recorder) {
 					})
 				case inconclusive(ctx, err):
 					unreached.Add(1)
+					once.Do(func() { r.fail(uncheckedBroker(name, "whether "+address+" rejects connections "+a.who, err)) })
 				default:
 					c.anyResponded.Store(true)
 					refused.Add(1)
@@ -78,17 +82,14 @@ func checkAccess(ctx context.Context, c *checker, r *recorder) {
 		}
 	}
 	wg.Wait()
-	switch n := unreached.Load(); {
-	case n == int32(len(names)*len(attempts)):
+	if int(unreached.Load()) == len(names)*len(attempts) {
 		r.fail(report.Finding{Machine: strings.Join(names, ", "), Found: "no broker is reachable", Expected: "every broker to reject unauthenticated clients", Next: "`ops status`", Late: report.AllBrokers})
 		return
-	case n > 0:
-		r.note("%d connection attempts did not reach a broker; see the other checks for the cause", n)
 	}
 	r.summarize("%d unauthenticated connections rejected%s", refused.Load(), c.checkPasswords(ctx, r))
 	certificates, err := issued.List(ctx, c.Session, time.Now())
 	if err != nil {
-		r.warn(err.Error())
+		r.fail(c.uncheckedCluster("the certificates of removed users", err))
 	}
 	warnOfClientCertificates(r, certificates, time.Now())
 	c.checkUndeclaredACLs(ctx, r, certificates)
@@ -113,18 +114,21 @@ func warnOfClientCertificates(r *recorder, all []issued.Certificate, now time.Ti
 // number tried.
 func (c *checker) checkPasswords(ctx context.Context, r *recorder) string {
 	r.setActivity("waiting for brokers to authenticate users")
-	refused, tried, err := c.TryPasswords(ctx)
+	results, err := c.TryPasswords(ctx)
 	if err != nil {
-		r.note("cannot test user passwords: %v", err)
+		r.fail(report.Unchecked("", "the users' passwords", err))
 		return ""
 	}
-	for _, x := range refused {
-		r.fail(report.Finding{Machine: x.Machine, Found: "the broker rejects the password of user " + x.User, Expected: "the broker to accept the password provided by `ops env --client`", Next: "`ops up`"})
+	for _, machine := range slices.Sorted(maps.Keys(results.Failed)) {
+		r.fail(uncheckedBroker(machine, "the users' passwords", results.Failed[machine]))
 	}
-	if tried == 0 {
+	for _, x := range results.Refused {
+		r.fail(report.Finding{Machine: x.Machine, Found: "the broker rejects the password of user " + x.User, Expected: "the broker to accept the password provided by `ops env --client`", Next: report.Repair})
+	}
+	if results.Users == 0 {
 		return ""
 	}
-	return ", " + phrase.Count(tried, "password") + " tested"
+	return ", " + phrase.Count(results.Users, "password") + " tested"
 }
 
 // inconclusive reports whether an attempt failed for a reason other than rejection by a broker.

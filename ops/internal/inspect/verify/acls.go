@@ -20,7 +20,7 @@ func (c *checker) checkUndeclaredACLs(ctx context.Context, r *recorder, certific
 	r.setActivity("waiting for a broker to list the ACLs")
 	all, err := acl.List(ctx, c.Session, "")
 	if err != nil {
-		r.note("cannot list the ACLs: %v", err)
+		r.fail(c.uncheckedCluster("the ACLs", err))
 		return
 	}
 	findings, warnings := evaluateACLs(all, certificates)

@@ -62,7 +62,7 @@ func checkBrokers(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for all brokers to respond")
 	var k *status.Kafka
 	var states []observe.State
-	r.fail(settle(ctx, brokersSettle, func(from time.Time) []report.Finding {
+	r.fail(c.settle(ctx, brokersSettle, func(from time.Time) []report.Finding {
 		var wg sync.WaitGroup
 		wg.Go(func() {
 			if seen, err := c.states(ctx, from); err == nil {
@@ -77,6 +77,7 @@ func checkBrokers(ctx context.Context, c *checker, r *recorder) {
 		k = a.kafka
 		return slices.Concat(evalBrokers(c.cluster, *k, c.unfinished), c.evalControllers(*k), evalIdentity(c.cluster, *k, states), evalVersions(c.cluster, states))
 	})...)
+	r.fail(uncheckedMachines(states, "the node's version and meta.properties", c.hasNode)...)
 	r.addMachines(brokerMachines(c.cluster)...)
 	if k == nil {
 		return

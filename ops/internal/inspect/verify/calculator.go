@@ -101,7 +101,7 @@ func (c *checker) recountAll(ctx context.Context, client sarama.Client, w recoun
 			}
 		})
 		if records.IsOffsetDeleted(err) {
-			r.note("job %s: offset %d of partition %d was deleted by retention before it could be recounted", w.Job.Name, from, p)
+			r.fail(report.Unchecked(w.Job.Machine, "the totals of job "+w.Job.Name, fmt.Errorf("retention deleted offset %d of partition %d during the recount", from, p)))
 			continue
 		}
 		if err != nil {

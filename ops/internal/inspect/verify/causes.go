@@ -53,8 +53,7 @@ func (c *checker) attributeCauses(results []report.Result) {
 // has no broker.
 func brokerServing(c inventory.Cluster, s observe.State) bool {
 	return !slices.ContainsFunc(s.Units, func(u observe.Unit) bool {
-		hangs := u.Process != nil && u.Process.State == stoppedState
-		return u.Component == inventory.KafkaService && (!u.Running() || hangs || len(evalPort(c, s, u, c.Kafka.Port)) > 0)
+		return u.Component == inventory.KafkaService && (!u.Running() || u.Frozen() || len(evalPort(c, s, u, c.Kafka.Port)) > 0)
 	})
 }
 

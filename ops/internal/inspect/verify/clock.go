@@ -3,6 +3,7 @@ package verify
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -12,11 +13,8 @@ import (
 )
 
 const (
-	// clockLimit allows for probing unresponsive machines (7 s) and then collecting timestamps from the probe
-	// messages.
-	clockLimit = 16 * time.Second
-	// stampTimeout bounds the wait for broker timestamps. Without them, only the machines' clocks are compared.
-	stampTimeout = 14 * time.Second
+	// clockLimit allows for the probe messages, whose timestamps the check reads.
+	clockLimit = probeLimit
 	// skewLimit is the maximum allowed clock skew. Beyond it, logs and records from different machines can no
 	// longer be ordered by timestamp. Synchronized clocks are within about 10 ms of each other.
 	skewLimit = 500 * time.Millisecond
@@ -44,16 +42,12 @@ func checkClock(ctx context.Context, c *checker, r *recorder) {
 		if s.Err == nil && s.Clock.Known {
 			r.addMachines(s.Machine)
 			all = append(all, clockSample{s.Machine, "the system clock", s.Clock})
+		} else if s.Err == nil {
+			r.fail(report.Unsupported(s.Machine, "the system clock", "date printed no valid timestamp", report.SSHTo(c.machine(s.Machine), "date +%s.%N")))
 		}
 	}
-	if c.cluster.Kafka != nil {
-		bounded, cancel := context.WithTimeout(ctx, c.scaled(stampTimeout))
-		defer cancel()
-		stamps := c.stamps(bounded)
-		if len(stamps) == 0 {
-			r.note("no broker timestamps are available; only the system clocks were compared")
-		}
-		all = append(all, stamps...)
+	if c.cluster.Kafka != nil && c.Registry() == nil && !c.passive { // old brokers have no record timestamps
+		all = append(all, c.stamps(ctx, r)...)
 	}
 	findings, widest := c.evalClocks(all)
 	r.fail(findings...)
@@ -65,14 +59,17 @@ func checkClock(ctx context.Context, c *checker, r *recorder) {
 
 // stamps returns the most precise sample of each broker's clock, taken from the timestamps of the probe
 // records.
-func (c *checker) stamps(ctx context.Context) (all []clockSample) {
+func (c *checker) stamps(ctx context.Context, r *recorder) (all []clockSample) {
 	results, err := c.probePartitions(ctx)
 	if err != nil {
+		r.fail(c.uncheckedCluster("the brokers' clocks", err))
 		return nil
 	}
 	for _, p := range results {
 		if p.stamp.Known {
 			all = append(all, clockSample{brokerMachine(c.cluster, p.leader), fmt.Sprintf("the clock of broker %d", p.leader), p.stamp})
+		} else {
+			r.fail(c.uncheckedCluster(fmt.Sprintf("the clock of broker %d", p.leader), cmp.Or(p.err, errors.New("it assigned no timestamps"))))
 		}
 	}
 	return all

@@ -41,8 +41,10 @@ func (x componentChecker) Connect(ctx context.Context, machine string) (connecti
 	return conn, err
 }
 
-func (componentChecker) Settle(ctx context.Context, limit time.Duration, poll func() []report.Finding) []report.Finding {
-	return settle(ctx, limit, func(time.Time) []report.Finding { return poll() })
+func (x componentChecker) Passive() bool { return x.c.passive }
+
+func (x componentChecker) Settle(ctx context.Context, limit time.Duration, poll func() []report.Finding) []report.Finding {
+	return x.c.settle(ctx, limit, func(time.Time) []report.Finding { return poll() })
 }
 
 func (x componentChecker) Stopped(ctx context.Context, job inventory.Job) []report.Finding {

@@ -59,7 +59,9 @@ func (c *checker) evalVoters(quorum *broker.Quorum) (all []report.Finding) {
 		f := report.Finding{Machine: strings.Join(machines, ", "), Found: found.Subject + ": " + found.Found, Expected: found.Expected, Next: "`ops up`"}
 		_, machine, _ := strings.Cut(found.Subject, " on ")
 		if id, ok := voters[machine]; ok && view.Votes(id) { // it lags, and may be running but cut off
-			f.Next = "`ops doctor`"
+			f.Next = report.Doctor
+		} else if ok {
+			f.Next = report.Repair
 		}
 		if c.cluster.Kafka.Controllers == nil { // in combined mode, a controller goes down with its broker
 			f.To = machine

@@ -15,7 +15,6 @@ import (
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/ui/table"
 	"weir/provision/broker"
-	"weir/provision/mount"
 	"weir/provision/parallel"
 	"weir/provision/phrase"
 	"weir/provision/remote"
@@ -31,12 +30,12 @@ func checkDisk(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("querying disks and log directories")
 	var wg sync.WaitGroup
 	wg.Go(func() { r.fail(c.logDirs(ctx)...) })
-	mounts := make(chan map[string][]mount.Directory, 1)
-	go func() { mounts <- c.misplacedDirs(ctx) }()
+	probed := make(chan mounts, 1)
+	go func() { probed <- c.probeMounts(ctx) }()
 	states, err := c.states(ctx, time.Time{})
 	if err == nil {
 		r.fail(c.unprobedMachines(states)...)
-		c.evalDisks(evalMounts(states, <-mounts, r), r)
+		c.evalDisks(evalMounts(states, <-probed, r), r)
 	}
 	wg.Wait()
 }
@@ -80,6 +79,7 @@ func (c *checker) evalDisk(machine string, d observe.Disk) (f []report.Finding) 
 	want := status.MinFree(d.Component, d.Total)
 	if d.Free < want {
 		add(fmt.Sprintf("at least %s free", table.Bytes(want)), "%s has %s free of %s", d.Path, table.Bytes(d.Free), table.Bytes(d.Total))
+		f[0].Next = "enlarge the disk or free up space (docs/data.md#a-full-disk); check the result with " + f[0].Next
 	}
 	if d.Inodes > 0 && d.FreeInodes < d.Inodes/100*freeInodes {
 		add(fmt.Sprintf("at least %d%% of inodes free", freeInodes), "%s has %d of %d inodes free", d.Path, d.FreeInodes, d.Inodes)

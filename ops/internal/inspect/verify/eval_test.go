@@ -121,19 +121,20 @@ func TestEval_BlamesCorrectMachine(t *testing.T) {
 		{"missing unit", func(o *observed) {
 			u := &o.states[0].Units[0]
 			u.Load, u.Active, u.Sub, u.Enabled, u.PID, u.Process = "not-found", "inactive", "dead", "", 0, nil
-		}, "node1", "weir-zookeeper.service is not-found", "ops up"},
+		}, "node1", "weir-zookeeper.service is not-found", "ops repair"},
 		{"undeclared job", func(o *observed) { o.states[1].Jobs = []string{"weir-job-clicks.service"} },
 			"node2", "weir-job-clicks.service is installed but not declared in the stack file", "systemctl disable --now weir-job-clicks.service"},
 		{"disabled unit", func(o *observed) { o.states[2].Units[1].Enabled = "disabled" },
-			"node3", "weir-kafka.service is disabled", "ops up"},
+			"node3", "weir-kafka.service is disabled", "ops repair"},
 		{"process stopped by a signal", func(o *observed) { o.states[1].Units[0].Process.State = "T" },
-			"node2", "process 7 was stopped by a signal", "systemctl kill"},
+			"node2", "process 7 is frozen because it was stopped by a signal", "systemctl kill"},
+		{"frozen control group", func(o *observed) { o.states[1].Units[0].CgroupFrozen = true }, "node2", "process 7 is frozen", "systemctl thaw"},
 		{"server not listening", func(o *observed) { delete(o.states[1].Ports, 9092) },
 			"node2", "is running but not listening on port 9092", "weir-kafka.service"},
 		{"manually changed myid", func(o *observed) { o.states[2].MyID = "1" },
-			"node3", `/home/fams/zk_data/myid contains "1"`, "ops up"},
+			"node3", `/home/fams/zk_data/myid contains "1"`, "ops repair"},
 		{"missing myid", func(o *observed) { o.states[2].MyID = "" },
-			"node3", `myid contains ""`, "ops up"},
+			"node3", `myid contains ""`, "ops repair"},
 		{"ZooKeeper server not serving requests", func(o *observed) {
 			a := o.zk.Responses()
 			a[0].Err = &zookeeper.NotServingError{Response: "This ZooKeeper instance is not currently serving requests"}
@@ -153,7 +154,7 @@ func TestEval_BlamesCorrectMachine(t *testing.T) {
 			a := o.zk.Responses()
 			a[0].Status.Membership = []string{"server.1=192.168.1.1:2888:3888:participant", "server.3=192.168.1.3:2888:3888"}
 			o.zk = ensemble(a)
-		}, "node1", "1=192.168.1.1 3=192.168.1.3", "ops up"},
+		}, "node1", "1=192.168.1.1 3=192.168.1.3", "ops repair"},
 		{"broker down", func(o *observed) {
 			o.kafka.Brokers[2].Answers, o.kafka.Brokers[2].Registered, o.kafka.Brokers[2].Error = false, false, "connection refused"
 		}, "node3", "broker 2 did not respond at 192.168.1.3:9092: connection refused", "journalctl -u weir-kafka.service"},
@@ -582,11 +583,23 @@ func TestEvalProbe_BlamesLeader(t *testing.T) {
 	}
 }
 
-func TestIdleBrokers(t *testing.T) {
+func TestIdleBrokers_SuggestsElectionOnlyInISR(t *testing.T) {
 	c := &checker{cluster: article()}
-	got := c.idleBrokers(map[int32]int32{0: 0, 1: 1, 2: 0})
-	if len(got) != 1 || got[0].Machine != "node3" || !strings.Contains(got[0].Found, "broker 2 is not the leader for any partition") {
-		t.Errorf("got %+v", got)
+	for next, electable := range map[string][]int32{report.Doctor: nil, "`ops topic elect weir-verify`": {2}} {
+		got := c.idleBrokers(probeTopic{leaders: map[int32]int32{0: 0, 1: 1, 2: 0}, replicas: map[int32][]int32{2: {2, 0}}, electable: electable})
+		if len(got) != 1 || got[0].Machine != "node3" || !strings.Contains(got[0].Found, "broker 2 is not the leader for any partition") || got[0].Next != next {
+			t.Errorf("got %+v, want broker 2 and %s", got, next)
+		}
+	}
+}
+
+func TestRecreateHint_RestoresCoveredTopicFirst(t *testing.T) {
+	c := inventory.Cluster{Backups: []inventory.Backup{{Name: "other", Topics: []string{"log", "o.*"}, Exclude: []string{"orders"}}, {Name: "main", Topics: []string{"orders.*"}}}}
+	if got := recreateHint(c, "orders"); !strings.Contains(got, "`ops backup restore main --topic orders` before you run `ops repair`") {
+		t.Errorf("covered topic: got %q", got)
+	}
+	if got := recreateHint(c, "logins"); got != report.Repair {
+		t.Errorf("other topic: got %q", got)
 	}
 }
 

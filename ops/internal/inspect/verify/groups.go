@@ -51,6 +51,9 @@ func checkGroups(ctx context.Context, c *checker, r *recorder) {
 	if err != nil {
 		return
 	}
+	if slices.ContainsFunc(a.topics, func(t status.Topic) bool { return t.Name == offsetsTopic && t.Leaderless > 0 }) {
+		r.fail(c.uncheckedCluster("every coordinator", errors.New(offsetsTopic+" has partitions without a leader")))
+	}
 	names := c.groupNames(a.topics)
 	r.setActivity("committing offsets to %d group coordinators", len(names))
 	results := parallel.Map(names, func(name string) commitResult { return c.commitWithRetry(ctx, name) })

@@ -42,6 +42,9 @@ func checkJobs(ctx context.Context, c *checker, r *recorder) {
 			continue // further checks would only report the same failure
 		}
 		r.addMachines(job.Machine)
+		if c.passive {
+			continue
+		}
 		switch job.Kind {
 		case kindProducer:
 			wg.Go(func() { checkProducer(ctx, c, job, r) })

@@ -25,12 +25,11 @@ const (
 // the nodes would accept each other with them. It also fails for a renewed file that the machine has rejected.
 func checkKeyStores(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("loading the key stores on the machines")
-	k := c.cluster.Kafka
 	var wg sync.WaitGroup
 	var validated atomic.Int32
 	machines := 0
 	for _, m := range c.cluster.Machines {
-		if _, broker := k.Brokers[m.Name]; broker || k.Controllers != nil && k.Controllers.Has(m.Name) {
+		if c.hasNode(m.Name) {
 			r.addMachines(m.Name)
 			machines++
 			wg.Go(func() {
@@ -58,7 +57,9 @@ func (c *checker) keyStoresOf(ctx context.Context, machine string, r *recorder) 
 	defer cancel()
 	found, err := kafka.StoreChecker(c.cluster.Kafka.Home).Verify(bounded, c.On(machine))
 	if err != nil && bounded.Err() != nil && ctx.Err() == nil && c.responders.responded(machine) { // a busy machine is not a fault
-		r.warnPartial("key store validation on " + machine + " timed out; retry with `ops verify --only keystores --timeout 2m`")
+		f := report.Unchecked(machine, "the key stores", context.Cause(bounded))
+		f.Next = "`ops verify --only keystores --timeout 2m`"
+		r.fail(f)
 		return false
 	}
 	if failed, is := errors.AsType[*remote.CommandError](err); is && failed.ExitCode > 0 {
@@ -71,10 +72,11 @@ func (c *checker) keyStoresOf(ctx context.Context, machine string, r *recorder) 
 	}
 	c.anyResponded.Store(true)
 	if found.Unsupported {
-		r.warn("key stores on " + machine + " were not validated because its Java runtime lacks the jdk.compiler module")
+		r.fail(report.Unsupported(machine, "the key stores", "the Java runtime does not have the jdk.compiler module",
+			"install a Java runtime that has it, or run `ops verify --skip keystores`"))
 	}
 	const correct = "correct the file; the machine validates and loads it within five minutes"
-	next := "`ops up`"
+	next := report.Repair
 	if c.cluster.Kafka.TLS == nil {
 		next = correct
 	}

@@ -38,7 +38,11 @@ func checkLimits(ctx context.Context, c *checker, r *recorder) {
 	processes := 0
 	for _, s := range states {
 		for _, u := range s.Units {
-			if openFiles[u.Component] == 0 || u.Process == nil {
+			if openFiles[u.Component] == 0 || u.PID == 0 {
+				continue
+			}
+			if u.Process == nil || u.Process.Limit == 0 {
+				r.fail(report.Unchecked(s.Machine, "the limits of "+u.Unit, fmt.Errorf("/proc/%d is unreadable", u.PID)))
 				continue
 			}
 			processes++
@@ -59,7 +63,6 @@ func (c *checker) evalLimits(s observe.State, u observe.Unit) (f []report.Findin
 	want := observe.MinKnown(openFiles[u.Component], s.Files)
 	p := u.Process
 	switch {
-	case p.Limit == 0:
 	case p.Limit < want:
 		add(fmt.Sprintf(" has an open file limit of %d", p.Limit), fmt.Sprintf("at least %d", want),
 			report.SSHTo(c.machine(s.Machine), "systemctl cat "+u.Unit))

@@ -5,16 +5,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"weir/ops/internal/inspect/status"
-	"weir/ops/internal/inspect/verify/observe"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/parallel"
 	"weir/provision/phrase"
-	"weir/provision/remote"
 	"weir/provision/timeout"
 )
 
@@ -31,11 +28,15 @@ const (
 // checkListeners passes if brokers advertise the declared addresses, and each can be reached from
 // this host and from every broker's machine. No certificate that a listener serves, or that a Raft client
 // loaded at startup, is overdue for renewal, and no listener has failed to reload a renewed one.
-// Each address of an external listener that
+// Every node can reach every controller. Each address of an external listener that
 // this host can reach leads to the right broker, with a valid certificate; the others are listed in a
 // warning. With OAuth, every broker has the identity provider's signing keys.
 func checkListeners(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("querying the advertised listeners")
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	total := 0
+	wg.Go(func() { total = c.checkConnections(ctx, r) })
 	a, err := c.requireMetadata(ctx, time.Time{})
 	if err != nil {
 		r.fail(noBroker(c.cluster, err))
@@ -50,26 +51,13 @@ func checkListeners(ctx context.Context, c *checker, r *recorder) {
 		}
 	}
 	r.setActivity("waiting for connections to the advertised listeners")
-	var wg sync.WaitGroup
 	wg.Go(func() { c.dialFromHere(ctx, advertised, r) })
-	reachable := make([]int, len(brokerMachines(c.cluster)))
-	interBroker := map[string]status.Broker{} // keyed by inter-broker address
-	for address, b := range advertised {
-		interBroker[c.cluster.Kafka.AmongBrokers(address)] = b
-	}
-	for i, name := range brokerMachines(c.cluster) {
-		wg.Go(func() { reachable[i] = c.dialFrom(ctx, name, interBroker, r) })
-	}
 	wg.Go(func() { c.certificates(ctx, advertised, r) })
 	wg.Go(func() { c.raftCertificates(ctx, r) })
 	external := 0
 	wg.Go(func() { external = c.externalListeners(ctx, r) })
 	wg.Go(func() { c.signingKeys(ctx, r) })
 	wg.Wait()
-	total := 0
-	for _, n := range reachable {
-		total += n
-	}
 	summary := fmt.Sprintf("%s, %s between machines succeeded", phrase.Count(len(advertised), "advertised listener"), phrase.Count(total, "connection"))
 	if len(c.cluster.Kafka.ExternalListeners) > 0 {
 		summary += fmt.Sprintf(", %d external addresses verified", external)
@@ -110,52 +98,8 @@ func (c *checker) dialFromHere(ctx context.Context, advertised map[string]status
 			b := advertised[addresses[i]]
 			r.fail(report.Finding{
 				Machine: b.Machine, Found: fmt.Sprintf("broker %d at %s is unreachable from this host although other brokers are reachable: %v", b.ID, addresses[i], err),
-				Expected: "a successful connection", Next: report.SSHTo(c.machine(b.Machine), "iptables-save; nft list ruleset"),
+				Expected: "a successful connection", Next: firewallHint(b.Machine),
 			})
 		}
 	}
-}
-
-// dialFrom connects from the named machine to each listener and returns how many were reachable.
-func (c *checker) dialFrom(ctx context.Context, name string, advertised map[string]status.Broker, r *recorder) int {
-	ctx, cancel := c.bounded(ctx, remoteConnectLimit, "no response within")
-	defer cancel()
-	addresses := slices.Sorted(maps.Keys(advertised))
-	result, err := c.Run(ctx, name, remote.Script{Step: "connect", Text: connectScript(addresses, c.scaled(connectLimit)), Limit: observe.MaxOutputBytes})
-	if err != nil {
-		r.fail(c.unprobedMachines([]observe.State{{Machine: name, Err: err}})...)
-		return 0
-	}
-	lines := strings.Split(strings.TrimSpace(string(result.Stdout)), "\n")
-	if lines[0] != "tried" {
-		r.note("skipped the connection tests from %s because bash is not installed there", name)
-		return 0
-	}
-	open := 0
-	for _, address := range addresses {
-		if slices.Contains(lines, address) {
-			open++
-			continue
-		}
-		b := advertised[address]
-		r.fail(report.Finding{
-			Machine: name, Found: fmt.Sprintf("%s cannot reach broker %d on %s at %s", name, b.ID, b.Machine, address),
-			Expected: fmt.Sprintf("a connection within %.0f s", c.scaled(connectLimit).Seconds()), Next: report.SSHTo(c.machine(name), "iptables-save; nft list ruleset"),
-			To: b.Machine,
-		})
-	}
-	return open
-}
-
-// connectScript returns a script that tries all addresses concurrently and prints the reachable ones. It uses
-// bash's /dev/tcp because no other network client is installed on every machine.
-func connectScript(addresses []string, limit time.Duration) string {
-	return "export LC_ALL=C\ncommand -v bash >/dev/null || exit 0\necho tried\n" +
-		fmt.Sprintf("timeout %.0f", limit.Seconds()) + ` bash -c '
-try() {
-  host=${1%:*} host=${host#[} host=${host%]}
-  { : <"/dev/tcp/$host/${1##*:}"; } 2>/dev/null && printf "%s\n" "$1"
-}
-for a do try "$a" & done
-wait' bash ` + remote.QuoteAll(addresses...) + " || true\n"
 }

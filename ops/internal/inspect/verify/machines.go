@@ -22,11 +22,8 @@ const (
 	machinesSettle = 5 * time.Second
 )
 
-// stoppedState is the state in /proc/PID/stat of a process that was stopped by a signal.
-const stoppedState = "T"
-
 // checkMachines passes if every machine is reachable over SSH, all server units are running, enabled and
-// listening on their ports, no process has been stopped by a signal, and no service is in a crash loop.
+// listening on their ports, no process is frozen, and no service is in a crash loop.
 func checkMachines(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for machines to respond")
 	var states []observe.State
@@ -43,9 +40,9 @@ func checkMachines(ctx context.Context, c *checker, r *recorder) {
 			return f
 		}
 	}
-	failures := settle(ctx, machinesSettle, poll(evalMachine, false))
-	if len(failures) > 0 {
-		mountFirst(failures, c.misplacedDirs(ctx))
+	failures := c.settle(ctx, machinesSettle, poll(evalMachine, false))
+	if slices.ContainsFunc(failures, func(f report.Finding) bool { return f.Next == report.Repair }) {
+		mountFirst(failures, c.probeMounts(ctx).misplaced)
 	}
 	r.fail(failures...)
 	r.setActivity("waiting for recently started services to stabilize")
@@ -53,7 +50,7 @@ func checkMachines(ctx context.Context, c *checker, r *recorder) {
 	if len(failures) > 0 {
 		wait = 0 // don't wait, because the check has already failed
 	}
-	for _, f := range settle(ctx, wait, poll(evalRestarts, true)) {
+	for _, f := range c.settle(ctx, wait, poll(evalRestarts, true)) {
 		name, _, _ := strings.Cut(f.Found, " ")
 		alreadyReported := func(w report.Finding) bool { return w.Machine == f.Machine && strings.HasPrefix(w.Found, name) }
 		if name != "" && !slices.ContainsFunc(failures, alreadyReported) {
@@ -103,6 +100,8 @@ func evalMachine(c inventory.Cluster, s observe.State) (f []report.Finding) {
 		if service, ok := server(c, s.Machine, u.Component); ok {
 			f = append(f, evalUnit(declared, u)...)
 			f = append(f, evalPort(c, s, u, service.Port)...)
+		} else if _, err := c.Job(u.Component); err != nil && u.Active == "failed" { // an optional service may only be inactive
+			f = append(f, evalUnit(declared, u)...)
 		}
 	}
 	for _, job := range s.Jobs {
@@ -133,25 +132,29 @@ func evalRestarts(c inventory.Cluster, s observe.State) (f []report.Finding) {
 	return f
 }
 
-// evalUnit reports a unit that is not running, whose process was stopped by a signal, or that is not enabled at
+// evalUnit reports a unit that is not running, whose process is frozen, or that is not enabled at
 // boot.
 func evalUnit(m inventory.Machine, u observe.Unit) (f []report.Finding) {
 	switch {
 	case !u.Running():
 		next := report.LogOf(m, u.Unit)
 		if stopped(u) || u.Load == "not-found" {
-			next = "`ops up`"
+			next = report.Repair
 		}
 		f = append(f, report.Finding{Machine: m.Name, Found: u.Unit + " is " + u.State(), Expected: "active (running)", Next: next})
-	case u.Process != nil && u.Process.State == stoppedState:
+	case u.Frozen():
+		cause, command := "it was stopped by a signal", "systemctl kill --kill-who=main --signal=CONT "
+		if u.CgroupFrozen {
+			cause, command = "its control group was suspended", "systemctl thaw "
+		}
 		f = append(f, report.Finding{
-			Machine: m.Name, Found: fmt.Sprintf("%s: process %d was stopped by a signal", u.Unit, u.PID), Expected: "a running process",
-			Next: report.SSHTo(m, "systemctl kill --kill-who=main --signal=CONT "+u.Unit),
+			Kind: report.Frozen, Machine: m.Name, Found: fmt.Sprintf("%s: process %d is frozen because %s", u.Unit, u.PID, cause), Expected: "a running process",
+			Next: report.SSHTo(m, command+u.Unit),
 		})
 	}
 	if u.Load == "loaded" && u.Enabled != "" && u.Enabled != "enabled" {
 		f = append(f, report.Finding{
-			Machine: m.Name, Found: fmt.Sprintf("%s is %s and will not start at boot", u.Unit, u.Enabled), Expected: "enabled", Next: "`ops up`",
+			Machine: m.Name, Found: fmt.Sprintf("%s is %s and will not start at boot", u.Unit, u.Enabled), Expected: "enabled", Next: report.Repair,
 		})
 	}
 	return f

@@ -40,17 +40,20 @@ func checkPartitions(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for a broker to describe the partitions")
 	var topics []status.Topic
 	var s settings
-	r.fail(settle(ctx, partitionsSettle, func(from time.Time) []report.Finding {
+	r.fail(c.settle(ctx, partitionsSettle, func(from time.Time) []report.Finding {
 		a, err := c.requireMetadata(ctx, from)
 		if err != nil {
 			return []report.Finding{noBroker(c.cluster, err)}
 		}
 		topics = a.topics
 		if s, err = c.settings(ctx, from, a); err != nil {
-			return []report.Finding{noBroker(c.cluster, err)}
+			s.err = err
 		}
 		return slices.Concat(evalUnresponsiveLeaders(c.cluster, *a.kafka, topics), evalReplicas(c.cluster, topics, s.moving), evalMinISR(c.cluster, topics, s), evalInternal(c.cluster, topics), evalRacks(c.cluster, *a.kafka, topics))
 	})...)
+	if s.err != nil {
+		r.fail(c.uncheckedCluster(minISRSetting, s.err))
+	}
 	r.warnTopics(needsAllWarnings(c.cluster, topics, s))
 	partitions, internal := 0, 0
 	for _, t := range topics {
@@ -120,7 +123,7 @@ func evalReplicas(c inventory.Cluster, topics []status.Topic, moving map[string]
 					who, expected = p.Electable, fmt.Sprintf("a leader among brokers %v, running with its data intact", p.Electable)
 				}
 				f = append(f, report.Finding{
-					Topic: t.Name, Machine: machinesOf(c, who), Found: "partition " + name + " has no leader; clients cannot produce to it or consume from it",
+					Kind: report.OfflinePartition, Topic: t.Name, Machine: machinesOf(c, who), Found: "partition " + name + " has no leader; clients cannot produce to it or consume from it",
 					Expected: expected, Next: describe(c, t.Name),
 				})
 			}

@@ -22,7 +22,7 @@ func checkProbe(ctx context.Context, c *checker, r *recorder) {
 		return
 	}
 	r.addMachines(brokerMachines(c.cluster)...)
-	r.fail(c.idleBrokers(topic.leaders)...)
+	r.fail(c.idleBrokers(topic)...)
 	r.setActivity("producing and consuming through the leaders of %s", ProbeTopic)
 	results, err := c.probePartitions(ctx)
 	if err != nil {
@@ -54,17 +54,22 @@ func leading(results []partitionProbe) int {
 	return len(leaders)
 }
 
-// idleBrokers reports the declared brokers that lead no partition of the probe topic.
-func (c *checker) idleBrokers(leaders map[int32]int32) []report.Finding {
-	leading := slices.Collect(maps.Values(leaders))
+// idleBrokers reports the declared brokers that lead no partition of the probe topic. It suggests an election only for
+// a broker that can win one.
+func (c *checker) idleBrokers(topic probeTopic) []report.Finding {
+	leading := slices.Collect(maps.Values(topic.leaders))
 	var f []report.Finding
 	for _, id := range slices.Sorted(maps.Values(c.cluster.Kafka.Brokers)) {
 		if slices.Contains(leading, id) {
 			continue
 		}
+		next := report.Doctor
+		if slices.ContainsFunc(topic.electable, func(p int32) bool { return topic.replicas[p][0] == id }) {
+			next = "`ops topic elect " + ProbeTopic + "`"
+		}
 		f = append(f, report.Finding{
 			Machine: brokerMachine(c.cluster, id), Found: fmt.Sprintf("broker %d is not the leader for any partition of %s", id, ProbeTopic),
-			Expected: "every broker in sync and leading at least one partition", Next: "`ops topic elect " + ProbeTopic + "`",
+			Expected: "every broker in sync and leading at least one partition", Next: next,
 		})
 	}
 	return f

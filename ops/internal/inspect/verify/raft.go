@@ -12,8 +12,10 @@ import (
 // raftCertificates checks the certificates that the Raft clients loaded at startup, which no listener presents.
 func (c *checker) raftCertificates(ctx context.Context, r *recorder) {
 	all, errs := status.RaftCertificates(ctx, c.Session)
-	for _, err := range errs { // the machines check reports unreachable machines
-		r.note("restart deadline unknown: %v", err)
+	for i, err := range errs {
+		if err != nil {
+			r.fail(report.Unchecked(c.cluster.Machines[i].Name, "the Raft certificates", err))
+		}
 	}
 	for _, node := range all {
 		checkRaftCertificate(*c.cluster.Kafka, node, r)
@@ -22,7 +24,7 @@ func (c *checker) raftCertificates(ctx context.Context, r *recorder) {
 
 func checkRaftCertificate(k inventory.Kafka, node status.RaftCertificate, r *recorder) {
 	raft := node.Report()
-	f := report.Finding{Machine: node.Machine, Expected: "a node that can reconnect after a controller failover", Next: "`ops up`"}
+	f := report.Finding{Machine: node.Machine, Expected: "a node that can reconnect after a controller failover", Next: report.Repair}
 	if raft.Stale() {
 		f.Next = "`ops roll --if-required`"
 	}
@@ -36,13 +38,14 @@ func checkRaftCertificate(k inventory.Kafka, node status.RaftCertificate, r *rec
 	case node.Overdue:
 		f.Found = node.Unit + ": " + raft.Expiry()
 		if !raft.Renewed() && k.TLS == nil {
-			f.Next = "renew the key store configured in kafka.config, then run `ops up`"
+			f.Next = "renew the key store configured in kafka.config, then run `ops repair --certificates`"
 		}
 		r.fail(f)
 	case node.RestartReason != "":
-		r.warn(fmt.Sprintf("%s on %s will be restarted by the next `ops up`: %s", node.Unit, node.Machine, node.RestartReason))
+		r.warn(fmt.Sprintf("%s on %s will be restarted by the next `ops repair` or `ops up`: %s", node.Unit, node.Machine, node.RestartReason))
 	case raft.Unreadable():
-		r.warn(fmt.Sprintf("%s on %s has no restart deadline because its key store is unreadable; after each renewal, run `ops roll`", node.Unit, node.Machine))
+		r.fail(report.Unsupported(node.Machine, "the restart deadline of "+node.Unit, "its key store is unreadable",
+			"make sure that keytool can list the key store; until then, run `ops roll` after each renewal"))
 	case node.RestartBy != nil:
 		r.note("%s: %s: %s", node.Machine, node.Unit, raft.Expiry())
 	}

@@ -17,7 +17,6 @@ const maxFindings = 20
 type recorder struct {
 	mu       sync.Mutex
 	sealed   bool
-	partial  bool
 	findings []report.Finding
 	dropped  int
 	evidence []string
@@ -28,13 +27,22 @@ type recorder struct {
 	waiting  string
 	// stopped reports whether the run was canceled.
 	stopped func() bool
+	// afterChange is Options.AfterChange.
+	afterChange bool
 }
 
 // fail adds findings. It ignores them after the run is canceled, because they would be caused by the
 // cancellation.
 func (r *recorder) fail(findings ...report.Finding) {
-	if r.stopped == nil || !r.stopped() {
-		r.keep(findings...)
+	if r.stopped != nil && r.stopped() {
+		return
+	}
+	for _, f := range findings {
+		if r.afterChange && f.Kind == report.Incomplete && f.Persistent {
+			r.warn(f.Machine + ": " + f.Found + "; " + f.Next)
+		} else {
+			r.keep(f)
+		}
 	}
 }
 
@@ -55,11 +63,6 @@ func (r *recorder) note(format string, args ...any) {
 // warn adds warnings, which do not fail the check.
 func (r *recorder) warn(warnings ...string) {
 	r.add(func() { r.warnings = append(r.warnings, warnings...) })
-}
-
-// warnPartial is like warn, for a part of the check that a run with more time could complete.
-func (r *recorder) warnPartial(warning string) {
-	r.add(func() { r.partial, r.warnings = true, append(r.warnings, warning) })
 }
 
 // warnTopics is like warn, but also records the topics that the warnings refer to.
@@ -103,7 +106,7 @@ func (r *recorder) seal() report.Result {
 	defer r.mu.Unlock()
 	r.sealed = true
 	out := report.Result{
-		Outcome: report.OK, Partial: r.partial, Machines: slices.Clone(r.machines),
+		Outcome: report.OK, Machines: slices.Clone(r.machines),
 		Findings: slices.Clone(r.findings), Evidence: slices.Clone(r.evidence), Summary: r.summary,
 		Warnings: slices.Clone(r.warnings), WarnedOf: slices.Clone(r.warnedOf),
 	}

@@ -180,7 +180,7 @@ func TestCheck_ScalesTimeouts(t *testing.T) {
 
 func TestSettle_RetriesTransientFailures(t *testing.T) {
 	polls := 0
-	got := settle(t.Context(), 2*time.Second, func(time.Time) []report.Finding {
+	got := new(checker).settle(t.Context(), 2*time.Second, func(time.Time) []report.Finding {
 		if polls++; polls < 2 {
 			return []report.Finding{{Found: "an election"}}
 		}

@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +14,9 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/ops/internal/connection"
+	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/broker"
 	"weir/provision/kafka"
 )
@@ -34,8 +37,8 @@ const topicConfigSources = 3
 
 // settings holds the effective configs and the reassignments in progress.
 type settings struct {
-	// topics holds each topic's configs: all of them for declared topics, and only the configs for writes and
-	// tiering for other topics.
+	// topics holds each topic's configs: all of them for declared topics, and only the configs for writes,
+	// tiering and restores for other topics.
 	topics map[string]topicSettings
 	// throttled holds the broker-level throttles, by machine.
 	throttled map[string][]string
@@ -46,7 +49,11 @@ type settings struct {
 	moving map[string][]int32
 	// unevenRacks is true if the racks have different numbers of brokers.
 	unevenRacks bool
-	err         error
+	// restoring lists the topics with an unfinished restore.
+	restoring []string
+	// err is set if the topics' configs are unknown, and unchecked has a finding for each other query that failed.
+	err       error
+	unchecked []report.Finding
 }
 
 // topicSettings holds a topic's effective configs and the subset that is overridden at the topic level.
@@ -76,6 +83,9 @@ func (c *checker) querySettings(a clusterMetadata) settings {
 	queried := 0
 	for _, b := range a.kafka.Brokers {
 		if !b.Answers {
+			mu.Lock()
+			s.unchecked = append(s.unchecked, uncheckedBroker(b.Machine, "the broker's settings", errors.New(b.Error)))
+			mu.Unlock()
 			continue
 		}
 		var topics []string
@@ -88,6 +98,7 @@ func (c *checker) querySettings(a clusterMetadata) settings {
 			defer mu.Unlock()
 			if err != nil {
 				failed = append(failed, fmt.Errorf("broker on %s: %w", b.Machine, err))
+				s.unchecked = append(s.unchecked, uncheckedBroker(b.Machine, "the broker's settings", err))
 				return
 			}
 			if len(found.throttled) > 0 {
@@ -103,10 +114,25 @@ func (c *checker) querySettings(a clusterMetadata) settings {
 	if len(s.topics) == 0 {
 		s.err = errors.Join(failed...)
 	}
-	ctx, cancel := context.WithTimeout(c.ctx, c.scaled(adminLimit))
-	defer cancel()
-	s.moving, _ = c.Reassigning(ctx)
+	slices.SortFunc(s.unchecked, func(a, b report.Finding) int { return cmp.Compare(a.Machine, b.Machine) })
+	s.queryProcedures(c, *a.kafka)
 	return s
+}
+
+// queryProcedures finds the reassignments in progress and the unfinished restores, for declared and undeclared topics.
+func (s *settings) queryProcedures(c *checker, k status.Kafka) {
+	ctx, cancel := c.bounded(c.ctx, adminLimit, "no response within")
+	defer cancel()
+	marked := slices.DeleteFunc(slices.Sorted(maps.Keys(s.topics)), func(name string) bool {
+		return s.topics[name].overrides[kafka.RestoreMarker] != kafka.RestoreSettings[kafka.RestoreMarker]
+	})
+	var err error
+	if s.restoring, err = k.Restoring(ctx, c.Session, marked); err != nil {
+		s.unchecked = append(s.unchecked, c.uncheckedCluster("for unfinished restores", err))
+	}
+	if s.moving, err = c.Reassigning(ctx); err != nil && has(c.cluster, kafka.ReplicaMoves) {
+		s.unchecked = append(s.unchecked, c.uncheckedCluster("for reassignments and leftover throttles", err))
+	}
 }
 
 // queryRegistry reads the topic overrides from ZooKeeper. It assumes that the broker defaults are as declared.
@@ -144,7 +170,7 @@ func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSe
 	for _, topic := range topics {
 		q := broker.ConfigQuery{Subject: broker.Topic(topic)}
 		if !declared[topic] {
-			q.Names = slices.Concat([]string{minISRSetting, kafka.TieredTopicKey}, broker.TopicThrottles)
+			q.Names = slices.Concat([]string{minISRSetting, kafka.TieredTopicKey, kafka.RestoreMarker}, broker.TopicThrottles)
 		}
 		queries = append(queries, q)
 	}
@@ -157,7 +183,9 @@ func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSe
 	}
 	for _, a := range responses {
 		switch {
-		case a.Err != nil: // the topic was deleted in the meantime
+		case errors.Is(a.Err, sarama.ErrUnknownTopicOrPartition): // the topic was deleted in the meantime
+		case a.Err != nil:
+			return out, a.Err
 		case a.Subject == self:
 			for _, e := range a.Settings {
 				out.untiered = out.untiered || e.Name == kafka.TieredStorageKey && !kafka.IsTrue(e.Value)

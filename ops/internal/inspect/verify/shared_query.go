@@ -36,8 +36,12 @@ func (l *sharedQuery[T]) since(ctx context.Context, from time.Time, query func()
 	l.mu.Unlock()
 	select {
 	case <-call.done:
-		return call.value, nil
 	case <-ctx.Done():
+	}
+	select {
+	case <-call.done: // an available result takes precedence over an expired context
+		return call.value, nil
+	default:
 		var zero T
 		return zero, context.Cause(ctx)
 	}

@@ -63,7 +63,7 @@ func TestSettle_KeepsFindingsWhenCanceled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	polls := 0
-	got := settle(ctx, 10*time.Second, func(time.Time) []report.Finding {
+	got := new(checker).settle(ctx, 10*time.Second, func(time.Time) []report.Finding {
 		if polls++; polls == 2 {
 			cancel()
 			return []report.Finding{{Found: "the time was over"}}

@@ -61,12 +61,12 @@ func (c *checker) pingBrokers(results []report.Result) {
 	}
 }
 
-// markUnknown marks the checks that failed only because of timeouts. It must be called at the end of a run,
+// markUnknown marks the checks that failed only because of timeouts or parts that could not run. It must be called at the end of a run,
 // when all responders are known.
 func (c *checker) markUnknown(results []report.Result) {
 	for i := range results {
 		r := &results[i]
 		r.Unknown = r.Outcome == report.Failed && len(r.Findings) < maxFindings &&
-			!slices.ContainsFunc(r.Findings, func(f report.Finding) bool { return !c.merelySlow(f) })
+			!slices.ContainsFunc(r.Findings, func(f report.Finding) bool { return f.Kind != report.Incomplete && !c.merelySlow(f) })
 	}
 }

@@ -147,7 +147,7 @@ func TestPingBrokers_AvoidsBlamingLiveBroker(t *testing.T) {
 func TestReport_TimedOutCheckCanBeRetried(t *testing.T) {
 	late := report.Report{Checks: []report.Result{{Name: "machines", Outcome: report.OK}, {Name: "probe", Outcome: report.Failed, Unknown: true}}}
 	late.Conclude()
-	if !late.TimedOut() || late.ExitCode() != exit.Failed || !strings.Contains(late.Error, "probe") || strings.Join(late.Unhealthy(), " ") != "probe" {
+	if !late.Incomplete() || late.ExitCode() != exit.Failed || !strings.Contains(late.Error, "probe") || strings.Join(late.Unhealthy(), " ") != "probe" {
 		t.Errorf("got %+v, want an error that names the check", late)
 	}
 	var junit bytes.Buffer
@@ -156,14 +156,14 @@ func TestReport_TimedOutCheckCanBeRetried(t *testing.T) {
 		t.Errorf("got %v, want one error and no failure\n%s", err, junit.String())
 	}
 	good := report.Report{Checks: []report.Result{{Name: "machines", Outcome: report.Skipped}, {Name: "probe", Outcome: report.OK}}}
-	if got := late.With(good); got.TimedOut() || got.ExitCode() != exit.OK {
+	if got := late.With(good); got.Incomplete() || got.ExitCode() != exit.OK {
 		t.Errorf("done the second time: got %+v, want a healthy report", got)
 	}
-	if got := late.With(late); !got.TimedOut() || got.ExitCode() != exit.Failed {
+	if got := late.With(late); !got.Incomplete() || got.ExitCode() != exit.Failed {
 		t.Errorf("late again: got %+v, want an error", got)
 	}
 	bad := report.Report{Checks: []report.Result{{Name: "machines", Outcome: report.Failed}, {Name: "probe", Outcome: report.Failed, Unknown: true}}}
-	if bad.Conclude(); bad.ExitCode() != exit.Unhealthy || bad.TimedOut() {
+	if bad.Conclude(); bad.ExitCode() != exit.Unhealthy || bad.Incomplete() {
 		t.Errorf("something is wrong besides: got %+v, want it unhealthy", bad)
 	}
 }
@@ -172,8 +172,8 @@ func TestEvalMachine_NoSSHHintForMissingContainer(t *testing.T) {
 	c := inventory.Cluster{Machines: []inventory.Machine{{Name: "weir-1", Host: remote.Host{Name: "weir-1", Address: "172.30.77.11"}}}}
 	for err, want := range map[error]string{
 		errors.New("no route to host"):                        "ssh root@172.30.77.11",
-		fmt.Errorf("machine weir-1: %w", remote.ErrNoNetwork): "`ops up`",
-		&remote.NoContainerError{State: "missing"}:            "`ops up`",
+		fmt.Errorf("machine weir-1: %w", remote.ErrNoNetwork): "`ops repair`",
+		&remote.NoContainerError{State: "missing"}:            "`ops repair`",
 		&remote.NoContainerError{State: "paused"}:             "`ops doctor`",
 	} {
 		if f := evalMachine(c, observe.State{Machine: "weir-1", Err: err}); len(f) != 1 || f[0].Next != want {

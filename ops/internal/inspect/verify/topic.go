@@ -43,7 +43,9 @@ type probeTopic struct {
 	// leaders and replicas hold the broker IDs of each partition's leader and replicas.
 	leaders  map[int32]int32
 	replicas map[int32][]int32
-	err      error
+	// electable lists the partitions whose preferred replica is in sync but is not the leader.
+	electable []int32
+	err       error
 }
 
 // probeTopicFor waits for the probe topic and fails the check if it does not become ready.
@@ -60,7 +62,7 @@ func (c *checker) probeTopicFor(ctx context.Context, r *recorder) (topic probeTo
 // broker leads one. The result is shared by all checks.
 func (c *checker) probeTopicReady(ctx context.Context) probeTopic {
 	topic, err := c.probe.since(ctx, time.Time{}, func() (t probeTopic) {
-		if t.leaders, t.replicas, t.err = c.prepareTopic(c.ctx); t.err == nil {
+		if t = c.prepareTopic(c.ctx); t.err == nil {
 			c.anyResponded.Store(true)
 		}
 		return t
@@ -71,7 +73,7 @@ func (c *checker) probeTopicReady(ctx context.Context) probeTopic {
 	return topic
 }
 
-func (c *checker) prepareTopic(ctx context.Context) (leaders map[int32]int32, replicas map[int32][]int32, err error) {
+func (c *checker) prepareTopic(ctx context.Context) probeTopic {
 	ctx, cancel := context.WithTimeout(ctx, c.scaled(topicReady))
 	defer cancel()
 	changed := false // change the topic at most once per run; remaining problems become findings
@@ -79,7 +81,7 @@ func (c *checker) prepareTopic(ctx context.Context) (leaders map[int32]int32, re
 	for {
 		metadata, err := c.AnyMetadata(ctx)
 		if err != nil {
-			return nil, nil, err
+			return probeTopic{err: err}
 		}
 		found := probeTopicIn(metadata)
 		leaders, moved := leadersOf(found)
@@ -88,7 +90,7 @@ func (c *checker) prepareTopic(ctx context.Context) (leaders map[int32]int32, re
 		switch {
 		case complete && len(leaders) == len(found.Partitions) && (len(moved) == 0 || changed):
 			if !changed || c.leadershipPropagated(ctx, leaders) {
-				return leaders, replicasOf(found), nil
+				return probeTopic{leaders: leaders, replicas: replicasOf(found), electable: moved}
 			}
 		case changed:
 		case !complete:
@@ -105,11 +107,11 @@ func (c *checker) prepareTopic(ctx context.Context) (leaders map[int32]int32, re
 			changed = true
 		}
 		if err != nil {
-			return nil, nil, err
+			return probeTopic{err: err}
 		}
 		if timeout.Pause(ctx, topicPoll) != nil {
-			return nil, nil, fmt.Errorf("only %d of %d partitions of topic %s have a leader after %s",
-				len(leaders), max(want, len(found.Partitions)), ProbeTopic, c.scaled(topicReady))
+			return probeTopic{err: fmt.Errorf("only %d of %d partitions of topic %s have a leader after %s",
+				len(leaders), max(want, len(found.Partitions)), ProbeTopic, c.scaled(topicReady))}
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/jobs/backup/archive"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/observe"
 	"weir/ops/internal/inspect/verify/report"
@@ -28,13 +29,13 @@ const (
 
 // checkTopics passes if every declared topic has exactly the declared partitions, replication factor and
 // configs. Each partition must be led by its preferred replica, and every broker that holds replicas must lead
-// at least one partition, unless the racks differ in size. The check also reports leftover throttles, tiered topics without tiered
+// at least one partition, unless the racks differ in size. The check also reports unfinished restores, leftover throttles, tiered topics without tiered
 // storage and new brokers without replicas, each with the command that fixes it.
 func checkTopics(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for a broker to describe the topics")
 	var topics []status.Topic
 	var s settings
-	r.fail(settle(ctx, topicsSettle, func(from time.Time) []report.Finding {
+	r.fail(c.settle(ctx, topicsSettle, func(from time.Time) []report.Finding {
 		a, err := c.requireMetadata(ctx, from)
 		if err == nil {
 			topics = a.topics
@@ -44,7 +45,7 @@ func checkTopics(ctx context.Context, c *checker, r *recorder) {
 		if err = errors.Join(err, s.err); err != nil {
 			return []report.Finding{noBroker(c.cluster, err)}
 		}
-		return evalTopics(c.cluster, topics, s)
+		return append(evalTopics(c.cluster, topics, s), s.unchecked...)
 	})...)
 	r.addMachines(brokerMachines(c.cluster)...)
 	declared, elsewhere := 0, 0
@@ -62,9 +63,6 @@ func checkTopics(ctx context.Context, c *checker, r *recorder) {
 	for _, topic := range slices.Sorted(maps.Keys(s.moving)) {
 		r.note("topic %s: reassignment in progress for partitions %v", topic, s.moving[topic])
 	}
-	if len(s.topics) > 0 && s.moving == nil {
-		r.note("throttles were not checked because the controller did not report ongoing reassignments")
-	}
 	r.summarize("%d of %d topics match the stack file and have their preferred leaders%s", declared, len(c.cluster.Topics), rebalanceHint(c.cluster, topics))
 }
 
@@ -77,7 +75,7 @@ func evalTopics(c inventory.Cluster, topics []status.Topic, s settings) []report
 	var f []report.Finding
 	for _, t := range topics {
 		if want, ok := declared[t.Name]; ok {
-			f = append(f, evalDeclared(t, want, everywhere)...)
+			f = append(f, evalDeclared(c, t, want, everywhere)...)
 			if t.Exists {
 				f = append(f, evalConfig(c, want, s.topics[t.Name])...)
 				f = append(f, evalLeaders(c, t, s.unevenRacks)...)
@@ -90,18 +88,36 @@ func evalTopics(c inventory.Cluster, topics []status.Topic, s settings) []report
 			})
 		}
 	}
+	for _, name := range s.restoring {
+		u := procedure.Restoring(name)
+		f = append(f, report.Finding{
+			Kind: report.UnfinishedRestore, Topic: name, Machine: everywhere, Found: u.String(), Expected: "all of its records, and its own settings", Next: u.Next, Persistent: true,
+		})
+	}
 	return slices.Concat(f, evalThrottles(c, s), evalTieredStorage(s))
 }
 
-func evalDeclared(t status.Topic, want inventory.Topic, machines string) (f []report.Finding) {
+// recreateHint returns the next step for a deleted topic. A restore must come first, because it needs an empty topic, and
+// producers write to a recreated one immediately.
+func recreateHint(c inventory.Cluster, topic string) string {
+	for _, b := range c.Backups {
+		if covers, err := archive.Matcher(b.Topics, b.Exclude...); err == nil && covers(topic) {
+			return fmt.Sprintf("stop its producers, and restore it with `ops backup restore %s --topic %s` before you run %s, which would recreate it empty", b.Name, topic, report.Repair)
+		}
+	}
+	return report.Repair
+}
+
+func evalDeclared(c inventory.Cluster, t status.Topic, want inventory.Topic, machines string) (f []report.Finding) {
 	switch {
 	case !t.Exists:
 		return []report.Finding{{
 			Topic: t.Name, Machine: machines, Found: "topic " + t.Name + " does not exist",
-			Expected: fmt.Sprintf("%d partitions, replication factor %d", want.Partitions, want.ReplicationFactor), Next: "`ops up`",
+			Expected: fmt.Sprintf("%d partitions, replication factor %d", want.Partitions, want.ReplicationFactor), Next: recreateHint(c, t.Name),
+			Kind: report.MissingTopic, Cause: true,
 		}}
 	case len(t.Partitions) != int(want.Partitions):
-		next := "`ops up`"
+		next := report.Repair
 		if n := len(t.Partitions); n > int(want.Partitions) {
 			next = fmt.Sprintf("declare %d partitions in the stack file, because Kafka cannot reduce the partition count", n)
 		}
@@ -129,12 +145,11 @@ func evalConfig(c inventory.Cluster, want inventory.Topic, actual topicSettings)
 	}
 	everywhere := strings.Join(brokerMachines(c), ", ")
 	add := func(expected, found string) {
-		f = append(f, report.Finding{Topic: want.Name, Machine: everywhere, Found: "topic " + want.Name + ": " + observe.Sanitize(found), Expected: expected, Next: "`ops up`"})
+		f = append(f, report.Finding{Topic: want.Name, Machine: everywhere, Found: "topic " + want.Name + ": " + observe.Sanitize(found), Expected: expected, Next: report.Repair})
 	}
 	found := kafka.Topic{Name: want.Name, Config: actual.overrides}
 	if found.Restoring() {
-		u := procedure.Restoring(want.Name)
-		return []report.Finding{{Topic: want.Name, Machine: everywhere, Found: u.String(), Expected: "all of its records, and the declared settings", Next: u.Next, Persistent: true}}
+		return nil // the settings are temporary, and evalTopics reports the restore
 	}
 	change := kafka.Compare(kafka.Topic{Name: want.Name, Config: want.Config}, found)
 	for _, k := range slices.Sorted(maps.Keys(change.Set)) {

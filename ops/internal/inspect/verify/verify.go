@@ -39,6 +39,16 @@ type Options struct {
 	Crashes *CrashHistory
 	// Unfinished explains the nodes that the last finished update did not declare.
 	Unfinished procedure.Observation
+	// Updating is true if the last update has not finished, so that only ops up can repair the cluster.
+	Updating bool
+	// AfterChange turns the parts that a machine does not support into warnings. They would otherwise fail every update.
+	AfterChange bool
+}
+
+// With returns the options with the stack's unfinished procedures.
+func (o Options) With(f procedure.Facts) Options {
+	o.Unfinished, o.Updating = procedure.Observe(f), f.Update != nil
+	return o
 }
 
 // UsageError is returned when the options name an unknown check or exclude all checks.
@@ -117,13 +127,16 @@ const Topics = "topics"
 // Machines is the check that detects crash loops.
 const Machines = "machines"
 
+// Listeners is the check of the connections and certificates.
+const Listeners = "listeners"
+
 // checks returns all checks in report order, which puts causes before their consequences.
 func checks() []check {
 	cluster := []check{
 		{Machines, "machines are reachable, services are running and listening", machinesLimit, ofMachines, checkMachines},
 		{"zookeeper", "the ensemble has one leader and consistent members with unique ids", zookeeperLimit, ofZooKeeper, checkZooKeeper},
 		{"brokers", "declared brokers are registered and agree on cluster id, controller and version", brokersLimit, ofKafka, checkBrokers},
-		{"listeners", "advertised listeners are reachable from this host and between brokers", listenersLimit, ofKafka, checkListeners},
+		{Listeners, "advertised listeners are reachable from this host and between brokers", listenersLimit, ofKafka, checkListeners},
 		{"access", "unauthenticated clients are rejected, users can authenticate", accessLimit, ofSecurity, checkAccess},
 		{"keystores", "every node can restart with its current key stores", keyStoresLimit, ofTLS, checkKeyStores},
 		{"partitions", "all partitions, including internal ones, have a leader and in-sync replicas", partitionsLimit, ofKafka, checkPartitions},
@@ -164,6 +177,11 @@ type checker struct {
 	// anyResponded is set once anything has responded, and responders records what did.
 	anyResponded atomic.Bool
 	responders   responders
+	// passive is true if the checks must not write, and maxGrace then limits their grace periods; see [Assess].
+	passive  bool
+	maxGrace time.Duration
+	// afterChange is Options.AfterChange.
+	afterChange bool
 	// archives is Options.Archives.
 	archives bool
 	// crashes is the history of Options.
@@ -183,20 +201,34 @@ type checker struct {
 // Run checks a cluster. If Options.Timeout elapses or ctx is done first, it returns the findings collected so
 // far.
 func Run(ctx context.Context, s *connection.Session, o Options) report.Report {
-	started := time.Now()
-	found := report.Report{Cluster: s.Cluster.Name, Started: started.UTC(), Checks: []report.Result{}}
 	if err := o.Validate(); err != nil {
-		found.Error, found.Usage = err.Error(), true
-		return found
+		return report.Report{Cluster: s.Cluster.Name, Started: time.Now().UTC(), Checks: []report.Result{}, Error: err.Error(), Usage: true}
 	}
+	c, cancel := newChecker(ctx, s, o)
+	defer cancel()
+	found := c.evaluate(ctx, o)
+	if found.Healthy {
+		c.placeProbeTopic(c.ctx)
+	}
+	return found
+}
+
+// newChecker starts the timeout of a run.
+func newChecker(ctx context.Context, s *connection.Session, o Options) (*checker, context.CancelFunc) {
 	limit := cmp.Or(o.Timeout, timeout.Scaled(ctx, RunLimit))
 	timeoutFactor := max(timeout.Factor(ctx), limit.Seconds()/RunLimit.Seconds())
 	limited, cancel := context.WithTimeout(timeout.With(ctx, timeoutFactor), limit)
-	defer cancel()
-	c := &checker{Session: s, cluster: s.Cluster, ctx: limited, run: newRunID(started), timeoutFactor: timeoutFactor, archives: o.Archives, unfinished: o.Unfinished}
-	c.crashes = cmp.Or(o.Crashes, &CrashHistory{})
-	c.stopped = func() bool { return ctx.Err() != nil }
-	found.Checks = runAll(limited, c, checks(), o.chosen)
+	return &checker{
+		Session: s, cluster: s.Cluster, ctx: limited, run: newRunID(time.Now()), timeoutFactor: timeoutFactor,
+		archives: o.Archives, unfinished: o.Unfinished, afterChange: o.AfterChange, crashes: cmp.Or(o.Crashes, &CrashHistory{}),
+		stopped: func() bool { return ctx.Err() != nil },
+	}, cancel
+}
+
+// evaluate runs the chosen checks. ctx is the caller's context, without the timeout of the run.
+func (c *checker) evaluate(ctx context.Context, o Options) report.Report {
+	started := time.Now()
+	found := report.Report{Cluster: c.cluster.Name, Started: started.UTC(), Checks: runAll(c.ctx, c, checks(), o.chosen)}
 	c.pingBrokers(found.Checks)
 	c.markUnknown(found.Checks)
 	c.attributeCauses(found.Checks)
@@ -207,8 +239,8 @@ func Run(ctx context.Context, s *connection.Session, o Options) report.Report {
 	case !c.anyResponded.Load():
 		found.Error = report.NothingResponded
 	}
-	if found.Conclude(); found.Healthy {
-		c.placeProbeTopic(limited)
+	if found.Conclude(); o.Updating {
+		return found.DuringUpdate()
 	}
 	return found
 }
@@ -258,7 +290,7 @@ func (one check) do(ctx context.Context, c *checker) report.Result {
 	limit := c.scaled(one.limit)
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	r := &recorder{stopped: c.stopped}
+	r := &recorder{stopped: c.stopped, afterChange: c.afterChange}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -309,8 +341,11 @@ func (one check) timeoutFinding(c *checker, limit time.Duration, waiting string,
 // settle calls poll twice a second until it returns no findings or limit elapses, because a leader change or a
 // replica that is catching up is not a failure. poll may reuse any shared query that started at or after from.
 // settle returns the findings of the last poll.
-func settle(ctx context.Context, limit time.Duration, poll func(from time.Time) []report.Finding) []report.Finding {
+func (c *checker) settle(ctx context.Context, limit time.Duration, poll func(from time.Time) []report.Finding) []report.Finding {
 	const pause = 500 * time.Millisecond
+	if c.passive {
+		limit = min(limit, c.maxGrace)
+	}
 	deadline := time.Now().Add(limit)
 	var findings []report.Finding
 	for from := (time.Time{}); ; from = time.Now() {

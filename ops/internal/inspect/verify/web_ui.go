@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"weir/ops/internal/inspect/top"
+	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
 )
 
@@ -15,7 +16,8 @@ func checkPage(ctx context.Context, c *checker, job inventory.Job, r *recorder) 
 	}
 	conn, err := c.Machine(ctx, job.Machine)
 	if err != nil {
-		return // the unreachable machine is reported elsewhere
+		r.fail(report.Unchecked(job.Machine, "the web UI of job "+job.Name, err))
+		return
 	}
 	if !top.Reachable(ctx, conn, job.Page.Address) {
 		r.fail(c.jobFinding(job, "a web UI that serves the page ranking", "health check at http://%s/healthz failed", job.Page.Address))

@@ -31,8 +31,8 @@ const (
 func checkZooKeeper(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for the ZooKeeper ensemble to respond")
 	var z *status.ZooKeeper
-	r.fail(settle(ctx, zookeeperSettle, func(from time.Time) []report.Finding {
-		var states []observe.State
+	var states []observe.State
+	r.fail(c.settle(ctx, zookeeperSettle, func(from time.Time) []report.Finding {
 		var wg sync.WaitGroup
 		wg.Go(func() { states, _ = c.states(ctx, from) })
 		z = status.Ensemble(ctx, c.Session)
@@ -40,6 +40,7 @@ func checkZooKeeper(ctx context.Context, c *checker, r *recorder) {
 		wg.Wait()
 		return append(f, evalMyIDs(c.cluster, states)...)
 	})...)
+	r.fail(uncheckedMachines(states, "the myid file", func(machine string) bool { _, member := c.cluster.ZooKeeper.Members[machine]; return member })...)
 	modes := map[string]int{}
 	for _, m := range z.Members {
 		r.addMachines(m.Machine)
@@ -104,7 +105,7 @@ func evalMembership(c inventory.Cluster, a zookeeper.ProbeResult) []report.Findi
 	}
 	return []report.Finding{{
 		Machine: a.Member.Machine, Found: "ZooKeeper is running with ensemble " + ensembleText(runs),
-		Expected: "the declared ensemble " + ensembleText(declared), Next: "`ops up`",
+		Expected: "the declared ensemble " + ensembleText(declared), Next: report.Repair,
 	}}
 }
 
@@ -136,7 +137,7 @@ func evalMyIDs(c inventory.Cluster, states []observe.State) (f []report.Finding)
 		if ok && s.Err == nil && s.MyID != fmt.Sprint(id) {
 			f = append(f, report.Finding{
 				Machine: s.Machine, Found: fmt.Sprintf("%s/myid contains %q", strings.TrimRight(c.ZooKeeper.DataDir, "/"), s.MyID),
-				Expected: fmt.Sprint(id), Next: "`ops up`",
+				Expected: fmt.Sprint(id), Next: report.Repair,
 			})
 		}
 	}

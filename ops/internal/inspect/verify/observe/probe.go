@@ -84,7 +84,7 @@ func (q Probe) Script() string {
 	var b strings.Builder
 	b.WriteString(prelude)
 	if len(q.units) > 0 {
-		b.WriteString("units=$(systemctl show --no-pager -p Id,LoadState,ActiveState,SubState,Result,UnitFileState,MainPID,NRestarts,ActiveEnterTimestampMonotonic --")
+		b.WriteString("units=$(systemctl show --no-pager -p Id,LoadState,ActiveState,SubState,Result,FreezerState,UnitFileState,MainPID,NRestarts,ActiveEnterTimestampMonotonic --")
 		for _, u := range q.units {
 			b.WriteString(" " + remote.Quote(u.Unit))
 		}

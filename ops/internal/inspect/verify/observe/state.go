@@ -51,6 +51,8 @@ type Unit struct {
 	// Since is how long the unit has been active, or 0 if unknown.
 	Since   time.Duration
 	Process *Process
+	// CgroupFrozen is true after systemctl freeze.
+	CgroupFrozen bool
 }
 
 // Process describes a unit's main process, as read from /proc.
@@ -77,6 +79,9 @@ type Disk struct {
 
 // Running reports whether the unit is active and has a process.
 func (u Unit) Running() bool { return u.Active == "active" && u.Sub == "running" && u.PID > 0 }
+
+// Frozen reports whether the process is suspended. systemd still reports its unit as running.
+func (u Unit) Frozen() bool { return u.CgroupFrozen || u.Process != nil && u.Process.State == "T" }
 
 // Restarting reports whether the unit has crashed and has not run long enough since to count as stable.
 // It covers every state that a crash loop passes through.
@@ -172,6 +177,7 @@ func (s *State) parseUnit(props map[string]string, uptime float64) {
 		if u := &s.Units[i]; u.Unit == props["Id"] {
 			u.Load, u.Active, u.Sub = props["LoadState"], props["ActiveState"], props["SubState"]
 			u.Result, u.Enabled = props["Result"], props["UnitFileState"]
+			u.CgroupFrozen = strings.HasPrefix(props["FreezerState"], "frozen")
 			u.PID, u.Restarts = number(props["MainPID"]), number(props["NRestarts"])
 			u.Since = unit.Age(uptime, number(props["ActiveEnterTimestampMonotonic"]))
 		}

@@ -2,10 +2,23 @@ package report
 
 import (
 	"fmt"
+	"strings"
 
 	"weir/provision/inventory"
 	"weir/provision/remote"
 )
+
+// Common next steps. Repair applies no edits, so Up is only for a change or an unfinished update.
+const (
+	Repair = "`ops repair`"
+	Up     = "`ops up`"
+	Doctor = "`ops doctor`"
+)
+
+// DuringUpdate adapts a next step to a stack whose last update has not finished, and that therefore cannot be repaired.
+func DuringUpdate(next string) string {
+	return strings.NewReplacer(Repair, Up, "`ops repair --certificates`", Up).Replace(next)
+}
 
 // SSHTo returns the command line that an operator would type to run command on a machine as root. If command is
 // empty, it returns the ssh command to log in.

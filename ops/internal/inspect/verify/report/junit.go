@@ -51,7 +51,7 @@ func WriteJUnit(w io.Writer, r Report) error {
 		Name: "weir." + table.Clean(r.Cluster), Tests: len(r.Checks), Time: junitTime(r.Seconds),
 		Timestamp: r.Started.Format(time.RFC3339), SystemErr: table.Clean(r.Error),
 	}
-	if r.Error != "" && !r.late {
+	if r.Error != "" && !r.incomplete {
 		s.Errors = 1
 	}
 	for _, c := range r.Checks {

@@ -17,7 +17,7 @@ func (r Report) Problems() []string {
 			continue
 		}
 		findings, _ := WithoutConsequences(c.Findings)
-		for _, f := range mergeFindings(findings) {
+		for _, f := range Merge(findings) {
 			all = append(all, c.Name+": "+f.line())
 		}
 	}

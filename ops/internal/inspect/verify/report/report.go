@@ -19,19 +19,13 @@ const (
 	Skipped Outcome = "skipped"
 )
 
-// The outcomes displayed for a check that did not finish, and for one that passed without covering every machine.
-const (
-	unknown Outcome = "unknown"
-	partial Outcome = "partial"
-)
+// unknown is the outcome displayed for a check that did not finish.
+const unknown Outcome = "unknown"
 
 // displayOutcome returns the outcome to show in tables and JUnit reports.
 func (r Result) displayOutcome() Outcome {
 	if r.Unknown {
 		return unknown
-	}
-	if r.Partial && r.Outcome == OK {
-		return partial
 	}
 	return r.Outcome
 }
@@ -53,8 +47,8 @@ type Report struct {
 
 	// Usage is true if Error was caused by invalid options.
 	Usage bool `json:"-"`
-	// late is true if Error lists checks that timed out.
-	late bool
+	// incomplete is true if Error lists the unknown checks.
+	incomplete bool
 }
 
 // Result is the result of one check.
@@ -65,12 +59,10 @@ type Result struct {
 	Title string `json:"title"`
 	// Outcome is "ok", "failed" or "skipped".
 	Outcome Outcome `json:"outcome"`
-	// Unknown is true if the check did not finish, because it was interrupted or timed out even though the
-	// machines responded. No problem was found, but Outcome is "failed" because the check could not confirm
-	// that the cluster is healthy.
+	// Unknown is true if the check did not finish: it was interrupted, timed out although the machines responded,
+	// or could not read something that it evaluates. No problem was found, but Outcome is "failed" because the check
+	// could not confirm that the cluster is healthy.
 	Unknown bool `json:"unknown,omitempty"`
-	// Partial is true if the check passed, but ran out of time on some machines.
-	Partial bool `json:"-"`
 	// Summary is a short description of the result.
 	Summary string `json:"summary,omitempty"`
 	// Reason explains why the check was skipped.
@@ -103,6 +95,8 @@ type Finding struct {
 	// Next is a command that helps to diagnose or fix the problem.
 	Next string `json:"next"`
 
+	// Kind is set for the findings that get special treatment.
+	Kind Kind `json:"-"`
 	// Topic is the affected topic, if any.
 	Topic string `json:"-"`
 	// Late identifies what timed out, if the finding is only a timeout.
@@ -122,6 +116,21 @@ type Finding struct {
 	From    string `json:"-"`
 }
 
+// Kind classifies a finding.
+type Kind int
+
+// The kinds of findings.
+const (
+	// Incomplete is a part of a check that could not run. A check with no other findings is unknown.
+	Incomplete Kind = iota + 1
+	// Disconnected and Frozen explain why a running server is unavailable or out of sync.
+	Disconnected
+	Frozen
+	MissingTopic
+	OfflinePartition
+	UnfinishedRestore
+)
+
 // ExitCode returns 0 if the cluster is healthy, 10 if it is unhealthy, 1 if it could not be checked, and 2 if
 // the options were invalid.
 func (r Report) ExitCode() exit.Code {
@@ -136,24 +145,14 @@ func (r Report) ExitCode() exit.Code {
 	return exit.Unhealthy
 }
 
-// TimedOut reports whether some checks timed out and no other problem was found.
-func (r Report) TimedOut() bool { return r.late }
+// Incomplete reports whether some checks are unknown and no other problem was found.
+func (r Report) Incomplete() bool { return r.incomplete }
 
 // Unhealthy returns the names of the checks that failed or did not finish in time.
 func (r Report) Unhealthy() []string {
 	var names []string
 	for _, c := range r.Checks {
 		if c.Outcome == Failed {
-			names = append(names, c.Name)
-		}
-	}
-	return names
-}
-
-// Partial returns the names of the checks that passed without covering every machine.
-func (r Report) Partial() (names []string) {
-	for _, c := range r.Checks {
-		if c.Partial {
 			names = append(names, c.Name)
 		}
 	}
@@ -176,16 +175,26 @@ func (r Report) Reasons() string {
 	return strings.Join(all, ", ")
 }
 
-// AfterUp returns a copy of the report for the end of ops up. A finding that only suggests ops up has just survived that
-// command, so it suggests a diagnosis instead.
+// AfterUp returns a copy of the report for the end of an update or a repair. A finding that only suggests one of them has
+// just survived it, so it suggests a diagnosis instead.
 func (r Report) AfterUp() Report {
+	return r.withNext(func(next string) string {
+		if next == Up || next == Repair {
+			return "this run did not repair it; to find the cause, run `ops doctor` and `ops logs`"
+		}
+		return next
+	})
+}
+
+// DuringUpdate returns a copy of the report for a stack whose last update has not finished.
+func (r Report) DuringUpdate() Report { return r.withNext(DuringUpdate) }
+
+func (r Report) withNext(change func(string) string) Report {
 	r.Checks = slices.Clone(r.Checks)
 	for i, c := range r.Checks {
 		r.Checks[i].Findings = slices.Clone(c.Findings)
 		for j, f := range c.Findings {
-			if f.Next == "`ops up`" {
-				r.Checks[i].Findings[j].Next = "this run did not repair it; to find the cause, run `ops doctor` and `ops logs`"
-			}
+			r.Checks[i].Findings[j].Next = change(f.Next)
 		}
 	}
 	return r
@@ -213,8 +222,8 @@ func (r Report) With(rerun Report) Report {
 			merged.Checks[i] = c
 		}
 	}
-	merged.Healthy, merged.Error, merged.Seconds, merged.late = false, rerun.Error, r.Seconds+rerun.Seconds, false
-	if rerun.late || (r.Error == "" || r.late) && rerun.Error == NothingResponded {
+	merged.Healthy, merged.Error, merged.Seconds, merged.incomplete = false, rerun.Error, r.Seconds+rerun.Seconds, false
+	if rerun.incomplete || (r.Error == "" || r.incomplete) && rerun.Error == NothingResponded {
 		merged.Error = "" // the cluster responded during the earlier run
 	}
 	merged.Conclude()
@@ -223,18 +232,18 @@ func (r Report) With(rerun Report) Report {
 
 // Conclude sets Healthy from the results. It also sets Error if some checks are unknown and none failed.
 func (r *Report) Conclude() {
-	ran, unknown := false, []string(nil)
+	ran, unknown := false, []Result(nil)
 	for _, c := range r.Checks {
 		switch {
 		case c.Unknown:
-			unknown = append(unknown, c.Name)
+			unknown = append(unknown, c)
 		case c.Outcome == Failed:
 			return
 		}
 		ran = ran || c.Outcome == OK
 	}
 	if r.Error == "" && len(unknown) > 0 {
-		r.Error, r.late = tooSlow(unknown), true
+		r.Error, r.incomplete = describeUnknown(unknown), true
 	}
 	r.Healthy = ran && r.Error == ""
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 
 	"github.com/IBM/sarama"
@@ -43,9 +44,9 @@ func (f Finding) WithCause(err error, waiting Party) Finding {
 	gone, ok := errors.AsType[*remote.NoContainerError](err)
 	switch {
 	case ok && gone.State == "paused":
-		f.Next = "`ops doctor`"
+		f.Next = Doctor
 	case ok, errors.Is(err, remote.ErrNoNetwork):
-		f.Next = "`ops up`"
+		f.Next = Repair
 	}
 	if IsTimeout(err) {
 		f.Late = waiting
@@ -53,7 +54,29 @@ func (f Finding) WithCause(err error, waiting Party) Finding {
 	return f
 }
 
-// tooSlow returns the error message for a report whose checks timed out.
-func tooSlow(checks []string) string {
-	return fmt.Sprintf("some checks timed out (%s) although the machines are responding; to wait longer, run `ops verify --slow 3`", strings.Join(checks, ", "))
+// Unchecked returns the finding for a part of a check that could not run. machine may be empty.
+func Unchecked(machine, what string, err error) Finding {
+	return Finding{
+		Kind: Incomplete, Machine: machine, Found: "cannot check " + what + ": " + err.Error(), Expected: "a completed check", Next: Doctor,
+	}.WithCause(err, SomeMachine)
+}
+
+// Unsupported is like Unchecked, for a part that cannot run until the operator takes the next step.
+func Unsupported(machine, what, reason, next string) Finding {
+	f := Unchecked(machine, what, errors.New(reason))
+	f.Next, f.Persistent = next, true
+	return f
+}
+
+// describeUnknown returns the error message for a report with unknown checks. It suggests waiting longer only if that can help.
+func describeUnknown(checks []Result) string {
+	var names []string
+	format := "some checks timed out (%s) although the machines are responding; to wait longer, run `ops verify --slow 3`"
+	for _, c := range checks {
+		names = append(names, c.Name)
+		if slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.Late == "" }) {
+			format = "some checks did not complete (%s)"
+		}
+	}
+	return fmt.Sprintf(format, strings.Join(names, ", "))
 }

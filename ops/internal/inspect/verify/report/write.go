@@ -49,7 +49,7 @@ func writeCheck(out *strings.Builder, c Result, style table.Style, wide bool) {
 		text = causedBy
 	}
 	fmt.Fprintf(out, "%s%9s  %s\n", head, table.Seconds(c.Seconds), table.Clean(text))
-	for _, f := range mergeFindings(findings) {
+	for _, f := range Merge(findings) {
 		writeFinding(out, f, style)
 	}
 	if causedBy != "" && len(findings) > 0 {
@@ -85,8 +85,8 @@ func WithoutConsequences(findings []Finding) (rest []Finding, causedBy string) {
 	return rest, strings.Join(causes, "; ")
 }
 
-// mergeFindings merges findings that differ only by machine or topic into one finding that lists them all.
-func mergeFindings(findings []Finding) []Finding {
+// Merge merges findings that differ only by machine or topic into one finding that lists them all.
+func Merge(findings []Finding) []Finding {
 	var all []Finding
 	for _, same := range table.Group(findings, func(f Finding) string { return f.Machine + "\n" + f.withoutTopic() }) {
 		f := same[0]
@@ -162,9 +162,9 @@ func writeFinding(out *strings.Builder, f Finding, style table.Style) {
 }
 
 func sign(o Outcome, style table.Style) string {
-	plain := map[Outcome]string{OK: "ok     ", Failed: "FAILED ", Skipped: "skipped", unknown: "unknown", partial: "partial"}[o]
+	plain := map[Outcome]string{OK: "ok     ", Failed: "FAILED ", Skipped: "skipped", unknown: "unknown"}[o]
 	if style.Unicode {
-		plain = map[Outcome]string{OK: "✓", Failed: "✗", Skipped: "-", unknown: "?", partial: "~"}[o]
+		plain = map[Outcome]string{OK: "✓", Failed: "✗", Skipped: "-", unknown: "?"}[o]
 	}
 	switch o {
 	case OK:
@@ -182,19 +182,15 @@ func summaryLine(r Report, style table.Style) string {
 		counts[c.displayOutcome()]++
 	}
 	took := fmt.Sprintf("%d ok, %d failed, %d skipped in %s", counts[OK], counts[Failed], counts[Skipped], table.Seconds(r.Seconds))
-	for _, o := range []Outcome{partial, unknown} {
-		if n := counts[o]; n > 0 {
-			took = fmt.Sprintf("%d %s, %s", n, o, took)
-		}
+	if n := counts[unknown]; n > 0 {
+		took = fmt.Sprintf("%d unknown, %s", n, took)
 	}
-	name := "cluster " + table.Clean(r.Cluster)
-	switch {
-	case r.Usage:
+	if r.Usage {
 		return style.Bad(table.Clean(r.Error))
-	case r.Error != "":
-		return fmt.Sprintf("%s %s: %s", name, style.Bad("could not be checked"), table.Clean(r.Error))
-	case r.Healthy:
-		return fmt.Sprintf("%s is %s: %s", name, style.Good("healthy"), took)
 	}
-	return fmt.Sprintf("%s is %s: %s", name, style.Bad("NOT healthy"), took)
+	h := r.Health()
+	if h.State != Undetermined {
+		h.Summary = took
+	}
+	return h.Line(style)
 }

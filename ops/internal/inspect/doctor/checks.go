@@ -1,0 +1,94 @@
+package doctor
+
+import (
+	"slices"
+	"strings"
+
+	"weir/ops/internal/inspect/verify/report"
+)
+
+// Causes records the findings of the health checks that must be fixed before any service is started: broken connections,
+// frozen processes, and deleted topics, which a repair would recreate empty.
+func (r *Report) Causes(checks report.Report) {
+	for _, c := range checks.Checks {
+		for _, f := range ownFindings(c) {
+			switch f.Kind {
+			case report.Frozen:
+				r.add("machine", f.Machine, Bad, f.Found, "resume it with "+f.Next)
+				r.blocked = "resume the frozen process first, as described above"
+			case report.Disconnected:
+				r.add("cluster", "connections", Bad, f.Found, f.Next)
+				r.blocked = "restore the connections first, as described above"
+			case report.MissingTopic:
+				r.add("cluster", c.Name, Bad, f.Found, fixOf(f))
+			}
+		}
+	}
+}
+
+// Remaining records the cluster's health, and the findings that no recorded problem explains. Unless the cluster is healthy,
+// the report has a problem afterwards.
+func (r *Report) Remaining(checks report.Report, health *report.Health) {
+	if r.failed("cluster", "id") { // the checks describe another cluster
+		return
+	}
+	r.Health = health
+	diagnosed := *r
+	for _, c := range checks.Checks {
+		for _, f := range ownFindings(c) {
+			if diagnosed.explains(f) {
+				continue
+			}
+			fix := fixOf(f)
+			if r.blocked != "" && (c.Name == "brokers" || c.Name == "partitions") {
+				fix = r.blocked
+			}
+			r.add("cluster", c.Name, Bad, describe(f), fix)
+		}
+	}
+	if health.State != report.Healthy && r.Conclude().Well {
+		r.add("cluster", "health", Bad, health.Summary, "for the details, run `ops verify`")
+	}
+}
+
+// ownFindings omits the consequences of a machine or broker that is down.
+func ownFindings(c report.Result) []report.Finding {
+	findings, _ := report.WithoutConsequences(c.Findings)
+	return report.Merge(findings)
+}
+
+// explains reports whether a recorded problem is the same as a finding, or its likely cause.
+func (r *Report) explains(f report.Finding) bool {
+	switch f.Kind {
+	case report.Frozen, report.Disconnected, report.MissingTopic, report.OfflinePartition, report.UnfinishedRestore:
+		return true
+	}
+	if f.Cause {
+		return false
+	}
+	undiagnosed := func(machine string) bool {
+		return !r.failed("machine", machine) && !slices.Contains(r.inactive, machine)
+	}
+	return r.failed("cluster", "quorum", "brokers", "controllers") || !slices.ContainsFunc(strings.Split(f.Machine, ", "), undiagnosed)
+}
+
+// describe adds the machine to a finding that is about one machine and does not name it.
+func describe(f report.Finding) string {
+	if strings.Contains(f.Machine, ", ") || f.Machine == "" || strings.Contains(f.Found, " on "+f.Machine) {
+		return f.Found
+	}
+	return f.Machine + ": " + f.Found
+}
+
+// fixOf returns the next step of a finding as an instruction, and never refers back to ops doctor.
+func fixOf(f report.Finding) string {
+	switch {
+	case f.Late != "":
+		return "if the machines are busy, retry with `ops doctor --slow 3`; otherwise, look for errors with `ops logs`"
+	case f.Next == report.Doctor:
+		return "look for errors with `ops logs`"
+	case strings.HasPrefix(f.Next, "`"):
+		return "run " + f.Next
+	}
+	return f.Next
+}

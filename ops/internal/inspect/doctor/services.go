@@ -1,0 +1,59 @@
+package doctor
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"weir/ops/internal/inspect/status"
+)
+
+// Services reports the unavailable services. changing is true if a run is in progress.
+func (r *Report) Services(found status.Status, changing bool) {
+	down := found.UnavailableServices()
+	if len(down) == 0 {
+		r.add("cluster", "services", OK, "all declared services are running", "")
+		return
+	}
+	stopped, starting := machinesWhere(found, hasStoppedService), machinesWhere(found, func(m status.Machine) bool { return isStarting(found, m, down) })
+	problem, fix := "missing or not running: ", "run `ops repair` to start the stopped services; to find out why a service exited, run `ops logs`"
+	switch {
+	case len(stopped) == 0 && slices.ContainsFunc(found.Machines, func(m status.Machine) bool { return r.failed("machine", m.Name) && !m.Reachable }):
+		return // it would repeat the machine's problem
+	case len(r.wrongMounts) > 0:
+		fix = "correct the mounts as described above, then run `ops repair`"
+	case r.quorumLost():
+		fix = "restore the quorum first, as described above"
+	case len(r.fullDisks) > 0: // a server in a crash loop can appear to be starting or running
+		fix = freeDiskFirst + ", then run `ops repair`"
+	case len(stopped) == 0 && len(starting) > 0 && r.blocked == "":
+		fix = strings.Join(status.Status{Machines: starting}.Starting(), ", ") + "; wait for startup to finish, then check again"
+		stopped = starting
+	case len(stopped) == 0:
+		problem, fix = "unavailable although no service is stopped: ", cmp.Or(r.blocked, "look for errors and long pauses with `ops logs`")
+	case changing:
+		fix = "if the services were stopped manually, start them with systemctl, because the current run may be waiting for them"
+	}
+	for _, m := range stopped {
+		r.inactive = append(r.inactive, m.Name)
+	}
+	r.add("cluster", "services", Bad, problem+strings.Join(down, ", "), fix)
+}
+
+func machinesWhere(found status.Status, match func(status.Machine) bool) []status.Machine {
+	return slices.DeleteFunc(slices.Clone(found.Machines), func(m status.Machine) bool { return !m.Reachable || !match(m) })
+}
+
+func hasStoppedService(m status.Machine) bool {
+	return slices.ContainsFunc(m.Services, func(v status.Service) bool { return v.CrashLooping() || v.Down() && v.Active != "activating" })
+}
+
+// isStarting reports whether a recent start explains why something on a machine is down. A broker that responds has
+// finished starting, even if it is not registered.
+func isStarting(found status.Status, m status.Machine, down []string) bool {
+	if found.Kafka != nil && slices.ContainsFunc(found.Kafka.Brokers, func(b status.Broker) bool { return b.Machine == m.Name && b.Answers && !b.Registered }) {
+		return false
+	}
+	affected := slices.ContainsFunc(down, func(name string) bool { return strings.HasSuffix(name, " on "+m.Name) })
+	return affected && len(status.Status{Machines: []status.Machine{m}}.Starting()) > 0
+}

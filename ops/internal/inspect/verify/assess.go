@@ -1,0 +1,45 @@
+package verify
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"weir/ops/internal/connection"
+	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/inspect/verify/report"
+	"weir/provision/timeout"
+)
+
+// assessLimit allows for an unresponsive broker (6 s), and then for the requests to the other brokers.
+const assessLimit = 12 * time.Second
+
+// activeChecks lists the checks that write records, start JVMs or provoke failed authentications.
+var activeChecks = []string{"access", "keystores", "console", "probe", "replicas", "groups"}
+
+// Assess returns the status of a cluster, including its health, and the report on which that is based. It runs the checks
+// of [Run] that change nothing, starting with the same metadata that the status shows. They wait at most maxGrace for a
+// transient condition to end.
+func Assess(ctx context.Context, s *connection.Session, o Options, maxGrace time.Duration) (status.Status, report.Report) {
+	o.Skip, o.Timeout = slices.Concat(o.Skip, activeChecks), timeout.Scaled(ctx, assessLimit)+maxGrace
+	c, cancel := newChecker(ctx, s, o)
+	defer cancel()
+	c.passive, c.maxGrace = true, maxGrace
+	evaluated := make(chan report.Report, 1)
+	go func() { evaluated <- c.evaluate(ctx, o) }()
+	observed := status.CollectWith(ctx, s, c.sharedBrokers)
+	found := <-evaluated
+	observed.SetHealth(found)
+	return observed, found
+}
+
+// sharedBrokers returns the metadata that the checks evaluate. It copies the parts that the status modifies.
+func (c *checker) sharedBrokers(ctx context.Context, s *connection.Session) (*status.Kafka, []status.Topic) {
+	if s.Cluster.Kafka == nil {
+		return status.Brokers(ctx, s)
+	}
+	a, _ := c.queryBrokers(context.WithoutCancel(ctx), time.Time{}) // cannot fail; the run's timeout bounds the query
+	k := *a.kafka
+	k.Brokers, k.Controllers, k.UndeclaredVoters = slices.Clone(k.Brokers), slices.Clone(k.Controllers), slices.Clone(k.UndeclaredVoters)
+	return &k, a.topics
+}

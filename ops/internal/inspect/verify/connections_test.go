@@ -1,0 +1,61 @@
+package verify
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"weir/ops/internal/connection"
+	"weir/provision/inventory"
+)
+
+func TestConnectScript_RunsInShell(t *testing.T) {
+	out, errs, err := sh(t, connectScript([]string{"127.0.0.1:1"}, connectLimit), "")
+	if err != nil || strings.TrimSpace(out) != "tried" {
+		t.Errorf("a closed port: got %q, %q, %v, want that it was tried in vain", out, errs, err)
+	}
+	open := listenOn(t)
+	if out, _, err = sh(t, connectScript([]string{open, "127.0.0.1:1"}, connectLimit), ""); err != nil || out != "tried\n"+open+"\n" {
+		t.Errorf("an open port: got %q, %v", out, err)
+	}
+}
+
+func TestFirewallCommand_SucceedsWithoutItsTools(t *testing.T) {
+	if _, errs, err := sh(t, "PATH="+t.TempDir()+"\n"+firewallCommand, ""); err != nil {
+		t.Errorf("got %v: %s", err, errs)
+	}
+}
+
+func TestEvalLinks_NamesBrokenDirection(t *testing.T) {
+	cluster := article()
+	cluster.ZooKeeper, cluster.Kafka.Mode = nil, "kraft"
+	delete(cluster.Kafka.Brokers, "node3")
+	cluster.Kafka.Controllers = &inventory.Controllers{Members: map[string]int32{"node3": 9}, Port: 9093}
+	c := &checker{Session: &connection.Session{Cluster: cluster}, cluster: cluster}
+	for name, tt := range map[string]struct {
+		broken func(from, to string) bool
+		want   []string
+	}{
+		"one way": {func(from, to string) bool { return from == "node1" && to == "node2" }, []string{"node1 cannot reach broker 1 on node2 at 192.168.1.2:9092"}},
+		"cut off": {func(from, to string) bool { return (from == "node1") != (to == "node1") }, []string{
+			"node1 cannot reach broker 1 on node2 at 192.168.1.2:9092", "node1 cannot reach controller 9 on node3 at 192.168.1.3:9093",
+			"node2 cannot reach broker 0 on node1 at 192.168.1.1:9092",
+		}},
+		"stopped broker":                         {func(_, to string) bool { return to == "node2" }, []string{"no machine can reach broker 1 on node2 at 192.168.1.2:9092"}},
+		"a dedicated controller needs no broker": {func(from, to string) bool { return from == "node3" && to != from }, nil},
+	} {
+		var links []link
+		for _, m := range cluster.Machines {
+			for _, e := range c.endpoints(m.Name) {
+				links = append(links, link{m.Name, e, !tt.broken(m.Name, e.machine)})
+			}
+		}
+		var got []string
+		for _, f := range c.evalLinks(links) {
+			got = append(got, f.Found)
+		}
+		if !slices.Equal(got, tt.want) {
+			t.Errorf("%s: got %q, want %q", name, got, tt.want)
+		}
+	}
+}

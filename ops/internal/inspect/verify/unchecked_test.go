@@ -1,0 +1,133 @@
+package verify
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"weir/ops/internal/connection"
+	"weir/ops/internal/exit"
+	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/verify/report"
+	"weir/provision/inventory"
+	"weir/provision/remote"
+	"weir/provision/remote/remotetest"
+)
+
+// scripted is a machine that runs scripts and forwards no connections.
+type scripted struct {
+	remote.Runner
+	remotetest.Network
+}
+
+// hanging is a machine on which no script ends.
+type hanging struct{ remote.Runner }
+
+func (hanging) Run(ctx context.Context, _ remote.Script) (remote.Result, error) {
+	<-ctx.Done()
+	return remote.Result{}, context.Cause(ctx)
+}
+
+func respondWith(r remotetest.Responder) remote.Runner {
+	return remotetest.New("node").On(remotetest.Any(), r)
+}
+
+// runPart runs a check on a cluster that was healthy when it was observed. Further Kafka requests fail, and on runs the scripts.
+func runPart(t *testing.T, on remote.Runner, o Options, damage func(*observed), run func(context.Context, *checker, *recorder)) report.Report {
+	cluster := article()
+	cluster.Topics = nil
+	cluster.Kafka.Listeners = []inventory.Listener{{Name: "PLAINTEXT", Protocol: "PLAINTEXT", Port: 9092}, {Name: "CONTROLLER", Protocol: "SSL", Port: 9093}}
+	s, err := connection.Open(t.Context(), cluster, connection.Options{
+		Direct:  remotetest.Network{},
+		Connect: func(context.Context, remote.Host) (connection.Connection, error) { return scripted{Runner: on}, nil },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	c, cancel := newChecker(t.Context(), s, o)
+	defer cancel()
+	seen := healthy()
+	if damage != nil {
+		damage(&seen)
+	}
+	_, _ = c.machines.since(c.ctx, time.Time{}, func() []observe.State { return seen.states })
+	_, _ = c.brokers.since(c.ctx, time.Time{}, func() clusterMetadata { return clusterMetadata{kafka: seen.kafka} })
+	for _, m := range cluster.Machines {
+		c.responders.broker(m.Name)
+	}
+	found := report.Report{Checks: []report.Result{check{"part", "", RunLimit, ofMachines, run}.do(c.ctx, c)}}
+	c.markUnknown(found.Checks)
+	found.Conclude()
+	return found
+}
+
+func TestChecks_UnknownIfAPartCannotRun(t *testing.T) {
+	failing := respondWith(remotetest.Exit(1, "cannot fork"))
+	querySettings := func(_ context.Context, c *checker, r *recorder) {
+		r.fail(c.querySettings(clusterMetadata{kafka: healthy().kafka}).unchecked...)
+	}
+	for _, tt := range []struct {
+		what   string
+		on     remote.Runner
+		damage func(*observed)
+		run    func(context.Context, *checker, *recorder)
+	}{
+		{"the key stores: no result", hanging{failing}, nil, checkKeyStores},
+		{"the key stores: the Java runtime", respondWith(remotetest.Stdout("unsupported\nend\n")), nil, checkKeyStores},
+		{"the ACLs", failing, nil, func(ctx context.Context, c *checker, r *recorder) { c.checkUndeclaredACLs(ctx, r, nil) }},
+		{"the mounts", respondWith(remotetest.Stdout("end\n")), nil, func(ctx context.Context, c *checker, r *recorder) {
+			evalMounts(healthy().states, c.probeMounts(ctx), r)
+		}},
+		{"the Raft certificates", failing, nil, func(ctx context.Context, c *checker, r *recorder) { c.raftCertificates(ctx, r) }},
+		{"the connections", respondWith(remotetest.Stdout("")), nil, connections},
+		{"min.insync.replicas", failing, nil, checkPartitions},
+		{"the broker's settings", failing, nil, querySettings},
+		{"for reassignments", failing, nil, querySettings},
+		{"the system clock", failing, nil, checkClock},
+		{"the brokers' clocks", failing, nil, checkClock},
+		{"the limits", failing, func(o *observed) { o.states[0].Units[1].Process = nil }, checkLimits},
+		{"the node's version", failing, func(o *observed) { o.states[0] = observe.State{Machine: "node1", Err: errors.New("cannot fork")} }, checkBrokers},
+	} {
+		t.Run(tt.what, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				got := runPart(t, tt.on, Options{}, tt.damage, tt.run)
+				if !got.Incomplete() || got.ExitCode() != exit.Failed || !strings.Contains(fmt.Sprint(got.Checks[0].Findings), "cannot check "+tt.what) {
+					t.Errorf("got %+v, want an unknown check and exit code 1", got)
+				}
+			})
+		})
+	}
+}
+
+func connections(ctx context.Context, c *checker, r *recorder) { c.checkConnections(ctx, r) }
+
+func TestMissingTool_DoesNotFailUpdate(t *testing.T) {
+	got := runPart(t, respondWith(remotetest.Stdout("")), Options{AfterChange: true}, nil, connections)
+	if !got.Healthy || len(got.Checks[0].Warnings) != 3 {
+		t.Errorf("got %+v, want a warning for each machine", got)
+	}
+}
+
+func TestAssess_AgreesWithRunAndSkipsActiveChecks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		observed, checks := Assess(t.Context(), dead(t), Options{}, 0)
+		if got, want := observed.Health, Run(t.Context(), dead(t), Options{}).Health(); got.State != want.State || got.Summary != want.Summary {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
+		var skipped []string
+		for _, c := range checks.Checks {
+			if c.Outcome == report.Skipped {
+				skipped = append(skipped, c.Name)
+			}
+		}
+		if !slices.Equal(skipped, activeChecks) {
+			t.Errorf("skipped %v, want %v", skipped, activeChecks)
+		}
+	})
+}
