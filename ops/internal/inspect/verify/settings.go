@@ -101,6 +101,9 @@ func (c *checker) querySettings(a clusterMetadata) settings {
 				s.unchecked = append(s.unchecked, uncheckedBroker(b.Machine, "the broker's settings", err))
 				return
 			}
+			if found.refused != nil {
+				s.unchecked = append(s.unchecked, refusedSettings(b.Machine, found.refused))
+			}
 			if len(found.throttled) > 0 {
 				s.throttled[b.Machine] = found.throttled
 			}
@@ -117,6 +120,14 @@ func (c *checker) querySettings(a clusterMetadata) settings {
 	slices.SortFunc(s.unchecked, func(a, b report.Finding) int { return cmp.Compare(a.Machine, b.Machine) })
 	s.queryProcedures(c, *a.kafka)
 	return s
+}
+
+// refusedSettings returns the finding for a response with an error. Retrying does not help if an ACL is missing.
+func refusedSettings(machine string, err error) report.Finding {
+	if errors.Is(err, sarama.ErrTopicAuthorizationFailed) || errors.Is(err, sarama.ErrClusterAuthorizationFailed) {
+		return report.Unsupported(machine, "all settings", err.Error(), "grant DescribeConfigs to the principal that weir uses")
+	}
+	return uncheckedBroker(machine, "all settings", err)
 }
 
 // queryProcedures finds the reassignments in progress and the unfinished restores, for declared and undeclared topics.
@@ -157,6 +168,8 @@ type brokerSettings struct {
 	topics    map[string]topicSettings
 	throttled []string
 	untiered  bool
+	// refused is the first error for a single topic or for the broker.
+	refused error
 }
 
 // queryBrokerSettings fetches one broker's throttles, whether it has tiered storage, and the configs of the given topics.
@@ -185,7 +198,7 @@ func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSe
 		switch {
 		case errors.Is(a.Err, sarama.ErrUnknownTopicOrPartition): // the topic was deleted in the meantime
 		case a.Err != nil:
-			return out, a.Err
+			out.refused = cmp.Or(out.refused, a.Err)
 		case a.Subject == self:
 			for _, e := range a.Settings {
 				out.untiered = out.untiered || e.Name == kafka.TieredStorageKey && !kafka.IsTrue(e.Value)

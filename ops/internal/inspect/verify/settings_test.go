@@ -10,6 +10,8 @@ import (
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/inspect/verify/report"
+	"weir/provision/broker"
 	"weir/provision/inventory"
 	"weir/provision/remote"
 )
@@ -55,5 +57,13 @@ func TestQuerySettings_FindsReassignmentInOneRequest(t *testing.T) {
 	}
 	if requests != 1 {
 		t.Errorf("got %d requests for 100 topics, want 1", requests)
+	}
+}
+
+func TestRefusedSettings_RetriedUnlessUnauthorized(t *testing.T) {
+	for code, persistent := range map[sarama.KError]bool{sarama.ErrTopicAuthorizationFailed: true, sarama.ErrUnknown: false} {
+		if f := refusedSettings("node1", &broker.RefusedError{Subject: broker.Topic("orders"), Err: code}); f.Kind != report.Incomplete || f.Persistent != persistent {
+			t.Errorf("%v: got %+v, want an incomplete check, persistent: %t", code, f, persistent)
+		}
 	}
 }
