@@ -78,7 +78,7 @@ type ledgerTest struct {
 }
 
 func runLedger(t *testing.T, c backupCluster, restores int) {
-	seed, client := cmp.Or(*ledgerSeed, rand.Uint64()), c.client(t, "app", func(*sarama.Config) {})
+	seed, client := cmp.Or(*ledgerSeed, rand.Uint64()), c.client(t, "app", func(config *sarama.Config) { config.Admin.Timeout = 25 * time.Second })
 	t.Logf("-restore-seed %d", seed)
 	pool := backupclient.NewPool(client.Config())
 	defer pool.Close()
@@ -86,6 +86,7 @@ func runLedger(t *testing.T, c backupCluster, restores int) {
 		Rand: rand.New(rand.NewPCG(seed, 0)), t: t, cluster: c, client: client, topics: map[string]*ledgerTopic{},
 		kafka: backupclient.New(pool, []string{client.Brokers()[0].Addr()}),
 	}}
+	defer l.endPause()
 	l.create(ledgerTable, map[string]string{"cleanup.policy": "compact", "segment.ms": "100", "min.cleanable.dirty.ratio": "0", "delete.retention.ms": "1000"})
 	for _, name := range []string{ledgerLog, ledgerPurged, ledgerRecreated} {
 		l.create(name, nil)
@@ -144,13 +145,19 @@ func (l *ledgerTest) step() {
 
 // togglePause freezes, stops or kills the service, or lets it continue.
 func (l *ledgerTest) togglePause() {
-	const signal, start = "systemctl kill --kill-whom=main $unit --signal ", "systemctl reset-failed $unit; systemctl start $unit"
+	const signal, start = "systemctl kill --kill-whom=main $unit --signal ", "systemctl reset-failed; systemctl start $unit"
 	script := l.resume
 	if l.resume = ""; script == "" {
 		pause := [][2]string{{signal + "STOP", signal + "CONT"}, {"systemctl stop $unit", start}, {signal + "KILL; systemctl stop $unit", start}}[l.IntN(3)]
 		script, l.resume = pause[0], pause[1]
 	}
 	on(l.t, l.cluster.machine("m1"), "unit=weir-job-backup-main; "+script)
+}
+
+func (l *ledgerTest) endPause() {
+	if l.resume != "" {
+		l.togglePause()
+	}
 }
 
 // restoreCopy restores the copy from its own backup, or at first from the log's. The workload then continues in it.
@@ -160,7 +167,7 @@ func (l *ledgerTest) restoreCopy() {
 		source = ledgerCopy
 		l.remove(ledgerCopy)
 	}
-	l.t.Log(l.cluster.run(l.t, 0, fmt.Sprintf("backup restore --topic %s --rename %[1]s=%s --yes", source, ledgerCopy)))
+	l.t.Log(l.cluster.run(l.t, 0, fmt.Sprintf("backup restore main --topic %s --rename %[1]s=%s --yes", source, ledgerCopy)))
 	got := l.read(ledgerCopy)
 	l.must(ledgerPoint{topic: source, want: *l.topics[source]}.compare(got))
 	l.topics[ledgerCopy] = got
@@ -176,9 +183,7 @@ func (l *ledgerTest) settle() {
 	for _, p := range l.producers {
 		l.endTransaction(p)
 	}
-	if l.resume != "" {
-		l.togglePause()
-	}
+	l.endPause()
 	now, names := time.Now(), slices.AppendSeq([]string{backuparchive.OffsetsTopic}, maps.Keys(l.topics))
 	eventually(l.t, "the backup catches up", func() bool {
 		return l.download() == nil && !slices.ContainsFunc(names, func(name string) bool {

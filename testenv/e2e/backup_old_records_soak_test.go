@@ -19,7 +19,7 @@ func restoreOldRecords(t *testing.T, c backupCluster, timestampLimit string) {
 	c.run(t, 0, "topic create old --partitions 1 --config retention.ms=3600000 --config "+timestampLimit+"=60000 --yes")
 	client := c.client(t, "app", func(*sarama.Config) {})
 	produceOldRecords(t, client, total)
-	c.await(t, 0, "backup list", fmt.Sprint(total))
+	c.await(t, 0, "backup list main", fmt.Sprint(total))
 	leader, err := client.Leader("old", 0)
 	if err != nil {
 		t.Fatal(err)
@@ -28,7 +28,7 @@ func restoreOldRecords(t *testing.T, c backupCluster, timestampLimit string) {
 	machine := c.machine("m" + strings.TrimPrefix(leader.Addr(), c.network+".1")[:1])
 	done := make(chan result, 1)
 	go func() {
-		r, _ := c.ops(t.Context(), c.args("backup restore --topic ledger.old --rename ledger.old=old --yes")...) // the exit code shows a failure
+		r, _ := c.ops(t.Context(), c.args("backup restore main --topic ledger.old --rename ledger.old=old --yes")...) // the exit code shows a failure
 		done <- r
 	}()
 	var end int64

@@ -71,7 +71,7 @@ func restoreDeletedTopic(t *testing.T, c backupCluster) {
 }
 
 func (c backupCluster) drill(t *testing.T) {
-	out := c.run(t, 0, "backup drill")
+	out := c.run(t, 0, "backup drill main")
 	t.Log(out)
 	wantAll(t, out, "the drill passed", "would take about")
 	client := c.client(t, "app", func(*sarama.Config) {})

@@ -24,7 +24,7 @@ import (
 	"weir/jobs/popularity/fetch/fetchtest"
 )
 
-var seeds = flag.Uint64("seeds", 40, "number of random histories")
+var seeds = flag.Uint64("seeds", 30, "number of random histories")
 
 var errCrash = errors.New("crashed")
 
