@@ -5,7 +5,6 @@ package e2e
 import (
 	"crypto/rand"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -68,21 +67,14 @@ func TestExpiry_Soak(t *testing.T) {
 	t.Run("requireConfirmation", c.requireConfirmation)
 	t.Run("export during a reassignment", c.exportWhileMoving)
 	t.Run("broker drift in a stopped cluster", c.stoppedCluster)
+	t.Run("pulumi up", c.pulumiUp)
 }
 
 func (c expiryCluster) declaringName(t *testing.T) {
 	c.run(t, 0, "topic create balances --partitions 1 --config cleanup.policy=compact --config retention.ms=-1 --yes")
 	c.produce(t, "balances", 100, 30, 1)
 	c.edit(t, "    topics:\n", "    topics:\n      - {name: balances}\n")
-	refusal := []string{"expires up to 100 of 100 records", "cleanup.policy: compact", "retention.ms: -1"}
-	wantAll(t, c.up(t, 1, "--yes"), refusal...)
-	pulumi := exec.CommandContext(t.Context(), "sh", "-ec", `eval "$(bin/ops env --stack $0)"; ! pulumi up --yes --skip-preview --stack $0`, expiryStack)
-	pulumi.Dir, pulumi.Env = c.dir, append(c.environ(), "PULUMI_HOME="+filepath.Join(c.dir, ".weir", "pulumi"))
-	out, err := pulumi.CombinedOutput()
-	if err != nil {
-		t.Errorf("pulumi up did not fail: %v", err)
-	}
-	wantAll(t, string(out), refusal...)
+	wantAll(t, c.up(t, 1, "--yes"), "expires up to 100 of 100 records", "cleanup.policy: compact", "retention.ms: -1")
 	c.edit(t, "{name: balances}", "{name: balances, config: {cleanup.policy: compact, retention.ms: -1}}")
 	wantAll(t, c.up(t, 0, "--yes"), "(state update only)")
 	c.wantDeleted(t, "balances", 0)
@@ -179,6 +171,16 @@ func (c expiryCluster) stoppedCluster(t *testing.T) {
 	c.edit(t, "config: {log.", "config: {log.retention.ms: -1, log.")
 	c.up(t, 0, "--yes")
 	c.wantDeleted(t, "hidden", 0)
+}
+
+func (c expiryCluster) pulumiUp(t *testing.T) {
+	c.run(t, 0, "topic alter restored --config retention.ms=-1 --allow-declared --yes")
+	c.produce(t, "restored", 5, 3, 1)
+	shell := newShell(t, c.project, expiryStack)
+	wantAll(t, shell.must(t, pulumiFailed, "pulumi up --yes --skip-preview").all(), "up to 5 of 5 records", "retention.ms: -1")
+	c.wantDeleted(t, "restored", 40)
+	shell.must(t, 0, expiry.Variable+"=restored pulumi up --yes --skip-preview")
+	c.wantDeleted(t, "restored", 45)
 }
 
 func (c expiryCluster) run(t *testing.T, code int, line string) string {
