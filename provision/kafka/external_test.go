@@ -180,3 +180,16 @@ func TestOwnKeyStore_IsReloadedInPlace(t *testing.T) {
 	}
 	golden.Compare(t, "external/certificates.sh", kafkatest.File(t, state, "kafka/certificates.sh").Content)
 }
+
+func TestRenewals_OmitOwnKeyStores(t *testing.T) {
+	pair, err := certificate.NewCA("test", time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := exposed()
+	s.TLS.Certificates = map[string]string{"m3": pair.Key + pair.Certificate}
+	s.Config = map[string]string{"listener.name.external.ssl.keystore.location": "/etc/ssl/public.pem"}
+	if got := kafka.Renewals(s)[7].Settings; got["192.168.1.3:9192"] != "" || got["192.168.1.3:9193"] == "" {
+		t.Errorf("got %v, want every listener but EXTERNAL", got)
+	}
+}

@@ -137,7 +137,11 @@ func Renewals(s Spec) map[int32]Renewal {
 		}
 		r := Renewal{Certificate: pair.Certificate[0], File: s.keyFile(), TrustedCAs: s.TLS.Authority, Settings: map[string]string{}}
 		for _, e := range s.Endpoints().On(s.BrokerNode(b)).Encrypted() {
-			r.Settings[address.WithPort(b.Address, e.Port)] = keySetting(e.Listener)
+			// The user's key store can have a certificate from the cluster's CA too.
+			key := keySetting(e.Listener)
+			if file := s.lines(b)[key]; file == "" || file == r.File {
+				r.Settings[address.WithPort(b.Address, e.Port)] = key
+			}
 		}
 		all[b.ID] = r
 	}
