@@ -69,6 +69,8 @@ type Options struct {
 	AcceptDataLoss []string
 	// ExpireRecords lists the topics whose records a change of settings may expire.
 	ExpireRecords expiry.Consent
+	// Repair is nil unless the run is a repair.
+	Repair *Repair
 	// Renew requests new keys and certificates for all nodes.
 	Renew bool
 	// CAPhase is the phase of a CA rotation that the user has confirmed. If it is empty, a rotation stays in its phase.

@@ -311,7 +311,7 @@ func (k *KafkaArgs) change(ctx context.Context, env *Env) policy.Change {
 		Declaration: k.declaration(), NoReceipt: !valueOr(k.Receipt, true), Stack: recorder.From(ctx).Stack(), Clients: env.clients(), Machines: env.machines(),
 		Consent: policy.Consent{
 			AssumeDrained: env.AssumeDrained, AcceptDataLoss: env.AcceptDataLoss, ConfirmIrreversible: env.ConfirmIrreversible,
-			RaiseLevels: value(k.RaiseLevels), ForceClosePorts: env.ForceClosePorts, ExpireRecords: env.ExpireRecords,
+			RaiseLevels: value(k.RaiseLevels) && env.Repair == nil, ForceClosePorts: env.ForceClosePorts, ExpireRecords: env.ExpireRecords,
 		},
 		Warn: func(text string) { recorder.Warn(ctx, text) }, OnEvent: recorder.StepReporter(ctx),
 	}
@@ -358,7 +358,9 @@ func (e *Env) inspectBrokers(ctx context.Context, k *KafkaArgs, seen *lifecycle.
 		}
 		k.Levels[l.Feature] = int(l.Is)
 	}
-	if k.Security != nil && value(k.Security.Open) && change.MayClosePorts(ctx) {
+	if k.Security != nil && k.Security.Open != nil && e.Repair != nil {
+		k.Security.Open = new(true) // a saved refresh may have scheduled the ports to close
+	} else if k.Security != nil && value(k.Security.Open) && change.MayClosePorts(ctx) {
 		k.Security.Open = new(false)
 	}
 }

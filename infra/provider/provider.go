@@ -50,7 +50,7 @@ const Version = "0.1.0"
 func New(env *Env) (p.Provider, error) {
 	provider, err := inferred(env)
 	provider.Construct = env.construct
-	return withHintsLast(withRecording(withDeleteBeforeReplace(withUnknowns(withSecrets(withHandover(withSchema(provider))))), env.Runs)), err
+	return withHintsLast(withRecording(withRepair(withDeleteBeforeReplace(withUnknowns(withSecrets(withHandover(withSchema(provider))))), env), env.Runs)), err
 }
 
 // inferred builds the provider by inferring its resources from their Go types.

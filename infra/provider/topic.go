@@ -178,6 +178,9 @@ func (t Topic) ensure(ctx context.Context, a TopicArgs, declared topics.Topic, g
 			err = lifecycle.UnfinishedError(hint.Message(err))
 		}
 	}()
+	if kept, err := t.keptByRepair(ctx, a); kept || err != nil {
+		return err
+	}
 	admin, err := a.admin(t.env)
 	if err != nil {
 		return err
@@ -310,6 +313,10 @@ func (t Topic) describe(ctx context.Context, a TopicArgs) (kafka.Topic, error) {
 // Update would reject the change.
 func (t Topic) previewChange(ctx context.Context, want TopicArgs, declared topics.Topic, current TopicArgs) error {
 	t.redact(ctx, want)
+	if t.env.Repair.keepsTopics() {
+		planCluster(ctx, runlog.Plan{}, current.Unreachable)
+		return nil
+	}
 	c := declared.Plan(current.topic())
 	expiries, err := t.previewExpiry(ctx, declared, current)
 	plan := runlog.Plan{Expiries: expiries}

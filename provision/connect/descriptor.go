@@ -94,7 +94,7 @@ func alerts() []component.Alert {
 			Name: "ConnectCertificateExpires", Component: Component, Severity: component.Warning,
 			Expr:        `(` + component.ExpiresSoon("weir_connect_certificate") + `) and on (instance) (` + current + `)`,
 			Description: `The {{ $labels.certificate }} certificate of the Connect worker on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. After that, its connectors fail.`,
-			Next:        "ops up",
+			Next:        "ops repair --certificates",
 			Runbook:     "docs/runbooks.md#a-certificate-expires",
 		},
 	}

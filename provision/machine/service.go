@@ -496,13 +496,13 @@ func stateWord(is ObservedService) string {
 func (d *drift) service(v Service) {
 	is := d.is.Services[v.Unit]
 	for _, p := range is.DropIns {
-		d.add("stranger", p, "drop-in for "+v.Unit, "no such file (`ops up` moves it to "+AsideDir+")")
+		d.add("stranger", p, "drop-in for "+v.Unit, "no such file (`ops repair` moves it to "+AsideDir+")")
 	}
 	if len(is.DropIns) > 0 { // already reported above, so exclude them from the service's status
 		is.DropIns, is.DropInRead = nil, false
 	}
 	for _, j := range d.is.Displaced(v) {
-		d.add("process", fmt.Sprint(j.PID), describe(j), "no such process (`ops up` stops it and starts "+v.Unit+" instead)")
+		d.add("process", fmt.Sprint(j.PID), describe(j), "no such process (`ops repair` stops it and starts "+v.Unit+" instead)")
 	}
 	for _, j := range d.is.starters(v) {
 		d.add("service", j.Unit, describeStarter(j), "stopped and disabled (replaced by "+v.Unit+")")
@@ -510,6 +510,14 @@ func (d *drift) service(v Service) {
 	if found := is.Words(v); found != v.Words() {
 		d.add("service", v.Unit, found, v.Words())
 	}
+}
+
+// restartDue precedes the reason for a restart that loads a certificate.
+const restartDue = "restart due: "
+
+// OnlyCertificate reports whether the difference is a running service that only has to load a certificate.
+func (d Difference) OnlyCertificate() bool {
+	return d.Kind == "service" && strings.HasPrefix(d.Found, d.Expected+", "+restartDue)
 }
 
 // Words describes the desired state of the unit.
@@ -554,7 +562,7 @@ func (s ObservedService) Words(want Service) string {
 		words = append(words, "restart pending")
 	}
 	if reason := s.restartReason(); reason != "" {
-		words = append(words, "restart due: "+reason)
+		words = append(words, restartDue+reason)
 	}
 	if s.NeedReload {
 		words = append(words, "unit file changed on disk")

@@ -169,7 +169,7 @@ func TestDrift_ReportsManuallyStartedServer(t *testing.T) {
 	is.Services["weir-kafka.service"] = ObservedService{Load: "loaded", Active: "inactive", Sub: "dead", Enabled: true}
 	is.Servers = []process.Java{manualBroker()}
 	all := Drift(want, is)
-	want1 := Difference{Kind: "process", Target: "812", Found: "kafka.Kafka /home/fams/kafka/config/server.properties, running as fams", Expected: "no such process (`ops up` stops it and starts weir-kafka.service instead)"}
+	want1 := Difference{Kind: "process", Target: "812", Found: "kafka.Kafka /home/fams/kafka/config/server.properties, running as fams", Expected: "no such process (`ops repair` stops it and starts weir-kafka.service instead)"}
 	if len(all) != 2 || all[0] != want1 || all[1].Kind != "service" {
 		t.Errorf("got %+v, want the process and the service that is down", all)
 	}

@@ -225,13 +225,13 @@ func (d *differ) unmanaged() {
 func (d *drift) unmanaged() {
 	for _, p := range d.is.Unmanaged {
 		if leftover(p) {
-			d.add("stranger", p, leftBehind, "no such file (`ops up` deletes it)")
+			d.add("stranger", p, leftBehind, "no such file (`ops repair` deletes it)")
 			continue
 		}
-		d.add("stranger", p, "not created by weir", "no such file (`ops up` moves it to "+AsideDir+")")
+		d.add("stranger", p, "not created by weir", "no such file (`ops repair` moves it to "+AsideDir+")")
 	}
 	for _, p := range d.is.Unused {
-		d.add("release", p, "no longer in use", "no such release (`ops up` deletes it)")
+		d.add("release", p, "no longer in use", "no such release (`ops repair` deletes it)")
 	}
 }
 

@@ -101,7 +101,7 @@ var urgentAlerts = []Alert{
 		// The delay covers the interval at which a restarted node is recorded.
 		Name: "RaftCertificateExpires", Expr: component.ExpiresSoon("weir_raft_certificate"), For: time.Minute, Severity: component.Critical,
 		Description: `{{ $labels.unit }} on {{ $labels.instance }} must be restarted within {{ $value | humanizeDuration }}. Its Raft client still uses the certificate loaded at startup and cannot reconnect after it expires.`,
-		Next:        "ops up",
+		Next:        "ops repair --certificates",
 		Runbook:     "docs/clients.md#restarts-after-certificate-renewal",
 	},
 	{
@@ -127,13 +127,13 @@ var otherAlerts = []Alert{
 	{
 		Name: "CertificateExpires", Expr: component.ExpiresSoon("weir_certificate"), For: 0, Severity: component.Warning,
 		Description: `The broker certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. After that, TLS clients cannot connect. If weir did not issue it, renew it with its issuer.`,
-		Next:        "ops up",
+		Next:        "ops repair --certificates",
 		Runbook:     "docs/runbooks.md#a-certificate-expires",
 	},
 	{
 		Name: "JobCertificateExpires", Expr: component.ExpiresSoon("weir_job_certificate"), Severity: component.Warning,
 		Description: `The certificate with which monitoring authenticates expires in {{ $value | humanizeDuration }}. After that, it cannot check the brokers. Jobs can have the same certificate.`,
-		Next:        "ops up",
+		Next:        "ops repair --certificates",
 		Runbook:     "docs/runbooks.md#a-certificate-expires",
 	},
 	{
@@ -145,7 +145,7 @@ var otherAlerts = []Alert{
 	{
 		Name: "RaftTrustStoreChanged", Expr: `weir_raft_truststore_changed > 0`, For: time.Hour, Severity: component.Warning,
 		Description: `{{ $labels.unit }} on {{ $labels.instance }} must be restarted. Its Raft client still uses the truststore loaded at startup and rejects controller certificates from a new CA.`,
-		Next:        "ops up",
+		Next:        "ops repair --certificates",
 		Runbook:     "docs/clients.md#restarts-after-certificate-renewal",
 	},
 	{

@@ -41,6 +41,8 @@ type Attempt struct {
 	Layouts []Layout
 	// Adopts is true if the update is the first, and takes over an existing cluster.
 	Adopts bool
+	// Repair is true if the update only restores the applied configuration.
+	Repair bool
 	// Deferred lists the machines that the update skipped.
 	Deferred []string
 }
@@ -74,7 +76,11 @@ func Observe(f Facts) (o Observation) {
 			[]string{"elect the surviving replicas as leaders", "start the lost nodes and restore the voters"}, "to resume it, run `" + f.Recovery + "`"})
 	}
 	if f.Update != nil {
-		all := f.updating()
+		update := f
+		if f.Update.Repair {
+			update.Up = "`ops repair`"
+		}
+		all := update.updating()
 		o.Unfinished, o.update, o.layouts = append(o.Unfinished, all...), &all[0], f.Update.Layouts
 	}
 	for _, paused := range f.paused() {

@@ -86,6 +86,22 @@ func (s sshStack) declare(t *testing.T, sections string) {
 	}
 }
 
+func (s sshStack) file(t *testing.T) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(s.dir, "Pulumi."+s.name+".yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func (s sshStack) setFile(t *testing.T, text string) {
+	t.Helper()
+	if err := s.write(s.name, text); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // run runs ops on the stack, and requires the exit code.
 func (s sshStack) run(t *testing.T, code int, args ...string) result {
 	t.Helper()

@@ -196,27 +196,30 @@ func (c *raftCluster) survivesFailovers(t *testing.T, original certificate.Valid
 	}
 }
 
+// signFor writes the CA and a signing command that issues certificates with the given validity.
+func (c *raftCluster) signFor(t *testing.T, v certificate.Validity) {
+	t.Helper()
+	const layout = "20060102150405Z"
+	for name, content := range map[string]string{
+		"ca.pem": c.ca.Certificate, "ca.key": c.ca.Key, "index": "",
+		"ca.cnf": "[ca]\ndefault_ca=own\n[own]\ndatabase=index\nserial=serial\nnew_certs_dir=.\nunique_subject=no\ndefault_md=sha256\npolicy=any\ncopy_extensions=copy\nx509_extensions=usage\n" +
+			"[any]\ncommonName=supplied\n[usage]\nextendedKeyUsage=serverAuth,clientAuth\n",
+		"sign.sh": "openssl ca -config ca.cnf -batch -notext -rand_serial -cert ca.pem -keyfile ca.key -in /dev/stdin" +
+			" -startdate " + v.NotBefore.UTC().Format(layout) + " -enddate " + v.NotAfter.UTC().Format(layout) + "\n",
+	} {
+		if err := os.WriteFile(filepath.Join(c.dir, name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 func TestSoakRaftCertificates_SigningCommand(t *testing.T) {
 	c := newRaftCluster(t)
 	for i, m := range c.machines {
 		c.nodes = append(c.nodes, raftNode{m, i, kafka.Unit, "/var/lib/weir/kafka"})
 	}
-	signFor := func(v certificate.Validity) {
-		const layout = "20060102150405Z"
-		for name, content := range map[string]string{
-			"ca.pem": c.ca.Certificate, "ca.key": c.ca.Key, "index": "",
-			"ca.cnf": "[ca]\ndefault_ca=own\n[own]\ndatabase=index\nserial=serial\nnew_certs_dir=.\nunique_subject=no\ndefault_md=sha256\npolicy=any\ncopy_extensions=copy\nx509_extensions=usage\n" +
-				"[any]\ncommonName=supplied\n[usage]\nextendedKeyUsage=serverAuth,clientAuth\n",
-			"sign.sh": "openssl ca -config ca.cnf -batch -notext -rand_serial -cert ca.pem -keyfile ca.key -in /dev/stdin" +
-				" -startdate " + v.NotBefore.UTC().Format(layout) + " -enddate " + v.NotAfter.UTC().Format(layout) + "\n",
-		} {
-			if err := os.WriteFile(filepath.Join(c.dir, name), []byte(content), 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
 	original := certificate.Validity{NotBefore: time.Now().Add(-originalAge), NotAfter: time.Now().Add(originalRemaining)}
-	signFor(original)
+	c.signFor(t, original)
 	c.declare(t, "      tls: {authority: ca.pem, sign: sh sign.sh}\n      security: {}\n")
 	if c.run(t, 0, "up", "--yes", "--no-verify"); t.Failed() {
 		return
@@ -224,7 +227,7 @@ func TestSoakRaftCertificates_SigningCommand(t *testing.T) {
 	c.wantDeadline(t, original.NotAfter)
 
 	renewed := certificate.Validity{NotBefore: time.Now().Add(-time.Minute), NotAfter: time.Now().Add(renewedPeriod)}
-	signFor(renewed)
+	c.signFor(t, renewed)
 	c.restartsInTime(t, renewed, func() {
 		wantAll(t, c.run(t, 0, "up", "--yes", "--no-verify").all(), "restarts because the certificate that the node's Raft client loaded at startup")
 	})

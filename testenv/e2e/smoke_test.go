@@ -54,6 +54,7 @@ func (s *smoke) installWithPulumi(t *testing.T) {
 	shell := newShell(t, s.old.project, s.old.name)
 	shell.must(t, 0, "pulumi stack init "+s.old.name)
 	shell.must(t, 0, "pulumi up --yes --skip-preview")
+	wantAll(t, s.old.run(t, 0, "repair", "--dry-run", "--slow", busyHost).stdout, "no changes")
 	wantAll(t, s.old.run(t, 0, "up", "--yes", "--slow", busyHost).stdout, "no changes, checked in", "is healthy")
 	s.atOld = newShopClient(t, s.old.machines[0].Address+":9092", nil)
 }
@@ -93,7 +94,10 @@ func (s *smoke) restore(t *testing.T) {
 func (s *smoke) repairStoppedBroker(t *testing.T) {
 	on(t, s.next.machines[2], "systemctl stop weir-kafka.service")
 	s.next.alerts(t, s.next.name, 4*time.Minute, "BrokerDown")
-	wantAll(t, s.next.run(t, 0, "up", "--yes", "--no-verify").stdout, "1 changed")
+	applied := s.next.file(t)
+	s.next.declare(t, smokeBrokers) // ops up would remove all other components
+	wantAll(t, s.next.run(t, 0, "repair", "--yes", "--no-verify").all(), "1 changed", "unapplied edits (backups, connect")
+	s.next.setFile(t, applied)
 	on(t, s.next.machines[2], "systemctl is-active weir-kafka.service")
 }
 

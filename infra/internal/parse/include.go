@@ -1,6 +1,8 @@
 package parse
 
 import (
+	"cmp"
+	"io/fs"
 	"slices"
 
 	"gopkg.in/yaml.v3"
@@ -24,7 +26,7 @@ func parseIncluding(src config.Source, cluster *yaml.Node, stackFile string) (co
 	}
 	c, problems := parseNode(src, merged, files)
 	if len(problems) == 0 {
-		flat, err := yaml.Marshal(map[string]any{"config": map[string]any{config.Namespace + config.KeyCluster: merged}})
+		flat, err := fileWith(merged)
 		if err != nil {
 			problems.Add("include", "cannot merge the files: %v", err)
 			return c, problems
@@ -45,4 +47,32 @@ func parseIncluding(src config.Source, cluster *yaml.Node, stackFile string) (co
 		}
 	}
 	return c, problems
+}
+
+// Merged returns the JSON of a valid weir:cluster with the entries of its included files, as they were parsed.
+func Merged(cluster string, files []config.IncludedFile) (string, error) {
+	if len(files) == 0 {
+		return cluster, nil
+	}
+	var node yaml.Node
+	if err := yaml.Unmarshal([]byte(cluster), &node); err != nil {
+		return "", err
+	}
+	merged, _, problems := include.Merge(node.Content[0], "", func(name string) ([]byte, error) {
+		if i := slices.IndexFunc(files, func(f config.IncludedFile) bool { return f.Name == name }); i >= 0 {
+			return files[i].Text, nil
+		}
+		return nil, fs.ErrNotExist
+	})
+	flat, err := fileWith(merged)
+	if err := cmp.Or(problems.Err(), err); err != nil {
+		return "", err
+	}
+	cluster, problems = passedCluster(config.Source{}, flat)
+	return cluster, problems.Err()
+}
+
+// fileWith returns a stack file that has only a cluster.
+func fileWith(cluster *yaml.Node) ([]byte, error) {
+	return yaml.Marshal(map[string]any{"config": map[string]any{config.Namespace + config.KeyCluster: cluster}})
 }

@@ -26,6 +26,9 @@ func Run(ctx *pulumi.Context, root, state string, without []string) (*Resources,
 		return nil, err
 	}
 	declared, err := Declare(d)
+	if err == nil {
+		err = outputApplied(d)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/term"
 
 	"weir/ops/internal/connection"
+	"weir/ops/internal/drive"
 	"weir/ops/internal/subnet"
 	"weir/ops/internal/ui"
 	"weir/ops/internal/ui/table"
@@ -46,6 +47,8 @@ type App struct {
 	Routes func() (subnet.Routing, error)
 	// Resolver reads each secret reference once for the whole command. If it is nil, each handle on the stack has its own.
 	Resolver *secretref.Resolver
+	// substitute replaces the stack file during a repair.
+	substitute drive.Substitute
 	// completing is true during shell completion, which must not run the commands of secret references.
 	completing bool
 	// run is the ID of the run being logged, or "" if there is no such run.

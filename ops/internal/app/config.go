@@ -172,7 +172,9 @@ func (a *App) Review(ctx context.Context, s *OpenedStack) error {
 		}
 	}
 	file := s.Project.StackFile(s.Name)
-	a.WarnOfConfig(s.Config, file)
+	if file != a.substitute.File { // the user cannot edit a substitute
+		a.WarnOfConfig(s.Config, file)
+	}
 	text, _ := os.ReadFile(file) // best effort; only needed for line numbers
 	if err := stack.Located(text, s.Config.CheckJobs(ctx, s.Project.Root)).Err(); err != nil {
 		return exit.Usage(fmt.Errorf("%s: %w", file, err))

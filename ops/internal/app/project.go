@@ -76,7 +76,7 @@ func (a *App) projectBy(find func(dir string) (drive.Project, error)) (drive.Pro
 	if err := drive.CheckName(a.Stack); err != nil {
 		return p, exit.Usage(err)
 	}
-	p.Cluster = a.ClusterName
+	p.Cluster, p.Substitute = a.ClusterName, a.substitute
 	return p, nil
 }
 

@@ -31,7 +31,7 @@ func ReturnedMachines(ctx context.Context, lost []state.Lost) []string {
 			return ""
 		}
 		_ = conn.Close()
-		return m.Machine + " was removed from the stack while unreachable and is back online; its leftover services (" + strings.Join(m.Services, ", ") + ") interfere with the cluster; remove them with `ops up`"
+		return m.Machine + " was removed from the stack while unreachable and is back online; its leftover services (" + strings.Join(m.Services, ", ") + ") interfere with the cluster; remove them with `ops repair`"
 	})
 	return slices.DeleteFunc(all, func(text string) bool { return text == "" })
 }

@@ -28,14 +28,25 @@ func (a *App) NoteRunInProgress() {
 	}
 }
 
-// changedSince reports whether a teammate changed the stack after the last local run.
+// LastUnfinished is like [UnfinishedCommand] for the selected stack, but returns "" if a teammate has changed the stack since.
+func (a *App) LastUnfinished() string {
+	logs, _, err := a.RunLogs()
+	if err != nil || a.changedSince(logs) {
+		return ""
+	}
+	return UnfinishedCommand(logs)
+}
+
+// changedSince reports whether a teammate changed the stack after the last local run. Repairs do not count as runs,
+// because a repair uses the result to decide whether it may start.
 func (a *App) changedSince(logs runlog.Dir) bool {
 	p, err := a.Project()
 	runs, _ := logs.Runs()
-	if err != nil || a.Inventory != "" || len(runs) == 0 {
+	i := slices.IndexFunc(runs, func(r runlog.Run) bool { return !strings.HasPrefix(r.Command, "repair") })
+	if err != nil || i < 0 {
 		return false
 	}
-	ended := runs[0].Started.Add(time.Duration(runs[0].Seconds * float64(time.Second)))
+	ended := runs[i].Started.Add(time.Duration(runs[i].Seconds * float64(time.Second)))
 	return p.State(a.Stack).Changed().After(ended.Add(stateSaveMargin))
 }
 

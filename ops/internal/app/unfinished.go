@@ -31,12 +31,14 @@ func (a *App) RecordedFacts(c inventory.Cluster) procedure.Facts {
 	}
 	saved := p.State(a.Stack)
 	logs := p.Runs(a.Stack)
-	f.Update = saved.Attempt(UnfinishedCommand(logs) == "up" && !a.changedSince(logs))
+	f.Update = saved.Attempt(a.LastUnfinished() == "up")
 	if f.Update != nil && (a.RunInProgress("reassign", "balance") != "" || UnfinishedCommand(logs) == "down") {
 		f.Update = nil
 	}
 	if f.Update != nil && a.SelectsClusterResource() {
 		f.Up = "pulumi up"
+	} else if f.Update != nil && !saved.RepairStarted().IsZero() {
+		f.Update.Repair = true
 	}
 	f.Roll = interruptedRoll(logs, a.Console.Now())
 	if r := saved.CARotation(c, ""); r != nil {

@@ -41,7 +41,7 @@ func WithoutCluster(file string) (lines []byte, declared bool, err error) {
 	return lines, declared, nil
 }
 
-// Restore rebuilds a missing stack file from the config that the last run recorded in the state.
+// Restore rebuilds a missing stack file from the applied configuration.
 func Restore(ctx context.Context, a *app.App, p drive.Project) (written bool, err error) {
 	s, err := a.Engine(p)
 	if err != nil {
@@ -50,7 +50,7 @@ func Restore(ctx context.Context, a *app.App, p drive.Project) (written bool, er
 	if err := s.Damaged(); err != nil {
 		return false, exit.Usage(fmt.Errorf("%w; %s", err, s.RestoreHint()))
 	}
-	text, err := s.LastFile(ctx)
+	text, applied, err := s.LastFile(ctx)
 	if text == nil || err != nil {
 		return false, err
 	}
@@ -61,7 +61,13 @@ func Restore(ctx context.Context, a *app.App, p drive.Project) (written bool, er
 	} else if err != nil {
 		return false, err
 	}
-	a.Console.Note(fmt.Sprintf("restored %s from the last run, without comments; to compare it with the machines, run `ops preview --stack %s`", app.Relative(file), a.Stack))
+	source := "the last successful update"
+	if !applied {
+		source = "the last update, which failed"
+	} else if partly, _ := s.PartlyApplied(ctx); partly { // the preview reports an unreadable state
+		a.Console.Warn("a later update is unfinished; the restored file does not have its edits, so `ops up` would undo them")
+	}
+	a.Console.Note(fmt.Sprintf("restored %s from %s, without comments; to compare it with the machines, run `ops preview --stack %s`", app.Relative(file), source, a.Stack))
 	return true, nil
 }
 

@@ -38,7 +38,7 @@ func (s *Stack) CheckCustomProgram() error {
 				return fmt.Errorf("the state of stack %s was moved to %s; run git pull to update %s", s.Name, to, projectFile)
 			}
 			for _, name := range slices.Sorted(maps.Keys(r.Outputs)) {
-				if name != stack.Output && name != stack.UsersOutput {
+				if !slices.Contains([]string{stack.Output, stack.UsersOutput, stack.AppliedOutput, stack.AppliedDigestOutput, state.RepairOutput}, name) {
 					others = append(others, "output "+name)
 				}
 			}

@@ -12,7 +12,7 @@ import (
 
 // configFile returns the stack file that an operation runs with, and a function that cleans up. If the stack includes
 // files, that is a temporary copy with their entries. Pulumi then records them in the stack's history on every backend,
-// where the check for outdated checkouts and ops recover need them.
+// where the check for outdated checkouts needs them.
 func (s *Stack) configFile(op operation) (file string, remove func(), err error) {
 	file = s.Project.StackFile(s.Name)
 	text, _ := os.ReadFile(file) // the engine reports an unreadable file

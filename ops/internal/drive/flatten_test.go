@@ -33,7 +33,7 @@ func includingStack(t *testing.T) (*drive.Stack, pulumi.RunFunc) {
 
 func wantIncludedInHistory(t *testing.T, s *drive.Stack) {
 	t.Helper()
-	if text, err := s.LastFile(t.Context()); err != nil || !strings.Contains(string(text), "orders") || strings.Contains(string(text), "include") {
+	if text, _, err := s.LastFile(t.Context()); err != nil || !strings.Contains(string(text), "orders") || strings.Contains(string(text), "include") {
 		t.Errorf("the restored stack file is %s, %v; want it to contain the included topic", text, err)
 	}
 	if text, err := os.ReadFile(s.Project.StackFile("demo")); err != nil || strings.Contains(string(text), "orders") {

@@ -59,6 +59,14 @@ func (s *Stack) checkKeys() error {
 	return s.elsewhere()
 }
 
+// PrepareKeys prepares the project for decrypting the state of an existing stack, as the first run in a new clone does.
+func (s *Stack) PrepareKeys() error {
+	if err := s.checkKeys(); err != nil || !s.Exists() {
+		return err
+	}
+	return s.Project.Prepare()
+}
+
 // CheckPassphrase returns an error with a hint if the local passphrase is missing, or cannot decrypt the
 // secrets in the stack file and the state.
 func (s *Stack) CheckPassphrase() error {

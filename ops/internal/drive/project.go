@@ -51,7 +51,12 @@ type Project struct {
 	Environment Environment
 	// Cluster is the name of the selected cluster in a stack that has several, or "". See [state.State.Component].
 	Cluster string
+	// Substitute, if set, replaces the file of one stack.
+	Substitute Substitute
 }
+
+// Substitute is a file outside the project that is read instead of a stack's file.
+type Substitute struct{ Stack, File string }
 
 // Environment holds the backend from PULUMI_BACKEND_URL, and the passphrase from PULUMI_CONFIG_PASSPHRASE or
 // PULUMI_CONFIG_PASSPHRASE_FILE.
@@ -104,6 +109,9 @@ func Find(dir string) (Project, error) {
 
 // StackFile returns the path of the stack's config, Pulumi.<stack>.yaml.
 func (p Project) StackFile(stack string) string {
+	if p.Substitute.File != "" && p.Substitute.Stack == stack {
+		return p.Substitute.File
+	}
 	return filepath.Join(p.Root, "Pulumi."+stack+".yaml")
 }
 

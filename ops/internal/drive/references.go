@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource/config"
-	"github.com/pulumi/pulumi/sdk/v3/go/common/workspace"
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 
 	"weir/provision/secretref"
@@ -14,7 +13,7 @@ import (
 
 // references returns the secret references in the stack file by key. The parser of the stack file reports invalid ones.
 func (s *Stack) references() map[string]secretref.Reference {
-	file, err := workspace.LoadProjectStack(nil, &workspace.Project{Name: namespace}, s.Project.StackFile(s.Name))
+	file, err := s.load()
 	if err != nil {
 		return nil
 	}

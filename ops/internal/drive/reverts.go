@@ -3,11 +3,13 @@ package drive
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/common/apitype"
 
 	"weir/ops/internal/drive/revert"
+	"weir/ops/internal/drive/statestore"
 	"weir/provision/runlog"
 	"weir/provision/timeout"
 )
@@ -21,18 +23,35 @@ const (
 
 // Reverts returns the applied changes that the stack file would undo because the checkout is out of date.
 func (s *Stack) Reverts(ctx context.Context) ([]revert.Revert, error) {
+	if s.Options.Repair != nil {
+		return nil, nil
+	}
 	ctx, cancel := timeout.Limit(ctx, revertsTimeout)
 	defer cancel()
 	return revert.Find(ctx, s.Project.Root, s.file(), func() ([]revert.Update, error) { return s.updates(ctx) })
 }
 
-// updates returns the updates since the stack was last destroyed, newest first. Failed updates count, because they
-// may have been applied in part. Refreshes do not, because they apply nothing.
-func (s *Stack) updates(ctx context.Context) (updates []revert.Update, err error) {
+// history returns the updates among the latest entries of the history, newest first, since the stack was last destroyed. Failed
+// updates count, because they may have been applied in part. Refreshes and repairs do not, because they apply no edit.
+func (s *Stack) history(ctx context.Context, limit int) (updates []statestore.Change, err error) {
 	if !s.Exists() {
 		return nil, nil
 	}
-	history, err := s.Store.History(ctx, maxHistory)
+	entries, err := s.Store.History(ctx, limit)
+	for _, c := range entries {
+		if c.Kind == apitype.DestroyUpdate {
+			break
+		}
+		if c.Kind == apitype.UpdateUpdate && c.Config != nil && strings.Trim(c.Message, `"`) != repairMessage { // the Automation API quotes it
+			updates = append(updates, c)
+		}
+	}
+	return updates, err
+}
+
+// updates converts the history for [revert.Find].
+func (s *Stack) updates(ctx context.Context) (updates []revert.Update, err error) {
+	history, err := s.history(ctx, maxHistory)
 	if err != nil {
 		return nil, err
 	}
@@ -42,15 +61,10 @@ func (s *Stack) updates(ctx context.Context) (updates []revert.Update, err error
 	}
 	shared := s.SharedBackend() != ""
 	for _, c := range history {
-		if c.Kind == apitype.DestroyUpdate {
-			break
-		}
-		if c.Kind == apitype.UpdateUpdate && c.Config != nil {
-			updates = append(updates, revert.Update{
-				Started: c.Started, Commit: c.Environment.Head, Author: c.Environment.Author, Config: c.Config, Hidden: c.Hidden, Message: c.Message,
-				Local: !shared || slices.ContainsFunc(runs, func(r runlog.Run) bool { return covers(r, c.Started) }),
-			})
-		}
+		updates = append(updates, revert.Update{
+			Started: c.Started, Commit: c.Environment.Head, Author: c.Environment.Author, Config: c.Config, Hidden: c.Hidden, Message: c.Message,
+			Local: !shared || slices.ContainsFunc(runs, func(r runlog.Run) bool { return covers(r, c.Started) }),
+		})
 	}
 	return updates, nil
 }

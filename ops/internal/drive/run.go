@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -99,6 +100,11 @@ func (s *Stack) run(ctx context.Context, op operation, watch Observer) (Changes,
 		if err := s.outdated(ctx, op); err != nil {
 			return err
 		}
+		if op == upOperation {
+			if err := s.markRepair(ctx); err != nil {
+				return err
+			}
+		}
 		return s.operate(ctx, salt, op, func(e Event) {
 			e = s.masked(e)
 			rec.add(e)
@@ -155,12 +161,16 @@ func (s *Stack) operate(ctx context.Context, salt string, op operation, watch Ob
 	defer end() // the operation's result has already been reported
 	// This variable makes the engine attach to a running provider instead of starting one.
 	attached := cli.Variable{Name: "PULUMI_DEBUG_PROVIDERS", Value: fmt.Sprintf("%s:%d", provider.Name, port)}
+	var message string
+	if options.Repair != nil {
+		message = repairMessage
+	}
 	if s.needsCLI() {
 		run := s.cli.With(attached)
-		if file != s.Project.StackFile(s.Name) {
+		if filepath.Dir(file) != s.Project.Root {
 			run.ConfigFile = file
 		}
-		if s.Store.OnlyCLI() {
+		if run.Message = message; message == "" && s.Store.OnlyCLI() {
 			text, _ := os.ReadFile(file) // the CLI reports an unreadable file
 			run.Message = revert.Message(text)
 		}
@@ -170,7 +180,7 @@ func (s *Stack) operate(ctx context.Context, salt string, op operation, watch Ob
 	defer engineMutex.Unlock()
 	defer isolateEnvironment(attached)()
 	run := s.engine(salt)
-	run.File = file
+	run.File, run.Message = file, message
 	return run.Run(ctx, op.kind, op.dry, watch)
 }
 

@@ -37,20 +37,20 @@ func (s *Stack) SetSecret(ctx context.Context, key, value string) error {
 		return err
 	}
 	defer release()
-	saved, err := s.copyWithSecret(ctx, salt, key, value)
+	text, err := os.ReadFile(s.Project.StackFile(s.Name))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	saved, err := s.copyWithSecret(ctx, text, salt, key, value)
 	if err != nil {
 		return fmt.Errorf("set secret %s in stack %s: %s", key, s.Name, cause(err.Error()))
 	}
 	return s.edit(func(text []byte) []byte { return stack.WithSecret(text, saved, key) })
 }
 
-// copyWithSecret returns the stack file as Pulumi would save it after setting the secret. Pulumi works on a
+// copyWithSecret returns a stack file as Pulumi would save it after setting the secret. Pulumi works on a
 // copy, because it drops blank lines and moves comments.
-func (s *Stack) copyWithSecret(ctx context.Context, salt, key, value string) ([]byte, error) {
-	text, err := os.ReadFile(s.Project.StackFile(s.Name))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
+func (s *Stack) copyWithSecret(ctx context.Context, text []byte, salt, key, value string) ([]byte, error) {
 	dir, err := os.MkdirTemp(filepath.Join(s.Project.Root, workDir), "secret-")
 	if err != nil {
 		return nil, err
@@ -98,7 +98,7 @@ func (s *Stack) Secrets(ctx context.Context) (map[string]string, error) {
 	if s.Project.usesExternalSecrets(s.Name) {
 		return s.secretsByCLI(ctx)
 	}
-	file, err := workspace.LoadProjectStack(nil, &workspace.Project{Name: namespace}, s.Project.StackFile(s.Name))
+	file, err := s.load()
 	if err != nil || !file.Config.HasSecureValue() {
 		return nil, err
 	}
@@ -131,7 +131,7 @@ func (s *Stack) secretsByCLI(ctx context.Context) (map[string]string, error) {
 	if !s.Exists() {
 		return nil, fmt.Errorf("cannot decrypt secrets because stack %s %w; create it with pulumi stack init %s", s.Name, ErrNoStack, s.Name)
 	}
-	out, err := s.cli.Output(ctx, "config", "--json", "--show-secrets", "--stack", s.Name)
+	out, err := s.cli.Output(ctx, "config", "--json", "--show-secrets", "--stack", s.Name, "--config-file", s.Project.StackFile(s.Name))
 	if err != nil {
 		return nil, err
 	}

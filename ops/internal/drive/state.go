@@ -18,7 +18,6 @@ import (
 
 	"weir/infra/stack"
 	"weir/ops/internal/drive/state"
-	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/remote"
 	"weir/provision/runlog"
@@ -262,23 +261,6 @@ func (s *Stack) RestoreHint() string {
 		restore = fmt.Sprintf("restore the previous version of the state with cp %s %s", remote.Quote(file+".bak"), remote.Quote(file))
 	}
 	return restore + "; alternatively, discard the state with `ops down --forget --stack " + s.Name + "`, which leaves the machines unchanged, and rebuild it with `ops up`"
-}
-
-// LastFile rebuilds a lost stack file, without comments, from the config recorded by the last run. It returns
-// nil if no run has changed anything.
-func (s *Stack) LastFile(ctx context.Context) ([]byte, error) {
-	if len(s.State().Resources) == 0 {
-		return nil, nil
-	}
-	if s.Store.OnlyCLI() {
-		return nil, hint.Wrap(fmt.Errorf("restoring the stack file of %s from %s requires the Pulumi CLI", s.Name, s.Project.BackendURL(s.Name)),
-			"run eval \"$(`ops env --stack %s`)\", then pulumi config refresh --stack %[1]s", s.Name)
-	}
-	last, err := s.Store.History(ctx, 1)
-	if err != nil || len(last) == 0 || last[0].Config == nil {
-		return nil, err
-	}
-	return stack.FileOf(last[0].Config, s.stateSalt())
 }
 
 // clusterIDFile returns the path of the file that stores the Kafka cluster ID, as first seen or as of the last

@@ -33,7 +33,7 @@ func (a commands) acceptMountCommand() *cobra.Command {
 		Short: "Confirm that a machine's data directories are meant to be on other mounts",
 		Long: `weir records the mount of each data directory, and refuses to start a server if the directory is on
 another mount, because its disk may only be missing. This command records the current mounts instead.
-It moves no data and restarts nothing. If a directory is now empty, the next ops up treats its data
+It moves no data and restarts nothing. If a directory is now empty, the next ops repair treats its data
 as lost.
 
 A new disk at the same mount point needs no confirmation. The command fails if /etc/fstab lists a
@@ -79,7 +79,7 @@ func (a commands) acceptMount(ctx context.Context, name string, consent *app.Con
 			return err
 		}
 		log.Write(runlog.Entry{Resource: "mounts of " + name, Work: &runlog.Work{Action: machine.Change, Ended: true}})
-		a.Println("recorded the mounts of " + name + "\n" + hint.Line("run `ops up` to start its servers"))
+		a.Println("recorded the mounts of " + name + "\n" + hint.Line("run `ops repair` to start its servers"))
 		return nil
 	})
 }

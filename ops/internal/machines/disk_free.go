@@ -34,7 +34,7 @@ It deletes a replica only if another in-sync replica responds and has all its co
 checks that again after the broker has stopped. It never deletes the last copy of a partition or the
 KRaft metadata log, and deletes nothing if the disk would be full again.
 
-You can interrupt the command at any time. Run it again to continue, or run ops up to start the broker.`,
+You can interrupt the command at any time. Run it again to continue, or run ops repair to start the broker.`,
 		Example: `  ops disk free db-3 --dry-run
   ops disk free db-3`,
 		Args:              app.ExactlyOne,
@@ -92,7 +92,7 @@ func (a commands) confirmFree(name string, plan reclaim.Plan, consent *app.Conse
 	}
 	if len(plan.Deletions()) == 0 {
 		if a.Println("no replica on " + name + " needs to be deleted"); !plan.Running {
-			a.Println(hint.Line("run `ops up` to start the broker"))
+			a.Println(hint.Line("run `ops repair` to start the broker"))
 		}
 		return false, nil
 	}

@@ -90,7 +90,7 @@ func steps(p *recovery.Plan) []string {
 // summarize returns the result of a successful run and the next step.
 func summarize(p *recovery.Plan, cluster string, took time.Duration) string {
 	if p.Phase == recovery.Abandon {
-		return fmt.Sprintf("cluster %s: abandoned the interrupted recovery; the voters are unchanged\nnext: to start the stopped nodes, run `ops up`", cluster)
+		return fmt.Sprintf("cluster %s: abandoned the interrupted recovery; the voters are unchanged\nnext: to start the stopped nodes, run `ops repair`", cluster)
 	}
 	if p.NeedsInstall() {
 		return fmt.Sprintf("cluster %s: restored the metadata to %s\nnext: to install and start the controllers, run `ops up`", cluster, p.Seed)

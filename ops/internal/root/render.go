@@ -15,7 +15,7 @@ import (
 // Commands that act on a cluster. All accept --stack, and the first list also accepts --inventory.
 var (
 	clusterCommands = append(componentCommandNames(), "status", "verify", "topic", "balance", "group", "config", "acl", "describe", "console", "roll", "disk", "logs", "ssh", "exec", "job", "bench", "top", "open", "fault", "quorum", "connector", "mirror")
-	stackCommands   = []string{"up", "validate", "preview", "drift", "refresh", "down", "user", "quota", "migrate", "runs", "env", "secret", "adopt", "export", "recover", "preflight", "doctor", "support-bundle", "inventory", "certificate", "state"}
+	stackCommands   = []string{"up", "repair", "validate", "preview", "drift", "refresh", "down", "user", "quota", "migrate", "runs", "env", "secret", "adopt", "export", "recover", "preflight", "doctor", "support-bundle", "inventory", "certificate", "state"}
 )
 
 // selectsCluster reports whether a top-level command accepts --cluster.
@@ -26,6 +26,9 @@ func selectsCluster(command string) bool {
 // renderCommands rewrites the commands in a message so that they can be run as printed, and act on the same cluster.
 func renderCommands(a *app.App, text string) string {
 	return hint.Render(text, func(c hint.Command) string {
+		if strings.HasPrefix(string(c), "repair") && a.SelectsClusterResource() { // only the program has its configuration
+			c = "up"
+		}
 		if (c == "up" || c == "preview") && a.SelectsClusterResource() { // ops refuses both for such a cluster
 			return "pulumi " + string(c) + " --stack " + a.Stack
 		}

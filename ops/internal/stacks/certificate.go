@@ -28,7 +28,7 @@ kafka.tls.port if it is set. A Java client needs these properties:
   ssl.truststore.location=/path/to/ca.pem
 
 With --renew, the command runs ops up and issues new broker keys and certificates from the same CA.
-Clients need no changes. Every ops up also renews certificates that are about to expire.
+Clients need no changes. To renew only the certificates that are due, run ops repair --certificates.
 
 Old keys remain valid until their certificates expire, so rotate the CA if a key was exposed. The
 cluster stays secured and available during a rotation, and each step is one rolling restart:

@@ -164,7 +164,7 @@ func signingCA(ctx context.Context, s *connection.Session, root string, config s
 	if i := slices.IndexFunc(results, func(r result) bool { return r.err == nil }); i >= 0 {
 		return results[i].ca, nil
 	}
-	return certificate.Pair{}, hint.Wrap(fmt.Errorf("cannot read the key of the cluster's CA from any broker's machine: %w", results[0].err), "run `ops up`")
+	return certificate.Pair{}, hint.Wrap(fmt.Errorf("cannot read the key of the cluster's CA from any broker's machine: %w", results[0].err), "run `ops repair`")
 }
 
 // externalCA loads the CA in kafka.tls.authority, which must be the one that the cluster uses.

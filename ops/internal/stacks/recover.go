@@ -39,7 +39,7 @@ func (a commands) recoverCommand() *cobra.Command {
 		Use:   "recover [NAME]",
 		Short: "Recreate a lost stack file",
 		Long: `Recreate a lost stack file. If the stack's state still exists, the file is restored from the last
-run, without comments, and no machine is contacted.
+successful update, without comments, and no machine is contacted.
 
 If the state is lost too, the command reads the files that weir installed on the running machines
 and queries the brokers for the topics. It then writes Pulumi.<NAME>.yaml with the ids, addresses,
@@ -116,7 +116,7 @@ func (a commands) recover(ctx context.Context, f recoverFlags) error {
 	return a.showRecovered(p, found)
 }
 
-// fromState restores the stack file from the stack's state as of the last run, without contacting the machines.
+// fromState restores the stack file from the stack's state, without contacting the machines.
 // It fails if the file already exists.
 func (a commands) fromState(ctx context.Context, p drive.Project) (written bool, err error) {
 	if err := drive.CheckName(a.Stack); err != nil {

@@ -75,7 +75,7 @@ func (a commands) createTopic(ctx context.Context, s *connection.Session, k *app
 	fmt.Fprintf(a.Console.Out, "create topic %s: %s, %s%s\n", want.Name, phrase.Count(int(want.Partitions), "partition"),
 		phrase.Count(int(want.ReplicationFactor), "replica"), settings(want.Config))
 	a.warnNeedsAll(want, s.Cluster)
-	if err := a.ConfirmDeclared(k, s.Cluster, want.Name, "run `ops up` to create it with the declared settings"); err != nil {
+	if err := a.ConfirmDeclared(k, s.Cluster, want.Name, "run `ops repair` to create it with the declared settings"); err != nil {
 		return err
 	}
 	return a.Change(ctx, k, "create topic "+want.Name, func() error {

@@ -34,7 +34,11 @@ func (a commands) confirmChanges(s *app.OpenedStack, confirmed bool, d plan.Docu
 		a.Console.Warn("applying changes without confirmation because stdin is not a terminal; pass --yes to suppress this warning")
 		return nil
 	}
-	a.Console.Note("to see every step and file diff, run `ops preview --stack " + s.Name + "`")
+	preview := "`ops preview --stack " + s.Name + "`"
+	if s.Options.Repair != nil {
+		preview = "`ops repair --dry-run`"
+	}
+	a.Console.Note("to see every step and file diff, run " + preview)
 	yes, err := progress.Confirm(fmt.Sprintf("Apply these changes to stack %s?", s.Name))
 	if err != nil {
 		return err

@@ -27,7 +27,7 @@ func (a commands) driftCommand() *cobra.Command {
 		Use:   "drift",
 		Short: "Show differences between the cluster and the last applied configuration",
 		Long: `Inspect every machine and list the differences from the last applied configuration. The command
-changes neither the machines nor the state. Run ops up to correct the drift.
+changes neither the machines nor the state. Run ops repair to correct the drift.
 
 The exit code is 0 if there is no drift, and 10 if there is drift or a machine could not be
 inspected.`,

@@ -45,7 +45,10 @@ func idsInBoth(ids []int32, some, others map[string]int32) []int32 {
 }
 
 // saveJoined persists the joining brokers until they have been rebalanced.
-func (r *run) saveJoined() error {
+func (r *run) saveJoined(context.Context) error {
+	if !r.changes.Any() {
+		return nil
+	}
 	if len(r.joined) == 0 || r.balance() == stack.NeverBalance {
 		return r.clearJoined()
 	}
@@ -141,7 +144,7 @@ func (r *run) drain(ctx context.Context) error {
 			return err == nil, err
 		}
 		return r.progress.Confirm(fmt.Sprintf("Drain %s by moving all replicas to the remaining brokers before removal?", named(leaving)))
-	}), "the drain did not complete; if the cluster needs a repair with `ops up`, first add the removed machines back to the stack file")
+	}), "the drain did not complete; if a broker is down, run `ops repair` first")
 }
 
 // showMoves prints a plan of moves with its warnings.

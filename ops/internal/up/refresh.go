@@ -16,7 +16,7 @@ func (a commands) refreshCommand() *cobra.Command {
 		Use:   "refresh",
 		Short: "Inspect every machine and update the state",
 		Long: `Inspect every machine, list the differences from the last applied configuration as ops drift does,
-and save them in the stack's state. The machines are not changed; run ops up to correct the drift.`,
+and save them in the stack's state. The machines are not changed; run ops repair to correct the drift.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			s, err := a.Open(c.Context())

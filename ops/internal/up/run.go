@@ -61,12 +61,13 @@ type run struct {
 func (a commands) up(ctx context.Context, s *app.OpenedStack, confirmed, verified bool, outdated ...plan.Document) error {
 	r := &run{commands: a, stack: s, progress: a.Console.NewProgress(), confirmed: confirmed, verified: verified, outdated: outdated}
 	s.FollowUp, r.progress.FollowUp = drive.ThisUp, drive.ThisUp
-	for _, step := range []func(context.Context) error{
+	err := runSteps(ctx,
 		r.recordBrokers,
 		r.drain,
 		r.planChanges,
 		r.checkMachines,
 		r.confirmPlan,
+		r.saveJoined,
 		r.change,
 		r.updateDescription,
 		r.moveReplicas,
@@ -78,13 +79,18 @@ func (a commands) up(ctx context.Context, s *app.OpenedStack, confirmed, verifie
 		r.finish,
 		r.rebalance,
 		r.checkComplete,
-	} {
-		err := step(ctx)
-		if errors.Is(err, drive.ErrOutdated) {
-			a.Console.Note(drive.ErrOutdated.Error() + "; computing a new plan")
-			return a.up(ctx, s, confirmed, verified, r.planned)
-		}
-		if err != nil {
+	)
+	if errors.Is(err, drive.ErrOutdated) {
+		a.Console.Note(drive.ErrOutdated.Error() + "; computing a new plan")
+		return a.up(ctx, s, confirmed, verified, r.planned)
+	}
+	return err
+}
+
+// runSteps runs steps in order, until one fails.
+func runSteps(ctx context.Context, steps ...func(context.Context) error) error {
+	for _, step := range steps {
+		if err := step(ctx); err != nil {
 			return err
 		}
 	}
@@ -196,9 +202,6 @@ func (r *run) change(ctx context.Context) (err error) {
 	if !r.changes.Any() {
 		return nil
 	}
-	if err := r.saveJoined(); err != nil {
-		return err
-	}
 	_, unknown := r.stack.Cluster(ctx)
 	r.first = unknown != nil
 	r.relaxMinISR(ctx, r.stack, r.planned)
@@ -240,7 +243,7 @@ func (a commands) warnFullDisks(s status.Status) {
 // state instead of the actual one.
 func (r *run) updateDescription(ctx context.Context) error {
 	r.cluster, r.clusterErr = r.stack.Cluster(ctx)
-	stale := r.clusterErr == nil && !r.cluster.Says(r.stack.Config.Inventory(r.stack.Project.Root))
+	stale := r.clusterErr == nil && (!r.cluster.Says(r.stack.Config.Inventory(r.stack.Project.Root)) || r.recordIsStale(ctx))
 	if !stale && !errors.Is(r.clusterErr, drive.ErrUnfinished) {
 		return nil
 	}
@@ -253,6 +256,22 @@ func (r *run) updateDescription(ctx context.Context) error {
 	}
 	r.cluster, r.clusterErr = r.stack.Cluster(ctx)
 	return nil
+}
+
+// recordIsStale reports whether a run without changes still has to record its configuration as the applied one. An edit can
+// affect no resource, and an earlier run can have failed after its last change.
+func (r *run) recordIsStale(ctx context.Context) bool {
+	switch {
+	case r.changes.Any():
+		return false
+	case !r.stack.State().RepairStarted().IsZero():
+		return true
+	case r.stack.Options.Repair != nil:
+		return false
+	}
+	edits, _ := r.stack.UnappliedEdits(ctx, r.stack.Config) // the plan has read the same file and state
+	partly, _ := r.stack.PartlyApplied(ctx)
+	return !r.stack.HasRecord() || len(edits) > 0 || partly
 }
 
 // moveReplicas reassigns partitions to reach each topic's declared replication factor. Any new brokers are
@@ -309,7 +328,7 @@ func (r *run) warnDeferred(context.Context) error {
 		r.Console.Warn(r.ExpandCommands(m.String()))
 	}
 	for _, name := range r.planned.Away {
-		r.Console.Warn(r.ExpandCommands(name + " is unreachable; once it is back, rerun `ops up`; " + fleet.ReplacementHint(name)))
+		r.Console.Warn(r.ExpandCommands(name + " is unreachable; once it is back, run `ops repair`; " + fleet.ReplacementHint(name)))
 	}
 	return nil
 }

@@ -30,6 +30,9 @@ func With(ctx context.Context, a *app.App, confirmed bool, more func(*drive.Opti
 	if err := c.Review(ctx, s); err != nil {
 		return err
 	}
+	if edits := c.UnappliedEdits(ctx); len(edits) > 0 {
+		c.Console.Warn(app.DescribeEdits(edits) + "; this command applies them too")
+	}
 	return c.LogEngineRun(ctx, s.With(more), func(stack *drive.Stack) error {
 		return c.up(ctx, s.Using(stack), confirmed, false)
 	})
@@ -113,7 +116,7 @@ type commands struct{ *app.App }
 func Commands(a *app.App) []*cobra.Command {
 	c := commands{a}
 	return []*cobra.Command{
-		c.preflightCommand(), c.previewCommand(), c.upCommand(), c.driftCommand(), c.refreshCommand(),
+		c.preflightCommand(), c.previewCommand(), c.upCommand(), c.repairCommand(), c.driftCommand(), c.refreshCommand(),
 		c.migrateCommand(), c.downCommand(),
 	}
 }

@@ -115,7 +115,7 @@ func ParseFiles(texts map[string]string) (Files, error) {
 		if f.contents[file] = text; path.Ext(file) == ".json" {
 			var r Record
 			if err := json.Unmarshal([]byte(text), &r); err != nil {
-				return Files{}, fmt.Errorf("%s is not in the format that weir generates; delete it and run `ops up`: %w", file, err)
+				return Files{}, fmt.Errorf("%s is not in the format that weir generates; delete it and run `ops repair`: %w", file, err)
 			}
 			f.Records[strings.TrimSuffix(path.Base(file), ".json")] = r
 		}

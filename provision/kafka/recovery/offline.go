@@ -16,7 +16,7 @@ type OfflineError struct{ Partitions []cluster.Partition }
 
 func (e *OfflineError) Error() string {
 	return fmt.Sprintf("the quorum is healthy, but there is no leader for %s, such as %s; start any stopped brokers with "+
-		"`ops up`, or if all are running, preview an election with `ops topic elect --unclean %s --dry-run`",
+		"`ops repair`, or if all are running, preview an election with `ops topic elect --unclean %s --dry-run`",
 		phrase.Count(len(e.Partitions), "partition"), e.Partitions[0], remote.Quote(remote.Plain(e.Partitions[0].Topic)))
 }
 

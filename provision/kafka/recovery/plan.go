@@ -251,7 +251,7 @@ func (p *Plan) choosePhase(ctx context.Context, live *broker.Quorum) error {
 	// A role change cannot continue until the lost nodes are back, so ops up would not rebuild them.
 	if blocked := p.changing && slices.ContainsFunc(p.Nodes, isLost); !blocked && 2*len(filter(controllers, p.isNamed)) < len(controllers) {
 		return hint.Wrap(errors.New("the quorum is not lost: a majority of the controllers still have the metadata"),
-			"to start stopped nodes and rebuild empty ones, run `ops up`")
+			"to start stopped nodes and rebuild empty ones, run `ops repair`")
 	}
 	p.Phase = Rejoin
 	if live != nil && len(live.Voters) == len(controllers) && !slices.ContainsFunc(p.Nodes, isLost) && !slices.ContainsFunc(p.Nodes, hasCheckpoint) {

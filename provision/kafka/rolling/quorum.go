@@ -125,7 +125,7 @@ func (r Roll) CheckVoterSet(ctx context.Context) error {
 }
 
 func errNoVote(id int32, machine string) error {
-	return fmt.Errorf("node %d on %s is not a voter; add it to the quorum with `ops up`", id, machine)
+	return fmt.Errorf("node %d on %s is not a voter; add it to the quorum with `ops repair`", id, machine)
 }
 
 // EnsureVoter makes a machine's controller a voter if it is not one with its current directory ID, which

@@ -38,7 +38,7 @@ func UnreachableQuorumHint(unreachable, lost []string) string {
 	if len(unreachable) == 0 {
 		return LostQuorumHint(lost)
 	}
-	return fmt.Sprintf("first start or reconnect %s, and run `ops up`; if that is not possible, %s", strings.Join(unreachable, ", "), LostQuorumHint(lost))
+	return fmt.Sprintf("first start or reconnect %s, and run `ops repair`; if that is not possible, %s", strings.Join(unreachable, ", "), LostQuorumHint(lost))
 }
 
 // CheckNoRecovery returns an error while a quorum recovery is unfinished.

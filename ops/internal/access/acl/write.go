@@ -73,7 +73,7 @@ func (u User) quotas() string {
 
 func (u User) login() string {
 	if len(u.RefusedBy) > 0 {
-		return "password, rejected by " + strings.Join(u.RefusedBy, ", ") + "; run `ops up` to fix it"
+		return "password, rejected by " + strings.Join(u.RefusedBy, ", ") + "; run `ops repair` to fix it"
 	}
 	switch len(u.Passwords) {
 	case 0:

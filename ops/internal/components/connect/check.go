@@ -66,7 +66,7 @@ func checkMachines(ctx context.Context, c descriptor.Checker) {
 			warnings = append(warnings, fmt.Sprintf("the supervisor on %s does not restart or report failed tasks: %v; see `ops logs %[1]s --unit weir-connect-supervisor`", name, err))
 		}
 		if err := connect.CheckCertificates(ctx, conn, time.Now()); err != nil {
-			warnings = append(warnings, fmt.Sprintf("Connect worker on %s: %v; run `ops up`", name, err))
+			warnings = append(warnings, fmt.Sprintf("Connect worker on %s: %v; run `ops repair --certificates`", name, err))
 		}
 		return warnings
 	})...) {

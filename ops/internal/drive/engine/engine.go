@@ -58,6 +58,8 @@ type Stack struct {
 	// Keys decrypts the secrets, and Salt selects the key for new ones.
 	Keys Keys
 	Salt string
+	// Message, if set, replaces the Git commit's subject as the message in the stack's history.
+	Message string
 	// Program declares the resources.
 	Program pulumi.RunFunc
 	// Grace is how long a running step gets to finish after an interrupt. Aborting the step would leave its

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -287,6 +288,7 @@ func (s Stack) record(at engine.UpdateInfo, kind apitype.UpdateKind, start time.
 		done.Result = "failed"
 	}
 	done.Message, done.Environment = commit(at.Root)
+	done.Message = cmp.Or(s.Message, done.Message)
 	text, err := compact(done)
 	if err != nil {
 		return err

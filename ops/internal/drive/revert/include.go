@@ -36,6 +36,16 @@ func (r *repository) reader(ctx context.Context, commit string) func(name string
 	}
 }
 
+// WithIncluded returns a configuration from the history with the entries of its included files, which it reads from a commit.
+func WithIncluded(ctx context.Context, root, commit string, config []byte) ([]byte, error) {
+	repo := &repository{dir: root, root: root}
+	text, files, err := stack.Flatten(fmt.Appendf(nil, `{"config": %s}`, config), repo.reader(ctx, commit))
+	if err != nil || len(files) == 0 {
+		return config, err
+	}
+	return configOf(text)
+}
+
 // isMissing reports whether a valid commit id is missing from this clone.
 func (r *repository) isMissing(ctx context.Context, commit string) bool {
 	if !objectName.MatchString(commit) {

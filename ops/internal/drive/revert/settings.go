@@ -1,8 +1,11 @@
 package revert
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -19,17 +22,22 @@ const present = "present"
 
 // parseFile flattens the configuration in a stack file.
 func parseFile(text []byte) (settings, error) {
+	encoded, err := configOf(text)
+	if err != nil {
+		return nil, err
+	}
+	return parseJSON(encoded)
+}
+
+// configOf returns the configuration of a stack file in the form that Pulumi stores in a stack's history.
+func configOf(text []byte) ([]byte, error) {
 	var file struct {
 		Config config.Map `yaml:"config"`
 	}
 	if err := yaml.Unmarshal(text, &file); err != nil {
 		return nil, err
 	}
-	encoded, err := json.Marshal(file.Config)
-	if err != nil {
-		return nil, err
-	}
-	return parseJSON(encoded)
+	return json.Marshal(file.Config)
 }
 
 // parseJSON flattens a configuration in the form that Pulumi stores in a stack's history.
@@ -113,4 +121,22 @@ func describe(path string, from, to settings) string {
 		return path + " would revert to its previous value"
 	}
 	return fmt.Sprintf("%s would change from %s to %s", path, was, now)
+}
+
+// ChangedKeys returns the sorted paths in which two configurations in JSON differ. An added or removed section stands for
+// all paths in it.
+func ChangedKeys(before, after []byte) (keys []string, err error) {
+	was, errBefore := parseJSON(before)
+	now, errAfter := parseJSON(after)
+	if err := cmp.Or(errBefore, errAfter); err != nil {
+		return nil, err
+	}
+	paths, sections := maps.Clone(was), map[string]bool{}
+	maps.Copy(paths, now)
+	for _, path := range slices.Sorted(maps.Keys(paths)) {
+		if was.differs(now, path) && !within(path, sections) {
+			keys, sections[path] = append(keys, path), paths[path] == present
+		}
+	}
+	return keys, nil
 }

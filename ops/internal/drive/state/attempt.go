@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"weir/provision/kafka"
 	"weir/provision/procedure"
@@ -17,17 +18,14 @@ func (s State) Attempt(failed bool) *procedure.Attempt {
 	var a procedure.Attempt
 	var declared []json.RawMessage // the arguments of the Kafka resource, newest first
 	for _, r := range s.changing() {
-		if failed = true; r.Kind() == "Kafka" {
+		if r.Kind() == "Kafka" {
 			declared = append(declared, r.Inputs)
 		}
-	}
-	for _, r := range s.Resources {
-		failed = failed || r.Outputs["unfinished"] != nil
 	}
 	for _, w := range s.Waiting() {
 		a.Deferred = append(a.Deferred, w.Machine)
 	}
-	if !failed && len(a.Deferred) == 0 {
+	if !failed && !s.Interrupted() && len(a.Deferred) == 0 {
 		return nil
 	}
 	for _, r := range s.Resources {
@@ -47,6 +45,20 @@ func (s State) Attempt(failed bool) *procedure.Attempt {
 		a.Adopts = k.Adopt && !s.Deployed()
 	}
 	return &a
+}
+
+// Interrupted reports whether the change of a resource has begun but not finished.
+func (s State) Interrupted() bool {
+	return len(s.changing()) > 0 || slices.ContainsFunc(s.Resources, func(r Resource) bool { return r.Outputs["unfinished"] != nil })
+}
+
+// RepairOutput is the stack output that holds the start time of a repair until an update succeeds.
+const RepairOutput = "weir:repairStarted"
+
+// RepairStarted returns the start of the unfinished repair, or the zero time.
+func (s State) RepairStarted() (at time.Time) {
+	_ = json.Unmarshal(s.Output(RepairOutput), &at) // usually absent
+	return at
 }
 
 // Deployed reports whether an update has finished, which gives the stack its outputs.

@@ -12,6 +12,25 @@ import (
 // Object is a JSON object in a state. Most of its content is passed through unchanged.
 type Object = map[string]any
 
+// SetOutput sets a stack output in a deployment, or deletes it if value is nil. It returns false if there is no stack resource.
+func SetOutput(d Object, name string, value any) bool {
+	resources, _ := d["resources"].([]any)
+	for _, r := range resources {
+		if root, _ := r.(Object); root["type"] == StackType {
+			outputs, _ := root["outputs"].(Object)
+			if outputs == nil {
+				outputs = Object{}
+			}
+			if outputs[name] = value; value == nil {
+				delete(outputs, name)
+			}
+			root["outputs"] = outputs
+			return true
+		}
+	}
+	return false
+}
+
 // EndPending resolves the pending operations left by a killed run, which the engine would otherwise warn about
 // on every later run. It reports whether any belonged to weir.
 //

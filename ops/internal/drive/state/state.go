@@ -23,6 +23,9 @@ type State struct {
 		Type  string `json:"type"`
 		State struct {
 			Salt string `json:"salt"`
+			// URL and EncryptedKey belong to a cloud KMS.
+			URL          string `json:"url"`
+			EncryptedKey string `json:"encryptedkey"`
 		} `json:"state"`
 	} `json:"secrets_providers"`
 	Pending   []json.RawMessage `json:"pending_operations"`
@@ -142,7 +145,7 @@ type Waiting struct {
 }
 
 func (w Waiting) String() string {
-	return fmt.Sprintf("changes to %[2]s on %[1]s are deferred until a later `ops up`: %[3]s", w.Machine, strings.Join(w.Resources, ", "), w.Why)
+	return fmt.Sprintf("changes to %[2]s on %[1]s are deferred until a later `ops up` or `ops repair`: %[3]s", w.Machine, strings.Join(w.Resources, ", "), w.Why)
 }
 
 // Waiting returns the machines with deferred changes, sorted by name.

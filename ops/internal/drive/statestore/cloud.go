@@ -91,18 +91,7 @@ const MovedOutput = "weir:moved"
 
 func (c cloud) Leave(ctx context.Context, to string) error {
 	_, err := c.Edit(ctx, func(latest state.Object) bool {
-		resources, _ := latest["resources"].([]any)
-		for _, r := range resources {
-			if root, _ := r.(state.Object); root["type"] == state.StackType {
-				outputs, _ := root["outputs"].(state.Object)
-				if outputs == nil {
-					outputs = state.Object{}
-				}
-				outputs[MovedOutput] = to
-				root["outputs"] = outputs
-			}
-		}
-		return true
+		return state.SetOutput(latest, MovedOutput, to)
 	})
 	return err
 }

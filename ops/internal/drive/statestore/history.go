@@ -20,13 +20,21 @@ type Change struct {
 	Environment struct {
 		Head   string `json:"git.head"`
 		Author string `json:"git.author"`
+		// Dirty is "true" if the Pulumi CLI ran with uncommitted changes.
+		Dirty string `json:"git.dirty"`
 	}
 	// Config is the stack file's configuration as a JSON object. Secrets are encrypted, or omitted by cloud backends.
 	Config json.RawMessage
 	// Hidden lists the keys of the omitted secrets.
 	Hidden  []string `json:"-"`
 	Message string
+	Result  string
+	// ResourceChanges counts the completed operations.
+	ResourceChanges map[apitype.OpType]int
 }
+
+// Succeeded reports whether the operation completed without an error.
+func (c Change) Succeeded() bool { return c.Result == string(apitype.SucceededResult) }
 
 func (d directory) History(_ context.Context, limit int) ([]Change, error) {
 	files, err := filepath.Glob(filepath.Join(d.HistoryDir(), "*.history.json"))

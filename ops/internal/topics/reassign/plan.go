@@ -150,7 +150,7 @@ func (w Request) check(v cluster.View, chosen []cluster.Partition) ([]int32, err
 	lost := slices.DeleteFunc(slices.Clone(w.Declared), func(id int32) bool { _, registered := v.Brokers[id]; return registered })
 	for _, id := range targets {
 		if slices.Contains(lost, id) {
-			return nil, NotReadyError{fmt.Errorf("broker %d is unavailable; check it with `ops status`, or start it with `ops up`", id)}
+			return nil, NotReadyError{fmt.Errorf("broker %d is unavailable; check it with `ops status`, or start it with `ops repair`", id)}
 		}
 		if _, registered := v.Brokers[id]; !registered {
 			return nil, fmt.Errorf("broker %d is not registered; registered brokers: %v", id, slices.Sorted(maps.Keys(v.Brokers)))

@@ -45,7 +45,7 @@ func Rebalance(v cluster.View, disks map[int32]topic.Disk, w RebalanceOptions) (
 	draining := func(id int32) bool { return slices.Contains(w.Remove, id) }
 	lost := slices.DeleteFunc(slices.Clone(w.Declared), func(id int32) bool { _, registered := v.Brokers[id]; return registered || draining(id) })
 	if len(lost) > 0 {
-		return nil, NotReadyError{fmt.Errorf("cannot rebalance while brokers %v are unavailable; check them with `ops status`, or start them with `ops up`", lost)}
+		return nil, NotReadyError{fmt.Errorf("cannot rebalance while brokers %v are unavailable; check them with `ops status`, or start them with `ops repair`", lost)}
 	}
 	for _, name := range w.Topics {
 		if len(v.Of(name)) == 0 {

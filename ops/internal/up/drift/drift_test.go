@@ -91,10 +91,10 @@ func TestReport_UnreachableMachineCountsAsDrift(t *testing.T) {
 
 func TestWriteText_ExplainsDriftThatUpCannotFix(t *testing.T) {
 	for _, c := range []struct{ found, expected, want string }{
-		{"2 replicas", "3", "to correct the drift, run `ops up --stack prod`\n"},
-		{"5 partitions", "2", "run `ops up --stack prod`; first declare 5 partitions for topic clicks in the stack file"},
-		{"2 partitions", "5", "to correct the drift, run `ops up --stack prod`\n"},
-		{"7200000", "3600000", "to correct the drift, run `ops up --stack prod`\n"},
+		{"2 replicas", "3", "to correct the drift, run `ops repair --stack prod`\n"},
+		{"5 partitions", "2", "run `ops repair --stack prod`; first declare 5 partitions for topic clicks in the stack file"},
+		{"2 partitions", "5", "to correct the drift, run `ops repair --stack prod`\n"},
+		{"7200000", "3600000", "to correct the drift, run `ops repair --stack prod`\n"},
 	} {
 		r, err := New("prod", []drive.Resource{resource(t, "Topic", "clicks", fmt.Sprintf(`{"drift": {"cluster": [{"kind": "topic", "target": "clicks", "found": %q, "expected": %q}]}}`, c.found, c.expected))})
 		if err != nil {

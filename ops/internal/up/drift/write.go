@@ -72,13 +72,13 @@ func summaryLine(r Report, style table.Style) string {
 		}
 	}
 	name := "stack " + table.Clean(r.Stack)
-	hint := "to correct the drift, run `ops up --stack " + table.Clean(r.Stack) + "`"
+	hint := "to correct the drift, run `ops repair --stack " + table.Clean(r.Stack) + "`"
 	if r.hasWrongMount() {
 		hint = "mount the data disks first (" + mount.Manual + "); then, " + hint
 	}
 	for _, d := range r.Cluster {
 		if text, ok := strings.CutSuffix(d.Found, " partitions"); ok && d.Kind == "topic" && greater(text, d.Expected) {
-			hint += fmt.Sprintf("; first declare %s partitions for topic %s in the stack file, because Kafka cannot remove partitions", text, table.Clean(d.Target))
+			hint += fmt.Sprintf("; first declare %s partitions for topic %s in the stack file and run `ops up`, because Kafka cannot remove partitions", text, table.Clean(d.Target))
 		}
 	}
 	undeclared, stay := 0, []string{}

@@ -1,0 +1,159 @@
+package provider
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	p "github.com/pulumi/pulumi-go-provider"
+	"github.com/pulumi/pulumi/sdk/v3/go/property"
+
+	"weir/provision/hint"
+	"weir/provision/kafka"
+	"weir/provision/machine"
+	"weir/provision/phrase"
+	"weir/provision/programs"
+)
+
+// Repair restricts an update whose program declares the last applied configuration. Such an update advances no paused
+// procedure, and fails if a file or secret that the configuration refers to has changed.
+type Repair struct {
+	// RevertTopics also reverts manual changes to existing topics.
+	RevertTopics bool
+	// CertificatesOnly updates only the resources that have a certificate to renew or to load, and no other drift.
+	CertificatesOnly bool
+	// OnBlocked is called, concurrently, if CertificatesOnly skips a resource because of its other drift.
+	OnBlocked func(reason string)
+}
+
+// keepsTopics reports whether existing topics stay as they are. r can be nil.
+func (r *Repair) keepsTopics() bool { return r != nil && !r.RevertTopics }
+
+// withRepair applies the restrictions of env.Repair, if that is set.
+func withRepair(provider p.Provider, env *Env) p.Provider {
+	check, diff := provider.Check, provider.Diff
+	provider.Check = func(ctx context.Context, req p.CheckRequest) (p.CheckResponse, error) {
+		res, err := check(ctx, req)
+		if err != nil || env.Repair == nil || len(res.Failures) > 0 || req.State.Len() == 0 {
+			return res, err
+		}
+		if input := changedInput(req.State, res.Inputs, programs.Dir(env.Project)); input != "" {
+			err = hint.Wrap(fmt.Errorf("cannot repair %s %s: %s has changed since the last update", req.Urn.Type().Name(), req.Urn.Name(), input),
+				"restore it, or review all changes with `ops preview` and apply them with `ops up` (docs/changes.md#repair-a-cluster)")
+		}
+		return res, err
+	}
+	provider.Diff = func(ctx context.Context, req p.DiffRequest) (p.DiffResponse, error) {
+		if env.Repair != nil && env.Repair.skips(req) {
+			return p.DiffResponse{}, nil
+		}
+		return diff(ctx, req)
+	}
+	return provider
+}
+
+// changedInput describes an input from outside the stack file that differs from its applied value, or returns "". weir's
+// own programs, which are in ownDir, are exempt, because the applied versions are gone once weir is upgraded.
+func changedInput(was, now property.Map, ownDir string) string {
+	program := textAt(now, "binary") + textAt(now, "jar")
+	switch {
+	case differs(was, now, "digest") && !strings.HasPrefix(program, ownDir+string(filepath.Separator)):
+		return "its software, which a lock file, an archive or a JAR determines,"
+	case textAt(now, "tls", "authority") != "" && (differs(was, now, authorityKey, "certificate") || differs(was, now, "chain")):
+		return "the CA in " + textAt(now, "tls", "authority")
+	case differs(was, now, "secrets"), differs(was, now, "secret"), differs(was, now, "password"):
+		return "the value of a secret reference"
+	}
+	return ""
+}
+
+// skips reports whether the repair leaves a resource as it is.
+func (r *Repair) skips(req p.DiffRequest) bool {
+	kind := req.Urn.Type().Name()
+	if !r.CertificatesOnly { // a topic that could not be described may be missing
+		return kind == "Topic" && r.keepsTopics() && req.State.Get("unreachable").IsNull()
+	}
+	due, other := classifyDrift(req.State)
+	if !due && !differs(req.State, req.Inputs, certificatesKey) && !differs(req.State, req.Inputs, "login", "certificate") && !differs(req.State, req.Inputs, "login", "identity") {
+		return true
+	}
+	if len(other) > 0 {
+		r.OnBlocked(fmt.Sprintf("the certificates of %s %s were not renewed, because it also needs another repair: %s", kind, req.Urn.Name(), phrase.JoinTruncated(other, maxListedDrift)))
+	}
+	return len(other) > 0
+}
+
+// maxListedDrift limits the differences that a message lists.
+const maxListedDrift = 3
+
+// classifyDrift reports whether a refresh found a node that has to load a certificate, and lists the other differences.
+func classifyDrift(state property.Map) (due bool, other []string) {
+	if machines := state.Get("machines"); machines.IsMap() {
+		for name := range machines.AsMap().AllStable {
+			if textAt(state, "machines", name, "unreachable") != "" {
+				other = append(other, name+" is unreachable")
+			}
+		}
+	}
+	if drift := state.Get("drift"); drift.IsMap() {
+		for name, differences := range drift.AsMap().AllStable {
+			for _, value := range differences.AsArray().All {
+				field := func(name string) string { return textAt(value.AsMap(), name) }
+				d := machine.Difference{Kind: field("kind"), Target: field("target"), Found: field("found"), Expected: field("expected")}
+				if d.OnlyCertificate() {
+					due = true
+				} else {
+					other = append(other, fmt.Sprintf("%s %s on %s (%s)", machine.Noun(d.Kind), d.Target, name, d.Found))
+				}
+			}
+		}
+	}
+	return due, other
+}
+
+// valueAt returns a nested property, which is null if it is missing.
+func valueAt(m property.Map, path ...string) property.Value {
+	v := property.New(m)
+	for _, key := range path {
+		if !v.IsMap() {
+			return property.Value{}
+		}
+		v = v.AsMap().Get(key)
+	}
+	return v
+}
+
+func textAt(m property.Map, path ...string) string {
+	if v := valueAt(m, path...); v.IsString() {
+		return v.AsString()
+	}
+	return ""
+}
+
+// differs reports whether a nested string, or a map of them, is known in both versions and has different values.
+func differs(was, now property.Map, path ...string) bool {
+	a, b := valueAt(was, path...), valueAt(now, path...)
+	if a.IsMap() && b.IsMap() {
+		for key := range b.AsMap().All {
+			if differs(a.AsMap(), b.AsMap(), key) {
+				return true
+			}
+		}
+	}
+	return a.IsString() && b.IsString() && a.AsString() != b.AsString()
+}
+
+// keptByRepair reports whether a repair must not change a topic, because it exists. The refresh does not know that if the
+// brokers were down, or if the topic was created again after an earlier refresh.
+func (t Topic) keptByRepair(ctx context.Context, a TopicArgs) (bool, error) {
+	if !t.env.Repair.keepsTopics() {
+		return false, nil
+	}
+	_, err := t.describe(ctx, a)
+	if errors.Is(err, kafka.ErrNoTopic) {
+		return false, nil
+	}
+	return err == nil, err
+}

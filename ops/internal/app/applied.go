@@ -1,0 +1,103 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"weir/infra/stack"
+	"weir/ops/internal/drive"
+	"weir/ops/internal/exit"
+	"weir/ops/internal/ui/table"
+	"weir/provision/hint"
+	"weir/provision/phrase"
+)
+
+// UnappliedEdits returns the keys in which the checkout differs from the last successful update. It returns nil if either
+// is unknown, for example with an inventory file or an invalid stack file.
+func (a *App) UnappliedEdits(ctx context.Context) []string {
+	p, err := a.Project()
+	if err != nil {
+		return nil
+	}
+	config, configErr := a.readUnpinned(p)
+	s, err := drive.Known(p, a.Stack)
+	if err != nil || configErr != nil {
+		return nil
+	}
+	keys, _ := s.UnappliedEdits(ctx, config)
+	return keys
+}
+
+// maxListedEdits limits the keys that a message lists.
+const maxListedEdits = 5
+
+// DescribeEdits returns a clause about the result of [App.UnappliedEdits], which must not be empty.
+func DescribeEdits(keys []string) string {
+	return "the checkout has unapplied edits (" + table.Clean(phrase.JoinTruncated(keys, maxListedEdits)) + ")"
+}
+
+// UseApplied makes the rest of the command read the configuration of the last successful update instead of the stack file,
+// and returns that configuration. Only the SSH login still comes from the stack file, if that is valid. The caller owns dir,
+// in which the substitute is written.
+func (a *App) UseApplied(ctx context.Context, dir string) (applied stack.Record, err error) {
+	p, err := a.Project()
+	if err != nil {
+		return applied, err
+	}
+	s, err := a.Engine(p)
+	if err != nil {
+		return applied, err
+	}
+	if err := p.CheckStackFileCluster(a.Stack); err != nil {
+		return applied, exit.Usage(err)
+	}
+	if err := s.PrepareKeys(); err != nil {
+		return applied, err
+	}
+	cluster, err := s.Cluster(ctx)
+	if err != nil {
+		return applied, err
+	}
+	if applied, err = s.Applied(ctx); errors.Is(err, drive.ErrNotRecorded) {
+		return applied, hint.Wrap(err, "check with `ops preview` that the checkout has no unwanted edits, then run `ops up`, which records it")
+	} else if err != nil {
+		return applied, err
+	}
+	text, config, err := a.appliedFile(ctx, s, applied)
+	if err != nil {
+		return applied, err
+	}
+	if edits := a.UnappliedEdits(ctx); len(edits) > 0 {
+		a.Console.Note(DescribeEdits(edits) + "; the repair ignores them")
+	}
+	for _, m := range config.Machines {
+		if _, err := cluster.Machine(m.Name); err != nil { // the update ran with --without
+			a.ExcludedMachines = append(a.ExcludedMachines, m.Name)
+		}
+	}
+	a.substitute = drive.Substitute{Stack: a.Stack, File: filepath.Join(dir, filepath.Base(p.StackFile(a.Stack)))}
+	return applied, os.WriteFile(a.substitute.File, text, 0o600)
+}
+
+// appliedFile returns the stack file for a record, with the checkout's SSH login if that results in a valid file.
+func (a *App) appliedFile(ctx context.Context, s *drive.Stack, applied stack.Record) (text []byte, config stack.Config, err error) {
+	candidates := []stack.Record{applied}
+	if config, err := a.readUnpinned(s.Project); err == nil {
+		if declared, err := s.Declared(ctx, config); err == nil {
+			candidates = []stack.Record{applied.WithLogin(declared), applied}
+		}
+	}
+	for _, r := range candidates {
+		if text, err = s.FileOf(ctx, r); err != nil {
+			return nil, config, err
+		}
+		if config, err = ParseConfig(s.Project, a.Stack, text); err == nil {
+			return text, config, nil
+		}
+	}
+	return nil, config, hint.Wrap(fmt.Errorf("the applied configuration is not valid on this host: %w", err),
+		"restore the files that it refers to, or correct the stack file and run `ops up` (docs/changes.md#repair-a-cluster)")
+}

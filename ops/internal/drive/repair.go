@@ -1,0 +1,58 @@
+package drive
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"weir/infra/provider"
+	"weir/ops/internal/drive/revert"
+	"weir/ops/internal/drive/state"
+	"weir/ops/internal/drive/statestore"
+)
+
+// Repair restricts an update to restoring the applied configuration.
+type Repair = provider.Repair
+
+// repairMessage identifies a repair in the stack's history. A repair applies nothing from the checkout that it runs in.
+const repairMessage = "ops repair"
+
+// markRepair records in the state whether the update that begins is a repair. An unfinished repair and an unfinished edit
+// would otherwise look the same. A successful update replaces the outputs, and thereby removes the mark.
+func (s *Stack) markRepair(ctx context.Context) error {
+	var value any
+	if s.Options.Repair != nil {
+		value = time.Now().UTC().Format(time.RFC3339)
+	} else if s.State().RepairStarted().IsZero() {
+		return nil
+	}
+	_, err := s.Store.Edit(ctx, func(d state.Object) bool { return state.SetOutput(d, state.RepairOutput, value) })
+	return err
+}
+
+// PartlyApplied reports whether an update other than a repair has begun since the last successful one, so that the cluster
+// can have a part of another configuration. An update that only deferred the changes of some machines was successful.
+func (s *Stack) PartlyApplied(ctx context.Context) (bool, error) {
+	saved := s.State()
+	repair := saved.RepairStarted()
+	if saved.Interrupted() && repair.IsZero() {
+		return true, nil
+	}
+	// An update that fails between two resources leaves a trace only in the history.
+	updates, err := s.history(ctx, maxHistory)
+	if i := slices.IndexFunc(updates, statestore.Change.Succeeded); i >= 0 {
+		updates = updates[:i]
+	}
+	if len(updates) == 0 {
+		return false, err
+	}
+	applied, err := s.Applied(ctx)
+	return slices.ContainsFunc(updates, func(u statestore.Change) bool {
+		var config map[string]json.RawMessage
+		_ = json.Unmarshal(u.Config, &config) // an unreadable configuration counts as a different one
+		keys, err := revert.ChangedKeys(applied.Config[clusterKey], config[clusterKey])
+		changed := Changes(u.ResourceChanges).Any() || saved.Interrupted() && u.Started.After(repair)
+		return changed && (err != nil || len(keys) > 0)
+	}), err
+}

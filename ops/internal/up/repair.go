@@ -1,0 +1,190 @@
+package up
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/spf13/cobra"
+
+	"weir/infra/stack"
+	"weir/ops/internal/app"
+	"weir/ops/internal/drive"
+	"weir/ops/internal/exit"
+	"weir/ops/internal/ui/table"
+	"weir/ops/internal/up/plan"
+	"weir/provision/hint"
+)
+
+type repairFlags struct {
+	*app.Consent
+	certificates, revertTopics, skipVerify bool
+}
+
+func (a commands) repairCommand() *cobra.Command {
+	var f repairFlags
+	c := &cobra.Command{
+		Use:   "repair",
+		Short: "Return the cluster to the last applied configuration, ignoring edits",
+		Long: `Return the cluster to the configuration of the last successful update, then verify it. The command
+starts stopped services, restores files, rebuilds empty disks and renews certificates, with the same
+plan, prompt and gates as ops up. You can interrupt it and run it again.
+
+It ignores edits in the checkout, except for the SSH login. It deletes no data, and finalizes nothing.
+Manual changes to topics are listed after the repair, and are reverted only if you confirm that
+separately; --yes keeps them.
+
+It changes nothing if a later update is unfinished, or if a file or secret that the applied
+configuration refers to has changed.
+
+With --certificates, it only renews the certificates that are due, and restarts the running services
+that have to load them. It skips a component that also needs another repair, and exits with code 10.`,
+		Example: `  ops repair --dry-run
+  ops repair --certificates --yes   # safe to schedule`,
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error { return a.repair(c.Context(), f) },
+	}
+	f.Consent = app.ConsentFlags(c)
+	c.Flags().BoolVar(&f.certificates, "certificates", false, "only renew the certificates that are due; start no stopped service")
+	c.Flags().BoolVar(&f.revertTopics, "revert-topics", false, "also revert manual changes to topics, unless that would expire records")
+	c.Flags().BoolVar(&f.skipVerify, "no-verify", false, "do not verify the cluster afterwards")
+	c.MarkFlagsMutuallyExclusive("certificates", "revert-topics")
+	return c
+}
+
+// repairRun is a run whose stack file is the applied configuration.
+type repairRun struct {
+	*run
+	flags   repairFlags
+	applied stack.Record
+	// blocked has the reason for each renewal that was skipped as a key.
+	blocked sync.Map
+}
+
+func (a commands) repair(ctx context.Context, f repairFlags) error {
+	dir, err := os.MkdirTemp("", "weir-applied-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	r := &repairRun{run: &run{commands: a, progress: a.Console.NewProgress(), confirmed: f.Yes, verified: !f.skipVerify}, flags: f}
+	if r.applied, err = a.UseApplied(ctx, dir); err != nil {
+		return err
+	}
+	if r.stack, err = a.Open(ctx); err != nil {
+		return err
+	}
+	r.stack.Options.Repair = &drive.Repair{CertificatesOnly: f.certificates, OnBlocked: func(reason string) { r.blocked.Store(reason, nil) }}
+	if f.DryRun {
+		r.stack.ReadOnly, r.stack.Options.Repair.RevertTopics = true, f.revertTopics
+		return runSteps(ctx, r.review, r.refuseUnfinished, r.planChanges, r.checkMachines, r.refuseEdits, r.showPlan, r.offerTopicRevert, r.checkRenewed)
+	}
+	r.stack.FollowUp, r.progress.FollowUp = drive.ThisUp, drive.ThisUp
+	return a.LogEngineRun(ctx, r.stack.Stack, func(logged *drive.Stack) error {
+		r.stack = r.stack.Using(logged)
+		err := runSteps(ctx, r.review, r.refuseUnfinished, r.restore, r.offerTopicRevert, r.warnDeferred, r.checkRenewed, r.cleanUp, r.verify, r.checkComplete)
+		if errors.Is(err, drive.ErrOutdated) {
+			return hint.Wrap(err, "run the command again")
+		}
+		return err
+	})
+}
+
+// restore runs the steps of ops up that plan and apply a change.
+func (r *repairRun) restore(ctx context.Context) error {
+	return runSteps(ctx, r.planChanges, r.checkMachines, r.refuseUnfinished, r.refuseEdits, r.warnOfReverts, r.confirmPlan, r.change, r.updateDescription, r.moveReplicas, r.report)
+}
+
+func (r *repairRun) review(ctx context.Context) error { return r.Review(ctx, r.stack) }
+
+// refuseUnfinished fails if the repair would undo all or a part of a later update. It also runs after the plan, which may
+// have waited for that update.
+func (r *repairRun) refuseUnfinished(ctx context.Context) error {
+	if err := r.CheckNoRun(); err != nil {
+		return err
+	}
+	now, err := r.stack.Applied(ctx)
+	if err != nil {
+		return err
+	}
+	partly, err := r.stack.PartlyApplied(ctx)
+	switch {
+	case err != nil:
+		return err
+	case !reflect.DeepEqual(now, r.applied):
+		return drive.ErrOutdated
+	case r.LastUnfinished() == "down":
+		return hint.Wrap(errors.New("no changes were made: the removal of the stack is unfinished"), "to restore the cluster, run `ops up`; to continue the removal, run `ops down`")
+	case partly, r.LastUnfinished() == "up":
+		return errUnfinishedUpdate
+	case r.flags.certificates && r.stack.State().Attempt(false) != nil:
+		return hint.Wrap(errors.New("no changes were made: an earlier run has left changes that may start services"), "finish it with `ops repair`")
+	}
+	return nil
+}
+
+var errUnfinishedUpdate = hint.Wrap(errors.New("no changes were made: a later update is unfinished, and a repair would undo a part of it"),
+	"with that update's stack file, check the remaining steps with `ops preview`, then run `ops up` (docs/changes.md#repair-a-cluster)")
+
+func (r *repairRun) refuseEdits(context.Context) error {
+	return checkRepairPlan(r.planned, r.flags.certificates)
+}
+
+// checkRepairPlan fails if a plan is more than a repair. The engine stores the applied configuration before it removes
+// resources, so a removal belongs to an update that did not finish.
+func checkRepairPlan(d plan.Document, certificatesOnly bool) error {
+	for _, one := range d.Resources {
+		switch {
+		case one.Action == plan.Remove, one.Action == plan.Replace, one.Order.Final != "":
+			return errUnfinishedUpdate
+		case one.Action == plan.Create && certificatesOnly:
+			return hint.Wrap(fmt.Errorf("no changes were made: %s %s is missing", one.Type, one.Name), "check the cluster with `ops doctor`")
+		}
+	}
+	return nil
+}
+
+// warnOfReverts lists the brokers' dynamic settings that the plan reverts, which its summary omits.
+func (r *repairRun) warnOfReverts(context.Context) error {
+	for _, one := range r.planned.Resources {
+		for _, m := range one.Machines {
+			for _, s := range m.Steps {
+				if s.Kind == "setting" || s.Kind == "log level" {
+					r.Console.Warn(table.Clean(fmt.Sprintf("the repair reverts a manual change on %s: %s", m.Machine, s)))
+				}
+			}
+		}
+	}
+	return nil
+}
+
+func (r *repairRun) showPlan(ctx context.Context) error {
+	defer r.noteTopics(ctx, r.planned)
+	return r.commands.showPlan(r.planned, planFlags{format: app.Table})
+}
+
+func (r *repairRun) cleanUp(ctx context.Context) error {
+	if r.flags.certificates {
+		return nil
+	}
+	return r.cleanUpReassignment(ctx)
+}
+
+// checkRenewed fails if a certificate that is due was not renewed.
+func (r *repairRun) checkRenewed(context.Context) error {
+	var reasons []string
+	for reason := range r.blocked.Range {
+		reasons = append(reasons, table.Clean(reason.(string)))
+	}
+	if len(reasons) == 0 {
+		return nil
+	}
+	slices.Sort(reasons)
+	r.Console.Warn(strings.Join(reasons, "\n") + "\n" + hint.Line("run `ops repair`"))
+	return app.CheckError{Code: exit.Unhealthy, Found: reasons}
+}
