@@ -33,13 +33,20 @@ const (
       security: {}
       externalListeners: [{name: EXTERNAL, port: 9192, advertised: "NET.99:{21100+id}"}]
     users: {app: {write: [orders]}}
-    topics: [{name: orders, partitions: 3}]
+    topics: [{name: orders, partitions: %d}]
     backups: [{name: main, topics: [orders], to: /srv/backup, keep: 30d, interval: 3s}]
 `
 )
 
 // healthCluster is a secured cluster in combined mode, with broker N on machine N+1.
 type healthCluster struct{ backupCluster }
+
+func (c healthCluster) declare(t *testing.T, partitions int) {
+	t.Helper()
+	if err := c.write(c.stack, fmt.Sprintf(strings.ReplaceAll(healthConfig, "NET", healthNet), quickJVM, partitions)); err != nil {
+		t.Fatal(err)
+	}
+}
 
 // inspect logs the output of ops, and continues if the exit code is unexpected.
 func (c healthCluster) inspect(t *testing.T, code int, line string) string {
@@ -81,11 +88,10 @@ func (c healthCluster) follow(t *testing.T, doctor string) string {
 
 func TestHealth_CommandsAgree_Soak(t *testing.T) {
 	c := healthCluster{newBackupCluster(t, "e2e-health", healthNet, 3)}
-	if err := c.write(c.stack, fmt.Sprintf(strings.ReplaceAll(healthConfig, "NET", healthNet), quickJVM)); err != nil {
-		t.Fatal(err)
-	}
+	c.declare(t, 3)
 	c.run(t, 0, "up --yes --no-verify")
 	t.Run("healthy", c.healthy)
+	t.Run("unapplied edit", c.unappliedEdit)
 	t.Run("one-way partition", c.oneWayPartition)
 	t.Run("cut off from its peers", c.cutOff)
 	t.Run("frozen process", c.frozen)
@@ -100,6 +106,16 @@ func (c healthCluster) healthy(t *testing.T) {
 		c.await(t, 0, command, "cluster "+c.stack+" is healthy: ")
 	}
 	wantAll(t, verify, "warning: listener EXTERNAL was not verified")
+}
+
+func (c healthCluster) unappliedEdit(t *testing.T) {
+	wantNone(t, c.inspect(t, 0, "status"), "unapplied edits")
+	c.declare(t, 6)
+	defer c.declare(t, 3)
+	for _, command := range []string{"status", "doctor"} {
+		c.await(t, 0, command, "unapplied edits (topics[orders].partitions)")
+		c.await(t, 0, command+" -o json", `"topics[orders].partitions"`)
+	}
 }
 
 func (c healthCluster) failedMountProbe(t *testing.T) {

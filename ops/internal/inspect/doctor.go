@@ -51,6 +51,9 @@ problems are found, and with 10 otherwise.`,
 	return c
 }
 
+// editsHint is the next step if the checkout has unapplied edits.
+const editsHint = "review them with `ops preview`; the next update applies them, and a repair ignores them"
+
 // diagnose runs the checks in order and records those that have to be skipped.
 func (a commands) diagnose(ctx context.Context) doctor.Report {
 	var r doctor.Report
@@ -63,6 +66,9 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 	made := ""
 	if explain != nil { // the SSH keys are generated along with the containers
 		made = "to generate it, run `ops up --stack " + a.Stack + "`"
+	}
+	if r.UnappliedEdits = a.UnappliedEdits(ctx); len(r.UnappliedEdits) > 0 {
+		r.Advise("stack", "edits", app.DescribeEdits(r.UnappliedEdits), editsHint)
 	}
 	r.Files(cluster, made)
 	run := a.RunInProgress()
@@ -91,14 +97,15 @@ const doctorGrace = 3 * time.Second
 // diagnoseCluster runs the read-only checks of ops verify, and lists the causes of their findings before the rest.
 func (a commands) diagnoseCluster(ctx context.Context, r *doctor.Report, s *connection.Session, changing bool) {
 	facts := a.RecordedFacts(s.Cluster) // LostQuorum reports an unfinished recovery
-	if facts.Update != nil {
+	options := verify.Options{}.With(facts)
+	if options.Updating {
 		r.RequireUpdate()
 	}
 	var grace time.Duration
 	if r.Conclude().Well { // otherwise, waiting cannot change the exit code
 		grace = doctorGrace
 	}
-	found, checks := verify.Assess(ctx, s, verify.Options{}.With(facts), grace)
+	found, checks := verify.Assess(ctx, s, options, grace)
 	r.Mounts(found.Machines)
 	a.checkQuorum(ctx, r, s, facts.Update != nil)
 	r.Disks(found) // a full disk can cause all the following problems
@@ -149,7 +156,7 @@ func (a commands) loadCluster(ctx context.Context, r *doctor.Report) (c inventor
 	c = config.Inventory(p.Root)
 	up, known := a.stateOf(ctx, r, s)
 	for _, m := range app.ReturnedMachines(ctx, p.State(a.Stack).Lost()) {
-		r.Check("machines", "left", errors.New(m), "", "run `ops up --stack "+a.Stack+"`")
+		r.Check("machines", "left", errors.New(m), "", "run `ops repair`")
 	}
 	if known {
 		c = up

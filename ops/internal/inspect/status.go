@@ -62,10 +62,11 @@ exit code. It omits the "listeners" check, which opens many connections.`,
 			return err
 		}
 		defer added.Close()
+		edits := a.UnappliedEdits(c.Context())
 		if watch {
-			return a.watchStatus(c.Context(), s, added, interval, *format)
+			return a.watchStatus(c.Context(), s, added, edits, interval, *format)
 		}
-		return a.showStatus(c.Context(), s.Cluster, a.collectStatus(c.Context(), s, added), *format)
+		return a.showStatus(c.Context(), s.Cluster, a.collectStatus(c.Context(), s, added), edits, *format)
 	}
 	c.Flags().BoolVarP(&watch, "watch", "w", false, "refresh the status continuously until interrupted")
 	c.Flags().DurationVar(&interval, "interval", statusInterval, "refresh interval for --watch")
@@ -97,13 +98,17 @@ func (a commands) collectStatus(ctx context.Context, s *connection.Session, adde
 }
 
 // showStatus prints the status and returns exit.Unhealthy if anything is down.
-func (a commands) showStatus(ctx context.Context, c inventory.Cluster, found status.Status, f app.Format) error {
+func (a commands) showStatus(ctx context.Context, c inventory.Cluster, found status.Status, edits []string, f app.Format) error {
+	found.UnappliedEdits = edits
 	if p, err := a.Project(); err == nil { // an inventory does not contain this information
 		stack := p.State(a.Stack)
 		found.Waiting, found.Back = stack.Waiting(), app.ReturnedMachines(ctx, stack.Lost())
 		found.CARotation = stack.CARotation(c, a.StackOption())
 	}
 	err := a.Show(f, found, func(w io.Writer, style table.Style) error { return status.WriteTable(w, found, style) })
+	if len(edits) > 0 && f == app.Table {
+		a.Console.Note(app.DescribeEdits(edits) + "; " + editsHint)
+	}
 	if err == nil && len(found.Away)+len(found.Back) > 0 {
 		err = exit.Unhealthy
 	}
@@ -114,7 +119,7 @@ func (a commands) showStatus(ctx context.Context, c inventory.Cluster, found sta
 const clearScreen = "\x1b[H\x1b[2J"
 
 // watchStatus prints the status repeatedly. On a terminal, it redraws in place.
-func (a commands) watchStatus(ctx context.Context, s *connection.Session, added status.Added, interval time.Duration, f app.Format) (last error) {
+func (a commands) watchStatus(ctx context.Context, s *connection.Session, added status.Added, edits []string, interval time.Duration, f app.Format) (last error) {
 	for ctx.Err() == nil {
 		found := a.collectStatus(ctx, s, added, verify.Listeners)
 		if ctx.Err() != nil { // discard the incomplete status
@@ -124,7 +129,7 @@ func (a commands) watchStatus(ctx context.Context, s *connection.Session, added 
 			fmt.Fprint(a.Console.Out, clearScreen)
 		}
 		a.BeginDocument(f.String())
-		last = a.showStatus(ctx, s.Cluster, found, f)
+		last = a.showStatus(ctx, s.Cluster, found, edits, f)
 		if last != nil && !errors.As(last, new(exit.Code)) {
 			return last
 		}

@@ -47,6 +47,8 @@ type Report struct {
 	// Well is true if no finding has the state "bad".
 	Well     bool      `json:"well"`
 	Findings []Finding `json:"findings"`
+	// UnappliedEdits lists the keys in which the checkout differs from the last successful update.
+	UnappliedEdits []string `json:"unappliedEdits,omitempty"`
 	// Health is the result of the read-only checks of ops verify. It is omitted if the cluster is unknown.
 	Health *report.Health `json:"health,omitempty"`
 

@@ -50,6 +50,8 @@ type Status struct {
 	CARotation *state.CARotation `json:"caRotation,omitempty"`
 	// Unfinished lists the procedures that have begun but not finished, in the order in which to continue them.
 	Unfinished []procedure.Unfinished `json:"unfinished,omitempty"`
+	// UnappliedEdits lists the keys in which the checkout differs from the last successful update.
+	UnappliedEdits []string `json:"unappliedEdits,omitempty"`
 	// Health is the result of the read-only checks of ops verify. It does not affect the exit code.
 	Health *report.Health `json:"health,omitempty"`
 

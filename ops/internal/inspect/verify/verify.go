@@ -47,7 +47,7 @@ type Options struct {
 
 // With returns the options with the stack's unfinished procedures.
 func (o Options) With(f procedure.Facts) Options {
-	o.Unfinished, o.Updating = procedure.Observe(f), f.Update != nil
+	o.Unfinished, o.Updating = procedure.Observe(f), f.Update != nil && !f.Update.Repair
 	return o
 }
 
