@@ -132,6 +132,10 @@ func TestUp_AppliesChangesWhileMachineIsDown_Soak(t *testing.T) {
 	if err := off.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
+	eventually(t, "the machine accepts SSH connections", func() bool {
+		r, err := a.project.ops(t.Context(), "exec", name, "--stack", outageStack, "--", "true")
+		return err == nil && r.code == 0
+	})
 	ops(0, "up", "--yes") // also gives the new topic a leader on the recovered broker
 	for _, m := range a.machines {
 		on(t, m, "grep -q '^queued.max.requests=400' /etc/weir/kafka/server.properties")
