@@ -34,11 +34,7 @@ func (a commands) confirmChanges(s *app.OpenedStack, confirmed bool, d plan.Docu
 		a.Console.Warn("applying changes without confirmation because stdin is not a terminal; pass --yes to suppress this warning")
 		return nil
 	}
-	preview := "`ops preview --stack " + s.Name + "`"
-	if s.Options.Repair != nil {
-		preview = "`ops repair --dry-run`"
-	}
-	a.Console.Note("to see every step and file diff, run " + preview)
+	a.Console.Note("to see every step and file diff, run " + previewCommandOf(s))
 	yes, err := progress.Confirm(fmt.Sprintf("Apply these changes to stack %s?", s.Name))
 	if err != nil {
 		return err
@@ -55,7 +51,15 @@ func (a commands) refuseUnattended(s *app.OpenedStack, confirmed bool) error {
 		return nil
 	}
 	return exit.Usage(hint.Wrap(errors.New("no changes were made: requireConfirmation is set, but stdin is not a terminal"),
-		"review the plan with `ops preview`, then pass --yes to confirm"))
+		"review the plan with %s, then pass --yes to confirm", previewCommandOf(s)))
+}
+
+// previewCommandOf returns the command that shows the plan of this run.
+func previewCommandOf(s *app.OpenedStack) string {
+	if s.Options.Repair != nil {
+		return "`ops repair --dry-run`"
+	}
+	return "`ops preview --stack " + s.Name + "`"
 }
 
 // errNotFinished is returned if an irreversible step was not confirmed.

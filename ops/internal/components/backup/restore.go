@@ -143,7 +143,7 @@ func (a commands) warnHeld(c inventory.Cluster, plan []*restore.Topic) {
 		for _, limit := range t.Held {
 			next := fmt.Sprintf("once they are no longer needed, run `ops topic alter %s --config %s`", t.Target, limit)
 			if slices.ContainsFunc(c.Topics, func(declared inventory.Topic) bool { return declared.Name == t.Target }) {
-				next = "the next `ops up` applies the declared limit, so raise it in the stack file to keep them"
+				next = "`ops up` refuses to expire them without --yes-delete-data; to keep them, raise the declared limit"
 			}
 			a.Console.Warn(fmt.Sprintf("%s: %s would delete restored records now, so it was set to -1; %s", t.Target, limit, next))
 		}
