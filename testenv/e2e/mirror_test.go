@@ -206,7 +206,7 @@ func (m *clusterPair) migrate(t *testing.T) {
 	m.read.await(t, distinct+2000)
 	stopConsumer() // before the producer, so that unread records remain
 	m.next.awaitMirror(t, "unread records", func(s mirror.Status) bool { return translated(s) && s.Groups[0].SourceLag > 1000 })
-	m.next.run(t, 0, "verify", "--only", "connect")
+	m.next.run(t, 0, "verify", "--only", "connect", "--slow", busyHost)
 	m.sent = stopProducer()
 	m.next.awaitMirror(t, "a safe cutover", func(s mirror.Status) bool { return s.Safe })
 	wantAll(t, m.next.run(t, 1, "connector", "reset", "mirror.old.topics", "--yes").all(), "mirror recopy")
