@@ -71,7 +71,7 @@ func TestDirect_RequiresLocalContainerNetwork(t *testing.T) {
 
 func TestPresent_FailsFastForMissingContainer(t *testing.T) {
 	h := remote.Host{Name: "weir-1", Address: "172.30.77.11", Container: true, Password: "p", InsecureIgnoreHostKey: true}
-	for state, advice := range map[string]string{"missing": "`ops up`", "stopped": "`ops up`", "paused": "docker unpause", "": ""} {
+	for state, advice := range map[string]string{"missing": "`ops repair`", "stopped": "`ops repair`", "paused": "docker unpause", "": ""} {
 		var there, others dialled
 		d := remote.WithContainerCheck(&there, func(_ context.Context, address string) string {
 			if address != h.Address {
