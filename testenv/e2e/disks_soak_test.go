@@ -172,7 +172,7 @@ func (c disksCluster) freesFullDisk(t *testing.T) {
 	c.produce(t, "orders", 1000)
 	diagnosis := c.run(t, 10, "doctor")
 	wantAll(t, diagnosis, "disk is full: /data", "ops disk free --stack "+c.stack+" k-3")
-	wantNone(t, diagnosis, "check the connections", "network")
+	wantNone(t, diagnosis, "restore the connections", "network")
 	wantAll(t, c.run(t, 1, "disk free k-3 --yes"), "nothing was deleted", "keep: the leader's log is not smaller")
 	c.run(t, 0, "topic alter logs --config retention.bytes=10000000 --yes")
 	eventually(t, "the leader deletes its old segments", func() bool {
