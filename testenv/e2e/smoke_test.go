@@ -95,7 +95,7 @@ func (s *smoke) repairStoppedBroker(t *testing.T) {
 	on(t, s.next.machines[2], "systemctl stop weir-kafka.service")
 	s.next.alerts(t, s.next.name, 4*time.Minute, "BrokerDown")
 	applied := s.next.file(t)
-	s.next.declare(t, smokeBrokers) // ops up would remove all other components
+	s.next.declare(t, smokeBrokers+shopUser) // ops up would remove all other components
 	wantAll(t, s.next.run(t, 0, "repair", "--yes", "--no-verify").all(), "1 changed", "unapplied edits (backups, connect")
 	s.next.setFile(t, applied)
 	on(t, s.next.machines[2], "systemctl is-active weir-kafka.service")
