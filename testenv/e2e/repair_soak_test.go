@@ -149,7 +149,7 @@ func (c onCall) rebuildsBroker(t *testing.T) {
 	c.save(t, c.stackFile(), "<<<<<<< HEAD\n"+edited)
 	c.killAtFirstStart(t, "repair")
 	wantAll(t, c.repair(t, 1, "--certificates"), "may start services")
-	wantAll(t, c.run(t, 0, "repair", "--yes").all(), "is healthy")
+	wantAll(t, c.run(t, 0, "repair", "--yes").all(), "the stack file is missing or invalid", "is healthy")
 	wantNone(t, on(t, c.machines[1], "cat /etc/weir/kafka/server.properties; systemctl cat "+kafka.Unit), "no.such.setting", "352m")
 	if after := c.pids(t); after[0] != before[0] || after[2] != before[2] {
 		t.Errorf("healthy brokers restarted: processes %q, were %q", after, before)

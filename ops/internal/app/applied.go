@@ -70,7 +70,9 @@ func (a *App) UseApplied(ctx context.Context, dir string) (applied stack.Record,
 	if err != nil {
 		return applied, err
 	}
-	if edits := a.UnappliedEdits(ctx); len(edits) > 0 {
+	if _, err := a.readUnpinned(p); err != nil {
+		a.Console.Note("the stack file is missing or invalid, so the repair also takes the SSH login from the last successful update")
+	} else if edits := a.UnappliedEdits(ctx); len(edits) > 0 {
 		a.Console.Note(DescribeEdits(edits) + "; the repair ignores them")
 	}
 	for _, m := range config.Machines {

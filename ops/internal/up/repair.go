@@ -19,6 +19,7 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/ops/internal/up/plan"
 	"weir/provision/hint"
+	"weir/provision/machine"
 )
 
 type repairFlags struct {
@@ -64,6 +65,8 @@ type repairRun struct {
 	applied stack.Record
 	// blocked has the reason for each renewal that was skipped as a key.
 	blocked sync.Map
+	// unchecked is the reason why the topics could not be checked for manual changes.
+	unchecked error
 }
 
 func (a commands) repair(ctx context.Context, f repairFlags) error {
@@ -82,12 +85,12 @@ func (a commands) repair(ctx context.Context, f repairFlags) error {
 	r.stack.Options.Repair = &drive.Repair{CertificatesOnly: f.certificates, OnBlocked: func(reason string) { r.blocked.Store(reason, nil) }}
 	if f.DryRun {
 		r.stack.ReadOnly, r.stack.Options.Repair.RevertTopics = true, f.revertTopics
-		return runSteps(ctx, r.review, r.refuseUnfinished, r.planChanges, r.checkMachines, r.refuseEdits, r.showPlan, r.offerTopicRevert, r.checkRenewed)
+		return runSteps(ctx, r.review, r.refuseUnfinished, r.planChanges, r.checkMachines, r.refuseEdits, r.showPlan, r.warnOfReverts, r.offerTopicRevert, r.checkRenewed)
 	}
 	r.stack.FollowUp, r.progress.FollowUp = drive.ThisUp, drive.ThisUp
 	return a.LogEngineRun(ctx, r.stack.Stack, func(logged *drive.Stack) error {
 		r.stack = r.stack.Using(logged)
-		err := runSteps(ctx, r.review, r.refuseUnfinished, r.restore, r.offerTopicRevert, r.warnDeferred, r.checkRenewed, r.cleanUp, r.verify, r.checkComplete)
+		err := runSteps(ctx, r.review, r.refuseUnfinished, r.restore, r.offerTopicRevert, r.warnDeferred, r.checkRenewed, r.cleanUp, r.verify, r.checkComplete, r.checkTopicsCompared)
 		if errors.Is(err, drive.ErrOutdated) {
 			return hint.Wrap(err, "run the command again")
 		}
@@ -149,18 +152,31 @@ func checkRepairPlan(d plan.Document, certificatesOnly bool) error {
 	return nil
 }
 
-// warnOfReverts lists the brokers' dynamic settings that the plan reverts, which its summary omits.
 func (r *repairRun) warnOfReverts(context.Context) error {
-	for _, one := range r.planned.Resources {
+	for _, revert := range manualReverts(r.planned) {
+		r.Console.Warn(table.Clean(revert))
+	}
+	return nil
+}
+
+// manualReverts describes the steps of a repair that may undo an emergency measure, such as a revoked ACL, or hide a loss.
+// The plan's summary omits them.
+func manualReverts(d plan.Document) (all []string) {
+	for _, one := range d.Resources {
 		for _, m := range one.Machines {
 			for _, s := range m.Steps {
-				if s.Kind == "setting" || s.Kind == "log level" {
-					r.Console.Warn(table.Clean(fmt.Sprintf("the repair reverts a manual change on %s: %s", m.Machine, s)))
+				switch {
+				case s.Kind == "setting" || s.Kind == "log level":
+					all = append(all, fmt.Sprintf("the repair reverts a manual change on %s: %s", m.Machine, s))
+				case one.Type == "User":
+					all = append(all, fmt.Sprintf("the repair reverts a manual change of a user: %s", s))
+				case one.Type == "Topic" && s.Action == machine.Create && one.Note == "":
+					all = append(all, fmt.Sprintf("topic %s was deleted, and the repair creates it empty; if a backup covers it, restore it first (docs/backups.md)", s.Target))
 				}
 			}
 		}
 	}
-	return nil
+	return all
 }
 
 func (r *repairRun) showPlan(ctx context.Context) error {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"weir/ops/internal/app"
+	"weir/ops/internal/exit"
 	"weir/ops/internal/ui/table"
 	"weir/provision/kafka"
 	"weir/provision/timeout"
@@ -19,7 +20,8 @@ func (r *repairRun) offerTopicRevert(ctx context.Context) error {
 	}
 	changes, err := r.topicDrift(ctx)
 	if err != nil && !r.flags.revertTopics {
-		r.Console.Warn("cannot check the topics for manual changes: " + err.Error())
+		r.unchecked = fmt.Errorf("cannot check the topics for manual changes: %w", err)
+		r.Console.Warn(r.unchecked.Error())
 		return ctx.Err()
 	}
 	if err != nil || len(changes) == 0 {
@@ -41,6 +43,14 @@ func (r *repairRun) offerTopicRevert(ctx context.Context) error {
 		return err
 	}
 	return r.restore(ctx)
+}
+
+// checkTopicsCompared fails if the manual changes to topics are unknown. It is the last step, so that the others still run.
+func (r *repairRun) checkTopicsCompared(context.Context) error {
+	if r.unchecked == nil {
+		return nil
+	}
+	return app.CheckError{Code: exit.Unhealthy, Found: []string{r.unchecked.Error()}}
 }
 
 // topicDrift describes how the declared topics differ from their applied settings.
