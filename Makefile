@@ -123,8 +123,8 @@ shellcheck: ## check the shell scripts
 
 # The concurrent packages, slowest first. A race build recompiles every dependency, so packages that import Pulumi,
 # gRPC, Docker or Pebble are omitted.
-RACE := $(addprefix ./provision/,remote machine fleet rollout parallel timeout kafka/cluster kafka/registry receipt/probe) \
-  $(addprefix ./jobs/,producer producer/internal/send popularity/fetch internal/exporter backup/writer) \
+RACE := $(addprefix ./provision/,remote machine fleet rollout parallel timeout kafka/cluster kafka/registry kafka/receipt/probe) \
+  $(addprefix ./jobs/,producer producer/internal/send fetch internal/exporter backup/writer) \
   $(addprefix ./ops/internal/,connection inspect/verify inspect/status)
 
 race: SETUP := --race

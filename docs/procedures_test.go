@@ -6,11 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/procedure"
+	"weir/provision/kafka/procedure"
 	"weir/testenv/golden"
 )
 
-const proceduresIntroduction = `<!-- Generated from provision/procedure/table.go; go test ./docs -run Reference -update rewrites it. -->
+const proceduresIntroduction = `<!-- Generated from provision/kafka/procedure/table.go; go test ./docs -run Reference -update rewrites it. -->
 
 # Unfinished procedures
 

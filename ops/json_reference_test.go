@@ -27,7 +27,6 @@ import (
 	"weir/ops/internal/components/backup/audit"
 	"weir/ops/internal/components/backup/drill"
 	"weir/ops/internal/components/connect"
-	"weir/ops/internal/connectors"
 	"weir/ops/internal/inspect/bench"
 	"weir/ops/internal/inspect/describe"
 	"weir/ops/internal/inspect/doctor"
@@ -71,7 +70,7 @@ func TestJSONReferenceIsUpToDate(t *testing.T) {
 		{"ops preflight -o json", preflight.Report{}}, {"ops drift -o json", drift.Report{}},
 		{"ops topic list -o json", topic.List{}}, {"ops topic describe TOPIC -o json", topic.Description{}}, {"ops topic reassign -o json", reassign.Document{}}, {"ops topic reassign --remove-throttles -o json (array)", reassign.Throttle{}},
 		{"ops balance -o json", reassign.Document{}}, {"ops topic balance -o json", reassign.DiskDocument{}},
-		{"ops connector list -o json", connect.Status{}}, {"ops connector describe CONNECTOR -o json", connectors.Description{}},
+		{"ops connector list -o json", connect.Status{}}, {"ops connector describe CONNECTOR -o json", connect.Description{}},
 		{"ops mirror status -o json (array)", mirror.Status{}}, {"ops mirror verify -o json (array)", mirror.Verification{}},
 		{"ops backup list -o json", backup.Listing{}}, {"ops backup verify -o json", audit.Result{}}, {"ops backup restore -o json (array)", restore.Topic{}},
 		{"ops backup drill -o json", drill.Result{}},

@@ -19,11 +19,11 @@ import (
 	"weir/provision/kafka/admins"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/expiry"
+	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/registry"
 	"weir/provision/kafka/topics"
 	"weir/provision/machine"
 	"weir/provision/problem"
-	"weir/provision/procedure"
 	"weir/provision/remote"
 	"weir/provision/runlog"
 )

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"weir/jobs/popularity/fetch"
-	"weir/jobs/popularity/fetch/fetchtest"
+	"weir/jobs/fetch"
+	"weir/jobs/fetch/fetchtest"
 )
 
 // BenchmarkAMillionPages counts messages for a million pages in three partitions. After each two seconds' worth

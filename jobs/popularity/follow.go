@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"weir/jobs/cluster"
-	"weir/jobs/popularity/fetch"
+	"weir/jobs/fetch"
 )
 
 const (

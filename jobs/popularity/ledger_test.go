@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"weir/jobs/behavior"
-	"weir/jobs/popularity/fetch"
-	"weir/jobs/popularity/fetch/fetchtest"
+	"weir/jobs/fetch"
+	"weir/jobs/fetch/fetchtest"
 	"weir/jobs/popularity/store"
 )
 

@@ -13,8 +13,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"weir/jobs/behavior"
-	"weir/jobs/popularity/fetch"
-	"weir/jobs/popularity/fetch/fetchtest"
+	"weir/jobs/fetch"
+	"weir/jobs/fetch/fetchtest"
 	"weir/jobs/popularity/store"
 	"weir/jobs/popularity/store/disk"
 	"weir/jobs/popularity/store/postgres"

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"weir/jobs/behavior"
-	"weir/jobs/popularity/fetch"
-	"weir/jobs/popularity/fetch/fetchtest"
+	"weir/jobs/fetch"
+	"weir/jobs/fetch/fetchtest"
 	"weir/jobs/popularity/store"
 	"weir/jobs/popularity/store/disk"
 )

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"weir/jobs/behavior"
-	"weir/jobs/popularity/fetch"
+	"weir/jobs/fetch"
 	"weir/jobs/popularity/store"
 )
 

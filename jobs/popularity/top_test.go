@@ -9,8 +9,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/popularity/fetch"
-	"weir/jobs/popularity/fetch/fetchtest"
+	"weir/jobs/fetch"
+	"weir/jobs/fetch/fetchtest"
 	"weir/jobs/popularity/snapshot"
 )
 

@@ -19,8 +19,8 @@ import (
 
 	"weir/provision/fleet"
 	"weir/provision/kafka/expiry"
+	"weir/provision/kafka/receipt"
 	"weir/provision/machine"
-	"weir/provision/receipt"
 	"weir/provision/remote"
 	"weir/provision/rollout"
 )

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"time"
 
+	"weir/provision/kafka/receipt"
 	"weir/provision/machine"
-	"weir/provision/receipt"
 	"weir/provision/rollout"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/popularity/fetch"
+	"weir/jobs/fetch"
 	"weir/jobs/popularity/snapshot"
 )
 

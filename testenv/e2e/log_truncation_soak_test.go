@@ -10,7 +10,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/popularity/fetch"
+	"weir/jobs/fetch"
 )
 
 // After an unclean leader election, new records overwrite the offsets of the lost ones. A reader that had

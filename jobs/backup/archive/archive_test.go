@@ -14,7 +14,7 @@ import (
 	"weir/jobs/backup/archive"
 	"weir/jobs/backup/backuptest"
 	"weir/jobs/backup/restore"
-	"weir/jobs/popularity/fetch/fetchtest"
+	"weir/jobs/fetch/fetchtest"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"weir/jobs/popularity/fetch"
+	"weir/jobs/fetch"
 )
 
 // OffsetsTopic is the topic in which Kafka logs offset commits. A backup copies it too, because only that log has the position

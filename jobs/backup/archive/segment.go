@@ -6,7 +6,7 @@ import (
 	"iter"
 	"slices"
 
-	"weir/jobs/popularity/fetch"
+	"weir/jobs/fetch"
 )
 
 // Segment holds consecutive record batches from the partitions of one generation.

@@ -14,8 +14,8 @@ import (
 
 	"weir/jobs/backup/archive"
 	"weir/jobs/backup/client"
-	"weir/jobs/popularity/fetch"
-	"weir/jobs/popularity/fetch/fetchtest"
+	"weir/jobs/fetch"
+	"weir/jobs/fetch/fetchtest"
 )
 
 // Cluster is a broker. Only its requests are safe for concurrent use.

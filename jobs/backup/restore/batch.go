@@ -14,7 +14,7 @@ import (
 	"github.com/pierrec/lz4/v4"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"weir/jobs/popularity/fetch"
+	"weir/jobs/fetch"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"weir/jobs/backup/archive"
-	"weir/jobs/popularity/fetch"
+	"weir/jobs/fetch"
 )
 
 const withoutGroups = "choose another --time, or add --no-groups"

@@ -17,7 +17,7 @@ import (
 	"weir/jobs/backup/backuptest"
 	"weir/jobs/backup/restore"
 	"weir/jobs/backup/store"
-	"weir/jobs/popularity/fetch/fetchtest"
+	"weir/jobs/fetch/fetchtest"
 )
 
 func (f *fixture) log() *backuptest.Log { return f.Topics["orders"].Partitions[0] }

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"weir/jobs/backup/archive"
-	"weir/jobs/popularity/fetch"
+	"weir/jobs/fetch"
 )
 
 // Expiry estimates how much of the restored data is already beyond one of the topic's final settings.

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"weir/jobs/backup/client"
-	"weir/jobs/popularity/fetch"
+	"weir/jobs/fetch"
 )
 
 // replicationTimeoutMillis is below the timeout of a request.

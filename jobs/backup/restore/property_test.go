@@ -21,7 +21,7 @@ import (
 	"weir/jobs/backup/restore"
 	"weir/jobs/backup/store"
 	"weir/jobs/backup/writer"
-	"weir/jobs/popularity/fetch/fetchtest"
+	"weir/jobs/fetch/fetchtest"
 )
 
 var seeds = flag.Uint64("seeds", 30, "number of random histories")

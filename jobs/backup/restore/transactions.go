@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"weir/jobs/backup/archive"
-	"weir/jobs/popularity/fetch"
+	"weir/jobs/fetch"
 )
 
 type producerPartition struct {

@@ -13,7 +13,7 @@ import (
 
 	"weir/jobs/backup/archive"
 	"weir/jobs/backup/client"
-	"weir/jobs/popularity/fetch"
+	"weir/jobs/fetch"
 )
 
 const (

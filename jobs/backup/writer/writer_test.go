@@ -12,8 +12,8 @@ import (
 	"weir/jobs/backup/archive"
 	"weir/jobs/backup/backuptest"
 	"weir/jobs/backup/writer"
-	"weir/jobs/popularity/fetch"
-	"weir/jobs/popularity/fetch/fetchtest"
+	"weir/jobs/fetch"
+	"weir/jobs/fetch/fetchtest"
 )
 
 // newBackup has the records a and b in one segment each.

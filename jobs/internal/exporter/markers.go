@@ -7,7 +7,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/popularity/fetch"
+	"weir/jobs/fetch"
 )
 
 const (

@@ -16,8 +16,8 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/receipt/probe"
 	"weir/provision/machine"
-	"weir/provision/receipt/probe"
 	"weir/provision/runlog"
 )
 

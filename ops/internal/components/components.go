@@ -50,8 +50,3 @@ func TopicNotes(ctx context.Context, s *connection.Session, removed, created []s
 	}
 	return notes
 }
-
-// WithCommand returns the components that define a command.
-func WithCommand() []descriptor.Component {
-	return slices.DeleteFunc(All(), func(c descriptor.Component) bool { return c.Command == nil })
-}

@@ -18,7 +18,7 @@ import (
 	"weir/ops/internal/topics/group"
 	"weir/ops/internal/ui/table"
 	"weir/provision/hint"
-	"weir/provision/procedure"
+	"weir/provision/kafka/procedure"
 )
 
 func (a commands) describeCommand() *cobra.Command {

@@ -21,8 +21,8 @@ import (
 	"weir/ops/internal/inspect/verify"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
+	"weir/provision/kafka/procedure"
 	"weir/provision/phrase"
-	"weir/provision/procedure"
 	"weir/provision/remote"
 )
 

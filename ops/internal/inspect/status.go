@@ -16,7 +16,7 @@ import (
 	"weir/ops/internal/inspect/verify"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
-	"weir/provision/procedure"
+	"weir/provision/kafka/procedure"
 	"weir/provision/timeout"
 )
 

@@ -15,8 +15,8 @@ import (
 	"weir/provision/health"
 	"weir/provision/hint"
 	"weir/provision/inventory"
+	"weir/provision/kafka/procedure"
 	"weir/provision/phrase"
-	"weir/provision/procedure"
 	"weir/provision/remote"
 	"weir/provision/runlog"
 )

@@ -2,6 +2,8 @@ package root
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -9,7 +11,6 @@ import (
 	"weir/ops/internal/access"
 	"weir/ops/internal/app"
 	"weir/ops/internal/components"
-	"weir/ops/internal/connectors"
 	"weir/ops/internal/inspect"
 	"weir/ops/internal/machines"
 	"weir/ops/internal/quorum"
@@ -25,22 +26,26 @@ func init() { cobra.EnableCommandSorting = false }
 // aboutOps is the group of commands about ops itself, including the ones that cobra adds.
 const aboutOps = "Other commands"
 
+// subject is a group of commands in the help.
+type subject struct {
+	title    string
+	commands []*cobra.Command
+}
+
 // addCommands adds all commands to root, in groups.
 func addCommands(root *cobra.Command, a *app.App) {
-	for _, subject := range []struct {
-		title    string
-		commands []*cobra.Command
-	}{
+	subjects := []subject{
 		{"Stack configuration", stacks.Commands(a)},
 		{"Cluster changes", append(up.Commands(a), quorum.Commands(a)...)},
 		{"Cluster status and diagnostics", inspect.Commands(a)},
-		{"Topics, consumer groups, records and configs", append(topics.Commands(a), componentCommands(a)...)},
-		{"Connectors and mirrors", connectors.Commands(a)},
-		{"Users and ACLs", access.Commands(a)},
-		{"Machines and services", machines.Commands(a)},
-		{"Test clusters", tests.Commands(a)},
-		{aboutOps, []*cobra.Command{versionCommand(a), manCommand()}},
-	} {
+	}
+	subjects = append(subjects, withComponents(a, subject{"Topics, consumer groups, records and configs", topics.Commands(a)})...)
+	for _, subject := range append(subjects,
+		subject{"Users and ACLs", access.Commands(a)},
+		subject{"Machines and services", machines.Commands(a)},
+		subject{"Test clusters", tests.Commands(a)},
+		subject{aboutOps, []*cobra.Command{versionCommand(a), manCommand()}},
+	) {
 		root.AddGroup(&cobra.Group{ID: subject.title, Title: subject.title + ":"})
 		for _, c := range subject.commands {
 			c.GroupID = subject.title
@@ -55,16 +60,26 @@ func addCommands(root *cobra.Command, a *app.App) {
 	}
 }
 
-func componentCommands(a *app.App) (all []*cobra.Command) {
-	for _, c := range components.WithCommand() {
-		all = append(all, c.Command(a))
+// withComponents returns general with the components' commands, followed by the groups that components have for themselves.
+func withComponents(a *app.App, general subject) []subject {
+	var own []subject
+	for _, c := range components.All() {
+		var commands []*cobra.Command
+		for _, name := range slices.Sorted(maps.Keys(c.Commands)) {
+			commands = append(commands, c.Commands[name](a))
+		}
+		if c.CommandGroup == "" {
+			general.commands = append(general.commands, commands...)
+		} else {
+			own = append(own, subject{c.CommandGroup, commands})
+		}
 	}
-	return all
+	return append([]subject{general}, own...)
 }
 
 func componentCommandNames() (all []string) {
-	for _, c := range components.WithCommand() {
-		all = append(all, c.Name)
+	for _, c := range components.All() {
+		all = slices.AppendSeq(all, maps.Keys(c.Commands))
 	}
 	return all
 }

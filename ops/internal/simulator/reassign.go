@@ -12,7 +12,7 @@ import (
 	"weir/ops/internal/topics/reassign"
 	"weir/provision/hint"
 	"weir/provision/inventory"
-	"weir/provision/procedure"
+	"weir/provision/kafka/procedure"
 )
 
 // balance is `ops balance --yes`.

@@ -20,8 +20,8 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/procedure"
 	"weir/provision/phrase"
-	"weir/provision/procedure"
 	"weir/provision/runlog"
 )
 

@@ -21,9 +21,9 @@ import (
 	"weir/ops/internal/up/plan"
 	"weir/provision/hint"
 	"weir/provision/kafka"
+	"weir/provision/kafka/procedure"
+	"weir/provision/kafka/receipt/probe"
 	"weir/provision/phrase"
-	"weir/provision/procedure"
-	"weir/provision/receipt/probe"
 )
 
 // recordBrokers records the stack's current brokers, and the brokers that need a rebalance: the ones joining

@@ -17,10 +17,10 @@ import (
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
 	"weir/provision/phrase"
-	"weir/provision/procedure"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 )

@@ -22,9 +22,9 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/rolling"
 	"weir/provision/parallel"
-	"weir/provision/procedure"
 	"weir/provision/remote"
 	"weir/provision/timeout"
 )

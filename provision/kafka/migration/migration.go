@@ -16,10 +16,10 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/kafka"
+	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/registry"
 	"weir/provision/kafka/rolling"
 	"weir/provision/machine"
-	"weir/provision/procedure"
 	"weir/provision/rollout"
 )
 

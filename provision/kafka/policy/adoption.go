@@ -7,12 +7,12 @@ import (
 
 	"weir/provision/hint"
 	"weir/provision/kafka"
+	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
 	"weir/provision/machine"
 	"weir/provision/parallel"
 	"weir/provision/phrase"
-	"weir/provision/procedure"
 )
 
 // checkAdoption refuses the changes that need weir's own services on machines where an adoption has not installed them yet.

@@ -16,12 +16,12 @@ import (
 	"weir/provision/kafka/encryption"
 	"weir/provision/kafka/expiry"
 	"weir/provision/kafka/migration"
+	"weir/provision/kafka/receipt/probe"
 	"weir/provision/kafka/roles"
 	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
 	"weir/provision/machine"
 	"weir/provision/parallel"
-	"weir/provision/receipt/probe"
 	"weir/provision/remote"
 )
 

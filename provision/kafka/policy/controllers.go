@@ -8,9 +8,9 @@ import (
 
 	"weir/provision/hint"
 	"weir/provision/kafka"
+	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/rolling"
 	"weir/provision/phrase"
-	"weir/provision/procedure"
 )
 
 // CheckControllerMode rejects the changes to the controllers that are unsafe or unintended whatever the state of the

@@ -10,8 +10,8 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/expiry"
+	"weir/provision/kafka/receipt/probe"
 	"weir/provision/kafka/storage"
-	"weir/provision/receipt/probe"
 )
 
 // Guarded is the guard for a change, with the canary and the notes that accompany it.

@@ -13,11 +13,11 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/roles"
 	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
 	"weir/provision/phrase"
-	"weir/provision/procedure"
 	"weir/provision/remote"
 	"weir/provision/unit"
 )

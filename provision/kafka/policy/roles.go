@@ -9,9 +9,9 @@ import (
 
 	"weir/provision/fleet"
 	"weir/provision/kafka"
+	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/roles"
 	"weir/provision/machine"
-	"weir/provision/procedure"
 	"weir/provision/rollout"
 )
 

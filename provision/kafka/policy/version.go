@@ -2,7 +2,7 @@ package policy
 
 import (
 	"weir/provision/kafka"
-	"weir/provision/procedure"
+	"weir/provision/kafka/procedure"
 )
 
 // versionSince returns the declared Kafka version, with its protocol capped at the oldest of the previous

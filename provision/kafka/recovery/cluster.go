@@ -24,9 +24,9 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/storage"
 	"weir/provision/parallel"
-	"weir/provision/procedure"
 	"weir/provision/remote"
 )
 

@@ -14,8 +14,8 @@ import (
 	"weir/provision/broker"
 	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/storage"
-	"weir/provision/procedure"
 )
 
 // RemoveVoter removes a controller from the quorum if it is a voter.

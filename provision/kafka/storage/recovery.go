@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"weir/provision/hint"
-	"weir/provision/procedure"
+	"weir/provision/kafka/procedure"
 	"weir/provision/remote"
 )
 

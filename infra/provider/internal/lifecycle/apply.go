@@ -15,8 +15,8 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/kafka/expiry"
+	"weir/provision/kafka/receipt/probe"
 	"weir/provision/machine"
-	"weir/provision/receipt/probe"
 	"weir/provision/runlog"
 )
 

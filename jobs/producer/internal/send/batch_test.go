@@ -8,7 +8,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/popularity/fetch/fetchtest"
+	"weir/jobs/fetch/fetchtest"
 )
 
 // records holds test cases for every kind of record that a batch can contain.

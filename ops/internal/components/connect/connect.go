@@ -1,5 +1,4 @@
-// Package connect adds Kafka Connect to the ops commands that cover all components. Package connectors has the
-// commands for connectors and mirrors.
+// Package connect adds Kafka Connect to the ops commands that cover all components, and defines ops connector and ops mirror.
 package connect
 
 import (
@@ -36,7 +35,9 @@ are healthy and all tasks are running again.`,
 			Groups:  []descriptor.Group{{Services: []string{connect.Component}, Guard: guard}},
 			Outcome: "every worker is healthy and every task is assigned",
 		},
-		Next: next,
+		Next:         next,
+		Commands:     descriptor.Commands{"connector": connectorCommand, "mirror": mirrorCommand},
+		CommandGroup: "Connectors and mirrors",
 	}
 }
 

@@ -30,11 +30,16 @@ type Component struct {
 	Jobs    *Jobs
 	// Next returns the line that ops up prints about a running component.
 	Next func(context.Context, Deployed) (label, text string)
-	// Command returns the command that has the component's name. It accepts --stack, --cluster and --inventory.
-	Command func(*app.App) *cobra.Command
+	// Commands accept --stack, --cluster and --inventory. The help lists them under CommandGroup or, if that is empty,
+	// with the commands for topics.
+	Commands     Commands
+	CommandGroup string
 	// TopicNotes returns notes about topics that are about to be removed or created.
 	TopicNotes func(ctx context.Context, s *connection.Session, removed, created []string) []string
 }
+
+// Commands holds the constructors of top-level commands, by name.
+type Commands map[string]func(*app.App) *cobra.Command
 
 // Restart describes a component's rolling restart. ops roll gets a flag with the component's name, and a rolling
 // reboot applies the same gates.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"weir/provision/kafka"
-	"weir/provision/procedure"
+	"weir/provision/kafka/procedure"
 	"weir/provision/remote"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"weir/provision/procedure"
+	"weir/provision/kafka/procedure"
 )
 
 func TestAttempt(t *testing.T) {

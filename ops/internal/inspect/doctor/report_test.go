@@ -16,7 +16,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/kafkatest"
-	"weir/provision/procedure"
+	"weir/provision/kafka/procedure"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 	"weir/testenv/golden"

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"weir/ops/internal/ui/table"
+	"weir/provision/kafka/receipt"
 	"weir/provision/machine"
-	"weir/provision/receipt"
 	"weir/provision/rollout"
 	"weir/provision/runlog"
 	"weir/testenv/golden"

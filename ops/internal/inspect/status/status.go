@@ -10,7 +10,7 @@ import (
 	"weir/ops/internal/drive/state"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/broker"
-	"weir/provision/procedure"
+	"weir/provision/kafka/procedure"
 	"weir/provision/timeout"
 )
 

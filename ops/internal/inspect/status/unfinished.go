@@ -10,8 +10,8 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/provision/broker"
 	"weir/provision/inventory"
+	"weir/provision/kafka/procedure"
 	"weir/provision/parallel"
-	"weir/provision/procedure"
 )
 
 // Added holds the machines that an unfinished update has added, and a session for the cluster that declares them.

@@ -7,7 +7,7 @@ import (
 	"weir/ops/internal/drive/state"
 	"weir/provision/certificate"
 	"weir/provision/inventory"
-	"weir/provision/procedure"
+	"weir/provision/kafka/procedure"
 )
 
 func TestWriteUnfinished_ListsRemainingStepsOfCARotation(t *testing.T) {

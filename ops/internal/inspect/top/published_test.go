@@ -7,7 +7,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/popularity/fetch/fetchtest"
+	"weir/jobs/fetch/fetchtest"
 	"weir/jobs/popularity/snapshot"
 	"weir/jobs/popularity/web"
 	"weir/ops/internal/topics/records/recordstest"

@@ -15,7 +15,7 @@ import (
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
-	"weir/provision/procedure"
+	"weir/provision/kafka/procedure"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/broker"
 	"weir/provision/kafka/cluster"
-	"weir/provision/procedure"
+	"weir/provision/kafka/procedure"
 )
 
 // evalControllers checks that there is an active controller and that exactly the declared controllers

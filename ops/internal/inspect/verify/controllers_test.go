@@ -6,7 +6,7 @@ import (
 
 	"weir/provision/broker"
 	"weir/provision/inventory"
-	"weir/provision/procedure"
+	"weir/provision/kafka/procedure"
 )
 
 func TestEvalVoters_ExplainsUnfinishedRoleChange(t *testing.T) {

@@ -16,8 +16,8 @@ import (
 	"weir/provision/broker"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
+	"weir/provision/kafka/procedure"
 	"weir/provision/phrase"
-	"weir/provision/procedure"
 )
 
 const (

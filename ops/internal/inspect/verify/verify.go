@@ -16,7 +16,7 @@ import (
 	"weir/ops/internal/inspect/verify/observe"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
-	"weir/provision/procedure"
+	"weir/provision/kafka/procedure"
 	"weir/provision/timeout"
 )
 

@@ -12,7 +12,7 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/provision/fleet"
 	"weir/provision/inventory"
-	"weir/provision/procedure"
+	"weir/provision/kafka/procedure"
 	"weir/provision/rollout"
 	"weir/provision/runlog"
 	"weir/provision/spark"

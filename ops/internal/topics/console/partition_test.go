@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"weir/jobs/popularity/fetch/fetchtest"
+	"weir/jobs/fetch/fetchtest"
 	"weir/ops/internal/topics/records/recordstest"
 )
 

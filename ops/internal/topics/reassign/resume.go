@@ -11,8 +11,8 @@ import (
 	"weir/provision/broker"
 	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/procedure"
 	"weir/provision/phrase"
-	"weir/provision/procedure"
 )
 
 // Resume completes the record of an earlier run. It cancels moves to brokers that are down or being drained, waits

@@ -13,7 +13,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/popularity/fetch"
+	"weir/jobs/fetch"
 	"weir/provision/timeout"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/popularity/fetch/fetchtest"
+	"weir/jobs/fetch/fetchtest"
 	"weir/ops/internal/topics/records/recordstest"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"weir/jobs/backup/archive"
 	"weir/jobs/backup/backuptest"
-	"weir/jobs/popularity/fetch/fetchtest"
+	"weir/jobs/fetch/fetchtest"
 )
 
 func TestRun(t *testing.T) {

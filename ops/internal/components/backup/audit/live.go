@@ -14,7 +14,7 @@ import (
 
 	"weir/jobs/backup/archive"
 	"weir/jobs/backup/client"
-	"weir/jobs/popularity/fetch"
+	"weir/jobs/fetch"
 	"weir/provision/logcompare"
 )
 

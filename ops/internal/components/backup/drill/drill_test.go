@@ -14,7 +14,7 @@ import (
 
 	"weir/jobs/backup/archive"
 	"weir/jobs/backup/backuptest"
-	"weir/jobs/popularity/fetch/fetchtest"
+	"weir/jobs/fetch/fetchtest"
 )
 
 // fixture has three segments of 69 bytes, and a group with members. Each produce request takes a second.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/jobs/popularity/fetch/fetchtest"
+	"weir/jobs/fetch/fetchtest"
 	"weir/provision/broker/brokertest"
 	"weir/provision/remote/remotetest"
 )

@@ -16,8 +16,8 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/receipt"
 	"weir/provision/parallel"
-	"weir/provision/receipt"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/jobs/popularity/fetch/fetchtest"
+	"weir/jobs/fetch/fetchtest"
 )
 
 // plainBatch returns a batch spanning first through last, with records at the given offsets.

@@ -1,5 +1,4 @@
-// Package connectors defines the commands for Kafka Connect's connectors and for mirrors.
-package connectors
+package connect
 
 import (
 	"context"
@@ -10,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/components/connect"
 	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/provision/connect/rest"
@@ -20,15 +18,16 @@ import (
 
 type commands struct{ *app.App }
 
-// Commands returns ops connector and ops mirror.
-func Commands(application *app.App) []*cobra.Command {
+func connectorCommand(application *app.App) *cobra.Command {
 	a := commands{application}
-	return []*cobra.Command{
-		app.Subcommands(&cobra.Command{Use: "connector", Short: "List, inspect, pause and restart Kafka Connect connectors"},
-			a.listCommand(), a.describeCommand(), a.pauseCommand(), a.resumeCommand(), a.restartCommand(), a.resetCommand(), a.deleteCommand()),
-		app.Subcommands(&cobra.Command{Use: "mirror", Short: "Inspect, verify and repair the mirrors from other clusters"},
-			a.mirrorStatusCommand(), a.mirrorVerifyCommand(), a.recopyCommand(), a.acceptGapCommand()),
-	}
+	return app.Subcommands(&cobra.Command{Use: "connector", Short: "List, inspect, pause and restart Kafka Connect connectors"},
+		a.listCommand(), a.describeCommand(), a.pauseCommand(), a.resumeCommand(), a.restartCommand(), a.resetCommand(), a.deleteCommand())
+}
+
+func mirrorCommand(application *app.App) *cobra.Command {
+	a := commands{application}
+	return app.Subcommands(&cobra.Command{Use: "mirror", Short: "Inspect, verify and repair the mirrors from other clusters"},
+		a.mirrorStatusCommand(), a.mirrorVerifyCommand(), a.recopyCommand(), a.acceptGapCommand())
 }
 
 // workers is a Connect cluster that has at least one healthy worker.
@@ -45,7 +44,7 @@ func (a commands) withWorkers(ctx context.Context, limit time.Duration, do func(
 		if s.Cluster.Connect == nil {
 			return exit.Usage(errNoConnect)
 		}
-		w := workers{session: s, client: connect.Client(s)}
+		w := workers{session: s, client: Client(s)}
 		if w.view = w.client.View(ctx); w.view.Err != nil {
 			return hint.Wrap(w.view.Err, "see `ops logs --service connect`")
 		}
@@ -78,6 +77,6 @@ func (a commands) completeConnector(c *cobra.Command, _ []string, _ string) ([]s
 		if s.Cluster.Connect == nil {
 			return nil, errNoConnect
 		}
-		return namesOf(connect.Client(s).View(ctx)), nil
+		return namesOf(Client(s).View(ctx)), nil
 	})
 }

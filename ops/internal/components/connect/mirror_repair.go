@@ -1,4 +1,4 @@
-package connectors
+package connect
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package connectors
+package connect
 
 import (
 	"cmp"
@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app"
-	"weir/ops/internal/components/connect"
 	"weir/ops/internal/ui/table"
 	"weir/provision/connect/rest"
 	"weir/provision/hint"
@@ -59,7 +58,7 @@ func describe(ctx context.Context, w workers, name string) (d Description, err e
 	if d.Connector, err = w.connector(name); err != nil {
 		return d, err
 	}
-	declared, err := connect.ReadDeclarations(ctx, w.client, w.view)
+	declared, err := ReadDeclarations(ctx, w.client, w.view)
 	if err != nil {
 		return d, err
 	}
@@ -120,7 +119,7 @@ func (d Description) tasks(style table.Style) *table.Table {
 		if i.ID < 0 {
 			name = "connector"
 		}
-		row(name, connect.StateLabel(i.State, i.Disconnected), cmp.Or(i.Machine, "-"))
+		row(name, StateLabel(i.State, i.Disconnected), cmp.Or(i.Machine, "-"))
 	}
 	return t
 }

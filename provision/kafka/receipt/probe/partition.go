@@ -11,8 +11,8 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/cenkalti/backoff/v5"
 
+	"weir/provision/kafka/receipt"
 	"weir/provision/phrase"
-	"weir/provision/receipt"
 	"weir/provision/timeout"
 )
 
