@@ -119,7 +119,9 @@ func TestServedCertificates_OwnKeyStoreAndOAuth_Soak(t *testing.T) {
 		const expiry = "the certificate of listener EXTERNAL expires in 2 days"
 		wantAll(t, o.want(t, 1, "roll", "--if-required", "--yes"), expiry)
 		wantAll(t, o.want(t, 10, "verify", "--only", "listeners"), expiry, "renew the key store /etc/ssl/public.pem")
-		wantAll(t, o.want(t, 10, "up", "--yes"), expiry)
+		up := o.want(t, 10, "up", "--yes")
+		wantAll(t, up, expiry)
+		wantNone(t, up, "retrying checks: listeners\n")
 	})
 	t.Run("clients", func(t *testing.T) {
 		dir := t.TempDir()
@@ -142,8 +144,8 @@ func TestServedCertificates_OwnKeyStoreAndOAuth_Soak(t *testing.T) {
 	t.Run("new subject", func(t *testing.T) {
 		o.renew(t, "new", 85)
 		o.reload(t)
-		wantAll(t, o.want(t, 10, "verify", "--only", "listeners"), newSubject, "ops repair --certificates")
-		wantAll(t, o.want(t, 0, "up", "--yes", "--no-verify"), newSubject)
+		wantAll(t, o.want(t, 10, "verify", "--only", "listeners"), newSubject, "ops repair --stack "+o.stack+" --certificates")
+		wantAll(t, o.want(t, 0, "repair", "--certificates", "--yes", "--no-verify"), newSubject)
 		o.wantServed(t, 85, "9192", "9193")
 		o.want(t, 0, "verify", "--only", "listeners,access")
 		wantAll(t, o.want(t, 0, "up", "--yes", "--no-verify"), "no changes")

@@ -50,7 +50,8 @@ func (c *checker) trustedCertificate(ctx context.Context, b status.Broker, r *re
 
 func checkServed(l status.TLSListener, r *recorder) {
 	fail := func(found, expected, next string) {
-		r.fail(report.Finding{Machine: l.Machine, Found: found, Expected: expected, Next: next})
+		// A listener that already serves its key store's certificate has no reload to wait for.
+		r.fail(report.Finding{Machine: l.Machine, Found: found, Expected: expected, Next: next, Persistent: l.Served != nil && !l.Outdated()})
 	}
 	const current, reloads = "a certificate that is not about to expire", "; the machine reloads it within five minutes"
 	restart, renew := "`ops roll --if-required`", renewCertificates
