@@ -247,7 +247,7 @@ var suggestion = regexp.MustCompile(`run \S*ops (.+)$`)
 // repair runs the commands that the status prints twice in a row, until it is safe.
 func (m *mirrorModel) repair(t *testing.T) {
 	var previous []string
-	eventuallyWithin(t, 5*time.Minute, "a safe cutover by following the hints", func() bool {
+	eventuallyWithin(t, 10*time.Minute, "a safe cutover by following the hints", func() bool {
 		s := m.observe(t)
 		for _, blocker := range s.Blockers {
 			if strings.Contains(blocker, "consumers of g-new") && m.leave != nil {

@@ -229,4 +229,8 @@ func TestAddGroups_ListsConsumersWithoutCommits(t *testing.T) {
 	if _, err := s.addGroups(o); err != nil || !slices.Equal(s.Groups, []Group{{Name: "new", Active: true}}) {
 		t.Errorf("got %+v, %v", s.Groups, err)
 	}
+	b.SetHandlerByMap(map[string]sarama.MockResponse{"MetadataRequest": sarama.NewMockMetadataResponse(t).SetBroker(b.Addr(), b.BrokerID()).SetLeader("__consumer_offsets", 0, -1)})
+	if _, err := s.addGroups(o); err == nil || !strings.Contains(err.Error(), "has no leader") {
+		t.Errorf("with an offline coordinator: got %v", err)
+	}
 }

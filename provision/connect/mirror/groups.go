@@ -104,6 +104,9 @@ func (o observation) checkOffsets(group string, there, here lag.Positions) (untr
 
 // listGroups reports for each selected consumer group whether it has members, and lists the selected share groups.
 func listGroups(client sarama.Client, selected func(string) bool) (active map[string]bool, shareGroups []string, _ error) {
+	if err := checkCoordinators(client); err != nil {
+		return nil, nil, err
+	}
 	active = map[string]bool{}
 	for _, known := range client.Brokers() {
 		b, err := client.Broker(known.ID())
@@ -135,6 +138,21 @@ func listGroups(client sarama.Client, selected func(string) bool) (active map[st
 	}
 	slices.Sort(shareGroups)
 	return active, shareGroups, nil
+}
+
+// checkCoordinators fails if a partition of the offsets topic is offline, because no broker lists its groups. A user who may not
+// describe that topic cannot notice this.
+func checkCoordinators(client sarama.Client) error {
+	response, err := metadata(client)
+	if err != nil {
+		return err
+	}
+	for _, t := range response.Topics {
+		if t.Name == "__consumer_offsets" && slices.ContainsFunc(t.Partitions, func(p *sarama.PartitionMetadata) bool { return p.Leader < 0 }) {
+			return fmt.Errorf("cannot list all groups in the source, because a partition of %s has no leader", t.Name)
+		}
+	}
+	return nil
 }
 
 // stateOf returns the listed state of a group. Brokers before Kafka 2.6 list none, and are queried for it.
