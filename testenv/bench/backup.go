@@ -61,7 +61,7 @@ func measureBackup(ctx context.Context, l *lab) (findings, error) {
 		return findings{}, err
 	}
 	memory, err := b.measureMemory(ctx)
-	note := "Kafka 4.4.0 on the same host and disk, with uncompressed records of 1,000 bytes in 6 partitions. The times cover whole processes, and the backup's includes flushing its files. " +
+	note := "Kafka 4.4.0 on the same host and disk, with uncompressed records of 1,000 bytes in 6 partitions. The times cover whole processes, and the backup's includes flushing its files, but not the wait for its last checkpoint. The restore includes reading the records back. " +
 		"The producer sends a fixed value with `" + producerProps + "`."
 	return findings{rows: append(rows, memory...), notes: []string{note}}, err
 }
@@ -201,14 +201,29 @@ func (b backupLab) backUp(ctx context.Context, topic string) (processCost, error
 	if err := process.Start(); err != nil {
 		return processCost{}, err
 	}
+	var t *archive.Topic
 	for tick := time.Tick(100 * time.Millisecond); ctx.Err() == nil; <-tick {
 		head, _, _ := archive.Archive{Store: store.Decrypt(store.Dir(dir), b.keys...)}.Head(ctx) // there is none at first
-		if t := head.In(archive.Active, topic); t != nil && !t.CompleteAt.IsZero() && t.Bytes > 1000*backupRecords {
+		if t = head.In(archive.Active, topic); t != nil && !t.CompleteAt.IsZero() && t.Bytes > 1000*backupRecords {
 			break
 		}
 	}
 	if err := errors.Join(process.Process.Signal(syscall.SIGTERM), process.Wait(), ctx.Err()); err != nil {
 		return processCost{}, err
 	}
-	return costOf(process.ProcessState, began), nil
+	cost := costOf(process.ProcessState, began)
+	idle, err := checkpointWait(dir, t)
+	cost.wall -= idle
+	return cost, err
+}
+
+// checkpointWait returns the time between the last full segment and the remainder, which only the next checkpoint stores. That wait of
+// up to a second would hide the cost of encryption, or double it.
+func checkpointWait(dir string, t *archive.Topic) (time.Duration, error) {
+	full, err1 := os.Stat(filepath.Join(dir, archive.Key(t.Sequence(), t.NextSegment-2)))
+	rest, err2 := os.Stat(filepath.Join(dir, archive.Key(t.Sequence(), t.NextSegment-1)))
+	if err := errors.Join(err1, err2); err != nil {
+		return 0, err
+	}
+	return rest.ModTime().Sub(full.ModTime()), nil
 }
