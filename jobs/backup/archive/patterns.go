@@ -28,3 +28,11 @@ func Matcher(patterns []string, exclude ...string) (func(topic string) bool, err
 			slices.ContainsFunc(all[:len(patterns)], matches) && !slices.ContainsFunc(all[len(patterns):], matches)
 	}, nil
 }
+
+// Unmatched returns the patterns that are invalid, or match none of the names.
+func Unmatched(patterns, names []string) []string {
+	return slices.DeleteFunc(slices.Clone(patterns), func(pattern string) bool {
+		matches, err := Matcher([]string{pattern})
+		return err == nil && slices.ContainsFunc(names, matches)
+	})
+}

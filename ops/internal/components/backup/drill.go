@@ -77,6 +77,9 @@ func writeDrill(w io.Writer, style table.Style, r drill.Result) error {
 		for _, problem := range s.Problems {
 			row, outcome, notes = t.BadRow, "FAILED", notes+s.Topic+": "+table.Clean(problem)+"\n"
 		}
+		if r.SameCluster && s.Compared == 0 && len(s.Problems) == 0 {
+			notes += s.Topic + ": the cluster no longer has these records, so the sample was compared only with the backup\n"
+		}
 		row(s.Topic, fmt.Sprint(s.Records), fmt.Sprint(s.Compared), table.Bytes(s.Bytes), fmt.Sprintf("%.1fs", s.Seconds), outcome)
 	}
 	if !r.SameCluster {

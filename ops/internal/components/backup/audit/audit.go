@@ -102,8 +102,12 @@ func (r Request) Run(ctx context.Context) (result Result, _ error) {
 		}
 		result.Topics, result.Intact = append(result.Topics, one), result.Intact && (len(one.Problems) == 0 || one.Replaced)
 	}
-	if len(r.Topics) > 0 && len(result.Topics)+len(result.Copying) == 0 && result.Intact {
-		return result, fmt.Errorf("no topic in the backup matches %q", r.Topics)
+	names := slices.Clone(result.Copying)
+	for _, t := range result.Topics {
+		names = append(names, t.Name)
+	}
+	if patterns := archive.Unmatched(r.Topics, names); len(patterns) > 0 && result.Intact {
+		return result, fmt.Errorf("no topic in the backup matches %q", patterns)
 	}
 	return result, nil
 }

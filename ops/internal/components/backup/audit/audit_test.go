@@ -45,6 +45,7 @@ func TestRun(t *testing.T) {
 			b.Checkpoint(t)
 		}, false, "tombstones can have expired"},
 		{"stopped service", "delete", func(b *backuptest.Backup, _ log) { b.Sleep(time.Hour) }, false, "has topic orders only up to"},
+		{"deleted while the service is stopped", "delete", func(b *backuptest.Backup, _ log) { b.Sleep(time.Hour); b.Delete("orders") }, false, "has it only up to"},
 		{"gap", "delete", func(b *backuptest.Backup, l log) { l.Start, l.End = 5, 5; b.Checkpoint(t) }, false, "offsets 3 to 4"},
 		{"excluded after a gap", "delete", func(b *backuptest.Backup, l log) {
 			l.Start, l.End = 5, 5
@@ -78,6 +79,20 @@ func TestRun(t *testing.T) {
 				t.Errorf("got %t, %q, %v; want %t, %q", result.Intact, got, err, c.intact, c.want)
 			}
 		})
+	}
+}
+
+func TestRun_FailsIfTopicIsNotChecked(t *testing.T) {
+	b := backuptest.New()
+	b.Create("orders", 1, nil)
+	secret := b.Create("secret", 1, nil)
+	r := Request{Archive: b.Archive, Head: b.Checkpoint(t), Live: b.Client(), Progress: func(string) {}}
+	secret.Denied = true
+	for other, want := range map[string]string{"secret": "cannot compare topic secret", "typo": `matches ["typo"]`} {
+		r.Topics = []string{"orders", other}
+		if _, err := r.Run(t.Context()); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: got %v, want %q", other, err, want)
+		}
 	}
 }
 

@@ -1,12 +1,15 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/IBM/sarama"
 
 	"weir/jobs/backup/archive"
 	"weir/jobs/backup/client"
@@ -20,6 +23,11 @@ func (r Request) checkCoverage(ctx context.Context, selected func(string) bool, 
 		return nil, err
 	} else if cluster.ClusterID != r.Head.ClusterID {
 		return nil, fmt.Errorf("--live needs the cluster that the backup was made from, %q, because offsets differ in others", r.Head.ClusterID)
+	}
+	for name, err := range cluster.Errors {
+		if covered(name) && selected(name) {
+			return nil, fmt.Errorf("cannot compare topic %s: %w", name, err)
+		}
 	}
 	newest := r.Head
 	for _, name := range slices.Sorted(maps.Keys(cluster.Topics)) {
@@ -38,7 +46,23 @@ func (r Request) checkCoverage(ctx context.Context, selected func(string) bool, 
 			result.Problems = append(result.Problems, fmt.Sprintf("the backup has topic %s only up to %s", name, t.CompleteAt.Format(time.RFC3339)))
 		}
 	}
-	return cluster, nil
+	return cluster, r.checkAbsent(ctx, cluster, selected, result)
+}
+
+// checkAbsent inspects the active topics that the cluster does not list, which can be deleted or unauthorized.
+func (r Request) checkAbsent(ctx context.Context, cluster *client.Metadata, selected func(string) bool, result *Result) error {
+	for _, t := range r.Head.Topics {
+		if t.State != archive.Active || t.Name == archive.OffsetsTopic || !selected(t.Name) || cluster.Topics[t.Name] != nil {
+			continue
+		}
+		if _, err := r.Live.Topic(ctx, t.Name); !errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
+			return fmt.Errorf("cannot compare topic %s: %w", t.Name, cmp.Or(err, error(sarama.ErrLeaderNotAvailable)))
+		}
+		if at := cmp.Or(t.CompleteAt, t.Since); at.Before(r.StaleBefore) { // a running service would have noticed the deletion
+			result.Problems = append(result.Problems, fmt.Sprintf("topic %s was deleted, and the backup has it only up to %s", t.Name, at.Format(time.RFC3339)))
+		}
+	}
+	return nil
 }
 
 // copying reports whether a first copy is advancing. One that has reached the last stable offsets waits for a transaction.

@@ -58,7 +58,7 @@ func TestRun(t *testing.T) {
 		{"whole topic", func(f *fixture) { f.request.Bytes = 1 << 20 }, true, "69 B/s, 3 s: 3 of 3 []"},
 		{"less than a segment", func(f *fixture) { f.request.Bytes = 1 }, true, "1 of 1 []"},
 		{"another cluster", func(f *fixture) { f.ID = "other" }, true, "0 of 2 []"},
-		{"unknown topic", func(f *fixture) { f.request.Topics = []string{"order"} }, false, "no matching topic"},
+		{"unknown topic", func(f *fixture) { f.request.Topics = []string{"orders", "order"} }, false, "that matches order\n"},
 		{"damage", func(f *fixture) { f.Store.Damage("topics/orders/1/0000000/001") }, false, "is damaged"},
 		{"stopped service", func(f *fixture) { f.request.StaleBefore = f.Now }, false, "only up to"},
 		{"different source", func(f *fixture) {

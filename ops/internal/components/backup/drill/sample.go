@@ -3,8 +3,9 @@ package drill
 import (
 	"cmp"
 	"context"
-	"errors"
+	"fmt"
 	"slices"
+	"strings"
 
 	"weir/jobs/backup/archive"
 	"weir/provision/hint"
@@ -27,8 +28,12 @@ func (r Request) choose() ([]*archive.Topic, error) {
 		empty := t.Bytes == t.ExpiredBytes || archive.Progress{Next: t.Start}.Reached(t.Next)
 		return empty || len(r.Topics) == 0 && t.CompleteAt.IsZero() || len(r.Topics) > 0 && !matches(t.Name)
 	})
-	if len(topics) == 0 {
-		return nil, hint.Wrap(errors.New("the backup has no matching topic with records to restore"), "`ops backup list` shows the topics")
+	var names []string
+	for _, t := range topics {
+		names = append(names, t.Name)
+	}
+	if unmatched := archive.Unmatched(r.Topics, names); len(topics) == 0 || len(unmatched) > 0 {
+		return nil, hint.Wrap(fmt.Errorf("the backup has no topic with records to restore that matches %s", cmp.Or(strings.Join(unmatched, ", "), ".*")), "`ops backup list` shows the topics")
 	} else if len(r.Topics) > 0 {
 		return topics, nil
 	}
