@@ -16,12 +16,14 @@ type Raw struct {
 	LeaderEpoch int32
 	// Compacted is true if an offset before Next has no record, because the log cleaner has removed it.
 	Compacted bool
+	// Intact is the offset of the first such record or of its batch, and otherwise Next.
+	Intact int64
 }
 
 // Committed selects the committed batches in the response to a fetch at offset from. It checks their CRCs, but does
 // not decompress them.
 func Committed(p *kmsg.FetchResponseTopicPartition, from int64) (Raw, error) {
-	raw := Raw{Next: from, LeaderEpoch: noEpoch}
+	raw := Raw{Next: from, Intact: from, LeaderEpoch: noEpoch}
 	transactions := newTransactions(p.AbortedTransactions)
 	for data := p.RecordBatches; ; {
 		b, rest, complete, err := nextBatch(data)
@@ -33,7 +35,9 @@ func Committed(p *kmsg.FetchResponseTopicPartition, from int64) (Raw, error) {
 			return raw, err
 		}
 		if b.last >= from {
-			raw.Compacted = raw.Compacted || b.base > raw.Next || int64(b.count) <= b.last-b.base
+			if raw.Compacted = raw.Compacted || b.base > raw.Next || int64(b.count) <= b.last-b.base; !raw.Compacted {
+				raw.Intact = b.last + 1
+			}
 			raw.Next, raw.LeaderEpoch = b.last+1, b.leaderEpoch
 			if (visible || b.is(control)) && b.count > 0 {
 				raw.Batches = append(raw.Batches, data[:len(data)-len(rest)])

@@ -60,8 +60,10 @@ type ledgerPoint struct {
 	topic string
 	at    time.Time
 	want  ledgerTopic
-	// hazards holds the topics from which Kafka can have removed records around that time, before the service saw them.
-	hazards map[string]bool
+	// log is the ledger of the same log, which continues after that time.
+	log *ledgerTopic
+	// settled is true if the backup had everything just before that time, and nothing was written until it had that time too.
+	settled bool
 }
 
 // ledgerTest restores random points of a workload, and compares them with its ledger.
@@ -70,7 +72,7 @@ type ledgerTest struct {
 	backup  backuparchive.Archive
 	head    *backuparchive.Checkpoint
 	points  []ledgerPoint
-	hazards map[string]bool
+	settled bool
 	// resume is the command that ends the service's pause.
 	resume   string
 	restores int
@@ -83,7 +85,7 @@ func runLedger(t *testing.T, c backupCluster, restores int) {
 	pool := backupclient.NewPool(client.Config())
 	defer pool.Close()
 	l := &ledgerTest{outcomes: map[string]int{}, ledgerWorkload: ledgerWorkload{
-		Rand: rand.New(rand.NewPCG(seed, 0)), t: t, cluster: c, client: client, topics: map[string]*ledgerTopic{},
+		Rand: rand.New(rand.NewPCG(seed, 0)), t: t, cluster: c, client: client, topics: map[string]*ledgerTopic{}, logs: map[*ledgerTopic]ledgerLogID{},
 		kafka: backupclient.New(pool, []string{client.Brokers()[0].Addr()}),
 	}}
 	defer l.endPause()
@@ -101,9 +103,9 @@ func runLedger(t *testing.T, c backupCluster, restores int) {
 	l.closeProducers()
 }
 
-// round ends with points that no hazard can excuse.
+// round ends with points at which no refusal is justified.
 func (l *ledgerTest) round(n int) {
-	l.hazards = map[string]bool{ledgerTable: true}
+	l.settled = false
 	for range 100 {
 		if l.step(); l.IntN(3) == 0 {
 			l.mark(l.randomTopic())
@@ -114,12 +116,12 @@ func (l *ledgerTest) round(n int) {
 		l.restoreCopy()
 		l.settle()
 	}
-	l.hazards = nil
+	l.settled = true
 	l.mark(ledgerTable)
 	l.mark(l.randomTopic())
 	l.settle()
 	newest := l.randomTopic()
-	l.check(ledgerPoint{topic: newest, want: *l.topics[newest]})
+	l.check(ledgerPoint{topic: newest, want: *l.topics[newest], settled: true})
 }
 
 func (l *ledgerTest) step() {
@@ -132,10 +134,8 @@ func (l *ledgerTest) step() {
 	case n < 93:
 		l.commitOffset()
 	case n < 96:
-		l.hazards[ledgerPurged] = true
 		l.deleteRecords()
 	case n < 97:
-		l.hazards[ledgerRecreated] = true
 		l.remove(ledgerRecreated)
 		l.create(ledgerRecreated, nil)
 	default:
@@ -170,11 +170,11 @@ func (l *ledgerTest) restoreCopy() {
 	l.t.Log(l.cluster.run(l.t, 0, fmt.Sprintf("backup restore main --topic %s --rename %[1]s=%s --yes", source, ledgerCopy)))
 	got := l.read(ledgerCopy)
 	l.must(ledgerPoint{topic: source, want: *l.topics[source]}.compare(got))
-	l.topics[ledgerCopy] = got
+	l.register(ledgerCopy, got)
 }
 
 func (l *ledgerTest) mark(topic string) {
-	l.points = append(l.points, ledgerPoint{topic, time.Now(), l.topics[topic].clone(), l.hazards})
+	l.points = append(l.points, ledgerPoint{topic, time.Now(), l.topics[topic].clone(), l.topics[topic], l.settled})
 	time.Sleep(2 * time.Millisecond) // the next record must have a later timestamp
 }
 
@@ -232,18 +232,34 @@ func (l *ledgerTest) check(p ledgerPoint) {
 	r.AcceptDataLoss = true
 	l.must(r.Run(ctx, plan, func(*restore.Topic, float64) {}))
 	difference, outcome := p.compare(l.read(target)), "equal"
+	var doubt backuptest.Doubt
+	if refusal != nil && !p.settled {
+		doubt, err = l.ledger(p).Doubt(ctx, l.backup, l.head)
+		l.must(err)
+	}
 	switch {
-	case refusal == nil && difference != nil, refusal != nil && !p.hazards[p.topic], !p.at.IsZero() && refusal == nil && len(plan[0].Warnings) > 0:
+	case refusal == nil && difference != nil, refusal != nil && doubt == "", !p.at.IsZero() && refusal == nil && len(plan[0].Warnings) > 0:
 		outcome = "wrong"
 		l.t.Errorf("%s at %s: refusal: %v; difference: %v; warnings: %q", p.topic, restore.FormatTime(p.at), refusal, difference, plan[0].Warnings)
-	case difference != nil:
-		outcome = "refused and different"
 	case refusal != nil:
-		outcome = "refused but equal"
+		outcome = fmt.Sprintf("refused (%s, lost records: %t)", doubt, difference != nil)
 		l.t.Logf("at %s, %s: %v", restore.FormatTime(p.at), outcome, refusal)
 	}
 	l.outcomes[outcome]++
 	l.must(l.kafka.Delete(ctx, target))
+}
+
+func (l *ledgerTest) ledger(p ledgerPoint) backuptest.Ledger {
+	ledger := backuptest.Ledger{
+		Topic: p.topic, ID: l.logs[p.log].id, At: p.at.Truncate(time.Millisecond),
+		Successor: l.logs[p.log].successor, Deleted: l.topics[p.topic] != p.log, TombstonesExpire: true,
+	}
+	for i, final := range p.log {
+		ledger.Partitions = append(ledger.Partitions, backuptest.LedgerPartition{
+			End: p.want[i].end, FinalStart: final.start, Compactable: func(offset int64) bool { return p.topic == ledgerTable && !final.isLastValue(offset) },
+		})
+	}
+	return ledger
 }
 
 func (p ledgerPoint) compare(got *ledgerTopic) error {

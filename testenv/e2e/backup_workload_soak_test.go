@@ -37,6 +37,16 @@ type ledgerPartition struct {
 	settledStart, start, end int64
 }
 
+// isLastValue reports whether compaction must keep an offset.
+func (p ledgerPartition) isLastValue(offset int64) bool {
+	for other, r := range p.records {
+		if other > offset && r.key == p.records[offset].key {
+			return false
+		}
+	}
+	return p.records[offset].value != ""
+}
+
 type ledgerTopic [ledgerPartitions]ledgerPartition
 
 func newLedgerTopic() *ledgerTopic {
@@ -52,6 +62,12 @@ func (t ledgerTopic) clone() ledgerTopic {
 		t[p].records, t[p].groups = maps.Clone(t[p].records), maps.Clone(t[p].groups)
 	}
 	return t
+}
+
+// ledgerLogID identifies one of the logs that have had a topic's name.
+type ledgerLogID struct {
+	id        string
+	successor bool
 }
 
 type ledgerTarget struct {
@@ -74,6 +90,7 @@ type ledgerWorkload struct {
 	client    sarama.Client
 	kafka     *backupclient.Client
 	topics    map[string]*ledgerTopic
+	logs      map[*ledgerTopic]ledgerLogID
 	producers []*ledgerProducer
 	sent      int
 }
@@ -94,7 +111,18 @@ func (w *ledgerWorkload) create(name string, settings map[string]string) {
 	_, err := w.kafka.Create(w.t.Context(), backupclient.NewTopic{Name: name, Partitions: ledgerPartitions, Replicas: int16(w.cluster.brokers), Settings: settings}, false)
 	w.must(err)
 	eventually(w.t, name+" is empty", func() bool { return slices.Max(w.ends(name)) == 0 })
-	w.topics[name] = newLedgerTopic()
+	w.register(name, newLedgerTopic())
+}
+
+func (w *ledgerWorkload) register(name string, log *ledgerTopic) {
+	eventually(w.t, name+" has a new id", func() bool {
+		topic, err := w.kafka.Topic(w.t.Context(), name)
+		if err == nil {
+			w.logs[log] = ledgerLogID{topic.ID(), w.topics[name] != nil}
+		}
+		return err == nil && topic.ID() != w.logs[w.topics[name]].id
+	})
+	w.topics[name] = log
 }
 
 func (w *ledgerWorkload) ends(topic string) []int64 {

@@ -120,6 +120,10 @@ type Gap struct {
 	Partition int32 `json:"partition"`
 	From      int64 `json:"from"`
 	Until     int64 `json:"until"`
+	// WrittenAfter is a time at which none of these offsets had been acknowledged, if one is known.
+	WrittenAfter time.Time `json:"writtenAfter,omitzero"`
+	// HighWatermark is the end of the partition when the copy found that it had been compacted, if that is known.
+	HighWatermark int64 `json:"highWatermark,omitempty"`
 }
 
 func (g Gap) String() string {

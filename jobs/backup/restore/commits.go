@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	"weir/jobs/backup/archive"
 	"weir/jobs/fetch"
@@ -14,19 +15,22 @@ const withoutGroups = "choose another --time, or add --no-groups"
 
 // replayCommits advances the group offsets from the checkpoint to the exact time.
 func (v view) replayCommits(ctx context.Context, p *point) (err error) {
-	log := v.head.In(archive.Active, archive.OffsetsTopic)
+	log, exact := v.generation(archive.OffsetsTopic), !v.at.IsZero() && !v.endedBefore(p.source)
+	hasGroups := len(p.Groups)+len(p.source.Groups) > 0
 	if log == nil {
+		if exact && hasGroups {
+			p.lose(permanent, "omit --time, or add --no-groups", "the backup has no offset commits, because it cannot read %s", archive.OffsetsTopic)
+		}
 		return nil
 	}
-	exact := !v.at.IsZero() && !v.endedBefore(p.source)
 	if exact && !v.complete(log) {
-		p.lose(lagging, withoutGroups, "the offset commits are stored only up to %s", FormatTime(cmp.Or(log.CompleteAt, log.Since)))
+		p.lose(whileLive(log), withoutGroups, "the offset commits are stored only up to %s", FormatTime(cmp.Or(log.CompleteAt, log.Since)))
 	}
 	if log.CompleteAt.Before(p.ObservedAt) { // its last commits would be older than the checkpoint's offsets
 		return nil
 	}
 	if v.endedBefore(p.source) { // later commits belong to a new topic with the same name
-		if v, err = newView(ctx, v.archive, v.head, p.source.SeenAt); err != nil {
+		if v, err = newView(ctx, v.archive, v.head, p.source.SeenAt, time.Time{}); err != nil {
 			return err
 		}
 	}
@@ -34,9 +38,16 @@ func (v view) replayCommits(ctx context.Context, p *point) (err error) {
 	if err != nil {
 		return err
 	}
-	r := newReplay(p, w)
-	err = r.run(ctx, v.archive, log, max(log.FirstSegment, p.CommitsFrom))
-	if p.Groups = slices.Collect(maps.Values(r.offsets)); exact && w.overwritten(log) && len(p.Groups)+len(p.source.Groups) > 0 {
+	c, err := w.locate(ctx, v.archive, log, nil, nil, nil)
+	if err != nil {
+		return err
+	}
+	r, first := newReplay(p, w), log.FirstSegment
+	if p.ObservedAt.After(log.Since) { // otherwise CommitsFrom refers to an earlier generation
+		first = max(first, p.CommitsFrom)
+	}
+	err = r.run(ctx, v.archive, log, first)
+	if p.Groups = slices.Collect(maps.Values(r.offsets)); exact && w.overwritten(log, c) && (hasGroups || len(p.Groups) > 0) {
 		p.lose(permanent, withoutGroups, "Kafka compacted the offset commits of that time before they were copied, so groups can repeat records")
 	}
 	return p.damaged(err)

@@ -2,7 +2,6 @@ package restore_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"regexp"
@@ -87,6 +86,13 @@ func (f *fixture) compactDuringPause(pause time.Duration) {
 	f.fetch()
 }
 
+// purge writes a record and deletes it before it is copied.
+func (f *fixture) purge() {
+	f.Produce("orders", "x")
+	f.log().Start = f.log().End
+	f.checkpoints(1)
+}
+
 // jump writes d while the writer's clock is wrong, and selects the time after it.
 func (f *fixture) jump(by time.Duration) {
 	f.Skew = by
@@ -121,8 +127,58 @@ func TestRestore_IsCompleteOrRefused(t *testing.T) {
 		}, "=a|bcde []"},
 		{"value overwritten during a pause", func(f *fixture) { f.compactDuringPause(time.Minute); f.checkpoints(1) }, "compaction can have removed"},
 		{"pause of an earlier release", func(f *fixture) { f.compactDuringPause(time.Minute); f.checkpoints(1); f.downgrade() }, "compaction can have removed"},
+		{"stored record is later than the time", func(f *fixture) {
+			f.Topics["orders"].Settings["cleanup.policy"] = "compact"
+			f.mark()
+			b := fetchtest.Values(3, f.Now.UnixMilli(), "d", "e", "f")
+			b.Records = slices.Delete(b.Records, 1, 2)
+			f.log().Append(b, false)
+			f.checkpoints(1)
+		}, "=a|bc []"},
+		{"no write since the time", func(f *fixture) { f.compactDuringPause(time.Minute); f.mark(); f.checkpoints(1) }, "=a|bce []"},
+		{"second copy has the time", func(f *fixture) { f.compactDuringPause(48 * time.Hour); f.mark(); f.checkpoints(2) }, "=a|be []"},
+		{"resumed from that copy", func(f *fixture) { f.compactDuringPause(48 * time.Hour); f.mark(); f.checkpoints(2); f.interrupt() }, "=a|be []"},
+		{"purged after the last fetch", func(f *fixture) { f.mark(); f.fetch(); f.purge() }, "=a|bc []"},
+		{"purged without a later fetch", func(f *fixture) { f.mark(); f.purge() }, "gap at offsets 3 to 3"},
+		{"purged after a fetch with a wrong clock", func(f *fixture) {
+			f.Skew = 30 * time.Second
+			f.fetch()
+			f.Produce("orders", "d")
+			f.mark()
+			f.purge()
+			f.Skew = 0
+			f.checkpoints(1)
+		}, "gap at offsets 3 to 4"},
+		{"no offset commits", func(f *fixture) {
+			clear(f.Store.Objects)
+			f.Topics[archive.OffsetsTopic].Denied, f.Writer = true, nil
+			f.checkpoints(1)
+			f.mark()
+			f.checkpoints(1)
+		}, "the backup has no offset commits"},
+		{"commit before the offsets topic was recreated", func(f *fixture) {
+			f.Commit("orders", archive.GroupOffset{Group: "shop", Offset: 2})
+			f.mark()
+			f.checkpoints(1)
+			f.Topics[archive.OffsetsTopic] = f.Create("replaced", 1, nil)
+			delete(f.Topics, "replaced")
+			f.checkpoints(2)
+		}, "=ab|c []"},
 		{"after that pause", func(f *fixture) { f.compactDuringPause(time.Minute); f.checkpoints(1); f.mark(); f.checkpoints(1) }, "=a|bce []"},
 		{"tombstone expired during a pause", func(f *fixture) { f.compactDuringPause(48 * time.Hour); f.checkpoints(2) }, "deleted keys can return"},
+		{"tombstone expired while the first copy waited", func(f *fixture) {
+			clear(f.Store.Objects)
+			f.Writer, f.Topics["orders"].Settings = nil, map[string]string{"cleanup.policy": "compact", "delete.retention.ms": "1000"}
+			f.begin(1)
+			f.checkpoints(1)
+			f.commit(1)
+			f.Produce("orders", "d")
+			f.log().Remove(2, 4)
+			f.fetch()
+			if err := f.Writer.Close(f.t.Context()); err != nil {
+				f.t.Fatal(err)
+			}
+		}, "deleted keys can return"},
 		{"after the second copy", func(f *fixture) { f.compactDuringPause(48 * time.Hour); f.checkpoints(1); newest(f) }, "=a|be []"},
 		{"copy of an abandoned restore", partial, "unfinished; to restore the original topic, pass --time 2026-01-01T00:00:05.060Z"},
 		{"recreated after an abandoned restore", func(f *fixture) { partial(f); f.Create("orders", 2, nil); f.checkpoints(1) }, "add --time 2026-01-01T00:00:05.060Z"},
@@ -248,22 +304,31 @@ func (a archived) Get(ctx context.Context, key string) ([]byte, error) {
 }
 
 func TestRestore_NeedsNoOlderObjects(t *testing.T) {
-	f := newFixture(t)
-	f.request.Archive.Store = archived{f.Store, slices.Collect(maps.Keys(f.Store.Objects))}
-	f.Produce("orders", "d")
-	f.log().Start = 3
-	f.checkpoints(1)
-	f.Produce("orders", "e")
-	f.mark()
-	f.checkpoints(1)
-	if got := f.outcome(); !strings.HasPrefix(got, "=|de []") {
-		t.Errorf("got %q, want d and e", got)
+	// archive archives all objects, and then adds an aborted record, d and e.
+	archive := func(f *fixture) {
+		f.request.Archive.Store = archived{f.Store, slices.Collect(maps.Keys(f.Store.Objects))}
+		f.checkpoints(1)
+		f.begin(1)
+		f.log().EndTransaction(1, f.Now.UnixMilli(), true)
+		f.Produce("orders", "d")
+		f.checkpoints(1)
+		f.Produce("orders", "e")
+		f.checkpoints(1)
 	}
-	f.target.Delete("orders")
-	f.request.IncludeExpired = true
-	if _, err := run(t.Context(), f.request); !errors.Is(err, store.ErrArchived) {
-		t.Errorf("with the archived records: got %v", err)
-	}
+	since := func(f *fixture) { archive(f); f.request.Since = time.Date(2026, 1, 1, 0, 0, 7, 61e6, time.UTC) }
+	const segments = "restore the objects topics/orders/1/0000000/000 to topics/orders/1/0000000/002 in S3"
+	check(t, []scenario{
+		{"deleted by retention", func(f *fixture) { archive(f); f.log().Start = 5; f.checkpoints(1); f.mark(); f.checkpoints(1) }, "=|de []"},
+		{"with the deleted records", func(f *fixture) { archive(f); f.log().Start = 5; f.checkpoints(1); f.request.IncludeExpired = true }, segments},
+		{"still in Kafka", archive, segments + ", and run the command again; to restore only the later records, add --since 2026-01-01T00:00:07.061Z"},
+		{"since that time", since, `=|de [group "shop" has not read all records that --since omits] [] map[] []`},
+		{"between two times", func(f *fixture) { since(f); f.request.At = f.request.Since.Add(1010 * time.Millisecond) }, "=|d [group"},
+		{"resumed", func(f *fixture) { since(f); f.interrupt() }, "=|de [group"},
+		{"resumed without --since", func(f *fixture) { since(f); f.interrupt(); f.request.Since = time.Time{} }, "and with --since 2026-01-01T00:00:07.061Z"},
+		{"since after the end", func(f *fixture) { archive(f); f.request.Since = f.Now }, "before --since"},
+		{"since an archived time", func(f *fixture) { archive(f); f.request.Since = f.Now.Add(-8 * time.Second) }, "or pass --since 2026-01-01T00:00:07.061Z or later"},
+		{"to an archived time", func(f *fixture) { f.mark(); archive(f) }, "objects checkpoints/0000000/001 to checkpoints/0000000/004 in S3, and run the command again; or pass --time"},
+	})
 }
 
 func TestPlan_EstimatesExpiry(t *testing.T) {

@@ -121,33 +121,6 @@ func (v view) checkClock(p *point, now time.Time) {
 	}
 }
 
-// checkGaps verifies that Kafka removed none of the point's records before they were copied.
-func (v view) checkGaps(p *point) {
-	t, gaps := p.source, slices.Clone(p.source.Gaps)
-	for i, from := range p.from {
-		if first := archive.At(t.First, i); first > from {
-			gaps = append(gaps, archive.Gap{Partition: int32(i), From: from, Until: first})
-		}
-	}
-	for _, g := range gaps {
-		if overlaps(p.from, p.until)(g) {
-			p.lose(permanent, otherTime, "the backup has a gap at %s", g)
-		}
-	}
-	if slices.ContainsFunc(t.LostTombstones, overlaps(p.from, p.until)) {
-		p.lose(whileLive(t), otherTime+", before the backup fell behind or after it copied the topic again", "tombstones can have expired before they were copied, so deleted keys can return")
-	} else if p.overwritten(t) || v.laggedUnrecorded(t) {
-		p.lose(permanent, otherTime, "the backup was behind at that time, and compaction can have removed values before they were copied")
-	}
-}
-
-// laggedUnrecorded reports whether an earlier release, which did not record compaction, was stopped or lagging at the view's time.
-func (v view) laggedUnrecorded(t *archive.Topic) bool {
-	after := v.after.Find(t)
-	return v.before != nil && after != nil && after.Live() && after.Compacted() && after.HighWatermarks == nil && !after.ObservedAt.IsZero() &&
-		(v.at.After(v.before.LeaseUntil) || after.CompleteAt.Before(v.before.Time))
-}
-
 // checkRestoring verifies that the source was not itself being restored.
 func (v view) checkRestoring(p *point) {
 	t := p.source

@@ -43,7 +43,10 @@ type selection struct {
 	Head           int64     `json:"head"`
 	HeadTime       time.Time `json:"headTime"`
 	At             time.Time `json:"at,omitzero"`
+	Since          time.Time `json:"since,omitzero"`
 	IncludeExpired bool      `json:"includeExpired,omitempty"`
+	// Generation is the copy that is read. Earlier releases did not write it.
+	Generation int64 `json:"generation,omitempty"`
 }
 
 // flags describes how the options of a request must change to match the selection.
@@ -51,6 +54,11 @@ func (s selection) flags(r Request) string {
 	text := "without --time"
 	if !s.At.IsZero() {
 		text = "with --time " + FormatTime(s.At)
+	}
+	if !s.Since.IsZero() {
+		text += " and with --since " + FormatTime(s.Since)
+	} else if !r.Since.IsZero() {
+		text += " and without --since"
 	}
 	if s.IncludeExpired {
 		text += " and with --include-expired"

@@ -32,6 +32,8 @@ type Request struct {
 	Rename map[string]string
 	// At is the time to restore, or zero for the newest data.
 	At time.Time
+	// Since, if it is not zero, omits the records that the last checkpoint up to that time had.
+	Since time.Time
 	// IncludeExpired adds the stored records that Kafka had already deleted by then.
 	IncludeExpired bool
 	NoGroups       bool
@@ -69,6 +71,8 @@ type Topic struct {
 	Partitions int    `json:"partitions"`
 	// Time is the time up to which the restored topic is complete, unless there are losses.
 	Time time.Time `json:"time"`
+	// Since is the time from which the topic is complete, if --since omits older records.
+	Since time.Time `json:"since,omitzero"`
 	// Offsets is an upper bound for the number of records, and Records is the number that has been restored.
 	Offsets int64 `json:"offsets"`
 	Records int64 `json:"records"`
@@ -92,8 +96,8 @@ type Topic struct {
 
 // Plan describes a restore without changing the cluster. See also [Request.Check].
 func (r Request) Plan(ctx context.Context) (plan []*Topic, _ error) {
-	r.At = r.At.UTC().Truncate(time.Millisecond)
-	v, err := newView(ctx, r.Archive, r.Head, r.At)
+	r.At, r.Since = r.At.UTC().Truncate(time.Millisecond), r.Since.UTC().Truncate(time.Millisecond)
+	v, err := newView(ctx, r.Archive, r.Head, r.At, r.Since)
 	if err != nil {
 		return nil, err
 	}
@@ -187,7 +191,7 @@ func (r Request) planTopic(ctx context.Context, t *Topic, v view, cluster *clien
 	if err := r.planRecords(ctx, t, v); err != nil || t.Action == Resume {
 		return err
 	}
-	t.marker = &marker{selection: selection{t.point.source.ID, v.head.Number, v.head.Time, r.At, r.IncludeExpired}}
+	t.marker = &marker{selection: selection{t.point.source.ID, v.head.Number, v.head.Time, r.At, r.Since, r.IncludeExpired, t.point.source.Generation}}
 	if existing == nil {
 		return r.planCreation(ctx, t, len(cluster.Brokers))
 	}
@@ -197,7 +201,7 @@ func (r Request) planTopic(ctx context.Context, t *Topic, v view, cluster *clien
 // resumedView returns the view of an interrupted restore, so that newer data in the backup does not change it.
 func (r Request) resumedView(ctx context.Context, t *Topic, v view) (view, error) {
 	m := t.marker
-	if !m.At.Equal(r.At) || m.IncludeExpired != r.IncludeExpired {
+	if !m.At.Equal(r.At) || !m.Since.Equal(r.Since) || m.IncludeExpired != r.IncludeExpired {
 		return v, refuse(fmt.Sprintf("to resume it, run the command %s; to start over, delete the topic first", m.flags(r)), "an interrupted restore has other options")
 	}
 	if m.Head != v.head.Number {
@@ -208,7 +212,7 @@ func (r Request) resumedView(ctx context.Context, t *Topic, v view) (view, error
 			return v, err
 		}
 		head.Oldest = min(head.Number, r.Head.Oldest)
-		if v, err = newView(ctx, r.Archive, head, r.At); err != nil {
+		if v, err = newView(ctx, r.Archive, head, r.At, r.Since); err != nil {
 			return v, err
 		}
 	}
@@ -230,13 +234,21 @@ func refuseEmpty(v view, t *Topic) error {
 
 func (r Request) planRecords(ctx context.Context, t *Topic, v view) (err error) {
 	generation := v.generation(t.Source)
-	if t.point, err = v.point(ctx, generation, r.IncludeExpired); err != nil {
+	t.point, err = v.point(ctx, generation, generation, r.IncludeExpired)
+	if err == nil && (t.Action != Resume || t.marker.Generation > t.point.source.Generation) {
+		t.point, err = v.laterCopy(ctx, generation, t.point, r.IncludeExpired)
+	}
+	if err == nil && t.Action != Resume {
+		err = v.checkArchived(ctx, t.point)
+	} else if err == nil && t.marker.Generation != 0 && t.marker.Generation != t.point.source.Generation {
+		err = errOtherSource
+	}
+	if err != nil {
 		return err
 	}
 	v.checkRange(t.point, generation)
 	v.checkClock(t.point, r.Now())
 	v.checkRestoring(t.point)
-	v.checkGaps(t.point)
 	if len(r.Damaged) > 0 && v.after == nil {
 		t.point.lose(damage, repairBackup, "%v", r.Damaged[0])
 	}
@@ -244,7 +256,28 @@ func (r Request) planRecords(ctx context.Context, t *Topic, v view) (err error) 
 	if err := v.checkDamage(ctx, t.point); err != nil {
 		return err
 	}
-	return r.planGroups(ctx, t, v)
+	if err := r.planGroups(ctx, t, v); err != nil || slices.Equal(t.point.from, t.point.retained) {
+		return err
+	}
+	return t.describeSince(r.Since)
+}
+
+// describeSince warns about the keys and unread records that Since omits.
+func (t *Topic) describeSince(since time.Time) error {
+	p := t.point
+	if t.Since = since; since.After(t.Time) {
+		return refuse("choose an earlier --since", "the restored records end at %s, before --since", FormatTime(t.Time))
+	} else if p.Compacted() {
+		t.warn("the topic is compacted, so --since omits the keys that have not been written since then")
+	}
+	for _, group := range t.Groups {
+		if slices.ContainsFunc(p.Groups, func(o archive.GroupOffset) bool {
+			return o.Group == group && max(o.Offset, p.retained[o.Partition]) < p.from[o.Partition]
+		}) {
+			t.warn("group %q has not read all records that --since omits", group)
+		}
+	}
+	return nil
 }
 
 func (r Request) planGroups(ctx context.Context, t *Topic, v view) error {
@@ -272,7 +305,7 @@ func (t *Topic) describe(v view) {
 		t.Time = cmp.Or(source.CompleteAt, source.Since)
 	}
 	for i, from := range p.from {
-		t.Offsets, expired = t.Offsets+p.until[i]-from, expired+min(from, archive.At(source.Next, i))-max(0, archive.At(source.First, i))
+		t.Offsets, expired = t.Offsets+p.until[i]-from, expired+min(p.retained[i], archive.At(source.Next, i))-max(0, archive.At(source.First, i))
 	}
 	if expired > 0 {
 		t.note("Kafka had already deleted %d older offsets by then; --include-expired also restores any of them in the backup", expired)

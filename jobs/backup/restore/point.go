@@ -22,8 +22,8 @@ type window struct {
 	stable, certain, until []int64
 	// at is that time, and latest is the highest timestamp that a correct clock can have produced, in Unix milliseconds.
 	at, latest int64
-	// next is the checkpoint that ends the window, or nil.
-	next *archive.Checkpoint
+	// previous and next are the checkpoints that start and end the window. Both can be nil.
+	previous, next *archive.Checkpoint
 }
 
 // later reports whether a record or marker was written after the time. A timestamp from the future is no evidence of that.
@@ -36,7 +36,7 @@ func (v view) window(ctx context.Context, t, source *archive.Topic) (w window, e
 	if v.at.IsZero() || v.endedBefore(source) || !source.Live() && v.at.Equal(source.SeenAt) {
 		return window{stable: source.Next, certain: source.Next, until: slices.Clone(source.Next)}, nil
 	}
-	w.at, w.latest = v.at.UnixMilli(), math.MaxInt64
+	w.at, w.latest, w.previous = v.at.UnixMilli(), math.MaxInt64, v.before
 	end := source.Next
 	if w.next, err = v.firstAfter(ctx, func(c *archive.Checkpoint) bool { return v.endOf(v.log(c, t)) != nil }); w.next != nil {
 		end, w.latest = v.endOf(v.log(w.next, t)), w.next.Time.Add(maxSkew).UnixMilli()
@@ -47,7 +47,27 @@ func (v view) window(ctx context.Context, t, source *archive.Topic) (w window, e
 		w.stable, w.certain = append(w.stable, stable), append(w.certain, max(stable, archive.At(before.HighWatermarks, i)))
 		w.until = append(w.until, min(end[i], source.Next[i]))
 	}
+	for _, g := range slices.Concat(source.Gaps, source.Overwritten, source.LostTombstones) {
+		if p := int(g.Partition); p < len(w.until) && !g.WrittenAfter.Before(v.at) && g.From >= w.certain[p] && !v.clockChangedLater() {
+			w.until[p] = min(w.until[p], g.From)
+		}
+	}
 	return w, err
+}
+
+// seek returns the number of the first segment that can have a record of the window.
+func (w *window) seek(ctx context.Context, a archive.Archive, t *archive.Topic) (int64, error) {
+	return a.Seek(ctx, skipSegments(t, w.previous, w.stable), w.stable)
+}
+
+// skipSegments returns a generation without the segments that a checkpoint had, if they end before the offsets. Unlike a
+// bisection, this reads none of them.
+func skipSegments(t *archive.Topic, c *archive.Checkpoint, offsets []int64) *archive.Topic {
+	rest := *t
+	if was := c.Find(t); was != nil && (archive.Progress{Next: offsets}).Reached(was.Next) {
+		rest.FirstSegment = max(t.FirstSegment, was.NextSegment)
+	}
+	return &rest
 }
 
 // endOf returns offsets that a log had not passed at the view's time, or nil if this state of it does not show them.
@@ -62,45 +82,40 @@ func (v view) endOf(t *archive.Topic) []int64 {
 	return nil
 }
 
-// overwritten reports whether compaction removed records before they were copied that can have been current in the window.
-func (w *window) overwritten(t *archive.Topic) bool {
-	return w.at != 0 && slices.ContainsFunc(t.Overwritten, overlaps(w.stable, w.until))
-}
-
-func overlaps(from, until []int64) func(archive.Gap) bool {
-	return func(g archive.Gap) bool {
-		return g.Until > archive.At(from, int(g.Partition)) && g.From < archive.At(until, int(g.Partition))
-	}
-}
-
 // point selects the records and group offsets of a topic at one time.
 type point struct {
 	source *archive.Topic
 	archive.Observed
-	// The records start at the offsets from, and end in the window.
-	from []int64
+	// The records start at the offsets from, and end in the window. Without Since, they would start at retained.
+	retained, from []int64
 	window
 	uncommitted uncommitted
 	losses      []Loss
 }
 
-func (v view) point(ctx context.Context, t *archive.Topic, includeExpired bool) (p *point, err error) {
-	p = &point{source: t, Observed: v.observed(t)}
+// point selects the records of a generation from source, which is a copy of the same log.
+func (v view) point(ctx context.Context, t, source *archive.Topic, includeExpired bool) (p *point, err error) {
+	p = &point{source: source, Observed: v.observed(t)}
 	for !v.complete(p.source) && v.successor(p.source) != nil { // it was superseded while a transaction was open
 		p.source = v.successor(p.source)
 	}
 	if p.window, err = v.window(ctx, t, p.source); err != nil {
 		return nil, err
 	}
+	older := v.beforeSince(t)
 	for i, until := range p.until {
-		from := max(0, archive.At(t.First, i))
+		retained := max(0, archive.At(t.First, i))
 		if !includeExpired {
-			from = max(from, archive.At(p.Start, i))
+			retained = max(retained, archive.At(p.Start, i))
 		}
-		p.from, p.until[i] = append(p.from, from), max(from, until)
+		from := max(retained, archive.At(older.End, i), archive.At(older.Next, i))
+		p.retained, p.from, p.until[i] = append(p.retained, retained), append(p.from, from), max(from, until)
 	}
-	p.source = v.intactCopy(p)
-	return p, p.findUncommitted(ctx, v.archive)
+	p.source = skipSegments(v.intactCopy(p), v.since, p.from)
+	if err := p.findUncommitted(ctx, v.archive); err != nil {
+		return p, err
+	}
+	return p, v.checkRemovals(ctx, p)
 }
 
 // observed returns the last observation of a topic up to the view's time. A newer topic has only its first settings.
@@ -120,7 +135,7 @@ func (p *point) findUncommitted(ctx context.Context, a archive.Archive) error {
 	if (archive.Progress{Next: p.stable}).Reached(p.until) {
 		return nil
 	}
-	first, err := a.Seek(ctx, p.source, p.stable)
+	first, err := p.seek(ctx, a, p.source)
 	if err == nil {
 		p.uncommitted, err = findUncommitted(ctx, a, p.source, first, p.window)
 	}

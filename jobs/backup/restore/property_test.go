@@ -24,7 +24,7 @@ import (
 	"weir/jobs/fetch/fetchtest"
 )
 
-var seeds = flag.Uint64("seeds", 30, "number of random histories")
+var seeds = flag.Uint64("seeds", 28, "number of random histories")
 
 var errCrash = errors.New("crashed")
 

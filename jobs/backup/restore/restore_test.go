@@ -52,7 +52,7 @@ func (f *fixture) interrupt() {
 	ctx, kill := context.WithCancel(f.t.Context())
 	defer kill()
 	f.target.After = func(kmsg.Request) error {
-		if t := f.target.Topics["orders"]; t != nil && t.Partitions[0].End == 2 {
+		if t := f.target.Topics["orders"]; t != nil && t.Partitions[0].End >= 2 {
 			kill()
 		}
 		return nil

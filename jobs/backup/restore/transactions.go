@@ -53,12 +53,18 @@ func (u uncommitted) track(s *archive.Segment, w window) {
 	}
 }
 
-// remove deletes the batches of these and all later transactions of their producers from a segment.
+// has reports whether a batch belongs to one of these transactions, or to a later one of their producers.
+func (u uncommitted) has(partition int, b fetch.Encoded) bool {
+	start, open := u[producerPartition{b.Producer, partition}]
+	return open && b.Transactional && b.Offset >= start
+}
+
+// remove deletes those batches from a segment.
 func (u uncommitted) remove(s *archive.Segment) {
 	for p := 0; len(u) > 0 && p < len(s.Batches); p++ {
 		kept := s.Batches[p][:0]
 		for b := range fetch.Batches(s.Batches[p]) {
-			if start, late := u[producerPartition{b.Producer, p}]; !late || !b.Transactional || b.Offset < start {
+			if !u.has(p, b) {
 				kept = append(kept, b.Data...)
 			}
 		}

@@ -16,15 +16,23 @@ type view struct {
 	head, before, after *archive.Checkpoint
 	// at is zero for the newest data.
 	at time.Time
+	// since is the last checkpoint up to the time before which records are omitted, or nil.
+	since *archive.Checkpoint
 }
 
-func newView(ctx context.Context, a archive.Archive, head *archive.Checkpoint, at time.Time) (v view, err error) {
+func newView(ctx context.Context, a archive.Archive, head *archive.Checkpoint, at, since time.Time) (v view, err error) {
 	v = view{archive: a, head: head, before: head, at: at}
+	if !since.IsZero() {
+		var next *archive.Checkpoint
+		if v.since, next, err = a.Around(ctx, head, since); err != nil {
+			return v, explainArchivedCheckpoints(err, "--since", cmp.Or(next, head))
+		}
+	}
 	if at.IsZero() || !at.Before(head.Time) {
 		return v, nil
 	}
 	if v.before, v.after, err = a.Around(ctx, head, at); err != nil {
-		return v, err
+		return v, explainArchivedCheckpoints(err, "--time", cmp.Or(v.after, head))
 	}
 	v.after, err = v.firstAfter(ctx, func(c *archive.Checkpoint) bool {
 		return !slices.ContainsFunc(c.Topics, (*archive.Topic).Live) || slices.ContainsFunc(c.Topics, func(t *archive.Topic) bool { return t.Live() && !t.ObservedAt.Before(at) })
@@ -75,6 +83,24 @@ func (v view) log(c *archive.Checkpoint, t *archive.Topic) *archive.Topic {
 		return cmp.Or(v.log(c, next), found)
 	}
 	return found
+}
+
+// beforeSince returns the state of a generation's log at the checkpoint v.since. It is empty if that does not have the log.
+func (v view) beforeSince(t *archive.Topic) *archive.Topic {
+	for _, earlier := range v.generations(t.Name) {
+		was := v.since.Find(earlier)
+		for ; was != nil && was.State != archive.Recopying && was.State != archive.Superseded && earlier != nil; earlier = v.successor(earlier) {
+			if earlier == t {
+				return was
+			}
+		}
+	}
+	return new(archive.Topic)
+}
+
+// clockChangedLater reports whether a time that the service recorded after the view's time can be wrong.
+func (v view) clockChangedLater() bool {
+	return v.before == nil || slices.ContainsFunc(v.head.Corrections, func(k archive.Correction) bool { return k.Until > v.before.Number })
 }
 
 // endedBefore reports whether a generation had stopped receiving records by the view's time.

@@ -1,6 +1,7 @@
 package store_test
 
 import (
+	"cmp"
 	"encoding/hex"
 	"os"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"weir/jobs/backup/archive"
 	"weir/jobs/backup/backuptest"
+	"weir/jobs/backup/restore"
 	"weir/jobs/backup/store"
 )
 
@@ -30,6 +32,33 @@ func TestStoredBackups_RestoreAndContinue(t *testing.T) {
 			b.WantRestored(t, store.Decrypt(b.Store, keys(c.continues)[0]), "orders")
 		})
 	}
+}
+
+// Its compacted range has neither a time nor a high watermark.
+func TestStoredBackups_KeepTheirCompactedRanges(t *testing.T) {
+	b := backuptest.New()
+	during := compactedHistory(b, func() { b.Sleep(2 * time.Second) })
+	b.Store.Objects = readObjects(t, "testdata/f84541e5.txt")
+	b.WantRestored(t, b.Store, "orders")
+	b.Produce("orders", "f")
+	r := restore.Request{Archive: b.Archive, Head: b.Checkpoint(t), Client: backuptest.NewCluster("target").Client(), Topics: []string{"orders"}, At: during, Now: b.Clock}
+	b.WantRestored(t, b.Store, "orders")
+	plan, err := r.Plan(t.Context())
+	if err = cmp.Or(err, r.Check(plan)); err == nil || !strings.Contains(err.Error(), "compaction can have removed") || len(r.Head.Topics) != 2 {
+		t.Errorf("got %v and %d generations", err, len(r.Head.Topics))
+	}
+}
+
+// compactedHistory returns a time at which a record was current that Kafka compacted before it was copied.
+func compactedHistory(b *backuptest.Backup, checkpoint func()) (during time.Time) {
+	storedHistory(b, checkpoint)
+	b.Topics["orders"].Settings["cleanup.policy"] = "compact"
+	b.Produce("orders", "d")
+	during = b.Now
+	b.Produce("orders", "e")
+	b.Topics["orders"].Partitions[0].Remove(6, 7)
+	checkpoint()
+	return during
 }
 
 func readObjects(t *testing.T, file string) map[string][]byte {

@@ -61,6 +61,11 @@ func (w *Writer) readClocks() (now, steady time.Time) {
 				*at = at.Add(step)
 			}
 		}
+		for _, gaps := range [][]archive.Gap{t.Gaps, t.Overwritten, t.LostTombstones} {
+			for i := range gaps {
+				gaps[i].WrittenAfter = time.Time{}
+			}
+		}
 		for i, p := range w.buffer(t).partitions {
 			w.buffer(t).partitions[i] = partition{pages: p.pages, completeAt: t.CompleteAt, fetchedAt: t.SeenAt}
 		}

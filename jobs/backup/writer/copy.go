@@ -59,6 +59,8 @@ type partition struct {
 	target               int64
 	targetAt, completeAt time.Time
 	fetchedAt            time.Time
+	// catchingUp is true if the last fetch ended before the last stable offset.
+	catchingUp bool
 	// rejected is true if the leader's log does not continue the copy.
 	rejected bool
 }
@@ -149,7 +151,7 @@ func (w *Writer) receive(t *archive.Topic, r *client.Read, at time.Time) error {
 		return err
 	}
 	if raw.Compacted {
-		w.recordCompaction(t, p, archive.Gap{Partition: r.Partition, From: r.Offset, Until: max(raw.Next, r.Response.LastStableOffset)})
+		w.recordCompaction(t, r, raw)
 	}
 	if t.Name == archive.OffsetsTopic {
 		raw.Batches = slices.DeleteFunc(raw.Batches, w.unrelated)
@@ -160,6 +162,7 @@ func (w *Writer) receive(t *archive.Topic, r *client.Read, at time.Time) error {
 	if t.SeenAt, p.fetchedAt = at, at; raw.Next > r.Offset {
 		t.Next[r.Partition], t.Epochs[r.Partition] = raw.Next, raw.LeaderEpoch
 	}
+	p.catchingUp = raw.Next < r.Response.LastStableOffset
 	p.advance(raw.Next, r.Response.HighWatermark, at)
 	return nil
 }

@@ -278,7 +278,7 @@ func (w *Writer) resolveRejections(t *archive.Topic, o observation) {
 		case t.Name == archive.OffsetsTopic: // the checkpoints still have the groups' offsets
 			t.Next[p], t.End[p] = max(start.Offset, o.end[t.Name][p].Offset), max(start.Offset, o.end[t.Name][p].Offset)
 		case start.Offset > t.Next[p]:
-			w.addGap(t, archive.Gap{Partition: int32(p), From: t.Next[p], Until: start.Offset})
+			w.addGap(t, archive.Gap{Partition: int32(p), From: t.Next[p], Until: start.Offset, WrittenAfter: w.buffer(t).partitions[p].completeAt})
 			t.Next[p] = start.Offset
 		default:
 			w.incident("Kafka has lost records of %s-%d before offset %d; generation %d keeps them, and the topic is copied again", t.Name, p, t.Next[p], t.Generation)
@@ -301,7 +301,7 @@ func (w *Writer) addGap(t *archive.Topic, gap archive.Gap) {
 func mergeGap(gaps []archive.Gap, gap archive.Gap) []archive.Gap {
 	for i, last := range slices.Backward(gaps) {
 		if last.Partition == gap.Partition && (last.Until >= gap.From || len(gaps) >= maxGaps) {
-			gaps[i].Until = max(last.Until, gap.Until)
+			gaps[i].Until, gaps[i].HighWatermark = max(last.Until, gap.Until), max(last.HighWatermark, gap.HighWatermark)
 			return gaps
 		}
 	}

@@ -127,7 +127,7 @@ func (w *Writer) adoptSegments(ctx context.Context, t *archive.Topic) error {
 			return err
 		default:
 			for _, gap := range s.Gaps {
-				if !slices.Contains(t.Gaps, gap) && gap.Until > archive.At(t.Next, int(gap.Partition)) {
+				if gap.Until > archive.At(t.Next, int(gap.Partition)) {
 					w.reportGap(t, gap)
 				}
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/jobs/backup/restore"
+	"weir/jobs/backup/store"
 	"weir/ops/internal/app"
 	"weir/ops/internal/date"
 	"weir/ops/internal/exit"
@@ -22,7 +23,7 @@ import (
 
 func (a commands) restoreCommand() *cobra.Command {
 	var r restore.Request
-	var at string
+	var at, since string
 	c := &cobra.Command{
 		Use: "restore [BACKUP] --topic TOPIC", Short: "Restore topics and the positions of their consumer groups", Args: cobra.MaximumNArgs(1),
 		Long: `Restore topics into this stack's cluster as they were at a given time, or with the newest stored data.
@@ -42,12 +43,13 @@ again; no record is duplicated.`,
 	k, format := app.ConsentFlags(c), app.OutputFlag(c)
 	c.Flags().StringSliceVar(&r.Topics, "topic", nil, "restore these topics, given as names or regular expressions")
 	c.Flags().StringVar(&at, "time", "", "restore the state at this `time` (2006-01-02T15:04:05Z, or 90m for 90 minutes ago)")
+	c.Flags().StringVar(&since, "since", "", "omit the records that the backup had at this `time`, for example if they are archived")
 	c.Flags().StringToStringVar(&r.Rename, "rename", nil, "restore a topic under a new name, as `OLD=NEW`")
 	c.Flags().BoolVar(&r.NoGroups, "no-groups", false, "do not restore the offsets of consumer groups")
 	c.Flags().BoolVar(&r.IncludeExpired, "include-expired", false, "also restore the stored records that Kafka had deleted by that time")
 	c.Flags().BoolVar(&r.SkipDamaged, "skip-damaged", false, "omit the records of damaged objects instead of stopping")
 	c.Flags().BoolVar(&r.AcceptDataLoss, "accept-data-loss", false, "restore a topic although the plan shows that it will be incomplete")
-	app.Selects(c.Flags(), "topic", "time")
+	app.Selects(c.Flags(), "topic", "time", "since")
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if len(r.Topics) == 0 {
 			return exit.Usage(hint.Wrap(errors.New("--topic is required"), "pass --topic '.*' for all topics; `ops backup list` shows them"))
@@ -57,6 +59,11 @@ again; no record is duplicated.`,
 				return exit.Usage(err)
 			} else if r.At.After(r.Now()) {
 				return exit.Usage(hint.Wrap(fmt.Errorf("the time %s is in the future", restore.FormatTime(r.At)), "check its time zone, or omit --time for the newest data"))
+			}
+		}
+		if since != "" {
+			if r.Since, err = date.ParsePast(since, r.Now()); err != nil {
+				return exit.Usage(err)
 			}
 		}
 		return a.withBackup(c.Context(), args, true, func(o opened) error { return a.restore(c.Context(), o, r, k, *format) })
@@ -124,6 +131,8 @@ func (a commands) run(ctx context.Context, r restore.Request, plan []*restore.To
 func withHint(err error, otherwise string) error {
 	if refusal, ok := errors.AsType[*restore.Refusal](err); ok {
 		otherwise = refusal.Hint
+	} else if errors.Is(err, store.ErrArchived) {
+		return err // withStoreHint has the remedy
 	}
 	return hint.Wrap(err, "%s", otherwise)
 }
@@ -177,6 +186,9 @@ func details(t *restore.Topic) (lines []string) {
 	for _, l := range t.Losses {
 		lines = append(lines, "incomplete: "+l.Cause)
 	}
+	if !t.Since.IsZero() {
+		lines = append(lines, "--since omits records from before "+restore.FormatTime(t.Since))
+	}
 	for _, e := range t.Expiries {
 		if e.Held {
 			lines = append(lines, fmt.Sprintf("%s would expire about %d of %s (%s) immediately, so the restore sets it to -1", e.Setting, e.Records, phrase.Count(t.Offsets, "record"), table.Bytes(e.Bytes)))
@@ -192,6 +204,8 @@ func writeResult(w io.Writer, plan []*restore.Topic) (err error) {
 		outcome := "complete up to " + restore.FormatTime(t.Time)
 		if len(t.Losses) > 0 {
 			outcome = "INCOMPLETE"
+		} else if !t.Since.IsZero() {
+			outcome = "complete from " + restore.FormatTime(t.Since) + " up to " + restore.FormatTime(t.Time)
 		}
 		_, err = fmt.Fprintf(w, "restored %s: %s, %s; read back, and %s\n", t.Target, phrase.Count(t.Records, "record"), phrase.Count(len(t.Groups), "consumer group"), outcome)
 	}
