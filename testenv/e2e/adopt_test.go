@@ -337,7 +337,8 @@ func (h existingCluster) wantOneServerAtATime(t *testing.T) {
 func (h existingCluster) wantAdopted(t *testing.T) {
 	t.Helper()
 	for _, m := range h.machines {
-		running := on(t, m, "ps -C java -o user:32=,args= | sed -E 's/^([^ ]+) .* -Xmx([^ ]+) .* (-XX:TieredStopAtLevel=1) .* ([^ ]+) ([^ ]+)$/\\1 \\2 \\3 \\4 \\5/' | sort")
+		// The class data sharing archive is built in the background, for as long as a busy host needs.
+		running := on(t, m, "ps -C java -o user:32=,args= | grep -v -e -Xshare:dump | sed -E 's/^([^ ]+) .* -Xmx([^ ]+) .* (-XX:TieredStopAtLevel=1) .* ([^ ]+) ([^ ]+)$/\\1 \\2 \\3 \\4 \\5/' | sort")
 		want := "weir-kafka " + h.brokerHeap(m) + " -XX:TieredStopAtLevel=1 kafka.Kafka /etc/weir/kafka/server.properties\n" +
 			"weir-zookeeper 256m -XX:TieredStopAtLevel=1 org.apache.zookeeper.server.quorum.QuorumPeerMain /etc/weir/zookeeper/zookeeper.properties\n"
 		if running != want {
