@@ -1,15 +1,10 @@
 package machine
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"time"
-
-	"weir/provision/remote"
-	"weir/provision/timeout"
 )
 
 // Refusal is an error that lists the reasons why a machine must not be changed.
@@ -153,49 +148,6 @@ func Size(bytes int64) string {
 		return fmt.Sprintf("%d MiB", bytes>>20)
 	}
 	return fmt.Sprintf("%.1f GiB", float64(bytes)/(1<<30))
-}
-
-// reachTimeout limits one connection attempt. An open route accepts or refuses within one round trip, while a
-// route that drops packets never responds.
-const reachTimeout = 3 * time.Second
-
-// Unreachable returns the addresses (host:port) that do not respond to a connection attempt from the machine. A
-// refused connection counts as reachable, because it shows that the route is open.
-func Unreachable(ctx context.Context, r remote.Runner, addresses []string) ([]string, error) {
-	if len(addresses) == 0 {
-		return nil, nil
-	}
-	res, err := r.Run(ctx, remote.Script{Step: "reach", Text: reachScript(addresses, timeout.Scaled(ctx, reachTimeout))})
-	if err != nil {
-		return nil, err
-	}
-	tried, responded := false, map[string]bool{}
-	for line := range strings.Lines(string(res.Stdout)) {
-		line = strings.TrimSuffix(line, "\n")
-		tried = tried || line == "tried"
-		responded[line] = true
-	}
-	if !tried {
-		return nil, nil
-	}
-	unreachable := slices.DeleteFunc(slices.Clone(addresses), func(a string) bool { return responded[a] })
-	slices.Sort(unreachable)
-	return unreachable, nil
-}
-
-// reachScript returns a script that tries all addresses concurrently and prints the ones that respond. It uses
-// bash's /dev/tcp, because bash is the only tool that can open a connection and is present on every
-// distribution we know of.
-func reachScript(addresses []string, limit time.Duration) string {
-	return "export LC_ALL=C\ncommand -v bash >/dev/null || exit 0\necho tried\n" +
-		fmt.Sprintf("timeout %.0f", limit.Seconds()) + ` bash -c '
-try() {
-  host=${1%:*} host=${host#[} host=${host%]}
-  said=$({ : <"/dev/tcp/$host/${1##*:}"; } 2>&1) || case $said in *refused*) ;; *) return ;; esac
-  printf "%s\n" "$1"
-}
-for a do try "$a" & done
-wait' bash ` + remote.QuoteAll(addresses...) + " || true\n"
 }
 
 func cutLast(s, sep string) (before, after string, found bool) {

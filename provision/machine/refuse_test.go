@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"maps"
 	"net"
 	"slices"
 	"testing"
@@ -30,6 +31,14 @@ func TestUnreachable_TreatsRefusalAsReachable(t *testing.T) {
 	}
 	if unreachable, err := Unreachable(t.Context(), localRunner{}, nil); err != nil || unreachable != nil {
 		t.Errorf("without addresses: got %q, error %v", unreachable, err)
+	}
+}
+
+func TestReach_TellsAcceptedFromRefused(t *testing.T) {
+	open, closed := port(t, "tcp4", "127.0.0.1"), child.Address(t)
+	got, err := Reach(t.Context(), localRunner{}, []string{open, closed})
+	if want := map[string]bool{open: true, closed: false}; err != nil || !maps.Equal(got, want) {
+		t.Errorf("got %v, error %v; want %v", got, err, want)
 	}
 }
 

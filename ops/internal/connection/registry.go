@@ -10,6 +10,7 @@ import (
 	"weir/provision/address"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/peers"
 	"weir/provision/kafka/registry"
 	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
@@ -62,6 +63,27 @@ func (s *Session) BrokerDisks() map[string]storage.Disk {
 	return all
 }
 
+// Peers returns the listeners at which the Kafka nodes connect to each other.
+func (s *Session) Peers() peers.Network {
+	k, n := s.Cluster.Kafka, peers.Network{On: func(machine string) remote.Runner { return sessionMachine{s, machine} }}
+	for _, m := range s.Cluster.Machines {
+		if id, broker := k.Brokers[m.Name]; broker {
+			n.Endpoints = append(n.Endpoints, peers.Endpoint{ID: id, Machine: m.Name, Address: k.AmongBrokers(address.WithPort(m.Address, k.Port))})
+		}
+	}
+	if !s.ExpectsLeader() {
+		return n
+	}
+	_, port := s.Voters()
+	voters := k.Voters()
+	for _, m := range s.Cluster.Machines {
+		if id, votes := voters[m.Name]; votes {
+			n.Endpoints = append(n.Endpoints, peers.Endpoint{ID: id, Machine: m.Name, Address: address.WithPort(m.Address, port), Controller: true})
+		}
+	}
+	return n
+}
+
 // Controllers returns the gates for dedicated controllers, which use admin's connections. If the cluster has no
 // dedicated controllers, ok is false.
 func (s *Session) Controllers(admin *cluster.Admin) (c rolling.Controllers, ok bool) {
@@ -70,7 +92,7 @@ func (s *Session) Controllers(admin *cluster.Admin) (c rolling.Controllers, ok b
 		return c, false
 	}
 	var addresses []string
-	c = rolling.NewControllers(rolling.Roll{Brokers: k.Controllers.Members, Disks: map[string]storage.Disk{}})
+	c = rolling.NewControllers(rolling.Roll{Brokers: k.Controllers.Members, Peers: s.Peers(), Disks: map[string]storage.Disk{}})
 	for _, m := range s.Cluster.Machines {
 		if k.Controllers.Has(m.Name) {
 			addresses = append(addresses, address.WithPort(m.Address, k.Controllers.Port))

@@ -100,7 +100,7 @@ rolling reboot began are skipped. Only machines that run nothing but a broker re
 	}
 	flags.StringVar(&f.Reason, "reason", "", "reason for the restart, recorded in the run log")
 	flags.BoolVar(&f.StartOver, "no-resume", false, "start over instead of resuming an unfinished rolling restart")
-	flags.BoolVar(&f.underReplicated, "allow-under-replicated", false, "do not wait for under-replicated partitions that this restart does not put at risk")
+	flags.BoolVar(&f.underReplicated, "allow-under-replicated", false, "do not wait for under-replicated partitions that this restart does not put at risk, nor for the connections of a broker that is cut off")
 	flags.DurationVar(&f.Timeout, "timeout", 0, "how long a health check waits without progress (default 4m), and how long a machine may take to boot (default 10m)")
 	flags.BoolVar(&f.dry, "dry-run", false, "print the restart order and health checks without restarting anything")
 	flags.BoolVarP(&f.yes, "yes", "y", false, "skip the confirmation prompt")

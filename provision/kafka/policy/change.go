@@ -16,6 +16,7 @@ import (
 	"weir/provision/kafka/encryption"
 	"weir/provision/kafka/expiry"
 	"weir/provision/kafka/migration"
+	"weir/provision/kafka/peers"
 	"weir/provision/kafka/receipt/probe"
 	"weir/provision/kafka/roles"
 	"weir/provision/kafka/rolling"
@@ -198,10 +199,12 @@ func (c Change) roll() (rolling.Roll, func(context.Context), error) {
 			c.OnEvent(machine.Event{Machine: name, Step: step})
 		}
 	}
+	disks := c.disks()
 	var warned sync.Map // deduplicates warnings, because gates are polled repeatedly
 	return rolling.Roll{
-		Admin: admin, Mode: rolling.ModeFor(spec), Brokers: brokers, BrokerOnly: spec.BrokerOnly(), Leaving: leavers, Disks: c.disks(), AcceptDataLoss: c.AcceptDataLoss, Stack: c.Stack,
+		Admin: admin, Mode: rolling.ModeFor(spec), Brokers: brokers, BrokerOnly: spec.BrokerOnly(), Leaving: leavers, Disks: disks, AcceptDataLoss: c.AcceptDataLoss, Stack: c.Stack,
 		Batching: batching(spec, previous),
+		Peers:    peers.Network{Endpoints: peers.Of(spec, previous), On: func(name string) remote.Runner { return disks[name].Machine }},
 		Warn: func(machine string, f health.Findings) {
 			text := machine + ": " + f.Err().Error()
 			if _, again := warned.LoadOrStore(text, true); !again {

@@ -35,7 +35,10 @@ func (r Restarts) MaxFetchAge(machine string) time.Duration {
 }
 
 // NewControllers returns the health gates for the controllers in r.
-func NewControllers(r Roll) Controllers { return Controllers{r, Restarts{}} }
+func NewControllers(r Roll) Controllers {
+	r.Peers.Endpoints = r.Peers.Endpoints.Controllers()
+	return Controllers{r, Restarts{}}
+}
 
 // Conditions describes the gates for display in a plan.
 func (c Controllers) Conditions() rollout.Conditions {
@@ -81,6 +84,9 @@ func (c Controllers) Repair(ctx context.Context) error {
 // CanStop returns an error unless the quorum keeps a majority without the machine's controller.
 func (c Controllers) CanStop(ctx context.Context, machine string) error {
 	c.TrackCatchUp(ctx)
+	if err := c.checkPeers(ctx, machine); err != nil {
+		return err
+	}
 	v, err := c.Admin.View(ctx)
 	if err != nil {
 		return err
@@ -140,7 +146,7 @@ func ControllerGates(s kafka.Spec, brokers Roll) Roll {
 	if !s.HasDedicated() {
 		s = s.At(max(s.Phase(), kafka.Copying))
 	}
-	r := Roll{Mode: ManagedVoters, Brokers: map[string]int32{}, Disks: map[string]storage.Disk{}, Formatting: brokers.Formatting, Warn: brokers.Warn, OnVoterChanged: brokers.OnVoterChanged}
+	r := Roll{Mode: ManagedVoters, Brokers: map[string]int32{}, Disks: map[string]storage.Disk{}, Peers: brokers.Peers, Formatting: brokers.Formatting, Warn: brokers.Warn, OnVoterChanged: brokers.OnVoterChanged}
 	r.Formats, r.ClusterID = map[string]storage.Format{}, nil
 	var reached []string
 	all, port := s.DedicatedControllers()

@@ -1,6 +1,7 @@
 package rolling
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 
 	"weir/provision/health"
+	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/rollout"
@@ -72,10 +74,13 @@ func (r Roll) repairQuorum(ctx context.Context, v cluster.View) error {
 }
 
 // CanStop returns an error unless the machine's broker can be stopped safely. An unregistered broker can be stopped
-// unless the quorum needs its vote, because the change may be what repairs it. If no broker responds at all, stopping one is also
+// unless the quorum needs its vote or it is cut off, because the change may be what repairs it. If no broker responds at all, stopping one is also
 // harmless, but that cannot be decided for a single machine, so the error is returned.
 func (r Roll) CanStop(ctx context.Context, machine string) error {
 	r.TrackCatchUp(ctx)
+	if err := r.checkPeers(ctx, machine); err != nil { // first, because it can take seconds, which would outdate the view
+		return err
+	}
 	v, err := r.Admin.View(ctx)
 	if err != nil {
 		return err
@@ -96,6 +101,19 @@ func (r Roll) CanStop(ctx context.Context, machine string) error {
 		return err
 	}
 	return r.losses().MayRestart(ctx, machine)
+}
+
+// checkPeers returns an error while broken connections make it unsafe to stop the machine's node. If the node is leaving, its
+// own connections cause only a warning, because its replacement may be the repair.
+func (r Roll) checkPeers(ctx context.Context, machine string) error {
+	own, voters := r.Peers.CheckStop(ctx, machine)
+	if own == nil || r.Declares(machine) && !r.AllowUnderReplicated {
+		return cmp.Or(own, voters)
+	}
+	if cause, _ := hint.Split(hint.Message(own)); r.Warn != nil {
+		r.Warn(machine, health.Findings{{Subject: "the shutdown may hang", Found: cause}})
+	}
+	return voters
 }
 
 // evaluateStop is the part of CanStop that works on a given view.

@@ -21,7 +21,7 @@ type Partial struct{ Roll }
 func (r Roll) Excluding(machines []string) Partial {
 	r.Brokers, r.partial, r.Finalize = maps.Clone(r.Brokers), true, false
 	maps.DeleteFunc(r.Brokers, func(name string, _ int32) bool { return slices.Contains(machines, name) })
-	r.Logging = r.Logging.without(machines)
+	r.Logging, r.Peers.Endpoints = r.Logging.without(machines), r.Peers.Endpoints.Without(machines...)
 	return Partial{r}
 }
 

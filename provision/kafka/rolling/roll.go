@@ -19,6 +19,7 @@ import (
 
 	"weir/provision/health"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/peers"
 	"weir/provision/kafka/storage"
 	"weir/provision/machine"
 	"weir/provision/rollout"
@@ -41,13 +42,15 @@ type Roll struct {
 	// Their brokers are stopped before the gates run, so only CheckDepartures needs them.
 	ReplacedInPlace []string
 	// AllowUnderReplicated lets a change proceed despite under-replicated partitions, as long as stopping the
-	// broker does not put them at risk.
+	// broker does not put them at risk. It also lets a broker stop that is cut off from its peers.
 	AllowUnderReplicated bool
 	// Batching applies only to Order and [Dedicated.Order], so gates that have their own order restart each broker individually.
 	Batching Batching
 	// Disks holds the log directories of all brokers, including departing ones, by machine. A broker without an
 	// entry is assumed to have its data.
 	Disks map[string]storage.Disk
+	// Peers holds the connections that are tested before a node stops.
+	Peers peers.Network
 	// Formatting holds the format parameters of the nodes in Brokers or Controllers, in the modes that manage the quorum.
 	storage.Formatting
 	Settings

@@ -2,29 +2,12 @@ package verify
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"weir/ops/internal/connection"
 	"weir/provision/inventory"
+	"weir/provision/kafka/peers"
 )
-
-func TestConnectScript_RunsInShell(t *testing.T) {
-	out, errs, err := sh(t, connectScript([]string{"127.0.0.1:1"}, connectLimit), "")
-	if err != nil || strings.TrimSpace(out) != "tried" {
-		t.Errorf("a closed port: got %q, %q, %v, want that it was tried in vain", out, errs, err)
-	}
-	open := listenOn(t)
-	if out, _, err = sh(t, connectScript([]string{open, "127.0.0.1:1"}, connectLimit), ""); err != nil || out != "tried\n"+open+"\n" {
-		t.Errorf("an open port: got %q, %v", out, err)
-	}
-}
-
-func TestFirewallCommand_SucceedsWithoutItsTools(t *testing.T) {
-	if _, errs, err := sh(t, "PATH="+t.TempDir()+"\n"+firewallCommand, ""); err != nil {
-		t.Errorf("got %v: %s", err, errs)
-	}
-}
 
 func TestEvalLinks_NamesBrokenDirection(t *testing.T) {
 	cluster := article()
@@ -44,10 +27,10 @@ func TestEvalLinks_NamesBrokenDirection(t *testing.T) {
 		"stopped broker":                         {func(_, to string) bool { return to == "node2" }, []string{"no machine can reach broker 1 on node2 at 192.168.1.2:9092"}},
 		"a dedicated controller needs no broker": {func(from, to string) bool { return from == "node3" && to != from }, nil},
 	} {
-		var links []link
+		var links []peers.Link
 		for _, m := range cluster.Machines {
 			for _, e := range c.endpoints(m.Name) {
-				links = append(links, link{m.Name, e, !tt.broken(m.Name, e.machine)})
+				links = append(links, peers.Link{From: m.Name, To: e, Open: !tt.broken(m.Name, e.Machine)})
 			}
 		}
 		var got []string

@@ -1,9 +1,6 @@
 package verify
 
 import (
-	"net"
-	"testing"
-
 	"weir/provision/inventory"
 	"weir/provision/remote"
 )
@@ -33,15 +30,4 @@ func article() inventory.Cluster {
 		c.ZooKeeper.Members[name], c.Kafka.Brokers[name] = i+1, int32(i)
 	}
 	return c
-}
-
-// listenOn starts a loopback listener and returns its address.
-func listenOn(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { l.Close() })
-	return l.Addr().String()
 }

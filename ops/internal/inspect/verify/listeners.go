@@ -10,6 +10,7 @@ import (
 
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/provision/kafka/peers"
 	"weir/provision/parallel"
 	"weir/provision/phrase"
 	"weir/provision/timeout"
@@ -98,7 +99,7 @@ func (c *checker) dialFromHere(ctx context.Context, advertised map[string]status
 			b := advertised[addresses[i]]
 			r.fail(report.Finding{
 				Machine: b.Machine, Found: fmt.Sprintf("broker %d at %s is unreachable from this host although other brokers are reachable: %v", b.ID, addresses[i], err),
-				Expected: "a successful connection", Next: firewallHint(b.Machine),
+				Expected: "a successful connection", Next: peers.FirewallHint(b.Machine),
 			})
 		}
 	}

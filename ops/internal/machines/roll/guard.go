@@ -37,7 +37,7 @@ func NewBrokers(s *connection.Session, allowUnderReplicated bool, warn func(mach
 	if err != nil {
 		return nil, err
 	}
-	gates := rolling.Roll{Admin: admin, Brokers: k.Brokers, BrokerOnly: k.BrokerOnly, AllowUnderReplicated: allowUnderReplicated, Warn: warn, Disks: s.BrokerDisks()}
+	gates := rolling.Roll{Admin: admin, Brokers: k.Brokers, BrokerOnly: k.BrokerOnly, AllowUnderReplicated: allowUnderReplicated, Warn: warn, Disks: s.BrokerDisks(), Peers: s.Peers()}
 	gates.Batching.Max = k.MaxConcurrentRestarts
 	if k.Controllers != nil {
 		gates.Mode, gates.Controllers = rolling.FixedControllers, k.Controllers.Members
