@@ -196,6 +196,15 @@ func (e *RefusedError) Error() string {
 
 func (e *RefusedError) Unwrap() error { return e.Err }
 
+// Permanent reports whether the broker rejects the request itself or its principal, so that a retry cannot succeed.
+func (e *RefusedError) Permanent() bool {
+	switch e.Err {
+	case sarama.ErrInvalidConfig, sarama.ErrInvalidRequest, sarama.ErrPolicyViolation, sarama.ErrTopicAuthorizationFailed, sarama.ErrClusterAuthorizationFailed:
+		return true
+	}
+	return false
+}
+
 // logDirsVersion is the DescribeLogDirs version that also reports file system sizes (KIP-827, 3.3). Older
 // brokers get the newest version that they support.
 const logDirsVersion = 4

@@ -13,12 +13,14 @@ import (
 	"io"
 	"net"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
 
 	"github.com/IBM/sarama"
+	"github.com/cenkalti/backoff/v5"
 
 	"weir/provision/broker"
 	"weir/provision/kafka"
@@ -117,7 +119,8 @@ func (a *Admin) drop() error {
 // a new connection, since the broker may have restarted.
 //
 // Callers that were queued while a connection attempt failed receive the same error, so ten calls to an
-// unreachable cluster take no longer than one.
+// unreachable cluster take no longer than one. A config request that Kafka will keep rejecting results in a
+// *backoff.PermanentError, which ends a gate.
 func (a *Admin) do(ctx context.Context, what string, op func(sarama.Client, sarama.ClusterAdmin) error) error {
 	started := time.Now()
 	a.mu.Lock()
@@ -130,13 +133,17 @@ func (a *Admin) do(ctx context.Context, what string, op func(sarama.Client, sara
 	if reused && isConnectionError(err) && ctx.Err() == nil {
 		err = a.try(ctx, op)
 	}
-	if err != nil {
-		if a.admin == nil && ctx.Err() == nil {
-			a.failed, a.reason = time.Now(), err
-		}
-		return fmt.Errorf("kafka: %s: %w", what, err)
+	if err == nil {
+		return nil
 	}
-	return nil
+	if a.admin == nil && ctx.Err() == nil {
+		a.failed, a.reason = time.Now(), err
+	}
+	err = fmt.Errorf("kafka: %s: %w", what, err)
+	if refused, ok := errors.AsType[*broker.RefusedError](err); ok && refused.Permanent() {
+		return backoff.Permanent(err)
+	}
+	return err
 }
 
 // try runs op in a goroutine, because sarama does not support contexts. A canceled call returns immediately,
@@ -196,31 +203,58 @@ func (a *Admin) connect(ctx context.Context) (sarama.Client, sarama.ClusterAdmin
 	return client, admin, nil
 }
 
+// secondResponseTimeout is how long to wait for a second broker once one has responded. It is not scaled, because
+// every connection waits that long if only one machine is running.
+const secondResponseTimeout = 250 * time.Millisecond
+
 // firstResponsive probes all bootstrap brokers in parallel and returns the address of the first to respond.
-// Sarama would try them in sequence, and wait for a timeout on each machine that is down.
+// Sarama would try them in sequence, and wait for a timeout on each machine that is down. It prefers the second if
+// that one does not list the first, because a broker that is cut off from the controller keeps serving stale metadata.
 func (a *Admin) firstResponsive(ctx context.Context) (string, error) {
 	type response struct {
-		address string
-		err     error
+		address  string
+		metadata *sarama.MetadataResponse
+		err      error
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	results := make(chan response, len(a.bootstrap))
 	for _, address := range a.bootstrap {
 		go func() {
-			_, err := a.ControllerBy(ctx, address)
-			results <- response{address, err}
+			metadata, err := a.listBrokers(ctx, address)
+			results <- response{address, metadata, err}
 		}()
 	}
 	var errs []error
+	var first string
+	var late <-chan time.Time
 	for range a.bootstrap {
-		res := <-results
-		if res.err == nil {
-			return res.address, nil
+		select {
+		case <-late:
+			return first, nil
+		case res := <-results:
+			switch {
+			case res.err != nil:
+				errs = append(errs, res.err)
+			case first == "":
+				first, late = res.address, time.After(secondResponseTimeout)
+			case listsHost(res.metadata, res.address) && !listsHost(res.metadata, first):
+				return res.address, nil
+			default:
+				return first, nil
+			}
 		}
-		errs = append(errs, res.err)
+	}
+	if first != "" {
+		return first, nil
 	}
 	return "", &UnreachableError{Addresses: a.bootstrap, Err: sarama.Wrap(sarama.ErrOutOfBrokers, errs...)}
+}
+
+// listsHost reports whether the metadata has a broker on the host of an address. The port can be that of another listener.
+func listsHost(m *sarama.MetadataResponse, address string) bool {
+	host := address[:strings.LastIndexByte(address, ':')+1]
+	return slices.ContainsFunc(m.Brokers, func(b *sarama.Broker) bool { return strings.HasPrefix(b.Addr(), host) })
 }
 
 // isConnectionError reports whether err comes from the connection rather than from a broker's response. Sarama

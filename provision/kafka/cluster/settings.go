@@ -276,7 +276,10 @@ func (a *Admin) stepThreadCounts(ctx context.Context, client sarama.Client, id i
 			continue
 		}
 		next := steps[0]
-		if err := a.alter(ctx, client, id, map[string]string{name: next}); err != nil {
+		err := a.alter(ctx, client, id, map[string]string{name: next})
+		if errors.Is(err, sarama.ErrInvalidConfig) || errors.Is(err, sarama.ErrInvalidRequest) {
+			return errors.New(err.Error()) // not a permanent rejection
+		} else if err != nil {
 			return err
 		}
 		if len(steps) > 1 {

@@ -20,13 +20,18 @@ import (
 
 // ControllerBy returns the controller ID as reported by the broker at address (host:port).
 func (a *Admin) ControllerBy(ctx context.Context, address string) (int32, error) {
-	resp, err := broker.WithConn(ctx, a.config(ctx), address, func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
-		return b.GetMetadata(broker.MetadataWithoutTopics(a.access.Version))
-	})
+	resp, err := a.listBrokers(ctx, address)
 	if err != nil {
 		return -1, err
 	}
 	return resp.ControllerID, nil
+}
+
+// listBrokers returns the metadata without topics from the broker at address.
+func (a *Admin) listBrokers(ctx context.Context, address string) (*sarama.MetadataResponse, error) {
+	return broker.WithConn(ctx, a.config(ctx), address, func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
+		return b.GetMetadata(broker.MetadataWithoutTopics(a.access.Version))
+	})
 }
 
 // ExcludeUnreachable returns a copy of the view with unresponsive brokers removed from every ISR, and an error
@@ -40,10 +45,7 @@ func (a *Admin) ExcludeUnreachable(ctx context.Context, v View, id int32) (View,
 	var wg sync.WaitGroup
 	for i, other := range others {
 		wg.Go(func() {
-			_, err := broker.WithConn(ctx, a.config(ctx), v.Brokers[other], func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
-				return b.GetMetadata(broker.MetadataWithoutTopics(a.access.Version))
-			})
-			if err != nil {
+			if _, err := a.listBrokers(ctx, v.Brokers[other]); err != nil {
 				errs[i] = fmt.Errorf("broker %d is unreachable: %w", other, timeout.Cause(ctx, err))
 			}
 		})
