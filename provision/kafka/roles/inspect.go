@@ -79,6 +79,23 @@ func (c Change) inspect(ctx context.Context, absent []string) (found installatio
 	return found
 }
 
+// changesVersion reports whether the run changes the Kafka version. An upgrade that was reverted before it reached any
+// machine does not count, although the state keeps its declaration until an update has finished.
+func (c Change) changesVersion(ctx context.Context) bool {
+	if !slices.ContainsFunc(c.Previous, func(s kafka.Spec) bool { return s.Version != c.Spec.Version }) {
+		return false
+	}
+	if c.Previous[len(c.Previous)-1].Version != c.Spec.Version || c.Spec.Release.Digest == "" {
+		return true
+	}
+	script := remote.Script{Step: "read the installed release", Text: "readlink -- " + remote.Quote(c.Spec.Release.Link()) + " || true", Root: true, Limit: maxInstalledBytes}
+	return slices.Contains(parallel.Map(slices.Collect(maps.Keys(c.Roll.Disks)), func(name string) bool {
+		res, err := c.Roll.Disks[name].Machine.Run(ctx, script)
+		installed := strings.TrimSpace(string(res.Stdout))
+		return err != nil || installed != "" && installed != c.Spec.Release.Dir()
+	}), true)
+}
+
 // undeclaredVoters returns the given machines on which an undeclared voter runs.
 func (c Change) undeclaredVoters(ctx context.Context, machines []string) (found []string) {
 	view, err := c.Roll.Admin.View(ctx)

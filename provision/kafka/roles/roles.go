@@ -78,7 +78,7 @@ func (c Change) Steps(ctx context.Context, absent []string) ([]fleet.Step, error
 	if p.empty() || !reassigned && (len(p.refresh) == 0 || !c.mayStrand()) {
 		return first, nil
 	}
-	if c.changesVersion() && c.OnlyRepairs(ctx, absent) { // the upgrade restarts every broker with the declared controllers
+	if c.changesVersion(ctx) && c.OnlyRepairs(ctx, absent) { // the upgrade restarts every broker with the declared controllers
 		return first, nil
 	}
 	if err := c.check(ctx, p); err != nil {
@@ -136,13 +136,9 @@ func (c Change) Kind() procedure.Kind {
 	return procedure.VoterChange
 }
 
-func (c Change) changesVersion() bool {
-	return slices.ContainsFunc(c.Previous, func(s kafka.Spec) bool { return s.Version != c.Spec.Version })
-}
-
 // checkOthers returns an error if the same run makes another change that cannot be combined with this kind.
-func (c Change) checkOthers(kind procedure.Kind) (err error) {
-	if c.changesVersion() {
+func (c Change) checkOthers(ctx context.Context, kind procedure.Kind) (err error) {
+	if c.changesVersion(ctx) {
 		err = procedure.Check(kind, procedure.Upgrade)
 	}
 	return backoff.Permanent(cmp.Or(err, c.Roll.CheckDepartures(kind)))
@@ -155,7 +151,7 @@ func (c Change) check(ctx context.Context, p plan) error {
 	if dedicated {
 		kind = procedure.RoleChange
 	}
-	if err := c.checkOthers(kind); err != nil {
+	if err := c.checkOthers(ctx, kind); err != nil {
 		return err
 	}
 	if len(p.swap) > 0 && p.peak == 1 {
