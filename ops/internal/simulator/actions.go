@@ -23,6 +23,7 @@ import (
 //	up          a command from commands; up@12 kills it after its 12th mutation, and up@12:m2 loses m2 at that point
 //	lose:m2     a fault or edit of one machine from machineActions, or a fault from quorumLosses
 //	off:m2      a machine is unreachable and keeps its disks, until on:m2
+//	cut:m2      a [model.Fault] until the next command has ended; cut@12:m2 begins after that command's 12th mutation
 //	wait        time passes
 //	stop-all    an administrator stops all nodes; start-all starts the enabled nodes
 //	unmanage    the nodes were installed without weir, and the stack file adopts them; start-original:m2 starts one
@@ -176,6 +177,8 @@ func (s *session) do(t *testing.T, action string) error {
 	switch {
 	case err != nil:
 		return err
+	case isFault(name, machine):
+		return s.inject(action, model.Fault(name), machine, after)
 	case machine != 0 && (slices.Contains(s.lost, machine) && name != "replace" || destroys && s.degraded):
 		return errInapplicable
 	case machine != 0 && (destroys || name == "replace") && s.replacesMember(s.begun), machine != 0 && after > 0 && s.replacesMember(s.file):
@@ -193,7 +196,7 @@ func (s *session) do(t *testing.T, action string) error {
 	}
 	s.log("%s", action)
 	if c := commands[name]; c != nil {
-		return s.execute(t, c, interruption{after, machine}, nil).check()
+		return s.execute(t, c, interruption{after, machine}, nil).healAndCheck()
 	}
 	warnings := s.last.warnings
 	s.last = outcome{}

@@ -128,6 +128,8 @@ var regressions = map[string]string{
 	"a reformatted former controller is swapped first":             "plain:11 empty:m3 colocated up@14 wait repair",
 	"an older version names both keys that it cannot remove":       "old-vault:1 stop:m4 wipe:m6 security tls repair",
 	"stopped controllers start before an empty broker":             "dedicated:7 wipe:m1 stop:m5 stop:m6 repair",
+	"a reverted upgrade that never began allows a role change":     "plain:5 dedicated up@51 stop-all upgrade up@4 repair",
+	"a wiped broker is rebuilt after a failed rolling restart":     "dedicated:2 wipe:m3 roll replace:m6 repair",
 	"a stopped controller starts before a new broker":              "old-vault:7 add stop:m5 wipe:m6 repair",
 }
 

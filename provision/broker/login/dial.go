@@ -105,10 +105,20 @@ func (id Identity) TLS(host string) *tls.Config {
 	return c
 }
 
+// Resumer is an in-memory connection that can reuse the result of an earlier handshake, which saves the simulator the
+// cryptography. No network connection implements it.
+type Resumer interface {
+	// Resume reports whether the connection is now authenticated as a handshake with config would leave it.
+	Resume(config *tls.Config) bool
+}
+
 // Secure performs a TLS handshake on conn, and fails if the server's certificate is not valid for host.
 func Secure(ctx context.Context, conn net.Conn, host string, config *tls.Config) (net.Conn, error) {
 	config = config.Clone()
 	config.ServerName = host
+	if r, resumes := conn.(Resumer); resumes && r.Resume(config) {
+		return conn, nil
+	}
 	secured := tls.Client(conn, config)
 	if err := secured.HandshakeContext(ctx); err != nil {
 		_ = conn.Close()

@@ -62,10 +62,10 @@ func (n Network) DialContext(ctx context.Context, network, to string) (net.Conn,
 		if l.address != address(to) {
 			continue
 		}
-		a, b := newStream(), newStream()
+		client, server := Pipe(to)
 		select {
-		case l.conns <- &memoryConn{in: a, out: b, local: l.address, remote: clientAddress}:
-			return &memoryConn{in: b, out: a, local: clientAddress, remote: l.address}, nil
+		case l.conns <- server:
+			return client, nil
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		case <-l.closed:
@@ -81,8 +81,14 @@ const clientAddress address = "client.invalid:1"
 func (address) Network() string  { return "tcp" }
 func (a address) String() string { return string(a) }
 
-// memoryConn is one end of a connection. Unlike net.Pipe, it buffers writes, because both ends of an SSH
-// connection write before they read.
+// Pipe returns both ends of an in-memory connection to hostport. Unlike net.Pipe, it buffers writes, because both ends of
+// an SSH connection write before they read, and TLS sends an alert while its peer is writing.
+func Pipe(hostport string) (client, server net.Conn) {
+	a, b := newStream(), newStream()
+	return &memoryConn{in: a, out: b, local: clientAddress, remote: address(hostport)}, &memoryConn{in: b, out: a, local: address(hostport), remote: clientAddress}
+}
+
+// memoryConn is one end of a connection.
 type memoryConn struct {
 	in, out       *stream
 	local, remote address

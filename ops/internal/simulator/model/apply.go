@@ -39,6 +39,9 @@ func (w *World) applyStep(m *machine, rest string, stdin io.Reader) (err error) 
 	if verb == "finish" { // PID STARTED SECONDS UNIT
 		verb, args = "stop", args[3:]
 	}
+	if (verb == "start" || verb == "restart") && m.files[unitDir+args[0]] == nil {
+		return fmt.Errorf("unit %s not found", args[0])
+	}
 	target, running := args[0], m.units[args[0]] != nil && m.units[args[0]].node != nil
 	w.mutate(Mutation{Machine: m.name, Text: verb + " " + withoutDigest(target), Interrupts: running && (verb == "stop" || verb == "restart")}, func() {
 		m.recordMounts(step)

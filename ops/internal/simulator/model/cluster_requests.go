@@ -63,6 +63,9 @@ func (c call) alterConfigs(r *kmsg.IncrementalAlterConfigsRequest) kmsg.Response
 	response := kmsg.NewPtrIncrementalAlterConfigsResponse()
 	for _, asked := range r.Resources {
 		result := kmsg.IncrementalAlterConfigsResponseResource{ResourceType: asked.ResourceType, ResourceName: asked.ResourceName, ErrorCode: c.controllerError()}
+		if result.ErrorCode == 0 && c.disruption.rejectsConfigs {
+			result.ErrorCode = policyViolation
+		}
 		if response.Resources = append(response.Resources, result); result.ErrorCode != 0 || r.ValidateOnly {
 			continue
 		}

@@ -16,6 +16,9 @@ type machine struct {
 	name, address string
 	// lost is true if the machine is off.
 	lost bool
+	// partition is the fault of its network, if any. Its broker does not keep up with the leaders until lagsUntil.
+	partition Fault
+	lagsUntil time.Time
 	// files holds regular files, directories and links by path. Entries are replaced, never modified.
 	files map[string]*file
 	users []string
@@ -46,7 +49,7 @@ const (
 
 // unit is the state of a systemd unit.
 type unit struct {
-	enabled, active, restartPending bool
+	enabled, active, restartPending, frozen bool
 	// pid and started describe the current invocation.
 	pid     int
 	started time.Time
@@ -174,7 +177,7 @@ func (s *state) disable(m *machine, name string) {
 // stopUnit stops a unit gracefully.
 func (s *state) stopUnit(m *machine, name string) {
 	u := m.unit(name)
-	if u.node != nil {
+	if u.frozen = false; u.node != nil { // systemd sends SIGCONT after SIGTERM
 		s.shutDown(u.node)
 	}
 	u.active, u.exited, u.node = false, time.Time{}, nil
@@ -187,7 +190,7 @@ func (s *state) exit(n *node, why string) {
 	if u.lastError != why || u.restarts == 0 {
 		s.note("%s exited: %s", n, why)
 	}
-	u.node, u.exited, u.lastError, s.changed = nil, s.now, why, s.now
+	u.node, u.frozen, u.exited, u.lastError, s.changed = nil, false, s.now, why, s.now
 	s.checkQuorum()
 }
 
@@ -196,7 +199,7 @@ func (s *state) superviseUnits() {
 	for _, m := range s.machines {
 		for _, name := range nodeUnits {
 			switch u := m.units[name]; {
-			case u == nil || !u.active:
+			case u == nil || !u.active || u.frozen:
 			case !u.exited.IsZero() && s.now.Sub(u.exited) >= restartDelay:
 				u.restarts++
 				s.launch(m, name)

@@ -3,16 +3,17 @@ package model
 import (
 	"context"
 	"errors"
-	"io"
 	"net"
+	"net/netip"
 	"os"
 	"sync"
+	"sync/atomic"
 	"syscall"
-	"time"
 
 	"golang.org/x/crypto/ssh"
 
 	"weir/provision/remote"
+	"weir/provision/remote/remotetest"
 )
 
 var _ remote.Machines = (*World)(nil)
@@ -42,7 +43,7 @@ func (s *state) reach(h remote.Host) (*machine, error) {
 		return nil, errKilled
 	}
 	m := s.machineAt(h.Address)
-	if m == nil || m.lost {
+	if m == nil || m.lost || m.partition == Hide {
 		return nil, &remote.ConnectError{Machine: h.Name, Address: h.Address + ":22", Err: &remote.UnreachableError{Err: syscall.EHOSTUNREACH}}
 	}
 	return m, nil
@@ -57,121 +58,74 @@ type connection struct {
 func (c connection) Machine() string { return c.host.Name }
 
 func (c connection) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
-	if err := c.world.Connect(ctx, c.host); err != nil {
+	defer c.world.enter()()
+	from, err := c.world.reach(c.host)
+	if err != nil {
 		return nil, err
 	}
-	return c.world.DialContext(ctx, network, address)
+	return c.world.dial(ctx, network, address, from.routes)
 }
 
-// DialContext connects to a listener of a node.
+// DialContext connects from the workstation to a listener of a node or of a ZooKeeper member.
 func (w *World) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	defer w.enter()()
+	return w.dial(ctx, network, address, func(m *machine) bool { return m.partition != Hide })
+}
+
+func (w *World) dial(ctx context.Context, network, address string, routes func(*machine) bool) (net.Conn, error) {
 	failed := func(err error) (net.Conn, error) {
-		return nil, &net.OpError{Op: "dial", Net: network, Addr: addr(address), Err: err}
+		to, _ := netip.ParseAddrPort(address)
+		return nil, &net.OpError{Op: "dial", Net: network, Addr: net.TCPAddrFromAddrPort(to), Err: err}
 	}
-	n, l := w.listening(address)
 	switch m := w.machineAt(listenerAt("", address).host); {
 	case ctx.Err() != nil:
 		return failed(ctx.Err())
 	case w.severed || m == nil || m.lost:
 		return failed(syscall.EHOSTUNREACH)
-	case n == nil:
-		if conn := w.dialMember(address); conn != nil {
-			return conn, nil
-		}
+	case !routes(m):
+		return failed(os.ErrDeadlineExceeded)
+	}
+	client, server := remotetest.Pipe(address)
+	if n, at := w.listening(address); n != nil {
+		l := &link{Conn: client, call: call{w, n, at, ""}, stores: n.stores}
+		l.start = sync.OnceFunc(func() { go l.serve(server) })
+		l.timedOut.Store(n.frozen())
+		return l, nil
+	}
+	m, listens := w.memberAt(address)
+	if !listens {
 		return failed(syscall.ECONNREFUSED)
 	}
-	client, server := socketPair(address)
-	go w.serve(server, n, l, n.stores)
-	return client, nil
+	l := &link{Conn: client, start: sync.OnceFunc(func() { go w.serveMember(server, m) })}
+	l.timedOut.Store(m.frozen)
+	return l, nil
 }
 
-type addr string
-
-func (addr) Network() string  { return "tcp" }
-func (a addr) String() string { return string(a) }
-
-// socket is one end of a connection. Unlike net.Pipe, it buffers writes, which TLS needs to send an alert while its
-// peer is writing.
-type socket struct {
-	in, out *buffer
-	remote  addr
+// link is the client's end of a connection. The server starts with the first write, so that [link.Resume] can precede it.
+type link struct {
+	net.Conn
+	// call has no principal until the client is authenticated. It is empty for a ZooKeeper member.
+	call   call
+	stores *stores
+	start  func()
+	// timedOut is true once the server will send nothing more.
+	timedOut atomic.Bool
 }
 
-// buffer holds the bytes in transit in one direction.
-type buffer struct {
-	mu       sync.Mutex
-	data     []byte
-	closed   bool
-	deadline time.Time
-	// signal wakes the reader.
-	signal chan struct{}
-}
-
-func socketPair(address string) (client, server *socket) {
-	a, b := &buffer{signal: make(chan struct{}, 1)}, &buffer{signal: make(chan struct{}, 1)}
-	return &socket{a, b, addr(address)}, &socket{b, a, "client"}
-}
-
-// update changes the buffer and wakes its reader.
-func (b *buffer) update(change func()) {
-	b.mu.Lock()
-	change()
-	b.mu.Unlock()
-	select {
-	case b.signal <- struct{}{}:
-	default:
+func (l *link) Write(p []byte) (int, error) {
+	if l.timedOut.Load() {
+		return len(p), nil
 	}
+	l.start()
+	return l.Conn.Write(p)
 }
 
-func (s *socket) Read(p []byte) (int, error) {
-	for b := s.in; ; {
-		b.mu.Lock()
-		n, closed, deadline := copy(p, b.data), b.closed, b.deadline
-		b.data = b.data[n:]
-		b.mu.Unlock()
-		switch {
-		case n > 0:
-			return n, nil
-		case closed:
-			return 0, io.EOF
-		case deadline.IsZero():
-			<-b.signal
-			continue
-		}
-		timer := time.NewTimer(time.Until(deadline))
-		select {
-		case <-b.signal:
-			timer.Stop()
-		case <-timer.C:
-			return 0, os.ErrDeadlineExceeded
-		}
+func (l *link) Read(p []byte) (n int, err error) {
+	if !l.timedOut.Load() {
+		n, err = l.Conn.Read(p)
 	}
-}
-
-func (s *socket) Write(p []byte) (n int, err error) {
-	s.out.update(func() {
-		if s.out.closed {
-			err = &net.OpError{Op: "write", Net: "tcp", Addr: s.remote, Err: syscall.EPIPE}
-			return
-		}
-		s.out.data, n = append(s.out.data, p...), len(p)
-	})
+	if l.timedOut.Load() {
+		return 0, &net.OpError{Op: "read", Net: "tcp", Addr: l.RemoteAddr(), Err: os.ErrDeadlineExceeded}
+	}
 	return n, err
 }
-
-func (s *socket) Close() error {
-	s.in.update(func() { s.in.closed = true })
-	s.out.update(func() { s.out.closed = true })
-	return nil
-}
-
-func (s *socket) SetReadDeadline(t time.Time) error {
-	s.in.update(func() { s.in.deadline = t })
-	return nil
-}
-
-func (s *socket) SetDeadline(t time.Time) error    { return s.SetReadDeadline(t) }
-func (s *socket) SetWriteDeadline(time.Time) error { return nil }
-func (s *socket) LocalAddr() net.Addr              { return addr("local") }
-func (s *socket) RemoteAddr() net.Addr             { return s.remote }

@@ -37,6 +37,8 @@ type node struct {
 	following int32
 	// stranded is true if the node has followed a quorum that no longer exists.
 	stranded bool
+	// stale is the world whose metadata the broker serves while it is cut off, or nil. It is immutable.
+	stale *World
 }
 
 // config is a parsed properties file. It is immutable.
@@ -175,11 +177,11 @@ func (n *node) disk() *logDir { return n.machine.dirs[n.dir] }
 
 func (n *node) key() replicaKey { return replicaKey{n.id, n.disk().directory} }
 
-// nodes returns the nodes whose JVM has started, in the order of their machines.
+// nodes returns the nodes whose JVM has started and is not frozen, in the order of their machines.
 func (s *state) nodes() (all []*node) {
 	for _, m := range s.machines {
 		for _, name := range nodeUnits {
-			if u := m.units[name]; u != nil && u.node != nil && u.node.ready {
+			if u := m.units[name]; u != nil && u.node != nil && u.node.ready && !u.frozen {
 				all = append(all, u.node)
 			}
 		}
@@ -253,7 +255,7 @@ func (s *state) listening(address string) (*node, listener) {
 // the given stores, and speaks the protocol of the named listener.
 func (s *state) connect(from *node, client *stores, listener, address string) *node {
 	to, l := s.listening(address)
-	if to == nil || from.protocols[listener] != to.protocols[l.name] {
+	if to == nil || to.frozen() || !from.machine.routes(to.machine) || from.protocols[listener] != to.protocols[l.name] {
 		return nil
 	}
 	principal := anonymous
@@ -283,7 +285,7 @@ func (s *state) shutDown(n *node) {
 		s.fence(n.id, "shut down")
 		n.disk().cleanShutdown = n.incarnation
 	}
-	if s.hasSession(n) && s.serving() != nil {
+	if s.hasSession(n) && s.serving() != nil && !s.cutOff(n) {
 		s.closeSession(n.id)
 	}
 	if fetched, known := s.cluster.fetched[n.key()]; known { // a real shutdown takes time

@@ -25,6 +25,8 @@ type partition struct {
 	lastKnown []int32
 	// since holds, for each follower, when it began to fetch if it is outside the ISR, or stopped to if it is inside.
 	since map[int32]time.Time
+	// lastFull is the last tick at which all replicas were in the ISR.
+	lastFull time.Time
 	// acknowledged counts the records that the producer has been told are stored.
 	acknowledged int64
 }
@@ -227,6 +229,9 @@ func (s *state) stepPartitions(nodes []*node) {
 		if controlled {
 			s.completeReassignment(p)
 		}
+		if len(p.isr) == len(p.replicas) {
+			p.lastFull = s.now
+		}
 	}
 	for _, n := range nodes {
 		if n.serving {
@@ -277,10 +282,10 @@ func (s *state) replicate(p *partition, leader *node, nodes []*node) {
 	}
 }
 
-// fetches reports whether a follower can connect to a leader on its inter-broker listener.
+// fetches reports whether a follower can connect to a leader on its inter-broker listener, and keeps up with it.
 func (s *state) fetches(follower, leader *node) bool {
 	at, offered := named(leader.listeners, follower.interBroker)
-	return offered && follower.serving && s.connect(follower, follower.stores, at.name, at.address()) == leader
+	return offered && follower.serving && s.now.After(follower.machine.lagsUntil) && s.connect(follower, follower.stores, at.name, at.address()) == leader
 }
 
 // writablePartitions returns the partitions that have their minimum ISR on running brokers.

@@ -15,7 +15,7 @@ import (
 func (s *state) leader() *node {
 	for _, m := range s.machines {
 		for _, name := range nodeUnits {
-			if u := m.units[name]; u != nil && u.node != nil && u.node.incarnation == s.cluster.leader {
+			if u := m.units[name]; u != nil && u.node != nil && !u.frozen && u.node.incarnation == s.cluster.leader {
 				return u.node
 			}
 		}
@@ -180,15 +180,19 @@ func (s *state) fetchMetadata(n, leader *node) {
 // reportsEndpoints reports whether a follower reliably sends UpdateRaftVoter requests.
 func reportsEndpoints(version string) bool { return version >= "4.1" }
 
-// hasMajority reports whether a majority of the voters are running.
+// hasMajority reports whether a majority of the voters are running, and no partition keeps them from following the
+// leader or from electing one.
 func (s *state) hasMajority() bool {
-	running := 0
-	for _, n := range s.nodes() {
-		if n.controller && s.cluster.voter(n.key()) != nil {
-			running++
+	voters := slices.DeleteFunc(s.nodes(), func(n *node) bool { return !n.controller || s.cluster.voter(n.key()) == nil })
+	return slices.ContainsFunc(voters, func(candidate *node) bool {
+		supporters := 0
+		for _, n := range voters {
+			if n.machine.routes(candidate.machine) && (candidate.incarnation == s.cluster.leader || candidate.machine.routes(n.machine)) {
+				supporters++
+			}
 		}
-	}
-	return running >= s.cluster.majority()
+		return supporters >= s.cluster.majority()
+	})
 }
 
 // observerTimeout is how long the leader lists an observer that has stopped fetching (LeaderState).

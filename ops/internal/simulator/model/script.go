@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"time"
 
@@ -38,6 +39,7 @@ var (
 		"read the high watermarks":                  script.highWatermarks,
 		"list the partitions on the broker's disks": script.listPartitions,
 		"read the node roles":                       script.readRoles,
+		"read the installed release":                script.readRelease,
 		"read the migration status":                 script.migrationStatus,
 		"inspect the ZooKeeper data directory":      script.inspectMember,
 		"inspect the Kafka installation":            script.inspectInstallation,
@@ -133,7 +135,9 @@ func (c connection) with(step string, do func(*machine) error) error {
 	if err != nil {
 		return err
 	}
-	if err := do(m); err != nil {
+	if err = do(m); c.world.takeLostResponse() {
+		return &remote.ConnectError{Machine: c.host.Name, Address: c.host.Address + ":22", Err: &remote.LostError{Err: os.ErrDeadlineExceeded}}
+	} else if err != nil {
 		return &remote.CommandError{Machine: c.host.Name, Step: step, ExitCode: 1, Stderr: err.Error()}
 	}
 	return nil
@@ -217,13 +221,17 @@ func (script) succeed() {}
 
 func (s script) printEnd() { s.row("end") }
 
-// reach reports every address as reachable, unless its machine is lost.
 func (s script) reach() {
 	s.row("tried")
 	for _, address := range s.argsAfter("wait' bash ") {
-		if m := s.machineAt(listenerAt("", address).host); m != nil && !m.lost {
-			s.row(address)
+		if m := s.machineAt(listenerAt("", address).host); m == nil || m.lost || !s.machine.routes(m) {
+			continue
 		}
+		n, _ := s.listening(address)
+		if _, member := s.memberAt(address); n == nil && !member {
+			address = "refused " + address
+		}
+		s.row(address)
 	}
 }
 

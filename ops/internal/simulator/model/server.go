@@ -1,7 +1,7 @@
 package model
 
 import (
-	"crypto/tls"
+	"cmp"
 	"encoding/binary"
 	"io"
 	"net"
@@ -18,6 +18,7 @@ const (
 	requestTimedOut             = 7
 	clusterAuthorizationFailed  = 31
 	invalidRequest              = 42
+	policyViolation             = 44
 	securityDisabled            = 54
 	listenerNotFound            = 72
 	preferredLeaderNotAvailable = 80
@@ -74,52 +75,52 @@ var handlers = map[kmsg.Key]handler{
 var kraftRequests = []kmsg.Key{kmsg.DescribeQuorum, kmsg.AddRaftVoter, kmsg.RemoveRaftVoter, kmsg.UnregisterBroker}
 
 // serve responds to the requests on a connection until the client closes it or the node's process exits.
-func (w *World) serve(conn net.Conn, n *node, l listener, s *stores) {
+func (l *link) serve(conn net.Conn) {
 	defer conn.Close()
-	c := call{w, n, l, anonymous}
-	if n.usesTLS(l.name) {
-		secured := tls.Server(conn, s.serverConfig(n.listenerSetting(l.name, "ssl.client.auth")))
-		if secured.Handshake() != nil {
+	c := l.call
+	if c.principal == "" && c.node.usesTLS(c.listener.name) {
+		var err error
+		if conn, c.principal, err = accept(conn, l.stores, l.clientAuth()); err != nil {
 			return
 		}
-		if peers := secured.ConnectionState().PeerCertificates; len(peers) > 0 {
-			c.principal = "User:" + peers[0].Subject.String()
-		}
-		conn = secured
 	}
+	c.principal = cmp.Or(c.principal, anonymous)
 	for {
 		request, correlation := readRequest(conn)
 		if request == nil {
 			return
 		}
-		w.Requests.Add(1)
+		c.Requests.Add(1)
 		c.orderThrottles(request)
-		response := c.respond(request)
-		if response == nil || writeResponse(conn, correlation, response) != nil {
+		response, lost := c.respond(request)
+		l.timedOut.Store(lost)
+		if response == nil || lost || writeResponse(conn, correlation, response) != nil {
 			return
 		}
 	}
 }
 
-// respond returns nil if the node would close the connection.
-func (c call) respond(request kmsg.Request) (response kmsg.Response) {
+// respond returns nil if the node would close the connection. lost is true if the client would wait in vain.
+func (c call) respond(request kmsg.Request) (response kmsg.Response, lost bool) {
 	defer c.enter()()
 	h, known := handlers[kmsg.Key(request.Key())]
 	switch u := c.node.machine.units[c.node.unit]; {
 	case c.severed || u == nil || u.node != c.node:
-		return nil
+		return nil, false
+	case u.frozen:
+		return nil, true
 	case c.node.inZooKeeperMode() && slices.Contains(kraftRequests, kmsg.Key(request.Key())):
-		return nil
+		return nil, false
 	case request.Key() == int16(kmsg.ApiVersions):
 		response = c.apiVersions()
 	case !known:
 		c.violate(Unmodeled, "request %s", kmsg.NameForKey(request.Key()))
-		return nil
+		return nil, false
 	default:
 		response = h.handle(c, request)
 	}
 	response.SetVersion(request.GetVersion())
-	return response
+	return response, c.takeLostResponse()
 }
 
 // maxRequestBytes rejects a TLS handshake on a plaintext listener, whose first bytes look like a huge size.

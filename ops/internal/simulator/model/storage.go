@@ -104,6 +104,8 @@ func (s script) readRoles() {
 	s.row(map[bool]string{true: "voted"}[s.voteDir() != nil && s.voteDir().ownVote])
 }
 
+func (s script) readRelease() { s.row(s.machine.read(s.argsAfter("readlink -- ")[0])) }
+
 func (s script) migrationStatus() {
 	paths := s.argsAfter("\nbroker=")
 	config, controller, controllerDir := paths[0], strings.TrimPrefix(paths[1], "controller="), strings.TrimPrefix(paths[2], "holds=")

@@ -2,6 +2,7 @@ package model
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -64,7 +65,7 @@ func (s *stores) accepts(chain []*x509.Certificate, host string) bool {
 // serverConfig returns the TLS configuration of a listener with the given value of ssl.client.auth.
 func (s *stores) serverConfig(clientAuth string) *tls.Config {
 	modes := map[string]tls.ClientAuthType{"required": tls.RequireAnyClientCert, "requested": tls.RequestClientCert}
-	return &tls.Config{
+	config := &tls.Config{
 		Certificates: []tls.Certificate{s.keyPair}, ClientAuth: modes[clientAuth],
 		VerifyConnection: func(c tls.ConnectionState) error {
 			if len(c.PeerCertificates) > 0 && !s.accepts(c.PeerCertificates, "") {
@@ -72,6 +73,8 @@ func (s *stores) serverConfig(clientAuth string) *tls.Config {
 			}
 			return nil
 		},
-		CurvePreferences: []tls.CurveID{tls.X25519}, SessionTicketsDisabled: true, // the cheapest handshake
+		CurvePreferences: []tls.CurveID{tls.X25519}, // the cheapest handshake
 	}
+	config.SetSessionTicketKeys([][sha256.Size]byte{sha256.Sum256(s.keyPair.Certificate[0])})
+	return config
 }

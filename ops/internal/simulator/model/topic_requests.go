@@ -19,6 +19,9 @@ func (s *state) partition(topic string, index int32) *partition {
 
 // metadata lists only the unfenced brokers that have the listener on which the request arrived.
 func (c call) metadata(r *kmsg.MetadataRequest) kmsg.Response {
+	if c.node.stale != nil {
+		c.World = c.node.stale
+	}
 	response := kmsg.NewPtrMetadataResponse()
 	response.ClusterID, response.ControllerID = kmsg.StringPtr(c.cluster.id), c.node.id
 	listed := map[int32]bool{}

@@ -6,7 +6,8 @@
 // throughout. docs/design.md lists the model's limits.
 //
 // A [World] must be used inside a testing/synctest bubble. Requests take no virtual time, because sarama holds mutexes
-// while it waits for them, and a goroutine that waits for a mutex stops the virtual clock.
+// while it waits for them, and a goroutine that waits for a mutex stops the virtual clock. A request that would time out
+// therefore fails at once, with the error of a timeout.
 package model
 
 import (
@@ -67,6 +68,8 @@ type state struct {
 	faults []Violation
 	// unnoticed is the time until which weir is not to blame for an outage.
 	unnoticed time.Time
+	// disruption holds the temporary faults.
+	disruption disruption
 	// severed is true once weir has been killed, so that nothing that it sends arrives.
 	severed bool
 }
@@ -146,6 +149,7 @@ func (s *state) advance(to time.Time) {
 		s.now = next
 		s.superviseUnits()
 		nodes := s.nodes()
+		s.stepStaleMetadata(nodes)
 		s.stepQuorum(nodes)
 		s.stepZooKeeper(nodes)
 		s.stepRegistrations(nodes)
@@ -191,39 +195,9 @@ func (m Mutation) Lose(machine string) {
 	m.world.unnoticed = m.world.now.Add(detectionDelay)
 }
 
-// detectionDelay is how long weir cannot know that a machine is lost: its gate may just have passed, and a voter counts as
+// detectionDelay is how long weir cannot know of a fault: its gate may just have passed, and a voter counts as
 // caught up for this long.
 const detectionDelay = 3 * time.Second / Speedup
-
-// mutate makes a change on weir's behalf, and records a violation if it takes away a majority or the minimum ISR.
-func (w *World) mutate(m Mutation, change func()) {
-	hadMajority, writable := w.hasNeededMajorities(), w.writablePartitions()
-	if !w.now.After(w.unnoticed) {
-		hadMajority, writable = false, nil
-	}
-	w.note("weir: %s", describe(m))
-	change()
-	if hadMajority && !w.hasNeededMajorities() {
-		w.violate(Availability, "%s took the quorum below a majority", describe(m))
-	}
-	now := w.writablePartitions()
-	for _, p := range w.cluster.partitions {
-		if writable[p.name()] && !now[p.name()] {
-			w.violate(Availability, "%s took partition %s below its minimum ISR", describe(m), p.name())
-			break
-		}
-	}
-	if m.world = w; w.OnMutation != nil {
-		w.OnMutation(m)
-	}
-}
-
-func describe(m Mutation) string {
-	if m.Machine == "" {
-		return m.Text
-	}
-	return m.Machine + ": " + m.Text
-}
 
 // Invariant names a promise that weir makes.
 type Invariant string
@@ -232,6 +206,7 @@ type Invariant string
 const (
 	Durability   Invariant = "no acknowledged record is lost"
 	Availability Invariant = "weir keeps the minimum ISR and a majority"
+	FullISR      Invariant = "a registered broker stops only while every partition has a full ISR"
 	Unmodeled    Invariant = "the model covers every script and request"
 )
 

@@ -44,8 +44,12 @@ func newMemberConfig(m *machine, properties string) *memberConfig {
 	return &memberConfig{id, settings}
 }
 
-// members returns the members whose JVM has started.
-func (s *state) members() (all []member) {
+// members returns the members whose JVM has started and is not frozen.
+func (s *state) members() []member {
+	return slices.DeleteFunc(s.listeningMembers(), func(m member) bool { return m.frozen })
+}
+
+func (s *state) listeningMembers() (all []member) {
 	for _, m := range s.machines {
 		if u := m.units[weirzookeeper.Unit]; !m.lost && u != nil && u.active && u.member != nil && s.now.Sub(u.started) >= memberStartupDelay {
 			all = append(all, member{m, u, u.member.myid, u.member.settings})
@@ -68,7 +72,7 @@ func servers(settings map[string]string) (lines []string) {
 // follows reports whether a member can follow a leader. It must know the leader's address, but the leader needs only the
 // member's ID (QuorumCnxManager since ZooKeeper 3.5).
 func (m member) follows(leader member) bool {
-	return strings.HasPrefix(m.settings["server."+strconv.Itoa(leader.id)], leader.machine.address+":") && leader.settings["server."+strconv.Itoa(m.id)] != ""
+	return m.machine.routes(leader.machine) && strings.HasPrefix(m.settings["server."+strconv.Itoa(leader.id)], leader.machine.address+":") && leader.settings["server."+strconv.Itoa(m.id)] != ""
 }
 
 // quorumOf returns the members that can follow a leader, or nil if they are not a majority of its server list.
@@ -128,9 +132,9 @@ func (s *state) stepEnsemble() []member {
 
 func (m member) address() string { return m.machine.address + ":" + m.settings["clientPort"] }
 
-// reachesEnsemble reports whether a node's zookeeper.connect lists a serving member.
+// reachesEnsemble reports whether a node's zookeeper.connect lists a serving member that it can connect to.
 func (n *node) reachesEnsemble(serving []member) bool {
-	return slices.ContainsFunc(serving, func(m member) bool { return slices.Contains(n.zooKeeper, m.address()) })
+	return slices.ContainsFunc(serving, func(m member) bool { return n.machine.routes(m.machine) && slices.Contains(n.zooKeeper, m.address()) })
 }
 
 // checkMembers returns an error unless exactly the given machines have serving members.
@@ -145,16 +149,14 @@ func (s *state) checkMembers(want map[int]string) error {
 	return nil
 }
 
-// dialMember returns a connection to the client port at an address, or nil if no member listens there.
-func (w *World) dialMember(address string) net.Conn {
-	for _, m := range w.members() {
+// memberAt returns the member whose client port is at an address.
+func (s *state) memberAt(address string) (m member, found bool) {
+	for _, m := range s.listeningMembers() {
 		if m.address() == address {
-			client, server := socketPair(address)
-			go w.serveMember(server, m)
-			return client
+			return m, true
 		}
 	}
-	return nil
+	return m, false
 }
 
 // serveMember responds to a four-letter command, or serves a session.

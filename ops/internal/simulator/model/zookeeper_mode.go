@@ -197,6 +197,9 @@ func (w *World) serveSession(conn net.Conn, read []byte, znodes *registrytest.En
 			return
 		}
 		w.mutate(Mutation{Text: "change the znode " + path}, func() { w.changeZnode(path, znodes.Get(path)) })
+		if w.takeLostResponse() {
+			conn.Close()
+		}
 	}
 	znodes.Serve(io.MultiReader(bytes.NewReader(read), conn), conn)
 }
