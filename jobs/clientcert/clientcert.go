@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/IBM/sarama"
+
+	"weir/provision/wire"
 )
 
 // Topic is compacted and has one partition. The key of a record is the serial number of a certificate.
@@ -59,17 +61,15 @@ func (r Record) Message() (*sarama.ProducerMessage, error) {
 func Read(leader *sarama.Broker) ([]Record, error) {
 	latest, next := map[string]Record{}, int64(0)
 	for range maxFetches {
-		block, err := fetch(leader, next)
+		block, err := wire.Fetch{Version: fetchVersion, Topic: Topic, Offset: next, MaxBytes: fetchBytes}.From(leader)
 		if err != nil {
 			return nil, fmt.Errorf("read topic %s: %w", Topic, err)
 		}
 		from := next
-		for _, set := range block.RecordsSet {
-			if batch := set.RecordBatch; batch != nil && !batch.PartialTrailingRecord {
-				collect(batch, latest)
-				next = max(next, batch.LastOffset()+1)
-			}
-		}
+		next, _ = wire.Walk(block, from, func(_ int64, _ *sarama.RecordBatch, message *sarama.Record) bool {
+			collect(message, latest)
+			return true
+		})
 		if next >= block.HighWaterMarkOffset || next == from { // compaction can leave nothing before the high watermark
 			return slices.SortedFunc(maps.Values(latest), compare), nil
 		}
@@ -77,32 +77,13 @@ func Read(leader *sarama.Broker) ([]Record, error) {
 	return nil, fmt.Errorf("topic %s is larger than %d MiB", Topic, maxFetches*fetchBytes>>20)
 }
 
-func fetch(leader *sarama.Broker, offset int64) (*sarama.FetchResponseBlock, error) {
-	request := &sarama.FetchRequest{Version: fetchVersion, MaxBytes: fetchBytes}
-	request.AddBlock(Topic, 0, offset, fetchBytes, -1)
-	response, err := leader.Fetch(request)
-	if err != nil {
-		return nil, err
-	}
-	switch block := response.GetBlock(Topic, 0); {
-	case block == nil, response.ThrottleTime > 0 && len(block.RecordsSet) == 0:
-		return nil, sarama.ErrIncompleteResponse
-	case block.Err != sarama.ErrNoError:
-		return nil, block.Err
-	default:
-		return block, nil
-	}
-}
-
-func collect(batch *sarama.RecordBatch, latest map[string]Record) {
-	for _, message := range batch.Records {
-		var r Record
-		switch key := string(message.Key); {
-		case message.Value == nil:
-			delete(latest, key)
-		case json.Unmarshal(message.Value, &r) == nil && r.Serial == key && serialPattern.MatchString(key):
-			latest[key] = r
-		}
+func collect(message *sarama.Record, latest map[string]Record) {
+	var r Record
+	switch key := string(message.Key); {
+	case message.Value == nil:
+		delete(latest, key)
+	case json.Unmarshal(message.Value, &r) == nil && r.Serial == key && serialPattern.MatchString(key):
+		latest[key] = r
 	}
 }
 

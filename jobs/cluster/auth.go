@@ -12,7 +12,8 @@ import (
 	"path/filepath"
 
 	"github.com/IBM/sarama"
-	"github.com/xdg-go/scram"
+
+	"weir/provision/wire"
 )
 
 const (
@@ -84,10 +85,7 @@ func applyCredentials(c *sarama.Config, text []byte) error {
 		chain, trusted = chain[:1], chain[1:]
 	}
 	if id.Mechanism != "" {
-		s := &c.Net.SASL
-		s.Enable, s.Handshake, s.Version = true, true, sarama.SASLHandshakeV1
-		s.User, s.Password, s.Mechanism = id.User, id.Password, sarama.SASLMechanism(id.Mechanism)
-		s.SCRAMClientGeneratorFunc = func() sarama.SCRAMClient { return &scramClient{mechanism: id.Mechanism} }
+		wire.UseSASL(c, id.Mechanism, id.User, id.Password)
 	}
 	if id.Plain {
 		return nil
@@ -123,23 +121,4 @@ func applyCredentials(c *sarama.Config, text []byte) error {
 	}
 	c.Net.TLS.Enable, c.Net.TLS.Config = true, t
 	return nil
-}
-
-// scramClient implements sarama.SCRAMClient.
-type scramClient struct {
-	mechanism string
-	*scram.ClientConversation
-}
-
-// Begin implements sarama.SCRAMClient.
-func (c *scramClient) Begin(user, password, authorization string) error {
-	hash := scram.SHA512
-	if c.mechanism == sarama.SASLTypeSCRAMSHA256 {
-		hash = scram.SHA256
-	}
-	client, err := hash.NewClient(user, password, authorization)
-	if err == nil {
-		c.ClientConversation = client.NewConversation()
-	}
-	return err
 }

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/IBM/sarama"
+
+	"weir/provision/wire"
 )
 
 // Connection is a raw connection to a broker. sarama sets it up, including TLS and authentication. Afterward it
@@ -33,11 +35,7 @@ func Dial(address string, config *sarama.Config) (*Connection, error) {
 
 // Connect opens a sarama connection to the broker at address.
 func Connect(address string, config *sarama.Config) (*sarama.Broker, error) {
-	broker := sarama.NewBroker(address)
-	err := broker.Open(config)
-	if err == nil {
-		_, err = broker.Connected() // blocks until the connection attempt has finished
-	}
+	broker, err := wire.Connect(config, address)
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", address, err)
 	}

@@ -4,22 +4,18 @@ import (
 	"encoding/binary"
 
 	"github.com/IBM/sarama"
+
+	"weir/provision/wire"
 )
 
 // fetchOld fetches from a broker older than 0.10 through sarama, whose message set decoding is adequate for the
 // volume of such a cluster.
 func (c *conn) fetchOld(r request) (response, error) {
-	req := &sarama.FetchRequest{MaxWaitTime: int32(maxWait.Milliseconds()), MinBytes: 1}
-	req.AddBlock(r.topic, r.partition, r.offset, r.maxBytes, noEpoch)
-	resp, err := c.Broker.Fetch(req)
+	block, err := wire.Fetch{Topic: r.topic, ID: r.partition, Offset: r.offset, MaxBytes: r.maxBytes, MaxWait: maxWait}.From(c.Broker)
 	if err != nil {
 		return response{}, err
 	}
-	block := resp.GetBlock(r.topic, r.partition)
-	if block == nil {
-		return response{}, nil
-	}
-	found := response{present: true, err: block.Err, highWater: block.HighWaterMarkOffset, lastStable: block.HighWaterMarkOffset}
+	found := response{present: true, highWater: block.HighWaterMarkOffset, lastStable: block.HighWaterMarkOffset}
 	for _, set := range block.RecordsSet {
 		if set.MsgSet != nil {
 			found.old = appendMessages(found.old, set.MsgSet.Messages)

@@ -8,34 +8,25 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/IBM/sarama"
 
+	"weir/provision/parallel"
 	"weir/provision/remote"
 	"weir/provision/timeout"
+	"weir/provision/wire"
 )
-
-// Connect opens a connection to the broker at address (host:port) and waits until it is established.
-func Connect(c *sarama.Config, address string) (*sarama.Broker, error) {
-	b := sarama.NewBroker(address)
-	if err := b.Open(c); err != nil {
-		return nil, err
-	}
-	if _, err := b.Connected(); err != nil {
-		_ = b.Close() // best effort; the connection never opened
-		return nil, err
-	}
-	return b, nil
-}
 
 // WithConn connects to the broker at address (host:port), calls f and closes the connection. It returns when f
 // returns or ctx is done.
 func WithConn[T any](ctx context.Context, c *sarama.Config, address string, f func(*sarama.Broker) (T, error)) (T, error) {
 	return timeout.Bounded(ctx, func() (T, error) {
-		b, err := Connect(c, address)
+		b, err := wire.Connect(c, address)
 		if err != nil {
 			var none T
 			return none, err
@@ -43,6 +34,23 @@ func WithConn[T any](ctx context.Context, c *sarama.Config, address string, f fu
 		defer b.Close()
 		return f(b)
 	})
+}
+
+// QueryAll is like [WithConn] for several brokers, which it queries concurrently. The addresses, the results and the
+// errors are keyed by broker ID.
+func QueryAll[T any](ctx context.Context, c *sarama.Config, addresses map[int32]string, f func(int32, *sarama.Broker) (T, error)) (map[int32]T, map[int32]error) {
+	ids, found, failed := slices.Sorted(maps.Keys(addresses)), map[int32]T{}, map[int32]error{}
+	results, errs := parallel.Try(ids, func(id int32) (T, error) {
+		return WithConn(ctx, c, addresses[id], func(b *sarama.Broker) (T, error) { return f(id, b) })
+	})
+	for i, id := range ids {
+		if errs[i] != nil {
+			failed[id] = errs[i]
+		} else {
+			found[id] = results[i]
+		}
+	}
+	return found, failed
 }
 
 // dialTimeout is the timeout for establishing a connection, including a direct attempt and a fallback that may

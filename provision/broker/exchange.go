@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"reflect"
 	"syscall"
 	"time"
 
@@ -41,14 +42,48 @@ func (a Access) Exchange(ctx context.Context, address string, request kmsg.Reque
 	})
 }
 
-// exchangeWithFallback is like Exchange, but retries with an older request version if the broker closes the
-// connection or returns UNSUPPORTED_VERSION.
-func (a Access) exchangeWithFallback(ctx context.Context, address string, request kmsg.Request, older int16, code func(kmsg.Response) int16) (kmsg.Response, error) {
-	resp, err := a.Exchange(ctx, address, request)
-	unsupported := resp != nil && sarama.KError(code(resp)) == sarama.ErrUnsupportedVersion
-	if !unsupported && !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) {
-		return resp, err
+// Call is like [Access.Exchange], and also converts the response's top-level error code, if it has one, to an error. In that case
+// it returns both. It retries with each of the older request versions while the broker closes the connection or returns
+// UNSUPPORTED_VERSION.
+func Call[R kmsg.Response](ctx context.Context, a Access, address string, request kmsg.Request, older ...int16) (response R, _ error) {
+	raw, err := a.Exchange(ctx, address, request)
+	var code error
+	if raw != nil { // an UNSUPPORTED_VERSION response may be in an older format, and only partially decoded
+		code = topLevelError(raw)
 	}
-	request.SetVersion(older)
-	return a.Exchange(ctx, address, request)
+	if len(older) > 0 && (errors.Is(code, sarama.ErrUnsupportedVersion) || errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)) {
+		request.SetVersion(older[0])
+		return Call[R](ctx, a, address, request, older[1:]...)
+	}
+	if err != nil {
+		return response, err
+	}
+	return raw.(R), code
+}
+
+// topLevelError uses reflection, because kmsg's responses have these fields but no method for them.
+func topLevelError(response kmsg.Response) error {
+	var code int16
+	var message *string
+	fields := reflect.ValueOf(response).Elem()
+	if f := fields.FieldByName("ErrorCode"); f.IsValid() {
+		code = int16(f.Int())
+	}
+	if f := fields.FieldByName("ErrorMessage"); f.IsValid() {
+		message = f.Interface().(*string)
+	}
+	return ResponseError(code, message)
+}
+
+// ResponseError converts a response's error code to an error. It appends the broker's message, because sarama
+// has no name for some codes.
+func ResponseError[C ~int16](code C, message *string) error {
+	err := sarama.KError(code)
+	switch {
+	case err == sarama.ErrNoError:
+		return nil
+	case message == nil || *message == "":
+		return err
+	}
+	return fmt.Errorf("%w: %s", err, *message)
 }

@@ -8,9 +8,9 @@ import (
 	"fmt"
 
 	"github.com/IBM/sarama"
-	"github.com/xdg-go/scram"
 
 	"weir/provision/timeout"
+	"weir/provision/wire"
 )
 
 // Login holds a user's SASL/SCRAM credentials.
@@ -51,29 +51,10 @@ func (l Login) Apply(c *sarama.Config) error {
 	if !roots.AppendCertsFromPEM([]byte(l.Authority)) {
 		return errors.New("the cluster's CA certificate is missing or invalid")
 	}
-	hash, known := hashes[l.Mechanism]
-	if !known {
+	if _, known := hashes[l.Mechanism]; !known {
 		return fmt.Errorf("unsupported SCRAM mechanism %q", l.Mechanism)
 	}
 	c.Net.TLS.Enable, c.Net.TLS.Config = true, &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
-	s := &c.Net.SASL
-	s.Enable, s.Handshake, s.Version = true, true, sarama.SASLHandshakeV1
-	s.User, s.Password, s.Mechanism = l.User, l.Password, sarama.SASLMechanism(l.Mechanism)
-	s.SCRAMClientGeneratorFunc = func() sarama.SCRAMClient { return &conversation{hash: hash} }
+	wire.UseSASL(c, l.Mechanism, l.User, l.Password)
 	return nil
-}
-
-// conversation adapts a SCRAM client to sarama.SCRAMClient.
-type conversation struct {
-	hash scram.HashGeneratorFcn
-	*scram.ClientConversation
-}
-
-// Begin implements sarama.SCRAMClient.
-func (c *conversation) Begin(user, password, authorization string) error {
-	client, err := c.hash.NewClient(user, password, authorization)
-	if err == nil {
-		c.ClientConversation = client.NewConversation()
-	}
-	return err
 }

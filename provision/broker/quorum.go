@@ -76,19 +76,15 @@ func (a Access) DescribeQuorum(ctx context.Context, address string) (Quorum, err
 	request := &kmsg.DescribeQuorumRequest{Version: quorumVersion, Topics: []kmsg.DescribeQuorumRequestTopic{
 		{Topic: metadataTopic, Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}},
 	}}
-	raw, err := a.exchangeWithFallback(ctx, address, request, olderQuorumVersion, func(r kmsg.Response) int16 { return r.(*kmsg.DescribeQuorumResponse).ErrorCode })
+	response, err := Call[*kmsg.DescribeQuorumResponse](ctx, a, address, request, olderQuorumVersion)
 	if err != nil {
-		return Quorum{}, err
-	}
-	response := raw.(*kmsg.DescribeQuorumResponse)
-	if err := responseError(response.ErrorCode, response.ErrorMessage); err != nil {
 		return Quorum{}, err
 	}
 	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
 		return Quorum{}, sarama.ErrIncompleteResponse
 	}
 	p := response.Topics[0].Partitions[0]
-	if err := responseError(p.ErrorCode, p.ErrorMessage); err != nil {
+	if err := ResponseError(p.ErrorCode, p.ErrorMessage); err != nil {
 		return Quorum{}, err
 	}
 	if p.LeaderID < 0 {
@@ -177,37 +173,16 @@ func (a Access) AddVoter(ctx context.Context, address string, v Voter, otherPort
 			request.Listeners = append(request.Listeners, kmsg.AddRaftVoterRequestListener{Name: name, Host: v.Host, Port: otherPorts[name]})
 		}
 	}
-	raw, err := a.Exchange(ctx, address, request)
-	if err != nil {
-		return err
-	}
-	response := raw.(*kmsg.AddRaftVoterResponse)
-	return responseError(response.ErrorCode, response.ErrorMessage)
+	_, err := Call[*kmsg.AddRaftVoterResponse](ctx, a, address, request)
+	return err
 }
 
 // RemoveVoter removes a controller from the quorum.
 func (a Access) RemoveVoter(ctx context.Context, address string, v Voter) error {
 	request := kmsg.NewPtrRemoveRaftVoterRequest()
 	request.ClusterID, request.VoterID, request.VoterDirectoryID = v.cluster(), v.ID, v.Directory
-	raw, err := a.Exchange(ctx, address, request)
-	if err != nil {
-		return err
-	}
-	response := raw.(*kmsg.RemoveRaftVoterResponse)
-	return responseError(response.ErrorCode, response.ErrorMessage)
-}
-
-// responseError converts a response's error code to an error. It appends the broker's message, because sarama
-// has no name for some codes.
-func responseError(code int16, message *string) error {
-	err := sarama.KError(code)
-	switch {
-	case err == sarama.ErrNoError:
-		return nil
-	case message == nil || *message == "":
-		return err
-	}
-	return fmt.Errorf("%w: %s", err, *message)
+	_, err := Call[*kmsg.RemoveRaftVoterResponse](ctx, a, address, request)
+	return err
 }
 
 // Levels is the range of a feature's levels that a broker supports (KIP-584).
@@ -236,12 +211,8 @@ const (
 func (a Access) Features(ctx context.Context, address string) (Features, error) {
 	request := kmsg.NewPtrApiVersionsRequest()
 	request.Version, request.ClientSoftwareName, request.ClientSoftwareVersion = featuresVersion, "weir", "1"
-	raw, err := a.exchangeWithFallback(ctx, address, request, olderFeaturesVersion, func(r kmsg.Response) int16 { return r.(*kmsg.ApiVersionsResponse).ErrorCode })
+	response, err := Call[*kmsg.ApiVersionsResponse](ctx, a, address, request, olderFeaturesVersion)
 	if err != nil {
-		return Features{}, err
-	}
-	response := raw.(*kmsg.ApiVersionsResponse)
-	if err := responseError(response.ErrorCode, nil); err != nil {
 		return Features{}, err
 	}
 	f := Features{Supported: map[string]Levels{}, Finalised: map[string]int16{}}
@@ -268,16 +239,12 @@ func (a Access) Raise(ctx context.Context, address string, levels map[string]int
 		update.Feature, update.MaxVersionLevel = name, levels[name]
 		request.FeatureUpdates = append(request.FeatureUpdates, update)
 	}
-	raw, err := a.Exchange(ctx, address, request)
+	response, err := Call[*kmsg.UpdateFeaturesResponse](ctx, a, address, request)
 	if err != nil {
 		return err
 	}
-	response := raw.(*kmsg.UpdateFeaturesResponse)
-	if err := responseError(response.ErrorCode, response.ErrorMessage); err != nil {
-		return err
-	}
 	for _, r := range response.Results {
-		if err := responseError(r.ErrorCode, r.ErrorMessage); err != nil {
+		if err := ResponseError(r.ErrorCode, r.ErrorMessage); err != nil {
 			return fmt.Errorf("%s: %w", r.Feature, err)
 		}
 	}

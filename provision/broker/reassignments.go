@@ -36,12 +36,8 @@ func (r Reassignment) without(ids []int32) []int32 {
 func (a Access) Reassignments(ctx context.Context, address string) ([]Reassignment, error) {
 	request := kmsg.NewPtrListPartitionReassignmentsRequest()
 	request.TimeoutMillis = int32(dialer{ctx, a}.responseTimeout().Milliseconds())
-	raw, err := a.Exchange(ctx, address, request)
+	response, err := Call[*kmsg.ListPartitionReassignmentsResponse](ctx, a, address, request)
 	if err != nil {
-		return nil, err
-	}
-	response := raw.(*kmsg.ListPartitionReassignmentsResponse)
-	if err := responseError(response.ErrorCode, response.ErrorMessage); err != nil {
 		return nil, err
 	}
 	var all []Reassignment
@@ -54,19 +50,6 @@ func (a Access) Reassignments(ctx context.Context, address string) ([]Reassignme
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
 	return all, nil
-}
-
-// Reassigning returns the partition ids of [Access.Reassignments], by topic.
-func (a Access) Reassigning(ctx context.Context, address string) (map[string][]int32, error) {
-	all, err := a.Reassignments(ctx, address)
-	if err != nil {
-		return nil, err
-	}
-	partitions := map[string][]int32{}
-	for _, r := range all {
-		partitions[r.Topic] = append(partitions[r.Topic], r.Partition)
-	}
-	return partitions, nil
 }
 
 // Assignment is the target replica list of a partition. Nil replicas cancel the reassignment in progress.
@@ -95,12 +78,8 @@ func (a Access) Reassign(ctx context.Context, address string, assignments []Assi
 		request.Topics[i].Partitions = append(request.Topics[i].Partitions,
 			kmsg.AlterPartitionAssignmentsRequestTopicPartition{Partition: one.Partition, Replicas: one.Replicas})
 	}
-	raw, err := a.Exchange(ctx, address, request)
+	response, err := Call[*kmsg.AlterPartitionAssignmentsResponse](ctx, a, address, request)
 	if err != nil {
-		return nil, err
-	}
-	response := raw.(*kmsg.AlterPartitionAssignmentsResponse)
-	if err := responseError(response.ErrorCode, response.ErrorMessage); err != nil {
 		return nil, err
 	}
 	errs := make(PartitionErrors, len(assignments))
@@ -116,7 +95,7 @@ func partitionResult(response *kmsg.AlterPartitionAssignmentsResponse, of Assign
 	for _, t := range response.Topics {
 		for _, p := range t.Partitions {
 			if t.Topic == of.Topic && p.Partition == of.Partition {
-				return responseError(p.ErrorCode, p.ErrorMessage)
+				return ResponseError(p.ErrorCode, p.ErrorMessage)
 			}
 		}
 	}

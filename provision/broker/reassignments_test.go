@@ -12,7 +12,7 @@ import (
 	"weir/provision/broker/brokertest"
 )
 
-func TestReassigning_ListsAllTopicsInOneRequest(t *testing.T) {
+func TestReassignments_ListsAllTopicsInOneRequest(t *testing.T) {
 	var code int16
 	address := brokertest.Listen(t, func(request []byte) []byte {
 		var req kmsg.ListPartitionReassignmentsRequest
@@ -25,12 +25,12 @@ func TestReassigning_ListsAllTopicsInOneRequest(t *testing.T) {
 		}}
 		return resp.AppendTo([]byte{0, 0, 0, 1, 0})
 	})
-	got, err := plain.Reassigning(t.Context(), address)
-	if want := map[string][]int32{"orders": {0, 2}}; err != nil || !reflect.DeepEqual(got, want) {
+	got, err := plain.Reassignments(t.Context(), address)
+	if want := []Reassignment{{Topic: "orders"}, {Topic: "orders", Partition: 2}}; err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
 	code = int16(sarama.ErrNotController)
-	if got, err := plain.Reassigning(t.Context(), address); got != nil || !errors.Is(err, sarama.ErrNotController) {
+	if got, err := plain.Reassignments(t.Context(), address); got != nil || !errors.Is(err, sarama.ErrNotController) {
 		t.Errorf("got %v, %v; want the broker's error", got, err)
 	}
 }

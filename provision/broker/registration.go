@@ -2,6 +2,7 @@ package broker
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
@@ -36,12 +37,7 @@ func (a Access) KnownLeader(ctx context.Context, address string) (int32, error) 
 func (a Access) describeControllers(ctx context.Context, address string) (*kmsg.DescribeClusterResponse, error) {
 	request := kmsg.NewPtrDescribeClusterRequest()
 	request.Version, request.EndpointType = controllersVersion, controllerEndpoints
-	raw, err := a.Exchange(ctx, address, request)
-	if err != nil {
-		return nil, err
-	}
-	response := raw.(*kmsg.DescribeClusterResponse)
-	return response, responseError(response.ErrorCode, response.ErrorMessage)
+	return Call[*kmsg.DescribeClusterResponse](ctx, a, address, request)
 }
 
 // Fenced returns the IDs of the fenced brokers, as reported by the broker at address (host:port). Kafka never
@@ -49,15 +45,10 @@ func (a Access) describeControllers(ctx context.Context, address string) (*kmsg.
 func (a Access) Fenced(ctx context.Context, address string) ([]int32, error) {
 	request := kmsg.NewPtrDescribeClusterRequest()
 	request.Version, request.EndpointType, request.IncludeFencedBrokers = fencedVersion, brokerEndpoints, true
-	raw, err := a.exchangeWithFallback(ctx, address, request, controllersVersion, func(r kmsg.Response) int16 { return r.(*kmsg.DescribeClusterResponse).ErrorCode })
-	if err != nil {
-		return nil, err
-	}
-	response := raw.(*kmsg.DescribeClusterResponse)
-	if response.Version < fencedVersion {
+	response, err := Call[*kmsg.DescribeClusterResponse](ctx, a, address, request, controllersVersion)
+	if response != nil && response.Version < fencedVersion {
 		return nil, sarama.ErrUnsupportedVersion
-	}
-	if err := responseError(response.ErrorCode, response.ErrorMessage); err != nil {
+	} else if err != nil {
 		return nil, err
 	}
 	var all []int32
@@ -74,15 +65,10 @@ func (a Access) Fenced(ctx context.Context, address string) ([]int32, error) {
 func (a Access) Unregister(ctx context.Context, address string, id int32) error {
 	request := kmsg.NewPtrUnregisterBrokerRequest()
 	request.BrokerID = id
-	raw, err := a.Exchange(ctx, address, request)
-	if err != nil {
+	if _, err := Call[*kmsg.UnregisterBrokerResponse](ctx, a, address, request); !errors.Is(err, notRegistered) {
 		return err
 	}
-	response := raw.(*kmsg.UnregisterBrokerResponse)
-	if response.ErrorCode == notRegistered {
-		return nil
-	}
-	return responseError(response.ErrorCode, response.ErrorMessage)
+	return nil
 }
 
 // UnregisterController removes the registration of a controller that no longer runs, through the broker at address
@@ -90,21 +76,16 @@ func (a Access) Unregister(ctx context.Context, address string, id int32) error 
 func (a Access) UnregisterController(ctx context.Context, address string, id int32) error {
 	request := kmsg.NewPtrUnregisterControllerRequest()
 	request.ControllerID = id
-	raw, err := a.Exchange(ctx, address, request)
-	if err != nil {
+	if _, err := Call[*kmsg.UnregisterControllerResponse](ctx, a, address, request); !errors.Is(err, controllerNotRegistered) {
 		return err
 	}
-	response := raw.(*kmsg.UnregisterControllerResponse)
-	if response.ErrorCode == controllerNotRegistered {
-		return nil
-	}
-	return responseError(response.ErrorCode, response.ErrorMessage)
+	return nil
 }
 
 // The error codes BROKER_ID_NOT_REGISTERED and CONTROLLER_ID_NOT_REGISTERED, which sarama does not define.
 const (
-	notRegistered           = 102
-	controllerNotRegistered = 136
+	notRegistered           = sarama.KError(102)
+	controllerNotRegistered = sarama.KError(136)
 )
 
 const (
@@ -127,10 +108,6 @@ func (a Access) Register(ctx context.Context, address string, v Voter, levels ma
 			Name: name, MinSupportedVersion: levels[name].Min, MaxSupportedVersion: levels[name].Max,
 		})
 	}
-	raw, err := a.Exchange(ctx, address, request)
-	if err != nil {
-		return err
-	}
-	response := raw.(*kmsg.ControllerRegistrationResponse)
-	return responseError(response.ErrorCode, response.ErrorMessage)
+	_, err := Call[*kmsg.ControllerRegistrationResponse](ctx, a, address, request)
+	return err
 }

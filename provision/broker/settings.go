@@ -119,13 +119,18 @@ func SettingsOf(b *sarama.Broker, s Subject, names ...string) ([]*sarama.ConfigE
 	return results[0].Settings, results[0].Err
 }
 
+// TopicSettings is like [Settings] for the same settings of several topics.
+func TopicSettings(b *sarama.Broker, topics []string, names ...string) ([]ConfigResult, error) {
+	queries := make([]ConfigQuery, len(topics))
+	for i, topic := range topics {
+		queries[i] = ConfigQuery{Topic(topic), names}
+	}
+	return Settings(b, queries...)
+}
+
 // TopicOverrides returns the settings that are set on each topic, excluding defaults.
 func TopicOverrides(b *sarama.Broker, topics ...string) ([]map[string]string, error) {
-	queries := make([]ConfigQuery, len(topics))
-	for i, name := range topics {
-		queries[i].Subject = Topic(name)
-	}
-	results, err := Settings(b, queries...)
+	results, err := TopicSettings(b, topics)
 	overrides := make([]map[string]string, len(results))
 	for i, a := range results {
 		err = errors.Join(err, a.Err)

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/IBM/sarama"
+
+	"weir/provision/wire"
 )
 
 // connected returns a connection to a mock broker with the given responses.
@@ -20,7 +22,7 @@ func connected(t *testing.T, responses map[string]sarama.MockResponse) *sarama.B
 	})
 	server.SetHandlerByMap(responses)
 	c := Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}.Config(t.Context())
-	b, err := Connect(c, server.Addr())
+	b, err := wire.Connect(c, server.Addr())
 	if err != nil {
 		t.Fatal(err)
 	}

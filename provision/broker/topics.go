@@ -152,11 +152,10 @@ func (a Access) EligibleLeaders(ctx context.Context, address string, topics []st
 	}
 	all := map[string]map[int32]Eligible{}
 	for range maxPages {
-		resp, err := a.Exchange(ctx, address, request)
+		response, err := Call[*kmsg.DescribeTopicPartitionsResponse](ctx, a, address, request)
 		if err != nil {
 			return nil, err
 		}
-		response := resp.(*kmsg.DescribeTopicPartitionsResponse)
 		if err := addEligible(all, response); err != nil {
 			return nil, err
 		}
@@ -174,7 +173,7 @@ func addEligible(all map[string]map[int32]Eligible, response *kmsg.DescribeTopic
 		if t.Topic == nil {
 			return sarama.ErrIncompleteResponse
 		}
-		err := responseError(t.ErrorCode, nil)
+		err := ResponseError(t.ErrorCode, nil)
 		if errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
 			continue // the topic has been deleted in the meantime
 		}

@@ -1,6 +1,7 @@
 package connect
 
 import (
+	"cmp"
 	"context"
 	_ "embed"
 	"fmt"
@@ -52,7 +53,7 @@ func (w *Workers) Steps(ctx context.Context) ([]fleet.Step, error) {
 	if w.preparing == nil {
 		return nil, nil
 	}
-	first, needed := fleet.Step{Text: textPrepareExactlyOnce, States: map[string]machine.State{}, Gates: w}, false
+	first := fleet.Step{Text: textPrepareExactlyOnce, States: map[string]machine.State{}, Gates: w}
 	var machines []remote.Runner
 	for _, worker := range w.Client.Workers() {
 		first.States[worker.Machine], machines = w.preparing[worker.Machine], append(machines, worker.On)
@@ -60,21 +61,12 @@ func (w *Workers) Steps(ctx context.Context) ([]fleet.Step, error) {
 	for _, r := range w.Leaving {
 		first.Leaving = append(first.Leaving, r.Machine())
 	}
-	type result struct {
-		disabled bool
-		err      error
-	}
-	for i, r := range parallel.Map(slices.Concat(machines, w.Leaving), func(on remote.Runner) (r result) {
-		r.disabled, r.err = mayRunDisabled(ctx, on)
-		return r
-	}) {
-		if r.err != nil && i < len(machines) { // a leaving machine may be lost
-			return nil, r.err
-		}
-		needed = needed || r.disabled
+	disabled, errs := parallel.Try(slices.Concat(machines, w.Leaving), func(on remote.Runner) (bool, error) { return mayRunDisabled(ctx, on) })
+	if err := cmp.Or(errs[:len(machines)]...); err != nil { // a leaving machine may be lost
+		return nil, err
 	}
 	last := fleet.Step{Text: textEnableExactlyOnce, Gates: w}
-	if !needed {
+	if !slices.Contains(disabled, true) {
 		return []fleet.Step{last}, nil
 	}
 	return []fleet.Step{first, last}, nil

@@ -7,8 +7,8 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"sync"
 
+	"weir/provision/parallel"
 	"weir/provision/remote"
 	"weir/provision/reply"
 )
@@ -44,12 +44,7 @@ echo end
 
 // storageDirs returns the storage directories on the given machines, whether or not their servers are running.
 func (f FileSystem) storageDirs(ctx context.Context, machines []string) ([]storageDir, error) {
-	all, errs := make([][]storageDir, len(machines)), make([]error, len(machines))
-	var wg sync.WaitGroup
-	for i, name := range machines {
-		wg.Go(func() { all[i], errs[i] = f.storageDirsOf(ctx, name) })
-	}
-	wg.Wait()
+	all, errs := parallel.Try(machines, func(name string) ([]storageDir, error) { return f.storageDirsOf(ctx, name) })
 	return slices.Concat(all...), errors.Join(errs...)
 }
 

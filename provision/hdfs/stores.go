@@ -31,18 +31,9 @@ type store struct {
 }
 
 // stores returns the storage directories of all DataNodes.
-func (f FileSystem) stores(ctx context.Context) (all []store, err error) {
-	type result struct {
-		stores []store
-		err    error
-	}
-	for _, a := range parallel.Map(f.DataNodes, func(d jvm.Node) (a result) {
-		a.stores, a.err = f.storesOf(ctx, d)
-		return a
-	}) {
-		all, err = append(all, a.stores...), errors.Join(err, a.err)
-	}
-	return all, err
+func (f FileSystem) stores(ctx context.Context) ([]store, error) {
+	all, errs := parallel.Try(f.DataNodes, func(d jvm.Node) ([]store, error) { return f.storesOf(ctx, d) })
+	return slices.Concat(all...), errors.Join(errs...)
 }
 
 func (f FileSystem) storesOf(ctx context.Context, d jvm.Node) (all []store, err error) {

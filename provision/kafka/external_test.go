@@ -11,7 +11,9 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/kafka/listener"
+	"weir/provision/machine"
 	"weir/provision/properties"
+	"weir/provision/servedcert"
 	"weir/testenv/golden"
 )
 
@@ -174,8 +176,8 @@ func TestOwnKeyStore_IsReloadedInPlace(t *testing.T) {
 		t.Error("the broker's location setting or unit changed")
 	}
 	for _, v := range state.Services {
-		if v.Unit == kafka.Unit && (v.OwnCertificates == nil || !slices.Equal(v.Watches, before.Services[0].Watches)) {
-			t.Errorf("the broker has the certificates %v, and watches %v", v.OwnCertificates, v.Watches)
+		if v.Unit == kafka.Unit && (!slices.ContainsFunc(v.RestartChecks, func(c machine.RestartCheck) bool { _, is := c.(servedcert.Check); return is }) || !slices.Equal(v.Watches, before.Services[0].Watches)) {
+			t.Errorf("the broker has the certificates %v, and watches %v", v.RestartChecks, v.Watches)
 		}
 	}
 	golden.Compare(t, "external/certificates.sh", kafkatest.File(t, state, "kafka/certificates.sh").Content)

@@ -9,6 +9,7 @@ import (
 	"weir/provision/kafka/internal/storecopy"
 	"weir/provision/machine"
 	"weir/provision/raftcert"
+	"weir/provision/servedcert"
 	"weir/provision/systemd"
 )
 
@@ -50,7 +51,8 @@ func (s Spec) trackServedCertificates(n Node, services []machine.Service) {
 	own := func(e Endpoint) bool { return e.Custom || s.On(n).Config[keySetting(e.Listener)] != "" }
 	at := slices.IndexFunc(services, func(v machine.Service) bool { return v.Unit == n.Unit() })
 	if at >= 0 && slices.ContainsFunc(s.Endpoints().On(n).Encrypted(), own) {
-		services[at].OwnCertificates = &machine.OwnCertificates{Config: s.configFiles()[n.Unit()], Address: n.Address}
+		check := servedcert.Check{Node: raftcert.Node{Unit: n.Unit(), Config: s.configFiles()[n.Unit()]}, Address: n.Address}
+		services[at].RestartChecks = append(services[at].RestartChecks, check)
 	}
 }
 

@@ -18,10 +18,13 @@ func (s Spec) trackRaftCertificates(states map[string]machine.State) {
 	}
 	configs := s.configFiles()
 	for name, state := range states {
+		var nodes []raftcert.Node
 		for i, v := range state.Services {
-			state.Services[i].RaftConfig = configs[v.Unit]
+			if n := (raftcert.Node{Unit: v.Unit, Config: configs[v.Unit]}); n.Config != "" {
+				nodes, state.Services[i].RestartChecks = append(nodes, n), append([]machine.RestartCheck{n}, v.RestartChecks...)
+			}
 		}
-		recorder := machine.File{Path: s.Layout.ConfigDir + "/raft-certificates.sh", Owner: "root", Group: "root", Mode: 0o755, Content: raftcert.Recorder(state.RaftNodes())}
+		recorder := machine.File{Path: s.Layout.ConfigDir + "/raft-certificates.sh", Owner: "root", Group: "root", Mode: 0o755, Content: raftcert.Recorder(nodes)}
 		unit := machine.File{Path: machine.UnitDir + "/" + raftcert.Unit, Owner: "root", Group: "root", Mode: 0o644, Content: raftcert.UnitFile(recorder.Path)}
 		state.Files = append(state.Files, recorder, unit)
 		if s.controllersOverrideClientAuth() {

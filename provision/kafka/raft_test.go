@@ -38,7 +38,15 @@ func TestRaftCertificates_TrackedNodes(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := states[c.machine].RaftNodes(); !slices.Equal(got, c.want) {
+			var got []raftcert.Node
+			for _, v := range states[c.machine].Services {
+				for _, check := range v.RestartChecks {
+					if n, is := check.(raftcert.Node); is {
+						got = append(got, n)
+					}
+				}
+			}
+			if !slices.Equal(got, c.want) {
 				t.Errorf("got %v, want %v", got, c.want)
 			}
 		})
@@ -59,7 +67,7 @@ func TestRaftCertificates_Plan(t *testing.T) {
 	}
 
 	running := is.Services[kafka.ControllerUnit]
-	running.Raft = raftcert.Report{Now: time.Now(), TrustChanged: true}
+	running.RestartReasons = raftReasons(t, "node\t1\t0\t0\t0\t1\t\t\t\t0")
 	is.Services[kafka.ControllerUnit] = running
 	var restarts []string
 	plan := machine.Diff("m1", want, is)
@@ -68,7 +76,7 @@ func TestRaftCertificates_Plan(t *testing.T) {
 			restarts = append(restarts, s.Target+": "+s.Detail)
 		}
 	}
-	if !plan.Interrupts() || !slices.Equal(restarts, []string{kafka.ControllerUnit + ": " + running.Raft.RestartReason()}) {
+	if !plan.Interrupts() || !slices.Equal(restarts, []string{kafka.ControllerUnit + ": " + raftcert.Report{TrustChanged: true}.RestartReason()}) {
 		t.Errorf("got restarts %q, want a gated restart of the controller with its reason", restarts)
 	}
 	// Without drift, the engine would not update the resource.
@@ -108,8 +116,8 @@ func TestRaftCertificates_RenewalRestartsInTheSameRun(t *testing.T) {
 		is := runningWithoutRecorder(want)
 		file, node := is.Files[keyStore], is.Services[kafka.Unit]
 		file.SHA256 = "previous"
-		node.Raft = raftcert.Parse([]string{fmt.Sprintf("node\t%d\t%d\t%d\t0\t0\t%s\t%s\t%[5]s\t0",
-			now.Unix(), loaded.NotBefore.Unix(), loaded.NotAfter.Unix(), keyStore, base64.StdEncoding.EncodeToString(loaded.Raw))})["node"]
+		node.RestartReasons = raftReasons(t, fmt.Sprintf("node\t%d\t%d\t%d\t0\t0\t%s\t%s\t%[5]s\t0",
+			now.Unix(), loaded.NotBefore.Unix(), loaded.NotAfter.Unix(), keyStore, base64.StdEncoding.EncodeToString(loaded.Raw)))
 		is.Files[keyStore], is.Services[kafka.Unit] = file, node
 		if plan := machine.Diff("m1", want, is); plan.Interrupts() != restarts {
 			t.Errorf("loaded certificate expires %s: restart is %t, want %t: %v", loaded.NotAfter, plan.Interrupts(), restarts, plan.Steps)
@@ -172,4 +180,14 @@ func TestCertificatesUnit_StartTimeoutRestartsNoNode(t *testing.T) {
 	if plan := machine.Diff("m1", want, is); plan.Interrupts() {
 		t.Errorf("changing the unit restarts a node: %v", plan.Steps)
 	}
+}
+
+// raftReasons interprets a line that the script prints for the unit "node".
+func raftReasons(t *testing.T, line string) []machine.RestartReason {
+	t.Helper()
+	reason, err := raftcert.Node{Unit: "node"}.Read(t.Context(), nil, []string{line})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return []machine.RestartReason{reason}
 }

@@ -144,8 +144,11 @@ func ObserveTogether(ctx context.Context, r remote.Runner, states ...State) ([]O
 		}
 	}
 	share(seen)
+	output, _ := sections(res.Stdout) // parseObserved has accepted it
 	for i, s := range states {
-		probeServed(ctx, r, s, seen[i])
+		if err := readRestartChecks(ctx, r, s, output, seen[i]); err != nil {
+			return nil, err
+		}
 		if err := observeObsolete(ctx, r, s, seen[i]); err != nil {
 			return nil, err
 		}

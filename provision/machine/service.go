@@ -11,10 +11,8 @@ import (
 	"time"
 
 	"weir/provision/properties"
-	"weir/provision/raftcert"
 	"weir/provision/remote"
 	"weir/provision/reply"
-	"weir/provision/servedcert"
 )
 
 // Service is a systemd unit that should be enabled and running. Its unit file is one of the state's Files.
@@ -49,11 +47,8 @@ type Service struct {
 	// Trial specifies how to test the service's new files before anything is stopped. If it is nil, they are
 	// not tested.
 	Trial *Trial
-	// RaftConfig is the properties file of a Kafka node whose controller listener uses TLS. The node is restarted before
-	// the certificate that its Raft client loaded expires.
-	RaftConfig string
-	// OwnCertificates is set for a Kafka node that is restarted if a listener cannot reload its renewed certificate.
-	OwnCertificates *OwnCertificates
+	// RestartChecks schedule a restart although no file has changed.
+	RestartChecks []RestartCheck
 	// Auxiliary marks a helper that serves no clients. Gates ignore it, and it starts and restarts without them.
 	Auxiliary bool
 }
@@ -93,10 +88,8 @@ type ObservedService struct {
 	// drop-in for the unit, even if the file has since been deleted.
 	DropIns    []string
 	DropInRead bool
-	// Raft is set for a running service with RaftConfig.
-	Raft raftcert.Report
-	// renewed lists the listeners of a service with OwnCertificates whose key stores were replaced after it started.
-	renewed []servedcert.Listener
+	// RestartReasons holds the result of each of Service.RestartChecks. It is set only for a running unit.
+	RestartReasons []RestartReason
 }
 
 // Up reports whether the unit is active, activating or reloading.
@@ -417,8 +410,8 @@ func (d *differ) services() {
 			add(Restart, strings.Join(is.Outdated, ", ")+" changed after the service started")
 		case is.DropInRead:
 			add(Restart, "to unload removed drop-ins")
-		case d.certificateRestartReason(v) != "":
-			add(Restart, d.certificateRestartReason(v))
+		case d.restartReason(v) != "":
+			add(Restart, d.restartReason(v))
 			d.steps[len(d.steps)-1].Scheduled = true
 		}
 	}
@@ -561,7 +554,7 @@ func (s ObservedService) Words(want Service) string {
 	if s.RestartPending || len(s.Outdated) > 0 {
 		words = append(words, "restart pending")
 	}
-	if reason := s.restartReason(); reason != "" {
+	if reason := s.restartReason(nil); reason != "" {
 		words = append(words, restartDue+reason)
 	}
 	if s.NeedReload {

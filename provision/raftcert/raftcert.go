@@ -10,6 +10,7 @@ package raftcert
 
 import (
 	"bytes"
+	"context"
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/pem"
@@ -19,13 +20,25 @@ import (
 	"time"
 
 	"weir/provision/certificate"
+	"weir/provision/machine"
+	"weir/provision/remote"
 	"weir/provision/reply"
 )
 
-// Node is a broker or controller on a machine.
+// Node is a broker or controller on a machine. As a [machine.RestartCheck], it restarts the node before the certificate that
+// its Raft client loaded expires.
 type Node struct {
 	// Unit is its systemd unit, and Config the path of its properties file.
 	Unit, Config string
+}
+
+// Script implements [machine.RestartCheck].
+func (n Node) Script() string { return Script([]Node{n}) }
+
+// Read implements [machine.RestartCheck].
+func (n Node) Read(_ context.Context, _ remote.Runner, lines []string) (machine.RestartReason, error) {
+	r := Parse(lines)[n.Unit]
+	return func(replaced map[string]string) string { return r.WithKeyStore(replaced[r.KeyStore]).RestartReason() }, nil
 }
 
 // Report describes the Raft client of one running node.

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	"github.com/cenkalti/backoff/v5"
 
@@ -17,6 +16,7 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/machine"
+	"weir/provision/parallel"
 	"weir/provision/remote"
 )
 
@@ -243,12 +243,7 @@ func (e Ensemble) mayBegin(ctx context.Context) error {
 
 // disks splits the members into those with data and those without.
 func (e Ensemble) disks(ctx context.Context) (holding, empty []Member, err error) {
-	disks, errs := make([]Disk, len(e.Members)), make([]error, len(e.Members))
-	var wg sync.WaitGroup
-	for i, m := range e.Members {
-		wg.Go(func() { disks[i], errs[i] = e.Spec.ReadDisk(ctx, e.Runner(m.Machine)) })
-	}
-	wg.Wait()
+	disks, errs := parallel.Try(e.Members, func(m Member) (Disk, error) { return e.Spec.ReadDisk(ctx, e.Runner(m.Machine)) })
 	for i, m := range e.Members {
 		if disks[i].Holds {
 			holding = append(holding, m)

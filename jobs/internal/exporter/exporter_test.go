@@ -41,7 +41,7 @@ func TestOffsetHistory_EstimatesRecordAge(t *testing.T) {
 }
 
 func TestOffsetHistory_SurvivesBrokerOutage(t *testing.T) {
-	start, p, other := time.Now(), partition{"orders", 0}, partition{"clicks", 0}
+	start, p, other := time.Now(), partition{Topic: "orders"}, partition{Topic: "clicks"}
 	w := &watcher{ends: map[partition]*offsetHistory{}}
 	w.recordEndOffsets(start, map[partition]int64{p: 100, other: 1})
 	w.recordEndOffsets(start.Add(time.Minute), map[partition]int64{other: 1})

@@ -2,19 +2,18 @@ package exporter
 
 import (
 	"context"
+	"errors"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/IBM/sarama"
 
 	"weir/jobs/cluster"
+	"weir/provision/wire"
 )
 
-// partition identifies a topic partition.
-type partition struct {
-	topic string
-	id    int32
-}
+type partition = wire.Partition
 
 // committed maps partitions to a group's committed offsets.
 type committed map[partition]int64
@@ -46,10 +45,10 @@ func (w *watcher) lags(now time.Time, alive []*broker, metadata *sarama.Metadata
 			if !known {
 				continue // the partition was deleted or has no leader
 			}
-			lag := topics[p.topic]
+			lag := topics[p.Topic]
 			if lag == nil {
-				lag = &Lag{Group: name, Topic: p.topic}
-				topics[p.topic] = lag
+				lag = &Lag{Group: name, Topic: p.Topic}
+				topics[p.Topic] = lag
 			}
 			offset = max(offset, starts[p]) // records deleted by retention do not count as lag
 			records, age := w.unread(ctx, now, offsetRange{p, offset, end})
@@ -73,21 +72,12 @@ func groupsOf(b *sarama.Broker, config *sarama.Config) (map[string]committed, er
 	}
 	groups := map[string]committed{}
 	for name := range list.Groups {
-		resp, err := b.FetchOffset(sarama.NewOffsetFetchRequest(config.Version, name, nil))
-		if err != nil {
+		offsets, err := wire.Committed(b, config.Version, name)
+		if err != nil && !errors.As(err, new(sarama.KError)) { // a rejected group or partition does not hide the others
 			return nil, err
 		}
-		offsets := committed{}
-		for topic, blocks := range resp.Blocks {
-			if topic == cluster.CheckTopic { // groups left behind by an interrupted health check
-				continue
-			}
-			for id, block := range blocks {
-				if block.Err == sarama.ErrNoError && block.Offset >= 0 {
-					offsets[partition{topic, id}] = block.Offset
-				}
-			}
-		}
+		// An interrupted health check leaves groups behind.
+		maps.DeleteFunc(offsets, func(p partition, offset int64) bool { return offset < 0 || p.Topic == cluster.CheckTopic })
 		if len(offsets) > 0 {
 			groups[name] = offsets
 		}
@@ -122,7 +112,7 @@ func dropUnassigned(b *sarama.Broker, groups map[string]committed) error {
 			continue // the group is inactive, or its assignment is unknown
 		}
 		for p := range groups[g.GroupId] {
-			if !reads[p.topic] {
+			if !reads[p.Topic] {
 				delete(groups[g.GroupId], p)
 			}
 		}
@@ -135,31 +125,20 @@ func (w *watcher) offsets(alive []*broker, metadata *sarama.MetadataResponse, re
 	ledBy := map[int32][]partition{}
 	for _, t := range metadata.Topics {
 		for _, p := range t.Partitions {
-			if at := (partition{t.Name, p.ID}); read[at] {
+			if at := (partition{Topic: t.Name, ID: p.ID}); read[at] {
 				ledBy[p.Leader] = append(ledBy[p.Leader], at)
 			}
 		}
 	}
 	starts, ends = map[partition]int64{}, map[partition]int64{}
 	for when, into := range map[int64]map[partition]int64{sarama.OffsetOldest: starts, sarama.OffsetNewest: ends} {
-		responses := queryAll(w, alive, func(b *broker, conn *sarama.Broker) (*sarama.OffsetResponse, error) {
-			request := sarama.NewOffsetRequest(w.config.Version)
-			for _, p := range ledBy[b.id] {
-				request.AddBlock(p.topic, p.id, when, 1)
+		for _, found := range queryAll(w, alive, func(b *broker, conn *sarama.Broker) (found map[partition]int64, err error) {
+			if len(ledBy[b.id]) > 0 {
+				found, _, err = wire.Offsets(conn, sarama.NewOffsetRequest(w.config.Version), ledBy[b.id], when)
 			}
-			if len(ledBy[b.id]) == 0 {
-				return &sarama.OffsetResponse{}, nil
-			}
-			return conn.GetAvailableOffsets(request)
-		})
-		for _, resp := range responses {
-			for topic, blocks := range resp.Blocks {
-				for id, block := range blocks {
-					if block.Err == sarama.ErrNoError && len(block.Offsets) > 0 {
-						into[partition{topic, id}] = block.Offsets[0]
-					}
-				}
-			}
+			return found, err
+		}) {
+			maps.Copy(into, found)
 		}
 	}
 	return starts, ends

@@ -53,7 +53,7 @@ func (w *watcher) nextRecord(ctx context.Context, s offsetRange) int64 {
 		return s.from
 	}
 	defer client.Close()
-	ahead, err := fetch.Peek(ctx, client, s.topic, s.id, s.from, s.to)
+	ahead, err := fetch.Peek(ctx, client, s.Topic, s.ID, s.from, s.to)
 	if err != nil || ahead.Open {
 		return s.from
 	}

@@ -2,7 +2,6 @@ package access
 
 import (
 	"context"
-	"io"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -10,7 +9,6 @@ import (
 	"weir/ops/internal/access/issued"
 	"weir/ops/internal/app"
 	"weir/ops/internal/connection"
-	"weir/ops/internal/ui/table"
 )
 
 func (a commands) certificatesCommand() *cobra.Command {
@@ -22,16 +20,8 @@ in the cluster. It omits the certificates of jobs, which ops up renews, and cert
 longer work and need no replacement.`,
 		Args: app.AtMostOne, ValidArgsFunction: a.completeUser,
 	}
-	format := app.OutputFlag(c)
-	c.RunE = func(c *cobra.Command, args []string) error {
-		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connection.Session) error {
-			all, err := issued.List(ctx, s, a.Console.Now())
-			if err != nil {
-				return err
-			}
-			all = slices.DeleteFunc(all, func(one issued.Certificate) bool { return len(args) > 0 && one.User != args[0] })
-			return a.Show(*format, all, func(w io.Writer, style table.Style) error { return issued.Write(w, all, style) })
-		})
-	}
-	return c
+	return app.Query(a.App, c, issued.Write, func(ctx context.Context, s *connection.Session, args []string) ([]issued.Certificate, []string, error) {
+		all, err := issued.List(ctx, s, a.Console.Now())
+		return slices.DeleteFunc(all, func(one issued.Certificate) bool { return len(args) > 0 && one.User != args[0] }), nil, err
+	})
 }

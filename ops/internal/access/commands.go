@@ -36,20 +36,13 @@ func Commands(a *app.App) []*cobra.Command {
 
 func (a commands) listUsersCommand() *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List users with their authentication method and number of ACLs", Args: cobra.NoArgs}
-	format := app.OutputFlag(c)
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connection.Session) error {
-			all, err := acl.Users(ctx, s)
-			if err == nil {
-				all, err = acl.CheckPasswords(ctx, s, all)
-			}
-			if err != nil {
-				return err
-			}
-			return a.Show(*format, all, func(w io.Writer, style table.Style) error { return acl.WriteUsers(w, all, style) })
-		})
-	}
-	return c
+	return app.Query(a.App, c, acl.WriteUsers, func(ctx context.Context, s *connection.Session, _ []string) ([]acl.User, []string, error) {
+		all, err := acl.Users(ctx, s)
+		if err == nil {
+			all, err = acl.CheckPasswords(ctx, s, all)
+		}
+		return all, nil, err
+	})
 }
 
 func (a commands) deleteUserCommand() *cobra.Command {

@@ -75,15 +75,9 @@ func QueryFacts(ctx context.Context, s *connection.Session, f *procedure.Facts) 
 }
 
 func restoring(ctx context.Context, s *connection.Session) (topics []string) {
-	metadata, err := s.AnyMetadata(ctx)
-	if err != nil || len(metadata.Brokers) == 0 {
-		return nil
+	if view, err := s.AnyMetadata(ctx); err == nil && len(view.Brokers) > 0 {
+		topics, _ = s.Restoring(ctx, view.AnyBroker(-1), view.TopicNames())
 	}
-	for _, t := range metadata.Topics {
-		topics = append(topics, t.Name)
-	}
-	slices.Sort(topics)
-	topics, _ = s.Restoring(ctx, metadata.Brokers[0].Addr(), topics)
 	return topics
 }
 

@@ -53,7 +53,7 @@ func (x ExternalClient) DialContext(ctx context.Context, network, address string
 
 // Probe requests topic metadata from the broker at address and returns an error if the request fails.
 func (x ExternalClient) Probe(ctx context.Context, address string) error {
-	access := x.session.access()
+	access := x.session.Access()
 	access.Dialer = x
 	config := access.Config(ctx)
 	_, err := broker.WithConn(ctx, config, address, func(b *sarama.Broker) (*sarama.MetadataResponse, error) {

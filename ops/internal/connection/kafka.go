@@ -12,15 +12,17 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/IBM/sarama"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"weir/provision/broker"
 	"weir/provision/broker/login"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/parallel"
 	"weir/provision/remote"
 	"weir/provision/timeout"
 )
@@ -43,7 +45,7 @@ func (s *Session) Config() *sarama.Config { return s.config(timeout.Factor(s.ctx
 // config is like Config, with all timeouts multiplied by factor.
 func (s *Session) config(factor float64) *sarama.Config {
 	ctx := timeout.With(s.ctx, factor)
-	c := s.access().Config(ctx)
+	c := s.Access().Config(ctx)
 	c.Admin.Retry.Max = 1
 	c.Metadata.Retry.Max = 1
 	c.Metadata.Retry.Backoff = 100 * time.Millisecond
@@ -59,15 +61,10 @@ func (s *Session) config(factor float64) *sarama.Config {
 	return c
 }
 
-// access returns this session's settings for connections to brokers.
-func (s *Session) access() broker.Access {
+// Access returns this session's settings for connections to brokers.
+func (s *Session) Access() broker.Access {
 	version, negotiates := s.protocol()
 	return broker.Access{Client: clientID, Version: version, Negotiates: negotiates, Dialer: s, Answer: kafkaTimeout}
-}
-
-// Exchange sends a request that sarama does not support. See [broker.Access.Exchange].
-func (s *Session) Exchange(ctx context.Context, address string, request kmsg.Request) (kmsg.Response, error) {
-	return s.access().Exchange(ctx, address, request)
 }
 
 // protocol returns the cluster's protocol version, or a default if it is unknown, and whether the brokers
@@ -135,7 +132,7 @@ func (k *clients) close() (err error) {
 // Metadata asks the broker of one machine, at its declared address, what it
 // knows of the cluster: its id, brokers, controller and all topics. In KRaft mode the controller
 // is -1, because brokers name a random broker instead; see [Session.Quorum].
-func (s *Session) Metadata(ctx context.Context, machine string) (*sarama.MetadataResponse, error) {
+func (s *Session) Metadata(ctx context.Context, machine string) (cluster.View, error) {
 	return s.metadata(ctx, machine, allTopics)
 }
 
@@ -146,23 +143,25 @@ func allTopics(version sarama.KafkaVersion) *sarama.MetadataRequest {
 	return sarama.NewMetadataRequest(version, nil)
 }
 
-func (s *Session) metadata(ctx context.Context, machine string, request metadataRequest) (*sarama.MetadataResponse, error) {
+func (s *Session) metadata(ctx context.Context, machine string, request metadataRequest) (cluster.View, error) {
 	resp, err := WithBroker(ctx, s, machine, func(broker *sarama.Broker) (*sarama.MetadataResponse, error) {
 		return broker.GetMetadata(request(s.Config().Version))
 	})
 	if err != nil {
-		return nil, err
+		return cluster.View{}, err
 	}
+	v := cluster.ViewOf(resp)
 	if s.IsKRaft() {
-		resp.ControllerID = -1
+		v.Controller = -1
 	}
-	return resp, s.completeMetadata(ctx, resp)
+	err = s.completeMetadata(ctx, &v)
+	return v, err
 }
 
 // AnyMetadata queries all declared brokers concurrently and returns the first response, so a dead broker
 // costs no time. In KRaft mode it names the active controller, or -1 if none was found, and skips
 // brokers that are cut off from that controller.
-func (s *Session) AnyMetadata(ctx context.Context) (*sarama.MetadataResponse, error) {
+func (s *Session) AnyMetadata(ctx context.Context) (cluster.View, error) {
 	if !s.IsKRaft() {
 		return s.firstMetadata(ctx, allTopics, nil)
 	}
@@ -180,46 +179,37 @@ func (s *Session) AnyMetadata(ctx context.Context) (*sarama.MetadataResponse, er
 	}
 	response, err := s.firstMetadata(ctx, allTopics, func(id int32) bool { return quorum().Quorum != nil && !quorum().Current(id) })
 	if err == nil {
-		response.ControllerID = quorum().Leader()
+		response.Controller = quorum().Leader()
 	}
 	return response, err
 }
 
 // firstMetadata returns the first response of any declared broker. The response of a stale broker
 // is used only if no other broker responds; stale may be nil.
-func (s *Session) firstMetadata(ctx context.Context, request metadataRequest, stale func(id int32) bool) (*sarama.MetadataResponse, error) {
+func (s *Session) firstMetadata(ctx context.Context, request metadataRequest, stale func(id int32) bool) (cluster.View, error) {
 	if s.Cluster.Kafka == nil {
-		return nil, ErrNoKafka
+		return cluster.View{}, ErrNoKafka
 	}
-	type outcome struct {
-		id       int32
-		response *sarama.MetadataResponse
-		err      error
-	}
-	outcomes := make(chan outcome, len(s.Cluster.Kafka.Brokers))
-	for machine, id := range s.Cluster.Kafka.Brokers {
-		go func() {
-			response, err := s.metadata(ctx, machine, request)
-			outcomes <- outcome{id, response, err}
-		}()
+	var fallback atomic.Pointer[cluster.View]
+	view, errs := parallel.First(slices.Collect(maps.Keys(s.Cluster.Kafka.Brokers)), func(machine string) (cluster.View, error) {
+		v, err := s.metadata(ctx, machine, request)
+		if err == nil && stale != nil && stale(s.Cluster.Kafka.Brokers[machine]) {
+			fallback.Store(&v)
+			err = errors.New("stale metadata")
+		}
+		return v, err
+	})
+	if errs == nil {
+		return view, nil
+	} else if v := fallback.Load(); v != nil {
+		return *v, nil
 	}
 	var failed []string
-	var fallback *sarama.MetadataResponse
-	for range s.Cluster.Kafka.Brokers {
-		switch o := <-outcomes; {
-		case o.err != nil:
-			failed = append(failed, o.err.Error())
-		case stale != nil && stale(o.id):
-			fallback = o.response
-		default:
-			return o.response, nil
-		}
-	}
-	if fallback != nil {
-		return fallback, nil
+	for _, err := range errs {
+		failed = append(failed, err.Error())
 	}
 	slices.Sort(failed)
-	return nil, fmt.Errorf("no broker responded: %s", strings.Join(failed, "; "))
+	return view, fmt.Errorf("no broker responded: %s", strings.Join(failed, "; "))
 }
 
 // BrokerAddress returns the declared address, host:port, of a machine's broker.
@@ -232,6 +222,15 @@ func (s *Session) BrokerAddress(machine string) (string, error) {
 		return "", err
 	}
 	return net.JoinHostPort(m.Address, strconv.Itoa(s.Cluster.Kafka.Port)), nil
+}
+
+// BrokerAddresses returns the declared addresses of all brokers, by ID. The cluster must have Kafka.
+func (s *Session) BrokerAddresses() map[int32]string {
+	all := map[int32]string{}
+	for machine, id := range s.Cluster.Kafka.Brokers {
+		all[id], _ = s.BrokerAddress(machine) // Open has checked the name
+	}
+	return all
 }
 
 // tlsConfig returns a TLS config that verifies brokers against the cluster's CA, or nil if there is no CA. It

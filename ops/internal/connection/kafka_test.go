@@ -72,8 +72,8 @@ func TestAnyMetadata_DoesNotWaitForHungBroker(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if resp.ControllerID != 2 || len(resp.Topics) != 1 {
-		t.Errorf("got controller %d and %d topics, want 2 and 1", resp.ControllerID, len(resp.Topics))
+	if resp.Controller != 2 || len(resp.Topics) != 1 {
+		t.Errorf("got controller %d and %d topics, want 2 and 1", resp.Controller, len(resp.Topics))
 	}
 	if ctx.Err() != nil {
 		t.Error("it waited for the hung broker")

@@ -75,7 +75,7 @@ func (s *Session) TryPasswords(ctx context.Context) (PasswordResults, error) {
 }
 
 func (s *Session) logIn(ctx context.Context, address string, l broker.Login) error {
-	access := s.access()
+	access := s.Access()
 	access.Dialer = s.ExternalClient(false, nil) // LogIn sets up TLS itself
 	return access.LogIn(ctx, address, l)
 }

@@ -1,6 +1,7 @@
 package connection
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,7 +9,6 @@ import (
 	"net"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -16,6 +16,7 @@ import (
 	"weir/provision/broker"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/parallel"
 	"weir/provision/remote"
 	"weir/provision/timeout"
 )
@@ -51,69 +52,49 @@ func (e *QueryError) Unwrap() error { return e.Err }
 // QueryAll queries the brokers concurrently and returns the responses and errors by broker ID. An unresponsive
 // broker does not delay the queries to the others.
 func QueryAll[T any](ctx context.Context, s *Session, brokers map[int32]string, f func(id int32, b *sarama.Broker) (T, error)) (map[int32]T, map[int32]error) {
-	responses, failed := map[int32]T{}, map[int32]error{}
-	var mu sync.Mutex
-	var wg sync.WaitGroup
-	for id, address := range brokers {
-		wg.Go(func() {
-			resp, err := Query(ctx, s, address, func(b *sarama.Broker) (T, error) { return f(id, b) })
-			mu.Lock()
-			defer mu.Unlock()
-			if err != nil {
-				failed[id] = err
-			} else {
-				responses[id] = resp
-			}
-		})
+	ctx, cancel := timeout.Limit(ctx, queryTimeout)
+	defer cancel()
+	responses, failed := broker.QueryAll(ctx, s.config(timeout.Factor(ctx)), brokers, f)
+	for id, err := range failed {
+		failed[id] = &QueryError{brokers[id], err}
 	}
-	wg.Wait()
 	return responses, failed
 }
 
 // QueryAny queries the brokers concurrently and returns the first successful response.
 func QueryAny[T any](ctx context.Context, s *Session, brokers map[int32]string, f func(*sarama.Broker) (T, error)) (T, error) {
-	type outcome struct {
-		resp T
-		err  error
+	resp, errs := parallel.First(slices.Sorted(maps.Values(brokers)), func(address string) (T, error) { return Query(ctx, s, address, f) })
+	if len(brokers) == 0 {
+		return resp, errors.New("the metadata lists no brokers")
 	}
-	outcomes := make(chan outcome, len(brokers))
-	for _, address := range brokers {
-		go func() {
-			resp, err := Query(ctx, s, address, f)
-			outcomes <- outcome{resp, err}
-		}()
-	}
-	var failed []error
-	for range brokers {
-		o := <-outcomes
-		if o.err == nil {
-			return o.resp, nil
-		}
-		failed = append(failed, o.err)
-	}
-	var none T
-	return none, errors.Join(failed...)
+	return resp, errors.Join(errs...)
 }
 
 // View returns the cluster metadata from the first broker that responds, including the eligible leaders of
 // leaderless partitions. It does not include min.insync.replicas.
 func (s *Session) View(ctx context.Context) (cluster.View, error) {
-	resp, err := s.AnyMetadata(ctx)
-	if err != nil {
+	view, err := s.AnyMetadata(ctx)
+	if err = cmp.Or(err, view.Err()); err != nil {
 		return cluster.View{}, err
 	}
-	view, err := cluster.ViewOf(resp)
-	if err != nil || !s.IsKRaft() {
-		return view, err
+	err = s.ReadEligible(ctx, &view)
+	return view, err
+}
+
+// ReadEligible adds the eligible leaders of leaderless partitions to a view.
+func (s *Session) ReadEligible(ctx context.Context, view *cluster.View) error {
+	if !s.IsKRaft() {
+		return nil
 	}
-	errs := []error{err}
+	var errs []error
 	for _, address := range view.Brokers {
-		if err = view.AskEligible(ctx, s.access(), address); err == nil {
-			return view, nil
+		err := view.AskEligible(ctx, s.Access(), address)
+		if err == nil {
+			return nil
 		}
 		errs = append(errs, err)
 	}
-	return view, errors.Join(errs...)
+	return errors.Join(errs...)
 }
 
 // RequireFeature returns an error if the cluster's Kafka version lacks f. In that case, the operation requires
@@ -136,23 +117,13 @@ func (s *Session) RequireFeature(f kafka.Feature) error {
 // Admin returns an admin client for changing topics and configs. It bootstraps only from brokers that currently
 // respond, so that a dead broker does not delay callers. The caller must close it.
 func (s *Session) Admin(ctx context.Context) (*cluster.Admin, error) {
-	if s.Cluster.Kafka == nil {
-		return nil, ErrNoKafka
-	}
 	if err := s.RequireFeature(kafka.AdminProtocol); err != nil {
 		return nil, err
 	}
 	version, _ := kafka.LookUp(s.Cluster.Kafka.Version)
-	declared := map[int32]string{}
-	for machine, id := range s.Cluster.Kafka.Brokers {
-		address, err := s.BrokerAddress(machine)
-		if err != nil {
-			return nil, err
-		}
-		declared[id] = address
-	}
+	declared := s.BrokerAddresses()
 	responses, failed := QueryAll(ctx, s, declared, func(_ int32, b *sarama.Broker) (*sarama.MetadataResponse, error) {
-		return b.GetMetadata(sarama.NewMetadataRequest(s.Config().Version, nil))
+		return b.GetMetadata(broker.MetadataWithoutTopics(s.Config().Version))
 	})
 	if len(responses) == 0 {
 		return nil, &cluster.UnreachableError{Addresses: s.Cluster.Bootstrap(), Err: errors.Join(slices.Collect(maps.Values(failed))...)}
@@ -183,7 +154,7 @@ func (s *Session) DialDirect(ctx context.Context, network, address string) (net.
 
 // MoveLogs tells the broker at address to move replicas between its log directories.
 func (s *Session) MoveLogs(ctx context.Context, address string, to ...broker.Place) error {
-	if err := s.access().MoveLogs(ctx, address, to...); err != nil {
+	if err := s.Access().MoveLogs(ctx, address, to...); err != nil {
 		return &QueryError{address, err}
 	}
 	return nil
@@ -207,37 +178,6 @@ func (s *Session) ControllerEndpoint(view cluster.View) (id int32, address strin
 	return id, view.Brokers[id], true
 }
 
-// ControllerAddress is like ControllerEndpoint, but fetches fresh metadata and returns only the address.
-func (s *Session) ControllerAddress(ctx context.Context) (string, error) {
-	resp, err := s.AnyMetadata(ctx)
-	if err != nil {
-		return "", err
-	}
-	view, err := cluster.ViewOf(resp)
-	if err != nil {
-		return "", err
-	}
-	_, address, known := s.ControllerEndpoint(view)
-	if !known {
-		return "", errors.New("the cluster has no active controller")
-	}
-	return address, nil
-}
-
-// Reassigning returns the partitions that are being reassigned, by topic, including reassignments that weir did
-// not start.
-func (s *Session) Reassigning(ctx context.Context) (map[string][]int32, error) {
-	address, err := s.ControllerAddress(ctx)
-	if err != nil {
-		return nil, err
-	}
-	moving, err := s.access().Reassigning(ctx, address)
-	if err != nil {
-		return nil, &QueryError{address, err}
-	}
-	return moving, nil
-}
-
 // UpgradableFeatures returns the feature levels that can be raised because every declared broker supports a
 // higher level. It returns an error if a broker does not respond, and nil for ZooKeeper clusters.
 func (s *Session) UpgradableFeatures(ctx context.Context) ([]kafka.Level, error) {
@@ -245,12 +185,8 @@ func (s *Session) UpgradableFeatures(ctx context.Context) ([]kafka.Level, error)
 		return nil, nil
 	}
 	var all []broker.Features
-	for _, machine := range slices.Sorted(maps.Keys(s.Cluster.Kafka.Brokers)) {
-		address, err := s.BrokerAddress(machine)
-		if err != nil {
-			return nil, err
-		}
-		f, err := s.access().Features(ctx, address)
+	for _, address := range s.Cluster.Bootstrap() {
+		f, err := s.Access().Features(ctx, address)
 		if err != nil {
 			return nil, &QueryError{address, err}
 		}

@@ -117,7 +117,7 @@ func (s *Session) followUndeclared(ctx context.Context, machines []string) bool 
 	declared := slices.Collect(maps.Values(s.Cluster.Kafka.Voters()))
 	return slices.Contains(parallel.Map(machines, func(machine string) bool {
 		m, _ := s.Cluster.Machine(machine) // Open has checked the name
-		id, err := s.access().KnownLeader(ctx, address.WithPort(m.Address, port))
+		id, err := s.Access().KnownLeader(ctx, address.WithPort(m.Address, port))
 		return err == nil && id >= 0 && !slices.Contains(declared, id)
 	}), true)
 }
@@ -131,7 +131,7 @@ func (s *Session) searchLeader(ctx context.Context) QuorumStatus {
 		for {
 			r := quorumResponse{machine: machine, direct: direct}
 			m, _ := s.Cluster.Machine(machine) // Open has checked the name
-			r.quorum, r.err = s.access().DescribeQuorum(ctx, address.WithPort(m.Address, port))
+			r.quorum, r.err = s.Access().DescribeQuorum(ctx, address.WithPort(m.Address, port))
 			select {
 			case responses <- r:
 			case <-ctx.Done():

@@ -2,6 +2,7 @@ package connection
 
 import (
 	"context"
+	"maps"
 	"os"
 	"slices"
 	"testing"
@@ -63,7 +64,7 @@ func TestAnyMetadata_SkipsBrokerCutOffFromLeader(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if topic := got.Topics[0].Name; got.ControllerID != 2 || topic == "from-0" || topic == "from-1" {
-		t.Errorf("got controller %d and topic %s, want controller 2 and the metadata of node 2, 3 or 4", got.ControllerID, topic)
+	if topic := slices.Collect(maps.Keys(got.Topics))[0]; got.Controller != 2 || topic == "from-0" || topic == "from-1" {
+		t.Errorf("got controller %d and topic %s, want controller 2 and the metadata of node 2, 3 or 4", got.Controller, topic)
 	}
 }

@@ -1,33 +1,37 @@
 package connection
 
 import (
+	"cmp"
 	"context"
+	"errors"
 
 	"weir/provision/broker"
 )
 
 // Reassignments lists all reassignments in progress, whichever tool started them.
 func (s *Session) Reassignments(ctx context.Context) ([]broker.Reassignment, error) {
-	address, err := s.ControllerAddress(ctx)
-	if err != nil {
-		return nil, err
-	}
-	all, err := s.access().Reassignments(ctx, address)
-	if err != nil {
-		return nil, &QueryError{address, err}
-	}
-	return all, nil
+	return toController(ctx, s, func(address string) ([]broker.Reassignment, error) { return s.Access().Reassignments(ctx, address) })
 }
 
 // Reassign sends assignments to the controller; see [broker.Access.Reassign].
 func (s *Session) Reassign(ctx context.Context, assignments []broker.Assignment) (broker.PartitionErrors, error) {
-	address, err := s.ControllerAddress(ctx)
-	if err != nil {
-		return nil, err
+	return toController(ctx, s, func(address string) (broker.PartitionErrors, error) {
+		return s.Access().Reassign(ctx, address, assignments)
+	})
+}
+
+// toController calls send with the address of the current [Session.ControllerEndpoint].
+func toController[T any](ctx context.Context, s *Session, send func(address string) (T, error)) (result T, _ error) {
+	view, err := s.AnyMetadata(ctx)
+	if err = cmp.Or(err, view.Err()); err != nil {
+		return result, err
 	}
-	errs, err := s.access().Reassign(ctx, address, assignments)
-	if err != nil {
-		return nil, &QueryError{address, err}
+	_, address, known := s.ControllerEndpoint(view)
+	if !known {
+		return result, errors.New("the cluster has no active controller")
 	}
-	return errs, nil
+	if result, err = send(address); err != nil {
+		return result, &QueryError{address, err}
+	}
+	return result, nil
 }

@@ -3,9 +3,8 @@ package connection
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
-
-	"github.com/IBM/sarama"
 
 	"weir/provision/address"
 	"weir/provision/kafka"
@@ -44,7 +43,7 @@ func (s *Session) Registry() *registry.Registry {
 func (s *Session) brokerMachines() (all []remote.Runner) {
 	for _, m := range s.Cluster.Machines {
 		if _, ok := s.Cluster.Kafka.Brokers[m.Name]; ok {
-			all = append(all, sessionMachine{s, m.Name})
+			all = append(all, s.On(m.Name))
 		}
 	}
 	return all
@@ -65,7 +64,7 @@ func (s *Session) BrokerDisks() map[string]storage.Disk {
 
 // Peers returns the listeners at which the Kafka nodes connect to each other.
 func (s *Session) Peers() peers.Network {
-	k, n := s.Cluster.Kafka, peers.Network{On: func(machine string) remote.Runner { return sessionMachine{s, machine} }}
+	k, n := s.Cluster.Kafka, peers.Network{On: func(machine string) remote.Runner { return s.On(machine) }}
 	for _, m := range s.Cluster.Machines {
 		if id, broker := k.Brokers[m.Name]; broker {
 			n.Endpoints = append(n.Endpoints, peers.Endpoint{ID: id, Machine: m.Name, Address: k.AmongBrokers(address.WithPort(m.Address, k.Port))})
@@ -96,29 +95,17 @@ func (s *Session) Controllers(admin *cluster.Admin) (c rolling.Controllers, ok b
 	for _, m := range s.Cluster.Machines {
 		if k.Controllers.Has(m.Name) {
 			addresses = append(addresses, address.WithPort(m.Address, k.Controllers.Port))
-			c.Disks[m.Name] = storage.Disk{Machine: sessionMachine{s, m.Name}, Dir: k.Controllers.DataDir, Config: k.Controllers.ConfigFile}
+			c.Disks[m.Name] = storage.Disk{Machine: s.On(m.Name), Dir: k.Controllers.DataDir, Config: k.Controllers.ConfigFile}
 		}
 	}
 	c.Admin = admin.ForControllers(addresses)
 	return c, true
 }
 
-// sessionMachine is a [remote.Runner] that connects through the session on first use.
-type sessionMachine struct {
-	session *Session
-	name    string
-}
-
-func (m sessionMachine) Machine() string { return m.name }
-
-func (m sessionMachine) Run(ctx context.Context, script remote.Script) (remote.Result, error) {
-	return m.session.Run(ctx, m.name, script)
-}
-
 // completeMetadata fills in what old brokers omit or report incorrectly: the controller, the broker list while
 // no topic exists, and the ISR. After a replica rejoins, only its leader and ZooKeeper know that it is in sync
 // (KAFKA-1367, fixed in 0.9). Concurrent calls share one ZooKeeper query.
-func (s *Session) completeMetadata(ctx context.Context, resp *sarama.MetadataResponse) error {
+func (s *Session) completeMetadata(ctx context.Context, view *cluster.View) error {
 	r := s.Registry()
 	if r == nil {
 		return nil
@@ -127,21 +114,15 @@ func (s *Session) completeMetadata(ctx context.Context, resp *sarama.MetadataRes
 	if err != nil {
 		return fmt.Errorf("read cluster metadata from ZooKeeper: %w", err)
 	}
-	v := result.(cluster.View)
-	resp.ControllerID = v.Controller
-	for _, t := range resp.Topics {
-		known := v.Of(t.Name)
-		for _, p := range t.Partitions {
-			if i := slices.IndexFunc(known, func(k cluster.Partition) bool { return k.ID == p.ID }); i >= 0 {
-				p.Leader, p.Isr = known[i].Leader, known[i].ISR
-			}
+	stored := result.(cluster.View)
+	view.Controller = stored.Controller
+	for i, p := range view.Partitions {
+		if at := slices.IndexFunc(stored.Partitions, func(k cluster.Partition) bool { return k.Key() == p.Key() }); at >= 0 {
+			view.Partitions[i].Leader, view.Partitions[i].ISR = stored.Partitions[at].Leader, stored.Partitions[at].ISR
 		}
 	}
-	if len(resp.Brokers) > 0 {
-		return nil
-	}
-	for id, address := range v.Brokers {
-		resp.AddBroker(address, id)
+	if len(view.Brokers) == 0 {
+		maps.Copy(view.Brokers, stored.Brokers)
 	}
 	return nil
 }

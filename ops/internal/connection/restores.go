@@ -37,11 +37,7 @@ func (s *Session) Restoring(ctx context.Context, address string, topics []string
 
 // withRestoreMarker reads a single setting, which keeps the response small with thousands of topics.
 func withRestoreMarker(b *sarama.Broker, topics []string) (marked []string, _ error) {
-	var queries []broker.ConfigQuery
-	for _, name := range topics {
-		queries = append(queries, broker.ConfigQuery{Subject: broker.Topic(name), Names: []string{kafka.RestoreMarker}})
-	}
-	results, err := broker.Settings(b, queries...)
+	results, err := broker.TopicSettings(b, topics, kafka.RestoreMarker)
 	for _, r := range results {
 		if slices.ContainsFunc(r.Settings, func(e *sarama.ConfigEntry) bool { return e.Value == kafka.RestoreSettings[kafka.RestoreMarker] }) {
 			marked = append(marked, r.Subject.Name)

@@ -260,14 +260,10 @@ func (s *Session) VerifyClusterID(ctx context.Context) (id string, err error) {
 	if s.Cluster.Kafka == nil {
 		return "", nil
 	}
-	resp, err := s.firstMetadata(ctx, broker.MetadataWithoutTopics, nil)
-	if err != nil {
+	view, err := s.firstMetadata(ctx, broker.MetadataWithoutTopics, nil)
+	if id = view.ClusterID; id == "" {
 		return "", err
 	}
-	if resp.ClusterID == nil {
-		return "", nil
-	}
-	id = *resp.ClusterID
 	if want := s.Cluster.Kafka.ClusterID; want != "" && want != id {
 		return id, &WrongClusterError{Cluster: s.Cluster.Name, Want: want, Found: id}
 	}

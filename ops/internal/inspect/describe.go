@@ -24,76 +24,51 @@ import (
 func (a commands) describeCommand() *cobra.Command {
 	c := &cobra.Command{Use: "describe", Short: "Show details of a broker, controller, topic, consumer group or job"}
 	return app.Subcommands(c,
-		a.pageCommand("broker ID|MACHINE", "Show a broker's service, partitions, log directories, dynamic configs and groups", topics.BrokerIDs,
-			func(ctx context.Context, s *connection.Session, name string) (page, error) {
-				id, machine, err := describe.FindBroker(s, name)
+		pageCommand(a, "broker ID|MACHINE", "Show a broker's service, partitions, log directories, dynamic configs and groups", topics.BrokerIDs, describe.WriteBroker,
+			func(ctx context.Context, s *connection.Session, args []string) (describe.Broker, []string, error) {
+				id, machine, err := describe.FindBroker(s, args[0])
 				if err != nil {
-					return page{}, exit.Usage(err)
+					return describe.Broker{}, nil, exit.Usage(err)
 				}
 				b, err := describe.InspectBroker(ctx, s, id, machine)
-				return page{b, func(w io.Writer, style table.Style) error { return describe.WriteBroker(w, b, style) }, b.Problems}, err
+				return b, b.Problems, err
 			}),
-		a.pageCommand("controller ID|MACHINE", "Show a dedicated controller's quorum role, service and version", controllerIDs,
-			func(ctx context.Context, s *connection.Session, name string) (page, error) {
-				machine, err := describe.FindController(s, name)
+		pageCommand(a, "controller ID|MACHINE", "Show a dedicated controller's quorum role, service and version", controllerIDs, describe.WriteController,
+			func(ctx context.Context, s *connection.Session, args []string) (describe.Controller, []string, error) {
+				machine, err := describe.FindController(s, args[0])
 				if err != nil {
 					if o := a.Unfinished(ctx, s); o.Has(procedure.RoleChange) {
 						a.NoteUnfinished(o)
-						err = hint.Wrap(fmt.Errorf("controller %q is not part of the last finished update", name), "to see the current voters, run `ops status`")
+						err = hint.Wrap(fmt.Errorf("controller %q is not part of the last finished update", args[0]), "to see the current voters, run `ops status`")
 					}
-					return page{}, exit.Usage(err)
+					return describe.Controller{}, nil, exit.Usage(err)
 				}
 				c := describe.InspectController(ctx, s, machine)
-				return page{c, func(w io.Writer, style table.Style) error { return describe.WriteController(w, c, style) }, c.Problems}, nil
+				return c, c.Problems, nil
 			}),
-		a.pageCommand("topic TOPIC", "Show a topic and the jobs and consumer groups that use it", topics.Names,
-			func(ctx context.Context, s *connection.Session, name string) (page, error) {
-				t, err := describe.InspectTopic(ctx, s, name)
-				return page{t, func(w io.Writer, style table.Style) error { return describe.WriteTopic(w, t, style) }, t.Problems}, err
+		pageCommand(a, "topic TOPIC", "Show a topic and the jobs and consumer groups that use it", topics.Names, describe.WriteTopic,
+			func(ctx context.Context, s *connection.Session, args []string) (describe.Topic, []string, error) {
+				t, err := describe.InspectTopic(ctx, s, args[0])
+				return t, t.Problems, err
 			}),
-		a.pageCommand("group GROUP", "Show a consumer group's members, committed offsets and lag", topics.GroupNames,
-			func(ctx context.Context, s *connection.Session, name string) (page, error) {
-				d, err := group.Describe(ctx, s, name)
-				return page{d, func(w io.Writer, style table.Style) error { return group.Write(w, d, style) }, d.Problems}, err
+		pageCommand(a, "group GROUP", "Show a consumer group's members, committed offsets and lag", topics.GroupNames, group.Write,
+			func(ctx context.Context, s *connection.Session, args []string) (group.Description, []string, error) {
+				d, err := group.Describe(ctx, s, args[0])
+				return d, d.Problems, err
 			}),
-		a.pageCommand("job JOB", "Show a job's service, topics and metrics", jobNames,
-			func(ctx context.Context, s *connection.Session, name string) (page, error) {
-				j, err := describe.InspectJob(ctx, s, name)
-				return page{j, func(w io.Writer, style table.Style) error { return describe.WriteJob(w, j, style) }, j.Problems}, err
+		pageCommand(a, "job JOB", "Show a job's service, topics and metrics", jobNames, describe.WriteJob,
+			func(ctx context.Context, s *connection.Session, args []string) (describe.Job, []string, error) {
+				j, err := describe.InspectJob(ctx, s, args[0])
+				return j, j.Problems, err
 			}),
 	)
 }
 
-// page is the output of a describe subcommand.
-type page struct {
-	data      any
-	writeText func(io.Writer, table.Style) error
-	problems  []string
-}
-
-func (a commands) pageCommand(use, short string, names func(context.Context, *connection.Session) ([]string, error),
-	load func(context.Context, *connection.Session, string) (page, error)) *cobra.Command {
-	c := &cobra.Command{Use: use, Short: short, Args: app.ExactlyOne}
-	c.ValidArgsFunction = func(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-		if len(args) > 0 {
-			return nil, cobra.ShellCompDirectiveNoFileComp
-		}
-		return a.Complete(c.Context(), names)
-	}
-	format := app.OutputFlag(c)
-	c.RunE = func(c *cobra.Command, args []string) error {
-		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connection.Session) error {
-			p, err := load(ctx, s, args[0])
-			if err != nil {
-				return err
-			}
-			if err := a.Show(*format, p.data, p.writeText); err != nil {
-				return err
-			}
-			return app.Incomplete(p.problems)
-		})
-	}
-	return c
+// pageCommand returns a describe subcommand, whose argument is one of names.
+func pageCommand[T any](a commands, use, short string, names func(context.Context, *connection.Session) ([]string, error),
+	write func(io.Writer, T, table.Style) error, read func(context.Context, *connection.Session, []string) (T, []string, error),
+) *cobra.Command {
+	return app.Query(a.App, &cobra.Command{Use: use, Short: short, Args: app.ExactlyOne, ValidArgsFunction: a.CompleteFirst(names)}, write, read)
 }
 
 func controllerIDs(_ context.Context, s *connection.Session) (ids []string, _ error) {

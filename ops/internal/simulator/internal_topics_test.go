@@ -25,8 +25,8 @@ func TestReplicateInternal_AddsReplicasAndResumes(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		for _, topic := range metadata.Topics {
-			replicas[topic.Name] = len(topic.Partitions[0].Replicas)
+		for topic, partitions := range metadata.ByTopic() {
+			replicas[topic] = len(partitions[0].Replicas)
 		}
 		return nil
 	}

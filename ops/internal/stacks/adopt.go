@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/cenkalti/backoff/v5"
@@ -27,6 +26,7 @@ import (
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/parallel"
 	"weir/provision/problem"
 	"weir/provision/remote"
 	"weir/provision/rollout"
@@ -291,13 +291,9 @@ func confirmWithRetry(ctx context.Context, pool *remote.Pool, hosts map[string]r
 
 // readAll inspects all machines concurrently.
 func readAll(ctx context.Context, pool *remote.Pool, machines []stack.Machine, hosts map[string]remote.Host) ([]adopt.Machine, error) {
-	found := make([]adopt.Machine, len(machines))
-	errs := make([]error, len(machines))
-	var wg sync.WaitGroup
-	for i, m := range machines {
-		wg.Go(func() { found[i], errs[i] = adopt.Read(ctx, pool.On(hosts[m.Name]), m.Address) })
-	}
-	wg.Wait()
+	found, errs := parallel.Try(machines, func(m stack.Machine) (adopt.Machine, error) {
+		return adopt.Read(ctx, pool.On(hosts[m.Name]), m.Address)
+	})
 	return found, errors.Join(errs...)
 }
 

@@ -146,25 +146,18 @@ func signingCA(ctx context.Context, s *connection.Session, root string, config s
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	type result struct {
-		ca  certificate.Pair
-		err error
-	}
-	results := parallel.Map(slices.Sorted(maps.Keys(k.Brokers)), func(machine string) result {
+	ca, errs := parallel.First(slices.Sorted(maps.Keys(k.Brokers)), func(machine string) (certificate.Pair, error) {
 		files, err := login.Machine{Runner: s.On(machine), Config: k.ConfigFile}.Files(ctx)
 		ca := certificate.Pair{Certificate: signer, Key: files.CAKey}
 		if err == nil && ca.Check() != nil {
 			err = fmt.Errorf("machine %s does not have it", machine)
 		}
-		if err == nil {
-			cancel() // do not wait for machines that are down
-		}
-		return result{ca, err}
+		return ca, err
 	})
-	if i := slices.IndexFunc(results, func(r result) bool { return r.err == nil }); i >= 0 {
-		return results[i].ca, nil
+	if errs == nil {
+		return ca, nil
 	}
-	return certificate.Pair{}, hint.Wrap(fmt.Errorf("cannot read the key of the cluster's CA from any broker's machine: %w", results[0].err), "run `ops repair`")
+	return certificate.Pair{}, hint.Wrap(fmt.Errorf("cannot read the key of the cluster's CA from any broker's machine: %w", errs[0]), "run `ops repair`")
 }
 
 // externalCA loads the CA in kafka.tls.authority, which must be the one that the cluster uses.

@@ -31,7 +31,7 @@ The partition count can only be increased, and increasing it changes which parti
 To change the replicas, use ops topic reassign.`,
 		Example: `  ops topic alter clicks --partitions 12
   ops topic alter clicks --config retention.ms=3600000 --unset cleanup.policy`,
-		Args: app.ExactlyOne, ValidArgsFunction: a.completeTopic,
+		Args: app.ExactlyOne, ValidArgsFunction: a.CompleteFirst(Names),
 	}
 	k := app.ConsentFlags(c)
 	k.DeclaredFlag(c)

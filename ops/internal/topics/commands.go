@@ -54,11 +54,7 @@ func (a commands) topicReady(ctx context.Context, admin *cluster.Admin, want kaf
 // Names lists the topics of the cluster.
 func Names(ctx context.Context, s *connection.Session) ([]string, error) {
 	view, err := s.View(ctx)
-	names := map[string]bool{}
-	for _, p := range view.Partitions {
-		names[p.Topic] = true
-	}
-	return slices.Sorted(maps.Keys(names)), err
+	return view.TopicNames(), err
 }
 
 // GroupNames lists the consumer groups of the cluster.
@@ -71,24 +67,8 @@ func GroupNames(ctx context.Context, s *connection.Session) ([]string, error) {
 	return names, err
 }
 
-// completeTopic provides shell completion of topic names for the first argument.
-func (a commands) completeTopic(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-	if len(args) > 0 {
-		return nil, cobra.ShellCompDirectiveNoFileComp
-	}
-	return a.Complete(c.Context(), Names)
-}
-
 func (a commands) completeTopics(c *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 	return a.Complete(c.Context(), Names)
-}
-
-// completeGroup provides shell completion of group names for the first argument.
-func (a commands) completeGroup(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-	if len(args) > 0 {
-		return nil, cobra.ShellCompDirectiveNoFileComp
-	}
-	return a.Complete(c.Context(), GroupNames)
 }
 
 func (a commands) completeGroups(c *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {

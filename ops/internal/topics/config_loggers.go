@@ -109,20 +109,13 @@ func (a commands) setLoggers(ctx context.Context, k *app.Consent, node string, c
 
 // runningLevels returns the nodes that respond, their log levels, and the errors of the other nodes.
 func runningLevels(ctx context.Context, s *connection.Session, nodes []loglevel.Node) (responsive []loglevel.Node, running []loglevel.Levels, err error) {
-	type result struct {
-		levels loglevel.Levels
-		err    error
-	}
-	results := parallel.Map(nodes, func(n loglevel.Node) (r result) {
-		r.levels, r.err = config.RunningLevels(ctx, s, n)
-		return r
-	})
-	for i, r := range results {
-		if err = errors.Join(err, r.err); r.err == nil {
-			responsive, running = append(responsive, nodes[i]), append(running, r.levels)
+	levels, errs := parallel.Try(nodes, func(n loglevel.Node) (loglevel.Levels, error) { return config.RunningLevels(ctx, s, n) })
+	for i, n := range nodes {
+		if errs[i] == nil {
+			responsive, running = append(responsive, n), append(running, levels[i])
 		}
 	}
-	return responsive, running, err
+	return responsive, running, errors.Join(errs...)
 }
 
 func (a commands) changeLevels(ctx context.Context, s *connection.Session, k *app.Consent, nodes []loglevel.Node, change config.Change) error {

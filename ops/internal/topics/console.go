@@ -78,7 +78,7 @@ The consumer does not join a group or commit offsets. It skips records from abor
 		Example: `  ops console consumer clicks --from-beginning --count 10
   ops console consumer clicks --offset=-100 --to-end -f json | jq .value
   ops console consumer clicks --time 15m --to-end -f json | ops console producer copy -f json`,
-		Args: app.ExactlyOne, ValidArgsFunction: a.completeTopic,
+		Args: app.ExactlyOne, ValidArgsFunction: a.CompleteFirst(Names),
 	}
 	formatFlags(c, &r.Format)
 	f := c.Flags()
@@ -183,7 +183,7 @@ ops console consumer, kcat -J and rpk is accepted as input.`,
 		Example: `  echo hello | ops console producer clicks
   ops console producer clicks --key --separator , <clicks.csv
   echo '{"key":"a","value":"1","headers":[{"key":"h","value":"x"}]}' | ops console producer clicks -f json`,
-		Args: app.ExactlyOne, ValidArgsFunction: a.completeTopic,
+		Args: app.ExactlyOne, ValidArgsFunction: a.CompleteFirst(Names),
 	}
 	formatFlags(c, &w.Format)
 	f := c.Flags()

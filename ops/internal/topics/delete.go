@@ -23,7 +23,7 @@ func (a commands) deleteTopicCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "delete TOPIC",
 		Short: "Delete a topic and all of its records",
-		Args:  app.ExactlyOne, ValidArgsFunction: a.completeTopic,
+		Args:  app.ExactlyOne, ValidArgsFunction: a.CompleteFirst(Names),
 	}
 	k := app.ConsentFlags(c)
 	k.DeclaredFlag(c)

@@ -25,44 +25,22 @@ func (a commands) groupCommand() *cobra.Command {
 
 func (a commands) listGroupsCommand() *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List consumer groups and their state", Args: cobra.NoArgs}
-	format := app.OutputFlag(c)
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connection.Session) error {
-			list, err := group.ListAll(ctx, s)
-			if err != nil {
-				return err
-			}
-			err = a.Show(*format, list, func(w io.Writer, style table.Style) error { return group.WriteList(w, list, style) })
-			if err != nil {
-				return err
-			}
-			return app.Incomplete(list.Problems)
-		})
-	}
-	return c
+	return app.Query(a.App, c, group.WriteList, func(ctx context.Context, s *connection.Session, _ []string) (group.List, []string, error) {
+		list, err := group.ListAll(ctx, s)
+		return list, list.Problems, err
+	})
 }
 
 func (a commands) describeGroupCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "describe GROUP",
 		Short: "Show a group's members, committed offsets and lag",
-		Args:  app.ExactlyOne, ValidArgsFunction: a.completeGroup,
+		Args:  app.ExactlyOne, ValidArgsFunction: a.CompleteFirst(GroupNames),
 	}
-	format := app.OutputFlag(c)
-	c.RunE = func(c *cobra.Command, args []string) error {
-		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connection.Session) error {
-			d, err := group.Describe(ctx, s, args[0])
-			if err != nil {
-				return err
-			}
-			err = a.Show(*format, d, func(w io.Writer, style table.Style) error { return group.Write(w, d, style) })
-			if err != nil {
-				return err
-			}
-			return app.Incomplete(d.Problems)
-		})
-	}
-	return c
+	return app.Query(a.App, c, group.Write, func(ctx context.Context, s *connection.Session, args []string) (group.Description, []string, error) {
+		d, err := group.Describe(ctx, s, args[0])
+		return d, d.Problems, err
+	})
 }
 
 func (a commands) lagCommand() *cobra.Command {
@@ -72,21 +50,7 @@ func (a commands) lagCommand() *cobra.Command {
 		Args:              app.AtLeast(0),
 		ValidArgsFunction: a.completeGroups,
 	}
-	format := app.OutputFlag(c)
-	c.RunE = func(c *cobra.Command, args []string) error {
-		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connection.Session) error {
-			all, problems, err := group.DescribeLag(ctx, s, args)
-			if err != nil {
-				return err
-			}
-			err = a.Show(*format, all, func(w io.Writer, style table.Style) error { return group.WriteLag(w, all, style) })
-			if err != nil {
-				return err
-			}
-			return app.Incomplete(problems)
-		})
-	}
-	return c
+	return app.Query(a.App, c, group.WriteLag, group.DescribeLag)
 }
 
 func (a commands) resetGroupCommand() *cobra.Command {
@@ -105,7 +69,7 @@ group's committed offsets are reset. With --topic, a group that does not exist i
 		Example: `  ops group reset billing --to-earliest
   ops group reset billing --topic clicks --to-time 2026-11-20T08:00:00Z
   ops group reset billing --shift=-100 --dry-run`,
-		Args: app.ExactlyOne, ValidArgsFunction: a.completeGroup,
+		Args: app.ExactlyOne, ValidArgsFunction: a.CompleteFirst(GroupNames),
 	}
 	k := app.ConsentFlags(c)
 	format := app.OutputFlag(c)
@@ -181,7 +145,7 @@ func (a commands) deleteGroupCommand() *cobra.Command {
 		Long: `Delete a group and all of its committed offsets. The group must have no active members.
 
 A consumer that later joins a group with the same name starts without committed offsets.`,
-		Args: app.ExactlyOne, ValidArgsFunction: a.completeGroup,
+		Args: app.ExactlyOne, ValidArgsFunction: a.CompleteFirst(GroupNames),
 	}
 	k := app.ConsentFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {

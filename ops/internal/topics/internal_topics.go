@@ -32,15 +32,11 @@ func ReplicateInternal(ctx context.Context, a *app.App) error {
 		if err != nil {
 			return nil, d, err
 		}
-		metadata, err := run.Session.AnyMetadata(ctx)
-		if err != nil {
-			return nil, d, err
-		}
 		k := run.Session.Cluster.Kafka
 		wish := reassign.Request{Replicas: min(InternalReplicas, len(k.Brokers)), Kafka: kafka.VersionOrDefault(k.Version), Declared: slices.Collect(maps.Values(k.Brokers))}
-		for _, t := range metadata.Topics {
-			if (t.IsInternal || t.Name == clientcert.Topic || t.Name == jobs.CheckTopic) && slices.ContainsFunc(view.Of(t.Name), func(p cluster.Partition) bool { return len(p.Replicas) < wish.Replicas }) {
-				wish.Topics = append(wish.Topics, t.Name)
+		for _, name := range view.TopicNames() {
+			if (view.Topics[name].Internal || name == clientcert.Topic || name == jobs.CheckTopic) && slices.ContainsFunc(view.Of(name), func(p cluster.Partition) bool { return len(p.Replicas) < wish.Replicas }) {
+				wish.Topics = append(wish.Topics, name)
 			}
 		}
 		if len(wish.Topics) == 0 {

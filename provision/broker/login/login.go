@@ -16,6 +16,7 @@ import (
 
 	"weir/provision/kafka"
 	"weir/provision/kafka/listener"
+	"weir/provision/parallel"
 	"weir/provision/process"
 	"weir/provision/properties"
 	"weir/provision/remote"
@@ -50,27 +51,12 @@ func (o *Operator) Identity(ctx context.Context) (Identity, error) {
 	if o.found != nil {
 		return *o.found, nil
 	}
-	type result struct {
-		id  Identity
-		err error
-	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	results := make(chan result, len(o.machines))
-	for _, m := range o.machines {
-		go func() {
-			id, err := m.identity(ctx)
-			results <- result{id, err}
-		}()
-	}
-	var errs []error
-	for range o.machines {
-		res := <-results
-		if res.err == nil {
-			o.found = &res.id
-			return res.id, nil
-		}
-		errs = append(errs, res.err)
+	id, errs := parallel.First(o.machines, func(m Machine) (Identity, error) { return m.identity(ctx) })
+	if errs == nil {
+		o.found = &id
+		return id, nil
 	}
 	return Identity{}, fmt.Errorf("the brokers require authentication, but the credentials could not be read from any machine: %w", errors.Join(errs...))
 }

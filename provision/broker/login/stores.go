@@ -59,11 +59,6 @@ func CheckStores(ctx context.Context, r remote.Runner, settings map[string]strin
 // StoreProblems returns the key stores and trust stores that keep the dialer from connecting, although Kafka uses them. Without
 // it they would be reported as brokers that are unreachable. Other failures are left to the connection attempt.
 func (d Dialer) StoreProblems(ctx context.Context) (problems problem.List) {
-	type result struct {
-		machine string
-		id      Identity
-		err     error
-	}
 	reported := map[[2]string]bool{}
 	add := func(machine, text string) {
 		if key := [2]string{machine, text}; !reported[key] {
@@ -72,16 +67,13 @@ func (d Dialer) StoreProblems(ctx context.Context) (problems problem.List) {
 		}
 	}
 	for _, o := range []*Operator{d.Operator, d.Controllers} {
-		results := parallel.Map(o.machines, func(m Machine) result {
-			id, err := m.identity(ctx)
-			return result{m.Machine(), id, err}
-		})
-		readable := slices.ContainsFunc(results, func(r result) bool { return r.err == nil }) // one identity is enough
-		for _, r := range results {
-			if unreadable, is := errors.AsType[*StoreError](r.err); is && !readable {
-				add(r.machine, unreadable.Error()+"; "+convertStore)
-			} else if c := r.id.sha1Certificate(); c != nil {
-				add(r.machine, fmt.Sprintf("certificate %q in %s is signed with SHA-1, which is not supported; reissue it with SHA-256, restart the node, and try again", c.Subject, r.id.keyFile))
+		ids, errs := parallel.Try(o.machines, func(m Machine) (Identity, error) { return m.identity(ctx) })
+		readable := slices.Contains(errs, nil) // one identity is enough
+		for i, m := range o.machines {
+			if unreadable, is := errors.AsType[*StoreError](errs[i]); is && !readable {
+				add(m.Machine(), unreadable.Error()+"; "+convertStore)
+			} else if c := ids[i].sha1Certificate(); c != nil {
+				add(m.Machine(), fmt.Sprintf("certificate %q in %s is signed with SHA-1, which is not supported; reissue it with SHA-256, restart the node, and try again", c.Subject, ids[i].keyFile))
 			}
 		}
 	}

@@ -102,26 +102,20 @@ func (d Deployment) Plan(ctx context.Context) (*Plan, error) {
 }
 
 func (p *Plan) readFiles(ctx context.Context, d Deployment) (clientKeys []string, _ error) {
-	type result struct {
-		files connector.Files
-		err   error
-	}
 	p.files, p.skipped = map[string]connector.Files{}, map[string]error{}
 	workers := d.Workers.Workers()
-	for i, r := range parallel.Map(workers, func(w rest.Worker) (r result) {
-		r.files, r.err = connector.ReadFiles(ctx, w.On)
-		return r
-	}) {
+	found, errs := parallel.Try(workers, func(w rest.Worker) (connector.Files, error) { return connector.ReadFiles(ctx, w.On) })
+	for i, files := range found {
 		switch name := workers[i].Machine; {
-		case r.err != nil && p.view.Unhealthy[name] == nil: // a running worker would be assigned tasks without their secrets
-			return nil, fmt.Errorf("machine %s: %w", name, r.err)
-		case r.err != nil:
-			p.skipped[name] = r.err
-		case len(r.files.ClientKeys) == 0:
+		case errs[i] != nil && p.view.Unhealthy[name] == nil: // a running worker would be assigned tasks without their secrets
+			return nil, fmt.Errorf("machine %s: %w", name, errs[i])
+		case errs[i] != nil:
+			p.skipped[name] = errs[i]
+		case len(files.ClientKeys) == 0:
 			p.skipped[name] = errors.New("the worker is not installed")
 		default:
-			p.files[name], clientKeys = r.files, r.files.ClientKeys
-			p.merge(d.Name, r.files)
+			p.files[name], clientKeys = files, files.ClientKeys
+			p.merge(d.Name, files)
 		}
 	}
 	return clientKeys, nil

@@ -4,7 +4,6 @@
 package lag
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,20 +12,11 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/provision/connect/rest"
+	"weir/provision/wire"
 )
 
 // Partition identifies a partition.
-type Partition struct {
-	Topic string
-	ID    int32
-}
-
-func (p Partition) String() string { return fmt.Sprintf("%s-%d", p.Topic, p.ID) }
-
-// Compare orders partitions by topic and id.
-func (p Partition) Compare(other Partition) int {
-	return cmp.Or(cmp.Compare(p.Topic, other.Topic), cmp.Compare(p.ID, other.ID))
-}
+type Partition = wire.Partition
 
 // Range holds a partition's first offset, its last stable offset and its high watermark. End is below High while a
 // transaction is open.
@@ -62,7 +52,7 @@ func positions(offsets []rest.Offset, topicKey, partitionKey, offsetKey string, 
 		topic, _ := o.Partition[topicKey].(string)
 		id, idErr := integer(o.Partition[partitionKey])
 		if offset, err := integer(o.Offset[offsetKey]); err == nil && idErr == nil {
-			all[Partition{topic, int32(id)}] = offset + toNext
+			all[Partition{Topic: topic, ID: int32(id)}] = offset + toNext
 		}
 	}
 	return all
@@ -88,7 +78,7 @@ func Ranges(client sarama.Client, selected func(topic string) bool) (map[Partiti
 			if err != nil {
 				return nil, fmt.Errorf("partition %s-%d: %w", topic, id, err)
 			}
-			byLeader[leader] = append(byLeader[leader], Partition{topic, id})
+			byLeader[leader] = append(byLeader[leader], Partition{Topic: topic, ID: id})
 		}
 	}
 	ranges := map[Partition]Range{}
@@ -107,26 +97,11 @@ func Ranges(client sarama.Client, selected func(topic string) bool) (map[Partiti
 }
 
 func offsets(leader *sarama.Broker, partitions []Partition, which int64, isolation sarama.IsolationLevel) (Positions, error) {
-	request := &sarama.OffsetRequest{Version: 2, IsolationLevel: isolation}
-	for _, p := range partitions {
-		request.AddBlock(p.Topic, p.ID, which, 1)
-	}
-	response, err := leader.GetAvailableOffsets(request)
+	found, failed, err := wire.Offsets(leader, &sarama.OffsetRequest{Version: 2, IsolationLevel: isolation}, partitions, which)
 	if err != nil {
 		return nil, fmt.Errorf("list offsets on %s: %w", leader.Addr(), err)
 	}
-	found := Positions{}
-	for _, p := range partitions {
-		block := response.GetBlock(p.Topic, p.ID)
-		if block == nil {
-			return nil, fmt.Errorf("partition %s-%d: %w", p.Topic, p.ID, sarama.ErrIncompleteResponse)
-		}
-		if block.Err != sarama.ErrNoError {
-			return nil, fmt.Errorf("partition %s-%d: %w", p.Topic, p.ID, block.Err)
-		}
-		found[p] = block.Offset
-	}
-	return found, nil
+	return found, wire.JoinErrors(failed)
 }
 
 // The sizes of a fetch that looks for the next record, and of one that reads all records.
@@ -156,17 +131,14 @@ func Read(client sarama.Client, p Partition, start, end int64, each func(*sarama
 	return err
 }
 
-// visitor receives a committed record with its offset and its batch, and returns false to stop.
-type visitor func(int64, *sarama.RecordBatch, *sarama.Record) bool
-
 // scan fetches until end or until visit returns false, and returns the offset at which it stopped.
-func scan(client sarama.Client, p Partition, position, end int64, size int32, visit visitor) (int64, error) {
+func scan(client sarama.Client, p Partition, position, end int64, size int32, visit wire.Visitor) (int64, error) {
 	for position < end {
 		block, err := fetch(client, p, position, size)
 		if err != nil {
 			return 0, fmt.Errorf("read partition %s-%d: %w", p.Topic, p.ID, err)
 		}
-		next, stopped := walk(block, position, visit)
+		next, stopped := wire.Walk(block, position, visit)
 		if stopped || next == position {
 			return next, nil
 		}
@@ -181,50 +153,7 @@ func fetch(client sarama.Client, p Partition, offset int64, size int32) (*sarama
 		return nil, err
 	}
 	// Version 10 is the first that may return zstd batches.
-	request := &sarama.FetchRequest{Version: 10, MaxBytes: size, Isolation: sarama.ReadCommitted, SessionEpoch: -1}
-	request.AddBlock(p.Topic, p.ID, offset, size, -1)
-	response, err := leader.Fetch(request)
-	if err != nil {
-		return nil, err
-	}
-	block := response.GetBlock(p.Topic, p.ID)
-	switch {
-	case block == nil:
-		return nil, sarama.ErrIncompleteResponse
-	case block.Err != sarama.ErrNoError:
-		return nil, block.Err
-	}
-	return block, nil
-}
-
-// walk visits the committed records at or after position. It returns the offset of the record for which visit
-// returned false, or otherwise the offset after the block.
-func walk(block *sarama.FetchResponseBlock, position int64, visit visitor) (offset int64, stopped bool) {
-	// pending holds the aborted transactions whose markers have not been passed yet.
-	pending := slices.Clone(block.AbortedTransactions)
-	for _, records := range block.RecordsSet {
-		batch := records.RecordBatch
-		if batch == nil { // the old message format has no transactions
-			return position, true
-		}
-		if batch.PartialTrailingRecord {
-			break
-		}
-		covers := func(t *sarama.AbortedTransaction) bool {
-			return t.ProducerID == batch.ProducerID && t.FirstOffset <= batch.LastOffset()
-		}
-		if batch.Control {
-			pending = slices.DeleteFunc(pending, covers)
-		} else if !batch.IsTransactional || !slices.ContainsFunc(pending, covers) {
-			for _, record := range batch.Records {
-				if offset = batch.FirstOffset + record.OffsetDelta; offset >= position && !visit(offset, batch, record) {
-					return offset, true
-				}
-			}
-		}
-		position = max(position, batch.LastOffset()+1)
-	}
-	return position, false
+	return wire.Fetch{Version: 10, Topic: p.Topic, ID: p.ID, Offset: offset, MaxBytes: size, Isolation: sarama.ReadCommitted}.From(leader)
 }
 
 // ByTopic returns a reader's lag in each topic of ranges. It starts a partition without a position at the beginning.

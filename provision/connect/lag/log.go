@@ -15,6 +15,7 @@ import (
 	"weir/provision/logcompare"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
+	"weir/provision/wire"
 )
 
 const (
@@ -71,7 +72,7 @@ func (l *Log) Read(ctx context.Context, from, until int64) (records []logcompare
 		}
 	}
 	records = make([]logcompare.Record, 0, count)
-	next, _ = walk(block, from, func(offset int64, batch *sarama.RecordBatch, r *sarama.Record) bool {
+	next, _ = wire.Walk(block, from, func(offset int64, batch *sarama.RecordBatch, r *sarama.Record) bool {
 		if offset < until {
 			records = append(records, l.summarize(offset, batch, r))
 			decoded += int64(records[len(records)-1].Size) + recordBytes
@@ -134,14 +135,8 @@ func (l *Log) Size(ctx context.Context) (size int64, _ error) {
 		if err != nil {
 			return err
 		}
-		dirs, err := broker.LogDirs(leader, sarama.DescribeLogDirsRequestTopic{Topic: l.p.Topic, PartitionIDs: []int32{l.p.ID}})
-		for _, dir := range dirs {
-			for _, topic := range dir.Topics {
-				for _, replica := range topic.Partitions {
-					size = max(size, replica.Size)
-				}
-			}
-		}
+		disk, err := broker.ReadDisk(leader, l.p)
+		size = disk.Partitions[l.p].Bytes
 		return err
 	})
 	return size, err

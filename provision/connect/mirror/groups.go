@@ -12,6 +12,7 @@ import (
 	"weir/provision/connect/lag"
 	"weir/provision/phrase"
 	"weir/provision/remote"
+	"weir/provision/wire"
 )
 
 // position holds a group's committed offsets in one partition of both clusters.
@@ -176,19 +177,11 @@ func committed(client sarama.Client, group string, partitions map[lag.Partition]
 	if err != nil {
 		return nil, fmt.Errorf("find the coordinator of group %s: %w", group, err)
 	}
-	response, err := coordinator.FetchOffset(&sarama.OffsetFetchRequest{Version: 5, ConsumerGroup: group})
-	if err == nil && response.Err != sarama.ErrNoError {
-		err = response.Err
-	}
+	found, err := wire.Committed(coordinator, sarama.V2_1_0_0, group)
 	if err != nil {
 		return nil, fmt.Errorf("fetch the offsets of group %s: %w", group, err)
 	}
-	found := lag.Positions{}
-	for p := range partitions {
-		if block := response.GetBlock(p.Topic, p.ID); block != nil && block.Offset >= 0 {
-			found[p] = block.Offset
-		}
-	}
+	maps.DeleteFunc(found, func(p lag.Partition, offset int64) bool { _, wanted := partitions[p]; return !wanted || offset < 0 })
 	return found, nil
 }
 

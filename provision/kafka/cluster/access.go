@@ -19,16 +19,14 @@ import (
 var ErrNoAuthorizer = errors.New("the cluster is unauthenticated and has no ACLs; set kafka.security in the stack file to secure it")
 
 // Rules returns the ACLs of a principal, or of all principals if principal is "".
-func (a *Admin) Rules(ctx context.Context, principal string) (rules []access.Rule, err error) {
-	err = a.do(ctx, "describing ACLs", func(client sarama.Client, _ sarama.ClusterAdmin) error {
+func (a *Admin) Rules(ctx context.Context, principal string) ([]access.Rule, error) {
+	return query(ctx, a, "describing ACLs", func(client sarama.Client, _ sarama.ClusterAdmin) ([]access.Rule, error) {
 		b, err := client.Controller()
 		if err != nil {
-			return err
+			return nil, err
 		}
-		rules, err = describeACLs(b, principal)
-		return err
+		return describeACLs(b, principal)
 	})
-	return rules, err
 }
 
 // describeACLs returns the ACLs that broker b is currently enforcing.
@@ -67,15 +65,10 @@ const aclVersion = 2
 
 // responseError converts a response's error code and message to an error. It returns nil on success.
 func responseError(code sarama.KError, message *string) error {
-	switch {
-	case code == sarama.ErrNoError:
-		return nil
-	case code == sarama.ErrSecurityDisabled:
+	if code == sarama.ErrSecurityDisabled {
 		return ErrNoAuthorizer
-	case message != nil && *message != "":
-		return fmt.Errorf("%w: %s", code, *message)
 	}
-	return code
+	return broker.ResponseError(code, message)
 }
 
 // ChangeRules creates or deletes ACLs of a principal. It is idempotent.

@@ -146,6 +146,19 @@ func (a *Admin) do(ctx context.Context, what string, op func(sarama.Client, sara
 	return err
 }
 
+// query is like do for an operation with a result. After an error, the result is zero, because a late response may still
+// write to it.
+func query[T any](ctx context.Context, a *Admin, what string, op func(sarama.Client, sarama.ClusterAdmin) (T, error)) (none T, _ error) {
+	var result T
+	if err := a.do(ctx, what, func(client sarama.Client, admin sarama.ClusterAdmin) (err error) {
+		result, err = op(client, admin)
+		return err
+	}); err != nil {
+		return none, err
+	}
+	return result, nil
+}
+
 // try runs op in a goroutine, because sarama does not support contexts. A canceled call returns immediately,
 // and its connections are closed once op finishes.
 func (a *Admin) try(ctx context.Context, op func(sarama.Client, sarama.ClusterAdmin) error) error {

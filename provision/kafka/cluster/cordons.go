@@ -10,7 +10,6 @@ import (
 
 	"weir/provision/broker"
 	"weir/provision/kafka"
-	"weir/provision/parallel"
 	"weir/provision/timeout"
 )
 
@@ -25,15 +24,7 @@ func (a *Admin) ReadCordons(ctx context.Context, v *View) {
 	}
 	ctx, cancel := timeout.Limit(ctx, cordonTimeout)
 	defer cancel()
-	ids := slices.Sorted(maps.Keys(v.Brokers))
-	cordons := parallel.Map(ids, func(id int32) broker.Cordon {
-		cordon, _ := broker.WithConn(ctx, a.access.Config(ctx), v.Brokers[id], func(b *sarama.Broker) (broker.Cordon, error) { return broker.CordonOf(b, id) })
-		return cordon
-	})
-	v.Cordons = map[int32]broker.Cordon{}
-	for i, id := range ids {
-		v.Cordons[id] = cordons[i]
-	}
+	v.Cordons, _ = broker.QueryAll(ctx, a.access.Config(ctx), v.Brokers, func(id int32, b *sarama.Broker) (broker.Cordon, error) { return broker.CordonOf(b, id) })
 }
 
 // Cordoned reports whether all log directories of a broker are cordoned. It is false without [Admin.ReadCordons].

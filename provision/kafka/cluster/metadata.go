@@ -37,27 +37,29 @@ func (a *Admin) View(ctx context.Context) (View, error) {
 
 // view fetches a View without coalescing concurrent calls.
 func (a *Admin) view(ctx context.Context) (View, error) {
-	var v View
-	err := a.do(ctx, "fetching cluster metadata", func(client sarama.Client, admin sarama.ClusterAdmin) error {
-		broker, resp, err := a.metadata(client, admin)
+	return query(ctx, a, "fetching cluster metadata", func(client sarama.Client, admin sarama.ClusterAdmin) (View, error) {
+		b, resp, err := a.metadata(client, admin)
 		if err != nil {
-			return err
+			return View{}, err
 		}
-		if v, err = ViewOf(resp); err != nil {
-			return err
-		}
-		if err := a.fetchQuorum(ctx, broker.Addr(), &v); err != nil {
-			return err
-		}
-		if err := v.readMinISR(broker, a.version); err != nil {
-			return err
-		}
-		return a.fetchEligible(ctx, broker.Addr(), &v)
+		return a.completeView(ctx, b, resp, true)
 	})
-	if err != nil { // do not return v, which a late response may still write to
-		return View{}, err
+}
+
+// completeView adds what a broker's metadata response lacks.
+func (a *Admin) completeView(ctx context.Context, b *sarama.Broker, resp *sarama.MetadataResponse, withQuorum bool) (View, error) {
+	v := ViewOf(resp)
+	err := v.Err()
+	if err == nil && withQuorum {
+		err = a.fetchQuorum(ctx, b.Addr(), &v)
 	}
-	return v, nil
+	if err == nil {
+		err = v.readMinISR(b, a.version)
+	}
+	if err == nil && a.version.UsesKRaft() {
+		err = v.AskEligible(ctx, a.access, b.Addr())
+	}
+	return v, err
 }
 
 // metadata returns the first usable metadata response and the broker that sent it. It skips brokers that are
@@ -141,9 +143,9 @@ func refresh(client sarama.Client) error {
 }
 
 // ViewOf builds a View from a metadata response. The response does not include min.insync.replicas, so it is
-// assumed to be 1; use [Admin.View] if it matters. ViewOf fails if the response has a topic-level error.
-func ViewOf(m *sarama.MetadataResponse) (View, error) {
-	v := View{Controller: m.ControllerID, Brokers: map[int32]string{}}
+// assumed to be 1; use [Admin.View] if it matters. Unless [View.Err] is nil, partitions may be missing.
+func ViewOf(m *sarama.MetadataResponse) View {
+	v := View{Controller: m.ControllerID, Brokers: map[int32]string{}, Topics: map[string]Topic{}}
 	if m.ClusterID != nil {
 		v.ClusterID = *m.ClusterID
 	}
@@ -152,29 +154,25 @@ func ViewOf(m *sarama.MetadataResponse) (View, error) {
 		v.SetRack(b.ID(), b.Rack())
 	}
 	for _, t := range m.Topics {
+		topic := Topic{Internal: t.IsInternal}
 		if t.Err != sarama.ErrNoError && t.Err != sarama.ErrLeaderNotAvailable {
-			return View{}, fmt.Errorf("topic %s: %w", t.Name, t.Err)
+			topic.Err = t.Err
 		}
+		v.Topics[t.Name] = topic
 		for _, p := range t.Partitions {
 			// Ignore the partition's error code, which only repeats what the leader and ISR show.
 			v.Partitions = append(v.Partitions, Partition{
-				Topic: t.Name, ID: p.ID, TopicID: t.Uuid, Leader: p.Leader, Replicas: p.Replicas, ISR: p.Isr, MinISR: 1,
+				Topic: t.Name, ID: p.ID, TopicID: t.Uuid, Leader: p.Leader, Replicas: p.Replicas, ISR: p.Isr, OfflineReplicas: p.OfflineReplicas, MinISR: 1,
 			})
 		}
 	}
 	v.Sort()
-	return v, nil
+	return v
 }
 
 // readMinISR fetches min.insync.replicas for all topics in one request.
 func (v *View) readMinISR(b *sarama.Broker, version kafka.Version) error {
-	var queried []broker.ConfigQuery
-	for _, p := range v.Partitions {
-		if n := len(queried); n == 0 || queried[n-1].Subject.Name != p.Topic {
-			queried = append(queried, broker.ConfigQuery{Subject: broker.Topic(p.Topic), Names: []string{kafka.MinISRKey}})
-		}
-	}
-	results, err := broker.Settings(b, queried...)
+	results, err := broker.TopicSettings(b, v.TopicNames(), kafka.MinISRKey)
 	if err != nil {
 		return err
 	}
@@ -306,21 +304,16 @@ func (a *Admin) Reassigning(ctx context.Context) ([]string, error) {
 	if !a.version.Protocol.IsAtLeast(sarama.V2_4_0_0) {
 		return nil, nil
 	}
-	var moving []string
-	err := a.do(ctx, "listing partition reassignments", func(_ sarama.Client, admin sarama.ClusterAdmin) error {
+	return query(ctx, a, "listing partition reassignments", func(_ sarama.Client, admin sarama.ClusterAdmin) (moving []string, _ error) {
 		controller, err := admin.Controller()
 		if err != nil {
-			return err
+			return nil, err
 		}
-		found, err := a.access.Reassigning(ctx, controller.Addr())
-		moving = nil
-		for topic, partitions := range found {
-			for _, id := range partitions {
-				moving = append(moving, fmt.Sprintf("%s-%d", topic, id))
-			}
+		found, err := a.access.Reassignments(ctx, controller.Addr())
+		for _, r := range found {
+			moving = append(moving, r.String())
 		}
 		slices.Sort(moving)
-		return err
+		return moving, err
 	})
-	return moving, err
 }

@@ -15,6 +15,7 @@ import (
 	"weir/provision/broker"
 	"weir/provision/health"
 	"weir/provision/kafka"
+	"weir/provision/parallel"
 	"weir/provision/problem"
 )
 
@@ -165,61 +166,45 @@ func (a *Admin) ForControllers(controllers []string) *Admin {
 
 // viewControllers queries all controllers in parallel, because only the leader responds successfully.
 func (a *Admin) viewControllers(ctx context.Context) (View, error) {
-	type response struct {
-		at   int
-		view View
-		err  error
-	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	results := make(chan response, len(a.controllers))
-	for i, at := range a.controllers {
-		go func() {
-			q, err := a.access.DescribeQuorum(ctx, at)
-			if err != nil {
-				results <- response{at: i, err: fmt.Errorf("%s: %w", at, err)}
-				return
-			}
-			results <- response{view: View{Controller: q.Leader, Quorum: &q, Brokers: map[int32]string{q.Leader: at}}}
-		}()
-	}
-	errs := make([]error, len(a.controllers)) // keep a stable order, so that a repeated error is reported once
-	for range a.controllers {
-		res := <-results
-		if res.err == nil {
-			return res.view, nil
+	v, errs := parallel.First(a.controllers, func(at string) (View, error) {
+		q, err := a.access.DescribeQuorum(ctx, at)
+		if err != nil {
+			return View{}, fmt.Errorf("%s: %w", at, err)
 		}
-		errs[res.at] = res.err
+		return View{Controller: q.Leader, Quorum: &q, Brokers: map[int32]string{q.Leader: at}}, nil
+	})
+	if errs == nil {
+		return v, nil
 	}
 	return View{}, fmt.Errorf("no quorum leader found among the controllers at %s: %w", strings.Join(a.controllers, ", "), errors.Join(errs...))
 }
 
 // UpgradableLevels returns the features whose level can be raised. It returns nil for a ZooKeeper cluster,
 // which uses inter.broker.protocol.version instead.
-func (a *Admin) UpgradableLevels(ctx context.Context) (behind []kafka.Level, err error) {
+func (a *Admin) UpgradableLevels(ctx context.Context) ([]kafka.Level, error) {
 	if !a.version.UsesKRaft() {
 		return nil, nil
 	}
-	err = a.do(ctx, "describing feature levels", func(client sarama.Client, _ sarama.ClusterAdmin) error {
+	return query(ctx, a, "describing feature levels", func(client sarama.Client, _ sarama.ClusterAdmin) ([]kafka.Level, error) {
 		if err := refresh(client); err != nil {
-			return err
+			return nil, err
 		}
 		var all []broker.Features
 		for _, known := range client.Brokers() {
 			f, err := a.access.Features(ctx, known.Addr())
 			if err != nil {
-				return fmt.Errorf("broker %d at %s: %w", known.ID(), known.Addr(), err)
+				return nil, fmt.Errorf("broker %d at %s: %w", known.ID(), known.Addr(), err)
 			}
 			all = append(all, f)
 		}
-		behind = kafka.UpgradableLevels(all)
-		return nil
+		return kafka.UpgradableLevels(all), nil
 	})
-	return behind, err
 }
 
 // FinalizedLevels returns the cluster's finalized feature levels. A missing feature has level 0.
-func (a *Admin) FinalizedLevels(ctx context.Context) (levels map[string]int16, err error) {
+func (a *Admin) FinalizedLevels(ctx context.Context) (map[string]int16, error) {
 	if len(a.controllers) > 0 {
 		v, err := a.viewControllers(ctx)
 		if err != nil {
@@ -228,16 +213,14 @@ func (a *Admin) FinalizedLevels(ctx context.Context) (levels map[string]int16, e
 		f, err := a.access.Features(ctx, v.Brokers[v.Controller])
 		return f.Finalised, err
 	}
-	err = a.do(ctx, "describing feature levels", func(client sarama.Client, admin sarama.ClusterAdmin) error {
+	return query(ctx, a, "describing feature levels", func(client sarama.Client, admin sarama.ClusterAdmin) (map[string]int16, error) {
 		b, _, err := a.metadata(client, admin)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		f, err := a.access.Features(ctx, b.Addr())
-		levels = f.Finalised
-		return err
+		return f.Finalised, err
 	})
-	return levels, err
 }
 
 // CheckUpgrade returns an error if brokers of the declared version cannot run with the cluster's feature levels

@@ -1,16 +1,18 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 
 	"github.com/IBM/sarama"
 
 	"weir/provision/broker"
+	"weir/provision/parallel"
+	"weir/provision/wire"
 )
 
 // debuggingReplica is the replica ID that makes a broker return the offsets of its local log even if it is not
@@ -47,27 +49,21 @@ func (a *Admin) ReplicaLogs(ctx context.Context, partitions []Partition) (held m
 		}
 	}
 	v, err := a.LastKnown(ctx)
-	var mu sync.Mutex
-	var wg sync.WaitGroup
-	for _, id := range slices.Sorted(maps.Keys(byBroker)) {
-		wg.Go(func() {
-			copies, failed := map[string]Copy(nil), err
-			if address, registered := v.Brokers[id]; registered {
-				copies, failed = a.brokerLogs(ctx, address, byBroker[id])
-			} else if failed == nil {
-				failed = errors.New("the broker is not running")
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			if failed != nil {
-				unreachable[id] = failed
-			}
-			for p, c := range copies {
-				held[p][id] = c
-			}
-		})
+	ids := slices.Sorted(maps.Keys(byBroker))
+	copies, errs := parallel.Try(ids, func(id int32) (map[string]Copy, error) {
+		if address, registered := v.Brokers[id]; registered {
+			return a.brokerLogs(ctx, address, byBroker[id])
+		}
+		return nil, cmp.Or(err, errors.New("the broker is not running"))
+	})
+	for i, id := range ids {
+		if errs[i] != nil {
+			unreachable[id] = errs[i]
+		}
+		for p, c := range copies[i] {
+			held[p][id] = c
+		}
 	}
-	wg.Wait()
 	return held, unreachable
 }
 
@@ -93,55 +89,34 @@ func (a *Admin) ProbeLeaders(ctx context.Context, v View) map[int32]bool {
 			all[p.Leader] = false
 		}
 	}
-	var mu sync.Mutex
-	var wg sync.WaitGroup
-	for _, id := range slices.Collect(maps.Keys(all)) {
-		wg.Go(func() {
-			_, err := a.brokerLogs(ctx, v.Brokers[id], nil)
-			mu.Lock()
-			defer mu.Unlock()
-			all[id] = err == nil
-		})
+	ids := slices.Collect(maps.Keys(all))
+	_, errs := parallel.Try(ids, func(id int32) (map[string]Copy, error) { return a.brokerLogs(ctx, v.Brokers[id], nil) })
+	for i, id := range ids {
+		all[id] = errs[i] == nil
 	}
-	wg.Wait()
 	return all
 }
 
-func (a *Admin) offsets(broker *sarama.Broker, partitions []Partition, when int64) (map[string]int64, error) {
+func (a *Admin) offsets(b *sarama.Broker, partitions []Partition, when int64) (map[string]int64, error) {
 	request := sarama.NewOffsetRequest(a.access.Version)
 	request.SetReplicaID(debuggingReplica)
-	for _, p := range partitions {
-		request.AddBlock(p.Topic, p.ID, when, 1)
-	}
-	res, err := broker.GetAvailableOffsets(request)
-	if err != nil {
-		return nil, err
-	}
+	found, failed, err := wire.Offsets(b, request, keys(partitions), when)
 	all := map[string]int64{}
-	for _, p := range partitions {
-		switch block := res.GetBlock(p.Topic, p.ID); {
-		case block == nil || block.Err == sarama.ErrNoError && len(block.Offsets) == 0:
-			err = errors.Join(err, fmt.Errorf("partition %s: %w", p, sarama.ErrIncompleteResponse))
-		case block.Err != sarama.ErrNoError:
-			err = errors.Join(err, fmt.Errorf("partition %s: %w", p, block.Err))
-		default:
-			all[p.String()] = block.Offsets[0]
-		}
+	for p, offset := range found {
+		all[p.String()] = offset
 	}
-	return all, err
+	return all, cmp.Or(err, wire.JoinErrors(failed))
 }
 
-// fetchEligible fills in the eligible leader replicas. Only partitions below min.insync.replicas have any
-// (KIP-966), so no request is sent to a healthy cluster.
-func (a *Admin) fetchEligible(ctx context.Context, address string, v *View) error {
-	if !a.version.UsesKRaft() {
-		return nil
+func keys(partitions []Partition) (all []wire.Partition) {
+	for _, p := range partitions {
+		all = append(all, p.Key())
 	}
-	return v.AskEligible(ctx, a.access, address)
+	return all
 }
 
 // AskEligible queries the broker at address (host:port) for the eligible leader replicas of every partition
-// below min.insync.replicas. The cluster must be in KRaft mode.
+// below min.insync.replicas. No others have any (KIP-966), so a healthy cluster gets no request. The cluster must be in KRaft mode.
 func (v *View) AskEligible(ctx context.Context, access broker.Access, address string) error {
 	var topics []string
 	for _, p := range v.With(Partition.UnderMinISR) {

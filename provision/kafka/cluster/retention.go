@@ -2,13 +2,10 @@ package cluster
 
 import (
 	"context"
-	"maps"
-	"slices"
 
 	"github.com/IBM/sarama"
 
 	"weir/provision/broker"
-	"weir/provision/parallel"
 )
 
 // SettingSources holds a broker's settings by their source, in order of precedence. It omits Kafka's defaults.
@@ -35,35 +32,21 @@ func settingSources(b *sarama.Broker, id int32, names []string) (SettingSources,
 
 // SettingSources returns the sources of the named settings on a running broker.
 func (a *Admin) SettingSources(ctx context.Context, id int32, names []string) (SettingSources, error) {
-	var found SettingSources
-	err := a.do(ctx, "describing the configuration of "+broker.OneBroker(id).String(), func(client sarama.Client, _ sarama.ClusterAdmin) error {
+	return query(ctx, a, "describing the configuration of "+broker.OneBroker(id).String(), func(client sarama.Client, _ sarama.ClusterAdmin) (SettingSources, error) {
 		b, err := find(client, id)
-		if err == nil {
-			found, err = settingSources(b, id, names)
+		if err != nil {
+			return SettingSources{}, err
 		}
-		return err
+		return settingSources(b, id, names)
 	})
-	if err != nil { // do not return found, which a late response may still write to
-		return SettingSources{}, err
-	}
-	return found, nil
 }
 
 // AllSettingSources is like [Admin.SettingSources] for the registered brokers. It omits a broker that does not respond.
 func (a *Admin) AllSettingSources(ctx context.Context, v View, names []string) map[int32]SettingSources {
-	all := map[int32]SettingSources{}
 	if a.registry != nil {
-		return all
+		return map[int32]SettingSources{}
 	}
-	for _, found := range parallel.Map(slices.Collect(maps.Keys(v.Brokers)), func(id int32) map[int32]SettingSources {
-		s, err := broker.WithConn(ctx, a.access.Config(ctx), v.Brokers[id], func(b *sarama.Broker) (SettingSources, error) { return settingSources(b, id, names) })
-		if err != nil {
-			return nil
-		}
-		return map[int32]SettingSources{id: s}
-	}) {
-		maps.Copy(all, found)
-	}
+	all, _ := broker.QueryAll(ctx, a.access.Config(ctx), v.Brokers, func(id int32, b *sarama.Broker) (SettingSources, error) { return settingSources(b, id, names) })
 	return all
 }
 

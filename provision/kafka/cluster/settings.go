@@ -115,18 +115,15 @@ func (a *Admin) clusterWideMinISR(ctx context.Context, client sarama.Client, id 
 
 // DynamicOverrides returns the sorted subset of names that are set dynamically for a running broker. Such
 // values survive restarts and override server.properties.
-func (a *Admin) DynamicOverrides(ctx context.Context, id int32, names []string) (found []string, err error) {
-	err = a.do(ctx, fmt.Sprintf("describing the dynamic configuration of broker %d", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
-		current, err := brokerSettings(client, id, names)
-		found = nil
-		for _, name := range slices.Sorted(maps.Keys(current)) {
-			if current[name].overridden {
-				found = append(found, name)
-			}
-		}
-		return err
-	})
-	return found, err
+func (a *Admin) DynamicOverrides(ctx context.Context, id int32, names []string) ([]string, error) {
+	found, err := a.values(ctx, id, names, func(s effectiveSetting) bool { return s.overridden })
+	return slices.Sorted(maps.Keys(found)), err
+}
+
+// DynamicSettings returns all settings of a running broker that were set dynamically, for this broker or
+// cluster-wide.
+func (a *Admin) DynamicSettings(ctx context.Context, id int32) (map[string]string, error) {
+	return a.values(ctx, id, nil, func(s effectiveSetting) bool { return s.persistent })
 }
 
 // DeleteOverrides deletes a running broker's dynamic values for the given settings, so that server.properties
@@ -166,27 +163,32 @@ func (a *Admin) DeleteOverrides(ctx context.Context, id int32, names []string) (
 // Settings returns the effective values of the named settings on a running broker, including dynamic ones.
 // Names that the broker does not recognize are omitted.
 func (a *Admin) Settings(ctx context.Context, id int32, names ...string) (map[string]string, error) {
+	return a.values(ctx, id, names, func(effectiveSetting) bool { return true })
+}
+
+// values returns the values of those named settings that match.
+func (a *Admin) values(ctx context.Context, id int32, names []string, match func(effectiveSetting) bool) (map[string]string, error) {
+	current, err := a.effectiveSettings(ctx, id, names)
 	values := map[string]string{}
-	err := a.do(ctx, fmt.Sprintf("describing the configuration of broker %d", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
-		current, err := brokerSettings(client, id, names)
-		for k, setting := range current {
-			values[k] = setting.value
+	for name, setting := range current {
+		if match(setting) {
+			values[name] = setting.value
 		}
-		return err
-	})
+	}
 	return values, err
+}
+
+func (a *Admin) effectiveSettings(ctx context.Context, id int32, names []string) (map[string]effectiveSetting, error) {
+	return query(ctx, a, fmt.Sprintf("describing the configuration of broker %d", id), func(client sarama.Client, _ sarama.ClusterAdmin) (map[string]effectiveSetting, error) {
+		return brokerSettings(client, id, names)
+	})
 }
 
 // Outdated returns the settings that Reconfigure would change, without changing them. restarts is true if the
 // broker will be restarted first, and so reread server.properties.
 func (a *Admin) Outdated(ctx context.Context, id int32, want map[string]string, restarts bool) (map[string]string, error) {
-	var changed map[string]string
-	err := a.do(ctx, fmt.Sprintf("describing the configuration of broker %d", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
-		current, err := brokerSettings(client, id, slices.Sorted(maps.Keys(want)))
-		changed = outdated(want, current, restarts)
-		return err
-	})
-	return changed, err
+	current, err := a.effectiveSettings(ctx, id, slices.Sorted(maps.Keys(want)))
+	return outdated(want, current, restarts), err
 }
 
 // effectiveSetting is the value of a setting on a running broker, and its origin.

@@ -24,32 +24,18 @@ type Logs struct {
 
 // LogSizes queries one broker for the sizes of some replicas in bytes. The result is zero if that fails.
 func (a *Admin) LogSizes(ctx context.Context, address string, partitions []Partition) Logs {
-	var topics []sarama.DescribeLogDirsRequestTopic
-	for _, p := range partitions { // a view is sorted by topic
-		if len(topics) == 0 || topics[len(topics)-1].Topic != p.Topic {
-			topics = append(topics, sarama.DescribeLogDirsRequestTopic{Topic: p.Topic})
-		}
-		last := &topics[len(topics)-1]
-		last.PartitionIDs = append(last.PartitionIDs, p.ID)
-	}
-	dirs, err := broker.WithConn(ctx, a.access.Config(ctx), address, func(b *sarama.Broker) ([]sarama.DescribeLogDirsResponseDirMetadata, error) {
-		return broker.LogDirs(b, topics...)
-	})
+	disk, err := broker.WithConn(ctx, a.access.Config(ctx), address, func(b *sarama.Broker) (broker.Disk, error) { return broker.ReadDisk(b, keys(partitions)...) })
 	if err != nil {
 		return Logs{}
 	}
 	found := Logs{Sizes: map[string]int64{}}
-	for _, dir := range dirs {
-		if dir.ErrorCode == sarama.ErrKafkaStorageError {
+	for _, dir := range disk.Dirs {
+		if dir.Error == sarama.ErrKafkaStorageError.Error() {
 			found.Offline = append(found.Offline, remote.Plain(reply.Clip(dir.Path)))
 		}
-		for _, t := range dir.Topics {
-			for _, p := range t.Partitions {
-				if !p.IsTemporary {
-					found.Sizes[Partition{Topic: t.Topic, ID: p.PartitionID}.String()] = p.Size
-				}
-			}
-		}
+	}
+	for p, replica := range disk.Partitions {
+		found.Sizes[p.String()] = replica.Bytes
 	}
 	return found
 }

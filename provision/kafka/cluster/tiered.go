@@ -13,14 +13,13 @@ import (
 
 // TieredTopics returns the sorted names of the topics that use tiered storage.
 func (a *Admin) TieredTopics(ctx context.Context) ([]string, error) {
-	var tiered []string
-	err := a.do(ctx, "listing the tiered topics", func(client sarama.Client, _ sarama.ClusterAdmin) (err error) {
+	return query(ctx, a, "listing the tiered topics", func(client sarama.Client, _ sarama.ClusterAdmin) (tiered []string, _ error) {
 		if err := refresh(client); err != nil {
-			return err
+			return nil, err
 		}
 		topics, err := client.Topics()
 		if err != nil {
-			return err
+			return nil, err
 		}
 		err = sarama.ErrOutOfBrokers
 		for _, b := range client.Brokers() {
@@ -29,20 +28,12 @@ func (a *Admin) TieredTopics(ctx context.Context) ([]string, error) {
 				break
 			}
 		}
-		return err
+		return slices.Sorted(slices.Values(tiered)), err
 	})
-	if err != nil {
-		return nil, err
-	}
-	return slices.Sorted(slices.Values(tiered)), nil
 }
 
 func tieredAmong(b *sarama.Broker, topics []string) (tiered []string, _ error) {
-	queries := make([]broker.ConfigQuery, len(topics))
-	for i, name := range topics {
-		queries[i] = broker.ConfigQuery{Subject: broker.Topic(name), Names: []string{kafka.TieredTopicKey}}
-	}
-	results, err := broker.Settings(b, queries...)
+	results, err := broker.TopicSettings(b, topics, kafka.TieredTopicKey)
 	for _, r := range results {
 		if r.Err != nil && !errors.Is(r.Err, sarama.ErrUnknownTopicOrPartition) { // it was deleted in the meantime
 			return nil, r.Err

@@ -227,10 +227,7 @@ func (a *Admin) TopicReady(ctx context.Context, t kafka.Topic) error {
 		return fmt.Errorf("topic %s has %d of %d partitions", t.Name, n, t.Partitions)
 	}
 	v.Partitions = v.With(func(p Partition) bool {
-		return slices.ContainsFunc(p.Replicas, func(id int32) bool {
-			_, live := v.Brokers[id]
-			return live && !slices.Contains(p.ISR, id)
-		})
+		return slices.ContainsFunc(p.Missing(), v.Registered)
 	})
 	return v.CheckPartitions().Err()
 }
@@ -252,8 +249,7 @@ func (v View) Unled(topic string) (changed []Partition) {
 	for _, p := range partitions {
 		leads[p.Replicas[0]]++
 		for _, id := range p.Replicas {
-			_, live := v.Brokers[id]
-			offline[id] = !live
+			offline[id] = !v.Registered(id)
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(offline)) {

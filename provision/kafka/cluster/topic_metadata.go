@@ -71,21 +71,14 @@ func (a *Admin) TopicView(ctx context.Context, name string) (View, error) {
 	}
 	return a.topicViews.do(ctx, name, func(ctx context.Context, names []string) ([]View, []error) {
 		views := make([]View, len(names))
-		var v View
-		err := a.do(ctx, "fetching cluster metadata", func(client sarama.Client, admin sarama.ClusterAdmin) error {
+		v, err := query(ctx, a, "fetching cluster metadata", func(client sarama.Client, admin sarama.ClusterAdmin) (View, error) {
 			b, resp, err := a.topicMetadata(client, admin, names)
 			if err != nil {
-				return err
+				return View{}, err
 			}
-			if v, err = ViewOf(resp); err != nil {
-				return err
-			}
-			if err := v.readMinISR(b, a.version); err != nil {
-				return err
-			}
-			return a.fetchEligible(ctx, b.Addr(), &v)
+			return a.completeView(ctx, b, resp, false)
 		})
-		if err != nil { // do not read v, which a late response may still write to
+		if err != nil {
 			return views, slices.Repeat([]error{err}, len(names))
 		}
 		for i, name := range names {

@@ -12,6 +12,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/phrase"
 	"weir/provision/problem"
+	"weir/provision/wire"
 )
 
 // View is a snapshot of a cluster's metadata. All health and safety checks operate on it.
@@ -29,9 +30,49 @@ type View struct {
 	Racks map[int32]string `json:"racks,omitempty"`
 	// Cordons has the cordon of each broker, after [Admin.ReadCordons].
 	Cordons map[int32]broker.Cordon `json:"-"`
+	// Topics describes the topics of a metadata response, by name. It is nil in a view from ZooKeeper.
+	Topics map[string]Topic `json:"-"`
 	// Partitions lists the partitions of all topics, including internal ones, sorted by topic and ID.
 	Partitions []Partition `json:"partitions"`
 }
+
+// Topic holds what a metadata response reports about a topic, apart from its partitions.
+type Topic struct {
+	// Internal is true for Kafka's own topics.
+	Internal bool
+	// Err is set if the broker could not describe the topic.
+	Err error
+}
+
+// Err returns the error of the first topic that the broker could not describe.
+func (v View) Err() error {
+	for _, name := range slices.Sorted(maps.Keys(v.Topics)) {
+		if err := v.Topics[name].Err; err != nil {
+			return fmt.Errorf("topic %s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+// TopicNames returns the sorted names of the topics that have partitions.
+func (v View) TopicNames() (names []string) {
+	for _, p := range v.Partitions {
+		names = append(names, p.Topic)
+	}
+	return slices.Compact(names)
+}
+
+// ByTopic returns the partitions of each topic, in order.
+func (v View) ByTopic() map[string][]Partition {
+	all := map[string][]Partition{}
+	for _, p := range v.Partitions {
+		all[p.Topic] = append(all[p.Topic], p)
+	}
+	return all
+}
+
+// Registered reports whether a broker is registered, and in KRaft mode, unfenced.
+func (v View) Registered(id int32) bool { _, is := v.Brokers[id]; return is }
 
 // With returns the partitions that satisfy condition, in order, as in v.With(Partition.UnderReplicated).
 func (v View) With(condition func(Partition) bool) []Partition {
@@ -130,11 +171,7 @@ func (v View) CanStop(broker int32) (warn, block health.Findings) {
 // NoTopic returns the error for a topic that does not exist. It suggests an existing topic
 // with a similar name.
 func (v View) NoTopic(name string) error {
-	var names []string
-	for _, p := range v.Partitions {
-		names = append(names, p.Topic)
-	}
-	if near := problem.Nearest(name, slices.Compact(names)); near != "" {
+	if near := problem.Nearest(name, v.TopicNames()); near != "" {
 		return fmt.Errorf("topic %s: %w; did you mean %s?", name, kafka.ErrNoTopic, near)
 	}
 	return fmt.Errorf("topic %s: %w; list the existing topics with `ops topic list`", name, kafka.ErrNoTopic)
@@ -145,7 +182,7 @@ func (v View) NoTopic(name string) error {
 func (v View) Unpreferred() map[string][]int32 {
 	out := map[string][]int32{}
 	for _, p := range v.Partitions {
-		if !p.Preferred() && len(p.Replicas) > 0 && slices.Contains(p.ISR, p.Replicas[0]) {
+		if p.Displaced() {
 			out[p.Topic] = append(out[p.Topic], p.ID)
 		}
 	}
@@ -179,15 +216,7 @@ func (v *View) SetRack(id int32, rack string) {
 
 // Follows reports whether node id is a voter that has nearly all of the metadata.
 func (v View) Follows(id int32) bool {
-	if v.Quorum == nil {
-		return false
-	}
-	for _, r := range v.Quorum.Voters {
-		if r.ID == id {
-			return CaughtUp(r)
-		}
-	}
-	return false
+	return v.Quorum != nil && slices.ContainsFunc(v.Quorum.Voters, func(r broker.QuorumReplica) bool { return r.ID == id && CaughtUp(r) })
 }
 
 // Electable returns the replicas that the controller may elect as leader without an unclean election. The other
@@ -235,6 +264,8 @@ type Partition struct {
 	Replicas []int32 `json:"replicas"`
 	// ISR lists the in-sync replicas.
 	ISR []int32 `json:"isr"`
+	// OfflineReplicas lists the replicas whose broker or log directory is offline.
+	OfflineReplicas []int32 `json:"-"`
 	// ELR lists the eligible leader replicas, and LastKnownELR lists the last known leaders. They are set only
 	// in KRaft mode, for a partition with fewer than MinISR in-sync replicas; see [Partition.Electable].
 	ELR          []int32 `json:"elr,omitempty"`
@@ -244,6 +275,35 @@ type Partition struct {
 }
 
 func (p Partition) String() string { return fmt.Sprintf("%s-%d", p.Topic, p.ID) }
+
+// Tally returns the lowest number of replicas of any of the partitions, and how many of them are under-replicated and offline.
+func Tally(partitions []Partition) (replicationFactor, underReplicated, offline int) {
+	for i, p := range partitions {
+		if i == 0 || len(p.Replicas) < replicationFactor {
+			replicationFactor = len(p.Replicas)
+		}
+		if p.UnderReplicated() {
+			underReplicated++
+		}
+		if p.Offline() {
+			offline++
+		}
+	}
+	return replicationFactor, underReplicated, offline
+}
+
+// Key identifies the partition.
+func (p Partition) Key() wire.Partition { return wire.Partition{Topic: p.Topic, ID: p.ID} }
+
+// Missing returns the replicas that are not in sync, in the order of Replicas.
+func (p Partition) Missing() []int32 {
+	return slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return slices.Contains(p.ISR, id) })
+}
+
+// Displaced reports whether the preferred replica is in sync but is not the leader.
+func (p Partition) Displaced() bool {
+	return !p.Preferred() && len(p.Replicas) > 0 && slices.Contains(p.ISR, p.Replicas[0])
+}
 
 // Offline reports whether the partition has no leader, and so cannot be read or written.
 func (p Partition) Offline() bool { return p.Leader < 0 }

@@ -99,14 +99,14 @@ func TestUnpreferred_RequiresPreferredReplicaInSync(t *testing.T) {
 
 func TestViewOf_SortsPartitions(t *testing.T) {
 	id := "abc"
-	v, err := cluster.ViewOf(&sarama.MetadataResponse{
+	v := cluster.ViewOf(&sarama.MetadataResponse{
 		ClusterID: &id, ControllerID: 3,
 		Topics: []*sarama.TopicMetadata{
 			{Name: "b", Partitions: []*sarama.PartitionMetadata{{ID: 1, Leader: 1}, {ID: 0, Leader: -1, Err: sarama.ErrLeaderNotAvailable}}},
 			{Name: "a", Partitions: []*sarama.PartitionMetadata{{ID: 0, Leader: 2, Replicas: []int32{2}, Isr: []int32{2}}}},
 		},
 	})
-	if err != nil {
+	if err := v.Err(); err != nil {
 		t.Fatal(err)
 	}
 	var names []string
@@ -116,7 +116,7 @@ func TestViewOf_SortsPartitions(t *testing.T) {
 	if want := []string{"a-0", "b-0", "b-1"}; !slices.Equal(names, want) || v.ClusterID != "abc" || v.Controller != 3 {
 		t.Errorf("got %v of %q under %d, want %v", names, v.ClusterID, v.Controller, want)
 	}
-	if _, err := cluster.ViewOf(&sarama.MetadataResponse{Topics: []*sarama.TopicMetadata{{Name: "x", Err: sarama.ErrTopicAuthorizationFailed}}}); !errors.Is(err, sarama.ErrTopicAuthorizationFailed) {
+	if err := cluster.ViewOf(&sarama.MetadataResponse{Topics: []*sarama.TopicMetadata{{Name: "x", Err: sarama.ErrTopicAuthorizationFailed}}}).Err(); !errors.Is(err, sarama.ErrTopicAuthorizationFailed) {
 		t.Errorf("got %v, want the topic's error", err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"weir/provision/broker"
 	"weir/provision/remote"
+	"weir/provision/wire"
 )
 
 // User is an authenticated client. Each method attempts one operation and returns the cluster's error, if any.
@@ -59,17 +60,8 @@ func (u User) Read(topic string) error {
 	if err != nil {
 		return err
 	}
-	request := &sarama.FetchRequest{Version: 11, MaxWaitTime: 100, MaxBytes: 1 << 20, SessionEpoch: -1}
-	request.AddBlock(topic, 0, 0, 1<<20, -1)
-	response, err := leader.Fetch(request)
-	if err != nil {
-		return err
-	}
-	block := response.GetBlock(topic, 0)
-	if block == nil {
-		return errors.Join(sarama.ErrIncompleteResponse, code(sarama.KError(response.ErrorCode)))
-	}
-	return code(block.Err)
+	_, err = wire.Fetch{Version: 11, Topic: topic, MaxBytes: 1 << 20}.From(leader)
+	return err
 }
 
 // Join commits an offset for a topic on behalf of a consumer group.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"weir/provision/broker"
@@ -16,6 +15,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/rolling"
 	"weir/provision/machine"
+	"weir/provision/parallel"
 	"weir/provision/progress"
 	"weir/provision/remote"
 	"weir/provision/rollout"
@@ -197,14 +197,7 @@ func (m Migration) run(ctx context.Context, name, step, text string) error {
 
 // onAll runs a script on all machines in parallel.
 func (m Migration) onAll(ctx context.Context, step string, text func(machine string) string) error {
-	names := slices.Sorted(maps.Keys(m.Roll.Brokers))
-	errs := make([]error, len(names))
-	var wg sync.WaitGroup
-	for i, name := range names {
-		wg.Go(func() { errs[i] = m.run(ctx, name, step, text(name)) })
-	}
-	wg.Wait()
-	return errors.Join(errs...)
+	return parallel.Each(slices.Sorted(maps.Keys(m.Roll.Brokers)), func(name string) error { return m.run(ctx, name, step, text(name)) })
 }
 
 func (m Migration) emit(name string, s machine.Step) {

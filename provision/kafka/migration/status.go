@@ -7,10 +7,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 
 	"weir/provision/kafka"
 	"weir/provision/machine"
+	"weir/provision/parallel"
 	"weir/provision/remote"
 )
 
@@ -128,13 +128,7 @@ func (m Migration) status(ctx context.Context, name string) (machineStatus, erro
 type machineStatuses map[string]machineStatus
 
 func (m Migration) statuses(ctx context.Context) (machineStatuses, error) {
-	names := slices.Sorted(maps.Keys(m.Roll.Brokers))
-	all, errs := make([]machineStatus, len(names)), make([]error, len(names))
-	var wg sync.WaitGroup
-	for i, name := range names {
-		wg.Go(func() { all[i], errs[i] = m.status(ctx, name) })
-	}
-	wg.Wait()
+	all, errs := parallel.Try(slices.Sorted(maps.Keys(m.Roll.Brokers)), func(name string) (machineStatus, error) { return m.status(ctx, name) })
 	found := machineStatuses{}
 	for i, p := range all {
 		if errs[i] == nil {

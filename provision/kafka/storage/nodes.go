@@ -9,13 +9,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	"github.com/cenkalti/backoff/v5"
 
 	"weir/provision/hint"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/parallel"
 	"weir/provision/remote"
 	"weir/provision/rollout"
 )
@@ -58,12 +58,7 @@ func (n Nodes) Dirs(ctx context.Context, starts ...rollout.Start) ([]MetadataDir
 		}
 	}
 	slices.Sort(names)
-	all, errs := make([]MetadataDir, len(names)), make([]error, len(names))
-	var wg sync.WaitGroup
-	for i, name := range names {
-		wg.Go(func() { all[i], errs[i] = n.Disks[name].Metadata(ctx, n.IDs[name]) })
-	}
-	wg.Wait()
+	all, errs := parallel.Try(names, func(name string) (MetadataDir, error) { return n.Disks[name].Metadata(ctx, n.IDs[name]) })
 	return all, errors.Join(errs...)
 }
 
@@ -167,18 +162,13 @@ func (n Nodes) PrepareJoining(ctx context.Context, cluster string, machines []st
 
 // Format formats the machines' empty directories for the given cluster, in parallel.
 func (n Nodes) Format(ctx context.Context, machines []string, cluster string, options ...string) error {
-	errs := make([]error, len(machines))
-	var wg sync.WaitGroup
-	for i, machine := range machines {
-		wg.Go(func() {
-			errs[i] = backoff.Permanent(n.Disks[machine].Format(ctx, n.Formats[machine], cluster, n.Formats[machine].accepted(options)...))
-			if errs[i] == nil && n.Formatted != nil {
-				n.Formatted(machine, n.Disks[machine].Dir, cluster)
-			}
-		})
-	}
-	wg.Wait()
-	return errors.Join(errs...)
+	return parallel.Each(machines, func(machine string) error {
+		err := backoff.Permanent(n.Disks[machine].Format(ctx, n.Formats[machine], cluster, n.Formats[machine].accepted(options)...))
+		if err == nil && n.Formatted != nil {
+			n.Formatted(machine, n.Disks[machine].Dir, cluster)
+		}
+		return err
+	})
 }
 
 // newID returns the ID to format new controllers with: the existing cluster's ID if there is one, and otherwise

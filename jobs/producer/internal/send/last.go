@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/IBM/sarama"
 
 	"weir/jobs/cluster"
+	"weir/provision/wire"
 )
 
 const (
@@ -20,9 +22,6 @@ const (
 	// readAttempts is the maximum number of consecutive attempts to read part of the log. With backoff they
 	// take about half a minute, which allows for a leader election.
 	readAttempts = 35
-	// noSession is the session epoch that disables fetch sessions (KIP-227). A broker caches only 1,000
-	// sessions, which followers and consumers need.
-	noSession = -1
 )
 
 // Found is a record that Last found.
@@ -111,49 +110,27 @@ func (r *reverseScanner) fetch(from, to int64) (next int64, err error) {
 			return from, err
 		}
 	}
-	request := &sarama.FetchRequest{
-		Version: 11, MaxWaitTime: 1000, MinBytes: 1, MaxBytes: fetchBytes, Isolation: sarama.ReadUncommitted,
-		SessionEpoch: noSession,
-	}
-	request.AddBlock(r.topic, r.id, from, fetchBytes, -1)
-	response, err := r.broker.Fetch(request)
+	block, err := wire.Fetch{Version: 11, Topic: r.topic, ID: r.id, Offset: from, MaxBytes: fetchBytes, MaxWait: time.Second}.From(r.broker)
 	if err != nil {
 		return from, fmt.Errorf("fetch from %s: %w", r.broker.Addr(), err)
 	}
-	block := response.GetBlock(r.topic, r.id)
-	switch {
-	case block == nil:
-		return from, sarama.ErrIncompleteResponse
-	case !errors.Is(block.Err, sarama.ErrNoError):
-		return from, block.Err
-	}
-	next = from
-	for _, set := range block.RecordsSet {
-		if set.RecordBatch != nil && !set.RecordBatch.PartialTrailingRecord {
-			next = max(next, r.scanBatch(set.RecordBatch, to))
-		}
-	}
-	if next == from {
+	if next = r.scan(block, from, to); next == from {
 		return from, fmt.Errorf("fetch at offset %d returned no records, expected records up to offset %d", from, to)
 	}
 	return next, nil
 }
 
-// scanBatch records the batch's last matching record below the offset before, and returns the offset that
-// follows the batch.
-func (r *reverseScanner) scanBatch(batch *sarama.RecordBatch, before int64) int64 {
-	for _, record := range batch.Records {
-		offset := batch.FirstOffset + record.OffsetDelta
-		if offset >= before || batch.Control {
-			break
-		}
+// scan records the last matching record in the offset range [from, to), and returns the offset that follows the block.
+func (r *reverseScanner) scan(block *sarama.FetchResponseBlock, from, to int64) (next int64) {
+	next, _ = wire.Walk(block, from, func(offset int64, _ *sarama.RecordBatch, record *sarama.Record) bool {
 		for _, h := range record.Headers {
-			if string(h.Key) == RunHeader && r.match(h.Value) {
+			if offset < to && string(h.Key) == RunHeader && r.match(h.Value) {
 				r.found = &Found{Offset: offset, Header: h.Value, Value: record.Value}
 			}
 		}
-	}
-	return batch.LastOffset() + 1
+		return true
+	})
+	return next
 }
 
 func (r *reverseScanner) disconnect() {

@@ -60,7 +60,7 @@ func TestTakeOver_TimesOut(t *testing.T) {
 	})
 }
 
-func TestScanBatch_FindsLastRecordOfRun(t *testing.T) {
+func TestScan_FindsLastRecordOfRun(t *testing.T) {
 	batch := &sarama.RecordBatch{FirstOffset: 100, LastOffsetDelta: 9}
 	for delta, header := range []string{"", "night/3/1", "", "night/3/4", "day/3/7", "", "night/3/7", "", "", ""} {
 		r := &sarama.Record{OffsetDelta: int64(delta), Headers: []*sarama.RecordHeader{{Key: []byte("other"), Value: []byte("night/3/9")}}}
@@ -78,7 +78,7 @@ func TestScanBatch_FindsLastRecordOfRun(t *testing.T) {
 	}{{"in the whole batch", 110, false, 106}, {"before an offset", 106, false, 103}, {"none before", 101, false, 0}, {"in a marker", 110, true, 0}} {
 		batch.Control = c.control
 		r := &reverseScanner{match: match}
-		if next := r.scanBatch(batch, c.before); next != 110 {
+		if next := r.scan(&sarama.FetchResponseBlock{RecordsSet: []*sarama.Records{{RecordBatch: batch}}}, 100, c.before); next != 110 {
 			t.Errorf("%s: goes on at %d, want 110", c.name, next)
 		}
 		if got := r.found; (got == nil) != (c.want == 0) || got != nil && got.Offset != c.want {

@@ -12,8 +12,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/IBM/sarama"
-
 	"weir/jobs/clientcert"
 	"weir/ops/internal/connection"
 	"weir/provision/certificate"
@@ -56,18 +54,12 @@ func List(ctx context.Context, s *connection.Session, now time.Time) ([]Certific
 }
 
 func read(ctx context.Context, s *connection.Session) ([]clientcert.Record, error) {
-	metadata, err := s.AnyMetadata(ctx)
-	if err != nil {
+	view, err := s.AnyMetadata(ctx)
+	if _, exists := view.Topics[clientcert.Topic]; err != nil || !exists {
 		return nil, err
 	}
-	topic := slices.IndexFunc(metadata.Topics, func(t *sarama.TopicMetadata) bool { return t.Name == clientcert.Topic })
-	if topic < 0 {
-		return nil, nil
-	}
-	for _, b := range metadata.Brokers {
-		if partitions := metadata.Topics[topic].Partitions; len(partitions) > 0 && partitions[0].Leader == b.ID() {
-			return connection.Query(ctx, s, b.Addr(), clientcert.Read)
-		}
+	if partitions := view.Of(clientcert.Topic); len(partitions) > 0 && view.Registered(partitions[0].Leader) {
+		return connection.Query(ctx, s, view.Brokers[partitions[0].Leader], clientcert.Read)
 	}
 	return nil, errors.New("topic " + clientcert.Topic + " has no leader")
 }

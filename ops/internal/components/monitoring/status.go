@@ -62,19 +62,12 @@ func query(ctx context.Context, d remote.Dialer, all []server) *Status {
 	if len(all) == 0 {
 		return nil
 	}
-	type response struct {
-		report monitoring.Report
-		err    error
-	}
-	responses := parallel.Map(all, func(one server) response {
-		report, err := monitoring.FetchAlerts(ctx, d, one.address)
-		return response{report, err}
-	})
+	reports, errs := parallel.Try(all, func(one server) (monitoring.Report, error) { return monitoring.FetchAlerts(ctx, d, one.address) })
 	m := &Status{}
 	var failures []string
-	for i, r := range responses {
-		if m.Report = m.Merge(r.report); r.err != nil {
-			m.Unreachable, failures = append(m.Unreachable, all[i].machine), append(failures, r.err.Error())
+	for i, err := range errs {
+		if m.Report = m.Merge(reports[i]); err != nil {
+			m.Unreachable, failures = append(m.Unreachable, all[i].machine), append(failures, err.Error())
 		} else if m.Prometheus == "" {
 			m.Prometheus = all[i].address
 		}

@@ -10,8 +10,8 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"github.com/IBM/sarama"
 
-	"weir/provision/broker"
 	"weir/provision/timeout"
+	"weir/provision/wire"
 )
 
 // Fetch request parameters. They match the defaults of Kafka's own consumer.
@@ -91,47 +91,22 @@ func (r *run) fetchFrom(ctx context.Context, p int32, f *fetched) error {
 	if err != nil {
 		return err
 	}
-	b, err := broker.Connect(r.client.Config(), leader.Addr())
+	b, err := wire.Connect(r.client.Config(), leader.Addr())
 	if err != nil {
 		return err
 	}
 	defer b.Close()
 	for f.next < r.ends[p] && ctx.Err() == nil {
-		request := &sarama.FetchRequest{Version: fetchVersion, MinBytes: 1, MaxBytes: fetchBytes, MaxWaitTime: int32(fetchWait.Milliseconds())}
-		request.AddBlock(r.topic, p, f.next, fetchBytes, -1)
-		start := time.Now()
-		resp, err := b.Fetch(request)
+		start, before := time.Now(), f.records
+		block, err := wire.Fetch{Version: fetchVersion, Topic: r.topic, ID: p, Offset: f.next, MaxBytes: fetchBytes, MaxWait: fetchWait}.From(b)
 		took := time.Since(start)
 		if err != nil {
 			return err
 		}
-		block := resp.GetBlock(r.topic, p)
-		if block == nil {
-			return errors.New("partition is missing from the fetch response")
-		}
-		if block.Err != sarama.ErrNoError {
-			return block.Err
-		}
-		if f.take(block) {
+		f.next, _ = wire.Walk(block, f.next, func(int64, *sarama.RecordBatch, *sarama.Record) bool { f.records++; return true })
+		if f.records > before {
 			recordLatency(f.took, took)
 		}
 	}
 	return nil
-}
-
-// take counts the new records in block and reports whether there were any. The first batch may start before the
-// requested offset.
-func (f *fetched) take(block *sarama.FetchResponseBlock) bool {
-	before := f.records
-	for _, set := range block.RecordsSet {
-		if set.RecordBatch == nil {
-			continue
-		}
-		for _, record := range set.RecordBatch.Records {
-			if offset := set.RecordBatch.FirstOffset + record.OffsetDelta; offset >= f.next {
-				f.records, f.next = f.records+1, offset+1
-			}
-		}
-	}
-	return f.records > before
 }

@@ -134,10 +134,7 @@ func (b *Broker) query(ctx context.Context, s *connection.Session) {
 		b.Problems = append(b.Problems, fmt.Sprintf("broker %d did not respond: %v", b.ID, err))
 		return
 	}
-	b.Dirs = disks[b.ID].Dirs
-	for _, replica := range disks[b.ID].Partitions {
-		b.Bytes += replica.Bytes
-	}
+	b.Dirs, b.Bytes = disks[b.ID].Dirs, disks[b.ID].Used()
 	all, err := config.Get(ctx, s, config.Subject{Name: strconv.Itoa(int(b.ID)), Broker: b.ID})
 	if err != nil {
 		b.Problems = append(b.Problems, err.Error())
@@ -158,11 +155,7 @@ func (b *Broker) service(machines []status.Machine) {
 		if !m.Reachable {
 			b.Problems = append(b.Problems, fmt.Sprintf("machine %s is unreachable: %s", m.Name, m.Cause()))
 		}
-		for _, one := range m.Services {
-			if one.Component == kafka.Component {
-				b.Service = one
-			}
-		}
+		b.Service, _ = m.Service(kafka.Component)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/provision/address"
 	"weir/provision/hint"
+	"weir/provision/inventory"
 )
 
 // Controller describes one dedicated controller. Its JSON form is stable: fields are only ever added.
@@ -81,11 +82,7 @@ func controllerOf(found status.Status, machine string, port int, dir string) Con
 				c.Disks = append(c.Disks, d)
 			}
 		}
-		for _, one := range m.Services {
-			if one.Component == "controller" {
-				c.Service = one
-			}
-		}
+		c.Service, _ = m.Service(inventory.ControllerService)
 		if !m.Reachable {
 			c.Problems = append(c.Problems, fmt.Sprintf("machine %s is unreachable: %s", m.Name, m.Cause()))
 		}

@@ -5,7 +5,6 @@ import (
 
 	"weir/ops/internal/inspect/status"
 	"weir/provision/kafka"
-	"weir/provision/kafka/cluster"
 	"weir/provision/phrase"
 	"weir/provision/remote"
 )
@@ -15,9 +14,9 @@ func (r *Report) Partitions(found status.Status) {
 	var offline []string
 	var topic string
 	for _, t := range found.Topics {
-		for _, p := range t.Partitions {
-			if c := (cluster.Partition{Topic: t.Name, ID: p.ID, Leader: p.Leader}); c.Offline() && !c.OfReceipt() {
-				if offline = append(offline, c.String()); topic == "" {
+		for _, p := range t.Observed {
+			if p.Offline() && !p.OfReceipt() {
+				if offline = append(offline, p.String()); topic == "" {
 					topic = remote.Quote(remote.Plain(t.Name))
 				}
 			}

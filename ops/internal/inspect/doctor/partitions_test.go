@@ -23,7 +23,7 @@ func TestPartitions(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var r Report
-			topic := status.Topic{Name: c.topic, Partitions: []status.Partition{{ID: 0, Leader: 1}, {ID: 1, Leader: c.leader}}}
+			topic := status.Topic{Name: c.topic, Observed: []cluster.Partition{{Topic: c.topic, ID: 0, Leader: 1}, {Topic: c.topic, ID: 1, Leader: c.leader}}}
 			r.Partitions(status.Status{Kafka: &status.Kafka{Version: c.version}, Topics: []status.Topic{topic}, Away: c.away})
 			if well := r.Conclude().Well; well != (c.fix == "") {
 				t.Fatalf("got %+v", r)

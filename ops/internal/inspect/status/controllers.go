@@ -116,10 +116,8 @@ func (s *Status) markStoppedControllers() {
 			if !m.Reachable {
 				c.State, c.Works = "unknown: machine is unreachable", false
 			}
-			for _, service := range m.Services {
-				if service.Component == "controller" && service.Known && !service.Running() {
-					c.State, c.Works = service.State(), false
-				}
+			if service, _ := m.Service(inventory.ControllerService); service.Known && !service.Running() {
+				c.State, c.Works = service.State(), false
 			}
 		}
 	}

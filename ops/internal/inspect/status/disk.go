@@ -29,7 +29,12 @@ type Disk struct {
 	// Mount is the mount point that holds the directory. For a bind mount, the source directory follows in brackets.
 	Mount string `json:"mount,omitempty"`
 
-	component string // the component that owns the directory
+	// Component is the service that owns the directory, and User the UID of its process, or -1 if there is none.
+	Component          string `json:"-"`
+	User               int64  `json:"-"`
+	Inodes, FreeInodes int64  `json:"-"`
+	Owner, Mode        int64  `json:"-"`
+	Writable           bool   `json:"-"`
 }
 
 // MinFree returns how many bytes should be free on a file system of size total that holds the component's data.
@@ -57,9 +62,9 @@ func (s Status) CanShrinkTopics() bool {
 }
 
 // HasReplicas reports whether the directory is a broker's log directory.
-func (d Disk) HasReplicas() bool { return d.component == inventory.KafkaService }
+func (d Disk) HasReplicas() bool { return d.Component == inventory.KafkaService }
 
-func (d Disk) short() bool { return d.FreeBytes < MinFree(d.component, d.TotalBytes) }
+func (d Disk) short() bool { return d.FreeBytes < MinFree(d.Component, d.TotalBytes) }
 
 func (s Status) disks(match func(Disk) bool) map[string][]Disk {
 	found := map[string][]Disk{}

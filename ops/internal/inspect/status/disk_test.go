@@ -9,11 +9,11 @@ import (
 
 func TestLowSpace_ReportedButNotAsOutage(t *testing.T) {
 	s := Status{Machines: []Machine{
-		{Name: "a", Reachable: true, Disks: []Disk{{Path: "/k", TotalBytes: 200 << 20, FreeBytes: 8 << 20, component: "kafka"}}},
+		{Name: "a", Reachable: true, Disks: []Disk{{Path: "/k", TotalBytes: 200 << 20, FreeBytes: 8 << 20, Component: "kafka"}}},
 		{Name: "b", Reachable: true, Disks: []Disk{
-			{Path: "/k", TotalBytes: 100 << 30, FreeBytes: 9 << 30, component: "kafka"},
-			{Path: "/zk", TotalBytes: 2 << 30, FreeBytes: 700 << 20, component: "zookeeper"},
-			{Path: "/more", TotalBytes: 10 << 40, FreeBytes: 60 << 30, component: "kafka"},
+			{Path: "/k", TotalBytes: 100 << 30, FreeBytes: 9 << 30, Component: "kafka"},
+			{Path: "/zk", TotalBytes: 2 << 30, FreeBytes: 700 << 20, Component: "zookeeper"},
+			{Path: "/more", TotalBytes: 10 << 40, FreeBytes: 60 << 30, Component: "kafka"},
 		}},
 	}}
 	s.Away, s.LittleSpace = s.unavailable(), s.lowSpace()
@@ -47,7 +47,7 @@ func TestCanShrinkTopics(t *testing.T) {
 	} {
 		s := Status{Kafka: c.kafka}
 		for _, b := range serving {
-			d := Disk{TotalBytes: 1 << 40, FreeBytes: 1 << 39, component: "kafka"}
+			d := Disk{TotalBytes: 1 << 40, FreeBytes: 1 << 39, Component: "kafka"}
 			if strings.Contains(c.full, b.Machine) {
 				d.FreeBytes = 0
 			}

@@ -24,23 +24,15 @@ func queryDiskUsage(ctx context.Context, s *connection.Session) (all diskUsage) 
 	}
 	ctx, cancel := timeout.Limit(ctx, brokerTimeout)
 	defer cancel()
-	addresses := map[int32]string{}
-	for machine, id := range s.Cluster.Kafka.Brokers {
-		if address, err := s.BrokerAddress(machine); err == nil {
-			addresses[id] = address
-		}
-	}
 	var wg sync.WaitGroup // a lost machine uses up the timeout of either query
 	wg.Go(func() { all.days = daysUntilFull(ctx, s) })
-	all.disks, _ = topic.Sizes(ctx, s, addresses) // unresponsive brokers are reported elsewhere
+	all.disks, _ = topic.Sizes(ctx, s, s.BrokerAddresses()) // unresponsive brokers are reported elsewhere
 	wg.Wait()
 	return all
 }
 
 func (b *Broker) fillDiskUsage(from diskUsage) {
-	for _, r := range from.disks[b.ID].Partitions {
-		b.DataBytes += r.Bytes
-	}
+	b.DataBytes = from.disks[b.ID].Used()
 	for _, dir := range from.disks[b.ID].Dirs {
 		b.DiskBytes += max(0, dir.TotalBytes)
 	}

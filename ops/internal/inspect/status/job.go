@@ -67,13 +67,8 @@ func (j *Job) findPage(ctx context.Context, s *connection.Session, declared *inv
 // fillService copies the state of the job's unit from its machine's status.
 func (j *Job) fillService(machines []Machine) {
 	for _, m := range machines {
-		if m.Name != j.Machine {
-			continue
-		}
-		for _, s := range m.Services {
-			if s.Component == j.Name && s.Unit == j.Service.Unit {
-				j.Service = s
-			}
+		if s, found := m.Service(j.Name); found && m.Name == j.Machine && s.Unit == j.Service.Unit {
+			j.Service = s
 		}
 	}
 }

@@ -9,8 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/IBM/sarama"
-
 	"weir/ops/internal/connection"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
@@ -122,28 +120,20 @@ func Brokers(ctx context.Context, s *connection.Session) (*Kafka, []Topic) {
 	slices.SortFunc(brokers, func(a, b Broker) int { return cmp.Compare(a.ID, b.ID) })
 	searched := make(chan connection.QuorumStatus, 1)
 	go func() { searched <- s.Quorum(ctx) }()
-	responses := make([]*sarama.MetadataResponse, len(brokers))
-	type result struct {
-		metadata *sarama.MetadataResponse
-		err      error
-	}
-	for i, a := range parallel.Map(brokers, func(b Broker) (a result) {
+	responses, errs := parallel.Try(brokers, func(b Broker) (cluster.View, error) {
 		ctx, cancel := timeout.Limit(ctx, brokerTimeout)
 		defer cancel()
-		a.metadata, a.err = s.Metadata(ctx, b.Machine)
-		return a
-	}) {
-		if responses[i] = a.metadata; a.err != nil {
-			responses[i], brokers[i].Error, brokers[i].err = nil, a.err.Error(), a.err
-		}
-	}
+		return s.Metadata(ctx, b.Machine)
+	})
 	quorum := <-searched
-	for _, a := range responses {
-		if a != nil && s.IsKRaft() {
-			a.ControllerID = quorum.Leader()
+	for i, err := range errs {
+		if b := &brokers[i]; err != nil {
+			b.Error, b.err = err.Error(), err
+		} else if b.Answers = true; s.IsKRaft() {
+			responses[i].Controller = quorum.Leader()
 		}
 	}
-	k := kafkaOf(s.Cluster.Kafka.Version, brokers, responses, quorum)
+	k, view := kafkaOf(s.Cluster.Kafka.Version, brokers, responses, quorum)
 	k.resolveController(ctx, s)
 	if k.Err() == nil && s.ExpectsLeader() && quorum.Quorum == nil {
 		k.Leaderless, k.LeaderUnknown = quorum.Leaderless, !quorum.Leaderless
@@ -152,37 +142,13 @@ func Brokers(ctx context.Context, s *connection.Session) (*Kafka, []Topic) {
 		k.Brokers[i].Advertised = s.Cluster.Kafka.ForClients(b.Advertised)
 	}
 	k.Controllers, k.UndeclaredVoters = controllers(s.Cluster.Kafka.Controllers, quorum), undeclaredVoters(s.Cluster, quorum.Quorum)
-	if !slices.Contains(responses, nil) { // an unreachable broker may support lower feature levels
+	if errors.Join(errs...) == nil { // an unreachable broker may support lower feature levels
 		k.Behind, _ = s.UpgradableFeatures(ctx)
-	}
-	topics := topicsOf(s.Cluster.Topics, freshest(brokers, responses, quorum))
-	fillElectable(ctx, s, topics)
-	return k, markNeedsAllReplicas(s.Cluster, topics)
-}
-
-// fillElectable sets the eligible leaders of each leaderless partition. It leaves them unset if no broker
-// reports them.
-func fillElectable(ctx context.Context, s *connection.Session, topics []Topic) {
-	if !slices.ContainsFunc(topics, func(t Topic) bool { return t.Leaderless > 0 }) {
-		return
 	}
 	ctx, cancel := timeout.Limit(ctx, brokerTimeout)
 	defer cancel()
-	view, err := s.View(ctx)
-	if err != nil {
-		return
-	}
-	offline := map[string][]cluster.Partition{}
-	for _, p := range view.With(cluster.Partition.Offline) {
-		offline[p.Topic] = append(offline[p.Topic], p)
-	}
-	for _, t := range topics {
-		for _, p := range offline[t.Name] {
-			if i, found := slices.BinarySearchFunc(t.Partitions, p.ID, func(p Partition, id int32) int { return cmp.Compare(p.ID, id) }); found {
-				t.Partitions[i].Electable = p.Electable()
-			}
-		}
-	}
+	electableKnown := s.ReadEligible(ctx, &view) == nil
+	return k, markNeedsAllReplicas(s.Cluster, topicsOf(s.Cluster.Topics, view, electableKnown))
 }
 
 // resolveController corrects the controller ID if the brokers disagree, as they do after an interrupted
@@ -208,75 +174,52 @@ func (k *Kafka) resolveController(ctx context.Context, s *connection.Session) {
 
 // freshest returns the freshest metadata: from the controller, otherwise from a broker that is in contact
 // with the controller, otherwise from the first broker.
-func freshest(brokers []Broker, responses []*sarama.MetadataResponse, quorum connection.QuorumStatus) *sarama.MetadataResponse {
-	var first, current *sarama.MetadataResponse
-	for i, a := range responses {
-		if a == nil {
-			continue
+func freshest(brokers []Broker, responses []cluster.View, quorum connection.QuorumStatus) cluster.View {
+	for _, fresh := range []func(Broker) bool{
+		func(b Broker) bool { return b.Controller == b.ID }, func(b Broker) bool { return quorum.Current(b.ID) }, func(Broker) bool { return true },
+	} {
+		if i := slices.IndexFunc(brokers, func(b Broker) bool { return b.Answers && fresh(b) }); i >= 0 {
+			return responses[i]
 		}
-		if a.ControllerID == brokers[i].ID {
-			return a
-		}
-		if quorum.Current(brokers[i].ID) {
-			current = cmp.Or(current, a)
-		}
-		first = cmp.Or(first, a)
 	}
-	return cmp.Or(current, first)
+	return cluster.View{Controller: -1}
 }
 
-func kafkaOf(version string, brokers []Broker, responses []*sarama.MetadataResponse, quorum connection.QuorumStatus) *Kafka {
-	k := &Kafka{Version: version, Controller: -1, Brokers: brokers, quorum: quorum}
-	for i, a := range responses {
-		if a == nil {
-			continue
+// kafkaOf compares the declared brokers with the freshest of their responses, which it also returns.
+func kafkaOf(version string, brokers []Broker, responses []cluster.View, quorum connection.QuorumStatus) (*Kafka, cluster.View) {
+	for i := range brokers {
+		if b := &brokers[i]; b.Answers {
+			b.ClusterID, b.Controller = responses[i].ClusterID, responses[i].Controller
 		}
-		b := &k.Brokers[i]
-		b.Answers, b.ClusterID, b.Controller = true, clusterID(a), a.ControllerID
 	}
 	view := freshest(brokers, responses, quorum)
-	if view == nil {
-		return k
-	}
-	k.ClusterID, k.Controller = clusterID(view), view.ControllerID
-	registered, racks := map[int32]string{}, map[int32]string{}
-	for _, b := range view.Brokers {
-		registered[b.ID()], racks[b.ID()] = b.Addr(), b.Rack()
-	}
+	k := &Kafka{Version: version, ClusterID: view.ClusterID, Controller: view.Controller, Brokers: brokers, quorum: quorum}
 	for i := range k.Brokers {
 		b := &k.Brokers[i]
-		b.Advertised, b.Registered = registered[b.ID]
-		b.Rack = racks[b.ID]
-		delete(registered, b.ID)
+		b.Advertised, b.Registered = view.Brokers[b.ID]
+		b.Rack = view.Racks[b.ID]
 		b.countPartitions(view)
 	}
-	for _, id := range slices.Sorted(maps.Keys(registered)) {
-		k.Undeclared = append(k.Undeclared, Registered{ID: id, Address: registered[id]})
-	}
-	return k
-}
-
-func (b *Broker) countPartitions(view *sarama.MetadataResponse) {
-	for _, t := range view.Topics {
-		for _, p := range t.Partitions {
-			switch {
-			case p.Leader == b.ID:
-				b.Leads++
-			case slices.Contains(p.Replicas, b.ID):
-				b.Follows++
-			}
-			if slices.Contains(p.Isr, b.ID) {
-				b.InSync++
-			}
+	for _, id := range slices.Sorted(maps.Keys(view.Brokers)) {
+		if k.Machine(id) == "" {
+			k.Undeclared = append(k.Undeclared, Registered{ID: id, Address: view.Brokers[id]})
 		}
 	}
+	return k, view
 }
 
-func clusterID(a *sarama.MetadataResponse) string {
-	if a.ClusterID == nil {
-		return ""
+func (b *Broker) countPartitions(view cluster.View) {
+	for _, p := range view.Partitions {
+		switch {
+		case p.Leader == b.ID:
+			b.Leads++
+		case slices.Contains(p.Replicas, b.ID):
+			b.Follows++
+		}
+		if slices.Contains(p.ISR, b.ID) {
+			b.InSync++
+		}
 	}
-	return *a.ClusterID
 }
 
 // Machine returns the machine of the broker with the given ID, or "" if the broker is not declared.

@@ -2,7 +2,6 @@ package status
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -10,19 +9,9 @@ import (
 	"weir/ops/internal/connection"
 	"weir/provision/catalog"
 	"weir/provision/inventory"
-	"weir/provision/kafka"
 	"weir/provision/mount"
 	"weir/provision/parallel"
-	"weir/provision/remote"
-	"weir/provision/timeout"
 	"weir/provision/unit"
-)
-
-const (
-	// machineTimeout bounds connecting to and probing one machine.
-	machineTimeout = 6 * time.Second
-	// maxOutputBytes limits the output of the probe script, which prints about 200 bytes per unit, and the mounts.
-	maxOutputBytes = 256<<10 + mount.MaxOutputBytes
 )
 
 // Machine is the status of one machine and the services declared on it.
@@ -44,6 +33,30 @@ type Machine struct {
 	// KafkaVersion is the Kafka version that the machine's broker or controller runs, or the installed one if
 	// neither is running. It is empty if unknown.
 	KafkaVersion string `json:"kafkaVersion,omitempty"`
+
+	// Err is the error that Error describes. The fields below are then unknown, except for DataDirs.
+	Err error `json:"-"`
+	// Clock is the offset of the machine's clock from this host's clock.
+	Clock Offset `json:"-"`
+	// Files is the highest open file limit that a service can have, and Maps is the per-process limit on memory
+	// maps. Zero means unknown.
+	Files, Maps int64 `json:"-"`
+	// Ports holds the TCP ports that have a listener, and Jobs the units of all jobs that weir has installed.
+	Ports map[int]bool `json:"-"`
+	Jobs  []string     `json:"-"`
+	// ClusterID and BrokerID come from Kafka's meta.properties.
+	ClusterID, BrokerID string `json:"-"`
+	// DataDirs lists the declared data directories, and Mounts the mounts of these and of all recorded ones.
+	DataDirs []string          `json:"-"`
+	Mounts   []mount.Directory `json:"-"`
+}
+
+// Service returns the service of a component.
+func (m Machine) Service(component string) (Service, bool) {
+	if i := slices.IndexFunc(m.Services, func(s Service) bool { return s.Component == component }); i >= 0 {
+		return m.Services[i], true
+	}
+	return Service{}, false
 }
 
 // Service is a systemd unit.
@@ -65,23 +78,48 @@ type Service struct {
 	// KafkaVersion is the Kafka version that a running broker or controller has loaded.
 	KafkaVersion string `json:"kafkaVersion,omitempty"`
 
+	// Result and Enabled are the unit's Result and UnitFileState.
+	Result, Enabled string `json:"-"`
+	// Age is the time since the unit last became active, even if it has exited since. It is 0 if unknown.
+	Age time.Duration `json:"-"`
+	// Process is nil if the unit has none, or if it is unreadable.
+	Process *Process `json:"-"`
+	// CgroupFrozen is true after systemctl freeze.
+	CgroupFrozen bool `json:"-"`
+
 	optional bool
+}
+
+// Process describes a unit's main process, as read from /proc.
+type Process struct {
+	// State is the state letter in /proc/PID/stat. "T" means that the process was stopped by a signal.
+	State              string
+	User               int64
+	Limit, Files, Maps int64
 }
 
 // Running reports whether the unit is active and has a process.
 func (s Service) Running() bool { return s.Active == "active" && s.Sub == "running" && s.PID > 0 }
 
-// Restarting reports whether the unit is running now but crashed recently and may crash again.
+// Frozen reports whether the process is suspended. systemd still reports its unit as running.
+func (s Service) Frozen() bool { return s.CgroupFrozen || s.Process != nil && s.Process.State == "T" }
+
+// Restarting reports whether the unit has crashed and has not run long enough since to count as stable.
+// It covers every state that a crash loop passes through.
 func (s Service) Restarting() bool {
-	return s.Running() && s.SinceSeconds > 0 && !unit.Steady(s.Restarts, s.since())
+	switch s.Active {
+	case "activating":
+		return s.Restarts > 0 || strings.HasPrefix(s.Sub, "auto-restart")
+	case "deactivating":
+		return s.exitedWithError()
+	}
+	return s.Running() && s.Age > 0 && !unit.Steady(s.Restarts, s.Age)
 }
 
-// CrashLooping reports whether the unit keeps exiting and being restarted by systemd.
-func (s Service) CrashLooping() bool {
-	return s.Restarts > 0 && (s.Active == "activating" || s.Active == "failed" || s.Restarting())
-}
+func (s Service) exitedWithError() bool { return s.Result != "" && s.Result != "success" }
 
-func (s Service) since() time.Duration { return time.Duration(s.SinceSeconds * float64(time.Second)) }
+// CrashLooping is like Restarting, and is also true once systemd has given up.
+func (s Service) CrashLooping() bool { return s.Restarting() || s.Restarts > 0 && s.Active == "failed" }
 
 // Down reports whether the unit should be running but is not.
 func (s Service) Down() bool { return !s.Running() && !(s.optional && s.Active == "inactive") }
@@ -95,13 +133,15 @@ func (s Service) State() string {
 		return s.Load
 	case s.Sub == "" || s.Active == "active" && s.Sub == "running":
 		return s.Active
+	case s.exitedWithError():
+		return s.Active + " (" + s.Sub + ", " + s.Result + ")"
 	}
 	return s.Active + " (" + s.Sub + ")"
 }
 
 // Machines probes all machines concurrently and returns their status in inventory order.
 func Machines(ctx context.Context, s *connection.Session) []Machine {
-	return parallel.Map(s.Cluster.Machines, func(m inventory.Machine) Machine { return probeMachine(ctx, s, m) })
+	return parallel.Map(s.Cluster.Machines, func(m inventory.Machine) Machine { return Probe(ctx, s, m, nil) })
 }
 
 // Failing probes the machines that have a service, and reports whether it is stopped or crash-looping on every
@@ -110,107 +150,20 @@ func Failing(ctx context.Context, s *connection.Session, service string) bool {
 	machines := slices.DeleteFunc(slices.Clone(s.Cluster.Machines), func(m inventory.Machine) bool {
 		return !slices.ContainsFunc(catalog.Services(s.Cluster, m.Name), func(v inventory.Service) bool { return v.Name == service })
 	})
-	return failing(parallel.Map(machines, func(m inventory.Machine) Machine { return probeMachine(ctx, s, m) }), service)
+	return failing(parallel.Map(machines, func(m inventory.Machine) Machine { return Probe(ctx, s, m, nil) }), service)
 }
 
 // failing reports whether a service is known to be stopped or crash-looping on a machine, and is not known to work on
 // another.
 func failing(machines []Machine, service string) (failed bool) {
 	for _, m := range machines {
-		for _, v := range m.Services {
-			if v.Component != service || !v.Known {
-				continue
-			}
+		if v, _ := m.Service(service); v.Known {
 			if failed = v.Down() || v.Restarting(); !failed {
 				return false
 			}
 		}
 	}
 	return failed
-}
-
-func probeMachine(ctx context.Context, s *connection.Session, m inventory.Machine) Machine {
-	ctx, cancel := timeout.Limit(ctx, machineTimeout)
-	defer cancel()
-	q := probeFor(s.Cluster, m.Name)
-	found := Machine{Name: m.Name, Address: m.Address, Services: q.services}
-	result, err := s.Run(ctx, m.Name, remote.Script{
-		Step: "inspect services", Text: q.script(), Root: true, Limit: maxOutputBytes,
-	})
-	if err == nil {
-		err = q.parse(result.Stdout, &found)
-	}
-	if err != nil {
-		found.Error = err.Error()
-		return found
-	}
-	found.Reachable = true
-	return found
-}
-
-// probe lists what to collect from one machine.
-type probe struct {
-	services []Service
-	disks    []Disk // data directories
-	myid     string // path of the myid file; empty if there is no ZooKeeper member
-	home     string // Kafka installation directory; empty if there is no broker or controller
-}
-
-func probeFor(c inventory.Cluster, machine string) probe {
-	var q probe
-	for _, service := range catalog.Services(c, machine) {
-		q.services = append(q.services, Service{Component: service.Name, Unit: service.Unit, optional: service.Optional})
-		for _, dir := range service.DataDirs {
-			if dir != "" {
-				q.disks = append(q.disks, Disk{Path: dir, component: service.Name})
-			}
-		}
-		switch service.Name {
-		case inventory.ZooKeeperService:
-			q.myid = strings.TrimRight(c.ZooKeeper.DataDir, "/") + "/myid"
-		case inventory.KafkaService, inventory.ControllerService:
-			q.home = c.Kafka.Home
-		}
-	}
-	return q
-}
-
-// script returns a read-only script that collects everything in one round trip. Each output line starts with a
-// keyword, except for systemd's "Key=value" lines.
-func (q probe) script() string {
-	var b strings.Builder
-	b.WriteString("export LC_ALL=C\n" +
-		"read -r up idle </proc/uptime && echo \"uptime $up\"\n" +
-		"read -r load rest </proc/loadavg && echo \"load $load\"\n" +
-		// A container reports its host's uptime, so also fetch the time at which its systemd started.
-		"echo \"booted $(systemctl show --value -p UserspaceTimestampMonotonic)\"\n")
-	var dirs []string
-	for i, d := range q.disks {
-		dirs = append(dirs, d.Path)
-		fmt.Fprintf(&b, "echo \"disk %d $(stat -f -c '%%S %%b %%a' %s 2>/dev/null)\"\n", i, remote.Quote(d.Path))
-	}
-	b.WriteString(mount.Script(dirs...))
-	if q.myid != "" {
-		fmt.Fprintf(&b, "echo \"myid $(head -c 16 %s 2>/dev/null | tr -cd '0-9A-Za-z')\"\n", remote.Quote(q.myid))
-	}
-	if q.home != "" {
-		b.WriteString(kafka.VersionFunctions)
-		fmt.Fprintf(&b, "echo \"installed $(installed_version %s)\"\n", remote.Quote(q.home+"/libs"))
-	}
-	for i, s := range q.services {
-		if s.Component == inventory.KafkaService || s.Component == inventory.ControllerService {
-			fmt.Fprintf(&b, "echo \"runs %d $(running_version \"$(systemctl show --value -p MainPID -- %s)\")\"\n", i, remote.Quote(s.Unit))
-		}
-	}
-	if len(q.services) > 0 {
-		b.WriteString("systemctl show --no-pager -p Id,LoadState,ActiveState,SubState,MainPID,NRestarts,ActiveEnterTimestampMonotonic --")
-		for _, s := range q.services {
-			b.WriteString(" " + remote.Quote(s.Unit))
-		}
-		b.WriteString("\n")
-	}
-	b.WriteString("echo end\n")
-	return b.String()
 }
 
 // Cause returns Error for a message that already calls the machine unreachable.

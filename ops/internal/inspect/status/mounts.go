@@ -17,6 +17,7 @@ type WrongMount struct {
 // setMounts adds the mounts to the machine's disks. It drops the capacity of a misplaced directory, which would describe
 // another disk.
 func (m *Machine) setMounts(dirs []mount.Directory) {
+	m.Mounts = dirs
 	for _, d := range dirs {
 		same := func(disk Disk) bool { return disk.Path == d.Path }
 		if d.Misplaced() {

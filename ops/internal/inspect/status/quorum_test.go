@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"weir/ops/internal/components/monitoring"
 	"weir/ops/internal/connection"
@@ -58,7 +59,7 @@ func TestBrokers_ControllerCutOff(t *testing.T) {
 }
 
 func TestMonitoring_ExporterDown(t *testing.T) {
-	exporter := Service{Component: inventory.ExporterService, Known: true, Active: "active", Sub: "running", PID: 7, SinceSeconds: 0.1}
+	exporter := Service{Component: inventory.ExporterService, Known: true, Active: "active", Sub: "running", PID: 7, Age: time.Second / 10}
 	betweenCrashes, crashed := exporter, exporter
 	betweenCrashes.Restarts = 20
 	crashed.Active, crashed.Sub, crashed.PID = "activating", "auto-restart", 0

@@ -2,6 +2,7 @@ package status
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -38,7 +39,7 @@ func (c RaftCertificate) Report() raftcert.Report { return c.report }
 
 // RaftCertificates inspects all running nodes whose controller listener uses TLS, in the order of the inventory. The
 // second result is empty without TLS, and otherwise holds an error or nil for each machine.
-func RaftCertificates(ctx context.Context, s *connection.Session) (all []RaftCertificate, errs []error) {
+func RaftCertificates(ctx context.Context, s *connection.Session) ([]RaftCertificate, []error) {
 	k := s.Cluster.Kafka
 	encrypted := func(l inventory.Listener) bool {
 		return l.Name == kafka.ControllerListener && kafka.Listener(l).Encrypted()
@@ -46,31 +47,13 @@ func RaftCertificates(ctx context.Context, s *connection.Session) (all []RaftCer
 	if k == nil || !k.Closed() && !slices.ContainsFunc(k.Listeners, encrypted) {
 		return nil, nil
 	}
-	type result struct {
-		found []RaftCertificate
-		err   error
-	}
-	for _, r := range parallel.Map(s.Cluster.Machines, func(m inventory.Machine) (r result) {
-		r.found, r.err = raftCertificatesOn(ctx, s, m.Name)
-		return r
-	}) {
-		all, errs = append(all, r.found...), append(errs, r.err)
-	}
-	return all, errs
+	found, errs := parallel.Try(s.Cluster.Machines, func(m inventory.Machine) ([]RaftCertificate, error) { return raftCertificatesOn(ctx, s, m.Name) })
+	return slices.Concat(found...), errs
 }
 
 func raftCertificatesOn(ctx context.Context, s *connection.Session, machine string) (all []RaftCertificate, err error) {
 	nodes := raftNodes(s.Cluster.Kafka, machine)
-	if len(nodes) == 0 {
-		return nil, nil
-	}
-	ctx, cancel := timeout.Limit(ctx, machineTimeout)
-	defer cancel()
-	result, err := s.Run(ctx, machine, remote.Script{Step: "inspect Raft certificates", Text: raftcert.Script(nodes) + "\necho end\n", Root: true, Limit: maxOutputBytes})
-	if err != nil {
-		return nil, err
-	}
-	lines, err := reply.Lines(result.Stdout, "end")
+	lines, err := inspectNodes(ctx, s.On(machine), nodes, "inspect Raft certificates", raftcert.Script(nodes))
 	reports := raftcert.Parse(lines)
 	for _, n := range nodes {
 		if r, running := reports[n.Unit]; running {
@@ -78,6 +61,27 @@ func raftCertificatesOn(ctx context.Context, s *connection.Session, machine stri
 		}
 	}
 	return all, err
+}
+
+// maxCertificateBytes allows for a long certificate chain on each of many listeners.
+const maxCertificateBytes = 1 << 20
+
+// inspectNodes runs a script about the certificates of a machine's nodes, if it has any.
+func inspectNodes(ctx context.Context, on remote.Runner, nodes []raftcert.Node, step, script string) ([]string, error) {
+	if len(nodes) == 0 {
+		return nil, nil
+	}
+	ctx, cancel := timeout.Limit(ctx, MachineTimeout)
+	defer cancel()
+	result, err := on.Run(ctx, remote.Script{Step: step, Text: script + "\necho end\n", Root: true, Limit: maxCertificateBytes})
+	if err != nil {
+		return nil, err
+	}
+	lines, err := reply.Lines(result.Stdout, "end")
+	if err != nil {
+		return nil, fmt.Errorf("machine %s: %w", on.Machine(), err)
+	}
+	return lines, nil
 }
 
 func raftNodes(k *inventory.Kafka, machine string) (nodes []raftcert.Node) {

@@ -3,6 +3,7 @@ package status
 import (
 	"slices"
 	"testing"
+	"time"
 )
 
 func TestStarting_ListsRecentlyStartedServers(t *testing.T) {
@@ -20,9 +21,9 @@ func TestStarting_ListsRecentlyStartedServers(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	for name, v := range map[string]Service{
-		"stopped": {Active: "inactive"}, "crash-looping": {Active: "active", Sub: "running", PID: 1, SinceSeconds: 5, Restarts: 7},
+		"stopped": {Active: "inactive"}, "crash-looping": {Active: "active", Sub: "running", PID: 1, SinceSeconds: 5, Age: 5 * time.Second, Restarts: 7},
 		"crash-looping and down":           {Active: "activating", Sub: "auto-restart", Restarts: 7},
-		"just restarted after two crashes": {Active: "active", Sub: "running", PID: 1, SinceSeconds: 1, Restarts: 2},
+		"just restarted after two crashes": {Active: "active", Sub: "running", PID: 1, SinceSeconds: 1, Age: 1 * time.Second, Restarts: 2},
 	} {
 		with := Status{Machines: append(slices.Clone(s.Machines), Machine{Name: name, Reachable: true, UptimeSeconds: 9000, Services: []Service{v}})}
 		if got := with.Starting(); got != nil {

@@ -60,16 +60,20 @@ type Status struct {
 
 // Collect queries all components concurrently. It returns within eight seconds or when ctx is done, even if
 // some components do not respond.
-func Collect(ctx context.Context, s *connection.Session) Status { return CollectWith(ctx, s, Brokers) }
+func Collect(ctx context.Context, s *connection.Session) Status {
+	return CollectWith(ctx, s, Machines, Brokers)
+}
 
-// CollectWith is like Collect, with a replacement for [Brokers].
-func CollectWith(ctx context.Context, s *connection.Session, brokers func(context.Context, *connection.Session) (*Kafka, []Topic)) Status {
+// CollectWith is like Collect, with replacements for [Machines] and [Brokers].
+func CollectWith(ctx context.Context, s *connection.Session,
+	machines func(context.Context, *connection.Session) []Machine, brokers func(context.Context, *connection.Session) (*Kafka, []Topic),
+) Status {
 	ctx, cancel := timeout.Limit(ctx, collectTimeout)
 	defer cancel()
 	started := time.Now()
 	st := Status{Cluster: s.Cluster.Name, Taken: started.UTC(), Topics: []Topic{}, Jobs: []Job{}}
 	var wg sync.WaitGroup
-	wg.Go(func() { st.Machines = Machines(ctx, s) })
+	wg.Go(func() { st.Machines = machines(ctx, s) })
 	wg.Go(func() { st.ZooKeeper = Ensemble(ctx, s) })
 	var reassignments []broker.Reassignment
 	wg.Go(func() {

@@ -19,6 +19,7 @@ import (
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
 	"weir/provision/inventory"
+	"weir/provision/kafka/cluster"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 	"weir/provision/zookeeper"
@@ -91,7 +92,7 @@ func TestMachines_ToleratesUnreachableMachines(t *testing.T) {
 }
 
 // metadata returns a metadata response for the article's cluster with broker 2 down.
-func metadata() *sarama.MetadataResponse {
+func metadata() cluster.View {
 	id := "T4nY9d0sQZ2"
 	m := &sarama.MetadataResponse{ClusterID: &id, ControllerID: 1}
 	m.AddBroker("192.168.1.1:9092", 0)
@@ -103,7 +104,7 @@ func metadata() *sarama.MetadataResponse {
 	}
 	m.AddTopicPartition("__consumer_offsets", 0, -1, []int32{2}, []int32{2}, nil, sarama.ErrLeaderNotAvailable)
 	m.Topics[1].IsInternal = true
-	return m
+	return cluster.ViewOf(m)
 }
 
 func kafkaWithoutBroker2() *Kafka {
@@ -112,7 +113,9 @@ func kafkaWithoutBroker2() *Kafka {
 		{ID: 1, Machine: "node2", Address: "192.168.1.2:9092", Controller: -1},
 		{ID: 2, Machine: "node3", Address: "192.168.1.3:9092", Controller: -1, Error: "connection refused"},
 	}
-	return kafkaOf("3.9.2", brokers, []*sarama.MetadataResponse{metadata(), metadata(), nil}, connection.QuorumStatus{})
+	brokers[0].Answers, brokers[1].Answers = true, true
+	k, _ := kafkaOf("3.9.2", brokers, []cluster.View{metadata(), metadata(), {}}, connection.QuorumStatus{})
+	return k
 }
 
 func TestKafkaOf_ComparesRegisteredWithDeclared(t *testing.T) {
@@ -136,18 +139,18 @@ func TestKafkaOf_ComparesRegisteredWithDeclared(t *testing.T) {
 
 func TestKafkaOf_NoBrokerResponds(t *testing.T) {
 	brokers := []Broker{{ID: 0, Machine: "node1", Error: "refused"}}
-	answers := []*sarama.MetadataResponse{nil}
-	if err := kafkaOf("3.9.2", brokers, answers, connection.QuorumStatus{}).Err(); err == nil {
+	k, view := kafkaOf("3.9.2", brokers, []cluster.View{{}}, connection.QuorumStatus{})
+	if k.Err() == nil {
 		t.Error("no broker answered, and there is no error")
 	}
-	topics := topicsOf(article().Topics, freshest(brokers, answers, connection.QuorumStatus{}))
+	topics := topicsOf(article().Topics, view, false)
 	if len(topics) != 2 || topics[0].Exists || topics[1].Exists {
 		t.Errorf("got %+v, want the two declared topics, missing", topics)
 	}
 }
 
 func TestTopicsOf_MergesDeclaredAndExisting(t *testing.T) {
-	topics := topicsOf(article().Topics, metadata())
+	topics := topicsOf(article().Topics, metadata(), false)
 	var names []string
 	for _, topic := range topics {
 		names = append(names, topic.Name)
@@ -158,7 +161,7 @@ func TestTopicsOf_MergesDeclaredAndExisting(t *testing.T) {
 	if o := topics[0]; o.Leaderless != 1 || o.UnderReplicated != 0 || !o.Internal || o.Declared {
 		t.Errorf("offsets topic: got %+v", o)
 	}
-	if u := topics[2]; u.UnderReplicated != 3 || u.ReplicationFactor != 3 || !slices.Equal(u.Partitions[0].Missing(), []int32{2}) {
+	if u := topics[2]; u.UnderReplicated != 3 || u.ReplicationFactor != 3 || !slices.Equal(u.Observed[0].Missing(), []int32{2}) {
 		t.Errorf("the article's topic: got %+v", u)
 	}
 }
@@ -179,7 +182,7 @@ func TestEnsembleOf_RequiresExactlyOneLeader(t *testing.T) {
 func sample() Status {
 	s := Status{
 		Cluster: "article", Taken: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), Seconds: 0.61,
-		Kafka: kafkaWithoutBroker2(), Topics: topicsOf(article().Topics, metadata()),
+		Kafka: kafkaWithoutBroker2(), Topics: topicsOf(article().Topics, metadata(), false),
 	}
 	ensemble := EnsembleOf([]zookeeper.ProbeResult{
 		{Member: zookeeper.Member{Machine: "node1", ID: 1}, Status: zookeeper.Status{Mode: zookeeper.Leader, Version: "3.8.4", ID: 1, Connections: 4}},
@@ -187,7 +190,7 @@ func sample() Status {
 		{Member: zookeeper.Member{Machine: "node3", ID: 3}, Err: &zookeeper.NotServingError{Response: "This ZooKeeper instance is not currently serving requests"}},
 	})
 	node2 := Machine{Name: "node2", Address: "192.168.1.2", Reachable: true}
-	if err := testProbe.parse([]byte(healthyOutput), &node2); err != nil {
+	if err := testProbe.parse(recorded(healthyOutput), &node2); err != nil {
 		panic(err)
 	}
 	s.ZooKeeper = &ensemble
@@ -261,7 +264,7 @@ func TestUnavailable_ListsFailedComponents(t *testing.T) {
 		},
 			[]string{"weir-kafka.service on node1"}},
 		{"crash-looping unit that is currently running", func(s *Status) {
-			s.Machines[0].Services[0].Restarts, s.Machines[0].Services[0].SinceSeconds = 53, 6
+			s.Machines[0].Services[0].Restarts, s.Machines[0].Services[0].Age = 53, 6*time.Second
 		}, []string{"weir-kafka.service on node1 (exited and was restarted 53 times, most recently 6s ago)"}},
 		{"optional unit", func(s *Status) {
 			s.Machines[0].Services[0] = Service{Unit: "weir-node-exporter.service", Known: true, Load: "loaded", Active: "inactive", optional: true}
@@ -314,7 +317,7 @@ func TestMarkNeedsAllReplicas(t *testing.T) {
 	c := article()
 	c.Kafka.MinInsyncReplicas = 2
 	marked := func() (names []string) {
-		for _, topic := range markNeedsAllReplicas(c, topicsOf(c.Topics, metadata())) {
+		for _, topic := range markNeedsAllReplicas(c, topicsOf(c.Topics, metadata(), false)) {
 			if topic.NeedsAllReplicas {
 				names = append(names, topic.Name)
 			}
@@ -329,7 +332,7 @@ func TestMarkNeedsAllReplicas(t *testing.T) {
 		t.Errorf("got %q, want the topic that needs all three", got)
 	}
 	shown := &strings.Builder{}
-	if err := WriteTable(shown, Status{Kafka: &Kafka{}, Topics: markNeedsAllReplicas(c, topicsOf(c.Topics, metadata()))}, table.Style{}); err != nil || !strings.Contains(shown.String(), "rejects acks=all writes if a broker is down") {
+	if err := WriteTable(shown, Status{Kafka: &Kafka{}, Topics: markNeedsAllReplicas(c, topicsOf(c.Topics, metadata(), false))}, table.Style{}); err != nil || !strings.Contains(shown.String(), "rejects acks=all writes if a broker is down") {
 		t.Errorf("got %s, %v", shown, err)
 	}
 }

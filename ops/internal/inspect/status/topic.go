@@ -1,14 +1,13 @@
 package status
 
 import (
-	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
-	"github.com/IBM/sarama"
-
 	"weir/provision/inventory"
 	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
 )
 
 // Topic is a topic that exists or is declared.
@@ -28,6 +27,8 @@ type Topic struct {
 	// NeedsAllReplicas is true if, as declared, the topic rejects acks=all writes whenever one of its brokers
 	// is down, and the stack file does not ask for that behavior.
 	NeedsAllReplicas bool `json:"needsAllReplicas,omitempty"`
+	// Observed holds what Partitions shows, in the form that the gates and the checks evaluate.
+	Observed []cluster.Partition `json:"-"`
 }
 
 // Partition describes one partition and its replicas.
@@ -42,17 +43,6 @@ type Partition struct {
 	Electable []int32 `json:"electable,omitempty"`
 	// Offline lists the replicas whose broker or log directory is offline.
 	Offline []int32 `json:"offline,omitempty"`
-}
-
-// Missing returns the replicas that are not in sync, in the order of Replicas.
-func (p Partition) Missing() []int32 {
-	var missing []int32
-	for _, r := range p.Replicas {
-		if !slices.Contains(p.ISR, r) {
-			missing = append(missing, r)
-		}
-	}
-	return missing
 }
 
 // markNeedsAllReplicas marks the declared topics, and __consumer_offsets, if they reject writes whenever one of
@@ -70,14 +60,23 @@ func markNeedsAllReplicas(c inventory.Cluster, topics []Topic) []Topic {
 	return topics
 }
 
-// topicsOf merges the declared topics with those in a metadata response and sorts them by name. A nil view
-// contains no topics.
-func topicsOf(declared []inventory.Topic, view *sarama.MetadataResponse) []Topic {
-	byName := map[string]Topic{}
-	if view != nil {
-		for _, t := range view.Topics {
-			byName[t.Name] = topicOf(t)
+// topicsOf merges the declared topics with those of a view, and sorts them by name.
+func topicsOf(declared []inventory.Topic, view cluster.View, electableKnown bool) []Topic {
+	byName, partitions := map[string]Topic{}, view.ByTopic()
+	for name, found := range view.Topics {
+		t := Topic{Name: name, Exists: true, Internal: found.Internal, Partitions: []Partition{}, Observed: partitions[name]}
+		if found.Err != nil {
+			t.Error = found.Err.Error()
 		}
+		t.ReplicationFactor, t.UnderReplicated, t.Leaderless = cluster.Tally(t.Observed)
+		for _, p := range t.Observed {
+			one := Partition{ID: p.ID, Leader: p.Leader, Replicas: p.Replicas, ISR: slices.Clone(p.ISR), Offline: p.OfflineReplicas}
+			if slices.Sort(one.ISR); p.Offline() && electableKnown {
+				one.Electable = p.Electable()
+			}
+			t.Partitions = append(t.Partitions, one)
+		}
+		byName[name] = t
 	}
 	for _, d := range declared {
 		t, ok := byName[d.Name]
@@ -87,33 +86,7 @@ func topicsOf(declared []inventory.Topic, view *sarama.MetadataResponse) []Topic
 		t.Declared = true
 		byName[d.Name] = t
 	}
-	topics := make([]Topic, 0, len(byName))
-	for _, t := range byName {
-		topics = append(topics, t)
-	}
+	topics := slices.AppendSeq([]Topic{}, maps.Values(byName))
 	slices.SortFunc(topics, func(a, b Topic) int { return strings.Compare(a.Name, b.Name) })
 	return topics
-}
-
-func topicOf(m *sarama.TopicMetadata) Topic {
-	t := Topic{Name: m.Name, Exists: true, Internal: m.IsInternal, Partitions: []Partition{}}
-	if m.Err != sarama.ErrNoError && m.Err != sarama.ErrLeaderNotAvailable {
-		t.Error = m.Err.Error()
-	}
-	for i, p := range m.Partitions {
-		one := Partition{ID: p.ID, Leader: p.Leader, Replicas: p.Replicas, ISR: slices.Clone(p.Isr), Offline: p.OfflineReplicas}
-		slices.Sort(one.ISR)
-		t.Partitions = append(t.Partitions, one)
-		if i == 0 || len(p.Replicas) < t.ReplicationFactor {
-			t.ReplicationFactor = len(p.Replicas)
-		}
-		if p.Leader < 0 {
-			t.Leaderless++
-		}
-		if len(one.Missing()) > 0 {
-			t.UnderReplicated++
-		}
-	}
-	slices.SortFunc(t.Partitions, func(a, b Partition) int { return cmp.Compare(a.ID, b.ID) })
-	return t
 }

@@ -25,7 +25,7 @@ func (s Status) unavailable() []string {
 			case v.Down():
 				add("%s on %s", v.Unit, m.Name)
 			case v.Restarting():
-				add("%s on %s (%s)", v.Unit, m.Name, unit.DescribeRestarts(v.Restarts, v.since()))
+				add("%s on %s (%s)", v.Unit, m.Name, unit.DescribeRestarts(v.Restarts, v.Age))
 			}
 		}
 	}

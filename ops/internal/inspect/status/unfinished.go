@@ -23,7 +23,7 @@ type Added struct {
 
 // Probe returns the status of the machines.
 func (a Added) Probe(ctx context.Context) []Machine {
-	return parallel.Map(a.Machines, func(m inventory.Machine) Machine { return probeMachine(ctx, a.Session, m) })
+	return parallel.Map(a.Machines, func(m inventory.Machine) Machine { return Probe(ctx, a.Session, m, nil) })
 }
 
 // Close closes the session.

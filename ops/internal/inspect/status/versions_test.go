@@ -12,7 +12,7 @@ func TestVersions_FlagsWhatReallyRuns(t *testing.T) {
 		"4.1.2": {"weir-kafka.service on a runs Kafka 4.1.2"},
 	} {
 		m := Machine{Name: "a"}
-		if err := testProbe.parse([]byte(strings.Replace(healthyOutput, "myid 2\n", "runs 1 "+runs+"\nruns 9 1.0\n", 1)), &m); err != nil {
+		if err := testProbe.parse(recorded(strings.NewReplacer("MainPID=0", "MainPID=102", "installed", "process\t102\tS\t0\t1\t1\t1\t"+runs+"\nprocess\t9\tS\t0\t1\t1\t1\t1.0\ninstalled").Replace(healthyOutput)), &m); err != nil {
 			t.Fatal(err)
 		}
 		s := Status{Kafka: &Kafka{Version: "4.4.0"}, Machines: []Machine{m}}

@@ -18,7 +18,7 @@ const assessLimit = 12 * time.Second
 var activeChecks = []string{"access", "keystores", "console", "probe", "replicas", "groups"}
 
 // Assess returns the status of a cluster, including its health, and the report on which that is based. It runs the checks
-// of [Run] that change nothing, starting with the same metadata that the status shows. They wait at most maxGrace for a
+// of [Run] that change nothing, starting with the same observations that the status shows. They wait at most maxGrace for a
 // transient condition to end.
 func Assess(ctx context.Context, s *connection.Session, o Options, maxGrace time.Duration) (status.Status, report.Report) {
 	o.Skip, o.Timeout = slices.Concat(o.Skip, activeChecks), timeout.Scaled(ctx, assessLimit)+maxGrace
@@ -27,10 +27,16 @@ func Assess(ctx context.Context, s *connection.Session, o Options, maxGrace time
 	c.passive, c.maxGrace = true, maxGrace
 	evaluated := make(chan report.Report, 1)
 	go func() { evaluated <- c.evaluate(ctx, o) }()
-	observed := status.CollectWith(ctx, s, c.sharedBrokers)
+	observed := status.CollectWith(ctx, s, c.sharedMachines, c.sharedBrokers)
 	found := <-evaluated
 	observed.SetHealth(found)
 	return observed, found
+}
+
+// sharedMachines returns the observations that the checks evaluate.
+func (c *checker) sharedMachines(ctx context.Context, _ *connection.Session) []status.Machine {
+	all, _ := c.states(context.WithoutCancel(ctx), time.Time{}) // cannot fail; the probes have a timeout
+	return slices.Clone(all)
 }
 
 // sharedBrokers returns the metadata that the checks evaluate. It copies the parts that the status modifies.

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"weir/ops/internal/inspect/status"
-	"weir/ops/internal/inspect/verify/observe"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
@@ -61,7 +60,7 @@ func (c *checker) requireMetadata(ctx context.Context, from time.Time) (clusterM
 func checkBrokers(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for all brokers to respond")
 	var k *status.Kafka
-	var states []observe.State
+	var states []status.Machine
 	r.fail(c.settle(ctx, brokersSettle, func(from time.Time) []report.Finding {
 		var wg sync.WaitGroup
 		wg.Go(func() {
@@ -94,11 +93,11 @@ func checkBrokers(ctx context.Context, c *checker, r *recorder) {
 }
 
 // runningVersions returns the Kafka versions that the brokers are running, based on the jars they have open.
-func runningVersions(states []observe.State) string {
+func runningVersions(states []status.Machine) string {
 	var all []string
 	for _, s := range states {
-		if u, ok := s.Unit(inventory.KafkaService); ok && u.Process != nil && u.Process.Version != "" {
-			all = append(all, u.Process.Version)
+		if u, ok := s.Service(inventory.KafkaService); ok && u.KafkaVersion != "" {
+			all = append(all, u.KafkaVersion)
 		}
 	}
 	slices.Sort(all)
@@ -154,15 +153,15 @@ func evalBroker(c inventory.Cluster, k status.Kafka, b status.Broker) (found, ex
 
 // evalIdentity checks the cluster and broker IDs in each data directory. A broker refuses to start on another
 // broker's data, and reports that only in its log.
-func evalIdentity(c inventory.Cluster, k status.Kafka, states []observe.State) (f []report.Finding) {
+func evalIdentity(c inventory.Cluster, k status.Kafka, states []status.Machine) (f []report.Finding) {
 	for _, s := range states {
-		id, ok := c.Kafka.Brokers[s.Machine]
+		id, ok := c.Kafka.Brokers[s.Name]
 		if !ok {
 			continue
 		}
 		add := func(found, expected string) {
 			f = append(f, report.Finding{
-				Machine: s.Machine, Found: strings.TrimRight(c.Kafka.LogDirs(s.Machine)[0], "/") + "/meta.properties belongs to " + found,
+				Machine: s.Name, Found: strings.TrimRight(c.Kafka.LogDirs(s.Name)[0], "/") + "/meta.properties belongs to " + found,
 				Expected: expected, Next: kafkaLog(c, id), Cause: true,
 			})
 		}
@@ -178,15 +177,15 @@ func evalIdentity(c inventory.Cluster, k status.Kafka, states []observe.State) (
 
 // evalVersions checks the version of the jar that each broker or controller process has open, because the
 // running version may differ from the installed one.
-func evalVersions(c inventory.Cluster, states []observe.State) (f []report.Finding) {
+func evalVersions(c inventory.Cluster, states []status.Machine) (f []report.Finding) {
 	for _, s := range states {
 		for _, component := range []string{inventory.KafkaService, inventory.ControllerService} {
-			u, ok := s.Unit(component)
-			if !ok || u.Process == nil || u.Process.Version == "" || u.Process.Version == c.Kafka.Version {
+			u, ok := s.Service(component)
+			if !ok || u.KafkaVersion == "" || u.KafkaVersion == c.Kafka.Version {
 				continue
 			}
 			f = append(f, report.Finding{
-				Machine: s.Machine, Found: u.Unit + " is running Kafka " + u.Process.Version, Expected: "Kafka " + c.Kafka.Version, Cause: true,
+				Machine: s.Name, Found: u.Unit + " is running Kafka " + u.KafkaVersion, Expected: "Kafka " + c.Kafka.Version, Cause: true,
 				Next: status.WrongVersionHint,
 			})
 		}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
 	"weir/provision/remote"
@@ -33,8 +33,8 @@ func (c *checker) attributeCauses(results []report.Result) {
 	down, brokerDown := map[string]bool{}, map[string]bool{}
 	for _, s := range states {
 		_, unreached := errors.AsType[*remote.ConnectError](s.Err)
-		down[s.Machine] = unreached && !c.responders.responded(s.Machine)
-		brokerDown[s.Machine] = s.Err == nil && !brokerServing(c.cluster, s)
+		down[s.Name] = unreached && !c.responders.responded(s.Name)
+		brokerDown[s.Name] = s.Err == nil && !brokerServing(c.cluster, s)
 	}
 	for i, one := range checks() {
 		if i == at {
@@ -51,8 +51,8 @@ func (c *checker) attributeCauses(results []report.Result) {
 
 // brokerServing reports whether the machine's broker is running and listening. It returns true if the machine
 // has no broker.
-func brokerServing(c inventory.Cluster, s observe.State) bool {
-	return !slices.ContainsFunc(s.Units, func(u observe.Unit) bool {
+func brokerServing(c inventory.Cluster, s status.Machine) bool {
+	return !slices.ContainsFunc(s.Services, func(u status.Service) bool {
 		return u.Component == inventory.KafkaService && (!u.Running() || u.Frozen() || len(evalPort(c, s, u, c.Kafka.Port)) > 0)
 	})
 }

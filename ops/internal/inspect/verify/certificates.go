@@ -7,7 +7,6 @@ import (
 	"sync"
 
 	"weir/ops/internal/inspect/status"
-	"weir/ops/internal/inspect/verify/observe"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/kafka"
 	"weir/provision/timeout"
@@ -26,7 +25,7 @@ func (c *checker) certificates(ctx context.Context, registered map[string]status
 	all, errs := status.TLSListeners(ctx, c.Session, false)
 	for i, err := range errs {
 		if err != nil {
-			r.fail(c.unprobedMachines([]observe.State{{Machine: c.cluster.Machines[i].Name, Err: err}})...)
+			r.fail(c.unprobedMachines([]status.Machine{{Name: c.cluster.Machines[i].Name, Err: err}})...)
 		}
 	}
 	for _, l := range all {

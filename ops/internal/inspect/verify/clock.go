@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
 )
 
@@ -24,7 +24,7 @@ const (
 // clock, but can be set up differently.
 type clockSample struct {
 	machine, name string
-	offset        observe.Offset
+	offset        status.Offset
 }
 
 // checkClock passes if the clocks of all machines and brokers are within 0.5 s of each other. Broker clocks are
@@ -40,10 +40,10 @@ func checkClock(ctx context.Context, c *checker, r *recorder) {
 	var all []clockSample
 	for _, s := range states {
 		if s.Err == nil && s.Clock.Known {
-			r.addMachines(s.Machine)
-			all = append(all, clockSample{s.Machine, "the system clock", s.Clock})
+			r.addMachines(s.Name)
+			all = append(all, clockSample{s.Name, "the system clock", s.Clock})
 		} else if s.Err == nil {
-			r.fail(report.Unsupported(s.Machine, "the system clock", "date printed no valid timestamp", report.SSHTo(c.machine(s.Machine), "date +%s.%N")))
+			r.fail(report.Unsupported(s.Name, "the system clock", "date printed no valid timestamp", report.SSHTo(c.machine(s.Name), "date +%s.%N")))
 		}
 	}
 	if c.cluster.Kafka != nil && c.Registry() == nil && !c.passive { // old brokers have no record timestamps
@@ -93,12 +93,12 @@ func (c *checker) evalClocks(all []clockSample) (f []report.Finding, widest time
 	return f, widest
 }
 
-func medianOffset(all []clockSample) observe.Offset {
-	offsets := []observe.Offset{{Known: true}}
+func medianOffset(all []clockSample) status.Offset {
+	offsets := []status.Offset{{Known: true}}
 	for _, t := range all {
 		offsets = append(offsets, t.offset)
 	}
-	slices.SortStableFunc(offsets, func(a, b observe.Offset) int { return cmp.Compare(a.Middle(), b.Middle()) })
+	slices.SortStableFunc(offsets, func(a, b status.Offset) int { return cmp.Compare(a.Middle(), b.Middle()) })
 	return offsets[(len(offsets)-1)/2]
 }
 

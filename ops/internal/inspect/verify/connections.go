@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
 	"weir/provision/kafka/peers"
@@ -59,7 +59,7 @@ func (c *checker) dialFrom(ctx context.Context, name string, r *recorder) []peer
 	if errors.Is(err, machine.ErrNoBash) {
 		r.fail(report.Unsupported(name, "the connections to the other nodes", err.Error(), "install bash"))
 	} else if err != nil {
-		r.fail(c.unprobedMachines([]observe.State{{Machine: name, Err: err}})...)
+		r.fail(c.unprobedMachines([]status.Machine{{Name: name, Err: err}})...)
 	}
 	return links
 }

@@ -13,6 +13,7 @@ import (
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/verify/report"
+	"weir/ops/internal/murmur"
 	"weir/ops/internal/topics/records"
 	"weir/provision/kafka"
 	"weir/provision/parallel"
@@ -113,7 +114,7 @@ func (c *checker) newTrip(ctx context.Context, producer, consumer string, partit
 	}
 	t := &trip{
 		producer: producer, consumer: consumer, prefix: "console " + c.run + " ", key: c.run,
-		partition: javaPartition([]byte(c.run), partitions), received: newTally(consoleMessages),
+		partition: murmur.Partition([]byte(c.run), partitions), received: newTally(consoleMessages),
 	}
 	t.from, err = records.End(ctx, client, ProbeTopic, t.partition)
 	return t, err

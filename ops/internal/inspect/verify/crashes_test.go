@@ -9,25 +9,25 @@ import (
 	"time"
 
 	"weir/ops/internal/connection"
-	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/status"
 	"weir/provision/inventory"
 	"weir/provision/remote"
 	"weir/provision/unit"
 )
 
-func exporterState(active, sub string, restarts int64, age time.Duration) observe.State {
-	u := observe.Unit{Service: observe.Service{Component: "exporter", Unit: "weir-job-exporter.service"}, Load: "loaded", Active: active, Sub: sub, Restarts: restarts, Since: age}
+func exporterState(active, sub string, restarts int, age time.Duration) status.Machine {
+	u := status.Service{Known: true, Component: "exporter", Unit: "weir-job-exporter.service", Load: "loaded", Active: active, Sub: sub, Restarts: restarts, Age: age}
 	if sub == "running" {
 		u.PID = 7
 	}
-	return observe.State{Machine: "node1", Units: []observe.Unit{u}}
+	return status.Machine{Name: "node1", Services: []status.Service{u}}
 }
 
 func TestCrashHistory(t *testing.T) {
 	for _, c := range []struct {
 		name           string
 		after          time.Duration
-		retry          observe.State
+		retry          status.Machine
 		fails, warning bool
 	}{
 		{"started while the machine was queried", 3 * time.Second, exporterState("active", "running", 5, unit.Age(100, 100_020_000)), true, false},
@@ -54,8 +54,8 @@ func TestCrashHistory(t *testing.T) {
 }
 
 func TestKeepLastKnown_LostResponseKeepsFinding(t *testing.T) {
-	crashed := []observe.State{exporterState("activating", "auto-restart", 4, 0)}
-	got := keepLastKnown(crashed, []observe.State{{Machine: "node1", Err: errors.New("timeout")}})
+	crashed := []status.Machine{exporterState("activating", "auto-restart", 4, 0)}
+	got := keepLastKnown(crashed, []status.Machine{{Name: "node1", Err: errors.New("timeout")}})
 	if len(evalRestarts(article(), got[0])) == 0 {
 		t.Errorf("got %+v, want the crash loop", got)
 	}

@@ -11,13 +11,13 @@ import (
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
-	"weir/ops/internal/inspect/verify/observe"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/ui/table"
 	"weir/provision/broker"
 	"weir/provision/parallel"
 	"weir/provision/phrase"
 	"weir/provision/remote"
+	"weir/provision/wire"
 )
 
 // freeInodes is the percentage of inodes that must be free.
@@ -30,55 +30,46 @@ func checkDisk(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("querying disks and log directories")
 	var wg sync.WaitGroup
 	wg.Go(func() { r.fail(c.logDirs(ctx)...) })
-	probed := make(chan mounts, 1)
-	go func() { probed <- c.probeMounts(ctx) }()
 	states, err := c.states(ctx, time.Time{})
 	if err == nil {
 		r.fail(c.unprobedMachines(states)...)
-		c.evalDisks(evalMounts(states, <-probed, r), r)
+		c.evalDisks(evalMounts(states, r), r)
 	}
 	wg.Wait()
 }
 
-func (c *checker) evalDisks(states []observe.State, r *recorder) {
+func (c *checker) evalDisks(states []status.Machine, r *recorder) {
 	disks, tightest := 0, int64(100)
 	for _, s := range states {
 		for _, d := range s.Disks {
 			disks++
-			r.addMachines(s.Machine)
-			r.fail(c.evalDisk(s.Machine, d)...)
-			r.note("%s: %s has %s free of %s", s.Machine, d.Path, table.Bytes(d.Free), table.Bytes(d.Total))
-			if d.Total > 0 {
-				tightest = min(tightest, d.Free*100/d.Total)
+			r.addMachines(s.Name)
+			r.fail(c.evalDisk(s.Name, d)...)
+			r.note("%s: %s has %s free of %s", s.Name, d.Path, table.Bytes(d.FreeBytes), table.Bytes(d.TotalBytes))
+			if d.TotalBytes > 0 {
+				tightest = min(tightest, d.FreeBytes*100/d.TotalBytes)
 			}
 		}
-		if s.Err == nil && len(s.Disks) < len(observe.NewProbe(c.cluster, s.Machine).Disks) {
+		if s.Err == nil && len(s.Disks) < len(s.DataDirs) {
 			r.fail(report.Finding{
-				Machine: s.Machine, Found: "a data directory does not exist or is inaccessible", Expected: "accessible ZooKeeper and Kafka data directories",
-				Next: report.SSHTo(c.machine(s.Machine), "ls -ld "+remote.QuoteAll(dataDirs(observe.NewProbe(c.cluster, s.Machine))...)),
+				Machine: s.Name, Found: "a data directory does not exist or is inaccessible", Expected: "accessible ZooKeeper and Kafka data directories",
+				Next: report.SSHTo(c.machine(s.Name), "ls -ld "+remote.QuoteAll(s.DataDirs...)),
 			})
 		}
 	}
 	r.summarize("%s writable, at least %d%% free", phrase.Count(disks, "data directory", "data directories"), tightest)
 }
 
-func dataDirs(q observe.Probe) (all []string) {
-	for _, d := range q.Disks {
-		all = append(all, d.Path)
-	}
-	return all
-}
-
-func (c *checker) evalDisk(machine string, d observe.Disk) (f []report.Finding) {
+func (c *checker) evalDisk(machine string, d status.Disk) (f []report.Finding) {
 	add := func(expected, found string, args ...any) {
 		f = append(f, report.Finding{
 			Machine: machine, Found: fmt.Sprintf(found, args...), Expected: expected,
 			Next: report.SSHTo(c.machine(machine), "df -h "+remote.Quote(d.Path)),
 		})
 	}
-	want := status.MinFree(d.Component, d.Total)
-	if d.Free < want {
-		add(fmt.Sprintf("at least %s free", table.Bytes(want)), "%s has %s free of %s", d.Path, table.Bytes(d.Free), table.Bytes(d.Total))
+	want := status.MinFree(d.Component, d.TotalBytes)
+	if d.FreeBytes < want {
+		add(fmt.Sprintf("at least %s free", table.Bytes(want)), "%s has %s free of %s", d.Path, table.Bytes(d.FreeBytes), table.Bytes(d.TotalBytes))
 		f[0].Next = "enlarge the disk or free up space (docs/data.md#a-full-disk); check the result with " + f[0].Next
 	}
 	if d.Inodes > 0 && d.FreeInodes < d.Inodes/100*freeInodes {
@@ -105,9 +96,8 @@ func (c *checker) logDirs(ctx context.Context) (f []report.Finding) {
 }
 
 func (c *checker) logDirsOf(ctx context.Context, name string) (f []report.Finding) {
-	dirs, err := connection.WithBroker(ctx, c.Session, name, func(b *sarama.Broker) ([]sarama.DescribeLogDirsResponseDirMetadata, error) {
-		// Request a single topic, because the response for all topics can be large.
-		return broker.LogDirs(b, sarama.DescribeLogDirsRequestTopic{Topic: ProbeTopic, PartitionIDs: []int32{0}})
+	disk, err := connection.WithBroker(ctx, c.Session, name, func(b *sarama.Broker) (broker.Disk, error) {
+		return broker.ReadDisk(b, wire.Partition{Topic: ProbeTopic}) // the response for all partitions can be large
 	})
 	add := func(found string, args ...any) {
 		f = append(f, report.Finding{
@@ -120,9 +110,9 @@ func (c *checker) logDirsOf(ctx context.Context, name string) (f []report.Findin
 		f[0].Asked = true
 		return []report.Finding{f[0].WithCause(err, report.AllBrokers)}
 	}
-	for _, dir := range dirs {
-		if dir.ErrorCode != sarama.ErrNoError {
-			add("broker %d: log directory %s is offline: %s", c.cluster.Kafka.Brokers[name], table.Clean(dir.Path), dir.ErrorCode.Error())
+	for _, dir := range disk.Dirs {
+		if dir.Error != "" {
+			add("broker %d: log directory %s is offline: %s", c.cluster.Kafka.Brokers[name], table.Clean(dir.Path), dir.Error)
 		}
 	}
 	return f

@@ -9,7 +9,6 @@ import (
 
 	"weir/ops/internal/exit"
 	"weir/ops/internal/inspect/status"
-	"weir/ops/internal/inspect/verify/observe"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/ui/table"
 	"weir/provision/broker"
@@ -20,7 +19,7 @@ import (
 
 // observed holds the observed state of the article's cluster.
 type observed struct {
-	states []observe.State
+	states []status.Machine
 	zk     *status.ZooKeeper
 	kafka  *status.Kafka
 }
@@ -29,10 +28,10 @@ func healthy() observed {
 	o := observed{kafka: &status.Kafka{Version: "3.9.2", ClusterID: "id", Controller: 1}}
 	var responses []zookeeper.ProbeResult
 	for i, m := range article().Machines {
-		o.states = append(o.states, observe.State{
-			Machine: m.Name, MyID: string(rune('1' + i)), ClusterID: "id", BrokerID: string(rune('0' + i)),
+		o.states = append(o.states, status.Machine{
+			Name: m.Name, MyID: string(rune('1' + i)), ClusterID: "id", BrokerID: string(rune('0' + i)),
 			Ports: map[int]bool{2181: true, 9092: true}, Files: 1 << 20, Maps: 65530,
-			Units: []observe.Unit{running("zookeeper", "weir-zookeeper.service"), running("kafka", "weir-kafka.service")},
+			Services: []status.Service{running("zookeeper", "weir-zookeeper.service"), running("kafka", "weir-kafka.service")},
 		})
 		o.kafka.Brokers = append(o.kafka.Brokers, status.Broker{
 			ID: int32(i), Machine: m.Name, Address: m.Address + ":9092", Advertised: m.Address + ":9092",
@@ -64,25 +63,25 @@ func (o observed) eval(c inventory.Cluster) (f []report.Finding) {
 	}
 	checked := &checker{cluster: c}
 	for _, s := range o.states {
-		for _, u := range s.Units {
+		for _, u := range s.Services {
 			if u.Process != nil {
 				f = append(f, checked.evalLimits(s, u)...)
 			}
 		}
 		for _, d := range s.Disks {
-			f = append(f, checked.evalDisk(s.Machine, d)...)
+			f = append(f, checked.evalDisk(s.Name, d)...)
 		}
 	}
 	return slices.Concat(f, evalBrokers(c, *o.kafka, checked.unfinished), evalIdentity(c, *o.kafka, o.states), evalVersions(c, o.states), checked.evalAdvertised(*o.kafka))
 }
 
-func running(component, name string) observe.Unit {
-	u := observe.Unit{
-		Service: observe.Service{Component: component, Unit: name}, Load: "loaded", Active: "active", Sub: "running", Result: "success", Enabled: "enabled", PID: 7,
-		Process: &observe.Process{State: "S", User: 999, Limit: openFiles[component], Files: 200, Maps: 300},
+func running(component, name string) status.Service {
+	u := status.Service{
+		Known: true, Component: component, Unit: name, Load: "loaded", Active: "active", Sub: "running", Result: "success", Enabled: "enabled", PID: 7,
+		Process: &status.Process{State: "S", User: 999, Limit: openFiles[component], Files: 200, Maps: 300},
 	}
 	if component == inventory.KafkaService {
-		u.Process.Version = "3.9.2"
+		u.KafkaVersion = "3.9.2"
 	}
 	return u
 }
@@ -100,9 +99,9 @@ func TestEval_HealthyCluster(t *testing.T) {
 
 // Each fault must be attributed to the machine on which it occurs.
 func TestEval_BlamesCorrectMachine(t *testing.T) {
-	setDisk := func(o *observed, d observe.Disk) {
+	setDisk := func(o *observed, d status.Disk) {
 		d.Path, d.Component, d.Writable, d.User, d.Owner, d.Mode = "/home/fams/kafka-logs", inventory.KafkaService, true, 999, 999, 0o755
-		o.states[2].Disks = []observe.Disk{d}
+		o.states[2].Disks = []status.Disk{d}
 	}
 	tests := []struct {
 		name    string
@@ -112,23 +111,23 @@ func TestEval_BlamesCorrectMachine(t *testing.T) {
 		next    string
 	}{
 		{"unreachable machine", func(o *observed) {
-			o.states[1] = observe.State{Machine: "node2", Err: errors.New("no route to host")}
+			o.states[1] = status.Machine{Name: "node2", Err: errors.New("no route to host")}
 		}, "node2", "no route to host", "ssh fams@192.168.1.2"},
 		{"failed unit", func(o *observed) {
-			u := &o.states[0].Units[1]
+			u := &o.states[0].Services[1]
 			u.Active, u.Sub, u.Result, u.PID, u.Process = "failed", "failed", "oom-kill", 0, nil
 		}, "node1", "weir-kafka.service is failed (failed, oom-kill)", "journalctl -u weir-kafka.service"},
 		{"missing unit", func(o *observed) {
-			u := &o.states[0].Units[0]
+			u := &o.states[0].Services[0]
 			u.Load, u.Active, u.Sub, u.Enabled, u.PID, u.Process = "not-found", "inactive", "dead", "", 0, nil
 		}, "node1", "weir-zookeeper.service is not-found", "ops repair"},
 		{"undeclared job", func(o *observed) { o.states[1].Jobs = []string{"weir-job-clicks.service"} },
 			"node2", "weir-job-clicks.service is installed but not declared in the stack file", "systemctl disable --now weir-job-clicks.service"},
-		{"disabled unit", func(o *observed) { o.states[2].Units[1].Enabled = "disabled" },
+		{"disabled unit", func(o *observed) { o.states[2].Services[1].Enabled = "disabled" },
 			"node3", "weir-kafka.service is disabled", "ops repair"},
-		{"process stopped by a signal", func(o *observed) { o.states[1].Units[0].Process.State = "T" },
+		{"process stopped by a signal", func(o *observed) { o.states[1].Services[0].Process.State = "T" },
 			"node2", "process 7 is frozen because it was stopped by a signal", "systemctl kill"},
-		{"frozen control group", func(o *observed) { o.states[1].Units[0].CgroupFrozen = true }, "node2", "process 7 is frozen", "systemctl thaw"},
+		{"frozen control group", func(o *observed) { o.states[1].Services[0].CgroupFrozen = true }, "node2", "process 7 is frozen", "systemctl thaw"},
 		{"server not listening", func(o *observed) { delete(o.states[1].Ports, 9092) },
 			"node2", "is running but not listening on port 9092", "weir-kafka.service"},
 		{"manually changed myid", func(o *observed) { o.states[2].MyID = "1" },
@@ -177,30 +176,30 @@ func TestEval_BlamesCorrectMachine(t *testing.T) {
 			"node2", `meta.properties belongs to cluster "theirs"`, "weir-kafka.service"},
 		{"data from another broker", func(o *observed) { o.states[1].BrokerID = "2" },
 			"node2", "meta.properties belongs to broker 2", "weir-kafka.service"},
-		{"broker with a different version", func(o *observed) { o.states[0].Units[1].Process.Version = "3.8.0" },
+		{"broker with a different version", func(o *observed) { o.states[0].Services[1].KafkaVersion = "3.8.0" },
 			"node1", "is running Kafka 3.8.0", "`ops preview`; if it shows no pending upgrade, correct kafka.version"},
 		{"undeclared advertised address", func(o *observed) { o.kafka.Brokers[1].Advertised = "10.9.9.9:9092" },
 			"node2", "broker 1 advertises 10.9.9.9:9092", "ops preview"},
-		{"lowered open file limit", func(o *observed) { o.states[0].Units[1].Process.Limit = 1024 },
+		{"lowered open file limit", func(o *observed) { o.states[0].Services[1].Process.Limit = 1024 },
 			"node1", "weir-kafka.service has an open file limit of 1024", "systemctl cat"},
-		{"process near its open file limit", func(o *observed) { o.states[0].Units[0].Process.Files = 16000 },
+		{"process near its open file limit", func(o *observed) { o.states[0].Services[0].Process.Files = 16000 },
 			"node1", "uses 16000 of 16384 file descriptors", "weir-zookeeper.service"},
-		{"process near vm.max_map_count", func(o *observed) { o.states[2].Units[1].Process.Maps = 60000 },
+		{"process near vm.max_map_count", func(o *observed) { o.states[2].Services[1].Process.Maps = 60000 },
 			"node3", "uses 60000 of 65530 memory maps", "max_map_count"},
-		{"disk too small", func(o *observed) { setDisk(o, observe.Disk{Total: 200 << 20, Free: 150 << 20}) },
+		{"disk too small", func(o *observed) { setDisk(o, status.Disk{TotalBytes: 200 << 20, FreeBytes: 150 << 20}) },
 			"node3", "/home/fams/kafka-logs has 150 MiB free of 200 MiB", "df -h"},
-		{"disk nearly full", func(o *observed) { setDisk(o, observe.Disk{Total: 100 << 30, Free: 9 << 30}) },
+		{"disk nearly full", func(o *observed) { setDisk(o, status.Disk{TotalBytes: 100 << 30, FreeBytes: 9 << 30}) },
 			"node3", "9.0 GiB free of 100.0 GiB", "df -h"},
 		{"disk low on inodes", func(o *observed) {
-			setDisk(o, observe.Disk{Total: 100 << 30, Free: 50 << 30, Inodes: 1000, FreeInodes: 10})
+			setDisk(o, status.Disk{TotalBytes: 100 << 30, FreeBytes: 50 << 30, Inodes: 1000, FreeInodes: 10})
 		},
 			"node3", "10 of 1000 inodes free", "df -h"},
 		{"read-only disk", func(o *observed) {
-			setDisk(o, observe.Disk{Total: 100 << 30, Free: 50 << 30})
+			setDisk(o, status.Disk{TotalBytes: 100 << 30, FreeBytes: 50 << 30})
 			o.states[2].Disks[0].Writable = false
 		}, "node3", "/home/fams/kafka-logs is read-only", "df -h"},
 		{"directory with the wrong owner", func(o *observed) {
-			setDisk(o, observe.Disk{Total: 100 << 30, Free: 50 << 30})
+			setDisk(o, status.Disk{TotalBytes: 100 << 30, FreeBytes: 50 << 30})
 			o.states[2].Disks[0].Owner = 0
 		}, "node3", "/home/fams/kafka-logs is owned by uid 0", "df -h"},
 	}
@@ -226,10 +225,10 @@ func TestEval_NoFalsePositives(t *testing.T) {
 		change func(o *observed)
 	}{
 		{"a container whose engine allows fewer open files", func(o *observed) {
-			o.states[0].Files, o.states[0].Units[0].Process.Limit, o.states[0].Units[1].Process.Limit = 4096, 4096, 4096
+			o.states[0].Files, o.states[0].Services[0].Process.Limit, o.states[0].Services[1].Process.Limit = 4096, 4096, 4096
 		}},
 		{"large disk with less than 10% free", func(o *observed) {
-			o.states[0].Disks = []observe.Disk{{Total: 10 << 40, Free: 60 << 30, Writable: true, User: -1}}
+			o.states[0].Disks = []status.Disk{{TotalBytes: 10 << 40, FreeBytes: 60 << 30, Writable: true, User: -1}}
 		}},
 		{"a ZooKeeper server that does not report its ensemble", func(o *observed) {
 			a := o.zk.Responses()
@@ -250,7 +249,7 @@ func TestEvalBrokers_AllowsAnyControllerWithoutZooKeeper(t *testing.T) {
 	c, o := article(), healthy()
 	c.ZooKeeper, o.zk = nil, nil
 	for i := range o.states {
-		o.states[i].Units = o.states[i].Units[1:]
+		o.states[i].Services = o.states[i].Services[1:]
 	}
 	o.kafka.Brokers[0].Controller = 2
 	if got := o.eval(c); len(got) != 0 {
@@ -262,8 +261,8 @@ func TestEvalBrokers_AllowsAnyControllerWithoutZooKeeper(t *testing.T) {
 func topicOf(name string) status.Topic {
 	t := status.Topic{Name: name, Exists: true, Declared: name == "user-behavior-topic", ReplicationFactor: 3}
 	for p := range int32(3) {
-		t.Partitions = append(t.Partitions, status.Partition{
-			ID: p, Leader: p, Replicas: []int32{p, (p + 1) % 3, (p + 2) % 3}, ISR: []int32{0, 1, 2},
+		t.Observed = append(t.Observed, cluster.Partition{
+			Topic: name, ID: p, Leader: p, Replicas: []int32{p, (p + 1) % 3, (p + 2) % 3}, ISR: []int32{0, 1, 2},
 		})
 	}
 	return t
@@ -279,20 +278,20 @@ func TestEvalPartitions(t *testing.T) {
 		{"healthy", func([]status.Topic) {}, "", ""},
 		{"a broker out of sync, in internal topics too", func(ts []status.Topic) {
 			for i := range ts {
-				for p := range ts[i].Partitions {
-					ts[i].Partitions[p].ISR = []int32{0, 1}
+				for p := range ts[i].Observed {
+					ts[i].Observed[p].ISR = []int32{0, 1}
 				}
 			}
 		}, "node3", "broker 2 is not in the ISR for 6 partitions (user-behavior-topic-0, user-behavior-topic-1, user-behavior-topic-2, __consumer_offsets-0, __consumer_offsets-1, ...)"},
 		{"a broker that is offline", func(ts []status.Topic) {
-			ts[0].Partitions[0].ISR, ts[0].Partitions[0].Offline = []int32{0, 1}, []int32{2}
+			ts[0].Observed[0].ISR, ts[0].Observed[0].OfflineReplicas = []int32{0, 1}, []int32{2}
 		}, "node3", "broker 2 is offline for partition user-behavior-topic-0"},
-		{"a partition without a leader", func(ts []status.Topic) { ts[1].Partitions[2].Leader = -1 },
+		{"a partition without a leader", func(ts []status.Topic) { ts[1].Observed[2].Leader, ts[1].Observed[2].ISR = -1, []int32{2, 0, 1} },
 			"node3, node1, node2", "partition __consumer_offsets-2 has no leader"},
 		{"an internal topic with too few replicas", func(ts []status.Topic) {
 			ts[1].ReplicationFactor = 1
-			for p := range ts[1].Partitions {
-				ts[1].Partitions[p].Replicas, ts[1].Partitions[p].ISR = []int32{0}, []int32{0}
+			for p := range ts[1].Observed {
+				ts[1].Observed[p].Replicas, ts[1].Observed[p].ISR = []int32{0}, []int32{0}
 			}
 			ts[1].Name = "__transaction_state"
 		}, "node1, node2, node3", "internal topic __transaction_state has replication factor 1"},
@@ -339,7 +338,7 @@ func TestEvalRacks_ReportsSingleRackPartition(t *testing.T) {
 			for i, rack := range c.racks {
 				k.Brokers[i].Rack = strings.Trim(string(rack), "-")
 			}
-			topic := status.Topic{Name: "t", Exists: true, Partitions: []status.Partition{{ID: 0, Replicas: []int32{0, 1}}, {ID: 1, Replicas: []int32{1, 2}}, {ID: 2, Replicas: []int32{0}}}}
+			topic := status.Topic{Name: "t", Exists: true, Observed: []cluster.Partition{{Topic: "t", Replicas: []int32{0, 1}}, {ID: 1, Replicas: []int32{1, 2}}, {ID: 2, Replicas: []int32{0}}}}
 			wantFinding(t, evalRacks(article(), *k, []status.Topic{topic}), c.machine, c.found)
 		})
 	}
@@ -347,7 +346,7 @@ func TestEvalRacks_ReportsSingleRackPartition(t *testing.T) {
 
 func TestEvalMinISR_BlamesMissingReplicas(t *testing.T) {
 	topics := []status.Topic{topicOf("user-behavior-topic")}
-	topics[0].Partitions[1].ISR = []int32{1}
+	topics[0].Observed[1].ISR = []int32{1}
 	s := settings{topics: map[string]topicSettings{"user-behavior-topic": {effective: map[string]string{minISRSetting: "2"}}}}
 	wantFinding(t, evalMinISR(article(), topics, s), "node1, node3", "acks=all writes to partition user-behavior-topic-1 are rejected")
 }
@@ -411,10 +410,10 @@ func TestEvalTopics(t *testing.T) {
 			ts[0] = status.Topic{Name: "user-behavior-topic", Declared: true}
 		}, "node1, node2, node3", "topic user-behavior-topic does not exist"},
 		{"too many partitions", func(ts []status.Topic, _ *settings) {
-			ts[0].Partitions = append(ts[0].Partitions, status.Partition{ID: 3, Replicas: []int32{0, 1, 2}, ISR: []int32{0, 1, 2}})
+			ts[0].Observed = append(ts[0].Observed, cluster.Partition{ID: 3, Replicas: []int32{0, 1, 2}, ISR: []int32{0, 1, 2}})
 		}, "node1, node2, node3", "user-behavior-topic has 4 partitions"},
 		{"too few replicas", func(ts []status.Topic, _ *settings) {
-			ts[0].Partitions[1].Replicas, ts[0].Partitions[1].ISR = []int32{1, 2}, []int32{1, 2}
+			ts[0].Observed[1].Replicas, ts[0].Observed[1].ISR = []int32{1, 2}, []int32{1, 2}
 		}, "node1, node2, node3", "partition user-behavior-topic-1 has 2 replicas"},
 		{"undeclared config", func(_ []status.Topic, s *settings) {
 			s.topics["user-behavior-topic"].overrides["retention.ms"] = "1000"
@@ -425,10 +424,10 @@ func TestEvalTopics(t *testing.T) {
 		{"changed broker default for min.insync.replicas", func(_ []status.Topic, s *settings) {
 			s.topics["user-behavior-topic"].effective[minISRSetting] = "1"
 		}, "node1, node2, node3", "min.insync.replicas=1"},
-		{"non-preferred leader", func(ts []status.Topic, _ *settings) { ts[0].Partitions[1].Leader = 0 },
+		{"non-preferred leader", func(ts []status.Topic, _ *settings) { ts[0].Observed[1].Leader = 0 },
 			"node2", "broker 1 is the preferred leader but not the current leader for partition user-behavior-topic-1"},
 		{"broker is never the preferred leader", func(ts []status.Topic, _ *settings) {
-			ts[0].Partitions[1].Leader, ts[0].Partitions[1].Replicas = 0, []int32{0, 1, 2}
+			ts[0].Observed[1].Leader, ts[0].Observed[1].Replicas = 0, []int32{0, 1, 2}
 		}, "node2", "broker 1 is not the preferred leader for any partition of user-behavior-topic"},
 		{"leftover topic throttle", func(_ []status.Topic, s *settings) {
 			s.topics["other"] = topicSettings{effective: map[string]string{broker.TopicThrottles[0]: "0:1"}}
@@ -468,7 +467,7 @@ func TestEvalThrottles_IsNotRetried(t *testing.T) {
 
 func TestEvalClocks_ComparesWithMedian(t *testing.T) {
 	at := func(machine, name string, skew, uncertainty time.Duration) clockSample {
-		return clockSample{machine, name, observe.Offset{Min: skew - uncertainty, Max: skew + uncertainty, Known: true}}
+		return clockSample{machine, name, status.Offset{Min: skew - uncertainty, Max: skew + uncertainty, Known: true}}
 	}
 	const ms = time.Millisecond
 	tests := []struct {
@@ -524,13 +523,13 @@ func TestEvalCommit_BlamesCoordinator(t *testing.T) {
 func TestGroupNames_OnePerCoordinator(t *testing.T) {
 	offsets := status.Topic{Name: offsetsTopic, Exists: true}
 	for p := range int32(50) {
-		offsets.Partitions = append(offsets.Partitions, status.Partition{ID: p, Leader: p % 3})
+		offsets.Observed = append(offsets.Observed, cluster.Partition{ID: p, Leader: p % 3})
 	}
 	c := &checker{cluster: article(), run: "1700000000-abc"}
 	names := c.groupNames([]status.Topic{offsets})
 	leaders := map[int32]bool{}
 	for _, name := range names {
-		leaders[offsets.Partitions[groupPartition(name, 50)].Leader] = true
+		leaders[offsets.Observed[groupPartition(name, 50)].Leader] = true
 	}
 	if len(names) != 3 || len(leaders) != 3 {
 		t.Errorf("got %q for brokers %v, want a group for each of 3", names, leaders)
@@ -553,11 +552,11 @@ func TestEvalJob(t *testing.T) {
 	c := article()
 	u := running("producer", "weir-producer.service")
 	u.Active, u.Sub, u.PID, u.Process = "inactive", "dead", 0, nil
-	states := []observe.State{{Machine: "node1", Units: []observe.Unit{u}}}
+	states := []status.Machine{{Name: "node1", Services: []status.Service{u}}}
 	wantFinding(t, evalJob(c, c.Jobs[0], states), "node1", "job producer is stopped")
-	states[0].Units[0] = running("producer", "weir-producer.service")
+	states[0].Services[0] = running("producer", "weir-producer.service")
 	wantFinding(t, evalJob(c, c.Jobs[0], states), "", "")
-	states[0] = observe.State{Machine: "node1", Err: errors.New("no route to host")}
+	states[0] = status.Machine{Name: "node1", Err: errors.New("no route to host")}
 	wantFinding(t, evalJob(c, c.Jobs[0], states), "node1", "cannot inspect job producer: no route to host")
 }
 
@@ -606,9 +605,9 @@ func TestRecreateHint_RestoresCoveredTopicFirst(t *testing.T) {
 func TestEvalRestarts_DetectsCrashLoop(t *testing.T) {
 	c := article()
 	u := running("exporter", "weir-job-exporter.service")
-	eval := func(restarts int64, since time.Duration) []report.Finding {
-		u.Restarts, u.Since = restarts, since
-		return evalRestarts(c, observe.State{Machine: "node1", Units: []observe.Unit{u}})
+	eval := func(restarts int, since time.Duration) []report.Finding {
+		u.Restarts, u.Age = restarts, since
+		return evalRestarts(c, status.Machine{Name: "node1", Services: []status.Service{u}})
 	}
 	wantFinding(t, eval(53, 6*time.Second), "node1", "weir-job-exporter.service exited and was restarted 53 times, most recently 6s ago")
 	wantFinding(t, eval(53, time.Hour), "", "")
@@ -621,7 +620,7 @@ func TestEvalRestarts_DetectsCrashLoop(t *testing.T) {
 
 func TestRunningVersions(t *testing.T) {
 	o := healthy()
-	o.states[1].Units[1].Process.Version = "4.4.0"
+	o.states[1].Services[1].KafkaVersion = "4.4.0"
 	if got := runningVersions(o.states); got != "3.9.2 and 4.4.0" {
 		t.Errorf("got %q, want the versions that run", got)
 	}
@@ -630,7 +629,7 @@ func TestRunningVersions(t *testing.T) {
 func TestEvalLeaders_AcceptsKafkasPlacementOnUnevenRacks(t *testing.T) {
 	topic := status.Topic{Name: "t"}
 	for id, leader := range []int32{0, 1, 0} {
-		topic.Partitions = append(topic.Partitions, status.Partition{ID: int32(id), Leader: leader, Replicas: []int32{leader, 2}})
+		topic.Observed = append(topic.Observed, cluster.Partition{ID: int32(id), Leader: leader, Replicas: []int32{leader, 2}})
 	}
 	for racks, want := range map[string]int{"abb": 0, "abc": 1, "aaa": 1} {
 		var k status.Kafka

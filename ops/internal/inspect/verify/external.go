@@ -15,7 +15,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/address"
 	"weir/provision/broker"
@@ -107,7 +107,7 @@ func (c *checker) followAll(ctx context.Context, l inventory.ExternalListener, r
 		served = c.servedCertificates(ctx, l)
 	}
 	return parallel.Map(routes, func(to route) error {
-		if !c.reachable(ctx, to.address) {
+		if c.dialDirect(ctx, to.address) != nil {
 			return errUnreachable
 		}
 		ctx, cancel := timeout.Limit(ctx, externalLimit)
@@ -126,14 +126,14 @@ func (c *checker) followAll(ctx context.Context, l inventory.ExternalListener, r
 	})
 }
 
-func (c *checker) reachable(ctx context.Context, address string) bool {
+func (c *checker) dialDirect(ctx context.Context, address string) error {
 	ctx, cancel := timeout.Limit(ctx, connectLimit)
 	defer cancel()
 	conn, err := c.DialDirect(ctx, "tcp", address)
 	if err == nil {
 		conn.Close()
 	}
-	return err == nil
+	return err
 }
 
 // servedCertificates returns the certificate that each broker presents on the listener's own port, by machine.
@@ -182,8 +182,8 @@ func evalRoute(to route, cert *x509.Certificate, served map[string]*x509.Certifi
 // followPlaintext identifies the broker behind an address. A broker describes its own settings, and rejects the
 // request for any other ID.
 func (c *checker) followPlaintext(ctx context.Context, to route) error {
-	known := c.Config()
-	access := broker.Access{Client: known.ClientID, Version: known.Version, Negotiates: known.ApiVersionsRequest, Dialer: directDialer{c}, Answer: connectLimit}
+	access := c.Access()
+	access.Dialer = directDialer{c}
 	var queries []broker.ConfigQuery
 	names := brokerMachines(c.cluster)
 	for _, name := range names {
@@ -228,9 +228,9 @@ func (c *checker) signingKeys(ctx context.Context, r *recorder) {
 	defer cancel()
 	text := "if saved=$(stat -c %Y " + remote.Quote(o.KeysFile) + " 2>/dev/null); then echo $(($(date +%s) - saved)); else echo none; fi\n"
 	_ = parallel.Each(brokerMachines(c.cluster), func(name string) error {
-		result, err := c.Run(ctx, name, remote.Script{Step: "check the signing keys", Text: text, Root: true, Limit: observe.MaxOutputBytes})
+		result, err := c.Run(ctx, name, remote.Script{Step: "check the signing keys", Text: text, Root: true, Limit: status.MaxOutputBytes})
 		if err != nil {
-			r.fail(c.unprobedMachines([]observe.State{{Machine: name, Err: err}})...)
+			r.fail(c.unprobedMachines([]status.Machine{{Name: name, Err: err}})...)
 			return nil
 		}
 		seconds, err := strconv.Atoi(strings.TrimSpace(string(result.Stdout)))

@@ -73,11 +73,11 @@ func checkGroups(ctx context.Context, c *checker, r *recorder) {
 // topic does not exist yet.
 func (c *checker) groupNames(topics []status.Topic) []string {
 	prefix := ProbeTopic + "-" + c.run + "-"
-	i := slices.IndexFunc(topics, func(t status.Topic) bool { return t.Name == offsetsTopic && len(t.Partitions) > 0 })
+	i := slices.IndexFunc(topics, func(t status.Topic) bool { return t.Name == offsetsTopic && len(t.Observed) > 0 })
 	if i < 0 {
 		return []string{prefix + "0"}
 	}
-	partitions := topics[i].Partitions
+	partitions := topics[i].Observed
 	leads := map[int32]bool{}
 	for _, p := range partitions {
 		leads[p.Leader] = true

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"weir/ops/internal/components"
-	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/recount"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
@@ -16,7 +16,7 @@ import (
 )
 
 // jobsLimit allows for probing the machines, then checking a job and recounting its results.
-const jobsLimit = stateTimeout + 25*time.Second
+const jobsLimit = status.MachineTimeout + 25*time.Second
 
 // Job kinds for which verify checks more than the systemd unit.
 const (
@@ -63,24 +63,24 @@ func checkJobs(ctx context.Context, c *checker, r *recorder) {
 }
 
 // evalJob checks the job's systemd unit.
-func evalJob(c inventory.Cluster, job inventory.Job, states []observe.State) []report.Finding {
+func evalJob(c inventory.Cluster, job inventory.Job, states []status.Machine) []report.Finding {
 	declared, _ := c.Machine(job.Machine)
 	for _, s := range states {
-		if s.Machine != job.Machine {
+		if s.Name != job.Machine {
 			continue
 		}
 		if s.Err != nil {
 			return []report.Finding{report.Finding{
-				Machine: s.Machine, Found: fmt.Sprintf("cannot inspect job %s: %v", job.Name, s.Err),
+				Machine: s.Name, Found: fmt.Sprintf("cannot inspect job %s: %v", job.Name, s.Err),
 				Expected: "a response over SSH", Next: report.SSHTo(declared, ""),
 			}.WithCause(s.Err, report.SomeMachine)}
 		}
-		if u, ok := s.Unit(job.Name); ok && stopped(u) {
+		if u, ok := s.Service(job.Name); ok && stopped(u) {
 			found := fmt.Sprintf("job %s is stopped", job.Name)
 			if components.JobsOf(job.Kind) != nil { // a user's program may exit on its own
 				found += " or has exited on its own"
 			}
-			return []report.Finding{{Machine: s.Machine, Found: found, Expected: "a running job", Next: "`ops job start " + job.Name + "`"}}
+			return []report.Finding{{Machine: s.Name, Found: found, Expected: "a running job", Next: "`ops job start " + job.Name + "`"}}
 		} else if ok {
 			f := evalUnit(declared, u)
 			for i := range f {
@@ -93,10 +93,10 @@ func evalJob(c inventory.Cluster, job inventory.Job, states []observe.State) []r
 }
 
 // isStopped reports whether the job's unit was stopped cleanly.
-func isStopped(job inventory.Job, states []observe.State) bool {
-	return slices.ContainsFunc(states, func(s observe.State) bool {
-		u, ok := s.Unit(job.Name)
-		return ok && s.Machine == job.Machine && stopped(u)
+func isStopped(job inventory.Job, states []status.Machine) bool {
+	return slices.ContainsFunc(states, func(s status.Machine) bool {
+		u, ok := s.Service(job.Name)
+		return ok && s.Name == job.Machine && stopped(u)
 	})
 }
 

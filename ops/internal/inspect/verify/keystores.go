@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/kafka"
 	"weir/provision/phrase"
@@ -67,7 +67,7 @@ func (c *checker) keyStoresOf(ctx context.Context, machine string, r *recorder) 
 		return false
 	}
 	if err != nil {
-		r.fail(c.unprobedMachines([]observe.State{{Machine: machine, Err: err}})...)
+		r.fail(c.unprobedMachines([]status.Machine{{Name: machine, Err: err}})...)
 		return false
 	}
 	c.anyResponded.Store(true)

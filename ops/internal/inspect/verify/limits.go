@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
@@ -37,54 +37,54 @@ func checkLimits(ctx context.Context, c *checker, r *recorder) {
 	r.fail(c.unprobedMachines(states)...)
 	processes := 0
 	for _, s := range states {
-		for _, u := range s.Units {
+		for _, u := range s.Services {
 			if openFiles[u.Component] == 0 || u.PID == 0 {
 				continue
 			}
 			if u.Process == nil || u.Process.Limit == 0 {
-				r.fail(report.Unchecked(s.Machine, "the limits of "+u.Unit, fmt.Errorf("/proc/%d is unreadable", u.PID)))
+				r.fail(report.Unchecked(s.Name, "the limits of "+u.Unit, fmt.Errorf("/proc/%d is unreadable", u.PID)))
 				continue
 			}
 			processes++
-			r.addMachines(s.Machine)
+			r.addMachines(s.Name)
 			r.fail(c.evalLimits(s, u)...)
-			r.note("%s: %s uses %d of %d file descriptors and %d of %d memory maps", s.Machine, u.Unit,
+			r.note("%s: %s uses %d of %d file descriptors and %d of %d memory maps", s.Name, u.Unit,
 				u.Process.Files, u.Process.Limit, u.Process.Maps, s.Maps)
 		}
 	}
 	r.summarize("open file limit is sufficient for %s", phrase.Count(processes, "process", "processes"))
 }
 
-func (c *checker) evalLimits(s observe.State, u observe.Unit) (f []report.Finding) {
+func (c *checker) evalLimits(s status.Machine, u status.Service) (f []report.Finding) {
 	add := func(found, expected, command string) {
-		f = append(f, report.Finding{Machine: s.Machine, Found: u.Unit + found, Expected: expected, Next: command})
+		f = append(f, report.Finding{Machine: s.Name, Found: u.Unit + found, Expected: expected, Next: command})
 	}
 	// A container engine may enforce a lower limit than the unit requests.
-	want := observe.MinKnown(openFiles[u.Component], s.Files)
+	want := status.MinKnown(openFiles[u.Component], s.Files)
 	p := u.Process
 	switch {
 	case p.Limit < want:
 		add(fmt.Sprintf(" has an open file limit of %d", p.Limit), fmt.Sprintf("at least %d", want),
-			report.SSHTo(c.machine(s.Machine), "systemctl cat "+u.Unit))
+			report.SSHTo(c.machine(s.Name), "systemctl cat "+u.Unit))
 	case p.Files*100 > p.Limit*maxUsagePercent:
 		add(fmt.Sprintf(" uses %d of %d file descriptors", p.Files, p.Limit), fmt.Sprintf("at most %d%% of the open file limit", maxUsagePercent),
-			report.LogOf(c.machine(s.Machine), u.Unit))
+			report.LogOf(c.machine(s.Name), u.Unit))
 	}
 	if s.Maps > 0 && p.Maps*100 > s.Maps*maxUsagePercent {
 		add(fmt.Sprintf(" uses %d of %d memory maps", p.Maps, s.Maps), fmt.Sprintf("at most %d%% of vm.max_map_count", maxUsagePercent),
-			report.SSHTo(c.machine(s.Machine), "sysctl vm.max_map_count"))
+			report.SSHTo(c.machine(s.Name), "sysctl vm.max_map_count"))
 	}
 	return f
 }
 
 // unprobedMachines returns a finding for each machine that could not be probed, so that a check cannot pass by
 // skipping it.
-func (c *checker) unprobedMachines(states []observe.State) (f []report.Finding) {
+func (c *checker) unprobedMachines(states []status.Machine) (f []report.Finding) {
 	for _, s := range states {
 		if s.Err != nil {
 			f = append(f, report.Finding{
-				Machine: s.Machine, Found: "cannot inspect the machine: " + strings.TrimPrefix(s.Err.Error(), "machine "+s.Machine+" "),
-				Expected: "a response over SSH", Next: report.SSHTo(c.machine(s.Machine), ""),
+				Machine: s.Name, Found: "cannot inspect the machine: " + strings.TrimPrefix(s.Err.Error(), "machine "+s.Name+" "),
+				Expected: "a response over SSH", Next: report.SSHTo(c.machine(s.Name), ""),
 			}.WithCause(s.Err, report.SomeMachine))
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"weir/provision/kafka/peers"
 	"weir/provision/parallel"
 	"weir/provision/phrase"
-	"weir/provision/timeout"
 )
 
 const (
@@ -80,16 +79,8 @@ func (c *checker) evalAdvertised(k status.Kafka) (f []report.Finding) {
 // dialFromHere connects to each listener without SSH. If none is reachable, this host is outside the cluster's
 // network, which is not a failure.
 func (c *checker) dialFromHere(ctx context.Context, advertised map[string]status.Broker, r *recorder) {
-	ctx, cancel := timeout.Limit(ctx, connectLimit)
-	defer cancel()
 	addresses := slices.Sorted(maps.Keys(advertised))
-	failed := parallel.Map(addresses, func(address string) error {
-		conn, err := c.DialDirect(ctx, "tcp", address)
-		if err == nil {
-			conn.Close()
-		}
-		return err
-	})
+	failed := parallel.Map(addresses, func(address string) error { return c.dialDirect(ctx, address) })
 	if !slices.Contains(failed, nil) {
 		r.note("no listener is reachable without SSH; this host appears to be outside the cluster's network")
 		return

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/catalog"
 	"weir/provision/inventory"
@@ -26,8 +26,8 @@ const (
 // listening on their ports, no process is frozen, and no service is in a crash loop.
 func checkMachines(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for machines to respond")
-	var states []observe.State
-	poll := func(eval func(inventory.Cluster, observe.State) []report.Finding, keep bool) func(time.Time) []report.Finding {
+	var states []status.Machine
+	poll := func(eval func(inventory.Cluster, status.Machine) []report.Finding, keep bool) func(time.Time) []report.Finding {
 		return func(from time.Time) (f []report.Finding) {
 			if seen, err := c.states(ctx, from); err == nil && keep {
 				states = keepLastKnown(states, seen)
@@ -41,9 +41,6 @@ func checkMachines(ctx context.Context, c *checker, r *recorder) {
 		}
 	}
 	failures := c.settle(ctx, machinesSettle, poll(evalMachine, false))
-	if slices.ContainsFunc(failures, func(f report.Finding) bool { return f.Next == report.Repair }) {
-		mountFirst(failures, c.probeMounts(ctx).misplaced)
-	}
 	r.fail(failures...)
 	r.setActivity("waiting for recently started services to stabilize")
 	wait := unit.SteadyAfter
@@ -59,11 +56,11 @@ func checkMachines(ctx context.Context, c *checker, r *recorder) {
 	}
 	running := 0
 	for _, s := range states {
-		r.addMachines(s.Machine)
+		r.addMachines(s.Name)
 		r.warn(c.crashes.recovered(s)...)
 		var units []string
-		for _, u := range s.Units {
-			if _, ok := server(c.cluster, s.Machine, u.Component); !ok {
+		for _, u := range s.Services {
+			if _, ok := server(c.cluster, s.Name, u.Component); !ok {
 				continue
 			}
 			if u.Running() {
@@ -72,7 +69,7 @@ func checkMachines(ctx context.Context, c *checker, r *recorder) {
 			units = append(units, fmt.Sprintf("%s %s, pid %d, %d restarts", u.Unit, u.State(), u.PID, u.Restarts))
 		}
 		if s.Err == nil {
-			r.note("%s: %s", s.Machine, strings.Join(units, "; "))
+			r.note("%s: %s", s.Name, strings.Join(units, "; "))
 		}
 	}
 	r.summarize("%s, %s running", phrase.Count(len(states), "machine"), phrase.Count(running, "unit"))
@@ -89,15 +86,15 @@ func server(c inventory.Cluster, machine, component string) (inventory.Service, 
 	return inventory.Service{}, false
 }
 
-func evalMachine(c inventory.Cluster, s observe.State) (f []report.Finding) {
-	declared, _ := c.Machine(s.Machine)
+func evalMachine(c inventory.Cluster, s status.Machine) (f []report.Finding) {
+	declared, _ := c.Machine(s.Name)
 	if s.Err != nil {
 		return []report.Finding{report.Finding{
-			Machine: s.Machine, Found: s.Err.Error(), Expected: "a response over SSH", Next: report.SSHTo(declared, ""),
+			Machine: s.Name, Found: s.Err.Error(), Expected: "a response over SSH", Next: report.SSHTo(declared, ""),
 		}.WithCause(s.Err, report.SomeMachine)}
 	}
-	for _, u := range s.Units {
-		if service, ok := server(c, s.Machine, u.Component); ok {
+	for _, u := range s.Services {
+		if service, ok := server(c, s.Name, u.Component); ok {
 			f = append(f, evalUnit(declared, u)...)
 			f = append(f, evalPort(c, s, u, service.Port)...)
 		} else if _, err := c.Job(u.Component); err != nil && u.Active == "failed" { // an optional service may only be inactive
@@ -105,28 +102,28 @@ func evalMachine(c inventory.Cluster, s observe.State) (f []report.Finding) {
 		}
 	}
 	for _, job := range s.Jobs {
-		if !slices.ContainsFunc(catalog.Services(c, s.Machine), func(known inventory.Service) bool { return known.Unit == job }) {
+		if !slices.ContainsFunc(catalog.Services(c, s.Name), func(known inventory.Service) bool { return known.Unit == job }) {
 			f = append(f, report.Finding{
-				Machine: s.Machine, Found: job + " is installed but not declared in the stack file", Expected: "only declared jobs; this unit may be a stale copy of one",
+				Machine: s.Name, Found: job + " is installed but not declared in the stack file", Expected: "only declared jobs; this unit may be a stale copy of one",
 				Next: "add the job to the stack file and run `ops up`, or stop it with " + report.SSHTo(declared, "systemctl disable --now "+job),
 			})
 		}
 	}
-	return f
+	return mountFirst(f, s)
 }
 
 // evalRestarts reports services and jobs that are in a crash loop. For a unit that has only just started, it
 // returns an empty finding so that the caller polls again.
-func evalRestarts(c inventory.Cluster, s observe.State) (f []report.Finding) {
-	m, _ := c.Machine(s.Machine)
-	for _, u := range s.Units {
+func evalRestarts(c inventory.Cluster, s status.Machine) (f []report.Finding) {
+	m, _ := c.Machine(s.Name)
+	for _, u := range s.Services {
 		switch {
 		case u.Restarting():
 			f = append(f, report.Finding{
-				Machine: s.Machine, Found: u.Unit + " " + unit.DescribeRestarts(int(u.Restarts), u.Since), Expected: "a service that keeps running", Next: report.LogOf(m, u.Unit),
+				Machine: s.Name, Found: u.Unit + " " + unit.DescribeRestarts(u.Restarts, u.Age), Expected: "a service that keeps running", Next: report.LogOf(m, u.Unit),
 			})
-		case u.Running() && u.Since > 0 && u.Since < unit.SteadyAfter:
-			f = append(f, report.Finding{Machine: s.Machine})
+		case u.Running() && u.Age > 0 && u.Age < unit.SteadyAfter:
+			f = append(f, report.Finding{Machine: s.Name})
 		}
 	}
 	return f
@@ -134,7 +131,7 @@ func evalRestarts(c inventory.Cluster, s observe.State) (f []report.Finding) {
 
 // evalUnit reports a unit that is not running, whose process is frozen, or that is not enabled at
 // boot.
-func evalUnit(m inventory.Machine, u observe.Unit) (f []report.Finding) {
+func evalUnit(m inventory.Machine, u status.Service) (f []report.Finding) {
 	switch {
 	case !u.Running():
 		next := report.LogOf(m, u.Unit)
@@ -161,19 +158,19 @@ func evalUnit(m inventory.Machine, u observe.Unit) (f []report.Finding) {
 }
 
 // stopped reports whether a unit was stopped cleanly rather than having failed.
-func stopped(u observe.Unit) bool {
+func stopped(u status.Service) bool {
 	return u.Load == "loaded" && u.Active == "inactive" && u.Result == "success"
 }
 
 // evalPort checks on the machine itself that the service is listening. Network reachability is checked
 // separately.
-func evalPort(c inventory.Cluster, s observe.State, u observe.Unit, port int) []report.Finding {
+func evalPort(c inventory.Cluster, s status.Machine, u status.Service, port int) []report.Finding {
 	if !u.Running() || port == 0 || s.Ports[port] {
 		return nil
 	}
-	m, _ := c.Machine(s.Machine)
+	m, _ := c.Machine(s.Name)
 	return []report.Finding{{
-		Machine: s.Machine, Found: fmt.Sprintf("%s is running but not listening on port %d", u.Unit, port),
+		Machine: s.Name, Found: fmt.Sprintf("%s is running but not listening on port %d", u.Unit, port),
 		Expected: fmt.Sprintf("a listener on port %d", port), Next: report.LogOf(m, u.Unit),
 	}}
 }

@@ -57,10 +57,10 @@ func checkPartitions(ctx context.Context, c *checker, r *recorder) {
 	r.warnTopics(needsAllWarnings(c.cluster, topics, s))
 	partitions, internal := 0, 0
 	for _, t := range topics {
-		partitions += len(t.Partitions)
+		partitions += len(t.Observed)
 		if t.Internal {
 			internal++
-			r.note("%s: %d partitions, replication factor %d", t.Name, len(t.Partitions), t.ReplicationFactor)
+			r.note("%s: %d partitions, replication factor %d", t.Name, len(t.Observed), t.ReplicationFactor)
 		}
 	}
 	r.addMachines(brokerMachines(c.cluster)...)
@@ -82,9 +82,9 @@ func names(topics []status.Topic) (all []string) {
 func evalUnresponsiveLeaders(c inventory.Cluster, k status.Kafka, topics []status.Topic) (f []report.Finding) {
 	led := map[int32][]string{}
 	for _, t := range topics {
-		for _, p := range t.Partitions {
+		for _, p := range t.Observed {
 			if k.Unresponsive(p.Leader) {
-				led[p.Leader] = append(led[p.Leader], fmt.Sprintf("%s-%d", t.Name, p.ID))
+				led[p.Leader] = append(led[p.Leader], p.String())
 			}
 		}
 	}
@@ -104,27 +104,24 @@ func evalReplicas(c inventory.Cluster, topics []status.Topic, moving map[string]
 	var reassigning []string
 	var f []report.Finding
 	for _, t := range topics {
-		for _, p := range t.Partitions {
-			name := fmt.Sprintf("%s-%d", t.Name, p.ID)
-			if slices.Contains(moving[t.Name], p.ID) && len(p.Missing()) > 0 && p.Leader >= 0 {
+		for _, p := range t.Observed {
+			name := p.String()
+			if slices.Contains(moving[t.Name], p.ID) && p.UnderReplicated() && !p.Offline() {
 				reassigning = append(reassigning, name)
 				continue
 			}
 			for _, b := range p.Missing() {
-				if slices.Contains(p.Offline, b) {
+				if slices.Contains(p.OfflineReplicas, b) {
 					offline[b] = append(offline[b], name)
 				} else {
 					missing[b] = append(missing[b], name)
 				}
 			}
-			if p.Leader < 0 {
-				who, expected := p.Replicas, fmt.Sprintf("a leader among brokers %v", p.Replicas)
-				if len(p.Electable) > 0 {
-					who, expected = p.Electable, fmt.Sprintf("a leader among brokers %v, running with its data intact", p.Electable)
-				}
+			if p.Offline() {
+				who := p.Electable()
 				f = append(f, report.Finding{
 					Kind: report.OfflinePartition, Topic: t.Name, Machine: machinesOf(c, who), Found: "partition " + name + " has no leader; clients cannot produce to it or consume from it",
-					Expected: expected, Next: describe(c, t.Name),
+					Expected: fmt.Sprintf("a leader among brokers %v, running with its data intact", who), Next: describe(c, t.Name),
 				})
 			}
 		}
@@ -157,10 +154,10 @@ func evalMinISR(c inventory.Cluster, topics []status.Topic, s settings) (f []rep
 		var under []string
 		var missing []int32
 		want := 0
-		for _, p := range t.Partitions {
-			if needed := version.InSync(s.topics[t.Name].minISR(), len(p.Replicas)); len(p.ISR) < needed && p.Leader >= 0 {
-				want = max(want, needed)
-				under = append(under, fmt.Sprintf("%s-%d", t.Name, p.ID))
+		for _, p := range t.Observed {
+			if p.MinISR = version.InSync(s.topics[t.Name].minISR(), len(p.Replicas)); p.UnderMinISR() && !p.Offline() {
+				want = max(want, p.MinISR)
+				under = append(under, p.String())
 				missing = append(missing, p.Missing()...)
 			}
 		}
@@ -183,7 +180,7 @@ func evalMinISR(c inventory.Cluster, topics []status.Topic, s settings) (f []rep
 func needsAllWarnings(c inventory.Cluster, topics []status.Topic, s settings) (names, warnings []string) {
 	version := kafka.VersionOrDefault(c.Kafka.Version)
 	for _, t := range topics {
-		if len(t.Partitions) > 0 && !strings.HasPrefix(t.Name, cluster.ReceiptPrefix) && version.NeedsAll(s.topics[t.Name].minISR(), t.ReplicationFactor) && !c.MeantToNeedAll(t.Name) {
+		if len(t.Observed) > 0 && !strings.HasPrefix(t.Name, cluster.ReceiptPrefix) && version.NeedsAll(s.topics[t.Name].minISR(), t.ReplicationFactor) && !c.MeantToNeedAll(t.Name) {
 			names, warnings = append(names, t.Name), append(warnings, "topic "+t.Name+" "+kafka.NeedsAllWarning(t.ReplicationFactor))
 		}
 	}
@@ -198,7 +195,7 @@ func needsAllWarnings(c inventory.Cluster, topics []status.Topic, s settings) (n
 func evalInternal(c inventory.Cluster, topics []status.Topic) (f []report.Finding) {
 	want := min(internalReplicas, len(c.Kafka.Brokers))
 	for _, t := range topics {
-		if (t.Internal || t.Name == clientcert.Topic) && len(t.Partitions) > 0 && t.ReplicationFactor < want {
+		if (t.Internal || t.Name == clientcert.Topic) && len(t.Observed) > 0 && t.ReplicationFactor < want {
 			f = append(f, report.Finding{
 				Topic: t.Name, Machine: strings.Join(brokerMachines(c), ", "), Found: fmt.Sprintf("internal topic %s has replication factor %d", t.Name, t.ReplicationFactor),
 				Expected: fmt.Sprintf("replication factor %d", want), Next: fmt.Sprintf("`ops topic reassign %s --replication-factor %d`", t.Name, want),
@@ -220,10 +217,10 @@ func evalRacks(c inventory.Cluster, k status.Kafka, topics []status.Topic) (f []
 	}
 	for _, t := range topics {
 		var singleRack []string
-		for _, p := range t.Partitions {
+		for _, p := range t.Observed {
 			elsewhere := func(id int32) bool { return of[id] != of[p.Replicas[0]] }
 			if len(p.Replicas) > 1 && !slices.ContainsFunc(p.Replicas, elsewhere) {
-				singleRack = append(singleRack, fmt.Sprintf("%s-%d", t.Name, p.ID))
+				singleRack = append(singleRack, p.String())
 			}
 		}
 		if len(singleRack) > 0 {

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/IBM/sarama"
-
 	"weir/provision/broker"
 	"weir/provision/kafka/cluster"
 	"weir/provision/rollout"
@@ -25,9 +23,8 @@ func (c *checker) assignment(sharing cluster.Sharing) [][]int32 {
 
 // sharing returns which brokers share partitions of other topics. It is empty if the metadata is incomplete, because a
 // broker that is down reports no rack.
-func (c *checker) sharing(metadata *sarama.MetadataResponse) cluster.Sharing {
-	v, err := cluster.ViewOf(metadata)
-	if err != nil || len(v.Brokers) != len(c.cluster.Kafka.Brokers) {
+func (c *checker) sharing(v cluster.View) cluster.Sharing {
+	if v.Err() != nil || len(v.Brokers) != len(c.cluster.Kafka.Brokers) {
 		return cluster.Sharing{}
 	}
 	v.Partitions = v.With(func(p cluster.Partition) bool { return p.Topic != ProbeTopic && !p.OfReceipt() })
@@ -35,10 +32,10 @@ func (c *checker) sharing(metadata *sarama.MetadataResponse) cluster.Sharing {
 }
 
 // misplaced returns new replicas for the probe partitions that restrict restarts in batches more than necessary.
-func (c *checker) misplaced(metadata *sarama.MetadataResponse) (moves []broker.Assignment) {
+func (c *checker) misplaced(metadata cluster.View) (moves []broker.Assignment) {
 	sharing := c.sharing(metadata)
 	wanted := c.assignment(sharing)
-	for _, p := range probeTopicIn(metadata).Partitions {
+	for _, p := range metadata.Of(ProbeTopic) {
 		i := slices.IndexFunc(wanted, func(replicas []int32) bool { return len(replicas) == len(p.Replicas) && replicas[0] == p.Replicas[0] })
 		if i >= 0 && sharing.Cost(wanted[i]) < sharing.Cost(p.Replicas) {
 			moves = append(moves, broker.Assignment{Topic: ProbeTopic, Partition: p.ID, Replicas: wanted[i]})
@@ -72,14 +69,13 @@ func (c *checker) placeProbeTopic(ctx context.Context) {
 		if err != nil {
 			return err
 		}
-		return checkMoved(probeTopicIn(metadata), moves)
+		return checkMoved(probeTopicOf(metadata.Of(ProbeTopic)).replicas, moves)
 	}, nil)
 }
 
 var errStillMoving = errors.New("replicas of the probe topic are still moving")
 
-func checkMoved(topic *sarama.TopicMetadata, moves []broker.Assignment) error {
-	replicas := replicasOf(topic)
+func checkMoved(replicas map[int32][]int32, moves []broker.Assignment) error {
 	if slices.ContainsFunc(moves, func(m broker.Assignment) bool { return !slices.Equal(replicas[m.Partition], m.Replicas) }) {
 		return errStillMoving
 	}

@@ -8,6 +8,7 @@ import (
 
 	"weir/provision/broker"
 	"weir/provision/inventory"
+	"weir/provision/kafka/cluster"
 )
 
 func TestMisplaced_MovesOnlyPartitionsThatRestrictBatches(t *testing.T) {
@@ -21,11 +22,11 @@ func TestMisplaced_MovesOnlyPartitionsThatRestrictBatches(t *testing.T) {
 			metadata.AddTopicPartition(topic, int32(i), replicas[0], replicas, replicas, nil, sarama.ErrNoError)
 		}
 	}
-	if got, want := c.misplaced(metadata), []broker.Assignment{{Topic: ProbeTopic, Replicas: []int32{1, 3, 5}}}; !reflect.DeepEqual(got, want) {
+	if got, want := c.misplaced(cluster.ViewOf(metadata)), []broker.Assignment{{Topic: ProbeTopic, Replicas: []int32{1, 3, 5}}}; !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 	metadata.Brokers = metadata.Brokers[1:]
-	if got := c.misplaced(metadata); len(got) > 0 {
+	if got := c.misplaced(cluster.ViewOf(metadata)); len(got) > 0 {
 		t.Errorf("with a broker down: got %v, want no moves", got)
 	}
 }

@@ -20,7 +20,7 @@ func rebalanceHint(c inventory.Cluster, topics []status.Topic) string {
 	var affected []string
 	for _, t := range topics {
 		hasReplica, replicas := map[int32]bool{}, 0
-		for _, p := range t.Partitions {
+		for _, p := range t.Observed {
 			replicas += len(p.Replicas)
 			for _, id := range p.Replicas {
 				hasReplica[id] = true

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/IBM/sarama"
-
 	"weir/ops/internal/inspect/status"
 	"weir/provision/inventory"
 	"weir/provision/kafka/cluster"
@@ -18,7 +16,7 @@ func grown() (inventory.Cluster, []status.Topic) {
 	c.Kafka.Brokers["node4"] = 3
 	c.Topics[0].Partitions = 4
 	t := topicOf("user-behavior-topic")
-	t.Partitions = append(t.Partitions, status.Partition{ID: 3, Leader: 0, Replicas: []int32{0, 1, 2}, ISR: []int32{0, 1, 2}})
+	t.Observed = append(t.Observed, cluster.Partition{ID: 3, Leader: 0, Replicas: []int32{0, 1, 2}, ISR: []int32{0, 1, 2}})
 	return c, []status.Topic{t}
 }
 
@@ -30,7 +28,7 @@ func TestRebalanceHint_ListsNewBroker(t *testing.T) {
 	if got := rebalanceHint(c, topics); got != want {
 		t.Errorf("got %q\nwant %q", got, want)
 	}
-	topics[0].Partitions[3].Replicas = []int32{0, 1, 3}
+	topics[0].Observed[3].Replicas = []int32{0, 1, 3}
 	if got := rebalanceHint(c, topics); got != "" {
 		t.Errorf("of a broker that has its share: %q", got)
 	}
@@ -41,15 +39,15 @@ func TestRebalanceHint_ListsNewBroker(t *testing.T) {
 // regardless of how many the probe topic already has.
 func TestMissingAssignments_CoversEveryBroker(t *testing.T) {
 	c, _ := grown()
-	found := &sarama.TopicMetadata{Name: ProbeTopic}
+	var found []cluster.Partition
 	for i, leader := range []int32{0, 1, 2, 0} {
-		found.Partitions = append(found.Partitions, &sarama.PartitionMetadata{ID: int32(i), Replicas: []int32{leader, (leader + 1) % 3}})
+		found = append(found, cluster.Partition{ID: int32(i), Replicas: []int32{leader, (leader + 1) % 3}})
 	}
 	got := (&checker{cluster: c}).missingAssignments(found, cluster.Sharing{})
 	if len(got) != 1 || !slices.Equal(got[0], []int32{3, 0}) {
 		t.Errorf("got %v, want a partition that broker 3 leads, with the topic's two replicas", got)
 	}
-	if got := (&checker{cluster: c}).missingAssignments(&sarama.TopicMetadata{}, cluster.Sharing{}); len(got) != 4 {
+	if got := (&checker{cluster: c}).missingAssignments(nil, cluster.Sharing{}); len(got) != 4 {
 		t.Errorf("of no topic: got %v, want a partition for each broker", got)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/kafka"
 	"weir/provision/timeout"
+	"weir/provision/wire"
 )
 
 const (
@@ -155,28 +156,14 @@ func (c *checker) readReplica(ctx context.Context, machine string, p partitionPr
 	})
 }
 
-func fetchStored(b *sarama.Broker, partition int32, from int64) ([]storedRecord, error) {
-	request := &sarama.FetchRequest{Version: followerFetch, MaxWaitTime: 100, MinBytes: 1, MaxBytes: replicaBytes, SessionEpoch: -1}
-	request.AddBlock(ProbeTopic, partition, from, replicaBytes, -1)
-	resp, err := b.Fetch(request)
+func fetchStored(b *sarama.Broker, partition int32, from int64) (all []storedRecord, _ error) {
+	block, err := wire.Fetch{Version: followerFetch, Topic: ProbeTopic, ID: partition, Offset: from, MaxBytes: replicaBytes, MaxWait: replicaPoll}.From(b)
 	if err != nil {
 		return nil, err
 	}
-	block := resp.GetBlock(ProbeTopic, partition)
-	switch {
-	case block == nil:
-		return nil, errors.New("partition is missing from the fetch response")
-	case block.Err != sarama.ErrNoError:
-		return nil, block.Err
-	}
-	var all []storedRecord
-	for _, set := range block.RecordsSet {
-		if set.RecordBatch == nil {
-			continue
-		}
-		for _, r := range set.RecordBatch.Records {
-			all = append(all, storedRecord{set.RecordBatch.FirstOffset + r.OffsetDelta, string(r.Value)})
-		}
-	}
+	wire.Walk(block, from, func(offset int64, _ *sarama.RecordBatch, r *sarama.Record) bool {
+		all = append(all, storedRecord{offset, string(r.Value)})
+		return true
+	})
 	return all, nil
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/topics/records"
 	"weir/provision/parallel"
 	"weir/provision/timeout"
@@ -40,7 +40,7 @@ type partitionProbe struct {
 	// records holds the records that the leader returned for that range.
 	records []storedRecord
 	// stamp is the offset of the leader's clock.
-	stamp observe.Offset
+	stamp status.Offset
 	err   error
 }
 
@@ -175,7 +175,7 @@ func (p *partitionProbe) sampleClock(stamped, sent, ackedAt time.Time) {
 	if stamped.IsZero() {
 		return
 	}
-	o := observe.OffsetBetween(stamped, sent, ackedAt)
+	o := status.OffsetBetween(stamped, sent, ackedAt)
 	o.Max += time.Millisecond
 	if !p.stamp.Known || o.Uncertainty() < p.stamp.Uncertainty() {
 		p.stamp = o

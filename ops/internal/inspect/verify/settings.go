@@ -15,7 +15,6 @@ import (
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/inspect/status"
-	"weir/ops/internal/inspect/verify/observe"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/broker"
 	"weir/provision/kafka"
@@ -141,7 +140,14 @@ func (s *settings) queryProcedures(c *checker, k status.Kafka) {
 	if s.restoring, err = k.Restoring(ctx, c.Session, marked); err != nil {
 		s.unchecked = append(s.unchecked, c.uncheckedCluster("for unfinished restores", err))
 	}
-	if s.moving, err = c.Reassigning(ctx); err != nil && has(c.cluster, kafka.ReplicaMoves) {
+	moving, err := c.Reassignments(ctx)
+	for _, r := range moving {
+		s.moving[r.Topic] = append(s.moving[r.Topic], r.Partition)
+	}
+	if err != nil {
+		s.moving = nil
+	}
+	if err != nil && has(c.cluster, kafka.ReplicaMoves) {
 		s.unchecked = append(s.unchecked, c.uncheckedCluster("for reassignments and leftover throttles", err))
 	}
 }
@@ -203,7 +209,7 @@ func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSe
 			for _, e := range a.Settings {
 				out.untiered = out.untiered || e.Name == kafka.TieredStorageKey && !kafka.IsTrue(e.Value)
 				if e.Value != "" && e.Source != sarama.SourceDefault && slices.Contains(broker.BrokerThrottles, e.Name) {
-					out.throttled = append(out.throttled, e.Name+"="+observe.Sanitize(e.Value))
+					out.throttled = append(out.throttled, e.Name+"="+status.Sanitize(e.Value))
 				}
 			}
 		default:

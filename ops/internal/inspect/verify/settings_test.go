@@ -13,6 +13,7 @@ import (
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/broker"
 	"weir/provision/inventory"
+	"weir/provision/kafka/cluster"
 	"weir/provision/remote"
 )
 
@@ -24,7 +25,7 @@ func TestQuerySettings_FindsReassignmentInOneRequest(t *testing.T) {
 	for i := range 100 {
 		name := fmt.Sprintf("topic-%d", i)
 		metadata.SetLeader(name, 0, 1)
-		a.topics = append(a.topics, status.Topic{Name: name, Declared: true, Exists: true, Partitions: []status.Partition{{ID: 0}}})
+		a.topics = append(a.topics, status.Topic{Name: name, Declared: true, Exists: true, Observed: []cluster.Partition{{ID: 0}}})
 	}
 	moves := &sarama.ListPartitionReassignmentsResponse{}
 	moves.AddBlock("topic-99", 0, []int32{1, 2}, []int32{2}, []int32{1})

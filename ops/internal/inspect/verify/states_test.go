@@ -5,15 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"weir/ops/internal/inspect/verify/observe"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
-	"weir/testenv/golden"
 )
-
-func TestProbeScript_Golden(t *testing.T) {
-	golden.Compare(t, "probe.sh", observe.NewProbe(article(), "node1").Script())
-}
 
 func TestLogOf_FiltersStartupNoise(t *testing.T) {
 	command := report.LogOf(inventory.Machine{Name: "a"}, "weir-kafka.service")

@@ -3,6 +3,8 @@ package verify
 import (
 	"testing"
 	"time"
+
+	"weir/ops/internal/murmur"
 )
 
 func TestTally_DetectsLossDuplicatesAndReordering(t *testing.T) {
@@ -63,8 +65,8 @@ func TestPercentile_NearestRank(t *testing.T) {
 
 func TestJavaPartition_NeverNegative(t *testing.T) {
 	for _, key := range []string{"21", "foobar", "abc", ""} {
-		if p := javaPartition([]byte(key), 3); p < 0 || p > 2 {
-			t.Errorf("javaPartition(%q, 3) = %d", key, p)
+		if p := murmur.Partition([]byte(key), 3); p < 0 || p > 2 {
+			t.Errorf("murmur.Partition(%q, 3) = %d", key, p)
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
-	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/topics/records/recordstest"
 	"weir/ops/internal/ui/table"
@@ -176,7 +176,7 @@ func TestEvalMachine_NoSSHHintForMissingContainer(t *testing.T) {
 		&remote.NoContainerError{State: "missing"}:            "`ops repair`",
 		&remote.NoContainerError{State: "paused"}:             "`ops doctor`",
 	} {
-		if f := evalMachine(c, observe.State{Machine: "weir-1", Err: err}); len(f) != 1 || f[0].Next != want {
+		if f := evalMachine(c, status.Machine{Name: "weir-1", Err: err}); len(f) != 1 || f[0].Next != want {
 			t.Errorf("%v: got %+v, want next %q", err, f, want)
 		}
 	}

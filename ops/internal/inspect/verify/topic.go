@@ -79,22 +79,23 @@ func (c *checker) prepareTopic(ctx context.Context) probeTopic {
 	changed := false // change the topic at most once per run; remaining problems become findings
 	want := len(c.cluster.Kafka.Brokers)
 	for {
-		metadata, err := c.AnyMetadata(ctx)
+		view, err := c.AnyMetadata(ctx)
 		if err != nil {
 			return probeTopic{err: err}
 		}
-		found := probeTopicIn(metadata)
-		leaders, moved := leadersOf(found)
-		missing := c.missingAssignments(found, c.sharing(metadata))
-		complete := len(found.Partitions) >= want && (len(missing) == 0 || changed)
+		found := view.Of(ProbeTopic)
+		topic := probeTopicOf(found)
+		leaders, moved := topic.leaders, topic.electable
+		missing := c.missingAssignments(found, c.sharing(view))
+		complete := len(found) >= want && (len(missing) == 0 || changed)
 		switch {
-		case complete && len(leaders) == len(found.Partitions) && (len(moved) == 0 || changed):
+		case complete && len(leaders) == len(found) && (len(moved) == 0 || changed):
 			if !changed || c.leadershipPropagated(ctx, leaders) {
-				return probeTopic{leaders: leaders, replicas: replicasOf(found), electable: moved}
+				return topic
 			}
 		case changed:
 		case !complete:
-			had := len(found.Partitions)
+			had := len(found)
 			if err = c.createOrExtendTopic(ctx, found, missing); err == nil {
 				want = had + len(missing)
 			} else if had >= want { // the topic is usable, and brokers that lead nothing are reported later
@@ -111,76 +112,44 @@ func (c *checker) prepareTopic(ctx context.Context) probeTopic {
 		}
 		if timeout.Pause(ctx, topicPoll) != nil {
 			return probeTopic{err: fmt.Errorf("only %d of %d partitions of topic %s have a leader after %s",
-				len(leaders), max(want, len(found.Partitions)), ProbeTopic, c.scaled(topicReady))}
+				len(leaders), max(want, len(found)), ProbeTopic, c.scaled(topicReady))}
 		}
 	}
 }
 
-func replicasOf(t *sarama.TopicMetadata) map[int32][]int32 {
-	all := map[int32][]int32{}
-	for _, p := range t.Partitions {
-		all[p.ID] = p.Replicas
+func probeTopicOf(partitions []cluster.Partition) probeTopic {
+	t := probeTopic{leaders: map[int32]int32{}, replicas: map[int32][]int32{}}
+	for _, p := range partitions {
+		if t.replicas[p.ID] = p.Replicas; !p.Offline() {
+			t.leaders[p.ID] = p.Leader
+		}
 	}
-	return all
+	for _, p := range unpreferred(partitions) {
+		t.electable = append(t.electable, p.ID)
+	}
+	return t
 }
 
 // leadershipPropagated reports whether every leader knows that it leads its partition. The controller notifies
 // the brokers one at a time.
 func (c *checker) leadershipPropagated(ctx context.Context, leaders map[int32]int32) bool {
 	for partition, leader := range leaders {
-		resp, err := c.Metadata(ctx, brokerMachine(c.cluster, leader))
-		if err != nil {
-			continue // the probe messages will expose this broker
-		}
-		knows := slices.ContainsFunc(resp.Topics, func(t *sarama.TopicMetadata) bool {
-			return t.Name == ProbeTopic && slices.ContainsFunc(t.Partitions, func(p *sarama.PartitionMetadata) bool {
-				return p.ID == partition && p.Leader == leader
-			})
-		})
-		if !knows {
+		view, err := c.Metadata(ctx, brokerMachine(c.cluster, leader))
+		if known, leads := probeTopicOf(view.Of(ProbeTopic)).leaders[partition]; err == nil && (!leads || known != leader) { // the probe messages will expose a broker that fails
 			return false
 		}
 	}
 	return true
 }
 
-// probeTopicIn returns the probe topic's metadata, which has no partitions if the topic does not exist.
-func probeTopicIn(resp *sarama.MetadataResponse) *sarama.TopicMetadata {
-	for _, t := range resp.Topics {
-		if t.Name == ProbeTopic {
-			return t
-		}
-	}
-	return &sarama.TopicMetadata{Name: ProbeTopic}
-}
-
-// leadersOf returns each partition's leader, and the partitions that are not led by their preferred leader even
-// though it is in sync.
-func leadersOf(t *sarama.TopicMetadata) (leaders map[int32]int32, moved []int32) {
-	leaders = map[int32]int32{}
-	for _, p := range t.Partitions {
-		if p.Leader < 0 {
-			continue
-		}
-		leaders[p.ID] = p.Leader
-		if len(p.Replicas) > 0 && p.Leader != p.Replicas[0] && slices.Contains(p.Isr, p.Replicas[0]) {
-			moved = append(moved, p.ID)
-		}
-	}
-	slices.Sort(moved)
-	return leaders, moved
-}
-
 // missingAssignments returns the replica assignment of a new partition for each broker that is not the
 // preferred leader of any partition. This happens if a broker was added later, or was drained and lost its
 // partition. Kafka requires the replication factor of the first partition, which may come from a smaller cluster.
-func (c *checker) missingAssignments(found *sarama.TopicMetadata, sharing cluster.Sharing) [][]int32 {
+func (c *checker) missingAssignments(found []cluster.Partition, sharing cluster.Sharing) [][]int32 {
 	missing := slices.DeleteFunc(c.assignment(sharing), func(wanted []int32) bool {
-		return slices.ContainsFunc(found.Partitions, func(p *sarama.PartitionMetadata) bool {
-			return len(p.Replicas) > 0 && p.Replicas[0] == wanted[0]
-		})
+		return slices.ContainsFunc(found, func(p cluster.Partition) bool { return len(p.Replicas) > 0 && p.Replicas[0] == wanted[0] })
 	})
-	if factor := len(replicasOf(found)[0]); factor > 0 {
+	if factor := len(probeTopicOf(found).replicas[0]); factor > 0 {
 		for i, replicas := range missing {
 			missing[i] = replicas[:min(len(replicas), factor)]
 		}
@@ -189,7 +158,7 @@ func (c *checker) missingAssignments(found *sarama.TopicMetadata, sharing cluste
 }
 
 // createOrExtendTopic creates the topic with the given assignment, or adds those partitions if it exists.
-func (c *checker) createOrExtendTopic(ctx context.Context, found *sarama.TopicMetadata, assignment [][]int32) error {
+func (c *checker) createOrExtendTopic(ctx context.Context, found []cluster.Partition, assignment [][]int32) error {
 	if r := c.Registry(); r != nil {
 		return c.createOrExtendLegacyTopic(ctx, r, found, assignment)
 	}
@@ -198,7 +167,7 @@ func (c *checker) createOrExtendTopic(ctx context.Context, found *sarama.TopicMe
 		return err
 	}
 	defer admin.Close()
-	if had := len(found.Partitions); had > 0 {
+	if had := len(found); had > 0 {
 		err = admin.Extend(ctx, ProbeTopic, had, assignment)
 	} else {
 		err = admin.CreateAssigned(ctx, ProbeTopic, assignment, probeSettings(len(assignment[0]), true))
@@ -212,10 +181,10 @@ func (c *checker) createOrExtendTopic(ctx context.Context, found *sarama.TopicMe
 }
 
 // createOrExtendLegacyTopic is like createOrExtendTopic, but runs Kafka's own tool on a machine.
-func (c *checker) createOrExtendLegacyTopic(ctx context.Context, r *registry.Registry, found *sarama.TopicMetadata, assignment [][]int32) (err error) {
-	if had := len(found.Partitions); had > 0 {
+func (c *checker) createOrExtendLegacyTopic(ctx context.Context, r *registry.Registry, found []cluster.Partition, assignment [][]int32) (err error) {
+	if had := len(found); had > 0 {
 		all := make([][]int32, had) // the tool expects entries for existing partitions but ignores them
-		for _, p := range found.Partitions {
+		for _, p := range found {
 			if int(p.ID) < had {
 				all[p.ID] = p.Replicas
 			}

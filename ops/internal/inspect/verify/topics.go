@@ -11,11 +11,11 @@ import (
 
 	"weir/jobs/backup/archive"
 	"weir/ops/internal/inspect/status"
-	"weir/ops/internal/inspect/verify/observe"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/broker"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/procedure"
 	"weir/provision/phrase"
 )
@@ -52,9 +52,9 @@ func checkTopics(ctx context.Context, c *checker, r *recorder) {
 	for _, t := range topics {
 		if t.Declared && t.Exists {
 			declared++
-			r.note("%s: %d partitions, replication factor %d", t.Name, len(t.Partitions), t.ReplicationFactor)
+			r.note("%s: %d partitions, replication factor %d", t.Name, len(t.Observed), t.ReplicationFactor)
 		} else if !t.Declared {
-			elsewhere += len(unpreferred(t))
+			elsewhere += len(unpreferred(t.Observed))
 		}
 	}
 	if elsewhere > 0 {
@@ -116,17 +116,17 @@ func evalDeclared(c inventory.Cluster, t status.Topic, want inventory.Topic, mac
 			Expected: fmt.Sprintf("%d partitions, replication factor %d", want.Partitions, want.ReplicationFactor), Next: recreateHint(c, t.Name),
 			Kind: report.MissingTopic, Cause: true,
 		}}
-	case len(t.Partitions) != int(want.Partitions):
+	case len(t.Observed) != int(want.Partitions):
 		next := report.Repair
-		if n := len(t.Partitions); n > int(want.Partitions) {
+		if n := len(t.Observed); n > int(want.Partitions) {
 			next = fmt.Sprintf("declare %d partitions in the stack file, because Kafka cannot reduce the partition count", n)
 		}
 		return []report.Finding{{
-			Topic: t.Name, Machine: machines, Found: fmt.Sprintf("topic %s has %d partitions", t.Name, len(t.Partitions)),
+			Topic: t.Name, Machine: machines, Found: fmt.Sprintf("topic %s has %d partitions", t.Name, len(t.Observed)),
 			Expected: fmt.Sprintf("%d partitions", want.Partitions), Next: next,
 		}}
 	}
-	for _, p := range t.Partitions {
+	for _, p := range t.Observed {
 		if len(p.Replicas) != int(want.ReplicationFactor) {
 			f = append(f, report.Finding{
 				Topic: t.Name, Machine: machines, Found: fmt.Sprintf("partition %s-%d has %d replicas", t.Name, p.ID, len(p.Replicas)),
@@ -145,7 +145,7 @@ func evalConfig(c inventory.Cluster, want inventory.Topic, actual topicSettings)
 	}
 	everywhere := strings.Join(brokerMachines(c), ", ")
 	add := func(expected, found string) {
-		f = append(f, report.Finding{Topic: want.Name, Machine: everywhere, Found: "topic " + want.Name + ": " + observe.Sanitize(found), Expected: expected, Next: report.Repair})
+		f = append(f, report.Finding{Topic: want.Name, Machine: everywhere, Found: "topic " + want.Name + ": " + status.Sanitize(found), Expected: expected, Next: report.Repair})
 	}
 	found := kafka.Topic{Name: want.Name, Config: actual.overrides}
 	if found.Restoring() {
@@ -172,8 +172,8 @@ func evalConfig(c inventory.Cluster, want inventory.Topic, actual topicSettings)
 // racks rather than the brokers, so the latter is not required if the racks are uneven.
 func evalLeaders(c inventory.Cluster, t status.Topic, unevenRacks bool) (f []report.Finding) {
 	displaced := map[int32][]string{}
-	for _, p := range unpreferred(t) {
-		displaced[p.Replicas[0]] = append(displaced[p.Replicas[0]], fmt.Sprintf("%s-%d", t.Name, p.ID))
+	for _, p := range unpreferred(t.Observed) {
+		displaced[p.Replicas[0]] = append(displaced[p.Replicas[0]], p.String())
 	}
 	for _, id := range slices.Sorted(maps.Keys(displaced)) {
 		f = append(f, report.Finding{
@@ -182,11 +182,11 @@ func evalLeaders(c inventory.Cluster, t status.Topic, unevenRacks bool) (f []rep
 			Next:     "`ops topic elect " + t.Name + "`",
 		})
 	}
-	if len(t.Partitions) < len(c.Kafka.Brokers) || unevenRacks {
+	if len(t.Observed) < len(c.Kafka.Brokers) || unevenRacks {
 		return f
 	}
 	first, hasReplica := map[int32]bool{}, map[int32]bool{}
-	for _, p := range t.Partitions {
+	for _, p := range t.Observed {
 		for i, id := range p.Replicas {
 			hasReplica[id] = true
 			first[id] = first[id] || i == 0
@@ -196,7 +196,7 @@ func evalLeaders(c inventory.Cluster, t status.Topic, unevenRacks bool) (f []rep
 		if hasReplica[id] && !first[id] {
 			f = append(f, report.Finding{
 				Topic: t.Name, Machine: brokerMachine(c, id), Found: fmt.Sprintf("broker %d is not the preferred leader for any partition of %s", id, t.Name),
-				Expected: fmt.Sprintf("each of the %d brokers to lead at least one of the %d partitions", len(c.Kafka.Brokers), len(t.Partitions)),
+				Expected: fmt.Sprintf("each of the %d brokers to lead at least one of the %d partitions", len(c.Kafka.Brokers), len(t.Observed)),
 				Next:     reassignCommand(c, t.Name),
 			})
 		}
@@ -214,13 +214,8 @@ func hasUnevenRacks(k status.Kafka) bool {
 
 // unpreferred returns the partitions that are led by another broker even though the preferred leader is in
 // sync.
-func unpreferred(t status.Topic) (all []status.Partition) {
-	for _, p := range t.Partitions {
-		if p.Leader >= 0 && len(p.Replicas) > 0 && p.Leader != p.Replicas[0] && slices.Contains(p.ISR, p.Replicas[0]) {
-			all = append(all, p)
-		}
-	}
-	return all
+func unpreferred(partitions []cluster.Partition) []cluster.Partition {
+	return cluster.View{Partitions: partitions}.With(func(p cluster.Partition) bool { return !p.Offline() && p.Displaced() })
 }
 
 // evalThrottles reports throttles that are set while no reassignment is in progress.
@@ -242,7 +237,7 @@ func evalThrottles(c inventory.Cluster, s settings) (f []report.Finding) {
 		for _, k := range broker.TopicThrottles {
 			declared := slices.ContainsFunc(c.Topics, func(t inventory.Topic) bool { return t.Name == topic && t.Config[k] != "" })
 			if value := s.topics[topic].effective[k]; value != "" && !declared {
-				add(strings.Join(brokerMachines(c), ", "), "topic "+topic, k+"="+observe.Sanitize(value))
+				add(strings.Join(brokerMachines(c), ", "), "topic "+topic, k+"="+status.Sanitize(value))
 			}
 		}
 	}

@@ -3,7 +3,7 @@ package verify
 import (
 	"strings"
 
-	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
 )
 
@@ -22,10 +22,10 @@ func (c *checker) uncheckedCluster(what string, err error) report.Finding {
 }
 
 // uncheckedMachines returns a finding for each of the relevant machines that could not be probed.
-func uncheckedMachines(states []observe.State, what string, relevant func(machine string) bool) (f []report.Finding) {
+func uncheckedMachines(states []status.Machine, what string, relevant func(machine string) bool) (f []report.Finding) {
 	for _, s := range states {
-		if s.Err != nil && relevant(s.Machine) {
-			f = append(f, report.Unchecked(s.Machine, what, s.Err))
+		if s.Err != nil && relevant(s.Name) {
+			f = append(f, report.Unchecked(s.Name, what, s.Err))
 		}
 	}
 	return f

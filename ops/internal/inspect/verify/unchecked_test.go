@@ -6,13 +6,14 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
-	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
 	"weir/provision/remote"
@@ -56,7 +57,7 @@ func runPart(t *testing.T, on remote.Runner, o Options, damage func(*observed), 
 	if damage != nil {
 		damage(&seen)
 	}
-	_, _ = c.machines.since(c.ctx, time.Time{}, func() []observe.State { return seen.states })
+	_, _ = c.machines.since(c.ctx, time.Time{}, func() []status.Machine { return seen.states })
 	_, _ = c.brokers.since(c.ctx, time.Time{}, func() clusterMetadata { return clusterMetadata{kafka: seen.kafka} })
 	for _, m := range cluster.Machines {
 		c.responders.broker(m.Name)
@@ -81,8 +82,8 @@ func TestChecks_UnknownIfAPartCannotRun(t *testing.T) {
 		{"the key stores: no result", hanging{failing}, nil, checkKeyStores},
 		{"the key stores: the Java runtime", respondWith(remotetest.Stdout("unsupported\nend\n")), nil, checkKeyStores},
 		{"the ACLs", failing, nil, func(ctx context.Context, c *checker, r *recorder) { c.checkUndeclaredACLs(ctx, r, nil) }},
-		{"the mounts", respondWith(remotetest.Stdout("end\n")), nil, func(ctx context.Context, c *checker, r *recorder) {
-			evalMounts(healthy().states, c.probeMounts(ctx), r)
+		{"the mounts", failing, nil, func(_ context.Context, _ *checker, r *recorder) {
+			evalMounts([]status.Machine{{Name: "node1", DataDirs: []string{"/data"}}}, r)
 		}},
 		{"the Raft certificates", failing, nil, func(ctx context.Context, c *checker, r *recorder) { c.raftCertificates(ctx, r) }},
 		{"the connections", respondWith(remotetest.Stdout("")), nil, connections},
@@ -91,8 +92,8 @@ func TestChecks_UnknownIfAPartCannotRun(t *testing.T) {
 		{"for reassignments", failing, nil, querySettings},
 		{"the system clock", failing, nil, checkClock},
 		{"the brokers' clocks", failing, nil, checkClock},
-		{"the limits", failing, func(o *observed) { o.states[0].Units[1].Process = nil }, checkLimits},
-		{"the node's version", failing, func(o *observed) { o.states[0] = observe.State{Machine: "node1", Err: errors.New("cannot fork")} }, checkBrokers},
+		{"the limits", failing, func(o *observed) { o.states[0].Services[1].Process = nil }, checkLimits},
+		{"the node's version", failing, func(o *observed) { o.states[0] = status.Machine{Name: "node1", Err: errors.New("cannot fork")} }, checkBrokers},
 	} {
 		t.Run(tt.what, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -130,4 +131,38 @@ func TestAssess_AgreesWithRunAndSkipsActiveChecks(t *testing.T) {
 			t.Errorf("skipped %v, want %v", skipped, activeChecks)
 		}
 	})
+}
+
+func TestAssess_ProbesEachMachineOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var probes atomic.Int32
+		c := article()
+		s, err := connection.Open(t.Context(), c, connection.Options{Direct: remotetest.Network{}, Connect: func(context.Context, remote.Host) (connection.Connection, error) {
+			return scripted{Runner: countingProbes{respondWith(remotetest.Exit(1, "cannot fork")), &probes}}, nil
+		}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close()
+		observed, checks := Assess(t.Context(), s, Options{}, 0)
+		if got := int(probes.Load()); got != len(c.Machines) {
+			t.Errorf("got %d probes of %d machines", got, len(c.Machines))
+		}
+		if shown, found := observed.Machines[0].Error, checks.Checks[0].Findings[0].Found; shown != found || !strings.Contains(shown, "cannot fork") {
+			t.Errorf("the status shows %q, and the check found %q; want the script's error in both", shown, found)
+		}
+	})
+}
+
+// countingProbes counts the scripts that inspect units or mounts.
+type countingProbes struct {
+	remote.Runner
+	count *atomic.Int32
+}
+
+func (c countingProbes) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
+	if strings.Contains(s.Text, "ActiveState") || strings.Contains(s.Text, "inspect_mounts") {
+		c.count.Add(1)
+	}
+	return c.Runner.Run(ctx, s)
 }

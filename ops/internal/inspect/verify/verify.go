@@ -13,7 +13,7 @@ import (
 	"weir/ops/internal/components"
 	"weir/ops/internal/components/descriptor"
 	"weir/ops/internal/connection"
-	"weir/ops/internal/inspect/verify/observe"
+	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
 	"weir/provision/kafka/procedure"
@@ -191,7 +191,7 @@ type checker struct {
 	// stopped reports whether the run was canceled. It may be nil.
 	stopped func() bool
 
-	machines     sharedQuery[[]observe.State]
+	machines     sharedQuery[[]status.Machine]
 	brokers      sharedQuery[clusterMetadata]
 	configs      sharedQuery[settings]
 	probe        sharedQuery[probeTopic]

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"weir/ops/internal/inspect/status"
-	"weir/ops/internal/inspect/verify/observe"
 	"weir/ops/internal/inspect/verify/report"
 	"weir/provision/inventory"
 	"weir/provision/zookeeper"
@@ -31,7 +30,7 @@ const (
 func checkZooKeeper(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for the ZooKeeper ensemble to respond")
 	var z *status.ZooKeeper
-	var states []observe.State
+	var states []status.Machine
 	r.fail(c.settle(ctx, zookeeperSettle, func(from time.Time) []report.Finding {
 		var wg sync.WaitGroup
 		wg.Go(func() { states, _ = c.states(ctx, from) })
@@ -116,10 +115,10 @@ func hostOf(peer string) string {
 		if ip := net.ParseIP(address); ip != nil {
 			return ip.String()
 		}
-		return observe.Sanitize(address)
+		return status.Sanitize(address)
 	}
 	address, _, _ := strings.Cut(peer, ":")
-	return observe.Sanitize(address)
+	return status.Sanitize(address)
 }
 
 func ensembleText(members map[string]string) string {
@@ -131,12 +130,12 @@ func ensembleText(members map[string]string) string {
 }
 
 // evalMyIDs checks each myid file, which determines the member's ID at its next start.
-func evalMyIDs(c inventory.Cluster, states []observe.State) (f []report.Finding) {
+func evalMyIDs(c inventory.Cluster, states []status.Machine) (f []report.Finding) {
 	for _, s := range states {
-		id, ok := c.ZooKeeper.Members[s.Machine]
+		id, ok := c.ZooKeeper.Members[s.Name]
 		if ok && s.Err == nil && s.MyID != fmt.Sprint(id) {
 			f = append(f, report.Finding{
-				Machine: s.Machine, Found: fmt.Sprintf("%s/myid contains %q", strings.TrimRight(c.ZooKeeper.DataDir, "/"), s.MyID),
+				Machine: s.Name, Found: fmt.Sprintf("%s/myid contains %q", strings.TrimRight(c.ZooKeeper.DataDir, "/"), s.MyID),
 				Expected: fmt.Sprint(id), Next: report.Repair,
 			})
 		}

@@ -76,25 +76,21 @@ func Services(c inventory.Cluster, machines []string) []string {
 // Read reads from all machines concurrently. It returns the entries in time order, the machines whose output
 // was truncated to Lines, and the machines that failed.
 func Read(ctx context.Context, s *connection.Session, q Query) (all []Entry, truncated []string, failed []Failure) {
-	type result struct {
-		entries []Entry
-		err     error
-	}
-	results := parallel.Map(q.Machines, func(m string) (a result) {
+	read, errs := parallel.Try(q.Machines, func(m string) (entries []Entry, err error) {
 		ctx, cancel := timeout.Limit(ctx, readTimeout)
 		defer cancel()
-		a.err = q.read(ctx, s, m, false, func(e Entry) { a.entries = append(a.entries, e) })
-		return a
+		err = q.read(ctx, s, m, false, func(e Entry) { entries = append(entries, e) })
+		return entries, err
 	})
-	for i, a := range results {
-		if a.err != nil {
-			failed = append(failed, Failure{q.Machines[i], a.err})
+	for i, entries := range read {
+		if errs[i] != nil {
+			failed = append(failed, Failure{q.Machines[i], errs[i]})
 		}
-		if len(a.entries) > q.Lines { // the script requests one extra line to detect truncation
-			a.entries = a.entries[1:]
+		if len(entries) > q.Lines { // the script requests one extra line to detect truncation
+			entries = entries[1:]
 			truncated = append(truncated, q.Machines[i])
 		}
-		all = append(all, a.entries...)
+		all = append(all, entries...)
 	}
 	sortByTime(all)
 	return all, truncated, failed

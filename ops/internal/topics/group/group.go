@@ -19,6 +19,7 @@ import (
 	"weir/ops/internal/connection"
 	"weir/ops/internal/topics/topic"
 	"weir/provision/kafka/cluster"
+	"weir/provision/wire"
 )
 
 // ErrNoGroup is returned when the group does not exist.
@@ -192,24 +193,12 @@ func findCoordinator(b *sarama.Broker, group string) (*sarama.Broker, error) {
 }
 
 func committedOf(b *sarama.Broker, group string) (map[topic.Partition]position, error) {
-	// This request version fetches the offsets of all partitions for a single group.
-	response, err := b.FetchOffset(sarama.NewOffsetFetchRequest(sarama.V2_5_0_0, group, nil))
-	if err == nil && response.Err != sarama.ErrNoError {
-		err = response.Err
-	}
-	if err != nil {
-		return nil, err
-	}
+	found, err := wire.Committed(b, sarama.V2_5_0_0, group)
 	all := map[topic.Partition]position{}
-	for name, partitions := range response.Blocks {
-		for id, block := range partitions {
-			if block.Err != sarama.ErrNoError {
-				return nil, fmt.Errorf("partition %s-%d: %w", name, id, block.Err)
-			}
-			all[topic.Partition{Topic: name, ID: id}] = position{block.Offset, -1}
-		}
+	for p, offset := range found {
+		all[p] = position{offset, -1}
 	}
-	return all, nil
+	return all, err
 }
 
 // addMembers adds the members to d and returns the client ID assigned to each partition.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"weir/ops/internal/connection"
+	"weir/provision/parallel"
 )
 
 // DescribeLag describes the named groups, or all groups if names is empty. problems lists the details that
@@ -21,32 +22,22 @@ func DescribeLag(ctx context.Context, s *connection.Session, names []string) (al
 			names = append(names, g.Name)
 		}
 	}
-	type outcome struct {
-		d   Description
-		err error
-	}
-	outcomes := make([]chan outcome, len(names))
 	slots := make(chan struct{}, maxConcurrent)
-	for i, name := range names {
-		outcomes[i] = make(chan outcome, 1)
-		go func() {
-			slots <- struct{}{}
-			defer func() { <-slots }()
-			d, err := Describe(ctx, s, name)
-			outcomes[i] <- outcome{d, err}
-		}()
-	}
+	found, errs := parallel.Try(names, func(name string) (Description, error) {
+		slots <- struct{}{}
+		defer func() { <-slots }()
+		return Describe(ctx, s, name)
+	})
 	all = []Description{}
 	for i, name := range names {
-		o := <-outcomes[i]
 		switch {
-		case o.err == nil:
-			all = append(all, o.d)
-			problems = append(problems, o.d.Problems...)
+		case errs[i] == nil:
+			all = append(all, found[i])
+			problems = append(problems, found[i].Problems...)
 		case named:
-			return nil, nil, o.err
+			return nil, nil, errs[i]
 		default:
-			problems = append(problems, fmt.Sprintf("group %s: %v", name, o.err))
+			problems = append(problems, fmt.Sprintf("group %s: %v", name, errs[i]))
 		}
 	}
 	return all, problems, nil

@@ -10,6 +10,7 @@ import (
 
 	"weir/ops/internal/connection"
 	"weir/ops/internal/topics/topic"
+	"weir/provision/broker"
 )
 
 // Kafka's names for the group types other than consumer groups.
@@ -36,11 +37,11 @@ func typeOf(b *sarama.Broker, name string) (string, error) {
 func describeShare(ctx context.Context, s *connection.Session, address, name string) (groupInfo, map[topic.Partition]position, error) {
 	request := kmsg.NewPtrShareGroupDescribeRequest()
 	request.Version, request.GroupIDs = 1, []string{name}
-	resp, err := s.Exchange(ctx, address, request)
+	resp, err := broker.Call[*kmsg.ShareGroupDescribeResponse](ctx, s.Access(), address, request)
 	if err != nil {
 		return groupInfo{}, nil, err
 	}
-	groups := resp.(*kmsg.ShareGroupDescribeResponse).Groups
+	groups := resp.Groups
 	if len(groups) != 1 {
 		return groupInfo{}, nil, sarama.ErrIncompleteResponse
 	}
@@ -67,16 +68,12 @@ func shareOffsets(ctx context.Context, s *connection.Session, address, name stri
 	request := kmsg.NewPtrDescribeShareGroupOffsetsRequest()
 	request.Groups = []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: name}}
 	request.Version = 1 // version 1 includes the lag (KIP-1226)
-	resp, err := s.Exchange(ctx, address, request)
-	if err != nil {
-		request.Version = 0
-		resp, err = s.Exchange(ctx, address, request)
-	}
+	resp, err := broker.Call[*kmsg.DescribeShareGroupOffsetsResponse](ctx, s.Access(), address, request, 0)
 	if err != nil {
 		return nil, err
 	}
 	all := map[topic.Partition]position{}
-	for _, g := range resp.(*kmsg.DescribeShareGroupOffsetsResponse).Groups {
+	for _, g := range resp.Groups {
 		if code := sarama.KError(g.ErrorCode); code != sarama.ErrNoError {
 			return nil, code
 		}
@@ -101,11 +98,11 @@ func shareOffsets(ctx context.Context, s *connection.Session, address, name stri
 func describeStreams(ctx context.Context, s *connection.Session, address, name string) (groupInfo, error) {
 	request := kmsg.NewPtrStreamsGroupDescribeRequest()
 	request.Version, request.Groups = 0, []string{name}
-	resp, err := s.Exchange(ctx, address, request)
+	resp, err := broker.Call[*kmsg.StreamsGroupDescribeResponse](ctx, s.Access(), address, request)
 	if err != nil {
 		return groupInfo{}, err
 	}
-	groups := resp.(*kmsg.StreamsGroupDescribeResponse).Groups
+	groups := resp.Groups
 	if len(groups) != 1 {
 		return groupInfo{}, sarama.ErrIncompleteResponse
 	}

@@ -105,7 +105,7 @@ func newDiskPlan(d topic.Disk) diskPlan {
 		}
 	}
 	slices.Sort(s.dirs)
-	s.replicas = slices.SortedFunc(maps.Keys(d.Partitions), func(a, b topic.Partition) int { return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID)) })
+	s.replicas = slices.SortedFunc(maps.Keys(d.Partitions), topic.Partition.Compare)
 	for _, p := range s.replicas {
 		r := d.Partitions[p]
 		if strings.HasPrefix(p.Topic, cluster.ReceiptPrefix) {

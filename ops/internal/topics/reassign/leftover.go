@@ -40,13 +40,7 @@ func Leftover(ctx context.Context, s *connection.Session) ([]Throttle, error) {
 
 // topicThrottles fetches the throttles of all topics in one request.
 func topicThrottles(b *sarama.Broker, view cluster.View) (all []Throttle, err error) {
-	var queries []broker.ConfigQuery
-	for _, p := range view.Partitions {
-		if n := len(queries); n == 0 || queries[n-1].Subject.Name != p.Topic {
-			queries = append(queries, broker.ConfigQuery{Subject: broker.Topic(p.Topic), Names: broker.TopicThrottles})
-		}
-	}
-	responses, err := broker.Settings(b, queries...)
+	responses, err := broker.TopicSettings(b, view.TopicNames(), broker.TopicThrottles...)
 	for _, a := range responses {
 		for _, c := range a.Settings {
 			if c.Source == sarama.SourceTopic && c.Value != "" {

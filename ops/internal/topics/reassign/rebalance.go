@@ -104,10 +104,7 @@ type load struct {
 // loadOf sums up a broker's disks. Files of other programs reduce the available space but do not count as
 // Kafka's data.
 func loadOf(d topic.Disk) *load {
-	l := &load{}
-	for _, r := range d.Partitions {
-		l.used += float64(r.Bytes)
-	}
+	l := &load{used: float64(d.Used())}
 	replicas := map[string]int{}
 	for _, r := range d.Partitions {
 		replicas[r.Dir]++

@@ -70,14 +70,11 @@ func Describe(ctx context.Context, s *connection.Session, name string) (Descript
 		d.Problems = append(d.Problems, err.Error())
 	}
 	for _, p := range partitions {
-		at := Partition{p.Topic, p.ID}
-		state := State{ID: p.ID, Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR,
+		at := p.Key()
+		state := State{ID: p.ID, Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR, Bytes: sizeOf(p, sizes),
 			Earliest: offsetOrUnknown(earliest, at), Latest: offsetOrUnknown(latest, at)}
 		if p.Offline() {
 			state.Electable = p.Electable()
-		}
-		for _, disk := range sizes {
-			state.Bytes += disk.Partitions[at].Bytes
 		}
 		d.Partitions = append(d.Partitions, state)
 		if failed[at] != nil {

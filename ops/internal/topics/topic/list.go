@@ -1,7 +1,6 @@
 package topic
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -17,6 +16,7 @@ import (
 	"weir/provision/broker"
 	"weir/provision/inventory"
 	"weir/provision/kafka/cluster"
+	"weir/provision/wire"
 )
 
 // List holds the topics of a cluster. Its JSON form is stable: fields are only ever added.
@@ -57,36 +57,25 @@ func ListAll(ctx context.Context, s *connection.Session, internal bool) (List, e
 func Internal(name string) bool { return strings.HasPrefix(name, "__") }
 
 func summaries(view cluster.View, sizes map[int32]Disk, declared []inventory.Topic) []Summary {
-	byName := map[string]*Summary{}
-	for _, p := range view.Partitions {
-		t := byName[p.Topic]
-		if t == nil {
-			t = &Summary{Name: p.Topic, Internal: Internal(p.Topic), ReplicationFactor: len(p.Replicas)}
-			byName[p.Topic] = t
+	all, byTopic := []Summary{}, view.ByTopic()
+	for _, name := range view.TopicNames() {
+		t := Summary{Name: name, Internal: Internal(name), Partitions: len(byTopic[name])}
+		t.Declared = slices.ContainsFunc(declared, func(d inventory.Topic) bool { return d.Name == name })
+		t.ReplicationFactor, t.UnderReplicated, t.Leaderless = cluster.Tally(byTopic[name])
+		for _, p := range byTopic[name] {
+			t.Bytes += sizeOf(p, sizes)
 		}
-		t.Partitions++
-		t.ReplicationFactor = min(t.ReplicationFactor, len(p.Replicas))
-		if p.UnderReplicated() {
-			t.UnderReplicated++
-		}
-		if p.Offline() {
-			t.Leaderless++
-		}
-		for _, disk := range sizes {
-			t.Bytes += disk.Partitions[Partition{p.Topic, p.ID}].Bytes
-		}
+		all = append(all, t)
 	}
-	for _, d := range declared {
-		if t := byName[d.Name]; t != nil {
-			t.Declared = true
-		}
-	}
-	all := []Summary{}
-	for _, t := range byName {
-		all = append(all, *t)
-	}
-	slices.SortFunc(all, func(a, b Summary) int { return cmp.Compare(a.Name, b.Name) })
 	return all
+}
+
+// sizeOf returns the size of all replicas of a partition.
+func sizeOf(p cluster.Partition, sizes map[int32]Disk) (bytes int64) {
+	for _, disk := range sizes {
+		bytes += disk.Partitions[p.Key()].Bytes
+	}
+	return bytes
 }
 
 // problems describes the brokers that did not respond, and the declared brokers that could not be queried
@@ -105,68 +94,17 @@ func problems(c inventory.Cluster, view cluster.View, failed map[int32]error) []
 	return all
 }
 
-// Partition identifies a partition.
-type Partition struct {
-	Topic string
-	ID    int32
-}
-
-// Disk holds the replicas and log directories of one broker.
-type Disk struct {
-	// Partitions holds the broker's current replicas. Copies holds the future replicas that are being created
-	// in another log directory to replace them.
-	Partitions, FutureReplicas map[Partition]Replica
-	// Dirs lists the broker's log directories.
-	Dirs []Dir
-}
-
-// Replica is one broker's copy of a partition.
-type Replica struct {
-	// Dir is the log directory that holds the replica.
-	Dir   string
-	Bytes int64
-	// Lag is the number of records by which the replica lags behind the high watermark.
-	Lag int64
-}
-
-// Dir is a log directory. Its sizes are -1 for brokers before Kafka 3.3, which do not report them.
-type Dir struct {
-	Path        string `json:"path"`
-	TotalBytes  int64  `json:"totalBytes"`
-	UsableBytes int64  `json:"usableBytes"`
-	Error       string `json:"error,omitempty"`
-	// Cordoned is true if the directory accepts no new replicas. Only the planning of moves sets it.
-	Cordoned bool `json:"-"`
-}
+// The types that identify a partition and describe the log directories of a broker.
+type (
+	Partition = wire.Partition
+	Disk      = broker.Disk
+	Replica   = broker.Replica
+	Dir       = broker.Dir
+)
 
 // Sizes fetches the log directories and replica sizes of each broker.
 func Sizes(ctx context.Context, s *connection.Session, brokers map[int32]string) (map[int32]Disk, map[int32]error) {
-	return connection.QueryAll(ctx, s, brokers, func(_ int32, b *sarama.Broker) (Disk, error) {
-		dirs, err := broker.LogDirs(b)
-		return diskOf(dirs), err
-	})
-}
-
-func diskOf(dirs []sarama.DescribeLogDirsResponseDirMetadata) Disk {
-	disk := Disk{Partitions: map[Partition]Replica{}, FutureReplicas: map[Partition]Replica{}}
-	for _, d := range dirs {
-		dir := Dir{Path: d.Path, TotalBytes: d.TotalBytes, UsableBytes: d.UsableBytes}
-		if d.ErrorCode != sarama.ErrNoError {
-			dir.Error = d.ErrorCode.Error()
-		}
-		disk.Dirs = append(disk.Dirs, dir)
-		for _, t := range d.Topics {
-			for _, p := range t.Partitions {
-				of := disk.Partitions
-				if p.IsTemporary {
-					of = disk.FutureReplicas
-				}
-				of[Partition{t.Topic, p.PartitionID}] = Replica{d.Path, p.Size, p.OffsetLag}
-			}
-		}
-	}
-	slices.SortFunc(disk.Dirs, func(a, b Dir) int { return cmp.Compare(a.Path, b.Path) })
-	return disk
+	return connection.QueryAll(ctx, s, brokers, func(_ int32, b *sarama.Broker) (Disk, error) { return broker.ReadDisk(b) })
 }
 
 // WriteList writes topics as a table.

@@ -32,8 +32,8 @@ func degradedCluster() (cluster.View, inventory.Cluster) {
 func TestSummaries_CountsUnderReplicatedAndLeaderless(t *testing.T) {
 	view, cluster := degradedCluster()
 	sizes := map[int32]Disk{
-		1: {Partitions: map[Partition]Replica{{"clicks", 0}: {Bytes: 1 << 20}}},
-		2: {Partitions: map[Partition]Replica{{"clicks", 0}: {Bytes: 1 << 20}, {"clicks", 1}: {Bytes: 1 << 10}}},
+		1: {Partitions: map[Partition]Replica{{Topic: "clicks", ID: 0}: {Bytes: 1 << 20}}},
+		2: {Partitions: map[Partition]Replica{{Topic: "clicks", ID: 0}: {Bytes: 1 << 20}, {Topic: "clicks", ID: 1}: {Bytes: 1 << 10}}},
 	}
 	list := List{Topics: summaries(view, sizes, cluster.Topics)}
 	want := Summary{Name: "clicks", Partitions: 2, ReplicationFactor: 2, UnderReplicated: 2, Leaderless: 1, Bytes: 2<<20 + 1<<10, Declared: true}

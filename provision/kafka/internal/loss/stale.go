@@ -15,6 +15,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/storage"
+	"weir/provision/parallel"
 	"weir/provision/phrase"
 	"weir/provision/rollout"
 )
@@ -171,14 +172,12 @@ func (c Check) checkRecreatedTopics(ctx context.Context, machines []string) erro
 	if len(machines) == 0 || c.Admin.Version().UsesKRaft() || !c.Admin.Version().Features.Has(kafka.AdminProtocol) {
 		return nil
 	}
-	held, errs := make([]map[string]string, len(machines)), make([]error, len(machines))
-	var wg sync.WaitGroup
-	for i, name := range machines {
+	held, errs := parallel.Try(machines, func(name string) (map[string]string, error) {
 		if d, known := c.Disks[name]; known {
-			wg.Go(func() { held[i], errs[i] = d.TopicIDs(ctx) })
+			return d.TopicIDs(ctx)
 		}
-	}
-	wg.Wait()
+		return nil, nil
+	})
 	if err := errors.Join(errs...); err != nil || !slices.ContainsFunc(held, func(ids map[string]string) bool { return len(ids) > 0 }) {
 		return err
 	}

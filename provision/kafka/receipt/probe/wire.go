@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/IBM/sarama"
+
+	"weir/provision/wire"
 )
 
 // Request versions that both Kafka 3 and 4 support, and that report the log start offset (KIP-107).
@@ -58,20 +60,11 @@ func (l *lane) read(ctx context.Context, first, end int64) error {
 	if err != nil {
 		return err
 	}
-	request := &sarama.FetchRequest{Version: fetchVersion, MaxWaitTime: int32(fetchWait.Milliseconds()), MinBytes: 1, MaxBytes: maxFetchBytes}
-	request.AddBlock(l.topic, l.id, first, maxFetchBytes, -1)
-	resp, err := b.Fetch(request)
-	if err != nil {
-		return err
-	}
-	block := resp.GetBlock(l.topic, l.id)
-	switch {
-	case block == nil:
-		return sarama.ErrIncompleteResponse
-	case errors.Is(block.Err, sarama.ErrOffsetOutOfRange):
+	block, err := wire.Fetch{Version: fetchVersion, Topic: l.topic, ID: l.id, Offset: first, MaxBytes: maxFetchBytes, MaxWait: fetchWait}.From(b)
+	if errors.Is(err, sarama.ErrOffsetOutOfRange) {
 		return l.updateLogStart(first)
-	case block.Err != sarama.ErrNoError:
-		return block.Err
+	} else if err != nil {
+		return err
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -79,17 +72,13 @@ func (l *lane) read(ctx context.Context, first, end int64) error {
 		return nil
 	}
 	l.ledger.Starts(block.LogStartOffset)
-	for _, set := range block.RecordsSet {
-		if set.RecordBatch == nil {
-			continue
+	wire.Walk(block, first, func(at int64, _ *sarama.RecordBatch, r *sarama.Record) bool {
+		if at < end {
+			number, _ := strconv.ParseInt(string(r.Value), 10, 64) // an unparsable value becomes 0, which the ledger ignores
+			l.ledger.Read(at, number)
 		}
-		for _, r := range set.RecordBatch.Records {
-			if at := set.RecordBatch.FirstOffset + r.OffsetDelta; first <= at && at < end {
-				number, _ := strconv.ParseInt(string(r.Value), 10, 64) // an unparsable value becomes 0, which the ledger ignores
-				l.ledger.Read(at, number)
-			}
-		}
-	}
+		return at < end
+	})
 	if at, _ := l.ledger.Unread(); at == first {
 		return errNotYet
 	}

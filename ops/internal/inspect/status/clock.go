@@ -1,10 +1,6 @@
-package observe
+package status
 
-import (
-	"time"
-
-	"weir/provision/reply"
-)
+import "time"
 
 // Offset bounds how far a remote clock is ahead of this host's clock. It is a range because the remote clock
 // was read at some point between the request and the response.
@@ -18,12 +14,6 @@ func (o Offset) Middle() time.Duration { return (o.Min + o.Max) / 2 }
 
 // Uncertainty returns the maximum error of Middle.
 func (o Offset) Uncertainty() time.Duration { return (o.Max - o.Min) / 2 }
-
-// clockOf returns the offset of a machine's clock. The offset is unknown if text is not a valid timestamp.
-func clockOf(h *reply.Recorder, text string) Offset {
-	lo, hi, err := h.Offset(text)
-	return Offset{lo, hi, err == nil}
-}
 
 // OffsetBetween returns the offset of a remote clock that was read between the local times sent and received.
 func OffsetBetween(clock, sent, received time.Time) Offset {

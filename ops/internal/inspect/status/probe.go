@@ -1,0 +1,165 @@
+package status
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"strings"
+	"time"
+
+	"weir/ops/internal/connection"
+	"weir/provision/catalog"
+	"weir/provision/inventory"
+	"weir/provision/kafka"
+	"weir/provision/mount"
+	"weir/provision/remote"
+	"weir/provision/reply"
+	"weir/provision/timeout"
+)
+
+const (
+	// MachineTimeout bounds connecting to and probing one machine. It is longer than SSH's own connect timeout of 3 s.
+	MachineTimeout = 7 * time.Second
+	// MaxOutputBytes limits the output of the probe script, which prints about 300 bytes per unit, and the mounts.
+	MaxOutputBytes = 256<<10 + mount.MaxOutputBytes
+)
+
+// Probe observes a machine with one read-only script. responded, if set, is called for each line of output, so also for a
+// machine that is too slow to finish.
+func Probe(ctx context.Context, s *connection.Session, m inventory.Machine, responded func()) Machine {
+	ctx, cancel := timeout.Limit(ctx, MachineTimeout)
+	defer cancel()
+	q := probeFor(s.Cluster, m.Name)
+	found := Machine{Name: m.Name, Address: m.Address, Services: q.services, DataDirs: q.dataDirs()}
+	output, err := q.run(ctx, s, m.Name, responded)
+	if err == nil {
+		err = q.parse(output, &found)
+	}
+	if found.Reachable = err == nil; err != nil {
+		found.Err, found.Error = err, err.Error()
+	}
+	return found
+}
+
+func (q probe) run(ctx context.Context, s *connection.Session, machine string, responded func()) (*reply.Recorder, error) {
+	conn, err := s.Machine(ctx, machine) // connect first, so that the handshake does not distort the clock measurement
+	if err != nil {
+		return nil, err
+	}
+	output := &reply.Recorder{Sent: time.Now()}
+	_, err = conn.Run(ctx, remote.Script{Step: "inspect services", Text: q.script(), Root: true, Limit: MaxOutputBytes, Line: func(line string) {
+		if output.Line(line); responded != nil {
+			responded()
+		}
+	}})
+	if err != nil && ctx.Err() != nil {
+		err = context.Cause(ctx)
+	}
+	return output, err
+}
+
+// probe lists what to collect from one machine.
+type probe struct {
+	services []Service
+	disks    []dataDir
+	// myid and meta are the paths of ZooKeeper's myid file and Kafka's meta.properties, and home is Kafka's installation
+	// directory. Each is empty if the machine has no such server.
+	myid, meta, home string
+}
+
+// dataDir is a data directory, with the component that owns it and the index of its service, or -1.
+type dataDir struct {
+	Path, component string
+	service         int
+}
+
+func probeFor(c inventory.Cluster, machine string) (q probe) {
+	for _, service := range catalog.Services(c, machine) {
+		i := -1
+		if service.Unit != "" {
+			i, q.services = len(q.services), append(q.services, Service{Component: service.Name, Unit: service.Unit, optional: service.Optional})
+		}
+		for _, dir := range service.DataDirs {
+			if dir != "" {
+				q.disks = append(q.disks, dataDir{dir, service.Name, i})
+			}
+		}
+		switch service.Name {
+		case inventory.ZooKeeperService:
+			q.myid = path.Join(c.ZooKeeper.DataDir, "myid")
+		case inventory.KafkaService:
+			q.meta, q.home = path.Join(c.Kafka.LogDirs(machine)[0], "meta.properties"), c.Kafka.Home
+		case inventory.ControllerService:
+			q.home = c.Kafka.Home
+		}
+	}
+	return q
+}
+
+func (q probe) dataDirs() (all []string) {
+	for _, d := range q.disks {
+		all = append(all, d.Path)
+	}
+	return all
+}
+
+// prelude is the part of the script that does not depend on the machine's components. It prints the clock
+// first, because the arrival time of that line is used to measure skew. A unit's files are inspected in the
+// unit's own mount namespace.
+const prelude = `export LC_ALL=C PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+row() { printf '%s' "$1"; shift; if [ $# -gt 0 ]; then printf '\t%s' "$@"; fi; printf '\n'; }
+row clock "$(date +%s.%N)"
+read -r up _ </proc/uptime && row uptime "$up"
+read -r load _ </proc/loadavg && row load "$load"
+row booted "$(systemctl show --value -p UserspaceTimestampMonotonic 2>/dev/null)" # a container reports its host's uptime
+nofile() { sed -n 's/^Max open files  *\([0-9a-z]*\)  *\([0-9a-z]*\).*/\'"$2"'/p' "/proc/$1/limits"; }
+row most "$(cat /proc/sys/fs/nr_open)" "$(nofile 1 2)" "$(cat /proc/sys/vm/max_map_count)"
+awk 'FNR > 1 && $4 == "0A" { n = split($2, a, ":"); print "listens\t" a[n] }' /proc/net/tcp /proc/net/tcp6 2>/dev/null | sort -u
+for f in /etc/systemd/system/weir-job-*.service; do if [ -e "$f" ]; then row job "${f##*/}"; fi; done
+process() {
+  [ -d "/proc/$1" ] || return
+  row process "$1" "$(sed 's/.*) //; s/ .*//' "/proc/$1/stat")" "$(stat -c %u "/proc/$1")" "$(nofile "$1" 1)" \
+    "$(ls "/proc/$1/fd" | wc -l)" "$(wc -l <"/proc/$1/maps")" \
+    "$(running_version "$1")"
+}
+` + kafka.VersionFunctions + `disk() {
+  at=$3
+  if [ "$2" -gt 0 ] && [ -d "/proc/$2/root$3" ]; then at=/proc/$2/root$3; fi
+  w=ro
+  if [ -w "$at" ]; then w=rw; fi
+  row disk "$1" $(stat -f -c '%S %b %a %c %d' "$at") $(stat -c '%u %a' "$at") "$w"
+}
+`
+
+// script returns a read-only script that collects everything in one round trip. Each output line consists of a
+// kind followed by tab-separated fields.
+func (q probe) script() string {
+	var b strings.Builder
+	b.WriteString(prelude)
+	if len(q.services) > 0 {
+		b.WriteString("units=$(systemctl show --no-pager -p Id,LoadState,ActiveState,SubState,Result,FreezerState,UnitFileState,MainPID,NRestarts,ActiveEnterTimestampMonotonic --")
+		for _, u := range q.services {
+			b.WriteString(" " + remote.Quote(u.Unit))
+		}
+		b.WriteString(`)
+printf '%s\n\n' "$units" | sed 's/^/unit\t/'
+set -- $(printf '%s\n' "$units" | sed -n 's/^MainPID=//p')
+for pid; do if [ "$pid" -gt 0 ]; then process "$pid"; fi; done 2>/dev/null
+`)
+	}
+	for i, d := range q.disks {
+		fmt.Fprintf(&b, "disk %d \"${%d:-0}\" %s 2>/dev/null\n", i, d.service+1, remote.Quote(d.Path))
+	}
+	b.WriteString(mount.Script(q.dataDirs()...))
+	if q.home != "" {
+		fmt.Fprintf(&b, "row installed \"$(installed_version %s)\"\n", remote.Quote(q.home+"/libs"))
+	}
+	if q.myid != "" {
+		fmt.Fprintf(&b, "row myid \"$(head -c 16 %s 2>/dev/null | tr -cd '0-9A-Za-z')\"\n", remote.Quote(q.myid))
+	}
+	if q.meta != "" {
+		fmt.Fprintf(&b, "head -c 4096 %s 2>/dev/null | sed -n 's/^\\(cluster\\.id\\|broker\\.id\\|node\\.id\\)=/meta\\t\\1\\t/p'\n", remote.Quote(q.meta))
+	}
+	b.WriteString("echo end\n")
+	return b.String()
+}

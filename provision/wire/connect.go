@@ -1,0 +1,46 @@
+package wire
+
+import (
+	"github.com/IBM/sarama"
+	"github.com/xdg-go/scram"
+)
+
+// Connect opens a connection to the broker at address (host:port) and waits until it is established.
+func Connect(c *sarama.Config, address string) (*sarama.Broker, error) {
+	b := sarama.NewBroker(address)
+	if err := b.Open(c); err != nil {
+		return nil, err
+	}
+	if _, err := b.Connected(); err != nil {
+		_ = b.Close() // best effort; the connection never opened
+		return nil, err
+	}
+	return b, nil
+}
+
+// UseSASL configures a sarama client for SASL/PLAIN or SASL/SCRAM.
+func UseSASL(c *sarama.Config, mechanism, user, password string) {
+	s := &c.Net.SASL
+	s.Enable, s.Handshake, s.Version = true, true, sarama.SASLHandshakeV1
+	s.User, s.Password, s.Mechanism = user, password, sarama.SASLMechanism(mechanism)
+	hash := scram.SHA512
+	if mechanism == sarama.SASLTypeSCRAMSHA256 {
+		hash = scram.SHA256
+	}
+	s.SCRAMClientGeneratorFunc = func() sarama.SCRAMClient { return &conversation{hash: hash} }
+}
+
+// conversation adapts a SCRAM client to sarama.SCRAMClient.
+type conversation struct {
+	hash scram.HashGeneratorFcn
+	*scram.ClientConversation
+}
+
+// Begin implements sarama.SCRAMClient.
+func (c *conversation) Begin(user, password, authorization string) error {
+	client, err := c.hash.NewClient(user, password, authorization)
+	if err == nil {
+		c.ClientConversation = client.NewConversation()
+	}
+	return err
+}
