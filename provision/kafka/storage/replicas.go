@@ -18,7 +18,7 @@ import (
 type Replica struct {
 	// Dir is the log directory. Name is the partition, such as "orders-0", unless Deleted is true.
 	Dir, Name string
-	// Bytes is the size of its segments, as DescribeLogDirs would report it.
+	// Bytes is the size of its segments, without the unallocated parts of sparse files.
 	Bytes int64
 	// Deleted is true if the directory is marked for deletion, which the broker completes once it runs.
 	Deleted bool

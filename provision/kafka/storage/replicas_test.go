@@ -2,6 +2,7 @@ package storage
 
 import (
 	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -49,5 +50,18 @@ func TestReplicas_RealShell(t *testing.T) {
 	stopped.ExtraDirs = []string{b + "/not/created"}
 	if got, err := stopped.FileSystems(t.Context()); err != nil || len(got) != 1 || len(got[0].Dirs) != 2 || got[0].Free <= 0 {
 		t.Errorf("got file systems %+v, %v; want one with both directories", got, err)
+	}
+}
+
+func TestReplicas_OmitUnallocatedBlocks(t *testing.T) {
+	const maxBlock, preallocated = 2 << 20, 100 << 20
+	dir := t.TempDir()
+	segment := dir + "/t-0/0.log"
+	if err := errors.Join(os.Mkdir(dir+"/t-0", 0o700), os.WriteFile(segment, []byte("record"), 0o600), os.Truncate(segment, preallocated)); err != nil {
+		t.Fatal(err)
+	}
+	got, err := BrokerDisk(shellWithUnit("inactive"), "", []string{dir}).Replicas(t.Context())
+	if err != nil || len(got) != 1 || got[0].Bytes > maxBlock {
+		t.Errorf("got %v, %v; want one replica of at most %d bytes", got, err, maxBlock)
 	}
 }
