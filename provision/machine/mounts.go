@@ -67,7 +67,7 @@ func (o Observed) Misplaced(path string) (mount.Directory, bool) {
 // UnrecordedMounts returns the data directories whose mount the next change records. They are not drift, because an
 // earlier version of weir recorded none.
 func (o Observed) UnrecordedMounts() []mount.Directory {
-	return slices.DeleteFunc(slices.Clone(o.Mounts), func(d mount.Directory) bool { return d.Recorded != "" })
+	return slices.DeleteFunc(slices.Clone(o.Mounts), func(d mount.Directory) bool { return !d.Unrecorded() })
 }
 
 // describeRecording returns the detail of a step that only records mounts.

@@ -8,7 +8,8 @@ import (
 )
 
 // RecordFile lists each data directory of a machine with its mount. It is not in /var/lib/weir, which may be on the missing
-// disk, nor in /etc/weir, where an earlier version of weir would treat it as an unmanaged file.
+// disk, nor in /etc/weir, where an earlier version of weir would treat it as an unmanaged file. The UUID of each mount is in
+// RecordFile.uuid, because an earlier version would take a third column for a part of the mount's name.
 const RecordFile = "/etc/weir-mounts"
 
 const recordVariable = "mount_record=" + RecordFile + "\n"
@@ -24,6 +25,9 @@ func RecordFunction() string { return recordVariable + recordFunction }
 func RecordCommands(dirs []Directory) (text string) {
 	for _, d := range dirs {
 		text += "\nrecord_mount " + remote.QuoteAll(d.Path, d.Mount)
+		if d.UUID != "" {
+			text += " " + remote.Quote(d.UUID)
+		}
 	}
 	return text
 }

@@ -36,7 +36,8 @@ another mount, because its disk may only be missing. This command records the cu
 It moves no data and restarts nothing. If a directory is now empty, the next ops repair treats its data
 as lost.
 
-A new disk at the same mount point needs no confirmation. The command fails if /etc/fstab lists a
+A new disk at the same mount point needs no confirmation if it has a copy of the data, or if it is
+empty and the previous one is detached. The command fails if /etc/fstab or a mount unit declares a
 disk for one of the directories that is not mounted, or if ops up would refuse the new file system.`,
 		Example:           "  ops disk accept-mount db-3",
 		Args:              app.ExactlyOne,
@@ -69,7 +70,11 @@ func (a commands) acceptMount(ctx context.Context, name string, consent *app.Con
 		return err
 	}
 	for _, d := range moved {
-		a.Println(fmt.Sprintf("%s: %s was on %s, and is now on %s", name, d.Path, d.Recorded, d.Mount))
+		change := fmt.Sprintf("%s was on %s, and is now on %s", d.Path, d.Recorded, d.Mount)
+		if d.Recorded == d.Mount {
+			change = d.Problem()
+		}
+		a.Println(name + ": " + change)
 	}
 	if yes, err := a.Confirm(consent, "record the new mounts of "+name+", and give up any data that is only on the previous ones"); !yes {
 		return err
@@ -90,8 +95,8 @@ func movedDirs(ctx context.Context, s *connection.Session, name string) ([]mount
 	if err != nil {
 		return nil, err
 	}
-	inFstab := slices.DeleteFunc(slices.Clone(dirs), func(d mount.Directory) bool { return d.InFstab == "" })
-	return slices.DeleteFunc(dirs, func(d mount.Directory) bool { return !d.Moved() }), mount.Refuse(name, inFstab)
+	unmounted := slices.DeleteFunc(slices.Clone(dirs), func(d mount.Directory) bool { return d.Unmounted == "" })
+	return slices.DeleteFunc(dirs, func(d mount.Directory) bool { return !d.Moved() }), mount.Refuse(name, unmounted)
 }
 
 // checkFileSystems returns an error if the preflight checks of ops up would refuse one of the directories' mounts. Without a

@@ -14,7 +14,7 @@ func TestMountFirst_PrecedesRepair(t *testing.T) {
 	var stopped status.Service
 	stopped.Load, stopped.Active, stopped.Result = "loaded", "inactive", "success"
 	var findings []report.Finding
-	misplaced := mount.Directory{Path: "/data/kafka", Mount: "/", InFstab: "/data"}
+	misplaced := mount.Directory{Path: "/data/kafka", Mount: "/", Unmounted: "/data"}
 	for _, m := range []status.Machine{{Name: "m1", WrongMounts: []status.WrongMount{{Hint: misplaced.Hint("m1")}}}, {Name: "m2"}} {
 		findings = append(findings, mountFirst(evalUnit(inventory.Machine{Name: m.Name}, stopped), m)...)
 	}
