@@ -37,6 +37,7 @@ func restoreDeletedTopic(t *testing.T, c backupCluster) {
 		}
 	})
 	step(t, "drill", c.drill)
+	step(t, "stopped service", c.stoppedService)
 	step(t, "restore", func(t *testing.T) {
 		restore := "backup restore --topic orders.* --rename orders.table=copy --yes --time " + state.at
 		wantAll(t, c.run(t, 1, restore), "already has records")
@@ -80,4 +81,16 @@ func (c backupCluster) drill(t *testing.T) {
 		topics, err := client.Topics()
 		return errors.Join(refreshed, err) == nil && !strings.Contains(strings.Join(topics, " "), "drill")
 	})
+}
+
+// stoppedService checks that no command reassures the user before the last checkpoint has become stale.
+func (c backupCluster) stoppedService(t *testing.T) {
+	const stopped = "is not responding"
+	on(t, c.machine("m1"), "systemctl stop weir-job-backup-main")
+	wantAll(t, c.run(t, 10, "backup verify --live"), stopped)
+	wantAll(t, c.run(t, 10, "backup drill"), stopped)
+	wantAll(t, c.run(t, 0, "backup restore --topic orders --rename orders=copy --no-groups --dry-run"), "warning: the service of backup main "+stopped)
+	wantAll(t, c.run(t, 0, "topic delete orders --dry-run"), stopped)
+	on(t, c.machine("m1"), "systemctl start weir-job-backup-main")
+	c.await(t, 0, "verify --only backup", "is healthy")
 }

@@ -29,7 +29,8 @@ them with their source. Report the rate, and the estimated time to restore all t
 The command is safe to schedule. It does not prompt, has one temporary topic at a time, and changes
 no other topic or consumer group. It deletes that topic even after a failure or an interrupt.
 
-The exit code is 10 if a sample cannot be restored, differs from its source, or is minutes behind.`,
+The exit code is 10 if a sample cannot be restored, differs from its source, or is minutes behind,
+or if the backup's service is down.`,
 		Example: `  ops backup drill
   ops backup drill main --topic orders --sample-mib 1024`,
 	}
@@ -66,13 +67,24 @@ func (a commands) drill(ctx context.Context, o opened, r drill.Request) (drill.R
 	defer end()
 	r.Archive, r.Head, r.Damaged, r.Client, r.StaleBefore = o.Archive, o.head, o.damaged, c, a.staleBefore(o)
 	r.Now, r.Rand, r.Progress = a.Console.Now, rand.New(rand.NewPCG(rand.Uint64(), 0)), report
-	return r.Run(ctx)
+	result, err := r.Run(ctx)
+	if err == nil && o.stopped(ctx) {
+		for _, s := range result.Samples {
+			result.Passed, s.Problems = false, append(s.Problems, o.stoppedText())
+		}
+	}
+	return result, err
 }
+
+// minSampleBytes is the size below which the latency of the requests determines a drill's rate.
+const minSampleBytes = 4 << 20
 
 func writeDrill(w io.Writer, style table.Style, r drill.Result) error {
 	t, notes := &table.Table{Style: style}, ""
+	var sampled int64
 	t.Head("TOPIC", "RECORDS", "COMPARED", "SIZE", "TIME", "RESULT")
 	for _, s := range r.Samples {
+		sampled += s.Bytes
 		row, outcome := t.Row, "ok"
 		for _, problem := range s.Problems {
 			row, outcome, notes = t.BadRow, "FAILED", notes+s.Topic+": "+table.Clean(problem)+"\n"
@@ -84,6 +96,9 @@ func writeDrill(w io.Writer, style table.Style, r drill.Result) error {
 	}
 	if !r.SameCluster {
 		notes += "the backup is from another cluster, so the samples were compared only with the backup\n"
+	}
+	if r.Passed && sampled < minSampleBytes && sampled < r.TotalBytes {
+		notes += "the samples are too small to measure the rate, so the estimate is too high\n"
 	}
 	_, err := t.WriteTo(w)
 	if r.Passed {

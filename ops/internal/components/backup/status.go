@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"weir/jobs/backup/archive"
+	"weir/jobs/backup/restore"
 	"weir/ops/internal/connection"
 	"weir/ops/internal/ui/table"
 	"weir/provision/hint"
@@ -106,6 +107,19 @@ func (h *Health) evaluate(head *archive.Checkpoint, maxAge time.Duration, now ti
 
 func ago(t, now time.Time) string { return max(0, now.Sub(t)).Round(time.Second).String() + " ago" }
 
+var errNotResponding = errors.New("the service is not responding")
+
+// stopped reports whether the service of a declared backup is down. Its checkpoints show that only minutes later. A service that
+// is slow or reports a problem does not count, because that also happens during a leader election.
+func (o opened) stopped(ctx context.Context) bool {
+	return o.declared != nil && errors.Is(callService(ctx, o.session, *o.declared, http.MethodGet, "/healthy"), errNotResponding)
+}
+
+// stoppedText describes the consequence of [opened.stopped].
+func (o opened) stoppedText() string {
+	return fmt.Sprintf("the service of backup %s is not responding, and its last checkpoint is from %s (%s)", o.declared.Name, restore.FormatTime(o.head.Time), ago(o.head.Time, time.Now()))
+}
+
 // callService returns the body of an unsuccessful response as the error.
 func callService(ctx context.Context, s *connection.Session, b inventory.Backup, method, path string) error {
 	ctx, cancel := timeout.Limit(ctx, queryTimeout)
@@ -115,8 +129,10 @@ func callService(ctx context.Context, s *connection.Session, b inventory.Backup,
 		return err
 	}
 	response, err := (&http.Transport{DialContext: s.On(b.Machine).DialContext, DisableKeepAlives: true}).RoundTrip(request)
-	if err != nil {
-		return fmt.Errorf("the service is not responding: %w", err)
+	if err != nil && ctx.Err() != nil {
+		return fmt.Errorf("the service did not respond in time: %w", err)
+	} else if err != nil {
+		return fmt.Errorf("%w: %w", errNotResponding, err)
 	}
 	defer response.Body.Close()
 	reason, err := io.ReadAll(io.LimitReader(response.Body, maxReasonBytes))

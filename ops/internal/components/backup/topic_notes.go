@@ -11,10 +11,12 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/jobs/backup/archive"
+	"weir/jobs/backup/client"
 	"weir/jobs/backup/restore"
 	"weir/ops/internal/connection"
 	"weir/ops/internal/ui/table"
 	"weir/provision/hint"
+	"weir/provision/phrase"
 	"weir/provision/timeout"
 )
 
@@ -77,7 +79,29 @@ func recencyOf(ctx context.Context, s *connection.Session, open func() (opened, 
 	if t.Damaged || len(t.Gaps) > 0 {
 		text += ", but with gaps or damage"
 	}
+	if n, err := newerOffsets(ctx, s, t); err != nil {
+		text += "; cannot count the newer records: " + table.Clean(hint.Message(err))
+	} else if n > 0 {
+		text += fmt.Sprintf("; it does NOT have up to %s", phrase.Count(n, "newer record"))
+	}
+	if o.stopped(ctx) {
+		text += "; its service is not responding"
+	}
 	return text
+}
+
+// newerOffsets returns the number of offsets in the cluster that follow the stored ones.
+func newerOffsets(ctx context.Context, s *connection.Session, t *archive.Topic) (n int64, _ error) {
+	c, closePool, err := kafkaClient(ctx, s)
+	if err != nil {
+		return 0, err
+	}
+	defer closePool()
+	ends, err := c.TopicOffsets(ctx, client.HighWatermark, t.Name)
+	for p, end := range ends {
+		n += max(0, end-max(0, archive.At(t.Next, p)))
+	}
+	return n, err
 }
 
 func topicID(ctx context.Context, s *connection.Session, name string) (string, error) {

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/jobs/backup/archive"
+	"weir/jobs/backup/restore"
 	"weir/ops/internal/app"
 	"weir/ops/internal/components/backup/audit"
 	"weir/ops/internal/exit"
@@ -30,7 +31,8 @@ values, headers, timestamps and order with the records that the cluster still ha
 If a declared backup has a damaged segment, its service then copies that topic again.
 
 The exit code is 10 if there is a damaged object, a gap or a difference, or if --live finds that the
-backup is minutes behind. A topic whose first copy is running is listed, but is not a failure.`,
+backup is minutes behind or its service is down. A topic whose first copy is running is listed, but
+is not a failure.`,
 		Example: `  ops backup verify
   ops backup verify main --live --topic orders`,
 	}
@@ -66,7 +68,11 @@ func (a commands) verify(ctx context.Context, o opened, r audit.Request, live bo
 	report, end := a.startProgress("reading the backup")
 	defer end()
 	r.Archive, r.Head, r.Newest, r.Progress = o.Archive, o.head, o.head.Number+int64(len(o.damaged)), report
-	return r.Run(ctx)
+	result, err := r.Run(ctx)
+	if err == nil && live && o.stopped(ctx) {
+		result.Intact, result.Problems = false, append(result.Problems, o.stoppedText())
+	}
+	return result, err
 }
 
 // staleBefore returns the time up to which a running service must have stored each topic.
@@ -124,7 +130,7 @@ func writeVerification(w io.Writer, style table.Style, r audit.Result) error {
 		fmt.Fprintf(w, "%s: still being copied, so only its stored part was verified\n", table.Clean(name))
 	}
 	if r.Intact {
-		fmt.Fprintf(w, "the backup passed: %s read\n", phrase.Count(objects, "object"))
+		fmt.Fprintf(w, "the backup passed: %s read, complete up to %s\n", phrase.Count(objects, "object"), restore.FormatTime(r.CompleteAt))
 	} else {
 		fmt.Fprintf(w, "the backup FAILED: %s read\n%s\n", phrase.Count(objects, "object"), hint.Line("see docs/backups.md#gaps-and-damage"))
 	}

@@ -44,6 +44,8 @@ type Request struct {
 type Result struct {
 	// Intact is true if there is no problem, except in generations that have been copied again.
 	Intact bool `json:"intact"`
+	// CompleteAt is the time up to which the verified topics are stored, except for those in their first copy.
+	CompleteAt time.Time `json:"completeAt"`
 	// Checkpoints is the number of checkpoints that were read.
 	Checkpoints int64 `json:"checkpoints"`
 	// Problems lists the damaged checkpoints, and the cluster's topics that are missing from the backup.
@@ -91,10 +93,13 @@ func (r Request) Run(ctx context.Context) (result Result, _ error) {
 	if err != nil {
 		return result, err
 	}
-	result.Intact, result.Topics = len(result.Problems) == 0, []*Topic{}
+	result.Intact, result.Topics, result.CompleteAt = len(result.Problems) == 0, []*Topic{}, r.Head.Time
 	for _, t := range r.Head.Topics {
 		if !selected(t.Name) {
 			continue
+		}
+		if t.State == archive.Active && !t.CompleteAt.IsZero() && t.CompleteAt.Before(result.CompleteAt) {
+			result.CompleteAt = t.CompleteAt
 		}
 		one, err := r.readTopic(ctx, t, newComparison(r.Live, t, cluster.Topics[t.Name]))
 		if err != nil {

@@ -114,3 +114,18 @@ func TestRun_PassesWhileFirstCopyAdvances(t *testing.T) {
 		b.Checkpoint(t)
 	}
 }
+
+func TestRun_ReportsTimeBeforeOpenTransaction(t *testing.T) {
+	b := backuptest.New()
+	l := b.Create("orders", 1, nil).Partitions[0]
+	complete := b.Checkpoint(t).In(archive.Active, "orders").CompleteAt
+	open := fetchtest.Values(0, 1, "a")
+	open.Attributes = fetchtest.Transactional
+	l.Write(open)
+	b.Sleep(40 * time.Second)
+	head := b.Checkpoint(t)
+	result, err := Request{Archive: b.Archive, Head: head, Newest: head.Number, Progress: func(string) {}}.Run(t.Context())
+	if err != nil || result.CompleteAt.Before(complete) || !result.CompleteAt.Before(head.Time) {
+		t.Errorf("got %v, %v; want a time from %v until before %v", result.CompleteAt, err, complete, head.Time)
+	}
+}
