@@ -69,6 +69,11 @@ func Probe(ctx context.Context, handshake Handshake, address string, all []Liste
 	})
 }
 
+// Due reports whether an update would renew the served certificate, if weir issued it.
+func (l Listener) Due() bool {
+	return l.Served != nil && certificate.ValidityOf(l.Served).Reached(certificate.RenewalThreshold(), l.Now)
+}
+
 // Overdue reports whether the served certificate should have been replaced by now.
 func (l Listener) Overdue() bool {
 	return l.Served != nil && certificate.ValidityOf(l.Served).Reached(certificate.OverdueThreshold(), l.Now)

@@ -101,6 +101,7 @@ func (c onCall) refusesChangedInputs(t *testing.T) {
 
 func (c onCall) renewsCertificates(t *testing.T) {
 	before := c.pids(t)
+	wantAll(t, c.run(t, 0, "doctor").all(), "renew it with", "--certificates")
 	on(t, c.machines[0], "touch /etc/weir/kafka/notes")
 	wantAll(t, c.repair(t, 10, "--certificates"), "were not renewed", "/etc/weir/kafka/notes")
 	on(t, c.machines[0], "rm /etc/weir/kafka/notes")
@@ -126,6 +127,8 @@ func (c onCall) startsBroker(t *testing.T) {
 		t.Errorf("the processes changed from %q to %q, want only the last one started", before, after)
 	}
 	wantAll(t, c.run(t, 0, "config", "get", "topic", "orders").stdout, "2000000", "604800000")
+	wantAll(t, c.run(t, 10, "doctor").all(), "max.message.bytes=2000000", "--revert-topics")
+	wantNone(t, c.run(t, 10, "repair", "--yes").all(), "this run did not repair it")
 	c.repair(t, 0, "--revert-topics")
 	wantNone(t, c.run(t, 0, "config", "get", "topic", "orders").stdout, "2000000")
 }

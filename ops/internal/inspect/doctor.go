@@ -43,6 +43,8 @@ problems are found, and with 10 otherwise.`,
 			err := a.Show(*format, r, func(w io.Writer, style table.Style) error { return doctor.Write(w, r, style) })
 			if err == nil && !r.Well {
 				err = exit.Unhealthy
+			} else if *format == app.Table && r.Passed("stack", "config") {
+				a.Console.Note("to also check the files, users and connectors for manual changes, run `ops drift`")
 			}
 			return err
 		},

@@ -71,7 +71,8 @@ func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, w
 		// The machines are always checked again, because a service may start crashing during the retries.
 		only := append(slices.Clone(retry), verify.Machines)
 		found = found.With(verify.Run(ctx, session, verify.Options{Only: only, Timeout: left, Crashes: crashes, AfterChange: true}))
-		if expired {
+		// One retry is enough for a topic's new settings to reach the brokers. A repair keeps manual ones.
+		if expired || found.HasOnly(report.TopicDrift) {
 			break
 		}
 	}

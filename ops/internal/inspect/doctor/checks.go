@@ -27,7 +27,7 @@ func (r *Report) Causes(checks report.Report) {
 }
 
 // Remaining records the cluster's health, and the findings that no recorded problem explains. Unless the cluster is healthy,
-// the report has a problem afterwards.
+// the report has a problem afterwards. A report without problems also gets the checks' warnings.
 func (r *Report) Remaining(checks report.Report, health *report.Health) {
 	if r.failed("cluster", "id") { // the checks describe another cluster
 		return
@@ -48,6 +48,13 @@ func (r *Report) Remaining(checks report.Report, health *report.Health) {
 	}
 	if health.State != report.Healthy && r.Conclude().Well {
 		r.add("cluster", "health", Bad, health.Summary, "for the details, run `ops verify`")
+	}
+	if r.Conclude().Well { // otherwise, they would distract from the problems
+		for _, c := range checks.Checks {
+			for _, warning := range c.MergedWarnings() {
+				r.Advise("cluster", c.Name, warning, "")
+			}
+		}
 	}
 }
 

@@ -88,3 +88,14 @@ func TestRequireUpdate_ReplacesRepair(t *testing.T) {
 		t.Errorf("got %q, want ops up", fix)
 	}
 }
+
+func TestRemaining_ListsWarningsOfHealthyCluster(t *testing.T) {
+	const warning = "the certificate expires in 2 days"
+	checks := report.Report{Checks: []report.Result{{Name: "listeners", Outcome: report.OK, Warnings: []string{warning}}}}
+	checks.Conclude()
+	var r Report
+	r.Remaining(checks, checks.Health())
+	if got := r.Conclude(); !got.Well || len(got.Findings) != 1 || got.Findings[0].State != Advice || got.Findings[0].Found != warning {
+		t.Errorf("got %+v, want only the warning as advice", got)
+	}
+}

@@ -105,6 +105,11 @@ func (r *Report) Unfinished(o procedure.Observation) {
 // RequireUpdate makes the fixes suggest ops up instead of ops repair, which needs a finished update.
 func (r *Report) RequireUpdate() { r.needsUpdate = true }
 
+// Passed reports whether a subject was checked successfully.
+func (r Report) Passed(part, subject string) bool {
+	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.State == OK && f.Part == part && f.Subject == subject })
+}
+
 // failed reports whether a problem was recorded for one of the subjects.
 func (r *Report) failed(part string, subjects ...string) bool {
 	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.State == Bad && f.Part == part && slices.Contains(subjects, f.Subject) })

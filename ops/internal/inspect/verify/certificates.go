@@ -28,8 +28,13 @@ func (c *checker) certificates(ctx context.Context, registered map[string]status
 			r.fail(c.unprobedMachines([]status.Machine{{Name: c.cluster.Machines[i].Name, Err: err}})...)
 		}
 	}
+	due := map[string]bool{}
 	for _, l := range all {
 		checkServed(l, r)
+		if l.Due() && !l.Overdue() && !l.Store.Own && !due[l.Machine] {
+			due[l.Machine] = true
+			r.warn(fmt.Sprintf("%s: %s; renew it with %s", l.Machine, l.Expiry(), renewCertificates))
+		}
 	}
 	wg.Wait()
 }

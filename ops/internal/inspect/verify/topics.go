@@ -117,7 +117,7 @@ func evalDeclared(c inventory.Cluster, t status.Topic, want inventory.Topic, mac
 			Kind: report.MissingTopic, Cause: true,
 		}}
 	case len(t.Observed) != int(want.Partitions):
-		next := report.Repair
+		next := report.RevertTopics
 		if n := len(t.Observed); n > int(want.Partitions) {
 			next = fmt.Sprintf("declare %d partitions in the stack file, because Kafka cannot reduce the partition count", n)
 		}
@@ -157,6 +157,9 @@ func evalConfig(c inventory.Cluster, want inventory.Topic, actual topicSettings)
 	}
 	for _, k := range change.Unset {
 		add("no topic-level override of "+k, k+"="+actual.overrides[k])
+	}
+	for i := range f { // the remaining findings are about the brokers' defaults
+		f[i].Kind, f[i].Next = report.TopicDrift, "declare the setting in the stack file, or revert it with "+report.RevertTopics
 	}
 	if _, declared := want.Config[uncleanSetting]; !declared && actual.overrides[uncleanSetting] == "" && actual.effective[uncleanSetting] == "true" {
 		add(uncleanSetting+"=false, because electing an out-of-sync replica loses messages", uncleanSetting+"=true")

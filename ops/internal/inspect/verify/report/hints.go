@@ -13,11 +13,13 @@ const (
 	Repair = "`ops repair`"
 	Up     = "`ops up`"
 	Doctor = "`ops doctor`"
+	// RevertTopics is for a manual change of a topic, which Repair keeps.
+	RevertTopics = "`ops repair --revert-topics`"
 )
 
 // DuringUpdate adapts a next step to a stack whose last update has not finished, and that therefore cannot be repaired.
 func DuringUpdate(next string) string {
-	return strings.NewReplacer(Repair, Up, "`ops repair --certificates`", Up).Replace(next)
+	return strings.NewReplacer(Repair, Up, RevertTopics, Up, "`ops repair --certificates`", Up).Replace(next)
 }
 
 // SSHTo returns the command line that an operator would type to run command on a machine as root. If command is

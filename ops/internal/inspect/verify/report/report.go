@@ -129,6 +129,8 @@ const (
 	MissingTopic
 	OfflinePartition
 	UnfinishedRestore
+	// TopicDrift is a setting of a declared topic that differs from the declaration.
+	TopicDrift
 )
 
 // ExitCode returns 0 if the cluster is healthy, 10 if it is unhealthy, 1 if it could not be checked, and 2 if
@@ -210,6 +212,13 @@ func (r Report) MayRecover() bool {
 			return false
 		}
 		return c.Outcome == Failed && (!slices.Contains(persistentChecks, c.Name) || slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.Asked }))
+	})
+}
+
+// HasOnly reports whether all findings are of one kind.
+func (r Report) HasOnly(k Kind) bool {
+	return !slices.ContainsFunc(r.Checks, func(c Result) bool {
+		return c.Unknown || slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.Kind != k })
 	})
 }
 

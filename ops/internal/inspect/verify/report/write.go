@@ -55,7 +55,7 @@ func writeCheck(out *strings.Builder, c Result, style table.Style, wide bool) {
 	if causedBy != "" && len(findings) > 0 {
 		out.WriteString("      " + style.Faint(table.Clean(causedBy)) + "\n")
 	}
-	for _, w := range c.warnings() {
+	for _, w := range c.MergedWarnings() {
 		out.WriteString("      " + style.Bad("warning") + ": " + table.Clean(w) + "\n")
 	}
 	if !wide && (c.Outcome == OK || causedBy != "" && len(findings) == 0) {
@@ -130,8 +130,8 @@ func extraTopics(topics []string) string {
 	return " (also applies to " + phrase.JoinTruncated(topics[1:], maxExtraTopics) + ")"
 }
 
-// warnings returns each distinct warning once, with the topics it applies to.
-func (c Result) warnings() (all []string) {
+// MergedWarnings returns each distinct warning once, with the topics it applies to.
+func (c Result) MergedWarnings() (all []string) {
 	type warning struct{ text, topic string }
 	var each []warning
 	for i, text := range c.Warnings {
