@@ -49,9 +49,9 @@ func Committed(p *kmsg.FetchResponseTopicPartition, from int64) (Raw, error) {
 
 // Encoded is a batch with some fields of its header.
 type Encoded struct {
-	Data                      []byte
-	Offset, Producer, MaxTime int64
-	Transactional, Control    bool
+	Data                            []byte
+	Offset, Last, Producer, MaxTime int64
+	Transactional, Control          bool
 }
 
 // Batches splits data into batches. An invalid remainder is the last one, and has only Data.
@@ -59,7 +59,7 @@ func Batches(data []byte) iter.Seq[Encoded] {
 	return func(yield func(Encoded) bool) {
 		for len(data) > 0 {
 			b, rest, _, _ := nextBatch(data) // decoding the remainder reports the error
-			if !yield(Encoded{data[:len(data)-len(rest)], b.base, b.producer, b.latest, b.is(transactional), b.is(control)}) {
+			if !yield(Encoded{data[:len(data)-len(rest)], b.base, b.last, b.producer, b.latest, b.is(transactional), b.is(control)}) {
 				return
 			}
 			data = rest

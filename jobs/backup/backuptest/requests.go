@@ -144,7 +144,7 @@ func (l *Log) fetch(from int64, budget *int, result *kmsg.FetchResponseTopicPart
 	}
 	result.LastStableOffset, result.HighWatermark = l.Stable(), l.End-l.Unreplicated
 	for _, b := range l.batches {
-		if b.last < from || b.first >= result.LastStableOffset {
+		if b.last < from || max(from, b.first) >= result.LastStableOffset {
 			continue
 		} else if *budget <= 0 {
 			result.RecordBatches = append(result.RecordBatches, b.data[:len(b.data)/2]...)

@@ -115,6 +115,17 @@ func TestRestore_IsCompleteOrRefused(t *testing.T) {
 	check(t, []scenario{
 		{"behind a transaction", func(f *fixture) { f.behindTransaction(); f.commit(1); f.checkpoints(1) }, "=a|bcd []"},
 		{"behind a transaction, in an earlier release", func(f *fixture) { f.behindTransaction(); f.commit(1); f.checkpoints(1); f.downgrade() }, "=a|bcd []"},
+		{"log start inside the batch of an open transaction", func(f *fixture) {
+			b := fetchtest.Values(3, f.Now.UnixMilli(), "x", "y")
+			b.Attributes, b.Producer = fetchtest.Transactional, 1
+			f.log().Write(b)
+			f.Produce("orders", "d")
+			f.log().Start = 4
+			f.checkpoints(2)
+			f.mark()
+			f.commit(1)
+			f.checkpoints(2)
+		}, "=|d []"},
 		{"transaction is still open", (*fixture).behindTransaction, "complete only up to 2026-01-01T00:00:05.060Z"},
 		{"newest data while a transaction is open", func(f *fixture) { f.behindTransaction(); newest(f) }, "=a|bc []"},
 		{"shortfall is accepted", func(f *fixture) { f.behindTransaction(); f.request.AcceptDataLoss = true }, "=a|bc "},

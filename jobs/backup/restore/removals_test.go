@@ -145,7 +145,7 @@ func (h *removals) endTransaction(p int, producer int64) {
 func (h *removals) remove(p int) {
 	switch log := h.log.Partitions[p]; {
 	case h.kind == "purged":
-		log.Start += h.Int64N(log.Stable() - log.Start + 1)
+		log.Start += h.Int64N(log.End - log.Start + 1) // DeleteRecords can pass an open transaction
 	case h.kind != "recreated":
 		h.compact(log, h.log.entries[p])
 	case h.IntN(6) == 0:

@@ -37,13 +37,14 @@ func findUncommitted(ctx context.Context, a archive.Archive, t *archive.Topic, f
 	return open, damage
 }
 
-// track adds the transactions that begin in a segment, and removes the ones that ended in time.
+// track adds the transactions that begin in a segment, and removes the ones that ended in time. The last stable offset can
+// be inside a batch, because DeleteRecords advances it to the log start offset.
 func (u uncommitted) track(s *archive.Segment, w window) {
 	for p, batches := range s.Batches {
 		for b := range fetch.Batches(batches) {
 			key := producerPartition{b.Producer, p}
 			switch _, open := u[key]; {
-			case !b.Transactional || b.Offset < archive.At(w.stable, p) || b.Offset >= archive.At(w.until, p):
+			case !b.Transactional || b.Last < archive.At(w.stable, p) || b.Offset >= archive.At(w.until, p):
 			case b.Control && !w.later(p, b.Offset, b.MaxTime):
 				delete(u, key)
 			case !b.Control && !open:
