@@ -1,5 +1,5 @@
-// Package wire holds the Kafka requests that both the jobs and the deployment code send on a connection of their own:
-// those for a partition's records and offsets, and any that sarama does not support, encoded by kmsg. The caller opens the
+// Package wire holds the Kafka requests that both the jobs and the deployment code send on a dedicated connection:
+// requests for records and offsets, and any that sarama does not support, encoded by kmsg. The caller opens the
 // connection, authenticates, chooses the request version and sets the deadlines. It also reads a broker's TLS certificate.
 //
 // It is the only provision package that jobs may import, so it must not import any other weir package.

@@ -46,7 +46,7 @@ func (a *Admin) view(ctx context.Context) (View, error) {
 	})
 }
 
-// completeView adds what a broker's metadata response lacks.
+// completeView adds the state that is missing from a broker's metadata response.
 func (a *Admin) completeView(ctx context.Context, b *sarama.Broker, resp *sarama.MetadataResponse, withQuorum bool) (View, error) {
 	v := ViewOf(resp)
 	err := v.Err()

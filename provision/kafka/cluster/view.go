@@ -36,7 +36,7 @@ type View struct {
 	Partitions []Partition `json:"partitions"`
 }
 
-// Topic holds what a metadata response reports about a topic, apart from its partitions.
+// Topic is the metadata of a topic, without its partitions.
 type Topic struct {
 	// Internal is true for Kafka's own topics.
 	Internal bool
