@@ -29,7 +29,7 @@ func Try[T, R any](items []T, do func(T) (R, error)) ([]R, []error) {
 }
 
 // First calls do concurrently for all items and returns the first successful result, without waiting for the other calls.
-// If every call fails, errs holds the errors in item order, and is not nil even if there are no items.
+// If every call fails, errs holds the errors in item order. It is not nil, even without items.
 func First[T, R any](items []T, do func(T) (R, error)) (result R, errs []error) {
 	results, failed, done := make([]R, len(items)), make([]error, len(items)), make(chan int, len(items))
 	for i, item := range items {

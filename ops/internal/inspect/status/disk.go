@@ -29,7 +29,7 @@ type Disk struct {
 	// Mount is the mount point that holds the directory. For a bind mount, the source directory follows in brackets.
 	Mount string `json:"mount,omitempty"`
 
-	// Component is the service that owns the directory, and User the UID of its process, or -1 if there is none.
+	// Component is the service that owns the directory, and User the UID of its process, or -1 if it is not running.
 	Component          string `json:"-"`
 	User               int64  `json:"-"`
 	Inodes, FreeInodes int64  `json:"-"`

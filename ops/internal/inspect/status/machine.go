@@ -82,7 +82,7 @@ type Service struct {
 	Result, Enabled string `json:"-"`
 	// Age is the time since the unit last became active, even if it has exited since. It is 0 if unknown.
 	Age time.Duration `json:"-"`
-	// Process is nil if the unit has none, or if it is unreadable.
+	// Process is nil if the unit has no main process, or if that is unreadable.
 	Process *Process `json:"-"`
 	// CgroupFrozen is true after systemctl freeze.
 	CgroupFrozen bool `json:"-"`

@@ -58,7 +58,7 @@ func (q probe) run(ctx context.Context, s *connection.Session, machine string, r
 	return output, err
 }
 
-// probe lists what to collect from one machine.
+// probe lists the facts to collect from one machine.
 type probe struct {
 	services []Service
 	disks    []dataDir

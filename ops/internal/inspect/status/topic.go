@@ -27,7 +27,7 @@ type Topic struct {
 	// NeedsAllReplicas is true if, as declared, the topic rejects acks=all writes whenever one of its brokers
 	// is down, and the stack file does not ask for that behavior.
 	NeedsAllReplicas bool `json:"needsAllReplicas,omitempty"`
-	// Observed holds what Partitions shows, in the form that the gates and the checks evaluate.
+	// Observed holds the same partitions as Partitions, in the form that the gates and the checks evaluate.
 	Observed []cluster.Partition `json:"-"`
 }
 
@@ -60,7 +60,7 @@ func markNeedsAllReplicas(c inventory.Cluster, topics []Topic) []Topic {
 	return topics
 }
 
-// topicsOf merges the declared topics with those of a view, and sorts them by name.
+// topicsOf merges the declared topics with the topics of a view, and sorts them by name.
 func topicsOf(declared []inventory.Topic, view cluster.View, electableKnown bool) []Topic {
 	byName, partitions := map[string]Topic{}, view.ByTopic()
 	for name, found := range view.Topics {
