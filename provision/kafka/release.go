@@ -8,7 +8,9 @@ import (
 	"io/fs"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
+	"sync"
 
 	"weir/provision/release"
 	"weir/provision/remote"
@@ -33,12 +35,29 @@ func ReleaseIn(root, version string) (release.Lock, error) {
 	if !ok {
 		return release.Lock{}, fmt.Errorf("unsupported Kafka version %q", version)
 	}
-	l, err := v.Coordinates().Lock(root)
+	jars, err := v.Coordinates().Lock(root)
 	if err != nil {
 		return release.Lock{}, err
 	}
-	return withPrograms(l)
+	last, known := completed.Load(version)
+	if !known || !slices.Equal(last.(completion).jars, jars.Items) {
+		l, err := withPrograms(jars)
+		if err != nil {
+			return release.Lock{}, err
+		}
+		last = completion{jars.Items, l.Items}
+		completed.Store(version, last)
+	}
+	jars.Items = slices.Clone(last.(completion).all)
+	return jars, nil
 }
+
+// completed caches the last completion of each version. Every use of a stack file needs its release, and validating
+// that takes longer than parsing the file.
+var completed sync.Map
+
+// completion holds the items of a lock before and after withPrograms.
+type completion struct{ jars, all []release.Item }
 
 // Coordinates returns the Maven artifacts that make up the version: the server, the tools and a logging backend.
 func (v Version) Coordinates() release.Coordinates {

@@ -60,11 +60,7 @@ func readyGuard(ctx context.Context, guard func() (Guarded, error), check func(f
 }
 
 // apply brings the machines to their desired state and reports each step.
-func (e *Env) apply(ctx context.Context, c Component, change fleet.Change) error {
-	ts, err := c.DesiredState()
-	if err != nil {
-		return err
-	}
+func (e *Env) apply(ctx context.Context, ts Targets, change fleet.Change) error {
 	a := recorder.From(ctx)
 	a.Redact(ts)
 	change.Step, change.Gate = recorder.StepReporter(ctx), recorder.GateReporter(ctx)
@@ -78,22 +74,21 @@ func (e *Env) apply(ctx context.Context, c Component, change fleet.Change) error
 		recorder.Warn(ctx, fmt.Sprintf("machine %s is being removed but is unreachable; once it is reachable, the next `ops up` will remove %s from it and keep its data", l.Machine, cmp.Or(strings.Join(l.Services, ", "), "weir's files")))
 		left(l)
 	}
-	change.Packs = e.packs(c.Software())
-	err = e.Fleet.Apply(ctx, ts, change)
+	err := e.Fleet.Apply(ctx, ts, change)
 	a.Failed(err)
 	return err
 }
 
 // applyWithProbe is like apply, but also produces a receipt if the change interrupts running brokers.
-func (e *Env) applyWithProbe(ctx context.Context, c Component, change fleet.Change, w *probe.Probe) error {
+func (e *Env) applyWithProbe(ctx context.Context, ts Targets, change fleet.Change, w *probe.Probe) error {
 	if w == nil {
-		return e.apply(ctx, c, change)
+		return e.apply(ctx, ts, change)
 	}
 	if len(change.Leaving) > 0 { // canary data from a killed run may still be on the departing machines
 		_, _ = w.Clear(ctx) // best effort; the guard retries and reports unreachable brokers
 	}
 	change.Canary, w.Leaving = w, slices.Collect(maps.Keys(change.Leaving))
-	err := e.apply(ctx, c, change)
+	err := e.apply(ctx, ts, change)
 	r, lost := w.End(context.WithoutCancel(ctx))
 	if r != nil {
 		recorder.From(ctx).Write(runlog.Entry{Receipt: r})

@@ -32,16 +32,20 @@ func (l Resource[A, C, S]) Check(ctx context.Context, req infer.CheckRequest) (i
 	}
 	// The desired state includes the release digest. Report errors that do not depend on it before computing
 	// it.
-	if _, err := C(&a).DesiredState(); err != nil {
+	preliminary, err := C(&a).DesiredState()
+	if err != nil {
 		return infer.CheckResponse[A]{Inputs: a, Failures: CheckFailures(ProblemsOf(err))}, nil
 	}
-	if problems := retire[A, C](C(&a).NodeIDs(), req.OldInputs); len(problems) > 0 {
-		return infer.CheckResponse[A]{Inputs: a, Failures: CheckFailures(problems)}, nil
+	was, known := DecodePrevious[A](req.OldInputs)
+	if known {
+		problems := C(&a).NodeIDs().retireSince(C(&was).NodeIDs())
+		if len(problems) == 0 {
+			problems = checkImmutable(preliminary, C(&was))
+		}
+		if len(problems) > 0 {
+			return infer.CheckResponse[A]{Inputs: a, Failures: CheckFailures(problems)}, nil
+		}
 	}
-	if problems := checkImmutable[A](C(&a), req.OldInputs); len(problems) > 0 {
-		return infer.CheckResponse[A]{Inputs: a, Failures: CheckFailures(problems)}, nil
-	}
-	was, _ := DecodePrevious[A](req.OldInputs)
 	if l.Certify != nil {
 		if err := l.Certify(ctx, &a, &was); err != nil {
 			return infer.CheckResponse[A]{Inputs: a}, err

@@ -73,15 +73,15 @@ func allTargets(all []Component) (Targets, error) {
 	return departure.Union(declared), err
 }
 
-// departures returns the machines that a change leaves. previous is ordered newest first. Data is deleted only if all
-// of them set deleteData.
-func (e *Env) departures(ctx context.Context, now departure.Declaration, previous []Component) (departure.List, error) {
+// departures returns the machines that a change leaves, and the result of installedOn. previous is ordered newest first.
+// Data is deleted only if all of them set deleteData.
+func (e *Env) departures(ctx context.Context, now departure.Declaration, previous []Component) (departure.List, map[string]bool, error) {
 	before, err := declarations(previous...)
 	all := departure.Between(now, before, departure.Options{DeleteData: e.DeletesData(previous...), Confirmed: e.ConfirmedReplacements})
 	for _, d := range all {
 		recorder.From(ctx).Redact(Targets{d.Machine: d.Target})
 	}
-	return all, err
+	return all, installedOn(now.Targets, before), err
 }
 
 // partialDeclaration returns the hosts of arguments that have unknown values, which DesiredState would reject.

@@ -5,8 +5,6 @@ import (
 	"path"
 	"slices"
 
-	"github.com/pulumi/pulumi/sdk/v3/go/property"
-
 	"weir/provision/departure"
 	"weir/provision/machine"
 	"weir/provision/problem"
@@ -16,16 +14,8 @@ import (
 // that is no longer declared as one, which would be removed with all its data. The second is an immutable
 // setting that changes together with the location of its file, because the file with the old value would not be
 // inspected.
-func checkImmutable[A any, C interface {
-	*A
-	Component
-}](now C, inputs property.Map) problem.List {
-	was, known := DecodePrevious[A](inputs)
-	if !known {
-		return nil
-	}
-	had, _ := C(&was).DesiredState()
-	has, _ := now.DesiredState()
+func checkImmutable(has Targets, was Component) problem.List {
+	had, _ := was.DesiredState()
 	var problems problem.List
 	for _, name := range slices.Sorted(maps.Keys(has)) {
 		old, stays := had[name]

@@ -75,8 +75,8 @@ func (l Resource[A, C, S]) Create(ctx context.Context, req infer.CreateRequest[A
 // unreachable. If it fails after changing a machine, the state keeps both the new and the previous arguments.
 func (l Resource[A, C, S]) Update(ctx context.Context, req infer.UpdateRequest[A, S]) (infer.UpdateResponse[S], error) {
 	previous, err := l.AppliedArgs(&req.State)
-	if err == nil && !req.DryRun {
-		err = retireSinceApply[A, C](&req.Inputs, previous[0])
+	if err == nil && !req.DryRun { // Check only sees the inputs, which predate a failed change unless there has been a refresh
+		err = C(&req.Inputs).NodeIDs().retireSince(C(previous[0]).NodeIDs()).Err()
 	}
 	res := infer.UpdateResponse[S]{Output: l.State(req.Inputs, Seen{})}
 	if err != nil {
@@ -115,7 +115,7 @@ func (l Resource[A, C, S]) preview(ctx context.Context, a *A, previous []*A, x p
 	if err != nil {
 		return err
 	}
-	departures, err := l.Env().departures(ctx, now, components[A, C](previous))
+	departures, installed, err := l.Env().departures(ctx, now, components[A, C](previous))
 	if err == nil && unknown && l.CheckDeclared != nil && !hasWhollyUnknownInput(ctx) {
 		err = l.CheckDeclared(a, previous, departures)
 	}
@@ -130,11 +130,11 @@ func (l Resource[A, C, S]) preview(ctx context.Context, a *A, previous []*A, x p
 		return nil
 	}
 	x.leaving, x.uninstaller = departures.Leaving(), l.uninstaller(ctx, a, previous)
-	x.had = installedOn[A, C](a, previous)
+	x.had = installed
 	if l.Guard != nil {
 		x.guard = func(ctx context.Context) (Guarded, error) { return l.Guard(ctx, a, previous, departures) }
 	}
-	return l.Env().preview(ctx, C(a), x)
+	return l.Env().preview(ctx, now.Targets, C(a).Software(), x)
 }
 
 // uninstaller returns the uninstaller for a change.
@@ -159,7 +159,7 @@ func (l Resource[A, C, S]) apply(ctx context.Context, a *A, previous []*A, lost 
 	if err != nil {
 		return false, omitted, err
 	}
-	departures, err := l.Env().departures(ctx, now, components[A, C](previous))
+	departures, installed, err := l.Env().departures(ctx, now, components[A, C](previous))
 	if err != nil {
 		return false, omitted, err
 	}
@@ -169,7 +169,7 @@ func (l Resource[A, C, S]) apply(ctx context.Context, a *A, previous []*A, lost 
 	}
 	change := fleet.Change{
 		Leaving: leaving, OnStart: func() { begun = true },
-		Installed: installedOn[A, C](a, previous), OnDeferred: func(machine string, reason error) { omitted.deferred[machine] = reason.Error() },
+		Installed: installed, OnDeferred: func(machine string, reason error) { omitted.deferred[machine] = reason.Error() },
 		OnLeftBehind: func(e *fleet.LeftBehindError) {
 			omitted.lost = departure.WithLost(omitted.lost, e, leaving[e.Machine].Target)
 		},
@@ -192,8 +192,8 @@ func (l Resource[A, C, S]) apply(ctx context.Context, a *A, previous []*A, lost 
 			return begun, omitted, err
 		}
 	}
-	change.Guard = g.Guard
-	err = l.Env().applyWithProbe(ctx, C(a), change, g.Probe)
+	change.Guard, change.Packs = g.Guard, l.Env().packs(C(a).Software())
+	err = l.Env().applyWithProbe(ctx, now.Targets, change, g.Probe)
 	if err == nil && l.Done != nil && len(omitted.deferred) == 0 {
 		l.Done(ctx, a)
 	}
@@ -319,21 +319,6 @@ func encodeArgs[A any, C interface {
 	return all, nil
 }
 
-// retireSinceApply records the node IDs retired since the last apply. Check does the same but only sees the
-// inputs, which predate a failed change unless there has been a refresh.
-func retireSinceApply[A any, C interface {
-	*A
-	Component
-}](now, previous *A) error {
-	r := C(now).NodeIDs()
-	if r == nil {
-		return nil
-	}
-	change := r.since(C(previous).NodeIDs())
-	r.retire(change)
-	return change.Check().Err()
-}
-
 func components[A any, C interface {
 	*A
 	Component
@@ -347,14 +332,9 @@ func components[A any, C interface {
 
 // installedOn reports, for each machine that already has the component, whether its address and instance are
 // unchanged. A new address may be a mistake, and a new instance needs the component before the old one is deleted.
-func installedOn[A any, C interface {
-	*A
-	Component
-}](now *A, previous []*A) map[string]bool {
+func installedOn(current Targets, previous []departure.Declaration) map[string]bool {
 	all := map[string]bool{}
-	current, _ := C(now).DesiredState()
-	former, _ := allTargets(components[A, C](previous)) // the caller has already checked both errors
-	for name, t := range former {
+	for name, t := range departure.Union(previous) {
 		all[name] = departure.Unchanged(t.Host, current[name].Host)
 	}
 	return all

@@ -42,12 +42,8 @@ type previewContext struct {
 }
 
 // preview reports what apply would do, or why it would refuse, without changing anything.
-func (e *Env) preview(ctx context.Context, c Component, x previewContext) error {
+func (e *Env) preview(ctx context.Context, ts Targets, software *Software, x previewContext) error {
 	a := recorder.From(ctx)
-	ts, err := c.DesiredState()
-	if err != nil {
-		return err
-	}
 	a.Redact(ts)
 	cleanup, err := x.uninstaller.PlanLost(ctx, ts, x.lost)
 	if err != nil {
@@ -66,7 +62,7 @@ func (e *Env) preview(ctx context.Context, c Component, x previewContext) error 
 	}
 	plan, err := e.plan(ctx, ts, x, g.Guard)
 	if a.WantsScripts() {
-		err = errors.Join(err, plan.Script(ctx, e.Fleet.Holder, e.packs(c.Software())))
+		err = errors.Join(err, plan.Script(ctx, e.Fleet.Holder, e.packs(software)))
 	}
 	plan.Machines = append(plan.Machines, cleanup...)
 	notes := []string{"", retainedDataNote(x.leaving)}

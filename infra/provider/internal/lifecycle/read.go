@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"weir/infra/provider/internal/recorder"
+	"weir/provision/departure"
 	"weir/provision/fleet"
 	"weir/provision/runlog"
 )
@@ -12,21 +13,21 @@ import (
 // desired state. An unreachable machine keeps its last known state, because the engine would forget a machine
 // reported as gone. The removal plan also covers the machines of the earlier arguments.
 func (e *Env) read(ctx context.Context, c Component, earlier ...Component) (seen Seen, err error) {
-	ts, err := c.DesiredState()
-	if err != nil {
-		return seen, err
-	}
 	all := append([]Component{c}, earlier...)
-	allMachines, err := allTargets(all)
+	declared, err := declarations(all...)
 	if err != nil {
 		return seen, err
 	}
+	ts, allMachines := declared[0].Targets, departure.Union(declared)
 	if s := c.Software(); s != nil && s.Digest != nil && *s.Digest != nil {
 		go s.Lock(e.Project) // warm the cache for the upcoming Check while the machines are being inspected
 	}
 	last := *c.shown()
 	now := make(map[string]Shown, len(ts))
-	candidates := PossibleStates(all)
+	candidates := []Targets{ts}
+	if len(earlier) > 0 {
+		candidates = PossibleStates(all)
+	}
 	others := make(chan []map[string]fleet.Observation, 1)
 	go func() { others <- e.Fleet.ObserveEach(ctx, ts, candidates[1:]) }()
 	observations := e.Fleet.Observe(ctx, allMachines)
@@ -66,7 +67,7 @@ type transitional interface {
 func PossibleStates(declared []Component) []Targets {
 	var candidates []Targets
 	for _, c := range declared {
-		ts, _ := c.DesiredState() // already validated by allTargets
+		ts, _ := c.DesiredState() // the caller has validated it
 		candidates = append(candidates, ts)
 		if t, ok := c.(transitional); ok && len(declared) > 1 {
 			candidates = append(candidates, t.IntermediateStates()...)

@@ -1,8 +1,6 @@
 package lifecycle
 
 import (
-	"github.com/pulumi/pulumi/sdk/v3/go/property"
-
 	"weir/provision/nodeid"
 	"weir/provision/problem"
 )
@@ -49,30 +47,16 @@ func (r *NodeIDs) byMachine() map[string]int {
 	return all
 }
 
-// since returns the change from the previous ID assignment to r.
-func (r *NodeIDs) since(previous *NodeIDs) nodeid.Change {
-	return nodeid.Change{At: r.At, Was: previous.Nodes, Retired: previous.retiredNodes(), Now: r.Nodes}
-}
-
-// retire rejects accidental reuse of a node ID by another machine, and records the IDs that are no longer in
-// use.
-func retire[A any, C interface {
-	*A
-	Component
-}](now *NodeIDs, inputs property.Map) problem.List {
-	previous, known := DecodePrevious[A](inputs)
-	if now == nil || !known {
+// retireSince rejects accidental reuse of a node ID by another machine, and records the IDs that are no longer in
+// use. r can be nil.
+func (r *NodeIDs) retireSince(previous *NodeIDs) problem.List {
+	if r == nil {
 		return nil
 	}
-	change := now.since(C(&previous).NodeIDs())
-	now.retire(change)
-	return change.Check()
-}
-
-// retire records the IDs that the change retires.
-func (r *NodeIDs) retire(change nodeid.Change) {
+	change := nodeid.Change{At: r.At, Was: previous.Nodes, Retired: previous.retiredNodes(), Now: r.Nodes}
 	*r.Retired = nil
 	for _, s := range change.Retire() {
 		*r.Retired = append(*r.Retired, Retired{ID: s.ID, Machine: s.Machine})
 	}
+	return change.Check()
 }
