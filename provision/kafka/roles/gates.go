@@ -6,9 +6,11 @@ import (
 	"slices"
 
 	"weir/provision/broker"
+	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
+	"weir/provision/machine"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 )
@@ -100,8 +102,15 @@ type refreshGates struct {
 
 // Release rewrites only the broker's bootstrap controllers. The declared state would also change its roles, or stop a
 // controller on its machine, both of which must wait until they have left the quorum.
-func (g refreshGates) Release(ctx context.Context, machine string) error {
-	return g.Disks[machine].SetBootstrapControllers(ctx, g.bootstrap[machine])
+func (g refreshGates) Release(ctx context.Context, name string) error {
+	disk := g.Disks[name]
+	err := disk.SetBootstrapControllers(ctx, g.bootstrap[name])
+	if err == nil && g.change.OnEvent != nil {
+		g.change.OnEvent(machine.Event{Machine: name, Step: machine.Step{
+			Phase: machine.Switch, Action: machine.Change, Kind: "file", Target: disk.Config, Detail: kafka.BootstrapControllersKey,
+		}})
+	}
+	return err
 }
 
 // admitGates holds the health gates for a step that gives machines their declared state, and makes their

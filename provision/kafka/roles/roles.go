@@ -47,6 +47,8 @@ type Change struct {
 	Previous []kafka.Spec
 	// Roll holds the brokers' health gates.
 	Roll rolling.Roll
+	// OnEvent, if set, is called with each change to a machine that is not part of a step's states.
+	OnEvent func(machine.Event)
 }
 
 // FinalText describes the step that comes after [Change.Steps].

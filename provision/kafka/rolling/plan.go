@@ -8,14 +8,21 @@ import (
 
 	"weir/provision/kafka"
 	"weir/provision/machine"
+	"weir/provision/parallel"
 )
 
 // FinalSteps predicts the dynamic updates that are applied to the running brokers at the end of a change.
 func (r Roll) FinalSteps(ctx context.Context, restarted []string) (map[string][]machine.Step, error) {
+	all, names := map[string][]machine.Step{}, slices.Sorted(maps.Keys(r.Brokers))
+	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(restarted, name) })
+	for i, files := range parallel.Map(names, func(name string) map[string]string { return r.staleKeyStores(ctx, r.Brokers[name]) }) {
+		if len(files) > 0 {
+			all[names[i]] = SettingSteps(files)
+		}
+	}
 	outdated, err := r.Outdated(ctx, restarted)
-	all := map[string][]machine.Step{}
 	for name, settings := range outdated {
-		all[name] = SettingSteps(settings)
+		all[name] = append(all[name], SettingSteps(settings)...)
 	}
 	if err != nil {
 		return all, err

@@ -32,6 +32,8 @@ type Settings struct {
 	// Renewals holds the certificates that the running brokers should present; see [kafka.Renewals].
 	Renewals map[int32]kafka.Renewal
 	Logging  Logging
+	// RelaxTopics, if set, lowers topic-level values of min.insync.replicas before the first restart.
+	RelaxTopics func(context.Context)
 	// MayReconfigure, if set, is called before the dynamic settings of a running broker are changed or deleted.
 	MayReconfigure func(ctx context.Context, id int32) error
 	// Reconfigured and OnOverridesDeleted, if set, are called with the settings that were changed or deleted on a
@@ -235,17 +237,9 @@ const (
 // regardless of the file's content, so renew verifies each listener afterward.
 func (r Roll) renew(ctx context.Context, machine string) error {
 	id := r.Brokers[machine]
-	want, has := r.Renewals[id]
-	if !has {
+	want, files := r.Renewals[id], r.staleKeyStores(ctx, id)
+	if len(files) == 0 {
 		return nil
-	}
-	old := r.staleCertAddresses(ctx, want)
-	if len(old) == 0 {
-		return nil
-	}
-	files := map[string]string{}
-	for _, address := range old {
-		files[want.Settings[address]] = want.File
 	}
 	if err := r.Admin.ReloadFiles(ctx, id, files); err != nil {
 		return err
@@ -253,6 +247,7 @@ func (r Roll) renew(ctx context.Context, machine string) error {
 	if r.Reconfigured != nil {
 		r.Reconfigured(machine, files)
 	}
+	var old []string
 	err := rollout.Wait(ctx, timeout.Scaled(ctx, rereadTimeout), func(ctx context.Context) error {
 		for range networkThreads {
 			if old = r.staleCertAddresses(ctx, want); len(old) > 0 {
@@ -268,6 +263,15 @@ func (r Roll) renew(ctx context.Context, machine string) error {
 	f.Add(fmt.Sprintf("broker %d", id), "the new certificate; load it by restarting the broker with `ops roll`", "still presents its old certificate at %s", strings.Join(old, ", "))
 	r.Warn(machine, f)
 	return nil
+}
+
+// staleKeyStores returns the settings that make a broker reload the certificates that [Roll.renew] replaces.
+func (r Roll) staleKeyStores(ctx context.Context, id int32) map[string]string {
+	want, files := r.Renewals[id], map[string]string{}
+	for _, address := range r.staleCertAddresses(ctx, want) {
+		files[want.Settings[address]] = want.File
+	}
+	return files
 }
 
 // staleCertAddresses returns the addresses at which a broker presents an older weir-issued certificate instead

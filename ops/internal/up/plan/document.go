@@ -115,6 +115,9 @@ func Compose(stack string, operations []Operation, entries []runlog.Entry) Docum
 		if plan.Machines == nil {
 			plan.Machines = []fleet.MachinePlan{}
 		}
+		for _, m := range plan.Machines { // key stores, for example, are staged although they follow other files
+			slices.SortStableFunc(m.Steps, func(a, b machine.Step) int { return cmp.Compare(a.Phase, b.Phase) })
+		}
 		d.Expiries = append(d.Expiries, plan.Expiries...)
 		d.Resources = append(d.Resources, Resource{o.Type, o.Name, o.Action, plan.Unknown, plan.Note, plan.Plan})
 	}
@@ -153,6 +156,14 @@ func unreachableHosts(operations []Operation, entries []runlog.Entry) (names []s
 		}
 	}
 	return names
+}
+
+// DropReached removes the machines from Away that a later refresh has inspected.
+func (d *Document) DropReached(refresh []runlog.Entry) {
+	unreachable := unreachableHosts(nil, refresh)
+	d.Away = slices.DeleteFunc(d.Away, func(name string) bool {
+		return !slices.Contains(unreachable, name) && slices.ContainsFunc(refresh, func(e runlog.Entry) bool { return e.Resource == "Host "+name && e.Plan != nil })
+	})
 }
 
 func planKey(resource string, removal bool) string {
