@@ -113,21 +113,18 @@ func (a commands) preview(ctx context.Context, s *drive.Stack, scripts bool, wat
 // plan combines the engine's and the provider's plans. On error, it returns as much of the plan as is known.
 // watch receives the engine's events.
 func (a commands) plan(ctx context.Context, s *drive.Stack, progress *ui.Progress, scripts bool, watch drive.Observer) (plan.Document, drive.Changes, error) {
-	dir, err := os.MkdirTemp("", "weir-plans-")
-	if err != nil {
-		return plan.Document{}, nil, err
-	}
-	defer os.RemoveAll(dir) // best effort; it is a temporary directory
-	file := filepath.Join(dir, "plans")
 	var collector plan.Collector
-	// A refused expiry would end the preview early, so the caller checks the complete plan instead.
-	changes, planErr := s.With(func(o *drive.Options) { o.Plans, o.Scripts, o.ExpireRecords = file, scripts, expiry.ConsentToAll(true) }).Plan(ctx, func(e drive.Event) {
-		collector.Event(e)
-		progress.Warning(e)
-		watch(e)
+	var changes drive.Changes
+	var planErr error
+	plans, err := recordPlans(s, func(s *drive.Stack) {
+		// A refused expiry would end the preview early, so the caller checks the complete plan instead.
+		changes, planErr = s.With(func(o *drive.Options) { o.Scripts, o.ExpireRecords = scripts, expiry.ConsentToAll(true) }).Plan(ctx, func(e drive.Event) {
+			collector.Event(e)
+			progress.Warning(e)
+			watch(e)
+		})
 	})
-	plans, _, err := runlog.Read(file)
-	if err != nil && !errors.Is(err, os.ErrNotExist) { // the file is missing if there was nothing to plan
+	if err != nil {
 		return plan.Document{}, changes, errors.Join(planErr, err)
 	}
 	d := collector.Document(s.Name, plans)
@@ -136,6 +133,22 @@ func (a commands) plan(ctx context.Context, s *drive.Stack, progress *ui.Progres
 		d.Error = planErr.Error()
 	}
 	return d, changes, planErr
+}
+
+// recordPlans returns the plans that the provider records during an operation. An update records only its refresh.
+func recordPlans(s *drive.Stack, operate func(*drive.Stack)) ([]runlog.Entry, error) {
+	dir, err := os.MkdirTemp("", "weir-plans-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir) // best effort; it is a temporary directory
+	file := filepath.Join(dir, "plans")
+	operate(s.With(func(o *drive.Options) { o.Plans = file }))
+	plans, _, err := runlog.Read(file)
+	if errors.Is(err, os.ErrNotExist) { // there was nothing to plan
+		return nil, nil
+	}
+	return plans, err
 }
 
 func (a commands) showPlan(d plan.Document, flags planFlags) error {

@@ -205,13 +205,25 @@ func (r *run) change(ctx context.Context) (err error) {
 	_, unknown := r.stack.Cluster(ctx)
 	r.first = unknown != nil
 	r.relaxMinISR(ctx, r.stack, r.planned)
-	if r.changes, err = r.apply(ctx, r.stack, r.progress); err != nil {
+	if err = r.applyPlan(ctx); err != nil {
 		r.ShowReceipts(r.stack.Project.Runs(r.stack.Name))
 		if s := r.diskStatus(ctx); s != nil {
 			r.warnFullDisks(*s)
 		}
 	}
 	return err
+}
+
+// applyPlan runs the update. A machine that was unreachable during the plan is no longer away if the update has inspected it.
+func (r *run) applyPlan(ctx context.Context) (err error) {
+	apply := func(s *drive.Stack) { r.changes, err = r.apply(ctx, r.stack.Using(s), r.progress) }
+	if len(r.planned.Away) == 0 {
+		apply(r.stack.Stack)
+		return err
+	}
+	refreshed, readErr := recordPlans(r.stack.Stack, apply)
+	r.planned.DropReached(refreshed)
+	return cmp.Or(err, readErr)
 }
 
 // diskStatus returns the machines' disk usage, or nil if it cannot be queried.
