@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 
+	p "github.com/pulumi/pulumi-go-provider"
+
 	"weir/infra/internal/carry"
 	"weir/infra/provider/internal/lifecycle"
 	"weir/infra/provider/internal/recorder"
@@ -140,6 +142,9 @@ type KafkaArgs struct {
 	Receipt *bool `pulumi:"receipt,optional"`
 	// Whether an edit of the retention or cleanup policy that expires records is refused unless $WEIR_EXPIRE_RECORDS lists the topic.
 	RequireConfirmation *bool `pulumi:"requireConfirmation,optional"`
+	// The min.insync.replicas that each topic will have. Before the first restart, a higher topic-level value is lowered to it, so
+	// that the topic stays writable. Changing it causes no update.
+	TopicMinInsyncReplicas map[string]int `pulumi:"topicMinInsyncReplicas,optional"`
 	// Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.
 	TLS *KafkaTLS `pulumi:"tls,optional"`
 	// Computed: the cluster's CA, which signs the brokers' certificates.
@@ -321,12 +326,26 @@ func (e *Env) guardBrokers(ctx context.Context, k *KafkaArgs, previous []*KafkaA
 	change := k.change(ctx, e)
 	change.Previous, change.Departures = kafkaDeclarations(previous), departures
 	change.Planned = &e.plannedRetention
+	if !e.Repair.keepsTopics() {
+		change.TopicMinISR = k.TopicMinInsyncReplicas
+	}
 	change.RequireConfirmation = slices.ContainsFunc(append([]*KafkaArgs{k}, previous...), func(a *KafkaArgs) bool { return value(a.RequireConfirmation) })
 	g, err := change.Guard(ctx)
 	if g.Startup != nil {
 		return lifecycle.Guarded{Prerequisite: g.Startup}, err
 	}
 	return lifecycle.Guarded{Guard: g.Guard, Probe: g.Probe, Expiries: g.Expiries, Notes: g.Notes}, err
+}
+
+// ignoreTopicMinISR excludes topicMinInsyncReplicas from diffs, because editing a topic must not need healthy brokers.
+func ignoreTopicMinISR(provider p.Provider) p.Provider {
+	const key = "topicMinInsyncReplicas"
+	diff := provider.Diff
+	provider.Diff = func(ctx context.Context, req p.DiffRequest) (p.DiffResponse, error) {
+		req.State, req.OldInputs, req.Inputs = req.State.Delete(key), req.OldInputs.Delete(key), req.Inputs.Delete(key)
+		return diff(ctx, req)
+	}
+	return provider
 }
 
 // forReturnedNodes returns a hook that calls step for each node that a removed machine had.

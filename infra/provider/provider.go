@@ -50,7 +50,11 @@ const Version = "0.1.0"
 func New(env *Env) (p.Provider, error) {
 	provider, err := inferred(env)
 	provider.Construct = env.construct
-	return withHintsLast(withRecording(withRepair(withDeleteBeforeReplace(withUnknowns(withSecrets(withHandover(withSchema(provider))))), env), env.Runs)), err
+	provider = withHintsLast(withRecording(withRepair(withDeleteBeforeReplace(withUnknowns(withSecrets(withHandover(withSchema(provider))))), env), env.Runs))
+	if len(env.Pinned) > 0 {
+		provider = ignoreLogins(provider)
+	}
+	return ignoreTopicMinISR(withEqualInputsSkipped(provider)), err
 }
 
 // inferred builds the provider by inferring its resources from their Go types.
@@ -102,10 +106,7 @@ func open(o Options) (p.Provider, *Env, error) {
 	env.Fleet = &fleet.Fleet{Pool: remote.NewPool(remote.WithDialer(env.dialer()), remote.WithPinned(o.Pinned)), Holder: runlog.Begin{}.WithCurrentProcess().Holder()}
 	env.Runs.Machines, env.Runs.Commit = env.Fleet.Pool, sync.OnceValue(func() string { return journal.Commit(o.Project) })
 	provider, err := New(env)
-	if len(o.Pinned) > 0 {
-		provider = ignoreLogins(provider)
-	}
-	return withTimeoutFactor(withEqualInputsSkipped(provider), max(o.TimeoutFactor, 1)), env, err
+	return withTimeoutFactor(provider, max(o.TimeoutFactor, 1)), env, err
 }
 
 // Run serves the provider to the engine that started this process, until the engine stops it or exits.

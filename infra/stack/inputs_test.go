@@ -83,7 +83,7 @@ func TestProgram_ResourceInputsAreStable(t *testing.T) {
 			for _, server := range inputs[kind].Get(servers).AsArray().All {
 				list = append(list, property.New(server.AsMap().Delete("connection")))
 			}
-			inputs[kind] = inputs[kind].Set(servers, property.New(list))
+			inputs[kind] = inputs[kind].Set(servers, property.New(list)).Delete("topicMinInsyncReplicas") // the provider does not diff it
 			t.Run(name+"/"+servers, func(t *testing.T) {
 				text, err := json.MarshalIndent(plain(property.New(inputs[kind])), "", "  ")
 				if err != nil {

@@ -106,6 +106,8 @@ type Kafka struct {
 	ShutdownTimeoutSeconds pulumi.IntPtrOutput `pulumi:"shutdownTimeoutSeconds"`
 	// Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.
 	Tls KafkaTLSPtrOutput `pulumi:"tls"`
+	// The min.insync.replicas that each topic will have. Before the first restart, a higher topic-level value is lowered to it, so that the topic stays writable. Changing it causes no update.
+	TopicMinInsyncReplicas pulumi.IntMapOutput `pulumi:"topicMinInsyncReplicas"`
 	// The CA certificate that clients use to verify the brokers over TLS.
 	Trust pulumi.StringPtrOutput `pulumi:"trust"`
 	// The reason that the last change did not finish. The next update resumes it.
@@ -255,6 +257,8 @@ type kafkaArgs struct {
 	ShutdownTimeoutSeconds *int `pulumi:"shutdownTimeoutSeconds"`
 	// Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.
 	Tls *KafkaTLS `pulumi:"tls"`
+	// The min.insync.replicas that each topic will have. Before the first restart, a higher topic-level value is lowered to it, so that the topic stays writable. Changing it causes no update.
+	TopicMinInsyncReplicas map[string]int `pulumi:"topicMinInsyncReplicas"`
 	// The system user that runs the servers. Defaults to a dedicated user.
 	User *string `pulumi:"user"`
 	// The machines whose brokers are also controllers in combined mode. Defaults to the five brokers with the lowest IDs.
@@ -347,6 +351,8 @@ type KafkaArgs struct {
 	ShutdownTimeoutSeconds pulumi.IntPtrInput
 	// Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.
 	Tls KafkaTLSPtrInput
+	// The min.insync.replicas that each topic will have. Before the first restart, a higher topic-level value is lowered to it, so that the topic stays writable. Changing it causes no update.
+	TopicMinInsyncReplicas pulumi.IntMapInput
 	// The system user that runs the servers. Defaults to a dedicated user.
 	User pulumi.StringPtrInput
 	// The machines whose brokers are also controllers in combined mode. Defaults to the five brokers with the lowest IDs.
@@ -615,6 +621,11 @@ func (o KafkaOutput) ShutdownTimeoutSeconds() pulumi.IntPtrOutput {
 // Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.
 func (o KafkaOutput) Tls() KafkaTLSPtrOutput {
 	return o.ApplyT(func(v *Kafka) KafkaTLSPtrOutput { return v.Tls }).(KafkaTLSPtrOutput)
+}
+
+// The min.insync.replicas that each topic will have. Before the first restart, a higher topic-level value is lowered to it, so that the topic stays writable. Changing it causes no update.
+func (o KafkaOutput) TopicMinInsyncReplicas() pulumi.IntMapOutput {
+	return o.ApplyT(func(v *Kafka) pulumi.IntMapOutput { return v.TopicMinInsyncReplicas }).(pulumi.IntMapOutput)
 }
 
 // The CA certificate that clients use to verify the brokers over TLS.

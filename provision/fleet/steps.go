@@ -102,6 +102,9 @@ func (f *Fleet) advance(ctx context.Context, s Step, targets, reachable map[stri
 		return s.Do(ctx)
 	}
 	if s.Restart != "" {
+		if err := beforeFirst(ctx, s.Gates, len(s.On) > 0); err != nil {
+			return err
+		}
 		hosts := map[string]remote.Host{}
 		for _, name := range s.On {
 			hosts[name] = all[name].Host

@@ -1,7 +1,6 @@
 package kafka_test
 
 import (
-	"slices"
 	"testing"
 
 	"weir/provision/kafka"
@@ -29,23 +28,6 @@ func TestTopic_NeedsAllAndWithSpareReplica(t *testing.T) {
 		}
 		if got := c.topic.Spared(v, c.brokerDefault).Config[kafka.MinISRKey]; got != c.gets {
 			t.Errorf("%s: a new one gets %q, want %q", c.name, got, c.gets)
-		}
-	}
-}
-
-func TestLowerMinISR_ReturnsOnlyDecreases(t *testing.T) {
-	of := func(value string) kafka.Topic {
-		if value == "" {
-			return kafka.Topic{}
-		}
-		return kafka.Topic{Config: map[string]string{kafka.MinISRKey: value, "retention.ms": "1"}}
-	}
-	for _, c := range []struct{ is, want, set, unset string }{
-		{"3", "2", "2", ""}, {"3", "", "", kafka.MinISRKey}, {"2", "3", "", ""}, {"1", "", "", ""}, {"", "1", "", ""}, {"2", "2", "", ""},
-	} {
-		got := kafka.LowerMinISR(of(c.want), of(c.is), 2)
-		if got.Set[kafka.MinISRKey] != c.set || len(got.Set) > 1 || slices.Contains(got.Unset, kafka.MinISRKey) != (c.unset != "") {
-			t.Errorf("from %q to %q: got %+v", c.is, c.want, got)
 		}
 	}
 }

@@ -208,10 +208,11 @@ func (v Version) NeedsAll(minISR, replicas int) bool {
 
 // NeedsAll is like [Version.NeedsAll] for a declared topic. brokerDefault is the brokers' min.insync.replicas.
 func (t Topic) NeedsAll(v Version, brokerDefault int) bool {
-	return v.NeedsAll(t.minISR(brokerDefault), int(t.ReplicationFactor))
+	return v.NeedsAll(t.MinISR(brokerDefault), int(t.ReplicationFactor))
 }
 
-func (t Topic) minISR(brokerDefault int) int {
+// MinISR returns the topic's min.insync.replicas, or brokerDefault if it sets none.
+func (t Topic) MinISR(brokerDefault int) int {
 	if n, err := strconv.Atoi(strings.TrimSpace(t.Config[MinISRKey])); err == nil {
 		return n
 	}
@@ -236,17 +237,4 @@ func (t Topic) Spared(v Version, brokerDefault int) Topic {
 func NeedsAllWarning(replicas int) string {
 	return fmt.Sprintf("requires every replica to be in sync for acks=all writes (it has %s), so those writes fail whenever one of its brokers is down or restarting; set %s=%d",
 		phrase.Count(replicas, "replica"), MinISRKey, max(1, replicas-1))
-}
-
-// LowerMinISR returns the part of a topic change that must be applied before a restart to keep the topic
-// writable: a decrease of its topic-level min.insync.replicas. The result is empty if the value stays the same
-// or increases. brokerDefault applies if the desired topic does not set a value.
-func LowerMinISR(want, actual Topic, brokerDefault int) TopicChange {
-	if _, overridden := actual.Config[MinISRKey]; !overridden || want.minISR(brokerDefault) >= actual.minISR(brokerDefault) {
-		return TopicChange{}
-	}
-	if value, set := want.Config[MinISRKey]; set {
-		return TopicChange{Set: map[string]string{MinISRKey: value}}
-	}
-	return TopicChange{Unset: []string{MinISRKey}}
 }

@@ -27,6 +27,7 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/inventory"
+	"weir/provision/machine"
 	"weir/provision/release"
 )
 
@@ -204,7 +205,6 @@ func (r *run) change(ctx context.Context) (err error) {
 	}
 	_, unknown := r.stack.Cluster(ctx)
 	r.first = unknown != nil
-	r.relaxMinISR(ctx, r.stack, r.planned)
 	if err = r.applyPlan(ctx); err != nil {
 		r.ShowReceipts(r.stack.Project.Runs(r.stack.Name))
 		if s := r.diskStatus(ctx); s != nil {
@@ -297,6 +297,18 @@ func (r *run) moveReplicas(ctx context.Context) error {
 		return fmt.Errorf("all other changes were applied, but reassigning the replicas of %s failed: %w; to retry, run `ops up`", strings.Join(names, ", "), err)
 	}
 	return nil
+}
+
+// replicasMoved returns the topics whose replication factor changes.
+func replicasMoved(d plan.Document) (topics []string) {
+	for _, r := range d.Resources {
+		for _, m := range r.Machines {
+			if r.Type == "Topic" && slices.ContainsFunc(m.Steps, func(s machine.Step) bool { return s.Kind == machine.Replicas }) {
+				topics = append(topics, r.Name)
+			}
+		}
+	}
+	return topics
 }
 
 // report prints a summary of the changes.

@@ -39,6 +39,8 @@ type Change struct {
 	RequireConfirmation bool
 	// Planned, if not nil, receives the brokers' new retention for the preview of the topics.
 	Planned *expiry.Planned
+	// TopicMinISR holds the min.insync.replicas that each declared topic gets after the change.
+	TopicMinISR map[string]int
 	// NoReceipt disables the canary.
 	NoReceipt bool
 	// Stack is the stack name to use in suggested commands, if known.
@@ -105,6 +107,9 @@ func (c Change) guard(ctx context.Context, roll rolling.Roll, choose func(contex
 	}
 	g := Guarded{emptied: emptied(roll.Disks), Probe: c.probe(roll), newVoters: newVoters(spec, previous)}
 	g.Expiries, roll.MayReconfigure = c.expiries(ctx, roll), c.expiryGate(roll)
+	if kafka.VersionOrDefault(spec.Version).Features.Has(kafka.AdminProtocol) {
+		roll.RelaxTopics = func(ctx context.Context) { c.relaxTopics(ctx, roll.Admin) }
+	}
 	if err := c.ExpireRecords.Check(g.Expiries); err != nil {
 		return Guarded{}, err
 	}
@@ -115,7 +120,7 @@ func (c Change) guard(ctx context.Context, roll rolling.Roll, choose func(contex
 	roll.Leaving, roll.ReplacedInPlace = markDown(ctx, roll), c.replacedInPlace(ctx, roll)
 	c.markNeverCreated(ctx, roll.Leaving, func(name string) storage.Disk { return roll.Disks[name] })
 	c.markNeverCreated(ctx, controllers, func(name string) storage.Disk { return storage.ControllerDisk(previous[0], roll.Disks[name].Machine) })
-	change := roles.Change{Spec: spec, Previous: previous, Roll: roll}
+	change := roles.Change{Spec: spec, Previous: previous, Roll: roll, OnEvent: c.OnEvent}
 	declared := c.declaredGuard(roll, controllers, listeners)
 	if err := checkReplacedInPlace(ctx, declared, change); err != nil {
 		return Guarded{}, err

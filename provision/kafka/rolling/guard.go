@@ -33,6 +33,9 @@ func (r Roll) Conditions() rollout.Conditions {
 // the last restart; until then, each broker's current value is pinned, because it would otherwise read the new
 // one at startup. An unresponsive broker does not block the change, which may be what repairs it.
 func (r Roll) BeforeFirst(ctx context.Context) error {
+	if r.RelaxTopics != nil {
+		r.RelaxTopics(ctx)
+	}
 	for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
 		id := r.Brokers[machine]
 		want, err := strconv.Atoi(r.Dynamic[id][kafka.MinISRKey])

@@ -30,7 +30,7 @@ func declareBrokers(d *declare.Declaration) (err error) {
 	args := &weir.KafkaArgs{
 		Cluster: pulumi.String(s.Cluster), Brokers: brokers, Port: pulumi.Int(s.BaseListener().Port), Bind: declare.OptionalString(s.Brokers[0].Bind),
 		Release: d.Release(), DeleteData: pulumi.Bool(d.DeleteData()), Receipt: receipt(d), Overrides: overridesInput(s.Overrides),
-		Plugins: declare.Plugins(s.Plugins), RequireConfirmation: declare.OptionalBool(d.Config.RequireConfirmation),
+		Plugins: declare.Plugins(s.Plugins), RequireConfirmation: declare.OptionalBool(d.Config.RequireConfirmation), TopicMinInsyncReplicas: topicMinISR(d),
 	}
 	if len(controllers) > 0 {
 		args.Controllers = controllers
@@ -54,6 +54,19 @@ func declareBrokers(d *declare.Declaration) (err error) {
 		d.OutputDependencies = append(d.OutputDependencies, d.Brokers.URN())
 	}
 	return err
+}
+
+// topicMinISR returns the min.insync.replicas of each declared topic, or nil if there is none. The brokers need it because
+// the engine updates the topics after them.
+func topicMinISR(d *declare.Declaration) pulumi.IntMapInput {
+	if len(d.Config.Topics) == 0 {
+		return nil
+	}
+	all := pulumi.IntMap{}
+	for _, t := range d.Config.Topics {
+		all[t.Name] = pulumi.Int(kafka.Topic{Config: t.Config}.MinISR(d.Cluster.Kafka.MinInsyncReplicas))
+	}
+	return all
 }
 
 // receipt returns the "receipt" input. It is nil unless receipts are disabled, so that existing stacks see no

@@ -3,93 +3,14 @@ package up
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"weir/ops/internal/app"
 	"weir/ops/internal/connection"
 	"weir/ops/internal/ui"
-	"weir/ops/internal/up/plan"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
-	"weir/provision/machine"
 )
-
-// relaxMinISR applies planned decreases of topic-level min.insync.replicas before the brokers restart. The
-// engine updates topics after the brokers, so writes would otherwise fail during the restarts. Increases are
-// left to the engine. An error here only delays the change.
-func (a commands) relaxMinISR(ctx context.Context, s *app.OpenedStack, d plan.Document) {
-	names := topicsChangedWithRestart(d)
-	if len(names) == 0 {
-		return
-	}
-	if err := a.lowerMinISR(ctx, s, names); err != nil && ctx.Err() == nil {
-		a.Console.Warn("cannot lower the topics' min.insync.replicas before the brokers restart, so it will be lowered afterwards: " + err.Error())
-	}
-}
-
-// topicsChangedWithRestart returns the topics that the plan changes, if it also restarts brokers.
-func topicsChangedWithRestart(d plan.Document) (topics []string) {
-	restarts := false
-	for _, r := range d.Resources {
-		restarts = restarts || r.Type == "Kafka" && len(r.Order.OneByOne) > 0
-		if r.Type == "Topic" && r.Action == plan.Change {
-			topics = append(topics, r.Name)
-		}
-	}
-	if !restarts {
-		return nil
-	}
-	return topics
-}
-
-// replicasMoved returns the topics whose replication factor changes.
-func replicasMoved(d plan.Document) (topics []string) {
-	for _, r := range d.Resources {
-		for _, m := range r.Machines {
-			if r.Type == "Topic" && slices.ContainsFunc(m.Steps, func(s machine.Step) bool { return s.Kind == machine.Replicas }) {
-				topics = append(topics, r.Name)
-			}
-		}
-	}
-	return topics
-}
-
-func (a commands) lowerMinISR(ctx context.Context, s *app.OpenedStack, names []string) error {
-	cluster, err := s.Cluster(ctx)
-	if err != nil {
-		return err
-	}
-	session, err := connection.Open(ctx, cluster, a.Connection())
-	if err != nil {
-		return err
-	}
-	defer session.Close() // the changes have already been acknowledged
-	if session.RequireFeature(kafka.AdminProtocol) != nil {
-		return nil
-	}
-	admin, err := session.Admin(ctx)
-	if err != nil {
-		return err
-	}
-	defer admin.Close() // the changes have already been acknowledged
-	topics, err := admin.Topics(ctx, names...)
-	if err != nil {
-		return err
-	}
-	for _, current := range topics {
-		for _, want := range s.Config.Topics {
-			if want.Name != current.Name {
-				continue
-			}
-			lower := kafka.LowerMinISR(kafka.Topic{Config: want.Config}, current, s.Config.Inventory("").Kafka.MinInsyncReplicas)
-			if err := admin.Change(ctx, current.Name, lower); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
 
 // finishUpgrade reports feature levels that lag behind the software, and offers to raise them. Without a
 // terminal or with --yes, it only prints the command, because a cluster can safely stay unfinalized for weeks.
