@@ -12,12 +12,10 @@ import (
 
 	"golang.org/x/term"
 
-	"weir/ops/internal/connection"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/subnet"
 	"weir/ops/internal/ui"
 	"weir/ops/internal/ui/table"
-	"weir/provision/inventory"
 	"weir/provision/programs"
 	"weir/provision/runlog"
 	"weir/provision/secretref"
@@ -39,10 +37,11 @@ type App struct {
 	TimeoutFactor string
 	// Args holds the command-line arguments after "ops".
 	Args []string
-	// Network replaces the connections to the machines. Planned stands in for the stack file if Inventory is set. Only
-	// the simulator sets them.
-	Network connection.Options
-	Planned inventory.Cluster
+	// Dir replaces [ProjectDir], Network the connections to the machines, and Operate the Pulumi engine. Only tests
+	// set them.
+	Dir     string
+	Network Network
+	Operate drive.Operate
 	// Routes returns the networks that the local host has routes to.
 	Routes func() (subnet.Routing, error)
 	// Resolver reads each secret reference once for the whole command. If it is nil, each handle on the stack has its own.

@@ -59,7 +59,7 @@ func (a *App) Engine(p drive.Project) (*drive.Stack, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.Resolver = cmp.Or(a.Resolver, s.Resolver)
+	s.Resolver, s.Operate = cmp.Or(a.Resolver, s.Resolver), a.Operate
 	slow, err := timeout.Parse(a.TimeoutFactor)
 	return s.With(func(o *drive.Options) { o.TimeoutFactor = slow }), err
 }

@@ -69,7 +69,7 @@ func (a *App) projectBy(find func(dir string) (drive.Project, error)) (drive.Pro
 	if a.Inventory != "" {
 		return drive.Project{}, exit.Usage(errors.New("this command requires a stack and does not support --inventory"))
 	}
-	p, err := find(ProjectDir())
+	p, err := find(cmp.Or(a.Dir, ProjectDir()))
 	if err != nil {
 		return p, exit.Usage(err)
 	}

@@ -20,12 +20,12 @@ const lostDialTimeout = time.Second
 // ReturnedMachines returns a warning for each machine that was removed from the stack while it was down and is
 // now reachable again. Its leftover servers interfere with the cluster until the next up. Machines behind a
 // jump host are not checked.
-func ReturnedMachines(ctx context.Context, lost []state.Lost) []string {
+func (a *App) ReturnedMachines(ctx context.Context, lost []state.Lost) []string {
 	all := parallel.Map(lost, func(m state.Lost) string {
 		if len(m.Connection.Jump) > 0 {
 			return ""
 		}
-		dialer := net.Dialer{Timeout: lostDialTimeout}
+		dialer := cmp.Or[remote.Dialer](a.Network, &net.Dialer{Timeout: lostDialTimeout})
 		conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(m.Connection.Address, strconv.Itoa(cmp.Or(m.Connection.Port, remote.DefaultPort))))
 		if err != nil {
 			return ""

@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"weir/provision/broker"
 	"weir/provision/inventory"
 	"weir/provision/kafka"
+	"weir/provision/remote"
 	"weir/provision/timeout"
 )
 
@@ -23,10 +25,26 @@ const (
 	ChangeTimeout = 90 * time.Second
 )
 
+// Network reaches machines over SSH, and dials from this host.
+type Network interface {
+	remote.Machines
+	remote.Dialer
+}
+
+// Machines returns pool, unless a.Network replaces it.
+func (a *App) Machines(pool *remote.Pool) remote.Machines {
+	return cmp.Or[remote.Machines](a.Network, pool)
+}
+
 // Connection returns the options for connecting to the cluster.
 func (a *App) Connection() connection.Options {
-	o := a.Network
-	o.Via, o.Container = a.Via, a.containerState()
+	o := connection.Options{Via: a.Via, Container: a.containerState()}
+	if a.Network != nil {
+		o.Direct = a.Network
+		o.Connect = func(ctx context.Context, h remote.Host) (connection.Connection, error) {
+			return a.Network.On(h), a.Network.Connect(ctx, h)
+		}
+	}
 	if a.Inventory == "" { // an inventory file contains no user passwords
 		o.Logins = a.logins
 	}
@@ -147,7 +165,7 @@ func (a *App) PendingSession(ctx context.Context) (*connection.Session, inventor
 // pending returns the cluster that the stack file declares, or an empty one if the command uses an inventory file.
 func (a *App) pending(ctx context.Context) (inventory.Cluster, error) {
 	if a.Inventory != "" {
-		return a.Planned, nil
+		return inventory.Cluster{}, nil
 	}
 	p, err := a.Project()
 	if err != nil {

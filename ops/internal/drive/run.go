@@ -141,6 +141,9 @@ func (s *Stack) outdated(ctx context.Context, op operation) error {
 	return nil
 }
 
+// Operate runs an update, or its preview if dry is true, with a provider that has the given options.
+type Operate func(ctx context.Context, s engine.Stack, o Options, dry bool, watch Observer) error
+
 // engineMutex serializes engine runs, because the engine locates the provider through a process-wide
 // environment variable.
 var engineMutex sync.Mutex
@@ -152,8 +155,14 @@ func (s *Stack) operate(ctx context.Context, salt string, op operation, watch Ob
 		return err
 	}
 	defer remove()
-	options := s.Options
-	options.Project = s.Project.Root
+	options, inProcess := s.Options, s.engine(salt)
+	options.Project, inProcess.File = s.Project.Root, file
+	if options.Repair != nil {
+		inProcess.Message = repairMessage
+	}
+	if s.Operate != nil && op.kind == apitype.UpdateUpdate {
+		return s.Operate(ctx, inProcess, options, op.dry, watch)
+	}
 	port, end, err := provider.Serve(ctx, options)
 	if err != nil {
 		return err
@@ -161,16 +170,12 @@ func (s *Stack) operate(ctx context.Context, salt string, op operation, watch Ob
 	defer end() // the operation's result has already been reported
 	// This variable makes the engine attach to a running provider instead of starting one.
 	attached := cli.Variable{Name: "PULUMI_DEBUG_PROVIDERS", Value: fmt.Sprintf("%s:%d", provider.Name, port)}
-	var message string
-	if options.Repair != nil {
-		message = repairMessage
-	}
 	if s.needsCLI() {
 		run := s.cli.With(attached)
 		if filepath.Dir(file) != s.Project.Root {
 			run.ConfigFile = file
 		}
-		if run.Message = message; message == "" && s.Store.OnlyCLI() {
+		if run.Message = inProcess.Message; run.Message == "" && s.Store.OnlyCLI() {
 			text, _ := os.ReadFile(file) // the CLI reports an unreadable file
 			run.Message = revert.Message(text)
 		}
@@ -179,9 +184,7 @@ func (s *Stack) operate(ctx context.Context, salt string, op operation, watch Ob
 	engineMutex.Lock()
 	defer engineMutex.Unlock()
 	defer isolateEnvironment(attached)()
-	run := s.engine(salt)
-	run.File, run.Message = file, message
-	return run.Run(ctx, op.kind, op.dry, watch)
+	return inProcess.Run(ctx, op.kind, op.dry, watch)
 }
 
 // isolateEnvironment sets one Pulumi environment variable and unsets all others, which may be meant for other

@@ -41,6 +41,8 @@ type Stack struct {
 
 	// Store is the backend that stores the stack's state.
 	Store statestore.Store
+	// Operate, if set, replaces the Pulumi engine.
+	Operate Operate
 
 	program pulumi.RunFunc
 	notify  func(string)

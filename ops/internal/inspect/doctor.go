@@ -157,7 +157,7 @@ func (a commands) loadCluster(ctx context.Context, r *doctor.Report) (c inventor
 	explain = a.containers(ctx, r, config)
 	c = config.Inventory(p.Root)
 	up, known := a.stateOf(ctx, r, s)
-	for _, m := range app.ReturnedMachines(ctx, p.State(a.Stack).Lost()) {
+	for _, m := range a.ReturnedMachines(ctx, p.State(a.Stack).Lost()) {
 		r.Check("machines", "left", errors.New(m), "", "run `ops repair`")
 	}
 	if known {

@@ -102,7 +102,7 @@ func (a commands) showStatus(ctx context.Context, c inventory.Cluster, found sta
 	found.UnappliedEdits = edits
 	if p, err := a.Project(); err == nil { // an inventory does not contain this information
 		stack := p.State(a.Stack)
-		found.Waiting, found.Back = stack.Waiting(), app.ReturnedMachines(ctx, stack.Lost())
+		found.Waiting, found.Back = stack.Waiting(), a.ReturnedMachines(ctx, stack.Lost())
 		found.CARotation = stack.CARotation(c, a.StackOption())
 	}
 	err := a.Show(f, found, func(w io.Writer, style table.Style) error { return status.WriteTable(w, found, style) })

@@ -75,7 +75,7 @@ Available checks: ` + strings.Join(verify.Names(), ", ") + `.`,
 			}
 			a.NoteRunInProgress()
 			if p, err := a.Project(); err == nil && a.Inventory == "" {
-				for _, m := range app.ReturnedMachines(c.Context(), p.State(a.Stack).Lost()) {
+				for _, m := range a.ReturnedMachines(c.Context(), p.State(a.Stack).Lost()) {
 					a.Console.Warn(m)
 				}
 			}

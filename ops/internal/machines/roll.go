@@ -240,7 +240,7 @@ func confirmOutage(plan roll.Plan, f rollFlags) error {
 // replacement as soon as that one stops.
 func (a commands) checkNoneReturned(ctx context.Context) error {
 	if p, err := a.Project(); err == nil { // an inventory does not list the removed machines
-		if back := app.ReturnedMachines(ctx, p.State(a.Stack).Lost()); len(back) > 0 {
+		if back := a.ReturnedMachines(ctx, p.State(a.Stack).Lost()); len(back) > 0 {
 			return errors.New("nothing was restarted: " + strings.Join(back, "; "))
 		}
 	}
@@ -287,7 +287,7 @@ func (a commands) confirmRoll(plan roll.Plan, yes bool) error {
 
 func (a commands) runRoll(ctx context.Context, s *connection.Session, plan roll.Plan, f rollFlags, w fleet.Canary, log *runlog.Log) error {
 	// Use a separate pool, because the session's short timeouts are meant for interactive queries.
-	pool := remote.NewPool()
+	pool := a.Machines(remote.NewPool())
 	defer pool.Close()
 	progress := a.Console.NewProgress()
 	defer progress.StartHeartbeat("checking the servers")()

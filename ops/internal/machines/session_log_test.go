@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/ops/internal/app/apptest"
-	"weir/ops/internal/connection"
 	"weir/ops/internal/exit"
 	"weir/provision/journal"
 	"weir/provision/remote"
@@ -20,8 +19,14 @@ import (
 	"weir/provision/runlog"
 )
 
-// noTunnel is a connection that only runs scripts.
-type noTunnel struct{ remote.Runner }
+// noTunnel is a network with one machine, which only runs scripts.
+type noTunnel struct {
+	remote.Runner
+	remote.Machines
+}
+
+func (n noTunnel) On(remote.Host) remote.Connection         { return n }
+func (noTunnel) Connect(context.Context, remote.Host) error { return nil }
 
 func (noTunnel) DialContext(context.Context, string, string) (net.Conn, error) {
 	return nil, errors.ErrUnsupported
@@ -36,7 +41,7 @@ func TestExec_IsLoggedWithoutSecretsOrOutput(t *testing.T) {
 		t.Fatal(err)
 	}
 	m := remotetest.New("a").On(remotetest.Step("run the command"), remotetest.Exit(3, "output-marker")).On(remotetest.Any(), remotetest.Stdout(""))
-	a.Network.Connect = func(context.Context, remote.Host) (connection.Connection, error) { return noTunnel{m}, nil }
+	a.Network = noTunnel{Runner: m}
 	a.Args = []string{"exec", "--", "tool", "ssh-marker", "--password", "flag-marker"}
 	root := &cobra.Command{SilenceErrors: true, SilenceUsage: true}
 	root.AddCommand(Commands(a)...)

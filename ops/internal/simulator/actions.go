@@ -11,9 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"weir/infra/provider"
 	"weir/ops/internal/simulator/model"
-	"weir/provision/certificate"
 )
 
 // An action is one word of a scenario:
@@ -27,7 +25,7 @@ import (
 //	wait        time passes
 //	stop-all    an administrator stops all nodes; start-all starts the enabled nodes
 //	unmanage    the nodes were installed without weir, and the stack file adopts them; start-original:m2 starts one
-//	elect       the operator elects unclean leaders
+//	elect       the operator runs ops topic elect --unclean
 //	repair      the operator follows the hints
 
 // versions lists the Kafka versions, each of which can be upgraded to the next.
@@ -48,12 +46,13 @@ var clusters = map[string]stackFile{
 }
 
 var commands = map[string]command{
-	"up":          up(provider.Options{}),
-	"finalize":    up(provider.Options{ConfirmIrreversible: true}),
-	"renew":       up(provider.Options{Renew: true}),
-	"rotate-ca":   rotateCA(certificate.Trusted),
-	"reissue":     rotateCA(certificate.Reissued),
-	"drop-old-ca": rotateCA(certificate.Dropped),
+	"up":          update("up --no-verify"),
+	"finalize":    update("up --no-verify --yes-finalize"),
+	"renew":       update("certificate --renew --yes"),
+	"rotate-ca":   update("certificate --rotate-ca --yes"),
+	"reissue":     update("certificate --reissue --yes"),
+	"drop-old-ca": update("certificate --drop-old-ca --yes"),
+	"ops-repair":  update("repair --no-verify --yes"),
 	"roll":        rollingRestart,
 	"recover":     recoverQuorum,
 	"balance":     balance,
@@ -152,7 +151,7 @@ func create(t *testing.T, action string) (*session, error) {
 		return &session{}, fmt.Errorf("unknown cluster %q", name)
 	}
 	file.heap = "256m"
-	s := &session{file: file, resource: stored{urn: kafkaURN}, ensemble: stored{urn: ensembleURN}, lastMachine: max(4, slices.Max(file.machines()))}
+	s := &session{file: file, lastMachine: max(4, slices.Max(file.machines()))}
 	synctest.Test(t, func(*testing.T) { s.world = model.New(seed) })
 	if err := s.do(t, "up"); err != nil || !s.last.succeeded {
 		return s, errors.Join(errors.New("cannot create the cluster"), err)
@@ -222,18 +221,18 @@ func (s *session) do(t *testing.T, action string) error {
 	case name == "unmanage":
 		s.world.Unmanage()
 		s.file.adopt = true
-		s.begun, s.applied, s.resource, s.adopting = s.file, s.file, stored{urn: kafkaURN}, true
+		s.begun, s.applied, s.project, s.adopting = s.file, s.file, nil, true
 	case name == "start-original":
 		s.world.StartOriginal(model.Name(machine))
 	case name == "elect":
-		s.world.ElectUnclean()
+		return s.execute(t, electUnclean, interruption{}, nil).check()
 	case name == "wait":
 		s.world.Wait(pause)
 	default:
 		return fmt.Errorf("unknown action %q", action)
 	}
 	s.logEvents()
-	return (&run{session: s}).check()
+	return (&run{session: s, terminal: &terminal{}}).check()
 }
 
 // parseMachine splits the machine off an action. It returns 0 if the action names no machine.

@@ -1,13 +1,9 @@
 package simulator
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
-	"errors"
-	"os"
-	"path/filepath"
-	"slices"
+	"net"
+	"strconv"
 	"strings"
 	"time"
 
@@ -16,66 +12,83 @@ import (
 	"weir/ops/internal/app"
 	"weir/ops/internal/machines"
 	"weir/ops/internal/quorum"
+	"weir/ops/internal/simulator/model"
+	"weir/ops/internal/stacks"
 	"weir/ops/internal/topics"
-	"weir/ops/internal/topics/reassign"
 	"weir/ops/internal/ui"
-	"weir/provision/runlog"
+	"weir/ops/internal/up"
+	"weir/provision/remote"
 )
 
-// withApp calls do with an App for the cluster of the last finished update. Its project is a temporary directory with an
-// inventory file and the session's reassignment record.
-func (r *run) withApp(do func(*app.App) error) error {
-	dir, err := os.MkdirTemp("", "weir-project")
-	if err != nil {
-		return err
+// app returns the context of an ops command in the session's project.
+func (r *run) app() *app.App {
+	return &app.App{
+		Console: &ui.Console{In: r.terminal, Interactive: true, Out: stdout{r.terminal}, Err: r.terminal, Live: true, Now: time.Now},
+		Stack:   stackName, Dir: r.dir, Network: network{r.world}, Operate: r.operate,
 	}
-	defer os.RemoveAll(dir)
-	a := &app.App{
-		Console:   &ui.Console{Out: consoleLines{&r.output}, Err: consoleLines{&r.output}, Now: time.Now},
-		Inventory: filepath.Join(dir, "inventory.json"), Planned: r.file.declare().inventory, Network: r.network(),
-	}
-	r.recordFile = reassign.RecordFile(filepath.Dir(string(runlog.In(dir, r.cluster.Name))))
-	defer func() { r.record, r.recordFile = r.currentRecord(), "" }()
-	inventory, err := json.Marshal(r.cluster)
-	err = errors.Join(err, os.WriteFile(a.Inventory, inventory, 0o600), os.MkdirAll(filepath.Dir(r.recordFile), 0o700))
-	if len(r.record) > 0 {
-		err = errors.Join(err, os.WriteFile(r.recordFile, r.record, 0o600))
-	}
-	if err != nil {
-		return err
-	}
-	return do(a)
 }
 
-// currentRecord returns the content of the reassignment record, or nil if the file is missing.
-func (r *run) currentRecord() []byte {
-	if r.recordFile == "" {
-		return r.record
-	}
-	content, _ := os.ReadFile(r.recordFile) // a missing file is an empty record
-	return content
+// subjects maps commands to their packages. Building all commands would take longer than running most.
+var subjects = map[string]func(*app.App) []*cobra.Command{
+	"up": up.Commands, "repair": up.Commands, "certificate": stacks.Commands, "quorum": quorum.Commands,
+	"topic": topics.Commands, "config": topics.Commands, "balance": topics.Commands, "roll": machines.Commands, "disk": machines.Commands,
 }
 
-// ops runs a command line of the packages that need no Pulumi engine.
+// ops runs a command line.
 func (r *run) ops(ctx context.Context, args ...string) error {
-	return r.withApp(func(a *app.App) error {
-		root := &cobra.Command{SilenceErrors: true, SilenceUsage: true}
-		root.AddCommand(slices.Concat(topics.Commands(a), quorum.Commands(a), machines.Commands(a))...)
-		root.SetArgs(args)
-		a.Args = args
-		return root.ExecuteContext(a.WithJournal(ctx))
-	})
+	a := r.app()
+	a.Args = args
+	return execute(ctx, a)
 }
 
-// consoleLines sends the lines that a command prints to its output.
-type consoleLines struct{ *output }
+func execute(ctx context.Context, a *app.App) error {
+	root := &cobra.Command{SilenceErrors: true, SilenceUsage: true}
+	root.AddCommand(subjects[a.Args[0]](a)...)
+	root.SetArgs(a.Args)
+	return root.ExecuteContext(a.WithJournal(ctx))
+}
 
-func (c consoleLines) Write(p []byte) (int, error) {
-	for line := range bytes.Lines(p) {
-		text, warns := strings.CutPrefix(strings.TrimSpace(string(line)), "warning: ")
-		if warns || strings.Contains(text, soleVoter) {
-			c.warn(text)
-		}
+// update returns a command that runs the engine, and whose exit code 0 therefore promises a complete cluster.
+func update(line string) command {
+	return func(ctx context.Context, r *run) error {
+		r.repairs = strings.HasPrefix(line, "repair")
+		r.applies = !r.repairs
+		err := r.ops(ctx, strings.Fields(line)...)
+		r.last.succeeded = err == nil
+		return err
 	}
-	return len(p), nil
+}
+
+// rollingRestart includes the dedicated controllers, if there are any.
+func rollingRestart(ctx context.Context, r *run) error {
+	if r.cluster.Kafka.Controllers != nil {
+		return r.ops(ctx, "roll", "--yes", "--controllers")
+	}
+	return r.ops(ctx, "roll", "--yes")
+}
+
+// electUnclean accepts only the loss of records that no disk has.
+func electUnclean(ctx context.Context, r *run) error {
+	r.world.AcceptLoss()
+	return r.ops(ctx, "topic", "elect", "--unclean", "--yes")
+}
+
+// network adds an SSH port to each machine, which accepts connections and nothing more.
+type network struct{ *model.World }
+
+func (n network) DialContext(ctx context.Context, kind, address string) (net.Conn, error) {
+	host, isSSH := strings.CutSuffix(address, ":22")
+	if !isSSH {
+		return n.World.DialContext(ctx, kind, address)
+	}
+	if err := n.Connect(ctx, remote.Host{Address: host}); err != nil {
+		return nil, err
+	}
+	client, _ := net.Pipe()
+	return client, nil
+}
+
+func hostOf(machine string) remote.Host {
+	n, _ := strconv.Atoi(strings.TrimPrefix(machine, "m"))
+	return remote.Host{Name: machine, Address: model.Address(n)}
 }

@@ -1,7 +1,9 @@
 package simulator
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,10 +12,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"weir/ops/internal/machines/roll"
 	"weir/ops/internal/simulator/model"
+	"weir/ops/internal/up/plan"
 	"weir/provision/rollout"
-	"weir/provision/runlog"
 )
 
 // numbered returns the numbers from first to last.
@@ -42,7 +43,7 @@ func inRacks(t *testing.T, file stackFile) *session {
 	t.Helper()
 	size := len(file.brokers) / 3
 	file.heap, file.rackSize = "256m", size
-	s := &session{file: file, resource: stored{urn: kafkaURN}, ensemble: stored{urn: ensembleURN}, lastMachine: slices.Max(file.machines())}
+	s := &session{file: file, lastMachine: slices.Max(file.machines())}
 	synctest.Test(t, func(*testing.T) { s.world = model.New(1) })
 	watch(t, s, commands["up"], nil).succeeded(t)
 	var assignment [][]int32
@@ -110,6 +111,12 @@ func (w *watched) succeeded(t *testing.T) *watched {
 	return w
 }
 
+// plannedOrder returns the restart order of the brokers in the plan of an update.
+func (w *watched) plannedOrder() []rollout.Turn {
+	i := slices.IndexFunc(w.previewed.Resources, func(r plan.Resource) bool { return r.Type == "Kafka" })
+	return w.previewed.Resources[i].Order.OneByOne
+}
+
 func batchesOf(order []rollout.Turn) (names []string) {
 	for _, b := range rollout.Batches(order) {
 		names = append(names, batchName(b.Machines()))
@@ -124,21 +131,25 @@ func wantBatches(t *testing.T, what string, got []string, want ...string) {
 	}
 }
 
-// rollRuns runs ops roll, and keeps its last plan and the log from which the next run resumes.
+// rollRuns runs ops roll with some flags, and keeps its last plan.
 type rollRuns struct {
-	roll.Options
+	flags   string
 	planned []string
-	log     []runlog.Run
 }
 
 func (c *rollRuns) run(ctx context.Context, r *run) error {
-	earlier := c.log
-	c.planned, c.log = nil, []runlog.Run{{ID: "earlier", Outcome: runlog.CutOff}}
-	return r.roll(ctx, c.Options, earlier, func(p roll.Plan) {
-		for _, part := range p.Parts {
-			c.planned = append(c.planned, batchesOf(part.Order)...)
-		}
-	}, func(began runlog.Roll) { c.log[0].Rolls = append(c.log[0].Rolls, began) })
+	var plan struct {
+		Parts []struct{ Order []rollout.Turn }
+	}
+	err := r.ops(ctx, strings.Fields("roll --dry-run -o json "+c.flags)...)
+	if err = cmp.Or(err, json.Unmarshal(r.stdout.Bytes(), &plan)); err != nil {
+		return err
+	}
+	c.planned = nil
+	for _, part := range plan.Parts {
+		c.planned = append(c.planned, batchesOf(part.Order)...)
+	}
+	return r.ops(ctx, strings.Fields("roll --yes "+c.flags)...)
 }
 
 // wantEachRestartedOnce checks that the runs together restarted this many machines, and none of them twice.
@@ -168,9 +179,8 @@ func killedAfter(t *testing.T, s *session, c command, n int) *watched {
 		return c(ctx, r)
 	}, func(restarts int, m model.Mutation) {
 		if restarts == n {
-			copied := *s
-			copied.world, copied.begun, killed = m.Snapshot(), s.file, &copied
-			running.onKill(killed)
+			killed = running.snapshot(m)
+			killed.begun = s.file
 			m.Sever()
 			kill()
 		}
@@ -190,7 +200,7 @@ func TestBatches_SixtyBrokersInThreeRacks(t *testing.T) {
 		s := base.fork()
 		edits["heap"](s)
 		killed := killedAfter(t, s, commands["up"], 27)
-		wantBatches(t, "planned", batchesOf(killed.previewed.order), racks...)
+		wantBatches(t, "planned", batchesOf(killed.plannedOrder()), racks...)
 		resumed := watch(t, s, commands["up"], nil).succeeded(t)
 		wantEachRestartedOnce(t, 60, killed, resumed)
 		if killed.batches[0] != racks[0] || len(resumed.batches) != 2 || resumed.batches[1] != racks[2] {
@@ -259,7 +269,7 @@ func TestBatches_QuorumMembersRestartIndividually(t *testing.T) {
 			edits["heap"](s)
 			wantUnbatched(t, watch(t, s, commands["up"], nil).succeeded(t).batches, voters...)
 			wantUnbatched(t, watch(t, s, rollingRestart, nil).succeeded(t).batches, voters...)
-			reboot := watch(t, s, (&rollRuns{Options: roll.Options{Reboot: true}}).run, nil).succeeded(t)
+			reboot := watch(t, s, (&rollRuns{flags: "--reboot"}).run, nil).succeeded(t)
 			wantUnbatched(t, reboot.batches, members...)
 			wantEachRestartedOnce(t, 9, reboot)
 		})
@@ -284,7 +294,7 @@ func TestBatches_AssignmentChangesWhileTheGateWaits(t *testing.T) {
 	s := inRacks(t, stackFile{version: "4.3.2", brokers: numbered(1, 9), controllers: []int{10}, maxConcurrentRestarts: 3})
 	c := &rollRuns{}
 	s.world.Crash("m9")
-	c.Only = []string{"m1", "m2", "m3"}
+	c.flags = "--only m1,m2,m3"
 	w := watch(t, s, func(ctx context.Context, r *run) error {
 		go func() {
 			time.Sleep(2 * time.Second / model.Speedup)
@@ -315,8 +325,8 @@ func TestBatches_Procedures(t *testing.T) {
 			if err := w.check(); err != nil {
 				t.Error(failureOf(s, err))
 			}
-			if planned := len(batchesOf(w.previewed.order)) < len(w.previewed.order); planned != c.batches || most > 1 != c.batches {
-				t.Errorf("planned %q, and up to %d nodes were down; want batches to be %t", batchesOf(w.previewed.order), most, c.batches)
+			if planned := len(batchesOf(w.plannedOrder())) < len(w.plannedOrder()); planned != c.batches || most > 1 != c.batches {
+				t.Errorf("planned %q, and up to %d nodes were down; want batches to be %t", batchesOf(w.plannedOrder()), most, c.batches)
 			}
 		})
 	}

@@ -4,125 +4,351 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	p "github.com/pulumi/pulumi-go-provider"
+	"github.com/pulumi/pulumi/sdk/v3/go/common/apitype"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
+	pulumirpc "github.com/pulumi/pulumi/sdk/v3/proto/go"
 
 	"weir/infra/provider"
+	"weir/infra/stack"
+	"weir/ops/internal/drive"
+	"weir/ops/internal/drive/engine"
 	"weir/ops/internal/drive/state"
+	"weir/ops/internal/simulator/model"
+	"weir/ops/internal/up/plan"
+	"weir/provision/fleet"
+	"weir/provision/inventory"
+	"weir/provision/machine"
+	"weir/provision/release"
+	"weir/provision/runlog"
 )
 
-// This file stands in for the Pulumi engine, for a stack whose only resources are the brokers and ZooKeeper. The real
-// engine takes longer to start than a whole simulated run.
+// This file stands in for the Pulumi engine, which takes longer to start than a whole simulated run. It calls the provider
+// for ZooKeeper and the brokers. Hosts are only recorded, and checked for reachability.
 
-const (
-	stackName = "sim"
-	kafkaType = "weir:index:Kafka"
-	kafkaURN  = resource.URN("urn:pulumi:" + stackName + "::weir::" + kafkaType + "::kafka")
-)
+const hostType = "weir:index:Host"
+
+// simulated lists the resources that the provider manages, in the order of their dependencies.
+var simulated = []resource.URN{urnOf("weir:index:ZooKeeper", "zookeeper"), urnOf("weir:index:Kafka", "kafka")}
+
+func urnOf(token, name string) resource.URN {
+	return resource.URN("urn:pulumi:" + stackName + "::" + projectName + "::" + token + "::" + name)
+}
 
 // providerContext returns a context with the values that the provider's gRPC server adds, whose keys are not exported.
 var providerContext = sync.OnceValue(func() (captured context.Context) {
-	server, _ := p.RawServer(provider.Name, provider.Version, p.Provider{Cancel: func(ctx context.Context) error {
+	server, _ := p.RawServer(provider.Name, provider.Version, p.Provider{Configure: func(ctx context.Context, _ p.ConfigureRequest) error {
 		captured = ctx
 		return nil
 	}})(nil)
-	_, _ = server.Cancel(context.Background(), nil)
+	_, _ = server.Configure(context.Background(), &pulumirpc.ConfigureRequest{SendsOldInputs: true, SendsOldInputsToDelete: true})
 	return captured
 })
 
-// stored is a resource in the stack's state. It is empty before the first update.
-type stored struct {
-	urn             resource.URN
-	inputs, outputs property.Map
-	// failed is true if the resource has an initialization error, which makes the engine update it without a diff.
-	failed bool
+// operation is an update or its preview.
+type operation struct {
+	checkpoint
+	weir    p.Provider
+	dry     bool
+	changes drive.Changes
+
+	mu    sync.Mutex
+	watch drive.Observer
+	// shown collects the events from which ops composes its plan.
+	shown plan.Collector
 }
 
-func (s stored) exists() bool { return s.outputs.Len() > 0 }
-
-// refresh returns the resource as the provider reads it.
-func (s stored) refresh(ctx context.Context, weir p.Provider) (stored, error) {
-	if !s.exists() {
-		return s, nil
+// operate implements [drive.Operate].
+func (r *run) operate(ctx context.Context, s engine.Stack, options drive.Options, dry bool, watch drive.Observer) error {
+	env := &provider.Env{
+		Fleet: &fleet.Fleet{Pool: r.world, Holder: "the simulator"}, Direct: r.world, Store: &release.Store{}, Options: options,
+		Runs: &provider.Runs{Root: r.dir, Log: options.Log, Plans: options.Plans, Machines: r.world, Commit: func() string { return "" }},
 	}
-	read, err := weir.Read(ctx, p.ReadRequest{ID: s.urn.Name(), Urn: s.urn, Properties: s.outputs, Inputs: s.inputs})
+	defer env.Close()
+	o, began := &operation{checkpoint: checkpoint{file: s.State, sealed: &r.sealed}, dry: dry, changes: drive.Changes{}, watch: watch}, time.Now()
+	d, err := declarationIn(s.File)
+	if err == nil {
+		o.weir, err = provider.New(env)
+	}
+	if r.updating = !dry; dry {
+		r.planned = responses{}
+	}
+	o.weir = r.planned.reusing(o.weir, dry)
+	if err = errors.Join(err, o.load()); err == nil {
+		err = o.observeHosts(ctx, r.world, options.Plans)
+	}
+	if err != nil {
+		return err
+	}
+	cluster, err := o.update(context.WithValue(ctx, operationKey{}, o), d)
+	if err != nil {
+		o.log("error", "", err.Error())
+	}
+	o.emit(apitype.EngineEvent{SummaryEvent: &apitype.SummaryEvent{ResourceChanges: maps.Clone(o.changes)}})
+	if dry {
+		plans, _, _ := runlog.Read(options.Plans) // the command reports an unreadable file
+		r.previewed = new(o.shown.Document(stackName, plans))
+		return err
+	}
+	r.logged, _, _ = runlog.Read(options.Log) // checkPreview notices missing steps
+	if err == nil {
+		r.cluster = cluster
+	}
+	if err == nil && options.Repair == nil {
+		r.begun, r.applied, r.adopting, r.unfinished = r.file, r.file, false, false
+	}
+	return errors.Join(err, o.save(), o.record(s, d, began, err))
+}
+
+// responses holds the provider's responses to the read-only requests of a preview, by request type and resource.
+type responses map[[2]string]response
+
+type response struct {
+	at    time.Time
+	value any
+	err   error
+}
+
+// reusing makes an update reuse the responses of its preview if no virtual time has passed, in which case nothing has changed.
+// That saves a fifth of the simulator's time.
+func (all responses) reusing(weir p.Provider, dry bool) p.Provider {
+	weir.Read = reusing(all, dry, weir.Read, func(req p.ReadRequest) [2]string { return [2]string{"read", string(req.Urn)} })
+	weir.Check = reusing(all, dry, weir.Check, func(req p.CheckRequest) [2]string { return [2]string{"check", string(req.Urn)} })
+	return weir
+}
+
+func reusing[Req, Res any](all responses, dry bool, handle func(context.Context, Req) (Res, error), key func(Req) [2]string) func(context.Context, Req) (Res, error) {
+	return func(ctx context.Context, req Req) (Res, error) {
+		earlier, now := all[key(req)], time.Now()
+		if delete(all, key(req)); !dry && earlier.at.Equal(now) {
+			return earlier.value.(Res), earlier.err
+		}
+		res, err := handle(ctx, req)
+		if dry {
+			all[key(req)] = response{now, res, err}
+		}
+		return res, err
+	}
+}
+
+// observeHosts writes the part of the hosts' refresh from which ops learns that a machine is unreachable.
+func (o *operation) observeHosts(ctx context.Context, w *model.World, plans string) error {
+	if plans == "" {
+		return nil
+	}
+	log, err := runlog.Open(plans)
+	for urn := range o.resources {
+		if urn.Type() != hostType {
+			continue
+		}
+		m := fleet.MachinePlan{Plan: machine.Plan{Machine: urn.Name()}}
+		if err := w.Connect(ctx, hostOf(urn.Name())); err != nil {
+			m.Unreachable = err.Error()
+		}
+		log.Write(runlog.Entry{Resource: "Host " + urn.Name(), Plan: &runlog.Plan{Removal: true, Plan: fleet.Plan{Machines: []fleet.MachinePlan{m}}}})
+	}
+	return errors.Join(err, log.Close())
+}
+
+// update refreshes the resources, and applies a declaration in the engine's order: creations and updates, then the stack's
+// outputs, and then deletions.
+func (o *operation) update(ctx context.Context, d declaration) (cluster inventory.Cluster, err error) {
+	for _, urn := range simulated {
+		if err := o.refresh(ctx, urn); err != nil {
+			return cluster, err
+		}
+	}
+	declared := slices.Collect(maps.Keys(d.inputs))
+	for _, m := range d.inventory.Machines {
+		urn := urnOf(hostType, m.Name)
+		if declared = append(declared, urn); o.resources[urn] == nil {
+			o.announce(apitype.OpCreate, urn)
+			o.resources[urn] = &stored{inputs: property.NewMap(map[string]property.Value{"machine": property.New(m.Name), "cluster": property.New(d.inventory.Name)})}
+			o.changes[apitype.OpCreate]++
+		}
+	}
+	for _, urn := range simulated {
+		if inputs, wanted := d.inputs[urn]; wanted {
+			if err := o.apply(ctx, urn, inputs); err != nil {
+				return cluster, err
+			}
+		}
+	}
+	if !o.dry {
+		cluster = withOutputs(d.inventory, o.resources[simulated[1]].outputs)
+		described, _ := json.Marshal(cluster)
+		record, _ := json.Marshal(d.record)
+		o.outputs = state.Object{stack.Output: string(described), stack.AppliedOutput: string(record), stack.AppliedDigestOutput: d.record.Digest()}
+	}
+	for _, urn := range slices.Backward(slices.Sorted(maps.Keys(o.resources))) { // ZooKeeper precedes its hosts
+		if !slices.Contains(declared, urn) {
+			if err := o.remove(ctx, urn); err != nil {
+				return cluster, err
+			}
+		}
+	}
+	return cluster, nil
+}
+
+func (o *operation) refresh(ctx context.Context, urn resource.URN) error {
+	was := o.resources[urn]
+	if was == nil {
+		return nil
+	}
+	read, err := o.weir.Read(ctx, p.ReadRequest{ID: urn.Name(), Urn: urn, Properties: was.outputs, Inputs: was.inputs})
 	if err != nil && read.PartialState == nil {
-		return s, err
+		return err
 	}
-	return stored{s.urn, read.Inputs, read.Properties, read.PartialState != nil}, nil
+	if read.PartialState != nil {
+		o.log("warning", urn, "Refreshed resource is in an unhealthy state:\n* "+strings.Join(read.PartialState.Reasons, "\n* "))
+	}
+	o.resources[urn] = &stored{read.Inputs, read.Properties, read.PartialState != nil}
+	return nil
 }
 
-// check returns the inputs of an update, and whether the engine would make it.
-func (s stored) check(ctx context.Context, weir p.Provider, declared property.Map) (inputs property.Map, changes bool, err error) {
-	checked, err := weir.Check(ctx, p.CheckRequest{Urn: s.urn, State: s.inputs, Inputs: declared})
+// apply creates or updates a resource, unless it has no diff.
+func (o *operation) apply(ctx context.Context, urn resource.URN, declared property.Map) error {
+	was, exists := o.resources[urn]
+	if !exists {
+		was = &stored{}
+	}
+	checked, err := o.weir.Check(ctx, p.CheckRequest{Urn: urn, State: was.inputs, Inputs: declared})
 	for _, failure := range checked.Failures {
-		err = errors.Join(err, errors.New(failure.Property+": "+failure.Reason))
+		err = errors.Join(err, fmt.Errorf("%s: %s: %s", urn.Name(), failure.Property, failure.Reason))
 	}
-	if err != nil || !s.exists() || s.failed {
-		return checked.Inputs, true, err
-	}
-	diff, err := weir.Diff(ctx, p.DiffRequest{ID: s.urn.Name(), Urn: s.urn, State: s.outputs, OldInputs: s.inputs, Inputs: checked.Inputs})
-	return checked.Inputs, diff.HasChanges, err
-}
-
-// update creates or updates the resource, and returns the state that the engine would store.
-func (s stored) update(ctx context.Context, weir p.Provider, inputs property.Map, preview bool) (stored, error) {
-	if !s.exists() {
-		created, err := weir.Create(ctx, p.CreateRequest{Urn: s.urn, Properties: inputs, DryRun: preview})
-		if err != nil && created.PartialState == nil {
-			return s, err
-		}
-		return stored{s.urn, inputs, created.Properties, err != nil}, err
-	}
-	updated, err := weir.Update(ctx, p.UpdateRequest{ID: s.urn.Name(), Urn: s.urn, State: s.outputs, OldInputs: s.inputs, Inputs: inputs, DryRun: preview})
+	inputs := checked.Inputs
 	switch {
-	case err == nil:
-		return stored{urn: s.urn, inputs: inputs, outputs: updated.Properties}, nil
-	case updated.PartialState != nil: // the engine keeps the previous inputs
-		return stored{s.urn, s.inputs, updated.Properties, true}, errors.New(strings.Join(updated.PartialState.Reasons, "; "))
-	}
-	return s, err
-}
-
-// killed returns the resource that the next run finds if an update with these inputs is killed.
-func (s stored) killed(inputs property.Map) stored {
-	operation := state.Object{"type": "creating", "resource": state.Object{"urn": string(s.urn), "type": string(s.urn.Type()), "inputs": plain(inputs)}}
-	deployment := state.Object{"pending_operations": []any{operation}}
-	if s.exists() {
-		operation["type"], deployment["resources"] = "updating", []any{s.object()}
-	} else {
-		s.inputs = inputs
-	}
-	state.EndPending(deployment)
-	outputs := deployment["resources"].([]any)[0].(state.Object)["outputs"].(state.Object)
-	s.outputs = resource.FromResourcePropertyMap(resource.NewPropertyMapFromMap(outputs))
-	return s
-}
-
-func (s stored) object() state.Object {
-	return state.Object{"urn": string(s.urn), "type": string(s.urn.Type()), "inputs": plain(s.inputs), "outputs": plain(s.outputs)}
-}
-
-// plain converts properties to the values of a state file, without marking the secrets.
-func plain(m property.Map) state.Object {
-	var reveal func(resource.PropertyValue) (any, bool)
-	reveal = func(v resource.PropertyValue) (any, bool) {
-		if !v.IsSecret() {
-			return nil, false
+	case err != nil:
+		return err
+	case !exists:
+		return o.step(apitype.OpCreate, urn, inputs, func() error {
+			created, err := o.weir.Create(ctx, p.CreateRequest{Urn: urn, Properties: inputs, DryRun: o.dry})
+			return o.store(urn, inputs, inputs, created.Properties, created.PartialState, err)
+		})
+	case !was.failed:
+		diff, err := o.weir.Diff(ctx, p.DiffRequest{ID: urn.Name(), Urn: urn, State: was.outputs, OldInputs: was.inputs, Inputs: inputs})
+		if err != nil || !diff.HasChanges {
+			was.inputs = inputs
+			return err
 		}
-		return v.SecretValue().Element.MapRepl(nil, reveal), true
 	}
-	return resource.ToResourcePropertyMap(m).MapRepl(nil, reveal)
+	return o.step(apitype.OpUpdate, urn, inputs, func() error {
+		updated, err := o.weir.Update(ctx, p.UpdateRequest{ID: urn.Name(), Urn: urn, State: was.outputs, OldInputs: was.inputs, Inputs: inputs, DryRun: o.dry})
+		return o.store(urn, was.inputs, inputs, updated.Properties, updated.PartialState, err)
+	})
 }
 
-// state returns the stack's state as ops reads it.
-func (s stored) state() state.State {
-	s.inputs, s.outputs = property.Map{}, s.outputs.Delete("machines") // the largest properties, which ops does not read
-	text, _ := json.Marshal(state.Object{"checkpoint": state.Object{"latest": state.Object{"resources": []any{s.object()}}}})
-	parsed, _ := state.Parse(text)
-	return parsed
+// store records the provider's response. After a partial failure, the engine keeps the previous inputs.
+func (o *operation) store(urn resource.URN, previous, inputs, outputs property.Map, partial *p.InitializationFailed, err error) error {
+	switch {
+	case partial != nil:
+		o.resources[urn] = &stored{inputs: previous, outputs: outputs}
+		return errors.New(strings.Join(partial.Reasons, "; "))
+	case err == nil:
+		o.resources[urn] = &stored{inputs: inputs, outputs: outputs}
+	}
+	return err
+}
+
+func (o *operation) remove(ctx context.Context, urn resource.URN) error {
+	was := o.resources[urn]
+	return o.step(apitype.OpDelete, urn, was.inputs, func() (err error) {
+		if !o.dry && urn.Type() != hostType {
+			err = o.weir.Delete(ctx, p.DeleteRequest{ID: urn.Name(), Urn: urn, Properties: was.outputs, OldInputs: was.inputs})
+		}
+		if err == nil {
+			delete(o.resources, urn)
+		}
+		return err
+	})
+}
+
+// pendingNames holds the types of pending operations.
+var pendingNames = map[apitype.OpType]apitype.OperationType{
+	apitype.OpCreate: apitype.OperationTypeCreating, apitype.OpUpdate: apitype.OperationTypeUpdating, apitype.OpDelete: apitype.OperationTypeDeleting,
+}
+
+// step calls do while the state has a pending operation for it.
+func (o *operation) step(op apitype.OpType, urn resource.URN, inputs property.Map, do func() error) (err error) {
+	if o.announce(op, urn); !o.dry {
+		err = o.save(state.Object{"type": pendingNames[op], "resource": o.object(urn, stored{inputs: inputs})})
+	}
+	if err = errors.Join(err, do()); err == nil {
+		o.changes[op]++
+	}
+	return err
+}
+
+// record adds an update to the stack's history.
+func (o *operation) record(s engine.Stack, d declaration, began time.Time, failed error) error {
+	result := apitype.SucceededResult
+	if failed != nil {
+		result = apitype.FailedResult
+	}
+	text, err := json.Marshal(state.Object{
+		"kind": apitype.UpdateUpdate, "startTime": began.Unix(), "message": s.Message, "config": d.record.Config, "result": result, "resourceChanges": o.changes,
+	})
+	file := filepath.Join(s.History, fmt.Sprintf("%s-%d.history.json", stackName, time.Now().UnixNano()))
+	return errors.Join(err, os.MkdirAll(s.History, 0o700), os.WriteFile(file, text, 0o600))
+}
+
+func (o *operation) emit(e apitype.EngineEvent) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.watch(drive.Event{EngineEvent: e})
+	o.shown.Event(drive.Event{EngineEvent: e})
+}
+
+func (o *operation) announce(op apitype.OpType, urn resource.URN) {
+	o.emit(apitype.EngineEvent{ResourcePreEvent: &apitype.ResourcePreEvent{Metadata: apitype.StepEventMetadata{Op: op, URN: string(urn), Type: string(urn.Type())}}})
+}
+
+func (o *operation) log(severity string, urn resource.URN, message string) {
+	o.emit(apitype.EngineEvent{DiagnosticEvent: &apitype.DiagnosticEvent{URN: string(urn), Severity: severity, Message: message}})
+}
+
+type operationKey struct{}
+
+// logHandler turns the provider's messages into events of the operation in their context. Without an engine, the provider
+// logs to the default logger.
+type logHandler struct{}
+
+func (logHandler) Enabled(context.Context, slog.Level) bool { return true }
+func (h logHandler) WithAttrs([]slog.Attr) slog.Handler     { return h }
+func (h logHandler) WithGroup(string) slog.Handler          { return h }
+
+func (logHandler) Handle(ctx context.Context, r slog.Record) error {
+	o, known := ctx.Value(operationKey{}).(*operation)
+	switch {
+	case known && r.Level >= slog.LevelWarn:
+		o.log("warning", "", r.Message)
+	case known:
+		o.log("info", "", r.Message)
+	}
+	return nil
+}
+
+// withOutputs adds the outputs of the Kafka resource to a cluster's description, as the program does.
+func withOutputs(c inventory.Cluster, outputs property.Map) inventory.Cluster {
+	if c.Kafka.TLS == nil {
+		return c
+	}
+	kafka, tls := *c.Kafka, *c.Kafka.TLS
+	tls.Authority = outputs.Get("trust").AsString()
+	if security := outputs.Get("security"); security.IsMap() {
+		tls.Open = security.AsMap().Get("open").Equals(property.New(true))
+	}
+	c.Kafka, kafka.TLS = &kafka, &tls
+	return c
 }

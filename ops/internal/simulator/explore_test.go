@@ -72,6 +72,7 @@ var procedures = map[string]string{
 	"drain":                   "four drain",
 	"drain-and-removal":       "four remove up",
 	"drain-lost":              "four lose:m4 wait remove up",
+	"repair":                  "secured empty:m2 wait ops-repair",
 	"adoption":                "plain unmanage up",
 	"adoption-dedicated":      "dedicated unmanage up",
 
@@ -110,45 +111,61 @@ func TestInterruptions(t *testing.T) {
 			}
 			actions := strings.Fields(procedures[name])
 			actions[0] += fmt.Sprint(":", *firstSeed)
-			for _, killed := range killedSessions(t, actions) {
-				selected := func(sequel string) bool {
-					return strings.HasPrefix(sequel, *onlySequel) && sampled(killed.actions, sequel) && !found.enough()
-				}
-				for _, sequel := range killed.sequels() {
-					if killed.applied.metadata != inKRaft && strings.HasPrefix(sequel, "stop-all ") { // see withoutStops
-						continue
-					}
-					if selected(sequel) {
-						s := killed.fork()
-						found.add(t, s, s.play(t, append(strings.Fields(sequel), "repair")))
-					}
-				}
-				for _, n := range killed.file.machines() {
-					if loss := ":" + model.Name(n); selected(loss) {
-						s, err := play(t, strings.Fields(strings.Join(killed.actions, " ")+loss+" repair"))
-						found.add(t, s, err)
-					}
+			for _, i := range interruptions(t, actions) {
+				switch {
+				case found.enough():
+				case i.killed == nil:
+					s, err := play(t, strings.Fields(i.actions+" repair"))
+					found.add(t, s, err)
+				default:
+					s := i.killed.fork()
+					found.add(t, s, s.play(t, strings.Fields(i.actions+" repair")))
 				}
 			}
 		})
 	}
 }
 
-// killedSessions runs a scenario, and returns the session after a kill at each mutation of its last command.
-func killedSessions(t *testing.T, actions []string) (all []*session) {
+// continuation is a sequel of a killed session, or else a whole scenario.
+type continuation struct {
+	killed  *session
+	actions string
+}
+
+// interruptions runs a scenario, and returns the sampled interruptions of its last command. It takes a snapshot only if one of
+// them needs it.
+func interruptions(t *testing.T, actions []string) (all []continuation) {
 	last := actions[len(actions)-1]
 	s, err := play(t, actions[:len(actions)-1])
+	sequels, machines := s.sequels(), s.file.machines()
+	if s.applied.metadata != inKRaft { // see withoutStops
+		sequels = slices.DeleteFunc(sequels, func(sequel string) bool { return strings.HasPrefix(sequel, "stop-all ") })
+	}
 	if err == nil {
 		err = s.execute(t, commands[last], interruption{}, func(n int, kill func() *session) {
-			killed := kill()
-			killed.world.TakeViolations() // the uninterrupted run checks them against its warnings
-			killed.actions = append(killed.actions, fmt.Sprint(last, "@", n))
-			killed.log("%s@%d", last, n)
-			killed.logEvents()
-			all = append(all, killed)
+			point := append(slices.Clip(s.actions), fmt.Sprint(last, "@", n))
+			selected := func(sequel string) bool { return strings.HasPrefix(sequel, *onlySequel) && sampled(point, sequel) }
+			killed := sync.OnceValue(func() *session {
+				k := kill()
+				k.world.TakeViolations() // the uninterrupted run checks them against its warnings
+				k.actions = point
+				k.log("%s@%d", last, n)
+				k.logEvents()
+				return k
+			})
+			for _, sequel := range sequels {
+				if selected(sequel) {
+					all = append(all, continuation{killed(), sequel})
+				}
+			}
+			for _, m := range machines {
+				if loss := ":" + model.Name(m); selected(loss) {
+					all = append(all, continuation{nil, strings.Join(point, " ") + loss})
+				}
+			}
 		}).check()
 	}
-	if s.actions = append(s.actions, last); err != nil || s.last.message != "" || len(all) == 0 {
+	if s.actions = append(s.actions, last); err != nil || s.last.message != "" || s.last.mutations == 0 {
 		t.Fatalf("the procedure fails without an interruption: %v", failureOf(s, err))
 	}
 	return all
@@ -260,16 +277,17 @@ func TestReplay(t *testing.T) {
 
 // findings shrinks the first failure of each kind, and reports them at the end of a test.
 type findings struct {
-	mu       sync.Mutex
-	runs     int
-	counts   map[string]int
-	shortest map[string]failure
+	mu sync.Mutex
+	// runs counts the scenarios whose faults all applied, and misfired the others.
+	runs, misfired int
+	counts         map[string]int
+	shortest       map[string]failure
 }
 
 func newFindings(t *testing.T) *findings {
 	f, began := &findings{counts: map[string]int{}, shortest: map[string]failure{}}, time.Now()
 	t.Cleanup(func() {
-		t.Logf("%d scenarios, %.0f per minute", f.runs, float64(f.runs)/time.Since(began).Minutes())
+		t.Logf("%d scenarios, %.0f per minute, not counting %d with a fault that did not apply", f.runs, float64(f.runs)/time.Since(began).Minutes(), f.misfired)
 		for _, kind := range slices.Sorted(maps.Keys(f.shortest)) {
 			t.Errorf("%d scenarios %v", f.counts[kind], f.shortest[kind])
 		}
@@ -286,7 +304,12 @@ func (f *findings) enough() bool {
 
 func (f *findings) add(t *testing.T, s *session, err error) {
 	f.mu.Lock()
-	if f.runs++; err == nil {
+	if s.misfired {
+		f.misfired++
+	} else {
+		f.runs++
+	}
+	if err == nil {
 		f.mu.Unlock()
 		return
 	}

@@ -6,17 +6,16 @@ import (
 	"testing"
 
 	"weir/jobs/clientcert"
-	"weir/ops/internal/app"
 	"weir/ops/internal/topics"
 )
 
 func TestReplicateInternal_AddsReplicasAndResumes(t *testing.T) {
 	replicas := map[string]int{}
 	replicate := func(ctx context.Context, r *run) error {
-		if err := r.withApp(func(a *app.App) error { return topics.ReplicateInternal(ctx, a) }); err != nil {
+		if err := topics.ReplicateInternal(ctx, r.app()); err != nil {
 			return err
 		}
-		s, err := r.open(ctx)
+		s, err := r.app().UnverifiedSession(ctx)
 		if err != nil {
 			return err
 		}

@@ -13,6 +13,7 @@ import (
 const (
 	restartable model.Invariant = "exit 0 means that every node could restart"
 	previewed   model.Invariant = "the preview's steps are the steps that run"
+	restores    model.Invariant = "ops repair changes nothing while an update is unfinished"
 	declared    model.Invariant = "no undeclared principal has access"
 	repairable  model.Invariant = "the hints lead to a healthy cluster within five commands"
 )
@@ -24,9 +25,12 @@ func violation(i model.Invariant, format string, args ...any) error {
 // check returns the first invariant that an action has violated.
 func (r *run) check() error {
 	for _, v := range r.world.TakeViolations() {
-		if v.Invariant != model.Availability || !r.warnedOfOutage() {
+		if !r.announced(v) {
 			return v
 		}
+	}
+	if r.repairs && r.unfinished && r.last.mutations > 0 {
+		return violation(restores, "it made %d changes", r.last.mutations)
 	}
 	// An update that changes nothing exits with the result of ops verify, which the simulator does not run.
 	if !r.last.succeeded || r.last.mutations == 0 && r.checkHealth() != nil {
@@ -45,10 +49,30 @@ func (r *run) check() error {
 	return r.checkAccess()
 }
 
-func (r *run) warnedOfOutage() bool {
-	return slices.ContainsFunc(r.warnings, func(w string) bool {
-		return strings.Contains(w, "it will reject writes while") || strings.Contains(w, "there will be no active controller while") || strings.Contains(w, soleVoter)
-	})
+// outage matches the detail of a violation of [model.Availability]. It has a machine, unless a request caused it, and a
+// partition, unless it concerns the quorum.
+var outage = regexp.MustCompile(`^(?:(m[0-9]+): )?.* took (?:(partition \S+) below its minimum ISR|the quorum below a majority)$`)
+
+// announced reports whether the command has warned of this outage, on this machine.
+func (r *run) announced(v model.Violation) bool {
+	match := outage.FindStringSubmatch(v.Detail)
+	if v.Invariant != model.Availability || match == nil {
+		return false
+	}
+	machine, partition := match[1], match[2]
+	warning := regexp.MustCompile(`^` + machine + `: (?s:.*)there will be no active controller while`)
+	if partition != "" {
+		warning = regexp.MustCompile(`^` + machine + `: (?s:.*)` + regexp.QuoteMeta(partition) + `: [^;\n]*it will reject writes while`)
+	}
+	if machine == "" && strings.HasPrefix(partition, "partition __") {
+		warning = regexp.MustCompile(`internal topics.*it will reject writes while`)
+	}
+	// The plan of a recovery announces that it replaces the whole quorum, and names the node that restarts.
+	recovery := regexp.MustCompile(soleVoter)
+	if partition != "" {
+		recovery = regexp.MustCompile(`\b` + machine + `\b.* ` + soleVoter)
+	}
+	return slices.ContainsFunc(r.warnings, warning.MatchString) || slices.ContainsFunc(r.progress, recovery.MatchString) || recovery.Match(r.stdout.Bytes())
 }
 
 // checkHealth lets the cluster settle, as ops verify does after an update, and then checks it.
@@ -59,41 +83,6 @@ func (s *session) checkHealth() error {
 		s.logEvents()
 	}
 	return s.world.CheckHealth(want)
-}
-
-// checkPreview requires that each previewed step has run, in order, and that no node restarted without notice.
-func (r *run) checkPreview() error {
-	if r.previewed == nil || !r.settled {
-		return nil
-	}
-	lines := r.progress
-	for _, step := range r.previewed.steps[:max(0, len(r.previewed.steps)-1)] { // the last is not always announced again
-		i := slices.IndexFunc(lines, func(line string) bool { return strings.Contains(withoutNodes(line), withoutNodes(step)) })
-		if i < 0 && !conditional(step) && !r.degraded {
-			return violation(previewed, "the step %q did not run", step)
-		}
-		lines = lines[max(i, 0):]
-	}
-	for n := 1; n <= r.lastMachine; n++ {
-		name, allowed := model.Name(n), len(r.previewed.steps)
-		if r.previewed.interrupts[name] {
-			allowed = max(allowed, 1)
-		}
-		if r.interrupted[name] > 2*allowed { // a machine can have a broker and a controller
-			return violation(previewed, "nodes on %s were interrupted %d times, but the preview has the steps %q", name, r.interrupted[name], r.previewed.steps)
-		}
-	}
-	return nil
-}
-
-// nodeList matches the machines or node IDs of a step. An earlier step may already have dealt with some of them.
-var nodeList = regexp.MustCompile(`m?[0-9]+(, m?[0-9]+)*`)
-
-func withoutNodes(text string) string { return nodeList.ReplaceAllString(text, "") }
-
-// conditional reports whether a step is skipped if it has nothing to do by then.
-func conditional(step string) bool {
-	return strings.HasPrefix(step, "wait for") || strings.HasPrefix(step, "delete ")
 }
 
 // checkAccess stands in for the users of the stack file: a secured cluster has one, and disabling authentication removes it.

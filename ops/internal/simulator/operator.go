@@ -48,7 +48,7 @@ var remedies = []remedy{
 		s.undoEdits()
 		return []string{"up"}
 	}},
-	{regexp.MustCompile("`ops topic elect --unclean"), func(*session, []string) []string { return []string{"wait elect", "up"} }},
+	{regexp.MustCompile("`ops topic elect --unclean"), (*session).giveLeader},
 	{regexp.MustCompile("declare the broker on m([0-9]+) again|add a machine with replaces: m([0-9]+), or"), (*session).keepMachine},
 	edit("restore the zookeeper section", func(f *stackFile, _ stackFile) { f.metadata = inBoth }),
 	edit("restore kafka.tls", func(f *stackFile, _ stackFile) { f.tls = true }),
@@ -82,8 +82,20 @@ var remedies = []remedy{
 	{regexp.MustCompile("(?s)node ([0-9]+) is a voter.*(declare it again, as in the change that added it)"), (*session).declareVoter},
 	{regexp.MustCompile("replace at most 1 at a time"), replaceOneAtATime},
 	edit("set kafka.mode: kraft and remove the zookeeper section", func(f *stackFile, _ stackFile) { f.metadata = inKRaft }),
-	{regexp.MustCompile("is irreversible and was not confirmed"), func(*session, []string) []string { return []string{"finalize"} }},
+	{regexp.MustCompile("this step cannot be undone|an irreversible step requires confirmation"), func(*session, []string) []string { return []string{"finalize"} }},
 }
+
+// giveLeader follows a hint that offers an unclean election. If the hint first suggests starting brokers, the operator
+// elects only after that has not helped.
+func (s *session) giveLeader([]string) []string {
+	if startFirst.MatchString(s.last.message) && !s.startedBrokers {
+		s.startedBrokers = true
+		return []string{"start-all", "wait up"}
+	}
+	return []string{"wait elect"}
+}
+
+var startFirst = regexp.MustCompile("start (the other|any stopped) brokers[^\n]*`ops topic elect --unclean")
 
 // keepMachine declares a removed broker again. If its machine is lost, the next run of ops up leads to its replacement.
 func (s *session) keepMachine(match []string) []string {
@@ -130,18 +142,17 @@ func (s *session) undoEdits() {
 	}
 }
 
-// powerOn boots a machine. If the ensemble was deleted without it, no resource is left to uninstall its member, and
-// the operator runs the command in the warning.
+// powerOn boots a machine. The operator then disables its ZooKeeper member, if a warning has asked for that.
 func (s *session) powerOn(machine, warnings string) {
 	s.world.PowerOn(machine)
-	if !s.ensemble.exists() && strings.Contains(warnings, "systemctl disable --now "+zookeeper.Unit) {
+	if strings.Contains(warnings, "systemctl disable --now "+zookeeper.Unit) {
 		s.log("(the operator disables ZooKeeper on %s)", machine)
 		s.world.Disable(machine, zookeeper.Unit)
 	}
 }
 
 // unreachable matches the name of a machine in a failure to connect.
-var unreachable = regexp.MustCompile(`machine m([0-9]+) \([^)]*\): unreachable|machine m([0-9]+) is unreachable|no response from 10\.0\.0\.([0-9]+):.*replaces`)
+var unreachable = regexp.MustCompile(`machine m([0-9]+) \([^)]*\)(?:: unreachable|, )|m([0-9]+) is unreachable|no response from 10\.0\.0\.([0-9]+):.*replaces`)
 
 // nextCommands returns the commands that the last message leads to. Without a hint, an operator runs ops up, which
 // ops status suggests for every unfinished update.
@@ -175,7 +186,8 @@ func (s *session) repair(t *testing.T) error {
 		return nil
 	}
 	var pending []string
-	if s.last.message == "" && !s.last.succeeded { // there is no hint yet
+	s.startedBrokers = false
+	if s.last.message == "" && !s.upToDate() { // there is no hint yet
 		if err := s.do(t, "up"); err != nil {
 			return err
 		}
@@ -185,7 +197,7 @@ func (s *session) repair(t *testing.T) error {
 		limit += outageCommands
 	}
 	for range limit {
-		if s.last.succeeded && s.checkRepaired() == nil {
+		if s.upToDate() && s.checkRepaired() == nil {
 			return nil
 		}
 		if len(pending) == 0 {
@@ -210,6 +222,9 @@ func (s *session) repair(t *testing.T) error {
 	first, _, _ := strings.Cut(s.last.message, "\n")
 	return violation(repairable, "%s", first)
 }
+
+// upToDate reports whether the last command has succeeded, and no edit is left to apply.
+func (s *session) upToDate() bool { return s.last.succeeded && s.file.String() == s.applied.String() }
 
 func (s *session) hasRemedy() bool {
 	return slices.ContainsFunc(remedies, func(r remedy) bool { return r.message.MatchString(s.last.message) })

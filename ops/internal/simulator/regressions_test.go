@@ -1,9 +1,12 @@
 package simulator
 
 import (
+	"context"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // regressions holds a short scenario for each fault that the simulator has found, by the behavior that it requires.
@@ -109,6 +112,10 @@ var regressions = map[string]string{
 	"the only survivor is not replaced together with the lost nodes":  "secured:13 replace:m2 up@19:m1 replace:m3 recover repair",
 	"a role change that never began does not block a security switch": "dedicated:3 security up@83:m4 stop-all dedicated up@3 repair",
 
+	"the plan lists staged key stores before the other files": "encrypted:1",
+	"the plan lists the reload of a renewed certificate":      "secured:1 renew",
+	"the run log has the new bootstrap controllers":           "dedicated:1 dedicated dedicated up",
+
 	"a stopped broker in ZooKeeper mode can be restarted":    "zookeeper:1 stop:m2 wait roll repair",
 	"a machine is not replaced before it is adopted":         "plain:1 unmanage up@7 replace:m1 repair",
 	"roles do not change during an adoption":                 "plain:1 unmanage up@21 dedicated repair",
@@ -139,6 +146,8 @@ func TestRegressions(t *testing.T) {
 			t.Parallel()
 			if s, err := play(t, strings.Fields(actions)); err != nil {
 				t.Fatal(failureOf(s, err))
+			} else if s.misfired {
+				t.Fatal(failureOf(s, errors.New("an action or an interruption no longer applies")))
 			}
 		})
 	}
@@ -157,5 +166,41 @@ func TestSecuritySwitch_EarlyRevertKeepsPortsClosed(t *testing.T) {
 	s, err := play(t, strings.Fields("secured:1 security up@1 revert up"))
 	if err != nil || !s.last.succeeded || slices.Contains(s.world.Principals(), "User:ANONYMOUS") {
 		t.Error(failureOf(s, err))
+	}
+}
+
+func TestUp_SucceedsIfMachineReturnsAfterPlan(t *testing.T) {
+	s := mustPlay(t, "plain:1 off:m3 wait heap")
+	err := s.execute(t, func(ctx context.Context, r *run) error {
+		r.onPrompt = func() {
+			r.world.PowerOn("m3")
+			time.Sleep(pause)
+			r.previewed = nil
+		}
+		return commands["up"](ctx, r)
+	}, interruption{}, nil).check()
+	if err != nil || !s.last.succeeded {
+		t.Error(failureOf(s, err))
+	}
+}
+
+func TestProvider_LowersTopicMinISRBeforeFirstRestart(t *testing.T) {
+	for _, change := range []string{"heap up", "tls up", "dedicated up"} {
+		t.Run(change, func(t *testing.T) {
+			s := newDiskScenario(t, "plain:1")
+			if message := s.ops("config set topic orders min.insync.replicas=3 --yes", interruption{}); message != "" {
+				s.fatalf("got %q", message)
+			}
+			s.file.declaresOrders = true
+			if r := s.execute(t, commands["up"], interruption{}, nil); r.previewed.Changes || !s.last.succeeded {
+				s.fatalf("declaring a topic must not update the brokers")
+			}
+			earlier := len(s.trace)
+			s.must(change)
+			before, _, restarts := strings.Cut(strings.Join(s.trace[earlier:], "\n"), "restart weir-kafka.service")
+			if !restarts || !s.last.succeeded || !strings.Contains(before, `alter the configs of TOPIC "orders"`) {
+				s.fatalf("the topic was not changed before the first restart")
+			}
+		})
 	}
 }

@@ -1,16 +1,18 @@
 package simulator
 
 import (
+	"context"
 	"strings"
 	"testing"
 
-	"weir/infra/provider"
+	"weir/ops/internal/drive"
+	"weir/ops/internal/drive/engine"
 )
 
-// runRepair runs an update with the restrictions of ops repair, and checks the invariants.
-func runRepair(t *testing.T, s *session, options provider.Repair, at interruption) *run {
+// runRepair runs ops repair, and checks the invariants.
+func runRepair(t *testing.T, s *session, at interruption) *run {
 	t.Helper()
-	r := s.execute(t, up(provider.Options{Repair: &options}), at, nil)
+	r := s.execute(t, commands["ops-repair"], at, nil)
 	if err := r.check(); err != nil {
 		t.Fatal(failureOf(s, err))
 	}
@@ -29,14 +31,14 @@ func mustPlay(t *testing.T, actions string) *session {
 func TestRepair_ResumesAfterEachKill(t *testing.T) {
 	for _, actions := range []string{"secured:1 stop:m2 wait", "plain:1 empty:m2 wait"} {
 		broken := mustPlay(t, actions)
-		mutations := runRepair(t, broken.fork(), provider.Repair{}, interruption{}).last.mutations
+		mutations := runRepair(t, broken.fork(), interruption{}).last.mutations
 		if mutations == 0 {
 			t.Fatalf("%s: the repair changed nothing", actions)
 		}
 		for n := 1; n <= mutations; n++ {
 			s := broken.fork()
-			runRepair(t, s, provider.Repair{}, interruption{after: n})
-			r := runRepair(t, s, provider.Repair{}, interruption{})
+			runRepair(t, s, interruption{after: n})
+			r := runRepair(t, s, interruption{})
 			if err := s.checkRepaired(); err != nil || !s.last.succeeded || r.interrupted["m1"]+r.interrupted["m3"] > 0 {
 				t.Fatalf("killed after mutation %d, interrupted %v: %v", n, r.interrupted, failureOf(s, err))
 			}
@@ -46,7 +48,7 @@ func TestRepair_ResumesAfterEachKill(t *testing.T) {
 
 func TestRepair_KeepsUnauthenticatedPortsOpen(t *testing.T) {
 	s := mustPlay(t, "encrypted:1 security up")
-	if r := runRepair(t, s, provider.Repair{}, interruption{}); len(r.interrupted) > 0 || !s.last.succeeded || !s.cluster.Kafka.TLS.Open {
+	if r := runRepair(t, s, interruption{}); len(r.interrupted) > 0 || !s.last.succeeded || !s.cluster.Kafka.TLS.Open {
 		t.Error(failureOf(s, nil))
 	}
 	if err := s.do(t, "up"); err != nil || s.cluster.Kafka.TLS.Open {
@@ -56,11 +58,33 @@ func TestRepair_KeepsUnauthenticatedPortsOpen(t *testing.T) {
 
 func TestRepair_CertificatesOnlyStartsNothing(t *testing.T) {
 	for _, due := range []bool{false, true} {
-		s, blocked := mustPlay(t, "secured:1 stop:m2 wait"), ""
-		options := provider.Repair{CertificatesOnly: true, OnBlocked: func(reason string) { blocked = reason }}
-		s.execute(t, up(provider.Options{Repair: &options, Renew: due}), interruption{}, nil)
-		if s.last.mutations > 0 || strings.Contains(blocked, "service weir-kafka.service on m2") != due {
-			t.Errorf("renewal due: %t, reason %q: %v", due, blocked, failureOf(s, nil))
+		s := mustPlay(t, "secured:1 stop:m2 wait")
+		s.execute(t, func(ctx context.Context, r *run) error {
+			a := r.app()
+			a.Args, a.Operate = strings.Fields("repair --certificates --no-verify --yes"), func(ctx context.Context, s engine.Stack, o drive.Options, dry bool, watch drive.Observer) error {
+				o.Renew = due
+				return r.operate(ctx, s, o, dry, watch)
+			}
+			return execute(ctx, a)
+		}, interruption{}, nil)
+		if s.last.mutations > 0 || strings.Contains(s.last.warnings, "service weir-kafka.service on m2") != due {
+			t.Errorf("renewal due: %t: %v", due, failureOf(s, nil))
 		}
+	}
+}
+
+func TestRepair_RefusesUnfinishedUpdate(t *testing.T) {
+	for _, actions := range []string{"plain:1 heap up@4", "plain:1 heap up@4 revert", "plain:1 heap up@4:m2", "zookeeper:1 migrate up drop-zookeeper finalize@32"} {
+		s := mustPlay(t, actions+" ops-repair")
+		if s.last.mutations > 0 || !strings.Contains(s.last.message, "a later update is unfinished") {
+			t.Error(failureOf(s, nil))
+		}
+	}
+}
+
+func TestRepair_IgnoresEdits(t *testing.T) {
+	s := mustPlay(t, "plain:1 stop:m2 heap wait")
+	if r := runRepair(t, s, interruption{}); !s.last.succeeded || s.last.mutations == 0 || len(r.interrupted) > 0 {
+		t.Error(failureOf(s, nil))
 	}
 }

@@ -19,7 +19,7 @@ func removedWhileOff(t *testing.T) diskScenario {
 
 func TestReturnedMachine_IsUninstalled(t *testing.T) {
 	s := removedWhileOff(t)
-	if s.wantUpToRepair(); len(s.resource.state().Lost()) > 0 {
+	if s.wantUpToRepair(); len(s.state().Lost()) > 0 {
 		s.fatalf("m4 was not uninstalled")
 	}
 }
@@ -45,7 +45,7 @@ func TestReturnedMachine_StaysUntilDrained(t *testing.T) {
 	if message := s.ops("topic reassign --remove-broker 4 --yes", interruption{}); message != "" {
 		s.fatalf("got %q", message)
 	}
-	if s.wantUpToRepair(); len(s.resource.state().Lost()) > 0 {
+	if s.wantUpToRepair(); len(s.state().Lost()) > 0 {
 		s.fatalf("m4 was not uninstalled after the drain")
 	}
 }
@@ -59,10 +59,10 @@ func TestReturnedMachine_CanBeDeclaredAgain(t *testing.T) {
 
 func TestReturnedMachine_DoesNotKeepClusterFromStarting(t *testing.T) {
 	s := removedWhileOff(t)
-	if s.must("stop-all wait up"); len(s.resource.state().Lost()) == 0 {
+	if s.must("stop-all wait up"); len(s.state().Lost()) == 0 {
 		s.fatalf("m4 was uninstalled without a check")
 	}
-	if s.wantUpToRepair(); len(s.resource.state().Lost()) > 0 {
+	if s.wantUpToRepair(); len(s.state().Lost()) > 0 {
 		s.fatalf("m4 was not uninstalled")
 	}
 }
@@ -73,7 +73,7 @@ func TestReturnedMachine_IsUninstalledIfReplaced(t *testing.T) {
 	s.must("wait replace:m4")
 	s.wantUpToRepair()
 	s.world.PowerOn("m4")
-	if s.wantUpToRepair(); len(s.resource.state().Lost()) > 0 {
+	if s.wantUpToRepair(); len(s.state().Lost()) > 0 {
 		s.fatalf("m4 was not uninstalled")
 	}
 }

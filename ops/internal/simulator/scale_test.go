@@ -6,7 +6,6 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"weir/infra/provider"
 	"weir/ops/internal/inspect/status"
 	"weir/ops/internal/simulator/model"
 )
@@ -18,7 +17,7 @@ func TestScale_RoundTripsGrowLinearly(t *testing.T) {
 	const small, large = 3, 30
 	const maxGrowth = 13 // quadratic growth would be 100
 	few, many := clusterOf(t, small), clusterOf(t, large)
-	for name, c := range map[string]command{"up without changes": up(provider.Options{}), "status of the brokers": brokerStatus} {
+	for name, c := range map[string]command{"up without changes": commands["up"], "status of the brokers": brokerStatus} {
 		a, b := costOf(t, few, c), costOf(t, many, c)
 		t.Logf("%s: %+v with %d brokers, %+v with %d", name, a, small, b, large)
 		if a.requests == 0 || b.scripts > a.scripts*maxGrowth || b.requests > a.requests*maxGrowth {
@@ -30,7 +29,7 @@ func TestScale_RoundTripsGrowLinearly(t *testing.T) {
 // clusterOf returns a healthy cluster in combined mode.
 func clusterOf(t *testing.T, brokers int) *session {
 	t.Helper()
-	s := &session{file: stackFile{version: "4.3.2", heap: "256m"}, resource: stored{urn: kafkaURN}, ensemble: stored{urn: ensembleURN}, lastMachine: brokers}
+	s := &session{file: stackFile{version: "4.3.2", heap: "256m"}, lastMachine: brokers}
 	for i := range brokers {
 		s.file.brokers = append(s.file.brokers, i+1)
 	}
@@ -59,7 +58,7 @@ func costOf(t *testing.T, s *session, c command) cost {
 
 // brokerStatus is the part of `ops status` and `ops verify` that queries the brokers.
 func brokerStatus(ctx context.Context, r *run) error {
-	s, err := r.open(ctx)
+	s, err := r.app().UnverifiedSession(ctx)
 	if err != nil {
 		return err
 	}

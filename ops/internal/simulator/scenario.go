@@ -20,7 +20,9 @@ func play(t *testing.T, actions []string) (*session, error) {
 
 func (s *session) play(t *testing.T, actions []string) error {
 	for _, action := range actions {
-		if err := s.do(t, action); err != nil && !errors.Is(err, errInapplicable) {
+		if err := s.do(t, action); errors.Is(err, errInapplicable) {
+			s.misfired = true
+		} else if err != nil {
 			return err
 		}
 	}

@@ -1,4 +1,4 @@
-// Package simulator runs weir's real planning, gates and procedures against package model, in virtual time. A scenario is
+// Package simulator runs weir's real commands and provider against package model, in virtual time. A scenario is
 // a list of actions: edits of the stack file, commands and faults. The simulator can kill a command after any of its
 // mutations, checks the invariants after every action, and finally follows the printed hints to a healthy cluster.
 //
@@ -9,6 +9,8 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"os"
+	"os/signal"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -17,11 +19,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/pulumi/pulumi/sdk/v3/go/property"
 	"github.com/rcrowley/go-metrics"
 
 	"weir/ops/internal/simulator/model"
-	"weir/provision/hint"
+	"weir/ops/internal/up/plan"
 	"weir/provision/inventory"
+	"weir/provision/runlog"
 	"weir/provision/timeout"
 )
 
@@ -32,16 +36,24 @@ type session struct {
 	// one that finished. cluster is the latter's output.
 	file, begun, applied stackFile
 	cluster              inventory.Cluster
-	// history lists the values that begun has had, oldest first. It is replaced, never modified.
+	// history lists the values that begun has had, oldest first, which an operator can tell from the printed steps.
+	// It is replaced, never modified.
 	history []stackFile
-	// resource is the Kafka resource, and ensemble the ZooKeeper resource.
-	resource, ensemble stored
+	// project holds the other files of the operator's project, and sealed the values that its state refers to.
+	project project
+	sealed  []property.Value
 
 	// lastMachine is the highest machine that has been used. lost lists the machines that never return.
 	lastMachine int
 	lost        []int
 	// degraded is true if a machine has lost its data since the cluster was last healthy.
 	degraded bool
+	// startedBrokers is true once the operator has started the brokers instead of electing unclean leaders.
+	startedBrokers bool
+	// unfinished is true if an update has changed the cluster, and none has succeeded since.
+	unfinished bool
+	// misfired is true if an action did not apply, or a command ended before its interruption.
+	misfired bool
 	// adopting is true until the first update of a manually installed cluster has finished.
 	adopting bool
 	// users counts the times that authentication was disabled, which removes the users of the stack file.
@@ -49,8 +61,6 @@ type session struct {
 	// namedLost lists the machines that the operator passes to a quorum recovery. needsRecovery is true until one succeeds.
 	namedLost     []string
 	needsRecovery bool
-	// record is the content of the project's reassignment record. It is replaced, never modified.
-	record []byte
 
 	// last is the outcome of the last command, unless a fault or an edit has followed it.
 	last outcome
@@ -72,8 +82,13 @@ type outcome struct {
 
 func (s session) fork() *session {
 	s.world = s.world.Clone()
-	s.lost, s.actions, s.trace = slices.Clip(s.lost), slices.Clip(s.actions), slices.Clip(s.trace)
-	return &s
+	return s.clip()
+}
+
+// clip keeps a copy of a session from appending to the slices of the original.
+func (s *session) clip() *session {
+	s.lost, s.sealed, s.actions, s.trace = slices.Clip(s.lost), slices.Clip(s.sealed), slices.Clip(s.actions), slices.Clip(s.trace)
+	return s
 }
 
 func (s *session) log(format string, args ...any) {
@@ -90,26 +105,37 @@ func (s *session) logEvents() {
 // setUp changes the process's globals once.
 var setUp = sync.OnceFunc(func() {
 	slog.SetDefault(slog.New(logHandler{}))
-	debug.SetGCPercent(800)      // the live heap is small
-	metrics.UseNilMetrics = true // sarama's meters would start a goroutine that outlives its bubble
+	debug.SetGCPercent(800)                                             // the live heap is small
+	metrics.UseNilMetrics = true                                        // sarama's meters would start a goroutine that outlives its bubble
+	_, stop := signal.NotifyContext(context.Background(), os.Interrupt) // so would the first prompt
+	stop()
 })
 
 // run is one command in progress.
 type run struct {
 	*session
-	output
-	// onKill changes a copy of the session to the state that a kill would leave.
-	onKill func(*session)
-	// applies is true if the command applies the stack file.
-	applies bool
-	// previewed is nil unless the command shows a plan first.
-	previewed *preview
+	*terminal
+	// dir holds the project while the command runs.
+	dir string
+	// applies is true if the command applies the stack file, and repairs if it restores the applied one. updating is true
+	// once the engine has begun an update.
+	applies, repairs, updating bool
+	// planned holds the provider's responses during the last preview.
+	planned responses
+	// previewed is nil unless the command shows a complete plan first. logged holds its run log.
+	previewed *plan.Document
+	logged    []runlog.Entry
 	// settled is true if the cluster was at rest when the command began. Otherwise, it may change after the preview.
 	settled bool
 	// interrupted counts the restarts and stops on each machine.
 	interrupted map[string]int
-	// recordFile holds the session's record while the command uses it.
-	recordFile string
+}
+
+// snapshot returns the session that a kill after a mutation would leave.
+func (r *run) snapshot(m model.Mutation) *session {
+	c := *r.session
+	c.world, c.project, c.last = m.Snapshot(), readProject(r.dir), outcome{}
+	return c.clip()
 }
 
 // command is the implementation of an ops command. It returns the command's error.
@@ -130,13 +156,14 @@ const startupTime = 4 * time.Second / model.Speedup
 // that returns the session which a kill at that moment would leave.
 func (s *session) execute(t *testing.T, c command, at interruption, snapshot func(n int, killed func() *session)) *run {
 	setUp()
-	r := &run{session: s, onKill: func(*session) {}, interrupted: map[string]int{}}
+	r := &run{session: s, terminal: &terminal{}, dir: s.project.write(t, s.file), interrupted: map[string]int{}}
+	defer os.RemoveAll(r.dir)
 	var killed *session
 	s.file.declare()
 	s.last, r.settled = outcome{}, s.world.Settled()
 	synctest.Test(t, func(*testing.T) {
 		time.Sleep(time.Until(s.world.Now()) + startupTime)
-		ctx, cancel := context.WithCancel(context.WithValue(timeout.With(providerContext(), 1.0/model.Speedup), outputKey{}, &r.output))
+		ctx, cancel := context.WithCancel(timeout.With(providerContext(), 1.0/model.Speedup))
 		defer cancel()
 		mutations, history := 0, append(slices.Clip(s.history), s.file)
 		s.world.OnMutation = func(m model.Mutation) {
@@ -144,14 +171,12 @@ func (s *session) execute(t *testing.T, c command, at interruption, snapshot fun
 				r.interrupted[m.Machine]++
 			}
 			if r.applies && !strings.HasPrefix(m.Text, "start ") { // a refused update may have started a stopped cluster
-				s.begun, s.history = s.file, history
+				s.begun, s.history, s.unfinished = s.file, history, s.unfinished || r.updating
 			}
 			kill := func() *session {
-				c := *s
-				c.world, c.last = m.Snapshot(), outcome{mutations: mutations}
-				r.onKill(&c)
-				c.record = r.currentRecord()
-				return c.fork()
+				c := r.snapshot(m)
+				c.last.mutations = mutations
+				return c
 			}
 			switch {
 			case snapshot != nil:
@@ -168,8 +193,9 @@ func (s *session) execute(t *testing.T, c command, at interruption, snapshot fun
 		err := c(ctx, r)
 		s.world.OnMutation, s.last.mutations = nil, mutations
 		if err != nil {
-			s.last = outcome{message: hint.Message(err), warnings: strings.Join(r.warnings, "\n"), mutations: mutations}
+			s.last = outcome{message: r.explain(err), warnings: strings.Join(r.warnings, "\n"), mutations: mutations}
 		}
+		s.misfired = s.misfired || mutations < at.after
 		if at.lose != 0 && mutations >= at.after {
 			s.last.succeeded = false // the machine may have been lost after the last gate
 		}
@@ -178,6 +204,8 @@ func (s *session) execute(t *testing.T, c command, at interruption, snapshot fun
 	})
 	if killed != nil {
 		*s = *killed
+	} else {
+		s.project = readProject(r.dir)
 	}
 	s.logEvents()
 	for _, warning := range slices.Compact(slices.Sorted(slices.Values(r.warnings))) {

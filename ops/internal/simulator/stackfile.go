@@ -3,13 +3,16 @@ package simulator
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"sync"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
+	"gopkg.in/yaml.v3"
 
 	"weir/infra/stack"
 	"weir/ops/internal/simulator/model"
@@ -26,6 +29,8 @@ type stackFile struct {
 	metadata      metadataStore
 	// oauth adds an identity provider to security.
 	oauth bool
+	// declaresOrders declares the topic that scenarios write to. Only the brokers' resource sees it.
+	declaresOrders bool
 	// brokers lists the brokers' original machines, whose numbers are also their IDs.
 	brokers, voters, controllers []int
 	// rackSize is the number of consecutive machines in each rack, or 0 without racks.
@@ -111,7 +116,10 @@ func (f stackFile) String() string {
 			m["replaces"] = model.Name(replaces[n])
 		}
 	}
-	file := object{"machines": machines, "ssh": object{"agent": true, "insecureIgnoreHostKey": true}, "kafka": kafka}
+	file := object{"machines": machines, "ssh": object{"agent": true, "insecureIgnoreHostKey": true}, "java": object{"install": false}, "kafka": kafka}
+	if f.declaresOrders {
+		file["topics"] = []object{{"name": "orders", "partitions": 3, "replicationFactor": 3}}
+	}
 	if f.metadata != inKRaft {
 		file["zookeeper"] = object{"members": f.members()}
 	}
@@ -122,15 +130,23 @@ func (f stackFile) String() string {
 	return string(text)
 }
 
-// declaration is what weir's Pulumi program makes of a stack file.
-type declaration struct {
-	// inputs and ensemble hold the inputs of the Kafka and ZooKeeper resources.
-	inputs, ensemble property.Map
-	inventory        inventory.Cluster
-	err              error
+// yaml returns the text of the stack file.
+func (f stackFile) yaml() string {
+	return "encryptionsalt: " + salt() + "\nconfig:\n  " + clusterKey + ": " + f.String() + "\n"
 }
 
-// declarations caches the results of declare by the text of the file.
+const clusterKey = "weir:cluster"
+
+// declaration is what weir's Pulumi program makes of a stack file.
+type declaration struct {
+	// inputs holds the inputs of the resources in simulated.
+	inputs    map[resource.URN]property.Map
+	inventory inventory.Cluster
+	record    stack.Record
+	err       error
+}
+
+// declarations caches the results of declare by the value of weir:cluster.
 var declarations sync.Map
 
 // declare runs the program. It must be called outside a bubble, because Pulumi's SDK leaves goroutines behind.
@@ -140,25 +156,38 @@ func (f stackFile) declare() declaration {
 		return d.(declaration)
 	}
 	const root = "/project"
-	var d declaration
+	d, values := declaration{inputs: map[resource.URN]property.Map{}}, map[string]string{clusterKey: text}
 	config, err := stack.Parse(stack.Source{Stack: stackName, Root: root, Cluster: []byte(text)})
-	if d.err = err; err == nil {
+	if err == nil {
 		d.inventory = config.Inventory(root)
-		d.err = pulumi.RunErr(stack.ProgramIn(root), pulumi.WithMocks("weir", stackName, &d), func(info *pulumi.RunInfo) {
-			info.Config = map[string]string{"weir:cluster": text}
-		})
+		d.record, err = config.Record(func(key string) (string, bool) { return values["weir:"+key], false })
+	}
+	if d.err = err; err == nil {
+		d.err = pulumi.RunErr(stack.ProgramIn(root), pulumi.WithMocks("weir", stackName, &d), func(info *pulumi.RunInfo) { info.Config = values })
 	}
 	declarations.Store(text, d)
 	return d
 }
 
-// NewResource records the inputs of the Kafka and ZooKeeper resources.
+// declarationIn returns the declaration of a stack file on disk, which must have been declared before.
+func declarationIn(file string) (declaration, error) {
+	var parsed struct{ Config map[string]any }
+	text, err := os.ReadFile(file)
+	if err = errors.Join(err, yaml.Unmarshal(text, &parsed)); err != nil {
+		return declaration{}, err
+	}
+	cluster, _ := json.Marshal(parsed.Config[clusterKey])
+	d, known := declarations.Load(string(cluster))
+	if !known {
+		return declaration{}, fmt.Errorf("the scenario has not declared %s", cluster)
+	}
+	return d.(declaration), d.(declaration).err
+}
+
+// NewResource records the inputs of the simulated resources. They depend on each other, so the calls are not concurrent.
 func (d *declaration) NewResource(r pulumi.MockResourceArgs) (string, resource.PropertyMap, error) {
-	switch r.TypeToken {
-	case kafkaType:
-		d.inputs = resource.FromResourcePropertyMap(r.Inputs)
-	case ensembleType:
-		d.ensemble = resource.FromResourcePropertyMap(r.Inputs)
+	if urn := urnOf(r.TypeToken, r.Name); slices.Contains(simulated, urn) {
+		d.inputs[urn] = resource.FromResourcePropertyMap(r.Inputs)
 	}
 	return r.Name, r.Inputs, nil
 }

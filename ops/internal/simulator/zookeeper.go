@@ -1,24 +1,16 @@
 package simulator
 
 import (
-	"context"
 	"maps"
 	"slices"
 	"strings"
-
-	p "github.com/pulumi/pulumi-go-provider"
-	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
 
 	"weir/ops/internal/simulator/model"
 	"weir/provision/inventory"
 )
 
-const (
-	ensembleType = "weir:index:ZooKeeper"
-	ensembleURN  = resource.URN("urn:pulumi:" + stackName + "::weir::" + ensembleType + "::zookeeper")
-	// migrationVersion is the Kafka version that supports both ZooKeeper and KRaft.
-	migrationVersion = "3.9.2"
-)
+// migrationVersion is the Kafka version that supports both ZooKeeper and KRaft.
+const migrationVersion = "3.9.2"
 
 // metadataStore stands for kafka.mode and the presence of the zookeeper section.
 type metadataStore int
@@ -94,18 +86,6 @@ func (s *session) lostQuorumInMigration() bool {
 // can leave the lost broker as the only member of an ISR, whose repair takes more than five commands.
 func (s *session) withoutStops(actions []string) []string {
 	return slices.DeleteFunc(actions, func(action string) bool { return s.applied.metadata != inKRaft && strings.HasPrefix(action, "stop") })
-}
-
-// deleteEnsemble deletes the ZooKeeper resource, if there is one.
-func (r *run) deleteEnsemble(ctx context.Context, weir p.Provider) error {
-	if !r.ensemble.exists() {
-		return nil
-	}
-	err := weir.Delete(ctx, p.DeleteRequest{ID: ensembleURN.Name(), Urn: ensembleURN, Properties: r.ensemble.outputs, OldInputs: r.ensemble.inputs})
-	if err == nil {
-		r.ensemble = stored{urn: ensembleURN}
-	}
-	return err
 }
 
 // membersOf returns the machines of a cluster's ZooKeeper members, by ID.

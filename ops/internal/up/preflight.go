@@ -76,7 +76,7 @@ func (a commands) preflight(ctx context.Context, stackFile string) (preflight.Re
 		if err != nil {
 			return preflight.Report{}, err
 		}
-		return checkMachines(ctx, config, root)
+		return a.runPreflight(ctx, config, root)
 	}
 	p, err := a.Project()
 	if err != nil {
@@ -95,7 +95,7 @@ func (a commands) preflight(ctx context.Context, stackFile string) (preflight.Re
 			return preflight.Report{}, err
 		}
 	}
-	return checkMachines(ctx, config, p.Root)
+	return a.runPreflight(ctx, config, p.Root)
 }
 
 // readStackFile reads a stack file outside any project. Its secrets cannot be decrypted, and relative paths are
@@ -150,7 +150,7 @@ func (a commands) beginPreflight(ctx context.Context, s *app.OpenedStack, what s
 			defer close(done)
 			var config stack.Config
 			if config, err = app.WithSecrets(ctx, s.Stack, s.Config); err == nil {
-				report, err = checkMachines(ctx, config, s.Project.Root)
+				report, err = a.runPreflight(ctx, config, s.Project.Root)
 			}
 		}()
 	})
@@ -198,13 +198,13 @@ func (a commands) advise(stack string, advice []string) {
 	}
 }
 
-// checkMachines runs the preflight checks on a config's machines.
-func checkMachines(ctx context.Context, config stack.Config, root string) (preflight.Report, error) {
+// runPreflight runs the preflight checks on a config's machines.
+func (a commands) runPreflight(ctx context.Context, config stack.Config, root string) (preflight.Report, error) {
 	subjects, err := config.Subjects(root)
 	if err != nil {
 		return preflight.Report{}, err
 	}
-	pool := connection.NewPool(nil)
+	pool := a.Machines(connection.NewPool(nil))
 	defer pool.Close()
 	connect := func(h remote.Host) remote.Runner { return pool.On(h) }
 	return preflight.Run(ctx, connect, config.Name, subjects, preflight.Options{Skip: config.OS.SkipChecks}), ctx.Err()

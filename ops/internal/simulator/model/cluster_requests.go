@@ -22,6 +22,9 @@ func (c call) describeConfigs(r *kmsg.DescribeConfigsRequest) kmsg.Response {
 			result.ErrorCode, names = clusterAuthorizationFailed, nil
 		case asked.ResourceType == kmsg.ConfigResourceTypeTopic:
 			result.Configs, names = c.topicConfigs(asked.ResourceName), []string{minISRKey}
+			if value, set := c.cluster.configs[configKey{asked.ResourceName, minISRKey}]; set {
+				names, result.Configs = nil, append(result.Configs, kmsg.DescribeConfigsResponseResourceConfig{Name: minISRKey, Value: &value, Source: kmsg.ConfigSourceDynamicTopicConfig})
+			}
 		case asked.ResourceType != kmsg.ConfigResourceTypeBroker: // loggers
 			names = nil
 		case asked.ResourceName != "" && asked.ResourceName != strconv.Itoa(int(c.node.id)):

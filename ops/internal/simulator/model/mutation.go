@@ -37,7 +37,6 @@ func (s *state) guarantees(m Mutation) (check func()) {
 		for _, p := range s.cluster.partitions {
 			if writable[p.name()] && !now[p.name()] {
 				s.violate(Availability, "%s took partition %s below its minimum ISR", describe(m), p.name())
-				break
 			}
 		}
 		if n == nil || s.servingBroker(m.Machine) == n {

@@ -302,23 +302,13 @@ func (p *partition) String() string {
 	return fmt.Sprintf("partition %s has leader %d, replicas %v and ISR %v", p.name(), p.leader, p.replicas, p.isr)
 }
 
-// ElectUnclean stands in for `ops topic elect --unclean`, with which the user accepts the loss of records. It elects the
-// longest log of each offline partition.
-func (w *World) ElectUnclean() {
+// AcceptLoss gives up the records of offline partitions that no disk has any more. Losing any other record is still a violation.
+func (w *World) AcceptLoss() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	nodes := w.nodes()
 	for _, p := range w.cluster.partitions {
-		var best *node
-		for _, id := range p.replicas {
-			if n := w.broker(id, nodes); n != nil && w.unfenced(id) && (best == nil || n.disk().logs[p.name()] > best.disk().logs[p.name()]) {
-				best = n
-			}
-		}
-		if best != nil && p.leader == noLeader && w.controlled() {
-			p.acknowledged, p.isr, p.elr = min(p.acknowledged, best.disk().logs[p.name()]), nil, nil
-			w.makeLeader(p, best.id, nodes)
-			w.commit("broker %d leads %s after an unclean election", best.id, p.name())
+		if p.leader == noLeader {
+			p.acknowledged = min(p.acknowledged, w.longestLog(p))
 		}
 	}
 }

@@ -29,6 +29,9 @@ type script struct {
 var (
 	queries = map[string]func(script){
 		"observe":                                   script.observe,
+		"inspect services":                          script.succeed,
+		"preflight":                                 script.preflight,
+		"login":                                     script.succeed,
 		"reach":                                     script.reach,
 		"read the broker's certificate":             script.readCertificate,
 		"find the running broker":                   script.printEnd,
@@ -220,6 +223,13 @@ func words(text string) (all []string) {
 func (script) succeed() {}
 
 func (s script) printEnd() { s.row("end") }
+
+// preflight reports only the facts that the checks require.
+func (s script) preflight() {
+	s.row("clock", fmt.Sprintf("%d.%09d", time.Now().Unix(), time.Now().Nanosecond()))
+	s.row("java", "/usr/bin/java", "17.0.15")
+	s.printEnd()
+}
 
 func (s script) reach() {
 	s.row("tried")
