@@ -280,7 +280,7 @@ func (p *Plan) arrange(ctx context.Context, g Guard) error {
 func (p *Plan) planSteps(ctx context.Context, g Planner) error {
 	all, err := g.Steps(ctx)
 	for _, s := range all {
-		if len(all) > 1 {
+		if len(all) > 1 || s.Do != nil { // the declared state follows an operation
 			p.Order.Steps = append(p.Order.Steps, s.Text)
 		}
 		if s.Final && p.Order.Final == "" {

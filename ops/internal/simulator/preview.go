@@ -21,7 +21,7 @@ func (r *run) checkPreview() error {
 	}
 	planned, ran, steps := map[string][]string{}, map[string][]string{}, 0
 	for _, e := range r.logged {
-		if e.Step != nil && e.Step.Machine != "" && e.Step.Kind != "metadata" { // formatting is decided when a node starts
+		if e.Step != nil && e.Step.Machine != "" && predictable(e.Step.Step) {
 			key := e.Resource + " on " + e.Step.Machine
 			ran[key] = append(ran[key], describe(e.Step.Step))
 		}
@@ -30,7 +30,7 @@ func (r *run) checkPreview() error {
 		prefix := one.Type + " " + one.Name + " on "
 		for _, m := range one.Machines {
 			for _, s := range m.Steps {
-				if m.Machine != "" {
+				if m.Machine != "" && predictable(s) {
 					planned[prefix+m.Machine] = append(planned[prefix+m.Machine], describe(s))
 				}
 			}
@@ -63,6 +63,12 @@ func (r *run) checkPreview() error {
 		}
 	}
 	return nil
+}
+
+// predictable reports whether a plan knows of a step. Formatting is decided when a node starts, and a release that ZooKeeper
+// and the brokers share is removed by whichever leaves it last.
+func predictable(s machine.Step) bool {
+	return s.Kind != "metadata" && (s.Kind != "release" || s.Action != machine.Remove)
 }
 
 // keyDigest matches the part of a key store's name that depends on its key, which each operation generates anew.

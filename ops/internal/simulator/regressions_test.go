@@ -114,6 +114,7 @@ var regressions = map[string]string{
 
 	"the plan lists staged key stores before the other files": "encrypted:1",
 	"the plan lists the reload of a renewed certificate":      "secured:1 renew",
+	"the plan lists the last operation of a finalization":     "zookeeper:1 migrate up drop-zookeeper finalize@11 up",
 	"the run log has the new bootstrap controllers":           "dedicated:1 dedicated dedicated up",
 
 	"a stopped broker in ZooKeeper mode can be restarted":    "zookeeper:1 stop:m2 wait roll repair",
