@@ -71,7 +71,7 @@ func (a commands) shell(ctx context.Context, host remote.Host, line string) (int
 		return 0, err
 	}
 	journal.Record(ctx, client, a.CommandLine())
-	terminal, restore, err := a.Console.EnterRawMode(os.Getenv)
+	terminal, restore, err := a.Console.EnterRawMode(os.Getenv, line == "")
 	if err != nil {
 		return 0, err
 	}

@@ -15,13 +15,13 @@ import (
 )
 
 // EnterRawMode puts the terminal in raw mode for a remote session, so that every key, including Ctrl-C, goes to
-// that session until restore is called. If the console is not interactive or its output is redirected, the streams
-// are passed through as pipes, because a remote terminal would alter line ends and merge stderr into the output.
-func (c *Console) EnterRawMode(getenv func(string) string) (t remote.Terminal, restore func(), err error) {
+// that session until restore is called. If the console is not interactive, the streams are passed through as pipes.
+// So is the redirected output of a command other than a shell, because a remote terminal would alter line ends and merge stderr into it.
+func (c *Console) EnterRawMode(getenv func(string) string, shell bool) (t remote.Terminal, restore func(), err error) {
 	t = remote.Terminal{Stdin: c.In, Stdout: c.Out, Stderr: c.Err}
 	terminal, ok := c.In.(*os.File)
 	out, isFile := c.Out.(*os.File)
-	if !ok || !c.Interactive || !isFile || !term.IsTerminal(int(out.Fd())) {
+	if !ok || !c.Interactive || !shell && (!isFile || !term.IsTerminal(int(out.Fd()))) {
 		return t, func() {}, nil
 	}
 	fd := int(terminal.Fd())

@@ -7,7 +7,7 @@ import (
 	"weir/ops/internal/ui"
 )
 
-func TestEnterRawMode_RequestsTerminalOnlyForTerminalOutput(t *testing.T) {
+func TestEnterRawMode_RequestsNoTerminalForRedirectedCommand(t *testing.T) {
 	terminal, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -19,15 +19,19 @@ func TestEnterRawMode_RequestsTerminalOnlyForTerminalOutput(t *testing.T) {
 	}
 	defer reader.Close()
 	defer pipe.Close()
-	for out, want := range map[*os.File]string{terminal: "xterm", pipe: ""} {
-		c := ui.Console{In: terminal, Interactive: true, Out: out}
-		got, restore, err := c.EnterRawMode(func(string) string { return "xterm" })
+	for _, c := range []struct {
+		out   *os.File
+		shell bool
+		want  string
+	}{{terminal, false, "xterm"}, {pipe, false, ""}, {pipe, true, "xterm"}} {
+		console := ui.Console{In: terminal, Interactive: true, Out: c.out}
+		got, restore, err := console.EnterRawMode(func(string) string { return "xterm" }, c.shell)
 		if err != nil {
 			t.Fatal(err)
 		}
 		restore()
-		if got.Kind != want {
-			t.Errorf("output to %s: got terminal %q, want %q", out.Name(), got.Kind, want)
+		if got.Kind != c.want {
+			t.Errorf("output to %s, shell %t: got terminal %q, want %q", c.out.Name(), c.shell, got.Kind, c.want)
 		}
 	}
 }
