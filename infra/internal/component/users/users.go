@@ -92,10 +92,15 @@ func (comp Component) grants(c config.Config) (all []inventory.User) {
 		return all
 	}
 	for i, j := range c.Jobs {
-		all = append(all, inventory.User{Name: job.User(j.Name), ACLs: jobs.Permissions(c, i).ACLs()})
+		all = append(all, jobUser(j.Name, jobs.Permissions(c, i)))
 	}
 	for _, implied := range comp.jobs.Implied(c) {
-		all = append(all, inventory.User{Name: job.User(implied.Job.Name), ACLs: implied.Permissions.ACLs()})
+		all = append(all, jobUser(implied.Job.Name, implied.Permissions))
 	}
 	return all
+}
+
+// jobUser includes the deny ACLs that the provider adds for a wildcard, because they would otherwise count as undeclared.
+func jobUser(name string, p access.Permissions) inventory.User {
+	return inventory.User{Name: job.User(name), ACLs: access.WithDenials(job.User(name), p.ACLs())}
 }
