@@ -25,6 +25,7 @@ var (
 	sample     = flag.Int("sample", 400, "TestInterruptions runs one in this many of its scenarios")
 	onlySequel = flag.String("sequel", "", "TestInterruptions runs only the sequels that start with this text")
 	seeds      = flag.Int("seeds", 10, "the number of scenarios of TestRandom")
+	list       = flag.Bool("list-scenarios", false, "the searches print each scenario after it has run")
 	firstSeed  = flag.Uint64("first-seed", 1, "the first seed of TestRandom, which also varies the sample of TestInterruptions")
 )
 
@@ -302,7 +303,13 @@ func (f *findings) enough() bool {
 	return len(f.counts) > 0 && flag.Lookup("test.failfast").Value.String() == "true"
 }
 
+// listedScenario precedes each scenario that -list-scenarios prints.
+const listedScenario = "scenario: "
+
 func (f *findings) add(t *testing.T, s *session, err error) {
+	if *list {
+		fmt.Println(listedScenario + strings.Join(s.actions, " "))
+	}
 	f.mu.Lock()
 	if s.misfired {
 		f.misfired++

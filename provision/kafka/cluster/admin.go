@@ -264,7 +264,7 @@ func (a *Admin) firstResponsive(ctx context.Context) (string, error) {
 	return "", &UnreachableError{Addresses: a.bootstrap, Err: sarama.Wrap(sarama.ErrOutOfBrokers, errs...)}
 }
 
-// listsHost reports whether the metadata has a broker on the host of an address. The port can be that of another listener.
+// listsHost reports whether the metadata has a broker on the host of an address. The port can belong to another listener.
 func listsHost(m *sarama.MetadataResponse, address string) bool {
 	host := address[:strings.LastIndexByte(address, ':')+1]
 	return slices.ContainsFunc(m.Brokers, func(b *sarama.Broker) bool { return strings.HasPrefix(b.Addr(), host) })

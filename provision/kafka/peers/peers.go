@@ -40,7 +40,7 @@ func (e Endpoint) String() string {
 // Endpoints lists declared listeners, because the metadata omits a broker that is cut off.
 type Endpoints []Endpoint
 
-// Of returns the listeners during a change to a spec. Until a node restarts, it has those of a previous spec. Departing
+// Of returns the listeners during a change to a spec. Until a node restarts, it has the listeners of a previous spec. Departing
 // machines are omitted, so that one which is cut off can be replaced.
 func Of(s kafka.Spec, previous []kafka.Spec) Endpoints {
 	all := declared(s)

@@ -14,7 +14,7 @@ type Fault string
 const (
 	// Cut partitions the machine from all other machines. The workstation still reaches it.
 	Cut Fault = "cut"
-	// CutFrom drops only the connections that the machine opens, and CutTo only those that other machines open to it.
+	// CutFrom drops only the connections that the machine opens, and CutTo only its inbound connections.
 	CutFrom Fault = "cut-from"
 	CutTo   Fault = "cut-to"
 	// CutLink drops only the connections that the machine opens to the machine with the next number.

@@ -21,7 +21,7 @@ func accept(conn net.Conn, s *stores, clientAuth string) (secured net.Conn, prin
 	return server, anonymous, nil
 }
 
-// credentials identifies what both sides of a handshake present, and what the server checks.
+// credentials identifies the certificates of a handshake, and the server's trust store and settings.
 type credentials struct {
 	server                        *stores
 	clientAuth, host, certificate string
