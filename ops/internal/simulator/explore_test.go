@@ -9,6 +9,7 @@ import (
 	"hash/fnv"
 	"maps"
 	"math/rand/v2"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -196,14 +197,26 @@ func TestRandom(t *testing.T) {
 // modelSeeds is the number of variants of each starting cluster. Creating one costs as much as a short scenario.
 const modelSeeds = 16
 
+// randomFault matches the faults among random actions.
+var randomFault = regexp.MustCompile(`@|^(lose|wipe|empty|crash|stop|off)\b`)
+
 func playRandom(t *testing.T, seed uint64) (*session, error) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	s, err := create(t, fmt.Sprint(pick(random, clusters), ":", seed%modelSeeds))
+	faulted := false
 	for range 1 + random.IntN(3) {
-		if err == nil {
-			err = s.play(t, s.withoutStops(s.randomActions(random)))
+		if err != nil {
+			break
+		}
+		for _, action := range s.withoutStops(s.randomActions(random)) {
+			s.misfired = false
+			if err = s.play(t, []string{action}); err != nil {
+				break
+			}
+			faulted = faulted || !s.misfired && randomFault.MatchString(action)
 		}
 	}
+	s.misfired = !faulted // the actions that did not apply leave a shorter scenario
 	if err == nil {
 		err = s.do(t, "repair")
 	}
@@ -279,7 +292,7 @@ func TestReplay(t *testing.T) {
 // findings shrinks the first failure of each kind, and reports them at the end of a test.
 type findings struct {
 	mu sync.Mutex
-	// runs counts the scenarios whose faults all applied, and misfired the others.
+	// runs counts the scenarios whose faults applied, and misfired the others.
 	runs, misfired int
 	counts         map[string]int
 	shortest       map[string]failure
@@ -288,7 +301,7 @@ type findings struct {
 func newFindings(t *testing.T) *findings {
 	f, began := &findings{counts: map[string]int{}, shortest: map[string]failure{}}, time.Now()
 	t.Cleanup(func() {
-		t.Logf("%d scenarios, %.0f per minute, not counting %d with a fault that did not apply", f.runs, float64(f.runs)/time.Since(began).Minutes(), f.misfired)
+		t.Logf("%d scenarios, %.0f per minute, not counting %d whose faults did not apply", f.runs, float64(f.runs)/time.Since(began).Minutes(), f.misfired)
 		for _, kind := range slices.Sorted(maps.Keys(f.shortest)) {
 			t.Errorf("%d scenarios %v", f.counts[kind], f.shortest[kind])
 		}
