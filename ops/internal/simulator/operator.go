@@ -52,6 +52,13 @@ var remedies = []remedy{
 	{regexp.MustCompile("declare the broker on m([0-9]+) again|add a machine with replaces: m([0-9]+), or"), (*session).keepMachine},
 	edit("restore the zookeeper section", func(f *stackFile, _ stackFile) { f.metadata = inBoth }),
 	edit("restore kafka.tls", func(f *stackFile, _ stackFile) { f.tls = true }),
+	{regexp.MustCompile("set kafka.version to the newer version"), func(s *session, match []string) []string {
+		s.log("(the operator follows %q)", match[0])
+		for _, f := range s.history {
+			s.file.version = max(s.file.version, f.version)
+		}
+		return []string{"up"}
+	}},
 	edit("revert kafka.version|set kafka.version back", func(f *stackFile, applied stackFile) { f.version = applied.version }),
 	{regexp.MustCompile("add m([0-9]+) back to the stack file"), func(s *session, match []string) []string {
 		s.log("(the operator follows %q)", match[0])

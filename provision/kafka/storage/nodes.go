@@ -281,7 +281,7 @@ func (n Nodes) Join(ctx context.Context, dirs []MetadataDir, options ...string) 
 		case !n.Unreadable(d):
 		case len(levels) == 0: // the file may be the only record of the finalized level
 			return nil, backoff.Permanent(hint.Wrap(fmt.Errorf("machine %s was formatted with metadata.version %d, which Kafka %s does not support, and no broker reported the finalized level", d.Machine, d.bootstrap, n.Admin.Version().Name),
-				"revert kafka.version, run `ops up`, then change the version while the cluster is running"))
+				"set kafka.version to the newer version that formatted it, run `ops up`, then change the version while the cluster is running"))
 		default:
 			if err := n.Disks[d.Machine].replaceBootstrap(ctx, n.Formats[d.Machine], d.Cluster, n.Formats[d.Machine].accepted(options)...); err != nil {
 				return nil, backoff.Permanent(fmt.Errorf("machine %s: Kafka %s cannot read the bootstrap metadata, and replacing it failed: %w", d.Machine, n.Admin.Version().Name, err))
