@@ -85,8 +85,12 @@ func Refuse(name string, want State, is Observed) error {
 		ports := slices.Concat(v.Ports, want.Requires.Ports[v.Unit])
 		for i, port := range ports {
 			if holder, taken := is.PortHolders[port]; taken && !frees(port) && slices.Index(ports, port) == i {
-				reject(CheckPorts, "a free port", "stop that process or move it to another port",
-					"port %d, required by %s, is in use by %s", port, v.Unit, is.holderOf(v, port, holder))
+				described, next := is.holderOf(v, port, holder), "stop that process or move it to another port"
+				if described != holder {
+					next = "to adopt that server, declare its current roles and data directories; otherwise, " + next
+				}
+				reject(CheckPorts, "a free port", next,
+					"port %d, required by %s, is in use by %s", port, v.Unit, described)
 			}
 		}
 	}

@@ -1,6 +1,7 @@
 package simulator
 
 import (
+	"errors"
 	"regexp"
 	"slices"
 	"strconv"
@@ -50,6 +51,7 @@ var remedies = []remedy{
 	}},
 	{regexp.MustCompile("`ops topic elect --unclean"), (*session).giveLeader},
 	{regexp.MustCompile("declare the broker on m([0-9]+) again|add a machine with replaces: m([0-9]+), or"), (*session).keepMachine},
+	edit("declare its current roles", func(f *stackFile, applied stackFile) { *f = applied }),
 	edit("restore the zookeeper section", func(f *stackFile, _ stackFile) { f.metadata = inBoth }),
 	edit("restore kafka.tls", func(f *stackFile, _ stackFile) { f.tls = true }),
 	{regexp.MustCompile("set kafka.version to the newer version"), func(s *session, match []string) []string {
@@ -212,7 +214,9 @@ func (s *session) repair(t *testing.T) error {
 		}
 		before := s.last
 		for action := range strings.FieldsSeq(pending[0]) {
-			if err := s.do(t, action); err != nil {
+			if err := s.do(t, action); errors.Is(err, errInapplicable) {
+				return violation(repairable, "the hints lead to %s, which does not apply", action)
+			} else if err != nil {
 				return err
 			}
 		}

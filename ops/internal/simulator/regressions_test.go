@@ -112,11 +112,13 @@ var regressions = map[string]string{
 	"the only survivor is not replaced together with the lost nodes":  "secured:13 replace:m2 up@19:m1 replace:m3 recover repair",
 	"a role change that never began does not block a security switch": "dedicated:3 security up@83:m4 stop-all dedicated up@3 repair",
 
-	"the plan lists staged key stores before the other files":   "encrypted:1",
-	"the plan lists the reload of a renewed certificate":        "secured:1 renew",
-	"the plan lists the last operation of a finalization":       "zookeeper:1 migrate up drop-zookeeper finalize@11 up",
-	"a reverted upgrade that formatted a node leads back to it": "old-vault:3 stop-all wipe:m4 upgrade up@23 stop-all revert repair",
-	"the run log has the new bootstrap controllers":             "dedicated:1 dedicated dedicated up",
+	"the plan lists staged key stores before the other files":         "encrypted:1",
+	"the plan lists the reload of a renewed certificate":              "secured:1 renew",
+	"the plan lists the last operation of a finalization":             "zookeeper:1 migrate up drop-zookeeper finalize@11 up",
+	"a reverted upgrade that formatted a node leads back to it":       "old-vault:3 stop-all wipe:m4 upgrade up@23 stop-all revert repair",
+	"an adoption with the wrong roles leads back to the current ones": "plain:1 unmanage colocated repair",
+	"a killed drain does not prevent an unclean election":             "four:1 remove up@3 stop-all wipe:m3 repair",
+	"the run log has the new bootstrap controllers":                   "dedicated:1 dedicated dedicated up",
 
 	"a stopped broker in ZooKeeper mode can be restarted":    "zookeeper:1 stop:m2 wait roll repair",
 	"a machine is not replaced before it is adopted":         "plain:1 unmanage up@7 replace:m1 repair",
