@@ -71,7 +71,7 @@ func predictable(s machine.Step) bool {
 	return s.Kind != "metadata" && (s.Kind != "release" || s.Action != machine.Remove)
 }
 
-// keyDigest matches the part of a key store's name that depends on its key, which each operation generates anew.
+// keyDigest matches the part of a key store's name that depends on its key, which each operation generates again.
 var keyDigest = regexp.MustCompile(`-[0-9a-f]{8}\.(pem|key)`)
 
 // describe returns a step's object on the first line, followed by what happens to it.

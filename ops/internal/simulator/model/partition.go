@@ -302,7 +302,7 @@ func (p *partition) String() string {
 	return fmt.Sprintf("partition %s has leader %d, replicas %v and ISR %v", p.name(), p.leader, p.replicas, p.isr)
 }
 
-// AcceptLoss gives up the records of offline partitions that no disk has any more. Losing any other record is still a violation.
+// AcceptLoss gives up the records of offline partitions that are no longer on any disk. Losing any other record is still a violation.
 func (w *World) AcceptLoss() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -7,7 +7,7 @@
 //
 // A [World] must be used inside a testing/synctest bubble. Requests take no virtual time, because sarama holds mutexes
 // while it waits for them, and a goroutine that waits for a mutex stops the virtual clock. A request that would time out
-// therefore fails at once, with the error of a timeout.
+// therefore fails immediately, with the error of a timeout.
 package model
 
 import (
