@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"github.com/IBM/sarama"
 )
@@ -21,6 +22,10 @@ const (
 	// Cordoned lists the log directories of a broker that get no new partitions, or "*" for all (KIP-1066).
 	Cordoned = "cordoned.log.dirs"
 )
+
+// DemotionPrefix starts the names of the cluster-wide settings in which weir records demoted brokers. [Settings] returns them
+// separately, so that they never count as configuration.
+const DemotionPrefix = "weir.demoted."
 
 // BrokerThrottles and TopicThrottles list the throttle settings of brokers and of topics.
 var (
@@ -70,7 +75,9 @@ type ConfigQuery struct {
 type ConfigResult struct {
 	Subject  Subject
 	Settings []*sarama.ConfigEntry
-	Err      error
+	// Demotions holds the names that start with [DemotionPrefix].
+	Demotions []string
+	Err       error
 }
 
 // settingsVersion is a DescribeConfigs version that reports each setting's source. Every broker since 2.0
@@ -93,7 +100,14 @@ func Settings(b *sarama.Broker, queries ...ConfigQuery) ([]ConfigResult, error) 
 	}
 	bySubject := map[Subject]ConfigResult{}
 	for _, r := range response.Resources {
-		a := ConfigResult{Subject: Subject{r.Type, r.Name}, Settings: r.Configs}
+		a := ConfigResult{Subject: Subject{r.Type, r.Name}}
+		for _, c := range r.Configs {
+			if strings.HasPrefix(c.Name, DemotionPrefix) {
+				a.Demotions = append(a.Demotions, c.Name)
+			} else {
+				a.Settings = append(a.Settings, c)
+			}
+		}
 		if code := sarama.KError(r.ErrorCode); code != sarama.ErrNoError {
 			a.Err = &RefusedError{Subject: a.Subject, Reason: r.ErrorMsg, Err: code}
 		}

@@ -29,6 +29,7 @@ var (
 	RecoverQuorum        = Operation{Name: "recover a lost quorum", Needs: QuorumRecovery, Levels: map[string]int16{KRaftVersion: 1}}
 	PromoteBroker        = Operation{Name: "add the controller role to a broker", Needs: KRaftMode, Levels: map[string]int16{KRaftVersion: 1}}
 	ChangeRoles          = Operation{Name: "move the controller role to other nodes", Needs: RoleChanges, Levels: map[string]int16{KRaftVersion: 1}}
+	DemoteBroker         = Operation{Name: "keep leadership off a broker", Needs: ReplicaMoves}
 	UnregisterController = Operation{Name: "unregister a removed controller", Needs: ControllerUnregistration, Levels: map[string]int16{MetadataVersion: 33},
 		Otherwise: "The registration remains, and is updated so that it does not block an upgrade"}
 )
@@ -40,6 +41,7 @@ func Operations() []Operation {
 		{Name: "run in KRaft mode", Needs: KRaftMode},
 		{Name: "migrate from ZooKeeper to KRaft", Needs: ZooKeeperMode | KRaftMode},
 		{Name: "reassign partitions and change settings at runtime", Needs: ReplicaMoves},
+		DemoteBroker,
 		{Name: "change log levels without a restart (KIP-412)", Needs: LiveLogLevels, Otherwise: "Declared levels cause a rolling restart"},
 		{Name: "spread replicas across racks", Needs: Racks},
 		{Name: "add, remove or replace a controller (KIP-853)", Needs: KRaftMode, Levels: map[string]int16{KRaftVersion: 1}},

@@ -54,7 +54,7 @@ func (a *Admin) completeView(ctx context.Context, b *sarama.Broker, resp *sarama
 		err = a.fetchQuorum(ctx, b.Addr(), &v)
 	}
 	if err == nil {
-		err = v.readMinISR(b, a.version)
+		err = v.readSettings(b, a.version)
 	}
 	if err == nil && a.version.UsesKRaft() {
 		err = v.AskEligible(ctx, a.access, b.Addr())
@@ -170,14 +170,20 @@ func ViewOf(m *sarama.MetadataResponse) View {
 	return v
 }
 
-// readMinISR fetches min.insync.replicas for all topics in one request.
-func (v *View) readMinISR(b *sarama.Broker, version kafka.Version) error {
-	results, err := broker.TopicSettings(b, v.TopicNames(), kafka.MinISRKey)
+// readSettings fetches the demotions, and min.insync.replicas for all topics, in one request. A principal that may not
+// describe the brokers' settings sees no demotions.
+func (v *View) readSettings(b *sarama.Broker, version kafka.Version) error {
+	queries := []broker.ConfigQuery{{Subject: broker.AllBrokers()}}
+	for _, topic := range v.TopicNames() {
+		queries = append(queries, broker.ConfigQuery{Subject: broker.Topic(topic), Names: []string{kafka.MinISRKey}})
+	}
+	results, err := broker.Settings(b, queries...)
 	if err != nil {
 		return err
 	}
+	v.Demotions = ParseDemotions(results[0].Demotions)
 	minISR := map[string]int{}
-	for _, a := range results {
+	for _, a := range results[1:] {
 		if a.Err != nil {
 			return a.Err
 		}

@@ -161,22 +161,30 @@ func (a *Admin) ElectUnclean(ctx context.Context, partitions []Partition) error 
 	return errors.Join(err, a.reorderReplicas(ctx, restore))
 }
 
-// reorderReplicas changes the order of the partitions' replicas. No data moves, so the controller applies it
-// immediately.
+// reorderReplicas is like [Admin.Reorder], but joins all errors.
 func (a *Admin) reorderReplicas(ctx context.Context, partitions []Partition) error {
-	if len(partitions) == 0 {
-		return nil
+	results, err := a.Reorder(ctx, partitions)
+	if err == nil && results.Err() != nil {
+		return fmt.Errorf("kafka: reordering replicas: %w", results.Err())
 	}
-	return a.do(ctx, "reordering replicas", func(_ sarama.Client, admin sarama.ClusterAdmin) error {
+	return err
+}
+
+// Reorder changes the order of the partitions' replicas, and returns the result for each. No data moves, so the controller
+// applies it immediately; in ZooKeeper mode, only once all replicas are in sync.
+func (a *Admin) Reorder(ctx context.Context, partitions []Partition) (broker.PartitionErrors, error) {
+	if len(partitions) == 0 {
+		return nil, nil
+	}
+	return query(ctx, a, "reordering replicas", func(_ sarama.Client, admin sarama.ClusterAdmin) (broker.PartitionErrors, error) {
 		controller, err := admin.Controller()
 		if err != nil {
-			return err
+			return nil, err
 		}
 		var assignments []broker.Assignment
 		for _, p := range partitions {
 			assignments = append(assignments, broker.Assignment{Topic: p.Topic, Partition: p.ID, Replicas: p.Replicas})
 		}
-		results, err := a.access.Reassign(ctx, controller.Addr(), assignments)
-		return errors.Join(err, results.Err())
+		return a.access.Reassign(ctx, controller.Addr(), assignments)
 	})
 }

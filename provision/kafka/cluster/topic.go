@@ -242,7 +242,7 @@ func (a *Admin) SpreadLeaders(ctx context.Context, topic string) error {
 	return a.reorderReplicas(ctx, v.Unled(topic))
 }
 
-// Unled picks one partition of the topic for each offline broker that is not a preferred leader,
+// Unled picks one partition of the topic for each offline broker that is neither a preferred leader nor demoted,
 // and returns it with that broker as the first replica.
 func (v View) Unled(topic string) (changed []Partition) {
 	partitions, leads, offline := v.Of(topic), map[int32]int{}, map[int32]bool{}
@@ -253,7 +253,7 @@ func (v View) Unled(topic string) (changed []Partition) {
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(offline)) {
-		if !offline[id] || leads[id] > 0 {
+		if !offline[id] || leads[id] > 0 || v.Demoted(id) {
 			continue
 		}
 		for i, p := range partitions {

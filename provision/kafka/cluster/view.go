@@ -30,6 +30,9 @@ type View struct {
 	Racks map[int32]string `json:"racks,omitempty"`
 	// Cordons has the cordon of each broker, after [Admin.ReadCordons].
 	Cordons map[int32]broker.Cordon `json:"-"`
+	// Demotions lists the demoted brokers. Every view from an [Admin] that reaches the brokers has them; for others, see
+	// [ReadDemotions].
+	Demotions []Demotion `json:"-"`
 	// Topics describes the topics of a metadata response, by name. It is nil in a view from ZooKeeper.
 	Topics map[string]Topic `json:"-"`
 	// Partitions lists the partitions of all topics, including internal ones, sorted by topic and ID.
@@ -178,11 +181,11 @@ func (v View) NoTopic(name string) error {
 }
 
 // Unpreferred returns the partitions whose preferred replica is in sync but is not the leader. These are the
-// ones that a preferred leader election would move.
+// ones that a preferred leader election would move. It omits those that a demoted broker would take over.
 func (v View) Unpreferred() map[string][]int32 {
 	out := map[string][]int32{}
 	for _, p := range v.Partitions {
-		if p.Displaced() {
+		if p.Displaced() && (p.Offline() || !v.Demoted(p.Replicas[0])) {
 			out[p.Topic] = append(out[p.Topic], p.ID)
 		}
 	}

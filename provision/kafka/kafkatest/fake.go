@@ -182,9 +182,12 @@ func directoryOf(id int32) broker.DirectoryID { return broker.DirectoryID{1, byt
 
 func (f *Fake) describeConfigs(b kafka.Broker, asked kmsg.DescribeConfigsRequestResource) kmsg.DescribeConfigsResponseResource {
 	settings := kafka.MinISRKey + "=1"
-	if asked.ResourceType == kmsg.ConfigResourceTypeTopic {
+	switch {
+	case asked.ResourceType == kmsg.ConfigResourceTypeTopic:
 		f.add("view", "")
-	} else {
+	case asked.ResourceName == "": // the cluster-wide settings
+		settings = ""
+	default:
 		f.add("DescribeConfigs", b.Machine)
 		settings = f.Running.ServerProperties(b).String()
 	}

@@ -71,7 +71,9 @@ func (b *TopicBroker) respond(request kmsg.Request) kmsg.Response {
 		b.create(request.(*kmsg.CreateTopicsRequest), r)
 	case *kmsg.DescribeConfigsResponse:
 		for _, resource := range request.(*kmsg.DescribeConfigsRequest).Resources {
-			b.described++
+			if resource.ResourceName != "" { // not the cluster-wide settings
+				b.described++
+			}
 			r.Resources = append(r.Resources, kmsg.DescribeConfigsResponseResource{
 				ResourceType: resource.ResourceType, ResourceName: resource.ResourceName,
 				Configs: append(b.configs(resource), kmsg.DescribeConfigsResponseResourceConfig{Name: kafka.MinISRKey, Value: kmsg.StringPtr("1"), Source: kmsg.ConfigSourceDefaultConfig}),

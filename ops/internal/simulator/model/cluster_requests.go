@@ -29,6 +29,8 @@ func (c call) describeConfigs(r *kmsg.DescribeConfigsRequest) kmsg.Response {
 			names = nil
 		case asked.ResourceName != "" && asked.ResourceName != strconv.Itoa(int(c.node.id)):
 			result.ErrorCode, names = invalidRequest, nil
+		case len(names) == 0 && asked.ResourceName == "":
+			result.Configs = c.demotionConfigs()
 		case len(names) == 0:
 			names = sortedKeys(c.node.settings)
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/demotion"
 )
 
 // layout holds the replica placement during planning.
@@ -15,6 +16,10 @@ type layout struct {
 	topics          []*topicLayout // the same partitions, grouped by topic
 	of              map[string]*topicLayout
 	replicas, leads tally
+	// splitDemoted is [cluster.View.SplitDemoted].
+	splitDemoted func([]int32) (others, demoted []int32)
+	// fixed holds the preferred leaders of the partitions that were dropped from parts.
+	fixed []demotion.Choice
 }
 
 // topicLayout holds the partitions of one topic.
@@ -78,9 +83,12 @@ func (l *layout) add(p cluster.Partition, replicas int) {
 	l.of[p.Topic].parts = append(l.of[p.Topic].parts, one)
 }
 
-// moves returns the partitions whose replicas the layout changes.
+// moves returns the partitions whose replicas the layout changes, with the demoted brokers last.
 func (l *layout) moves() (moves []Move) {
 	for _, p := range l.parts {
+		if !slices.Equal(p.from, p.to) {
+			p.to = slices.Concat(l.splitDemoted(p.to))
+		}
 		if !slices.Equal(p.from, p.to) {
 			moves = append(moves, Move{Topic: p.Topic, ID: p.ID, From: p.from, To: p.to, topicID: p.TopicID})
 		}

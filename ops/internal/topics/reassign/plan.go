@@ -122,7 +122,7 @@ func Plan(v cluster.View, w Request) ([]Move, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &layout{targets: targets, racks: v.Racks, of: map[string]*topicLayout{}, replicas: newTally(), leads: newTally()}
+	l := &layout{targets: targets, racks: v.Racks, splitDemoted: v.SplitDemoted, of: map[string]*topicLayout{}, replicas: newTally(), leads: newTally()}
 	for _, p := range chosen {
 		l.add(p, w.Replicas)
 	}

@@ -10,6 +10,7 @@ import (
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/demotion"
 )
 
 // RebalanceOptions selects what a rebalance may move.
@@ -52,7 +53,7 @@ func Rebalance(v cluster.View, disks map[int32]topic.Disk, w RebalanceOptions) (
 			return nil, v.NoTopic(name)
 		}
 	}
-	l := &balancer{layout: layout{targets: slices.DeleteFunc(v.Assignable(), draining), racks: v.Racks, of: map[string]*topicLayout{}, replicas: newTally(), leads: newTally()}, loads: map[int32]*load{}}
+	l := &balancer{layout: layout{targets: slices.DeleteFunc(v.Assignable(), draining), racks: v.Racks, splitDemoted: v.SplitDemoted, of: map[string]*topicLayout{}, replicas: newTally(), leads: newTally()}, loads: map[int32]*load{}}
 	for _, id := range l.targets {
 		d, known := disks[id]
 		if !known {
@@ -340,6 +341,11 @@ func (l *balancer) moveReplica(p *part, route pair) {
 // changed either.
 func (l *balancer) dropUnmovable() {
 	stays := func(p *part) bool { return !l.sized[p].movable }
+	for _, p := range l.parts {
+		if stays(p) && len(p.to) > 0 {
+			l.fixed = append(l.fixed, demotion.Choice{Topic: p.Topic, Brokers: p.to[:1]})
+		}
+	}
 	l.parts = slices.DeleteFunc(l.parts, stays)
 	for _, t := range l.topics {
 		t.parts = slices.DeleteFunc(t.parts, stays)

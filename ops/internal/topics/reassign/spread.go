@@ -2,7 +2,6 @@ package reassign
 
 import (
 	"cmp"
-	"iter"
 	"maps"
 	"slices"
 )
@@ -65,18 +64,6 @@ func (l *layout) crowds(p *part, out, in int32) bool {
 	return shared > l.rackPeers(p, out)
 }
 
-// spreadLeads balances the preferred leaders by reordering replicas, which moves no data.
-func (l *layout) spreadLeads() { l.even(l.leads, l.leaderStep) }
-
-// spreadLost balances the preferred leaders of the topics that lose one to a removed broker.
-func (l *layout) spreadLost() {
-	for _, p := range l.parts {
-		if !slices.Contains(l.targets, p.from[0]) {
-			evenTopic(l.of[p.Topic], l.leads, l.leaderStep)
-		}
-	}
-}
-
 // fullest returns the target brokers in descending order of count.
 func (l *layout) fullest(count map[int32]int) []int32 {
 	return slices.SortedFunc(slices.Values(l.targets), func(a, b int32) int {
@@ -133,59 +120,5 @@ func (l *layout) swap(p *part, out, in int32) {
 	if at == 0 {
 		l.leads.add(p.Topic, out, -1)
 		l.leads.add(p.Topic, in, 1)
-	}
-}
-
-// leaderStep transfers one preferred leadership to a broker that has at least two fewer. If the two brokers
-// share no partition, it searches for a chain of brokers that each gain one leadership and pass on another.
-func (l *layout) leaderStep(among []*topicLayout, count map[int32]int, may allowed) bool {
-	byCount := l.fullest(count)
-	for _, first := range byCount {
-		if count[first]-count[byCount[len(byCount)-1]] <= 1 {
-			return false
-		}
-		by := map[int32]*part{first: nil} // the partition through which each broker was reached
-		for reached := []int32{first}; len(reached) > 0; reached = reached[1:] {
-			at := reached[0]
-			for p := range led(among, at) {
-				for _, id := range p.to[1:] {
-					if _, seen := by[id]; seen || !may(p.Topic, at, id) {
-						continue
-					}
-					by[id] = p
-					if count[first]-count[id] > 1 {
-						l.shiftLeaders(by, id, first)
-						return true
-					}
-					reached = append(reached, id)
-				}
-			}
-		}
-	}
-	return false
-}
-
-// led yields the partitions whose preferred leader is the given broker.
-func led(among []*topicLayout, by int32) iter.Seq[*part] {
-	return func(yield func(*part) bool) {
-		for _, t := range among {
-			for _, p := range t.parts {
-				if p.to[0] == by && !yield(p) {
-					return
-				}
-			}
-		}
-	}
-}
-
-// shiftLeaders walks the chain from last back to first, making each broker the preferred leader of the
-// partition through which it was reached.
-func (l *layout) shiftLeaders(by map[int32]*part, last, first int32) {
-	for last != first {
-		p := by[last]
-		before := p.to[0]
-		l.leads.add(p.Topic, before, -1)
-		l.lead(p, last)
-		last = before
 	}
 }
