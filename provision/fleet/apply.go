@@ -229,9 +229,10 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 	maps.DeleteFunc(stay, func(name string, _ Target) bool { _, leaves := change.Leaving[name]; return leaves })
 	if g != nil {
 		bypass := f.crashBypass(stay)
-		mayStop, isBack := machineGates(g)
+		attachGates(&r, g)
 		r.Order = bypass.order(orderFor(g, plansOf(plans, slices.Sorted(maps.Keys(plans)))))
-		r.Before, r.After = bypass.before(f.watchBefore(stay, mayStop)), f.watchAfter(stay, plans, isBack)
+		r.Check, r.Before = bypass.before(f.watchBefore(stay, r.Check)), bypass.before(f.watchBefore(stay, r.Before))
+		r.After = f.watchAfter(stay, plans, r.After)
 	}
 	first, names := r, slices.Sorted(maps.Keys(targets))
 	for _, name := range names {

@@ -72,3 +72,6 @@ func (NoHandover) Release(context.Context, string) error { return nil }
 
 // Admit does nothing.
 func (NoHandover) Admit(context.Context, string) error { return nil }
+
+// RestoreLeaders does nothing.
+func (NoHandover) RestoreLeaders(context.Context, []string) error { return nil }

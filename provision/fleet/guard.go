@@ -104,17 +104,24 @@ type Handover interface {
 	Release(ctx context.Context, machine string) error
 	// Admit runs after CheckRejoined, and restores the machine's server to its role in the cluster.
 	Admit(ctx context.Context, machine string) error
+	// RestoreLeaders moves back the leadership that restarts have moved, except to the machines that stop next. It is called only
+	// if Conditions describes it, and its error does not stop the change; see [rollout.Rollout.RestoreLeaders].
+	RestoreLeaders(ctx context.Context, stopping []string) error
 }
 
 // MayStop runs Repair, CanStop and Release. It returns nil once the machine's service can be stopped safely.
 func MayStop(ctx context.Context, g Restarter, machine string) error {
-	if err := g.Repair(ctx); err != nil {
-		return err
-	}
-	if err := g.CanStop(ctx, machine); err != nil {
+	if err := checkStop(ctx, g, machine); err != nil {
 		return err
 	}
 	return g.Release(ctx, machine)
+}
+
+func checkStop(ctx context.Context, g Restarter, machine string) error {
+	if err := g.Repair(ctx); err != nil {
+		return err
+	}
+	return g.CanStop(ctx, machine)
 }
 
 // IsBack runs CheckRejoined and Admit. It returns nil once the machine's server has rejoined the cluster.
@@ -125,8 +132,12 @@ func IsBack(ctx context.Context, g Restarter, machine string) error {
 	return g.Admit(ctx, machine)
 }
 
-// machineGates returns [MayStop] and [IsBack] as the gates of a rollout.
-func machineGates(g Restarter) (before, after func(context.Context, string) error) {
-	return func(ctx context.Context, machine string) error { return MayStop(ctx, g, machine) },
-		func(ctx context.Context, machine string) error { return IsBack(ctx, g, machine) }
+// attachGates sets the gates of a rollout that surround each machine's switch.
+func attachGates(r *rollout.Rollout, g Restarter) {
+	r.Check = func(ctx context.Context, machine string) error { return checkStop(ctx, g, machine) }
+	r.Before = func(ctx context.Context, machine string) error { return MayStop(ctx, g, machine) }
+	r.After = func(ctx context.Context, machine string) error { return IsBack(ctx, g, machine) }
+	if g.Conditions().Leaders != "" {
+		r.RestoreLeaders = g.RestoreLeaders
+	}
 }

@@ -50,7 +50,11 @@ func (r *recorder) note(words ...any) error {
 	return nil
 }
 
-func (r *recorder) Conditions() rollout.Conditions { return rollout.Conditions{} }
+func (r *recorder) Conditions() rollout.Conditions { return rollout.Conditions{Leaders: "they lead"} }
+
+func (r *recorder) RestoreLeaders(_ context.Context, stopping []string) error {
+	return r.note("RestoreLeaders", stopping)
+}
 
 func (r *recorder) CheckConfirmed(context.Context) error          { return r.note("CheckConfirmed") }
 func (r *recorder) MayBeNew() error                               { return r.note("MayBeNew") }

@@ -81,11 +81,10 @@ func (f *Fleet) Locked(ctx context.Context, hosts map[string]remote.Host, do fun
 
 func (f *Fleet) restart(ctx context.Context, hosts map[string]remote.Host, r Restart) error {
 	g := r.Guard
-	mayStop, isBack := machineGates(g)
 	all := maps.Clone(hosts)
 	maps.Copy(all, r.Unlocked)
 	roll := rollout.Rollout{
-		Running: slices.Clone(r.Pending), Order: g.Order, Before: mayStop, After: isBack, Healthy: g.Healthy,
+		Running: slices.Clone(r.Pending), Order: g.Order, Healthy: g.Healthy,
 		Timeout: r.Timeout, Observe: r.Gate, Probe: f.reachability(all),
 		Switch: func(ctx context.Context, name string) error {
 			step := machine.Step{Phase: machine.Switch, Action: machine.Restart, Kind: "service", Target: r.Unit}
@@ -96,6 +95,7 @@ func (f *Fleet) restart(ctx context.Context, hosts map[string]remote.Host, r Res
 		roll.Switch = func(ctx context.Context, name string) error { return f.reboot(ctx, hosts[name], r, name) }
 		roll.Switched = func(ctx context.Context) error { return f.relock(ctx, hosts) }
 	}
+	attachGates(&roll, g)
 	attachWitness(ctx, &roll, r.Canary)
 	return rollout.Run(ctx, roll)
 }

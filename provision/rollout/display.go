@@ -54,7 +54,9 @@ func Display(status, line func(machine, text string)) func(Event) {
 		case Finished:
 			text := fmt.Sprintf("%s [%s]", e.Step, e.Took.Round(timeUnit))
 			status(e.Machine, text+batch) // otherwise, the last reason for waiting would stay on display
-			if e.Step != Switch && e.Took > time.Second {
+			if e.Err != nil {
+				line(e.Machine, fmt.Sprintf("warning: cannot %s, continuing: %s", e.Step, e.Cause()))
+			} else if e.Step != Switch && e.Took > time.Second {
 				line(e.Machine, text)
 			}
 		}

@@ -24,6 +24,22 @@ type Conditions struct {
 	Before  string `json:"before,omitempty"`
 	After   string `json:"after,omitempty"`
 	Healthy string `json:"healthy,omitempty"`
+	// Leaders is what each restart finally waits for, after a preferred leader election. It is omitted if there is no election.
+	Leaders string `json:"leaders,omitempty"`
+}
+
+// Lines describes the steps around each restart, and the last gate, for display in a plan. clean sanitizes each description.
+func (c Conditions) Lines(clean func(string) string) (all []string) {
+	add := func(when, action, what string) {
+		if what != "" {
+			all = append(all, fmt.Sprintf("%-11s  %s %s", when, action, clean(what)))
+		}
+	}
+	add("before each", "wait until", c.Before)
+	add("after each", "wait until", c.After)
+	add("after each", "elect the preferred leaders, and wait until", c.Leaders)
+	add("at the end", "wait until", c.Healthy)
+	return all
 }
 
 // Priority is a machine's priority in the order of a change.

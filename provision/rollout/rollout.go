@@ -48,6 +48,11 @@ type Rollout struct {
 	Order OrderFunc
 	// Before and After are the gates before and after the switch of a running machine. They are never called concurrently.
 	Before, After func(ctx context.Context, machine string) error
+	// Check is the part of Before that does not prepare for the switch. It must pass before the steps that precede Before.
+	Check func(ctx context.Context, machine string) error
+	// RestoreLeaders, if not nil, is polled after each batch. It is also polled before the first one, whose machines it then
+	// receives, because an interrupted run may have omitted it. The rollout continues if it fails or times out.
+	RestoreLeaders func(ctx context.Context, stopping []string) error
 	// AfterBatch extends the After gate of each batch's last machine.
 	AfterBatch func(ctx context.Context) error
 	// Switch changes one machine. It is called once per machine, and concurrently for fresh machines and within a batch.
@@ -94,6 +99,7 @@ const (
 	Switch   Step = "switch"
 	After    Step = "wait until it is back"
 	Healthy  Step = "wait until the cluster is healthy"
+	Leaders  Step = "restore the preferred leaders"
 	// Reboot is the part of Switch that waits for a machine to boot. It is reported only with the phase
 	// Waiting.
 	Reboot Step = "wait for its reboot"
@@ -118,7 +124,7 @@ type Event struct {
 	Phase Phase
 	// Took is the time elapsed since the step started.
 	Took time.Duration
-	// Err is the reason why the step failed or is still waiting.
+	// Err is the reason why the step failed or is still waiting. For a finished step, it is the reason why it was given up.
 	Err error
 }
 
@@ -222,6 +228,8 @@ type run struct {
 	Rollout
 	// batch is the current value of [Event.Batch].
 	batch []string
+	// restored is true once RestoreLeaders has been polled.
+	restored bool
 
 	mu sync.Mutex
 	// changed lists the running machines whose switch has succeeded.
@@ -264,46 +272,74 @@ func (r *run) rolling(ctx context.Context) error {
 			return err
 		}
 		pending = slices.DeleteFunc(pending, func(m string) bool { return slices.Contains(batch, m) })
+		if err := r.afterBatch(ctx); err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
-// awaitNext returns the next machines once their Before gates have passed. While it waits, another machine may get
-// priority: a broker that has just stopped is noticed only after a delay, and no other machine can change until
-// it is back.
-func (r *run) awaitNext(ctx context.Context, pending []string) (batch []string, err error) {
+// awaitNext returns the next machines once their Before gates have passed.
+func (r *run) awaitNext(ctx context.Context, pending []string) ([]string, error) {
 	for {
 		planned, err := r.next(ctx, pending)
 		if err != nil || r.Before == nil {
 			return planned.Machines(), err
 		}
-		turn, passed := planned[0], false
-		err = r.gate(ctx, turn.Machine, Before, func(ctx context.Context) (err error) {
-			batch, err = r.mayStop(ctx, planned.Machines())
-			if err == nil || turn.First || r.Order == nil || errors.As(err, new(*backoff.PermanentError)) {
+		var batch []string
+		if err = r.beforeBatch(ctx, planned, pending); err == nil {
+			err = r.awaitTurn(ctx, planned[0], pending, func(ctx context.Context) (err error) {
+				batch, err = r.mayStop(ctx, planned.Machines())
 				return err
-			}
-			turns, cause := r.Order(ctx, slices.Clone(pending))
-			if passed = cause == nil && len(turns) > 0 && turns[0].First && turns[0].Machine != turn.Machine; passed {
-				return nil
-			}
-			return err
-		})
-		if err != nil || !passed {
+			})
+		}
+		if !errors.Is(err, errOvertaken) {
 			return batch, err
 		}
 	}
 }
 
+// errOvertaken means that another machine must change before the one that was waiting.
+var errOvertaken = errors.New("another machine has priority")
+
+// awaitTurn waits at the gate before a machine's switch. Meanwhile, another machine may get priority: a broker that
+// has just stopped is noticed only after a delay, and no other machine can change until it is back.
+func (r *run) awaitTurn(ctx context.Context, turn Turn, pending []string, condition func(context.Context) error) error {
+	overtaken := false
+	err := r.gate(ctx, turn.Machine, Before, func(ctx context.Context) error {
+		err := condition(ctx)
+		if err == nil || turn.First || r.Order == nil || errors.As(err, new(*backoff.PermanentError)) {
+			return err
+		}
+		turns, cause := r.Order(ctx, slices.Clone(pending))
+		if overtaken = cause == nil && len(turns) > 0 && turns[0].First && turns[0].Machine != turn.Machine; overtaken {
+			return nil
+		}
+		return err
+	})
+	if overtaken {
+		return errOvertaken
+	}
+	return err
+}
+
+// checkEach checks a gate for each machine of a batch.
+func checkEach(ctx context.Context, batch []string, gate func(context.Context, string) error) error {
+	for i, machine := range batch {
+		if err := gate(ctx, machine); err != nil && i > 0 {
+			return inSameBatch(machine, err)
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // mayStop checks the Before gates of a planned batch, and returns the machines that can still change together.
 // That check comes last, because the cluster may have changed while the gates were waiting.
 func (r *run) mayStop(ctx context.Context, planned []string) ([]string, error) {
-	for i, machine := range planned {
-		if err := r.Before(ctx, machine); err != nil && i > 0 {
-			return nil, inSameBatch(machine, err)
-		} else if err != nil {
-			return nil, err
-		}
+	if err := checkEach(ctx, planned, r.Before); err != nil {
+		return nil, err
 	}
 	if len(planned) == 1 {
 		return planned, nil
@@ -425,10 +461,7 @@ func (r *run) gate(ctx context.Context, machine string, step Step, condition fun
 
 // step runs do and reports its progress to the observer.
 func (r *run) step(machine string, step Step, do func(waiting func(error)) error) error {
-	began := time.Now()
-	emit := func(phase Phase, err error) {
-		r.observe(Event{Machine: machine, Batch: r.batch, Step: step, Phase: phase, Took: time.Since(began), Err: err})
-	}
+	emit := r.emitter(machine, step)
 	emit(Started, nil)
 	err := do(func(err error) { emit(Waiting, err) })
 	if err != nil {
@@ -437,6 +470,14 @@ func (r *run) step(machine string, step Step, do func(waiting func(error)) error
 	}
 	emit(Finished, nil)
 	return nil
+}
+
+// emitter returns a function that reports the phases of a step that begins now.
+func (r *run) emitter(machine string, step Step) func(Phase, error) {
+	began := time.Now()
+	return func(phase Phase, err error) {
+		r.observe(Event{Machine: machine, Batch: r.batch, Step: step, Phase: phase, Took: time.Since(began), Err: err})
+	}
 }
 
 func (r *run) observe(e Event) {

@@ -46,7 +46,7 @@ func TestRollingRestart_ResumesWithoutLossWhenInterrupted_Soak(t *testing.T) {
 		when          func([]runlog.Entry) bool
 	}{
 		{"ops is killed", "between the config of the first broker and its restart", stepDone("Kafka kafka", "/etc/weir/kafka/server.properties")},
-		{"a machine is rebooted", "once the second may change", gatePassed(rollout.Before, 2)},
+		{"a machine is rebooted", "once the second may change", gatePassed(rollout.Before, 3)}, // the first passes that gate twice
 	} {
 		res, last, injected := g.interrupted(t, faultOf(t, c.fault), c.when, up...)
 		if !injected {

@@ -45,8 +45,8 @@ func (a commands) rollCommand() *cobra.Command {
 		Short: "Restart the brokers in turn, without losing or rejecting writes",
 		Long: `Perform a rolling restart of the brokers. Before each restart, every partition must be fully
 replicated and no reassignment may be in progress. After each restart, the broker must register,
-respond to requests and rejoin every ISR. Brokers that are down are restarted first, and the active
-controller last. A preferred leader election runs at the end.
+respond to requests and rejoin every ISR. It then gets its leadership back, and the group
+coordinators must respond. Brokers that are down are restarted first, and the active controller last.
 
 Brokers restart one at a time. If the last ops up applied kafka.maxConcurrentRestarts, up to that
 many restart together, provided that they are in the same rack, share no partition and host no voter.

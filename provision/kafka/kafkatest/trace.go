@@ -87,6 +87,9 @@ func (t *Trace) Restart(ctx context.Context, g fleet.Restarter, machines ...stri
 		t.Returned("MayStop "+m, fleet.MayStop(ctx, g, m))
 		t.Returned("IsBack "+m, fleet.IsBack(ctx, g, m))
 	}
+	if c.Leaders != "" {
+		t.Returned("RestoreLeaders", g.RestoreLeaders(ctx, nil))
+	}
 	t.Returned("Healthy", g.Healthy(ctx))
 }
 

@@ -268,6 +268,8 @@ func (m Migration) restart(ctx context.Context, name string) error {
 	gate := func(holds func(context.Context) error) error {
 		return rollout.Await(ctx, timeout.Scaled(ctx, progress.StallTimeout), holds, nil)
 	}
+	// Best effort, because the cluster may have no active controller.
+	_ = rollout.Wait(ctx, timeout.Scaled(ctx, reregisterTimeout), func(ctx context.Context) error { return m.Roll.RestoreLeaders(ctx, []string{name}) }, nil)
 	if err := gate(func(ctx context.Context) error { return fleet.MayStop(ctx, m.Roll, name) }); err != nil {
 		return err
 	}

@@ -45,3 +45,11 @@ func (t toleratingStalled) CheckRejoined(ctx context.Context, machine string) er
 	}
 	return t.gatesFor(r).CheckRejoined(ctx, machine)
 }
+
+func (t toleratingStalled) RestoreLeaders(ctx context.Context, stopping []string) error {
+	r, err := t.roll.IgnoreStalled(ctx)
+	if err != nil {
+		return err
+	}
+	return t.gatesFor(r).RestoreLeaders(ctx, stopping)
+}

@@ -51,7 +51,7 @@ func NewDedicated(s kafka.Spec, r Roll, leaving map[string]DepartingBroker) Dedi
 // Conditions describes the gates of both the brokers and the controllers.
 func (s Dedicated) Conditions() rollout.Conditions {
 	b, c := s.Roll.Conditions(), s.Quorum.Conditions()
-	return rollout.Conditions{Before: b.Before + "; " + c.Before, After: b.After + "; " + c.After, Healthy: b.Healthy + "; " + c.Healthy}
+	return rollout.Conditions{Before: b.Before + "; " + c.Before, After: b.After + "; " + c.After, Healthy: b.Healthy + "; " + c.Healthy, Leaders: b.Leaders}
 }
 
 // Repair runs the repairs of both the brokers and the controllers.

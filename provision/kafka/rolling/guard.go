@@ -25,6 +25,7 @@ func (r Roll) Conditions() rollout.Conditions {
 		Before:  "no partition is under-replicated",
 		After:   "the broker is registered, responsive and back in the ISR of all its partitions",
 		Healthy: "the registered brokers match the declared ones and no partition is under-replicated",
+		Leaders: "the group coordinators respond",
 	}
 }
 

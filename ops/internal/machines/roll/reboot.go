@@ -1,6 +1,7 @@
 package roll
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -153,16 +154,29 @@ func (r reboots) on(machine string) []componentGuard {
 // Conditions combines the gate descriptions of all components.
 func (r reboots) Conditions() rollout.Conditions {
 	var before, after, healthy []string
+	var leaders string
 	for _, s := range r.servers {
 		c := s.Conditions()
 		before, after, healthy = append(before, c.Before), append(after, c.After), append(healthy, c.Healthy)
+		leaders = cmp.Or(c.Leaders, leaders)
 	}
 	join := func(all []string) string { return strings.Join(slices.Compact(all), "; ") }
 	return rollout.Conditions{
 		Before:  join(before),
 		After:   join(append([]string{"the machine has booted and all of its weir services are running"}, after...)),
 		Healthy: join(append(healthy, "all weir services are running")),
+		Leaders: leaders,
 	}
+}
+
+// RestoreLeaders restores the partitions' leaders.
+func (r reboots) RestoreLeaders(ctx context.Context, stopping []string) error {
+	for _, s := range r.servers {
+		if s.Conditions().Leaders != "" {
+			return s.RestoreLeaders(ctx, stopping)
+		}
+	}
+	return nil
 }
 
 // Order follows the brokers' order and batches, because the position of the controller matters most. Machines without a

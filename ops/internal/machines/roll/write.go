@@ -52,10 +52,17 @@ func (p Part) write(out *strings.Builder, style table.Style) {
 		fmt.Fprintf(out, "  nothing to %s\n", left)
 	} else if len(p.Order) == 0 {
 		fmt.Fprintf(out, "  nothing left to %s; use --no-resume to %s all of them again\n", left, left)
-	} else {
-		fmt.Fprintf(out, "  before each  wait until %s\n  after each   wait until %s\n", p.Gates.Before, p.Gates.After)
 	}
-	fmt.Fprintf(out, "  at the end   wait until %s%s\n", p.Gates.Healthy, map[bool]string{true: "; elect preferred leaders"}[p.Component == Kafka])
+	gates := p.Gates
+	if len(p.Order) == 0 {
+		gates = rollout.Conditions{Healthy: gates.Healthy}
+	}
+	if p.Component == Kafka {
+		gates.Healthy += "; elect preferred leaders"
+	}
+	for _, line := range gates.Lines(table.Clean) {
+		fmt.Fprintf(out, "  %s\n", line)
+	}
 	if p.Hindrance != "" {
 		fmt.Fprintf(out, "  %s%s\n", style.Bad("blocked: "), table.Clean(p.Hindrance))
 	}

@@ -19,6 +19,8 @@ type machine struct {
 	// partition is the fault of its network, if any. Its broker does not keep up with the leaders until lagsUntil.
 	partition Fault
 	lagsUntil time.Time
+	// awaitsElection is true from when weir stops the broker until weir elects it.
+	awaitsElection bool
 	// files holds regular files, directories and links by path. Entries are replaced, never modified.
 	files map[string]*file
 	users []string

@@ -29,6 +29,7 @@ func (s *state) guarantees(m Mutation) (check func()) {
 	hadMajority, writable, short := s.hasNeededMajorities(), s.writablePartitions(), s.underReplicated()
 	n := s.servingBroker(m.Machine)
 	registered, cutOff := n != nil && s.unfenced(n.id) && s.controlled(), n != nil && s.cutOff(n)
+	stopped := s.checkLeadership(m, n)
 	return func() {
 		if hadMajority && !s.hasNeededMajorities() {
 			s.violate(Availability, "%s took the quorum below a majority", describe(m))
@@ -42,6 +43,7 @@ func (s *state) guarantees(m Mutation) (check func()) {
 		if n == nil || s.servingBroker(m.Machine) == n {
 			return
 		}
+		stopped()
 		// A removed broker that has returned is uninstalled at any time.
 		holds := func(p *partition) bool { return slices.Contains(p.replicas, n.id) }
 		if registered && short != "" && (n.machine.unit(n.unit).active || slices.ContainsFunc(s.cluster.partitions, holds)) {

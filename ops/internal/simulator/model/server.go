@@ -56,6 +56,7 @@ var handlers = map[kmsg.Key]handler{
 	kmsg.ListPartitionReassignments:   handles(0, call.listReassignments),
 	kmsg.AlterPartitionAssignments:    handles(0, call.alterReassignments),
 	kmsg.ListGroups:                   handles(4, call.listGroups),
+	kmsg.DescribeGroups:               handles(3, call.describeGroups),
 	kmsg.DescribeConfigs:              handles(4, call.describeConfigs),
 	kmsg.IncrementalAlterConfigs:      handles(1, call.alterConfigs),
 	kmsg.DescribeQuorum:               handles(2, call.describeQuorum),

@@ -123,7 +123,11 @@ func (c call) electLeaders(r *kmsg.ElectLeadersRequest) kmsg.Response {
 	if r.ElectionType != 0 {
 		elect, kind = c.electUnclean, "unclean"
 	}
-	c.mutate(Mutation{Text: "elect the " + kind + " leaders"}, func() {
+	mutate := c.mutate
+	if c.returnsLeadership(r) { // a kill at this point equals one after the restart, so it is not numbered
+		mutate = func(m Mutation, change func()) { c.note("weir: %s", m.Text); change() }
+	}
+	mutate(Mutation{Text: "elect the " + kind + " leaders"}, func() {
 		for _, t := range r.Topics {
 			topic := kmsg.ElectLeadersResponseTopic{Topic: t.Topic}
 			for _, index := range t.Partitions {

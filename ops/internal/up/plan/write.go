@@ -219,9 +219,7 @@ func (w *writer) order(o fleet.Order) {
 			w.line(2, hint.Line(table.Clean(next)))
 		}
 	}
-	for _, gate := range [][2]string{{"before each", o.Gates.Before}, {"after each", o.Gates.After}, {"at the end", o.Gates.Healthy}} {
-		if gate[1] != "" {
-			w.line(2, fmt.Sprintf("%-11s  wait until %s", gate[0], gate[1]))
-		}
+	for _, line := range o.Gates.Lines(table.Clean) {
+		w.line(2, line)
 	}
 }
