@@ -198,7 +198,21 @@ func (s Dedicated) MayStart(ctx context.Context, starts []rollout.Start) (later 
 	returning := slices.DeleteFunc(slices.Clone(starts), func(start rollout.Start) bool { // stopped controllers that have their metadata
 		return s.Declares(start.Machine) || start.Runs || start.New || slices.Contains(all.Unformatted, start.Machine)
 	})
-	return s.mayReturn(ctx, s.brokerStarts(starts), returning, storage.Unformatted(brokers), majority)
+	if later, err = s.mayReturn(ctx, s.brokerStarts(starts), returning, storage.Unformatted(brokers), majority); err != nil {
+		return nil, err
+	}
+	return s.afterOthers(ctx, starts, later)
+}
+
+// afterOthers is [loss.Check.AfterOthers] for the brokers among starts. A machine's controller waits with its broker, so it
+// defers no further machines if the quorum would then lack a majority.
+func (s Dedicated) afterOthers(ctx context.Context, starts []rollout.Start, later []string) ([]string, error) {
+	waiting, err := s.losses().AfterOthers(ctx, s.brokerStarts(starts), later)
+	colocated := slices.DeleteFunc(slices.Clone(waiting), func(machine string) bool { return !s.Quorum.Declares(machine) })
+	if err == nil && 2*len(colocated) >= len(s.Quorum.Brokers) {
+		return later, nil
+	}
+	return waiting, err
 }
 
 // stoppedBrokers returns the machines among starts whose broker is not running.
