@@ -3,10 +3,13 @@ package policy
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"weir/provision/hint"
 	"weir/provision/kafka"
+	"weir/provision/kafka/admins"
+	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/procedure"
 	"weir/provision/kafka/rolling"
 	"weir/provision/kafka/storage"
@@ -19,7 +22,7 @@ import (
 // Removing weir from such a machine would leave its original server running, and a role change would edit files that do not exist.
 func (c Change) checkAdoption(ctx context.Context, roll rolling.Roll) error {
 	if len(c.Previous) == 0 {
-		return nil
+		return c.checkAdoptedVoters(ctx, roll)
 	}
 	first, leaving := c.Previous[len(c.Previous)-1], c.Departures.Leaving()
 	requests := slices.DeleteFunc(procedure.Between(procedure.DeclaredLayout(c.Declaration), procedure.DeclaredLayout(first)), func(k procedure.Kind) bool {
@@ -49,6 +52,35 @@ func (c Change) checkAdoption(ctx context.Context, roll rolling.Roll) error {
 			"give the data directories back to the original user, start the original servers on %s, then run `ops up` again (docs/adopt.md#roll-back-an-adoption)", phrase.List(stopped))
 	}
 	return nil
+}
+
+// checkAdoptedVoters refuses to begin an adoption whose stack file lacks a working voter. Its nodes would restart with roles or
+// bootstrap controllers that do not match the quorum.
+func (c Change) checkAdoptedVoters(ctx context.Context, roll rolling.Roll) error {
+	if !c.Spec.Adopt || !usesOnlyKRaft(c.Spec) {
+		return nil
+	}
+	describeCtx, cancel := admins.LimitDescribe(ctx)
+	defer cancel()
+	v, err := roll.Admin.View(describeCtx)
+	if err != nil || v.Quorum == nil { // the gates wait for the cluster
+		return nil
+	}
+	declared := slices.Collect(maps.Values(votersOf(c.Spec)))
+	var undeclared []int32
+	for _, voter := range v.Quorum.Voters {
+		if cluster.CaughtUp(voter) && !slices.Contains(declared, voter.ID) {
+			undeclared = append(undeclared, voter.ID)
+		}
+	}
+	if len(undeclared) == 0 {
+		return nil
+	}
+	if pending, _, err := c.unadopted(ctx, c.Declaration); err != nil || len(pending) == 0 {
+		return err
+	}
+	return hint.Wrap(fmt.Errorf("cannot adopt the cluster: nodes %s are voters, but the stack file declares the controllers %s", cluster.IDs(undeclared), cluster.IDs(declared)),
+		"declare its current roles, and change them once it is adopted (docs/adopt.md)")
 }
 
 // unadopted returns the reachable machines that still have an original server, and the subset whose server is stopped. Both
