@@ -316,6 +316,28 @@ func ChangeReplicas(ctx context.Context, a *app.App, names []string) error {
 	})
 }
 
+// UnfinishedReplicaChanges returns the declared topics whose replication factor a killed run was changing. Kafka already
+// reports the new factor while it copies the replicas, so the plan omits them.
+func UnfinishedReplicaChanges(logs runlog.Dir, c inventory.Cluster) (names []string) {
+	dir := filepath.Dir(string(logs))
+	if !reassign.HasRecord(dir) {
+		return nil
+	}
+	log, left, err := reassign.OpenLog(dir)
+	if err != nil { // another run is using the record, or CleanUpReassignment reports the error
+		return nil
+	}
+	defer log.Close() // nothing was written
+	for _, t := range c.Topics {
+		if slices.ContainsFunc(left.Moves, func(m reassign.Move) bool {
+			return m.Topic == t.Name && len(m.To) == int(t.ReplicationFactor) && len(m.From) != len(m.To)
+		}) {
+			names = append(names, t.Name)
+		}
+	}
+	return names
+}
+
 // toDeclared plans the moves for topics whose replication factor differs from the declared one.
 func toDeclared(view cluster.View, run reassign.Run, names []string) (moves []reassign.Move, err error) {
 	byNumber := map[int][]string{}

@@ -290,6 +290,9 @@ func (r *run) recordIsStale(ctx context.Context) bool {
 // running by now.
 func (r *run) moveReplicas(ctx context.Context) error {
 	names := replicasMoved(r.planned)
+	if len(names) == 0 && len(r.planned.Away) == 0 {
+		names = topics.UnfinishedReplicaChanges(r.stack.Project.Runs(r.stack.Name), r.cluster)
+	}
 	if len(names) == 0 || r.clusterErr != nil {
 		return nil
 	}
