@@ -54,6 +54,14 @@ func TestCheckQuorum(t *testing.T) {
 	}
 }
 
+func TestCheckQuorum_TellsSilentVoterFromLaggingOne(t *testing.T) {
+	v := kafkatest.QuorumView(map[int32]time.Duration{2: -1, 3: time.Minute}, 1, 2, 3)
+	got := v.CheckQuorum(map[int32]string{1: "m1", 2: "m2", 3: "m3"})
+	if len(got) != 2 || got[0].Found != "not fetching from the leader" || got[1].Found != "lagging by 1m0s" {
+		t.Errorf("got %v", got)
+	}
+}
+
 func TestCheckBrokers_AcceptsDedicatedController(t *testing.T) {
 	want := map[int32]string{1: "m1", 2: "m2", 3: "m3"}
 	colocated, undeclared := kafkatest.QuorumView(nil, 3001, 3002, 3003), kafkatest.QuorumView(nil, 1, 2, 3)

@@ -181,6 +181,26 @@ func TestFinalize_RejectsTLSDuringMigration(t *testing.T) {
 	}
 }
 
+func TestMayBeNew_RefusesOnlyMigration(t *testing.T) {
+	for phase, want := range map[kafka.Phase]error{kafka.InZooKeeper: nil, kafka.Migrated: errNothingToMigrate, kafka.InKRaft: nil} {
+		if err := migrationTo(t, phase).MayBeNew(); !errors.Is(err, want) {
+			t.Errorf("phase %v: got %v, want %v", phase, err, want)
+		}
+	}
+}
+
+// Without a state, only the machines show that a migration is unfinished.
+func TestCheckConfirmed_RefusesUpgradeBeforeFinalization(t *testing.T) {
+	m := migrationTo(t, kafka.InKRaft)
+	m.Spec.Version, m.ConfirmIrreversible, m.Roll.Disks = "4.0.2", true, map[string]storage.Disk{}
+	for name := range m.Roll.Brokers {
+		m.Roll.Disks[name] = storage.Disk{Machine: remotetest.New(name).On(remotetest.Any(), remotetest.Stdout("roles\tbroker\ninstalled\ncontroller\nwrites\n"))}
+	}
+	if err := m.CheckConfirmed(t.Context()); err == nil || !strings.Contains(err.Error(), "has not been finalized") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
 // A machine that has no broker yet would get one that can no longer be migrated to KRaft.
 func TestFinalize_RequiresAllBrokersInstalled(t *testing.T) {
 	m := migrationTo(t, kafka.InKRaft)

@@ -180,6 +180,22 @@ func TestPlan_RefusesUnsupportedVersion(t *testing.T) {
 	}
 }
 
+func TestPlan_RefusesSurvivorWithUnformattedDirectory(t *testing.T) {
+	c := fakeCluster(t, "4.4.0", fakeNode{end: 50}, fakeNode{}, fakeNode{})
+	c.nodes[0].disk.ExtraDirs = []string{"/disk2"}
+	if _, err := c.Plan(t.Context(), []string{"m2", "m3"}); err == nil || !strings.Contains(err.Error(), "is not formatted: /disk2") {
+		t.Errorf("got %v, want a refusal that names the directory", err)
+	}
+}
+
+// ops quorum recover refuses earlier, but ops doctor relies on New.
+func TestNew_RefusesDualWriteMode(t *testing.T) {
+	c := inventory.Cluster{Kafka: &inventory.Kafka{Version: "3.9.2", Mode: "kraft"}, ZooKeeper: &inventory.ZooKeeper{}}
+	if _, err := New(c, nil, fakeNetwork{}); err == nil {
+		t.Error("got no error, want a refusal")
+	}
+}
+
 func TestDiagnose(t *testing.T) {
 	ok, empty := fakeNode{end: 50}, fakeNode{}
 	for _, c := range []struct {

@@ -41,6 +41,24 @@ func TestControllers_LeaderRestartsLast(t *testing.T) {
 	}
 }
 
+func TestDedicated_ControllerStaysUntilBrokersKnowItsSuccessors(t *testing.T) {
+	fake := &kafkatest.Fake{Running: kafkatest.Dedicated()}
+	admin := fake.Start(t, kafka.VersionOrDefault(fake.Running.Version).In(kafka.KRaft))
+	leaving, broker := fake.Running.Controllers[0], fake.Running.Brokers[0]
+	s := Dedicated{
+		Roll:   Roll{Admin: admin, Brokers: map[string]int32{broker.Machine: broker.ID}},
+		Quorum: Controllers{Roll: Roll{Admin: admin, Leaving: map[string]DepartingBroker{leaving.Machine: {ID: leaving.ID}}}},
+		stay:   fake.Running.ControllerAddresses()[1:],
+	}
+	if err := s.canRemoveController(t.Context(), leaving.Machine); err != nil {
+		t.Errorf("got %v although the broker knows two remaining controllers", err)
+	}
+	s.stay[0] = "new-controller:9093"
+	if err := s.canRemoveController(t.Context(), leaving.Machine); err == nil || !strings.Contains(err.Error(), "only 1 of the remaining controllers") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
 // formattedOutput returns the script output for a directory that is formatted for a cluster.
 func formattedOutput(dir, cluster string, id int32, more string) string {
 	return fmt.Sprintf("formatted\t%s\t%s\t%d\tKf4SX7j9T7GjiYcytOI2sA\n%s", dir, cluster, id, more)
