@@ -143,7 +143,7 @@ PUBLIC   := infra/weir infra/stack ops/testcluster testenv jobs/behavior jobs/po
 SAMPLE ?= 100
 SEEDS  ?= 300
 SEED   ?= 1
-SEARCHES := ^Test(Faults|Interruptions|Outages|Random)$$
+SEARCHES := ^Test(Faults|Hazards|Interruptions|Outages|Random)$$
 
 simulate: ## interrupt the procedures in the simulator (one in SAMPLE=100 interruptions, SEEDS=300 random scenarios from SEED=1; SCENARIO replays one)
 	go test $(QUICK) -count 1 -timeout 0 -v ./ops/internal/simulator \

@@ -27,6 +27,8 @@ import (
 //	unmanage    the nodes were installed without weir, and the stack file adopts them; start-original:m2 starts one
 //	elect       the operator runs ops topic elect --unclean
 //	repair      the operator follows the hints
+//
+// hazards.go describes further words.
 
 // versions lists the Kafka versions, each of which can be upgraded to the next.
 var versions = []string{"4.0.2", "4.1.2", "4.3.2", "4.4.0"}
@@ -148,6 +150,9 @@ func create(t *testing.T, action string) (*session, error) {
 	seed, _ := strconv.ParseUint(number, 10, 64)
 	file, known := clusters[name]
 	if !known {
+		file, known = otherClusters[name]
+	}
+	if !known {
 		return &session{}, fmt.Errorf("unknown cluster %q", name)
 	}
 	file.heap = "256m"
@@ -169,6 +174,9 @@ func create(t *testing.T, action string) (*session, error) {
 
 // do performs an action, and returns the first invariant that it violates.
 func (s *session) do(t *testing.T, action string) error {
+	if known, err := s.doHazard(t, action); known {
+		return err
+	}
 	name, machine, err := parseMachine(action)
 	name, point, _ := strings.Cut(name, "@")
 	after, _ := strconv.Atoi(point)

@@ -3,6 +3,7 @@ package simulator
 import (
 	"context"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -30,14 +31,15 @@ func (r *run) app() *app.App {
 
 // subjects maps commands to their packages. Building all commands would take longer than running most.
 var subjects = map[string]func(*app.App) []*cobra.Command{
-	"up": up.Commands, "repair": up.Commands, "certificate": stacks.Commands, "quorum": quorum.Commands,
+	"up": up.Commands, "preview": up.Commands, "repair": up.Commands, "certificate": stacks.Commands, "quorum": quorum.Commands,
 	"topic": topics.Commands, "config": topics.Commands, "balance": topics.Commands, "roll": machines.Commands, "disk": machines.Commands,
 }
 
 // ops runs a command line.
 func (r *run) ops(ctx context.Context, args ...string) error {
 	a := r.app()
-	a.Args = args
+	a.Args, r.args = args, args
+	r.confirmed = r.confirmed || slices.Contains(args, confirmFinal)
 	return execute(ctx, a)
 }
 

@@ -35,12 +35,12 @@ import (
 )
 
 // This file stands in for the Pulumi engine, which takes longer to start than a whole simulated run. It calls the provider
-// for ZooKeeper and the brokers. Hosts are only recorded, and checked for reachability.
+// for ZooKeeper, the brokers and one topic. Hosts are only recorded, and checked for reachability.
 
 const hostType = "weir:index:Host"
 
 // simulated lists the resources that the provider manages, in the order of their dependencies.
-var simulated = []resource.URN{urnOf("weir:index:ZooKeeper", "zookeeper"), urnOf("weir:index:Kafka", "kafka")}
+var simulated = []resource.URN{urnOf("weir:index:ZooKeeper", "zookeeper"), urnOf("weir:index:Kafka", "kafka"), urnOf("weir:index:Topic", declaredTopic)}
 
 func urnOf(token, name string) resource.URN {
 	return resource.URN("urn:pulumi:" + stackName + "::" + projectName + "::" + token + "::" + name)

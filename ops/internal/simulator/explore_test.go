@@ -319,10 +319,14 @@ func (f *findings) enough() bool {
 // listedScenario precedes each scenario that -list-scenarios prints.
 const listedScenario = "scenario: "
 
-func (f *findings) add(t *testing.T, s *session, err error) {
+func listScenario(s *session) {
 	if *list {
 		fmt.Println(listedScenario + strings.Join(s.actions, " "))
 	}
+}
+
+func (f *findings) add(t *testing.T, s *session, err error) {
+	listScenario(s)
 	f.mu.Lock()
 	if s.misfired {
 		f.misfired++

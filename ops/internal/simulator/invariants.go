@@ -1,12 +1,16 @@
 package simulator
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"weir/ops/internal/simulator/model"
+	"weir/provision/rollout"
+	"weir/provision/runlog"
 )
 
 // The invariants that the simulator checks in addition to the model's.
@@ -15,6 +19,10 @@ const (
 	previewed   model.Invariant = "the preview's steps are the steps that run"
 	restores    model.Invariant = "ops repair changes nothing while an update is unfinished"
 	declared    model.Invariant = "no undeclared principal has access"
+	complete    model.Invariant = "exit 0 means that the cluster is healthy and as declared"
+	unchanged   model.Invariant = "a command that reports no changes has made none"
+	consented   model.Invariant = "an irreversible step runs only with its confirmation"
+	gated       model.Invariant = "the gate after a restart passes only once the server is back"
 	repairable  model.Invariant = "the hints lead to a healthy cluster within five commands"
 )
 
@@ -25,9 +33,12 @@ func violation(i model.Invariant, format string, args ...any) error {
 // check returns the first invariant that an action has violated.
 func (r *run) check() error {
 	for _, v := range r.world.TakeViolations() {
-		if !r.announced(v) {
+		if overridden := v.Invariant == model.FullISR && slices.Contains(r.args, "--allow-under-replicated"); !overridden && !r.announced(v) {
 			return v
 		}
+	}
+	if err := cmp.Or(r.falseGate, r.checkConsent(), r.checkClaims()); err != nil {
+		return err
 	}
 	if r.repairs && r.unfinished && r.last.mutations > 0 {
 		return violation(restores, "it made %d changes", r.last.mutations)
@@ -47,6 +58,69 @@ func (r *run) check() error {
 	}
 	r.degraded = false
 	return r.checkAccess()
+}
+
+// confirmFinal is the only way in which the operator confirms an irreversible step.
+const confirmFinal = "--yes-finalize"
+
+// checkConsent allows any update to resume the finalization of a migration.
+func (r *run) checkConsent() error {
+	if r.irreversible && !slices.Contains(r.args, confirmFinal) {
+		return violation(consented, "the feature levels were raised")
+	}
+	if r.couldRollBack && !r.confirmed && !r.world.CanRollBack() {
+		return violation(consented, "the migration can no longer be rolled back")
+	}
+	return nil
+}
+
+// recordResult is called when the command exits.
+func (r *run) recordResult(err error) {
+	e := &r.ended
+	e.failed, e.message, e.updating = err != nil, r.last.message, r.updating
+	e.planned = len(r.args) > 0
+	r.mu.Lock()
+	e.output = strings.Join(slices.Concat(r.progress, r.warnings, []string{r.stdout.String(), e.message}), "\n")
+	r.mu.Unlock()
+	if err == nil && r.cluster.Kafka != nil {
+		e.unhealthy = r.world.CheckHealth(layoutOf(r.cluster))
+	}
+}
+
+// checkClaims compares the exit code and the error of a command with the cluster, without letting it settle.
+func (r *run) checkClaims() error {
+	if r.last.succeeded && r.settled && r.last.mutations > 0 && r.ended.unhealthy != nil {
+		return violation(complete, "%v", r.ended.unhealthy)
+	}
+	// An update may first have drained brokers, started a stopped cluster, or finished another resource.
+	stages := func(m string) bool {
+		return fileStep.MatchString("weir: "+m) && strings.Contains(m, "/etc/weir/kafka/")
+	}
+	if i := slices.IndexFunc(r.ended.mutations, stages); i >= 0 && strings.Contains(r.last.message, "no changes were made") {
+		return violation(unchanged, "%s", r.ended.mutations[i])
+	}
+	return nil
+}
+
+// checkGates compares the run log of a command with the model's timeline.
+func (r *run) checkGates(began time.Time) error {
+	last, entries, err := runlog.In(r.dir, stackName).Find(runlog.Last)
+	if err != nil || last.Started.Before(began) { // the command has no log
+		return nil
+	}
+	switched := map[string]time.Time{}
+	for _, e := range entries {
+		switch g := e.Gate; {
+		case g == nil:
+		case g.Gate == rollout.Switch:
+			switched[g.Machine] = e.At
+		case g.Gate == rollout.After && g.Phase == rollout.Finished:
+			if err := r.world.CheckWasBack(g.Machine, switched[g.Machine], e.At.Add(time.Millisecond-1)); err != nil { // the log truncates times
+				return violation(gated, "%v", err)
+			}
+		}
+	}
+	return nil
 }
 
 // outage matches the detail of a violation of [model.Availability]. It has a machine, unless a request caused it, and a

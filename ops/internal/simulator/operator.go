@@ -109,7 +109,9 @@ var startFirst = regexp.MustCompile("start (the other|any stopped) brokers[^\n]*
 // keepMachine declares a removed broker again. If its machine is lost, the next run of ops up leads to its replacement.
 func (s *session) keepMachine(match []string) []string {
 	n, _ := strconv.Atoi(match[1] + match[2])
-	if match[1] == "" && !strings.Contains(s.last.warnings, "cannot drain brokers") {
+	// Without another machine, the drain cannot succeed while a second broker is stopped.
+	lacksBrokers := strings.Contains(s.last.warnings, "not enough brokers") && s.actions[len(s.actions)-2] == "wait"
+	if match[1] == "" && !strings.Contains(s.last.warnings, "cannot drain brokers") && !lacksBrokers {
 		return []string{"wait up"} // ops up runs the drain, which has failed because brokers were still starting
 	}
 	s.log("(the operator follows %q)", match[0])

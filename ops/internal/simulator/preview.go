@@ -84,11 +84,11 @@ func describe(s machine.Step) string {
 }
 
 // targets returns the sorted objects of steps, and only those in among unless that is nil. The plan of a change with several
-// steps shows its net effect, so it determines only which objects have to change.
+// steps shows its net effect, so it determines only which objects have to change. A step that only restarts a service does not mark it first.
 func targets(steps, among []string) (objects []string) {
 	objects = []string{}
 	for _, s := range steps {
-		if object, _, _ := strings.Cut(s, "\n"); among == nil || slices.Contains(among, object) {
+		if object, _, _ := strings.Cut(s, "\n"); !strings.HasPrefix(object, "mark ") && (among == nil || slices.Contains(among, object)) {
 			objects = append(objects, object)
 		}
 	}

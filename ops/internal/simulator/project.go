@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"sync"
 	"testing"
@@ -56,6 +57,21 @@ func (p project) write(t *testing.T, file stackFile) string {
 		t.Fatal(err)
 	}
 	return dir
+}
+
+// commit makes a project a Git repository, whose only commit has a stack file and precedes all updates. It leaves the current
+// file in the working tree.
+func commit(t *testing.T, dir string, committed, current stackFile) {
+	file := "Pulumi." + stackName + ".yaml"
+	err := os.WriteFile(filepath.Join(dir, file), []byte(committed.yaml()), 0o600)
+	for _, args := range [][]string{{"init"}, {"add", file}, {"-c", "user.name=Operator", "-c", "user.email=operator@example.org", "commit", "--message=Declare the stack"}} {
+		git := exec.Command("git", args...)
+		git.Dir, git.Env = dir, []string{"GIT_CONFIG_NOSYSTEM=1", "GIT_COMMITTER_DATE=1999-12-01T00:00:00Z"}
+		err = errors.Join(err, git.Run())
+	}
+	if err = errors.Join(err, os.WriteFile(filepath.Join(dir, file), []byte(current.yaml()), 0o600)); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // readProject reads the files of a command that may still be running. It omits the stack's lock, which would look alive

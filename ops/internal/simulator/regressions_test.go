@@ -141,6 +141,9 @@ var regressions = map[string]string{
 	"stopped controllers start before an empty broker":             "dedicated:7 wipe:m1 stop:m5 stop:m6 repair",
 	"a reverted upgrade that never began allows a role change":     "plain:5 dedicated up@51 stop-all upgrade up@4 repair",
 	"a wiped broker is rebuilt after a failed rolling restart":     "dedicated:2 wipe:m3 roll replace:m6 repair",
+	"a restart with new bootstrap controllers needs no mark":       "vault:15 add up dedicated voters up",
+	"a lost broker that cannot be drained can be replaced":         "four:5 lose:m4 remove stop:m2 repair",
+	"a controller that was removed while off can rejoin":           "vault:3 off:m5 colocated up@35 on:m5 revert repair",
 	"a stopped controller starts before a new broker":              "old-vault:7 add stop:m5 wipe:m6 repair",
 }
 
@@ -148,7 +151,8 @@ func TestRegressions(t *testing.T) {
 	for name, actions := range regressions {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if s, err := play(t, strings.Fields(actions)); err != nil {
+			s, err := play(t, strings.Fields(actions))
+			if listScenario(s); err != nil {
 				t.Fatal(failureOf(s, err))
 			} else if s.misfired {
 				t.Fatal(failureOf(s, errors.New("an action or an interruption no longer applies")))

@@ -57,6 +57,9 @@ func (f failure) String() string {
 
 // shrink removes actions, and lets interrupted commands finish, for as long as the scenario fails in the same way.
 func (f failure) shrink(t *testing.T) failure {
+	if violates(f.err, refusal, completes, explained) { // these hold only for the whole scenario
+		return f
+	}
 	for i := 1; i < len(f.actions); i++ {
 		if machine, boots := strings.CutPrefix(f.actions[i], "on:"); boots && slices.Contains(f.actions, "off:"+machine) {
 			continue // the operator would neither start nor replace it

@@ -61,7 +61,15 @@ type session struct {
 	// namedLost lists the machines that the operator passes to a quorum recovery. needsRecovery is true until one succeeds.
 	namedLost     []string
 	needsRecovery bool
+	// confirmed is true once the operator has confirmed an irreversible step.
+	confirmed bool
+	// committed is the stack file in the project's only Git commit, or nil without a repository.
+	committed *stackFile
+	// triggers holds the actions that take place during the next command.
+	triggers []trigger
 
+	// ended is the result of the last command.
+	ended result
 	// last is the outcome of the last command, unless a fault or an edit has followed it.
 	last outcome
 	// actions lists the completed actions, and trace describes them.
@@ -129,6 +137,14 @@ type run struct {
 	settled bool
 	// interrupted counts the restarts and stops on each machine.
 	interrupted map[string]int
+	// args is the command line. armed holds the triggers of this command.
+	args  []string
+	armed []trigger
+	// irreversible is true if the command has made a change that cannot be undone, other than finalizing a migration.
+	// couldRollBack is true if a migration was still reversible before it.
+	irreversible, couldRollBack bool
+	// falseGate is the first gate in the run log that has passed too early.
+	falseGate error
 }
 
 // snapshot returns the session that a kill after a mutation would leave.
@@ -160,7 +176,12 @@ func (s *session) execute(t *testing.T, c command, at interruption, snapshot fun
 	defer os.RemoveAll(r.dir)
 	var killed *session
 	s.file.declare()
-	s.last, r.settled = outcome{}, s.world.Settled()
+	if s.committed != nil {
+		commit(t, r.dir, *s.committed, s.file)
+	}
+	s.last, s.ended, r.settled, r.couldRollBack = outcome{}, result{}, s.world.Settled(), s.world.CanRollBack()
+	r.armTriggers()
+	began := s.world.Now()
 	synctest.Test(t, func(*testing.T) {
 		time.Sleep(time.Until(s.world.Now()) + startupTime)
 		ctx, cancel := context.WithCancel(timeout.With(providerContext(), 1.0/model.Speedup))
@@ -170,6 +191,7 @@ func (s *session) execute(t *testing.T, c command, at interruption, snapshot fun
 			if mutations++; m.Interrupts {
 				r.interrupted[m.Machine]++
 			}
+			s.ended.mutations, r.irreversible = append(s.ended.mutations, m.String()), r.irreversible || m.Text == model.RaiseLevels
 			if r.applies && !strings.HasPrefix(m.Text, "start ") { // a refused update may have started a stopped cluster
 				s.begun, s.history, s.unfinished = s.file, history, s.unfinished || r.updating
 			}
@@ -184,7 +206,7 @@ func (s *session) execute(t *testing.T, c command, at interruption, snapshot fun
 			case mutations == at.after && at.lose != 0:
 				m.Lose(model.Name(at.lose))
 				s.lost, s.degraded, r.previewed = append(s.lost, at.lose), true, nil
-			case mutations == at.after:
+			case mutations == at.after, r.fireAfter(m):
 				killed = kill()
 				m.Sever()
 				cancel()
@@ -195,7 +217,8 @@ func (s *session) execute(t *testing.T, c command, at interruption, snapshot fun
 		if err != nil {
 			s.last = outcome{message: r.explain(err), warnings: strings.Join(r.warnings, "\n"), mutations: mutations}
 		}
-		s.misfired = s.misfired || mutations < at.after
+		r.recordResult(err)
+		s.misfired = s.misfired || mutations < at.after || slices.ContainsFunc(r.armed, func(t trigger) bool { return t.matches > 0 })
 		if at.lose != 0 && mutations >= at.after {
 			s.last.succeeded = false // the machine may have been lost after the last gate
 		}
@@ -205,7 +228,7 @@ func (s *session) execute(t *testing.T, c command, at interruption, snapshot fun
 	if killed != nil {
 		*s = *killed
 	} else {
-		s.project = readProject(r.dir)
+		s.project, r.falseGate = readProject(r.dir), r.checkGates(began)
 	}
 	s.logEvents()
 	for _, warning := range slices.Compact(slices.Sorted(slices.Values(r.warnings))) {

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
@@ -35,6 +36,10 @@ type stackFile struct {
 	brokers, voters, controllers []int
 	// rackSize is the number of consecutive machines in each rack, or 0 without racks.
 	rackSize, maxConcurrentRestarts int
+	// static lists the voters in the settings, and implicitIDs omits kafka.brokers.
+	static, implicitIDs bool
+	// These keys have their defaults if they are 0. replicas declares declaredTopic.
+	port, cleanerThreads, ensembleSize, replicas int
 	// successors maps each replaced machine to its replacement.
 	successors map[int]int
 }
@@ -94,6 +99,15 @@ func (f stackFile) String() string {
 	if f.maxConcurrentRestarts > 0 {
 		kafka["maxConcurrentRestarts"] = f.maxConcurrentRestarts
 	}
+	if f.implicitIDs {
+		delete(kafka, "brokers")
+	}
+	if f.port > 0 {
+		kafka["port"] = f.port
+	}
+	if config := f.config(); len(config) > 0 {
+		kafka["config"] = config
+	}
 	if f.adopt {
 		kafka["adopt"] = true
 	}
@@ -120,6 +134,9 @@ func (f stackFile) String() string {
 	if f.declaresOrders {
 		file["topics"] = []object{{"name": "orders", "partitions": 3, "replicationFactor": 3}}
 	}
+	if f.replicas > 0 {
+		file["topics"] = []object{{"name": declaredTopic, "partitions": 2, "replicationFactor": f.replicas}}
+	}
 	if f.metadata != inKRaft {
 		file["zookeeper"] = object{"members": f.members()}
 	}
@@ -128,6 +145,26 @@ func (f stackFile) String() string {
 	}
 	text, _ := json.Marshal(file)
 	return string(text)
+}
+
+// config returns the value of kafka.config.
+func (f stackFile) config() map[string]any {
+	config := map[string]any{}
+	if f.cleanerThreads > 0 {
+		config["log.cleaner.threads"] = 1 + f.cleanerThreads
+	}
+	if f.static {
+		var voters []string
+		machines, firstID := f.brokers, 0
+		if len(f.controllers) > 0 {
+			machines, firstID = f.controllers, firstControllerID
+		}
+		for _, n := range machines {
+			voters = append(voters, fmt.Sprintf("%d@%s:9093", firstID+n, model.Address(n)))
+		}
+		config[kafka.VotersKey] = strings.Join(voters, ",")
+	}
+	return config
 }
 
 // yaml returns the text of the stack file.
@@ -199,7 +236,10 @@ func (*declaration) Call(pulumi.MockCallArgs) (resource.PropertyMap, error) {
 
 // layoutOf returns the nodes that a cluster declares.
 func layoutOf(c inventory.Cluster) model.Layout {
-	l := model.Layout{Brokers: map[int32]string{}, Voters: map[int32]string{}, Members: membersOf(c)}
+	l := model.Layout{Brokers: map[int32]string{}, Voters: map[int32]string{}, Members: membersOf(c), Replicas: map[string]int{}}
+	for _, topic := range c.Topics {
+		l.Replicas[topic.Name] = int(topic.ReplicationFactor)
+	}
 	for machine, id := range c.Kafka.Brokers {
 		l.Brokers[id] = machine
 	}

@@ -1,6 +1,7 @@
 package simulator
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -21,10 +22,10 @@ const (
 	inBoth
 )
 
-// members returns the value of zookeeper.members: the machines of the first three brokers.
+// members returns the value of zookeeper.members: the machines of the first brokers.
 func (f stackFile) members() map[string]int {
 	all := map[string]int{}
-	for _, id := range f.brokers[:3] {
+	for _, id := range f.brokers[:cmp.Or(f.ensembleSize, 3)] {
 		now, _ := f.current(id)
 		all[model.Name(now)] = id
 	}

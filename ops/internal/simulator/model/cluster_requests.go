@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -57,6 +56,7 @@ func (c call) config(name string) (config kmsg.DescribeConfigsResponseResourceCo
 	add(kmsg.ConfigSourceDynamicDefaultBrokerConfig, value, found)
 	value, found = c.node.settings[name]
 	add(kmsg.ConfigSourceStaticBrokerConfig, value, found)
+	add(kmsg.ConfigSourceDefaultConfig, "1", name == "log.cleaner.threads")
 	if len(config.ConfigSynonyms) == 0 {
 		return config, false
 	}
@@ -80,9 +80,7 @@ func (c call) alterConfigs(r *kmsg.IncrementalAlterConfigsRequest) kmsg.Response
 				if delete(c.cluster.configs, key); config.Op == kmsg.IncrementalAlterConfigOpSet {
 					c.cluster.configs[key] = *config.Value
 				}
-				if strings.HasSuffix(config.Name, ".ssl.keystore.location") && c.node.loadStores() != nil {
-					c.node.stores = c.node.loadStores()
-				}
+				c.reconfigure(config)
 			}
 		})
 	}
@@ -147,7 +145,7 @@ func (c call) updateFeatures(r *kmsg.UpdateFeaturesRequest) kmsg.Response {
 		}
 	}
 	if response.ErrorCode == 0 {
-		c.mutate(Mutation{Text: "raise the feature levels"}, func() {
+		c.mutate(Mutation{Text: RaiseLevels}, func() {
 			for _, update := range r.FeatureUpdates {
 				c.cluster.levels[update.Feature] = update.MaxVersionLevel
 			}

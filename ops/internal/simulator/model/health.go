@@ -14,6 +14,8 @@ type Layout struct {
 	Brokers, Voters map[int32]string
 	// Members holds the machines of the ZooKeeper ensemble, by myid.
 	Members map[int]string
+	// Replicas holds the replication factors of the declared topics.
+	Replicas map[string]int
 }
 
 // CheckHealth returns an error unless exactly the given nodes run, and all replicas have every record.
@@ -35,6 +37,9 @@ func (s *state) checkHealth(want Layout) error {
 		if u := n.machine.units[manualUnit]; u != nil && (u.enabled || u.active) {
 			return fmt.Errorf("%s on %s has not been disabled", manualUnit, n.machine.name)
 		}
+		if !n.reloads.IsZero() || !n.crashes.IsZero() {
+			return fmt.Errorf("a dynamic setting has yet to take effect on %s", n)
+		}
 		if !s.reachesController(n) {
 			return fmt.Errorf("%s cannot reach the active controller", n)
 		}
@@ -55,6 +60,9 @@ func (s *state) checkHealth(want Layout) error {
 		return fmt.Errorf("of %d voters, %v are running, not %v", len(s.cluster.voters), got.Voters, want.Voters)
 	}
 	for _, p := range s.cluster.partitions {
+		if n, declared := want.Replicas[p.topic]; declared && n != len(p.replicas) {
+			return fmt.Errorf("%s, but %d replicas are declared", p, n)
+		}
 		if p.leader == noLeader || len(p.isr) < len(p.replicas) || len(p.since) > 0 {
 			return errors.New(p.String())
 		}

@@ -137,6 +137,13 @@ func (s script) downgradeMetaProperties() error {
 	return nil
 }
 
+// CanRollBack reports whether the cluster was created in ZooKeeper mode, and no broker has become a controller.
+func (w *World) CanRollBack() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.registry.sessions != nil && w.cluster.migration != finalized && !slices.ContainsFunc(w.nodes(), func(n *node) bool { return n.isBroker && n.controller })
+}
+
 // MajoritySurvives reports whether most voters still have their metadata.
 func (w *World) MajoritySurvives() bool {
 	w.mu.Lock()

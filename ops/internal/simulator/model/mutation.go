@@ -9,6 +9,9 @@ func (w *World) mutate(m Mutation, change func()) {
 		check = w.guarantees(m)
 	}
 	w.note("weir: %s", describe(m))
+	if m.Machine != "" && w.machineNamed(m.Machine).lockLost {
+		w.violate(Locked, "%s", describe(m))
+	}
 	change()
 	check()
 	w.injectIfDue()
@@ -16,6 +19,8 @@ func (w *World) mutate(m Mutation, change func()) {
 		w.OnMutation(m)
 	}
 }
+
+func (m Mutation) String() string { return describe(m) }
 
 func describe(m Mutation) string {
 	if m.Machine == "" {

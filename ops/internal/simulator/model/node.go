@@ -39,6 +39,8 @@ type node struct {
 	stranded bool
 	// stale is the world whose metadata the broker serves while it is cut off, or nil. It is immutable.
 	stale *World
+	// reloads and crashes are the times at which a change of a dynamic setting takes effect.
+	reloads, crashes time.Time
 }
 
 // config is a parsed properties file. It is immutable.
@@ -97,6 +99,10 @@ func newConfig(text string) *config {
 	for _, entry := range list("listener.security.protocol.map") {
 		name, protocol, _ := strings.Cut(entry, ":")
 		c.protocols[name] = protocol
+	}
+	for _, entry := range list(kafka.VotersKey) {
+		_, address, _ := strings.Cut(entry, "@")
+		c.bootstrap = append(c.bootstrap, address)
 	}
 	for _, entry := range list("listeners") {
 		name, address, _ := strings.Cut(entry, "://")
@@ -196,6 +202,7 @@ func (s *state) boot(n *node) {
 		return
 	}
 	n.ready, s.changed = true, s.now
+	s.formStaticQuorum(n)
 	if d := n.disk(); len(s.cluster.voters) == 0 && len(d.initialVoters) > 0 {
 		s.cluster.bootstrap(d, n.config)
 	}
@@ -206,6 +213,8 @@ func (s *state) startupError(n *node) string {
 	switch {
 	case n.version == "" || len(n.listeners) == 0:
 		return "the release or the properties file is missing"
+	case n.machine.defect == CrashLoop:
+		return "java.lang.NoClassDefFoundError"
 	case n.machine.full(n.dir):
 		return "No space left on device"
 	case n.inZooKeeperMode():
@@ -216,6 +225,8 @@ func (s *state) startupError(n *node) string {
 		return "Invalid cluster.id or node.id in meta.properties"
 	case !d.fromZooKeeper && !supportedLevels(n.version)[kafka.MetadataVersion].Has(d.levels[kafka.MetadataVersion]):
 		return "the bootstrap metadata has an unknown metadata.version"
+	case s.cluster.isStatic() && n.settings[kafka.VotersKey] == "":
+		return "the node finds no voters, because the quorum is static"
 	case d.ownVote && s.cluster.voter(n.key()) == nil:
 		return "a node that is not a voter cannot become a candidate"
 	case n.stores == nil && (n.usesTLS(n.controllerNames[0]) || slices.ContainsFunc(n.listeners, func(l listener) bool { return n.usesTLS(l.name) })):

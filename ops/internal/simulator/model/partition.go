@@ -48,13 +48,17 @@ func (w *World) CreateTopic(name string, partitions int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	ids := slices.Sorted(maps.Keys(w.cluster.brokers))
+	w.createAssigned(name, inTurn(ids, partitions, min(3, len(ids))))
+}
+
+func inTurn(ids []int32, partitions, replicas int) [][]int32 {
 	assignment := make([][]int32, partitions)
 	for i := range partitions {
-		for replica := range min(3, len(ids)) {
+		for replica := range replicas {
 			assignment[i] = append(assignment[i], ids[(i+replica)%len(ids)])
 		}
 	}
-	w.createAssigned(name, assignment)
+	return assignment
 }
 
 // CreateAssigned creates a topic with the given replicas for each partition. Their brokers must be running.

@@ -48,10 +48,12 @@ func (s *state) reachesVoter(from, to *node) bool {
 
 // findsLeader reports whether a node can learn who leads. A node that is not a voter asks only the bootstrap controllers
 // that it started with (KafkaRaftClient.pollFollowerAsObserver). One that is a voter according to its own log asks only
-// the voters in that log.
+// the voters in that log, whose responses name the leader and its endpoints (KafkaRaftClient.handleVoteResponse).
 func (s *state) findsLeader(n, leader *node) bool {
 	if own := s.metadataOf(n.disk()); n.controller && own.voter(n.key()) != nil && s.cluster.voter(n.key()) == nil && own.voter(leader.key()) == nil {
-		return false
+		return slices.ContainsFunc(s.nodes(), func(other *node) bool {
+			return other != n && own.voter(other.key()) != nil && other.following == s.cluster.epoch && s.reachesVoter(n, other)
+		})
 	}
 	return n.following == s.cluster.epoch || s.votes(n) || slices.ContainsFunc(n.bootstrap, func(address string) bool {
 		other := s.connect(n, n.raftStores, n.controllerNames[0], address)
@@ -224,6 +226,9 @@ func (c call) describeQuorum(*kmsg.DescribeQuorumRequest) kmsg.Response {
 func (s *state) replicaState(key replicaKey) kmsg.DescribeQuorumResponseTopicPartitionReplicaState {
 	r := kmsg.NewDescribeQuorumResponseTopicPartitionReplicaState()
 	r.ReplicaID, r.ReplicaDirectoryID, r.LogEndOffset = key.id, key.directory, -1
+	if s.cluster.isStatic() {
+		r.ReplicaDirectoryID = [16]byte{}
+	}
 	if fetched, known := s.cluster.fetched[key]; known {
 		r.LogEndOffset, r.LastFetchTimestamp = s.cluster.committed, s.now.Add(-s.now.Sub(fetched)*Speedup).UnixMilli()
 		r.LastCaughtUpTimestamp = r.LastFetchTimestamp

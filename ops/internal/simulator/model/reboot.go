@@ -14,6 +14,9 @@ func (s script) reboot() error {
 		s.row("rebooted")
 		return nil
 	}
+	if s.machine.defect == HungShutdown {
+		return nil
+	}
 	s.machine.reboots++
 	units := sortedKeys(s.machine.units)
 	for _, name := range units {

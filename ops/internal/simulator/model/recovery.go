@@ -102,11 +102,16 @@ func (s script) dumpMetadata() {
 	d := s.machine.dirs[path.Dir(s.argsAfter("\ncd ")[0])]
 	c := s.metadataOf(d)
 	s.row("Dumping " + segmentName)
+	if s.machine.defect == CorruptLog {
+		s.row("corrupt: invalid checksum at offset 0")
+	}
 	var voters []object
 	for _, v := range c.voters {
 		voters = append(voters, object{"voterId": v.id, "voterDirectoryId": v.directory.String(), "endpoints": []object{{"host": v.endpoints[0].host}}})
 	}
-	record("KRaftVoters", object{"voters": voters})
+	if !c.isStatic() {
+		record("KRaftVoters", object{"voters": voters})
+	}
 	for _, p := range c.partitions {
 		record("payload:", object{"type": "TOPIC_RECORD", "data": object{"name": p.topic, "topicId": p.topic}})
 		record("payload:", object{"type": "PARTITION_RECORD", "data": object{

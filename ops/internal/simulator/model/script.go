@@ -160,12 +160,23 @@ func (c connection) takeTurn() {
 
 // lock always succeeds, because the simulator runs one command at a time.
 func (c connection) lock(s remote.Script) error {
-	if err := c.with(s.Step, func(*machine) error { return nil }); err != nil {
+	session, end := context.WithCancelCause(context.Background())
+	defer end(nil)
+	if err := c.with(s.Step, func(m *machine) error { m.dropLock, m.lockLost = end, false; return nil }); err != nil {
 		return err
 	}
 	s.Line("locked")
-	_, err := io.Copy(io.Discard, s.Stdin)
-	return err
+	released := make(chan error, 1)
+	go func() {
+		_, err := io.Copy(io.Discard, s.Stdin)
+		released <- err
+	}()
+	select {
+	case err := <-released:
+		return err
+	case <-session.Done():
+		return context.Cause(session)
+	}
 }
 
 // row prints a line of tab-separated fields.

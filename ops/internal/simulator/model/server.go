@@ -49,6 +49,7 @@ func handles[R kmsg.Request](maxVersion int16, handle func(call, R) kmsg.Respons
 // handlers holds the requests that the model serves, except ApiVersions, which lists them.
 var handlers = map[kmsg.Key]handler{
 	kmsg.Metadata:                     handles(12, call.metadata),
+	kmsg.CreateTopics:                 handles(7, call.createTopics),
 	kmsg.ListOffsets:                  handles(9, call.listOffsets),
 	kmsg.DescribeLogDirs:              handles(4, call.describeLogDirs),
 	kmsg.DescribeTopicPartitions:      handles(0, call.describeTopicPartitions),

@@ -29,7 +29,8 @@ func (s script) voteDir() *logDir {
 }
 
 func (s script) inspectMetadata() {
-	installed := parseConfig(s.machine.read(s.argsAfter("\nconfig=")[0])).settings["process.roles"] != ""
+	settings := parseConfig(s.machine.read(s.argsAfter("\nconfig=")[0])).settings
+	installed := settings["process.roles"] != ""
 	if dir, d := s.logDir(); d != nil {
 		if d.ownVote {
 			s.row("voted")
@@ -50,6 +51,12 @@ func (s script) inspectMetadata() {
 		}
 		record := binary.BigEndian.AppendUint16([]byte(kafka.MetadataVersion), uint16(d.levels[kafka.MetadataVersion]))
 		s.row("bootstrap", dir, base64.StdEncoding.EncodeToString(record))
+	}
+	if dir, d := s.logDir(); d == nil && s.machine.defect == StrayFiles {
+		s.row("strange", dir, "photos")
+	}
+	if settings[kafka.VotersKey] != "" {
+		s.row("listed")
 	}
 	if installed {
 		s.row("installed")

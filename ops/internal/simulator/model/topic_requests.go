@@ -57,6 +57,26 @@ func (c call) metadata(r *kmsg.MetadataRequest) kmsg.Response {
 	return response
 }
 
+// createTopics assigns the replicas to the registered brokers in turn.
+func (c call) createTopics(r *kmsg.CreateTopicsRequest) kmsg.Response {
+	const topicAlreadyExists, invalidReplicationFactor = 36, 38
+	response, ids := kmsg.NewPtrCreateTopicsResponse(), slices.Sorted(maps.Keys(c.cluster.brokers))
+	for _, t := range r.Topics {
+		code := c.controllerError()
+		switch {
+		case code != 0:
+		case c.partition(t.Topic, 0) != nil:
+			code = topicAlreadyExists
+		case int(t.ReplicationFactor) > len(ids):
+			code = invalidReplicationFactor
+		case !r.ValidateOnly:
+			c.mutate(Mutation{Text: "create topic " + t.Topic}, func() { c.createAssigned(t.Topic, inTurn(ids, int(t.NumPartitions), int(t.ReplicationFactor))) })
+		}
+		response.Topics = append(response.Topics, kmsg.CreateTopicsResponseTopic{Topic: t.Topic, ErrorCode: code})
+	}
+	return response
+}
+
 func topicID(topic string) (id [16]byte) {
 	copy(id[:], digest(topic))
 	return id

@@ -47,6 +47,8 @@ type World struct {
 
 	mu sync.Mutex
 	state
+	// timeline holds the states that weir could have observed. A clone starts without it.
+	timeline []observation
 }
 
 // state is everything that a snapshot copies.
@@ -131,6 +133,7 @@ func cloneMap[K comparable, V any](all map[K]*V) map[K]*V {
 func (w *World) enter() (leave func()) {
 	w.mu.Lock()
 	w.advance(time.Now())
+	w.extendTimeline()
 	return w.mu.Unlock
 }
 
@@ -148,6 +151,7 @@ func (s *state) advance(to time.Time) {
 		}
 		s.now = next
 		s.superviseUnits()
+		s.stepReconfiguration()
 		nodes := s.nodes()
 		s.stepStaleMetadata(nodes)
 		s.stepQuorum(nodes)

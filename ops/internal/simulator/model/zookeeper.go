@@ -15,8 +15,8 @@ import (
 
 // This file has the ZooKeeper ensemble. Its members elect a leader, and all followers have the same znodes.
 
-// memberStartupDelay is the time that a member's JVM takes to start.
-const memberStartupDelay = 2 * time.Second / Speedup
+// memberStartupDelay is the time that a member's JVM takes to start. The others elect a leader sooner.
+const memberStartupDelay = 3 * time.Second / Speedup
 
 // ensemble is the state of ZooKeeper's leader.
 type ensemble struct {

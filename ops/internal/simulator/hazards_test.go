@@ -1,0 +1,200 @@
+package simulator
+
+import (
+	"errors"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// The beginnings of several scenarios.
+const (
+	dualWrite   = "zookeeper:1 migrate up "
+	finalizing  = dualWrite + "drop-zookeeper 2*restart>kill finalize wait "
+	lostQuorum  = "plain:1 empty-quorum:m1 wait "
+	unmounted   = "plain:1 unmount:m2 unmount:m3 ops_disk_accept-mount_m2_--yes ops_disk_accept-mount_m3_--yes wait name-lost:m2 name-lost:m3 "
+	rollAnyway  = " ops_roll_--yes_--allow-under-replicated_--timeout=1s"
+	noReplicas4 = "four:1 drain "
+)
+
+// hazardous holds a scenario for each mistake or fault against which the manual promises a protection, by that promise.
+var hazardous = map[string]string{
+	// Removing and replacing machines.
+	"an undrained broker stays":                          "four:1 remove ops_up_--yes refused=still_has_replicas",
+	"a broker that gets a replica at the prompt stays":   noReplicas4 + "remove heap prompt>assign:m4 up fails=still_has_replicas avoids=.",
+	"a broker that gets a replica during the run stays":  "dedicated:1 add add up remove remove m7:_stop>assign:m8 up fails=still_has_replicas avoids=m8:_stop",
+	"shifted ids drain no broker":                        "unnumbered:1 drop:m4 up refused=id",
+	"an unreachable broker that runs is not replaced":    "plain:1 replace:m3 hide:m3 up refused=still_registered",
+	"running brokers are replaced one at a time":         "dedicated:1 replace:m1 replace:m2 up refused=at_a_time",
+	"no broker is replaced while another is down":        "plain:1 replace:m1 stop:m2 wait up refused=m2_is_down",
+	"the last copy of the metadata stays":                "plain:1 replace:m1 replace:m2 replace:m3 up refused=metadata",
+	"a replacement waits until the old broker is fenced": "plain:1 replace:m3 cut:m3 up",
+	"a replacement waits for the other replicas":         "dedicated:1 replace:m1 lag:m2 lag:m3 wait up succeeds",
+	"a new broker is registered at the exit":             "dedicated:1 add up succeeds",
+	"a new voter has joined at the exit":                 "plain:1 add up succeeds",
+	"a returned broker is unregistered after a crash":    noReplicas4 + "off:m4 wait remove up on:m4 wait crash:m4 up makes=unregister_broker_4",
+	"an undeclared broker fails the update":              noReplicas4 + "lose-state remove heap up fails=not_in_the_stack_file",
+	"an outdated checkout changes nothing":               "plain:1 commit heap up checkout ops_up_--yes refused=out_of_date ops_up_--yes_--allow-revert succeeds",
+	"an outdated checkout drains no broker":              "dedicated:1 commit add up balance checkout up refused=out_of_date",
+	"the replication factor changes in both directions":  "four:1 replicas:2 up replicas:3 up succeeds replicas:2 up succeeds",
+	"a killed change of the replication factor resumes":  "four:1 replicas:2 up replicas:3 reassignments>kill up up succeeds",
+
+	// Restarts.
+	"a dedicated cluster waits for the ISR":            "dedicated:1 heap lag:m3 wait up succeeds",
+	"a dedicated cluster waits for each broker":        "dedicated:1 heap lag:m1 wait up succeeds",
+	"a controller waits for a majority":                "dedicated:1 freeze:m5 wait ops_roll_--yes_--only=m4 fails=voters avoids=restart",
+	"a controller waits for its connections":           "dedicated:1 cut-link:m5 wait ops_roll_--yes_--only=m4 fails=cannot_reach avoids=restart",
+	"a combined node waits for a majority":             noReplicas4 + "voters up freeze:m4 wait ops_roll_--yes_--only=m2 fails=voters avoids=restart",
+	"a cut-off broker keeps running":                   "plain:1 cut:m3 wait roll fails=cannot_reach avoids=restart",
+	"a frozen voter fails the rolling restart":         "dedicated:1 restart>freeze:m5 ops_roll_--yes_--only=m4 fails=3005",
+	"a frozen voter fails the update":                  "dedicated:1 add m7:_start>freeze:m5 up fails=3005",
+	"an override keeps the minimum ISR":                "plain:1 lag:m3 wait" + rollAnyway + "_--only=m1 fails=ISR avoids=restart",
+	"an override spares a partition below its minimum": "plain:1 lag:m2 lag:m3 wait" + rollAnyway + "_--only=m3 fails=in-sync_replicas avoids=restart",
+	"an override keeps the last in-sync replica":       "four:1 drain pair:m4 lag:m4 wait" + rollAnyway + "_--only=m1 fails=ISR avoids=restart",
+	"a gate names the minimum ISR":                     "four:1 drain pair:m4 stop:m4 wait ops_roll_--yes_--only=m2 fails=at_least_2_in-sync avoids=restart",
+	"no broker restarts while a partition is offline":  "zookeeper:1 add up assign:m4 stop:m4 wait ops_roll_--yes_--only=m1 fails=offline avoids=restart",
+	"a topic without a spare replica causes a warning": "plain:1 pair:m2 wait roll succeeds prints=reject_writes",
+	"a single controller causes a warning":             "single:1 heap up succeeds prints=no_active_controller",
+	"a crash loop ends the update":                     "plain:1 heap crash-loop:m1 crash-loop:m2 crash-loop:m3 up fails=failed_to_start",
+	"a broker that does not register is named":         "dedicated:1 m1:_restart>freeze:m1 ops_roll_--yes_--only=m1 fails=broker_1_on_m1:_missing",
+	"a machine that is lost during a restart is named": "dedicated:1 m1:_restart>hide:m2 m1:_restart>freeze:m2 roll fails=m2_is_unreachable",
+	"a lost lock ends the update":                      "dedicated:1 heap restart>drop-lock:m3 up fails=lost_the_lock",
+	"a reboot regains a lost lock":                     "dedicated:1 reboot>drop-lock:m3 ops_roll_--yes_--reboot succeeds",
+	"a hung shutdown ends the reboots":                 "plain:1 hung-shutdown:m2 ops_roll_--yes_--reboot fails=m2_has_not_rebooted",
+	"a disk that disappears during the run is missed":  "dedicated:1 heap restart>unmount:m3 up fails=not_mounted avoids=m3:_(re)?start",
+	"a renewed certificate is loaded at the exit":      "secured:1 renew succeeds",
+	"the log cleaner changes behind the gates":         "plain:1 small-heap:m1 small-heap:m2 small-heap:m3 cleaner lag:m3 wait up succeeds",
+	"a port does not change in a rolling restart":      "plain:1 port up refused=kafka.port",
+	"a finalized upgrade cannot be reverted":           "four:1 downgrade up refused=level",
+	"a dedicated cluster cannot be downgraded":         "dedicated:1 downgrade up refused=level",
+	"an upgrade is finalized only on request":          "plain:1 upgrade up ops_up_--yes succeeds prints=yes-finalize",
+
+	// Machines that are down, and lost data.
+	"a stopped broker waits for an unreachable machine": "four:1 stop:m4 off:m3 wait up fails=not_running avoids=start",
+	"TLS does not change without a machine":             "plain:1 tls off:m3 wait up fails=m3 avoids=.",
+	"a role change is refused, not deferred":            "plain:1 colocated off:m3 wait pulumi-up refused=m3",
+	"the plan lists deferred changes":                   "plain:1 heap off:m3 wait ops_preview prints=deferred",
+	"the only replica does not start empty":             "dedicated:1 assign:m2 wait empty:m2 wait up refused=lone-m2",
+	"a disk that is emptied at the prompt is noticed":   "dedicated:1 assign:m2 wait heap prompt>destroy-disks:m2 up fails=lone-m2 avoids=.",
+	"a rebuild needs room for the replicas":             "plain:1 empty:m2 tiny-disk:m2 wait up refused=m2",
+	"an old snapshot does not lead":                     "dedicated:1 stop:m2 wait crash:m3 stop:m3 wait snapshot:m1 start:m2 wait up fails=stale_data avoids=m1:_start",
+	"an old snapshot starts last":                       "dedicated:1 stop-all snapshot:m1 up succeeds",
+	"old snapshots that the quorum needs start at once": "plain:1 colocated up stop:m1 stop:m2 wait wait age:m1 age:m2 stop:m3 up succeeds",
+	"an empty broker starts after the others":           "dedicated:1 stop:m2 stop:m3 stop:m1 empty:m1 up repair",
+	"a lost quorum is not rebuilt without the state":    lostQuorum + "lose-state up refused=majority",
+	"lost controllers are not rebuilt without it":       "dedicated:1 empty-quorum:m4 wait lose-state up refused=majority",
+	"no new quorum replaces the brokers' metadata":      "dedicated:1 empty-quorum:m1 wait lose-state up refused=some_brokers_have_a_copy",
+
+	// Role changes and static quorums.
+	"roles and the version change separately":         "plain:1 dedicated upgrade up refused=revert",
+	"roles change without a removal":                  noReplicas4 + "dedicated remove up refused=revert",
+	"roles change without a replacement":              "plain:1 dedicated replace:m2 up refused=revert",
+	"roles do not change on Kafka 4.0":                "old:1 dedicated up refused=4.3",
+	"roles do not change in a static quorum":          "static:1 static dedicated up refused=static",
+	"the only controller is not swapped":              "single:1 controller:m1 up refused=only_controller",
+	"a role change needs the controller ports":        "dedicated:1 dedicated cut-link:m1 up refused=open_port",
+	"a role change waits for the ISR":                 "dedicated:1 dedicated lag:m3 wait up succeeds",
+	"a role change waits for a starting broker":       "plain:1 dedicated stop:m2 wait start:m2 lag:m2 up succeeds",
+	"old voters stay while a new one lags":            "plain:1 dedicated remove_voter>kill up freeze:m6 wait up fails=3006 avoids=remove_voter",
+	"a swap keeps a majority":                         "plain:1 colocated remove_voter>kill up freeze:m2 wait up fails=. avoids=remove_voter",
+	"a rolling restart needs all declared voters":     "plain:1 colocated remove_voter>kill up roll refused=not_finished",
+	"a rolling restart needs the third voter":         lostQuorum + "add_voter>kill recover wait roll refused=voter",
+	"a rolling restart needs only declared voters":    "dedicated:1 replace:m5 add_voter>kill up roll refused=not_finished",
+	"a rolling restart adds no voter":                 "plain:1 empty:m2 wait restart>kill up wait ops_roll_--yes_--only=m2 fails=not_a_voter avoids=voter",
+	"a static quorum is converted only on request":    "static:1 static up refused=irreversible",
+	"a static quorum is converted on request":         "static:1 static finalize succeeds",
+	"Kafka 4.0 does not convert a static quorum":      "old-static:1 static finalize refused=4.1",
+	"static controllers are converted on request":     "static-dedicated:1 static up refused=irreversible",
+	"stopped nodes keep their static quorum":          "static:1 static stop-all up refused=static_quorum",
+	"stopped controllers keep their static quorum":    "static-dedicated:1 static stop-all up refused=static_quorum",
+	"a dynamic quorum stays dynamic":                  "plain:1 static up fails=cannot_be_made_static avoids=restart",
+	"dedicated controllers keep their dynamic quorum": "dedicated:1 static up fails=cannot_be_made_static avoids=restart",
+	"an adoption keeps the combined voters":           "plain:1 unmanage dedicated up refused=current_roles repair",
+	"an adoption keeps the dedicated controllers":     "dedicated:1 unmanage dedicated up refused=current_roles repair",
+
+	// Quorum recovery.
+	"a recovery ends with a healthy cluster":           "plain:1 empty-quorum:m1 recover succeeds",
+	"a recovery elects leaders for empty partitions":   "plain:1 assign:m2 wait empty-quorum:m1 recover succeeds",
+	"a recovery from a broker ends healthy":            "dedicated:1 assign:m2 wait empty-quorum:m1 destroy-disks:m2 name-lost:m2 recover succeeds",
+	"a recovery waits for stopped survivors":           "four:1 empty-quorum:m1 stop:m4 wait recover succeeds",
+	"a recovery waits for a broker without replicas":   noReplicas4 + "empty-quorum:m1 destroy-disks:m4 name-lost:m4 remove_the_rec>cut:m4 recover fails=m4",
+	"a healthy quorum is not recovered":                "plain:1 recover refused=not_lost",
+	"a stopped quorum is not recovered":                "plain:1 stop-all name-lost:m2 name-lost:m3 recover refused=still_has_its_metadata",
+	"a recovery needs every machine that is not lost":  "plain:1 empty:m2 off:m3 wait name-lost:m2 recover refused=m3_is_unreachable",
+	"a recovery needs the mounted disks":               "plain:1 unmount:m2 unmount:m3 wait name-lost:m2 name-lost:m3 recover refused=not_mounted",
+	"a recovery needs a broker's data":                 "dedicated:1 empty-quorum:m4 destroy-disks:m1 destroy-disks:m2 destroy-disks:m3 name-lost:m1 name-lost:m2 name-lost:m3 recover refused=no_broker",
+	"a recovery rejects another cluster's disk":        "four:1 other-cluster:m4 empty-quorum:m1 recover refused=data_from_cluster",
+	"a recovery rejects another node's disk":           "four:1 other-node:m4 empty-quorum:m1 recover refused=belongs_to_node",
+	"a recovery needs Kafka on the survivors":          "four:1 empty-quorum:m1 reinstall:m4 recover refused=not_installed",
+	"a recovery rejects a corrupt log":                 lostQuorum + "corrupt-log:m1 recover refused=m1:_invalid_checksum",
+	"a recovery formats no unknown files":              lostQuorum + "stray-files:m2 recover avoids=m2:_format prints=unexpected_files",
+	"a recovery names the unreachable machines":        "plain:1 lose-quorum:m1 recover prints=is_unreachable",
+	"a recovery needs a voter in combined mode":        "four:1 empty-quorum:m4 recover refused=every_voter_is_lost",
+	"a recovery needs a controller's machine":          "dedicated:1 lose-quorum:m1 recover refused=every_controller",
+	"a restored controller is left to ops up":          "dedicated:1 wipe-quorum:m1 recover recover refused=already_been_restored",
+	"a recovery needs a dynamic quorum":                "static:1 empty-quorum:m1 recover refused=static_quorum",
+	"a recovery needs Kafka 4":                         "migrated:1 empty-quorum:m1 recover refused=3.9",
+	"a recovery needs KRaft":                           "zookeeper:1 recover refused=KRaft",
+	"a recovery needs a finished migration":            dualWrite + "recover refused=migration",
+	"a recovery stops if a lost disk returns":          unmounted + "stopping>mount:m2 recover fails=m2 avoids=replace_the_voter",
+	"a recovery stops if the quorum returns":           "dedicated:1 power-off:m5 power-off:m6 wait name-lost:m5 name-lost:m6 back_up>power-on:m5 back_up>pause recover fails=leader_again avoids=stopping",
+	"a resumed recovery stops for a returned machine":  "plain:1 power-off:m2 power-off:m3 wait name-lost:m2 name-lost:m3 replace_the_voter>kill recover power-on:m2 stop:m2 recover refused=is_back",
+	"a recovery reports a controller that crash-loops": lostQuorum + "crash-loop:m1 recover fails=crash-looping",
+
+	// ZooKeeper and the migration.
+	"a migration needs a cluster":                     "zookeeper:1 destroy-all:m1 destroy-all:m2 destroy-all:m3 lose-state to-both up refused=no_existing_cluster avoids=.",
+	"a migration needs the controller ports":          "zookeeper:1 migrate cut-link:m1 up refused=open_port",
+	"a migration removes no broker":                   "zookeeper:1 add up migrate remove ops_up_--yes refused=revert",
+	"a migration waits for the ISR":                   "zookeeper:1 migrate m3:_start>lag:m1 m3:_start>lag:m2 up succeeds",
+	"a migration waits for every broker":              "zookeeper:1 migrate format>stop:m3 up fails=m3_is_not_registered",
+	"a rollback waits for the ISR":                    dualWrite + "migrate lag:m2 wait up succeeds",
+	"a finalization needs its confirmation":           dualWrite + "drop-zookeeper ops_up_--yes refused=confirm",
+	"a finalization waits for the ISR":                dualWrite + "drop-zookeeper lag:m2 wait finalize succeeds",
+	"a finalization adds voters to a healthy cluster": dualWrite + "drop-zookeeper 3*restart>stop:m3 finalize fails=. avoids=add_voter",
+	"a finalization needs all brokers in KRaft mode":  "zookeeper:1 migrate 5*restart>kill up wait drop-zookeeper finalize refused=in_KRaft_mode",
+	"a finalization adds no broker":                   dualWrite + "drop-zookeeper add finalize refused=broker_installed",
+	"a finalization precedes an upgrade":              dualWrite + "drop-zookeeper upgrade-to-4 finalize refused=version",
+	"a finalization precedes TLS":                     dualWrite + "drop-zookeeper enable-tls finalize refused=tls",
+	"a finalization cannot be rolled back":            finalizing + "to-zookeeper up refused=ZooKeeper",
+	"a finalization cannot return to dual writes":     finalizing + "to-both up refused=ZooKeeper",
+	"a KRaft cluster cannot move to ZooKeeper":        "migrated:1 to-zookeeper up fails=ZooKeeper avoids=kafka",
+	"lost migration controllers are not recreated":    dualWrite + "empty-controller:m1 empty-controller:m2 empty-controller:m3 wait up fails=lost_its_metadata avoids=format",
+	"members restart one at a time":                   "zookeeper:1 ops_roll_--yes_--zookeeper succeeds",
+	"no member restarts while another hangs":          "zookeeper:1 freeze:m2 freeze:m3 wait ops_roll_--yes_--zookeeper fails=. avoids=restart",
+	"empty members do not outvote the last one":       "zookeeper:1 destroy-all:m1 destroy-all:m2 up fails=overwrite avoids=start",
+	"two members are not replaced together":           "zookeeper:1 destroy:m1 destroy:m2 replace:m1 replace:m2 up refused=at_most_1",
+	"an unreachable member that runs is not replaced": "zookeeper:1 replace:m3 hide:m3 up refused=still_running",
+	"no member is replaced while another is down":     "zookeeper:1 replace:m1 stop-member:m2 up refused=m2_is_down",
+	"an ensemble shrinks":                             "ensemble:1 members:5 up succeeds",
+	"an ensemble keeps a majority of its members":     "ensemble:1 members:3 up refused=majority",
+	"a member of another ensemble does not join":      "ensemble:1 members:5 up other-ensemble:m6 members:7 up fails=another_ZooKeeper avoids=start",
+	"an ensemble keeps three members":                 "zookeeper:1 members:1 up refused=at_least_3",
+	"an ensemble shrinks only with a spare member":    "ensemble:1 members:5 freeze:m5 freeze:m6 freeze:m7 wait up refused=lose_the_quorum",
+}
+
+// refusedUpdate matches the end of a scenario that the provider alone must also refuse.
+var refusedUpdate = regexp.MustCompile(` (up|ops_up_--yes) (refused=\S+)$`)
+
+// TestHazards plays the hazardous scenarios. It repeats each refused update without the plan and the checks of ops up.
+func TestHazards(t *testing.T) {
+	for _, name := range slices.Sorted(maps.Keys(hazardous)) {
+		scenarios := map[string]string{name: hazardous[name]}
+		if actions := hazardous[name]; refusedUpdate.MatchString(actions) && !strings.Contains(actions, " checkout ") {
+			scenarios[name+" in pulumi up"] = refusedUpdate.ReplaceAllString(actions, " pulumi-up $2")
+		}
+		for name, actions := range scenarios {
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				s, err := play(t, strings.Fields(actions))
+				if listScenario(s); err == nil && s.misfired {
+					err = errors.New("an action does not apply")
+				}
+				if err != nil {
+					t.Fatal(failureOf(s, err))
+				}
+			})
+		}
+	}
+}
