@@ -20,7 +20,7 @@ rules apply to two changes in one run of ~ops up~.
 - A request that proceeds must still pass [its gates](../changes.md#when-a-broker-may-restart).
 - A request that waits does not start until the procedure has finished, and pauses if it is already running.
 - If a drain is refused, or the change that would follow it, ~ops up~ moves no partitions.
-- Requests that restart no broker or controller and move no partitions, such as creating a topic, always proceed.
+- Other requests that restart no broker or controller and move no partitions, such as creating a topic, always proceed.
 
 The requests are:
 

@@ -35,6 +35,7 @@ import (
 	"weir/ops/internal/inspect/verify/report"
 	"weir/ops/internal/machines/exec"
 	"weir/ops/internal/machines/logs"
+	"weir/ops/internal/machines/maintenance"
 	"weir/ops/internal/machines/roll"
 	"weir/ops/internal/root"
 	"weir/ops/internal/stacks/validate"
@@ -66,6 +67,7 @@ func TestJSONReferenceIsUpToDate(t *testing.T) {
 		{"ops status -o json", status.Status{}}, {"ops verify -o json", report.Report{}},
 		{"ops roll --dry-run -o json", roll.Plan{}}, {"ops exec -o json (array)", exec.Outcome{}}, {"ops logs -o json (one object per line)", logs.Entry{}},
 		{"ops job logs NAME -o json (one object per line)", logs.Entry{}},
+		{"ops maintenance enable MACHINE -o json", maintenance.Document{}}, {"ops maintenance disable MACHINE -o json", maintenance.Document{}},
 		{"ops doctor -o json", doctor.Report{}}, {"ops bench -o json", bench.Result{}},
 		{"ops preflight -o json", preflight.Report{}}, {"ops drift -o json", drift.Report{}},
 		{"ops topic list -o json", topic.List{}}, {"ops topic describe TOPIC -o json", topic.Description{}}, {"ops topic reassign -o json", reassign.Document{}}, {"ops topic reassign --remove-throttles -o json (array)", reassign.Throttle{}},

@@ -117,6 +117,7 @@ func (a commands) diagnoseCluster(ctx context.Context, r *doctor.Report, s *conn
 	r.CrashLoops(ctx, s, found.Machines)
 	r.Services(found, changing)
 	r.Partitions(found)
+	r.Maintenance(found.Kafka)
 	found.AddFacts(&facts)
 	r.Unfinished(procedure.Observe(facts))
 	r.Remaining(checks, found.Health)

@@ -13,5 +13,5 @@ type commands struct{ *app.App }
 // Commands returns the commands that operate on machines and their services.
 func Commands(a *app.App) []*cobra.Command {
 	c := commands{a}
-	return []*cobra.Command{c.rollCommand(), c.diskCommand(), c.logsCommand(), c.sshCommand(), c.execCommand(), c.jobCommand()}
+	return []*cobra.Command{c.rollCommand(), c.maintenanceCommand(), c.diskCommand(), c.logsCommand(), c.sshCommand(), c.execCommand(), c.jobCommand()}
 }

@@ -59,6 +59,9 @@ var commands = map[string]command{
 	"recover":     recoverQuorum,
 	"balance":     balance,
 	"drain":       drain,
+
+	"enable-maintenance":  maintenance("enable"),
+	"disable-maintenance": maintenance("disable"),
 }
 
 // edits change the stack file. Most of them undo themselves when they are repeated.

@@ -33,6 +33,7 @@ func (r *run) app() *app.App {
 var subjects = map[string]func(*app.App) []*cobra.Command{
 	"up": up.Commands, "preview": up.Commands, "repair": up.Commands, "certificate": stacks.Commands, "quorum": quorum.Commands,
 	"topic": topics.Commands, "config": topics.Commands, "balance": topics.Commands, "roll": machines.Commands, "disk": machines.Commands,
+	"maintenance": machines.Commands,
 }
 
 // ops runs a command line.
@@ -40,7 +41,9 @@ func (r *run) ops(ctx context.Context, args ...string) error {
 	a := r.app()
 	a.Args, r.args = args, args
 	r.confirmed = r.confirmed || slices.Contains(args, confirmFinal)
-	return execute(ctx, a)
+	err := execute(ctx, a)
+	r.checkDemotions(args, err)
+	return err
 }
 
 func execute(ctx context.Context, a *app.App) error {

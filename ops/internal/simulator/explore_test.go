@@ -78,6 +78,9 @@ var procedures = map[string]string{
 	"adoption":                "plain unmanage up",
 	"adoption-dedicated":      "dedicated unmanage up",
 
+	"enable-maintenance":  "four enable-maintenance",
+	"disable-maintenance": "plain enable-maintenance disable-maintenance",
+
 	"restart-zookeeper":      "zookeeper heap up",
 	"replacement-zookeeper":  "zookeeper replace:m2 up",
 	"migration":              "zookeeper migrate up",

@@ -41,11 +41,14 @@ func (a commands) warnNeedsAll(t kafka.Topic, c inventory.Cluster) {
 	}
 }
 
-// topicReady waits until all replicas of a changed topic are ready.
+// topicReady waits until all replicas of a changed topic are ready, and enforces any demotions.
 func (a commands) topicReady(ctx context.Context, admin *cluster.Admin, want kafka.Topic, done string) error {
 	err := rollout.Wait(ctx, timeout.Scaled(ctx, topicTimeout), func(ctx context.Context) error { return admin.TopicReady(ctx, want) }, nil)
 	if err != nil {
 		return fmt.Errorf("topic %s was %s but is not ready yet: %w", want.Name, done, err)
+	}
+	if err := a.enforceAfterChange(ctx, admin, want.Name); err != nil {
+		return fmt.Errorf("topic %s was %s, but a broker in maintenance may lead it: %w", want.Name, done, err)
 	}
 	_, err = fmt.Fprintf(a.Console.Out, "topic %s %s\n", want.Name, done)
 	return err

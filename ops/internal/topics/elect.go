@@ -52,6 +52,12 @@ lost. It then prompts for confirmation and elects that replica.`,
 			if err != nil {
 				return err
 			}
+			if _, err = filterTopics(view, args); err != nil {
+				return err
+			}
+			if view, err = a.offerDemotions(ctx, admin, view, k); err != nil {
+				return err
+			}
 			if view, err = filterTopics(view, args); err != nil {
 				return err
 			}
@@ -104,7 +110,7 @@ func filterTopics(view cluster.View, topics []string) (cluster.View, error) {
 func outOfSync(view cluster.View) map[int32]int {
 	stuck := map[int32]int{}
 	for _, p := range view.Partitions {
-		if !p.Preferred() && !slices.Contains(p.ISR, p.Replicas[0]) {
+		if !p.Preferred() && !slices.Contains(p.ISR, p.Replicas[0]) && (p.Offline() || !view.Demoted(p.Replicas[0])) {
 			stuck[p.Replicas[0]]++
 		}
 	}

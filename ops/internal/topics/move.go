@@ -37,7 +37,7 @@ func (a commands) move(ctx context.Context, run reassign.Run, moves []reassign.M
 	defer a.Journal(ctx, "move "+phrase.Count(len(moves), "partition"))() // ops up also moves replicas, outside the provider
 	return a.WithReceipt(ctx, run.Session.Cluster.Kafka, admin, run.Drain, log, run.OnResult, func(w *probe.Probe) error {
 		run.Canary, run.Step = w, app.LogSteps(log)
-		passes := func() error { return movePasses(ctx, admin, run, moves, remaining) }
+		passes := func() error { return a.movePasses(ctx, admin, run, moves, remaining) }
 		if len(run.Drain) == 0 {
 			return passes()
 		}
@@ -48,13 +48,16 @@ func (a commands) move(ctx context.Context, run reassign.Run, moves []reassign.M
 	})
 }
 
-func movePasses(ctx context.Context, admin *cluster.Admin, run reassign.Run, moves []reassign.Move, remaining planner) error {
+func (a commands) movePasses(ctx context.Context, admin *cluster.Admin, run reassign.Run, moves []reassign.Move, remaining planner) error {
 	for pass := 1; ; pass++ {
 		completed, err := run.Do(ctx, moves)
 		if err != nil {
 			return err
 		}
 		view, err := electPreferred(ctx, admin, completed)
+		if err == nil {
+			view, err = a.enforceDemotions(ctx, admin, view) // a demotion may have begun after the plan was made
+		}
 		if err != nil || remaining == nil {
 			return err
 		}

@@ -195,6 +195,14 @@ func (r *run) cleanUpReassignment(ctx context.Context) error {
 	return r.warnIfMoveFailed(ctx, topics.CleanUpReassignment(ctx, r.App), "cleanup after an earlier reassignment failed; remove leftover throttles with `ops topic reassign --remove-throttles`")
 }
 
+// enforceDemotions covers the topics that clients have created, even if the run has changed no broker.
+func (r *run) enforceDemotions(ctx context.Context) error {
+	if r.clusterErr != nil {
+		return nil
+	}
+	return r.warnIfMoveFailed(ctx, topics.EnforceDemotions(ctx, r.App, r.cluster), "a broker in maintenance may lead partitions; to check, run `ops status`")
+}
+
 // rebalance reassigns partitions onto new brokers, if the user allows it.
 func (r *run) rebalance(ctx context.Context) error {
 	if r.clusterErr != nil || len(r.joined) == 0 {

@@ -188,7 +188,7 @@ func (r *repairRun) cleanUp(ctx context.Context) error {
 	if r.flags.certificates {
 		return nil
 	}
-	return r.cleanUpReassignment(ctx)
+	return runSteps(ctx, r.cleanUpReassignment, r.enforceDemotions)
 }
 
 // checkRenewed fails if a certificate that is due was not renewed.

@@ -76,6 +76,7 @@ func (a commands) up(ctx context.Context, s *app.OpenedStack, confirmed, verifie
 		r.report,
 		r.warnDeferred,
 		r.cleanUpReassignment,
+		r.enforceDemotions,
 		r.verify,
 		r.finish,
 		r.rebalance,

@@ -13,13 +13,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/IBM/sarama"
 
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/phrase"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 )
@@ -53,15 +53,7 @@ func (r Result) Err() error {
 type BlockedError struct{ Partitions []Blocked }
 
 func (e *BlockedError) Error() string {
-	byReason := map[string][]string{}
-	for _, b := range e.Partitions {
-		byReason[b.Reason] = append(byReason[b.Reason], b.Partition)
-	}
-	var parts []string
-	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
-		parts = append(parts, fmt.Sprintf("%s (%s)", phrase.List(byReason[reason]), reason))
-	}
-	return "cannot reorder the replicas of " + phrase.List(parts)
+	return "cannot reorder the replicas of " + strings.Join(Describe(e.Partitions), "; ")
 }
 
 // Demote records a demotion, unless the broker already has one of that kind, and then enforces all demotions. The broker
@@ -79,7 +71,7 @@ func Demote(ctx context.Context, admin *cluster.Admin, d cluster.Demotion) (Resu
 	if err != nil {
 		return Result{}, err
 	}
-	return apply(ctx, admin, admin.View, func(v cluster.View, blocks obstacle) Plan { return planDemotion(with(v, d), blocks) })
+	return apply(ctx, admin, admin.View, demoting(d))
 }
 
 // Enforce moves the demoted brokers last and their leadership away wherever that is due, as in a new topic. It sends no
@@ -111,7 +103,7 @@ func Restore(ctx context.Context, admin *cluster.Admin, id int32, kind cluster.D
 
 // PreviewDemote returns the plan of [Demote].
 func PreviewDemote(ctx context.Context, admin *cluster.Admin, d cluster.Demotion) (Plan, error) {
-	return newRun(admin, admin.View, func(v cluster.View, blocks obstacle) Plan { return planDemotion(with(v, d), blocks) }).observe(ctx)
+	return newRun(admin, admin.View, demoting(d)).observe(ctx)
 }
 
 // PreviewRestore returns the plan of [Restore].
@@ -130,8 +122,14 @@ func Prune(ctx context.Context, admin *cluster.Admin, v cluster.View, declared m
 }
 
 func with(v cluster.View, d cluster.Demotion) cluster.View {
-	v.Demotions = append(slices.Clip(v.Demotions), d)
+	if _, found := v.Demotion(d.Broker, d.Kind); !found {
+		v.Demotions = append(slices.Clip(v.Demotions), d)
+	}
 	return v
+}
+
+func demoting(d cluster.Demotion) planner {
+	return func(v cluster.View, blocks obstacle) Plan { return planDemotion(with(v, d), blocks) }
 }
 
 func matching(id int32, kind cluster.DemotionKind) func(cluster.Demotion) bool {
@@ -141,7 +139,7 @@ func matching(id int32, kind cluster.DemotionKind) func(cluster.Demotion) bool {
 func restoring(id int32, kind cluster.DemotionKind) planner {
 	return func(v cluster.View, blocks obstacle) Plan {
 		if _, found := v.Demotion(id, kind); !found {
-			return Plan{}
+			return Plan{demotions: v.Demotions}
 		}
 		v.Demotions = slices.DeleteFunc(slices.Clone(v.Demotions), matching(id, kind))
 		return planRestore(v, id, blocks)
@@ -232,7 +230,9 @@ func (r run) observe(ctx context.Context) (Plan, error) {
 	for _, name := range slices.Concat(before, after) {
 		known[name] = "a reassignment is in progress"
 	}
-	return r.plan(v, obstacles(v, r.admin.Version().UsesKRaft(), known)), nil
+	plan := r.plan(v, obstacles(v, r.admin.Version().UsesKRaft(), known))
+	plan.Before = v
+	return plan, nil
 }
 
 func obstacles(v cluster.View, kraft bool, known map[string]string) obstacle {

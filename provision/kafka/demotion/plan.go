@@ -19,7 +19,7 @@ type Change struct {
 // Reorders reports whether the replica order changes.
 func (c Change) Reorders() bool { return !slices.Equal(c.Order, c.Partition.Replicas) }
 
-// Blocked is a partition whose replicas cannot be reordered at present.
+// Blocked is a partition that cannot be changed at present.
 type Blocked struct {
 	// Partition is the topic and the partition ID, such as "orders-0".
 	Partition string `json:"partition"`
@@ -31,6 +31,39 @@ type Blocked struct {
 type Plan struct {
 	Changes []Change
 	Blocked []Blocked
+	// Before is the state from which a preview was planned.
+	Before cluster.View
+	// demotions are in effect afterwards.
+	demotions []cluster.Demotion
+}
+
+// After returns the state that a preview expects.
+func (plan Plan) After() cluster.View {
+	v, changes := plan.Before, plan.Changes
+	v.Demotions, v.Partitions = plan.demotions, slices.Clone(v.Partitions)
+	for i := range v.Partitions {
+		if p := &v.Partitions[i]; len(changes) > 0 && changes[0].Partition.Key() == p.Key() {
+			if p.Replicas = changes[0].Order; changes[0].Elect {
+				p.Leader = p.Replicas[0]
+			}
+			changes = changes[1:]
+		}
+	}
+	return v
+}
+
+// Result returns the result that the plan expects.
+func (plan Plan) Result() Result {
+	r := Result{Blocked: plan.Blocked}
+	for _, c := range plan.Changes {
+		if c.Reorders() {
+			r.Reordered++
+		}
+		if c.Elect {
+			r.Elected++
+		}
+	}
+	return r
 }
 
 // obstacle returns why a partition cannot be reordered, or "".
@@ -44,7 +77,7 @@ func Pending(v cluster.View) []Change { return planDemotion(v, noObstacle).Chang
 // planDemotion moves the demoted brokers to the end of the replica lists, because Kafka elects the first eligible replica.
 // It chooses a new preferred leader only for the partitions that need one.
 func planDemotion(v cluster.View, blocks obstacle) (plan Plan) {
-	if len(v.Demotions) == 0 {
+	if plan.demotions = v.Demotions; len(v.Demotions) == 0 {
 		return plan
 	}
 	choices := choose(v, blocks, func(p cluster.Partition) []int32 { return successors(v, p) })
@@ -78,7 +111,7 @@ func canLead(v cluster.View, p cluster.Partition, id int32) bool {
 // planRestore evens out the preferred leaders of the partitions that have a replica on a broker. v must not list the
 // demotion that ends.
 func planRestore(v cluster.View, id int32, blocks obstacle) (plan Plan) {
-	if v.Demoted(id) {
+	if plan.demotions = v.Demotions; v.Demoted(id) {
 		return plan
 	}
 	choices := choose(v, blocks, func(p cluster.Partition) []int32 {

@@ -26,15 +26,10 @@ func demoted(v cluster.View, ids ...int32) cluster.View {
 	return v
 }
 
-// after returns the state that a plan results in.
+// after returns the partitions that a plan results in. The demotions stay recorded.
 func after(v cluster.View, plan Plan) cluster.View {
-	v.Partitions = slices.Clone(v.Partitions)
-	for _, c := range plan.Changes {
-		p := &v.Partitions[slices.IndexFunc(v.Partitions, func(p cluster.Partition) bool { return p.Key() == c.Partition.Key() })]
-		if p.Replicas = c.Order; c.Elect {
-			p.Leader = c.Order[0]
-		}
-	}
+	plan.Before = v
+	v.Partitions = plan.After().Partitions
 	return v
 }
 
@@ -175,5 +170,30 @@ func TestPlanRestore_KeepsOtherDemotions(t *testing.T) {
 	v = after(v, restoring(1, cluster.Maintenance)(v, noObstacle))
 	if first, last := countAt(v, 0), countAt(v, 2); first[1] != 3 || last[2] != 6 {
 		t.Errorf("leaders %v, last replicas %v", first, last)
+	}
+}
+
+func TestStates(t *testing.T) {
+	partition := func(topic string, leader int32, isr []int32, replicas ...int32) cluster.Partition {
+		return cluster.Partition{Topic: topic, Leader: leader, Replicas: replicas, ISR: isr}
+	}
+	all := []int32{1, 2, 3}
+	got := States(demoted(viewOf(3,
+		partition("done", 3, all, 3, 2, 1), partition("new", 3, all, 1, 3), partition("unelected", 1, all, 3, 1),
+		partition("single", 1, all[:1], 1), partition("pair", 1, all[:2], 1, 2), partition("lagging", 1, all[:1], 3, 1),
+	), 1, 2))[0]
+	want := "[new-0 unelected-0] [pair-0 (all replicas are on demoted brokers) lagging-0 (no other eligible replica is in sync) single-0 (no other replica exists)]"
+	if text := fmt.Sprint(got.Pending, Describe(got.Unmovable)); text != want {
+		t.Errorf("got %s, want %s", text, want)
+	}
+}
+
+func TestExempt(t *testing.T) {
+	assignment := [][]int32{{1, 2, 3}, {2, 3, 1}, {3, 1, 2}}
+	if got := fmt.Sprint(Exempt(demoted(viewOf(3), 2), assignment)); got != "[[1 3 2] [3 1 2]]" {
+		t.Errorf("one demoted broker: got %s", got)
+	}
+	if got := Exempt(demoted(viewOf(3), 1, 2, 3), assignment); len(got) != 3 {
+		t.Errorf("only demoted brokers: got %v", got)
 	}
 }

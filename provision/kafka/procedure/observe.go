@@ -10,6 +10,7 @@ import (
 	"weir/provision/broker"
 	"weir/provision/inventory"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/demotion"
 	"weir/provision/phrase"
 )
 
@@ -25,6 +26,8 @@ type Facts struct {
 	Reassignments []broker.Reassignment
 	// Restoring lists the topics into which a restore is running or was interrupted.
 	Restoring []string
+	// Demotions lists the demoted brokers.
+	Demotions []demotion.State
 	// Recovery is the command that resumes an interrupted quorum recovery, or "".
 	Recovery string
 	// Roll is the command that resumes an interrupted rolling restart, or "".
@@ -92,6 +95,7 @@ func Observe(f Facts) (o Observation) {
 	if len(f.Reassignments) > 0 {
 		o.Unfinished = append(o.Unfinished, f.reassigning())
 	}
+	o.Unfinished = append(o.Unfinished, f.demoting()...)
 	if f.Roll != "" {
 		o.Unfinished = append(o.Unfinished, Unfinished{RollingRestart, RollingRestart.Title(),
 			[]string{"restart the remaining servers"}, "once the cluster is healthy, resume it with `" + f.Roll + "`"})

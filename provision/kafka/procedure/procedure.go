@@ -53,6 +53,8 @@ const (
 	Drain        Kind = "drain"
 	// DiskRepair deletes replicas from a full disk, and restarts their broker.
 	DiskRepair Kind = "disk-repair"
+	// Maintenance keeps leadership off a broker. As a request, it also covers ending that.
+	Maintenance Kind = "maintenance"
 	// Recovery restores a lost controller quorum.
 	Recovery Kind = "quorum-recovery"
 	// Restore writes topics from a backup.
@@ -86,6 +88,7 @@ func (k Kind) words() [2]string {
 		Reassignment:         {"partition reassignment", "reassign partitions"},
 		Drain:                {"", "drain brokers in `ops up`"},
 		DiskRepair:           {"", "free a full disk with `ops disk free`"},
+		Maintenance:          {"maintenance of a broker", "enable or disable maintenance"},
 		Recovery:             {"quorum recovery", "recover the quorum"},
 		Restore:              {"restore from a backup", ""},
 	}[k]

@@ -55,13 +55,13 @@ func (r Rule) only(when Condition) Rule {
 func Procedures() []Kind {
 	return []Kind{
 		Update, Expansion, Removal, Replacement, RoleChange, VoterChange, TLSSwitch, AuthenticationSwitch, OpenAccess, Upgrade,
-		Migration, DualWrite, CARotation, Adoption, RollingRestart, Reassignment, Recovery, Restore,
+		Migration, DualWrite, CARotation, Adoption, RollingRestart, Reassignment, Maintenance, Recovery, Restore,
 	}
 }
 
 // Requests returns the columns of the table.
 func Requests() []Kind {
-	return append(updates(), Drain, RollingRestart, ControllerRestart, Reassignment, DiskRepair, Recovery)
+	return append(updates(), Drain, RollingRestart, ControllerRestart, Reassignment, DiskRepair, Maintenance, Recovery)
 }
 
 // updates returns the requests that an update carries out.
@@ -140,62 +140,62 @@ func Row(unfinished Kind) []Entry {
 	case Adoption:
 		return []Entry{
 			adoptionFirst.on(RoleChange, VoterChange), adoptionFirst.only(notAdopted).on(Removal, Replacement), sameVoters.on(RollingRestart),
-			proceed.on(Update, Expansion, TLSSwitch, AuthenticationSwitch, Upgrade, Migration, CARotation, Drain, ControllerRestart, Reassignment, Recovery, DiskRepair),
+			proceed.on(Update, Expansion, TLSSwitch, AuthenticationSwitch, Upgrade, Migration, CARotation, Drain, ControllerRestart, Reassignment, Recovery, DiskRepair, Maintenance),
 		}
 	case Update:
 		return []Entry{
 			sameVoters.on(RollingRestart),
 			proceed.on(Update, Expansion, Removal, Replacement, RoleChange, VoterChange, TLSSwitch, AuthenticationSwitch, Upgrade, Migration, CARotation,
-				Drain, ControllerRestart, Reassignment, Recovery, DiskRepair),
+				Drain, ControllerRestart, Reassignment, Recovery, DiskRepair, Maintenance),
 		}
 	case Expansion:
 		return []Entry{
 			tlsAndMachines.on(TLSSwitch), securityAndMachines.on(AuthenticationSwitch), expansionAndDrain.on(Drain), sameVoters.on(RollingRestart),
-			proceed.on(Update, Expansion, Removal, Replacement, RoleChange, VoterChange, Upgrade, Migration, CARotation, ControllerRestart, Reassignment, Recovery, DiskRepair),
+			proceed.on(Update, Expansion, Removal, Replacement, RoleChange, VoterChange, Upgrade, Migration, CARotation, ControllerRestart, Reassignment, Recovery, DiskRepair, Maintenance),
 		}
 	case Removal:
 		return []Entry{
 			rolesAndRemoval.on(RoleChange), tlsAndMachines.on(TLSSwitch), securityAndMachines.on(AuthenticationSwitch), migrationAndRemoval.on(Migration),
 			sameVoters.on(RollingRestart),
-			proceed.on(Update, Expansion, Removal, Replacement, VoterChange, Upgrade, CARotation, Drain, ControllerRestart, Reassignment, Recovery, DiskRepair),
+			proceed.on(Update, Expansion, Removal, Replacement, VoterChange, Upgrade, CARotation, Drain, ControllerRestart, Reassignment, Recovery, DiskRepair, Maintenance),
 		}
 	case Replacement:
 		return []Entry{
 			rolesAndReplacement.on(RoleChange, VoterChange), tlsAndMachines.only(brokerRuns).on(TLSSwitch),
 			securityAndMachines.only(brokerRuns).on(AuthenticationSwitch),
 			migrationAndRemoval.only(brokerRuns).on(Migration), sameVoters.on(RollingRestart),
-			proceed.on(Update, Expansion, Removal, Replacement, Upgrade, CARotation, Drain, ControllerRestart, Reassignment, Recovery, DiskRepair),
+			proceed.on(Update, Expansion, Removal, Replacement, Upgrade, CARotation, Drain, ControllerRestart, Reassignment, Recovery, DiskRepair, Maintenance),
 		}
 	case RoleChange:
 		return []Entry{
 			rolesAndRemoval.on(Removal, Drain), rolesAndReplacement.on(Replacement), rolesAndListeners.on(TLSSwitch, AuthenticationSwitch),
 			rolesAndVersion.on(Upgrade), migrationAndRoles.on(Migration), sameVoters.on(RollingRestart, ControllerRestart),
-			proceed.on(Update, Expansion, RoleChange, VoterChange, CARotation, Reassignment, Recovery, DiskRepair),
+			proceed.on(Update, Expansion, RoleChange, VoterChange, CARotation, Reassignment, Recovery, DiskRepair, Maintenance),
 		}
 	case VoterChange:
 		return []Entry{
 			rolesAndReplacement.on(Replacement), rolesAndListeners.on(TLSSwitch, AuthenticationSwitch), rolesAndVersion.on(Upgrade),
 			migrationAndVoters.on(Migration), sameVoters.on(RollingRestart, ControllerRestart),
-			proceed.on(Update, Expansion, Removal, RoleChange, VoterChange, CARotation, Drain, Reassignment, Recovery, DiskRepair),
+			proceed.on(Update, Expansion, Removal, RoleChange, VoterChange, CARotation, Drain, Reassignment, Recovery, DiskRepair, Maintenance),
 		}
 	case TLSSwitch:
 		return []Entry{
 			tlsAndMachines.on(Expansion, Removal, Drain), tlsAndMachines.only(brokerRuns).on(Replacement),
 			rolesAndListeners.on(RoleChange, VoterChange), migrationAndTLS.on(Migration),
 			sameVoters.on(RollingRestart),
-			proceed.on(Update, TLSSwitch, AuthenticationSwitch, Upgrade, CARotation, ControllerRestart, Reassignment, Recovery, DiskRepair),
+			proceed.on(Update, TLSSwitch, AuthenticationSwitch, Upgrade, CARotation, ControllerRestart, Reassignment, Recovery, DiskRepair, Maintenance),
 		}
 	case AuthenticationSwitch:
 		return []Entry{
 			securityAndMachines.on(Expansion, Removal, Drain), securityAndMachines.only(brokerRuns).on(Replacement),
 			rolesAndListeners.on(RoleChange, VoterChange), migrationAndTLS.on(Migration),
 			sameVoters.on(RollingRestart),
-			proceed.on(Update, TLSSwitch, AuthenticationSwitch, Upgrade, CARotation, ControllerRestart, Reassignment, Recovery, DiskRepair),
+			proceed.on(Update, TLSSwitch, AuthenticationSwitch, Upgrade, CARotation, ControllerRestart, Reassignment, Recovery, DiskRepair, Maintenance),
 		}
 	case Upgrade:
 		return []Entry{
 			rolesAndVersion.on(RoleChange, VoterChange), migrationAndVersion.on(Migration), sameVoters.on(RollingRestart),
-			proceed.on(Update, Expansion, Removal, Replacement, TLSSwitch, AuthenticationSwitch, Upgrade, CARotation, Drain, ControllerRestart, Reassignment, Recovery, DiskRepair),
+			proceed.on(Update, Expansion, Removal, Replacement, TLSSwitch, AuthenticationSwitch, Upgrade, CARotation, Drain, ControllerRestart, Reassignment, Recovery, DiskRepair, Maintenance),
 		}
 	case Migration:
 		return []Entry{
@@ -203,29 +203,29 @@ func Row(unfinished Kind) []Entry {
 			migrationAndRoles.on(RoleChange), migrationAndVoters.on(VoterChange),
 			migrationAndTLS.on(TLSSwitch, AuthenticationSwitch), migrationAndVersion.on(Upgrade), sameVoters.on(RollingRestart, ControllerRestart),
 			migrationAndRecovery.on(Recovery),
-			proceed.on(Update, Expansion, Migration, CARotation, Reassignment, DiskRepair),
+			proceed.on(Update, Expansion, Migration, CARotation, Reassignment, DiskRepair, Maintenance),
 		}
 	case DualWrite:
 		return []Entry{
 			migrationAndRoles.on(RoleChange), migrationAndVoters.on(VoterChange), migrationAndTLS.on(TLSSwitch, AuthenticationSwitch),
 			dualWriteAndVersion.on(Upgrade), migrationAndRecovery.on(Recovery),
-			proceed.on(Update, Expansion, Removal, Replacement, Migration, CARotation, Drain, RollingRestart, ControllerRestart, Reassignment, DiskRepair),
+			proceed.on(Update, Expansion, Removal, Replacement, Migration, CARotation, Drain, RollingRestart, ControllerRestart, Reassignment, DiskRepair, Maintenance),
 		}
-	case OpenAccess, CARotation, RollingRestart, Restore:
+	case OpenAccess, CARotation, RollingRestart, Maintenance, Restore:
 		return []Entry{
 			proceed.on(Update, Expansion, Removal, Replacement, RoleChange, VoterChange, TLSSwitch, AuthenticationSwitch, Upgrade, Migration, CARotation,
-				Drain, RollingRestart, ControllerRestart, Reassignment, Recovery, DiskRepair),
+				Drain, RollingRestart, ControllerRestart, Reassignment, Recovery, DiskRepair, Maintenance),
 		}
 	case Reassignment:
 		return []Entry{
 			afterMoves.on(RollingRestart), otherMoves.on(Drain, Reassignment),
 			proceed.on(Update, Expansion, Removal, Replacement, RoleChange, VoterChange, TLSSwitch, AuthenticationSwitch, Upgrade, Migration, CARotation,
-				ControllerRestart, Recovery, DiskRepair),
+				ControllerRestart, Recovery, DiskRepair, Maintenance),
 		}
 	case Recovery:
 		return []Entry{
 			recoveryFirst.on(Update, Expansion, Removal, Replacement, RoleChange, VoterChange, TLSSwitch, AuthenticationSwitch, Upgrade, Migration, CARotation),
-			finishFirst.on(Drain, RollingRestart, ControllerRestart, Reassignment, DiskRepair),
+			finishFirst.on(Drain, RollingRestart, ControllerRestart, Reassignment, DiskRepair, Maintenance),
 			proceed.on(Recovery),
 		}
 	}

@@ -283,7 +283,7 @@ func (r Roll) Finish(ctx context.Context) error {
 		return err
 	}
 	// Elect again for the replicas that have rejoined the ISR since the first election.
-	if err := r.Admin.ElectPreferred(ctx); err != nil || !r.raises() {
+	if err := r.electAtEnd(ctx); err != nil || !r.raises() {
 		return err
 	}
 	return r.raise(ctx)

@@ -57,7 +57,7 @@ func (r Roll) RestoreLeaders(ctx context.Context, stopping []string) error {
 func (r Roll) displaced(v cluster.View, stopping []string) []cluster.Partition {
 	ready := map[int32]bool{}
 	for machine, id := range r.Brokers {
-		ready[id] = v.Registered(id) && !r.stalled[id] && !slices.Contains(stopping, machine)
+		ready[id] = v.Registered(id) && !v.Demoted(id) && !r.stalled[id] && !slices.Contains(stopping, machine)
 	}
 	for _, p := range v.IgnoreStalled(r.stalled).With(cluster.Partition.UnderReplicated) {
 		for _, id := range p.Missing() {

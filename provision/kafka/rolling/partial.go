@@ -69,5 +69,5 @@ func (r Partial) Healthy(ctx context.Context) error {
 		return err
 	}
 	r.applyLogLevels(ctx)
-	return r.Admin.ElectPreferred(ctx)
+	return r.electAtEnd(ctx)
 }

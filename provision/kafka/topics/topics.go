@@ -17,6 +17,7 @@ import (
 
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/demotion"
 	"weir/provision/kafka/expiry"
 	"weir/provision/machine"
 	"weir/provision/phrase"
@@ -112,7 +113,14 @@ func (t Topic) Apply(ctx context.Context, admin *cluster.Admin, grows bool) (mod
 	if err := rollout.Wait(ctx, timeout.Scaled(ctx, readyTimeout), func(ctx context.Context) error { return admin.TopicReady(ctx, t.Topic) }, nil); err != nil {
 		return modified, err
 	}
-	return modified, admin.SpreadLeaders(ctx, t.Name)
+	if err := admin.SpreadLeaders(ctx, t.Name); err != nil {
+		return modified, err
+	}
+	result, err := demotion.EnforceTopic(ctx, admin, t.Name)
+	if blocked := result.Err(); blocked != nil {
+		t.Warn("a demoted broker may lead: " + blocked.Error())
+	}
+	return modified, err
 }
 
 func (t Topic) createOrUpdate(ctx context.Context, admin *cluster.Admin) (modified bool, err error) {

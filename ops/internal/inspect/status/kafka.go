@@ -12,6 +12,7 @@ import (
 	"weir/ops/internal/connection"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/demotion"
 	"weir/provision/kafka/migration"
 	"weir/provision/kafka/registry"
 	"weir/provision/parallel"
@@ -47,6 +48,8 @@ type Kafka struct {
 	// Behind lists the feature levels that are lower than the installed version supports, as happens until an
 	// upgrade is finalized.
 	Behind []kafka.Level `json:"behind,omitempty"`
+	// Demotions lists the brokers that are in maintenance or are being rebuilt.
+	Demotions []demotion.State `json:"demotions,omitempty"`
 
 	quorum connection.QuorumStatus
 }
@@ -148,6 +151,7 @@ func Brokers(ctx context.Context, s *connection.Session) (*Kafka, []Topic) {
 	ctx, cancel := timeout.Limit(ctx, brokerTimeout)
 	defer cancel()
 	electableKnown := s.ReadEligible(ctx, &view) == nil
+	k.readDemotions(ctx, s, view)
 	return k, markNeedsAllReplicas(s.Cluster, topicsOf(s.Cluster.Topics, view, electableKnown))
 }
 
@@ -172,17 +176,25 @@ func (k *Kafka) resolveController(ctx context.Context, s *connection.Session) {
 	}
 }
 
-// freshest returns the freshest metadata: from the controller, otherwise from a broker that is in contact
-// with the controller, otherwise from the first broker.
+// freshest returns the freshest metadata.
 func freshest(brokers []Broker, responses []cluster.View, quorum connection.QuorumStatus) cluster.View {
+	if i := freshestBroker(brokers, quorum); i >= 0 {
+		return responses[i]
+	}
+	return cluster.View{Controller: -1}
+}
+
+// freshestBroker returns the index of the controller, otherwise of a broker that is in contact with the controller, otherwise
+// of the first broker that has responded. It returns -1 if none has.
+func freshestBroker(brokers []Broker, quorum connection.QuorumStatus) int {
 	for _, fresh := range []func(Broker) bool{
 		func(b Broker) bool { return b.Controller == b.ID }, func(b Broker) bool { return quorum.Current(b.ID) }, func(Broker) bool { return true },
 	} {
 		if i := slices.IndexFunc(brokers, func(b Broker) bool { return b.Answers && fresh(b) }); i >= 0 {
-			return responses[i]
+			return i
 		}
 	}
-	return cluster.View{Controller: -1}
+	return -1
 }
 
 // kafkaOf compares the declared brokers with the freshest of their responses, which it also returns.

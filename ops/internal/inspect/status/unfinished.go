@@ -59,7 +59,7 @@ func (k Kafka) Restoring(ctx context.Context, s *connection.Session, topics []st
 func (s Status) AddFacts(f *procedure.Facts) {
 	f.Restoring = s.restoring
 	if s.Kafka != nil {
-		f.Quorum = s.Kafka.Quorum().Quorum
+		f.Quorum, f.Demotions = s.Kafka.Quorum().Quorum, s.Kafka.Demotions
 	}
 	for _, r := range s.Reassignments {
 		f.Reassignments = append(f.Reassignments, broker.Reassignment{Topic: r.Topic, Partition: r.Partition})

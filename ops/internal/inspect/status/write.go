@@ -12,6 +12,7 @@ import (
 	"weir/ops/internal/ui/table"
 	"weir/provision/hint"
 	"weir/provision/kafka"
+	"weir/provision/kafka/demotion"
 	"weir/provision/phrase"
 )
 
@@ -90,6 +91,7 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 	for _, m := range s.Waiting {
 		fmt.Fprintf(&out, "pending: %s\n", table.Clean(m.String()))
 	}
+	writeMaintenance(&out, s.Kafka)
 	writeUnfinished(&out, s)
 	writeHealth(&out, s, style)
 	_, err := io.WriteString(w, out.String())
@@ -182,6 +184,9 @@ func brokerBlock(k Kafka, style table.Style) *table.Table {
 				cells[3] = "controller"
 			} else if b.BrokerOnly {
 				cells[3] = "serving, broker only"
+			}
+			if slices.ContainsFunc(k.InMaintenance(), func(s demotion.State) bool { return s.Broker == b.ID }) {
+				cells[3] += ", in maintenance"
 			}
 			t.Row(cells...)
 		}

@@ -61,6 +61,9 @@ func (c *checker) placeProbeTopic(ctx context.Context) {
 	if len(moves) == 0 {
 		return
 	}
+	if demoted, _ := c.Demotions(ctx, metadata.Brokers); len(demoted) > 0 { // the moves would undo a demotion
+		return
+	}
 	if rejected, err := c.Reassign(ctx, moves); err != nil || rejected.Err() != nil {
 		return
 	}

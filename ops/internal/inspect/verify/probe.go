@@ -15,7 +15,8 @@ import (
 const probeLimit = 25 * time.Second
 
 // checkProbe passes if up to 100 messages, produced with acks=all through the leader of each partition of the
-// topic weir-verify, are read back exactly once and in order. Every declared broker must lead a partition.
+// topic weir-verify, are read back exactly once and in order. Every declared broker must lead a partition, unless it
+// is in maintenance.
 func checkProbe(ctx context.Context, c *checker, r *recorder) {
 	topic, ok := c.probeTopicFor(ctx, r)
 	if !ok {
@@ -60,7 +61,7 @@ func (c *checker) idleBrokers(topic probeTopic) []report.Finding {
 	leading := slices.Collect(maps.Values(topic.leaders))
 	var f []report.Finding
 	for _, id := range slices.Sorted(maps.Values(c.cluster.Kafka.Brokers)) {
-		if slices.Contains(leading, id) {
+		if slices.Contains(leading, id) || topic.demotions.Demoted(id) {
 			continue
 		}
 		next := report.Doctor

@@ -43,11 +43,11 @@ func TestMissingAssignments_CoversEveryBroker(t *testing.T) {
 	for i, leader := range []int32{0, 1, 2, 0} {
 		found = append(found, cluster.Partition{ID: int32(i), Replicas: []int32{leader, (leader + 1) % 3}})
 	}
-	got := (&checker{cluster: c}).missingAssignments(found, cluster.Sharing{})
+	got := (&checker{cluster: c}).missingAssignments(found, cluster.Sharing{}, cluster.View{})
 	if len(got) != 1 || !slices.Equal(got[0], []int32{3, 0}) {
 		t.Errorf("got %v, want a partition that broker 3 leads, with the topic's two replicas", got)
 	}
-	if got := (&checker{cluster: c}).missingAssignments(nil, cluster.Sharing{}); len(got) != 4 {
+	if got := (&checker{cluster: c}).missingAssignments(nil, cluster.Sharing{}, cluster.View{}); len(got) != 4 {
 		t.Errorf("of no topic: got %v, want a partition for each broker", got)
 	}
 }

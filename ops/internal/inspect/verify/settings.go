@@ -48,6 +48,8 @@ type settings struct {
 	moving map[string][]int32
 	// unevenRacks is true if the racks have different numbers of brokers.
 	unevenRacks bool
+	// demoted lists the brokers that are exempt from leading.
+	demoted []int32
 	// restoring lists the topics with an unfinished restore.
 	restoring []string
 	// err is set if the topics' configs are unknown, and unchecked has a finding for each other query that failed.

@@ -19,6 +19,7 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/demotion"
 	"weir/provision/kafka/registry"
 	"weir/provision/timeout"
 )
@@ -45,6 +46,8 @@ type probeTopic struct {
 	replicas map[int32][]int32
 	// electable lists the partitions whose preferred replica is in sync but is not the leader.
 	electable []int32
+	// demotions holds only the demoted brokers. They are not queried if every broker leads its own partition.
+	demotions cluster.View
 	err       error
 }
 
@@ -77,16 +80,20 @@ func (c *checker) prepareTopic(ctx context.Context) probeTopic {
 	ctx, cancel := context.WithTimeout(ctx, c.scaled(topicReady))
 	defer cancel()
 	changed := false // change the topic at most once per run; remaining problems become findings
-	want := len(c.cluster.Kafka.Brokers)
+	want := 0
 	for {
 		view, err := c.AnyMetadata(ctx)
 		if err != nil {
 			return probeTopic{err: err}
 		}
 		found := view.Of(ProbeTopic)
-		topic := probeTopicOf(found)
-		leaders, moved := topic.leaders, topic.electable
-		missing := c.missingAssignments(found, c.sharing(view))
+		topic, sharing := probeTopicOf(found), c.sharing(view)
+		if len(topic.electable)+len(c.missingAssignments(found, sharing, cluster.View{})) > 0 {
+			topic.demotions.Demotions, _ = c.Demotions(ctx, view.Brokers) // a failure exempts no broker
+		}
+		leaders, missing := topic.leaders, c.missingAssignments(found, sharing, topic.demotions)
+		moved := slices.DeleteFunc(slices.Clone(topic.electable), func(p int32) bool { return topic.demotions.Demoted(topic.replicas[p][0]) })
+		want = max(want, len(demotion.Exempt(topic.demotions, c.assignment(sharing))))
 		complete := len(found) >= want && (len(missing) == 0 || changed)
 		switch {
 		case complete && len(leaders) == len(found) && (len(moved) == 0 || changed):
@@ -142,11 +149,11 @@ func (c *checker) leadershipPropagated(ctx context.Context, leaders map[int32]in
 	return true
 }
 
-// missingAssignments returns the replica assignment of a new partition for each broker that is not the
+// missingAssignments returns the replica assignment of a new partition for each broker that is neither demoted nor the
 // preferred leader of any partition. This happens if a broker was added later, or was drained and lost its
 // partition. Kafka requires the replication factor of the first partition, which may come from a smaller cluster.
-func (c *checker) missingAssignments(found []cluster.Partition, sharing cluster.Sharing) [][]int32 {
-	missing := slices.DeleteFunc(c.assignment(sharing), func(wanted []int32) bool {
+func (c *checker) missingAssignments(found []cluster.Partition, sharing cluster.Sharing, demotions cluster.View) [][]int32 {
+	missing := slices.DeleteFunc(demotion.Exempt(demotions, c.assignment(sharing)), func(wanted []int32) bool {
 		return slices.ContainsFunc(found, func(p cluster.Partition) bool { return len(p.Replicas) > 0 && p.Replicas[0] == wanted[0] })
 	})
 	if factor := len(probeTopicOf(found).replicas[0]); factor > 0 {

@@ -29,18 +29,22 @@ const (
 
 // checkTopics passes if every declared topic has exactly the declared partitions, replication factor and
 // configs. Each partition must be led by its preferred replica, and every broker that holds replicas must lead
-// at least one partition, unless the racks differ in size. The check also reports unfinished restores, leftover throttles, tiered topics without tiered
+// at least one partition, unless the racks differ in size or the broker is in maintenance. The check also reports unfinished restores, leftover throttles, tiered topics without tiered
 // storage and new brokers without replicas, each with the command that fixes it.
 func checkTopics(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for a broker to describe the topics")
 	var topics []status.Topic
 	var s settings
+	var k *status.Kafka
 	r.fail(c.settle(ctx, topicsSettle, func(from time.Time) []report.Finding {
 		a, err := c.requireMetadata(ctx, from)
 		if err == nil {
 			topics = a.topics
 			s, err = c.settings(ctx, from, a)
-			s.unevenRacks = hasUnevenRacks(*a.kafka)
+			k, s.unevenRacks = a.kafka, hasUnevenRacks(*a.kafka)
+			for _, d := range k.Demotions {
+				s.demoted = append(s.demoted, d.Broker)
+			}
 		}
 		if err = errors.Join(err, s.err); err != nil {
 			return []report.Finding{noBroker(c.cluster, err)}
@@ -48,6 +52,7 @@ func checkTopics(ctx context.Context, c *checker, r *recorder) {
 		return append(evalTopics(c.cluster, topics, s), s.unchecked...)
 	})...)
 	r.addMachines(brokerMachines(c.cluster)...)
+	noteMaintenance(r, k)
 	declared, elsewhere := 0, 0
 	for _, t := range topics {
 		if t.Declared && t.Exists {
@@ -66,6 +71,16 @@ func checkTopics(ctx context.Context, c *checker, r *recorder) {
 	r.summarize("%d of %d topics match the stack file and have their preferred leaders%s", declared, len(c.cluster.Topics), rebalanceHint(c.cluster, topics))
 }
 
+// noteMaintenance only warns of pending demotions, because any client can create a topic.
+func noteMaintenance(r *recorder, k *status.Kafka) {
+	for _, s := range k.InMaintenance() {
+		machine := k.Machine(s.Broker)
+		if r.note("%s", status.DescribeMaintenance(s.Demotion, machine)); len(s.Pending) > 0 {
+			r.warn(fmt.Sprintf("broker %d is in maintenance, but may lead %s; %s", s.Broker, phrase.List(s.Pending), procedure.Demoting(s, machine).Next))
+		}
+	}
+}
+
 func evalTopics(c inventory.Cluster, topics []status.Topic, s settings) []report.Finding {
 	declared := map[string]inventory.Topic{}
 	for _, t := range c.Topics {
@@ -78,7 +93,7 @@ func evalTopics(c inventory.Cluster, topics []status.Topic, s settings) []report
 			f = append(f, evalDeclared(c, t, want, everywhere)...)
 			if t.Exists {
 				f = append(f, evalConfig(c, want, s.topics[t.Name])...)
-				f = append(f, evalLeaders(c, t, s.unevenRacks)...)
+				f = append(f, evalLeaders(c, t, s.unevenRacks, s.demoted...)...)
 			}
 		}
 		if t.Error != "" {
@@ -172,11 +187,13 @@ func evalConfig(c inventory.Cluster, want inventory.Topic, actual topicSettings)
 
 // evalLeaders checks that each partition is led by its preferred replica, so that load is spread as assigned,
 // and that every broker with replicas is the preferred leader of some partition. Kafka spreads a new topic's leaders over the
-// racks rather than the brokers, so the latter is not required if the racks are uneven.
-func evalLeaders(c inventory.Cluster, t status.Topic, unevenRacks bool) (f []report.Finding) {
+// racks rather than the brokers, so the latter is not required if the racks are uneven. Demoted brokers are exempt from both.
+func evalLeaders(c inventory.Cluster, t status.Topic, unevenRacks bool, demoted ...int32) (f []report.Finding) {
 	displaced := map[int32][]string{}
 	for _, p := range unpreferred(t.Observed) {
-		displaced[p.Replicas[0]] = append(displaced[p.Replicas[0]], p.String())
+		if id := p.Replicas[0]; !slices.Contains(demoted, id) {
+			displaced[id] = append(displaced[id], p.String())
+		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(displaced)) {
 		f = append(f, report.Finding{
@@ -196,7 +213,7 @@ func evalLeaders(c inventory.Cluster, t status.Topic, unevenRacks bool) (f []rep
 		}
 	}
 	for _, id := range slices.Sorted(maps.Values(c.Kafka.Brokers)) {
-		if hasReplica[id] && !first[id] {
+		if hasReplica[id] && !first[id] && !slices.Contains(demoted, id) {
 			f = append(f, report.Finding{
 				Topic: t.Name, Machine: brokerMachine(c, id), Found: fmt.Sprintf("broker %d is not the preferred leader for any partition of %s", id, t.Name),
 				Expected: fmt.Sprintf("each of the %d brokers to lead at least one of the %d partitions", len(c.Kafka.Brokers), len(t.Observed)),

@@ -17,7 +17,7 @@ func (s *state) displacedPartition(stopping int32) string {
 		return ""
 	}
 	for _, n := range s.nodes() {
-		if n.id == stopping || !n.serving || !n.machine.awaitsElection || !s.unfenced(n.id) || s.lags(n.id) {
+		if n.id == stopping || !n.serving || !n.machine.awaitsElection || !s.unfenced(n.id) || s.lags(n.id) || slices.Contains(s.demoted(""), n.id) {
 			continue
 		}
 		for _, p := range s.cluster.partitions {

@@ -34,5 +34,6 @@ func (l *layout) spreadLeadsOf(parts []*part, fixed []demotion.Choice) {
 			l.leads.add(p.Topic, p.to[0], -1)
 			l.lead(p, leader)
 		}
+		p.to = slices.Concat(l.splitDemoted(p.to))
 	}
 }

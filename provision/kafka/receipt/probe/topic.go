@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/demotion"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 )
@@ -76,7 +77,7 @@ func (p *Probe) create(ctx context.Context, v cluster.View) error {
 	if len(brokers) == 0 {
 		return errors.New("no broker is eligible to host the canary topic")
 	}
-	assignment := v.Sharing().Assign(brokers, like.replicas)
+	assignment := demotion.Exempt(v, v.Sharing().Assign(brokers, like.replicas))
 	if err := p.Admin.CreateAssigned(ctx, p.topic, assignment, settings(like.minISRFor(len(assignment[0])))); err != nil {
 		return err
 	}

@@ -1,0 +1,162 @@
+package machines
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/spf13/cobra"
+
+	"weir/ops/internal/app"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/exit"
+	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/machines/maintenance"
+	"weir/ops/internal/ui/table"
+	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/demotion"
+	"weir/provision/kafka/procedure"
+	"weir/provision/phrase"
+	"weir/provision/runlog"
+)
+
+// maxReasonBytes keeps the record small, because every health check fetches it.
+const maxReasonBytes = 200
+
+func (a commands) maintenanceCommand() *cobra.Command {
+	c := &cobra.Command{Use: "maintenance", Short: "Keep partition leadership off a broker, without copying data"}
+	return app.Subcommands(c, a.maintenanceVerb(true, &cobra.Command{
+		Use:   "enable MACHINE",
+		Short: "Move all leadership off a broker, and keep it off",
+		Long: `Move the broker last in every replica list, and elect other leaders, spread evenly over the other
+replicas. The broker keeps replicating, and leads only if no other replica can, also after restarts
+and Kafka's automatic elections. The cluster records who enabled the maintenance, when and why.
+
+The command warns of roles that cannot move: the active controller, or the leader of a single replica.
+It exits with status 1 if a reassignment, a cordon or, in ZooKeeper mode, a lagging replica prevents
+it from reordering a partition. Run it again to finish, also after an interruption.`,
+		Example: `  ops maintenance enable db-3 --dry-run
+  ops maintenance enable db-3 --reason "slow disk, ticket 4711"`,
+	}), a.maintenanceVerb(false, &cobra.Command{
+		Use:   "disable MACHINE",
+		Short: "End a broker's maintenance, and restore an even leadership",
+		Long: `Make the broker the preferred leader of its share of each topic again, and elect it wherever it is
+in sync. Only partitions with a replica on the broker are reordered, and no data is copied.
+
+The broker stays in maintenance until the command has finished. If it is interrupted, run it again.`,
+		Example: `  ops maintenance disable db-3`,
+	}))
+}
+
+func (a commands) maintenanceVerb(enable bool, c *cobra.Command) *cobra.Command {
+	c.Args, c.ValidArgsFunction = app.ExactlyOne, a.CompleteMachine
+	consent, format, reason := app.ConsentFlags(c), app.OutputFlag(c), ""
+	if enable {
+		c.Flags().StringVar(&reason, "reason", "", "why the broker is in maintenance, shown by ops status")
+	}
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if len(reason) > maxReasonBytes || strings.ContainsFunc(reason, unicode.IsControl) {
+			return exit.Usage(fmt.Errorf("invalid --reason: expected one line of at most %d bytes", maxReasonBytes))
+		}
+		me := runlog.Begin{}.WithCurrentProcess()
+		record := cluster.Demotion{Kind: cluster.Maintenance, By: me.Who + "@" + me.On, Since: a.Console.Now().UTC().Truncate(time.Second), Reason: reason}
+		return a.maintain(c.Context(), maintenance.Request{Machine: args[0], Demotion: record, Enable: enable}, consent, *format)
+	}
+	return c
+}
+
+func (a commands) maintain(ctx context.Context, r maintenance.Request, consent *app.Consent, format app.Format) error {
+	s, err := a.Session(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	if r.Demotion.Broker, err = brokerID(s, r.Machine); err != nil {
+		return exit.Usage(err)
+	}
+	if err := s.RequireFeature(kafka.DemoteBroker.Needs); err != nil {
+		return err
+	}
+	if err := a.Unfinished(ctx, s).Check(procedure.Maintenance); err != nil {
+		return err
+	}
+	if r.Admin, err = s.Admin(ctx); err != nil {
+		return err
+	}
+	defer r.Admin.Close()
+	r.Kafka = s.Cluster.Kafka
+	plan, err := r.Plan(ctx)
+	if err != nil {
+		return err
+	}
+	return a.runMaintenance(ctx, r, plan, consent, format)
+}
+
+func brokerID(s *connection.Session, machine string) (int32, error) {
+	if _, err := s.Cluster.Machine(machine); err != nil {
+		return 0, err
+	}
+	if s.Cluster.Kafka == nil {
+		return 0, connection.ErrNoKafka
+	}
+	id, has := s.Cluster.Kafka.Brokers[machine]
+	if !has {
+		return 0, fmt.Errorf("machine %s has no broker, so it leads no partitions", machine)
+	}
+	return id, nil
+}
+
+func (a commands) runMaintenance(ctx context.Context, r maintenance.Request, plan demotion.Plan, consent *app.Consent, format app.Format) error {
+	expected := r.Describe(plan.Before, plan.After(), plan.Result())
+	if d, already := plan.Before.Demotion(r.Demotion.Broker, cluster.Maintenance); already && r.Demotion.Reason != "" && r.Demotion.Reason != d.Reason {
+		a.Console.Warn("ignoring --reason, because the broker is already in maintenance")
+	}
+	if !r.Changes(plan) {
+		a.warnOnce(expected.Warnings, nil)
+		return a.showMaintenance(format, expected)
+	}
+	if format == app.Table || consent.DryRun {
+		if err := a.Show(format, expected, func(w io.Writer, style table.Style) error { return maintenance.WriteLeaders(w, expected, style) }); err != nil {
+			return err
+		}
+	}
+	a.warnOnce(expected.Warnings, nil)
+	if blocked := expected.Err(); blocked != nil {
+		a.Console.Warn(blocked.Error())
+	}
+	what := fmt.Sprintf("%s maintenance on %s, and change the leader of %s", r.Verb(), r.Machine, phrase.Count(expected.Elected, "partition"))
+	return a.Change(ctx, consent, what, func() error {
+		d, err := r.Run(ctx, plan.Before)
+		if d == nil {
+			return err
+		}
+		a.warnOnce(d.Warnings, expected.Warnings)
+		return errors.Join(err, a.showMaintenance(format, *d))
+	})
+}
+
+func (a commands) warnOnce(warnings, shown []string) {
+	for _, w := range warnings {
+		if !slices.Contains(shown, w) {
+			a.Console.Warn(a.ExpandCommands(w))
+		}
+	}
+}
+
+func (a commands) showMaintenance(format app.Format, d maintenance.Document) error {
+	return a.Show(format, d, func(w io.Writer, _ table.Style) error {
+		state := fmt.Sprintf("broker %d on %s is not in maintenance", d.Broker, d.Machine)
+		if d.Maintenance != nil {
+			state = status.DescribeMaintenance(d.Maintenance.Demotion, d.Machine)
+		}
+		own := d.Leaders[slices.IndexFunc(d.Leaders, func(l maintenance.Leaders) bool { return l.Broker == d.Broker })]
+		_, err := fmt.Fprintf(w, "%s\nit leads %s\n", state, phrase.Count(own.After, "partition"))
+		return err
+	})
+}
