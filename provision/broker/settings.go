@@ -4,13 +4,15 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/IBM/sarama"
 )
 
-// Replication throttle settings (KIP-73), which are managed by partition reassignment. The rates are broker
+// Replication throttle settings (KIP-73), which are managed by reassignments and rebuilds. The rates are broker
 // settings, and the replica lists are topic settings.
 const (
 	LeaderRate       = "leader.replication.throttled.rate"
@@ -80,6 +82,22 @@ type ConfigResult struct {
 	Err       error
 }
 
+// Overrides returns the settings that are set on the subject itself.
+func (r ConfigResult) Overrides() map[string]string {
+	own, values := sarama.SourceTopic, map[string]string{}
+	if r.Subject == AllBrokers() {
+		own = sarama.SourceDynamicDefaultBroker
+	} else if r.Subject.kind == sarama.BrokerResource {
+		own = sarama.SourceDynamicBroker
+	}
+	for _, c := range r.Settings {
+		if c.Source == own {
+			values[c.Name] = c.Value
+		}
+	}
+	return values
+}
+
 // settingsVersion is a DescribeConfigs version that reports each setting's source. Every broker since 2.0
 // supports it.
 const settingsVersion = 2
@@ -142,18 +160,14 @@ func TopicSettings(b *sarama.Broker, topics []string, names ...string) ([]Config
 	return Settings(b, queries...)
 }
 
-// TopicOverrides returns the settings that are set on each topic, excluding defaults.
+// TopicOverrides returns the settings that are set on each topic, excluding defaults and the throttle of a rebuild.
 func TopicOverrides(b *sarama.Broker, topics ...string) ([]map[string]string, error) {
 	results, err := TopicSettings(b, topics)
 	overrides := make([]map[string]string, len(results))
 	for i, a := range results {
 		err = errors.Join(err, a.Err)
-		overrides[i] = map[string]string{}
-		for _, c := range a.Settings {
-			if c.Source == sarama.SourceTopic {
-				overrides[i][c.Name] = c.Value
-			}
-		}
+		overrides[i] = a.Overrides()
+		WithoutRebuild(overrides[i])
 	}
 	return overrides, err
 }
@@ -169,26 +183,36 @@ type Change struct {
 // be sent to that broker; any other change can go to any broker. If the broker rejects the change, the error is
 // a *RefusedError.
 func Alter(b *sarama.Broker, s Subject, c Change, validateOnly bool) error {
-	entries := map[string]sarama.IncrementalAlterConfigsEntry{}
-	for k, v := range c.Set {
-		entries[k] = sarama.IncrementalAlterConfigsEntry{Operation: sarama.IncrementalAlterConfigsOperationSet, Value: &v}
+	refusals, err := AlterAll(b, map[Subject]Change{s: c}, validateOnly)
+	if len(refusals) > 0 {
+		return refusals[0]
 	}
-	for _, k := range c.Unset {
-		entries[k] = sarama.IncrementalAlterConfigsEntry{Operation: sarama.IncrementalAlterConfigsOperationDelete}
+	return err
+}
+
+// AlterAll is like [Alter] for several subjects in one request. It returns a *RefusedError for each rejected subject.
+func AlterAll(b *sarama.Broker, changes map[Subject]Change, validateOnly bool) (refusals []error, err error) {
+	request := &sarama.IncrementalAlterConfigsRequest{Version: 1, ValidateOnly: validateOnly}
+	for _, s := range slices.SortedFunc(maps.Keys(changes), func(a, b Subject) int { return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.Name, b.Name)) }) {
+		entries := map[string]sarama.IncrementalAlterConfigsEntry{}
+		for k, v := range changes[s].Set {
+			entries[k] = sarama.IncrementalAlterConfigsEntry{Operation: sarama.IncrementalAlterConfigsOperationSet, Value: &v}
+		}
+		for _, k := range changes[s].Unset {
+			entries[k] = sarama.IncrementalAlterConfigsEntry{Operation: sarama.IncrementalAlterConfigsOperationDelete}
+		}
+		request.Resources = append(request.Resources, &sarama.IncrementalAlterConfigsResource{Type: s.kind, Name: s.Name, ConfigEntries: entries})
 	}
-	response, err := b.IncrementalAlterConfigs(&sarama.IncrementalAlterConfigsRequest{
-		Version: 1, ValidateOnly: validateOnly,
-		Resources: []*sarama.IncrementalAlterConfigsResource{{Type: s.kind, Name: s.Name, ConfigEntries: entries}},
-	})
+	response, err := b.IncrementalAlterConfigs(request)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, r := range response.Resources {
 		if code := sarama.KError(r.ErrorCode); code != sarama.ErrNoError {
-			return &RefusedError{Subject: s, Reason: r.ErrorMsg, Err: code}
+			refusals = append(refusals, &RefusedError{Subject: Subject{r.Type, r.Name}, Reason: r.ErrorMsg, Err: code})
 		}
 	}
-	return nil
+	return refusals, nil
 }
 
 // AlterViaAnyBroker is like [Alter], but sends the request to the least loaded broker. Use it for subjects other than

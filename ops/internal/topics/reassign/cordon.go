@@ -10,6 +10,7 @@ import (
 	"weir/ops/internal/topics/topic"
 	"weir/provision/broker"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/throttle"
 )
 
 // WhileCordoned runs drain with the brokers of r.Drain cordoned, so that they get no new partitions, and uncordons them
@@ -29,14 +30,14 @@ func (r Run) WhileCordoned(ctx context.Context, drain func() error) error {
 		if err != nil {
 			return err
 		}
-		if existing[cordon.Name] == "" {
+		if existing.Of(cordon) == "" {
 			ours = append(ours, cordon)
 		}
 	}
 	if err := r.Log.hold(ours, ours); err != nil {
 		return err
 	}
-	if err = set(ctx, r.Session, ours); err == nil {
+	if err = throttle.Set(ctx, r.Session, ours); err == nil {
 		err = drain()
 	}
 	return errors.Join(err, r.release(ctx, ours))

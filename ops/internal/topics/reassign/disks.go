@@ -13,6 +13,7 @@ import (
 	"weir/ops/internal/topics/topic"
 	"weir/ops/internal/ui/table"
 	"weir/provision/broker"
+	"weir/provision/kafka/throttle"
 	"weir/provision/machine"
 	"weir/provision/phrase"
 	"weir/provision/rollout"
@@ -55,7 +56,7 @@ func (r Run) moveDiskBatch(ctx context.Context, name string, moves []DiskMove) e
 	if err := r.Log.Write(record); err != nil {
 		return err
 	}
-	startErr := set(ctx, r.Session, record.Throttles)
+	startErr := throttle.Set(ctx, r.Session, record.Throttles)
 	if startErr == nil {
 		startErr = r.send(ctx, moves, func(m DiskMove) string { return m.To })
 	}

@@ -15,16 +15,13 @@ import (
 	"weir/provision/hint"
 	"weir/provision/inventory"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/throttle"
 	"weir/provision/phrase"
 	"weir/provision/progress"
 	"weir/provision/timeout"
 )
 
-const (
-	// throttleHeadroom is the ratio of a suggested throttle to the traffic that new writes cause. The excess copies the backlog.
-	throttleHeadroom = 1.5
-	mebibyte         = 1 << 20
-)
+const mebibyte = 1 << 20
 
 // logKey identifies one log on one broker. A future log is the copy that is moving to another log directory.
 type logKey struct {
@@ -77,11 +74,11 @@ func throttledFlows(v cluster.View, moves []Move, declared []inventory.Topic) (f
 	}
 	for _, p := range v.Partitions {
 		source := logKey{topic.Partition{Topic: p.Topic, ID: p.ID}, p.Leader, false}
-		if len(added[source.partition]) > 0 || configs[p.Topic][broker.LeaderReplicas] == allReplicas {
+		if len(added[source.partition]) > 0 || configs[p.Topic][broker.LeaderReplicas] == broker.AllReplicas {
 			flows = append(flows, flow{source, quota{p.Leader, broker.LeaderRate}, len(p.Replicas) - 1})
 		}
 		for _, id := range p.Replicas {
-			if id != p.Leader && (slices.Contains(added[source.partition], id) || configs[p.Topic][broker.FollowerReplicas] == allReplicas) {
+			if id != p.Leader && (slices.Contains(added[source.partition], id) || configs[p.Topic][broker.FollowerReplicas] == broker.AllReplicas) {
 				flows = append(flows, flow{source, quota{id, broker.FollowerRate}, 1})
 			}
 		}
@@ -147,10 +144,10 @@ func (m *loadMonitor) add(now time.Time, status batchStatus) {
 	m.growth, m.windowStart = map[logKey]int64{}, now
 }
 
-// diagnose explains a stall under a throttle of rate bytes per second. throttle is a value for --throttle that would
+// diagnose explains a stall under a throttle of rate bytes per second. sufficient is a value for --throttle that would
 // work, or 0 if the throttle is not the cause.
-func (m *loadMonitor) diagnose(blocker string, rate int64) (cause string, throttle int) {
-	needed := m.load * throttleHeadroom
+func (m *loadMonitor) diagnose(blocker string, rate int64) (cause string, sufficient int) {
+	needed := m.load * throttle.Headroom
 	switch {
 	case blocker != "":
 		return blocker, 0

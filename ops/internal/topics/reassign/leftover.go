@@ -10,10 +10,11 @@ import (
 	"weir/ops/internal/connection"
 	"weir/provision/broker"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/throttle"
 )
 
 // Leftover returns the throttles of all brokers and topics, whoever set them, except for those that the stack file
-// declares. If no replica moves, they are left over, for example by kafka-reassign-partitions.sh without --verify, and slow
+// declares and those of a rebuild. If no replica moves, they are left over, for example by kafka-reassign-partitions.sh without --verify, and slow
 // every replica that catches up. Cordons are not included, because an operator may have set them on purpose.
 func Leftover(ctx context.Context, s *connection.Session) ([]Throttle, error) {
 	view, err := s.View(ctx)
@@ -26,25 +27,38 @@ func Leftover(ctx context.Context, s *connection.Session) ([]Throttle, error) {
 		for _, name := range broker.BrokerThrottles {
 			group = append(group, Throttle{Broker: id, Name: name})
 		}
-		configs, err := currentValues(ctx, s, group)
+		values, err := throttle.Read(ctx, s, group)
 		if err != nil {
 			return nil, err
 		}
-		for _, name := range slices.Sorted(maps.Keys(configs)) {
-			all = append(all, Throttle{Broker: id, Name: name, Value: configs[name]})
+		for _, t := range group {
+			if t.Value = values.Of(t); t.Value != "" {
+				all = append(all, t)
+			}
 		}
 	}
-	ofTopics, err := connection.QueryAny(ctx, s, view.Brokers, func(b *sarama.Broker) ([]Throttle, error) { return topicThrottles(b, view) })
-	return append(all, slices.DeleteFunc(ofTopics, func(t Throttle) bool { return declared(s.Cluster, t) })...), err
+	shared, err := connection.QueryAny(ctx, s, view.Brokers, func(b *sarama.Broker) ([]Throttle, error) { return sharedThrottles(b, view) })
+	return append(all, slices.DeleteFunc(shared, func(t Throttle) bool { return declared(s.Cluster, t) })...), err
 }
 
-// topicThrottles fetches the throttles of all topics in one request.
-func topicThrottles(b *sarama.Broker, view cluster.View) (all []Throttle, err error) {
-	responses, err := broker.TopicSettings(b, view.TopicNames(), broker.TopicThrottles...)
+// sharedThrottles fetches the throttles of all topics and the cluster-wide rates in one request. It omits those of a rebuild.
+func sharedThrottles(b *sarama.Broker, view cluster.View) (all []Throttle, err error) {
+	var queries []broker.ConfigQuery
+	for _, name := range view.TopicNames() {
+		queries = append(queries, broker.ConfigQuery{Subject: broker.Topic(name), Names: broker.TopicThrottles})
+	}
+	responses, err := broker.Settings(b, append(queries, broker.ConfigQuery{Subject: broker.AllBrokers(), Names: broker.BrokerThrottles})...)
+	rebuilding := false
 	for _, a := range responses {
-		for _, c := range a.Settings {
-			if c.Source == sarama.SourceTopic && c.Value != "" {
-				all = append(all, Throttle{Topic: a.Subject.Name, Name: c.Name, Value: c.Value})
+		values, t := a.Overrides(), Throttle{Topic: a.Subject.Name}
+		if a.Subject == broker.AllBrokers() {
+			t.Broker = throttle.AllBrokers
+		}
+		for _, t.Name = range slices.Concat(broker.TopicThrottles, broker.BrokerThrottles) {
+			rest, rebuild := broker.SplitReplicas(values[t.Name])
+			rebuilding = rebuilding || rebuild != ""
+			if t.Value = rest; rest != "" && (!rebuilding || t.Name != broker.FollowerRate) {
+				all = append(all, t)
 			}
 		}
 	}
@@ -53,6 +67,6 @@ func topicThrottles(b *sarama.Broker, view cluster.View) (all []Throttle, err er
 
 // Remove removes the given throttles, unless their values have changed since they were read.
 func Remove(ctx context.Context, s *connection.Session, all []Throttle) error {
-	_, err := remove(ctx, s, all)
+	_, err := throttle.Remove(ctx, s, all)
 	return err
 }

@@ -12,6 +12,7 @@ import (
 	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/procedure"
+	"weir/provision/kafka/throttle"
 	"weir/provision/phrase"
 )
 
@@ -77,9 +78,9 @@ func (r Run) changeRate(ctx context.Context, record Record, view cluster.View) (
 	if err := r.Log.Write(record); err != nil {
 		return record, err
 	}
-	err := set(ctx, r.Session, changed)
+	err := throttle.Set(ctx, r.Session, changed)
 	if r.Rate == 0 {
-		_, err = remove(ctx, r.Session, earlier)
+		_, err = throttle.Remove(ctx, r.Session, earlier)
 	}
 	if err != nil {
 		return record, err

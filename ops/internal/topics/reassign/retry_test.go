@@ -11,6 +11,7 @@ import (
 	"weir/ops/internal/connection"
 	"weir/provision/broker"
 	"weir/provision/inventory"
+	"weir/provision/kafka/throttle"
 	"weir/provision/remote"
 )
 
@@ -54,11 +55,11 @@ func countRequests[T any](b *sarama.MockBroker) int {
 // If a broker reports config changes late, the throttle must still be removed, and the next batch must not
 // mistake it for another tool's.
 func TestThrottles_ToleratePropagationDelay(t *testing.T) {
-	throttle := Throttle{Broker: 1, Name: broker.LeaderRate, Value: "1000"}
+	rate := Throttle{Broker: 1, Name: broker.LeaderRate, Value: "1000"}
 	none := &sarama.DescribeConfigsResponse{Version: 2, Resources: []*sarama.ResourceResponse{{Type: sarama.BrokerResource, Name: "1"}}}
 	made := &sarama.DescribeConfigsResponse{Version: 2, Resources: []*sarama.ResourceResponse{{
 		Type: sarama.BrokerResource, Name: "1",
-		Configs: []*sarama.ConfigEntry{{Name: throttle.Name, Value: throttle.Value, Source: sarama.SourceDynamicBroker}},
+		Configs: []*sarama.ConfigEntry{{Name: rate.Name, Value: rate.Value, Source: sarama.SourceDynamicBroker}},
 	}}}
 	s, server := oneBroker(t, map[string]sarama.MockResponse{
 		// Two stale responses after the throttle is set, then current ones, then two stale ones after it is
@@ -66,11 +67,11 @@ func TestThrottles_ToleratePropagationDelay(t *testing.T) {
 		"DescribeConfigsRequest":         sarama.NewMockSequence(none, none, made, made, made, made, none),
 		"IncrementalAlterConfigsRequest": sarama.NewMockIncrementalAlterConfigsResponse(t),
 	})
-	all := []Throttle{throttle}
-	if err := set(t.Context(), s, all); err != nil {
+	all := []Throttle{rate}
+	if err := throttle.Set(t.Context(), s, all); err != nil {
 		t.Fatal(err)
 	}
-	if left, err := remove(t.Context(), s, all); len(left) > 0 || err != nil {
+	if left, err := throttle.Remove(t.Context(), s, all); len(left) > 0 || err != nil {
 		t.Fatalf("left %v, %v", left, err)
 	}
 	if n := countRequests[*sarama.IncrementalAlterConfigsRequest](server); n != 2 {

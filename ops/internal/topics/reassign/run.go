@@ -15,6 +15,7 @@ import (
 	"weir/provision/fleet"
 	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/throttle"
 	"weir/provision/machine"
 	"weir/provision/phrase"
 	"weir/provision/progress"
@@ -121,7 +122,7 @@ func (r Run) batch(ctx context.Context, name string, moves []Move) (completed []
 		return nil, err
 	}
 	err = r.settle(ctx, record, func() error {
-		if err := set(ctx, r.Session, record.Throttles); err != nil {
+		if err := throttle.Set(ctx, r.Session, record.Throttles); err != nil {
 			return err
 		}
 		started, rejected, err := r.start(ctx, moves)

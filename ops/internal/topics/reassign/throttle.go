@@ -2,6 +2,7 @@ package reassign
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,33 +10,17 @@ import (
 	"strings"
 
 	"weir/ops/internal/connection"
-	"weir/ops/internal/topics/config"
 	"weir/ops/internal/ui/table"
 	"weir/provision/broker"
 	"weir/provision/hint"
 	"weir/provision/inventory"
+	"weir/provision/kafka/throttle"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 )
 
-// Throttle is a config that a run has set to slow down its moves or to cordon a broker. It is removed only if
-// it still has the same value, so later changes by others are preserved.
-type Throttle struct {
-	// Topic is the topic that the config applies to. If it is empty, the config applies to Broker.
-	Topic  string `json:"topic,omitempty"`
-	Broker int32  `json:"broker"`
-	Name   string `json:"name"`
-	Value  string `json:"value"`
-}
-
-func (t Throttle) subject() config.Subject {
-	if t.Topic != "" {
-		return config.Subject{Topic: true, Name: t.Topic}
-	}
-	return config.Subject{Name: strconv.Itoa(int(t.Broker)), Broker: t.Broker}
-}
-
-func (t Throttle) String() string { return fmt.Sprintf("%s on %s", t.Name, t.subject()) }
+// Throttle is a throttle or a cordon of a run.
+type Throttle = throttle.Throttle
 
 // throttles returns the throttles for a set of moves. All current replicas are throttled as leaders, because
 // any of them may lead, and the new replicas are throttled as followers. Unregistered brokers are skipped.
@@ -70,57 +55,32 @@ func throttles(moves []Move, rate int64, registered map[int32]string) []Throttle
 	return all
 }
 
-// currentValues returns the values that are set directly on the group's topic or broker, by name, for the
-// throttles in group.
-func currentValues(ctx context.Context, s *connection.Session, group []Throttle) (map[string]string, error) {
-	own, names := "broker", make([]string, len(group))
-	if group[0].Topic != "" {
-		own = "topic"
-	}
-	for i, t := range group {
-		names[i] = t.Name
-	}
-	found, err := config.Get(ctx, s, group[0].subject(), names...)
-	values := map[string]string{}
-	for _, one := range found {
-		if one.Source == own && one.Value != "" {
-			values[one.Name] = one.Value
-		}
-	}
-	return values, err
-}
-
-// current is like now, but retries on errors.
-func current(ctx context.Context, s *connection.Session, group []Throttle) (values map[string]string, err error) {
+// current is like [throttle.Read], but retries on errors.
+func current(ctx context.Context, s *connection.Session, group []Throttle) (values throttle.Values, err error) {
 	err = rollout.Wait(ctx, timeout.Scaled(ctx, settleTimeout), func(ctx context.Context) error {
-		if values, err = currentValues(ctx, s, group); topicDeleted(err) {
-			return nil
-		}
+		values, err = throttle.Read(ctx, s, group)
 		return err
 	}, nil)
 	return values, err
 }
 
-// allReplicas is the value of a topic's throttled replicas that covers all of them.
-const allReplicas = "*"
-
 // claim returns the wanted throttles that the run must set, and later remove. A topic's wildcard already covers
-// the moves and stays in place. Any other existing value belongs to someone else and is an error.
+// the moves and stays in place. So do the replicas of a rebuild. Any other existing value belongs to someone else and is an error.
 func (r Run) claim(ctx context.Context, wanted []Throttle) (ours []Throttle, err error) {
 	var conflicts []string
 	next := "to keep the existing throttles, pass --throttle 0; if they are left over from an earlier reassignment, run `ops topic reassign --remove-throttles`"
-	for _, group := range bySubject(wanted) {
+	for _, group := range throttle.Groups(wanted) {
 		existing, err := current(ctx, r.Session, group)
 		if err != nil {
 			return nil, err
 		}
 		for _, t := range group {
 			found := t
-			found.Value = existing[t.Name]
+			found.Value = existing.Of(t)
 			switch {
 			case found.Value == "" || r.Log.holds(found):
 				ours = append(ours, t)
-			case found.Value == allReplicas:
+			case found.Value == broker.AllReplicas:
 			default:
 				conflicts = append(conflicts, fmt.Sprintf("%s is %s", t, table.Clean(found.Value)))
 				if declared(r.Session.Cluster, t) {
@@ -140,17 +100,24 @@ func declared(c inventory.Cluster, t Throttle) bool {
 	return slices.ContainsFunc(c.Topics, func(d inventory.Topic) bool { return d.Name == t.Topic && d.Config[t.Name] != "" })
 }
 
-// bySubject groups throttles by topic or broker, preserving their order. Each group must be changed in one
-// request: Kafka does a read-modify-write of the whole config, so one of two concurrent requests would be lost.
-func bySubject(all []Throttle) [][]Throttle {
-	var groups [][]Throttle
-	for _, t := range all {
-		i := slices.IndexFunc(groups, func(g []Throttle) bool { return g[0].subject() == t.subject() })
-		if i < 0 {
-			groups = append(groups, []Throttle{t})
-		} else {
-			groups[i] = append(groups[i], t)
-		}
+// release removes throttles and cordons of the run. Settings that cannot be removed now stay on record for a later run. A
+// broker that is down is not an error: only the broker itself accepts changes to its settings.
+func (r Run) release(ctx context.Context, all []Throttle) error {
+	if len(all) == 0 {
+		return nil
 	}
-	return groups
+	view, unknown := r.viewOnce(context.WithoutCancel(ctx))
+	var reachable, deferred []Throttle
+	for _, t := range all {
+		if _, live := view.Brokers[t.Broker]; live || t.Topic != "" || unknown != nil {
+			reachable = append(reachable, t)
+		} else if slices.Contains(slices.Collect(maps.Values(r.Session.Cluster.Kafka.Brokers)), t.Broker) {
+			deferred = append(deferred, t)
+		} // otherwise the broker has left the cluster
+	}
+	for _, group := range throttle.Groups(deferred) {
+		r.OnResult(fmt.Sprintf("broker %d is down, so its throttle or cordon cannot be removed; once the broker is back online, run `ops repair`", group[0].Broker))
+	}
+	left, err := throttle.Remove(ctx, r.Session, reachable)
+	return errors.Join(err, r.Log.hold(all, append(left, deferred...)))
 }

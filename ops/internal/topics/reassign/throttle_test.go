@@ -1,17 +1,13 @@
 package reassign
 
 import (
-	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
 	"testing"
-	"time"
 
 	"weir/provision/broker"
-	"weir/provision/timeout"
 )
 
 // All existing replicas are throttled as leaders, and only new replicas as followers. Unregistered brokers and
@@ -62,39 +58,5 @@ func TestLog_PersistsAndIsExclusive(t *testing.T) {
 	}
 	if _, err := os.Stat(filepath.Join(dir, "reassign.json")); !os.IsNotExist(err) {
 		t.Errorf("a run that ended left its record (stat says: %v)", err)
-	}
-}
-
-// Kafka rewrites the whole config of a topic or broker, so one of two concurrent requests would be lost.
-func TestBySubject_GroupsThrottles(t *testing.T) {
-	all := throttles([]Move{{Topic: "t", From: []int32{0}, To: []int32{0, 1}}}, 5, map[int32]string{0: "", 1: ""})
-	groups := bySubject(all)
-	if len(groups) != 3 {
-		t.Fatalf("%v went into %d groups, want those of two brokers and a topic", all, len(groups))
-	}
-	for _, g := range groups {
-		if len(g) != 2 || g[0].subject() != g[1].subject() {
-			t.Errorf("got the group %v, want two settings of one subject", g)
-		}
-	}
-}
-
-func TestRepeatOnTimeout(t *testing.T) {
-	slow, other := fmt.Errorf("broker 1: %w", timeout.NoResponse(t.Context(), time.Second)), errors.New("connection refused")
-	expired, cancel := context.WithCancel(t.Context())
-	cancel()
-	for name, c := range map[string]struct {
-		ctx     context.Context
-		results []error
-	}{
-		"slow broker":  {t.Context(), []error{slow, slow, nil}},
-		"other error":  {t.Context(), []error{slow, other}},
-		"no time left": {expired, []error{slow}},
-	} {
-		calls := 0
-		err := repeatOnTimeout(c.ctx, func() error { calls++; return c.results[calls-1] })
-		if want := c.results[len(c.results)-1]; !errors.Is(err, want) || calls != len(c.results) {
-			t.Errorf("%s: got %v after %d calls, want %v after %d", name, err, calls, want, len(c.results))
-		}
 	}
 }

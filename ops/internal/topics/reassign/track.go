@@ -11,6 +11,7 @@ import (
 	"weir/provision/broker"
 	"weir/provision/hint"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/throttle"
 	"weir/provision/phrase"
 	"weir/provision/timeout"
 )
@@ -62,7 +63,7 @@ const (
 
 // gracePeriods is how long a state must last before it is acted on. A completed move looks abandoned until the broker
 // that serves the metadata has caught up with the controller.
-var gracePeriods = map[moveState]time.Duration{targetDown: brokerDownTimeout, abandoned: propagationTimeout}
+var gracePeriods = map[moveState]time.Duration{targetDown: brokerDownTimeout, abandoned: throttle.PropagationTimeout}
 
 func (o observation) state(m Move) moveState {
 	p, exists := m.find(o.view)
