@@ -135,6 +135,8 @@ type KafkaArgs struct {
 	ShutdownTimeoutSeconds *int `pulumi:"shutdownTimeoutSeconds,optional"`
 	// How many brokers may restart at the same time, if they are in the same rack and share no partition. Defaults to 1.
 	MaxConcurrentRestarts *int `pulumi:"maxConcurrentRestarts,optional"`
+	// How fast a broker may copy the replicas that it has lost: a rate such as 80MiB/s, or auto. Defaults to no limit.
+	RebuildThrottle *string `pulumi:"rebuildThrottle,optional"`
 	// Additional log directories besides dataDir, typically on other disks (JBOD).
 	MoreDataDirs []string `pulumi:"moreDataDirs,optional"`
 	// Whether a change that restarts brokers produces numbered canary records to a dedicated topic and counts

@@ -164,6 +164,7 @@ func inventoryJSON(t *testing.T, c stack.Config) string {
 	t.Helper()
 	cluster := c.Inventory("/project")
 	if cluster.Kafka != nil {
+		cluster.Kafka.RebuildThrottle = ""
 		cluster.Kafka.NoReceipt, cluster.Kafka.MaxConcurrentRestarts = false, 0 // cannot be recovered from the machines
 	}
 	cluster.Machines = slices.Clone(cluster.Machines)

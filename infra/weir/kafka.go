@@ -90,6 +90,8 @@ type Kafka struct {
 	Port pulumi.IntPtrOutput `pulumi:"port"`
 	// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next up after the one that upgrades the software, and cannot be undone.
 	RaiseLevels pulumi.BoolPtrOutput `pulumi:"raiseLevels"`
+	// How fast a broker may copy the replicas that it has lost: a rate such as 80MiB/s, or auto. Defaults to no limit.
+	RebuildThrottle pulumi.StringPtrOutput `pulumi:"rebuildThrottle"`
 	// Whether a change that restarts brokers produces numbered canary records to a dedicated topic and counts them at the end. Defaults to true.
 	Receipt pulumi.BoolPtrOutput `pulumi:"receipt"`
 	// The Kafka release to install, which also includes ZooKeeper.
@@ -241,6 +243,8 @@ type kafkaArgs struct {
 	Port *int `pulumi:"port"`
 	// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next up after the one that upgrades the software, and cannot be undone.
 	RaiseLevels *bool `pulumi:"raiseLevels"`
+	// How fast a broker may copy the replicas that it has lost: a rate such as 80MiB/s, or auto. Defaults to no limit.
+	RebuildThrottle *string `pulumi:"rebuildThrottle"`
 	// Whether a change that restarts brokers produces numbered canary records to a dedicated topic and counts them at the end. Defaults to true.
 	Receipt *bool `pulumi:"receipt"`
 	// The Kafka release to install, which also includes ZooKeeper.
@@ -335,6 +339,8 @@ type KafkaArgs struct {
 	Port pulumi.IntPtrInput
 	// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next up after the one that upgrades the software, and cannot be undone.
 	RaiseLevels pulumi.BoolPtrInput
+	// How fast a broker may copy the replicas that it has lost: a rate such as 80MiB/s, or auto. Defaults to no limit.
+	RebuildThrottle pulumi.StringPtrInput
 	// Whether a change that restarts brokers produces numbered canary records to a dedicated topic and counts them at the end. Defaults to true.
 	Receipt pulumi.BoolPtrInput
 	// The Kafka release to install, which also includes ZooKeeper.
@@ -581,6 +587,11 @@ func (o KafkaOutput) Port() pulumi.IntPtrOutput {
 // RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next up after the one that upgrades the software, and cannot be undone.
 func (o KafkaOutput) RaiseLevels() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.BoolPtrOutput { return v.RaiseLevels }).(pulumi.BoolPtrOutput)
+}
+
+// How fast a broker may copy the replicas that it has lost: a rate such as 80MiB/s, or auto. Defaults to no limit.
+func (o KafkaOutput) RebuildThrottle() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.RebuildThrottle }).(pulumi.StringPtrOutput)
 }
 
 // Whether a change that restarts brokers produces numbered canary records to a dedicated topic and counts them at the end. Defaults to true.

@@ -157,6 +157,8 @@ type Kafka struct {
 	NoReceipt bool `json:"noReceipt,omitempty"`
 	// MaxConcurrentRestarts is how many brokers may restart together. It is omitted if they restart one at a time.
 	MaxConcurrentRestarts int `json:"maxConcurrentRestarts,omitempty"`
+	// RebuildThrottle is the limit on copying a broker's lost replicas: "auto", or a rate such as "80MiB/s". It is omitted if there is none.
+	RebuildThrottle string `json:"rebuildThrottle,omitempty"`
 }
 
 // Listener describes a listener that every broker exposes.

@@ -130,6 +130,8 @@ func TestValidate_ReportsProblemPaths(t *testing.T) {
 		{"heap no larger than the log cleaner's buffer", func(s *kafka.Spec) { s.Heap = "128m" }, []string{"heap"}},
 		{"heap just below the minimum", func(s *kafka.Spec) { s.Heap = "145m" }, []string{"heap"}},
 		{"the smallest heap", func(s *kafka.Spec) { s.Heap = "150m" }, nil},
+		{"rebuild throttle without a unit", func(s *kafka.Spec) { s.RebuildThrottle = "80" }, []string{"rebuildThrottle"}},
+		{"rebuild throttle of zero", func(s *kafka.Spec) { s.RebuildThrottle = "0MiB/s" }, []string{"rebuildThrottle"}},
 		{"negative restart limit", func(s *kafka.Spec) { s.MaxConcurrentRestarts = -1 }, []string{"maxConcurrentRestarts"}},
 		{"shutdown timeout in minutes", func(s *kafka.Spec) { s.ShutdownTimeoutSeconds = 10 }, []string{"shutdownTimeoutSeconds"}},
 		{"old generation too small", func(s *kafka.Spec) { s.Heap, s.JVMOptions = "180m", "-XX:+UseSerialGC" }, []string{"heap"}},

@@ -79,6 +79,9 @@ type Spec struct {
 	ShutdownTimeoutSeconds int
 	// MaxConcurrentRestarts is how many brokers may restart together. The default is 1. No file on a machine depends on it.
 	MaxConcurrentRestarts int
+	// RebuildThrottle limits how fast a broker copies the replicas that it has lost: [AutoThrottle], or a rate such as
+	// "80MiB/s". The default is no limit. No file on a machine depends on it.
+	RebuildThrottle string
 	// TLS, if not nil, adds two encrypted listeners.
 	TLS *TLS
 	// Security, if not nil, requires every client to authenticate with a certificate or password. It requires

@@ -52,6 +52,7 @@ func Validate(s Spec) problem.List {
 	if s.MaxConcurrentRestarts < 0 {
 		p.Add("maxConcurrentRestarts", "invalid value %d: must be at least 1", s.MaxConcurrentRestarts)
 	}
+	validateRebuildThrottle(s, &p)
 	validateOverrides(s, &p)
 	return p
 }

@@ -187,6 +187,12 @@ func (m *Meter) Figures(w Work) string {
 	return text
 }
 
+// Inflow returns how fast an operation's totals have recently grown per second. It is unknown until a window is complete.
+func (m *Meter) Inflow(work string) (rate float64, known bool) {
+	_, rate, measured := m.rates(work)
+	return rate, measured && m.previous.growth != nil
+}
+
 // rates returns how fast an operation's amounts and totals have grown per second since the previous window began.
 func (m *Meter) rates(work string) (done, total float64, measured bool) {
 	start := m.current.start

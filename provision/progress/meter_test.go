@@ -23,3 +23,14 @@ func TestFigures_KeepLastKnownAmounts(t *testing.T) {
 		}
 	}
 }
+
+func TestMeter_InflowIgnoresRetention(t *testing.T) {
+	start := time.Unix(0, 0)
+	m := NewMeter(start, StallTimeout)
+	for i, total := range []int64{1000, 1150, 50, 200} { // retention deletes a segment before the third
+		m.Record(start.Add(time.Duration(i)*10*time.Second), []Work{{Name: "w", Items: map[string]Item{"p": {Total: total}}}})
+		if rate, known := m.Inflow("w"); known != (i == 3) || known && rate != 10 {
+			t.Errorf("measurement %d: got %v, %t; want 10/s once the window is complete", i, rate, known)
+		}
+	}
+}

@@ -340,6 +340,10 @@ type Kafka struct {
 	// MaxConcurrentRestarts is how many brokers may restart at the same time, if they are in the same rack and share
 	// no partition. See [Restart in batches](../changes.md#restart-in-batches). Defaults to `1`.
 	MaxConcurrentRestarts int `yaml:"maxConcurrentRestarts" json:",omitempty"`
+	// RebuildThrottle limits how fast a broker copies the replicas that it has lost with a disk or a machine, and keeps
+	// leadership off it meanwhile. It is a rate such as `80MiB/s`, or `auto`. See
+	// [Throttle a rebuild](../data.md#throttle-a-rebuild). Defaults to no limit.
+	RebuildThrottle string `yaml:"rebuildThrottle" json:",omitempty"`
 	// Adopt lets each broker take over from a manually started broker that uses the same `dataDir`. The
 	// existing broker is stopped and its data is reused. It has no effect if there is no such broker.
 	Adopt bool `yaml:"adopt"`

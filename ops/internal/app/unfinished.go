@@ -66,19 +66,15 @@ func (a *App) Unfinished(ctx context.Context, s *connection.Session) procedure.O
 	return a.UnfinishedWith(ctx, s, func(f *procedure.Facts) { QueryFacts(ctx, s, f) })
 }
 
-// QueryFacts adds the quorum, the reassignments and the restores to f. It omits facts that the cluster does not report.
+// QueryFacts adds the quorum, the reassignments, the restores and the rebuilds to f. It omits facts that the cluster does not report.
 func QueryFacts(ctx context.Context, s *connection.Session, f *procedure.Facts) {
 	if f.Quorum = s.Quorum(ctx).Quorum; s.RequireFeature(AdminFeatures) == nil && (f.Quorum != nil || !s.IsKRaft()) {
 		f.Reassignments, _ = s.Reassignments(ctx)
-		f.Restoring = restoring(ctx, s)
+		if view, err := s.AnyMetadata(ctx); err == nil && len(view.Brokers) > 0 {
+			f.Restoring, _ = s.Restoring(ctx, view.AnyBroker(-1), view.TopicNames())
+			f.Rebuilds, _ = s.Rebuilds(ctx, view.AnyBroker(-1), view.TopicNames())
+		}
 	}
-}
-
-func restoring(ctx context.Context, s *connection.Session) (topics []string) {
-	if view, err := s.AnyMetadata(ctx); err == nil && len(view.Brokers) > 0 {
-		topics, _ = s.Restoring(ctx, view.AnyBroker(-1), view.TopicNames())
-	}
-	return topics
 }
 
 // UnfinishedWith is like Unfinished, for a caller that queries the cluster itself. It inspects the machines while

@@ -71,6 +71,9 @@ func (a commands) free(ctx context.Context, name string, consent *app.Consent) e
 	if err != nil {
 		return err
 	}
+	if plan.Running && len(plan.Deletions()) == 0 && b.Rebuilding(ctx) {
+		return a.resumeRebuild(ctx, b, m, consent)
+	}
 	if yes, err := a.confirmFree(name, plan, consent); !yes {
 		return err
 	}

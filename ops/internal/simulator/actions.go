@@ -22,6 +22,7 @@ import (
 //	lose:m2     a fault or edit of one machine from machineActions, or a fault from quorumLosses
 //	off:m2      a machine is unreachable and keeps its disks, until on:m2
 //	cut:m2      a [model.Fault] until the next command has ended; cut@12:m2 begins after that command's 12th mutation
+//	throttle    the stack file declares kafka.rebuildThrottle
 //	wait        time passes
 //	stop-all    an administrator stops all nodes; start-all starts the enabled nodes
 //	unmanage    the nodes were installed without weir, and the stack file adopts them; start-original:m2 starts one
@@ -237,6 +238,8 @@ func (s *session) do(t *testing.T, action string) error {
 		s.world.StartOriginal(model.Name(machine))
 	case name == "elect":
 		return s.execute(t, electUnclean, interruption{}, nil).check()
+	case name == "throttle":
+		s.file.rebuildThrottle = "8MiB/s"
 	case name == "wait":
 		s.world.Wait(pause)
 	default:

@@ -45,6 +45,8 @@ var procedures = map[string]string{
 	"replacement-lost":        "plain lose:m2 wait replace:m2 up",
 	"replacement-controller":  "dedicated replace:m5 up",
 	"rebuild":                 "secured wipe:m1 wait up",
+	"rebuild-throttled":       "plain throttle up wipe:m1 wait up",
+	"replacement-throttled":   "dedicated throttle up replace:m2 up",
 	"voters":                  "four voters up",
 	"to-dedicated":            "secured dedicated up",
 	"to-colocated":            "plain colocated up",

@@ -37,7 +37,7 @@ func (r *run) check() error {
 			return v
 		}
 	}
-	if err := cmp.Or(r.falseGate, r.checkConsent(), r.checkClaims()); err != nil {
+	if err := cmp.Or(r.falseGate, r.checkConsent(), r.checkClaims(), r.checkThrottled()); err != nil {
 		return err
 	}
 	if r.repairs && r.unfinished && r.last.mutations > 0 {
@@ -55,6 +55,9 @@ func (r *run) check() error {
 	}
 	if err := r.world.CheckRestarts(layoutOf(r.cluster)); err != nil {
 		return violation(restartable, "%v", err)
+	}
+	if err := r.checkRebuildsEnded(); err != nil {
+		return err
 	}
 	r.degraded = false
 	return r.checkAccess()

@@ -145,6 +145,8 @@ type run struct {
 	irreversible, couldRollBack bool
 	// falseGate is the first gate in the run log that has passed too early.
 	falseGate error
+	// unthrottled describes a broker that has started without the declared throttle.
+	unthrottled string
 }
 
 // snapshot returns the session that a kill after a mutation would leave.
@@ -188,6 +190,7 @@ func (s *session) execute(t *testing.T, c command, at interruption, snapshot fun
 		defer cancel()
 		mutations, history := 0, append(slices.Clip(s.history), s.file)
 		s.world.OnMutation = func(m model.Mutation) {
+			r.watchStart(m)
 			if mutations++; m.Interrupts {
 				r.interrupted[m.Machine]++
 			}

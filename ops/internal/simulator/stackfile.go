@@ -40,6 +40,7 @@ type stackFile struct {
 	static, implicitIDs bool
 	// These keys have their defaults if they are 0. replicas declares declaredTopic.
 	port, cleanerThreads, ensembleSize, replicas int
+	rebuildThrottle                              string
 	// successors maps each replaced machine to its replacement.
 	successors map[int]int
 }
@@ -107,6 +108,9 @@ func (f stackFile) String() string {
 	}
 	if config := f.config(); len(config) > 0 {
 		kafka["config"] = config
+	}
+	if f.rebuildThrottle != "" {
+		kafka["rebuildThrottle"] = f.rebuildThrottle
 	}
 	if f.adopt {
 		kafka["adopt"] = true

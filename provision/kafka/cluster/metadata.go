@@ -170,12 +170,12 @@ func ViewOf(m *sarama.MetadataResponse) View {
 	return v
 }
 
-// readSettings fetches the demotions, and min.insync.replicas for all topics, in one request. A principal that may not
-// describe the brokers' settings sees no demotions.
+// readSettings fetches the demotions, and min.insync.replicas and the throttled followers of all topics, in one request. A
+// principal that may not describe the brokers' settings sees no demotions.
 func (v *View) readSettings(b *sarama.Broker, version kafka.Version) error {
 	queries := []broker.ConfigQuery{{Subject: broker.AllBrokers()}}
 	for _, topic := range v.TopicNames() {
-		queries = append(queries, broker.ConfigQuery{Subject: broker.Topic(topic), Names: []string{kafka.MinISRKey}})
+		queries = append(queries, broker.ConfigQuery{Subject: broker.Topic(topic), Names: []string{kafka.MinISRKey, broker.FollowerReplicas}})
 	}
 	results, err := broker.Settings(b, queries...)
 	if err != nil {
@@ -187,6 +187,9 @@ func (v *View) readSettings(b *sarama.Broker, version kafka.Version) error {
 		if a.Err != nil {
 			return a.Err
 		}
+		topic := v.Topics[a.Subject.Name]
+		topic.ThrottledFollowers = a.Overrides()[broker.FollowerReplicas]
+		v.Topics[a.Subject.Name] = topic
 		for _, c := range a.Settings {
 			if n, err := strconv.Atoi(c.Value); err == nil && c.Name == kafka.MinISRKey {
 				minISR[a.Subject.Name] = n

@@ -45,6 +45,8 @@ type Topic struct {
 	Internal bool
 	// Err is set if the broker could not describe the topic.
 	Err error
+	// ThrottledFollowers is the topic's [broker.FollowerReplicas]. Only [Admin.View] reads it.
+	ThrottledFollowers string
 }
 
 // Err returns the error of the first topic that the broker could not describe.

@@ -206,7 +206,7 @@ func (c Change) roll() (rolling.Roll, func(context.Context), error) {
 	}
 	disks := c.disks()
 	var warned sync.Map // deduplicates warnings, because gates are polled repeatedly
-	return rolling.Roll{
+	roll := rolling.Roll{
 		Admin: admin, Mode: rolling.ModeFor(spec), Brokers: brokers, BrokerOnly: spec.BrokerOnly(), Leaving: leavers, Disks: disks, AcceptDataLoss: c.AcceptDataLoss, Stack: c.Stack,
 		Batching: batching(spec, previous),
 		Peers:    peers.Network{Endpoints: peers.Of(spec, previous), On: func(name string) remote.Runner { return disks[name].Machine }},
@@ -232,7 +232,10 @@ func (c Change) roll() (rolling.Roll, func(context.Context), error) {
 				c.Warn("raised a feature level (irreversible): " + l.String())
 			}
 		}},
-	}, choose, nil
+	}
+	roll.Rebuilds = roll.SuperviseRebuilds(spec.RebuildThrottle)
+	roll.Rebuilds.NewCluster, roll.Rebuilds.OnStep = len(previous) == 0, func(step machine.Step) { report("", []machine.Step{step}) }
+	return roll, choose, nil
 }
 
 // batching returns the declared limit, except in a migration to KRaft, whose controllers share the brokers' machines

@@ -48,9 +48,20 @@ func (c Change) Drift(ctx context.Context, unreachable []string) map[string][]ma
 	if err != nil {
 		c.Warn(err.Error())
 	}
-	for _, found := range []map[string][]machine.Difference{levels, c.voterDrift(ctx, roll.Admin, unreachable)} {
+	for _, found := range []map[string][]machine.Difference{levels, c.voterDrift(ctx, roll.Admin, unreachable), rebuildDrift(ctx, roll, unreachable)} {
 		for name, differences := range found {
 			all[name] = append(all[name], differences...)
+		}
+	}
+	return all
+}
+
+// rebuildDrift reports the unfinished rebuilds. Otherwise, no update would run to end them.
+func rebuildDrift(ctx context.Context, roll rolling.Roll, unreachable []string) map[string][]machine.Difference {
+	all := map[string][]machine.Difference{}
+	for _, id := range roll.Rebuilds.Unfinished(ctx) {
+		if name := roll.Machines()[id]; name != "" && !slices.Contains(unreachable, name) {
+			all[name] = []machine.Difference{{Kind: "replicas", Target: "rebuild", Found: "unfinished", Expected: "finished, with its throttle removed"}}
 		}
 	}
 	return all

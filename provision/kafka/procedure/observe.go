@@ -24,6 +24,8 @@ type Facts struct {
 	Quorum *broker.Quorum
 	// Reassignments lists the partitions whose replicas are moving, whichever tool started them.
 	Reassignments []broker.Reassignment
+	// Rebuilds describes the rebuilds that are running or were interrupted.
+	Rebuilds Rebuilds
 	// Restoring lists the topics into which a restore is running or was interrupted.
 	Restoring []string
 	// Demotions lists the demoted brokers.
@@ -91,6 +93,9 @@ func Observe(f Facts) (o Observation) {
 		if !resumed {
 			o.Unfinished = append(o.Unfinished, paused)
 		}
+	}
+	for _, id := range f.Rebuilds.Brokers {
+		o.Unfinished = append(o.Unfinished, f.rebuilding(id))
 	}
 	if len(f.Reassignments) > 0 {
 		o.Unfinished = append(o.Unfinished, f.reassigning())

@@ -55,6 +55,8 @@ const (
 	DiskRepair Kind = "disk-repair"
 	// Maintenance keeps leadership off a broker. As a request, it also covers ending that.
 	Maintenance Kind = "maintenance"
+	// Rebuild copies the replicas that a broker has lost, while it is throttled and demoted.
+	Rebuild Kind = "rebuild"
 	// Recovery restores a lost controller quorum.
 	Recovery Kind = "quorum-recovery"
 	// Restore writes topics from a backup.
@@ -89,6 +91,7 @@ func (k Kind) words() [2]string {
 		Drain:                {"", "drain brokers in `ops up`"},
 		DiskRepair:           {"", "free a full disk with `ops disk free`"},
 		Maintenance:          {"maintenance of a broker", "enable or disable maintenance"},
+		Rebuild:              {"rebuild of a broker", ""},
 		Recovery:             {"quorum recovery", "recover the quorum"},
 		Restore:              {"restore from a backup", ""},
 	}[k]

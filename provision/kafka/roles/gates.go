@@ -139,6 +139,7 @@ func (c Change) newAdmitGates(cluster string, machines []string) admitGates {
 
 // Prepare formats the machines' empty directories, and lets controllers that were voters before start with their old ones.
 func (g admitGates) Prepare(ctx context.Context, machines []string) error {
+	g.Rebuilds.Begin(ctx, machines...)
 	for _, n := range g.nodes {
 		if err := n.PrepareJoining(ctx, g.cluster, machines); err != nil {
 			return err

@@ -248,6 +248,7 @@ func (s Dedicated) Prepare(ctx context.Context, machines []string) error {
 	if err != nil {
 		return err
 	}
+	s.Rebuilds.Begin(ctx, machines...)
 	if err := errors.Join(s.Quorum.Nodes().ClearOwnVotes(ctx, controllers, machines), s.Nodes().ClearOwnVotes(ctx, brokers, machines)); err != nil {
 		return err
 	}

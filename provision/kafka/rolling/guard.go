@@ -226,8 +226,9 @@ func (r Roll) Admit(ctx context.Context, machine string) error {
 	return r.EnsureVoter(ctx, v, machine, maxRejoinLag)
 }
 
-// Prepare formats the machines' empty log directories in KRaft mode.
+// Prepare formats the machines' empty log directories in KRaft mode, and throttles their rebuilds.
 func (r Roll) Prepare(ctx context.Context, machines []string) error {
+	r.Rebuilds.Begin(ctx, machines...)
 	return r.Nodes().Prepare(ctx, machines)
 }
 
@@ -279,7 +280,7 @@ func (r Roll) Finish(ctx context.Context) error {
 	if err := r.Healthy(ctx); err != nil {
 		return err
 	}
-	if err := errors.Join(r.unregisterLeft(ctx), r.unregisterControllers(ctx)); err != nil {
+	if err := errors.Join(r.Rebuilds.Finish(ctx), r.unregisterLeft(ctx), r.unregisterControllers(ctx)); err != nil {
 		return err
 	}
 	// Elect again for the replicas that have rejoined the ISR since the first election.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"weir/provision/kafka"
+	"weir/provision/kafka/rebuild"
 	"weir/provision/machine"
 	"weir/provision/parallel"
 )
@@ -47,6 +48,9 @@ func (r Roll) FinalSteps(ctx context.Context, restarted []string) (map[string][]
 	levels, err := r.Raises(ctx)
 	if len(levels) > 0 {
 		all[""] = LevelSteps(levels)
+	}
+	for _, id := range r.Rebuilds.Unfinished(ctx) {
+		all[""] = append(all[""], rebuild.FinalStep(id))
 	}
 	return all, err
 }

@@ -20,6 +20,7 @@ import (
 	"weir/provision/health"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/peers"
+	"weir/provision/kafka/rebuild"
 	"weir/provision/kafka/storage"
 	"weir/provision/machine"
 	"weir/provision/rollout"
@@ -51,6 +52,8 @@ type Roll struct {
 	Disks map[string]storage.Disk
 	// Peers holds the connections that are tested before a node stops.
 	Peers peers.Network
+	// Rebuilds, if set, throttles the brokers that start without some of their replicas, until they have caught up.
+	Rebuilds *rebuild.Supervisor
 	// Formatting holds the format parameters of the nodes in Brokers or Controllers, in the modes that manage the quorum.
 	storage.Formatting
 	Settings
@@ -121,13 +124,14 @@ func errNoBroker(machine string) error {
 // viewAndElect returns the cluster's state, and triggers an election for each offline partition whose last
 // known leader is back. The controller would do so itself, but up to five minutes later
 // (leader.imbalance.check.interval.seconds) and regardless of what that broker has on disk. If the broker has
-// fewer records than another replica, the error is permanent.
+// fewer records than another replica, the error is permanent. It also steers the rebuilds.
 func (r Roll) viewAndElect(ctx context.Context) (cluster.View, error) {
 	r.TrackCatchUp(ctx)
 	v, err := r.Admin.View(ctx)
 	if err != nil {
 		return v, err
 	}
+	_ = r.Rebuilds.Steer(ctx, v) // Finish reports a rebuild that cannot be ended
 	waiting := v.With(func(p cluster.Partition) bool {
 		last, known := p.LastKnownLeader()
 		_, registered := v.Brokers[last]

@@ -87,6 +87,7 @@ func Inventory(c config.Config) *inventory.Kafka {
 		Home: spec.Release.Link(), ConfigFile: spec.ConfigFile(), DataDir: spec.Layout.DataDir, MoreDataDirs: spec.Layout.MoreDataDirs, MinInsyncReplicas: spec.MinInsyncReplicas(),
 	}
 	inv.DataDirsByMachine, inv.LogLevels = dataDirsByMachine(spec), spec.LogLevels
+	inv.RebuildThrottle = spec.RebuildThrottle
 	if spec.MaxConcurrentRestarts > 1 {
 		inv.MaxConcurrentRestarts = spec.MaxConcurrentRestarts
 	}

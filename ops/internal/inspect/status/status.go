@@ -56,6 +56,7 @@ type Status struct {
 	Health *report.Health `json:"health,omitempty"`
 
 	restoring []string
+	rebuilds  procedure.Rebuilds
 }
 
 // Collect queries all components concurrently. It returns within eight seconds or when ctx is done, even if
@@ -79,6 +80,7 @@ func CollectWith(ctx context.Context, s *connection.Session,
 	wg.Go(func() {
 		st.Kafka, st.Topics = brokers(ctx, s)
 		wg.Go(func() { st.restoring = listRestores(ctx, s, st.Kafka, st.Topics) })
+		wg.Go(func() { st.rebuilds = listRebuilds(ctx, s, st.Kafka, st.Topics) })
 		reassignments = listReassignments(ctx, s, st.Kafka, st.Topics)
 	})
 	wg.Go(func() { st.RaftCertificates, _ = RaftCertificates(ctx, s) }) // Machines reports unreachable machines

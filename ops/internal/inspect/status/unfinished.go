@@ -46,6 +46,21 @@ func listRestores(ctx context.Context, s *connection.Session, k *Kafka, topics [
 	return names
 }
 
+// listRebuilds returns the unfinished rebuilds, or nothing if the query fails.
+func listRebuilds(ctx context.Context, s *connection.Session, k *Kafka, topics []Topic) (found procedure.Rebuilds) {
+	if k == nil {
+		return found
+	}
+	var names []string
+	for _, t := range topics {
+		names = append(names, t.Name)
+	}
+	if i := slices.IndexFunc(k.Brokers, func(b Broker) bool { return b.Answers }); i >= 0 {
+		found, _ = s.Rebuilds(ctx, k.Brokers[i].Address, names)
+	}
+	return found
+}
+
 // Restoring returns which of the topics have an unfinished restore, according to a broker that has responded.
 func (k Kafka) Restoring(ctx context.Context, s *connection.Session, topics []string) ([]string, error) {
 	i := slices.IndexFunc(k.Brokers, func(b Broker) bool { return b.Answers })
@@ -55,9 +70,9 @@ func (k Kafka) Restoring(ctx context.Context, s *connection.Session, topics []st
 	return s.Restoring(ctx, k.Brokers[i].Address, topics)
 }
 
-// AddFacts adds the quorum, the reassignments and the restores to f.
+// AddFacts adds the quorum, the reassignments, the restores and the rebuilds to f.
 func (s Status) AddFacts(f *procedure.Facts) {
-	f.Restoring = s.restoring
+	f.Restoring, f.Rebuilds = s.restoring, s.rebuilds
 	if s.Kafka != nil {
 		f.Quorum, f.Demotions = s.Kafka.Quorum().Quorum, s.Kafka.Demotions
 	}

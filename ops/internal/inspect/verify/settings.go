@@ -58,7 +58,11 @@ type settings struct {
 }
 
 // topicSettings holds a topic's effective configs and the subset that is overridden at the topic level.
-type topicSettings struct{ effective, overrides map[string]string }
+type topicSettings struct {
+	effective, overrides map[string]string
+	// rebuilding is true if the topic has replicas that a rebuild throttles. The configs omit them.
+	rebuilding bool
+}
 
 // minISR returns the topic's min.insync.replicas, or 0 if it is unknown.
 func (t topicSettings) minISR() int {
@@ -222,6 +226,10 @@ func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSe
 					t.overrides[e.Name] = e.Value
 				}
 			}
+			_, rebuild := broker.SplitReplicas(t.overrides[broker.FollowerReplicas])
+			t.rebuilding = rebuild != ""
+			broker.WithoutRebuild(t.effective)
+			broker.WithoutRebuild(t.overrides)
 			out.topics[a.Subject.Name] = t
 		}
 	}

@@ -16,3 +16,16 @@ func TestThrottles_DeclaredOnesAreNotLeftOver(t *testing.T) {
 		t.Errorf("got %+v, want one finding for the undeclared topic", got)
 	}
 }
+
+func TestThrottles_RateOfARebuildIsNotLeftOver(t *testing.T) {
+	c := inventory.Cluster{Kafka: &inventory.Kafka{}}
+	for rebuilding, want := range map[bool]int{true: 1, false: 2} {
+		s := settings{
+			moving: map[string][]int32{}, topics: map[string]topicSettings{"t": {rebuilding: rebuilding}},
+			throttled: map[string][]string{"a": {broker.LeaderRate + "=1", broker.FollowerRate + "=1"}},
+		}
+		if got := evalThrottles(c, s); len(got) != want {
+			t.Errorf("rebuilding is %t: got %+v, want %d findings", rebuilding, got, want)
+		}
+	}
+}

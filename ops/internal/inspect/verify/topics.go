@@ -238,7 +238,7 @@ func unpreferred(partitions []cluster.Partition) []cluster.Partition {
 	return cluster.View{Partitions: partitions}.With(func(p cluster.Partition) bool { return !p.Offline() && p.Displaced() })
 }
 
-// evalThrottles reports throttles that are set while no reassignment is in progress.
+// evalThrottles reports throttles that are set while no reassignment is in progress, except for those of a rebuild.
 func evalThrottles(c inventory.Cluster, s settings) (f []report.Finding) {
 	if s.moving == nil || len(s.moving) > 0 {
 		return nil // the throttles may belong to a running reassignment
@@ -261,9 +261,12 @@ func evalThrottles(c inventory.Cluster, s settings) (f []report.Finding) {
 			}
 		}
 	}
+	rebuilding := slices.ContainsFunc(slices.Collect(maps.Values(s.topics)), func(t topicSettings) bool { return t.rebuilding })
 	for _, machine := range slices.Sorted(maps.Keys(s.throttled)) {
 		for _, setting := range s.throttled[machine] {
-			add(machine, fmt.Sprintf("broker %d", c.Kafka.Brokers[machine]), setting)
+			if !rebuilding || !strings.HasPrefix(setting, broker.FollowerRate) {
+				add(machine, fmt.Sprintf("broker %d", c.Kafka.Brokers[machine]), setting)
+			}
 		}
 	}
 	return f

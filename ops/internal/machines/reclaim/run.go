@@ -30,7 +30,7 @@ func (b Broker) Run(ctx context.Context, p Plan, observers roll.Observers) error
 		Before:  b.Gates.Roll.CanStop,
 		Switch:  func(ctx context.Context, _ string) error { return b.replace(ctx, p.Deletions(), observers.Step) },
 		After:   roll.FailFast(b.Gates, b.Session, b.disk().Unit).CheckRejoined,
-		Healthy: b.Gates.Admin.ElectPreferred,
+		Healthy: b.finish,
 		Observe: observers.Gate,
 	})
 }
@@ -52,6 +52,7 @@ func (b Broker) replace(ctx context.Context, replicas []storage.Replica, report 
 	if err = b.awaitDeletable(ctx, replicas); err == nil {
 		err = step(machine.Remove, "data", "of "+phrase.Count(len(replicas), "replica"), func() error { return disk.DeleteReplicas(ctx, replicas) })
 	}
+	b.throttle(ctx, report)
 	start := machine.Plan{Machine: b.Machine, Steps: []machine.Step{{Phase: machine.Switch, Action: machine.Start, Kind: "service", Target: disk.Unit}}}
 	return errors.Join(err, machine.Apply(ctx, disk.Machine, start, machine.Switch, nil, report))
 }

@@ -39,6 +39,7 @@ func NewBrokers(s *connection.Session, allowUnderReplicated bool, warn func(mach
 	}
 	gates := rolling.Roll{Admin: admin, Brokers: k.Brokers, BrokerOnly: k.BrokerOnly, AllowUnderReplicated: allowUnderReplicated, Warn: warn, Disks: s.BrokerDisks(), Peers: s.Peers()}
 	gates.Batching.Max = k.MaxConcurrentRestarts
+	gates.Rebuilds = gates.SuperviseRebuilds(k.RebuildThrottle)
 	if k.Controllers != nil {
 		gates.Mode, gates.Controllers = rolling.FixedControllers, k.Controllers.Members
 	}

@@ -1,7 +1,6 @@
 package model
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -35,8 +34,7 @@ func (s *state) brokerConfig(id int32, name string) string {
 
 // copyDelay returns how long a follower has to fetch before it joins the ISR.
 func (s *state) copyDelay(p *partition, id int32) time.Duration {
-	throttled := strings.Split(s.cluster.configs[configKey{p.topic, broker.FollowerReplicas}], ",")
-	if s.brokerConfig(id, broker.FollowerRate) != "" && slices.Contains(throttled, fmt.Sprint(p.index, ":", id)) {
+	if s.throttled(p, id) {
 		return throttledCopyDelay
 	}
 	return catchUpDelay
