@@ -51,6 +51,16 @@ var (
 	failedCall = regexp.MustCompile(`\b\w*([eE]rr|failed)(\(\))? != nil`)
 )
 
+// notRefusals matches the names of the conditions that look like refusals, but say nothing about the cluster.
+var notRefusals = regexp.MustCompile(strings.Join([]string{
+	// Validation of a caller's arguments.
+	`rolling (evaluateStop|CheckRejoined): !ok$`, `rolling OrderBy: `, `zookeeper Order: `, `fleet nextSteps: `,
+	// Syntax errors in the output of Kafka's tools.
+	`recovery decode: m == nil`, `recovery replay: `,
+	// A missing callback, and the suggestion for a misspelled topic.
+	`: r\.Warn != nil$`, `cluster NoTopic: `,
+}, "|"))
+
 // conditions returns all conditions in mutatedFiles.
 func conditions(t *testing.T) (all []condition) {
 	for _, pattern := range mutatedFiles {
@@ -64,7 +74,7 @@ func conditions(t *testing.T) (all []condition) {
 			}
 		}
 	}
-	return all
+	return slices.DeleteFunc(all, func(c condition) bool { return notRefusals.MatchString(c.name) })
 }
 
 func conditionsIn(t *testing.T, file string) (all []condition) {
