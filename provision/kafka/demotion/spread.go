@@ -3,7 +3,6 @@ package demotion
 import (
 	"cmp"
 	"iter"
-	"maps"
 	"math"
 	"slices"
 )
@@ -18,86 +17,148 @@ type Choice struct {
 // Spread reorders the brokers of the choices in place, until each topic's leaders are as even as possible. It then evens out
 // the totals as far as that unbalances no topic. An even leadership stays unchanged.
 func Spread(choices []Choice) {
-	total, byName, brokers := map[int32]int{}, map[string]*topicChoices{}, map[int32]bool{}
-	var topics []*topicChoices
-	for _, c := range choices {
-		t := byName[c.Topic]
-		if t == nil {
-			t = &topicChoices{leads: map[int32]int{}}
-			byName[c.Topic] = t
-		}
-		t.leads[c.Brokers[0]]++
-		total[c.Brokers[0]]++
-		if len(c.Brokers) == 1 {
-			continue
-		}
-		if t.open = append(t.open, c.Brokers); len(t.open) == 1 {
-			topics = append(topics, t)
-		}
-		for _, id := range c.Brokers {
-			brokers[id] = true
-		}
-	}
-	s := spreader{slices.Sorted(maps.Keys(brokers)), total}
+	topics, brokers := linkChoices(choices)
+	var s search
 	for _, t := range topics {
-		for s.step([]*topicChoices{t}, t.leads) {
+		for s.step(t.nodes) {
 		}
 		t.settle()
 	}
-	for len(topics) > 0 && s.step(topics, total) {
+	shiftDirectly(topics, brokers)
+	for _, s.shallow = range []bool{true, false} {
+		for s.step(brokers) {
+		}
 	}
 }
 
-// topicChoices holds a topic's leader counts, and its choices that have several brokers.
+// shiftDirectly passes single leaderships from brokers above the mean to those below it. That leaves few chains to search
+// for, each of which can take a pass over all partitions.
+func shiftDirectly(topics []*topicChoices, brokers []*node) {
+	sum := 0
+	for _, b := range brokers {
+		sum += b.leads
+	}
+	for _, t := range topics {
+		for _, from := range t.nodes {
+			for _, c := range from.choices {
+				i := slices.IndexFunc(c.nodes, func(to *node) bool {
+					giver, taker := from.total.leads, to.total.leads
+					return from.leads > to.leads && giver-taker > 1 && giver*len(brokers) > sum && taker*len(brokers) < sum
+				})
+				if c.nodes[0] == from && i > 0 {
+					c.nodes[i].via = c
+					shiftWithinTopic(from, c.nodes[i])
+				}
+			}
+		}
+	}
+}
+
+// topicChoices holds the brokers that can lead a topic's choices.
 type topicChoices struct {
-	leads map[int32]int
-	open  [][]int32
-	// settled is true once the topic is even, and least is then the lowest count of a broker in open.
-	settled bool
-	least   int
+	nodes []*node
+	// least is the lowest count among the nodes, once the topic is even.
+	least int
 }
 
 func (t *topicChoices) settle() {
-	t.settled, t.least = true, math.MaxInt
-	for _, id := range slices.Concat(t.open...) {
-		t.least = min(t.least, t.leads[id])
+	t.least = math.MaxInt
+	for _, n := range t.nodes {
+		t.least = min(t.least, n.leads)
 	}
 }
 
-// allows reports whether a broker may pass a leadership to one that has the given count.
-func (t *topicChoices) allows(from int32, count int) bool { return !t.settled || t.leads[from] > count }
-
-type spreader struct {
-	brokers []int32
-	total   map[int32]int
-}
-
-// node is a broker within a topic.
+// node is a broker within a topic, or across all topics. The nodes are linked in advance, because map lookups would take
+// most of the time of a search.
 type node struct {
-	topic  *topicChoices
 	broker int32
+	leads  int
+	// Within a topic, choices has those with several brokers that include this one, and total is the node across all topics.
+	topic   *topicChoices
+	choices []*linkedChoice
+	total   *node
+	// Across all topics, within has the broker's nodes with choices.
+	within []*node
+	// seen is the number of the last search that reached the node. Within a topic, it did so by taking over the choice via.
+	// Across all topics, the node gains a leadership at the node gain, which the node loss gives up.
+	seen       int
+	via        *linkedChoice
+	gain, loss *node
 }
 
-// search records how it has reached each broker. Whatever a failed search has reached is a dead end for the next ones too.
+// linkedChoice has the brokers of a choice, and their nodes in the same order.
+type linkedChoice struct {
+	brokers []int32
+	nodes   []*node
+}
+
+// linkChoices returns the topics and the brokers that have a choice.
+func linkChoices(choices []Choice) (topics []*topicChoices, brokers []*node) {
+	type key struct {
+		topic  *topicChoices
+		broker int32
+	}
+	byName, nodes := map[string]*topicChoices{}, map[key]*node{}
+	find := func(t *topicChoices, id int32) *node {
+		if nodes[key{t, id}] == nil {
+			nodes[key{t, id}] = &node{broker: id, topic: t}
+		}
+		return nodes[key{t, id}]
+	}
+	for _, c := range choices {
+		if byName[c.Topic] == nil {
+			byName[c.Topic] = &topicChoices{}
+		}
+		t, linked := byName[c.Topic], &linkedChoice{brokers: c.Brokers}
+		find(t, c.Brokers[0]).leads++
+		find(nil, c.Brokers[0]).leads++
+		if len(c.Brokers) == 1 {
+			continue
+		}
+		if len(t.nodes) == 0 {
+			topics = append(topics, t)
+		}
+		for _, id := range c.Brokers {
+			n := find(t, id)
+			if n.total == nil {
+				n.total, t.nodes = find(nil, id), append(t.nodes, n)
+			}
+			n.choices, linked.nodes = append(n.choices, linked), append(linked.nodes, n)
+		}
+	}
+	for _, t := range topics {
+		for _, n := range t.nodes {
+			if n.total.within = append(n.total.within, n); len(n.total.within) == 1 {
+				brokers = append(brokers, n.total)
+			}
+		}
+	}
+	return topics, brokers
+}
+
+// search numbers the steps. Whatever a failed search has reached is a dead end for the next ones of the same step too.
 type search struct {
-	// source holds the topic in which a broker gains a leadership, and the broker that loses one there.
-	source map[int32]node
-	// choice holds the choice that a broker takes over within a topic.
-	choice map[node][]int32
+	number int
+	// shallow limits a chain to one link at a time within each topic, which is much faster and finds most chains.
+	shallow bool
 }
 
-// step transfers one leadership to a broker whose count is at least two lower, and reports whether it could. If the two
-// brokers share no partition, it searches for a chain of brokers that each gain one leadership and pass on another.
-func (s spreader) step(among []*topicChoices, count map[int32]int) bool {
-	byCount := slices.SortedStableFunc(slices.Values(s.brokers), func(a, b int32) int { return cmp.Compare(count[b], count[a]) })
-	found := search{map[int32]node{}, map[node][]int32{}}
-	for _, first := range byCount {
-		if count[first]-count[byCount[len(byCount)-1]] <= 1 {
+// step transfers one leadership to a node whose count is at least two lower, and reports whether it could. If the two
+// share no partition, it searches for a chain of brokers that each gain one leadership and pass on another.
+func (s *search) step(nodes []*node) bool {
+	s.number++
+	slices.SortFunc(nodes, func(a, b *node) int { return cmp.Or(cmp.Compare(b.leads, a.leads), cmp.Compare(a.broker, b.broker)) })
+	for _, first := range nodes {
+		if first.leads-nodes[len(nodes)-1].leads <= 1 {
 			return false
 		}
-		for id := range found.acrossTopics(among, first) {
-			if count[first]-count[id] > 1 {
-				s.shift(found, id, first)
+		reach, shift := s.withinTopic, shiftWithinTopic
+		if first.topic == nil {
+			reach, shift = s.acrossTopics, shiftAcrossTopics
+		}
+		for last := range reach(first) {
+			if first.leads-last.leads > 1 {
+				shift(first, last)
 				return true
 			}
 		}
@@ -105,24 +166,29 @@ func (s spreader) step(among []*topicChoices, count map[int32]int) bool {
 	return false
 }
 
-// acrossTopics yields the brokers to which first can pass a leadership.
-func (s search) acrossTopics(among []*topicChoices, first int32) iter.Seq[int32] {
-	return func(yield func(int32) bool) {
-		if _, seen := s.source[first]; seen {
+// visit reports whether the current step reaches a node for the first time.
+func (s *search) visit(n *node) bool {
+	seen := n.seen
+	n.seen = s.number
+	return seen != s.number
+}
+
+// acrossTopics yields the brokers to which first can pass a leadership without unbalancing a topic.
+func (s *search) acrossTopics(first *node) iter.Seq[*node] {
+	return func(yield func(*node) bool) {
+		if !s.visit(first) {
 			return
 		}
-		s.source[first] = node{}
-		for reached := []int32{first}; len(reached) > 0; reached = reached[1:] {
-			for _, t := range among {
-				from := node{t, reached[0]}
-				if !t.allows(from.broker, t.least) {
+		for reached := []*node{first}; len(reached) > 0; reached = reached[1:] {
+			for _, from := range reached[0].within {
+				if from.leads <= from.topic.least {
 					continue
 				}
-				for id := range s.withinTopic(from) {
-					if _, seen := s.source[id]; seen || !t.allows(from.broker, t.leads[id]) {
+				for to := range s.withinTopic(from) {
+					if from.leads <= to.leads || !s.visit(to.total) {
 						continue
 					}
-					if s.source[id], reached = from, append(reached, id); !yield(id) {
+					if to.total.gain, to.total.loss, reached = to, from, append(reached, to.total); !yield(to.total) {
 						return
 					}
 				}
@@ -131,25 +197,26 @@ func (s search) acrossTopics(among []*topicChoices, first int32) iter.Seq[int32]
 	}
 }
 
-// withinTopic yields the brokers at the end of the chains that use only one topic.
-func (s search) withinTopic(from node) iter.Seq[int32] {
-	return func(yield func(int32) bool) {
-		if _, seen := s.choice[from]; seen {
+// withinTopic yields the nodes at the end of the chains that use only one topic.
+func (s *search) withinTopic(first *node) iter.Seq[*node] {
+	return func(yield func(*node) bool) {
+		if !s.visit(first) {
 			return
 		}
-		s.choice[from] = nil
-		for reached := []int32{from.broker}; len(reached) > 0; reached = reached[1:] {
-			for _, brokers := range from.topic.open {
-				if brokers[0] != reached[0] {
+		for reached := []*node{first}; len(reached) > 0; reached = reached[1:] {
+			for _, c := range reached[0].choices {
+				if c.nodes[0] != reached[0] {
 					continue
 				}
-				for _, id := range brokers[1:] {
-					to := node{from.topic, id}
-					if _, seen := s.choice[to]; seen {
+				for _, to := range c.nodes[1:] {
+					if !s.visit(to) {
 						continue
 					}
-					if s.choice[to], reached = brokers, append(reached, id); !yield(id) {
+					if to.via = c; !yield(to) {
 						return
+					}
+					if !s.shallow {
+						reached = append(reached, to)
 					}
 				}
 			}
@@ -157,25 +224,27 @@ func (s search) withinTopic(from node) iter.Seq[int32] {
 	}
 }
 
-// shift walks the chain from last back to first, and chooses each broker for the partition through which it was reached.
-func (s spreader) shift(found search, last, first int32) {
-	s.total[first]--
-	s.total[last]++
+func shiftAcrossTopics(first, last *node) {
+	for ; last != first; last = last.loss.total {
+		shiftWithinTopic(last.loss, last.gain)
+	}
+}
+
+// shiftWithinTopic walks the chain from last back to first, and chooses each broker for the partition through which it was reached.
+func shiftWithinTopic(first, last *node) {
+	first.leads, first.total.leads = first.leads-1, first.total.leads-1
+	last.leads, last.total.leads = last.leads+1, last.total.leads+1
 	for last != first {
-		from := found.source[last]
-		from.topic.leads[from.broker]--
-		from.topic.leads[last]++
-		for last != from.broker {
-			brokers := found.choice[node{from.topic, last}]
-			before := brokers[0]
-			moveFirst(brokers, last)
-			last = before
-		}
+		c := last.via
+		before := c.nodes[0]
+		moveFirst(c.brokers, last.broker)
+		moveFirst(c.nodes, last)
+		last = before
 	}
 }
 
 // moveFirst moves a broker to the front in place, if the list has it.
-func moveFirst(brokers []int32, id int32) {
+func moveFirst[T comparable](brokers []T, id T) {
 	if i := slices.Index(brokers, id); i > 0 {
 		copy(brokers[1:], brokers[:i])
 		brokers[0] = id
