@@ -2451,6 +2451,8 @@ type ClusterKafka struct {
 	Adopt *bool `pulumi:"adopt"`
 	// Controls whether `ops up` reassigns partitions onto new brokers and away from brokers that are being removed: `ask`, which prompts first, `always` or `never`. Defaults to `ask`.
 	Balance *string `pulumi:"balance"`
+	// Makes the reassignments of `ops up` even out traffic too, as `ops balance` does. Otherwise, they spread the leaders by count. See [Rebalance the cluster](docs/topics.md#rebalance-the-cluster).
+	BalanceTraffic *bool `pulumi:"balanceTraffic"`
 	// Makes the brokers listen on all interfaces. It must be `0.0.0.0` or `::`. Defaults to each machine's address.
 	Bind *string `pulumi:"bind"`
 	// Maps machine names to broker IDs. Defaults to all machines, numbered in order from 0.
@@ -2538,6 +2540,8 @@ type ClusterKafkaArgs struct {
 	Adopt pulumi.BoolPtrInput `pulumi:"adopt"`
 	// Controls whether `ops up` reassigns partitions onto new brokers and away from brokers that are being removed: `ask`, which prompts first, `always` or `never`. Defaults to `ask`.
 	Balance pulumi.StringPtrInput `pulumi:"balance"`
+	// Makes the reassignments of `ops up` even out traffic too, as `ops balance` does. Otherwise, they spread the leaders by count. See [Rebalance the cluster](docs/topics.md#rebalance-the-cluster).
+	BalanceTraffic pulumi.BoolPtrInput `pulumi:"balanceTraffic"`
 	// Makes the brokers listen on all interfaces. It must be `0.0.0.0` or `::`. Defaults to each machine's address.
 	Bind pulumi.StringPtrInput `pulumi:"bind"`
 	// Maps machine names to broker IDs. Defaults to all machines, numbered in order from 0.
@@ -2694,6 +2698,11 @@ func (o ClusterKafkaOutput) Adopt() pulumi.BoolPtrOutput {
 // Controls whether `ops up` reassigns partitions onto new brokers and away from brokers that are being removed: `ask`, which prompts first, `always` or `never`. Defaults to `ask`.
 func (o ClusterKafkaOutput) Balance() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *string { return v.Balance }).(pulumi.StringPtrOutput)
+}
+
+// Makes the reassignments of `ops up` even out traffic too, as `ops balance` does. Otherwise, they spread the leaders by count. See [Rebalance the cluster](docs/topics.md#rebalance-the-cluster).
+func (o ClusterKafkaOutput) BalanceTraffic() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v ClusterKafka) *bool { return v.BalanceTraffic }).(pulumi.BoolPtrOutput)
 }
 
 // Makes the brokers listen on all interfaces. It must be `0.0.0.0` or `::`. Defaults to each machine's address.
@@ -2908,6 +2917,16 @@ func (o ClusterKafkaPtrOutput) Balance() pulumi.StringPtrOutput {
 		}
 		return v.Balance
 	}).(pulumi.StringPtrOutput)
+}
+
+// Makes the reassignments of `ops up` even out traffic too, as `ops balance` does. Otherwise, they spread the leaders by count. See [Rebalance the cluster](docs/topics.md#rebalance-the-cluster).
+func (o ClusterKafkaPtrOutput) BalanceTraffic() pulumi.BoolPtrOutput {
+	return o.ApplyT(func(v *ClusterKafka) *bool {
+		if v == nil {
+			return nil
+		}
+		return v.BalanceTraffic
+	}).(pulumi.BoolPtrOutput)
 }
 
 // Makes the brokers listen on all interfaces. It must be `0.0.0.0` or `::`. Defaults to each machine's address.

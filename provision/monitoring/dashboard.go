@@ -87,6 +87,11 @@ var otherRows = []row{
 		// After a start, Kafka reports 0 until it first computes this moving average.
 		{"Request handler idle ratio", "percentunit", []lines{{Expr: `min by (instance) (` + idleThreads + ` > 0)`, By: "instance"}}},
 	}},
+	{"Traffic", []panel{
+		{"Writes to leaders", "Bps", []lines{{Expr: `max by (instance) (weir_broker_write_bytes_per_second)`, By: "instance"}}},
+		{"Reads by groups (estimated)", "Bps", []lines{{Expr: `max by (instance) (weir_broker_read_bytes_per_second)`, By: "instance"}}},
+		{"Writes to the busiest topics", "Bps", []lines{{Expr: `topk(10, max by (topic) (weir_topic_write_bytes_per_second))`, By: "topic"}}},
+	}},
 	{"Capacity", []panel{
 		{"Free disk space", "percentunit", []lines{{Expr: `min by (instance) (weir_disk_free_bytes / weir_disk_size_bytes)`, By: "instance"}}},
 		{"Days until disk full (max 365)", "short", []lines{{Expr: untilFull, By: "instance"}}},

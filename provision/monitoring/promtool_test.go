@@ -457,7 +457,7 @@ func TestDashboard_OneLegendEntryPerName(t *testing.T) {
 	}
 	for name := range metrics {
 		for _, other := range []string{"1", "2"} {
-			labels := `{instance="a",group="a",job="kafka",request="Produce",quantile="0.99",mode="idle",other="` + other + `"}`
+			labels := `{instance="a",group="a",topic="a",job="kafka",request="Produce",quantile="0.99",mode="idle",other="` + other + `"}`
 			one.Series = append(one.Series, series{name + labels, "1+1x180"})
 		}
 	}

@@ -29,7 +29,7 @@ func (k kraft) fillTopic(t *testing.T, topic string, records int) {
 func (k kraft) brokerBytes(t *testing.T) (all []int64) {
 	t.Helper()
 	var d opstest.Reassignment
-	k.decode(t, &d, "balance", "--dry-run", "--stack", kraftStack)
+	k.decode(t, &d, "balance", "--dry-run", "--sample", "0", "--stack", kraftStack)
 	for _, b := range d.Brokers {
 		all = append(all, b.BytesBefore)
 	}

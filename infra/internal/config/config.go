@@ -356,6 +356,9 @@ type Kafka struct {
 	// Balance controls whether `ops up` reassigns partitions onto new brokers and away from brokers that are
 	// being removed: `ask`, which prompts first, `always` or `never`. Defaults to `ask`.
 	Balance string `yaml:"balance" json:",omitempty"`
+	// BalanceTraffic makes the reassignments of `ops up` even out traffic too, as `ops balance` does. Otherwise, they
+	// spread the leaders by count. See [Rebalance the cluster](../topics.md#rebalance-the-cluster).
+	BalanceTraffic bool `yaml:"balanceTraffic" json:",omitempty"`
 	// RaiseLevels finalizes upgrades automatically: the next `ops up` after an upgrade raises the feature
 	// levels to match the software. This cannot be undone.
 	RaiseLevels                     bool `yaml:"raiseLevels" json:",omitempty"`

@@ -92,9 +92,9 @@ func brokers(t *testing.T) Settings {
 	b.SetHandlerByMap(map[string]sarama.MockResponse{
 		"FetchRequest": sarama.NewMockWrapper(fetched),
 		"ApiVersionsRequest": sarama.NewMockApiVersionsResponse(t).SetApiKeys([]sarama.ApiVersionsResponseKey{
-			{ApiKey: 1, MaxVersion: 4}, {ApiKey: 2, MaxVersion: 6}, {ApiKey: 3, MaxVersion: 11}, {ApiKey: 9, MaxVersion: 7}, {ApiKey: 15, MaxVersion: 5}, {ApiKey: 16, MaxVersion: 4}, {ApiKey: 18, MaxVersion: 3},
+			{ApiKey: 1, MaxVersion: 4}, {ApiKey: 2, MaxVersion: 6}, {ApiKey: 3, MaxVersion: 11}, {ApiKey: 9, MaxVersion: 7}, {ApiKey: 15, MaxVersion: 5}, {ApiKey: 16, MaxVersion: 4}, {ApiKey: 18, MaxVersion: 3}, {ApiKey: 35, MaxVersion: 4},
 		}),
-		"DescribeLogDirsRequest": sarama.NewMockDescribeLogDirsResponse(t),
+		"DescribeLogDirsRequest": sarama.NewMockDescribeLogDirsResponse(t).SetLogDirs("/data", map[string]int{"orders": 1}),
 		"MetadataRequest": sarama.NewMockMetadataResponse(t).SetBroker(b.Addr(), 1).SetController(1).
 			SetLeader("orders", 0, 1).SetLeader("clicks", 0, 1).SetLeader("lost", 0, -1).SetLeader("weir-verify", 0, 1),
 		"ListGroupsRequest":  sarama.NewMockListGroupsResponse(t).AddGroup("billing", "consumer").AddGroup("mail", "consumer").AddGroup("done", "consumer").AddGroup("weir-verify-1700000000-0", "consumer"),

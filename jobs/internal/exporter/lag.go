@@ -2,31 +2,29 @@ package exporter
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/IBM/sarama"
 
-	"weir/jobs/cluster"
+	"weir/jobs/throughput"
 	"weir/provision/wire"
 )
 
 type partition = wire.Partition
 
-// committed maps partitions to a group's committed offsets.
-type committed map[partition]int64
-
-// lags computes the lag of all consumer groups, active or not. It fetches committed offsets from the group
-// coordinators and end offsets from the partition leaders.
-func (w *watcher) lags(now time.Time, alive []*broker, metadata *sarama.MetadataResponse) (all []Lag) {
-	groups := map[string]committed{}
-	for _, theirs := range queryAll(w, alive, func(_ *broker, conn *sarama.Broker) (map[string]committed, error) { return groupsOf(conn, w.config) }) {
-		for name, offsets := range theirs {
-			groups[name] = offsets
-		}
+// groups returns the committed offsets of all consumer groups, active or not.
+func (w *watcher) groups(alive []*broker) throughput.Commits {
+	all := throughput.Commits{}
+	for _, theirs := range queryAll(w, alive, func(_ *broker, conn *sarama.Broker) (throughput.Commits, error) { return groupsOf(conn, w.config) }) {
+		maps.Copy(all, theirs)
 	}
+	return all
+}
+
+// lags computes the lag of the groups. It fetches the end offsets from the partition leaders.
+func (w *watcher) lags(now time.Time, alive []*broker, metadata *sarama.MetadataResponse, groups throughput.Commits) (all []Lag) {
 	read := map[partition]bool{}
 	for _, offsets := range groups {
 		for p := range offsets {
@@ -65,29 +63,17 @@ func (w *watcher) lags(now time.Time, alive []*broker, metadata *sarama.Metadata
 
 // groupsOf returns the committed offsets of all groups that a broker coordinates. For an active group, it only
 // includes the currently assigned topics.
-func groupsOf(b *sarama.Broker, config *sarama.Config) (map[string]committed, error) {
-	list, err := b.ListGroups(&sarama.ListGroupsRequest{})
+func groupsOf(b *sarama.Broker, config *sarama.Config) (throughput.Commits, error) {
+	groups, err := throughput.Committed(b, config.Version)
 	if err != nil {
 		return nil, err
-	}
-	groups := map[string]committed{}
-	for name := range list.Groups {
-		offsets, err := wire.Committed(b, config.Version, name)
-		if err != nil && !errors.As(err, new(sarama.KError)) { // a rejected group or partition does not hide the others
-			return nil, err
-		}
-		// An interrupted health check leaves groups behind.
-		maps.DeleteFunc(offsets, func(p partition, offset int64) bool { return offset < 0 || p.Topic == cluster.CheckTopic })
-		if len(offsets) > 0 {
-			groups[name] = offsets
-		}
 	}
 	return groups, dropUnassigned(b, groups)
 }
 
 // dropUnassigned removes the topics that an active group no longer consumes, because Kafka retains their
 // offsets.
-func dropUnassigned(b *sarama.Broker, groups map[string]committed) error {
+func dropUnassigned(b *sarama.Broker, groups throughput.Commits) error {
 	if len(groups) == 0 {
 		return nil
 	}

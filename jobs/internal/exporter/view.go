@@ -28,6 +28,7 @@ type View struct {
 	Cluster *Cluster
 	Lags    []Lag
 	Disks   []Disk
+	Traffic Traffic
 	// Gauges holds the metrics of the other components that are configured and reachable.
 	Gauges []source.Gauge
 }
@@ -83,6 +84,9 @@ var (
 	controllerKnown    = metric("controller_known", "Whether the cluster has an active controller (1) or not (0).")
 	lagRecords         = metric("group_lag_records", "Consumer group lag in records.", "group", "topic")
 	lagSeconds         = metric("group_lag_seconds", "Age in seconds of the oldest record that the consumer group has not consumed.", "group", "topic")
+	brokerWrites       = metric("broker_write_bytes_per_second", "Bytes per second appended to the partitions that the broker leads, during the last poll interval.", "instance")
+	brokerReads        = metric("broker_read_bytes_per_second", "Estimated bytes per second that consumer groups read from the partitions that the broker leads.", "instance")
+	topicWrites        = metric("topic_write_bytes_per_second", "Bytes per second appended to the topic during the last poll interval, for the ten busiest topics.", "topic")
 	diskSize           = metric("disk_size_bytes", "Size in bytes of the file system that holds the log directory.", "instance", "directory")
 	diskFree           = metric("disk_free_bytes", "Usable space in bytes on the file system that holds the log directory.", "instance", "directory")
 )
@@ -140,6 +144,13 @@ func (s collector) Collect(out chan<- prometheus.Metric) {
 	for _, l := range v.Lags {
 		gauge(lagRecords, float64(l.Records), l.Group, l.Topic)
 		gauge(lagSeconds, l.OldestAge.Seconds(), l.Group, l.Topic)
+	}
+	for machine, rate := range v.Traffic.Brokers {
+		gauge(brokerWrites, rate.WriteBytes, machine)
+		gauge(brokerReads, rate.ReadBytes, machine)
+	}
+	for topic, bytes := range v.Traffic.Topics {
+		gauge(topicWrites, bytes, topic)
 	}
 	for _, d := range v.Disks {
 		gauge(diskSize, float64(d.Size), d.Machine, d.Directory)

@@ -28,6 +28,7 @@ type watcher struct {
 	brokers  []*broker
 	ends     map[partition]*offsetHistory
 	next     map[offsetRange]int64 // cached results of nextRecord
+	meter    trafficMeter
 	// clientCertificates is the latest result of pollClientCertificates.
 	clientCertificates []clientcert.Record
 }
@@ -133,7 +134,9 @@ func (w *watcher) poll(now time.Time) *View {
 	if metadata != nil {
 		w.identify(metadata)
 		v.Cluster, v.OutOfSync = clusterOf(metadata), w.outOfSync(metadata)
-		v.Lags = w.lags(now, alive, metadata)
+		groups := w.groups(alive)
+		v.Lags = w.lags(now, alive, metadata, groups)
+		v.Traffic = w.traffic(alive, metadata, groups)
 		v.Disks = w.disks(alive)
 		w.pollClientCertificates(alive, metadata)
 	}

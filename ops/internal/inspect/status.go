@@ -42,6 +42,9 @@ The output also lists data directories that are low on space (which makes "ops v
 10), the pending changes for machines that were down during "ops up", and any unfinished procedure
 with its remaining steps.
 
+The traffic of each broker and of the five busiest topics is sampled for half a second. With --watch,
+it is sampled between two polls, which is more accurate for clients that write in bursts.
+
 With --watch, the command keeps running regardless of problems, and the last poll determines the
 exit code. It omits the "listeners" check, which opens many connections.`,
 		Args: cobra.NoArgs,
@@ -66,7 +69,10 @@ exit code. It omits the "listeners" check, which opens many connections.`,
 		if watch {
 			return a.watchStatus(c.Context(), s, added, edits, interval, *format)
 		}
-		return a.showStatus(c.Context(), s.Cluster, a.collectStatus(c.Context(), s, added), edits, *format)
+		traffic := status.SampleTraffic(c.Context(), s, status.TrafficSample)
+		found := a.collectStatus(c.Context(), s, added)
+		found.Traffic = traffic()
+		return a.showStatus(c.Context(), s.Cluster, found, edits, *format)
 	}
 	c.Flags().BoolVarP(&watch, "watch", "w", false, "refresh the status continuously until interrupted")
 	c.Flags().DurationVar(&interval, "interval", statusInterval, "refresh interval for --watch")
@@ -120,8 +126,10 @@ const clearScreen = "\x1b[H\x1b[2J"
 
 // watchStatus prints the status repeatedly. On a terminal, it redraws in place.
 func (a commands) watchStatus(ctx context.Context, s *connection.Session, added status.Added, edits []string, interval time.Duration, f app.Format) (last error) {
+	traffic := status.SampleTraffic(ctx, s, status.TrafficSample)
 	for ctx.Err() == nil {
 		found := a.collectStatus(ctx, s, added, verify.Listeners)
+		found.Traffic = traffic()
 		if ctx.Err() != nil { // discard the incomplete status
 			break
 		}
@@ -136,6 +144,7 @@ func (a commands) watchStatus(ctx context.Context, s *connection.Session, added 
 		if f == app.Table {
 			fmt.Fprintln(a.Console.Out)
 		}
+		traffic = status.SampleTraffic(ctx, s, interval)
 		_ = timeout.Pause(ctx, interval)
 	}
 	return last

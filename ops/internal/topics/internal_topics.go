@@ -27,10 +27,10 @@ func ReplicateInternal(ctx context.Context, a *app.App) error {
 		a.Console.Warn("adding replicas to the internal topics; " + InternalWritePause)
 		return true, nil
 	}
-	return planAndMove(ctx, a, nil, confirmed, func(_ commands, run reassign.Run) (moves []reassign.Move, d reassign.Document, err error) {
+	return planAndMove(ctx, a, nil, confirmed, func(run reassign.Run) (d reassign.Document, _ planner, err error) {
 		view, err := fullView(ctx, run.Session)
 		if err != nil {
-			return nil, d, err
+			return d, nil, err
 		}
 		k := run.Session.Cluster.Kafka
 		wish := reassign.Request{Replicas: min(InternalReplicas, len(k.Brokers)), Kafka: kafka.VersionOrDefault(k.Version), Declared: slices.Collect(maps.Values(k.Brokers))}
@@ -40,9 +40,10 @@ func ReplicateInternal(ctx context.Context, a *app.App) error {
 			}
 		}
 		if len(wish.Topics) == 0 {
-			return nil, d, nil
+			return d, nil, nil
 		}
-		moves, err = reassign.Plan(view, wish)
-		return slices.DeleteFunc(moves, func(m reassign.Move) bool { return len(m.To) <= len(m.From) }), d, err
+		moves, err := reassign.Plan(view, wish)
+		d.Moves = slices.DeleteFunc(moves, func(m reassign.Move) bool { return len(m.To) <= len(m.From) })
+		return d, nil, err
 	})
 }

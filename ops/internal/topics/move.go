@@ -24,20 +24,34 @@ const maxDrainPasses = 10
 // planner plans moves for the cluster as it is in view.
 type planner func(ctx context.Context, view cluster.View) ([]reassign.Move, error)
 
-// move carries out moves and elects the preferred leaders. remaining plans what is left afterwards, because topics may
+// move carries out moves and elects the preferred leaders; see [commands.movePhases].
+func (a commands) move(ctx context.Context, run reassign.Run, moves []reassign.Move, remaining planner, log *runlog.Log) error {
+	return a.movePhases(ctx, run, reassign.Document{Moves: moves}, remaining, log)
+}
+
+// movePhases carries out a plan, and elects the preferred leaders after each of its phases. remaining plans what is left afterwards, because topics may
 // have been created, recreated or extended meanwhile; it may be nil. A drain moves those partitions too, and any other
 // run only reports them, because they were not part of the confirmed plan.
-func (a commands) move(ctx context.Context, run reassign.Run, moves []reassign.Move, remaining planner, log *runlog.Log) error {
+func (a commands) movePhases(ctx context.Context, run reassign.Run, d reassign.Document, remaining planner, log *runlog.Log) error {
 	defer a.Console.NewProgress().StartHeartbeat("moving replicas")()
 	admin, err := run.Session.Admin(ctx)
 	if err != nil {
 		return err
 	}
 	defer admin.Close()
-	defer a.Journal(ctx, "move "+phrase.Count(len(moves), "partition"))() // ops up also moves replicas, outside the provider
+	defer a.Journal(ctx, "move "+phrase.Count(len(d.Moves), "partition"))() // ops up also moves replicas, outside the provider
 	return a.WithReceipt(ctx, run.Session.Cluster.Kafka, admin, run.Drain, log, run.OnResult, func(w *probe.Probe) error {
 		run.Canary, run.Step = w, app.LogSteps(log)
-		passes := func() error { return a.movePasses(ctx, admin, run, moves, remaining) }
+		passes := func() error {
+			phases := d.Phases()
+			if len(phases) > 1 {
+				if err := a.movePasses(ctx, admin, run, phases[0], nil); err != nil {
+					return err
+				}
+				run.OnResult("changed " + phrase.Count(len(phases[0]), "leader") + "; copying the replicas")
+			}
+			return a.movePasses(ctx, admin, run, phases[len(phases)-1], remaining)
+		}
 		if len(run.Drain) == 0 {
 			return passes()
 		}

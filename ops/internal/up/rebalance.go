@@ -11,12 +11,14 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"weir/infra/stack"
 	"weir/ops/internal/app"
 	"weir/ops/internal/drive"
 	"weir/ops/internal/topics"
 	"weir/ops/internal/topics/reassign"
+	"weir/ops/internal/topics/traffic"
 	"weir/ops/internal/ui"
 	"weir/ops/internal/up/plan"
 	"weir/provision/hint"
@@ -139,7 +141,7 @@ func (r *run) drain(ctx context.Context) error {
 	if err := r.refuseUnattended(r.stack, r.confirmed); err != nil {
 		return err
 	}
-	return r.warnIfMoveFailed(ctx, topics.Drain(ctx, r.App, leaving, func(d reassign.Document, rate int64) (bool, error) {
+	return r.warnIfMoveFailed(ctx, topics.Drain(ctx, r.App, leaving, trafficSample(r.stack), func(d reassign.Document, rate int64) (bool, error) {
 		if err := r.showMoves(d, rate); err != nil || !r.canPrompt() {
 			return err == nil, err
 		}
@@ -177,7 +179,7 @@ func (a commands) previewDrain(ctx context.Context, s *app.OpenedStack) *plan.Dr
 	if len(leaving) == 0 {
 		return nil
 	}
-	d, rate, err := topics.PreviewDrain(ctx, a.App, leaving)
+	d, rate, err := topics.PreviewDrain(ctx, a.App, leaving, trafficSample(s))
 	if err != nil {
 		a.Console.Warn("cannot plan the drain of the removed brokers: " + err.Error())
 	}
@@ -214,7 +216,7 @@ func (r *run) rebalance(ctx context.Context) error {
 		}
 		return r.clearJoined()
 	}
-	err := topics.Rebalance(ctx, r.App, r.joined, func(d reassign.Document, rate int64) (bool, error) {
+	err := topics.Rebalance(ctx, r.App, r.joined, trafficSample(r.stack), func(d reassign.Document, rate int64) (bool, error) {
 		if err := r.showMoves(d, rate); err != nil || r.balance() == stack.AlwaysBalance {
 			return err == nil, err
 		}
@@ -246,6 +248,14 @@ func named(ids []int32) string {
 }
 
 func (r *run) balance() string { return cmp.Or(r.stack.Config.Kafka.Balance, stack.AskToBalance) }
+
+// trafficSample returns how long a rebalance or drain samples the traffic, or zero if it ignores traffic.
+func trafficSample(s *app.OpenedStack) time.Duration {
+	if s.Config.Kafka.BalanceTraffic {
+		return traffic.DefaultDuration
+	}
+	return 0
+}
 
 // mayMove reports whether reassignments are allowed unconditionally or the user can be prompted. --yes does not
 // count as consent.
@@ -279,7 +289,7 @@ func (a commands) previewRebalance(ctx context.Context, s *app.OpenedStack) {
 			racks[id] = m.Rack
 		}
 	}
-	d, rate, err := topics.PreviewRebalance(ctx, a.App, racks)
+	d, rate, err := topics.PreviewRebalance(ctx, a.App, racks, trafficSample(s))
 	if err != nil {
 		a.Console.Warn("cannot preview the rebalance: " + err.Error())
 		return

@@ -136,9 +136,10 @@ func linkChoices(choices []Choice) (topics []*topicChoices, brokers []*node) {
 	return topics, brokers
 }
 
-// search numbers the steps. Whatever a failed search has reached is a dead end for the next ones of the same step too.
+// search numbers its attempts. Whatever a failed attempt has reached is a dead end for the later ones too, until all have failed.
 type search struct {
 	number int
+	failed map[int]bool
 	// shallow limits a chain to one link at a time within each topic, which is much faster and finds most chains.
 	shallow bool
 }
@@ -146,12 +147,20 @@ type search struct {
 // step transfers one leadership to a node whose count is at least two lower, and reports whether it could. If the two
 // share no partition, it searches for a chain of brokers that each gain one leadership and pass on another.
 func (s *search) step(nodes []*node) bool {
-	s.number++
+	if len(s.failed) > 0 && s.attempt(nodes) {
+		return true
+	}
+	s.failed = map[int]bool{} // earlier steps may have opened a dead end
+	return s.attempt(nodes)
+}
+
+func (s *search) attempt(nodes []*node) bool {
 	slices.SortFunc(nodes, func(a, b *node) int { return cmp.Or(cmp.Compare(b.leads, a.leads), cmp.Compare(a.broker, b.broker)) })
 	for _, first := range nodes {
 		if first.leads-nodes[len(nodes)-1].leads <= 1 {
 			return false
 		}
+		s.number++
 		reach, shift := s.withinTopic, shiftWithinTopic
 		if first.topic == nil {
 			reach, shift = s.acrossTopics, shiftAcrossTopics
@@ -162,15 +171,18 @@ func (s *search) step(nodes []*node) bool {
 				return true
 			}
 		}
+		s.failed[s.number] = true
 	}
 	return false
 }
 
-// visit reports whether the current step reaches a node for the first time.
+// visit reports whether the current attempt reaches a node for the first time, and it is no dead end.
 func (s *search) visit(n *node) bool {
-	seen := n.seen
+	if n.seen == s.number || s.failed[n.seen] {
+		return false
+	}
 	n.seen = s.number
-	return seen != s.number
+	return true
 }
 
 // acrossTopics yields the brokers to which first can pass a leadership without unbalancing a topic.

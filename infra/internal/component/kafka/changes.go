@@ -49,6 +49,7 @@ func (Component) Changes() config.Changes {
 		"Kafka.deleteData":            {How: config.Live},
 		"Kafka.receipt":               {How: config.Live},
 		"Kafka.balance":               {How: config.Live},
+		"Kafka.balanceTraffic":        {How: config.Live},
 		"Kafka.raiseLevels":           {How: config.Live, Note: "feature levels that have already been raised are not lowered"},
 		"Kafka.release":               {How: config.Rolls, Note: "ZooKeeper also restarts, because it runs from the same archive"},
 	}.WithDefault(config.Change{How: config.Rolls}, config.Kafka{}, config.Override{}, config.TLS{}, config.Security{}, config.ExternalListener{}, config.OAuth{}, config.Release{}, config.Plugin{}).
@@ -58,5 +59,5 @@ func (Component) Changes() config.Changes {
 		WithRisk(config.Access, "Kafka.tls", "Kafka.security", "Kafka.listeners", "Kafka.externalListeners", "Kafka.bind", "Kafka.secrets", "Kafka.plugins", "Kafka.release",
 			"Kafka.version", "Kafka.port", "Kafka.user", "Kafka.configDir").
 		WithRisk(config.Harmless, "Kafka.heap", "Kafka.controllerHeap", "Kafka.overrides", "Override.machines", "Override.heap", "Kafka.logLevels",
-			"Kafka.shutdownTimeoutSeconds", "Kafka.maxConcurrentRestarts", "Kafka.rebuildThrottle", "Kafka.receipt", "Kafka.balance")
+			"Kafka.shutdownTimeoutSeconds", "Kafka.maxConcurrentRestarts", "Kafka.rebuildThrottle", "Kafka.receipt", "Kafka.balance", "Kafka.balanceTraffic")
 }

@@ -32,6 +32,8 @@ type Status struct {
 	Jobs   []Job   `json:"jobs"`
 	// Reassignments lists the partitions whose replicas are moving.
 	Reassignments []Reassignment `json:"reassignments,omitempty"`
+	// Traffic is omitted if the brokers did not respond in time, and in a support bundle.
+	Traffic *Traffic `json:"traffic,omitempty"`
 	// RaftCertificates has the restart deadline of each running node whose controller listener uses TLS.
 	RaftCertificates []RaftCertificate `json:"raftCertificates,omitempty"`
 	// Away lists everything that is declared but is missing, unreachable or not running.

@@ -53,6 +53,9 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 		}
 		blocks = append(blocks, brokerBlock(*s.Kafka, style), topicBlock(s, style))
 	}
+	if s.Traffic != nil && len(s.Traffic.Brokers) > 0 {
+		blocks = append(blocks, trafficBlock(*s.Traffic, style))
+	}
 	if len(s.Reassignments) > 0 {
 		blocks = append(blocks, reassignmentBlock(s.Reassignments, style))
 	}

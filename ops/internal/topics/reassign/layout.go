@@ -20,6 +20,8 @@ type layout struct {
 	splitDemoted func([]int32) (others, demoted []int32)
 	// fixed holds the preferred leaders of the partitions that were dropped from parts.
 	fixed []demotion.Choice
+	// changes counts the replica moves and leader changes so far.
+	changes int
 }
 
 // topicLayout holds the partitions of one topic.
@@ -29,6 +31,8 @@ type topicLayout struct {
 	// stuck caches the broker pairs between which no replica of this topic can move. Rechecking them would
 	// dominate the planning time.
 	stuck map[pair]bool
+	// counts caches [balancer.replicaCounts].
+	counts []int32
 }
 
 // pair is a source and a target broker.
@@ -39,7 +43,9 @@ type part struct {
 	cluster.Partition
 	from, to []int32
 	// want is the target replication factor.
-	want int
+	want  int
+	topic *topicLayout
+	weight
 }
 
 // tally holds per-broker counts, both by topic and in total. Each topic should be spread evenly on its own,
@@ -80,7 +86,8 @@ func (l *layout) add(p cluster.Partition, replicas int) {
 		l.of[p.Topic] = &topicLayout{name: p.Topic, stuck: map[pair]bool{}}
 		l.topics = append(l.topics, l.of[p.Topic])
 	}
-	l.of[p.Topic].parts = append(l.of[p.Topic].parts, one)
+	one.topic = l.of[p.Topic]
+	one.topic.parts = append(one.topic.parts, one)
 }
 
 // moves returns the partitions whose replicas the layout changes, with the demoted brokers last.
@@ -162,6 +169,15 @@ func (l *layout) lead(p *part, id int32) {
 	rest := slices.DeleteFunc(slices.Clone(p.to), func(other int32) bool { return other == id })
 	p.to = append([]int32{id}, rest...)
 	l.leads.add(p.Topic, id, 1)
+}
+
+// changeLeader is like lead, for a partition whose preferred leader is already counted.
+func (l *layout) changeLeader(p *part, id int32) {
+	if id != p.to[0] {
+		l.leads.add(p.Topic, p.to[0], -1)
+		l.lead(p, id)
+		l.changes++
+	}
 }
 
 // leastLoaded returns the target broker with the lowest count among those that satisfy condition.

@@ -30,10 +30,7 @@ func (l *layout) spreadLeadsOf(parts []*part, fixed []demotion.Choice) {
 	}
 	demotion.Spread(slices.Concat(choices, fixed))
 	for i, p := range parts {
-		if leader := choices[i].Brokers[0]; leader != p.to[0] {
-			l.leads.add(p.Topic, p.to[0], -1)
-			l.lead(p, leader)
-		}
+		l.changeLeader(p, choices[i].Brokers[0])
 		p.to = slices.Concat(l.splitDemoted(p.to))
 	}
 }

@@ -19,8 +19,8 @@ func TestPlanners_KeepDemotedBrokersLast(t *testing.T) {
 		"spread":        func() ([]Move, error) { return Plan(v, Request{To: []int32{1, 2, 3, 4}}) },
 		"drain":         func() ([]Move, error) { return Plan(v, Request{Remove: []int32{2}}) },
 		"more replicas": func() ([]Move, error) { return Plan(v, Request{Replicas: 4}) },
-		"balance":       func() ([]Move, error) { return Rebalance(v, disks, RebalanceOptions{}) },
-		"drain by size": func() ([]Move, error) { return Rebalance(v, disks, RebalanceOptions{Remove: []int32{2}}) },
+		"balance":       func() ([]Move, error) { return rebalanceMoves(v, disks, RebalanceOptions{}) },
+		"drain by size": func() ([]Move, error) { return rebalanceMoves(v, disks, RebalanceOptions{Remove: []int32{2}}) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			moves, err := plan()

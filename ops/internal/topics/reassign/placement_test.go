@@ -57,7 +57,7 @@ func TestCordons(t *testing.T) {
 		check(t, moves, err, "t-0", "t-1", "t-3")
 	})
 	t.Run("drain by size", func(t *testing.T) {
-		moves, err := Rebalance(s.View, s.disks, RebalanceOptions{Remove: []int32{3}})
+		moves, err := rebalanceMoves(s.View, s.disks, RebalanceOptions{Remove: []int32{3}})
 		check(t, moves, err, "t-0", "t-1", "t-3")
 	})
 	t.Run("spread", func(t *testing.T) {
@@ -65,7 +65,7 @@ func TestCordons(t *testing.T) {
 		check(t, moves, err)
 	})
 	t.Run("balance", func(t *testing.T) {
-		moves, err := Rebalance(s.View, s.disks, RebalanceOptions{})
+		moves, err := rebalanceMoves(s.View, s.disks, RebalanceOptions{})
 		check(t, moves, err)
 	})
 	t.Run("too few brokers", func(t *testing.T) {
@@ -105,7 +105,7 @@ func TestLevel_JBODCapacity(t *testing.T) {
 				jbod.Dirs = append(jbod.Dirs, topic.Dir{Path: fmt.Sprint("/disk", i), TotalBytes: 100 * gigabyte, UsableBytes: usable * gigabyte})
 			}
 			s.disks[1] = jbod
-			if moves, err := Rebalance(s.View, s.disks, RebalanceOptions{Remove: []int32{0}}); (err == nil) != c.fits {
+			if moves, err := rebalanceMoves(s.View, s.disks, RebalanceOptions{Remove: []int32{0}}); (err == nil) != c.fits {
 				t.Errorf("got %d moves, %v; want success: %t", len(moves), err, c.fits)
 			}
 		})

@@ -3,11 +3,13 @@ package reassign
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
 
 	"weir/ops/internal/topics/topic"
+	"weir/ops/internal/topics/traffic"
 	"weir/ops/internal/ui/table"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/demotion"
@@ -24,6 +26,10 @@ type RebalanceOptions struct {
 	Remove []int32
 	// Declared lists the brokers that the cluster should have.
 	Declared []int32
+	// Traffic is balanced too, unless it is nil or the cluster is nearly idle.
+	Traffic *traffic.Sample
+	// DeclaredTopics lists the topics in which ops verify expects every broker with a replica to lead a partition.
+	DeclaredTopics []string
 }
 
 const (
@@ -40,9 +46,66 @@ const (
 )
 
 // Rebalance plans the moves that even out disk usage across brokers while copying as few bytes as possible. It
-// never puts more replicas of a partition into one rack or spreads a topic over fewer brokers. It then balances
-// the preferred leaders, which moves no data. Under-replicated partitions are not moved.
-func Rebalance(v cluster.View, disks map[int32]topic.Disk, w RebalanceOptions) ([]Move, error) {
+// never puts more replicas of a partition into one rack, and only traffic can make it spread a topic less evenly. It then
+// balances the preferred leaders, by traffic or otherwise by count. Under-replicated partitions are not moved.
+func Rebalance(v cluster.View, disks map[int32]topic.Disk, w RebalanceOptions) (Document, error) {
+	l, err := newBalancer(v, disks, w)
+	if err != nil {
+		return Document{}, err
+	}
+	if err := l.plan(v, w); err != nil {
+		return Document{}, err
+	}
+	return l.document(v, disks, w), nil
+}
+
+func (l *balancer) plan(v cluster.View, w RebalanceOptions) error {
+	drains := len(w.Remove) > 0
+	if drains {
+		if err := l.replaceDrained(); err != nil {
+			return err
+		}
+	}
+	if w.Traffic != nil {
+		if err := checkSample(v, w.Traffic); err != nil {
+			return err
+		}
+		l.weigh(v, w)
+	}
+	switch busy := l.traffic != nil; {
+	case drains && busy:
+		l.spreadDrainedTraffic()
+	case drains:
+		l.spreadLost()
+	case busy:
+		l.balanceWithTraffic()
+		l.dropUnmovable()
+	default:
+		l.balance()
+		l.dropUnmovable()
+		l.spreadLeads()
+	}
+	return nil
+}
+
+func (l *balancer) document(v cluster.View, disks map[int32]topic.Disk, w RebalanceOptions) Document {
+	moves := l.moves()
+	if l.traffic != nil { // in the order in which they run
+		slices.SortStableFunc(moves, func(a, b Move) int { return cmp.Compare(min(1, len(a.Added())), min(1, len(b.Added()))) })
+	}
+	d := Show(v, moves, disks)
+	d.drains, d.Warnings = len(w.Remove) > 0, append(d.Warnings, CordonWarnings(v, w.Remove)...)
+	if w.Traffic != nil {
+		leaders, _ := l.splitDemoted(l.targets)
+		d.addTraffic(v, w.Traffic, leaders, l.traffic == nil)
+	}
+	if !d.drains && l.trafficBlocksDisks() {
+		d.warn("disk usage stays uneven, because moving the remaining replicas would unbalance the traffic; to ignore traffic, run `ops balance --sample 0`")
+	}
+	return d
+}
+
+func newBalancer(v cluster.View, disks map[int32]topic.Disk, w RebalanceOptions) (*balancer, error) {
 	draining := func(id int32) bool { return slices.Contains(w.Remove, id) }
 	lost := slices.DeleteFunc(slices.Clone(w.Declared), func(id int32) bool { _, registered := v.Brokers[id]; return registered || draining(id) })
 	if len(lost) > 0 {
@@ -59,8 +122,10 @@ func Rebalance(v cluster.View, disks map[int32]topic.Disk, w RebalanceOptions) (
 		if !known {
 			return nil, NotReadyError{fmt.Errorf("broker %d did not report the sizes of its log directories", id)}
 		}
-		l.loads[id] = loadOf(d)
-		l.loads[id].eligible = len(w.To) == 0 || slices.Contains(w.To, id)
+		b := loadOf(d)
+		b.id, b.index, b.rack = id, len(l.byUsage), v.Racks[id]
+		b.eligible, b.demoted = len(w.To) == 0 || slices.Contains(w.To, id), v.Demoted(id)
+		l.loads[id], l.byUsage = b, append(l.byUsage, b)
 	}
 	if err := l.measure(disks); err != nil {
 		return nil, err
@@ -73,39 +138,42 @@ func Rebalance(v cluster.View, disks map[int32]topic.Disk, w RebalanceOptions) (
 			for _, id := range p.Replicas {
 				l.replicas.add(p.Topic, id, 1)
 			}
+			l.pinned = append(l.pinned, p)
 			continue
 		}
 		l.addSized(p, disks, len(w.Topics) == 0 || slices.Contains(w.Topics, p.Topic))
 	}
-	if len(w.Remove) > 0 {
-		if err := l.replaceDrained(); err != nil {
-			return nil, err
-		}
-		l.spreadLost()
-	} else {
-		l.balance()
-		l.dropUnmovable()
-		l.spreadLeads()
-	}
-	return l.moves(), nil
+	return l, nil
 }
 
 // load tracks a broker's used and available bytes.
 type load struct {
+	id int32
+	// index numbers the brokers from 0.
+	index      int
+	rack       string
 	used, free float64
 	// dirs are the log directories that accept new replicas; none if the broker does not report their sizes.
 	dirs []logDir
 	// eligible is true if the broker may receive replicas.
-	eligible bool
-	parts    []*part
+	eligible, demoted bool
+	parts             []*part
+	// demand is the traffic of the partitions that the broker leads, and fixed is the part of it that cannot move.
+	demand, fixed demand
 	// version is incremented on every change.
 	version int
+	// relative is the disk usage as a multiple of the mean, and count is the number of replicas, as of the last sort.
+	relative float64
+	count    int
+	// canEnter caches whether any replica could move to a rack. Otherwise, a rack that is fuller than the others would be
+	// searched again after every move.
+	canEnter map[string]bool
 }
 
 // loadOf sums up a broker's disks. Files of other programs reduce the available space but do not count as
 // Kafka's data.
 func loadOf(d topic.Disk) *load {
-	l := &load{used: float64(d.Used())}
+	l := &load{used: float64(d.Used()), canEnter: map[string]bool{}}
 	replicas := map[string]int{}
 	for _, r := range d.Partitions {
 		replicas[r.Dir]++
@@ -136,36 +204,43 @@ func (b *load) nextDir() (next *logDir) {
 	return next
 }
 
-// size holds the size of each replica of a partition, by broker.
-type size struct {
-	of map[int32]float64
-	// newReplica is the size of a new replica, which is a copy of the leader.
+// weight holds the size and traffic of a partition during a rebalance.
+type weight struct {
+	// replicaBytes is the size of a new replica, which is a copy of the leader.
 	replicaBytes float64
 	movable      bool
+	demand       demand
+	// held has the size of each replica, by broker.
+	held map[int32]float64
 }
 
-// balancer is a layout that also tracks replica sizes and disk usage.
+// balancer is a layout that also tracks replica sizes, disk usage and traffic.
 type balancer struct {
 	layout
 	loads map[int32]*load
-	sized map[*part]size
+	// byUsage has the same brokers, and is sorted before each move.
+	byUsage []*load
+	// pinned has the partitions that a cordon keeps out of the layout.
+	pinned []cluster.Partition
+	// mean is the fraction of all capacity that is used.
+	mean float64
+	// traffic is nil if the plan ignores traffic.
+	traffic *trafficModel
+	// examined counts the candidate moves, which measures the work independently of the host.
+	examined int
 }
 
 func (l *balancer) addSized(p cluster.Partition, disks map[int32]topic.Disk, chosen bool) {
 	l.add(p, 0)
-	one, at := l.parts[len(l.parts)-1], topic.Partition{Topic: p.Topic, ID: p.ID}
-	s := size{of: map[int32]float64{}, movable: chosen && !p.Offline() && !p.UnderReplicated()}
-	s.replicaBytes = float64(disks[p.Leader].Partitions[at].Bytes)
+	one := l.parts[len(l.parts)-1]
+	one.weight = weight{held: map[int32]float64{}, movable: chosen && !p.Offline() && !p.UnderReplicated()}
+	one.replicaBytes = float64(disks[p.Leader].Partitions[p.Key()].Bytes)
 	for _, id := range p.Replicas {
-		s.of[id] = float64(disks[id].Partitions[at].Bytes)
+		one.held[id] = float64(disks[id].Partitions[p.Key()].Bytes)
 		if broker := l.loads[id]; broker != nil {
 			broker.parts = append(broker.parts, one)
 		}
 	}
-	if l.sized == nil {
-		l.sized = map[*part]size{}
-	}
-	l.sized[one] = s
 }
 
 // fits reports whether a new replica fits in the log directory that Kafka would choose for it.
@@ -173,6 +248,21 @@ func (b *load) fits(bytes float64) bool {
 	dir := b.nextDir()
 	return bytes <= b.free && (dir == nil || bytes <= dir.room)
 }
+
+// safeRoom returns the number of bytes that fit in whichever log directories Kafka chooses, or -1 if the broker may receive no replicas.
+func (b *load) safeRoom() float64 {
+	if !b.eligible {
+		return -1
+	}
+	room := b.free
+	for _, dir := range b.dirs {
+		room = min(room, dir.room)
+	}
+	return room
+}
+
+// usage returns the fraction of the capacity that is used.
+func (b *load) usage() float64 { return b.used / max(1, b.capacity()) }
 
 // capacity returns the total number of bytes that the broker can hold, including its current data.
 func (b *load) capacity() float64 { return b.used + b.free }
@@ -199,23 +289,18 @@ func (l *balancer) measure(disks map[int32]topic.Disk) error {
 // balance moves replicas until no further move is worth its cost. Each round reconsiders all pairs of brokers.
 func (l *balancer) balance() {
 	total, capacity := 0.0, 0.0
-	for _, b := range l.loads {
-		total, capacity = total+b.used, capacity+b.capacity()
+	for _, id := range l.targets {
+		total, capacity = total+l.loads[id].used, capacity+l.loads[id].capacity()
 	}
-	mean := total / max(1, capacity)
-	changed := true
+	l.mean = total / max(1, capacity)
 	for range maxRounds {
-		if !changed {
-			return
-		}
-		changed = false
-		for _, more := range []func(pair) *part{
-			func(route pair) *part { return l.bestBySize(route, mean) },
-			func(route pair) *part { return l.bestByCount(route, mean) },
-		} {
-			for tried := map[pair][2]int{}; l.moveOne(more, mean, tried); {
-				changed = true
+		before := l.changes
+		for _, choose := range []func(from, to *load) *part{l.bestBySize, l.bestByCount} {
+			for tried := l.untried(); l.moveOne(choose, tried); {
 			}
+		}
+		if l.changes == before {
+			return
 		}
 	}
 }
@@ -224,21 +309,22 @@ func (l *balancer) balance() {
 // the fewest replicas of the partition, then the broker with the fewest replicas of the topic, then the lowest
 // disk usage.
 func (l *balancer) replaceDrained() error {
-	bySize := slices.SortedStableFunc(slices.Values(l.parts), func(a, b *part) int { return cmp.Compare(l.sized[b].replicaBytes, l.sized[a].replicaBytes) })
+	bySize := slices.SortedStableFunc(slices.Values(l.parts), func(a, b *part) int { return cmp.Compare(b.replicaBytes, a.replicaBytes) })
 	for _, p := range bySize {
 		for len(p.to) < p.want {
-			replicaBytes := l.sized[p].replicaBytes
+			replicaBytes := p.replicaBytes
 			free := slices.DeleteFunc(slices.Clone(l.targets), func(id int32) bool { return slices.Contains(p.to, id) || !l.loads[id].fits(replicaBytes) })
 			if len(free) == 0 {
 				return NotReadyError{fmt.Errorf("no other broker can take %s (%s) without exceeding %.0f%% disk usage", p, table.Bytes(int64(replicaBytes)), 100*maxDiskUsage)}
 			}
 			to := slices.MinFunc(free, func(a, b int32) int {
 				return cmp.Or(cmp.Compare(l.rackPeers(p, a), l.rackPeers(p, b)), cmp.Compare(l.replicas.of[p.Topic][a], l.replicas.of[p.Topic][b]),
-					cmp.Compare(l.loads[a].used/max(1, l.loads[a].capacity()), l.loads[b].used/max(1, l.loads[b].capacity())), cmp.Compare(a, b))
+					cmp.Compare(l.loads[a].usage(), l.loads[b].usage()), cmp.Compare(a, b))
 			})
 			p.to = append(p.to, to)
 			l.replicas.add(p.Topic, to, 1)
 			l.loads[to].add(replicaBytes)
+			l.changes++
 		}
 		l.place(p) // picks a new preferred leader if the old one is drained
 	}
@@ -253,55 +339,103 @@ func (b *load) add(replicaBytes float64) {
 	}
 }
 
-// relativeUsage returns a broker's disk usage as a multiple of the mean.
-func (l *balancer) relativeUsage(id int32, mean float64) float64 {
-	if mean == 0 {
-		return 0
+// sortByUsage puts the fullest broker first.
+func (l *balancer) sortByUsage() {
+	for _, b := range l.byUsage {
+		if b.count = l.replicas.all[b.id]; l.mean > 0 {
+			b.relative = b.used / b.capacity() / l.mean
+		}
 	}
-	return l.loads[id].used / l.loads[id].capacity() / mean
+	slices.SortFunc(l.byUsage, func(a, b *load) int {
+		return cmp.Or(cmp.Compare(b.relative, a.relative), cmp.Compare(b.count, a.count), cmp.Compare(a.id, b.id))
+	})
 }
 
-// moveOne makes one move, preferring the fullest source and the emptiest target. tried caches the pairs for
-// which no move was found, with the versions of both brokers at that time.
-func (l *balancer) moveOne(choose func(pair) *part, mean float64, tried map[pair][2]int) bool {
-	byShare := slices.SortedFunc(slices.Values(l.targets), func(a, b int32) int {
-		return cmp.Or(cmp.Compare(l.relativeUsage(b, mean), l.relativeUsage(a, mean)), cmp.Compare(l.replicas.all[b], l.replicas.all[a]), cmp.Compare(a, b))
-	})
-	for _, from := range byShare {
-		for _, to := range slices.Backward(byShare) {
-			route, now := pair{from, to}, [2]int{l.loads[from].version, l.loads[to].version}
-			if before, known := tried[route]; from == to || !l.loads[to].eligible || known && before == now {
+// attempts has an entry for each pair of brokers: the sum of their versions when no move was found between them, plus one.
+type attempts []int
+
+func (l *balancer) untried() attempts { return make(attempts, len(l.byUsage)*len(l.byUsage)) }
+
+// moveOne makes one move, preferring the fullest source and the emptiest target.
+func (l *balancer) moveOne(choose func(from, to *load) *part, tried attempts) bool {
+	l.sortByUsage()
+	for _, from := range l.byUsage {
+		for _, to := range slices.Backward(l.byUsage) {
+			last, now := &tried[from.index*len(l.byUsage)+to.index], from.version+to.version+1
+			if from == to || !to.eligible || *last == now {
 				continue
 			}
-			if p := choose(route); p != nil {
-				l.moveReplica(p, route)
+			if p := choose(from, to); p != nil {
+				l.moveReplica(p, from, to)
 				return true
 			}
-			tried[route] = now
+			*last = now
 		}
 	}
 	return false
 }
 
 // canMove reports whether a replica may move between the two brokers. It must fit on the target, and the move
-// must not worsen the topic's distribution or put more of the partition's replicas into one rack.
-func (l *balancer) canMove(p *part, route pair) bool {
-	return l.sized[p].movable && l.replicas.of[p.Topic][route.from] > l.replicas.of[p.Topic][route.to] && l.canSwap(p, route) && l.loads[route.to].fits(l.sized[p].replicaBytes)
+// must not worsen the topic's distribution, put more of the partition's replicas into one rack, or make a demoted broker lead.
+func (l *balancer) canMove(p *part, from, to *load) bool {
+	l.examined++
+	if !p.movable || !l.keepsTraffic(p, from, to) {
+		return false
+	}
+	counts := l.replicaCounts(p.topic)
+	return counts[from.index] > counts[to.index] && l.canSwap(p, pair{from.id, to.id}) && to.fits(p.replicaBytes) &&
+		(!to.demoted || slices.ContainsFunc(p.to, func(id int32) bool { return id != from.id && !l.loads[id].demoted }))
+}
+
+// replicaCounts returns the tally of a topic's replicas by broker index, which is faster to read.
+func (l *balancer) replicaCounts(t *topicLayout) []int32 {
+	if t.counts == nil {
+		t.counts = make([]int32, len(l.loads))
+		for id, n := range l.replicas.of[t.name] {
+			if b := l.loads[id]; b != nil {
+				t.counts[b.index] = int32(n)
+			}
+		}
+	}
+	return t.counts
+}
+
+// racksAllow reports whether the racks allow any replica to move between the two brokers.
+func (l *balancer) racksAllow(from, to *load) bool {
+	if to.rack == "" || to.rack == from.rack {
+		return true
+	}
+	allowed, known := from.canEnter[to.rack]
+	if !known {
+		allowed = slices.ContainsFunc(from.parts, func(p *part) bool { return l.couldEnter(p, from, to.rack) })
+		from.canEnter[to.rack] = allowed
+	}
+	return allowed
+}
+
+// couldEnter reports whether another rack has at most as many of a partition's replicas as would remain in the broker's own.
+func (l *balancer) couldEnter(p *part, from *load, rack string) bool {
+	peers := 0
+	for _, id := range p.to {
+		if l.racks[id] == rack {
+			peers++
+		}
+	}
+	return peers <= l.rackPeers(p, from.id)
 }
 
 // bestBySize returns the partition whose move best closes the usage gap between two brokers. It returns nil if
 // the gap is within tolerance or no replica would halve it.
-func (l *balancer) bestBySize(route pair, mean float64) (best *part) {
-	from, to := l.loads[route.from], l.loads[route.to]
-	gap := l.relativeUsage(route.from, mean) - l.relativeUsage(route.to, mean)
-	if gap <= balanceTolerance {
+func (l *balancer) bestBySize(from, to *load) (best *part) {
+	gap := from.relative - to.relative
+	if gap <= balanceTolerance || !l.racksAllow(from, to) {
 		return nil
 	}
-	ideal := gap * mean / (1/from.capacity() + 1/to.capacity()) // the number of bytes that would equalize their usage
+	ideal := gap * l.mean / (1/from.capacity() + 1/to.capacity()) // the number of bytes that would equalize their usage
+	negligible := negligibleSize * l.mean * to.capacity()
 	for _, p := range from.parts {
-		replicaBytes := l.sized[p].replicaBytes
-		nearer := best == nil || math.Abs(replicaBytes-ideal) < math.Abs(l.sized[best].replicaBytes-ideal)
-		if replicaBytes > negligibleSize*mean*to.capacity() && replicaBytes <= 1.5*ideal && nearer && l.canMove(p, route) {
+		nearer := best == nil || math.Abs(p.replicaBytes-ideal) < math.Abs(best.replicaBytes-ideal)
+		if p.replicaBytes > negligible && p.replicaBytes <= 1.5*ideal && nearer && l.canMove(p, from, to) {
 			best = p
 		}
 	}
@@ -310,14 +444,14 @@ func (l *balancer) bestBySize(route pair, mean float64) (best *part) {
 
 // bestByCount returns the partition with the smallest negligible replica if the source has clearly more
 // replicas than the target and their usage stays within tolerance.
-func (l *balancer) bestByCount(route pair, mean float64) (best *part) {
-	from, to := l.replicas.all[route.from], l.replicas.all[route.to]
-	if from-to <= 1 || float64(from-to) <= balanceTolerance*float64(from) || l.relativeUsage(route.to, mean) > l.relativeUsage(route.from, mean)+balanceTolerance/2 {
+func (l *balancer) bestByCount(from, to *load) (best *part) {
+	surplus := from.count - to.count
+	if surplus <= 1 || float64(surplus) <= balanceTolerance*float64(from.count) || to.relative > from.relative+balanceTolerance/2 || !l.racksAllow(from, to) {
 		return nil
 	}
-	for _, p := range l.loads[route.from].parts {
-		replicaBytes := l.sized[p].replicaBytes
-		if replicaBytes <= negligibleSize*mean*l.loads[route.to].capacity() && (best == nil || replicaBytes < l.sized[best].replicaBytes) && l.canMove(p, route) {
+	negligible := negligibleSize * l.mean * to.capacity()
+	for _, p := range from.parts {
+		if p.replicaBytes <= negligible && (best == nil || p.replicaBytes < best.replicaBytes) && l.canMove(p, from, to) {
 			best = p
 		}
 	}
@@ -325,22 +459,34 @@ func (l *balancer) bestByCount(route pair, mean float64) (best *part) {
 }
 
 // moveReplica moves a replica and updates the load of both brokers.
-func (l *balancer) moveReplica(p *part, route pair) {
-	s, from, to := l.sized[p], l.loads[route.from], l.loads[route.to]
-	l.swap(p, route.from, route.to)
-	from.used, from.free = from.used-s.of[route.from], from.free+s.of[route.from]
-	to.add(s.replicaBytes)
-	s.of[route.to] = s.replicaBytes
-	from.parts = slices.DeleteFunc(from.parts, func(other *part) bool { return other == p })
-	to.parts = append(to.parts, p)
+func (l *balancer) moveReplica(p *part, from, to *load) {
+	if p.to[0] == from.id {
+		from.demand, to.demand = from.demand.minus(p.demand), to.demand.plus(p.demand)
+	}
+	counts := l.replicaCounts(p.topic)
+	counts[from.index]--
+	counts[to.index]++
+	l.swap(p, from.id, to.id)
+	from.used, from.free = from.used-p.held[from.id], from.free+p.held[from.id]
+	to.add(p.replicaBytes)
+	p.held[to.id] = p.replicaBytes
+	i := slices.Index(from.parts, p)
+	from.parts, to.parts = slices.Delete(from.parts, i, i+1), append(to.parts, p)
 	from.version++
 	to.version++
+	if from.rack != to.rack {
+		clear(from.canEnter)
+	}
+	for _, id := range p.to {
+		b := l.loads[id]
+		maps.DeleteFunc(b.canEnter, func(rack string, allowed bool) bool { return !allowed && l.couldEnter(p, b, rack) })
+	}
 }
 
 // dropUnmovable removes the partitions that must not move from the layout, so that their leaders are not
 // changed either.
 func (l *balancer) dropUnmovable() {
-	stays := func(p *part) bool { return !l.sized[p].movable }
+	stays := func(p *part) bool { return !p.movable }
 	for _, p := range l.parts {
 		if stays(p) && len(p.to) > 0 {
 			l.fixed = append(l.fixed, demotion.Choice{Topic: p.Topic, Brokers: p.to[:1]})

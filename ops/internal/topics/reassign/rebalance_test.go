@@ -45,15 +45,14 @@ func (s sizedCluster) after(moves []Move) (now sizedCluster, copied int64) {
 		sizes = append(sizes, s.disks[id].Dirs[0].TotalBytes)
 	}
 	now = newSizedCluster(sizes...)
-	now.Racks = s.Racks
+	now.Racks, now.Cordons, now.Demotions = s.Racks, s.Cordons, s.Demotions
+	planned := byPartition(moves)
 	for _, p := range s.Partitions {
 		bytes := s.disks[p.Leader].Partitions[topic.Partition{Topic: p.Topic, ID: p.ID}].Bytes
 		replicas := p.Replicas
-		for _, m := range moves {
-			if m.Topic == p.Topic && m.ID == p.ID {
-				replicas = m.To
-				copied += int64(len(m.Added())) * bytes
-			}
+		if m, moves := planned[p.Key()]; moves {
+			replicas = m.To
+			copied += int64(len(m.Added())) * bytes
 		}
 		now = now.add(p.Topic, p.ID, bytes, replicas...)
 	}
@@ -71,6 +70,11 @@ func (s sizedCluster) usage() (all []float64) {
 
 func usageRange(shares []float64) float64 { return slices.Max(shares) - slices.Min(shares) }
 
+func rebalanceMoves(v cluster.View, disks map[int32]topic.Disk, w RebalanceOptions) ([]Move, error) {
+	d, err := Rebalance(v, disks, w)
+	return d.Moves, err
+}
+
 const gigabyte = 1 << 30
 
 func TestRebalance_FillsNewBrokers(t *testing.T) {
@@ -78,7 +82,7 @@ func TestRebalance_FillsNewBrokers(t *testing.T) {
 	for i := range int32(30) {
 		s = s.add("orders", i, gigabyte, i%3, (i+1)%3, (i+2)%3)
 	}
-	moves, err := Rebalance(s.View, s.disks, RebalanceOptions{To: []int32{3, 4}})
+	moves, err := rebalanceMoves(s.View, s.disks, RebalanceOptions{To: []int32{3, 4}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -110,7 +114,7 @@ func TestRebalance_PreservesInvariants(t *testing.T) {
 		if seed%3 == 0 {
 			w.To = []int32{int32(len(s.Brokers) - 1)}
 		}
-		moves, err := Rebalance(s.View, s.disks, w)
+		moves, err := rebalanceMoves(s.View, s.disks, w)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -130,7 +134,7 @@ func TestRebalance_PreservesInvariants(t *testing.T) {
 		if usageRange(now.usage()) > usageRange(before)+0.5 {
 			t.Fatalf("seed %d: the disks were used by %.1f, and are by %.1f", seed, before, now.usage())
 		}
-		if again, err := Rebalance(now.View, now.disks, w); err != nil || len(again) > 0 {
+		if again, err := rebalanceMoves(now.View, now.disks, w); err != nil || len(again) > 0 {
 			t.Fatalf("seed %d: a second run moves %+v, %v", seed, again, err)
 		}
 	}
@@ -143,7 +147,7 @@ func TestRebalance_DrainsBroker(t *testing.T) {
 		if slices.ContainsFunc(s.Partitions, func(p cluster.Partition) bool { return len(p.Replicas) == len(s.Brokers) }) {
 			continue // too few brokers would remain
 		}
-		moves, err := Rebalance(s.View, s.disks, RebalanceOptions{Remove: []int32{drained}, Declared: []int32{0, drained}})
+		moves, err := rebalanceMoves(s.View, s.disks, RebalanceOptions{Remove: []int32{drained}, Declared: []int32{0, drained}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -225,14 +229,14 @@ func TestRebalance_SkipsUnderReplicatedPartitions(t *testing.T) {
 		s = s.add("orders", i, gigabyte, 0, 1)
 		s.Partitions[i].ISR = []int32{0}
 	}
-	if moves, err := Rebalance(s.View, s.disks, RebalanceOptions{}); err != nil || len(moves) > 0 {
+	if moves, err := rebalanceMoves(s.View, s.disks, RebalanceOptions{}); err != nil || len(moves) > 0 {
 		t.Errorf("got %+v, %v, want no move", moves, err)
 	}
-	if _, err := Rebalance(s.View, s.disks, RebalanceOptions{Declared: []int32{0, 7}}); err == nil {
+	if _, err := rebalanceMoves(s.View, s.disks, RebalanceOptions{Declared: []int32{0, 7}}); err == nil {
 		t.Error("it plans without a broker that is declared")
 	}
 	delete(s.disks, 2)
-	if _, err := Rebalance(s.View, s.disks, RebalanceOptions{}); err == nil {
+	if _, err := rebalanceMoves(s.View, s.disks, RebalanceOptions{}); err == nil {
 		t.Error("it plans without knowing a broker's disks")
 	}
 }
@@ -249,7 +253,7 @@ func TestRebalance_LargeCluster(t *testing.T) {
 		s = s.add(fmt.Sprint("t", i/50), i%50, int64(math.Exp(random.Float64()*6)*float64(gigabyte)/20), first, (first+1)%45, (first+2)%45)
 	}
 	began := time.Now()
-	moves, err := Rebalance(s.View, s.disks, RebalanceOptions{})
+	moves, err := rebalanceMoves(s.View, s.disks, RebalanceOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -114,6 +114,7 @@ func (l *layout) swap(p *part, out, in int32) {
 	p.to = slices.Clone(p.to)
 	at := slices.Index(p.to, out)
 	p.to[at] = in
+	l.changes++
 	maps.DeleteFunc(l.of[p.Topic].stuck, func(route pair, _ bool) bool { return l.canSwap(p, route) })
 	l.replicas.add(p.Topic, out, -1)
 	l.replicas.add(p.Topic, in, 1)

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"weir/ops/internal/topics/topic"
+	"weir/ops/internal/topics/traffic"
 	"weir/ops/internal/ui/table"
 	"weir/provision/kafka/cluster"
 	"weir/provision/phrase"
@@ -22,8 +23,13 @@ type Document struct {
 	Bytes int64 `json:"bytes"`
 	// Warnings describe side effects of the plan, such as a worse rack spread.
 	Warnings []string `json:"warnings,omitempty"`
+	// Traffic is present if the traffic was sampled.
+	Traffic *Traffic `json:"traffic,omitempty"`
+	// Basis lets `ops balance --plan` detect that the assignment has changed.
+	Basis *Basis `json:"basis,omitempty"`
 	// busiest is the largest number of bytes that any one broker sends or receives.
 	busiest int64
+	drains  bool
 }
 
 // Load holds a broker's replica count before, during and after the moves.
@@ -40,6 +46,9 @@ type Load struct {
 	BytesBefore int64 `json:"bytesBefore"`
 	BytesAfter  int64 `json:"bytesAfter"`
 	DiskBytes   int64 `json:"diskBytes,omitempty"`
+	// TrafficBefore and TrafficAfter are the traffic of the partitions for which the broker is the preferred leader, if it was sampled.
+	TrafficBefore *traffic.Rate `json:"trafficBefore,omitempty"`
+	TrafficAfter  *traffic.Rate `json:"trafficAfter,omitempty"`
 }
 
 // Show returns the document for a plan, including the resulting load of each broker.
@@ -59,10 +68,7 @@ func Show(v cluster.View, moves []Move, sizes map[int32]topic.Disk) Document {
 		}
 	}
 	sent, received := map[int32]int64{}, map[int32]int64{}
-	planned := map[topic.Partition]Move{}
-	for _, m := range moves {
-		planned[topic.Partition{Topic: m.Topic, ID: m.ID}] = m
-	}
+	planned := byPartition(moves)
 	for _, p := range v.Partitions {
 		key := topic.Partition{Topic: p.Topic, ID: p.ID}
 		m, moves := planned[key]
@@ -142,6 +148,9 @@ func writeBoth(w io.Writer, moves, loads table.Table, bytes int64) error {
 // WriteRebalance writes each broker's load before and after the moves, and the estimated duration at rate bytes
 // per second.
 func WriteRebalance(w io.Writer, d Document, rate int64, style table.Style) error {
+	if err := WriteTraffic(w, d, style); err != nil {
+		return err
+	}
 	t := table.Table{Style: style}
 	t.Head("BROKER", "DATA", "AFTER", "DISK", "USED", "AFTER", "REPLICAS", "AFTER", "PREFERRED LEADERS", "AFTER")
 	for _, l := range d.Brokers {
@@ -174,6 +183,12 @@ func (d Document) Summary(rate int64) string {
 	text := fmt.Sprintf("%s to copy for %s", table.Bytes(d.Bytes), phrase.Count(copied, "partition"))
 	if rate > 0 && d.Bytes > 0 {
 		text += fmt.Sprintf("; this will take at least %s at %s/s per broker", table.Seconds(max(1, float64(d.busiest)/float64(rate))), table.Bytes(rate))
+	}
+	if first := d.Phases()[0]; d.ByTraffic() && len(first) > 0 && len(first[0].Added()) == 0 {
+		if copied == 0 {
+			return phrase.Count(len(first), "leader change") + "; no data is copied"
+		}
+		text = fmt.Sprintf("first %s, then %s", phrase.Count(len(first), "leader change"), text)
 	}
 	return text
 }

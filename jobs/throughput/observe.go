@@ -1,0 +1,88 @@
+package throughput
+
+import (
+	"errors"
+	"maps"
+	"time"
+
+	"github.com/IBM/sarama"
+
+	"weir/jobs/cluster"
+	"weir/provision/wire"
+)
+
+// Observe queries a broker for the logs of the partitions that it leads, which must be grouped by topic. It omits those that
+// the broker no longer leads.
+func Observe(b *sarama.Broker, version sarama.KafkaVersion, id int32, led []wire.Partition) (map[wire.Partition]Log, error) {
+	if len(led) == 0 {
+		return nil, nil
+	}
+	ends, _, err := wire.Offsets(b, sarama.NewOffsetRequest(version), led, sarama.OffsetNewest)
+	if err != nil {
+		return nil, err
+	}
+	sizes, err := logSizes(b, led)
+	if err != nil {
+		return nil, err
+	}
+	at := time.Now()
+	starts, _, err := wire.Offsets(b, sarama.NewOffsetRequest(version), led, sarama.OffsetOldest)
+	logs := map[wire.Partition]Log{}
+	for p, end := range ends {
+		start, stillLeads := starts[p]
+		if size, sized := sizes[p]; stillLeads && sized {
+			logs[p] = Log{At: at, Leader: id, Start: start, End: end, Bytes: size}
+		}
+	}
+	return logs, err
+}
+
+// Committed returns the offsets of all groups that a broker coordinates, except those that have none.
+func Committed(b *sarama.Broker, version sarama.KafkaVersion) (Commits, error) {
+	list, err := b.ListGroups(&sarama.ListGroupsRequest{})
+	if err != nil {
+		return nil, err
+	}
+	groups := Commits{}
+	for name := range list.Groups {
+		offsets, err := wire.Committed(b, version, name)
+		if err != nil && !errors.As(err, new(sarama.KError)) { // a rejected group or partition does not hide the others
+			return nil, err
+		}
+		// An interrupted health check leaves groups behind.
+		maps.DeleteFunc(offsets, func(p wire.Partition, offset int64) bool { return offset < 0 || p.Topic == cluster.CheckTopic })
+		if len(offsets) > 0 {
+			groups[name] = offsets
+		}
+	}
+	return groups, nil
+}
+
+// logDirsVersion is the oldest DescribeLogDirs version that Kafka 4 accepts. The jobs' clients cannot send the newest.
+const logDirsVersion = 1
+
+func logSizes(b *sarama.Broker, partitions []wire.Partition) (map[wire.Partition]int64, error) {
+	var topics []sarama.DescribeLogDirsRequestTopic
+	for _, p := range partitions {
+		if len(topics) == 0 || topics[len(topics)-1].Topic != p.Topic {
+			topics = append(topics, sarama.DescribeLogDirsRequestTopic{Topic: p.Topic})
+		}
+		last := &topics[len(topics)-1]
+		last.PartitionIDs = append(last.PartitionIDs, p.ID)
+	}
+	response, err := b.DescribeLogDirs(&sarama.DescribeLogDirsRequest{Version: logDirsVersion, DescribeTopics: topics})
+	if err != nil {
+		return nil, err
+	}
+	sizes := map[wire.Partition]int64{}
+	for _, dir := range response.LogDirs {
+		for _, t := range dir.Topics {
+			for _, p := range t.Partitions {
+				if !p.IsTemporary {
+					sizes[wire.Partition{Topic: t.Topic, ID: p.PartitionID}] = p.Size
+				}
+			}
+		}
+	}
+	return sizes, nil
+}

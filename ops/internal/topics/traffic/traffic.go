@@ -1,0 +1,115 @@
+// Package traffic samples the write and read rates of a cluster's partitions.
+package traffic
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/IBM/sarama"
+
+	"weir/jobs/throughput"
+	"weir/ops/internal/connection"
+	"weir/ops/internal/ui/table"
+	"weir/provision/kafka/cluster"
+	"weir/provision/timeout"
+	"weir/provision/wire"
+)
+
+// Rate is the traffic of one or more partitions.
+type Rate = throughput.Rate
+
+// Sample is the traffic of a cluster during a short time.
+type Sample struct {
+	Duration time.Duration
+	// View is the metadata at the start of the sample.
+	View cluster.View
+	// Rates omits the partitions whose leader did not respond twice.
+	Rates map[wire.Partition]Rate
+	// GroupsErr is set if the offsets of some groups are missing, so that the reads may be too low.
+	GroupsErr error
+}
+
+// DefaultDuration covers two offset commits of a consumer with the default interval.
+const DefaultDuration = 10 * time.Second
+
+// A sample has up to maxIntervals intervals of at least minInterval, so that a log that shrinks in one of them is still
+// measured by the others.
+const (
+	maxIntervals = 5
+	minInterval  = time.Second
+)
+
+// Measure observes all partitions for a duration. It fails only if there is no metadata or ctx is canceled.
+func Measure(ctx context.Context, s *connection.Session, duration time.Duration) (Sample, error) {
+	view, err := s.AnyMetadata(ctx)
+	if err != nil {
+		return Sample{}, err
+	}
+	sample := Sample{Duration: duration, View: view}
+	var meter throughput.Meter
+	var earlier, later throughput.Commits
+	var groups sync.WaitGroup
+	defer groups.Wait()
+	intervals := min(max(1, duration/minInterval), maxIntervals)
+	for i := range intervals + 1 {
+		if i > 0 {
+			if err := timeout.Pause(ctx, duration/intervals); err != nil {
+				return Sample{}, err
+			}
+		}
+		if i == 0 && intervals > 1 { // few groups commit during a shorter sample
+			groups.Go(func() { earlier, _ = committed(ctx, s, sample.View) })
+		} else if i == intervals-1 {
+			groups.Go(func() { later, sample.GroupsErr = committed(ctx, s, sample.View) })
+		}
+		if complete := observe(ctx, s, view, &meter); !complete && intervals > 1 {
+			if fresh, err := s.AnyMetadata(ctx); err == nil { // leaders may have changed
+				view = fresh
+			}
+		}
+	}
+	groups.Wait()
+	sample.Rates = meter.Rates(earlier, later)
+	return sample, ctx.Err()
+}
+
+// observe adds the logs of all leaders to meter, and reports whether none is missing.
+func observe(ctx context.Context, s *connection.Session, view cluster.View, meter *throughput.Meter) (complete bool) {
+	led, missing := map[int32][]wire.Partition{}, 0
+	for _, p := range view.Partitions {
+		if !p.Offline() {
+			led[p.Leader], missing = append(led[p.Leader], p.Key()), missing+1
+		}
+	}
+	responses, _ := connection.QueryAll(ctx, s, view.Brokers, func(id int32, b *sarama.Broker) (map[wire.Partition]throughput.Log, error) {
+		return throughput.Observe(b, s.Config().Version, id, led[id])
+	})
+	for _, logs := range responses {
+		meter.Add(logs)
+		missing -= len(logs)
+	}
+	return missing == 0
+}
+
+// committed returns the offsets of all groups whose coordinators respond.
+func committed(ctx context.Context, s *connection.Session, view cluster.View) (throughput.Commits, error) {
+	responses, failed := connection.QueryAll(ctx, s, view.Brokers, func(_ int32, b *sarama.Broker) (throughput.Commits, error) {
+		return throughput.Committed(b, s.Config().Version)
+	})
+	all := throughput.Commits{}
+	for _, commits := range responses {
+		maps.Copy(all, commits)
+	}
+	var errs []error
+	for _, id := range slices.Sorted(maps.Keys(failed)) {
+		errs = append(errs, failed[id])
+	}
+	return all, errors.Join(errs...)
+}
+
+// Format formats bytes per second, as in "1.5 MiB/s".
+func Format(bytes float64) string { return table.Bytes(int64(bytes+0.5)) + "/s" }
