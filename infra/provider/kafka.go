@@ -139,6 +139,8 @@ type KafkaArgs struct {
 	RebuildThrottle *string `pulumi:"rebuildThrottle,optional"`
 	// Additional log directories besides dataDir, typically on other disks (JBOD).
 	MoreDataDirs []string `pulumi:"moreDataDirs,optional"`
+	// The space that a file keeps allocated on each data disk, such as 1g, for ops disk free. Defaults to no reserve.
+	DiskReserve *string `pulumi:"diskReserve,optional"`
 	// Whether a change that restarts brokers produces numbered canary records to a dedicated topic and counts
 	// them at the end. Defaults to true.
 	Receipt *bool `pulumi:"receipt,optional"`

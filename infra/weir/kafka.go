@@ -54,6 +54,8 @@ type Kafka struct {
 	DeleteData pulumi.BoolPtrOutput `pulumi:"deleteData"`
 	// Computed: the digest of the release.
 	Digest pulumi.StringPtrOutput `pulumi:"digest"`
+	// The space that a file keeps allocated on each data disk, such as 1g, for ops disk free. Defaults to no reserve.
+	DiskReserve pulumi.StringPtrOutput `pulumi:"diskReserve"`
 	// The differences from the last applied state that a refresh found, keyed by machine name.
 	Drift DifferenceArrayMapOutput `pulumi:"drift"`
 	// Further listeners that have their own advertised addresses.
@@ -211,6 +213,8 @@ type kafkaArgs struct {
 	DeleteData *bool `pulumi:"deleteData"`
 	// Computed: the digest of the release.
 	Digest *string `pulumi:"digest"`
+	// The space that a file keeps allocated on each data disk, such as 1g, for ops disk free. Defaults to no reserve.
+	DiskReserve *string `pulumi:"diskReserve"`
 	// Further listeners that have their own advertised addresses.
 	ExternalListeners []KafkaExternalListener `pulumi:"externalListeners"`
 	// The JVM heap size, such as 512m. By default, it is derived from the machine's memory.
@@ -307,6 +311,8 @@ type KafkaArgs struct {
 	DeleteData pulumi.BoolPtrInput
 	// Computed: the digest of the release.
 	Digest pulumi.StringPtrInput
+	// The space that a file keeps allocated on each data disk, such as 1g, for ops disk free. Defaults to no reserve.
+	DiskReserve pulumi.StringPtrInput
 	// Further listeners that have their own advertised addresses.
 	ExternalListeners KafkaExternalListenerArrayInput
 	// The JVM heap size, such as 512m. By default, it is derived from the machine's memory.
@@ -497,6 +503,11 @@ func (o KafkaOutput) DeleteData() pulumi.BoolPtrOutput {
 // Computed: the digest of the release.
 func (o KafkaOutput) Digest() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.Digest }).(pulumi.StringPtrOutput)
+}
+
+// The space that a file keeps allocated on each data disk, such as 1g, for ops disk free. Defaults to no reserve.
+func (o KafkaOutput) DiskReserve() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.DiskReserve }).(pulumi.StringPtrOutput)
 }
 
 // The differences from the last applied state that a refresh found, keyed by machine name.

@@ -2477,6 +2477,8 @@ type ClusterKafka struct {
 	DataDirs []string `pulumi:"dataDirs"`
 	// Allows the data to be deleted when the cluster is removed. It also applies to the data of ZooKeeper and Prometheus.
 	DeleteData *bool `pulumi:"deleteData"`
+	// The space that a file keeps allocated on each data disk of the brokers and controllers, such as `512m` or `1g`. Only `ops disk free` releases it. See [All disks are full](docs/data.md#all-disks-are-full). Defaults to no reserve.
+	DiskReserve *string `pulumi:"diskReserve"`
 	// Adds listeners that have their own advertised addresses, for clients outside the cluster's network. They work with `tls` and `security`, and with custom `listeners`.
 	ExternalListeners []ClusterExternalListener `pulumi:"externalListeners"`
 	// The JVM heap size (-Xmx), such as `512m`. Defaults to a quarter of the machine's memory, at most 6 GB.
@@ -2566,6 +2568,8 @@ type ClusterKafkaArgs struct {
 	DataDirs pulumi.StringArrayInput `pulumi:"dataDirs"`
 	// Allows the data to be deleted when the cluster is removed. It also applies to the data of ZooKeeper and Prometheus.
 	DeleteData pulumi.BoolPtrInput `pulumi:"deleteData"`
+	// The space that a file keeps allocated on each data disk of the brokers and controllers, such as `512m` or `1g`. Only `ops disk free` releases it. See [All disks are full](docs/data.md#all-disks-are-full). Defaults to no reserve.
+	DiskReserve pulumi.StringPtrInput `pulumi:"diskReserve"`
 	// Adds listeners that have their own advertised addresses, for clients outside the cluster's network. They work with `tls` and `security`, and with custom `listeners`.
 	ExternalListeners ClusterExternalListenerArrayInput `pulumi:"externalListeners"`
 	// The JVM heap size (-Xmx), such as `512m`. Defaults to a quarter of the machine's memory, at most 6 GB.
@@ -2763,6 +2767,11 @@ func (o ClusterKafkaOutput) DataDirs() pulumi.StringArrayOutput {
 // Allows the data to be deleted when the cluster is removed. It also applies to the data of ZooKeeper and Prometheus.
 func (o ClusterKafkaOutput) DeleteData() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v ClusterKafka) *bool { return v.DeleteData }).(pulumi.BoolPtrOutput)
+}
+
+// The space that a file keeps allocated on each data disk of the brokers and controllers, such as `512m` or `1g`. Only `ops disk free` releases it. See [All disks are full](docs/data.md#all-disks-are-full). Defaults to no reserve.
+func (o ClusterKafkaOutput) DiskReserve() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v ClusterKafka) *string { return v.DiskReserve }).(pulumi.StringPtrOutput)
 }
 
 // Adds listeners that have their own advertised addresses, for clients outside the cluster's network. They work with `tls` and `security`, and with custom `listeners`.
@@ -3047,6 +3056,16 @@ func (o ClusterKafkaPtrOutput) DeleteData() pulumi.BoolPtrOutput {
 		}
 		return v.DeleteData
 	}).(pulumi.BoolPtrOutput)
+}
+
+// The space that a file keeps allocated on each data disk of the brokers and controllers, such as `512m` or `1g`. Only `ops disk free` releases it. See [All disks are full](docs/data.md#all-disks-are-full). Defaults to no reserve.
+func (o ClusterKafkaPtrOutput) DiskReserve() pulumi.StringPtrOutput {
+	return o.ApplyT(func(v *ClusterKafka) *string {
+		if v == nil {
+			return nil
+		}
+		return v.DiskReserve
+	}).(pulumi.StringPtrOutput)
 }
 
 // Adds listeners that have their own advertised addresses, for clients outside the cluster's network. They work with `tls` and `security`, and with custom `listeners`.

@@ -147,6 +147,8 @@ type Kafka struct {
 	MoreDataDirs []string `json:"moreDataDirs,omitempty"`
 	// DataDirsByMachine holds the log directories of the brokers that do not use DataDir and MoreDataDirs.
 	DataDirsByMachine map[string][]string `json:"dataDirsByMachine,omitempty"`
+	// DiskReserveBytes is the size of the reserve on each data disk of the brokers and controllers. It is omitted if there is none.
+	DiskReserveBytes int64 `json:"diskReserveBytes,omitempty"`
 	// LogLevels holds the declared log levels, by logger.
 	LogLevels map[string]string `json:"logLevels,omitempty"`
 	// Chroot is the ZooKeeper path under which the cluster stores its metadata.

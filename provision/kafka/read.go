@@ -41,6 +41,7 @@ func Read(texts map[string]string, version, address string) (s Spec, err error) 
 	s.Heap, s.JVMOptions = unit.JVMSettings()
 	s.readShutdownTimeout(unit.StopTimeout)
 	s.Layout = layout.Layout{User: unit.User, ConfigDir: path.Dir(file)}.On(strings.Split(lines["log.dirs"], ",")...)
+	s.DiskReserve = strings.TrimSpace(texts[s.Layout.ConfigDir+"/"+reserveSizeFile])
 	s.Plain = !strings.HasPrefix(texts[file], "#")
 	if lines["process.roles"] != "" {
 		s.Mode, s.ControllerPort = KRaft, DefaultControllerPort

@@ -54,6 +54,8 @@ type Spec struct {
 	// ControllerDataDir is the metadata directory of the dedicated controllers, and ControllerHeap is their
 	// heap size, such as "512m". The defaults are a separate controller directory and 192m.
 	ControllerDataDir, ControllerHeap string
+	// DiskReserve is the space to keep allocated on each file system with a data directory, such as "1g". The default is none.
+	DiskReserve string
 	// ZooKeeper lists the ensemble's client addresses as host:port. Chroot is the optional znode path under
 	// which the cluster stores its data, such as "/kafka".
 	ZooKeeper []string

@@ -33,6 +33,7 @@ func (s Spec) nodeStates() map[string]machine.State {
 		} else {
 			s.addController(&state, n)
 		}
+		s.addReserve(&state, n)
 		states[n.Machine] = state
 	}
 	return states

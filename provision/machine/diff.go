@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 
+	"weir/provision/mount"
 	"weir/provision/reply"
 )
 
@@ -20,6 +21,7 @@ func Diff(name string, want State, is Observed) Plan {
 	d.directories()
 	d.lostFound()
 	d.releases()
+	d.reserves()
 	d.sysctls()
 	d.displace()
 	d.markers()
@@ -91,7 +93,7 @@ func (d *differ) obsolete() {
 	}
 	left := missing(d.old.Data, now.Data)
 	for _, p := range missing(d.old.Files, now.Files) {
-		if slices.Contains(left, path.Dir(p)) {
+		if slices.Contains(left, path.Dir(p)) && !mount.IsReserve(p) {
 			continue // keep files such as myid, without which a server cannot start on the retained data
 		}
 		d.add(Step{Phase: Switch, Action: Remove, Kind: "file", Target: p, Detail: "no longer declared"})

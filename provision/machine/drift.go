@@ -52,6 +52,7 @@ func Drift(want State, is Observed) []Difference {
 		d.entry("directory", dir.Path, e, ok, ok && e.Kind == "directory", ownership(dir.Owner, dir.Group, dir.Mode))
 	}
 	d.releases()
+	d.reserves()
 	d.sysctls()
 	d.unmanaged()
 	for _, f := range want.AllFiles() {

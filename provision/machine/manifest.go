@@ -65,7 +65,7 @@ func (s State) manifest(old Manifest) Manifest {
 
 // Manifest returns the manifest of s, without anything carried over from earlier runs.
 func (s State) Manifest() Manifest {
-	m := Manifest{Cluster: s.Cluster, Component: s.Component, Machine: s.Machine}
+	m := Manifest{Cluster: s.Cluster, Component: s.Component, Machine: s.Machine, Files: s.Reserve.Files()}
 	for _, f := range s.Files {
 		m.Files = append(m.Files, f.Path)
 	}
@@ -258,7 +258,7 @@ func (m Manifest) existing(is Observed) Manifest {
 		return slices.DeleteFunc(slices.Clone(paths), func(p string) bool { return !exists(p) })
 	}
 	directory := func(p string) bool { return is.Directories[p].Kind != "" }
-	m.Files = keep(m.Files, func(p string) bool { return is.Files[p].Kind != "" })
+	m.Files = keep(m.Files, func(p string) bool { return is.Files[p].Kind != "" || is.hasReserve(p) })
 	m.Services = keep(m.Services, func(u string) bool { return is.Services[u].Load == "loaded" || is.Services[u].Up() })
 	m.Directories, m.Data = keep(m.Directories, directory), keep(m.Data, directory)
 	m.Links = keep(m.Links, func(p string) bool { return is.Links[p] != "" })

@@ -75,6 +75,7 @@ func ObserveScript(s State) string {
 	observeSysctls(&b, s)
 	observeSpace(&b, s)
 	observeMounts(&b, s)
+	observeReserve(&b, s)
 	if len(s.Requires.Files) > 0 {
 		fmt.Fprintf(&b, "echo @absent\nfor f in %s; do if [ ! -s \"$f\" ]; then row \"$f\" absent; fi; done\n", remote.QuoteAll(s.Requires.Files...))
 	}

@@ -56,6 +56,8 @@ type Observed struct {
 	Free map[string]int64
 	// Mounts has the mount of each data directory, sorted by path.
 	Mounts []mount.Directory
+	// Reserves has the state of State.Reserve on each file system.
+	Reserves []mount.Reserved
 	// EmptyLostFound lists the empty lost+found directories in Requires.Logs.
 	EmptyLostFound []string
 	// Java is the runtime on the services' PATH. It is set only if Requires.Java is.
@@ -104,7 +106,9 @@ func ReadWritten(ctx context.Context, r remote.Runner) (Written, error) {
 	probe.Directories = nil
 	for _, m := range first.Manifests {
 		for _, path := range m.Files {
-			probe.Files = append(probe.Files, File{Path: path, Owner: "root", Group: "root"})
+			if !mount.IsReserve(path) {
+				probe.Files = append(probe.Files, File{Path: path, Owner: "root", Group: "root"})
+			}
 		}
 	}
 	if len(probe.Files) == 0 {
@@ -216,6 +220,7 @@ func (s State) with(t State) State {
 	s.Requires.Space = union(s.Requires.Space, t.Requires.Space, func(p Space) string { return p.Path })
 	s.Requires.Files = union(s.Requires.Files, t.Requires.Files, func(path string) string { return path })
 	s.Requires.Logs = union(s.Requires.Logs, t.Requires.Logs, func(path string) string { return path })
+	s.Reserve.Dirs = union(s.Reserve.Dirs, t.Reserve.Dirs, func(path string) string { return path })
 	s.Requires.Java = max(s.Requires.Java, t.Requires.Java)
 	return s
 }

@@ -30,7 +30,7 @@ func parseObserved(s State, out []byte) (Observed, error) {
 	}
 	steps := []func(State, scriptOutput, *Observed) error{
 		readFacts, readManifests, readPackages, readUsers, readPaths, readContents,
-		readLinks, readUnmanaged, readReleases, readServices, readDropIns, readOutdated, readRecentStarts, readListeners, readServers, readSysctls, readSpace, readMounts, readJava,
+		readLinks, readUnmanaged, readReleases, readServices, readDropIns, readOutdated, readRecentStarts, readListeners, readServers, readSysctls, readSpace, readMounts, readReserve, readJava,
 	}
 	for _, read := range steps {
 		if err := read(s, a, &o); err != nil {

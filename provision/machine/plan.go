@@ -63,7 +63,7 @@ func Noun(kind string) string {
 type Step struct {
 	Phase  Phase  `json:"phase"`  // Phase is stage, switch or finish, and determines when the step runs.
 	Action Action `json:"action"` // Action is create, change, remove, start, stop, restart or enable. In the log of a session, it is run or write.
-	Kind   string `json:"kind"`   // Kind is one of "package", "user", "directory", "file", "release", "link", "sysctl", "service", "process", "mark", "stranger" (an unmanaged file), "manifest", "data", "container", "topic", "setting", "log level", "metadata", "voter" or "replicas".
+	Kind   string `json:"kind"`   // Kind is one of "package", "user", "directory", "file", "release", "link", "reserve", "sysctl", "service", "process", "mark", "stranger" (an unmanaged file), "manifest", "data", "container", "topic", "setting", "log level", "metadata", "voter" or "replicas".
 	// Target is the path or name of the object that the step acts on.
 	Target string `json:"target"`
 	// Detail is a human-readable description of the difference. It never contains a secret.
@@ -87,6 +87,7 @@ type Step struct {
 	pack        *Package
 	manager     string // the machine's package manager
 	sysctl      *Sysctl
+	reserve     *mount.Reserved
 	process     *process.Java
 	former      *Former
 	// mayCrashLoop is true if a service that the step restarts may be crash-looping. down is true if that has

@@ -36,8 +36,8 @@ const DeleteFunction = `delete() { # DIRECTORY... with all that they hold; one a
 }
 `
 
-// oneAtATime is shell code that waits for any step still running from another script.
-const oneAtATime = `mkdir -p /run/weir # a run that died may have left a step at work, which goes on without its lock
+// OneAtATime is shell code that waits for any step still running from another script.
+const OneAtATime = `mkdir -p /run/weir # a run that died may have left a step at work, which goes on without its lock
 exec 8>>/run/weir/applying
 flock --timeout 300 8 || { echo "a step from an earlier run is still running after 5 minutes; to find it, run: fuser -v /run/weir/applying" >&2; exit 1; }
 `
@@ -47,7 +47,7 @@ var applyFunctions string
 
 // applyPrelude defines one shell function per kind of step, and waits for the steps of earlier runs.
 var applyPrelude = "aside_dir=" + AsideDir + " new_prefix=" + newPrefix + " unit_dir=" + UnitDir + "\n" +
-	applyFunctions + DeleteFunction + treeFunction + oneAtATime
+	applyFunctions + DeleteFunction + treeFunction + OneAtATime
 
 // applyScript returns a script that runs the steps by calling the prelude's functions. It prints a progress
 // line before and after each step.
@@ -59,6 +59,9 @@ func applyScript(steps []Step, sizes map[int]packSize) string {
 	}
 	if slices.ContainsFunc(steps, func(s Step) bool { return len(s.mounts) > 0 }) {
 		b.WriteString(mount.RecordFunction())
+	}
+	if slices.ContainsFunc(steps, func(s Step) bool { return s.reserve != nil }) {
+		b.WriteString(mount.ReserveFunctions())
 	}
 	var u pendingReload
 	for i, s := range steps {
@@ -158,6 +161,8 @@ func (s Step) command(steps []Step, i int, size packSize) string {
 			return "hand " + remote.QuoteAll(s.dir.Path, s.dir.Owner, s.dir.Group, octal(s.dir.Mode))
 		}
 		return "delete " + target
+	case reserveKind:
+		return s.reserveCommand(i)
 	case "sysctl":
 		if belowSys(s.sysctl.Key) {
 			return "printf '%s\\n' " + remote.Quote(s.sysctl.Value) + " >" + target

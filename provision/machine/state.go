@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+
+	"weir/provision/mount"
 )
 
 // State is the desired state of one component on one machine. It is plain data, so it can be built, compared
@@ -25,6 +27,8 @@ type State struct {
 	Releases    []Release
 	Services    []Service
 	Sysctls     []Sysctl
+	// Reserve is the disk space to keep allocated in some of the data directories.
+	Reserve mount.Reserve `json:",omitzero"`
 
 	// AuxiliaryUnits lists the units that other states of the component declare as [Service.Auxiliary], or that an
 	// earlier step has stopped. Removing one interrupts nothing.

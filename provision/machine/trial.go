@@ -136,7 +136,7 @@ func tryScript(p Plan) string {
 	if b.Len() == 0 {
 		return ""
 	}
-	return tryFunctions + oneAtATime + b.String()
+	return tryFunctions + OneAtATime + b.String()
 }
 
 // file returns the declared file with the given path.

@@ -1,5 +1,6 @@
 // Package mount determines which mount holds each data directory of a machine, and compares it with the machine's record
 // and with /etc/fstab and the mount units. That distinguishes an unmounted or unrelated disk from an empty replacement.
+// It also inspects and allocates the reserve on those file systems.
 //
 // This package is not part of weir's public API.
 package mount

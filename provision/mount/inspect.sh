@@ -41,7 +41,7 @@ inspect_mounts() (
 inspect_empty() (
   dir=$1
   at=$(readlink -m -- "$dir")
-  other=$(find "$at" -name lost+found -prune -o -type f ! -name .lock -print -quit 2>/dev/null) || true
+  other=$(find "$at" -name lost+found -prune -o -type f ! -name .lock ! -name .weir-reserve -print -quit 2>/dev/null) || true
   if [ -n "$other" ]; then
     # The files are a server's, unless the directory is the root of a file system that no server has been given.
     [ "$(stat -c '%u %m' -- "$at")" = "0 $at" ] || exit 0
@@ -51,7 +51,7 @@ inspect_empty() (
       shift
       set -- "$@" -o -path "$(readlink -m -- "$own")"
     done
-    other=$(find "$(stat -c %m -- "$at")" -xdev \( -name lost+found -o -path /var/lib/weir "$@" \) -prune -o -type f -print -quit 2>/dev/null) || true
+    other=$(find "$(stat -c %m -- "$at")" -xdev \( -name lost+found -o -path /var/lib/weir "$@" \) -prune -o -type f ! -name .weir-reserve -print -quit 2>/dev/null) || true
   fi
   printf 'mounts\tempty\t%s\t%s\n' "$dir" "$(printf %s "$other" | tr '\t\n' '??')"
 )

@@ -319,6 +319,10 @@ type Kafka struct {
 	// DataDirs lists one log directory per disk for brokers with several disks (JBOD). Use it instead of
 	// `dataDir`.
 	DataDirs []string `yaml:"dataDirs" json:",omitempty"`
+	// DiskReserve is the space that a file keeps allocated on each data disk of the brokers and controllers, such as
+	// `512m` or `1g`. Only `ops disk free` releases it. See [All disks are full](../data.md#all-disks-are-full).
+	// Defaults to no reserve.
+	DiskReserve string `yaml:"diskReserve" number:"text" json:",omitempty"`
 	// Plain omits weir's additional defaults, so that the properties files contain only the settings from the
 	// original article and from `config`. All other settings keep Kafka's defaults.
 	Plain bool `yaml:"plain"`

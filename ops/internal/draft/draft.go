@@ -38,6 +38,8 @@ type Draft struct {
 	LocalWebPage bool
 	// requireConfirmation sets the key of that name.
 	requireConfirmation bool
+	// diskReserve is the value of kafka.diskReserve in a new cluster, or "" to omit it.
+	diskReserve string
 
 	// Adopted is an existing cluster to adopt, and Recovered is a weir cluster whose stack file was lost. Both
 	// are nil for a new cluster.
@@ -95,7 +97,7 @@ func (d Draft) YAML(name string) ([]byte, error) {
 	var b bytes.Buffer
 	err = draftTemplate.Execute(&b, map[string]any{
 		"Stack": name, "Name": d.name(name), "Machines": machines, "SSH": d.SSH, "Own": d.Containers == 0, "There": existing, "Sections": sections, "RequireConfirmation": d.requireConfirmation,
-		"Article": d.Article, "KRaft": d.KRaft, "Presets": d.presets(names, existing), "Controllers": controllers(names), "Demo": !existing && (d.Demo || d.Article || d.Containers > 0 && !d.NoDemo), "Subnet": subnetKey(subnet),
+		"DiskReserve": d.diskReserve, "Article": d.Article, "KRaft": d.KRaft, "Presets": d.presets(names, existing), "Controllers": controllers(names), "Demo": !existing && (d.Demo || d.Article || d.Containers > 0 && !d.NoDemo), "Subnet": subnetKey(subnet),
 		"Page": d.Containers > 0 && !d.LocalWebPage, "First": machines[0].Name, "Second": machines[min(1, len(machines)-1)].Name, "Third": machines[min(2, len(machines)-1)].Name,
 	})
 	return b.Bytes(), err
@@ -170,6 +172,12 @@ config:
 	{{- end}}
 {{- end}}
 {{end -}}
+{{define "reserve" -}}
+{{with .}}
+      # Space on each data disk that lets ops disk free recover the cluster if all disks fill up.
+      diskReserve: {{.}}
+{{- end}}
+{{- end -}}
 {{define "small" -}}
 log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transaction.state.log.num.partitions: 3
 {{- end -}}
@@ -223,12 +231,14 @@ log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transa
       # Clients must authenticate. Declare their ACLs under users (see docs/users.md).
       security: {}
       {{- end}}
+      {{- template "reserve" .DiskReserve}}
       {{- template "quick" .Own}}
 {{else if .Own}}    zookeeper: {}
-    kafka: {}
+    kafka:{{if not .DiskReserve}} {}{{end}}{{template "reserve" .DiskReserve}}
 {{else}}    # Tuned for low memory use and fast startup. Remove jvmOptions before benchmarking.
     zookeeper: {heap: 256m, jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa"}
     kafka:
+      {{- template "reserve" .DiskReserve}}
       heap: 512m
       config: {{"{"}}{{template "small"}}{{"}"}}
       jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa"

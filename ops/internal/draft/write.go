@@ -79,6 +79,12 @@ func Write(a *app.App, p drive.Project, name string, d Draft, force bool) error 
 	_, builtin := Builtin(name)
 	disposable := builtin && d.Containers > 0
 	d.requireConfirmation = !disposable && d.Recovered == nil // a recovered stack may have scripts that predate the key
+	switch {
+	case d.Containers == 0:
+		d.diskReserve = "1g" // a segment of the default size, which is the most that ops disk free copies at a time
+	case !disposable:
+		d.diskReserve = "64m" // containers share this host's disk
+	}
 	text, err := d.YAML(name)
 	if err != nil {
 		return err

@@ -136,19 +136,27 @@ func (a commands) checksStorage() bool {
 
 // changeMachine calls do with the machine's lock, and logs the run.
 func (a commands) changeMachine(ctx context.Context, s *connection.Session, m inventory.Machine, do func(remote.Runner, *runlog.Log) error) error {
+	return a.changeMachines(ctx, s, []string{m.Name}, func(log *runlog.Log) error { return do(s.On(m.Name), log) })
+}
+
+// changeMachines calls do with the locks of several machines, and logs the run.
+func (a commands) changeMachines(ctx context.Context, s *connection.Session, names []string, do func(*runlog.Log) error) error {
 	logs, stack, err := a.RunLogs()
 	if err != nil {
 		return err
 	}
 	return a.LogRun(ctx, logs, stack, func(log *runlog.Log) error {
 		log.AddSecrets(s.Cluster.Secrets()...)
-		r := s.On(m.Name)
-		lock, err := machine.Acquire(ctx, r, runlog.Begin{}.WithCurrentProcess().Holder())
-		if err != nil {
-			return err
+		for _, name := range slices.Sorted(slices.Values(names)) {
+			lock, err := machine.Acquire(ctx, s.On(name), runlog.Begin{}.WithCurrentProcess().Holder())
+			if err != nil {
+				return err
+			}
+			defer lock.Release()
 		}
-		defer lock.Release()
-		journal.Record(ctx, r, a.CommandLine())
-		return do(r, log)
+		for _, name := range names {
+			journal.Record(ctx, s.On(name), a.CommandLine())
+		}
+		return do(log)
 	})
 }

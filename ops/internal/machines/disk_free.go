@@ -23,25 +23,44 @@ import (
 
 func (a commands) freeCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "free MACHINE",
-		Short: "Repair a broker with a full disk by replicating its oversized replicas again",
-		Long: `A broker with a full disk cannot start, so it never applies a lower retention. Reduce the retention
-of a large topic first, and wait until the other brokers have deleted its old segments. This command
+		Use:   "free [MACHINE]",
+		Short: "Recover a broker, or the whole cluster, from full disks",
+		Long: `A broker with a full disk cannot start, so it never applies a lower retention.
+
+With a machine, the command repairs one broker of a cluster that still works. Reduce the retention
+of a large topic first, and wait until the other brokers have deleted its old segments. The command
 then deletes the replicas that are larger than their leaders, starts the broker, and waits until it
-has replicated them again.
+has replicated them again. It deletes a replica only if another in-sync replica responds and has all
+its committed records, and checks that again after the broker has stopped. It never deletes the last
+copy of a partition or the KRaft metadata log.
 
-It deletes a replica only if another in-sync replica responds and has all its committed records, and
-checks that again after the broker has stopped. It never deletes the last copy of a partition or the
-KRaft metadata log, and deletes nothing if the disk would be full again.
+Without a machine, it recovers a cluster that full disks have left without a controller or with
+offline partitions. It lists the largest topics. With --topic and --keep, it shows the offsets that
+each partition loses, stops the affected brokers, releases the reserve of kafka.diskReserve, and
+deletes those records from the disks. It then starts the brokers and restores the reserve. Confirm
+the deletion by typing the topic's name, or with --yes-delete-data; --yes is not enough.
 
-You can interrupt the command at any time. Run it again to continue, or run ops repair to start the broker.`,
+It deletes nothing if a disk would be full again. You can interrupt it at any time. Run it again to
+continue, or run ops repair to start the brokers.`,
 		Example: `  ops disk free db-3 --dry-run
-  ops disk free db-3`,
-		Args:              app.ExactlyOne,
+  ops disk free db-3
+  ops disk free                                     # all disks are full: list the largest topics
+  ops disk free --topic logs --keep 20g --dry-run`,
+		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: a.CompleteMachine,
 	}
 	consent := app.ConsentFlags(c)
-	c.RunE = func(c *cobra.Command, args []string) error { return a.free(c.Context(), args[0], consent) }
+	var f clusterFlags
+	f.add(c, consent)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		switch {
+		case len(args) == 0:
+			return a.freeCluster(c.Context(), f, consent)
+		case f != clusterFlags{}:
+			return exit.Usage(errors.New("--topic, --keep and --reserve-only apply to the whole cluster, and cannot be combined with a machine"))
+		}
+		return a.free(c.Context(), args[0], consent)
+	}
 	return c
 }
 

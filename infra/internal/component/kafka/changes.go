@@ -37,6 +37,7 @@ func (Component) Changes() config.Changes {
 		"Kafka.configDir":             {How: config.Rolls, Note: "apply this change in a separate `ops up`"},
 		"Kafka.dataDir":               {How: config.Rolls, Note: "each broker replicates its partitions from the other brokers into the new directory"},
 		"Kafka.dataDirs":              {How: config.Rolls, Note: "an added directory receives new partitions; a directory that still holds replicas cannot be removed"},
+		"Kafka.diskReserve":           {How: config.Live, Note: "a disk that is low on space gets its reserve in a later run"},
 		"Kafka.config":                {How: config.Rolls, Note: "settings that Kafka can update dynamically are applied without a restart"},
 		"Kafka.overrides":             {How: config.Rolls, Note: "only the brokers whose settings change restart"},
 		"Override.machines":           {How: config.Rolls, Note: "only the added and removed machines restart"},
@@ -59,5 +60,5 @@ func (Component) Changes() config.Changes {
 		WithRisk(config.Access, "Kafka.tls", "Kafka.security", "Kafka.listeners", "Kafka.externalListeners", "Kafka.bind", "Kafka.secrets", "Kafka.plugins", "Kafka.release",
 			"Kafka.version", "Kafka.port", "Kafka.user", "Kafka.configDir").
 		WithRisk(config.Harmless, "Kafka.heap", "Kafka.controllerHeap", "Kafka.overrides", "Override.machines", "Override.heap", "Kafka.logLevels",
-			"Kafka.shutdownTimeoutSeconds", "Kafka.maxConcurrentRestarts", "Kafka.rebuildThrottle", "Kafka.receipt", "Kafka.balance", "Kafka.balanceTraffic")
+			"Kafka.shutdownTimeoutSeconds", "Kafka.maxConcurrentRestarts", "Kafka.rebuildThrottle", "Kafka.receipt", "Kafka.balance", "Kafka.balanceTraffic", "Kafka.diskReserve")
 }

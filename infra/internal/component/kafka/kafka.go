@@ -91,6 +91,7 @@ func Inventory(c config.Config) *inventory.Kafka {
 	if spec.MaxConcurrentRestarts > 1 {
 		inv.MaxConcurrentRestarts = spec.MaxConcurrentRestarts
 	}
+	inv.DiskReserveBytes = spec.ReserveBytes()
 	if c.Kafka.Receipt != nil && !*c.Kafka.Receipt {
 		inv.NoReceipt = true
 	}

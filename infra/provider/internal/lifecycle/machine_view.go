@@ -9,6 +9,8 @@ import (
 	"unicode/utf8"
 
 	"weir/provision/machine"
+	"weir/provision/mount"
+	"weir/provision/phrase"
 	"weir/provision/properties"
 )
 
@@ -71,6 +73,7 @@ func showState(s machine.State) Shown {
 	for _, f := range s.AllFiles() {
 		v.Files[f.Path] = ShownFile{Content: desiredContent(f), Mode: mode(f.Mode, f.Owner, f.Group)}
 	}
+	showReserve(s, nil, v.Files)
 	for _, r := range s.Releases {
 		v.Releases[r.Name] = releaseText(r.Version, r.Digest)
 	}
@@ -126,7 +129,23 @@ func showObserved(s machine.State, o machine.Observed) Shown {
 		v.Services[u.Unit] = o.Services[u.Unit].Words(u)
 	}
 	showSysctls(s, o, v.Sysctls)
+	showReserve(s, o.Reserves, v.Files)
 	return v
+}
+
+// showReserve renders a reserve as a file in each of its directories. The file differs only if an update would change it.
+func showReserve(s machine.State, observed []mount.Reserved, files map[string]ShownFile) {
+	for _, path := range s.Reserve.Files() {
+		files[path] = ShownFile{Content: "a reserve of " + phrase.Bytes(s.Reserve.Bytes) + ", once on each file system that has room"}
+	}
+	for _, r := range observed {
+		if r.Due() {
+			files[r.File()] = ShownFile{Content: "a reserve of " + phrase.Bytes(r.Have)}
+		}
+		for _, path := range r.Duplicates {
+			files[path] = ShownFile{Content: "a second reserve"}
+		}
+	}
 }
 
 func emptyShown() Shown {

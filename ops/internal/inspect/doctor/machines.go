@@ -199,11 +199,7 @@ func (r *Report) Disks(found status.Status) {
 	r.fullDisks = slices.Sorted(maps.Keys(full))
 	for _, name := range r.fullDisks {
 		for _, d := range full[name] {
-			fix := "enlarge the disk or delete unrelated files from it; see docs/data.md#a-full-disk"
-			if d.HasReplicas() && found.CanShrinkTopics() {
-				fix = "enlarge the disk, or reduce a topic's retention and run `ops disk free " + name + "`; see docs/data.md#a-full-disk"
-			}
-			r.add("machine", name, Bad, fmt.Sprintf("disk is full: %s has %s free of %s", d.Path, table.Bytes(d.FreeBytes), table.Bytes(d.TotalBytes)), fix)
+			r.add("machine", name, Bad, fmt.Sprintf("disk is full: %s has %s free of %s", d.Path, table.Bytes(d.FreeBytes), table.Bytes(d.TotalBytes)), found.FullDiskHint(name, d))
 		}
 	}
 }

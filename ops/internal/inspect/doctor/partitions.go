@@ -29,6 +29,8 @@ func (r *Report) Partitions(found status.Status) {
 	switch {
 	case r.quorumLost():
 		fix = "restore the quorum first, as described above"
+	case len(r.fullDisks) > 0:
+		fix = freeDiskFirst
 	case r.blocked != "":
 		fix = r.blocked
 	case len(found.Away) > 0:

@@ -61,6 +61,38 @@ func (s Status) CanShrinkTopics() bool {
 	return s.Kafka.Controller >= 0 && slices.ContainsFunc(s.Kafka.Brokers, func(b Broker) bool { return b.Answers && b.Registered && full[b.Machine] == nil })
 }
 
+// FullDiskHint returns the next step for a full data directory on a machine.
+func (s Status) FullDiskHint(machine string, d Disk) string {
+	m := s.Machines[slices.IndexFunc(s.Machines, func(m Machine) bool { return m.Name == machine })]
+	// Other servers are repaired with the broker whose disk they share.
+	freeable := slices.ContainsFunc(m.Disks, func(other Disk) bool { return other.HasReplicas() && other.Mount == d.Mount }) ||
+		d.Component == inventory.ControllerService && len(m.Reserves) > 0
+	switch serves := s.CanShrinkTopics() && !s.hasOfflinePartitions(); {
+	case d.HasReplicas() && serves:
+		return "enlarge the disk, or reduce a topic's retention and run `ops disk free " + machine + "`; see docs/data.md#a-full-disk"
+	case freeable && !serves:
+		return "enlarge the disk, or run `ops disk free`, which lists the largest topics; see docs/data.md#all-disks-are-full"
+	}
+	return "enlarge the disk or delete unrelated files from it; see docs/data.md#a-full-disk"
+}
+
+func (s Status) hasOfflinePartitions() bool {
+	return slices.ContainsFunc(s.Topics, func(t Topic) bool { return t.Leaderless > 0 })
+}
+
+// fullDiskHints returns the distinct next steps for the full data directories.
+func (s Status) fullDiskHints() (all []string) {
+	full := s.Full()
+	for _, m := range s.Machines {
+		for _, d := range full[m.Name] {
+			if next := s.FullDiskHint(m.Name, d); !slices.Contains(all, next) {
+				all = append(all, next)
+			}
+		}
+	}
+	return all
+}
+
 // HasReplicas reports whether the directory is a broker's log directory.
 func (d Disk) HasReplicas() bool { return d.Component == inventory.KafkaService }
 

@@ -21,7 +21,8 @@ func TestLowSpace_ReportedButNotAsOutage(t *testing.T) {
 	if err := WriteTable(&out, s, table.Style{}); err != nil {
 		t.Fatal(err)
 	}
-	if want := "\n\nlow disk space: /k on a has 8 MiB free of 200 MiB\nlow disk space: /k on b has 9.0 GiB free of 100.0 GiB\n"; !strings.HasSuffix(out.String(), want) {
+	if want := "\n\nlow disk space: /k on a has 8 MiB free of 200 MiB\nlow disk space: /k on b has 9.0 GiB free of 100.0 GiB\n" +
+		"hint: enlarge the disk, or run `ops disk free`, which lists the largest topics; see docs/data.md#all-disks-are-full\n"; !strings.HasSuffix(out.String(), want) {
 		t.Errorf("got\n%s\nwant at its end\n%s", out.String(), want)
 	}
 	if len(s.Away) > 0 { // Away determines the exit code
@@ -55,6 +56,9 @@ func TestCanShrinkTopics(t *testing.T) {
 		}
 		if got := s.CanShrinkTopics(); got != c.want {
 			t.Errorf("%s: got %t", name, got)
+		}
+		if next := s.FullDiskHint("b", s.Machines[1].Disks[0]); strings.Contains(next, "`ops disk free b`") != c.want || strings.Contains(next, "`ops disk free`") == c.want {
+			t.Errorf("%s: got the hint %q", name, next)
 		}
 	}
 }

@@ -28,6 +28,8 @@ type Machine struct {
 	Services      []Service `json:"services"`
 	// WrongMounts lists the data directories whose disk is not mounted, or that are on an unexpected mount.
 	WrongMounts []WrongMount `json:"wrongMounts,omitempty"`
+	// MissingReserves describes each data disk that lacks its reserve.
+	MissingReserves []string `json:"missingReserves,omitempty"`
 	// MyID is the content of ZooKeeper's myid file. It is empty if there is no such file.
 	MyID string `json:"myid,omitempty"`
 	// KafkaVersion is the Kafka version that the machine's broker or controller runs, or the installed one if
@@ -49,6 +51,8 @@ type Machine struct {
 	// DataDirs lists the declared data directories, and Mounts the mounts of these and of all recorded ones.
 	DataDirs []string          `json:"-"`
 	Mounts   []mount.Directory `json:"-"`
+	// Reserves has the state of the reserve on each file system.
+	Reserves []mount.Reserved `json:"-"`
 }
 
 // Service returns the service of a component.

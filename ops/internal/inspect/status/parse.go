@@ -67,6 +67,7 @@ func (q probe) parse(output *reply.Recorder, m *Machine) error {
 		}
 	}
 	m.setMounts(mount.Parse(lines))
+	m.setReserves(q.reserve.Parse(lines))
 	m.UptimeSeconds = max(0, m.UptimeSeconds-booted)
 	if i := slices.IndexFunc(m.Services, func(s Service) bool { return !s.Known }); i >= 0 {
 		return fmt.Errorf("systemd did not report the state of unit %s", m.Services[i].Unit)

@@ -65,6 +65,7 @@ type probe struct {
 	// myid and meta are the paths of ZooKeeper's myid file and Kafka's meta.properties, and home is Kafka's installation
 	// directory. Each is empty if the machine has no such server.
 	myid, meta, home string
+	reserve          mount.Reserve
 }
 
 // dataDir is a data directory, with the component that owns it and the index of its service, or -1.
@@ -93,6 +94,7 @@ func probeFor(c inventory.Cluster, machine string) (q probe) {
 			q.home = c.Kafka.Home
 		}
 	}
+	q.reserve = ReserveOf(c, machine)
 	return q
 }
 
@@ -150,7 +152,7 @@ for pid; do if [ "$pid" -gt 0 ]; then process "$pid"; fi; done 2>/dev/null
 	for i, d := range q.disks {
 		fmt.Fprintf(&b, "disk %d \"${%d:-0}\" %s 2>/dev/null\n", i, d.service+1, remote.Quote(d.Path))
 	}
-	b.WriteString(mount.Script(q.dataDirs()...))
+	b.WriteString(mount.Script(q.dataDirs()...) + q.reserve.Script())
 	if q.home != "" {
 		fmt.Fprintf(&b, "row installed \"$(installed_version %s)\"\n", remote.Quote(q.home+"/libs"))
 	}

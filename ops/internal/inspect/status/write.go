@@ -83,7 +83,13 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 	for _, d := range s.LittleSpace {
 		fmt.Fprintf(&out, "low disk space: %s\n", style.Bad(table.Clean(d)))
 	}
+	for _, next := range s.fullDiskHints() {
+		fmt.Fprintln(&out, hint.Line(next))
+	}
 	for _, m := range s.Machines {
+		for _, missing := range m.MissingReserves {
+			fmt.Fprintf(&out, "%s: %s\n", m.Name, table.Clean(missing))
+		}
 		for _, w := range m.WrongMounts {
 			fmt.Fprintf(&out, "wrong mount on %s: %s\n%s\n", m.Name, style.Bad(table.Clean(w.Problem)), hint.Line(table.Clean(w.Hint)))
 		}

@@ -50,6 +50,9 @@ func (c *checker) evalDisks(states []status.Machine, r *recorder) {
 				tightest = min(tightest, d.FreeBytes*100/d.TotalBytes)
 			}
 		}
+		for _, missing := range s.MissingReserves { // not a failure, because a disk that is low on space must not get one
+			r.warn(s.Name + ": " + missing)
+		}
 		if s.Err == nil && len(s.Disks) < len(s.DataDirs) {
 			r.fail(report.Finding{
 				Machine: s.Name, Found: "a data directory does not exist or is inaccessible", Expected: "accessible ZooKeeper and Kafka data directories",

@@ -85,7 +85,7 @@ func (b Broker) Prepare(ctx context.Context) (Plan, error) {
 	}
 	c, err := b.queryCopies(ctx, replicas)
 	if err != nil {
-		return Plan{}, hint.Wrap(err, "if the other brokers are full too, enlarge their disks (docs/data.md#a-full-disk)")
+		return Plan{}, hint.Wrap(err, "if the other brokers are full too, enlarge their disks, or run `ops disk free` without a machine (docs/data.md#all-disks-are-full)")
 	}
 	assigned := c.view.With(func(p cluster.Partition) bool { return slices.Contains(p.Replicas, c.broker) })
 	return c.plan(systems, replicas, b.Gates.Admin.LeaderSizes(ctx, c.view, assigned)), nil

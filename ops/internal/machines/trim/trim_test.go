@@ -1,0 +1,310 @@
+package trim
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"weir/ops/internal/inspect/status"
+	"weir/ops/internal/ui/table"
+	"weir/provision/inventory"
+	"weir/provision/kafka/cluster"
+	"weir/provision/machine"
+	"weir/provision/mount"
+	"weir/provision/remote"
+)
+
+const (
+	mib = 1 << 20
+	// Each batch has ten records. The disks report sizes as if every byte that is deleted freed scale bytes, so that a small log
+	// can fill them.
+	batchBytes, batchRecords, batches, scale = 256 << 10, 10, 24, 8
+)
+
+// host is a machine in a temporary directory. Its scripts run in a real shell, and its disk is full at first.
+type host struct {
+	name, dir string
+	capacity  int64
+	// failAt is the number of the file operation before which a script is killed, or 0.
+	failAt int
+}
+
+func (h *host) Machine() string { return h.name }
+
+func (h *host) used() (bytes int64) {
+	_ = filepath.Walk(h.dir+"/data", func(_ string, info fs.FileInfo, _ error) error {
+		bytes += info.Size()
+		return nil
+	})
+	return bytes
+}
+
+// prelude replaces systemctl, and counts the commands that change files.
+const prelude = `systemctl() { case $1 in show) cat "$home/state" ;; stop) echo inactive >"$home/state" ;; esac; }
+sync() { :; }
+count() { printf . >>"$home/count"; if [ "$(wc -c <"$home/count")" = "$fail_at" ]; then kill -KILL $$; exit 1; fi; }
+rm() { count; command rm "$@"; }
+mv() { count; command mv "$@"; }
+dd() { count; command dd "$@"; }
+xargs() { shift; if [ "$1" = rm ]; then while read -r file; do rm -f -- "$file"; done; else command xargs -r "$@"; fi; }
+`
+
+func (h *host) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
+	if s.Step == "measure the free space" {
+		return remote.Result{Stdout: fmt.Appendf(nil, "%s/data\t1 1 %d %d\n", h.dir, scale*h.capacity, scale*max(0, h.capacity-h.used()))}, nil
+	}
+	text := fmt.Sprintf("home=%s fail_at=%d\n", h.dir, h.failAt) + prelude + strings.ReplaceAll(s.Text, "/run/weir", h.dir+"/run")
+	out, err := exec.CommandContext(ctx, "sh", "-c", text).Output()
+	return remote.Result{Stdout: out}, err
+}
+
+func (h *host) write(t *testing.T, name string, content []byte) {
+	t.Helper()
+	if err := errors.Join(os.MkdirAll(filepath.Dir(h.dir+"/"+name), 0o700), os.WriteFile(h.dir+"/"+name, content, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func batch(n int) []byte {
+	b := bytes.Repeat([]byte{byte(n + 1)}, batchBytes)
+	binary.BigEndian.PutUint64(b, uint64(n*batchRecords))
+	binary.BigEndian.PutUint32(b[8:], batchBytes-12)
+	binary.BigEndian.PutUint64(b[35:], uint64(n+1)*1000)
+	b[16] = 2
+	return b
+}
+
+// writeLog writes a replica whose segments start at the given batches.
+func (h *host) writeLog(t *testing.T, name string, starts ...int) {
+	for i, first := range starts {
+		var log, index []byte
+		for n := first; n < append(starts, batches)[i+1]; n++ {
+			if n > first {
+				index = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(index, uint32((n-first+1)*batchRecords-1)), uint32(len(log)))
+			}
+			log = append(log, batch(n)...)
+		}
+		stem := fmt.Sprintf("data/%s/%020d", name, first*batchRecords)
+		h.write(t, stem+".log", log)
+		h.write(t, stem+".index", append(index, make([]byte, 64)...))
+		h.write(t, stem+".snapshot", nil)
+	}
+}
+
+// firstOffset checks that a replica has every batch from some offset to the end, and returns that offset.
+func (h *host) firstOffset(t *testing.T, name string) int64 {
+	t.Helper()
+	files, _ := filepath.Glob(h.dir + "/data/" + name + "/*.log")
+	var got, want []byte
+	for _, file := range files {
+		content, err := os.ReadFile(file)
+		if err != nil || filepath.Base(file) > fmt.Sprintf("%020d.log", binary.BigEndian.Uint64(content)) {
+			t.Fatalf("%s starts before its base offset, or is unreadable: %v", file, err)
+		}
+		if index, _ := os.ReadFile(strings.TrimSuffix(file, "log") + "index"); index != nil && len(index) != 64+8*(len(content)/batchBytes-1) {
+			t.Fatalf("%s has the index of other content", file)
+		}
+		got = append(got, content...)
+	}
+	first := batches - len(got)/batchBytes
+	for n := first; n < batches; n++ {
+		want = append(want, batch(n)...)
+	}
+	if !bytes.Equal(got, want) {
+		t.Fatalf("%s on %s is not the end of its log", name, h.name)
+	}
+	return int64(first * batchRecords)
+}
+
+type fixture struct {
+	hosts   []*host
+	view    cluster.View
+	reserve int64
+}
+
+// newFixture returns brokers whose replicas of logs-0 have segments that start at the given batches.
+func newFixture(t *testing.T, reserve int64, committed int, starts ...[]int) *fixture {
+	f := &fixture{reserve: reserve}
+	for i, segments := range starts {
+		h := &host{name: fmt.Sprint("m", i), dir: t.TempDir()}
+		h.writeLog(t, "logs-0", segments...)
+		h.writeLog(t, "logs-1-0", batches-2, batches-1) // partition 0 of another topic
+		h.write(t, "data/__consumer_offsets-0/0.log", []byte("x"))
+		h.write(t, "data/table-0/0.log", []byte("x"))
+		h.write(t, "data/__cluster_metadata-0/0.log", []byte("\x00\x02\x06table\x0fcleanup.policy\x08compact\x00"))
+		h.write(t, "data/replication-offset-checkpoint", fmt.Appendf(nil, "0\n2\nlogs 0 %d\nlogs-1 0 %d\n", committed*batchRecords, batches*batchRecords))
+		h.write(t, "data/"+mount.ReserveFile, make([]byte, reserve))
+		h.write(t, "state", []byte("activating\n"))
+		h.capacity, f.hosts = h.used(), append(f.hosts, h)
+	}
+	return f
+}
+
+func (f *fixture) plan(t *testing.T, r Request) (Plan, error) {
+	t.Helper()
+	k := &inventory.Kafka{Unit: "weir-kafka.service", ConfigFile: os.DevNull, Brokers: map[string]int32{}, DataDirsByMachine: map[string][]string{}}
+	var probed []status.Machine
+	for i, h := range f.hosts {
+		k.Brokers[h.name], k.DataDirsByMachine[h.name] = int32(i), []string{h.dir + "/data"}
+		m := status.Machine{Name: h.name, Reachable: true, Services: []status.Service{{Component: inventory.KafkaService, Unit: k.Unit}}}
+		if _, err := os.Stat(h.dir + "/data/" + mount.ReserveFile); err == nil {
+			m.Reserves = []mount.Reserved{{Dir: h.dir + "/data", Have: f.reserve}}
+		}
+		probed = append(probed, m)
+	}
+	c, err := inspect(t.Context(), inventory.Cluster{Kafka: k}, f.view, probed, func(name string) remote.Runner { return f.hosts[k.Brokers[name]] })
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, err := c.Plan(t.Context(), r)
+	for _, ch := range p.changes {
+		for i, d := range ch.disks {
+			ch.disks[i].freeAfter = d.Free + scale*(d.freeAfter-d.Free)
+		}
+	}
+	return p, errors.Join(err, p.Check())
+}
+
+func (p Plan) apply(t *testing.T) error {
+	return p.free(t.Context(), nil, func(machine.Event) {})
+}
+
+func TestPlan_ShowsTheLoss(t *testing.T) {
+	for _, c := range []struct {
+		name      string
+		committed int
+		starts    []int
+		want      int64
+	}{
+		{"whole segments", batches, []int{0, 8, 18}, 180},
+		{"one segment", batches, []int{0}, 200},
+		{"a segment and a part of the next", batches, []int{0, 10}, 200},
+		{"only committed records", 15, []int{0, 16}, 140},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			f := newFixture(t, mib, c.committed, c.starts)
+			p, err := f.plan(t, Request{"logs", mib})
+			if err != nil {
+				t.Fatal(err)
+			}
+			var out strings.Builder
+			row := fmt.Sprintf("logs-0 0 to %d %d 1970-01-01T00:00:%dZ", c.want-1, c.want, c.want/batchRecords+1)
+			if err := p.Write(&out, table.Style{}); err != nil || !strings.Contains(strings.Join(strings.Fields(out.String()), " "), row) {
+				t.Errorf("got %v and\n%s\nwant the row %q", err, &out, row)
+			}
+			if err := p.apply(t); err != nil || f.hosts[0].firstOffset(t, "logs-0") != c.want {
+				t.Errorf("got %v and the first offset %d, want %d", err, f.hosts[0].firstOffset(t, "logs-0"), c.want)
+			}
+		})
+	}
+}
+
+func TestPlan_Refuses(t *testing.T) {
+	f := newFixture(t, 0, batches, []int{0})
+	for want, r := range map[string]Request{
+		"is an internal topic": {"__consumer_offsets", mib}, "is compacted": {"table", mib}, "has no replica": {"log", mib},
+		"would still be": {"logs", 6 * mib}, "lacks 1 MiB to copy": {"logs", mib}, "has no reserve": {},
+	} {
+		if _, err := f.plan(t, r); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%+v: got %v, want %q", r, err, want)
+		}
+	}
+	f.view.Brokers = map[int32]string{0: "m0:9092"}
+	if _, err := f.plan(t, Request{"logs", mib}); err == nil || !strings.Contains(err.Error(), "every partition has a leader") {
+		t.Errorf("got %v for a cluster that works", err)
+	}
+}
+
+func TestPlan_OnlyReleasesTheReserve(t *testing.T) {
+	f := newFixture(t, 3*mib, batches, []int{0, 10})
+	p, err := f.plan(t, Request{})
+	if err = errors.Join(err, p.apply(t)); err != nil || p.Deletes() {
+		t.Fatalf("got %v, and a plan that deletes records: %t", err, p.Deletes())
+	}
+	if h := f.hosts[0]; h.capacity-h.used() != 3*mib || h.firstOffset(t, "logs-0") != 0 {
+		t.Errorf("%d bytes were freed, want only the reserve", h.capacity-h.used())
+	}
+}
+
+func TestPlan_LeavesAServingBrokerWithFreeSpace(t *testing.T) {
+	f := newFixture(t, mib, batches, []int{0}, []int{0})
+	f.hosts[1].capacity += 4 * mib
+	for want, view := range map[string]cluster.View{
+		"[m0 m1]": {},
+		"[m0]":    {Brokers: map[int32]string{1: "m1:9092"}, Partitions: []cluster.Partition{{Topic: "single", Leader: -1}}},
+	} {
+		f.view = view
+		p, err := f.plan(t, Request{"logs", mib})
+		if got := fmt.Sprint(p.machines(func(ch change) bool { return ch.stop || len(ch.cuts) > 0 })); err != nil || got != want {
+			t.Errorf("got %s, %v; want %s", got, err, want)
+		}
+	}
+}
+
+func TestTrim_ChecksTheMachineAgain(t *testing.T) {
+	for name, change := range map[string]func(*host){
+		"the broker runs":       func(h *host) { h.write(t, "state", []byte("active\n")) },
+		"the log was truncated": func(h *host) { h.write(t, fmt.Sprintf("data/logs-0/%020d.log", 100), batch(10)) },
+	} {
+		f := newFixture(t, mib, batches, []int{0, 10})
+		p, err := f.plan(t, Request{"logs", mib})
+		if err != nil {
+			t.Fatal(err)
+		}
+		h := f.hosts[0]
+		h.write(t, "state", []byte("inactive\n"))
+		change(h)
+		if before := h.used(); p.changes[0].trim(t.Context(), func(machine.Event) {}) == nil || h.used() != before {
+			t.Errorf("%s: files were deleted", name)
+		}
+	}
+}
+
+// Each machine's script is killed before a random file operation. The logs must be valid then, and a second run must delete no
+// record that the first did not announce.
+func TestTrim_Interrupted(t *testing.T) {
+	for seed := range uint64(8) {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			t.Parallel()
+			random := rand.New(rand.NewPCG(seed, 0))
+			f := newFixture(t, mib, batches, []int{0}, []int{0, 1 + random.IntN(5), 6 + random.IntN(6)}, []int{0, 1 + random.IntN(batches-1)})
+			first, err := f.plan(t, Request{"logs", mib})
+			if err != nil {
+				t.Fatal(err)
+			}
+			check := func(when string) {
+				for _, h := range f.hosts {
+					if got, limit := h.firstOffset(t, "logs-0"), first.losses()[0].kept; got > limit || h.firstOffset(t, "logs-1-0") != (batches-2)*batchRecords {
+						t.Fatalf("%s, %s has lost the records before offset %d instead of %d, or those of another topic", when, h.name, got, limit)
+					}
+				}
+			}
+			f.hosts[0].failAt, f.hosts[1].failAt, f.hosts[2].failAt = 2+int(seed), 1+random.IntN(16), 1+random.IntN(10)
+			if first.apply(t) == nil {
+				t.Fatal("the run was not interrupted")
+			}
+			check("after the kill")
+			for _, h := range f.hosts {
+				h.failAt = 0
+			}
+			second, err := f.plan(t, Request{"logs", mib})
+			if err = errors.Join(err, second.apply(t)); err != nil {
+				t.Fatal(err)
+			}
+			check("after the second run")
+			if last, err := f.plan(t, Request{"logs", mib}); err != nil || slices.ContainsFunc(last.changes, change.full) {
+				t.Errorf("a disk is still full: %v", err)
+			}
+		})
+	}
+}
